@@ -3,15 +3,10 @@
 #
 #   bench/pair.sh [WORKLOAD...]
 #
-# SCALE, ROUNDS, PORT, OUT, FLAGS, JUDGE_FLAGS, ZKC_JARS, ZKC_SHARED: see bench/README.md.
-# Exit codes: the judge's; 2 no judge.
+# SCALE, ROUNDS, PORT, OUT, FLAGS, JUDGE_FLAGS, ZKC_JARS: see bench/README.md.
+# Exit codes: the judge's.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-shared=${ZKC_SHARED:-../shared}
-[ -d "$shared/ctlbench" ] || {
-  echo "bench: no $shared/ctlbench; name the folder that has it in ZKC_SHARED" >&2
-  exit 2
-}
 go=${GO:-go}
 jars=${ZKC_JARS:-$PWD/.cache/jars}
 port=${PORT:-28000}
@@ -22,7 +17,7 @@ bin=$PWD/.cache/bin
 scripts/jars.sh "$jars" 3.9.1
 mkdir -p "$bin" "$(dirname "$out")"
 out=$(cd "$(dirname "$out")" && pwd)/$(basename "$out")
-(cd "$shared/ctlbench" && "$go" build -o "$bin/ctlbench" .)
+(cd conformance/ctlbench && "$go" build -o "$bin/ctlbench" .)
 CGO_ENABLED=0 "$go" build -trimpath -o bin/zkcontroller ./cmd/zkcontroller
 work=$PWD/.cache/ctlbench-$port
 [ ! -d /dev/shm ] || work=/dev/shm/zkcontroller-ctlbench-$port

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Plays what real brokers did (isr-oracles of ZKC_SHARED) with brokers of
+# Plays what real brokers did (conformance/isrtrace/recordings) with brokers of
 # bin/zkcontroller, each a process and a candidate for the controller, on its own
 # ZooKeeper, and compares every change of every znode, from the transaction log.
 #
 #   scripts/isr.sh short               # one or two oracles of each release, about 100 seconds
-#   scripts/isr.sh full                # all, and those of testdata/isr, about 15 minutes
+#   scripts/isr.sh full                # all, about 15 minutes
 #   scripts/isr.sh 2.8.2/isr-basic     # these
 #
 # ISR_PARALLEL (3) are played at once, ports from ISR_PORT (32000) on, 10 for
@@ -12,18 +12,16 @@
 # are for an idle machine: ISR_SLACK (0) milliseconds are added to their ends. A
 # play that differs is tried once more, and both are told of. Differences that
 # scripts/isr-artefacts.txt names are those of a recording, not ours: they are
-# counted only. testdata/isr has recordings of further stories, made in the same
-# way: brokers of the release, one run each, and isrtrace merge.
+# counted only.
 # Exit code 1 if an oracle differs twice.
 # shellcheck disable=SC2016,SC2317 # play is called by xargs, which fills in the slot
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
-shared=$(cd "${ZKC_SHARED:-../shared}" && pwd) || exit
-oracles=$shared/isr-oracles
+oracles=$PWD/conformance/isrtrace/recordings
 mkdir -p .cache/bin "${OUT:=$PWD/.cache/judges/isr}"
 isrtrace=$PWD/.cache/bin/isrtrace
 ours=${ZKC:-$PWD/bin/zkcontroller}
-export oracles isrtrace ours further=$PWD/testdata/isr artefacts=$PWD/scripts/isr-artefacts.txt OUT ISR_PORT=${ISR_PORT:-32000} ISR_SLACK=${ISR_SLACK:-0}
+export oracles isrtrace ours artefacts=$PWD/scripts/isr-artefacts.txt OUT ISR_PORT=${ISR_PORT:-32000} ISR_SLACK=${ISR_SLACK:-0}
 
 # Of each release one or two, the longest first: shrink, expand and announcements
 # in every profile, admin znodes in both flows, a controller that leaves. Not for a
@@ -66,7 +64,6 @@ differs() { # NAME COMPARE-LOG
 
 play() { # SLOT NAME
   local port=$((ISR_PORT + $1 * 10)) oracle=$oracles/$2.json dir=$OUT/$2 try
-  [ -e "$oracle" ] || oracle=$further/$2.json
   for try in 1 2; do
     rm -rf "$dir" && mkdir -p "$dir"
     cluster "$port" "$(protocol "${2%/*}")" >"$dir/cluster.json"
@@ -86,11 +83,11 @@ export -f play differs cluster protocol
 
 case ${1:-} in
   short) mapfile -t names < <(tr ' ' '\n' <<<"$short") ;;
-  full) mapfile -t names < <({ cd "$oracles" && printf '%s\n' */*.json && cd "$further" && printf '%s\n' */*.json; } | sed 's/\.json$//') ;;
+  full) mapfile -t names < <(cd "$oracles" && printf '%s\n' */*.json | sed 's/\.json$//') ;;
   "") echo "usage: $0 short|full|RELEASE/NAME..." >&2 && exit 2 ;;
   *) names=("$@") ;;
 esac
-(cd "$shared/isrtrace" && ${GO:-go} build -o "$isrtrace" .) || exit
+(cd conformance/isrtrace && ${GO:-go} build -o "$isrtrace" .) || exit
 printf '%s\n' "${names[@]}" | xargs -P "${ISR_PARALLEL:-3}" --process-slot-var=slot -I{} bash -c 'play "$slot" {}'
 code=$?
 echo "isr: ${#names[@]} oracles, $([ "$code" = 0 ] && echo all as recorded || echo some differ)"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the judges of ZKC_SHARED (default ../shared) against bin/zkcontroller.
+# Runs the judges of conformance/ against bin/zkcontroller.
 #
 #   scripts/judges.sh short            # a few minutes: part of make test
 #   scripts/judges.sh full             # all traces, all handed tests, both speed comparisons
@@ -11,6 +11,9 @@
 # kafkapython, the clients' own suites over dev (scripts/clients-baseline.txt).
 # The word beside runs gozk, kazoo, lin, zkdiff and isr side by side: they mostly sleep.
 #
+# A judge that lacks Java, Maven or Python is skipped by name in short form, unless
+# REQUIRE_REAL demands that part; in full form it fails.
+#
 # Programs are built into .cache/bin, what judges download goes to .cache/zk and
 # .cache/peersuite, logs are under .cache/judges. Ports from ZKC_JUDGE_PORT
 # (27000) on. Exit code 1 if a judge found something.
@@ -19,12 +22,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 form=${1:?short or full}
 shift
-shared=${ZKC_SHARED:-../shared}
-[ -d "$shared/judge" ] || {
-  echo "judges: not run, no ZKC_SHARED"
-  exit 0
-}
-shared=$(cd "$shared" && pwd)
+judges=$PWD/conformance
 go=${GO:-go}
 bin=$PWD/.cache/bin
 out=$PWD/.cache/judges
@@ -38,7 +36,7 @@ mkdir -p "$bin" "$out" "$ZK_CACHE"
 build() { # PROGRAM...
   local judge
   for judge in "$@"; do
-    (cd "$shared/$judge" && $go build -o "$bin/$judge" .) || exit 1
+    (cd "$judges/$judge" && $go build -o "$bin/$judge" .) || exit 1
   done
 }
 
@@ -48,23 +46,51 @@ verdict() { # NAME CODE LAST-LINES LOG
   return "$2"
 }
 
-# The handed traces that touch everything a controller does, in short form.
-quick_traces="alter-expand-and-shrink broker-bounce-leader broker-last-in-isr-dies delete-replica-dead elect-znode failover-standby-takes-over
+# missing prints the first program that a judge needs and this machine lacks,
+# and the word of REQUIRE_REAL that demands it.
+missing() { # JUDGE
+  local need needs=()
+  case $1 in
+    traces | bench | perf | kafka) needs=(javac:java mvn:java) ;;
+    peers | zkpeers) needs=(javac:java mvn:java python3:python) ;;
+    gozk | kazoo | kafkapython) needs=(python3:python) ;;
+    *) return ;;
+  esac
+  for need in "${needs[@]}"; do
+    "${need%:*}" --version >/dev/null 2>&1 || { echo "$need" && return; }
+  done
+}
+
+runjudge() { # JUDGE
+  local need
+  need=$(missing "$1")
+  if [ -z "$need" ]; then
+    "$1"
+  elif [ "$form" = short ] && [[ ,${REQUIRE_REAL:-}, != *,${need#*:},* ]]; then
+    echo "--- $1: skipped, no ${need%:*}"
+  else
+    echo "--- $1: FAILED, no ${need%:*}; install it (Debian: default-jdk-headless, maven, python3-venv)"
+    return 1
+  fi
+}
+
+# The traces that touch everything a controller does, in short form.
+quick_traces="alter-expand-and-shrink broker-bounce-leader broker-last-in-isr-dies delete-replica-dead delete-top-level-error elect-znode failover-standby-takes-over
   isr-notification reassign-api-swap reassign-old-ibp reassign-znode-shrink shutdown-leader topic-create-by-api"
 
 tracefiles() { # all, or those of the short form
   local name
   if [ "$form" = full ]; then
-    echo "$shared"/traces/*.json
+    echo "$judges"/judge/traces/*.json
   else
-    for name in $quick_traces; do echo "$shared/traces/$name.json"; done
+    for name in $quick_traces; do echo "$judges/judge/traces/$name.json"; done
   fi
 }
 
 check_traces() { # LOG-NAME PORT ZOOKEEPER-FLAG ZOOKEEPER
   local files
   mapfile -t files < <(tracefiles | tr ' ' '\n')
-  "$bin/judge" check "$3" "$4" --expect-differ "$shared/traces/better.txt" --controller "$ours run --config {config}" \
+  "$bin/judge" check "$3" "$4" --expect-differ "$judges/judge/traces/better.txt" --controller "$ours run --config {config}" \
     --parallel 2 --port-base "$2" --work-dir "$out/$1-work" "${files[@]}" >"$out/$1.log" 2>&1
   verdict "judge check, ${#files[@]} traces, $1" $? 5 "$out/$1.log"
 }
@@ -81,7 +107,7 @@ zktraces() {
 }
 
 cases() {
-  "$ours" cases run "$shared/cases" >"$out/cases.log" 2>&1
+  "$ours" cases run testdata/cases >"$out/cases.log" 2>&1
   verdict "cases run" $? 1 "$out/cases.log"
 }
 
@@ -89,7 +115,7 @@ cases() {
 peersuite() { # SUITE
   local list=()
   [ "$form" = full ] || list=(-l scripts/peers-short.txt)
-  "$shared/peersuite/run" -s "$1" "${list[@]}" -o "$out/$1" >"$out/$1.log" 2>&1
+  "$judges/peersuite/run" -s "$1" "${list[@]}" -o "$out/$1" >"$out/$1.log" 2>&1
   verdict "peer suite $1${list:+, short}" $? 3 "$out/$1.log"
 }
 
@@ -147,7 +173,7 @@ CFG
   SERVER_JVMFLAGS=-Dznode.container.checkIntervalMs=500 $zookeeper "$dir/zoo.cfg" >"$out/zkdiff-server.log" 2>&1 &
   pid=$!
   if serves "$at" "$pid"; then
-    (cd "$shared/zkdiff" && "$bin/zkdiff" check -server "$at") >"$out/zkdiff.log" 2>&1
+    (cd "$judges/zkdiff" && "$bin/zkdiff" check -server "$at") >"$out/zkdiff.log" 2>&1
     code=$?
   else
     { echo "the server does not serve:"; tail -5 "$out/zkdiff-server.log"; } >"$out/zkdiff.log"
@@ -172,7 +198,7 @@ serves() { # HOST:PORT PID: waits until srvr shows a Mode
 }
 
 gozk() {
-  "$shared/zkdiff/suites/go-zookeeper.sh" "$ours" zookeeper >"$out/gozk.log" 2>&1
+  "$judges/zkdiff/suites/go-zookeeper.sh" "$ours" zookeeper >"$out/gozk.log" 2>&1
   local code=$?
   grep '^fail' "$out/gozk.log"
   verdict "go-zookeeper's own tests" "$code" 1 "$out/gozk.log"
@@ -187,7 +213,7 @@ kazoo() {
   local code=0 try
   rm -f "$out/kazoo.xml"
   # CI unset: one test compares the version with that of the real server kazoo's own CI installs.
-  K="$plain and not test_rw_lock" OUT=$out/kazoo.xml PORT=$((port + 450)) timeout -k 5 900 env -u CI "$shared/zkdiff/suites/kazoo.sh" "$ours" zookeeper >"$out/kazoo.log" 2>&1
+  K="$plain and not test_rw_lock" OUT=$out/kazoo.xml PORT=$((port + 450)) timeout -k 5 900 env -u CI "$judges/zkdiff/suites/kazoo.sh" "$ours" zookeeper >"$out/kazoo.log" 2>&1
   python3 - "$out/kazoo.xml" >>"$out/kazoo.log" <<'PYTHON' || code=1
 import sys, xml.etree.ElementTree as tree
 try:
@@ -199,7 +225,7 @@ print("kazoo 2.10.0: %d passed, %d failed, %s skipped in %s s" % (int(a["tests"]
 sys.exit(bad > 0)
 PYTHON
   for try in 1 2 3 4 5; do
-    K=test_rw_lock OUT=$out/kazoo-rw.xml PORT=$((port + 460)) timeout -k 5 60 env -u CI "$shared/zkdiff/suites/kazoo.sh" "$ours" zookeeper >"$out/kazoo-rw.log" 2>&1 && break
+    K=test_rw_lock OUT=$out/kazoo-rw.xml PORT=$((port + 460)) timeout -k 5 60 env -u CI "$judges/zkdiff/suites/kazoo.sh" "$ours" zookeeper >"$out/kazoo-rw.log" 2>&1 && break
   done
   if ! grep -q ' passed' "$out/kazoo-rw.log"; then
     code=1
@@ -212,7 +238,7 @@ PYTHON
 kafka() {
   local class code=0
   for class in kafka.zookeeper.ZooKeeperClientTest kafka.zk.KafkaZkClientTest; do
-    CLASSES=$class "$shared/zkdiff/suites/kafka.sh" "$ours" zookeeper >"$out/${class##*.}.log" 2>&1
+    CLASSES=$class "$judges/zkdiff/suites/kafka.sh" "$ours" zookeeper >"$out/${class##*.}.log" 2>&1
     verdict "Kafka's ${class##*.}" $? 6 "$out/${class##*.}.log" || code=1
   done
   return "$code"
@@ -242,7 +268,7 @@ beside() {
   local name pids=() code=0
   build zkdiff
   for name in gozk kazoo lin zkdiff isr; do
-    "$name" >"$out/$name.verdict" 2>&1 &
+    runjudge "$name" >"$out/$name.verdict" 2>&1 &
     pids+=($!)
   done
   for name in "${pids[@]}"; do wait "$name" || code=1; done
@@ -265,7 +291,7 @@ clients() { # SUITE LOG [-run PATTERN]
   : >"$log.txt"
   # shellcheck disable=SC2016 # dev gives the brokers' addresses to the shell that it starts
   KGO_TEST_RECORDS=3000 PEER_TIMEOUT=5m PEER_RESULTS=$log.txt timeout 600 "$ours" dev --profile 3.9 -- \
-    bash -c 'suite=$1; shift 1; exec "$0" "$suite" "$ZKC_BOOTSTRAP_SERVERS" "$@"' "$shared/peersuite/clients" "$suite" "$@" >"$log.log" 2>&1
+    bash -c 'suite=$1; shift 1; exec "$0" "$suite" "$ZKC_BOOTSTRAP_SERVERS" "$@"' "$judges/peersuite/clients" "$suite" "$@" >"$log.log" 2>&1
 }
 
 baseline() { # SECTION: its names
@@ -308,13 +334,13 @@ main() {
         exit 2
         ;;
     esac
-    "$name" || failed+=("$name")
+    runjudge "$name" || failed+=("$name")
   done
   if [ ${#failed[@]} -gt 0 ]; then
     printf 'judges: FAILED: %s\n' "${failed[@]}"
     exit 1
   fi
-  echo "judges: all passed"
+  echo "judges: none failed"
 }
 
 case $form in

@@ -13,7 +13,6 @@ if [ -n "$unformatted" ]; then
   printf 'not formatted, run gofmt -w on:\n%s\n' "$unformatted"
   code=1
 fi
-$go vet ./... || code=1
 if [ ! -x "$bin/staticcheck-$staticcheck" ]; then
   if ! GOBIN=$bin GOFLAGS=-mod=mod $go install honnef.co/go/tools/cmd/staticcheck@$staticcheck; then
     echo "lint: staticcheck $staticcheck cannot be installed"
@@ -21,7 +20,10 @@ if [ ! -x "$bin/staticcheck-$staticcheck" ]; then
   fi
   mv "$bin/staticcheck" "$bin/staticcheck-$staticcheck"
 fi
-"$bin/staticcheck-$staticcheck" ./... || code=1
+for module in . conformance; do
+  (cd $module && $go vet ./...) || code=1
+  (cd $module && "$bin/staticcheck-$staticcheck" ./...) || code=1
+done
 if command -v shellcheck >/dev/null; then
   shellcheck scripts/*.sh bench/*.sh .ci/run || code=1
 else

@@ -66,25 +66,15 @@ fuzz() {
     sed -E 's|^([^:]*)/[^/:]*:[0-9]+:func |./\1 |' | sort -u | xargs -r -P 2 -L 1 bash -c 'fuzzone "$@"' fuzzone
 }
 
-# skips fails if a test skipped for want of a part that REQUIRE_REAL names, and
-# lists every other skip with its reason.
-skips() {
-  local log code=0
-  for log in "$out"/*.log; do
-    [ -e "$log" ] || continue
-    awk -v need="${REQUIRE_REAL:-}" '
-      /^=== (RUN|CONT|NAME) / { test = $3 }
-      /^ +[^ :]+\.go:[0-9]+: / { why = $0; sub(/^ +/, "", why); reasons[test] = why } # the last one of a test that skips
-      /^ *--- SKIP/ {
-        bad = 0; reason = reasons[$3]; n = split(need, words, ",")
-        for (i = 1; i <= n; i++) if (words[i] != "" && index(tolower(reason), words[i])) bad = 1
-        print (bad ? "skipped although REQUIRE_REAL names it: " : "skipped: ") $3 " (" reason ")"
-        code = code || bad
-      }
-      END { exit code }' "$log" || code=1
-  done
-  return "$code"
+# judges runs judges in short form, and keeps their verdicts for the count.
+judges() {
+  scripts/judges.sh short "$@" | tee "$out/judges.log"
 }
+
+# ofjudges runs the judges' own tests.
+ofjudges() (
+  cd conformance && gotest conformance.log -race -count=1 ./...
+)
 
 realparts() {
   local vars
@@ -99,6 +89,10 @@ realparts() {
 composed() {
   export ZKC_PORT_ZOOKEEPER=28181 ZKC_PORT_CONTROLLER=28190 ZKC_PORT_BROKER1=28191 ZKC_PORT_BROKER2=28192 ZKC_PORT_BROKER3=28193
   local code=0
+  if ! docker info >/dev/null 2>&1 && ! java -version >/dev/null 2>&1; then
+    echo "--- make up: skipped, no docker and no java" | tee "$out/compose.log"
+    return
+  fi
   scripts/up.sh 2>"$out/compose.log" &&
     bin/zkcontroller topics create --yes --zookeeper 127.0.0.1:28181 --topic orders --partitions 3 --replication-factor 3 &&
     bin/zkcontroller status --zookeeper 127.0.0.1:28181 || code=1
@@ -135,10 +129,15 @@ besides() {
 
 # All in one function: the shell has read it before anything runs.
 main() {
+  cat <<TEXT
+This takes about half an hour on two cores; "make quick" is the short form. It fetches
+Kafka, ZooKeeper and client libraries into .cache/. As root on Debian it also installs
+what is missing of Java, Maven, Python, ZooKeeper and Docker, and starts Docker's
+daemon, which goes on running. Elsewhere, tests that lack one of these are skipped.
+TEXT
   step "real parts" realparts
   step build env CGO_ENABLED=0 "$go" build -trimpath -o bin/zkcontroller ./cmd/zkcontroller
-  shared=${ZKC_SHARED:-../shared}
-  [ ! -d "$shared/judge" ] || beside
+  beside
   mapfile -t packages < <($go list ./... | grep -vE '/internal/(realtests|crash)$')
   step "tests, race detector on" gotest race.log -race -count=1 -timeout 15m "${packages[@]}"
   # Its simulations have one goroutine and its processes are not built for the detector, which costs them minutes.
@@ -148,22 +147,15 @@ main() {
   step compose composed
   step fuzz fuzz
   step lint scripts/lint.sh
-  if [ -d "$shared/judge" ]; then
-    step "judges, short form" scripts/judges.sh short traces cases peers bench zktraces zkpeers kgo
-    step "judges that ran beside" besides
-  else
-    echo "judges: not run, no ZKC_SHARED"
-  fi
-  step skips skips
+  step "tests of the judges" ofjudges
+  step "judges, short form" judges traces cases peers bench zktraces zkpeers kgo
+  step "judges that ran beside" besides
 
   echo "=== real servers that ran"
   grep -hoE 'real: .*' "$out"/*.log | sed -E 's/ (on|at) 127.*//; s/ broker [0-9]+//' | sort | uniq -c
   echo "=== $((SECONDS - began)) s"
-  if [ ${#failed[@]} -gt 0 ]; then
-    printf 'FAILED: %s\n' "${failed[@]}"
-    exit 1
-  fi
-  echo "all passed"
+  [ ${#failed[@]} = 0 ] || printf 'FAILED: %s\n' "${failed[@]}"
+  awk -v need="${REQUIRE_REAL:-}" -v steps=${#failed[@]} -f scripts/summary.awk "$out"/*.log
 }
 
 main
