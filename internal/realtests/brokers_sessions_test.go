@@ -75,10 +75,13 @@ func fetchSessions(t *testing.T, release, ibp string) {
 	sessions()
 	reassign(ctx, t, kadm.NewClient(cl), "orders", map[int32][]int32{0: {2, 1}, 1: {2, 1}, 2: {2, 1}, 3: {2, 1}})
 	lead(ctx, t, kadm.NewClient(cl), "orders", 2)
-	ends, err := kadm.NewClient(cl).ListEndOffsets(ctx, "orders")
-	if err != nil || ends.Error() != nil {
-		t.Fatal(err, ends.Error())
-	}
+	// A new leader answers OFFSET_NOT_AVAILABLE until its high watermark has reached its epoch.
+	var ends kadm.ListedOffsets
+	await(t, "end offsets from the new leader", func() bool {
+		var err error
+		ends, err = kadm.NewClient(cl).ListEndOffsets(ctx, "orders")
+		return err == nil && ends.Error() == nil
+	})
 	sum := int64(0)
 	ends.Each(func(o kadm.ListedOffset) { sum += o.Offset })
 	if sum != 40 {
