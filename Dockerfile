@@ -1,7 +1,6 @@
-# One static binary, nothing else. Build it first:
-#   CGO_ENABLED=0 go build -trimpath -o bin/zkcontroller ./cmd/zkcontroller
+# One static binary, nothing else. Build it first: make image-binary
 FROM scratch
-COPY bin/zkcontroller /zkcontroller
+COPY bin/linux/zkcontroller /zkcontroller
 USER 65534:65534
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/zkcontroller"]

@@ -8,11 +8,15 @@ export GO FUZZTIME SEEDS
 
 .PHONY: help
 help: ## this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: build
 build: ## the static binary, bin/zkcontroller
 	CGO_ENABLED=0 $(GO) build -trimpath -o bin/zkcontroller ./cmd/zkcontroller
+
+.PHONY: image-binary
+image-binary: ## the same for the container image: Linux, whatever this system is
+	CGO_ENABLED=0 GOOS=linux $(GO) build -trimpath -o bin/linux/zkcontroller ./cmd/zkcontroller
 
 .PHONY: quick
 quick: ## unit and case tests, seconds
@@ -29,7 +33,7 @@ judges: build ## the judges in full
 .PHONY: clients
 clients: build ## producers and consumers of five languages, and two clients' own suites, over emulated brokers
 	$(GO) test -count=1 -v ./internal/realtests -run 'TestClientPrograms|TestKcat|TestFranzGo'
-	scripts/judges.sh short kgo kafkapython
+	scripts/judges.sh full kgo kafkapython
 
 .PHONY: lint
 lint: ## vet, staticcheck, formatting, shell scripts
@@ -40,7 +44,7 @@ sim: ## SEEDS runs of the simulation
 	$(GO) test -count=1 ./sim -seeds $(SEEDS)
 
 .PHONY: up down
-up: build ## ZooKeeper, controller and three brokers on loopback
+up: build ## ZooKeeper, controller and three brokers; as root on Debian it installs and starts Docker
 	scripts/up.sh
-down: ## stop what "make up" started
+down: ## stop what "make up" started, except Docker's daemon
 	scripts/down.sh

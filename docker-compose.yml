@@ -1,7 +1,7 @@
 # ZooKeeper, one controller, three emulated brokers. "make up" builds the binary
 # and starts this; it works without Docker too. By hand:
 #
-#   make build && docker compose up --build --detach --wait
+#   make image-binary && docker compose up --build --detach --wait
 #
 # Every port is published on loopback alone. Listener PLAINTEXT is for the
 # containers, HOST for this machine: kcat -b 127.0.0.1:19091 -L

@@ -6,6 +6,9 @@
 #   scripts/up.sh            # prefers Docker
 #   UP=java scripts/up.sh    # child processes even where Docker is
 #
+# As root on Debian, Docker is installed and its daemon started if none answers;
+# scripts/down.sh leaves the daemon running, since others may use it by then.
+#
 # Exit codes: 0 up; 3 neither Docker nor Java can be used.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -55,12 +58,17 @@ with_docker() {
     mkdir -p "${ZKC_JARS:-.cache/jars}"
     scripts/images.sh "${ZKC_JARS:-.cache/jars}" || return 1
   fi
+  make image-binary >&2 || return 1
   compose up --build --detach >&2
 }
 
 with_java() {
   local jars=${ZKC_JARS:-$PWD/.cache/jars}
-  java -version >/dev/null 2>&1 || { echo "up: no Docker and no Java; install one of them" >&2; return 1; }
+  java -version >/dev/null 2>&1 || {
+    echo "up: Apache ZooKeeper needs Docker or Java. The same cluster on the embedded one needs neither:" >&2
+    echo "  bin/zkcontroller dev --listen 2181 --port-base 19090 --admin 127.0.0.1:9097" >&2
+    return 1
+  }
   scripts/jars.sh "$jars" zk-3.9.5
   scripts/down.sh
   mkdir -p "$state/zookeeper"
