@@ -31,17 +31,18 @@ type plannedTopic struct {
 // the znodes and their order are the same.
 func (c *Controller) onCreateTopics(ctx context.Context, e events.CreateTopics) error {
 	rows := make([]events.NewTopicResult, len(e.Topics))
-	names := c.collisions()
+	names := &collisions{state: c.state}
 	var planned []plannedTopic
 	total := 0
 	for i, t := range e.Topics {
 		rows[i] = events.NewTopicResult{Partitions: -1, ReplicationFactor: -1}
-		node, failure := c.planTopic(t, names, maxPartitions-total)
+		node, failure := c.planTopic(t, names.with, maxPartitions-total)
 		if failure.Error != kafka.NoError {
 			rows[i].RowError = failure
 			continue
 		}
 		total += len(node.Partitions)
+		names.add(t.Name)
 		planned = append(planned, plannedTopic{row: i, name: t.Name, node: node, config: kafka.UnderstoodTopicConfigs(t.Configs)})
 	}
 	planned, err := c.checkAbsent(ctx, planned, rows, e.ValidateOnly)
@@ -67,23 +68,31 @@ func (c *Controller) onCreateTopics(ctx context.Context, e events.CreateTopics) 
 	return err
 }
 
-// collisions maps known topic names, with dots read as underscores, to themselves.
-func (c *Controller) collisions() func(string) (string, bool) {
-	var names map[string]string
-	return func(name string) (string, bool) {
-		if !strings.ContainsAny(name, "._") {
-			return "", false
+// collisions finds topic names that differ only in '.' and '_', among the known
+// topics and the earlier rows of one request.
+type collisions struct {
+	state *statemachine.Context
+	names map[string]string // by the name with underscores; filled when first needed
+}
+
+func (s *collisions) with(name string) (string, bool) {
+	if !strings.ContainsAny(name, "._") {
+		return "", false
+	}
+	if s.names == nil {
+		s.names = map[string]string{}
+		for _, t := range s.state.Topics() {
+			s.add(t.Name)
 		}
-		if names == nil {
-			names = map[string]string{}
-			for _, t := range c.state.Topics() {
-				if strings.ContainsAny(t.Name, "._") {
-					names[strings.ReplaceAll(t.Name, ".", "_")] = t.Name
-				}
-			}
-		}
-		other, ok := names[strings.ReplaceAll(name, ".", "_")]
-		return other, ok && other != name
+	}
+	other, ok := s.names[strings.ReplaceAll(name, ".", "_")]
+	return other, ok && other != name
+}
+
+// add takes note of a name for which with has been asked.
+func (s *collisions) add(name string) {
+	if strings.ContainsAny(name, "._") {
+		s.names[strings.ReplaceAll(name, ".", "_")] = name
 	}
 }
 
@@ -95,6 +104,9 @@ func (c *Controller) planTopic(t events.NewTopic, collides func(string) (string,
 	}
 	if c.state.Topic(t.Name) != nil {
 		return node, rowError(kafka.TopicAlreadyExists, "topic %q exists already", t.Name)
+	}
+	if _, ok := c.removed[t.Name]; ok {
+		return node, rowError(kafka.TopicAlreadyExists, "%s was removed by hand, and brokers still have the replicas of topic %q: create that znode again, then delete the topic with topics delete", zkpaths.TopicPath(t.Name), t.Name)
 	}
 	if t.Assignment == nil {
 		if failure := c.assignTopic(&node, t, room); failure.Error != kafka.NoError {
@@ -326,13 +338,14 @@ func (c *Controller) onCreatePartitions(ctx context.Context, e events.CreatePart
 	return err
 }
 
-// planPartitions runs the checks in the original's order and assigns replicas.
+// planPartitions runs the checks in the original's order and assigns replicas. The
+// messages are those of Kafka's answers, which tools and tests compare.
 func (c *Controller) planPartitions(t *statemachine.Topic, req events.MorePartitions, room int) ([]zkpaths.PartitionAssignment, events.RowError) {
 	if c.state.Queued(req.Topic) {
-		return nil, rowError(kafka.InvalidTopicException, "topic %q is being deleted", req.Topic)
+		return nil, rowError(kafka.InvalidTopicException, "The topic is queued for deletion.")
 	}
 	if t == nil {
-		return nil, rowError(kafka.UnknownTopicOrPartition, "there is no topic %q", req.Topic)
+		return nil, rowError(kafka.UnknownTopicOrPartition, "The topic '%s' does not exist.", req.Topic)
 	}
 	if t.Damaged {
 		return nil, rowError(kafka.UnknownServerError, "%v", errDamaged)
@@ -344,8 +357,11 @@ func (c *Controller) planPartitions(t *statemachine.Topic, req events.MorePartit
 		}
 	}
 	present := int32(len(parts))
-	if req.Count <= present {
-		return nil, rowError(kafka.InvalidPartitions, "topic %q has %d partitions already; the number can only grow", req.Topic, present)
+	if req.Count < present {
+		return nil, rowError(kafka.InvalidPartitions, "Topic currently has %d partitions, which is higher than the requested %d.", present, req.Count)
+	}
+	if req.Count == present {
+		return nil, rowError(kafka.InvalidPartitions, "Topic already has %d partitions.", present)
 	}
 	first := c.state.Partition(kafka.TopicPartition{Topic: req.Topic, Partition: 0})
 	if first == nil || len(first.Assignment.Replicas) == 0 {
@@ -371,15 +387,22 @@ func (c *Controller) givenPartitions(req events.MorePartitions, present int32, f
 	for _, ids := range req.Assignment {
 		for _, id := range ids {
 			if !c.state.Registered(id) {
-				return nil, rowError(kafka.InvalidReplicaAssignment, "broker %d is not registered", id)
+				return nil, rowError(kafka.InvalidReplicaAssignment, "Unknown broker(s) in replica assignment: %d.", id)
 			}
 		}
 	}
 	if len(req.Assignment) != int(req.Count-present) {
-		return nil, rowError(kafka.InvalidReplicaAssignment, "%d partitions are to be added, but %d are assigned", req.Count-present, len(req.Assignment))
+		return nil, rowError(kafka.InvalidReplicaAssignment, "Increasing the number of partitions by %d but %d assignments provided.", req.Count-present, len(req.Assignment))
 	}
 	var out []zkpaths.PartitionAssignment
 	for i, ids := range req.Assignment {
+		if len(uniqueIDs(ids)) < len(ids) {
+			list := strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ", ")
+			return nil, rowError(kafka.InvalidReplicaAssignment, "Duplicate brokers not allowed in replica assignment: %s for partition id %d.", list, present+int32(i))
+		}
+		if len(ids) != factor && len(ids) > 0 {
+			return nil, rowError(kafka.InvalidReplicaAssignment, "Inconsistent replication factor between partitions, partition 0 has %d while partitions [%d] have replication factors [%d], respectively.", factor, present+int32(i), len(ids))
+		}
 		if failure := c.checkReplicas(ids, factor); failure.Error != kafka.NoError {
 			return nil, failure
 		}

@@ -277,9 +277,10 @@ func (c *Controller) readChildren(ctx context.Context, dir string) ([]string, []
 // onLeaderAndISRResponse learns which replicas are in offline log directories (spec/controller.md §7.5 step 2).
 func (c *Controller) onLeaderAndISRResponse(ctx context.Context, e events.LeaderAndISRResponse) error {
 	if e.Error != kafka.NoError {
-		c.log.WithField("broker", e.Broker).WithField("error", e.Error.String()).Error("broker refused a LeaderAndIsr")
+		c.refused(e.Broker, "a LeaderAndIsr", e.Error, nil)
 		return nil
 	}
+	c.reportRefusedPartitions(e)
 	if e.Request != nil { // answers that only tell failures: a partition without a row is well
 		for _, tp := range c.state.FailedReplicas(e.Broker) {
 			if _, failed := e.Errors[tp]; !failed && asksFor(e.Request, tp) {
@@ -315,7 +316,7 @@ func asksFor(r *control.LeaderAndISRRequest, tp kafka.TopicPartition) bool {
 
 func (c *Controller) onUpdateMetadataResponse(ctx context.Context, e events.UpdateMetadataResponse) error {
 	if e.Error != kafka.NoError {
-		c.log.WithField("broker", e.Broker).WithField("error", e.Error.String()).Error("broker refused an UpdateMetadata")
+		c.refused(e.Broker, "an UpdateMetadata", e.Error, nil)
 	}
 	if !c.confirmFarewells(e) {
 		return nil

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -54,7 +55,7 @@ func (c *Controller) loadBrokerConfigs(ctx context.Context) error {
 		}
 		c.repaired(paths[i])
 		if value, ok := config[uncleanKey]; ok {
-			allowed := value == "true"
+			allowed, _ := kafka.ParseBool(value)
 			c.configs.unclean = &allowed
 		}
 	}
@@ -183,7 +184,7 @@ func (c *Controller) topicConfigChanged(ctx context.Context, topic string) error
 		return nil
 	}
 	c.repaired(path)
-	if config[uncleanKey] != "true" {
+	if allowed, _ := kafka.ParseBool(config[uncleanKey]); !allowed {
 		return nil
 	}
 	c.log.WithField("topic", topic).Info("unclean leader elections are allowed for the topic now")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/brief"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -36,6 +37,8 @@ type Controller struct {
 
 	lastEpoch   int32 // highest epoch this process was elected with or saw
 	damage      damage
+	removed     map[string]removedTopic
+	repeats     brief.Repeats
 	damaged     []kafka.TopicPartition  // whose states were found unreadable just now
 	failures    map[string]string       // by event: the last failure told
 	again       map[events.Event]func() // looks that will be repeated, and what takes them back
@@ -113,6 +116,7 @@ func (c *Controller) HandleTogether(ctx context.Context, batch []events.Event) {
 		c.succeeded(batch)
 	}
 	c.flushDirty(ctx)
+	c.repeats.Flush(c.log)
 	c.rec.end(err)
 	c.stats.end(batch[0], c.opts.Now().Sub(start))
 }
@@ -314,6 +318,7 @@ func (c *Controller) clear() {
 	c.active, c.ready = false, false
 	c.damage, c.damaged = damage{}, nil
 	c.failures = map[string]string{}
+	c.removed = map[string]removedTopic{}
 	for _, stop := range c.again {
 		stop()
 	}

@@ -65,6 +65,11 @@ func (c *Controller) remark(path, about, reason, remedy string) {
 	}
 }
 
+// corrected reports a znode that is put right at once, so nothing is remembered.
+func (c *Controller) corrected(path, reason, remedy string) {
+	c.log.WithField("path", path).WithField("reason", reason).WithField("remedy", remedy).Warn(path + ": " + reason)
+}
+
 // settled forgets a remark.
 func (c *Controller) settled(path, about string) { delete(c.damage, remarkKey(path, about)) }
 
@@ -119,7 +124,7 @@ func (c *Controller) goneExcept(dir string, listed []string) (some bool) {
 // forgetTopic takes a topic out of memory, and all that is still to be done or
 // was reported about it.
 func (c *Controller) forgetTopic(name string) {
-	c.state.RemoveTopic(name)
+	c.state.ForgetTopic(name)
 	c.dirty.forget(name)
 	c.open.forgetTopic(name)
 	delete(c.undeletable.topics, name)

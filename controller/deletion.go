@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/brief"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -36,8 +37,10 @@ func (c *Controller) onTopicDeletion(ctx context.Context) error {
 			unknown = append(unknown, name)
 		}
 	}
-	if len(unknown) > 0 {
-		c.log.WithField("topics", unknown).Warn("deletion was asked for topics that do not exist; removing the markers")
+	// A marker that has waited, or cannot be removed, has been reported.
+	stuck := func(name string) bool { return c.damage[remarkKey(zkpaths.DeleteTopicPath(name), "deletion")] != "" }
+	if fresh := slices.DeleteFunc(slices.Clone(unknown), stuck); len(fresh) > 0 {
+		c.corrected(zkpaths.DeleteTopicPath(fresh[0]), "deletion was asked for topics that do not exist; removing the markers of "+brief.List(fresh), "check the names with topics list")
 	}
 	if !c.opts.DeleteTopics {
 		return c.deleteAll(ctx, zkpaths.DeleteTopics, append(unknown, known...))
@@ -168,11 +171,13 @@ func (c *Controller) startDeletions(ctx context.Context, names []string) error {
 	return err
 }
 
-// onStopReplicaResponse learns which replicas are deleted. A top-level error
-// counts for every replica asked for, since the answer then has no rows; in the
-// original such replicas stay in limbo (spec/controller.md §6.6).
+// onStopReplicaResponse learns which replicas are deleted. After an error of the
+// whole request they wait for their broker's next registration, as in Kafka (spec/controller.md §6.6).
 func (c *Controller) onStopReplicaResponse(ctx context.Context, e events.StopReplicaResponse) error {
 	c.confirmDeletes(e)
+	if e.Error != kafka.NoError {
+		c.refused(e.Broker, "a StopReplica", e.Error, nil)
+	}
 	var failed, deleted []statemachine.Replica
 	for _, s := range e.Request.Partitions {
 		p := c.state.Partition(s.TopicPartition)
@@ -182,14 +187,14 @@ func (c *Controller) onStopReplicaResponse(ctx context.Context, e events.StopRep
 		r := statemachine.Replica{Partition: p, Broker: e.Broker}
 		code, answered := e.Errors[s.TopicPartition]
 		switch {
-		case e.Error != kafka.NoError || code != kafka.NoError:
+		case code != kafka.NoError:
 			failed = append(failed, r)
-		case answered:
+		case answered && e.Error == kafka.NoError:
 			deleted = append(deleted, r)
 		}
 	}
 	if len(failed) > 0 {
-		c.log.WithFields(logrus.Fields{"broker": e.Broker, "error": e.Error.String(), "replicas": len(failed)}).Error("broker could not delete replicas; deletion waits for it")
+		c.log.WithFields(logrus.Fields{"broker": e.Broker, "error": e.Errors[failed[0].TopicPartition].String(), "replicas": len(failed)}).Error("broker could not delete replicas; deletion waits for it")
 		if err := c.deletionFailed(ctx, failed); err != nil {
 			return err
 		}

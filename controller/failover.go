@@ -173,7 +173,7 @@ func (c *Controller) loadTopics(ctx context.Context, names []string, failover bo
 			continue
 		}
 		t := c.addTopic(name, node, failover)
-		t.ZKVersion = nodes[i].Stat.Version
+		t.ZKVersion, t.Czxid = nodes[i].Stat.Version, nodes[i].Stat.Czxid
 		if nodes[i].Code == zkpaths.OK {
 			added = append(added, t)
 		}
@@ -236,7 +236,7 @@ func (c *Controller) giveTopicIDs(ctx context.Context, topics []*statemachine.To
 		if !t.ID.IsZero() || c.damage[zkpaths.TopicPath(t.Name)] != "" {
 			continue
 		}
-		c.state.SetTopicID(t, c.opts.UUID())
+		c.state.SetTopicID(t, c.newTopicID(t.Name))
 		given = append(given, t)
 		writes = append(writes, zkpaths.Write{Op: zkpaths.Set, Path: zkpaths.TopicPath(t.Name), Data: c.topicNode(t, asKnown), Version: t.ZKVersion})
 	}

@@ -127,7 +127,7 @@ func unavailable(s statemachine.Strategy) kafka.ErrorCode {
 func (c *Controller) electionRefused(p *statemachine.Partition, tp kafka.TopicPartition, s statemachine.Strategy) (kafka.ErrorCode, string) {
 	switch {
 	case p == nil:
-		return kafka.UnknownTopicOrPartition, "there is no such partition"
+		return kafka.UnknownTopicOrPartition, "The partition does not exist."
 	case c.state.Queued(tp.Topic):
 		return kafka.InvalidTopicException, "the topic is being deleted"
 	case !p.HasLeadership:

@@ -270,13 +270,11 @@ func (c *Controller) uncleanAllowed(path string, n zkpaths.Node) (bool, error) {
 		return c.uncleanDefault(), nil
 	}
 	c.repaired(path)
-	switch config[uncleanKey] {
-	case "":
+	if config[uncleanKey] == "" {
 		return c.uncleanDefault(), nil
-	case "true":
-		return true, nil
 	}
-	return false, nil
+	allowed, _ := kafka.ParseBool(config[uncleanKey])
+	return allowed, nil
 }
 
 // replicas makes the list of some brokers' replicas of one partition.
@@ -361,7 +359,7 @@ func (c *Controller) replicasOnline(rs []statemachine.Replica) {
 			if r.Replica(r.Broker) != statemachine.NewReplica {
 				tell = append(tell, r.Broker)
 			} else if !slices.Contains(p.Assignment.Replicas, r.Broker) {
-				c.log.WithFields(partitionFields(p.TopicPartition)).WithField("broker", r.Broker).Error("replica is not in the assignment; added in memory")
+				c.repeats.Log(c.log.WithFields(partitionFields(p.TopicPartition)).WithField("broker", r.Broker), logrus.ErrorLevel, "replica is not in the assignment; added in memory")
 				a := p.Assignment
 				a.Replicas = append(slices.Clone(a.Replicas), r.Broker)
 				p.Assignment = a

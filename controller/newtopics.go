@@ -249,10 +249,14 @@ func (c *Controller) onArmTopics(ctx context.Context) error {
 	}
 	for i, n := range nodes {
 		c.watches.unarmed = names[i+1:] // should this one fail, the others are looked at again
-		if t := c.state.Topic(names[i]); n.Code != zkpaths.NoNode && (n.Code != zkpaths.OK || n.Stat.Version != t.ZKVersion) {
-			if err := c.topicRead(ctx, names[i], n); err != nil {
-				return fmt.Errorf("topic %s: %w", names[i], err)
-			}
+		t := c.state.Topic(names[i])
+		if t == nil {
+			continue
+		}
+		if n.Code == zkpaths.OK && n.Stat.Version == t.ZKVersion && !replaced(t, n) {
+			t.Czxid = n.Stat.Czxid
+		} else if err := c.topicRead(ctx, names[i], n); err != nil {
+			return fmt.Errorf("topic %s: %w", names[i], err)
 		}
 	}
 	c.watches.unarmed = nil

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -95,7 +97,7 @@ func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassig
 		if isFatal(why) {
 			return why
 		}
-		c.log.WithFields(partitionFields(tp)).WithError(why).Error("reassignment failed, and is taken out of the znode")
+		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithError(why), logrus.ErrorLevel, "reassignment failed, and is taken out of the znode")
 		drop[tp], started[tp] = true, false
 	}
 	return nil
@@ -233,6 +235,9 @@ func (c *Controller) onAlterReassignments(ctx context.Context, e events.AlterRea
 	if err == nil {
 		for tp, why := range c.tryMoves(ctx, moves) {
 			rows[index[tp]] = events.RowError{Error: kafka.UnknownServerError, Message: why.Error()}
+			if r, ok := errors.AsType[*reassign.Refusal](why); ok {
+				rows[index[tp]] = events.RowError{Error: r.Code, Message: r.Reason}
+			}
 			if isFatal(why) {
 				err = why
 			}
@@ -334,7 +339,7 @@ func (c *Controller) resumeReassignments(ctx context.Context) error {
 		if isFatal(why) {
 			return why
 		}
-		c.log.WithFields(partitionFields(tp)).WithError(why).Error("could not go on with a reassignment; it is set aside")
+		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithError(why), logrus.ErrorLevel, "could not go on with a reassignment; it is set aside")
 	}
 	return nil
 }
@@ -428,7 +433,7 @@ func (c *Controller) restepMoves(ctx context.Context, ps []*statemachine.Partiti
 		if isFatal(why) {
 			return why
 		}
-		c.log.WithFields(partitionFields(tp)).WithError(why).Error("could not go on with a reassignment; it waits for the next broker that starts, or controller")
+		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithError(why), logrus.ErrorLevel, "could not go on with a reassignment; it waits for the next broker that starts, or controller")
 	}
 	return nil
 }
@@ -444,7 +449,7 @@ func (c *Controller) readMoved(ctx context.Context, moves []move) (map[*statemac
 
 // mayEnd tells whether a partition's move to an assignment can end, given its state.
 func (c *Controller) mayEnd(p *statemachine.Partition, a kafka.ReplicaAssignment, zk statemachine.ZKState) bool {
-	return !a.Reassigning() || (zk.Err == nil && reassign.MayEnd(c.state, p, a, zk.Leadership))
+	return !a.Reassigning() || (zk.Err == nil && !slices.ContainsFunc(a.Adding, p.Stale) && reassign.MayEnd(c.state, p, a, zk.Leadership))
 }
 
 // storeMoves is phase U: the new assignment goes into memory and, where write
@@ -452,6 +457,10 @@ func (c *Controller) mayEnd(p *statemachine.Partition, a kafka.ReplicaAssignment
 // nor the new one needs go. One topic is written once, however many of its
 // partitions move.
 func (c *Controller) storeMoves(ctx context.Context, moves []move, write func(move) bool) (stored []move, bad map[kafka.TopicPartition]error, err error) {
+	bad = map[kafka.TopicPartition]error{}
+	if moves, err = c.handOver(ctx, moves, bad); err != nil {
+		return nil, nil, err
+	}
 	want := map[*statemachine.Partition]kafka.ReplicaAssignment{}
 	var topics []*statemachine.Topic
 	listed := map[*statemachine.Topic]bool{}
@@ -477,7 +486,6 @@ func (c *Controller) storeMoves(ctx context.Context, moves []move, write func(mo
 	if err != nil {
 		return nil, nil, err
 	}
-	bad = map[kafka.TopicPartition]error{}
 	var unneeded []statemachine.Replica
 	for _, m := range moves {
 		if why := failed[m.TopicPartition.Topic]; why != nil {
@@ -489,8 +497,8 @@ func (c *Controller) storeMoves(ctx context.Context, moves []move, write func(mo
 			c.keepEnd(m.TopicPartition)
 			m.Partition.Assignment = m.want // U2
 			c.settled(zkpaths.TopicPath(m.TopicPartition.Topic), aboutMove(m.Partition))
-			c.log.WithFields(partitionFields(m.TopicPartition)).WithField("replicas", m.want.Replicas).WithField("adding", m.want.Adding).
-				WithField("removing", m.want.Removing).Info("reassignment stored")
+			c.repeats.Log(c.log.WithFields(partitionFields(m.TopicPartition)).WithField("replicas", m.want.Replicas).WithField("adding", m.want.Adding).
+				WithField("removing", m.want.Removing), logrus.InfoLevel, "reassignment stored")
 		}
 		stored = append(stored, m)
 	}
@@ -611,10 +619,13 @@ func (c *Controller) endTogether(ctx context.Context, ps []*statemachine.Partiti
 	}
 	var topics []string
 	for _, p := range ps {
+		if p.Assignment.Reassigning() {
+			continue // taken back
+		}
 		c.endMove(p.TopicPartition, p.Assignment.Replicas) // B6, B7
 		c.state.SetMoving(p.TopicPartition, false)
 		topics = append(topics, p.TopicPartition.Topic)
-		c.log.WithFields(partitionFields(p.TopicPartition)).WithField("replicas", p.Assignment.Replicas).Info("reassignment completed")
+		c.repeats.Log(c.log.WithFields(partitionFields(p.TopicPartition)).WithField("replicas", p.Assignment.Replicas), logrus.InfoLevel, "reassignment completed")
 	}
 	if err := c.flushDue(ctx); err != nil && isFatal(err) {
 		return err // others are tried again, and told then
@@ -640,6 +651,7 @@ func (c *Controller) switchToTargets(ctx context.Context, ps []*statemachine.Par
 	if err != nil {
 		return err
 	}
+	removed = slices.DeleteFunc(removed, func(r statemachine.Replica) bool { return r.Assignment.Reassigning() })
 	return c.together(func() error {
 		c.tellMetadata(c.state.BrokerIDs(), ps) // B8
 		return c.removeReplicas(ctx, removed)   // B4, B5
@@ -649,7 +661,9 @@ func (c *Controller) switchToTargets(ctx context.Context, ps []*statemachine.Par
 // leadTargets is B2 and B3: only target replicas are left, and one leads.
 func (c *Controller) leadTargets(ctx context.Context, ps []*statemachine.Partition) error {
 	var elect, bump []*statemachine.Partition
+	before := make(map[*statemachine.Partition]kafka.ReplicaAssignment, len(ps))
 	for _, p := range ps {
+		before[p] = p.Assignment
 		p.Assignment = kafka.ReplicaAssignment{Replicas: p.Assignment.Target()} // B2
 		if slices.Contains(p.Assignment.Replicas, p.Leader) && c.state.Online(p, p.Leader) {
 			bump = append(bump, p)
@@ -657,7 +671,11 @@ func (c *Controller) leadTargets(ctx context.Context, ps []*statemachine.Partiti
 			elect = append(elect, p)
 		}
 	}
-	if _, err := c.movePartitions(ctx, elect, statemachine.OnlinePartition, statemachine.ReassignElection); err != nil { // B3
+	elected, err := c.movePartitions(ctx, elect, statemachine.OnlinePartition, statemachine.ReassignElection) // B3
+	if err != nil {
+		return err
+	}
+	if err := c.takeBackUnled(ctx, elected.failures, before); err != nil {
 		return err
 	}
 	bumped, err := c.bumpEpochs(ctx, bump)
@@ -675,7 +693,7 @@ func (c *Controller) leadTargets(ctx context.Context, ps []*statemachine.Partiti
 func (c *Controller) completeMoves(ctx context.Context, ps []*statemachine.Partition) error {
 	var ready []*statemachine.Partition
 	for _, p := range ps {
-		if c.state.Moving(p.TopicPartition) && p.HasLeadership && reassign.MayEnd(c.state, p, p.Assignment, p.Leadership) {
+		if c.state.Moving(p.TopicPartition) && p.HasLeadership && c.mayEnd(p, p.Assignment, statemachine.ZKState{Leadership: p.Leadership}) {
 			ready = append(ready, p)
 		}
 	}
@@ -725,8 +743,7 @@ func (c *Controller) onReassignmentISRChange(ctx context.Context, tps []kafka.To
 		return err
 	}
 	return c.endMoves(ctx, slices.DeleteFunc(ps, func(p *statemachine.Partition) bool {
-		st := zk[p]
-		return st.Err != nil || !reassign.MayEnd(c.state, p, p.Assignment, st.Leadership)
+		return zk[p].Err != nil || !c.mayEnd(p, p.Assignment, zk[p])
 	}))
 }
 

@@ -216,8 +216,7 @@ func (c *Controller) reportPartitions(to statemachine.PartitionState, s statemac
 	for _, ch := range res.Done {
 		if ch.Unclean {
 			c.stats.unclean++
-			c.stateLog(ch.TopicPartition).WithFields(logrus.Fields{"leader": ch.Leadership.Leader, "leader_epoch": ch.Leadership.LeaderEpoch, "strategy": s.String()}).
-				Warn("unclean leader election: the leader is from outside the ISR, what it lacks of the committed records is lost")
+			c.repeats.Log(c.stateLog(ch.TopicPartition).WithFields(logrus.Fields{"leader": ch.Leadership.Leader, "leader_epoch": ch.Leadership.LeaderEpoch, "strategy": s.String()}), logrus.WarnLevel, "unclean leader election: the leader is from outside the ISR, what it lacks of the committed records is lost")
 		}
 		if c.rec.on() {
 			t := Transition{Who: ch.TopicPartition.String(), From: ch.From.String(), To: ch.To.String(), Leadership: ch.Leadership, Unclean: ch.Unclean}
@@ -266,7 +265,7 @@ func (c *Controller) reportFailures(failures []statemachine.Failure) {
 		if f.Broker != kafka.NoLeader {
 			log = log.WithField("broker", f.Broker)
 		}
-		log.WithError(f.Err).Error("state change failed")
+		c.repeats.Log(log.WithError(f.Err), logrus.ErrorLevel, "state change failed")
 	}
 	c.stats.failures += uint64(len(failures))
 }

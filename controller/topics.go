@@ -35,11 +35,7 @@ func (c *Controller) listTopics(ctx context.Context) error {
 	}
 	for _, t := range slices.Clone(c.state.Topics()) {
 		if _, ok := slices.BinarySearch(list.Children, t.Name); !ok {
-			c.log.WithField("topic", t.Name).Info("topic znode is gone; forgetting the topic")
-			if c.undeletable.topics[t.Name] {
-				c.queue.Put(events.TopicDeletion{}) // somebody deleted it for us: its marker goes
-			}
-			c.forgetTopic(t.Name)
+			c.topicRemoved(t)
 		}
 	}
 	if c.goneExcept(zkpaths.BrokerTopics, list.Children) {
@@ -143,8 +139,8 @@ func (c *Controller) rereadTopics(ctx context.Context, topics []*statemachine.To
 	}
 	var again []*statemachine.Topic
 	for i, t := range topics {
-		if nodes[i].Code == zkpaths.NoNode {
-			failed[t.Name] = nodes[i].Error(zkpaths.TopicPath(t.Name))
+		if replaced(t, nodes[i]) {
+			failed[t.Name] = zkpaths.Node{Code: zkpaths.NoNode}.Error(zkpaths.TopicPath(t.Name))
 			continue
 		}
 		node, ok := c.decodeTopic(t.Name, nodes[i])
@@ -181,6 +177,12 @@ func (c *Controller) createTopicsFound(ctx context.Context, topics []*statemachi
 	}
 	var ps []*statemachine.Partition
 	for _, t := range topics {
+		if c.resumeRemoved(t) { // it may have been restored with its states
+			if err := c.createOrAdopt(ctx, t.Partitions()); err != nil {
+				return err
+			}
+			continue
+		}
 		c.log.WithField("topic", t.Name).WithField("partitions", len(t.Partitions())).Info("new topic")
 		ps = append(ps, t.Partitions()...)
 	}
@@ -266,10 +268,13 @@ func (c *Controller) scrubbed(a kafka.ReplicaAssignment) kafka.ReplicaAssignment
 	return kafka.ReplicaAssignment{Replicas: out}
 }
 
-// onPartitionModifications looks at a topic znode that was rewritten (spec/controller.md §7.2).
+// onPartitionModifications looks at a topic znode that was rewritten or deleted (spec/controller.md §7.2).
 func (c *Controller) onPartitionModifications(ctx context.Context, topic string) error {
+	if c.state.Topic(topic) == nil && c.damage[zkpaths.TopicPath(topic)] == "" {
+		return nil // deleted; the listing finds a new one
+	}
 	n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.TopicPath(topic), true)
-	if err != nil || n.Code == zkpaths.NoNode {
+	if err != nil {
 		return err
 	}
 	return c.topicRead(ctx, topic, n)
@@ -278,15 +283,24 @@ func (c *Controller) onPartitionModifications(ctx context.Context, topic string)
 // topicRead compares a topic znode with the memory.
 func (c *Controller) topicRead(ctx context.Context, topic string, n zkpaths.Node) error {
 	t := c.state.Topic(topic)
+	if t != nil && replaced(t, n) {
+		c.topicRemoved(t)
+		if n.Code == zkpaths.OK {
+			c.queue.Put(events.TopicChange{}) // the last listing may have shown the same names
+		}
+		return nil
+	}
 	node, ok := c.decodeTopic(topic, n)
 	switch {
+	case n.Code == zkpaths.NoNode:
+		return nil
 	case !ok && t != nil:
 		t.Damaged = true
 		return nil
 	case !ok:
 		return nil
 	case t == nil:
-		return c.onTopicRepaired(ctx, topic, node, n.Stat.Version)
+		return c.onTopicRepaired(ctx, topic, node, n.Stat)
 	}
 	if len(node.Partitions) == 0 && len(t.Partitions()) > 0 && !c.state.Queued(topic) { // no tool takes partitions away
 		t.Damaged = true
@@ -294,7 +308,7 @@ func (c *Controller) topicRead(ctx context.Context, topic string, n zkpaths.Node
 		return nil
 	}
 	repaired := t.Damaged
-	t.Damaged, t.ZKVersion = false, n.Stat.Version
+	t.Damaged, t.ZKVersion, t.Czxid = false, n.Stat.Version, n.Stat.Czxid
 	var added []zkpaths.PartitionAssignment
 	for _, p := range node.Partitions {
 		if known := c.state.Partition(kafka.TopicPartition{Topic: topic, Partition: p.Partition}); known == nil || len(known.Assignment.Replicas) == 0 {
@@ -346,12 +360,13 @@ func (c *Controller) createOrAdopt(ctx context.Context, ps []*statemachine.Parti
 }
 
 // onTopicRepaired takes up a topic that was unreadable when it was found.
-func (c *Controller) onTopicRepaired(ctx context.Context, topic string, node zkpaths.Topic, version int32) error {
+func (c *Controller) onTopicRepaired(ctx context.Context, topic string, node zkpaths.Topic, stat zkpaths.Stat) error {
 	t := c.addTopic(topic, node, true)
-	t.ZKVersion = version
+	t.ZKVersion, t.Czxid = stat.Version, stat.Czxid
 	if err := c.giveTopicIDs(ctx, []*statemachine.Topic{t}); err != nil {
 		return err
 	}
+	c.resumeRemoved(t)
 	c.queue.Put(events.TopicDeletion{}) // its marker, if it has one, has waited
 	if err := c.createOrAdopt(ctx, t.Partitions()); err != nil {
 		return err
@@ -407,7 +422,7 @@ func (c *Controller) keepTopicID(ctx context.Context, t *statemachine.Topic, nod
 			"put the old id back; brokers refuse the partitions under the new one")
 		return nil
 	}
-	c.log.WithField("topic", t.Name).WithField("topic_id", t.ID.String()).Error("the topic znode lost its topic_id; putting it back")
+	c.corrected(path, "the topic znode lost its topic_id "+t.ID.String()+"; putting it back", "update the tool that wrote it: it must keep the fields that it does not know")
 	node.ID, node.Version = t.ID, 3
 	w := []zkpaths.Write{{Op: zkpaths.Set, Path: path, Data: zkpaths.EncodeTopic(node), Version: t.ZKVersion}}
 	out, err := c.write(ctx, w)
@@ -428,7 +443,7 @@ func (c *Controller) refusePartitions(ctx context.Context, t *statemachine.Topic
 	if len(added) == 0 {
 		return nil
 	}
-	c.log.WithField("topic", t.Name).WithField("partitions", len(added)).Warn("partitions were added to a topic that is being deleted; putting its assignment back")
+	c.corrected(zkpaths.TopicPath(t.Name), "partitions were added to a topic that is being deleted; putting its assignment back", "wait until it is gone, then create it again")
 	list, err := c.readOne(ctx, zkpaths.GetChildren, zkpaths.PartitionsPath(t.Name), false)
 	if err != nil {
 		return err

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
@@ -260,7 +262,7 @@ func (c *Controller) onConfirmTimeout(ctx context.Context) error {
 			continue
 		}
 		ids := slices.Sorted(maps.Keys(c.open.deletes[tp]))
-		c.log.WithFields(partitionFields(tp)).WithField("brokers", ids).Warn("brokers have not confirmed that they deleted replicas that left; the move ends without them")
+		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithField("brokers", ids), logrus.WarnLevel, "brokers have not confirmed that they deleted replicas that left; the move ends without them")
 		for _, id := range ids {
 			c.confirmed(tp, id)
 		}
@@ -271,7 +273,7 @@ func (c *Controller) onConfirmTimeout(ctx context.Context) error {
 			more = true
 			continue
 		}
-		c.log.WithField("topic", topic).WithField("brokers", slices.Sorted(maps.Keys(f.brokers))).Warn("brokers have not confirmed that the topic is gone; it is deleted without them")
+		c.repeats.Log(c.log.WithField("topic", topic).WithField("brokers", slices.Sorted(maps.Keys(f.brokers))), logrus.WarnLevel, "brokers have not confirmed that the topic is gone; it is deleted without them")
 		delete(c.open.topics, topic)
 		all = true
 	}

@@ -3,6 +3,7 @@ package listeners
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -66,7 +67,7 @@ var Paths = []Path{
 	row(zkpaths.BrokerIDs, Children, children, active, events.BrokerChange{}),
 	{zkpaths.BrokerIDs + "/{broker}", Data, changed, events.BrokerModifications{}.Name(), active, brokerData},
 	row(zkpaths.BrokerTopics, Children, children, active, events.TopicChange{}),
-	{zkpaths.BrokerTopics + "/{topic}", Data, changed, events.PartitionModifications{}.Name(), active, topicData},
+	{zkpaths.BrokerTopics + "/{topic}", Data, slices.Concat(changed, deleted), events.PartitionModifications{}.Name(), active, topicData},
 	{zkpaths.BrokerTopics + "/{topic}/partitions/{partition}/state", Data, changed, events.PartitionReassignmentISRChange{}.Name(),
 		"while the partition moves, below 2.7-IV2", stateData},
 	row(zkpaths.DeleteTopics, Children, children, active, events.TopicDeletion{}),
@@ -101,7 +102,7 @@ func stateData(path string) (events.Event, bool) {
 }
 
 // Event gives the event that a notice becomes, or false if it means nothing to
-// a controller: a path that is not watched, a registration or a topic that
+// a controller: a path that is not watched, a registration that
 // went (its parent's children tell), a type that the watch is not for.
 func Event(n zkpaths.Notice) (events.Event, bool) {
 	for i := range Paths {

@@ -45,8 +45,8 @@ func TestEvent(t *testing.T) {
 
 		"/brokers/topics":                                  {events.TopicChange{}, events.TopicChange{}, nil, events.TopicChange{}},
 		"/brokers/topics/":                                 {},
-		"/brokers/topics/or-d.ers_":                        {nil, nil, events.PartitionModifications{Topic: "or-d.ers_"}, nil},
-		"/brokers/topics/partitions":                       {nil, nil, events.PartitionModifications{Topic: "partitions"}, nil},
+		"/brokers/topics/or-d.ers_":                        {nil, events.PartitionModifications{Topic: "or-d.ers_"}, events.PartitionModifications{Topic: "or-d.ers_"}, nil},
+		"/brokers/topics/partitions":                       {nil, events.PartitionModifications{Topic: "partitions"}, events.PartitionModifications{Topic: "partitions"}, nil},
 		"/brokers/topics/or-d.ers_/partitions":             {},
 		"/brokers/topics/or-d.ers_/partitions/3":           {},
 		"/brokers/topics/or-d.ers_/partitions/3/state":     {nil, nil, events.PartitionReassignmentISRChange{Partition: orders3}, nil},

@@ -39,8 +39,12 @@ type Topic struct {
 	// Damaged: its znode cannot be read now, so memory has the last known
 	// assignment, and the znode is not to be written.
 	Damaged   bool
-	ZKVersion int32        // of its znode, as last read or written
-	parts     []*Partition // sorted by number
+	ZKVersion int32 // of its znode, as last read or written
+	Czxid     int64 // of its znode; 0 until it has been read
+	// UsedEpochs is the number of leader epochs that brokers have seen of an earlier
+	// topic of this name, whose replicas they still have. New states begin above them.
+	UsedEpochs int32
+	parts      []*Partition // sorted by number
 }
 
 // Partition is one partition as the controller knows it.
@@ -285,7 +289,7 @@ func (c *Context) RemoveTopic(name string) {
 		i, _ := c.searchTopic(name)
 		c.sorted = slices.Delete(c.sorted, i, i+1)
 	}
-	t.Known, t.Damaged, t.ZKVersion = false, false, 0
+	t.Known, t.Damaged, t.ZKVersion, t.Czxid, t.UsedEpochs = false, false, 0, 0, 0
 	kept := t.parts[:0:0]
 	for _, p := range t.parts {
 		p.Assigned, p.Assignment = false, kafka.ReplicaAssignment{}

@@ -114,7 +114,7 @@ func (c *Context) firstLeader(change PartitionChange) (PartitionChange, bool) {
 		return change, false
 	}
 	change.Leadership = &kafka.Leadership{
-		LeaderAndISR:    kafka.LeaderAndISR{Leader: live[0], LeaderEpoch: kafka.InitialLeaderEpoch, ISR: live},
+		LeaderAndISR:    kafka.LeaderAndISR{Leader: live[0], LeaderEpoch: kafka.InitialLeaderEpoch + change.Topic.UsedEpochs, ISR: live},
 		ControllerEpoch: c.Epoch,
 	}
 	change.Recipients, change.IsNew = live, true
@@ -159,6 +159,7 @@ func (c *Context) planElection(plan *PartitionPlan, change PartitionChange, zk Z
 		plan.fail(p, change.To, fmt.Errorf("%w: no replica of %v can be elected (%s election, ISR %v)", ErrStateChange, p.Assignment.Replicas, s, zk.ISR))
 		return
 	}
+	e.Leadership.ISR = p.withoutStale(e.Leadership)
 	change.Leadership = &kafka.Leadership{LeaderAndISR: e.Leadership, ControllerEpoch: c.Epoch}
 	change.Recipients, change.Unclean = e.Recipients, e.Unclean
 	plan.add(change, SetState(p.TopicPartition, *change.Leadership, zk.ZKVersion))
@@ -223,8 +224,8 @@ func (c *Context) CommitPartitions(done []PartitionChange) {
 	}
 }
 
-// PlanBumps raises the leader epochs of ps, leader and ISR staying as they are
-// (phases A1 and B3 of a reassignment).
+// PlanBumps raises the leader epochs of ps, and takes stale members out of their
+// ISRs (phases A1 and B3 of a reassignment).
 func (c *Context) PlanBumps(ps []*Partition, zk map[*Partition]ZKState) *PartitionPlan {
 	plan := &PartitionPlan{}
 	for _, p := range ps {
@@ -234,6 +235,7 @@ func (c *Context) PlanBumps(ps []*Partition, zk map[*Partition]ZKState) *Partiti
 			continue
 		}
 		next := st.Leadership
+		next.ISR = p.withoutStale(next.LeaderAndISR)
 		next.LeaderEpoch++
 		next.ControllerEpoch = c.Epoch
 		plan.add(PartitionChange{Partition: p, From: p.State, To: p.State, Leadership: &next}, SetState(p.TopicPartition, next, st.ZKVersion))

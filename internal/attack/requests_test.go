@@ -3,8 +3,10 @@ package attack
 import (
 	"fmt"
 	"math"
+	"slices"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -47,5 +49,36 @@ func TestMillionsOfPartitions(t *testing.T) {
 	a.pass("partitions that are too many")
 	if !answered {
 		t.Error("no answer")
+	}
+}
+
+func TestCollidingNamesInOneRequest(t *testing.T) {
+	a := start(t, kafka.V3_9IV0, false)
+	var got []kafka.ErrorCode
+	a.w.Active().Put(events.CreateTopics{
+		Topics: []events.NewTopic{{Name: "net.in", Partitions: 1, ReplicationFactor: 1}, {Name: "net_in", Partitions: 1, ReplicationFactor: 1}},
+		Reply:  func(rows []events.NewTopicResult) { got = []kafka.ErrorCode{rows[0].Error, rows[1].Error} }})
+	a.pass("two names that collide")
+	if want := []kafka.ErrorCode{kafka.NoError, kafka.InvalidTopicException}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// A broker that still has an earlier topic's replicas refuses the new ones by id or
+// by epoch. The same code for an epoch that is merely repeated is no news.
+func TestRefusedPartitionsAreReported(t *testing.T) {
+	for _, c := range []struct {
+		code  kafka.ErrorCode
+		isNew bool
+		lines int
+	}{{kafka.InconsistentTopicID, false, 1}, {kafka.StaleControllerEpoch, true, 1}, {kafka.StaleControllerEpoch, false, 0}} {
+		a := start(t, kafka.V3_9IV0, false)
+		p := &control.PartitionState{TopicPartition: kafka.TopicPartition{Topic: "h0"}, IsNew: c.isNew}
+		a.w.Active().Put(events.LeaderAndISRResponse{Broker: 2, Request: &control.LeaderAndISRRequest{Partitions: []*control.PartitionState{p}},
+			Errors: map[kafka.TopicPartition]kafka.ErrorCode{p.TopicPartition: c.code}})
+		a.pass("a refusal")
+		if n := a.lines("replicas of an earlier topic"); n != c.lines {
+			t.Errorf("%+v: reported %d times", c, n)
+		}
 	}
 }

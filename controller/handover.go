@@ -1,0 +1,65 @@
+package controller
+
+import (
+	"context"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+// handOver prepares moves that give up replicas of an earlier move at once: none of
+// those may lead, or be the last in sync. It decides by the state znodes, since
+// leaders announce their ISR changes seconds later. It returns the moves that may
+// go on, and puts the refusals of the others into bad.
+func (c *Controller) handOver(ctx context.Context, moves []move, bad map[kafka.TopicPartition]error) ([]move, error) {
+	var ps []*statemachine.Partition
+	kept := map[*statemachine.Partition][]kafka.BrokerID{}
+	for _, m := range moves {
+		if len(kafka.Without(m.Assignment.Replicas, m.want.Replicas)) > 0 {
+			ps, kept[m.Partition] = append(ps, m.Partition), m.want.Replicas
+		}
+	}
+	for round := 0; len(ps) > 0 && round < maxRetries; round++ {
+		zk, err := c.readStates(ctx, ps, false)
+		if err != nil {
+			return nil, err
+		}
+		plan := c.state.PlanHandOvers(ps, zk, kept)
+		out, err := c.write(ctx, plan.Writes)
+		if err != nil {
+			return nil, err
+		}
+		res := plan.Settle(out)
+		c.state.CommitPartitions(res.Done)
+		c.announce(res.Done)
+		c.send()
+		c.reportPartitions(statemachine.OnlinePartition, statemachine.ReassignElection, statemachine.PartitionResult{Done: res.Done})
+		for _, f := range res.Failures {
+			bad[f.Partition] = &reassign.Refusal{Code: kafka.InvalidReplicaAssignment, Reason: f.Err.Error()}
+		}
+		ps = res.Retry
+	}
+	for _, p := range ps {
+		bad[p.TopicPartition] = errOutwritten
+	}
+	return slices.DeleteFunc(slices.Clone(moves), func(m move) bool { return bad[m.TopicPartition] != nil }), nil
+}
+
+// takeBackUnled restores the assignments of moves whose election in B3 failed
+// because the target left the ISR after it was seen there. The old replicas then
+// have the only complete logs, so the move goes on waiting.
+func (c *Controller) takeBackUnled(ctx context.Context, failures []statemachine.Failure, before map[*statemachine.Partition]kafka.ReplicaAssignment) error {
+	ps := make([]*statemachine.Partition, len(failures))
+	for i, f := range failures {
+		ps[i] = c.state.Partition(f.Partition)
+	}
+	zk, err := c.readStates(ctx, ps, c.watchesStates())
+	for _, p := range ps {
+		if err != nil || c.state.Online(p, zk[p].Leader) || !c.mayEnd(p, before[p], zk[p]) {
+			p.Assignment = before[p]
+		}
+	}
+	return err
+}

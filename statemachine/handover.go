@@ -1,0 +1,53 @@
+package statemachine
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Stale reports whether a broker's place in the partition's ISR is left over from
+// a replica that was deleted. A leader that writes its own ISR can add a follower
+// at the moment when the controller has that follower delete its log.
+func (p *Partition) Stale(id kafka.BrokerID) bool {
+	return p.Replica(id) == NonExistentReplica &&
+		(!slices.Contains(p.Assignment.Replicas, id) || slices.Contains(p.Assignment.Adding, id))
+}
+
+// withoutStale returns the ISR of l without stale members. The leader stays, and
+// an ISR never becomes empty.
+func (p *Partition) withoutStale(l kafka.LeaderAndISR) []kafka.BrokerID {
+	if isr := filter(l.ISR, func(id kafka.BrokerID) bool { return id == l.Leader || !p.Stale(id) }); len(isr) > 0 {
+		return isr
+	}
+	return l.ISR
+}
+
+// PlanHandOvers moves leadership from replicas that are about to be deleted to the
+// first live in-sync replica among those kept. A partition fails if its state shows
+// that the kept replicas may lack acknowledged records.
+func (c *Context) PlanHandOvers(ps []*Partition, zk map[*Partition]ZKState, kept map[*Partition][]kafka.BrokerID) *PartitionPlan {
+	plan := &PartitionPlan{}
+	for _, p := range ps {
+		st := zk[p]
+		if err := c.readable(st); err != nil {
+			plan.fail(p, p.State, err)
+			continue
+		}
+		inSync := filter(kept[p], func(id kafka.BrokerID) bool { return slices.Contains(st.ISR, id) && !p.Stale(id) })
+		leader, found := first(inSync, func(id kafka.BrokerID) bool { return c.Online(p, id) })
+		switch {
+		case slices.Contains(kept[p], st.Leader):
+		case found:
+			next := st.Leadership
+			next.Leader, next.ControllerEpoch = leader, c.Epoch
+			next.LeaderEpoch++
+			plan.add(PartitionChange{Partition: p, From: p.State, To: OnlinePartition, Leadership: &next, Recipients: p.Assignment.Replicas},
+				SetState(p.TopicPartition, next, st.ZKVersion))
+		case len(inSync) == 0 || c.Online(p, st.Leader):
+			plan.fail(p, p.State, fmt.Errorf("it would remove every live in-sync replica (ISR %v, replicas kept %v)", st.ISR, kept[p]))
+		}
+	}
+	return plan
+}
