@@ -19,8 +19,9 @@ image-binary: ## the same for the container image: Linux, whatever this system i
 	CGO_ENABLED=0 GOOS=linux $(GO) build -trimpath -o bin/linux/zkcontroller ./cmd/zkcontroller
 
 .PHONY: quick
-quick: ## unit and case tests, seconds
-	$(GO) test -short $$($(GO) list ./... | grep -v /internal/realtests)
+quick: ## decisions, scenarios, cases and simulation: under a minute once compiled
+	$(GO) test -short . ./kafka ./zkpaths ./control ./statemachine ./reassign ./deletion ./isrnotify ./listeners \
+		./controller ./config ./brokers ./sim ./internal/spec ./internal/attack
 
 .PHONY: test
 test: ## everything CI runs: real servers, race, fuzz, lint, the judges in short form
