@@ -8,27 +8,23 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/configchanges"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-const (
-	// configChangeKept is how long brokers leave an announcement of a changed
-	// configuration, as Kafka's do.
-	configChangeKept = 15 * time.Minute
-	// configRetry is how long to wait after a look that failed.
-	configRetry = time.Second
-)
+// configRetry is how long to wait after a poll that failed.
+const configRetry = time.Second
 
 // configWatch follows /config/changes for one broker with logs: it tells the
 // broker which topics to read again, or what was changed for the broker itself, and
 // removes what is old (Kafka's ZkNodeChangeNotificationListener).
 type configWatch struct {
 	news chan struct{} // has one token when the children may have changed
-	last int64         // the highest sequence number that was looked at
+	feed configchanges.Feed
 }
 
-func newConfigWatch() *configWatch { return &configWatch{news: make(chan struct{}, 1), last: -1} }
+func newConfigWatch() *configWatch { return &configWatch{news: make(chan struct{}, 1)} }
 
 // notice is called for every watch that fires; it does not block.
 func (w *configWatch) notice(n zkpaths.Notice) {
@@ -52,17 +48,12 @@ func (e *emulated) watchConfigs() {
 			if err != nil {
 				return
 			}
-			again, err := e.look(e.ctx, s)
-			switch {
-			case err != nil: // the session may be over, though nobody has opened the next
-				if e.ctx.Err() == nil {
-					e.log.WithError(err).Debug("changed configurations")
-				}
-				pause(e.ctx, configRetry)
-			case again:
-				pause(e.ctx, configRetry)
-			default:
+			err = e.configs.feed.Poll(e.ctx, s.Session, time.Now(), func(changes []zkpaths.ConfigChange) error { return e.applyChanges(e.ctx, s, changes) })
+			if err == nil {
 				e.configs.wait(e.ctx, s)
+			} else if e.ctx.Err() == nil { // the session may be over, though nobody has opened the next
+				e.log.WithError(err).Debug("changed configurations")
+				pause(e.ctx, configRetry)
 			}
 		}
 	})
@@ -87,52 +78,20 @@ func (w *configWatch) wait(ctx context.Context, s *zkSession) {
 	}
 }
 
-// look lists the announcements, arms the watch, and follows those that are new.
-// again says that the node is not there yet, so that nothing watches it.
-func (e *emulated) look(ctx context.Context, s *zkSession) (again bool, err error) {
-	w := e.configs
-	nodes, err := s.Session.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: zkpaths.ConfigChanges, Watch: true}})
-	if err != nil {
-		return false, err
-	}
-	if nodes[0].Code == zkpaths.NoNode {
-		return true, nil
-	}
-	if err := nodes[0].Error(zkpaths.ConfigChanges); err != nil {
-		return false, err
-	}
-	var paths []string
-	var reads []zkpaths.Read
-	last := w.last
-	for _, name := range nodes[0].Children {
-		path := zkpaths.ConfigChangePath(name)
-		n, ok := zkpaths.SequenceNumber(path, zkpaths.ConfigChangePrefix)
-		if !ok || int64(n) <= w.last {
-			continue
-		}
-		last = max(last, int64(n))
-		paths = append(paths, path)
-		reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: path})
-	}
-	if len(reads) == 0 {
-		return false, nil
-	}
-	if nodes, err = s.Session.Read(ctx, reads); err != nil {
-		return false, err
-	}
-	topics, ours := changed(paths, nodes, e.plan.Broker.ID)
+// applyChanges tells the broker of the changes that concern it.
+func (e *emulated) applyChanges(ctx context.Context, s *zkSession, changes []zkpaths.ConfigChange) error {
+	topics, ours := changed(changes, e.plan.Broker.ID)
 	if ours {
 		d, err := e.readDefaults(ctx, s)
 		if err != nil {
-			return false, err
+			return err
 		}
 		e.node.Post(d)
 	}
-	w.last = last
 	if len(topics) > 0 {
 		e.node.Post(brokers.TopicConfigsChanged{Topics: topics})
 	}
-	return false, w.purge(ctx, s, paths, nodes)
+	return nil
 }
 
 // takeDefaults lets the broker begin with what was changed at run time.
@@ -177,17 +136,9 @@ func (e *emulated) readDefaults(ctx context.Context, z interface {
 	return brokers.DefaultsChanged{Topic: logs.Topic, Fetchers: logs.Fetchers}, nil
 }
 
-// changed gives the topics that announcements name, and whether one names a broker
-// or all of them. One that cannot be read hurts only itself.
-func changed(paths []string, nodes []zkpaths.Node, self kafka.BrokerID) (topics []string, ours bool) {
-	for i, n := range nodes {
-		if n.Code != zkpaths.OK {
-			continue
-		}
-		c, err := zkpaths.DecodeConfigChange(paths[i], n.Data)
-		if err != nil {
-			continue
-		}
+// changed returns the topics that changes name, and whether one names this broker or all.
+func changed(changes []zkpaths.ConfigChange, self kafka.BrokerID) (topics []string, ours bool) {
+	for _, c := range changes {
 		kind, name, _ := strings.Cut(c.EntityPath, "/")
 		switch {
 		case kind == "brokers":
@@ -199,22 +150,4 @@ func changed(paths []string, nodes []zkpaths.Node, self kafka.BrokerID) (topics 
 		}
 	}
 	return topics, ours
-}
-
-// purge removes the announcements that everybody must have seen.
-func (w *configWatch) purge(ctx context.Context, s *zkSession, paths []string, nodes []zkpaths.Node) error {
-	old := time.Now().Add(-configChangeKept).UnixMilli()
-	var writes []zkpaths.Write
-	for i, n := range nodes {
-		if n.Code == zkpaths.OK && n.Stat.Mtime < old {
-			writes = append(writes, zkpaths.Write{Op: zkpaths.Delete, Path: paths[i], Version: n.Stat.Version})
-		}
-	}
-	if len(writes) == 0 {
-		return nil
-	}
-	if _, err := s.Session.Write(ctx, zkpaths.Unfenced, writes); err != nil {
-		return fmt.Errorf("remove old announcements below %s: %w", zkpaths.ConfigChanges, err)
-	}
-	return nil // others may have removed them first
 }
