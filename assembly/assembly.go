@@ -30,6 +30,8 @@ type (
 	Error = cluster.Error
 	// Kind sorts errors by who can help.
 	Kind = cluster.Kind
+	// LeadershipChange is a change of a leader or an ISR that the controller decided.
+	LeadershipChange = cluster.LeadershipChange
 	// Listener is a PLAINTEXT port of a controller.
 	Listener = cluster.Listener
 	// Memory is a network inside this process.

@@ -46,7 +46,7 @@ func adminPort(address string, shown cluster.Shown, log logrus.FieldLogger) (net
 		}
 		return nil
 	}
-	return serveHTTP(address, log, all, p, map[string]http.HandlerFunc{"POST /fault": faultHandler(host)})
+	return serveHTTP(address, log, all, p, map[string]http.HandlerFunc{"POST /fault": faultHandler(shown.Fault)})
 }
 
 // together is several collectors as one, whose set of metrics may change.
@@ -62,7 +62,7 @@ func (t together) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-func faultHandler(host *brokers.Host) http.HandlerFunc {
+func faultHandler(apply func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var req brokers.FaultRequest
 		d := json.NewDecoder(io.LimitReader(r.Body, 1<<20))
@@ -73,7 +73,7 @@ func faultHandler(host *brokers.Host) http.HandlerFunc {
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), 30*time.Second)
 		defer cancel()
-		resp, err := host.Fault(ctx, req)
+		resp, err := apply(ctx, req)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return

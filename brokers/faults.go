@@ -237,7 +237,10 @@ func (b *Broker) revive(now time.Time) error {
 // cutFromController tells whether a fault keeps a broker from the controller, who
 // has this id.
 func (b *Broker) cutFromController(id kafka.BrokerID) bool {
-	return b.faults.cut[id] || b.opts.ControllerPeer != nil && b.faults.cut[*b.opts.ControllerPeer]
+	if b.opts.ControllerPeer != nil {
+		id = *b.opts.ControllerPeer
+	}
+	return b.faults.cut[id]
 }
 
 func (b *Broker) misbehave(now time.Time, f fault) error {

@@ -75,7 +75,8 @@ type Options struct {
 	RegisterRetry      time.Duration // between them: 1 s
 	ControlledShutdown ControlledShutdownOptions
 	// ControllerPeer is the id by which the fault cut means the controller, whichever
-	// broker that is at the time. Nil: none.
+	// broker that is at the time; a cut from that broker then stops replication alone.
+	// Nil: the controller's own id.
 	ControllerPeer *kafka.BrokerID
 
 	// Logs makes the broker keep records and copy them. Nil: it has none, and

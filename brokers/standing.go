@@ -39,8 +39,9 @@ func (n *Node) Standing() (Standing, error) {
 
 // Service is how far a broker serves what it leads.
 type Service struct {
-	Led    int // partitions it leads, knows to lead, and can take records for
-	Behind int // of these, partitions that wait for a live follower or for their high watermark
+	Led    int   // partitions it leads, knows to lead, and can take records for
+	Behind int   // of these, partitions that wait for a live follower or for their high watermark
+	Lag    int64 // records that the followers of those have yet to fetch
 	// Example is one of those, and what it waits for; "" if there is none.
 	Example string
 }
@@ -76,6 +77,11 @@ func (e look) apply(b *Broker, _ time.Time) {
 		s.Led++
 		if why := p.waitsFor(b.opts.ID, e.live); why != "" {
 			s.Behind++
+			for _, id := range p.assignment.Replicas {
+				if r := p.remote(id); r != nil {
+					s.Lag += max(p.epochStart-r.end, 0)
+				}
+			}
 			s.Example = fmt.Sprintf("%s: %s", tp, why)
 		}
 	}

@@ -1,7 +1,6 @@
 package zktest_test
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -116,8 +115,10 @@ func nodes(m *kmsg.MetadataResponse) (ids []int32) {
 
 // The controller is one of the brokers; when that one is killed, another is. The
 // address of Controller leads to it all the time.
-func TestControllerIsABroker(t *testing.T) {
-	c := zktest.StartCluster(t, zktest.Topic("t", 3, 3))
+func TestControllerIsABroker(t *testing.T) { synctest.Test(t, controllerIsABroker) }
+
+func controllerIsABroker(t *testing.T) {
+	c := zktest.StartCluster(t, zktest.InMemory(), zktest.Topic("t", 3, 3))
 	ctx := t.Context()
 	for _, at := range append(c.Bootstrap(), c.Controller()) {
 		if m := metadata(t, c, at); !slices.Equal(nodes(m), []int32{1, 2, 3}) || m.ControllerID != 1 {
@@ -141,12 +142,16 @@ func TestControllerIsABroker(t *testing.T) {
 		t.Errorf("after the kill: nodes %v, controller %d", nodes(m), m.ControllerID)
 	}
 	for id := kafka.BrokerID(2); id <= 3; id++ { // nobody is left
-		if err := c.Kill(ctx, id); err != nil {
-			t.Fatal(err)
-		}
+		check(t, c.Kill(ctx, id))
+		check(t, c.Await(ctx, func() bool { p, _ := c.Partition("t", 0); return slices.Equal(p.ISR, []kafka.BrokerID{3}) }))
 	}
-	if err := c.Restart(ctx, 3); err != nil {
-		t.Fatal(err)
+	if m := metadata(t, c, c.Controller()); m.ControllerID != 1000 || len(m.Topics) != 2 {
+		t.Errorf("without brokers: controller %d, %d topics", m.ControllerID, len(m.Topics))
+	}
+	check(t, c.Await(ctx, func() bool { return c.Leader("t", 0) == kafka.NoLeader }))
+	check(t, c.Restart(ctx, 3))
+	if m := metadata(t, c, c.Controller()); !slices.Equal(nodes(m), []int32{3}) || m.ControllerID != 3 {
+		t.Errorf("after the restart: nodes %v, controller %d", nodes(m), m.ControllerID)
 	}
 	if err := c.Await(ctx, func() bool { return c.Leader("t", 0) == 3 || c.Leader("t", 1) == 3 || c.Leader("t", 2) == 3 }); err != nil {
 		t.Fatal("the last one to come back does not lead: ", err)
@@ -160,11 +165,7 @@ func TestCutFromTheController(t *testing.T) {
 	if err := c.Cut(ctx, 2, 1000); err != nil {
 		t.Fatal(err)
 	}
-	bounded, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
-	defer cancel()
-	if err := c.CreateTopic(bounded, "unheard", 1, 1); err == nil {
-		t.Error("a broker that the controller cannot reach knows a new topic")
-	}
+	check(t, c.CreateTopic(ctx, "unheard", 1, 1))
 	if got := metadata(t, c, c.Bootstrap()[1], "unheard").Topics[0].ErrorCode; kafka.ErrorCode(got) != kafka.UnknownTopicOrPartition {
 		t.Errorf("it answers %v", kafka.ErrorCode(got))
 	}

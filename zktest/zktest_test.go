@@ -216,6 +216,7 @@ func TestBadOptions(t *testing.T) {
 	for want, o := range map[string][]zktest.Option{
 		"another Address": {zktest.Address(taken.Connect())},
 		"broker id":       {zktest.BrokerIDs(1, 1)},
+		"at least one":    {zktest.Brokers(0)},
 		"Release":         {zktest.Release("7.7")},
 		"replication":     {zktest.Topic("t", 1, 9)},
 		"one of the two":  {zktest.InMemory(), zktest.Address(taken.Connect())},

@@ -25,6 +25,8 @@ type AdminPort func(address string, shown Shown, log logrus.FieldLogger) (at net
 type Shown struct {
 	Controller *Vitals       // nil: there is none in this process
 	Brokers    *brokers.Host // nil: there are none
+	// Fault applies a fault to one of Brokers.
+	Fault func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)
 }
 
 // open is the port; "" is none. stop may be called in any case.
@@ -43,7 +45,8 @@ func (a AdminPort) open(address string, shown Shown, log logrus.FieldLogger) (at
 }
 
 // Vitals are the figures of the controller in this process: of several candidates,
-// those of the one in charge.
+// those of the one in charge. Counters are sums over all, so that a failover does
+// not set them back.
 type Vitals struct{ all []*process }
 
 // present is the candidate in charge, or the first where none is.
@@ -71,6 +74,12 @@ func (v *Vitals) Gauges(ctx context.Context) (g controller.Gauges, ok bool) {
 	p.queue.Put(events.Inspect{Look: func() { answer <- p.controller.Gauges() }})
 	select {
 	case g = <-answer:
+		for _, other := range v.all {
+			if past := other.resigned.Load(); other != p && past != nil {
+				g.UncleanElections += past.UncleanElections
+				g.Failures += past.Failures
+			}
+		}
 		return g, true
 	case <-ctx.Done():
 		return g, false
@@ -84,7 +93,20 @@ func (v *Vitals) Waiting() (events int, oldest time.Duration) {
 }
 
 // Events are the sums over all events.
-func (v *Vitals) Events() controller.Stats { return v.present().controller.Stats() }
+func (v *Vitals) Events() controller.Stats {
+	sum := controller.Stats{State: v.present().controller.Stats().State, Events: map[string]controller.EventStats{}}
+	for _, p := range v.all {
+		s := p.controller.Stats()
+		sum.QueueTime += s.QueueTime
+		sum.QueueCount += s.QueueCount
+		for name, e := range s.Events {
+			past := sum.Events[name]
+			e.Count, e.Total, e.Max = e.Count+past.Count, e.Total+past.Total, max(e.Max, past.Max)
+			sum.Events[name] = e
+		}
+	}
+	return sum
+}
 
 // Channels are the figures of the ways to brokers.
 func (v *Vitals) Channels() dispatch.Stats { return v.present().dispatcher.Stats() }
@@ -92,7 +114,13 @@ func (v *Vitals) Channels() dispatch.Stats { return v.present().dispatcher.Stats
 // ZooKeeper has the figures of all sessions so far, and the state of the present one.
 func (v *Vitals) ZooKeeper() (zkstore.Stats, zkstore.State) {
 	p := v.present()
-	return p.zkStats(), p.session.Load().State()
+	sum := p.zkStats()
+	for _, other := range v.all {
+		if other != p {
+			sum = sumStats(other.zkStats(), sum)
+		}
+	}
+	return sum, p.session.Load().State()
 }
 
 // Snapshot is the state of one broker.

@@ -44,9 +44,7 @@ type BrokersOptions struct {
 	Beside *Controller
 	// candidates makes each broker a candidate, in place of Candidate; nil: none is.
 	candidates func(kafka.BrokerID) ControllerOptions
-	// mayEnter tells whether the candidate of a registered broker may take part
-	// already; nil: it may.
-	mayEnter func(kafka.BrokerID) bool
+	handover   *handover // of those candidates
 	// LogMemory is what the logs of all these brokers may hold in memory, in equal
 	// shares, in bytes: 0 is brokers.DefaultMemoryBytes, -1 no bound.
 	LogMemory int64
@@ -106,7 +104,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 			return nil, fmt.Errorf("broker %d: %w", p.Broker.ID, err)
 		}
 	}
-	shown := Shown{Brokers: b.host}
+	shown := Shown{Brokers: b.host, Fault: b.Fault}
 	if all := b.processes(); len(all) > 0 {
 		shown.Controller = &Vitals{all}
 	}
@@ -127,6 +125,9 @@ func (b *Brokers) processes() []*process {
 	var all []*process
 	for _, c := range b.candidates() {
 		all = append(all, &c.process)
+	}
+	if b.o.handover != nil {
+		all = append(all, &b.o.handover.reserve.process)
 	}
 	return all
 }
@@ -185,6 +186,9 @@ func (b *Brokers) add(ctx context.Context, p BrokerOptions) error {
 	if err == nil && o != nil {
 		e.candidate, err = newCandidate(ctx, *o)
 	}
+	if err == nil && b.o.handover != nil {
+		b.o.handover.add(e.candidate)
+	}
 	if err == nil {
 		err = e.serve()
 	}
@@ -204,7 +208,7 @@ func (b *Brokers) Run(ctx context.Context) error {
 		if e.candidate != nil {
 			e.candidate.run(ctx, func(context.Context) bool {
 				s, _ := e.node.Standing()
-				return s == brokers.Registered && (b.o.mayEnter == nil || b.o.mayEnter(e.node.ID()))
+				return s == brokers.Registered && (b.o.handover == nil || b.o.handover.mayEnter(e.node.ID()))
 			})
 		}
 	}
@@ -245,6 +249,11 @@ func (b *Brokers) Close() {
 
 // Fault makes the broker that the request names misbehave, or tells its state.
 func (b *Brokers) Fault(ctx context.Context, r brokers.FaultRequest) (brokers.FaultResponse, error) {
+	for _, e := range b.running {
+		if e.handover != nil && e.node.ID() == r.Broker {
+			return e.handover.fault(ctx, e, r)
+		}
+	}
 	return b.host.Fault(ctx, r)
 }
 

@@ -90,6 +90,7 @@ type controllerLink struct {
 	listener string
 	protocol kafka.ProtocolVersion // inter.broker.protocol.version; zero: the newest
 	dialer   dialer                // nil: TCP
+	handover *handover             // nil outside a Cluster
 
 	mu      sync.Mutex
 	conn    *wire.Conn
@@ -119,6 +120,9 @@ func (l *controllerLink) Ask(ctx context.Context, controller kafka.Broker, req k
 		return nil, fmt.Errorf("controller %d has no listener %s", controller.ID, l.listener)
 	}
 	address := net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
+	if direct, ok := l.handover.route(controller.ID); ok {
+		address = direct
+	}
 	ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 	defer cancel()
 	l.mu.Lock()

@@ -22,6 +22,9 @@ type candidate struct {
 	process
 	mounted    *endpoint.Endpoint
 	registered func(context.Context) bool // tells whether the broker is; it takes part only then, as Kafka's do
+	handover   *handover                  // nil outside a Cluster
+	entered    atomic.Bool                // it takes part in elections
+	killed     atomic.Bool                // down, for other goroutines to read
 
 	toZooKeeper dialer                    // nil: TCP
 	line        atomic.Pointer[severable] // of the session in use
@@ -64,9 +67,14 @@ func (c *candidate) port() *endpoint.Endpoint {
 
 // run takes part in elections, from the broker's registration on, until stop.
 func (c *candidate) run(ctx context.Context, registered func(context.Context) bool) {
+	c.start(ctx, registered, c.enter)
+}
+
+// start runs the controller's loop until stop, beginning with the order first.
+func (c *candidate) start(ctx context.Context, registered func(context.Context) bool, first func(context.Context)) {
 	c.registered = registered
 	ctx, c.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	c.order(c.enter)
+	c.order(first)
 	go func() {
 		defer close(c.ended)
 		// control has no errors but those it has told.
@@ -125,16 +133,18 @@ func (c *candidate) enter(ctx context.Context) {
 		}
 	}
 	c.queue.Put(events.Startup{})
+	c.entered.Store(true)
+	c.handover.changed(true)
 }
 
 // restart is the broker's restart.
 func (c *candidate) restart(ctx context.Context) {
-	if !c.down {
-		return
+	if c.down {
+		c.newLine()
+		c.down = !c.redial(ctx)
+		c.killed.Store(c.down)
 	}
-	c.newLine()
-	if c.redial(ctx) {
-		c.down = false
+	if !c.down && !c.entered.Load() {
 		c.enter(ctx)
 	}
 }
@@ -149,7 +159,12 @@ func (c *candidate) kill(ctx context.Context) {
 	c.queue.ClearAndPut(events.Expire{})
 	if c.between(ctx, func() {}) {
 		c.closeSession(c.session.Load())
+		// A watch that fired before the session was closed may have had it elected again.
+		c.queue.Put(events.Expire{})
 	}
+	c.killed.Store(true)
+	c.entered.Store(false)
+	c.handover.changed(false)
 }
 
 // crash is kill, but the session is left to its timeout.

@@ -2,13 +2,13 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
 	"slices"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -31,7 +31,8 @@ type ClusterOptions struct {
 	Server *zkserver.Server
 
 	// ControllerID is an id that no broker has. The controller sits in the brokers and
-	// has the id of one; this one stands for it in faults (FaultRequest.Peer).
+	// has the id of one; this one stands for it in faults (FaultRequest.Peer), and is
+	// its id while all brokers are down.
 	ControllerID kafka.BrokerID
 	// ControllerBind is a HOST:PORT where whoever is the controller answers, beside the
 	// brokers' ports; "" is any free port of 127.0.0.1.
@@ -49,6 +50,9 @@ type ClusterOptions struct {
 	// ISRChanged is told of each confirmed change of an ISR by its leader, with the
 	// cause; it is called on the brokers' goroutines, which wait for it. Nil: nobody is.
 	ISRChanged func(kafka.TopicPartition, brokers.ISRChange)
+	// LeadershipChanged receives the changes that the controller makes. It is called on
+	// the controller's loop and must not block; it may be nil.
+	LeadershipChanged func(LeadershipChange)
 }
 
 // LocalBroker is an emulated broker on loopback; port 0 takes any free one. It
@@ -121,11 +125,11 @@ func autoTopic(all []BrokerOptions) *events.NewTopic {
 // Cluster is emulated brokers, each a candidate for the controller as in Kafka, on
 // a ZooKeeper server in this process.
 type Cluster struct {
-	o       ClusterOptions
-	brokers *Brokers
-	port    *controllerPort
+	o        ClusterOptions
+	brokers  *Brokers
+	port     *controllerPort
+	handover *handover
 
-	allCame     atomic.Bool // every broker has registered once, or ended
 	stopBrokers context.CancelFunc
 	brokersDone chan struct{}
 	brokersErr  error // behind brokersDone
@@ -137,6 +141,9 @@ const clusterSessionTimeout = 6 * time.Second
 // StartCluster opens all ports and starts everything. Ready waits until it can
 // be used. admin is as NewBrokers'.
 func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Cluster, error) {
+	if len(o.Brokers) == 0 {
+		return nil, misconfigured(errors.New("a cluster without brokers: give at least one"))
+	}
 	o.Log = orQuiet(o.Log)
 	if o.SessionTimeout == 0 {
 		o.SessionTimeout = clusterSessionTimeout
@@ -160,7 +167,7 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 		rules := rules
 		rules.ID = id
 		return ControllerOptions{OffsetsTopic: offsetsTopic(plans), AutoTopic: autoTopic(plans), Rules: rules, ZooKeeper: store, Network: o.Network,
-			Log: o.Log.WithField("controller", int32(id))}
+			Log: o.Log.WithField("controller", int32(id)), leadershipChanged: o.LeadershipChanged}
 	}
 	if c.exists(zkpaths.BrokerPath(o.ControllerID)) {
 		return nil, refused("a live broker has the id %d, which is to stand for the controller; give another one", o.ControllerID)
@@ -169,10 +176,18 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 	if c.port, err = openControllerPort(o.Network, o.ControllerBind, o.Log); err != nil {
 		return nil, fmt.Errorf("start the controller: %w", err)
 	}
-	c.brokers, err = NewBrokers(ctx, BrokersOptions{identify: true, Brokers: plans, ZooKeeper: store, candidates: candidate, mayEnter: c.mayEnter,
+	c.handover = &handover{address: c.Controller(), mayEnter: c.mayEnter}
+	reserve := candidate(o.ControllerID)
+	reserve.Rules.Self = &kafka.Broker{ID: o.ControllerID, Epoch: kafka.NoBrokerEpoch, Endpoints: []kafka.Endpoint{c.port.endpoint}}
+	if c.handover.reserve, err = newCandidate(ctx, reserve); err != nil {
+		c.port.close()
+		return nil, fmt.Errorf("start the controller: %w", err)
+	}
+	c.brokers, err = NewBrokers(ctx, BrokersOptions{identify: true, Brokers: plans, ZooKeeper: store, candidates: candidate, handover: c.handover,
 		Patience: idlePatience, LogMemory: o.LogMemory, Admin: o.Admin, Network: o.Network, Log: o.Log}, admin)
 	if err != nil {
 		c.port.close()
+		c.handover.reserve.stop()
 		return nil, fmt.Errorf("start the brokers: %w", err)
 	}
 	c.run(ctx)
@@ -185,7 +200,8 @@ const idlePatience = 2 * time.Second
 // run starts everything; it outlives ctx until Close.
 func (c *Cluster) run(ctx context.Context) {
 	ctx, c.stopBrokers = context.WithCancel(context.WithoutCancel(ctx))
-	c.port.serve(c.brokers.candidates())
+	c.handover.reserve.start(ctx, func(context.Context) bool { return true }, c.handover.adjustReserve)
+	c.port.serve(c.handover)
 	go func() {
 		defer close(c.brokersDone)
 		c.brokersErr = c.brokers.Run(ctx)
@@ -197,20 +213,20 @@ func (c *Cluster) run(ctx context.Context) {
 // with data remembers dead, and make ISRs smaller for a moment. Brokers whose logs are
 // large take many seconds. Then the first one is elected, and the others stand by.
 func (c *Cluster) mayEnter(id kafka.BrokerID) bool {
-	if !c.allCame.Load() {
-		for _, e := range c.brokers.running {
-			if s, _ := e.node.Standing(); s == brokers.Coming {
-				return false
-			}
-		}
-		c.allCame.Store(true)
+	if c.handover.begun.Load() {
+		first := c.handover.members[0]
+		return !first.entered.Load() || c.exists(zkpaths.Controller)
 	}
+	var first *emulated
 	for _, e := range c.brokers.running {
-		if s, _ := e.node.Standing(); s == brokers.Registered {
-			return e.node.ID() == id || c.exists(zkpaths.Controller)
+		switch s, _ := e.node.Standing(); {
+		case s == brokers.Coming:
+			return false
+		case s == brokers.Registered && first == nil:
+			first = e
 		}
 	}
-	return false
+	return first != nil && first.node.ID() == id
 }
 
 // exists tells whether a znode is there.
@@ -282,11 +298,12 @@ func (c *Cluster) Close() error {
 	c.once.Do(func() {
 		<-c.brokers.begun // who has not begun cannot rest
 		var resting sync.WaitGroup
-		for _, cand := range c.brokers.candidates() {
+		for _, cand := range c.handover.all() {
 			resting.Go(cand.rest)
 		}
 		resting.Wait()
 		c.port.close()
+		c.handover.reserve.stop()
 		c.stopBrokers()
 		<-c.brokersDone
 	})

@@ -43,6 +43,8 @@ type ControllerOptions struct {
 	Admin     string // loopback HOST:PORT of metrics, probes and profiles; "" is none
 	Network   Network
 	Log       logrus.FieldLogger // nil: nothing is said
+
+	leadershipChanged func(LeadershipChange) // see ClusterOptions
 }
 
 // Defaults gives a controller of an id the settings that Kafka has by default.
@@ -131,7 +133,9 @@ type process struct {
 	observed   func(event string, waited, took time.Duration) // every event; set before control runs
 	inCharge   atomic.Bool                                    // after the last event
 	waiters    waiters
-	tasks      sync.WaitGroup // what goes on beside control
+	leadership leadershipWatch
+	resigned   atomic.Pointer[controller.Gauges] // as of the end of its last term; nil before
+	tasks      sync.WaitGroup                    // what goes on beside control
 
 	mu   sync.Mutex
 	past zkstore.Stats // sums of the sessions that are over
@@ -142,7 +146,7 @@ func newProcess(o ControllerOptions) process {
 	if o.ZooKeeper.Log == nil {
 		o.ZooKeeper.Log = o.Log
 	}
-	return process{o: o, log: o.Log}
+	return process{o: o, log: o.Log, leadership: leadershipWatch{report: o.leadershipChanged}}
 }
 
 // zkStats sums over all sessions; gauges are the present one's.
@@ -212,10 +216,14 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 	p.dispatcher = dispatch.New(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
 		Listener: rules.ControlListener, FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial})
 	ends = append(ends, p.timers.stopAll, checks.close, p.dispatcher.Close)
-	p.controller = controller.New(rules, session, checkedChannels{p.dispatcher, checks}, &p.timers, p.queue, p.log)
+	p.controller = controller.New(rules, p.leadership.wrap(session), checkedChannels{p.dispatcher, checks}, &p.timers, p.queue, p.log)
 	recorder.attach(p.controller)
 	p.controller.SetObserver(func(name string, waited, took time.Duration) {
+		if p.inCharge.Load() && !p.controller.Active() {
+			p.resigned.Store(new(p.controller.Gauges()))
+		}
 		p.inCharge.Store(p.controller.Active())
+		p.leadership.flush(name, p.controller.State())
 		if p.observed != nil {
 			p.observed(name, waited, took)
 		}
@@ -313,7 +321,7 @@ func (p *process) redial(ctx context.Context) bool {
 	for ctx.Err() == nil {
 		session, err := p.dial(ctx)
 		if err == nil {
-			return p.between(ctx, func() { p.controller.SetStore(session) })
+			return p.between(ctx, func() { p.controller.SetStore(p.leadership.wrap(session)) })
 		}
 		p.log.WithError(err).Warn("no new ZooKeeper session yet")
 		select {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"time"
@@ -40,23 +41,19 @@ func openControllerPort(n Network, bind string, log logrus.FieldLogger) (*contro
 }
 
 const (
-	controllerFrame = 16 << 20 // bytes of a request: some 500 000 partitions to reassign
-	controllerIdle  = 10 * time.Minute
+	controllerFrame   = 16 << 20 // bytes of a request: some 500 000 partitions to reassign
+	controllerRecords = 32 << 20 // bytes of records, which are refused, at one time
+	controllerIdle    = 10 * time.Minute
 )
 
 // serve passes every request to the candidate in charge. While there is none any
 // other answers, as a broker does that is not the controller.
-func (p *controllerPort) serve(all []*candidate) {
+func (p *controllerPort) serve(h *handover) {
 	pass := func(ctx context.Context, r *wire.Request) {
-		to := all[0]
-		for _, c := range all {
-			if c.inCharge.Load() {
-				to = c
-			}
-		}
-		to.mounted.Handle(ctx, r)
+		cmp.Or(h.inCharge(), h.members[0]).mounted.Handle(ctx, r)
 	}
-	p.server = wire.Serve(p.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: all[0].mounted.Table(), MaxFrame: controllerFrame, IdleTimeout: controllerIdle, Log: p.log})
+	p.server = wire.Serve(p.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: h.members[0].mounted.Table(),
+		MaxFrame: controllerFrame, Room: wire.NewRoom(controllerRecords), IdleTimeout: controllerIdle, Log: p.log})
 }
 
 func (p *controllerPort) close() {

@@ -34,6 +34,7 @@ type emulated struct {
 	leaders *brokerport.Leaders
 	// candidate is the controller part; nil: only a broker.
 	candidate *candidate
+	handover  *handover       // nil outside a Cluster
 	ctx       context.Context // ends with close; sessions are opened under it
 	stop      context.CancelFunc
 	tasks     sync.WaitGroup
@@ -73,7 +74,7 @@ type zkSession struct {
 func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emulated, error) {
 	p.Bind, p.Broker.Endpoints = slices.Clone(p.Bind), slices.Clone(p.Broker.Endpoints) // ports are written there
 	e := &emulated{plan: p, zk: o.ZooKeeper, net: o.Network, log: o.Log.WithField("broker", int32(p.Broker.ID)), changed: make(chan struct{}),
-		unlock: func() {}, room: wire.NewRoom(p.Settings.ProduceBytes()), shared: o.shared, unpacking: o.unpacking}
+		unlock: func() {}, room: wire.NewRoom(p.Settings.ProduceBytes()), handover: o.handover, shared: o.shared, unpacking: o.unpacking}
 	if p.Broker.Logs != nil {
 		e.configs = newConfigWatch()
 	}
@@ -116,7 +117,7 @@ func (e *emulated) join(host *brokers.Host) error {
 	if listener == "" && len(broker.Endpoints) > 0 {
 		listener = broker.Endpoints[0].Listener
 	}
-	e.link = &controllerLink{self: broker.ID, listener: listener, protocol: broker.Version, dialer: e.net.Dial}
+	e.link = &controllerLink{self: broker.ID, listener: listener, protocol: broker.Version, dialer: e.net.Dial, handover: e.handover}
 	w := brokers.World{Store: e, Controller: e.link, Process: e}
 	if broker.Logs != nil {
 		e.leaders = brokerport.NewLeaders(brokerport.LeadersOptions{Self: broker.ID, Version: broker.Version, Listener: listener, Dialer: e.net.Dial})
@@ -393,7 +394,9 @@ func (e *emulated) ExpireSession() {
 	if s == nil {
 		return
 	}
-	e.candidate.follow((*candidate).expire)
+	if e.handover == nil { // a Cluster's controller stays, and sees the broker go
+		e.candidate.follow((*candidate).expire)
+	}
 	e.tasks.Go(func() {
 		e.endNow(s)
 		e.node.Post(brokers.SessionExpired{})

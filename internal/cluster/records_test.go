@@ -77,10 +77,10 @@ func overTheWire(t *testing.T, v kafka.ProtocolVersion, n int, tune func(*Broker
 		w.processes = append(w.processes, b)
 		w.seeds = append(w.seeds, address(b.Advertised()[0][0]))
 	}
-	if err := c.Await(t.Context(), func(g controller.Gauges) bool { return g.Ready && g.ActiveBrokers >= n }); err != nil {
-		t.Fatal(err)
+	elected := func(ctx context.Context) error {
+		return c.Await(ctx, func(g controller.Gauges) bool { return g.Ready && g.ActiveBrokers >= n })
 	}
-	if _, err := createTopic(t.Context(), w.net, address(c.Advertised()[0]), Topic{Name: "t", Partitions: 1, Replication: n}, nil); err != nil {
+	if err := createTopic(t.Context(), w.net, address(c.Advertised()[0]), Topic{Name: "t", Partitions: 1, Replication: n}, elected); err != nil {
 		t.Fatal(err)
 	}
 	return w

@@ -1,0 +1,50 @@
+package brokers
+
+import (
+	"context"
+	"time"
+)
+
+// Impaired says what the faults in force keep a broker from doing.
+type Impaired struct {
+	Control     bool // carrying out the controller's requests
+	Replication bool // fetching, or being fetched from, at full speed
+}
+
+// Impaired asks the broker what its faults keep it from doing.
+func (n *Node) Impaired(ctx context.Context) (Impaired, error) {
+	answer := make(impairedQuery, 1)
+	n.Post(answer)
+	select {
+	case i := <-answer:
+		return i, nil
+	case <-n.done:
+		return Impaired{}, ErrDown
+	case <-ctx.Done():
+		return Impaired{}, ctx.Err()
+	}
+}
+
+type impairedQuery chan Impaired
+
+func (q impairedQuery) apply(b *Broker, _ time.Time) {
+	f := &b.faults
+	controller, _ := b.controller()
+	i := Impaired{
+		Control:     f.hanging || f.refusing || b.cutFromController(controller.ID),
+		Replication: len(f.cut) > 0 || f.all.hinders(),
+	}
+	for _, a := range f.answers {
+		i.Control = i.Control || a.times != 0
+		i.Replication = true // a request that was refused is not sent again
+	}
+	for _, c := range f.some {
+		i.Replication = i.Replication || c.hinders()
+	}
+	for _, c := range f.followers {
+		i.Replication = i.Replication || c.hinders()
+	}
+	q <- i
+}
+
+func (c condition) hinders() bool { return c.paused || c.behind > 0 || c.rate > 0 }

@@ -1,0 +1,71 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
+)
+
+const (
+	createTopicsVersion = 5 // takes defaults for -1 (spec/admin-api.md §2)
+	createTimeout       = 30 * time.Second
+)
+
+// CreateTopic asks the controller for a topic, as any client does. When it returns
+// without an error every live broker knows the topic and its leaders serve, as far
+// as no fault prevents that.
+func (c *Cluster) CreateTopic(ctx context.Context, t Topic) error {
+	err := createTopic(ctx, c.o.Network, c.Controller(), t, c.awaitController)
+	if err == nil {
+		err = c.settle(ctx, t.Name)
+	}
+	if err != nil {
+		return fmt.Errorf("create topic %s: %w", t.Name, err)
+	}
+	return nil
+}
+
+// createTopic sends CreateTopics once elected has returned, and again if the controller has moved.
+func createTopic(ctx context.Context, net Network, at string, t Topic, elected func(context.Context) error) error {
+	conn, err := wire.Dial(ctx, at, wire.DialOptions{ClientID: "zkcontroller", Dialer: net.Dial})
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	row := kmsg.NewCreateTopicsRequestTopic()
+	row.Topic, row.NumPartitions, row.ReplicationFactor = t.Name, int32(t.Partitions), int16(t.Replication)
+	for {
+		bounded, cancel := context.WithTimeoutCause(ctx, createTimeout, kafka.NotController)
+		err := elected(bounded)
+		cancel()
+		if err != nil {
+			return err
+		}
+		req := kmsg.NewPtrCreateTopicsRequest()
+		req.SetVersion(createTopicsVersion)
+		req.TimeoutMillis, req.Topics = int32(createTimeout.Milliseconds()), []kmsg.CreateTopicsRequestTopic{row}
+		answer, err := conn.Request(ctx, req)
+		if err != nil {
+			return err
+		}
+		resp, ok := answer.(*kmsg.CreateTopicsResponse)
+		if !ok || len(resp.Topics) != 1 {
+			return fmt.Errorf("answered by a %T that is not about one topic", answer)
+		}
+		got := resp.Topics[0]
+		switch code := kafka.ErrorCode(got.ErrorCode); {
+		case code == kafka.NoError:
+			return nil
+		case code == kafka.NotController:
+		case got.ErrorMessage != nil:
+			return fmt.Errorf("%w: %s", code, *got.ErrorMessage)
+		default:
+			return code
+		}
+	}
+}

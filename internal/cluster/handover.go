@@ -1,0 +1,155 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// handover keeps a controller in charge of a Cluster whatever happens to its
+// brokers, so that a fault has the same effect on every broker. Without it a test
+// that bounces "the leader" would behave differently in the one run of three where
+// that broker is the controller (docs/adr/0013).
+type handover struct {
+	address string // of the controller port
+	// reserve is a controller outside the brokers. It has the role, and a session,
+	// only while no broker is a candidate.
+	reserve *candidate
+	members []*candidate // of the brokers; complete before anything runs
+	// mayEnter reports whether a registered broker may take part in elections yet.
+	mayEnter func(kafka.BrokerID) bool
+	begun    atomic.Bool // a broker has taken part
+}
+
+// handoverPatience bounds the wait for the next controller: faults must also work
+// while ZooKeeper is paused.
+const handoverPatience = 2 * time.Second
+
+func (h *handover) add(c *candidate) {
+	c.handover = h
+	h.members = append(h.members, c)
+}
+
+func (h *handover) all() []*candidate { return append(slices.Clone(h.members), h.reserve) }
+
+// inCharge returns the active controller, or nil.
+func (h *handover) inCharge() *candidate {
+	for _, c := range h.all() {
+		if c.inCharge.Load() {
+			return c
+		}
+	}
+	return nil
+}
+
+// changed is called when a broker's candidate has entered or left the election.
+func (h *handover) changed(entered bool) {
+	if h == nil {
+		return
+	}
+	if entered {
+		h.begun.Store(true)
+	}
+	select {
+	case h.reserve.orders <- h.adjustReserve:
+	default: // the orders that wait do the same
+	}
+}
+
+// adjustReserve runs as an order of the reserve.
+func (h *handover) adjustReserve(ctx context.Context) {
+	available := func(c *candidate) bool { return c.entered.Load() || !c.killed.Load() && c.registered(ctx) }
+	if !h.begun.Load() || slices.ContainsFunc(h.members, available) {
+		h.reserve.kill(ctx)
+	} else {
+		h.reserve.restart(ctx)
+	}
+}
+
+// route returns the address at which brokers reach a controller of this cluster. It
+// is not a broker's port, which a fault may have shut.
+func (h *handover) route(id kafka.BrokerID) (address string, ok bool) {
+	if h == nil {
+		return "", false
+	}
+	return h.address, slices.ContainsFunc(h.all(), func(c *candidate) bool { return c.o.Rules.ID == id })
+}
+
+// fault applies a fault to a broker, and moves the controller out of its way first.
+func (h *handover) fault(ctx context.Context, e *emulated, r brokers.FaultRequest) (brokers.FaultResponse, error) {
+	if slices.Contains([]string{"kill", "crash", "bounce", "refuse"}, r.Op) {
+		h.withdraw(ctx, e.candidate)
+	}
+	resp, err := e.node.Fault(ctx, r)
+	if err != nil || resp.Error != "" {
+		return resp, err
+	}
+	if r.Op == "accept" {
+		e.candidate.follow((*candidate).restart)
+	}
+	if slices.Contains([]string{"restart", "bounce", "accept"}, r.Op) && h.reserve.entered.Load() {
+		ctx, cancel := context.WithTimeout(ctx, handoverPatience)
+		defer cancel()
+		h.awaitSuccessor(ctx, h.reserve)
+	}
+	return resp, nil
+}
+
+// withdraw takes a candidate out of the election, and waits until another one is in charge.
+func (h *handover) withdraw(ctx context.Context, c *candidate) {
+	ctx, cancel := context.WithTimeout(ctx, handoverPatience)
+	defer cancel()
+	c.between(ctx, func() {}) // it still handles what earlier faults have caused
+	wasInCharge := make(chan bool, 1)
+	c.order(func(ctx context.Context) {
+		was := c.inCharge.Load()
+		c.kill(ctx)
+		wasInCharge <- was
+	})
+	select {
+	case was := <-wasInCharge:
+		if was {
+			h.awaitSuccessor(ctx, c)
+		}
+	case <-ctx.Done():
+	}
+}
+
+func (h *handover) awaitSuccessor(ctx context.Context, of *candidate) {
+	err := h.await(ctx, func(g controller.Gauges) bool { return g.Ready && g.Controller != int32(of.o.Rules.ID) })
+	if err != nil {
+		of.log.WithError(err).Debug("no other controller has taken over yet")
+	}
+}
+
+// await waits until enough accepts the gauges of the active controller, or those of
+// any candidate while there is none.
+func (h *handover) await(ctx context.Context, enough func(controller.Gauges) bool) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var mu sync.Mutex // every candidate asks on its own loop
+	accepted := false
+	ask := func(g controller.Gauges) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		accepted = accepted || (g.Active || h.inCharge() == nil) && enough(g)
+		return accepted
+	}
+	all := h.all()
+	done := make(chan error, len(all))
+	for _, c := range all {
+		go func() { done <- c.await(ctx, ask) }()
+	}
+	err := <-done
+	cancel()
+	for range len(all) - 1 {
+		<-done
+	}
+	return err
+}
