@@ -2,12 +2,15 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
+	"os"
 	"strings"
 	"time"
 
@@ -20,14 +23,17 @@ import (
 func brokerFaultCommand() *cobra.Command {
 	var ops strings.Builder
 	for _, op := range brokers.FaultOps {
-		fmt.Fprintf(&ops, "  %-15s %s\n", op.Op, op.Does)
+		ops.WriteString(wrapAfter(fmt.Sprintf("  %-15s ", op.Op), op.Does))
 	}
 	cmd := &cobra.Command{
 		Use: "fault --admin HOST:PORT --broker N --op OP", Short: "Make a running emulated broker misbehave", Args: cobra.NoArgs,
 		Long: "Asks the broker process whose --admin address is given. Operations:\n" + ops.String(),
+		Example: `  zkcontroller broker fault --admin 127.0.0.1:9097 --broker 2 --op kill
+  zkcontroller broker fault --admin 127.0.0.1:9097 --broker 2 --op restart
+  zkcontroller broker fault --admin 127.0.0.1:9097 --broker 3 --op cut --peer 1`,
 	}
 	f := cmd.Flags()
-	admin := f.String("admin", "", "the --admin address of the broker process")
+	admin := f.String("admin", "", "the --admin address of the broker process (ZKC_ADMIN)")
 	var req brokers.FaultRequest
 	broker := f.Int32("broker", -1, "the broker meant")
 	f.StringVar(&req.Op, "op", "", "the operation")
@@ -35,12 +41,13 @@ func brokerFaultCommand() *cobra.Command {
 	f.StringSliceVar(&req.Partitions, "partitions", nil, "topic-partition, several with commas between; none is all")
 	delay := f.Duration("delay", 0, "slow: how far behind; skew: how fast the clock is, or slow if negative")
 	f.Int64Var(&req.BytesPerSecond, "bytes-per-second", 0, "slow: how much followers copy")
-	peer := f.Int32("peer", -1, "cut, mend: the broker, or controller, at the other end")
+	peer := f.Int32("peer", -1, "cut, mend: the broker, or controller, at the other end; under dev 1000 is the controller")
 	f.StringVar(&req.API, "api", "", "answer: LeaderAndIsr, UpdateMetadata or StopReplica; none is all three")
 	f.StringVar(&req.Error, "error", "", "answer: Kafka's name of the code, such as KAFKA_STORAGE_ERROR")
 	f.IntVar(&req.Times, "times", 0, "answer: how many requests; 0 is until clear")
 	timeout := f.Duration("timeout", 30*time.Second, "give up after this")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		*admin = cmp.Or(*admin, os.Getenv(adminVariable))
 		if *admin == "" || *broker < 0 || req.Op == "" {
 			return usageError("give --admin, --broker and --op")
 		}
@@ -58,6 +65,10 @@ func brokerFaultCommand() *cobra.Command {
 	return cmd
 }
 
+func noAdminPort(address string, why error) error {
+	return fmt.Errorf("no --admin port of emulated brokers listens at %s (%w); give the address that dev prints as Faults, or that of broker --admin", address, why)
+}
+
 func postFault(ctx context.Context, out io.Writer, admin string, req brokers.FaultRequest) error {
 	body, err := json.Marshal(req)
 	if err != nil {
@@ -69,7 +80,13 @@ func postFault(ctx context.Context, out io.Writer, admin string, req brokers.Fau
 	}
 	resp, err := http.DefaultClient.Do(post)
 	if err != nil {
-		return withCode(3, fmt.Errorf("reach --admin %s: %w", admin, err))
+		if e, ok := errors.AsType[*url.Error](err); ok {
+			err = e.Err // without the URL, which the user never typed
+		}
+		if ctx.Err() != nil {
+			return withCode(3, fmt.Errorf("no answer from --admin %s: %w; the fault may have been applied, see --op status", admin, err))
+		}
+		return withCode(3, noAdminPort(admin, err))
 	}
 	defer resp.Body.Close()
 	answer, err := io.ReadAll(resp.Body)
@@ -77,7 +94,10 @@ func postFault(ctx context.Context, out io.Writer, admin string, req brokers.Fau
 		return withCode(3, fmt.Errorf("read the answer of --admin %s: %w", admin, err))
 	}
 	var got brokers.FaultResponse
-	if err := json.Unmarshal(answer, &got); err != nil {
+	if err := json.Unmarshal(answer, &got); err != nil || got.Op == "" {
+		if resp.StatusCode != http.StatusBadRequest && resp.StatusCode != http.StatusServiceUnavailable {
+			return noAdminPort(admin, fmt.Errorf("HTTP %s", resp.Status))
+		}
 		return errors.New(strings.TrimSpace(string(answer)))
 	}
 	if got.Error != "" {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -36,6 +37,7 @@ func runChild(cmd *cobra.Command, words, variables []string) error {
 	if err := cmd.Context().Err(); err != nil { // a signal was faster
 		return err
 	}
+	findSelf()
 	child := exec.Command(words[0], words[1:]...)
 	child.Env = append(os.Environ(), variables...)
 	child.Stdin, child.Stdout, child.Stderr = os.Stdin, cmd.OutOrStdout(), cmd.ErrOrStderr()
@@ -58,6 +60,32 @@ func runChild(cmd *cobra.Command, words, variables []string) error {
 		case err := <-ended:
 			return childStatus(words[0], child.ProcessState, err)
 		}
+	}
+}
+
+// findSelf appends this program's folder to the PATH if that has no zkcontroller, as
+// under go run, so that the command can call the tools.
+func findSelf() {
+	const name = "zkcontroller"
+	if _, err := exec.LookPath(name); err == nil {
+		return
+	}
+	if self, err := os.Executable(); err == nil && filepath.Base(self) == name && os.Getenv("PATH") != "" {
+		os.Setenv("PATH", os.Getenv("PATH")+string(os.PathListSeparator)+filepath.Dir(self))
+	}
+}
+
+// ZKC_ADMIN tells "broker fault" which port to call, but a server which port to open.
+// dev repeats its value in ZKC_DEV_ADMIN, so that servers below it know that it is taken.
+const (
+	adminVariable    = "ZKC_ADMIN"
+	devAdminVariable = "ZKC_DEV_ADMIN"
+)
+
+// forgetDevAdmin keeps a server that runs under dev from opening dev's admin port.
+func forgetDevAdmin(cmd *cobra.Command) {
+	if cmd.Annotations[serving] != "" && os.Getenv(adminVariable) == os.Getenv(devAdminVariable) {
+		os.Unsetenv(adminVariable)
 	}
 }
 

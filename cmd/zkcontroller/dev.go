@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,21 +18,30 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// devController is the controller's id under dev: far from those of its brokers.
+// devController stands for the controller in faults, whichever broker has the role.
 const devController = 1000
 
 func devCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "dev [flags] [-- CMD ARGS...]", Annotations: map[string]string{serving: "yes"}, Short: "Be a whole cluster: ZooKeeper, a controller and emulated brokers in one process", Args: cobra.ArbitraryArgs,
-		Long: `Everything listens on loopback, on any free ports unless they are given, and is told where. With a command behind --
-that command is run with the addresses in ZKC_ZOOKEEPER and ZKC_BOOTSTRAP_SERVERS; dev passes signals on to it and ends with its
-status. Without one it lives until SIGINT or SIGTERM, and tells of every change of an ISR and why; a second signal ends it at once.
-The brokers have what a configuration (--config) says of Kafka's keys for brokers.`,
-		Example: "  zkcontroller dev --topic orders:6:3\n  zkcontroller dev --brokers 5 -- sh -c 'zkcontroller topics list'",
+		Use: "dev [flags] [-- CMD ARGS...]", Annotations: map[string]string{serving: "yes"}, Short: "Run a whole cluster in one process: ZooKeeper, controller, brokers", Args: cobra.ArbitraryArgs,
+		Long: `Runs ZooKeeper and emulated brokers, one of which is the controller, in one
+process. All listen on loopback, on free ports unless ports are given. "Ready"
+means that every broker knows every topic and all followers have caught up.
+
+dev runs until SIGINT or SIGTERM, and prints every change of a leader or an ISR
+with its cause. A second signal ends it at once.
+
+A command behind -- is run with the addresses in ZKC_ZOOKEEPER,
+ZKC_BOOTSTRAP_SERVERS and ZKC_ADMIN, and with zkcontroller in its PATH. dev
+passes signals on to it and ends with its status.
+
+Kafka's keys for brokers are read from the file that --config names.`,
+		Example: `  zkcontroller dev --topic orders:6:3
+  zkcontroller dev --data-dir ./cluster --listen 2181 --port-base 19090
+  zkcontroller dev --brokers 5 --topic orders -- zkcontroller topics list`,
 	}
 	d := dev{}
 	f := cmd.Flags()
@@ -150,7 +157,9 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	defer tuneBrokers()()
 	o := d.cluster(zk.server)
 	changes := newISRChanges()
-	o.ISRChanged = changes.add
+	if len(command) == 0 {
+		o.ISRChanged, o.LeadershipChanged = changes.add, changes.addLeadership
+	}
 	cluster, err := assembly.StartCluster(serving, o)
 	if err != nil {
 		return unlessLeaving(ctx, zk.cause(err))
@@ -161,7 +170,7 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 		out = cmd.ErrOrStderr() // stdout is the command's
 	}
 	d.tell(out, zk, cluster, len(command) > 0)
-	if err := d.prepare(serving, cluster); err != nil {
+	if err := d.prepare(serving, out, zk, cluster); err != nil {
 		if err = zk.cause(err); len(command) > 0 {
 			return err
 		}
@@ -169,7 +178,8 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	}
 	fmt.Fprintf(out, "Ready in %d ms.\n", time.Since(d.began).Milliseconds())
 	if len(command) > 0 {
-		return runChild(cmd, command, []string{"ZKC_ZOOKEEPER=" + zk.address(), "ZKC_BOOTSTRAP_SERVERS=" + strings.Join(cluster.Bootstrap(), ",")})
+		return runChild(cmd, command, []string{"ZKC_ZOOKEEPER=" + zk.address(), "ZKC_BOOTSTRAP_SERVERS=" + strings.Join(cluster.Bootstrap(), ","),
+			adminVariable + "=" + cluster.Admin(), devAdminVariable + "=" + cluster.Admin()})
 	}
 	defer changes.tellTo(out)()
 	select {
@@ -212,62 +222,19 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 }
 
 // prepare waits for the cluster, and creates the topics that are not there yet.
-func (d *dev) prepare(ctx context.Context, c *assembly.Cluster) error {
+func (d *dev) prepare(ctx context.Context, out io.Writer, zk *zookeeper, c *assembly.Cluster) error {
 	if err := c.Ready(ctx); err != nil {
 		return err
 	}
 	for _, t := range d.topics {
-		if err := c.CreateTopic(ctx, t); err != nil && !errors.Is(err, kafka.TopicAlreadyExists) {
+		err := c.CreateTopic(ctx, t)
+		if errors.Is(err, kafka.TopicAlreadyExists) {
+			if why := tellKeptTopic(out, zk, t); why != nil {
+				d.log.WithError(why).WithField("topic", t.Name).Warn("the topic exists, but cannot be compared with --topic")
+			}
+		} else if err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// tell says where everything is, and what can be done with it.
-func (d *dev) tell(w io.Writer, server *zookeeper, c *assembly.Cluster, brief bool) {
-	zk, bootstrap := server.address(), c.Bootstrap()
-	fmt.Fprintf(w, "ZooKeeper   %s\nBrokers     %s\nController  %s\nFaults      %s (also /metrics)\n", zk, strings.Join(bootstrap, ","), c.Controller(), c.Admin())
-	if brief {
-		return
-	}
-	me := invocation()
-	fmt.Fprintf(w, "\nTry in another terminal:\n")
-	for _, line := range []string{
-		"topics create --bootstrap-server " + bootstrap[0] + fmt.Sprintf(" --topic %s --partitions 3 --replication-factor %d", d.freeName(server.server), min(2, d.brokers)),
-		"topics describe --zookeeper " + zk,
-		"status --watch --zookeeper " + zk,
-		fmt.Sprintf("broker fault --admin %s --broker %d --op kill", c.Admin(), min(2, d.brokers)),
-		fmt.Sprintf("broker fault --admin %s --broker %d --op restart", c.Admin(), min(2, d.brokers)),
-	} {
-		fmt.Fprintf(w, "  %s %s\n", me, line)
-	}
-	kept := "nothing is kept"
-	if d.dataDir != "" {
-		kept = "everything stays in " + d.dataDir
-	}
-	fmt.Fprintf(w, "Ctrl-C ends all of it; %s.\n\n", kept)
-}
-
-// freeName is a topic's that neither is there nor was asked for.
-func (d *dev) freeName(server *zkserver.Server) string {
-	for n := 1; ; n++ {
-		name := "orders"
-		if n > 1 {
-			name += strconv.Itoa(n)
-		}
-		code := zkserver.OK
-		server.Look(func(t *zkserver.Tree) { _, code = t.Exists(zkserver.Who{}, zkpaths.TopicPath(name)) })
-		if code != zkserver.OK && !slices.ContainsFunc(d.topics, func(t assembly.Topic) bool { return t.Name == name }) {
-			return name
-		}
-	}
-}
-
-// invocation is how this program was called, as far as it can be called so again.
-func invocation() string {
-	if self, err := os.Executable(); err == nil && strings.Contains(filepath.ToSlash(self), "/go-build") {
-		return "go run ./cmd/zkcontroller"
-	}
-	return os.Args[0]
 }

@@ -155,7 +155,13 @@ func runDev(t *testing.T, args ...string) (lines *bufio.Scanner, end func() erro
 // Addresses are told at once, every command that is shown works as it stands,
 // and an interruption is its good end.
 func TestDev(t *testing.T) {
-	lines, end := runDev(t, "--brokers", "2", "--topic", "orders:1:2")
+	for _, brokers := range []string{"1", "2"} {
+		t.Run(brokers, func(t *testing.T) { printedCommandsWork(t, brokers) })
+	}
+}
+
+func printedCommandsWork(t *testing.T, brokers string) {
+	lines, end := runDev(t, "--brokers", brokers, "--topic", "orders:1:"+brokers)
 	ours := regexp.MustCompile(`(topics|status|broker) .*--.*`)
 	var shown []string
 	for lines.Scan() && !strings.HasPrefix(lines.Text(), "Ready in ") {
@@ -163,7 +169,7 @@ func TestDev(t *testing.T) {
 			shown = append(shown, line)
 		}
 	}
-	if len(shown) != 5 {
+	if len(shown) != 5 || !strings.Contains(shown[4], "--watch") {
 		t.Fatalf("%d commands are shown: %q", len(shown), shown)
 	}
 	for _, line := range shown {
@@ -363,6 +369,8 @@ func TestDevCommand(t *testing.T) {
 		{"status", []string{"sh", "-c", "exit 7"}, 7, "^$"},
 		{"environment", []string{"sh", "-c", "echo $ZKC_ZOOKEEPER $ZKC_BOOTSTRAP_SERVERS"}, 0, `^127\.0\.0\.1:\d+ 127\.0\.0\.1:\d+,127\.0\.0\.1:\d+\n$`},
 		{"it works there", []string{"sh", "-c", path + " topics create --bootstrap-server $ZKC_BOOTSTRAP_SERVERS --topic t --partitions 2 && " + path + " topics list"}, 0, `t +created\nt\n$`},
+		{"faults", []string{path, "broker", "fault", "--broker", "1", "--op", "kill"}, 0, "kill done"},
+		{"a server leaves dev's admin port alone", []string{path, "dev", "--brokers", "1", "--", "true"}, 0, "^$"},
 		{"standard input", []string{"cat"}, 0, "^said$"},
 		{"killed by a signal", []string{"sh", "-c", "kill -KILL $$"}, 128 + 9, "^$"},
 		{"no such program", []string{"/does/not/exist"}, 127, "^$"},

@@ -3,15 +3,18 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// isrChanges tells of every change of an ISR and why, a line each. Brokers never
-// wait for it: what comes faster than it can be written is counted instead.
+// isrChanges prints every change of a leader or an ISR with its cause. Nobody
+// waits for it: what comes faster than it can be written is counted instead.
 type isrChanges struct {
 	lines  chan string
 	missed atomic.Int64
@@ -24,9 +27,30 @@ func (c *isrChanges) add(tp kafka.TopicPartition, change brokers.ISRChange) {
 	if len(change.To) < len(change.From) {
 		verb = "shrinks"
 	}
-	at := time.UnixMilli(change.At).Format("15:04:05.000")
+	c.put(time.UnixMilli(change.At), fmt.Sprintf("ISR of %s %s from %v to %v: %s", tp, verb, change.From, change.To, change.Cause))
+}
+
+// addLeadership takes a change that the controller made.
+func (c *isrChanges) addLeadership(change assembly.LeadershipChange) {
+	name := func(id kafka.BrokerID) string {
+		if id == kafka.NoLeader {
+			return "none"
+		}
+		return fmt.Sprint(id)
+	}
+	var parts []string
+	if from, to := change.From.Leader, change.To.Leader; from != to {
+		parts = append(parts, fmt.Sprintf("leader %s -> %s", name(from), name(to)))
+	}
+	if from, to := change.From.ISR, change.To.ISR; !slices.Equal(from, to) {
+		parts = append(parts, fmt.Sprintf("ISR %v -> %v", from, to))
+	}
+	c.put(time.Now(), fmt.Sprintf("%s: %s: %s", change.Partition, strings.Join(parts, ", "), change.Cause))
+}
+
+func (c *isrChanges) put(at time.Time, line string) {
 	select {
-	case c.lines <- fmt.Sprintf("%s  ISR of %s %s from %v to %v: %s", at, tp, verb, change.From, change.To, change.Cause):
+	case c.lines <- at.Format("15:04:05.000") + "  " + line:
 	default:
 		c.missed.Add(1)
 	}

@@ -49,13 +49,14 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
 		started = true
 		surviveReaders(cmd)
+		forgetDevAdmin(cmd)
 	}
-	err := root.ExecuteContext(ctx)
+	cmd, err := root.ExecuteContextC(ctx)
 	switch {
 	case err == nil:
 		return nil
 	case !started: // cobra refused the words before any command ran
-		return withCode(2, fmt.Errorf("%w; see zkcontroller --help", err))
+		return explainUsage(cmd, args, err)
 	case ctx.Err() != nil:
 		if in, ok := errors.AsType[interruption](context.Cause(ctx)); ok {
 			return withCode(130, fmt.Errorf("%s: %w", in.Error(), err))

@@ -2,10 +2,7 @@ package main
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"os"
-	"runtime/debug"
 	"strings"
 	"time"
 
@@ -24,13 +21,26 @@ func rootCommand() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		Args:          cobra.NoArgs,
-		RunE:          nothingNamed,
+		Example: `  # A whole cluster in one process; it prints commands to try.
+  zkcontroller dev --topic orders:3:2
+
+  # The state of a cluster that is running.
+  zkcontroller status --zookeeper 127.0.0.1:2181`,
 	}
+	version := root.Flags().BoolP("version", "v", false, "print version, commit and Go release")
+	root.RunE = func(cmd *cobra.Command, args []string) error {
+		if *version {
+			return printVersion(cmd.OutOrStdout(), "table")
+		}
+		return nothingNamed(cmd, args)
+	}
+	root.SetHelpFunc(printHelp)
 	f := root.PersistentFlags()
 	f.String("config", "", "YAML file or Kafka server.properties (ZKC_CONFIG)")
 	keyFlag(f, "log-level", "zkc.log.level", "error, warn, info, debug or trace")
 	keyFlag(f, "log-format", "zkc.log.format", "text or json")
 	root.AddCommand(devCommand(), zookeeperCommand(), runCommand(), brokerCommand(), topicsCommand(), reassignCommand(), electCommand(), statusCommand(), casesCommand(), configCommand(), versionCommand())
+	offerFlagValues(root)
 	return root
 }
 
@@ -91,7 +101,7 @@ func loadConfig(cmd *cobra.Command, also ...func(key string) bool) (*config.Conf
 	if c.LogFormat == "json" {
 		log.SetFormatter(&logrus.JSONFormatter{TimestampFormat: time.RFC3339Nano})
 	} else {
-		log.SetFormatter(&logrus.TextFormatter{FullTimestamp: true, TimestampFormat: "2006-01-02T15:04:05.000Z07:00", DisableColors: !isTerminal(os.Stderr)})
+		log.SetFormatter(&logrus.TextFormatter{FullTimestamp: true, TimestampFormat: "2006-01-02T15:04:05.000Z07:00", DisableColors: !wantsColor(isTerminal(os.Stderr))})
 	}
 	if w := c.Warning(); w != "" {
 		log.Warn(w)
@@ -116,6 +126,11 @@ func needZooKeeper(c *config.Config) error {
 	return nil
 }
 
+// wantsColor reports whether output may have colours (no-color.org).
+func wantsColor(terminal bool) bool {
+	return terminal && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
+}
+
 // isTerminal takes every character device but the null device for one.
 func isTerminal(f *os.File) bool {
 	info, err := f.Stat()
@@ -124,29 +139,6 @@ func isTerminal(f *os.File) bool {
 	}
 	null, err := os.Stat(os.DevNull)
 	return err != nil || !os.SameFile(info, null)
-}
-
-func versionCommand() *cobra.Command {
-	return &cobra.Command{
-		Use: "version", Short: "Print version, commit and Go release", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			info, ok := debug.ReadBuildInfo()
-			if !ok {
-				return errors.New("this binary was built without build information")
-			}
-			revision, dirty := "unknown commit", ""
-			for _, s := range info.Settings {
-				switch {
-				case s.Key == "vcs.revision":
-					revision = s.Value
-				case s.Key == "vcs.modified" && s.Value == "true":
-					dirty = " (modified)"
-				}
-			}
-			_, err := fmt.Fprintf(cmd.OutOrStdout(), "zkcontroller %s %s%s %s\n", info.Main.Version, revision, dirty, info.GoVersion)
-			return err
-		},
-	}
 }
 
 func configCommand() *cobra.Command {

@@ -1,0 +1,104 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+)
+
+// tell says where everything is, and what can be done with it.
+func (d *dev) tell(w io.Writer, server *zookeeper, c *assembly.Cluster, brief bool) {
+	zk, bootstrap := server.address(), c.Bootstrap()
+	fmt.Fprintf(w, "ZooKeeper   %s\nBrokers     %s\nController  %s\nFaults      %s (also /metrics)\n", zk, strings.Join(bootstrap, ","), c.Controller(), c.Admin())
+	if brief {
+		return
+	}
+	me := invocation()
+	fmt.Fprintf(w, "\nTry in another terminal:\n")
+	for _, line := range []string{
+		"topics create --bootstrap-server " + bootstrap[0] + fmt.Sprintf(" --topic %s --partitions 3 --replication-factor %d", d.freeName(server.server), min(2, d.brokers)),
+		"topics describe --zookeeper " + zk,
+		fmt.Sprintf("broker fault --admin %s --broker %d --op kill", c.Admin(), min(2, d.brokers)),
+		fmt.Sprintf("broker fault --admin %s --broker %d --op restart", c.Admin(), min(2, d.brokers)),
+		"status --watch --zookeeper " + zk, // last: it does not end
+	} {
+		fmt.Fprintf(w, "  %s %s\n", me, line)
+	}
+	kept := "nothing is kept"
+	if d.dataDir != "" {
+		kept = "everything stays in " + d.dataDir
+	}
+	fmt.Fprintf(w, "Ctrl-C ends all of it; %s.\n\n", kept)
+}
+
+// freeName is a topic's that neither is there nor was asked for.
+func (d *dev) freeName(server *zkserver.Server) string {
+	for n := 1; ; n++ {
+		name := "orders"
+		if n > 1 {
+			name += strconv.Itoa(n)
+		}
+		code := zkserver.OK
+		server.Look(func(t *zkserver.Tree) { _, code = t.Exists(zkserver.Who{}, zkpaths.TopicPath(name)) })
+		if code != zkserver.OK && !slices.ContainsFunc(d.topics, func(t assembly.Topic) bool { return t.Name == name }) {
+			return name
+		}
+	}
+}
+
+// tellKeptTopic says how a topic that exists differs from what --topic asks for.
+func tellKeptTopic(w io.Writer, zk *zookeeper, want assembly.Topic) error {
+	var data []byte
+	zk.server.Look(func(t *zkserver.Tree) { data, _, _ = t.GetData(zkserver.Who{}, zkpaths.TopicPath(want.Name)) })
+	kept, err := zkpaths.DecodeTopic(want.Name, data)
+	if err != nil {
+		return err
+	}
+	n := len(kept.Partitions)
+	switch {
+	case n < want.Partitions:
+		fmt.Fprintf(w, "Topic %s exists with a partition count of %d, not %d. To add partitions:\n  %s topics alter --zookeeper %s --topic %s --partitions %d\n",
+			want.Name, n, want.Partitions, invocation(), zk.address(), want.Name, want.Partitions)
+	case n > want.Partitions:
+		fmt.Fprintf(w, "Topic %s exists with a partition count of %d, not %d. Partitions cannot be removed.\n", want.Name, n, want.Partitions)
+	}
+	if n > 0 && len(kept.Partitions[0].Replicas) != want.Replication {
+		fmt.Fprintf(w, "Topic %s exists with a replication factor of %d, not %d. To change it, see:\n  %s reassign execute --help\n",
+			want.Name, len(kept.Partitions[0].Replicas), want.Replication, invocation())
+	}
+	return nil
+}
+
+// invocation returns the words that call this program again.
+func invocation() string {
+	info, _ := debug.ReadBuildInfo()
+	return invocationOf(os.Args[0], info)
+}
+
+func invocationOf(path string, info *debug.BuildInfo) string {
+	// go run starts the program in a temporary folder first, later in the build cache.
+	goRun := regexp.MustCompile(`/(go-build\d+/b\d+/exe|[0-9a-f]{64}-d)/[^/]+$`)
+	switch {
+	case info == nil || !goRun.MatchString(filepath.ToSlash(path)):
+		if strings.ContainsAny(path, " '\"$&();") {
+			return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+		}
+		return path
+	case info.Main.Sum != "": // a downloaded module, not a clone
+		return "go run " + info.Path + "@" + info.Main.Version
+	}
+	if _, err := os.Stat("cmd/zkcontroller"); err != nil {
+		return "go run " + info.Path // works in every folder of the clone
+	}
+	return "go run ./cmd/zkcontroller"
+}

@@ -1,0 +1,68 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+)
+
+// helpWidth is the number of columns that help pages fit into.
+const helpWidth = 80
+
+// printHelp writes a command's page in cobra's layout, wrapped. Examples stay as
+// they are, so that they can be copied.
+func printHelp(cmd *cobra.Command, _ []string) {
+	var page strings.Builder
+	for line := range strings.Lines(strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short))) {
+		text := strings.TrimLeft(line, " \t")
+		page.WriteString(wrapAfter(line[:len(line)-len(text)], strings.TrimSpace(text)))
+	}
+	section := func(title, body string) {
+		if body != "" {
+			fmt.Fprintf(&page, "\n%s:\n%s\n", title, strings.TrimRight(body, "\n"))
+		}
+	}
+	usage, commands := wrapAfter("  ", cmd.UseLine()), ""
+	for _, c := range cmd.Commands() {
+		if c.IsAvailableCommand() {
+			commands += wrapAfter(fmt.Sprintf("  %-*s ", c.NamePadding(), c.Name()), c.Short)
+		}
+	}
+	if commands != "" {
+		usage += "  " + cmd.CommandPath() + " [command]"
+	}
+	section("Usage", usage)
+	if len(cmd.Aliases) > 0 {
+		section("Aliases", "  "+cmd.NameAndAliases())
+	}
+	section("Examples", cmd.Example)
+	section("Available Commands", commands)
+	section("Flags", cmd.LocalFlags().FlagUsagesWrapped(helpWidth))
+	section("Global Flags", cmd.InheritedFlags().FlagUsagesWrapped(helpWidth))
+	if commands != "" {
+		fmt.Fprintf(&page, "\nUse \"%s [command] --help\" for more about a command.\n", cmd.CommandPath())
+	}
+	fmt.Fprint(cmd.OutOrStdout(), page.String())
+}
+
+// wrapAfter returns head and text as lines of at most helpWidth columns, the later
+// ones indented by the width of head.
+func wrapAfter(head, text string) string {
+	var lines strings.Builder
+	line := head
+	for i, word := range strings.Split(text, " ") {
+		switch {
+		case i == 0:
+			line += word
+		case utf8.RuneCountInString(line+" "+word) > helpWidth:
+			lines.WriteString(line + "\n")
+			line = strings.Repeat(" ", len(head)) + word
+		default:
+			line += " " + word
+		}
+	}
+	return lines.String() + line + "\n"
+}
