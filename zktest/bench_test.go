@@ -1,7 +1,11 @@
 package zktest_test
 
 import (
+	"slices"
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
@@ -37,4 +41,37 @@ func BenchmarkStartCluster(b *testing.B) {
 			}
 		})
 	}
+}
+
+// BenchmarkFirstRecord measures from the start of a cluster until every broker has
+// shown its topic and one record is acknowledged with acks=all. It reports the
+// distribution, and fails on an unknown topic. Run it with -benchtime 200x.
+func BenchmarkFirstRecord(b *testing.B) {
+	var took []time.Duration
+	slow := 0
+	for b.Loop() {
+		d := firstRecord(b)
+		took = append(took, d)
+		if d > 100*time.Millisecond {
+			slow++
+		}
+	}
+	slices.Sort(took)
+	for unit, percent := range map[string]int{"min-ms": 0, "p50-ms": 50, "p90-ms": 90, "p99-ms": 99, "max-ms": 100} {
+		b.ReportMetric(took[(len(took)-1)*percent/100].Seconds()*1000, unit)
+	}
+	b.ReportMetric(float64(slow), "above-100ms")
+}
+
+func firstRecord(b *testing.B) time.Duration {
+	begun := time.Now()
+	c, err := zktest.NewCluster(b.Context(), zktest.Topic("cargo", 2, 2)) // StartCluster would keep all of them to the end
+	check(b, err)
+	defer c.Close()
+	mustServe(b, c, "cargo", 2)
+	client, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.RequiredAcks(kgo.AllISRAcks()), kgo.ProducerLinger(0), kgo.UnknownTopicRetries(0))
+	check(b, err)
+	defer client.Close()
+	check(b, client.ProduceSync(b.Context(), &kgo.Record{Topic: "cargo", Value: []byte("x")}).FirstErr())
+	return time.Since(begun)
 }

@@ -16,15 +16,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// controllerID is the controller's id.
+// controllerID stands for the controller in Cut, whichever broker has the role.
 const controllerID kafka.BrokerID = 1000
 
 // startPatience is how long a cluster may take to be ready. It takes
 // milliseconds; on a machine that is very busy it may take longer.
 const startPatience = time.Minute
 
-// Cluster is a controller and emulated brokers on a ZooKeeper of their own, all
-// in this process. Its methods may be called from any goroutine.
+// Cluster is emulated brokers, one of which is the controller, on a ZooKeeper of
+// their own, all in this process. Its methods may be called from any goroutine.
 type Cluster struct {
 	// ZooKeeper is the server, with all that can be done to it.
 	ZooKeeper *ZooKeeper
@@ -36,7 +36,8 @@ type Cluster struct {
 }
 
 // StartCluster starts a cluster that ends with the test. When it returns the
-// controller is in charge, knows all brokers, and every Topic has its leaders.
+// controller is in charge, every broker knows every topic, and all followers have
+// caught up.
 func StartCluster(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
 	c, err := NewCluster(t.Context(), options...)
@@ -125,7 +126,7 @@ func (c *Cluster) Bootstrap() []string { return c.parts.Bootstrap() }
 // BootstrapServers is Bootstrap with commas between, as configurations want it.
 func (c *Cluster) BootstrapServers() string { return strings.Join(c.Bootstrap(), ",") }
 
-// Controller is the controller's HOST:PORT.
+// Controller is a HOST:PORT where the controller answers, whichever broker it is.
 func (c *Cluster) Controller() string { return c.parts.Controller() }
 
 // DialKafka connects to a broker or the controller, in memory or by TCP; it
@@ -138,7 +139,8 @@ func (c *Cluster) DialKafka(ctx context.Context, network, address string) (net.C
 }
 
 // CreateTopic asks the controller for a topic. When it returns without an error
-// every partition has a leader.
+// every live broker knows the topic and its leaders serve, as far as no fault
+// prevents that.
 func (c *Cluster) CreateTopic(ctx context.Context, name string, partitions, replication int) error {
 	return c.parts.CreateTopic(ctx, cluster.Topic{Name: name, Partitions: partitions, Replication: replication})
 }
@@ -223,7 +225,10 @@ func (c *Cluster) Crash(ctx context.Context, id kafka.BrokerID) error {
 	return c.fault(ctx, id, "crash")
 }
 
-// Restart starts a killed or crashed broker again.
+// Restart starts a killed or crashed broker again, and waits until it has
+// registered. After a Crash that takes until the old session has expired, which
+// ExpireBroker brings about at once. If the session is still there after 20 s,
+// Restart returns an error and the broker keeps trying.
 func (c *Cluster) Restart(ctx context.Context, id kafka.BrokerID) error {
 	return c.fault(ctx, id, "restart")
 }
@@ -246,8 +251,8 @@ func (c *Cluster) Slow(ctx context.Context, id kafka.BrokerID, bytesPerSecond in
 	return err
 }
 
-// Cut lets nothing pass between a broker and another, or the controller. Mend
-// ends it.
+// Cut stops replication between two brokers or, with the peer 1000, all traffic
+// between a broker and the controller. Mend ends it.
 func (c *Cluster) Cut(ctx context.Context, id, peer kafka.BrokerID) error {
 	_, err := c.Fault(ctx, FaultRequest{Broker: id, Op: "cut", Peer: &peer})
 	return err
@@ -285,8 +290,8 @@ func (c *Cluster) ExpireBroker(id kafka.BrokerID) bool {
 	return c.ZooKeeper.Expire(c.ZooKeeper.SessionOf(zkpaths.BrokerPath(id)))
 }
 
-// ExpireController ends the session of the controller in charge, which is
-// elected anew with another epoch. False: nobody is in charge.
+// ExpireController ends the session of the controller in charge; one of the
+// brokers is elected with another epoch. False: nobody is in charge.
 func (c *Cluster) ExpireController() bool {
 	return c.ZooKeeper.Expire(c.ZooKeeper.SessionOf(zkpaths.Controller))
 }

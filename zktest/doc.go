@@ -17,7 +17,7 @@
 //
 // # A cluster
 //
-// StartCluster adds a controller and three emulated brokers. They register,
+// StartCluster adds three emulated brokers, one of them the controller. They register,
 // elect leaders, replicate, shrink and expand ISRs as Kafka's do, and serve
 // producers, consumers and their groups, with records in memory.
 //
@@ -26,7 +26,8 @@
 //
 // Kill, Crash, Bounce, Restart, Pause, Slow, Resume, Cut, Mend, FailLogDir and Skew
 // happen to a broker; ExpireBroker and ExpireController end sessions; Fault has all
-// other operations. AwaitLeader and Await wait for what comes of it.
+// other operations. AwaitLeader and Await wait for what comes of it. A fault has
+// the same effect on every broker: the controller moves out of its way first.
 //
 // # Without sockets, without waiting
 //

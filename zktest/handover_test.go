@@ -16,7 +16,7 @@ import (
 // A fault must have the same effect whether or not its broker is the controller.
 // The tests of this file aim at broker 1, which is the first controller.
 
-func check(t *testing.T, err error) {
+func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

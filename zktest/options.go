@@ -109,7 +109,8 @@ func BrokerIDs(ids ...kafka.BrokerID) Option { return func(s *settings) { s.brok
 // partition states themselves; from 2.7-IV2 on they ask the controller.
 func Release(version string) Option { return func(s *settings) { s.release = version } }
 
-// Topic is created before the cluster is handed out. It may be given again.
+// Topic is created before the cluster is handed out. It may be given again. A
+// topic that a DataDir has already stays as it is.
 func Topic(name string, partitions, replication int) Option {
 	return func(s *settings) {
 		s.topics = append(s.topics, cluster.Topic{Name: name, Partitions: partitions, Replication: replication})

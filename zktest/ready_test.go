@@ -15,7 +15,7 @@ import (
 )
 
 // ask sends one request to one address.
-func ask[R kmsg.Response](t *testing.T, c *zktest.Cluster, address string, req kmsg.Request) R {
+func ask[R kmsg.Response](t testing.TB, c *zktest.Cluster, address string, req kmsg.Request) R {
 	t.Helper()
 	cl, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.Dialer(c.DialKafka))
 	if err != nil {
@@ -30,7 +30,7 @@ func ask[R kmsg.Response](t *testing.T, c *zktest.Cluster, address string, req k
 }
 
 // metadata asks one node for topics; none is all.
-func metadata(t *testing.T, c *zktest.Cluster, address string, topics ...string) *kmsg.MetadataResponse {
+func metadata(t testing.TB, c *zktest.Cluster, address string, topics ...string) *kmsg.MetadataResponse {
 	t.Helper()
 	req := kmsg.NewPtrMetadataRequest()
 	for _, name := range topics {
@@ -42,7 +42,7 @@ func metadata(t *testing.T, c *zktest.Cluster, address string, topics ...string)
 }
 
 // mustServe looks at a topic once, on every broker.
-func mustServe(t *testing.T, c *zktest.Cluster, topic string, partitions int) {
+func mustServe(t testing.TB, c *zktest.Cluster, topic string, partitions int) {
 	t.Helper()
 	for _, at := range c.Bootstrap() {
 		got := metadata(t, c, at, topic).Topics[0]

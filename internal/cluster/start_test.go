@@ -1,0 +1,87 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"net"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+func twoBrokersOn(t *testing.T, m *Memory) ClusterOptions {
+	t.Helper()
+	server, err := zkserver.New(zkserver.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { server.Close() })
+	v := version(t, "2.6")
+	o := ClusterOptions{Server: server, ControllerID: 1000, ControllerBind: "controller:0", Version: v, Network: m.Network(),
+		Brokers: []BrokerOptions{LocalBroker(1, "a", 0, v), LocalBroker(2, "b", 0, v)}}
+	for i := range o.Brokers {
+		o.Brokers[i].KeepRecords()
+	}
+	return o
+}
+
+// Each port that a start opens fails once, the admin port last; nothing stays open.
+func TestEachStepOfAStartFails(t *testing.T) {
+	planted := errors.New("planted")
+	for failing := 1; failing <= 4; failing++ {
+		m, step := NewMemory(), 0
+		o := twoBrokersOn(t, m)
+		o.Admin = "admin:0"
+		o.Network.Listen = func(address string) (net.Listener, error) {
+			if step++; step == failing {
+				return nil, planted
+			}
+			return m.Listen(address)
+		}
+		_, err := StartCluster(t.Context(), o, func(string, Shown, logrus.FieldLogger) (net.Addr, func(), error) { return nil, nil, planted })
+		if !errors.Is(err, planted) || len(m.ports) > 0 || len(o.Server.Sessions()) > 0 {
+			t.Errorf("step %d: %v; %d ports and %d sessions are left", failing, err, len(m.ports), len(o.Server.Sessions()))
+		}
+	}
+}
+
+// No controller is elected while a broker is still starting, however long that
+// takes: it would take the broker out of all ISRs. The time is a bubble's.
+func TestElectionWaitsForSlowBrokers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := twoBrokersOn(t, NewMemory())
+		o.Brokers[1].Broker.RegisterAttempts = 100
+		s, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{"zookeeper:2181"}, SessionTimeout: 6 * time.Second, Dialer: o.Server.Dial}, func(zkpaths.Notice) {})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close(context.Background())
+		// A znode in the place of its registration holds broker 2 back.
+		if _, err := s.Transact(t.Context(), []zkpaths.Write{{Op: zkpaths.Create, Path: "/brokers"}, {Op: zkpaths.Create, Path: zkpaths.BrokerIDs},
+			{Op: zkpaths.Create, Path: zkpaths.BrokerPath(2)}}); err != nil {
+			t.Fatal(err)
+		}
+		c, err := StartCluster(t.Context(), o, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		early, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		defer cancel()
+		if err := c.Ready(early); !errors.Is(err, context.DeadlineExceeded) || c.exists(zkpaths.Controller) {
+			t.Fatalf("Ready: %v; a controller is elected: %v", err, c.exists(zkpaths.Controller))
+		}
+		if _, err := s.Transact(t.Context(), []zkpaths.Write{{Op: zkpaths.Delete, Path: zkpaths.BrokerPath(2)}}); err != nil {
+			t.Fatal(err)
+		}
+		if err := c.Ready(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}
