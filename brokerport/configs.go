@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/endpoint"
+	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -157,9 +158,8 @@ func (p *Port) readConfigs(ctx context.Context, paths ...string) ([]map[string]s
 
 // topic shows a topic for which set is set.
 func (s Shown) topic(set map[string]string, layers []configured) []kmsg.DescribeConfigsResponseResourceConfig {
-	table, keys := brokerSettings(), inherited()
 	var out []kmsg.DescribeConfigsResponseResourceConfig
-	for _, name := range topicKeys(s.Release) {
+	for _, name := range keys.OfTopics(s.Release) {
 		known, _ := kafka.TopicConfigFor(name)
 		c := kmsg.NewDescribeConfigsResponseResourceConfig()
 		c.Name, c.ConfigType, c.Source, c.IsDefault = name, kmsg.ConfigType(known.Type), kmsg.ConfigSourceDefaultConfig, true
@@ -167,11 +167,11 @@ func (s Shown) topic(set map[string]string, layers []configured) []kmsg.Describe
 		if name == "message.format.version" && s.Version.Less(kafka.ProtocolVersion{Major: 3, IV: 1}) {
 			value = s.Version.String()
 		}
-		if key := keys[name]; key != "" {
-			c.ConfigSynonyms = synonyms(table, key, layers)
+		if key, ok := keys.InheritedBy(name); ok {
+			c.ConfigSynonyms = synonyms(key.Name, layers)
 			if len(c.ConfigSynonyms) > 0 && c.ConfigSynonyms[0].Source != kmsg.ConfigSourceDefaultConfig {
 				value = *c.ConfigSynonyms[0].Value
-			} else if v, ok := s.Settings.inMilliseconds(key); ok { // in a larger unit
+			} else if v, ok := s.Settings.inMilliseconds(key.Name); ok { // in a larger unit
 				value = v
 			}
 		}
@@ -184,7 +184,7 @@ func (s Shown) topic(set map[string]string, layers []configured) []kmsg.Describe
 			c.Source = c.ConfigSynonyms[0].Source
 			c.IsDefault = c.Source == kmsg.ConfigSourceDefaultConfig
 		}
-		c.Value = &value
+		c.Value = new(known.Type.Understood(value)) // other tools store it as it was typed
 		out = append(out, c)
 	}
 	return out
@@ -201,10 +201,10 @@ func synonymOf(name, value string, source kmsg.ConfigSource) synonym {
 // synonyms gives what a broker's configuration is set to, and what it would be
 // otherwise, the strongest first. Settings in larger units stand behind those in
 // milliseconds, and are told only behind one in milliseconds, as brokers of 3.9 do.
-func synonyms(table map[string]setting, key string, layers []configured) []synonym {
+func synonyms(key string, layers []configured) []synonym {
 	names := []string{key}
-	for _, c := range coarser[key] {
-		names = append(names, c.name)
+	for _, c := range keys.Coarser(key) {
+		names = append(names, c.Name)
 	}
 	var out []synonym
 	add := func(name, value string, source kmsg.ConfigSource) {
@@ -218,8 +218,8 @@ func synonyms(table map[string]setting, key string, layers []configured) []synon
 		}
 	}
 	for _, name := range names {
-		if known, ok := table[name]; ok && !known.null && !known.volatile {
-			add(name, known.def, kmsg.ConfigSourceDefaultConfig)
+		if known, ok := keys.OfKafka(name); ok && !known.Is(keys.NoDefault) && !known.Is(keys.Throttle) {
+			add(name, known.Default, kmsg.ConfigSourceDefaultConfig)
 		}
 	}
 	first := slices.IndexFunc(out, func(s synonym) bool { return s.Name == key })
@@ -232,10 +232,9 @@ func synonyms(table map[string]setting, key string, layers []configured) []synon
 // brokerConfigs shows the broker itself: what it acts on, and what else is set. Of
 // that, what is not known may be a secret.
 func brokerConfigs(layers []configured) []kmsg.DescribeConfigsResponseResourceConfig {
-	table := brokerSettings()
 	names := map[string]bool{}
-	for name, known := range table {
-		names[name] = !known.volatile && !known.idle
+	for k := range keys.All() {
+		names[k.Name] = k.Is(keys.Listed) && !k.Is(keys.Throttle)
 	}
 	for _, layer := range layers {
 		for name := range layer.set {
@@ -245,22 +244,22 @@ func brokerConfigs(layers []configured) []kmsg.DescribeConfigsResponseResourceCo
 	var out []kmsg.DescribeConfigsResponseResourceConfig
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		if names[name] {
-			out = append(out, brokerConfig(table, name, layers))
+			out = append(out, brokerConfig(name, layers))
 		}
 	}
 	return out
 }
 
-func brokerConfig(table map[string]setting, name string, layers []configured) kmsg.DescribeConfigsResponseResourceConfig {
-	known, ok := table[name]
+func brokerConfig(name string, layers []configured) kmsg.DescribeConfigsResponseResourceConfig {
+	known, ok := keys.OfKafka(name)
 	c := kmsg.NewDescribeConfigsResponseResourceConfig()
-	c.Name, c.ConfigType, c.ReadOnly = name, known.kind, !known.dynamic && !known.fixed || known.idle
-	c.IsSensitive = !ok || known.kind == kmsg.ConfigTypePassword
+	c.Name, c.ConfigType, c.ReadOnly = name, kmsg.ConfigType(known.Type), !known.Is(keys.Listed|keys.Dynamic) && !known.Is(keys.Fixed)
+	c.IsSensitive = !ok || known.Secret()
 	c.Source, c.IsDefault = kmsg.ConfigSourceDefaultConfig, true
-	c.ConfigSynonyms = synonyms(table, name, layers)
+	c.ConfigSynonyms = synonyms(name, layers)
 	if len(c.ConfigSynonyms) > 0 {
 		first := c.ConfigSynonyms[0]
-		c.Value, c.Source, c.IsDefault = first.Value, first.Source, first.Source == kmsg.ConfigSourceDefaultConfig
+		c.Value, c.Source, c.IsDefault = new(known.Type.Understood(*first.Value)), first.Source, first.Source == kmsg.ConfigSourceDefaultConfig
 	}
 	if c.IsSensitive {
 		c.Value = nil
@@ -273,10 +272,9 @@ func brokerConfig(table map[string]setting, name string, layers []configured) km
 
 // defaultEntityConfigs shows what is set for all brokers, and nothing else.
 func defaultEntityConfigs(set map[string]string) []kmsg.DescribeConfigsResponseResourceConfig {
-	table := brokerSettings()
 	var out []kmsg.DescribeConfigsResponseResourceConfig
 	for _, name := range slices.Sorted(maps.Keys(set)) {
-		c := brokerConfig(table, name, []configured{{kmsg.ConfigSourceDynamicDefaultBrokerConfig, set}})
+		c := brokerConfig(name, []configured{{kmsg.ConfigSourceDynamicDefaultBrokerConfig, set}})
 		out = append(out, c)
 	}
 	return out

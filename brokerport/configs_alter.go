@@ -13,6 +13,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -132,15 +133,15 @@ func (p *Port) announce(ctx context.Context, name string) error {
 
 // topicChecks are the configurations of topics that the broker's release has.
 func (p *Port) topicChecks() endpoint.ConfigKeys {
-	all, keys := endpoint.TopicKeys(), topicKeys(p.node.Options().Release)
+	all, names := endpoint.TopicKeys(), keys.OfTopics(p.node.Options().Release)
 	find, check := all.Find, all.Check
 	all.Find = func(name string) (string, bool, bool) {
 		def, list, known := find(name)
-		return def, list, known && slices.Contains(keys, name)
+		return def, list, known && slices.Contains(names, name)
 	}
 	all.Check = func(set map[string]string) events.RowError {
 		for _, name := range slices.Sorted(maps.Keys(set)) {
-			if !slices.Contains(keys, name) {
+			if !slices.Contains(names, name) {
 				return events.RowError{Error: kafka.InvalidConfig, Message: fmt.Sprintf("there is no topic configuration %q here", name)}
 			}
 		}
@@ -154,15 +155,14 @@ func (p *Port) topicChecks() endpoint.ConfigKeys {
 // and has no effect here is refused, but for throttles: they are kept for tools that
 // set and remove them around a move, which here goes on at full speed.
 func (p *Port) brokerKeys() endpoint.ConfigKeys {
-	table := brokerSettings()
 	return endpoint.ConfigKeys{
 		Find: func(name string) (string, bool, bool) {
-			known, ok := table[name]
-			return p.settings.text(name), known.kind == kmsg.ConfigTypeList, ok
+			known, ok := keys.OfKafka(name)
+			return p.settings.text(name), known.Type == kafka.ListConfig, ok
 		},
 		Check: func(set map[string]string) events.RowError {
 			for _, name := range slices.Sorted(maps.Keys(set)) {
-				if why := checkBrokerKey(table, name, set[name]); why != "" {
+				if why := checkBrokerKey(name, set[name]); why != "" {
 					return events.RowError{Error: kafka.InvalidRequest, Message: why}
 				}
 			}
@@ -175,18 +175,17 @@ func (p *Port) brokerKeys() endpoint.ConfigKeys {
 // KeysOfAllBrokers are the configurations that a controller lets be set for all
 // brokers, which may be real ones: those, too, that have no effect on emulated ones.
 func KeysOfAllBrokers() endpoint.ConfigKeys {
-	table := brokerSettings()
 	return endpoint.ConfigKeys{
 		Find: func(name string) (string, bool, bool) {
-			known, ok := table[name]
-			return known.def, known.kind == kmsg.ConfigTypeList, ok
+			known, ok := keys.OfKafka(name)
+			return known.Default, known.Type == kafka.ListConfig, ok
 		},
 		Check: func(set map[string]string) events.RowError {
 			for _, name := range slices.Sorted(maps.Keys(set)) {
-				if known := table[name]; known.idle && known.dynamic {
+				if known, _ := keys.OfKafka(name); known.Is(keys.Dynamic) && !known.Is(keys.Listed) {
 					continue
 				}
-				if why := checkBrokerKey(table, name, set[name]); why != "" {
+				if why := checkBrokerKey(name, set[name]); why != "" {
 					return events.RowError{Error: kafka.InvalidRequest, Message: why}
 				}
 			}
@@ -197,25 +196,18 @@ func KeysOfAllBrokers() endpoint.ConfigKeys {
 }
 
 // checkBrokerKey tells why a key cannot be set so at run time, or "".
-func checkBrokerKey(table map[string]setting, name, value string) string {
-	known, ok := table[name]
+func checkBrokerKey(name, value string) string {
+	known, ok := keys.OfKafka(name)
 	switch {
-	case known.idle && known.dynamic, strings.HasPrefix(name, "listener.name."):
+	case known.By == 0 && known.Is(keys.Dynamic) && !known.Is(keys.Listed), strings.HasPrefix(name, "listener.name."):
 		return fmt.Sprintf("configuration %s means nothing to an emulated broker, so that it cannot be changed", name)
 	case !ok:
 		return ""
-	case !known.dynamic:
+	case !known.Is(keys.Listed | keys.Dynamic):
 		return fmt.Sprintf("configuration %s cannot be changed at run time", name)
 	}
-	if why := known.check(value); why != "" {
+	if why := known.Check(value); why != "" {
 		return fmt.Sprintf("configuration %s: %s", name, why)
-	}
-	for topicKey, key := range inherited() {
-		if key == name {
-			if c, _ := kafka.TopicConfigFor(topicKey); c.Check(value) != "" {
-				return fmt.Sprintf("configuration %s: %s", name, c.Check(value))
-			}
-		}
 	}
 	return ""
 }

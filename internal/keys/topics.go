@@ -1,8 +1,8 @@
-package brokerport
+package keys
 
 import (
-	"maps"
 	"slices"
+	"sync"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -34,10 +34,48 @@ var topicKeysSince = map[string]kafka.ProtocolVersion{
 var ownTopicKeys = []string{"follower.replication.throttled.replicas", "leader.replication.throttled.replicas",
 	"remote.log.copy.disable", "remote.log.delete.on.disable", "remote.storage.enable"}
 
-// topicKeys are the configurations that topics of a release have, sorted.
-func topicKeys(release kafka.ProtocolVersion) []string {
-	names := slices.AppendSeq(slices.Clone(ownTopicKeys), maps.Keys(inherited()))
+// OfTopics returns the configurations that topics of a release have, sorted.
+func OfTopics(release kafka.ProtocolVersion) []string {
+	names := slices.Clone(ownTopicKeys)
+	for name := range byTopicKey() {
+		names = append(names, name)
+	}
 	names = slices.DeleteFunc(names, func(name string) bool { return release.Less(topicKeysSince[name]) })
 	slices.Sort(names)
 	return names
+}
+
+var byTopicKey = sync.OnceValue(func() map[string]Key {
+	index := map[string]Key{}
+	for _, k := range table {
+		if k.Topic != "" {
+			index[k.Topic] = k
+		}
+	}
+	return index
+})
+
+// InheritedBy returns the broker key whose value applies where a topic does not set topicKey.
+func InheritedBy(topicKey string) (Key, bool) {
+	k, ok := byTopicKey()[topicKey]
+	return k, ok
+}
+
+// Unit is a key that gives a duration in a unit larger than milliseconds.
+type Unit struct {
+	Name   string
+	Millis int64
+}
+
+// Coarser returns the keys that stand in for a key in milliseconds that is not set, strongest first.
+func Coarser(name string) []Unit {
+	switch name {
+	case "log.retention.ms":
+		return []Unit{{"log.retention.minutes", 60_000}, {"log.retention.hours", 3_600_000}}
+	case "log.roll.ms":
+		return []Unit{{"log.roll.hours", 3_600_000}}
+	case "log.roll.jitter.ms":
+		return []Unit{{"log.roll.jitter.hours", 3_600_000}}
+	}
+	return nil
 }

@@ -1,0 +1,60 @@
+package keys
+
+import "strings"
+
+// Refusal explains why a key cannot be ignored: it decides where data are or who may come in.
+type Refusal struct {
+	By             Parts // who refuses it
+	Reason, Remedy string
+	// only narrows the refused values. Nil refuses all but the default.
+	only func(value string) bool
+}
+
+const realBrokers = "remove the key to accept that, or use Kafka's brokers"
+
+var refusals = map[string]Refusal{
+	"authorizer.class.name":            {Port, "there is no authorizer here, so every client could read, write and delete", realBrokers, nil},
+	"principal.builder.class":          {Port, "Java classes cannot be loaded, so every client would be anonymous", realBrokers, nil},
+	"create.topic.policy.class.name":   {Port, "Java classes cannot be loaded, so every topic would be accepted", realBrokers, nil},
+	"alter.config.policy.class.name":   {Port, "Java classes cannot be loaded, so every change would be accepted", realBrokers, nil},
+	"max.connections.per.ip":           {Port, "a limit of 0 shuts addresses out, but here all could connect", realBrokers, hasZeroLimit},
+	"max.connections.per.ip.overrides": {Port, "a limit of 0 shuts addresses out, but here all could connect", realBrokers, hasZeroLimit},
+	"security.inter.broker.protocol":   {Brokers, "emulated brokers would replicate without TLS or SASL", realBrokers, nil},
+	"zookeeper.ssl.client.enable": {ZooKeeperClient | Dev, "the connection to ZooKeeper would not be encrypted",
+		"remove the key and give ZooKeeper's plain client port", nil},
+	"zookeeper.set.acl": {Dev, "the znodes of dev are open to everybody", "remove the key, or use the commands zookeeper and broker", nil},
+	"process.roles": {Controller | Brokers, "this configures a KRaft node, whose metadata are not in ZooKeeper",
+		"give the configuration of a broker in ZooKeeper mode", nil},
+	"zookeeper.metadata.migration.enable": {Brokers, "emulated brokers would not take part in the migration to KRaft", realBrokers, nil},
+	"remote.log.storage.system.enable":    {Brokers, "emulated brokers would neither read nor write tiered storage", realBrokers, nil},
+}
+
+// hasZeroLimit reports whether a limit, or one in a list of HOST:LIMIT, is zero.
+func hasZeroLimit(value string) bool {
+	for item := range strings.SplitSeq(value, ",") {
+		if integer.Understood(item[strings.LastIndex(item, ":")+1:]) == "0" {
+			return true
+		}
+	}
+	return false
+}
+
+// Refused reports whether one of the parts must not start with this value, and why.
+// A key for one listener, listener.name.NAME.KEY, is judged like KEY.
+func Refused(name, value string, parts Parts) (Refusal, bool) {
+	if rest, ok := strings.CutPrefix(name, "listener.name."); ok {
+		_, name, _ = strings.Cut(rest, ".")
+	}
+	r := refusals[name]
+	if r.By&parts == 0 || asksNothing(name, value) {
+		return Refusal{}, false
+	}
+	return r, r.only == nil || r.only(value)
+}
+
+// asksNothing reports whether a key that could be refused is empty or has its default.
+func asksNothing(name, value string) bool {
+	_, refusable := refusals[name]
+	value = strings.TrimSpace(value)
+	return refusable && (value == "" || strings.EqualFold(value, byName()[name].Default))
+}

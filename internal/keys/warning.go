@@ -1,0 +1,84 @@
+package keys
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Ignored reports whether users must be told that the parts do not act on a key. Tools
+// are often given a server's file, so for them only a key that nobody knows counts.
+func Ignored(name, value string, parts Parts) bool {
+	k, known := Find(name)
+	if !known {
+		return true
+	}
+	return parts != Tools && k.By&parts == 0 && !k.Is(Harmless) && !asksNothing(name, value)
+}
+
+// Warning returns one line about keys and variables without effect, or "" if there are none.
+func Warning(names []string) string {
+	words := make([]string, len(names))
+	for i, name := range names {
+		words[i] = name
+		if meant := suggest(name); meant != "" {
+			words[i] += " (did you mean " + meant + "?)"
+		}
+	}
+	switch len(names) {
+	case 0:
+		return ""
+	case 1:
+		return "1 key is not used here and has no effect: " + words[0]
+	}
+	return fmt.Sprintf("%d keys are not used here and have no effect: %s", len(names), strings.Join(words, " "))
+}
+
+// suggest returns the key or variable that an unknown name most likely misspells, or "".
+func suggest(name string) string {
+	if _, known := Find(name); known {
+		return ""
+	}
+	separators := strings.NewReplacer("_", ".", "-", ".")
+	plain := func(s string) string { return separators.Replace(strings.ToLower(s)) }
+	typed := plain(name)
+	best, least := "", 3 // three edits away is another word
+	for _, k := range table {
+		candidates := []string{k.Name}
+		if strings.HasPrefix(name, "ZKC_") {
+			candidates = k.Variables()
+		} else if typed != "" && (k.Topic == typed || k.Name == "zkc."+typed || "kafka."+k.Name == typed) {
+			return k.Name
+		}
+		for _, candidate := range candidates {
+			if candidate == name {
+				return k.Name // a variable's name in a file
+			}
+			if max(len(typed)-len(candidate), len(candidate)-len(typed)) >= least {
+				continue
+			}
+			if d := editDistance(typed, plain(candidate)); d < least {
+				best, least = candidate, d
+			}
+		}
+	}
+	return best
+}
+
+// editDistance returns the Levenshtein distance in bytes.
+func editDistance(a, b string) int {
+	row := make([]int, len(b)+1)
+	for j := range row {
+		row[j] = j
+	}
+	for i := range len(a) {
+		diagonal := row[0]
+		row[0] = i + 1
+		for j := range len(b) {
+			if a[i] != b[j] {
+				diagonal++
+			}
+			diagonal, row[j+1] = row[j+1], min(diagonal, row[j]+1, row[j+1]+1)
+		}
+	}
+	return row[len(b)]
+}
