@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -187,7 +189,7 @@ func (c *Controller) topicConfigChanged(ctx context.Context, topic string) error
 	if allowed, _ := kafka.ParseBool(config[uncleanKey]); !allowed {
 		return nil
 	}
-	c.log.WithField("topic", topic).Info("unclean leader elections are allowed for the topic now")
+	c.repeats.Log(c.log.WithField("topic", topic), logrus.InfoLevel, "unclean leader elections are allowed for the topic now")
 	c.queue.Put(events.TopicUncleanElectionEnabled{Topic: topic})
 	return nil
 }

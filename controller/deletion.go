@@ -64,7 +64,7 @@ func (c *Controller) queueDeletions(ctx context.Context, names []string) error {
 	for _, name := range names {
 		if !c.state.Queued(name) {
 			c.state.Queue(name)
-			c.log.WithField("topic", name).Info("topic is queued for deletion")
+			c.repeats.Log(c.log.WithField("topic", name), logrus.InfoLevel, "topic is queued for deletion")
 		}
 	}
 	return c.resumeDeletions(ctx)
@@ -73,7 +73,7 @@ func (c *Controller) queueDeletions(ctx context.Context, names []string) error {
 func (c *Controller) markIneligible(reason string, names ...string) {
 	for _, name := range names {
 		if c.state.SetIneligible(name) {
-			c.log.WithFields(logrus.Fields{"topic": name, "reason": reason}).Info("deletion of the topic waits")
+			c.repeats.Log(c.log.WithFields(logrus.Fields{"topic": name, "reason": reason}), logrus.InfoLevel, "deletion of the topic waits")
 		}
 	}
 }
@@ -257,7 +257,7 @@ func (c *Controller) completeDeletions(ctx context.Context, names []string) erro
 		return err
 	}
 	for _, name := range deleted {
-		c.log.WithField("topic", name).Info("topic is deleted")
+		c.repeats.Log(c.log.WithField("topic", name), logrus.InfoLevel, "topic is deleted")
 		c.forgetTopic(name)
 		c.state.ClearIneligible(name)
 	}

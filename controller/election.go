@@ -133,7 +133,7 @@ func (c *Controller) maybeResign(ctx context.Context) error {
 		return err
 	}
 	c.known = id
-	if c.active && id != c.opts.ID {
+	if c.active && (id != c.opts.ID || heldByKRaft(node)) {
 		c.log.WithField("controller", id).Info("/controller names somebody else now; resigning")
 		c.resign()
 		c.known = id

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
@@ -249,7 +251,8 @@ func (c *Controller) giveTopicIDs(ctx context.Context, topics []*statemachine.To
 			given[i].ZKVersion = o.Version
 		} else { // somebody wrote first: the watch brings us back
 			c.state.SetTopicID(given[i], kafka.TopicID{})
-			c.log.WithField("topic", given[i].Name).WithError(o.Error(writes[i].Path)).Warn("could not write the topic's new id; trying again when the node changes")
+			c.repeats.Log(c.log.WithField("topic", given[i].Name).WithError(o.Error(writes[i].Path)), logrus.WarnLevel,
+				"could not write the topic's new id; trying again when the node changes")
 		}
 	}
 	return nil

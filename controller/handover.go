@@ -2,6 +2,7 @@ package controller
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -45,6 +46,50 @@ func (c *Controller) handOver(ctx context.Context, moves []move, bad map[kafka.T
 		bad[p.TopicPartition] = errOutwritten
 	}
 	return slices.DeleteFunc(slices.Clone(moves), func(m move) bool { return bad[m.TopicPartition] != nil }), nil
+}
+
+// dropStaleMembers takes brokers out of ISRs that they are in without a replica, before
+// a move to them is stored. From then on a new controller would take them for caught up.
+// Moves for which that fails are put into bad.
+func (c *Controller) dropStaleMembers(ctx context.Context, moves []move, bad map[kafka.TopicPartition]error) error {
+	var ps []*statemachine.Partition
+	for _, m := range moves {
+		if slices.ContainsFunc(m.want.Adding, func(id kafka.BrokerID) bool { return slices.Contains(m.ISR, id) && m.Stale(id) }) {
+			ps = append(ps, m.Partition)
+			bad[m.TopicPartition] = errStaleMember
+		}
+	}
+	if len(ps) == 0 {
+		return nil
+	}
+	bumped, err := c.bumpEpochs(ctx, ps)
+	if err != nil {
+		return err
+	}
+	for _, p := range bumped {
+		delete(bad, p.TopicPartition)
+		c.tellLeadership(p, p.Leadership, p.Assignment.Replicas, false)
+	}
+	c.send()
+	return nil
+}
+
+var errStaleMember = errors.New("a broker of the target is in the ISR without a replica, and the state znode cannot be corrected; see the controller's log")
+
+// fenceLeaders keeps leaders that write their own ISRs from adding replicas that are
+// about to be deleted: it changes the state's version, and leaders learn the new one
+// together with the new assignment. Correcting the ISR afterwards is not enough, since
+// this controller may die first. It returns the replicas that may be deleted.
+func (c *Controller) fenceLeaders(ctx context.Context, rs []statemachine.Replica) ([]statemachine.Replica, error) {
+	if !c.watchesStates() {
+		return rs, nil
+	}
+	bumped, err := c.bumpEpochs(ctx, partitionsOf(rs))
+	fenced := make(map[*statemachine.Partition]bool, len(bumped))
+	for _, p := range bumped {
+		fenced[p] = true
+	}
+	return slices.DeleteFunc(rs, func(r statemachine.Replica) bool { return !fenced[r.Partition] }), err
 }
 
 // takeBackUnled restores the assignments of moves whose election in B3 failed

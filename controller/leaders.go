@@ -23,7 +23,8 @@ func (c *Controller) onPreferredElectionZnode(ctx context.Context, changed bool)
 	}
 	for _, r := range c.electLeaders(ctx, tps, statemachine.PreferredElection, &err) {
 		if r.Error != kafka.NoError && r.Error != kafka.ElectionNotNeeded {
-			c.log.WithFields(partitionFields(r.Partition)).WithField("error", r.Error.String()).Warn("preferred leader election asked for by znode: " + r.Message)
+			c.repeats.Log(c.log.WithFields(partitionFields(r.Partition)).WithField("error", r.Error.String()).WithField("reason", r.Message), logrus.WarnLevel,
+				"preferred leader election asked for by znode failed")
 		}
 	}
 	if err != nil {

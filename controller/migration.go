@@ -96,6 +96,12 @@ func (c *Controller) tellLeftOver() {
 		Warn("/migration is left over from a migration that was rolled back: the next one would skip the copy and delete every topic")
 }
 
+// heldByKRaft reports whether /controller is a KRaft controller's, whose id may equal ours.
+func heldByKRaft(node zkpaths.Node) bool {
+	holder, err := zkpaths.DecodeController(node.Data)
+	return err == nil && holder.KRaftEpoch != zkpaths.NoKRaftEpoch
+}
+
 // standBy says once by whom the role is held, when that is somebody else.
 func (c *Controller) standBy(node zkpaths.Node) {
 	holder, err := zkpaths.DecodeController(node.Data)

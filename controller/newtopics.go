@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -190,7 +192,7 @@ func (c *Controller) withoutFailed(group []draft, failed int, out []zkpaths.Outc
 // commitDrafts makes created topics part of the cluster and fills the batch.
 func (c *Controller) commitDrafts(group []draft, out []zkpaths.Outcome) {
 	for _, d := range group {
-		c.log.WithField("topic", d.name).WithField("partitions", len(d.Partitions())).Info("created topic")
+		c.repeats.Log(c.log.WithField("topic", d.name).WithField("partitions", len(d.Partitions())), logrus.InfoLevel, "created topic")
 		res := d.plan.Settle(out[2:len(d.writes)])
 		out = out[len(d.writes):]
 		c.state.CommitPartitions(res.Done)

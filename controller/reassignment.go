@@ -84,9 +84,9 @@ func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassig
 		m, refusal := c.znodeMove(e)
 		switch {
 		case refusal != nil:
-			c.log.WithFields(partitionFields(e.Partition)).WithField("path", zkpaths.ReassignPartitions).WithField("error", refusal.Code.String()).
-				WithField("reason", refusal.Reason).WithField("remedy", "the entry is taken out of the znode; correct it and ask again").
-				Error("reassignment refused: " + refusal.Reason)
+			line := c.log.WithFields(partitionFields(e.Partition)).WithField("path", zkpaths.ReassignPartitions).WithField("error", refusal.Code.String()).
+				WithField("reason", refusal.Reason).WithField("remedy", "the entry is taken out of the znode; correct it and ask again")
+			c.repeats.Log(line, logrus.ErrorLevel, "reassignment refused")
 			drop[e.Partition] = true
 		case m.Partition != nil:
 			moves = append(moves, m)
@@ -458,6 +458,9 @@ func (c *Controller) mayEnd(p *statemachine.Partition, a kafka.ReplicaAssignment
 // partitions move.
 func (c *Controller) storeMoves(ctx context.Context, moves []move, write func(move) bool) (stored []move, bad map[kafka.TopicPartition]error, err error) {
 	bad = map[kafka.TopicPartition]error{}
+	if err := c.dropStaleMembers(ctx, moves, bad); err != nil {
+		return nil, nil, err
+	}
 	if moves, err = c.handOver(ctx, moves, bad); err != nil {
 		return nil, nil, err
 	}
@@ -501,6 +504,9 @@ func (c *Controller) storeMoves(ctx context.Context, moves []move, write func(mo
 				WithField("removing", m.want.Removing), logrus.InfoLevel, "reassignment stored")
 		}
 		stored = append(stored, m)
+	}
+	if unneeded, err = c.fenceLeaders(ctx, unneeded); err != nil {
+		return stored, bad, err
 	}
 	if err := c.removeReplicas(ctx, unneeded); err != nil { // U3
 		return stored, bad, err
@@ -571,7 +577,7 @@ func (c *Controller) beginMoves(ctx context.Context, ps []*statemachine.Partitio
 	})
 }
 
-// bumpEpochs raises leader epochs, leader and ISR staying as they are. It gives
+// bumpEpochs raises leader epochs and takes stale members out of ISRs. It returns
 // the partitions that were written; the others are reported.
 func (c *Controller) bumpEpochs(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
 	var bumped []*statemachine.Partition

@@ -1,19 +1,22 @@
 package controller
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/brief"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // refused reports that a broker refused a control request, or some of its partitions.
 func (c *Controller) refused(broker kafka.BrokerID, request string, code kafka.ErrorCode, tps []kafka.TopicPartition) {
 	log := c.log.WithField("broker", broker).WithField("error", code.String()).WithField("remedy", remedyOf(code, len(tps) > 0))
 	if len(tps) > 0 {
-		log = log.WithField("partitions", brief.List(tps))
+		log = log.WithField("partitions", brief.List(tps)).WithField("path", zkpaths.TopicPath(tps[0].Topic)).
+			WithField("reason", fmt.Sprintf("broker %d answers %s", broker, code))
 	}
 	log.Error("broker refused " + request)
 }
@@ -22,7 +25,9 @@ func remedyOf(code kafka.ErrorCode, ofPartitions bool) string {
 	switch {
 	case code == kafka.ClusterAuthorizationFailed:
 		return "on a PLAINTEXT listener this controller is User:ANONYMOUS: allow it ClusterAction on Cluster, or add it to the broker's super.users; until then that broker serves no partition given to it"
-	case code == kafka.InconsistentTopicID, code == kafka.StaleControllerEpoch && ofPartitions:
+	case code == kafka.InconsistentTopicID:
+		return "the broker has replicas of an earlier topic of this name, or the topic_id was changed: to keep their records, put the old id back and delete /controller; otherwise delete the topic with topics delete and create it again"
+	case code == kafka.StaleControllerEpoch && ofPartitions:
 		return "the broker still has replicas of an earlier topic of this name, whose znodes were removed by hand: delete the topic with topics delete, then create it again"
 	case code == kafka.StaleControllerEpoch:
 		return "the broker has heard of a newer controller; if there is none, restart the broker"
@@ -36,18 +41,21 @@ func remedyOf(code kafka.ErrorCode, ofPartitions bool) string {
 // else handles, one line for each code. Brokers answer STALE_CONTROLLER_EPOCH to every
 // leader epoch that they know already, so that code counts only for a first epoch.
 func (c *Controller) reportRefusedPartitions(e events.LeaderAndISRResponse) {
-	if e.Request == nil || len(e.Errors) == 0 {
-		return
-	}
 	refused := map[kafka.ErrorCode][]kafka.TopicPartition{}
-	for _, p := range e.Request.Partitions {
-		code := e.Errors[p.TopicPartition]
-		repeated := code == kafka.StaleControllerEpoch && (!p.IsNew || p.LeaderEpoch != kafka.InitialLeaderEpoch)
-		if code != kafka.NoError && code != kafka.KafkaStorageError && !repeated {
-			refused[code] = append(refused[code], p.TopicPartition)
+	for tp, code := range e.Errors {
+		if code != kafka.NoError && code != kafka.KafkaStorageError && code != kafka.StaleControllerEpoch {
+			refused[code] = append(refused[code], tp)
+		}
+	}
+	if e.Request != nil && len(e.Errors) > 0 {
+		for _, p := range e.Request.Partitions {
+			if p.IsNew && p.LeaderEpoch == kafka.InitialLeaderEpoch && e.Errors[p.TopicPartition] == kafka.StaleControllerEpoch {
+				refused[kafka.StaleControllerEpoch] = append(refused[kafka.StaleControllerEpoch], p.TopicPartition)
+			}
 		}
 	}
 	for _, code := range slices.Sorted(maps.Keys(refused)) {
+		kafka.SortPartitions(refused[code])
 		c.refused(e.Broker, "partitions of a LeaderAndIsr", code, refused[code])
 	}
 }

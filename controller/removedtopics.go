@@ -3,6 +3,8 @@ package controller
 import (
 	"slices"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -18,9 +20,9 @@ type removedTopic struct {
 
 // topicRemoved forgets a topic whose znode another client has deleted.
 func (c *Controller) topicRemoved(t *statemachine.Topic) {
-	c.log.WithField("topic", t.Name).Info("topic znode is gone; forgetting the topic")
-	if c.undeletable.topics[t.Name] {
-		c.queue.Put(events.TopicDeletion{}) // it was deleted for us: its marker goes
+	c.repeats.Log(c.log.WithField("topic", t.Name), logrus.InfoLevel, "topic znode is gone; forgetting the topic")
+	if c.state.Queued(t.Name) {
+		c.queue.Put(events.TopicDeletion{}) // its marker must not outlive it, and delete the next topic of this name
 	}
 	left := removedTopic{id: t.ID, epochs: t.UsedEpochs}
 	for _, p := range t.Partitions() {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -263,7 +265,8 @@ func (c *Controller) writeISRs(ctx context.Context, changes []isrChange, answers
 			stale = append(stale, ch.Partition)
 		default:
 			answer.Error = kafka.UnknownServerError
-			c.log.WithFields(partitionFields(ch.TopicPartition)).WithError(out[i].Error(writes[i].Path)).Error("an ISR change could not be written")
+			c.repeats.Log(c.log.WithFields(partitionFields(ch.TopicPartition)).WithError(out[i].Error(writes[i].Path)), logrus.ErrorLevel,
+				"an ISR change could not be written")
 		}
 	}
 	return written, c.cacheStates(ctx, stale)

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -183,7 +185,7 @@ func (c *Controller) createTopicsFound(ctx context.Context, topics []*statemachi
 			}
 			continue
 		}
-		c.log.WithField("topic", t.Name).WithField("partitions", len(t.Partitions())).Info("new topic")
+		c.repeats.Log(c.log.WithField("topic", t.Name).WithField("partitions", len(t.Partitions())), logrus.InfoLevel, "new topic")
 		ps = append(ps, t.Partitions()...)
 	}
 	return c.createPartitions(ctx, ps)
@@ -241,12 +243,12 @@ func (c *Controller) scrub(ctx context.Context, topics []*statemachine.Topic) er
 		}
 		if ours {
 			changed = append(changed, t)
-			c.log.WithField("topic", t.Name).Info("moving new replicas off this controller")
+			c.repeats.Log(c.log.WithField("topic", t.Name), logrus.InfoLevel, "moving new replicas off this controller")
 		}
 	}
 	failed, err := c.writeTopics(ctx, changed, asKnown)
 	for name, why := range failed {
-		c.log.WithField("topic", name).WithError(why).Error("cannot move replicas off this controller")
+		c.repeats.Log(c.log.WithField("topic", name).WithError(why), logrus.ErrorLevel, "cannot move replicas off this controller")
 	}
 	return err
 }

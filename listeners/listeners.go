@@ -68,7 +68,7 @@ var Paths = []Path{
 	{zkpaths.BrokerIDs + "/{broker}", Data, changed, events.BrokerModifications{}.Name(), active, brokerData},
 	row(zkpaths.BrokerTopics, Children, children, active, events.TopicChange{}),
 	{zkpaths.BrokerTopics + "/{topic}", Data, slices.Concat(changed, deleted), events.PartitionModifications{}.Name(), active, topicData},
-	{zkpaths.BrokerTopics + "/{topic}/partitions/{partition}/state", Data, changed, events.PartitionReassignmentISRChange{}.Name(),
+	{zkpaths.BrokerTopics + "/{topic}/partitions/{partition}/state", Data, slices.Concat(changed, deleted), events.PartitionReassignmentISRChange{}.Name(),
 		"while the partition moves, below 2.7-IV2", stateData},
 	row(zkpaths.DeleteTopics, Children, children, active, events.TopicDeletion{}),
 	row(zkpaths.ReassignPartitions, Existence, cameOrWent, active, events.ZkPartitionReassignment{}),

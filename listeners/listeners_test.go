@@ -49,7 +49,7 @@ func TestEvent(t *testing.T) {
 		"/brokers/topics/partitions":                       {nil, events.PartitionModifications{Topic: "partitions"}, events.PartitionModifications{Topic: "partitions"}, nil},
 		"/brokers/topics/or-d.ers_/partitions":             {},
 		"/brokers/topics/or-d.ers_/partitions/3":           {},
-		"/brokers/topics/or-d.ers_/partitions/3/state":     {nil, nil, events.PartitionReassignmentISRChange{Partition: orders3}, nil},
+		"/brokers/topics/or-d.ers_/partitions/3/state":     {nil, events.PartitionReassignmentISRChange{Partition: orders3}, events.PartitionReassignmentISRChange{Partition: orders3}, nil},
 		"/brokers/topics/or-d.ers_/partitions/3/state/":    {},
 		"/brokers/topics/or-d.ers_/partitions/03/state":    {},
 		"/brokers/topics/or-d.ers_/partitions/-3/state":    {},

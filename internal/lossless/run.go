@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -328,20 +327,6 @@ func (r *round) hurt(ctx context.Context) {
 		r.o.Log("%s", a)
 		r.report.Acts = append(r.report.Acts, a)
 	}
-}
-
-// move gives a partition other replicas, or the same in another order.
-func (r *round) move(ctx context.Context, rng *rand.Rand) error {
-	ids := slices.Clone(r.cluster.Brokers())
-	slices.Sort(ids)
-	rng.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
-	var want kadm.AlterPartitionAssignmentsReq
-	want.Assign(r.o.Topic, rng.Int32N(r.o.Partitions), ids[:r.o.Replicas])
-	got, err := r.admin.AlterPartitionAssignments(ctx, want)
-	if err != nil {
-		return err
-	}
-	return got.Error()
 }
 
 // heal makes all well again and waits until it is: every record has its answer,

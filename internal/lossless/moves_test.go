@@ -1,0 +1,61 @@
+package lossless_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/lossless"
+)
+
+// Moves that are replaced or cancelled while their followers join the ISR lose
+// nothing, and the last target is reached. Targets of one replica leave no second
+// copy that could hide a loss.
+func TestReplacedMovesLoseNothing(t *testing.T) {
+	for _, release := range []string{"2.6", "3.9"} {
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
+			c := startInProcess(t, 4, release, func(*assembly.ClusterOptions) {})
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+			defer cancel()
+			report, err := lossless.Run(ctx, c, lossless.Options{Partitions: 1, Replicas: 2, Producers: 1, Log: t.Logf,
+				Script: func(ctx context.Context, scene lossless.Scene) error {
+					return (&stage{t: t, c: c, Scene: scene}).replaceMoves(ctx)
+				}})
+			t.Log(report)
+			if err != nil {
+				t.Error(err)
+			}
+			for _, broken := range report.Complaints {
+				t.Error(broken)
+			}
+			for why, n := range report.Refused {
+				t.Errorf("the producer gave up %d records: %s", n, why)
+			}
+		})
+	}
+}
+
+func (s *stage) replaceMoves(ctx context.Context) error {
+	if err := s.awaitMore(ctx, 20); err != nil {
+		return err
+	}
+	series := [][][]int32{{{1, 2, 3}, {4}}, {{4, 2, 1}, {3}}, {{3, 1, 4}, {2}}, {{2, 4, 3}, {1}}, {{2}, nil, {2}}}
+	for i := range *rounds * len(series) {
+		targets := series[i%len(series)]
+		if err := s.Reassign(ctx, 0, targets...); err != nil {
+			return err
+		}
+		want := targets[len(targets)-1]
+		if err := s.await(ctx, fmt.Sprintf("replicas %v", want), func() (bool, error) {
+			p, err := s.partition(ctx)
+			return slices.Equal(p.Replicas, want), err
+		}); err != nil {
+			return err
+		}
+	}
+	return s.awaitMore(ctx, 20)
+}
