@@ -29,10 +29,7 @@ func (s *Server) recover() error {
 	if err != nil {
 		return err
 	}
-	if err := s.recoverFrom(store); errors.Is(err, errMember) {
-		store.Leave()
-		return err
-	} else if err != nil {
+	if err := s.recoverFrom(store); err != nil {
 		store.Close() // the first error counts
 		return err
 	}

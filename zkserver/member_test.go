@@ -10,19 +10,20 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// TestFolderOfAMember: the data of an ensemble are refused, and nothing of this
-// server stays in the folder; those of an ensemble of one are taken over, and so
-// are those that a server of this kind already went on with.
+// The data of an ensemble are refused, also at a second attempt. Those of an
+// ensemble of one open, and so do those that an earlier release has continued.
 func TestFolderOfAMember(t *testing.T) {
 	const super = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
 	for _, tc := range []struct {
 		name, config string
-		ours, refuse bool
+		lock         time.Duration // how much newer than the epoch our lock file is; 0: there is none
+		refuse       bool
 	}{
-		{"three members", "server.1=a:1:2:participant;3\nserver.2=b:1:2:participant;3\nserver.3=c:1:2:participant;3\nversion=0", false, true},
-		{"of a release without the list", "", false, true},
-		{"one member", "server.1=a:1:2:participant;3\nversion=0", false, false},
-		{"taken over before", "", true, false},
+		{"three members", "server.1=a:1:2:participant;3\nserver.2=b:1:2:participant;3\nserver.3=c:1:2:participant;3\nversion=0", 0, true},
+		{"of a release without the list", "", 0, true},
+		{"one member", "server.1=a:1:2:participant;3\nversion=0", 0, false},
+		{"taken over before", "", time.Hour, false},
+		{"ours before it joined an ensemble", "", -time.Hour, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			o := Options{Clock: NewManualClock(), DataDir: t.TempDir(), NoForceSync: true, SuperDigest: super}
@@ -35,12 +36,15 @@ func TestFolderOfAMember(t *testing.T) {
 			}
 			s.Close()
 			lock := filepath.Join(o.DataDir, "version-2", "zkserver.lock")
-			if !tc.ours {
+			if tc.lock == 0 {
 				if err := os.Remove(lock); err != nil {
 					t.Fatal(err)
 				}
 			}
 			if err := os.WriteFile(filepath.Join(o.DataDir, "version-2", "currentEpoch"), []byte("1"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if err := os.Chtimes(filepath.Join(o.DataDir, "version-2", "currentEpoch"), time.Time{}, time.Now().Add(-tc.lock)); err != nil {
 				t.Fatal(err)
 			}
 			for range 2 { // a refusal is not forgotten
@@ -50,9 +54,6 @@ func TestFolderOfAMember(t *testing.T) {
 				}
 				if s != nil {
 					s.Close()
-				}
-				if _, err := os.Stat(lock); (err == nil) == tc.refuse {
-					t.Errorf("the lock file: %v", err)
 				}
 			}
 		})

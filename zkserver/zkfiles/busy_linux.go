@@ -48,7 +48,8 @@ func writes(proc, dir string) bool {
 func serves(proc, dir string) bool {
 	line, err := os.ReadFile(proc + "/cmdline")
 	_, args, java := strings.Cut(string(line), "\x00org.apache.zookeeper.server.")
-	if err != nil || !java {
+	class, args, _ := strings.Cut(strings.TrimRight(args, "\x00"), "\x00")
+	if err != nil || !java || !strings.HasSuffix(class, "Main") { // the other classes are tools
 		return false
 	}
 	cwd, err := os.Readlink(proc + "/cwd")
@@ -69,12 +70,12 @@ func serves(proc, dir string) bool {
 		if !filepath.IsAbs(arg) {
 			arg = filepath.Join(cwd, arg)
 		}
-		cfg, err := properties.LoadFile(arg, properties.ISO_8859_1)
+		cfg, err := (&properties.Loader{Encoding: properties.ISO_8859_1, DisableExpansion: true}).LoadFile(arg)
 		if err != nil {
 			continue // no configuration
 		}
 		for _, key := range []string{"dataDir", "dataLogDir"} {
-			if path, ok := cfg.Get(key); ok && isIt(strings.TrimSpace(path)) {
+			if path, ok := cfg.Map()[key]; ok && isIt(strings.TrimSpace(path)) {
 				return true
 			}
 		}

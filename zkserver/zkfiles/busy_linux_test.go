@@ -10,12 +10,13 @@ import (
 )
 
 // holder starts a process that keeps a file open until the test ends.
-func holder(t *testing.T, name string, args ...string) {
+func holder(t *testing.T, cwd, name string, args ...string) {
 	t.Helper()
 	cmd := exec.Command("/bin/sh", append([]string{"-c", `echo; read x`, name}, args...)...)
 	if strings.HasPrefix(name, ">") || strings.HasPrefix(name, "<") {
 		cmd = exec.Command("/bin/sh", "-c", "exec 3"+name+"; echo; read x")
 	}
+	cmd.Dir = cwd
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +62,7 @@ func TestFolderOfARunningServer(t *testing.T) {
 				t.Fatal(err)
 			}
 			args := tc.hold(dir)
-			holder(t, args[0], args[1:]...)
+			holder(t, dir, args[0], args[1:]...)
 			s, err := Open(Options{DataDir: dir})
 			if busy := errors.As(err, new(*LockedError)); busy != tc.busy {
 				t.Errorf("in use: %v, %v", busy, err)

@@ -43,10 +43,17 @@ func makeLog(dir string, zxid int64) (*os.File, error) {
 
 // begin makes f, which makeLog has made in dir, the log that is written to.
 func (l *logFile) begin(f, dir *os.File, sync bool) error {
-	*l = logFile{f: f}
-	if err := l.put(appendHeader(nil, logMagic, 0)); err != nil {
-		return err
+	// The header is on disk before the file grows: Apache does not start on a
+	// log that begins with zeros.
+	_, err := f.WriteAt(appendHeader(nil, logMagic, 0), 0)
+	if err == nil && sync {
+		err = syncData(f)
 	}
+	if err != nil {
+		f.Close()
+		return errors.Join(fmt.Errorf("begin a log: %w; make room on the disk, then start again", err), os.Remove(f.Name()))
+	}
+	*l = logFile{f: f, size: headerSize}
 	if sync {
 		if err := dir.Sync(); err != nil {
 			return fmt.Errorf("sync folder %s: %w", dir.Name(), err)

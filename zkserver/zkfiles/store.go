@@ -36,8 +36,7 @@ type Store struct {
 	logDir  string
 	log     logrus.FieldLogger
 	locks   []*os.File
-	member  bool     // an ensemble's member wrote here, and no server of this kind ever did
-	made    []string // locks whose files were not there before
+	member  bool // see OfMember
 
 	mu       sync.Mutex // guards what follows, never held while the disk works
 	buf      []byte     // entries appended, not yet handed to Sync
@@ -92,25 +91,30 @@ func (s *Store) open() error {
 	if s.logDir != s.snapDir {
 		dirs = append(dirs, s.logDir)
 	}
+	s.member = lastUsedByMember(s.snapDir)
 	for _, dir := range dirs {
+		_, err := os.Stat(dir)
+		existed := err == nil
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return fmt.Errorf("make ZooKeeper's folder: %w; name one that can be written", err)
 		}
-		path := filepath.Join(dir, lockName)
-		if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
-			s.made = append(s.made, path)
-		}
-		l, err := lock(path)
+		l, err := lock(filepath.Join(dir, lockName))
 		if err != nil {
 			return err
 		}
 		s.locks = append(s.locks, l)
+		if s.member {
+			if err := disown(l); err != nil {
+				return err
+			}
+		}
+		if !existed {
+			continue // a running server would have made it
+		}
 		if who := otherWriter(dir); who != "" {
 			return &LockedError{Path: dir, Holder: who}
 		}
 	}
-	_, err := os.Stat(filepath.Join(s.snapDir, epochName))
-	s.member = err == nil && len(s.made) > 0
 	if s.logDir != s.snapDir {
 		if err := s.checkSplit(); err != nil {
 			return err
@@ -128,26 +132,6 @@ func (s *Store) open() error {
 	}
 	s.bare = len(snaps) == 0
 	return s.sweepTemporary()
-}
-
-// epochName is the file in which a member of an ensemble keeps the epoch that it
-// follows. A server alone has none.
-const epochName = "currentEpoch"
-
-// OfMember tells whether the folder is that of an ensemble's member and comes
-// here for the first time. Its zxids mean the same transactions on every
-// member: what is written here would contradict them once it goes back.
-func (s *Store) OfMember() bool { return s.member }
-
-// Leave is Close for a folder that is not taken over: nothing of this server
-// stays in it.
-func (s *Store) Leave() error {
-	for _, path := range s.made {
-		if err := os.Remove(path); err != nil {
-			s.log.WithError(err).Warn("a lock file stays behind")
-		}
-	}
-	return s.Close()
 }
 
 // checkSplit refuses a pair of folders that were swapped or joined: logs or
