@@ -82,15 +82,14 @@ func (c *conn) fourLetter(word string) {
 	text := ""
 	if !s.o.mayAsk(word) {
 		text = word + " is not executed because it is not in the whitelist."
-	} else if word == "envi" {
-		text = envi() // may have to ask a name server
 	} else if answer := s.words()[word]; answer != nil {
 		s.mu.Lock()
 		for s.stands() && !c.dead { // who is told of a server that is ready may open a session
 			s.resumed.Wait()
 		}
-		text = answer()
+		finish := answer()
 		s.mu.Unlock()
+		text = finish()
 	}
 	c.nc.SetWriteDeadline(time.Now().Add(handshakeTime)) // an error shows at the write
 	if _, err := c.nc.Write([]byte(text)); err != nil {
@@ -98,33 +97,49 @@ func (c *conn) fourLetter(word string) {
 	}
 }
 
+// A report answers a four-letter word in two steps: it copies what it needs under
+// the server's lock, and finish sorts, formats and reads the disk without it.
+type report func() (finish func() string)
+
+// locked makes a report of an answer that is cheap.
+func locked(answer func() string) report {
+	return func() func() string {
+		text := answer()
+		return func() string { return text }
+	}
+}
+
+// unlocked makes a report of an answer that needs nothing under the lock.
+func unlocked(answer func() string) report { return func() func() string { return answer } }
+
 // words are those that a standalone server has an answer to; the rest are
 // answered by nothing.
-func (s *Server) words() map[string]func() string {
-	return map[string]func() string{
-		"ruok": func() string { return "imok" },
-		"isro": func() string { return "rw" },
-		"srvr": s.srvr,
-		"stat": s.stat,
-		"cons": func() string { return s.listConns(true) + "\n" },
-		"conf": s.conf,
+func (s *Server) words() map[string]report {
+	return map[string]report{
+		"ruok": unlocked(func() string { return "imok" }),
+		"isro": unlocked(func() string { return "rw" }),
+		"gtmk": unlocked(func() string { return "0" }),
+		"envi": unlocked(envi),
+		"conf": unlocked(s.conf),
+		"dirs": unlocked(s.dirs),
 		"dump": s.dump,
 		"mntr": s.mntr,
-		"wchs": s.wchs,
 		"wchp": s.wchp,
 		"wchc": s.wchc,
-		"dirs": s.dirs,
-		"gtmk": func() string { return "0" },
-		"srst": func() string {
+		"wchs": locked(s.wchs),
+		"srvr": locked(s.srvr),
+		"stat": locked(s.stat),
+		"cons": locked(func() string { return s.listConns(true) + "\n" }),
+		"srst": locked(func() string {
 			s.stats = stats{rejected: s.stats.rejected}
 			return "Server stats reset.\n"
-		},
-		"crst": func() string {
+		}),
+		"crst": locked(func() string {
 			for _, c := range s.conns {
 				c.info = connStats{since: c.info.since, session: c.info.session, op: c.info.op, cxid: c.info.cxid, last: c.info.last}
 			}
 			return "Connection stats reset.\n"
-		},
+		}),
 	}
 }
 
@@ -248,7 +263,29 @@ func hostName() string {
 }
 
 // dump lists sessions by the tick at which they end, ephemerals and connections.
-func (s *Server) dump() string {
+func (s *Server) dump() func() string {
+	sessions, conns := s.dumpSessions(), s.dumpConns()
+	ephemerals := map[int64][]string{}
+	for id, sess := range s.tree.sessions {
+		if sess == nil {
+			continue
+		}
+		for _, node := range sess.owned {
+			ephemerals[id] = append(ephemerals[id], s.tree.path(node))
+		}
+	}
+	return func() string {
+		var b strings.Builder
+		fmt.Fprintf(&b, "ephemeral nodes dump:\nSessions with Ephemerals (%d):\n", len(ephemerals))
+		for _, id := range slices.Sorted(maps.Keys(ephemerals)) {
+			slices.Sort(ephemerals[id])
+			fmt.Fprintf(&b, "%s:\n\t%s\n", hexID(id), strings.Join(ephemerals[id], "\n\t"))
+		}
+		return sessions + b.String() + conns
+	}
+}
+
+func (s *Server) dumpSessions() string {
 	var b strings.Builder
 	sets := map[int64][]int64{}
 	for _, sess := range s.sessions {
@@ -264,19 +301,11 @@ func (s *Server) dump() string {
 			fmt.Fprintf(&b, "\t%s\n", hexID(id))
 		}
 	}
-	var owners []int64
-	for _, id := range s.tree.Sessions() {
-		if len(s.tree.Ephemerals(id)) > 0 {
-			owners = append(owners, id)
-		}
-	}
-	fmt.Fprintf(&b, "ephemeral nodes dump:\nSessions with Ephemerals (%d):\n", len(owners))
-	for _, id := range owners {
-		fmt.Fprintf(&b, "%s:\n", hexID(id))
-		for _, p := range s.tree.Ephemerals(id) {
-			fmt.Fprintf(&b, "\t%s\n", p)
-		}
-	}
+	return b.String()
+}
+
+func (s *Server) dumpConns() string {
+	var b strings.Builder
 	byTimeout := map[time.Duration][]*conn{}
 	n := 0
 	for _, c := range s.sortedConns() {
@@ -296,10 +325,8 @@ func (s *Server) dump() string {
 	return b.String()
 }
 
-func (s *Server) mntr() string {
+func (s *Server) mntr() func() string {
 	st := &s.stats
-	watches, _, _ := s.tree.CountWatches()
-	open, limit := openFiles()
 	var b strings.Builder
 	for _, kv := range []struct {
 		key   string
@@ -308,13 +335,16 @@ func (s *Server) mntr() string {
 		{"version", version}, {"server_state", "standalone"}, {"avg_latency", fmt.Sprintf("%.4f", average(st.totalLat, st.timed))},
 		{"max_latency", st.maxLatency}, {"min_latency", st.minLatency}, {"packets_received", st.received}, {"packets_sent", st.sent},
 		{"num_alive_connections", len(s.conns)}, {"outstanding_requests", s.keep.pending()}, {"znode_count", s.nodeCount()},
-		{"watch_count", watches}, {"ephemerals_count", s.tree.EphemeralCount()}, {"approximate_data_size", s.tree.DataSize()},
-		{"global_sessions", len(s.sessions)}, {"local_sessions", 0}, {"open_file_descriptor_count", open}, {"max_file_descriptor_count", limit},
+		{"watch_count", s.tree.watches.count}, {"ephemerals_count", s.tree.EphemeralCount()}, {"approximate_data_size", s.tree.DataSize()},
+		{"global_sessions", len(s.sessions)}, {"local_sessions", 0},
 		{"connection_rejected", st.rejected}, {"uptime", s.o.Clock.Now().Sub(s.began).Milliseconds()}, {"last_zxid", s.tree.Zxid()},
 	} {
 		fmt.Fprintf(&b, "zk_%s\t%v\n", kv.key, kv.value)
 	}
-	return b.String()
+	return func() string {
+		open, limit := openFiles()
+		return fmt.Sprintf("%szk_open_file_descriptor_count\t%d\nzk_max_file_descriptor_count\t%d\n", &b, open, limit)
+	}
 }
 
 // openFiles counts this process's open files and gives their limit; -1 where
@@ -334,69 +364,6 @@ func openFiles() (open, limit int) {
 		}
 	}
 	return open, limit
-}
-
-// eachWatch visits the watches that wchs, wchp and wchc tell of: as in Apache,
-// those on a node's data, and not those on its children alone.
-func (s *Server) eachWatch(visit func(path string, who []Watcher)) {
-	t := s.tree
-	t.WatchedPaths(func(path string, who []Watcher) {
-		who = slices.DeleteFunc(slices.Clone(who), func(w Watcher) bool {
-			return !t.Watches(w, DataWatch, path) && !t.Watches(w, PersistentWatch, path) && !t.Watches(w, RecursiveWatch, path)
-		})
-		if len(who) > 0 {
-			visit(path, who)
-		}
-	})
-}
-
-func (s *Server) wchs() string {
-	watches, paths := 0, 0
-	watchers := map[Watcher]struct{}{}
-	s.eachWatch(func(_ string, who []Watcher) {
-		paths++
-		watches += len(who)
-		for _, w := range who {
-			watchers[w] = struct{}{}
-		}
-	})
-	return fmt.Sprintf("%d connections watching %d paths\nTotal watches:%d\n", len(watchers), paths, watches)
-}
-
-// sessionOf is the session whose connection a watcher is.
-func (s *Server) sessionOf(w Watcher) string {
-	if c := s.conns[w]; c != nil && c.sess != nil {
-		return hexID(c.sess.id)
-	}
-	return "0x0"
-}
-
-func (s *Server) wchp() string {
-	var b strings.Builder
-	s.eachWatch(func(path string, who []Watcher) {
-		b.WriteString(path + "\n")
-		for _, w := range who {
-			b.WriteString("\t" + s.sessionOf(w) + "\n")
-		}
-	})
-	return b.String() + "\n"
-}
-
-func (s *Server) wchc() string {
-	paths := map[Watcher][]string{}
-	s.eachWatch(func(path string, who []Watcher) {
-		for _, w := range who {
-			paths[w] = append(paths[w], path)
-		}
-	})
-	var b strings.Builder
-	for _, w := range slices.Sorted(maps.Keys(paths)) {
-		b.WriteString(s.sessionOf(w) + "\n")
-		for _, p := range paths[w] {
-			b.WriteString("\t" + p + "\n")
-		}
-	}
-	return b.String() + "\n"
 }
 
 func (s *Server) dirs() string {

@@ -707,3 +707,14 @@ func TestNewLifeInMemory(t *testing.T) {
 		}
 	})
 }
+
+func TestSrvrIsAlwaysAnswered(t *testing.T) {
+	s := serverFor(t, Options{FourLetterWords: []string{"ruok", "mntr"}})
+	for word, want := range map[string]string{"srvr": "Mode: standalone", "ruok": "imok", "stat": "not in the whitelist"} {
+		c := dialRaw(t, s)
+		io.WriteString(c.nc, word)
+		if text, err := io.ReadAll(c.nc); !strings.Contains(string(text), want) {
+			t.Errorf("%s: %q, %v", word, text, err)
+		}
+	}
+}

@@ -50,6 +50,7 @@ type watchTables struct {
 	kinds   [watchKinds]map[string]*watchList
 	clients map[Watcher]*client
 	count   int
+	onData  dataWatches
 	turn    uint64    // numbers the events, so that nobody is told of one twice
 	hit     []*client // who is told of the present one
 }
@@ -66,9 +67,10 @@ type watchList struct {
 
 // client is a watcher, and where it stands in the lists it is in.
 type client struct {
-	id    Watcher
-	armed map[*watchList]uint32
-	told  uint64 // the last turn it was told of
+	id     Watcher
+	armed  map[*watchList]uint32
+	onData int    // paths on whose data it has a watch
+	told   uint64 // the last turn it was told of
 }
 
 func newWatchTables() watchTables {
@@ -91,6 +93,7 @@ func (w *watchTables) add(who Watcher, kind WatchKind, path string) {
 		l = &watchList{kind: kind, path: path}
 		l.who = l.one[:0]
 		w.kinds[kind][path] = l
+		w.countPath(l, 1)
 	}
 	if _, ok := c.armed[l]; ok {
 		return
@@ -99,6 +102,7 @@ func (w *watchTables) add(who Watcher, kind WatchKind, path string) {
 	l.who = append(l.who, c)
 	l.left++
 	w.count++
+	w.countWatch(c, l, 1)
 }
 
 // armed gives the list in which a watcher stands, nil if it does not.
@@ -119,9 +123,11 @@ func (w *watchTables) disarm(c *client, l *watchList) {
 	delete(c.armed, l)
 	l.left--
 	w.count--
+	w.countWatch(c, l, -1)
 	switch {
 	case l.left == 0:
 		delete(w.kinds[l.kind], l.path)
+		w.countPath(l, -1)
 	case l.left*2 < len(l.who):
 		l.who = slices.DeleteFunc(l.who, func(o *client) bool { return o == nil })
 		for i, o := range l.who {
@@ -140,9 +146,11 @@ func (w *watchTables) take(kind WatchKind, path string) {
 	for _, c := range l.who {
 		if c != nil {
 			delete(c.armed, l)
+			w.countWatch(c, l, -1)
 		}
 	}
 	w.count -= l.left
+	w.countPath(l, -1)
 	delete(w.kinds[kind], path)
 }
 
