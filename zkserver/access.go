@@ -13,6 +13,10 @@ type Access struct {
 	Enforce   []string // a client must have proven an identity of one of these schemes; nil: it need not
 	X509      bool     // certificates of clients are identities, and access lists may name them
 	X509Super string   // subject of the certificate that may do everything; "": none
+
+	SASL       bool              // access lists may name SASL users
+	SASLUsers  map[string]string // passwords for DIGEST-MD5 by user; nil: nobody can log in
+	SASLSupers []string          // SASL users that may do everything
 }
 
 // knows tells whether a client can prove an identity of a scheme.
@@ -22,6 +26,8 @@ func (a *Access) knows(scheme string) bool {
 		return true
 	case "x509":
 		return a.X509
+	case "sasl":
+		return a.SASL && a.SASLUsers != nil
 	}
 	return false
 }

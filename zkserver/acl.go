@@ -26,7 +26,7 @@ type ACL = zkwire.ACL
 func OpenACL() []ACL { return []ACL{{Perms: PermAll, Scheme: "world", ID: "anyone"}} }
 
 // Identity is one proven identity of a client: (ip, address), (digest,
-// user:hash) or (super, "").
+// user:hash), (x509, subject), (sasl, user) or (super, "").
 type Identity struct{ Scheme, ID string }
 
 // Who asks: the session that writes belong to, and the identities that
@@ -144,7 +144,7 @@ func Permits(ids []Identity, want int32, acl []ACL) bool {
 
 func matches(a ACL, id Identity) bool {
 	if a.Scheme != "ip" {
-		return a.ID == id.ID
+		return a.ID == id.ID || id == Identity{Scheme: "sasl", ID: "super"}
 	}
 	addr, err := netip.ParseAddr(id.ID)
 	if err != nil {
@@ -212,7 +212,7 @@ func (t *Tree) fixACL(who Who, acl []ACL) []ACL {
 		case "auth":
 			found := false
 			for _, id := range who.Identities {
-				if id.Scheme != "ip" && id.Scheme != "super" {
+				if id.Scheme != "ip" && id.Scheme != "super" && (id.Scheme != "sasl" || t.Access.SASL) {
 					add(ACL{Perms: a.Perms, Scheme: id.Scheme, ID: id.ID})
 					found = true
 				}
@@ -227,6 +227,11 @@ func (t *Tree) fixACL(who Who, acl []ACL) []ACL {
 			add(a)
 		case "ip":
 			if _, ok := ipPrefix(a.ID); !ok {
+				return nil
+			}
+			add(a)
+		case "sasl":
+			if !t.Access.SASL || !isPrincipal(a.ID) {
 				return nil
 			}
 			add(a)

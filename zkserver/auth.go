@@ -3,6 +3,7 @@ package zkserver
 import (
 	"cmp"
 	"crypto/sha1"
+	"crypto/tls"
 	"encoding/base64"
 	"slices"
 	"strings"
@@ -25,20 +26,49 @@ func (c *conn) auth(xid int32, d *zkwire.Decoder) {
 		if req.Auth == nil { // null credentials prove nothing, empty ones a user without a name
 			break
 		}
-		for _, id := range c.s.digest(asText(string(req.Auth))) {
-			if !slices.Contains(c.who.Identities, id) {
-				// Identities that answers may still point to are not changed in place.
-				c.who.Identities = inApacheOrder(append(slices.Clone(c.who.Identities), id))
-			}
-		}
+		c.identify(c.s.digest(asText(string(req.Auth)))...)
 		c.reply(xid, 0, zkwire.OK)
 		return
-	case "ip":
+	case "ip", "x509": // these come with the connection
+		if !slices.ContainsFunc(c.who.Identities, func(id Identity) bool { return id.Scheme == req.Scheme }) {
+			break
+		}
 		c.reply(xid, 0, zkwire.OK)
 		return
 	}
 	c.reply(xid, 0, zkwire.ErrAuthFailed)
 	c.closing = true
+}
+
+// identify adds identities to the connection.
+func (c *conn) identify(ids ...Identity) {
+	for _, id := range ids {
+		if !slices.Contains(c.who.Identities, id) {
+			// Identities that answers may still point to are not changed in place.
+			c.who.Identities = inApacheOrder(append(slices.Clone(c.who.Identities), id))
+		}
+	}
+}
+
+// certificateIdentities returns what a verified client certificate proves.
+func (c *conn) certificateIdentities() ([]Identity, error) {
+	secure, ok := c.nc.(*tls.Conn)
+	if !ok || !c.s.o.Access.X509 {
+		return nil, nil
+	}
+	chains := secure.ConnectionState().VerifiedChains
+	if len(chains) == 0 {
+		return nil, nil
+	}
+	name, err := distinguishedName(chains[0][0].RawSubject)
+	if err != nil {
+		return nil, err
+	}
+	ids := []Identity{{Scheme: "x509", ID: name}}
+	if name != "" && name == c.s.o.Access.X509Super {
+		ids = append(ids, Identity{Scheme: "super", ID: name})
+	}
+	return ids, nil
 }
 
 // inApacheOrder puts identities in the order in which Apache tells of them and

@@ -41,6 +41,7 @@ type conn struct {
 
 	// Under the lock.
 	who      Who
+	nonce    string // of the SASL challenge that awaits its response
 	sess     *session
 	out      []byte    // answers and notices not yet being written
 	unsent   int64     // bytes of out, and of what is being written

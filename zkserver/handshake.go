@@ -51,12 +51,18 @@ func (c *conn) connect(frame []byte) bool {
 		c.complain("the request for a session cannot be read", d.Err())
 		return false
 	}
+	ids, err := c.certificateIdentities()
+	if err != nil {
+		c.complain("a client's certificate names nobody", err)
+		return false
+	}
 	s := c.s
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !c.admit() {
 		return false
 	}
+	c.identify(ids...)
 	s.stats.received++
 	c.info.received++
 	// A client that is ahead may find a server that has caught up, and keep its

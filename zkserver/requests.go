@@ -43,14 +43,7 @@ func (c *conn) request(frame []byte, now int64) {
 	case zkwire.OpAuth:
 		c.auth(h.Xid, d)
 	case zkwire.OpSASL:
-		if token := d.Buffer(); token == nil {
-			c.closing = true // there is none, or it cannot be read
-			return
-		}
-		// Without SASL configured a token is answered with none.
-		m := c.begin(h.Xid, 0, zkwire.OK)
-		c.out = zkwire.AppendBuffer(c.out, nil)
-		c.finish(m)
+		c.sasl(h.Xid, d.Buffer())
 	case zkwire.OpReconfig:
 		c.reconfig(h, d, now)
 	case zkwire.OpCloseSession:

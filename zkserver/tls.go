@@ -23,6 +23,9 @@ func (s *settings) tls() (*tls.Config, error) {
 		}
 		password = strings.TrimSpace(string(b))
 	}
+	if err := s.certificateChecks(); err != nil {
+		return nil, err
+	}
 	if keyStore == "" {
 		return nil, errors.New("ssl.keyStore.location is not set: give a PEM file with key and certificates")
 	}
@@ -70,6 +73,19 @@ func mustBePEM(key, location, typ string) error {
 	java := strings.HasSuffix(name, ".jks") || strings.HasSuffix(name, ".p12") || strings.HasSuffix(name, ".pfx") || strings.HasSuffix(name, ".bcfks")
 	if typ != "" && !strings.EqualFold(typ, "PEM") || typ == "" && java {
 		return fmt.Errorf("%s.location %s is not a PEM store: convert it (openssl pkcs12 -nodes) and set %s.type=PEM", key, location, key)
+	}
+	return nil
+}
+
+// certificateChecks refuses keys that would keep some certificates out of Apache's server.
+func (s *settings) certificateChecks() error {
+	for _, key := range []string{"ssl.crl", "ssl.ocsp", "ssl.clientHostnameVerification"} {
+		if strings.EqualFold(s.take(key), "true") {
+			return fmt.Errorf("%s=true asks for a check of certificates that this server does not make: remove the key, or use Apache ZooKeeper", key)
+		}
+	}
+	if provider := s.take("ssl.authProvider"); provider != "" && provider != "x509" {
+		return fmt.Errorf("ssl.authProvider is %q: only x509 is supported", provider)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ var rdnNames = map[string]string{
 // Go's own form has another order and other names.
 func distinguishedName(raw []byte) (string, error) {
 	var rdns []asn1.RawValue
-	if rest, err := asn1.Unmarshal(raw, &rdns); err != nil || len(rest) > 0 {
+	if _, err := asn1.Unmarshal(raw, &rdns); err != nil {
 		return "", fmt.Errorf("the subject of a certificate cannot be read: %w", err)
 	}
 	names := make([]string, len(rdns))

@@ -15,7 +15,10 @@ func (s *settings) access(o *Options) error {
 	a.SkipACL = s.take("skipACL") == "yes"
 	a.X509 = o.SecureClientPort != 0
 	a.X509Super = s.take("X509AuthenticationProvider.superUser")
-	if err := s.providers(); err != nil {
+	if err := s.saslUsers(a); err != nil {
+		return err
+	}
+	if err := s.providers(a); err != nil {
 		return err
 	}
 	if alg := s.take("DigestAuthenticationProvider.digestAlg"); alg != "" && !strings.EqualFold(alg, "SHA1") && !strings.EqualFold(alg, "SHA-1") {
@@ -48,14 +51,15 @@ func (s *settings) enforced(a *Access) error {
 	}
 	for _, scheme := range a.Enforce {
 		if !a.knows(scheme) {
-			return fmt.Errorf("%s: %s demands the scheme %s, which nobody can prove to this server: it has digest and ip, and x509 with a secure client port", s.path, key, scheme)
+			return fmt.Errorf("%s: %s demands the scheme %s, which nobody can prove to this server: "+
+				"it has digest and ip, x509 with a secure client port, and sasl with a SASLAuthenticationProvider and users in -Djava.security.auth.login.config", s.path, key, scheme)
 		}
 	}
 	return nil
 }
 
 // providers looks at who is to say who a client is.
-func (s *settings) providers() error {
+func (s *settings) providers(a *Access) error {
 	for _, from := range []map[string]string{s.file, s.flags} {
 		for _, key := range slices.Sorted(maps.Keys(from)) {
 			if !strings.HasPrefix(key, "authProvider.") {
@@ -64,8 +68,11 @@ func (s *settings) providers() error {
 			class := from[key]
 			delete(from, key)
 			switch class[strings.LastIndexByte(class, '.')+1:] {
-			case "X509AuthenticationProvider", "DigestAuthenticationProvider", "IPAuthenticationProvider":
-			case "SASLAuthenticationProvider": // without users nobody is let in by it
+			case "X509AuthenticationProvider":
+				a.X509 = true
+			case "DigestAuthenticationProvider", "IPAuthenticationProvider":
+			case "SASLAuthenticationProvider":
+				a.SASL = true
 			default:
 				return fmt.Errorf("%s: %s is %s, which is a program of Java: this server cannot ask it who a client is. Leave the line out, or take Apache ZooKeeper", s.path, key, class)
 			}

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/magiconair/properties"
 )
@@ -33,6 +34,8 @@ type settings struct {
 	flags map[string]string // -Dzookeeper.KEY=VALUE
 	java  map[string]string // other -DKEY=VALUE; most are settings of other libraries
 	err   error
+
+	warnings []string
 }
 
 // ParseZooCfg reads a zoo.cfg, which is a file of Java's properties, and below
@@ -61,13 +64,17 @@ func ParseZooCfg(path, jvmflags string) (*ZooCfg, error) {
 	return s.config()
 }
 
-// readProperties reads a file as Java does: in Latin-1, with nothing expanded.
+// readProperties reads a file as Java does, with nothing expanded. Valid UTF-8
+// is read as such: taken for Latin-1, dataDir would name another, empty folder.
 func readProperties(path string) (map[string]string, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
 	loader := properties.Loader{Encoding: properties.ISO_8859_1, DisableExpansion: true}
+	if utf8.Valid(text) {
+		loader.Encoding = properties.UTF8
+	}
 	p, err := loader.LoadBytes(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s is no file of Java's properties: %w", path, err)
@@ -122,6 +129,7 @@ func (s *settings) config() (*ZooCfg, error) {
 	if err := s.access(o); err != nil {
 		return nil, err
 	}
+	cfg.Warnings = append(cfg.Warnings, s.warnings...)
 	if left := s.withoutEffect(); left != "" {
 		cfg.Warnings = append(cfg.Warnings, left)
 	}
@@ -220,14 +228,17 @@ func (s *settings) decode(key string) int {
 	return s.integer(key, s.take(key), 0)
 }
 
-// javaNumber is decode for a system property of its own: as -DKEY=VALUE it has
-// an effect, in zoo.cfg it has none.
+// javaNumber is decode for a key that Apache reads only as -DKEY=VALUE. Elsewhere
+// it works here too, with a warning: what relies on it would fail there.
 func (s *settings) javaNumber(key string) int {
-	v, ok := s.java[key]
-	if !ok {
-		return 0
+	if s.has(key) {
+		s.warnings = append(s.warnings, fmt.Sprintf("%s: Apache ZooKeeper ignores %s in this place: give it as -D%[2]s in SERVER_JVMFLAGS", s.path, key))
 	}
-	return s.integer(key, v, 0)
+	n := s.decode(key)
+	if v, ok := s.java[key]; ok {
+		return s.integer(key, v, 0)
+	}
+	return n
 }
 
 func (s *settings) integer(key, v string, base int) int {

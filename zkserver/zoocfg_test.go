@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/pem"
 	"math/big"
 	"net"
@@ -71,18 +72,22 @@ syncLimit
 metricsProvider.httpPort=7000
 clientport=1
 `, flags: "-Xmx1g -Dzookeeper.extendedTypesEnabled=false -Dznode.container.checkIntervalMs=100 -Dzookeeper.snapCount=9 -Dorg.slf4j.x=y -Dzookeeper.4lw.commands.whitelist=*",
-			want: ZooCfg{ClientAddr: "127.0.0.1:2182", Warnings: []string{"zoo.cfg: these keys have no effect here: clientport, jute.maxbuffer (it works as -Djute.maxbuffer in SERVER_JVMFLAGS alone), metricsProvider.httpPort"},
+			want: ZooCfg{ClientAddr: "127.0.0.1:2182", Warnings: []string{
+				"zoo.cfg: Apache ZooKeeper ignores jute.maxbuffer in this place: give it as -Djute.maxbuffer in SERVER_JVMFLAGS",
+				"zoo.cfg: these keys have no effect here: clientport, metricsProvider.httpPort"},
 				Options: Options{ClientPort: 2182, TickTime: 500 * time.Millisecond, MaxSessionTimeout: 9 * time.Second, DataDir: "/tmp/zk data", LogDir: "/tmp/log",
 					FourLetterWords: []string{"stat", "ruok"}, ExtendedTypes: true, SuperDigest: "super:D/InIHSb7yEEbrWz8b9l71RjZJU=", NoForceSync: true,
-					SnapCount: 7, PurgeRetain: 3, PurgeInterval: 24 * time.Hour, ContainerCheck: 100 * time.Millisecond}}},
+					MaxBuffer: 1 << 21, SnapCount: 7, PurgeRetain: 3, PurgeInterval: 24 * time.Hour, ContainerCheck: 100 * time.Millisecond}}},
 		{name: "the longest request is a flag of Java's", text: "dataDir=/x\nclientPort=2181", flags: "-Djute.maxbuffer=0x200000 -Dzookeeper.maxClientCnxns=7",
 			want: ZooCfg{ClientAddr: ":2181", Options: with(func(o *Options) { o.MaxBuffer, o.MaxClientCnxns = 1<<21, 7 })}},
+		{name: "a folder's name in UTF-8", text: "dataDir=/zoë\nclientPort=2181",
+			want: ZooCfg{ClientAddr: ":2181", Options: with(func(o *Options) { o.DataDir = "/zoë" })}},
 		{name: "the official image's", text: "dataDir=/x\ninitLimit=5\nsyncLimit=2\nstandaloneEnabled=true\nadmin.enableServer=true\nserver.1=localhost:2888:3888;2181",
 			want: ZooCfg{ClientAddr: ":2181", Options: least, Warnings: []string{"zoo.cfg: these keys have no effect here: admin.enableServer"}}},
 		{name: "a server with an address for clients", text: "dataDir=/x\nserver.1=localhost:2888:3888:participant;127.0.0.1:2181",
 			want: ZooCfg{ClientAddr: "127.0.0.1:2181", Options: least}},
 		{name: "who may come in", text: "dataDir=/x\nclientPort=2181\nenforce.auth.enabled=true\nenforce.auth.schemes=digest, ip\nskipACL=yes\nauthProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
-			want: ZooCfg{ClientAddr: ":2181", Options: with(func(o *Options) { o.Access = Access{SkipACL: true, Enforce: []string{"digest", "ip"}} })}},
+			want: ZooCfg{ClientAddr: ":2181", Options: with(func(o *Options) { o.Access = Access{SASL: true, SkipACL: true, Enforce: []string{"digest", "ip"}} })}},
 		{name: "a Java key store", text: "dataDir=/x\nclientPort=2181\nsecureClientPort=2281\nssl.keyStore.location=/x/server.jks\nssl.keyStore.password=secret",
 			want: ZooCfg{ClientAddr: ":2181", Options: least,
 				Warnings: []string{"the secure client port 2281 stays shut: ssl.keyStore.location /x/server.jks is not a PEM store: convert it (openssl pkcs12 -nodes) and set ssl.keyStore.type=PEM"}}},
@@ -159,7 +164,7 @@ func pemPair(t *testing.T, name string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tmpl := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, IsCA: true, BasicConstraintsValid: true}
+	tmpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, IsCA: true, BasicConstraintsValid: true}
 	cert, err := x509.CreateCertificate(rand.Reader, tmpl, tmpl, &key.PublicKey, key)
 	if err != nil {
 		t.Fatal(err)
@@ -245,6 +250,8 @@ func TestTLSThatCannotBe(t *testing.T) {
 	empty := zooCfg(t, "nothing")
 	for keys, want := range map[string]string{
 		"":                                "ssl.keyStore.location is not set",
+		"ssl.crl=true":                    "ssl.crl=true asks for",
+		"ssl.authProvider=ours":           "only x509",
 		"ssl.keyStore.location=/no/x.pem": "no such file",
 		"ssl.keyStore.location=" + good + "\nssl.keyStore.type=JKS":                                                         "is not a PEM store",
 		"ssl.keyStore.location=" + good:                                                                                     "ssl.trustStore.location is not set",

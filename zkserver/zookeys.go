@@ -37,11 +37,7 @@ func (s *settings) withoutEffect() string {
 	}
 	var left []string
 	for _, key := range slices.Sorted(maps.Keys(s.file)) {
-		switch {
-		case isHarmless(key):
-		case key == "jute.maxbuffer" || key == "znode.container.checkIntervalMs":
-			left = append(left, key+" (it works as -D"+key+" in SERVER_JVMFLAGS alone)")
-		default:
+		if !isHarmless(key) {
 			left = append(left, key)
 		}
 	}

@@ -1,0 +1,137 @@
+package zkserver
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/zkwire"
+)
+
+// own creates a node that only the client may use, and checks whom its ACL names.
+func (c *rawClient) own(path, scheme, id string) {
+	c.t.Helper()
+	c.must(zkwire.OpCreate, (&zkwire.CreateRequest{Path: path, ACL: []ACL{entry(PermAll, "auth", "")}}).Append(nil))
+	if acl := c.must(zkwire.OpGetACL, zkwire.AppendString(nil, path)).ACLs(); !slices.Equal(acl, []ACL{entry(PermAll, scheme, id)}) {
+		c.t.Errorf("the ACL of %s is %v", path, acl)
+	}
+}
+
+func (c *rawClient) refused(want zkwire.Err, op int32, body []byte) {
+	c.t.Helper()
+	if err, _ := c.do(op, body); err != want {
+		c.t.Errorf("op %d: %v, want %v", op, err, want)
+	}
+}
+
+func TestCertificateIdentities(t *testing.T) {
+	certs, pool := map[string][]tls.Certificate{}, x509.NewCertPool()
+	for _, name := range []string{"server", "kafka", "other", "admin"} {
+		path := pemPair(t, name)
+		pair, err := tls.LoadX509KeyPair(path, path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		certs[name] = []tls.Certificate{pair}
+		pool.AddCert(pair.Leaf)
+	}
+	s := serverFor(t, Options{Clock: NewManualClock(), Access: Access{X509: true, X509Super: "CN=admin"}})
+	as := func(name string, check tls.ClientAuthType) *rawClient {
+		l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: certs["server"], ClientCAs: pool, ClientAuth: check})
+		if err != nil {
+			t.Fatal(err)
+		}
+		go s.Serve(l)
+		var nc net.Conn
+		if nc, err = tls.Dial("tcp", l.Addr().String(), &tls.Config{RootCAs: pool, Certificates: certs[name]}); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { nc.Close() })
+		c := &rawClient{t: t, nc: nc}
+		if !c.connect(zkwire.ConnectRequest{Timeout: 10000, Password: make([]byte, 16)}) {
+			t.Fatalf("%s gets no session", name)
+		}
+		return c
+	}
+	const verified = tls.VerifyClientCertIfGiven
+	auth := (&zkwire.AuthRequest{Scheme: "x509"}).Append(nil)
+	as("kafka", verified).own("/a", "x509", "CN=kafka")
+	as("kafka", verified).set("/a", "again")
+	as("kafka", verified).must(zkwire.OpAuth, auth)
+	as("admin", verified).set("/a", "super")
+	as("other", verified).refused(zkwire.ErrNoAuth, zkwire.OpGetData, pathBody("/a"))
+	as("kafka", tls.RequestClientCert).refused(zkwire.ErrNoAuth, zkwire.OpGetData, pathBody("/a"))
+	as("none", verified).refused(zkwire.ErrAuthFailed, zkwire.OpAuth, auth)
+}
+
+// The exchange was recorded from Apache ZooKeeper.
+func TestDigestMD5(t *testing.T) {
+	const nonce = "rVn46ErAH0KDOQWtohUDb9u3dWgR8M3mIRCKQpw4"
+	const response = `charset=utf-8,username="kafka",realm="zk-sasl-md5",nonce="` + nonce +
+		`",nc=00000001,cnonce="cafe",digest-uri="zookeeper/zk-sasl-md5",maxbuf=65536,response=2c64268c83e41d552c6ec5a5fead3303,qop=auth`
+	users := map[string]string{"kafka": "zkpass"}
+	if user, proof, err := verifyDigestMD5(response, nonce, users); user != "kafka" || proof != "cc480c8cc790874b07d4c3e8d34ef69d" || err != nil {
+		t.Errorf("%q, %q, %v", user, proof, err)
+	}
+	if _, _, err := verifyDigestMD5(response, "another", users); err == nil {
+		t.Error("the response to another challenge is accepted")
+	}
+	for n := range strings.Index(response, ",qop") {
+		if _, _, err := verifyDigestMD5(response[:n], nonce, users); err == nil {
+			t.Errorf("%q is accepted", response[:n])
+		}
+	}
+}
+
+func TestSASL(t *testing.T) {
+	jaas := zooCfg(t, `Client { a.B required user_client="x"; };
+Server { // user_gone="x"
+  org.apache.zookeeper.server.auth.DigestLoginModule required
+  user_kafka="a;b}" user_other = plain /* too */ user_admin="x" user_super="x";
+};`)
+	for required, refusal := range map[bool]zkwire.Err{false: zkwire.ErrAuthFailed, true: zkwire.ErrSessionClosedNeedsSASL} {
+		cfg, err := ParseZooCfg(zooCfg(t, fmt.Sprint("dataDir=/x\nclientPort=1\nsuperUser=admin\nsessionRequireClientSASLAuth=", required,
+			"\nauthProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider")), "-Djava.security.auth.login.config="+jaas)
+		if err != nil || len(cfg.Warnings) > 0 {
+			t.Fatal(cfg, err)
+		}
+		s := serverFor(t, Options{Clock: NewManualClock(), Access: cfg.Options.Access})
+		as := func(user, password string, want zkwire.Err) *rawClient {
+			c := dial(t, s, 10*time.Second)
+			challenge := c.must(zkwire.OpSASL, zkwire.AppendString(nil, "")).Buffer()
+			response := fmt.Sprintf("%s,username=%q,nc=00000001,cnonce=x,digest-uri=%q", challenge, user, saslURI)
+			c.refused(want, zkwire.OpSASL, zkwire.AppendString(nil, response+",response="+digestMD5("AUTHENTICATE", directives(response), password)))
+			return c
+		}
+		as("kafka", "a;b}", zkwire.OK).own("/a", "sasl", "kafka")
+		as("admin", "x", zkwire.OK).set("/a", "x")
+		as("super", "x", zkwire.OK).set("/a", "x")
+		as("other", "plain", zkwire.OK).refused(zkwire.ErrNoAuth, zkwire.OpGetData, pathBody("/a"))
+		for user, password := range map[string]string{"kafka": "wrong", "nobody": "", "client": "x", "gone": "x"} {
+			as(user, password, refusal).gone()
+		}
+		if required {
+			dial(t, s, 10*time.Second).refused(refusal, zkwire.OpGetData, pathBody("/"))
+		}
+	}
+}
+
+func TestJAASThatCannotBe(t *testing.T) {
+	for text, want := range map[string]string{
+		`Server { com.sun.security.auth.module.Krb5LoginModule required; };`: "Krb5LoginModule is not supported",
+		`Server { a.B required user_a="${secret}"; };`:                       "not expanded",
+		`Server { a.B required user_a=; };`:                                  "no password",
+		`Server { a.B required user_a='secret'; };`:                          "double quotes",
+		`Server { a.B required user_a="secret; };`:                           "line 1",
+		`Server { a.B required user_a="secret";`:                             "does not end",
+	} {
+		if _, err := jaasUsers(text, "Server"); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
+			t.Errorf("%s: %v, want %q", text, err, want)
+		}
+	}
+}
