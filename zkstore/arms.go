@@ -50,6 +50,7 @@ type arm struct {
 	key   armKey
 	home  home
 	phase phase
+	users int  // requests that share the mark and have not taken it back
 	known bool // base is set
 	base  look
 	held  zkpaths.NoticeType // a notice that came while it was resyncing; 0: none
@@ -70,16 +71,20 @@ func newArms() *arms { return &arms{m: map[armKey]*arm{}, away: map[string]struc
 func (a *arms) begin(k armKey, h home) *arm {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if old := a.m[k]; old != nil && old.phase != pending {
+	n := a.m[k]
+	if n != nil && n.phase != pending {
 		return nil
 	}
-	n := &arm{key: k, home: h}
-	a.m[k] = n
+	if n == nil || n.home != h {
+		n = &arm{key: k, home: h}
+		a.m[k] = n
+	}
+	n.users++
 	return n
 }
 
 // commit notes that a request armed the watch, unless a notice took it since.
-// If a resync overtook the caller, it gives the notices for what changed
+// If a resync or another read overtook the caller, it gives the notices for what changed
 // between the two.
 func (a *arms) commit(n *arm, seen look) []zkpaths.NoticeType {
 	if n == nil {
@@ -90,10 +95,10 @@ func (a *arms) commit(n *arm, seen look) []zkpaths.NoticeType {
 	if a.m[n.key] != n {
 		return nil
 	}
-	switch n.phase {
-	case armed:
+	switch {
+	case n.known:
 		return changes(n.key.table, seen, n.base)
-	case pending:
+	case n.phase == pending:
 		n.phase = armed
 		if n.home == onBulk {
 			a.away[n.key.path] = struct{}{}
@@ -103,14 +108,14 @@ func (a *arms) commit(n *arm, seen look) []zkpaths.NoticeType {
 	return nil
 }
 
-// abort takes a mark back whose request armed nothing.
+// abort takes a mark back whose request armed nothing, unless others rely on it.
 func (a *arms) abort(n *arm) {
 	if n == nil {
 		return
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.m[n.key] == n {
+	if n.users--; a.m[n.key] == n && n.users == 0 && !n.known {
 		delete(a.m, n.key)
 	}
 }
@@ -120,7 +125,7 @@ func (a *arms) abort(n *arm) {
 func (a *arms) fire(t zkpaths.NoticeType, path string, from home) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	tell := true
+	tell, used := true, false
 	for _, tab := range consumed(t) {
 		k := armKey{tab, path}
 		switch n := a.m[k]; {
@@ -129,12 +134,13 @@ func (a *arms) fire(t zkpaths.NoticeType, path string, from home) bool {
 			tell, n.held = false, t
 		default:
 			delete(a.m, k)
+			used = true
 		}
 	}
 	if t == zkpaths.NodeDeleted {
 		delete(a.away, path)
 	}
-	return tell
+	return tell || used
 }
 
 // consumed are the tables whose watch a notice uses up.
@@ -232,6 +238,18 @@ func (a *arms) anyBulk() bool {
 		}
 	}
 	return false
+}
+
+// sawCreation uses up a watch that was armed on a missing node, and reports whether there was one.
+func (a *arms) sawCreation(path string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	n := a.m[armKey{dataTable, path}]
+	if n == nil || !n.known || n.base.exists {
+		return false
+	}
+	delete(a.m, n.key)
+	return true
 }
 
 // isAway tells whether a path's watch is, or was last, on the bulk connection:

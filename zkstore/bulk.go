@@ -22,11 +22,12 @@ import (
 type bulk struct {
 	s *Session
 
-	acked  atomic.Int64 // highest zxid in an answer: every notice up to it has been delivered
-	shown  atomic.Int64 // highest zxid whose state a caller may have seen
-	blind  atomic.Int64 // notices without a zxid so far (servers before 3.9)
-	seen   atomic.Int64 // how many of them an answer here, or a sync there, has covered since
-	lagged atomic.Bool  // this server was behind the main connection's once
+	acked   atomic.Int64 // highest zxid in an answer
+	covered atomic.Int64 // every notice up to this zxid has been delivered
+	shown   atomic.Int64 // highest zxid whose state a caller may have seen
+	blind   atomic.Int64 // notices without a zxid so far (servers before 3.9)
+	seen    atomic.Int64 // how many of them an answer here, or a sync there, has covered since
+	lagged  atomic.Bool  // this server was behind the main connection's once
 
 	mu          sync.Mutex
 	cur         *pipe
@@ -148,6 +149,7 @@ func (b *bulk) handshake(ctx context.Context, addr string) (*pipe, *bufio.Reader
 	if err != nil {
 		return nil, nil, fmt.Errorf("connect to %s: %w", addr, err)
 	}
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	until, _ := ctx.Deadline()
 	conn.SetDeadline(until)
 	b.mu.Lock()
@@ -158,7 +160,7 @@ func (b *bulk) handshake(ctx context.Context, addr string) (*pipe, *bufio.Reader
 		req.Password = make([]byte, 16)
 	}
 	buf, mark := zkwire.BeginFrame(nil)
-	br := bufio.NewReaderSize(conn, 256<<10)
+	br := bufio.NewReaderSize(conn, 64<<10)
 	var resp zkwire.ConnectResponse
 	if _, err = conn.Write(zkwire.EndFrame(req.Append(buf), mark)); err == nil {
 		b.s.stats.bulkPackets.Add(1)
@@ -189,11 +191,11 @@ func (b *bulk) handshake(ctx context.Context, addr string) (*pipe, *bufio.Reader
 }
 
 // begin starts the connection's goroutines, authenticates, lets the server
-// catch up and arms what was armed before. Relative to the last acknowledged
+// catch up and arms what was armed before. Relative to the last covered
 // zxid the server tells what changed meanwhile, whether the session is the old
 // one or new.
 func (b *bulk) begin(ctx context.Context, p *pipe, br *bufio.Reader) error {
-	rel := b.acked.Load()
+	rel := b.covered.Load()
 	if !b.s.track(2) {
 		return errPipeClosed
 	}
@@ -217,6 +219,7 @@ func (b *bulk) begin(ctx context.Context, p *pipe, br *bufio.Reader) error {
 			return fmt.Errorf("set watches at %s: %w", p.addr, err)
 		}
 	}
+	p.rearmed.Store(true)
 	return nil
 }
 
@@ -266,9 +269,9 @@ func (b *bulk) revive() {
 		b.mu.Lock()
 		b.notBefore = time.Time{}
 		b.mu.Unlock()
-		_, err := b.get(ctx)
+		_, _ = b.get(ctx) // cur decides: the new connection may have broken already
 		b.mu.Lock()
-		if err == nil || b.closed {
+		if b.cur != nil || b.closed || !b.s.arms.anyBulk() {
 			b.reviving = false
 			b.mu.Unlock()
 			return
@@ -285,9 +288,6 @@ func (b *bulk) revive() {
 		}
 		wait.Stop()
 		pause = min(2*pause, time.Second)
-		if !b.s.arms.anyBulk() {
-			break
-		}
 	}
 	b.mu.Lock()
 	b.reviving = false

@@ -303,7 +303,9 @@ func (r *bulkRead) arm() error {
 	}
 	for z, ms := range marks {
 		for _, m := range ms {
-			r.b.s.arms.commit(m, look{exists: !byZxid[z].missing[m.key.path]})
+			if err := r.p.commit(m, !byZxid[z].missing[m.key.path]); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -402,7 +404,9 @@ func (r *bulkRead) few() error {
 		}
 		r.nodes[i] = n
 		if n.Code == zkpaths.OK || n.Code == zkpaths.NoNode && rd.Op == zkpaths.Exists {
-			r.b.s.arms.commit(marks[i], look{exists: n.Code == zkpaths.OK})
+			if err := r.p.commit(marks[i], n.Code == zkpaths.OK); err != nil {
+				return err
+			}
 		} else {
 			r.b.s.arms.abort(marks[i])
 		}

@@ -6,7 +6,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,6 +24,8 @@ type link struct {
 	opt   Options
 	ctx   context.Context // ends with the session: nothing is dialled after that
 	epoch time.Time       // base of heard
+
+	buffers buffers
 
 	zxid    atomic.Int64 // highest zxid in an answer
 	blind   atomic.Bool  // a notice without a zxid came (servers before 3.9), and no answer since
@@ -44,6 +48,9 @@ type link struct {
 var errSessionOver = errors.New("the session is over")
 
 func newLink(ctx context.Context, opt Options) *link {
+	// Clients with the same connect string must not all pick the same server.
+	opt.Servers = slices.Clone(opt.Servers)
+	rand.Shuffle(len(opt.Servers), func(i, j int) { opt.Servers[i], opt.Servers[j] = opt.Servers[j], opt.Servers[i] })
 	return &link{opt: opt, ctx: ctx, epoch: time.Now(), sent: make(chan struct{}, 64), watched: map[string]struct{}{}}
 }
 
@@ -68,8 +75,12 @@ func (l *link) Next() (string, bool) {
 	s := l.opt.Servers[l.next%len(l.opt.Servers)]
 	l.next++
 	round := l.used / len(l.opt.Servers)
+	allFailed := l.used == len(l.opt.Servers)
 	l.used++
 	l.mu.Unlock()
+	if allFailed && l.granted.Load() == 0 && l.ctx.Err() == nil {
+		l.opt.Log.WithError(l.lastError()).Warn("no ZooKeeper server can be reached yet; still trying")
+	}
 	if round > 0 {
 		pause := time.NewTimer(min(25*time.Millisecond<<min(round, 6), time.Second))
 		defer pause.Stop()
@@ -110,13 +121,18 @@ func (l *link) dial(network, addr string, _ time.Duration) (net.Conn, error) {
 	defer cancel()
 	c, err := l.opt.Dialer(ctx, network, addr)
 	if err != nil {
-		l.fail(fmt.Errorf("connect to %s: %w", addr, err))
+		l.fail(err)
 		return nil, err
 	}
-	w := &wire{Conn: c, link: l, addr: addr, br: bufio.NewReaderSize(c, 64<<10), handshake: time.Now().Add(l.patience())}
+	w := &wire{Conn: c, link: l, addr: addr, br: bufio.NewReaderSize(c, smallBuffer), handshake: time.Now().Add(l.patience())}
 	l.mu.Lock()
 	l.cur = w
 	l.mu.Unlock()
+	if l.ctx.Err() != nil { // drop has come too early for this one
+		c.Close()
+		return nil, errSessionOver
+	}
+	l.buffers.beforeConnection()
 	return w, nil
 }
 
@@ -191,6 +207,7 @@ func (w *wire) clamp(t time.Time) time.Time {
 // reader finds out. A write error told to the library while it sends
 // credentials again locks it up for ever (spec/zookeeper.md §1.3, 7).
 func (w *wire) Write(p []byte) (int, error) {
+	w.link.buffers.onWrite()
 	w.link.packets.Add(1)
 	w.link.written.Add(int64(len(p)))
 	// Told before it is on the socket: told after, the answer could be there
@@ -218,11 +235,13 @@ func (w *wire) Read(p []byte) (int, error) {
 	for len(w.frame) == 0 {
 		if w.ended == nil {
 			if err := w.nextFrame(); err != nil {
-				w.link.fail(fmt.Errorf("read from %s: %w", w.addr, err))
 				w.ended = err
 				if w.open.Load() { // before the handshake the library takes what it reads for the answer to it
 					w.fakes = w.link.forgetWatches()
 					w.link.faking.Store(true)
+					w.link.fail(fmt.Errorf("read from %s: %w", w.addr, err))
+				} else {
+					w.link.fail(handshakeError(w.addr, err))
 				}
 			}
 		} else if len(w.fakes) > 0 {
@@ -238,9 +257,10 @@ func (w *wire) Read(p []byte) (int, error) {
 }
 
 func (w *wire) nextFrame() error {
-	limit := maxReply
-	if !w.open.Load() {
-		limit = 4096
+	limit := 4096
+	if w.open.Load() {
+		limit = maxReply
+		w.link.buffers.onRead()
 	}
 	whole, err := zkwire.ReadWholeFrame(w.br, w.buf, limit)
 	if err != nil {
@@ -321,6 +341,6 @@ func raise(a *atomic.Int64, v int64) {
 	}
 }
 
-// maxReply bounds one answer. A Java client would refuse 1 MiB; lists of
-// children may be larger.
+// maxReply bounds one answer. It is far above what Java clients take (see
+// listLimits), so that a tree that has outgrown them can still be repaired.
 const maxReply = 256 << 20

@@ -18,6 +18,7 @@ import (
 type Options struct {
 	Servers        []string      // HOST:PORT each
 	Chroot         string        // "" or an absolute path; made when it is missing
+	ExistingChroot bool          // a missing chroot is ErrNoChroot instead: for tools, where it is a typing mistake
 	SessionTimeout time.Duration // asked of the server, which may grant another; default 18 s
 	ConnectTimeout time.Duration // for the first session; default SessionTimeout
 	Auth           []Auth        // sent on every connection

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/zkwire"
@@ -19,6 +20,7 @@ type pipe struct {
 	addr    string
 	b       *bulk
 	timeout time.Duration // granted by the server
+	rearmed atomic.Bool   // it has the watches of the connection before it
 
 	mu   sync.Mutex // guards writing and the fields below
 	xid  int32
@@ -107,6 +109,9 @@ func (p *pipe) receive(br *bufio.Reader) {
 			continue
 		}
 		raise(&p.b.acked, h.Zxid)
+		if p.rearmed.Load() {
+			raise(&p.b.covered, h.Zxid)
+		}
 		if h.Xid != zkwire.XidPing && h.Zxid > 0 {
 			// It covers every notice before it, also one that did not say its zxid.
 			raise(&p.b.shown, h.Zxid)
@@ -139,6 +144,17 @@ func (p *pipe) deliver(h zkwire.ReplyHeader, body []byte) bool {
 	r.hdr, r.body = h, body
 	close(r.done)
 	return true
+}
+
+// commit records a watch that this connection has armed. It fails once the
+// connection has ended, since the next one may have missed that watch.
+func (p *pipe) commit(mark *arm, exists bool) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.err == nil && mark != nil {
+		p.b.s.tell(mark.key.path, p.b.s.arms.commit(mark, look{exists: exists}))
+	}
+	return p.err
 }
 
 // fail ends the connection and everything that waits for it.

@@ -14,22 +14,32 @@ import (
 // errors are zkpaths.ErrSessionExpired and ctx's.
 func (s *Session) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
 	nodes := make([]zkpaths.Node, len(reads))
+	if err := s.read(ctx, reads, nodes); err != nil {
+		return nil, err
+	}
+	for i, r := range reads {
+		// The watch is on the other connection and has not fired. If that one is
+		// down until the node is gone again, no comparison will show a change.
+		if r.Watch && r.Op != zkpaths.GetChildren && nodes[i].Code == zkpaths.OK && s.arms.sawCreation(s.outer(r.Path)) {
+			s.queue.put(zkpaths.Notice{Type: zkpaths.NodeCreated, Path: r.Path})
+		}
+	}
+	s.warnOfLongLists(reads, nodes)
+	return nodes, nil
+}
+
+// read chooses the connection.
+func (s *Session) read(ctx context.Context, reads []zkpaths.Read, nodes []zkpaths.Node) error {
 	if s.suitsBulk(reads) {
 		if err := s.readBulk(ctx, reads, nodes); !errors.Is(err, errNoBulk) {
-			if err != nil {
-				return nil, err
-			}
-			return nodes, nil
+			return err
 		}
 		clear(nodes)
 	}
 	if err := s.freshen(ctx); err != nil {
-		return nil, err
+		return err
 	}
-	if err := s.readMain(ctx, reads, nodes); err != nil {
-		return nil, err
-	}
-	return nodes, nil
+	return s.readMain(ctx, reads, nodes)
 }
 
 // suitsBulk tells whether reads go over the bulk connection: many do, and those
@@ -75,6 +85,9 @@ func (s *Session) readMain(ctx context.Context, reads []zkpaths.Read, nodes []zk
 
 // readOne repeats a read until it is answered.
 func (s *Session) readOne(ctx context.Context, r zkpaths.Read) (zkpaths.Node, error) {
+	if err := s.reserve(ctx, len(r.Path)); err != nil {
+		return zkpaths.Node{}, err
+	}
 	for {
 		n, err := call(ctx, s, func() (zkpaths.Node, error) { return s.ask(r) })
 		if err == nil || stop(ctx, err) {

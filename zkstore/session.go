@@ -47,6 +47,7 @@ type Session struct {
 	slots  chan struct{} // one per request in flight
 	multis chan struct{} // held while a multi is on its way to the socket
 	id     atomic.Int64
+	warned sync.Map // set of longList
 
 	cancel   context.CancelFunc // ends link.ctx
 	over     chan struct{}      // closed when the session is over
@@ -65,7 +66,7 @@ type Session struct {
 // Dial makes a session and waits for it, at most Options.ConnectTimeout. notify
 // is called for every notice, in order, from one goroutine; it may block, but
 // must not call Close. Paths given and returned are without the chroot, which is
-// made if it is missing.
+// made if it is missing, unless Options.ExistingChroot is set.
 func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Session, error) {
 	opt, err := opt.withDefaults()
 	if err != nil {
@@ -79,7 +80,7 @@ func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Sessi
 		change: make(chan struct{}),
 	}
 	s.bulk = newBulk(s)
-	conn, events, err := zk.Connect(opt.Servers, opt.SessionTimeout, zk.WithEventCallback(s.onEvent),
+	conn, events, err := zk.Connect(opt.Servers, opt.SessionTimeout, zk.WithEventCallback(s.onEvent), s.link.buffers.option(opt),
 		zk.WithHostProvider(s.link), zk.WithDialer(s.link.dial), zk.WithLogger(quiet{s.log}), zk.WithLogInfo(false))
 	if err != nil {
 		cancel()
@@ -104,58 +105,6 @@ func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Sessi
 		return nil, err
 	}
 	return s, nil
-}
-
-// establish waits for the session, authenticates it and makes the chroot.
-func (s *Session) establish(ctx context.Context) error {
-	where := strings.Join(s.opt.Servers, ",")
-	wait, cancel := context.WithTimeout(ctx, s.opt.ConnectTimeout)
-	defer cancel()
-	fail := func(doing string, err error) error {
-		if ctx.Err() == nil && wait.Err() != nil {
-			err = fmt.Errorf("not done within %s (last: %v)", s.opt.ConnectTimeout, s.link.lastError())
-		}
-		return fmt.Errorf("%s ZooKeeper at %s: %w", doing, where, err)
-	}
-	if err := s.wait(wait); err != nil {
-		return fail("open a session with", err)
-	}
-	for _, a := range s.opt.Auth {
-		_, err := call(wait, s, func() (struct{}, error) { return struct{}{}, s.conn.AddAuth(a.Scheme, a.Data) })
-		if err != nil {
-			return fail("authenticate ("+a.Scheme+") with", err)
-		}
-	}
-	if err := s.makeChroot(wait); err != nil {
-		return fail("make chroot "+s.opt.Chroot+" in", err)
-	}
-	return nil
-}
-
-func (s *Session) makeChroot(ctx context.Context) error {
-	if s.opt.Chroot == "" {
-		return nil
-	}
-	exists := func(p string) (bool, error) {
-		return retried(ctx, s, func() (bool, error) { ok, _, err := s.conn.Exists(p); return ok, err })
-	}
-	if ok, err := exists(s.opt.Chroot); ok || err != nil {
-		return err
-	}
-	for i, c := range s.opt.Chroot + "/" {
-		if c != '/' || i == 0 {
-			continue
-		}
-		p := s.opt.Chroot[:i]
-		ok, err := exists(p)
-		if err == nil && !ok {
-			_, err = retried(ctx, s, func() (string, error) { return s.conn.Create(p, nil, 0, s.aclFor("/")) })
-		}
-		if err != nil && !errors.Is(err, zk.ErrNodeExists) {
-			return fmt.Errorf("%s: %w", p, err)
-		}
-	}
-	return nil
 }
 
 // retried repeats an idempotent request until it is answered.

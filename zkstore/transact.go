@@ -26,7 +26,7 @@ func (s *Session) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpat
 		return rolledBack(len(writes), largest(ops), zkpaths.Outcome{Code: zkpaths.TooLarge}), nil
 	}
 	for {
-		answers, err := s.multi(ctx, s.fenced(zkpaths.Unfenced, ops), nil)
+		answers, err := s.multi(ctx, zkpaths.Unfenced, ops, nil)
 		fate, code := judge(err)
 		switch {
 		case err == nil:

@@ -378,7 +378,14 @@ func TestSilentServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	s := open(t, zkstore.Options{Servers: []string{l.Addr().String(), shared.Get(t).Addr()}, Chroot: chroot(t),
+	var dials atomic.Int32
+	silentFirst := func(ctx context.Context, network, addr string) (net.Conn, error) { // servers are shuffled
+		if dials.Add(1) == 1 {
+			addr = l.Addr().String()
+		}
+		return (&net.Dialer{}).DialContext(ctx, network, addr)
+	}
+	s := open(t, zkstore.Options{Servers: []string{l.Addr().String(), shared.Get(t).Addr()}, Chroot: chroot(t), Dialer: silentFirst,
 		SessionTimeout: 4 * time.Second, ConnectTimeout: 20 * time.Second}, nil)
 	mustApply(t, s, zkpaths.Unfenced, create("/a", ""))
 }

@@ -209,7 +209,7 @@ func (f *flight) run(todo []*op, turn chan struct{}) {
 	for len(todo) > 0 && f.ctx.Err() == nil {
 		n := min(limit, len(todo))
 		before := f.s.link.zxid.Load()
-		answers, err := f.s.multi(f.ctx, f.s.fenced(f.fence, todo[:n]), first)
+		answers, err := f.s.multi(f.ctx, f.fence, todo[:n], first)
 		fate, _ := judge(err)
 		switch {
 		case stop(f.ctx, err) || fate == expired:
@@ -356,9 +356,16 @@ func (f *flight) fenceFailed(err error) {
 // multi sends one transaction. Multis leave in the order in which they were
 // asked for: each holds the way out until its frame is on the socket. sent is
 // called then, or when it will not be sent.
-func (s *Session) multi(ctx context.Context, reqs []any, sent func()) ([]zk.MultiResponse, error) {
+func (s *Session) multi(ctx context.Context, fence int32, ops []*op, sent func()) ([]zk.MultiResponse, error) {
 	if sent != nil {
 		defer sent()
+	}
+	reqs, size := s.fenced(fence, ops), s.fenceSize()
+	for _, o := range ops {
+		size += o.size
+	}
+	if err := s.reserve(ctx, size); err != nil {
+		return nil, err
 	}
 	if err := s.enter(ctx); err != nil {
 		return nil, err

@@ -38,8 +38,7 @@ func (t *target) act(cmd *cobra.Command, onZooKeeper func(context.Context, *conf
 	case !zk && !brokers:
 		zk, brokers = c.ZooKeeperConnect != "", c.ZooKeeperConnect == "" && c.BootstrapServers != ""
 	}
-	ctx, cancel := context.WithTimeoutCause(cmd.Context(), t.timeout,
-		fmt.Errorf("no answer within %v (--timeout): %w", t.timeout, context.DeadlineExceeded))
+	ctx, cancel := context.WithTimeoutCause(cmd.Context(), t.timeout, timeLimit(t.timeout))
 	defer cancel()
 	switch {
 	case zk && onZooKeeper == nil:
@@ -66,6 +65,15 @@ func (t *target) act(cmd *cobra.Command, onZooKeeper func(context.Context, *conf
 	}
 	return usageError("no cluster: give --zookeeper or --bootstrap-server")
 }
+
+// timeLimit is the cause of a context that --timeout ended.
+type timeLimit time.Duration
+
+func (d timeLimit) Error() string {
+	return fmt.Sprintf("no answer within %v (--timeout)", time.Duration(d))
+}
+
+func (timeLimit) Unwrap() error { return context.DeadlineExceeded }
 
 // timedOut makes an error that came of the time limit say so.
 func timedOut(ctx context.Context, err error) error {

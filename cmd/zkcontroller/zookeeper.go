@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -39,9 +40,13 @@ func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger
 	if err != nil {
 		return nil, nil, err
 	}
+	opt.ExistingChroot = true
 	s, err := zkstore.Dial(ctx, opt, func(zkpaths.Notice) {})
+	if errors.Is(err, zkstore.ErrNoChroot) {
+		return nil, nil, fmt.Errorf("there is no %s in this ZooKeeper: compare %s with the brokers' zookeeper.connect", opt.Chroot, c.ZooKeeperConnect)
+	}
 	if err != nil {
-		return nil, nil, withCode(3, fmt.Errorf("reach ZooKeeper %s: %w", c.ZooKeeperConnect, err))
+		return nil, nil, withCode(3, err)
 	}
 	return adminzk.Guard{Store: s}, func() {
 		// The tool is done; a server that does not answer ends the session by itself.

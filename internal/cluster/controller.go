@@ -205,6 +205,9 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 	}
 	ends = append(ends, func() { p.closeSession(p.session.Load()); p.tasks.Wait() })
 	if !p.isBroker {
+		if err := refuseOtherIdentity(ctx, session); err != nil {
+			return end, err
+		}
 		if err := p.refuseTakenID(ctx, session); err != nil {
 			return end, err
 		}

@@ -95,6 +95,9 @@ func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emula
 		return e, unreachable(connectString(o.ZooKeeper), err)
 	}
 	e.session = s
+	if err := refuseOtherIdentity(ctx, s.Session); err != nil {
+		return e, err
+	}
 	e.takeDefaults(ctx)
 	if o.identify && !p.LikeReal {
 		_, err = ensureClusterID(ctx, e)
