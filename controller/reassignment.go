@@ -1,12 +1,10 @@
 package controller
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/sirupsen/logrus"
 
@@ -758,146 +756,4 @@ func (c *Controller) dropDeletedMoves(ctx context.Context, topics []string) erro
 	return c.rewriteReassignments(ctx, func(e zkpaths.Reassignment) bool {
 		return slices.Contains(topics, e.Partition.Topic) && c.state.Topic(e.Partition.Topic) == nil
 	})
-}
-
-// ---- writes that are put off
-
-// dirtyTopics are topics with completed moves whose znodes still have the old
-// form, and the admin znode's entries that are done. Putting the writes off
-// keeps ten thousand moves of one topic from rewriting it ten thousand times.
-type dirtyTopics struct {
-	topics  map[string]bool
-	done    []zkpaths.Reassignment
-	written time.Time
-	pause   time.Time // not before, since it failed
-	waiting bool      // a timer will come
-}
-
-// flushTopics is the timer event that only serves to let a flush follow it.
-type flushTopics struct{}
-
-func (flushTopics) Kind() events.Kind { return events.AlterPartitionReassignmentKind }
-func (flushTopics) Name() string      { return "FlushTopics" }
-
-const (
-	// largeTopic is the number of partitions from which a topic's znode is
-	// rewritten at most once per rewriteGap.
-	largeTopic = 100
-	rewriteGap = 250 * time.Millisecond
-)
-
-func (d *dirtyTopics) add(tp kafka.TopicPartition, target []kafka.BrokerID) {
-	if d.topics == nil {
-		d.topics = map[string]bool{}
-	}
-	d.topics[tp.Topic] = true
-	if target != nil {
-		d.done = append(d.done, zkpaths.Reassignment{Partition: tp, Replicas: target})
-	}
-}
-
-func (d *dirtyTopics) forget(topic string) { delete(d.topics, topic) }
-
-// flushDirty follows every event.
-func (c *Controller) flushDirty(ctx context.Context) {
-	if err := c.flushDue(ctx); err != nil {
-		c.failed(ctx, []events.Event{flushTopics{}}, err)
-	}
-}
-
-// flushDue writes what was put off and is due. Small topics are written at once.
-func (c *Controller) flushDue(ctx context.Context) error {
-	if len(c.dirty.topics) == 0 && len(c.dirty.done) == 0 {
-		return nil
-	}
-	size := 0
-	for name := range c.dirty.topics {
-		if t := c.state.Topic(name); t != nil && !t.Damaged {
-			size = max(size, len(t.Partitions()))
-		}
-	}
-	now := c.opts.Now()
-	wait := c.dirty.pause.Sub(now)
-	if max(size, len(c.dirty.done)) >= largeTopic {
-		wait = max(wait, c.dirty.written.Add(rewriteGap).Sub(now))
-	}
-	var err error
-	if wait <= 0 {
-		c.dirty.written = now
-		err = c.flushAll(ctx)
-		wait = c.dirty.pause.Sub(now)
-	}
-	if wait > 0 && !c.dirty.waiting {
-		c.dirty.waiting = true
-		c.timers.After(wait, flushTopics{})
-	}
-	return err
-}
-
-// endOfMoves names the remark about a topic znode that could not be written.
-const endOfMoves = "end of moves"
-
-// flushAllDirty writes everything that was put off, due or not.
-func (c *Controller) flushAllDirty(ctx context.Context) {
-	if err := c.flushAll(ctx); err != nil {
-		c.failed(ctx, []events.Event{flushTopics{}}, err)
-	}
-}
-
-// flushAll is B6 and B7 of all moves completed since the last time.
-func (c *Controller) flushAll(ctx context.Context) error {
-	c.dirty.waiting = false
-	var topics []*statemachine.Topic
-	for name := range c.dirty.topics {
-		if t := c.state.Topic(name); t != nil && !t.Damaged {
-			topics = append(topics, t)
-		}
-	}
-	if len(topics) == 0 && len(c.dirty.done) == 0 {
-		return nil
-	}
-	slices.SortFunc(topics, func(a, b *statemachine.Topic) int { return cmp.Compare(a.Name, b.Name) })
-	failed, err := c.writeTopics(ctx, topics, asKnown)
-	if err == nil {
-		for _, t := range topics {
-			if why := failed[t.Name]; why != nil {
-				c.remark(zkpaths.TopicPath(t.Name), endOfMoves, "the end of a reassignment could not be written: "+why.Error(), "give this process the right to write it; it tries again and again")
-				c.dirty.pause = c.opts.Now().Add(lookAgainAfter)
-				continue
-			}
-			c.settled(zkpaths.TopicPath(t.Name), endOfMoves)
-			c.dirty.forget(t.Name)
-		}
-		err = c.dropDoneEntries(ctx)
-	}
-	if err != nil {
-		c.dirty.pause = c.opts.Now().Add(lookAgainAfter)
-	}
-	return err
-}
-
-// dropDoneEntries takes exactly the completed entries out of the admin znode
-// (B7); those of topics whose znode could not be written wait.
-func (c *Controller) dropDoneEntries(ctx context.Context) error {
-	written := map[kafka.TopicPartition][]kafka.BrokerID{}
-	var waiting []zkpaths.Reassignment
-	for _, e := range c.dirty.done {
-		if c.dirty.topics[e.Partition.Topic] {
-			waiting = append(waiting, e)
-		} else {
-			written[e.Partition] = e.Replicas
-		}
-	}
-	if len(written) == 0 {
-		return nil
-	}
-	err := c.rewriteReassignments(ctx, func(e zkpaths.Reassignment) bool {
-		target, ok := written[e.Partition]
-		// The old flow takes the partition's entry out whatever its target is now (C-154).
-		return ok && (c.policy == reassign.TwelveSteps || slices.Equal(target, e.Replicas))
-	})
-	if err == nil {
-		c.dirty.done = waiting
-	}
-	return err
 }
