@@ -2,6 +2,8 @@ package zktest_test
 
 import (
 	"context"
+	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -131,6 +133,34 @@ func TestCreateTopicUnderFaults(t *testing.T) {
 				check(t, err)
 				check(t, c.CreateTopic(ctx, "later", 6, 2))
 			}, zktest.Topic("t", 3, 3))
+		})
+	}
+}
+
+// Faults follow each other without a pause; once they are healed the cluster is whole,
+// and one of its brokers is the controller.
+func TestHandoverUnderOverlappingFaults(t *testing.T) {
+	ops := []string{"kill", "crash", "restart", "restart", "bounce", "refuse", "accept", "expire-session"}
+	for seed := range uint64(8) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+				try := func(id int, op string) { // a broker that is down refuses most of them
+					_, err := c.Fault(ctx, zktest.FaultRequest{Broker: kafka.BrokerID(id), Op: op})
+					t.Log(op, id, err)
+				}
+				random := rand.New(rand.NewPCG(seed, 0))
+				for range 12 {
+					try(1+random.IntN(2), ops[random.IntN(len(ops))])
+				}
+				for id := 1; id <= 2; id++ {
+					try(id, "restart")
+					try(id, "accept")
+				}
+				check(t, c.Await(ctx, func() bool {
+					p, _ := c.Partition("t", 0)
+					return len(p.ISR) == 2 && slices.Equal(nodes(metadata(t, c, c.Controller())), []int32{1, 2})
+				}))
+			}, zktest.Brokers(2), zktest.Release([]string{"2.6", "3.9"}[seed%2]), zktest.Topic("t", 1, 2))
 		})
 	}
 }

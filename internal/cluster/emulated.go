@@ -51,6 +51,7 @@ type emulated struct {
 	mu      sync.Mutex
 	bound   []net.Listener // opened before the first Listen
 	open    []openPort
+	life    int           // how often the broker has ended; a session belongs to one life
 	session *zkSession    // nil while there is none
 	changed chan struct{} // closed and replaced when session changes
 	parted  chan struct{} // closed when a leaving candidate's sessions are over; nil before
@@ -65,6 +66,7 @@ type openPort struct {
 // zkSession is a session that can also be left to its timeout.
 type zkSession struct {
 	*zkstore.Session
+	life int // see emulated.life
 	line *severable
 	left chan struct{} // closed when we end it ourselves: nobody is told
 }
@@ -207,11 +209,12 @@ func (e *emulated) dial(ctx context.Context) (*zkSession, error) {
 }
 
 // use makes s the session in use; whoever waits for one looks again. It is
-// false after close, which would not see s any more.
+// false after close, which would not see s any more, and if the life that s was
+// opened for has ended meanwhile.
 func (e *emulated) use(s *zkSession) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.ctx.Err() != nil {
+	if e.ctx.Err() != nil || s.life != e.life {
 		return false
 	}
 	e.session = s
@@ -280,25 +283,40 @@ func (e *emulated) watchSession() {
 		e.mu.Unlock()
 		e.end(s)
 		if ours {
-			e.node.Post(brokers.SessionExpired{})
-			e.reopen(true)
+			e.replace(s)
 		}
 	})
 }
 
+// replace opens the successor of an expired session. The broker hears of both even if
+// it was restarted in between: after the first alone it would never register again.
+func (e *emulated) replace(expired *zkSession) {
+	e.node.Post(brokers.SessionExpired{})
+	e.reopen(expired.life)
+	if e.ctx.Err() == nil {
+		e.node.Post(brokers.SessionEstablished{})
+	}
+}
+
+// endLife is take for a broker that ends: sessions still being opened are discarded.
+func (e *emulated) endLife() *zkSession {
+	e.mu.Lock()
+	e.life++
+	e.mu.Unlock()
+	return e.take()
+}
+
 // reopen tries until there is a session or the process ends.
-func (e *emulated) reopen(tell bool) {
+func (e *emulated) reopen(life int) {
 	for e.ctx.Err() == nil {
 		s, err := e.dial(e.ctx)
 		if err == nil {
+			s.life = life
 			if !e.use(s) {
 				e.end(s)
 				return
 			}
 			e.watchSession()
-			if tell {
-				e.node.Post(brokers.SessionEstablished{})
-			}
 			return
 		}
 		if e.ctx.Err() != nil {
@@ -355,16 +373,20 @@ func (e *emulated) handler(listener string) (wire.Handler, []wire.APIVersion) {
 
 // OpenSession begins a session in the background; the store waits for it.
 func (e *emulated) OpenSession() error {
-	e.tasks.Go(func() { e.reopen(false) })
+	e.mu.Lock()
+	life := e.life
+	e.mu.Unlock()
+	e.tasks.Go(func() { e.reopen(life) })
 	e.candidate.follow((*candidate).restart)
 	return nil
 }
 
 // CloseSession ends the session; its registration goes at once.
 func (e *emulated) CloseSession() {
-	s := e.take()
+	s := e.endLife()
 	switch {
 	case s == nil:
+		e.candidate.follow((*candidate).kill)
 	case e.candidate.isLeaving():
 		parted := make(chan struct{})
 		e.mu.Lock()
@@ -383,7 +405,7 @@ func (e *emulated) CloseSession() {
 // AbandonSession leaves the session to its timeout: the line is cut first, so
 // that nothing tells the server.
 func (e *emulated) AbandonSession() {
-	if s := e.take(); s != nil {
+	if s := e.endLife(); s != nil {
 		s.line.sever()
 		e.end(s)
 	}
@@ -402,8 +424,7 @@ func (e *emulated) ExpireSession() {
 	}
 	e.tasks.Go(func() {
 		e.endNow(s)
-		e.node.Post(brokers.SessionExpired{})
-		e.reopen(true)
+		e.replace(s)
 	})
 }
 
@@ -482,61 +503,6 @@ func (e *emulated) clusterID(ctx context.Context) string {
 	}
 	e.cluster.Store(&id)
 	return id
-}
-
-type dialer = func(ctx context.Context, network, address string) (net.Conn, error)
-
-// severable is a dialer whose connections can be cut for good.
-type severable struct {
-	with  dialer
-	mu    sync.Mutex
-	cut   bool
-	conns map[net.Conn]struct{}
-}
-
-// newSeverable dials with another dialer; nil is TCP.
-func newSeverable(with dialer) *severable {
-	if with == nil {
-		with = (&net.Dialer{}).DialContext
-	}
-	return &severable{with: with, conns: map[net.Conn]struct{}{}}
-}
-
-func (s *severable) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	c, err := s.with(ctx, network, address)
-	if err != nil {
-		return nil, err
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.cut {
-		c.Close()
-		return nil, net.ErrClosed
-	}
-	s.conns[c] = struct{}{}
-	return severableConn{c, s}, nil
-}
-
-func (s *severable) sever() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.cut = true
-	for c := range s.conns {
-		c.Close()
-	}
-}
-
-type severableConn struct {
-	net.Conn
-	line *severable
-}
-
-// Close closes the connection and forgets it.
-func (c severableConn) Close() error {
-	c.line.mu.Lock()
-	delete(c.line.conns, c.Conn)
-	c.line.mu.Unlock()
-	return c.Conn.Close()
 }
 
 var (
