@@ -94,7 +94,7 @@ type Options struct {
 	Told func(ctx context.Context)
 	Log  logrus.FieldLogger
 
-	MaxConnections int // 0 is 4096
+	MaxConnections int // 0 is no limit
 	// MaxClientEvents and MaxBrokerEvents bound the events of this endpoint that
 	// are in the queue at one time; 0 is 256 and 1024. More wait for a place.
 	MaxClientEvents, MaxBrokerEvents int

@@ -26,6 +26,7 @@ const (
 const (
 	defaultMaxFrame = 100 << 20 // Kafka's socket.request.max.bytes
 	keepBuffer      = 1 << 20   // larger buffers are not kept for the next message
+	readStep        = 1 << 20   // memory for a body grows by at least this much
 	ioBuffer        = 4 << 10
 )
 
@@ -245,19 +246,10 @@ func (c *Conn) exchange(tail []byte, flexibleHeader bool) ([]byte, error) {
 
 // readBody reads n bytes into buf's room or more. It asks for memory as bytes
 // arrive, so that a claimed size alone costs nothing.
-func readBody(r io.Reader, buf []byte, n int) ([]byte, error) { return readSteps(r, buf, n, nil) }
-
-// readSteps is readBody that asks, if it is to, before it makes room for more.
-func readSteps(r io.Reader, buf []byte, n int, ask func(step int) error) ([]byte, error) {
-	const step = 1 << 20
+func readBody(r io.Reader, buf []byte, n int) ([]byte, error) {
 	buf = buf[:0]
 	for len(buf) < n {
-		k := min(n-len(buf), max(step, len(buf)))
-		if ask != nil {
-			if err := ask(k); err != nil {
-				return nil, err
-			}
-		}
+		k := min(n-len(buf), max(readStep, len(buf)))
 		at := len(buf)
 		if cap(buf)-at >= k {
 			buf = buf[:at+k]

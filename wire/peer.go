@@ -26,6 +26,7 @@ type peer struct {
 	out      []byte // room for an answer
 	reserved int64  // of taken, for the present request
 	taken    *Room
+	readBy   time.Time  // deadline for the rest of the present request
 	watch    chan error // set while a goroutine waits for the client's next byte
 }
 
@@ -159,7 +160,7 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 	if _, err := p.br.Peek(1); err != nil {
 		return nil, err
 	}
-	p.nc.SetReadDeadline(time.Now().Add(o.ReadTimeout))
+	p.startReadTimeout()
 	b, err := p.br.Peek(8)
 	if err != nil {
 		return nil, cut(err, -1, -1)
@@ -167,6 +168,9 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 	size := int64(int32(binary.BigEndian.Uint32(b)))
 	key, version := int16(binary.BigEndian.Uint16(b[4:])), int16(binary.BigEndian.Uint16(b[6:]))
 	if most := o.most(key); size < 8 || size > most {
+		if b[0] == 0x16 && b[1] == 3 { // a handshake record of any version of TLS
+			return nil, &complaint{"a TLS client came to a port without TLS; set its security.protocol to PLAINTEXT", -1, -1, nil}
+		}
 		return nil, &complaint{"no Kafka request", -1, -1, fmt.Errorf("a size of %d bytes is outside 8 to %d", size, most)}
 	}
 	served, ok := p.s.table[key]
@@ -178,7 +182,10 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 	if isControl(key) { // its decoding copies
 		buf = p.in
 	}
-	frame, err := readSteps(p.br, buf, int(size), p.reserver(ctx, key, size))
+	if err := p.reserve(ctx, key, size); err != nil {
+		return nil, cut(err, key, version)
+	}
+	frame, err := readBody(bodyReader{p}, buf, int(size))
 	if err != nil {
 		return nil, cut(err, key, version)
 	}
@@ -190,12 +197,11 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 	return frame, nil
 }
 
-// reserver takes a request's share of the room for its kind, and waits for it if
-// need be: meanwhile nothing more of this connection is read. It takes as the
-// request comes in, for one that is announced and never sent must not keep others
-// out. Small requests, and those of a controller, never wait; nor do the fetches
-// of followers, which are what requests with acks=all wait for. nil: no room is needed.
-func (p *peer) reserver(ctx context.Context, key int16, size int64) func(step int) error {
+// reserve takes a request's share of the room for its kind, and waits for it if
+// need be: meanwhile nothing more of this connection is read. Small requests, and
+// those of a controller, never wait; nor do the fetches of followers, which are
+// what requests with acks=all wait for.
+func (p *peer) reserve(ctx context.Context, key int16, size int64) error {
 	room := p.s.o.Room
 	if key != keyProduce {
 		if room = p.s.o.Large; size <= unreserved(key) {
@@ -205,24 +211,20 @@ func (p *peer) reserver(ctx context.Context, key int16, size int64) func(step in
 	if room == nil {
 		return nil
 	}
-	p.taken = room
-	return func(step int) error {
-		ctx, cancel := ctx, context.CancelFunc(func() {})
-		if key != keyProduce || p.reserved > 0 { // who has the rest may wait for what we have
-			ctx, cancel = context.WithTimeout(ctx, p.s.o.ReadTimeout)
-		}
+	if key != keyProduce {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, p.s.o.ReadTimeout)
 		defer cancel()
-		n := min(int64(step), room.most-p.reserved)
-		waited, err := room.take(ctx, n)
-		if err != nil {
-			return fmt.Errorf("no room for a request of %d bytes: %w", size, err)
-		}
-		p.reserved += n
-		if waited {
-			p.nc.SetReadDeadline(time.Now().Add(p.s.o.ReadTimeout))
-		}
-		return nil
 	}
+	waited, err := room.take(ctx, size)
+	if err != nil {
+		return fmt.Errorf("no room for a request of %d bytes: %w", size, err)
+	}
+	p.taken, p.reserved = room, size
+	if waited {
+		p.startReadTimeout()
+	}
+	return nil
 }
 
 // What requests without records take unfolds to some 25 times their size.

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -128,9 +129,8 @@ func TestRoom(t *testing.T) {
 	})
 }
 
-// A Produce that is announced and not sent keeps no other producer out: what is
-// taken for it grows with what has come. One that comes, if slowly, gets all it needs.
-func TestRoomIsTakenAsItComes(t *testing.T) {
+// A Produce that is announced and not sent keeps no other producer out.
+func TestAnnouncedRequestsKeepNobodyOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		room := NewRoom(16 << 20)
 		came := 0
@@ -151,12 +151,10 @@ func TestRoomIsTakenAsItComes(t *testing.T) {
 		for range 8 {
 			defer send(whole[:1000]).Close()
 		}
-		if room.Used() != 8<<20 {
-			t.Errorf("%d bytes taken for 8 requests of which a kilobyte came, want a megabyte each", room.Used())
-		}
+		begin := time.Now()
 		nc := send(produceFrame(3 << 20))
 		defer nc.Close()
-		if _, err := nc.Read(make([]byte, 100)); err != nil || came != 1 {
+		if _, err := nc.Read(make([]byte, 100)); err != nil || came != 1 || time.Since(begin) != 0 {
 			t.Errorf("a producer between those that send nothing: %d came, %v", came, err)
 		}
 	})

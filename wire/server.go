@@ -3,6 +3,7 @@ package wire
 import (
 	"context"
 	"errors"
+	"math"
 	"net"
 	"sync"
 	"time"
@@ -50,7 +51,7 @@ type ServerOptions struct {
 	// keeps its own.
 	Shared *Shared
 
-	MaxConnections int           // more are closed at once; 4096
+	MaxConnections int           // more are closed at once; no limit
 	IdleTimeout    time.Duration // between requests; none
 	ReadTimeout    time.Duration // for the rest of a request whose size was read; 30 s
 	WriteTimeout   time.Duration // for one answer; 30 s
@@ -70,7 +71,7 @@ func (o ServerOptions) withDefaults() ServerOptions {
 		o.MaxFrame = defaultMaxFrame
 	}
 	if o.MaxConnections <= 0 {
-		o.MaxConnections = 4096
+		o.MaxConnections = math.MaxInt32
 	}
 	if o.Large == nil {
 		o.Large = o.Shared.room()
@@ -191,13 +192,13 @@ func (s *Server) admit(nc net.Conn) bool {
 	if len(s.conns) >= s.o.MaxConnections {
 		if !s.full {
 			s.o.Log.WithFields(logrus.Fields{"listener": s.ln.Addr().String(), "limit": s.o.MaxConnections, "remote": nc.RemoteAddr().String()}).
-				Warn("connection limit reached; new connections are closed")
+				Warn("connection limit reached; new connections are closed (max.connections)")
 		}
 		s.full = true
 		return false
 	}
 	// Not at once: at the limit every place that gets free would be told anew.
-	s.full = s.full && len(s.conns) > s.o.MaxConnections*9/10
+	s.full = s.full && len(s.conns) > s.o.MaxConnections-1-(s.o.MaxConnections-1)/10
 	s.conns[nc] = struct{}{}
 	return true
 }

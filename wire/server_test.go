@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -582,5 +583,31 @@ func TestRequestContext(t *testing.T) {
 	defer cancel()
 	if _, err := dial(t, s).Request(ctx, metadata(12)); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("timed out: %v", err)
+	}
+}
+
+func TestNoConnectionLimitByDefault(t *testing.T) {
+	ln := newPipes()
+	s := Serve(ln, HandlerFunc(echo), ServerOptions{Table: served})
+	defer s.Close()
+	for range 4200 {
+		defer ln.dial().Close()
+	}
+	c, err := Dial(t.Context(), "pipe", DialOptions{Dialer: func(context.Context, string, string) (net.Conn, error) { return ln.dial(), nil }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	clusterID(t, c, 8)
+}
+
+func TestTLSClientIsNamed(t *testing.T) {
+	s, hook := serve(t, ServerOptions{}, echo)
+	if c, err := tls.Dial("tcp", s.Addr().String(), nil); err == nil {
+		c.Close()
+		t.Fatal("the handshake succeeded")
+	}
+	if e := hook.LastEntry(); e == nil || !strings.Contains(e.Message, "a TLS client came to a port without TLS") {
+		t.Errorf("logged: %+v", e)
 	}
 }
