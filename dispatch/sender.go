@@ -116,6 +116,9 @@ func (s *sender) exchange(ctx context.Context, req control.Request, version int1
 	if err != nil {
 		return nil, false, err
 	}
+	if s.unasked && !s.proven {
+		s.connected()
+	}
 	s.proven = true
 	s.c.count(func(n *Counters) { n.Answers++ })
 	if s.failing {
@@ -165,17 +168,23 @@ func (s *sender) connect(ctx context.Context) error {
 		if err := s.askVersions(ctx); err != nil {
 			return err
 		}
-	}
-	s.c.setConnected(true)
-	if !s.failing && !s.greeted {
-		s.greeted = true
-		s.c.log.WithField("address", addr).Info("connected to broker")
+		s.connected()
 	}
 	return nil
 }
 
+// connected notes that the broker has answered on the present connection.
+func (s *sender) connected() {
+	s.c.setConnected(true)
+	if !s.failing && !s.greeted {
+		s.greeted = true
+		addr, _ := s.c.d.address(s.c.target())
+		s.c.log.WithField("address", addr).Info("connected to broker")
+	}
+}
+
 // askVersions asks the broker for its versions. A broker that closes the
-// connection instead is older than the question, or breaking down: the next
+// connection instead is older than the question, expects TLS, or is breaking down: the next
 // connection goes without, and if that fails too the one after asks again.
 func (s *sender) askVersions(ctx context.Context) error {
 	timed, cancel := context.WithTimeout(ctx, s.c.d.o.RequestTimeout)
@@ -211,6 +220,10 @@ func (s *sender) failed(ctx context.Context, err error) bool {
 	}
 	if !s.failing {
 		s.failing = true
+		if closed(err) {
+			err = fmt.Errorf("%w: the broker closed a new connection; unless it is shutting down, its port may expect TLS or SASL: "+
+				"name a PLAINTEXT listener in control.plane.listener.name or inter.broker.listener.name", err)
+		}
 		s.c.log.WithField("error", err).Warn("broker does not answer; the request is sent again until it does or the broker is gone")
 	}
 	pause := time.NewTimer(s.c.d.o.RetryPause)
