@@ -77,52 +77,53 @@ func entityName(node string) (name *string, ok bool) {
 	return &s, err == nil
 }
 
-// read gives the configurations of entities, such as users/alice; missing ones are empty.
-func (a *Accounts) read(ctx context.Context, entities ...string) ([]map[string]string, error) {
-	reads := make([]zkpaths.Read, len(entities))
-	for i, e := range entities {
-		reads[i] = zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.EntityConfigPath(e)}
-	}
-	nodes, err := a.store.Read(ctx, reads)
-	if err != nil {
-		return nil, fmt.Errorf("read what is configured for %s: %w", strings.Join(entities[:min(3, len(entities))], ", "), err)
-	}
-	sets := make([]map[string]string, len(entities))
-	for i, n := range nodes {
-		if n.Code == zkpaths.NoNode {
-			continue
-		}
-		if err := n.Error(reads[i].Path); err != nil {
-			return nil, err
-		}
-		if sets[i], err = zkpaths.DecodeConfig(reads[i].Path, n.Data); err != nil {
-			return nil, err
-		}
-	}
-	return sets, nil
+// possible reports whether ZooKeeper could have an entity's node.
+func possible(entity string) bool {
+	return !slices.ContainsFunc(strings.Split(entity, "/"), func(name string) bool { return name == "" || name == "." || name == ".." })
 }
 
-// children gives the names below entities, or kinds of them, such as users.
-func (a *Accounts) children(ctx context.Context, parents ...string) ([][]string, error) {
-	reads := make([]zkpaths.Read, len(parents))
-	for i, p := range parents {
-		reads[i] = zkpaths.Read{Op: zkpaths.GetChildren, Path: zkpaths.EntityConfigPath(p)}
-	}
-	nodes, err := a.store.Read(ctx, reads)
-	if err != nil {
-		return nil, fmt.Errorf("list what is configured: %w", err)
-	}
-	names := make([][]string, len(parents))
-	for i, n := range nodes {
-		if n.Code == zkpaths.NoNode {
-			continue
+// nodes reads the znodes of entities; those that are missing, or cannot exist, are empty.
+func (a *Accounts) nodes(ctx context.Context, like zkpaths.Read, entities []string) ([]zkpaths.Node, error) {
+	var reads []zkpaths.Read
+	var at []int
+	for i, e := range entities {
+		if possible(e) {
+			like.Path = zkpaths.EntityConfigPath(e)
+			reads, at = append(reads, like), append(at, i)
 		}
-		if err := n.Error(reads[i].Path); err != nil {
+	}
+	found, err := a.store.Read(ctx, reads)
+	if err != nil {
+		return nil, fmt.Errorf("read below %s: %w", zkpaths.Config, err)
+	}
+	nodes := make([]zkpaths.Node, len(entities))
+	for i, n := range found {
+		if err := n.Error(reads[i].Path); err != nil && n.Code != zkpaths.NoNode {
 			return nil, err
 		}
+		nodes[at[i]] = n
+	}
+	return nodes, nil
+}
+
+// read returns the configurations of entities, such as users/alice; missing ones are empty.
+func (a *Accounts) read(ctx context.Context, entities ...string) ([]map[string]string, error) {
+	nodes, err := a.nodes(ctx, zkpaths.Read{Op: zkpaths.GetData}, entities)
+	sets := make([]map[string]string, len(nodes))
+	for i := 0; i < len(nodes) && err == nil; i++ {
+		sets[i], err = zkpaths.DecodeConfig(zkpaths.EntityConfigPath(entities[i]), nodes[i].Data)
+	}
+	return sets, err
+}
+
+// children returns the names below entities, or below kinds of them, such as users.
+func (a *Accounts) children(ctx context.Context, parents ...string) ([][]string, error) {
+	nodes, err := a.nodes(ctx, zkpaths.Read{Op: zkpaths.GetChildren}, parents)
+	names := make([][]string, len(nodes))
+	for i, n := range nodes {
 		names[i] = n.Children
 	}
-	return names, nil
+	return names, err
 }
 
 // tries bounds how often a write is tried that others are in the way of.
@@ -248,11 +249,12 @@ func (a *Accounts) announce(ctx context.Context, entity string) error {
 
 // twice gives what is in a list more than once.
 func twice[T comparable](all []T) map[T]bool {
-	out := map[T]bool{}
-	for i, v := range all {
-		if slices.Contains(all[:i], v) {
+	out, seen := map[T]bool{}, map[T]bool{}
+	for _, v := range all {
+		if seen[v] {
 			out[v] = true
 		}
+		seen[v] = true
 	}
 	return out
 }

@@ -111,16 +111,19 @@ func quotaEntity(ctx context.Context, parts []kmsg.AlterClientQuotasRequestEntry
 
 // quotaValue is a quota as ZooKeeper has it: 5.0 where it may have a fraction, else 5.
 func quotaValue(key string, v float64) (string, error) {
+	if math.IsNaN(v) || math.IsInf(v, 0) || slices.Contains(ipQuotas, key) && (v < 0 || v > math.MaxInt32) {
+		return "", refuse(kafka.InvalidRequest, "%v is out of range for %s", v, key) // brokers could not read it
+	}
 	if slices.Contains(fractions, key) {
 		s := strconv.FormatFloat(v, 'f', -1, 64)
-		if v == math.Trunc(v) && !math.IsInf(v, 0) {
+		if v == math.Trunc(v) {
 			s += ".0"
 		}
 		return s, nil
 	}
 	const epsilon = 1e-6 // what clients' sums may be off by
 	whole := math.Trunc(v + epsilon)
-	if !(math.Abs(whole-v) <= epsilon) {
+	if math.Abs(whole-v) > epsilon {
 		return "", refuse(kafka.InvalidRequest, "%s must be a whole number, not %v", key, v)
 	}
 	if whole >= math.MaxInt64 {

@@ -165,7 +165,8 @@ func (a *Accounts) DescribeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRA
 		names = append(names, u.Name)
 	}
 	explicit, double := len(names) > 0, twice(names)
-	if !explicit {
+	slices.Sort(names)
+	if names = slices.Compact(names); !explicit {
 		if names, err = a.users(ctx); err != nil {
 			resp.ErrorCode, resp.ErrorMessage = told(err)
 			return resp, ctx.Err()
@@ -181,9 +182,6 @@ func (a *Accounts) DescribeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRA
 		return resp, ctx.Err()
 	}
 	for i, name := range names {
-		if slices.Contains(names[:i], name) {
-			continue
-		}
 		row := kmsg.NewDescribeUserSCRAMCredentialsResponseResult()
 		row.User = name
 		infos, err := credentialInfos(sets[i])
