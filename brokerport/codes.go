@@ -11,6 +11,7 @@ const (
 	// transactionalIDAuthorizationFailed is the one code of InitProducerId that
 	// ends every client's attempts.
 	transactionalIDAuthorizationFailed kafka.ErrorCode = 53
+	clusterAuthorizationFailed         kafka.ErrorCode = 31
 	securityDisabled                   kafka.ErrorCode = 54
 	fetchSessionIDNotFound             kafka.ErrorCode = 70
 	invalidFetchSessionEpoch           kafka.ErrorCode = 71

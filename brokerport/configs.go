@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sirupsen/logrus"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/endpoint"
@@ -30,6 +31,7 @@ type Shown struct {
 	Release  kafka.ProtocolVersion // whose configurations of topics there are
 	Version  kafka.ProtocolVersion // inter.broker.protocol.version
 	Settings Settings              // what the node was started with
+	Log      logrus.FieldLogger    // its level is shown as that of the root logger
 	// HasTopic tells whether there is a topic.
 	HasTopic func(ctx context.Context, topic string) (bool, error)
 	// Read gives the configurations in nodes of ZooKeeper; missing ones are empty.
@@ -39,7 +41,7 @@ type Shown struct {
 // shown is what this broker tells.
 func (p *Port) shown() Shown {
 	o := p.node.Options()
-	return Shown{ID: p.node.ID(), Release: o.Release, Version: o.Version, Settings: p.settings, Read: p.readConfigs,
+	return Shown{ID: p.node.ID(), Release: o.Release, Version: o.Version, Settings: p.settings, Log: p.log, Read: p.readConfigs,
 		HasTopic: func(_ context.Context, topic string) (bool, error) { return p.node.Metadata().Topic(topic) != nil, nil }}
 }
 
@@ -99,6 +101,11 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 			return nil, err
 		}
 		return s.topic(sets[2], s.layers(sets[0], sets[1])), nil
+	case kmsg.ConfigResourceTypeBrokerLogger:
+		if err := ownName(s.ID, r.ResourceName); err != nil {
+			return nil, err
+		}
+		return endpoint.DescribeLoggers(s.Log), nil
 	case kmsg.ConfigResourceTypeBroker:
 		if r.ResourceName == "" {
 			sets, err := s.Read(ctx, defaultBrokerPath)
@@ -117,6 +124,15 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 		return brokerConfigs(s.layers(sets[0], sets[1])), nil
 	}
 	return nil, endpoint.Refuse(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)
+}
+
+// TopicDefaults returns the configuration of a topic without overrides.
+func (s Shown) TopicDefaults(ctx context.Context) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
+	sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), defaultBrokerPath)
+	if err != nil {
+		return nil, err
+	}
+	return s.topic(nil, s.layers(sets[0], sets[1])), nil
 }
 
 // defaultBrokerPath has what is set for all brokers.
@@ -176,7 +192,7 @@ func (s Shown) topic(set map[string]string, layers []configured) []kmsg.Describe
 			}
 		}
 		if own, ok := set[name]; ok {
-			value = own
+			value = kafka.UnderstoodTopicConfig(name, own) // others may have written it differently
 			own := synonymOf(name, value, kmsg.ConfigSourceDynamicTopicConfig)
 			c.ConfigSynonyms = slices.Insert(c.ConfigSynonyms, 0, own)
 		}

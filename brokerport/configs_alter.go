@@ -48,6 +48,11 @@ func (p *Port) alterConfig(ctx context.Context, c endpoint.ConfigChange, validat
 			return err
 		}
 		e.name, e.path = "brokers/"+strconv.Itoa(int(p.node.ID())), zkpaths.BrokerConfigPath(p.node.ID())
+	case c.Type == kmsg.ConfigResourceTypeBrokerLogger:
+		if err := ownName(p.node.ID(), c.Name); err != nil {
+			return err
+		}
+		return c.ApplyToLogger(p.log, validateOnly)
 	default:
 		return endpoint.Refuse(kafka.InvalidRequest, "resources of type %d have no configuration that can be changed here", c.Type)
 	}

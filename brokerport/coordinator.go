@@ -1,8 +1,10 @@
 package brokerport
 
 import (
+	"cmp"
 	"context"
 	"net"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -18,8 +20,6 @@ const (
 	shareCoordinator       = 2
 )
 
-const noTransactions = "transactions are not offered here: leave transactional.id out"
-
 // coordinator is where a group, say, is coordinated.
 type coordinator struct {
 	code    kafka.ErrorCode
@@ -31,8 +31,11 @@ type coordinator struct {
 // findCoordinator: spec/admin-api.md §8.
 func (l *Listener) findCoordinator(ctx context.Context, req *kmsg.FindCoordinatorRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
+	elsewhere := sync.OnceValue(func() bool { // any one key has the topic created
+		return l.transactionsElsewhere(ctx, cmp.Or(req.CoordinatorKey, cmp.Or(req.CoordinatorKeys...)))
+	})
 	if req.Version < 4 {
-		c := l.coordinatorOf(ctx, req.CoordinatorType, req.CoordinatorKey)
+		c := l.coordinatorOf(ctx, req.CoordinatorType, req.CoordinatorKey, elsewhere)
 		resp.ErrorCode, resp.NodeID, resp.Host, resp.Port = int16(c.code), int32(c.node), c.Host, c.Port
 		if c.code != kafka.NoError {
 			resp.ErrorMessage = new(c.message)
@@ -40,7 +43,7 @@ func (l *Listener) findCoordinator(ctx context.Context, req *kmsg.FindCoordinato
 		return resp, ctx.Err()
 	}
 	for _, key := range req.CoordinatorKeys {
-		c := l.coordinatorOf(ctx, req.CoordinatorType, key)
+		c := l.coordinatorOf(ctx, req.CoordinatorType, key, elsewhere)
 		row := kmsg.NewFindCoordinatorResponseCoordinator()
 		row.Key, row.ErrorCode, row.NodeID, row.Host, row.Port = key, int16(c.code), int32(c.node), c.Host, c.Port
 		if c.code != kafka.NoError {
@@ -54,24 +57,27 @@ func (l *Listener) findCoordinator(ctx context.Context, req *kmsg.FindCoordinato
 	return resp, nil
 }
 
-func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string) coordinator {
+func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string, elsewhere func() bool) coordinator {
 	refuse := func(code kafka.ErrorCode, message string) coordinator {
 		return coordinator{code: code, message: message, node: -1, Endpoint: kafka.Endpoint{Port: -1}}
 	}
+	cache, topic := l.node.Metadata(), groups.Topic
 	switch kind {
 	case groupCoordinator:
 	case transactionCoordinator:
-		return refuse(kafka.InvalidRequest, noTransactions)
+		if topic = transactionTopic; cache.Topic(topic) == nil && !elsewhere() {
+			// The one code that librdkafka takes as final and whose message Java's client shows.
+			return refuse(clusterAuthorizationFailed, noTransactions)
+		}
 	case shareCoordinator:
 		return refuse(kafka.CoordinatorNotAvailable, "share groups are not offered here")
 	default:
 		return refuse(kafka.InvalidRequest, "there is no such kind of coordinator")
 	}
-	cache := l.node.Metadata()
-	t := cache.Topic(groups.Topic)
+	t := cache.Topic(topic)
 	if t == nil {
-		l.createTopic(ctx, l.planned(groups.Topic)) // what went wrong was logged; the client asks again
-		return refuse(kafka.CoordinatorNotAvailable, "the topic "+groups.Topic+" is being created")
+		l.createTopic(ctx, l.planned(topic)) // what went wrong was logged; the client asks again
+		return refuse(kafka.CoordinatorNotAvailable, "the topic "+topic+" is being created")
 	}
 	p := findPartition(t, kafka.GroupPartition(key, int32(len(t.Partitions))))
 	if p != nil {
@@ -81,7 +87,7 @@ func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string) coo
 			}
 		}
 	}
-	return refuse(kafka.CoordinatorNotAvailable, "nobody leads the group's partition of "+groups.Topic)
+	return refuse(kafka.CoordinatorNotAvailable, "nobody leads the key's partition of "+topic)
 }
 
 // coordinate passes a request of the group protocol on.

@@ -18,6 +18,6 @@
 // The trap: a callback runs on the Node's loop. It hands over what it was given
 // and no more; what has to be encoded is encoded by the connection's goroutine.
 //
-// Left out: transactions. A transactional id is refused with a message that
-// says so.
+// Left out: transactions. A transactional id is directed to the real broker that
+// coordinates it, or refused with a message where the cluster has none.
 package brokerport

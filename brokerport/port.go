@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -56,6 +58,8 @@ type Options struct {
 	// ToController asks the controller for blocks of producer ids, where the
 	// protocol version has that; nil: they are taken in ZooKeeper.
 	ToController Controller
+	// Dialer replaces TCP on the way to other brokers.
+	Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
 	// ClusterID gives /cluster/id, or "" while it is not known.
 	ClusterID func(context.Context) string
 	// Controller answers what only a controller may, where this process can be
@@ -84,6 +88,9 @@ type Port struct {
 	sessions     *sessions
 	reads        chan struct{} // room of maxZooKeeperRequests
 	unpacking    *Unpacking
+
+	dialer               func(ctx context.Context, network, addr string) (net.Conn, error)
+	warnedOfTransactions atomic.Bool
 
 	fetchMaxBytes int // fetch.max.bytes: no answer is larger, but for the first batch
 
@@ -117,7 +124,7 @@ func New(o Options) (*Port, error) {
 	if p.unpacking = o.Unpacking; p.unpacking == nil {
 		p.unpacking = NewUnpacking()
 	}
-	p.accounts = accounts.New(o.Store)
+	p.accounts, p.dialer = accounts.New(o.Store), o.Dialer
 	p.toController, p.producers = o.ToController, NewProducerIDs(p.producerBlock)
 	p.served = p.serves()
 	p.ctx, p.endWork = context.WithCancel(context.Background())
@@ -260,6 +267,7 @@ func (l *Listener) handleControl(ctx context.Context, r *wire.Request) error {
 	if err != nil {
 		return err
 	}
+	l.warnOfTransactions()
 	r.ReplyControl(answer)
 	return nil
 }

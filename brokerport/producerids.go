@@ -12,15 +12,12 @@ import (
 )
 
 // initProducerID gives an id to an idempotent producer. With a transactional id
-// it is refused: FindCoordinator has told the client why.
+// it is refused.
 func (l *Listener) initProducerID(ctx context.Context, req *kmsg.InitProducerIDRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.InitProducerIDResponse)
 	resp.ProducerID, resp.ProducerEpoch = -1, -1
 	if req.TransactionalID != nil {
-		resp.ErrorCode = int16(transactionalIDAuthorizationFailed)
-		if *req.TransactionalID == "" {
-			resp.ErrorCode = int16(kafka.InvalidRequest)
-		}
+		resp.ErrorCode = int16(l.refuseTransactionalID(ctx, *req.TransactionalID))
 		return resp, nil
 	}
 	id, err := l.producers.NextID(ctx)

@@ -378,7 +378,7 @@ func TestTopicsAreCreatedForClients(t *testing.T) {
 		t.Errorf("%+v", tp)
 	}
 	find.CoordinatorType = 1
-	if got := ask[*kmsg.FindCoordinatorResponse](t, c, find, 6); kafka.ErrorCode(got.Coordinators[0].ErrorCode) != kafka.InvalidRequest || got.Coordinators[0].ErrorMessage == nil {
+	if got := ask[*kmsg.FindCoordinatorResponse](t, c, find, 6); kafka.ErrorCode(got.Coordinators[0].ErrorCode).String() != "CLUSTER_AUTHORIZATION_FAILED" || got.Coordinators[0].ErrorMessage == nil {
 		t.Errorf("transactions: %+v", got.Coordinators)
 	}
 }

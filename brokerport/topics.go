@@ -60,6 +60,9 @@ func (s Settings) OffsetsTopic() events.NewTopic {
 // createTopic creates a topic, and gives the code for the client that asked for
 // it: LEADER_NOT_AVAILABLE when it is there now, though not yet in the cache.
 func (p *Port) createTopic(ctx context.Context, t newTopic) kafka.ErrorCode {
+	if t.name == transactionTopic { // left to real brokers, which know what it must be like
+		return kafka.UnknownTopicOrPartition
+	}
 	err := p.atZooKeeper(ctx, func() error { return p.writeTopic(ctx, t) })
 	code := kafka.NoError
 	if err != nil {

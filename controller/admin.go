@@ -100,10 +100,10 @@ func (s *collisions) add(name string) {
 func (c *Controller) planTopic(t events.NewTopic, collides func(string) (string, bool), room int) (zkpaths.Topic, events.RowError) {
 	node := zkpaths.Topic{Version: c.policy.TopicVersion()}
 	if c.state.Queued(t.Name) {
-		return node, rowError(kafka.TopicAlreadyExists, "topic %q is marked for deletion", t.Name)
+		return node, rowError(kafka.TopicAlreadyExists, "Topic '%s' is marked for deletion.", t.Name)
 	}
 	if c.state.Topic(t.Name) != nil {
-		return node, rowError(kafka.TopicAlreadyExists, "topic %q exists already", t.Name)
+		return node, rowError(kafka.TopicAlreadyExists, "Topic '%s' already exists.", t.Name)
 	}
 	if _, ok := c.removed[t.Name]; ok {
 		return node, rowError(kafka.TopicAlreadyExists, "%s was removed by hand, and brokers still have the replicas of topic %q: create that znode again, then delete the topic with topics delete", zkpaths.TopicPath(t.Name), t.Name)
@@ -166,7 +166,7 @@ func (c *Controller) assignTopic(node *zkpaths.Topic, t events.NewTopic, room in
 	case factor <= 0:
 		return rowError(kafka.InvalidReplicationFactor, "the replication factor must be above 0, not %d", factor)
 	case int(factor) > len(live):
-		return rowError(kafka.InvalidReplicationFactor, "replication factor %d is above the number of live brokers, %d", factor, len(live))
+		return rowError(kafka.InvalidReplicationFactor, "Replication factor: %d larger than available brokers: %d.", factor, len(live))
 	}
 	if reason := tooMany(partitions, int32(factor), int(partitions) > room); reason != "" {
 		return rowError(kafka.InvalidPartitions, "%s", reason)
@@ -207,7 +207,7 @@ func (c *Controller) givenAssignment(node *zkpaths.Topic, a map[int32][]kafka.Br
 	width := len(node.Partitions[0].Replicas)
 	for i, p := range node.Partitions {
 		if p.Partition != int32(i) {
-			return rowError(kafka.InvalidReplicaAssignment, "partition ids must be 0 to %d without holes", len(a)-1)
+			return rowError(kafka.InvalidReplicaAssignment, "partitions should be a consecutive 0-based integer sequence")
 		}
 		if failure := c.checkReplicas(p.Replicas, width); failure.Error != kafka.NoError {
 			return failure
@@ -244,9 +244,9 @@ func (c *Controller) checkAbsent(ctx context.Context, planned []plannedTopic, ro
 	for i, p := range planned {
 		switch {
 		case nodes[i].Code == zkpaths.OK:
-			rows[p.row].RowError = rowError(kafka.TopicAlreadyExists, "topic %q is marked for deletion", p.name)
+			rows[p.row].RowError = rowError(kafka.TopicAlreadyExists, "Topic '%s' is marked for deletion.", p.name)
 		case validate && nodes[len(planned)+i].Code == zkpaths.OK:
-			rows[p.row].RowError = rowError(kafka.TopicAlreadyExists, "topic %q exists already", p.name)
+			rows[p.row].RowError = rowError(kafka.TopicAlreadyExists, "Topic '%s' already exists.", p.name)
 		default:
 			out = append(out, p)
 		}
@@ -278,7 +278,7 @@ func (c *Controller) writeNewTopics(ctx context.Context, planned []plannedTopic,
 				configs = append(configs, zkpaths.Write{Op: zkpaths.Set, Path: writes[2*i].Path, Data: writes[2*i].Data, Version: zkpaths.AnyVersion})
 			}
 		case topic.Code == zkpaths.NodeExists:
-			rows[p.row].RowError = rowError(kafka.TopicAlreadyExists, "topic %q exists already", p.name)
+			rows[p.row].RowError = rowError(kafka.TopicAlreadyExists, "Topic '%s' already exists.", p.name)
 		default:
 			rows[p.row].RowError = rowError(kafka.UnknownServerError, "%v", topic.Error(writes[2*i+1].Path))
 		}

@@ -179,7 +179,7 @@ func (c *Controller) withoutFailed(group []draft, failed int, out []zkpaths.Outc
 			w.Op, w.Version = zkpaths.Set, zkpaths.AnyVersion
 			return group
 		case code == zkpaths.NodeExists:
-			rows[d.row].RowError = rowError(kafka.TopicAlreadyExists, "topic %q exists already", d.name)
+			rows[d.row].RowError = rowError(kafka.TopicAlreadyExists, "Topic '%s' already exists.", d.name)
 		default:
 			rows[d.row].RowError = rowError(kafka.UnknownServerError, "%v", out[failed].Error(w.Path))
 		}

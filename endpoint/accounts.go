@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // Users, client quotas and tokens: see Accounts.
@@ -32,7 +34,14 @@ func (e *Endpoint) alterSCRAM(ctx context.Context, req *kmsg.AlterUserSCRAMCrede
 	if err != nil {
 		return nil, err
 	}
+	why := notController
 	if c.Controller == e.id && e.accounts != nil {
+		// A password opens the brokers' other listeners, so their ACLs must hold here.
+		if why, err = e.mayAlterCluster(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if why.Error == kafka.NoError {
 		return e.accounts.AlterSCRAM(ctx, req)
 	}
 	var users []string
@@ -46,7 +55,7 @@ func (e *Endpoint) alterSCRAM(ctx context.Context, req *kmsg.AlterUserSCRAMCrede
 	resp := req.ResponseKind().(*kmsg.AlterUserSCRAMCredentialsResponse)
 	for _, name := range slices.Compact(users) {
 		row := kmsg.NewAlterUserSCRAMCredentialsResponseResult()
-		row.User, row.ErrorCode, row.ErrorMessage = name, int16(notController.Error), message(notController)
+		row.User, row.ErrorCode, row.ErrorMessage = name, int16(why.Error), message(why)
 		resp.Results = append(resp.Results, row)
 	}
 	return resp, nil

@@ -9,14 +9,47 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Whether there are ACLs, brokers know: they have the authorizer. These answers are
-// given while none can be asked; clients take them for a reason to ask again.
+// noACLs returns the answer for when no broker, which has the authorizer, was asked.
+// Without a relay this node is an emulated broker itself, and those have none.
+func (e *Endpoint) noACLs() events.RowError {
+	if e.relay == nil {
+		return refuse(securityDisabled, "no authorizer is configured on this broker")
+	}
+	return e.noBroker()
+}
 
-var noBroker = events.RowError{Error: kafka.RequestTimedOut, Message: "ACLs are kept by brokers, and none is there to be asked"}
+// noBroker is an answer after which clients ask again.
+func (e *Endpoint) noBroker() events.RowError {
+	return refuse(kafka.RequestTimedOut, "ACLs are kept by brokers, and none answers on a PLAINTEXT listener named %s", e.listener)
+}
+
+const (
+	clusterAuthorizationFailed kafka.ErrorCode = 31
+	securityDisabled           kafka.ErrorCode = 54
+)
+
+// mayAlterCluster refuses unless a broker lets the clients of this listener, who are
+// anonymous, alter the cluster. The error is ctx's.
+func (e *Endpoint) mayAlterCluster(ctx context.Context) (events.RowError, error) {
+	if e.relay == nil {
+		return events.RowError{}, nil
+	}
+	req := kmsg.NewPtrMetadataRequest()
+	req.Version, req.Topics, req.IncludeClusterAuthorizedOperations = 8, []kmsg.MetadataRequestTopic{}, true
+	answer, err := e.pass(ctx, passed{req: req})
+	resp, ok := answer.(*kmsg.MetadataResponse)
+	switch {
+	case !ok:
+		return e.noBroker(), err
+	case resp.AuthorizedOperations&(1<<kmsg.ACLOperationAlter) == 0:
+		return refuse(clusterAuthorizationFailed, "the brokers' ACLs do not allow User:ANONYMOUS to alter the cluster"), nil
+	}
+	return events.RowError{}, nil
+}
 
 func (e *Endpoint) describeACLs(_ context.Context, req *kmsg.DescribeACLsRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.DescribeACLsResponse)
-	resp.ErrorCode, resp.ErrorMessage = int16(noBroker.Error), message(noBroker)
+	resp.ErrorCode, resp.ErrorMessage = int16(e.noACLs().Error), message(e.noACLs())
 	return resp, nil
 }
 
@@ -24,7 +57,7 @@ func (e *Endpoint) createACLs(_ context.Context, req *kmsg.CreateACLsRequest) (k
 	resp := req.ResponseKind().(*kmsg.CreateACLsResponse)
 	for range req.Creations {
 		row := kmsg.NewCreateACLsResponseResult()
-		row.ErrorCode, row.ErrorMessage = int16(noBroker.Error), message(noBroker)
+		row.ErrorCode, row.ErrorMessage = int16(e.noACLs().Error), message(e.noACLs())
 		resp.Results = append(resp.Results, row)
 	}
 	return resp, nil
@@ -34,7 +67,7 @@ func (e *Endpoint) deleteACLs(_ context.Context, req *kmsg.DeleteACLsRequest) (k
 	resp := req.ResponseKind().(*kmsg.DeleteACLsResponse)
 	for range req.Filters {
 		row := kmsg.NewDeleteACLsResponseResult()
-		row.ErrorCode, row.ErrorMessage = int16(noBroker.Error), message(noBroker)
+		row.ErrorCode, row.ErrorMessage = int16(e.noACLs().Error), message(e.noACLs())
 		resp.Results = append(resp.Results, row)
 	}
 	return resp, nil

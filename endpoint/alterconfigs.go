@@ -169,9 +169,9 @@ func (k *keyCheck) add(name string, null bool) {
 	switch {
 	case k.err != nil:
 	case k.seen[name]:
-		k.err = &Refusal{refuse(kafka.InvalidRequest, "configuration %q is given twice", name)}
+		k.err = &Refusal{refuse(kafka.InvalidRequest, "Error due to duplicate config keys: %s", name)}
 	case null:
-		k.err = &Refusal{refuse(kafka.InvalidRequest, "configuration %q has a null value", name)}
+		k.err = &Refusal{refuse(kafka.InvalidRequest, "Null value not supported for : %s", name)}
 	}
 	if k.seen == nil {
 		k.seen = map[string]bool{}
@@ -212,6 +212,11 @@ func (e *Endpoint) alterOne(ctx context.Context, c ConfigChange, validateOnly bo
 			return &Refusal{why}
 		}
 		return nil
+	case c.Type == kmsg.ConfigResourceTypeBrokerLogger:
+		if why := e.ownBroker(c.Name); why.Error != kafka.NoError {
+			return &Refusal{why}
+		}
+		return c.ApplyToLogger(e.log, validateOnly)
 	case c.Type != kmsg.ConfigResourceTypeTopic || e.configs == nil:
 		return Refuse(kafka.InvalidRequest, "the controller's port does not change the configuration of resources of type %d; ask a broker", c.Type)
 	}

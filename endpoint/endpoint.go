@@ -89,6 +89,9 @@ type Options struct {
 	// Shown tells of configurations with defaults and sources, as a broker does; nil:
 	// only what is set is told.
 	Shown func(context.Context, *kmsg.DescribeConfigsRequest) (kmsg.Response, error)
+	// TopicDefaults returns the configuration of a topic without overrides; nil: the
+	// answer to CreateTopics has no configurations.
+	TopicDefaults func(context.Context) ([]kmsg.DescribeConfigsResponseResourceConfig, error)
 	// Told waits until the live brokers have answered all that the controller has
 	// sent to them so far, or ctx ends; nil: clients are answered sooner.
 	Told func(ctx context.Context)
@@ -108,21 +111,22 @@ const (
 
 // Endpoint answers the requests of one listener.
 type Endpoint struct {
-	id        kafka.BrokerID
-	listener  string
-	loop      Loop
-	configs   Configs
-	producers Producers
-	offsets   *events.NewTopic // nil: not created here
-	auto      *events.NewTopic // nil: none is created for Metadata
-	tiered    bool             // the brokers have tiered storage
-	relay     *relay           // nil: there is none
-	accounts  Accounts
-	shown     func(context.Context, *kmsg.DescribeConfigsRequest) (kmsg.Response, error)
-	told      func(context.Context)
-	log       logrus.FieldLogger
-	served    []api // by key, ascending
-	server    *wire.Server
+	id            kafka.BrokerID
+	listener      string
+	loop          Loop
+	configs       Configs
+	producers     Producers
+	offsets       *events.NewTopic // nil: not created here
+	auto          *events.NewTopic // nil: none is created for Metadata
+	tiered        bool             // the brokers have tiered storage
+	relay         *relay           // nil: there is none
+	accounts      Accounts
+	shown         func(context.Context, *kmsg.DescribeConfigsRequest) (kmsg.Response, error)
+	topicDefaults func(context.Context) (describedConfigs, error)
+	told          func(context.Context)
+	log           logrus.FieldLogger
+	served        []api // by key, ascending
+	server        *wire.Server
 
 	mu       sync.Mutex // guards closed, and handlers against Close
 	closed   bool
@@ -162,7 +166,7 @@ func newEndpoint(o Options) *Endpoint {
 		o.MaxBrokerEvents = 1024
 	}
 	e := &Endpoint{id: o.ID, listener: o.Listener, loop: o.Loop, configs: o.Configs, producers: o.Producers, offsets: o.OffsetsTopic, auto: o.AutoTopic,
-		tiered: o.TieredStorage, accounts: o.Accounts, shown: o.Shown, told: o.Told, log: o.Log,
+		tiered: o.TieredStorage, accounts: o.Accounts, shown: o.Shown, topicDefaults: o.TopicDefaults, told: o.Told, log: o.Log,
 		clients: make(lane, o.MaxClientEvents), brokers: make(lane, o.MaxBrokerEvents),
 		whole: make(lane, 4), reads: make(lane, 8)}
 	if e.log == nil {
@@ -219,68 +223,6 @@ func (e *Endpoint) Handle(ctx context.Context, r *wire.Request) {
 		}
 		r.Reply(resp)
 	}()
-}
-
-// handler answers one request. An error closes the connection.
-type handler func(e *Endpoint, ctx context.Context, req kmsg.Request) (kmsg.Response, error)
-
-type api struct {
-	key      kmsg.Key
-	min, max int16
-	handle   handler
-	first    passing // where there is a relay; nil: handle alone
-	accounts bool    // needs Options.Accounts
-}
-
-// allAPIs is everything the endpoint can serve (spec/control-plane.md §5.2).
-func allAPIs() []api {
-	all := append([]api{
-		{key: kmsg.Metadata, max: 12, handle: on((*Endpoint).metadata), first: (*Endpoint).passMetadata},
-		{key: kmsg.ControlledShutdown, max: 3, handle: on((*Endpoint).controlledShutdown)},
-		{key: kmsg.FindCoordinator, max: 6, handle: on((*Endpoint).findCoordinator), first: (*Endpoint).passLook},
-		{key: kmsg.ListGroups, max: 5, handle: on((*Endpoint).listGroups)},
-		{key: kmsg.ApiVersions, max: 4}, // answered by wire.Server
-		{key: kmsg.CreateTopics, max: 7, handle: on((*Endpoint).createTopics)},
-		{key: kmsg.DeleteTopics, max: 6, handle: on((*Endpoint).deleteTopics)},
-		{key: kmsg.InitProducerID, max: 5, handle: on((*Endpoint).initProducerID)},
-		{key: kmsg.DescribeACLs, max: 3, handle: on((*Endpoint).describeACLs), first: (*Endpoint).passLook},
-		{key: kmsg.CreateACLs, max: 3, handle: on((*Endpoint).createACLs), first: (*Endpoint).passChange},
-		{key: kmsg.DeleteACLs, max: 3, handle: on((*Endpoint).deleteACLs), first: (*Endpoint).passChange},
-		{key: kmsg.DescribeConfigs, max: 4, handle: on((*Endpoint).describeConfigs), first: (*Endpoint).passConfigs},
-		{key: kmsg.AlterConfigs, max: 2, handle: on((*Endpoint).alterConfigs)},
-		{key: kmsg.DescribeLogDirs, max: 4, handle: on((*Endpoint).describeLogDirs)},
-		{key: kmsg.CreatePartitions, max: 3, handle: on((*Endpoint).createPartitions)},
-		{key: kmsg.CreateDelegationToken, max: 3, handle: (*Endpoint).refuseToken, accounts: true},
-		{key: kmsg.RenewDelegationToken, max: 2, handle: (*Endpoint).refuseToken, accounts: true},
-		{key: kmsg.ExpireDelegationToken, max: 2, handle: (*Endpoint).refuseToken, accounts: true},
-		{key: kmsg.DescribeDelegationToken, max: 3, handle: (*Endpoint).refuseToken, accounts: true},
-		{key: kmsg.ElectLeaders, max: 2, handle: on((*Endpoint).electLeaders)},
-		{key: kmsg.IncrementalAlterConfigs, max: 1, handle: on((*Endpoint).incrementalAlterConfigs)},
-		{key: kmsg.AlterPartitionAssignments, handle: on((*Endpoint).alterReassignments)},
-		{key: kmsg.ListPartitionReassignments, handle: on((*Endpoint).listReassignments)},
-		{key: kmsg.DescribeClientQuotas, max: 1, handle: on((*Endpoint).describeQuotas), accounts: true},
-		{key: kmsg.AlterClientQuotas, max: 1, handle: on((*Endpoint).alterQuotas), accounts: true},
-		{key: kmsg.DescribeUserSCRAMCredentials, handle: on((*Endpoint).describeSCRAM), accounts: true},
-		{key: kmsg.AlterUserSCRAMCredentials, handle: on((*Endpoint).alterSCRAM)},
-		{key: kmsg.AlterPartition, max: 3, handle: on((*Endpoint).alterPartition)},
-		{key: kmsg.UpdateFeatures, max: 1, handle: on((*Endpoint).updateFeatures)},
-		{key: kmsg.DescribeCluster, max: 1, handle: on((*Endpoint).describeCluster)},
-		{key: kmsg.ListTransactions, max: 1, handle: on((*Endpoint).listTransactions)},
-		{key: kmsg.AllocateProducerIDs, handle: on((*Endpoint).allocateProducerIDs)},
-	}, elsewhere()...)
-	slices.SortFunc(all, func(a, b api) int { return cmp.Compare(a.key, b.key) })
-	return all
-}
-
-// on makes a handler of a method for one type of request.
-func on[R kmsg.Request](f func(*Endpoint, context.Context, R) (kmsg.Response, error)) handler {
-	return func(e *Endpoint, ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-		r, ok := req.(R)
-		if !ok {
-			return nil, fmt.Errorf("request %T under key %d", req, req.Key())
-		}
-		return f(e, ctx, r)
-	}
 }
 
 // answerRequest gives the answer to one request, waiting for the loop where it must.

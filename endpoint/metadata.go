@@ -18,7 +18,10 @@ const (
 )
 
 // internalTopics are those that brokers create for themselves.
-var internalTopics = []string{kafka.OffsetsTopic, "__transaction_state"}
+var internalTopics = []string{kafka.OffsetsTopic, transactionTopic}
+
+// transactionTopic is created only by brokers that have transactions.
+const transactionTopic = "__transaction_state"
 
 // nodes are the brokers that show an endpoint for this listener.
 type nodes struct {
@@ -71,7 +74,7 @@ func (e *Endpoint) createMissing(ctx context.Context, refs []events.TopicRef, to
 	var wanted []events.NewTopic
 	for i := range topics {
 		t, name := &topics[i], refs[i].Name
-		if t.Error != kafka.UnknownTopicOrPartition || name == "" || missing[name] != nil || len(wanted) == maxCreated {
+		if t.Error != kafka.UnknownTopicOrPartition || name == "" || name == transactionTopic || missing[name] != nil || len(wanted) == maxCreated {
 			continue
 		}
 		missing[name] = t

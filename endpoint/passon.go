@@ -38,7 +38,7 @@ func (e *Endpoint) pass(ctx context.Context, p passed) (kmsg.Response, error) {
 		return resp, nil
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
-	case p.once && !errors.Is(err, errNotServed) && !errors.Is(err, errNobody):
+	case errors.Is(err, errOutcomeUnknown):
 		// The client shall look whether it was done. Kafka closes connections, too, on
 		// what it cannot answer.
 		return nil, err
@@ -48,7 +48,8 @@ func (e *Endpoint) pass(ctx context.Context, p passed) (kmsg.Response, error) {
 
 // passMetadata answers Metadata by what the controller knows. Topics that are to be
 // created because they are asked for are left to a broker, which knows whether,
-// and what they are like; so is everything that a controller standing by is asked.
+// and what they are like; so are authorized operations, and everything that a
+// controller standing by is asked.
 func (e *Endpoint) passMetadata(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 	req, ok := r.Kafka.(*kmsg.MetadataRequest)
 	if !ok {
@@ -57,7 +58,7 @@ func (e *Endpoint) passMetadata(ctx context.Context, r *wire.Request) (kmsg.Resp
 	create, elsewhere := req.Version < 4 || req.AllowAutoTopicCreation, false
 	resp, err := AnswerMetadata(ctx, req, e.listener, func(ctx context.Context, refs []events.TopicRef, all bool) (events.Cluster, error) {
 		c, err := e.look(ctx, refs, all)
-		elsewhere = c.Controller != e.id
+		elsewhere = c.Controller != e.id || req.IncludeClusterAuthorizedOperations || req.IncludeTopicAuthorizedOperations
 		for i, t := range c.Topics {
 			elsewhere = elsewhere || create && !all && i < len(refs) && refs[i].Name != "" && t.Error == kafka.UnknownTopicOrPartition
 		}
@@ -76,13 +77,10 @@ func (e *Endpoint) passConfigs(ctx context.Context, r *wire.Request) (kmsg.Respo
 	if !ok {
 		return nil, nil
 	}
-	ours := func(r kmsg.DescribeConfigsRequestResource) bool {
-		return r.ResourceType == kmsg.ConfigResourceTypeBroker && r.ResourceName != ""
-	}
 	own, theirs := *req, *req
 	own.Resources, theirs.Resources = nil, nil
 	for _, res := range req.Resources {
-		if ours(res) {
+		if ofOneNode(res.ResourceType, res.ResourceName) {
 			own.Resources = append(own.Resources, res)
 		} else {
 			theirs.Resources = append(theirs.Resources, res)
@@ -107,4 +105,37 @@ func (e *Endpoint) passConfigs(ctx context.Context, r *wire.Request) (kmsg.Respo
 		all.Resources = append(all.Resources, more.Resources...)
 	}
 	return resp, nil
+}
+
+// ofOneNode reports whether a resource is served only by the node that it names.
+func ofOneNode(kind kmsg.ConfigResourceType, name string) bool {
+	return kind == kmsg.ConfigResourceTypeBroker && name != "" || kind == kmsg.ConfigResourceTypeBrokerLogger
+}
+
+// passConfigChanges leaves changes to a broker, which has the authorizer, the policy
+// and the keys of its release. A request that names a single node is answered here.
+func (e *Endpoint) passConfigChanges(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+	own := false
+	switch req := r.Kafka.(type) {
+	case *kmsg.AlterConfigsRequest:
+		for _, res := range req.Resources {
+			own = own || ofOneNode(res.ResourceType, res.ResourceName)
+		}
+	case *kmsg.IncrementalAlterConfigsRequest:
+		for _, res := range req.Resources {
+			own = own || ofOneNode(res.ResourceType, res.ResourceName)
+		}
+	}
+	if own {
+		return nil, nil
+	}
+	return e.passChange(ctx, r)
+}
+
+// passAuthorized passes DescribeCluster on if it asks what only an authorizer knows.
+func (e *Endpoint) passAuthorized(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+	if req, ok := r.Kafka.(*kmsg.DescribeClusterRequest); ok && req.IncludeClusterAuthorizedOperations {
+		return e.passLook(ctx, r)
+	}
+	return nil, nil
 }

@@ -68,11 +68,13 @@ type passed struct {
 	req      kmsg.Request
 	raw      *wire.Request // as it came in; nil: req was made here
 	once     bool          // it changes something: no second broker may get it
+	optional bool          // the answer only adds detail to another: one broker is asked, briefly
 }
 
 var (
-	errNotServed = errors.New("no live broker serves the request")
-	errNobody    = errors.New("no broker is there to be asked")
+	errNotServed      = errors.New("no live broker serves the request")
+	errOutcomeUnknown = errors.New("a broker got the change and did not answer")
+	errNobody         = errors.New("no broker is there to be asked")
 )
 
 // ask gives the answer of the first broker that has one. A broker is left for the
@@ -92,9 +94,13 @@ func (r *relay) ask(ctx context.Context, brokers []kafka.Broker, p passed) (kmsg
 		switch {
 		case why == nil:
 			return resp, nil
+		case p.optional:
+			return nil, why
 		case errors.Is(why, errNotServed):
 			translators = append(translators, b)
-		case sent && p.once || ctx.Err() != nil:
+		case sent && p.once:
+			return nil, fmt.Errorf("%w: %w", errOutcomeUnknown, why)
+		case ctx.Err() != nil:
 			return nil, why
 		}
 		err = why
@@ -104,7 +110,10 @@ func (r *relay) ask(ctx context.Context, brokers []kafka.Broker, p passed) (kmsg
 		if why == nil {
 			return resp, nil
 		}
-		if err = why; sent && p.once || ctx.Err() != nil {
+		if sent && p.once {
+			return nil, fmt.Errorf("%w: %w", errOutcomeUnknown, why)
+		}
+		if err = why; ctx.Err() != nil {
 			break
 		}
 	}
@@ -137,9 +146,14 @@ func (r *relay) choose(brokers []kafka.Broker) []kafka.Broker {
 
 // askOne asks one broker. sent tells whether it may have got the request.
 func (r *relay) askOne(ctx context.Context, b kafka.Broker, p passed, translate bool) (resp kmsg.Response, sent bool, err error) {
+	if r.lacks(b, p.req.Key()) {
+		return nil, false, errNotServed
+	}
 	patience := lookPatience
 	if p.once {
 		patience = changePatience
+	} else if p.optional {
+		patience = tellPatience
 	}
 	bounded, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -155,7 +169,7 @@ func (r *relay) askOne(ctx context.Context, b kafka.Broker, p passed, translate 
 		return nil, false, err
 	}
 	defer conn.Close()
-	versions, err := r.versions(bounded, conn, b)
+	versions, err := r.versions(bounded, conn, b, p.once)
 	if err != nil {
 		return nil, false, err
 	}
@@ -176,14 +190,26 @@ func (r *relay) askOne(ctx context.Context, b kafka.Broker, p passed, translate 
 	return resp, true, err
 }
 
-// versions gives what a broker serves. It is asked once for each registration.
-func (r *relay) versions(ctx context.Context, conn *wire.Conn, b kafka.Broker) (wire.Versions, error) {
+// lacks reports whether a broker is known not to serve a request.
+func (r *relay) lacks(b kafka.Broker, key int16) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	k := r.known[b.ID]
+	_, served := k.versions[key]
+	return k.versions != nil && k.epoch == b.Epoch && !served
+}
+
+// versions gives what a broker serves. It is asked once for each registration, and
+// again before a change, so that a broker that hangs can still be left for the next.
+func (r *relay) versions(ctx context.Context, conn *wire.Conn, b kafka.Broker, again bool) (wire.Versions, error) {
 	r.mu.Lock()
 	k := r.known[b.ID]
 	r.mu.Unlock()
-	if k.versions != nil && k.epoch == b.Epoch {
+	if k.versions != nil && k.epoch == b.Epoch && !again {
 		return k.versions, nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, lookPatience)
+	defer cancel()
 	versions, err := conn.APIVersions(ctx)
 	if err != nil {
 		return nil, err
@@ -239,6 +265,9 @@ func reversioned(req kmsg.Request, version int16) (kmsg.Request, error) {
 	back, err := read(version, other.AppendTo(nil))
 	if err != nil {
 		return nil, fmt.Errorf("version %d of the request: %w", version, err)
+	}
+	if m, ok := back.(*kmsg.MetadataRequest); ok && version < 4 {
+		m.AllowAutoTopicCreation = true // these versions have no way to forbid it
 	}
 	back.SetVersion(asked)
 	if !bytes.Equal(back.AppendTo(nil), whole) {

@@ -208,8 +208,8 @@ func refusal(key kmsg.Key) func(kmsg.Response) bool {
 	switch key {
 	case kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.DeleteRecords, kmsg.OffsetForLeaderEpoch, kmsg.DescribeProducers:
 		return expectCode(kafka.NotLeaderOrFollower)
-	case kmsg.DescribeACLs, kmsg.CreateACLs, kmsg.DeleteACLs: // no broker is there
-		return expectCode(kafka.RequestTimedOut)
+	case kmsg.DescribeACLs, kmsg.CreateACLs, kmsg.DeleteACLs: // an endpoint without a relay has no authorizer
+		return expectCode(securityDisabled)
 	case kmsg.AlterUserSCRAMCredentials: // without Accounts
 		return expectCode(kafka.NotController)
 	}

@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -42,7 +43,9 @@ func (e *Endpoint) createTopics(ctx context.Context, req *kmsg.CreateTopicsReque
 			return nil, err
 		}
 	}
-	return createTopicsAnswer(req, results), nil
+	resp := createTopicsAnswer(req, results)
+	e.addConfigs(ctx, req, results, resp)
+	return resp, nil
 }
 
 // checkNewTopics finds the rows that are refused whatever the cluster has:
@@ -74,10 +77,14 @@ func checkNewTopics(req *kmsg.CreateTopicsRequest) (early, late map[int]events.R
 }
 
 func checkNewTopic(t kmsg.CreateTopicsRequestTopic) events.RowError {
+	var null []string
 	for _, c := range t.Configs {
 		if c.Value == nil {
-			return refuse(kafka.InvalidConfig, "configuration %q has a null value", c.Name)
+			null = append(null, c.Name)
 		}
+	}
+	if len(null) > 0 {
+		return refuse(kafka.InvalidConfig, "Null value not supported for topic configs: %s", strings.Join(null, ","))
 	}
 	if len(t.ReplicaAssignment) == 0 {
 		return events.RowError{}
@@ -115,7 +122,7 @@ func newTopic(t kmsg.CreateTopicsRequestTopic) events.NewTopic {
 	return n
 }
 
-func createTopicsAnswer(req *kmsg.CreateTopicsRequest, results []events.NewTopicResult) kmsg.Response {
+func createTopicsAnswer(req *kmsg.CreateTopicsRequest, results []events.NewTopicResult) *kmsg.CreateTopicsResponse {
 	resp := req.ResponseKind().(*kmsg.CreateTopicsResponse)
 	for i, r := range results {
 		row := kmsg.NewCreateTopicsResponseTopic()
@@ -386,7 +393,7 @@ func (e *Endpoint) settleRefused(ctx context.Context, early, late map[int]events
 	}
 	for k, t := range cluster.Topics {
 		if t.Error == kafka.NoError {
-			early[at[k]] = refuse(kafka.TopicAlreadyExists, "topic %q already exists", t.Name)
+			early[at[k]] = refuse(kafka.TopicAlreadyExists, "Topic '%s' already exists.", t.Name)
 		}
 	}
 	if cluster.Controller != e.id {

@@ -83,8 +83,8 @@ func quotaChanges() []Question {
 		{Name: "a quota for nobody", Build: alter("producer_byte_rate", 1)},
 		{Name: "a quota for an empty name", Build: alter("producer_byte_rate", 1, "user", "")},
 		{Name: "a quota for an unknown kind", Build: alter("producer_byte_rate", 1, "planet", "mars")},
-		{Name: "a quota for an address", Build: alter("connection_creation_rate", 5, "ip", "10.0.0.1")},
-		{Name: "a quota for an address and a user", Build: alter("connection_creation_rate", 5, "ip", "10.0.0.1", "user", "alice")},
+		{Name: "a quota for an address", Build: alter("connection_creation_rate", 5, "ip", "127.0.0.1")},
+		{Name: "a quota for an address and a user", Build: alter("connection_creation_rate", 5, "ip", "127.0.0.1", "user", "alice")},
 		{Name: "an address's quota for a user", Build: alter("connection_creation_rate", 5, "user", "alice")},
 	}
 }

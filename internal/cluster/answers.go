@@ -34,7 +34,7 @@ func (c current) Write(ctx context.Context, fence int32, writes []zkpaths.Write)
 func (p *process) endpointOptions(listener string) endpoint.Options {
 	return endpoint.Options{ID: p.o.Rules.ID, Listener: listener, Loop: p.queue, Configs: topicConfigs{&p.session}, Producers: p.producers,
 		OffsetsTopic: p.o.OffsetsTopic, AutoTopic: p.o.AutoTopic, TieredStorage: p.o.Rules.TieredStorage, Accounts: accounts.New(current{&p.session}), Shown: p.shown().Answer,
-		Told: p.dispatcher.Told, Log: p.log}
+		TopicDefaults: p.shown().TopicDefaults, MaxConnections: p.o.Settings.MaxConnections(), Told: p.dispatcher.Told, Log: p.log}
 }
 
 // shown is what a controller with a port of its own tells of configurations.
@@ -48,7 +48,7 @@ func (p *process) shown() brokerport.Shown {
 		settings["inter.broker.protocol.version"] = p.o.Rules.Version.String()
 	}
 	store := current{&p.session}
-	return brokerport.Shown{ID: p.o.Rules.ID, Release: p.o.Rules.Version, Version: p.o.Rules.Version, Settings: settings,
+	return brokerport.Shown{ID: p.o.Rules.ID, Release: p.o.Rules.Version, Version: p.o.Rules.Version, Settings: settings, Log: p.log,
 		HasTopic: func(ctx context.Context, topic string) (bool, error) {
 			nodes, err := store.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.TopicPath(topic)}})
 			if err != nil {

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"maps"
 	"net"
 	"strconv"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/anynode"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -24,7 +26,7 @@ type beside struct {
 	brokers    []anynode.Node
 }
 
-func startBeside(t *testing.T, n int) beside {
+func startBeside(t *testing.T, n int, settings brokerport.Settings) beside {
 	t.Helper()
 	server, err := zkserver.New(zkserver.Options{})
 	if err != nil {
@@ -43,6 +45,7 @@ func startBeside(t *testing.T, n int) beside {
 	var plans []BrokerOptions
 	for id := range n {
 		p := LocalBroker(kafka.BrokerID(id+1), "127.0.0.1", 0, v)
+		p.Settings = maps.Clone(settings)
 		p.KeepRecords()
 		plans = append(plans, p)
 	}
@@ -75,7 +78,7 @@ func adminOf(t *testing.T, addr string) *kadm.Client {
 
 // A client picks its node by chance: all that Metadata lists answer alike.
 func TestEveryNodeAnswersAlike(t *testing.T) {
-	nodes := startBeside(t, 2)
+	nodes := startBeside(t, 2, nil)
 	admin := adminOf(t, nodes.brokers[0].Addr)
 	if _, err := admin.CreateTopic(t.Context(), 3, 2, map[string]*string{"retention.ms": new("3600000")}, "orders"); err != nil {
 		t.Fatal(err)
@@ -101,7 +104,7 @@ func TestEveryNodeAnswersAlike(t *testing.T) {
 
 // What the controller says is done every broker knows: a client asks one of them next.
 func TestDoneMeansKnown(t *testing.T) {
-	nodes := startBeside(t, 3)
+	nodes := startBeside(t, 3, nil)
 	by := adminOf(t, nodes.controller.Addr)
 	var of []*wire.Conn
 	for _, b := range nodes.brokers {

@@ -184,7 +184,9 @@ func (b *Brokers) add(ctx context.Context, p BrokerOptions) error {
 		o = new(b.o.candidates(p.Broker.ID))
 	}
 	if err == nil && o != nil {
-		e.candidate, err = newCandidate(ctx, *o)
+		own := *o
+		own.Settings = p.Settings // new topics are described with this broker's defaults
+		e.candidate, err = newCandidate(ctx, own)
 	}
 	if err == nil && b.o.handover != nil {
 		b.o.handover.add(e.candidate)

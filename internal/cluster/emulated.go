@@ -141,7 +141,7 @@ func (e *emulated) serve() error {
 	if e.plan.Broker.Logs == nil {
 		return nil
 	}
-	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.plan.shown(), Store: e, TopicID: RandomTopicID, ToController: e.link,
+	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.plan.shown(), Store: e, TopicID: RandomTopicID, ToController: e.link, Dialer: e.net.Dial,
 		ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
 	if err != nil {
 		return misconfigured(err)
@@ -357,7 +357,8 @@ func (e *emulated) Listen(open bool) error {
 	}
 	for i, ln := range lns {
 		h, table := e.handler(e.plan.Broker.Endpoints[i].Listener)
-		e.open = append(e.open, openPort{ln, wire.Serve(ln, h, wire.ServerOptions{Table: table, Room: e.room, Shared: e.shared, Log: e.log})})
+		e.open = append(e.open, openPort{ln, wire.Serve(ln, h, wire.ServerOptions{Table: table, Room: e.room, Shared: e.shared,
+			MaxConnections: e.plan.Settings.MaxConnections(), Log: e.log})})
 	}
 	return nil
 }

@@ -1,0 +1,77 @@
+package endpoint
+
+import (
+	"context"
+	"errors"
+	"net"
+	"sync/atomic"
+	"testing"
+
+	"github.com/sirupsen/logrus/hooks/test"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
+)
+
+// closeCounted takes itself off a count of open connections, once.
+type closeCounted struct {
+	net.Conn
+	open *atomic.Int32
+}
+
+func (c closeCounted) Close() error {
+	err := c.Conn.Close()
+	if err == nil {
+		c.open.Add(-1)
+	}
+	return err
+}
+
+// Two brokers know versions up to 3; the first requests that reach them get no answer.
+func TestRelay(t *testing.T) {
+	for name, c := range map[string]struct {
+		passed
+		hangups, arrive int32
+		want            error
+	}{
+		"a question goes to the next broker":   {passed{req: &kmsg.MetadataRequest{Version: 3}}, 1, 2, nil},
+		"a change is sent once":                {passed{req: &kmsg.CreateACLsRequest{}, once: true}, 1, 1, errOutcomeUnknown},
+		"nobody serves it":                     {passed{req: &kmsg.DescribeClientQuotasRequest{}}, 0, 0, errNotServed},
+		"an older version says the same":       {passed{req: &kmsg.DescribeConfigsRequest{Version: 4}}, 0, 1, nil},
+		"an older version would say less":      {passed{req: &kmsg.MetadataRequest{Version: 8, IncludeClusterAuthorizedOperations: true}}, 0, 0, errNotServed},
+		"an older version would create topics": {passed{req: &kmsg.MetadataRequest{Version: 8}}, 0, 0, errNotServed},
+		"topics are to be created anyway":      {passed{req: &kmsg.MetadataRequest{Version: 8, AllowAutoTopicCreation: true}}, 0, 1, nil},
+		"coordinators are found one at a time": {passed{req: &kmsg.FindCoordinatorRequest{Version: 4, CoordinatorKeys: []string{"a", "b", "c"}}}, 0, 3, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ln, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil {
+				t.Fatal(err)
+			}
+			var o wire.ServerOptions
+			for _, key := range []kmsg.Key{kmsg.ApiVersions, kmsg.Metadata, kmsg.CreateACLs, kmsg.DescribeConfigs, kmsg.FindCoordinator} {
+				o.Table = append(o.Table, wire.APIVersion{Key: int16(key), VersionRange: kafka.VersionRange{Max: 3}})
+			}
+			var arrived, open atomic.Int32
+			defer wire.Serve(ln, wire.HandlerFunc(func(_ context.Context, r *wire.Request) {
+				if arrived.Add(1) <= c.hangups {
+					r.Hangup()
+					return
+				}
+				r.Reply(r.Kafka.ResponseKind())
+			}), o).Close()
+			log, _ := test.NewNullLogger()
+			r := newRelay(Relay{Dialer: func(_ context.Context, network, _ string) (net.Conn, error) {
+				nc, err := net.Dial(network, ln.Addr().String())
+				open.Add(1)
+				return closeCounted{nc, &open}, err
+			}}, 900, "PLAINTEXT", log)
+			at := []kafka.Endpoint{{Listener: "PLAINTEXT", Protocol: kafka.Plaintext}}
+			_, err = r.ask(t.Context(), []kafka.Broker{{ID: 1, Endpoints: at}, {ID: 2, Endpoints: at}}, c.passed)
+			if !errors.Is(err, c.want) || arrived.Load() != c.arrive || open.Load() != 0 {
+				t.Errorf("%v; %d requests arrived, %d connections are open", err, arrived.Load(), open.Load())
+			}
+		})
+	}
+}
