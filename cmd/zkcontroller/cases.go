@@ -39,11 +39,12 @@ func casesCommand() *cobra.Command {
 var caseTools = map[string]spec.Tool{
 	"execute-via-znode": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
 		moves, err := parsePlan("plan", []byte(call.Plan))
+		var c change
 		if err == nil {
-			_, err = checkByZnode(ctx, zk, moves, false)
+			c, err = prepareMoves(ctx, byZnode{z: zk}, moves, false, noThrottle)
 		}
 		if err == nil {
-			err = startByZnode(ctx, zk, moves)
+			_, err = c.apply(ctx, byZnode{z: zk})
 		}
 		answer := map[string]any{"accepted": err == nil}
 		if large, ok := errors.AsType[*planTooLargeError](err); ok {
@@ -56,7 +57,7 @@ var caseTools = map[string]spec.Tool{
 		if err != nil {
 			return spec.ToolAnswer{Err: err}
 		}
-		v, err := verifyByZnode(ctx, zk, moves, false)
+		v, err := verifyMoves(ctx, byZnode{z: zk}, moves, false)
 		found := map[string]string{}
 		for _, r := range v.results {
 			found[r.Item] = r.Result

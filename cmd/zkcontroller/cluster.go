@@ -2,18 +2,14 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// znodes is what the tools need of ZooKeeper.
-type znodes = assembly.Znodes
-
-// topicView is one topic as ZooKeeper has it.
+// topicView is one topic as the tools show it.
 type topicView struct {
 	Name       string            `json:"topic"`
 	ID         string            `json:"topic_id,omitempty"`
@@ -42,7 +38,7 @@ func (p partitionView) assignment() kafka.ReplicaAssignment {
 	return kafka.ReplicaAssignment{Replicas: p.Replicas, Adding: p.Adding, Removing: p.Removing}
 }
 
-// underReplicated tells whether the ISR lacks a replica that is not just being added.
+// underReplicated reports whether the ISR lacks a replica that is not just being added.
 func (p partitionView) underReplicated() bool {
 	return len(kafka.Without(p.assignment().Original(), p.ISR)) > 0
 }
@@ -55,147 +51,105 @@ func (t topicView) find(partition int32) (partitionView, bool) {
 	return t.Partitions[i], true
 }
 
-// children lists a node's children; a missing node has none.
-func children(ctx context.Context, z znodes, path string) ([]string, error) {
-	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: path}})
-	if err != nil {
-		return nil, fmt.Errorf("list %s: %w", path, err)
-	}
-	if nodes[0].Code == zkpaths.NoNode {
-		return nil, nil
-	}
-	return nodes[0].Children, nodes[0].Error(path)
+// internal reports whether Kafka itself owns the topic.
+func (t topicView) internal() bool {
+	return t.Name == "__consumer_offsets" || t.Name == "__transaction_state"
 }
 
-// get reads one node; ok is false where it is missing.
-func get(ctx context.Context, z znodes, path string) (n zkpaths.Node, ok bool, err error) {
-	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: path}})
-	if err != nil {
-		return n, false, fmt.Errorf("read %s: %w", path, err)
+// anyLeader returns a broker that leads a partition of the topic, or NoLeader.
+func (t topicView) anyLeader() kafka.BrokerID {
+	for _, p := range t.Partitions {
+		if p.Leader >= 0 {
+			return p.Leader
+		}
 	}
-	if nodes[0].Code == zkpaths.NoNode {
-		return n, false, nil
-	}
-	return nodes[0], nodes[0].Code == zkpaths.OK, nodes[0].Error(path)
+	return kafka.NoLeader
 }
 
-// readBrokers gives the registered brokers sorted by id, and what could not be read.
-func readBrokers(ctx context.Context, z znodes) (brokers []zkpaths.Registration, problems []string, err error) {
-	names, err := children(ctx, z, zkpaths.BrokerIDs)
-	if err != nil {
-		return nil, nil, err
+// topicIndex has topics by name.
+type topicIndex map[string]topicView
+
+func indexTopics(topics []topicView) topicIndex {
+	index := make(topicIndex, len(topics))
+	for _, t := range topics {
+		index[t.Name] = t
 	}
-	var ids []kafka.BrokerID
-	var reads []zkpaths.Read
-	for _, name := range names {
-		id, ok := zkpaths.ParseBrokerID(name)
-		if !ok {
-			problems = append(problems, fmt.Sprintf("%s/%s: not a broker id (remove the node)", zkpaths.BrokerIDs, name))
-			continue
-		}
-		ids = append(ids, id)
-		reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.BrokerPath(id)})
-	}
-	nodes, err := z.Read(ctx, reads)
-	if err != nil {
-		return nil, nil, fmt.Errorf("read the brokers: %w", err)
-	}
-	for i, n := range nodes {
-		if n.Code == zkpaths.NoNode {
-			continue // left between the two reads
-		}
-		r, err := zkpaths.DecodeBroker(ids[i], n.Data)
-		if e := n.Error(reads[i].Path); e != nil {
-			err = e
-		}
-		if err != nil {
-			problems = append(problems, err.Error())
-			continue
-		}
-		r.Epoch = n.Stat.Czxid
-		brokers = append(brokers, r)
-	}
-	slices.SortFunc(brokers, func(a, b zkpaths.Registration) int { return int(a.ID) - int(b.ID) })
-	return brokers, problems, nil
+	return index
 }
 
-// readTopics gives the named topics, or all, with their partitions' leadership;
-// a topic that is not there is left out. What cannot be read has its Error set.
-func readTopics(ctx context.Context, z znodes, names []string, all bool) ([]topicView, error) {
-	if all {
-		var err error
-		if names, err = children(ctx, z, zkpaths.BrokerTopics); err != nil {
-			return nil, err
-		}
-	}
-	reads := make([]zkpaths.Read, 0, 3*len(names))
-	for _, name := range names {
-		reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.TopicPath(name)},
-			zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.TopicConfigPath(name)},
-			zkpaths.Read{Op: zkpaths.Exists, Path: zkpaths.DeleteTopicPath(name)})
-	}
-	nodes, err := z.Read(ctx, reads)
-	if err != nil {
-		return nil, fmt.Errorf("read the topics: %w", err)
-	}
-	var topics []topicView
-	for i, name := range names {
-		node, configNode, mark := nodes[3*i], nodes[3*i+1], nodes[3*i+2]
-		if node.Code == zkpaths.NoNode {
-			continue
-		}
-		t := topicView{Name: name, Deleting: mark.Code == zkpaths.OK, version: node.Stat.Version, Partitions: []partitionView{}}
-		err := node.Error(zkpaths.TopicPath(name))
-		if err == nil {
-			t.payload, err = zkpaths.DecodeTopic(name, node.Data)
-		}
-		if err == nil && configNode.Code == zkpaths.OK {
-			t.Config, err = zkpaths.DecodeConfig(zkpaths.TopicConfigPath(name), configNode.Data)
-		}
-		if err != nil {
-			t.Error = err.Error()
-		}
-		if !t.payload.ID.IsZero() {
-			t.ID = t.payload.ID.String()
-		}
-		for _, p := range t.payload.Partitions {
-			t.Partitions = append(t.Partitions, partitionView{Partition: p.Partition, Leader: kafka.NoLeader, Replicas: p.Replicas,
-				Adding: p.Adding, Removing: p.Removing, ISR: []kafka.BrokerID{}, Epoch: kafka.NoEpoch})
-		}
-		topics = append(topics, t)
-	}
-	return topics, readLeadership(ctx, z, topics)
+func (x topicIndex) partition(tp kafka.TopicPartition) (partitionView, bool) {
+	return x[tp.Topic].find(tp.Partition)
 }
 
-func readLeadership(ctx context.Context, z znodes, topics []topicView) error {
-	var reads []zkpaths.Read
-	var into []*partitionView
-	var tps []kafka.TopicPartition
-	for i := range topics {
-		for j := range topics[i].Partitions {
-			p := &topics[i].Partitions[j]
-			tp := kafka.TopicPartition{Topic: topics[i].Name, Partition: p.Partition}
-			reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.PartitionStatePath(tp)})
-			into, tps = append(into, p), append(tps, tp)
+// ongoing is one move in progress.
+type ongoing struct {
+	Partition string           `json:"partition"`
+	Replicas  []kafka.BrokerID `json:"replicas"`
+	Adding    []kafka.BrokerID `json:"adding"`
+	Removing  []kafka.BrokerID `json:"removing"`
+	Target    []kafka.BrokerID `json:"target"`
+	Source    string           `json:"source,omitempty"` // "znode" while it only stands in the request node
+
+	tp kafka.TopicPartition
+}
+
+func ongoingOf(tp kafka.TopicPartition, a kafka.ReplicaAssignment) ongoing {
+	return ongoing{Partition: tp.String(), Replicas: a.Replicas, Adding: a.Adding, Removing: a.Removing, Target: a.Target(), tp: tp}
+}
+
+func indexMoves(moves []ongoing) map[kafka.TopicPartition]ongoing {
+	index := make(map[kafka.TopicPartition]ongoing, len(moves))
+	for _, o := range moves {
+		index[o.tp] = o
+	}
+	return index
+}
+
+// markMoves sets Adding and Removing, which a Metadata response does not have.
+func markMoves(topics []topicView, moves []ongoing) {
+	moving := indexMoves(moves)
+	for _, t := range topics {
+		for i := range t.Partitions {
+			p := &t.Partitions[i]
+			if o, ok := moving[kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}]; ok {
+				p.Replicas, p.Adding, p.Removing = o.Replicas, o.Adding, o.Removing
+			}
 		}
 	}
-	nodes, err := z.Read(ctx, reads)
-	if err != nil {
-		return fmt.Errorf("read the partition states: %w", err)
+}
+
+func partitionsOf(moves []zkpaths.Reassignment) []kafka.TopicPartition {
+	tps := make([]kafka.TopicPartition, len(moves))
+	for i, m := range moves {
+		tps[i] = m.Partition
 	}
-	for i, n := range nodes {
-		if n.Code == zkpaths.NoNode {
-			continue // never led
-		}
-		l, err := zkpaths.DecodePartitionState(tps[i], n.Data, n.Stat.Version)
-		if e := n.Error(reads[i].Path); e != nil {
-			err = e
-		}
-		if err != nil {
-			into[i].Error = err.Error()
-			continue
-		}
-		into[i].Leader, into[i].Epoch, into[i].ISR = l.Leader, l.LeaderEpoch, l.ISR
+	return tps
+}
+
+func topicsOf(tps []kafka.TopicPartition) []string {
+	names := make([]string, len(tps))
+	for i, tp := range tps {
+		names[i] = tp.Topic
 	}
-	return nil
+	return distinct(names)
+}
+
+// distinct removes repeats in place and keeps the order.
+func distinct(names []string) []string {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(names, func(name string) bool {
+		repeat := seen[name]
+		seen[name] = true
+		return repeat
+	})
+}
+
+// liveBrokers returns the registered brokers by id.
+func liveBrokers(ctx context.Context, admin clusterReader) (map[kafka.BrokerID]reassign.BrokerRack, error) {
+	brokers, err := admin.brokers(ctx)
+	live := map[kafka.BrokerID]reassign.BrokerRack{}
+	for _, b := range brokers {
+		live[b.ID] = b
+	}
+	return live, err
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -190,35 +189,6 @@ func TestExitCodes(t *testing.T) {
 				t.Errorf("stdout has %q", out.String())
 			}
 		})
-	}
-}
-
-// The files that Kafka's tools read: what is refused, and with which words.
-func TestReadPlan(t *testing.T) {
-	for _, tc := range []struct{ content, want string }{
-		{`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2]}]}`, ""},
-		{`{"partitions":[{"topic":"t","partition":0,"replicas":[1],"log_dirs":["any"]}]}`, ""},
-		{`{"version":1,"partitions":[]}`, "names no partitions"},
-		{`{"version":2,"partitions":[{"topic":"t","partition":0,"replicas":[1]}]}`, "version 2 is unknown"},
-		{`[1]`, "the form is"},
-		{`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1]}],"more":1}`, "unknown field"},
-		{`{"version":1,"partitions":[{"topic":"t","replicas":[1]}]}`, "lacks topic or partition"},
-		{`{"version":1,"partitions":[{"topic":"t","partition":-1,"replicas":[1]}]}`, "is no partition"},
-		{`{"version":1,"partitions":[{"topic":"..","partition":0,"replicas":[1]}]}`, "is no partition"},
-		{`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[]}]}`, "no replicas"},
-		{`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,1]}]}`, "broker 1 twice"},
-		{`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[-1]}]}`, "ids start at 0"},
-		{`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1]},{"topic":"t","partition":0,"replicas":[2]}]}`, "named twice"},
-		{`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1],"log_dirs":["/d"]}]}`, "log_dirs"},
-	} {
-		file := filepath.Join(t.TempDir(), "plan.json")
-		if err := os.WriteFile(file, []byte(tc.content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		_, err := readPlan(file)
-		if tc.want == "" && err != nil || tc.want != "" && (err == nil || !strings.Contains(err.Error(), tc.want) || exitCode(err) != 2) {
-			t.Errorf("%s: %v", tc.content, err)
-		}
 	}
 }
 

@@ -1,22 +1,23 @@
 package main
 
 import (
-	"bufio"
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
+	"strconv"
 	"strings"
+	"sync"
 	"text/tabwriter"
+	"time"
 
-	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
-)
 
-// formatFlag adds -o table|json|yaml.
-func formatFlag(cmd *cobra.Command) *string {
-	return cmd.Flags().StringP("output", "o", "table", "table, json or yaml")
-}
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
 
 // printData writes data as JSON or YAML, or the rows as a table.
 func printData(w io.Writer, format string, data any, head []string, rows [][]string) error {
@@ -48,84 +49,82 @@ func printData(w io.Writer, format string, data any, head []string, rows [][]str
 	return usageError("-o %s: give table, json or yaml", format)
 }
 
+// printTable aligns the columns; no line ends with a blank.
 func printTable(w io.Writer, head []string, rows [][]string) error {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	var padded bytes.Buffer
+	t := tabwriter.NewWriter(&padded, 0, 0, 2, ' ', 0)
 	if len(head) > 0 {
 		fmt.Fprintln(t, strings.Join(head, "\t"))
 	}
 	for _, r := range rows {
 		fmt.Fprintln(t, strings.Join(r, "\t"))
 	}
-	return t.Flush()
-}
-
-// mutation has the flags of commands that change something by hand.
-type mutation struct {
-	dryRun, yes bool
-	format      *string
-}
-
-func mutationFlags(cmd *cobra.Command) *mutation {
-	m := &mutation{format: formatFlag(cmd)}
-	cmd.Flags().BoolVar(&m.dryRun, "dry-run", false, "print the plan and change nothing")
-	cmd.Flags().BoolVar(&m.yes, "yes", false, "do not ask on a terminal")
-	return m
-}
-
-// approve shows the plan and tells whether to go on. With --dry-run the plan is
-// the output; on a terminal the answer must be yes.
-func (m *mutation) approve(cmd *cobra.Command, plan []string) (bool, error) {
-	if m.dryRun {
-		for _, line := range plan {
-			if _, err := fmt.Fprintln(cmd.OutOrStdout(), line); err != nil {
-				return false, err
-			}
-		}
-		return false, nil
-	}
-	in, ok := cmd.InOrStdin().(*os.File)
-	if m.yes || !ok || !isTerminal(in) {
-		return true, nil
-	}
-	fmt.Fprintln(cmd.ErrOrStderr(), strings.Join(plan, "\n"))
-	fmt.Fprint(cmd.ErrOrStderr(), "Go on? [y/N] ")
-	line, err := bufio.NewReader(in).ReadString('\n')
-	if err != nil && err != io.EOF {
-		return false, fmt.Errorf("read the answer: %w", err)
-	}
-	switch strings.ToLower(strings.TrimSpace(line)) {
-	case "y", "yes":
-		return true, nil
-	}
-	return false, refused("not confirmed; nothing was changed")
-}
-
-// result is what became of one item of a mutation.
-type result struct {
-	Item   string `json:"item"`
-	Result string `json:"result"`
-	Error  string `json:"error,omitempty"`
-}
-
-// finish prints results and gives the exit code: 1 if all failed, 5 if some did.
-func (m *mutation) finish(cmd *cobra.Command, results []result) error {
-	bad := 0
-	rows := make([][]string, len(results))
-	for i, r := range results {
-		rows[i] = []string{r.Item, r.Result}
-		if r.Error != "" {
-			bad++
-			rows[i] = append(rows[i], r.Error)
-		}
-	}
-	if err := printData(cmd.OutOrStdout(), *m.format, results, nil, rows); err != nil {
+	if err := t.Flush(); err != nil {
 		return err
 	}
-	switch {
-	case bad == 0:
-		return nil
-	case bad == len(results):
-		return withCode(1, errSilent)
+	var text []byte
+	for line := range bytes.Lines(padded.Bytes()) {
+		text = append(append(text, bytes.TrimRight(line, " \n")...), '\n')
 	}
-	return withCode(5, errSilent)
+	_, err := w.Write(text)
+	return err
+}
+
+// onTerminal reports whether a command's input or output is a terminal.
+func onTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
+	return ok && isTerminal(f)
+}
+
+// showProgress prints a line after two seconds and then every ten, until stop
+// is called.
+func showProgress(w io.Writer, activity string) (stop func()) {
+	begin, done := time.Now(), make(chan struct{})
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for pause := 2 * time.Second; ; pause = 10 * time.Second {
+			select {
+			case <-done:
+				return
+			case <-time.After(pause):
+				fmt.Fprintf(w, "still %s (%v)\n", activity, time.Since(begin).Round(time.Second))
+			}
+		}
+	})
+	return func() {
+		close(done)
+		wg.Wait()
+	}
+}
+
+// counted returns "1 replica" or "2 replicas".
+func counted(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return strconv.Itoa(n) + " " + noun
+}
+
+// pairs returns KEY=VALUE words, sorted by key.
+func pairs(settings map[string]string) []string {
+	var words []string
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
+		words = append(words, key+"="+settings[key])
+	}
+	return words
+}
+
+func joinIDs(ids []kafka.BrokerID) string {
+	words := make([]string, len(ids))
+	for i, id := range ids {
+		words[i] = strconv.Itoa(int(id))
+	}
+	return strings.Join(words, ",")
+}
+
+func emptyNotNull[T any](s []T) any {
+	if s == nil {
+		return json.RawMessage("[]")
+	}
+	return s
 }

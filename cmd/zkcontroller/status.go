@@ -1,11 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,12 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// status is a cluster at one moment, as ZooKeeper has it.
+// status is a cluster at one moment. What brokers cannot be asked is null,
+// and a broker epoch -1.
 type status struct {
 	Controller      *statusController `json:"controller"` // null: nobody is
 	Epoch           *int32            `json:"controller_epoch"`
@@ -37,7 +35,7 @@ type status struct {
 
 type statusController struct {
 	ID    kafka.BrokerID `json:"id"`
-	Since time.Time      `json:"since"`
+	Since time.Time      `json:"since,omitzero"`
 }
 
 type statusBroker struct {
@@ -49,97 +47,77 @@ type statusBroker struct {
 	Replicas  int            `json:"replicas"`
 }
 
+func newStatus() *status {
+	return &status{Brokers: []statusBroker{}, Leaderless: []string{}, UnderReplicated: []string{}, Problems: []string{}}
+}
+
 func statusCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "status", Short: "Show brokers, controller and what is pending or unwell (exit code 1: something is)", Args: cobra.NoArgs,
+		Use: "status", Short: "Show brokers, controller, and what is pending or wrong", Args: cobra.NoArgs,
+		Long: `Show brokers, controller, and what is pending or wrong. The exit code is 1 if
+there is no controller, a partition lacks a leader or a replica, or a znode
+cannot be read. Epochs and pending znodes are shown only with --zookeeper.`,
+		Example: `  zkcontroller status --zookeeper localhost:2181 --watch
+  zkcontroller status --bootstrap-server localhost:9092 -o json`,
 	}
 	f := cmd.Flags()
 	watch := f.Bool("watch", false, "print again whenever something changed")
 	interval := f.Duration("interval", 2*time.Second, "how often --watch looks")
 	health := f.Bool("health", false, "only tell by the exit code whether there is a controller and, with --broker, that broker")
-	broker := f.Int32("broker", -1, "with --health: this broker must be registered")
-	format := formatFlag(cmd)
-	at := &target{}
-	zookeeperFlag(f)
-	f.DurationVar(&at.timeout, "timeout", 30*time.Second, "give up after this")
+	broker := numberFlag[int32](f, "broker", -1, "with --health: this broker must be registered")
+	format, at := formatFlag(cmd), addressFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *watch {
-			return watchStatus(cmd, *format, *interval)
+			return watchStatus(cmd, at, *format, *interval)
 		}
-		return at.act(cmd, func(ctx context.Context, _ *config.Config, z znodes) error {
-			if *health {
-				return checkHealth(ctx, z, kafka.BrokerID(*broker))
+		return at.act(cmd, func(ctx context.Context, admin clusterAdmin) error {
+			if *health { // for containers, whose image has no shell
+				return admin.checkHealth(ctx, kafka.BrokerID(*broker))
 			}
-			s, err := readStatus(ctx, z)
+			s, err := admin.status(ctx)
 			if err != nil {
 				return err
 			}
-			if err := s.print(cmd.OutOrStdout(), *format); err != nil {
+			if err := s.print(cmd.OutOrStdout(), *format); err != nil || !s.unwell() {
 				return err
 			}
-			if s.unwell() {
-				return withCode(1, errSilent)
-			}
-			return nil
-		}, nil)
+			return withCode(1, errSilent)
+		})
 	}
 	return cmd
 }
 
-// checkHealth is the health check of containers, whose image has no shell.
-func checkHealth(ctx context.Context, z znodes, broker kafka.BrokerID) error {
-	if _, ok, err := get(ctx, z, zkpaths.Controller); err != nil || !ok {
-		return orError(err, "there is no controller")
-	}
+// checkRegistered returns an error unless the broker is live or negative.
+func checkRegistered(ctx context.Context, admin clusterReader, broker kafka.BrokerID) error {
 	if broker < 0 {
 		return nil
 	}
-	if _, ok, err := get(ctx, z, zkpaths.BrokerPath(broker)); err != nil || !ok {
-		return orError(err, fmt.Sprintf("broker %d is not registered", broker))
+	live, err := liveBrokers(ctx, admin)
+	if _, ok := live[broker]; !ok {
+		return cmp.Or(err, fmt.Errorf("broker %d is not registered", broker))
 	}
 	return nil
 }
 
-func orError(err error, otherwise string) error {
-	if err != nil {
-		return err
-	}
-	return errors.New(otherwise)
-}
-
-// watchStatus prints at every change until a signal comes, which is its good
-// end. While ZooKeeper is away it says so and goes on.
-func watchStatus(cmd *cobra.Command, format string, interval time.Duration) error {
-	c, log, err := loadConfig(cmd)
-	if err != nil {
-		return err
-	}
-	if err := needZooKeeper(c); err != nil {
-		return err
-	}
+// watchStatus prints at every change until a signal comes, which is its normal
+// end. While the cluster is out of reach it says so and goes on.
+func watchStatus(cmd *cobra.Command, at *target, format string, interval time.Duration) error {
 	if interval <= 0 {
-		return usageError("--interval %v: give more than nothing", interval)
+		return usageError("--interval %v: give a positive time such as 2s", interval)
 	}
-	ctx := cmd.Context()
+	conn, err := at.open(cmd)
+	if err != nil {
+		return err
+	}
+	defer conn.close()
+	ctx, last := cmd.Context(), ""
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
-	var z znodes
-	closeZK := func() {}
-	defer func() { closeZK() }()
-	last := ""
 	for {
-		if z == nil {
-			if z, closeZK, err = dialZooKeeper(ctx, c, log); err != nil {
-				z, closeZK = nil, func() {}
-			}
-		}
-		if z != nil {
-			last, err = printChange(ctx, cmd.OutOrStdout(), z, format, last)
-			if err != nil && exitCode(err) == 3 { // the session is over: a new one
-				closeZK()
-				z, closeZK = nil, func() {}
-			}
-		}
+		err := conn.step(ctx, func(ctx context.Context, admin clusterAdmin) (err error) {
+			last, err = printChange(ctx, cmd.OutOrStdout(), admin, format, last)
+			return err
+		})
 		if err != nil && ctx.Err() == nil {
 			if exitCode(err) == 2 {
 				return err
@@ -154,10 +132,8 @@ func watchStatus(cmd *cobra.Command, format string, interval time.Duration) erro
 	}
 }
 
-func printChange(ctx context.Context, w io.Writer, z znodes, format, last string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
-	defer cancel()
-	s, err := readStatus(ctx, z)
+func printChange(ctx context.Context, w io.Writer, admin clusterReader, format, last string) (string, error) {
+	s, err := admin.status(ctx)
 	if err != nil {
 		return last, err
 	}
@@ -174,61 +150,6 @@ func printChange(ctx context.Context, w io.Writer, z znodes, format, last string
 		_, err = io.WriteString(w, b.String())
 	}
 	return b.String(), err
-}
-
-// readStatus looks at everything once. What cannot be read is among Problems.
-func readStatus(ctx context.Context, z znodes) (*status, error) {
-	s := &status{Brokers: []statusBroker{}, Leaderless: []string{}, UnderReplicated: []string{}, Deletions: []string{},
-		Elections: []string{}, Notifications: map[string]int{}, Problems: []string{}, Reassignments: []ongoing{}}
-	if err := s.readController(ctx, z); err != nil {
-		return nil, err
-	}
-	brokers, problems, err := readBrokers(ctx, z)
-	if err != nil {
-		return nil, err
-	}
-	s.Problems = append(s.Problems, problems...)
-	for _, b := range brokers {
-		v := statusBroker{ID: b.ID, Epoch: b.Epoch, Rack: b.Rack, Endpoints: []string{}}
-		for _, e := range b.Endpoints {
-			v.Endpoints = append(v.Endpoints, e.Listener+"://"+net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))))
-		}
-		s.Brokers = append(s.Brokers, v)
-	}
-	topics, err := readTopics(ctx, z, nil, true)
-	if err != nil {
-		return nil, err
-	}
-	for _, t := range topics {
-		s.add(t)
-	}
-	return s, s.readPending(ctx, z, topics)
-}
-
-func (s *status) readController(ctx context.Context, z znodes) error {
-	n, ok, err := get(ctx, z, zkpaths.Controller)
-	if err != nil {
-		return err
-	}
-	if ok {
-		if c, err := zkpaths.DecodeController(n.Data); err != nil {
-			s.Problems = append(s.Problems, err.Error())
-		} else {
-			s.Controller = &statusController{ID: c.Broker, Since: time.UnixMilli(n.Stat.Mtime).UTC()}
-		}
-	}
-	n, ok, err = get(ctx, z, zkpaths.ControllerEpoch)
-	if err != nil {
-		return err
-	}
-	if ok {
-		if epoch, err := zkpaths.DecodeEpoch(n.Data); err != nil {
-			s.Problems = append(s.Problems, err.Error())
-		} else {
-			s.Epoch = &epoch
-		}
-	}
-	return nil
 }
 
 // add counts one topic.
@@ -267,50 +188,7 @@ func (s *status) add(t topicView) {
 	}
 }
 
-func (s *status) readPending(ctx context.Context, z znodes, topics []topicView) error {
-	wanted, err := wantedMoves(ctx, z)
-	if err := s.problem(err); err != nil {
-		return err
-	}
-	s.Reassignments = append(s.Reassignments, joinOngoing(topics, wanted)...)
-	marks, err := children(ctx, z, zkpaths.DeleteTopics)
-	if err != nil {
-		return err
-	}
-	s.Deletions = append(s.Deletions, marks...)
-	n, ok, err := get(ctx, z, zkpaths.PreferredElection)
-	if err != nil {
-		return err
-	}
-	if ok {
-		tps, err := zkpaths.DecodePreferredElection(n.Data)
-		if err := s.problem(err); err != nil {
-			return err
-		}
-		for _, tp := range tps {
-			s.Elections = append(s.Elections, tp.String())
-		}
-	}
-	for _, path := range []string{zkpaths.ISRNotifications, zkpaths.LogDirNotifications} {
-		names, err := children(ctx, z, path)
-		if err != nil {
-			return err
-		}
-		s.Notifications[strings.TrimPrefix(path, "/")] = len(names)
-	}
-	return nil
-}
-
-// problem keeps an unreadable payload as a finding and returns any other error.
-func (s *status) problem(err error) error {
-	if p, ok := errors.AsType[*zkpaths.PayloadError](err); ok {
-		s.Problems = append(s.Problems, p.Error())
-		return nil
-	}
-	return err
-}
-
-// unwell tells whether an operator should look. What merely is under way is not.
+// unwell reports whether an operator should look. What merely is under way is not.
 func (s *status) unwell() bool {
 	return s.Controller == nil || len(s.Leaderless) > 0 || len(s.UnderReplicated) > 0 || len(s.Problems) > 0
 }
@@ -319,31 +197,21 @@ func (s *status) print(w io.Writer, format string) error {
 	if format != "table" {
 		return printData(w, format, s, nil, nil)
 	}
-	controller, epoch := "none", "none"
-	if s.Controller != nil {
-		controller = fmt.Sprintf("%d since %s", s.Controller.ID, s.Controller.Since.Format(time.RFC3339))
-	}
-	if s.Epoch != nil {
-		epoch = strconv.Itoa(int(*s.Epoch))
-	}
-	rows := [][]string{{"controller", controller}, {"controller epoch", epoch},
-		{"topics", strconv.Itoa(s.Topics)}, {"partitions", strconv.Itoa(s.Partitions)},
-		{"not led by preferred", strconv.Itoa(s.NotPreferred)},
-		{"leaderless", some(s.Leaderless)}, {"under-replicated", some(s.UnderReplicated)},
-		{"deletions", some(s.Deletions)}, {"elections", some(s.Elections)},
-		{"notifications", fmt.Sprintf("%d isr, %d log-dir", s.Notifications["isr_change_notification"], s.Notifications["log_dir_event_notification"])}}
-	var moves []string
-	for _, o := range s.Reassignments {
-		moves = append(moves, o.Partition+" to "+joinIDs(o.Target))
-	}
-	rows = append(rows, []string{"reassignments", some(moves)})
-	if err := printTable(w, nil, rows); err != nil {
+	if err := printTable(w, nil, s.overview()); err != nil {
 		return err
 	}
 	var brokers [][]string
 	for _, b := range s.Brokers {
-		brokers = append(brokers, []string{strconv.Itoa(int(b.ID)), strconv.FormatInt(b.Epoch, 10), b.Rack,
-			strconv.Itoa(b.Leads), strconv.Itoa(b.Replicas), strings.Join(b.Endpoints, ",")})
+		row := []string{strconv.Itoa(int(b.ID)), "-", b.Rack, strconv.Itoa(b.Leads), strconv.Itoa(b.Replicas)}
+		if b.Epoch >= 0 {
+			row[1] = strconv.FormatInt(b.Epoch, 10)
+		}
+		if len(b.Endpoints) == 0 {
+			brokers = append(brokers, append(row, ""))
+		}
+		for _, endpoint := range b.Endpoints { // one a line
+			brokers, row = append(brokers, append(row, endpoint)), make([]string, len(row))
+		}
 	}
 	fmt.Fprintln(w)
 	if err := printTable(w, []string{"BROKER", "EPOCH", "RACK", "LEADS", "REPLICAS", "ENDPOINTS"}, brokers); err != nil {
@@ -357,15 +225,55 @@ func (s *status) print(w io.Writer, format string) error {
 	return nil
 }
 
-// some shows a count and the first few names.
+// overview returns a row for everything that could be seen.
+func (s *status) overview() (rows [][]string) {
+	add := func(name string, value any) { rows = append(rows, []string{name, fmt.Sprint(value)}) }
+	fromZnodes := s.Notifications != nil
+	switch {
+	case s.Controller == nil:
+		add("controller", "none")
+	case fromZnodes:
+		add("controller", fmt.Sprintf("%d since %s", s.Controller.ID, s.Controller.Since.Format(time.RFC3339)))
+	default:
+		add("controller", s.Controller.ID)
+	}
+	if s.Epoch != nil {
+		add("controller epoch", *s.Epoch)
+	} else if fromZnodes {
+		add("controller epoch", "none")
+	}
+	add("topics", s.Topics)
+	add("partitions", s.Partitions)
+	add("not led by preferred", s.NotPreferred)
+	add("leaderless", some(s.Leaderless))
+	add("under-replicated", some(s.UnderReplicated))
+	if fromZnodes {
+		add("deletions", some(s.Deletions))
+		add("elections", some(s.Elections))
+		add("notifications", fmt.Sprintf("%d isr, %d log-dir", s.Notifications["isr_change_notification"], s.Notifications["log_dir_event_notification"]))
+	}
+	if s.Reassignments != nil {
+		var moves []string
+		for _, o := range s.Reassignments {
+			moves = append(moves, o.Partition+" to "+joinIDs(o.Target))
+		}
+		add("reassignments", some(moves))
+	}
+	return rows
+}
+
+// some returns a count and as many names as fit into 80 columns, at least one.
 func some(names []string) string {
-	const shown = 8
+	const room = 80 - len("not led by preferred  ") - len(" ...")
 	if len(names) == 0 {
 		return "0"
 	}
-	text := strings.Join(names[:min(shown, len(names))], " ")
-	if len(names) > shown {
-		text += " ..."
+	text := fmt.Sprintf("%d: %s", len(names), names[0])
+	for _, name := range names[1:] {
+		if len(text)+1+len(name) > room {
+			return text + " ..."
+		}
+		text += " " + name
 	}
-	return fmt.Sprintf("%d: %s", len(names), text)
+	return text
 }

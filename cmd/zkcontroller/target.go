@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
+	"strings"
 	"time"
 
+	"github.com/sirupsen/logrus"
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/config"
 )
@@ -16,54 +18,133 @@ import (
 type target struct{ timeout time.Duration }
 
 func targetFlags(cmd *cobra.Command) *target {
-	t := &target{}
-	zookeeperFlag(cmd.Flags())
-	keyFlag(cmd.Flags(), "bootstrap-server", "bootstrap.servers", "HOST:PORT of brokers, several with commas between")
 	keyFlag(cmd.Flags(), "inter-broker-protocol-version", "inter.broker.protocol.version", "what the cluster's znodes may contain")
-	cmd.Flags().DurationVar(&t.timeout, "timeout", 30*time.Second, "give up after this")
+	t := addressFlags(cmd)
+	if cmd.Flags().Lookup("topic") != nil {
+		completeFlag(cmd, "topic", completeTopics)
+	}
 	return t
 }
 
-// act loads the configuration and calls one of the two with a time limit. With
-// neither flag, ZooKeeper comes first if both are configured.
-func (t *target) act(cmd *cobra.Command, onZooKeeper func(context.Context, *config.Config, znodes) error, onBrokers func(context.Context, *kgo.Client) error) error {
-	c, log, err := loadConfig(cmd)
+func addressFlags(cmd *cobra.Command) *target {
+	t := &target{}
+	zookeeperFlag(cmd.Flags())
+	keyFlag(cmd.Flags(), "bootstrap-server", "bootstrap.servers", "HOST:PORT[,HOST:PORT...] of brokers")
+	cmd.Flags().DurationVar(&t.timeout, "timeout", 30*time.Second, "how long to wait for the cluster")
+	return t
+}
+
+// completeTopics offers the cluster's topics to a shell, which cannot wait long.
+func completeTopics(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	var names []string
+	at := target{timeout: 3 * time.Second}
+	err := at.act(cmd, func(ctx context.Context, admin clusterAdmin) error {
+		topics, err := admin.list(ctx)
+		for _, t := range topics {
+			if strings.HasPrefix(t.Name, prefix) {
+				names = append(names, t.Name)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		cobra.CompDebugln(err.Error(), false)
+	}
+	return names, cobra.ShellCompDirectiveNoFileComp
+}
+
+// act connects, takes one step and disconnects.
+func (t *target) act(cmd *cobra.Command, do func(context.Context, clusterAdmin) error) error {
+	conn, err := t.open(cmd)
 	if err != nil {
 		return err
 	}
+	defer conn.close()
+	return conn.step(cmd.Context(), do)
+}
+
+// connection reaches a cluster, from the first step on.
+type connection struct {
+	config    *config.Config
+	log       logrus.FieldLogger
+	timeout   time.Duration
+	zooKeeper bool
+
+	admin      clusterAdmin // nil while not connected
+	disconnect func()
+}
+
+// brokersOnly annotates a command that no znode can ask for.
+const brokersOnly = "brokers-only"
+
+// open loads the configuration and chooses the way to the cluster. With neither
+// flag, ZooKeeper comes first if both are configured.
+func (t *target) open(cmd *cobra.Command) (*connection, error) {
+	c, log, err := loadConfig(cmd)
+	if err != nil {
+		return nil, err
+	}
+	_, needsBrokers := cmd.Annotations[brokersOnly]
 	zk, brokers := cmd.Flags().Changed("zookeeper"), cmd.Flags().Changed("bootstrap-server")
+	if !zk && !brokers {
+		zk = c.ZooKeeperConnect != "" && !needsBrokers
+		brokers = c.BootstrapServers != "" && !zk
+	}
 	switch {
 	case zk && brokers:
-		return usageError("give --zookeeper or --bootstrap-server, not both")
-	case !zk && !brokers:
-		zk, brokers = c.ZooKeeperConnect != "", c.ZooKeeperConnect == "" && c.BootstrapServers != ""
+		return nil, usageError("give --zookeeper or --bootstrap-server, not both")
+	case needsBrokers && !brokers:
+		return nil, usageError("this works only through brokers: give --bootstrap-server")
+	case zk && c.ZooKeeperConnect == "", !zk && c.BootstrapServers == "":
+		return nil, usageError("no cluster: give --zookeeper or --bootstrap-server")
 	}
-	ctx, cancel := context.WithTimeoutCause(cmd.Context(), t.timeout, timeLimit(t.timeout))
+	return &connection{config: c, log: log, timeout: t.timeout, zooKeeper: zk}, nil
+}
+
+// step calls do within --timeout. Each step has a limit of its own, so the time
+// that a user takes to answer, or a move to finish, does not count.
+func (c *connection) step(ctx context.Context, do func(context.Context, clusterAdmin) error) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout, timeLimit(c.timeout))
 	defer cancel()
-	switch {
-	case zk && onZooKeeper == nil:
-		return usageError("this works only through brokers: give --bootstrap-server")
-	case zk:
-		if err := needZooKeeper(c); err != nil {
-			return err
-		}
-		z, closeZK, err := dialZooKeeper(ctx, c, log)
-		if err != nil {
+	if c.admin == nil {
+		if err := c.connect(ctx); err != nil {
 			return timedOut(ctx, err)
 		}
-		defer closeZK()
-		return timedOut(ctx, onZooKeeper(ctx, c, z))
-	case brokers && onBrokers == nil:
-		return usageError("this works only on znodes: give --zookeeper")
-	case brokers:
-		client, err := kafkaClient(c.BootstrapServers, t.timeout)
+	}
+	err := timedOut(ctx, do(ctx, c.admin))
+	if exitCode(err) == 3 { // the session may be over
+		c.close()
+	}
+	return err
+}
+
+func (c *connection) connect(ctx context.Context) error {
+	if !c.zooKeeper {
+		client, err := kafkaClient(c.config.BootstrapServers, c.timeout)
 		if err != nil {
 			return err
 		}
-		defer client.Close()
-		return timedOut(ctx, onBrokers(ctx, client))
+		c.admin, c.disconnect = byRequest{client: client, timeout: c.timeout}, client.Close
+		return nil
 	}
-	return usageError("no cluster: give --zookeeper or --bootstrap-server")
+	version, err := protocolVersion(c.config)
+	if err != nil {
+		return err
+	}
+	z, disconnect, err := dialZooKeeper(ctx, c.config, c.log)
+	if err != nil {
+		return err
+	}
+	c.admin, c.disconnect = byZnode{z: z, version: version, random: rand.IntN,
+		defaultPartitions: int(c.config.NumPartitions), defaultReplication: int(c.config.DefaultReplication)}, disconnect
+	return nil
+}
+
+func (c *connection) close() {
+	if c.admin != nil {
+		c.disconnect()
+		c.admin = nil
+	}
 }
 
 // timeLimit is the cause of a context that --timeout ended.
@@ -81,17 +162,4 @@ func timedOut(ctx context.Context, err error) error {
 		return withCode(3, fmt.Errorf("%w: %w", context.Cause(ctx), err))
 	}
 	return err
-}
-
-func withTopics(cmd *cobra.Command, t *target, do func(context.Context, topicAdmin) error) error {
-	return t.act(cmd, func(ctx context.Context, c *config.Config, z znodes) error {
-		v, err := protocolVersion(c)
-		if err != nil {
-			return err
-		}
-		return do(ctx, zkTopics{z: z, version: v, random: randomIndex,
-			defaultPartitions: int(c.NumPartitions), defaultReplication: int(c.DefaultReplication)})
-	}, func(ctx context.Context, client *kgo.Client) error {
-		return do(ctx, requestTopics{client: client, timeout: t.timeout})
-	})
 }

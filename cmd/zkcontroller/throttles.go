@@ -4,174 +4,167 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// What a throttled move leaves in the configurations, and "verify" takes away
-// when no move is in progress, as Kafka's tool does.
-var (
-	topicThrottles  = []string{"leader.replication.throttled.replicas", "follower.replication.throttled.replicas"}
-	brokerThrottles = []string{"leader.replication.throttled.rate", "follower.replication.throttled.rate", "replica.alter.log.dirs.io.max.bytes.per.second"}
+// The keys that Kafka's tool sets for a throttled move and removes after it
+// (spec/operator.md §5.3).
+const (
+	leaderReplicasKey   = "leader.replication.throttled.replicas"
+	followerReplicasKey = "follower.replication.throttled.replicas"
+	leaderRateKey       = "leader.replication.throttled.rate"
+	followerRateKey     = "follower.replication.throttled.rate"
+	logDirRateKey       = "replica.alter.log.dirs.io.max.bytes.per.second"
 )
 
-// leftOver says what was taken away and where: "/config/topics/orders: ...".
-func leftOver(where string, removed []string) string {
-	return where + ": throttle left over, removed: " + strings.Join(removed, " ")
+var throttleKeys = []string{leaderReplicasKey, followerReplicasKey, leaderRateKey, followerRateKey, logDirRateKey}
+
+const noThrottle = -1
+
+// entity has a dynamic configuration: a topic or, without one, a broker.
+type entity struct {
+	topic  string
+	broker kafka.BrokerID
 }
 
-// dropByZnode removes the throttles of the topics and of all brokers, those
-// that are not registered now included. What it removed comes back even with
-// an error; entities after a failed one are still done.
-func dropByZnode(ctx context.Context, z znodes, topics []string) (removed []string, err error) {
-	names, err := children(ctx, z, zkpaths.ConfigBrokers)
-	if err != nil {
-		return nil, err
+func (e entity) String() string {
+	if e.topic != "" {
+		return "topic " + e.topic
 	}
-	var failed []error
-	drop := func(entity string, keys []string) {
-		gone, err := dropConfig(ctx, z, entity, keys)
-		if err != nil {
-			failed = append(failed, err)
-		}
-		if len(gone) > 0 {
-			removed = append(removed, leftOver(zkpaths.EntityConfigPath(entity), gone))
-		}
-	}
-	for _, name := range names {
-		if name != zkpaths.DefaultEntity { // what all brokers have in common is not a move's
-			drop("brokers/"+name, brokerThrottles)
-		}
-	}
-	for _, topic := range topics {
-		drop("topics/"+topic, topicThrottles)
-	}
-	return removed, errors.Join(failed...)
+	return fmt.Sprintf("broker %d", e.broker)
 }
 
-// dropConfig removes keys of one entity's configuration under the version that
-// was read, and announces that; without such keys it writes nothing.
-func dropConfig(ctx context.Context, z znodes, entity string, keys []string) (removed []string, err error) {
-	path := zkpaths.EntityConfigPath(entity)
-	for range 10 {
-		node, ok, err := get(ctx, z, path)
-		if err != nil || !ok {
-			return nil, err
+// editFunc changes an entity's settings in place. It is called again if another
+// client wrote first.
+type editFunc func(e entity, settings map[string]string)
+
+// configEdit is a change of one entity's settings.
+type configEdit struct {
+	entity        entity
+	where         string // the entity or its znode, for messages
+	before, after map[string]string
+}
+
+// try applies edit to a copy of before and reports whether that changed it.
+func (edit editFunc) try(e entity, where string, before map[string]string) (configEdit, bool) {
+	after := map[string]string{}
+	maps.Copy(after, before)
+	edit(e, after)
+	return configEdit{e, where, before, after}, !maps.Equal(before, after)
+}
+
+// throttles has the values to set, by entity and key.
+type throttles map[entity]map[string][]string
+
+// throttlesFor limits the current replicas as leaders and the new ones as
+// followers, and sets the rate on those of their brokers that are live.
+func throttlesFor(moves []zkpaths.Reassignment, topics topicIndex, live map[kafka.BrokerID]reassign.BrokerRack, rate int64) throttles {
+	value := []string{strconv.FormatInt(rate, 10)}
+	t, rates := throttles{}, map[string][]string{leaderRateKey: value, followerRateKey: value}
+	limit := func(tp kafka.TopicPartition, key string, replicas []kafka.BrokerID) {
+		topic := entity{topic: tp.Topic}
+		if t[topic] == nil {
+			t[topic] = map[string][]string{}
 		}
-		config, err := zkpaths.DecodeConfig(path, node.Data)
-		if err != nil {
-			return nil, err
-		}
-		removed = nil
-		for _, key := range keys {
-			if value, ok := config[key]; ok {
-				removed = append(removed, key+"="+value)
-				delete(config, key)
+		for _, id := range replicas {
+			t[topic][key] = append(t[topic][key], fmt.Sprintf("%d:%d", tp.Partition, id))
+			if _, ok := live[id]; ok {
+				t[entity{broker: id}] = rates
 			}
 		}
-		if removed == nil {
-			return nil, nil
-		}
-		out, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Set, Path: path, Data: zkpaths.EncodeConfig(config), Version: node.Stat.Version}})
-		if err != nil {
-			return nil, fmt.Errorf("write %s: %w", path, err)
-		}
-		switch out[0].Code {
-		case zkpaths.OK:
-			return removed, assembly.AnnounceConfig(ctx, z, entity)
-		case zkpaths.BadVersion, zkpaths.NoNode: // somebody was faster
-		default:
-			return nil, out[0].Error(path)
-		}
 	}
-	return nil, errors.New(path + ": somebody else changes it all the time; try again")
+	for _, m := range moves {
+		p, _ := topics.partition(m.Partition)
+		sources := p.assignment().Original()
+		limit(m.Partition, leaderReplicasKey, sources)
+		limit(m.Partition, followerReplicasKey, kafka.Without(m.Replicas, sources))
+	}
+	return t
 }
 
-// dropByRequest does the same through brokers. Each broker's throttles are its
-// own matter; one that knows no such requests, as emulated ones, has none.
-func dropByRequest(ctx context.Context, client *kgo.Client, topics []string) (removed []string, err error) {
-	brokers, err := metadataBrokers(ctx, client)
-	if err != nil {
-		return nil, err
-	}
-	var failed []error
-	drop := func(at requester, kind kmsg.ConfigResourceType, name string, keys []string) {
-		gone, err := dropConfigAt(ctx, at, kind, name, keys)
-		what := strings.ToLower(kind.String()) + " " + name
-		if err != nil {
-			failed = append(failed, fmt.Errorf("throttles of %s: %w", what, err))
-		}
-		if len(gone) > 0 {
-			removed = append(removed, leftOver(what, gone))
-		}
-	}
-	for _, b := range brokers {
-		at := client.Broker(int(b.ID))
-		offers, err := ask[*kmsg.ApiVersionsResponse](ctx, at, kmsg.NewPtrApiVersionsRequest())
-		if err != nil {
-			failed = append(failed, fmt.Errorf("throttles of broker %d: %w", b.ID, err))
-			continue
-		}
-		if slices.ContainsFunc(offers.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == int16(kmsg.IncrementalAlterConfigs) }) {
-			drop(at, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(b.ID)), brokerThrottles)
-		}
-	}
-	at, err := requestTopics{client: client}.controller(ctx)
-	if err != nil {
-		return removed, errors.Join(append(failed, err)...)
-	}
-	for _, topic := range topics {
-		drop(at, kmsg.ConfigResourceTypeTopic, topic, topicThrottles)
-	}
-	return removed, errors.Join(failed...)
-}
-
-// dropConfigAt deletes those of the keys that are set on this one resource.
-func dropConfigAt(ctx context.Context, at requester, kind kmsg.ConfigResourceType, name string, keys []string) (removed []string, err error) {
-	look := kmsg.NewPtrDescribeConfigsRequest()
-	look.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kind, ResourceName: name, ConfigNames: keys}}
-	have, err := ask[*kmsg.DescribeConfigsResponse](ctx, at, look)
-	if err != nil {
-		return nil, err
-	}
-	res := kmsg.NewIncrementalAlterConfigsRequestResource()
-	res.ResourceType, res.ResourceName = kind, name
-	for _, r := range have.Resources {
-		if err := answered(r.ErrorCode, r.ErrorMessage); err != nil {
-			return nil, err
-		}
-		for _, c := range r.Configs {
-			// What all brokers have in common, or a file says, is not a move's.
-			own := c.Source == kmsg.ConfigSourceDynamicTopicConfig || c.Source == kmsg.ConfigSourceDynamicBrokerConfig
-			if !own || c.Value == nil || !slices.Contains(keys, c.Name) {
+// set is an editFunc. Replicas join those that are throttled already, which may
+// belong to other moves.
+func (t throttles) set(e entity, settings map[string]string) {
+	for key, values := range t[e] {
+		if e.topic != "" {
+			have := strings.Fields(strings.ReplaceAll(settings[key], ",", " "))
+			if slices.Contains(have, "*") {
 				continue
 			}
-			del := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-			del.Name, del.Op = c.Name, kmsg.IncrementalAlterConfigOpDelete
-			res.Configs = append(res.Configs, del)
-			removed = append(removed, c.Name+"="+*c.Value)
+			values = distinct(append(have, values...))
+		}
+		settings[key] = strings.Join(values, ",")
+	}
+}
+
+// startThrottled sets the throttles first, so that no move runs unlimited, and
+// takes them back if it is certain that no move began.
+func startThrottled(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassignment, t throttles) (results []result, _ error) {
+	edits, err := admin.editThrottles(ctx, slices.Collect(maps.Keys(t)), t.set)
+	if err == nil {
+		results, err = admin.startMoves(ctx, moves)
+		if failures(results) < len(results) || outcomeUnknown(ctx, err) {
+			return results, err
 		}
 	}
-	if removed == nil {
-		return nil, nil
+	before := map[entity]map[string]string{}
+	for _, edit := range edits {
+		before[edit.entity] = edit.before
 	}
-	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	req.Resources = append(req.Resources, res)
-	resp, err := ask[*kmsg.IncrementalAlterConfigsResponse](ctx, at, req)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second) // also after a signal
+	defer cancel()
+	_, undoErr := admin.editThrottles(ctx, slices.Collect(maps.Keys(before)), func(e entity, settings map[string]string) {
+		for key := range t[e] {
+			delete(settings, key)
+			if value, ok := before[e][key]; ok {
+				settings[key] = value
+			}
+		}
+	})
+	if undoErr != nil {
+		err = errors.Join(err, fmt.Errorf(`throttles are left, which "reassign verify" removes: %w`, undoErr))
+	}
+	return results, err
+}
+
+// dropThrottles removes the throttles of the topics and of all brokers. It
+// returns a line for each entity that had some, even beside an error.
+func dropThrottles(ctx context.Context, admin clusterAdmin, topics []topicView) (lines []string, _ error) {
+	entities, err := admin.configuredBrokers(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for _, r := range resp.Resources {
-		if err := answered(r.ErrorCode, r.ErrorMessage); err != nil {
-			return nil, err
+	edits, err := admin.editThrottles(ctx, append(entities, topicEntities(topics)...), func(_ entity, settings map[string]string) {
+		for _, key := range throttleKeys {
+			delete(settings, key)
+		}
+	})
+	for _, edit := range edits {
+		line := edit.where + ": throttle left over, removed:"
+		for _, key := range throttleKeys {
+			if value, ok := edit.before[key]; ok {
+				line += " " + key + "=" + value
+			}
+		}
+		lines = append(lines, line)
+	}
+	return lines, err
+}
+
+// topicEntities returns the topics that could be read.
+func topicEntities(topics []topicView) (entities []entity) {
+	for _, t := range topics {
+		if t.Error == "" {
+			entities = append(entities, entity{topic: t.Name})
 		}
 	}
-	return removed, nil
+	return entities
 }

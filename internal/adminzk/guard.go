@@ -123,3 +123,9 @@ func (g Guard) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.
 	}
 	return nil, errElections
 }
+
+// Check returns a *KRaftError if a write would be refused now.
+func (g Guard) Check(ctx context.Context) error {
+	_, err := g.look(ctx)
+	return err
+}

@@ -15,22 +15,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// zkTopics acts by writing znodes (spec/controller.md §7.18).
-type zkTopics struct {
-	z       znodes
-	version kafka.ProtocolVersion
-	random  func(n int) int
-
-	defaultPartitions  int
-	defaultReplication int
-}
-
-func (a zkTopics) describe(ctx context.Context, names []string, all bool) ([]topicView, error) {
-	return readTopics(ctx, a.z, names, all)
-}
-
-// one gives a topic that can be changed.
-func (a zkTopics) one(ctx context.Context, name string) (topicView, error) {
+// one returns a topic that can be changed.
+func (a byZnode) one(ctx context.Context, name string) (topicView, error) {
 	topics, err := readTopics(ctx, a.z, []string{name}, false)
 	switch {
 	case err != nil:
@@ -47,7 +33,7 @@ func (a zkTopics) one(ctx context.Context, name string) (topicView, error) {
 
 // create follows spec/admin-api.md §2: checks in that order, then the
 // topic with its configuration.
-func (a zkTopics) create(ctx context.Context, t newTopic) error {
+func (a byZnode) create(ctx context.Context, t newTopic) error {
 	brokers, _, err := readBrokers(ctx, a.z)
 	if err != nil {
 		return err
@@ -64,7 +50,7 @@ func (a zkTopics) create(ctx context.Context, t newTopic) error {
 	case err != nil:
 		return fmt.Errorf("look for topic %s: %w", t.name, err)
 	case nodes[0].Code == zkpaths.OK:
-		return fmt.Errorf("%w and is marked for deletion; wait until it is gone", errTopicExists)
+		return errTopicDeleting
 	case nodes[1].Code == zkpaths.OK:
 		return errTopicExists
 	}
@@ -88,7 +74,7 @@ func (a zkTopics) create(ctx context.Context, t newTopic) error {
 	return adminzk.CreateTopic(ctx, a.z, t.name, payload, kafka.UnderstoodTopicConfigs(t.config), assembly.RandomTopicID())
 }
 
-func (a zkTopics) place(brokers []zkpaths.Registration, t newTopic) ([][]kafka.BrokerID, error) {
+func (a byZnode) place(brokers []zkpaths.Registration, t newTopic) ([][]kafka.BrokerID, error) {
 	partitions, factor := t.partitions, t.factor
 	if partitions == -1 {
 		partitions = a.defaultPartitions
@@ -123,28 +109,9 @@ func brokerRacks(brokers []zkpaths.Registration) []reassign.BrokerRack {
 	return racks
 }
 
-// checkRow refuses what would leave a partition that nobody can repair by requests.
-func checkRow(row []kafka.BrokerID, factor int) error {
-	if len(row) == 0 {
-		return errors.New("no replicas")
-	}
-	if len(row) != factor {
-		return fmt.Errorf("%d replicas, the first partition has %d", len(row), factor)
-	}
-	for i, id := range row {
-		if id < 0 {
-			return fmt.Errorf("broker %d: ids start at 0", id)
-		}
-		if slices.Contains(row[:i], id) {
-			return fmt.Errorf("broker %d twice", id)
-		}
-	}
-	return nil
-}
-
 // addPartitions follows spec/admin-api.md §4. The write is conditional, so that
 // a move the controller begins meanwhile is not undone.
-func (a zkTopics) addPartitions(ctx context.Context, name string, count int, rows [][]kafka.BrokerID) error {
+func (a byZnode) addPartitions(ctx context.Context, name string, count int, rows [][]kafka.BrokerID) error {
 	for range 5 {
 		t, err := a.one(ctx, name)
 		if err != nil {
@@ -183,10 +150,10 @@ func (a zkTopics) addPartitions(ctx context.Context, name string, count int, row
 			return out[0].Error(path)
 		}
 	}
-	return errors.New("somebody else changes the topic all the time; try again")
+	return errors.New("another client keeps changing the topic; try again")
 }
 
-func (a zkTopics) more(ctx context.Context, first partitionView, count, have int) ([][]kafka.BrokerID, error) {
+func (a byZnode) more(ctx context.Context, first partitionView, count, have int) ([][]kafka.BrokerID, error) {
 	brokers, _, err := readBrokers(ctx, a.z)
 	if err != nil {
 		return nil, err
@@ -204,7 +171,7 @@ func (a zkTopics) more(ctx context.Context, first partitionView, count, have int
 }
 
 // alterConfig rewrites the topic's overrides and tells the brokers.
-func (a zkTopics) alterConfig(ctx context.Context, name string, set map[string]string, drop []string) error {
+func (a byZnode) alterConfig(ctx context.Context, name string, set map[string]string, drop []string) error {
 	if _, err := a.one(ctx, name); err != nil {
 		return err
 	}
@@ -237,7 +204,7 @@ func checkConfig(config map[string]string) error {
 }
 
 // remove marks a topic. Marked already is as good (spec/admin-api.md §3).
-func (a zkTopics) remove(ctx context.Context, name string) error {
+func (a byZnode) remove(ctx context.Context, name string) error {
 	if why := kafka.ValidTopicName(name); why != "" {
 		return errors.New(why)
 	}

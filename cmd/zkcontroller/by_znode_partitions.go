@@ -1,0 +1,187 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// ongoing joins what the topic znodes say with the request znode. That is read
+// first, since a move passes from it to its topic.
+func (a byZnode) ongoing(ctx context.Context) ([]ongoing, error) {
+	wanted, err := wantedMoves(ctx, a.z)
+	if err != nil {
+		return nil, err
+	}
+	topics, err := readTopics(ctx, a.z, nil, true)
+	if err != nil {
+		return nil, err
+	}
+	return joinOngoing(topics, wanted), nil
+}
+
+func joinOngoing(topics []topicView, wanted []zkpaths.Reassignment) []ongoing {
+	var out []ongoing
+	for _, t := range topics {
+		for _, p := range t.Partitions {
+			if p.assignment().Reassigning() {
+				out = append(out, ongoingOf(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}, p.assignment()))
+			}
+		}
+	}
+	index, begun := indexTopics(topics), indexMoves(out)
+	for _, m := range wanted {
+		if _, ok := begun[m.Partition]; !ok {
+			p, _ := index.partition(m.Partition)
+			o := ongoingOf(m.Partition, p.assignment())
+			o.Target, o.Source = m.Replicas, "znode"
+			out = append(out, o)
+		}
+	}
+	return out
+}
+
+// wantedMoves reads /admin/reassign_partitions; a missing node wants nothing.
+func wantedMoves(ctx context.Context, z znodes) ([]zkpaths.Reassignment, error) {
+	n, ok, err := get(ctx, z, zkpaths.ReassignPartitions)
+	if err != nil || !ok {
+		return nil, err
+	}
+	return zkpaths.DecodeReassignments(n.Data, false)
+}
+
+// planRoom is what one znode takes of a plan: the client sends a million bytes
+// at most, below ZooKeeper's 1048575, of which path and headers need some.
+const planRoom = 1_000_000 - 1024
+
+// planTooLargeError says that a plan does not fit into one znode.
+type planTooLargeError struct{ size, pieces int }
+
+func (e *planTooLargeError) Error() string {
+	return fmt.Sprintf("the plan has %d bytes as a znode, which is more than ZooKeeper takes in one request (jute.maxbuffer, 1048575 bytes): "+
+		"split it into at least %d files and execute each when the one before is done, or go through brokers (--bootstrap-server)", e.size, e.pieces)
+}
+
+// fitsZnode tells how many pieces a plan needs that is too large.
+func fitsZnode(moves []zkpaths.Reassignment) error {
+	size := len(zkpaths.EncodeReassignments(moves))
+	if size <= planRoom {
+		return nil
+	}
+	frame := len(zkpaths.EncodeReassignments(nil))
+	pieces, room := 1, planRoom-frame
+	for i := range moves {
+		entry := len(zkpaths.EncodeReassignments(moves[i:i+1])) - frame + len(",")
+		if entry > room {
+			pieces, room = pieces+1, planRoom-frame
+		}
+		room -= entry
+	}
+	return withCode(4, &planTooLargeError{size, pieces})
+}
+
+// checkMoves enforces that the request znode holds one plan, and a partition one move.
+func (a byZnode) checkMoves(ctx context.Context, moves []zkpaths.Reassignment, topics topicIndex, additional bool) error {
+	if err := fitsZnode(moves); err != nil {
+		return err
+	}
+	node, exists, err := get(ctx, a.z, zkpaths.ReassignPartitions)
+	if err != nil {
+		return err
+	}
+	if exists {
+		wanted, err := zkpaths.DecodeReassignments(node.Data, false)
+		if err != nil {
+			return refused("%s exists and cannot be read (%w); see what it is, and remove it if nobody wants it", zkpaths.ReassignPartitions, err)
+		}
+		return refused("%s exists: a reassignment of %s is in progress; verify it, and try again when it is done", zkpaths.ReassignPartitions, brief.List(partitionsOf(wanted)))
+	}
+	moving := slices.DeleteFunc(partitionsOf(moves), func(tp kafka.TopicPartition) bool {
+		p, _ := topics.partition(tp)
+		return !p.assignment().Reassigning()
+	})
+	if len(moving) > 0 && !additional {
+		return refused("%s: another move is in progress; --additional replaces it", brief.List(moving))
+	}
+	return nil
+}
+
+func (a byZnode) startMoves(ctx context.Context, moves []zkpaths.Reassignment) ([]result, error) {
+	existed, err := createOnly(ctx, a.z, zkpaths.ReassignPartitions, zkpaths.EncodeReassignments(moves))
+	if err != nil {
+		return nil, err
+	}
+	if existed {
+		return nil, refused("%s was created by another client just now: a reassignment is in progress; verify it, and try again when it is done", zkpaths.ReassignPartitions)
+	}
+	return allResults(partitionsOf(moves), "started"), nil
+}
+
+// cancelMoves asks for the original replicas, since a znode has no other word
+// for a cancel. A node that is there is replaced with its other entries kept; a
+// controller of Kafka notices that only when the next one takes over
+// (spec/controller.md §2.4).
+func (a byZnode) cancelMoves(ctx context.Context, moves []ongoing) ([]result, error) {
+	var back []zkpaths.Reassignment
+	for _, o := range moves {
+		back = append(back, zkpaths.Reassignment{Partition: o.tp, Replicas: kafka.Without(o.Replicas, o.Adding)})
+	}
+	node, ok, err := get(ctx, a.z, zkpaths.ReassignPartitions)
+	if err != nil {
+		return nil, err
+	}
+	write := zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.ReassignPartitions}
+	if ok {
+		wanted, err := zkpaths.DecodeReassignments(node.Data, false)
+		if err != nil {
+			return nil, err
+		}
+		canceled := indexMoves(moves)
+		for _, w := range wanted {
+			if _, ok := canceled[w.Partition]; !ok {
+				back = append(back, w)
+			}
+		}
+		write.Op, write.Version = zkpaths.Set, node.Stat.Version
+	}
+	if err := fitsZnode(back); err != nil {
+		return nil, err
+	}
+	write.Data = zkpaths.EncodeReassignments(back)
+	out, err := a.z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{write})
+	if err != nil {
+		return nil, fmt.Errorf("write %s: %w", write.Path, err)
+	}
+	if !out[0].OK() {
+		return nil, refused("%w: another client changed it meanwhile; try again", out[0].Error(write.Path))
+	}
+	return allResults(partitionsOf(back[:len(moves)]), "cancel asked for"), nil
+}
+
+// elect asks for the preferred leaders that can be elected and are not yet.
+func (a byZnode) elect(ctx context.Context, e election) ([]result, error) {
+	data := zkpaths.EncodePreferredElection(e.needed)
+	switch {
+	case len(e.missing) > 0:
+		return nil, fmt.Errorf("there is no partition %s", brief.List(e.missing))
+	case len(e.needed) == 0:
+		return e.expected, nil
+	case len(data) > planRoom:
+		return nil, refused("%d partitions do not fit into %s: name fewer with --path-to-json-file, or use --bootstrap-server", len(e.needed), zkpaths.PreferredElection)
+	}
+	_, busy, err := get(ctx, a.z, zkpaths.PreferredElection) // a dry run learns nothing from its write
+	if err == nil && !busy {
+		busy, err = createOnly(ctx, a.z, zkpaths.PreferredElection, data)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if busy {
+		return nil, refused("%s exists: an election is in progress; try again when it is gone", zkpaths.PreferredElection)
+	}
+	return e.expected, nil
+}
