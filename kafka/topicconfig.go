@@ -67,12 +67,20 @@ func (c TopicConfig) Check(value string) string {
 		bad = err != nil || math.IsNaN(f)
 	}
 	if bad {
-		return fmt.Sprintf("%q is no %s", value, c.Type)
+		return fmt.Sprintf("%q is not of type %s; give %s", value, c.Type, valueForms[c.Type])
 	}
 	if c.check == nil {
 		return ""
 	}
 	return c.check(value)
+}
+
+// valueForms says how to write a value of each type that can be malformed.
+var valueForms = map[ConfigType]string{
+	BooleanConfig: "true or false",
+	IntConfig:     "a whole number of 32 bits, without a unit",
+	LongConfig:    "a whole number, without a unit",
+	DoubleConfig:  "a number such as 0.5",
 }
 
 // RemoteStorage is the configuration that puts a topic into tiered storage. Only

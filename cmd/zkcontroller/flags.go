@@ -18,7 +18,6 @@ import (
 func formatFlag(cmd *cobra.Command) *string {
 	format := "table"
 	cmd.Flags().VarP((*formatValue)(&format), "output", "o", "table, json or yaml")
-	completeFlag(cmd, "output", cobra.FixedCompletions(formats, cobra.ShellCompDirectiveNoFileComp))
 	return &format
 }
 
@@ -36,12 +35,6 @@ func (v *formatValue) Set(s string) error {
 	}
 	*v = formatValue(s)
 	return nil
-}
-
-func completeFlag(cmd *cobra.Command, name string, complete cobra.CompletionFunc) {
-	if err := cmd.RegisterFlagCompletionFunc(name, complete); err != nil {
-		panic(err) // the caller has just added the flag
-	}
 }
 
 // numberFlag adds a flag for a number of the size that Kafka's protocol gives it.

@@ -40,6 +40,8 @@ func TestNoZnodeIsWrittenDuringAMigration(t *testing.T) {
 		"topics alter --topic pay --config retention.ms=5",
 		"topics delete --topic pay",
 		"reassign execute --additional --reassignment-json-file " + plan,
+		"reassign execute --additional --throttle 5 --reassignment-json-file " + plan,
+		"topics delete --topic pay --dry-run",
 		"reassign cancel",
 		"elect preferred --all-topic-partitions",
 	} {

@@ -39,26 +39,23 @@ does; standard error says which.`,
 		}
 		defer conn.close()
 		var v verdict
-		look := func(keep bool) error {
-			return conn.step(cmd.Context(), func(ctx context.Context, admin clusterAdmin) (err error) {
-				v, err = verifyMoves(ctx, admin, moves, keep)
+		look := func() ([]result, error) {
+			err := conn.step(cmd.Context(), func(ctx context.Context, admin clusterAdmin) (err error) {
+				v, err = verifyMoves(ctx, admin, moves, *keep)
+				for _, line := range v.removed {
+					fmt.Fprintln(cmd.ErrOrStderr(), line)
+				}
 				return err
 			})
+			return v.results, err
 		}
 		if *wait {
-			err := awaitMoves(cmd.Context(), cmd.ErrOrStderr(), func() ([]result, error) {
-				err := look(true)
-				return v.results, err
-			})
-			if err != nil {
-				return err
-			}
+			err = awaitMoves(cmd.Context(), cmd.ErrOrStderr(), look)
+		} else {
+			_, err = look()
 		}
-		if err = look(*keep); v.results == nil {
+		if v.results == nil {
 			return err
-		}
-		for _, line := range v.removed {
-			fmt.Fprintln(cmd.ErrOrStderr(), line)
 		}
 		if err := cmp.Or(printResults(cmd.OutOrStdout(), *format, v.results), err); err != nil || v.code == 0 {
 			return err

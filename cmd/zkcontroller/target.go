@@ -19,11 +19,8 @@ type target struct{ timeout time.Duration }
 
 func targetFlags(cmd *cobra.Command) *target {
 	keyFlag(cmd.Flags(), "inter-broker-protocol-version", "inter.broker.protocol.version", "what the cluster's znodes may contain")
-	t := addressFlags(cmd)
-	if cmd.Flags().Lookup("topic") != nil {
-		completeFlag(cmd, "topic", completeTopics)
-	}
-	return t
+	_ = cmd.RegisterFlagCompletionFunc("topic", completeTopics) // fails for commands without the flag
+	return addressFlags(cmd)
 }
 
 func addressFlags(cmd *cobra.Command) *target {
