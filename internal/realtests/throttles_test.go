@@ -3,13 +3,17 @@ package realtests
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/internal/real"
 )
 
-// A throttled move's left-overs on a real broker: verify takes them away by
+// On a real broker, execute sets throttles and verify takes them away, by
 // requests and by znodes, and nothing else.
 func TestVerifyRemovesThrottles(t *testing.T) {
 	z := real.ZooKeeper(t)
@@ -19,10 +23,23 @@ func TestVerifyRemovesThrottles(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(t, "topics", "create", "--bootstrap-server", k.Addr(), "--topic", "t", "--partitions", "1", "--replication-factor", "1", "--config", "retention.ms=86400000")
+	client, err := kadm.NewOptClient(kgo.SeedBrokers(k.Addr()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	hasRate := func() bool {
+		brokers, err := client.DescribeBrokerConfigs(t.Context(), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return slices.ContainsFunc(brokers[0].Configs, func(c kadm.Config) bool { return c.Key == "leader.replication.throttled.rate" })
+	}
 	for _, at := range [][]string{{"--bootstrap-server", k.Addr()}, {"--zookeeper", z.Addr()}} {
-		throttle := append([]string{"topics", "alter", "--topic", "t", "--config", "leader.replication.throttled.replicas=0:1"}, at...)
+		throttle := append([]string{"reassign", "execute", "--reassignment-json-file", plan, "--throttle", "1000000"}, at...)
 		must(t, throttle...)
-		verify := append([]string{"reassign", "verify", "--reassignment-json-file", plan}, at...)
+		await(t, "the broker has taken up the rate", hasRate)
+		verify := append([]string{"reassign", "verify", "--wait", "--reassignment-json-file", plan}, at...)
 		must(t, append(verify, "--preserve-throttles")...)
 		has := func() bool {
 			return strings.Contains(must(t, "topics", "describe", "--zookeeper", z.Addr(), "--topic", "t", "-o", "json"), "throttled")
@@ -35,6 +52,12 @@ func TestVerifyRemovesThrottles(t *testing.T) {
 		}
 		if has() {
 			t.Errorf("%s: the throttle is still there", at)
+		}
+		await(t, "the broker has dropped the rate", func() bool { return !hasRate() })
+		must(t, append([]string{"status"}, at...)...)
+		must(t, append([]string{"topics", "create", "--topic", "dry", "--dry-run"}, at...)...)
+		if out := must(t, append([]string{"topics", "describe"}, at...)...); !strings.Contains(out, "retention.ms=86400000") || strings.Contains(out, "dry") {
+			t.Errorf("%s: %s", at, out)
 		}
 	}
 	if out := must(t, "topics", "describe", "--zookeeper", z.Addr(), "--topic", "t", "-o", "json"); !strings.Contains(out, "86400000") {
