@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+
 // ongoing joins what the topic znodes say with the request znode. That is read
 // first, since a move passes from it to its topic.
 func (a byZnode) ongoing(ctx context.Context) ([]ongoing, error) {
@@ -122,9 +123,9 @@ func (a byZnode) startMoves(ctx context.Context, moves []zkpaths.Reassignment) (
 }
 
 // cancelMoves asks for the original replicas, since a znode has no other word
-// for a cancel. A node that is there is replaced with its other entries kept; a
-// controller of Kafka notices that only when the next one takes over
-// (spec/controller.md §2.4).
+// for a cancel. A node that is there is deleted and created anew, with its other
+// entries kept, because controllers ignore a change of its data. Kafka's own
+// notices even that only at its next failover (spec/controller.md §2.4).
 func (a byZnode) cancelMoves(ctx context.Context, moves []ongoing) ([]result, error) {
 	var back []zkpaths.Reassignment
 	for _, o := range moves {
@@ -134,7 +135,7 @@ func (a byZnode) cancelMoves(ctx context.Context, moves []ongoing) ([]result, er
 	if err != nil {
 		return nil, err
 	}
-	write := zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.ReassignPartitions}
+	var writes []zkpaths.Write
 	if ok {
 		wanted, err := zkpaths.DecodeReassignments(node.Data, false)
 		if err != nil {
@@ -146,18 +147,18 @@ func (a byZnode) cancelMoves(ctx context.Context, moves []ongoing) ([]result, er
 				back = append(back, w)
 			}
 		}
-		write.Op, write.Version = zkpaths.Set, node.Stat.Version
+		writes = append(writes, zkpaths.Write{Op: zkpaths.Delete, Path: zkpaths.ReassignPartitions, Version: node.Stat.Version})
 	}
 	if err := fitsZnode(back); err != nil {
 		return nil, err
 	}
-	write.Data = zkpaths.EncodeReassignments(back)
-	out, err := a.z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{write})
+	writes = append(writes, zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.ReassignPartitions, Data: zkpaths.EncodeReassignments(back)})
+	out, err := a.z.Transact(ctx, writes)
 	if err != nil {
-		return nil, fmt.Errorf("write %s: %w", write.Path, err)
+		return nil, fmt.Errorf("write %s: %w", zkpaths.ReassignPartitions, err)
 	}
 	if !out[0].OK() {
-		return nil, refused("%w: another client changed it meanwhile; try again", out[0].Error(write.Path))
+		return nil, refused("%w: another client changed it meanwhile; try again", out[0].Error(zkpaths.ReassignPartitions))
 	}
 	return allResults(partitionsOf(back[:len(moves)]), "cancel asked for"), nil
 }
