@@ -10,7 +10,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-
 // ongoing joins what the topic znodes say with the request znode. That is read
 // first, since a move passes from it to its topic.
 func (a byZnode) ongoing(ctx context.Context) ([]ongoing, error) {

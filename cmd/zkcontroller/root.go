@@ -67,7 +67,7 @@ func keyFlag(f *pflag.FlagSet, name, key, usage string) {
 }
 
 func zookeeperFlag(f *pflag.FlagSet) {
-	keyFlag(f, "zookeeper", "zookeeper.connect", "HOST:PORT[,HOST:PORT...][/chroot]")
+	keyFlag(f, "zookeeper", "zookeeper.connect", "HOST:PORT[,...][/chroot]")
 }
 
 // loadConfig reads all sources of a command, and logs the one warning about

@@ -123,7 +123,7 @@ func printSummaries(w io.Writer, format string, topics []topicView) error {
 		summaries = append(summaries, s)
 		rows = append(rows, []string{strconv.Itoa(s.Partitions), strconv.Itoa(s.Factor), strconv.Itoa(s.UnderReplicated), strconv.Itoa(s.Leaderless), s.Name, s.Error})
 	}
-	return printData(w, format, summaries, []string{"PARTITIONS", "RF", "UNDER-REPLICATED", "LEADERLESS", "TOPIC"}, rows)
+	return printData(w, format, summaries, []string{"PARTITIONS", "RF", "UNDER-REPL", "OFFLINE", "TOPIC"}, rows)
 }
 
 // internalLast puts the user's own topics first.
