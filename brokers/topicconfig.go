@@ -35,6 +35,8 @@ type TopicConfig struct {
 	ProducerIDExpiration time.Duration   // producer.id.expiration.ms, of brokers alone
 
 	NoDownconversion bool // message.downconversion.enable is false: nothing for consumers older than 0.11
+
+	TimestampDifference time.Duration // message.timestamp.difference.max.ms, which With uses for bounds at their default
 }
 
 // DefaultTopicConfig has Kafka's defaults.
@@ -48,6 +50,23 @@ func DefaultTopicConfig() TopicConfig {
 func (c TopicConfig) With(set map[string]string) TopicConfig {
 	for _, name := range slices.Sorted(maps.Keys(set)) {
 		c.set(name, strings.TrimSpace(set[name]))
+	}
+	// The old key counts only where its successor is at its default.
+	successor := func(name string, limit *time.Duration) {
+		n, err := strconv.ParseInt(strings.TrimSpace(set[name]), 10, 64)
+		assign(limit, c.TimestampDifference, *limit == 0 && (err != nil || n == math.MaxInt64))
+	}
+	successor("message.timestamp.before.max.ms", &c.TimestampBefore)
+	successor("message.timestamp.after.max.ms", &c.TimestampAfter)
+	return c
+}
+
+// inherited returns what topics start from. Before 3.6 they have only the old key
+// about timestamps, which must then be able to replace the broker's.
+func (c TopicConfig) inherited(release kafka.ProtocolVersion) TopicConfig {
+	if release.Less(kafka.ProtocolVersion{Major: 3, Minor: 6}) {
+		assign(&c.TimestampBefore, 0, c.TimestampBefore == c.TimestampDifference)
+		assign(&c.TimestampAfter, 0, c.TimestampAfter == c.TimestampDifference)
 	}
 	return c
 }
@@ -87,8 +106,7 @@ func (c *TopicConfig) set(name, value string) {
 	case "message.timestamp.type":
 		c.LogAppendTime = value == "LogAppendTime"
 	case "message.timestamp.difference.max.ms":
-		assign(&c.TimestampBefore, bound(n), number)
-		assign(&c.TimestampAfter, bound(n), number)
+		assign(&c.TimestampDifference, bound(n), number)
 	case "message.timestamp.before.max.ms":
 		assign(&c.TimestampBefore, bound(n), number)
 	case "message.timestamp.after.max.ms":
@@ -265,7 +283,7 @@ func (e topicConfigsRead) apply(b *Broker, now time.Time) {
 	for i, name := range e.topics {
 		if t := b.topics[name]; t != nil {
 			t.known = true
-			b.configure(t, b.configs.base().With(e.sets[i]))
+			b.configure(t, b.configs.base().inherited(b.opts.Release).With(e.sets[i]))
 			b.configs.put(name, *t.config, len(e.sets[i]) > 0)
 		}
 	}

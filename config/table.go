@@ -5,25 +5,23 @@ import (
 	"fmt"
 	"math"
 	"net"
-	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// row is one key: its default as text, what a good value looks like, other
-// environment names than the rule gives, and how it is stored.
+// row is a key that has a field in Config: what a good value looks like, and how it
+// is stored. Its default and minimum are in internal/keys.
 type row struct {
-	key, def, want string
-	env            []string
-	set            func(c *Config, value string) error
+	key, want string
+	set       func(c *Config, value string) error
 }
 
-// environment gives the variables of a key: ZKC_ and the key in capitals, dots
-// as underscores, then the row's own names.
-func (r row) environment() []string {
-	name := strings.ToUpper(strings.NewReplacer(".", "_", "-", "_").Replace(strings.TrimPrefix(r.key, "zkc.")))
-	return append([]string{"ZKC_" + name}, r.env...)
+func hasField(key string) bool {
+	return slices.ContainsFunc(table, func(r row) bool { return r.key == key })
 }
 
 const (
@@ -32,58 +30,49 @@ const (
 	aList = "NAME://HOST:PORT, several with commas between"
 )
 
-// table has every key (spec/controller.md §8.1, spec/broker.md §11.1; defaults
-// of Kafka 3.9).
+// table has the rows in the order in which Settings returns them.
 var table = []row{
-	{"broker.id", "-1", "a whole number from 0 on", nil, whole(-1, math.MaxInt32, func(c *Config) *int32 { return &c.BrokerID })},
-	{"listeners", "", aList, nil, endpoints(func(c *Config) *[]Endpoint { return &c.Listeners })},
-	{"advertised.listeners", "", aList, nil, endpoints(func(c *Config) *[]Endpoint { return &c.AdvertisedListeners })},
-	{"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
-		"NAME:PROTOCOL, several with commas between; protocols are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL", nil, protocolMap},
-	{"inter.broker.listener.name", "", "the name of a listener", nil, listener(func(c *Config) *string { return &c.InterBrokerListener })},
-	{"control.plane.listener.name", "", "the name of a listener", nil, listener(func(c *Config) *string { return &c.ControlPlaneListener })},
-	{"broker.rack", "", "a name", nil, text(func(c *Config) *string { return &c.Rack })},
-	{"inter.broker.protocol.version", "3.9", "a release such as 2.4, 2.7-IV2 or 0.10.2.2", nil, release},
-	{"zookeeper.connect", "", "HOST:PORT[,HOST:PORT...][/chroot]", []string{"ZKC_ZOOKEEPER"}, zookeeper},
-	{"zookeeper.session.timeout.ms", "18000", aMS, nil, millis(1, func(c *Config) *time.Duration { return &c.ZooKeeperSession })},
-	{"zookeeper.connection.timeout.ms", "0", aMS, nil, millis(0, func(c *Config) *time.Duration { return &c.ZooKeeperConnection })},
-	{"zookeeper.set.acl", "false", aBool, nil, boolean(func(c *Config) *bool { return &c.ZooKeeperSetACL })},
-	{"unclean.leader.election.enable", "false", aBool, nil, boolean(func(c *Config) *bool { return &c.UncleanElection })},
-	{"delete.topic.enable", "true", aBool, nil, boolean(func(c *Config) *bool { return &c.DeleteTopics })},
-	{"auto.leader.rebalance.enable", "true", aBool, nil, boolean(func(c *Config) *bool { return &c.AutoRebalance })},
-	{"leader.imbalance.check.interval.seconds", "300", "a whole number of seconds from 1 on, without a unit", nil,
-		duration(time.Second, 1, func(c *Config) *time.Duration { return &c.ImbalanceCheck })},
-	{"leader.imbalance.per.broker.percentage", "10", "a whole number from 0 on", nil, whole(0, math.MaxInt32, func(c *Config) *int { return &c.ImbalancePercent })},
-	{"default.replication.factor", "1", "a whole number from 1 to 32767", nil, whole(1, math.MaxInt16, func(c *Config) *int16 { return &c.DefaultReplication })},
-	{"num.partitions", "1", "a whole number from 1 on", nil, whole(1, math.MaxInt32, func(c *Config) *int32 { return &c.NumPartitions })},
-	{"replica.lag.time.max.ms", "30000", aMS, nil, millis(1, func(c *Config) *time.Duration { return &c.ReplicaLag })},
-	{"replica.fetch.wait.max.ms", "500", aMS, nil, millis(0, func(c *Config) *time.Duration { return &c.ReplicaFetchWait })},
-	{"min.insync.replicas", "1", "a whole number from 1 on", nil, whole(1, math.MaxInt32, func(c *Config) *int { return &c.MinInsyncReplicas })},
-	{"log.dirs", "", "folders with commas between", nil, list(func(c *Config) *[]string { return &c.LogDirs })},
-	{"auto.create.topics.enable", "true", aBool, nil, boolean(func(c *Config) *bool { return &c.AutoCreateTopics })},
-	{"offsets.topic.num.partitions", "50", "a whole number from 1 on", nil, whole(1, math.MaxInt32, func(c *Config) *int32 { return &c.OffsetsPartitions })},
-	{"offsets.topic.replication.factor", "3", "a whole number from 1 to 32767", nil, whole(1, math.MaxInt16, func(c *Config) *int16 { return &c.OffsetsReplication })},
-	{"controlled.shutdown.enable", "true", aBool, nil, boolean(func(c *Config) *bool { return &c.ControlledShutdown })},
-	{"controlled.shutdown.max.retries", "3", "a whole number from 0 on", nil, whole(0, math.MaxInt32, func(c *Config) *int { return &c.ControlledRetries })},
-	{"controlled.shutdown.retry.backoff.ms", "5000", aMS, nil, millis(0, func(c *Config) *time.Duration { return &c.ControlledRetryBackoff })},
-	{"bootstrap.servers", "", "HOST:PORT, several with commas between", nil, text(func(c *Config) *string { return &c.BootstrapServers })},
-	{"zkc.admin", "", "HOST:PORT with a loopback host, such as 127.0.0.1:9097; port 0 takes a free one", nil, loopback},
-	{"zkc.log.level", "info", "one of error, warn, info, debug, trace", nil, oneOf(func(c *Config) *string { return &c.LogLevel }, "error", "warn", "info", "debug", "trace")},
-	{"zkc.log.format", "text", "text or json", nil, oneOf(func(c *Config) *string { return &c.LogFormat }, "text", "json")},
-	{digestKey, "", "USER:PASSWORD; better in a file or in ZKC_ZK_DIGEST than elsewhere", nil, digest},
-	{"zkc.log.memory.bytes", "268435456", "a whole number of bytes, without a unit; -1 is no bound, 0 the built-in one", nil, whole(-1, math.MaxInt64, func(c *Config) *int64 { return &c.LogMemory })},
-	{"zkc.zk.batch", "0", "a whole number from 0 on; 0 is the built-in limit, 1 writes one by one as Kafka does", nil, whole(0, 100_000, func(c *Config) *int { return &c.ZKBatch })},
+	{"broker.id", "a whole number from 0 on", whole(math.MaxInt32, func(c *Config) *int32 { return &c.BrokerID })},
+	{"listeners", aList, endpoints(func(c *Config) *[]Endpoint { return &c.Listeners })},
+	{"advertised.listeners", aList, endpoints(func(c *Config) *[]Endpoint { return &c.AdvertisedListeners })},
+	{"listener.security.protocol.map",
+		"NAME:PROTOCOL, several with commas between; protocols are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL", protocolMap},
+	{"inter.broker.listener.name", "the name of a listener", text(func(c *Config) *string { return &c.InterBrokerListener })},
+	{"control.plane.listener.name", "the name of a listener", text(func(c *Config) *string { return &c.ControlPlaneListener })},
+	{"broker.rack", "a name", text(func(c *Config) *string { return &c.Rack })},
+	{"inter.broker.protocol.version", "a release such as 2.4, 2.7-IV2 or 0.10.2.2", release},
+	{"zookeeper.connect", "HOST:PORT[,HOST:PORT...][/chroot]", zookeeper},
+	{"zookeeper.session.timeout.ms", aMS, millis(func(c *Config) *time.Duration { return &c.ZooKeeperSession })},
+	{"zookeeper.connection.timeout.ms", aMS, millis(func(c *Config) *time.Duration { return &c.ZooKeeperConnection })},
+	{"zookeeper.set.acl", aBool, boolean(func(c *Config) *bool { return &c.ZooKeeperSetACL })},
+	{"unclean.leader.election.enable", aBool, boolean(func(c *Config) *bool { return &c.UncleanElection })},
+	{"delete.topic.enable", aBool, boolean(func(c *Config) *bool { return &c.DeleteTopics })},
+	{"auto.leader.rebalance.enable", aBool, boolean(func(c *Config) *bool { return &c.AutoRebalance })},
+	{"leader.imbalance.check.interval.seconds", "a whole number of seconds from 1 on, without a unit",
+		duration(time.Second, func(c *Config) *time.Duration { return &c.ImbalanceCheck })},
+	{"leader.imbalance.per.broker.percentage", "a whole number from 0 on", whole(math.MaxInt32, func(c *Config) *int { return &c.ImbalancePercent })},
+	{"default.replication.factor", "a whole number from 1 to 32767", whole(math.MaxInt16, func(c *Config) *int16 { return &c.DefaultReplication })},
+	{"num.partitions", "a whole number from 1 on", whole(math.MaxInt32, func(c *Config) *int32 { return &c.NumPartitions })},
+	{"replica.lag.time.max.ms", aMS, millis(func(c *Config) *time.Duration { return &c.ReplicaLag })},
+	{"replica.fetch.wait.max.ms", aMS, millis(func(c *Config) *time.Duration { return &c.ReplicaFetchWait })},
+	{"min.insync.replicas", "a whole number from 1 on", whole(math.MaxInt32, func(c *Config) *int { return &c.MinInsyncReplicas })},
+	{"log.dirs", "folders with commas between", list(func(c *Config) *[]string { return &c.LogDirs })},
+	{"auto.create.topics.enable", aBool, boolean(func(c *Config) *bool { return &c.AutoCreateTopics })},
+	{"offsets.topic.num.partitions", "a whole number from 1 on", whole(math.MaxInt32, func(c *Config) *int32 { return &c.OffsetsPartitions })},
+	{"offsets.topic.replication.factor", "a whole number from 1 to 32767", whole(math.MaxInt16, func(c *Config) *int16 { return &c.OffsetsReplication })},
+	{"controlled.shutdown.enable", aBool, boolean(func(c *Config) *bool { return &c.ControlledShutdown })},
+	{"controlled.shutdown.max.retries", "a whole number from 0 on", whole(math.MaxInt32, func(c *Config) *int { return &c.ControlledRetries })},
+	{"controlled.shutdown.retry.backoff.ms", aMS, millis(func(c *Config) *time.Duration { return &c.ControlledRetryBackoff })},
+	{"bootstrap.servers", "HOST:PORT, several with commas between", text(func(c *Config) *string { return &c.BootstrapServers })},
+	{"zkc.admin", "HOST:PORT with a loopback host, such as 127.0.0.1:9097; port 0 takes a free one", loopback},
+	{"zkc.log.level", "one of error, warn, info, debug, trace", oneOf(func(c *Config) *string { return &c.LogLevel }, "error", "warn", "info", "debug", "trace")},
+	{"zkc.log.format", "text or json", oneOf(func(c *Config) *string { return &c.LogFormat }, "text", "json")},
+	{digestKey, "USER:PASSWORD; better in a file or in ZKC_ZK_DIGEST than elsewhere", digest},
+	{"zkc.log.memory.bytes", "a whole number of bytes, without a unit; -1 is no bound, 0 the built-in one", whole(math.MaxInt64, func(c *Config) *int64 { return &c.LogMemory })},
+	{"zkc.zk.batch", "a whole number from 0 on; 0 is the built-in limit, 1 writes one by one as Kafka does", whole(100_000, func(c *Config) *int { return &c.ZKBatch })},
 }
 
 func text(field func(*Config) *string) func(*Config, string) error {
-	return func(c *Config, value string) error {
-		*field(c) = value
-		return nil
-	}
-}
-
-// listener stores a name; derive makes it that of the listener meant.
-func listener(field func(*Config) *string) func(*Config, string) error {
 	return func(c *Config, value string) error {
 		*field(c) = value
 		return nil
@@ -135,9 +124,9 @@ func boolean(field func(*Config) *bool) func(*Config, string) error {
 	}
 }
 
-func whole[T int | int16 | int32 | int64](lo, hi int64, field func(*Config) *T) func(*Config, string) error {
+func whole[T int | int16 | int32 | int64](hi int64, field func(*Config) *T) func(*Config, string) error {
 	return func(c *Config, value string) error {
-		n, err := number(value, lo, hi)
+		n, err := number(value, math.MinInt64, hi)
 		if err == nil {
 			*field(c) = T(n)
 		}
@@ -145,13 +134,13 @@ func whole[T int | int16 | int32 | int64](lo, hi int64, field func(*Config) *T) 
 	}
 }
 
-func millis(lo int64, field func(*Config) *time.Duration) func(*Config, string) error {
-	return duration(time.Millisecond, lo, field)
+func millis(field func(*Config) *time.Duration) func(*Config, string) error {
+	return duration(time.Millisecond, field)
 }
 
-func duration(unit time.Duration, lo int64, field func(*Config) *time.Duration) func(*Config, string) error {
+func duration(unit time.Duration, field func(*Config) *time.Duration) func(*Config, string) error {
 	return func(c *Config, value string) error {
-		n, err := number(value, lo, math.MaxInt64/int64(unit))
+		n, err := number(value, math.MinInt64, math.MaxInt64/int64(unit))
 		if err == nil {
 			*field(c) = time.Duration(n) * unit
 		}
@@ -172,12 +161,9 @@ func number(value string, lo, hi int64) (int64, error) {
 	return n, nil
 }
 
-var releaseForm = regexp.MustCompile(`^[0-9]+(\.[0-9]+){1,3}(-IV[0-9]+)?$`)
-
-// release checks the form only; which releases there are is kafka's matter.
 func release(c *Config, value string) error {
-	if !releaseForm.MatchString(value) {
-		return fmt.Errorf("not a Kafka release")
+	if _, err := kafka.ParseProtocolVersion(value); err != nil {
+		return fmt.Errorf("not a Kafka release from 0.9 to 3.9")
 	}
 	c.InterBrokerProtocol = value
 	return nil

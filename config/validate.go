@@ -4,14 +4,19 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // Validate checks settings against each other, as Kafka does when it starts.
 // What only one command needs (a broker id, ZooKeeper) that command asks for.
 func (c *Config) Validate() error {
-	bad := func(key, reason, remedy string) error {
-		s := c.find(key)
-		return &ValueError{Key: key, Value: s.Value, Origin: s.Origin, Reason: reason, Remedy: remedy}
+	bad := func(key, reason, remedy string) error { return c.Lookup(key).Refuse(reason, remedy) }
+	if id := c.Lookup("broker.id").Value; kafka.IntConfig.Understood(id) != kafka.IntConfig.Understood(c.Lookup("node.id").Value) {
+		return bad("node.id", "broker.id, which means the same, is "+id, "keep one of them")
+	}
+	if c.InterBrokerListener != "" && c.Given("security.inter.broker.protocol") {
+		return bad("security.inter.broker.protocol", "inter.broker.listener.name is given too", "keep one of them")
 	}
 	if c.ReplicaFetchWait > c.ReplicaLag {
 		return bad("replica.fetch.wait.max.ms", "longer than replica.lag.time.max.ms, so that followers would leave the ISR while they wait",

@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/assembly"
-	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -38,7 +38,7 @@ A command behind -- is run with the addresses in ZKC_ZOOKEEPER,
 ZKC_BOOTSTRAP_SERVERS and ZKC_ADMIN, and with zkcontroller in its PATH. dev
 passes signals on to it and ends with its status.
 
-Kafka's keys for brokers are read from the file that --config names.`,
+Kafka's keys for brokers and controller are read from the file of --config.`,
 		Example: `  zkcontroller dev --topic orders:6:3
   zkcontroller dev --data-dir ./cluster --listen 2181 --port-base 19090
   zkcontroller dev --brokers 5 --topic orders -- zkcontroller topics list`,
@@ -58,7 +58,7 @@ Kafka's keys for brokers are read from the file that --config names.`,
 		if dash := cmd.ArgsLenAtDash(); len(args) > 0 && dash != 0 {
 			return usageError("%s: a command to run comes behind --", args[0])
 		}
-		c, log, err := loadConfig(cmd, brokerport.Known)
+		c, log, err := loadConfigFor(cmd, keys.Dev|keys.Controller)
 		if err != nil {
 			return err
 		}
@@ -194,6 +194,7 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 
 func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 	o := assembly.ClusterOptions{Server: server, ControllerID: devController, Version: d.version, LogMemory: d.config.LogMemory, Admin: d.admin, Log: d.log}
+	o.Rules = new(controllerRules(d.config, d.version))
 	if d.config.Given("zookeeper.session.timeout.ms") {
 		o.SessionTimeout = d.config.ZooKeeperSession
 	}
@@ -206,7 +207,7 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 	o.ControllerBind = net.JoinHostPort("127.0.0.1", strconv.Itoa(port(0)))
 	for id := 1; id <= d.brokers; id++ {
 		p := assembly.LocalBroker(kafka.BrokerID(id), "127.0.0.1", port(id), d.version)
-		p.Settings = brokerSettings(d.config)
+		p.Settings = sharedSettings(d.config, keys.Dev)
 		setReplicaTimes(d.config, &p.Broker)
 		if d.records {
 			p.KeepRecords()

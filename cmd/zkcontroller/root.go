@@ -1,12 +1,9 @@
 package main
 
 import (
-	"cmp"
 	"os"
 	"strings"
-	"time"
 
-	"github.com/sirupsen/logrus"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -70,45 +67,6 @@ func zookeeperFlag(f *pflag.FlagSet) {
 	keyFlag(f, "zookeeper", "zookeeper.connect", "HOST:PORT[,...][/chroot]")
 }
 
-// loadConfig reads all sources of a command, and logs the one warning about
-// unknown keys: those of the file that neither config's table has nor also tells of.
-func loadConfig(cmd *cobra.Command, also ...func(key string) bool) (*config.Config, *logrus.Logger, error) {
-	src := config.Source{Flags: map[string]config.Flag{}}
-	if len(also) > 0 {
-		src.Also = also[0]
-	}
-	// Under topics, --config is Kafka's KEY=VALUE of a topic; there only the variable names a file.
-	if f := cmd.Flags().Lookup("config"); f.Value.Type() == "string" {
-		src.File = f.Value.String()
-	}
-	src.File = cmp.Or(src.File, os.Getenv("ZKC_CONFIG"))
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if key := f.Annotations[keyAnnotation]; len(key) == 1 {
-			src.Flags[key[0]] = config.Flag{Name: f.Name, Value: f.Value.String()}
-		}
-	})
-	c, err := config.Load(src)
-	if err != nil {
-		return nil, nil, withCode(2, err)
-	}
-	log := logrus.New()
-	log.SetOutput(cmd.ErrOrStderr())
-	level, err := logrus.ParseLevel(c.LogLevel)
-	if err != nil {
-		return nil, nil, withCode(2, err)
-	}
-	log.SetLevel(level)
-	if c.LogFormat == "json" {
-		log.SetFormatter(&logrus.JSONFormatter{TimestampFormat: time.RFC3339Nano})
-	} else {
-		log.SetFormatter(&logrus.TextFormatter{FullTimestamp: true, TimestampFormat: "2006-01-02T15:04:05.000Z07:00", DisableColors: !wantsColor(isTerminal(os.Stderr))})
-	}
-	if w := c.Warning(); w != "" {
-		log.Warn(w)
-	}
-	return c, log, nil
-}
-
 // protocolVersion reads the inter-broker protocol version that was configured.
 func protocolVersion(c *config.Config) (kafka.ProtocolVersion, error) {
 	v, err := kafka.ParseProtocolVersion(c.InterBrokerProtocol)
@@ -139,36 +97,4 @@ func isTerminal(f *os.File) bool {
 	}
 	null, err := os.Stat(os.DevNull)
 	return err != nil || !os.SameFile(info, null)
-}
-
-func configCommand() *cobra.Command {
-	group := &cobra.Command{Use: "config", Short: "The configuration and where it comes from", Args: cobra.NoArgs, RunE: nothingNamed}
-	show := &cobra.Command{
-		Use: "show", Short: "Print every key, its value and, with --origin, where it was set", Args: cobra.NoArgs,
-	}
-	origin := show.Flags().Bool("origin", false, "tell flag, environment variable, file or default")
-	format := formatFlag(show)
-	zookeeperFlag(show.Flags())
-	keyFlag(show.Flags(), "broker-id", "broker.id", "the controller's id")
-	keyFlag(show.Flags(), "listener", "listeners", "NAME://HOST:PORT")
-	show.RunE = func(cmd *cobra.Command, _ []string) error {
-		c, _, err := loadConfig(cmd)
-		if err != nil {
-			return err
-		}
-		settings := c.Settings()
-		rows := make([][]string, len(settings))
-		for i, s := range settings {
-			rows[i] = []string{s.Key, s.Value}
-			if *origin {
-				rows[i] = append(rows[i], s.Origin)
-			} else {
-				settings[i].Origin = ""
-			}
-		}
-		head := []string{"KEY", "VALUE", "ORIGIN"}[:len(rows[0])]
-		return printData(cmd.OutOrStdout(), *format, settings, head, rows)
-	}
-	group.AddCommand(show)
-	return group
 }

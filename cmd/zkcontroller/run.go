@@ -12,15 +12,28 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 func runCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "run", Annotations: map[string]string{serving: "yes"}, Short: "Be a controller, or stand by to become it", Args: cobra.NoArgs,
-		Long: `Takes part in the election for /controller and controls the cluster while elected. Without --listener it is
-hidden: no broker and no client asks it anything, which is enough for brokers before 2.7-IV2. SIGINT and SIGTERM
-give the role back; the second one ends at once.`,
+		Long: `Takes part in the election for /controller and controls the cluster while
+elected. Without --listener it is hidden: no broker and no client asks it
+anything, which is enough for brokers before 2.7-IV2.
+
+SIGINT or SIGTERM gives the role back. A second signal ends it at once.`,
+		Example: `  # For brokers of 3.9, which must be able to reach the listener.
+  zkcontroller run --zookeeper 127.0.0.1:2181 --broker-id 1000 \
+    --listener PLAINTEXT://127.0.0.1:9090
+
+  # Hidden, for brokers of 2.4.
+  zkcontroller run --zookeeper 127.0.0.1:2181 --broker-id 1000 \
+    --inter-broker-protocol-version 2.4
+
+  # With Kafka's keys in a file, and with metrics.
+  zkcontroller run --config controller.properties --admin 127.0.0.1:9097`,
 	}
 	f := cmd.Flags()
 	zookeeperFlag(f)
@@ -33,7 +46,7 @@ give the role back; the second one ends at once.`,
 	keyFlag(f, "zk-batch", "zkc.zk.batch", "writes per ZooKeeper transaction; 1 is Kafka's order")
 	record := f.String("record", "", "append a record of every event to this file, one JSON object a line")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		c, log, err := loadConfig(cmd, func(key string) bool { return key == tieredStorage })
+		c, log, err := loadConfigFor(cmd, keys.Run|keys.Controller|keys.ZooKeeperClient)
 		if err != nil {
 			return err
 		}
@@ -79,18 +92,21 @@ func controllerOptions(c *config.Config, log logrus.FieldLogger) (assembly.Contr
 	if err != nil {
 		return assembly.ControllerOptions{}, err
 	}
-	tiered, _ := kafka.ParseBool(c.Others()[tieredStorage])
-	return assembly.ControllerOptions{
-		Rules: controller.Options{
-			ID: kafka.BrokerID(c.BrokerID), Version: v,
-			UncleanElection: c.UncleanElection, DeleteTopics: c.DeleteTopics,
-			AutoRebalance: c.AutoRebalance, ImbalancePercent: c.ImbalancePercent, ImbalanceCheck: c.ImbalanceCheck,
-			DefaultPartitions: c.NumPartitions, DefaultReplication: c.DefaultReplication, TieredStorage: tiered,
-			// Where brokers are addressed.
-			ControlListener: cmp.Or(c.ControlPlaneListener, c.InterBrokerListener), KafkaOrder: c.ZKBatch == 1,
-		},
-		ZooKeeper: store, Rack: c.Rack, Log: log,
-	}, nil
+	rules := controllerRules(c, v)
+	rules.ControlListener = cmp.Or(c.ControlPlaneListener, c.InterBrokerListener) // where brokers are addressed
+	rules.KafkaOrder = c.ZKBatch == 1
+	return assembly.ControllerOptions{Rules: rules, ZooKeeper: store, Rack: c.Rack, Log: log}, nil
+}
+
+// controllerRules returns what the configuration says to a controller, in whichever command it runs.
+func controllerRules(c *config.Config, v kafka.ProtocolVersion) controller.Options {
+	tiered, _ := kafka.ParseBool(c.Lookup(tieredStorage).Value)
+	return controller.Options{
+		ID: kafka.BrokerID(c.BrokerID), Version: v,
+		UncleanElection: c.UncleanElection, DeleteTopics: c.DeleteTopics,
+		AutoRebalance: c.AutoRebalance, ImbalancePercent: c.ImbalancePercent, ImbalanceCheck: c.ImbalanceCheck,
+		DefaultPartitions: c.NumPartitions, DefaultReplication: c.DefaultReplication, TieredStorage: tiered,
+	}
 }
 
 // tieredStorage is the key by which real brokers have tiered storage. Without it no

@@ -17,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -296,8 +297,8 @@ func TestBrokersKeys(t *testing.T) {
 	}
 }
 
-// TestAllKeysOfABroker: a broker of 3.9.1 told these of itself. None is fatal, what
-// is not used is reported, and what is used has no other default here.
+// TestAllKeysOfABroker: a broker of 3.9.1 told these of itself. None is fatal,
+// all are known, and what is used has no other default here.
 func TestAllKeysOfABroker(t *testing.T) {
 	c, err := config.Load(config.Source{File: "testdata/kafka-3.9.1.properties", Also: brokerport.Known})
 	if err != nil {
@@ -311,8 +312,18 @@ func TestAllKeysOfABroker(t *testing.T) {
 	if err := plans[0].Settings.Check(); err != nil {
 		t.Error(err)
 	}
-	if len(plans[0].Settings) != 254 || len(c.Unknown()) != 180 {
-		t.Errorf("%d keys, %d of them not used, want 254 and 180: a key that has got an effect is to be told in docs/broker-keys.md", len(plans[0].Settings), len(c.Unknown()))
+	if len(plans[0].Settings) != 254 {
+		t.Errorf("%d keys, want 254", len(plans[0].Settings))
+	}
+	for _, name := range c.GivenKeys() {
+		if _, ok := keys.OfKafka(name); !ok {
+			t.Errorf("%s is not in the table", name)
+		}
+	}
+	for _, check := range []func(*config.Config, keys.Parts) error{checkValues, checkHonoured} {
+		if err := check(c, keys.Everything); err != nil {
+			t.Error(err)
+		}
 	}
 	if d := cmp.Diff(brokers.DefaultTopicConfig(), plans[0].Broker.Logs.Topic); d != "" {
 		t.Error("Kafka's defaults are", d)

@@ -10,12 +10,16 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
 // storeOptions gives zkstore its part of the configuration.
 func storeOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, error) {
+	if err := checkHonoured(c, keys.ZooKeeperClient); err != nil {
+		return zkstore.Options{}, err
+	}
 	servers, chroot, err := zkstore.ParseConnect(c.ZooKeeperConnect)
 	if err != nil {
 		return zkstore.Options{}, withCode(2, err)

@@ -228,7 +228,11 @@ func (b *Brokers) Run(ctx context.Context) error {
 		}
 	})
 	defer stop()
+	var minding sync.WaitGroup
+	minding.Go(func() { b.mindController(ctx, life) })
 	err := b.host.Run(life)
+	end()
+	minding.Wait()
 	var taken *brokers.ConflictError
 	var address *brokers.EndpointTakenError
 	if errors.As(err, &taken) || errors.As(err, &address) {

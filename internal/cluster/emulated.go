@@ -141,7 +141,7 @@ func (e *emulated) serve() error {
 	if e.plan.Broker.Logs == nil {
 		return nil
 	}
-	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.plan.shown(), Store: e, TopicID: RandomTopicID, ToController: e.link, Dialer: e.net.Dial,
+	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link, Dialer: e.net.Dial,
 		ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
 	if err != nil {
 		return misconfigured(err)

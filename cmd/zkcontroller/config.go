@@ -1,0 +1,126 @@
+package main
+
+import (
+	"cmp"
+	"os"
+	"time"
+
+	"github.com/sirupsen/logrus"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/keys"
+)
+
+// loadConfig is loadConfigFor a command that is neither broker nor controller.
+func loadConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
+	return loadConfigFor(cmd, keys.Tools)
+}
+
+// loadConfigFor reads the configuration of a command made of the given parts. It refuses
+// the keys that they must not ignore, and warns once about those that they do ignore.
+func loadConfigFor(cmd *cobra.Command, parts keys.Parts) (*config.Config, *logrus.Logger, error) {
+	c, log, err := readConfig(cmd)
+	if err != nil {
+		return nil, nil, err
+	}
+	if parts&keys.Brokers != 0 || parts&keys.Run != 0 && len(c.Listeners) > 0 {
+		parts |= keys.Port
+	}
+	if err := cmp.Or(checkValues(c, parts), checkHonoured(c, parts)); err != nil {
+		return nil, nil, err
+	}
+	warnOfIgnored(cmd, log, ignoredKeys(c, parts))
+	return c, log, nil
+}
+
+func warnOfIgnored(cmd *cobra.Command, log logrus.FieldLogger, names []string) {
+	if file := configFile(cmd); file != "" {
+		log = log.WithField("config", file)
+	}
+	if len(names) > 0 {
+		log.Warn(keys.Warning(names))
+	}
+}
+
+// configFile returns the path of the command's configuration, or "".
+func configFile(cmd *cobra.Command) string {
+	// Under topics, --config is Kafka's KEY=VALUE of a topic; there only the variable names a file.
+	if f := cmd.Flags().Lookup("config"); f.Value.Type() == "string" && f.Value.String() != "" {
+		return f.Value.String()
+	}
+	return os.Getenv("ZKC_CONFIG")
+}
+
+// readConfig reads all sources of a command, and returns the logger that they describe.
+func readConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
+	src := config.Source{File: configFile(cmd), Flags: map[string]config.Flag{}}
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if key := f.Annotations[keyAnnotation]; len(key) == 1 {
+			src.Flags[key[0]] = config.Flag{Name: f.Name, Value: f.Value.String()}
+		}
+	})
+	c, err := config.Load(src)
+	if err != nil {
+		return nil, nil, withCode(2, err)
+	}
+	log := logrus.New()
+	log.SetOutput(cmd.ErrOrStderr())
+	level, err := logrus.ParseLevel(c.LogLevel)
+	if err != nil {
+		return nil, nil, withCode(2, err)
+	}
+	log.SetLevel(level)
+	if c.LogFormat == "json" {
+		log.SetFormatter(&logrus.JSONFormatter{TimestampFormat: time.RFC3339Nano})
+	} else {
+		log.SetFormatter(&logrus.TextFormatter{FullTimestamp: true, TimestampFormat: "2006-01-02T15:04:05.000Z07:00", DisableColors: !wantsColor(isTerminal(os.Stderr))})
+	}
+	return c, log, nil
+}
+
+func configCommand() *cobra.Command {
+	const example = `  zkcontroller config show --config server.properties --origin
+  ZKC_BROKER_RACK=east zkcontroller config show -o json`
+	group := &cobra.Command{Use: "config", Short: "The configuration and where it comes from", Args: cobra.NoArgs, Example: example, RunE: nothingNamed}
+	show := &cobra.Command{
+		Use: "show", Short: "Print the keys, their values and where they were set", Args: cobra.NoArgs,
+		Long: `Prints every key that some command acts on. Flags win over ZKC_* variables,
+those over the file, the file over Kafka's defaults. Warnings name the keys
+that no command acts on, and what would keep a broker from starting.`,
+		Example: example,
+	}
+	origin := show.Flags().Bool("origin", false, "tell flag, environment variable, file or default")
+	format := formatFlag(show)
+	zookeeperFlag(show.Flags())
+	keyFlag(show.Flags(), "broker-id", "broker.id", "the controller's id")
+	keyFlag(show.Flags(), "listener", "listeners", "NAME://HOST:PORT")
+	show.RunE = func(cmd *cobra.Command, _ []string) error {
+		c, log, err := readConfig(cmd)
+		if err != nil {
+			return err
+		}
+		if err := checkValues(c, keys.Everything); err != nil {
+			return err
+		}
+		warnOfIgnored(cmd, log, ignoredKeys(c, keys.Everything))
+		if err := checkHonoured(c, keys.OneBroker|keys.Port|keys.ZooKeeperClient); err != nil && configFile(cmd) != "" {
+			log.WithError(err).Warn("a broker would not start with this configuration")
+		}
+		settings := c.Settings()
+		rows := make([][]string, len(settings))
+		for i, s := range settings {
+			rows[i] = []string{s.Key, s.Value}
+			if *origin {
+				rows[i] = append(rows[i], s.Origin)
+			} else {
+				settings[i].Origin = ""
+			}
+		}
+		head := []string{"KEY", "VALUE", "ORIGIN"}[:len(rows[0])]
+		return printData(cmd.OutOrStdout(), *format, settings, head, rows)
+	}
+	group.AddCommand(show)
+	return group
+}

@@ -1,0 +1,168 @@
+package main
+
+import (
+	"cmp"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// checkValues refuses the illegal values among the keys that the parts act on.
+func checkValues(c *config.Config, parts keys.Parts) error {
+	for _, name := range c.GivenKeys() {
+		k, _ := keys.Find(name)
+		if k.By&parts == 0 {
+			continue
+		}
+		s := c.Lookup(name)
+		if strings.Contains(s.Value, "${") && c.Given("config.providers") {
+			return s.Refuse("config.providers cannot be loaded, so this would be taken literally", "give the value itself, or set "+k.Variables()[0])
+		}
+		if why := k.Check(s.Value); why != "" {
+			return s.Refuse(why, "correct it, or remove it to get the default")
+		}
+	}
+	return nil
+}
+
+// checkHonoured refuses what decides where data are or who may come in, if the parts would ignore it.
+func checkHonoured(c *config.Config, parts keys.Parts) error {
+	for _, name := range c.GivenKeys() {
+		s := c.Lookup(name)
+		if r, refused := keys.Refused(name, s.Value, parts); refused {
+			return s.Refuse(r.Reason, r.Remedy)
+		}
+	}
+	for _, l := range c.Listeners {
+		if parts&keys.Brokers != 0 && l.Protocol != kafka.Plaintext.String() {
+			return c.Lookup("listeners").Refuse("emulated brokers serve PLAINTEXT only, not "+l.Protocol, "remove the listener "+l.Name)
+		}
+	}
+	switch {
+	case parts&keys.OneBroker != 0:
+		return cmp.Or(checkBrokerID(c), checkBrokerListeners(c), checkRetention(c))
+	case parts&keys.Brokers != 0:
+		return checkRetention(c)
+	case parts&keys.Run != 0:
+		return checkControllerListeners(c)
+	}
+	return nil
+}
+
+// checkBrokerID keeps given ids apart from generated ones. The id of run is never
+// registered as a broker's, and may be any.
+func checkBrokerID(c *config.Config) error {
+	generate, _ := kafka.ParseBool(c.Lookup("broker.id.generation.enable").Value)
+	switch id := c.Lookup("broker.id"); {
+	case generate && c.BrokerID > reservedIDs(c):
+		return id.Refuse("ids above reserved.broker.max.id are generated for other brokers",
+			"give a smaller id, raise reserved.broker.max.id, or set broker.id.generation.enable=false")
+	case !generate && c.BrokerID < 0:
+		return id.Refuse("no id is generated with broker.id.generation.enable=false", "give an id from 0 on")
+	}
+	return nil
+}
+
+// reservedIDs returns reserved.broker.max.id, which checkValues has accepted.
+func reservedIDs(c *config.Config) int32 {
+	n, _ := strconv.ParseInt(c.Lookup("reserved.broker.max.id").Value, 10, 32)
+	return int32(n)
+}
+
+// checkBrokerListeners makes sure that other brokers and the controller can reach a broker.
+func checkBrokerListeners(c *config.Config) error {
+	plaintext := kafka.Plaintext.String()
+	var names []string
+	for _, l := range c.AdvertisedListeners {
+		names = append(names, l.Name)
+	}
+	if names == nil {
+		names = []string{plaintext}
+	}
+	between, remedy := cmp.Or(c.InterBrokerListener, plaintext), "give one of "+strings.Join(names, ", ")
+	control, kraft, host := c.Lookup("control.plane.listener.name"), c.Lookup("controller.listener.names"), c.Lookup("host.name")
+	switch {
+	case !slices.Contains(names, between):
+		return c.Lookup("inter.broker.listener.name").Refuse("brokers would use the listener "+between+", which is not advertised", remedy)
+	case c.ControlPlaneListener == between:
+		return control.Refuse("brokers use this listener among themselves", "give another one, or leave it out")
+	case c.ControlPlaneListener != "" && !slices.Contains(names, c.ControlPlaneListener):
+		return control.Refuse("no such listener is advertised", remedy)
+	case kraft.Value != "":
+		return kraft.Refuse("only KRaft has such listeners", "remove the key")
+	case host.Value != "" && !c.Given("listeners"):
+		return host.Refuse("this old key is not read, so the broker would listen on all interfaces", "give listeners=PLAINTEXT://HOST:PORT")
+	}
+	return nil
+}
+
+// checkRetention refuses a retention of zero for all topics, as Kafka does.
+func checkRetention(c *config.Config) error {
+	for _, key := range []string{"log.retention.ms", "log.retention.minutes", "log.retention.hours"} {
+		if s := c.Lookup(key); kafka.LongConfig.Understood(s.Value) == "0" {
+			return s.Refuse("all records would be deleted at once", "give -1 for no limit, or at least 1")
+		} else if c.Given(key) {
+			break // it hides the larger units
+		}
+	}
+	return nil
+}
+
+// checkControllerListeners keeps run from opening a port unasked, and from sending in
+// plain text what the configuration wants protected.
+func checkControllerListeners(c *config.Config) error {
+	if len(c.AdvertisedListeners) > 0 && !c.Given("listeners") {
+		return c.Lookup("advertised.listeners").Refuse("nothing listens there", "give listeners too")
+	}
+	for _, key := range []string{"control.plane.listener.name", "inter.broker.listener.name", "security.inter.broker.protocol"} {
+		s := c.Lookup(key)
+		if s.Value == "" {
+			continue
+		}
+		protocol := strings.ToUpper(s.Value)
+		if strings.HasSuffix(key, ".listener.name") {
+			protocol = c.ListenerProtocols[protocol]
+		}
+		if protocol == "" || protocol == kafka.Plaintext.String() {
+			break
+		}
+		return s.Refuse("the controller cannot reach brokers by "+protocol, "give control.plane.listener.name a PLAINTEXT listener of the brokers")
+	}
+	return nil
+}
+
+// ignoredKeys returns the given keys and variables that have no effect on the parts.
+func ignoredKeys(c *config.Config, parts keys.Parts) []string {
+	names := slices.DeleteFunc(c.GivenKeys(), func(name string) bool {
+		s := c.Lookup(name)
+		// ZKC_ZOOKEEPER is exported for the tools, also in the shell that starts dev.
+		return !keys.Ignored(name, s.Value, parts) || s.Origin == "environment ZKC_ZOOKEEPER"
+	})
+	return append(names, unknownVariables()...)
+}
+
+// unknownVariables returns the ZKC_ variables that are set and that nothing reads.
+func unknownVariables() []string {
+	known := map[string]bool{"ZKC_CONFIG": true, devAdminVariable: true}
+	for k := range keys.All() {
+		for _, name := range k.Variables() {
+			known[name] = true
+		}
+	}
+	ofScripts := []string{"ZKC_JARS", "ZKC_PORT_", "ZKC_JUDGE_", "ZKC_TEST_"}
+	var names []string
+	for _, entry := range os.Environ() {
+		name, value, _ := strings.Cut(entry, "=")
+		if strings.HasPrefix(name, "ZKC_") && value != "" && !known[name] &&
+			!slices.ContainsFunc(ofScripts, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}

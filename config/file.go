@@ -1,0 +1,145 @@
+package config
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"unicode/utf16"
+
+	"github.com/magiconair/properties"
+	"go.yaml.in/yaml/v3"
+)
+
+// readFile returns the file's keys and values as they are written.
+func readFile(path string) (map[string]string, error) {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, fmt.Errorf("read the configuration: %w; give --config a readable YAML file or server.properties", err)
+	}
+	data, encoding := decodeMarked(data)
+	extension, start := strings.ToLower(filepath.Ext(path)), string(bytes.TrimSpace(data))
+	switch {
+	case extension == ".toml", strings.HasPrefix(start, "<"), bytes.ContainsRune(data, 0):
+		// Almost any bytes are a legal properties file, whose keys would all be ignored.
+		return nil, fmt.Errorf("%s is not a server.properties, YAML or JSON file; write it as lines of KEY=VALUE", path)
+	case extension == ".yaml", extension == ".yml", extension == ".json", strings.HasPrefix(start, "{"), strings.HasPrefix(start, "---"):
+		values, err := readYAML(data)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		return values, nil
+	}
+	// Java expands nothing in these files. It continues a line after a backslash
+	// and CRLF, which the library does only for LF.
+	loader := properties.Loader{Encoding: encoding, DisableExpansion: true}
+	p, err := loader.LoadBytes(bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")))
+	if err != nil {
+		return nil, fmt.Errorf("%s is no server.properties: %w; correct the line named", path, err)
+	}
+	return p.Map(), nil
+}
+
+// decodeMarked converts text that has a byte order mark to UTF-8 without one. Other
+// text is unchanged: as a properties file it is Latin-1, as Kafka reads it.
+func decodeMarked(data []byte) ([]byte, properties.Encoding) {
+	if rest, ok := bytes.CutPrefix(data, []byte("\uFEFF")); ok {
+		return rest, properties.UTF8
+	}
+	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
+		if len(data) < 2 || order.Uint16(data) != 0xFEFF {
+			continue
+		}
+		var units []uint16
+		for rest := data[2:]; len(rest) >= 2; rest = rest[2:] {
+			units = append(units, order.Uint16(rest))
+		}
+		return []byte(string(utf16.Decode(units))), properties.UTF8
+	}
+	return data, properties.ISO_8859_1
+}
+
+// quotedValue matches the places where the YAML library quotes a value, which may be a password.
+var quotedValue = regexp.MustCompile("(?s)`.*`|(anchor |map key: ).*")
+
+func notYAML(err error) error {
+	return fmt.Errorf("not YAML or JSON: %s; write KEY: VALUE, with special characters in quotes", quotedValue.ReplaceAllString(err.Error(), "${1}"+hidden))
+}
+
+func readYAML(data []byte) (map[string]string, error) {
+	values := map[string]string{}
+	for decoder := yaml.NewDecoder(bytes.NewReader(data)); ; {
+		var document yaml.Node
+		err := decoder.Decode(&document)
+		if errors.Is(err, io.EOF) {
+			return values, nil
+		}
+		if err == nil {
+			// A full decoding refuses aliases that contain themselves, which flatten would follow for ever.
+			err = document.Decode(new(map[string]any))
+		}
+		if err != nil {
+			return nil, notYAML(err)
+		}
+		if err := flatten(values, "", &document); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// flatten joins nested names with dots, so that broker: {id: 1} and "broker.id": 1 say the same.
+func flatten(out map[string]string, prefix string, mapping *yaml.Node) error {
+	var entries map[string]yaml.Node
+	if err := mapping.Decode(&entries); err != nil {
+		return notYAML(err)
+	}
+	for name, entry := range entries {
+		key, node := prefix+name, resolved(&entry)
+		if node.Kind == yaml.MappingNode {
+			if err := flatten(out, key+".", node); err != nil {
+				return err
+			}
+			continue
+		}
+		if _, twice := out[key]; twice {
+			return fmt.Errorf("line %d: %s is given twice; keep one", entry.Line, key)
+		}
+		text, ok := textOf(node)
+		if !ok {
+			return fmt.Errorf("line %d: %s has a list or a map inside a list; give plain values", entry.Line, key)
+		}
+		out[key] = text
+	}
+	return nil
+}
+
+// textOf returns a scalar as written, since 2.10 and 0012 are not numbers to
+// Kafka, and a list of scalars with commas between.
+func textOf(node *yaml.Node) (string, bool) {
+	items := []*yaml.Node{node}
+	if node.Kind == yaml.SequenceNode {
+		items = node.Content
+	}
+	var texts []string
+	for _, item := range items {
+		if item = resolved(item); item.Kind != yaml.ScalarNode {
+			return "", false
+		}
+		if item.ShortTag() != "!!null" {
+			texts = append(texts, item.Value)
+		}
+	}
+	return strings.Join(texts, ","), true
+}
+
+func resolved(node *yaml.Node) *yaml.Node {
+	if node.Kind == yaml.AliasNode {
+		return node.Alias
+	}
+	return node
+}

@@ -1,0 +1,80 @@
+package config
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/keys"
+)
+
+const (
+	byDefault = "default"  // the origin of what nobody set
+	hidden    = "(hidden)" // in place of a secret
+)
+
+// Refuse returns a *ValueError about the setting. It does not contain a secret value.
+func (s Setting) Refuse(reason, remedy string) error {
+	if k, _ := keys.Find(s.Key); k.Secret() {
+		s.Value = hidden
+	}
+	return &ValueError{Key: s.Key, Value: s.Value, Origin: s.Origin, Reason: reason, Remedy: remedy}
+}
+
+// Lookup returns a key's value and origin. Unlike Settings it does not hide secrets.
+func (c *Config) Lookup(key string) Setting {
+	if s, ok := c.settings[key]; ok {
+		return s
+	}
+	return Setting{Key: key, Origin: byDefault}
+}
+
+// Settings returns every key that some command acts on, first those that have a
+// field. The password of zkc.zk.digest, the only secret among them, is hidden.
+func (c *Config) Settings() []Setting {
+	var out []Setting
+	for _, r := range table {
+		s := c.Lookup(r.key)
+		if user, _, ok := strings.Cut(s.Value, ":"); ok && s.Key == digestKey {
+			s.Value = user + ":" + hidden
+		}
+		out = append(out, s)
+	}
+	for k := range keys.All() {
+		if k.By != 0 && !hasField(k.Name) {
+			out = append(out, c.Lookup(k.Name))
+		}
+	}
+	return out
+}
+
+// Given reports whether a key was set by anything but its default.
+func (c *Config) Given(key string) bool { return c.Lookup(key).Origin != byDefault }
+
+// GivenKeys returns all keys that were set, known or not, sorted.
+func (c *Config) GivenKeys() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.settings)), func(key string) bool { return !c.Given(key) })
+}
+
+// Others returns the given keys that have no field, case kept, with their values
+// as text: Kafka's brokers have many more, see Source.Also.
+func (c *Config) Others() map[string]string {
+	others := map[string]string{}
+	for key, s := range c.settings {
+		if c.Given(key) && !hasField(key) {
+			others[key] = s.Value
+		}
+	}
+	return others
+}
+
+// Unknown returns the file's keys that have no field and that Source.Also does not know, sorted, case kept.
+func (c *Config) Unknown() []string { return slices.Clone(c.unknown) }
+
+// Warning returns one line to log about Unknown, or "".
+func (c *Config) Warning() string {
+	if len(c.unknown) == 0 {
+		return ""
+	}
+	return c.file + ": " + keys.Warning(c.unknown)
+}
