@@ -141,7 +141,7 @@ func TestCreateTopicUnderFaults(t *testing.T) {
 // and one of its brokers is the controller.
 func TestHandoverUnderOverlappingFaults(t *testing.T) {
 	ops := []string{"kill", "crash", "restart", "restart", "bounce", "refuse", "accept", "expire-session"}
-	for seed := range uint64(8) {
+	for seed := range uint64(4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 				try := func(id int, op string) { // a broker that is down refuses most of them

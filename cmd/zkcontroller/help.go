@@ -3,10 +3,12 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // helpWidth is the number of columns that help pages fit into.
@@ -40,12 +42,29 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	}
 	section("Examples", cmd.Example)
 	section("Available Commands", commands)
-	section("Flags", cmd.LocalFlags().FlagUsagesWrapped(helpWidth))
-	section("Global Flags", cmd.InheritedFlags().FlagUsagesWrapped(helpWidth))
+	section("Flags", flagUsages(cmd.LocalFlags()))
+	section("Global Flags", flagUsages(cmd.InheritedFlags()))
 	if commands != "" {
 		fmt.Fprintf(&page, "\nUse \"%s [command] --help\" for more about a command.\n", cmd.CommandPath())
 	}
 	fmt.Fprint(cmd.OutOrStdout(), page.String())
+}
+
+// flagUsages lists flags with their texts in a fixed column. pflag would put that
+// column behind the longest name, which leaves too little room.
+func flagUsages(flags *pflag.FlagSet) string {
+	const column = 28
+	var list strings.Builder
+	for line := range strings.Lines(flags.FlagUsages()) {
+		head := regexp.MustCompile(`^ +(-\w, )?--\S+( \S+)*`).FindString(line)
+		text := strings.TrimSpace(line[len(head):])
+		if len(head)+2 > column {
+			list.WriteString(head + "\n")
+			head = ""
+		}
+		list.WriteString(wrapAfter(fmt.Sprintf("%-*s", column, head), text))
+	}
+	return list.String()
 }
 
 // wrapAfter returns head and text as lines of at most helpWidth columns, the later

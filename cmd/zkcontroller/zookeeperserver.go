@@ -28,6 +28,8 @@ const (
 func zookeeperCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "zookeeper [ZOO.CFG]", Annotations: map[string]string{serving: "yes"}, Short: "Be a ZooKeeper server", Args: cobra.MaximumNArgs(1),
+		Example: `  zkcontroller zookeeper --listen 2181 --data-dir ./zookeeper
+  zkcontroller zookeeper conf/zoo.cfg`,
 		Long: `Serves ZooKeeper's protocol as one Apache ZooKeeper 3.9 standalone server
 does: with the settings of a zoo.cfg, or with --listen. What the file leaves out
 is taken from SERVER_JVMFLAGS and JVMFLAGS (-Dzookeeper.KEY=VALUE). Without a
