@@ -180,14 +180,8 @@ func (c *Controller) topicConfigChanged(ctx context.Context, topic string) error
 	if n.Code != zkpaths.OK {
 		return c.denied(path, n)
 	}
-	config, err := zkpaths.DecodeConfig(path, n.Data)
-	if err != nil {
-		c.report(err)
-		return nil
-	}
-	c.repaired(path)
-	if allowed, _ := kafka.ParseBool(config[uncleanKey]); !allowed {
-		return nil
+	if allowed, err := c.uncleanAllowed(path, n); !allowed {
+		return err
 	}
 	c.repeats.Log(c.log.WithField("topic", topic), logrus.InfoLevel, "unclean leader elections are allowed for the topic now")
 	c.queue.Put(events.TopicUncleanElectionEnabled{Topic: topic})

@@ -48,6 +48,7 @@ type Controller struct {
 	watches     topicWatches
 	configs     configWatch
 	stopTimer   func()
+	stopFence   func() // cancels the fenceTimeout, if one is pending
 	rec         *recorder
 	stats       counters
 	office      office
@@ -325,7 +326,11 @@ func (c *Controller) clear() {
 	c.again = map[events.Event]func(){}
 	c.dirty, c.open, c.undeletable = dirtyTopics{}, unconfirmed{}, undeletable{}
 	c.watches = topicWatches{}
-	c.configs = configWatch{}
+	c.configs, c.features = configWatch{}, nil
+	if c.stopFence != nil {
+		c.stopFence()
+		c.stopFence = nil
+	}
 	if c.stopTimer != nil {
 		c.stopTimer()
 		c.stopTimer = nil

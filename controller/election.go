@@ -28,7 +28,6 @@ type office struct {
 	notUntil time.Time // no candidacy before
 	given    int       // how often the role was given up since the last failover that went well
 	why      string    // what was told about that
-	fenced   bool      // a fenceTimeout will come
 
 	holder     int64 // the czxid of the /controller that was told to be somebody else's
 	afterKRaft bool  // the last such was a KRaft controller's
@@ -271,10 +270,14 @@ func (c *Controller) lookUpClaim(ctx context.Context, epoch int32) (int32, int32
 	if err != nil {
 		return 0, 0, err
 	}
-	if node.Code != zkpaths.OK || at.Code != zkpaths.OK || !bytes.Equal(node.Data, c.office.claim) {
+	if node.Code == zkpaths.NoNode { // we lost to a write by hand, not to a candidate, so no watch will fire
+		c.after(pauseAfterGivingUp, events.Reelect{})
+	}
+	if node.Code != zkpaths.OK || !bytes.Equal(node.Data, c.office.claim) {
 		return 0, 0, zkpaths.ErrControllerMoved
 	}
-	if value, err := zkpaths.DecodeEpoch(at.Data); err != nil || value != epoch {
+	if value, err := zkpaths.DecodeEpoch(at.Data); at.Code != zkpaths.OK || err != nil || value != epoch {
+		c.handBack(ctx) // the node is ours, but the epoch is not
 		return 0, 0, zkpaths.ErrControllerMoved
 	}
 	return epoch, at.Stat.Version, nil
@@ -397,9 +400,20 @@ func (c *Controller) giveUp(ctx context.Context) {
 // decision D11). The epoch's version is read first and fences the delete: it may
 // not be the one we were elected with, but whoever is elected in between changes it.
 func (c *Controller) handBack(ctx context.Context) {
+	for range maxRetries {
+		if fenced := c.tryHandBack(ctx); !fenced {
+			return
+		}
+	}
+	c.log.WithError(errOutwritten).Warn("could not give /controller back; it goes with the session")
+}
+
+// tryHandBack reports whether the epoch changed meanwhile. If that was no election,
+// /controller is still ours and keeps every candidate out.
+func (c *Controller) tryHandBack(ctx context.Context) (fenced bool) {
 	nodes, err := c.read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.ControllerEpoch}, {Op: zkpaths.GetData, Path: zkpaths.Controller}})
 	if err != nil || nodes[1].Code != zkpaths.OK || !bytes.Equal(nodes[1].Data, c.office.claim) {
-		return
+		return false
 	}
 	fence := zkpaths.Unfenced
 	if nodes[0].Code == zkpaths.OK {
@@ -408,6 +422,8 @@ func (c *Controller) handBack(ctx context.Context) {
 	w := []zkpaths.Write{{Op: zkpaths.Delete, Path: zkpaths.Controller, Version: nodes[1].Stat.Version}}
 	out, err := c.store.Write(ctx, fence, w)
 	switch {
+	case errors.Is(err, zkpaths.ErrControllerMoved), errors.Is(err, zkpaths.ErrFenceLost):
+		return true
 	case err != nil:
 		c.log.WithError(err).Warn("could not give /controller back; it goes with the session")
 	case out[0].OK():
@@ -415,6 +431,7 @@ func (c *Controller) handBack(ctx context.Context) {
 	case out[0].Code != zkpaths.NoNode:
 		c.log.WithError(out[0].Error(zkpaths.Controller)).Warn("could not give /controller back; it goes with the session")
 	}
+	return false
 }
 
 // onShutdown leaves cleanly: what was put off is written, then nothing more is, then the role is free.
@@ -444,18 +461,17 @@ func (fenceTimeout) Name() string      { return "FenceTimeout" }
 // suspectFence: our writes are fenced although /controller names us. Somebody
 // wrote /controller_epoch by hand, or is about to be elected.
 func (c *Controller) suspectFence() {
-	if c.office.fenced {
+	if c.stopFence != nil {
 		return
 	}
-	c.office.fenced = true
 	c.log.WithField("path", zkpaths.ControllerEpoch).WithField("remedy", "delete /controller to have an election at once").
 		Error("somebody else wrote /controller_epoch, which fences our writes; if nobody is elected, the role is given up")
-	c.timers.After(fencePatience, fenceTimeout{})
+	c.stopFence = c.timers.After(fencePatience, fenceTimeout{})
 }
 
 // onFenceTimeout gives the role up if the fence is still not ours.
 func (c *Controller) onFenceTimeout(ctx context.Context) error {
-	c.office.fenced = false
+	c.stopFence = nil
 	n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.ControllerEpoch, false)
 	if err != nil {
 		return err

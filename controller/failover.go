@@ -40,6 +40,10 @@ func (c *Controller) failover(ctx context.Context) error {
 	if err := c.loadBrokerConfigs(ctx); err != nil {
 		return err
 	}
+	// Before any election: a change that an election does not see must cause another.
+	if err := c.without(events.ConfigChange{}, c.startConfigWatch(ctx)); err != nil {
+		return err
+	}
 	if err := c.load(ctx); err != nil {
 		return err
 	}
@@ -69,7 +73,7 @@ func (c *Controller) failover(ctx context.Context) error {
 	if c.opts.AutoRebalance {
 		c.after(firstBalance, events.AutoPreferredElection{})
 	}
-	return c.without(events.ConfigChange{}, c.startConfigWatch(ctx))
+	return nil
 }
 
 // armAdminWatches waits for the two admin znodes that tools create.

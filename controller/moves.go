@@ -172,6 +172,10 @@ func (c *Controller) announce(done []statemachine.PartitionChange) {
 // UpdateMetadata for all (spec/controller.md §6.2).
 func (c *Controller) tellLeadership(p *statemachine.Partition, l kafka.Leadership, to []kafka.BrokerID, isNew bool) {
 	entry := c.state.LeaderAndISREntry(p, l, isNew)
+	if c.state.DeletionStarted(p.TopicPartition.Topic) {
+		// A broker would create the replica again, and nobody would delete it a second time.
+		to = kafka.Without(to, slices.Concat(p.ReplicasIn(statemachine.ReplicaDeletionStarted), p.ReplicasIn(statemachine.ReplicaDeletionSuccessful)))
+	}
 	c.batch.LeaderAndISR(to, entry)
 	meta := entry
 	if !p.HasLeadership || c.state.Queued(p.TopicPartition.Topic) {
@@ -220,7 +224,7 @@ func (c *Controller) send() {
 	for _, a := range c.batch.Flush(control.Sender{ID: c.opts.ID, Epoch: c.state.Epoch, Self: c.opts.Self,
 		Brokers: c.state.Brokers(), Listener: c.opts.ControlListener}) {
 		c.rec.request(a)
-		c.open.sent(a, c.state.Queued)
+		c.open.sent(a, c.state.DeletionStarted)
 		c.ch.Send(a.To, a.Request)
 	}
 }

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -269,7 +270,23 @@ func (c *Controller) writeISRs(ctx context.Context, changes []isrChange, answers
 				"an ISR change could not be written")
 		}
 	}
-	return written, c.cacheStates(ctx, stale)
+	if err := c.cacheStates(ctx, stale); err != nil {
+		return written, err
+	}
+	// A write that was repeated because its answer was lost conflicts with itself. A
+	// refusal would leave the leader with an old version, and a move unfinished.
+	for i, ch := range changes {
+		if out[i].Code == zkpaths.BadVersion && ch.stored() {
+			answers[ch.req][ch.row] = events.AlterPartitionResult{LeaderAndISR: ch.LeaderAndISR}
+			written = append(written, ch.Partition)
+		}
+	}
+	return written, nil
+}
+
+// stored reports whether the partition's state is exactly what writing the change makes it.
+func (ch isrChange) stored() bool {
+	return ch.ZKVersion == ch.next.ZKVersion+1 && bytes.Equal(zkpaths.EncodePartitionState(ch.Leadership), zkpaths.EncodePartitionState(ch.next))
 }
 
 // onISRChangeNotification reads the announcements of leaders that write their

@@ -54,13 +54,13 @@ func (confirmTimeout) Kind() events.Kind { return events.TopicDeletionKind }
 func (confirmTimeout) Name() string      { return "ConfirmTimeout" }
 
 // sent notes which replicas of living topics a broker is told to delete.
-func (u *unconfirmed) sent(a control.Addressed, queued func(string) bool) {
+func (u *unconfirmed) sent(a control.Addressed, deleting func(string) bool) {
 	r, ok := a.Request.(*control.StopReplicaRequest)
 	if !ok {
 		return
 	}
 	for _, s := range r.Partitions {
-		if !s.Delete || queued(s.Topic) {
+		if !s.Delete || deleting(s.Topic) {
 			continue
 		}
 		if u.deletes == nil {
