@@ -27,8 +27,10 @@ type Candidate struct {
 	// Paused stops it from handling events; notices still queue up.
 	Paused bool
 
-	world *World
-	ctrl  *controller.Controller
+	world      *World
+	ctrl       *controller.Controller
+	handling   events.Event // the last event it began
+	configNews bool         // a change of a configuration waits in its queue
 }
 
 // Link is the ordered queue of requests to one broker.
@@ -58,6 +60,10 @@ func (c *Candidate) Step() bool {
 func (c *Candidate) handle(batch []events.Event) {
 	for _, ev := range batch {
 		c.world.note(Handled{c.ID, ev})
+	}
+	c.handling = batch[0]
+	if _, ok := c.handling.(events.ConfigChange); ok || !c.Active() {
+		c.configNews = false
 	}
 	was := c.Active()
 	c.ctrl.HandleTogether(context.Background(), batch)
@@ -111,6 +117,7 @@ func (t timers) After(d time.Duration, ev events.Event) (stop func()) {
 // Advance moves virtual time on and queues the events of the timers that
 // came due on the way, in order.
 func (w *World) Advance(d time.Duration) {
+	w.check.timePassed()
 	end := w.ZK.Now + d
 	for {
 		w.timers = slices.DeleteFunc(w.timers, func(t *timer) bool { return t.done })
@@ -190,5 +197,6 @@ func (c *Candidate) onNotice(n zkpaths.Notice) {
 	if _, gone := ev.(events.Reelect); gone && c.world.ElectByHand {
 		ev = events.Expire{} // resigns, and no more
 	}
+	c.configNews = c.configNews || n.Path == zkpaths.ConfigChanges
 	c.Put(ev)
 }

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -23,11 +23,14 @@ type checker struct {
 	seen   int // notes looked at
 	topics map[string]map[int32]kafka.ReplicaAssignment
 	// leaders has who led in which epoch, while the topic lives (I-04)
-	leaders map[kafka.TopicPartition]map[int32]kafka.BrokerID
+	leaders  map[kafka.TopicPartition]map[int32]kafka.BrokerID
+	replicas map[kafka.TopicPartition]map[kafka.BrokerID]*replicaHistory
+	owner    int64 // the session that created /controller
 }
 
 func newChecker(w *World) *checker {
-	return &checker{w: w, topics: map[string]map[int32]kafka.ReplicaAssignment{}, states: map[kafka.TopicPartition]kafka.Leadership{}, leaders: map[kafka.TopicPartition]map[int32]kafka.BrokerID{}}
+	return &checker{w: w, replicas: map[kafka.TopicPartition]map[kafka.BrokerID]*replicaHistory{},
+		topics: map[string]map[int32]kafka.ReplicaAssignment{}, states: map[kafka.TopicPartition]kafka.Leadership{}, leaders: map[kafka.TopicPartition]map[int32]kafka.BrokerID{}}
 }
 
 func (c *checker) fail(format string, args ...any) {
@@ -47,6 +50,9 @@ func (c *checker) wrote(session int64, op zkserver.Op, res zkserver.OpResult) {
 		c.state(by, tp, op, res)
 		return
 	}
+	if op.Path == zkpaths.Controller {
+		c.role(by, session, op)
+	}
 	if op.Path == zkpaths.ControllerEpoch && op.Kind == zkserver.OpSet && by != nil {
 		c.epochRises(op.Data)
 	}
@@ -62,6 +68,16 @@ func (c *checker) candidate(session int64) *Candidate {
 		}
 	}
 	return nil
+}
+
+// role refuses that a candidate takes /controller away from another session.
+func (c *checker) role(by *Candidate, session int64, op zkserver.Op) {
+	switch {
+	case op.Kind == zkserver.OpCreate:
+		c.owner = session
+	case by != nil && session != c.owner:
+		c.fail("I-02: candidate %d deleted or changed a /controller that its session does not own", by.ID)
+	}
 }
 
 // I-01: the epoch never falls, and each election raises it.
@@ -84,6 +100,13 @@ func (c *checker) state(by *Candidate, tp kafka.TopicPartition, op zkserver.Op, 
 		return
 	}
 	now, err := zkpaths.DecodePartitionState(tp, op.Data, res.Stat.Version)
+	if was, known := c.states[tp]; known {
+		if by == nil || now.Leader == was.Leader { // a leader's word, or an operator's
+			c.caughtUp(tp, kafka.Without(now.ISR, was.ISR))
+		}
+	} else {
+		c.caughtUp(tp, ids(c.replicas[tp])) // there are no records yet
+	}
 	if by == nil {
 		if err == nil {
 			c.states[tp] = now
@@ -106,14 +129,14 @@ func (c *checker) state(by *Candidate, tp kafka.TopicPartition, op zkserver.Op, 
 		c.fail("I-03: %s: controller epoch %d above /controller_epoch %d", tp, now.ControllerEpoch, c.epoch)
 	}
 	if known && op.Kind == zkserver.OpSet {
-		c.follows(tp, was, now)
+		c.follows(by, tp, was, now)
 	}
 	if now.Leader >= 0 {
 		c.oneLeader(tp, now)
 	}
 }
 
-func (c *checker) follows(tp kafka.TopicPartition, was, now kafka.Leadership) {
+func (c *checker) follows(by *Candidate, tp kafka.TopicPartition, was, now kafka.Leadership) {
 	if now.ControllerEpoch < was.ControllerEpoch {
 		c.fail("I-03: %s: controller epoch fell from %d to %d", tp, was.ControllerEpoch, now.ControllerEpoch)
 	}
@@ -130,6 +153,10 @@ func (c *checker) follows(tp kafka.TopicPartition, was, now kafka.Leadership) {
 		c.fail("I-05: %s: version went from %d to %d", tp, was.ZKVersion, now.ZKVersion)
 	}
 	if now.Leader >= 0 && !slices.Contains(was.ISR, now.Leader) && now.LeaderEpoch > was.LeaderEpoch {
+		c.replica(now.Leader, tp).unclean = true
+		if e, _ := by.handling.(events.ElectLeaders); !e.Unclean && !c.w.uncleanAllowed(tp.Topic) && !by.configNews {
+			c.fail("I-08: %s: leader %d from outside ISR %v, though nobody allowed an unclean election", tp, now.Leader, was.ISR)
+		}
 		if len(now.ISR) != 1 || c.w.Options.Version.AtLeast(kafka.V3_2IV0) && now.Recovery != kafka.Recovering {
 			c.fail("I-08: %s: leader %d from outside ISR %v without ISR=[leader] and RECOVERING: %v", tp, now.Leader, was.ISR, now)
 		}
@@ -214,49 +241,4 @@ func (c *checker) stepped() {
 			c.fail("I-17: %s to %d without the broker's epoch", s.Request.Kind(), s.To)
 		}
 	}
-}
-
-// Final checks what must hold once all is healed and settled: everything
-// online, nothing pending. It returns what does not.
-func (w *World) Final() []string {
-	var bad []string
-	c := w.Active()
-	if c == nil {
-		return []string{"nobody is controller"}
-	}
-	for _, t := range c.ctrl.State().Topics() {
-		for _, p := range t.Partitions() {
-			l, ok := w.Leadership(p.TopicPartition)
-			switch {
-			case !ok:
-				bad = append(bad, fmt.Sprintf("%s has no state", p.TopicPartition))
-			case w.Brokers[l.Leader] == nil || w.Brokers[l.Leader].Session == 0:
-				bad = append(bad, fmt.Sprintf("%s is led by %d, which is not up", p.TopicPartition, l.Leader))
-			case w.Brokers[l.Leader].Hosted[p.TopicPartition] == nil || w.Brokers[l.Leader].Hosted[p.TopicPartition].LeaderEpoch != l.LeaderEpoch:
-				bad = append(bad, fmt.Sprintf("%s: leader %d does not know its epoch %d", p.TopicPartition, l.Leader, l.LeaderEpoch))
-			}
-		}
-	}
-	for _, p := range []string{zkpaths.ReassignPartitions, zkpaths.PreferredElection} {
-		if _, code := w.ZK.Tree.Exists(zkserver.Who{}, p); code == zkserver.OK {
-			bad = append(bad, p+" is still there")
-		}
-	}
-	if names, _, _ := w.ZK.Tree.GetChildren(zkserver.Who{}, zkpaths.DeleteTopics); len(names) > 0 {
-		bad = append(bad, "topics still wait for deletion: "+strings.Join(names, " "))
-	}
-	if m := c.ctrl.State().MovingPartitions(); len(m) > 0 {
-		bad = append(bad, fmt.Sprintf("still moving: %v", m))
-	}
-	return bad
-}
-
-// Leadership reads a state znode.
-func (w *World) Leadership(tp kafka.TopicPartition) (kafka.Leadership, bool) {
-	data, stat, code := w.ZK.Tree.GetData(zkserver.Who{}, zkpaths.PartitionStatePath(tp))
-	if code != zkserver.OK {
-		return kafka.Leadership{}, false
-	}
-	l, err := zkpaths.DecodePartitionState(tp, data, stat.Version)
-	return l, err == nil
 }

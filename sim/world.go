@@ -186,6 +186,7 @@ func (w *World) Kill(id kafka.BrokerID) {
 	}
 	session := b.Session
 	b.Session = 0
+	w.check.sessionLost(b)
 	if c := w.Candidates[id]; c != nil && !c.Paused {
 		c.Queue.ClearAndPut(events.Expire{})
 	}
@@ -248,6 +249,7 @@ func (w *World) Deliver(from, to kafka.BrokerID) bool {
 	r := l.Queue[0]
 	l.Queue = l.Queue[1:]
 	a := Answered{From: to, To: from, Response: b.Receive(r)}
+	w.check.answered(to, a.Response)
 	if w.HoldDeletes && deletesTopic(r) {
 		w.Held = append(w.Held, a)
 		return true
@@ -275,7 +277,7 @@ func (w *World) Answer(a Answered) {
 	}
 	switch r := a.Response.Request.(type) {
 	case *control.LeaderAndISRRequest:
-		c.Put(events.LeaderAndISRResponse{Broker: a.From, Error: a.Response.Error, Errors: a.Response.Errors})
+		c.Put(events.LeaderAndISRResponse{Broker: a.From, Error: a.Response.Error, Errors: a.Response.Errors, Request: r})
 	case *control.UpdateMetadataRequest:
 		c.Put(events.UpdateMetadataResponse{Broker: a.From, Error: a.Response.Error, Request: r})
 	case *control.StopReplicaRequest:

@@ -11,6 +11,9 @@
 // pending, and what every broker hosts and knows. Leader epochs and znode
 // versions may be higher.
 //
+// Users get the same treatment: TestUsersAtEveryStep rewrites, replaces or
+// cancels a move ahead of each read and write of the controller.
+//
 // The trap: a write has two crash points, before its answer and after it. In
 // between the controller hands requests to brokers, which may or may not get
 // them, or get them when another controller is in office already.

@@ -44,15 +44,16 @@ type killed struct{ id kafka.BrokerID }
 
 // play is one run of a story.
 type play struct {
-	w        *sim.World
-	cuts     []cut
-	victims  int                    // controllers that died
-	writes   map[kafka.BrokerID]int // by controller, since counting began
-	pending  []*request
-	armed    bool
-	late     []delivery
-	log      []string
-	shuffled bool // steps come in an order that the world's seed picks
+	w         *sim.World
+	cuts      []cut
+	victims   int                    // controllers that died
+	writes    map[kafka.BrokerID]int // by controller, since counting began
+	pending   []*request
+	armed     bool
+	late      []delivery
+	log       []string
+	rewritten bool // a user changed /admin/reassign_partitions in place
+	shuffled  bool // steps come in an order that the world's seed picks
 }
 
 type delivery struct {

@@ -1,0 +1,165 @@
+package sim
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+)
+
+// Final checks what must hold once all is healed and settled: everything
+// online, nothing pending. It returns what does not.
+func (w *World) Final() []string {
+	var bad []string
+	c := w.Active()
+	if c == nil {
+		return []string{"nobody is controller"}
+	}
+	for _, t := range c.ctrl.State().Topics() {
+		for _, p := range t.Partitions() {
+			l, ok := w.Leadership(p.TopicPartition)
+			switch {
+			case !ok:
+				bad = append(bad, fmt.Sprintf("%s has no state", p.TopicPartition))
+			case w.Brokers[l.Leader] == nil || w.Brokers[l.Leader].Session == 0:
+				bad = append(bad, fmt.Sprintf("%s is led by %d, which is not up", p.TopicPartition, l.Leader))
+			case w.Brokers[l.Leader].Hosted[p.TopicPartition] == nil || w.Brokers[l.Leader].Hosted[p.TopicPartition].LeaderEpoch != l.LeaderEpoch:
+				bad = append(bad, fmt.Sprintf("%s: leader %d does not know its epoch %d", p.TopicPartition, l.Leader, l.LeaderEpoch))
+			}
+		}
+	}
+	for _, p := range []string{zkpaths.ReassignPartitions, zkpaths.PreferredElection} {
+		if _, code := w.ZK.Tree.Exists(zkserver.Who{}, p); code == zkserver.OK {
+			bad = append(bad, p+" is still there")
+		}
+	}
+	if names, _, _ := w.ZK.Tree.GetChildren(zkserver.Who{}, zkpaths.DeleteTopics); len(names) > 0 {
+		bad = append(bad, "topics still wait for deletion: "+strings.Join(names, " "))
+	}
+	if m := c.ctrl.State().MovingPartitions(); len(m) > 0 {
+		bad = append(bad, fmt.Sprintf("still moving: %v", m))
+	}
+	return bad
+}
+
+// Leadership reads a state znode.
+func (w *World) Leadership(tp kafka.TopicPartition) (kafka.Leadership, bool) {
+	data, stat, code := w.ZK.Tree.GetData(zkserver.Who{}, zkpaths.PartitionStatePath(tp))
+	if code != zkserver.OK {
+		return kafka.Leadership{}, false
+	}
+	l, err := zkpaths.DecodePartitionState(tp, data, stat.Version)
+	return l, err == nil
+}
+
+// CheckAtRest returns what is wrong with a settled cluster, in which brokers may be
+// down. It takes the truth from ZooKeeper, not from the controller's memory, so
+// znodes that were damaged or edited by hand show up as well.
+func (w *World) CheckAtRest() []string {
+	if w.Active() == nil {
+		return []string{"nobody is controller"}
+	}
+	assigned := w.assignments()
+	var bad []string
+	for _, tp := range slices.SortedFunc(maps.Keys(assigned), kafka.TopicPartition.Compare) {
+		if !w.exists(zkpaths.DeleteTopicPath(tp.Topic)) {
+			bad = append(bad, w.checkPartition(tp, assigned[tp])...)
+		}
+	}
+	for _, id := range ids(w.Brokers) {
+		if w.up(id) {
+			bad = append(bad, w.checkBroker(w.Brokers[id], assigned)...)
+		}
+	}
+	return bad
+}
+
+// checkPartition demands a leader wherever the configuration allows one, and that
+// every live replica follows it.
+func (w *World) checkPartition(tp kafka.TopicPartition, a kafka.ReplicaAssignment) (bad []string) {
+	replicas := a.Replicas
+	l, hasState := w.Leadership(tp)
+	if outside := kafka.Without(l.ISR, replicas); len(outside) > 0 {
+		bad = append(bad, fmt.Sprintf("%s: ISR %v is not within the replicas %v", tp, l.ISR, replicas))
+	}
+	for _, id := range replicas {
+		if !w.up(id) || w.Brokers[id].Offline[tp] {
+			continue
+		}
+		switch h := w.Brokers[id].Hosted[tp]; {
+		case !hasState || !w.up(l.Leader):
+			// As in Kafka, the start of a move is no occasion to elect its empty replicas.
+			if !hasState || slices.Contains(l.ISR, id) || w.uncleanAllowed(tp.Topic) && !slices.Contains(a.Adding, id) {
+				bad = append(bad, fmt.Sprintf("%s has no leader, though %d may lead (ISR %v)", tp, id, l.ISR))
+			}
+		case h == nil:
+			bad = append(bad, fmt.Sprintf("broker %d does not host %s, whose replicas are %v", id, tp, replicas))
+		case h.Leader != l.Leader || h.LeaderEpoch != l.LeaderEpoch:
+			bad = append(bad, fmt.Sprintf("broker %d has leader %d in epoch %d for %s, ZooKeeper %d in %d", id, h.Leader, h.LeaderEpoch, tp, l.Leader, l.LeaderEpoch))
+		}
+	}
+	return bad
+}
+
+// checkBroker looks for stray replicas, and compares the broker's list of brokers with
+// the registrations.
+func (w *World) checkBroker(b *Broker, assigned map[kafka.TopicPartition]kafka.ReplicaAssignment) (bad []string) {
+	for _, tp := range slices.SortedFunc(maps.Keys(b.Hosted), kafka.TopicPartition.Compare) {
+		if !slices.Contains(assigned[tp].Replicas, b.ID) && !w.check.replica(b.ID, tp).mayStray() {
+			bad = append(bad, fmt.Sprintf("broker %d still hosts %s, whose replicas are %v", b.ID, tp, assigned[tp].Replicas))
+		}
+	}
+	for _, id := range ids(w.Brokers) {
+		r, err := zkpaths.DecodeBroker(id, w.data(zkpaths.BrokerPath(id)))
+		if (err == nil || !w.up(id)) && !slices.Equal(b.Live[id].Endpoints, r.Endpoints) {
+			bad = append(bad, fmt.Sprintf("broker %d has the endpoints %v for %d, which registered %v", b.ID, b.Live[id].Endpoints, id, r.Endpoints))
+		}
+	}
+	return bad
+}
+
+// assignments returns the partitions of all readable topic znodes.
+func (w *World) assignments() map[kafka.TopicPartition]kafka.ReplicaAssignment {
+	out := map[kafka.TopicPartition]kafka.ReplicaAssignment{}
+	names, _, _ := w.ZK.Tree.GetChildren(zkserver.Who{}, zkpaths.BrokerTopics)
+	for _, name := range names {
+		t, _ := zkpaths.DecodeTopic(name, w.data(zkpaths.TopicPath(name)))
+		for _, p := range t.Partitions {
+			out[kafka.TopicPartition{Topic: name, Partition: p.Partition}] = p.ReplicaAssignment
+		}
+	}
+	return out
+}
+
+const (
+	uncleanKey = "unclean.leader.election.enable"
+	allBrokers = "brokers/" + zkpaths.DefaultEntity
+)
+
+// uncleanAllowed reports whether the configuration lets a replica outside the ISR lead.
+func (w *World) uncleanAllowed(topic string) bool {
+	holder, _ := zkpaths.DecodeController(w.data(zkpaths.Controller))
+	for _, path := range []string{zkpaths.TopicConfigPath(topic), zkpaths.BrokerConfigPath(holder.Broker), zkpaths.EntityConfigPath(allBrokers)} {
+		if config, _ := zkpaths.DecodeConfig(path, w.data(path)); config[uncleanKey] != "" {
+			allowed, _ := kafka.ParseBool(config[uncleanKey])
+			return allowed
+		}
+	}
+	return w.Options.UncleanElection
+}
+
+func (w *World) up(id kafka.BrokerID) bool { return w.Brokers[id] != nil && w.Brokers[id].Session != 0 }
+
+func (w *World) data(path string) []byte {
+	data, _, _ := w.ZK.Tree.GetData(zkserver.Who{}, path)
+	return data
+}
+
+func (w *World) exists(path string) bool {
+	_, code := w.ZK.Tree.Exists(zkserver.Who{}, path)
+	return code == zkserver.OK
+}
