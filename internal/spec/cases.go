@@ -117,6 +117,9 @@ type Step struct {
 	Count                                                  int
 	Connect                                                string
 	Cancel                                                 []string
+	Topics                                                 []string
+	Brokers                                                []int32
+	RackAware                                              *bool `json:"rack_aware"`
 
 	Expect // of an expect step
 }

@@ -118,6 +118,12 @@ func TestBadCaseFiles(t *testing.T) {
 		{step(`{"do":"set","path":"/a","times":3}`), `when[0]: set does not read the field "times"`},
 		{step(`{"do":"repeat","times":3,"event":{"do":"set","pfad":"/a"}}`), `when[0]: event: `},
 		{step(`{"do":"expect","znode":{}}`), `unknown field "znode"`},
+		{then(`"states":{"moving":[]}`), `states: unknown field "moving"`},
+		{then(`"counters":{"offline_partitions":{"at_least":0,"atmost":1}}`), `unknown field "atmost"`},
+		{then(`"request_counts":[{"api":"StopReplica"}]`), `needs a number`},
+		{then(`"not_sent":[{"api":"StopReplica","at_most":1}]`), `has no field "at_most"`},
+		{step(`{"do":"zk","op":"multi","ops":[{"op":"delete","path":"/a","rc":"OK"}]}`), `ops[0]: unknown field "rc"`},
+		{step(`{"do":"tool","cmd":"docter"}`), `unknown command "docter"`},
 		{then(`"znode":{}`), `unknown field "znode"`},
 		{then(`"not_sent":[{"api":"LeaderAndIsr","leeder":1}]`), `then: not_sent[0]: LeaderAndIsr has no field "leeder"`},
 		{then(`"sent_counts":[{"match":{"api":"StopReplica","isr":[1]},"count":0}]`), `StopReplica has no field "isr"`},
@@ -184,5 +190,34 @@ func TestGeneratedTopicsAndPlans(t *testing.T) {
 	}
 	if out := play(t.Context(), c, nil); len(out.fails)+len(out.skips) > 0 {
 		t.Errorf("%+v", out)
+	}
+}
+
+// The runner's brokers compare leader epochs and topic ids, and their refusals reach
+// the controller: here of a topic that was removed by hand before its term.
+func TestBrokersRefuse(t *testing.T) {
+	const create = `{"do":"create","path":"/brokers/topics/t","data":"{\"version\":1,\"partitions\":{\"0\":[1]}}"}`
+	for ids, code := range map[string]string{"true": "INCONSISTENT_TOPIC_ID", "false": "STALE_CONTROLLER_EPOCH"} {
+		var c Case
+		data := `{"given":{"brokers":[{"id":1,"epoch":5},{"id":2,"epoch":6}],"config":{"topic_ids":` + ids + `}},
+		 "when":[{"do":"elect","broker":1},` + create + `,{"do":"delete","path":"/controller"},
+		  {"do":"rmr","path":"/brokers/topics/t"},{"do":"elect","broker":2},` + create + `],
+		 "then":{"errors":[{"about":"t-0","says":"` + code + `"}]}}`
+		if err := strictly([]byte(data), &c); err != nil {
+			t.Fatal(err)
+		}
+		if out := play(t.Context(), &c, nil); len(out.fails)+len(out.skips) > 0 {
+			t.Errorf("%+v", out)
+		}
+	}
+}
+
+func TestScenarioRefusesUnknownOptions(t *testing.T) {
+	s, err := NewScenario(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.Play("api alter 1 t-0 irs=1"); err == nil || !strings.Contains(err.Error(), `no option "irs"`) {
+		t.Errorf("got %v", err)
 	}
 }

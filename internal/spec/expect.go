@@ -346,19 +346,11 @@ func (p *player) since(from int) []sim.Note {
 func (p *player) expectResult(want any) {
 	list, ok := want.([]any)
 	if !ok {
-		if len(p.results) == 0 && len(p.toolSkips) > 0 {
-			p.skip("result was not looked at")
-			return
-		}
 		var last any
 		if len(p.results) > 0 {
 			last = p.results[len(p.results)-1]
 		}
 		p.expectPart("result", want, plain(last))
-		return
-	}
-	if len(list) > len(p.results) && len(p.toolSkips) > 0 {
-		p.skip("results were not looked at")
 		return
 	}
 	if len(list) != len(p.results) {

@@ -34,7 +34,7 @@ var stepFields = map[string]string{
 	"repeat":                "times event",
 	"settle":                "brokers_answer",
 	"decode":                "path data",
-	"tool":                  "cmd topic plan connect assignment generate_assignment generate_plan cancel count partitions topics brokers stop_broker rack_aware throttle",
+	"tool":                  "cmd topic plan connect assignment generate_assignment generate_plan cancel count partitions topics brokers rack_aware",
 	"generate-topics":       "count name partitions replicas leader isr",
 	"generate-znodes":       "count path data",
 	"mark-requests":         "",
@@ -103,6 +103,9 @@ func checkStep(raw json.RawMessage) error {
 			return fmt.Errorf("%s does not read the field %q; it has %s", do, name, strings.Join(known, ", "))
 		}
 	}
+	if err := checkOps(fields["ops"]); err != nil {
+		return err
+	}
 	for _, inner := range []string{"then", "event"} { // steps within a step
 		if raw := fields[inner]; len(raw) > 0 && raw[0] == '{' {
 			if err := checkStep(raw); err != nil {
@@ -117,10 +120,17 @@ func checkStep(raw json.RawMessage) error {
 func (e *Expect) check() error {
 	for name, list := range map[string][]map[string]any{"sent": e.Sent, "not_sent": e.NotSent, "last_sent": e.LastSent, "request_counts": e.RequestCounts} {
 		for i, want := range list {
-			if err := checkRequest(want); err != nil {
+			var err error
+			if name == "request_counts" {
+				want, err = withoutBounds(want)
+			}
+			if err = cmp.Or(err, checkRequest(want)); err != nil {
 				return fmt.Errorf("%s[%d]: %w", name, i, err)
 			}
 		}
+	}
+	if err := e.checkNames(); err != nil {
+		return err
 	}
 	for i, want := range e.SentCounts {
 		if err := checkRequest(want.Match); err != nil {
@@ -135,13 +145,68 @@ func checkRequest(want map[string]any) error {
 	if _, ok := requestFields[api]; !ok {
 		return fmt.Errorf("there is no control request %q", api)
 	}
-	known := strings.Fields(requestFields[""] + " " + requestFields[api] + " at_most at_least")
+	known := strings.Fields(requestFields[""] + " " + requestFields[api])
 	if api == "" {
-		known = strings.Fields(strings.Join(slices.Collect(maps.Values(requestFields)), " ") + " at_most at_least")
+		known = strings.Fields(strings.Join(slices.Collect(maps.Values(requestFields)), " "))
 	}
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		if !slices.Contains(known, name) {
 			return fmt.Errorf("%s has no field %q", cmp.Or(api, "no request"), name)
+		}
+	}
+	return nil
+}
+
+// withoutBounds returns m without at_least and at_most, of which it needs one.
+func withoutBounds(m map[string]any) (map[string]any, error) {
+	rest := maps.Clone(m)
+	maps.DeleteFunc(rest, func(name string, v any) bool {
+		_, number := v.(float64)
+		return number && (name == "at_least" || name == "at_most")
+	})
+	if len(rest) == len(m) {
+		return nil, errors.New(`it needs a number in "at_least" or "at_most"`)
+	}
+	return rest, nil
+}
+
+// checkNames refuses unknown names in the parts of an expectation that are not structs.
+func (e *Expect) checkNames() error {
+	if err := onlyFields(e.States, "controller epoch live shutting_down reassigning deleting ineligible partitions replicas"); err != nil {
+		return fmt.Errorf("states: %w", err)
+	}
+	for _, name := range slices.Sorted(maps.Keys(e.Counters)) {
+		if bounds, ok := e.Counters[name].(map[string]any); ok {
+			rest, err := withoutBounds(bounds)
+			if err = cmp.Or(err, onlyFields(rest, "")); err != nil {
+				return fmt.Errorf("counters.%s: %w", name, err)
+			}
+		}
+	}
+	return nil
+}
+
+// checkOps refuses fields that the operations of a transaction do not read.
+func checkOps(raw json.RawMessage) error {
+	if raw == nil {
+		return nil
+	}
+	var ops []map[string]any
+	if err := json.Unmarshal(raw, &ops); err != nil {
+		return fmt.Errorf("ops: %w", err)
+	}
+	for i, op := range ops {
+		if err := onlyFields(op, "op path data version"); err != nil {
+			return fmt.Errorf("ops[%d]: %w", i, err)
+		}
+	}
+	return nil
+}
+
+func onlyFields(m map[string]any, known string) error {
+	for _, name := range slices.Sorted(maps.Keys(m)) {
+		if !slices.Contains(strings.Fields(known), name) {
+			return fmt.Errorf("unknown field %q", name)
 		}
 	}
 	return nil

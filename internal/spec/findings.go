@@ -27,7 +27,6 @@ var findings = map[string]string{
 		duplicate-partition log-dirs-size unknown-partition unknown-broker queued-for-deletion mixed-replication-factor one-rack
 		reassignment-in-progress plan-too-large never-completes would-lose-leader preferred-not-available under-min-isr
 		deletion-waits differs-from-kafka`,
-	"execute":           "reassignment-in-progress plan-too-large",
 	"execute-via-znode": "reassignment-in-progress plan-too-large",
 	"verify":            "throttle-left-over",
 }

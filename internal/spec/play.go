@@ -37,16 +37,17 @@ type player struct {
 	undone string
 	began  time.Duration // when the first step other than clock came; -1 before it
 
-	replies  []any
-	results  []any
-	problems []problem
-	epochs   map[int64]int64 // broker epochs of the case -> czxids of the run, where they differ
-	clients  map[string]*client
-	marked   int // notes before mark-requests
-	first    int // notes before the first elect; -1 before it
-	isr      *announcements
-	brokers  map[string]*brokerProcess
-	faults   []func(*sim.Store)
+	replies   []any
+	results   []any
+	problems  []problem
+	epochs    map[int64]int64 // broker epochs of the case -> czxids of the run, where they differ
+	clients   map[string]*client
+	marked    int // notes before mark-requests
+	first     int // notes before the first elect; -1 before it
+	isr       *announcements
+	brokers   map[string]*brokerProcess
+	followers map[int64]*configFollower // by the broker's session
+	faults    []func(*sim.Store)
 
 	candidate *sim.Candidate // the last one told to take part in an election
 }
@@ -62,7 +63,8 @@ type outcome struct{ fails, skips []string }
 
 // play runs a case from its given to its then.
 func play(ctx context.Context, c *Case, tools map[string]Tool) (out outcome) {
-	p := &player{ctx: ctx, c: c, tools: tools, epochs: map[int64]int64{}, clients: map[string]*client{}, first: -1, began: -1, brokers: map[string]*brokerProcess{}, toolSkips: map[string]bool{}}
+	p := &player{ctx: ctx, c: c, tools: tools, epochs: map[int64]int64{}, clients: map[string]*client{}, first: -1, began: -1, brokers: map[string]*brokerProcess{},
+		followers: map[int64]*configFollower{}, toolSkips: map[string]bool{}}
 	defer func() {
 		if r := recover(); r != nil {
 			p.fail("panic: %v at %s", r, firstOwnLine(debug.Stack()))
@@ -236,6 +238,7 @@ func (p *player) startGiven(id kafka.BrokerID, epoch int64) error {
 
 // settle lets the controllers work until nothing is left to do.
 func (p *player) settle() {
+	p.followConfigChanges()
 	if err := p.w.Settle(); err != nil {
 		p.fail("%v", err)
 	}

@@ -26,6 +26,9 @@ func (s *Scenario) api(words []string) error {
 		return fmt.Errorf("which request?")
 	}
 	args := words[1:]
+	if err := checkOptions(words[0], args); err != nil {
+		return err
+	}
 	var ev events.Event
 	var err error
 	switch words[0] {
@@ -57,6 +60,17 @@ func (s *Scenario) api(words []string) error {
 		return nil
 	}
 	return s.put(ev)
+}
+
+// checkOptions refuses an option that a request would pass over in silence.
+func checkOptions(request string, args []string) error {
+	known, ok := map[string]string{"shutdown": "to epoch", "alter": "to isr le pe recovery v epoch topic-id", "pids": "to"}[request]
+	for _, w := range args {
+		if key, _, is := strings.Cut(w, "="); ok && is && !slices.Contains(strings.Fields(known), key) {
+			return fmt.Errorf("%s has no option %q; it has: %s", request, key, known)
+		}
+	}
+	return nil
 }
 
 // plainWords leaves out the "to" option.

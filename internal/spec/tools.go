@@ -28,6 +28,11 @@ type ToolCall struct {
 	Cmd, Topic, Plan, Connect string
 	Assignment                map[int32][]kafka.BrokerID
 	Cancel                    []kafka.TopicPartition
+
+	// Of generate: the topics to move, and the brokers to move them to.
+	Topics      []string
+	Brokers     []kafka.BrokerID
+	IgnoreRacks bool
 }
 
 // ToolAnswer is what a command gave: a result that has the fields the case may
@@ -62,14 +67,17 @@ func toolStep(p *player, s *Step) error {
 	switch s.Cmd {
 	case "doctor", "rehearse": // they change nothing
 		p.skip("%s is not built", s.Cmd)
-	default:
+	case "execute-via-znode", "verify", "generate":
 		p.leaveOut("the runner was not given the command " + s.Cmd)
+	default:
+		return fmt.Errorf("unknown command %q", s.Cmd)
 	}
 	return nil
 }
 
 func (p *player) runTool(t Tool, s *Step) error {
 	call := ToolCall{Cmd: s.Cmd, Topic: s.Topic, Plan: s.Plan, Connect: s.Connect, Assignment: map[int32][]kafka.BrokerID{}}
+	call.Topics, call.Brokers, call.IgnoreRacks = s.Topics, brokerIDs(s.Brokers), s.RackAware != nil && !*s.RackAware
 	for n, ids := range s.Assignment {
 		call.Assignment[n] = brokerIDs(ids)
 	}
