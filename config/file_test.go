@@ -57,6 +57,12 @@ func TestFormsOfAFile(t *testing.T) {
 	}
 }
 
+func TestEscapedSlashesInJSON(t *testing.T) {
+	if c := mustLoad(t, Source{File: write(t, "a.json", `{"broker.rack": "a\/b\\/c"}`)}); c.Rack != `a/b\/c` {
+		t.Error(c.Rack)
+	}
+}
+
 func TestErrorsHideSecrets(t *testing.T) {
 	for _, value := range []string{"tr0ub", "':tr0ub'", "*tr0ub", "!!int tr0ub", "[[tr0ub]]", "'tr0ub", "{{tr0ub}}"} {
 		_, err := Load(Source{File: write(t, "a.yaml", "zkc.zk.digest: "+value)})

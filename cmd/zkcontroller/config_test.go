@@ -63,6 +63,7 @@ func TestConfigurationsThatStopTheStart(t *testing.T) {
 		{"broker", "listener.name.plaintext.principal.builder.class=X", "listener.name.plaintext.principal.builder.class="},
 		{visible, "create.topic.policy.class.name=X", "create.topic.policy.class.name="},
 		{"broker", "alter.config.policy.class.name=X", "alter.config.policy.class.name="},
+		{visible, "max.connections=0", "max.connections="},
 		{"broker", "max.connections.per.ip=0", "max.connections.per.ip="},
 		{"broker", "max.connections.per.ip.overrides=a:5,b:0", "max.connections.per.ip.overrides="},
 		{"broker", "listeners=SSL://127.0.0.1:0", "listeners="},

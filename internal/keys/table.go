@@ -82,7 +82,7 @@ var table = []Key{
 	{"log.roll.hours", integer, "168", 1, Brokers, "", Listed},
 	{"log.roll.ms", long, "", noMin, Brokers, "segment.ms", Listed | Dynamic | NoDefault},
 	{"log.segment.bytes", integer, "1073741824", 14, Brokers, "segment.bytes", Listed | Dynamic},
-	{"max.connections", integer, "2147483647", 0, Port, "", Dynamic},
+	{"max.connections", integer, "2147483647", 1, Port, "", Dynamic}, // Kafka allows 0, which listeners here would take as no limit
 	{"max.incremental.fetch.session.cache.slots", integer, "1000", 0, Brokers, "", Listed},
 	{"message.max.bytes", integer, "1048588", 0, Brokers, "max.message.bytes", Listed | Dynamic},
 	{"min.insync.replicas", integer, "1", 1, Brokers, "min.insync.replicas", Listed | Dynamic},
