@@ -51,6 +51,7 @@ func TestScriptsOnZooKeeper(t *testing.T) {
 				return err
 			}
 			e.Setenv("ZK", fmt.Sprintf("%s/test%d", z.Addr(), n.Add(1)))
+			e.Setenv("ZK_ROOT", z.Addr())
 			e.Setenv("PORT", strconv.Itoa(port))
 			return nil
 		},
