@@ -143,7 +143,12 @@ func writeTopicID(dir string, id kafka.TopicID) error {
 		return nil
 	}
 	path := filepath.Join(dir, idFile)
-	if err := os.WriteFile(path, fmt.Appendf(nil, "version: 0\ntopic_id: %s\n", id), 0o644); err != nil {
+	// By rename, so that a full disk leaves no empty file, which no broker can read.
+	err := os.WriteFile(path+".tmp", fmt.Appendf(nil, "version: 0\ntopic_id: %s\n", id), 0o644)
+	if err == nil {
+		err = os.Rename(path+".tmp", path)
+	}
+	if err != nil {
 		return &commitlog.StorageError{Op: "write", Path: path, Err: err}
 	}
 	return nil

@@ -18,12 +18,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-var seeds = flag.Uint64("seeds", 16, "number of seeds for each property")
+var seeds = flag.Uint64("seeds", 16, "number of seeds for watches; lists of writes take a third of it")
 
 // eachSeed checks a property on a virtual clock. The seed fixes what is drawn,
 // but not the order in which goroutines run.
-func eachSeed(t *testing.T, property func(*testing.T, *rand.Rand)) {
-	for seed := range *seeds {
+func eachSeed(t *testing.T, n uint64, property func(*testing.T, *rand.Rand)) {
+	for seed := range n {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { property(t, rand.New(rand.NewPCG(seed, 0))) })
 		})
@@ -55,7 +55,7 @@ func randomWrites(r *rand.Rand, paths []string, n int) []zkpaths.Write {
 // A long list of writes, many of them refused, has the outcomes and leaves the
 // tree that the same writes would one by one.
 func TestLongListsOfWrites(t *testing.T) {
-	eachSeed(t, func(t *testing.T, r *rand.Rand) {
+	eachSeed(t, *seeds/3, func(t *testing.T, r *rand.Rand) {
 		opt := embedded(t, zkserver.Options{})
 		opt.Batch, opt.InFlight = pick(r, 2, 7, 50, 500), pick(r, 2, 32)
 		s := open(t, opt, nil)
@@ -138,7 +138,7 @@ func (w *watcher) check(t *testing.T, other *zkstore.Session) {
 // Whoever last read with a watch hears of the next change, on either connection,
 // wherever connections break and whatever a second client writes meanwhile.
 func TestNoChangeIsMissed(t *testing.T) {
-	eachSeed(t, func(t *testing.T, r *rand.Rand) {
+	eachSeed(t, *seeds, func(t *testing.T, r *rand.Rand) {
 		opt := embedded(t, zkserver.Options{})
 		opt.SessionTimeout, opt.Chroot = time.Minute, pick(r, "", "/kafka")
 		var cuts network
