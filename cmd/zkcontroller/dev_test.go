@@ -22,6 +22,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -463,8 +465,11 @@ func TestZooKeeperCommand(t *testing.T) {
 		if out, err := second.CombinedOutput(); second.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), "stop who has the port") {
 			t.Errorf("a second server: %v\n%s", err, out)
 		}
-		var out strings.Builder
-		if err := run(t.Context(), []string{"topics", "list", "--zookeeper", address + "/run" + string(rune('0'+n))}, &out); err != nil {
+		session, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{address}, Chroot: "/run" + strconv.Itoa(n)}, func(zkpaths.Notice) {})
+		if err == nil { // it has created its chroot
+			err = session.Close(t.Context())
+		}
+		if err != nil {
 			t.Errorf("run %d: %v", n, err)
 		}
 		if mntr := fourLetters(address, "mntr"); !strings.Contains(mntr, "zk_znode_count\t"+string(rune('6'+n))) { // the root, /zookeeper's four, a chroot each
