@@ -114,21 +114,25 @@ func checkRecords(b Batch, o CheckOptions) (Checked, error) {
 	}
 	oldest, newest := o.timeBounds()
 	largest := int64(-1)
+	var bad recordErrors
 	err = eachRecord(body, int(b.Count()), func(r *raw) error {
 		at := b.BaseTimestamp() + r.timestampDelta
 		largest = max(largest, at)
 		switch {
 		case int(r.offsetDelta) != r.index:
-			return refuseRecord(kafka.InvalidRecord, r.index, "its offset is the batch's %d", r.offsetDelta)
+			bad.add(kafka.InvalidRecord, r.index, "its offset is the batch's %d", r.offsetDelta)
 		case o.Compacted && r.key == nil:
-			return refuseRecord(kafka.InvalidRecord, r.index, "a compacted topic takes no record without a key")
+			bad.add(kafka.InvalidRecord, r.index, "a compacted topic takes no record without a key")
 		case at != -1 && (at < oldest || at > newest):
-			return refuseRecord(kafka.InvalidTimestamp, r.index, "its time %d is outside %d to %d", at, oldest, newest)
+			bad.add(kafka.InvalidTimestamp, r.index, "its time %d is outside %d to %d", at, oldest, newest)
 		}
 		return nil
 	})
 	if err != nil {
 		return Checked{}, err
+	}
+	if bad.first != nil {
+		return Checked{}, bad.first
 	}
 	if b.MaxTimestamp() != largest {
 		b.setMaxTimestamp(largest)

@@ -95,8 +95,10 @@ func (l *Log) Compact(now time.Time, tombstones time.Duration) (freed int64, err
 		l.measure()
 	}
 	l.cleaned = end
-	if err := l.reckonTransactions(); err != nil {
-		return 0, l.fail(err)
+	if len(c.aborted) > 0 {
+		if err := l.reckonTransactions(); err != nil {
+			return 0, l.fail(err)
+		}
 	}
 	return before - l.size, nil
 }

@@ -3,6 +3,7 @@ package commitlog
 import (
 	"errors"
 	"fmt"
+	"syscall"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -19,6 +20,7 @@ type Error struct {
 	Code   kafka.ErrorCode // what the wire answers
 	Record int             // which record of the batch, from 0; -1: the batch as a whole
 	Reason string
+	Next   *Error // the next refused record of the same batch, or nil
 
 	partial bool
 	tooMuch bool // it wraps ErrUnpacksTooLarge
@@ -47,6 +49,31 @@ func refuseUnpacked(what string, bound int) *Error {
 
 func refuseRecord(code kafka.ErrorCode, record int, format string, args ...any) *Error {
 	return &Error{Code: code, Record: record, Reason: fmt.Sprintf(format, args...)}
+}
+
+// maxRecordErrors bounds the answer to a small compressed batch of millions of bad records.
+const maxRecordErrors = 10_000
+
+// recordErrors collects the refused records of a batch. The first carries the code
+// of the whole: INVALID_TIMESTAMP if any record has it, as in Kafka.
+type recordErrors struct {
+	first, last *Error
+	count       int
+}
+
+func (r *recordErrors) add(code kafka.ErrorCode, record int, format string, args ...any) {
+	if r.count++; r.count <= maxRecordErrors {
+		e := refuseRecord(code, record, format, args...)
+		if r.first == nil {
+			r.first = e
+		} else {
+			r.last.Next = e
+		}
+		r.last = e
+	}
+	if code == kafka.InvalidTimestamp {
+		r.first.Code = code
+	}
 }
 
 // OffsetOutOfRange answers a read below the log's start or above its end, and
@@ -113,3 +140,9 @@ func Code(err error) kafka.ErrorCode {
 }
 
 func isPartial(err error) bool { return errors.Is(err, ErrPartial) }
+
+// OutOfHandles reports whether err is a lack of file handles, which passes and says
+// nothing about the disk.
+func OutOfHandles(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
+}

@@ -198,7 +198,7 @@ func (l *Log) add(batches []byte) error {
 	}
 	pos := s.size
 	if err := s.write(batches); err != nil {
-		return l.fail(err)
+		return l.failOpen(err)
 	}
 	news := false
 	for b := range Batches(batches) {

@@ -211,7 +211,22 @@ func (l *Log) squeeze(now time.Time) {
 	if fresh == 0 || fresh < l.size/8 {
 		return
 	}
-	l.ended = true
+	l.rollAt(stable)
 	// Records that cannot be unpacked stay as they are.
 	_, _ = l.Compact(now, l.opts.Tombstones)
+}
+
+// rollAt ends a segment in memory after its last chunk below an offset. Under load
+// the newest chunk is never committed, and must not keep the others from compaction.
+func (l *Log) rollAt(offset int64) {
+	i := slices.IndexFunc(l.segments, func(s *segment) bool { return s.next > offset })
+	if i < 0 {
+		l.ended = true
+		return
+	}
+	earlier := int64(0)
+	for _, s := range l.runAt(i) {
+		s.run, s.earlier = l.segments[i].base, earlier
+		earlier += s.size
+	}
 }

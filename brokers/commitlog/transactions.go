@@ -30,12 +30,10 @@ func (t transaction) appendTo(b []byte) []byte {
 // transactions are what a log's batches say of them. Nobody but the log itself
 // says more: Kafka's .txnindex is made of the same batches.
 type transactions struct {
-	open    map[int64]int64 // offset of the first batch, by producer id
+	open    map[int64]int64 // offset of the first batch, by producer id; nil: the log has had none
 	ended   []transaction   // whose end is not committed yet, by their ends
 	aborted []transaction   // by their ends
 }
-
-func (ts *transactions) none() bool { return len(ts.open)+len(ts.ended)+len(ts.aborted) == 0 }
 
 // note keeps what a whole batch says.
 func (ts *transactions) note(b Batch) {
@@ -127,13 +125,16 @@ func (l *Log) Aborted(from int64, read [][]byte) []AbortedTransaction {
 		if t.first < to {
 			out = append(out, AbortedTransaction{t.producer, t.first})
 		}
+		if t.stable >= to { // all later ones began after what was read
+			break
+		}
 	}
 	return out
 }
 
 // reckonTransactions finds out anew what the batches say, once some of them went.
 func (l *Log) reckonTransactions() error {
-	if l.txns.none() {
+	if l.txns.open == nil { // even a committed one counts: a truncation may open it again
 		return nil
 	}
 	l.txns = transactions{}

@@ -222,9 +222,12 @@ func (l *Log) Retain(now time.Time, bytes int64, age time.Duration) (freed int64
 		for _, s := range run {
 			size += s.size
 		}
+		if size == 0 { // emptied by compaction: it goes with the next one
+			continue
+		}
 		old := age >= 0 && now.UnixMilli()-newest(run, now) > age.Milliseconds()
 		large := bytes >= 0 && left-size >= bytes
-		if next > l.high || size == 0 || !old && !large {
+		if next > l.high || !old && !large {
 			break
 		}
 		left -= size
