@@ -52,6 +52,7 @@ func (c collected) broker(id string, g brokers.Gauges) {
 		{k + "underminisrpartitioncount", "Led partitions whose ISR is below min.insync.replicas.", g.UnderMinIsrPartitionCount},
 		{k + "atminisrpartitioncount", "Led partitions whose ISR is just min.insync.replicas.", g.AtMinIsrPartitionCount},
 		{k + "offlinereplicacount", "Partitions in a failed log directory.", g.OfflineReplicaCount},
+		{"kafka_log_logmanager_offlinelogdirectorycount", "Log directories that have failed.", g.OfflineLogDirectoryCount},
 		{k + "reassigningpartitions", "Led partitions that are being moved.", g.ReassigningPartitions},
 		{"kafka_server_replicafetchermanager_maxlag", "Records the slowest follower here is behind.", int(g.MaxLag)},
 		{"kafka_server_replicafetchermanager_failedpartitionscount", "Followed partitions that wait for the controller.", g.FailedFetches},

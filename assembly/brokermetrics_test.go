@@ -58,7 +58,7 @@ func (f fixedMetrics) Collect(ch chan<- prometheus.Metric) { f(ch) }
 // figure of that name; all figures here differ.
 func TestBrokerMetricNames(t *testing.T) {
 	g := brokers.Gauges{LeaderCount: 1, PartitionCount: 2, UnderReplicatedPartitions: 3, UnderMinIsrPartitionCount: 4, AtMinIsrPartitionCount: 5,
-		OfflineReplicaCount: 6, ReassigningPartitions: 7, ProducePurgatory: 8, FetchPurgatory: 9, DeleteRecordsPurgatory: 10, MaxLag: 11, FailedFetches: 12,
+		OfflineReplicaCount: 6, OfflineLogDirectoryCount: 91, ReassigningPartitions: 7, ProducePurgatory: 8, FetchPurgatory: 9, DeleteRecordsPurgatory: 10, MaxLag: 11, FailedFetches: 12,
 		DelayedProduces: 35, DelayedFetches: 36,
 		LogBytes: 13, UnannouncedISRChanges: 14, UnsentISRChanges: 15,
 		Counters: brokers.Counters{ISRShrinks: 16, ISRExpands: 17, FailedISRUpdates: 18, MessagesIn: 19, BytesIn: 20, BytesOut: 21, ReplicationBytesIn: 22,
@@ -71,7 +71,8 @@ func TestBrokerMetricNames(t *testing.T) {
 	want := map[string]float64{
 		manager + "leadercount": 1, manager + "partitioncount": 2, manager + "underreplicatedpartitions": 3, manager + "underminisrpartitioncount": 4,
 		manager + "atminisrpartitioncount": 5, manager + "offlinereplicacount": 6, manager + "reassigningpartitions": 7,
-		manager + "isrshrinks_total": 16, manager + "isrexpands_total": 17, manager + "failedisrupdates_total": 18,
+		"kafka_log_logmanager_offlinelogdirectorycount": 91,
+		manager + "isrshrinks_total":                    16, manager + "isrexpands_total": 17, manager + "failedisrupdates_total": 18,
 		"kafka_server_delayedoperationpurgatory_purgatorysize delayedoperation=Produce":              8,
 		"kafka_server_delayedoperationpurgatory_purgatorysize delayedoperation=Fetch":                9,
 		"kafka_server_delayedoperationpurgatory_purgatorysize delayedoperation=DeleteRecords":        10,

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -186,15 +188,15 @@ func (b *Broker) altered(now time.Time, item *alterItem, r AlterPartitionResult)
 		return
 	}
 	b.counters.FailedISRUpdates++
-	log := b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).WithError(r.Error)
+	log := b.about(p.tp).WithError(r.Error)
 	switch b.does.judgeAnswer(r.Error) {
 	case takenBack:
 		p.isr = isrState{isr: item.proposal.committed}
-		log.Info("ISR change taken back")
+		b.report(log, logrus.InfoLevel, "ISR change taken back")
 	case leftPending:
-		log.Info("ISR change refused: nothing changes until the next LeaderAndIsr")
+		b.report(log, logrus.InfoLevel, "ISR change refused: nothing changes until the next LeaderAndIsr")
 	default:
-		log.Warn("ISR change failed and is asked for again")
+		b.report(log, logrus.WarnLevel, "ISR change failed and is asked for again")
 		b.alter.put(&alterItem{tp: p.tp, topicID: p.topicID, proposal: item.proposal})
 	}
 }

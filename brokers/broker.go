@@ -3,7 +3,6 @@ package brokers
 import (
 	"errors"
 	"maps"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/brief"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -98,6 +98,9 @@ type Broker struct {
 	bounded       time.Time         // when it was last told that they are full
 	refused       time.Time         // when it was last told that nothing can go
 	perDir        []int             // logs
+	repeats       brief.Repeats     // of the messages logged for each partition in one step
+	reported      bool              // repeats has something to flush
+	checkpoints   *checkpointWriter
 	deadDirs      []bool
 	doomed        error                           // why the process ends with this step
 	copies        map[kafka.TopicPartition]string // folders of unfinished copies, of a real broker
@@ -204,6 +207,7 @@ func (b *Broker) StepAll(now time.Time, evs []Event) []Effect {
 		b.flushConfigs()
 	}
 	b.succumb(now)
+	b.flushReports()
 	b.flushWrites()
 	out := b.out
 	b.out = nil
@@ -607,7 +611,7 @@ func (b *Broker) identify(p *partition, id kafka.TopicID) {
 		p.topicID = id
 	}
 	if st.id != p.topicID && st.log != nil && len(b.logDirs()) > 0 {
-		if err := writeTopicID(filepath.Join(b.logDirs()[st.dir], p.tp.String()), p.topicID); err != nil {
+		if err := b.saveTopicID(p, st, p.topicID); err != nil {
 			b.storageFailed(b.now, p, err)
 		}
 	}
@@ -626,7 +630,7 @@ func (b *Broker) openLog(p *partition, s *control.PartitionState) kafka.ErrorCod
 		return kafka.NoError
 	}
 	if err := b.openStored(p); err != nil {
-		b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).WithError(err).Error("log cannot be opened")
+		b.report(b.about(p.tp).WithError(err), logrus.ErrorLevel, "log cannot be opened")
 		return kafka.KafkaStorageError
 	}
 	return kafka.NoError
@@ -665,8 +669,8 @@ func (b *Broker) becomeFollower(now time.Time, s *control.PartitionState) (code 
 		return code, false
 	}
 	if !b.cache.Alive(s.Leader) {
-		b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).WithField("leader", s.Leader).
-			WithField("leader_epoch", s.LeaderEpoch).Error("cannot follow a leader that is not alive in the metadata cache")
+		b.report(b.about(p.tp).WithField("leader", s.Leader).
+			WithField("leader_epoch", s.LeaderEpoch), logrus.ErrorLevel, "cannot follow a leader that is not alive in the metadata cache")
 		return kafka.NoError, false
 	}
 	before := *p
@@ -715,7 +719,7 @@ func (b *Broker) logTransition(p *partition) {
 	if !b.debugs {
 		return
 	}
-	b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).WithField("leader", p.leader).
+	b.about(p.tp).WithField("leader", p.leader).
 		WithField("leader_epoch", p.leaderEpoch).WithField("isr", p.isr.isr).WithField("zk_version", p.partitionEpoch).
 		WithField("controller_epoch", p.controllerEpoch).Debug("became " + p.role.String())
 }

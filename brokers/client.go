@@ -34,6 +34,9 @@ type ProduceRequest struct {
 type ProduceRow struct {
 	Partition kafka.TopicPartition
 	Records   []byte
+	// Refused is what the port found wrong with the records. Nothing is appended
+	// then: a leader answers this code with its log start offset.
+	Refused kafka.ErrorCode
 }
 
 // ProduceResult answers one row.

@@ -94,6 +94,9 @@ func (b *Broker) groupAppend(now time.Time, a groups.Append) (code kafka.ErrorCo
 	if code != kafka.NoError {
 		return code, false
 	}
+	if most := p.topic.config.MaxMessageBytes; most > 0 && len(a.Batch) > most {
+		return kafka.MessageTooLarge, false
+	}
 	info, code := b.appendTo(now, p, a.Acks, a.Batch)
 	switch {
 	case code != kafka.NoError || a.Acks != AcksAll:

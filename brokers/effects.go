@@ -95,6 +95,7 @@ type (
 		HighWatermarks, Starts, RecoveryPoints map[kafka.TopicPartition]int64
 		last                                   bool // the process ends
 		run                                    run
+		writer                                 *checkpointWriter
 	}
 	// Asking is common to the requests that a follower sends to a leader.
 	Asking struct {

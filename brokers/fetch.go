@@ -3,6 +3,8 @@ package brokers
 import (
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -204,7 +206,7 @@ func (s *reading) read(p *partition, row *FetchRow, res *FetchResult) kafka.Erro
 	if err != nil {
 		code := commitlog.Code(err)
 		if code == kafka.KafkaStorageError {
-			s.b.log.WithFields(s.b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).WithError(err).Error("records could not be read")
+			s.b.report(s.b.about(p.tp).WithError(err), logrus.ErrorLevel, "records could not be read")
 			s.b.storageFailed(s.now, p, err)
 		}
 		return code

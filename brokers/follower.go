@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -379,9 +381,11 @@ func (e fetched) apply(b *Broker, now time.Time) {
 // copied appends what the leader sent, then takes over its high watermark, then
 // its log's start (spec/broker.md §7.5).
 func (b *Broker) copied(now time.Time, p *partition, res *FetchResult) {
-	if len(res.Records) > 0 && b.full(now, p) {
+	if b.memory.Full() {
 		b.takeWatermark(p, res.HighWatermark) // it may make room
-		b.rest(now, p)
+	}
+	if len(res.Records) > 0 && b.full(now, p) {
+		b.restBriefly(now, p)
 		p.follow.f.anew = true
 		return
 	}
@@ -416,13 +420,19 @@ func (b *Broker) takeWatermark(p *partition, high int64) {
 }
 
 func (b *Broker) appendFailed(now time.Time, p *partition, err error) {
-	log := b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).WithError(err)
+	log := b.about(p.tp).WithError(err)
 	if commitlog.Code(err) == kafka.CorruptMessage {
-		log.Error("records from the leader are damaged: fetched again")
+		b.report(log, logrus.ErrorLevel, "records from the leader are damaged: fetched again")
 		b.rest(now, p)
 		return
 	}
-	log.Error("records from the leader could not be appended: nothing is fetched until the next LeaderAndIsr")
+	if commitlog.OutOfHandles(err) && p.log.Err() == nil {
+		b.report(log, logrus.WarnLevel, "no file handle for records from the leader: fetched again; raise ulimit -n")
+		b.rest(now, p)
+		p.follow.f.anew = true
+		return
+	}
+	b.report(log, logrus.ErrorLevel, "records from the leader could not be appended: nothing is fetched until the next LeaderAndIsr")
 	p.follow.failed = true
 	var disk *commitlog.StorageError
 	if errors.As(err, &disk) {
@@ -432,11 +442,11 @@ func (b *Broker) appendFailed(now time.Time, p *partition, err error) {
 
 // fetchFailed is the table of spec/broker.md §8.6.
 func (b *Broker) fetchFailed(now time.Time, p *partition, code kafka.ErrorCode) {
-	log := b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).WithField("leader", p.leader).
+	log := b.about(p.tp).WithField("leader", p.leader).
 		WithField("leader_epoch", p.leaderEpoch)
 	switch code {
 	case kafka.FencedLeaderEpoch: // current made sure that the epoch is still ours
-		log.Info("the leader has a newer epoch: nothing is fetched until the next LeaderAndIsr")
+		b.report(log, logrus.InfoLevel, "the leader has a newer epoch: nothing is fetched until the next LeaderAndIsr")
 		p.follow.failed = true
 	case kafka.OffsetOutOfRange:
 		p.follow.outOfRange = true
@@ -461,13 +471,13 @@ func (b *Broker) cut(p *partition, to int64) bool {
 		return true
 	}
 	b.moved(p)
-	log := b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).WithField("leader_epoch", p.leaderEpoch).
+	log := b.about(p.tp).WithField("leader_epoch", p.leaderEpoch).
 		WithField("from", before).WithField("to", end)
 	if end < high {
 		b.counters.CommittedRecordsLost += high - end
-		log.WithField("high_watermark", high).Warn("log truncated below its high watermark: committed records are lost, as after an unclean leader election")
+		b.report(log.WithField("high_watermark", high), logrus.WarnLevel, "log truncated below its high watermark: committed records are lost, as after an unclean leader election")
 	} else {
-		log.Info("log truncated")
+		b.report(log, logrus.InfoLevel, "log truncated")
 	}
 	return true
 }
@@ -559,13 +569,13 @@ func (e offsetsAnswered) apply(b *Broker, now time.Time) {
 func (b *Broker) reachRange(now time.Time, p *partition, latest, earliest int64) {
 	p.follow.outOfRange = false
 	own := p.log.LogEndOffset()
-	log := b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).WithField("leader", p.leader)
+	log := b.about(p.tp).WithField("leader", p.leader)
 	switch {
 	case latest < own:
-		log.WithField("from", own).WithField("to", latest).Warn("the leader's log ends below ours: truncated")
+		b.report(log.WithField("from", own).WithField("to", latest), logrus.WarnLevel, "the leader's log ends below ours: truncated")
 		b.cut(p, latest)
 	case earliest > own:
-		log.WithField("from", own).WithField("to", earliest).Warn("the leader's log begins above our end: begun anew there")
+		b.report(log.WithField("from", own).WithField("to", earliest), logrus.WarnLevel, "the leader's log begins above our end: begun anew there")
 		if err := p.log.TruncateFullyAndStartAt(earliest); err != nil {
 			b.appendFailed(now, p, err)
 			return

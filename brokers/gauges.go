@@ -18,6 +18,7 @@ type Gauges struct {
 	UnderMinIsrPartitionCount int // with logs
 	AtMinIsrPartitionCount    int // with logs
 	OfflineReplicaCount       int
+	OfflineLogDirectoryCount  int
 	ReassigningPartitions     int
 	ProducePurgatory          int // PurgatorySize: rows of acks=all requests that wait for a partition
 	FetchPurgatory            int // the same of consumers' and followers' fetches
@@ -73,6 +74,7 @@ func (e Measure) apply(b *Broker, _ time.Time) {
 	if b.announcer != nil {
 		g.UnannouncedISRChanges = len(b.announcer.Pending())
 	}
+	g.OfflineLogDirectoryCount = b.offlineDirs()
 	produces, fetches := map[*delayedProduce]bool{}, map[*delayedFetch]bool{}
 	for _, p := range b.partitions {
 		one := b.measure(p)
@@ -98,6 +100,17 @@ func (e Measure) apply(b *Broker, _ time.Time) {
 	g.DelayedProduces, g.DelayedFetches = len(produces), len(fetches)
 	slices.SortFunc(g.Partitions, func(a, b PartitionGauges) int { return a.Partition.Compare(b.Partition) })
 	e.Reply(g)
+}
+
+// offlineDirs counts the failed log directories. An injected failure counts as one.
+func (b *Broker) offlineDirs() int {
+	n := 0
+	for _, dead := range b.deadDirs {
+		if dead {
+			n++
+		}
+	}
+	return max(n, min(b.offline, 1))
 }
 
 func (g *Gauges) add(p *partition, one PartitionGauges) {

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -126,7 +128,7 @@ func (b *Broker) mayJoin(now time.Time, p *partition, id kafka.BrokerID) bool {
 // submit puts a change in flight (spec/broker.md §5).
 func (b *Broker) submit(now time.Time, p *partition, change *proposal) {
 	p.isr.pending = change
-	b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).
+	b.about(p.tp).
 		WithField("isr", change.isr).WithField("zk_version", change.partitionEpoch).Debug("ISR change proposed: " + change.kind.String())
 	if b.does.profile != ProfileC {
 		b.writes = append(b.writes, ISRWrite{Partition: p.tp, Leadership: p.leading(change.isr), proposal: change})
@@ -144,16 +146,15 @@ func (b *Broker) submit(now time.Time, p *partition, change *proposal) {
 // commit applies a successful answer (spec/broker.md §5.5, 2 and 3). The
 // caller has checked that the change is still the one in flight.
 func (b *Broker) commit(now time.Time, p *partition, change *proposal, got kafka.LeaderAndISR) {
-	log := b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition)
+	log := b.about(p.tp)
 	if got.LeaderEpoch != p.leaderEpoch || got.ZKVersion < p.partitionEpoch {
 		b.counters.FailedISRUpdates++
-		log.WithField("leader_epoch", got.LeaderEpoch).WithField("zk_version", got.ZKVersion).
-			Warn("ISR change answered for other epochs: ignored")
+		b.report(log.WithField("leader_epoch", got.LeaderEpoch).WithField("zk_version", got.ZKVersion), logrus.WarnLevel, "ISR change answered for other epochs: ignored")
 		return
 	}
 	b.mark(change.kind)
-	log.WithField("from", change.committed).WithField("isr", got.ISR).WithField("leader_epoch", got.LeaderEpoch).
-		WithField("zk_version", got.ZKVersion).WithField("cause", change.cause).Info("ISR changed")
+	b.report(log.WithField("from", change.committed).WithField("isr", got.ISR).WithField("leader_epoch", got.LeaderEpoch).
+		WithField("zk_version", got.ZKVersion).WithField("cause", change.cause), logrus.InfoLevel, "ISR changed")
 	p.isr = isrState{isr: got.ISR}
 	p.partitionEpoch = got.ZKVersion
 	if b.opts.ISRChanged != nil {
@@ -220,7 +221,7 @@ func (b *Broker) settle(now time.Time, row isrWritten) {
 	if p == nil || !p.isr.pending.equal(row.proposal) {
 		return
 	}
-	log := b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).
+	log := b.about(p.tp).
 		WithField("zk_version", p.partitionEpoch)
 	if row.ok {
 		b.commit(now, p, row.proposal, kafka.LeaderAndISR{Leader: p.leader, LeaderEpoch: row.Leadership.LeaderEpoch,
@@ -228,9 +229,9 @@ func (b *Broker) settle(now time.Time, row isrWritten) {
 		return
 	}
 	if row.err == nil {
-		log.Info("ISR change refused: ZooKeeper has another version")
+		b.report(log, logrus.InfoLevel, "ISR change refused: ZooKeeper has another version")
 	} else {
-		log.WithError(row.err).Error("ISR change could not be written")
+		b.report(log.WithError(row.err), logrus.ErrorLevel, "ISR change could not be written")
 	}
 	if row.err == nil || b.does.swallowsErrors { // else it is nobody's attempt
 		if b.does.failedMeter {

@@ -4,6 +4,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -15,7 +17,7 @@ func (b *Broker) lead(now time.Time, p *partition, newLeader bool) {
 	p.reassign(b.opts.ID, b.does, b.wall(now))
 	p.epochStart = p.log.LogEndOffset()
 	if err := p.log.AssignEpoch(p.leaderEpoch, p.epochStart); err != nil {
-		b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).WithError(err).Error("the leader epoch could not be kept")
+		b.report(b.about(p.tp).WithError(err), logrus.ErrorLevel, "the leader epoch could not be kept")
 		b.storageFailed(now, p, err)
 		return
 	}
@@ -87,8 +89,11 @@ func (b *Broker) committed(now time.Time, p *partition, change *proposal) {
 func (b *Broker) deleteLog(tp kafka.TopicPartition, p *partition) {
 	st := b.disk[tp]
 	if st != nil && st.log != nil {
+		if len(b.logDirs()) > 0 && st.log.LogStartOffset() > 0 {
+			b.checkpointAt = b.now // after a crash, the old start would cut a new log of this name
+		}
 		if err := st.log.Delete(); err != nil {
-			b.log.WithFields(b.fields()).WithField("topic", tp.Topic).WithField("partition", tp.Partition).WithError(err).Error("log could not be deleted")
+			b.report(b.about(tp).WithError(err), logrus.ErrorLevel, "log could not be deleted")
 		}
 		if len(b.perDir) > 0 {
 			b.perDir[st.dir]--
@@ -106,7 +111,7 @@ func (b *Broker) deleteLog(tp kafka.TopicPartition, p *partition) {
 	}
 	b.resignGroups(b.now, p, -1)
 	if t := p.topic; t != nil {
-		if t.hosted--; t.hosted == 0 {
+		if delete(t.logs, tp.Partition); len(t.logs) == 0 {
 			delete(b.topics, t.name)
 			b.configs.put(t.name, TopicConfig{}, false)
 		}
@@ -159,7 +164,6 @@ func (b *Broker) watchFlapping(now time.Time, p *partition, change *proposal) {
 	}
 	f.hinted = now
 	b.counters.FlappingHints++
-	b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).WithField("returns", len(f.returns)).
-		WithField("within", now.Sub(f.returns[0]).String()).WithField("follower", change.who).
-		Warn("ISR flaps: a follower falls behind and returns again and again; raise replica.lag.time.max.ms, give followers more fetchers, or smooth bursts of produce (min.insync.replicas does not help)")
+	b.report(b.about(p.tp).WithField("returns", len(f.returns)).
+		WithField("within", now.Sub(f.returns[0]).String()).WithField("follower", change.who), logrus.WarnLevel, "ISR flaps: a follower falls behind and returns again and again; raise replica.lag.time.max.ms, give followers more fetchers, or smooth bursts of produce (min.insync.replicas does not help)")
 }

@@ -19,6 +19,7 @@ type MetadataCache struct {
 	controller kafka.BrokerID
 	brokers    map[kafka.BrokerID]kafka.Broker
 	topics     map[string]*TopicMetadata
+	names      map[kafka.TopicID]string
 	board      *Board // what the brokers of one process have in common is kept once
 }
 
@@ -30,7 +31,7 @@ type TopicMetadata struct {
 }
 
 func newMetadataCache(board *Board) *MetadataCache {
-	return &MetadataCache{controller: kafka.NoController, topics: map[string]*TopicMetadata{}, board: board}
+	return &MetadataCache{controller: kafka.NoController, topics: map[string]*TopicMetadata{}, names: map[kafka.TopicID]string{}, board: board}
 }
 
 // update applies a request that passed the gates (spec/broker.md §9.3): the
@@ -74,27 +75,29 @@ func (c *MetadataCache) merge(topic string, parts []*control.PartitionState) {
 	next := &TopicMetadata{Name: topic, Partitions: make([]*control.PartitionState, 0, len(parts))}
 	if old := c.topics[topic]; old != nil {
 		next.Name = old.Name
+		delete(c.names, old.ID)
 		next.Partitions = append(next.Partitions, old.Partitions...)
 	}
 	for _, p := range parts {
 		next.ID = p.TopicID // a zero id removes a known one (spec/control-plane.md §1.4)
 		i, had := slices.BinarySearchFunc(next.Partitions, p.Partition, func(p *control.PartitionState, n int32) int { return cmp.Compare(p.Partition, n) })
-		switch gone := p.Leader == kafka.LeaderDuringDelete; {
-		case gone && had:
-			next.Partitions = slices.Delete(next.Partitions, i, i+1)
-		case gone:
-		case had:
+		if had {
 			next.Partitions[i] = p
-		default:
+		} else {
 			next.Partitions = slices.Insert(next.Partitions, i, p)
 		}
 	}
+	// In one pass: removing them one by one would cost the square of their number.
+	next.Partitions = slices.DeleteFunc(next.Partitions, func(p *control.PartitionState) bool { return p.Leader == kafka.LeaderDuringDelete })
 	if len(next.Partitions) == 0 {
 		delete(c.topics, topic)
 		c.board.unshare(topic)
 		return
 	}
 	c.topics[next.Name] = c.board.share(next)
+	if !next.ID.IsZero() {
+		c.names[next.ID] = next.Name
+	}
 }
 
 // sameTopic tells whether two entries say the same.
@@ -113,6 +116,7 @@ func (c *MetadataCache) clear() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.controller, c.brokers, c.topics = kafka.NoController, nil, map[string]*TopicMetadata{}
+	clear(c.names)
 }
 
 // Alive tells whether the last UpdateMetadata listed the broker.
@@ -177,10 +181,8 @@ func (c *MetadataCache) Topic(name string) *TopicMetadata {
 func (c *MetadataCache) TopicByID(id kafka.TopicID) *TopicMetadata {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	for _, t := range c.topics {
-		if t.ID == id && !id.IsZero() {
-			return t
-		}
+	if name, ok := c.names[id]; ok {
+		return c.topics[name]
 	}
 	return nil
 }

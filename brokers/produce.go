@@ -56,13 +56,16 @@ func (e Produce) apply(b *Broker, now time.Time) {
 		p, info, code := b.appendRow(now, r.Acks, row)
 		results[i] = ProduceResult{Partition: row.Partition, Error: code, BaseOffset: -1, AppendTime: -1, LogStartOffset: -1}
 		if code != kafka.NoError {
-			if code == kafka.NotEnoughReplicas && len(p.isr.isr) >= b.minISR(p) {
+			if p != nil && p.log != nil && code != kafka.KafkaStorageError {
+				results[i].LogStartOffset = p.log.LogStartOffset()
+			}
+			if code == kafka.NotEnoughReplicas && (r.Acks != AcksAll || len(p.isr.isr) >= b.minISR(p)) {
 				results[i].Reason = memoryFull
 			}
 			continue
 		}
 		results[i].BaseOffset, results[i].LogStartOffset = info.BaseOffset, p.log.LogStartOffset()
-		if p.topic.config.LogAppendTime {
+		if p.topic.config.LogAppendTime || info.Duplicate {
 			results[i].AppendTime = info.MaxTimestamp
 		}
 		if r.Acks != AcksAll {
@@ -117,6 +120,9 @@ func (b *Broker) appendRow(now time.Time, acks int16, row ProduceRow) (*partitio
 	if code != kafka.NoError {
 		return nil, commitlog.AppendInfo{}, code
 	}
+	if row.Refused != kafka.NoError {
+		return p, commitlog.AppendInfo{}, row.Refused
+	}
 	info, code := b.appendTo(now, p, acks, row.Records)
 	return p, info, code
 }
@@ -155,7 +161,7 @@ func (b *Broker) appendTo(now time.Time, p *partition, acks int16, records []byt
 // trim keeps a log in memory near its bound, between two runs of retention.
 func (b *Broker) trim(now time.Time, p *partition) {
 	c := p.topic.config
-	if len(b.logDirs()) == 0 && c.Delete && c.RetentionBytes >= 0 && p.log.Size() > c.RetentionBytes+max(c.RetentionBytes/4, 1<<20) {
+	if len(b.logDirs()) == 0 && p.topic.known && c.Delete && c.RetentionBytes >= 0 && p.log.Size() > c.RetentionBytes+max(c.RetentionBytes/4, 1<<20) {
 		b.retainLog(now, p.tp, p.stored, c)
 	}
 	b.bound(now)

@@ -3,12 +3,14 @@ package brokers
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
+
+	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -18,9 +20,8 @@ import (
 // named beside them.
 type LogOptions struct {
 	Dirs []string // log.dirs; none: in memory
-	// MemoryBytes is what all logs in memory may hold together, but for those of
-	// topics that are only compacted: DefaultMemoryBytes; negative: no bound. The
-	// oldest committed records go first.
+	// MemoryBytes is what all logs in memory may hold together: DefaultMemoryBytes;
+	// negative: no bound. The largest topics are compacted or lose their oldest records.
 	MemoryBytes int64
 	Topic       TopicConfig // what holds for topics that set nothing; zero: DefaultTopicConfig
 
@@ -89,9 +90,9 @@ func (b *Broker) store(tp kafka.TopicPartition) *stored {
 func (b *Broker) openStored(p *partition) error {
 	if p.topic == nil {
 		p.topic = b.topic(p.tp.Topic)
-		p.topic.hosted++
 	}
 	st := b.store(p.tp)
+	p.topic.logs[p.tp.Partition] = st
 	if st.log == nil {
 		if err := b.makeLog(p, st); err != nil {
 			return err
@@ -99,6 +100,9 @@ func (b *Broker) openStored(p *partition) error {
 	}
 	if !st.opened {
 		st.opened = true
+		if p.topic.known {
+			st.log.SetOptions(p.topic.config.log())
+		}
 		st.log.SetHighWatermark(st.checkpoint)
 	}
 	p.log = st.log
@@ -109,7 +113,7 @@ func (b *Broker) makeLog(p *partition, st *stored) error {
 	o := p.topic.config.log()
 	dirs := b.opts.Logs.Dirs
 	if len(dirs) == 0 {
-		o.Memory = b.memory
+		o.Memory, o.Topic = b.memory, p.tp.Topic
 		st.log = commitlog.New(o)
 		return nil
 	}
@@ -124,7 +128,24 @@ func (b *Broker) makeLog(p *partition, st *stored) error {
 	}
 	st.log = log
 	b.perDir[st.dir]++
-	return writeTopicID(path, st.id)
+	return b.saveTopicID(p, st, st.id)
+}
+
+// saveTopicID writes a log's partition.metadata, later if there is no file handle now.
+func (b *Broker) saveTopicID(p *partition, st *stored, id kafka.TopicID) error {
+	err := writeTopicID(filepath.Join(b.logDirs()[st.dir], p.tp.String()), id)
+	if !commitlog.OutOfHandles(err) {
+		return err
+	}
+	b.later(b.now.Add(time.Second), func(b *Broker, now time.Time) {
+		if b.disk[p.tp] != st {
+			return
+		}
+		if err := b.saveTopicID(p, st, st.id); err != nil {
+			b.storageFailed(now, p, err)
+		}
+	})
+	return nil
 }
 
 // roomiest is the directory with the fewest logs, of those that work; -1: none.
@@ -157,7 +178,7 @@ func writeTopicID(dir string, id kafka.TopicID) error {
 func readTopicID(dir string) (kafka.TopicID, error) {
 	path := filepath.Join(dir, idFile)
 	data, err := os.ReadFile(path)
-	if errors.Is(err, os.ErrNotExist) {
+	if errors.Is(err, os.ErrNotExist) || err == nil && len(data) == 0 { // a crash may leave it empty
 		return kafka.TopicID{}, nil
 	}
 	if err != nil {
@@ -171,9 +192,8 @@ func readTopicID(dir string) (kafka.TopicID, error) {
 	return kafka.TopicID{}, fmt.Errorf("%s names no topic_id; remove it, and the controller gives it again", path)
 }
 
-// loadLogs opens what the log directories hold, as a process does that starts. A
-// log that cannot be opened is left out and told: it is copied again from its
-// leader once its folder is out of the way.
+// loadLogs opens what the log directories hold. A directory with a log that cannot
+// be opened is offline as a whole.
 func (b *Broker) loadLogs() error {
 	dirs := b.opts.Logs.Dirs
 	if len(dirs) == 0 {
@@ -181,6 +201,7 @@ func (b *Broker) loadLogs() error {
 	}
 	b.disk = map[kafka.TopicPartition]*stored{}
 	b.perDir, b.deadDirs = make([]int, len(dirs)), make([]bool, len(dirs))
+	b.checkpoints = &checkpointWriter{}
 	var failed []error
 	for i, dir := range dirs {
 		if err := b.loadDir(i, dir); err != nil {
@@ -188,6 +209,7 @@ func (b *Broker) loadLogs() error {
 				return twice
 			}
 			b.deadDirs[i] = true
+			maps.DeleteFunc(b.disk, func(_ kafka.TopicPartition, st *stored) bool { return st.dir == i })
 			failed = append(failed, fmt.Errorf("log directory %s: %w", dir, err))
 			b.log.WithFields(b.fields()).WithField("dir", dir).WithError(err).Error("log directory cannot be used")
 		}
@@ -230,7 +252,7 @@ func (b *Broker) loadDir(i int, dir string) error {
 		return err
 	}
 	for _, e := range entries {
-		if !e.IsDir() {
+		if !e.IsDir() || e.Name() == metadataLogFolder {
 			continue
 		}
 		if deleted, err := finishDeletion(dir, e.Name()); deleted {
@@ -299,125 +321,23 @@ func (b *Broker) logDirs() []string {
 	return b.opts.Logs.Dirs
 }
 
-// moved notes that a high watermark has to be checkpointed.
-func (b *Broker) moved(p *partition) {
-	st := p.stored
-	if st.dirty {
-		return
-	}
-	st.dirty = true
-	if len(b.dirty) == 0 && len(b.logDirs()) == 0 {
-		// The task's grid begins at the first LeaderAndIsr (spec/broker.md §7.8).
-		b.checkpointAt = next(b.checkpointAt, b.opts.Logs.Checkpoint, b.now)
-	}
-	b.dirty = append(b.dirty, dirtyLog{p.tp, st})
-}
-
-// checkpoint keeps the high watermarks (spec/broker.md §7.8). Every log directory
-// is written to, changed or not: so a lost one is noticed.
-func (b *Broker) checkpoint(now time.Time) {
-	failed := map[int]error{}
-	for _, d := range b.dirty {
-		d.st.dirty, d.st.checkpoint = false, d.st.log.HighWatermark()
-		if err := d.st.log.WriteIndexes(); err != nil {
-			failed[d.st.dir] = err
-		}
-	}
-	b.dirty = b.dirty[:0]
-	if len(b.logDirs()) == 0 {
-		return
-	}
-	b.checkpointAt = next(b.checkpointAt, b.opts.Logs.Checkpoint, now)
-	for i := range b.logDirs() {
-		if err := failed[i]; err != nil {
-			b.failDir(now, i, err)
-		}
-		if !b.deadDirs[i] {
-			b.emit(b.checkpointOf(i, false))
-		}
-	}
-}
-
-// checkpointOf is the effect that writes one directory's files of offsets.
-func (b *Broker) checkpointOf(dir int, last bool) WriteCheckpoint {
-	w := WriteCheckpoint{Dir: b.opts.Logs.Dirs[dir], HighWatermarks: map[kafka.TopicPartition]int64{}, Starts: map[kafka.TopicPartition]int64{}, last: last, run: b.run}
-	if last {
-		w.RecoveryPoints = map[kafka.TopicPartition]int64{}
-	}
-	for tp, st := range b.disk {
-		if st.dir != dir || st.log == nil {
-			continue
-		}
-		w.HighWatermarks[tp] = st.checkpoint
-		if start := st.log.LogStartOffset(); start > 0 {
-			w.Starts[tp] = start
-		}
-		if last {
-			w.RecoveryPoints[tp] = st.log.RecoveryPoint()
-		}
-	}
-	return w
-}
-
-// closeLogs is the end of a stop in good order: the last checkpoint, then the
-// logs (spec/broker.md §1.8, 7).
-func (b *Broker) closeLogs() {
-	for _, st := range b.disk {
-		if st.log == nil {
-			continue
-		}
-		if st.opened {
-			st.checkpoint = st.log.HighWatermark()
-		}
-		if err := st.log.Flush(); err != nil {
-			b.log.WithFields(b.fields()).WithError(err).Error("a log could not be made safe on disk")
-		}
-	}
-	for i := range b.logDirs() {
-		if !b.deadDirs[i] {
-			b.emit(b.checkpointOf(i, true))
-		}
-	}
-}
-
-// write carries out a checkpoint.
-func (w WriteCheckpoint) write() error {
-	for file, offsets := range map[string]map[kafka.TopicPartition]int64{commitlog.HighWatermarkFile: w.HighWatermarks,
-		commitlog.LogStartOffsetFile: w.Starts, commitlog.RecoveryPointFile: w.RecoveryPoints} {
-		if offsets == nil {
-			continue
-		}
-		if err := commitlog.WriteOffsets(filepath.Join(w.Dir, file), offsets); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// passes tells whether an error says nothing of the disk: there were no file handles
-// left. What was asked for is refused, and works the next time.
-func passes(err error) bool { return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) }
-
-func (e checkpointWritten) apply(b *Broker, now time.Time) {
-	if e.run != b.run || e.err == nil {
-		return
-	}
-	if i := slices.Index(b.logDirs(), e.dir); i >= 0 {
-		b.failDir(now, i, e.err)
-	}
-}
-
-// storageFailed takes the directory of a log that could not be used offline.
+// storageFailed takes the directory of a log that could not be used offline. A lack
+// of file handles costs at most the one log that it left half changed.
 func (b *Broker) storageFailed(now time.Time, p *partition, err error) {
-	if len(b.logDirs()) > 0 && p.stored != nil {
+	switch {
+	case len(b.logDirs()) == 0 || p.stored == nil:
+	case !commitlog.OutOfHandles(err):
 		b.failDir(now, p.stored.dir, err)
+	case p.log != nil && p.log.Err() != nil:
+		b.report(b.about(p.tp).WithError(err), logrus.ErrorLevel, "the replica is offline until the broker restarts; raise ulimit -n")
+		b.failLogDir(now, []kafka.TopicPartition{p.tp})
 	}
 }
 
 // failDir takes a log directory offline. Without any a broker is of no use: its
 // process ends at once, as that of a real one does, and others may take over.
 func (b *Broker) failDir(now time.Time, dir int, err error) {
-	if b.deadDirs[dir] || passes(err) {
+	if b.deadDirs[dir] || commitlog.OutOfHandles(err) {
 		return
 	}
 	b.deadDirs[dir] = true
@@ -431,62 +351,8 @@ func (b *Broker) failDir(now time.Time, dir int, err error) {
 			tps = append(tps, tp)
 		}
 	}
-	kafka.SortPartitions(tps)
-	b.failLogDir(now, tps)
-}
-
-// retain drops what retention.bytes and retention.ms leave no room for.
-func (b *Broker) retain(now time.Time) {
-	for tp, st := range b.disk {
-		if st.log == nil || !st.opened || st.log.Size() == 0 {
-			continue
-		}
-		if t := b.topics[tp.Topic]; t != nil && t.config.Delete {
-			b.retainLog(now, tp, st, t.config)
-		}
+	if len(tps) > 0 { // to failLogDir, none means all
+		kafka.SortPartitions(tps)
+		b.failLogDir(now, tps)
 	}
-}
-
-func (b *Broker) retainLog(now time.Time, tp kafka.TopicPartition, st *stored, c *TopicConfig) {
-	freed, err := st.log.Retain(b.wall(now), c.RetentionBytes, c.Retention)
-	p := b.partitions[tp]
-	if err != nil {
-		b.log.WithFields(b.fields()).WithField("topic", tp.Topic).WithField("partition", tp.Partition).WithError(err).Error("old records could not be removed")
-		if p != nil {
-			b.storageFailed(now, p, err)
-		}
-		return
-	}
-	if freed > 0 && p != nil {
-		b.owesStart(now, p)
-	}
-}
-
-// clean compacts the log that needs it most, of those of compacted topics, and
-// gives whether one did.
-func (b *Broker) clean(now time.Time) bool {
-	var who kafka.TopicPartition
-	most := 0.0
-	for tp, st := range b.disk {
-		t := b.topics[tp.Topic]
-		if t == nil || !t.config.Compact || st.log == nil || !st.opened || st.log.Size() == 0 {
-			continue
-		}
-		dirty, total := st.log.Dirty()
-		ratio := float64(dirty) / float64(max(total, 1))
-		if ratio > t.config.CleanableRatio && (ratio > most || ratio == most && tp.Compare(who) < 0) {
-			who, most = tp, ratio
-		}
-	}
-	if most == 0 {
-		return false
-	}
-	if _, err := b.disk[who].log.Compact(b.wall(now), b.topics[who.Topic].config.DeleteRetention); err != nil {
-		b.log.WithFields(b.fields()).WithField("topic", who.Topic).WithField("partition", who.Partition).WithError(err).Error("log could not be compacted")
-		if p := b.partitions[who]; p != nil {
-			b.storageFailed(now, p, err)
-		}
-		return false
-	}
-	return true
 }

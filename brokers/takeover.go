@@ -18,6 +18,9 @@ const (
 	cleanerFile       = "cleaner-offset-checkpoint" // what is below is compacted
 )
 
+// metadataLogFolder holds the KRaft log of a broker in migration. It is no replica.
+const metadataLogFolder = "__cluster_metadata-0"
+
 // Folders of partitions that are deleted, or copied from another log directory:
 // TOPIC-N.ID-delete and TOPIC-N.ID-future.
 var (
@@ -27,13 +30,25 @@ var (
 
 // dropMarks makes a real broker check all that it does not find to be safe.
 func dropMarks(dir string, names ...string) error {
+	removed := false
 	for _, name := range names {
 		path := filepath.Join(dir, name)
-		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
+		err := os.Remove(path)
+		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return &commitlog.StorageError{Op: "remove", Path: path, Err: err}
 		}
+		removed = removed || err == nil
 	}
-	return nil
+	if !removed {
+		return nil
+	}
+	// A power cut must not bring a mark back beside a torn batch.
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	return d.Sync()
 }
 
 // finishDeletion removes the folder of a partition that was deleted when the process

@@ -157,9 +157,9 @@ func (c TopicConfig) log() commitlog.Options {
 // topicState is what the partitions of one topic that are hosted here share.
 type topicState struct {
 	name   string
-	config *TopicConfig // never changed in place
-	known  bool         // config has been read
-	hosted int
+	config *TopicConfig      // never changed in place
+	known  bool              // config has been read
+	logs   map[int32]*stored // by partition
 }
 
 // topicConfigs has the configurations that were read, for the port, which reads
@@ -213,7 +213,7 @@ func (c *topicConfigs) put(topic string, t TopicConfig, own bool) {
 func (b *Broker) topic(name string) *topicState {
 	t := b.topics[name]
 	if t == nil {
-		t = &topicState{name: name, config: b.configs.base()}
+		t = &topicState{name: name, config: b.configs.base(), logs: map[int32]*stored{}}
 		b.topics[name] = t
 		b.wantConfigs = append(b.wantConfigs, name)
 	}
@@ -282,7 +282,6 @@ func (e topicConfigsRead) apply(b *Broker, now time.Time) {
 	}
 	for i, name := range e.topics {
 		if t := b.topics[name]; t != nil {
-			t.known = true
 			b.configure(t, b.configs.base().inherited(b.opts.Release).With(e.sets[i]))
 			b.configs.put(name, *t.config, len(e.sets[i]) > 0)
 		}
@@ -296,17 +295,18 @@ func (e topicConfigsRead) apply(b *Broker, now time.Time) {
 
 // configure puts a configuration in force.
 func (b *Broker) configure(t *topicState, c TopicConfig) {
-	if *t.config == c {
+	if t.known && *t.config == c {
 		return
 	}
+	t.known = true
 	if t.config = &c; c == *b.configs.base() {
 		t.config = b.configs.base()
 	}
 	if c.Compact && b.cleanAt.IsZero() {
 		b.cleanAt = b.now.Add(cleanerRest)
 	}
-	for tp, st := range b.disk {
-		if tp.Topic == t.name && st.log != nil {
+	for _, st := range t.logs {
+		if st.log != nil {
 			st.log.SetOptions(c.log())
 		}
 	}

@@ -74,8 +74,8 @@ func (cm commit) answer(code kafka.ErrorCode, letIn bool) *kmsg.OffsetCommitResp
 	return resp
 }
 
-// handleOffsetCommit stores offsets. Version 0 is served like the others,
-// although Kafka keeps its offsets in ZooKeeper.
+// handleOffsetCommit stores offsets. Version 0 belongs in ZooKeeper, and comes
+// here only from a port that has none.
 func (c *Coordinator) handleOffsetCommit(now time.Time, r Request, req *kmsg.OffsetCommitRequest) {
 	cm := c.newCommit(now, req)
 	if len(cm.order)+len(cm.tooLarge) == 0 { // the group is not even looked at

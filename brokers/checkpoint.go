@@ -1,0 +1,133 @@
+package brokers
+
+import (
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// moved notes that a high watermark has to be checkpointed.
+func (b *Broker) moved(p *partition) {
+	st := p.stored
+	if st.dirty {
+		return
+	}
+	st.dirty = true
+	if len(b.dirty) == 0 && len(b.logDirs()) == 0 {
+		// The task's grid begins at the first LeaderAndIsr (spec/broker.md §7.8).
+		b.checkpointAt = next(b.checkpointAt, b.opts.Logs.Checkpoint, b.now)
+	}
+	b.dirty = append(b.dirty, dirtyLog{p.tp, st})
+}
+
+// checkpoint keeps the high watermarks (spec/broker.md §7.8). Every log directory
+// is written to, changed or not: so a lost one is noticed.
+func (b *Broker) checkpoint(now time.Time) {
+	failed := map[int]error{}
+	for _, d := range b.dirty {
+		d.st.dirty, d.st.checkpoint = false, d.st.log.HighWatermark()
+		if err := d.st.log.WriteIndexes(); err != nil {
+			failed[d.st.dir] = err
+		}
+	}
+	b.dirty = b.dirty[:0]
+	if len(b.logDirs()) == 0 {
+		return
+	}
+	b.checkpointAt = next(b.checkpointAt, b.opts.Logs.Checkpoint, now)
+	for i := range b.logDirs() {
+		if err := failed[i]; err != nil {
+			b.failDir(now, i, err)
+		}
+		if !b.deadDirs[i] {
+			b.emit(b.checkpointOf(i, false))
+		}
+	}
+}
+
+// checkpointOf is the effect that writes one directory's files of offsets.
+func (b *Broker) checkpointOf(dir int, last bool) WriteCheckpoint {
+	w := WriteCheckpoint{Dir: b.opts.Logs.Dirs[dir], HighWatermarks: map[kafka.TopicPartition]int64{}, Starts: map[kafka.TopicPartition]int64{},
+		last: last, run: b.run, writer: b.checkpoints}
+	if last {
+		w.RecoveryPoints = map[kafka.TopicPartition]int64{}
+	}
+	for tp, st := range b.disk {
+		if st.dir != dir || st.log == nil {
+			continue
+		}
+		w.HighWatermarks[tp] = st.checkpoint
+		if start := st.log.LogStartOffset(); start > 0 {
+			w.Starts[tp] = start
+		}
+		if last {
+			w.RecoveryPoints[tp] = st.log.RecoveryPoint()
+		}
+	}
+	return w
+}
+
+// closeLogs is the end of a stop in good order: the last checkpoint, then the
+// logs (spec/broker.md §1.8, 7).
+func (b *Broker) closeLogs() {
+	for _, st := range b.disk {
+		if st.log == nil {
+			continue
+		}
+		if st.opened {
+			st.checkpoint = st.log.HighWatermark()
+		}
+		if err := st.log.Flush(); err != nil {
+			b.report(b.log.WithFields(b.fields()).WithError(err), logrus.ErrorLevel, "a log could not be made safe on disk")
+		}
+	}
+	for i := range b.logDirs() {
+		if !b.deadDirs[i] {
+			b.emit(b.checkpointOf(i, true))
+		}
+	}
+}
+
+// checkpointWriter orders the checkpoints of one life of the process: the last one
+// is written on another goroutine than the periodic ones, and must stay the last.
+type checkpointWriter struct {
+	mu     sync.Mutex
+	closed bool
+}
+
+// write carries out a checkpoint.
+func (w WriteCheckpoint) write() error {
+	if c := w.writer; c != nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.closed && !w.last {
+			return nil
+		}
+		c.closed = w.last
+	}
+	for file, offsets := range map[string]map[kafka.TopicPartition]int64{commitlog.HighWatermarkFile: w.HighWatermarks,
+		commitlog.LogStartOffsetFile: w.Starts, commitlog.RecoveryPointFile: w.RecoveryPoints} {
+		if offsets == nil {
+			continue
+		}
+		if err := commitlog.WriteOffsets(filepath.Join(w.Dir, file), offsets); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (e checkpointWritten) apply(b *Broker, now time.Time) {
+	if e.run != b.run || e.err == nil {
+		return
+	}
+	if i := slices.Index(b.logDirs(), e.dir); i >= 0 {
+		b.failDir(now, i, e.err)
+	}
+}

@@ -1,0 +1,66 @@
+package brokers
+
+import (
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// retain drops what retention.bytes and retention.ms leave no room for. Like clean,
+// it waits for the topic's own configuration: the defaults may keep less.
+func (b *Broker) retain(now time.Time) {
+	for tp, st := range b.disk {
+		if st.log == nil || !st.opened || st.log.Size() == 0 {
+			continue
+		}
+		if t := b.topics[tp.Topic]; t != nil && t.known && t.config.Delete {
+			b.retainLog(now, tp, st, t.config)
+		}
+	}
+}
+
+func (b *Broker) retainLog(now time.Time, tp kafka.TopicPartition, st *stored, c *TopicConfig) {
+	freed, err := st.log.Retain(b.wall(now), c.RetentionBytes, c.Retention)
+	p := b.partitions[tp]
+	if err != nil {
+		b.report(b.about(tp).WithError(err), logrus.ErrorLevel, "old records could not be removed")
+		if p != nil {
+			b.storageFailed(now, p, err)
+		}
+		return
+	}
+	if freed > 0 && p != nil {
+		b.owesStart(now, p)
+	}
+}
+
+// clean compacts the log that needs it most, of those of compacted topics, and
+// gives whether one did.
+func (b *Broker) clean(now time.Time) bool {
+	var who kafka.TopicPartition
+	most := 0.0
+	for tp, st := range b.disk {
+		t := b.topics[tp.Topic]
+		if t == nil || !t.known || !t.config.Compact || st.log == nil || !st.opened || st.log.Size() == 0 {
+			continue
+		}
+		dirty, total := st.log.DirtyAt(b.wall(now))
+		ratio := float64(dirty) / float64(max(total, 1))
+		if ratio > t.config.CleanableRatio && (ratio > most || ratio == most && tp.Compare(who) < 0) {
+			who, most = tp, ratio
+		}
+	}
+	if most == 0 {
+		return false
+	}
+	if _, err := b.disk[who].log.Compact(b.wall(now), b.topics[who.Topic].config.DeleteRetention); err != nil {
+		b.report(b.about(who).WithError(err), logrus.ErrorLevel, "log could not be compacted")
+		if p := b.partitions[who]; p != nil {
+			b.storageFailed(now, p, err)
+		}
+		return false
+	}
+	return true
+}

@@ -1,0 +1,145 @@
+package brokers_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	logtest "github.com/sirupsen/logrus/hooks/test"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+)
+
+// addTopic gives broker 1 replicas of a new topic.
+func (c *cluster) addTopic(t *testing.T, name string, partitions int32, leader kafka.BrokerID) {
+	t.Helper()
+	h := control.Header{ControllerID: 9, ControllerEpoch: 4, BrokerEpoch: kafka.NoBrokerEpoch}
+	var states []*control.PartitionState
+	for n := range partitions {
+		states = append(states, &control.PartitionState{TopicPartition: kafka.TopicPartition{Topic: name, Partition: n}, TopicID: kafka.TopicID{name[0]}, IsNew: true,
+			ReplicaAssignment: kafka.ReplicaAssignment{Replicas: slices.Compact([]kafka.BrokerID{1, leader})},
+			Leadership:        kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: leader, ISR: []kafka.BrokerID{leader}}, ControllerEpoch: 4}})
+	}
+	for _, r := range []control.Request{
+		&control.UpdateMetadataRequest{Header: h, Metadata: &control.Metadata{LiveBrokers: []kafka.Broker{{ID: 1}, {ID: 2}, {ID: 3}}, Partitions: states}},
+		&control.LeaderAndISRRequest{Header: h, Partitions: states},
+	} {
+		if resp, err := c.host.Node(1).HandleControl(t.Context(), r); err != nil || resp.Error != kafka.NoError {
+			t.Fatal(resp.Error, err)
+		}
+	}
+	synctest.Wait()
+}
+
+// put appends one record, always of the same key, at broker 1.
+func (c *cluster) put(topic string, size int) kafka.ErrorCode {
+	code := make(chan kafka.ErrorCode, 1)
+	records := commitlog.Encode(commitlog.Record{Timestamp: time.Now().UnixMilli(), Key: []byte("k"), Value: make([]byte, size)})
+	c.host.Node(1).Produce(&brokers.ProduceRequest{Acks: brokers.AcksLeader, Rows: []brokers.ProduceRow{{Partition: kafka.TopicPartition{Topic: topic}, Records: records}}},
+		func(r []brokers.ProduceResult) { code <- r[0].Error })
+	return <-code
+}
+
+func (c *cluster) gauges(t *testing.T) brokers.Gauges {
+	t.Helper()
+	g, err := c.host.Node(1).Gauges(t.Context(), false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return g
+}
+
+func TestQuietTopicKeepsItsRecords(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: 1 << 20}, nil)
+		mustProduce(t, c, 1, "a", "b")
+		c.addTopic(t, "load", 1, 1)
+		for range 200 {
+			if code := c.put("load", 16<<10); code != kafka.NoError {
+				t.Fatal(code)
+			}
+		}
+		if code := fetchCode(c.host.Node(1), 0); code != kafka.NoError {
+			t.Errorf("the quiet topic at offset 0: %s", code)
+		}
+		c.end(t)
+	})
+}
+
+// The policy is the broker's default here, and the lag passes while nobody writes.
+func TestCompactionAfterTheLag(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		config := brokers.DefaultTopicConfig().With(map[string]string{"cleanup.policy": "compact", "segment.bytes": "1500", "min.compaction.lag.ms": "60000"})
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{Topic: config}, nil)
+		for range 4 {
+			c.put("t", 1000)
+		}
+		for _, want := range []int64{4, 2} {
+			time.Sleep(50 * time.Second)
+			for id := kafka.BrokerID(1); id <= 3; id++ {
+				if got := c.state(t, id).Log.Size / 1000; got != want {
+					t.Errorf("broker %d has %d records, want %d", id, got, want)
+				}
+			}
+		}
+		c.end(t)
+	})
+}
+
+func TestRetentionWaitsForTheTopicsConfiguration(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{Topic: brokers.DefaultTopicConfig().With(map[string]string{"retention.ms": "1000"})}, nil)
+		unreadable := slices.Clone(zkserver.OpenACL())
+		unreadable[0].Perms = 0
+		c.mu.Lock()
+		err := c.zk.Seed(zkserver.Saved{Path: zkpaths.TopicConfigPath("kept"), ACL: unreadable})
+		c.mu.Unlock()
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.addTopic(t, "kept", 1, 1)
+		c.put("kept", 1)
+		time.Sleep(time.Minute)
+		if c.gauges(t).LogBytes == 0 {
+			t.Error("the broker's default retention was applied")
+		}
+		c.end(t)
+	})
+}
+
+func TestLostEmptyDirectory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, first := onDisk(t, kafka.V3_9IV0)
+		if err := os.RemoveAll(filepath.Join(filepath.Dir(first), "b", "1")); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(6 * time.Second)
+		if g := c.gauges(t); g.OfflineLogDirectoryCount != 1 || g.OfflineReplicaCount != 0 {
+			t.Errorf("%d directories and %d replicas offline, want 1 and 0", g.OfflineLogDirectoryCount, g.OfflineReplicaCount)
+		}
+		c.end(t)
+	})
+}
+
+func TestOneRequestLogsFewLines(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log, lines := logtest.NewNullLogger()
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{}, log)
+		synctest.Wait()
+		lines.Reset()
+		c.addTopic(t, "orphans", 500, 7) // broker 7 is not alive
+		if n := len(lines.AllEntries()); n != brief.Most+1 || lines.LastEntry().Data["count"] != 500 {
+			t.Errorf("%d lines, the last: %v", n, lines.LastEntry())
+		}
+		c.end(t)
+	})
+}
