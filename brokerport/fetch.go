@@ -152,6 +152,9 @@ func (l *Listener) fetchAnswer(resp *fetchResponse, req *kmsg.FetchRequest, ask 
 		}
 		a.result = results[next]
 		next++
+		if a.result.Error == kafka.NoError && req.Version < 10 && l.node.TopicConfig(a.topic).Compression == commitlog.Zstd {
+			a.result = refusedRow(kafka.UnsupportedCompressionType)
+		}
 		if a.result.Error != kafka.NoError {
 			a.result.HighWatermark, a.result.LastStableOffset, a.result.LogStartOffset, a.result.Records = -1, -1, -1, nil
 		}

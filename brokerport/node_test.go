@@ -38,6 +38,7 @@ type brokerOptions struct {
 	release  string // "": 3.9
 	settings brokerport.Settings
 	leaders  brokers.LeaderClient
+	change   func(*brokers.Options)
 }
 
 const listener = "PLAINTEXT"
@@ -76,6 +77,9 @@ func start(t testing.TB, o brokerOptions) *broker {
 	group.InitialRebalanceDelay = 0
 	opts := brokers.Options{ID: o.id, Version: version, Release: version, Endpoints: []kafka.Endpoint{endpointOf(ln.Addr())},
 		Logs: &brokers.LogOptions{}, Groups: &group}
+	if o.change != nil {
+		o.change(&opts)
+	}
 	br, err := brokers.New(opts, nil, nil)
 	if err != nil {
 		t.Fatal(err)

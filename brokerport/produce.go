@@ -18,15 +18,16 @@ type produced struct {
 	topic, at int // where its answer stands
 	partition kafka.TopicPartition
 	result    brokers.ProduceResult
-	record    int    // that was refused, -1: none in particular
-	reason    string // why, for people
+	asked     bool             // the Node answers it
+	refused   *commitlog.Error // what is wrong with its records, or nil
+	reason    string           // why, for people
 }
 
 // produce is spec/broker.md §7.6 as far as it needs no state: the rest is the
 // Node's.
 func (l *Listener) produce(r *wire.Request, req *kmsg.ProduceRequest) {
 	ask := &brokers.ProduceRequest{Acks: req.Acks, Timeout: time.Duration(max(req.TimeoutMillis, 0)) * time.Millisecond}
-	rows := l.producedRows(req, ask)
+	rows := l.producedRows(req, r.ClientID, ask)
 	answer := func(results []brokers.ProduceResult) {
 		if req.Acks == brokers.AcksNone {
 			if refusedAny(rows, results) {
@@ -47,14 +48,14 @@ func (l *Listener) produce(r *wire.Request, req *kmsg.ProduceRequest) {
 
 // producedRows checks the rows, and puts those that pass into ask. A partition
 // that comes twice is refused, for one answer stands for both.
-func (l *Listener) producedRows(req *kmsg.ProduceRequest, ask *brokers.ProduceRequest) []produced {
+func (l *Listener) producedRows(req *kmsg.ProduceRequest, clientID string, ask *brokers.ProduceRequest) []produced {
 	var rows []produced
 	seen := map[kafka.TopicPartition]bool{}
 	now := time.Now()
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		for j := range t.Partitions {
-			row := produced{topic: i, at: j, partition: kafka.TopicPartition{Topic: t.Topic, Partition: t.Partitions[j].Partition}, record: -1}
+			row := produced{topic: i, at: j, partition: kafka.TopicPartition{Topic: t.Topic, Partition: t.Partitions[j].Partition}}
 			records := t.Partitions[j].Records
 			switch {
 			case ask.Acks != brokers.AcksNone && ask.Acks != brokers.AcksLeader && ask.Acks != brokers.AcksAll:
@@ -63,17 +64,36 @@ func (l *Listener) producedRows(req *kmsg.ProduceRequest, ask *brokers.ProduceRe
 				row.refuse(kafka.InvalidRequest, "the partition is in the request twice")
 			case l.partitionOf(row.partition) == nil:
 				row.refuse(kafka.UnknownTopicOrPartition, "")
+			case internalTopic(t.Topic) && clientID != adminClientID:
+				row.refuse(kafka.InvalidTopicException, "clients may not write to the internal topic "+t.Topic)
 			default:
 				records = l.checkRecords(&row, records, req.Version, now)
 			}
 			seen[row.partition] = true
-			if row.result.Error == kafka.NoError {
-				ask.Rows = append(ask.Rows, brokers.ProduceRow{Partition: row.partition, Records: records})
+			if row.asked = row.result.Error == kafka.NoError || leaderRefuses(row.result.Error, t.Partitions[j].Records); row.asked {
+				ask.Rows = append(ask.Rows, brokers.ProduceRow{Partition: row.partition, Records: records, Refused: row.result.Error})
 			}
 			rows = append(rows, row)
 		}
 	}
 	return rows
+}
+
+// adminClientID is the one client that may write to internal topics.
+const adminClientID = "__admin_client"
+
+func internalTopic(name string) bool {
+	return name == kafka.OffsetsTopic || name == "__transaction_state"
+}
+
+// leaderRefuses reports whether Kafka finds a fault only in the leader's log, and so
+// answers with the log start offset: one whole batch whose contents are invalid.
+func leaderRefuses(code kafka.ErrorCode, records []byte) bool {
+	if code != kafka.InvalidRecord && code != kafka.InvalidTimestamp {
+		return false
+	}
+	_, rest, err := commitlog.Next(records)
+	return err == nil && len(rest) == 0
 }
 
 func (row *produced) refuse(code kafka.ErrorCode, reason string) {
@@ -99,7 +119,7 @@ func (l *Listener) checkRecords(row *produced, records []byte, version int16, no
 	row.refuse(commitlog.Code(err), err.Error())
 	var why *commitlog.Error
 	if errors.As(err, &why) {
-		row.record, row.reason = why.Record, why.Reason
+		row.refused, row.reason = why, why.Reason
 	}
 	return nil
 }
@@ -135,7 +155,7 @@ func settle(rows []produced, results []brokers.ProduceResult) {
 		at[r.Partition] = r
 	}
 	for i := range rows {
-		if rows[i].result.Error != kafka.NoError {
+		if !rows[i].asked {
 			continue
 		}
 		result, ok := at[rows[i].partition]
@@ -143,7 +163,10 @@ func settle(rows []produced, results []brokers.ProduceResult) {
 			rows[i].refuse(kafka.UnknownServerError, "")
 			continue
 		}
-		rows[i].result, rows[i].reason = result, result.Reason
+		if result.Error != rows[i].result.Error {
+			rows[i].refused, rows[i].reason = nil, result.Reason
+		}
+		rows[i].result = result
 	}
 }
 
@@ -176,9 +199,9 @@ func (l *Listener) producedAnswer(req *kmsg.ProduceRequest, rows []produced, res
 			if row.reason != "" {
 				out.ErrorMessage = &row.reason
 			}
-			if row.record >= 0 {
+			for e := row.refused; e != nil && e.Record >= 0; e = e.Next {
 				bad := kmsg.NewProduceResponseTopicPartitionErrorRecord()
-				bad.RelativeOffset, bad.ErrorMessage = int32(row.record), &row.reason
+				bad.RelativeOffset, bad.ErrorMessage = int32(e.Record), &e.Reason
 				out.ErrorRecords = append(out.ErrorRecords, bad)
 			}
 			if row.result.Error == kafka.NotLeaderOrFollower && req.Version >= 10 {

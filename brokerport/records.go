@@ -1,6 +1,7 @@
 package brokerport
 
 import (
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -21,6 +22,8 @@ func (l *Listener) deleteRecords(r *wire.Request, req *kmsg.DeleteRecordsRequest
 			switch {
 			case l.partitionOf(tp) == nil:
 				here[tp] = brokers.LowWatermark{Error: kafka.UnknownTopicOrPartition, Offset: -1}
+			case internalTopic(t.Topic):
+				here[tp] = brokers.LowWatermark{Error: kafka.InvalidTopicException, Offset: -1}
 			case p.Offset < -1:
 				here[tp] = brokers.LowWatermark{Error: kafka.OffsetOutOfRange, Offset: -1}
 			default:
@@ -101,5 +104,12 @@ func logDirsAnswer(req *kmsg.DescribeLogDirsRequest, dirs []brokers.LogDir) kmsg
 
 // listTransactions: there are none.
 func (l *Listener) listTransactions(r *wire.Request, req *kmsg.ListTransactionsRequest) {
-	r.Reply(req.ResponseKind())
+	states := []string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead", "PrepareEpochFence"}
+	resp := req.ResponseKind().(*kmsg.ListTransactionsResponse)
+	for _, state := range slices.Compact(slices.Sorted(slices.Values(req.StateFilters))) {
+		if !slices.Contains(states, state) {
+			resp.UnknownStateFilters = append(resp.UnknownStateFilters, state)
+		}
+	}
+	r.Reply(resp)
 }

@@ -67,7 +67,7 @@ func allAPIs() []api {
 		{kmsg.ListTransactions, 0, 1, logs, called((*Listener).listTransactions)},
 	}
 	for _, v := range groups.Served() {
-		all = append(all, api{v.Key, v.Min, v.Max, coordinates, (*Listener).coordinate})
+		all = append(all, api{v.Key, v.Min, v.Max, coordinates, (*Listener).groupRequest})
 	}
 	return all
 }
@@ -93,7 +93,7 @@ func (p *Port) serves() map[int16]api {
 	if p.store != nil {
 		have |= zookeeper
 	}
-	rows := allAPIs()
+	rows := limitToProfile(allAPIs(), o)
 	for _, row := range p.controller.Table() {
 		if key := kmsg.Key(row.Key); slices.Contains(controllersAPIs(), key) {
 			rows = append(rows, api{key, row.Min, row.Max, nothing, (*Listener).askController})
@@ -107,6 +107,24 @@ func (p *Port) serves() map[int16]api {
 		}
 	}
 	return table
+}
+
+// limitToProfile lowers the versions of clients' requests to those of the release
+// that the protocol version names, where the broker otherwise acts as a later one.
+// Under 2.6 topics have no ids, and a client that is offered Fetch 13 asks by id.
+// Requests that the release lacked altogether stay: they mislead nobody.
+func limitToProfile(rows []api, o brokers.Options) []api {
+	release := kversion.FromString(releaseName(o.Version))
+	if release == nil || !brokers.ReleaseOf(o.Version).Less(o.Release) {
+		return rows
+	}
+	exempt := []kmsg.Key{kmsg.LeaderAndISR, kmsg.StopReplica, kmsg.UpdateMetadata, kmsg.ApiVersions} // the controller may be newer
+	for i, row := range rows {
+		if top, ok := release.LookupMaxKeyVersion(int16(row.key)); ok && !slices.Contains(exempt, row.key) {
+			rows[i].max = min(row.max, top)
+		}
+	}
+	return rows
 }
 
 // newestOf tells the newest version of a request that a release served.
