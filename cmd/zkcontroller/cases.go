@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -55,6 +56,12 @@ var caseTools = map[string]spec.Tool{
 			answer["suggested_pieces"] = large.pieces
 		}
 		return spec.ToolAnswer{Result: answer, Err: err}
+	},
+	"generate": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
+		var notes strings.Builder
+		now, then, err := generateMoves(ctx, byZnode{z: zk}, call.Topics, call.Brokers, call.IgnoreRacks, &notes)
+		return spec.ToolAnswer{Result: map[string]plan{"current": planOf(now), "proposed": planOf(then)},
+			Findings: strings.FieldsFunc(notes.String(), func(r rune) bool { return r == '\n' }), Err: err}
 	},
 	"verify": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
 		moves, err := parsePlan("plan", []byte(call.Plan))

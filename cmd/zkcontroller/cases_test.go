@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -30,6 +31,23 @@ func TestCases(t *testing.T) {
 		if !strings.Contains(out.String(), "pass "+id+" ") {
 			t.Errorf("%s did not pass", id)
 		}
+	}
+}
+
+func TestCasesGenerate(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "R-000.json")
+	data := `{"id":"R","given":{"brokers":[{"id":1,"epoch":5},{"id":2,"epoch":6}]},
+	 "when":[{"do":"generate-topics","count":1,"name":"t","partitions":1,"replicas":[1]},
+	  {"do":"tool","cmd":"generate","topics":["t"],"brokers":[7]},
+	  {"do":"tool","cmd":"generate","topics":["t"],"brokers":[2],"rack_aware":false}],
+	 "then":{"errors":[{"about":"broker 7","says":"not registered"}],
+	  "result":{"proposed":{"partitions":[{"topic":"t","partition":0,"replicas":[2]}]}}}}`
+	if err := os.WriteFile(file, []byte(data), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if err := run(t.Context(), []string{"cases", "run", file}, &out); err != nil || !strings.Contains(out.String(), "1 passed") {
+		t.Errorf("%v\n%s", err, out.String())
 	}
 }
 

@@ -43,23 +43,7 @@ racks, with the fewest copies that achieve this. The file has this form:
 			return err
 		}
 		return at.act(cmd, func(ctx context.Context, admin clusterAdmin) error {
-			brokers, err := listedBrokers(ctx, admin, ids, *noRacks)
-			if err != nil {
-				return err
-			}
-			topics, err := admin.describe(ctx, names, false)
-			if err != nil {
-				return err
-			}
-			moving, err := admin.ongoing(ctx)
-			if err != nil && !errors.Is(err, errMovesUnknown) {
-				return err
-			}
-			now, err := movablePartitions(names, indexTopics(topics), moving, cmd.ErrOrStderr())
-			if err != nil {
-				return err
-			}
-			then, err := propose(now, brokers)
+			now, then, err := generateMoves(ctx, admin, names, ids, *noRacks, cmd.ErrOrStderr())
 			if err != nil {
 				return err
 			}
@@ -67,6 +51,28 @@ racks, with the fewest copies that achieve this. The file has this form:
 		})
 	}
 	return cmd
+}
+
+// generateMoves returns the current and the proposed assignment of topics.
+func generateMoves(ctx context.Context, admin clusterAdmin, names []string, ids []kafka.BrokerID, noRacks bool, notes io.Writer) (now, then []zkpaths.Reassignment, _ error) {
+	brokers, err := listedBrokers(ctx, admin, ids, noRacks)
+	if err != nil {
+		return nil, nil, err
+	}
+	topics, err := admin.describe(ctx, names, false)
+	if err != nil {
+		return nil, nil, err
+	}
+	moving, err := admin.ongoing(ctx)
+	if err != nil && !errors.Is(err, errMovesUnknown) {
+		return nil, nil, err
+	}
+	now, err = movablePartitions(names, indexTopics(topics), moving, notes)
+	if err != nil {
+		return nil, nil, err
+	}
+	then, err = propose(now, brokers)
+	return now, then, err
 }
 
 func listedBrokers(ctx context.Context, admin clusterReader, ids []kafka.BrokerID, noRacks bool) ([]reassign.BrokerRack, error) {
