@@ -15,11 +15,14 @@ func (*Accounts) RefuseToken(req kmsg.Request) kmsg.Response {
 	resp := req.ResponseKind()
 	switch resp := resp.(type) {
 	case *kmsg.CreateDelegationTokenResponse:
-		resp.ErrorCode = int16(tokenNotAllowed)
+		resp.ErrorCode, resp.ExpiryTimestamp = int16(tokenNotAllowed), -1
+		resp.IssueTimestamp, resp.MaxTimestamp = -1, -1
+		resp.PrincipalType, resp.PrincipalName = "User", "ANONYMOUS"
+		resp.TokenRequesterPrincipalType, resp.TokenRequesterPrincipalName = resp.PrincipalType, resp.PrincipalName
 	case *kmsg.RenewDelegationTokenResponse:
-		resp.ErrorCode = int16(tokenNotAllowed)
+		resp.ErrorCode, resp.ExpiryTimestamp = int16(tokenNotAllowed), -1
 	case *kmsg.ExpireDelegationTokenResponse:
-		resp.ErrorCode = int16(tokenNotAllowed)
+		resp.ErrorCode, resp.ExpiryTimestamp = int16(tokenNotAllowed), -1
 	case *kmsg.DescribeDelegationTokenResponse:
 		resp.ErrorCode = int16(tokenNotAllowed)
 	default:

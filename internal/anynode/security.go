@@ -45,6 +45,8 @@ func securityQuestions() []Question {
 		{Name: "all SCRAM users", Build: users()},
 		{Name: "SCRAM users, one twice, one unknown", Build: users("alice", "bob", "bob", "nobody")},
 		{Name: "delegation tokens", Build: func() kmsg.Request { return kmsg.NewPtrDescribeDelegationTokenRequest() }},
+		{Name: "a token is renewed", Build: func() kmsg.Request { return kmsg.NewPtrRenewDelegationTokenRequest() }},
+		{Name: "a token is expired", Build: func() kmsg.Request { return kmsg.NewPtrExpireDelegationTokenRequest() }},
 		{Name: "a delegation token", Build: func() kmsg.Request {
 			req := kmsg.NewPtrCreateDelegationTokenRequest()
 			req.MaxLifetimeMillis = -1

@@ -98,6 +98,9 @@ func word(s string) string {
 func (k tool) run(stdin, class string, args ...string) string {
 	k.t.Helper()
 	args = append([]string{"--bootstrap-server", k.bootstrap}, args...)
+	if class == loadTool { // it takes the servers as a property
+		args[0], args[1] = "--producer-props", "bootstrap.servers="+k.bootstrap
+	}
 	if class == clusterTool { // its first argument is what to do
 		args = append(args[2:3:3], append(args[:2:2], args[3:]...)...)
 	}

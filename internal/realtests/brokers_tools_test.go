@@ -26,6 +26,7 @@ const (
 	trimTool     = "org.apache.kafka.tools.DeleteRecordsCommand"
 	versionsTool = "kafka.admin.BrokerApiVersionsCommand"
 	clusterTool  = "org.apache.kafka.tools.ClusterTool"
+	loadTool     = "org.apache.kafka.tools.ProducerPerformance"
 )
 
 // Kafka 3.9.1's own tools, unchanged, over three brokers.

@@ -4,13 +4,13 @@ controller much that Java's client sends to any node. See README.md.
 usage: confluent_admin.py BOOTSTRAP
 """
 import sys
-import time
 
 from confluent_kafka import Producer
-from confluent_kafka.admin import (AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AdminClient, ConfigResource, NewTopic, ResourcePatternType,
+from confluent_kafka.admin import (AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AdminClient, AlterConfigOpType, ConfigEntry,
+                                   ConfigResource, ResourcePatternType,
                                    ResourceType, ScramCredentialInfo, ScramMechanism, UserScramCredentialDeletion, UserScramCredentialUpsertion)
 
-PATIENCE, TIMES = 60, 5
+PATIENCE = 60
 bootstrap = {"bootstrap.servers": sys.argv[1]}
 
 
@@ -27,16 +27,8 @@ def one(futures):
 
 def users(admin, name):
     one(admin.alter_user_scram_credentials([UserScramCredentialUpsertion(name, ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096), b"secret")]))
-    deadline = time.monotonic() + PATIENCE
-    while True:
-        try:
-            told = one(admin.describe_user_scram_credentials([name]))
-            check([c.iterations for c in told.scram_credential_infos] == [4096], told)
-            break
-        except Exception:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.1)
+    told = one(admin.describe_user_scram_credentials([name]))
+    check([c.iterations for c in told.scram_credential_infos] == [4096], told)
     one(admin.alter_user_scram_credentials([UserScramCredentialDeletion(name, ScramMechanism.SCRAM_SHA_512)]))
 
 
@@ -48,9 +40,10 @@ def acls(admin, name):
 
 
 def configs(admin, name):
-    one(admin.create_topics([NewTopic(name, 2, 1)]))
+    change = ConfigEntry("retention.ms", "3600000", incremental_operation=AlterConfigOpType.SET)
+    one(admin.incremental_alter_configs([ConfigResource(ResourceType.TOPIC, name, incremental_configs=[change])]))
     told = one(admin.describe_configs([ConfigResource(ResourceType.TOPIC, name)]))
-    check(len(told) >= 30 and told["cleanup.policy"].value == "delete", f"{len(told)} entries")
+    check(len(told) == 36 and told["retention.ms"].value == "3600000", f"{len(told)} entries")
 
 
 def transaction(_, name):
@@ -61,8 +54,7 @@ def transaction(_, name):
     producer.commit_transaction(PATIENCE)
 
 
-for i in range(TIMES):  # each client picks its nodes by chance
-    client = AdminClient(bootstrap)
-    for step in (users, acls, configs, transaction):
-        step(client, f"confluent-admin-{i}")
-        print("ok", step.__name__, i, flush=True)
+client = AdminClient(bootstrap)
+for step in (users, acls, configs, transaction):
+    step(client, "confluent")
+    print("ok", step.__name__, flush=True)

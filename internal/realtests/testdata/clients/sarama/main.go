@@ -1,5 +1,5 @@
 // Command sarama is what a program does with brokers through IBM/sarama. See
-// ../README.md. Usage: sarama BOOTSTRAP
+// ../README.md. Usage: sarama [admin] BOOTSTRAP
 package main
 
 import (
@@ -29,6 +29,10 @@ const (
 
 func main() {
 	sarama.Logger = log.New(io.Discard, "", 0)
+	if os.Args[1] == "admin" {
+		administer(strings.Split(os.Args[2], ","))
+		return
+	}
 	p := &program{brokers: strings.Split(os.Args[1], ",")}
 	var err error
 	if p.admin, err = sarama.NewClusterAdmin(p.brokers, config()); err != nil {
