@@ -778,3 +778,12 @@ func TestMetadataCreates(t *testing.T) {
 	e.auto = &events.NewTopic{Partitions: 1, ReplicationFactor: 9}
 	check([]string{"wide INVALID_REPLICATION_FACTOR"}, look(t, e, 12, true, "wide")...)
 }
+
+func TestFailedElectionHasKafkasMessage(t *testing.T) {
+	rows := electionRows([]kafka.TopicPartition{{Topic: "t"}}, refuse(kafka.PreferredLeaderNotAvailable, "not in sync"))
+	resp := electionAnswer(kmsg.NewPtrElectLeadersRequest(), kafka.NoError, rows).(*kmsg.ElectLeadersResponse)
+	const want = "Failed to elect leader for partition t-0 under strategy PreferredReplicaPartitionLeaderElectionStrategy: not in sync"
+	if got := *resp.Topics[0].Partitions[0].ErrorMessage; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

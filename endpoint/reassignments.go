@@ -3,6 +3,7 @@ package endpoint
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -206,8 +207,22 @@ func electionAnswer(req *kmsg.ElectLeadersRequest, top kafka.ErrorCode, rows []e
 			resp.Topics = append(resp.Topics, t)
 		}
 		row := kmsg.NewElectLeadersResponseTopicPartition()
-		row.Partition, row.ErrorCode, row.ErrorMessage = r.Partition.Partition, int16(r.Error), message(r.RowError)
+		row.Partition, row.ErrorCode, row.ErrorMessage = r.Partition.Partition, int16(r.Error), electionMessage(r)
 		resp.Topics[i].Partitions = append(resp.Topics[i].Partitions, row)
 	}
 	return resp
+}
+
+// electionMessage puts Kafka's words for a failed election, which tools and tests
+// look for, before the controller's reason.
+func electionMessage(r events.ElectionResult) *string {
+	const failed = "Failed to elect leader for partition %v under strategy %s: %s"
+	reason := message(r.RowError)
+	switch r.Error {
+	case kafka.PreferredLeaderNotAvailable:
+		return new(fmt.Sprintf(failed, r.Partition, "PreferredReplicaPartitionLeaderElectionStrategy", *reason))
+	case kafka.EligibleLeadersNotAvailable:
+		return new(fmt.Sprintf(failed, r.Partition, "OfflinePartitionLeaderElectionStrategy(true)", *reason))
+	}
+	return reason
 }
