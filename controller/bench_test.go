@@ -45,7 +45,7 @@ type rig struct {
 	ctrl  *controller.Controller
 }
 
-func newRig(b *testing.B, partitions int) *rig {
+func newRig(b testing.TB, partitions int) *rig {
 	b.Helper()
 	r := &rig{zk: sim.NewZooKeeper(), sink: &sink{}, queue: controller.NewQueue(nil)}
 	seed := func(path string, data []byte) {

@@ -26,6 +26,11 @@ func (c *Controller) onTopicDeletion(ctx context.Context) error {
 	if list.Code != zkpaths.OK {
 		return c.denied(zkpaths.DeleteTopics, list)
 	}
+	if c.watches.list && slices.ContainsFunc(list.Children, func(name string) bool { return c.state.Topic(name) == nil }) {
+		if err := c.listTopics(ctx); err != nil { // the postponed listing may have the topic
+			return err
+		}
+	}
 	var unknown, known []string
 	for _, name := range list.Children {
 		switch {

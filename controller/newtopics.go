@@ -218,6 +218,8 @@ type topicWatches struct {
 	waiting bool      // the timer is set
 	list    bool      // the listing of /brokers/topics waits, too
 	listed  time.Time // when it was last listed
+	known   int       // topics in memory at the last listing or count
+	unknown int       // children of /brokers/topics that were no known topic at the last listing
 }
 
 // armTopics is the timer event.
@@ -263,8 +265,7 @@ func (c *Controller) onArmTopics(ctx context.Context) error {
 	}
 	c.watches.unarmed = nil
 	if c.watches.list {
-		c.watches.list = false
-		return c.listTopics(ctx)
+		return c.listUnlessBurst(ctx)
 	}
 	return nil
 }
@@ -277,5 +278,5 @@ func (c *Controller) onTopicChange(ctx context.Context) error {
 		c.setArmTimer()
 		return nil
 	}
-	return c.listTopics(ctx)
+	return c.listUnlessBurst(ctx)
 }

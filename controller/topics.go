@@ -50,6 +50,7 @@ func (c *Controller) listTopics(ctx context.Context) error {
 	if err := c.createTopicsFound(ctx, topics); err != nil {
 		return err
 	}
+	c.topicsListed(len(list.Children))
 	return c.topicsAgain(ctx, damaged)
 }
 
