@@ -41,7 +41,7 @@ type shape struct {
 var shapes = []shape{
 	{"one-by-one", func(n int) int { return n / 10 }, 1},
 	{"together", func(n int) int { return n / 10 }, 500},
-	{"one-topic", func(int) int { return 1 }, 1},
+	{"four-topics", func(int) int { return 4 }, 1}, // one of 100 000 partitions does not fit into a znode
 }
 
 // result is what one cluster took.
@@ -68,7 +68,7 @@ type options struct {
 func main() {
 	var o options
 	sizes := flag.String("sizes", "1000,10000,100000", "partitions, each ten times the one before")
-	only := flag.String("shapes", "one-by-one,together,one-topic", "how topics are asked for")
+	only := flag.String("shapes", "one-by-one,together,four-topics", "how topics are asked for")
 	flags := flag.String("flags", "", "more flags of dev, with blanks between")
 	flag.StringVar(&o.program, "zkcontroller", "bin/zkcontroller", "the program")
 	flag.IntVar(&o.rounds, "rounds", 3, "measurements of each size below 100000; the median counts")
@@ -100,9 +100,15 @@ func main() {
 	}
 }
 
-// table measures all sizes of all shapes and prints seconds and ratios.
+// maxGrowth is how much more one partition may cost at the next size: 13 times the
+// CPU for 10 times the partitions.
+const maxGrowth = 1.3
+
+// table measures all sizes of all shapes and prints seconds and ratios. It fails at
+// the end if a ratio is too high.
 func table(o options, names []string) error {
 	fmt.Printf("%-11s %-7s %10s %9s %7s %9s %9s\n", "shape", "phase", "partitions", "CPU s", "ratio", "wall s", "MB most")
+	var steep []error
 	for _, name := range names {
 		var last result
 		for i, size := range o.sizes {
@@ -115,13 +121,16 @@ func table(o options, names []string) error {
 				ratio := ""
 				if i > 0 {
 					ratio = fmt.Sprintf("%.1f", r.CPU[p]/last.CPU[p])
+					if most := maxGrowth * float64(size) / float64(o.sizes[i-1]); r.CPU[p] > most*last.CPU[p] {
+						steep = append(steep, fmt.Errorf("%s, %s, %d partitions: ratio %s is above %.1f", name, phaseNames[p], size, ratio, most))
+					}
 				}
 				fmt.Printf("%-11s %-7s %10d %9.3f %7s %9.1f %9d\n", name, phaseNames[p], size, r.CPU[p], ratio, r.Wall[p], r.Highest)
 			}
 			last = r
 		}
 	}
-	return nil
+	return errors.Join(steep...)
 }
 
 // median measures some times; large sizes once.
