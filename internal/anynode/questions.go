@@ -110,6 +110,7 @@ func configQuestions(topic string) []Question {
 		{Name: "a key that topics do not have", Build: change(ofTopic, topic, "no.such.key", "1")},
 		{Name: "a topic that is not there cannot be changed", Build: change(ofTopic, "no-such-topic", retention, "60000")},
 		{Name: "all brokers may be changed", Build: change(ofBroker, "", "log.retention.ms", "60000")},
+		{Name: "a key that only real brokers take", Build: change(ofBroker, "", "log.cleaner.threads", "2")},
 		{Name: "another broker cannot be changed", Build: change(ofBroker, "77", "log.retention.ms", "60000")},
 	}
 }

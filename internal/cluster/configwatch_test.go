@@ -102,8 +102,8 @@ func TestBrokerConfigsAtRunTime(t *testing.T) {
 		}
 	}
 	// The controller's port sets for all brokers, too: clients take any node for that.
-	// The brokers may be real ones, so that more keys mean something.
-	for key, code := range map[string]kafka.ErrorCode{"log.cleaner.threads": kafka.NoError, "broker.id": kafka.InvalidRequest, "retention.ms": kafka.NoError} {
+	// It answers as the brokers do, and these refuse a key that has no effect on them.
+	for key, code := range map[string]kafka.ErrorCode{"log.cleaner.threads": kafka.InvalidRequest, "broker.id": kafka.InvalidRequest, "retention.ms": kafka.NoError} {
 		req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 		req.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker,
 			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: key, Value: new("2")}}}}
