@@ -61,7 +61,7 @@ func (c *Controller) queueDeletions(ctx context.Context, names []string) error {
 	for _, name := range names {
 		for _, p := range c.state.Topic(name).Partitions() {
 			if c.state.Moving(p.TopicPartition) {
-				c.markIneligible("a reassignment is in progress", name)
+				c.awaitMove(name)
 				break
 			}
 		}
@@ -73,6 +73,14 @@ func (c *Controller) queueDeletions(ctx context.Context, names []string) error {
 		}
 	}
 	return c.resumeDeletions(ctx)
+}
+
+// awaitMove lets a topic's deletion wait for a reassignment, unless it has begun: the
+// partitions have no leaders then, so the reassignment would never end.
+func (c *Controller) awaitMove(name string) {
+	if !c.state.DeletionStarted(name) {
+		c.markIneligible("a reassignment is in progress", name)
+	}
 }
 
 func (c *Controller) markIneligible(reason string, names ...string) {

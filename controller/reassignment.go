@@ -466,7 +466,7 @@ func (c *Controller) storeMoves(ctx context.Context, moves []move, write func(mo
 	var topics []*statemachine.Topic
 	listed := map[*statemachine.Topic]bool{}
 	for _, m := range moves {
-		c.markIneligible("a reassignment is in progress", m.TopicPartition.Topic)
+		c.awaitMove(m.TopicPartition.Topic)
 		if !write(m) {
 			continue
 		}

@@ -216,3 +216,19 @@ func TestMoveOfATopicBeingDeleted(t *testing.T) {
 	c.rest()
 	c.demand(c.w.Violations(), c.w.Final(), c.w.CheckAtRest())
 }
+
+// A deletion that has begun does not wait for a move, which can no longer end.
+func TestBegunDeletionDoesNotWaitForAMove(t *testing.T) {
+	c := soleCluster(t, kafka.V3_9IV0)
+	c.w.Mute[3], c.w.Mute[4] = true, true
+	c.moveAway()
+	c.stabilize()
+	c.put(zkpaths.DeleteTopicPath("t"), nil)
+	c.stabilize()
+	c.must(c.w.Bounce(3))
+	c.put(zkpaths.DeleteTopicPath("other"), nil) // all markers are read again
+	c.stabilize()
+	clear(c.w.Mute)
+	c.rest()
+	c.demand(c.w.Violations(), c.w.Final(), c.w.CheckAtRest())
+}
