@@ -141,10 +141,16 @@ func (w *World) Advance(d time.Duration) {
 func (w *World) logTo(id kafka.BrokerID) logrus.FieldLogger {
 	log := logrus.New()
 	log.SetOutput(io.Discard)
+	log.SetFormatter(noText{})
 	log.SetLevel(logrus.TraceLevel)
 	log.AddHook(logHook{w, id})
 	return log
 }
+
+// noText saves formatting lines that nobody reads.
+type noText struct{}
+
+func (noText) Format(*logrus.Entry) ([]byte, error) { return nil, nil }
 
 type logHook struct {
 	w  *World

@@ -1,6 +1,7 @@
 package crash
 
 import (
+	"flag"
 	"fmt"
 	"slices"
 	"strings"
@@ -118,6 +119,22 @@ func (p *play) assignment(name string) (out string) {
 	return out
 }
 
+var everyPace = flag.Bool("every-pace", false, "let TestUsersAtEveryStep play every pace with every protocol version")
+
+// played picks the hardest pace for each version: only leaders that write their own
+// ISRs can change them in the middle of a handler.
+func played(v kafka.ProtocolVersion, speed pace) bool {
+	switch {
+	case *everyPace:
+		return true
+	case testing.Short() && v != kafka.V2_7IV0:
+		return false
+	case v.Less(kafka.V2_7IV2):
+		return speed == atOnce
+	}
+	return speed == halfWay
+}
+
 // TestUsersAtEveryStep lets a user act ahead of each read and write of a move.
 func TestUsersAtEveryStep(t *testing.T) {
 	runs := 0
@@ -125,7 +142,7 @@ func TestUsersAtEveryStep(t *testing.T) {
 		t.Run(m.name, func(t *testing.T) {
 			for _, v := range versionsOf(story{old: m.old != nil}) {
 				for _, speed := range []pace{atOnce, halfWay, whenSettled} {
-					if speed == atOnce || !testing.Short() {
+					if played(v, speed) {
 						runs += meddleEverywhere(t, m, v, speed)
 					}
 				}
