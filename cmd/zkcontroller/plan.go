@@ -83,7 +83,7 @@ func parsePlan(name string, data []byte) ([]zkpaths.Reassignment, error) {
 		return nil, err
 	}
 	if v, ok := document["version"]; ok && string(v.raw) != "1" && string(v.raw) != "null" {
-		return nil, f.errorAt(v.at, "version %.40s is unknown, 1 is the only one", v.raw)
+		return nil, f.errorAt(v.at, "version %.40s is unknown; write it as \"version\":1", v.raw)
 	}
 	var moves []zkpaths.Reassignment
 	err = eachPartition(f, document, func(e jsonEntry, tp kafka.TopicPartition) error {
