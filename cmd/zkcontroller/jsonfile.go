@@ -6,33 +6,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 	"unicode/utf8"
 
-	"github.com/spf13/cobra"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
-
-// readInput reads the file that a flag names; "-" is standard input. The name it
-// returns is for messages.
-func readInput(cmd *cobra.Command, flag string) (name string, data []byte, err error) {
-	switch name = cmd.Flag(flag).Value.String(); name {
-	case "":
-		return "", nil, usageError("no file: give --%s FILE, or - for standard input", flag)
-	case "-":
-		name = "standard input"
-		data, err = io.ReadAll(cmd.InOrStdin())
-	default:
-		data, err = os.ReadFile(name)
-	}
-	if err != nil {
-		return "", nil, usageError("--%s: %w", flag, err)
-	}
-	return name, data, nil
-}
 
 // jsonFile is one of the files of Kafka's tools. They are edited by hand and may
 // have thousands of lines, so every error names its line and column.

@@ -126,12 +126,18 @@ func (m *mutation) confirm(cmd *cobra.Command, c change) error {
 	for _, step := range c.steps {
 		fmt.Fprintln(w, step.Plan)
 	}
+	return askToGoOn(cmd.Context(), cmd.InOrStdin(), w)
+}
+
+// askToGoOn returns nil if the user answers yes.
+func askToGoOn(ctx context.Context, in io.Reader, w io.Writer) error {
 	fmt.Fprint(w, "Go on? [y/N] ")
-	line, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+	line, err := readUntilDone(ctx, func() ([]byte, error) { return bufio.NewReader(in).ReadBytes('\n') })
 	if err != nil && err != io.EOF {
-		return fmt.Errorf("read the answer: %w", err)
+		fmt.Fprintln(w)
+		return fmt.Errorf("no answer, so nothing was changed: %w", err)
 	}
-	switch strings.ToLower(strings.TrimSpace(line)) {
+	switch strings.ToLower(strings.TrimSpace(string(line))) {
 	case "y", "yes":
 		return nil
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -298,6 +299,23 @@ func TestProgress(t *testing.T) {
 		stop()
 		if out.String() != "still deleting big (2s)\nstill deleting big (12s)\n" {
 			t.Error(out.String())
+		}
+	})
+}
+
+func TestQuestionEndsAtTheFirstSignal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		silent, keyboard := io.Pipe()
+		defer keyboard.Close()
+		ctx, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(time.Second, cancel)
+		if err := askToGoOn(ctx, silent, io.Discard); !errors.Is(err, context.Canceled) {
+			t.Error(err)
+		}
+		for answer, code := range map[string]int{"y\n": 0, "n\n": 4, "": 4} {
+			if err := askToGoOn(t.Context(), strings.NewReader(answer), io.Discard); exitCode(err) != code {
+				t.Errorf("%q: %v", answer, err)
+			}
 		}
 	})
 }
