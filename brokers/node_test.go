@@ -281,6 +281,7 @@ func story3(t *testing.T, version kafka.ProtocolVersion) {
 	}
 
 	c.fault(t, brokers.FaultRequest{Broker: 3, Op: "kill"})
+	synctest.Wait() // the answer comes before the session is closed
 	if got := c.children(zkpaths.BrokerIDs); !slices.Equal(got, []string{"1", "2"}) {
 		t.Fatalf("registered: %v", got)
 	}
