@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -159,6 +160,7 @@ func (q *Queue) take() ([]events.Event, time.Duration) {
 // goesTogether tells which events come in bursts whose order among themselves
 // does not matter.
 func goesTogether(ev events.Event) bool {
+	ev, _ = cause.Unwrap(ev)
 	switch ev.(type) {
 	case events.AlterPartition, events.PartitionReassignmentISRChange:
 		return true
@@ -190,6 +192,7 @@ func (it queued) start() {
 // Preempt answers the request of an event that will not be processed, as
 // Kafka's preempt actions do (spec/controller.md §2.2); other events just go.
 func Preempt(ev events.Event) {
+	ev, _ = cause.Unwrap(ev)
 	switch e := ev.(type) {
 	case events.AlterPartition:
 		e.Reply(kafka.NotController, nil)

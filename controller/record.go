@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -29,6 +30,18 @@ type Record struct {
 	Transitions []Transition      `json:"transitions,omitempty"`
 	Requests    []RecordedRequest `json:"requests,omitempty"`
 	Error       string            `json:"error,omitempty"`
+
+	Cause    *Cause          `json:"cause,omitempty"`    // nil if the event's source gave none
+	Together []RecordedEvent `json:"together,omitempty"` // the rest of the batch
+}
+
+// Cause says why an event was queued; docs/record.md lists the fields.
+type Cause = cause.Cause
+
+// RecordedEvent is an event that was handled together with the first of a Record.
+type RecordedEvent struct {
+	Cause *Cause `json:"cause,omitempty"`
+	About any    `json:"about,omitempty"`
 }
 
 // RecordedRead is one answered read.
@@ -87,45 +100,22 @@ func (c *Controller) SetRecorder(sink func(Record)) { c.rec.sink = sink }
 
 func (r *recorder) on() bool { return r.sink != nil }
 
+// begin starts a record, and strips the events in batch of their causes.
 func (r *recorder) begin(batch []events.Event) {
 	r.seq++
-	if !r.on() {
-		return
+	for i := range batch {
+		ev, why := cause.Unwrap(batch[i])
+		if why != nil {
+			batch[i] = ev
+		}
+		switch {
+		case !r.on():
+		case i == 0:
+			r.now = Record{Seq: r.seq, Time: r.c.opts.Now(), Event: ev.Name(), Cause: why, About: about(ev)}
+		default:
+			r.now.Together = append(r.now.Together, RecordedEvent{Cause: why, About: about(ev)})
+		}
 	}
-	r.now = Record{Seq: r.seq, Time: r.c.opts.Now(), Event: batch[0].Name(), About: about(batch[0])}
-}
-
-// about gives an event's content if it can be printed: requests carry functions.
-func about(ev events.Event) any {
-	switch e := ev.(type) {
-	case events.AlterPartition:
-		e.Reply = nil
-		return struct {
-			Broker     kafka.BrokerID
-			Partitions []events.AlterPartitionRow
-		}{e.Broker, e.Partitions}
-	case events.ControlledShutdown:
-		return struct {
-			Broker      kafka.BrokerID
-			BrokerEpoch int64
-		}{e.Broker, e.BrokerEpoch}
-	case events.AlterReassignments:
-		return e.Partitions
-	case events.ElectLeaders:
-		return e.Partitions
-	case events.CreateTopics:
-		return e.Topics
-	case events.CreatePartitions:
-		return e.Topics
-	case events.DeleteTopics:
-		return e.Topics
-	case events.LeaderAndISRResponse, events.StopReplicaResponse:
-		return nil // the codes stand in the broker's own log; maps by partition do not print
-	case events.BrokerModifications, events.PartitionModifications, events.PartitionReassignmentISRChange,
-		events.TopicUncleanElectionEnabled, events.UpdateMetadataResponse:
-		return e
-	}
-	return nil
 }
 
 func (r *recorder) end(err error) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -18,6 +19,7 @@ type item struct {
 	at   time.Time // when it was queued
 	body *body     // of an UpdateMetadata
 	n    uint64    // counts the channel's requests
+	seq  uint64    // the event that sent it, if events are recorded
 }
 
 // channel is one broker's queue; run is its sender.
@@ -158,7 +160,10 @@ func (c *channel) setConnected(yes bool) {
 }
 
 // event puts an answer's event, unless the channel was stopped meanwhile.
-func (c *channel) event(ev events.Event) {
+func (c *channel) event(ev events.Event, to item) {
+	if to.seq != 0 {
+		ev = cause.Wrap(ev, cause.Cause{Answer: to.req.Kind().String(), From: c.id, ToSeq: to.seq})
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.stopped {
@@ -169,7 +174,7 @@ func (c *channel) event(ev events.Event) {
 // answered turns an answer into its event (spec/controller.md §6.6). Kafka
 // drops a StopReplica answer that has only a top-level error, and the replica
 // then stays "deletion started" for long; the event is put here.
-func (c *channel) answered(resp *control.Response, failuresOnly bool, b *body) {
+func (c *channel) answered(resp *control.Response, failuresOnly bool, it item) {
 	if resp.Error == kafka.StaleBrokerEpoch && resp.Request.Epoch() < c.epoch {
 		return // an entry for an older incarnation
 	}
@@ -179,17 +184,17 @@ func (c *channel) answered(resp *control.Response, failuresOnly bool, b *body) {
 		if failuresOnly {
 			ev.Request = r
 		}
-		c.event(ev)
+		c.event(ev, it)
 	case *control.UpdateMetadataRequest:
 		ev := events.UpdateMetadataResponse{Broker: c.id, Error: resp.Error}
-		if b.deletes() {
+		if it.body.deletes() {
 			ev.Request = r
 		}
-		c.event(ev)
+		c.event(ev, it)
 	case *control.StopReplicaRequest:
 		for _, p := range r.Partitions {
 			if p.Delete {
-				c.event(events.StopReplicaResponse{Broker: c.id, Error: resp.Error, Errors: resp.Errors, Request: r})
+				c.event(events.StopReplicaResponse{Broker: c.id, Error: resp.Error, Errors: resp.Errors, Request: r}, it)
 				return
 			}
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -155,7 +156,8 @@ func (d *Dispatcher) Send(id kafka.BrokerID, r control.Request) {
 		d.o.Log.WithFields(logrus.Fields{"broker": int32(id), "request": r.Kind().String()}).Warn("request dropped: the broker has no channel")
 		return
 	}
-	it := item{req: r, at: time.Now()}
+	r, seq := cause.UnwrapRequest(r)
+	it := item{req: r, at: time.Now(), seq: seq}
 	if um, ok := r.(*control.UpdateMetadataRequest); ok {
 		it.body = d.bodies.of(um.Metadata)
 	}

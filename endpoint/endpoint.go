@@ -230,6 +230,7 @@ func (e *Endpoint) Handle(ctx context.Context, r *wire.Request) {
 // or version is not served, ctx ended, or a handler failed, which may cost the
 // one connection but not the controller.
 func (e *Endpoint) answerRequest(ctx context.Context, r *wire.Request) (resp kmsg.Response, err error) {
+	ctx = context.WithValue(ctx, originKey{}, r)
 	req := r.Kafka
 	a, ok := e.api(kmsg.Key(req.Key()))
 	if !ok || a.handle == nil || req.GetVersion() < a.min || req.GetVersion() > a.max {
@@ -282,7 +283,7 @@ func ask[T any](ctx context.Context, e *Endpoint, l lane, build func(reply func(
 	}
 	answer := make(chan T, 1)
 	var answered atomic.Bool
-	e.loop.Put(build(func(t T) {
+	e.put(ctx, build(func(t T) {
 		if answered.Swap(true) {
 			panic("endpoint: an event was answered twice")
 		}

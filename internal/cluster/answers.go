@@ -32,7 +32,7 @@ func (c current) Write(ctx context.Context, fence int32, writes []zkpaths.Write)
 }
 
 func (p *process) endpointOptions(listener string) endpoint.Options {
-	return endpoint.Options{ID: p.o.Rules.ID, Listener: listener, Loop: p.queue, Configs: topicConfigs{&p.session}, Producers: p.producers,
+	return endpoint.Options{ID: p.o.Rules.ID, Listener: listener, Loop: p.requestLoop(), Configs: topicConfigs{&p.session}, Producers: p.producers,
 		OffsetsTopic: p.o.OffsetsTopic, AutoTopic: p.o.AutoTopic, TieredStorage: p.o.Rules.TieredStorage, Accounts: accounts.New(current{&p.session}), Shown: p.shown().Answer,
 		TopicDefaults: p.shown().TopicDefaults, MaxConnections: p.o.Settings.MaxConnections(), Told: p.dispatcher.Told, Log: p.log}
 }

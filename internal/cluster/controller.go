@@ -219,8 +219,7 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 	p.dispatcher = dispatch.New(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
 		Listener: rules.ControlListener, FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial})
 	ends = append(ends, p.timers.stopAll, checks.close, p.dispatcher.Close)
-	p.controller = controller.New(rules, p.leadership.wrap(session), checkedChannels{p.dispatcher, checks}, &p.timers, p.queue, p.log)
-	recorder.attach(p.controller)
+	p.controller = recorder.newController(rules, p.leadership.wrap(session), checkedChannels{p.dispatcher, checks}, &p.timers, p.queue, p.log)
 	p.controller.SetObserver(func(name string, waited, took time.Duration) {
 		if p.inCharge.Load() && !p.controller.Active() {
 			p.resigned.Store(new(p.controller.Gauges()))
@@ -338,7 +337,7 @@ func (p *process) redial(ctx context.Context) bool {
 func (p *process) dial(ctx context.Context) (*zkstore.Session, error) {
 	s, err := zkstore.Dial(ctx, p.o.ZooKeeper, func(n zkpaths.Notice) {
 		if ev, ok := listeners.Event(n); ok {
-			p.queue.Put(ev)
+			p.putNotice(ev, n)
 		}
 	})
 	if err != nil {
