@@ -154,7 +154,7 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	defer zk.close()
 	serving, end := zk.whileServing(ctx)
 	defer end()
-	defer tuneBrokers()()
+	defer tuneCluster()()
 	o := d.cluster(zk.server)
 	changes := newISRChanges()
 	if len(command) == 0 {

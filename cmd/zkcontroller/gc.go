@@ -2,17 +2,29 @@ package main
 
 import (
 	"os"
+	"runtime/metrics"
 
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
 // tuneBrokers lets the garbage collector of a process that is emulated brokers
 // and nothing else go by a room in bytes. GOGC, if it is set, is somebody's wish.
-func tuneBrokers() (stop func()) {
+func tuneBrokers() (stop func()) { return tuneGC(brokersRoom) }
+
+// tuneCluster is the same for a process that has ZooKeeper and the controller too.
+func tuneCluster() (stop func()) {
+	scannable := []metrics.Sample{{Name: "/gc/scan/heap:bytes"}}
+	return tuneGC(func(live uint64) uint64 {
+		metrics.Read(scannable)
+		return clusterRoom(live, scannable[0].Value.Uint64())
+	})
+}
+
+func tuneGC(room func(live uint64) uint64) (stop func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}
 	}
-	return zkserver.TuneGC(brokersRoom)
+	return zkserver.TuneGC(room)
 }
 
 // brokersRoom is how much garbage may gather beside what lives. Twice the size,
@@ -22,4 +34,12 @@ func tuneBrokers() (stop func()) {
 func brokersRoom(live uint64) uint64 {
 	const small, large = 4 << 20, 96 << 20
 	return min(max(live/4, small), large)
+}
+
+// clusterRoom grows with the part of the heap that has pointers. A collection costs
+// as much as that part is large, so with a bounded room the cost of creating or
+// deleting partitions would grow with the square of their number.
+func clusterRoom(live, scannable uint64) uint64 {
+	const cheap = 48 << 20 // up to here, collections take a small share of the time
+	return max(brokersRoom(live), max(min(scannable, live), cheap)-cheap)
 }
