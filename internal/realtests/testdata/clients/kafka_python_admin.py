@@ -13,8 +13,16 @@ admin = KafkaAdminClient(bootstrap_servers=sys.argv[1])
 
 
 def users():
-    admin.alter_user_scram_credentials([UserScramCredentialUpsertion(NAME, ScramMechanism.SCRAM_SHA_512, "secret", 4096)])
-    user = admin.describe_user_scram_credentials([NAME])[NAME]
+    # kafka-python sends this to any node, and reports a broker's NOT_CONTROLLER, which
+    # has no message, as success. A new client picks its node anew.
+    for _ in range(50):
+        client = KafkaAdminClient(bootstrap_servers=sys.argv[1])
+        error = client.alter_user_scram_credentials([UserScramCredentialUpsertion(NAME, ScramMechanism.SCRAM_SHA_512, "secret", 4096)])[NAME]
+        client.close()
+        assert error is None, error
+        user = admin.describe_user_scram_credentials([NAME])[NAME]
+        if user["credential_infos"]:
+            break
     assert [c["iterations"] for c in user["credential_infos"]] == [4096], user
 
 
