@@ -2,6 +2,8 @@ package controller
 
 import (
 	"encoding/json"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -33,6 +35,9 @@ type Record struct {
 
 	Cause    *Cause          `json:"cause,omitempty"`    // nil if the event's source gave none
 	Together []RecordedEvent `json:"together,omitempty"` // the rest of the batch
+
+	OmittedReads       int `json:"omitted_reads,omitempty"` // see SetRecordLimit
+	OmittedTransitions int `json:"omitted_transitions,omitempty"`
 }
 
 // Cause says why an event was queued; docs/record.md lists the fields.
@@ -81,22 +86,30 @@ type RecordedRequest struct {
 	Kind       string   `json:"kind"`
 	To         int32    `json:"to"`
 	Partitions []string `json:"partitions"`
+	Omitted    int      `json:"omitted_partitions,omitempty"` // see SetRecordLimit
 }
 
 // recorder fills a Record while an event runs. Without a sink all its methods
 // do nothing.
 type recorder struct {
-	c    *Controller
-	sink func(Record)
-	seq  uint64
-	now  Record
+	c     *Controller
+	sink  func(Record)
+	seq   uint64
+	now   Record
+	limit int
 }
 
-func newRecorder(c *Controller) *recorder { return &recorder{c: c} }
+func newRecorder(c *Controller) *recorder { return &recorder{c: c, limit: math.MaxInt} }
 
 // SetRecorder makes every event's Record go to sink, which must not block; nil
 // switches records off. Call it before events are processed.
 func (c *Controller) SetRecorder(sink func(Record)) { c.rec.sink = sink }
+
+// SetRecordLimit bounds the cost of recording large events. Past this many rows,
+// a Record only counts reads, routine transitions and each request's partitions.
+// Writes, elections and failures are always listed. There is no limit by default.
+// Call it before events are processed.
+func (c *Controller) SetRecordLimit(rows int) { c.rec.limit = max(rows, 0) }
 
 func (r *recorder) on() bool { return r.sink != nil }
 
@@ -148,9 +161,11 @@ func (r *recorder) reads(reads []zkpaths.Read, nodes []zkpaths.Node) {
 	if !r.on() {
 		return
 	}
-	for i, n := range nodes {
+	listed := min(len(nodes), r.limit-len(r.now.Reads))
+	r.now.OmittedReads += len(nodes) - listed
+	for i, n := range nodes[:listed] {
 		r.now.Reads = append(r.now.Reads, RecordedRead{Op: readNames[reads[i].Op], Path: reads[i].Path, Watch: reads[i].Watch,
-			Code: n.Code.String(), Data: text(n.Data), Version: n.Stat.Version, Children: n.Children})
+			Code: n.Code.String(), Data: text(n.Data), Version: n.Stat.Version, Children: slices.Clone(n.Children)})
 	}
 }
 
@@ -158,14 +173,25 @@ func (r *recorder) writes(writes []zkpaths.Write, out []zkpaths.Outcome) {
 	if !r.on() {
 		return
 	}
+	r.now.Writes = slices.Grow(r.now.Writes, len(writes))
 	for i, w := range writes {
 		r.now.Writes = append(r.now.Writes, RecordedWrite{Op: writeNames[w.Op], Path: w.Path, Data: text(w.Data), Expect: w.Version,
 			Code: out[i].Code.String(), Version: out[i].Version})
 	}
 }
 
+// admitRoutine reports whether a transition without an election or a failure is
+// to be listed, and counts it otherwise.
+func (r *recorder) admitRoutine() bool {
+	if len(r.now.Transitions) < r.limit {
+		return true
+	}
+	r.now.OmittedTransitions++
+	return false
+}
+
 func (r *recorder) replica(rep statemachine.Replica, to statemachine.ReplicaState) {
-	if r.on() {
+	if r.on() && r.admitRoutine() {
 		r.now.Transitions = append(r.now.Transitions, Transition{Who: rep.Name().String(), From: rep.Replica(rep.Broker).String(), To: to.String()})
 	}
 }
@@ -177,15 +203,18 @@ func (r *recorder) request(a control.Addressed) {
 	rec := RecordedRequest{Kind: a.Request.Kind().String(), To: int32(a.To)}
 	switch q := a.Request.(type) {
 	case *control.LeaderAndISRRequest:
-		for _, p := range q.Partitions {
+		rec.Omitted = max(0, len(q.Partitions)-r.limit)
+		for _, p := range q.Partitions[:len(q.Partitions)-rec.Omitted] {
 			rec.Partitions = append(rec.Partitions, p.TopicPartition.String())
 		}
 	case *control.UpdateMetadataRequest:
-		for _, p := range q.Partitions {
+		rec.Omitted = max(0, len(q.Partitions)-r.limit)
+		for _, p := range q.Partitions[:len(q.Partitions)-rec.Omitted] {
 			rec.Partitions = append(rec.Partitions, p.TopicPartition.String())
 		}
 	case *control.StopReplicaRequest:
-		for _, p := range q.Partitions {
+		rec.Omitted = max(0, len(q.Partitions)-r.limit)
+		for _, p := range q.Partitions[:len(q.Partitions)-rec.Omitted] {
 			rec.Partitions = append(rec.Partitions, p.TopicPartition.String())
 		}
 	}
@@ -208,8 +237,12 @@ func (c *Controller) reportPartitions(to statemachine.PartitionState, s statemac
 			c.stats.unclean++
 			c.repeats.Log(c.stateLog(ch.TopicPartition).WithFields(logrus.Fields{"leader": ch.Leadership.Leader, "leader_epoch": ch.Leadership.LeaderEpoch, "strategy": s.String()}), logrus.WarnLevel, "unclean leader election: the leader is from outside the ISR, what it lacks of the committed records is lost")
 		}
-		if c.rec.on() {
-			t := Transition{Who: ch.TopicPartition.String(), From: ch.From.String(), To: ch.To.String(), Leadership: ch.Leadership, Unclean: ch.Unclean}
+		if c.rec.on() && (ch.Leadership != nil || c.rec.admitRoutine()) {
+			t := Transition{Who: ch.TopicPartition.String(), From: ch.From.String(), To: ch.To.String(), Unclean: ch.Unclean}
+			if ch.Leadership != nil { // copied: the record outlives the event
+				t.Leadership = new(*ch.Leadership)
+				t.Leadership.ISR = slices.Clone(t.Leadership.ISR)
+			}
 			if ch.Leadership != nil && !ch.IsNew {
 				t.Cause = s.String()
 			}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -17,12 +16,12 @@ import (
 
 // recordFile has the story of every event, one JSON object a line.
 type recordFile struct {
-	file *os.File
-	run  string // tells our lines from those of other writers
-	log  logrus.FieldLogger
-	mu   sync.Mutex
-	sick bool // writing failed: said once, then left alone
+	file *recordWriter // nil: nothing is recorded
+	run  string        // tells our lines from those of other writers
 }
+
+// recordRows is how many routine rows of a kind an event lists; the rest are counted.
+const recordRows = 1000
 
 // openRecorder appends to a file; "" records nothing.
 func openRecorder(path string, log logrus.FieldLogger) (*recordFile, error) {
@@ -33,7 +32,24 @@ func openRecorder(path string, log logrus.FieldLogger) (*recordFile, error) {
 	if err != nil {
 		return nil, misconfigured(fmt.Errorf("--record: %w", err))
 	}
-	return &recordFile{file: f, log: log, run: fmt.Sprintf("%012x", rand.Uint64()>>16)}, nil
+	run := fmt.Sprintf("%012x", rand.Uint64()>>16)
+	return &recordFile{file: newRecordWriter(f, endsMidLine(f), run, log.WithField("path", path)), run: run}, nil
+}
+
+// endsMidLine reports whether an earlier writer left half a line in f.
+func endsMidLine(f *os.File) bool {
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
+		return false
+	}
+	in, err := os.Open(f.Name())
+	if err != nil {
+		return false
+	}
+	defer in.Close()
+	var last [1]byte
+	_, err = in.ReadAt(last[:], info.Size()-1)
+	return err == nil && last[0] != '\n'
 }
 
 // recordHeader is the first line of a controller's run.
@@ -43,13 +59,6 @@ type recordHeader struct {
 	At      time.Time      `json:"at"`
 	PID     int            `json:"pid"`
 	Options map[string]any `json:"options"`
-}
-
-// recordLine is an event in the file. Every line names its run, since several
-// processes may append at the same time.
-type recordLine struct {
-	controller.Record
-	Run string `json:"run"`
 }
 
 // newController is controller.New for a controller whose events go to the file, if there is one.
@@ -62,28 +71,48 @@ func (r *recordFile) newController(o controller.Options, store controller.Store,
 		Options: map[string]any{"id": o.ID, "version": o.Version.String(), "unclean": o.UncleanElection}})
 	ports := &causingPorts{Channels: ch, timers: timers, queue: queue, seq: 1}
 	c := controller.New(o, store, ports, ports, ports, log)
+	c.SetRecordLimit(recordRows)
 	c.SetRecorder(func(rec controller.Record) {
 		ports.seq = rec.Seq + 1
 		if rec.Cause == nil {
 			rec.Cause = processCause(rec.Event)
 		}
-		r.putLine(recordLine{Record: rec, Run: r.run})
+		r.putEvent(rec)
 	})
 	return c
 }
 
-// putLine appends v as one line.
+// putLine queues v, which is small, as one line.
 func (r *recordFile) putLine(v any) {
 	line, err := json.Marshal(v)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if err == nil {
-		_, err = r.file.Write(append(line, '\n'))
+	r.file.put(len(line)+rowWeight, func(emit func([]byte) error) error {
+		if err != nil {
+			return err
+		}
+		return emit(line)
+	})
+}
+
+// putEvent queues a record, to be encoded off the loop.
+func (r *recordFile) putEvent(rec controller.Record) {
+	weight := recordWeight(rec) + freezeAbout(&rec.About)
+	for i := range rec.Together {
+		weight += rowWeight + freezeAbout(&rec.Together[i].About)
 	}
-	if err != nil && !r.sick {
-		r.sick = true
-		r.log.WithError(err).Error("events are no longer recorded")
+	r.file.put(weight, recordLine{Record: rec, Run: r.run}.encode)
+}
+
+// freezeAbout encodes an event's content in place, since its memory belongs to
+// the event's sender, and returns the size.
+func freezeAbout(about *any) int {
+	if *about == nil {
+		return 0
 	}
+	data, err := json.Marshal(*about)
+	if err == nil { // otherwise the writer meets the error again, and reports it
+		*about = json.RawMessage(data)
+	}
+	return len(data)
 }
 
 // recordedISR is a confirmed change of an ISR as its leader saw it.
@@ -115,10 +144,7 @@ func (r *recordFile) isrChanged(self kafka.BrokerID, next func(kafka.TopicPartit
 }
 
 func (r *recordFile) close() {
-	if r.file == nil {
-		return
-	}
-	if err := r.file.Close(); err != nil {
-		r.log.WithError(fmt.Errorf("close %s: %w", r.file.Name(), err)).Error("the last records may be lost")
+	if r.file != nil {
+		r.file.close(closePatience)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
 // recordedEvents returns the complete lines of a file that are events.
@@ -117,7 +118,7 @@ func TestRecordFileTellsRunsTimersBatchesAndRefusals(t *testing.T) {
 		if replies != 3 {
 			t.Errorf("%d of 3 requests were answered", replies)
 		}
-		r.file.close()
+		r.file.file.close(time.Minute)
 	}
 	if all := recordedEvents(t, path); all[0].Run == all[len(all)-1].Run {
 		t.Errorf("both runs are named %q", all[0].Run)
@@ -128,5 +129,24 @@ func TestRecordFileTellsRunsTimersBatchesAndRefusals(t *testing.T) {
 		if bytes.Count(data, []byte(want)) != 2 {
 			t.Errorf("want %s once per run in\n%s", want, data)
 		}
+	}
+}
+
+// After an election by znode the controller looks at the znode again. No watch fired for that.
+func TestRecordFileTellsOwnEventsFromNotices(t *testing.T) {
+	path, zk := filepath.Join(t.TempDir(), "events"), recordTree(t, 100, 0)
+	r := newRecordRig(t, zk, path)
+	r.handle(t, events.Startup{})
+	if err := zk.Seed(zkserver.Saved{Path: zkpaths.PreferredElection, Data: []byte(`{"version":1,"partitions":[{"topic":"topic-0000","partition":0}]}`)}); err != nil {
+		t.Fatal(err)
+	}
+	p := process{o: ControllerOptions{Record: path}, queue: r.queue}
+	p.putNotice(events.PreferredElectionZnode{}, zkpaths.Notice{Type: zkpaths.NodeCreated, Path: zkpaths.PreferredElection})
+	r.handle(t)
+	r.file.file.close(time.Minute)
+	all := recordedEvents(t, path)
+	first, again := all[len(all)-2], all[len(all)-1]
+	if first.Cause.Notice != "created" || *again.Cause != (controller.Cause{Own: true, SetBy: first.Seq}) {
+		t.Errorf("event %d has the cause %+v, the next %+v", first.Seq, first.Cause, again.Cause)
 	}
 }

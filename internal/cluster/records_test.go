@@ -251,6 +251,7 @@ func TestUncleanElectionIsRecorded(t *testing.T) {
 		}
 		return p.Leader == int32(follower)
 	})
+	await("the election is recorded", func(kadm.PartitionDetail) bool { return unclean() > 0 })
 	if n := unclean(); n != 1 {
 		t.Errorf("%d unclean elections are told, want 1", n)
 	}
