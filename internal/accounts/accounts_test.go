@@ -213,3 +213,11 @@ func TestConcurrentChangesOfOneUser(t *testing.T) {
 		r.want(r.described(), "[a:0:1]")
 	}
 }
+
+func TestQuotaRemovalKeepsPasswords(t *testing.T) {
+	r := newRig(t)
+	r.want(r.scram(nil, password("a", 1, 4096)), "[0]")
+	r.want(r.quota("user=a", quotaOp{Key: "SCRAM-SHA-256", Remove: true}, false), "42")
+	r.want(r.quota("user=a", quotaOp{Key: "unknown", Remove: true}, false), "0")
+	r.want(r.described("a"), "[a:0:1]")
+}

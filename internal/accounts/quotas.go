@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -58,7 +59,8 @@ func (a *Accounts) alterQuota(ctx context.Context, e kmsg.AlterClientQuotasReque
 	}
 	return a.alter(ctx, entity, dry, func(set map[string]string) error {
 		for _, op := range e.Ops {
-			if op.Remove {
+			// Passwords share the znode, but changing them takes another permission.
+			if op.Remove && !strings.HasPrefix(op.Key, "SCRAM-") {
 				delete(set, op.Key)
 				continue
 			}
