@@ -33,6 +33,7 @@ type change struct {
 	notes    []string // about the change as a whole
 	activity string   // completes "still ..."
 	inDoubt  string   // what to know if no answer comes
+	refusals []result // beside an error of preparing: the reason for each item, for scripts
 
 	// apply may return the results it has so far beside an error.
 	apply func(context.Context, clusterAdmin) ([]result, error)
@@ -80,6 +81,9 @@ func (m *mutation) run(cmd *cobra.Command, prepare func(context.Context, cluster
 		return err
 	})
 	if err != nil {
+		if c.refusals != nil && *m.format != "table" {
+			_ = printResults(cmd.OutOrStdout(), *m.format, c.refusals) // the refusal decides the exit code
+		}
 		return err
 	}
 	if err := m.confirm(cmd, c); err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -80,7 +81,7 @@ func prepareMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reass
 		return change{}, err
 	}
 	if err := checkPlan(moves, topics, live); err != nil {
-		return change{}, err
+		return change{refusals: refusedMoves(moves, topics, live)}, err
 	}
 	c := change{activity: "starting " + counted(len(moves), "move"), inDoubt: `the moves may have begun: see "reassign list"`}
 	var back []zkpaths.Reassignment
@@ -128,6 +129,16 @@ func checkPlan(moves []zkpaths.Reassignment, topics topicIndex, live map[kafka.B
 		return fmt.Errorf("there is no such partition: %s", brief.List(missing))
 	}
 	return nil
+}
+
+// refusedMoves returns the result of each move of a plan that checkPlan refuses.
+func refusedMoves(moves []zkpaths.Reassignment, topics topicIndex, live map[kafka.BrokerID]reassign.BrokerRack) []result {
+	heldBack := errors.New("not started, because another move of the plan is refused")
+	results := make([]result, len(moves))
+	for i, m := range moves {
+		results[i] = resultOf(m.Partition.String(), "", cmp.Or(checkPlan(moves[i:i+1], topics, live), heldBack))
+	}
+	return results
 }
 
 func reassignList() *cobra.Command {

@@ -218,3 +218,17 @@ func BenchmarkLargePlan(b *testing.B) {
 		})
 	}
 }
+
+func TestRefusedPlanHasResults(t *testing.T) {
+	eachWay(t, func(t *testing.T, c *toolCluster) {
+		c.stdin = `{"partitions":[{"topic":"pay","partition":0,"replicas":[1,3]},{"topic":"pay","partition":1,"replicas":[1,9]}]}`
+		var got []result
+		err := json.Unmarshal([]byte(c.want(executeStdin+" -o json", 1, "broker 9")), &got)
+		if !slices.Equal(got, []result{
+			{Item: "pay-0", Result: "failed", Error: "not started, because another move of the plan is refused"},
+			{Item: "pay-1", Result: "failed", Error: "pay-1: broker 9 is not registered; start it, or change the file"},
+		}) {
+			t.Errorf("%v, %v", got, err)
+		}
+	})
+}
