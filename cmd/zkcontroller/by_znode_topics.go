@@ -197,6 +197,9 @@ func (a byZnode) alterConfig(ctx context.Context, name string, set map[string]st
 
 // checkConfig refuses what a broker would ignore or choke on.
 func checkConfig(config map[string]string) error {
+	if tiered, _ := kafka.ParseBool(config[kafka.RemoteStorage]); tiered {
+		return fmt.Errorf("configuration %s: ZooKeeper does not show whether the brokers have tiered storage; use --bootstrap-server", kafka.RemoteStorage)
+	}
 	if why := kafka.CheckTopicConfigs(config); why != "" {
 		return errors.New(why)
 	}

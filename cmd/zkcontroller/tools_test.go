@@ -319,3 +319,9 @@ func TestQuestionEndsAtTheFirstSignal(t *testing.T) {
 		}
 	})
 }
+
+func TestTieredTopicByZnodeNamesTheRemedy(t *testing.T) {
+	if err := checkConfig(map[string]string{"remote.storage.enable": "true"}); err == nil || !strings.Contains(err.Error(), "--bootstrap-server") {
+		t.Errorf("got %v", err)
+	}
+}
