@@ -59,6 +59,9 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 		return explainUsage(cmd, args, err)
 	case ctx.Err() != nil:
 		if in, ok := errors.AsType[interruption](context.Cause(ctx)); ok {
+			if errors.Is(err, in) {
+				return withCode(130, err)
+			}
 			return withCode(130, fmt.Errorf("%s: %w", in.Error(), err))
 		}
 	}
