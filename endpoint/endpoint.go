@@ -86,6 +86,18 @@ type Options struct {
 	// Accounts answers for users, client quotas and delegation tokens; nil: such
 	// requests are not served.
 	Accounts Accounts
+	// Hooks may be nil. As a pointer it keeps Options comparable.
+	Hooks *Hooks
+	Log   logrus.FieldLogger
+
+	MaxConnections int // 0 is no limit
+	// MaxClientEvents and MaxBrokerEvents bound the events of this endpoint that
+	// are in the queue at one time; 0 is 256 and 1024. More wait for a place.
+	MaxClientEvents, MaxBrokerEvents int
+}
+
+// Hooks let an endpoint ask the process that it is a part of.
+type Hooks struct {
 	// Shown tells of configurations with defaults and sources, as a broker does; nil:
 	// only what is set is told.
 	Shown func(context.Context, *kmsg.DescribeConfigsRequest) (kmsg.Response, error)
@@ -95,12 +107,6 @@ type Options struct {
 	// Told waits until the live brokers have answered all that the controller has
 	// sent to them so far, or ctx ends; nil: clients are answered sooner.
 	Told func(ctx context.Context)
-	Log  logrus.FieldLogger
-
-	MaxConnections int // 0 is no limit
-	// MaxClientEvents and MaxBrokerEvents bound the events of this endpoint that
-	// are in the queue at one time; 0 is 256 and 1024. More wait for a place.
-	MaxClientEvents, MaxBrokerEvents int
 }
 
 const (
@@ -159,6 +165,7 @@ func (e *Endpoint) Table() []wire.APIVersion {
 }
 
 func newEndpoint(o Options) *Endpoint {
+	hooks := cmp.Or(o.Hooks, &Hooks{})
 	if o.MaxClientEvents <= 0 {
 		o.MaxClientEvents = 256
 	}
@@ -166,7 +173,7 @@ func newEndpoint(o Options) *Endpoint {
 		o.MaxBrokerEvents = 1024
 	}
 	e := &Endpoint{id: o.ID, listener: o.Listener, loop: o.Loop, configs: o.Configs, producers: o.Producers, offsets: o.OffsetsTopic, auto: o.AutoTopic,
-		tiered: o.TieredStorage, accounts: o.Accounts, shown: o.Shown, topicDefaults: o.TopicDefaults, told: o.Told, log: o.Log,
+		tiered: o.TieredStorage, accounts: o.Accounts, shown: hooks.Shown, topicDefaults: hooks.TopicDefaults, told: hooks.Told, log: o.Log,
 		clients: make(lane, o.MaxClientEvents), brokers: make(lane, o.MaxBrokerEvents),
 		whole: make(lane, 4), reads: make(lane, 8)}
 	if e.log == nil {

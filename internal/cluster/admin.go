@@ -74,16 +74,22 @@ func (v *Vitals) Gauges(ctx context.Context) (g controller.Gauges, ok bool) {
 	p.queue.Put(events.Inspect{Look: func() { answer <- p.controller.Gauges() }})
 	select {
 	case g = <-answer:
-		for _, other := range v.all {
-			if past := other.resigned.Load(); other != p && past != nil {
-				g.UncleanElections += past.UncleanElections
-				g.Failures += past.Failures
-			}
-		}
-		return g, true
+		return p.withEarlierTerms(g, v.all), true
 	case <-ctx.Done():
 		return g, false
 	}
+}
+
+// withEarlierTerms adds what the other candidates counted while they were in charge,
+// so that a cluster's counters do not fall at a failover.
+func (p *process) withEarlierTerms(g controller.Gauges, all []*process) controller.Gauges {
+	for _, other := range all {
+		if past := other.resigned.Load(); other != p && past != nil {
+			g.UncleanElections += past.UncleanElections
+			g.Failures += past.Failures
+		}
+	}
+	return g
 }
 
 // Waiting is how many events wait, and how long the first has.

@@ -33,8 +33,9 @@ func (c current) Write(ctx context.Context, fence int32, writes []zkpaths.Write)
 
 func (p *process) endpointOptions(listener string) endpoint.Options {
 	return endpoint.Options{ID: p.o.Rules.ID, Listener: listener, Loop: p.requestLoop(), Configs: topicConfigs{&p.session}, Producers: p.producers,
-		OffsetsTopic: p.o.OffsetsTopic, AutoTopic: p.o.AutoTopic, TieredStorage: p.o.Rules.TieredStorage, Accounts: accounts.New(current{&p.session}), Shown: p.shown().Answer,
-		TopicDefaults: p.shown().TopicDefaults, MaxConnections: p.o.Settings.MaxConnections(), Told: p.dispatcher.Told, Log: p.log}
+		OffsetsTopic: p.o.OffsetsTopic, AutoTopic: p.o.AutoTopic, TieredStorage: p.o.Rules.TieredStorage, Accounts: accounts.New(current{&p.session}),
+		Hooks:          &endpoint.Hooks{Shown: p.shown().Answer, TopicDefaults: p.shown().TopicDefaults, Told: p.dispatcher.Told},
+		MaxConnections: p.o.Settings.MaxConnections(), Log: p.log}
 }
 
 // shown is what a controller with a port of its own tells of configurations.

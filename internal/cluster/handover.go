@@ -142,9 +142,12 @@ func (h *handover) await(ctx context.Context, enough func(controller.Gauges) boo
 		return accepted
 	}
 	all := h.all()
+	processes := h.processes()
 	done := make(chan error, len(all))
 	for _, c := range all {
-		go func() { done <- c.await(ctx, ask) }()
+		go func() {
+			done <- c.await(ctx, func(g controller.Gauges) bool { return ask(c.withEarlierTerms(g, processes)) })
+		}()
 	}
 	err := <-done
 	cancel()
@@ -152,4 +155,13 @@ func (h *handover) await(ctx context.Context, enough func(controller.Gauges) boo
 		<-done
 	}
 	return err
+}
+
+// processes returns the controller of every candidate.
+func (h *handover) processes() []*process {
+	var out []*process
+	for _, c := range h.all() {
+		out = append(out, &c.process)
+	}
+	return out
 }
