@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -34,7 +35,7 @@ type status struct {
 func statusOf(t *testing.T, zk string) (s status, ok bool) {
 	t.Helper()
 	out, code := zkc(t, "status", "--zookeeper", zk, "-o", "json", "--timeout", "5s")
-	if code > 1 {
+	if code > 1 || strings.Contains(out, "there is no /kafka in this ZooKeeper") { // the first server to start creates it
 		return s, false
 	}
 	if err := json.Unmarshal([]byte(out), &s); err != nil {
