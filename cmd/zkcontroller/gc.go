@@ -40,6 +40,9 @@ func brokersRoom(live uint64) uint64 {
 // as much as that part is large, so with a bounded room the cost of creating or
 // deleting partitions would grow with the square of their number.
 func clusterRoom(live, scannable uint64) uint64 {
-	const cheap = 48 << 20 // up to here, collections take a small share of the time
-	return max(brokersRoom(live), max(min(scannable, live), cheap)-cheap)
+	// Up to cached bytes, a collection runs from the processor's caches. Beyond, each
+	// byte costs it more, so the room catches up with the heap and stays ahead of it.
+	const cached, ahead = 16 << 20, 48 << 20
+	scanned := max(min(scannable, live), cached)
+	return max(brokersRoom(live), min(4*(scanned-cached), scanned+ahead))
 }

@@ -11,7 +11,7 @@ func TestBrokersRoom(t *testing.T) {
 }
 
 func TestClusterRoom(t *testing.T) {
-	for _, c := range []struct{ live, scannable, want uint64 }{{2, 2, 4}, {256, 8, 64}, {500, 448, 400}} {
+	for _, c := range []struct{ live, scannable, want uint64 }{{2, 2, 4}, {256, 8, 64}, {40, 24, 32}, {500, 448, 496}} {
 		if got := clusterRoom(c.live<<20, c.scannable<<20) >> 20; got != c.want {
 			t.Errorf("room beside %d MiB, %d with pointers: %d, want %d", c.live, c.scannable, got, c.want)
 		}
