@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	seeds     = flag.Int64("seeds", 30, "how many seeds TestSimulation runs")
+	seeds     = flag.Int64("seeds", 40, "how many seeds TestSimulation runs")
 	firstSeed = flag.Int64("first-seed", 1, "the first of them")
 )
 
