@@ -6,8 +6,9 @@ import (
 	"slices"
 
 	"github.com/go-zookeeper/zk"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Read answers every read, in order, no older than our last write. The only
@@ -30,6 +31,16 @@ func (s *Session) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Nod
 
 // read chooses the connection.
 func (s *Session) read(ctx context.Context, reads []zkpaths.Read, nodes []zkpaths.Node) error {
+	// Reads overtake each other. One that relies on the watch set just before it
+	// must not: a change between the two would be neither read nor notified.
+	for i := 1; i < len(reads); i++ {
+		if reads[i-1].Watch && !reads[i].Watch && reads[i-1].Path == reads[i].Path {
+			if err := s.read(ctx, reads[:i], nodes[:i]); err != nil {
+				return err
+			}
+			return s.read(ctx, reads[i:], nodes[i:])
+		}
+	}
 	if s.suitsBulk(reads) {
 		if err := s.readBulk(ctx, reads, nodes); !errors.Is(err, errNoBulk) {
 			return err
