@@ -127,7 +127,7 @@ func TestMaxConnections(t *testing.T) {
 			served++
 		}
 	}
-	if served != 4 && served != 5 { // the controller may have one
+	if served < 3 || served > 5 { // the controller may have two: its channel, and its look at the versions
 		t.Errorf("%d connections were served", served)
 	}
 }

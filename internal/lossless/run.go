@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -133,7 +134,9 @@ func Run(ctx context.Context, c Cluster, o Options) (Report, error) {
 	}
 	err = r.play(ctx)
 	r.report.Sent, r.report.Acked, r.report.Seen = r.counts()
-	r.report.Refused = r.refused
+	r.mu.Lock()
+	r.report.Refused = maps.Clone(r.refused) // after a failure, producers may still add to it
+	r.mu.Unlock()
 	if err != nil {
 		return r.report, err
 	}
