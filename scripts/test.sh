@@ -130,7 +130,7 @@ besides() {
 # All in one function: the shell has read it before anything runs.
 main() {
   cat <<TEXT
-This takes about half an hour on two cores; "make quick" is the short form. It fetches
+This takes about 40 minutes on two cores; "make quick" is the short form. It fetches
 Kafka, ZooKeeper and client libraries into .cache/. As root on Debian it also installs
 what is missing of Java, Maven, Python, ZooKeeper and Docker, and starts Docker's
 daemon, which goes on running. Elsewhere, tests that lack one of these are skipped.
