@@ -124,7 +124,7 @@ func brokerTellings(t *testing.T) map[int][]told {
 	return out
 }
 
-// writeBrokerScenarios writes the second table of docs/scenarios.md, and fails
+// writeBrokerScenarios writes the second table of docs/spec/coverage.md, and fails
 // for a row of spec/broker.md §12 that no case and no test is headed with.
 func writeBrokerScenarios(t *testing.T, doc *bytes.Buffer) {
 	t.Helper()

@@ -90,7 +90,7 @@ var rewriteDocs = func() bool { f := flag.Lookup("rewrite"); return f != nil && 
 
 // TestEveryScenarioIsTold: each number of spec/controller.md §10 stands at the
 // head of a scenario, or is named by a Go test, or has a reason why not; and
-// docs/scenarios.md says so, with those of spec/broker.md §12 behind them. It is
+// docs/spec/coverage.md says so, with those of spec/broker.md §12 behind them. It is
 // written anew with -rewrite.
 func TestEveryScenarioIsTold(t *testing.T) {
 	byNumber := map[string][]told{}
@@ -132,7 +132,7 @@ func TestEveryScenarioIsTold(t *testing.T) {
 		t.Errorf("numbers that the spec does not have: %v %v", slices.Sorted(maps.Keys(byNumber)), slices.Sorted(maps.Keys(remarks)))
 	}
 	writeBrokerScenarios(t, &doc)
-	path := root + "docs/scenarios.md"
+	path := root + "docs/spec/coverage.md"
 	if rewriteDocs() {
 		if err := os.WriteFile(path, doc.Bytes(), 0o644); err != nil {
 			t.Fatal(err)
@@ -140,7 +140,7 @@ func TestEveryScenarioIsTold(t *testing.T) {
 		return
 	}
 	if have, err := os.ReadFile(path); err != nil || !bytes.Equal(have, doc.Bytes()) {
-		t.Errorf("docs/scenarios.md is not what the scenarios say (%v): run this test with -rewrite", err)
+		t.Errorf("docs/spec/coverage.md is not what the scenarios say (%v): run this test with -rewrite", err)
 	}
 }
 
