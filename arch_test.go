@@ -176,7 +176,9 @@ func TestImports(t *testing.T) {
 		}
 		folder := path.Dir(filepath.ToSlash(p))
 		if folder == "." {
-			t.Errorf("%s: the root has no code", p)
+			if p != "doc.go" {
+				t.Errorf("%s: the root has no code", p)
+			}
 			return nil
 		}
 		top, _, _ := strings.Cut(folder, "/")

@@ -1,0 +1,18 @@
+// Package zkcontroller is the root of a module that implements Kafka's
+// ZooKeeper-mode controller, emulated brokers and a ZooKeeper server. It
+// contains no code; the program is cmd/zkcontroller.
+//
+// Four packages are intended for use by other programs:
+//
+//   - zktest starts a ZooKeeper server or a whole cluster in a Go test.
+//   - zkserver is the embeddable ZooKeeper server.
+//   - kafka defines partitions, brokers, error codes and protocol versions.
+//   - zkpaths encodes and decodes Kafka's znodes.
+//
+// The other exported packages remain compatible, but their APIs are not extended
+// for outside use. docs/ARCHITECTURE.md describes how they fit together.
+//
+// In comments, references such as spec/broker.md §2.4 and adr/0009 are relative
+// to the docs directory. Numbers such as C-040, B-021 and I-01 are rows of the
+// specifications in docs/spec.
+package zkcontroller
