@@ -8,9 +8,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Broker answers control requests as a real one does (spec/controller.md
-// §6.8, spec/broker.md §9) and keeps what they taught it. It replicates
-// nothing: which followers keep up is the World's to say.
+// Broker answers control requests like a real broker (spec/controller.md §6.8, spec/broker.md §9)
+// and keeps the resulting state. It stores no records; World.Lagging decides which followers keep
+// up.
 type Broker struct {
 	ID              kafka.BrokerID
 	Epoch           int64 // czxid of its registration
@@ -31,19 +31,19 @@ type Hosted struct {
 	ZKVersion   int32
 	Replicas    []kafka.BrokerID
 	TopicID     kafka.TopicID
-	// ControllerEpoch is that of the controller which decided the leadership: what
-	// a leader that writes states itself puts there (spec/broker.md §5.1, §9.6).
+	// ControllerEpoch is the epoch of the controller that chose the leader. A leader that writes the
+	// state znode itself stores this value (spec/broker.md §5.1, §9.6).
 	ControllerEpoch int32
 }
 
-// NewBroker gives a broker that has just started: it knows nothing.
+// NewBroker returns a broker without replicas or metadata.
 func NewBroker(id kafka.BrokerID) *Broker {
 	b := &Broker{ID: id, Offline: map[kafka.TopicPartition]bool{}}
 	b.Restart()
 	return b
 }
 
-// Restart forgets what a process keeps in memory.
+// Restart clears the broker's in-memory state.
 func (b *Broker) Restart() {
 	b.ControllerEpoch = 0
 	b.Hosted = map[kafka.TopicPartition]*Hosted{}
@@ -51,7 +51,7 @@ func (b *Broker) Restart() {
 	b.Live = map[kafka.BrokerID]kafka.Broker{}
 }
 
-// Receive carries a control request out and gives its answer.
+// Receive applies a control request and returns the response.
 func (b *Broker) Receive(r control.Request) control.Response {
 	var h control.Header
 	switch r := r.(type) {
@@ -166,7 +166,7 @@ func (b *Broker) stopReplica(p control.StopPartition) kafka.ErrorCode {
 	return kafka.NoError
 }
 
-// Leads lists the partitions this broker believes to lead, sorted.
+// Leads returns the partitions that the broker believes it leads, sorted.
 func (b *Broker) Leads() []kafka.TopicPartition {
 	var out []kafka.TopicPartition
 	for tp, h := range b.Hosted {
@@ -178,7 +178,7 @@ func (b *Broker) Leads() []kafka.TopicPartition {
 	return out
 }
 
-// Knows lists the partitions in its metadata cache, sorted.
+// Knows returns the partitions in the broker's metadata cache, sorted.
 func (b *Broker) Knows() []kafka.TopicPartition {
 	out := slices.Collect(maps.Keys(b.Metadata))
 	kafka.SortPartitions(out)

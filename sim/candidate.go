@@ -27,10 +27,10 @@ type Candidate struct {
 	// Paused stops it from handling events; notices still queue up.
 	Paused bool
 
-	world      *World
-	ctrl       *controller.Controller
-	handling   events.Event // the last event it began
-	configNews bool         // a change of a configuration waits in its queue
+	world        *World
+	ctrl         *controller.Controller
+	handling     events.Event // the event it started last
+	configQueued bool         // a ConfigChange event is queued
 }
 
 // Link is the ordered queue of requests to one broker.
@@ -39,13 +39,13 @@ type Link struct {
 	Queue  []control.Request
 }
 
-// Controller is the controller of this process.
+// Controller returns the controller of this process.
 func (c *Candidate) Controller() *controller.Controller { return c.ctrl }
 
 // Put appends an event to the queue.
 func (c *Candidate) Put(ev events.Event) { c.Queue.Put(ev) }
 
-// Step handles what is at the head of the queue; false if there is nothing.
+// Step handles the next batch of events. It returns false if c is paused or its queue is empty.
 func (c *Candidate) Step() bool {
 	if c.Paused {
 		return false
@@ -63,7 +63,7 @@ func (c *Candidate) handle(batch []events.Event) {
 	}
 	c.handling = batch[0]
 	if _, ok := c.handling.(events.ConfigChange); ok || !c.Active() {
-		c.configNews = false
+		c.configQueued = false
 	}
 	was := c.Active()
 	c.ctrl.HandleTogether(context.Background(), batch)
@@ -75,10 +75,10 @@ func (c *Candidate) handle(batch []events.Event) {
 	}
 }
 
-// Active tells whether the process believes to be the controller.
+// Active reports whether the process believes it is the active controller.
 func (c *Candidate) Active() bool { return c.ctrl.Active() }
 
-// channels are a candidate's links as its controller uses them.
+// channels implements the controller's channels to brokers with a candidate's links.
 type channels struct{ *Candidate }
 
 func (ch channels) Add(b kafka.Broker)       { ch.Links[b.ID] = &Link{Broker: b} }
@@ -137,7 +137,7 @@ func (w *World) Advance(d time.Duration) {
 	}
 }
 
-// logTo makes a logger whose entries become Logged notes.
+// logTo returns a logger whose entries become Logged notes.
 func (w *World) logTo(id kafka.BrokerID) logrus.FieldLogger {
 	log := logrus.New()
 	log.SetOutput(io.Discard)
@@ -147,7 +147,7 @@ func (w *World) logTo(id kafka.BrokerID) logrus.FieldLogger {
 	return log
 }
 
-// noText saves formatting lines that nobody reads.
+// noText is a formatter that skips formatting, since the output is discarded.
 type noText struct{}
 
 func (noText) Format(*logrus.Entry) ([]byte, error) { return nil, nil }
@@ -164,9 +164,8 @@ func (h logHook) Fire(e *logrus.Entry) error {
 	return nil
 }
 
-// Candidate gives the controller process of a broker, starting it if needed:
-// its session is that of the broker if it is up, else one of its own. The
-// election is not triggered; Put events.Startup for that.
+// Candidate returns the controller process of a broker, starting it if needed. The process shares
+// the broker's session if the broker is up. It joins the election once it receives events.Startup.
 func (w *World) Candidate(id kafka.BrokerID) *Candidate {
 	if c := w.Candidates[id]; c != nil {
 		return c
@@ -201,8 +200,8 @@ func (c *Candidate) onNotice(n zkpaths.Notice) {
 		return
 	}
 	if _, gone := ev.(events.Reelect); gone && c.world.ElectByHand {
-		ev = events.Expire{} // resigns, and no more
+		ev = events.Expire{} // resign without joining the election
 	}
-	c.configNews = c.configNews || n.Path == zkpaths.ConfigChanges
+	c.configQueued = c.configQueued || n.Path == zkpaths.ConfigChanges
 	c.Put(ev)
 }

@@ -115,7 +115,7 @@ func (c *chaos) shutdown(id kafka.BrokerID) {
 	a.Put(events.ControlledShutdown{Broker: id, BrokerEpoch: c.w.Brokers[id].Epoch, Reply: func(kafka.ErrorCode, []kafka.TopicPartition) {}})
 }
 
-// disturb loses an answer, or lets a write fail once because somebody was faster.
+// disturb loses an answer, or lets a write fail once because of a concurrent write.
 func (c *chaos) disturb(id kafka.BrokerID) {
 	cand := c.w.Candidates[id]
 	if cand == nil {
@@ -163,7 +163,7 @@ func (c *chaos) bounce(id kafka.BrokerID) {
 	c.start(id)
 }
 
-// leave takes a broker out in good order: a controlled shutdown, then stop.
+// leave stops a broker gracefully: a controlled shutdown, then stop.
 func (c *chaos) leave(id kafka.BrokerID) {
 	c.shutdown(id)
 	c.must(c.w.Settle())

@@ -13,16 +13,16 @@ import (
 
 var errUnstable = errors.New("the world did not become stable: ISR changes keep following each other")
 
-// checker watches the invariants of spec/controller.md §9 that can be seen in
-// ZooKeeper and in the requests, write by write and step by step.
+// checker verifies, after every write and step, the invariants of spec/controller.md §9 that are
+// visible in ZooKeeper and in the requests.
 type checker struct {
 	w      *World
 	broken []string
 	epoch  int64 // highest value of /controller_epoch
 	states map[kafka.TopicPartition]kafka.Leadership
-	seen   int // notes looked at
+	seen   int // number of notes already checked
 	topics map[string]map[int32]kafka.ReplicaAssignment
-	// leaders has who led in which epoch, while the topic lives (I-04)
+	// leaders records the leader of each epoch until the topic is deleted (I-04).
 	leaders  map[kafka.TopicPartition]map[int32]kafka.BrokerID
 	replicas map[kafka.TopicPartition]map[kafka.BrokerID]*replicaHistory
 	owner    int64 // the session that created /controller
@@ -39,8 +39,7 @@ func (c *checker) fail(format string, args ...any) {
 	}
 }
 
-// wrote sees every write attempt. Writes of tools and operators are free to do
-// anything, so only those of candidates are judged.
+// wrote is called for every write attempt. Only writes by candidates can violate an invariant.
 func (c *checker) wrote(session int64, op zkserver.Op, res zkserver.OpResult) {
 	if res.Code != zkserver.OK || op.Kind == zkserver.OpCheck {
 		return
@@ -70,7 +69,7 @@ func (c *checker) candidate(session int64) *Candidate {
 	return nil
 }
 
-// role refuses that a candidate takes /controller away from another session.
+// role checks I-02: a candidate must not change a /controller that another session owns.
 func (c *checker) role(by *Candidate, session int64, op zkserver.Op) {
 	switch {
 	case op.Kind == zkserver.OpCreate:
@@ -80,7 +79,7 @@ func (c *checker) role(by *Candidate, session int64, op zkserver.Op) {
 	}
 }
 
-// I-01: the epoch never falls, and each election raises it.
+// epochRises checks I-01: each election raises the controller epoch.
 func (c *checker) epochRises(data []byte) {
 	epoch, err := zkpaths.DecodeEpoch(data)
 	switch {
@@ -101,7 +100,7 @@ func (c *checker) state(by *Candidate, tp kafka.TopicPartition, op zkserver.Op, 
 	}
 	now, err := zkpaths.DecodePartitionState(tp, op.Data, res.Stat.Version)
 	if was, known := c.states[tp]; known {
-		if by == nil || now.Leader == was.Leader { // a leader's word, or an operator's
+		if by == nil || now.Leader == was.Leader { // changed by the leader or an operator
 			c.caughtUp(tp, kafka.Without(now.ISR, was.ISR))
 		}
 	} else {
@@ -154,8 +153,8 @@ func (c *checker) follows(by *Candidate, tp kafka.TopicPartition, was, now kafka
 	}
 	if now.Leader >= 0 && !slices.Contains(was.ISR, now.Leader) && now.LeaderEpoch > was.LeaderEpoch {
 		c.replica(now.Leader, tp).unclean = true
-		if e, _ := by.handling.(events.ElectLeaders); !e.Unclean && !c.w.uncleanAllowed(tp.Topic) && !by.configNews {
-			c.fail("I-08: %s: leader %d from outside ISR %v, though nobody allowed an unclean election", tp, now.Leader, was.ISR)
+		if e, _ := by.handling.(events.ElectLeaders); !e.Unclean && !c.w.uncleanAllowed(tp.Topic) && !by.configQueued {
+			c.fail("I-08: %s: leader %d from outside ISR %v, though unclean election is disabled", tp, now.Leader, was.ISR)
 		}
 		if len(now.ISR) != 1 || c.w.Options.Version.AtLeast(kafka.V3_2IV0) && now.Recovery != kafka.Recovering {
 			c.fail("I-08: %s: leader %d from outside ISR %v without ISR=[leader] and RECOVERING: %v", tp, now.Leader, was.ISR, now)
@@ -173,8 +172,7 @@ func (c *checker) oneLeader(tp kafka.TopicPartition, now kafka.Leadership) {
 	c.leaders[tp][now.LeaderEpoch] = now.Leader
 }
 
-// assignment checks I-10, in what a controller changed: what it found it may
-// write back as it was.
+// assignment checks I-10 for the partitions whose assignment a controller changed.
 func (c *checker) assignment(by *Candidate, topic string, op zkserver.Op) {
 	before := c.topics[topic]
 	if op.Kind == zkserver.OpDelete {
@@ -194,7 +192,7 @@ func (c *checker) assignment(by *Candidate, topic string, op zkserver.Op) {
 		if old, ok := before[p.Partition]; by == nil || before == nil || ok && old.Equal(p.ReplicaAssignment) {
 			continue
 		}
-		if keeps, ok := withoutGivenUp(p.ReplicaAssignment); ok {
+		if keeps, ok := withoutAbandoned(p.ReplicaAssignment); ok {
 			p.ReplicaAssignment = keeps
 		}
 		full := slices.Concat(p.Target(), kafka.Without(p.Original(), p.Target()))
@@ -209,10 +207,9 @@ func (c *checker) assignment(by *Candidate, topic string, op zkserver.Op) {
 	}
 }
 
-// withoutGivenUp leaves out replicas that were to be added and are taken away
-// again: they stand last in the list, and are both adding and removing until
-// their brokers have deleted them.
-func withoutGivenUp(a kafka.ReplicaAssignment) (kafka.ReplicaAssignment, bool) {
+// withoutAbandoned removes the replicas whose addition was canceled and reports whether there were
+// any. They come last, and are both adding and removing until their brokers have deleted them.
+func withoutAbandoned(a kafka.ReplicaAssignment) (kafka.ReplicaAssignment, bool) {
 	kept := kafka.Without(a.Adding, a.Removing)
 	given := kafka.Without(a.Adding, kept)
 	if len(given) == 0 || len(given) > len(a.Replicas) || !slices.Equal(a.Replicas[len(a.Replicas)-len(given):], given) {
@@ -221,7 +218,7 @@ func withoutGivenUp(a kafka.ReplicaAssignment) (kafka.ReplicaAssignment, bool) {
 	return kafka.ReplicaAssignment{Replicas: a.Replicas[:len(a.Replicas)-len(given)], Adding: kept, Removing: kafka.Without(a.Removing, given)}, true
 }
 
-// stepped looks at what must hold between two events.
+// stepped checks the invariants that hold between two events.
 func (c *checker) stepped() {
 	actives := 0
 	for _, id := range ids(c.w.Candidates) {
@@ -234,7 +231,7 @@ func (c *checker) stepped() {
 		}
 	}
 	if actives > 1 {
-		c.fail("I-02: %d candidates with live sessions and nothing left to do believe to be the controller", actives)
+		c.fail("I-02: %d candidates with live sessions and nothing left to do believe they are the controller", actives)
 	}
 	for ; c.seen < len(c.w.Notes); c.seen++ {
 		if s, ok := c.w.Notes[c.seen].(Sent); ok && s.Request.Epoch() == 0 {

@@ -1,19 +1,17 @@
-// Package sim runs controllers, brokers and ZooKeeper on one goroutine.
+// Package sim simulates controllers, brokers and ZooKeeper on one goroutine. The same seed and
+// script always produce the same run.
 //
-// ZooKeeper wraps zkserver.Tree with virtual time and routes watch notices;
-// Store is one session on it in the form the controller wants; World steps
-// controllers, requests and answers in an order that a seed picks and checks
-// the invariants of spec/controller.md §9 after every step. What always
-// holds: the same seed and script give the same run, byte for byte. The trap:
-// a notice is delivered before the call that caused it returns, as ZooKeeper
-// delivers it before the writer's answer, so a handler's own writes may put
-// events into its own queue.
+// ZooKeeper wraps zkserver.Tree with virtual time. Store implements controller.Store with one
+// session on it. World interleaves events, requests and responses in an order chosen by the seed.
 //
-// After each step the checker also refuses an unclean election that nobody
-// allowed, a leader whose log was deleted, and a write to a /controller that
-// the session does not own. CheckAtRest compares the brokers with ZooKeeper;
-// Final demands that nothing is pending.
+// After every step, World checks the invariants of spec/controller.md §9. It also reports unclean
+// elections that were not allowed, leaders whose log was deleted, and writes to a /controller that
+// the session does not own. CheckAtRest compares the brokers with ZooKeeper, and Final checks that
+// no work is pending.
 //
-// TestSimulation plays two rounds of faults and users a seed, and heals without
-// restarting anything. A failing seed, run alone, prints its transcript.
+// As in ZooKeeper, a watch notification arrives before the write that triggered it returns, so a
+// handler's writes may add events to its own queue.
+//
+// TestSimulation runs two rounds of faults and admin operations per seed and then removes the
+// faults without restarting anything. A failing seed prints its transcript when run alone.
 package sim

@@ -11,13 +11,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// Final checks what must hold once all is healed and settled: everything
-// online, nothing pending. It returns what does not.
+// Final checks that all partitions are online and no work is pending. Call it after all faults are
+// removed and the world has settled. It returns the violations, or nil.
 func (w *World) Final() []string {
 	var bad []string
 	c := w.Active()
 	if c == nil {
-		return []string{"nobody is controller"}
+		return []string{"no controller is active"}
 	}
 	for _, t := range c.ctrl.State().Topics() {
 		for _, p := range t.Partitions() {
@@ -25,7 +25,7 @@ func (w *World) Final() []string {
 			switch {
 			case !ok:
 				bad = append(bad, fmt.Sprintf("%s has no state", p.TopicPartition))
-			case w.Brokers[l.Leader] == nil || w.Brokers[l.Leader].Session == 0:
+			case !w.up(l.Leader):
 				bad = append(bad, fmt.Sprintf("%s is led by %d, which is not up", p.TopicPartition, l.Leader))
 			case w.Brokers[l.Leader].Hosted[p.TopicPartition] == nil || w.Brokers[l.Leader].Hosted[p.TopicPartition].LeaderEpoch != l.LeaderEpoch:
 				bad = append(bad, fmt.Sprintf("%s: leader %d does not know its epoch %d", p.TopicPartition, l.Leader, l.LeaderEpoch))
@@ -33,7 +33,7 @@ func (w *World) Final() []string {
 		}
 	}
 	for _, p := range []string{zkpaths.ReassignPartitions, zkpaths.PreferredElection} {
-		if _, code := w.ZK.Tree.Exists(zkserver.Who{}, p); code == zkserver.OK {
+		if w.exists(p) {
 			bad = append(bad, p+" is still there")
 		}
 	}
@@ -46,7 +46,7 @@ func (w *World) Final() []string {
 	return bad
 }
 
-// Leadership reads a state znode.
+// Leadership returns the contents of a state znode, or false if it is missing or malformed.
 func (w *World) Leadership(tp kafka.TopicPartition) (kafka.Leadership, bool) {
 	data, stat, code := w.ZK.Tree.GetData(zkserver.Who{}, zkpaths.PartitionStatePath(tp))
 	if code != zkserver.OK {
@@ -56,12 +56,12 @@ func (w *World) Leadership(tp kafka.TopicPartition) (kafka.Leadership, bool) {
 	return l, err == nil
 }
 
-// CheckAtRest returns what is wrong with a settled cluster, in which brokers may be
-// down. It takes the truth from ZooKeeper, not from the controller's memory, so
-// znodes that were damaged or edited by hand show up as well.
+// CheckAtRest returns the inconsistencies of a settled cluster, or nil. Brokers may be down. It
+// compares with ZooKeeper, not the controller's memory, so it also reports damaged or edited
+// znodes.
 func (w *World) CheckAtRest() []string {
 	if w.Active() == nil {
-		return []string{"nobody is controller"}
+		return []string{"no controller is active"}
 	}
 	assigned := w.assignments()
 	var bad []string
@@ -78,8 +78,8 @@ func (w *World) CheckAtRest() []string {
 	return bad
 }
 
-// checkPartition demands a leader wherever the configuration allows one, and that
-// every live replica follows it.
+// checkPartition checks that there is a leader if one is eligible, and that live replicas follow
+// it.
 func (w *World) checkPartition(tp kafka.TopicPartition, a kafka.ReplicaAssignment) (bad []string) {
 	replicas := a.Replicas
 	l, hasState := w.Leadership(tp)
@@ -92,7 +92,7 @@ func (w *World) checkPartition(tp kafka.TopicPartition, a kafka.ReplicaAssignmen
 		}
 		switch h := w.Brokers[id].Hosted[tp]; {
 		case !hasState || !w.up(l.Leader):
-			// As in Kafka, the start of a move is no occasion to elect its empty replicas.
+			// As in Kafka, starting a reassignment does not elect one of the new, empty replicas.
 			if !hasState || slices.Contains(l.ISR, id) || w.uncleanAllowed(tp.Topic) && !slices.Contains(a.Adding, id) {
 				bad = append(bad, fmt.Sprintf("%s has no leader, though %d may lead (ISR %v)", tp, id, l.ISR))
 			}

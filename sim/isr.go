@@ -10,11 +10,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// CatchUp lets every leader put those followers into its ISRs that are up, not
-// Lagging and follow it in its epoch, one request a partition. Which way it
-// asks depends on Options.Version: from 2.7-IV2 on an AlterPartition request,
-// before that a write of the state znode and an announcement. It reports
-// whether anything was asked for.
+// CatchUp makes every leader add to its ISRs the followers that are up, not Lagging and in the
+// current leader epoch. It calls ChangeISR once per partition and reports whether any call
+// succeeded.
 func (w *World) CatchUp() bool {
 	asked := false
 	for _, id := range ids(w.Brokers) {
@@ -51,7 +49,9 @@ func (w *World) follows(id, leader kafka.BrokerID, tp kafka.TopicPartition, epoc
 	return h != nil && h.Leader == leader && h.LeaderEpoch == epoch
 }
 
-// ChangeISR lets a leader ask for an ISR. It reports false if it could not ask.
+// ChangeISR makes leader b propose an ISR and reports whether it could. From Options.Version
+// 2.7-IV2 on, b sends AlterPartition; before that it writes the state znode and an ISR change
+// notification.
 func (w *World) ChangeISR(b *Broker, tp kafka.TopicPartition, isr []kafka.BrokerID) bool {
 	h := b.Hosted[tp]
 	if h == nil {
@@ -79,7 +79,7 @@ func (w *World) ChangeISR(b *Broker, tp kafka.TopicPartition, isr []kafka.Broker
 	return true
 }
 
-// writeISR is the way of profiles A and B (spec/broker.md §5.1, §6.4).
+// writeISR writes the ISR to ZooKeeper, as in profiles A and B (spec/broker.md §5.1, §6.4).
 func (w *World) writeISR(b *Broker, h *Hosted, tp kafka.TopicPartition, isr []kafka.BrokerID) bool {
 	data := zkpaths.EncodePartitionState(kafka.Leadership{ControllerEpoch: h.ControllerEpoch,
 		LeaderAndISR: kafka.LeaderAndISR{Leader: b.ID, LeaderEpoch: h.LeaderEpoch, ISR: isr}})
@@ -93,8 +93,8 @@ func (w *World) writeISR(b *Broker, h *Hosted, tp kafka.TopicPartition, isr []ka
 	return true
 }
 
-// Stabilize settles and catches up in turns until nothing changes any more.
-// What the controller refused is not asked for again meanwhile.
+// Stabilize alternates Settle and CatchUp until nothing changes, and fails if that never happens.
+// It does not retry ISR changes that the controller rejected.
 func (w *World) Stabilize() error {
 	w.refused = map[string]bool{}
 	defer func() { w.refused = nil }()

@@ -195,7 +195,7 @@ func TestUncleanElectionAllowedDuringFailover(t *testing.T) {
 	}
 }
 
-// Whenever somebody writes /controller_epoch, the cluster ends up with a controller.
+// Whenever another client writes /controller_epoch, the cluster ends up with a controller.
 func TestEpochWrittenAtEveryStep(t *testing.T) {
 	for _, name := range []string{"deposed", "fenced", "answer to the election lost"} {
 		t.Run(name, func(t *testing.T) {

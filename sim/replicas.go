@@ -11,12 +11,12 @@ import (
 type replicaHistory struct {
 	emptied bool // its log was deleted, and it has not caught up since
 	unclean bool // an unclean election chose it: it may lead without the records
-	cutOff  bool // its broker lost the session and has heard nothing of the partition since
-	overdue bool // time passed while the request to delete it was on its way
+	cutOff  bool // its broker lost the session and has received no state for the partition since
+	overdue bool // time passed while the request to delete it was in flight
 }
 
-// mayStray reports whether the broker may have missed the replica's deletion. As in
-// Kafka, a move does not wait for a broker that is away or slow.
+// mayStray reports whether the broker may have missed the replica's deletion. As in Kafka, a
+// reassignment does not wait for a broker that is down or slow.
 func (h *replicaHistory) mayStray() bool { return h.cutOff || h.overdue }
 
 func (c *checker) replica(id kafka.BrokerID, tp kafka.TopicPartition) *replicaHistory {
@@ -29,8 +29,7 @@ func (c *checker) replica(id kafka.BrokerID, tp kafka.TopicPartition) *replicaHi
 	return c.replicas[tp][id]
 }
 
-// answered follows what a broker did with a request, and refuses a leader whose log
-// was deleted.
+// answered records a broker's response, and reports a leader whose log was deleted.
 func (c *checker) answered(id kafka.BrokerID, resp control.Response) {
 	if resp.Error != kafka.NoError {
 		return
@@ -58,7 +57,7 @@ func (c *checker) answered(id kafka.BrokerID, resp control.Response) {
 	}
 }
 
-// caughtUp notes replicas that have all records of a partition.
+// caughtUp marks replicas that have all records of a partition.
 func (c *checker) caughtUp(tp kafka.TopicPartition, ids []kafka.BrokerID) {
 	for _, id := range ids {
 		c.replica(id, tp).emptied = false
@@ -71,7 +70,7 @@ func (c *checker) sessionLost(b *Broker) {
 	}
 }
 
-// timePassed notes the deletions that a controller may stop waiting for.
+// timePassed marks the deletions that a controller may stop waiting for.
 func (c *checker) timePassed() {
 	for _, cand := range c.w.Candidates {
 		for id, l := range cand.Links {

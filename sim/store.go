@@ -10,17 +10,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// maxFrame is jute.maxbuffer, the largest request a server takes.
+// maxFrame is jute.maxbuffer, the largest request a server accepts.
 const maxFrame = 0xFFFFF
-
-// epochPath is the node whose version fences a controller's writes.
-const epochPath = "/controller_epoch"
 
 var _ controller.Store = (*Store)(nil)
 
-// Store is a controller's view of a ZooKeeper through one session: answers
-// are immediate, each fenced write is a transaction of its own, and notices go
-// to a callback in the order they fired, before the call that caused them
+// Store implements controller.Store with one ZooKeeper session. Each fenced write is a separate
+// transaction. Notifications reach a callback in order, before the call that triggered them
 // returns.
 type Store struct {
 	zk      *ZooKeeper
@@ -28,11 +24,10 @@ type Store struct {
 	notice  func(zkpaths.Notice)
 	faults  []*Fault
 
-	// Before, if set, is called ahead of every single read and write: the
-	// place for what happens between two steps of a handler.
+	// Before, if set, is called before every read and write, so a test can act in mid-handler.
 	Before func(step Step)
-	// After, if set, is called when a write has taken effect and its notices are
-	// out, ahead of the answer. Of a transaction of several it names the first.
+	// After, if set, is called once a write is applied and its notifications are delivered, before the
+	// call returns. For a transaction it receives the first write.
 	After func(step Step)
 }
 
@@ -40,36 +35,36 @@ type Store struct {
 // /brokers/ids", "get /brokers/ids/3", "set /controller_epoch".
 type Step struct{ Op, Path string }
 
-// String gives op and path.
+// String returns op and path.
 func (s Step) String() string { return s.Op + " " + s.Path }
 
 // Effect is what a Fault does.
 type Effect uint8
 
 const (
-	FailWith   Effect = iota // the operation is not done; Code is its answer
-	LoseAnswer               // the operation is done; its answer is ErrUnknownOutcome, or a conflict
-	Expire                   // the session is gone from here on
+	FailWith   Effect = iota // the operation is not applied and returns Code
+	LoseAnswer               // the operation is applied but returns ErrUnknownOutcome or a conflict
+	Expire                   // the session expires
 )
 
-// Fault disturbs operations on purpose.
+// Fault describes a failure to inject into matching operations.
 type Fault struct {
 	Op     string // "get", "children", "exists", "create", "set", "delete", "check"; "" is any
 	Path   string // a path, or a prefix that ends with *; "" is any
-	Skip   int    // let this many pass first
-	Times  int    // then disturb this many; 0 is one, negative is all
+	Skip   int    // number of matching operations to let pass first
+	Times  int    // number to fail after that; 0 means one, negative means all
 	Effect Effect
 	Code   zkpaths.Code
 }
 
-// NewStore gives a Store with a session of its own.
+// NewStore returns a Store with a session of its own.
 func NewStore(zk *ZooKeeper, notice func(zkpaths.Notice)) *Store {
 	s := &Store{zk: zk, notice: notice}
 	s.Reconnect()
 	return s
 }
 
-// Reconnect gives the store a new session, as a client does after expiry.
+// Reconnect opens a new session, as a client does after expiry.
 func (s *Store) Reconnect() { s.Attach(s.zk.NewSession()) }
 
 // Attach makes the store use a session that is already open.
@@ -78,7 +73,7 @@ func (s *Store) Attach(session int64) {
 	s.zk.Listen(zkserver.Watcher(session), s.notice)
 }
 
-// Session is the id of the session in use.
+// Session returns the id of the session in use.
 func (s *Store) Session() int64 { return s.session }
 
 // Inject adds a fault. Faults are tried in the order they were added.
@@ -89,10 +84,10 @@ func (s *Store) Inject(f Fault) {
 	s.faults = append(s.faults, &f)
 }
 
-// ClearFaults takes back what has not happened yet.
+// ClearFaults removes all pending faults.
 func (s *Store) ClearFaults() { s.faults = nil }
 
-// fault finds the fault that hits a step, and uses it up.
+// fault returns the first fault that applies to st and counts the use. It returns nil if none does.
 func (s *Store) fault(st Step) *Fault {
 	for _, f := range s.faults {
 		if f.Times == 0 || f.Op != "" && f.Op != st.Op || !matchPath(f.Path, st.Path) {
@@ -115,7 +110,8 @@ func matchPath(pattern, path string) bool {
 	return pattern == "" || pattern == path
 }
 
-// begin runs what comes before every operation; an error ends the call.
+// begin calls Before and returns the fault for st, if any. It fails if ctx or the session has
+// ended.
 func (s *Store) begin(ctx context.Context, st Step) (*Fault, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -135,7 +131,7 @@ func (s *Store) begin(ctx context.Context, st Step) (*Fault, error) {
 
 var readNames = map[zkpaths.ReadOp]string{zkpaths.GetData: "get", zkpaths.GetChildren: "children", zkpaths.Exists: "exists"}
 
-// Read answers every read in order.
+// Read performs the reads in order. If ctx or the session ends, it returns the results so far.
 func (s *Store) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
 	out := make([]zkpaths.Node, len(reads))
 	for i, r := range reads {
@@ -222,9 +218,8 @@ func outcomeOf(r zkserver.OpResult) zkpaths.Outcome {
 	return out
 }
 
-// Write applies each write on its own, fenced by the version of
-// /controller_epoch. A lost answer is settled as a real store does it: the
-// write is tried again, so it meets its own effect.
+// Write applies each write separately, fenced by the version of /controller_epoch. After a lost
+// response it retries like the real store, so the retry may conflict with the first attempt.
 func (s *Store) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	out := make([]zkpaths.Outcome, len(writes))
 	for i, w := range writes {
@@ -255,11 +250,11 @@ func (s *Store) Write(ctx context.Context, fence int32, writes []zkpaths.Write) 
 func (s *Store) write(fence int32, w zkpaths.Write) (zkpaths.Outcome, error) {
 	if fence == zkpaths.Unfenced {
 		res := s.zk.Multi(s.session, []zkserver.Op{opOf(w)})
-		s.took(res, w)
+		s.callAfter(res, w)
 		return outcomeOf(res.Ops[0]), nil
 	}
-	res := s.zk.Multi(s.session, []zkserver.Op{{Kind: zkserver.OpCheck, Path: epochPath, Version: fence}, opOf(w)})
-	s.took(res, w)
+	res := s.zk.Multi(s.session, []zkserver.Op{{Kind: zkserver.OpCheck, Path: zkpaths.ControllerEpoch, Version: fence}, opOf(w)})
+	s.callAfter(res, w)
 	switch res.Ops[0].Code {
 	case zkserver.BadVersion:
 		return zkpaths.Outcome{}, zkpaths.ErrControllerMoved
@@ -269,14 +264,14 @@ func (s *Store) write(fence int32, w zkpaths.Write) (zkpaths.Outcome, error) {
 	return outcomeOf(res.Ops[1]), nil
 }
 
-// took calls After if a transaction took effect.
-func (s *Store) took(res zkserver.Result, first zkpaths.Write) {
+// callAfter calls After if the transaction succeeded.
+func (s *Store) callAfter(res zkserver.Result, first zkpaths.Write) {
 	if s.After != nil && res.Code() == zkserver.OK {
 		s.After(Step{writeNames[first.Op], first.Path})
 	}
 }
 
-// Transact applies all writes, or none. A fault on any of them is one on all.
+// Transact applies all writes or none. A fault in one write affects the whole transaction.
 func (s *Store) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	lost := false
 	ops := make([]zkserver.Op, len(writes))
@@ -298,7 +293,7 @@ func (s *Store) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths
 	}
 	res := s.zk.Multi(s.session, ops)
 	if len(writes) > 0 {
-		s.took(res, writes[0])
+		s.callAfter(res, writes[0])
 	}
 	if lost {
 		return nil, zkpaths.ErrUnknownOutcome

@@ -25,23 +25,21 @@ type World struct {
 	Brokers    map[kafka.BrokerID]*Broker
 	// Admin is the session that tools and operators write with.
 	Admin int64
-	// ElectByHand: a candidate takes part in an election only when it is told
-	// to, not whenever /controller is gone.
+	// ElectByHand keeps candidates from starting an election when /controller disappears.
 	ElectByHand bool
-	// HoldDeletes keeps back the answers to StopReplica requests that delete
-	// replicas of topics being deleted.
+	// HoldDeletes withholds the responses to StopReplica requests that delete a topic's replicas.
 	HoldDeletes bool
-	// Mute brokers leave their requests unanswered, and undelivered.
+	// Mute lists the brokers to which requests are not delivered.
 	Mute map[kafka.BrokerID]bool
 	// Lagging brokers do not catch up, so they do not join any ISR.
 	Lagging map[kafka.BrokerID]bool
-	// Notes is all that happened, in order.
+	// Notes records everything that happened, in order.
 	Notes []Note
-	// Held are the answers kept back.
+	// Held contains the responses withheld by HoldDeletes.
 	Held []Answered
 
 	rng      *rand.Rand
-	refused  map[string]bool // ISRs asked for in vain, while Stabilize runs
+	refused  map[string]bool // ISR changes rejected during Stabilize
 	timers   []*timer
 	timerSeq int
 	check    *checker
@@ -67,7 +65,7 @@ type (
 		From, To kafka.BrokerID
 		Request  control.Request
 	}
-	// Answered is a broker's answer.
+	// Answered is a broker's response.
 	Answered struct {
 		From, To kafka.BrokerID
 		Response control.Response
@@ -84,7 +82,7 @@ type (
 		Message   string
 		Fields    logrus.Fields
 	}
-	// Other is what a test adds of its own.
+	// Other is a value recorded with Add.
 	Other struct{ Value any }
 	// Milestone is "elect", "resign" or "register".
 	Milestone struct {
@@ -102,7 +100,7 @@ func (Logged) note()    {}
 func (Milestone) note() {}
 func (Other) note()     {}
 
-// NewWorld gives a World with the persistent paths of a Kafka cluster and
+// NewWorld returns a World with the persistent paths of a Kafka cluster and
 // nothing else. The seed decides random ids and the order in Shuffle.
 func NewWorld(seed int64, opts controller.Options) (*World, error) {
 	w := &World{
@@ -127,15 +125,15 @@ func NewWorld(seed int64, opts controller.Options) (*World, error) {
 	return w, nil
 }
 
-// Add puts a note of the caller's own into the sequence.
+// Add appends value to Notes as an Other.
 func (w *World) Add(value any) { w.note(Other{value}) }
 
 func (w *World) note(n Note) { w.Notes = append(w.Notes, n) }
 
-// Violations are the invariants of spec/controller.md §9 that were broken so far.
+// Violations returns the first violations of the invariants in spec/controller.md §9, or nil.
 func (w *World) Violations() []string { return w.check.broken }
 
-// Registration is what a broker of a World registers with.
+// Registration returns the default registration of a simulated broker.
 func Registration(id kafka.BrokerID) zkpaths.Registration {
 	return zkpaths.Registration{
 		Broker: kafka.Broker{ID: id, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Protocol: kafka.Plaintext,
@@ -144,8 +142,8 @@ func Registration(id kafka.BrokerID) zkpaths.Registration {
 	}
 }
 
-// Start registers a broker with a new session, as a process that has just
-// started; data nil means Registration(id).
+// Start starts or restarts a broker with a new session. If data is nil, it registers
+// Registration(id).
 func (w *World) Start(id kafka.BrokerID, data []byte) error {
 	b := w.Brokers[id]
 	if b == nil {
@@ -156,8 +154,8 @@ func (w *World) Start(id kafka.BrokerID, data []byte) error {
 	return w.Register(id, w.ZK.NewSession(), data)
 }
 
-// Register makes a broker's registration with the given session
-// (spec/controller.md §1.4): a create and a conditional set in one transaction.
+// Register creates a broker's registration with the given session (spec/controller.md §1.4): a
+// create and a conditional set in one transaction.
 func (w *World) Register(id kafka.BrokerID, session int64, data []byte) error {
 	if data == nil {
 		data = zkpaths.EncodeBroker(Registration(id))
@@ -177,8 +175,8 @@ func (w *World) Register(id kafka.BrokerID, session int64, data []byte) error {
 	return nil
 }
 
-// Kill ends a broker's session: its registration goes, and /controller if it
-// holds it. Its controller process, if any, is told unless it is paused.
+// Kill ends a broker's session, which deletes its registration and, if it owns it, /controller. Its
+// candidate, if any, receives events.Expire unless it is paused.
 func (w *World) Kill(id kafka.BrokerID) {
 	b := w.Brokers[id]
 	if b == nil || b.Session == 0 {
@@ -193,28 +191,27 @@ func (w *World) Kill(id kafka.BrokerID) {
 	w.ZK.EndSession(session)
 }
 
-// Crash is Kill for a process that is gone: its controller process goes too.
+// Crash is like Kill, but also removes the broker's candidate.
 func (w *World) Crash(id kafka.BrokerID) {
 	if c := w.Candidates[id]; c != nil {
 		c.Queue.Close()
 		w.timers = slices.DeleteFunc(w.timers, func(t *timer) bool { return t.to == c })
 		delete(w.Candidates, id)
-		if w.Brokers[id] == nil || w.Brokers[id].Session == 0 {
+		if !w.up(id) {
 			w.ZK.EndSession(c.Store.Session())
 		}
 	}
 	w.Kill(id)
 }
 
-// Bounce ends a broker's session and registers it again at once, before any
-// controller looks.
+// Bounce restarts a broker before any controller can notice that it was gone.
 func (w *World) Bounce(id kafka.BrokerID) error {
 	w.Kill(id)
 	return w.Start(id, nil)
 }
 
-// Renew gives a candidate a new session after it lost one: the registration
-// comes back if the broker had one, and the process takes part in elections.
+// Renew replaces a lost session: the broker, if any, registers again, and the candidate rejoins the
+// election. If session is 0, Renew picks an id.
 func (w *World) Renew(id kafka.BrokerID, session int64) error {
 	c := w.Candidates[id]
 	if session == 0 {
@@ -234,18 +231,14 @@ func (w *World) Renew(id kafka.BrokerID, session int64) error {
 	return nil
 }
 
-// Deliver carries the first waiting request of a link to its broker, and the
-// answer back; false if none waits or the broker does not answer.
+// Deliver passes the first queued request of a link to its broker, and the response back. It
+// returns false if no request is queued or the broker is down or mute.
 func (w *World) Deliver(from, to kafka.BrokerID) bool {
 	c := w.Candidates[from]
-	if c == nil || c.Links[to] == nil || len(c.Links[to].Queue) == 0 || w.Mute[to] {
+	if c == nil || c.Links[to] == nil || len(c.Links[to].Queue) == 0 || w.Mute[to] || !w.up(to) {
 		return false
 	}
-	b := w.Brokers[to]
-	if b == nil || b.Session == 0 {
-		return false
-	}
-	l := c.Links[to]
+	b, l := w.Brokers[to], c.Links[to]
 	r := l.Queue[0]
 	l.Queue = l.Queue[1:]
 	a := Answered{From: to, To: from, Response: b.Receive(r)}
@@ -268,7 +261,7 @@ func deletesTopic(r control.Request) bool {
 	return ok && slices.ContainsFunc(s.Partitions, func(p control.StopPartition) bool { return p.Delete && p.LeaderEpoch == kafka.EpochDuringDelete })
 }
 
-// Answer hands a broker's answer to the controller that asked.
+// Answer passes a broker's response to the controller that sent the request.
 func (w *World) Answer(a Answered) {
 	w.note(a)
 	c := w.Candidates[a.To]
@@ -287,12 +280,11 @@ func (w *World) Answer(a Answered) {
 	}
 }
 
-// ids gives the keys of a map by broker id, sorted.
+// ids returns the keys of a map by broker id, sorted.
 func ids[V any](m map[kafka.BrokerID]V) []kafka.BrokerID { return slices.Sorted(maps.Keys(m)) }
 
-// Settle runs candidates, then requests, in a fixed order until nothing is
-// left to do. It fails if that does not come about: then something goes round
-// in circles.
+// Settle handles events and delivers requests, in a fixed order, until none are left. It returns an
+// error if they never run out.
 func (w *World) Settle() error {
 	for range 200_000 {
 		if !w.stepOnce() {
@@ -319,8 +311,7 @@ func (w *World) stepOnce() bool {
 	return false
 }
 
-// Shuffle does one step out of those that are possible, chosen by the seed;
-// false if there is none.
+// Shuffle performs one possible step, chosen by the seed. It returns false if there is none.
 func (w *World) Shuffle() bool {
 	var steps []func() bool
 	for _, id := range ids(w.Candidates) {
@@ -329,7 +320,7 @@ func (w *World) Shuffle() bool {
 			steps = append(steps, c.Step)
 		}
 		for _, to := range ids(c.Links) {
-			if len(c.Links[to].Queue) > 0 && !w.Mute[to] && w.Brokers[to] != nil && w.Brokers[to].Session != 0 {
+			if len(c.Links[to].Queue) > 0 && !w.Mute[to] && w.up(to) {
 				steps = append(steps, func() bool { return w.Deliver(id, to) })
 			}
 		}
@@ -342,13 +333,9 @@ func (w *World) Shuffle() bool {
 	return true
 }
 
-// Active gives the candidate that holds /controller and believes so, or nil.
+// Active returns the active candidate that /controller names, or nil.
 func (w *World) Active() *Candidate {
-	data, _, code := w.ZK.Tree.GetData(zkserver.Who{}, zkpaths.Controller)
-	if code != zkserver.OK {
-		return nil
-	}
-	n, err := zkpaths.DecodeController(data)
+	n, err := zkpaths.DecodeController(w.data(zkpaths.Controller))
 	if err != nil {
 		return nil
 	}

@@ -48,7 +48,7 @@ func TestCheckerSees(t *testing.T) {
 		{state, `{"version":1,"leader":2,"leader_epoch":0,"controller_epoch":1,"isr":[1,2]}`, "I-04"},
 		{state, `{"version":1,"leader":1,"leader_epoch":2,"controller_epoch":1,"isr":[1,2]}`, "I-04"},
 		{state, `{"version":1,"leader":3,"leader_epoch":1,"controller_epoch":1,"isr":[3]}`, "I-08"},
-		{state, `{"version":1,"leader":3,"leader_epoch":1,"controller_epoch":1,"isr":[3],"leader_recovery_state":1}`, "nobody allowed"},
+		{state, `{"version":1,"leader":3,"leader_epoch":1,"controller_epoch":1,"isr":[3],"leader_recovery_state":1}`, "unclean election is disabled"},
 		{state, `nothing`, "unreadable"},
 		{zkpaths.ControllerEpoch, `1`, "I-01"},
 		{zkpaths.TopicPath("t"), `{"version":3,"partitions":{"0":[1,2]},"adding_replicas":{"0":[3]},"removing_replicas":{}}`, "I-10"},
@@ -66,12 +66,12 @@ func TestCheckerSees(t *testing.T) {
 // TestFinalSees: what is not well at the end is named.
 func TestFinalSees(t *testing.T) {
 	for name, hurt := range map[string]func(w *World){
-		"nobody is controller": func(w *World) { w.Crash(1); w.Crash(2); w.Crash(3) },
-		"which is not up":      func(w *World) { w.Crash(1); w.Crash(2) },
-		"though 2 may lead":    func(w *World) { w.Brokers[1].Session = 0 },
-		"does not host":        func(w *World) { clear(w.Brokers[2].Hosted) },
-		"still hosts":          func(w *World) { w.Brokers[3].Hosted = w.Brokers[2].Hosted },
-		"has the endpoints":    func(w *World) { clear(w.Brokers[3].Live) },
+		"no controller is active": func(w *World) { w.Crash(1); w.Crash(2); w.Crash(3) },
+		"which is not up":         func(w *World) { w.Crash(1); w.Crash(2) },
+		"though 2 may lead":       func(w *World) { w.Brokers[1].Session = 0 },
+		"does not host":           func(w *World) { clear(w.Brokers[2].Hosted) },
+		"still hosts":             func(w *World) { w.Brokers[3].Hosted = w.Brokers[2].Hosted },
+		"has the endpoints":       func(w *World) { clear(w.Brokers[3].Live) },
 		"topics still wait": func(w *World) {
 			w.Crash(2)
 			w.ZK.Write(w.Admin, zkserver.Op{Path: zkpaths.DeleteTopicPath("t"), ACL: zkserver.OpenACL()})
@@ -116,7 +116,7 @@ func TestStore(t *testing.T) {
 	if _, err := one(0, zkpaths.Write{Path: "/a"}); !errors.Is(err, zkpaths.ErrFenceLost) {
 		t.Errorf("without /controller_epoch: %v", err)
 	}
-	if _, err := one(zkpaths.Unfenced, zkpaths.Write{Path: epochPath, Data: []byte("1")}); err != nil {
+	if _, err := one(zkpaths.Unfenced, zkpaths.Write{Path: zkpaths.ControllerEpoch, Data: []byte("1")}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := one(1, zkpaths.Write{Path: "/a"}); !errors.Is(err, zkpaths.ErrControllerMoved) {

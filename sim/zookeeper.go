@@ -13,7 +13,7 @@ type ZooKeeper struct {
 	Tree *zkserver.Tree
 	// Now is the virtual time since the start of the run; the World moves it.
 	Now time.Duration
-	// OnWrite, if set, sees every write attempt of every session.
+	// OnWrite, if set, is called for every write attempt of every session.
 	OnWrite func(session int64, op zkserver.Op, res zkserver.OpResult)
 
 	listeners map[zkserver.Watcher]func(zkpaths.Notice)
@@ -23,15 +23,15 @@ type ZooKeeper struct {
 // epochMillis is the wall-clock time at which virtual time begins.
 const epochMillis = 1_690_000_000_000
 
-// NewZooKeeper gives an empty server.
+// NewZooKeeper returns an empty server.
 func NewZooKeeper() *ZooKeeper {
 	return &ZooKeeper{Tree: zkserver.NewTree(), listeners: map[zkserver.Watcher]func(zkpaths.Notice){}, next: 0x7a0000000000000}
 }
 
-// Millis is the virtual wall-clock time.
+// Millis returns the virtual time in Unix milliseconds.
 func (z *ZooKeeper) Millis() int64 { return epochMillis + z.Now.Milliseconds() }
 
-// Time is the virtual wall-clock time.
+// Time returns the virtual wall-clock time.
 func (z *ZooKeeper) Time() time.Time { return time.UnixMilli(z.Millis()).UTC() }
 
 // NewSession opens a session with the next free id.
@@ -48,7 +48,7 @@ func (z *ZooKeeper) OpenSession(id int64) {
 	}
 }
 
-// Listen routes the notices of a watcher. Nil stops them.
+// Listen sends the notifications of w to f. A nil f removes the watcher.
 func (z *ZooKeeper) Listen(w zkserver.Watcher, f func(zkpaths.Notice)) {
 	if f == nil {
 		delete(z.listeners, w)
@@ -58,19 +58,18 @@ func (z *ZooKeeper) Listen(w zkserver.Watcher, f func(zkpaths.Notice)) {
 	z.listeners[w] = f
 }
 
-// EndSession expires or closes a session: its ephemerals go, and its own
-// watches are silent from then on.
+// EndSession expires or closes a session, which removes its watches and ephemeral nodes.
 func (z *ZooKeeper) EndSession(id int64) {
 	z.Listen(zkserver.Watcher(id), nil)
 	z.deliver(z.Tree.CloseSession(id).Fired)
 }
 
-// Write tries one op of a session.
+// Write applies one operation on behalf of a session.
 func (z *ZooKeeper) Write(session int64, op zkserver.Op) zkserver.OpResult {
 	return z.Multi(session, []zkserver.Op{op}).Ops[0]
 }
 
-// Multi tries ops of a session as one transaction.
+// Multi applies ops as one transaction on behalf of a session.
 func (z *ZooKeeper) Multi(session int64, ops []zkserver.Op) zkserver.Result {
 	res := z.Tree.Multi(zkserver.Who{Session: session}, z.Millis(), ops)
 	if z.OnWrite != nil {
@@ -90,8 +89,7 @@ func (z *ZooKeeper) deliver(fired []zkserver.Fired) {
 	}
 }
 
-// Seed creates a node and its missing parents with no session's help, as part
-// of what was there before the run.
+// Seed creates a node and its missing parents as initial state, without a session.
 func (z *ZooKeeper) Seed(n zkserver.Saved) error {
 	for i := 1; i < len(n.Path); i++ {
 		if n.Path[i] != '/' {
