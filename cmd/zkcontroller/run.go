@@ -68,7 +68,7 @@ SIGINT or SIGTERM gives the role back. A second signal ends it at once.`,
 		if err != nil {
 			return unlessLeaving(cmd.Context(), err)
 		}
-		return controller.Run(cmd.Context())
+		return runAsService(cmd.Context(), log, controller.Run)
 	}
 	return cmd
 }
