@@ -59,8 +59,23 @@ func TestCommitOfAnInstalledVersion(t *testing.T) {
 		"v0.0.0-20260102030405-e694780599a3": "e694780599a3", "v1.2.4-0.20260102030405-e694780599a3+dirty": "e694780599a3",
 		"v1.2.3": "", "(devel)": "",
 	} {
-		if got := versionOfBuild(&debug.BuildInfo{Main: debug.Module{Version: version}}).Commit; got != want {
+		if got := versionOfBuild(&debug.BuildInfo{Main: debug.Module{Version: version}}, "").Commit; got != want {
 			t.Errorf("%s: %q, want %q", version, got, want)
+		}
+	}
+}
+
+func TestVersionOfASourceArchive(t *testing.T) {
+	const commit = "0123456789abcdef0123456789abcdef01234567"
+	enclosing := &debug.BuildInfo{Main: debug.Module{Version: "v9.0.0"}, Settings: []debug.BuildSetting{{Key: "vcs.revision", Value: "other"}}}
+	for stamp, want := range map[string]buildVersion{
+		commit + " 86400 v1.2.3":      {Version: "v1.2.3", Commit: commit},
+		commit + " 86400 ":            {Version: "v0.0.0-19700102000000-0123456789ab", Commit: commit},
+		commit + " 86400 %(describe)": {Version: "v0.0.0-19700102000000-0123456789ab", Commit: commit}, // an old git
+		"$Format:%H %ct$":             {Version: "v9.0.0", Commit: "other"},
+	} {
+		if got := versionOfBuild(enclosing, stamp); got != want {
+			t.Errorf("%s: %+v, want %+v", stamp, got, want)
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"io"
 	"regexp"
 	"runtime/debug"
+	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 )
@@ -21,7 +23,7 @@ func versionCommand() *cobra.Command {
 	return cmd
 }
 
-// buildVersion says what a binary was built from.
+// buildVersion describes what a binary was built from.
 type buildVersion struct {
 	Version  string `json:"version"`
 	Commit   string `json:"commit"` // "" if unknown
@@ -29,9 +31,20 @@ type buildVersion struct {
 	Go       string `json:"go"`
 }
 
-func versionOfBuild(info *debug.BuildInfo) buildVersion {
+// archiveStamp is replaced by git archive with the commit, its time and, if there is
+// a tag, the output of git describe (see .gitattributes).
+const archiveStamp = "$Format:%H %ct %(describe:tags,match=v[0-9]*)$"
+
+// versionOfBuild prefers the stamp of a source archive to what Go recorded, because
+// the archive may have been unpacked inside an unrelated repository.
+func versionOfBuild(info *debug.BuildInfo, stamp string) buildVersion {
+	if m := regexp.MustCompile(`^([0-9a-f]{40,}) (\d+) (v\S+)?`).FindStringSubmatch(stamp); m != nil {
+		seconds, _ := strconv.ParseInt(m[2], 10, 64)
+		pseudo := "v0.0.0-" + time.Unix(seconds, 0).UTC().Format("20060102150405") + "-" + m[1][:12]
+		return buildVersion{Version: cmp.Or(m[3], pseudo), Commit: m[1], Go: info.GoVersion}
+	}
 	v := buildVersion{Version: info.Main.Version, Go: info.GoVersion}
-	// go install records no VCS settings, but a pseudo-version ends with the commit.
+	// go install PATH@VERSION records no VCS settings, but a pseudo-version ends with the commit.
 	if m := regexp.MustCompile(`[-.]\d{14}-([0-9a-f]{12})(\+|$)`).FindStringSubmatch(v.Version); m != nil {
 		v.Commit = m[1]
 	}
@@ -51,7 +64,7 @@ func printVersion(w io.Writer, format string) error {
 	if !ok {
 		return errors.New("this binary was built without build information")
 	}
-	v := versionOfBuild(info)
+	v := versionOfBuild(info, archiveStamp)
 	commit := cmp.Or(v.Commit, "unknown commit")
 	if v.Modified {
 		commit += " (modified)"
