@@ -18,6 +18,10 @@ build: ## the static binary, bin/zkcontroller
 image-binary: ## the same for the container image: Linux, whatever this system is
 	CGO_ENABLED=0 GOOS=linux $(GO) build -trimpath -o bin/linux/zkcontroller ./cmd/zkcontroller
 
+.PHONY: package
+package: ## archives, Debian packages and checksums in dist/; TARGETS=linux/amd64 builds one platform
+	scripts/package.sh
+
 .PHONY: quick
 quick: ## decisions, scenarios, cases and simulation: under a minute once compiled
 	$(GO) test -short . ./kafka ./zkpaths ./control ./statemachine ./reassign ./deletion ./isrnotify ./listeners \
