@@ -68,7 +68,7 @@ func (a byZnode) create(ctx context.Context, t newTopic) error {
 		payload.Partitions = append(payload.Partitions, zkpaths.PartitionAssignment{Partition: int32(i),
 			ReplicaAssignment: kafka.ReplicaAssignment{Replicas: row}})
 	}
-	if err := checkConfig(t.config); err != nil {
+	if err := checkConfigIn(ctx, a.z, t.config); err != nil {
 		return err
 	}
 	return adminzk.CreateTopic(ctx, a.z, t.name, payload, kafka.UnderstoodTopicConfigs(t.config), assembly.RandomTopicID())
@@ -191,7 +191,7 @@ func (a byZnode) alterConfig(ctx context.Context, name string, set map[string]st
 			}
 			return config, nil
 		}
-		return config, checkConfig(config)
+		return config, checkConfigIn(ctx, a.z, config)
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/brief"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 )
@@ -52,6 +53,9 @@ func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
 			for _, tp := range e.needed {
 				c.steps = append(c.steps, result{Item: tp.String(), Plan: cmd.Name() + " election of " + tp.String()})
 			}
+			if e.unlikely != nil {
+				c.notes = []string{"the preferred replica cannot lead now, so expect no change for " + brief.List(e.unlikely)}
+			}
 			if unclean { // always confirmed: the controller may find more to do than was foreseen
 				c.notes = []string{"an unclean election loses the records that only dead replicas have"}
 			}
@@ -89,7 +93,8 @@ func electionPartitions(cmd *cobra.Command, topic string, partition int32, file 
 type election struct {
 	unclean  bool
 	named    []kafka.TopicPartition // nil means all
-	needed   []kafka.TopicPartition // will get another leader
+	needed   []kafka.TopicPartition // to be requested
+	unlikely []kafka.TopicPartition // requested by znode although they are expected to fail
 	missing  []kafka.TopicPartition
 	expected []result
 }
@@ -113,13 +118,18 @@ func foreseeElection(ctx context.Context, admin clusterReader, unclean bool, tps
 	}
 	topics := indexTopics(described)
 	for _, tp := range tps {
-		switch p, ok := topics.partition(tp); {
+		p, ok := topics.partition(tp)
+		switch {
 		case !ok:
 			e.missing, err = append(e.missing, tp), kafka.UnknownTopicOrPartition
 		case topics[tp.Topic].Deleting:
 			err = errors.New("the topic is marked for deletion")
 		default:
 			err = electionObstacle(p, unclean, live)
+		}
+		// The result of a znode is that it was written, whatever the controller decides.
+		if _, znode := admin.(byZnode); znode && ok && err != nil && !errors.Is(err, kafka.ElectionNotNeeded) {
+			e.unlikely, err = append(e.unlikely, tp), nil
 		}
 		if err == nil {
 			e.needed = append(e.needed, tp)

@@ -59,7 +59,9 @@ func reassignExecute() *cobra.Command {
 	return cmd
 }
 
-// prepareMoves checks a whole plan, so that one bad entry starts none of it.
+// prepareMoves checks a plan. With --zookeeper one invalid move rejects the whole
+// plan, because a znode gets no response. Through brokers only an unknown partition
+// does; otherwise the controller accepts or rejects each move.
 func prepareMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassignment, additional bool, rate int64) (change, error) {
 	described, err := admin.describe(ctx, topicsOf(partitionsOf(moves)), false)
 	if err != nil {
@@ -80,8 +82,11 @@ func prepareMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reass
 	if err != nil {
 		return change{}, err
 	}
-	if err := checkPlan(moves, topics, live); err != nil {
-		return change{refusals: refusedMoves(moves, topics, live)}, err
+	invalid := checkPlan(moves, topics, live)
+	unknown := func(m zkpaths.Reassignment) bool { _, ok := topics.partition(m.Partition); return !ok }
+	if _, znode := admin.(byZnode); invalid != nil && (znode || slices.ContainsFunc(moves, unknown)) {
+		heldBack := errors.New("not started, because another move of the plan is refused")
+		return change{refusals: checkEachMove(moves, topics, live, heldBack)}, invalid
 	}
 	c := change{activity: "starting " + counted(len(moves), "move"), inDoubt: `the moves may have begun: see "reassign list"`}
 	var back []zkpaths.Reassignment
@@ -96,6 +101,9 @@ func prepareMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reass
 		c.notes = append(c.notes, fmt.Sprintf(`throttle of %d bytes a second, until "reassign verify" removes it`, rate))
 	}
 	c.apply = func(ctx context.Context, admin clusterAdmin) ([]result, error) {
+		if a, ok := admin.(byRequest); ok && a.validateOnly && invalid != nil {
+			return checkEachMove(moves, topics, live, nil), nil
+		}
 		if rate == noThrottle {
 			return admin.startMoves(ctx, moves)
 		}
@@ -131,12 +139,11 @@ func checkPlan(moves []zkpaths.Reassignment, topics topicIndex, live map[kafka.B
 	return nil
 }
 
-// refusedMoves returns the result of each move of a plan that checkPlan refuses.
-func refusedMoves(moves []zkpaths.Reassignment, topics topicIndex, live map[kafka.BrokerID]reassign.BrokerRack) []result {
-	heldBack := errors.New("not started, because another move of the plan is refused")
+// checkEachMove returns a result for each move: checkPlan's error, or else ifValid.
+func checkEachMove(moves []zkpaths.Reassignment, topics topicIndex, live map[kafka.BrokerID]reassign.BrokerRack, ifValid error) []result {
 	results := make([]result, len(moves))
 	for i, m := range moves {
-		results[i] = resultOf(m.Partition.String(), "", cmp.Or(checkPlan(moves[i:i+1], topics, live), heldBack))
+		results[i] = resultOf(m.Partition.String(), "", cmp.Or(checkPlan(moves[i:i+1], topics, live), ifValid))
 	}
 	return results
 }

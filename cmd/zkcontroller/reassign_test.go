@@ -33,8 +33,10 @@ func TestExecuteDryRun(t *testing.T) {
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		before := c.tree()
 		c.stdin = movePay("1,9")
-		c.want(executeStdin+" --dry-run", 1, `\Apay-0: broker 9 is not registered`)
-		c.want(executeStdin, 1, `\Apay-0: broker 9 is not registered`)
+		c.want(executeStdin+" --dry-run", 1, `pay-0: broker 9 is not registered`)
+		c.want(executeStdin, 1, map[string]string{
+			"--zookeeper": `\Apay-0: broker 9 is not registered`, "--bootstrap-server": `\Apay-0  failed  INVALID_REPLICA_ASSIGNMENT`,
+		}[c.way])
 		c.stdin = movePay("1,3")
 		c.want(executeStdin+" --dry-run --throttle 5", 0, "^move pay-0 from 1,2 to 1,3$")
 		var got []result
@@ -148,17 +150,14 @@ func TestCancel(t *testing.T) {
 
 func TestElectPreferred(t *testing.T) {
 	eachWay(t, func(_ *testing.T, c *toolCluster) {
+		// Broker 2 stays below an imbalance of 10 %, so the controller does not elect by itself.
+		c.want("topics create --topic more --replica-assignment 2"+strings.Repeat(",2", 11), 0, "created")
+		c.settle("topics describe", `(more +\d+ +2 .*\n){12}`)
 		c.stdin = movePay("2,1")
 		c.want(executeStdin, 0, "started")
 		c.settle(verifyStdin, "complete")
-		planned := c.want("elect preferred --all-topic-partitions --dry-run", 0, "")
-		done := c.want("elect preferred --path-to-json-file -", 0, "^pay-0  (asked for|elected|not needed)$")
-		if strings.Contains(done, "not needed") && c.Leader("pay", 0) == 2 {
-			c.t.Skip("the controller's own rebalancing came first")
-		}
-		if planned != "preferred election of pay-0\n" || strings.Contains(done, "not needed") {
-			c.t.Errorf("planned %q, done %q", planned, done)
-		}
+		c.want("elect preferred --all-topic-partitions --dry-run", 0, `\Apreferred election of pay-0\n\z`)
+		c.want("elect preferred --path-to-json-file -", 0, "^pay-0  (asked for|elected)$")
 		c.settle("topics describe", "^pay +0 +2 ")
 	})
 }
@@ -219,16 +218,31 @@ func BenchmarkLargePlan(b *testing.B) {
 	}
 }
 
+const oneBadMove = `{"partitions":[{"topic":"pay","partition":0,"replicas":[1,3]},{"topic":"pay","partition":1,"replicas":[1,9]}]}`
+
 func TestRefusedPlanHasResults(t *testing.T) {
-	eachWay(t, func(t *testing.T, c *toolCluster) {
-		c.stdin = `{"partitions":[{"topic":"pay","partition":0,"replicas":[1,3]},{"topic":"pay","partition":1,"replicas":[1,9]}]}`
-		var got []result
-		err := json.Unmarshal([]byte(c.want(executeStdin+" -o json", 1, "broker 9")), &got)
-		if !slices.Equal(got, []result{
-			{Item: "pay-0", Result: "failed", Error: "not started, because another move of the plan is refused"},
-			{Item: "pay-1", Result: "failed", Error: "pay-1: broker 9 is not registered; start it, or change the file"},
-		}) {
-			t.Errorf("%v, %v", got, err)
-		}
-	})
+	c := startToolCluster(t, "--zookeeper")
+	c.stdin = oneBadMove
+	var got []result
+	err := json.Unmarshal([]byte(c.want(executeStdin+" -o json", 1, "broker 9")), &got)
+	if !slices.Equal(got, []result{
+		{Item: "pay-0", Result: "failed", Error: "not started, because another move of the plan is refused"},
+		{Item: "pay-1", Result: "failed", Error: "pay-1: broker 9 is not registered; start it, or change the file"},
+	}) {
+		t.Errorf("%v, %v", got, err)
+	}
+}
+
+func TestBrokersStartTheValidMovesOfAPlan(t *testing.T) {
+	c := startToolCluster(t, "--bootstrap-server")
+	before := c.tree()
+	c.stdin = strings.Replace(oneBadMove, `"partition":1`, `"partition":7`, 1)
+	c.want(executeStdin, 1, "no such partition: pay-7")
+	c.stdin = oneBadMove
+	c.want(executeStdin+" --dry-run", 5, "^move pay-0 from 1,2 to 1,3\npay-1 +failed .*broker 9")
+	if after := c.tree(); after != before {
+		t.Errorf("the tree was\n%s\nand is\n%s", before, after)
+	}
+	c.want(executeStdin, 5, "^pay-0  started\npay-1  failed +INVALID_REPLICA_ASSIGNMENT")
+	c.settle(verifyStdin, "^pay-0  complete")
 }

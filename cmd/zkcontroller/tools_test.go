@@ -228,6 +228,11 @@ func TestToolsAfterABrokerFailure(t *testing.T) {
 		if out := c.want("topics describe --under-min-isr-partitions", 0, `NOTE\nsafe +0 .*\nsafe +1 `); strings.Count(out, "\n") != 3 {
 			t.Errorf("want two partitions:\n%s", out)
 		}
+		if c.way == "--zookeeper" {
+			c.want(elect+" --dry-run", 0, "expect no change for safe-1\npreferred election of safe-1$")
+			c.want(elect, 0, "^safe-1  asked for\n.*expect no change for safe-1$")
+			return
+		}
 		c.want(elect+" --dry-run", 1, "^safe-1  failed  PREFERRED_LEADER_NOT_AVAILABLE")
 		c.want(elect, 1, "^safe-1  failed  PREFERRED_LEADER_NOT_AVAILABLE")
 	})
@@ -320,8 +325,14 @@ func TestQuestionEndsAtTheFirstSignal(t *testing.T) {
 	})
 }
 
-func TestTieredTopicByZnodeNamesTheRemedy(t *testing.T) {
-	if err := checkConfig(map[string]string{"remote.storage.enable": "true"}); err == nil || !strings.Contains(err.Error(), "--bootstrap-server") {
-		t.Errorf("got %v", err)
-	}
+func TestTieredTopicByZnode(t *testing.T) {
+	const tiered = " --config remote.storage.enable=true"
+	c := startToolCluster(t, "--zookeeper")
+	c.want("topics create --topic cold"+tiered, 1, "use --bootstrap-server")
+	c.want("topics alter --topic pay"+tiered, 1, "use --bootstrap-server")
+	c.want("topics create --topic __remote_log_metadata", 0, "created")
+	c.want("topics create --topic cold --config retention.ms=7d"+tiered, 1, "7d")
+	c.want("topics create --topic cold"+tiered, 0, "created")
+	c.want("topics alter --topic pay"+tiered, 0, "")
+	c.want("topics describe", 0, `(?s)(remote.storage.enable=true.*){2}`)
 }
