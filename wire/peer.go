@@ -323,7 +323,7 @@ func (s *Server) parse(frame []byte, r *Request) (header, error) {
 	if isControl(h.key) {
 		r.Control, r.KRaft, err = decodeRequest(control.Kind(h.key), h.version, d.b, s.o.Shared)
 	} else {
-		r.Body = d.b
+		r.body = new(d.b)
 		err = readInto(r.Kafka, d.b)
 	}
 	return h, err

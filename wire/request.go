@@ -19,10 +19,10 @@ type Request struct {
 	Local    net.Addr
 
 	Kafka   kmsg.Request
-	Body    []byte // what Kafka was decoded from, for those who pass it on
 	Control control.Request
 	KRaft   bool // isKRaftController of a control request
 
+	body     *[]byte // what Kafka was decoded from; a pointer keeps Request comparable
 	answered atomic.Bool
 	answer   chan answer // room for one
 }

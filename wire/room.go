@@ -29,7 +29,7 @@ type Room struct {
 
 	mu      sync.Mutex
 	used    int64
-	waiting []*claim // in order of arrival
+	waiting *[]*claim // in order of arrival; a pointer keeps Room comparable
 }
 
 // claim is a request's wait for room.
@@ -40,7 +40,7 @@ type claim struct {
 }
 
 // NewRoom makes a Room of so many bytes.
-func NewRoom(bytes int64) *Room { return &Room{most: bytes} }
+func NewRoom(bytes int64) *Room { return &Room{most: bytes, waiting: new([]*claim)} }
 
 // Used is how many bytes are taken now.
 func (r *Room) Used() int64 {
@@ -53,7 +53,7 @@ func (r *Room) Used() int64 {
 func (r *Room) wanted() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return len(r.waiting) > 0
+	return len(*r.waiting) > 0
 }
 
 // take takes room for a request, and reports whether it had to wait.
@@ -64,13 +64,13 @@ func (r *Room) take(ctx context.Context, size int64) (waited bool, err error) {
 		needs = min(size+r.most/16, r.most)
 	}
 	r.mu.Lock()
-	if r.fits(needs, r.waiting) {
+	if r.fits(needs, *r.waiting) {
 		r.used += size
 		r.mu.Unlock()
 		return false, nil
 	}
 	c := &claim{size: size, needs: needs, since: time.Now(), granted: make(chan struct{})}
-	r.waiting = append(r.waiting, c)
+	*r.waiting = append(*r.waiting, c)
 	r.mu.Unlock()
 	select {
 	case <-c.granted:
@@ -79,11 +79,11 @@ func (r *Room) take(ctx context.Context, size int64) (waited bool, err error) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	i := slices.Index(r.waiting, c)
+	i := slices.Index(*r.waiting, c)
 	if i < 0 { // granted meanwhile
 		return true, nil
 	}
-	r.waiting = slices.Delete(r.waiting, i, i+1)
+	*r.waiting = slices.Delete(*r.waiting, i, i+1)
 	r.grant()
 	return true, ctx.Err()
 }
@@ -95,8 +95,8 @@ func (r *Room) fits(needs int64, ahead []*claim) bool {
 
 // grant ends the waits that can end. r.mu is held.
 func (r *Room) grant() {
-	left := r.waiting[:0]
-	for _, c := range r.waiting {
+	left := (*r.waiting)[:0]
+	for _, c := range *r.waiting {
 		if r.fits(c.needs, left) {
 			r.used += c.size
 			close(c.granted)
@@ -104,8 +104,8 @@ func (r *Room) grant() {
 			left = append(left, c)
 		}
 	}
-	clear(r.waiting[len(left):])
-	r.waiting = left
+	clear((*r.waiting)[len(left):])
+	*r.waiting = left
 }
 
 func (r *Room) giveBack(size int64) {
