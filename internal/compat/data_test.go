@@ -1,0 +1,133 @@
+package compat
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// What fill stores: records in two partitions, and a group's offset in the first.
+const (
+	topic, group        = "orders", "billing"
+	records, committed  = 40, 7
+	partitions, comment = 2, "stored with the offset"
+)
+
+func nthRecord(n int) *kgo.Record {
+	return &kgo.Record{Topic: topic, Partition: int32(n % partitions), Offset: int64(n / partitions), Timestamp: time.UnixMilli(1.7e12 + int64(n)),
+		Key: fmt.Append(nil, "key ", n), Value: bytes.Repeat(fmt.Append(nil, "value ", n), 20), Headers: []kgo.RecordHeader{{Key: "n", Value: fmt.Append(nil, n)}}}
+}
+
+func describe(r *kgo.Record) string {
+	return fmt.Sprintf("%d@%d %d %s=%s %s", r.Partition, r.Offset, r.Timestamp.UnixMilli(), r.Key, r.Value, r.Headers)
+}
+
+func connect(t *testing.T, zk string) (context.Context, *kgo.Client) {
+	t.Helper()
+	client, err := kgo.NewClient(kgo.SeedBrokers(firstBroker(t, zk)), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.MetadataMinAge(50*time.Millisecond), kgo.UnknownTopicRetries(-1), kgo.ProducerLinger(0), kgo.FetchMaxWait(100*time.Millisecond))
+	must(t, err)
+	t.Cleanup(client.Close)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	t.Cleanup(cancel)
+	return ctx, client
+}
+
+// fill creates the topic on the given replicas, produces the records and commits the offset.
+func fill(t *testing.T, zk, replicas string) {
+	t.Helper()
+	ctx, client := connect(t, zk)
+	awaitOutput(t, fmt.Sprintf("topics create --zookeeper %s --topic %s --replica-assignment %s,%[3]s --config retention.ms=-1 --config segment.bytes=1024", zk, topic, replicas), "")
+	for n := range records {
+		must(t, client.ProduceSync(ctx, nthRecord(n)).FirstErr())
+	}
+	var offsets kadm.Offsets
+	offsets.Add(kadm.Offset{Topic: topic, At: committed, LeaderEpoch: -1, Metadata: comment})
+	eventually(t, func() error { return kadm.NewClient(client).CommitAllOffsets(ctx, group, offsets) })
+}
+
+// readBack appends a record to each partition, and checks these and all that fill stored.
+func readBack(t *testing.T, zk string) {
+	t.Helper()
+	ctx, client := connect(t, zk)
+	awaitOutput(t, "topics describe -o json --topic "+topic+" --zookeeper "+zk, `"segment.bytes": "1024"`)
+	must(t, client.ProduceSync(ctx, nthRecord(records), nthRecord(records+1)).FirstErr())
+	client.AddConsumeTopics(topic)
+	for next := [partitions]int{0, 1}; min(next[0], next[1]) < records+partitions; {
+		fetches := client.PollFetches(ctx)
+		must(t, fetches.Err())
+		for _, r := range fetches.Records() {
+			if got, want := describe(r), describe(nthRecord(next[r.Partition])); got != want {
+				t.Fatalf("read %s\nwant %s", got, want)
+			}
+			next[r.Partition] += partitions
+		}
+	}
+	offsets, err := kadm.NewClient(client).FetchOffsets(ctx, group)
+	must(t, err)
+	if got, _ := offsets.Lookup(topic, 0); got.At != committed || got.Metadata != comment {
+		t.Errorf("the group's offset is %+v, want %d with %q", got, committed, comment)
+	}
+}
+
+// brokerConfig writes a configuration under which the recorded offset does not expire.
+func brokerConfig(t *testing.T, more string) string {
+	path := filepath.Join(t.TempDir(), "server.properties")
+	must(t, os.WriteFile(path, []byte("offsets.topic.num.partitions=1\noffsets.topic.replication.factor=1\noffsets.retention.minutes=52560000\n"+more), 0o644))
+	return path
+}
+
+func TestDataOfDev(t *testing.T) {
+	testData(t, "dev", "1:2", func(t *testing.T, dir, zk string) {
+		start(t, "dev --brokers 2 --data-dir "+dir+" --listen "+zk+" --config "+brokerConfig(t, ""))
+	})
+}
+
+func TestDataOfBrokerAndZooKeeper(t *testing.T) {
+	testData(t, "broker", "1", func(t *testing.T, dir, zk string) {
+		start(t, "zookeeper --data-dir "+dir+"/zookeeper --listen "+zk)
+		start(t, "broker --controller --zookeeper "+zk+" --config "+
+			brokerConfig(t, "broker.id=1\ninter.broker.protocol.version=3.9\nlisteners=PLAINTEXT://"+freeAddress(t)+"\nlog.dirs="+dir+"/a,"+dir+"/b\n"))
+	})
+}
+
+// testData starts servers on a copy of each release's folder. The folders are kept
+// as archives, because ZooKeeper pads its log with zeros.
+func testData(t *testing.T, name, replicas string, serve func(t *testing.T, dir, zk string)) {
+	t.Parallel()
+	if *record != "" {
+		dir, zk := t.TempDir(), freeAddress(t)
+		t.Run("record", func(t *testing.T) {
+			serve(t, dir, zk)
+			fill(t, zk, replicas)
+		})
+		var archive bytes.Buffer
+		w := zip.NewWriter(&archive)
+		must(t, errors.Join(w.AddFS(os.DirFS(dir)), w.Close()))
+		must(t, os.WriteFile("testdata/"+name+"-"+*record+".zip", archive.Bytes(), 0o644))
+	}
+	archives, _ := filepath.Glob("testdata/" + name + "-*.zip")
+	if len(archives) == 0 {
+		t.Fatalf("testdata has no archive for %s", name)
+	}
+	for _, path := range archives {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			archive, err := zip.OpenReader(path)
+			must(t, err)
+			defer archive.Close()
+			dir, zk := t.TempDir(), freeAddress(t)
+			must(t, os.CopyFS(dir, archive))
+			serve(t, dir, zk)
+			readBack(t, zk)
+		})
+	}
+}
