@@ -23,8 +23,8 @@ type importRule struct {
 	pure   bool
 }
 
-// mayImport is the table of who may import whom: each top folder, and the
-// other folders it may name, most of them top ones. A folder that no row names fails the test.
+// mayImport lists the folders that each folder may import. The longest row that
+// contains a package applies to it; a package without a row fails the test.
 var mayImport = []importRule{
 	{"kafka", nil, true},
 	{"zkpaths", []string{"kafka"}, true},
@@ -34,15 +34,15 @@ var mayImport = []importRule{
 	{"reassign", []string{"kafka", "statemachine"}, true},
 	{"deletion", []string{"kafka", "statemachine"}, true},
 	{"isrnotify", []string{"kafka", "zkpaths"}, true},
-	{"controller", []string{"kafka", "zkpaths", "control", "events", "statemachine", "reassign", "deletion", "isrnotify", "internal/brief", "internal/cause"}, false},
+	{"controller", []string{"kafka", "zkpaths", "control", "events", "statemachine", "reassign", "deletion", "isrnotify", "internal/brief", "internal/cause", "internal/refusal", "internal/topicplan", "internal/znodes"}, false},
 	{"brokers", []string{"kafka", "zkpaths", "control", "isrnotify", "internal/brief"}, false},
 	{"listeners", []string{"events", "zkpaths", "kafka"}, false},
 	{"zkstore", []string{"zkpaths", "zkwire", "kafka"}, false},
 	{"dispatch", []string{"control", "events", "kafka", "wire", "internal/cause"}, false},
 	{"zkserver", []string{"zkwire"}, false},
 	{"wire", []string{"kafka", "control"}, false},
-	{"endpoint", []string{"kafka", "control", "events", "wire"}, false},
-	{"brokerport", []string{"kafka", "control", "events", "zkpaths", "reassign", "brokers", "wire", "endpoint", "internal/keys", "internal/accounts", "internal/adminzk"}, false},
+	{"endpoint", []string{"kafka", "control", "events", "wire", "internal/refusal"}, false},
+	{"brokerport", []string{"kafka", "control", "events", "zkpaths", "brokers", "wire", "endpoint", "internal/keys", "internal/accounts", "internal/refusal", "internal/znodes"}, false},
 	{"zkwire", nil, false},
 	{"dashboard", []string{"statemachine"}, false},
 	{"config", []string{"kafka", "internal/keys", "internal/metaproperties"}, false},
@@ -50,6 +50,11 @@ var mayImport = []importRule{
 	{"assembly", anythingButCmd, false},
 	{"zktest", anythingButCmd, false},
 	{"internal", anythingButCmd, false},
+	{"internal/refusal", []string{"kafka", "events"}, true},
+	{"internal/topicplan", []string{"kafka", "zkpaths", "events", "reassign", "internal/refusal"}, true},
+	{"internal/znodes", []string{"kafka", "zkpaths", "internal/refusal", "internal/topicplan"}, false},
+	{"internal/accounts", []string{"kafka", "zkpaths", "internal/refusal", "internal/znodes"}, false},
+	{"internal/configchanges", []string{"zkpaths", "internal/znodes"}, false},
 	{"bench", nil, false},
 	{"cmd", anything, false},
 }
@@ -67,19 +72,22 @@ var impure = []string{"os", "os/", "net", "net/", "sync", "sync/", "context", "m
 // clocks are the names of package time that read a clock or wait for one.
 var clocks = []string{"Now", "Sleep", "Since", "Until", "After", "AfterFunc", "NewTimer", "NewTicker", "Tick", "Timer", "Ticker"}
 
-// check gives one line per broken rule in one file of a folder.
+// check returns one line per broken rule in one file of a folder.
 func check(folder, name string, src any) ([]string, error) {
 	fset := token.NewFileSet()
 	f, err := parser.ParseFile(fset, name, src, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}
-	top, _, _ := strings.Cut(folder, "/")
-	i := slices.IndexFunc(mayImport, func(r importRule) bool { return r.folder == top })
-	if i < 0 {
-		return []string{fmt.Sprintf("%s: the folder %s has no row in the table", name, top)}, nil
+	var rule importRule
+	for _, r := range mayImport {
+		if within(folder, r.folder) && len(r.folder) > len(rule.folder) {
+			rule = r
+		}
 	}
-	rule := mayImport[i]
+	if rule.folder == "" {
+		return []string{fmt.Sprintf("%s: the folder %s has no row in the table", name, folder)}, nil
+	}
 	var broken []string
 	timeName := ""
 	for _, imp := range f.Imports {
@@ -94,25 +102,28 @@ func check(folder, name string, src any) ([]string, error) {
 			}
 		}
 		if to, ours := strings.CutPrefix(p, module+"/"); ours {
-			if !allowed(rule.may, top, to) {
-				broken = append(broken, fmt.Sprintf("%s: %s may not import %s", name, top, to))
+			if !allowed(rule.may, rule.folder, to) {
+				broken = append(broken, fmt.Sprintf("%s: %s may not import %s", name, rule.folder, to))
 			}
 		} else if rule.pure && slices.ContainsFunc(impure, func(bad string) bool {
 			return p == bad || strings.HasSuffix(bad, "/") && strings.HasPrefix(p, bad)
 		}) {
-			broken = append(broken, fmt.Sprintf("%s: %s is pure and may not import %s", name, top, p))
+			broken = append(broken, fmt.Sprintf("%s: %s is pure and may not import %s", name, rule.folder, p))
 		}
 	}
 	if rule.pure {
-		broken = append(broken, effects(fset, f, name, top, timeName)...)
+		broken = append(broken, effects(fset, f, name, rule.folder, timeName)...)
 	}
 	return broken, nil
 }
 
+// within reports whether folder is parent or lies below it.
+func within(folder, parent string) bool { return strings.HasPrefix(folder+"/", parent+"/") }
+
 func allowed(may []string, from, to string) bool {
 	top, _, _ := strings.Cut(to, "/")
 	switch {
-	case top == from:
+	case within(to, from):
 		return true // a folder's own sub-folders
 	case slices.Contains(may, "-"+top):
 		return false
@@ -216,8 +227,11 @@ func TestCheckerCatches(t *testing.T) {
 		{"sim but cmd", "sim", ours("cmd/zkcontroller"), "sim may not import cmd"},
 		{"internal but cmd", "internal/spec", ours("cmd/zkcontroller"), "internal may not import cmd"},
 		{"cmd may have all", "cmd/zkcontroller", ours("internal/spec"), ""},
-		{"one folder of internal", "brokerport", ours("internal/adminzk"), ""},
+		{"one folder of internal", "brokerport", ours("internal/znodes"), ""},
 		{"no other of internal", "brokerport", ours("internal/spec"), "brokerport may not import internal/spec"},
+		{"the longest row wins", "internal/znodes", ours("internal/cluster"), "internal/znodes may not import internal/cluster"},
+		{"pure below internal", "internal/topicplan", imports("context"), "internal/topicplan is pure"},
+		{"a row matches whole names", "internal/znodesx", ours("internal/cluster"), ""},
 		{"own sub-folder", "statemachine/election", ours("statemachine"), ""},
 		{"unknown folder", "helpers", "package x\n", "no row in the table"},
 		{"sockets", "reassign", imports("net"), "may not import net"},

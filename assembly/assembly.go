@@ -5,6 +5,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -41,7 +42,7 @@ type (
 	// Topic is one to create.
 	Topic = cluster.Topic
 	// Znodes reads and writes znodes.
-	Znodes = cluster.Znodes
+	Znodes = znodes.Store
 )
 
 // Kinds of errors.
@@ -91,12 +92,12 @@ func Defaults(id kafka.BrokerID, version kafka.ProtocolVersion) controller.Optio
 // AlterTopicConfig replaces the keys set for a topic by what change makes of the
 // present ones, and tells all brokers.
 func AlterTopicConfig(ctx context.Context, z Znodes, topic string, change func(set map[string]string) (map[string]string, error)) error {
-	return cluster.AlterTopicConfig(ctx, z, topic, change)
+	return znodes.AlterConfigs(ctx, z, znodes.TopicEdit(topic, change))
 }
 
 // AnnounceConfig tells all brokers that an entity's configuration has changed.
 func AnnounceConfig(ctx context.Context, z Znodes, entity string) error {
-	return cluster.AnnounceConfig(ctx, z, entity)
+	return znodes.Announce(ctx, z, entity)
 }
 
 // RandomTopicID gives an id for a new topic, as Kafka makes them.

@@ -2,7 +2,6 @@ package brokerport
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -13,6 +12,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -68,7 +69,7 @@ func (s Shown) Answer(ctx context.Context, req *kmsg.DescribeConfigsRequest) (km
 			return nil, ctx.Err()
 		}
 		if err != nil {
-			row.ErrorCode, row.ErrorMessage = int16(codeOf(err)), new(err.Error())
+			row.ErrorCode, row.ErrorMessage = refusal.Fields(err)
 		}
 		for _, c := range configs {
 			if !req.IncludeSynonyms {
@@ -88,15 +89,15 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 	switch r.ResourceType {
 	case kmsg.ConfigResourceTypeTopic:
 		if why := kafka.ValidTopicName(r.ResourceName); why != "" {
-			return nil, endpoint.Refuse(kafka.InvalidTopicException, "%s", why)
+			return nil, refusal.New(kafka.InvalidTopicException, "%s", why)
 		}
 		switch there, err := s.HasTopic(ctx, r.ResourceName); {
 		case err != nil:
 			return nil, err
 		case !there:
-			return nil, endpoint.Refuse(kafka.UnknownTopicOrPartition, "there is no topic %q", r.ResourceName)
+			return nil, refusal.New(kafka.UnknownTopicOrPartition, "there is no topic %q", r.ResourceName)
 		}
-		sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), defaultBrokerPath, zkpaths.TopicConfigPath(r.ResourceName))
+		sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), znodes.AllBrokers, zkpaths.TopicConfigPath(r.ResourceName))
 		if err != nil {
 			return nil, err
 		}
@@ -108,7 +109,7 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 		return endpoint.DescribeLoggers(s.Log), nil
 	case kmsg.ConfigResourceTypeBroker:
 		if r.ResourceName == "" {
-			sets, err := s.Read(ctx, defaultBrokerPath)
+			sets, err := s.Read(ctx, znodes.AllBrokers)
 			if err != nil {
 				return nil, err
 			}
@@ -117,57 +118,40 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 		if err := ownName(s.ID, r.ResourceName); err != nil {
 			return nil, err
 		}
-		sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), defaultBrokerPath)
+		sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), znodes.AllBrokers)
 		if err != nil {
 			return nil, err
 		}
 		return brokerConfigs(s.layers(sets[0], sets[1])), nil
 	}
-	return nil, endpoint.Refuse(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)
+	return nil, refusal.New(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)
 }
 
 // TopicDefaults returns the configuration of a topic without overrides.
 func (s Shown) TopicDefaults(ctx context.Context) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
-	sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), defaultBrokerPath)
+	sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), znodes.AllBrokers)
 	if err != nil {
 		return nil, err
 	}
 	return s.topic(nil, s.layers(sets[0], sets[1])), nil
 }
 
-// defaultBrokerPath has what is set for all brokers.
-const defaultBrokerPath = zkpaths.ConfigBrokers + "/" + zkpaths.DefaultEntity
-
 // ownName refuses a broker resource that is not the broker with an id.
 func ownName(self kafka.BrokerID, name string) error {
 	id, err := strconv.ParseInt(name, 10, 32)
 	if err != nil {
-		return endpoint.Refuse(kafka.InvalidRequest, "%q is no broker's id", name)
+		return refusal.New(kafka.InvalidRequest, "%q is no broker's id", name)
 	}
 	if kafka.BrokerID(id) != self {
-		return endpoint.Refuse(kafka.InvalidRequest, "this is broker %d, which does not serve the configuration of broker %d; ask that broker", self, id)
+		return refusal.New(kafka.InvalidRequest, "this is broker %d, which does not serve the configuration of broker %d; ask that broker", self, id)
 	}
 	return nil
 }
 
-// readConfigs gives the configurations in nodes; missing ones are empty.
-func (p *Port) readConfigs(ctx context.Context, paths ...string) ([]map[string]string, error) {
-	reads := make([]zkpaths.Read, len(paths))
-	for i, path := range paths {
-		reads[i] = zkpaths.Read{Op: zkpaths.GetData, Path: path}
-	}
-	sets := make([]map[string]string, len(paths))
-	err := p.atZooKeeper(ctx, func() error {
-		nodes, err := p.store.Read(ctx, reads)
-		if err != nil {
-			return fmt.Errorf("read configurations: %w", err)
-		}
-		for i, path := range paths {
-			if sets[i], err = configOf(path, nodes[i]); err != nil {
-				return err
-			}
-		}
-		return nil
+func (p *Port) readConfigs(ctx context.Context, paths ...string) (sets []map[string]string, err error) {
+	err = p.atZooKeeper(ctx, func() error {
+		sets, err = znodes.Configs(ctx, p.store, paths...)
+		return err
 	})
 	return sets, err
 }

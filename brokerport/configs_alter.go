@@ -2,11 +2,9 @@ package brokerport
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -14,6 +12,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -31,109 +31,40 @@ func (l *Listener) alterConfigs(ctx context.Context, req *kmsg.AlterConfigsReque
 
 // alterConfig changes one resource. An error wraps the code to answer.
 func (p *Port) alterConfig(ctx context.Context, c endpoint.ConfigChange, validateOnly bool) error {
-	e := entity{keys: p.brokerKeys()}
+	var edit znodes.Edit
+	known := p.brokerKeys()
 	switch {
 	case c.Type == kmsg.ConfigResourceTypeTopic:
 		if err := endpoint.CheckTopicResource(c.Name); err != nil {
 			return err
 		}
 		if p.node.Metadata().Topic(c.Name) == nil {
-			return endpoint.Refuse(kafka.UnknownTopicOrPartition, "there is no topic %q", c.Name)
+			return refusal.New(kafka.UnknownTopicOrPartition, "there is no topic %q", c.Name)
 		}
-		e = entity{name: "topics/" + zkpaths.SanitizeEntity(c.Name), path: zkpaths.TopicConfigPath(c.Name), topic: c.Name, keys: p.topicChecks()}
+		edit.Path, edit.Topic, known = zkpaths.TopicConfigPath(c.Name), c.Name, p.topicChecks()
 	case c.Type == kmsg.ConfigResourceTypeBroker && c.Name == "":
-		e.name, e.path = "brokers/"+zkpaths.DefaultEntity, defaultBrokerPath
+		edit.Path = znodes.AllBrokers
 	case c.Type == kmsg.ConfigResourceTypeBroker:
 		if err := ownName(p.node.ID(), c.Name); err != nil {
 			return err
 		}
-		e.name, e.path = "brokers/"+strconv.Itoa(int(p.node.ID())), zkpaths.BrokerConfigPath(p.node.ID())
+		edit.Path = zkpaths.BrokerConfigPath(p.node.ID())
 	case c.Type == kmsg.ConfigResourceTypeBrokerLogger:
 		if err := ownName(p.node.ID(), c.Name); err != nil {
 			return err
 		}
 		return c.ApplyToLogger(p.log, validateOnly)
 	default:
-		return endpoint.Refuse(kafka.InvalidRequest, "resources of type %d have no configuration that can be changed here", c.Type)
+		return refusal.New(kafka.InvalidRequest, "resources of type %d have no configuration that can be changed here", c.Type)
 	}
-	return p.atZooKeeper(ctx, func() error { return p.alterEntity(ctx, e, c, validateOnly) })
-}
-
-// entity is what has a configuration in ZooKeeper.
-type entity struct {
-	name, path string // below /config, and whole
-	topic      string // that must exist; "": none
-	keys       endpoint.ConfigKeys
-}
-
-// alterEntity changes an entity under the version that was read, and again if
-// somebody wrote first, then announces it.
-func (p *Port) alterEntity(ctx context.Context, e entity, c endpoint.ConfigChange, validateOnly bool) error {
-	reads := []zkpaths.Read{{Op: zkpaths.GetData, Path: e.path}}
-	if e.topic != "" {
-		reads = append(reads, zkpaths.Read{Op: zkpaths.Exists, Path: zkpaths.TopicPath(e.topic)})
+	edit.Change = func(before map[string]string) (map[string]string, error) {
+		set, err := c.Apply(before, known)
+		if err == nil && validateOnly {
+			err = znodes.ErrSkip
+		}
+		return set, err
 	}
-	for range tries {
-		nodes, err := p.store.Read(ctx, reads)
-		if err != nil {
-			return fmt.Errorf("read %s: %w", e.path, err)
-		}
-		if e.topic != "" && nodes[1].Code == zkpaths.NoNode {
-			return endpoint.Refuse(kafka.UnknownTopicOrPartition, "there is no topic %q", e.topic)
-		}
-		have, err := configOf(e.path, nodes[0])
-		if err != nil {
-			return err
-		}
-		set, err := c.Apply(have, e.keys)
-		if err != nil || validateOnly {
-			return err
-		}
-		w := zkpaths.Write{Op: zkpaths.Set, Path: e.path, Data: zkpaths.EncodeConfig(set), Version: nodes[0].Stat.Version}
-		if nodes[0].Code == zkpaths.NoNode {
-			w.Op = zkpaths.Create
-		}
-		out, err := p.store.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{w})
-		if err != nil {
-			return fmt.Errorf("write %s: %w", e.path, err)
-		}
-		switch out[0].Code {
-		case zkpaths.OK:
-			return p.announce(ctx, e.name)
-		case zkpaths.BadVersion, zkpaths.NodeExists: // somebody was faster
-		case zkpaths.NoNode: // deleted just now, or the first of its kind
-			if err := p.makeParent(ctx, e.path); err != nil {
-				return err
-			}
-		default:
-			return out[0].Error(e.path)
-		}
-	}
-	return errors.New(e.path + ": somebody else changes it all the time; try again")
-}
-
-// makeParent creates what an entity's node stands below, if it is not there.
-func (p *Port) makeParent(ctx context.Context, path string) error {
-	parent := path[:strings.LastIndexByte(path, '/')]
-	out, err := p.store.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Config}, {Op: zkpaths.Create, Path: parent}})
-	if err != nil {
-		return fmt.Errorf("create %s: %w", parent, err)
-	}
-	if out[1].Code == zkpaths.OK || out[1].Code == zkpaths.NodeExists {
-		return nil
-	}
-	return out[1].Error(parent)
-}
-
-// announce tells all brokers that an entity, such as topics/orders, has another
-// configuration.
-func (p *Port) announce(ctx context.Context, name string) error {
-	note := zkpaths.EncodeConfigChange(zkpaths.ConfigChange{EntityPath: name})
-	out, err := p.store.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.CreateSequential, Path: zkpaths.ConfigChangePrefix, Data: note}})
-	if err != nil {
-		return fmt.Errorf("announce the change below %s: %w", zkpaths.ConfigChanges, err)
-	}
-	return out[0].Error(zkpaths.ConfigChanges)
+	return p.atZooKeeper(ctx, func() error { return znodes.AlterConfigs(ctx, p.store, edit) })
 }
 
 // topicChecks are the configurations of topics that the broker's release has.
@@ -160,37 +91,33 @@ func (p *Port) topicChecks() endpoint.ConfigKeys {
 // and has no effect here is refused, but for throttles: they are kept for tools that
 // set and remove them around a move, which here goes on at full speed.
 func (p *Port) brokerKeys() endpoint.ConfigKeys {
-	return endpoint.ConfigKeys{
-		Find: func(name string) (string, bool, bool) {
-			known, ok := keys.OfKafka(name)
-			return p.settings.text(name), known.Type == kafka.ListConfig, ok
-		},
-		Check: func(set map[string]string) events.RowError {
-			for _, name := range slices.Sorted(maps.Keys(set)) {
-				if why := checkBrokerKey(name, set[name]); why != "" {
-					return events.RowError{Error: kafka.InvalidRequest, Message: why}
-				}
-			}
-			return events.RowError{}
-		},
-		BadOperation: kafka.InvalidRequest,
-	}
+	return brokerConfigKeys(p.settings.text, checkBrokerKey)
 }
 
-// KeysOfAllBrokers are the configurations that a controller lets be set for all
-// brokers, which may be real ones: those, too, that have no effect on emulated ones.
+// KeysOfAllBrokers returns the keys that a controller accepts for all brokers. Those
+// may be real ones, so keys without effect on emulated brokers are accepted too.
 func KeysOfAllBrokers() endpoint.ConfigKeys {
+	defaultOf := func(name string) string {
+		known, _ := keys.OfKafka(name)
+		return known.Default
+	}
+	return brokerConfigKeys(defaultOf, func(name, value string) string {
+		if known, _ := keys.OfKafka(name); known.Is(keys.Dynamic) && !known.Is(keys.Listed) {
+			return ""
+		}
+		return checkBrokerKey(name, value)
+	})
+}
+
+func brokerConfigKeys(defaultOf func(name string) string, check func(name, value string) string) endpoint.ConfigKeys {
 	return endpoint.ConfigKeys{
 		Find: func(name string) (string, bool, bool) {
 			known, ok := keys.OfKafka(name)
-			return known.Default, known.Type == kafka.ListConfig, ok
+			return defaultOf(name), known.Type == kafka.ListConfig, ok
 		},
 		Check: func(set map[string]string) events.RowError {
 			for _, name := range slices.Sorted(maps.Keys(set)) {
-				if known, _ := keys.OfKafka(name); known.Is(keys.Dynamic) && !known.Is(keys.Listed) {
-					continue
-				}
-				if why := checkBrokerKey(name, set[name]); why != "" {
+				if why := check(name, set[name]); why != "" {
 					return events.RowError{Error: kafka.InvalidRequest, Message: why}
 				}
 			}

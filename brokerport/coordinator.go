@@ -67,7 +67,7 @@ func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string, els
 	case transactionCoordinator:
 		if topic = transactionTopic; cache.Topic(topic) == nil && !elsewhere() {
 			// The one code that librdkafka takes as final and whose message Java's client shows.
-			return refuse(clusterAuthorizationFailed, noTransactions)
+			return refuse(kafka.ClusterAuthorizationFailed, noTransactions)
 		}
 	case shareCoordinator:
 		return refuse(kafka.CoordinatorNotAvailable, "share groups are not offered here")
@@ -76,7 +76,7 @@ func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string, els
 	}
 	t := cache.Topic(topic)
 	if t == nil {
-		l.createTopic(ctx, l.planned(topic)) // what went wrong was logged; the client asks again
+		l.createTopic(ctx, topic) // what went wrong was logged; the client asks again
 		return refuse(kafka.CoordinatorNotAvailable, "the topic "+topic+" is being created")
 	}
 	p := findPartition(t, kafka.GroupPartition(key, int32(len(t.Partitions))))

@@ -30,7 +30,7 @@ func (l *Listener) metadata(ctx context.Context, r *wire.Request) error {
 	return slow(func(l *Listener, ctx context.Context, req *kmsg.MetadataRequest) (kmsg.Response, error) {
 		codes := map[string]kafka.ErrorCode{}
 		for _, name := range create {
-			codes[name] = l.createTopic(ctx, l.planned(name))
+			codes[name] = l.createTopic(ctx, name)
 			if ctx.Err() != nil {
 				return nil, ctx.Err()
 			}

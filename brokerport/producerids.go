@@ -2,11 +2,11 @@ package brokerport
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -72,28 +72,7 @@ func TakeProducerIDs(ctx context.Context, z interface {
 	Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error)
 	Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
 }, self kafka.BrokerID) (zkpaths.ProducerBlock, error) {
-	for range tries {
-		nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.ProducerIDBlock}})
-		if err != nil {
-			return zkpaths.ProducerBlock{}, fmt.Errorf("take producer ids: %w", err)
-		}
-		w, block, err := zkpaths.TakeProducerBlock(nodes[0], self)
-		if err != nil {
-			return zkpaths.ProducerBlock{}, err
-		}
-		out, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{w})
-		if err != nil {
-			return zkpaths.ProducerBlock{}, fmt.Errorf("take producer ids: %w", err)
-		}
-		switch out[0].Code {
-		case zkpaths.OK:
-			return block, nil
-		case zkpaths.BadVersion, zkpaths.NodeExists: // somebody was faster
-		default:
-			return zkpaths.ProducerBlock{}, out[0].Error(w.Path)
-		}
-	}
-	return zkpaths.ProducerBlock{}, errors.New(zkpaths.ProducerIDBlock + ": somebody else changes it all the time; the producer asks again")
+	return znodes.TakeProducerIDs(ctx, z, self)
 }
 
 // producerBlock gets a block from the controller, from 3.0-IV0 on, or takes it.
@@ -102,7 +81,7 @@ func (p *Port) producerBlock(ctx context.Context) (block zkpaths.ProducerBlock, 
 		return p.allocatedBlock(ctx)
 	}
 	err = p.atZooKeeper(ctx, func() error {
-		block, err = TakeProducerIDs(ctx, p.store, p.node.ID())
+		block, err = znodes.TakeProducerIDs(ctx, p.store, p.node.ID())
 		return err
 	})
 	return block, err

@@ -3,12 +3,12 @@ package controller
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -335,7 +335,6 @@ func (c *Controller) isrsChanged(ctx context.Context, tps []kafka.TopicPartition
 }
 
 // onAllocateProducerIDs hands out the next block (spec/controller.md §7.17).
-// The write is conditional but not fenced: old brokers write the node themselves.
 func (c *Controller) onAllocateProducerIDs(ctx context.Context, e events.AllocateProducerIDs) error {
 	b, ok := c.state.Broker(e.Broker)
 	switch {
@@ -346,7 +345,7 @@ func (c *Controller) onAllocateProducerIDs(ctx context.Context, e events.Allocat
 		e.Reply(kafka.StaleBrokerEpoch, 0, 0)
 		return nil
 	}
-	start, err := c.nextProducerBlock(ctx, e.Broker)
+	block, err := znodes.TakeProducerIDs(ctx, recordingStore{c}, e.Broker)
 	if err != nil {
 		e.Reply(topLevel(err), 0, 0)
 		if c.report(err) {
@@ -354,31 +353,6 @@ func (c *Controller) onAllocateProducerIDs(ctx context.Context, e events.Allocat
 		}
 		return err
 	}
-	e.Reply(kafka.NoError, start, zkpaths.ProducerBlockSize)
+	e.Reply(kafka.NoError, block.Start, zkpaths.ProducerBlockSize)
 	return nil
-}
-
-func (c *Controller) nextProducerBlock(ctx context.Context, broker kafka.BrokerID) (int64, error) {
-	for range maxRetries {
-		n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.ProducerIDBlock, false)
-		if err != nil {
-			return 0, err
-		}
-		w, block, err := zkpaths.TakeProducerBlock(n, broker)
-		if err != nil {
-			return 0, err
-		}
-		out, err := c.store.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{w})
-		if err != nil {
-			return 0, err
-		}
-		c.rec.writes([]zkpaths.Write{w}, out)
-		if out[0].OK() {
-			return block.Start, nil
-		}
-		if out[0].Code != zkpaths.BadVersion && out[0].Code != zkpaths.NodeExists {
-			return 0, out[0].Error(w.Path)
-		}
-	}
-	return 0, fmt.Errorf("%s: other writers won too often", zkpaths.ProducerIDBlock)
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -13,14 +14,14 @@ import (
 // Without a relay this node is an emulated broker itself, and those have none.
 func (e *Endpoint) noACLs() events.RowError {
 	if e.relay == nil {
-		return refuse(securityDisabled, "no authorizer is configured on this broker")
+		return refusal.Row(securityDisabled, "no authorizer is configured on this broker")
 	}
 	return e.noBroker()
 }
 
 // noBroker is an answer after which clients ask again.
 func (e *Endpoint) noBroker() events.RowError {
-	return refuse(kafka.RequestTimedOut, "ACLs are kept by brokers, and none answers on a PLAINTEXT listener named %s", e.listener)
+	return refusal.Row(kafka.RequestTimedOut, "ACLs are kept by brokers, and none answers on a PLAINTEXT listener named %s", e.listener)
 }
 
 const (
@@ -42,7 +43,7 @@ func (e *Endpoint) mayAlterCluster(ctx context.Context) (events.RowError, error)
 	case !ok:
 		return e.noBroker(), err
 	case resp.AuthorizedOperations&(1<<kmsg.ACLOperationAlter) == 0:
-		return refuse(clusterAuthorizationFailed, "the brokers' ACLs do not allow User:ANONYMOUS to alter the cluster"), nil
+		return refusal.Row(clusterAuthorizationFailed, "the brokers' ACLs do not allow User:ANONYMOUS to alter the cluster"), nil
 	}
 	return events.RowError{}, nil
 }

@@ -2,7 +2,6 @@ package endpoint
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -46,15 +46,20 @@ type ConfigKeys struct {
 	Understood func(name, value string) string
 }
 
-// TopicKeys are those of topics.
-func TopicKeys() ConfigKeys {
+// TopicKeys returns the configuration keys of topics.
+func TopicKeys() ConfigKeys { return topicKeys(kafka.CheckTopicConfigs) }
+
+// TieredTopicKeys is TopicKeys for a cluster with tiered storage.
+func TieredTopicKeys() ConfigKeys { return topicKeys(kafka.CheckTieredTopicConfigs) }
+
+func topicKeys(check func(map[string]string) string) ConfigKeys {
 	return ConfigKeys{
 		Find: func(name string) (string, bool, bool) {
 			c, known := kafka.TopicConfigFor(name)
 			return c.Default, c.Type == kafka.ListConfig, known
 		},
 		Check: func(set map[string]string) events.RowError {
-			if why := kafka.CheckTopicConfigs(set); why != "" {
+			if why := check(set); why != "" {
 				return events.RowError{Error: kafka.InvalidConfig, Message: why}
 			}
 			return events.RowError{}
@@ -62,18 +67,6 @@ func TopicKeys() ConfigKeys {
 		BadOperation: kafka.UnknownServerError,
 		Understood:   kafka.UnderstoodTopicConfig,
 	}
-}
-
-// TieredTopicKeys are those of topics in a cluster with tiered storage.
-func TieredTopicKeys() ConfigKeys {
-	k := TopicKeys()
-	k.Check = func(set map[string]string) events.RowError {
-		if why := kafka.CheckTieredTopicConfigs(set); why != "" {
-			return events.RowError{Error: kafka.InvalidConfig, Message: why}
-		}
-		return events.RowError{}
-	}
-	return k
 }
 
 // understand gives a set in which what was just changed is written as understood.
@@ -169,9 +162,9 @@ func (k *keyCheck) add(name string, null bool) {
 	switch {
 	case k.err != nil:
 	case k.seen[name]:
-		k.err = &Refusal{refuse(kafka.InvalidRequest, "Error due to duplicate config keys: %s", name)}
+		k.err = refusal.New(kafka.InvalidRequest, "Error due to duplicate config keys: %s", name)
 	case null:
-		k.err = &Refusal{refuse(kafka.InvalidRequest, "Null value not supported for : %s", name)}
+		k.err = refusal.New(kafka.InvalidRequest, "Null value not supported for : %s", name)
 	}
 	if k.seen == nil {
 		k.seen = map[string]bool{}
@@ -188,7 +181,7 @@ func alterAll(ctx context.Context, changes []ConfigChange, validateOnly bool, al
 	rows := make([]events.RowError, len(changes))
 	for i, c := range changes {
 		if count[c.ConfigResource] > 1 {
-			rows[i] = refuse(kafka.InvalidRequest, "the resource %q is in the request %d times", c.Name, count[c.ConfigResource])
+			rows[i] = refusal.Row(kafka.InvalidRequest, "the resource %q is in the request %d times", c.Name, count[c.ConfigResource])
 			continue
 		}
 		err := c.Refused
@@ -198,7 +191,7 @@ func alterAll(ctx context.Context, changes []ConfigChange, validateOnly bool, al
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		rows[i] = rowOf(err)
+		rows[i] = refusal.RowOf(err)
 	}
 	return rows, nil
 }
@@ -208,17 +201,14 @@ func (e *Endpoint) alterOne(ctx context.Context, c ConfigChange, validateOnly bo
 	case c.Type == kmsg.ConfigResourceTypeBroker && c.Name == "" && e.configs != nil:
 		return e.change(ctx, c, e.configs.BrokerKeys(), validateOnly, e.configs.BrokerDefaults, e.configs.AlterBrokerDefaults)
 	case c.Type == kmsg.ConfigResourceTypeBroker:
-		if why := e.ownBroker(c.Name); why.Error != kafka.NoError {
-			return &Refusal{why}
-		}
-		return nil
+		return e.ownBroker(c.Name)
 	case c.Type == kmsg.ConfigResourceTypeBrokerLogger:
-		if why := e.ownBroker(c.Name); why.Error != kafka.NoError {
-			return &Refusal{why}
+		if err := e.ownBroker(c.Name); err != nil {
+			return err
 		}
 		return c.ApplyToLogger(e.log, validateOnly)
 	case c.Type != kmsg.ConfigResourceTypeTopic || e.configs == nil:
-		return Refuse(kafka.InvalidRequest, "the controller's port does not change the configuration of resources of type %d; ask a broker", c.Type)
+		return refusal.New(kafka.InvalidRequest, "the controller's port does not change the configuration of resources of type %d; ask a broker", c.Type)
 	}
 	if err := CheckTopicResource(c.Name); err != nil {
 		return err
@@ -255,22 +245,12 @@ func (e *Endpoint) change(ctx context.Context, c ConfigChange, keys ConfigKeys, 
 // CheckTopicResource refuses a name that is no topic's.
 func CheckTopicResource(name string) error {
 	if name == "" {
-		return Refuse(kafka.InvalidRequest, "the topic name is empty")
+		return refusal.New(kafka.InvalidRequest, "the topic name is empty")
 	}
 	if why := kafka.ValidTopicName(name); why != "" {
-		return &Refusal{events.RowError{Error: kafka.UnknownTopicOrPartition, Message: why}}
+		return refusal.New(kafka.UnknownTopicOrPartition, "%s", why)
 	}
 	return nil
-}
-
-// rowOf gives an error's place in an answer.
-func rowOf(err error) events.RowError {
-	if err == nil {
-		return events.RowError{}
-	}
-	code := kafka.UnknownServerError
-	errors.As(err, &code)
-	return events.RowError{Error: code, Message: err.Error()}
 }
 
 // wholeSet is the set that replaces what was.
@@ -280,7 +260,7 @@ func wholeSet(ops []kmsg.IncrementalAlterConfigsRequestResourceConfig, keys Conf
 		after[op.Name] = *op.Value
 	}
 	if why := keys.Check(after); why.Error != kafka.NoError {
-		return nil, &Refusal{why}
+		return nil, &Refusal{RowError: why}
 	}
 	return keys.understand(after, func(string) bool { return true }), nil
 }
@@ -294,7 +274,7 @@ func applyOps(set map[string]string, ops []kmsg.IncrementalAlterConfigsRequestRe
 	for _, op := range ops {
 		seen[op.Name] = true
 		if why := applyOp(after, op, keys); why.Error != kafka.NoError {
-			return nil, &Refusal{why}
+			return nil, &Refusal{RowError: why}
 		}
 	}
 	// Only what is changed is checked, and the pair that must agree.
@@ -305,7 +285,7 @@ func applyOps(set map[string]string, ops []kmsg.IncrementalAlterConfigsRequestRe
 		}
 	}
 	if why := keys.Check(touched); why.Error != kafka.NoError {
-		return nil, &Refusal{why}
+		return nil, &Refusal{RowError: why}
 	}
 	return keys.understand(after, func(name string) bool { return seen[name] }), nil
 }
@@ -320,14 +300,14 @@ func applyOp(set map[string]string, op kmsg.IncrementalAlterConfigsRequestResour
 		return events.RowError{}
 	case kmsg.IncrementalAlterConfigOpAppend, kmsg.IncrementalAlterConfigOpSubtract:
 	default:
-		return refuse(keys.BadOperation, "unknown operation %d on configuration %q", op.Op, op.Name)
+		return refusal.Row(keys.BadOperation, "unknown operation %d on configuration %q", op.Op, op.Name)
 	}
 	def, list, known := keys.Find(op.Name)
 	switch {
 	case !known:
-		return refuse(kafka.UnknownServerError, "there is no configuration %q here", op.Name)
+		return refusal.Row(kafka.UnknownServerError, "there is no configuration %q here", op.Name)
 	case !list:
-		return refuse(kafka.InvalidConfig, "configuration %s is no list, so nothing can be appended or subtracted", op.Name)
+		return refusal.Row(kafka.InvalidConfig, "configuration %s is no list, so nothing can be appended or subtracted", op.Name)
 	}
 	present, ok := set[op.Name]
 	if !ok {

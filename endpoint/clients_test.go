@@ -249,7 +249,7 @@ func TestEveryVersionIsAnswered(t *testing.T) {
 			}
 			want := sampleAnswers[a.key]
 			if want == nil {
-				want = refusal(a.key)
+				want = wantRefusal(a.key)
 			}
 			if !want(resp) {
 				t.Errorf("%s v%d: %+v", kmsg.NameForKey(int16(a.key)), v, resp)

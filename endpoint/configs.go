@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -27,8 +27,7 @@ func (e *Endpoint) describeConfigs(ctx context.Context, req *kmsg.DescribeConfig
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		why := rowOf(err)
-		out.ErrorCode, out.ErrorMessage = int16(why.Error), message(why)
+		out.ErrorCode, out.ErrorMessage = refusal.Fields(err)
 		for _, name := range slices.Sorted(maps.Keys(set)) {
 			if wantsConfig(r, name) {
 				out.Configs = append(out.Configs, configEntry(req, name, set[name], source))
@@ -55,7 +54,7 @@ func (e *Endpoint) resourceConfigs(ctx context.Context, r kmsg.DescribeConfigsRe
 	switch r.ResourceType {
 	case kmsg.ConfigResourceTypeTopic:
 		if why := kafka.ValidTopicName(r.ResourceName); why != "" {
-			return nil, 0, &Refusal{refuse(kafka.InvalidTopicException, "%s", why)}
+			return nil, 0, refusal.New(kafka.InvalidTopicException, "%s", why)
 		}
 		if err := e.reads.enter(ctx); err != nil {
 			return nil, 0, err
@@ -72,34 +71,25 @@ func (e *Endpoint) resourceConfigs(ctx context.Context, r kmsg.DescribeConfigsRe
 			set, err := e.configs.BrokerDefaults(ctx)
 			return set, kmsg.ConfigSourceDynamicDefaultBrokerConfig, err
 		}
-		if why := e.ownBroker(r.ResourceName); why.Error != kafka.NoError {
-			return nil, 0, &Refusal{why}
-		}
-		return nil, 0, nil
+		return nil, 0, e.ownBroker(r.ResourceName)
 	}
-	return nil, 0, &Refusal{refuse(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)}
+	return nil, 0, refusal.New(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)
 }
 
 // Refusal is a row's code and message as an error.
-type Refusal struct{ events.RowError }
-
-// Error is the message.
-func (r *Refusal) Error() string { return r.Message }
-
-// Unwrap gives the code.
-func (r *Refusal) Unwrap() error { return r.RowError.Error }
+type Refusal = refusal.Error
 
 // Refuse makes a Refusal.
 func Refuse(code kafka.ErrorCode, format string, args ...any) error {
-	return &Refusal{refuse(code, format, args...)}
+	return refusal.New(code, format, args...)
 }
 
 // ownBroker refuses a broker resource that is not our own.
-func (e *Endpoint) ownBroker(name string) events.RowError {
+func (e *Endpoint) ownBroker(name string) error {
 	if name == strconv.Itoa(int(e.id)) {
-		return events.RowError{}
+		return nil
 	}
-	return refuse(kafka.InvalidRequest, "this is node %d, which does not serve the configuration of broker %q; ask that broker", e.id, name)
+	return refusal.New(kafka.InvalidRequest, "this is node %d, which does not serve the configuration of broker %q; ask that broker", e.id, name)
 }
 
 func configEntry(req *kmsg.DescribeConfigsRequest, name, value string, source kmsg.ConfigSource) kmsg.DescribeConfigsResponseResourceConfig {

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -17,7 +18,7 @@ const groupCoordinator = 0 // the kind that FindCoordinator v0 asks for
 func (e *Endpoint) findCoordinator(ctx context.Context, req *kmsg.FindCoordinatorRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
 	find := func(string) (kafka.BrokerID, kafka.Endpoint, events.RowError) {
-		return -1, kafka.Endpoint{Port: -1}, refuse(kafka.CoordinatorNotAvailable, "the controller's port knows the coordinators of groups only; ask a broker")
+		return -1, kafka.Endpoint{Port: -1}, refusal.Row(kafka.CoordinatorNotAvailable, "the controller's port knows the coordinators of groups only; ask a broker")
 	}
 	if req.CoordinatorType == groupCoordinator {
 		c, err := e.describe(ctx, []events.TopicRef{{Name: kafka.OffsetsTopic}})
@@ -51,7 +52,7 @@ func (e *Endpoint) findCoordinator(ctx context.Context, req *kmsg.FindCoordinato
 
 // coordinatorIn finds a group's coordinator in a description of the offsets topic.
 func coordinatorIn(c events.Cluster, listener, group string) (kafka.BrokerID, kafka.Endpoint, events.RowError) {
-	why := refuse(kafka.CoordinatorNotAvailable, "the topic %s is not there yet", kafka.OffsetsTopic)
+	why := refusal.Row(kafka.CoordinatorNotAvailable, "the topic %s is not there yet", kafka.OffsetsTopic)
 	if len(c.Topics) == 1 && c.Topics[0].Error == kafka.NoError && len(c.Topics[0].Partitions) > 0 {
 		parts := c.Topics[0].Partitions
 		leader, n := kafka.NoLeader, kafka.GroupPartition(group, int32(len(parts)))
@@ -65,7 +66,7 @@ func coordinatorIn(c events.Cluster, listener, group string) (kafka.BrokerID, ka
 				return b.ID, ep, events.RowError{}
 			}
 		}
-		why = refuse(kafka.CoordinatorNotAvailable, "nobody leads the group's partition of %s", kafka.OffsetsTopic)
+		why = refusal.Row(kafka.CoordinatorNotAvailable, "nobody leads the group's partition of %s", kafka.OffsetsTopic)
 	}
 	return -1, kafka.Endpoint{Port: -1}, why
 }

@@ -361,10 +361,6 @@ func message(r events.RowError) *string {
 	return new(r.Message)
 }
 
-func refuse(code kafka.ErrorCode, format string, args ...any) events.RowError {
-	return events.RowError{Error: code, Message: fmt.Sprintf(format, args...)}
-}
-
 // notController answers a request that only the active controller serves.
 var notController = events.RowError{Error: kafka.NotController, Message: "this is not the active controller of the cluster"}
 

@@ -7,6 +7,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -30,18 +31,18 @@ func DescribeLoggers(log logrus.FieldLogger) []kmsg.DescribeConfigsResponseResou
 // ApplyToLogger carries out the change of a BROKER_LOGGER resource. A refusal is a *Refusal.
 func (c ConfigChange) ApplyToLogger(log logrus.FieldLogger, validateOnly bool) error {
 	if c.whole {
-		return Refuse(kafka.InvalidRequest, "loggers are changed by IncrementalAlterConfigs only")
+		return refusal.New(kafka.InvalidRequest, "loggers are changed by IncrementalAlterConfigs only")
 	}
 	level := -1
 	for _, op := range c.ops {
 		if op.Name != rootLogger {
-			return Refuse(kafka.InvalidConfig, "there is no logger %q; the only one is %s", op.Name, rootLogger)
+			return refusal.New(kafka.InvalidConfig, "there is no logger %q; the only one is %s", op.Name, rootLogger)
 		}
 		if op.Op != kmsg.IncrementalAlterConfigOpSet {
-			return Refuse(kafka.InvalidRequest, "the level of the logger %s can only be set", rootLogger)
+			return refusal.New(kafka.InvalidRequest, "the level of the logger %s can only be set", rootLogger)
 		}
 		if level = slices.Index(levelNames, *op.Value); level < 0 {
-			return Refuse(kafka.InvalidConfig, "%q is no log level; use one of %s", *op.Value, strings.Join(levelNames, ", "))
+			return refusal.New(kafka.InvalidConfig, "%q is no log level; use one of %s", *op.Value, strings.Join(levelNames, ", "))
 		}
 	}
 	if level >= 0 && !validateOnly {

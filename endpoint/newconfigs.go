@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -41,7 +42,7 @@ func (e *Endpoint) addConfigs(ctx context.Context, req *kmsg.CreateTopicsRequest
 		}
 		configs := withOverrides(inherited, results[rows[0]].Configs)
 		for _, i := range rows {
-			resp.Topics[i].Configs, resp.Topics[i].ConfigErrorCode = configs, int16(rowOf(err).Error)
+			resp.Topics[i].Configs, resp.Topics[i].ConfigErrorCode = configs, int16(refusal.RowOf(err).Error)
 		}
 	}
 }

@@ -202,9 +202,9 @@ func expectCode(code kafka.ErrorCode) func(kmsg.Response) bool {
 	}
 }
 
-// refusal is what is expected of requests that sampleAnswers does not have: those
+// wantRefusal is what is expected of requests that sampleAnswers does not have: those
 // that others answer.
-func refusal(key kmsg.Key) func(kmsg.Response) bool {
+func wantRefusal(key kmsg.Key) func(kmsg.Response) bool {
 	switch key {
 	case kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.DeleteRecords, kmsg.OffsetForLeaderEpoch, kmsg.DescribeProducers:
 		return expectCode(kafka.NotLeaderOrFollower)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/zkcontroller/zkcontroller/internal/adminzk"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -72,7 +71,7 @@ type newTopic struct {
 }
 
 var (
-	errTopicExists   = adminzk.ErrTopicExists
+	errTopicExists   = errors.New("the topic exists already")
 	errTopicDeleting = fmt.Errorf("%w and is marked for deletion; wait until it is gone", errTopicExists)
 	errTopicMissing  = errors.New("there is no such topic")
 	errNoController  = errors.New("there is no controller")

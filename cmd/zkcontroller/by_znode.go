@@ -5,19 +5,16 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
-	"github.com/zkcontroller/zkcontroller/internal/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/topicplan"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// znodes is what the tools need of ZooKeeper.
-type znodes = assembly.Znodes
-
 // byZnode acts by writing znodes (spec/controller.md §7.18).
 type byZnode struct {
-	z       znodes
+	z       znodes.Store
 	version kafka.ProtocolVersion
 	random  func(n int) int
 
@@ -26,25 +23,25 @@ type byZnode struct {
 }
 
 func (a byZnode) checkWritable(ctx context.Context) error {
-	return adminzk.Guard{Store: a.z}.Check(ctx)
+	return znodes.Guard{Store: a.z}.Check(ctx)
 }
 
 func (a byZnode) validating() clusterAdmin {
-	a.z = adminzk.DryRun{Store: a.z}
+	a.z = znodes.DryRun{Store: a.z}
 	return a
 }
 
 func (a byZnode) brokers(ctx context.Context) ([]reassign.BrokerRack, error) {
-	brokers, _, err := readBrokers(ctx, a.z)
-	return brokerRacks(brokers), err
+	brokers, _, err := znodes.Brokers(ctx, a.z)
+	return topicplan.Racks(brokers), err
 }
 
 func (a byZnode) list(ctx context.Context) ([]topicView, error) {
-	names, err := children(ctx, a.z, zkpaths.BrokerTopics)
+	names, err := znodes.Children(ctx, a.z, zkpaths.BrokerTopics)
 	if err != nil {
 		return nil, err
 	}
-	marks, err := children(ctx, a.z, zkpaths.DeleteTopics)
+	marks, err := znodes.Children(ctx, a.z, zkpaths.DeleteTopics)
 	if err != nil {
 		return nil, err
 	}
@@ -68,32 +65,8 @@ func (a byZnode) describe(ctx context.Context, names []string, all bool) ([]topi
 // addDetails has nothing to add: describe reads them with the topics.
 func (byZnode) addDetails(context.Context, []topicView) error { return nil }
 
-// children lists a node's children; a missing node has none.
-func children(ctx context.Context, z znodes, path string) ([]string, error) {
-	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: path}})
-	if err != nil {
-		return nil, fmt.Errorf("list %s: %w", path, err)
-	}
-	if nodes[0].Code == zkpaths.NoNode {
-		return nil, nil
-	}
-	return nodes[0].Children, nodes[0].Error(path)
-}
-
-// get reads one node; ok is false where it is missing.
-func get(ctx context.Context, z znodes, path string) (n zkpaths.Node, ok bool, err error) {
-	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: path}})
-	if err != nil {
-		return n, false, fmt.Errorf("read %s: %w", path, err)
-	}
-	if nodes[0].Code == zkpaths.NoNode {
-		return n, false, nil
-	}
-	return nodes[0], nodes[0].Code == zkpaths.OK, nodes[0].Error(path)
-}
-
 // createOnly creates one node and reports whether it was there before.
-func createOnly(ctx context.Context, z znodes, path string, data []byte) (existed bool, err error) {
+func createOnly(ctx context.Context, z znodes.Store, path string, data []byte) (existed bool, err error) {
 	out, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: path, Data: data}})
 	switch {
 	case err != nil:
@@ -109,52 +82,12 @@ func createOnly(ctx context.Context, z znodes, path string, data []byte) (existe
 	return false, nil
 }
 
-// readBrokers returns the registered brokers sorted by id, and what could not be read.
-func readBrokers(ctx context.Context, z znodes) (brokers []zkpaths.Registration, problems []string, err error) {
-	names, err := children(ctx, z, zkpaths.BrokerIDs)
-	if err != nil {
-		return nil, nil, err
-	}
-	var ids []kafka.BrokerID
-	var reads []zkpaths.Read
-	for _, name := range names {
-		id, ok := zkpaths.ParseBrokerID(name)
-		if !ok {
-			problems = append(problems, fmt.Sprintf("%s/%s: not a broker id (remove the node)", zkpaths.BrokerIDs, name))
-			continue
-		}
-		ids = append(ids, id)
-		reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.BrokerPath(id)})
-	}
-	nodes, err := z.Read(ctx, reads)
-	if err != nil {
-		return nil, nil, fmt.Errorf("read the brokers: %w", err)
-	}
-	for i, n := range nodes {
-		if n.Code == zkpaths.NoNode {
-			continue // left between the two reads
-		}
-		r, err := zkpaths.DecodeBroker(ids[i], n.Data)
-		if e := n.Error(reads[i].Path); e != nil {
-			err = e
-		}
-		if err != nil {
-			problems = append(problems, err.Error())
-			continue
-		}
-		r.Epoch = n.Stat.Czxid
-		brokers = append(brokers, r)
-	}
-	slices.SortFunc(brokers, func(a, b zkpaths.Registration) int { return int(a.ID) - int(b.ID) })
-	return brokers, problems, nil
-}
-
 // readTopics returns the named topics, or all, without leaders and ISRs;
 // a topic that is not there is left out. What cannot be read has its Error set.
-func readTopics(ctx context.Context, z znodes, names []string, all bool) ([]topicView, error) {
+func readTopics(ctx context.Context, z znodes.Store, names []string, all bool) ([]topicView, error) {
 	if all {
 		var err error
-		if names, err = children(ctx, z, zkpaths.BrokerTopics); err != nil {
+		if names, err = znodes.Children(ctx, z, zkpaths.BrokerTopics); err != nil {
 			return nil, err
 		}
 	}
@@ -197,7 +130,7 @@ func readTopics(ctx context.Context, z znodes, names []string, all bool) ([]topi
 	return topics, nil
 }
 
-func readLeadership(ctx context.Context, z znodes, topics []topicView) error {
+func readLeadership(ctx context.Context, z znodes.Store, topics []topicView) error {
 	var reads []zkpaths.Read
 	var into []*partitionView
 	var tps []kafka.TopicPartition

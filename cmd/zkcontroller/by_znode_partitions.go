@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -46,8 +47,8 @@ func joinOngoing(topics []topicView, wanted []zkpaths.Reassignment) []ongoing {
 }
 
 // wantedMoves reads /admin/reassign_partitions; a missing node wants nothing.
-func wantedMoves(ctx context.Context, z znodes) ([]zkpaths.Reassignment, error) {
-	n, ok, err := get(ctx, z, zkpaths.ReassignPartitions)
+func wantedMoves(ctx context.Context, z znodes.Store) ([]zkpaths.Reassignment, error) {
+	n, ok, err := znodes.Get(ctx, z, zkpaths.ReassignPartitions)
 	if err != nil || !ok {
 		return nil, err
 	}
@@ -89,7 +90,7 @@ func (a byZnode) checkMoves(ctx context.Context, moves []zkpaths.Reassignment, t
 	if err := fitsZnode(moves); err != nil {
 		return err
 	}
-	node, exists, err := get(ctx, a.z, zkpaths.ReassignPartitions)
+	node, exists, err := znodes.Get(ctx, a.z, zkpaths.ReassignPartitions)
 	if err != nil {
 		return err
 	}
@@ -130,7 +131,7 @@ func (a byZnode) cancelMoves(ctx context.Context, moves []ongoing) ([]result, er
 	for _, o := range moves {
 		back = append(back, zkpaths.Reassignment{Partition: o.tp, Replicas: kafka.Without(o.Replicas, o.Adding)})
 	}
-	node, ok, err := get(ctx, a.z, zkpaths.ReassignPartitions)
+	node, ok, err := znodes.Get(ctx, a.z, zkpaths.ReassignPartitions)
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +174,7 @@ func (a byZnode) elect(ctx context.Context, e election) ([]result, error) {
 	case len(data) > planRoom:
 		return nil, refused("%d partitions do not fit into %s: name fewer with --path-to-json-file, or use --bootstrap-server", len(e.needed), zkpaths.PreferredElection)
 	}
-	_, busy, err := get(ctx, a.z, zkpaths.PreferredElection) // a dry run learns nothing from its write
+	_, busy, err := znodes.Get(ctx, a.z, zkpaths.PreferredElection) // a dry run learns nothing from its write
 	if err == nil && !busy {
 		busy, err = createOnly(ctx, a.z, zkpaths.PreferredElection, data)
 	}

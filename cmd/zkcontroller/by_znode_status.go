@@ -9,12 +9,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 func (a byZnode) checkHealth(ctx context.Context, broker kafka.BrokerID) error {
-	if _, ok, err := get(ctx, a.z, zkpaths.Controller); !ok {
+	if _, ok, err := znodes.Get(ctx, a.z, zkpaths.Controller); !ok {
 		return cmp.Or(err, errNoController)
 	}
 	return checkRegistered(ctx, a, broker)
@@ -27,7 +28,7 @@ func (a byZnode) status(ctx context.Context) (*status, error) {
 	if err := s.readController(ctx, a.z); err != nil {
 		return nil, err
 	}
-	brokers, problems, err := readBrokers(ctx, a.z)
+	brokers, problems, err := znodes.Brokers(ctx, a.z)
 	if err != nil {
 		return nil, err
 	}
@@ -49,8 +50,8 @@ func (a byZnode) status(ctx context.Context) (*status, error) {
 	return s, s.readPending(ctx, a.z, topics)
 }
 
-func (s *status) readController(ctx context.Context, z znodes) error {
-	n, ok, err := get(ctx, z, zkpaths.Controller)
+func (s *status) readController(ctx context.Context, z znodes.Store) error {
+	n, ok, err := znodes.Get(ctx, z, zkpaths.Controller)
 	if err != nil {
 		return err
 	}
@@ -61,7 +62,7 @@ func (s *status) readController(ctx context.Context, z znodes) error {
 			s.Controller = &statusController{ID: c.Broker, Since: time.UnixMilli(n.Stat.Mtime).UTC()}
 		}
 	}
-	n, ok, err = get(ctx, z, zkpaths.ControllerEpoch)
+	n, ok, err = znodes.Get(ctx, z, zkpaths.ControllerEpoch)
 	if err != nil {
 		return err
 	}
@@ -75,18 +76,18 @@ func (s *status) readController(ctx context.Context, z znodes) error {
 	return nil
 }
 
-func (s *status) readPending(ctx context.Context, z znodes, topics []topicView) error {
+func (s *status) readPending(ctx context.Context, z znodes.Store, topics []topicView) error {
 	wanted, err := wantedMoves(ctx, z)
 	if err := s.problem(err); err != nil {
 		return err
 	}
 	s.Reassignments = append(s.Reassignments, joinOngoing(topics, wanted)...)
-	marks, err := children(ctx, z, zkpaths.DeleteTopics)
+	marks, err := znodes.Children(ctx, z, zkpaths.DeleteTopics)
 	if err != nil {
 		return err
 	}
 	s.Deletions = append(s.Deletions, marks...)
-	n, ok, err := get(ctx, z, zkpaths.PreferredElection)
+	n, ok, err := znodes.Get(ctx, z, zkpaths.PreferredElection)
 	if err != nil {
 		return err
 	}
@@ -100,7 +101,7 @@ func (s *status) readPending(ctx context.Context, z znodes, topics []topicView) 
 		}
 	}
 	for _, path := range []string{zkpaths.ISRNotifications, zkpaths.LogDirNotifications} {
-		names, err := children(ctx, z, path)
+		names, err := znodes.Children(ctx, z, path)
 		if err != nil {
 			return err
 		}

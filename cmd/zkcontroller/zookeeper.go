@@ -9,8 +9,8 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -39,7 +39,7 @@ func storeOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, er
 
 // dialZooKeeper opens a session for a tool. Watches are not used, and nothing
 // is written that no controller would read.
-func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger) (znodes, func(), error) {
+func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger) (znodes.Store, func(), error) {
 	opt, err := storeOptions(c, log)
 	if err != nil {
 		return nil, nil, err
@@ -52,7 +52,7 @@ func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger
 	if err != nil {
 		return nil, nil, withCode(3, err)
 	}
-	return adminzk.Guard{Store: s}, func() {
+	return znodes.Guard{Store: s}, func() {
 		// The tool is done; a server that does not answer ends the session by itself.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 		defer cancel()

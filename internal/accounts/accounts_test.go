@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -185,14 +186,14 @@ func TestSCRAMUsers(t *testing.T) {
 
 // raced lets somebody else act before the first write.
 type raced struct {
-	Store
+	znodes.ReadWriter
 	other func()
 }
 
 func (s *raced) Write(ctx context.Context, fence int32, w []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	s.other()
 	s.other = func() {}
-	return s.Store.Write(ctx, fence, w)
+	return s.ReadWriter.Write(ctx, fence, w)
 }
 
 // A user's password and quotas share a znode: creating, setting or deleting it for

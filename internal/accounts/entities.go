@@ -1,54 +1,26 @@
 package accounts
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
-
-// Store is what is needed of ZooKeeper.
-type Store interface {
-	Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error)
-	Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
-}
 
 // Accounts answers requests about users and clients. Every error that a method
 // returns is that of its context; all others are told in the answer.
 type Accounts struct {
-	store Store
+	store znodes.ReadWriter
 	turns chan struct{} // requests of clients must not stand in the way of others at ZooKeeper
 }
 
 // New makes Accounts that are kept in a store.
-func New(s Store) *Accounts { return &Accounts{store: s, turns: make(chan struct{}, 8)} }
-
-// refusal is a code with its reason.
-type refusal struct {
-	code   kafka.ErrorCode
-	reason string
-}
-
-func (r *refusal) Error() string { return r.reason }
-func (r *refusal) Unwrap() error { return r.code }
-
-func refuse(code kafka.ErrorCode, format string, args ...any) error {
-	return &refusal{code, fmt.Sprintf(format, args...)}
-}
-
-// told is an error as an answer has it; NONE has no message.
-func told(err error) (int16, *string) {
-	if err == nil {
-		return 0, nil
-	}
-	code := kafka.UnknownServerError
-	errors.As(err, &code)
-	return int16(code), new(err.Error())
-}
+func New(s znodes.ReadWriter) *Accounts { return &Accounts{store: s, turns: make(chan struct{}, 8)} }
 
 // turn waits until few others are at ZooKeeper; done gives the turn back.
 func (a *Accounts) turn(ctx context.Context) (done func(), err error) {
@@ -126,83 +98,24 @@ func (a *Accounts) children(ctx context.Context, parents ...string) ([][]string,
 	return names, err
 }
 
-// tries bounds how often a write is tried that others are in the way of.
-const tries = 10
-
-// alter replaces what is configured for an entity by what change makes of it,
-// under the version that was read, then tells all brokers. With dry nothing is
-// written.
-func (a *Accounts) alter(ctx context.Context, entity string, dry bool, change func(set map[string]string) error) error {
-	path := zkpaths.EntityConfigPath(entity)
-	for range tries {
-		nodes, err := a.store.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: path}})
-		if err != nil {
-			return fmt.Errorf("read %s: %w", path, err)
-		}
-		set, n := map[string]string{}, nodes[0]
-		if n.Code != zkpaths.NoNode {
-			if err := n.Error(path); err != nil {
-				return err
+// alter applies change to an entity's configuration and notifies all brokers.
+func (a *Accounts) alter(ctx context.Context, entity string, validateOnly bool, change func(set map[string]string) error) error {
+	emptied := false
+	return znodes.AlterConfigs(ctx, a.store, znodes.Edit{Path: zkpaths.EntityConfigPath(entity), DropEmpty: true,
+		Change: func(before map[string]string) (map[string]string, error) {
+			set := map[string]string{}
+			maps.Copy(set, before)
+			if err := change(set); err != nil || validateOnly {
+				return nil, cmp.Or(err, znodes.ErrSkip)
 			}
-			if set, err = zkpaths.DecodeConfig(path, n.Data); err != nil {
-				return err
-			}
-		}
-		if err := change(set); err != nil || dry {
-			return err
-		}
-		w := zkpaths.Write{Op: zkpaths.Set, Path: path, Data: zkpaths.EncodeConfig(set), Version: n.Stat.Version}
-		switch {
-		case n.Code == zkpaths.NoNode && len(set) == 0:
-			return a.announce(ctx, entity) // nothing was there, and nothing is to be
-		case n.Code == zkpaths.NoNode:
-			w.Op = zkpaths.Create
-		case len(set) == 0 && n.Stat.NumChildren == 0:
-			w.Op, w.Data = zkpaths.Delete, nil
-		}
-		out, err := a.store.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{w})
-		if err != nil {
-			return fmt.Errorf("write %s: %w", path, err)
-		}
-		switch out[0].Code {
-		case zkpaths.OK:
-			if w.Op == zkpaths.Delete {
+			emptied = before != nil && len(set) == 0
+			return set, nil
+		},
+		Written: func() {
+			if emptied {
 				a.prune(ctx, entity)
 			}
-			return a.announce(ctx, entity)
-		case zkpaths.BadVersion, zkpaths.NodeExists, zkpaths.NotEmpty: // somebody was faster
-		case zkpaths.NoNode: // deleted just now, or the first of its kind
-			if err := a.makeParents(ctx, entity); err != nil {
-				return err
-			}
-		default:
-			return out[0].Error(path)
-		}
-	}
-	return errors.New(path + ": somebody else changes it all the time; try again")
-}
-
-// makeParents creates the nodes above an entity's.
-func (a *Accounts) makeParents(ctx context.Context, entity string) error {
-	writes := []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Config}}
-	parts := strings.Split(entity, "/")
-	for i := 1; i < len(parts); i++ {
-		w := zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.EntityConfigPath(strings.Join(parts[:i], "/"))}
-		if i == 2 { // a user without settings of its own
-			w.Data = zkpaths.EncodeConfig(nil)
-		}
-		writes = append(writes, w)
-	}
-	out, err := a.store.Write(ctx, zkpaths.Unfenced, writes)
-	if err != nil {
-		return fmt.Errorf("create what %s stands below: %w", entity, err)
-	}
-	for i, o := range out {
-		if o.Code != zkpaths.OK && o.Code != zkpaths.NodeExists {
-			return o.Error(writes[i].Path)
-		}
-	}
-	return nil
+		}})
 }
 
 // prune removes the user's node above an entity users/U/clients/C that is gone,
@@ -226,25 +139,6 @@ func (a *Accounts) prune(ctx context.Context, entity string) {
 		return
 	}
 	_, _ = a.store.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Delete, Path: path, Version: nodes[0].Stat.Version}}) // see above
-}
-
-// announce tells all brokers that an entity has another configuration.
-func (a *Accounts) announce(ctx context.Context, entity string) error {
-	note := zkpaths.Write{Op: zkpaths.CreateSequential, Path: zkpaths.ConfigChangePrefix, Data: zkpaths.EncodeConfigChange(zkpaths.ConfigChange{EntityPath: entity})}
-	for range 2 {
-		out, err := a.store.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{note})
-		if err != nil {
-			return fmt.Errorf("announce the change below %s: %w", zkpaths.ConfigChanges, err)
-		}
-		if out[0].Code != zkpaths.NoNode {
-			return out[0].Error(zkpaths.ConfigChanges)
-		}
-		parents := []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Config}, {Op: zkpaths.Create, Path: zkpaths.ConfigChanges}}
-		if _, err := a.store.Write(ctx, zkpaths.Unfenced, parents); err != nil {
-			return fmt.Errorf("create %s: %w", zkpaths.ConfigChanges, err)
-		}
-	}
-	return fmt.Errorf("%s is not there", zkpaths.ConfigChanges)
 }
 
 // twice gives what is in a list more than once.

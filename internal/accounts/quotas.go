@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -41,7 +42,7 @@ func (a *Accounts) AlterQuotas(ctx context.Context, req *kmsg.AlterClientQuotasR
 			return nil, ctx.Err()
 		}
 		row := kmsg.NewAlterClientQuotasResponseEntry()
-		row.ErrorCode, row.ErrorMessage = told(err)
+		row.ErrorCode, row.ErrorMessage = refusal.Fields(err)
 		for _, part := range e.Entity {
 			p := kmsg.NewAlterClientQuotasResponseEntryEntity()
 			p.Type, p.Name = part.Type, part.Name
@@ -65,7 +66,7 @@ func (a *Accounts) alterQuota(ctx context.Context, e kmsg.AlterClientQuotasReque
 				continue
 			}
 			if !slices.Contains(keys, op.Key) {
-				return refuse(kafka.InvalidRequest, "there is no quota %q for such an entity", op.Key)
+				return refusal.New(kafka.InvalidRequest, "there is no quota %q for such an entity", op.Key)
 			}
 			if set[op.Key], err = quotaValue(op.Key, op.Value); err != nil {
 				return err
@@ -78,15 +79,15 @@ func (a *Accounts) alterQuota(ctx context.Context, e kmsg.AlterClientQuotasReque
 // quotaEntity gives the path of an entity below /config, and the quotas it may have.
 func quotaEntity(ctx context.Context, parts []kmsg.AlterClientQuotasRequestEntryEntity) (path string, keys []string, err error) {
 	if len(parts) == 0 {
-		return "", nil, refuse(kafka.InvalidRequest, "a quota was given for an empty entity")
+		return "", nil, refusal.New(kafka.InvalidRequest, "a quota was given for an empty entity")
 	}
 	names := map[string]*string{}
 	for _, p := range parts {
 		if p.Type != ofUser && p.Type != ofClient && p.Type != ofIP {
-			return "", nil, refuse(kafka.InvalidRequest, "there are no quotas for entities of type %q", p.Type)
+			return "", nil, refusal.New(kafka.InvalidRequest, "there are no quotas for entities of type %q", p.Type)
 		}
 		if p.Name != nil && *p.Name == "" {
-			return "", nil, refuse(kafka.InvalidRequest, "the name of type %s is empty", p.Type)
+			return "", nil, refusal.New(kafka.InvalidRequest, "the name of type %s is empty", p.Type)
 		}
 		names[p.Type] = p.Name
 	}
@@ -95,11 +96,11 @@ func quotaEntity(ctx context.Context, parts []kmsg.AlterClientQuotasRequestEntry
 	ip, hasIP := names[ofIP]
 	switch {
 	case hasIP && (hasUser || hasClient):
-		return "", nil, refuse(kafka.InvalidRequest, "a quota of an address cannot name a user or a client, too")
+		return "", nil, refusal.New(kafka.InvalidRequest, "a quota of an address cannot name a user or a client, too")
 	case hasIP:
 		if ip != nil && net.ParseIP(*ip) == nil {
 			if _, err := net.DefaultResolver.LookupHost(ctx, *ip); err != nil {
-				return "", nil, refuse(kafka.InvalidRequest, "%s is neither an address nor a host that can be resolved", *ip)
+				return "", nil, refusal.New(kafka.InvalidRequest, "%s is neither an address nor a host that can be resolved", *ip)
 			}
 		}
 		return "ips/" + nodeName(ip), ipQuotas, nil
@@ -114,7 +115,7 @@ func quotaEntity(ctx context.Context, parts []kmsg.AlterClientQuotasRequestEntry
 // quotaValue is a quota as ZooKeeper has it: 5.0 where it may have a fraction, else 5.
 func quotaValue(key string, v float64) (string, error) {
 	if math.IsNaN(v) || math.IsInf(v, 0) || slices.Contains(ipQuotas, key) && (v < 0 || v > math.MaxInt32) {
-		return "", refuse(kafka.InvalidRequest, "%v is out of range for %s", v, key) // brokers could not read it
+		return "", refusal.New(kafka.InvalidRequest, "%v is out of range for %s", v, key) // brokers could not read it
 	}
 	if slices.Contains(fractions, key) {
 		s := strconv.FormatFloat(v, 'f', -1, 64)
@@ -126,7 +127,7 @@ func quotaValue(key string, v float64) (string, error) {
 	const epsilon = 1e-6 // what clients' sums may be off by
 	whole := math.Trunc(v + epsilon)
 	if math.Abs(whole-v) > epsilon {
-		return "", refuse(kafka.InvalidRequest, "%s must be a whole number, not %v", key, v)
+		return "", refusal.New(kafka.InvalidRequest, "%s must be a whole number, not %v", key, v)
 	}
 	if whole >= math.MaxInt64 {
 		return strconv.FormatInt(math.MaxInt64, 10), nil

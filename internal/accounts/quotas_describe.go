@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -45,7 +46,7 @@ func (a *Accounts) DescribeQuotas(ctx context.Context, req *kmsg.DescribeClientQ
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	if resp.ErrorCode, resp.ErrorMessage = told(err); err == nil {
+	if resp.ErrorCode, resp.ErrorMessage = refusal.Fields(err); err == nil {
 		resp.Entries = append([]kmsg.DescribeClientQuotasResponseEntry{}, entries...) // null is for errors
 	}
 	return resp, nil
@@ -86,17 +87,17 @@ func quotaFilters(parts []kmsg.DescribeClientQuotasRequestComponent) (map[string
 	for _, c := range parts {
 		switch {
 		case filters[c.EntityType].asked:
-			return nil, refuse(kafka.InvalidRequest, "the type %s is in the request twice", c.EntityType)
+			return nil, refusal.New(kafka.InvalidRequest, "the type %s is in the request twice", c.EntityType)
 		case c.EntityType == "":
-			return nil, refuse(kafka.InvalidRequest, "the type of an entity is empty")
+			return nil, refusal.New(kafka.InvalidRequest, "the type of an entity is empty")
 		case c.EntityType != ofUser && c.EntityType != ofClient && c.EntityType != ofIP:
-			return nil, refuse(kafka.UnsupportedVersion, "there are no quotas for entities of type %q", c.EntityType)
+			return nil, refusal.New(kafka.UnsupportedVersion, "there are no quotas for entities of type %q", c.EntityType)
 		}
 		f := filter{asked: true}
 		switch c.MatchType {
 		case matchExact:
 			if c.Match == nil {
-				return nil, refuse(kafka.InvalidRequest, "no name was given for the type %s", c.EntityType)
+				return nil, refusal.New(kafka.InvalidRequest, "no name was given for the type %s", c.EntityType)
 			}
 			f.node = zkpaths.SanitizeEntity(*c.Match)
 		case matchDefault:
@@ -104,12 +105,12 @@ func quotaFilters(parts []kmsg.DescribeClientQuotasRequestComponent) (map[string
 		case matchAny:
 			f.any = true
 		default:
-			return nil, refuse(kafka.InvalidRequest, "there is no match type %d", c.MatchType)
+			return nil, refusal.New(kafka.InvalidRequest, "there is no match type %d", c.MatchType)
 		}
 		filters[c.EntityType] = f
 	}
 	if filters[ofIP].asked && len(filters) > 1 {
-		return nil, refuse(kafka.InvalidRequest, "addresses cannot be asked for together with users or clients")
+		return nil, refusal.New(kafka.InvalidRequest, "addresses cannot be asked for together with users or clients")
 	}
 	return filters, nil
 }

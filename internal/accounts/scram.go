@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -88,7 +89,7 @@ func (a *Accounts) AlterSCRAM(ctx context.Context, req *kmsg.AlterUserSCRAMCrede
 		}
 		row := kmsg.NewAlterUserSCRAMCredentialsResponseResult()
 		row.User = name
-		row.ErrorCode, row.ErrorMessage = told(err)
+		row.ErrorCode, row.ErrorMessage = refusal.Fields(err)
 		resp.Results = append(resp.Results, row)
 	}
 	return resp, nil
@@ -107,9 +108,9 @@ func scramChanges(req *kmsg.AlterUserSCRAMCredentialsRequest) ([]string, map[str
 		c.mechanisms = append(c.mechanisms, number)
 		switch _, known := mechanisms[number]; {
 		case name == "":
-			c.refused = refuse(unacceptableCredential, "the name of a user is empty")
+			c.refused = refusal.New(unacceptableCredential, "the name of a user is empty")
 		case !known:
-			c.refused = refuse(unsupportedMechanism, "there is no SCRAM mechanism %d", number)
+			c.refused = refusal.New(unsupportedMechanism, "there is no SCRAM mechanism %d", number)
 		}
 		return c
 	}
@@ -123,14 +124,14 @@ func scramChanges(req *kmsg.AlterUserSCRAMCredentialsRequest) ([]string, map[str
 		switch {
 		case c.refused != nil:
 		case u.Iterations < minIterations:
-			c.refused = refuse(unacceptableCredential, "%d iterations are fewer than %d", u.Iterations, minIterations)
+			c.refused = refusal.New(unacceptableCredential, "%d iterations are fewer than %d", u.Iterations, minIterations)
 		case u.Iterations > maxIterations:
-			c.refused = refuse(unacceptableCredential, "%d iterations are more than %d", u.Iterations, maxIterations)
+			c.refused = refusal.New(unacceptableCredential, "%d iterations are more than %d", u.Iterations, maxIterations)
 		}
 	}
 	for _, c := range changes {
 		if c.refused == nil && len(twice(c.mechanisms)) > 0 {
-			c.refused = refuse(duplicateResource, "one mechanism is in the request twice for the same user")
+			c.refused = refusal.New(duplicateResource, "one mechanism is in the request twice for the same user")
 		}
 	}
 	return names, changes
@@ -141,7 +142,7 @@ func (c *scramChange) apply(set map[string]string) error {
 	for _, number := range c.remove {
 		name := mechanisms[number].name
 		if _, ok := set[name]; !ok {
-			return refuse(resourceNotFound, "the user has no password for %s that could be deleted", name)
+			return refusal.New(resourceNotFound, "the user has no password for %s that could be deleted", name)
 		}
 		delete(set, name)
 	}
@@ -168,7 +169,7 @@ func (a *Accounts) DescribeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRA
 	slices.Sort(names)
 	if names = slices.Compact(names); !explicit {
 		if names, err = a.users(ctx); err != nil {
-			resp.ErrorCode, resp.ErrorMessage = told(err)
+			resp.ErrorCode, resp.ErrorMessage = refusal.Fields(err)
 			return resp, ctx.Err()
 		}
 	}
@@ -178,7 +179,7 @@ func (a *Accounts) DescribeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRA
 	}
 	sets, err := a.read(ctx, entities...)
 	if err != nil {
-		resp.ErrorCode, resp.ErrorMessage = told(err)
+		resp.ErrorCode, resp.ErrorMessage = refusal.Fields(err)
 		return resp, ctx.Err()
 	}
 	for i, name := range names {
@@ -187,15 +188,15 @@ func (a *Accounts) DescribeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRA
 		infos, err := credentialInfos(sets[i])
 		switch {
 		case explicit && name == "":
-			err = refuse(resourceNotFound, "the name of a user is empty")
+			err = refusal.New(resourceNotFound, "the name of a user is empty")
 		case double[name]:
-			err = refuse(duplicateResource, "user %q is in the request twice", name)
+			err = refusal.New(duplicateResource, "user %q is in the request twice", name)
 		case err == nil && len(infos) == 0 && explicit:
-			err = refuse(resourceNotFound, "user %q has no SCRAM credentials", name)
+			err = refusal.New(resourceNotFound, "user %q has no SCRAM credentials", name)
 		case err == nil && len(infos) == 0:
 			continue
 		}
-		if row.ErrorCode, row.ErrorMessage = told(err); err == nil {
+		if row.ErrorCode, row.ErrorMessage = refusal.Fields(err); err == nil {
 			row.CredentialInfos = infos
 		}
 		resp.Results = append(resp.Results, row)

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"strconv"
 	"sync/atomic"
@@ -10,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/accounts"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -51,27 +51,10 @@ func (p *process) shown() brokerport.Shown {
 	store := current{&p.session}
 	return brokerport.Shown{ID: p.o.Rules.ID, Release: p.o.Rules.Version, Version: p.o.Rules.Version, Settings: settings, Log: p.log,
 		HasTopic: func(ctx context.Context, topic string) (bool, error) {
-			nodes, err := store.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.TopicPath(topic)}})
-			if err != nil {
-				return false, fmt.Errorf("look for topic %s: %w", topic, err)
-			}
-			return nodes[0].Code == zkpaths.OK, nil
+			_, ok, err := znodes.Stat(ctx, store, zkpaths.TopicPath(topic))
+			return ok, err
 		},
 		Read: func(ctx context.Context, paths ...string) ([]map[string]string, error) {
-			reads := make([]zkpaths.Read, len(paths))
-			for i, path := range paths {
-				reads[i] = zkpaths.Read{Op: zkpaths.GetData, Path: path}
-			}
-			nodes, err := store.Read(ctx, reads)
-			if err != nil {
-				return nil, fmt.Errorf("read configurations: %w", err)
-			}
-			sets := make([]map[string]string, len(paths))
-			for i, path := range paths {
-				if sets[i], err = configOf(path, nodes[i]); err != nil {
-					return nil, err
-				}
-			}
-			return sets, nil
+			return znodes.Configs(ctx, store, paths...)
 		}}
 }

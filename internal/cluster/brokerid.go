@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -38,7 +39,7 @@ func AssignBrokerID(ctx context.Context, zk zkstore.Options, dirs []string, rese
 	return generateBrokerID(ctx, session, reserved)
 }
 
-func generateBrokerID(ctx context.Context, z Znodes, reserved int32) (kafka.BrokerID, error) {
+func generateBrokerID(ctx context.Context, z znodes.Store, reserved int32) (kafka.BrokerID, error) {
 	// These nodes usually exist. If they cannot be created, the second write fails too.
 	var out []zkpaths.Outcome
 	_, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Brokers}, {Op: zkpaths.Create, Path: zkpaths.BrokerSeqID}})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/configchanges"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -115,17 +116,15 @@ func (e *emulated) takeDefaults(ctx context.Context) {
 
 // readDefaults gives what the static configuration and the changes at run time come
 // to, for all brokers and for this one (spec/admin-api.md §7.1).
-func (e *emulated) readDefaults(ctx context.Context, z interface {
-	Read(context.Context, []zkpaths.Read) ([]zkpaths.Node, error)
-}) (brokers.DefaultsChanged, error) {
-	paths := []string{allBrokers, zkpaths.BrokerConfigPath(e.plan.Broker.ID)}
+func (e *emulated) readDefaults(ctx context.Context, z znodes.Reader) (brokers.DefaultsChanged, error) {
+	paths := []string{znodes.AllBrokers, zkpaths.BrokerConfigPath(e.plan.Broker.ID)}
 	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: paths[0]}, {Op: zkpaths.GetData, Path: paths[1]}})
 	if err != nil {
 		return brokers.DefaultsChanged{}, fmt.Errorf("read what is configured for brokers: %w", err)
 	}
 	var sets [2]map[string]string
 	for i, path := range paths {
-		if sets[i], err = configOf(path, nodes[i]); err != nil {
+		if sets[i], err = znodes.ConfigOf(path, nodes[i]); err != nil {
 			e.log.WithError(err).Warn("a configuration at run time has no effect")
 		}
 	}

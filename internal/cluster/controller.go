@@ -16,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/dispatch"
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -232,7 +233,7 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 		p.waiters.tell(p.controller)
 	})
 	p.producers = brokerport.NewProducerIDs(func(ctx context.Context) (zkpaths.ProducerBlock, error) {
-		return brokerport.TakeProducerIDs(ctx, p.session.Load(), rules.ID)
+		return znodes.TakeProducerIDs(ctx, p.session.Load(), rules.ID)
 	})
 	return end, nil
 }
@@ -364,9 +365,9 @@ func (p *process) closeSession(s *zkstore.Session) {
 }
 
 // refuseTakenID: two processes of one id would be taken for one by everybody.
-func (p *process) refuseTakenID(ctx context.Context, s Znodes) error {
+func (p *process) refuseTakenID(ctx context.Context, s znodes.Store) error {
 	path := zkpaths.BrokerPath(p.o.Rules.ID)
-	_, ok, err := get(ctx, s, path)
+	_, ok, err := znodes.Get(ctx, s, path)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -493,7 +494,7 @@ func (e *emulated) clusterID(ctx context.Context) string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	n, ok, err := get(ctx, e, zkpaths.ClusterID)
+	n, ok, err := znodes.Get(ctx, e, zkpaths.ClusterID)
 	if err != nil || !ok {
 		return ""
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/metaproperties"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -115,7 +116,7 @@ func readMetaProperties(dir string) (path string, m metaproperties.Properties, o
 
 // ensureClusterID gives /cluster/id, which the first broker of a cluster makes: an
 // id of the kind that topics have.
-func ensureClusterID(ctx context.Context, z Znodes) (string, error) {
+func ensureClusterID(ctx context.Context, z znodes.Store) (string, error) {
 	out, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Cluster},
 		{Op: zkpaths.Create, Path: zkpaths.ClusterID, Data: zkpaths.EncodeClusterID(RandomTopicID().String())}})
 	if err != nil {
@@ -124,7 +125,7 @@ func ensureClusterID(ctx context.Context, z Znodes) (string, error) {
 	if c := out[1].Code; c != zkpaths.OK && c != zkpaths.NodeExists {
 		return "", fmt.Errorf("create: %w", out[1].Error(zkpaths.ClusterID))
 	}
-	n, ok, err := get(ctx, z, zkpaths.ClusterID)
+	n, ok, err := znodes.Get(ctx, z, zkpaths.ClusterID)
 	if err != nil {
 		return "", err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -62,7 +63,7 @@ func (b *Brokers) controllerMissing(ctx context.Context) bool {
 		if session == nil {
 			continue
 		}
-		if _, exists, err := get(ctx, session, zkpaths.Controller); err == nil {
+		if _, exists, err := znodes.Get(ctx, session, zkpaths.Controller); err == nil {
 			return !exists
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -82,9 +83,9 @@ func recordsInACluster(t *testing.T, v kafka.ProtocolVersion) {
 		t.Fatal(resp.Error, err)
 	}
 	z := c.brokers.running[1]
-	err = AlterTopicConfig(t.Context(), z, "t", func(map[string]string) (map[string]string, error) {
+	err = znodes.AlterConfigs(t.Context(), z, znodes.TopicEdit("t", func(map[string]string) (map[string]string, error) {
 		return map[string]string{"min.insync.replicas": "4"}, nil
-	})
+	}))
 	if err != nil {
 		t.Fatal(err)
 	}

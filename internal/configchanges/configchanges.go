@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -18,12 +19,6 @@ const retention = 15 * time.Minute
 
 // ErrNoParent reports that /config/changes does not exist yet, so no watch is set.
 var ErrNoParent = errors.New(zkpaths.ConfigChanges + " does not exist")
-
-// Store is what a Feed needs of ZooKeeper.
-type Store interface {
-	Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error)
-	Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
-}
 
 // Feed is one broker's position in the notifications. The zero value is ready.
 type Feed struct {
@@ -39,7 +34,7 @@ type notification struct {
 // Poll sets the watch on /config/changes, passes new notifications to handle, and
 // removes all that are older than 15 minutes. If handle fails, the next Poll
 // passes them again. A notification that cannot be decoded is left out.
-func (f *Feed) Poll(ctx context.Context, z Store, now time.Time, handle func([]zkpaths.ConfigChange) error) error {
+func (f *Feed) Poll(ctx context.Context, z znodes.ReadWriter, now time.Time, handle func([]zkpaths.ConfigChange) error) error {
 	reads, next, err := f.list(ctx, z)
 	if err != nil {
 		return err
@@ -70,7 +65,7 @@ func (f *Feed) Poll(ctx context.Context, z Store, now time.Time, handle func([]z
 }
 
 // list returns the reads of the new notifications, in order, and the position after them.
-func (f *Feed) list(ctx context.Context, z Store) (reads []zkpaths.Read, next int64, err error) {
+func (f *Feed) list(ctx context.Context, z znodes.ReadWriter) (reads []zkpaths.Read, next int64, err error) {
 	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: zkpaths.ConfigChanges, Watch: true}})
 	if err != nil {
 		return nil, 0, fmt.Errorf("list %s: %w", zkpaths.ConfigChanges, err)
@@ -94,7 +89,7 @@ func (f *Feed) list(ctx context.Context, z Store) (reads []zkpaths.Read, next in
 	return reads, next, nodes[0].Error(zkpaths.ConfigChanges)
 }
 
-func (f *Feed) purge(ctx context.Context, z Store, now time.Time) error {
+func (f *Feed) purge(ctx context.Context, z znodes.ReadWriter, now time.Time) error {
 	var writes []zkpaths.Write
 	for _, n := range f.handled {
 		if now.Sub(n.written) <= retention {

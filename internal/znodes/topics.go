@@ -1,17 +1,50 @@
-package adminzk
+package znodes
 
 import (
 	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strconv"
 
+	"github.com/zkcontroller/zkcontroller/internal/topicplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// ErrTopicExists: the name is taken.
-var ErrTopicExists = errors.New("the topic exists already")
+// TopicPlanner returns a planner for one new topic, with those of brokers that are
+// registered. If the name is taken, the error wraps TOPIC_ALREADY_EXISTS.
+func TopicPlanner(ctx context.Context, z Reader, name string, brokers []kafka.Broker, random func(int) int) (*topicplan.Planner, error) {
+	reads := []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.DeleteTopicPath(name)}, {Op: zkpaths.Exists, Path: zkpaths.TopicPath(name)},
+		{Op: zkpaths.GetChildren, Path: zkpaths.BrokerIDs}}
+	if topicplan.MayCollide(name) {
+		reads = append(reads, zkpaths.Read{Op: zkpaths.GetChildren, Path: zkpaths.BrokerTopics})
+	}
+	nodes, err := z.Read(ctx, reads)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("look for topic %s: %w", name, err)
+	case nodes[0].Code == zkpaths.OK:
+		return nil, topicplan.Deleting(name)
+	case nodes[1].Code == zkpaths.OK:
+		return nil, topicplan.Exists(name)
+	}
+	p := &topicplan.Planner{Rand: random, Seek: func(from string) (first string) {
+		for _, topic := range nodes[3].Children {
+			if topic >= from && (first == "" || topic < first) {
+				first = topic
+			}
+		}
+		return first
+	}}
+	for _, b := range brokers {
+		if slices.Contains(nodes[2].Children, strconv.Itoa(int(b.ID))) {
+			p.Brokers = append(p.Brokers, b)
+		}
+	}
+	return p, nil
+}
 
 // CreateTopic writes a topic and its configuration together, or neither. A
 // topic without an id gets the one given, if any other topic of the cluster has
@@ -43,12 +76,12 @@ func CreateTopic(ctx context.Context, z Store, name string, t zkpaths.Topic, con
 		case out[0].Code == zkpaths.NoNode && leftOver:
 			leftOver = false
 		case out[1].Code == zkpaths.NodeExists:
-			return ErrTopicExists
+			return topicplan.Exists(name)
 		default:
 			return firstError(writes, out)
 		}
 	}
-	return fmt.Errorf("create topic %s: somebody else writes %s all the time; try again", name, zkpaths.TopicConfigPath(name))
+	return errContended(zkpaths.TopicConfigPath(name))
 }
 
 // firstError tells why a transaction was not carried out, or gives nil.
@@ -80,23 +113,18 @@ func lookUp(ctx context.Context, z Store, writes []zkpaths.Write) ([]zkpaths.Out
 	return make([]zkpaths.Outcome, len(writes)), nil
 }
 
-// firstLook is how many topics are read before all others are: where ids are
+// sampleSize is how many topics are read before all others are: where ids are
 // used, one of them has one.
-const firstLook = 20
+const sampleSize = 20
 
 // idsInUse tells whether any topic has an id.
 func idsInUse(ctx context.Context, z Store) (bool, error) {
-	list, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: zkpaths.BrokerTopics}})
+	names, err := Children(ctx, z, zkpaths.BrokerTopics)
 	if err != nil {
-		return false, fmt.Errorf("list %s: %w", zkpaths.BrokerTopics, err)
+		return false, err
 	}
-	names := list[0].Children
-	for _, part := range [][]string{names[:min(firstLook, len(names))], names[min(firstLook, len(names)):]} {
-		reads := make([]zkpaths.Read, len(part))
-		for i, name := range part {
-			reads[i] = zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.TopicPath(name)}
-		}
-		nodes, err := z.Read(ctx, reads)
+	for _, part := range [][]string{names[:min(sampleSize, len(names))], names[min(sampleSize, len(names)):]} {
+		nodes, err := getAll(ctx, z, part, zkpaths.TopicPath)
 		if err != nil {
 			return false, fmt.Errorf("read the topics: %w", err)
 		}

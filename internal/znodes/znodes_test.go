@@ -1,4 +1,4 @@
-package adminzk_test
+package znodes_test
 
 import (
 	"context"
@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -17,13 +17,13 @@ type site struct {
 	*testing.T
 	other *sim.Store
 	mine  *sim.Store
-	guard adminzk.Guard
+	guard znodes.Guard
 }
 
 func newSite(t *testing.T) *site {
 	zk := sim.NewZooKeeper()
 	s := &site{T: t, other: sim.NewStore(zk, func(zkpaths.Notice) {}), mine: sim.NewStore(zk, func(zkpaths.Notice) {})}
-	s.guard = adminzk.Guard{Store: s.mine}
+	s.guard = znodes.Guard{Store: s.mine}
 	for _, path := range zkpaths.PersistentPaths(kafka.V3_9IV0) {
 		s.put(zkpaths.Write{Op: zkpaths.Create, Path: path})
 	}
@@ -75,7 +75,7 @@ func (s *site) node(path string) zkpaths.Node {
 var oneReplica = zkpaths.Topic{Version: 3, Partitions: []zkpaths.PartitionAssignment{{ReplicaAssignment: kafka.ReplicaAssignment{Replicas: []kafka.BrokerID{1}}}}}
 
 func (s *site) create(name string, config map[string]string) error {
-	return adminzk.CreateTopic(context.Background(), s.guard, name, oneReplica, config, kafka.TopicID{7})
+	return znodes.CreateTopic(context.Background(), s.guard, name, oneReplica, config, kafka.TopicID{7})
 }
 
 func TestNothingIsWrittenUnderKRaft(t *testing.T) {
@@ -95,7 +95,7 @@ func TestNothingIsWrittenUnderKRaft(t *testing.T) {
 					s.atFirst(path, func() { s.claim(3000, 1) })
 				}
 				err := write(s)
-				kraft, ok := errors.AsType[*adminzk.KRaftError](err)
+				kraft, ok := errors.AsType[*znodes.KRaftError](err)
 				if !ok || kraft.Controller != 3000 || !strings.Contains(err.Error(), "a KRaft controller (3000) is in charge") {
 					t.Errorf("%s: %v", path, err)
 				}
@@ -147,7 +147,7 @@ func TestLoserLeavesTheConfiguration(t *testing.T) {
 	s.atFirst(zkpaths.TopicConfigPath("orders"), func() {
 		s.put(zkpaths.CreateTopic("orders", oneReplica, map[string]string{"retention.ms": "1"}, false)...)
 	})
-	if err := s.create("orders", map[string]string{"retention.ms": "2"}); !errors.Is(err, adminzk.ErrTopicExists) {
+	if err := s.create("orders", map[string]string{"retention.ms": "2"}); !errors.Is(err, kafka.TopicAlreadyExists) {
 		t.Errorf("the loser was told %v", err)
 	}
 	if got := string(s.node(zkpaths.TopicConfigPath("orders")).Data); !strings.Contains(got, `"retention.ms":"1"`) {

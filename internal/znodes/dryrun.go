@@ -1,4 +1,4 @@
-package adminzk
+package znodes
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package adminzk
+package znodes
 
 import (
 	"context"
@@ -8,13 +8,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
-
-// Store is what is needed of ZooKeeper; *zkstore.Session is one.
-type Store interface {
-	Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error)
-	Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
-	Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
-}
 
 // KRaftError refuses a write: a KRaft controller has the role.
 type KRaftError struct{ Controller kafka.BrokerID }
@@ -26,9 +19,6 @@ func (e *KRaftError) Error() string {
 // Guard is a Store whose writes happen only while no KRaft controller is in
 // charge; else they give a *KRaftError, and nothing is written.
 type Guard struct{ Store }
-
-// tries bounds how many elections may fall between a look and its write.
-const tries = 10
 
 var errElections = errors.New("one election follows the other; try again when the cluster has a controller")
 
