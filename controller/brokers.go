@@ -41,7 +41,7 @@ func (c *Controller) diffBrokers(listed []kafka.Broker, unreadable map[kafka.Bro
 }
 
 // onBrokerChange looks which brokers came, returned and went (spec/controller.md §7.3).
-func (c *Controller) onBrokerChange(ctx context.Context) error {
+func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) error {
 	listed, unreadable, err := c.readBrokers(ctx)
 	if err != nil {
 		return err
@@ -195,23 +195,23 @@ func (c *Controller) takeReplicasOffline(ctx context.Context, rs []statemachine.
 }
 
 // onBrokerModifications looks at a registration that was rewritten in place (spec/controller.md §7.4).
-func (c *Controller) onBrokerModifications(ctx context.Context, id kafka.BrokerID) error {
-	n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.BrokerPath(id), true)
+func (c *Controller) onBrokerModifications(ctx context.Context, e events.BrokerModifications) error {
+	n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.BrokerPath(e.Broker), true)
 	if err != nil || n.Code == zkpaths.NoNode {
 		return err
 	}
-	b, ok := c.decodeBroker(id, n)
+	b, ok := c.decodeBroker(e.Broker, n)
 	if !ok {
 		return nil // reported; what was known of the broker stands
 	}
-	known, registered := c.state.Broker(id)
+	known, registered := c.state.Broker(e.Broker)
 	if !registered {
-		return c.onBrokerChange(ctx) // it was unreadable when it came, and is repaired now
+		return c.onBrokerChange(ctx, events.BrokerChange{}) // it was unreadable when it came, and is repaired now
 	}
 	if slices.Equal(known.Endpoints, b.Endpoints) && equalFeatures(known.Features, b.Features) {
 		return nil
 	}
-	c.log.WithField("broker", id).Info("broker changed its endpoints or features")
+	c.log.WithField("broker", e.Broker).Info("broker changed its endpoints or features")
 	b.Epoch = known.Epoch // only a listing tells a bounce
 	c.state.SetBroker(b)
 	c.batch.Metadata(c.state.BrokerIDs())
@@ -233,7 +233,7 @@ func equalFeatures(a, b map[string]kafka.VersionRange) bool {
 
 // onLogDirEvent probes the brokers that announced a failed log directory: they
 // are told about all their replicas again, and answer for each (spec/controller.md §7.5).
-func (c *Controller) onLogDirEvent(ctx context.Context) error {
+func (c *Controller) onLogDirEvent(ctx context.Context, _ events.LogDirEvent) error {
 	list, nodes, err := c.readChildren(ctx, zkpaths.LogDirNotifications)
 	if err != nil || len(list) == 0 {
 		return err

@@ -105,7 +105,7 @@ func setOf(names []string) map[string]bool {
 // for elections where the configuration of a topic, or the brokers', now allows
 // unclean ones (spec/controller.md §7.14). The notifications stay: brokers purge
 // them. One that could not be followed counts as unseen, and the look is repeated.
-func (c *Controller) onConfigChange(ctx context.Context) error {
+func (c *Controller) onConfigChange(ctx context.Context, _ events.ConfigChange) error {
 	list, err := c.listWatched(ctx, zkpaths.ConfigChanges)
 	if err != nil || list.Code == zkpaths.NoNode {
 		return err
@@ -188,10 +188,13 @@ func (c *Controller) topicConfigChanged(ctx context.Context, topic string) error
 	return nil
 }
 
-// onUncleanElectionEnabled elects leaders for what has none, of one topic or of
-// all ("") (spec/controller.md §7.14). Whether an election may be unclean is
-// looked up then: this event is only the occasion.
-func (c *Controller) onUncleanElectionEnabled(ctx context.Context, topic string) error {
-	_, err := c.triggerOnline(ctx, topic)
+// onUncleanElectionEnabled retries the elections of all leaderless partitions (spec/controller.md §7.14).
+func (c *Controller) onUncleanElectionEnabled(ctx context.Context, _ events.UncleanElectionEnabled) error {
+	_, err := c.triggerOnline(ctx, "")
+	return err
+}
+
+func (c *Controller) onTopicUncleanElectionEnabled(ctx context.Context, e events.TopicUncleanElectionEnabled) error {
+	_, err := c.triggerOnline(ctx, e.Topic)
 	return err
 }

@@ -3,7 +3,6 @@ package controller
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -105,7 +104,7 @@ func (c *Controller) HandleTogether(ctx context.Context, batch []events.Event) {
 	start := c.opts.Now()
 	c.stats.begin(batch[0].Kind())
 	c.rec.begin(batch)
-	err := c.dispatch(ctx, batch)
+	err := c.handle(ctx, batch)
 	c.held = 0
 	if err == nil || !isFatal(err) {
 		c.send() // what was written before an error is told all the same
@@ -145,7 +144,7 @@ func (c *Controller) failed(ctx context.Context, batch []events.Event, err error
 		// The failed read may have been the one that re-arms a watch, so looks at
 		// ZooKeeper are repeated; the same failure is told once.
 		for _, ev := range batch {
-			if isLook(ev) {
+			if ev, ok := ev.(events.Retryable); ok {
 				c.lookAgain(ev)
 			}
 		}
@@ -167,7 +166,7 @@ func (c *Controller) succeeded(batch []events.Event) {
 		return
 	}
 	for _, ev := range batch {
-		if isLook(ev) {
+		if ev, ok := ev.(events.Retryable); ok {
 			delete(c.again, ev)
 		}
 	}
@@ -177,131 +176,11 @@ func (c *Controller) succeeded(batch []events.Event) {
 const lookAgainAfter = time.Second
 
 // lookAgain repeats a look later: once, however many notices ask for it meanwhile.
-func (c *Controller) lookAgain(look events.Event) {
+func (c *Controller) lookAgain(look events.Retryable) {
 	if stop := c.again[look]; stop != nil {
 		stop()
 	}
 	c.again[look] = c.timers.After(lookAgainAfter, look)
-}
-
-// isLook tells whether an event only says where to look, so that it may come again.
-func isLook(ev events.Event) bool {
-	switch ev.(type) {
-	case events.BrokerChange, events.BrokerModifications, events.TopicChange, events.PartitionModifications, events.TopicDeletion,
-		events.ISRChangeNotification, events.LogDirEvent, events.ConfigChange, events.ControllerChange, events.Reelect, events.Startup,
-		events.ZkPartitionReassignment, events.PreferredElectionZnode, events.PartitionReassignmentISRChange,
-		events.UncleanElectionEnabled, events.TopicUncleanElectionEnabled, armTopics:
-		return true
-	}
-	return false
-}
-
-func (c *Controller) dispatch(ctx context.Context, batch []events.Event) error {
-	if reqs, ok := alterPartitions(batch); ok {
-		return c.onAlterPartition(ctx, reqs)
-	}
-	if tps, ok := movedStates(batch); ok && c.active {
-		return c.onReassignmentISRChange(ctx, tps)
-	}
-	switch e := batch[0].(type) {
-	case events.Startup:
-		return c.onStartup(ctx)
-	case events.ControllerChange:
-		return c.onControllerChange(ctx)
-	case events.Reelect:
-		return c.onReelect(ctx)
-	case events.Expire:
-		c.resign()
-		return nil
-	case events.Shutdown:
-		return c.onShutdown(ctx, e)
-	case events.Inspect:
-		e.Look()
-		return nil
-	case events.Describe:
-		return c.onDescribe(ctx, e)
-	}
-	if !c.active {
-		Preempt(batch[0])
-		return nil
-	}
-	return c.dispatchActive(ctx, batch[0])
-}
-
-// dispatchActive has the events that only the one in charge processes.
-func (c *Controller) dispatchActive(ctx context.Context, ev events.Event) error {
-	switch e := ev.(type) {
-	case events.BrokerChange:
-		return c.onBrokerChange(ctx)
-	case events.BrokerModifications:
-		return c.onBrokerModifications(ctx, e.Broker)
-	case events.TopicChange:
-		return c.onTopicChange(ctx)
-	case events.PartitionModifications:
-		return c.onPartitionModifications(ctx, e.Topic)
-	case events.TopicDeletion:
-		return c.onTopicDeletion(ctx)
-	case events.ISRChangeNotification:
-		return c.onISRChangeNotification(ctx)
-	case events.LogDirEvent:
-		return c.onLogDirEvent(ctx)
-	case events.ConfigChange:
-		return c.onConfigChange(ctx)
-	case events.AutoPreferredElection:
-		return c.onAutoPreferredElection(ctx)
-	case events.UncleanElectionEnabled:
-		return c.onUncleanElectionEnabled(ctx, "")
-	case events.TopicUncleanElectionEnabled:
-		return c.onUncleanElectionEnabled(ctx, e.Topic)
-	case events.PartitionReassignmentISRChange:
-		return c.onReassignmentISRChange(ctx, []kafka.TopicPartition{e.Partition})
-	case events.ZkPartitionReassignment:
-		return c.onZkPartitionReassignment(ctx, e.Changed)
-	case events.PreferredElectionZnode:
-		return c.onPreferredElectionZnode(ctx, e.Changed)
-	case events.LeaderAndISRResponse:
-		return c.onLeaderAndISRResponse(ctx, e)
-	case events.UpdateMetadataResponse:
-		return c.onUpdateMetadataResponse(ctx, e)
-	case events.StopReplicaResponse:
-		return c.onStopReplicaResponse(ctx, e)
-	case armTopics:
-		return c.onArmTopics(ctx)
-	case confirmTimeout:
-		return c.onConfirmTimeout(ctx)
-	case deletionRetry:
-		return c.onDeletionRetry(ctx)
-	case fenceTimeout:
-		return c.onFenceTimeout(ctx)
-	case flushTopics:
-		return nil // the flush follows every event
-	}
-	return c.dispatchRequest(ctx, ev)
-}
-
-// dispatchRequest has the requests of brokers and clients. Each is answered,
-// also when it fails half-way.
-func (c *Controller) dispatchRequest(ctx context.Context, ev events.Event) error {
-	switch e := ev.(type) {
-	case events.ControlledShutdown:
-		return c.onControlledShutdown(ctx, e)
-	case events.AlterReassignments:
-		return c.onAlterReassignments(ctx, e)
-	case events.ListReassignments:
-		c.onListReassignments(e)
-		return nil
-	case events.ElectLeaders:
-		return c.onElectLeaders(ctx, e)
-	case events.AllocateProducerIDs:
-		return c.onAllocateProducerIDs(ctx, e)
-	case events.CreateTopics:
-		return c.onCreateTopics(ctx, e)
-	case events.CreatePartitions:
-		return c.onCreatePartitions(ctx, e)
-	case events.DeleteTopics:
-		return c.onDeleteTopics(ctx, e)
-	}
-	return fmt.Errorf("no handler for event %s", ev.Name())
 }
 
 // after queues an event later and remembers how to take it back.
@@ -335,4 +214,12 @@ func (c *Controller) clear() {
 		c.stopTimer()
 		c.stopTimer = nil
 	}
+}
+
+func mapped[T, U any](items []T, f func(T) U) []U {
+	out := make([]U, len(items))
+	for i, item := range items {
+		out[i] = f(item)
+	}
+	return out
 }

@@ -46,7 +46,7 @@ func (c *Controller) denied(path string, n zkpaths.Node) error {
 
 // without lets a failover go on without something that must not be read; look
 // is the event that takes it up later.
-func (c *Controller) without(look events.Event, err error) error {
+func (c *Controller) without(look events.Retryable, err error) error {
 	if !errors.Is(err, errDenied) {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // onTopicDeletion looks at the deletion markers (spec/controller.md §7.6).
-func (c *Controller) onTopicDeletion(ctx context.Context) error {
+func (c *Controller) onTopicDeletion(ctx context.Context, _ events.TopicDeletion) error {
 	list, err := c.listWatched(ctx, zkpaths.DeleteTopics)
 	if err != nil || list.Code == zkpaths.NoNode {
 		return err
@@ -132,7 +132,7 @@ type deletionRetry struct{}
 func (deletionRetry) Kind() events.Kind { return events.TopicDeletionKind }
 func (deletionRetry) Name() string      { return "DeletionRetry" }
 
-func (c *Controller) onDeletionRetry(ctx context.Context) error {
+func (c *Controller) onDeletionRetry(ctx context.Context, _ deletionRetry) error {
 	c.undeletable = undeletable{}
 	return c.resumeDeletions(ctx)
 }
@@ -303,7 +303,7 @@ func (c *Controller) deleteNodes(ctx context.Context, names []string) (deleted [
 		}
 	}
 	if len(listed) > 0 {
-		roots := append(readPaths(listed, zkpaths.TopicPath), readPaths(listed, zkpaths.TopicConfigPath)...)
+		roots := append(mapped(listed, zkpaths.TopicPath), mapped(listed, zkpaths.TopicConfigPath)...)
 		below, err := c.descendants(ctx, roots)
 		if err != nil {
 			return nil, err
@@ -327,16 +327,8 @@ func (c *Controller) deleteNodes(ctx context.Context, names []string) (deleted [
 		}
 	}
 	deleted = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return stuck[name] })
-	_, err = c.deletePaths(ctx, readPaths(deleted, zkpaths.DeleteTopicPath))
+	_, err = c.deletePaths(ctx, mapped(deleted, zkpaths.DeleteTopicPath))
 	return deleted, err
-}
-
-func readPaths(names []string, path func(string) string) []string {
-	out := make([]string, len(names))
-	for i, name := range names {
-		out[i] = path(name)
-	}
-	return out
 }
 
 // knownTree lists the nodes of a topic, children first, by what memory says.

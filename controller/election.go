@@ -35,7 +35,7 @@ type office struct {
 }
 
 // onStartup makes the paths an empty tree lacks and takes part in the election.
-func (c *Controller) onStartup(ctx context.Context) error {
+func (c *Controller) onStartup(ctx context.Context, _ events.Startup) error {
 	if err := c.createPersistentPaths(ctx); err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (c *Controller) lookAtController(ctx context.Context) (id kafka.BrokerID, n
 // onControllerChange looks who is controller now. Unlike the original it also
 // stands for election when the node is gone already: its deletion may have
 // fallen between two watches.
-func (c *Controller) onControllerChange(ctx context.Context) error {
+func (c *Controller) onControllerChange(ctx context.Context, _ events.ControllerChange) error {
 	if err := c.maybeResign(ctx); err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (c *Controller) onControllerChange(ctx context.Context) error {
 	return c.elect(ctx)
 }
 
-func (c *Controller) onReelect(ctx context.Context) error {
+func (c *Controller) onReelect(ctx context.Context, _ events.Reelect) error {
 	if err := c.maybeResign(ctx); err != nil {
 		return err
 	}
@@ -470,7 +470,7 @@ func (c *Controller) suspectFence() {
 }
 
 // onFenceTimeout gives the role up if the fence is still not ours.
-func (c *Controller) onFenceTimeout(ctx context.Context) error {
+func (c *Controller) onFenceTimeout(ctx context.Context, _ fenceTimeout) error {
 	c.stopFence = nil
 	n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.ControllerEpoch, false)
 	if err != nil {

@@ -67,7 +67,7 @@ func (c *Controller) failover(ctx context.Context) error {
 	if err := c.resumeDeletions(ctx); err != nil {
 		return err
 	}
-	if err := c.without(events.PreferredElectionZnode{}, c.pendingPreferredElections(ctx)); err != nil {
+	if err := c.without(events.PreferredElectionZnode{}, c.onPreferredElectionZnode(ctx, events.PreferredElectionZnode{})); err != nil {
 		return err
 	}
 	if c.opts.AutoRebalance {

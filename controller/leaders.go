@@ -16,9 +16,9 @@ import (
 
 // onPreferredElectionZnode carries out what /admin/preferred_replica_election
 // asks for, and removes it whatever came of it (spec/controller.md §7.8).
-func (c *Controller) onPreferredElectionZnode(ctx context.Context, changed bool) error {
+func (c *Controller) onPreferredElectionZnode(ctx context.Context, e events.PreferredElectionZnode) error {
 	tps, present, err := c.readPreferredElection(ctx)
-	if err != nil || !present || changed {
+	if err != nil || !present || e.Changed {
 		return err
 	}
 	for _, r := range c.electLeaders(ctx, tps, statemachine.PreferredElection, &err) {
@@ -68,11 +68,6 @@ func (c *Controller) dropPreferredElection(ctx context.Context) error {
 		c.queue.Put(events.PreferredElectionZnode{}) // somebody may have made the next one meanwhile
 	}
 	return nil
-}
-
-// pendingPreferredElections carries out at failover what was asked for meanwhile.
-func (c *Controller) pendingPreferredElections(ctx context.Context) error {
-	return c.onPreferredElectionZnode(ctx, false)
 }
 
 // electLeaders runs elections that somebody asked for and gives one result per
@@ -166,7 +161,7 @@ func (c *Controller) onElectLeaders(ctx context.Context, e events.ElectLeaders) 
 // onAutoPreferredElection moves leadership back to preferred replicas where
 // too much of it has wandered off, and sets the timer for the next look
 // (spec/controller.md §7.13).
-func (c *Controller) onAutoPreferredElection(ctx context.Context) error {
+func (c *Controller) onAutoPreferredElection(ctx context.Context, _ events.AutoPreferredElection) error {
 	if c.opts.AutoRebalance {
 		defer func() {
 			if c.active {

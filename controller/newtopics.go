@@ -229,6 +229,7 @@ type armTopics struct{}
 
 func (armTopics) Kind() events.Kind { return events.TopicChangeKind }
 func (armTopics) Name() string      { return "ArmTopics" }
+func (armTopics) Retryable()        {}
 
 func (c *Controller) armLater(created []plannedTopic) {
 	for _, p := range created {
@@ -246,7 +247,7 @@ func (c *Controller) setArmTimer() {
 
 // onArmTopics reads the topics created since the last time, with watches, and
 // takes up what somebody changed in them meanwhile.
-func (c *Controller) onArmTopics(ctx context.Context) error {
+func (c *Controller) onArmTopics(ctx context.Context, _ armTopics) error {
 	c.watches.waiting = false
 	names := slices.DeleteFunc(c.watches.unarmed, func(name string) bool { return c.state.Topic(name) == nil })
 	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, names, zkpaths.TopicPath, true))
@@ -274,7 +275,7 @@ func (c *Controller) onArmTopics(ctx context.Context) error {
 
 // onTopicChange looks which topics came and went. Right after a look, it waits
 // a little: a burst of creations then costs a few listings, not one each.
-func (c *Controller) onTopicChange(ctx context.Context) error {
+func (c *Controller) onTopicChange(ctx context.Context, _ events.TopicChange) error {
 	if !c.opts.KafkaOrder && len(c.watches.unarmed) > 0 && c.opts.Now().Sub(c.watches.listed) < armDelay {
 		c.watches.list = true
 		c.setArmTimer()

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/cause"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // Queue is the controller's event queue: unbounded, first in first out,
@@ -145,7 +143,7 @@ func (q *Queue) take() ([]events.Event, time.Duration) {
 	waited := q.now().Sub(first.at)
 	batch := []events.Event{first.event}
 	q.drop()
-	for goesTogether(first.event) && len(batch) < maxTogether && q.head < len(q.items) {
+	for handlerOf(first.event).batched && len(batch) < maxTogether && q.head < len(q.items) {
 		next := q.items[q.head]
 		if next.event.Name() != first.event.Name() {
 			break
@@ -155,17 +153,6 @@ func (q *Queue) take() ([]events.Event, time.Duration) {
 		q.drop()
 	}
 	return batch, waited
-}
-
-// goesTogether tells which events come in bursts whose order among themselves
-// does not matter.
-func goesTogether(ev events.Event) bool {
-	ev, _ = cause.Unwrap(ev)
-	switch ev.(type) {
-	case events.AlterPartition, events.PartitionReassignmentISRChange:
-		return true
-	}
-	return false
 }
 
 func (q *Queue) drop() {
@@ -187,56 +174,4 @@ func (it queued) start() {
 	if it.done != nil {
 		close(it.done)
 	}
-}
-
-// Preempt answers the request of an event that will not be processed, as
-// Kafka's preempt actions do (spec/controller.md §2.2); other events just go.
-func Preempt(ev events.Event) {
-	ev, _ = cause.Unwrap(ev)
-	switch e := ev.(type) {
-	case events.AlterPartition:
-		e.Reply(kafka.NotController, nil)
-	case events.ControlledShutdown:
-		e.Reply(kafka.StaleControllerEpoch, nil)
-	case events.AlterReassignments:
-		e.Reply(kafka.NotController, nil)
-	case events.ListReassignments:
-		e.Reply(kafka.NotController, nil)
-	case events.ElectLeaders:
-		if e.All { // there are no rows to carry the error
-			e.Reply(kafka.NotController, nil)
-			return
-		}
-		e.Reply(kafka.NoError, electionRows(e.Partitions, kafka.NotController))
-	case events.AllocateProducerIDs:
-		e.Reply(kafka.NotController, 0, 0)
-	case events.CreateTopics:
-		e.Reply(rowsOf(len(e.Topics), func(int) events.NewTopicResult {
-			return events.NewTopicResult{RowError: notController, Partitions: -1, ReplicationFactor: -1}
-		}))
-	case events.CreatePartitions:
-		e.Reply(rowsOf(len(e.Topics), func(int) events.MorePartitionsResult { return events.MorePartitionsResult{RowError: notController} }))
-	case events.DeleteTopics:
-		e.Reply(rowsOf(len(e.Topics), func(i int) events.DeletedTopic {
-			return events.DeletedTopic{RowError: notController, Name: e.Topics[i].Name, ID: e.Topics[i].ID}
-		}))
-	case events.Describe:
-		e.Reply(events.Cluster{Controller: kafka.NoController})
-	}
-}
-
-var notController = events.RowError{Error: kafka.NotController, Message: "this is not the controller"}
-
-func rowsOf[T any](n int, row func(int) T) []T {
-	out := make([]T, n)
-	for i := range out {
-		out[i] = row(i)
-	}
-	return out
-}
-
-func electionRows(tps []kafka.TopicPartition, code kafka.ErrorCode) []events.ElectionResult {
-	return rowsOf(len(tps), func(i int) events.ElectionResult {
-		return events.ElectionResult{Partition: tps[i], RowError: events.RowError{Error: code}}
-	})
 }

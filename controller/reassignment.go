@@ -34,8 +34,8 @@ func currentMoves(ps []*statemachine.Partition) []move {
 // onZkPartitionReassignment reads /admin/reassign_partitions (spec/controller.md
 // §7.9, §7.10). Reading re-arms the watch, whether the node is there or not, so
 // that the next one is noticed at once.
-func (c *Controller) onZkPartitionReassignment(ctx context.Context, changed bool) error {
-	if changed && c.policy == reassign.KIP455 {
+func (c *Controller) onZkPartitionReassignment(ctx context.Context, e events.ZkPartitionReassignment) error {
+	if e.Changed && c.policy == reassign.KIP455 {
 		_, err := c.readOne(ctx, zkpaths.Exists, zkpaths.ReassignPartitions, true)
 		return err
 	}
@@ -297,7 +297,7 @@ func isFatal(err error) bool {
 }
 
 // onListReassignments answers from memory.
-func (c *Controller) onListReassignments(e events.ListReassignments) {
+func (c *Controller) onListReassignments(_ context.Context, e events.ListReassignments) error {
 	tps := e.Partitions
 	if e.All {
 		tps = c.state.MovingPartitions()
@@ -309,6 +309,7 @@ func (c *Controller) onListReassignments(e events.ListReassignments) {
 		}
 	}
 	e.Reply(kafka.NoError, rows)
+	return nil
 }
 
 // resumeReassignments goes on with moves found at failover: what the znode asks
@@ -704,27 +705,14 @@ func (c *Controller) completeMoves(ctx context.Context, ps []*statemachine.Parti
 	return c.endMoves(ctx, ready)
 }
 
-// movedStates tells whether a batch of events is about state znodes of moving
-// partitions, and gives those, each once.
-func movedStates(batch []events.Event) ([]kafka.TopicPartition, bool) {
-	var out []kafka.TopicPartition
-	for _, ev := range batch {
-		e, ok := ev.(events.PartitionReassignmentISRChange)
-		if !ok {
-			return nil, false
-		}
-		out = append(out, e.Partition)
-	}
-	kafka.SortPartitions(out)
-	return slices.Compact(out), true
-}
-
 // onReassignmentISRChange looks at the state znodes that are watched: those of
 // moving partitions whose leaders write them themselves (before 2.7-IV2), and
 // unreadable ones.
-func (c *Controller) onReassignmentISRChange(ctx context.Context, tps []kafka.TopicPartition) error {
+func (c *Controller) onReassignmentISRChange(ctx context.Context, batch []events.PartitionReassignmentISRChange) error {
+	tps := mapped(batch, func(e events.PartitionReassignmentISRChange) kafka.TopicPartition { return e.Partition })
+	kafka.SortPartitions(tps)
 	var ps, repaired []*statemachine.Partition
-	for _, tp := range tps {
+	for _, tp := range slices.Compact(tps) {
 		p := c.state.Partition(tp)
 		switch {
 		case p == nil:

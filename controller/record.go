@@ -121,12 +121,17 @@ func (r *recorder) begin(batch []events.Event) {
 		if why != nil {
 			batch[i] = ev
 		}
-		switch {
-		case !r.on():
-		case i == 0:
-			r.now = Record{Seq: r.seq, Time: r.c.opts.Now(), Event: ev.Name(), Cause: why, About: about(ev)}
-		default:
-			r.now.Together = append(r.now.Together, RecordedEvent{Cause: why, About: about(ev)})
+		if !r.on() {
+			continue
+		}
+		var about any
+		if d, ok := ev.(events.Detailed); ok {
+			about = d.Details()
+		}
+		if i == 0 {
+			r.now = Record{Seq: r.seq, Time: r.c.opts.Now(), Event: ev.Name(), Cause: why, About: about}
+		} else {
+			r.now.Together = append(r.now.Together, RecordedEvent{Cause: why, About: about})
 		}
 	}
 }

@@ -78,19 +78,6 @@ func (c *Controller) emptyBroker(ctx context.Context, id kafka.BrokerID) error {
 	})
 }
 
-// alterPartitions tells whether a batch of events is one of AlterPartition requests.
-func alterPartitions(batch []events.Event) ([]events.AlterPartition, bool) {
-	var out []events.AlterPartition
-	for _, ev := range batch {
-		e, ok := ev.(events.AlterPartition)
-		if !ok {
-			return nil, false
-		}
-		out = append(out, e)
-	}
-	return out, true
-}
-
 // isrChange is one accepted row of an AlterPartition, before it is written.
 type isrChange struct {
 	*statemachine.Partition
@@ -102,12 +89,6 @@ type isrChange struct {
 // §7.12). Requests that came together are written together, unless two of them
 // are about the same partition.
 func (c *Controller) onAlterPartition(ctx context.Context, reqs []events.AlterPartition) error {
-	if !c.active {
-		for _, r := range reqs {
-			Preempt(r)
-		}
-		return nil
-	}
 	for len(reqs) > 0 {
 		n := disjoint(reqs)
 		if err := c.alterPartitionsTogether(ctx, reqs[:n]); err != nil {
@@ -291,7 +272,7 @@ func (ch isrChange) stored() bool {
 
 // onISRChangeNotification reads the announcements of leaders that write their
 // ISRs themselves (spec/controller.md §7.7).
-func (c *Controller) onISRChangeNotification(ctx context.Context) error {
+func (c *Controller) onISRChangeNotification(ctx context.Context, _ events.ISRChangeNotification) error {
 	list, nodes, err := c.readChildren(ctx, zkpaths.ISRNotifications)
 	if err != nil || len(list) == 0 {
 		return err

@@ -272,15 +272,15 @@ func (c *Controller) scrubbed(a kafka.ReplicaAssignment) kafka.ReplicaAssignment
 }
 
 // onPartitionModifications looks at a topic znode that was rewritten or deleted (spec/controller.md §7.2).
-func (c *Controller) onPartitionModifications(ctx context.Context, topic string) error {
-	if c.state.Topic(topic) == nil && c.damage[zkpaths.TopicPath(topic)] == "" {
+func (c *Controller) onPartitionModifications(ctx context.Context, e events.PartitionModifications) error {
+	if c.state.Topic(e.Topic) == nil && c.damage[zkpaths.TopicPath(e.Topic)] == "" {
 		return nil // deleted; the listing finds a new one
 	}
-	n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.TopicPath(topic), true)
+	n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.TopicPath(e.Topic), true)
 	if err != nil {
 		return err
 	}
-	return c.topicRead(ctx, topic, n)
+	return c.topicRead(ctx, e.Topic, n)
 }
 
 // topicRead compares a topic znode with the memory.

@@ -253,7 +253,7 @@ func (c *Controller) brokersUnheard(ids []kafka.BrokerID) (all bool) {
 }
 
 // onConfirmTimeout goes on without the brokers that do not answer.
-func (c *Controller) onConfirmTimeout(ctx context.Context) error {
+func (c *Controller) onConfirmTimeout(ctx context.Context, _ confirmTimeout) error {
 	c.open.timer = false
 	now, more, all := c.opts.Now(), false, false
 	for _, tp := range slices.SortedFunc(maps.Keys(c.open.ends), kafka.TopicPartition.Compare) {

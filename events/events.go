@@ -1,9 +1,6 @@
 package events
 
-import (
-	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/kafka"
-)
+import "github.com/zkcontroller/zkcontroller/kafka"
 
 // Kind is Kafka's ControllerState of an event: the value of the ControllerState
 // gauge while it is processed (spec/controller.md §2.3).
@@ -44,110 +41,163 @@ type Event interface {
 	Name() string // Kafka's name of the event
 }
 
-// Events without content.
-type (
-	Startup                struct{} // the module started, or a new session was made: elect
-	ControllerChange       struct{} // /controller was created or changed
-	Reelect                struct{} // /controller was deleted
-	Expire                 struct{} // the session is over: resign without writing
-	BrokerChange           struct{} // children of /brokers/ids
-	TopicChange            struct{} // children of /brokers/topics
-	TopicDeletion          struct{} // children of /admin/delete_topics
-	ISRChangeNotification  struct{} // children of /isr_change_notification
-	LogDirEvent            struct{} // children of /log_dir_event_notification
-	ConfigChange           struct{} // children of /config/changes
-	AutoPreferredElection  struct{} // timer
-	UncleanElectionEnabled struct{} // the brokers' configuration made unclean elections legal
-)
+// Retryable is an event whose handler takes all its input from ZooKeeper. If the handler fails, the event is
+// queued again later, because the failed read may be the one that renews a watch. It must be comparable.
+type Retryable interface {
+	Event
+	Retryable()
+}
 
-// Shutdown says that the process ends: resign, and give /controller back, or
-// leave it to the end of the session.
+// Request is an event whose sender waits for a response. Its Reply field is called exactly once, by the
+// handler or by Refuse, and must not block.
+type Request interface {
+	Event
+	Refuse() // replies that this process is not the controller (spec/controller.md §2.2)
+}
+
+// Detailed is an event with content that belongs in the controller's record (docs/record.md).
+type Detailed interface {
+	Event
+	Details() any // returns a value that can be encoded as JSON
+}
+
+// Startup starts an election when the process starts or has a new session.
+type Startup struct{}
+
+func (Startup) Kind() Kind   { return ControllerChangeKind }
+func (Startup) Name() string { return "Startup" }
+func (Startup) Retryable()   {}
+
+// ControllerChange reports that /controller was created or changed.
+type ControllerChange struct{}
+
+func (ControllerChange) Kind() Kind   { return ControllerChangeKind }
+func (ControllerChange) Name() string { return "ControllerChange" }
+func (ControllerChange) Retryable()   {}
+
+// Reelect reports that /controller was deleted, or that a pause between elections is over.
+type Reelect struct{}
+
+func (Reelect) Kind() Kind   { return ControllerChangeKind }
+func (Reelect) Name() string { return "Reelect" }
+func (Reelect) Retryable()   {}
+
+// Expire reports that the session has expired. The controller resigns without writing.
+type Expire struct{}
+
+func (Expire) Kind() Kind   { return ControllerChangeKind }
+func (Expire) Name() string { return "Expire" }
+
+// Shutdown makes the controller resign and, unless KeepRole is set, delete /controller.
 type Shutdown struct{ KeepRole bool }
 
-// Events that name a path's entity.
-type (
-	BrokerModifications            struct{ Broker kafka.BrokerID }          // data of /brokers/ids/N
-	PartitionModifications         struct{ Topic string }                   // data of /brokers/topics/T
-	PartitionReassignmentISRChange struct{ Partition kafka.TopicPartition } // data of a moving partition's state
-	TopicUncleanElectionEnabled    struct{ Topic string }                   // its configuration made unclean elections legal
+func (Shutdown) Kind() Kind   { return ControllerShutdownKind }
+func (Shutdown) Name() string { return "ShutdownEventThread" }
 
-	// ZkPartitionReassignment is about /admin/reassign_partitions. Changed is
-	// true when only the node's data changed: 1.1 and later merely re-arm.
-	ZkPartitionReassignment struct{ Changed bool }
-	// PreferredElectionZnode is about /admin/preferred_replica_election.
-	PreferredElectionZnode struct{ Changed bool }
-)
+// BrokerChange reports that the children of /brokers/ids changed.
+type BrokerChange struct{}
 
-// Answers of brokers.
-type (
-	// LeaderAndISRResponse is an answer to a LeaderAndIsr. If Request is set,
-	// rows that say NONE are left out of Errors: every partition of Request that
-	// Errors does not name has NONE. If it is nil, Errors has all rows.
-	LeaderAndISRResponse struct {
-		Broker  kafka.BrokerID
-		Error   kafka.ErrorCode // top level
-		Errors  map[kafka.TopicPartition]kafka.ErrorCode
-		Request *control.LeaderAndISRRequest
-	}
-	// UpdateMetadataResponse is an answer to an UpdateMetadata. Request is set if
-	// it told the end of topics (kafka.LeaderDuringDelete), and may be for others.
-	UpdateMetadataResponse struct {
-		Broker  kafka.BrokerID
-		Error   kafka.ErrorCode
-		Request *control.UpdateMetadataRequest
-	}
-	// StopReplicaResponse is an answer to a StopReplica that deletes. Request
-	// has what was asked, since a top-level error comes without rows.
-	StopReplicaResponse struct {
-		Broker  kafka.BrokerID
-		Error   kafka.ErrorCode
-		Errors  map[kafka.TopicPartition]kafka.ErrorCode
-		Request *control.StopReplicaRequest
-	}
-)
+func (BrokerChange) Kind() Kind   { return BrokerChangeKind }
+func (BrokerChange) Name() string { return "BrokerChange" }
+func (BrokerChange) Retryable()   {}
 
-func (Startup) Kind() Kind                        { return ControllerChangeKind }
-func (ControllerChange) Kind() Kind               { return ControllerChangeKind }
-func (Reelect) Kind() Kind                        { return ControllerChangeKind }
-func (Expire) Kind() Kind                         { return ControllerChangeKind }
-func (Shutdown) Kind() Kind                       { return ControllerShutdownKind }
-func (BrokerChange) Kind() Kind                   { return BrokerChangeKind }
-func (BrokerModifications) Kind() Kind            { return BrokerChangeKind }
-func (TopicChange) Kind() Kind                    { return TopicChangeKind }
-func (PartitionModifications) Kind() Kind         { return TopicChangeKind }
-func (TopicDeletion) Kind() Kind                  { return TopicDeletionKind }
-func (StopReplicaResponse) Kind() Kind            { return TopicDeletionKind }
-func (ISRChangeNotification) Kind() Kind          { return IsrChangeKind }
-func (LogDirEvent) Kind() Kind                    { return LogDirChangeKind }
-func (ConfigChange) Kind() Kind                   { return TopicUncleanEnableKind }
-func (AutoPreferredElection) Kind() Kind          { return AutoLeaderBalanceKind }
-func (UncleanElectionEnabled) Kind() Kind         { return UncleanLeaderElectionEnableKind }
-func (TopicUncleanElectionEnabled) Kind() Kind    { return TopicUncleanEnableKind }
-func (PartitionReassignmentISRChange) Kind() Kind { return AlterPartitionReassignmentKind }
-func (ZkPartitionReassignment) Kind() Kind        { return AlterPartitionReassignmentKind }
-func (PreferredElectionZnode) Kind() Kind         { return ManualLeaderBalanceKind }
-func (LeaderAndISRResponse) Kind() Kind           { return LeaderAndIsrResponseReceivedKind }
-func (UpdateMetadataResponse) Kind() Kind         { return UpdateMetadataResponseKind }
+// BrokerModifications reports that a broker's registration was rewritten.
+type BrokerModifications struct{ Broker kafka.BrokerID }
 
-func (Startup) Name() string                        { return "Startup" }
-func (ControllerChange) Name() string               { return "ControllerChange" }
-func (Reelect) Name() string                        { return "Reelect" }
-func (Expire) Name() string                         { return "Expire" }
-func (Shutdown) Name() string                       { return "ShutdownEventThread" }
-func (BrokerChange) Name() string                   { return "BrokerChange" }
-func (BrokerModifications) Name() string            { return "BrokerModifications" }
-func (TopicChange) Name() string                    { return "TopicChange" }
-func (PartitionModifications) Name() string         { return "PartitionModifications" }
-func (TopicDeletion) Name() string                  { return "TopicDeletion" }
-func (StopReplicaResponse) Name() string            { return "TopicDeletionStopReplicaResponseReceived" }
-func (ISRChangeNotification) Name() string          { return "IsrChangeNotification" }
-func (LogDirEvent) Name() string                    { return "LogDirEventNotification" }
-func (ConfigChange) Name() string                   { return "ConfigChange" }
-func (AutoPreferredElection) Name() string          { return "AutoPreferredReplicaLeaderElection" }
-func (UncleanElectionEnabled) Name() string         { return "UncleanLeaderElectionEnable" }
-func (TopicUncleanElectionEnabled) Name() string    { return "TopicUncleanLeaderElectionEnable" }
-func (PartitionReassignmentISRChange) Name() string { return "PartitionReassignmentIsrChange" }
-func (ZkPartitionReassignment) Name() string        { return "ZkPartitionReassignment" }
-func (PreferredElectionZnode) Name() string         { return "ReplicaLeaderElection" }
-func (LeaderAndISRResponse) Name() string           { return "LeaderAndIsrResponseReceived" }
-func (UpdateMetadataResponse) Name() string         { return "UpdateMetadataResponseReceived" }
+func (BrokerModifications) Kind() Kind     { return BrokerChangeKind }
+func (BrokerModifications) Name() string   { return "BrokerModifications" }
+func (BrokerModifications) Retryable()     {}
+func (e BrokerModifications) Details() any { return e }
+
+// TopicChange reports that the children of /brokers/topics changed.
+type TopicChange struct{}
+
+func (TopicChange) Kind() Kind   { return TopicChangeKind }
+func (TopicChange) Name() string { return "TopicChange" }
+func (TopicChange) Retryable()   {}
+
+// PartitionModifications reports that a topic znode was rewritten or deleted.
+type PartitionModifications struct{ Topic string }
+
+func (PartitionModifications) Kind() Kind     { return TopicChangeKind }
+func (PartitionModifications) Name() string   { return "PartitionModifications" }
+func (PartitionModifications) Retryable()     {}
+func (e PartitionModifications) Details() any { return e }
+
+// TopicDeletion reports that the children of /admin/delete_topics changed.
+type TopicDeletion struct{}
+
+func (TopicDeletion) Kind() Kind   { return TopicDeletionKind }
+func (TopicDeletion) Name() string { return "TopicDeletion" }
+func (TopicDeletion) Retryable()   {}
+
+// ISRChangeNotification reports that the children of /isr_change_notification changed.
+type ISRChangeNotification struct{}
+
+func (ISRChangeNotification) Kind() Kind   { return IsrChangeKind }
+func (ISRChangeNotification) Name() string { return "IsrChangeNotification" }
+func (ISRChangeNotification) Retryable()   {}
+
+// LogDirEvent reports that the children of /log_dir_event_notification changed.
+type LogDirEvent struct{}
+
+func (LogDirEvent) Kind() Kind   { return LogDirChangeKind }
+func (LogDirEvent) Name() string { return "LogDirEventNotification" }
+func (LogDirEvent) Retryable()   {}
+
+// ConfigChange reports that the children of /config/changes changed.
+type ConfigChange struct{}
+
+func (ConfigChange) Kind() Kind   { return TopicUncleanEnableKind }
+func (ConfigChange) Name() string { return "ConfigChange" }
+func (ConfigChange) Retryable()   {}
+
+// AutoPreferredElection starts the periodic check of the leader balance.
+type AutoPreferredElection struct{}
+
+func (AutoPreferredElection) Kind() Kind   { return AutoLeaderBalanceKind }
+func (AutoPreferredElection) Name() string { return "AutoPreferredReplicaLeaderElection" }
+
+// UncleanElectionEnabled reports that the broker configuration now allows unclean elections.
+type UncleanElectionEnabled struct{}
+
+func (UncleanElectionEnabled) Kind() Kind   { return UncleanLeaderElectionEnableKind }
+func (UncleanElectionEnabled) Name() string { return "UncleanLeaderElectionEnable" }
+func (UncleanElectionEnabled) Retryable()   {}
+
+// TopicUncleanElectionEnabled reports that a topic's configuration now allows unclean elections.
+type TopicUncleanElectionEnabled struct{ Topic string }
+
+func (TopicUncleanElectionEnabled) Kind() Kind     { return TopicUncleanEnableKind }
+func (TopicUncleanElectionEnabled) Name() string   { return "TopicUncleanLeaderElectionEnable" }
+func (TopicUncleanElectionEnabled) Retryable()     {}
+func (e TopicUncleanElectionEnabled) Details() any { return e }
+
+// PartitionReassignmentISRChange reports that a watched partition state znode changed.
+type PartitionReassignmentISRChange struct{ Partition kafka.TopicPartition }
+
+func (PartitionReassignmentISRChange) Kind() Kind     { return AlterPartitionReassignmentKind }
+func (PartitionReassignmentISRChange) Name() string   { return "PartitionReassignmentIsrChange" }
+func (PartitionReassignmentISRChange) Retryable()     {}
+func (e PartitionReassignmentISRChange) Details() any { return e }
+
+// ZkPartitionReassignment reports that /admin/reassign_partitions was created, deleted or (Changed) rewritten.
+type ZkPartitionReassignment struct{ Changed bool }
+
+func (ZkPartitionReassignment) Kind() Kind   { return AlterPartitionReassignmentKind }
+func (ZkPartitionReassignment) Name() string { return "ZkPartitionReassignment" }
+func (ZkPartitionReassignment) Retryable()   {}
+
+// PreferredElectionZnode reports the same for /admin/preferred_replica_election.
+type PreferredElectionZnode struct{ Changed bool }
+
+func (PreferredElectionZnode) Kind() Kind   { return ManualLeaderBalanceKind }
+func (PreferredElectionZnode) Name() string { return "ReplicaLeaderElection" }
+func (PreferredElectionZnode) Retryable()   {}
+
+// Inspect runs Look on the loop, between two events: for gauges, readiness
+// and tests. Look must only read, and must not block.
+type Inspect struct{ Look func() }
+
+func (Inspect) Kind() Kind   { return Idle }
+func (Inspect) Name() string { return "Inspect" }

@@ -40,12 +40,12 @@ type Path struct {
 	On      []zkpaths.NoticeType
 	Event   string // Kafka's name of it
 	Armed   string // when the watch is there
-	event   func(path string) (events.Event, bool)
+	event   func(path string) (events.Retryable, bool)
 }
 
 // fixed matches one path.
-func fixed(pattern string, ev events.Event) func(string) (events.Event, bool) {
-	return func(path string) (events.Event, bool) { return ev, path == pattern }
+func fixed(pattern string, ev events.Retryable) func(string) (events.Retryable, bool) {
+	return func(path string) (events.Retryable, bool) { return ev, path == pattern }
 }
 
 var (
@@ -82,21 +82,21 @@ var Paths = []Path{
 
 const active = "while active"
 
-func row(path string, w Watch, on []zkpaths.NoticeType, armed string, ev events.Event) Path {
+func row(path string, w Watch, on []zkpaths.NoticeType, armed string, ev events.Retryable) Path {
 	return Path{path, w, on, ev.Name(), armed, fixed(path, ev)}
 }
 
-func brokerData(path string) (events.Event, bool) {
+func brokerData(path string) (events.Retryable, bool) {
 	id, ok := zkpaths.ParseBrokerPath(path)
 	return events.BrokerModifications{Broker: id}, ok
 }
 
-func topicData(path string) (events.Event, bool) {
+func topicData(path string) (events.Retryable, bool) {
 	topic, ok := zkpaths.ParseTopicPath(path)
 	return events.PartitionModifications{Topic: topic}, ok
 }
 
-func stateData(path string) (events.Event, bool) {
+func stateData(path string) (events.Retryable, bool) {
 	tp, ok := zkpaths.ParsePartitionStatePath(path)
 	return events.PartitionReassignmentISRChange{Partition: tp}, ok
 }

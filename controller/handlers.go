@@ -1,0 +1,116 @@
+package controller
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/cause"
+)
+
+// handlers has one row for each event type, which is the type of the function's last parameter.
+var handlers = byEventType(
+	on(always, (*Controller).onStartup),
+	on(always, (*Controller).onControllerChange),
+	on(always, (*Controller).onReelect),
+	on(always, (*Controller).onShutdown),
+	on(always, (*Controller).onDescribe),
+	on(always, func(c *Controller, _ context.Context, _ events.Expire) error { c.resign(); return nil }),
+	on(always, func(_ *Controller, _ context.Context, e events.Inspect) error { e.Look(); return nil }),
+
+	// Changes in ZooKeeper.
+	on(whileActive, (*Controller).onBrokerChange),
+	on(whileActive, (*Controller).onBrokerModifications),
+	on(whileActive, (*Controller).onTopicChange),
+	on(whileActive, (*Controller).onPartitionModifications),
+	on(whileActive, (*Controller).onTopicDeletion),
+	on(whileActive, (*Controller).onISRChangeNotification),
+	on(whileActive, (*Controller).onLogDirEvent),
+	on(whileActive, (*Controller).onConfigChange),
+	on(whileActive, (*Controller).onUncleanElectionEnabled),
+	on(whileActive, (*Controller).onTopicUncleanElectionEnabled),
+	on(whileActive, (*Controller).onZkPartitionReassignment),
+	on(whileActive, (*Controller).onPreferredElectionZnode),
+	onBatch(whileActive, (*Controller).onReassignmentISRChange),
+
+	// Requests and responses.
+	onBatch(whileActive, (*Controller).onAlterPartition),
+	on(whileActive, (*Controller).onControlledShutdown),
+	on(whileActive, (*Controller).onAlterReassignments),
+	on(whileActive, (*Controller).onListReassignments),
+	on(whileActive, (*Controller).onElectLeaders),
+	on(whileActive, (*Controller).onAllocateProducerIDs),
+	on(whileActive, (*Controller).onCreateTopics),
+	on(whileActive, (*Controller).onCreatePartitions),
+	on(whileActive, (*Controller).onDeleteTopics),
+	on(whileActive, (*Controller).onLeaderAndISRResponse),
+	on(whileActive, (*Controller).onUpdateMetadataResponse),
+	on(whileActive, (*Controller).onStopReplicaResponse),
+
+	// Timers.
+	on(whileActive, (*Controller).onAutoPreferredElection),
+	on(whileActive, (*Controller).onArmTopics),
+	on(whileActive, (*Controller).onConfirmTimeout),
+	on(whileActive, (*Controller).onDeletionRetry),
+	on(whileActive, (*Controller).onFenceTimeout),
+	on(whileActive, func(*Controller, context.Context, flushTopics) error { return nil }), // a flush follows every event
+)
+
+// handle runs the handler for a batch of events of one type.
+func (c *Controller) handle(ctx context.Context, batch []events.Event) error {
+	h := handlerOf(batch[0])
+	if !c.active && !h.onStandby {
+		for _, ev := range batch {
+			Preempt(ev)
+		}
+		return nil
+	}
+	if h.run == nil {
+		return fmt.Errorf("no handler for event %s", batch[0].Name())
+	}
+	return h.run(c, ctx, batch)
+}
+
+// Preempt discards an event that will not be handled. If it is an [events.Request], it is refused.
+func Preempt(ev events.Event) {
+	ev, _ = cause.Unwrap(ev)
+	if r, ok := ev.(events.Request); ok {
+		r.Refuse()
+	}
+}
+
+type handler struct {
+	event     reflect.Type
+	onStandby bool // always or whileActive
+	batched   bool // consecutive events of this type leave the queue together
+	run       func(*Controller, context.Context, []events.Event) error
+}
+
+const always, whileActive = true, false
+
+func on[E events.Event](onStandby bool, f func(*Controller, context.Context, E) error) handler {
+	run := func(c *Controller, ctx context.Context, batch []events.Event) error { return f(c, ctx, batch[0].(E)) }
+	return handler{event: reflect.TypeFor[E](), onStandby: onStandby, run: run}
+}
+
+// onBatch is for events that come in bursts and have the same effect together as one by one.
+func onBatch[E events.Event](onStandby bool, f func(*Controller, context.Context, []E) error) handler {
+	run := func(c *Controller, ctx context.Context, batch []events.Event) error {
+		return f(c, ctx, mapped(batch, func(ev events.Event) E { return ev.(E) }))
+	}
+	return handler{event: reflect.TypeFor[E](), onStandby: onStandby, batched: true, run: run}
+}
+
+func byEventType(rows ...handler) map[reflect.Type]handler {
+	table := map[reflect.Type]handler{}
+	for _, h := range rows {
+		table[h.event] = h
+	}
+	return table
+}
+
+func handlerOf(ev events.Event) handler {
+	ev, _ = cause.Unwrap(ev)
+	return handlers[reflect.TypeOf(ev)]
+}

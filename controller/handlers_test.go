@@ -1,0 +1,81 @@
+package controller
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/events"
+)
+
+// notRetried lists the events that are deliberately neither retryable nor requests.
+var notRetried = []string{
+	"Expire", "Shutdown", "Inspect", // cannot fail
+	"LeaderAndISRResponse", "UpdateMetadataResponse", "StopReplicaResponse", // would be out of date
+	"AutoPreferredElection", "confirmTimeout", "deletionRetry", "fenceTimeout", "flushTopics", // timers that renew no watch
+}
+
+// notDetailed lists the events whose fields are deliberately left out of the record.
+var notDetailed = []string{"Shutdown", "Inspect", "Describe", "ListReassignments", "ZkPartitionReassignment", "PreferredElectionZnode"}
+
+// declaredEvents returns the names of the types in a directory that have Event's Kind method.
+func declaredEvents(t *testing.T, dir string) (names []string) {
+	files, _ := filepath.Glob(filepath.Join(dir, "*.go"))
+	kind := regexp.MustCompile(`(?m)^func \(.*?(\w+)\) Kind\(\) (events\.)?Kind`)
+	for _, file := range files {
+		src, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range kind.FindAllSubmatch(src, -1) {
+			names = append(names, string(m[1]))
+		}
+	}
+	return names
+}
+
+func TestEveryEvent(t *testing.T) {
+	declared := append(declaredEvents(t, "../events"), declaredEvents(t, ".")...)
+	for typ := range handlers {
+		i := slices.Index(declared, typ.Name())
+		if i < 0 {
+			t.Fatalf("%s has a handler, but its declaration was not found", typ)
+		}
+		declared = slices.Delete(declared, i, i+1)
+		t.Run(typ.Name(), func(t *testing.T) { checkEvent(t, typ) })
+	}
+	if len(declared) > 0 {
+		t.Errorf("%v: no row in handlers", declared)
+	}
+}
+
+func checkEvent(t *testing.T, typ reflect.Type) {
+	value, replies := reflect.New(typ).Elem(), 0
+	reply := value.FieldByName("Reply")
+	if reply.IsValid() {
+		reply.Set(reflect.MakeFunc(reply.Type(), func([]reflect.Value) []reflect.Value { replies++; return nil }))
+	}
+	ev := value.Interface().(events.Event)
+	Preempt(ev)
+	if reply.IsValid() && replies != 1 {
+		t.Errorf("a preempted request got %d replies; implement events.Request and reply once", replies)
+	}
+	_, retryable := ev.(events.Retryable)
+	if want := !reply.IsValid() && !slices.Contains(notRetried, typ.Name()); retryable != want {
+		t.Errorf("implements events.Retryable: %t, want %t; without it a failed read loses the watch", retryable, want)
+	}
+	if retryable && !typ.Comparable() {
+		t.Error("a retryable event is used as a map key, so it must be comparable")
+	}
+	if d, ok := ev.(events.Detailed); ok {
+		if _, err := json.Marshal(d.Details()); err != nil {
+			t.Errorf("Details cannot be recorded: %v", err)
+		}
+	} else if typ.NumField() > 0 && !slices.Contains(notDetailed, typ.Name()) {
+		t.Error("its fields are missing from the record; implement events.Detailed")
+	}
+}

@@ -1,0 +1,75 @@
+package events
+
+import (
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// LeaderAndISRResponse is an answer to a LeaderAndIsr. If Request is set,
+// rows that say NONE are left out of Errors: every partition of Request that
+// Errors does not name has NONE. If it is nil, Errors has all rows.
+type LeaderAndISRResponse struct {
+	Broker  kafka.BrokerID
+	Error   kafka.ErrorCode // top level
+	Errors  map[kafka.TopicPartition]kafka.ErrorCode
+	Request *control.LeaderAndISRRequest
+}
+
+func (LeaderAndISRResponse) Kind() Kind   { return LeaderAndIsrResponseReceivedKind }
+func (LeaderAndISRResponse) Name() string { return "LeaderAndIsrResponseReceived" }
+func (e LeaderAndISRResponse) Details() any {
+	d := summarize(e.Broker, e.Error, e.Errors)
+	if e.Request != nil {
+		d.Partitions = len(e.Request.Partitions)
+	}
+	return d
+}
+
+// UpdateMetadataResponse is an answer to an UpdateMetadata. Request is set if
+// it told the end of topics (kafka.LeaderDuringDelete), and may be for others.
+type UpdateMetadataResponse struct {
+	Broker  kafka.BrokerID
+	Error   kafka.ErrorCode
+	Request *control.UpdateMetadataRequest
+}
+
+func (UpdateMetadataResponse) Kind() Kind     { return UpdateMetadataResponseKind }
+func (UpdateMetadataResponse) Name() string   { return "UpdateMetadataResponseReceived" }
+func (e UpdateMetadataResponse) Details() any { return e }
+
+// StopReplicaResponse is an answer to a StopReplica that deletes. Request
+// has what was asked, since a top-level error comes without rows.
+type StopReplicaResponse struct {
+	Broker  kafka.BrokerID
+	Error   kafka.ErrorCode
+	Errors  map[kafka.TopicPartition]kafka.ErrorCode
+	Request *control.StopReplicaRequest
+}
+
+func (StopReplicaResponse) Kind() Kind   { return TopicDeletionKind }
+func (StopReplicaResponse) Name() string { return "TopicDeletionStopReplicaResponseReceived" }
+func (e StopReplicaResponse) Details() any {
+	d := summarize(e.Broker, e.Error, e.Errors)
+	if e.Request != nil {
+		d.Partitions = len(e.Request.Partitions)
+	}
+	return d
+}
+
+// responseSummary is a broker's answer to a LeaderAndIsr or StopReplica.
+type responseSummary struct {
+	Broker     kafka.BrokerID
+	Error      kafka.ErrorCode
+	Partitions int
+	Errors     map[string]kafka.ErrorCode `json:",omitempty"` // without NONE
+}
+
+func summarize(broker kafka.BrokerID, top kafka.ErrorCode, rows map[kafka.TopicPartition]kafka.ErrorCode) responseSummary {
+	a := responseSummary{Broker: broker, Error: top, Partitions: len(rows), Errors: map[string]kafka.ErrorCode{}}
+	for tp, code := range rows {
+		if code != kafka.NoError {
+			a.Errors[tp.String()] = code
+		}
+	}
+	return a
+}
