@@ -110,8 +110,8 @@ func (c *Controller) brokersStarted(ctx context.Context, ids []kafka.BrokerID) e
 	for _, id := range ids {
 		c.state.ForgetFailedReplicas(id)
 	}
-	c.batch.Metadata(kafka.Without(c.state.BrokerIDs(), ids))
-	c.send()
+	c.outbox.Metadata(kafka.Without(c.state.BrokerIDs(), ids))
+	c.outbox.FlushUnlessHeld()
 	var led []*statemachine.Partition
 	c.state.EachPartition(func(p *statemachine.Partition) {
 		if p.HasLeadership && !c.state.Queued(p.TopicPartition.Topic) {
@@ -119,7 +119,7 @@ func (c *Controller) brokersStarted(ctx context.Context, ids []kafka.BrokerID) e
 		}
 	})
 	c.tellMetadata(ids, led)
-	c.send()
+	c.outbox.FlushUnlessHeld()
 	rs := c.state.ReplicasOn(ids)
 	if err := c.moveReplicas(ctx, rs, statemachine.OnlineReplica); err != nil {
 		return err
@@ -170,7 +170,7 @@ func (c *Controller) takeReplicasOffline(ctx context.Context, rs []statemachine.
 		}
 	})
 	told := false
-	err := c.together(func() error {
+	err := c.outbox.Hold(func() error {
 		if _, err := c.movePartitions(ctx, leaderless, statemachine.OfflinePartition, statemachine.OfflineElection); err != nil {
 			return err
 		}
@@ -188,8 +188,8 @@ func (c *Controller) takeReplicasOffline(ctx context.Context, rs []statemachine.
 		return err
 	}
 	if len(others) == 0 && !told {
-		c.batch.Metadata(c.state.BrokerIDs())
-		c.send()
+		c.outbox.Metadata(c.state.BrokerIDs())
+		c.outbox.FlushUnlessHeld()
 	}
 	return nil
 }
@@ -214,8 +214,8 @@ func (c *Controller) onBrokerModifications(ctx context.Context, e events.BrokerM
 	c.log.WithField("broker", e.Broker).Info("broker changed its endpoints or features")
 	b.Epoch = known.Epoch // only a listing tells a bounce
 	c.state.SetBroker(b)
-	c.batch.Metadata(c.state.BrokerIDs())
-	c.send()
+	c.outbox.Metadata(c.state.BrokerIDs())
+	c.outbox.FlushUnlessHeld()
 	return nil
 }
 

@@ -93,14 +93,6 @@ func (c *Controller) startConfigWatch(ctx context.Context) error {
 	return c.brokerConfigChanged(ctx) // it may have changed since it was loaded, unseen
 }
 
-func setOf(names []string) map[string]bool {
-	set := make(map[string]bool, len(names))
-	for _, name := range names {
-		set[name] = true
-	}
-	return set
-}
-
 // onConfigChange reads the notifications that came since the last look and asks
 // for elections where the configuration of a topic, or the brokers', now allows
 // unclean ones (spec/controller.md §7.14). The notifications stay: brokers purge

@@ -3,11 +3,10 @@ package controller
 import (
 	"context"
 	"errors"
-	"time"
+	"math"
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/brief"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -27,32 +26,15 @@ type Controller struct {
 	queue  putter
 	log    logrus.FieldLogger
 
-	state  *statemachine.Context
-	batch  control.Batch
-	held   int            // steps that share the batch; see together
-	active bool           // in charge
-	known  kafka.BrokerID // who /controller names; NoController when nobody
-	ready  bool           // failover has finished
-
-	lastEpoch   int32 // highest epoch this process was elected with or saw
-	damage      damage
-	removed     map[string]removedTopic
-	repeats     brief.Repeats
-	damaged     []kafka.TopicPartition  // whose states were found unreadable just now
-	failures    map[string]string       // by event: the last failure told
-	again       map[events.Event]func() // looks that will be repeated, and what takes them back
-	dirty       dirtyTopics
-	open        unconfirmed
-	undeletable undeletable
-	watches     topicWatches
-	configs     configWatch
-	stopTimer   func()
-	stopFence   func() // cancels the fenceTimeout, if one is pending
-	rec         *recorder
-	stats       counters
-	office      office
-	clusterID   string // once it was read
-	features    finalized
+	term
+	outbox    outbox
+	candidacy candidacy
+	known     kafka.BrokerID // the id in /controller, or NoController
+	lastEpoch int32          // the highest controller epoch seen
+	clusterID string         // "" until it is read
+	repeats   brief.Repeats
+	rec       *recorder
+	stats     counters
 }
 
 // putter is where the controller queues events for itself.
@@ -64,11 +46,11 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 	c := &Controller{
 		opts: opts, policy: reassign.PolicyOf(opts.Version), store: store, ch: ch, timers: timers, queue: queue,
 		log:   log.WithField("controller_id", opts.ID),
-		state: statemachine.NewContext(opts.Version.AtLeast(kafka.V3_2IV0), opts.DeleteTopics),
+		term:  newTerm(statemachine.NewContext(opts.Version.AtLeast(kafka.V3_2IV0), opts.DeleteTopics)),
 		known: kafka.NoController,
 	}
-	c.rec = newRecorder(c)
-	c.clear()
+	c.rec = &recorder{c: c, limit: math.MaxInt}
+	c.outbox = outbox{send: c.sendBatch, neverHold: opts.KafkaOrder}
 	return c
 }
 
@@ -105,11 +87,10 @@ func (c *Controller) HandleTogether(ctx context.Context, batch []events.Event) {
 	c.stats.begin(batch[0].Kind())
 	c.rec.begin(batch)
 	err := c.handle(ctx, batch)
-	c.held = 0
 	if err == nil || !isFatal(err) {
-		c.send() // what was written before an error is told all the same
+		c.outbox.FlushUnlessHeld() // what was written before an error is told all the same
 	}
-	c.batch.Clear()
+	c.outbox.Clear()
 	if err != nil {
 		c.failed(ctx, batch, err)
 	} else {
@@ -145,7 +126,7 @@ func (c *Controller) failed(ctx context.Context, batch []events.Event, err error
 		// ZooKeeper are repeated; the same failure is told once.
 		for _, ev := range batch {
 			if ev, ok := ev.(events.Retryable); ok {
-				c.lookAgain(ev)
+				c.retryLater(ev)
 			}
 		}
 		if errors.Is(err, errDenied) {
@@ -162,57 +143,10 @@ func (c *Controller) failed(ctx context.Context, batch []events.Event, err error
 // succeeded forgets what earlier failures of the same events left to do and to tell.
 func (c *Controller) succeeded(batch []events.Event) {
 	delete(c.failures, batch[0].Name())
-	if len(c.again) == 0 {
-		return
-	}
 	for _, ev := range batch {
 		if ev, ok := ev.(events.Retryable); ok {
-			delete(c.again, ev)
+			c.retries.cancel(ev)
 		}
-	}
-}
-
-// lookAgainAfter is when a failed look at ZooKeeper is repeated.
-const lookAgainAfter = time.Second
-
-// lookAgain repeats a look later: once, however many notices ask for it meanwhile.
-func (c *Controller) lookAgain(look events.Retryable) {
-	if stop := c.again[look]; stop != nil {
-		stop()
-	}
-	c.again[look] = c.timers.After(lookAgainAfter, look)
-}
-
-// after queues an event later and remembers how to take it back.
-func (c *Controller) after(d time.Duration, ev events.Event) {
-	if c.stopTimer != nil {
-		c.stopTimer()
-	}
-	c.stopTimer = c.timers.After(d, ev)
-}
-
-// clear empties everything that belongs to a term in office.
-func (c *Controller) clear() {
-	c.state.Reset()
-	c.batch.Clear()
-	c.active, c.ready = false, false
-	c.damage, c.damaged = damage{}, nil
-	c.failures = map[string]string{}
-	c.removed = map[string]removedTopic{}
-	for _, stop := range c.again {
-		stop()
-	}
-	c.again = map[events.Event]func(){}
-	c.dirty, c.open, c.undeletable = dirtyTopics{}, unconfirmed{}, undeletable{}
-	c.watches = topicWatches{}
-	c.configs, c.features = configWatch{}, nil
-	if c.stopFence != nil {
-		c.stopFence()
-		c.stopFence = nil
-	}
-	if c.stopTimer != nil {
-		c.stopTimer()
-		c.stopTimer = nil
 	}
 }
 
@@ -222,4 +156,12 @@ func mapped[T, U any](items []T, f func(T) U) []U {
 		out[i] = f(item)
 	}
 	return out
+}
+
+func setOf[T comparable](items []T) map[T]bool {
+	set := make(map[T]bool, len(items))
+	for _, item := range items {
+		set[item] = true
+	}
+	return set
 }

@@ -12,10 +12,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// damage remembers which unreadable znodes were reported, and why, so that
-// each is reported once and its repair is noticed (design decision D10).
-type damage map[string]string
-
 // report logs an unreadable znode once. Any other error is left to the caller,
 // who is told so by false.
 func (c *Controller) report(err error) bool {
@@ -50,7 +46,7 @@ func (c *Controller) without(look events.Retryable, err error) error {
 	if !errors.Is(err, errDenied) {
 		return err
 	}
-	c.lookAgain(look)
+	c.retryLater(look)
 	return nil
 }
 
@@ -126,8 +122,8 @@ func (c *Controller) goneExcept(dir string, listed []string) (some bool) {
 func (c *Controller) forgetTopic(name string) {
 	c.state.ForgetTopic(name)
 	c.dirty.forget(name)
-	c.open.forgetTopic(name)
-	delete(c.undeletable.topics, name)
+	c.unconfirmed.forgetTopic(name)
+	delete(c.undeletable, name)
 	for _, path := range []string{zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name), zkpaths.DeleteTopicPath(name)} {
 		c.gone(path)
 	}
@@ -182,7 +178,7 @@ func (c *Controller) onStatesRepaired(ctx context.Context, ps []*statemachine.Pa
 	for _, p := range bumped {
 		c.tellLeadership(p, p.Leadership, p.Assignment.Replicas, false)
 	}
-	c.send()
+	c.outbox.FlushUnlessHeld()
 	if _, err := c.movePartitions(ctx, leaderless, statemachine.OnlinePartition, statemachine.OfflineElection); err != nil {
 		return err
 	}

@@ -113,17 +113,9 @@ func (c *Controller) resumeDeletions(ctx context.Context) error {
 // broker knows by now that they are gone.
 func (c *Controller) completeTold(ctx context.Context, names []string) error {
 	return c.completeDeletions(ctx, slices.DeleteFunc(names, func(name string) bool {
-		_, untold := c.open.topics[name]
-		return untold || c.undeletable.topics[name]
+		_, untold := c.unconfirmed.topics[name]
+		return untold || c.undeletable[name]
 	}))
-}
-
-// undeletable are topics whose replicas are gone and whose nodes could not be
-// deleted. They stay queued, and their markers with them: so the next controller
-// finds what is left to do.
-type undeletable struct {
-	topics map[string]bool
-	timer  bool // a deletionRetry will come
 }
 
 // deletionRetry is the timer event that tries them again.
@@ -132,8 +124,9 @@ type deletionRetry struct{}
 func (deletionRetry) Kind() events.Kind { return events.TopicDeletionKind }
 func (deletionRetry) Name() string      { return "DeletionRetry" }
 
-func (c *Controller) onDeletionRetry(ctx context.Context, _ deletionRetry) error {
-	c.undeletable = undeletable{}
+func (c *Controller) onDeletionRetry(ctx context.Context, e deletionRetry) error {
+	c.scheduled.cancel(e)
+	clear(c.undeletable)
 	return c.resumeDeletions(ctx)
 }
 
@@ -141,14 +134,8 @@ func (c *Controller) onDeletionRetry(ctx context.Context, _ deletionRetry) error
 func (c *Controller) deleteLater(name string, why error) {
 	c.remark(zkpaths.TopicPath(name), "deletion", "the topic's replicas are deleted, its nodes cannot be: "+why.Error(),
 		"give this process the right to delete them; it tries again and again, and the marker stays")
-	if c.undeletable.topics == nil {
-		c.undeletable.topics = map[string]bool{}
-	}
-	c.undeletable.topics[name] = true
-	if !c.undeletable.timer {
-		c.undeletable.timer = true
-		c.timers.After(lookAgainAfter, deletionRetry{})
-	}
+	c.undeletable[name] = true
+	c.schedule(retryDelay, deletionRetry{})
 }
 
 // startDeletions tells clients that the topics are gone, and brokers to delete
@@ -163,7 +150,7 @@ func (c *Controller) startDeletions(ctx context.Context, names []string) error {
 	for _, name := range s.Topics {
 		c.state.SetDeletionStarted(name)
 	}
-	err := c.together(func() error {
+	err := c.outbox.Hold(func() error {
 		c.tellMetadata(c.state.BrokerIDs(), s.All)
 		c.sayFarewell(s.All)
 		for _, step := range []struct {

@@ -21,7 +21,6 @@ type dirtyTopics struct {
 	done    []zkpaths.Reassignment
 	written time.Time
 	pause   time.Time // not before, since it failed
-	waiting bool      // a timer will come
 }
 
 // flushTopics is the timer event that only serves to let a flush follow it.
@@ -38,9 +37,6 @@ const (
 )
 
 func (d *dirtyTopics) add(tp kafka.TopicPartition, target []kafka.BrokerID) {
-	if d.topics == nil {
-		d.topics = map[string]bool{}
-	}
 	d.topics[tp.Topic] = true
 	if target != nil {
 		d.done = append(d.done, zkpaths.Reassignment{Partition: tp, Replicas: target})
@@ -78,9 +74,8 @@ func (c *Controller) flushDue(ctx context.Context) error {
 		err = c.flushAll(ctx)
 		wait = c.dirty.pause.Sub(now)
 	}
-	if wait > 0 && !c.dirty.waiting {
-		c.dirty.waiting = true
-		c.timers.After(wait, flushTopics{})
+	if wait > 0 {
+		c.schedule(wait, flushTopics{})
 	}
 	return err
 }
@@ -97,7 +92,7 @@ func (c *Controller) flushAllDirty(ctx context.Context) {
 
 // flushAll is B6 and B7 of all moves completed since the last time.
 func (c *Controller) flushAll(ctx context.Context) error {
-	c.dirty.waiting = false
+	c.scheduled.cancel(flushTopics{})
 	var topics []*statemachine.Topic
 	for name := range c.dirty.topics {
 		if t := c.state.Topic(name); t != nil && !t.Damaged {
@@ -113,7 +108,7 @@ func (c *Controller) flushAll(ctx context.Context) error {
 		for _, t := range topics {
 			if why := failed[t.Name]; why != nil {
 				c.remark(zkpaths.TopicPath(t.Name), endOfMoves, "the end of a reassignment could not be written: "+why.Error(), "give this process the right to write it; it tries again and again")
-				c.dirty.pause = c.opts.Now().Add(lookAgainAfter)
+				c.dirty.pause = c.opts.Now().Add(retryDelay)
 				continue
 			}
 			c.settled(zkpaths.TopicPath(t.Name), endOfMoves)
@@ -122,7 +117,7 @@ func (c *Controller) flushAll(ctx context.Context) error {
 		err = c.dropDoneEntries(ctx)
 	}
 	if err != nil {
-		c.dirty.pause = c.opts.Now().Add(lookAgainAfter)
+		c.dirty.pause = c.opts.Now().Add(retryDelay)
 	}
 	return err
 }

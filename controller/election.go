@@ -22,11 +22,11 @@ const (
 	longestPause       = 32 * time.Second
 )
 
-// office is what this process knows about holding /controller.
-type office struct {
+// candidacy is what this process knows about holding /controller.
+type candidacy struct {
 	claim    []byte    // payload of our own /controller
 	notUntil time.Time // no candidacy before
-	given    int       // how often the role was given up since the last failover that went well
+	giveUps  int       // how often the role was given up since the last failover that went well
 	why      string    // what was told about that
 
 	holder     int64 // the czxid of the /controller that was told to be somebody else's
@@ -148,7 +148,7 @@ func (c *Controller) resign() {
 		c.ch.Clear()
 	}
 	c.known = kafka.NoController
-	c.clear()
+	c.endTerm()
 }
 
 // elect stands for election and, if it wins, takes over (spec/controller.md §3.2).
@@ -156,8 +156,8 @@ func (c *Controller) elect(ctx context.Context) error {
 	if c.active {
 		return nil
 	}
-	if wait := c.office.notUntil.Sub(c.opts.Now()); wait > 0 {
-		c.after(wait, events.Reelect{})
+	if wait := c.candidacy.notUntil.Sub(c.opts.Now()); wait > 0 {
+		c.scheduleElection(wait, events.Reelect{})
 		return nil
 	}
 	id, node, err := c.lookAtController(ctx)
@@ -194,14 +194,14 @@ func (c *Controller) takeOver(ctx context.Context) error {
 	err := c.failover(ctx)
 	switch {
 	case err == nil:
-		c.office.given, c.office.why = 0, ""
+		c.candidacy.giveUps, c.candidacy.why = 0, ""
 		return nil
 	case errors.Is(err, zkpaths.ErrControllerMoved), errors.Is(err, zkpaths.ErrFenceLost),
 		errors.Is(err, zkpaths.ErrSessionExpired), ctx.Err() != nil:
 		return err
 	}
-	if c.office.why != err.Error() {
-		c.office.why = err.Error()
+	if c.candidacy.why != err.Error() {
+		c.candidacy.why = err.Error()
 		c.log.WithError(err).WithField("remedy", "let this process read what the error names; it tries again by itself, at the latest "+longestPause.String()+" after that").
 			Error("cannot take over; giving the role up until it can")
 	}
@@ -213,7 +213,7 @@ func (c *Controller) takeOver(ctx context.Context) error {
 // repeat a failed one are details.
 func (c *Controller) officeLog(message string, facts logrus.Fields) {
 	log := c.log.WithFields(facts)
-	if c.office.given > 0 {
+	if c.candidacy.giveUps > 0 {
 		log.Debug(message)
 		return
 	}
@@ -232,14 +232,14 @@ func (c *Controller) claim(ctx context.Context) (epoch, version int32, err error
 	if c.opts.Version.Less(kafka.V3_4IV0) {
 		nodeVersion = 1
 	}
-	c.office.claim = zkpaths.EncodeController(zkpaths.ControllerNode{Version: nodeVersion, Broker: c.opts.ID,
+	c.candidacy.claim = zkpaths.EncodeController(zkpaths.ControllerNode{Version: nodeVersion, Broker: c.opts.ID,
 		Timestamp: c.opts.Now().UnixMilli(), KRaftEpoch: -1})
 	epoch = value + 1
 	raise := zkpaths.Write{Op: zkpaths.Set, Path: zkpaths.ControllerEpoch, Data: zkpaths.EncodeEpoch(epoch), Version: at}
 	if at == noEpoch {
 		raise = zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.ControllerEpoch, Data: raise.Data}
 	}
-	writes := []zkpaths.Write{{Op: zkpaths.CreateEphemeral, Path: zkpaths.Controller, Data: c.office.claim}, raise}
+	writes := []zkpaths.Write{{Op: zkpaths.CreateEphemeral, Path: zkpaths.Controller, Data: c.candidacy.claim}, raise}
 	out, err := c.store.Transact(ctx, writes)
 	if err != nil && !errors.Is(err, zkpaths.ErrUnknownOutcome) {
 		return 0, 0, err
@@ -271,9 +271,9 @@ func (c *Controller) lookUpClaim(ctx context.Context, epoch int32) (int32, int32
 		return 0, 0, err
 	}
 	if node.Code == zkpaths.NoNode { // we lost to a write by hand, not to a candidate, so no watch will fire
-		c.after(pauseAfterGivingUp, events.Reelect{})
+		c.scheduleElection(pauseAfterGivingUp, events.Reelect{})
 	}
-	if node.Code != zkpaths.OK || !bytes.Equal(node.Data, c.office.claim) {
+	if node.Code != zkpaths.OK || !bytes.Equal(node.Data, c.candidacy.claim) {
 		return 0, 0, zkpaths.ErrControllerMoved
 	}
 	if value, err := zkpaths.DecodeEpoch(at.Data); at.Code != zkpaths.OK || err != nil || value != epoch {
@@ -387,13 +387,13 @@ func readsOf[T any](op zkpaths.ReadOp, items []T, path func(T) string, watch boo
 func (c *Controller) giveUp(ctx context.Context) {
 	was := c.active
 	c.resign()
-	pause := min(pauseAfterGivingUp<<min(c.office.given, 10), longestPause)
-	c.office.given++
-	c.office.notUntil = c.opts.Now().Add(pause)
+	pause := min(pauseAfterGivingUp<<min(c.candidacy.giveUps, 10), longestPause)
+	c.candidacy.giveUps++
+	c.candidacy.notUntil = c.opts.Now().Add(pause)
 	if was {
 		c.handBack(ctx)
 	}
-	c.after(pause, events.Reelect{})
+	c.scheduleElection(pause, events.Reelect{})
 }
 
 // handBack deletes /controller if it is still the node we created (design
@@ -412,7 +412,7 @@ func (c *Controller) handBack(ctx context.Context) {
 // /controller is still ours and keeps every candidate out.
 func (c *Controller) tryHandBack(ctx context.Context) (fenced bool) {
 	nodes, err := c.read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.ControllerEpoch}, {Op: zkpaths.GetData, Path: zkpaths.Controller}})
-	if err != nil || nodes[1].Code != zkpaths.OK || !bytes.Equal(nodes[1].Data, c.office.claim) {
+	if err != nil || nodes[1].Code != zkpaths.OK || !bytes.Equal(nodes[1].Data, c.candidacy.claim) {
 		return false
 	}
 	fence := zkpaths.Unfenced
@@ -444,7 +444,7 @@ func (c *Controller) onShutdown(ctx context.Context, e events.Shutdown) error {
 	if !e.KeepRole {
 		c.handBack(ctx)
 	}
-	c.office.notUntil = c.opts.Now().Add(time.Hour) // the process is going
+	c.candidacy.notUntil = c.opts.Now().Add(time.Hour) // the process is going
 	return nil
 }
 
@@ -461,17 +461,17 @@ func (fenceTimeout) Name() string      { return "FenceTimeout" }
 // suspectFence: our writes are fenced although /controller names us. Somebody
 // wrote /controller_epoch by hand, or is about to be elected.
 func (c *Controller) suspectFence() {
-	if c.stopFence != nil {
+	if c.scheduled[fenceTimeout{}] != nil {
 		return
 	}
 	c.log.WithField("path", zkpaths.ControllerEpoch).WithField("remedy", "delete /controller to have an election at once").
 		Error("somebody else wrote /controller_epoch, which fences our writes; if nobody is elected, the role is given up")
-	c.stopFence = c.timers.After(fencePatience, fenceTimeout{})
+	c.schedule(fencePatience, fenceTimeout{})
 }
 
 // onFenceTimeout gives the role up if the fence is still not ours.
-func (c *Controller) onFenceTimeout(ctx context.Context, _ fenceTimeout) error {
-	c.stopFence = nil
+func (c *Controller) onFenceTimeout(ctx context.Context, e fenceTimeout) error {
+	c.scheduled.cancel(e)
 	n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.ControllerEpoch, false)
 	if err != nil {
 		return err

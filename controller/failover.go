@@ -50,8 +50,8 @@ func (c *Controller) failover(ctx context.Context) error {
 	if err := c.without(events.TopicDeletion{}, c.loadDeletions(ctx)); err != nil {
 		return err
 	}
-	c.batch.Metadata(c.state.BrokerIDs())
-	c.send()
+	c.outbox.Metadata(c.state.BrokerIDs())
+	c.outbox.FlushUnlessHeld()
 	if err := c.startReplicas(ctx); err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (c *Controller) failover(ctx context.Context) error {
 		return err
 	}
 	if c.opts.AutoRebalance {
-		c.after(firstBalance, events.AutoPreferredElection{})
+		c.scheduleElection(firstBalance, events.AutoPreferredElection{})
 	}
 	return nil
 }

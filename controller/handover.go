@@ -35,7 +35,7 @@ func (c *Controller) handOver(ctx context.Context, moves []move, bad map[kafka.T
 		res := plan.Settle(out)
 		c.state.CommitPartitions(res.Done)
 		c.announce(res.Done)
-		c.send()
+		c.outbox.FlushUnlessHeld()
 		c.reportPartitions(statemachine.OnlinePartition, statemachine.ReassignElection, statemachine.PartitionResult{Done: res.Done})
 		for _, f := range res.Failures {
 			bad[f.Partition] = &reassign.Refusal{Code: kafka.InvalidReplicaAssignment, Reason: f.Err.Error()}
@@ -70,7 +70,7 @@ func (c *Controller) dropStaleMembers(ctx context.Context, moves []move, bad map
 		delete(bad, p.TopicPartition)
 		c.tellLeadership(p, p.Leadership, p.Assignment.Replicas, false)
 	}
-	c.send()
+	c.outbox.FlushUnlessHeld()
 	return nil
 }
 

@@ -165,7 +165,7 @@ func (c *Controller) onAutoPreferredElection(ctx context.Context, _ events.AutoP
 	if c.opts.AutoRebalance {
 		defer func() {
 			if c.active {
-				c.after(c.opts.ImbalanceCheck, events.AutoPreferredElection{})
+				c.scheduleElection(c.opts.ImbalanceCheck, events.AutoPreferredElection{})
 			}
 		}()
 	}

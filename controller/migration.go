@@ -45,7 +45,7 @@ func (c *Controller) kraftIsGone(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	m := &c.office.migration
+	m := &c.candidacy.migration
 	m.exists = n.Code != zkpaths.NoNode
 	state, err := zkpaths.DecodeMigration(n.Data)
 	if n.Code != zkpaths.OK || len(n.Data) == 0 || err == nil && state.MetadataOffset <= 0 {
@@ -59,25 +59,25 @@ func (c *Controller) kraftIsGone(ctx context.Context) (bool, error) {
 		m.waiting, m.split = false, false
 		return true, nil
 	case same:
-		c.after(migrationPulse-now.Sub(m.at), events.Reelect{})
+		c.scheduleElection(migrationPulse-now.Sub(m.at), events.Reelect{})
 		return false, nil
 	case m.waiting && now.Sub(m.at) < 2*migrationPulse:
 		m.waiting, m.at = false, time.Time{}
 		c.tellSplit(state)
-		c.after(splitPatience, events.Reelect{})
+		c.scheduleElection(splitPatience, events.Reelect{})
 		return false, nil
 	}
 	m.czxid, m.version, m.at, m.waiting = n.Stat.Czxid, n.Stat.Version, now, true
-	c.after(migrationPulse, events.Reelect{})
+	c.scheduleElection(migrationPulse, events.Reelect{})
 	return false, nil
 }
 
 // tellSplit says once that /controller is missing while a KRaft controller lives.
 func (c *Controller) tellSplit(state zkpaths.MigrationState) {
-	if c.office.migration.split {
+	if c.candidacy.migration.split {
 		return
 	}
-	c.office.migration.split = true
+	c.candidacy.migration.split = true
 	c.log.WithFields(logrus.Fields{"path": zkpaths.Migration, "phase": "split",
 		"remedy": "restart the active KRaft controller: it claims the role again"}).
 		Errorf("/controller is missing, but a KRaft controller (%d, epoch %d) goes on writing /migration: what it changes no longer reaches ZooKeeper. Not standing for election",
@@ -86,7 +86,7 @@ func (c *Controller) tellSplit(state zkpaths.MigrationState) {
 
 // tellLeftOver warns, once in office, of a /migration that a roll-back left.
 func (c *Controller) tellLeftOver() {
-	m := &c.office.migration
+	m := &c.candidacy.migration
 	if m.at.IsZero() || m.told == m.czxid {
 		return
 	}
@@ -109,11 +109,11 @@ func (c *Controller) standBy(node zkpaths.Node) {
 		return // an unreadable node has been reported
 	}
 	kraft := holder.KRaftEpoch != zkpaths.NoKRaftEpoch
-	c.office.afterKRaft = kraft
-	if c.office.holder == node.Stat.Czxid {
+	c.candidacy.afterKRaft = kraft
+	if c.candidacy.holder == node.Stat.Czxid {
 		return
 	}
-	c.office.holder, c.office.migration.split = node.Stat.Czxid, false
+	c.candidacy.holder, c.candidacy.migration.split = node.Stat.Czxid, false
 	since := time.UnixMilli(node.Stat.Mtime).UTC().Format(time.RFC3339)
 	switch {
 	case kraft:
@@ -186,7 +186,7 @@ func (c *Controller) raiseEpoch(ctx context.Context, epoch int32) (int32, error)
 // tellOldRequests warns of each request below /admin that was written while
 // nobody read them. Kafka carries them out at a roll-back, however old, and so do we.
 func (c *Controller) tellOldRequests(ctx context.Context) error {
-	if !c.office.migration.exists && !c.office.afterKRaft {
+	if !c.candidacy.migration.exists && !c.candidacy.afterKRaft {
 		return nil
 	}
 	list, err := c.readOne(ctx, zkpaths.GetChildren, zkpaths.DeleteTopics, false)
@@ -201,7 +201,7 @@ func (c *Controller) tellOldRequests(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.office.afterKRaft = false
+	c.candidacy.afterKRaft = false
 	for i, n := range nodes {
 		if n.Code != zkpaths.OK {
 			continue

@@ -7,7 +7,6 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -144,7 +143,7 @@ func (c *Controller) movePartitions(ctx context.Context, ps []*statemachine.Part
 		all.failures = append(all.failures, res.Failures...)
 		ps = res.Retry
 	}
-	c.send()
+	c.outbox.FlushUnlessHeld()
 	return all, nil
 }
 
@@ -157,76 +156,6 @@ func (c *Controller) outwritten(ps []*statemachine.Partition, to string) []state
 	}
 	c.reportFailures(out)
 	return out
-}
-
-// announce fills the batch with what committed changes mean to brokers.
-func (c *Controller) announce(done []statemachine.PartitionChange) {
-	for _, ch := range done {
-		if ch.Leadership != nil {
-			c.tellLeadership(ch.Partition, *ch.Leadership, ch.Recipients, ch.IsNew)
-		}
-	}
-}
-
-// tellLeadership adds a LeaderAndIsr for some brokers; that always brings an
-// UpdateMetadata for all (spec/controller.md §6.2).
-func (c *Controller) tellLeadership(p *statemachine.Partition, l kafka.Leadership, to []kafka.BrokerID, isNew bool) {
-	entry := c.state.LeaderAndISREntry(p, l, isNew)
-	if c.state.DeletionStarted(p.TopicPartition.Topic) {
-		// A broker would create the replica again, and nobody would delete it a second time.
-		to = kafka.Without(to, slices.Concat(p.ReplicasIn(statemachine.ReplicaDeletionStarted), p.ReplicasIn(statemachine.ReplicaDeletionSuccessful)))
-	}
-	c.batch.LeaderAndISR(to, entry)
-	meta := entry
-	if !p.HasLeadership || c.state.Queued(p.TopicPartition.Topic) {
-		if meta = c.state.MetadataEntry(p); meta == nil {
-			c.batch.Metadata(c.state.BrokerIDs())
-			return
-		}
-	}
-	c.batch.Metadata(c.state.BrokerIDs(), meta)
-}
-
-// tellMetadata adds partitions to the UpdateMetadata of some brokers; none is
-// the broker list alone.
-func (c *Controller) tellMetadata(to []kafka.BrokerID, ps []*statemachine.Partition) {
-	entries := make([]*control.PartitionState, 0, len(ps))
-	for _, p := range ps {
-		if e := c.state.MetadataEntry(p); e != nil {
-			entries = append(entries, e)
-		}
-	}
-	c.batch.Metadata(to, entries...)
-}
-
-// together lets several steps fill one batch, so that a broker gets one
-// request of a kind for all of them: of a partition the last entry counts, as
-// it would if they came one after the other.
-func (c *Controller) together(steps func() error) error {
-	if c.opts.KafkaOrder {
-		return steps()
-	}
-	c.held++
-	err := steps()
-	c.held--
-	if err != nil {
-		return err
-	}
-	c.send()
-	return nil
-}
-
-// send hands the batch to the channels.
-func (c *Controller) send() {
-	if c.held > 0 || c.batch.Empty() {
-		return
-	}
-	for _, a := range c.batch.Flush(control.Sender{ID: c.opts.ID, Epoch: c.state.Epoch, Self: c.opts.Self,
-		Brokers: c.state.Brokers(), Listener: c.opts.ControlListener}) {
-		c.rec.request(a)
-		c.open.sent(a, c.state.DeletionStarted)
-		c.ch.Send(a.To, a.Request)
-	}
 }
 
 // uncleanConfigs reads the configuration of topics whose election depends on
@@ -314,7 +243,7 @@ func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica
 	case statemachine.ReplicaDeletionStarted:
 		for _, r := range legal {
 			c.setReplica(r, to)
-			c.batch.Stop(r.Broker, c.state.StopEntry(r.Partition, true))
+			c.outbox.Stop(r.Broker, c.state.StopEntry(r.Partition, true))
 		}
 	case statemachine.NonExistentReplica:
 		for _, r := range legal {
@@ -329,7 +258,7 @@ func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica
 	if err != nil {
 		return fmt.Errorf("move of %d replicas to %s: %w", len(legal), to, err)
 	}
-	c.send()
+	c.outbox.FlushUnlessHeld()
 	return nil
 }
 
@@ -380,12 +309,12 @@ func (c *Controller) replicasOnline(rs []statemachine.Replica) {
 func (c *Controller) replicasOffline(ctx context.Context, rs []statemachine.Replica) error {
 	var with []statemachine.Replica
 	for _, r := range rs {
-		c.batch.Stop(r.Broker, c.state.StopEntry(r.Partition, false))
+		c.outbox.Stop(r.Broker, c.state.StopEntry(r.Partition, false))
 		if r.NeedsLeadership() {
 			with = append(with, r)
 			continue
 		}
-		c.batch.Metadata(c.state.BrokerIDs()) // without leadership only the broker list has news
+		c.outbox.Metadata(c.state.BrokerIDs()) // without leadership only the broker list has news
 		c.setReplica(r, statemachine.OfflineReplica)
 	}
 	zk, err := c.readStates(ctx, partitionsOf(with), false)

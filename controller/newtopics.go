@@ -111,7 +111,7 @@ func (c *Controller) writeDrafts(ctx context.Context, drafts []draft, rows []eve
 			group = c.withoutFailed(group, failed, out, rows)
 		}
 	}
-	c.send()
+	c.outbox.FlushUnlessHeld()
 	c.armLater(created)
 	return created, nil
 }
@@ -217,7 +217,6 @@ const armDelay = 100 * time.Millisecond
 // topicWatches are those that wait.
 type topicWatches struct {
 	unarmed []string
-	waiting bool      // the timer is set
 	list    bool      // the listing of /brokers/topics waits, too
 	listed  time.Time // when it was last listed
 	known   int       // topics in memory at the last listing or count
@@ -235,20 +234,15 @@ func (c *Controller) armLater(created []plannedTopic) {
 	for _, p := range created {
 		c.watches.unarmed = append(c.watches.unarmed, p.name)
 	}
-	c.setArmTimer()
-}
-
-func (c *Controller) setArmTimer() {
-	if !c.watches.waiting && (len(c.watches.unarmed) > 0 || c.watches.list) {
-		c.watches.waiting = true
-		c.timers.After(armDelay, armTopics{})
+	if len(c.watches.unarmed) > 0 || c.watches.list {
+		c.schedule(armDelay, armTopics{})
 	}
 }
 
 // onArmTopics reads the topics created since the last time, with watches, and
 // takes up what somebody changed in them meanwhile.
-func (c *Controller) onArmTopics(ctx context.Context, _ armTopics) error {
-	c.watches.waiting = false
+func (c *Controller) onArmTopics(ctx context.Context, e armTopics) error {
+	c.scheduled.cancel(e)
 	names := slices.DeleteFunc(c.watches.unarmed, func(name string) bool { return c.state.Topic(name) == nil })
 	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, names, zkpaths.TopicPath, true))
 	if err != nil {
@@ -278,7 +272,7 @@ func (c *Controller) onArmTopics(ctx context.Context, _ armTopics) error {
 func (c *Controller) onTopicChange(ctx context.Context, _ events.TopicChange) error {
 	if !c.opts.KafkaOrder && len(c.watches.unarmed) > 0 && c.opts.Now().Sub(c.watches.listed) < armDelay {
 		c.watches.list = true
-		c.setArmTimer()
+		c.schedule(armDelay, armTopics{})
 		return nil
 	}
 	return c.listUnlessBurst(ctx)

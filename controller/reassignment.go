@@ -518,7 +518,7 @@ func (c *Controller) storeMoves(ctx context.Context, moves []move, write func(mo
 
 // removeReplicas stops and deletes replicas without waiting for the answers.
 func (c *Controller) removeReplicas(ctx context.Context, rs []statemachine.Replica) error {
-	return c.together(func() error {
+	return c.outbox.Hold(func() error {
 		for _, to := range []statemachine.ReplicaState{statemachine.OfflineReplica, statemachine.ReplicaDeletionStarted,
 			statemachine.ReplicaDeletionSuccessful, statemachine.NonExistentReplica} {
 			if err := c.moveReplicas(ctx, rs, to); err != nil {
@@ -557,7 +557,7 @@ func (c *Controller) beginMoves(ctx context.Context, ps []*statemachine.Partitio
 	if len(ps) == 0 {
 		return nil
 	}
-	return c.together(func() error {
+	return c.outbox.Hold(func() error {
 		bumped, err := c.bumpEpochs(ctx, ps) // A1
 		if err != nil {
 			return err
@@ -647,7 +647,7 @@ func (c *Controller) switchToTargets(ctx context.Context, ps []*statemachine.Par
 		added = append(added, replicas(p, p.Assignment.Adding)...)
 		removed = append(removed, replicas(p, p.Assignment.Removing)...)
 	}
-	err := c.together(func() error {
+	err := c.outbox.Hold(func() error {
 		if err := c.moveReplicas(ctx, added, statemachine.OnlineReplica); err != nil { // B1
 			return err
 		}
@@ -657,7 +657,7 @@ func (c *Controller) switchToTargets(ctx context.Context, ps []*statemachine.Par
 		return err
 	}
 	removed = slices.DeleteFunc(removed, func(r statemachine.Replica) bool { return r.Assignment.Reassigning() })
-	return c.together(func() error {
+	return c.outbox.Hold(func() error {
 		c.tellMetadata(c.state.BrokerIDs(), ps) // B8
 		return c.removeReplicas(ctx, removed)   // B4, B5
 	})

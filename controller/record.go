@@ -2,7 +2,6 @@ package controller
 
 import (
 	"encoding/json"
-	"math"
 	"slices"
 	"time"
 
@@ -98,8 +97,6 @@ type recorder struct {
 	now   Record
 	limit int
 }
-
-func newRecorder(c *Controller) *recorder { return &recorder{c: c, limit: math.MaxInt} }
 
 // SetRecorder makes every event's Record go to sink, which must not block; nil
 // switches records off. Call it before events are processed.

@@ -70,7 +70,7 @@ func (c *Controller) emptyBroker(ctx context.Context, id kafka.BrokerID) error {
 			followed = append(followed, statemachine.Replica{Partition: p, Broker: id})
 		}
 	})
-	return c.together(func() error {
+	return c.outbox.Hold(func() error {
 		if _, err := c.movePartitions(ctx, led, statemachine.OnlinePartition, statemachine.ControlledShutdownElection); err != nil {
 			return err
 		}
@@ -172,7 +172,7 @@ func (c *Controller) alterPartitionsTogether(ctx context.Context, reqs []events.
 	if err := c.completeMoves(ctx, written); err != nil {
 		return err
 	}
-	c.send() // if no completed move has taken the metadata along
+	c.outbox.FlushUnlessHeld() // if no completed move has taken the metadata along
 	return nil
 }
 
@@ -311,7 +311,7 @@ func (c *Controller) isrsChanged(ctx context.Context, tps []kafka.TopicPartition
 	if err := c.completeMoves(ctx, ps); err != nil {
 		return err
 	}
-	c.send()
+	c.outbox.FlushUnlessHeld()
 	return nil
 }
 

@@ -27,7 +27,7 @@ func (c *Controller) listUnlessBurst(ctx context.Context) error {
 		}
 		if n.Code == zkpaths.OK && int(n.Stat.NumChildren) == known+w.unknown {
 			w.known, w.list = known, true
-			c.setArmTimer()
+			c.schedule(armDelay, armTopics{})
 			return nil
 		}
 	}

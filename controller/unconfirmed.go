@@ -30,7 +30,10 @@ type unconfirmed struct {
 	deletes map[kafka.TopicPartition]map[kafka.BrokerID]int // StopReplica requests that delete and are on their way
 	ends    map[kafka.TopicPartition]ending                 // written when deletes has no more of the partition
 	topics  map[string]farewell
-	timer   bool // a confirmTimeout will come
+}
+
+func newUnconfirmed() unconfirmed {
+	return unconfirmed{map[kafka.TopicPartition]map[kafka.BrokerID]int{}, map[kafka.TopicPartition]ending{}, map[string]farewell{}}
 }
 
 // ending is the end of a move, put off.
@@ -62,9 +65,6 @@ func (u *unconfirmed) sent(a control.Addressed, deleting func(string) bool) {
 	for _, s := range r.Partitions {
 		if !s.Delete || deleting(s.Topic) {
 			continue
-		}
-		if u.deletes == nil {
-			u.deletes = map[kafka.TopicPartition]map[kafka.BrokerID]int{}
 		}
 		if u.deletes[s.TopicPartition] == nil {
 			u.deletes[s.TopicPartition] = map[kafka.BrokerID]int{}
@@ -120,29 +120,26 @@ func (u *unconfirmed) forgetTopic(name string) {
 // removed are confirmed to be deleted. target nil means that only the topic
 // znode is out of date.
 func (c *Controller) endMove(tp kafka.TopicPartition, target []kafka.BrokerID) {
-	if len(c.open.deletes[tp]) == 0 {
+	if len(c.unconfirmed.deletes[tp]) == 0 {
 		c.dirty.add(tp, target)
 		return
 	}
-	if c.open.ends == nil {
-		c.open.ends = map[kafka.TopicPartition]ending{}
-	}
-	c.open.ends[tp] = ending{target, c.patience()}
+	c.unconfirmed.ends[tp] = ending{target, c.patience()}
 }
 
 // keepEnd makes a later move of a partition outlive the end of an earlier one,
 // which would take the new entry out of the admin znode.
 func (c *Controller) keepEnd(tp kafka.TopicPartition) {
-	if e, ok := c.open.ends[tp]; ok {
+	if e, ok := c.unconfirmed.ends[tp]; ok {
 		e.target = nil
-		c.open.ends[tp] = e
+		c.unconfirmed.ends[tp] = e
 	}
 }
 
 // endPutOff tells whether an entry of the admin znode is carried out, up to
 // the writes that end it.
 func (c *Controller) endPutOff(e zkpaths.Reassignment) bool {
-	return slices.Equal(c.open.ends[e.Partition].target, e.Replicas) ||
+	return slices.Equal(c.unconfirmed.ends[e.Partition].target, e.Replicas) ||
 		slices.ContainsFunc(c.dirty.done, func(d zkpaths.Reassignment) bool {
 			return d.Partition == e.Partition && slices.Equal(d.Replicas, e.Replicas)
 		})
@@ -159,26 +156,16 @@ func (c *Controller) sayFarewell(ps []*statemachine.Partition) {
 		if until.IsZero() {
 			until = c.patience()
 		}
-		if f, ok := c.open.topics[name]; ok && f.until.Equal(until) {
+		if f, ok := c.unconfirmed.topics[name]; ok && f.until.Equal(until) {
 			continue
 		}
-		if c.open.topics == nil {
-			c.open.topics = map[string]farewell{}
-		}
-		f := farewell{brokers: map[kafka.BrokerID]bool{}, until: until}
-		for _, id := range brokers {
-			f.brokers[id] = true
-		}
-		c.open.topics[name] = f
+		c.unconfirmed.topics[name] = farewell{brokers: setOf(brokers), until: until}
 	}
 }
 
 // patience gives the time until which something is waited for.
 func (c *Controller) patience() time.Time {
-	if !c.open.timer {
-		c.open.timer = true
-		c.timers.After(confirmPatience, confirmTimeout{})
-	}
+	c.schedule(confirmPatience, confirmTimeout{})
 	return c.opts.Now().Add(confirmPatience)
 }
 
@@ -186,7 +173,7 @@ func (c *Controller) patience() time.Time {
 // whatever it says: like the original we do not follow up failures.
 func (c *Controller) confirmDeletes(e events.StopReplicaResponse) {
 	for _, s := range e.Request.Partitions {
-		if brokers := c.open.deletes[s.TopicPartition]; s.Delete && brokers[e.Broker] > 0 {
+		if brokers := c.unconfirmed.deletes[s.TopicPartition]; s.Delete && brokers[e.Broker] > 0 {
 			if brokers[e.Broker]--; brokers[e.Broker] == 0 {
 				c.confirmed(s.TopicPartition, e.Broker)
 			}
@@ -196,13 +183,13 @@ func (c *Controller) confirmDeletes(e events.StopReplicaResponse) {
 
 // confirmed: a broker has nothing more to delete of a partition.
 func (c *Controller) confirmed(tp kafka.TopicPartition, id kafka.BrokerID) {
-	delete(c.open.deletes[tp], id)
-	if len(c.open.deletes[tp]) > 0 {
+	delete(c.unconfirmed.deletes[tp], id)
+	if len(c.unconfirmed.deletes[tp]) > 0 {
 		return
 	}
-	delete(c.open.deletes, tp)
-	if e, ok := c.open.ends[tp]; ok {
-		delete(c.open.ends, tp)
+	delete(c.unconfirmed.deletes, tp)
+	if e, ok := c.unconfirmed.ends[tp]; ok {
+		delete(c.unconfirmed.ends, tp)
 		c.dirty.add(tp, e.target)
 	}
 }
@@ -210,7 +197,7 @@ func (c *Controller) confirmed(tp kafka.TopicPartition, id kafka.BrokerID) {
 // confirmFarewells takes note of the answer to an UpdateMetadata that told the
 // end of topics; it reports whether some topic is now told to all.
 func (c *Controller) confirmFarewells(e events.UpdateMetadataResponse) (all bool) {
-	if e.Request == nil || len(c.open.topics) == 0 {
+	if e.Request == nil || len(c.unconfirmed.topics) == 0 {
 		return false
 	}
 	last := ""
@@ -225,7 +212,7 @@ func (c *Controller) confirmFarewells(e events.UpdateMetadataResponse) (all bool
 
 // bidden: a broker knows that a topic is gone, or is gone itself.
 func (c *Controller) bidden(topic string, id kafka.BrokerID) (all bool) {
-	f, ok := c.open.topics[topic]
+	f, ok := c.unconfirmed.topics[topic]
 	if !ok || !f.brokers[id] {
 		return false
 	}
@@ -233,19 +220,19 @@ func (c *Controller) bidden(topic string, id kafka.BrokerID) (all bool) {
 	if len(f.brokers) > 0 {
 		return false
 	}
-	delete(c.open.topics, topic)
+	delete(c.unconfirmed.topics, topic)
 	return true
 }
 
 // brokersUnheard: brokers that are no longer registered confirm nothing.
 func (c *Controller) brokersUnheard(ids []kafka.BrokerID) (all bool) {
 	for _, id := range ids {
-		for tp, brokers := range c.open.deletes {
+		for tp, brokers := range c.unconfirmed.deletes {
 			if brokers[id] > 0 {
 				c.confirmed(tp, id)
 			}
 		}
-		for topic := range c.open.topics {
+		for topic := range c.unconfirmed.topics {
 			all = c.bidden(topic, id) || all
 		}
 	}
@@ -253,28 +240,28 @@ func (c *Controller) brokersUnheard(ids []kafka.BrokerID) (all bool) {
 }
 
 // onConfirmTimeout goes on without the brokers that do not answer.
-func (c *Controller) onConfirmTimeout(ctx context.Context, _ confirmTimeout) error {
-	c.open.timer = false
+func (c *Controller) onConfirmTimeout(ctx context.Context, e confirmTimeout) error {
+	c.scheduled.cancel(e)
 	now, more, all := c.opts.Now(), false, false
-	for _, tp := range slices.SortedFunc(maps.Keys(c.open.ends), kafka.TopicPartition.Compare) {
-		if c.open.ends[tp].until.After(now) {
+	for _, tp := range slices.SortedFunc(maps.Keys(c.unconfirmed.ends), kafka.TopicPartition.Compare) {
+		if c.unconfirmed.ends[tp].until.After(now) {
 			more = true
 			continue
 		}
-		ids := slices.Sorted(maps.Keys(c.open.deletes[tp]))
+		ids := slices.Sorted(maps.Keys(c.unconfirmed.deletes[tp]))
 		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithField("brokers", ids), logrus.WarnLevel, "brokers have not confirmed that they deleted replicas that left; the move ends without them")
 		for _, id := range ids {
 			c.confirmed(tp, id)
 		}
 	}
-	for _, topic := range slices.Sorted(maps.Keys(c.open.topics)) {
-		f := c.open.topics[topic]
+	for _, topic := range slices.Sorted(maps.Keys(c.unconfirmed.topics)) {
+		f := c.unconfirmed.topics[topic]
 		if f.until.After(now) {
 			more = true
 			continue
 		}
 		c.repeats.Log(c.log.WithField("topic", topic).WithField("brokers", slices.Sorted(maps.Keys(f.brokers))), logrus.WarnLevel, "brokers have not confirmed that the topic is gone; it is deleted without them")
-		delete(c.open.topics, topic)
+		delete(c.unconfirmed.topics, topic)
 		all = true
 	}
 	if more {

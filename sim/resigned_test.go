@@ -14,17 +14,17 @@ import (
 // stands by, and why. Every other field, a future one too, has to be reset.
 var outlivesTerm = map[string]string{
 	"opts": "given", "store": "given", "ch": "given", "timers": "given", "queue": "given", "log": "given",
-	"rec":             "the history of the process",
-	"stats":           "the counters of the process",
-	"clusterID":       "never changes",
-	"lastEpoch":       "replaces a lost /controller_epoch",
-	"known":           "who holds the role",
-	"stopTimer":       "the next candidacy",
-	"office.claim":    "recognises /controller when it is handed back",
-	"office.notUntil": "the pause between candidacies",
-	"office.given":    "the pause between candidacies",
-	"office.why":      "keeps the log from repeating itself",
-	"office.holder":   "keeps the log from repeating itself",
+	"rec":                "the history of the process",
+	"stats":              "the counters of the process",
+	"clusterID":          "never changes",
+	"lastEpoch":          "replaces a lost /controller_epoch",
+	"known":              "who holds the role",
+	"term.stopTimer":     "the next candidacy",
+	"candidacy.claim":    "recognises /controller when it is handed back",
+	"candidacy.notUntil": "the pause between candidacies",
+	"candidacy.giveUps":  "the pause between candidacies",
+	"candidacy.why":      "keeps the log from repeating itself",
+	"candidacy.holder":   "keeps the log from repeating itself",
 }
 
 // leftovers compares each controller that is not in charge with a new one, field by field.

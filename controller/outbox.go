@@ -1,0 +1,88 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+// outbox collects control requests. Each step of a handler adds its requests and calls FlushUnlessHeld. They
+// are sent at once or, within Hold, when the outermost Hold returns. No request waits beyond its event.
+type outbox struct {
+	control.Batch
+	send      func(*control.Batch)
+	holds     int  // depth of nested Hold calls
+	neverHold bool // Options.KafkaOrder
+}
+
+// Hold runs steps and merges their requests, so that a broker receives one of each kind, with the last entry for
+// each partition (adr/0009). If steps fails, HandleTogether sends or drops the requests, depending on the error.
+func (o *outbox) Hold(steps func() error) error {
+	if o.neverHold {
+		return steps()
+	}
+	o.holds++
+	err := steps()
+	o.holds--
+	if err == nil {
+		o.FlushUnlessHeld()
+	}
+	return err
+}
+
+func (o *outbox) FlushUnlessHeld() {
+	if o.holds == 0 && !o.Empty() {
+		o.send(&o.Batch)
+	}
+}
+
+func (c *Controller) sendBatch(b *control.Batch) {
+	for _, a := range b.Flush(control.Sender{ID: c.opts.ID, Epoch: c.state.Epoch, Self: c.opts.Self,
+		Brokers: c.state.Brokers(), Listener: c.opts.ControlListener}) {
+		c.rec.request(a)
+		c.unconfirmed.sent(a, c.state.DeletionStarted)
+		c.ch.Send(a.To, a.Request)
+	}
+}
+
+// announce fills the batch with what committed changes mean to brokers.
+func (c *Controller) announce(done []statemachine.PartitionChange) {
+	for _, ch := range done {
+		if ch.Leadership != nil {
+			c.tellLeadership(ch.Partition, *ch.Leadership, ch.Recipients, ch.IsNew)
+		}
+	}
+}
+
+// tellLeadership adds a LeaderAndIsr for some brokers; that always brings an
+// UpdateMetadata for all (spec/controller.md §6.2).
+func (c *Controller) tellLeadership(p *statemachine.Partition, l kafka.Leadership, to []kafka.BrokerID, isNew bool) {
+	entry := c.state.LeaderAndISREntry(p, l, isNew)
+	if c.state.DeletionStarted(p.TopicPartition.Topic) {
+		// A broker would create the replica again, and nobody would delete it a second time.
+		to = kafka.Without(to, slices.Concat(p.ReplicasIn(statemachine.ReplicaDeletionStarted), p.ReplicasIn(statemachine.ReplicaDeletionSuccessful)))
+	}
+	c.outbox.LeaderAndISR(to, entry)
+	meta := entry
+	if !p.HasLeadership || c.state.Queued(p.TopicPartition.Topic) {
+		if meta = c.state.MetadataEntry(p); meta == nil {
+			c.outbox.Metadata(c.state.BrokerIDs())
+			return
+		}
+	}
+	c.outbox.Metadata(c.state.BrokerIDs(), meta)
+}
+
+// tellMetadata adds partitions to the UpdateMetadata of some brokers; none is
+// the broker list alone.
+func (c *Controller) tellMetadata(to []kafka.BrokerID, ps []*statemachine.Partition) {
+	entries := make([]*control.PartitionState, 0, len(ps))
+	for _, p := range ps {
+		if e := c.state.MetadataEntry(p); e != nil {
+			entries = append(entries, e)
+		}
+	}
+	c.outbox.Metadata(to, entries...)
+}

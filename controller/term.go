@@ -1,0 +1,84 @@
+package controller
+
+import (
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+// term holds everything that is discarded when the controller resigns. A standby already has the empty term
+// that it fills once it is elected.
+type term struct {
+	state       *statemachine.Context
+	active      bool // elected
+	ready       bool // failover has finished
+	features    finalized
+	configs     configWatch
+	watches     topicWatches
+	dirty       dirtyTopics
+	unconfirmed unconfirmed
+	removed     map[string]removedTopic
+	undeletable map[string]bool        // topics whose replicas are deleted, but whose znodes could not be
+	damage      map[string]string      // reported problems by path, so that each is logged once (adr/0003)
+	damaged     []kafka.TopicPartition // unreadable states that are not watched yet
+	failures    map[string]string      // the last error logged, by event name
+
+	scheduled timerSet // see schedule
+	retries   timerSet // see retryLater
+	stopTimer func()   // see scheduleElection
+}
+
+func newTerm(state *statemachine.Context) term {
+	return term{
+		state: state, dirty: dirtyTopics{topics: map[string]bool{}}, unconfirmed: newUnconfirmed(),
+		removed: map[string]removedTopic{}, undeletable: map[string]bool{},
+		damage: map[string]string{}, failures: map[string]string{},
+		scheduled: timerSet{}, retries: timerSet{}, stopTimer: func() {},
+	}
+}
+
+// endTerm stops the term's timers, drops its unsent requests and replaces it with an empty one.
+func (c *Controller) endTerm() {
+	for _, set := range []timerSet{c.scheduled, c.retries} {
+		for ev := range set {
+			set.cancel(ev)
+		}
+	}
+	c.stopTimer()
+	c.outbox.Clear()
+	c.state.Reset() // callers of State keep the pointer
+	c.term = newTerm(c.state)
+}
+
+// timerSet holds the stop function of at most one timer per event.
+type timerSet map[events.Event]func()
+
+func (s timerSet) cancel(ev events.Event) {
+	if stop, ok := s[ev]; ok {
+		stop()
+		delete(s, ev)
+	}
+}
+
+// schedule queues ev after d. Further calls do nothing until its handler has called c.scheduled.cancel.
+func (c *Controller) schedule(d time.Duration, ev events.Event) {
+	if c.scheduled[ev] == nil {
+		c.scheduled[ev] = c.timers.After(d, ev)
+	}
+}
+
+const retryDelay = time.Second
+
+// retryLater queues ev again after retryDelay, replacing an earlier retry.
+func (c *Controller) retryLater(ev events.Retryable) {
+	c.retries.cancel(ev)
+	c.retries[ev] = c.timers.After(retryDelay, ev)
+}
+
+// scheduleElection replaces the timer for the next Reelect (on standby) or AutoPreferredElection (while active).
+func (c *Controller) scheduleElection(d time.Duration, ev events.Event) {
+	c.stopTimer()
+	c.stopTimer = c.timers.After(d, ev)
+}
