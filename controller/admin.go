@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/decide"
 	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/internal/topicplan"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
@@ -212,7 +213,7 @@ func (c *Controller) planPartitions(planner *topicplan.Planner, t *statemachine.
 	case t == nil:
 		return nil, refusal.New(kafka.UnknownTopicOrPartition, "The topic '%s' does not exist.", req.Topic)
 	case t.Damaged:
-		return nil, errDamaged
+		return nil, decide.ErrTopicUnreadable
 	}
 	var existing []zkpaths.PartitionAssignment
 	for _, p := range t.Partitions() {

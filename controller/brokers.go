@@ -7,38 +7,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
-
-// brokerDiff is what a listing of brokers says against the memory.
-type brokerDiff struct{ added, bounced, dead []kafka.Broker }
-
-func (c *Controller) diffBrokers(listed []kafka.Broker, unreadable map[kafka.BrokerID]int64) brokerDiff {
-	var d brokerDiff
-	seen := map[kafka.BrokerID]bool{}
-	for _, b := range listed {
-		seen[b.ID] = true
-		known, ok := c.state.Broker(b.ID)
-		switch {
-		case !ok:
-			d.added = append(d.added, b)
-		case b.Epoch > known.Epoch:
-			d.bounced = append(d.bounced, b)
-		}
-	}
-	for _, b := range c.state.Brokers() {
-		// A known registration that only became unreadable is the same broker still.
-		if czxid, ok := unreadable[b.ID]; ok && czxid <= b.Epoch {
-			continue
-		}
-		if !seen[b.ID] {
-			d.dead = append(d.dead, b)
-		}
-	}
-	return d
-}
 
 // onBrokerChange looks which brokers came, returned and went (spec/controller.md §7.3).
 func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) error {
@@ -46,43 +19,43 @@ func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) 
 	if err != nil {
 		return err
 	}
-	d := c.diffBrokers(listed, unreadable)
-	if len(d.added)+len(d.bounced)+len(d.dead) == 0 {
+	added, bounced, dead := decide.DiffBrokers(c.state, listed, unreadable)
+	if len(added)+len(bounced)+len(dead) == 0 {
 		return nil
 	}
-	c.log.WithField("new", brokerIDs(d.added)).WithField("bounced", brokerIDs(d.bounced)).WithField("dead", brokerIDs(d.dead)).
+	c.log.WithField("new", brokerIDs(added)).WithField("bounced", brokerIDs(bounced)).WithField("dead", brokerIDs(dead)).
 		WithField("live", brokerIDs(listed)).Info("brokers changed")
-	for _, b := range d.added {
+	for _, b := range added {
 		c.ch.Add(b)
 	}
-	for _, b := range d.bounced {
+	for _, b := range bounced {
 		c.ch.Remove(b.ID)
 		c.ch.Add(b)
 	}
-	for _, b := range d.dead {
+	for _, b := range dead {
 		c.ch.Remove(b.ID)
 	}
-	if len(d.added) > 0 {
-		c.addBrokers(d.added)
-		if err := c.brokersStarted(ctx, brokerIDs(d.added)); err != nil {
+	if len(added) > 0 {
+		c.addBrokers(added)
+		if err := c.brokersStarted(ctx, brokerIDs(added)); err != nil {
 			return err
 		}
 	}
-	if len(d.bounced) > 0 {
-		c.removeBrokers(d.bounced)
-		if err := c.brokersFailed(ctx, brokerIDs(d.bounced)); err != nil {
+	if len(bounced) > 0 {
+		c.removeBrokers(bounced)
+		if err := c.brokersFailed(ctx, brokerIDs(bounced)); err != nil {
 			return err
 		}
-		c.addBrokers(d.bounced)
-		if err := c.brokersStarted(ctx, brokerIDs(d.bounced)); err != nil {
+		c.addBrokers(bounced)
+		if err := c.brokersStarted(ctx, brokerIDs(bounced)); err != nil {
 			return err
 		}
 	}
-	if len(d.dead) == 0 {
+	if len(dead) == 0 {
 		return nil
 	}
-	c.removeBrokers(d.dead)
-	return c.brokersFailed(ctx, brokerIDs(d.dead))
+	c.removeBrokers(dead)
+	return c.brokersFailed(ctx, brokerIDs(dead))
 }
 
 func (c *Controller) addBrokers(bs []kafka.Broker) {

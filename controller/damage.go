@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/decide"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -193,7 +194,7 @@ func (c *Controller) stepStored(ctx context.Context, ps []*statemachine.Partitio
 		if !p.Assignment.Reassigning() || c.state.Queued(p.TopicPartition.Topic) {
 			continue
 		}
-		if unresumable(p) != "" {
+		if decide.WhyNotResumable(p) != "" {
 			c.setAside(p)
 			continue
 		}

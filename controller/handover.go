@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -14,12 +15,12 @@ import (
 // those may lead, or be the last in sync. It decides by the state znodes, since
 // leaders announce their ISR changes seconds later. It returns the moves that may
 // go on, and puts the refusals of the others into bad.
-func (c *Controller) handOver(ctx context.Context, moves []move, bad map[kafka.TopicPartition]error) ([]move, error) {
+func (c *Controller) handOver(ctx context.Context, moves []decide.Move, bad map[kafka.TopicPartition]error) ([]decide.Move, error) {
 	var ps []*statemachine.Partition
 	kept := map[*statemachine.Partition][]kafka.BrokerID{}
 	for _, m := range moves {
-		if len(kafka.Without(m.Assignment.Replicas, m.want.Replicas)) > 0 {
-			ps, kept[m.Partition] = append(ps, m.Partition), m.want.Replicas
+		if len(kafka.Without(m.Assignment.Replicas, m.Want.Replicas)) > 0 {
+			ps, kept[m.Partition] = append(ps, m.Partition), m.Want.Replicas
 		}
 	}
 	for round := 0; len(ps) > 0 && round < maxRetries; round++ {
@@ -45,16 +46,16 @@ func (c *Controller) handOver(ctx context.Context, moves []move, bad map[kafka.T
 	for _, p := range ps {
 		bad[p.TopicPartition] = errOutwritten
 	}
-	return slices.DeleteFunc(slices.Clone(moves), func(m move) bool { return bad[m.TopicPartition] != nil }), nil
+	return slices.DeleteFunc(slices.Clone(moves), func(m decide.Move) bool { return bad[m.TopicPartition] != nil }), nil
 }
 
 // dropStaleMembers takes brokers out of ISRs that they are in without a replica, before
 // a move to them is stored. From then on a new controller would take them for caught up.
 // Moves for which that fails are put into bad.
-func (c *Controller) dropStaleMembers(ctx context.Context, moves []move, bad map[kafka.TopicPartition]error) error {
+func (c *Controller) dropStaleMembers(ctx context.Context, moves []decide.Move, bad map[kafka.TopicPartition]error) error {
 	var ps []*statemachine.Partition
 	for _, m := range moves {
-		if slices.ContainsFunc(m.want.Adding, func(id kafka.BrokerID) bool { return slices.Contains(m.ISR, id) && m.Stale(id) }) {
+		if slices.ContainsFunc(m.Want.Adding, func(id kafka.BrokerID) bool { return slices.Contains(m.ISR, id) && m.Stale(id) }) {
 			ps = append(ps, m.Partition)
 			bad[m.TopicPartition] = errStaleMember
 		}

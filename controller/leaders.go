@@ -9,6 +9,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -80,7 +81,7 @@ func (c *Controller) electLeaders(ctx context.Context, tps []kafka.TopicPartitio
 	for i, tp := range tps {
 		out[i].Partition = tp
 		p := c.state.Partition(tp)
-		code, message := c.electionRefused(p, tp, s)
+		code, message := decide.CheckElection(c.state, p, tp, s)
 		if code != kafka.NoError {
 			out[i].RowError = events.RowError{Error: code, Message: message}
 			continue
@@ -103,40 +104,13 @@ func (c *Controller) electLeaders(ctx context.Context, tps []kafka.TopicPartitio
 	for _, f := range res.failures {
 		code := kafka.UnknownServerError
 		if errors.Is(f.Err, statemachine.ErrStateChange) {
-			code = unavailable(s)
+			code = decide.NoLeaderCode(s)
 		}
 		for _, i := range index[f.Partition] {
 			out[i].RowError = events.RowError{Error: code, Message: f.Err.Error()}
 		}
 	}
 	return out
-}
-
-func unavailable(s statemachine.Strategy) kafka.ErrorCode {
-	if s == statemachine.PreferredElection {
-		return kafka.PreferredLeaderNotAvailable
-	}
-	return kafka.EligibleLeadersNotAvailable
-}
-
-// electionRefused tells why no election of p is to be tried, or NoError.
-func (c *Controller) electionRefused(p *statemachine.Partition, tp kafka.TopicPartition, s statemachine.Strategy) (kafka.ErrorCode, string) {
-	switch {
-	case p == nil:
-		return kafka.UnknownTopicOrPartition, "The partition does not exist."
-	case c.state.Queued(tp.Topic):
-		return kafka.InvalidTopicException, "the topic is being deleted"
-	case !p.HasLeadership:
-		return unavailable(s), "the partition has no readable state: it never had a leader, or its state znode must be repaired"
-	}
-	needed := !c.state.Live(p.Leader)
-	if s == statemachine.PreferredElection {
-		needed = len(p.Assignment.Replicas) > 0 && p.Leader != p.Assignment.Replicas[0]
-	}
-	if !needed {
-		return kafka.ElectionNotNeeded, "the leader is the right one already"
-	}
-	return kafka.NoError, ""
 }
 
 // onElectLeaders answers an ElectLeaders request.
@@ -169,42 +143,11 @@ func (c *Controller) onAutoPreferredElection(ctx context.Context, _ events.AutoP
 			}
 		}()
 	}
-	type group struct{ all, away []*statemachine.Partition }
-	groups := map[kafka.BrokerID]*group{}
-	var ids []kafka.BrokerID
-	c.state.EachPartition(func(p *statemachine.Partition) {
-		if len(p.Assignment.Replicas) == 0 || c.state.Queued(p.TopicPartition.Topic) {
-			return
-		}
-		preferred := p.Assignment.Replicas[0]
-		g := groups[preferred]
-		if g == nil {
-			g = &group{}
-			groups[preferred] = g
-			ids = append(ids, preferred)
-		}
-		g.all = append(g.all, p)
-		if p.HasLeadership && p.Leader != preferred {
-			g.away = append(g.away, p)
-		}
-	})
-	slices.Sort(ids)
-	for _, id := range ids {
-		g := groups[id]
-		if len(g.away)*100 <= c.opts.ImbalancePercent*len(g.all) { // strictly above
-			continue
-		}
-		electable := slices.DeleteFunc(slices.Clone(g.away), func(p *statemachine.Partition) bool {
-			_, ok := c.state.Elect(p, p.Leadership, statemachine.PreferredElection, false)
-			return !ok
-		})
-		if len(electable) == 0 {
-			continue
-		}
-		c.log.WithFields(logrus.Fields{"broker": id, "partitions": len(electable), "away": len(g.away), "preferred_for": len(g.all)}).
+	for _, b := range decide.Imbalances(c.state, c.opts.ImbalancePercent) {
+		c.log.WithFields(logrus.Fields{"broker": b.Broker, "partitions": len(b.Electable), "away": b.NotLed, "preferred_for": b.Preferred}).
 			Info("leadership is unbalanced; electing preferred leaders")
-		if _, err := c.movePartitions(ctx, electable, statemachine.OnlinePartition, statemachine.PreferredElection); err != nil {
-			return fmt.Errorf("balancing leaders of broker %d: %w", id, err)
+		if _, err := c.movePartitions(ctx, b.Electable, statemachine.OnlinePartition, statemachine.PreferredElection); err != nil {
+			return fmt.Errorf("balancing leaders of broker %d: %w", b.Broker, err)
 		}
 	}
 	return nil

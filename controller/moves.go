@@ -7,6 +7,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -230,33 +231,26 @@ func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica
 		rs = slices.Clone(rs)
 		slices.SortFunc(rs, compareReplicas)
 	}
-	legal, failures := statemachine.LegalReplicas(rs, to)
-	c.reportReplicas(to, nil, failures)
-	var err error
-	switch to {
-	case statemachine.NewReplica:
-		c.replicasNew(legal)
-	case statemachine.OnlineReplica:
-		c.replicasOnline(legal)
-	case statemachine.OfflineReplica:
-		err = c.replicasOffline(ctx, legal)
-	case statemachine.ReplicaDeletionStarted:
-		for _, r := range legal {
-			c.setReplica(r, to)
-			c.outbox.Stop(r.Broker, c.state.StopEntry(r.Partition, true))
-		}
-	case statemachine.NonExistentReplica:
-		for _, r := range legal {
-			c.rec.replica(r, to)
-			c.state.ForgetReplica(r)
-		}
-	default:
-		for _, r := range legal {
-			c.setReplica(r, to)
-		}
+	plan := decide.PlanReplicas(rs, to)
+	c.reportFailures(plan.Failures)
+	for _, r := range plan.Unassigned {
+		c.repeats.Log(c.log.WithFields(partitionFields(r.TopicPartition)).WithField("broker", r.Broker), logrus.ErrorLevel, "replica is not in the assignment; added in memory")
+		r.Assignment.Replicas = append(slices.Clone(r.Assignment.Replicas), r.Broker)
 	}
-	if err != nil {
-		return fmt.Errorf("move of %d replicas to %s: %w", len(legal), to, err)
+	for _, r := range plan.Done {
+		c.setReplica(r, to)
+	}
+	for _, r := range plan.Stop {
+		c.outbox.Stop(r.Broker, c.state.StopEntry(r.Partition, to == statemachine.ReplicaDeletionStarted))
+	}
+	for _, n := range plan.Notify {
+		c.tellLeadership(n.Partition, n.Leadership, n.Brokers, to == statemachine.NewReplica)
+	}
+	if plan.BrokerList {
+		c.outbox.Metadata(c.state.BrokerIDs())
+	}
+	if err := c.removeFromISRs(ctx, plan.LeaveISR); err != nil {
+		return fmt.Errorf("move of %d replicas to %s: %w", len(plan.Stop), to, err)
 	}
 	c.outbox.FlushUnlessHeld()
 	return nil
@@ -267,66 +261,23 @@ func compareReplicas(a, b statemachine.Replica) int { return a.Name().Compare(b.
 func (c *Controller) setReplica(r statemachine.Replica, to statemachine.ReplicaState) {
 	c.rec.replica(r, to)
 	r.SetReplica(r.Broker, to)
-}
-
-func (c *Controller) replicasNew(rs []statemachine.Replica) {
-	for _, r := range rs {
-		if r.HasLeadership && r.Leader == r.Broker {
-			c.reportReplicas(statemachine.NewReplica, nil, []statemachine.Failure{{Partition: r.TopicPartition, Broker: r.Broker,
-				From: r.Replica(r.Broker).String(), To: statemachine.NewReplica.String(), Err: fmt.Errorf("%w: it leads the partition already", statemachine.ErrStateChange)}})
-			continue
-		}
-		if r.HasLeadership {
-			c.tellLeadership(r.Partition, r.Leadership, []kafka.BrokerID{r.Broker}, true)
-		}
-		c.setReplica(r, statemachine.NewReplica)
+	if to == statemachine.NonExistentReplica {
+		c.state.ForgetReplica(r)
 	}
 }
 
-func (c *Controller) replicasOnline(rs []statemachine.Replica) {
-	for i := 0; i < len(rs); {
-		p := rs[i].Partition
-		var tell []kafka.BrokerID
-		for ; i < len(rs) && rs[i].Partition == p; i++ {
-			r := rs[i]
-			if r.Replica(r.Broker) != statemachine.NewReplica {
-				tell = append(tell, r.Broker)
-			} else if !slices.Contains(p.Assignment.Replicas, r.Broker) {
-				c.repeats.Log(c.log.WithFields(partitionFields(p.TopicPartition)).WithField("broker", r.Broker), logrus.ErrorLevel, "replica is not in the assignment; added in memory")
-				a := p.Assignment
-				a.Replicas = append(slices.Clone(a.Replicas), r.Broker)
-				p.Assignment = a
-			}
-			c.setReplica(r, statemachine.OnlineReplica)
-		}
-		if p.HasLeadership && len(tell) > 0 {
-			c.tellLeadership(p, p.Leadership, tell, false)
-		}
-	}
-}
-
-// replicasOffline stops replicas and takes them out of their ISRs.
-func (c *Controller) replicasOffline(ctx context.Context, rs []statemachine.Replica) error {
-	var with []statemachine.Replica
-	for _, r := range rs {
-		c.outbox.Stop(r.Broker, c.state.StopEntry(r.Partition, false))
-		if r.NeedsLeadership() {
-			with = append(with, r)
-			continue
-		}
-		c.outbox.Metadata(c.state.BrokerIDs()) // without leadership only the broker list has news
-		c.setReplica(r, statemachine.OfflineReplica)
-	}
-	zk, err := c.readStates(ctx, partitionsOf(with), false)
+// removeFromISRs stops replicas and takes them out of their ISRs.
+func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Replica) error {
+	zk, err := c.readStates(ctx, partitionsOf(rs), false)
 	if err != nil {
 		return err
 	}
-	for lost := 0; len(with) > 0; {
+	for lost := 0; len(rs) > 0; {
 		if lost == maxRetries {
-			c.replicasOutwritten(with)
+			c.replicasOutwritten(rs)
 			return nil
 		}
-		plan := c.state.PlanRemovals(with, zk)
+		plan := c.state.PlanRemovals(rs, zk)
 		out, err := c.write(ctx, plan.Writes)
 		if err != nil {
 			return err
@@ -355,7 +306,7 @@ func (c *Controller) replicasOffline(ctx context.Context, rs []statemachine.Repl
 		for _, r := range res.Next {
 			zk[r.Partition] = statemachine.ZKState{Leadership: r.Leadership} // what we have just written
 		}
-		with = append(res.Next, res.Retry...)
+		rs = append(res.Next, res.Retry...)
 	}
 	return nil
 }

@@ -10,26 +10,12 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
-
-// move is one partition and the assignment it is to have.
-type move struct {
-	*statemachine.Partition
-	want kafka.ReplicaAssignment
-}
-
-// currentMoves goes on with what is in memory.
-func currentMoves(ps []*statemachine.Partition) []move {
-	out := make([]move, len(ps))
-	for i, p := range ps {
-		out[i] = move{p, p.Assignment}
-	}
-	return out
-}
 
 // onZkPartitionReassignment reads /admin/reassign_partitions (spec/controller.md
 // §7.9, §7.10). Reading re-arms the watch, whether the node is there or not, so
@@ -77,9 +63,12 @@ func (c *Controller) startZnodeMoves(ctx context.Context) (map[kafka.TopicPartit
 
 // startEntries starts entries of the admin znode: started and drop tell what became of each.
 func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassignment, started, drop map[kafka.TopicPartition]bool) error {
-	var moves []move
+	var moves []decide.Move
 	for _, e := range entries {
-		m, refusal := c.znodeMove(e)
+		if reassign.CheckTarget(e.Replicas) == nil && c.endPutOff(e) {
+			continue // completed; the entry is removed with the last write of the topic znode
+		}
+		m, refusal := decide.ZnodeMove(c.state, c.policy, e)
 		switch {
 		case refusal != nil:
 			line := c.log.WithFields(partitionFields(e.Partition)).WithField("path", zkpaths.ReassignPartitions).WithField("error", refusal.Code.String()).
@@ -99,49 +88,6 @@ func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassig
 		drop[tp], started[tp] = true, false
 	}
 	return nil
-}
-
-// znodeMove checks one entry. No move and no refusal means: leave it alone.
-func (c *Controller) znodeMove(e zkpaths.Reassignment) (move, *reassign.Refusal) {
-	if r := reassign.CheckTarget(e.Replicas); r != nil {
-		return move{}, r
-	}
-	if c.endPutOff(e) {
-		return move{}, nil // carried out; the entry goes with the topic znode's last change
-	}
-	p, r := c.movable(e.Partition)
-	if r != nil {
-		return move{}, r
-	}
-	if c.policy == reassign.TwelveSteps {
-		if c.state.Moving(e.Partition) {
-			return move{}, nil // a running move is not replaced in the old flow
-		}
-		if slices.Equal(p.Assignment.Replicas, e.Replicas) && !p.Assignment.Reassigning() {
-			return move{}, &reassign.Refusal{Code: kafka.InvalidRequest, Reason: "the partition has exactly these replicas already"}
-		}
-	}
-	want := p.Assignment.ReassignTo(e.Replicas)
-	if r := reassign.CheckLeader(c.state, p, want); r != nil {
-		return move{}, r
-	}
-	return move{p, want}, nil
-}
-
-// movable gives a partition that may be moved now.
-func (c *Controller) movable(tp kafka.TopicPartition) (*statemachine.Partition, *reassign.Refusal) {
-	p := c.state.Partition(tp)
-	switch {
-	case c.state.Queued(tp.Topic):
-		return nil, &reassign.Refusal{Code: kafka.UnknownTopicOrPartition, Reason: "the topic is being deleted"}
-	case p == nil || len(p.Assignment.Replicas) == 0:
-		return nil, &reassign.Refusal{Code: kafka.UnknownTopicOrPartition, Reason: "there is no such partition"}
-	case p.Topic.Damaged:
-		return nil, &reassign.Refusal{Code: kafka.UnknownServerError, Reason: errDamaged.Error()}
-	case !p.HasLeadership:
-		return nil, &reassign.Refusal{Code: kafka.UnknownServerError, Reason: "the partition has no readable state, so it never had a leader or its state znode must be repaired first"}
-	}
-	return p, nil
 }
 
 // readReassignments reads the admin znode with a watch, and gives its version.
@@ -211,10 +157,10 @@ func (c *Controller) onAlterReassignments(ctx context.Context, e events.AlterRea
 		return nil
 	}
 	rows := make([]events.RowError, len(e.Partitions))
-	var moves []move
+	var moves []decide.Move
 	index := map[kafka.TopicPartition]int{}
 	for i, row := range e.Partitions {
-		m, refusal := c.requestedMove(row)
+		m, refusal := decide.RequestedMove(c.state, row)
 		if refusal != nil {
 			rows[i] = events.RowError{Error: refusal.Code, Message: refusal.Reason}
 			continue
@@ -247,39 +193,6 @@ func (c *Controller) onAlterReassignments(ctx context.Context, e events.AlterRea
 	}
 	e.Reply(kafka.NoError, rows)
 	return nil
-}
-
-// requestedMove checks one row, in the original's order: the list first, then
-// whether there is such a partition (spec/controller.md §7.9, C-090).
-func (c *Controller) requestedMove(row events.ReassignmentRow) (move, *reassign.Refusal) {
-	var current kafka.ReplicaAssignment
-	known := c.state.Partition(row.Partition)
-	if known != nil {
-		current = known.Assignment
-	}
-	if !row.Cancel {
-		if r := reassign.CheckTarget(row.Target); r != nil {
-			return move{}, r
-		}
-		if r := reassign.CheckLive(c.state, current, row.Target); r != nil {
-			return move{}, r
-		}
-	} else if !current.Reassigning() {
-		return move{}, &reassign.Refusal{Code: kafka.NoReassignmentInProgress, Reason: "no reassignment of this partition is in progress"}
-	}
-	p, r := c.movable(row.Partition)
-	if r != nil {
-		return move{}, r
-	}
-	target := row.Target
-	if row.Cancel {
-		target = current.Original()
-	}
-	want := current.ReassignTo(target)
-	if r := reassign.CheckLeader(c.state, p, want); r != nil {
-		return move{}, r
-	}
-	return move{p, want}, nil
 }
 
 // topLevel is the code of a request whose event failed.
@@ -319,7 +232,7 @@ func (c *Controller) resumeReassignments(ctx context.Context) error {
 	if err := c.without(events.ZkPartitionReassignment{}, err); err != nil {
 		return err
 	}
-	var rest []move
+	var rest []decide.Move
 	for _, tp := range c.state.MovingPartitions() {
 		p := c.state.Partition(tp)
 		if p == nil || started[tp] || !p.Assignment.Reassigning() {
@@ -328,11 +241,11 @@ func (c *Controller) resumeReassignments(ctx context.Context) error {
 		if c.state.Queued(tp.Topic) && !c.state.Ineligible(tp.Topic) {
 			continue // it does not hold the topic's deletion up
 		}
-		if unresumable(p) != "" {
+		if decide.WhyNotResumable(p) != "" {
 			c.setAside(p)
 			continue
 		}
-		rest = append(rest, move{p, c.goOn(p)})
+		rest = append(rest, decide.Move{Partition: p, Want: decide.Resume(c.state, p)})
 	}
 	for tp, why := range c.tryMoves(ctx, rest) {
 		if isFatal(why) {
@@ -345,23 +258,12 @@ func (c *Controller) resumeReassignments(ctx context.Context) error {
 
 // setAside leaves a partition as it is whose stored move cannot go on.
 func (c *Controller) setAside(p *statemachine.Partition) {
-	c.remark(zkpaths.TopicPath(p.TopicPartition.Topic), aboutMove(p), fmt.Sprintf("the move of partition %d stored here cannot go on: %s", p.Partition, unresumable(p)),
+	c.remark(zkpaths.TopicPath(p.TopicPartition.Topic), aboutMove(p), fmt.Sprintf("the move of partition %d stored here cannot go on: %s", p.Partition, decide.WhyNotResumable(p)),
 		"cancel it or set another target; the partition is left as it is")
 	c.state.SetMoving(p.TopicPartition, false)
 	if name := p.TopicPartition.Topic; c.state.Queued(name) && !deletion.Waits(c.state, name) {
 		c.state.ClearIneligible(name) // a move that never ends is nothing to wait for
 	}
-}
-
-// unresumable tells why a stored move must be set aside, or "".
-func unresumable(p *statemachine.Partition) string {
-	switch {
-	case len(p.Assignment.Target()) == 0:
-		return "its target has no replicas"
-	case !p.HasLeadership:
-		return "the partition has no readable state"
-	}
-	return ""
 }
 
 // fewMoves is up to how many moves are carried out one after the other, znodes
@@ -378,9 +280,9 @@ func inTurn[T any](all []T) [][]T {
 
 // tryMoves stores and steps moves and gives what failed by partition. A fatal
 // error stands for every partition.
-func (c *Controller) tryMoves(ctx context.Context, moves []move) map[kafka.TopicPartition]error {
+func (c *Controller) tryMoves(ctx context.Context, moves []decide.Move) map[kafka.TopicPartition]error {
 	failed := map[kafka.TopicPartition]error{}
-	slices.SortStableFunc(moves, func(a, b move) int { return a.TopicPartition.Compare(b.TopicPartition) })
+	slices.SortStableFunc(moves, func(a, b decide.Move) int { return a.TopicPartition.Compare(b.TopicPartition) })
 	for _, some := range inTurn(moves) {
 		bad, err := c.startMoves(ctx, some)
 		for tp, why := range bad {
@@ -405,14 +307,14 @@ func (c *Controller) tryMoves(ctx context.Context, moves []move) map[kafka.Topic
 // target only in the admin znode: the topic znode is written when replicas are
 // added, each time, and at the end, but not before a move that can end at once
 // (spec/controller.md §7.10).
-func (c *Controller) startMoves(ctx context.Context, moves []move) (bad map[kafka.TopicPartition]error, err error) {
-	write := func(m move) bool { return !m.want.Equal(m.Assignment) }
+func (c *Controller) startMoves(ctx context.Context, moves []decide.Move) (bad map[kafka.TopicPartition]error, err error) {
+	write := func(m decide.Move) bool { return !m.Want.Equal(m.Assignment) }
 	var zk map[*statemachine.Partition]statemachine.ZKState
 	if c.policy == reassign.TwelveSteps {
 		if zk, err = c.readMoved(ctx, moves); err != nil {
 			return nil, err
 		}
-		write = func(m move) bool { return !c.mayEnd(m.Partition, m.want, zk[m.Partition]) }
+		write = func(m decide.Move) bool { return !c.mayEnd(m.Partition, m.Want, zk[m.Partition]) }
 	}
 	stored, bad, err := c.storeMoves(ctx, moves, write)
 	if err != nil {
@@ -428,7 +330,8 @@ func (c *Controller) startMoves(ctx context.Context, moves []move) (bad map[kafk
 
 // restepMoves goes on with moves that are stored.
 func (c *Controller) restepMoves(ctx context.Context, ps []*statemachine.Partition) error {
-	for tp, why := range c.tryMoves(ctx, currentMoves(ps)) {
+	moves := mapped(ps, func(p *statemachine.Partition) decide.Move { return decide.Move{Partition: p, Want: p.Assignment} })
+	for tp, why := range c.tryMoves(ctx, moves) {
 		if isFatal(why) {
 			return why
 		}
@@ -438,7 +341,7 @@ func (c *Controller) restepMoves(ctx context.Context, ps []*statemachine.Partiti
 }
 
 // readMoved reads the states of partitions that move.
-func (c *Controller) readMoved(ctx context.Context, moves []move) (map[*statemachine.Partition]statemachine.ZKState, error) {
+func (c *Controller) readMoved(ctx context.Context, moves []decide.Move) (map[*statemachine.Partition]statemachine.ZKState, error) {
 	ps := make([]*statemachine.Partition, len(moves))
 	for i, m := range moves {
 		ps[i] = m.Partition
@@ -455,7 +358,7 @@ func (c *Controller) mayEnd(p *statemachine.Partition, a kafka.ReplicaAssignment
 // says so, to the topic znode before, and replicas that neither the old target
 // nor the new one needs go. One topic is written once, however many of its
 // partitions move.
-func (c *Controller) storeMoves(ctx context.Context, moves []move, write func(move) bool) (stored []move, bad map[kafka.TopicPartition]error, err error) {
+func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write func(decide.Move) bool) (stored []decide.Move, bad map[kafka.TopicPartition]error, err error) {
 	bad = map[kafka.TopicPartition]error{}
 	if err := c.dropStaleMembers(ctx, moves, bad); err != nil {
 		return nil, nil, err
@@ -471,7 +374,7 @@ func (c *Controller) storeMoves(ctx context.Context, moves []move, write func(mo
 		if !write(m) {
 			continue
 		}
-		want[m.Partition] = m.want
+		want[m.Partition] = m.Want
 		if t := m.Partition.Topic; !listed[t] {
 			listed[t] = true
 			topics = append(topics, t)
@@ -481,7 +384,7 @@ func (c *Controller) storeMoves(ctx context.Context, moves []move, write func(mo
 		if a, ok := want[p]; ok {
 			// Replicas that go at once stay in the znode until their brokers have
 			// confirmed it: after a crash in between they are still known.
-			return givingUp(a, kafka.Without(p.Assignment.Replicas, a.Replicas))
+			return decide.Abandon(a, kafka.Without(p.Assignment.Replicas, a.Replicas))
 		}
 		return p.Assignment
 	})
@@ -494,13 +397,13 @@ func (c *Controller) storeMoves(ctx context.Context, moves []move, write func(mo
 			bad[m.TopicPartition] = fmt.Errorf("writing the new assignment: %w", why)
 			continue
 		}
-		if !m.want.Equal(m.Assignment) {
-			unneeded = append(unneeded, replicas(m.Partition, kafka.Without(m.Assignment.Replicas, m.want.Replicas))...)
+		if !m.Want.Equal(m.Assignment) {
+			unneeded = append(unneeded, replicas(m.Partition, kafka.Without(m.Assignment.Replicas, m.Want.Replicas))...)
 			c.keepEnd(m.TopicPartition)
-			m.Partition.Assignment = m.want // U2
+			m.Partition.Assignment = m.Want // U2
 			c.settled(zkpaths.TopicPath(m.TopicPartition.Topic), aboutMove(m.Partition))
-			c.repeats.Log(c.log.WithFields(partitionFields(m.TopicPartition)).WithField("replicas", m.want.Replicas).WithField("adding", m.want.Adding).
-				WithField("removing", m.want.Removing), logrus.InfoLevel, "reassignment stored")
+			c.repeats.Log(c.log.WithFields(partitionFields(m.TopicPartition)).WithField("replicas", m.Want.Replicas).WithField("adding", m.Want.Adding).
+				WithField("removing", m.Want.Removing), logrus.InfoLevel, "reassignment stored")
 		}
 		stored = append(stored, m)
 	}
@@ -531,7 +434,7 @@ func (c *Controller) removeReplicas(ctx context.Context, rs []statemachine.Repli
 
 // stepMoves carries moves on that are stored: phase B for those whose target
 // is in sync, phase A for the others (spec/controller.md §7.9, "Step").
-func (c *Controller) stepMoves(ctx context.Context, moves []move, zk map[*statemachine.Partition]statemachine.ZKState) error {
+func (c *Controller) stepMoves(ctx context.Context, moves []decide.Move, zk map[*statemachine.Partition]statemachine.ZKState) error {
 	var ready, waiting []*statemachine.Partition
 	for _, m := range moves {
 		c.state.SetMoving(m.TopicPartition, true)

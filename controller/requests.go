@@ -8,6 +8,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/decide"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -90,7 +91,7 @@ type isrChange struct {
 // are about the same partition.
 func (c *Controller) onAlterPartition(ctx context.Context, reqs []events.AlterPartition) error {
 	for len(reqs) > 0 {
-		n := disjoint(reqs)
+		n := decide.Disjoint(reqs)
 		if err := c.alterPartitionsTogether(ctx, reqs[:n]); err != nil {
 			for _, r := range reqs[n:] {
 				r.Reply(topLevel(err), nil)
@@ -100,29 +101,6 @@ func (c *Controller) onAlterPartition(ctx context.Context, reqs []events.AlterPa
 		reqs = reqs[n:]
 	}
 	return nil
-}
-
-// disjoint counts the requests from the front that name no partition twice.
-func disjoint(reqs []events.AlterPartition) int {
-	if len(reqs) == 1 {
-		return 1
-	}
-	type key struct {
-		topic     string
-		id        kafka.TopicID
-		partition int32
-	}
-	seen := map[key]int{}
-	for i, r := range reqs {
-		for _, row := range r.Partitions {
-			k := key{row.Topic, row.ID, row.Partition}
-			if at, ok := seen[k]; ok && at != i {
-				return i
-			}
-			seen[k] = i
-		}
-	}
-	return len(reqs)
 }
 
 func (c *Controller) alterPartitionsTogether(ctx context.Context, reqs []events.AlterPartition) error {
@@ -142,18 +120,17 @@ func (c *Controller) alterPartitionsTogether(ctx context.Context, reqs []events.
 		answers[i] = make([]events.AlterPartitionResult, len(r.Partitions))
 		for j, row := range r.Partitions {
 			p, code := c.partitionOfRow(row)
+			var next *kafka.Leadership
 			if p != nil {
 				named = append(named, p)
-			}
-			if code == kafka.NoError {
-				var change *isrChange
-				if change, answers[i][j] = c.decideISR(p, r, row); change != nil {
-					change.req, change.row = i, j
-					changes = append(changes, *change)
-				}
-				continue
+				next, code = decide.AlterISR(c.state, p, r, row)
 			}
 			answers[i][j].Error = code
+			if next != nil {
+				changes = append(changes, isrChange{Partition: p, next: *next, req: i, row: j})
+			} else if code == kafka.NoError {
+				answers[i][j].LeaderAndISR = p.LeaderAndISR
+			}
 		}
 	}
 	written, err := c.writeISRs(ctx, changes, answers)
@@ -190,36 +167,6 @@ func (c *Controller) partitionOfRow(row events.AlterPartitionRow) (*statemachine
 		return nil, kafka.UnknownTopicOrPartition
 	}
 	return p, kafka.NoError
-}
-
-// decideISR applies the table of spec/controller.md §7.12 to one row: either a
-// change to write, or the answer.
-func (c *Controller) decideISR(p *statemachine.Partition, r events.AlterPartition, row events.AlterPartitionRow) (*isrChange, events.AlterPartitionResult) {
-	reject := func(code kafka.ErrorCode) (*isrChange, events.AlterPartitionResult) {
-		return nil, events.AlterPartitionResult{Error: code}
-	}
-	recovery := kafka.LeaderRecoveryState(row.Recovery)
-	switch {
-	case row.ZKVersion > p.ZKVersion || row.LeaderEpoch > p.LeaderEpoch:
-		return reject(kafka.NotController)
-	case row.LeaderEpoch < p.LeaderEpoch:
-		return reject(kafka.FencedLeaderEpoch)
-	case p.Leader == r.Broker && slices.Equal(p.ISR, row.ISR) && p.Recovery == recovery:
-		return nil, events.AlterPartitionResult{LeaderAndISR: p.LeaderAndISR}
-	case row.ZKVersion < p.ZKVersion:
-		return reject(kafka.InvalidUpdateVersion)
-	case recovery == kafka.Recovering && len(row.ISR) > 1,
-		recovery == kafka.Recovering && p.Recovery == kafka.Recovered:
-		return reject(kafka.InvalidRequest)
-	case slices.ContainsFunc(row.ISR, func(id kafka.BrokerID) bool { return !c.state.Live(id) }):
-		if r.Version > 1 {
-			return reject(kafka.IneligibleReplica)
-		}
-		return reject(kafka.OperationNotAttempted)
-	}
-	next := kafka.Leadership{ControllerEpoch: c.state.Epoch, LeaderAndISR: kafka.LeaderAndISR{Leader: r.Broker,
-		LeaderEpoch: row.LeaderEpoch, ISR: row.ISR, Recovery: recovery, ZKVersion: row.ZKVersion}}
-	return &isrChange{Partition: p, next: next}, events.AlterPartitionResult{}
 }
 
 // writeISRs writes accepted changes and fills in their answers. It gives the

@@ -3,13 +3,13 @@ package controller
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -149,7 +149,7 @@ func (c *Controller) rereadTopics(ctx context.Context, topics []*statemachine.To
 		node, ok := c.decodeTopic(t.Name, nodes[i])
 		if !ok {
 			t.Damaged = true
-			failed[t.Name] = errDamaged
+			failed[t.Name] = decide.ErrTopicUnreadable
 			continue
 		}
 		extra[t] = nil
@@ -166,9 +166,6 @@ func (c *Controller) rereadTopics(ctx context.Context, topics []*statemachine.To
 	}
 	return again, nil
 }
-
-// errDamaged: the topic's znode cannot be read, so it must not be written.
-var errDamaged = errors.New("the topic znode is unreadable; repair it first")
 
 // createTopicsFound gives the partitions of topics new to us their first leaders.
 func (c *Controller) createTopicsFound(ctx context.Context, topics []*statemachine.Topic) error {

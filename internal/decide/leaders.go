@@ -1,0 +1,116 @@
+package decide
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+// AlterISR applies the table of spec/controller.md §7.12 to one row: either a
+// change to write, or the answer.
+func AlterISR(c *statemachine.Context, p *statemachine.Partition, r events.AlterPartition, row events.AlterPartitionRow) (next *kafka.Leadership, code kafka.ErrorCode) {
+	recovery := kafka.LeaderRecoveryState(row.Recovery)
+	switch {
+	case row.ZKVersion > p.ZKVersion || row.LeaderEpoch > p.LeaderEpoch:
+		return nil, kafka.NotController
+	case row.LeaderEpoch < p.LeaderEpoch:
+		return nil, kafka.FencedLeaderEpoch
+	case p.Leader == r.Broker && slices.Equal(p.ISR, row.ISR) && p.Recovery == recovery:
+		return nil, kafka.NoError
+	case row.ZKVersion < p.ZKVersion:
+		return nil, kafka.InvalidUpdateVersion
+	case recovery == kafka.Recovering && len(row.ISR) > 1,
+		recovery == kafka.Recovering && p.Recovery == kafka.Recovered:
+		return nil, kafka.InvalidRequest
+	case slices.ContainsFunc(row.ISR, func(id kafka.BrokerID) bool { return !c.Live(id) }):
+		if r.Version > 1 {
+			return nil, kafka.IneligibleReplica
+		}
+		return nil, kafka.OperationNotAttempted
+	}
+	return &kafka.Leadership{ControllerEpoch: c.Epoch, LeaderAndISR: kafka.LeaderAndISR{Leader: r.Broker,
+		LeaderEpoch: row.LeaderEpoch, ISR: row.ISR, Recovery: recovery, ZKVersion: row.ZKVersion}}, kafka.NoError
+}
+
+// Disjoint counts the requests from the front that name no partition twice.
+func Disjoint(reqs []events.AlterPartition) int {
+	if len(reqs) == 1 {
+		return 1
+	}
+	type key struct {
+		topic     string
+		id        kafka.TopicID
+		partition int32
+	}
+	seen := map[key]int{}
+	for i, r := range reqs {
+		for _, row := range r.Partitions {
+			k := key{row.Topic, row.ID, row.Partition}
+			if at, ok := seen[k]; ok && at != i {
+				return i
+			}
+			seen[k] = i
+		}
+	}
+	return len(reqs)
+}
+
+// CheckElection tells why no election of p is to be tried, or NoError.
+func CheckElection(c *statemachine.Context, p *statemachine.Partition, tp kafka.TopicPartition, s statemachine.Strategy) (kafka.ErrorCode, string) {
+	switch {
+	case p == nil:
+		return kafka.UnknownTopicOrPartition, "The partition does not exist."
+	case c.Queued(tp.Topic):
+		return kafka.InvalidTopicException, "the topic is being deleted"
+	case !p.HasLeadership:
+		return NoLeaderCode(s), "the partition has no readable state: it never had a leader, or its state znode must be repaired"
+	}
+	needed := !c.Live(p.Leader)
+	if s == statemachine.PreferredElection {
+		needed = len(p.Assignment.Replicas) > 0 && p.Leader != p.Assignment.Replicas[0]
+	}
+	if !needed {
+		return kafka.ElectionNotNeeded, "the leader is the right one already"
+	}
+	return kafka.NoError, ""
+}
+
+func NoLeaderCode(s statemachine.Strategy) kafka.ErrorCode {
+	if s == statemachine.PreferredElection {
+		return kafka.PreferredLeaderNotAvailable
+	}
+	return kafka.EligibleLeadersNotAvailable
+}
+
+// Imbalance describes a broker that leads too few of the partitions that prefer it.
+type Imbalance struct {
+	Broker            kafka.BrokerID
+	Preferred, NotLed int                       // numbers of partitions
+	Electable         []*statemachine.Partition // those not led that it could lead now; never empty
+}
+
+// Imbalances returns, by id, the brokers whose imbalance is strictly above percent (spec/controller.md §7.13).
+func Imbalances(c *statemachine.Context, percent int) []Imbalance {
+	brokers := map[kafka.BrokerID]Imbalance{}
+	c.EachPartition(func(p *statemachine.Partition) {
+		if len(p.Assignment.Replicas) == 0 || c.Queued(p.TopicPartition.Topic) {
+			return
+		}
+		b := brokers[p.Assignment.Replicas[0]]
+		b.Broker = p.Assignment.Replicas[0]
+		b.Preferred++
+		if p.HasLeadership && p.Leader != b.Broker {
+			b.NotLed++
+			if _, ok := c.Elect(p, p.Leadership, statemachine.PreferredElection, false); ok {
+				b.Electable = append(b.Electable, p)
+			}
+		}
+		brokers[b.Broker] = b
+	})
+	all := slices.SortedFunc(maps.Values(brokers), func(a, b Imbalance) int { return cmp.Compare(a.Broker, b.Broker) })
+	return slices.DeleteFunc(all, func(b Imbalance) bool { return b.NotLed*100 <= percent*b.Preferred || len(b.Electable) == 0 })
+}

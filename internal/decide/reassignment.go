@@ -1,0 +1,132 @@
+package decide
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Move is one partition and the assignment it is to have.
+type Move struct {
+	*statemachine.Partition
+	Want kafka.ReplicaAssignment
+}
+
+// ErrTopicUnreadable: the topic's znode cannot be read, so it must not be written.
+var ErrTopicUnreadable = errors.New("the topic znode is unreadable; repair it first")
+
+// ZnodeMove checks one entry. No move and no refusal means: leave it alone.
+func ZnodeMove(c *statemachine.Context, policy reassign.Policy, e zkpaths.Reassignment) (Move, *reassign.Refusal) {
+	if r := reassign.CheckTarget(e.Replicas); r != nil {
+		return Move{}, r
+	}
+	p, r := movable(c, e.Partition)
+	if r != nil {
+		return Move{}, r
+	}
+	if policy == reassign.TwelveSteps {
+		if c.Moving(e.Partition) {
+			return Move{}, nil // a running move is not replaced in the old flow
+		}
+		if slices.Equal(p.Assignment.Replicas, e.Replicas) && !p.Assignment.Reassigning() {
+			return Move{}, &reassign.Refusal{Code: kafka.InvalidRequest, Reason: "the partition has exactly these replicas already"}
+		}
+	}
+	want := p.Assignment.ReassignTo(e.Replicas)
+	if r := reassign.CheckLeader(c, p, want); r != nil {
+		return Move{}, r
+	}
+	return Move{p, want}, nil
+}
+
+// RequestedMove checks one row, in the original's order: the list first, then
+// whether there is such a partition (spec/controller.md §7.9, C-090).
+func RequestedMove(c *statemachine.Context, row events.ReassignmentRow) (Move, *reassign.Refusal) {
+	var current kafka.ReplicaAssignment
+	known := c.Partition(row.Partition)
+	if known != nil {
+		current = known.Assignment
+	}
+	if !row.Cancel {
+		if r := reassign.CheckTarget(row.Target); r != nil {
+			return Move{}, r
+		}
+		if r := reassign.CheckLive(c, current, row.Target); r != nil {
+			return Move{}, r
+		}
+	} else if !current.Reassigning() {
+		return Move{}, &reassign.Refusal{Code: kafka.NoReassignmentInProgress, Reason: "no reassignment of this partition is in progress"}
+	}
+	p, r := movable(c, row.Partition)
+	if r != nil {
+		return Move{}, r
+	}
+	target := row.Target
+	if row.Cancel {
+		target = current.Original()
+	}
+	want := current.ReassignTo(target)
+	if r := reassign.CheckLeader(c, p, want); r != nil {
+		return Move{}, r
+	}
+	return Move{p, want}, nil
+}
+
+// movable gives a partition that may be moved now.
+func movable(c *statemachine.Context, tp kafka.TopicPartition) (*statemachine.Partition, *reassign.Refusal) {
+	p := c.Partition(tp)
+	switch {
+	case c.Queued(tp.Topic):
+		return nil, &reassign.Refusal{Code: kafka.UnknownTopicOrPartition, Reason: "the topic is being deleted"}
+	case p == nil || len(p.Assignment.Replicas) == 0:
+		return nil, &reassign.Refusal{Code: kafka.UnknownTopicOrPartition, Reason: "there is no such partition"}
+	case p.Topic.Damaged:
+		return nil, &reassign.Refusal{Code: kafka.UnknownServerError, Reason: ErrTopicUnreadable.Error()}
+	case !p.HasLeadership:
+		return nil, &reassign.Refusal{Code: kafka.UnknownServerError, Reason: "the partition has no readable state, so it never had a leader or its state znode must be repaired first"}
+	}
+	return p, nil
+}
+
+// Abandon adds replicas to an assignment as ones that belong neither to what
+// the partition had nor to what it is to have: both adding and removing. So
+// every controller, Kafka's too, finds the right original and target in the
+// znode, and removes them in the end.
+func Abandon(a kafka.ReplicaAssignment, ids []kafka.BrokerID) kafka.ReplicaAssignment {
+	if ids = kafka.Without(ids, a.Replicas); len(ids) == 0 {
+		return a
+	}
+	return kafka.ReplicaAssignment{Replicas: slices.Concat(a.Replicas, ids), Adding: slices.Concat(a.Adding, ids), Removing: slices.Concat(a.Removing, ids)}
+}
+
+// Resume gives the assignment with which a stored move goes on: without replicas
+// that an earlier controller was giving up, unless no other in-sync one is left.
+func Resume(c *statemachine.Context, p *statemachine.Partition) kafka.ReplicaAssignment {
+	a := p.Assignment
+	kept := kafka.Without(a.Adding, a.Removing)
+	if len(kept) == len(a.Adding) {
+		return a
+	}
+	givenUp := kafka.Without(a.Adding, kept)
+	want := kafka.ReplicaAssignment{Replicas: kafka.Without(a.Replicas, givenUp), Adding: kept, Removing: kafka.Without(a.Removing, givenUp)}
+	if reassign.CheckLeader(c, p, want) != nil {
+		return a
+	}
+	return want
+}
+
+// WhyNotResumable tells why a stored move must be set aside, or "".
+func WhyNotResumable(p *statemachine.Partition) string {
+	switch {
+	case len(p.Assignment.Target()) == 0:
+		return "its target has no replicas"
+	case !p.HasLeadership:
+		return "the partition has no readable state"
+	}
+	return ""
+}

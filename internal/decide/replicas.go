@@ -1,0 +1,86 @@
+package decide
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+func DiffBrokers(c *statemachine.Context, listed []kafka.Broker, unreadable map[kafka.BrokerID]int64) (added, bounced, dead []kafka.Broker) {
+	seen := map[kafka.BrokerID]bool{}
+	for _, b := range listed {
+		seen[b.ID] = true
+		known, ok := c.Broker(b.ID)
+		switch {
+		case !ok:
+			added = append(added, b)
+		case b.Epoch > known.Epoch:
+			bounced = append(bounced, b)
+		}
+	}
+	for _, b := range c.Brokers() {
+		// A known registration that only became unreadable is the same broker still.
+		if czxid, ok := unreadable[b.ID]; ok && czxid <= b.Epoch {
+			continue
+		}
+		if !seen[b.ID] {
+			dead = append(dead, b)
+		}
+	}
+	return added, bounced, dead
+}
+
+// ReplicaPlan lists the effects of moving replicas to a state.
+type ReplicaPlan struct {
+	Failures   []statemachine.Failure
+	Done       []statemachine.Replica // change state without a write
+	LeaveISR   []statemachine.Replica // change state once they are removed from the ISR
+	Unassigned []statemachine.Replica // must be added to the assignment in memory
+	Stop       []statemachine.Replica // receive a StopReplica
+	Notify     []Recipients           // receive a LeaderAndIsr
+	BrokerList bool                   // all brokers receive an UpdateMetadata, even without partitions
+}
+
+// Recipients names the brokers that receive a partition's cached leadership.
+type Recipients struct {
+	*statemachine.Partition
+	Brokers []kafka.BrokerID
+}
+
+// PlanReplicas decides how rs, sorted by partition, reach a state (spec/controller.md §5.3).
+func PlanReplicas(rs []statemachine.Replica, to statemachine.ReplicaState) ReplicaPlan {
+	legal, failures := statemachine.LegalReplicas(rs, to)
+	plan := ReplicaPlan{Failures: failures, Done: legal[:0]} // filtered in place
+	if to == statemachine.OfflineReplica || to == statemachine.ReplicaDeletionStarted {
+		plan.Stop = slices.Clone(legal)
+	}
+	for _, r := range legal {
+		switch from := r.Replica(r.Broker); {
+		case to == statemachine.NewReplica && r.HasLeadership && r.Leader == r.Broker:
+			plan.Failures = append(plan.Failures, statemachine.Failure{Partition: r.TopicPartition, Broker: r.Broker,
+				From: from.String(), To: to.String(), Err: fmt.Errorf("%w: it leads the partition already", statemachine.ErrStateChange)})
+			continue
+		case to == statemachine.NewReplica, to == statemachine.OnlineReplica && from != statemachine.NewReplica:
+			plan.notify(r)
+		case to == statemachine.OnlineReplica && !slices.Contains(r.Assignment.Replicas, r.Broker):
+			plan.Unassigned = append(plan.Unassigned, r)
+		case to == statemachine.OfflineReplica && r.NeedsLeadership():
+			plan.LeaveISR = append(plan.LeaveISR, r)
+			continue
+		case to == statemachine.OfflineReplica:
+			plan.BrokerList = true
+		}
+		plan.Done = append(plan.Done, r)
+	}
+	return plan
+}
+
+func (p *ReplicaPlan) notify(r statemachine.Replica) {
+	if last := len(p.Notify) - 1; last >= 0 && p.Notify[last].Partition == r.Partition {
+		p.Notify[last].Brokers = append(p.Notify[last].Brokers, r.Broker)
+	} else if r.HasLeadership {
+		p.Notify = append(p.Notify, Recipients{r.Partition, []kafka.BrokerID{r.Broker}})
+	}
+}
