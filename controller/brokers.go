@@ -2,6 +2,8 @@ package controller
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/control"
@@ -71,11 +73,7 @@ func (c *Controller) removeBrokers(bs []kafka.Broker) {
 }
 
 func brokerIDs(bs []kafka.Broker) []kafka.BrokerID {
-	out := make([]kafka.BrokerID, len(bs))
-	for i, b := range bs {
-		out[i] = b.ID
-	}
-	return out
+	return mapped(bs, func(b kafka.Broker) kafka.BrokerID { return b.ID })
 }
 
 // brokersStarted brings new brokers into service (spec/controller.md §7.3, "Broker start-up").
@@ -181,7 +179,7 @@ func (c *Controller) onBrokerModifications(ctx context.Context, e events.BrokerM
 	if !registered {
 		return c.onBrokerChange(ctx, events.BrokerChange{}) // it was unreadable when it came, and is repaired now
 	}
-	if slices.Equal(known.Endpoints, b.Endpoints) && equalFeatures(known.Features, b.Features) {
+	if slices.Equal(known.Endpoints, b.Endpoints) && maps.Equal(known.Features, b.Features) {
 		return nil
 	}
 	c.log.WithField("broker", e.Broker).Info("broker changed its endpoints or features")
@@ -190,18 +188,6 @@ func (c *Controller) onBrokerModifications(ctx context.Context, e events.BrokerM
 	c.outbox.Metadata(c.state.BrokerIDs())
 	c.outbox.FlushUnlessHeld()
 	return nil
-}
-
-func equalFeatures(a, b map[string]kafka.VersionRange) bool {
-	if len(a) != len(b) {
-		return false
-	}
-	for k, v := range a {
-		if b[k] != v {
-			return false
-		}
-	}
-	return true
 }
 
 // onLogDirEvent probes the brokers that announced a failed log directory: they
@@ -229,22 +215,6 @@ func (c *Controller) onLogDirEvent(ctx context.Context, _ events.LogDirEvent) er
 		return err
 	}
 	return probe
-}
-
-// readChildren lists a path, re-arming its watch, and reads every child.
-func (c *Controller) readChildren(ctx context.Context, dir string) ([]string, []zkpaths.Node, error) {
-	list, err := c.listWatched(ctx, dir)
-	if err != nil {
-		return nil, nil, err
-	}
-	if list.Code == zkpaths.NoNode {
-		return nil, nil, nil
-	}
-	if list.Code != zkpaths.OK {
-		return nil, nil, c.denied(dir, list)
-	}
-	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, list.Children, func(name string) string { return dir + "/" + name }, false))
-	return list.Children, nodes, err
 }
 
 // onLeaderAndISRResponse learns which replicas are in offline log directories (spec/controller.md §7.5 step 2).
@@ -295,4 +265,67 @@ func (c *Controller) onUpdateMetadataResponse(ctx context.Context, e events.Upda
 		return nil
 	}
 	return c.completeTold(ctx, deletion.Resume(c.state).Complete)
+}
+
+// readBrokers lists and reads /brokers/ids, arming all watches. What is no
+// broker, or cannot be read or addressed, is reported and left out; unreadable
+// has the ids of such registrations.
+func (c *Controller) readBrokers(ctx context.Context) (brokers []kafka.Broker, unreadable map[kafka.BrokerID]int64, err error) {
+	names, err := c.listRequired(ctx, zkpaths.BrokerIDs)
+	if err != nil {
+		return nil, nil, err
+	}
+	c.goneExcept(zkpaths.BrokerIDs, names)
+	var ids []kafka.BrokerID
+	for _, child := range names {
+		id, ok := zkpaths.ParseBrokerID(child)
+		if !ok {
+			c.reportOnce(zkpaths.BrokerIDs+"/"+child, "the name is no broker id", "remove this znode; it is ignored meanwhile")
+			continue
+		}
+		ids = append(ids, id)
+	}
+	slices.Sort(ids)
+	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, ids, zkpaths.BrokerPath, true))
+	if err != nil {
+		return nil, nil, err
+	}
+	unreadable = map[kafka.BrokerID]int64{}
+	for i, id := range ids {
+		if nodes[i].Code == zkpaths.NoNode {
+			continue
+		}
+		if b, ok := c.decodeBroker(id, nodes[i]); ok {
+			brokers = append(brokers, b)
+		} else {
+			unreadable[id] = nodes[i].Stat.Czxid
+		}
+	}
+	return brokers, unreadable, nil
+}
+
+func (c *Controller) decodeBroker(id kafka.BrokerID, n zkpaths.Node) (kafka.Broker, bool) {
+	path := zkpaths.BrokerPath(id)
+	if n.Code != zkpaths.OK {
+		c.reportOnce(path, "cannot be read: "+n.Error(path).Error(), "give this process the right to read it")
+		return kafka.Broker{}, false
+	}
+	r, err := zkpaths.DecodeBroker(id, n.Data)
+	if err != nil {
+		c.report(err)
+		return kafka.Broker{}, false
+	}
+	b := r.Broker
+	b.ID, b.Epoch = id, n.Stat.Czxid
+	if _, ok := control.PickEndpoint(b, c.opts.ControlListener); !ok {
+		c.reportOnce(path, fmt.Sprintf("no endpoint for listener %q", c.opts.ControlListener),
+			"let the broker advertise that listener, or set control.plane.listener.name; until then it gets no requests and counts as dead")
+		return kafka.Broker{}, false
+	}
+	if reason := c.features.refuses(b); reason != "" {
+		c.reportOnce(path, reason, "upgrade the broker; until then it counts as dead")
+		return kafka.Broker{}, false
+	}
+	c.repaired(path)
+	return b, true
 }

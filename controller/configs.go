@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -81,15 +82,12 @@ func (c *Controller) brokerConfigChanged(ctx context.Context) error {
 // startConfigWatch arms the watch. What is there already needs no handling: a
 // new controller reads a topic's configuration when an election depends on it.
 func (c *Controller) startConfigWatch(ctx context.Context) error {
-	n, err := c.listWatched(ctx, zkpaths.ConfigChanges)
+	names, _, err := c.listChildren(ctx, zkpaths.ConfigChanges)
 	if err != nil {
 		return err
 	}
-	if n.Code != zkpaths.OK && n.Code != zkpaths.NoNode {
-		return c.denied(zkpaths.ConfigChanges, n)
-	}
 	c.repaired(zkpaths.ConfigChanges)
-	c.configs.seen = setOf(n.Children)
+	c.configs.seen = setOf(names)
 	return c.brokerConfigChanged(ctx) // it may have changed since it was loaded, unseen
 }
 
@@ -98,17 +96,14 @@ func (c *Controller) startConfigWatch(ctx context.Context) error {
 // unclean ones (spec/controller.md §7.14). The notifications stay: brokers purge
 // them. One that could not be followed counts as unseen, and the look is repeated.
 func (c *Controller) onConfigChange(ctx context.Context, _ events.ConfigChange) error {
-	list, err := c.listWatched(ctx, zkpaths.ConfigChanges)
-	if err != nil || list.Code == zkpaths.NoNode {
+	names, exists, err := c.listChildren(ctx, zkpaths.ConfigChanges)
+	if err != nil || !exists {
 		return err
 	}
-	if list.Code != zkpaths.OK {
-		return c.denied(zkpaths.ConfigChanges, list)
-	}
 	c.repaired(zkpaths.ConfigChanges)
-	c.goneExcept(zkpaths.ConfigChanges, list.Children)
+	c.goneExcept(zkpaths.ConfigChanges, names)
 	var fresh []string
-	for _, name := range list.Children {
+	for _, name := range names {
 		if _, ok := zkpaths.SequenceNumber(zkpaths.ConfigChangePath(name), zkpaths.ConfigChangePrefix); ok && !c.configs.seen[name] {
 			fresh = append(fresh, name)
 		}
@@ -117,7 +112,7 @@ func (c *Controller) onConfigChange(ctx context.Context, _ events.ConfigChange) 
 	if err != nil {
 		return err
 	}
-	seen, followed := setOf(list.Children), map[string]bool{}
+	seen, followed := setOf(names), map[string]bool{}
 	var failed error
 	for i, n := range nodes {
 		err := c.followConfigChange(ctx, zkpaths.ConfigChangePath(fresh[i]), n, followed)
@@ -189,4 +184,55 @@ func (c *Controller) onUncleanElectionEnabled(ctx context.Context, _ events.Uncl
 func (c *Controller) onTopicUncleanElectionEnabled(ctx context.Context, e events.TopicUncleanElectionEnabled) error {
 	_, err := c.triggerOnline(ctx, e.Topic)
 	return err
+}
+
+// uncleanConfigs reads the configuration of topics whose election depends on
+// it, and gives a function that answers for them.
+func (c *Controller) uncleanConfigs(ctx context.Context, ps []*statemachine.Partition, zk map[*statemachine.Partition]statemachine.ZKState, s statemachine.Strategy) (func(string) (bool, error), error) {
+	var topics []string
+	allowed, failed := map[string]bool{}, map[string]error{}
+	for _, p := range ps {
+		st := zk[p]
+		name := p.TopicPartition.Topic
+		if _, seen := allowed[name]; seen || st.Err != nil || !c.state.NeedsUncleanConfig(p, st.Leadership, s) {
+			continue
+		}
+		allowed[name] = false
+		topics = append(topics, name)
+	}
+	reads := readsOf(zkpaths.GetData, topics, zkpaths.TopicConfigPath, false)
+	nodes, err := c.read(ctx, reads)
+	if err != nil {
+		return nil, err
+	}
+	for i, name := range topics {
+		if allowed[name], err = c.uncleanAllowed(reads[i].Path, nodes[i]); err != nil {
+			failed[name] = err
+		}
+	}
+	return func(topic string) (bool, error) { return allowed[topic], failed[topic] }, nil
+}
+
+// uncleanKey is the configuration that lets a leader be elected outside the ISR.
+const uncleanKey = "unclean.leader.election.enable"
+
+func (c *Controller) uncleanAllowed(path string, n zkpaths.Node) (bool, error) {
+	if n.Code == zkpaths.NoNode {
+		return c.uncleanDefault(), nil
+	}
+	if n.Code != zkpaths.OK {
+		return false, n.Error(path)
+	}
+	config, err := zkpaths.DecodeConfig(path, n.Data)
+	if err != nil {
+		// Unreadable overrides count as none, as in Kafka; but they are reported.
+		c.report(err)
+		return c.uncleanDefault(), nil
+	}
+	c.repaired(path)
+	if config[uncleanKey] == "" {
+		return c.uncleanDefault(), nil
+	}
+	allowed, _ := kafka.ParseBool(config[uncleanKey])
+	return allowed, nil
 }

@@ -96,7 +96,9 @@ func (c *Controller) HandleTogether(ctx context.Context, batch []events.Event) {
 	} else {
 		c.succeeded(batch)
 	}
-	c.flushDirty(ctx)
+	if err := c.flushDue(ctx); err != nil {
+		c.failed(ctx, []events.Event{flushTopics{}}, err)
+	}
 	c.repeats.Flush(c.log)
 	c.rec.end(err)
 	c.stats.end(batch[0], c.opts.Now().Sub(start))
@@ -164,4 +166,18 @@ func setOf[T comparable](items []T) map[T]bool {
 		set[item] = true
 	}
 	return set
+}
+
+// topLevel is the code of a request whose event failed.
+func topLevel(err error) kafka.ErrorCode {
+	if isFatal(err) {
+		return kafka.NotController
+	}
+	return kafka.UnknownServerError
+}
+
+// isFatal tells whether an error ends our term, rather than one entity's change.
+func isFatal(err error) bool {
+	return errors.Is(err, zkpaths.ErrControllerMoved) || errors.Is(err, zkpaths.ErrFenceLost) ||
+		errors.Is(err, zkpaths.ErrSessionExpired) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
 }

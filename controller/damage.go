@@ -79,9 +79,6 @@ func (c *Controller) reportOnce(path, reason, remedy string) {
 
 // repaired forgets a report, so that the next damage of that path is told again.
 func (c *Controller) repaired(path string) {
-	if len(c.damage) == 0 {
-		return
-	}
 	if _, ok := c.damage[path]; ok {
 		delete(c.damage, path)
 		c.log.WithField("path", path).Info("znode is readable again")
@@ -122,7 +119,7 @@ func (c *Controller) goneExcept(dir string, listed []string) (some bool) {
 // was reported about it.
 func (c *Controller) forgetTopic(name string) {
 	c.state.ForgetTopic(name)
-	c.dirty.forget(name)
+	delete(c.dirty.topics, name)
 	c.unconfirmed.forgetTopic(name)
 	delete(c.undeletable, name)
 	for _, path := range []string{zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name), zkpaths.DeleteTopicPath(name)} {
@@ -172,12 +169,8 @@ func (c *Controller) onStatesRepaired(ctx context.Context, ps []*statemachine.Pa
 	if err := c.adopt(ctx, unknown); err != nil {
 		return err
 	}
-	bumped, err := c.bumpEpochs(ctx, led)
-	if err != nil {
+	if _, err := c.bumpAndAnnounce(ctx, led); err != nil {
 		return err
-	}
-	for _, p := range bumped {
-		c.tellLeadership(p, p.Leadership, p.Assignment.Replicas, false)
 	}
 	c.outbox.FlushUnlessHeld()
 	if _, err := c.movePartitions(ctx, leaderless, statemachine.OnlinePartition, statemachine.OfflineElection); err != nil {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/sirupsen/logrus"
@@ -19,20 +18,17 @@ import (
 
 // onTopicDeletion looks at the deletion markers (spec/controller.md §7.6).
 func (c *Controller) onTopicDeletion(ctx context.Context, _ events.TopicDeletion) error {
-	list, err := c.listWatched(ctx, zkpaths.DeleteTopics)
-	if err != nil || list.Code == zkpaths.NoNode {
+	names, exists, err := c.listChildren(ctx, zkpaths.DeleteTopics)
+	if err != nil || !exists {
 		return err
 	}
-	if list.Code != zkpaths.OK {
-		return c.denied(zkpaths.DeleteTopics, list)
-	}
-	if c.watches.list && slices.ContainsFunc(list.Children, func(name string) bool { return c.state.Topic(name) == nil }) {
+	if c.watches.list && slices.ContainsFunc(names, func(name string) bool { return c.state.Topic(name) == nil }) {
 		if err := c.listTopics(ctx); err != nil { // the postponed listing may have the topic
 			return err
 		}
 	}
 	var unknown, known []string
-	for _, name := range list.Children {
+	for _, name := range names {
 		switch {
 		case c.state.Topic(name) != nil:
 			known = append(known, name)
@@ -59,11 +55,8 @@ func (c *Controller) onTopicDeletion(ctx context.Context, _ events.TopicDeletion
 // queueDeletions queues topics and starts what may start.
 func (c *Controller) queueDeletions(ctx context.Context, names []string) error {
 	for _, name := range names {
-		for _, p := range c.state.Topic(name).Partitions() {
-			if c.state.Moving(p.TopicPartition) {
-				c.awaitMove(name)
-				break
-			}
+		if slices.ContainsFunc(c.state.Topic(name).Partitions(), func(p *statemachine.Partition) bool { return c.state.Moving(p.TopicPartition) }) {
+			c.awaitMove(name)
 		}
 	}
 	for _, name := range names {
@@ -289,6 +282,7 @@ func (c *Controller) deleteNodes(ctx context.Context, names []string) (deleted [
 			listed = append(listed, topic)
 		}
 	}
+	left = nil
 	if len(listed) > 0 {
 		roots := append(mapped(listed, zkpaths.TopicPath), mapped(listed, zkpaths.TopicConfigPath)...)
 		below, err := c.descendants(ctx, roots)
@@ -298,8 +292,6 @@ func (c *Controller) deleteNodes(ctx context.Context, names []string) (deleted [
 		if left, err = c.deletePaths(ctx, below); err != nil {
 			return nil, err
 		}
-	} else {
-		left = nil
 	}
 	stuck := map[string]bool{}
 	why := map[string]error{} // what was met first is the cause: children come before their parents
@@ -331,7 +323,7 @@ func (c *Controller) knownTree(name string) ([]string, bool) {
 		if !p.HasLeadership {
 			return nil, false
 		}
-		out = append(out, zkpaths.PartitionStatePath(p.TopicPartition), zkpaths.PartitionPath(p.TopicPartition))
+		out = append(out, statePath(p), zkpaths.PartitionPath(p.TopicPartition))
 	}
 	return append(out, zkpaths.PartitionsPath(name), zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name)), true
 }
@@ -345,11 +337,7 @@ type leftover struct {
 // deletePaths deletes in order and gives what is still there. What belongs to a
 // topic but is not below its node is reported here, since nobody waits for it.
 func (c *Controller) deletePaths(ctx context.Context, paths []string) ([]leftover, error) {
-	writes := make([]zkpaths.Write, len(paths))
-	for i, path := range paths {
-		writes[i] = zkpaths.Write{Op: zkpaths.Delete, Path: path, Version: zkpaths.AnyVersion}
-	}
-	out, err := c.write(ctx, writes)
+	out, err := c.write(ctx, mapped(paths, deleteOf))
 	if err != nil {
 		return nil, err
 	}
@@ -394,21 +382,12 @@ func (c *Controller) descendants(ctx context.Context, roots []string) ([]string,
 	}
 	slices.Reverse(all)
 	slices.SortStableFunc(all, func(a, b found) int { return cmp.Compare(a.root, b.root) })
-	out := make([]string, len(all))
-	for i, f := range all {
-		out[i] = f.path
-	}
-	return out, nil
+	return mapped(all, func(f found) string { return f.path }), nil
 }
 
 // topicsOf gives the topics of replicas, each once, sorted.
 func topicsOf(rs []statemachine.Replica) []string {
-	var out []string
-	for _, r := range rs {
-		out = append(out, r.TopicPartition.Topic)
-	}
+	out := mapped(rs, func(r statemachine.Replica) string { return r.TopicPartition.Topic })
 	slices.Sort(out)
 	return slices.Compact(out)
 }
-
-func partitionName(n int32) string { return strconv.Itoa(int(n)) }

@@ -46,11 +46,7 @@ func (c *Controller) onStartup(ctx context.Context, _ events.Startup) error {
 // the same; "exists" is fine (spec/controller.md §1.0).
 func (c *Controller) createPersistentPaths(ctx context.Context) error {
 	paths := zkpaths.PersistentPaths(c.opts.Version)
-	reads := make([]zkpaths.Read, len(paths))
-	for i, p := range paths {
-		reads[i] = zkpaths.Read{Op: zkpaths.Exists, Path: p}
-	}
-	nodes, err := c.read(ctx, reads)
+	nodes, err := c.read(ctx, readsOf(zkpaths.Exists, paths, func(p string) string { return p }, false))
 	if err != nil {
 		return err
 	}
@@ -374,15 +370,6 @@ func (c *Controller) highestStateEpoch(ctx context.Context) (int32, error) {
 	return highest, nil
 }
 
-// readsOf makes one read per item.
-func readsOf[T any](op zkpaths.ReadOp, items []T, path func(T) string, watch bool) []zkpaths.Read {
-	out := make([]zkpaths.Read, len(items))
-	for i, it := range items {
-		out[i] = zkpaths.Read{Op: op, Path: path(it), Watch: watch}
-	}
-	return out
-}
-
 // giveUp resigns and gives /controller back, so that others compete.
 func (c *Controller) giveUp(ctx context.Context) {
 	was := c.active
@@ -439,7 +426,9 @@ func (c *Controller) onShutdown(ctx context.Context, e events.Shutdown) error {
 	if !c.active {
 		return nil
 	}
-	c.flushAllDirty(ctx)
+	if err := c.flushAll(ctx); err != nil {
+		c.failed(ctx, []events.Event{flushTopics{}}, err)
+	}
 	c.resign()
 	if !e.KeepRole {
 		c.handBack(ctx)

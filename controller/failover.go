@@ -8,7 +8,6 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -92,46 +91,18 @@ func (c *Controller) startNotifications(ctx context.Context) error {
 	if c.opts.Version.AtLeast(kafka.V1_1IV0) {
 		return c.dropChildren(ctx, zkpaths.ISRNotifications)
 	}
-	n, err := c.listWatched(ctx, zkpaths.ISRNotifications)
-	if err == nil && n.Code != zkpaths.OK && n.Code != zkpaths.NoNode {
-		err = c.denied(zkpaths.ISRNotifications, n)
-	}
+	_, _, err := c.listChildren(ctx, zkpaths.ISRNotifications)
 	return err
 }
 
 // dropChildren deletes notifications that a new controller need not read: it
 // reads the states themselves.
 func (c *Controller) dropChildren(ctx context.Context, dir string) error {
-	n, err := c.listWatched(ctx, dir)
-	if err != nil || n.Code == zkpaths.NoNode {
-		return err
-	}
-	if n.Code != zkpaths.OK {
-		return c.denied(dir, n)
-	}
-	return c.deleteAll(ctx, dir, n.Children)
-}
-
-// deleteAll deletes children of a path, whatever became of single ones.
-func (c *Controller) deleteAll(ctx context.Context, dir string, children []string) error {
-	writes := make([]zkpaths.Write, len(children))
-	for i, name := range children {
-		writes[i] = zkpaths.Write{Op: zkpaths.Delete, Path: dir + "/" + name, Version: zkpaths.AnyVersion}
-	}
-	out, err := c.write(ctx, writes)
+	names, _, err := c.listChildren(ctx, dir)
 	if err != nil {
 		return err
 	}
-	for i, o := range out {
-		path := writes[i].Path
-		if o.OK() || o.Code == zkpaths.NoNode {
-			delete(c.damage, path)
-			c.settled(path, "deletion")
-		} else {
-			c.remark(path, "deletion", "it is dealt with, and cannot be deleted: "+o.Code.String(), "remove it by hand, with what is below it")
-		}
-	}
-	return nil
+	return c.deleteAll(ctx, dir, names)
 }
 
 // load fills the memory from ZooKeeper and opens the channels.
@@ -140,17 +111,12 @@ func (c *Controller) load(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("loading brokers: %w", err)
 	}
-	for _, b := range brokers {
-		c.state.SetBroker(b)
-	}
-	list, err := c.listWatched(ctx, zkpaths.BrokerTopics)
+	c.addBrokers(brokers)
+	names, err := c.listRequired(ctx, zkpaths.BrokerTopics)
 	if err != nil {
 		return fmt.Errorf("loading topics: %w", err)
 	}
-	if list.Code != zkpaths.OK && list.Code != zkpaths.NoNode {
-		return fmt.Errorf("loading topics: %w", list.Error(zkpaths.BrokerTopics))
-	}
-	if _, err := c.loadTopics(ctx, list.Children, true); err != nil {
+	if _, err := c.loadTopics(ctx, names, true); err != nil {
 		return fmt.Errorf("loading topics: %w", err)
 	}
 	if err := c.loadStates(ctx); err != nil {
@@ -269,25 +235,6 @@ func (c *Controller) loadStates(ctx context.Context) error {
 	return c.cacheStates(ctx, ps)
 }
 
-// cacheStates reads the state znodes of ps into the leadership cache, without
-// a look at controller epochs. Missing and unreadable ones have no leadership.
-func (c *Controller) cacheStates(ctx context.Context, ps []*statemachine.Partition) error {
-	reads := make([]zkpaths.Read, len(ps))
-	for i, p := range ps {
-		reads[i] = zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.PartitionStatePath(p.TopicPartition)}
-	}
-	nodes, err := c.read(ctx, reads)
-	if err != nil {
-		return err
-	}
-	for i, p := range ps {
-		if zk := c.decodeState(p.TopicPartition, reads[i].Path, nodes[i]); zk.Err == nil {
-			p.SetLeadership(zk.Leadership)
-		}
-	}
-	return c.watchDamaged(ctx)
-}
-
 // startReplicas is the replica state machine's start (spec/controller.md §5.5).
 // Before 2.3 it leaves replicas on dead brokers alone: they stay in the ISR until
 // their leader takes them out, or the next leader is elected.
@@ -334,17 +281,14 @@ func (c *Controller) startPartitions(ctx context.Context) error {
 // topic or of all, that are not being deleted.
 func (c *Controller) triggerOnline(ctx context.Context, topic string) (moved, error) {
 	var ps []*statemachine.Partition
-	add := func(p *statemachine.Partition) {
-		if p.State == statemachine.NewPartition || p.State == statemachine.OfflinePartition {
-			ps = append(ps, p)
-		}
-	}
 	for _, t := range c.state.Topics() {
 		if (topic != "" && t.Name != topic) || c.state.Queued(t.Name) {
 			continue
 		}
 		for _, p := range t.Partitions() {
-			add(p)
+			if p.State == statemachine.NewPartition || p.State == statemachine.OfflinePartition {
+				ps = append(ps, p)
+			}
 		}
 	}
 	ps, err := c.electable(ctx, ps)
@@ -363,18 +307,18 @@ func (c *Controller) electable(ctx context.Context, ps []*statemachine.Partition
 	}
 	var damaged []*statemachine.Partition
 	for _, p := range ps {
-		if p.State == statemachine.NewPartition && c.damage[zkpaths.PartitionStatePath(p.TopicPartition)] != "" {
+		if p.State == statemachine.NewPartition && c.damage[statePath(p)] != "" {
 			damaged = append(damaged, p)
 		}
 	}
-	nodes, err := c.read(ctx, readsOf(zkpaths.Exists, damaged, func(p *statemachine.Partition) string { return zkpaths.PartitionStatePath(p.TopicPartition) }, false))
+	nodes, err := c.read(ctx, readsOf(zkpaths.Exists, damaged, statePath, false))
 	if err != nil {
 		return nil, err
 	}
 	out := map[*statemachine.Partition]bool{}
 	for i, p := range damaged {
 		if nodes[i].Code == zkpaths.NoNode {
-			delete(c.damage, zkpaths.PartitionStatePath(p.TopicPartition))
+			delete(c.damage, statePath(p))
 		} else {
 			out[p] = true
 		}
@@ -384,17 +328,14 @@ func (c *Controller) electable(ctx context.Context, ps []*statemachine.Partition
 
 // loadDeletions reads the deletion markers (spec/controller.md §3.3 steps 6 and 7).
 func (c *Controller) loadDeletions(ctx context.Context) error {
-	n, err := c.listWatched(ctx, zkpaths.DeleteTopics)
-	if err != nil || n.Code == zkpaths.NoNode {
+	names, exists, err := c.listChildren(ctx, zkpaths.DeleteTopics)
+	if err != nil || !exists {
 		return err
 	}
-	if n.Code != zkpaths.OK {
-		return c.denied(zkpaths.DeleteTopics, n)
-	}
 	if !c.opts.DeleteTopics {
-		return c.deleteAll(ctx, zkpaths.DeleteTopics, n.Children)
+		return c.deleteAll(ctx, zkpaths.DeleteTopics, names)
 	}
-	for _, name := range n.Children {
+	for _, name := range names {
 		if c.damage[zkpaths.TopicPath(name)] != "" && c.state.Topic(name) == nil {
 			continue // its replicas are not known: nothing is deleted by a guess
 		}
@@ -404,70 +345,4 @@ func (c *Controller) loadDeletions(ctx context.Context) error {
 		c.state.SetIneligible(name)
 	}
 	return nil
-}
-
-// readBrokers lists and reads /brokers/ids, arming all watches. What is no
-// broker, or cannot be read or addressed, is reported and left out; unreadable
-// has the ids of such registrations.
-func (c *Controller) readBrokers(ctx context.Context) (brokers []kafka.Broker, unreadable map[kafka.BrokerID]int64, err error) {
-	list, err := c.listWatched(ctx, zkpaths.BrokerIDs)
-	if err != nil {
-		return nil, nil, err
-	}
-	if list.Code != zkpaths.OK && list.Code != zkpaths.NoNode {
-		return nil, nil, list.Error(zkpaths.BrokerIDs)
-	}
-	c.goneExcept(zkpaths.BrokerIDs, list.Children)
-	var ids []kafka.BrokerID
-	for _, child := range list.Children {
-		id, ok := zkpaths.ParseBrokerID(child)
-		if !ok {
-			c.reportOnce(zkpaths.BrokerIDs+"/"+child, "the name is no broker id", "remove this znode; it is ignored meanwhile")
-			continue
-		}
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
-	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, ids, zkpaths.BrokerPath, true))
-	if err != nil {
-		return nil, nil, err
-	}
-	unreadable = map[kafka.BrokerID]int64{}
-	for i, id := range ids {
-		if nodes[i].Code == zkpaths.NoNode {
-			continue
-		}
-		if b, ok := c.decodeBroker(id, nodes[i]); ok {
-			brokers = append(brokers, b)
-		} else {
-			unreadable[id] = nodes[i].Stat.Czxid
-		}
-	}
-	return brokers, unreadable, nil
-}
-
-func (c *Controller) decodeBroker(id kafka.BrokerID, n zkpaths.Node) (kafka.Broker, bool) {
-	path := zkpaths.BrokerPath(id)
-	if n.Code != zkpaths.OK {
-		c.reportOnce(path, "cannot be read: "+n.Error(path).Error(), "give this process the right to read it")
-		return kafka.Broker{}, false
-	}
-	r, err := zkpaths.DecodeBroker(id, n.Data)
-	if err != nil {
-		c.report(err)
-		return kafka.Broker{}, false
-	}
-	b := r.Broker
-	b.ID, b.Epoch = id, n.Stat.Czxid
-	if _, ok := control.PickEndpoint(b, c.opts.ControlListener); !ok {
-		c.reportOnce(path, fmt.Sprintf("no endpoint for listener %q", c.opts.ControlListener),
-			"let the broker advertise that listener, or set control.plane.listener.name; until then it gets no requests and counts as dead")
-		return kafka.Broker{}, false
-	}
-	if reason := c.features.refuses(b); reason != "" {
-		c.reportOnce(path, reason, "upgrade the broker; until then it counts as dead")
-		return kafka.Broker{}, false
-	}
-	c.repaired(path)
-	return b, true
 }

@@ -28,7 +28,6 @@ func (f finalized) refuses(b kafka.Broker) string {
 // setUpFeatures creates /feature where it is missing and leaves enabled
 // features alone. An unreadable node is reported and left alone.
 func (c *Controller) setUpFeatures(ctx context.Context) error {
-	c.features = nil
 	n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.Feature, false)
 	if err != nil {
 		return err

@@ -60,8 +60,7 @@ func (c *Controller) readPreferredElection(ctx context.Context) (tps []kafka.Top
 
 func (c *Controller) dropPreferredElection(ctx context.Context) error {
 	delete(c.damage, zkpaths.PreferredElection)
-	w := []zkpaths.Write{{Op: zkpaths.Delete, Path: zkpaths.PreferredElection, Version: zkpaths.AnyVersion}}
-	out, err := c.write(ctx, w)
+	out, err := c.write(ctx, []zkpaths.Write{deleteOf(zkpaths.PreferredElection)})
 	if err != nil {
 		return err
 	}
@@ -137,11 +136,7 @@ func (c *Controller) onElectLeaders(ctx context.Context, e events.ElectLeaders) 
 // (spec/controller.md §7.13).
 func (c *Controller) onAutoPreferredElection(ctx context.Context, _ events.AutoPreferredElection) error {
 	if c.opts.AutoRebalance {
-		defer func() {
-			if c.active {
-				c.scheduleElection(c.opts.ImbalanceCheck, events.AutoPreferredElection{})
-			}
-		}()
+		defer c.scheduleElection(c.opts.ImbalanceCheck, events.AutoPreferredElection{})
 	}
 	for _, b := range decide.Imbalances(c.state, c.opts.ImbalancePercent) {
 		c.log.WithFields(logrus.Fields{"broker": b.Broker, "partitions": len(b.Electable), "away": b.NotLed, "preferred_for": b.Preferred}).

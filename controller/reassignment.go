@@ -2,8 +2,8 @@ package controller
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/sirupsen/logrus"
@@ -16,214 +16,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
-
-// onZkPartitionReassignment reads /admin/reassign_partitions (spec/controller.md
-// §7.9, §7.10). Reading re-arms the watch, whether the node is there or not, so
-// that the next one is noticed at once.
-func (c *Controller) onZkPartitionReassignment(ctx context.Context, e events.ZkPartitionReassignment) error {
-	if e.Changed && c.policy == reassign.KIP455 {
-		_, err := c.readOne(ctx, zkpaths.Exists, zkpaths.ReassignPartitions, true)
-		return err
-	}
-	_, err := c.startZnodeMoves(ctx)
-	return err
-}
-
-// startZnodeMoves starts what the admin znode asks for and takes refused and
-// failed entries out of it: as the original does, in the old flow each as soon
-// as it is met, in the new one all of them behind the moves that end at once.
-// It gives the partitions that were started.
-func (c *Controller) startZnodeMoves(ctx context.Context) (map[kafka.TopicPartition]bool, error) {
-	started := map[kafka.TopicPartition]bool{}
-	entries, _, err := c.readReassignments(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if c.policy == reassign.KIP455 { // where the original has the order of a hash map; in the old flow it is the node's
-		slices.SortStableFunc(entries, func(a, b zkpaths.Reassignment) int { return a.Partition.Compare(b.Partition) })
-	}
-	drop := map[kafka.TopicPartition]bool{}
-	dropped := func(e zkpaths.Reassignment) bool { return drop[e.Partition] }
-	for _, some := range inTurn(entries) {
-		if err := c.startEntries(ctx, some, started, drop); err != nil {
-			return started, err
-		}
-		if c.policy == reassign.TwelveSteps && len(drop) > 0 {
-			if err := c.rewriteReassignments(ctx, dropped); err != nil {
-				return started, err
-			}
-			clear(drop)
-		}
-	}
-	if len(drop) == 0 {
-		return started, nil
-	}
-	return started, c.rewriteReassignments(ctx, dropped)
-}
-
-// startEntries starts entries of the admin znode: started and drop tell what became of each.
-func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassignment, started, drop map[kafka.TopicPartition]bool) error {
-	var moves []decide.Move
-	for _, e := range entries {
-		if reassign.CheckTarget(e.Replicas) == nil && c.endPutOff(e) {
-			continue // completed; the entry is removed with the last write of the topic znode
-		}
-		m, refusal := decide.ZnodeMove(c.state, c.policy, e)
-		switch {
-		case refusal != nil:
-			line := c.log.WithFields(partitionFields(e.Partition)).WithField("path", zkpaths.ReassignPartitions).WithField("error", refusal.Code.String()).
-				WithField("reason", refusal.Reason).WithField("remedy", "the entry is taken out of the znode; correct it and ask again")
-			c.repeats.Log(line, logrus.ErrorLevel, "reassignment refused")
-			drop[e.Partition] = true
-		case m.Partition != nil:
-			moves = append(moves, m)
-			started[e.Partition] = true
-		}
-	}
-	for tp, why := range c.tryMoves(ctx, moves) {
-		if isFatal(why) {
-			return why
-		}
-		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithError(why), logrus.ErrorLevel, "reassignment failed, and is taken out of the znode")
-		drop[tp], started[tp] = true, false
-	}
-	return nil
-}
-
-// readReassignments reads the admin znode with a watch, and gives its version.
-// An unreadable one is reported and left in place; it counts as empty.
-func (c *Controller) readReassignments(ctx context.Context) (entries []zkpaths.Reassignment, version int32, err error) {
-	nodes, err := c.read(ctx, []zkpaths.Read{
-		{Op: zkpaths.Exists, Path: zkpaths.ReassignPartitions, Watch: true},
-		{Op: zkpaths.GetData, Path: zkpaths.ReassignPartitions},
-	})
-	if err != nil {
-		return nil, 0, err
-	}
-	n := nodes[1]
-	if n.Code != zkpaths.OK {
-		if n.Code == zkpaths.NoNode {
-			c.repaired(zkpaths.ReassignPartitions)
-			return nil, 0, nil
-		}
-		return nil, 0, c.denied(zkpaths.ReassignPartitions, n)
-	}
-	entries, err = zkpaths.DecodeReassignments(n.Data, c.policy.Strict())
-	if err != nil {
-		c.report(err)
-		return nil, 0, nil
-	}
-	c.repaired(zkpaths.ReassignPartitions)
-	return entries, n.Stat.Version, nil
-}
-
-// rewriteReassignments takes entries out of the admin znode; the last one
-// takes the znode along. An unreadable znode stays as it is.
-func (c *Controller) rewriteReassignments(ctx context.Context, drop func(zkpaths.Reassignment) bool) error {
-	for range maxRetries {
-		entries, version, err := c.readReassignments(ctx)
-		if errors.Is(err, errDenied) {
-			return nil // its entries stay
-		}
-		if err != nil {
-			return err
-		}
-		rest := slices.DeleteFunc(slices.Clone(entries), drop)
-		if len(rest) == len(entries) {
-			return nil
-		}
-		w := zkpaths.Write{Op: zkpaths.Set, Path: zkpaths.ReassignPartitions, Data: zkpaths.EncodeReassignments(rest), Version: version}
-		if len(rest) == 0 {
-			w = zkpaths.Write{Op: zkpaths.Delete, Path: zkpaths.ReassignPartitions, Version: version}
-		}
-		out, err := c.write(ctx, []zkpaths.Write{w})
-		if err != nil {
-			return err
-		}
-		if out[0].Code != zkpaths.BadVersion {
-			if out[0].OK() && w.Op == zkpaths.Delete {
-				c.queue.Put(events.ZkPartitionReassignment{}) // somebody may have made the next one meanwhile
-			}
-			return nil
-		}
-	}
-	return fmt.Errorf("%s: other writers won too often", zkpaths.ReassignPartitions)
-}
-
-// onAlterReassignments starts or cancels moves by request (spec/controller.md §7.9).
-func (c *Controller) onAlterReassignments(ctx context.Context, e events.AlterReassignments) error {
-	if c.policy == reassign.TwelveSteps {
-		e.Reply(kafka.UnsupportedVersion, nil)
-		return nil
-	}
-	rows := make([]events.RowError, len(e.Partitions))
-	var moves []decide.Move
-	index := map[kafka.TopicPartition]int{}
-	for i, row := range e.Partitions {
-		m, refusal := decide.RequestedMove(c.state, row)
-		if refusal != nil {
-			rows[i] = events.RowError{Error: refusal.Code, Message: refusal.Reason}
-			continue
-		}
-		if _, twice := index[row.Partition]; twice {
-			rows[i] = events.RowError{Error: kafka.InvalidRequest, Message: "the request names the partition twice"}
-			continue
-		}
-		index[row.Partition] = i
-		moves = append(moves, m)
-	}
-	var err error
-	if len(moves) > 0 {
-		err = c.rewriteReassignments(ctx, func(z zkpaths.Reassignment) bool { _, ok := index[z.Partition]; return ok })
-	}
-	if err == nil {
-		for tp, why := range c.tryMoves(ctx, moves) {
-			rows[index[tp]] = events.RowError{Error: kafka.UnknownServerError, Message: why.Error()}
-			if r, ok := errors.AsType[*reassign.Refusal](why); ok {
-				rows[index[tp]] = events.RowError{Error: r.Code, Message: r.Reason}
-			}
-			if isFatal(why) {
-				err = why
-			}
-		}
-	}
-	if err != nil {
-		e.Reply(topLevel(err), nil)
-		return err
-	}
-	e.Reply(kafka.NoError, rows)
-	return nil
-}
-
-// topLevel is the code of a request whose event failed.
-func topLevel(err error) kafka.ErrorCode {
-	if isFatal(err) {
-		return kafka.NotController
-	}
-	return kafka.UnknownServerError
-}
-
-// isFatal tells whether an error ends our term, rather than one entity's change.
-func isFatal(err error) bool {
-	return errors.Is(err, zkpaths.ErrControllerMoved) || errors.Is(err, zkpaths.ErrFenceLost) ||
-		errors.Is(err, zkpaths.ErrSessionExpired) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
-}
-
-// onListReassignments answers from memory.
-func (c *Controller) onListReassignments(_ context.Context, e events.ListReassignments) error {
-	tps := e.Partitions
-	if e.All {
-		tps = c.state.MovingPartitions()
-	}
-	var rows []events.OngoingReassignment
-	for _, tp := range tps {
-		if p := c.state.Partition(tp); p != nil && p.Assignment.Reassigning() {
-			rows = append(rows, events.OngoingReassignment{Partition: tp, ReplicaAssignment: p.Assignment})
-		}
-	}
-	e.Reply(kafka.NoError, rows)
-	return nil
-}
 
 // resumeReassignments goes on with moves found at failover: what the znode asks
 // for first, then every other move stored in a topic znode (spec/controller.md §3.3 step 12).
@@ -285,18 +77,17 @@ func (c *Controller) tryMoves(ctx context.Context, moves []decide.Move) map[kafk
 	slices.SortStableFunc(moves, func(a, b decide.Move) int { return a.TopicPartition.Compare(b.TopicPartition) })
 	for _, some := range inTurn(moves) {
 		bad, err := c.startMoves(ctx, some)
-		for tp, why := range bad {
-			failed[tp] = why
+		maps.Copy(failed, bad)
+		if err == nil {
+			continue
 		}
-		if err != nil && isFatal(err) {
+		if isFatal(err) {
 			some = moves
 		}
 		for _, m := range some {
-			if err != nil {
-				failed[m.TopicPartition] = err
-			}
+			failed[m.TopicPartition] = err
 		}
-		if err != nil && isFatal(err) {
+		if isFatal(err) {
 			break
 		}
 	}
@@ -342,10 +133,7 @@ func (c *Controller) restepMoves(ctx context.Context, ps []*statemachine.Partiti
 
 // readMoved reads the states of partitions that move.
 func (c *Controller) readMoved(ctx context.Context, moves []decide.Move) (map[*statemachine.Partition]statemachine.ZKState, error) {
-	ps := make([]*statemachine.Partition, len(moves))
-	for i, m := range moves {
-		ps[i] = m.Partition
-	}
+	ps := mapped(moves, func(m decide.Move) *statemachine.Partition { return m.Partition })
 	return c.readStates(ctx, ps, c.watchesStates())
 }
 
@@ -479,35 +267,6 @@ func (c *Controller) beginMoves(ctx context.Context, ps []*statemachine.Partitio
 	})
 }
 
-// bumpEpochs raises leader epochs and takes stale members out of ISRs. It returns
-// the partitions that were written; the others are reported.
-func (c *Controller) bumpEpochs(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
-	var bumped []*statemachine.Partition
-	for round := 0; len(ps) > 0; round++ {
-		if round == maxRetries {
-			c.outwritten(ps, "a higher leader epoch")
-			break
-		}
-		zk, err := c.readStates(ctx, ps, false)
-		if err != nil {
-			return bumped, err
-		}
-		plan := c.state.PlanBumps(ps, zk)
-		out, err := c.write(ctx, plan.Writes)
-		if err != nil {
-			return bumped, err
-		}
-		res := plan.Settle(out)
-		for _, ch := range res.Done {
-			ch.Partition.SetLeadership(*ch.Leadership)
-			bumped = append(bumped, ch.Partition)
-		}
-		c.reportPartitions(statemachine.OnlinePartition, statemachine.ReassignElection, res)
-		ps = res.Retry
-	}
-	return bumped, nil
-}
-
 // endMoves is phase B.
 func (c *Controller) endMoves(ctx context.Context, ps []*statemachine.Partition) error {
 	for _, some := range inTurn(ps) {
@@ -535,7 +294,7 @@ func (c *Controller) endTogether(ctx context.Context, ps []*statemachine.Partiti
 		topics = append(topics, p.TopicPartition.Topic)
 		c.repeats.Log(c.log.WithFields(partitionFields(p.TopicPartition)).WithField("replicas", p.Assignment.Replicas), logrus.InfoLevel, "reassignment completed")
 	}
-	if err := c.flushDue(ctx); err != nil && isFatal(err) {
+	if err := c.flushDue(ctx); isFatal(err) {
 		return err // others are tried again, and told then
 	}
 	slices.Sort(topics)
@@ -586,14 +345,8 @@ func (c *Controller) leadTargets(ctx context.Context, ps []*statemachine.Partiti
 	if err := c.takeBackUnled(ctx, elected.failures, before); err != nil {
 		return err
 	}
-	bumped, err := c.bumpEpochs(ctx, bump)
-	if err != nil {
-		return err
-	}
-	for _, p := range bumped {
-		c.tellLeadership(p, p.Leadership, p.Assignment.Replicas, false)
-	}
-	return nil
+	_, err = c.bumpAndAnnounce(ctx, bump)
+	return err
 }
 
 // completeMoves ends the moves among ps whose target is in sync by what memory
@@ -640,11 +393,4 @@ func (c *Controller) onReassignmentISRChange(ctx context.Context, batch []events
 	return c.endMoves(ctx, slices.DeleteFunc(ps, func(p *statemachine.Partition) bool {
 		return zk[p].Err != nil || !c.mayEnd(p, p.Assignment, zk[p])
 	}))
-}
-
-// dropDeletedMoves takes the entries of deleted topics out of the admin znode.
-func (c *Controller) dropDeletedMoves(ctx context.Context, topics []string) error {
-	return c.rewriteReassignments(ctx, func(e zkpaths.Reassignment) bool {
-		return slices.Contains(topics, e.Partition.Topic) && c.state.Topic(e.Partition.Topic) == nil
-	})
 }

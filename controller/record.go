@@ -203,22 +203,19 @@ func (r *recorder) request(a control.Addressed) {
 		return
 	}
 	rec := RecordedRequest{Kind: a.Request.Kind().String(), To: int32(a.To)}
+	list := func(n int, partition func(int) kafka.TopicPartition) {
+		rec.Omitted = max(0, n-r.limit)
+		for i := range n - rec.Omitted {
+			rec.Partitions = append(rec.Partitions, partition(i).String())
+		}
+	}
 	switch q := a.Request.(type) {
 	case *control.LeaderAndISRRequest:
-		rec.Omitted = max(0, len(q.Partitions)-r.limit)
-		for _, p := range q.Partitions[:len(q.Partitions)-rec.Omitted] {
-			rec.Partitions = append(rec.Partitions, p.TopicPartition.String())
-		}
+		list(len(q.Partitions), func(i int) kafka.TopicPartition { return q.Partitions[i].TopicPartition })
 	case *control.UpdateMetadataRequest:
-		rec.Omitted = max(0, len(q.Partitions)-r.limit)
-		for _, p := range q.Partitions[:len(q.Partitions)-rec.Omitted] {
-			rec.Partitions = append(rec.Partitions, p.TopicPartition.String())
-		}
+		list(len(q.Partitions), func(i int) kafka.TopicPartition { return q.Partitions[i].TopicPartition })
 	case *control.StopReplicaRequest:
-		rec.Omitted = max(0, len(q.Partitions)-r.limit)
-		for _, p := range q.Partitions[:len(q.Partitions)-rec.Omitted] {
-			rec.Partitions = append(rec.Partitions, p.TopicPartition.String())
-		}
+		list(len(q.Partitions), func(i int) kafka.TopicPartition { return q.Partitions[i].TopicPartition })
 	}
 	r.now.Requests = append(r.now.Requests, rec)
 }

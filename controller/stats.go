@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -82,9 +83,7 @@ func (c *Controller) Stats() Stats {
 	c.stats.mu.Lock()
 	defer c.stats.mu.Unlock()
 	out := Stats{State: events.Kind(c.stats.kind.Load()), Events: map[string]EventStats{}, QueueTime: c.stats.queued, QueueCount: c.stats.taken}
-	for name, e := range c.stats.byEvent {
-		out.Events[name] = e
-	}
+	maps.Copy(out.Events, c.stats.byEvent)
 	return out
 }
 
@@ -104,12 +103,9 @@ type Gauges struct {
 // Gauges must run on the loop: call it from an events.Inspect.
 func (c *Controller) Gauges() Gauges {
 	g := Gauges{Active: c.active, Ready: c.ready, ControllerEpoch: c.state.Epoch, Controller: int32(c.known),
-		UncleanElections: c.stats.unclean, Failures: c.stats.failures, Damaged: map[string]string{}}
+		UncleanElections: c.stats.unclean, Failures: c.stats.failures, Damaged: maps.Clone(c.damage)}
 	if c.active {
 		g.Gauges = c.state.Gauges()
-	}
-	for path, reason := range c.damage {
-		g.Damaged[path] = reason
 	}
 	return g
 }

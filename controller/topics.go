@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/sirupsen/logrus"
 
@@ -18,15 +19,12 @@ import (
 // listTopics looks which topics came and went (spec/controller.md §7.1).
 func (c *Controller) listTopics(ctx context.Context) error {
 	c.watches.listed = c.opts.Now()
-	list, err := c.listWatched(ctx, zkpaths.BrokerTopics)
+	names, err := c.listRequired(ctx, zkpaths.BrokerTopics)
 	if err != nil {
 		return err
 	}
-	if list.Code != zkpaths.OK && list.Code != zkpaths.NoNode {
-		return list.Error(zkpaths.BrokerTopics)
-	}
 	var added, damaged []string
-	for _, name := range list.Children {
+	for _, name := range names {
 		switch {
 		case c.state.Topic(name) != nil:
 		case c.damage[zkpaths.TopicPath(name)] != "":
@@ -36,11 +34,11 @@ func (c *Controller) listTopics(ctx context.Context) error {
 		}
 	}
 	for _, t := range slices.Clone(c.state.Topics()) {
-		if _, ok := slices.BinarySearch(list.Children, t.Name); !ok {
+		if _, ok := slices.BinarySearch(names, t.Name); !ok {
 			c.topicRemoved(t)
 		}
 	}
-	if c.goneExcept(zkpaths.BrokerTopics, list.Children) {
+	if c.goneExcept(zkpaths.BrokerTopics, names) {
 		c.queue.Put(events.TopicDeletion{}) // the marker of an unreadable topic, if it has one, has waited
 	}
 	topics, err := c.loadTopics(ctx, added, false)
@@ -50,7 +48,8 @@ func (c *Controller) listTopics(ctx context.Context) error {
 	if err := c.createTopicsFound(ctx, topics); err != nil {
 		return err
 	}
-	c.topicsListed(len(list.Children))
+	known := len(c.state.Topics())
+	c.watches.list, c.watches.known, c.watches.unknown = false, known, len(names)-known
 	return c.topicsAgain(ctx, damaged)
 }
 
@@ -209,18 +208,13 @@ func (c *Controller) createPartitions(ctx context.Context, ps []*statemachine.Pa
 
 // uniqueIDs drops repetitions: a hand-written replica list may have them.
 func uniqueIDs(ids []kafka.BrokerID) []kafka.BrokerID {
-	for i, id := range ids {
-		if slices.Contains(ids[:i], id) {
-			out := slices.Clone(ids[:i])
-			for _, id := range ids[i:] {
-				if !slices.Contains(out, id) {
-					out = append(out, id)
-				}
-			}
-			return out
+	out := make([]kafka.BrokerID, 0, len(ids))
+	for _, id := range ids {
+		if !slices.Contains(out, id) {
+			out = append(out, id)
 		}
 	}
-	return ids
+	return out
 }
 
 // scrub takes our own id out of new topics' assignments. A controller that
@@ -292,12 +286,10 @@ func (c *Controller) topicRead(ctx context.Context, topic string, n zkpaths.Node
 	}
 	node, ok := c.decodeTopic(topic, n)
 	switch {
-	case n.Code == zkpaths.NoNode:
-		return nil
-	case !ok && t != nil:
-		t.Damaged = true
+	case n.Code == zkpaths.NoNode, !ok && t == nil:
 		return nil
 	case !ok:
+		t.Damaged = true
 		return nil
 	case t == nil:
 		return c.onTopicRepaired(ctx, topic, node, n.Stat)
@@ -450,7 +442,7 @@ func (c *Controller) refusePartitions(ctx context.Context, t *statemachine.Topic
 	}
 	node := zkpaths.Topic{Version: c.policy.TopicVersion(), ID: t.ID}
 	for _, p := range t.Partitions() {
-		if slices.Contains(list.Children, partitionName(p.Partition)) {
+		if slices.Contains(list.Children, strconv.Itoa(int(p.Partition))) {
 			node.Partitions = append(node.Partitions, zkpaths.PartitionAssignment{Partition: p.Partition, ReplicaAssignment: c.policy.Stored(p.Assignment)})
 		}
 	}

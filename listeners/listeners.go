@@ -43,11 +43,6 @@ type Path struct {
 	event   func(path string) (events.Retryable, bool)
 }
 
-// fixed matches one path.
-func fixed(pattern string, ev events.Retryable) func(string) (events.Retryable, bool) {
-	return func(path string) (events.Retryable, bool) { return ev, path == pattern }
-}
-
 var (
 	// A directory that somebody removes takes its watch along; it is waited for.
 	children = []zkpaths.NoticeType{zkpaths.NodeChildrenChanged, zkpaths.NodeDeleted, zkpaths.NodeCreated}
@@ -83,7 +78,7 @@ var Paths = []Path{
 const active = "while active"
 
 func row(path string, w Watch, on []zkpaths.NoticeType, armed string, ev events.Retryable) Path {
-	return Path{path, w, on, ev.Name(), armed, fixed(path, ev)}
+	return Path{path, w, on, ev.Name(), armed, func(p string) (events.Retryable, bool) { return ev, p == path }}
 }
 
 func brokerData(path string) (events.Retryable, bool) {
@@ -105,15 +100,12 @@ func stateData(path string) (events.Retryable, bool) {
 // a controller: a path that is not watched, a registration that
 // went (its parent's children tell), a type that the watch is not for.
 func Event(n zkpaths.Notice) (events.Event, bool) {
-	for i := range Paths {
-		p := &Paths[i]
-		for _, t := range p.On {
-			if t != n.Type {
-				continue
-			}
-			if ev, ok := p.event(n.Path); ok {
-				return ev, true
-			}
+	for _, p := range Paths {
+		if !slices.Contains(p.On, n.Type) {
+			continue
+		}
+		if ev, ok := p.event(n.Path); ok {
+			return ev, true
 		}
 	}
 	return nil, false

@@ -2,6 +2,7 @@ package statemachine
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/control"
@@ -152,7 +153,7 @@ func (c *Context) ClearShuttingDown(id kafka.BrokerID) { delete(c.shutting, id) 
 func (c *Context) ShuttingDown(id kafka.BrokerID) bool { _, ok := c.shutting[id]; return ok }
 
 // ShuttingDownIDs gives the marked brokers, sorted.
-func (c *Context) ShuttingDownIDs() []kafka.BrokerID { return sortedKeys(c.shutting) }
+func (c *Context) ShuttingDownIDs() []kafka.BrokerID { return sortedKeys(c.shutting, cmp.Compare) }
 
 // SetReplicaFailed marks a replica as being in an offline log directory, or takes the mark away.
 func (c *Context) SetReplicaFailed(id kafka.BrokerID, tp kafka.TopicPartition, failed bool) {
@@ -174,12 +175,7 @@ func (c *Context) ReplicaFailed(id kafka.BrokerID, tp kafka.TopicPartition) bool
 
 // FailedReplicas gives a broker's partitions that are in offline log directories, sorted.
 func (c *Context) FailedReplicas(id kafka.BrokerID) []kafka.TopicPartition {
-	out := make([]kafka.TopicPartition, 0, len(c.failed[id]))
-	for tp := range c.failed[id] {
-		out = append(out, tp)
-	}
-	kafka.SortPartitions(out)
-	return out
+	return sortedKeys(c.failed[id], kafka.TopicPartition.Compare)
 }
 
 // ForgetFailedReplicas drops all such marks of a broker.
@@ -325,14 +321,14 @@ func (t *Topic) find(number int32) (int, bool) {
 
 // Partition gives an assigned partition, or nil.
 func (c *Context) Partition(tp kafka.TopicPartition) *Partition {
-	p := c.record(tp)
+	p := c.RecordedPartition(tp)
 	if p == nil || !p.Assigned {
 		return nil
 	}
 	return p
 }
 
-func (c *Context) record(tp kafka.TopicPartition) *Partition {
+func (c *Context) RecordedPartition(tp kafka.TopicPartition) *Partition {
 	t := c.topics[tp.Topic]
 	if t == nil {
 		return nil
@@ -343,9 +339,6 @@ func (c *Context) record(tp kafka.TopicPartition) *Partition {
 	}
 	return t.parts[i]
 }
-
-// RecordedPartition gives a partition even when its topic is gone but states remain; or nil.
-func (c *Context) RecordedPartition(tp kafka.TopicPartition) *Partition { return c.record(tp) }
 
 // SetAssignment puts a partition's replica lists into memory.
 func (c *Context) SetAssignment(t *Topic, number int32, a kafka.ReplicaAssignment) *Partition {
@@ -443,12 +436,7 @@ func (c *Context) Moving(tp kafka.TopicPartition) bool { _, ok := c.moving[tp]; 
 
 // MovingPartitions gives all marked partitions, sorted.
 func (c *Context) MovingPartitions() []kafka.TopicPartition {
-	out := make([]kafka.TopicPartition, 0, len(c.moving))
-	for tp := range c.moving {
-		out = append(out, tp)
-	}
-	kafka.SortPartitions(out)
-	return out
+	return sortedKeys(c.moving, kafka.TopicPartition.Compare)
 }
 
 // Queued tells whether a topic is queued for deletion; never while deletion is disabled.
@@ -458,7 +446,7 @@ func (c *Context) Queued(topic string) bool { _, ok := c.queued[topic]; return o
 func (c *Context) Queue(topic string) { c.queued[topic] = struct{}{} }
 
 // QueuedTopics gives the deletion queue, sorted.
-func (c *Context) QueuedTopics() []string { return sortedKeys(c.queued) }
+func (c *Context) QueuedTopics() []string { return sortedKeys(c.queued, cmp.Compare) }
 
 // DeletionStarted tells whether a topic's deletion has started.
 func (c *Context) DeletionStarted(topic string) bool { _, ok := c.started[topic]; return ok }
@@ -482,7 +470,7 @@ func (c *Context) SetIneligible(topic string) bool {
 func (c *Context) ClearIneligible(topic string) { delete(c.ineligible, topic) }
 
 // IneligibleTopics gives the marked topics, sorted.
-func (c *Context) IneligibleTopics() []string { return sortedKeys(c.ineligible) }
+func (c *Context) IneligibleTopics() []string { return sortedKeys(c.ineligible, cmp.Compare) }
 
 // ---- what brokers are told
 
@@ -531,11 +519,8 @@ func (c *Context) StopEntry(p *Partition, del bool) control.StopPartition {
 	return s
 }
 
-func sortedKeys[K cmp.Ordered](m map[K]struct{}) []K {
-	out := make([]K, 0, len(m))
-	for k := range m {
-		out = append(out, k)
-	}
-	slices.Sort(out)
+func sortedKeys[K comparable](m map[K]struct{}, compare func(K, K) int) []K {
+	out := slices.AppendSeq(make([]K, 0, len(m)), maps.Keys(m))
+	slices.SortFunc(out, compare)
 	return out
 }

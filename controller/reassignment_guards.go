@@ -63,13 +63,12 @@ func (c *Controller) dropStaleMembers(ctx context.Context, moves []decide.Move, 
 	if len(ps) == 0 {
 		return nil
 	}
-	bumped, err := c.bumpEpochs(ctx, ps)
+	bumped, err := c.bumpAndAnnounce(ctx, ps)
 	if err != nil {
 		return err
 	}
 	for _, p := range bumped {
 		delete(bad, p.TopicPartition)
-		c.tellLeadership(p, p.Leadership, p.Assignment.Replicas, false)
 	}
 	c.outbox.FlushUnlessHeld()
 	return nil
@@ -86,10 +85,7 @@ func (c *Controller) fenceLeaders(ctx context.Context, rs []statemachine.Replica
 		return rs, nil
 	}
 	bumped, err := c.bumpEpochs(ctx, partitionsOf(rs))
-	fenced := make(map[*statemachine.Partition]bool, len(bumped))
-	for _, p := range bumped {
-		fenced[p] = true
-	}
+	fenced := setOf(bumped)
 	return slices.DeleteFunc(rs, func(r statemachine.Replica) bool { return !fenced[r.Partition] }), err
 }
 
@@ -97,10 +93,7 @@ func (c *Controller) fenceLeaders(ctx context.Context, rs []statemachine.Replica
 // because the target left the ISR after it was seen there. The old replicas then
 // have the only complete logs, so the move goes on waiting.
 func (c *Controller) takeBackUnled(ctx context.Context, failures []statemachine.Failure, before map[*statemachine.Partition]kafka.ReplicaAssignment) error {
-	ps := make([]*statemachine.Partition, len(failures))
-	for i, f := range failures {
-		ps[i] = c.state.Partition(f.Partition)
-	}
+	ps := mapped(failures, func(f statemachine.Failure) *statemachine.Partition { return c.state.Partition(f.Partition) })
 	zk, err := c.readStates(ctx, ps, c.watchesStates())
 	for _, p := range ps {
 		if err != nil || c.state.Online(p, zk[p].Leader) || !c.mayEnd(p, before[p], zk[p]) {

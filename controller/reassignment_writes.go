@@ -43,15 +43,6 @@ func (d *dirtyTopics) add(tp kafka.TopicPartition, target []kafka.BrokerID) {
 	}
 }
 
-func (d *dirtyTopics) forget(topic string) { delete(d.topics, topic) }
-
-// flushDirty follows every event.
-func (c *Controller) flushDirty(ctx context.Context) {
-	if err := c.flushDue(ctx); err != nil {
-		c.failed(ctx, []events.Event{flushTopics{}}, err)
-	}
-}
-
 // flushDue writes what was put off and is due. Small topics are written at once.
 func (c *Controller) flushDue(ctx context.Context) error {
 	if len(c.dirty.topics) == 0 && len(c.dirty.done) == 0 {
@@ -83,13 +74,6 @@ func (c *Controller) flushDue(ctx context.Context) error {
 // endOfMoves names the remark about a topic znode that could not be written.
 const endOfMoves = "end of moves"
 
-// flushAllDirty writes everything that was put off, due or not.
-func (c *Controller) flushAllDirty(ctx context.Context) {
-	if err := c.flushAll(ctx); err != nil {
-		c.failed(ctx, []events.Event{flushTopics{}}, err)
-	}
-}
-
 // flushAll is B6 and B7 of all moves completed since the last time.
 func (c *Controller) flushAll(ctx context.Context) error {
 	c.scheduled.cancel(flushTopics{})
@@ -112,7 +96,7 @@ func (c *Controller) flushAll(ctx context.Context) error {
 				continue
 			}
 			c.settled(zkpaths.TopicPath(t.Name), endOfMoves)
-			c.dirty.forget(t.Name)
+			delete(c.dirty.topics, t.Name)
 		}
 		err = c.dropDoneEntries(ctx)
 	}

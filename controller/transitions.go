@@ -10,102 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
-
-// maxRetries bounds how often one move chooses anew after other writers. Each
-// round means that a leader wrote in between, so more than a few is a storm.
-const maxRetries = 100
-
-var errOutwritten = fmt.Errorf("other writers won %d times in a row", maxRetries)
-
-// read answers reads, and records them.
-func (c *Controller) read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
-	if len(reads) == 0 {
-		return nil, nil
-	}
-	nodes, err := c.store.Read(ctx, reads)
-	if err == nil {
-		c.rec.reads(reads, nodes)
-	}
-	return nodes, err
-}
-
-func (c *Controller) readOne(ctx context.Context, op zkpaths.ReadOp, path string, watch bool) (zkpaths.Node, error) {
-	nodes, err := c.read(ctx, []zkpaths.Read{{Op: op, Path: path, Watch: watch}})
-	if err != nil {
-		return zkpaths.Node{}, err
-	}
-	return nodes[0], nil
-}
-
-// listWatched lists a directory and watches it. Listing leaves no watch on one
-// that somebody removed, so that one is waited for.
-func (c *Controller) listWatched(ctx context.Context, dir string) (zkpaths.Node, error) {
-	n, err := c.readOne(ctx, zkpaths.GetChildren, dir, true)
-	if err != nil || n.Code != zkpaths.NoNode {
-		return n, err
-	}
-	made, err := c.readOne(ctx, zkpaths.Exists, dir, true)
-	if err != nil || made.Code != zkpaths.OK {
-		return n, err
-	}
-	return c.readOne(ctx, zkpaths.GetChildren, dir, true) // it was made between the two looks
-}
-
-// write carries out fenced writes, and records them.
-func (c *Controller) write(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
-	if len(writes) == 0 {
-		return nil, nil
-	}
-	out, err := c.store.Write(ctx, c.state.EpochVersion, writes)
-	if err == nil {
-		c.rec.writes(writes, out)
-	}
-	return out, err
-}
-
-// readStates reads the state znodes of ps. Unreadable ones are reported here;
-// their entry carries the error.
-func (c *Controller) readStates(ctx context.Context, ps []*statemachine.Partition, watch bool) (map[*statemachine.Partition]statemachine.ZKState, error) {
-	if len(ps) == 0 {
-		return nil, nil
-	}
-	reads := make([]zkpaths.Read, len(ps))
-	for i, p := range ps {
-		reads[i] = zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.PartitionStatePath(p.TopicPartition), Watch: watch}
-	}
-	nodes, err := c.read(ctx, reads)
-	if err != nil {
-		return nil, err
-	}
-	out := make(map[*statemachine.Partition]statemachine.ZKState, len(ps))
-	for i, p := range ps {
-		out[p] = c.decodeState(p.TopicPartition, reads[i].Path, nodes[i])
-	}
-	return out, c.watchDamaged(ctx)
-}
-
-func (c *Controller) decodeState(tp kafka.TopicPartition, path string, n zkpaths.Node) statemachine.ZKState {
-	switch n.Code {
-	case zkpaths.OK:
-	case zkpaths.NoNode:
-		delete(c.damage, path)
-		return statemachine.ZKState{Err: statemachine.ErrNoState}
-	default:
-		return statemachine.ZKState{Err: n.Error(path)}
-	}
-	l, err := zkpaths.DecodePartitionState(tp, n.Data, n.Stat.Version)
-	if err != nil {
-		if c.damage[path] == "" {
-			c.damaged = append(c.damaged, tp)
-		}
-		c.report(err)
-		return statemachine.ZKState{Err: err}
-	}
-	c.repaired(path)
-	return statemachine.ZKState{Leadership: l}
-}
 
 // moved is what became of a move of partitions.
 type moved struct {
@@ -159,65 +64,9 @@ func (c *Controller) outwritten(ps []*statemachine.Partition, to string) []state
 	return out
 }
 
-// uncleanConfigs reads the configuration of topics whose election depends on
-// it, and gives a function that answers for them.
-func (c *Controller) uncleanConfigs(ctx context.Context, ps []*statemachine.Partition, zk map[*statemachine.Partition]statemachine.ZKState, s statemachine.Strategy) (func(string) (bool, error), error) {
-	var topics []string
-	var reads []zkpaths.Read
-	allowed, failed := map[string]bool{}, map[string]error{}
-	for _, p := range ps {
-		st := zk[p]
-		name := p.TopicPartition.Topic
-		if _, seen := allowed[name]; seen || st.Err != nil || !c.state.NeedsUncleanConfig(p, st.Leadership, s) {
-			continue
-		}
-		allowed[name] = false
-		topics = append(topics, name)
-		reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.TopicConfigPath(name)})
-	}
-	nodes, err := c.read(ctx, reads)
-	if err != nil {
-		return nil, err
-	}
-	for i, name := range topics {
-		if allowed[name], err = c.uncleanAllowed(reads[i].Path, nodes[i]); err != nil {
-			failed[name] = err
-		}
-	}
-	return func(topic string) (bool, error) { return allowed[topic], failed[topic] }, nil
-}
-
-// uncleanKey is the configuration that lets a leader be elected outside the ISR.
-const uncleanKey = "unclean.leader.election.enable"
-
-func (c *Controller) uncleanAllowed(path string, n zkpaths.Node) (bool, error) {
-	if n.Code == zkpaths.NoNode {
-		return c.uncleanDefault(), nil
-	}
-	if n.Code != zkpaths.OK {
-		return false, n.Error(path)
-	}
-	config, err := zkpaths.DecodeConfig(path, n.Data)
-	if err != nil {
-		// Unreadable overrides count as none, as in Kafka; but they are reported.
-		c.report(err)
-		return c.uncleanDefault(), nil
-	}
-	c.repaired(path)
-	if config[uncleanKey] == "" {
-		return c.uncleanDefault(), nil
-	}
-	allowed, _ := kafka.ParseBool(config[uncleanKey])
-	return allowed, nil
-}
-
 // replicas makes the list of some brokers' replicas of one partition.
 func replicas(p *statemachine.Partition, ids []kafka.BrokerID) []statemachine.Replica {
-	out := make([]statemachine.Replica, len(ids))
-	for i, id := range ids {
-		out[i] = statemachine.Replica{Partition: p, Broker: id}
-	}
-	return out
+	return mapped(ids, func(id kafka.BrokerID) statemachine.Replica { return statemachine.Replica{Partition: p, Broker: id} })
 }
 
 // moveReplicas carries replicas to a state (spec/controller.md §5.2, §5.3).
@@ -322,15 +171,50 @@ func (c *Controller) replicasOutwritten(rs []statemachine.Replica) {
 
 // partitionsOf gives the partitions of sorted replicas, each once.
 func partitionsOf(rs []statemachine.Replica) []*statemachine.Partition {
-	var out []*statemachine.Partition
-	for _, r := range rs {
-		if len(out) == 0 || out[len(out)-1] != r.Partition {
-			out = append(out, r.Partition)
-		}
-	}
-	return out
+	return slices.Compact(mapped(rs, func(r statemachine.Replica) *statemachine.Partition { return r.Partition }))
 }
 
 func partitionFields(tp kafka.TopicPartition) logrus.Fields {
 	return logrus.Fields{"topic": tp.Topic, "partition": tp.Partition}
+}
+
+// bumpEpochs raises leader epochs and takes stale members out of ISRs. It returns
+// the partitions that were written; the others are reported.
+func (c *Controller) bumpEpochs(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
+	var bumped []*statemachine.Partition
+	for round := 0; len(ps) > 0; round++ {
+		if round == maxRetries {
+			c.outwritten(ps, "a higher leader epoch")
+			break
+		}
+		zk, err := c.readStates(ctx, ps, false)
+		if err != nil {
+			return bumped, err
+		}
+		plan := c.state.PlanBumps(ps, zk)
+		out, err := c.write(ctx, plan.Writes)
+		if err != nil {
+			return bumped, err
+		}
+		res := plan.Settle(out)
+		for _, ch := range res.Done {
+			ch.Partition.SetLeadership(*ch.Leadership)
+			bumped = append(bumped, ch.Partition)
+		}
+		c.reportPartitions(statemachine.OnlinePartition, statemachine.ReassignElection, res)
+		ps = res.Retry
+	}
+	return bumped, nil
+}
+
+// bumpAndAnnounce is bumpEpochs followed by a LeaderAndIsr for all replicas.
+func (c *Controller) bumpAndAnnounce(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
+	bumped, err := c.bumpEpochs(ctx, ps)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range bumped {
+		c.tellLeadership(p, p.Leadership, p.Assignment.Replicas, false)
+	}
+	return bumped, nil
 }

@@ -1,0 +1,73 @@
+package controller
+
+import (
+	"context"
+	"errors"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/decide"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// onAlterReassignments starts or cancels moves by request (spec/controller.md §7.9).
+func (c *Controller) onAlterReassignments(ctx context.Context, e events.AlterReassignments) error {
+	if c.policy == reassign.TwelveSteps {
+		e.Reply(kafka.UnsupportedVersion, nil)
+		return nil
+	}
+	rows := make([]events.RowError, len(e.Partitions))
+	var moves []decide.Move
+	index := map[kafka.TopicPartition]int{}
+	for i, row := range e.Partitions {
+		m, refusal := decide.RequestedMove(c.state, row)
+		if refusal != nil {
+			rows[i] = events.RowError{Error: refusal.Code, Message: refusal.Reason}
+			continue
+		}
+		if _, twice := index[row.Partition]; twice {
+			rows[i] = events.RowError{Error: kafka.InvalidRequest, Message: "the request names the partition twice"}
+			continue
+		}
+		index[row.Partition] = i
+		moves = append(moves, m)
+	}
+	var err error
+	if len(moves) > 0 {
+		err = c.rewriteReassignments(ctx, func(z zkpaths.Reassignment) bool { _, ok := index[z.Partition]; return ok })
+	}
+	if err == nil {
+		for tp, why := range c.tryMoves(ctx, moves) {
+			rows[index[tp]] = events.RowError{Error: kafka.UnknownServerError, Message: why.Error()}
+			if r, ok := errors.AsType[*reassign.Refusal](why); ok {
+				rows[index[tp]] = events.RowError{Error: r.Code, Message: r.Reason}
+			}
+			if isFatal(why) {
+				err = why
+			}
+		}
+	}
+	if err != nil {
+		e.Reply(topLevel(err), nil)
+		return err
+	}
+	e.Reply(kafka.NoError, rows)
+	return nil
+}
+
+// onListReassignments answers from memory.
+func (c *Controller) onListReassignments(_ context.Context, e events.ListReassignments) error {
+	tps := e.Partitions
+	if e.All {
+		tps = c.state.MovingPartitions()
+	}
+	var rows []events.OngoingReassignment
+	for _, tp := range tps {
+		if p := c.state.Partition(tp); p != nil && p.Assignment.Reassigning() {
+			rows = append(rows, events.OngoingReassignment{Partition: tp, ReplicaAssignment: p.Assignment})
+		}
+	}
+	e.Reply(kafka.NoError, rows)
+	return nil
+}

@@ -1,0 +1,156 @@
+package controller
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/decide"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// onZkPartitionReassignment reads /admin/reassign_partitions (spec/controller.md
+// §7.9, §7.10). Reading re-arms the watch, whether the node is there or not, so
+// that the next one is noticed at once.
+func (c *Controller) onZkPartitionReassignment(ctx context.Context, e events.ZkPartitionReassignment) error {
+	if e.Changed && c.policy == reassign.KIP455 {
+		_, err := c.readOne(ctx, zkpaths.Exists, zkpaths.ReassignPartitions, true)
+		return err
+	}
+	_, err := c.startZnodeMoves(ctx)
+	return err
+}
+
+// startZnodeMoves starts what the admin znode asks for and takes refused and
+// failed entries out of it: as the original does, in the old flow each as soon
+// as it is met, in the new one all of them behind the moves that end at once.
+// It gives the partitions that were started.
+func (c *Controller) startZnodeMoves(ctx context.Context) (map[kafka.TopicPartition]bool, error) {
+	started := map[kafka.TopicPartition]bool{}
+	entries, _, err := c.readReassignments(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if c.policy == reassign.KIP455 { // where the original has the order of a hash map; in the old flow it is the node's
+		slices.SortStableFunc(entries, func(a, b zkpaths.Reassignment) int { return a.Partition.Compare(b.Partition) })
+	}
+	drop := map[kafka.TopicPartition]bool{}
+	dropped := func(e zkpaths.Reassignment) bool { return drop[e.Partition] }
+	for _, some := range inTurn(entries) {
+		if err := c.startEntries(ctx, some, started, drop); err != nil {
+			return started, err
+		}
+		if c.policy == reassign.TwelveSteps && len(drop) > 0 {
+			if err := c.rewriteReassignments(ctx, dropped); err != nil {
+				return started, err
+			}
+			clear(drop)
+		}
+	}
+	if len(drop) == 0 {
+		return started, nil
+	}
+	return started, c.rewriteReassignments(ctx, dropped)
+}
+
+// startEntries starts entries of the admin znode: started and drop tell what became of each.
+func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassignment, started, drop map[kafka.TopicPartition]bool) error {
+	var moves []decide.Move
+	for _, e := range entries {
+		if reassign.CheckTarget(e.Replicas) == nil && c.endPutOff(e) {
+			continue // completed; the entry is removed with the last write of the topic znode
+		}
+		m, refusal := decide.ZnodeMove(c.state, c.policy, e)
+		switch {
+		case refusal != nil:
+			line := c.log.WithFields(partitionFields(e.Partition)).WithField("path", zkpaths.ReassignPartitions).WithField("error", refusal.Code.String()).
+				WithField("reason", refusal.Reason).WithField("remedy", "the entry is taken out of the znode; correct it and ask again")
+			c.repeats.Log(line, logrus.ErrorLevel, "reassignment refused")
+			drop[e.Partition] = true
+		case m.Partition != nil:
+			moves = append(moves, m)
+			started[e.Partition] = true
+		}
+	}
+	for tp, why := range c.tryMoves(ctx, moves) {
+		if isFatal(why) {
+			return why
+		}
+		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithError(why), logrus.ErrorLevel, "reassignment failed, and is taken out of the znode")
+		drop[tp], started[tp] = true, false
+	}
+	return nil
+}
+
+// readReassignments reads the admin znode with a watch, and gives its version.
+// An unreadable one is reported and left in place; it counts as empty.
+func (c *Controller) readReassignments(ctx context.Context) (entries []zkpaths.Reassignment, version int32, err error) {
+	nodes, err := c.read(ctx, []zkpaths.Read{
+		{Op: zkpaths.Exists, Path: zkpaths.ReassignPartitions, Watch: true},
+		{Op: zkpaths.GetData, Path: zkpaths.ReassignPartitions},
+	})
+	if err != nil {
+		return nil, 0, err
+	}
+	n := nodes[1]
+	if n.Code != zkpaths.OK {
+		if n.Code == zkpaths.NoNode {
+			c.repaired(zkpaths.ReassignPartitions)
+			return nil, 0, nil
+		}
+		return nil, 0, c.denied(zkpaths.ReassignPartitions, n)
+	}
+	entries, err = zkpaths.DecodeReassignments(n.Data, c.policy.Strict())
+	if err != nil {
+		c.report(err)
+		return nil, 0, nil
+	}
+	c.repaired(zkpaths.ReassignPartitions)
+	return entries, n.Stat.Version, nil
+}
+
+// rewriteReassignments takes entries out of the admin znode; the last one
+// takes the znode along. An unreadable znode stays as it is.
+func (c *Controller) rewriteReassignments(ctx context.Context, drop func(zkpaths.Reassignment) bool) error {
+	for range maxRetries {
+		entries, version, err := c.readReassignments(ctx)
+		if errors.Is(err, errDenied) {
+			return nil // its entries stay
+		}
+		if err != nil {
+			return err
+		}
+		rest := slices.DeleteFunc(slices.Clone(entries), drop)
+		if len(rest) == len(entries) {
+			return nil
+		}
+		w := zkpaths.Write{Op: zkpaths.Set, Path: zkpaths.ReassignPartitions, Data: zkpaths.EncodeReassignments(rest), Version: version}
+		if len(rest) == 0 {
+			w = zkpaths.Write{Op: zkpaths.Delete, Path: zkpaths.ReassignPartitions, Version: version}
+		}
+		out, err := c.write(ctx, []zkpaths.Write{w})
+		if err != nil {
+			return err
+		}
+		if out[0].Code != zkpaths.BadVersion {
+			if out[0].OK() && w.Op == zkpaths.Delete {
+				c.queue.Put(events.ZkPartitionReassignment{}) // somebody may have made the next one meanwhile
+			}
+			return nil
+		}
+	}
+	return fmt.Errorf("%s: other writers won too often", zkpaths.ReassignPartitions)
+}
+
+// dropDeletedMoves takes the entries of deleted topics out of the admin znode.
+func (c *Controller) dropDeletedMoves(ctx context.Context, topics []string) error {
+	return c.rewriteReassignments(ctx, func(e zkpaths.Reassignment) bool {
+		return slices.Contains(topics, e.Partition.Topic) && c.state.Topic(e.Partition.Topic) == nil
+	})
+}

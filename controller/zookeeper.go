@@ -1,0 +1,176 @@
+package controller
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// maxRetries bounds how often one move chooses anew after other writers. Each
+// round means that a leader wrote in between, so more than a few is a storm.
+const maxRetries = 100
+
+var errOutwritten = fmt.Errorf("other writers won %d times in a row", maxRetries)
+
+// read answers reads, and records them.
+func (c *Controller) read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+	if len(reads) == 0 {
+		return nil, nil
+	}
+	nodes, err := c.store.Read(ctx, reads)
+	if err == nil {
+		c.rec.reads(reads, nodes)
+	}
+	return nodes, err
+}
+
+func (c *Controller) readOne(ctx context.Context, op zkpaths.ReadOp, path string, watch bool) (zkpaths.Node, error) {
+	nodes, err := c.read(ctx, []zkpaths.Read{{Op: op, Path: path, Watch: watch}})
+	if err != nil {
+		return zkpaths.Node{}, err
+	}
+	return nodes[0], nil
+}
+
+// readsOf makes one read per item.
+func readsOf[T any](op zkpaths.ReadOp, items []T, path func(T) string, watch bool) []zkpaths.Read {
+	return mapped(items, func(item T) zkpaths.Read { return zkpaths.Read{Op: op, Path: path(item), Watch: watch} })
+}
+
+// listWatched lists a directory and watches it. Listing leaves no watch on one
+// that somebody removed, so that one is waited for.
+func (c *Controller) listWatched(ctx context.Context, dir string) (zkpaths.Node, error) {
+	n, err := c.readOne(ctx, zkpaths.GetChildren, dir, true)
+	if err != nil || n.Code != zkpaths.NoNode {
+		return n, err
+	}
+	made, err := c.readOne(ctx, zkpaths.Exists, dir, true)
+	if err != nil || made.Code != zkpaths.OK {
+		return n, err
+	}
+	return c.readOne(ctx, zkpaths.GetChildren, dir, true) // it was made between the two looks
+}
+
+// listChildren is listWatched for a directory that the controller can work without. A missing one has no
+// children; one that it may not read is reported and yields errDenied.
+func (c *Controller) listChildren(ctx context.Context, dir string) (names []string, exists bool, err error) {
+	n, err := c.listWatched(ctx, dir)
+	if err == nil && n.Code != zkpaths.OK && n.Code != zkpaths.NoNode {
+		err = c.denied(dir, n)
+	}
+	return n.Children, err == nil && n.Code == zkpaths.OK, err
+}
+
+// listRequired is listWatched for a directory that must be readable. A missing one has no children.
+func (c *Controller) listRequired(ctx context.Context, dir string) ([]string, error) {
+	n, err := c.listWatched(ctx, dir)
+	if err != nil || n.Code == zkpaths.OK || n.Code == zkpaths.NoNode {
+		return n.Children, err
+	}
+	return nil, n.Error(dir)
+}
+
+// readChildren lists a path, re-arming its watch, and reads every child.
+func (c *Controller) readChildren(ctx context.Context, dir string) ([]string, []zkpaths.Node, error) {
+	names, _, err := c.listChildren(ctx, dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, names, func(name string) string { return dir + "/" + name }, false))
+	return names, nodes, err
+}
+
+// write carries out fenced writes, and records them.
+func (c *Controller) write(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
+	if len(writes) == 0 {
+		return nil, nil
+	}
+	out, err := c.store.Write(ctx, c.state.EpochVersion, writes)
+	if err == nil {
+		c.rec.writes(writes, out)
+	}
+	return out, err
+}
+
+func deleteOf(path string) zkpaths.Write {
+	return zkpaths.Write{Op: zkpaths.Delete, Path: path, Version: zkpaths.AnyVersion}
+}
+
+// deleteAll deletes children of a path, whatever became of single ones.
+func (c *Controller) deleteAll(ctx context.Context, dir string, children []string) error {
+	writes := mapped(children, func(name string) zkpaths.Write { return deleteOf(dir + "/" + name) })
+	out, err := c.write(ctx, writes)
+	if err != nil {
+		return err
+	}
+	for i, o := range out {
+		path := writes[i].Path
+		if o.OK() || o.Code == zkpaths.NoNode {
+			delete(c.damage, path)
+			c.settled(path, "deletion")
+		} else {
+			c.remark(path, "deletion", "it is dealt with, and cannot be deleted: "+o.Code.String(), "remove it by hand, with what is below it")
+		}
+	}
+	return nil
+}
+
+func statePath(p *statemachine.Partition) string { return zkpaths.PartitionStatePath(p.TopicPartition) }
+
+// readStates reads the state znodes of ps. Unreadable ones are reported here;
+// their entry carries the error.
+func (c *Controller) readStates(ctx context.Context, ps []*statemachine.Partition, watch bool) (map[*statemachine.Partition]statemachine.ZKState, error) {
+	if len(ps) == 0 {
+		return nil, nil
+	}
+	reads := readsOf(zkpaths.GetData, ps, statePath, watch)
+	nodes, err := c.read(ctx, reads)
+	if err != nil {
+		return nil, err
+	}
+	out := make(map[*statemachine.Partition]statemachine.ZKState, len(ps))
+	for i, p := range ps {
+		out[p] = c.decodeState(p.TopicPartition, reads[i].Path, nodes[i])
+	}
+	return out, c.watchDamaged(ctx)
+}
+
+// cacheStates reads the state znodes of ps into the leadership cache, without
+// a look at controller epochs. Missing and unreadable ones have no leadership.
+func (c *Controller) cacheStates(ctx context.Context, ps []*statemachine.Partition) error {
+	reads := readsOf(zkpaths.GetData, ps, statePath, false)
+	nodes, err := c.read(ctx, reads)
+	if err != nil {
+		return err
+	}
+	for i, p := range ps {
+		if zk := c.decodeState(p.TopicPartition, reads[i].Path, nodes[i]); zk.Err == nil {
+			p.SetLeadership(zk.Leadership)
+		}
+	}
+	return c.watchDamaged(ctx)
+}
+
+func (c *Controller) decodeState(tp kafka.TopicPartition, path string, n zkpaths.Node) statemachine.ZKState {
+	switch n.Code {
+	case zkpaths.OK:
+	case zkpaths.NoNode:
+		delete(c.damage, path)
+		return statemachine.ZKState{Err: statemachine.ErrNoState}
+	default:
+		return statemachine.ZKState{Err: n.Error(path)}
+	}
+	l, err := zkpaths.DecodePartitionState(tp, n.Data, n.Stat.Version)
+	if err != nil {
+		if c.damage[path] == "" {
+			c.damaged = append(c.damaged, tp)
+		}
+		c.report(err)
+		return statemachine.ZKState{Err: err}
+	}
+	c.repaired(path)
+	return statemachine.ZKState{Leadership: l}
+}
