@@ -18,7 +18,7 @@ type clusterAdmin interface {
 	topicAdmin
 	partitionAdmin
 
-	// checkWritable returns an error if no change can be made this way now.
+	// checkWritable returns an error if this implementation cannot change the cluster now.
 	checkWritable(ctx context.Context) error
 	// validating returns an admin that checks changes without making them.
 	validating() clusterAdmin
@@ -36,7 +36,8 @@ type clusterReader interface {
 	minISR(ctx context.Context, topics []topicView) (map[string]int, error)
 	ongoing(ctx context.Context) ([]ongoing, error)
 	status(ctx context.Context) (*status, error)
-	// checkHealth wants a controller and, unless it is negative, the broker.
+	// checkHealth fails if there is no controller, or if broker is not negative and not
+	// registered.
 	checkHealth(ctx context.Context, broker kafka.BrokerID) error
 }
 
@@ -48,7 +49,7 @@ type topicAdmin interface {
 }
 
 type partitionAdmin interface {
-	// checkMoves returns what only this way has against a plan.
+	// checkMoves applies the checks that are specific to this implementation.
 	checkMoves(ctx context.Context, moves []zkpaths.Reassignment, topics topicIndex, additional bool) error
 	startMoves(ctx context.Context, moves []zkpaths.Reassignment) ([]result, error)
 	cancelMoves(ctx context.Context, moves []ongoing) ([]result, error)
@@ -57,11 +58,11 @@ type partitionAdmin interface {
 	// configuredBrokers returns the brokers that may have throttles to remove.
 	configuredBrokers(ctx context.Context) ([]entity, error)
 	// editThrottles applies edit to each entity. One that fails does not stop the
-	// others, and the edits that were made are returned beside the error.
+	// others, and the edits that were made are returned along with the error.
 	editThrottles(ctx context.Context, entities []entity, edit editFunc) ([]configEdit, error)
 }
 
-// newTopic is one topic to create; -1 leaves a number to the defaults.
+// newTopic is a topic to create. A count of -1 selects the default.
 type newTopic struct {
 	name       string
 	partitions int

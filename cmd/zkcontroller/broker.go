@@ -14,16 +14,16 @@ import (
 
 func brokerCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "broker", Annotations: map[string]string{serving: "yes"}, Short: "Be one or many emulated brokers", Args: cobra.NoArgs,
-		Long: `Emulated brokers register in ZooKeeper, obey a controller and report ISR changes
-as brokers of the chosen release do. They store and replicate records, and serve
-producers, consumers and groups. With --records=false they store none, and
-followers keep up by the clock alone.
+		Use: "broker", Annotations: map[string]string{serving: "yes"}, Short: "Run one or more emulated brokers", Args: cobra.NoArgs,
+		Long: `Emulated brokers register in ZooKeeper, follow a controller and report ISR
+changes as brokers of the chosen release do. They store and replicate records,
+and serve producers, consumers and groups. With --records=false they accept no
+records, but followers still leave and join the ISR.
 
-With --ids many run in one process on loopback. By default they behave as under
-protocol versions 2.4 to 2.7-IV1: leaders write state znodes and announce it.
+With --ids, several brokers run in one process on loopback. By default their
+leaders write ISR changes to ZooKeeper, as under protocols 2.4 to 2.7-IV1.
 
-With --config one runs like a broker of the release that
+With --config, a single broker emulates the release that
 inter.broker.protocol.version names (default 3.9; 2.4 to 2.7: like 2.8 under
 that version). Without broker.id it takes the id in log.dirs, or generates one.
 
@@ -40,14 +40,14 @@ SIGINT or SIGTERM starts a controlled shutdown. A second signal ends it at once.
 	var b brokerFlags
 	f := cmd.Flags()
 	zookeeperFlag(f)
-	f.StringVar(&b.idList, "ids", "", "ids and ranges: 1-3,7")
+	f.StringVar(&b.idList, "ids", "", "broker ids and ranges, such as 1-3,7")
 	f.IntVar(&b.portBase, "port-base", 0, "broker N listens on 127.0.0.1, port base + N; 0 takes any free port")
-	f.StringVar(&b.profile, "profile", "2.6", "release whose manners the brokers have, or A (2.3), B (2.6), C (3.9)")
+	f.StringVar(&b.profile, "profile", "2.6", "Kafka release to emulate, or A (2.3), B (2.6), C (3.9)")
 	keyFlag(f, "rack", "broker.rack", "rack of all brokers")
 	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for faults, /metrics and probes")
 	f.BoolVar(&b.records, "records", true, "keep records: in log.dirs or, with --ids or without log.dirs, in memory")
-	f.BoolVar(&b.controller, "controller", false, "be a candidate for the controller, too (with a configuration)")
-	f.StringVar(&b.record, "record", "", "append to this file, one JSON object a line, every change of an ISR and its cause; with --controller a record of every event, too")
+	f.BoolVar(&b.controller, "controller", false, "also take part in the controller election (with --config)")
+	f.StringVar(&b.record, "record", "", "append ISR changes and their causes to this file as JSON Lines; with --controller, also controller events")
 	cmd.RunE = b.run
 	cmd.AddCommand(brokerFaultCommand())
 	return cmd
@@ -85,13 +85,13 @@ func (b *brokerFlags) run(cmd *cobra.Command, _ []string) error {
 	}
 	if o.Brokers[0].Broker.ID < 0 {
 		if err := assignID(ctx, &o, reservedIDs(c)); err != nil {
-			return unlessLeaving(ctx, err)
+			return unlessInterrupted(ctx, err)
 		}
 	}
 	defer tuneBrokers()()
 	all, err := assembly.NewBrokers(ctx, o)
 	if err != nil {
-		return unlessLeaving(ctx, err)
+		return unlessInterrupted(ctx, err)
 	}
 	return all.Run(ctx)
 }
@@ -103,12 +103,12 @@ func (b *brokerFlags) options(cmd *cobra.Command, c *config.Config, log logrus.F
 	case b.idList != "" && c.BrokerID >= 0:
 		return o, usageError("--ids and broker.id: give one")
 	case b.idList != "" && b.controller:
-		return o, usageError("--controller goes with --config: many brokers in one process would be many candidates; run the controller beside them (zkcontroller run)")
+		return o, usageError("--controller requires --config; with --ids, start the controller separately (zkcontroller run)")
 	case b.idList != "":
 		o.Brokers, err = plansOfIDs(b.idList, b.portBase, b.profile, c)
-		o.Patience = idsPatience // else as long as controlled shutdown takes
+		o.Patience = idsShutdownTimeout // the default waits for controlled shutdown
 	case cmd.Flags().Changed("profile") || cmd.Flags().Changed("port-base"):
-		return o, usageError("--profile and --port-base go with --ids; a configuration has inter.broker.protocol.version and listeners")
+		return o, usageError("--profile and --port-base require --ids; with --config, set inter.broker.protocol.version and listeners")
 	case c.BrokerID < 0 && configFile(cmd) == "" && len(c.Listeners) == 0:
 		return o, usageError("no broker: give --ids, or --config with a server.properties")
 	default:
@@ -136,7 +136,7 @@ func (b *brokerFlags) options(cmd *cobra.Command, c *config.Config, log logrus.F
 	return o, nil
 }
 
-// assignID gives an id to the one broker of a configuration that names none.
+// assignID reads from log.dirs, or generates, the id of a broker without broker.id.
 func assignID(ctx context.Context, o *assembly.BrokersOptions, reserved int32) error {
 	p := &o.Brokers[0]
 	id, err := cluster.AssignBrokerID(ctx, o.ZooKeeper, p.LogDirs, reserved)
@@ -144,10 +144,10 @@ func assignID(ctx context.Context, o *assembly.BrokersOptions, reserved int32) e
 		return err
 	}
 	if len(p.LogDirs) == 0 {
-		o.Log.WithField("broker", int32(id)).Warn("the generated id will be another one after a restart; give broker.id or log.dirs to keep it")
+		o.Log.WithField("broker", int32(id)).Warn("the generated id will change at each restart; give broker.id or log.dirs to keep it")
 	}
 	p.Broker.ID = id
-	delete(p.Settings, "broker.id") // -1 would hide the id in force
+	delete(p.Settings, "broker.id") // -1 would hide the assigned id
 	delete(p.Settings, "node.id")
 	if o.Candidate != nil {
 		o.Candidate.Rules.ID = id

@@ -23,8 +23,7 @@ type byRequest struct {
 	validateOnly bool
 }
 
-// kafkaClient talks to brokers; it finds the controller by itself and asks it
-// again when it moved.
+// kafkaClient returns a client that finds the controller and retries when it moves.
 func kafkaClient(servers string, timeout time.Duration) (*kgo.Client, error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(servers, ",")...), kgo.ClientID("zkcontroller"),
 		kgo.DialTimeout(min(timeout, 5*time.Second)), kgo.RetryTimeout(timeout))
@@ -44,7 +43,7 @@ func ask[R kmsg.Response](ctx context.Context, client requester, req kmsg.Reques
 	var none R
 	answer, err := client.Request(ctx, req)
 	if _, ok := errors.AsType[*kgo.ErrFirstReadEOF](err); ok {
-		return none, withCode(3, errors.New("--bootstrap-server: the server hung up, so it is not a Kafka broker with a PLAINTEXT listener; if the port is ZooKeeper's, use --zookeeper"))
+		return none, withCode(3, errors.New("--bootstrap-server: the server closed the connection, so it is not a Kafka broker with a PLAINTEXT listener; if the port is ZooKeeper's, use --zookeeper"))
 	}
 	if err != nil {
 		return none, withCode(3, fmt.Errorf("ask the brokers (%s): %w", kmsg.NameForKey(req.Key()), err))
@@ -56,8 +55,8 @@ func ask[R kmsg.Response](ctx context.Context, client requester, req kmsg.Reques
 	return r, nil
 }
 
-// answered is nil for no error, else the code with the broker's words.
-func answered(code int16, message *string) error {
+// responseError returns nil for error code 0, and otherwise the code with the broker's message.
+func responseError(code int16, message *string) error {
 	e := kafka.ErrorCode(code)
 	if e == kafka.NoError {
 		return nil
@@ -119,7 +118,7 @@ func offers(ctx context.Context, node requester, key kmsg.Key) (bool, error) {
 		return false, err
 	}
 	served := slices.ContainsFunc(resp.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == int16(key) })
-	return served, answered(resp.ErrorCode, nil)
+	return served, responseError(resp.ErrorCode, nil)
 }
 
 func (a byRequest) brokers(ctx context.Context) ([]reassign.BrokerRack, error) {
@@ -145,8 +144,7 @@ func rackOf(b kmsg.MetadataResponseBroker) reassign.BrokerRack {
 
 func (a byRequest) list(ctx context.Context) ([]topicView, error) { return a.describe(ctx, nil, true) }
 
-// describe asks any broker; a broker knows what it was told, so that topics
-// which never had a live replica are missing.
+// describe asks any broker. Topics that never had a live replica are not in its metadata.
 func (a byRequest) describe(ctx context.Context, names []string, all bool) ([]topicView, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	if !all {
@@ -170,7 +168,7 @@ func (a byRequest) describe(ctx context.Context, names []string, all bool) ([]to
 		if id := kafka.TopicID(row.TopicID); !id.IsZero() {
 			t.ID = id.String()
 		}
-		if err := answered(row.ErrorCode, nil); err != nil {
+		if err := responseError(row.ErrorCode, nil); err != nil {
 			t.Error = err.Error()
 		}
 		for _, p := range row.Partitions {

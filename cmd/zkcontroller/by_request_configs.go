@@ -42,10 +42,10 @@ func isOverride(e entity, c configEntry) bool {
 }
 
 // describeConfigs returns the entries that keep selects among keys (nil is all),
-// for entities of one kind. Those that it returns are good even beside an error.
+// for entities of one kind. Those that it returns are good even along with an error.
 func describeConfigs(ctx context.Context, node requester, entities []entity, keys []string, keep func(entity, configEntry) bool) (_ map[entity]map[string]string, failed error) {
 	settings := map[entity]map[string]string{}
-	for chunk := range slices.Chunk(entities, 1000) { // the answer has kilobytes for each topic
+	for chunk := range slices.Chunk(entities, 1000) { // the response has kilobytes for each topic
 		req, byName := kmsg.NewPtrDescribeConfigsRequest(), map[string]entity{}
 		for _, e := range chunk {
 			kind, name := e.resource()
@@ -58,7 +58,7 @@ func describeConfigs(ctx context.Context, node requester, entities []entity, key
 		}
 		for _, r := range resp.Resources {
 			e := byName[r.ResourceName]
-			if err := answered(r.ErrorCode, r.ErrorMessage); err != nil {
+			if err := responseError(r.ErrorCode, r.ErrorMessage); err != nil {
 				failed = cmp.Or(failed, fmt.Errorf("configuration of %s: %w", e, err))
 				continue
 			}
@@ -93,11 +93,11 @@ func (a byRequest) alterConfigs(ctx context.Context, node requester, resources [
 		return nil, err
 	}
 	if len(resp.Resources) != len(resources) {
-		return nil, fmt.Errorf("the answer has %d resources, the request %d", len(resp.Resources), len(resources))
+		return nil, fmt.Errorf("the response has %d resources, the request %d", len(resp.Resources), len(resources))
 	}
 	refusals := map[string]error{}
 	for _, r := range resp.Resources {
-		refusals[r.ResourceName] = answered(r.ErrorCode, r.ErrorMessage)
+		refusals[r.ResourceName] = responseError(r.ErrorCode, r.ErrorMessage)
 	}
 	return refusals, nil
 }

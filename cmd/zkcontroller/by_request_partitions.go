@@ -39,10 +39,10 @@ func (a byRequest) ongoing(ctx context.Context) ([]ongoing, error) {
 		}
 	}
 	slices.SortFunc(out, func(a, b ongoing) int { return a.tp.Compare(b.tp) })
-	return out, answered(resp.ErrorCode, resp.ErrorMessage)
+	return out, responseError(resp.ErrorCode, resp.ErrorMessage)
 }
 
-// checkMoves wants --additional beside any other move, as Kafka's tool does.
+// checkMoves requires --additional while any move is in progress, as Kafka's tool does.
 func (a byRequest) checkMoves(ctx context.Context, _ []zkpaths.Reassignment, _ topicIndex, additional bool) error {
 	if additional {
 		return nil
@@ -92,21 +92,20 @@ func (a byRequest) alterReassignments(ctx context.Context, moves []zkpaths.Reass
 	if err != nil {
 		return nil, err
 	}
-	if err := answered(resp.ErrorCode, resp.ErrorMessage); err != nil {
+	if err := responseError(resp.ErrorCode, resp.ErrorMessage); err != nil {
 		return nil, err
 	}
 	var results []result
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
-			results = append(results, resultOf(tp.String(), done, answered(p.ErrorCode, p.ErrorMessage)))
+			results = append(results, resultOf(tp.String(), done, responseError(p.ErrorCode, p.ErrorMessage)))
 		}
 	}
 	return results, nil
 }
 
-// elect leaves the decision to the controller, which knows better than the
-// broker whose metadata e was made from.
+// elect leaves the decision to the controller, since the metadata behind e may be stale.
 func (a byRequest) elect(ctx context.Context, e election) ([]result, error) {
 	if a.validateOnly { // the request has no such field
 		return e.expected, nil
@@ -127,14 +126,14 @@ func (a byRequest) elect(ctx context.Context, e election) ([]result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := answered(resp.ErrorCode, nil); err != nil {
+	if err := responseError(resp.ErrorCode, nil); err != nil {
 		return nil, err
 	}
 	var results []result
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
-			results = append(results, electionResult(tp, "elected", answered(p.ErrorCode, p.ErrorMessage)))
+			results = append(results, electionResult(tp, "elected", responseError(p.ErrorCode, p.ErrorMessage)))
 		}
 	}
 	return results, nil

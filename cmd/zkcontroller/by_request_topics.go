@@ -34,9 +34,9 @@ func (a byRequest) create(ctx context.Context, t newTopic) error {
 		return err
 	}
 	if len(resp.Topics) != 1 {
-		return fmt.Errorf("the answer has %d topics, one was asked for", len(resp.Topics))
+		return fmt.Errorf("the response has %d topics, expected one", len(resp.Topics))
 	}
-	return topicError(answered(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
+	return topicError(responseError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
 }
 
 func (a byRequest) addPartitions(ctx context.Context, topic string, count int, rows [][]kafka.BrokerID) error {
@@ -61,9 +61,9 @@ func (a byRequest) addPartitions(ctx context.Context, topic string, count int, r
 		return err
 	}
 	if len(resp.Topics) != 1 {
-		return fmt.Errorf("the answer has %d topics, one was asked for", len(resp.Topics))
+		return fmt.Errorf("the response has %d topics, expected one", len(resp.Topics))
 	}
-	return topicError(answered(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
+	return topicError(responseError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
 }
 
 func (a byRequest) alterConfig(ctx context.Context, topic string, set map[string]string, drop []string) error {
@@ -91,9 +91,9 @@ func (a byRequest) remove(ctx context.Context, topic string) error {
 		return err
 	}
 	if len(resp.Topics) != 1 {
-		return fmt.Errorf("the answer has %d topics, one was asked for", len(resp.Topics))
+		return fmt.Errorf("the response has %d topics, expected one", len(resp.Topics))
 	}
-	return topicError(answered(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
+	return topicError(responseError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
 }
 
 // one returns a topic that must exist.

@@ -52,7 +52,7 @@ func (a byZnode) create(ctx context.Context, t newTopic) error {
 	}
 	payload := zkpaths.Topic{Version: zkpaths.TopicVersion(a.version)}
 	if payload.Partitions, err = planner.Topic(req); err != nil {
-		return answered(refusal.Fields(err))
+		return responseError(refusal.Fields(err))
 	}
 	if err := checkConfigIn(ctx, a.z, t.config); err != nil {
 		return err
@@ -88,7 +88,7 @@ func (a byZnode) addPartitions(ctx context.Context, name string, count int, rows
 			return refused("%w; wait for it, or cancel", err)
 		}
 		if err != nil {
-			return cmp.Or(brokersErr, answered(refusal.Fields(err)))
+			return cmp.Or(brokersErr, responseError(refusal.Fields(err)))
 		}
 		payload.Partitions = append(payload.Partitions, more...)
 		path := zkpaths.TopicPath(name)

@@ -13,11 +13,11 @@ import (
 )
 
 func casesCommand() *cobra.Command {
-	group := &cobra.Command{Use: "cases", Short: "Replay field cases", Args: cobra.NoArgs, RunE: nothingNamed}
+	group := &cobra.Command{Use: "cases", Short: "Replay incidents described in case files", Args: cobra.NoArgs, RunE: requireSubcommand}
 	group.AddCommand(&cobra.Command{
 		Use: "run DIR...", Short: "Replay the cases in folders or files; exit code 1 if one fails", Args: cobra.MinimumNArgs(1),
 		Long: `A case is a JSON file that describes an incident: the state of a cluster, what
-happens to it, and what must hold afterwards. Cases are played inside this
+happens to it, and what must hold afterwards. Cases run inside this
 process and need no running cluster. The repository has many in testdata/cases.`,
 		Example: "  zkcontroller cases run testdata/cases",
 		RunE: func(cmd *cobra.Command, paths []string) error {
@@ -39,8 +39,7 @@ process and need no running cluster. The repository has many in testdata/cases.`
 	return group
 }
 
-// caseTools are the commands that cases may run on znodes, without what they
-// ask and print.
+// caseTools are the znode commands that cases may run, without prompts and output.
 var caseTools = map[string]spec.Tool{
 	"execute-via-znode": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
 		moves, err := parsePlan("plan", []byte(call.Plan))

@@ -13,31 +13,30 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Exit codes of a command that did not run to its end, as shells have them.
+// These are the shell's exit codes for a command that did not exit normally.
 const (
 	exitNotRunnable = 126
 	exitNotFound    = 127
 	exitSignalled   = 128 // plus the signal's number
 )
 
-// runChild runs a command to its end with a few more variables. It is the
-// command that decides what a signal means: all are passed on, and its status
-// becomes ours.
+// runChild runs a command with additional environment variables and forwards signals to it.
+// The returned error carries its exit status.
 func runChild(cmd *cobra.Command, words, variables []string) error {
 	signals := make(chan os.Signal, 16)
 	pass := []os.Signal{syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2}
-	if !signal.Ignored(syscall.SIGHUP) { // nohup has it ignored, for the command, too
+	if !signal.Ignored(syscall.SIGHUP) { // under nohup, the child must ignore it too
 		pass = append(pass, syscall.SIGHUP)
 	}
 	signal.Notify(signals, pass...)
 	defer signal.Stop(signals)
-	if desk, ok := cmd.Context().Value(deskKey{}).(*signalDesk); ok {
-		desk.takers <- signals
+	if router, ok := cmd.Context().Value(routerKey{}).(*signalRouter); ok {
+		router.subscribers <- signals
 	}
-	if err := cmd.Context().Err(); err != nil { // a signal was faster
+	if err := cmd.Context().Err(); err != nil { // a signal arrived first
 		return err
 	}
-	findSelf()
+	addSelfToPath()
 	child := exec.Command(words[0], words[1:]...)
 	child.Env = append(os.Environ(), variables...)
 	child.Stdin, child.Stdout, child.Stderr = os.Stdin, cmd.OutOrStdout(), cmd.ErrOrStderr()
@@ -46,7 +45,7 @@ func runChild(cmd *cobra.Command, words, variables []string) error {
 		if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
 			code = exitNotFound
 		}
-		return withCode(code, fmt.Errorf("run %s: %w; give a program of the PATH, or its path", words[0], err))
+		return withCode(code, fmt.Errorf("run %s: %w; give a program in PATH, or its path", words[0], err))
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- child.Wait() }()
@@ -63,9 +62,9 @@ func runChild(cmd *cobra.Command, words, variables []string) error {
 	}
 }
 
-// findSelf appends this program's folder to the PATH if that has no zkcontroller, as
+// addSelfToPath appends this program's folder to the PATH if that has no zkcontroller, as
 // under go run, so that the command can call the tools.
-func findSelf() {
+func addSelfToPath() {
 	const name = "zkcontroller"
 	if _, err := exec.LookPath(name); err == nil {
 		return
@@ -75,22 +74,22 @@ func findSelf() {
 	}
 }
 
-// ZKC_ADMIN tells "broker fault" which port to call, but a server which port to open.
-// dev repeats its value in ZKC_DEV_ADMIN, so that servers below it know that it is taken.
+// For "broker fault", ZKC_ADMIN is the address to call; for a server, the address to listen
+// on. dev copies it to ZKC_DEV_ADMIN, so that servers started under dev know that it is in
+// use.
 const (
 	adminVariable    = "ZKC_ADMIN"
 	devAdminVariable = "ZKC_DEV_ADMIN"
 )
 
-// forgetDevAdmin keeps a server that runs under dev from opening dev's admin port.
-func forgetDevAdmin(cmd *cobra.Command) {
+// unsetDevAdmin keeps a server that runs under dev from opening dev's admin port.
+func unsetDevAdmin(cmd *cobra.Command) {
 	if cmd.Annotations[serving] != "" && os.Getenv(adminVariable) == os.Getenv(devAdminVariable) {
 		os.Unsetenv(adminVariable)
 	}
 }
 
-// childStatus gives a command's own status without a word: it has said what it
-// had to say.
+// childStatus converts a child's exit status to an error that prints no message, or nil.
 func childStatus(name string, state *os.ProcessState, err error) error {
 	if err == nil {
 		return nil

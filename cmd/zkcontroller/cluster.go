@@ -22,7 +22,7 @@ type topicView struct {
 	version int32
 }
 
-// partitionView is one partition; Leader is -1 where nobody leads.
+// partitionView is one partition. Leader is -1 if it has no leader.
 type partitionView struct {
 	Partition int32            `json:"partition"`
 	Leader    kafka.BrokerID   `json:"leader"`
@@ -66,7 +66,7 @@ func (t topicView) anyLeader() kafka.BrokerID {
 	return kafka.NoLeader
 }
 
-// topicIndex has topics by name.
+// topicIndex maps names to topics.
 type topicIndex map[string]topicView
 
 func indexTopics(topics []topicView) topicIndex {
@@ -88,7 +88,7 @@ type ongoing struct {
 	Adding    []kafka.BrokerID `json:"adding"`
 	Removing  []kafka.BrokerID `json:"removing"`
 	Target    []kafka.BrokerID `json:"target"`
-	Source    string           `json:"source,omitempty"` // "znode" while it only stands in the request node
+	Source    string           `json:"source,omitempty"` // "znode" until the controller starts the move
 
 	tp kafka.TopicPartition
 }

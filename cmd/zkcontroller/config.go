@@ -83,15 +83,15 @@ func readConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
 func configCommand() *cobra.Command {
 	const example = `  zkcontroller config show --config server.properties --origin
   ZKC_BROKER_RACK=east zkcontroller config show -o json`
-	group := &cobra.Command{Use: "config", Short: "The configuration and where it comes from", Args: cobra.NoArgs, Example: example, RunE: nothingNamed}
+	group := &cobra.Command{Use: "config", Short: "Inspect the configuration", Args: cobra.NoArgs, Example: example, RunE: requireSubcommand}
 	show := &cobra.Command{
 		Use: "show", Short: "Print the keys, their values and where they were set", Args: cobra.NoArgs,
-		Long: `Prints every key that some command acts on. Flags win over ZKC_* variables,
-those over the file, the file over Kafka's defaults. Warnings name the keys
-that no command acts on, and what would keep a broker from starting.`,
+		Long: `Prints every key that a command uses. The order of precedence is flags, ZKC_*
+variables, the file, Kafka's defaults. Warnings name unused keys, and settings
+that would keep a broker from starting.`,
 		Example: example,
 	}
-	origin := show.Flags().Bool("origin", false, "tell flag, environment variable, file or default")
+	origin := show.Flags().Bool("origin", false, "show each value's source: flag, environment variable, file or default")
 	format := formatFlag(show)
 	zookeeperFlag(show.Flags())
 	keyFlag(show.Flags(), "broker-id", "broker.id", "the controller's id")

@@ -12,7 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// checkValues refuses the illegal values among the keys that the parts act on.
+// checkValues returns an error for the first invalid value among the keys that the parts use.
 func checkValues(c *config.Config, parts keys.Parts) error {
 	for _, name := range c.GivenKeys() {
 		k, _ := keys.Find(name)
@@ -30,7 +30,7 @@ func checkValues(c *config.Config, parts keys.Parts) error {
 	return nil
 }
 
-// checkHonoured refuses what decides where data are or who may come in, if the parts would ignore it.
+// checkHonoured rejects storage and security settings that the parts would otherwise ignore.
 func checkHonoured(c *config.Config, parts keys.Parts) error {
 	for _, name := range c.GivenKeys() {
 		s := c.Lookup(name)
@@ -54,8 +54,8 @@ func checkHonoured(c *config.Config, parts keys.Parts) error {
 	return nil
 }
 
-// checkBrokerID keeps given ids apart from generated ones. The id of run is never
-// registered as a broker's, and may be any.
+// checkBrokerID rejects an id in the range of generated ids, and a missing id if none is
+// generated. It does not apply to run, which never registers as a broker.
 func checkBrokerID(c *config.Config) error {
 	generate, _ := kafka.ParseBool(c.Lookup("broker.id.generation.enable").Value)
 	switch id := c.Lookup("broker.id"); {
@@ -63,7 +63,7 @@ func checkBrokerID(c *config.Config) error {
 		return id.Refuse("ids above reserved.broker.max.id are generated for other brokers",
 			"give a smaller id, raise reserved.broker.max.id, or set broker.id.generation.enable=false")
 	case !generate && c.BrokerID < 0:
-		return id.Refuse("no id is generated with broker.id.generation.enable=false", "give an id from 0 on")
+		return id.Refuse("no id is generated with broker.id.generation.enable=false", "give an id of 0 or more")
 	}
 	return nil
 }
@@ -113,8 +113,8 @@ func checkRetention(c *config.Config) error {
 	return nil
 }
 
-// checkControllerListeners keeps run from opening a port unasked, and from sending in
-// plain text what the configuration wants protected.
+// checkControllerListeners rejects advertised listeners without listeners, and a secured
+// protocol towards brokers, since the controller sends only plain text.
 func checkControllerListeners(c *config.Config) error {
 	if len(c.AdvertisedListeners) > 0 && !c.Given("listeners") {
 		return c.Lookup("advertised.listeners").Refuse("nothing listens there", "give listeners too")

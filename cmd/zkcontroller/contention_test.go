@@ -118,7 +118,7 @@ func TestOvertakenWritesLoseNothing(t *testing.T) {
 		return err
 	})
 
-	// The rival adds partitions on broker 9, which nobody else would choose.
+	// The rival adds partitions on broker 9, which the tool would not choose.
 	path := zkpaths.TopicPath("t")
 	c.overtake(path, func(turn int32, old zkpaths.Node) []byte {
 		topic, _ := zkpaths.DecodeTopic("t", old.Data)

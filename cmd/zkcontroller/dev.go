@@ -34,7 +34,7 @@ means that every broker knows every topic and all followers have caught up.
 dev runs until SIGINT or SIGTERM, and prints every change of a leader or an ISR
 with its cause. A second signal ends it at once.
 
-A command behind -- is run with the addresses in ZKC_ZOOKEEPER,
+A command after -- is run with the addresses in ZKC_ZOOKEEPER,
 ZKC_BOOTSTRAP_SERVERS and ZKC_ADMIN, and with zkcontroller in its PATH. dev
 passes signals on to it and ends with its status.
 
@@ -45,25 +45,25 @@ Kafka's keys for brokers and controller are read from the file of --config.`,
 	}
 	d := dev{}
 	f := cmd.Flags()
-	f.IntVar(&d.brokers, "brokers", 3, "how many brokers; their ids begin at 1")
-	f.StringArrayVar(&d.topicTexts, "topic", nil, "NAME:PARTITIONS:RF of a topic to create; may be given again")
-	f.StringVar(&d.dataDir, "data-dir", "", "folder that keeps znodes and records from one run to the next; none is in memory")
+	f.IntVar(&d.brokers, "brokers", 3, "number of brokers; ids start at 1")
+	f.StringArrayVar(&d.topicTexts, "topic", nil, "NAME:PARTITIONS:RF of a topic to create; may be repeated")
+	f.StringVar(&d.dataDir, "data-dir", "", "directory that keeps znodes and records across runs (default: in memory)")
 	f.StringVar(&d.listen, "listen", "127.0.0.1:0", "HOST:PORT of ZooKeeper, or a port on loopback; port 0 takes any free one")
 	f.IntVar(&d.portBase, "port-base", 0, "broker N listens on 127.0.0.1, port base + N, the controller on the base; 0 takes any free ports")
 	f.BoolVar(&d.records, "records", true, "brokers keep records, and serve producers and consumers; in memory without --data-dir")
-	f.StringVar(&d.profile, "profile", "2.6", "release whose manners the brokers have, or A (2.3), B (2.6), C (3.9)")
-	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for faults, /metrics and probes; any free one if it is not given")
-	keyFlag(f, "lag-time-ms", "replica.lag.time.max.ms", "how long a follower may be behind before it leaves the ISR, in ms; else the release's default")
+	f.StringVar(&d.profile, "profile", "2.6", "Kafka release to emulate, or A (2.3), B (2.6), C (3.9)")
+	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for faults, /metrics and probes; defaults to a free port")
+	keyFlag(f, "lag-time-ms", "replica.lag.time.max.ms", "how long a follower may be behind before it leaves the ISR, in ms; the default depends on the release")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if dash := cmd.ArgsLenAtDash(); len(args) > 0 && dash != 0 {
-			return usageError("%s: a command to run comes behind --", args[0])
+			return usageError("%s: a command to run must follow --", args[0])
 		}
 		c, log, err := loadConfigFor(cmd, keys.Dev|keys.Controller)
 		if err != nil {
 			return err
 		}
 		if !c.Given("zkc.log.level") {
-			log.SetLevel(logrus.WarnLevel) // what it says by itself is enough
+			log.SetLevel(logrus.WarnLevel) // dev prints its own progress
 		}
 		d.config, d.admin, d.log = c, c.Admin, log
 		if d.admin == "" {
@@ -91,7 +91,7 @@ type dev struct {
 	began   time.Time
 }
 
-// check reads what was given.
+// check validates and parses the flags.
 func (d *dev) check() (err error) {
 	if d.brokers < 1 || d.brokers >= devController {
 		return usageError("--brokers %d: give 1 to %d", d.brokers, devController-1)
@@ -115,7 +115,7 @@ func (d *dev) check() (err error) {
 	return nil
 }
 
-// parseTopic reads NAME:PARTITIONS:RF; what is left out is 1.
+// parseTopic parses NAME[:PARTITIONS[:RF]]. Both numbers default to 1.
 func parseTopic(text string) (assembly.Topic, error) {
 	parts := strings.Split(text, ":")
 	t := assembly.Topic{Name: parts[0], Partitions: 1, Replication: 1}
@@ -139,7 +139,7 @@ func parseTopic(text string) (assembly.Topic, error) {
 	return t, nil
 }
 
-// run is the cluster's whole life.
+// run starts the cluster and stops it on a signal or, if there is a command, when that exits.
 func (d *dev) run(cmd *cobra.Command, command []string) error {
 	d.began = time.Now()
 	ctx := cmd.Context()
@@ -162,32 +162,32 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	}
 	cluster, err := assembly.StartCluster(serving, o)
 	if err != nil {
-		return unlessLeaving(ctx, zk.cause(err))
+		return unlessInterrupted(ctx, zk.cause(err))
 	}
 	defer cluster.Close()
 	out := cmd.OutOrStdout()
 	if len(command) > 0 {
 		out = cmd.ErrOrStderr() // stdout is the command's
 	}
-	d.tell(out, zk, cluster, len(command) > 0)
+	d.printAddresses(out, zk, cluster, len(command) > 0)
 	if err := d.prepare(serving, out, zk, cluster); err != nil {
 		if err = zk.cause(err); len(command) > 0 {
 			return err
 		}
-		return unlessLeaving(ctx, err)
+		return unlessInterrupted(ctx, err)
 	}
 	fmt.Fprintf(out, "Ready in %d ms.\n", time.Since(d.began).Milliseconds())
 	if len(command) > 0 {
 		return runChild(cmd, command, []string{"ZKC_ZOOKEEPER=" + zk.address(), "ZKC_BOOTSTRAP_SERVERS=" + strings.Join(cluster.Bootstrap(), ","),
 			adminVariable + "=" + cluster.Admin(), devAdminVariable + "=" + cluster.Admin()})
 	}
-	defer changes.tellTo(out)()
+	defer changes.printTo(out)()
 	select {
 	case <-ctx.Done():
 	case <-zk.failed:
 		return zk.why
 	case <-cluster.Done():
-		return errors.Join(errors.New("no broker lives any more"), cluster.Err())
+		return errors.Join(errors.New("all brokers have stopped"), cluster.Err())
 	}
 	return errors.Join(cluster.Close(), zk.close())
 }
@@ -213,7 +213,7 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 			p.KeepRecords()
 		}
 		if d.records && d.dataDir != "" {
-			p.LikeReal = true // its folder says whose it is
+			p.LikeReal = true // writes and checks meta.properties
 			p.LogDirs = []string{filepath.Join(d.dataDir, fmt.Sprintf("broker-%d", id))}
 			p.Broker.Logs.Dirs = p.LogDirs
 		}
@@ -230,7 +230,7 @@ func (d *dev) prepare(ctx context.Context, out io.Writer, zk *zookeeper, c *asse
 	for _, t := range d.topics {
 		err := c.CreateTopic(ctx, t)
 		if errors.Is(err, kafka.TopicAlreadyExists) {
-			if why := tellKeptTopic(out, zk, t); why != nil {
+			if why := printTopicMismatch(out, zk, t); why != nil {
 				d.log.WithError(why).WithField("topic", t.Name).Warn("the topic exists, but cannot be compared with --topic")
 			}
 		} else if err != nil {

@@ -154,8 +154,8 @@ func runDev(t *testing.T, args ...string) (lines *bufio.Scanner, end func() erro
 	}
 }
 
-// Addresses are told at once, every command that is shown works as it stands,
-// and an interruption is its good end.
+// Addresses are printed at once, every suggested command works as printed,
+// and dev exits with 0 on an interrupt.
 func TestDev(t *testing.T) {
 	for _, brokers := range []string{"1", "2"} {
 		t.Run(brokers, func(t *testing.T) { printedCommandsWork(t, brokers) })
@@ -206,8 +206,8 @@ func (w *watchedWriter) Write(p []byte) (int, error) {
 }
 
 // A follower that hangs leaves the ISR when records come that it does not get, and
-// comes back behind the last of them; both are told with their cause.
-func TestDevTellsOfISRs(t *testing.T) {
+// comes back after the last of them; both are printed with their cause.
+func TestDevPrintsISRChanges(t *testing.T) {
 	lines, end := runDev(t, "--topic", "orders:1:3", "--lag-time-ms", "1500")
 	var bootstrap []string
 	var admin string
@@ -267,7 +267,7 @@ func TestDevTellsOfISRs(t *testing.T) {
 	}
 }
 
-// Changes that come faster than they can be written are counted; nobody waits.
+// Changes that come faster than they can be written are counted; they never block.
 func TestISRChangesAreNeverWaitedFor(t *testing.T) {
 	c := newISRChanges()
 	const all = 250
@@ -283,7 +283,7 @@ func TestISRChangesAreNeverWaitedFor(t *testing.T) {
 			close(done)
 		}
 	}}
-	end := c.tellTo(out)
+	end := c.printTo(out)
 	<-done
 	end()
 	if told+missed != all || told == 0 || missed == 0 {
@@ -393,7 +393,7 @@ func TestDevCommand(t *testing.T) {
 	}
 }
 
-// A disk that takes no transaction ends dev at once, and is the reason it gives.
+// If the disk rejects a transaction, dev exits at once with that error.
 func TestDevOnADiskThatFails(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(dir, "version-2", "log.1"), 0o755); err != nil { // where the first log would be
@@ -407,20 +407,20 @@ func TestDevOnADiskThatFails(t *testing.T) {
 	}
 }
 
-// Ports that are taken, and words that mean nothing, are told with a remedy.
+// Ports in use and invalid arguments are reported with a remedy.
 func TestDevRefuses(t *testing.T) {
 	taken := zktest.StartZooKeeper(t)
 	for _, tc := range []struct {
 		args, want string
 		code       int
 	}{
-		{"--listen " + taken.Connect(), "stop who has the port", 1},
+		{"--listen " + taken.Connect(), "stop the process that uses the port", 1},
 		{"--brokers 0", "give 1 to", 2},
 		{"--brokers 2 --topic t:1:3", "as many brokers", 2},
 		{"--topic t:x", "NAME:PARTITIONS:RF", 2},
 		{"--profile 7", "or A, B, C", 2},
 		{"--port-base 65535", "would have port", 2},
-		{"sh", "behind --", 2},
+		{"sh", "must follow --", 2},
 		{"--listen here:there:everywhere", "HOST:PORT", 2},
 	} {
 		var out strings.Builder
@@ -431,7 +431,7 @@ func TestDevRefuses(t *testing.T) {
 	}
 }
 
-// A zoo.cfg with keys that nobody knows, settings of SERVER_JVMFLAGS, a clean
+// A zoo.cfg with unknown keys, settings of SERVER_JVMFLAGS, a clean
 // end, and the data found again by the next one, also after a kill.
 func TestZooKeeperCommand(t *testing.T) {
 	path := installed(t)
@@ -462,7 +462,7 @@ func TestZooKeeperCommand(t *testing.T) {
 			t.Errorf("ruok, which is not whitelisted, answers %q", got)
 		}
 		second := exec.Command(path, "zookeeper", cfg)
-		if out, err := second.CombinedOutput(); second.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), "stop who has the port") {
+		if out, err := second.CombinedOutput(); second.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), "stop the process that uses the port") {
 			t.Errorf("a second server: %v\n%s", err, out)
 		}
 		session, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{address}, Chroot: "/run" + strconv.Itoa(n)}, func(zkpaths.Notice) {})
@@ -484,13 +484,13 @@ func TestZooKeeperCommand(t *testing.T) {
 		if err := cmd.Wait(); err != nil {
 			t.Errorf("run %d: %v", n, err)
 		}
-		if !strings.Contains(said.String(), "enforceQuota") || !strings.Contains(said.String(), "loopback alone") {
+		if !strings.Contains(said.String(), "enforceQuota") || !strings.Contains(said.String(), "only on loopback") {
 			t.Errorf("it said: %s", said.String())
 		}
 	}
 }
 
-// A folder that another server holds, and words that mean nothing.
+// A directory that another server has locked, and invalid arguments, are refused.
 func TestZooKeeperRefuses(t *testing.T) {
 	dir := t.TempDir()
 	zktest.StartZooKeeper(t, zktest.DataDir(dir))
@@ -507,7 +507,7 @@ func TestZooKeeperRefuses(t *testing.T) {
 		{"/does/not/exist.cfg", "no such file", 2},
 		{"", "ZOO.CFG or --listen", 2},
 		{cfg + " --listen 2181", "ZOO.CFG or --listen", 2},
-		{cfg + " --data-dir x", "goes with --listen", 2},
+		{cfg + " --data-dir x", "requires --listen", 2},
 		{"--listen nowhere.invalid:1", "an address of this machine", 1},
 		{"--listen a:b:c", "HOST:PORT", 2},
 	} {

@@ -16,8 +16,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// tell says where everything is, and what can be done with it.
-func (d *dev) tell(w io.Writer, server *zookeeper, c *assembly.Cluster, brief bool) {
+// printAddresses prints the cluster's addresses and, unless brief, commands to try.
+func (d *dev) printAddresses(w io.Writer, server *zookeeper, c *assembly.Cluster, brief bool) {
 	zk, bootstrap := server.address(), c.Bootstrap()
 	fmt.Fprintf(w, "ZooKeeper   %s\nBrokers     %s\nController  %s\nFaults      %s (also /metrics)\n", zk, strings.Join(bootstrap, ","), c.Controller(), c.Admin())
 	if brief {
@@ -38,10 +38,10 @@ func (d *dev) tell(w io.Writer, server *zookeeper, c *assembly.Cluster, brief bo
 	if d.dataDir != "" {
 		kept = "everything stays in " + d.dataDir
 	}
-	fmt.Fprintf(w, "Ctrl-C ends all of it; %s.\n\n", kept)
+	fmt.Fprintf(w, "Ctrl-C stops the cluster; %s.\n\n", kept)
 }
 
-// freeName is a topic's that neither is there nor was asked for.
+// freeName returns a topic name that neither exists nor appears in --topic.
 func (d *dev) freeName(server *zkserver.Server) string {
 	for n := 1; ; n++ {
 		name := "orders"
@@ -56,8 +56,8 @@ func (d *dev) freeName(server *zkserver.Server) string {
 	}
 }
 
-// tellKeptTopic says how a topic that exists differs from what --topic asks for.
-func tellKeptTopic(w io.Writer, zk *zookeeper, want assembly.Topic) error {
+// printTopicMismatch prints how an existing topic differs from its --topic flag.
+func printTopicMismatch(w io.Writer, zk *zookeeper, want assembly.Topic) error {
 	var data []byte
 	zk.server.Look(func(t *zkserver.Tree) { data, _, _ = t.GetData(zkserver.Who{}, zkpaths.TopicPath(want.Name)) })
 	kept, err := zkpaths.DecodeTopic(want.Name, data)
@@ -79,7 +79,7 @@ func tellKeptTopic(w io.Writer, zk *zookeeper, want assembly.Topic) error {
 	return nil
 }
 
-// invocation returns the words that call this program again.
+// invocation returns the shell command that starts this program.
 func invocation() string {
 	info, _ := debug.ReadBuildInfo()
 	return invocationOf(os.Args[0], info)

@@ -14,13 +14,13 @@ import (
 )
 
 func electCommand() *cobra.Command {
-	group := &cobra.Command{Use: "elect", Short: "Ask for elections of leaders", Args: cobra.NoArgs, RunE: nothingNamed}
+	group := &cobra.Command{Use: "elect", Short: "Request leader elections", Args: cobra.NoArgs, RunE: requireSubcommand}
 	preferred := electOne(false, &cobra.Command{
 		Use: "preferred", Short: "Make the first replica the leader where it is in sync",
 		Example: "  zkcontroller elect preferred --zookeeper localhost:2181 --all-topic-partitions",
 	})
 	unclean := electOne(true, &cobra.Command{
-		Use: "unclean", Short: "Let any live replica lead where none does; may lose records",
+		Use: "unclean", Short: "Elect any live replica if there is no leader; may lose records",
 		Example: `  zkcontroller elect unclean --bootstrap-server localhost:9092 \
     --topic orders --partition 0`,
 		Annotations: map[string]string{brokersOnly: ""},
@@ -34,8 +34,8 @@ func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
 	cmd.Args = cobra.NoArgs
 	cmd.Long = cmd.Short + ".\nA file of partitions has this form:\n\n  " + electionForm
 	f := cmd.Flags()
-	topic := f.String("topic", "", "name, with --partition")
-	partition := numberFlag[int32](f, "partition", -1, "number, with --topic")
+	topic := f.String("topic", "", "topic name, with --partition")
+	partition := numberFlag[int32](f, "partition", -1, "partition number, with --topic")
 	file := f.String("path-to-json-file", "", "`FILE` that names the partitions; - is standard input")
 	all := f.Bool("all-topic-partitions", false, "every partition that needs an election")
 	m := mutationFlags(cmd)
@@ -45,7 +45,7 @@ func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
 			return err
 		}
 		return m.run(cmd, func(ctx context.Context, admin clusterAdmin) (change, error) {
-			e, err := foreseeElection(ctx, admin, unclean, tps)
+			e, err := predictElection(ctx, admin, unclean, tps)
 			c := change{
 				activity: "electing leaders", inDoubt: `the elections may have been held: see "topics describe"`,
 				apply: func(ctx context.Context, admin clusterAdmin) ([]result, error) { return admin.elect(ctx, e) },
@@ -56,7 +56,7 @@ func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
 			if e.unlikely != nil {
 				c.notes = []string{"the preferred replica cannot lead now, so expect no change for " + brief.List(e.unlikely)}
 			}
-			if unclean { // always confirmed: the controller may find more to do than was foreseen
+			if unclean { // always confirmed: the controller may find more to do than was predicted
 				c.notes = []string{"an unclean election loses the records that only dead replicas have"}
 			}
 			return c, err
@@ -88,8 +88,8 @@ func electionPartitions(cmd *cobra.Command, topic string, partition int32, file 
 	return []kafka.TopicPartition{{Topic: topic, Partition: partition}}, nil
 }
 
-// election is a request with its expected outcome. A dry run has nothing else to
-// show, and neither has a znode, which a controller answers only by deleting it.
+// election is a request with its expected outcome. Dry runs report that outcome, and so does
+// byZnode, which gets no response from the controller.
 type election struct {
 	unclean  bool
 	named    []kafka.TopicPartition // nil means all
@@ -99,7 +99,7 @@ type election struct {
 	expected []result
 }
 
-func foreseeElection(ctx context.Context, admin clusterReader, unclean bool, tps []kafka.TopicPartition) (election, error) {
+func predictElection(ctx context.Context, admin clusterReader, unclean bool, tps []kafka.TopicPartition) (election, error) {
 	e, all := election{unclean: unclean, named: tps}, tps == nil
 	described, err := admin.describe(ctx, topicsOf(tps), all)
 	if err != nil {
@@ -125,7 +125,7 @@ func foreseeElection(ctx context.Context, admin clusterReader, unclean bool, tps
 		case topics[tp.Topic].Deleting:
 			err = errors.New("the topic is marked for deletion")
 		default:
-			err = electionObstacle(p, unclean, live)
+			err = electionError(p, unclean, live)
 		}
 		// The result of a znode is that it was written, whatever the controller decides.
 		if _, znode := admin.(byZnode); znode && ok && err != nil && !errors.Is(err, kafka.ElectionNotNeeded) {
@@ -141,8 +141,8 @@ func foreseeElection(ctx context.Context, admin clusterReader, unclean bool, tps
 	return e, nil
 }
 
-// electionObstacle returns the error that a controller would answer, or nil.
-func electionObstacle(p partitionView, unclean bool, live map[kafka.BrokerID]reassign.BrokerRack) error {
+// electionError returns the error that a controller would answer, or nil.
+func electionError(p partitionView, unclean bool, live map[kafka.BrokerID]reassign.BrokerRack) error {
 	isLive := func(id kafka.BrokerID) bool { _, ok := live[id]; return ok }
 	switch {
 	case unclean && isLive(p.Leader):

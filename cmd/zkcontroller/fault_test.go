@@ -79,7 +79,7 @@ type leadership struct {
 	isr    []kafka.BrokerID
 }
 
-// partition is what the metadata say of t-0.
+// partition returns the metadata of t-0.
 func (f *faulty) partition() leadership {
 	topics, err := f.admin.ListTopics(f.Context(), "t")
 	if err != nil || topics.Error() != nil {
@@ -120,7 +120,7 @@ func (f *faulty) out(id kafka.BrokerID) {
 	f.await(fmt.Sprintf("broker %d out of the ISR", id), func() bool { p := f.partition(); return len(p.isr) > 0 && !slices.Contains(p.isr, id) })
 }
 
-// produce gives a record's offset.
+// produce writes a record and returns its offset.
 func (f *faulty) produce() int64 {
 	f.Helper()
 	r, err := f.client.ProduceSync(f.Context(), kgo.StringRecord("x")).First()
@@ -130,7 +130,7 @@ func (f *faulty) produce() int64 {
 	return r.Offset
 }
 
-// stamped gives how long ago the leader says that a new record was appended.
+// stamped returns the age of a new record according to the leader's timestamp.
 func (f *faulty) stamped() time.Duration {
 	f.Helper()
 	at := kgo.NewOffset().At(f.produce())

@@ -37,7 +37,7 @@ func (v *formatValue) Set(s string) error {
 	return nil
 }
 
-// numberFlag adds a flag for a number of the size that Kafka's protocol gives it.
+// numberFlag adds an integer flag that rejects values outside the range of T.
 func numberFlag[T int16 | int32 | int64](f *pflag.FlagSet, name string, value T, usage string) *T {
 	v := &numberValue[T]{value}
 	f.Var(v, name, usage)
@@ -61,7 +61,7 @@ func (v *numberValue[T]) Set(s string) error {
 	return nil
 }
 
-// parseRows reads 1:2:3,2:3:1; "" is nil.
+// parseRows parses a replica assignment such as 1:2:3,2:3:1. It returns nil for "".
 func parseRows(s string) ([][]kafka.BrokerID, error) {
 	if s == "" {
 		return nil, nil
@@ -84,7 +84,7 @@ func parseRows(s string) ([][]kafka.BrokerID, error) {
 	return rows, nil
 }
 
-// checkRow refuses what would leave a partition that nobody can repair by requests.
+// checkRow returns an error unless row has factor distinct, valid broker ids.
 func checkRow(row []kafka.BrokerID, factor int) error {
 	if len(row) == 0 {
 		return errors.New("no replicas")
@@ -103,7 +103,7 @@ func checkRow(row []kafka.BrokerID, factor int) error {
 	return nil
 }
 
-// parsePairs reads KEY=VALUE words; blanks around either are dropped, as in Kafka's tool.
+// parsePairs parses KEY=VALUE arguments and trims both parts, as Kafka's tool does.
 func parsePairs(words []string) (map[string]string, error) {
 	m := map[string]string{}
 	for _, w := range words {

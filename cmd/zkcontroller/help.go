@@ -51,7 +51,7 @@ func printHelp(cmd *cobra.Command, _ []string) {
 }
 
 // flagUsages lists flags with their texts in a fixed column. pflag would put that
-// column behind the longest name, which leaves too little room.
+// column after the longest name, which leaves too little room.
 func flagUsages(flags *pflag.FlagSet) string {
 	const column = 28
 	var list strings.Builder

@@ -13,8 +13,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// isrChanges prints every change of a leader or an ISR with its cause. Nobody
-// waits for it: what comes faster than it can be written is counted instead.
+// isrChanges prints every change of a leader or an ISR with its cause. It never blocks the
+// cluster: changes that arrive too fast are only counted.
 type isrChanges struct {
 	lines  chan string
 	missed atomic.Int64
@@ -30,7 +30,7 @@ func (c *isrChanges) add(tp kafka.TopicPartition, change brokers.ISRChange) {
 	c.put(time.UnixMilli(change.At), fmt.Sprintf("ISR of %s %s from %v to %v: %s", tp, verb, change.From, change.To, change.Cause))
 }
 
-// addLeadership takes a change that the controller made.
+// addLeadership queues a change that the controller made.
 func (c *isrChanges) addLeadership(change assembly.LeadershipChange) {
 	name := func(id kafka.BrokerID) string {
 		if id == kafka.NoLeader {
@@ -56,8 +56,8 @@ func (c *isrChanges) put(at time.Time, line string) {
 	}
 }
 
-// tellTo writes until the function that it gives is called.
-func (c *isrChanges) tellTo(w io.Writer) (end func()) {
+// printTo prints queued changes to w until end is called.
+func (c *isrChanges) printTo(w io.Writer) (end func()) {
 	leave, left := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(left)

@@ -59,7 +59,7 @@ func TestNoZnodeIsWrittenDuringAMigration(t *testing.T) {
 	}
 }
 
-// seedMigrating makes the tree of a cluster in dual write, with a move in progress.
+// seedMigrating creates the tree of a cluster in dual write, with a move in progress.
 func seedMigrating(t *testing.T, server *zkserver.Server) {
 	t.Helper()
 	s, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: server.Dial}, func(zkpaths.Notice) {})

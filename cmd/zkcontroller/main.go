@@ -27,18 +27,18 @@ func main() {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	desk := &signalDesk{takers: make(chan chan<- os.Signal), now: time.Now,
+	router := &signalRouter{subscribers: make(chan chan<- os.Signal), now: time.Now,
 		first: func(s os.Signal) { cancel(interruption{s}) },
-		more:  func() { os.Exit(130) }} // it does not wait for anything
-	go desk.run(signals)
-	err := run(context.WithValue(ctx, deskKey{}, desk), os.Args[1:], os.Stdout)
+		more:  func() { os.Exit(130) }} // without cleanup
+	go router.run(signals)
+	err := run(context.WithValue(ctx, routerKey{}, router), os.Args[1:], os.Stdout)
 	if err != nil && !errors.Is(err, errSilent) {
 		fmt.Fprintln(os.Stderr, "zkcontroller:", err)
 	}
 	os.Exit(exitCode(err))
 }
 
-// run carries out one command line. Errors carry their exit code, see exitCode.
+// run executes one command line. exitCode maps its error to an exit code.
 func run(ctx context.Context, args []string, stdout io.Writer) error {
 	root := rootCommand()
 	root.SetArgs(args)
@@ -48,14 +48,14 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 	started := false
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
 		started = true
-		surviveReaders(cmd)
-		forgetDevAdmin(cmd)
+		catchSIGPIPE(cmd)
+		unsetDevAdmin(cmd)
 	}
 	cmd, err := root.ExecuteContextC(ctx)
 	switch {
 	case err == nil:
 		return nil
-	case !started: // cobra refused the words before any command ran
+	case !started: // cobra rejected the arguments before any command ran
 		return explainUsage(cmd, args, err)
 	case ctx.Err() != nil:
 		if in, ok := errors.AsType[interruption](context.Cause(ctx)); ok {
@@ -68,15 +68,15 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 	return err
 }
 
-// interruption is the cause of a context that a signal ended.
+// interruption is the cause of a context that a signal canceled.
 type interruption struct{ os.Signal }
 
 func (i interruption) Error() string { return "interrupted by " + i.String() }
 
-// errSilent ends a command whose output has said everything already.
-var errSilent = errors.New("said already")
+// errSilent fails a command that has already printed the reason.
+var errSilent = errors.New("already reported")
 
-// codeError is an error with the exit code it leads to.
+// codeError is an error with an exit code.
 type codeError struct {
 	code int
 	err  error
@@ -90,7 +90,7 @@ func withCode(code int, err error) error { return &codeError{code, err} }
 func usageError(format string, args ...any) error { return withCode(2, fmt.Errorf(format, args...)) }
 func refused(format string, args ...any) error    { return withCode(4, fmt.Errorf(format, args...)) }
 
-// exitCode tells an error's exit code (design.md §4).
+// exitCode returns the exit code for err, as listed in the package comment.
 func exitCode(err error) int {
 	if err == nil {
 		return 0
@@ -123,15 +123,15 @@ func exitCode(err error) int {
 	case errors.As(err, &answer) && answer == kafka.RequestTimedOut:
 		return 3
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, zkpaths.ErrSessionExpired), errors.Is(err, zkpaths.ErrUnknownOutcome),
-		errors.Is(err, kgo.ErrClientClosed), errors.As(err, &network) && !local(err), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNREFUSED):
+		errors.Is(err, kgo.ErrClientClosed), errors.As(err, &network) && !isLocalError(err), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNREFUSED):
 		return 3
 	}
 	return 1
 }
 
-// local tells that this machine's files or ports are at fault: an error number
-// of the system looks like one of the network.
-func local(err error) bool {
+// isLocalError reports whether err concerns a local file or listening port. Such errors wrap a
+// syscall.Errno, which also implements net.Error.
+func isLocalError(err error) bool {
 	if _, ok := errors.AsType[*fs.PathError](err); ok {
 		return true
 	}

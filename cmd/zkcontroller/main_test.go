@@ -63,7 +63,7 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"until": until,
 }
 
-// exits runs zkcontroller and wants an exit code: code 2 topics bogus.
+// exits runs zkcontroller and checks its exit code: code 2 topics bogus.
 func exits(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: code N ARGS...")
@@ -129,7 +129,7 @@ func TestInterrupted(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	// Its first words tell that it waits for ZooKeeper and takes signals.
+	// Its first output shows that it waits for ZooKeeper and handles signals.
 	if _, err := ready.Read(make([]byte, 1)); err != nil {
 		t.Fatalf("it said nothing: %v", err)
 	}
@@ -193,7 +193,7 @@ func TestExitCodes(t *testing.T) {
 	}
 }
 
-// A file or a port of this machine is no server that cannot be reached.
+// Errors of local files and ports do not get the exit code of an unreachable server.
 func TestExitCodeOfLocalErrors(t *testing.T) {
 	_, file := os.Open("/does/not/exist")
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

@@ -12,8 +12,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// mutation has the flags of commands that change the cluster, and takes them
-// all through the same steps: prepare, confirm, apply, report.
+// mutation holds the flags of a command that changes the cluster. All such commands follow the
+// same steps: prepare, confirm, apply, report.
 type mutation struct {
 	dryRun, yes bool
 	format      *string
@@ -23,7 +23,7 @@ type mutation struct {
 func mutationFlags(cmd *cobra.Command) *mutation {
 	m := &mutation{format: formatFlag(cmd), at: targetFlags(cmd)}
 	cmd.Flags().BoolVar(&m.dryRun, "dry-run", false, "check and print the plan; change nothing")
-	cmd.Flags().BoolVar(&m.yes, "yes", false, "do not ask on a terminal")
+	cmd.Flags().BoolVar(&m.yes, "yes", false, "skip the confirmation prompt")
 	return m
 }
 
@@ -32,14 +32,14 @@ type change struct {
 	steps    []result // Item and Plan of each
 	notes    []string // about the change as a whole
 	activity string   // completes "still ..."
-	inDoubt  string   // what to know if no answer comes
-	refusals []result // beside an error of preparing: the reason for each item, for scripts
+	inDoubt  string   // added to the error if the outcome is unknown
+	refusals []result // the reason for each item if preparing fails, for scripts
 
-	// apply may return the results it has so far beside an error.
+	// apply may return the results it has so far along with an error.
 	apply func(context.Context, clusterAdmin) ([]result, error)
 }
 
-// result is what became of one topic or partition.
+// result is the outcome for one topic or partition.
 type result struct {
 	Item   string `json:"item"`
 	Result string `json:"result"`
@@ -102,7 +102,7 @@ func (m *mutation) run(cmd *cobra.Command, prepare func(context.Context, cluster
 		return m.report(cmd.OutOrStdout(), c, results)
 	}
 	if len(results) > 0 {
-		_ = m.report(cmd.OutOrStdout(), c, results) // the error that broke it off decides the exit code
+		_ = m.report(cmd.OutOrStdout(), c, results) // err decides the exit code
 	}
 	if !m.dryRun && outcomeUnknown(cmd.Context(), err) {
 		return fmt.Errorf("%w; %s", err, c.inDoubt)
@@ -130,11 +130,11 @@ func (m *mutation) confirm(cmd *cobra.Command, c change) error {
 	for _, step := range c.steps {
 		fmt.Fprintln(w, step.Plan)
 	}
-	return askToGoOn(cmd.Context(), cmd.InOrStdin(), w)
+	return promptToContinue(cmd.Context(), cmd.InOrStdin(), w)
 }
 
-// askToGoOn returns nil if the user answers yes.
-func askToGoOn(ctx context.Context, in io.Reader, w io.Writer) error {
+// promptToContinue returns nil if the user answers yes.
+func promptToContinue(ctx context.Context, in io.Reader, w io.Writer) error {
 	fmt.Fprint(w, "Go on? [y/N] ")
 	line, err := readUntilDone(ctx, func() ([]byte, error) { return bufio.NewReader(in).ReadBytes('\n') })
 	if err != nil && err != io.EOF {

@@ -28,7 +28,7 @@ func printData(w io.Writer, format string, data any, head []string, rows [][]str
 		e.SetIndent("", "  ")
 		return e.Encode(data)
 	case "yaml":
-		// By way of JSON, so that both have the same names.
+		// Converting from JSON keeps the field names the same.
 		raw, err := json.Marshal(data)
 		if err != nil {
 			return err

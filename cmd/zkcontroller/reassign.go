@@ -18,7 +18,7 @@ import (
 func reassignCommand() *cobra.Command {
 	group := &cobra.Command{
 		Use: "reassign", Short: "Move replicas between brokers, with Kafka's JSON files",
-		Args: cobra.NoArgs, RunE: nothingNamed,
+		Args: cobra.NoArgs, RunE: requireSubcommand,
 		Example: `  export ZKC_BOOTSTRAP_SERVERS=localhost:9092
   echo '{"topics":[{"topic":"orders"}]}' >topics.json
   zkcontroller reassign generate --topics-to-move-json-file topics.json \
@@ -41,7 +41,7 @@ func reassignExecute() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.String(planFlag, "", planUsage)
-	additional := f.Bool("additional", false, "start although other moves are in progress; with --zookeeper only if those were started through brokers")
+	additional := f.Bool("additional", false, "start even if other moves are in progress; with --zookeeper only if those were started through brokers")
 	rate := numberFlag[int64](f, "throttle", noThrottle, "limit each broker's copying to `BYTES` a second; -1 is no limit")
 	m := mutationFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -112,8 +112,8 @@ func prepareMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reass
 	return c, nil
 }
 
-// checkPlan refuses moves that cannot be made. As in Kafka, only a broker that
-// gets a new replica has to be live.
+// checkPlan returns an error if a move is invalid. As in Kafka, only a broker that gets a new
+// replica has to be live.
 func checkPlan(moves []zkpaths.Reassignment, topics topicIndex, live map[kafka.BrokerID]reassign.BrokerRack) error {
 	var missing []kafka.TopicPartition
 	for _, m := range moves {
@@ -172,7 +172,7 @@ func reassignList() *cobra.Command {
 
 func reassignCancel() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "cancel [--reassignment-json-file F]", Short: "Take moves back; without a file all that are in progress", Args: cobra.NoArgs,
+		Use: "cancel [--reassignment-json-file F]", Short: "Cancel the moves of a file, or all moves in progress", Args: cobra.NoArgs,
 		Example: "  zkcontroller reassign cancel --bootstrap-server localhost:9092 --dry-run",
 	}
 	file := cmd.Flags().String(planFlag, "", "only the partitions of this `FILE`; - is standard input")

@@ -30,7 +30,7 @@ racks, with the fewest copies that achieve this. The file has this form:
 	}
 	f := cmd.Flags()
 	f.String("topics-to-move-json-file", "", "`FILE` that names the topics; - is standard input")
-	list := f.String("broker-list", "", "brokers to move to: 1,2,3")
+	list := f.String("broker-list", "", "brokers to move to, such as 1,2,3")
 	noRacks := f.Bool("disable-rack-aware", false, "place replicas as if brokers had no racks")
 	format, at := formatFlag(cmd), targetFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

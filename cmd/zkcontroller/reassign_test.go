@@ -176,10 +176,10 @@ func TestTopicMarkedForDeletionIsNotMoved(t *testing.T) {
 
 func TestWaitOutlastsFailoverAndStaleMetadata(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		looks := []string{resultInProgress, "unreachable", resultInProgress, "failed", "complete"}
+		polls := []string{resultInProgress, "unreachable", resultInProgress, "failed", "complete"}
 		err := awaitMoves(t.Context(), io.Discard, func() ([]result, error) {
-			r := result{Result: looks[0]}
-			switch looks = looks[1:]; r.Result {
+			r := result{Result: polls[0]}
+			switch polls = polls[1:]; r.Result {
 			case "unreachable":
 				return nil, io.EOF
 			case "failed":
@@ -187,8 +187,8 @@ func TestWaitOutlastsFailoverAndStaleMetadata(t *testing.T) {
 			}
 			return []result{r}, nil
 		})
-		if err != nil || len(looks) > 0 {
-			t.Errorf("it ended before %v: %v", looks, err)
+		if err != nil || len(polls) > 0 {
+			t.Errorf("it ended before %v: %v", polls, err)
 		}
 	})
 }

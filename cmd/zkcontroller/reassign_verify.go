@@ -38,8 +38,8 @@ does; standard error says which.`,
 			return err
 		}
 		defer conn.close()
-		var v verdict
-		look := func() ([]result, error) {
+		var v verification
+		poll := func() ([]result, error) {
 			err := conn.step(cmd.Context(), func(ctx context.Context, admin clusterAdmin) (err error) {
 				v, err = verifyMoves(ctx, admin, moves, *keep)
 				for _, line := range v.removed {
@@ -50,9 +50,9 @@ does; standard error says which.`,
 			return v.results, err
 		}
 		if *wait {
-			err = awaitMoves(cmd.Context(), cmd.ErrOrStderr(), look)
+			err = awaitMoves(cmd.Context(), cmd.ErrOrStderr(), poll)
 		} else {
-			_, err = look()
+			_, err = poll()
 		}
 		if v.results == nil {
 			return err
@@ -65,15 +65,15 @@ does; standard error says which.`,
 	return cmd
 }
 
-// awaitMoves looks until no move is in progress. Moves outlast failovers, so
-// only the first look has to reach the cluster.
-func awaitMoves(ctx context.Context, notes io.Writer, look func() ([]result, error)) error {
+// awaitMoves polls until no move is in progress. Moves survive failovers, so only the first
+// poll has to reach the cluster.
+func awaitMoves(ctx context.Context, notes io.Writer, poll func() ([]result, error)) error {
 	// Brokers learn of a finished move after the controller, so for a moment it
 	// can look like a failed one.
 	const metadataLag = 3 * time.Second
 	lastMoving, lastNote, pause := time.Now(), "", 50*time.Millisecond
 	for first := true; ; first = false {
-		results, err := look()
+		results, err := poll()
 		moving := 0
 		for _, r := range results {
 			if r.Result == resultInProgress {
@@ -97,23 +97,23 @@ func awaitMoves(ctx context.Context, notes io.Writer, look func() ([]result, err
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("the moves go on: %w", ctx.Err())
+			return fmt.Errorf("the moves continue: %w", ctx.Err())
 		case <-time.After(pause):
 			pause = min(2*pause, 2*time.Second)
 		}
 	}
 }
 
-// verdict is what verify found and did.
-type verdict struct {
+// verification is the outcome of verifyMoves.
+type verification struct {
 	results []result
 	code    int
 	removed []string // throttles
 }
 
 // verifyMoves also removes throttles when no move is in progress anywhere. An
-// error beside results is about the throttles.
-func verifyMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassignment, keep bool) (v verdict, _ error) {
+// error returned with results concerns the throttles.
+func verifyMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassignment, keep bool) (v verification, _ error) {
 	// In this order a move that ends between the two reads does not look failed.
 	moving, err := admin.ongoing(ctx)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// rivalZooKeeper is a server on which a second client can write between anybody's
+// rivalZooKeeper is a server on which a second client can write between a client's
 // read of a znode and their write to it. It works on the wire, so it reaches
 // every such loop of tools, brokers and controller alike.
 type rivalZooKeeper struct {

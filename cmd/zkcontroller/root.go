@@ -29,7 +29,7 @@ func rootCommand() *cobra.Command {
 		if *version {
 			return printVersion(cmd.OutOrStdout(), "table")
 		}
-		return nothingNamed(cmd, args)
+		return requireSubcommand(cmd, args)
 	}
 	root.SetHelpFunc(printHelp)
 	f := root.PersistentFlags()
@@ -37,25 +37,25 @@ func rootCommand() *cobra.Command {
 	keyFlag(f, "log-level", "zkc.log.level", "error, warn, info, debug or trace")
 	keyFlag(f, "log-format", "zkc.log.format", "text or json")
 	root.AddCommand(devCommand(), zookeeperCommand(), runCommand(), brokerCommand(), topicsCommand(), reassignCommand(), electCommand(), statusCommand(), casesCommand(), configCommand(), versionCommand())
-	offerFlagValues(root)
+	completeFlagValues(root)
 	return root
 }
 
-// nothingNamed is what a command does that only has subcommands.
-func nothingNamed(cmd *cobra.Command, _ []string) error {
+// requireSubcommand returns a usage error that lists the subcommands of cmd.
+func requireSubcommand(cmd *cobra.Command, _ []string) error {
 	var names []string
 	for _, c := range cmd.Commands() {
 		if c.IsAvailableCommand() {
 			names = append(names, c.Name())
 		}
 	}
-	return usageError("name one of: %s; see %s --help", strings.Join(names, ", "), cmd.CommandPath())
+	return usageError("missing subcommand; use one of: %s; see %s --help", strings.Join(names, ", "), cmd.CommandPath())
 }
 
-// keyAnnotation ties a flag to the key of the configuration it sets.
+// keyAnnotation links a flag to the configuration key that it sets.
 const keyAnnotation = "configuration-key"
 
-// keyFlag adds a flag that gives a key of the configuration.
+// keyFlag adds a flag that sets a configuration key.
 func keyFlag(f *pflag.FlagSet, name, key, usage string) {
 	f.String(name, "", usage+" ("+key+")")
 	if err := f.SetAnnotation(name, keyAnnotation, []string{key}); err != nil {
@@ -67,7 +67,6 @@ func zookeeperFlag(f *pflag.FlagSet) {
 	keyFlag(f, "zookeeper", "zookeeper.connect", "HOST:PORT[,...][/chroot]")
 }
 
-// protocolVersion reads the inter-broker protocol version that was configured.
 func protocolVersion(c *config.Config) (kafka.ProtocolVersion, error) {
 	v, err := kafka.ParseProtocolVersion(c.InterBrokerProtocol)
 	if err != nil {
@@ -76,7 +75,7 @@ func protocolVersion(c *config.Config) (kafka.ProtocolVersion, error) {
 	return v, nil
 }
 
-// needZooKeeper refuses a command that was not told where ZooKeeper is.
+// needZooKeeper returns a usage error if no ZooKeeper address is configured.
 func needZooKeeper(c *config.Config) error {
 	if c.ZooKeeperConnect == "" {
 		return usageError("no ZooKeeper: give --zookeeper, ZKC_ZOOKEEPER or zookeeper.connect")
@@ -89,7 +88,7 @@ func wantsColor(terminal bool) bool {
 	return terminal && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
 }
 
-// isTerminal takes every character device but the null device for one.
+// isTerminal reports whether f is a character device other than the null device.
 func isTerminal(f *os.File) bool {
 	info, err := f.Stat()
 	if err != nil || info.Mode()&os.ModeCharDevice == 0 {

@@ -18,12 +18,12 @@ import (
 
 func runCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "run", Annotations: map[string]string{serving: "yes"}, Short: "Be a controller, or stand by to become it", Args: cobra.NoArgs,
+		Use: "run", Annotations: map[string]string{serving: "yes"}, Short: "Run a controller, active or standby", Args: cobra.NoArgs,
 		Long: `Takes part in the election for /controller and controls the cluster while
-elected. Without --listener it is hidden: no broker and no client asks it
-anything, which is enough for brokers before 2.7-IV2.
+elected. Without --listener it is hidden: it accepts no requests from brokers
+or clients, which is enough for brokers before 2.7-IV2.
 
-SIGINT or SIGTERM gives the role back. A second signal ends it at once.`,
+On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 		Example: `  # For brokers of 3.9, which must be able to reach the listener.
   zkcontroller run --zookeeper 127.0.0.1:2181 --broker-id 1000 \
     --listener PLAINTEXT://127.0.0.1:9090
@@ -38,13 +38,13 @@ SIGINT or SIGTERM gives the role back. A second signal ends it at once.`,
 	f := cmd.Flags()
 	zookeeperFlag(f)
 	keyFlag(f, "broker-id", "broker.id", "the controller's id; no broker may have it")
-	keyFlag(f, "listener", "listeners", "PLAINTEXT://HOST:PORT; several with commas between")
-	keyFlag(f, "advertised-listener", "advertised.listeners", "what brokers and clients are told, if not the listener itself")
-	keyFlag(f, "rack", "broker.rack", "shown with the listener")
-	keyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "what the controller assumes of the cluster: 2.4, 2.7-IV2, 0.10.2.2")
+	keyFlag(f, "listener", "listeners", "PLAINTEXT://HOST:PORT, comma-separated")
+	keyFlag(f, "advertised-listener", "advertised.listeners", "address published to brokers and clients; defaults to the listener")
+	keyFlag(f, "rack", "broker.rack", "rack published with the listener")
+	keyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version, such as 2.4, 2.7-IV2, 0.10.2.2")
 	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for /metrics, /livez, /readyz and pprof")
-	keyFlag(f, "zk-batch", "zkc.zk.batch", "writes per ZooKeeper transaction; 1 is Kafka's order")
-	record := f.String("record", "", "append a record of every event to this file, one JSON object a line")
+	keyFlag(f, "zk-batch", "zkc.zk.batch", "writes per ZooKeeper transaction; 1 writes in the same order as Kafka")
+	record := f.String("record", "", "append every event to this file as JSON Lines")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, log, err := loadConfigFor(cmd, keys.Run|keys.Controller|keys.ZooKeeperClient)
 		if err != nil {
@@ -66,23 +66,23 @@ SIGINT or SIGTERM gives the role back. A second signal ends it at once.`,
 		o.Record, o.Admin, o.Settings = *record, c.Admin, brokerSettings(c)
 		controller, err := assembly.NewController(cmd.Context(), o)
 		if err != nil {
-			return unlessLeaving(cmd.Context(), err)
+			return unlessInterrupted(cmd.Context(), err)
 		}
 		return runAsService(cmd.Context(), log, controller.Run)
 	}
 	return cmd
 }
 
-// unlessLeaving drops an error that came of a signal while a process started.
-func unlessLeaving(ctx context.Context, err error) error {
+// unlessInterrupted returns err, or nil if a signal interrupted the start. Usage errors are kept.
+func unlessInterrupted(ctx context.Context, err error) error {
 	if ctx.Err() != nil && exitCode(err) != 2 {
 		return nil
 	}
 	return err
 }
 
-// controllerOptions gives a controller its part of the configuration. Its
-// listeners are not among it: a broker's candidate has none of its own.
+// controllerOptions returns a controller's options without listeners, since a controller
+// inside a broker has none of its own.
 func controllerOptions(c *config.Config, log logrus.FieldLogger) (assembly.ControllerOptions, error) {
 	v, err := protocolVersion(c)
 	if err != nil {
@@ -98,7 +98,7 @@ func controllerOptions(c *config.Config, log logrus.FieldLogger) (assembly.Contr
 	return assembly.ControllerOptions{Rules: rules, ZooKeeper: store, Rack: c.Rack, Log: log}, nil
 }
 
-// controllerRules returns what the configuration says to a controller, in whichever command it runs.
+// controllerRules returns the controller settings that run, broker and dev share.
 func controllerRules(c *config.Config, v kafka.ProtocolVersion) controller.Options {
 	tiered, _ := kafka.ParseBool(c.Lookup(tieredStorage).Value)
 	return controller.Options{
@@ -109,18 +109,17 @@ func controllerRules(c *config.Config, v kafka.ProtocolVersion) controller.Optio
 	}
 }
 
-// tieredStorage is the key by which real brokers have tiered storage. Without it no
-// topic may be put there: brokers would not start any more.
+// tieredStorage is the key that enables tiered storage on Kafka's brokers. Without it they
+// fail to start once a topic uses tiered storage.
 const tieredStorage = "remote.log.storage.system.enable"
 
-// controllerListeners gives the configured ports. Only PLAINTEXT is served:
-// listeners of other protocols are left shut with a warning, so that a broker's
-// own server.properties can be used.
+// controllerListeners returns the PLAINTEXT listeners. It skips others with a warning, so that
+// a broker's server.properties can be used, and fails if it skipped all.
 func controllerListeners(c *config.Config, log logrus.FieldLogger) ([]assembly.Listener, error) {
 	var served []assembly.Listener
 	for _, l := range c.Listeners {
 		if l.Protocol != kafka.Plaintext.String() {
-			log.WithFields(logrus.Fields{"listener": l.Name, "protocol": l.Protocol}).Warn("only PLAINTEXT listeners are served; this one stays shut")
+			log.WithFields(logrus.Fields{"listener": l.Name, "protocol": l.Protocol}).Warn("only PLAINTEXT listeners are served; this one is not opened")
 			continue
 		}
 		s := assembly.Listener{Name: l.Name, Bind: hostPort(l)}
@@ -132,7 +131,7 @@ func controllerListeners(c *config.Config, log logrus.FieldLogger) ([]assembly.L
 		served = append(served, s)
 	}
 	if len(c.Listeners) > 0 && len(served) == 0 {
-		return nil, usageError("none of the listeners is PLAINTEXT; add one, or leave listeners out to be a hidden controller")
+		return nil, usageError("none of the listeners is PLAINTEXT; add one, or omit listeners to run a hidden controller")
 	}
 	return served, nil
 }

@@ -16,7 +16,7 @@ import (
 func TestSignalDesk(t *testing.T) {
 	told := make(chan string, 10)
 	at := make(chan time.Time, 1)
-	d := &signalDesk{takers: make(chan chan<- os.Signal), now: func() time.Time { return <-at },
+	d := &signalRouter{subscribers: make(chan chan<- os.Signal), now: func() time.Time { return <-at },
 		first: func(s os.Signal) { told <- "first " + s.String() }, more: func() { told <- "more" }}
 	signals := make(chan os.Signal)
 	go d.run(signals)
@@ -26,18 +26,18 @@ func TestSignalDesk(t *testing.T) {
 	}
 	send(0, syscall.SIGTERM)
 	send(20*time.Microsecond, syscall.SIGTERM) // to the group, after the process
-	send(samePress, syscall.SIGINT)
+	send(duplicateWindow, syscall.SIGINT)
 	if a, b := <-told, <-told; a != "first terminated" || b != "more" {
 		t.Errorf("%s, %s", a, b)
 	}
-	taker := make(chan os.Signal, 1)
-	d.takers <- taker
-	send(samePress, syscall.SIGINT)
-	if s := <-taker; s != syscall.SIGINT {
+	subscriber := make(chan os.Signal, 1)
+	d.subscribers <- subscriber
+	send(duplicateWindow, syscall.SIGINT)
+	if s := <-subscriber; s != syscall.SIGINT {
 		t.Errorf("got %v", s)
 	}
-	for range 5 { // one that does not look holds nobody up
-		send(samePress, syscall.SIGTERM)
+	for range 5 { // a subscriber that does not read must not block the router
+		send(duplicateWindow, syscall.SIGTERM)
 	}
 	if len(told) != 0 {
 		t.Errorf("told %s", <-told)
@@ -67,7 +67,7 @@ func TestServersOutliveReadersAndTerminals(t *testing.T) {
 	}
 	r.Close()
 	port := strings.TrimFunc(address, func(c rune) bool { return c < '0' || c > '9' })
-	// Each connection is a line at this level. Had the first ended the process, the second would find nobody.
+	// Each connection is a line at this level. Had the first ended the process, the second would be refused.
 	for range 3 {
 		out, err := exec.Command(zkcontroller, "status", "--zookeeper", "127.0.0.1:"+port, "--timeout", "20s").CombinedOutput()
 		if strings.Contains(string(out), "refused") {

@@ -15,10 +15,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// status is a cluster at one moment. What brokers cannot be asked is null,
-// and a broker epoch -1.
+// status is a snapshot of a cluster. With --bootstrap-server, fields that only ZooKeeper has
+// are null, and broker epochs are -1.
 type status struct {
-	Controller      *statusController `json:"controller"` // null: nobody is
+	Controller      *statusController `json:"controller"` // null if there is none
 	Epoch           *int32            `json:"controller_epoch"`
 	Brokers         []statusBroker    `json:"brokers"`
 	Topics          int               `json:"topics"`
@@ -53,17 +53,17 @@ func newStatus() *status {
 
 func statusCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "status", Short: "Show brokers, controller, and what is pending or wrong", Args: cobra.NoArgs,
-		Long: `Show brokers, controller, and what is pending or wrong. The exit code is 1 if
-there is no controller, a partition lacks a leader or a replica, or a znode
+		Use: "status", Short: "Show brokers, controller, pending operations and problems", Args: cobra.NoArgs,
+		Long: `Show brokers, controller, pending operations and problems. The exit code is 1
+if there is no controller, a partition lacks a leader or a replica, or a znode
 cannot be read. Epochs and pending znodes are shown only with --zookeeper.`,
 		Example: `  zkcontroller status --zookeeper localhost:2181 --watch
   zkcontroller status --bootstrap-server localhost:9092 -o json`,
 	}
 	f := cmd.Flags()
 	watch := f.Bool("watch", false, "print again whenever something changed")
-	interval := f.Duration("interval", 2*time.Second, "how often --watch looks")
-	health := f.Bool("health", false, "only tell by the exit code whether there is a controller and, with --broker, that broker")
+	interval := f.Duration("interval", 2*time.Second, "polling interval of --watch")
+	health := f.Bool("health", false, "print no status; exit with 0 if there is a controller and --broker, if set, is registered")
 	broker := numberFlag[int32](f, "broker", -1, "with --health: this broker must be registered")
 	format, at := formatFlag(cmd), addressFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -78,7 +78,7 @@ cannot be read. Epochs and pending znodes are shown only with --zookeeper.`,
 			if err != nil {
 				return err
 			}
-			if err := s.print(cmd.OutOrStdout(), *format); err != nil || !s.unwell() {
+			if err := s.print(cmd.OutOrStdout(), *format); err != nil || !s.unhealthy() {
 				return err
 			}
 			return withCode(1, errSilent)
@@ -99,8 +99,8 @@ func checkRegistered(ctx context.Context, admin clusterReader, broker kafka.Brok
 	return nil
 }
 
-// watchStatus prints at every change until a signal comes, which is its normal
-// end. While the cluster is out of reach it says so and goes on.
+// watchStatus prints the status at every change and returns nil on a signal. While the cluster
+// is unreachable, it prints the error and retries.
 func watchStatus(cmd *cobra.Command, at *target, format string, interval time.Duration) error {
 	if interval <= 0 {
 		return usageError("--interval %v: give a positive time such as 2s", interval)
@@ -188,8 +188,8 @@ func (s *status) add(t topicView) {
 	}
 }
 
-// unwell reports whether an operator should look. What merely is under way is not.
-func (s *status) unwell() bool {
+// unhealthy reports whether the cluster needs attention. Pending operations do not count.
+func (s *status) unhealthy() bool {
 	return s.Controller == nil || len(s.Leaderless) > 0 || len(s.UnderReplicated) > 0 || len(s.Problems) > 0
 }
 
@@ -209,7 +209,7 @@ func (s *status) print(w io.Writer, format string) error {
 		if len(b.Endpoints) == 0 {
 			brokers = append(brokers, append(row, ""))
 		}
-		for _, endpoint := range b.Endpoints { // one a line
+		for _, endpoint := range b.Endpoints { // one per line
 			brokers, row = append(brokers, append(row, endpoint)), make([]string, len(row))
 		}
 	}
@@ -225,7 +225,7 @@ func (s *status) print(w io.Writer, format string) error {
 	return nil
 }
 
-// overview returns a row for everything that could be seen.
+// overview returns a row for each available field.
 func (s *status) overview() (rows [][]string) {
 	add := func(name string, value any) { rows = append(rows, []string{name, fmt.Sprint(value)}) }
 	fromZnodes := s.Notifications != nil
@@ -245,11 +245,11 @@ func (s *status) overview() (rows [][]string) {
 	add("topics", s.Topics)
 	add("partitions", s.Partitions)
 	add("not led by preferred", s.NotPreferred)
-	add("leaderless", some(s.Leaderless))
-	add("under-replicated", some(s.UnderReplicated))
+	add("leaderless", countAndNames(s.Leaderless))
+	add("under-replicated", countAndNames(s.UnderReplicated))
 	if fromZnodes {
-		add("deletions", some(s.Deletions))
-		add("elections", some(s.Elections))
+		add("deletions", countAndNames(s.Deletions))
+		add("elections", countAndNames(s.Elections))
 		add("notifications", fmt.Sprintf("%d isr, %d log-dir", s.Notifications["isr_change_notification"], s.Notifications["log_dir_event_notification"]))
 	}
 	if s.Reassignments != nil {
@@ -257,13 +257,13 @@ func (s *status) overview() (rows [][]string) {
 		for _, o := range s.Reassignments {
 			moves = append(moves, o.Partition+" to "+joinIDs(o.Target))
 		}
-		add("reassignments", some(moves))
+		add("reassignments", countAndNames(moves))
 	}
 	return rows
 }
 
-// some returns a count and as many names as fit into 80 columns, at least one.
-func some(names []string) string {
+// countAndNames returns a count and as many names as fit into 80 columns, at least one.
+func countAndNames(names []string) string {
 	const room = 80 - len("not led by preferred  ") - len(" ...")
 	if len(names) == 0 {
 		return "0"

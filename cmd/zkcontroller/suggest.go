@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// explainUsage turns cobra's refusal of a command line into an error that says what
-// was probably meant. cmd is the last command that was recognised.
+// explainUsage adds a suggestion to cobra's error for an invalid command line. cmd is the last
+// command that was recognised.
 func explainUsage(cmd *cobra.Command, args []string, err error) error {
 	words := cmd.Flags().Args() // those before the first bad flag
 	unknown, badFlag := errors.AsType[*pflag.NotExistError](err)
@@ -53,8 +53,8 @@ func commandWords(cmd *cobra.Command) string {
 	return strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ")
 }
 
-// nearestCommand returns the subcommand that typed begins, or misses by at most two
-// letters; "" if there is none.
+// nearestCommand returns the subcommand that starts with typed or differs from it by at most
+// two letters, or "" if there is none.
 func nearestCommand(cmd *cobra.Command, typed string) string {
 	for distance := range 3 {
 		cmd.SuggestionsMinimumDistance = distance
@@ -65,11 +65,12 @@ func nearestCommand(cmd *cobra.Command, typed string) string {
 	return ""
 }
 
-// nearestFlag does the same for flags. Cobra compares commands only, so they pose as such.
+// nearestFlag is like nearestCommand for flags. It wraps them in commands, which cobra can
+// compare.
 func nearestFlag(cmd *cobra.Command, typed string) string {
 	flags := &cobra.Command{}
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		flags.AddCommand(&cobra.Command{Use: f.Name, Hidden: f.Hidden, RunE: nothingNamed})
+		flags.AddCommand(&cobra.Command{Use: f.Name, Hidden: f.Hidden, RunE: requireSubcommand})
 	})
 	return nearestCommand(flags, typed)
 }

@@ -18,7 +18,7 @@ import (
 type target struct{ timeout time.Duration }
 
 func targetFlags(cmd *cobra.Command) *target {
-	keyFlag(cmd.Flags(), "inter-broker-protocol-version", "inter.broker.protocol.version", "what the cluster's znodes may contain")
+	keyFlag(cmd.Flags(), "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version, which selects the znode format")
 	_ = cmd.RegisterFlagCompletionFunc("topic", completeTopics) // fails for commands without the flag
 	return addressFlags(cmd)
 }
@@ -50,7 +50,7 @@ func completeTopics(cmd *cobra.Command, _ []string, prefix string) ([]string, co
 	return names, cobra.ShellCompDirectiveNoFileComp
 }
 
-// act connects, takes one step and disconnects.
+// act connects, calls do within --timeout, and disconnects.
 func (t *target) act(cmd *cobra.Command, do func(context.Context, clusterAdmin) error) error {
 	conn, err := t.open(cmd)
 	if err != nil {
@@ -60,7 +60,7 @@ func (t *target) act(cmd *cobra.Command, do func(context.Context, clusterAdmin) 
 	return conn.step(cmd.Context(), do)
 }
 
-// connection reaches a cluster, from the first step on.
+// connection is a connection to a cluster. The first call of step establishes it.
 type connection struct {
 	config    *config.Config
 	log       logrus.FieldLogger
@@ -71,11 +71,11 @@ type connection struct {
 	disconnect func()
 }
 
-// brokersOnly annotates a command that no znode can ask for.
+// brokersOnly annotates a command that does not work with --zookeeper.
 const brokersOnly = "brokers-only"
 
-// open loads the configuration and chooses the way to the cluster. With neither
-// flag, ZooKeeper comes first if both are configured.
+// open loads the configuration and chooses between ZooKeeper and brokers. If both are
+// configured and neither flag is set, it chooses ZooKeeper.
 func (t *target) open(cmd *cobra.Command) (*connection, error) {
 	c, log, err := loadConfig(cmd)
 	if err != nil {
@@ -153,7 +153,7 @@ func (d timeLimit) Error() string {
 
 func (timeLimit) Unwrap() error { return context.DeadlineExceeded }
 
-// timedOut makes an error that came of the time limit say so.
+// timedOut adds the time limit and exit code 3 to an error that --timeout caused.
 func timedOut(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil && errors.Is(context.Cause(ctx), context.DeadlineExceeded) && exitCode(err) != 2 {
 		return withCode(3, fmt.Errorf("%w: %w", context.Cause(ctx), err))

@@ -15,8 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// The keys that Kafka's tool sets for a throttled move and removes after it
-// (spec/operator.md §5.3).
+// Kafka's tool sets these keys for a throttled move and removes them afterwards.
 const (
 	leaderReplicasKey   = "leader.replication.throttled.replicas"
 	followerReplicasKey = "follower.replication.throttled.replicas"
@@ -29,7 +28,7 @@ var throttleKeys = []string{leaderReplicasKey, followerReplicasKey, leaderRateKe
 
 const noThrottle = -1
 
-// entity has a dynamic configuration: a topic or, without one, a broker.
+// entity is the owner of a dynamic configuration: a topic or, if topic is empty, a broker.
 type entity struct {
 	topic  string
 	broker kafka.BrokerID
@@ -105,8 +104,8 @@ func (t throttles) set(e entity, settings map[string]string) {
 	}
 }
 
-// startThrottled sets the throttles first, so that no move runs unlimited, and
-// takes them back if it is certain that no move began.
+// startThrottled sets the throttles before it starts the moves, so that none runs unlimited.
+// It restores the old settings if it is certain that no move began.
 func startThrottled(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassignment, t throttles) (results []result, _ error) {
 	edits, err := admin.editThrottles(ctx, slices.Collect(maps.Keys(t)), t.set)
 	if err == nil {
@@ -136,7 +135,7 @@ func startThrottled(ctx context.Context, admin clusterAdmin, moves []zkpaths.Rea
 }
 
 // dropThrottles removes the throttles of the topics and of all brokers. It
-// returns a line for each entity that had some, even beside an error.
+// returns a line for each entity that had some, even along with an error.
 func dropThrottles(ctx context.Context, admin clusterAdmin, topics []topicView) (lines []string, _ error) {
 	entities, err := admin.configuredBrokers(ctx)
 	if err != nil {

@@ -314,11 +314,11 @@ func TestQuestionEndsAtTheFirstSignal(t *testing.T) {
 		defer keyboard.Close()
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(time.Second, cancel)
-		if err := askToGoOn(ctx, silent, io.Discard); !errors.Is(err, context.Canceled) {
+		if err := promptToContinue(ctx, silent, io.Discard); !errors.Is(err, context.Canceled) {
 			t.Error(err)
 		}
 		for answer, code := range map[string]int{"y\n": 0, "n\n": 4, "": 4} {
-			if err := askToGoOn(t.Context(), strings.NewReader(answer), io.Discard); exitCode(err) != code {
+			if err := promptToContinue(t.Context(), strings.NewReader(answer), io.Discard); exitCode(err) != code {
 				t.Errorf("%q: %v", answer, err)
 			}
 		}

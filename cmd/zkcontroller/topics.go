@@ -16,7 +16,7 @@ import (
 func topicsCommand() *cobra.Command {
 	group := &cobra.Command{
 		Use: "topics", Short: "Create, alter, delete, describe and list topics",
-		Args: cobra.NoArgs, RunE: nothingNamed,
+		Args: cobra.NoArgs, RunE: requireSubcommand,
 	}
 	group.AddCommand(topicsCreate(), topicsAlter(), topicsDelete(), topicsDescribe(), topicsList())
 	return group
@@ -31,10 +31,10 @@ func topicsCreate() *cobra.Command {
     --partitions 6 --replication-factor 3 --config retention.ms=86400000`,
 	}
 	f := cmd.Flags()
-	names := f.StringArray("topic", nil, "name; may be repeated")
+	names := f.StringArray("topic", nil, "topic name; may be repeated")
 	partitions := numberFlag[int32](f, "partitions", -1, "number of partitions; -1 is num.partitions")
-	factor := numberFlag[int16](f, "replication-factor", -1, "replicas of each; -1 is default.replication.factor")
-	assignment := f.String("replica-assignment", "", "brokers by hand: 1:2:3,2:3:1 has two partitions")
+	factor := numberFlag[int16](f, "replication-factor", -1, "replicas per partition; -1 is default.replication.factor")
+	assignment := f.String("replica-assignment", "", "broker ids of each partition, such as 1:2:3,2:3:1 for two partitions")
 	settings := f.StringArray("config", nil, topicConfigUsage)
 	quiet := f.Bool("if-not-exists", false, "do not fail if a topic exists already")
 	m := mutationFlags(cmd)
@@ -77,9 +77,9 @@ func topicsAlter() *cobra.Command {
     --partitions 12 --config min.insync.replicas=2 --delete-config retention.ms`,
 	}
 	f := cmd.Flags()
-	names := f.StringArray("topic", nil, "name; may be repeated")
-	partitions := numberFlag[int32](f, "partitions", 0, "the new number of partitions, more than now")
-	assignment := f.String("replica-assignment", "", "brokers of all partitions by hand, 1:2,2:1")
+	names := f.StringArray("topic", nil, "topic name; may be repeated")
+	partitions := numberFlag[int32](f, "partitions", 0, "new number of partitions; it can only grow")
+	assignment := f.String("replica-assignment", "", "broker ids of all partitions, old and new, such as 1:2,2:1")
 	settings := f.StringArray("config", nil, topicConfigUsage)
 	drop := f.StringArray("delete-config", nil, "`KEY` to reset to its default; may be repeated")
 	m := mutationFlags(cmd)
@@ -127,7 +127,7 @@ func topicsDelete() *cobra.Command {
 		Use: "delete --topic T", Short: "Mark topics for deletion", Args: cobra.NoArgs,
 		Example: "  zkcontroller topics delete --zookeeper localhost:2181 --topic orders --dry-run",
 	}
-	names := cmd.Flags().StringArray("topic", nil, "name; may be repeated")
+	names := cmd.Flags().StringArray("topic", nil, "topic name; may be repeated")
 	quiet := cmd.Flags().Bool("if-exists", false, "do not fail if a topic does not exist")
 	m := mutationFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -108,8 +108,8 @@ func selectionFlags(f *pflag.FlagSet) *topicSelection {
 	return s
 }
 
-// isPattern reports whether word is a regular expression. What can be a name is
-// one, so that a.b does not also select a-b.
+// isPattern reports whether word is a regular expression. A valid topic name is taken
+// literally, so that a.b does not also select a-b.
 func isPattern(word string) bool { return kafka.ValidTopicName(word) != "" }
 
 func (s *topicSelection) list(ctx context.Context, admin clusterReader) ([]topicView, error) {

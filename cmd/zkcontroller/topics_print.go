@@ -31,7 +31,7 @@ func printTopicTable(w io.Writer, topics []topicView, details bool) error {
 	return nil
 }
 
-// printTopicBlocks is for terminals: to fit 80 columns, the name stands above a
+// printTopicBlocks is for terminals: to fit 80 columns, the name is printed above a
 // topic's rows, and empty columns are left out.
 func printTopicBlocks(w io.Writer, topics []topicView, details bool) error {
 	for i, t := range topics {

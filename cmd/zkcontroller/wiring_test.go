@@ -87,7 +87,7 @@ func TestStatusCounts(t *testing.T) {
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}
-	if !s.unwell() {
+	if !s.unhealthy() {
 		t.Error("that is not well")
 	}
 	if _, err := json.Marshal(s); err != nil {
@@ -95,7 +95,7 @@ func TestStatusCounts(t *testing.T) {
 	}
 }
 
-// The three fates of a move, and the exit code that tells them.
+// Each of the three states of a move has its own exit code.
 func TestVerify(t *testing.T) {
 	topics := []topicView{{Name: "t", Partitions: []partitionView{
 		{Partition: 0, Replicas: []kafka.BrokerID{1, 2}}, {Partition: 1, Replicas: []kafka.BrokerID{3, 1}, Adding: []kafka.BrokerID{3}, Removing: []kafka.BrokerID{1}},
@@ -129,7 +129,7 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// What is bound is what is told; other protocols stay shut.
+// Bound listeners are advertised; those of other protocols are not opened.
 func TestControllerListeners(t *testing.T) {
 	load := func(listeners, advertised string) *config.Config {
 		t.Helper()
@@ -158,7 +158,7 @@ func TestControllerListeners(t *testing.T) {
 	}
 }
 
-// A configuration tells the protocol version alone; what the broker does besides is
+// A configuration names only the protocol version; what the broker does besides is
 // what the release does that most likely has it. Many brokers at once are of 3.9.
 func TestReleaseOfBrokers(t *testing.T) {
 	for _, tc := range []struct{ version, config, ids string }{
@@ -200,7 +200,7 @@ func TestReleaseOfBrokers(t *testing.T) {
 	}
 }
 
-// releaseIn is the release of the broker that a plan makes.
+// releaseIn returns the release of a broker that is created from p.
 func releaseIn(t *testing.T, p assembly.BrokerOptions) string {
 	t.Helper()
 	b, err := brokers.New(p.Broker, nil, nil)
@@ -254,7 +254,7 @@ func TestDefaultsOfRelease(t *testing.T) {
 	}
 }
 
-// TestBrokersKeys: what server.properties says about logs, groups and replication
+// What server.properties says about logs, groups and replication
 // has its effect; what means nothing here is kept to be shown.
 func TestBrokersKeys(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "server.properties")
@@ -297,7 +297,7 @@ func TestBrokersKeys(t *testing.T) {
 	}
 }
 
-// TestAllKeysOfABroker: a broker of 3.9.1 told these of itself. None is fatal,
+// A broker of 3.9.1 reported these keys. None is fatal,
 // all are known, and what is used has no other default here.
 func TestAllKeysOfABroker(t *testing.T) {
 	c, err := config.Load(config.Source{File: "testdata/kafka-3.9.1.properties", Also: brokerport.Known})

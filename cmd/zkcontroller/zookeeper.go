@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// storeOptions gives zkstore its part of the configuration.
+// storeOptions returns the options of the ZooKeeper client, or a usage error.
 func storeOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, error) {
 	if err := checkHonoured(c, keys.ZooKeeperClient); err != nil {
 		return zkstore.Options{}, err
@@ -24,7 +24,7 @@ func storeOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, er
 	if err != nil {
 		return zkstore.Options{}, withCode(2, err)
 	}
-	if c.ZooKeeperSetACL && c.ZKDigest == "" { // every create would be refused, and nobody elected
+	if c.ZooKeeperSetACL && c.ZKDigest == "" { // every create would be refused, so no controller could be elected
 		return zkstore.Options{}, usageError("zookeeper.set.acl=true needs an authenticated connection to ZooKeeper: give zkc.zk.digest=USER:PASSWORD (SASL is not supported), or set it to false")
 	}
 	opt := zkstore.Options{
@@ -37,8 +37,8 @@ func storeOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, er
 	return opt, nil
 }
 
-// dialZooKeeper opens a session for a tool. Watches are not used, and nothing
-// is written that no controller would read.
+// dialZooKeeper opens a session for a tool and returns a function that closes it. Writes fail
+// while a KRaft controller is active.
 func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger) (znodes.Store, func(), error) {
 	opt, err := storeOptions(c, log)
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// What servers have that no zoo.cfg describes: sessions may be as short as
-// 1.6 s, for quick tests, and as long as Apache's server would allow.
+// Without a zoo.cfg, session timeouts range from 1.6 s, for quick tests, to Apache's default
+// limit.
 const (
 	embeddedTick       = 800 * time.Millisecond
 	embeddedMaxSession = time.Minute
@@ -27,7 +27,7 @@ const (
 
 func zookeeperCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "zookeeper [ZOO.CFG]", Annotations: map[string]string{serving: "yes"}, Short: "Be a ZooKeeper server", Args: cobra.MaximumNArgs(1),
+		Use: "zookeeper [ZOO.CFG]", Annotations: map[string]string{serving: "yes"}, Short: "Run a ZooKeeper server", Args: cobra.MaximumNArgs(1),
 		Example: `  zkcontroller zookeeper --listen 2181 --data-dir ./zookeeper
   zkcontroller zookeeper conf/zoo.cfg`,
 		Long: `Serves ZooKeeper's protocol as one Apache ZooKeeper 3.9 standalone server
@@ -36,16 +36,15 @@ is taken from SERVER_JVMFLAGS and JVMFLAGS (-Dzookeeper.KEY=VALUE). Without a
 clientPortAddress it listens on loopback.
 
 With a data directory it writes ZooKeeper's own transaction logs and snapshots:
-either server can go on where the other one ended. Stop the other one first, for
-two servers at once destroy the data. The data of an ensemble's member are
-refused: there are no ensembles here; for more than one machine take Apache
-ZooKeeper.
+either server can open the other's data. Stop the other one first, because two
+servers on one directory corrupt it. Ensembles are not supported, and the data
+of an ensemble member is refused; use Apache ZooKeeper for those.
 
-SIGINT and SIGTERM end it; the second one ends at once.`,
+SIGINT or SIGTERM stops the server. A second signal ends it at once.`,
 	}
 	f := cmd.Flags()
 	listen := f.String("listen", "", "HOST:PORT, or a port on loopback; port 0 takes any free one")
-	dataDir := f.String("data-dir", "", "with --listen: where logs and snapshots are kept; none is in memory")
+	dataDir := f.String("data-dir", "", "with --listen: directory for logs and snapshots (default: in memory)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		_, log, err := loadConfig(cmd)
 		if err != nil {
@@ -56,7 +55,7 @@ SIGINT and SIGTERM end it; the second one ends at once.`,
 		case (len(args) == 1) == (*listen != ""):
 			return usageError("give a ZOO.CFG or --listen HOST:PORT")
 		case len(args) == 1 && *dataDir != "":
-			return usageError("--data-dir goes with --listen; a zoo.cfg has dataDir")
+			return usageError("--data-dir requires --listen; in a zoo.cfg, set dataDir")
 		case len(args) == 1:
 			if cfg, err = zkserver.ParseZooCfg(args[0], javaFlags()); err != nil {
 				return withCode(2, err)
@@ -71,11 +70,11 @@ SIGINT and SIGTERM end it; the second one ends at once.`,
 	return cmd
 }
 
-// javaFlags are those that zkServer.sh would start Java with.
+// javaFlags returns the flags that zkServer.sh would pass to Java.
 func javaFlags() string { return os.Getenv("SERVER_JVMFLAGS") + " " + os.Getenv("JVMFLAGS") }
 
-// listenConfig is what a zoo.cfg would say for --listen: it is meant for
-// loopback, so nothing is kept from anyone.
+// listenConfig returns the configuration for --listen. It is meant for loopback, so all
+// four-letter words are enabled.
 func listenConfig(listen, dataDir string) (*zkserver.ZooCfg, error) {
 	if !strings.Contains(listen, ":") {
 		listen = net.JoinHostPort("127.0.0.1", listen)
@@ -95,7 +94,7 @@ func serveZooKeeper(ctx context.Context, cfg *zkserver.ZooCfg, log *logrus.Logge
 	for _, w := range cfg.Warnings {
 		log.Warn(w)
 	}
-	if os.Getenv("GOGC") == "" { // else it is somebody's wish
+	if os.Getenv("GOGC") == "" {
 		defer zkserver.TuneGC(nil)()
 	}
 	z, err := startZooKeeper(cfg, log)
@@ -132,7 +131,7 @@ func listenZooKeeper(cfg *zkserver.ZooCfg, log *logrus.Logger) ([]net.Listener, 
 			if p.conf != nil {
 				l = tls.NewListener(l, p.conf)
 			} else if !l.Addr().(*net.TCPAddr).IP.IsLoopback() {
-				log.WithField("address", l.Addr().String()).Warn("whoever reaches this port can read and write everything that no ACL guards; listen on 127.0.0.1 unless others need it")
+				log.WithField("address", l.Addr().String()).Warn("any client that reaches this port can read and write all znodes that no ACL protects; listen on 127.0.0.1 unless others need it")
 			}
 			open = append(open, l)
 		}
@@ -140,9 +139,8 @@ func listenZooKeeper(cfg *zkserver.ZooCfg, log *logrus.Logger) ([]net.Listener, 
 	return open, nil
 }
 
-// listenAddress opens one address. That of a zoo.cfg that names no host is
-// loopback, by both of its addresses where a machine has them: clients may know
-// it as localhost.
+// listenAddress listens on address. If a zoo.cfg names no host, it listens on both IPv4 and
+// IPv6 loopback, since localhost may resolve to either.
 func listenAddress(address, key string, isFile bool, log *logrus.Logger) ([]net.Listener, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -152,7 +150,7 @@ func listenAddress(address, key string, isFile bool, log *logrus.Logger) ([]net.
 		l, err := net.Listen("tcp", address)
 		return []net.Listener{l}, err
 	}
-	log.WithFields(logrus.Fields{"port": port, "key": key}).Info("no address is given: listening on loopback alone; 0.0.0.0 is all interfaces")
+	log.WithFields(logrus.Fields{"port": port, "key": key}).Info("no address is given: listening only on loopback; 0.0.0.0 is all interfaces")
 	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", port))
 	if err != nil {
 		return nil, err
@@ -166,7 +164,7 @@ func listenAddress(address, key string, isFile bool, log *logrus.Logger) ([]net.
 
 func portRemedy(err error) string {
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return "stop who has the port, or give another one"
+		return "stop the process that uses the port, or choose another port"
 	}
 	return "give an address of this machine and a port that may be opened"
 }
@@ -176,14 +174,14 @@ type zookeeper struct {
 	server  *zkserver.Server
 	ports   []net.Listener
 	serving sync.WaitGroup
-	failed  chan struct{} // closed when a port is served no more
-	why     error         // behind failed
+	failed  chan struct{} // closed when a listener fails
+	why     error         // set before failed is closed
 	failing sync.Once
 	once    sync.Once
 	err     error
 }
 
-// startZooKeeper opens the ports, recovers what is to be recovered, and serves.
+// startZooKeeper opens the ports, loads any stored data, and serves in the background.
 func startZooKeeper(cfg *zkserver.ZooCfg, log *logrus.Logger) (*zookeeper, error) {
 	ports, err := listenZooKeeper(cfg, log)
 	if err != nil {
@@ -215,8 +213,8 @@ func startZooKeeper(cfg *zkserver.ZooCfg, log *logrus.Logger) (*zookeeper, error
 	return z, nil
 }
 
-// whileServing gives a context that ends with a port, too; what then fails has
-// this one cause. Its end has to be called.
+// whileServing returns a context that is also canceled when a listener fails. The caller must
+// call end.
 func (z *zookeeper) whileServing(ctx context.Context) (serving context.Context, end func()) {
 	serving, cancel := context.WithCancel(ctx)
 	go func() {
@@ -229,7 +227,7 @@ func (z *zookeeper) whileServing(ctx context.Context) (serving context.Context, 
 	return serving, cancel
 }
 
-// cause is why a port is served no more, or else the error itself.
+// cause returns the error of a failed listener if there is one, and err otherwise.
 func (z *zookeeper) cause(err error) error {
 	select {
 	case <-z.failed:
@@ -241,7 +239,7 @@ func (z *zookeeper) cause(err error) error {
 
 func (z *zookeeper) address() string { return z.ports[0].Addr().String() }
 
-// close ends the server when all that was answered is safe.
+// close stops the server after all acknowledged writes are stored.
 func (z *zookeeper) close() error {
 	z.once.Do(func() {
 		z.err = z.server.Close()

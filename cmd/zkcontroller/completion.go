@@ -6,9 +6,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 )
 
-// offerFlagValues lets shells complete the flags that have a fixed set of values, in
+// completeFlagValues lets shells complete the flags that have a fixed set of values, in
 // cmd and below. A command's own completion of such a flag is kept.
-func offerFlagValues(cmd *cobra.Command) {
+func completeFlagValues(cmd *cobra.Command) {
 	var ops []string
 	for _, op := range brokers.FaultOps {
 		ops = append(ops, cobra.CompletionWithDesc(op.Op, op.Does))

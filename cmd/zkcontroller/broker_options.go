@@ -18,8 +18,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// defaultsOfRelease sets what older releases have other defaults for (spec/broker.md
-// §11.1), for the one broker of a configuration.
+// defaultsOfRelease applies the defaults of older releases (spec/broker.md §11.1) to a broker
+// that was started with --config.
 func defaultsOfRelease(c *config.Config, o *assembly.BrokersOptions) {
 	release := o.Brokers[0].Broker.Release
 	if !o.Brokers[0].LikeReal {
@@ -37,11 +37,10 @@ func defaultsOfRelease(c *config.Config, o *assembly.BrokersOptions) {
 	}
 }
 
-// With --ids nobody waits for Kafka's three times five seconds when there is no
-// controller to say goodbye to.
+// With --ids, controlled shutdown gives up sooner than Kafka's three tries of five seconds.
 const (
-	idsRetryBackoff = 500 * time.Millisecond
-	idsPatience     = 4500 * time.Millisecond
+	idsRetryBackoff    = 500 * time.Millisecond
+	idsShutdownTimeout = 4500 * time.Millisecond
 )
 
 func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]assembly.BrokerOptions, error) {
@@ -78,7 +77,7 @@ func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]
 	return all, nil
 }
 
-// parseProfile reads a release, or the letter of a profile.
+// parseProfile parses a release or the letter of a profile.
 func parseProfile(profile string) (kafka.ProtocolVersion, error) {
 	if release, ok := map[string]string{"A": "2.3", "B": "2.6", "C": "3.9"}[strings.ToUpper(profile)]; ok {
 		profile = release
@@ -117,7 +116,7 @@ func planOfConfig(c *config.Config) ([]assembly.BrokerOptions, error) {
 		advertised = append(advertised, e)
 	}
 	p.Broker = brokerOptions(c, kafka.BrokerID(c.BrokerID), v, advertised)
-	p.Broker.Release = brokers.ReleaseOf(v) // a configuration does not tell the program that it is for
+	p.Broker.Release = brokers.ReleaseOf(v) // a configuration names only the protocol version
 	return []assembly.BrokerOptions{p}, nil
 }
 
@@ -131,7 +130,8 @@ func brokerOptions(c *config.Config, id kafka.BrokerID, v kafka.ProtocolVersion,
 	return o
 }
 
-// setReplicaTimes leaves the release's own defaults where nothing was given.
+// setReplicaTimes copies the replica timeouts that were set; the others keep the release's
+// defaults.
 func setReplicaTimes(c *config.Config, o *brokers.Options) {
 	if c.Given("replica.lag.time.max.ms") {
 		o.ReplicaLagTimeMax = c.ReplicaLag
@@ -141,8 +141,7 @@ func setReplicaTimes(c *config.Config, o *brokers.Options) {
 	}
 }
 
-// brokerSettings are those of Kafka's keys that were set, and what else the file
-// has: a broker shows it.
+// brokerSettings returns all configured keys except zkcontroller's own, for DescribeConfigs.
 func brokerSettings(c *config.Config) brokerport.Settings {
 	all := brokerport.Settings{}
 	for _, name := range c.GivenKeys() {
@@ -153,8 +152,8 @@ func brokerSettings(c *config.Config) brokerport.Settings {
 	return all
 }
 
-// sharedSettings are the brokerSettings of brokers whose ids, ports, folders and release
-// the command chooses. They must not show the file's values for those.
+// sharedSettings is like brokerSettings for brokers whose ids, ports, directories and release
+// the command chooses. It omits the file's values for those.
 func sharedSettings(c *config.Config, parts keys.Parts) brokerport.Settings {
 	all := brokerSettings(c)
 	maps.DeleteFunc(all, func(name, _ string) bool {
@@ -164,14 +163,13 @@ func sharedSettings(c *config.Config, parts keys.Parts) brokerport.Settings {
 	return all
 }
 
-// keepRecords makes brokers keep records.
 func keepRecords(all []assembly.BrokerOptions) {
 	for i := range all {
 		all[i].KeepRecords()
 	}
 }
 
-// parseIDs reads 1-3,7.
+// parseIDs parses a list such as 1-3,7.
 func parseIDs(list string) ([]kafka.BrokerID, error) {
 	var ids []kafka.BrokerID
 	for _, part := range strings.Split(list, ",") {

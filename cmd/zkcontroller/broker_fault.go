@@ -26,8 +26,8 @@ func brokerFaultCommand() *cobra.Command {
 		ops.WriteString(wrapAfter(fmt.Sprintf("  %-15s ", op.Op), op.Does))
 	}
 	cmd := &cobra.Command{
-		Use: "fault --admin HOST:PORT --broker N --op OP", Short: "Make a running emulated broker misbehave", Args: cobra.NoArgs,
-		Long: "Asks the broker process whose --admin address is given. Operations:\n" + ops.String(),
+		Use: "fault --admin HOST:PORT --broker N --op OP", Short: "Inject a fault into a running emulated broker", Args: cobra.NoArgs,
+		Long: "Sends an operation to the --admin port of a broker or dev process. Operations:\n" + ops.String(),
 		Example: `  zkcontroller broker fault --admin 127.0.0.1:9097 --broker 2 --op kill
   zkcontroller broker fault --admin 127.0.0.1:9097 --broker 2 --op restart
   zkcontroller broker fault --admin 127.0.0.1:9097 --broker 3 --op cut --peer 1`,
@@ -35,17 +35,17 @@ func brokerFaultCommand() *cobra.Command {
 	f := cmd.Flags()
 	admin := f.String("admin", "", "the --admin address of the broker process (ZKC_ADMIN)")
 	var req brokers.FaultRequest
-	broker := f.Int32("broker", -1, "the broker meant")
-	f.StringVar(&req.Op, "op", "", "the operation")
-	follower := f.Int32("follower", -1, "pause, resume, slow: as the broker, leading, sees this follower")
-	f.StringSliceVar(&req.Partitions, "partitions", nil, "topic-partition, several with commas between; none is all")
-	delay := f.Duration("delay", 0, "slow: how far behind; skew: how fast the clock is, or slow if negative")
-	f.Int64Var(&req.BytesPerSecond, "bytes-per-second", 0, "slow: how much followers copy")
+	broker := f.Int32("broker", -1, "id of the broker")
+	f.StringVar(&req.Op, "op", "", "one of the operations listed above")
+	follower := f.Int32("follower", -1, "pause, resume, slow: affect only this follower of the partitions that --broker leads")
+	f.StringSliceVar(&req.Partitions, "partitions", nil, "comma-separated TOPIC-PARTITION names (default: all)")
+	delay := f.Duration("delay", 0, "slow: replication delay; skew: clock offset, which may be negative")
+	f.Int64Var(&req.BytesPerSecond, "bytes-per-second", 0, "slow: replication rate of followers")
 	peer := f.Int32("peer", -1, "cut, mend: the broker, or controller, at the other end; under dev 1000 is the controller")
-	f.StringVar(&req.API, "api", "", "answer: LeaderAndIsr, UpdateMetadata or StopReplica; none is all three")
-	f.StringVar(&req.Error, "error", "", "answer: Kafka's name of the code, such as KAFKA_STORAGE_ERROR")
-	f.IntVar(&req.Times, "times", 0, "answer: how many requests; 0 is until clear")
-	timeout := f.Duration("timeout", 30*time.Second, "give up after this")
+	f.StringVar(&req.API, "api", "", "answer: LeaderAndIsr, UpdateMetadata or StopReplica (default: all three)")
+	f.StringVar(&req.Error, "error", "", "answer: Kafka error name, such as KAFKA_STORAGE_ERROR")
+	f.IntVar(&req.Times, "times", 0, "answer: number of requests; 0 means until --op clear")
+	timeout := f.Duration("timeout", 30*time.Second, "how long to wait for a response")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		*admin = cmp.Or(*admin, os.Getenv(adminVariable))
 		if *admin == "" || *broker < 0 || req.Op == "" {
