@@ -18,7 +18,7 @@ func completeFlagValues(cmd *cobra.Command) {
 		"log-format": {"text", "json"},
 		"log-level":  {"error", "warn", "info", "debug", "trace"},
 		"op":         ops,
-		"output":     {"table", "json", "yaml"},
+		"output":     formats,
 		"profile":    {"A\tKafka 2.3", "B\tKafka 2.6", "C\tKafka 3.9"},
 	}
 	eachCommand(cmd, func(c *cobra.Command) {

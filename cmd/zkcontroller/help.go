@@ -14,9 +14,23 @@ import (
 // helpWidth is the number of columns that help pages fit into.
 const helpWidth = 80
 
+// builtinExamples replace the descriptions of the commands that cobra adds, which
+// contain command lines that wrapping would break.
+var builtinExamples = map[string]string{
+	"help":       "  zkcontroller help topics create",
+	"completion": "  source <(zkcontroller completion bash)",
+	"bash":       "  # In ~/.bashrc; requires bash-completion.\n  source <(zkcontroller completion bash)",
+	"zsh":        "  # In ~/.zshrc, after compinit.\n  source <(zkcontroller completion zsh)",
+	"fish":       "  # In ~/.config/fish/config.fish.\n  zkcontroller completion fish | source",
+	"powershell": "  # In $PROFILE.\n  zkcontroller completion powershell | Out-String | Invoke-Expression",
+}
+
 // printHelp writes a command's page in cobra's layout, wrapped. Examples stay as
 // they are, so that they can be copied.
 func printHelp(cmd *cobra.Command, _ []string) {
+	if example, ok := builtinExamples[cmd.Name()]; ok {
+		cmd.Long, cmd.Example = "", example
+	}
 	var page strings.Builder
 	for line := range strings.Lines(strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short))) {
 		text := strings.TrimLeft(line, " \t")

@@ -8,17 +8,20 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Every page fits a terminal, every command that does something has an example, and
-// examples use only commands and flags that exist.
+// Every page fits a terminal and has an example, and examples use only
+// commands and flags that exist.
 func TestHelpPages(t *testing.T) {
-	eachCommand(rootCommand(), func(cmd *cobra.Command) {
+	root := rootCommand()
+	root.InitDefaultHelpCmd()
+	root.InitDefaultCompletionCmd()
+	eachCommand(root, func(cmd *cobra.Command) {
 		page := printedBy(t, append(strings.Fields(cmd.CommandPath())[1:], "--help")...)
 		for line := range strings.SplitSeq(page, "\n") {
 			if n := utf8.RuneCountInString(line); n > 80 {
 				t.Errorf("%s: %d columns: %s", cmd.CommandPath(), n, line)
 			}
 		}
-		if !cmd.HasSubCommands() && !strings.Contains(page, "\nExamples:\n") {
+		if !strings.Contains(page, "\nExamples:\n") {
 			t.Errorf("%s has no example", cmd.CommandPath())
 		}
 		for line := range strings.Lines(strings.ReplaceAll(cmd.Example, "\\\n", "")) {

@@ -24,6 +24,7 @@ func rootCommand() *cobra.Command {
   # The state of a cluster that is running.
   zkcontroller status --zookeeper 127.0.0.1:2181`,
 	}
+	root.Long = root.Short + ".\n\nExit codes: 0 done, 1 failure or findings, 2 usage, 3 unreachable or timeout,\n4 refused, 5 partly done, 130 interrupted."
 	version := root.Flags().BoolP("version", "v", false, "print version, commit and Go release")
 	root.RunE = func(cmd *cobra.Command, args []string) error {
 		if *version {

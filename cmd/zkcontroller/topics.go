@@ -17,6 +17,8 @@ func topicsCommand() *cobra.Command {
 	group := &cobra.Command{
 		Use: "topics", Short: "Create, alter, delete, describe and list topics",
 		Args: cobra.NoArgs, RunE: requireSubcommand,
+		Example: `  zkcontroller topics create --bootstrap-server localhost:9092 --topic orders
+  zkcontroller topics describe --zookeeper localhost:2181`,
 	}
 	group.AddCommand(topicsCreate(), topicsAlter(), topicsDelete(), topicsDescribe(), topicsList())
 	return group
