@@ -94,7 +94,7 @@ func (r *rig) handle(ev events.Event) {
 }
 
 // A new controller takes over 100 000 healthy partitions: everything is read,
-// nothing is written, every replica is told.
+// nothing is written, every replica receives a LeaderAndIsr.
 func BenchmarkFailover(b *testing.B) {
 	const n = 100_000
 	r := newRig(b, n)
@@ -103,7 +103,7 @@ func BenchmarkFailover(b *testing.B) {
 		r.sink.partitions = 0
 		r.handle(events.Startup{})
 		if !r.ctrl.Active() || r.sink.partitions != 3*n {
-			b.Fatalf("active %v, told %d replicas", r.ctrl.Active(), r.sink.partitions)
+			b.Fatalf("active %v, notified %d replicas", r.ctrl.Active(), r.sink.partitions)
 		}
 		r.handle(events.Shutdown{})
 		r.zk.Now += 2 * time.Hour // a process that left does not stand again for a while

@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// onBrokerChange looks which brokers came, returned and went (spec/controller.md §7.3).
+// onBrokerChange handles brokers that registered, restarted or left (spec/controller.md §7.3).
 func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) error {
 	listed, unreadable, err := c.readBrokers(ctx)
 	if err != nil {
@@ -89,7 +89,7 @@ func (c *Controller) brokersStarted(ctx context.Context, ids []kafka.BrokerID) e
 			led = append(led, p)
 		}
 	})
-	c.tellMetadata(ids, led)
+	c.addMetadata(ids, led)
 	c.outbox.FlushUnlessHeld()
 	rs := c.state.ReplicasOn(ids)
 	if err := c.moveReplicas(ctx, rs, statemachine.OnlineReplica); err != nil {
@@ -105,7 +105,7 @@ func (c *Controller) brokersStarted(ctx context.Context, ids []kafka.BrokerID) e
 	return c.resumeDeletionFor(ctx, topicsOf(queued))
 }
 
-// stepMovesTo goes on with moves whose target has one of the brokers.
+// stepMovesTo continues the reassignments whose target includes one of the brokers.
 func (c *Controller) stepMovesTo(ctx context.Context, ids []kafka.BrokerID) error {
 	var tps []*statemachine.Partition
 	for _, tp := range c.state.MovingPartitions() {
@@ -114,7 +114,7 @@ func (c *Controller) stepMovesTo(ctx context.Context, ids []kafka.BrokerID) erro
 			tps = append(tps, p)
 		}
 	}
-	return c.restepMoves(ctx, tps)
+	return c.continueMoves(ctx, tps)
 }
 
 // brokersFailed takes brokers out of service; they are no longer registered.
@@ -123,11 +123,11 @@ func (c *Controller) brokersFailed(ctx context.Context, ids []kafka.BrokerID) er
 		c.state.ForgetFailedReplicas(id)
 		c.state.ClearShuttingDown(id)
 	}
-	told := c.brokersUnheard(ids)
-	if err := c.takeReplicasOffline(ctx, c.state.ReplicasOn(ids)); err != nil || !told {
+	acknowledged := c.dropAcksOf(ids)
+	if err := c.takeReplicasOffline(ctx, c.state.ReplicasOn(ids)); err != nil || !acknowledged {
 		return err
 	}
-	return c.completeTold(ctx, deletion.Resume(c.state).Complete)
+	return c.completeAcknowledged(ctx, deletion.Resume(c.state).Complete)
 }
 
 // takeReplicasOffline deals with replicas that cannot serve any more
@@ -140,7 +140,7 @@ func (c *Controller) takeReplicasOffline(ctx context.Context, rs []statemachine.
 			leaderless = append(leaderless, p)
 		}
 	})
-	told := false
+	announced := false
 	err := c.outbox.Hold(func() error {
 		if _, err := c.movePartitions(ctx, leaderless, statemachine.OfflinePartition, statemachine.OfflineElection); err != nil {
 			return err
@@ -149,7 +149,7 @@ func (c *Controller) takeReplicasOffline(ctx context.Context, rs []statemachine.
 		if err != nil {
 			return err
 		}
-		told = slices.ContainsFunc(elected.done, func(ch statemachine.PartitionChange) bool { return ch.From != statemachine.NewPartition })
+		announced = slices.ContainsFunc(elected.done, func(ch statemachine.PartitionChange) bool { return ch.From != statemachine.NewPartition })
 		return c.moveReplicas(ctx, others, statemachine.OfflineReplica)
 	})
 	if err != nil {
@@ -158,14 +158,14 @@ func (c *Controller) takeReplicasOffline(ctx context.Context, rs []statemachine.
 	if err := c.deletionFailed(ctx, queued); err != nil {
 		return err
 	}
-	if len(others) == 0 && !told {
+	if len(others) == 0 && !announced {
 		c.outbox.Metadata(c.state.BrokerIDs())
 		c.outbox.FlushUnlessHeld()
 	}
 	return nil
 }
 
-// onBrokerModifications looks at a registration that was rewritten in place (spec/controller.md §7.4).
+// onBrokerModifications handles a registration that was rewritten in place (spec/controller.md §7.4).
 func (c *Controller) onBrokerModifications(ctx context.Context, e events.BrokerModifications) error {
 	n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.BrokerPath(e.Broker), true)
 	if err != nil || n.Code == zkpaths.NoNode {
@@ -173,7 +173,7 @@ func (c *Controller) onBrokerModifications(ctx context.Context, e events.BrokerM
 	}
 	b, ok := c.decodeBroker(e.Broker, n)
 	if !ok {
-		return nil // reported; what was known of the broker stands
+		return nil // reported; the cached registration stays
 	}
 	known, registered := c.state.Broker(e.Broker)
 	if !registered {
@@ -183,15 +183,15 @@ func (c *Controller) onBrokerModifications(ctx context.Context, e events.BrokerM
 		return nil
 	}
 	c.log.WithField("broker", e.Broker).Info("broker changed its endpoints or features")
-	b.Epoch = known.Epoch // only a listing tells a bounce
+	b.Epoch = known.Epoch // only onBrokerChange detects a restart
 	c.state.SetBroker(b)
 	c.outbox.Metadata(c.state.BrokerIDs())
 	c.outbox.FlushUnlessHeld()
 	return nil
 }
 
-// onLogDirEvent probes the brokers that announced a failed log directory: they
-// are told about all their replicas again, and answer for each (spec/controller.md §7.5).
+// onLogDirEvent sends the brokers that reported a failed log directory a LeaderAndIsr for all their replicas. The
+// responses show which replicas are affected (spec/controller.md §7.5).
 func (c *Controller) onLogDirEvent(ctx context.Context, _ events.LogDirEvent) error {
 	list, nodes, err := c.readChildren(ctx, zkpaths.LogDirNotifications)
 	if err != nil || len(list) == 0 {
@@ -224,7 +224,7 @@ func (c *Controller) onLeaderAndISRResponse(ctx context.Context, e events.Leader
 		return nil
 	}
 	c.reportRefusedPartitions(e)
-	if e.Request != nil { // answers that only tell failures: a partition without a row is well
+	if e.Request != nil { // only failures are listed: a partition without a row is healthy
 		for _, tp := range c.state.FailedReplicas(e.Broker) {
 			if _, failed := e.Errors[tp]; !failed && asksFor(e.Request, tp) {
 				c.state.SetReplicaFailed(e.Broker, tp, false)
@@ -261,26 +261,25 @@ func (c *Controller) onUpdateMetadataResponse(ctx context.Context, e events.Upda
 	if e.Error != kafka.NoError {
 		c.refused(e.Broker, "an UpdateMetadata", e.Error, nil)
 	}
-	if !c.confirmFarewells(e) {
+	if !c.acknowledgeDeletions(e) {
 		return nil
 	}
-	return c.completeTold(ctx, deletion.Resume(c.state).Complete)
+	return c.completeAcknowledged(ctx, deletion.Resume(c.state).Complete)
 }
 
-// readBrokers lists and reads /brokers/ids, arming all watches. What is no
-// broker, or cannot be read or addressed, is reported and left out; unreadable
-// has the ids of such registrations.
+// readBrokers reads and watches /brokers/ids. Invalid or unusable registrations are reported and left out;
+// unreadable has their czxids.
 func (c *Controller) readBrokers(ctx context.Context) (brokers []kafka.Broker, unreadable map[kafka.BrokerID]int64, err error) {
 	names, err := c.listRequired(ctx, zkpaths.BrokerIDs)
 	if err != nil {
 		return nil, nil, err
 	}
-	c.goneExcept(zkpaths.BrokerIDs, names)
+	c.forgetUnlistedReports(zkpaths.BrokerIDs, names)
 	var ids []kafka.BrokerID
 	for _, child := range names {
 		id, ok := zkpaths.ParseBrokerID(child)
 		if !ok {
-			c.reportOnce(zkpaths.BrokerIDs+"/"+child, "the name is no broker id", "remove this znode; it is ignored meanwhile")
+			c.reportOnce(zkpaths.BrokerIDs+"/"+child, "the name is not a broker id", "remove this znode; it is ignored meanwhile")
 			continue
 		}
 		ids = append(ids, id)

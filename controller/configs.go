@@ -13,24 +13,21 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// configWatch remembers how far /config/changes was read. In the original each
-// broker watches it and tells its controller part; a controller on its own has
-// to watch it itself (spec/admin-api.md §7.1).
+// configWatch tracks /config/changes. In Kafka the broker watches it and informs its controller; a standalone
+// controller has to watch it itself (spec/admin-api.md §7.1).
 type configWatch struct {
-	// seen are the notifications that were there at the last look. Names, not the
-	// highest number: a name somebody made up must not hide all later ones.
+	// seen holds the notifications of the last listing by name, not as the highest
+	// number: a znode created by hand must not hide all later ones.
 	seen map[string]bool
-	// unclean is what brokers/<default> and brokers/<our id> say about unclean
-	// elections; nil when they say nothing.
+	// unclean is the dynamic broker setting for unclean elections, or nil if there is none.
 	unclean *bool
 }
 
 // defaultBroker is the entity that stands for all brokers.
 const defaultBroker = "brokers/<default>"
 
-// uncleanDefault tells whether topics without a word of their own may be led
-// from outside the ISR: by what tools set at run time for this process, else
-// for all, else by its own configuration (spec/controller.md §7.14).
+// uncleanDefault reports whether topics without an override allow unclean elections. The dynamic setting for this
+// broker id wins over the cluster-wide one, which wins over Options (spec/controller.md §7.14).
 func (c *Controller) uncleanDefault() bool {
 	if c.configs.unclean != nil {
 		return *c.configs.unclean
@@ -38,8 +35,7 @@ func (c *Controller) uncleanDefault() bool {
 	return c.opts.UncleanElection
 }
 
-// loadBrokerConfigs reads what tools set at run time. Unreadable nodes are
-// reported and say nothing.
+// loadBrokerConfigs reads the dynamic broker configuration. Unreadable znodes are reported and ignored.
 func (c *Controller) loadBrokerConfigs(ctx context.Context) error {
 	paths := []string{zkpaths.EntityConfigPath(defaultBroker), zkpaths.BrokerConfigPath(c.opts.ID)}
 	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, paths, func(p string) string { return p }, false))
@@ -65,7 +61,7 @@ func (c *Controller) loadBrokerConfigs(ctx context.Context) error {
 	return nil
 }
 
-// brokerConfigChanged asks for elections where an unclean one may help now.
+// brokerConfigChanged reloads the configuration and queues elections if unclean ones have become allowed.
 func (c *Controller) brokerConfigChanged(ctx context.Context) error {
 	was := c.uncleanDefault()
 	if err := c.loadBrokerConfigs(ctx); err != nil {
@@ -91,17 +87,15 @@ func (c *Controller) startConfigWatch(ctx context.Context) error {
 	return c.brokerConfigChanged(ctx) // it may have changed since it was loaded, unseen
 }
 
-// onConfigChange reads the notifications that came since the last look and asks
-// for elections where the configuration of a topic, or the brokers', now allows
-// unclean ones (spec/controller.md §7.14). The notifications stay: brokers purge
-// them. One that could not be followed counts as unseen, and the look is repeated.
+// onConfigChange reads new notifications and queues elections where unclean ones have become allowed
+// (spec/controller.md §7.14). A notification that fails is retried. Brokers delete the notifications.
 func (c *Controller) onConfigChange(ctx context.Context, _ events.ConfigChange) error {
 	names, exists, err := c.listChildren(ctx, zkpaths.ConfigChanges)
 	if err != nil || !exists {
 		return err
 	}
 	c.repaired(zkpaths.ConfigChanges)
-	c.goneExcept(zkpaths.ConfigChanges, names)
+	c.forgetUnlistedReports(zkpaths.ConfigChanges, names)
 	var fresh []string
 	for _, name := range names {
 		if _, ok := zkpaths.SequenceNumber(zkpaths.ConfigChangePath(name), zkpaths.ConfigChangePrefix); ok && !c.configs.seen[name] {
@@ -128,8 +122,7 @@ func (c *Controller) onConfigChange(ctx context.Context, _ events.ConfigChange) 
 	return failed
 }
 
-// followConfigChange looks at the entity that a notification names, unless it
-// is among those followed already.
+// followConfigChange reloads the entity that a notification names, unless it is in followed.
 func (c *Controller) followConfigChange(ctx context.Context, path string, n zkpaths.Node, followed map[string]bool) error {
 	switch n.Code {
 	case zkpaths.OK:
@@ -186,8 +179,7 @@ func (c *Controller) onTopicUncleanElectionEnabled(ctx context.Context, e events
 	return err
 }
 
-// uncleanConfigs reads the configuration of topics whose election depends on
-// it, and gives a function that answers for them.
+// uncleanConfigs reads the configuration of the topics whose election depends on it, and returns a lookup.
 func (c *Controller) uncleanConfigs(ctx context.Context, ps []*statemachine.Partition, zk map[*statemachine.Partition]statemachine.ZKState, s statemachine.Strategy) (func(string) (bool, error), error) {
 	var topics []string
 	allowed, failed := map[string]bool{}, map[string]error{}

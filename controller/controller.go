@@ -15,8 +15,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Controller is one candidate for the role, in charge or standing by. All its
-// methods but Stats run on one goroutine: Run's, or the one that calls Handle.
+// Controller is a candidate for the controller role, either active or on standby. All methods except Stats must be
+// called from one goroutine: the one that calls Run or Handle.
 type Controller struct {
 	opts   Options
 	policy reassign.Policy
@@ -40,8 +40,7 @@ type Controller struct {
 // putter is where the controller queues events for itself.
 type putter interface{ Put(events.Event) }
 
-// New makes a controller that does nothing until an events.Startup comes.
-// queue takes the events it sends itself.
+// New returns a controller that is idle until it handles an events.Startup. It puts its own events in queue.
 func New(opts Options, store Store, ch Channels, timers Timers, queue putter, log logrus.FieldLogger) *Controller {
 	c := &Controller{
 		opts: opts, policy: reassign.PolicyOf(opts.Version), store: store, ch: ch, timers: timers, queue: queue,
@@ -58,13 +57,13 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 // after Expire was processed.
 func (c *Controller) SetStore(s Store) { c.store = s }
 
-// Active tells whether this process is the controller.
+// Active reports whether this process is the active controller.
 func (c *Controller) Active() bool { return c.active }
 
-// State gives the memory, to be read between two events (see events.Inspect).
+// State returns the controller's view of the cluster. Read it only between events (see events.Inspect).
 func (c *Controller) State() *statemachine.Context { return c.state }
 
-// Run processes events until ctx is over or the queue is closed.
+// Run handles events until ctx is done or the queue is closed.
 func (c *Controller) Run(ctx context.Context, q *Queue) {
 	for {
 		batch, waited, ok := q.Next(ctx)
@@ -76,19 +75,19 @@ func (c *Controller) Run(ctx context.Context, q *Queue) {
 	}
 }
 
-// Handle processes one event to its end.
+// Handle handles one event to completion.
 func (c *Controller) Handle(ctx context.Context, ev events.Event) {
 	c.HandleTogether(ctx, []events.Event{ev})
 }
 
-// HandleTogether processes events that Queue.Next gave together.
+// HandleTogether handles a batch from Queue.Next: one or more events of the same type.
 func (c *Controller) HandleTogether(ctx context.Context, batch []events.Event) {
 	start := c.opts.Now()
 	c.stats.begin(batch[0].Kind())
 	c.rec.begin(batch)
 	err := c.handle(ctx, batch)
 	if err == nil || !isFatal(err) {
-		c.outbox.FlushUnlessHeld() // what was written before an error is told all the same
+		c.outbox.FlushUnlessHeld() // what was written before an error is still announced
 	}
 	c.outbox.Clear()
 	if err != nil {
@@ -104,7 +103,7 @@ func (c *Controller) HandleTogether(ctx context.Context, batch []events.Event) {
 	c.stats.end(batch[0], c.opts.Now().Sub(start))
 }
 
-// failed does what an error asks for (spec/controller.md §2.1; design decisions D10, D11).
+// failed resigns, retries or logs, depending on a handler's error (spec/controller.md §2.1, adr/0003).
 func (c *Controller) failed(ctx context.Context, batch []events.Event, err error) {
 	ev := batch[0]
 	log := c.log.WithFields(logrus.Fields{"event": ev.Name(), "controller_epoch": c.state.Epoch})
@@ -112,20 +111,20 @@ func (c *Controller) failed(ctx context.Context, batch []events.Event, err error
 	case errors.Is(err, zkpaths.ErrControllerMoved):
 		log.WithError(err).Info("another controller was elected; resigning")
 		if err := c.maybeResign(ctx); err != nil {
-			log.WithError(err).Warn("cannot read /controller; resigned all the same")
+			log.WithError(err).Warn("cannot read /controller; resigned anyway")
 			c.resign()
 		}
-		if c.active { // /controller names us still, so nobody was elected
+		if c.active { // /controller still names us, so there was no election
 			c.suspectFence()
 		}
 	case errors.Is(err, zkpaths.ErrFenceLost):
-		log.WithError(err).Error("nothing can be written safely: giving the role up and electing anew (the epoch continues above every state znode's)")
+		log.WithError(err).Error("nothing can be written safely: giving the role up and starting a new election (the epoch continues above every state znode's)")
 		c.giveUp(ctx)
 	case errors.Is(err, zkpaths.ErrSessionExpired), errors.Is(err, context.Canceled):
-		log.WithError(err).Warn("event given up: the ZooKeeper session is over")
+		log.WithError(err).Warn("event abandoned: the ZooKeeper session has ended")
 	default:
-		// The failed read may have been the one that re-arms a watch, so looks at
-		// ZooKeeper are repeated; the same failure is told once.
+		// The failed read may have been the one that re-arms a watch, so the
+		// event is retried. The same error is logged once.
 		for _, ev := range batch {
 			if ev, ok := ev.(events.Retryable); ok {
 				c.retryLater(ev)
@@ -142,7 +141,7 @@ func (c *Controller) failed(ctx context.Context, batch []events.Event, err error
 	}
 }
 
-// succeeded forgets what earlier failures of the same events left to do and to tell.
+// succeeded cancels the retries of the events and forgets their last error.
 func (c *Controller) succeeded(batch []events.Event) {
 	delete(c.failures, batch[0].Name())
 	for _, ev := range batch {
@@ -168,7 +167,7 @@ func setOf[T comparable](items []T) map[T]bool {
 	return set
 }
 
-// topLevel is the code of a request whose event failed.
+// topLevel returns the error code for a request whose handler failed.
 func topLevel(err error) kafka.ErrorCode {
 	if isFatal(err) {
 		return kafka.NotController
@@ -176,7 +175,7 @@ func topLevel(err error) kafka.ErrorCode {
 	return kafka.UnknownServerError
 }
 
-// isFatal tells whether an error ends our term, rather than one entity's change.
+// isFatal reports whether an error ends the term. Other errors affect only one partition, topic or broker.
 func isFatal(err error) bool {
 	return errors.Is(err, zkpaths.ErrControllerMoved) || errors.Is(err, zkpaths.ErrFenceLost) ||
 		errors.Is(err, zkpaths.ErrSessionExpired) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)

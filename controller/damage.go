@@ -13,8 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// report logs an unreadable znode once. Any other error is left to the caller,
-// who is told so by false.
+// report logs an unreadable znode once. It returns false, and logs nothing, for any other kind of error.
 func (c *Controller) report(err error) bool {
 	var bad *zkpaths.PayloadError
 	if !errors.As(err, &bad) {
@@ -28,56 +27,52 @@ func (c *Controller) report(err error) bool {
 	return true
 }
 
-// errDenied: an ACL keeps us from a znode. It has been reported.
+// errDenied means that an ACL forbids reading a znode, and that this has been logged.
 var errDenied = errors.New("no right to read it")
 
-// denied reports a node that may not be read, and gives errDenied; any other
-// trouble is given as it is.
+// denied returns the error of a failed read. If an ACL is the cause, it logs that and wraps errDenied.
 func (c *Controller) denied(path string, n zkpaths.Node) error {
 	if n.Code != zkpaths.NoAuth {
 		return n.Error(path)
 	}
-	c.reportOnce(path, "cannot be read: "+n.Error(path).Error(), "give this process the right to read it; it is looked at again and again")
+	c.reportOnce(path, "cannot be read: "+n.Error(path).Error(), "give this process the right to read it; the read is retried")
 	return fmt.Errorf("%s: %w", path, errDenied)
 }
 
-// without lets a failover go on without something that must not be read; look
-// is the event that takes it up later.
-func (c *Controller) without(look events.Retryable, err error) error {
+// retryIfDenied lets a failover continue without a znode that it may not read: ev reads it later.
+func (c *Controller) retryIfDenied(ev events.Retryable, err error) error {
 	if !errors.Is(err, errDenied) {
 		return err
 	}
-	c.retryLater(look)
+	c.retryLater(ev)
 	return nil
 }
 
-// remark reports what a readable znode says that cannot be carried out; about
-// names the aspect. It stands beside the damage of the payload itself, so
-// reading the node without trouble does not make it be told again.
-func (c *Controller) remark(path, about, reason, remedy string) {
-	key := remarkKey(path, about)
+// reportProblem logs, once, a problem with one aspect (about) of a readable znode. Unlike with report, a
+// successful read does not clear it; clearProblem does.
+func (c *Controller) reportProblem(path, about, reason, remedy string) {
+	key := problemKey(path, about)
 	if c.damage[key] != reason {
 		c.damage[key] = reason
 		c.log.WithField("path", path).WithField("reason", reason).WithField("remedy", remedy).Error(path + ": " + reason)
 	}
 }
 
-// corrected reports a znode that is put right at once, so nothing is remembered.
-func (c *Controller) corrected(path, reason, remedy string) {
+// reportCorrection logs a problem that is corrected at once, so it is not remembered.
+func (c *Controller) reportCorrection(path, reason, remedy string) {
 	c.log.WithField("path", path).WithField("reason", reason).WithField("remedy", remedy).Warn(path + ": " + reason)
 }
 
-// settled forgets a remark.
-func (c *Controller) settled(path, about string) { delete(c.damage, remarkKey(path, about)) }
+func (c *Controller) clearProblem(path, about string) { delete(c.damage, problemKey(path, about)) }
 
-func remarkKey(path, about string) string { return path + " (" + about + ")" }
+func problemKey(path, about string) string { return path + " (" + about + ")" }
 
 // reportOnce is report for what is wrong with a path other than its payload.
 func (c *Controller) reportOnce(path, reason, remedy string) {
 	c.report(&zkpaths.PayloadError{Path: path, Reason: reason, Remedy: remedy})
 }
 
-// repaired forgets a report, so that the next damage of that path is told again.
+// repaired forgets a report, so that the next problem with that path is logged again.
 func (c *Controller) repaired(path string) {
 	if _, ok := c.damage[path]; ok {
 		delete(c.damage, path)
@@ -85,9 +80,8 @@ func (c *Controller) repaired(path string) {
 	}
 }
 
-// gone forgets what was reported about nodes that are no longer there: path,
-// and all below it.
-func (c *Controller) gone(path string) {
+// forgetReports forgets what was reported about a deleted znode and its descendants.
+func (c *Controller) forgetReports(path string) {
 	for key := range c.damage {
 		if rest, ok := strings.CutPrefix(key, path); ok && (rest == "" || rest[0] == '/' || rest[0] == ' ') {
 			delete(c.damage, key)
@@ -95,9 +89,9 @@ func (c *Controller) gone(path string) {
 	}
 }
 
-// goneExcept is gone for the children of a directory that are not listed; it
-// tells whether there were any. listed is sorted.
-func (c *Controller) goneExcept(dir string, listed []string) (some bool) {
+// forgetUnlistedReports is forgetReports for the children of dir that are not in the sorted list. It reports
+// whether there were any.
+func (c *Controller) forgetUnlistedReports(dir string, listed []string) (some bool) {
 	for key := range c.damage {
 		rest, ok := strings.CutPrefix(key, dir+"/")
 		if !ok {
@@ -115,20 +109,18 @@ func (c *Controller) goneExcept(dir string, listed []string) (some bool) {
 	return some
 }
 
-// forgetTopic takes a topic out of memory, and all that is still to be done or
-// was reported about it.
+// forgetTopic removes a topic from memory, with its pending work and its reports.
 func (c *Controller) forgetTopic(name string) {
 	c.state.ForgetTopic(name)
 	delete(c.dirty.topics, name)
 	c.unconfirmed.forgetTopic(name)
 	delete(c.undeletable, name)
 	for _, path := range []string{zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name), zkpaths.DeleteTopicPath(name)} {
-		c.gone(path)
+		c.forgetReports(path)
 	}
 }
 
-// watchDamaged waits for the repair of state znodes that were found unreadable
-// since the last time; in between, healthy states are watched by nobody.
+// watchDamaged watches the state znodes found unreadable since the last call, to notice their repair.
 func (c *Controller) watchDamaged(ctx context.Context) error {
 	tps := c.damaged
 	c.damaged = nil
@@ -144,9 +136,8 @@ func (c *Controller) watchDamaged(ctx context.Context) error {
 	return nil
 }
 
-// onStatesRepaired takes up those of ps whose states are readable again: what
-// was known before goes on under a higher leader epoch, so that the brokers
-// learn of what was written; what was not known is taken into service.
+// onStatesRepaired resumes those of ps whose states are readable again. Known partitions get a higher leader
+// epoch, so that brokers accept the repaired state; the others are adopted as at failover.
 func (c *Controller) onStatesRepaired(ctx context.Context, ps []*statemachine.Partition) error {
 	zk, err := c.readStates(ctx, ps, true)
 	if err != nil {
@@ -179,8 +170,7 @@ func (c *Controller) onStatesRepaired(ctx context.Context, ps []*statemachine.Pa
 	return c.stepStored(ctx, unknown) // they were set aside at failover
 }
 
-// stepStored goes on with the moves of ps that are stored in their topics'
-// znodes and that nobody has begun in this term, since something could not be read.
+// stepStored continues stored reassignments that were not started in this term because a znode was unreadable.
 func (c *Controller) stepStored(ctx context.Context, ps []*statemachine.Partition) error {
 	var stored []*statemachine.Partition
 	for _, p := range ps {
@@ -191,11 +181,11 @@ func (c *Controller) stepStored(ctx context.Context, ps []*statemachine.Partitio
 			c.setAside(p)
 			continue
 		}
-		c.settled(zkpaths.TopicPath(p.TopicPartition.Topic), aboutMove(p))
+		c.clearProblem(zkpaths.TopicPath(p.TopicPartition.Topic), aboutMove(p))
 		stored = append(stored, p)
 	}
-	return c.restepMoves(ctx, stored)
+	return c.continueMoves(ctx, stored)
 }
 
-// aboutMove names the remark about a stored move that cannot go on.
+// aboutMove returns the aspect under which a reassignment that cannot continue is reported.
 func aboutMove(p *statemachine.Partition) string { return fmt.Sprintf("move of %d", p.Partition) }

@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// onTopicDeletion looks at the deletion markers (spec/controller.md §7.6).
+// onTopicDeletion handles the markers in /admin/delete_topics (spec/controller.md §7.6).
 func (c *Controller) onTopicDeletion(ctx context.Context, _ events.TopicDeletion) error {
 	names, exists, err := c.listChildren(ctx, zkpaths.DeleteTopics)
 	if err != nil || !exists {
@@ -33,15 +33,15 @@ func (c *Controller) onTopicDeletion(ctx context.Context, _ events.TopicDeletion
 		case c.state.Topic(name) != nil:
 			known = append(known, name)
 		case c.damage[zkpaths.TopicPath(name)] != "":
-			c.remark(zkpaths.DeleteTopicPath(name), "deletion", "the topic's znode cannot be read, so its replicas are not known; the marker waits", "repair the topic's znode")
+			c.reportProblem(zkpaths.DeleteTopicPath(name), "deletion", "the topic's znode cannot be read, so its replicas are not known; the marker waits", "repair the topic's znode")
 		default:
 			unknown = append(unknown, name)
 		}
 	}
 	// A marker that has waited, or cannot be removed, has been reported.
-	stuck := func(name string) bool { return c.damage[remarkKey(zkpaths.DeleteTopicPath(name), "deletion")] != "" }
+	stuck := func(name string) bool { return c.damage[problemKey(zkpaths.DeleteTopicPath(name), "deletion")] != "" }
 	if fresh := slices.DeleteFunc(slices.Clone(unknown), stuck); len(fresh) > 0 {
-		c.corrected(zkpaths.DeleteTopicPath(fresh[0]), "deletion was asked for topics that do not exist; removing the markers of "+brief.List(fresh), "check the names with topics list")
+		c.reportCorrection(zkpaths.DeleteTopicPath(fresh[0]), "deletion was asked for topics that do not exist; removing the markers of "+brief.List(fresh), "check the names with topics list")
 	}
 	if !c.opts.DeleteTopics {
 		return c.deleteAll(ctx, zkpaths.DeleteTopics, append(unknown, known...))
@@ -52,7 +52,7 @@ func (c *Controller) onTopicDeletion(ctx context.Context, _ events.TopicDeletion
 	return c.queueDeletions(ctx, known)
 }
 
-// queueDeletions queues topics and starts what may start.
+// queueDeletions queues topics for deletion and starts the eligible ones.
 func (c *Controller) queueDeletions(ctx context.Context, names []string) error {
 	for _, name := range names {
 		if slices.ContainsFunc(c.state.Topic(name).Partitions(), func(p *statemachine.Partition) bool { return c.state.Moving(p.TopicPartition) }) {
@@ -90,7 +90,7 @@ func (c *Controller) resumeDeletions(ctx context.Context) error {
 		return nil
 	}
 	pass := deletion.Resume(c.state)
-	if err := c.completeTold(ctx, pass.Complete); err != nil {
+	if err := c.completeAcknowledged(ctx, pass.Complete); err != nil {
 		return err
 	}
 	if err := c.moveReplicas(ctx, pass.Retry, statemachine.OfflineReplica); err != nil {
@@ -102,16 +102,15 @@ func (c *Controller) resumeDeletions(ctx context.Context) error {
 	return c.startDeletions(ctx, pass.Start)
 }
 
-// completeTold forgets topics whose replicas are gone, those of which every
-// broker knows by now that they are gone.
-func (c *Controller) completeTold(ctx context.Context, names []string) error {
+// completeAcknowledged completes the deletion of those topics that every broker knows to be deleted.
+func (c *Controller) completeAcknowledged(ctx context.Context, names []string) error {
 	return c.completeDeletions(ctx, slices.DeleteFunc(names, func(name string) bool {
-		_, untold := c.unconfirmed.topics[name]
-		return untold || c.undeletable[name]
+		_, pending := c.unconfirmed.topics[name]
+		return pending || c.undeletable[name]
 	}))
 }
 
-// deletionRetry is the timer event that tries them again.
+// deletionRetry is the timer event that retries undeletable topics.
 type deletionRetry struct{}
 
 func (deletionRetry) Kind() events.Kind { return events.TopicDeletionKind }
@@ -123,16 +122,17 @@ func (c *Controller) onDeletionRetry(ctx context.Context, e deletionRetry) error
 	return c.resumeDeletions(ctx)
 }
 
-// deleteLater reports a topic that could not be deleted, and why.
+// deleteLater reports a topic whose znodes could not be deleted and schedules a retry. Its marker stays, so the
+// next controller also finds it.
 func (c *Controller) deleteLater(name string, why error) {
-	c.remark(zkpaths.TopicPath(name), "deletion", "the topic's replicas are deleted, its nodes cannot be: "+why.Error(),
-		"give this process the right to delete them; it tries again and again, and the marker stays")
+	c.reportProblem(zkpaths.TopicPath(name), "deletion", "the topic's replicas are deleted, its nodes cannot be: "+why.Error(),
+		"give this process the right to delete them; it keeps retrying, and the marker stays")
 	c.undeletable[name] = true
 	c.schedule(retryDelay, deletionRetry{})
 }
 
-// startDeletions tells clients that the topics are gone, and brokers to delete
-// their replicas (spec/controller.md §7.6, "Start deletion").
+// startDeletions removes topics from the metadata and has brokers delete their replicas (spec/controller.md §7.6,
+// "Start deletion").
 func (c *Controller) startDeletions(ctx context.Context, names []string) error {
 	s := deletion.Begin(c.state, names)
 	for _, to := range []statemachine.PartitionState{statemachine.OfflinePartition, statemachine.NonExistentPartition} {
@@ -144,8 +144,8 @@ func (c *Controller) startDeletions(ctx context.Context, names []string) error {
 		c.state.SetDeletionStarted(name)
 	}
 	err := c.outbox.Hold(func() error {
-		c.tellMetadata(c.state.BrokerIDs(), s.All)
-		c.sayFarewell(s.All)
+		c.addMetadata(c.state.BrokerIDs(), s.All)
+		c.awaitDeletionAcks(s.All)
 		for _, step := range []struct {
 			rs []statemachine.Replica
 			to statemachine.ReplicaState
@@ -202,7 +202,7 @@ func (c *Controller) onStopReplicaResponse(ctx context.Context, e events.StopRep
 	return c.resumeDeletions(ctx)
 }
 
-// deletionFailed sets replicas aside that could not be deleted.
+// deletionFailed marks replicas and their topics as ineligible for deletion.
 func (c *Controller) deletionFailed(ctx context.Context, rs []statemachine.Replica) error {
 	queued, _ := deletion.Split(c.state, rs)
 	if len(queued) == 0 {
@@ -215,7 +215,7 @@ func (c *Controller) deletionFailed(ctx context.Context, rs []statemachine.Repli
 	return c.resumeDeletions(ctx)
 }
 
-// resumeDeletionFor goes on with topics whose reason to wait is over.
+// resumeDeletionFor marks topics as eligible again and continues their deletion.
 func (c *Controller) resumeDeletionFor(ctx context.Context, names []string) error {
 	found := false
 	for _, name := range names {
@@ -260,10 +260,8 @@ func (c *Controller) completeDeletions(ctx context.Context, names []string) erro
 	return c.dropDeletedMoves(ctx, deleted)
 }
 
-// deleteNodes removes the trees of topics, their configuration and, last, the
-// markers. What is below a topic is mostly known; where something else turns
-// up, the tree is listed. It gives the topics that are gone; the others keep
-// their markers.
+// deleteNodes deletes the znodes of topics, their configuration and, last, their markers. A tree is listed only if
+// it differs from memory. It returns the deleted topics; the others keep their markers.
 func (c *Controller) deleteNodes(ctx context.Context, names []string) (deleted []string, err error) {
 	var paths, listed []string
 	for _, name := range names {
@@ -310,9 +308,8 @@ func (c *Controller) deleteNodes(ctx context.Context, names []string) (deleted [
 	return deleted, err
 }
 
-// knownTree lists the nodes of a topic, children first, by what memory says.
-// It is not known where a state may be missing: a delete of a missing node
-// costs a round trip, a listing of all costs less than many of those.
+// knownTree returns a topic's znodes according to memory, children first. It returns false if a state may be
+// missing, because each delete of a missing znode costs a round trip and a listing is then cheaper.
 func (c *Controller) knownTree(name string) ([]string, bool) {
 	t := c.state.Topic(name)
 	if t == nil || len(t.Partitions()) == 0 || c.opts.KafkaOrder {
@@ -334,8 +331,8 @@ type leftover struct {
 	err  error
 }
 
-// deletePaths deletes in order and gives what is still there. What belongs to a
-// topic but is not below its node is reported here, since nobody waits for it.
+// deletePaths deletes znodes in order and returns those that remain. Failures outside /brokers/topics are reported
+// here, because they are not retried.
 func (c *Controller) deletePaths(ctx context.Context, paths []string) ([]leftover, error) {
 	out, err := c.write(ctx, mapped(paths, deleteOf))
 	if err != nil {
@@ -348,7 +345,7 @@ func (c *Controller) deletePaths(ctx context.Context, paths []string) ([]leftove
 		}
 		left = append(left, leftover{paths[i], o.Error(paths[i])})
 		if !strings.HasPrefix(paths[i], zkpaths.BrokerTopics+"/") {
-			c.remark(paths[i], "deletion", "it belongs to a deleted topic, and cannot be deleted: "+o.Code.String(), "remove it by hand")
+			c.reportProblem(paths[i], "deletion", "it belongs to a deleted topic, and cannot be deleted: "+o.Code.String(), "remove it by hand")
 		}
 	}
 	return left, nil
@@ -385,7 +382,7 @@ func (c *Controller) descendants(ctx context.Context, roots []string) ([]string,
 	return mapped(all, func(f found) string { return f.path }), nil
 }
 
-// topicsOf gives the topics of replicas, each once, sorted.
+// topicsOf returns the distinct topics of replicas, sorted.
 func topicsOf(rs []statemachine.Replica) []string {
 	out := mapped(rs, func(r statemachine.Replica) string { return r.TopicPartition.Topic })
 	slices.Sort(out)

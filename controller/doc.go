@@ -1,12 +1,20 @@
-// Package controller is the loop: Kafka's ZooKeeper-mode controller as one
-// queue, one goroutine, one function per event.
+// Package controller implements Kafka's ZooKeeper-mode controller as one queue, one goroutine and one handler per
+// event. Start reading at the table in handlers.go; package events explains how to add an event.
 //
-// It stands between listeners/ (notices become events), the pure packages
-// statemachine/, reassign/ and deletion/ (what to do) and the edges zkstore/
-// and dispatch/ (doing it), which it reaches only through the interfaces it
-// declares here. What always holds: one event runs to its end, ZooKeeper
-// writes included, before the next begins; every write is fenced by the
-// version of /controller_epoch; requests leave after the writes they announce
-// were applied. The trap: an event says where to look, so every handler reads
-// ZooKeeper again, and that read re-arms the watch that brought it here.
+// A handler reads ZooKeeper, which also renews the watch, lets a pure package decide (statemachine, reassign,
+// deletion, internal/decide), writes the result and then sends requests through the outbox. It reaches ZooKeeper
+// and the brokers only through [Store] and [Channels], and finishes before the next handler starts.
+//
+// Some behavior is easy to miss:
+//   - Writes are fenced by the znode version of /controller_epoch, not by its value.
+//   - The controller's own writes trigger watches and come back as events.
+//   - A standby runs the same loop; the table says which events it handles. Shutdown is an event too.
+//   - A failure of one partition, topic or broker does not end an event. A failed read is retried after a second.
+//   - Steps of a handler may share requests, so brokers may skip leader epochs (adr/0009, Options.KafkaOrder).
+//   - A completed move or a deleted topic stays in ZooKeeper until brokers have responded, for at most a second.
+//     Meanwhile a replica can be both adding and removing (adr/0008).
+//   - A replaced move transfers leadership and fences the leader before it deletes replicas.
+//   - A topic znode is identified by its czxid, because it may be recreated between two reads.
+//   - Memory may be ahead of the znode of a large topic, which is rewritten at most every 250 ms (adr/0011).
+//     Topics created by request are watched 100 ms later (adr/0010).
 package controller

@@ -14,27 +14,27 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// A controller that could not take office does not elect itself again at once,
-// so that another candidate gets its chance. As long as it never takes office
+// A controller that could not take over does not elect itself again at once,
+// so that another candidate gets its chance. Until a failover succeeds,
 // the pause doubles each time: every attempt costs an election, and an epoch.
 const (
 	pauseAfterGivingUp = time.Second
 	longestPause       = 32 * time.Second
 )
 
-// candidacy is what this process knows about holding /controller.
+// candidacy is the state of this process's controller elections. It outlives a term.
 type candidacy struct {
 	claim    []byte    // payload of our own /controller
 	notUntil time.Time // no candidacy before
-	giveUps  int       // how often the role was given up since the last failover that went well
-	why      string    // what was told about that
+	giveUps  int       // how often the role was given up since the last successful failover
+	why      string    // the last reason logged for that
 
-	holder     int64 // the czxid of the /controller that was told to be somebody else's
-	afterKRaft bool  // the last such was a KRaft controller's
-	migration  migrationLook
+	holder     int64 // the czxid of the /controller that standBy logged last
+	afterKRaft bool  // that znode belonged to a KRaft controller
+	migration  migrationProbe
 }
 
-// onStartup makes the paths an empty tree lacks and takes part in the election.
+// onStartup creates missing paths and takes part in the election.
 func (c *Controller) onStartup(ctx context.Context, _ events.Startup) error {
 	if err := c.createPersistentPaths(ctx); err != nil {
 		return err
@@ -71,8 +71,8 @@ func (c *Controller) createPersistentPaths(ctx context.Context) error {
 	return nil
 }
 
-// lookAtController reads /controller and re-arms the watch on it, whether it is there or not.
-func (c *Controller) lookAtController(ctx context.Context) (id kafka.BrokerID, node zkpaths.Node, err error) {
+// readController reads and watches /controller. The id is NoController if it is missing or unreadable.
+func (c *Controller) readController(ctx context.Context) (id kafka.BrokerID, node zkpaths.Node, err error) {
 	nodes, err := c.read(ctx, []zkpaths.Read{
 		{Op: zkpaths.Exists, Path: zkpaths.Controller, Watch: true},
 		{Op: zkpaths.GetData, Path: zkpaths.Controller},
@@ -81,7 +81,7 @@ func (c *Controller) lookAtController(ctx context.Context) (id kafka.BrokerID, n
 	if err != nil {
 		return kafka.NoController, node, err
 	}
-	// A standby remembers the epoch as well: should the node be lost, it goes on above it.
+	// A standby remembers the epoch as well: should the node be lost, it continues above it.
 	if epoch, err := zkpaths.DecodeEpoch(nodes[2].Data); nodes[2].Code == zkpaths.OK && err == nil {
 		c.lastEpoch = max(c.lastEpoch, epoch)
 	}
@@ -95,15 +95,14 @@ func (c *Controller) lookAtController(ctx context.Context) (id kafka.BrokerID, n
 	}
 	holder, err := zkpaths.DecodeController(node.Data)
 	if err != nil {
-		c.report(err) // counts as held by nobody we know: no election until it goes
+		c.report(err) // the holder is unknown: no election until the znode is deleted
 		return kafka.NoController, node, nil
 	}
 	return holder.Broker, node, nil
 }
 
-// onControllerChange looks who is controller now. Unlike the original it also
-// stands for election when the node is gone already: its deletion may have
-// fallen between two watches.
+// onControllerChange checks which broker is the controller. Unlike Kafka, it also starts an election if the znode
+// is missing, because it may have been deleted between two watches.
 func (c *Controller) onControllerChange(ctx context.Context, _ events.ControllerChange) error {
 	if err := c.maybeResign(ctx); err != nil {
 		return err
@@ -123,13 +122,13 @@ func (c *Controller) onReelect(ctx context.Context, _ events.Reelect) error {
 
 // maybeResign gives up the role if /controller no longer names us (spec/controller.md §3.5).
 func (c *Controller) maybeResign(ctx context.Context) error {
-	id, node, err := c.lookAtController(ctx)
+	id, node, err := c.readController(ctx)
 	if err != nil {
 		return err
 	}
 	c.known = id
 	if c.active && (id != c.opts.ID || heldByKRaft(node)) {
-		c.log.WithField("controller", id).Info("/controller names somebody else now; resigning")
+		c.log.WithField("controller", id).Info("/controller names another broker now; resigning")
 		c.resign()
 		c.known = id
 	}
@@ -137,10 +136,10 @@ func (c *Controller) maybeResign(ctx context.Context) error {
 	return nil
 }
 
-// resign drops everything that belongs to the role. It writes nothing.
+// resign ends the term. It writes nothing.
 func (c *Controller) resign() {
 	if c.active {
-		c.officeLog("resigned", logrus.Fields{"controller_epoch": c.state.Epoch})
+		c.logRoleChange("resigned", logrus.Fields{"controller_epoch": c.state.Epoch})
 		c.ch.Clear()
 	}
 	c.known = kafka.NoController
@@ -156,14 +155,14 @@ func (c *Controller) elect(ctx context.Context) error {
 		c.scheduleElection(wait, events.Reelect{})
 		return nil
 	}
-	id, node, err := c.lookAtController(ctx)
+	id, node, err := c.readController(ctx)
 	if err != nil {
 		return err
 	}
 	c.known = id
 	if node.Code == zkpaths.OK {
 		c.standBy(node)
-		return nil // somebody has the role; the watch tells when it is free
+		return nil // the role is taken; the watch fires when it is free
 	}
 	if free, err := c.kraftIsGone(ctx); err != nil || !free {
 		return err
@@ -179,8 +178,8 @@ func (c *Controller) elect(ctx context.Context) error {
 	c.active, c.known = true, c.opts.ID
 	c.state.Epoch, c.state.EpochVersion = epoch, version
 	c.lastEpoch = max(c.lastEpoch, epoch)
-	c.officeLog("elected controller", logrus.Fields{"controller_epoch": epoch})
-	c.tellLeftOver()
+	c.logRoleChange("elected controller", logrus.Fields{"controller_epoch": epoch})
+	c.warnLeftoverMigration()
 	return c.takeOver(ctx)
 }
 
@@ -205,9 +204,8 @@ func (c *Controller) takeOver(ctx context.Context) error {
 	return nil
 }
 
-// officeLog tells of a step into or out of office. Steps of attempts that
-// repeat a failed one are details.
-func (c *Controller) officeLog(message string, facts logrus.Fields) {
+// logRoleChange logs an election or a resignation; at debug level while failed attempts are being repeated.
+func (c *Controller) logRoleChange(message string, facts logrus.Fields) {
 	log := c.log.WithFields(facts)
 	if c.candidacy.giveUps > 0 {
 		log.Debug(message)
@@ -255,10 +253,9 @@ func (c *Controller) claim(ctx context.Context) (epoch, version int32, err error
 	return c.lookUpClaim(ctx, epoch)
 }
 
-// lookUpClaim settles a claim whose answer was lost, or that met a node that
-// may be our own: it is ours if both nodes have what we wrote.
+// lookUpClaim resolves a claim with an unknown outcome: it succeeded if both znodes hold what we wrote.
 func (c *Controller) lookUpClaim(ctx context.Context, epoch int32) (int32, int32, error) {
-	_, node, err := c.lookAtController(ctx)
+	_, node, err := c.readController(ctx)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -284,7 +281,7 @@ const noEpoch int32 = -1
 
 // currentEpoch reads /controller_epoch, or creates it; before 2.1 it leaves that
 // to the claim. On an empty tree it starts at 0; where there are state znodes it
-// goes on above the highest controller epoch they carry, since brokers remember that one.
+// continues above the highest controller epoch they carry, since brokers remember that one.
 func (c *Controller) currentEpoch(ctx context.Context) (value, version int32, err error) {
 	for range 10 {
 		n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.ControllerEpoch, false)
@@ -309,7 +306,7 @@ func (c *Controller) currentEpoch(ctx context.Context) (value, version int32, er
 		}
 		start := max(highest, c.lastEpoch)
 		if c.opts.Version.Less(kafka.V2_1IV0) {
-			c.tellLostEpoch(start)
+			c.warnLostEpoch(start)
 			return start, noEpoch, nil
 		}
 		w := []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.ControllerEpoch, Data: zkpaths.EncodeEpoch(start)}}
@@ -321,23 +318,23 @@ func (c *Controller) currentEpoch(ctx context.Context) (value, version int32, er
 			return 0, 0, out[0].Error(zkpaths.ControllerEpoch)
 		}
 		if out[0].OK() {
-			c.tellLostEpoch(start)
+			c.warnLostEpoch(start)
 		}
 	}
-	return 0, 0, fmt.Errorf("%s: created and removed again and again by somebody", zkpaths.ControllerEpoch)
+	return 0, 0, fmt.Errorf("%s: another client keeps creating and deleting it", zkpaths.ControllerEpoch)
 }
 
-func (c *Controller) tellLostEpoch(start int32) {
+func (c *Controller) warnLostEpoch(start int32) {
 	if start > 0 {
 		c.log.WithField("controller_epoch", start).Warn("/controller_epoch was missing; continuing above the highest epoch known")
 	}
 }
 
-// incredibleEpoch is more elections than any cluster sees. A state that tells of
-// so many is damaged; to go on above it would leave no epochs for later.
-const incredibleEpoch = 1 << 30
+// implausibleEpoch is more elections than any cluster has. A state with such an epoch is corrupt, and continuing
+// above it would exhaust the epochs.
+const implausibleEpoch = 1 << 30
 
-// highestStateEpoch gives the highest controller epoch in any state znode; 0 without any.
+// highestStateEpoch returns the highest controller epoch in any state znode, or 0 if there is none.
 func (c *Controller) highestStateEpoch(ctx context.Context) (int32, error) {
 	topics, err := c.readOne(ctx, zkpaths.GetChildren, zkpaths.BrokerTopics, false)
 	if err != nil {
@@ -363,14 +360,14 @@ func (c *Controller) highestStateEpoch(ctx context.Context) (int32, error) {
 	}
 	highest := int32(0)
 	for i, n := range states {
-		if l, err := zkpaths.DecodePartitionState(tps[i], n.Data, n.Stat.Version); n.Code == zkpaths.OK && err == nil && l.ControllerEpoch < incredibleEpoch {
+		if l, err := zkpaths.DecodePartitionState(tps[i], n.Data, n.Stat.Version); n.Code == zkpaths.OK && err == nil && l.ControllerEpoch < implausibleEpoch {
 			highest = max(highest, l.ControllerEpoch)
 		}
 	}
 	return highest, nil
 }
 
-// giveUp resigns and gives /controller back, so that others compete.
+// giveUp resigns, releases /controller and pauses, so that another candidate can win.
 func (c *Controller) giveUp(ctx context.Context) {
 	was := c.active
 	c.resign()
@@ -383,16 +380,15 @@ func (c *Controller) giveUp(ctx context.Context) {
 	c.scheduleElection(pause, events.Reelect{})
 }
 
-// handBack deletes /controller if it is still the node we created (design
-// decision D11). The epoch's version is read first and fences the delete: it may
-// not be the one we were elected with, but whoever is elected in between changes it.
+// handBack deletes /controller if it is still the znode that we created. The current version of /controller_epoch
+// fences the delete: it may differ from ours, but any election in between changes it.
 func (c *Controller) handBack(ctx context.Context) {
 	for range maxRetries {
 		if fenced := c.tryHandBack(ctx); !fenced {
 			return
 		}
 	}
-	c.log.WithError(errOutwritten).Warn("could not give /controller back; it goes with the session")
+	c.log.WithError(errTooManyConflicts).Warn("could not give /controller back; it is deleted when the session ends")
 }
 
 // tryHandBack reports whether the epoch changed meanwhile. If that was no election,
@@ -412,16 +408,17 @@ func (c *Controller) tryHandBack(ctx context.Context) (fenced bool) {
 	case errors.Is(err, zkpaths.ErrControllerMoved), errors.Is(err, zkpaths.ErrFenceLost):
 		return true
 	case err != nil:
-		c.log.WithError(err).Warn("could not give /controller back; it goes with the session")
+		c.log.WithError(err).Warn("could not give /controller back; it is deleted when the session ends")
 	case out[0].OK():
-		c.officeLog("gave /controller back", nil)
+		c.logRoleChange("gave /controller back", nil)
 	case out[0].Code != zkpaths.NoNode:
-		c.log.WithError(out[0].Error(zkpaths.Controller)).Warn("could not give /controller back; it goes with the session")
+		c.log.WithError(out[0].Error(zkpaths.Controller)).Warn("could not give /controller back; it is deleted when the session ends")
 	}
 	return false
 }
 
-// onShutdown leaves cleanly: what was put off is written, then nothing more is, then the role is free.
+// onShutdown performs the delayed writes, resigns and releases the role. As an event it runs after the handler in
+// progress, so nothing is left half-written.
 func (c *Controller) onShutdown(ctx context.Context, e events.Shutdown) error {
 	if !c.active {
 		return nil
@@ -433,29 +430,28 @@ func (c *Controller) onShutdown(ctx context.Context, e events.Shutdown) error {
 	if !e.KeepRole {
 		c.handBack(ctx)
 	}
-	c.candidacy.notUntil = c.opts.Now().Add(time.Hour) // the process is going
+	c.candidacy.notUntil = c.opts.Now().Add(time.Hour) // the process is exiting
 	return nil
 }
 
-// fencePatience is how long we wait, fenced, for the one who raised the epoch
-// to be elected. The original waits for ever.
-const fencePatience = 15 * time.Second
+// fenceWait is how long a fenced controller waits for a successor. Kafka waits forever.
+const fenceWait = 15 * time.Second
 
-// fenceTimeout is the timer event that ends it.
+// fenceTimeout is the timer event that ends fenceWait.
 type fenceTimeout struct{}
 
 func (fenceTimeout) Kind() events.Kind { return events.ControllerChangeKind }
 func (fenceTimeout) Name() string      { return "FenceTimeout" }
 
-// suspectFence: our writes are fenced although /controller names us. Somebody
-// wrote /controller_epoch by hand, or is about to be elected.
+// suspectFence handles writes being fenced while /controller names us: /controller_epoch was written by hand, or
+// another candidate is about to be elected.
 func (c *Controller) suspectFence() {
 	if c.scheduled[fenceTimeout{}] != nil {
 		return
 	}
 	c.log.WithField("path", zkpaths.ControllerEpoch).WithField("remedy", "delete /controller to have an election at once").
-		Error("somebody else wrote /controller_epoch, which fences our writes; if nobody is elected, the role is given up")
-	c.schedule(fencePatience, fenceTimeout{})
+		Error("another client wrote /controller_epoch, which fences our writes; if no controller is elected, the role is given up")
+	c.schedule(fenceWait, fenceTimeout{})
 }
 
 // onFenceTimeout gives the role up if the fence is still not ours.
@@ -468,7 +464,7 @@ func (c *Controller) onFenceTimeout(ctx context.Context, e fenceTimeout) error {
 	if n.Code == zkpaths.OK && n.Stat.Version == c.state.EpochVersion {
 		return nil // another term of ours
 	}
-	c.log.Error("our writes are still fenced; giving the role up and electing anew")
+	c.log.Error("our writes are still fenced; giving the role up and starting a new election")
 	c.giveUp(ctx)
 	return nil
 }

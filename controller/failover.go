@@ -15,11 +15,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// firstBalance is when automatic balancing looks first after a failover (spec/controller.md §3.3 step 15).
+// firstBalance is the delay of the first leader balance check after a failover (spec/controller.md §3.3 step 15).
 const firstBalance = 5 * time.Second
 
-// failover takes over, in the order of spec/controller.md §3.3. Reading with a
-// watch stands for the original's registering of handlers.
+// failover takes over the cluster in the order of spec/controller.md §3.3. Its reads set the watches.
 func (c *Controller) failover(ctx context.Context) error {
 	if err := c.setUpFeatures(ctx); err != nil {
 		return fmt.Errorf("features: %w", err)
@@ -27,26 +26,26 @@ func (c *Controller) failover(ctx context.Context) error {
 	if err := c.armAdminWatches(ctx); err != nil {
 		return err
 	}
-	if err := c.tellOldRequests(ctx); err != nil {
+	if err := c.warnOldRequests(ctx); err != nil {
 		return err
 	}
-	if err := c.without(events.LogDirEvent{}, c.dropChildren(ctx, zkpaths.LogDirNotifications)); err != nil {
+	if err := c.retryIfDenied(events.LogDirEvent{}, c.dropChildren(ctx, zkpaths.LogDirNotifications)); err != nil {
 		return fmt.Errorf("clearing %s: %w", zkpaths.LogDirNotifications, err)
 	}
-	if err := c.without(events.ISRChangeNotification{}, c.startNotifications(ctx)); err != nil {
+	if err := c.retryIfDenied(events.ISRChangeNotification{}, c.startNotifications(ctx)); err != nil {
 		return fmt.Errorf("clearing %s: %w", zkpaths.ISRNotifications, err)
 	}
 	if err := c.loadBrokerConfigs(ctx); err != nil {
 		return err
 	}
 	// Before any election: a change that an election does not see must cause another.
-	if err := c.without(events.ConfigChange{}, c.startConfigWatch(ctx)); err != nil {
+	if err := c.retryIfDenied(events.ConfigChange{}, c.startConfigWatch(ctx)); err != nil {
 		return err
 	}
 	if err := c.load(ctx); err != nil {
 		return err
 	}
-	if err := c.without(events.TopicDeletion{}, c.loadDeletions(ctx)); err != nil {
+	if err := c.retryIfDenied(events.TopicDeletion{}, c.loadDeletions(ctx)); err != nil {
 		return err
 	}
 	c.outbox.Metadata(c.state.BrokerIDs())
@@ -66,7 +65,7 @@ func (c *Controller) failover(ctx context.Context) error {
 	if err := c.resumeDeletions(ctx); err != nil {
 		return err
 	}
-	if err := c.without(events.PreferredElectionZnode{}, c.onPreferredElectionZnode(ctx, events.PreferredElectionZnode{})); err != nil {
+	if err := c.retryIfDenied(events.PreferredElectionZnode{}, c.onPreferredElectionZnode(ctx, events.PreferredElectionZnode{})); err != nil {
 		return err
 	}
 	if c.opts.AutoRebalance {
@@ -75,7 +74,7 @@ func (c *Controller) failover(ctx context.Context) error {
 	return nil
 }
 
-// armAdminWatches waits for the two admin znodes that tools create.
+// armAdminWatches watches the two admin znodes that tools create.
 func (c *Controller) armAdminWatches(ctx context.Context) error {
 	_, err := c.read(ctx, []zkpaths.Read{
 		{Op: zkpaths.Exists, Path: zkpaths.PreferredElection, Watch: true},
@@ -84,9 +83,8 @@ func (c *Controller) armAdminWatches(ctx context.Context) error {
 	return err
 }
 
-// startNotifications waits for announcements of ISR changes. Those that are
-// there are deleted; before 1.1 they stay until the next one comes
-// (spec/controller.md §11).
+// startNotifications watches for ISR change notifications and deletes existing ones. Before 1.1 they stay until
+// the next one arrives (spec/controller.md §11).
 func (c *Controller) startNotifications(ctx context.Context) error {
 	if c.opts.Version.AtLeast(kafka.V1_1IV0) {
 		return c.dropChildren(ctx, zkpaths.ISRNotifications)
@@ -122,7 +120,7 @@ func (c *Controller) load(ctx context.Context) error {
 	if err := c.loadStates(ctx); err != nil {
 		return fmt.Errorf("loading partition states: %w", err)
 	}
-	if err := c.outgrowStates(ctx); err != nil {
+	if err := c.raiseEpochAboveStates(ctx); err != nil {
 		return fmt.Errorf("raising the controller epoch: %w", err)
 	}
 	for _, b := range c.state.Brokers() {
@@ -131,8 +129,8 @@ func (c *Controller) load(ctx context.Context) error {
 	return nil
 }
 
-// loadTopics reads topic znodes, arming their watches, and puts them into
-// memory. Unreadable ones are reported and left out. It gives those added.
+// loadTopics reads and watches topic znodes and returns the topics added to memory. Unreadable ones are reported
+// and left out.
 func (c *Controller) loadTopics(ctx context.Context, names []string, failover bool) ([]*statemachine.Topic, error) {
 	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, names, zkpaths.TopicPath, true))
 	if err != nil {
@@ -150,14 +148,14 @@ func (c *Controller) loadTopics(ctx context.Context, names []string, failover bo
 			added = append(added, t)
 		}
 	}
-	if err := c.giveTopicIDs(ctx, added); err != nil {
+	if err := c.assignTopicIDs(ctx, added); err != nil {
 		return nil, err
 	}
 	return added, nil
 }
 
-// decodeTopic reads one topic node. A node that is gone is a topic without
-// partitions for now: its removal is told by another watch.
+// decodeTopic decodes a topic znode, or reports it and returns false. A missing znode yields a topic without
+// partitions; another watch handles its removal.
 func (c *Controller) decodeTopic(name string, n zkpaths.Node) (zkpaths.Topic, bool) {
 	path := zkpaths.TopicPath(name)
 	if n.Code == zkpaths.NoNode {
@@ -182,7 +180,7 @@ func (c *Controller) addTopic(name string, node zkpaths.Topic, failover bool) *s
 	t := c.state.AddTopic(name)
 	t.Damaged = false
 	if other := c.state.TopicByID(node.ID); other != nil && other != t {
-		c.remark(zkpaths.TopicPath(name), "topic_id", fmt.Sprintf("topic id %s is that of topic %q already", node.ID, other.Name),
+		c.reportProblem(zkpaths.TopicPath(name), "topic_id", fmt.Sprintf("topic id %s is that of topic %q already", node.ID, other.Name),
 			"give one of the two topics another topic_id, or remove the field")
 	} else {
 		c.state.SetTopicID(t, node.ID)
@@ -196,9 +194,8 @@ func (c *Controller) addTopic(name string, node zkpaths.Topic, failover bool) *s
 	return t
 }
 
-// giveTopicIDs makes up ids for topics that have none and writes them,
-// conditional on the version read (spec/controller.md §7.15).
-func (c *Controller) giveTopicIDs(ctx context.Context, topics []*statemachine.Topic) error {
+// assignTopicIDs generates and writes ids for topics that have none (spec/controller.md §7.15).
+func (c *Controller) assignTopicIDs(ctx context.Context, topics []*statemachine.Topic) error {
 	if c.opts.Version.Less(kafka.V2_8IV0) {
 		return nil
 	}
@@ -219,7 +216,7 @@ func (c *Controller) giveTopicIDs(ctx context.Context, topics []*statemachine.To
 	for i, o := range out {
 		if o.OK() {
 			given[i].ZKVersion = o.Version
-		} else { // somebody wrote first: the watch brings us back
+		} else { // another client wrote first; the watch triggers a retry
 			c.state.SetTopicID(given[i], kafka.TopicID{})
 			c.repeats.Log(c.log.WithField("topic", given[i].Name).WithError(o.Error(writes[i].Path)), logrus.WarnLevel,
 				"could not write the topic's new id; trying again when the node changes")
@@ -298,9 +295,8 @@ func (c *Controller) triggerOnline(ctx context.Context, topic string) (moved, er
 	return c.movePartitions(ctx, ps, statemachine.OnlinePartition, statemachine.OfflineElection)
 }
 
-// electable leaves out new partitions whose state znode exists but cannot be
-// read: creating it would fail, and its damage was reported. Those that were
-// damaged are looked at again, since somebody may have removed the node.
+// electable returns ps without the new partitions whose state znode exists but is unreadable, since creating it
+// would fail. It checks those znodes again, because an operator may have removed them.
 func (c *Controller) electable(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
 	if len(c.damage) == 0 {
 		return ps, nil

@@ -14,7 +14,7 @@ import (
 // finalized is the cluster's finalized features: name to level.
 type finalized map[string]int16
 
-// refuses tells why a broker cannot take part, or "" (spec/controller.md §7.16).
+// refuses returns why a broker is incompatible, or "" (spec/controller.md §7.16).
 func (f finalized) refuses(b kafka.Broker) string {
 	for _, name := range slices.Sorted(maps.Keys(f)) {
 		supported, ok := b.Features[name]

@@ -15,8 +15,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// onPreferredElectionZnode carries out what /admin/preferred_replica_election
-// asks for, and removes it whatever came of it (spec/controller.md §7.8).
+// onPreferredElectionZnode runs the elections in /admin/preferred_replica_election and deletes the znode, whatever
+// their outcome (spec/controller.md §7.8).
 func (c *Controller) onPreferredElectionZnode(ctx context.Context, e events.PreferredElectionZnode) error {
 	tps, present, err := c.readPreferredElection(ctx)
 	if err != nil || !present || e.Changed {
@@ -35,7 +35,7 @@ func (c *Controller) onPreferredElectionZnode(ctx context.Context, e events.Pref
 }
 
 // readPreferredElection reads the znode with a watch. Unreadable data count as
-// an empty list, as in the original, but are reported.
+// an empty list, as in Kafka, but are reported.
 func (c *Controller) readPreferredElection(ctx context.Context) (tps []kafka.TopicPartition, present bool, err error) {
 	nodes, err := c.read(ctx, []zkpaths.Read{
 		{Op: zkpaths.Exists, Path: zkpaths.PreferredElection, Watch: true},
@@ -65,14 +65,13 @@ func (c *Controller) dropPreferredElection(ctx context.Context) error {
 		return err
 	}
 	if out[0].OK() {
-		c.queue.Put(events.PreferredElectionZnode{}) // somebody may have made the next one meanwhile
+		c.queue.Put(events.PreferredElectionZnode{}) // a client may have created the next one meanwhile
 	}
 	return nil
 }
 
-// electLeaders runs elections that somebody asked for and gives one result per
-// partition (spec/controller.md §7.8 steps 3 to 7). A partition that never had
-// a leader fails on its own; in the original it takes the whole request along.
+// electLeaders runs requested elections and returns one result per partition (spec/controller.md §7.8 steps 3 to
+// 7). A partition that never had a leader fails alone; Kafka fails the whole request.
 func (c *Controller) electLeaders(ctx context.Context, tps []kafka.TopicPartition, s statemachine.Strategy, failed *error) []events.ElectionResult {
 	out := make([]events.ElectionResult, len(tps))
 	index := map[kafka.TopicPartition][]int{}
@@ -112,7 +111,6 @@ func (c *Controller) electLeaders(ctx context.Context, tps []kafka.TopicPartitio
 	return out
 }
 
-// onElectLeaders answers an ElectLeaders request.
 func (c *Controller) onElectLeaders(ctx context.Context, e events.ElectLeaders) error {
 	s := statemachine.PreferredElection
 	if e.Unclean {
@@ -131,9 +129,7 @@ func (c *Controller) onElectLeaders(ctx context.Context, e events.ElectLeaders) 
 	return err
 }
 
-// onAutoPreferredElection moves leadership back to preferred replicas where
-// too much of it has wandered off, and sets the timer for the next look
-// (spec/controller.md §7.13).
+// onAutoPreferredElection restores the leader balance and schedules the next check (spec/controller.md §7.13).
 func (c *Controller) onAutoPreferredElection(ctx context.Context, _ events.AutoPreferredElection) error {
 	if c.opts.AutoRebalance {
 		defer c.scheduleElection(c.opts.ImbalanceCheck, events.AutoPreferredElection{})

@@ -20,26 +20,24 @@ import (
 // /migration, and reads it at elections only: a watch would fire all the time.
 
 const (
-	// migrationPulse is how far apart two looks at /migration tell a living
-	// KRaft controller from one that left.
+	// migrationPulse is how long /migration must stay unchanged for the KRaft controller to count as gone.
 	migrationPulse = 2500 * time.Millisecond
-	// splitPatience is when to look again whether it still lives.
-	splitPatience = 30 * time.Second
+	// splitRecheck is the delay before a running one is checked again.
+	splitRecheck = 30 * time.Second
 )
 
-// migrationLook is a look at /migration.
-type migrationLook struct {
+// migrationProbe holds the last read of /migration.
+type migrationProbe struct {
 	exists  bool // at the last election
 	czxid   int64
 	version int32
-	at      time.Time // zero: no first look yet
-	waiting bool      // for the second look
-	split   bool      // told that a KRaft controller lives without the role
-	told    int64     // the czxid of the node that was told to be left over
+	at      time.Time // zero: not read yet
+	waiting bool      // for the second read
+	split   bool      // logSplit has logged
+	warned  int64     // the czxid that warnLeftoverMigration logged last
 }
 
-// kraftIsGone tells whether nobody but controllers on ZooKeeper may want the
-// role. Where a KRaft controller may live it says no, and looks again later.
+// kraftIsGone reports whether no KRaft controller is running. If one may be, it schedules another check.
 func (c *Controller) kraftIsGone(ctx context.Context) (bool, error) {
 	n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.Migration, false)
 	if err != nil {
@@ -63,8 +61,8 @@ func (c *Controller) kraftIsGone(ctx context.Context) (bool, error) {
 		return false, nil
 	case m.waiting && now.Sub(m.at) < 2*migrationPulse:
 		m.waiting, m.at = false, time.Time{}
-		c.tellSplit(state)
-		c.scheduleElection(splitPatience, events.Reelect{})
+		c.logSplit(state)
+		c.scheduleElection(splitRecheck, events.Reelect{})
 		return false, nil
 	}
 	m.czxid, m.version, m.at, m.waiting = n.Stat.Czxid, n.Stat.Version, now, true
@@ -72,25 +70,25 @@ func (c *Controller) kraftIsGone(ctx context.Context) (bool, error) {
 	return false, nil
 }
 
-// tellSplit says once that /controller is missing while a KRaft controller lives.
-func (c *Controller) tellSplit(state zkpaths.MigrationState) {
+// logSplit logs once that /controller is missing while a KRaft controller is running.
+func (c *Controller) logSplit(state zkpaths.MigrationState) {
 	if c.candidacy.migration.split {
 		return
 	}
 	c.candidacy.migration.split = true
 	c.log.WithFields(logrus.Fields{"path": zkpaths.Migration, "phase": "split",
 		"remedy": "restart the active KRaft controller: it claims the role again"}).
-		Errorf("/controller is missing, but a KRaft controller (%d, epoch %d) goes on writing /migration: what it changes no longer reaches ZooKeeper. Not standing for election",
+		Errorf("/controller is missing, but a KRaft controller (%d, epoch %d) is still writing /migration: what it changes no longer reaches ZooKeeper. Not standing for election",
 			state.KRaftController, state.KRaftEpoch)
 }
 
-// tellLeftOver warns, once in office, of a /migration that a roll-back left.
-func (c *Controller) tellLeftOver() {
+// warnLeftoverMigration warns once about a /migration that remains after a rollback.
+func (c *Controller) warnLeftoverMigration() {
 	m := &c.candidacy.migration
-	if m.at.IsZero() || m.told == m.czxid {
+	if m.at.IsZero() || m.warned == m.czxid {
 		return
 	}
-	m.told = m.czxid
+	m.warned = m.czxid
 	c.log.WithFields(logrus.Fields{"path": zkpaths.Migration, "phase": "rolled-back",
 		"remedy": "delete /migration before any KRaft controller starts"}).
 		Warn("/migration is left over from a migration that was rolled back: the next one would skip the copy and delete every topic")
@@ -102,7 +100,7 @@ func heldByKRaft(node zkpaths.Node) bool {
 	return err == nil && holder.KRaftEpoch != zkpaths.NoKRaftEpoch
 }
 
-// standBy says once by whom the role is held, when that is somebody else.
+// standBy logs once which other controller is active.
 func (c *Controller) standBy(node zkpaths.Node) {
 	holder, err := zkpaths.DecodeController(node.Data)
 	if c.active || node.Code != zkpaths.OK || err != nil {
@@ -125,13 +123,12 @@ func (c *Controller) standBy(node zkpaths.Node) {
 	}
 }
 
-// outgrowStates raises /controller_epoch above that of every state. A KRaft
-// controller writes its own epoch there; where that has outgrown ours, no
-// leader could be elected until as many elections had passed.
-func (c *Controller) outgrowStates(ctx context.Context) error {
+// raiseEpochAboveStates raises /controller_epoch above the epoch of every state. A KRaft controller writes its own
+// epoch into states; while that is higher than ours, no leader can be elected.
+func (c *Controller) raiseEpochAboveStates(ctx context.Context) error {
 	highest := int32(0)
 	c.state.EachPartition(func(p *statemachine.Partition) {
-		if p.HasLeadership && p.ControllerEpoch < incredibleEpoch {
+		if p.HasLeadership && p.ControllerEpoch < implausibleEpoch {
 			highest = max(highest, p.ControllerEpoch)
 		}
 	})
@@ -144,13 +141,13 @@ func (c *Controller) outgrowStates(ctx context.Context) error {
 		return err
 	}
 	c.log.WithFields(logrus.Fields{"controller_epoch": epoch, "was": c.state.Epoch}).
-		Warn("partitions were written by a controller of a later epoch than ours, as after a migration that was rolled back; going on above it")
+		Warn("partitions were written by a controller of a later epoch than ours, as after a migration that was rolled back; continuing above it")
 	c.state.Epoch, c.state.EpochVersion = epoch, version
 	c.lastEpoch = max(c.lastEpoch, epoch)
 	return nil
 }
 
-// raiseEpoch sets /controller_epoch while in office, and gives its new version.
+// raiseEpoch sets /controller_epoch during a term and returns its new znode version.
 func (c *Controller) raiseEpoch(ctx context.Context, epoch int32) (int32, error) {
 	w := []zkpaths.Write{{Op: zkpaths.Set, Path: zkpaths.ControllerEpoch, Data: zkpaths.EncodeEpoch(epoch), Version: c.state.EpochVersion}}
 	for {
@@ -183,9 +180,9 @@ func (c *Controller) raiseEpoch(ctx context.Context, epoch int32) (int32, error)
 	}
 }
 
-// tellOldRequests warns of each request below /admin that was written while
-// nobody read them. Kafka carries them out at a roll-back, however old, and so do we.
-func (c *Controller) tellOldRequests(ctx context.Context) error {
+// warnOldRequests warns about requests below /admin that may date from a migration, when no controller read them.
+// Like Kafka, we execute them after a rollback, however old they are.
+func (c *Controller) warnOldRequests(ctx context.Context) error {
 	if !c.candidacy.migration.exists && !c.candidacy.afterKRaft {
 		return nil
 	}

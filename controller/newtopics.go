@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// What one transaction takes: well below jute.maxbuffer (1 MiB).
+// The limits of one transaction are well below jute.maxbuffer (1 MiB).
 const (
 	maxTransactionOps   = 500
 	maxTransactionBytes = 256 << 10
@@ -31,8 +31,8 @@ type draft struct {
 	writes []zkpaths.Write // configuration, topic, then the plan's
 }
 
-// createTopics writes topics, leads them and tells brokers. It gives those
-// that were created; the others have their error in their row.
+// createTopics writes topics, elects their leaders and notifies brokers. It returns the created topics; the others
+// have an error in their row.
 func (c *Controller) createTopics(ctx context.Context, planned []plannedTopic, rows []events.NewTopicResult) ([]plannedTopic, error) {
 	var whole []draft
 	var large []plannedTopic
@@ -79,8 +79,7 @@ func sizeOf(writes []zkpaths.Write) int {
 	return n
 }
 
-// writeDrafts writes as many topics a transaction as fit. Where one topic
-// cannot be created the transaction is tried again without it.
+// writeDrafts writes as many topics per transaction as fit. If one fails, the rest is retried without it.
 func (c *Controller) writeDrafts(ctx context.Context, drafts []draft, rows []events.NewTopicResult) ([]plannedTopic, error) {
 	var created []plannedTopic
 	for len(drafts) > 0 {
@@ -152,8 +151,7 @@ func (c *Controller) transact(ctx context.Context, group []draft) (out []zkpaths
 	return out, failed, nil
 }
 
-// draftsApplied looks up whether a transaction whose answer was lost happened:
-// then each topic's znode is there with just what we wrote.
+// draftsApplied reports whether a transaction whose response was lost was applied.
 func (c *Controller) draftsApplied(ctx context.Context, group []draft) (bool, error) {
 	path := zkpaths.TopicPath(group[0].name)
 	n, err := c.readOne(ctx, zkpaths.GetData, path, false)
@@ -163,8 +161,8 @@ func (c *Controller) draftsApplied(ctx context.Context, group []draft) (bool, er
 	return n.Code == zkpaths.OK && string(n.Data) == string(group[0].writes[1].Data), nil
 }
 
-// withoutFailed takes the topic that failed out of a group, or mends it: a
-// configuration left over from an earlier topic of that name is overwritten.
+// withoutFailed removes the topic that failed from a group. If the cause was a configuration left by an earlier
+// topic of that name, the topic stays and overwrites it.
 func (c *Controller) withoutFailed(group []draft, failed int, out []zkpaths.Outcome, rows []events.NewTopicResult) []draft {
 	at := failed
 	for i := range group {

@@ -47,21 +47,20 @@ func (c *Controller) sendBatch(b *control.Batch) {
 	}
 }
 
-// announce fills the batch with what committed changes mean to brokers.
+// announce adds the requests for committed changes to the outbox.
 func (c *Controller) announce(done []statemachine.PartitionChange) {
 	for _, ch := range done {
 		if ch.Leadership != nil {
-			c.tellLeadership(ch.Partition, *ch.Leadership, ch.Recipients, ch.IsNew)
+			c.addLeaderAndISR(ch.Partition, *ch.Leadership, ch.Recipients, ch.IsNew)
 		}
 	}
 }
 
-// tellLeadership adds a LeaderAndIsr for some brokers; that always brings an
-// UpdateMetadata for all (spec/controller.md §6.2).
-func (c *Controller) tellLeadership(p *statemachine.Partition, l kafka.Leadership, to []kafka.BrokerID, isNew bool) {
+// addLeaderAndISR adds a LeaderAndIsr for some brokers and an UpdateMetadata for all (spec/controller.md §6.2).
+func (c *Controller) addLeaderAndISR(p *statemachine.Partition, l kafka.Leadership, to []kafka.BrokerID, isNew bool) {
 	entry := c.state.LeaderAndISREntry(p, l, isNew)
 	if c.state.DeletionStarted(p.TopicPartition.Topic) {
-		// A broker would create the replica again, and nobody would delete it a second time.
+		// A broker would create the replica again, and it would never be deleted a second time.
 		to = kafka.Without(to, slices.Concat(p.ReplicasIn(statemachine.ReplicaDeletionStarted), p.ReplicasIn(statemachine.ReplicaDeletionSuccessful)))
 	}
 	c.outbox.LeaderAndISR(to, entry)
@@ -75,9 +74,8 @@ func (c *Controller) tellLeadership(p *statemachine.Partition, l kafka.Leadershi
 	c.outbox.Metadata(c.state.BrokerIDs(), meta)
 }
 
-// tellMetadata adds partitions to the UpdateMetadata of some brokers; none is
-// the broker list alone.
-func (c *Controller) tellMetadata(to []kafka.BrokerID, ps []*statemachine.Partition) {
+// addMetadata adds an UpdateMetadata for some brokers. Without partitions it carries only the broker list.
+func (c *Controller) addMetadata(to []kafka.BrokerID, ps []*statemachine.Partition) {
 	entries := make([]*control.PartitionState, 0, len(ps))
 	for _, p := range ps {
 		if e := c.state.MetadataEntry(p); e != nil {

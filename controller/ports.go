@@ -10,12 +10,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Store is the controller's ZooKeeper. The only errors it returns are
-// zkpaths.ErrControllerMoved, ErrFenceLost, ErrSessionExpired,
-// ErrUnknownOutcome (Transact alone) and a context's; all that concerns single
-// operations stands in their own answers.
+// Store is the controller's ZooKeeper session. It returns only zkpaths.ErrControllerMoved, ErrFenceLost,
+// ErrSessionExpired, ErrUnknownOutcome (from Transact) and context errors. The failure of a single operation is
+// part of its result.
 type Store interface {
-	// Read answers every read, in order, no older than our last write.
+	// Read returns one result per read, in order. The results reflect our last write.
 	Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error)
 	// Write applies each write on its own, as if one after the other in this
 	// order, while /controller_epoch has the version fence; zkpaths.Unfenced
@@ -41,15 +40,15 @@ type Channels interface {
 
 // Timers put an event into the queue later.
 type Timers interface {
-	// After queues ev in d; stop takes it back if it is not yet queued.
+	// After queues ev in d; stop cancels that if it is not yet queued.
 	After(d time.Duration, ev events.Event) (stop func())
 }
 
-// Options is what a Controller is told about itself and the cluster.
+// Options configures a Controller.
 type Options struct {
 	ID      kafka.BrokerID
 	Self    *kafka.Broker         // how it shows itself in UpdateMetadata; nil is hidden
-	Version kafka.ProtocolVersion // assumed of the cluster (contracts.md §1)
+	Version kafka.ProtocolVersion // the cluster's inter.broker.protocol.version
 
 	UncleanElection  bool // unclean.leader.election.enable
 	DeleteTopics     bool // delete.topic.enable
@@ -61,8 +60,7 @@ type Options struct {
 	DefaultReplication int16 // default.replication.factor
 	TieredStorage      bool  // remote.log.storage.system.enable, of the brokers
 
-	// KafkaOrder carries out every write and request on its own, in the
-	// original's order, for comparison (design decision D5).
+	// KafkaOrder carries out every write and request on its own, in Kafka's order, for comparison (adr/0009).
 	KafkaOrder bool
 
 	// ControlListener is control.plane.listener.name, or inter.broker.listener.name:

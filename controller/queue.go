@@ -22,10 +22,10 @@ type Queue struct {
 type queued struct {
 	event events.Event
 	at    time.Time
-	done  chan struct{} // closed when processing has started; nil when nobody waits
+	done  chan struct{} // closed when processing has started; nil unless set by ClearAndPut
 }
 
-// NewQueue gives an empty queue. now is the clock of queue times; nil is time.Now.
+// NewQueue returns an empty queue that measures waiting times with now, or with time.Now if now is nil.
 func NewQueue(now func() time.Time) *Queue {
 	if now == nil {
 		now = time.Now
@@ -81,14 +81,14 @@ func (q *Queue) Close() {
 	q.signal()
 }
 
-// Len gives the number of waiting events, and Oldest the age of the first.
+// Len returns the number of waiting events.
 func (q *Queue) Len() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return len(q.items) - q.head
 }
 
-// Oldest gives how long the first event has waited; 0 when none waits.
+// Oldest returns how long the first event has waited, or 0 if the queue is empty.
 func (q *Queue) Oldest() time.Duration {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -98,10 +98,8 @@ func (q *Queue) Oldest() time.Duration {
 	return q.now().Sub(q.items[q.head].at)
 }
 
-// Next waits for an event. Consecutive AlterPartition requests, and consecutive
-// notices about moving partitions' states, come together, since handling them
-// one by one or at once leads to the same states. ok is
-// false when ctx is over or the queue was closed.
+// Next waits for the next event. Consecutive AlterPartition or PartitionReassignmentISRChange events are returned
+// as one batch. ok is false if ctx is done or the queue is closed.
 func (q *Queue) Next(ctx context.Context) (batch []events.Event, waited time.Duration, ok bool) {
 	for {
 		q.mu.Lock()
@@ -123,7 +121,7 @@ func (q *Queue) Next(ctx context.Context) (batch []events.Event, waited time.Dur
 	}
 }
 
-// TryNext is Next that does not wait.
+// TryNext is like Next, but returns false at once if the queue is empty.
 func (q *Queue) TryNext() (batch []events.Event, ok bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -22,7 +22,7 @@ func named(batch []events.Event) string {
 	return fmt.Sprint(out)
 }
 
-// asked is a ListReassignments that tells who answered it.
+// asked is a ListReassignments that records its response.
 func asked(answers *[]string, name string) events.Event {
 	return events.ListReassignments{All: true, Reply: func(code kafka.ErrorCode, _ []events.OngoingReassignment) {
 		*answers = append(*answers, name+" "+code.String())
@@ -47,8 +47,8 @@ func TestQueueOrder(t *testing.T) {
 }
 
 // AlterPartition requests that follow each other come together; nothing
-// overtakes them, and the bunch has an end.
-func TestQueueBunches(t *testing.T) {
+// overtakes them, and a batch has a size limit.
+func TestQueueBatches(t *testing.T) {
 	q := controller.NewQueue(nil)
 	for range 3 {
 		q.Put(events.AlterPartition{})
@@ -66,11 +66,11 @@ func TestQueueBunches(t *testing.T) {
 		sizes = append(sizes, len(batch))
 	}
 	if len(sizes) < 4 || sizes[0] != 3 || sizes[1] != 1 || slices.Max(sizes) > 200 {
-		t.Errorf("bunches of %v", sizes)
+		t.Errorf("batches of %v", sizes)
 	}
 }
 
-// ClearAndPut answers what waits, once, and tells when its event has begun
+// ClearAndPut answers what waits, once, and signals when its event has begun
 // (spec/controller.md §2.1, §2.6; C-018).
 func TestQueueClearAndPut(t *testing.T) {
 	var answers []string
@@ -103,7 +103,7 @@ func TestQueueClearAndPut(t *testing.T) {
 		t.Errorf("answered %s", d)
 	}
 	if _, _, ok := q.Next(context.Background()); ok {
-		t.Error("a closed queue gives events")
+		t.Error("a closed queue returns events")
 	}
 }
 

@@ -17,11 +17,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// resumeReassignments goes on with moves found at failover: what the znode asks
-// for first, then every other move stored in a topic znode (spec/controller.md §3.3 step 12).
+// resumeReassignments continues reassignments at failover: first those in the admin znode, then the others in
+// topic znodes (spec/controller.md §3.3 step 12).
 func (c *Controller) resumeReassignments(ctx context.Context) error {
 	started, err := c.startZnodeMoves(ctx)
-	if err := c.without(events.ZkPartitionReassignment{}, err); err != nil {
+	if err := c.retryIfDenied(events.ZkPartitionReassignment{}, err); err != nil {
 		return err
 	}
 	var rest []decide.Move
@@ -43,14 +43,14 @@ func (c *Controller) resumeReassignments(ctx context.Context) error {
 		if isFatal(why) {
 			return why
 		}
-		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithError(why), logrus.ErrorLevel, "could not go on with a reassignment; it is set aside")
+		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithError(why), logrus.ErrorLevel, "could not continue a reassignment; it is set aside")
 	}
 	return nil
 }
 
-// setAside leaves a partition as it is whose stored move cannot go on.
+// setAside reports a stored move that cannot continue, and leaves its partition unchanged.
 func (c *Controller) setAside(p *statemachine.Partition) {
-	c.remark(zkpaths.TopicPath(p.TopicPartition.Topic), aboutMove(p), fmt.Sprintf("the move of partition %d stored here cannot go on: %s", p.Partition, decide.WhyNotResumable(p)),
+	c.reportProblem(zkpaths.TopicPath(p.TopicPartition.Topic), aboutMove(p), fmt.Sprintf("the move of partition %d stored here cannot continue: %s", p.Partition, decide.WhyNotResumable(p)),
 		"cancel it or set another target; the partition is left as it is")
 	c.state.SetMoving(p.TopicPartition, false)
 	if name := p.TopicPartition.Topic; c.state.Queued(name) && !deletion.Waits(c.state, name) {
@@ -58,24 +58,22 @@ func (c *Controller) setAside(p *statemachine.Partition) {
 	}
 }
 
-// fewMoves is up to how many moves are carried out one after the other, znodes
-// included, as the original carries out all of them. More share their writes.
+// fewMoves is the largest number of moves that run one by one, as in Kafka. More share their writes.
 const fewMoves = 16
 
-// inTurn cuts a list into what is done together.
-func inTurn[T any](all []T) [][]T {
+// moveBatches splits a list into the groups that share their writes.
+func moveBatches[T any](all []T) [][]T {
 	if len(all) > fewMoves {
 		return [][]T{all}
 	}
 	return slices.Collect(slices.Chunk(all, 1))
 }
 
-// tryMoves stores and steps moves and gives what failed by partition. A fatal
-// error stands for every partition.
+// tryMoves starts moves and returns the errors by partition. A fatal error is returned for every partition.
 func (c *Controller) tryMoves(ctx context.Context, moves []decide.Move) map[kafka.TopicPartition]error {
 	failed := map[kafka.TopicPartition]error{}
 	slices.SortStableFunc(moves, func(a, b decide.Move) int { return a.TopicPartition.Compare(b.TopicPartition) })
-	for _, some := range inTurn(moves) {
+	for _, some := range moveBatches(moves) {
 		bad, err := c.startMoves(ctx, some)
 		maps.Copy(failed, bad)
 		if err == nil {
@@ -119,14 +117,14 @@ func (c *Controller) startMoves(ctx context.Context, moves []decide.Move) (bad m
 	return bad, c.stepMoves(ctx, stored, zk)
 }
 
-// restepMoves goes on with moves that are stored.
-func (c *Controller) restepMoves(ctx context.Context, ps []*statemachine.Partition) error {
+// continueMoves continues stored moves.
+func (c *Controller) continueMoves(ctx context.Context, ps []*statemachine.Partition) error {
 	moves := mapped(ps, func(p *statemachine.Partition) decide.Move { return decide.Move{Partition: p, Want: p.Assignment} })
 	for tp, why := range c.tryMoves(ctx, moves) {
 		if isFatal(why) {
 			return why
 		}
-		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithError(why), logrus.ErrorLevel, "could not go on with a reassignment; it waits for the next broker that starts, or controller")
+		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithError(why), logrus.ErrorLevel, "could not continue a reassignment; it waits for the next broker that starts, or controller")
 	}
 	return nil
 }
@@ -137,15 +135,13 @@ func (c *Controller) readMoved(ctx context.Context, moves []decide.Move) (map[*s
 	return c.readStates(ctx, ps, c.watchesStates())
 }
 
-// mayEnd tells whether a partition's move to an assignment can end, given its state.
+// mayEnd reports whether a partition's move to an assignment can complete, given its state.
 func (c *Controller) mayEnd(p *statemachine.Partition, a kafka.ReplicaAssignment, zk statemachine.ZKState) bool {
 	return !a.Reassigning() || (zk.Err == nil && !slices.ContainsFunc(a.Adding, p.Stale) && reassign.MayEnd(c.state, p, a, zk.Leadership))
 }
 
-// storeMoves is phase U: the new assignment goes into memory and, where write
-// says so, to the topic znode before, and replicas that neither the old target
-// nor the new one needs go. One topic is written once, however many of its
-// partitions move.
+// storeMoves is phase U: it writes the new assignments for which write returns true, once per topic, updates
+// memory, and deletes the replicas that are no longer needed.
 func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write func(decide.Move) bool) (stored []decide.Move, bad map[kafka.TopicPartition]error, err error) {
 	bad = map[kafka.TopicPartition]error{}
 	if err := c.dropStaleMembers(ctx, moves, bad); err != nil {
@@ -187,9 +183,9 @@ func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write 
 		}
 		if !m.Want.Equal(m.Assignment) {
 			unneeded = append(unneeded, replicas(m.Partition, kafka.Without(m.Assignment.Replicas, m.Want.Replicas))...)
-			c.keepEnd(m.TopicPartition)
+			c.keepAdminEntry(m.TopicPartition)
 			m.Partition.Assignment = m.Want // U2
-			c.settled(zkpaths.TopicPath(m.TopicPartition.Topic), aboutMove(m.Partition))
+			c.clearProblem(zkpaths.TopicPath(m.TopicPartition.Topic), aboutMove(m.Partition))
 			c.repeats.Log(c.log.WithFields(partitionFields(m.TopicPartition)).WithField("replicas", m.Want.Replicas).WithField("adding", m.Want.Adding).
 				WithField("removing", m.Want.Removing), logrus.InfoLevel, "reassignment stored")
 		}
@@ -220,8 +216,8 @@ func (c *Controller) removeReplicas(ctx context.Context, rs []statemachine.Repli
 	})
 }
 
-// stepMoves carries moves on that are stored: phase B for those whose target
-// is in sync, phase A for the others (spec/controller.md §7.9, "Step").
+// stepMoves runs phase B for stored moves whose target is in sync, and phase A for the others
+// (spec/controller.md §7.9, "Step").
 func (c *Controller) stepMoves(ctx context.Context, moves []decide.Move, zk map[*statemachine.Partition]statemachine.ZKState) error {
 	var ready, waiting []*statemachine.Partition
 	for _, m := range moves {
@@ -238,8 +234,7 @@ func (c *Controller) stepMoves(ctx context.Context, moves []decide.Move, zk map[
 	return c.endMoves(ctx, ready)
 }
 
-// watchesStates tells whether leaders write ISRs themselves, so that the state
-// znodes of moving partitions have to be watched.
+// watchesStates reports whether leaders write ISRs themselves, so that moving partitions must be watched.
 func (c *Controller) watchesStates() bool { return c.opts.Version.Less(kafka.V2_7IV2) }
 
 // beginMoves is phase A: old and new replicas learn of each other under a
@@ -255,8 +250,8 @@ func (c *Controller) beginMoves(ctx context.Context, ps []*statemachine.Partitio
 		}
 		var added []statemachine.Replica
 		for _, p := range bumped {
-			c.tellLeadership(p, p.Leadership, p.Assignment.Original(), false)
-			c.tellLeadership(p, p.Leadership, p.Assignment.Adding, true)
+			c.addLeaderAndISR(p, p.Leadership, p.Assignment.Original(), false)
+			c.addLeaderAndISR(p, p.Leadership, p.Assignment.Adding, true)
 			for _, id := range p.Assignment.Adding {
 				if p.Replica(id) == statemachine.NonExistentReplica { // a second A finds them there already
 					added = append(added, statemachine.Replica{Partition: p, Broker: id})
@@ -269,7 +264,7 @@ func (c *Controller) beginMoves(ctx context.Context, ps []*statemachine.Partitio
 
 // endMoves is phase B.
 func (c *Controller) endMoves(ctx context.Context, ps []*statemachine.Partition) error {
-	for _, some := range inTurn(ps) {
+	for _, some := range moveBatches(ps) {
 		if err := c.endTogether(ctx, some); err != nil {
 			return err
 		}
@@ -278,7 +273,7 @@ func (c *Controller) endMoves(ctx context.Context, ps []*statemachine.Partition)
 }
 
 // endTogether is phase B of moves that share their writes. B6 and B7, the writes
-// of the topic and admin znodes, are put off where the topic is large: until
+// of the topic and admin znodes, are delayed where the topic is large: until
 // then a new controller would do B again.
 func (c *Controller) endTogether(ctx context.Context, ps []*statemachine.Partition) error {
 	if err := c.switchToTargets(ctx, ps); err != nil {
@@ -295,7 +290,7 @@ func (c *Controller) endTogether(ctx context.Context, ps []*statemachine.Partiti
 		c.repeats.Log(c.log.WithFields(partitionFields(p.TopicPartition)).WithField("replicas", p.Assignment.Replicas), logrus.InfoLevel, "reassignment completed")
 	}
 	if err := c.flushDue(ctx); isFatal(err) {
-		return err // others are tried again, and told then
+		return err // other errors are logged by the next flush
 	}
 	slices.Sort(topics)
 	return c.resumeDeletionFor(ctx, slices.Compact(topics))
@@ -320,8 +315,8 @@ func (c *Controller) switchToTargets(ctx context.Context, ps []*statemachine.Par
 	}
 	removed = slices.DeleteFunc(removed, func(r statemachine.Replica) bool { return r.Assignment.Reassigning() })
 	return c.outbox.Hold(func() error {
-		c.tellMetadata(c.state.BrokerIDs(), ps) // B8
-		return c.removeReplicas(ctx, removed)   // B4, B5
+		c.addMetadata(c.state.BrokerIDs(), ps) // B8
+		return c.removeReplicas(ctx, removed)  // B4, B5
 	})
 }
 
@@ -342,15 +337,14 @@ func (c *Controller) leadTargets(ctx context.Context, ps []*statemachine.Partiti
 	if err != nil {
 		return err
 	}
-	if err := c.takeBackUnled(ctx, elected.failures, before); err != nil {
+	if err := c.revertFailedElections(ctx, elected.failures, before); err != nil {
 		return err
 	}
 	_, err = c.bumpAndAnnounce(ctx, bump)
 	return err
 }
 
-// completeMoves ends the moves among ps whose target is in sync by what memory
-// says, which the caller has just brought up to date.
+// completeMoves completes the moves among ps whose target is in sync. The cached leadership must be current.
 func (c *Controller) completeMoves(ctx context.Context, ps []*statemachine.Partition) error {
 	var ready []*statemachine.Partition
 	for _, p := range ps {
@@ -361,8 +355,7 @@ func (c *Controller) completeMoves(ctx context.Context, ps []*statemachine.Parti
 	return c.endMoves(ctx, ready)
 }
 
-// onReassignmentISRChange looks at the state znodes that are watched: those of
-// moving partitions whose leaders write them themselves (before 2.7-IV2), and
+// onReassignmentISRChange handles changes of watched state znodes: those of moving partitions (before 2.7-IV2) and
 // unreadable ones.
 func (c *Controller) onReassignmentISRChange(ctx context.Context, batch []events.PartitionReassignmentISRChange) error {
 	tps := mapped(batch, func(e events.PartitionReassignmentISRChange) kafka.TopicPartition { return e.Partition })

@@ -14,7 +14,7 @@ import (
 // handOver prepares moves that give up replicas of an earlier move at once: none of
 // those may lead, or be the last in sync. It decides by the state znodes, since
 // leaders announce their ISR changes seconds later. It returns the moves that may
-// go on, and puts the refusals of the others into bad.
+// continue, and puts the refusals of the others into bad.
 func (c *Controller) handOver(ctx context.Context, moves []decide.Move, bad map[kafka.TopicPartition]error) ([]decide.Move, error) {
 	var ps []*statemachine.Partition
 	kept := map[*statemachine.Partition][]kafka.BrokerID{}
@@ -44,7 +44,7 @@ func (c *Controller) handOver(ctx context.Context, moves []decide.Move, bad map[
 		ps = res.Retry
 	}
 	for _, p := range ps {
-		bad[p.TopicPartition] = errOutwritten
+		bad[p.TopicPartition] = errTooManyConflicts
 	}
 	return slices.DeleteFunc(slices.Clone(moves), func(m decide.Move) bool { return bad[m.TopicPartition] != nil }), nil
 }
@@ -89,10 +89,9 @@ func (c *Controller) fenceLeaders(ctx context.Context, rs []statemachine.Replica
 	return slices.DeleteFunc(rs, func(r statemachine.Replica) bool { return !fenced[r.Partition] }), err
 }
 
-// takeBackUnled restores the assignments of moves whose election in B3 failed
-// because the target left the ISR after it was seen there. The old replicas then
-// have the only complete logs, so the move goes on waiting.
-func (c *Controller) takeBackUnled(ctx context.Context, failures []statemachine.Failure, before map[*statemachine.Partition]kafka.ReplicaAssignment) error {
+// revertFailedElections restores the assignments of moves whose election in B3 failed because the target has left
+// the ISR again. Only the old replicas have complete logs then, so the move keeps waiting.
+func (c *Controller) revertFailedElections(ctx context.Context, failures []statemachine.Failure, before map[*statemachine.Partition]kafka.ReplicaAssignment) error {
 	ps := mapped(failures, func(f statemachine.Failure) *statemachine.Partition { return c.state.Partition(f.Partition) })
 	zk, err := c.readStates(ctx, ps, c.watchesStates())
 	for _, p := range ps {

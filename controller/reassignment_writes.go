@@ -13,17 +13,16 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// dirtyTopics are topics with completed moves whose znodes still have the old
-// form, and the admin znode's entries that are done. Putting the writes off
-// keeps ten thousand moves of one topic from rewriting it ten thousand times.
+// dirtyTopics holds completed reassignments that the topic znodes and the admin znode do not show yet. Delaying
+// those writes keeps 10,000 moves in one topic from rewriting its znode 10,000 times (adr/0011).
 type dirtyTopics struct {
 	topics  map[string]bool
 	done    []zkpaths.Reassignment
 	written time.Time
-	pause   time.Time // not before, since it failed
+	pause   time.Time // earliest retry after a failure
 }
 
-// flushTopics is the timer event that only serves to let a flush follow it.
+// flushTopics is the timer event for delayed writes.
 type flushTopics struct{}
 
 func (flushTopics) Kind() events.Kind { return events.AlterPartitionReassignmentKind }
@@ -43,7 +42,7 @@ func (d *dirtyTopics) add(tp kafka.TopicPartition, target []kafka.BrokerID) {
 	}
 }
 
-// flushDue writes what was put off and is due. Small topics are written at once.
+// flushDue performs the delayed writes that are due. Small topics are written at once.
 func (c *Controller) flushDue(ctx context.Context) error {
 	if len(c.dirty.topics) == 0 && len(c.dirty.done) == 0 {
 		return nil
@@ -71,10 +70,10 @@ func (c *Controller) flushDue(ctx context.Context) error {
 	return err
 }
 
-// endOfMoves names the remark about a topic znode that could not be written.
+// endOfMoves is the aspect under which a failed delayed write is reported.
 const endOfMoves = "end of moves"
 
-// flushAll is B6 and B7 of all moves completed since the last time.
+// flushAll performs steps B6 and B7 for all moves completed since the last call.
 func (c *Controller) flushAll(ctx context.Context) error {
 	c.scheduled.cancel(flushTopics{})
 	var topics []*statemachine.Topic
@@ -91,11 +90,11 @@ func (c *Controller) flushAll(ctx context.Context) error {
 	if err == nil {
 		for _, t := range topics {
 			if why := failed[t.Name]; why != nil {
-				c.remark(zkpaths.TopicPath(t.Name), endOfMoves, "the end of a reassignment could not be written: "+why.Error(), "give this process the right to write it; it tries again and again")
+				c.reportProblem(zkpaths.TopicPath(t.Name), endOfMoves, "the end of a reassignment could not be written: "+why.Error(), "give this process the right to write it; it keeps retrying")
 				c.dirty.pause = c.opts.Now().Add(retryDelay)
 				continue
 			}
-			c.settled(zkpaths.TopicPath(t.Name), endOfMoves)
+			c.clearProblem(zkpaths.TopicPath(t.Name), endOfMoves)
 			delete(c.dirty.topics, t.Name)
 		}
 		err = c.dropDoneEntries(ctx)

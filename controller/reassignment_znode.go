@@ -27,22 +27,20 @@ func (c *Controller) onZkPartitionReassignment(ctx context.Context, e events.ZkP
 	return err
 }
 
-// startZnodeMoves starts what the admin znode asks for and takes refused and
-// failed entries out of it: as the original does, in the old flow each as soon
-// as it is met, in the new one all of them behind the moves that end at once.
-// It gives the partitions that were started.
+// startZnodeMoves starts the moves in the admin znode and returns their partitions. As in Kafka, refused and
+// failed entries are removed one by one before 2.4, and together at the end from 2.4.
 func (c *Controller) startZnodeMoves(ctx context.Context) (map[kafka.TopicPartition]bool, error) {
 	started := map[kafka.TopicPartition]bool{}
 	entries, _, err := c.readReassignments(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if c.policy == reassign.KIP455 { // where the original has the order of a hash map; in the old flow it is the node's
+	if c.policy == reassign.KIP455 { // Kafka uses hash map order here, and the znode's order before 2.4
 		slices.SortStableFunc(entries, func(a, b zkpaths.Reassignment) int { return a.Partition.Compare(b.Partition) })
 	}
 	drop := map[kafka.TopicPartition]bool{}
 	dropped := func(e zkpaths.Reassignment) bool { return drop[e.Partition] }
-	for _, some := range inTurn(entries) {
+	for _, some := range moveBatches(entries) {
 		if err := c.startEntries(ctx, some, started, drop); err != nil {
 			return started, err
 		}
@@ -59,11 +57,11 @@ func (c *Controller) startZnodeMoves(ctx context.Context) (map[kafka.TopicPartit
 	return started, c.rewriteReassignments(ctx, dropped)
 }
 
-// startEntries starts entries of the admin znode: started and drop tell what became of each.
+// startEntries starts entries of the admin znode and notes each outcome in started and drop.
 func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassignment, started, drop map[kafka.TopicPartition]bool) error {
 	var moves []decide.Move
 	for _, e := range entries {
-		if reassign.CheckTarget(e.Replicas) == nil && c.endPutOff(e) {
+		if reassign.CheckTarget(e.Replicas) == nil && c.endDelayed(e) {
 			continue // completed; the entry is removed with the last write of the topic znode
 		}
 		m, refusal := decide.ZnodeMove(c.state, c.policy, e)
@@ -88,8 +86,7 @@ func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassig
 	return nil
 }
 
-// readReassignments reads the admin znode with a watch, and gives its version.
-// An unreadable one is reported and left in place; it counts as empty.
+// readReassignments reads and watches the admin znode. An unreadable one is reported and counts as empty.
 func (c *Controller) readReassignments(ctx context.Context) (entries []zkpaths.Reassignment, version int32, err error) {
 	nodes, err := c.read(ctx, []zkpaths.Read{
 		{Op: zkpaths.Exists, Path: zkpaths.ReassignPartitions, Watch: true},
@@ -115,8 +112,8 @@ func (c *Controller) readReassignments(ctx context.Context) (entries []zkpaths.R
 	return entries, n.Stat.Version, nil
 }
 
-// rewriteReassignments takes entries out of the admin znode; the last one
-// takes the znode along. An unreadable znode stays as it is.
+// rewriteReassignments removes entries from the admin znode, and deletes it if none remain. An unreadable znode is
+// left unchanged.
 func (c *Controller) rewriteReassignments(ctx context.Context, drop func(zkpaths.Reassignment) bool) error {
 	for range maxRetries {
 		entries, version, err := c.readReassignments(ctx)
@@ -140,7 +137,7 @@ func (c *Controller) rewriteReassignments(ctx context.Context, drop func(zkpaths
 		}
 		if out[0].Code != zkpaths.BadVersion {
 			if out[0].OK() && w.Op == zkpaths.Delete {
-				c.queue.Put(events.ZkPartitionReassignment{}) // somebody may have made the next one meanwhile
+				c.queue.Put(events.ZkPartitionReassignment{}) // a client may have created the next one meanwhile
 			}
 			return nil
 		}

@@ -15,16 +15,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Record is everything one event led to, in order: what was read, written,
-// decided and sent. With the same reads and outcomes the same event gives the
-// same record again.
+// Record lists, in order, what one event read, wrote, decided and sent. The same event with the same ZooKeeper
+// results produces the same record.
 type Record struct {
 	Seq         uint64            `json:"seq"`
 	Time        time.Time         `json:"time"`
 	Micros      int64             `json:"micros"` // how long it took
 	Event       string            `json:"event"`
 	About       any               `json:"about,omitempty"` // the event's content, without functions
-	Active      bool              `json:"active"`          // whether we were in charge at its end
+	Active      bool              `json:"active"`          // whether the controller was active at its end
 	Epoch       int32             `json:"controller_epoch"`
 	Reads       []RecordedRead    `json:"reads,omitempty"`
 	Writes      []RecordedWrite   `json:"writes,omitempty"`
@@ -98,8 +97,8 @@ type recorder struct {
 	limit int
 }
 
-// SetRecorder makes every event's Record go to sink, which must not block; nil
-// switches records off. Call it before events are processed.
+// SetRecorder passes each event's Record to sink, which must not block; nil disables recording. Call it before
+// events are handled.
 func (c *Controller) SetRecorder(sink func(Record)) { c.rec.sink = sink }
 
 // SetRecordLimit bounds the cost of recording large events. Past this many rows,
@@ -220,7 +219,7 @@ func (r *recorder) request(a control.Addressed) {
 	r.now.Requests = append(r.now.Requests, rec)
 }
 
-// MarshalLine gives a record as one line of JSON.
+// MarshalLine encodes the record as one line of JSON.
 func (r Record) MarshalLine() ([]byte, error) {
 	b, err := json.Marshal(r)
 	return append(b, '\n'), err
@@ -228,13 +227,12 @@ func (r Record) MarshalLine() ([]byte, error) {
 
 // ---- the state-change log
 
-// reportPartitions logs what became of partitions: one line per failure, one
-// line per transition at debug level, one summary (spec/controller.md §8.3).
+// reportPartitions records and logs the transitions of partitions and their failures (spec/controller.md §8.3).
 func (c *Controller) reportPartitions(to statemachine.PartitionState, s statemachine.Strategy, res statemachine.PartitionResult) {
 	for _, ch := range res.Done {
 		if ch.Unclean {
 			c.stats.unclean++
-			c.repeats.Log(c.stateLog(ch.TopicPartition).WithFields(logrus.Fields{"leader": ch.Leadership.Leader, "leader_epoch": ch.Leadership.LeaderEpoch, "strategy": s.String()}), logrus.WarnLevel, "unclean leader election: the leader is from outside the ISR, what it lacks of the committed records is lost")
+			c.repeats.Log(c.stateLog(ch.TopicPartition).WithFields(logrus.Fields{"leader": ch.Leadership.Leader, "leader_epoch": ch.Leadership.LeaderEpoch, "strategy": s.String()}), logrus.WarnLevel, "unclean leader election: the leader is from outside the ISR, so committed records that it lacks are lost")
 		}
 		if c.rec.on() && (ch.Leadership != nil || c.rec.admitRoutine()) {
 			t := Transition{Who: ch.TopicPartition.String(), From: ch.From.String(), To: ch.To.String(), Unclean: ch.Unclean}
@@ -264,7 +262,7 @@ func leadershipText(l *kafka.Leadership) string {
 	return l.String()
 }
 
-// reportReplicas logs what became of replicas whose ISR was touched, and failures.
+// reportReplicas logs removals from ISRs and their failures.
 func (c *Controller) reportReplicas(to statemachine.ReplicaState, done []statemachine.ISRChange, failures []statemachine.Failure) {
 	if debug(c.log) {
 		for _, step := range done {
@@ -296,7 +294,7 @@ func (c *Controller) stateLog(tp kafka.TopicPartition) logrus.FieldLogger {
 	return c.log.WithFields(partitionFields(tp)).WithField("controller_epoch", c.state.Epoch)
 }
 
-// debug tells whether debug lines are wanted, so that none is built in vain.
+// debug reports whether debug logging is enabled.
 func debug(log logrus.FieldLogger) bool {
 	switch l := log.(type) {
 	case *logrus.Entry:

@@ -30,9 +30,9 @@ func remedyOf(code kafka.ErrorCode, ofPartitions bool) string {
 	case code == kafka.StaleControllerEpoch && ofPartitions:
 		return "the broker still has replicas of an earlier topic of this name, whose znodes were removed by hand: delete the topic with topics delete, then create it again"
 	case code == kafka.StaleControllerEpoch:
-		return "the broker has heard of a newer controller; if there is none, restart the broker"
+		return "the broker has seen a newer controller; if there is none, restart the broker"
 	case code == kafka.StaleBrokerEpoch:
-		return "none if the broker has just registered again: it is sent everything anew; otherwise restart it"
+		return "none if the broker has just registered again: it is sent everything again; otherwise restart it"
 	}
 	return "look for the reason in the broker's log, and restart the broker"
 }

@@ -37,8 +37,8 @@ func (c *Controller) topicRemoved(t *statemachine.Topic) {
 	c.state.ClearIneligible(t.Name)
 }
 
-// replaced reports whether n is not the znode from which t is known. A topic that
-// we created and have not read yet is told by its states, which went with the old node.
+// replaced reports whether n is not the znode from which t was loaded: a topic may be deleted and recreated
+// between two reads. If we created t and do not know its czxid yet, missing states reveal the replacement.
 func replaced(t *statemachine.Topic, n zkpaths.Node) bool {
 	switch {
 	case n.Code != zkpaths.OK:
@@ -57,7 +57,7 @@ func (c *Controller) newTopicID(name string) kafka.TopicID {
 	return c.opts.UUID()
 }
 
-// resumeRemoved lets a topic go on above the epochs of a removed one of the same
+// resumeRemoved lets a topic continue above the epochs of a removed one of the same
 // name, and reports whether there was one.
 func (c *Controller) resumeRemoved(t *statemachine.Topic) bool {
 	left, ok := c.removed[t.Name]
@@ -65,7 +65,7 @@ func (c *Controller) resumeRemoved(t *statemachine.Topic) bool {
 		delete(c.removed, t.Name)
 		t.UsedEpochs = left.epochs
 		c.log.WithField("topic", t.Name).WithField("leader_epoch", left.epochs).
-			Info("the znode of a topic that was removed by hand is back; brokers go on with the replicas that they still have")
+			Info("the znode of a topic that was removed by hand is back; brokers continue with the replicas that they still have")
 	}
 	return ok
 }

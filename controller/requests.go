@@ -16,8 +16,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// onControlledShutdown takes leaderships and ISR memberships from a broker
-// that is about to leave (spec/controller.md §7.11).
+// onControlledShutdown removes a broker that is about to stop from leaderships and ISRs
+// (spec/controller.md §7.11).
 func (c *Controller) onControlledShutdown(ctx context.Context, e events.ControlledShutdown) error {
 	b, registered := c.state.Broker(e.Broker)
 	switch {
@@ -33,7 +33,7 @@ func (c *Controller) onControlledShutdown(ctx context.Context, e events.Controll
 	}
 	c.log.WithField("broker", e.Broker).Info("broker asks to shut down")
 	c.state.SetShuttingDown(e.Broker)
-	if err := c.emptyBroker(ctx, e.Broker); err != nil {
+	if err := c.drainBroker(ctx, e.Broker); err != nil {
 		code := kafka.UnknownServerError
 		if isFatal(err) {
 			code = kafka.StaleControllerEpoch
@@ -61,7 +61,7 @@ func (c *Controller) eachOn(id kafka.BrokerID, f func(*statemachine.Partition)) 
 	})
 }
 
-func (c *Controller) emptyBroker(ctx context.Context, id kafka.BrokerID) error {
+func (c *Controller) drainBroker(ctx context.Context, id kafka.BrokerID) error {
 	var led []*statemachine.Partition
 	var followed []statemachine.Replica
 	c.eachOn(id, func(p *statemachine.Partition) {
@@ -140,8 +140,8 @@ func (c *Controller) alterPartitionsTogether(ctx context.Context, reqs []events.
 		}
 		return err
 	}
-	if slices.Contains(top, kafka.NoError) { // a request refused as a whole changes nothing and tells nothing
-		c.tellMetadata(c.state.BrokerIDs(), named)
+	if slices.Contains(top, kafka.NoError) { // a request refused as a whole changes and sends nothing
+		c.addMetadata(c.state.BrokerIDs(), named)
 	}
 	for i, r := range reqs {
 		r.Reply(top[i], answers[i])
@@ -149,7 +149,7 @@ func (c *Controller) alterPartitionsTogether(ctx context.Context, reqs []events.
 	if err := c.completeMoves(ctx, written); err != nil {
 		return err
 	}
-	c.outbox.FlushUnlessHeld() // if no completed move has taken the metadata along
+	c.outbox.FlushUnlessHeld() // unless a completed move has already sent the metadata
 	return nil
 }
 
@@ -169,8 +169,7 @@ func (c *Controller) partitionOfRow(row events.AlterPartitionRow) (*statemachine
 	return p, kafka.NoError
 }
 
-// writeISRs writes accepted changes and fills in their answers. It gives the
-// partitions that were written.
+// writeISRs writes accepted changes, fills in their results and returns the partitions written.
 func (c *Controller) writeISRs(ctx context.Context, changes []isrChange, answers [][]events.AlterPartitionResult) ([]*statemachine.Partition, error) {
 	writes := make([]zkpaths.Write, len(changes))
 	for i, ch := range changes {
@@ -212,7 +211,7 @@ func (c *Controller) writeISRs(ctx context.Context, changes []isrChange, answers
 	return written, nil
 }
 
-// stored reports whether the partition's state is exactly what writing the change makes it.
+// stored reports whether the cached state is exactly the result of writing the change.
 func (ch isrChange) stored() bool {
 	return ch.ZKVersion == ch.next.ZKVersion+1 && bytes.Equal(zkpaths.EncodePartitionState(ch.Leadership), zkpaths.EncodePartitionState(ch.next))
 }
@@ -254,7 +253,7 @@ func (c *Controller) isrsChanged(ctx context.Context, tps []kafka.TopicPartition
 	if err := c.cacheStates(ctx, ps); err != nil {
 		return err
 	}
-	c.tellMetadata(c.state.BrokerIDs(), ps)
+	c.addMetadata(c.state.BrokerIDs(), ps)
 	if err := c.completeMoves(ctx, ps); err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ type counters struct {
 	unclean  uint64       // unclean elections
 	failures uint64       // transitions that failed
 
-	observe func(name string, waited, took time.Duration) // nil: nobody
+	observe func(name string, waited, took time.Duration) // may be nil
 	waiting time.Duration                                 // of the event being processed, before it was taken
 
 	mu      sync.Mutex
@@ -42,9 +42,8 @@ type Stats struct {
 	QueueCount uint64
 }
 
-// SetObserver makes every event that has ended known to f: Kafka's name of it,
-// how long it waited in the queue, how long it took. f is called on the loop;
-// set it before Run.
+// SetObserver has f called on the event loop after each event, with its name, its time in the queue and its
+// duration. Call it before Run.
 func (c *Controller) SetObserver(f func(name string, waited, took time.Duration)) {
 	c.stats.observe = f
 }
@@ -78,7 +77,7 @@ func (s *counters) end(ev events.Event, d time.Duration) {
 	s.byEvent[ev.Name()] = e
 }
 
-// Stats gives the counters of now.
+// Stats returns the current counters. It may be called from any goroutine.
 func (c *Controller) Stats() Stats {
 	c.stats.mu.Lock()
 	defer c.stats.mu.Unlock()
@@ -88,19 +87,19 @@ func (c *Controller) Stats() Stats {
 }
 
 // Gauges are the figures of spec/controller.md §8.2. Taking them walks all
-// partitions, so it is done when somebody asks, not after every event.
+// partitions, so it is done on demand, not after every event.
 type Gauges struct {
 	statemachine.Gauges
 	Active           bool
 	Ready            bool // failover has finished
 	ControllerEpoch  int32
-	Controller       int32 // who /controller names; -1 nobody
+	Controller       int32 // the id in /controller, or -1
 	UncleanElections uint64
 	Failures         uint64            // failed transitions so far
 	Damaged          map[string]string // unreadable znodes and why
 }
 
-// Gauges must run on the loop: call it from an events.Inspect.
+// Gauges returns the current gauges. It must run on the event loop: call it from an events.Inspect.
 func (c *Controller) Gauges() Gauges {
 	g := Gauges{Active: c.active, Ready: c.ready, ControllerEpoch: c.state.Epoch, Controller: int32(c.known),
 		UncleanElections: c.stats.unclean, Failures: c.stats.failures, Damaged: maps.Clone(c.damage)}

@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// listTopics looks which topics came and went (spec/controller.md §7.1).
+// listTopics lists /brokers/topics and handles created and deleted topics (spec/controller.md §7.1).
 func (c *Controller) listTopics(ctx context.Context) error {
 	c.watches.listed = c.opts.Now()
 	names, err := c.listRequired(ctx, zkpaths.BrokerTopics)
@@ -38,7 +38,7 @@ func (c *Controller) listTopics(ctx context.Context) error {
 			c.topicRemoved(t)
 		}
 	}
-	if c.goneExcept(zkpaths.BrokerTopics, names) {
+	if c.forgetUnlistedReports(zkpaths.BrokerTopics, names) {
 		c.queue.Put(events.TopicDeletion{}) // the marker of an unreadable topic, if it has one, has waited
 	}
 	topics, err := c.loadTopics(ctx, added, false)
@@ -50,12 +50,11 @@ func (c *Controller) listTopics(ctx context.Context) error {
 	}
 	known := len(c.state.Topics())
 	c.watches.list, c.watches.known, c.watches.unknown = false, known, len(names)-known
-	return c.topicsAgain(ctx, damaged)
+	return c.retryUnreadableTopics(ctx, damaged)
 }
 
-// topicsAgain reads topics that were unreadable. One that is repaired by now may
-// have states, so it is no new topic.
-func (c *Controller) topicsAgain(ctx context.Context, names []string) error {
+// retryUnreadableTopics reads topics that were unreadable. A repaired one is not new: it may have states.
+func (c *Controller) retryUnreadableTopics(ctx context.Context, names []string) error {
 	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, names, zkpaths.TopicPath, true))
 	if err != nil {
 		return err
@@ -71,8 +70,7 @@ func (c *Controller) topicsAgain(ctx context.Context, names []string) error {
 	return nil
 }
 
-// topicNode encodes a topic as the policy stores it. assignment gives what each
-// partition is to have; extra are partitions that memory does not know yet.
+// topicNode encodes a topic znode with the given assignments, plus extra partitions that are not in memory yet.
 func (c *Controller) topicNode(t *statemachine.Topic, assignment func(*statemachine.Partition) kafka.ReplicaAssignment, extra ...zkpaths.PartitionAssignment) []byte {
 	node := zkpaths.Topic{Version: c.policy.TopicVersion(), ID: t.ID}
 	if !t.ID.IsZero() {
@@ -91,17 +89,15 @@ func (c *Controller) topicNode(t *statemachine.Topic, assignment func(*statemach
 // asKnown is the assignment in memory, for topicNode.
 func asKnown(p *statemachine.Partition) kafka.ReplicaAssignment { return p.Assignment }
 
-// writeTopics rewrites topic znodes from memory, with assignment saying what
-// each partition is to have. A write is conditional on the version last seen:
-// where somebody wrote meanwhile, partitions that only the znode has are kept,
-// and a znode that became unreadable is left alone. failed has what went wrong by topic.
+// writeTopics rewrites topic znodes with the given assignments and returns the errors by topic. After a version
+// conflict it keeps partitions that only the znode has, and leaves an unreadable znode unchanged.
 func (c *Controller) writeTopics(ctx context.Context, topics []*statemachine.Topic, assignment func(*statemachine.Partition) kafka.ReplicaAssignment) (failed map[string]error, err error) {
 	failed = map[string]error{}
 	extra := map[*statemachine.Topic][]zkpaths.PartitionAssignment{}
 	for round := 0; len(topics) > 0; round++ {
 		if round == maxRetries {
 			for _, t := range topics {
-				failed[t.Name] = fmt.Errorf("%s: %w", zkpaths.TopicPath(t.Name), errOutwritten)
+				failed[t.Name] = fmt.Errorf("%s: %w", zkpaths.TopicPath(t.Name), errTooManyConflicts)
 			}
 			break
 		}
@@ -132,8 +128,7 @@ func (c *Controller) writeTopics(ctx context.Context, topics []*statemachine.Top
 	return failed, nil
 }
 
-// rereadTopics looks at znodes that somebody else wrote, and gives those that
-// may be written again.
+// rereadTopics reads znodes after a version conflict and returns the topics that can be written again.
 func (c *Controller) rereadTopics(ctx context.Context, topics []*statemachine.Topic, extra map[*statemachine.Topic][]zkpaths.PartitionAssignment, failed map[string]error) ([]*statemachine.Topic, error) {
 	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, topics, func(t *statemachine.Topic) string { return zkpaths.TopicPath(t.Name) }, false))
 	if err != nil {
@@ -157,7 +152,7 @@ func (c *Controller) rereadTopics(ctx context.Context, topics []*statemachine.To
 				extra[t] = append(extra[t], p)
 			}
 		}
-		if len(extra[t]) > 0 { // our own write may hide them from a look that compares versions
+		if len(extra[t]) > 0 { // our own write may hide them from a read that compares versions
 			c.queue.Put(events.PartitionModifications{Topic: t.Name})
 		}
 		t.ZKVersion = nodes[i].Stat.Version
@@ -166,12 +161,12 @@ func (c *Controller) rereadTopics(ctx context.Context, topics []*statemachine.To
 	return again, nil
 }
 
-// createTopicsFound gives the partitions of topics new to us their first leaders.
+// createTopicsFound elects the first leaders of newly found topics.
 func (c *Controller) createTopicsFound(ctx context.Context, topics []*statemachine.Topic) error {
 	if len(topics) == 0 {
 		return nil
 	}
-	if err := c.scrub(ctx, topics); err != nil {
+	if err := c.unassignSelf(ctx, topics); err != nil {
 		return err
 	}
 	var ps []*statemachine.Partition
@@ -188,7 +183,7 @@ func (c *Controller) createTopicsFound(ctx context.Context, topics []*statemachi
 	return c.createPartitions(ctx, ps)
 }
 
-// createPartitions is the creation of new partitions (spec/controller.md §7.1).
+// createPartitions brings new partitions and their replicas online (spec/controller.md §7.1).
 func (c *Controller) createPartitions(ctx context.Context, ps []*statemachine.Partition) error {
 	if _, err := c.movePartitions(ctx, ps, statemachine.NewPartition, statemachine.OfflineElection); err != nil {
 		return err
@@ -217,11 +212,10 @@ func uniqueIDs(ids []kafka.BrokerID) []kafka.BrokerID {
 	return out
 }
 
-// scrub takes our own id out of new topics' assignments. A controller that
-// shows itself as a broker gets replicas of automatically created topics,
-// which it will never host (spec/control-plane.md §3.5). A partition whose
-// only replica we were goes to a live broker; if there is none, it stays.
-func (c *Controller) scrub(ctx context.Context, topics []*statemachine.Topic) error {
+// unassignSelf replaces our own id in new topics' assignments by that of a live broker. A visible controller is
+// assigned replicas of automatically created topics, but never hosts them (spec/control-plane.md §3.5). If no
+// broker is available the id is dropped, unless it is the only replica.
+func (c *Controller) unassignSelf(ctx context.Context, topics []*statemachine.Topic) error {
 	if c.opts.Self == nil || c.state.Registered(c.opts.ID) {
 		return nil
 	}
@@ -230,7 +224,7 @@ func (c *Controller) scrub(ctx context.Context, topics []*statemachine.Topic) er
 		ours := false
 		for _, p := range t.Partitions() {
 			if !p.HasLeadership && slices.Contains(p.Assignment.Replicas, c.opts.ID) {
-				p.Assignment, ours = c.scrubbed(p.Assignment), true
+				p.Assignment, ours = c.withoutSelf(p.Assignment), true
 			}
 		}
 		if ours {
@@ -245,7 +239,7 @@ func (c *Controller) scrub(ctx context.Context, topics []*statemachine.Topic) er
 	return err
 }
 
-func (c *Controller) scrubbed(a kafka.ReplicaAssignment) kafka.ReplicaAssignment {
+func (c *Controller) withoutSelf(a kafka.ReplicaAssignment) kafka.ReplicaAssignment {
 	live := c.state.LiveBrokers()
 	out := slices.Clone(a.Replicas)
 	i := slices.Index(out, c.opts.ID)
@@ -262,7 +256,7 @@ func (c *Controller) scrubbed(a kafka.ReplicaAssignment) kafka.ReplicaAssignment
 	return kafka.ReplicaAssignment{Replicas: out}
 }
 
-// onPartitionModifications looks at a topic znode that was rewritten or deleted (spec/controller.md §7.2).
+// onPartitionModifications handles a topic znode that was rewritten or deleted (spec/controller.md §7.2).
 func (c *Controller) onPartitionModifications(ctx context.Context, e events.PartitionModifications) error {
 	if c.state.Topic(e.Topic) == nil && c.damage[zkpaths.TopicPath(e.Topic)] == "" {
 		return nil // deleted; the listing finds a new one
@@ -351,11 +345,11 @@ func (c *Controller) createOrAdopt(ctx context.Context, ps []*statemachine.Parti
 	return c.createPartitions(ctx, fresh)
 }
 
-// onTopicRepaired takes up a topic that was unreadable when it was found.
+// onTopicRepaired loads a topic that was unreadable when it was found.
 func (c *Controller) onTopicRepaired(ctx context.Context, topic string, node zkpaths.Topic, stat zkpaths.Stat) error {
 	t := c.addTopic(topic, node, true)
 	t.ZKVersion, t.Czxid = stat.Version, stat.Czxid
-	if err := c.giveTopicIDs(ctx, []*statemachine.Topic{t}); err != nil {
+	if err := c.assignTopicIDs(ctx, []*statemachine.Topic{t}); err != nil {
 		return err
 	}
 	c.resumeRemoved(t)
@@ -400,21 +394,21 @@ func (c *Controller) adopt(ctx context.Context, ps []*statemachine.Partition) er
 
 // keepTopicID puts the id known in memory back into a topic znode that lost
 // it, conditional on the version read; another id is reported and left
-// (traces/better.md, damage-topic-ids).
+// (docs/where-we-differ.md, damage-topic-ids).
 func (c *Controller) keepTopicID(ctx context.Context, t *statemachine.Topic, node zkpaths.Topic) error {
 	path := zkpaths.TopicPath(t.Name)
 	switch {
 	case node.ID == t.ID:
-		c.settled(path, "topic_id")
+		c.clearProblem(path, "topic_id")
 		return nil
 	case t.ID.IsZero():
-		return c.giveTopicIDs(ctx, []*statemachine.Topic{t})
+		return c.assignTopicIDs(ctx, []*statemachine.Topic{t})
 	case !node.ID.IsZero():
-		c.remark(path, "topic_id", "its topic_id was changed from "+t.ID.String()+" to "+node.ID.String(),
+		c.reportProblem(path, "topic_id", "its topic_id was changed from "+t.ID.String()+" to "+node.ID.String(),
 			"put the old id back; brokers refuse the partitions under the new one")
 		return nil
 	}
-	c.corrected(path, "the topic znode lost its topic_id "+t.ID.String()+"; putting it back", "update the tool that wrote it: it must keep the fields that it does not know")
+	c.reportCorrection(path, "the topic znode lost its topic_id "+t.ID.String()+"; putting it back", "update the tool that wrote it: it must keep the fields that it does not know")
 	node.ID, node.Version = t.ID, 3
 	w := []zkpaths.Write{{Op: zkpaths.Set, Path: path, Data: zkpaths.EncodeTopic(node), Version: t.ZKVersion}}
 	out, err := c.write(ctx, w)
@@ -423,7 +417,7 @@ func (c *Controller) keepTopicID(ctx context.Context, t *statemachine.Topic, nod
 	}
 	if out[0].OK() {
 		t.ZKVersion = out[0].Version
-	} else { // somebody wrote meanwhile: the watch brings us back
+	} else { // another client wrote first; the watch triggers a retry
 		c.log.WithError(out[0].Error(path)).Warn("could not put the topic_id back yet")
 	}
 	return nil
@@ -435,7 +429,7 @@ func (c *Controller) refusePartitions(ctx context.Context, t *statemachine.Topic
 	if len(added) == 0 {
 		return nil
 	}
-	c.corrected(zkpaths.TopicPath(t.Name), "partitions were added to a topic that is being deleted; putting its assignment back", "wait until it is gone, then create it again")
+	c.reportCorrection(zkpaths.TopicPath(t.Name), "partitions were added to a topic that is being deleted; putting its assignment back", "wait until it is gone, then create it again")
 	list, err := c.readOne(ctx, zkpaths.GetChildren, zkpaths.PartitionsPath(t.Name), false)
 	if err != nil {
 		return err

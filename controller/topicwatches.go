@@ -10,20 +10,20 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// armDelay is how long watches on topics of our own making may wait, so that a
-// burst of creations arms them in one go. Nothing is missed: arming reads.
+// armDelay postpones the watches on topics that the controller created, so that a burst sets them together. No
+// change is missed, because setting a watch reads the znode (adr/0010).
 const armDelay = 100 * time.Millisecond
 
-// topicWatches are those that wait.
+// topicWatches tracks the postponed watches.
 type topicWatches struct {
 	unarmed []string
 	list    bool      // the listing of /brokers/topics waits, too
 	listed  time.Time // when it was last listed
 	known   int       // topics in memory at the last listing or count
-	unknown int       // children of /brokers/topics that were no known topic at the last listing
+	unknown int       // children of /brokers/topics that were not known topics at the last listing
 }
 
-// armTopics is the timer event.
+// armTopics is the timer event that sets the postponed watches.
 type armTopics struct{}
 
 func (armTopics) Kind() events.Kind { return events.TopicChangeKind }
@@ -39,8 +39,7 @@ func (c *Controller) armLater(created []plannedTopic) {
 	}
 }
 
-// onArmTopics reads the topics created since the last time, with watches, and
-// takes up what somebody changed in them meanwhile.
+// onArmTopics reads and watches the topics created since the last call, and handles changes made meanwhile.
 func (c *Controller) onArmTopics(ctx context.Context, e armTopics) error {
 	c.scheduled.cancel(e)
 	names := slices.DeleteFunc(c.watches.unarmed, func(name string) bool { return c.state.Topic(name) == nil })
@@ -49,7 +48,7 @@ func (c *Controller) onArmTopics(ctx context.Context, e armTopics) error {
 		return err
 	}
 	for i, n := range nodes {
-		c.watches.unarmed = names[i+1:] // should this one fail, the others are looked at again
+		c.watches.unarmed = names[i+1:] // should this one fail, the others are retried
 		t := c.state.Topic(names[i])
 		if t == nil {
 			continue
@@ -67,8 +66,7 @@ func (c *Controller) onArmTopics(ctx context.Context, e armTopics) error {
 	return nil
 }
 
-// onTopicChange looks which topics came and went. Right after a look, it waits
-// a little: a burst of creations then costs a few listings, not one each.
+// onTopicChange handles created and deleted topics. During a burst of creations it postpones the listing.
 func (c *Controller) onTopicChange(ctx context.Context, _ events.TopicChange) error {
 	if !c.opts.KafkaOrder && len(c.watches.unarmed) > 0 && c.opts.Now().Sub(c.watches.listed) < armDelay {
 		c.watches.list = true

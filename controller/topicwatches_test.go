@@ -93,7 +93,7 @@ func TestBurstOfDeletionsListsNoTopics(t *testing.T) {
 	}
 	add("foreign")
 	remove("20")
-	tick(1, "after somebody else's topic")
+	tick(1, "after another client's topic")
 	if !exists(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: "foreign"})) {
 		t.Error("that topic has no leader")
 	}

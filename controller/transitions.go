@@ -12,19 +12,19 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// moved is what became of a move of partitions.
+// moved is the result of movePartitions.
 type moved struct {
 	done     []statemachine.PartitionChange
 	failures []statemachine.Failure
 }
 
-// movePartitions carries partitions to a state in six beats: read, plan,
-// write, settle, commit, send (spec/controller.md §4.2, §4.6).
+// movePartitions moves partitions to a state in six steps: read, plan, write, settle, commit, send
+// (spec/controller.md §4.2, §4.6).
 func (c *Controller) movePartitions(ctx context.Context, ps []*statemachine.Partition, to statemachine.PartitionState, s statemachine.Strategy) (moved, error) {
 	var all moved
 	for round := 0; len(ps) > 0; round++ {
 		if round == maxRetries {
-			all.failures = append(all.failures, c.outwritten(ps, to.String())...)
+			all.failures = append(all.failures, c.reportConflicts(ps, to.String())...)
 			break
 		}
 		need := statemachine.NeedState(ps, to)
@@ -53,25 +53,23 @@ func (c *Controller) movePartitions(ctx context.Context, ps []*statemachine.Part
 	return all, nil
 }
 
-// outwritten reports partitions that other writers kept from changing,
-// maxRetries times in a row. Only they keep their state; those that were written are told.
-func (c *Controller) outwritten(ps []*statemachine.Partition, to string) []statemachine.Failure {
+// reportConflicts logs and returns the failures of partitions that had maxRetries version conflicts.
+func (c *Controller) reportConflicts(ps []*statemachine.Partition, to string) []statemachine.Failure {
 	out := make([]statemachine.Failure, len(ps))
 	for i, p := range ps {
-		out[i] = statemachine.Failure{Partition: p.TopicPartition, Broker: kafka.NoLeader, From: p.State.String(), To: to, Err: errOutwritten}
+		out[i] = statemachine.Failure{Partition: p.TopicPartition, Broker: kafka.NoLeader, From: p.State.String(), To: to, Err: errTooManyConflicts}
 	}
 	c.reportFailures(out)
 	return out
 }
 
-// replicas makes the list of some brokers' replicas of one partition.
+// replicas returns the replicas of p on the given brokers.
 func replicas(p *statemachine.Partition, ids []kafka.BrokerID) []statemachine.Replica {
 	return mapped(ids, func(id kafka.BrokerID) statemachine.Replica { return statemachine.Replica{Partition: p, Broker: id} })
 }
 
-// moveReplicas carries replicas to a state (spec/controller.md §5.2, §5.3).
-// Replicas that may not go there, or whose ISR cannot be written, keep their
-// state and are reported.
+// moveReplicas moves replicas to a state: plan, commit, write ISRs, send (spec/controller.md §5.2, §5.3). If a
+// transition is illegal or an ISR cannot be written, that replica keeps its state and is reported.
 func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica, to statemachine.ReplicaState) error {
 	if len(rs) == 0 {
 		return nil
@@ -93,7 +91,7 @@ func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica
 		c.outbox.Stop(r.Broker, c.state.StopEntry(r.Partition, to == statemachine.ReplicaDeletionStarted))
 	}
 	for _, n := range plan.Notify {
-		c.tellLeadership(n.Partition, n.Leadership, n.Brokers, to == statemachine.NewReplica)
+		c.addLeaderAndISR(n.Partition, n.Leadership, n.Brokers, to == statemachine.NewReplica)
 	}
 	if plan.BrokerList {
 		c.outbox.Metadata(c.state.BrokerIDs())
@@ -115,7 +113,7 @@ func (c *Controller) setReplica(r statemachine.Replica, to statemachine.ReplicaS
 	}
 }
 
-// removeFromISRs stops replicas and takes them out of their ISRs.
+// removeFromISRs removes replicas from their ISRs and marks them offline (spec/controller.md §5.4).
 func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Replica) error {
 	zk, err := c.readStates(ctx, partitionsOf(rs), false)
 	if err != nil {
@@ -123,7 +121,7 @@ func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Repli
 	}
 	for lost := 0; len(rs) > 0; {
 		if lost == maxRetries {
-			c.replicasOutwritten(rs)
+			c.reportReplicaConflicts(rs)
 			return nil
 		}
 		plan := c.state.PlanRemovals(rs, zk)
@@ -135,7 +133,7 @@ func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Repli
 		for _, step := range res.Done {
 			step.Partition.SetLeadership(step.Leadership)
 			if !c.state.Queued(step.TopicPartition.Topic) {
-				c.tellLeadership(step.Partition, step.Leadership, kafka.Without(step.Assignment.Replicas, []kafka.BrokerID{step.Broker}), false)
+				c.addLeaderAndISR(step.Partition, step.Leadership, kafka.Without(step.Assignment.Replicas, []kafka.BrokerID{step.Broker}), false)
 			}
 			c.setReplica(step.Replica, statemachine.OfflineReplica)
 		}
@@ -160,16 +158,16 @@ func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Repli
 	return nil
 }
 
-func (c *Controller) replicasOutwritten(rs []statemachine.Replica) {
+func (c *Controller) reportReplicaConflicts(rs []statemachine.Replica) {
 	failures := make([]statemachine.Failure, len(rs))
 	for i, r := range rs {
 		failures[i] = statemachine.Failure{Partition: r.TopicPartition, Broker: r.Broker,
-			From: r.Replica(r.Broker).String(), To: statemachine.OfflineReplica.String(), Err: errOutwritten}
+			From: r.Replica(r.Broker).String(), To: statemachine.OfflineReplica.String(), Err: errTooManyConflicts}
 	}
 	c.reportFailures(failures)
 }
 
-// partitionsOf gives the partitions of sorted replicas, each once.
+// partitionsOf returns the distinct partitions of sorted replicas.
 func partitionsOf(rs []statemachine.Replica) []*statemachine.Partition {
 	return slices.Compact(mapped(rs, func(r statemachine.Replica) *statemachine.Partition { return r.Partition }))
 }
@@ -184,7 +182,7 @@ func (c *Controller) bumpEpochs(ctx context.Context, ps []*statemachine.Partitio
 	var bumped []*statemachine.Partition
 	for round := 0; len(ps) > 0; round++ {
 		if round == maxRetries {
-			c.outwritten(ps, "a higher leader epoch")
+			c.reportConflicts(ps, "a higher leader epoch")
 			break
 		}
 		zk, err := c.readStates(ctx, ps, false)
@@ -214,7 +212,7 @@ func (c *Controller) bumpAndAnnounce(ctx context.Context, ps []*statemachine.Par
 		return nil, err
 	}
 	for _, p := range bumped {
-		c.tellLeadership(p, p.Leadership, p.Assignment.Replicas, false)
+		c.addLeaderAndISR(p, p.Leadership, p.Assignment.Replicas, false)
 	}
 	return bumped, nil
 }

@@ -17,46 +17,42 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// unconfirmed is what brokers are told once and for all, and have not confirmed
-// yet: to delete a replica that left its partition, and that a topic is gone.
+// unconfirmed tracks requests that are sent only once and have no response yet: to delete a replica that left its
+// partition, and to drop a deleted topic from the metadata (adr/0008).
 //
-// A controller that dies takes the requests it had queued along. What
-// ZooKeeper still shows, the next controller says again; so the last trace of
-// a move (B6, B7) and of a topic goes only when every registered broker that
-// matters has answered. In the original those requests may be lost, and brokers
-// keep replicas or metadata that nobody ever takes away. A broker that is
-// registered but does not answer holds this up for confirmPatience at most.
+// Queued requests are lost when a controller dies, and the next one repeats only what ZooKeeper still shows. So a
+// move (B6, B7) or a topic stays there until the brokers have responded, for at most confirmWait.
 type unconfirmed struct {
 	deletes map[kafka.TopicPartition]map[kafka.BrokerID]int // StopReplica requests that delete and are on their way
-	ends    map[kafka.TopicPartition]ending                 // written when deletes has no more of the partition
-	topics  map[string]farewell
+	ends    map[kafka.TopicPartition]pendingEnd             // written when deletes has no more of the partition
+	topics  map[string]pendingAcks
 }
 
 func newUnconfirmed() unconfirmed {
-	return unconfirmed{map[kafka.TopicPartition]map[kafka.BrokerID]int{}, map[kafka.TopicPartition]ending{}, map[string]farewell{}}
+	return unconfirmed{map[kafka.TopicPartition]map[kafka.BrokerID]int{}, map[kafka.TopicPartition]pendingEnd{}, map[string]pendingAcks{}}
 }
 
-// ending is the end of a move, put off.
-type ending struct {
+// pendingEnd is a completed move whose final writes are delayed.
+type pendingEnd struct {
 	target []kafka.BrokerID // takes this entry out of the admin znode; nil: none
 	until  time.Time
 }
 
-// farewell has the brokers that may still believe in a topic.
-type farewell struct {
+// pendingAcks holds the brokers that have not acknowledged a topic's deletion.
+type pendingAcks struct {
 	brokers map[kafka.BrokerID]bool
 	until   time.Time
 }
 
-const confirmPatience = time.Second
+const confirmWait = time.Second
 
-// confirmTimeout is the timer event that ends the patience.
+// confirmTimeout is the timer event that ends confirmWait.
 type confirmTimeout struct{}
 
 func (confirmTimeout) Kind() events.Kind { return events.TopicDeletionKind }
 func (confirmTimeout) Name() string      { return "ConfirmTimeout" }
 
-// sent notes which replicas of living topics a broker is told to delete.
+// sent notes the replicas that a request deletes, except those of topics being deleted.
 func (u *unconfirmed) sent(a control.Addressed, deleting func(string) bool) {
 	r, ok := a.Request.(*control.StopReplicaRequest)
 	if !ok {
@@ -73,8 +69,7 @@ func (u *unconfirmed) sent(a control.Addressed, deleting func(string) bool) {
 	}
 }
 
-// leaving adds the replicas whose deletion is not confirmed to an assignment
-// that is about to be written, as ones that are given up.
+// leaving returns a with the replicas whose deletion is unconfirmed; see decide.Abandon.
 func (u *unconfirmed) leaving(tp kafka.TopicPartition, a kafka.ReplicaAssignment) kafka.ReplicaAssignment {
 	if len(u.deletes[tp]) == 0 {
 		return a
@@ -82,11 +77,10 @@ func (u *unconfirmed) leaving(tp kafka.TopicPartition, a kafka.ReplicaAssignment
 	return decide.Abandon(a, slices.Sorted(maps.Keys(u.deletes[tp])))
 }
 
-// forgetTopic drops what is no longer waited for.
 func (u *unconfirmed) forgetTopic(name string) {
 	delete(u.topics, name)
 	maps.DeleteFunc(u.deletes, func(tp kafka.TopicPartition, _ map[kafka.BrokerID]int) bool { return tp.Topic == name })
-	maps.DeleteFunc(u.ends, func(tp kafka.TopicPartition, _ ending) bool { return tp.Topic == name })
+	maps.DeleteFunc(u.ends, func(tp kafka.TopicPartition, _ pendingEnd) bool { return tp.Topic == name })
 }
 
 // endMove lets the end of a move be written: now, or when the replicas it
@@ -97,29 +91,27 @@ func (c *Controller) endMove(tp kafka.TopicPartition, target []kafka.BrokerID) {
 		c.dirty.add(tp, target)
 		return
 	}
-	c.unconfirmed.ends[tp] = ending{target, c.patience()}
+	c.unconfirmed.ends[tp] = pendingEnd{target, c.confirmDeadline()}
 }
 
-// keepEnd makes a later move of a partition outlive the end of an earlier one,
-// which would take the new entry out of the admin znode.
-func (c *Controller) keepEnd(tp kafka.TopicPartition) {
+// keepAdminEntry prevents the delayed end of an earlier move from removing a newer entry from the admin znode.
+func (c *Controller) keepAdminEntry(tp kafka.TopicPartition) {
 	if e, ok := c.unconfirmed.ends[tp]; ok {
 		e.target = nil
 		c.unconfirmed.ends[tp] = e
 	}
 }
 
-// endPutOff tells whether an entry of the admin znode is carried out, up to
-// the writes that end it.
-func (c *Controller) endPutOff(e zkpaths.Reassignment) bool {
+// endDelayed reports whether an entry of the admin znode is complete except for its final writes.
+func (c *Controller) endDelayed(e zkpaths.Reassignment) bool {
 	return slices.Equal(c.unconfirmed.ends[e.Partition].target, e.Replicas) ||
 		slices.ContainsFunc(c.dirty.done, func(d zkpaths.Reassignment) bool {
 			return d.Partition == e.Partition && slices.Equal(d.Replicas, e.Replicas)
 		})
 }
 
-// sayFarewell notes whom the end of topics has been told.
-func (c *Controller) sayFarewell(ps []*statemachine.Partition) {
+// awaitDeletionAcks starts waiting for all brokers to acknowledge that the topics of ps are deleted.
+func (c *Controller) awaitDeletionAcks(ps []*statemachine.Partition) {
 	brokers, until := c.state.BrokerIDs(), time.Time{}
 	for _, p := range ps {
 		name := p.TopicPartition.Topic
@@ -127,23 +119,22 @@ func (c *Controller) sayFarewell(ps []*statemachine.Partition) {
 			continue // UpdateMetadata says nothing about it
 		}
 		if until.IsZero() {
-			until = c.patience()
+			until = c.confirmDeadline()
 		}
 		if f, ok := c.unconfirmed.topics[name]; ok && f.until.Equal(until) {
 			continue
 		}
-		c.unconfirmed.topics[name] = farewell{brokers: setOf(brokers), until: until}
+		c.unconfirmed.topics[name] = pendingAcks{brokers: setOf(brokers), until: until}
 	}
 }
 
-// patience gives the time until which something is waited for.
-func (c *Controller) patience() time.Time {
-	c.schedule(confirmPatience, confirmTimeout{})
-	return c.opts.Now().Add(confirmPatience)
+// confirmDeadline schedules a confirmTimeout and returns the deadline for a wait that starts now.
+func (c *Controller) confirmDeadline() time.Time {
+	c.schedule(confirmWait, confirmTimeout{})
+	return c.opts.Now().Add(confirmWait)
 }
 
-// confirmDeletes takes note of the answer to a StopReplica that deletes,
-// whatever it says: like the original we do not follow up failures.
+// confirmDeletes records the response to a StopReplica that deletes. As in Kafka, failures are not retried.
 func (c *Controller) confirmDeletes(e events.StopReplicaResponse) {
 	for _, s := range e.Request.Partitions {
 		if brokers := c.unconfirmed.deletes[s.TopicPartition]; s.Delete && brokers[e.Broker] > 0 {
@@ -154,7 +145,7 @@ func (c *Controller) confirmDeletes(e events.StopReplicaResponse) {
 	}
 }
 
-// confirmed: a broker has nothing more to delete of a partition.
+// confirmed records that a broker has no pending deletion for a partition.
 func (c *Controller) confirmed(tp kafka.TopicPartition, id kafka.BrokerID) {
 	delete(c.unconfirmed.deletes[tp], id)
 	if len(c.unconfirmed.deletes[tp]) > 0 {
@@ -167,9 +158,9 @@ func (c *Controller) confirmed(tp kafka.TopicPartition, id kafka.BrokerID) {
 	}
 }
 
-// confirmFarewells takes note of the answer to an UpdateMetadata that told the
-// end of topics; it reports whether some topic is now told to all.
-func (c *Controller) confirmFarewells(e events.UpdateMetadataResponse) (all bool) {
+// acknowledgeDeletions records the response to an UpdateMetadata. It reports whether some topic's deletion is now
+// acknowledged by all brokers.
+func (c *Controller) acknowledgeDeletions(e events.UpdateMetadataResponse) (all bool) {
 	if e.Request == nil || len(c.unconfirmed.topics) == 0 {
 		return false
 	}
@@ -177,14 +168,14 @@ func (c *Controller) confirmFarewells(e events.UpdateMetadataResponse) (all bool
 	for _, p := range e.Request.Partitions {
 		if p.Leader == kafka.LeaderDuringDelete && p.Topic != last {
 			last = p.Topic
-			all = c.bidden(p.Topic, e.Broker) || all
+			all = c.acknowledgeDeletion(p.Topic, e.Broker) || all
 		}
 	}
 	return all
 }
 
-// bidden: a broker knows that a topic is gone, or is gone itself.
-func (c *Controller) bidden(topic string, id kafka.BrokerID) (all bool) {
+// acknowledgeDeletion records that a broker knows of a deletion. It reports whether this was the last broker.
+func (c *Controller) acknowledgeDeletion(topic string, id kafka.BrokerID) (all bool) {
 	f, ok := c.unconfirmed.topics[topic]
 	if !ok || !f.brokers[id] {
 		return false
@@ -197,8 +188,8 @@ func (c *Controller) bidden(topic string, id kafka.BrokerID) (all bool) {
 	return true
 }
 
-// brokersUnheard: brokers that are no longer registered confirm nothing.
-func (c *Controller) brokersUnheard(ids []kafka.BrokerID) (all bool) {
+// dropAcksOf stops waiting for brokers that left. It reports whether that ended the wait for some topic.
+func (c *Controller) dropAcksOf(ids []kafka.BrokerID) (all bool) {
 	for _, id := range ids {
 		for tp, brokers := range c.unconfirmed.deletes {
 			if brokers[id] > 0 {
@@ -206,13 +197,13 @@ func (c *Controller) brokersUnheard(ids []kafka.BrokerID) (all bool) {
 			}
 		}
 		for topic := range c.unconfirmed.topics {
-			all = c.bidden(topic, id) || all
+			all = c.acknowledgeDeletion(topic, id) || all
 		}
 	}
 	return all
 }
 
-// onConfirmTimeout goes on without the brokers that do not answer.
+// onConfirmTimeout continues without the brokers that have not responded in time.
 func (c *Controller) onConfirmTimeout(ctx context.Context, e confirmTimeout) error {
 	c.scheduled.cancel(e)
 	now, more, all := c.opts.Now(), false, false
@@ -238,10 +229,10 @@ func (c *Controller) onConfirmTimeout(ctx context.Context, e confirmTimeout) err
 		all = true
 	}
 	if more {
-		c.patience()
+		c.confirmDeadline()
 	}
 	if !all {
 		return nil
 	}
-	return c.completeTold(ctx, deletion.Resume(c.state).Complete)
+	return c.completeAcknowledged(ctx, deletion.Resume(c.state).Complete)
 }

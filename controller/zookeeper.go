@@ -9,13 +9,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// maxRetries bounds how often one move chooses anew after other writers. Each
-// round means that a leader wrote in between, so more than a few is a storm.
+// maxRetries limits how often a conditional write is retried after a version conflict.
 const maxRetries = 100
 
-var errOutwritten = fmt.Errorf("other writers won %d times in a row", maxRetries)
+var errTooManyConflicts = fmt.Errorf("other writers won %d times in a row", maxRetries)
 
-// read answers reads, and records them.
+// read performs reads and records them.
 func (c *Controller) read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
 	if len(reads) == 0 {
 		return nil, nil
@@ -35,13 +34,11 @@ func (c *Controller) readOne(ctx context.Context, op zkpaths.ReadOp, path string
 	return nodes[0], nil
 }
 
-// readsOf makes one read per item.
 func readsOf[T any](op zkpaths.ReadOp, items []T, path func(T) string, watch bool) []zkpaths.Read {
 	return mapped(items, func(item T) zkpaths.Read { return zkpaths.Read{Op: op, Path: path(item), Watch: watch} })
 }
 
-// listWatched lists a directory and watches it. Listing leaves no watch on one
-// that somebody removed, so that one is waited for.
+// listWatched lists and watches a directory. If it is missing, its creation is watched instead.
 func (c *Controller) listWatched(ctx context.Context, dir string) (zkpaths.Node, error) {
 	n, err := c.readOne(ctx, zkpaths.GetChildren, dir, true)
 	if err != nil || n.Code != zkpaths.NoNode {
@@ -51,7 +48,7 @@ func (c *Controller) listWatched(ctx context.Context, dir string) (zkpaths.Node,
 	if err != nil || made.Code != zkpaths.OK {
 		return n, err
 	}
-	return c.readOne(ctx, zkpaths.GetChildren, dir, true) // it was made between the two looks
+	return c.readOne(ctx, zkpaths.GetChildren, dir, true) // it was created between the two reads
 }
 
 // listChildren is listWatched for a directory that the controller can work without. A missing one has no
@@ -99,7 +96,7 @@ func deleteOf(path string) zkpaths.Write {
 	return zkpaths.Write{Op: zkpaths.Delete, Path: path, Version: zkpaths.AnyVersion}
 }
 
-// deleteAll deletes children of a path, whatever became of single ones.
+// deleteAll deletes children of dir. One that cannot be deleted is reported and is not an error.
 func (c *Controller) deleteAll(ctx context.Context, dir string, children []string) error {
 	writes := mapped(children, func(name string) zkpaths.Write { return deleteOf(dir + "/" + name) })
 	out, err := c.write(ctx, writes)
@@ -110,9 +107,9 @@ func (c *Controller) deleteAll(ctx context.Context, dir string, children []strin
 		path := writes[i].Path
 		if o.OK() || o.Code == zkpaths.NoNode {
 			delete(c.damage, path)
-			c.settled(path, "deletion")
+			c.clearProblem(path, "deletion")
 		} else {
-			c.remark(path, "deletion", "it is dealt with, and cannot be deleted: "+o.Code.String(), "remove it by hand, with what is below it")
+			c.reportProblem(path, "deletion", "it was handled, but cannot be deleted: "+o.Code.String(), "remove it by hand, with what is below it")
 		}
 	}
 	return nil
@@ -138,8 +135,8 @@ func (c *Controller) readStates(ctx context.Context, ps []*statemachine.Partitio
 	return out, c.watchDamaged(ctx)
 }
 
-// cacheStates reads the state znodes of ps into the leadership cache, without
-// a look at controller epochs. Missing and unreadable ones have no leadership.
+// cacheStates reads the state znodes of ps into the leadership cache, ignoring controller epochs. Missing and
+// unreadable ones are skipped.
 func (c *Controller) cacheStates(ctx context.Context, ps []*statemachine.Partition) error {
 	reads := readsOf(zkpaths.GetData, ps, statePath, false)
 	nodes, err := c.read(ctx, reads)
