@@ -10,8 +10,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// AlterISR applies the table of spec/controller.md §7.12 to one row: either a
-// change to write, or the answer.
+// AlterISR applies the table of spec/controller.md §7.12 to one row and returns the state to write. It returns nil
+// if the row is refused or, with NoError, if the partition already has that state.
 func AlterISR(c *statemachine.Context, p *statemachine.Partition, r events.AlterPartition, row events.AlterPartitionRow) (next *kafka.Leadership, code kafka.ErrorCode) {
 	recovery := kafka.LeaderRecoveryState(row.Recovery)
 	switch {
@@ -36,7 +36,7 @@ func AlterISR(c *statemachine.Context, p *statemachine.Partition, r events.Alter
 		LeaderEpoch: row.LeaderEpoch, ISR: row.ISR, Recovery: recovery, ZKVersion: row.ZKVersion}}, kafka.NoError
 }
 
-// Disjoint counts the requests from the front that name no partition twice.
+// Disjoint returns the length of the longest prefix of reqs in which no two name the same partition.
 func Disjoint(reqs []events.AlterPartition) int {
 	if len(reqs) == 1 {
 		return 1
@@ -59,7 +59,8 @@ func Disjoint(reqs []events.AlterPartition) int {
 	return len(reqs)
 }
 
-// CheckElection tells why no election of p is to be tried, or NoError.
+// CheckElection returns why a requested election is not attempted, or NoError (spec/controller.md §7.8). p is nil
+// for an unknown partition.
 func CheckElection(c *statemachine.Context, p *statemachine.Partition, tp kafka.TopicPartition, s statemachine.Strategy) (kafka.ErrorCode, string) {
 	switch {
 	case p == nil:
@@ -79,6 +80,7 @@ func CheckElection(c *statemachine.Context, p *statemachine.Partition, tp kafka.
 	return kafka.NoError, ""
 }
 
+// NoLeaderCode returns the error code for an election that finds no leader.
 func NoLeaderCode(s statemachine.Strategy) kafka.ErrorCode {
 	if s == statemachine.PreferredElection {
 		return kafka.PreferredLeaderNotAvailable

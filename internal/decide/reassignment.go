@@ -11,16 +11,17 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Move is one partition and the assignment it is to have.
+// Move is a partition and its desired assignment.
 type Move struct {
 	*statemachine.Partition
 	Want kafka.ReplicaAssignment
 }
 
-// ErrTopicUnreadable: the topic's znode cannot be read, so it must not be written.
+// ErrTopicUnreadable means that a topic's znode cannot be decoded, so it must not be overwritten.
 var ErrTopicUnreadable = errors.New("the topic znode is unreadable; repair it first")
 
-// ZnodeMove checks one entry. No move and no refusal means: leave it alone.
+// ZnodeMove checks an entry of the admin znode (spec/controller.md §7.9, §7.10). It returns the zero Move and no
+// refusal if the entry is to be ignored.
 func ZnodeMove(c *statemachine.Context, policy reassign.Policy, e zkpaths.Reassignment) (Move, *reassign.Refusal) {
 	if r := reassign.CheckTarget(e.Replicas); r != nil {
 		return Move{}, r
@@ -44,8 +45,8 @@ func ZnodeMove(c *statemachine.Context, policy reassign.Policy, e zkpaths.Reassi
 	return Move{p, want}, nil
 }
 
-// RequestedMove checks one row, in the original's order: the list first, then
-// whether there is such a partition (spec/controller.md §7.9, C-090).
+// RequestedMove checks a row of a request in Kafka's order: the replicas, then the partition
+// (spec/controller.md §7.9, C-090).
 func RequestedMove(c *statemachine.Context, row events.ReassignmentRow) (Move, *reassign.Refusal) {
 	var current kafka.ReplicaAssignment
 	known := c.Partition(row.Partition)
@@ -77,7 +78,7 @@ func RequestedMove(c *statemachine.Context, row events.ReassignmentRow) (Move, *
 	return Move{p, want}, nil
 }
 
-// movable gives a partition that may be moved now.
+// movable returns the partition, or why it cannot be reassigned now.
 func movable(c *statemachine.Context, tp kafka.TopicPartition) (*statemachine.Partition, *reassign.Refusal) {
 	p := c.Partition(tp)
 	switch {
@@ -93,10 +94,8 @@ func movable(c *statemachine.Context, tp kafka.TopicPartition) (*statemachine.Pa
 	return p, nil
 }
 
-// Abandon adds replicas to an assignment as ones that belong neither to what
-// the partition had nor to what it is to have: both adding and removing. So
-// every controller, Kafka's too, finds the right original and target in the
-// znode, and removes them in the end.
+// Abandon adds replicas to an assignment as both adding and removing. Any controller, including Kafka's, then
+// derives the right original and target replicas from the znode, and deletes these at the end.
 func Abandon(a kafka.ReplicaAssignment, ids []kafka.BrokerID) kafka.ReplicaAssignment {
 	if ids = kafka.Without(ids, a.Replicas); len(ids) == 0 {
 		return a
@@ -104,8 +103,8 @@ func Abandon(a kafka.ReplicaAssignment, ids []kafka.BrokerID) kafka.ReplicaAssig
 	return kafka.ReplicaAssignment{Replicas: slices.Concat(a.Replicas, ids), Adding: slices.Concat(a.Adding, ids), Removing: slices.Concat(a.Removing, ids)}
 }
 
-// Resume gives the assignment with which a stored move goes on: without replicas
-// that an earlier controller was giving up, unless no other in-sync one is left.
+// Resume returns the assignment with which a stored move continues: without abandoned replicas, unless no other
+// replica is in sync.
 func Resume(c *statemachine.Context, p *statemachine.Partition) kafka.ReplicaAssignment {
 	a := p.Assignment
 	kept := kafka.Without(a.Adding, a.Removing)
@@ -120,7 +119,7 @@ func Resume(c *statemachine.Context, p *statemachine.Partition) kafka.ReplicaAss
 	return want
 }
 
-// WhyNotResumable tells why a stored move must be set aside, or "".
+// WhyNotResumable returns why a stored move cannot continue, or "".
 func WhyNotResumable(p *statemachine.Partition) string {
 	switch {
 	case len(p.Assignment.Target()) == 0:
