@@ -7,7 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Batch collects what one state-machine step has to tell brokers (Kafka:
+// Batch collects the control requests of one state machine step (Kafka:
 // ControllerBrokerRequestBatch). The zero value is empty and ready.
 //
 // Adding is cheap and unsorted; Flush sorts, merges and clears. For a
@@ -57,7 +57,7 @@ func (b *Batch) Stop(to kafka.BrokerID, s StopPartition) {
 	b.stop[to] = append(b.stop[to], s)
 }
 
-// Empty tells whether there is nothing to send.
+// Empty reports whether there is nothing to send.
 func (b *Batch) Empty() bool {
 	return len(b.leaderAndISR) == 0 && len(b.stop) == 0 && len(b.metadataTo) == 0
 }
@@ -65,7 +65,7 @@ func (b *Batch) Empty() bool {
 // Clear drops everything, so that a step that failed half-way leaves nothing behind.
 func (b *Batch) Clear() { *b = Batch{} }
 
-// Sender is what a flush needs to know about us and the brokers of this moment.
+// Sender describes the controller and the registered brokers at the time of a flush.
 type Sender struct {
 	ID       kafka.BrokerID
 	Epoch    int32
@@ -80,8 +80,8 @@ type Addressed struct {
 	Request Request
 }
 
-// Flush gives the requests in sending order, LeaderAndIsr, UpdateMetadata,
-// StopReplica, each by broker id, and clears the batch (spec/controller.md §6.3).
+// Flush clears the batch and returns its requests in sending order: LeaderAndIsr, UpdateMetadata, StopReplica,
+// each by broker id (spec/controller.md §6.3).
 func (b *Batch) Flush(s Sender) []Addressed {
 	var out []Addressed
 	var leaders map[kafka.BrokerID]LiveLeader
@@ -135,8 +135,8 @@ func (s Sender) live() []kafka.Broker {
 	return slices.Insert(out, i, *s.Self)
 }
 
-// PickEndpoint chooses the address for control requests: the named listener,
-// or without a name PLAINTEXT, else the first (spec/control-plane.md §2).
+// PickEndpoint returns a broker's endpoint for control requests, or false if it has none. If listener is "", it
+// takes PLAINTEXT, or else the first endpoint (spec/control-plane.md §2).
 func PickEndpoint(b kafka.Broker, listener string) (kafka.Endpoint, bool) {
 	if listener != "" {
 		return b.Endpoint(listener)
@@ -176,8 +176,7 @@ func leadersOf(ps []*PartitionState, all map[kafka.BrokerID]LiveLeader) []LiveLe
 	return out
 }
 
-// mergeStates sorts by partition and keeps the last entry of each. Most
-// batches arrive sorted, so that is looked at first.
+// mergeStates sorts by partition and keeps the last entry of each. Most batches are already sorted.
 func mergeStates(in []*PartitionState, stickyNew bool) []*PartitionState {
 	strictly := true
 	for i := 1; i < len(in); i++ {

@@ -124,7 +124,7 @@ func TestSelfAndListener(t *testing.T) {
 	check(t, b.Flush(s), "UpdateMetadata to 3 epoch 103: live=1;2;3;")
 }
 
-// naiveBatch keeps maps, as spec/controller.md §6.2 tells it.
+// naiveBatch keeps maps, as spec/controller.md §6.2 describes it.
 type naiveBatch struct {
 	leaders map[kafka.BrokerID]map[kafka.TopicPartition]control.PartitionState
 	meta    map[kafka.TopicPartition]*control.PartitionState

@@ -1,9 +1,7 @@
-// Package control holds the three requests a controller sends to brokers,
-// LeaderAndIsr, UpdateMetadata and StopReplica, and the Batch that collects
-// them per broker (Kafka: ControllerBrokerRequestBatch).
+// Package control defines the requests that a controller sends to brokers (LeaderAndIsr, UpdateMetadata and
+// StopReplica) and the Batch that collects them (Kafka: ControllerBrokerRequestBatch). Package dispatch delivers
+// them.
 //
-// It is pure: decisions fill a Batch, the loop flushes it, dispatch/ encodes
-// and delivers. What always holds: one flush gives, per broker, at most one
-// LeaderAndIsr, then one UpdateMetadata, then one StopReplica. The trap: all
-// UpdateMetadata requests of a flush share one body, so nobody may change it.
+// A flush yields at most one request of each kind per broker, in that order. Its UpdateMetadata requests share one
+// body, which must not be modified. A request may arrive twice; brokers detect that by its epochs.
 package control

@@ -11,7 +11,7 @@ const (
 	UpdateMetadataKey Kind = 6
 )
 
-// String gives Kafka's name of the request.
+// String returns Kafka's name of the request.
 func (k Kind) String() string {
 	switch k {
 	case LeaderAndISRKey:
@@ -41,7 +41,7 @@ type Header struct {
 	KRaft           bool  // from a KRaft controller, during a migration; no controller on ZooKeeper sets it
 }
 
-// Epoch gives the receiver's broker epoch.
+// Epoch returns the receiver's broker epoch.
 func (h Header) Epoch() int64 { return h.BrokerEpoch }
 
 // PartitionState is one partition in a LeaderAndIsr or UpdateMetadata request.
@@ -106,8 +106,7 @@ type StopReplicaRequest struct {
 // Kind is StopReplicaKey.
 func (*StopReplicaRequest) Kind() Kind { return StopReplicaKey }
 
-// Response is a broker's answer to one control request, as the dispatcher
-// hands it on: in terms of what was asked, whatever the version grouped it by.
+// Response is a broker's response to a control request, in a form that does not depend on the version.
 type Response struct {
 	Kind    Kind
 	Error   kafka.ErrorCode // top level
