@@ -4,14 +4,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// Pass is one look at the deletion queue (spec/controller.md §7.6, "resume pass").
+// Pass is the result of one pass over the deletion queue (spec/controller.md §7.6, "resume pass").
 type Pass struct {
 	Complete []string               // every replica is gone: forget the topic
 	Retry    []statemachine.Replica // ineligible replicas that go back to OfflineReplica
 	Start    []string               // may be deleted now
 }
 
-// Resume looks at the queue. Topics of Complete are in no other list.
+// Resume returns the next step for each queued topic. Topics in Complete appear in no other list.
 func Resume(c *statemachine.Context) Pass {
 	var pass Pass
 	for _, name := range c.QueuedTopics() {
@@ -58,17 +58,18 @@ func survey(c *statemachine.Context, name string) (counts, []statemachine.Replic
 	return n, ineligible
 }
 
-// Start is what starting the deletion of topics takes.
+// Start lists the transitions that start the deletion of topics.
 type Start struct {
 	Unseen     []*statemachine.Partition // of topics not started before: go Offline, then NonExistent
 	Topics     []string                  // those topics
-	All        []*statemachine.Partition // brokers are told leader -2 for these
+	All        []*statemachine.Partition // brokers receive leader -2 for these
 	Dead       []statemachine.Replica    // go DeletionIneligible
 	Live       []statemachine.Replica    // go Offline, then DeletionStarted
 	Ineligible []string                  // topics with dead replicas: marked
 }
 
-// Begin decides it, for all topics in one go (spec/controller.md §7.6, "start deletion").
+// Begin plans the start of the deletion of topics, skipping unknown ones (spec/controller.md §7.6, "start
+// deletion").
 func Begin(c *statemachine.Context, topics []string) Start {
 	var s Start
 	for _, name := range topics {
@@ -113,10 +114,7 @@ func Split(c *statemachine.Context, rs []statemachine.Replica) (queued, others [
 	return queued, others
 }
 
-// IneligibleAtFailover gives the queued topics whose deletion must wait when a
-// controller takes over: a replica is not online, or a partition is moving
-// (§3.3 step 6). A move without a live leader counts for nothing: an earlier
-// controller had begun the deletion, so that move would never end.
+// IneligibleAtFailover returns the queued topics for which Waits is true (spec/controller.md §3.3 step 6).
 func IneligibleAtFailover(c *statemachine.Context) []string {
 	var out []string
 	for _, name := range c.QueuedTopics() {
@@ -127,7 +125,8 @@ func IneligibleAtFailover(c *statemachine.Context) []string {
 	return out
 }
 
-// Waits tells it of one topic.
+// Waits reports whether a topic's deletion must wait for an offline replica or a reassignment. A reassignment
+// without a live leader does not count: an earlier controller began the deletion, so it would never complete.
 func Waits(c *statemachine.Context, name string) bool {
 	t := c.Topic(name)
 	if t == nil {

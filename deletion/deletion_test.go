@@ -145,7 +145,7 @@ func partitions(ps []*statemachine.Partition) []string {
 
 func (p passes) showStart(s deletion.Start) {
 	p.print("first time %v %v", s.Topics, partitions(s.Unseen))
-	p.print("tell       %v", partitions(s.All))
+	p.print("announce   %v", partitions(s.All))
 	p.print("dead       %v, must wait %v", names(s.Dead), s.Ineligible)
 	p.print("delete     %v", names(s.Live))
 }
