@@ -32,7 +32,7 @@ var kindNames = [...]string{"Idle", "ControllerChange", "BrokerChange", "TopicCh
 	"LeaderAndIsrResponseReceived", "LogDirChange", "ControllerShutdown", "UncleanLeaderElectionEnable",
 	"TopicUncleanLeaderElectionEnable", "ListPartitionReassignment", "UpdateMetadataResponseReceived", "UpdateFeatures"}
 
-// String gives Kafka's name of the state.
+// String returns Kafka's name of the state.
 func (k Kind) String() string { return kindNames[k] }
 
 // Event is one entry of the controller's queue.

@@ -33,7 +33,7 @@ func (e AlterPartition) Details() any {
 	}{e.Broker, e.Partitions}
 }
 
-// AlterPartitionRow is one wanted ISR. Topic is "" and ID set from version 2 on.
+// AlterPartitionRow is one requested ISR. Topic is "" and ID set from version 2 on.
 type AlterPartitionRow struct {
 	Topic       string
 	ID          kafka.TopicID
@@ -73,7 +73,7 @@ func (AlterReassignments) Name() string   { return "ApiPartitionReassignment" }
 func (e AlterReassignments) Details() any { return e.Partitions }
 func (e AlterReassignments) Refuse()      { e.Reply(kafka.NotController, nil) }
 
-// ReassignmentRow is one wanted target. Cancel is the null replica list.
+// ReassignmentRow is one requested target. Cancel stands for the null replica list.
 type ReassignmentRow struct {
 	Partition kafka.TopicPartition
 	Target    []kafka.BrokerID
@@ -145,9 +145,8 @@ func (AllocateProducerIDs) Name() string   { return "AllocateProducerIds" }
 func (e AllocateProducerIDs) Details() any { return sender{e.Broker, e.BrokerEpoch} }
 func (e AllocateProducerIDs) Refuse()      { e.Reply(kafka.NotController, 0, 0) }
 
-// CreateTopics creates topics, with the checks of spec/admin-api.md §2 in
-// their order. Reply comes when the topics were written and what has a leader
-// was announced; a row that is Pending still waits for one.
+// CreateTopics creates topics, with the checks of spec/admin-api.md §2 in their order. Reply is called once the
+// topics are written and their leaders announced.
 type CreateTopics struct {
 	Topics       []NewTopic
 	ValidateOnly bool
@@ -200,7 +199,7 @@ type MorePartitionsResult struct {
 	Pending bool // some partition, old or new, has no leader yet
 }
 
-// MorePartitions is one topic's wanted count. Assignment nil is automatic.
+// MorePartitions is a topic's new partition count. A nil Assignment requests automatic placement.
 type MorePartitions struct {
 	Topic      string
 	Count      int32

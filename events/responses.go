@@ -5,7 +5,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// LeaderAndISRResponse is an answer to a LeaderAndIsr. If Request is set,
+// LeaderAndISRResponse is the response to a LeaderAndIsr. If Request is set,
 // rows that say NONE are left out of Errors: every partition of Request that
 // Errors does not name has NONE. If it is nil, Errors has all rows.
 type LeaderAndISRResponse struct {
@@ -25,8 +25,8 @@ func (e LeaderAndISRResponse) Details() any {
 	return d
 }
 
-// UpdateMetadataResponse is an answer to an UpdateMetadata. Request is set if
-// it told the end of topics (kafka.LeaderDuringDelete), and may be for others.
+// UpdateMetadataResponse is a broker's response to UpdateMetadata. Request may be nil unless it announced the
+// deletion of a topic (kafka.LeaderDuringDelete).
 type UpdateMetadataResponse struct {
 	Broker  kafka.BrokerID
 	Error   kafka.ErrorCode
@@ -37,7 +37,7 @@ func (UpdateMetadataResponse) Kind() Kind     { return UpdateMetadataResponseKin
 func (UpdateMetadataResponse) Name() string   { return "UpdateMetadataResponseReceived" }
 func (e UpdateMetadataResponse) Details() any { return e }
 
-// StopReplicaResponse is an answer to a StopReplica that deletes. Request
+// StopReplicaResponse is the response to a StopReplica that deletes. Request
 // has what was asked, since a top-level error comes without rows.
 type StopReplicaResponse struct {
 	Broker  kafka.BrokerID
@@ -56,7 +56,7 @@ func (e StopReplicaResponse) Details() any {
 	return d
 }
 
-// responseSummary is a broker's answer to a LeaderAndIsr or StopReplica.
+// responseSummary is the recorded form of a response to LeaderAndIsr or StopReplica.
 type responseSummary struct {
 	Broker     kafka.BrokerID
 	Error      kafka.ErrorCode
