@@ -11,7 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Watch is the kind of a watch, named by what is asked of ZooKeeper to arm it.
+// Watch is a kind of ZooKeeper watch.
 type Watch uint8
 
 const (
@@ -20,7 +20,7 @@ const (
 	Existence                  // exists: creation, content and deletion; the only one for a missing node
 )
 
-// String gives the word that Print uses.
+// String returns the word that Print uses.
 func (w Watch) String() string {
 	switch w {
 	case Children:
@@ -33,29 +33,29 @@ func (w Watch) String() string {
 	return fmt.Sprintf("Watch(%d)", uint8(w))
 }
 
-// Path is one row of the table: on these notices of such a path, this event.
+// Path is a row of Paths: it maps notifications for a path to an event.
 type Path struct {
 	Pattern string // a part in braces stands for any name of that kind
 	Watch   Watch
 	On      []zkpaths.NoticeType
-	Event   string // Kafka's name of it
-	Armed   string // when the watch is there
+	Event   string // the event's name in Kafka
+	Armed   string // when the watch is set
 	event   func(path string) (events.Retryable, bool)
 }
 
 var (
-	// A directory that somebody removes takes its watch along; it is waited for.
+	// Deleting a directory removes its watch, so the handler then watches for its creation.
 	children = []zkpaths.NoticeType{zkpaths.NodeChildrenChanged, zkpaths.NodeDeleted, zkpaths.NodeCreated}
 	changed  = []zkpaths.NoticeType{zkpaths.NodeDataChanged}
 	deleted  = []zkpaths.NoticeType{zkpaths.NodeDeleted}
 	appeared = []zkpaths.NoticeType{zkpaths.NodeCreated, zkpaths.NodeDataChanged}
 	// A deletion takes the watch with it. Handled like a creation, the handler
-	// finds nothing and arms the next one (traces/better.md).
+	// finds nothing and arms the next one (docs/where-we-differ.md).
 	cameOrWent = []zkpaths.NoticeType{zkpaths.NodeCreated, zkpaths.NodeDeleted}
 )
 
-// Paths is all that a controller watches (spec/controller.md §2.4). Each notice
-// fits one row at most.
+// Paths lists everything that a controller watches (spec/controller.md §2.4). A notification matches at most one
+// row.
 var Paths = []Path{
 	row(zkpaths.Controller, Existence, appeared, "always, standing by too", events.ControllerChange{}),
 	row(zkpaths.Controller, Existence, deleted, "always, standing by too", events.Reelect{}),
@@ -96,9 +96,7 @@ func stateData(path string) (events.Retryable, bool) {
 	return events.PartitionReassignmentISRChange{Partition: tp}, ok
 }
 
-// Event gives the event that a notice becomes, or false if it means nothing to
-// a controller: a path that is not watched, a registration that
-// went (its parent's children tell), a type that the watch is not for.
+// Event returns the event for a notification, or false if no row of Paths matches.
 func Event(n zkpaths.Notice) (events.Event, bool) {
 	for _, p := range Paths {
 		if !slices.Contains(p.On, n.Type) {

@@ -19,7 +19,7 @@ import (
 var types = []zkpaths.NoticeType{zkpaths.NodeCreated, zkpaths.NodeDeleted, zkpaths.NodeDataChanged, zkpaths.NodeChildrenChanged}
 
 // TestEvent has, for every kind of path, what each of the four notices becomes;
-// nil is no event. A directory that is watched may be removed and made again.
+// nil means no event. A directory that is watched may be removed and made again.
 func TestEvent(t *testing.T) {
 	type four [4]events.Event // created, deleted, data, children
 	orders3 := kafka.TopicPartition{Topic: "or-d.ers_", Partition: 3}
@@ -97,7 +97,7 @@ func TestPathsDocumentsEvent(t *testing.T) {
 		for _, typ := range types {
 			ev, ok := listeners.Event(zkpaths.Notice{Type: typ, Path: example.Replace(p.Pattern)})
 			if slices.Contains(p.On, typ) && (!ok || ev.Name() != p.Event) {
-				t.Errorf("row %s says %s on %d, Event gives %#v", p.Pattern, p.Event, typ, ev)
+				t.Errorf("row %s says %s on %d, Event returns %#v", p.Pattern, p.Event, typ, ev)
 			}
 		}
 		for _, q := range listeners.Paths[:i] {
@@ -120,7 +120,7 @@ func TestPrint(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(string(want), b.String()); diff != "" {
-		t.Errorf("testdata/watched.txt is not what Print gives (-file +now):\n%s", diff)
+		t.Errorf("testdata/watched.txt is not what Print writes (-file +now):\n%s", diff)
 	}
 }
 
