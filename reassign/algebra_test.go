@@ -31,7 +31,7 @@ func TestReassignTo(t *testing.T) {
 		{"reorder", simple(1, 2, 3), ids(3, 2, 1), simple(3, 2, 1)},
 		{"shrink", simple(1, 2, 3), ids(1, 2), kafka.ReplicaAssignment{Replicas: ids(1, 2, 3), Removing: ids(3)}},
 		{"grow", simple(1), ids(1, 2), kafka.ReplicaAssignment{Replicas: ids(1, 2), Adding: ids(2)}},
-		// Cancel gives the old replicas, not their old order: [1,2,3] -> [3,4,2] is stored as [3,4,2,1].
+		// Cancel restores the old replicas, not their old order: [1,2,3] -> [3,4,2] is stored as [3,4,2,1].
 		{"cancel", simple(1, 2, 3).ReassignTo(ids(3, 4, 2)), simple(1, 2, 3).ReassignTo(ids(3, 4, 2)).Original(), simple(3, 2, 1)},
 	} {
 		t.Run(c.name, func(t *testing.T) {

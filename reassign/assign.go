@@ -8,11 +8,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// BrokerRack is a broker that may take replicas, and where it stands.
+// BrokerRack is a broker that can host replicas, and its rack.
 type BrokerRack struct {
 	ID      kafka.BrokerID
 	Rack    string
-	HasRack bool // tells a rack named "" from none
+	HasRack bool // distinguishes a rack named "" from none
 }
 
 // AutoAssign places the replicas of `partitions` new partitions, numbered from
@@ -21,12 +21,12 @@ type BrokerRack struct {
 // once per round. When the brokers have racks, every row takes as many racks as
 // it can. The order of brokers does not matter.
 //
-// start and shift are indexes in [0, len(brokers)): chance for CreateTopics, the
+// start and shift are indexes in [0, len(brokers)): random for CreateTopics, the
 // same fixed index for CreatePartitions. The rows are fresh slices.
 //
 // The error wraps InvalidPartitions (partitions <= 0), InvalidReplicationFactor
 // (factor <= 0 or more than brokers) or UnknownServerError (some brokers have a
-// rack and some have none, which Kafka answers so).
+// rack and some have none, as in Kafka).
 func AutoAssign(brokers []BrokerRack, partitions, factor int, start, shift int, firstPartition int32) (map[int32][]kafka.BrokerID, error) {
 	if err := checkAssign(brokers, partitions, factor, start, shift, firstPartition); err != nil {
 		return nil, err
@@ -43,9 +43,8 @@ func AutoAssign(brokers []BrokerRack, partitions, factor int, start, shift int, 
 	return rows, nil
 }
 
-// TooLarge tells why a topic cannot have so many partitions of so many replicas,
-// or "": all of them stand in one znode, and ZooKeeper takes no more than 1 MiB
-// at once (jute.maxbuffer).
+// TooLarge returns why an assignment of this size cannot fit into a topic znode, or "" if it may. ZooKeeper
+// accepts at most 1 MiB per request (jute.maxbuffer).
 func TooLarge(partitions, factor int) string {
 	const maxRequest = 1<<20 - 1
 	if partitions > maxRequest || factor > maxRequest {
@@ -122,7 +121,7 @@ func newRing(brokers []BrokerRack) ring {
 	return ring{brokers: alternating, racks: len(racks)}
 }
 
-// row gives the replicas of one partition whose first replica is at index first.
+// row returns the replicas of one partition whose first replica is at index first.
 func (r ring) row(first, shift, factor int) []kafka.BrokerID {
 	leader := r.brokers[first]
 	row := make([]kafka.BrokerID, 1, factor)

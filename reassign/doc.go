@@ -1,13 +1,8 @@
-// Package reassign decides about replica reassignments: what a wanted target
-// makes of an assignment, when a move is complete, which requests are refused,
-// and what is left of /admin/reassign_partitions. It also has the automatic
-// assignment of new partitions.
+// Package reassign decides which replica reassignments are valid and when they are complete. It also places the
+// replicas of new partitions. It is pure.
 //
-// It is pure. There are two policies: KIP-455 (2.4 and later), where the topic
-// znode carries adding and removing replicas, and the twelve-step flow of 0.10
-// to 2.3, where the target lives only in the admin znode. Both walk the same
-// phases, labelled U, A and B as in Kafka's onPartitionReassignment; Policy
-// says where they differ. The trap: the replica list of a moving partition is
-// target first, then the old replicas, so its first member is the new
-// preferred leader from the start.
+// From Kafka 2.4 (KIP-455) the topic znode lists adding and removing replicas; from 0.10 to 2.3 the target is
+// stored only in /admin/reassign_partitions. [Policy] describes the differences. Both use the phases U, A and B of
+// Kafka's onPartitionReassignment. During a move the target comes first in the replica list, so the preferred
+// leader changes at the start.
 package reassign

@@ -18,7 +18,7 @@ const (
 	TwelveSteps
 )
 
-// PolicyOf gives the policy of a protocol version (design decision D7).
+// PolicyOf returns the policy for a protocol version (adr/0005).
 func PolicyOf(v kafka.ProtocolVersion) Policy {
 	if v.Less(kafka.V2_4IV0) {
 		return TwelveSteps
@@ -35,25 +35,24 @@ func (p Policy) TopicVersion() int {
 	return 3
 }
 
-// Strict tells whether the admin znode is read strictly, as 2.4 and later do.
+// Strict reports whether the admin znode is read strictly, as 2.4 and later do.
 func (p Policy) Strict() bool { return p == KIP455 }
 
-// Refusal is why a wanted move is not carried out.
+// Refusal is the reason why a reassignment is rejected.
 type Refusal struct {
 	Code   kafka.ErrorCode
 	Reason string
 }
 
-// Error gives code and reason.
+// Error returns the code and the reason.
 func (r *Refusal) Error() string { return fmt.Sprintf("%s: %s", r.Code, r.Reason) }
 
 func refuse(code kafka.ErrorCode, format string, args ...any) *Refusal {
 	return &Refusal{code, fmt.Sprintf(format, args...)}
 }
 
-// CheckTarget refuses a replica list that no source may ask for: empty, with
-// an id twice, or with a negative id (spec/controller.md §7.9; for the znode
-// by traces/better.md).
+// CheckTarget refuses a replica list that is empty or has a duplicate or negative id (spec/controller.md §7.9).
+// Unlike in Kafka, this also applies to the admin znode (docs/where-we-differ.md).
 func CheckTarget(target []kafka.BrokerID) *Refusal {
 	if len(target) == 0 {
 		return refuse(kafka.InvalidReplicaAssignment, "the replica list is empty")
@@ -80,9 +79,8 @@ func CheckLive(c *statemachine.Context, current kafka.ReplicaAssignment, target 
 	return nil
 }
 
-// CheckLeader refuses a change from current to next that would take the last
-// in-sync replicas away: of the ISR, none would be kept, or none of the live
-// ones although there is a live one now (traces/better.md, rules without a trace).
+// CheckLeader refuses an assignment that would drop all in-sync replicas, or all live ones. Kafka has no such
+// check (docs/where-we-differ.md).
 func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.ReplicaAssignment) *Refusal {
 	if !p.HasLeadership || len(p.ISR) == 0 {
 		return nil
@@ -102,7 +100,7 @@ func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.
 	return nil
 }
 
-// Complete tells whether a move to a's target can end: nothing is moving, or
+// Complete reports whether a move to a's target can end: nothing is moving, or
 // every target replica is in the ISR.
 func Complete(a kafka.ReplicaAssignment, isr []kafka.BrokerID) bool {
 	if !a.Reassigning() {
@@ -129,8 +127,7 @@ func MayEnd(c *statemachine.Context, p *statemachine.Partition, a kafka.ReplicaA
 	return slices.ContainsFunc(target, func(id kafka.BrokerID) bool { return c.Online(p, id) && slices.Contains(zk.ISR, id) })
 }
 
-// Stored is how an assignment is written into the topic znode: the old policy
-// keeps only the replica list.
+// Stored returns an assignment as the topic znode stores it. TwelveSteps keeps only the replica list.
 func (p Policy) Stored(a kafka.ReplicaAssignment) kafka.ReplicaAssignment {
 	if p == TwelveSteps {
 		return kafka.ReplicaAssignment{Replicas: a.Replicas}

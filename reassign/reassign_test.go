@@ -75,7 +75,7 @@ func say(r *reassign.Refusal) string {
 	return r.Error() + "\n"
 }
 
-// Which policy a protocol version has, and what it writes (design decision D7).
+// Which policy a protocol version has, and what it writes (adr/0005).
 func TestPolicies(t *testing.T) {
 	moving := kafka.ReplicaAssignment{Replicas: ids(3, 1), Adding: ids(3), Removing: ids(1)}
 	for version, want := range map[string]reassign.Policy{"0.9.0": reassign.TwelveSteps, "0.10.2.2": reassign.TwelveSteps, "2.3": reassign.TwelveSteps,
