@@ -31,7 +31,7 @@ import (
 // Answers are those of ZooKeeper to the plan's writes, in order; ok when none is given.
 func TestCases(t *testing.T) {
 	datadriven.Walk(t, "../testdata/statemachine", func(t *testing.T, path string) {
-		s := newStory(t)
+		s := newCaseRunner(t)
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			s.t, s.d, s.out = t, d, strings.Builder{}
 			s.play()
@@ -43,7 +43,7 @@ func TestCases(t *testing.T) {
 	})
 }
 
-type story struct {
+type caseRunner struct {
 	t   *testing.T
 	d   *datadriven.TestData
 	out strings.Builder
@@ -51,17 +51,17 @@ type story struct {
 	zk  map[*statemachine.Partition]statemachine.ZKState
 }
 
-func newStory(t *testing.T) *story {
-	s := &story{t: t, zk: map[*statemachine.Partition]statemachine.ZKState{}}
+func newCaseRunner(t *testing.T) *caseRunner {
+	s := &caseRunner{t: t, zk: map[*statemachine.Partition]statemachine.ZKState{}}
 	s.c = statemachine.NewContext(true, true)
 	s.c.Epoch = 7
 	return s
 }
 
-func (s *story) play() {
+func (s *caseRunner) play() {
 	switch s.d.Cmd {
 	case "setup":
-		*s = story{t: s.t, d: s.d, zk: map[*statemachine.Partition]statemachine.ZKState{}, c: statemachine.NewContext(!s.d.HasArg("no-recovery"), true)}
+		*s = caseRunner{t: s.t, d: s.d, zk: map[*statemachine.Partition]statemachine.ZKState{}, c: statemachine.NewContext(!s.d.HasArg("no-recovery"), true)}
 		s.c.Epoch = int32(s.number("epoch", 7))
 		for _, id := range s.ids("live") {
 			s.c.SetBroker(kafka.Broker{ID: id, Epoch: int64(id)})
@@ -94,7 +94,7 @@ func (s *story) play() {
 	}
 }
 
-func (s *story) value(key string) (string, bool) {
+func (s *caseRunner) value(key string) (string, bool) {
 	for _, a := range s.d.CmdArgs {
 		if a.Key == key {
 			return strings.Join(a.Vals, ","), true
@@ -103,7 +103,7 @@ func (s *story) value(key string) (string, bool) {
 	return "", false
 }
 
-func (s *story) number(key string, otherwise int) int {
+func (s *caseRunner) number(key string, otherwise int) int {
 	v, ok := s.value(key)
 	if !ok {
 		return otherwise
@@ -115,7 +115,7 @@ func (s *story) number(key string, otherwise int) int {
 	return n
 }
 
-func (s *story) ids(key string) []kafka.BrokerID {
+func (s *caseRunner) ids(key string) []kafka.BrokerID {
 	v, _ := s.value(key)
 	out := []kafka.BrokerID{}
 	for _, w := range strings.FieldsFunc(v, func(r rune) bool { return r == ',' }) {
@@ -128,7 +128,7 @@ func (s *story) ids(key string) []kafka.BrokerID {
 	return out
 }
 
-func (s *story) tp(name string) kafka.TopicPartition {
+func (s *caseRunner) tp(name string) kafka.TopicPartition {
 	tp, err := kafka.ParseTopicPartition(name)
 	if err != nil {
 		s.d.Fatalf(s.t, "%v", err)
@@ -136,8 +136,8 @@ func (s *story) tp(name string) kafka.TopicPartition {
 	return tp
 }
 
-// parts gives the partitions that the words without value name.
-func (s *story) parts() []*statemachine.Partition {
+// parts returns the partitions that the words without value name.
+func (s *caseRunner) parts() []*statemachine.Partition {
 	var out []*statemachine.Partition
 	for _, a := range s.d.CmdArgs {
 		if len(a.Vals) > 0 || !strings.Contains(a.Key, "-") || a.Key == "no-recovery" {
@@ -154,7 +154,7 @@ func (s *story) parts() []*statemachine.Partition {
 	return out
 }
 
-func (s *story) partition() {
+func (s *caseRunner) partition() {
 	tp := s.tp(s.d.CmdArgs[0].Key)
 	p := s.c.SetAssignment(s.c.AddTopic(tp.Topic), tp.Partition, kafka.ReplicaAssignment{Replicas: s.ids("rs"), Adding: s.ids("ar"), Removing: s.ids("rr")})
 	if name, ok := s.value("state"); ok {
@@ -176,7 +176,7 @@ func stateNamed(d *datadriven.TestData, t *testing.T, name string) statemachine.
 	return 0
 }
 
-func (s *story) readAs(p *statemachine.Partition) {
+func (s *caseRunner) readAs(p *statemachine.Partition) {
 	switch {
 	case s.d.HasArg("missing"):
 		s.zk[p] = statemachine.ZKState{Err: statemachine.ErrNoState}
@@ -193,7 +193,7 @@ func (s *story) readAs(p *statemachine.Partition) {
 	s.zk[p] = statemachine.ZKState{Leadership: l}
 }
 
-func (s *story) strategy() statemachine.Strategy {
+func (s *caseRunner) strategy() statemachine.Strategy {
 	name, ok := s.value("by")
 	if !ok {
 		return statemachine.OfflineElection
@@ -207,7 +207,7 @@ func (s *story) strategy() statemachine.Strategy {
 	return 0
 }
 
-func (s *story) print(format string, args ...any) { fmt.Fprintf(&s.out, format+"\n", args...) }
+func (s *caseRunner) print(format string, args ...any) { fmt.Fprintf(&s.out, format+"\n", args...) }
 
 func leads(l kafka.LeaderAndISR) string {
 	text := fmt.Sprintf("L=%d LE=%d ISR=%v", l.Leader, l.LeaderEpoch, l.ISR)
@@ -217,11 +217,11 @@ func leads(l kafka.LeaderAndISR) string {
 	return text
 }
 
-func (s *story) elect() {
+func (s *caseRunner) elect() {
 	p := s.parts()[0]
 	e, ok := s.c.Elect(p, s.zk[p].Leadership, s.strategy(), s.d.HasArg("unclean"))
 	if !ok {
-		s.print("nobody")
+		s.print("no leader")
 		return
 	}
 	text := leads(e.Leadership)
@@ -232,7 +232,7 @@ func (s *story) elect() {
 }
 
 // outcomes are the answers to writes.
-func (s *story) outcomes(writes []zkpaths.Write) []zkpaths.Outcome {
+func (s *caseRunner) outcomes(writes []zkpaths.Write) []zkpaths.Outcome {
 	codes := map[string]zkpaths.Code{"ok": zkpaths.OK, "bad-version": zkpaths.BadVersion, "node-exists": zkpaths.NodeExists, "no-node": zkpaths.NoNode, "failed": zkpaths.Failed}
 	v, _ := s.value("answers")
 	words := strings.FieldsFunc(v, func(r rune) bool { return r == ',' })
@@ -264,7 +264,7 @@ func (s *story) outcomes(writes []zkpaths.Write) []zkpaths.Outcome {
 	return out
 }
 
-func (s *story) move() {
+func (s *caseRunner) move() {
 	name, _ := s.value("to")
 	to := stateNamed(s.d, s.t, name)
 	unclean, _ := s.value("unclean")
@@ -281,7 +281,7 @@ func (s *story) move() {
 	}))
 }
 
-func (s *story) settlePlan(plan *statemachine.PartitionPlan) {
+func (s *caseRunner) settlePlan(plan *statemachine.PartitionPlan) {
 	res := plan.Settle(s.outcomes(plan.Writes))
 	for _, ch := range res.Done {
 		s.print("state  %s %s -> %s", ch.TopicPartition, ch.From, ch.To)
@@ -306,7 +306,7 @@ func (s *story) settlePlan(plan *statemachine.PartitionPlan) {
 	}
 }
 
-func (s *story) remove() {
+func (s *caseRunner) remove() {
 	var rs []statemachine.Replica
 	for _, p := range s.parts() {
 		for _, id := range s.ids("of") {

@@ -9,7 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Context is the controller's memory. It is owned by one goroutine.
+// Context is the controller's view of the cluster. It is not safe for concurrent use.
 type Context struct {
 	Epoch        int32 // value of /controller_epoch this controller was elected with; 0 when not controller
 	EpochVersion int32 // its znode version: the fence of every write
@@ -37,7 +37,7 @@ type Topic struct {
 	Name  string
 	ID    kafka.TopicID
 	Known bool // in the list of all topics
-	// Damaged: its znode cannot be read now, so memory has the last known
+	// Damaged means that its znode cannot be read now, so memory has the last known
 	// assignment, and the znode is not to be written.
 	Damaged   bool
 	ZKVersion int32 // of its znode, as last read or written
@@ -65,7 +65,7 @@ type replicaEntry struct {
 	state  ReplicaState
 }
 
-// NewContext gives an empty Context.
+// NewContext returns an empty Context.
 func NewContext(recoveryState, deletion bool) *Context {
 	c := &Context{RecoveryState: recoveryState, Deletion: deletion}
 	c.Reset()
@@ -105,16 +105,16 @@ func (c *Context) RemoveBroker(id kafka.BrokerID) {
 	}
 }
 
-// Broker gives a registered broker.
+// Broker returns the registered broker with the given id, if there is one.
 func (c *Context) Broker(id kafka.BrokerID) (kafka.Broker, bool) {
 	b, ok := c.brokers[id]
 	return b, ok
 }
 
-// BrokerIDs gives all registered ids, live or shutting down, sorted. The slice is never changed.
+// BrokerIDs returns all registered ids, live or shutting down, sorted. The slice is never changed.
 func (c *Context) BrokerIDs() []kafka.BrokerID { return c.ids }
 
-// Brokers gives all registered brokers, sorted by id.
+// Brokers returns all registered brokers, sorted by id.
 func (c *Context) Brokers() []kafka.Broker {
 	out := make([]kafka.Broker, len(c.ids))
 	for i, id := range c.ids {
@@ -123,7 +123,7 @@ func (c *Context) Brokers() []kafka.Broker {
 	return out
 }
 
-// LiveBrokers gives those registered and not shutting down, sorted by id.
+// LiveBrokers returns the brokers that are registered and not shutting down, sorted by id.
 func (c *Context) LiveBrokers() []kafka.Broker {
 	var out []kafka.Broker
 	for _, id := range c.ids {
@@ -134,10 +134,10 @@ func (c *Context) LiveBrokers() []kafka.Broker {
 	return out
 }
 
-// Registered tells whether a broker is live or shutting down.
+// Registered reports whether a broker is live or shutting down.
 func (c *Context) Registered(id kafka.BrokerID) bool { _, ok := c.brokers[id]; return ok }
 
-// Live tells whether a broker is registered and not shutting down.
+// Live reports whether a broker is registered and not shutting down.
 func (c *Context) Live(id kafka.BrokerID) bool {
 	_, shutting := c.shutting[id]
 	return !shutting && c.Registered(id)
@@ -146,16 +146,16 @@ func (c *Context) Live(id kafka.BrokerID) bool {
 // SetShuttingDown marks a broker that asked to leave.
 func (c *Context) SetShuttingDown(id kafka.BrokerID) { c.shutting[id] = struct{}{} }
 
-// ClearShuttingDown takes the mark away.
+// ClearShuttingDown undoes SetShuttingDown.
 func (c *Context) ClearShuttingDown(id kafka.BrokerID) { delete(c.shutting, id) }
 
-// ShuttingDown tells whether a broker asked to leave.
+// ShuttingDown reports whether a broker asked to leave.
 func (c *Context) ShuttingDown(id kafka.BrokerID) bool { _, ok := c.shutting[id]; return ok }
 
-// ShuttingDownIDs gives the marked brokers, sorted.
+// ShuttingDownIDs returns the brokers that are shutting down, sorted.
 func (c *Context) ShuttingDownIDs() []kafka.BrokerID { return sortedKeys(c.shutting, cmp.Compare) }
 
-// SetReplicaFailed marks a replica as being in an offline log directory, or takes the mark away.
+// SetReplicaFailed records whether a replica is in an offline log directory.
 func (c *Context) SetReplicaFailed(id kafka.BrokerID, tp kafka.TopicPartition, failed bool) {
 	if !failed {
 		delete(c.failed[id], tp)
@@ -167,26 +167,26 @@ func (c *Context) SetReplicaFailed(id kafka.BrokerID, tp kafka.TopicPartition, f
 	c.failed[id][tp] = struct{}{}
 }
 
-// ReplicaFailed tells whether a replica is in an offline log directory.
+// ReplicaFailed reports whether a replica is in an offline log directory.
 func (c *Context) ReplicaFailed(id kafka.BrokerID, tp kafka.TopicPartition) bool {
 	_, ok := c.failed[id][tp]
 	return ok
 }
 
-// FailedReplicas gives a broker's partitions that are in offline log directories, sorted.
+// FailedReplicas returns a broker's partitions that are in offline log directories, sorted.
 func (c *Context) FailedReplicas(id kafka.BrokerID) []kafka.TopicPartition {
 	return sortedKeys(c.failed[id], kafka.TopicPartition.Compare)
 }
 
-// ForgetFailedReplicas drops all such marks of a broker.
+// ForgetFailedReplicas undoes SetReplicaFailed for all replicas of a broker.
 func (c *Context) ForgetFailedReplicas(id kafka.BrokerID) { delete(c.failed, id) }
 
-// Online tells whether a replica can serve: its broker is live and its log directory is.
+// Online reports whether a replica's broker is live and its log directory is online.
 func (c *Context) Online(p *Partition, id kafka.BrokerID) bool {
 	return c.Live(id) && !c.dirOffline(p, id)
 }
 
-// OnlineOrShutting is Online that counts brokers shutting down as well.
+// OnlineOrShutting is like Online, but also accepts a broker that is shutting down.
 func (c *Context) OnlineOrShutting(p *Partition, id kafka.BrokerID) bool {
 	return c.Registered(id) && !c.dirOffline(p, id)
 }
@@ -197,7 +197,7 @@ func (c *Context) dirOffline(p *Partition, id kafka.BrokerID) bool {
 
 // ---- topics
 
-// AddTopic puts a topic into the list of all topics and gives its record.
+// AddTopic puts a topic into the list of all topics and returns its record.
 func (c *Context) AddTopic(name string) *Topic {
 	t := c.topics[name]
 	if t == nil {
@@ -218,8 +218,7 @@ func (c *Context) searchTopic(name string) (int, bool) {
 	return slices.BinarySearchFunc(c.sorted, name, func(t *Topic, name string) int { return cmp.Compare(t.Name, name) })
 }
 
-// ForgetTopic takes a topic out of memory with all its states, as if it had
-// never been there: its creation did not happen.
+// ForgetTopic is like RemoveTopic, but also drops the partition and replica states.
 func (c *Context) ForgetTopic(name string) {
 	if t := c.topics[name]; t != nil {
 		for _, p := range t.parts {
@@ -229,7 +228,7 @@ func (c *Context) ForgetTopic(name string) {
 	c.RemoveTopic(name)
 }
 
-// SetTopicID gives a topic its id; the zero id takes it away.
+// SetTopicID sets a topic's id. The zero id removes it.
 func (c *Context) SetTopicID(t *Topic, id kafka.TopicID) {
 	if !t.ID.IsZero() && c.byID[t.ID] == t.Name {
 		delete(c.byID, t.ID)
@@ -240,7 +239,7 @@ func (c *Context) SetTopicID(t *Topic, id kafka.TopicID) {
 	}
 }
 
-// Topic gives a known topic, or nil.
+// Topic returns a known topic, or nil.
 func (c *Context) Topic(name string) *Topic {
 	if t := c.topics[name]; t != nil && t.Known {
 		return t
@@ -248,7 +247,7 @@ func (c *Context) Topic(name string) *Topic {
 	return nil
 }
 
-// TopicByID gives the topic with an id, or nil.
+// TopicByID returns the topic with an id, or nil.
 func (c *Context) TopicByID(id kafka.TopicID) *Topic {
 	if id.IsZero() {
 		return nil
@@ -256,8 +255,8 @@ func (c *Context) TopicByID(id kafka.TopicID) *Topic {
 	return c.Topic(c.byID[id])
 }
 
-// Topics gives all known topics by name. The slice must not be changed, and is
-// good until a topic is added or removed.
+// Topics returns all known topics by name. The slice must not be changed, and is
+// valid until a topic is added or removed.
 func (c *Context) Topics() []*Topic {
 	if c.sorted == nil {
 		c.sorted = make([]*Topic, 0, len(c.topics))
@@ -301,7 +300,7 @@ func (c *Context) RemoveTopic(name string) {
 	}
 }
 
-// Partitions gives the partitions a topic's assignment names, by number.
+// Partitions returns the partitions a topic's assignment names, by number.
 func (t *Topic) Partitions() []*Partition {
 	for _, p := range t.parts {
 		if !p.Assigned {
@@ -311,7 +310,7 @@ func (t *Topic) Partitions() []*Partition {
 	return t.parts
 }
 
-// find gives the index of a partition, or where it belongs.
+// find returns the index of a partition, or where it belongs.
 func (t *Topic) find(number int32) (int, bool) {
 	if int(number) < len(t.parts) && number >= 0 && t.parts[number].Partition == number {
 		return int(number), true
@@ -319,7 +318,7 @@ func (t *Topic) find(number int32) (int, bool) {
 	return slices.BinarySearchFunc(t.parts, number, func(p *Partition, n int32) int { return cmp.Compare(p.Partition, n) })
 }
 
-// Partition gives an assigned partition, or nil.
+// Partition returns an assigned partition, or nil.
 func (c *Context) Partition(tp kafka.TopicPartition) *Partition {
 	p := c.RecordedPartition(tp)
 	if p == nil || !p.Assigned {
@@ -328,6 +327,7 @@ func (c *Context) Partition(tp kafka.TopicPartition) *Partition {
 	return p
 }
 
+// RecordedPartition is like Partition, but also returns a partition of a removed topic whose states remain.
 func (c *Context) RecordedPartition(tp kafka.TopicPartition) *Partition {
 	t := c.topics[tp.Topic]
 	if t == nil {
@@ -366,10 +366,10 @@ func (c *Context) EachPartition(f func(*Partition)) {
 // SetLeadership caches what a state znode says.
 func (p *Partition) SetLeadership(l kafka.Leadership) { p.Leadership, p.HasLeadership = l, true }
 
-// ClearLeadership forgets it.
+// ClearLeadership drops the cached leadership.
 func (p *Partition) ClearLeadership() { p.Leadership, p.HasLeadership = kafka.Leadership{}, false }
 
-// Replica gives a replica's state; one never seen is NonExistentReplica.
+// Replica returns a replica's state; one never seen is NonExistentReplica.
 func (p *Partition) Replica(id kafka.BrokerID) ReplicaState {
 	for i := range p.replicas {
 		if p.replicas[i].broker == id {
@@ -396,7 +396,7 @@ func (p *Partition) SetReplica(id kafka.BrokerID, s ReplicaState) {
 	}
 }
 
-// ReplicasIn gives the assigned brokers whose replica is in state s, in assignment order.
+// ReplicasIn returns the assigned brokers whose replica is in state s, in assignment order.
 func (p *Partition) ReplicasIn(s ReplicaState) []kafka.BrokerID {
 	var out []kafka.BrokerID
 	for _, id := range p.Assignment.Replicas {
@@ -407,7 +407,7 @@ func (p *Partition) ReplicasIn(s ReplicaState) []kafka.BrokerID {
 	return out
 }
 
-// ReplicasOn gives every assigned replica on the given brokers, by partition.
+// ReplicasOn returns every assigned replica on the given brokers, by partition.
 func (c *Context) ReplicasOn(ids []kafka.BrokerID) []Replica {
 	var out []Replica
 	c.EachPartition(func(p *Partition) {
@@ -422,7 +422,7 @@ func (c *Context) ReplicasOn(ids []kafka.BrokerID) []Replica {
 
 // ---- reassignment and deletion marks
 
-// SetMoving marks a partition as being reassigned, or takes the mark away.
+// SetMoving records whether a partition is being reassigned.
 func (c *Context) SetMoving(tp kafka.TopicPartition, moving bool) {
 	if moving {
 		c.moving[tp] = struct{}{}
@@ -431,33 +431,33 @@ func (c *Context) SetMoving(tp kafka.TopicPartition, moving bool) {
 	}
 }
 
-// Moving tells whether a partition is being reassigned.
+// Moving reports whether a partition is being reassigned.
 func (c *Context) Moving(tp kafka.TopicPartition) bool { _, ok := c.moving[tp]; return ok }
 
-// MovingPartitions gives all marked partitions, sorted.
+// MovingPartitions returns the partitions being reassigned, sorted.
 func (c *Context) MovingPartitions() []kafka.TopicPartition {
 	return sortedKeys(c.moving, kafka.TopicPartition.Compare)
 }
 
-// Queued tells whether a topic is queued for deletion; never while deletion is disabled.
+// Queued reports whether a topic is queued for deletion; never while deletion is disabled.
 func (c *Context) Queued(topic string) bool { _, ok := c.queued[topic]; return ok && c.Deletion }
 
 // Queue queues a topic for deletion.
 func (c *Context) Queue(topic string) { c.queued[topic] = struct{}{} }
 
-// QueuedTopics gives the deletion queue, sorted.
+// QueuedTopics returns the deletion queue, sorted.
 func (c *Context) QueuedTopics() []string { return sortedKeys(c.queued, cmp.Compare) }
 
-// DeletionStarted tells whether a topic's deletion has started.
+// DeletionStarted reports whether a topic's deletion has started.
 func (c *Context) DeletionStarted(topic string) bool { _, ok := c.started[topic]; return ok }
 
-// SetDeletionStarted marks it so.
+// SetDeletionStarted records that a topic's deletion has started.
 func (c *Context) SetDeletionStarted(topic string) { c.started[topic] = struct{}{} }
 
-// Ineligible tells whether a topic's deletion must wait.
+// Ineligible reports whether a topic's deletion must wait.
 func (c *Context) Ineligible(topic string) bool { _, ok := c.ineligible[topic]; return ok }
 
-// SetIneligible marks a queued topic so; others are left alone. It tells whether the mark is new.
+// SetIneligible marks a queued topic as ineligible for deletion. It reports whether that changed anything.
 func (c *Context) SetIneligible(topic string) bool {
 	if !c.Queued(topic) || c.Ineligible(topic) {
 		return false
@@ -466,13 +466,13 @@ func (c *Context) SetIneligible(topic string) bool {
 	return true
 }
 
-// ClearIneligible takes the mark away.
+// ClearIneligible undoes SetIneligible.
 func (c *Context) ClearIneligible(topic string) { delete(c.ineligible, topic) }
 
-// IneligibleTopics gives the marked topics, sorted.
+// IneligibleTopics returns the topics whose deletion must wait, sorted.
 func (c *Context) IneligibleTopics() []string { return sortedKeys(c.ineligible, cmp.Compare) }
 
-// ---- what brokers are told
+// ---- entries of control requests
 
 // LeaderAndISREntry is p as a LeaderAndIsr or UpdateMetadata request carries it.
 func (c *Context) LeaderAndISREntry(p *Partition, l kafka.Leadership, isNew bool) *control.PartitionState {

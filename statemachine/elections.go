@@ -16,15 +16,15 @@ const (
 	OfflineUncleanElection
 	// ReassignElection takes the leadership of a moving partition to its target replicas.
 	ReassignElection
-	// PreferredElection takes it to the first replica.
+	// PreferredElection moves the leadership to the first replica.
 	PreferredElection
-	// ControlledShutdownElection takes it from a broker that is shutting down.
+	// ControlledShutdownElection moves the leadership off a broker that is shutting down.
 	ControlledShutdownElection
 )
 
 var strategyNames = [...]string{"offline", "offline-unclean", "reassign", "preferred", "controlled-shutdown"}
 
-// String gives the word that logs and records use.
+// String returns the word that logs and records use.
 func (s Strategy) String() string { return strategyNames[s] }
 
 // Election is a decided change of leadership, before it is written.
@@ -34,10 +34,9 @@ type Election struct {
 	Unclean    bool               // the leader was not in the ISR
 }
 
-// Elect chooses a leader for p given what its state znode says. uncleanAllowed
-// is asked only by offline elections, when no ISR member is online. Nothing is
-// elected where the rule finds nobody; the election of an unchanged leader is
-// an election (spec/controller.md §4.7).
+// Elect chooses a leader for p from its state znode, or returns false if no replica qualifies. The leader epoch
+// rises even if the leader stays. uncleanAllowed matters only in offline elections with no ISR member online
+// (spec/controller.md §4.7).
 func (c *Context) Elect(p *Partition, zk kafka.Leadership, s Strategy, uncleanAllowed bool) (Election, bool) {
 	online := func(id kafka.BrokerID) bool { return c.Online(p, id) }
 	inISR := func(id kafka.BrokerID) bool { return slices.Contains(zk.ISR, id) }
@@ -86,7 +85,7 @@ func (c *Context) Elect(p *Partition, zk kafka.Leadership, s Strategy, uncleanAl
 	return e, true
 }
 
-// NeedsUncleanConfig tells whether an election of p depends on whether its
+// NeedsUncleanConfig reports whether an election of p depends on whether its
 // topic allows unclean elections: no member of the ISR is online.
 func (c *Context) NeedsUncleanConfig(p *Partition, zk kafka.Leadership, s Strategy) bool {
 	return s == OfflineElection && !slices.ContainsFunc(zk.ISR, func(id kafka.BrokerID) bool { return c.Online(p, id) })

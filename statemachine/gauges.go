@@ -16,7 +16,7 @@ type Gauges struct {
 	UnderReplicated, Leaderless int // ISR smaller than the replica list; no live leader
 }
 
-// Gauges walks the memory.
+// Gauges computes the gauges by visiting all partitions.
 func (c *Context) Gauges() Gauges {
 	g := Gauges{ActiveBrokers: len(c.ids), Topics: len(c.Topics()), TopicsToDelete: len(c.queued), TopicsIneligibleToDelete: len(c.ineligible)}
 	c.EachPartition(func(p *Partition) {
@@ -56,8 +56,8 @@ func (c *Context) Gauges() Gauges {
 	return g
 }
 
-// imbalanced: somebody else than the first replica leads. While that replica is
-// being added it counts only once it is in the ISR.
+// imbalanced reports whether p is not led by its first replica. While that replica is being added, it counts only
+// once it is in the ISR.
 func imbalanced(p *Partition) bool {
 	if !p.HasLeadership || len(p.Assignment.Replicas) == 0 {
 		return false

@@ -8,14 +8,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// ErrStateChange is the reason of a transition that the rules do not allow now:
-// nobody can be elected, another controller decided, the state is unreadable.
+// ErrStateChange means that a transition is illegal or impossible now: no replica can be elected, or the state is
+// unreadable or was written by a newer controller.
 var ErrStateChange = errors.New("state change failed")
 
-// ErrNoState: the partition has no readable state znode.
+// ErrNoState means that the partition has no state znode.
 var ErrNoState = errors.New("no state znode")
 
-// ZKState is what reading one state znode gave.
+// ZKState is the result of reading a state znode.
 type ZKState struct {
 	kafka.Leadership
 	Err error // ErrNoState, a *zkpaths.PayloadError, or ZooKeeper's own error
@@ -38,8 +38,7 @@ func (f Failure) Error() string {
 	return fmt.Sprintf("%s: %s -> %s: %v", who, f.From, f.To, f.Err)
 }
 
-// PartitionChange is a transition that may be committed: the state, and with
-// Leadership the new cache entry and who has to be told.
+// PartitionChange is a transition to commit. If Leadership is set, it is cached and sent to Recipients.
 type PartitionChange struct {
 	*Partition
 	From, To   PartitionState
@@ -52,20 +51,19 @@ type PartitionChange struct {
 // PartitionResult is a settled plan.
 type PartitionResult struct {
 	Done     []PartitionChange
-	Retry    []*Partition // somebody wrote first: read and choose again
+	Retry    []*Partition // version conflict: read and choose again
 	Failures []Failure
 }
 
-// PartitionPlan is what carries partitions to a state. Writes are carried out
-// in their order; Settle is given the outcomes by index.
+// PartitionPlan moves partitions to a state. Perform Writes in order and pass their outcomes to Settle.
 type PartitionPlan struct {
 	Writes []zkpaths.Write
-	state  []int // for pending[i]: index of the write that decides
+	state  []int // for open[i]: index of the write that decides
 	open   []PartitionChange
 	PartitionResult
 }
 
-// NeedState tells which partitions a move to a state has to read first.
+// NeedState returns the partitions whose state znodes must be read before they move to a state.
 func NeedState(ps []*Partition, to PartitionState) []*Partition {
 	var out []*Partition
 	for _, p := range ps {
@@ -77,7 +75,7 @@ func NeedState(ps []*Partition, to PartitionState) []*Partition {
 }
 
 // PlanPartitions decides how ps reach state to. zk has what was read for the
-// partitions of NeedState; unclean tells whether a topic allows unclean
+// partitions of NeedState; unclean reports whether a topic allows unclean
 // elections, or an error when its configuration could not be read.
 func (c *Context) PlanPartitions(ps []*Partition, to PartitionState, s Strategy,
 	zk map[*Partition]ZKState, unclean func(topic string) (bool, error)) *PartitionPlan {
@@ -165,13 +163,13 @@ func (c *Context) planElection(plan *PartitionPlan, change PartitionChange, zk Z
 	plan.add(change, SetState(p.TopicPartition, *change.Leadership, zk.ZKVersion))
 }
 
-// readable tells why a state cannot be decided upon, or nil.
+// readable returns an error if a state could not be read or was written by a newer controller.
 func (c *Context) readable(zk ZKState) error {
 	if zk.Err != nil {
 		return fmt.Errorf("%w: %w", ErrStateChange, zk.Err)
 	}
 	if zk.ControllerEpoch > c.Epoch {
-		return fmt.Errorf("%w: it was written by a controller of epoch %d, newer than ours, %d; if this lasts, delete /controller: the next controller goes on above it", ErrStateChange, zk.ControllerEpoch, c.Epoch)
+		return fmt.Errorf("%w: it was written by a controller of epoch %d, newer than ours, %d; if this lasts, delete /controller: the next controller continues above it", ErrStateChange, zk.ControllerEpoch, c.Epoch)
 	}
 	return nil
 }
@@ -214,7 +212,7 @@ func (p *PartitionPlan) Settle(out []zkpaths.Outcome) PartitionResult {
 	return res
 }
 
-// CommitPartitions carries settled changes into memory.
+// CommitPartitions applies settled changes to the Context.
 func (c *Context) CommitPartitions(done []PartitionChange) {
 	for _, ch := range done {
 		ch.Partition.State = ch.To

@@ -62,7 +62,7 @@ func drawWorld(t *rapid.T) world {
 }
 
 // naive is spec/controller.md §4.7 once more, in loops over sets: leader, ISR
-// and receivers; leader -1 is nobody.
+// and receivers; leader -1 means none.
 func naive(w world, s statemachine.Strategy, allowed bool) (leader kafka.BrokerID, isr, to []kafka.BrokerID, unclean bool) {
 	in := map[kafka.BrokerID]bool{}
 	for _, id := range w.zk.ISR {

@@ -14,12 +14,12 @@ type Replica struct {
 	Broker kafka.BrokerID
 }
 
-// Name gives the value form of a replica.
+// Name returns the replica's topic, partition and broker.
 func (r Replica) Name() kafka.PartitionReplica {
 	return kafka.PartitionReplica{TopicPartition: r.TopicPartition, Broker: r.Broker}
 }
 
-// NeedsLeadership tells whether taking a replica offline has to touch its ISR.
+// NeedsLeadership reports whether taking a replica offline has to touch its ISR.
 func (r Replica) NeedsLeadership() bool { return r.HasLeadership }
 
 // ISRChange is one step of taking replicas out of a partition's ISR. A step
@@ -40,14 +40,14 @@ type ISRPlan struct {
 	Steps    []ISRChange
 	Later    []Replica // wait for the write of their partition
 	Failures []Failure
-	Silent   []Replica // of a topic being deleted whose state cannot be read: they go offline, and nobody is told of an ISR
+	Silent   []Replica // of a topic being deleted whose state cannot be read: they go offline without a LeaderAndIsr
 }
 
 // ISRResult is a settled ISRPlan.
 type ISRResult struct {
 	Done     []ISRChange // in order
 	Next     []Replica   // to be planned with the leadership that Done has for their partition
-	Retry    []Replica   // somebody wrote first: read and choose again
+	Retry    []Replica   // version conflict: read and choose again
 	Failures []Failure
 	Silent   []Replica // as in the plan
 }
@@ -106,7 +106,7 @@ func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState) {
 }
 
 // Settle turns ZooKeeper's answers into what may be committed. Replicas that
-// waited for a write go on from what it left, or are read again if it failed.
+// waited for a write continue from what it left, or are read again if it failed.
 func (p *ISRPlan) Settle(out []zkpaths.Outcome) ISRResult {
 	res := ISRResult{Failures: p.Failures, Silent: p.Silent}
 	later := p.Later
@@ -151,7 +151,7 @@ func LegalReplicas(rs []Replica, to ReplicaState) (legal []Replica, failures []F
 	return legal, failures
 }
 
-// Replica gives the state of a replica of the same partition.
+// Replica returns the state of a replica of the same partition.
 func (r Replica) Replica(id kafka.BrokerID) ReplicaState { return r.Partition.Replica(id) }
 
 // ForgetReplica takes a replica out of its partition's lists and drops its state (§5.3, NonExistent).

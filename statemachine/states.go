@@ -18,7 +18,7 @@ const (
 
 var partitionStateNames = [...]string{"NonExistentPartition", "NewPartition", "OnlinePartition", "OfflinePartition"}
 
-// String gives Kafka's name.
+// String returns Kafka's name.
 func (s PartitionState) String() string { return partitionStateNames[s] }
 
 // ReplicaState is a state of the replica state machine (spec/controller.md §5.1).
@@ -37,7 +37,7 @@ const (
 var replicaStateNames = [...]string{"NonExistentReplica", "NewReplica", "OnlineReplica", "OfflineReplica",
 	"ReplicaDeletionStarted", "ReplicaDeletionSuccessful", "ReplicaDeletionIneligible"}
 
-// String gives Kafka's name.
+// String returns Kafka's name.
 func (s ReplicaState) String() string { return replicaStateNames[s] }
 
 // partitionWork is what a legal transition of a partition does beside the change of state.
