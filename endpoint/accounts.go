@@ -9,8 +9,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Users, client quotas and tokens: see Accounts.
-
 func (e *Endpoint) refuseToken(_ context.Context, req kmsg.Request) (kmsg.Response, error) {
 	return e.accounts.RefuseToken(req), nil
 }
@@ -27,8 +25,7 @@ func (e *Endpoint) describeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRA
 	return e.accounts.DescribeSCRAM(ctx, req)
 }
 
-// alterSCRAM changes passwords, which only the controller does: two nodes that
-// change one user would undo each other's work in Kafka.
+// alterSCRAM changes passwords. As in Kafka, only the controller does so.
 func (e *Endpoint) alterSCRAM(ctx context.Context, req *kmsg.AlterUserSCRAMCredentialsRequest) (kmsg.Response, error) {
 	c, err := e.describe(ctx, nil)
 	if err != nil {
@@ -36,7 +33,7 @@ func (e *Endpoint) alterSCRAM(ctx context.Context, req *kmsg.AlterUserSCRAMCrede
 	}
 	why := notController
 	if c.Controller == e.id && e.accounts != nil {
-		// A password opens the brokers' other listeners, so their ACLs must hold here.
+		// A password grants access to the brokers' other listeners, so their ACLs must apply here.
 		if why, err = e.mayAlterCluster(ctx); err != nil {
 			return nil, err
 		}

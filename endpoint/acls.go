@@ -10,8 +10,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// noACLs returns the answer for when no broker, which has the authorizer, was asked.
-// Without a relay this node is an emulated broker itself, and those have none.
+// noACLs returns the error for an ACL request that no broker has answered. Without a relay this
+// node is an emulated broker, which has no authorizer.
 func (e *Endpoint) noACLs() events.RowError {
 	if e.relay == nil {
 		return refusal.Row(securityDisabled, "no authorizer is configured on this broker")
@@ -19,7 +19,7 @@ func (e *Endpoint) noACLs() events.RowError {
 	return e.noBroker()
 }
 
-// noBroker is an answer after which clients ask again.
+// noBroker returns an error after which clients retry.
 func (e *Endpoint) noBroker() events.RowError {
 	return refusal.Row(kafka.RequestTimedOut, "ACLs are kept by brokers, and none answers on a PLAINTEXT listener named %s", e.listener)
 }
@@ -29,15 +29,15 @@ const (
 	securityDisabled           kafka.ErrorCode = 54
 )
 
-// mayAlterCluster refuses unless a broker lets the clients of this listener, who are
-// anonymous, alter the cluster. The error is ctx's.
+// mayAlterCluster returns a refusal unless a broker allows this listener's anonymous clients to
+// alter the cluster. It fails only when ctx ends.
 func (e *Endpoint) mayAlterCluster(ctx context.Context) (events.RowError, error) {
 	if e.relay == nil {
 		return events.RowError{}, nil
 	}
 	req := kmsg.NewPtrMetadataRequest()
 	req.Version, req.Topics, req.IncludeClusterAuthorizedOperations = 8, []kmsg.MetadataRequestTopic{}, true
-	answer, err := e.pass(ctx, passed{req: req})
+	answer, err := e.pass(ctx, relayedRequest{req: req})
 	resp, ok := answer.(*kmsg.MetadataResponse)
 	switch {
 	case !ok:

@@ -13,36 +13,34 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Changing configurations (spec/admin-api.md §7.2). Any node may be asked to
-// change a topic's: a tool that bootstraps from our port asks us. Broker
-// resources are taken for our own id, and then nothing happens: they are
-// throttles, which tools set on every node of the broker list, and we replicate
-// no logs (spec/control-plane.md §5.2).
+// Tools may ask any node to change a configuration (spec/admin-api.md §7.2). Changes for the
+// controller's own id are accepted and ignored: they are throttles, which tools set on every
+// listed node, and the controller replicates nothing (spec/control-plane.md §5.2).
 
-// ConfigResource names what is configured.
+// ConfigResource identifies a configurable resource.
 type ConfigResource struct {
 	Type kmsg.ConfigResourceType
 	Name string
 }
 
-// ConfigChange is what a request wants of one resource.
+// ConfigChange is the requested change of one resource.
 type ConfigChange struct {
 	ConfigResource
-	// Refused is why the request is wrong whatever the resource is; nil: it is not.
+	// Refused, if not nil, is why the change is invalid for any resource.
 	Refused error
 	ops     []kmsg.IncrementalAlterConfigsRequestResourceConfig
-	whole   bool // ops are all that is to be set
+	whole   bool // ops replace the whole configuration
 }
 
-// ConfigKeys is what is known about the configurations of a kind of resource.
+// ConfigKeys describes the configuration keys of a type of resource.
 type ConfigKeys struct {
-	// Find gives a key's default, and whether its value is a list.
+	// Find returns a key's default, whether its value is a list, and whether the key is known.
 	Find func(name string) (def string, list, known bool)
-	// Check tells why keys cannot be set so; RowError's zero value: they can.
+	// Check returns why the values are invalid, or the zero RowError.
 	Check func(set map[string]string) events.RowError
-	// BadOperation answers an operation that there is not.
+	// BadOperation is the code for an unknown operation.
 	BadOperation kafka.ErrorCode
-	// Understood gives the text to store for a value that was checked. Nil: as it was sent.
+	// Understood normalizes a checked value for storing. If it is nil, values are stored as sent.
 	Understood func(name, value string) string
 }
 
@@ -69,8 +67,8 @@ func topicKeys(check func(map[string]string) string) ConfigKeys {
 	}
 }
 
-// understand gives a set in which what was just changed is written as understood.
-func (k ConfigKeys) understand(set map[string]string, changed func(name string) bool) map[string]string {
+// normalize normalizes the changed values in place and returns set.
+func (k ConfigKeys) normalize(set map[string]string, changed func(name string) bool) map[string]string {
 	if k.Understood == nil {
 		return set
 	}
@@ -82,8 +80,7 @@ func (k ConfigKeys) understand(set map[string]string, changed func(name string) 
 	return set
 }
 
-// Apply gives the set of a resource after the change, given the one before. A
-// refusal is a *Refusal.
+// Apply returns the configuration that results from changing set. An error is a *Refusal.
 func (c ConfigChange) Apply(set map[string]string, keys ConfigKeys) (map[string]string, error) {
 	if c.whole {
 		return wholeSet(c.ops, keys)
@@ -95,8 +92,8 @@ func (e *Endpoint) incrementalAlterConfigs(ctx context.Context, req *kmsg.Increm
 	return AnswerIncrementalAlterConfigs(ctx, req, e.alterOne)
 }
 
-// AnswerIncrementalAlterConfigs carries out each change of a request by alter,
-// whose errors wrap the code to answer. The error is ctx's.
+// AnswerIncrementalAlterConfigs calls alter for each change in a request. Errors of alter wrap
+// the code to answer. It fails only when ctx ends.
 func AnswerIncrementalAlterConfigs(ctx context.Context, req *kmsg.IncrementalAlterConfigsRequest, alter func(context.Context, ConfigChange, bool) error) (kmsg.Response, error) {
 	changes := make([]ConfigChange, len(req.Resources))
 	for i, r := range req.Resources {
@@ -124,8 +121,7 @@ func (e *Endpoint) alterConfigs(ctx context.Context, req *kmsg.AlterConfigsReque
 	return AnswerAlterConfigs(ctx, req, e.alterOne)
 }
 
-// AnswerAlterConfigs is AnswerIncrementalAlterConfigs for the request that
-// replaces whole sets.
+// AnswerAlterConfigs is like AnswerIncrementalAlterConfigs, but replaces whole configurations.
 func AnswerAlterConfigs(ctx context.Context, req *kmsg.AlterConfigsRequest, alter func(context.Context, ConfigChange, bool) error) (kmsg.Response, error) {
 	changes := make([]ConfigChange, len(req.Resources))
 	for i, r := range req.Resources {
@@ -152,7 +148,7 @@ func AnswerAlterConfigs(ctx context.Context, req *kmsg.AlterConfigsRequest, alte
 	return resp, nil
 }
 
-// keyCheck refuses a key that comes twice, and a null value where there must be one.
+// keyCheck refuses duplicate keys and missing values.
 type keyCheck struct {
 	seen map[string]bool
 	err  error // the first refusal
@@ -172,7 +168,7 @@ func (k *keyCheck) add(name string, null bool) {
 	k.seen[name] = true
 }
 
-// alterAll answers each change, in order; the error is ctx's.
+// alterAll applies the changes in order and returns a row for each. It fails only when ctx ends.
 func alterAll(ctx context.Context, changes []ConfigChange, validateOnly bool, alter func(context.Context, ConfigChange, bool) error) ([]events.RowError, error) {
 	count := map[ConfigResource]int{}
 	for _, c := range changes {
@@ -221,10 +217,10 @@ func (e *Endpoint) alterOne(ctx context.Context, c ConfigChange, validateOnly bo
 		func(ctx context.Context, apply alteration) error { return e.configs.AlterTopic(ctx, c.Name, apply) })
 }
 
-// alteration gives a set of keys after a change.
+// alteration returns a changed configuration.
 type alteration = func(set map[string]string) (map[string]string, error)
 
-// change carries a change out, or only tells what would come of it.
+// change applies a change, or only validates it.
 func (e *Endpoint) change(ctx context.Context, c ConfigChange, keys ConfigKeys, validateOnly bool,
 	read func(context.Context) (map[string]string, error), alter func(context.Context, alteration) error) error {
 	if err := e.reads.enter(ctx); err != nil {
@@ -242,7 +238,7 @@ func (e *Endpoint) change(ctx context.Context, c ConfigChange, keys ConfigKeys, 
 	return err
 }
 
-// CheckTopicResource refuses a name that is no topic's.
+// CheckTopicResource returns a *Refusal if name is not a valid topic name.
 func CheckTopicResource(name string) error {
 	if name == "" {
 		return refusal.New(kafka.InvalidRequest, "the topic name is empty")
@@ -253,7 +249,7 @@ func CheckTopicResource(name string) error {
 	return nil
 }
 
-// wholeSet is the set that replaces what was.
+// wholeSet returns the configuration that consists of ops alone.
 func wholeSet(ops []kmsg.IncrementalAlterConfigsRequestResourceConfig, keys ConfigKeys) (map[string]string, error) {
 	after := make(map[string]string, len(ops))
 	for _, op := range ops {
@@ -262,11 +258,10 @@ func wholeSet(ops []kmsg.IncrementalAlterConfigsRequestResourceConfig, keys Conf
 	if why := keys.Check(after); why.Error != kafka.NoError {
 		return nil, &Refusal{RowError: why}
 	}
-	return keys.understand(after, func(string) bool { return true }), nil
+	return keys.normalize(after, func(string) bool { return true }), nil
 }
 
-// applyOps gives the set after single changes. Keys that were there already and
-// are left alone are kept, also those that this release does not know.
+// applyOps returns set after incremental changes. Other keys are kept, even unknown ones.
 func applyOps(set map[string]string, ops []kmsg.IncrementalAlterConfigsRequestResourceConfig, keys ConfigKeys) (map[string]string, error) {
 	after := make(map[string]string, len(set))
 	maps.Copy(after, set)
@@ -277,7 +272,7 @@ func applyOps(set map[string]string, ops []kmsg.IncrementalAlterConfigsRequestRe
 			return nil, &Refusal{RowError: why}
 		}
 	}
-	// Only what is changed is checked, and the pair that must agree.
+	// Check only the changed keys, and the two compaction lags, which must agree.
 	touched := map[string]string{}
 	for name, value := range after {
 		if seen[name] || strings.HasSuffix(name, ".compaction.lag.ms") {
@@ -287,7 +282,7 @@ func applyOps(set map[string]string, ops []kmsg.IncrementalAlterConfigsRequestRe
 	if why := keys.Check(touched); why.Error != kafka.NoError {
 		return nil, &Refusal{RowError: why}
 	}
-	return keys.understand(after, func(name string) bool { return seen[name] }), nil
+	return keys.normalize(after, func(name string) bool { return seen[name] }), nil
 }
 
 func applyOp(set map[string]string, op kmsg.IncrementalAlterConfigsRequestResourceConfig, keys ConfigKeys) events.RowError {
@@ -307,7 +302,7 @@ func applyOp(set map[string]string, op kmsg.IncrementalAlterConfigsRequestResour
 	case !known:
 		return refusal.Row(kafka.UnknownServerError, "there is no configuration %q here", op.Name)
 	case !list:
-		return refusal.Row(kafka.InvalidConfig, "configuration %s is no list, so nothing can be appended or subtracted", op.Name)
+		return refusal.Row(kafka.InvalidConfig, "configuration %s is not a list, so nothing can be appended or subtracted", op.Name)
 	}
 	present, ok := set[op.Name]
 	if !ok {

@@ -82,7 +82,7 @@ func (p *smallProducers) NextID(context.Context) (int64, error) {
 }
 
 // A producer without transactions gets an id from any node, one with them only
-// from its coordinator; without an id it is told to ask again.
+// from its coordinator; without an id it gets a retriable error.
 func TestInitProducerID(t *testing.T) {
 	e, _ := small(t, nil)
 	ask := func(txn *string) *kmsg.InitProducerIDResponse {
@@ -109,7 +109,7 @@ func TestInitProducerID(t *testing.T) {
 	}
 }
 
-// small starts a loop with two topics and gives an endpoint in front of it.
+// small starts a loop with two topics and returns an endpoint in front of it.
 func small(t testing.TB, prepare func(l *smallLoop)) (*Endpoint, *smallLoop) {
 	l := newSmallLoop()
 	l.create(events.NewTopic{Name: "orders", Partitions: 2, ReplicationFactor: 3}, false)

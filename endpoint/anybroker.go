@@ -9,11 +9,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// What stock tools ask of every node in the broker list, and so of us, who are
-// in it only to be found (spec/control-plane.md §5.2).
+// Kafka's tools send these requests to any listed node, including the controller (spec/control-plane.md §5.2).
 
-// initProducerID gives an id to an idempotent producer, which asks any node. A
-// transactional one asks its coordinator, which we never are.
+// initProducerID assigns an id to an idempotent producer. A transactional one must ask its coordinator.
 func (e *Endpoint) initProducerID(ctx context.Context, req *kmsg.InitProducerIDRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.InitProducerIDResponse)
 	resp.ProducerID, resp.ProducerEpoch = -1, -1
@@ -29,7 +27,7 @@ func (e *Endpoint) initProducerID(ctx context.Context, req *kmsg.InitProducerIDR
 	switch {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
-	case err != nil: // the code after which producers ask again, as brokers answer it
+	case err != nil: // producers retry after this code
 		e.log.WithField("error", err).Debug("no producer id")
 		resp.ErrorCode = int16(kafka.CoordinatorLoadInProgress)
 	default:
@@ -46,8 +44,8 @@ func (e *Endpoint) listTransactions(_ context.Context, req *kmsg.ListTransaction
 	return req.ResponseKind(), nil
 }
 
-// describeLogDirs shows one directory without topics: Java's client takes an
-// empty list for a lack of rights.
+// describeLogDirs returns one empty directory, because the Java client takes an empty list for
+// an authorization failure.
 func (e *Endpoint) describeLogDirs(_ context.Context, req *kmsg.DescribeLogDirsRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.DescribeLogDirsResponse)
 	dir := kmsg.NewDescribeLogDirsResponseDir()
@@ -56,7 +54,7 @@ func (e *Endpoint) describeLogDirs(_ context.Context, req *kmsg.DescribeLogDirsR
 	return resp, nil
 }
 
-// updateFeatures: no release on ZooKeeper has a feature to update (spec/admin-api.md §9).
+// updateFeatures refuses every feature: no ZooKeeper release has one to update (spec/admin-api.md §9).
 func (e *Endpoint) updateFeatures(ctx context.Context, req *kmsg.UpdateFeaturesRequest) (kmsg.Response, error) {
 	c, err := e.describe(ctx, nil)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// What brokers ask of their controller (spec/control-plane.md §4).
+// Brokers send these requests to the controller (spec/control-plane.md §4).
 
 func (e *Endpoint) alterPartition(ctx context.Context, req *kmsg.AlterPartitionRequest) (kmsg.Response, error) {
 	type answer struct {
@@ -29,7 +29,7 @@ func (e *Endpoint) alterPartition(ctx context.Context, req *kmsg.AlterPartitionR
 	if got.top != kafka.NoError {
 		return resp, nil
 	}
-	if err := oneEach(nil, len(ev.Partitions), len(got.rows)); err != nil {
+	if err := checkRowCount(nil, len(ev.Partitions), len(got.rows)); err != nil {
 		return nil, err
 	}
 	i := 0
@@ -95,7 +95,7 @@ func (e *Endpoint) controlledShutdown(ctx context.Context, req *kmsg.ControlledS
 	if err != nil {
 		return nil, err
 	}
-	if got.err == kafka.NotController { // this request knows it by another name
+	if got.err == kafka.NotController { // this request uses another code for it
 		got.err = kafka.StaleControllerEpoch
 	}
 	resp := req.ResponseKind().(*kmsg.ControlledShutdownResponse)

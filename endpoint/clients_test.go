@@ -87,7 +87,7 @@ func TestKadmTopics(t *testing.T) {
 	if grown, err := adm.CreatePartitions(ctx, 3, "orders"); err != nil || grown.Error() != nil {
 		t.Errorf("more partitions: %+v %v", grown, err)
 	}
-	orders, none := "orders", "none" // asked anew: kadm may answer from what it was told a moment ago
+	orders, none := "orders", "none" // asked anew: kadm may answer from its cache
 	ask := kmsg.NewPtrMetadataRequest()
 	ask.Topics = []kmsg.MetadataRequestTopic{{Topic: &orders}, {Topic: &none}}
 	if m, err := controller.answer(ctx, withVersion(ask, 12)); err != nil || len(m.(*kmsg.MetadataResponse).Topics[0].Partitions) != 5 ||
@@ -321,7 +321,7 @@ func TestClientsThatLeave(t *testing.T) {
 	ev = (<-l.events).(events.ListReassignments)
 	e.Close()
 	clients.Wait()
-	ev.Reply(kafka.NoError, nil) // to nobody
+	ev.Reply(kafka.NoError, nil) // the client is gone
 }
 
 // A mounted endpoint that was closed hangs up, whoever still passes requests on.

@@ -12,9 +12,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// describeConfigs: spec/admin-api.md §7.3. Topics are answered from their znode;
-// we have no configuration of a broker, and so no defaults, but for the one that
-// kafka-topics cannot do without.
+// describeConfigs answers DescribeConfigs (spec/admin-api.md §7.3). Without Hooks.Shown it
+// returns only what is set in ZooKeeper, and the one default that kafka-topics needs.
 func (e *Endpoint) describeConfigs(ctx context.Context, req *kmsg.DescribeConfigsRequest) (kmsg.Response, error) {
 	if e.shown != nil {
 		return e.shown(ctx, req)
@@ -48,8 +47,7 @@ func wantsConfig(r kmsg.DescribeConfigsRequestResource, name string) bool {
 	return len(r.ConfigNames) == 0 || slices.Contains(r.ConfigNames, name)
 }
 
-// resourceConfigs gives what is set on one resource, and where it is set. An
-// error wraps the code to answer.
+// resourceConfigs returns the keys set on a resource, and their source. An error wraps the code to answer.
 func (e *Endpoint) resourceConfigs(ctx context.Context, r kmsg.DescribeConfigsRequestResource) (map[string]string, kmsg.ConfigSource, error) {
 	switch r.ResourceType {
 	case kmsg.ConfigResourceTypeTopic:
@@ -76,15 +74,15 @@ func (e *Endpoint) resourceConfigs(ctx context.Context, r kmsg.DescribeConfigsRe
 	return nil, 0, refusal.New(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)
 }
 
-// Refusal is a row's code and message as an error.
+// Refusal is an error that embeds an events.RowError. It prints the message and wraps the code.
 type Refusal = refusal.Error
 
-// Refuse makes a Refusal.
+// Refuse returns a *Refusal with a formatted message.
 func Refuse(code kafka.ErrorCode, format string, args ...any) error {
 	return refusal.New(code, format, args...)
 }
 
-// ownBroker refuses a broker resource that is not our own.
+// ownBroker returns an error unless name is this node's id.
 func (e *Endpoint) ownBroker(name string) error {
 	if name == strconv.Itoa(int(e.id)) {
 		return nil
@@ -94,7 +92,7 @@ func (e *Endpoint) ownBroker(name string) error {
 
 func configEntry(req *kmsg.DescribeConfigsRequest, name, value string, source kmsg.ConfigSource) kmsg.DescribeConfigsResponseResourceConfig {
 	c := kmsg.NewDescribeConfigsResponseResourceConfig()
-	value = kafka.UnderstoodTopicConfig(name, value) // others may have written it otherwise
+	value = kafka.UnderstoodTopicConfig(name, value) // other tools may not have normalized it
 	c.Name, c.Value, c.Source, c.ConfigType = name, new(value), source, configType(name)
 	c.IsDefault = source == kmsg.ConfigSourceDefaultConfig
 	if req.IncludeSynonyms {
@@ -105,7 +103,7 @@ func configEntry(req *kmsg.DescribeConfigsRequest, name, value string, source km
 	return c
 }
 
-// configType is Kafka's number of a configuration's type, 0 if we do not know it.
+// configType returns the protocol's type of a topic key, or 0 if the key is unknown.
 func configType(name string) kmsg.ConfigType {
 	c, _ := kafka.TopicConfigFor(name)
 	return kmsg.ConfigType(c.Type)

@@ -122,7 +122,7 @@ func TestControllerBehindTheEndpoint(t *testing.T) {
 		t.Errorf("more partitions: %+v, %v", r, err)
 	}
 
-	// A preferred leader dies and comes back; the election gives it its place again.
+	// A preferred leader dies and comes back; the election restores it.
 	first := kafka.BrokerID(topics["orders"].Partitions[0].Leader)
 	l.do(func() { l.world.Kill(first) })
 	if row := metadataOf(t, addr, "orders"); row.Partitions[0].Leader == int32(first) || row.Partitions[0].Leader < 1 || !slices.Equal(row.Partitions[0].OfflineReplicas, []int32{int32(first)}) {
@@ -228,7 +228,7 @@ func TestControllerMovesAndISR(t *testing.T) {
 	}
 }
 
-// metadataOf asks anew; kadm may answer from what it was told a moment ago.
+// metadataOf asks anew; kadm may answer from its cache.
 func metadataOf(t *testing.T, addr, topic string) kmsg.MetadataResponseTopic {
 	t.Helper()
 	req := kmsg.NewPtrMetadataRequest()

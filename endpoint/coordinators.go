@@ -10,11 +10,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-const groupCoordinator = 0 // the kind that FindCoordinator v0 asks for
+const groupCoordinator = 0 // the only key type of FindCoordinator v0
 
-// findCoordinator names the broker that coordinates a group, as every node of the
-// broker list does: a client may never ask another one. We are the coordinator of
-// nobody (spec/admin-api.md §8).
+// findCoordinator returns the broker that coordinates a group. Every listed node must answer
+// this, since a client may never ask another (spec/admin-api.md §8).
 func (e *Endpoint) findCoordinator(ctx context.Context, req *kmsg.FindCoordinatorRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
 	find := func(string) (kafka.BrokerID, kafka.Endpoint, events.RowError) {
@@ -66,13 +65,12 @@ func coordinatorIn(c events.Cluster, listener, group string) (kafka.BrokerID, ka
 				return b.ID, ep, events.RowError{}
 			}
 		}
-		why = refusal.Row(kafka.CoordinatorNotAvailable, "nobody leads the group's partition of %s", kafka.OffsetsTopic)
+		why = refusal.Row(kafka.CoordinatorNotAvailable, "no broker leads the group's partition of %s", kafka.OffsetsTopic)
 	}
 	return -1, kafka.Endpoint{Port: -1}, why
 }
 
-// createOffsetsTopic asks for the offsets topic. Whether it succeeds, the client
-// sees when it asks again.
+// createOffsetsTopic requests the offsets topic. The client sees the outcome when it retries.
 func (e *Endpoint) createOffsetsTopic(ctx context.Context) error {
 	rows, err := ask(ctx, e, e.clients, func(reply func([]events.NewTopicResult)) events.Event {
 		return events.CreateTopics{Topics: []events.NewTopic{*e.offsets}, Reply: reply}

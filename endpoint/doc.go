@@ -1,16 +1,14 @@
-// Package endpoint is the controller's own port: requests of brokers, clients
-// and tools in, events for the loop, answers out.
+// Package endpoint serves the controller's port for brokers, clients and tools.
 //
-// It stands at the edge, between wire/ (frames and connections) and the event
-// queue. What a request asks of the controller becomes one event, and that
-// event's Reply becomes the answer; what every node of a broker list must
-// answer, it passes on to a live broker (Relay), or answers by itself while there
-// is none (spec/control-plane.md §5.2). What always holds:
-// ApiVersions lists exactly what is served; a request that waits holds up its
-// own connection and nobody else; the number of events that clients have in the
-// queue is bounded, separately from those of brokers.
+// A request for the controller becomes one event in its queue, and the event's Reply becomes the
+// response. Clients also send the controller requests that any listed node must answer. Those
+// are forwarded to a live broker (see Relay), or answered here if there is none
+// (spec/control-plane.md §5.2). A broker that is a controller candidate has a single port: Mount
+// makes the endpoint part of the broker's server, which answers Metadata from its own cache.
 //
-// The trap: who is no controller must say so for every row, also for the rows
-// that need no controller to be refused; else a client takes a standby's
-// refusal for the cluster's.
+// ApiVersions lists exactly what is served. A waiting request blocks only its own connection.
+// The number of queued events is limited, separately for clients and for brokers.
+//
+// A standby must answer NOT_CONTROLLER in every row, even in rows that are invalid anyway.
+// Otherwise a client takes the standby's refusal for the cluster's.
 package endpoint

@@ -25,93 +25,84 @@ type Loop interface {
 	Put(events.Event)
 }
 
-// Configs reads and changes configurations in ZooKeeper, which any broker does
-// without asking the controller.
+// Configs reads and changes configurations in ZooKeeper, bypassing the event loop.
 type Configs interface {
-	// Topic gives the keys set for a topic, or an error that wraps
-	// kafka.UnknownTopicOrPartition when there is no such topic.
+	// Topic returns a topic's overrides. If the topic does not exist, the error wraps kafka.UnknownTopicOrPartition.
 	Topic(ctx context.Context, topic string) (map[string]string, error)
-	// AlterTopic replaces the keys set for a topic by what change makes of the
-	// present ones, and then tells all brokers through /config/changes. It calls
-	// change again when somebody else wrote first. An error of change is given
-	// back as it is; for a topic that does not exist see Topic.
+	// AlterTopic replaces a topic's overrides with the result of change and notifies all brokers. It
+	// calls change again if another client wrote first. It returns an error of change as is, and
+	// fails like Topic if the topic does not exist.
 	AlterTopic(ctx context.Context, topic string, change func(set map[string]string) (map[string]string, error)) error
-	// BrokerDefaults gives the dynamic configuration of all brokers.
+	// BrokerDefaults returns the dynamic configuration of all brokers.
 	BrokerDefaults(ctx context.Context) (map[string]string, error)
-	// AlterBrokerDefaults replaces it as AlterTopic does a topic's. Clients take any
-	// node for that.
+	// AlterBrokerDefaults is like AlterTopic for the configuration of all brokers.
 	AlterBrokerDefaults(ctx context.Context, change func(set map[string]string) (map[string]string, error)) error
-	// BrokerKeys are the keys that it may have.
+	// BrokerKeys returns the keys that may be set for all brokers.
 	BrokerKeys() ConfigKeys
 }
 
-// Producers gives out producer ids, which any broker does without asking the
-// controller (spec/control-plane.md §5.1).
+// Producers assigns producer ids, bypassing the event loop (spec/control-plane.md §5.1).
 type Producers interface {
-	// NextID gives an id that no other producer of the cluster has or will get.
+	// NextID returns an id that is unique in the cluster.
 	NextID(ctx context.Context) (int64, error)
 }
 
-// Accounts are the users and clients of the cluster, which any node answers for,
-// and the controller alone where passwords are changed.
+// Accounts answers requests about users and clients. Any node serves them, but only the
+// controller changes passwords.
 type Accounts interface {
 	AlterQuotas(context.Context, *kmsg.AlterClientQuotasRequest) (kmsg.Response, error)
 	DescribeQuotas(context.Context, *kmsg.DescribeClientQuotasRequest) (kmsg.Response, error)
 	AlterSCRAM(context.Context, *kmsg.AlterUserSCRAMCredentialsRequest) (kmsg.Response, error)
 	DescribeSCRAM(context.Context, *kmsg.DescribeUserSCRAMCredentialsRequest) (kmsg.Response, error)
-	// RefuseToken answers a request about delegation tokens that comes in without authentication.
+	// RefuseToken answers an unauthenticated request about delegation tokens.
 	RefuseToken(kmsg.Request) kmsg.Response
 }
 
-// Options is what an Endpoint is told.
+// Options configures an Endpoint.
 type Options struct {
 	ID       kafka.BrokerID // the controller's own id
-	Listener string         // name of the listener the endpoint serves: brokers are shown by theirs of that name
+	Listener string         // the listener's name; brokers are listed with their listener of that name
 	Loop     Loop
-	Configs  Configs // nil: DescribeConfigs is not served, topics' configurations cannot be changed
-	// Producers nil: InitProducerId is not served, and an idempotent producer
-	// that comes by, which is any of Java's since 3.0, fails for good.
+	Configs  Configs // if nil, configurations can be neither described nor changed
+	// Producers serves InitProducerId. If it is nil, an idempotent producer (Java's default since
+	// 3.0) that asks this node fails permanently.
 	Producers Producers
-	// OffsetsTopic is what __consumer_offsets is like where a client who looks for
-	// its group's coordinator has it created; nil: it is left to brokers.
+	// OffsetsTopic is the template from which FindCoordinator creates __consumer_offsets. If it is
+	// nil, that is left to brokers.
 	OffsetsTopic *events.NewTopic
-	// AutoTopic is what a topic is like, but for its name, that comes into being
-	// because a client asks for its metadata; nil: none does.
+	// AutoTopic is the template for topics that Metadata creates. If it is nil, none are created.
 	AutoTopic *events.NewTopic
-	// TieredStorage says that the brokers have it, so that topics can be put there.
+	// TieredStorage reports whether the brokers have tiered storage.
 	TieredStorage bool
-	// Relay passes on to live brokers what only they can answer; nil: the endpoint
-	// answers by itself, as well as it can.
+	// Relay forwards requests that only brokers can answer. If it is nil, the endpoint answers as well as it can.
 	Relay *Relay
-	// Accounts answers for users, client quotas and delegation tokens; nil: such
-	// requests are not served.
+	// Accounts serves users, client quotas and delegation tokens. If it is nil, they are not served.
 	Accounts Accounts
 	// Hooks may be nil. As a pointer it keeps Options comparable.
 	Hooks *Hooks
 	Log   logrus.FieldLogger
 
 	MaxConnections int // 0 is no limit
-	// MaxClientEvents and MaxBrokerEvents bound the events of this endpoint that
-	// are in the queue at one time; 0 is 256 and 1024. More wait for a place.
+	// MaxClientEvents and MaxBrokerEvents limit this endpoint's events in the queue; further
+	// requests wait. The defaults are 256 and 1024.
 	MaxClientEvents, MaxBrokerEvents int
 }
 
-// Hooks let an endpoint ask the process that it is a part of.
+// Hooks are optional callbacks into the process that hosts the endpoint.
 type Hooks struct {
-	// Shown tells of configurations with defaults and sources, as a broker does; nil:
-	// only what is set is told.
+	// Shown answers DescribeConfigs with defaults and sources. Without it, only overrides are described.
 	Shown func(context.Context, *kmsg.DescribeConfigsRequest) (kmsg.Response, error)
-	// TopicDefaults returns the configuration of a topic without overrides; nil: the
-	// answer to CreateTopics has no configurations.
+	// TopicDefaults returns the configuration of a topic without overrides. Without it, CreateTopics
+	// responses have no configurations.
 	TopicDefaults func(context.Context) ([]kmsg.DescribeConfigsResponseResourceConfig, error)
-	// Told waits until the live brokers have answered all that the controller has
-	// sent to them so far, or ctx ends; nil: clients are answered sooner.
+	// Told waits until live brokers have answered all control requests sent so far, or ctx ends.
+	// Without it, clients may be answered before brokers know of a change.
 	Told func(ctx context.Context)
 }
 
 const (
 	maxFrame    = 16 << 20 // bytes of a request: some 500 000 partitions to reassign
-	maxRecords  = 32 << 20 // bytes of records, which are refused, at one time
+	maxRecords  = 32 << 20 // bytes of Produce requests held at once, only to be refused
 	idleTimeout = 10 * time.Minute
 )
 
@@ -122,14 +113,14 @@ type Endpoint struct {
 	loop          Loop
 	configs       Configs
 	producers     Producers
-	offsets       *events.NewTopic // nil: not created here
-	auto          *events.NewTopic // nil: none is created for Metadata
+	offsets       *events.NewTopic // may be nil
+	auto          *events.NewTopic // may be nil
 	tiered        bool             // the brokers have tiered storage
-	relay         *relay           // nil: there is none
+	relay         *relay           // may be nil
 	accounts      Accounts
 	shown         func(context.Context, *kmsg.DescribeConfigsRequest) (kmsg.Response, error)
 	topicDefaults func(context.Context) (describedConfigs, error)
-	told          func(context.Context)
+	awaitAcks     func(context.Context)
 	log           logrus.FieldLogger
 	served        []api // by key, ascending
 	server        *wire.Server
@@ -138,12 +129,12 @@ type Endpoint struct {
 	closed   bool
 	handlers sync.WaitGroup
 
-	clients, brokers lane
-	whole            lane // descriptions of all topics
-	reads            lane // what is read of ZooKeeper past the loop
+	clients, brokers limiter
+	whole            limiter // descriptions of all topics
+	reads            limiter // ZooKeeper accesses that bypass the loop
 }
 
-// Serve answers requests that come in on ln, which it then owns, until Close.
+// Serve takes ownership of ln and answers requests on it until Close.
 func Serve(ln net.Listener, o Options) *Endpoint {
 	e := newEndpoint(o)
 	e.server = wire.Serve(ln, e, wire.ServerOptions{Table: e.Table(), MaxFrame: maxFrame, Room: wire.NewRoom(maxRecords),
@@ -151,11 +142,10 @@ func Serve(ln net.Listener, o Options) *Endpoint {
 	return e
 }
 
-// Mount makes an Endpoint without a port: a server that others know already, a
-// broker's, passes the controller's requests to its Handle.
+// Mount returns an Endpoint without a port. A broker's server passes requests to its Handle method.
 func Mount(o Options) *Endpoint { return newEndpoint(o) }
 
-// Table is what the endpoint serves.
+// Table returns the requests and versions that the endpoint serves.
 func (e *Endpoint) Table() []wire.APIVersion {
 	table := make([]wire.APIVersion, len(e.served))
 	for i, a := range e.served {
@@ -173,9 +163,9 @@ func newEndpoint(o Options) *Endpoint {
 		o.MaxBrokerEvents = 1024
 	}
 	e := &Endpoint{id: o.ID, listener: o.Listener, loop: o.Loop, configs: o.Configs, producers: o.Producers, offsets: o.OffsetsTopic, auto: o.AutoTopic,
-		tiered: o.TieredStorage, accounts: o.Accounts, shown: hooks.Shown, topicDefaults: hooks.TopicDefaults, told: hooks.Told, log: o.Log,
-		clients: make(lane, o.MaxClientEvents), brokers: make(lane, o.MaxBrokerEvents),
-		whole: make(lane, 4), reads: make(lane, 8)}
+		tiered: o.TieredStorage, accounts: o.Accounts, shown: hooks.Shown, topicDefaults: hooks.TopicDefaults, awaitAcks: hooks.Told, log: o.Log,
+		clients: make(limiter, o.MaxClientEvents), brokers: make(limiter, o.MaxBrokerEvents),
+		whole: make(limiter, 4), reads: make(limiter, 8)}
 	if e.log == nil {
 		quiet := logrus.New()
 		quiet.SetOutput(io.Discard)
@@ -193,11 +183,11 @@ func newEndpoint(o Options) *Endpoint {
 	return e
 }
 
-// Addr is the address listened on; an Endpoint that was mounted has none.
+// Addr returns the listening address. It must not be called on a mounted Endpoint.
 func (e *Endpoint) Addr() net.Addr { return e.server.Addr() }
 
-// Close stops listening, closes all connections and waits for what was being
-// answered. Events that are in the queue stay there; nobody reads their answers.
+// Close stops listening, closes all connections and waits for requests in progress. Queued
+// events stay in the queue, and their replies are discarded.
 func (e *Endpoint) Close() {
 	if e.server != nil {
 		e.server.Close()
@@ -208,8 +198,8 @@ func (e *Endpoint) Close() {
 	e.handlers.Wait()
 }
 
-// Handle is wire.Handler's. It answers one request on a goroutine of its own, so
-// that the server meanwhile sees the client go away and ends ctx.
+// Handle implements wire.Handler. It answers on a new goroutine, so that the server can notice a
+// disconnect and cancel ctx.
 func (e *Endpoint) Handle(ctx context.Context, r *wire.Request) {
 	e.mu.Lock()
 	if e.closed {
@@ -232,10 +222,8 @@ func (e *Endpoint) Handle(ctx context.Context, r *wire.Request) {
 	}()
 }
 
-// answerRequest gives the answer to one request, waiting for the loop where it must.
-// An error means that there is none and the connection is to be closed: the key
-// or version is not served, ctx ended, or a handler failed, which may cost the
-// one connection but not the controller.
+// answerRequest returns the response to a request. It fails if the key or version is not served,
+// ctx ends, or a handler fails or panics. The connection must then be closed.
 func (e *Endpoint) answerRequest(ctx context.Context, r *wire.Request) (resp kmsg.Response, err error) {
 	ctx = context.WithValue(ctx, originKey{}, r)
 	req := r.Kafka
@@ -265,13 +253,12 @@ func (e *Endpoint) api(key kmsg.Key) (api, bool) {
 	return e.served[i], true
 }
 
-// lane bounds how many events are in the queue: a place is taken before Put and
-// given back by Reply, so that clients that go away and come again cannot fill
-// the queue of a loop that is busy.
-type lane chan struct{}
+// limiter limits queued events. A slot is taken before Put and released by Reply, so that
+// clients that keep reconnecting cannot fill the queue of a busy loop.
+type limiter chan struct{}
 
-// enter takes a place, or gives up with ctx.
-func (l lane) enter(ctx context.Context) error {
+// enter takes a slot. It fails when ctx ends.
+func (l limiter) enter(ctx context.Context) error {
 	select {
 	case l <- struct{}{}:
 		return nil
@@ -280,10 +267,10 @@ func (l lane) enter(ctx context.Context) error {
 	}
 }
 
-func (l lane) leave() { <-l }
+func (l limiter) leave() { <-l }
 
-// ask puts the event that build makes into the queue and waits for its answer.
-func ask[T any](ctx context.Context, e *Endpoint, l lane, build func(reply func(T)) events.Event) (T, error) {
+// ask queues the event that build returns and waits for its reply.
+func ask[T any](ctx context.Context, e *Endpoint, l limiter, build func(reply func(T)) events.Event) (T, error) {
 	var none T
 	if err := l.enter(ctx); err != nil {
 		return none, err
@@ -305,8 +292,8 @@ func ask[T any](ctx context.Context, e *Endpoint, l lane, build func(reply func(
 	}
 }
 
-// timeoutContext bounds a wait by a request's TimeoutMs. None that is not
-// positive bounds anything: such a request only waits for the checks.
+// timeoutContext limits a wait to a request's TimeoutMs. If that is not positive there is no
+// limit, since such a request waits only for validation.
 func timeoutContext(ctx context.Context, millis int32) (context.Context, context.CancelFunc) {
 	if millis <= 0 {
 		return context.WithCancel(ctx)
@@ -321,15 +308,14 @@ func (e *Endpoint) describe(ctx context.Context, refs []events.TopicRef) (events
 	})
 }
 
-// describeAll asks for the cluster and all its topics, which is large: few of
-// these are in the queue at a time.
+// describeAll asks for the cluster and all topics. The reply is large, so few are queued at once.
 func (e *Endpoint) describeAll(ctx context.Context) (events.Cluster, error) {
 	return ask(ctx, e, e.whole, func(reply func(events.Cluster)) events.Event {
 		return events.Describe{All: true, Reply: reply}
 	})
 }
 
-// brokerIDs takes over a list of ids; nil stays nil.
+// brokerIDs converts a list of ids; nil stays nil.
 func brokerIDs(ids []int32) []kafka.BrokerID {
 	if ids == nil {
 		return nil
@@ -341,7 +327,7 @@ func brokerIDs(ids []int32) []kafka.BrokerID {
 	return out
 }
 
-// rawIDs is the way back; the list is never nil, since no answer has a null one.
+// rawIDs is the inverse of brokerIDs, but never returns nil: no response has a null list.
 func rawIDs(ids []kafka.BrokerID) []int32 {
 	out := make([]int32, len(ids))
 	for i, id := range ids {
@@ -350,7 +336,7 @@ func rawIDs(ids []kafka.BrokerID) []int32 {
 	return out
 }
 
-// message is what an answer says next to a code: null without an error.
+// message returns a row's error message, or nil if there is no error.
 func message(r events.RowError) *string {
 	switch {
 	case r.Error == kafka.NoError:
@@ -364,8 +350,8 @@ func message(r events.RowError) *string {
 // notController answers a request that only the active controller serves.
 var notController = events.RowError{Error: kafka.NotController, Message: "this is not the active controller of the cluster"}
 
-// oneEach is err, or tells that the loop answered another number of rows.
-func oneEach(err error, asked, answered int) error {
+// checkRowCount returns err, or an error if the loop replied with the wrong number of rows.
+func checkRowCount(err error, asked, answered int) error {
 	if err == nil && asked != answered {
 		return fmt.Errorf("%d rows were asked for and %d answered", asked, answered)
 	}

@@ -28,7 +28,7 @@ func DescribeLoggers(log logrus.FieldLogger) []kmsg.DescribeConfigsResponseResou
 	return []kmsg.DescribeConfigsResponseResourceConfig{c}
 }
 
-// ApplyToLogger carries out the change of a BROKER_LOGGER resource. A refusal is a *Refusal.
+// ApplyToLogger applies the change of a BROKER_LOGGER resource. An error is a *Refusal.
 func (c ConfigChange) ApplyToLogger(log logrus.FieldLogger, validateOnly bool) error {
 	if c.whole {
 		return refusal.New(kafka.InvalidRequest, "loggers are changed by IncrementalAlterConfigs only")
@@ -42,7 +42,7 @@ func (c ConfigChange) ApplyToLogger(log logrus.FieldLogger, validateOnly bool) e
 			return refusal.New(kafka.InvalidRequest, "the level of the logger %s can only be set", rootLogger)
 		}
 		if level = slices.Index(levelNames, *op.Value); level < 0 {
-			return refusal.New(kafka.InvalidConfig, "%q is no log level; use one of %s", *op.Value, strings.Join(levelNames, ", "))
+			return refusal.New(kafka.InvalidConfig, "%q is not a log level; use one of %s", *op.Value, strings.Join(levelNames, ", "))
 		}
 	}
 	if level >= 0 && !validateOnly {

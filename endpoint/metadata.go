@@ -12,7 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Operations that everybody may do, as bits, since there is no authorizer.
+// Authorized operations as bit sets. Without an authorizer, all are allowed.
 const (
 	topicOperations   = 1<<3 | 1<<4 | 1<<5 | 1<<6 | 1<<7 | 1<<8 | 1<<10 | 1<<11 // read … describe, describe and alter configs
 	clusterOperations = 1<<5 | 1<<7 | 1<<8 | 1<<9 | 1<<10 | 1<<11 | 1<<12       // create, alter, describe, cluster action, configs, idempotent write
@@ -24,7 +24,7 @@ var internalTopics = []string{kafka.OffsetsTopic, transactionTopic}
 // transactionTopic is created only by brokers that have transactions.
 const transactionTopic = "__transaction_state"
 
-// nodes are the brokers that show an endpoint for this listener.
+// nodes are the brokers that advertise this listener.
 type nodes struct {
 	listed map[kafka.BrokerID]kafka.Endpoint
 	alive  map[kafka.BrokerID]bool
@@ -41,8 +41,8 @@ func nodesOf(c events.Cluster, listener string) nodes {
 	return n
 }
 
-// controller is the controller's id if clients can find it in the broker list:
-// an id that is not in it makes them wait until they time out.
+// controller returns the controller's id only if it is in the broker list. An unlisted id makes
+// clients wait until they time out.
 func (n nodes) controller(c events.Cluster) int32 {
 	if _, ok := n.listed[c.Controller]; ok {
 		return int32(c.Controller)
@@ -56,20 +56,19 @@ func (e *Endpoint) metadata(ctx context.Context, req *kmsg.MetadataRequest) (kms
 	}
 	return AnswerMetadata(ctx, req, e.listener, func(ctx context.Context, refs []events.TopicRef, all bool) (events.Cluster, error) {
 		c, err := e.look(ctx, refs, all)
-		if err == nil && !all && len(c.Topics) == len(refs) { // a controller standing by knows of none
+		if err == nil && !all && len(c.Topics) == len(refs) { // a standby knows no topics
 			err = e.createMissing(ctx, refs, c.Topics)
 		}
 		return c, err
 	})
 }
 
-// maxCreated is how many topics one Metadata request creates at most: a client
-// that wants more asks again.
+// maxCreated limits the topics that one Metadata request creates. Clients retry for the rest.
 const maxCreated = 100
 
-// createMissing creates what was asked for by name and does not exist, as every
-// node of the broker list does: a client may never ask another one. The client is
-// told to ask again, or why there is no such topic (spec/admin-api.md §8).
+// createMissing creates the named topics that do not exist, since a client may never ask another
+// node. Each gets a retriable error, or the reason why it was not created
+// (spec/admin-api.md §8).
 func (e *Endpoint) createMissing(ctx context.Context, refs []events.TopicRef, topics []events.TopicDescription) error {
 	missing := map[string]*events.TopicDescription{}
 	var wanted []events.NewTopic
@@ -108,18 +107,18 @@ func (e *Endpoint) look(ctx context.Context, refs []events.TopicRef, all bool) (
 	return e.describe(ctx, refs)
 }
 
-// Look gives what a node knows of the cluster, and of the topics named or of all.
+// Look returns what a node knows of the cluster and of the named topics, or of all.
 type Look func(ctx context.Context, refs []events.TopicRef, all bool) (events.Cluster, error)
 
-// AnswerMetadata answers Metadata on a listener (spec/admin-api.md §8). Topics
-// are created by look, if at all. An error is look's.
+// AnswerMetadata answers Metadata for a listener (spec/admin-api.md §8). Creating topics is up
+// to look. It fails only if look does.
 func AnswerMetadata(ctx context.Context, req *kmsg.MetadataRequest, listener string, look Look) (kmsg.Response, error) {
 	refs, all, why := metadataRefs(req)
 	if why.Error != kafka.NoError {
 		return refusedMetadata(req, why), nil
 	}
 	var asked []events.TopicRef
-	for _, r := range refs { // illegal names are answered here and not asked for
+	for _, r := range refs { // invalid names are answered without a lookup
 		if !r.ID.IsZero() || kafka.ValidTopicName(r.Name) == "" {
 			asked = append(asked, r)
 		}
@@ -140,7 +139,7 @@ func AnswerMetadata(ctx context.Context, req *kmsg.MetadataRequest, listener str
 		return resp, nil
 	}
 	found := make(map[events.TopicRef]events.TopicDescription, len(asked))
-	if len(c.Topics) == len(asked) { // none from a controller standing by
+	if len(c.Topics) == len(asked) { // a standby returns none
 		for i, t := range c.Topics {
 			found[asked[i]] = t
 		}
@@ -151,7 +150,7 @@ func AnswerMetadata(ctx context.Context, req *kmsg.MetadataRequest, listener str
 	return resp, nil
 }
 
-// describe fills in what the answer says about the cluster.
+// describe fills in the cluster's part of the response.
 func (n nodes) describe(req *kmsg.MetadataRequest, c events.Cluster, resp *kmsg.MetadataResponse) {
 	if c.ID != "" {
 		resp.ClusterID = new(c.ID)
@@ -169,7 +168,7 @@ func (n nodes) describe(req *kmsg.MetadataRequest, c events.Cluster, resp *kmsg.
 	}
 }
 
-// metadataRefs gives the topics asked for, each once; all stands for every topic.
+// metadataRefs returns the requested topics without duplicates, or reports that all are requested.
 func metadataRefs(req *kmsg.MetadataRequest) (refs []events.TopicRef, all bool, why events.RowError) {
 	if req.Topics == nil || req.Version == 0 && len(req.Topics) == 0 {
 		return nil, true, why
@@ -207,13 +206,13 @@ func refusedMetadata(req *kmsg.MetadataRequest, why events.RowError) kmsg.Respon
 	return resp
 }
 
-// namedTopic answers one topic that was asked for.
+// namedTopic returns the row for one requested topic.
 func (n nodes) namedTopic(req *kmsg.MetadataRequest, r events.TopicRef, found map[events.TopicRef]events.TopicDescription) kmsg.MetadataResponseTopic {
 	t, ok := found[r]
 	switch {
 	case r.ID.IsZero() && kafka.ValidTopicName(r.Name) != "":
 		t = events.TopicDescription{Error: kafka.InvalidTopicException, Name: r.Name}
-	case !ok: // standing by: we do not know, and the client shall ask again
+	case !ok: // a standby does not know; the client should retry
 		t = events.TopicDescription{Error: kafka.LeaderNotAvailable, Name: r.Name, ID: r.ID}
 	case t.Error == kafka.NoError && len(t.Partitions) == 0:
 		t = events.TopicDescription{Error: kafka.UnknownTopicOrPartition}
@@ -228,7 +227,7 @@ func (n nodes) namedTopic(req *kmsg.MetadataRequest, r events.TopicRef, found ma
 	row.ErrorCode, row.TopicID = int16(t.Error), r.ID
 	if r.ID.IsZero() {
 		row.Topic, row.IsInternal = new(r.Name), slices.Contains(internalTopics, r.Name)
-		if req.IncludeTopicAuthorizedOperations { // also on what is not there
+		if req.IncludeTopicAuthorizedOperations { // even for a missing topic
 			row.AuthorizedOperations = topicOperations
 		}
 	}
@@ -251,7 +250,7 @@ func (n nodes) partition(version int16, p control.PartitionState) kmsg.MetadataR
 	row := kmsg.NewMetadataResponseTopicPartition()
 	row.Partition, row.Leader, row.LeaderEpoch = p.Partition, int32(p.Leader), p.LeaderEpoch
 	replicas, isr := p.Replicas, p.ISR
-	if version == 0 { // old clients cannot look up what is not in the broker list
+	if version == 0 { // old clients fail on ids that are not in the broker list
 		replicas, isr = n.reachable(replicas), n.reachable(isr)
 	}
 	row.Replicas, row.ISR = rawIDs(replicas), rawIDs(isr)
@@ -294,8 +293,7 @@ func (e *Endpoint) describeCluster(ctx context.Context, req *kmsg.DescribeCluste
 	return AnswerDescribeCluster(ctx, req, e.listener, e.look)
 }
 
-// AnswerDescribeCluster answers DescribeCluster on a listener
-// (spec/admin-api.md §8). An error is look's.
+// AnswerDescribeCluster answers DescribeCluster for a listener (spec/admin-api.md §8). It fails only if look does.
 func AnswerDescribeCluster(ctx context.Context, req *kmsg.DescribeClusterRequest, listener string, look Look) (kmsg.Response, error) {
 	const brokerEndpoints = 1
 	resp := req.ResponseKind().(*kmsg.DescribeClusterResponse)

@@ -14,9 +14,8 @@ import (
 
 type describedConfigs = []kmsg.DescribeConfigsResponseResourceConfig
 
-// addConfigs puts the whole configuration of each new topic into the answer
-// (KIP-525). What topics inherit is set at the brokers, so one is asked where it
-// knows the topics; otherwise this node's own defaults are used.
+// addConfigs adds each new topic's full configuration to the response (KIP-525). Inherited
+// values come from a broker that knows the topic, or else from this node's defaults.
 func (e *Endpoint) addConfigs(ctx context.Context, req *kmsg.CreateTopicsRequest, results []events.NewTopicResult, resp *kmsg.CreateTopicsResponse) {
 	if req.Version < 5 || e.topicDefaults == nil {
 		return
@@ -57,7 +56,7 @@ func (e *Endpoint) configsAtBroker(ctx context.Context, topics []string) map[str
 	for _, t := range topics {
 		req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: t})
 	}
-	answer, _ := e.pass(ctx, passed{req: req, optional: true}) // the topics are created whatever comes of this
+	answer, _ := e.pass(ctx, relayedRequest{req: req, optional: true}) // a failure does not affect the creation
 	found := map[string]describedConfigs{}
 	if resp, ok := answer.(*kmsg.DescribeConfigsResponse); ok {
 		for _, r := range resp.Resources {

@@ -9,7 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// recordingLoop is a Loop that wants to know which request caused an event.
+// recordingLoop is a Loop that records which request caused an event.
 type recordingLoop interface {
 	PutRequest(ev events.Event, request, from string)
 }

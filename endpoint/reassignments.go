@@ -19,7 +19,7 @@ func (e *Endpoint) alterReassignments(ctx context.Context, req *kmsg.AlterPartit
 		rows []events.RowError
 	}
 	wanted, refused := reassignmentRows(req)
-	// Also without rows: only the loop knows whether we are the controller.
+	// Ask even without rows: only the loop knows whether this node is the controller.
 	got, err := ask(ctx, e, e.clients, func(reply func(answer)) events.Event {
 		return events.AlterReassignments{Partitions: wanted,
 			Reply: func(top kafka.ErrorCode, rows []events.RowError) { reply(answer{top, rows}) }}
@@ -32,7 +32,7 @@ func (e *Endpoint) alterReassignments(ctx context.Context, req *kmsg.AlterPartit
 		resp.ErrorCode, resp.ErrorMessage = int16(got.top), topMessage(got.top)
 		return resp, nil
 	}
-	if err := oneEach(nil, len(wanted), len(got.rows)); err != nil {
+	if err := checkRowCount(nil, len(wanted), len(got.rows)); err != nil {
 		return nil, err
 	}
 	results := make(map[kafka.TopicPartition]events.RowError, len(wanted))
@@ -57,8 +57,7 @@ func (e *Endpoint) alterReassignments(ctx context.Context, req *kmsg.AlterPartit
 	return resp, nil
 }
 
-// reassignmentRows divides what is asked into rows for the loop, each partition
-// once, and partitions that were given two different targets.
+// reassignmentRows returns one row per partition, and refusals for partitions with two different targets.
 func reassignmentRows(req *kmsg.AlterPartitionAssignmentsRequest) ([]events.ReassignmentRow, map[kafka.TopicPartition]events.RowError) {
 	var rows []events.ReassignmentRow
 	at := map[kafka.TopicPartition]int{}
@@ -128,7 +127,7 @@ func (e *Endpoint) listReassignments(ctx context.Context, req *kmsg.ListPartitio
 	return resp, nil
 }
 
-// The wire numbers of elections.
+// The protocol's election types.
 const (
 	preferredElection = 0
 	uncleanElection   = 1
@@ -167,10 +166,9 @@ func (e *Endpoint) electLeaders(ctx context.Context, req *kmsg.ElectLeadersReque
 		return nil, err
 	}
 	if slices.ContainsFunc(got.rows, func(r events.ElectionResult) bool { return r.Error == kafka.NoError }) {
-		e.beTold(ctx, deadline)
+		e.awaitBrokers(ctx, deadline)
 	}
-	// What concerns the whole request stands in each row (spec/admin-api.md §1),
-	// but who asked for all partitions gave no rows to put it in.
+	// A top-level error is repeated in each row (spec/admin-api.md §1), but a request for all partitions has no rows.
 	if got.top != kafka.NoError && !ev.All {
 		why := events.RowError{Error: got.top}
 		if got.top == kafka.NotController {
@@ -181,7 +179,7 @@ func (e *Endpoint) electLeaders(ctx context.Context, req *kmsg.ElectLeadersReque
 	return electionAnswer(req, got.top, got.rows), nil
 }
 
-// timedOut tells whether err is the end of the request's own time, not of ctx.
+// timedOut reports whether err is the request's own timeout rather than the end of ctx.
 func timedOut(ctx context.Context, err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil
 }
@@ -214,8 +212,7 @@ func electionAnswer(req *kmsg.ElectLeadersRequest, top kafka.ErrorCode, rows []e
 	return resp
 }
 
-// electionMessage puts Kafka's words for a failed election, which tools and tests
-// look for, before the controller's reason.
+// electionMessage prefixes the reason for a failed election with Kafka's wording, which tools match.
 func electionMessage(r events.ElectionResult) *string {
 	const failed = "Failed to elect leader for partition %v under strategy %s: %s"
 	reason := message(r.RowError)

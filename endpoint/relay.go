@@ -17,77 +17,74 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// Relay makes an endpoint pass on to a live broker what only brokers can answer:
-// the nodes of a cluster are asked by chance and must all answer alike.
+// Relay configures forwarding to live brokers. Clients pick nodes at random, so all must answer alike.
 type Relay struct {
 	// Dialer replaces TCP.
 	Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
-// How long a broker may take. One that hangs is left for the next where nothing
-// is changed, long before clients lose patience (30 s, mostly).
+// Timeouts for brokers. A read-only request moves on from a hanging broker long before clients
+// time out (usually after 30 s).
 const (
-	lookPatience   = 3 * time.Second
-	changePatience = 20 * time.Second
-	relayPatience  = 25 * time.Second // all brokers together
-	// shunned is how long a broker that failed is asked only after all others.
-	shunned = 10 * time.Second
+	readTimeout   = 3 * time.Second
+	changeTimeout = 20 * time.Second
+	relayTimeout  = 25 * time.Second // for all brokers together
+	// failureBackoff is how long a broker that failed is tried last.
+	failureBackoff = 10 * time.Second
 )
 
-// maxRelayed bounds how many requests are with brokers at one time.
+// maxRelayed limits concurrent forwarded requests.
 const maxRelayed = 64
 
-// relay asks brokers on connections of its own, one for each request: they are
-// few, and a connection that is new cannot have been closed meanwhile.
+// relay opens a connection for each request: they are rare, and a new connection cannot be stale.
 type relay struct {
 	o        Relay
 	self     kafka.BrokerID
 	listener string
 	log      logrus.FieldLogger
-	turns    lane
+	slots    limiter
 
 	mu    sync.Mutex
-	known map[kafka.BrokerID]acquaintance
-	next  int // who comes first changes, so that all have their share
+	known map[kafka.BrokerID]knownBroker
+	next  int // rotates the first broker to spread the load
 }
 
-// acquaintance is what is known of a broker that was asked before.
-type acquaintance struct {
-	epoch    int64 // versions are those of this registration
+// knownBroker is what is known of a broker that was asked before.
+type knownBroker struct {
+	epoch    int64 // the registration that versions belongs to
 	versions wire.Versions
 	failed   time.Time
 }
 
 func newRelay(o Relay, self kafka.BrokerID, listener string, log logrus.FieldLogger) *relay {
-	return &relay{o: o, self: self, listener: listener, log: log, turns: make(lane, maxRelayed), known: map[kafka.BrokerID]acquaintance{}}
+	return &relay{o: o, self: self, listener: listener, log: log, slots: make(limiter, maxRelayed), known: map[kafka.BrokerID]knownBroker{}}
 }
 
-// passed is a request on its way to a broker.
-type passed struct {
+// relayedRequest is a request to forward.
+type relayedRequest struct {
 	clientID string
 	req      kmsg.Request
-	raw      *wire.Request // as it came in; nil: req was made here
-	once     bool          // it changes something: no second broker may get it
+	raw      *wire.Request // as received; nil if req was built here
+	once     bool          // it is a change and must not reach a second broker
 	optional bool          // the answer only adds detail to another: one broker is asked, briefly
 }
 
 var (
 	errNotServed      = errors.New("no live broker serves the request")
 	errOutcomeUnknown = errors.New("a broker got the change and did not answer")
-	errNobody         = errors.New("no broker is there to be asked")
+	errNoBroker       = errors.New("no broker is available")
 )
 
-// ask gives the answer of the first broker that has one. A broker is left for the
-// next when it cannot be reached, or fails before it has answered what may be
-// asked again.
-func (r *relay) ask(ctx context.Context, brokers []kafka.Broker, p passed) (kmsg.Response, error) {
-	if err := r.turns.enter(ctx); err != nil {
+// ask returns the first response from a broker. It tries the next broker if one is unreachable,
+// or fails on a request that may be repeated.
+func (r *relay) ask(ctx context.Context, brokers []kafka.Broker, p relayedRequest) (kmsg.Response, error) {
+	if err := r.slots.enter(ctx); err != nil {
 		return nil, err
 	}
-	defer r.turns.leave()
-	ctx, cancel := context.WithTimeout(ctx, relayPatience)
+	defer r.slots.leave()
+	ctx, cancel := context.WithTimeout(ctx, relayTimeout)
 	defer cancel()
-	err := errNobody
+	err := errNoBroker
 	var translators []kafka.Broker
 	for _, b := range r.choose(brokers) {
 		resp, sent, why := r.askOne(ctx, b, p, false)
@@ -105,7 +102,7 @@ func (r *relay) ask(ctx context.Context, brokers []kafka.Broker, p passed) (kmsg
 		}
 		err = why
 	}
-	for _, b := range translators { // of brokers that know other versions
+	for _, b := range translators { // these serve only other versions
 		resp, sent, why := r.askOne(ctx, b, p, true)
 		if why == nil {
 			return resp, nil
@@ -120,8 +117,7 @@ func (r *relay) ask(ctx context.Context, brokers []kafka.Broker, p passed) (kmsg
 	return nil, err
 }
 
-// choose gives the brokers that clients of our listener can reach, too, those that
-// failed lately at the end.
+// choose returns the brokers that have this listener, with those that failed recently at the end.
 func (r *relay) choose(brokers []kafka.Broker) []kafka.Broker {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -130,7 +126,7 @@ func (r *relay) choose(brokers []kafka.Broker) []kafka.Broker {
 		ep, ok := b.Endpoint(r.listener)
 		switch {
 		case b.ID == r.self || !ok || ep.Protocol != kafka.Plaintext:
-		case time.Since(r.known[b.ID].failed) < shunned:
+		case time.Since(r.known[b.ID].failed) < failureBackoff:
 			bad = append(bad, b)
 		default:
 			good = append(good, b)
@@ -144,27 +140,27 @@ func (r *relay) choose(brokers []kafka.Broker) []kafka.Broker {
 	return append(good, bad...)
 }
 
-// askOne asks one broker. sent tells whether it may have got the request.
-func (r *relay) askOne(ctx context.Context, b kafka.Broker, p passed, translate bool) (resp kmsg.Response, sent bool, err error) {
+// askOne asks one broker. sent reports whether the request may have reached it.
+func (r *relay) askOne(ctx context.Context, b kafka.Broker, p relayedRequest, translate bool) (resp kmsg.Response, sent bool, err error) {
 	if r.lacks(b, p.req.Key()) {
 		return nil, false, errNotServed
 	}
-	patience := lookPatience
+	timeout := readTimeout
 	if p.once {
-		patience = changePatience
+		timeout = changeTimeout
 	} else if p.optional {
-		patience = tellPatience
+		timeout = brokerAckTimeout
 	}
-	bounded, cancel := context.WithTimeout(ctx, patience)
+	bounded, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	defer func() {
 		if err != nil && !errors.Is(err, errNotServed) && ctx.Err() == nil {
-			r.shun(b.ID, p, err)
+			r.markFailed(b.ID, p, err)
 		}
 	}()
 	ep, _ := b.Endpoint(r.listener)
 	conn, err := wire.Dial(bounded, net.JoinHostPort(ep.Host, strconv.Itoa(int(ep.Port))),
-		wire.DialOptions{ClientID: p.clientID, ConnectTimeout: lookPatience, Dialer: r.o.Dialer})
+		wire.DialOptions{ClientID: p.clientID, ConnectTimeout: readTimeout, Dialer: r.o.Dialer})
 	if err != nil {
 		return nil, false, err
 	}
@@ -199,8 +195,8 @@ func (r *relay) lacks(b kafka.Broker, key int16) bool {
 	return k.versions != nil && k.epoch == b.Epoch && !served
 }
 
-// versions gives what a broker serves. It is asked once for each registration, and
-// again before a change, so that a broker that hangs can still be left for the next.
+// versions returns the versions that a broker serves. It asks once per registration, and again
+// before a change, so that a hanging broker can still be skipped.
 func (r *relay) versions(ctx context.Context, conn *wire.Conn, b kafka.Broker, again bool) (wire.Versions, error) {
 	r.mu.Lock()
 	k := r.known[b.ID]
@@ -208,36 +204,35 @@ func (r *relay) versions(ctx context.Context, conn *wire.Conn, b kafka.Broker, a
 	if k.versions != nil && k.epoch == b.Epoch && !again {
 		return k.versions, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookPatience)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	versions, err := conn.APIVersions(ctx)
 	if err != nil {
 		return nil, err
 	}
 	r.mu.Lock()
-	r.known[b.ID] = acquaintance{epoch: b.Epoch, versions: versions}
+	r.known[b.ID] = knownBroker{epoch: b.Epoch, versions: versions}
 	r.mu.Unlock()
 	return versions, nil
 }
 
-// shun remembers that a broker failed.
-func (r *relay) shun(id kafka.BrokerID, p passed, why error) {
+func (r *relay) markFailed(id kafka.BrokerID, p relayedRequest, why error) {
 	r.mu.Lock()
 	k := r.known[id]
 	k.failed, k.versions = time.Now(), nil
 	r.known[id] = k
 	r.mu.Unlock()
-	r.log.WithFields(logrus.Fields{"broker": int32(id), "request": kmsg.NameForKey(p.req.Key()), "error": why}).Debug("a broker did not answer what was passed on to it")
+	r.log.WithFields(logrus.Fields{"broker": int32(id), "request": kmsg.NameForKey(p.req.Key()), "error": why}).Debug("a broker did not answer a forwarded request")
 }
 
-// translated asks at another version, where nothing of the request gets lost by that.
+// translated sends req at another version, provided that no field is lost.
 func translated(ctx context.Context, conn *wire.Conn, req kmsg.Request, version int16) (resp kmsg.Response, sent bool, err error) {
 	asked := req.GetVersion()
 	if find, ok := req.(*kmsg.FindCoordinatorRequest); ok && asked >= 4 && version < 4 {
 		resp, err := findOneByOne(ctx, conn, find, version)
 		return resp, true, err
 	}
-	other, err := reversioned(req, version)
+	other, err := convertVersion(req, version)
 	if err != nil {
 		return nil, false, err
 	}
@@ -248,9 +243,8 @@ func translated(ctx context.Context, conn *wire.Conn, req kmsg.Request, version 
 	return resp, true, nil
 }
 
-// reversioned gives a request as another version has it, or errNotServed if that
-// says less.
-func reversioned(req kmsg.Request, version int16) (kmsg.Request, error) {
+// convertVersion converts a request to another version. It returns errNotServed if a field would be lost.
+func convertVersion(req kmsg.Request, version int16) (kmsg.Request, error) {
 	read := func(version int16, body []byte) (kmsg.Request, error) {
 		r := kmsg.RequestForKey(req.Key())
 		r.SetVersion(version)

@@ -31,18 +31,18 @@ func (c closeCounted) Close() error {
 // Two brokers know versions up to 3; the first requests that reach them get no answer.
 func TestRelay(t *testing.T) {
 	for name, c := range map[string]struct {
-		passed
+		relayedRequest
 		hangups, arrive int32
 		want            error
 	}{
-		"a question goes to the next broker":   {passed{req: &kmsg.MetadataRequest{Version: 3}}, 1, 2, nil},
-		"a change is sent once":                {passed{req: &kmsg.CreateACLsRequest{}, once: true}, 1, 1, errOutcomeUnknown},
-		"nobody serves it":                     {passed{req: &kmsg.DescribeClientQuotasRequest{}}, 0, 0, errNotServed},
-		"an older version says the same":       {passed{req: &kmsg.DescribeConfigsRequest{Version: 4}}, 0, 1, nil},
-		"an older version would say less":      {passed{req: &kmsg.MetadataRequest{Version: 8, IncludeClusterAuthorizedOperations: true}}, 0, 0, errNotServed},
-		"an older version would create topics": {passed{req: &kmsg.MetadataRequest{Version: 8}}, 0, 0, errNotServed},
-		"topics are to be created anyway":      {passed{req: &kmsg.MetadataRequest{Version: 8, AllowAutoTopicCreation: true}}, 0, 1, nil},
-		"coordinators are found one at a time": {passed{req: &kmsg.FindCoordinatorRequest{Version: 4, CoordinatorKeys: []string{"a", "b", "c"}}}, 0, 3, nil},
+		"a question goes to the next broker":   {relayedRequest{req: &kmsg.MetadataRequest{Version: 3}}, 1, 2, nil},
+		"a change is sent once":                {relayedRequest{req: &kmsg.CreateACLsRequest{}, once: true}, 1, 1, errOutcomeUnknown},
+		"no broker serves it":                  {relayedRequest{req: &kmsg.DescribeClientQuotasRequest{}}, 0, 0, errNotServed},
+		"an older version says the same":       {relayedRequest{req: &kmsg.DescribeConfigsRequest{Version: 4}}, 0, 1, nil},
+		"an older version would say less":      {relayedRequest{req: &kmsg.MetadataRequest{Version: 8, IncludeClusterAuthorizedOperations: true}}, 0, 0, errNotServed},
+		"an older version would create topics": {relayedRequest{req: &kmsg.MetadataRequest{Version: 8}}, 0, 0, errNotServed},
+		"topics are to be created anyway":      {relayedRequest{req: &kmsg.MetadataRequest{Version: 8, AllowAutoTopicCreation: true}}, 0, 1, nil},
+		"coordinators are found one at a time": {relayedRequest{req: &kmsg.FindCoordinatorRequest{Version: 4, CoordinatorKeys: []string{"a", "b", "c"}}}, 0, 3, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -68,7 +68,7 @@ func TestRelay(t *testing.T) {
 				return closeCounted{nc, &open}, err
 			}}, 900, "PLAINTEXT", log)
 			at := []kafka.Endpoint{{Listener: "PLAINTEXT", Protocol: kafka.Plaintext}}
-			_, err = r.ask(t.Context(), []kafka.Broker{{ID: 1, Endpoints: at}, {ID: 2, Endpoints: at}}, c.passed)
+			_, err = r.ask(t.Context(), []kafka.Broker{{ID: 1, Endpoints: at}, {ID: 2, Endpoints: at}}, c.relayedRequest)
 			if !errors.Is(err, c.want) || arrived.Load() != c.arrive || open.Load() != 0 {
 				t.Errorf("%v; %d requests arrived, %d connections are open", err, arrived.Load(), open.Load())
 			}

@@ -13,7 +13,7 @@ import (
 
 var ordersID = [16]byte([]byte("id of orders...................."[:16]))
 
-// sampleRequest gives a request that says something in every version.
+// sampleRequest returns a request that says something in every version.
 func sampleRequest(key kmsg.Key, version int16) kmsg.Request {
 	orders := "orders"
 	req := kmsg.RequestForKey(int16(key))
@@ -129,7 +129,7 @@ func expect[R kmsg.Response](ok func(R) bool) func(kmsg.Response) bool {
 	return func(r kmsg.Response) bool { return ok(r.(R)) }
 }
 
-// sampleAnswers tell whether a sample request was answered as it should be.
+// sampleAnswers report whether a sample request was answered as it should be.
 var sampleAnswers = map[kmsg.Key]func(kmsg.Response) bool{
 	kmsg.Metadata: expect(func(r *kmsg.MetadataResponse) bool {
 		return len(r.Brokers) == 3 && len(r.Topics) == 1 && r.Topics[0].ErrorCode == 0 && *r.Topics[0].Topic == "orders" && len(r.Topics[0].Partitions) == 2 &&

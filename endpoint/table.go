@@ -16,22 +16,22 @@ type api struct {
 	key      kmsg.Key
 	min, max int16
 	handle   handler
-	first    passing // where there is a relay; nil: handle alone
-	accounts bool    // needs Options.Accounts
+	first    relayFunc // tried first if there is a relay; may be nil
+	accounts bool      // needs Options.Accounts
 }
 
-// allAPIs is everything the endpoint can serve (spec/control-plane.md §5.2).
+// allAPIs returns all requests that the endpoint can serve (spec/control-plane.md §5.2).
 func allAPIs() []api {
 	all := append([]api{
 		{key: kmsg.Metadata, max: 12, handle: on((*Endpoint).metadata), first: (*Endpoint).passMetadata},
 		{key: kmsg.ControlledShutdown, max: 3, handle: on((*Endpoint).controlledShutdown)},
-		{key: kmsg.FindCoordinator, max: 6, handle: on((*Endpoint).findCoordinator), first: (*Endpoint).passLook},
+		{key: kmsg.FindCoordinator, max: 6, handle: on((*Endpoint).findCoordinator), first: (*Endpoint).passRead},
 		{key: kmsg.ListGroups, max: 5, handle: on((*Endpoint).listGroups)},
 		{key: kmsg.ApiVersions, max: 4}, // answered by wire.Server
 		{key: kmsg.CreateTopics, max: 7, handle: on((*Endpoint).createTopics)},
 		{key: kmsg.DeleteTopics, max: 6, handle: on((*Endpoint).deleteTopics)},
 		{key: kmsg.InitProducerID, max: 5, handle: on((*Endpoint).initProducerID)},
-		{key: kmsg.DescribeACLs, max: 3, handle: on((*Endpoint).describeACLs), first: (*Endpoint).passLook},
+		{key: kmsg.DescribeACLs, max: 3, handle: on((*Endpoint).describeACLs), first: (*Endpoint).passRead},
 		{key: kmsg.CreateACLs, max: 3, handle: on((*Endpoint).createACLs), first: (*Endpoint).passChange},
 		{key: kmsg.DeleteACLs, max: 3, handle: on((*Endpoint).deleteACLs), first: (*Endpoint).passChange},
 		{key: kmsg.DescribeConfigs, max: 4, handle: on((*Endpoint).describeConfigs), first: (*Endpoint).passConfigs},
@@ -46,9 +46,9 @@ func allAPIs() []api {
 		{key: kmsg.IncrementalAlterConfigs, max: 1, handle: on((*Endpoint).incrementalAlterConfigs), first: (*Endpoint).passConfigChanges},
 		{key: kmsg.AlterPartitionAssignments, handle: on((*Endpoint).alterReassignments)},
 		{key: kmsg.ListPartitionReassignments, handle: on((*Endpoint).listReassignments)},
-		{key: kmsg.DescribeClientQuotas, max: 1, handle: on((*Endpoint).describeQuotas), first: (*Endpoint).passLook, accounts: true},
+		{key: kmsg.DescribeClientQuotas, max: 1, handle: on((*Endpoint).describeQuotas), first: (*Endpoint).passRead, accounts: true},
 		{key: kmsg.AlterClientQuotas, max: 1, handle: on((*Endpoint).alterQuotas), first: (*Endpoint).passChange, accounts: true},
-		{key: kmsg.DescribeUserSCRAMCredentials, handle: on((*Endpoint).describeSCRAM), first: (*Endpoint).passLook, accounts: true},
+		{key: kmsg.DescribeUserSCRAMCredentials, handle: on((*Endpoint).describeSCRAM), first: (*Endpoint).passRead, accounts: true},
 		{key: kmsg.AlterUserSCRAMCredentials, handle: on((*Endpoint).alterSCRAM)},
 		{key: kmsg.AlterPartition, max: 3, handle: on((*Endpoint).alterPartition)},
 		{key: kmsg.UpdateFeatures, max: 1, handle: on((*Endpoint).updateFeatures)},
@@ -60,7 +60,7 @@ func allAPIs() []api {
 	return all
 }
 
-// on makes a handler of a method for one type of request.
+// on adapts a method for one type of request.
 func on[R kmsg.Request](f func(*Endpoint, context.Context, R) (kmsg.Response, error)) handler {
 	return func(e *Endpoint, ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 		r, ok := req.(R)

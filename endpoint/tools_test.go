@@ -37,7 +37,7 @@ func newKafkaTools(t *testing.T, version, addr string) kafkaTools {
 	return kafkaTools{t, filepath.Join(dir, "*"), log4j, addr}
 }
 
-// run gives a tool's output, and whether it ended well.
+// run returns a tool's output, and whether it succeeded.
 func (k kafkaTools) run(main string, args ...string) (string, bool) {
 	k.t.Helper()
 	ctx, cancel := context.WithTimeout(k.t.Context(), 2*time.Minute)
@@ -124,8 +124,8 @@ func TestKafkaTools(t *testing.T) {
 	k.want(true, nil, "org.apache.kafka.tools.TransactionsCommand", "list")
 	k.want(true, has("id: 9999", "CreateTopics(19): 0 to 7 [usable: 7]"), "kafka.admin.BrokerApiVersionsCommand")
 
-	// Idempotent, as Java's producers are unless told otherwise: it gets its id
-	// here and fails later, since nobody here takes records.
+	// Idempotent, as Java's producers are by default: it gets its id
+	// here and fails later, since no node here takes records.
 	out, _ := k.run("kafka.tools.ConsoleProducer", "--topic", "orders", "--max-block-ms", "2000", "--message-send-max-retries", "1")
 	if ids := controller.producers.(*smallProducers).next.Load(); ids == 0 || strings.Contains(out, "INIT_PRODUCER_ID") {
 		t.Errorf("the producer took %d ids:\n%s", ids, out)

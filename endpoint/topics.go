@@ -12,14 +12,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// metadataTopic is the name that a KRaft cluster keeps for itself.
+// metadataTopic is reserved by KRaft.
 const metadataTopic = "__cluster_metadata"
 
 // maxNewPartitions bounds what one request may ask for. A topic's assignment is
 // one znode, which holds some 100 000 partitions at ZooKeeper's own limit.
 const maxNewPartitions = 1_000_000
 
-// createTopics: spec/admin-api.md §2.
+// createTopics answers CreateTopics (spec/admin-api.md §2).
 func (e *Endpoint) createTopics(ctx context.Context, req *kmsg.CreateTopicsRequest) (kmsg.Response, error) {
 	deadline := deadlineOf(req.TimeoutMillis)
 	early, late := checkNewTopics(req)
@@ -49,9 +49,8 @@ func (e *Endpoint) createTopics(ctx context.Context, req *kmsg.CreateTopicsReque
 	return resp, nil
 }
 
-// checkNewTopics finds the rows that are refused whatever the cluster has:
-// early before anything else is looked at, late only if there is no such topic
-// yet (the order of spec/admin-api.md §2).
+// checkNewTopics returns the rows that are invalid in any cluster. Errors in early take
+// precedence over TOPIC_ALREADY_EXISTS, those in late do not (spec/admin-api.md §2).
 func checkNewTopics(req *kmsg.CreateTopicsRequest) (early, late map[int]events.RowError) {
 	early, late = map[int]events.RowError{}, map[int]events.RowError{}
 	count := map[string]int{}
@@ -129,7 +128,7 @@ func createTopicsAnswer(req *kmsg.CreateTopicsRequest, results []events.NewTopic
 		row := kmsg.NewCreateTopicsResponseTopic()
 		row.Topic, row.ErrorCode, row.ErrorMessage = req.Topics[i].Topic, int16(r.Error), message(r.RowError)
 		row.NumPartitions, row.ReplicationFactor = -1, -1
-		// Never null: Java's client fails on null configurations next to counts (spec/control-plane.md §5.2).
+		// The Java client fails on null configurations next to counts (spec/control-plane.md §5.2).
 		row.Configs = []kmsg.CreateTopicsResponseTopicConfig{}
 		if r.Error == kafka.NoError {
 			row.NumPartitions, row.ReplicationFactor = r.Partitions, r.ReplicationFactor
@@ -142,7 +141,7 @@ func createTopicsAnswer(req *kmsg.CreateTopicsRequest, results []events.NewTopic
 	return resp
 }
 
-// createPartitions: spec/admin-api.md §4.
+// createPartitions answers CreatePartitions (spec/admin-api.md §4).
 func (e *Endpoint) createPartitions(ctx context.Context, req *kmsg.CreatePartitionsRequest) (kmsg.Response, error) {
 	deadline := deadlineOf(req.TimeoutMillis)
 	topics, refused := checkMorePartitions(req)
@@ -176,8 +175,7 @@ func (e *Endpoint) createPartitions(ctx context.Context, req *kmsg.CreatePartiti
 	return resp, nil
 }
 
-// checkMorePartitions gives each topic of the request once, and the rows that
-// are refused whatever the cluster has.
+// checkMorePartitions returns the topics without duplicates, and the rows that are invalid in any cluster.
 func checkMorePartitions(req *kmsg.CreatePartitionsRequest) ([]kmsg.CreatePartitionsRequestTopic, map[int]events.RowError) {
 	var topics []kmsg.CreatePartitionsRequestTopic
 	at := map[string]int{}
@@ -208,7 +206,7 @@ func morePartitions(t kmsg.CreatePartitionsRequestTopic) events.MorePartitions {
 	return m
 }
 
-// deleteTopics: spec/admin-api.md §3.
+// deleteTopics answers DeleteTopics (spec/admin-api.md §3).
 func (e *Endpoint) deleteTopics(ctx context.Context, req *kmsg.DeleteTopicsRequest) (kmsg.Response, error) {
 	deadline := deadlineOf(req.TimeoutMillis)
 	refs, refused := deletedRefs(req)
@@ -240,7 +238,7 @@ func (e *Endpoint) deleteTopics(ctx context.Context, req *kmsg.DeleteTopicsReque
 		r := &rows[i]
 		waits = append(waits, wait{ref: wanted[i], row: &r.RowError, pending: r.Pending,
 			done: func(t events.TopicDescription) bool {
-				return t.Error != kafka.NoError || !r.ID.IsZero() && t.ID != r.ID // another one took its name
+				return t.Error != kafka.NoError || !r.ID.IsZero() && t.ID != r.ID // a new topic has its name
 			}})
 	}
 	if err := e.finish(ctx, req.TimeoutMillis, deadline, waits); err != nil {
@@ -257,8 +255,8 @@ func (e *Endpoint) deleteTopics(ctx context.Context, req *kmsg.DeleteTopicsReque
 	return deleteTopicsAnswer(req, refs, results), nil
 }
 
-// deletedRefs gives the topics asked for, and the rows that are refused
-// whatever the cluster has. One row with both name and id refuses them all.
+// deletedRefs returns the requested topics and the rows that are invalid in any cluster. One row
+// with both name and id invalidates them all.
 func deletedRefs(req *kmsg.DeleteTopicsRequest) ([]events.TopicRef, map[int]events.RowError) {
 	var refs []events.TopicRef
 	refused := map[int]events.RowError{}
@@ -297,7 +295,7 @@ func deleteTopicsAnswer(req *kmsg.DeleteTopicsRequest, refs []events.TopicRef, r
 	resp := req.ResponseKind().(*kmsg.DeleteTopicsResponse)
 	for i, r := range results {
 		if r.Error == kafka.TopicDeletionDisabled && req.Version < 3 {
-			r.Error = kafka.InvalidRequest // 73 came with version 3
+			r.Error = kafka.InvalidRequest // TOPIC_DELETION_DISABLED needs version 3
 		}
 		row := kmsg.NewDeleteTopicsResponseTopic()
 		row.ErrorCode, row.ErrorMessage, row.TopicID = int16(r.Error), message(r.RowError), refs[i].ID
@@ -306,7 +304,7 @@ func deleteTopicsAnswer(req *kmsg.DeleteTopicsRequest, refs []events.TopicRef, r
 			row.Topic = &req.TopicNames[i]
 		case req.Topics[i].Topic != nil:
 			row.Topic = req.Topics[i].Topic
-		case r.Name != "": // by id: null as long as the id is unknown
+		case r.Name != "": // the name stays null for an unknown id
 			row.Topic = new(r.Name)
 		}
 		resp.Topics = append(resp.Topics, row)
@@ -314,8 +312,7 @@ func deleteTopicsAnswer(req *kmsg.DeleteTopicsRequest, refs []events.TopicRef, r
 	return resp
 }
 
-// askRows asks the loop for n rows, which have to be answered while the request's
-// own time lasts; after it row i is late(i).
+// askRows asks the loop for n rows. If the request times out first, row i is late(i).
 func askRows[T any](ctx context.Context, e *Endpoint, timeoutMillis int32, n int, late func(i int) T, build func(reply func([]T)) events.Event) ([]T, error) {
 	if n == 0 {
 		return nil, nil
@@ -330,12 +327,11 @@ func askRows[T any](ctx context.Context, e *Endpoint, timeoutMillis int32, n int
 		}
 		return rows, nil
 	}
-	return rows, oneEach(err, n, len(rows))
+	return rows, checkRowCount(err, n, len(rows))
 }
 
-// askOthers asks the loop for the rows of a request that were not refused here,
-// and gives the results of all rows in the request's order. rowOf is where a
-// result keeps its code.
+// askOthers asks the loop for the rows that were not refused here and returns the results of all
+// rows in request order. rowOf points to a result's error.
 func askOthers[Row, Want, Result any](ctx context.Context, e *Endpoint, timeoutMillis int32, refused map[int]events.RowError, rows []Row,
 	want func(Row) Want, rowOf func(*Result) *events.RowError, build func(wanted []Want, reply func([]Result)) events.Event) ([]Result, error) {
 	results := make([]Result, len(rows))
@@ -362,20 +358,18 @@ func askOthers[Row, Want, Result any](ctx context.Context, e *Endpoint, timeoutM
 	return results, nil
 }
 
-// forLeaders waits until all of a topic's partitions, count of them, have leaders.
+// forLeaders returns a wait for count partitions of a topic to have leaders.
 func forLeaders(topic string, count int, pending bool, row *events.RowError) wait {
 	return wait{ref: events.TopicRef{Name: topic}, row: row, pending: pending,
-		done: func(t events.TopicDescription) bool { return allLed(t, count) }}
+		done: func(t events.TopicDescription) bool { return allHaveLeaders(t, count) }}
 }
 
-// deadlineOf is when the time is over that a client gives its request.
 func deadlineOf(timeoutMillis int32) time.Time {
 	return time.Now().Add(time.Duration(timeoutMillis) * time.Millisecond)
 }
 
-// settleRefused puts the right reason to the rows that this package refused:
-// NOT_CONTROLLER on all if we are not, TOPIC_ALREADY_EXISTS on a late one whose
-// topic exists. Late ones end up in early.
+// settleRefused merges late into early and corrects the errors: NOT_CONTROLLER for all rows on a
+// standby, TOPIC_ALREADY_EXISTS for a late row whose topic exists.
 func (e *Endpoint) settleRefused(ctx context.Context, early, late map[int]events.RowError, name func(int) string) error {
 	if len(early)+len(late) == 0 {
 		return nil

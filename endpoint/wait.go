@@ -8,14 +8,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// How often the loop is asked whether a topic is ready: soon at first, since
-// leaders mostly are elected with the topic, then seldom.
+// Polling starts fast, since leaders are usually elected with the topic, and then backs off.
 const (
 	firstPoll = 10 * time.Millisecond
 	lastPoll  = 250 * time.Millisecond
 )
 
-var requestTimedOut = events.RowError{Error: kafka.RequestTimedOut, Message: "the work was started and is not done yet; it goes on"}
+var requestTimedOut = events.RowError{Error: kafka.RequestTimedOut, Message: "the operation has started and is still in progress"}
 
 // wait is one row of an answer that may have to wait for the loop's work.
 type wait struct {
@@ -25,27 +24,26 @@ type wait struct {
 	done    func(events.TopicDescription) bool
 }
 
-// tellPatience is how long an answer waits for brokers that do not say that they
-// have heard of what was done.
-const tellPatience = time.Second
+// brokerAckTimeout limits how long a response waits for brokers to acknowledge a change.
+const brokerAckTimeout = time.Second
 
-// beTold waits until brokers know what was done: a client asks one of them next,
-// and takes an answer from before for an error.
-func (e *Endpoint) beTold(ctx context.Context, deadline time.Time) {
-	if e.told == nil {
+// awaitBrokers waits until brokers know of a change. The client asks one of them next and would
+// take stale metadata for an error.
+func (e *Endpoint) awaitBrokers(ctx context.Context, deadline time.Time) {
+	if e.awaitAcks == nil {
 		return
 	}
-	if last := time.Now().Add(tellPatience); last.Before(deadline) {
+	if last := time.Now().Add(brokerAckTimeout); last.Before(deadline) {
 		deadline = last
 	}
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	e.told(ctx)
+	e.awaitAcks(ctx)
 }
 
-// finish waits until what is pending is done and brokers know it, or answers
-// REQUEST_TIMED_OUT: at the deadline, or at once on every good row if the request
-// gave no time (spec/admin-api.md §1).
+// finish waits until pending rows are done and brokers know it. It sets REQUEST_TIMED_OUT at the
+// deadline, or at once on every successful row if the request has no timeout
+// (spec/admin-api.md §1).
 func (e *Endpoint) finish(ctx context.Context, timeoutMillis int32, deadline time.Time, waits []wait) error {
 	var open []wait
 	good := false
@@ -65,13 +63,12 @@ func (e *Endpoint) finish(ctx context.Context, timeoutMillis int32, deadline tim
 		*w.row = requestTimedOut
 	}
 	if good && timeoutMillis > 0 {
-		e.beTold(ctx, deadline)
+		e.awaitBrokers(ctx, deadline)
 	}
 	return nil
 }
 
-// poll gives what is still not done at the deadline, or when we are the
-// controller no more: then another one does the work.
+// poll returns the rows still pending at the deadline, or when this node stops being the controller.
 func (e *Endpoint) poll(ctx context.Context, deadline time.Time, open []wait) ([]wait, error) {
 	bounded, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
@@ -107,8 +104,8 @@ func (e *Endpoint) poll(ctx context.Context, deadline time.Time, open []wait) ([
 	return nil, nil
 }
 
-// allLed tells whether a topic has n partitions or more, each with a leader.
-func allLed(t events.TopicDescription, n int) bool {
+// allHaveLeaders reports whether a topic has at least n partitions, each with a leader.
+func allHaveLeaders(t events.TopicDescription, n int) bool {
 	if t.Error != kafka.NoError || len(t.Partitions) < n {
 		return false
 	}

@@ -226,7 +226,7 @@ func TestStuckLoop(t *testing.T) {
 		if len(l.events) != 3 {
 			t.Fatalf("%d events in the queue, want the broker's as third", len(l.events))
 		}
-		// The loop wakes up: late answers are for nobody, and give the places back.
+		// The loop wakes up: late answers are discarded, and release their slots.
 		(<-l.events).(events.CreateTopics).Reply(make([]events.NewTopicResult, 2))
 		(<-l.events).(events.ElectLeaders).Reply(kafka.NoError, nil)
 		(<-l.events).(events.ControlledShutdown).Reply(kafka.StaleBrokerEpoch, nil)

@@ -11,23 +11,20 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// What is passed on to live brokers, and when.
+// relayFunc forwards a request to a broker. After a nil response the endpoint answers it itself.
+type relayFunc func(e *Endpoint, ctx context.Context, r *wire.Request) (kmsg.Response, error)
 
-// passing answers a request by a broker. A nil response means that no broker has
-// an answer: the endpoint gives its own.
-type passing func(e *Endpoint, ctx context.Context, r *wire.Request) (kmsg.Response, error)
-
-// passLook passes on what changes nothing, or comes to the same when it is done twice.
-func (e *Endpoint) passLook(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-	return e.pass(ctx, passed{clientID: r.ClientID, req: r.Kafka, raw: r})
+// passRead forwards a request that is read-only or idempotent.
+func (e *Endpoint) passRead(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+	return e.pass(ctx, relayedRequest{clientID: r.ClientID, req: r.Kafka, raw: r})
 }
 
-// passChange passes on what may be done once only.
+// passChange forwards a request that must not be repeated.
 func (e *Endpoint) passChange(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-	return e.pass(ctx, passed{clientID: r.ClientID, req: r.Kafka, raw: r, once: true})
+	return e.pass(ctx, relayedRequest{clientID: r.ClientID, req: r.Kafka, raw: r, once: true})
 }
 
-func (e *Endpoint) pass(ctx context.Context, p passed) (kmsg.Response, error) {
+func (e *Endpoint) pass(ctx context.Context, p relayedRequest) (kmsg.Response, error) {
 	c, err := e.describe(ctx, nil)
 	if err != nil {
 		return nil, err
@@ -39,17 +36,14 @@ func (e *Endpoint) pass(ctx context.Context, p passed) (kmsg.Response, error) {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case errors.Is(err, errOutcomeUnknown):
-		// The client shall look whether it was done. Kafka closes connections, too, on
-		// what it cannot answer.
+		// The client must check whether it was applied. Kafka also closes the connection when it cannot answer.
 		return nil, err
 	}
 	return nil, nil
 }
 
-// passMetadata answers Metadata by what the controller knows. Topics that are to be
-// created because they are asked for are left to a broker, which knows whether,
-// and what they are like; so are authorized operations, and everything that a
-// controller standing by is asked.
+// passMetadata answers Metadata from the controller's state. It forwards the request if it may
+// create topics, if it asks for authorized operations, or if this node is a standby.
 func (e *Endpoint) passMetadata(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 	req, ok := r.Kafka.(*kmsg.MetadataRequest)
 	if !ok {
@@ -67,11 +61,10 @@ func (e *Endpoint) passMetadata(ctx context.Context, r *wire.Request) (kmsg.Resp
 	if err != nil || !elsewhere {
 		return resp, err
 	}
-	return e.passLook(ctx, r)
+	return e.passRead(ctx, r)
 }
 
-// passConfigs asks a broker for all but our own configuration: what topics inherit
-// is set at the brokers.
+// passConfigs asks a broker for everything but this node's own configuration, since topics inherit from brokers.
 func (e *Endpoint) passConfigs(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 	req, ok := r.Kafka.(*kmsg.DescribeConfigsRequest)
 	if !ok {
@@ -90,10 +83,10 @@ func (e *Endpoint) passConfigs(ctx context.Context, r *wire.Request) (kmsg.Respo
 	case len(theirs.Resources) == 0:
 		return nil, nil
 	case len(own.Resources) == 0:
-		return e.passLook(ctx, r)
+		return e.passRead(ctx, r)
 	}
-	told, err := e.pass(ctx, passed{clientID: r.ClientID, req: &theirs})
-	if told == nil || err != nil {
+	awaitAcks, err := e.pass(ctx, relayedRequest{clientID: r.ClientID, req: &theirs})
+	if awaitAcks == nil || err != nil {
 		return nil, err
 	}
 	resp, err := e.describeConfigs(ctx, &own)
@@ -101,7 +94,7 @@ func (e *Endpoint) passConfigs(ctx context.Context, r *wire.Request) (kmsg.Respo
 		return nil, err
 	}
 	all, ok := resp.(*kmsg.DescribeConfigsResponse)
-	if more, same := told.(*kmsg.DescribeConfigsResponse); ok && same {
+	if more, same := awaitAcks.(*kmsg.DescribeConfigsResponse); ok && same {
 		all.Resources = append(all.Resources, more.Resources...)
 	}
 	return resp, nil
@@ -132,10 +125,10 @@ func (e *Endpoint) passConfigChanges(ctx context.Context, r *wire.Request) (kmsg
 	return e.passChange(ctx, r)
 }
 
-// passAuthorized passes DescribeCluster on if it asks what only an authorizer knows.
+// passAuthorized forwards DescribeCluster if it asks for authorized operations.
 func (e *Endpoint) passAuthorized(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 	if req, ok := r.Kafka.(*kmsg.DescribeClusterRequest); ok && req.IncludeClusterAuthorizedOperations {
-		return e.passLook(ctx, r)
+		return e.passRead(ctx, r)
 	}
 	return nil, nil
 }

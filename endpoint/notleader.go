@@ -11,12 +11,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// What belongs to leaders of partitions and to coordinators, which we never are.
-// Clients hardly ever ask us, but a node that does not offer what brokers do is
-// taken for one too old to be used: by tools that ask every node for its groups,
-// and by Java's producers before 2.8.
+// These requests are for partition leaders and coordinators. The controller offers and refuses
+// them, because a node without them is considered too old by tools that list groups on every
+// node, and by Java producers before 2.8.
 
-// elsewhere has those requests with the newest versions that 3.9.1 serves.
+// elsewhere returns those requests with the highest versions of Kafka 3.9.1.
 func elsewhere() []api {
 	var all []api
 	for code, rows := range map[kafka.ErrorCode][]api{
@@ -37,17 +36,17 @@ func elsewhere() []api {
 	return all
 }
 
-var errUnanswered = errors.New("records were sent to a node that leads nothing, and no answer is awaited")
+var errUnanswered = errors.New("records were sent to a node that leads no partitions, with acks=0")
 
-// refuseAll answers every row of a request with a code, where Kafka has it.
+// refuseAll returns a response with code in every place where Kafka sets it.
 func refuseAll(req kmsg.Request, code kafka.ErrorCode) (kmsg.Response, error) {
 	resp := req.ResponseKind()
 	switch req := req.(type) {
 	case *kmsg.ProduceRequest:
 		if req.Acks == 0 {
-			return nil, errUnanswered // the closed connection tells the client
+			return nil, errUnanswered // the client learns of it from the closed connection
 		}
-	case *kmsg.LeaveGroupRequest: // the request as a whole, also where it has members
+	case *kmsg.LeaveGroupRequest: // at the top level, even if it has members
 		resp.(*kmsg.LeaveGroupResponse).ErrorCode = int16(code)
 		return resp, nil
 	case *kmsg.OffsetDeleteRequest:
@@ -61,7 +60,7 @@ func refuseAll(req kmsg.Request, code kafka.ErrorCode) (kmsg.Response, error) {
 			out.TransactionStates = append(out.TransactionStates, row)
 		}
 		return out, nil
-	case *kmsg.OffsetFetchRequest: // groups as a whole, but for the oldest versions
+	case *kmsg.OffsetFetchRequest: // per group, except in the oldest versions
 		if req.Version < 2 {
 			break
 		}
@@ -80,11 +79,11 @@ func refuseAll(req kmsg.Request, code kafka.ErrorCode) (kmsg.Response, error) {
 	return resp, nil
 }
 
-// naming are the fields by which a client finds the answer's rows.
-var naming = []string{"Topic", "TopicID", "Partition", "Group", "MemberID", "TransactionalID"}
+// keyFields are the fields by which a client matches the rows of a response.
+var keyFields = []string{"Topic", "TopicID", "Partition", "Group", "MemberID", "TransactionalID"}
 
-// mirror gives an answer the rows that the request has, and their innermost ones a
-// code: rows and what names them are called the same in both.
+// mirror copies the request's rows into the response and sets code on the innermost ones. Rows
+// and key fields have the same names in both.
 func mirror(asked, answer reflect.Value, code kafka.ErrorCode) {
 	inner := false
 	for i := range answer.NumField() {
@@ -92,7 +91,7 @@ func mirror(asked, answer reflect.Value, code kafka.ErrorCode) {
 		from, to := asked.FieldByName(name), answer.Field(i)
 		switch {
 		case !from.IsValid():
-		case from.Type() == to.Type() && slices.Contains(naming, name):
+		case from.Type() == to.Type() && slices.Contains(keyFields, name):
 			to.Set(from)
 		case from.Kind() == reflect.Slice && to.Kind() == reflect.Slice && to.Type().Elem().Kind() == reflect.Struct:
 			inner = true
@@ -115,7 +114,7 @@ func mirror(asked, answer reflect.Value, code kafka.ErrorCode) {
 	}
 }
 
-// named makes a row of what the request has as a bare name or number.
+// named fills a row for which the request has only a name or a number.
 func named(name, row reflect.Value, code kafka.ErrorCode) {
 	row.FieldByName("ErrorCode").SetInt(int64(code))
 	for i := range row.NumField() {
