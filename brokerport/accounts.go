@@ -6,8 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Users, client quotas and delegation tokens, as any broker answers for them.
-// Passwords are changed by the controller's endpoint alone.
+// Any broker serves these requests. Only the controller changes passwords.
 
 func (l *Listener) describeQuotas(ctx context.Context, req *kmsg.DescribeClientQuotasRequest) (kmsg.Response, error) {
 	return l.accounts.DescribeQuotas(ctx, req)

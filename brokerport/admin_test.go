@@ -97,7 +97,7 @@ func (s *site) put(t *testing.T, path, data string) {
 	}
 }
 
-// data gives what is in a node, "-" if there is none.
+// data returns what is in a node, "-" if there is none.
 func (s *site) data(t *testing.T, path string) string {
 	t.Helper()
 	nodes, err := s.store.Read(t.Context(), []zkpaths.Read{{Op: zkpaths.GetData, Path: path}})
@@ -110,7 +110,7 @@ func (s *site) data(t *testing.T, path string) string {
 	return string(nodes[0].Data)
 }
 
-// changes gives the entities that were announced, in order.
+// changes returns the entities that were announced, in order.
 func (s *site) changes(t *testing.T) []string {
 	t.Helper()
 	nodes, err := s.store.Read(t.Context(), []zkpaths.Read{{Op: zkpaths.GetChildren, Path: zkpaths.ConfigChanges}})
@@ -129,7 +129,7 @@ func (s *site) changes(t *testing.T) []string {
 	return out
 }
 
-// host gives the broker partitions of a topic that exists, to lead alone.
+// host assigns the broker partitions of a topic that exists, to lead alone.
 func (s *site) host(t *testing.T, topics ...topic) {
 	t.Helper()
 	h := control.Header{ControllerID: 9, ControllerEpoch: 1, BrokerEpoch: -1}
@@ -284,7 +284,7 @@ func TestNotController(t *testing.T) {
 	}
 }
 
-// metadata asks for topics by name, and gives the code of each.
+// metadata asks for topics by name, and returns the code of each.
 func (s *site) metadata(t *testing.T, version int16, create bool, names ...string) map[string]kafka.ErrorCode {
 	t.Helper()
 	req := kmsg.NewPtrMetadataRequest()
@@ -327,7 +327,7 @@ func TestAutoCreation(t *testing.T) {
 	if got := s.data(t, zkpaths.TopicConfigPath("fresh")); got != `{"version":1,"config":{}}` {
 		t.Errorf("configuration %s", got)
 	}
-	// It is there, though the controller has told of no leader yet.
+	// It is there, though the controller has announced no leader yet.
 	if got := s.metadata(t, 12, true, "fresh"); got["fresh"] != kafka.LeaderNotAvailable {
 		t.Errorf("again: %v", got)
 	}
@@ -364,7 +364,7 @@ func TestAutoCreationWithoutBrokers(t *testing.T) {
 	if got := s.metadata(t, 12, true, "fresh"); got["fresh"] != kafka.InvalidReplicationFactor || s.data(t, zkpaths.TopicPath("fresh")) != "-" {
 		t.Errorf("%v", got)
 	}
-	// A broker that was just started has not been told of the topic: the client comes again.
+	// A broker that was just started does not know the topic, so the client retries.
 	s.put(t, zkpaths.TopicPath("there"), `{"version":1,"partitions":{"0":[1]}}`)
 	if got := s.metadata(t, 12, true, "there"); got["there"] != kafka.LeaderNotAvailable {
 		t.Errorf("a topic that exists: %v", got)

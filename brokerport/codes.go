@@ -4,10 +4,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Codes that only a broker's port answers.
+// Error codes that only a broker returns.
 const (
-	// transactionalIDAuthorizationFailed is the one code of InitProducerId that
-	// ends every client's attempts.
+	// transactionalIDAuthorizationFailed is the only InitProducerId error that no client retries.
 	transactionalIDAuthorizationFailed kafka.ErrorCode = 53
 	securityDisabled                   kafka.ErrorCode = 54
 	fetchSessionIDNotFound             kafka.ErrorCode = 70

@@ -18,38 +18,35 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// configured is where a configuration may be set, the strongest first
-// (spec/admin-api.md §7.3).
-type configured struct {
+// configLayer is one source of configuration values (spec/admin-api.md §7.3).
+type configLayer struct {
 	source kmsg.ConfigSource
 	set    map[string]string
 }
 
-// Shown is what a node tells of configurations, with defaults and where each value
-// comes from: a broker, or a controller that is a node of its own (spec/admin-api.md §7.3).
+// Shown answers DescribeConfigs for a broker or a dedicated controller, with defaults and the
+// source of each value (spec/admin-api.md §7.3).
 type Shown struct {
 	ID       kafka.BrokerID
-	Release  kafka.ProtocolVersion // whose configurations of topics there are
+	Release  kafka.ProtocolVersion // determines which topic keys exist
 	Version  kafka.ProtocolVersion // inter.broker.protocol.version
-	Settings Settings              // what the node was started with
+	Settings Settings              // the static configuration
 	Log      logrus.FieldLogger    // its level is shown as that of the root logger
-	// HasTopic tells whether there is a topic.
+	// HasTopic reports whether a topic exists.
 	HasTopic func(ctx context.Context, topic string) (bool, error)
-	// Read gives the configurations in nodes of ZooKeeper; missing ones are empty.
+	// Read returns the configurations in znodes. Missing ones are empty.
 	Read func(ctx context.Context, paths ...string) ([]map[string]string, error)
 }
 
-// shown is what this broker tells.
 func (p *Port) shown() Shown {
 	o := p.node.Options()
 	return Shown{ID: p.node.ID(), Release: o.Release, Version: o.Version, Settings: p.settings, Log: p.log, Read: p.readConfigs,
 		HasTopic: func(_ context.Context, topic string) (bool, error) { return p.node.Metadata().Topic(topic) != nil, nil }}
 }
 
-// layers are the configurations of this node: its own entity, that of all
-// brokers, and what it was started with.
-func (s Shown) layers(own, all map[string]string) []configured {
-	return []configured{{kmsg.ConfigSourceDynamicBrokerConfig, own}, {kmsg.ConfigSourceDynamicDefaultBrokerConfig, all},
+// layers returns the sources by precedence: this broker's znode, that of all brokers, the static configuration.
+func (s Shown) layers(own, all map[string]string) []configLayer {
+	return []configLayer{{kmsg.ConfigSourceDynamicBrokerConfig, own}, {kmsg.ConfigSourceDynamicDefaultBrokerConfig, all},
 		{kmsg.ConfigSourceStaticBrokerConfig, s.Settings}}
 }
 
@@ -57,7 +54,7 @@ func (l *Listener) describeConfigs(ctx context.Context, req *kmsg.DescribeConfig
 	return l.shown().Answer(ctx, req)
 }
 
-// Answer answers a request; the error is ctx's.
+// Answer answers a request. It fails only when ctx ends.
 func (s Shown) Answer(ctx context.Context, req *kmsg.DescribeConfigsRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.DescribeConfigsResponse)
 	for i := range req.Resources {
@@ -75,7 +72,7 @@ func (s Shown) Answer(ctx context.Context, req *kmsg.DescribeConfigsRequest) (km
 			if !req.IncludeSynonyms {
 				c.ConfigSynonyms = nil
 			}
-			if len(r.ConfigNames) == 0 || slices.Contains(r.ConfigNames, c.Name) { // no names are all of them
+			if len(r.ConfigNames) == 0 || slices.Contains(r.ConfigNames, c.Name) { // no names means all
 				row.Configs = append(row.Configs, c)
 			}
 		}
@@ -84,7 +81,7 @@ func (s Shown) Answer(ctx context.Context, req *kmsg.DescribeConfigsRequest) (km
 	return resp, nil
 }
 
-// resource gives all of a resource, in order. An error wraps the code to answer.
+// resource returns all entries of a resource, in order. An error wraps the code to answer.
 func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResource) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
 	switch r.ResourceType {
 	case kmsg.ConfigResourceTypeTopic:
@@ -103,7 +100,7 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 		}
 		return s.topic(sets[2], s.layers(sets[0], sets[1])), nil
 	case kmsg.ConfigResourceTypeBrokerLogger:
-		if err := ownName(s.ID, r.ResourceName); err != nil {
+		if err := checkBrokerName(s.ID, r.ResourceName); err != nil {
 			return nil, err
 		}
 		return endpoint.DescribeLoggers(s.Log), nil
@@ -115,7 +112,7 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 			}
 			return defaultEntityConfigs(sets[0]), nil
 		}
-		if err := ownName(s.ID, r.ResourceName); err != nil {
+		if err := checkBrokerName(s.ID, r.ResourceName); err != nil {
 			return nil, err
 		}
 		sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), znodes.AllBrokers)
@@ -136,11 +133,11 @@ func (s Shown) TopicDefaults(ctx context.Context) ([]kmsg.DescribeConfigsRespons
 	return s.topic(nil, s.layers(sets[0], sets[1])), nil
 }
 
-// ownName refuses a broker resource that is not the broker with an id.
-func ownName(self kafka.BrokerID, name string) error {
+// checkBrokerName returns an error unless name is this broker's id.
+func checkBrokerName(self kafka.BrokerID, name string) error {
 	id, err := strconv.ParseInt(name, 10, 32)
 	if err != nil {
-		return refusal.New(kafka.InvalidRequest, "%q is no broker's id", name)
+		return refusal.New(kafka.InvalidRequest, "%q is not a broker id", name)
 	}
 	if kafka.BrokerID(id) != self {
 		return refusal.New(kafka.InvalidRequest, "this is broker %d, which does not serve the configuration of broker %d; ask that broker", self, id)
@@ -149,15 +146,15 @@ func ownName(self kafka.BrokerID, name string) error {
 }
 
 func (p *Port) readConfigs(ctx context.Context, paths ...string) (sets []map[string]string, err error) {
-	err = p.atZooKeeper(ctx, func() error {
+	err = p.withZooKeeper(ctx, func() error {
 		sets, err = znodes.Configs(ctx, p.store, paths...)
 		return err
 	})
 	return sets, err
 }
 
-// topic shows a topic for which set is set.
-func (s Shown) topic(set map[string]string, layers []configured) []kmsg.DescribeConfigsResponseResourceConfig {
+// topic returns the entries of a topic with the overrides in set.
+func (s Shown) topic(set map[string]string, layers []configLayer) []kmsg.DescribeConfigsResponseResourceConfig {
 	var out []kmsg.DescribeConfigsResponseResourceConfig
 	for _, name := range keys.OfTopics(s.Release) {
 		known, _ := kafka.TopicConfigFor(name)
@@ -176,7 +173,7 @@ func (s Shown) topic(set map[string]string, layers []configured) []kmsg.Describe
 			}
 		}
 		if own, ok := set[name]; ok {
-			value = kafka.UnderstoodTopicConfig(name, own) // others may have written it differently
+			value = kafka.UnderstoodTopicConfig(name, own) // other tools may not have normalized it
 			own := synonymOf(name, value, kmsg.ConfigSourceDynamicTopicConfig)
 			c.ConfigSynonyms = slices.Insert(c.ConfigSynonyms, 0, own)
 		}
@@ -198,10 +195,9 @@ func synonymOf(name, value string, source kmsg.ConfigSource) synonym {
 	return s
 }
 
-// synonyms gives what a broker's configuration is set to, and what it would be
-// otherwise, the strongest first. Settings in larger units stand behind those in
-// milliseconds, and are told only behind one in milliseconds, as brokers of 3.9 do.
-func synonyms(key string, layers []configured) []synonym {
+// synonyms returns all values of a broker key by precedence. As in Kafka 3.9, a setting in a
+// larger unit is listed only after one in milliseconds.
+func synonyms(key string, layers []configLayer) []synonym {
 	names := []string{key}
 	for _, c := range keys.Coarser(key) {
 		names = append(names, c.Name)
@@ -229,9 +225,9 @@ func synonyms(key string, layers []configured) []synonym {
 	return out[first:]
 }
 
-// brokerConfigs shows the broker itself: what it acts on, and what else is set. Of
-// that, what is not known may be a secret.
-func brokerConfigs(layers []configured) []kmsg.DescribeConfigsResponseResourceConfig {
+// brokerConfigs returns the keys that the broker acts on and any others that are set. Unknown
+// keys are treated as sensitive.
+func brokerConfigs(layers []configLayer) []kmsg.DescribeConfigsResponseResourceConfig {
 	names := map[string]bool{}
 	for k := range keys.All() {
 		names[k.Name] = k.Is(keys.Listed) && !k.Is(keys.Throttle)
@@ -250,7 +246,7 @@ func brokerConfigs(layers []configured) []kmsg.DescribeConfigsResponseResourceCo
 	return out
 }
 
-func brokerConfig(name string, layers []configured) kmsg.DescribeConfigsResponseResourceConfig {
+func brokerConfig(name string, layers []configLayer) kmsg.DescribeConfigsResponseResourceConfig {
 	known, ok := keys.OfKafka(name)
 	c := kmsg.NewDescribeConfigsResponseResourceConfig()
 	c.Name, c.ConfigType, c.ReadOnly = name, kmsg.ConfigType(known.Type), !known.Is(keys.Listed|keys.Dynamic) && !known.Is(keys.Fixed)
@@ -270,11 +266,11 @@ func brokerConfig(name string, layers []configured) kmsg.DescribeConfigsResponse
 	return c
 }
 
-// defaultEntityConfigs shows what is set for all brokers, and nothing else.
+// defaultEntityConfigs returns only the keys that are set for all brokers.
 func defaultEntityConfigs(set map[string]string) []kmsg.DescribeConfigsResponseResourceConfig {
 	var out []kmsg.DescribeConfigsResponseResourceConfig
 	for _, name := range slices.Sorted(maps.Keys(set)) {
-		c := brokerConfig(name, []configured{{kmsg.ConfigSourceDynamicDefaultBrokerConfig, set}})
+		c := brokerConfig(name, []configLayer{{kmsg.ConfigSourceDynamicDefaultBrokerConfig, set}})
 		out = append(out, c)
 	}
 	return out

@@ -18,8 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Changing configurations: any broker changes those of topics and of all
-// brokers, and each its own (spec/admin-api.md §7.1, §7.2).
+// Any broker changes the configuration of topics, of all brokers, and its own (spec/admin-api.md §7.1, §7.2).
 
 func (l *Listener) incrementalAlterConfigs(ctx context.Context, req *kmsg.IncrementalAlterConfigsRequest) (kmsg.Response, error) {
 	return endpoint.AnswerIncrementalAlterConfigs(ctx, req, l.alterConfig)
@@ -41,16 +40,16 @@ func (p *Port) alterConfig(ctx context.Context, c endpoint.ConfigChange, validat
 		if p.node.Metadata().Topic(c.Name) == nil {
 			return refusal.New(kafka.UnknownTopicOrPartition, "there is no topic %q", c.Name)
 		}
-		edit.Path, edit.Topic, known = zkpaths.TopicConfigPath(c.Name), c.Name, p.topicChecks()
+		edit.Path, edit.Topic, known = zkpaths.TopicConfigPath(c.Name), c.Name, p.topicKeys()
 	case c.Type == kmsg.ConfigResourceTypeBroker && c.Name == "":
 		edit.Path = znodes.AllBrokers
 	case c.Type == kmsg.ConfigResourceTypeBroker:
-		if err := ownName(p.node.ID(), c.Name); err != nil {
+		if err := checkBrokerName(p.node.ID(), c.Name); err != nil {
 			return err
 		}
 		edit.Path = zkpaths.BrokerConfigPath(p.node.ID())
 	case c.Type == kmsg.ConfigResourceTypeBrokerLogger:
-		if err := ownName(p.node.ID(), c.Name); err != nil {
+		if err := checkBrokerName(p.node.ID(), c.Name); err != nil {
 			return err
 		}
 		return c.ApplyToLogger(p.log, validateOnly)
@@ -64,11 +63,11 @@ func (p *Port) alterConfig(ctx context.Context, c endpoint.ConfigChange, validat
 		}
 		return set, err
 	}
-	return p.atZooKeeper(ctx, func() error { return znodes.AlterConfigs(ctx, p.store, edit) })
+	return p.withZooKeeper(ctx, func() error { return znodes.AlterConfigs(ctx, p.store, edit) })
 }
 
-// topicChecks are the configurations of topics that the broker's release has.
-func (p *Port) topicChecks() endpoint.ConfigKeys {
+// topicKeys returns the topic keys of the broker's release.
+func (p *Port) topicKeys() endpoint.ConfigKeys {
 	all, names := endpoint.TopicKeys(), keys.OfTopics(p.node.Options().Release)
 	find, check := all.Find, all.Check
 	all.Find = func(name string) (string, bool, bool) {
@@ -86,10 +85,9 @@ func (p *Port) topicChecks() endpoint.ConfigKeys {
 	return all
 }
 
-// brokerKeys are the configurations of brokers, of one or of all. Keys that Kafka
-// does not know are stored: they may be a plug-in's. What Kafka changes at run time
-// and has no effect here is refused, but for throttles: they are kept for tools that
-// set and remove them around a move, which here goes on at full speed.
+// brokerKeys returns the keys accepted for one broker or all. Keys unknown to Kafka are stored,
+// since they may belong to a plug-in. Dynamic keys without effect here are refused, except
+// throttles: tools set them around a reassignment, which runs at full speed here.
 func (p *Port) brokerKeys() endpoint.ConfigKeys {
 	return brokerConfigKeys(p.settings.text, checkBrokerKey)
 }
@@ -127,12 +125,12 @@ func brokerConfigKeys(defaultOf func(name string) string, check func(name, value
 	}
 }
 
-// checkBrokerKey tells why a key cannot be set so at run time, or "".
+// checkBrokerKey returns why a key cannot be set to value at run time, or "".
 func checkBrokerKey(name, value string) string {
 	known, ok := keys.OfKafka(name)
 	switch {
 	case known.By == 0 && known.Is(keys.Dynamic) && !known.Is(keys.Listed), strings.HasPrefix(name, "listener.name."):
-		return fmt.Sprintf("configuration %s means nothing to an emulated broker, so that it cannot be changed", name)
+		return fmt.Sprintf("configuration %s has no effect on an emulated broker, so it cannot be changed", name)
 	case !ok:
 		return ""
 	case !known.Is(keys.Listed | keys.Dynamic):

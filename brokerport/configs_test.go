@@ -64,7 +64,7 @@ func TestDescribeTopicConfigs(t *testing.T) {
 			[]string{"DYNAMIC_BROKER_CONFIG message.max.bytes=5000", "DYNAMIC_DEFAULT_BROKER_CONFIG message.max.bytes=6000", "DEFAULT_CONFIG message.max.bytes=1048588"}},
 		"compression.type": {"lz4", kmsg.ConfigSourceDynamicDefaultBrokerConfig, kmsg.ConfigTypeString,
 			[]string{"DYNAMIC_DEFAULT_BROKER_CONFIG compression.type=lz4", "DEFAULT_CONFIG compression.type=producer"}},
-		// A larger unit is not told of alone: so answered a broker of 3.9.1.
+		// A larger unit is not listed alone, as in Kafka 3.9.1.
 		"retention.ms": {"7200000", kmsg.ConfigSourceDefaultConfig, kmsg.ConfigTypeLong, nil},
 		"segment.bytes": {"4096", kmsg.ConfigSourceStaticBrokerConfig, kmsg.ConfigTypeInt,
 			[]string{"STATIC_BROKER_CONFIG log.segment.bytes=4096", "DEFAULT_CONFIG log.segment.bytes=1073741824"}},

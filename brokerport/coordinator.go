@@ -13,14 +13,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// What FindCoordinator can be asked for.
+// The key types of FindCoordinator.
 const (
 	groupCoordinator       = 0
 	transactionCoordinator = 1
 	shareCoordinator       = 2
 )
 
-// coordinator is where a group, say, is coordinated.
+// coordinator is the answer for one key.
 type coordinator struct {
 	code    kafka.ErrorCode
 	message string
@@ -28,10 +28,10 @@ type coordinator struct {
 	kafka.Endpoint
 }
 
-// findCoordinator: spec/admin-api.md §8.
+// findCoordinator answers FindCoordinator (spec/admin-api.md §8).
 func (l *Listener) findCoordinator(ctx context.Context, req *kmsg.FindCoordinatorRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
-	elsewhere := sync.OnceValue(func() bool { // any one key has the topic created
+	elsewhere := sync.OnceValue(func() bool { // one key is enough to get the topic created
 		return l.transactionsElsewhere(ctx, cmp.Or(req.CoordinatorKey, cmp.Or(req.CoordinatorKeys...)))
 	})
 	if req.Version < 4 {
@@ -66,7 +66,7 @@ func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string, els
 	case groupCoordinator:
 	case transactionCoordinator:
 		if topic = transactionTopic; cache.Topic(topic) == nil && !elsewhere() {
-			// The one code that librdkafka takes as final and whose message Java's client shows.
+			// This is the only code that librdkafka treats as fatal and whose message the Java client shows.
 			return refuse(kafka.ClusterAuthorizationFailed, noTransactions)
 		}
 	case shareCoordinator:
@@ -76,7 +76,7 @@ func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string, els
 	}
 	t := cache.Topic(topic)
 	if t == nil {
-		l.createTopic(ctx, topic) // what went wrong was logged; the client asks again
+		l.createTopic(ctx, topic) // it logs failures, and the client retries
 		return refuse(kafka.CoordinatorNotAvailable, "the topic "+topic+" is being created")
 	}
 	p := findPartition(t, kafka.GroupPartition(key, int32(len(t.Partitions))))
@@ -87,10 +87,10 @@ func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string, els
 			}
 		}
 	}
-	return refuse(kafka.CoordinatorNotAvailable, "nobody leads the key's partition of "+topic)
+	return refuse(kafka.CoordinatorNotAvailable, "no broker leads the key's partition of "+topic)
 }
 
-// coordinate passes a request of the group protocol on.
+// coordinate passes a request to the group coordinator.
 func (l *Listener) coordinate(_ context.Context, r *wire.Request) error {
 	host, _, err := net.SplitHostPort(r.Remote.String())
 	if err != nil {

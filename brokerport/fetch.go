@@ -12,14 +12,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// answered is one row of a Fetch with its answer.
-type answered struct {
+// fetchedRow is one partition of a Fetch with its result.
+type fetchedRow struct {
 	row    *cachedRow
-	topic  string // "" where the id is unknown
+	topic  string // "" if the id is unknown
 	result brokers.FetchResult
 }
 
-// fetch: spec/broker.md §8.6, §7.7 on the leader's side.
+// fetch is the leader's side of Fetch (spec/broker.md §8.6, §7.7).
 func (l *Listener) fetch(r *wire.Request, req *kmsg.FetchRequest) {
 	rows, forgotten := fetchRows(req)
 	fc := l.sessions.open(req, rows, forgotten)
@@ -45,8 +45,7 @@ func (l *Listener) fetch(r *wire.Request, req *kmsg.FetchRequest) {
 	l.node.Fetch(ask, answer)
 }
 
-// fetchRows gives what a request names. A partition that comes twice counts as
-// it came last.
+// fetchRows returns the partitions of a request. Of duplicates, the last one counts.
 func fetchRows(req *kmsg.FetchRequest) (rows []*cachedRow, forgotten []rowKey) {
 	n := 0
 	for i := range req.Topics {
@@ -95,13 +94,12 @@ func keyOf(version int16, topic string, id kafka.TopicID, partition int32) rowKe
 	return rowKey{topic: topic, partition: partition}
 }
 
-// resolve looks the rows up in the metadata cache: what exists goes into ask,
-// the rest has its answer.
-func (l *Listener) resolve(version int16, rows []*cachedRow, ask *brokers.FetchRequest) []answered {
-	all := make([]answered, 0, len(rows))
+// resolve adds the partitions that the metadata cache has to ask, and sets an error on the others.
+func (l *Listener) resolve(version int16, rows []*cachedRow, ask *brokers.FetchRequest) []fetchedRow {
+	all := make([]fetchedRow, 0, len(rows))
 	ask.Rows = make([]brokers.FetchRow, 0, len(rows))
 	cache := l.node.Metadata()
-	var last *brokers.TopicMetadata // rows of one topic come together
+	var last *brokers.TopicMetadata // rows of one topic are adjacent
 	for _, row := range rows {
 		t := last
 		if t == nil || version >= 13 && t.ID != row.id || version < 13 && t.Name != row.topic {
@@ -112,7 +110,7 @@ func (l *Listener) resolve(version int16, rows []*cachedRow, ask *brokers.FetchR
 			}
 			last = t
 		}
-		a := answered{row: row, topic: row.topic}
+		a := fetchedRow{row: row, topic: row.topic}
 		switch {
 		case t == nil && version >= 13:
 			a.result = refusedRow(kafka.UnknownTopicID)
@@ -137,9 +135,9 @@ func refusedRow(code kafka.ErrorCode) brokers.FetchResult {
 	return brokers.FetchResult{Error: code, HighWatermark: -1, LastStableOffset: -1, LogStartOffset: -1}
 }
 
-// fetchAnswer puts the Node's results into the rows, then leaves out what the
-// session has told already. It runs on the connection's goroutine.
-func (l *Listener) fetchAnswer(resp *fetchResponse, req *kmsg.FetchRequest, ask *brokers.FetchRequest, fc fetchContext, all []answered, results []brokers.FetchResult) {
+// fetchAnswer puts the Node's results into the rows and omits those that the session has already
+// sent. It runs on the connection's goroutine.
+func (l *Listener) fetchAnswer(resp *fetchResponse, req *kmsg.FetchRequest, ask *brokers.FetchRequest, fc fetchContext, all []fetchedRow, results []brokers.FetchResult) {
 	next := 0
 	for i := range all {
 		a := &all[i]
@@ -171,7 +169,7 @@ func (l *Listener) fetchAnswer(resp *fetchResponse, req *kmsg.FetchRequest, ask 
 		for i := range all {
 			all[i].note(all[i].row)
 		}
-		resp.session = l.sessions.begun(follower, req.Version >= 13, fc.rows)
+		resp.session = l.sessions.register(follower, req.Version >= 13, fc.rows)
 	}
 	resp.committed = ask.Committed && !follower
 	resp.rows = all
@@ -183,10 +181,9 @@ func (l *Listener) fetchAnswer(resp *fetchResponse, req *kmsg.FetchRequest, ask 
 	l.hint(resp, follower)
 }
 
-// downconvert puts the records of a row into the format that a version of Fetch
-// below 4 knows. The first batch is answered whole however small the client's
-// bound is, in these versions too: Kafka cuts it off, and the client gives up.
-func (l *Listener) downconvert(a *answered, version int16) {
+// downconvert converts a row's records for Fetch versions below 4. The first batch is sent whole
+// even if it exceeds the client's limit. Kafka truncates it, and the client gives up.
+func (l *Listener) downconvert(a *fetchedRow, version int16) {
 	if len(a.result.Records) == 0 {
 		return
 	}
@@ -198,7 +195,7 @@ func (l *Listener) downconvert(a *answered, version int16) {
 	room := 0
 	for b, err := range commitlog.Batches(records) {
 		if err == nil && b.Compression() != commitlog.Uncompressed {
-			room = 2 * commitlog.DefaultMaxDecompressed // unpacked in either format
+			room = 2 * commitlog.DefaultMaxDecompressed // decompressed in both formats
 		}
 	}
 	var set []byte
@@ -213,7 +210,7 @@ func (l *Listener) downconvert(a *answered, version int16) {
 	a.result.Records = [][]byte{set}
 }
 
-// hint tells clients who the leader is now where it is somebody else.
+// hint adds the current leader to the rows that another broker leads.
 func (l *Listener) hint(resp *fetchResponse, follower bool) {
 	if resp.version < 12 || follower {
 		return

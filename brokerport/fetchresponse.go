@@ -11,42 +11,35 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// fetchResponse is the answer to a Fetch of version 0 to 17. It is encoded
-// here, since kmsg's would copy all records.
+// fetchResponse is a kmsg.Response for Fetch versions 0 to 17. It has its own encoder because
+// kmsg's copies all records.
 type fetchResponse struct {
 	version   int16
 	err       kafka.ErrorCode
 	session   int32
-	rows      []answered
-	committed bool // the list of aborted transactions is there
+	rows      []fetchedRow
+	committed bool // include the list of aborted transactions
 	leaders   map[*cachedRow]leaderHint
 	brokers   []hintedBroker
-	build     func(*fetchResponse) // fills in the rest when it is encoded; nil: it is there
+	build     func(*fetchResponse) // if set, fills in the rest during encoding
 }
 
 var _ wire.Scattered = (*fetchResponse)(nil)
 
-// Key is Fetch's.
 func (r *fetchResponse) Key() int16 { return int16(kmsg.Fetch) }
 
-// MaxVersion is the newest that can be encoded.
 func (r *fetchResponse) MaxVersion() int16 { return 17 }
 
-// SetVersion sets the version to encode.
 func (r *fetchResponse) SetVersion(v int16) { r.version = v }
 
-// GetVersion gives it.
 func (r *fetchResponse) GetVersion() int16 { return r.version }
 
-// IsFlexible tells whether the version has tagged fields.
 func (r *fetchResponse) IsFlexible() bool { return r.version >= 12 }
 
-// RequestKind is the request that this answers.
 func (r *fetchResponse) RequestKind() kmsg.Request { return &kmsg.FetchRequest{Version: r.version} }
 
-// ReadFrom is of no use: answers are only written here.
 func (r *fetchResponse) ReadFrom([]byte) error {
-	return errors.New("this form of a Fetch response is only written")
+	return errors.New("fetchResponse cannot be decoded")
 }
 
 // AppendTo encodes the response with all records copied.
@@ -63,7 +56,7 @@ func (r *fetchResponse) AppendTo(dst []byte) []byte {
 	return append(dst, own[from:]...)
 }
 
-// AppendScattered is wire.Scattered's.
+// AppendScattered implements wire.Scattered.
 func (r *fetchResponse) AppendScattered(dst []byte) ([]byte, []wire.Insert) {
 	if r.build != nil {
 		r.build(r)
@@ -100,10 +93,9 @@ func (r *fetchResponse) AppendScattered(dst []byte) ([]byte, []wire.Insert) {
 	return dst, inserts
 }
 
-// groups divides the rows where the topic changes: the rows of a session may mix
-// topics, and a topic may come more than once.
-func (r *fetchResponse) groups() [][]answered {
-	var groups [][]answered
+// groups splits the rows into runs of one topic. In a session, a topic may have several runs.
+func (r *fetchResponse) groups() [][]fetchedRow {
+	var groups [][]fetchedRow
 	for i := 0; i < len(r.rows); {
 		n := i + 1
 		for n < len(r.rows) && r.rows[n].row.id == r.rows[i].row.id && r.rows[n].row.topic == r.rows[i].row.topic {
@@ -115,7 +107,7 @@ func (r *fetchResponse) groups() [][]answered {
 	return groups
 }
 
-func (r *fetchResponse) appendRow(dst []byte, inserts []wire.Insert, a *answered) ([]byte, []wire.Insert) {
+func (r *fetchResponse) appendRow(dst []byte, inserts []wire.Insert, a *fetchedRow) ([]byte, []wire.Insert) {
 	flexible := r.IsFlexible()
 	res := &a.result
 	dst = kbin.AppendInt32(dst, a.row.partition)
@@ -158,8 +150,8 @@ func (r *fetchResponse) appendRow(dst []byte, inserts []wire.Insert, a *answered
 	return dst, inserts
 }
 
-// appendRowTags has the diverging epoch (0) and the present leader (1).
-func (r *fetchResponse) appendRowTags(dst []byte, a *answered) []byte {
+// appendRowTags appends the diverging epoch (tag 0) and the current leader (tag 1).
+func (r *fetchResponse) appendRowTags(dst []byte, a *fetchedRow) []byte {
 	leader, hinted := r.leaders[a.row]
 	n := byte(0)
 	if a.result.Diverging {
@@ -184,7 +176,7 @@ func (r *fetchResponse) appendRowTags(dst []byte, a *answered) []byte {
 	return dst
 }
 
-// appendBrokers ends the body: tag 0 says where the leaders are.
+// appendBrokers ends the body with the leaders' addresses (tag 0).
 func (r *fetchResponse) appendBrokers(dst []byte) []byte {
 	if len(r.brokers) == 0 {
 		return append(dst, 0)

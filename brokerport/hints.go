@@ -6,22 +6,21 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// hintedBroker is where a leader is found.
+// hintedBroker is a leader's address.
 type hintedBroker struct {
 	id, port int32
 	host     string
 	rack     *string
 }
 
-// leaderHints collects who leads what others were asked for, for answers that
-// tell clients at once (KIP-951).
+// leaderHints collects the current leaders to include in a response (KIP-951).
 type leaderHints struct {
 	l       *Listener
 	brokers []hintedBroker
 }
 
-// of gives leader and epoch of a partition as the metadata cache has them, -1
-// and -1 where it has none. A leader that can be reached is among brokers then.
+// of returns a partition's leader and epoch from the metadata cache, or -1 and -1. It adds a
+// reachable leader to brokers.
 func (h *leaderHints) of(tp kafka.TopicPartition) (leader, epoch int32) {
 	p := h.l.partitionOf(tp)
 	if p == nil || p.Leader < 0 {

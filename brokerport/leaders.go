@@ -16,30 +16,28 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// LeadersOptions are what a Leaders is told.
+// LeadersOptions configures Leaders.
 type LeadersOptions struct {
 	Self     kafka.BrokerID
-	Version  kafka.ProtocolVersion // inter.broker.protocol.version: it chooses the requests' versions
+	Version  kafka.ProtocolVersion // inter.broker.protocol.version, which selects request versions
 	Listener string                // inter.broker.listener.name
-	// Timeout bounds a request beyond the time that the leader may wait
-	// (replica.socket.timeout.ms); 0 is 30 s.
+	// Timeout limits a request beyond the leader's own wait (replica.socket.timeout.ms). 0 means 30 s.
 	Timeout time.Duration
-	// Dialer replaces TCP; nil: it is TCP.
+	// Dialer, if set, replaces TCP.
 	Dialer func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Leaders is a follower's way to leaders in other processes, over the wire: a
-// brokers.LeaderClient. It keeps one connection to a leader for each request that
-// is there at a time: that is one for each of the follower's fetchers.
+// Leaders is a brokers.LeaderClient for leaders in other processes. It keeps one connection per
+// concurrent request to a leader, that is, one per fetcher.
 //
-// Each fetcher has a session at its leader, as Kafka's have: it outlives the
-// connection, and a leader that does not know it any more is asked for all.
+// As in Kafka, each fetcher has a fetch session that outlives the connection. A leader that has
+// lost the session gets a full fetch.
 type Leaders struct {
 	o LeadersOptions
 
 	mu       sync.Mutex
 	idle     map[kafka.BrokerID][]*leaderLink
-	sessions map[fetcherKey]*leaderSession // but those in use
+	sessions map[fetcherKey]*leaderSession // except those in use
 	closed   bool
 }
 
@@ -52,7 +50,7 @@ type leaderLink struct {
 	offered wire.Versions
 }
 
-// NewLeaders makes a Leaders that is connected to nobody.
+// NewLeaders returns a Leaders without connections.
 func NewLeaders(o LeadersOptions) *Leaders {
 	if o.Timeout <= 0 {
 		o.Timeout = 30 * time.Second
@@ -60,8 +58,7 @@ func NewLeaders(o LeadersOptions) *Leaders {
 	return &Leaders{o: o, idle: map[kafka.BrokerID][]*leaderLink{}, sessions: map[fetcherKey]*leaderSession{}}
 }
 
-// Close closes all connections but those in use, which close when their
-// requests end.
+// Close closes idle connections. The others close when their requests end.
 func (l *Leaders) Close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -74,10 +71,9 @@ func (l *Leaders) Close() {
 	clear(l.idle)
 }
 
-// errLeadersClosed: the process ends.
-var errLeadersClosed = errors.New("the way to leaders is closed")
+var errLeadersClosed = errors.New("the connections to leaders are closed")
 
-// take gives a connection that nobody uses, or makes one.
+// take returns an idle connection, or dials a new one.
 func (l *Leaders) take(ctx context.Context, leader kafka.Broker) (*leaderLink, error) {
 	e, ok := leader.Endpoint(l.o.Listener)
 	if !ok {
@@ -99,7 +95,7 @@ func (l *Leaders) take(ctx context.Context, leader kafka.Broker) (*leaderLink, e
 	return link, nil
 }
 
-// reuse gives an idle connection to an address, or nil.
+// reuse returns an idle connection to an address, or nil.
 func (l *Leaders) reuse(id kafka.BrokerID, address string) (*leaderLink, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -112,7 +108,7 @@ func (l *Leaders) reuse(id kafka.BrokerID, address string) (*leaderLink, error) 
 		if link.address == address {
 			return link, nil
 		}
-		link.Close() // it lives elsewhere now
+		link.Close() // the leader has another address now
 	}
 	return nil, nil
 }
@@ -127,8 +123,7 @@ func (l *Leaders) put(id kafka.BrokerID, link *leaderLink) {
 	l.idle[id] = append(l.idle[id], link)
 }
 
-// ask sends requests one after the other on one connection, at the newest version
-// that both sides know, up to newest.
+// ask sends requests in order on one connection, at the highest common version up to newest.
 func (l *Leaders) ask(ctx context.Context, leader kafka.Broker, wait time.Duration, newest int16, reqs ...kmsg.Request) ([]kmsg.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait+l.o.Timeout)
 	defer cancel()
@@ -147,8 +142,8 @@ func (l *Leaders) ask(ctx context.Context, leader kafka.Broker, wait time.Durati
 	return out, nil
 }
 
-// request sends one request; fill, if there is one, finishes it once its version
-// is set. After an error the connection is of no use.
+// request sends one request, calling fill, if set, once the version is chosen. After an error
+// the connection is unusable.
 func (l *Leaders) request(ctx context.Context, leader kafka.Broker, link *leaderLink, newest int16, req kmsg.Request, fill func()) (kmsg.Response, error) {
 	r, ok := link.offered[req.Key()]
 	version := min(r.Max, newest)
@@ -166,13 +161,13 @@ func (l *Leaders) request(ctx context.Context, leader kafka.Broker, link *leader
 	return resp, nil
 }
 
-// versionStep is the newest version of a request from a protocol version on.
+// versionStep is the request version used from a protocol version on.
 type versionStep struct {
 	from kafka.ProtocolVersion
 	max  int16
 }
 
-// pick gives the newest of a list that is in ascending order.
+// pick returns the version of the last step that applies, or lowest. Steps are in ascending order.
 func (l *Leaders) pick(lowest int16, steps ...versionStep) int16 {
 	for _, s := range steps {
 		if l.o.Version.AtLeast(s.from) {
@@ -186,8 +181,8 @@ func since(major, minor, iv int, newest int16) versionStep {
 	return versionStep{kafka.ProtocolVersion{Major: major, Minor: minor, IV: iv}, newest}
 }
 
-// fetchVersion is Kafka's of an inter.broker.protocol.version; below 0.11 it is
-// that of 0.11, whose format of records is the only one here.
+// fetchVersion returns Kafka's Fetch version for inter.broker.protocol.version, but at least
+// that of 0.11, whose record format is the only one stored.
 func (l *Leaders) fetchVersion(r *brokers.FetchRequest) int16 {
 	v := l.pick(4, since(0, 1100, 1, 5), since(1, 1, 0, 7), since(2, 0, 1, 8), since(2, 1, 2, 10), since(2, 3, 1, 11), since(2, 7, 1, 12),
 		since(3, 1, 0, 13), since(3, 5, 0, 14), since(3, 5, 1, 15), since(3, 7, 4, 16), since(3, 9, 0, 17))
@@ -199,8 +194,7 @@ func (l *Leaders) fetchVersion(r *brokers.FetchRequest) int16 {
 	return v
 }
 
-// Fetch is brokers.LeaderClient's. A leader that has forgotten the session is
-// asked for everything at once.
+// Fetch implements brokers.LeaderClient. If the leader has lost the session, it retries with a full fetch.
 func (l *Leaders) Fetch(ctx context.Context, leader kafka.Broker, r *brokers.FetchRequest) ([]brokers.FetchResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.MaxWait+l.o.Timeout)
 	defer cancel()
@@ -208,21 +202,21 @@ func (l *Leaders) Fetch(ctx context.Context, leader kafka.Broker, r *brokers.Fet
 	s := l.takeSession(key)
 	defer l.putSession(key, s)
 	if r.Anew {
-		s.forget()
+		s.reset()
 	}
 	resp, err := l.fetch(ctx, leader, s, r)
 	if err != nil {
-		s.forget()
+		s.reset()
 		return nil, err
 	}
-	again, err := s.took(resp)
+	again, err := s.handleResponse(resp)
 	if again {
 		if resp, err = l.fetch(ctx, leader, s, r); err == nil {
-			_, err = s.took(resp)
+			_, err = s.handleResponse(resp)
 		}
 	}
 	if err != nil {
-		s.forget()
+		s.reset()
 		return nil, fmt.Errorf("leader %d: %w", leader.ID, err)
 	}
 	return s.results(resp), nil
@@ -249,9 +243,8 @@ func (l *Leaders) fetch(ctx context.Context, leader kafka.Broker, s *leaderSessi
 	return resp, nil
 }
 
-// takeSession gives a fetcher's session to who fetches; another request of the
-// same fetcher, as one of an earlier life of the broker that still waits, begins
-// one of its own.
+// takeSession hands a fetcher's session to the caller. A concurrent request of the same fetcher,
+// such as one from before a restart, gets a new session.
 func (l *Leaders) takeSession(key fetcherKey) *leaderSession {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -269,7 +262,7 @@ func (l *Leaders) putSession(key fetcherKey, s *leaderSession) {
 	l.sessions[key] = s
 }
 
-// EpochEnds is brokers.LeaderClient's.
+// EpochEnds implements brokers.LeaderClient.
 func (l *Leaders) EpochEnds(ctx context.Context, leader kafka.Broker, queries []brokers.EpochQuery) ([]brokers.EpochAnswer, error) {
 	req := kmsg.NewPtrOffsetForLeaderEpochRequest()
 	req.ReplicaID = int32(l.o.Self)
@@ -302,8 +295,7 @@ func (l *Leaders) EpochEnds(ctx context.Context, leader kafka.Broker, queries []
 	return answers, nil
 }
 
-// ListOffsets is brokers.LeaderClient's. A partition that is asked for twice needs
-// two requests.
+// ListOffsets implements brokers.LeaderClient. Two queries for one partition take two requests.
 func (l *Leaders) ListOffsets(ctx context.Context, leader kafka.Broker, queries []brokers.OffsetQuery) ([]brokers.OffsetAnswer, error) {
 	var reqs []kmsg.Request
 	var rounds []*kmsg.ListOffsetsRequest

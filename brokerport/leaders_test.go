@@ -102,7 +102,7 @@ func (f *follower) note(r *wire.Request, req *kmsg.FetchRequest) bool {
 	return true
 }
 
-// ask fetches partitions, each from an offset on, and tells what was said and
+// ask fetches partitions, each from an offset on, and returns what was sent and
 // what came back: partitions, and how many bytes of records if there are any.
 func (f *follower) ask(t *testing.T, r brokers.FetchRequest, offsets ...int64) (said, got string, err error) {
 	t.Helper()

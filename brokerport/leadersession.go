@@ -9,42 +9,39 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// A follower's side of a fetch session (KIP-227): what its leader remembers of
-// the partitions that one fetcher asks for, so that a request names only those
-// that are new, changed or gone, and an answer only those with news.
+// This is the follower's side of a fetch session (KIP-227). The leader remembers a fetcher's
+// partitions, so that requests and responses carry only changes.
 
-// fetcherKey names a fetcher: its leader, and its number among those of that leader.
+// fetcherKey identifies a fetcher by its leader and its number for that leader.
 type fetcherKey struct {
 	leader kafka.BrokerID
 	index  int
 }
 
-// leaderSession is one fetcher's session at its leader. Only who took it from
-// Leaders.sessions touches it.
+// leaderSession is one fetcher's session. It belongs to the goroutine that took it from Leaders.sessions.
 type leaderSession struct {
-	id    int32 // noSession: the leader gave none
-	epoch int32 // of the next request; fullFetch begins a session, and ends the one with the id
+	id    int32 // noSession if the leader created none
+	epoch int32 // of the next request; fullFetch replaces the session
 	byID  bool  // topics are named by id
 	rows  map[kafka.TopicPartition]*sentRow
-	round int // of requests
+	round int // counts requests
 	topic map[kafka.TopicID]string
 }
 
 // sentRow is what the leader knows of a partition.
 type sentRow struct {
 	brokers.FetchRow
-	round int // in which it was asked for last
+	round int // the last one that included it
 }
 
-// forget lets the next request name everything.
-func (s *leaderSession) forget() { s.epoch = fullFetch }
+// reset makes the next request a full fetch.
+func (s *leaderSession) reset() { s.epoch = fullFetch }
 
-// fill puts into a request what the leader does not know yet, and notes that it
-// will. Below version 7 that is everything, every time.
+// fill adds what the leader does not know yet to req and records it as sent. Below version 7 it adds everything.
 func (s *leaderSession) fill(req *kmsg.FetchRequest, r *brokers.FetchRequest) {
 	if byID := req.Version >= 13; s.rows == nil || s.byID != byID || req.Version < 7 {
 		s.byID = byID
-		s.forget()
+		s.reset()
 	}
 	if s.epoch == fullFetch {
 		s.rows, s.topic = make(map[kafka.TopicPartition]*sentRow, len(r.Rows)), map[kafka.TopicID]string{}
@@ -56,14 +53,14 @@ func (s *leaderSession) fill(req *kmsg.FetchRequest, r *brokers.FetchRequest) {
 		row := &r.Rows[i]
 		sent := s.rows[row.Partition]
 		if sent != nil && s.byID && sent.TopicID != row.TopicID {
-			s.forgets(req, &sent.FetchRow) // another topic of the same name
+			s.removeRow(req, &sent.FetchRow) // another topic of the same name
 			sent = nil
 		}
 		if sent == nil {
 			sent = &sentRow{}
 			s.rows[row.Partition] = sent
 			s.topic[row.TopicID] = row.Partition.Topic
-		} else if sent.round = s.round; sent.asksAs(row) {
+		} else if sent.round = s.round; sent.sameRequest(row) {
 			continue
 		}
 		sent.FetchRow, sent.round = *row, s.round
@@ -75,7 +72,7 @@ func (s *leaderSession) fill(req *kmsg.FetchRequest, r *brokers.FetchRequest) {
 	clear(s.topic)
 	for tp, sent := range s.rows {
 		if sent.round != s.round {
-			s.forgets(req, &sent.FetchRow)
+			s.removeRow(req, &sent.FetchRow)
 			delete(s.rows, tp)
 			continue
 		}
@@ -83,15 +80,14 @@ func (s *leaderSession) fill(req *kmsg.FetchRequest, r *brokers.FetchRequest) {
 	}
 }
 
-// asksAs tells whether two rows mean the same to a leader.
-func (sent *sentRow) asksAs(row *brokers.FetchRow) bool {
+// sameRequest reports whether two rows mean the same to a leader.
+func (sent *sentRow) sameRequest(row *brokers.FetchRow) bool {
 	return sent.Offset == row.Offset && sent.LogStartOffset == row.LogStartOffset && sent.LeaderEpoch == row.LeaderEpoch &&
 		sent.LastFetchedEpoch == row.LastFetchedEpoch && sent.MaxBytes == row.MaxBytes
 }
 
-// forgets takes a partition out of the session. It is not asked for in the same
-// request: that would be for nothing.
-func (s *leaderSession) forgets(req *kmsg.FetchRequest, row *brokers.FetchRow) {
+// removeRow removes a partition from the session. Fetching it in the same request would have no effect.
+func (s *leaderSession) removeRow(req *kmsg.FetchRequest, row *brokers.FetchRow) {
 	if n := len(req.ForgottenTopics); n == 0 || req.ForgottenTopics[n-1].Topic != row.Partition.Topic || req.ForgottenTopics[n-1].TopicID != row.TopicID {
 		t := kmsg.NewFetchRequestForgottenTopic()
 		t.Topic, t.TopicID = row.Partition.Topic, row.TopicID
@@ -114,33 +110,32 @@ func addFetchRow(req *kmsg.FetchRequest, row *brokers.FetchRow) {
 	t.Partitions = append(t.Partitions, p)
 }
 
-// took notes what the leader answered. again: the session is over, and a request
-// for everything will be understood.
-func (s *leaderSession) took(resp *kmsg.FetchResponse) (again bool, err error) {
+// handleResponse updates the session. again reports that it has ended and a full fetch should follow.
+func (s *leaderSession) handleResponse(resp *kmsg.FetchResponse) (again bool, err error) {
 	code, full := kafka.ErrorCode(resp.ErrorCode), s.epoch == fullFetch
 	switch {
 	case code != kafka.NoError:
-		s.forget()
+		s.reset()
 		if code == fetchSessionIDNotFound {
-			s.id = noSession // nothing to end
+			s.id = noSession // there is no session to close
 		}
 		ours := code == fetchSessionIDNotFound || code == invalidFetchSessionEpoch || code == fetchSessionTopicIDError
-		return ours && !full, fmt.Errorf("refuses to be fetched from: %w", code)
+		return ours && !full, fmt.Errorf("refused the fetch: %w", code)
 	case resp.Version < 7:
 	case full:
 		if s.id = resp.SessionID; s.id != noSession {
 			s.epoch = 1
 		}
-	case resp.SessionID != s.id: // the leader ended it, with this answer
+	case resp.SessionID != s.id: // the leader closed it with this response
 		s.id = noSession
-		s.forget()
+		s.reset()
 	default:
 		s.epoch = nextEpoch(s.epoch)
 	}
 	return false, nil
 }
 
-// results gives the answers, without those that nobody asked for.
+// results returns the results of the partitions that were requested.
 func (s *leaderSession) results(resp *kmsg.FetchResponse) []brokers.FetchResult {
 	n := 0
 	for i := range resp.Topics {

@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// metadata answers at once, unless topics are to be created for it.
+// metadata answers at once, unless it has to create topics.
 func (l *Listener) metadata(ctx context.Context, r *wire.Request) error {
 	req, ok := r.Kafka.(*kmsg.MetadataRequest)
 	if !ok {
@@ -24,7 +24,7 @@ func (l *Listener) metadata(ctx context.Context, r *wire.Request) error {
 	create := l.toCreate(req)
 	if len(create) == 0 {
 		return quick(func(l *Listener, ctx context.Context, req *kmsg.MetadataRequest) (kmsg.Response, error) {
-			return endpoint.AnswerMetadata(ctx, req, l.name, l.look)
+			return endpoint.AnswerMetadata(ctx, req, l.name, l.cachedCluster)
 		})(l, ctx, r)
 	}
 	return slow(func(l *Listener, ctx context.Context, req *kmsg.MetadataRequest) (kmsg.Response, error) {
@@ -36,7 +36,7 @@ func (l *Listener) metadata(ctx context.Context, r *wire.Request) error {
 			}
 		}
 		return endpoint.AnswerMetadata(ctx, req, l.name, func(ctx context.Context, refs []events.TopicRef, all bool) (events.Cluster, error) {
-			c, err := l.look(ctx, refs, all)
+			c, err := l.cachedCluster(ctx, refs, all)
 			for i := range c.Topics {
 				if code, ok := codes[c.Topics[i].Name]; ok && c.Topics[i].Error == kafka.UnknownTopicOrPartition {
 					c.Topics[i].Error = code
@@ -47,12 +47,10 @@ func (l *Listener) metadata(ctx context.Context, r *wire.Request) error {
 	})(l, ctx, r)
 }
 
-// maxCreated is how many topics one Metadata request creates at most: a client
-// that wants more asks again.
+// maxCreated limits the topics that one Metadata request creates. Clients retry for the rest.
 const maxCreated = 100
 
-// toCreate gives the topics that a request names, that do not exist, and that
-// may be created for it (spec/admin-api.md §8).
+// toCreate returns the requested topics that do not exist and may be created (spec/admin-api.md §8).
 func (l *Listener) toCreate(req *kmsg.MetadataRequest) []string {
 	if l.store == nil || l.node.Options().Logs == nil || req.Version >= 4 && !req.AllowAutoTopicCreation || !l.settings.bool("auto.create.topics.enable") {
 		return nil
@@ -71,16 +69,15 @@ func (l *Listener) toCreate(req *kmsg.MetadataRequest) []string {
 }
 
 func (l *Listener) describeCluster(ctx context.Context, req *kmsg.DescribeClusterRequest) (kmsg.Response, error) {
-	return endpoint.AnswerDescribeCluster(ctx, req, l.name, l.look)
+	return endpoint.AnswerDescribeCluster(ctx, req, l.name, l.cachedCluster)
 }
 
-// look is endpoint.Look: what the last UpdateMetadata requests told.
-func (p *Port) look(ctx context.Context, refs []events.TopicRef, all bool) (events.Cluster, error) {
+// cachedCluster is an endpoint.Look that reads the metadata cache.
+func (p *Port) cachedCluster(ctx context.Context, refs []events.TopicRef, all bool) (events.Cluster, error) {
 	return Cluster(p.node.Metadata(), p.clusterID(ctx), refs, all), nil
 }
 
-// Cluster describes the cluster as a broker's metadata cache has it, with the
-// topics that are named or all of them.
+// Cluster describes the cluster from a broker's metadata cache, with the named topics or all.
 func Cluster(cache *brokers.MetadataCache, id string, refs []events.TopicRef, all bool) events.Cluster {
 	c := events.Cluster{ID: id, Brokers: cache.Brokers()}
 	c.Controller, _, _ = cache.Controller()
@@ -111,7 +108,7 @@ func described(t *brokers.TopicMetadata) events.TopicDescription {
 	return d
 }
 
-// partitionOf gives what the metadata cache has of a partition, or nil.
+// partitionOf returns a partition's state from the metadata cache, or nil.
 func (p *Port) partitionOf(tp kafka.TopicPartition) *control.PartitionState {
 	t := p.node.Metadata().Topic(tp.Topic)
 	if t == nil {
@@ -121,7 +118,7 @@ func (p *Port) partitionOf(tp kafka.TopicPartition) *control.PartitionState {
 }
 
 func findPartition(t *brokers.TopicMetadata, n int32) *control.PartitionState {
-	if n >= 0 && int(n) < len(t.Partitions) && t.Partitions[n].Partition == n { // hardly ever are there holes
+	if n >= 0 && int(n) < len(t.Partitions) && t.Partitions[n].Partition == n { // gaps are rare
 		return t.Partitions[n]
 	}
 	for _, p := range t.Partitions {

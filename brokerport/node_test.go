@@ -118,7 +118,7 @@ type topic struct {
 	n    int32
 }
 
-// lead makes the broker leader of all partitions of topics, alone, and tells it
+// lead makes the broker leader of all partitions of topics, alone, and sends it
 // about the cluster.
 func (b *broker) lead(t testing.TB, topics ...topic) {
 	t.Helper()

@@ -65,7 +65,7 @@ func (n neverInCharge) Put(ev events.Event) {
 		}
 		ev.Reply(rows)
 	case events.Describe:
-		c, err := n.p.look(context.Background(), ev.Topics, ev.All)
+		c, err := n.p.cachedCluster(context.Background(), ev.Topics, ev.All)
 		if err != nil {
 			c = events.Cluster{}
 		}

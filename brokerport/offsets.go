@@ -8,18 +8,17 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// Times with a meaning of their own that brokers.OffsetQuery does not know: the
-// first offset kept locally, which is the first one, and the last one kept in
-// tiers, which is none.
+// Special timestamps of tiered storage, which brokers.OffsetQuery does not know. Here the
+// earliest local offset is the log start offset, and there is no latest tiered offset.
 const (
 	earliestLocal = -4
 	latestTiered  = -5
 )
 
-// timeSince is the version from which on a time has its meaning.
+// timeSince maps each special timestamp to the first request version that has it.
 var timeSince = map[int64]int16{brokers.LatestOffset: 0, brokers.EarliestOffset: 0, brokers.MaxTimestamp: 7, earliestLocal: 8, latestTiered: 9}
 
-// listOffsets: spec/broker.md §7.7.
+// listOffsets answers ListOffsets (spec/broker.md §7.7).
 func (l *Listener) listOffsets(r *wire.Request, req *kmsg.ListOffsetsRequest) {
 	if req.Version == 0 {
 		l.listOffsetsV0(r, req)
@@ -31,7 +30,7 @@ func (l *Listener) listOffsets(r *wire.Request, req *kmsg.ListOffsetsRequest) {
 			count[kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}]++
 		}
 	}
-	here := map[kafka.TopicPartition]brokers.OffsetAnswer{} // what needs no log
+	here := map[kafka.TopicPartition]brokers.OffsetAnswer{} // answers that need no log
 	var ask []brokers.OffsetQuery
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
@@ -96,7 +95,7 @@ func offsetsAnswer(req *kmsg.ListOffsetsRequest, rows map[kafka.TopicPartition]b
 	return resp
 }
 
-// offsetsError is what a version of the request calls an error.
+// offsetsError translates an error code for a request version.
 func offsetsError(version int16, code kafka.ErrorCode) kafka.ErrorCode {
 	if code == kafka.OffsetNotAvailable && version < 5 {
 		return kafka.LeaderNotAvailable

@@ -10,14 +10,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// v0Queries are what is asked for each partition of a ListOffsets v0, in order.
+// v0Queries are the queries made for each partition of a ListOffsets v0, in order.
 var v0Queries = [...]int64{brokers.EarliestOffset, brokers.LatestOffset, brokers.MaxTimestamp}
 
-// listOffsetsV0 answers the oldest form, which asks for the starts of segments
-// that were last written before a time, newest first, and before them the log's
-// end if that is asked for or the time is not in the past. A log is taken for one
-// segment, last written at its largest time: so its start is always an offset
-// that can be read from, which is what these clients want it for.
+// listOffsetsV0 answers version 0, which asks for the base offsets of the segments last written
+// before a time, newest first. The log end offset precedes them if it is requested or the time
+// is not in the past. A log counts as one segment, last written at its largest timestamp, so
+// these clients always get an offset that they can read from.
 func (l *Listener) listOffsetsV0(r *wire.Request, req *kmsg.ListOffsetsRequest) {
 	var ask []brokers.OffsetQuery
 	for _, t := range req.Topics {
@@ -62,7 +61,7 @@ func offsetsAnswerV0(req *kmsg.ListOffsetsRequest, answers []brokers.OffsetAnswe
 	return resp
 }
 
-// offsetsBefore gives at most n offsets, from the answers to v0Queries.
+// offsetsBefore returns at most n offsets and an error code, given the answers to v0Queries.
 func offsetsBefore(answers []brokers.OffsetAnswer, at, now int64, n int) ([]int64, int16) {
 	for _, a := range answers {
 		if a.Error != kafka.NoError {

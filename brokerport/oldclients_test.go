@@ -29,7 +29,7 @@ func plainFetch(topic string, partition int32, offset int64) *kmsg.FetchRequest 
 	return req
 }
 
-// oldFetch gives what a version of Fetch below 4 answers.
+// oldFetch returns what a version of Fetch below 4 answers.
 func oldFetch(t *testing.T, b *broker, version int16, offset int64) (kmsg.FetchResponseTopicPartition, []commitlog.Record) {
 	t.Helper()
 	p := ask[*kmsg.FetchResponse](t, dial(t, b), plainFetch("orders", 0, offset), version).Topics[0].Partitions[0]
@@ -90,7 +90,7 @@ func TestOldProducersAndConsumers(t *testing.T) {
 	}
 }
 
-// What old consumers cannot read they are told, and so they are where the topic
+// Old consumers get an error for what they cannot read, and also where the topic
 // says that nothing is converted.
 func TestOldConsumersAreRefused(t *testing.T) {
 	b := start(t, brokerOptions{id: 1})
@@ -160,7 +160,7 @@ func TestListOffsetsV0(t *testing.T) {
 	}
 }
 
-// librdkafka, told that the brokers are of 0.9, asks by the oldest versions of all.
+// librdkafka, configured for brokers of 0.9, uses the oldest versions of all.
 func TestOldKcat(t *testing.T) {
 	kcat, err := exec.LookPath("kcat")
 	if err != nil {

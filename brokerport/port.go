@@ -23,8 +23,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// Node is the broker behind the port; *brokers.Node is one. A reply is called
-// once, from the broker's loop, or never if the process dies first.
+// Node is the broker behind the port; *brokers.Node implements it. A reply function is called
+// once, from the broker's loop, or never if the broker dies first.
 type Node interface {
 	ID() kafka.BrokerID
 	Options() brokers.Options
@@ -40,32 +40,31 @@ type Node interface {
 	TopicConfig(topic string) brokers.TopicConfig
 }
 
-// Controller is a broker's way to the controller.
+// Controller sends a broker's requests to the controller.
 type Controller interface {
-	// Ask sends a request at the newest version both sides know, between lo and hi.
+	// Ask sends a request at the highest common version between lo and hi.
 	Ask(ctx context.Context, controller kafka.Broker, req kmsg.Request, lo, hi int16) (kmsg.Response, error)
 }
 
-// Options is what a Port is told.
+// Options configures a Port.
 type Options struct {
 	Node Node
-	// Settings are what server.properties gives.
+	// Settings is the content of server.properties.
 	Settings Settings
-	// Store is the way to ZooKeeper; nil: what needs it is not served.
+	// Store accesses ZooKeeper. If it is nil, requests that need it are not served.
 	Store Store
-	// TopicID gives ids for new topics. It must be there if Store is.
+	// TopicID generates ids for new topics. It is required if Store is set.
 	TopicID func() kafka.TopicID
-	// ToController asks the controller for blocks of producer ids, where the
-	// protocol version has that; nil: they are taken in ZooKeeper.
+	// ToController requests blocks of producer ids, from 3.0-IV0 on. If it is nil, they are taken in ZooKeeper.
 	ToController Controller
-	// Dialer replaces TCP on the way to other brokers.
+	// Dialer, if set, replaces TCP for connections to other brokers.
 	Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
-	// ClusterID gives /cluster/id, or "" while it is not known.
+	// ClusterID returns /cluster/id, or "" while it is unknown.
 	ClusterID func(context.Context) string
-	// Controller answers what only a controller may, where this process can be
-	// one; nil: such requests are answered NOT_CONTROLLER.
+	// Controller answers requests for the controller if this process is a candidate. If it is nil,
+	// they get NOT_CONTROLLER.
 	Controller *endpoint.Endpoint
-	// Unpacking is for the records that come and go packed; nil: the port's own.
+	// Unpacking limits the memory for decompression. If it is nil, the port has a limit of its own.
 	Unpacking *Unpacking
 	Log       logrus.FieldLogger
 }
@@ -75,24 +74,24 @@ type Port struct {
 	node       Node
 	clusterID  func(context.Context) string
 	controller *endpoint.Endpoint
-	standby    bool // controller is our own, never in charge
+	standby    bool // controller was created here and is never active
 	log        logrus.FieldLogger
 	settings   Settings
 	store      Store
 	topicID    func() kafka.TopicID
 	accounts   *accounts.Accounts
 	producers  *ProducerIDs
-	// toController is the way to it; nil: none
+	// toController may be nil.
 	toController Controller
 	served       map[int16]api
 	sessions     *sessions
-	reads        chan struct{} // room of maxZooKeeperRequests
+	reads        chan struct{} // semaphore of maxZooKeeperRequests
 	unpacking    *Unpacking
 
 	dialer               func(ctx context.Context, network, addr string) (net.Conn, error)
 	warnedOfTransactions atomic.Bool
 
-	fetchMaxBytes int // fetch.max.bytes: no answer is larger, but for the first batch
+	fetchMaxBytes int // fetch.max.bytes, which only the first batch may exceed
 
 	mu      sync.Mutex // guards closed, and work against Close
 	closed  bool
@@ -101,7 +100,7 @@ type Port struct {
 	endWork context.CancelFunc
 }
 
-// New makes a Port. Listener gives what serves a listening socket.
+// New returns a Port. Its Listener method returns the handler for a socket.
 func New(o Options) (*Port, error) {
 	if err := o.Settings.Check(); err != nil {
 		return nil, err
@@ -131,7 +130,7 @@ func New(o Options) (*Port, error) {
 	return p, nil
 }
 
-// Close ends the work that requests have begun, and waits for it.
+// Close cancels requests in progress and waits for them.
 func (p *Port) Close() {
 	p.mu.Lock()
 	p.closed = true
@@ -149,17 +148,16 @@ type Listener struct {
 	name string
 }
 
-// Listener gives the handler of the listener with a name.
+// Listener returns the handler of the named listener.
 func (p *Port) Listener(name string) *Listener { return &Listener{p, name} }
 
-// handler answers one request: it calls one of r's methods once, now or later.
-// It must not wait for anything but the processor.
+// handler answers a request by calling one of r's methods once, now or later. It must not block.
 type handler func(l *Listener, ctx context.Context, r *wire.Request) error
 
-// errHangup closes the connection without a word in the log.
+// errHangup closes the connection without logging.
 var errHangup = errors.New("the connection is to be closed")
 
-// Handle is wire.Handler's.
+// Handle implements wire.Handler.
 func (l *Listener) Handle(ctx context.Context, r *wire.Request) {
 	a, ok := l.served[r.Key]
 	if !ok || a.handle == nil {
@@ -169,8 +167,7 @@ func (l *Listener) Handle(ctx context.Context, r *wire.Request) {
 	l.guard(r, func() error { return a.handle(l, ctx, r) })
 }
 
-// guard turns an error or a panic of f into the end of the connection, unless f
-// has answered already.
+// guard closes the connection if f fails or panics before it has answered.
 func (l *Listener) guard(r *wire.Request, f func() error) {
 	err := func() (err error) {
 		defer func() {
@@ -192,7 +189,7 @@ func (l *Listener) guard(r *wire.Request, f func() error) {
 	r.Hangup()
 }
 
-// quick makes a handler of a method that answers without waiting.
+// quick adapts a method that answers without blocking.
 func quick[R kmsg.Request](f func(*Listener, context.Context, R) (kmsg.Response, error)) handler {
 	return func(l *Listener, ctx context.Context, r *wire.Request) error {
 		req, ok := r.Kafka.(R)
@@ -207,9 +204,8 @@ func quick[R kmsg.Request](f func(*Listener, context.Context, R) (kmsg.Response,
 	}
 }
 
-// slow makes a handler of a method that may wait, for ZooKeeper or others. It
-// runs on a goroutine of its own, so that the server meanwhile sees the client
-// go away and ends ctx.
+// slow adapts a method that may block. It runs on its own goroutine, so that the server can
+// notice a disconnect and cancel ctx.
 func slow[R kmsg.Request](f func(*Listener, context.Context, R) (kmsg.Response, error)) handler {
 	answer := quick(f)
 	return func(l *Listener, ctx context.Context, r *wire.Request) error {
@@ -231,7 +227,7 @@ func slow[R kmsg.Request](f func(*Listener, context.Context, R) (kmsg.Response, 
 	}
 }
 
-// called makes a handler of a method that answers through r, at once or later.
+// called adapts a method that answers through r, at once or later.
 func called[R kmsg.Request](f func(*Listener, *wire.Request, R)) handler {
 	return func(l *Listener, _ context.Context, r *wire.Request) error {
 		req, ok := r.Kafka.(R)
@@ -243,23 +239,21 @@ func called[R kmsg.Request](f func(*Listener, *wire.Request, R)) handler {
 	}
 }
 
-// later is a response that is built when it is encoded, on the connection's
-// goroutine, from what the broker's loop gave.
-type later struct {
+// lazyResponse is built during encoding, on the connection's goroutine instead of the broker's loop.
+type lazyResponse struct {
 	kmsg.Response // of the right kind and version, otherwise empty
 	build         func() kmsg.Response
 }
 
-// AppendTo builds the response and encodes it.
-func (a later) AppendTo(dst []byte) []byte {
+func (a lazyResponse) AppendTo(dst []byte) []byte {
 	resp := a.build()
 	resp.SetVersion(a.GetVersion())
 	return resp.AppendTo(dst)
 }
 
-// replyLater answers with what build gives.
+// replyLater answers with a lazyResponse.
 func replyLater(r *wire.Request, build func() kmsg.Response) {
-	r.Reply(later{r.Kafka.ResponseKind(), build})
+	r.Reply(lazyResponse{r.Kafka.ResponseKind(), build})
 }
 
 func (l *Listener) handleControl(ctx context.Context, r *wire.Request) error {

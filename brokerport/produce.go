@@ -13,25 +13,24 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// produced is one row of a Produce and what becomes of it.
-type produced struct {
-	topic, at int // where its answer stands
+// producedRow is one partition of a Produce with its result.
+type producedRow struct {
+	topic, at int // indexes into the response
 	partition kafka.TopicPartition
 	result    brokers.ProduceResult
 	asked     bool             // the Node answers it
 	refused   *commitlog.Error // what is wrong with its records, or nil
-	reason    string           // why, for people
+	reason    string           // the error message
 }
 
-// produce is spec/broker.md §7.6 as far as it needs no state: the rest is the
-// Node's.
+// produce runs the stateless checks of spec/broker.md §7.6 and leaves the rest to the Node.
 func (l *Listener) produce(r *wire.Request, req *kmsg.ProduceRequest) {
 	ask := &brokers.ProduceRequest{Acks: req.Acks, Timeout: time.Duration(max(req.TimeoutMillis, 0)) * time.Millisecond}
 	rows := l.producedRows(req, r.ClientID, ask)
 	answer := func(results []brokers.ProduceResult) {
 		if req.Acks == brokers.AcksNone {
 			if refusedAny(rows, results) {
-				r.Hangup() // the client asks for metadata when it comes again
+				r.Hangup() // the client refreshes its metadata when it reconnects
 			} else {
 				r.Done()
 			}
@@ -46,16 +45,16 @@ func (l *Listener) produce(r *wire.Request, req *kmsg.ProduceRequest) {
 	l.node.Produce(ask, answer)
 }
 
-// producedRows checks the rows, and puts those that pass into ask. A partition
-// that comes twice is refused, for one answer stands for both.
-func (l *Listener) producedRows(req *kmsg.ProduceRequest, clientID string, ask *brokers.ProduceRequest) []produced {
-	var rows []produced
+// producedRows validates the rows and adds the valid ones to ask. A duplicate partition is
+// refused, because one result would stand for both.
+func (l *Listener) producedRows(req *kmsg.ProduceRequest, clientID string, ask *brokers.ProduceRequest) []producedRow {
+	var rows []producedRow
 	seen := map[kafka.TopicPartition]bool{}
 	now := time.Now()
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		for j := range t.Partitions {
-			row := produced{topic: i, at: j, partition: kafka.TopicPartition{Topic: t.Topic, Partition: t.Partitions[j].Partition}}
+			row := producedRow{topic: i, at: j, partition: kafka.TopicPartition{Topic: t.Topic, Partition: t.Partitions[j].Partition}}
 			records := t.Partitions[j].Records
 			switch {
 			case ask.Acks != brokers.AcksNone && ask.Acks != brokers.AcksLeader && ask.Acks != brokers.AcksAll:
@@ -96,14 +95,13 @@ func leaderRefuses(code kafka.ErrorCode, records []byte) bool {
 	return err == nil && len(rest) == 0
 }
 
-func (row *produced) refuse(code kafka.ErrorCode, reason string) {
+func (row *producedRow) refuse(code kafka.ErrorCode, reason string) {
 	row.result = brokers.ProduceResult{Partition: row.partition, Error: code, BaseOffset: -1, AppendTime: -1, LogStartOffset: -1}
 	row.reason = reason
 }
 
-// checkRecords gives the batch that is to be appended. Old producers send message
-// sets, which become one.
-func (l *Listener) checkRecords(row *produced, records []byte, version int16, now time.Time) []byte {
+// checkRecords returns the batch to append. Message sets of old producers are converted.
+func (l *Listener) checkRecords(row *producedRow, records []byte, version int16, now time.Time) []byte {
 	config := l.node.TopicConfig(row.partition.Topic)
 	o := config.Check(now)
 	o.NoZstd = version < 7
@@ -124,7 +122,7 @@ func (l *Listener) checkRecords(row *produced, records []byte, version int16, no
 	return nil
 }
 
-// batchOf gives the one batch that records are, packed as the topic has it.
+// batchOf returns records as one batch, compressed as the topic requires.
 func batchOf(records []byte, version int16, compression commitlog.Codec, o commitlog.CheckOptions) (batch []byte, err error) {
 	if version < 3 && commitlog.OldFormat(records) {
 		if records, err = commitlog.Upconvert(records, o); err != nil {
@@ -139,14 +137,14 @@ func batchOf(records []byte, version int16, compression commitlog.Codec, o commi
 		return nil, err
 	}
 	if o.MaxMessageBytes > 0 && len(records) > o.MaxMessageBytes {
-		return nil, &commitlog.Error{Code: kafka.MessageTooLarge, Record: -1, Reason: fmt.Sprintf("a batch of %d bytes, as compression.type has it packed; max.message.bytes is %d",
+		return nil, &commitlog.Error{Code: kafka.MessageTooLarge, Record: -1, Reason: fmt.Sprintf("a batch of %d bytes, after applying compression.type; max.message.bytes is %d",
 			len(records), o.MaxMessageBytes)}
 	}
 	return records, nil
 }
 
 // settle puts the Node's results into their rows.
-func settle(rows []produced, results []brokers.ProduceResult) {
+func settle(rows []producedRow, results []brokers.ProduceResult) {
 	if len(results) == 0 {
 		return
 	}
@@ -170,7 +168,7 @@ func settle(rows []produced, results []brokers.ProduceResult) {
 	}
 }
 
-func refusedAny(rows []produced, results []brokers.ProduceResult) bool {
+func refusedAny(rows []producedRow, results []brokers.ProduceResult) bool {
 	settle(rows, results)
 	for i := range rows {
 		if rows[i].result.Error != kafka.NoError {
@@ -180,7 +178,7 @@ func refusedAny(rows []produced, results []brokers.ProduceResult) bool {
 	return false
 }
 
-func (l *Listener) producedAnswer(req *kmsg.ProduceRequest, rows []produced, results []brokers.ProduceResult) kmsg.Response {
+func (l *Listener) producedAnswer(req *kmsg.ProduceRequest, rows []producedRow, results []brokers.ProduceResult) kmsg.Response {
 	settle(rows, results)
 	resp := req.ResponseKind().(*kmsg.ProduceResponse)
 	hints := leaderHints{l: l}

@@ -11,8 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// initProducerID gives an id to an idempotent producer. With a transactional id
-// it is refused.
+// initProducerID assigns an id to an idempotent producer. It refuses a transactional id.
 func (l *Listener) initProducerID(ctx context.Context, req *kmsg.InitProducerIDRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.InitProducerIDResponse)
 	resp.ProducerID, resp.ProducerEpoch = -1, -1
@@ -24,8 +23,8 @@ func (l *Listener) initProducerID(ctx context.Context, req *kmsg.InitProducerIDR
 	switch {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
-	case err != nil: // the code after which producers ask again
-		l.log.WithField("error", err).Warn("no producer id could be had; the producer asks again")
+	case err != nil: // producers retry after this code
+		l.log.WithField("error", err).Warn("cannot allocate a producer id; the producer will retry")
 		resp.ErrorCode = int16(kafka.CoordinatorLoadInProgress)
 	default:
 		resp.ProducerID, resp.ProducerEpoch = id, 0
@@ -33,28 +32,26 @@ func (l *Listener) initProducerID(ctx context.Context, req *kmsg.InitProducerIDR
 	return resp, nil
 }
 
-// ProducerIDs gives out ids of idempotent producers, from blocks that nobody else
-// of the cluster has (spec/controller.md §7.17).
+// ProducerIDs assigns ids to idempotent producers from reserved blocks (spec/controller.md §7.17).
 type ProducerIDs struct {
 	block func(ctx context.Context) (zkpaths.ProducerBlock, error)
-	turn  chan struct{} // held by who takes an id: it may wait for the next block
+	lock  chan struct{} // a mutex that honors contexts, since its holder may wait for a block
 	rest  zkpaths.ProducerBlock
 }
 
-// NewProducerIDs makes one that gets its blocks from block.
+// NewProducerIDs returns a ProducerIDs that calls block to reserve each block.
 func NewProducerIDs(block func(ctx context.Context) (zkpaths.ProducerBlock, error)) *ProducerIDs {
-	return &ProducerIDs{block: block, turn: make(chan struct{}, 1), rest: zkpaths.ProducerBlock{Start: 0, End: -1}}
+	return &ProducerIDs{block: block, lock: make(chan struct{}, 1), rest: zkpaths.ProducerBlock{Start: 0, End: -1}}
 }
 
-// NextID gives an id that no other producer of the cluster has or will get. The
-// error is the context's or that of the block.
+// NextID returns an id that is unique in the cluster. It fails if ctx ends or no block can be reserved.
 func (g *ProducerIDs) NextID(ctx context.Context) (int64, error) {
 	select {
-	case g.turn <- struct{}{}:
+	case g.lock <- struct{}{}:
 	case <-ctx.Done():
 		return 0, ctx.Err()
 	}
-	defer func() { <-g.turn }()
+	defer func() { <-g.lock }()
 	if g.rest.Start > g.rest.End {
 		block, err := g.block(ctx)
 		if err != nil {
@@ -66,8 +63,7 @@ func (g *ProducerIDs) NextID(ctx context.Context) (int64, error) {
 	return g.rest.Start - 1, nil
 }
 
-// TakeProducerIDs takes a block in ZooKeeper, as brokers below 3.0-IV0 and the
-// controller do.
+// TakeProducerIDs reserves a block in ZooKeeper, as the controller and brokers below 3.0-IV0 do.
 func TakeProducerIDs(ctx context.Context, z interface {
 	Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error)
 	Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
@@ -75,12 +71,12 @@ func TakeProducerIDs(ctx context.Context, z interface {
 	return znodes.TakeProducerIDs(ctx, z, self)
 }
 
-// producerBlock gets a block from the controller, from 3.0-IV0 on, or takes it.
+// producerBlock reserves a block: through the controller from 3.0-IV0 on, otherwise in ZooKeeper.
 func (p *Port) producerBlock(ctx context.Context) (block zkpaths.ProducerBlock, err error) {
 	if p.toController != nil && p.node.Options().Version.AtLeast(kafka.V3_0IV0) {
 		return p.allocatedBlock(ctx)
 	}
-	err = p.atZooKeeper(ctx, func() error {
+	err = p.withZooKeeper(ctx, func() error {
 		block, err = znodes.TakeProducerIDs(ctx, p.store, p.node.ID())
 		return err
 	})
@@ -108,17 +104,17 @@ func (p *Port) allocatedBlock(ctx context.Context) (zkpaths.ProducerBlock, error
 	case !ok:
 		return none, fmt.Errorf("AllocateProducerIds was answered by a %T", resp)
 	case got.ErrorCode != 0:
-		return none, fmt.Errorf("controller %d gives no producer ids: %w", controller.ID, kafka.ErrorCode(got.ErrorCode))
+		return none, fmt.Errorf("controller %d refused to allocate producer ids: %w", controller.ID, kafka.ErrorCode(got.ErrorCode))
 	case got.ProducerIDStart < 0 || got.ProducerIDLen <= 0:
-		return none, fmt.Errorf("controller %d gave the impossible block of %d producer ids from %d on", controller.ID, got.ProducerIDLen, got.ProducerIDStart)
+		return none, fmt.Errorf("controller %d returned an invalid block of %d producer ids starting at %d", controller.ID, got.ProducerIDLen, got.ProducerIDStart)
 	}
 	return zkpaths.ProducerBlock{Broker: p.node.ID(), Start: got.ProducerIDStart, End: got.ProducerIDStart + int64(got.ProducerIDLen) - 1}, nil
 }
 
-// brokerEpoch reads the czxid of our registration.
+// brokerEpoch reads the czxid of this broker's registration.
 func (p *Port) brokerEpoch(ctx context.Context) (epoch int64, err error) {
 	path := zkpaths.BrokerPath(p.node.ID())
-	err = p.atZooKeeper(ctx, func() error {
+	err = p.withZooKeeper(ctx, func() error {
 		nodes, err := p.store.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: path}})
 		if err != nil {
 			return err
@@ -127,7 +123,7 @@ func (p *Port) brokerEpoch(ctx context.Context) (epoch int64, err error) {
 		return nodes[0].Error(path)
 	})
 	if err != nil {
-		return 0, fmt.Errorf("ask for producer ids: our broker epoch: %w", err)
+		return 0, fmt.Errorf("ask for producer ids: read the broker epoch: %w", err)
 	}
 	return epoch, nil
 }

@@ -17,7 +17,7 @@ type blockNode struct {
 	data    []byte
 	version int32
 	exists  bool
-	rival   bool // somebody else takes a block between a read and its write, once
+	rival   bool // another broker takes a block between a read and its write, once
 	down    bool
 }
 

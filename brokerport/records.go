@@ -11,8 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// deleteRecords lets logs begin later. A partition that comes twice counts as it
-// came last.
+// deleteRecords advances log start offsets. Of duplicate partitions, the last one counts.
 func (l *Listener) deleteRecords(r *wire.Request, req *kmsg.DeleteRecordsRequest) {
 	here := map[kafka.TopicPartition]brokers.LowWatermark{}
 	ask := map[kafka.TopicPartition]int64{}
@@ -62,7 +61,7 @@ func (l *Listener) deleteRecords(r *wire.Request, req *kmsg.DeleteRecordsRequest
 	l.node.DeleteRecords(ask, time.Duration(max(req.TimeoutMillis, 0))*time.Millisecond, answer)
 }
 
-// describeLogDirs shows the logs of all partitions or of those that are named.
+// describeLogDirs describes the logs of the named partitions, or of all.
 func (l *Listener) describeLogDirs(r *wire.Request, req *kmsg.DescribeLogDirsRequest) {
 	l.node.LogDirs(func(dirs []brokers.LogDir) {
 		replyLater(r, func() kmsg.Response { return logDirsAnswer(req, dirs) })
@@ -70,7 +69,7 @@ func (l *Listener) describeLogDirs(r *wire.Request, req *kmsg.DescribeLogDirsReq
 }
 
 func logDirsAnswer(req *kmsg.DescribeLogDirsRequest, dirs []brokers.LogDir) kmsg.Response {
-	var wanted map[kafka.TopicPartition]bool // nil: all
+	var wanted map[kafka.TopicPartition]bool // nil means all
 	if req.Topics != nil {
 		wanted = map[kafka.TopicPartition]bool{}
 		for _, t := range req.Topics {
@@ -102,7 +101,7 @@ func logDirsAnswer(req *kmsg.DescribeLogDirsRequest, dirs []brokers.LogDir) kmsg
 	return resp
 }
 
-// listTransactions: there are none.
+// listTransactions always answers with an empty list.
 func (l *Listener) listTransactions(r *wire.Request, req *kmsg.ListTransactionsRequest) {
 	states := []string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead", "PrepareEpochFence"}
 	resp := req.ResponseKind().(*kmsg.ListTransactionsResponse)

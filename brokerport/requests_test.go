@@ -137,7 +137,7 @@ func TestProduceErrors(t *testing.T) {
 	}
 }
 
-// A refused record tells its place (KIP-467); a leader that is somebody else is named (KIP-951).
+// A refused record is reported by index (KIP-467); another leader is named (KIP-951).
 func TestAnswersThatHelp(t *testing.T) {
 	b := start(t, brokerOptions{id: 1})
 	b.lead(t, orders)
@@ -302,7 +302,7 @@ func TestFetchSession(t *testing.T) {
 	ask[*kmsg.ProduceResponse](t, c, produceTo(-1, "orders", 1, batch("a")), 11)
 	step(2, nil, 1)
 	step(3, map[int32]int64{1: 1})
-	step(4, map[int32]int64{2: 7}, 2) // out of range: told, and told again
+	step(4, map[int32]int64{2: 7}, 2) // out of range: reported each time
 	step(5, nil, 2)
 	step(6, map[int32]int64{2: 0}, 2) // and when it is over
 	forget := fetchOf(orders, first.SessionID, 7, nil)

@@ -14,14 +14,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Fetch sessions (KIP-227): what a client or a follower fetches is remembered,
-// so that its requests name only what changed, and answers only what is new.
+// A fetch session (KIP-227) remembers a fetcher's partitions, so that requests and responses carry only changes.
 
 const (
-	sessionStale  = 2 * time.Minute // one unused for so long makes room for any other
-	maxCachedRows = 2 << 20         // partitions of all sessions; beyond it no session is begun
-	fullFetch     = int32(0)        // session epochs with a meaning of their own
-	lastFetch     = int32(-1)       // ends the session, or asks for none
+	sessionStale  = 2 * time.Minute // any session may evict one that was idle this long
+	maxCachedRows = 2 << 20         // partitions in all sessions; beyond it none is created
+	fullFetch     = int32(0)        // the epoch that starts a session
+	lastFetch     = int32(-1)       // the epoch that closes it, or asks for none
 	noSession     = int32(0)        // session id
 	noOffset      = int64(-1)       // of a row that was not answered yet
 	maxEpoch      = int32(math.MaxInt32)
@@ -40,11 +39,10 @@ func newSessions(most int) *sessions {
 	return &sessions{most: most, byID: map[int32]*session{}, now: time.Now}
 }
 
-// session is one fetcher's. Its cache's lock guards the fields behind it, its
-// own lock the rows.
+// session is one fetch session. Its own lock guards the rows, the cache's lock the other fields.
 type session struct {
 	id       int32
-	follower bool // worth more than a consumer's
+	follower bool // followers take priority over consumers
 	byID     bool // its requests name topics by id
 	created  time.Time
 	used     time.Time
@@ -53,37 +51,36 @@ type session struct {
 	mu    sync.Mutex
 	epoch int32 // of the next request
 	rows  map[rowKey]*cachedRow
-	order []*cachedRow // as they are fetched: those that gave records move back
-	holes int          // of order
+	order []*cachedRow // fetch order; rows that returned records move to the back
+	holes int          // empty slots in order
 }
 
-// rowKey is a partition as requests name it: by id where they do, else by name.
+// rowKey identifies a partition as the request does, by topic id or by name.
 type rowKey struct {
 	topic     string
 	id        kafka.TopicID
 	partition int32
 }
 
-// cachedRow is one partition of a session: what is asked for, and what of the
-// answer the fetcher knows.
+// cachedRow is one partition of a session: what was requested and what was last sent.
 type cachedRow struct {
 	rowKey
-	at       int // in order
+	at       int // index in session.order
 	ask      brokers.FetchRow
-	high     int64 // as last answered
+	high     int64 // as last sent
 	logStart int64
 }
 
-// fetchContext is what one request means after its session was looked up.
+// fetchContext is a request resolved against its session.
 type fetchContext struct {
-	err     kafka.ErrorCode // top level; nothing else counts then
+	err     kafka.ErrorCode // top-level error; if set, the other fields are unused
 	rows    []*cachedRow
-	session *session // nil: none, or to be made by begin
-	begin   bool     // a session is wanted
-	epoch   int32    // that the session must still have when it is answered
+	session *session // nil if there is none yet
+	begin   bool     // the request asks for a new session
+	epoch   int32    // the session must still have it when the response is built
 }
 
-// open finds out what a request asks for, given the rows it names.
+// open resolves a request, given the rows it names, against its session.
 func (s *sessions) open(req *kmsg.FetchRequest, rows []*cachedRow, forgotten []rowKey) fetchContext {
 	if req.Version < 7 {
 		return fetchContext{rows: rows}
@@ -126,7 +123,7 @@ func nextEpoch(e int32) int32 {
 	return e + 1
 }
 
-// update adds rows, changes what they ask for, and takes out the forgotten.
+// update adds or changes rows and removes the forgotten ones.
 func (f *session) update(rows []*cachedRow, forgotten []rowKey) {
 	for _, r := range rows {
 		if have := f.rows[r.rowKey]; have != nil {
@@ -160,7 +157,7 @@ func (f *session) moveBack(r *cachedRow) {
 	f.add(r)
 }
 
-// all gives copies of the rows, in order, for a request that may wait.
+// all returns copies of the rows, in order, for a request that may wait.
 func (f *session) all() []*cachedRow {
 	if f.holes > len(f.rows) {
 		f.order = slices.DeleteFunc(f.order, func(r *cachedRow) bool { return r == nil })
@@ -180,9 +177,8 @@ func (f *session) all() []*cachedRow {
 	return rows
 }
 
-// begun makes a session for what was answered, if there is room or less
-// valuable ones can go, and gives its id.
-func (s *sessions) begun(follower, byID bool, rows []*cachedRow) int32 {
+// register creates a session, evicting another if needed. It returns the id, or noSession if there is no room.
+func (s *sessions) register(follower, byID bool, rows []*cachedRow) int32 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.now()
@@ -204,10 +200,9 @@ func (s *sessions) begun(follower, byID bool, rows []*cachedRow) int32 {
 	return f.id
 }
 
-// evict makes room: the session unused for longest goes if it is stale, else the
-// least valuable of those that are older than that, if it is worth less than
-// the new one. A follower's is worth more than a consumer's, a larger one more
-// than a smaller one.
+// evict removes one session and reports whether it could. It takes the least recently used if
+// that is stale, or else the lowest-ranking of those older than sessionStale if it ranks below
+// the new one. Followers rank above consumers, larger sessions above smaller ones.
 func (s *sessions) evict(follower bool, size int, now time.Time) bool {
 	var idle, cheap *session
 	value := func(a, b *session) int {
@@ -255,9 +250,9 @@ func (s *sessions) drop(f *session) {
 	s.rows -= f.size
 }
 
-// settle leaves out what the fetcher knows already, and notes what it is told.
-// It is false when the session went on without this answer.
-func (f *session) settle(epoch int32, rows []answered) ([]answered, bool) {
+// settle omits the rows that have not changed and records the others as sent. It returns false
+// if the session has moved on to another epoch.
+func (f *session) settle(epoch int32, rows []fetchedRow) ([]fetchedRow, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.epoch != epoch {
@@ -276,18 +271,17 @@ func (f *session) settle(epoch int32, rows []answered) ([]answered, bool) {
 	return out, true
 }
 
-// note brings a cached row up to date with its answer, and tells whether that
-// has news.
-func (a *answered) note(have *cachedRow) bool {
-	news := len(a.result.Records) > 0 || a.result.Diverging
+// note updates a cached row from the result and reports whether it must be sent.
+func (a *fetchedRow) note(have *cachedRow) bool {
+	changed := len(a.result.Records) > 0 || a.result.Diverging
 	if have.high != a.result.HighWatermark {
-		have.high, news = a.result.HighWatermark, true
+		have.high, changed = a.result.HighWatermark, true
 	}
 	if have.logStart != a.result.LogStartOffset {
-		have.logStart, news = a.result.LogStartOffset, true
+		have.logStart, changed = a.result.LogStartOffset, true
 	}
 	if a.result.Error != kafka.NoError {
-		have.high, news = noOffset, true // so that it is told again when the error is over
+		have.high, changed = noOffset, true // send it again once the error clears
 	}
-	return news
+	return changed
 }

@@ -14,8 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/keys"
 )
 
-// Settings are a broker's static configuration: what server.properties gives,
-// under Kafka's keys. What is missing has Kafka's default.
+// Settings is a broker's static configuration, as in server.properties. Missing keys have Kafka's defaults.
 type Settings map[string]string
 
 // Known reports whether a broker, or the controller in it, acts on a configuration.
@@ -37,7 +36,7 @@ func (s Settings) Check() error {
 	return nil
 }
 
-// text gives a setting, or its default.
+// text returns a setting, or its default.
 func (s Settings) text(key string) string {
 	if v, ok := s[key]; ok {
 		return strings.TrimSpace(v)
@@ -46,7 +45,7 @@ func (s Settings) text(key string) string {
 	return k.Default
 }
 
-// number gives a setting that Check has passed.
+// number returns a numeric setting that has passed Check.
 func (s Settings) number(key string) int64 {
 	n, _ := strconv.ParseInt(s.text(key), 10, 64)
 	return n
@@ -54,8 +53,8 @@ func (s Settings) number(key string) int64 {
 
 func (s Settings) bool(key string) bool { return strings.EqualFold(s.text(key), "true") }
 
-// ProduceBytes bounds the Produce requests that are not answered yet:
-// queued.max.request.bytes, which bounds all requests in Kafka, or 256 MiB.
+// ProduceBytes returns the size limit for unanswered Produce requests: queued.max.request.bytes,
+// which in Kafka covers all requests, or 256 MiB.
 func (s Settings) ProduceBytes() int64 {
 	if n := s.number("queued.max.request.bytes"); n > 0 {
 		return n
@@ -63,13 +62,11 @@ func (s Settings) ProduceBytes() int64 {
 	return 256 << 20
 }
 
-// milliseconds gives a setting of that unit.
 func (s Settings) milliseconds(key string) time.Duration {
 	return time.Duration(min(s.number(key), math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
 }
 
-// Groups is how the settings have consumer groups coordinated. MemberID and what
-// tells of partitions is left open.
+// Groups returns the options of the group coordinator, without MemberID and the hooks for partitions.
 func (s Settings) Groups() groups.Options {
 	o := groups.DefaultOptions()
 	o.MinSessionTimeout, o.MaxSessionTimeout = s.milliseconds("group.min.session.timeout.ms"), s.milliseconds("group.max.session.timeout.ms")
@@ -81,7 +78,7 @@ func (s Settings) Groups() groups.Options {
 	return o
 }
 
-// Logs is how the settings have records kept and copied.
+// Logs returns the options for storing and replicating records.
 func (s Settings) Logs() brokers.LogOptions {
 	o := brokers.LogOptions{
 		Topic: s.Topic(), Fetchers: int(s.number("num.replica.fetchers")), FetchMinBytes: int(s.number("replica.fetch.min.bytes")),
@@ -100,16 +97,15 @@ func (s Settings) Logs() brokers.LogOptions {
 	return o
 }
 
-// Topic is what the settings say of topics that set nothing themselves.
+// Topic returns the configuration of a topic without overrides.
 func (s Settings) Topic() brokers.TopicConfig {
 	set := s.TopicDefaults()
 	set["producer.id.expiration.ms"] = s.text("producer.id.expiration.ms")
 	return brokers.DefaultTopicConfig().With(set)
 }
 
-// Over gives the settings with what was changed at run time: for all brokers, and
-// for this one, which is the stronger. Where nothing may be changed so, or not to
-// that, the settings stand.
+// Over returns the settings with the dynamic configuration applied, first that of all brokers
+// and then this broker's own. It ignores static keys and invalid values.
 func (s Settings) Over(all, own map[string]string) Settings {
 	out := maps.Clone(s)
 	if out == nil {
@@ -125,8 +121,7 @@ func (s Settings) Over(all, own map[string]string) Settings {
 	return out
 }
 
-// TopicDefaults gives the configurations of topics, under their own names, that
-// the settings give them: only those that are set.
+// TopicDefaults returns the topic defaults that are set explicitly, under their topic keys.
 func (s Settings) TopicDefaults() map[string]string {
 	out := map[string]string{}
 	for k := range keys.All() {
@@ -137,7 +132,7 @@ func (s Settings) TopicDefaults() map[string]string {
 	return out
 }
 
-// inMilliseconds gives a setting, also where it is set in a larger unit.
+// inMilliseconds returns a setting, converted if it is set in a larger unit.
 func (s Settings) inMilliseconds(key string) (string, bool) {
 	if v, ok := s[key]; ok {
 		return strings.TrimSpace(v), true

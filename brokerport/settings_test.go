@@ -6,7 +6,7 @@ import (
 )
 
 // What topics inherit is held against what they could be set to: a word that
-// means nothing would keep a topic's records for ever, or lose its times.
+// means nothing would keep a topic's records forever, or lose its times.
 func TestSettingsThatTopicsInherit(t *testing.T) {
 	for _, tc := range []struct {
 		key, value string

@@ -17,8 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Topics that a broker creates for a client, straight in ZooKeeper: the
-// controller learns of them by its watches (spec/admin-api.md §8).
+// Brokers create topics directly in ZooKeeper, and the controller's watches find them (spec/admin-api.md §8).
 
 // topicToCreate returns the topic that is created when a client asks for name.
 func (s Settings) topicToCreate(name string) events.NewTopic {
@@ -38,7 +37,7 @@ func (s Settings) AutoTopic() *events.NewTopic {
 	return new(s.topicToCreate(""))
 }
 
-// OffsetsTopic is what __consumer_offsets is to be like where it is created.
+// OffsetsTopic returns the template for __consumer_offsets.
 func (s Settings) OffsetsTopic() events.NewTopic {
 	return events.NewTopic{Name: groups.Topic, Partitions: int32(s.number("offsets.topic.num.partitions")),
 		ReplicationFactor: int16(s.number("offsets.topic.replication.factor")),
@@ -46,14 +45,14 @@ func (s Settings) OffsetsTopic() events.NewTopic {
 			"segment.bytes": strconv.FormatInt(s.number("offsets.topic.segment.bytes"), 10)}}
 }
 
-// createTopic creates a topic, and gives the code for the client that asked for
-// it: LEADER_NOT_AVAILABLE when it is there now, though not yet in the cache.
+// createTopic creates a topic and returns the code for the client: LEADER_NOT_AVAILABLE if it
+// now exists but is not yet in the cache.
 func (p *Port) createTopic(ctx context.Context, name string) kafka.ErrorCode {
-	if name == transactionTopic { // left to real brokers, which know what it must be like
+	if name == transactionTopic { // left to real brokers, which have its settings
 		return kafka.UnknownTopicOrPartition
 	}
 	t := p.settings.topicToCreate(name)
-	err := p.atZooKeeper(ctx, func() error { return p.writeTopic(ctx, t) })
+	err := p.withZooKeeper(ctx, func() error { return p.writeTopic(ctx, t) })
 	code := refusal.RowOf(err).Error
 	switch code {
 	case kafka.NoError:

@@ -23,9 +23,9 @@ const (
 	peerTimeout      = 5 * time.Second // for all brokers together
 )
 
-// transactionsElsewhere reports whether another live broker coordinates
-// transactions, or may because it does not answer. Such a broker is asked for the
-// coordinator of id, which makes it create the topic with its own settings.
+// transactionsElsewhere reports whether another live broker coordinates transactions; one that
+// does not answer might. Asking such a broker for the coordinator of id makes it create the
+// topic with its own settings.
 func (l *Listener) transactionsElsewhere(ctx context.Context, id string) bool {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
@@ -47,7 +47,7 @@ func (l *Listener) transactionsElsewhere(ctx context.Context, id string) bool {
 			return err
 		})
 	}
-	// A broker that knows of none, not even itself, has not heard from the controller yet.
+	// An empty broker list means that no UpdateMetadata has arrived yet.
 	return asking.Wait() != nil || possible.Load() || len(live) == 0
 }
 
@@ -73,7 +73,7 @@ func (l *Listener) refuseTransactionalID(ctx context.Context, id string) kafka.E
 	switch {
 	case id == "":
 		return kafka.InvalidRequest
-	case l.transactionsElsewhere(ctx, id): // the producer goes on once a real broker leads its partition
+	case l.transactionsElsewhere(ctx, id): // the producer continues once a real broker leads its partition
 		return kafka.NotCoordinator
 	}
 	return transactionalIDAuthorizationFailed

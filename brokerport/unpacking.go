@@ -9,24 +9,23 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 )
 
-// Unpacking bounds the memory of packed records while they are looked at, over
-// all ports that share it: a kilobyte may unpack to 64 MiB, and as many requests
-// come at once as there are connections. Who finds no room waits, for others that
-// wait for nothing but the processor.
+// Unpacking limits the memory for decompressing records across the ports that share it. A
+// kilobyte may expand to 64 MiB, on every connection at once. Callers wait for memory, but only
+// for others that do not block.
 type Unpacking struct{ room *semaphore.Weighted }
 
 const (
 	unpackingRoom = 256 << 20
-	unpackedLeast = 8 << 20 // what a batch may unpack to at first: zstd's window at its usual levels, or
-	unpackedRatio = 16      // so many bytes for each of its own
-	unpackedCosts = 2       // bytes held for each unpacked one, while its buffer grows
+	unpackedLeast = 8 << 20 // minimum first allowance: zstd's window at usual levels
+	unpackedRatio = 16      // first allowance per compressed byte
+	unpackedCosts = 2       // bytes held per decompressed byte while the buffer grows
 )
 
-// NewUnpacking makes room of 256 MiB.
+// NewUnpacking returns an Unpacking with a limit of 256 MiB.
 func NewUnpacking() *Unpacking { return &Unpacking{semaphore.NewWeighted(unpackingRoom)} }
 
-// check lets f look at records that unpack to at most bytes; 0 is the default. It
-// first gives what is usual, and the rest to the few that need it: f runs again then.
+// check runs f with a typical allowance of decompressed bytes and, if that is too small, again
+// with most (0 means the default).
 func (u *Unpacking) check(records []byte, most int, f func(most int) error) error {
 	if most <= 0 {
 		most = commitlog.DefaultMaxDecompressed
@@ -42,7 +41,7 @@ func (u *Unpacking) check(records []byte, most int, f func(most int) error) erro
 	return err
 }
 
-// hold runs f with room for so many unpacked bytes.
+// hold runs f with memory reserved for that many decompressed bytes.
 func (u *Unpacking) hold(bytes int, f func() error) error {
 	room := min(unpackedCosts*int64(bytes), unpackingRoom)
 	if err := u.room.Acquire(context.Background(), room); err != nil {

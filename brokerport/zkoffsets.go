@@ -71,11 +71,11 @@ func (p *Port) atOffsetZnode(ctx context.Context, group string, tp kafka.TopicPa
 	if p.partitionOf(tp) == nil {
 		return kafka.UnknownTopicOrPartition
 	}
-	// Each slash would cost one more znode, and reach into another group's.
+	// A slash would create extra znodes and could reach into another group's.
 	if group == "" || strings.Contains(group, "/") {
 		return kafka.ErrorCode(kerr.InvalidGroupID.Code)
 	}
-	if err := p.atZooKeeper(ctx, func() error { return f(zkpaths.ConsumerOffsetPath(group, tp)) }); err != nil {
+	if err := p.withZooKeeper(ctx, func() error { return f(zkpaths.ConsumerOffsetPath(group, tp)) }); err != nil {
 		p.log.WithField("group", group).WithError(err).Debug("offset in ZooKeeper")
 		return kafka.UnknownServerError
 	}
