@@ -184,7 +184,7 @@ func TestSCRAMUsers(t *testing.T) {
 	r.want(r.below("users"), "[q]")
 }
 
-// raced lets somebody else act before the first write.
+// raced lets another client act before the first write.
 type raced struct {
 	znodes.ReadWriter
 	other func()

@@ -12,27 +12,27 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Accounts answers requests about users and clients. Every error that a method
-// returns is that of its context; all others are told in the answer.
+// Accounts answers requests about users and clients. Its methods fail only when their context
+// ends; all other errors are in the response.
 type Accounts struct {
 	store znodes.ReadWriter
-	turns chan struct{} // requests of clients must not stand in the way of others at ZooKeeper
+	slots chan struct{} // limits concurrent ZooKeeper work for clients
 }
 
-// New makes Accounts that are kept in a store.
-func New(s znodes.ReadWriter) *Accounts { return &Accounts{store: s, turns: make(chan struct{}, 8)} }
+// New returns Accounts stored in s.
+func New(s znodes.ReadWriter) *Accounts { return &Accounts{store: s, slots: make(chan struct{}, 8)} }
 
-// turn waits until few others are at ZooKeeper; done gives the turn back.
-func (a *Accounts) turn(ctx context.Context) (done func(), err error) {
+// acquire waits for a slot, which done releases.
+func (a *Accounts) acquire(ctx context.Context) (done func(), err error) {
 	select {
-	case a.turns <- struct{}{}:
-		return func() { <-a.turns }, nil
+	case a.slots <- struct{}{}:
+		return func() { <-a.slots }, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
-// nodeName is an entity's name below its kind; nil stands for all others.
+// nodeName returns the znode name of an entity; nil is the default entity.
 func nodeName(name *string) string {
 	if name == nil {
 		return zkpaths.DefaultEntity
@@ -40,7 +40,7 @@ func nodeName(name *string) string {
 	return zkpaths.SanitizeEntity(*name)
 }
 
-// entityName is the way back.
+// entityName is the inverse of nodeName.
 func entityName(node string) (name *string, ok bool) {
 	if node == zkpaths.DefaultEntity {
 		return nil, true
@@ -49,8 +49,8 @@ func entityName(node string) (name *string, ok bool) {
 	return &s, err == nil
 }
 
-// possible reports whether ZooKeeper could have an entity's node.
-func possible(entity string) bool {
+// validPath reports whether an entity's path is valid in ZooKeeper.
+func validPath(entity string) bool {
 	return !slices.ContainsFunc(strings.Split(entity, "/"), func(name string) bool { return name == "" || name == "." || name == ".." })
 }
 
@@ -59,7 +59,7 @@ func (a *Accounts) nodes(ctx context.Context, like zkpaths.Read, entities []stri
 	var reads []zkpaths.Read
 	var at []int
 	for i, e := range entities {
-		if possible(e) {
+		if validPath(e) {
 			like.Path = zkpaths.EntityConfigPath(e)
 			reads, at = append(reads, like), append(at, i)
 		}
@@ -88,7 +88,7 @@ func (a *Accounts) read(ctx context.Context, entities ...string) ([]map[string]s
 	return sets, err
 }
 
-// children returns the names below entities, or below kinds of them, such as users.
+// children lists the children of entities, or of entity types such as users.
 func (a *Accounts) children(ctx context.Context, parents ...string) ([][]string, error) {
 	nodes, err := a.nodes(ctx, zkpaths.Read{Op: zkpaths.GetChildren}, parents)
 	names := make([][]string, len(nodes))
@@ -118,8 +118,8 @@ func (a *Accounts) alter(ctx context.Context, entity string, validateOnly bool, 
 		}})
 }
 
-// prune removes the user's node above an entity users/U/clients/C that is gone,
-// if nothing is in it any more. It may stay: an empty one means the same.
+// prune removes the empty parents of a deleted entity users/U/clients/C. It ignores errors,
+// since an empty znode means the same as none.
 func (a *Accounts) prune(ctx context.Context, entity string) {
 	parts := strings.Split(entity, "/")
 	if len(parts) != 4 {
@@ -138,11 +138,11 @@ func (a *Accounts) prune(ctx context.Context, entity string) {
 	if set, err := zkpaths.DecodeConfig(path, nodes[0].Data); err != nil || len(set) > 0 {
 		return
 	}
-	_, _ = a.store.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Delete, Path: path, Version: nodes[0].Stat.Version}}) // see above
+	_, _ = a.store.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Delete, Path: path, Version: nodes[0].Stat.Version}})
 }
 
-// twice gives what is in a list more than once.
-func twice[T comparable](all []T) map[T]bool {
+// duplicates returns the values that occur more than once.
+func duplicates[T comparable](all []T) map[T]bool {
 	out, seen := map[T]bool{}, map[T]bool{}
 	for _, v := range all {
 		if seen[v] {

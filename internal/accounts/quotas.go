@@ -14,14 +14,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Kinds of entities that have quotas.
+// Entity types that have quotas.
 const (
 	ofUser   = "user"
 	ofClient = "client-id"
 	ofIP     = "ip"
 )
 
-// Keys of quotas; all others of the same node are none.
+// Quota keys. A znode may hold other keys as well.
 var (
 	userQuotas = []string{"producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"}
 	ipQuotas   = []string{"connection_creation_rate"}
@@ -30,7 +30,7 @@ var (
 
 // AlterQuotas changes quotas of users, clients and addresses.
 func (a *Accounts) AlterQuotas(ctx context.Context, req *kmsg.AlterClientQuotasRequest) (kmsg.Response, error) {
-	done, err := a.turn(ctx)
+	done, err := a.acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -53,12 +53,12 @@ func (a *Accounts) AlterQuotas(ctx context.Context, req *kmsg.AlterClientQuotasR
 	return resp, nil
 }
 
-func (a *Accounts) alterQuota(ctx context.Context, e kmsg.AlterClientQuotasRequestEntry, dry bool) error {
+func (a *Accounts) alterQuota(ctx context.Context, e kmsg.AlterClientQuotasRequestEntry, validateOnly bool) error {
 	entity, keys, err := quotaEntity(ctx, e.Entity)
 	if err != nil {
 		return err
 	}
-	return a.alter(ctx, entity, dry, func(set map[string]string) error {
+	return a.alter(ctx, entity, validateOnly, func(set map[string]string) error {
 		for _, op := range e.Ops {
 			// Passwords share the znode, but changing them takes another permission.
 			if op.Remove && !strings.HasPrefix(op.Key, "SCRAM-") {
@@ -76,7 +76,7 @@ func (a *Accounts) alterQuota(ctx context.Context, e kmsg.AlterClientQuotasReque
 	})
 }
 
-// quotaEntity gives the path of an entity below /config, and the quotas it may have.
+// quotaEntity returns an entity's path below /config and the quota keys it may have.
 func quotaEntity(ctx context.Context, parts []kmsg.AlterClientQuotasRequestEntryEntity) (path string, keys []string, err error) {
 	if len(parts) == 0 {
 		return "", nil, refusal.New(kafka.InvalidRequest, "a quota was given for an empty entity")
@@ -112,7 +112,7 @@ func quotaEntity(ctx context.Context, parts []kmsg.AlterClientQuotasRequestEntry
 	return "clients/" + nodeName(client), userQuotas, nil
 }
 
-// quotaValue is a quota as ZooKeeper has it: 5.0 where it may have a fraction, else 5.
+// quotaValue formats a quota for ZooKeeper: 5.0 if the key allows fractions, otherwise 5.
 func quotaValue(key string, v float64) (string, error) {
 	if math.IsNaN(v) || math.IsInf(v, 0) || slices.Contains(ipQuotas, key) && (v < 0 || v > math.MaxInt32) {
 		return "", refusal.New(kafka.InvalidRequest, "%v is out of range for %s", v, key) // brokers could not read it
@@ -124,7 +124,7 @@ func quotaValue(key string, v float64) (string, error) {
 		}
 		return s, nil
 	}
-	const epsilon = 1e-6 // what clients' sums may be off by
+	const epsilon = 1e-6 // tolerates clients' rounding errors
 	whole := math.Trunc(v + epsilon)
 	if math.Abs(whole-v) > epsilon {
 		return "", refusal.New(kafka.InvalidRequest, "%s must be a whole number, not %v", key, v)

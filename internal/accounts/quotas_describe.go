@@ -13,11 +13,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// filter is what a request wants of one kind of entity.
+// filter is a request's condition on one entity type.
 type filter struct {
 	asked bool
 	any   bool
-	node  string // the one wanted, as a node's name
+	node  string // the znode name to match
 }
 
 const (
@@ -26,7 +26,7 @@ const (
 	matchAny     = 2
 )
 
-// fits tells whether an entity whose part of this kind is node, "" for none, is wanted.
+// fits reports whether node matches; "" stands for an entity without this type.
 func (f filter) fits(node string, strict bool) bool {
 	if !f.asked {
 		return node == "" || !strict
@@ -34,9 +34,9 @@ func (f filter) fits(node string, strict bool) bool {
 	return node != "" && (f.any || node == f.node)
 }
 
-// DescribeQuotas tells the quotas of the entities that are asked for.
+// DescribeQuotas returns the quotas of the matching entities.
 func (a *Accounts) DescribeQuotas(ctx context.Context, req *kmsg.DescribeClientQuotasRequest) (kmsg.Response, error) {
-	done, err := a.turn(ctx)
+	done, err := a.acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func quotaFilters(parts []kmsg.DescribeClientQuotasRequestComponent) (map[string
 	return filters, nil
 }
 
-// candidates gives the nodes below a parent that may fit.
+// candidates returns the children of parent that may match.
 func (a *Accounts) candidates(ctx context.Context, parent string, f filter) ([]string, error) {
 	if f.asked && !f.any {
 		return []string{f.node}, nil
@@ -127,7 +127,7 @@ func (a *Accounts) candidates(ctx context.Context, parent string, f filter) ([]s
 	return names[0], nil
 }
 
-// quotaHolder is an entity that may have quotas, and what an answer calls it.
+// quotaHolder is an entity that may have quotas, with its name in responses.
 type quotaHolder struct {
 	entity string
 	parts  []quotaPart
@@ -135,7 +135,7 @@ type quotaHolder struct {
 
 type quotaPart struct{ kind, node string }
 
-// userQuotas looks at users, at clients, and at clients of users.
+// userQuotas returns the quotas of matching users, clients, and clients of users.
 func (a *Accounts) userQuotas(ctx context.Context, user, client filter, strict bool) ([]kmsg.DescribeClientQuotasResponseEntry, error) {
 	var entities []quotaHolder
 	if user.asked || !strict {
@@ -176,7 +176,7 @@ func (a *Accounts) userQuotas(ctx context.Context, user, client filter, strict b
 	return a.describe(ctx, entities, userQuotas)
 }
 
-// describe gives the entities that have any of the quotas.
+// describe returns the entities that have any of the quota keys.
 func (a *Accounts) describe(ctx context.Context, entities []quotaHolder, keys []string) ([]kmsg.DescribeClientQuotasResponseEntry, error) {
 	if len(entities) == 0 {
 		return nil, nil
@@ -205,7 +205,7 @@ func (a *Accounts) describe(ctx context.Context, entities []quotaHolder, keys []
 			part := kmsg.NewDescribeClientQuotasResponseEntryEntity()
 			name, ok := entityName(p.node)
 			if !ok {
-				row.Values = nil // nobody can have that name
+				row.Values = nil // not a valid entity name
 			}
 			part.Type, part.Name = p.kind, name
 			row.Entity = append(row.Entity, part)

@@ -18,7 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Codes about users that nothing else answers.
+// Error codes that only SCRAM requests return.
 const (
 	unsupportedMechanism   kafka.ErrorCode = 33
 	resourceNotFound       kafka.ErrorCode = 91
@@ -26,19 +26,19 @@ const (
 	unacceptableCredential kafka.ErrorCode = 93
 )
 
-// mechanism is one that passwords are kept for.
+// mechanism is a SCRAM mechanism.
 type mechanism struct {
 	name string // also the key in the user's node
 	hash func() hash.Hash
 }
 
-// mechanisms are by the protocol's number.
+// mechanisms is indexed by the protocol's number.
 var mechanisms = map[int8]mechanism{1: {"SCRAM-SHA-256", sha256.New}, 2: {"SCRAM-SHA-512", sha512.New}}
 
 const minIterations, maxIterations = 4096, 16384
 
-// credential is how a password is kept: neither it nor what the client was given
-// as salted can be had from it (RFC 5802).
+// credential returns the stored form of a password, which reveals neither the password nor its
+// salted form (RFC 5802).
 func (m mechanism) credential(salt, salted []byte, iterations int32) string {
 	mac := func(text string) []byte {
 		h := hmac.New(m.hash, salted)
@@ -51,7 +51,7 @@ func (m mechanism) credential(salt, salted []byte, iterations int32) string {
 	return fmt.Sprintf("salt=%s,stored_key=%s,server_key=%s,iterations=%d", b64(salt), b64(stored.Sum(nil)), b64(mac("Server Key")), iterations)
 }
 
-// iterationsOf reads the one part of a credential that may be told.
+// iterationsOf returns the iteration count, the only public part of a credential.
 func iterationsOf(credential string) (int32, error) {
 	for _, part := range strings.Split(credential, ",") {
 		if n, ok := strings.CutPrefix(part, "iterations="); ok {
@@ -62,17 +62,17 @@ func iterationsOf(credential string) (int32, error) {
 	return 0, fmt.Errorf("a stored credential has no iterations")
 }
 
-// scramChange is what a request wants of one user.
+// scramChange is the requested change of one user.
 type scramChange struct {
-	mechanisms []int8 // of all that follow, to find doubles
+	mechanisms []int8 // of all operations, to find duplicates
 	remove     []int8
 	set        map[int8]kmsg.AlterUserSCRAMCredentialsRequestUpsertion
-	refused    error // whatever ZooKeeper has
+	refused    error // why it is invalid regardless of what is stored
 }
 
-// AlterSCRAM sets and deletes passwords. All that one user is asked for is done, or none of it.
+// AlterSCRAM sets and deletes passwords, atomically for each user.
 func (a *Accounts) AlterSCRAM(ctx context.Context, req *kmsg.AlterUserSCRAMCredentialsRequest) (kmsg.Response, error) {
-	done, err := a.turn(ctx)
+	done, err := a.acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func (a *Accounts) AlterSCRAM(ctx context.Context, req *kmsg.AlterUserSCRAMCrede
 	return resp, nil
 }
 
-// scramChanges gives what is wanted of each user, and the users in their order.
+// scramChanges returns the users in request order and the change of each.
 func scramChanges(req *kmsg.AlterUserSCRAMCredentialsRequest) ([]string, map[string]*scramChange) {
 	var names []string
 	changes := map[string]*scramChange{}
@@ -130,7 +130,7 @@ func scramChanges(req *kmsg.AlterUserSCRAMCredentialsRequest) ([]string, map[str
 		}
 	}
 	for _, c := range changes {
-		if c.refused == nil && len(twice(c.mechanisms)) > 0 {
+		if c.refused == nil && len(duplicates(c.mechanisms)) > 0 {
 			c.refused = refusal.New(duplicateResource, "one mechanism is in the request twice for the same user")
 		}
 	}
@@ -153,9 +153,9 @@ func (c *scramChange) apply(set map[string]string) error {
 	return nil
 }
 
-// DescribeSCRAM tells for which mechanisms users have passwords: of those named, or of all.
+// DescribeSCRAM returns the mechanisms for which the named users, or all users, have passwords.
 func (a *Accounts) DescribeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRAMCredentialsRequest) (kmsg.Response, error) {
-	done, err := a.turn(ctx)
+	done, err := a.acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -165,7 +165,7 @@ func (a *Accounts) DescribeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRA
 	for _, u := range req.Users {
 		names = append(names, u.Name)
 	}
-	explicit, double := len(names) > 0, twice(names)
+	explicit, double := len(names) > 0, duplicates(names)
 	slices.Sort(names)
 	if names = slices.Compact(names); !explicit {
 		if names, err = a.users(ctx); err != nil {
@@ -204,7 +204,7 @@ func (a *Accounts) DescribeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRA
 	return resp, nil
 }
 
-// users gives all that have a configuration of their own, in order.
+// users returns the users that have a configuration, sorted.
 func (a *Accounts) users(ctx context.Context) ([]string, error) {
 	nodes, err := a.children(ctx, "users")
 	if err != nil {

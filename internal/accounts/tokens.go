@@ -6,11 +6,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// tokenNotAllowed is Kafka's answer to every request about delegation tokens that
-// comes in without authentication. Listeners here have none.
+// tokenNotAllowed is Kafka's answer to unauthenticated token requests. Listeners here never authenticate.
 const tokenNotAllowed kafka.ErrorCode = 64
 
-// RefuseToken answers a request about delegation tokens; nil: it is about something else.
+// RefuseToken answers a request about delegation tokens. It returns nil for any other request.
 func (*Accounts) RefuseToken(req kmsg.Request) kmsg.Response {
 	resp := req.ResponseKind()
 	switch resp := resp.(type) {
