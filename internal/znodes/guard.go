@@ -9,23 +9,21 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// KRaftError refuses a write: a KRaft controller has the role.
+// KRaftError reports that a write was refused because a KRaft controller is active.
 type KRaftError struct{ Controller kafka.BrokerID }
 
 func (e *KRaftError) Error() string {
-	return fmt.Sprintf("a KRaft controller (%d) is in charge: nobody reads what is written here, and it can stop the migration. Use --bootstrap-server", e.Controller)
+	return fmt.Sprintf("a KRaft controller (%d) is in charge: it ignores requests in ZooKeeper, and writing one can stop the migration. Use --bootstrap-server", e.Controller)
 }
 
-// Guard is a Store whose writes happen only while no KRaft controller is in
-// charge; else they give a *KRaftError, and nothing is written.
+// Guard is a Store whose writes fail with a *KRaftError while a KRaft controller is active.
 type Guard struct{ Store }
 
-var errElections = errors.New("one election follows the other; try again when the cluster has a controller")
+var errElections = errors.New("the controller keeps changing; try again when it is stable")
 
-// look gives the version that /controller_epoch has, or zkpaths.Unfenced on a
-// tree without it: there nobody can be elected unseen, since whoever is creates
-// it first. It is read before /controller, so that a later claim changes it.
-func (g Guard) look(ctx context.Context) (fence int32, err error) {
+// readFence returns the version of /controller_epoch, or zkpaths.Unfenced if no controller has
+// created it yet. It is read before /controller, so that any later election changes it.
+func (g Guard) readFence(ctx context.Context) (fence int32, err error) {
 	fence = zkpaths.Unfenced
 	epoch, err := g.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.ControllerEpoch}})
 	if err != nil {
@@ -39,7 +37,7 @@ func (g Guard) look(ctx context.Context) (fence int32, err error) {
 		return fence, fmt.Errorf("read %s: %w", zkpaths.Controller, err)
 	}
 	if holder[0].Code != zkpaths.OK {
-		return fence, nil // nobody, for now: the next controller reads all requests
+		return fence, nil // there is no controller; the next one reads all requests
 	}
 	if node, err := zkpaths.DecodeController(holder[0].Data); err == nil && node.KRaftEpoch != zkpaths.NoKRaftEpoch {
 		return fence, &KRaftError{node.Broker}
@@ -47,19 +45,18 @@ func (g Guard) look(ctx context.Context) (fence int32, err error) {
 	return fence, nil
 }
 
-// Write applies each write on its own, see zkstore.Session. A fence of the
-// caller's own is left as it is.
+// Write applies each write on its own. If the caller passes a fence, only that is checked.
 func (g Guard) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	if fence != zkpaths.Unfenced || len(writes) == 0 {
 		return g.Store.Write(ctx, fence, writes)
 	}
 	outs := make([]zkpaths.Outcome, len(writes))
-	open := make([]int, len(writes)) // those not settled, by their place
+	open := make([]int, len(writes)) // indexes of the writes still to do
 	for i := range writes {
 		open[i] = i
 	}
 	for range tries {
-		fence, err := g.look(ctx)
+		fence, err := g.readFence(ctx)
 		if err != nil {
 			return outs, err
 		}
@@ -87,15 +84,15 @@ func (g Guard) Write(ctx context.Context, fence int32, writes []zkpaths.Write) (
 	return outs, errElections
 }
 
-// moved tells that the fence did not hold: there was an election.
+// moved reports whether an election has invalidated the fence.
 func moved(err error) bool {
 	return errors.Is(err, zkpaths.ErrControllerMoved) || errors.Is(err, zkpaths.ErrFenceLost)
 }
 
-// Transact applies all writes or none, see zkstore.Session.
+// Transact applies all writes or none.
 func (g Guard) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	for range tries {
-		fence, err := g.look(ctx)
+		fence, err := g.readFence(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -116,6 +113,6 @@ func (g Guard) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.
 
 // Check returns a *KRaftError if a write would be refused now.
 func (g Guard) Check(ctx context.Context) error {
-	_, err := g.look(ctx)
+	_, err := g.readFence(ctx)
 	return err
 }

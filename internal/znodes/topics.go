@@ -46,10 +46,9 @@ func TopicPlanner(ctx context.Context, z Reader, name string, brokers []kafka.Br
 	return p, nil
 }
 
-// CreateTopic writes a topic and its configuration together, or neither. A
-// topic without an id gets the one given, if any other topic of the cluster has
-// one: a ZooKeeper controller would give it an id later, but a KRaft controller
-// that finds such a topic is stuck.
+// CreateTopic writes a topic and its configuration atomically. If the name is taken, the error
+// wraps TOPIC_ALREADY_EXISTS. A topic without an id gets id if any other topic has one: a
+// ZooKeeper controller would add it later, but a KRaft controller gets stuck on such a topic.
 func CreateTopic(ctx context.Context, z Store, name string, t zkpaths.Topic, config map[string]string, id kafka.TopicID) error {
 	if t.ID.IsZero() {
 		ids, err := idsInUse(ctx, z)
@@ -70,9 +69,9 @@ func CreateTopic(ctx context.Context, z Store, name string, t zkpaths.Topic, con
 		switch {
 		case err != nil:
 			return fmt.Errorf("create topic %s: %w", name, err)
-		case out == nil: // it did not happen
+		case out == nil: // the transaction was not applied
 		case out[0].Code == zkpaths.NodeExists:
-			leftOver = true // by an earlier topic of the name
+			leftOver = true // from an earlier topic of that name
 		case out[0].Code == zkpaths.NoNode && leftOver:
 			leftOver = false
 		case out[1].Code == zkpaths.NodeExists:
@@ -84,7 +83,7 @@ func CreateTopic(ctx context.Context, z Store, name string, t zkpaths.Topic, con
 	return errContended(zkpaths.TopicConfigPath(name))
 }
 
-// firstError tells why a transaction was not carried out, or gives nil.
+// firstError returns why a transaction failed, or nil.
 func firstError(writes []zkpaths.Write, out []zkpaths.Outcome) error {
 	for i, o := range out {
 		switch {
@@ -102,8 +101,8 @@ func firstError(writes []zkpaths.Write, out []zkpaths.Outcome) error {
 	return nil
 }
 
-// lookUp settles a transaction whose answer was lost, by its last write: that
-// node has what we wrote, or nothing happened (nil).
+// lookUp returns the outcomes of a transaction whose response was lost, or nil if its last write
+// is not in ZooKeeper.
 func lookUp(ctx context.Context, z Store, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	last := writes[len(writes)-1]
 	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: last.Path}})
@@ -113,11 +112,10 @@ func lookUp(ctx context.Context, z Store, writes []zkpaths.Write) ([]zkpaths.Out
 	return make([]zkpaths.Outcome, len(writes)), nil
 }
 
-// sampleSize is how many topics are read before all others are: where ids are
-// used, one of them has one.
+// sampleSize is how many topics are read first. If the cluster uses ids, that usually suffices.
 const sampleSize = 20
 
-// idsInUse tells whether any topic has an id.
+// idsInUse reports whether any topic has an id.
 func idsInUse(ctx context.Context, z Store) (bool, error) {
 	names, err := Children(ctx, z, zkpaths.BrokerTopics)
 	if err != nil {

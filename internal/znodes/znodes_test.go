@@ -12,7 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// site is a prepared ZooKeeper with a session of somebody else, and one that is guarded.
+// site is a prepared ZooKeeper with a session of another client, and one that is guarded.
 type site struct {
 	*testing.T
 	other *sim.Store
@@ -79,7 +79,7 @@ func (s *site) create(name string, config map[string]string) error {
 }
 
 func TestNothingIsWrittenUnderKRaft(t *testing.T) {
-	for _, when := range []string{"before the look", "between the look and the write"} {
+	for _, when := range []string{"before the check", "between the look and the write"} {
 		t.Run(when, func(t *testing.T) {
 			for path, write := range map[string]func(*site) error{
 				zkpaths.TopicPath("orders"): func(s *site) error { return s.create("orders", nil) },
@@ -89,7 +89,7 @@ func TestNothingIsWrittenUnderKRaft(t *testing.T) {
 				},
 			} {
 				s := newSite(t)
-				if when == "before the look" {
+				if when == "before the check" {
 					s.claim(3000, 1)
 				} else {
 					s.atFirst(path, func() { s.claim(3000, 1) })
@@ -148,7 +148,7 @@ func TestLoserLeavesTheConfiguration(t *testing.T) {
 		s.put(zkpaths.CreateTopic("orders", oneReplica, map[string]string{"retention.ms": "1"}, false)...)
 	})
 	if err := s.create("orders", map[string]string{"retention.ms": "2"}); !errors.Is(err, kafka.TopicAlreadyExists) {
-		t.Errorf("the loser was told %v", err)
+		t.Errorf("the loser got %v", err)
 	}
 	if got := string(s.node(zkpaths.TopicConfigPath("orders")).Data); !strings.Contains(got, `"retention.ms":"1"`) {
 		t.Errorf("the configuration is %s", got)
