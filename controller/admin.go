@@ -23,9 +23,9 @@ type plannedTopic struct {
 	config map[string]string
 }
 
-// onCreateTopics checks, writes and at once leads new topics (spec/admin-api.md
-// §2). The original writes on a request thread and waits for its own watch;
-// the znodes and their order are the same.
+// onCreateTopics validates and writes new topics and elects their leaders
+// (spec/admin-api.md §2). Kafka writes the same znodes in the same order, but on a request
+// thread, and waits for its own watch.
 func (c *Controller) onCreateTopics(ctx context.Context, e events.CreateTopics) error {
 	rows := make([]events.NewTopicResult, len(e.Topics))
 	planner := c.planner(c.state.LiveBrokers())
@@ -99,8 +99,8 @@ func (c *Controller) planTopic(planner *topicplan.Planner, t events.NewTopic) (n
 	return node, err
 }
 
-// checkAbsent reads whether topics are marked for deletion. Whether they exist
-// shows when they are created; only a validation has to ask.
+// checkAbsent returns the topics that are not marked for deletion. It checks existence only when
+// validating; otherwise the write reveals it.
 func (c *Controller) checkAbsent(ctx context.Context, planned []plannedTopic, rows []events.NewTopicResult, validate bool) ([]plannedTopic, error) {
 	reads := readsOf(zkpaths.Exists, planned, func(p plannedTopic) string { return zkpaths.DeleteTopicPath(p.name) }, false)
 	if validate {
@@ -124,8 +124,8 @@ func (c *Controller) checkAbsent(ctx context.Context, planned []plannedTopic, ro
 	return out, nil
 }
 
-// writeNewTopics writes configuration, then topic, of each, for topics too
-// large for one transaction (spec/controller.md §7.18).
+// writeNewTopics writes the configuration and then the assignment of topics that are too large
+// for one transaction (spec/controller.md §7.18). It returns those it created.
 func (c *Controller) writeNewTopics(ctx context.Context, planned []plannedTopic, rows []events.NewTopicResult) ([]plannedTopic, error) {
 	var writes []zkpaths.Write
 	for _, p := range planned {
@@ -155,7 +155,7 @@ func (c *Controller) writeNewTopics(ctx context.Context, planned []plannedTopic,
 	return done, err
 }
 
-// leadNewTopics arms the topics' watches and elects first leaders.
+// leadNewTopics sets the topics' watches and elects their first leaders.
 func (c *Controller) leadNewTopics(ctx context.Context, planned []plannedTopic) error {
 	names := make([]string, len(planned))
 	for i, p := range planned {
@@ -168,7 +168,7 @@ func (c *Controller) leadNewTopics(ctx context.Context, planned []plannedTopic) 
 	return c.createTopicsFound(ctx, topics)
 }
 
-// leaderless tells whether some partition of a topic has no leader.
+// leaderless reports whether a topic is unknown or has a partition without a leader.
 func (c *Controller) leaderless(topic string) bool {
 	t := c.state.Topic(topic)
 	return t == nil || slices.ContainsFunc(t.Partitions(), func(p *statemachine.Partition) bool { return !p.HasLeadership || p.Leader < 0 })
@@ -222,7 +222,7 @@ func (c *Controller) planPartitions(planner *topicplan.Planner, t *statemachine.
 	return planner.MorePartitions(req, existing)
 }
 
-// addPartitions writes topics with their new partitions and leads those.
+// addPartitions writes topics with their new partitions and elects leaders for those.
 func (c *Controller) addPartitions(ctx context.Context, topics []*statemachine.Topic, more map[*statemachine.Topic][]zkpaths.PartitionAssignment, failed func(*statemachine.Topic, error)) error {
 	var ps []*statemachine.Partition
 	for _, t := range topics {
@@ -243,7 +243,7 @@ func (c *Controller) addPartitions(ctx context.Context, topics []*statemachine.T
 	return c.createPartitions(ctx, ps)
 }
 
-// onDeleteTopics marks topics for deletion and starts it (spec/admin-api.md §3).
+// onDeleteTopics marks topics for deletion and starts deleting them (spec/admin-api.md §3).
 func (c *Controller) onDeleteTopics(ctx context.Context, e events.DeleteTopics) error {
 	rows := make([]events.DeletedTopic, len(e.Topics))
 	var names []string
@@ -289,7 +289,7 @@ func (c *Controller) onDeleteTopics(ctx context.Context, e events.DeleteTopics) 
 	return err
 }
 
-// refTopic finds a topic by name or id.
+// refTopic returns a topic by name or id, and the code to answer if it is nil.
 func (c *Controller) refTopic(ref events.TopicRef) (*statemachine.Topic, kafka.ErrorCode) {
 	if ref.Name != "" {
 		return c.state.Topic(ref.Name), kafka.UnknownTopicOrPartition
@@ -297,7 +297,7 @@ func (c *Controller) refTopic(ref events.TopicRef) (*statemachine.Topic, kafka.E
 	return c.state.TopicByID(ref.ID), kafka.UnknownTopicID
 }
 
-// onDescribe answers what clients' metadata requests need.
+// onDescribe replies with the data for a Metadata response.
 func (c *Controller) onDescribe(ctx context.Context, e events.Describe) error {
 	err := c.learnClusterID(ctx)
 	out := events.Cluster{ID: c.clusterID, Controller: c.known}
@@ -312,7 +312,7 @@ func (c *Controller) onDescribe(ctx context.Context, e events.Describe) error {
 	return err
 }
 
-// learnClusterID reads /cluster/id until it is there; it never changes.
+// learnClusterID reads /cluster/id unless it is known; it never changes.
 func (c *Controller) learnClusterID(ctx context.Context) error {
 	if c.clusterID != "" {
 		return nil
@@ -327,8 +327,7 @@ func (c *Controller) learnClusterID(ctx context.Context) error {
 	return err
 }
 
-// announced is the list of brokers that UpdateMetadata tells: the registered
-// ones and, unless hidden, ourselves.
+// announced returns the brokers listed in UpdateMetadata: the registered ones and, unless hidden, this node.
 func (c *Controller) announced() []kafka.Broker {
 	bs := c.state.Brokers()
 	if c.opts.Self != nil && !c.state.Registered(c.opts.ID) {

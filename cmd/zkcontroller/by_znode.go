@@ -12,7 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// byZnode acts by writing znodes (spec/controller.md §7.18).
+// byZnode is the clusterAdmin that reads and writes znodes (spec/controller.md §7.18).
 type byZnode struct {
 	z       znodes.Store
 	version kafka.ProtocolVersion
@@ -65,7 +65,7 @@ func (a byZnode) describe(ctx context.Context, names []string, all bool) ([]topi
 // addDetails has nothing to add: describe reads them with the topics.
 func (byZnode) addDetails(context.Context, []topicView) error { return nil }
 
-// createOnly creates one node and reports whether it was there before.
+// createOnly creates a znode and reports whether it already existed.
 func createOnly(ctx context.Context, z znodes.Store, path string, data []byte) (existed bool, err error) {
 	out, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: path, Data: data}})
 	switch {
@@ -82,8 +82,8 @@ func createOnly(ctx context.Context, z znodes.Store, path string, data []byte) (
 	return false, nil
 }
 
-// readTopics returns the named topics, or all, without leaders and ISRs;
-// a topic that is not there is left out. What cannot be read has its Error set.
+// readTopics returns the named topics, or all, without leaders and ISRs. Missing topics are
+// omitted, and unreadable ones have Error set.
 func readTopics(ctx context.Context, z znodes.Store, names []string, all bool) ([]topicView, error) {
 	if all {
 		var err error
@@ -148,7 +148,7 @@ func readLeadership(ctx context.Context, z znodes.Store, topics []topicView) err
 	}
 	for i, n := range nodes {
 		if n.Code == zkpaths.NoNode {
-			continue // never led
+			continue // it has never had a leader
 		}
 		l, err := zkpaths.DecodePartitionState(tps[i], n.Data, n.Stat.Version)
 		if e := n.Error(reads[i].Path); e != nil {

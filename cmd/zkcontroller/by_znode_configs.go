@@ -23,7 +23,7 @@ func (e entity) path() string {
 func (a byZnode) configuredBrokers(ctx context.Context) (entities []entity, _ error) {
 	names, err := znodes.Children(ctx, a.z, zkpaths.ConfigBrokers)
 	for _, name := range names {
-		if id, ok := zkpaths.ParseBrokerID(name); ok { // <default> does not belong to a move
+		if id, ok := zkpaths.ParseBrokerID(name); ok { // reassignments do not throttle <default>
 			entities = append(entities, entity{broker: id})
 		}
 	}
@@ -48,8 +48,7 @@ func (a byZnode) editThrottles(ctx context.Context, entities []entity, edit edit
 	return done, err
 }
 
-// minISR takes the topic's own value, else the dynamic one of a leader, else
-// that of all brokers.
+// minISR returns each topic's own value, or else a leader's dynamic value, or else that of all brokers.
 func (a byZnode) minISR(ctx context.Context, topics []topicView) (map[string]int, error) {
 	names, err := znodes.Children(ctx, a.z, zkpaths.ConfigBrokers)
 	if err != nil {

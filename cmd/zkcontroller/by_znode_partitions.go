@@ -11,8 +11,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// ongoing joins what the topic znodes say with the request znode. That is read
-// first, since a move passes from it to its topic.
+// ongoing returns the moves in the request znode and in the topic znodes. It reads them in that
+// order, because a move passes from the first to the second.
 func (a byZnode) ongoing(ctx context.Context) ([]ongoing, error) {
 	wanted, err := wantedMoves(ctx, a.z)
 	if err != nil {
@@ -46,7 +46,7 @@ func joinOngoing(topics []topicView, wanted []zkpaths.Reassignment) []ongoing {
 	return out
 }
 
-// wantedMoves reads /admin/reassign_partitions; a missing node wants nothing.
+// wantedMoves reads /admin/reassign_partitions. It returns nil if the znode is missing.
 func wantedMoves(ctx context.Context, z znodes.Store) ([]zkpaths.Reassignment, error) {
 	n, ok, err := znodes.Get(ctx, z, zkpaths.ReassignPartitions)
 	if err != nil || !ok {
@@ -55,11 +55,10 @@ func wantedMoves(ctx context.Context, z znodes.Store) ([]zkpaths.Reassignment, e
 	return zkpaths.DecodeReassignments(n.Data, false)
 }
 
-// planRoom is what one znode takes of a plan: the client sends a million bytes
-// at most, below ZooKeeper's 1048575, of which path and headers need some.
+// planRoom is the largest plan in bytes: the client's request limit less path and headers.
 const planRoom = 1_000_000 - 1024
 
-// planTooLargeError says that a plan does not fit into one znode.
+// planTooLargeError reports that a plan does not fit into one znode.
 type planTooLargeError struct{ size, pieces int }
 
 func (e *planTooLargeError) Error() string {
@@ -67,7 +66,7 @@ func (e *planTooLargeError) Error() string {
 		"split it into at least %d files and execute each when the one before is done, or go through brokers (--bootstrap-server)", e.size, e.pieces)
 }
 
-// fitsZnode tells how many pieces a plan needs that is too large.
+// fitsZnode returns a *planTooLargeError if the plan has to be split.
 func fitsZnode(moves []zkpaths.Reassignment) error {
 	size := len(zkpaths.EncodeReassignments(moves))
 	if size <= planRoom {
@@ -97,7 +96,7 @@ func (a byZnode) checkMoves(ctx context.Context, moves []zkpaths.Reassignment, t
 	if exists {
 		wanted, err := zkpaths.DecodeReassignments(node.Data, false)
 		if err != nil {
-			return refused("%s exists and cannot be read (%w); see what it is, and remove it if nobody wants it", zkpaths.ReassignPartitions, err)
+			return refused("%s exists and cannot be read (%w); inspect it, and remove it if it is not needed", zkpaths.ReassignPartitions, err)
 		}
 		return refused("%s exists: a reassignment of %s is in progress; verify it, and try again when it is done", zkpaths.ReassignPartitions, brief.List(partitionsOf(wanted)))
 	}
@@ -122,10 +121,10 @@ func (a byZnode) startMoves(ctx context.Context, moves []zkpaths.Reassignment) (
 	return allResults(partitionsOf(moves), "started"), nil
 }
 
-// cancelMoves asks for the original replicas, since a znode has no other word
-// for a cancel. A node that is there is deleted and created anew, with its other
-// entries kept, because controllers ignore a change of its data. Kafka's own
-// notices even that only at its next failover (spec/controller.md §2.4).
+// cancelMoves reassigns to the original replicas, since the znode cannot express a cancellation.
+// An existing znode is recreated with its other entries, because controllers ignore data
+// changes. Kafka's controller notices even that only at its next failover
+// (spec/controller.md §2.4).
 func (a byZnode) cancelMoves(ctx context.Context, moves []ongoing) ([]result, error) {
 	var back []zkpaths.Reassignment
 	for _, o := range moves {
@@ -163,7 +162,7 @@ func (a byZnode) cancelMoves(ctx context.Context, moves []ongoing) ([]result, er
 	return allResults(partitionsOf(back[:len(moves)]), "cancel asked for"), nil
 }
 
-// elect asks for the preferred leaders that can be elected and are not yet.
+// elect requests the preferred leader elections that are needed and possible.
 func (a byZnode) elect(ctx context.Context, e election) ([]result, error) {
 	data := zkpaths.EncodePreferredElection(e.needed)
 	switch {

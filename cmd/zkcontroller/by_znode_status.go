@@ -21,7 +21,7 @@ func (a byZnode) checkHealth(ctx context.Context, broker kafka.BrokerID) error {
 	return checkRegistered(ctx, a, broker)
 }
 
-// status looks at everything once. What cannot be read is among Problems.
+// status reads the cluster once. Unreadable znodes are listed in Problems.
 func (a byZnode) status(ctx context.Context) (*status, error) {
 	s := newStatus()
 	s.Deletions, s.Elections, s.Notifications, s.Reassignments = []string{}, []string{}, map[string]int{}, []ongoing{}
@@ -110,7 +110,7 @@ func (s *status) readPending(ctx context.Context, z znodes.Store, topics []topic
 	return nil
 }
 
-// problem keeps an unreadable payload as a finding and returns any other error.
+// problem adds a payload error to Problems and returns any other error.
 func (s *status) problem(err error) error {
 	if p, ok := errors.AsType[*zkpaths.PayloadError](err); ok {
 		s.Problems = append(s.Problems, p.Error())

@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// one returns a topic that can be changed.
+// one returns a topic. It fails if the topic is missing, unreadable or being deleted.
 func (a byZnode) one(ctx context.Context, name string) (topicView, error) {
 	topics, err := readTopics(ctx, a.z, []string{name}, false)
 	switch {
@@ -103,7 +103,7 @@ func (a byZnode) addPartitions(ctx context.Context, name string, count int, rows
 	return errors.New("another client keeps changing the topic; try again")
 }
 
-// alterConfig rewrites the topic's overrides and tells the brokers.
+// alterConfig rewrites the topic's overrides and notifies the brokers.
 func (a byZnode) alterConfig(ctx context.Context, name string, set map[string]string, drop []string) error {
 	if _, err := a.one(ctx, name); err != nil {
 		return err
@@ -118,7 +118,7 @@ func (a byZnode) alterConfig(ctx context.Context, name string, set map[string]st
 			}
 			delete(config, key)
 		}
-		if tiered, _ := kafka.ParseBool(have[kafka.RemoteStorage]); tiered { // then these brokers have it
+		if tiered, _ := kafka.ParseBool(have[kafka.RemoteStorage]); tiered { // so the brokers have tiered storage
 			if why := kafka.CheckTieredTopicConfigs(config); why != "" {
 				return nil, errors.New(why)
 			}
@@ -128,7 +128,7 @@ func (a byZnode) alterConfig(ctx context.Context, name string, set map[string]st
 	}))
 }
 
-// checkConfig refuses what a broker would ignore or choke on.
+// checkConfig refuses a configuration that a broker would ignore or fail on.
 func checkConfig(config map[string]string) error {
 	if tiered, _ := kafka.ParseBool(config[kafka.RemoteStorage]); tiered {
 		return fmt.Errorf("configuration %s: ZooKeeper does not show whether the brokers have tiered storage; use --bootstrap-server", kafka.RemoteStorage)
@@ -139,7 +139,7 @@ func checkConfig(config map[string]string) error {
 	return nil
 }
 
-// remove marks a topic. Marked already is as good (spec/admin-api.md §3).
+// remove marks a topic for deletion. An existing mark is not an error (spec/admin-api.md §3).
 func (a byZnode) remove(ctx context.Context, name string) error {
 	if why := kafka.ValidTopicName(name); why != "" {
 		return errors.New(why)

@@ -13,13 +13,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// topicConfigs is the endpoint's way to configurations: any broker reads and
-// writes them itself, the controller's loop is not asked (spec/admin-api.md §7).
+// topicConfigs implements endpoint.Configs on the current session (spec/admin-api.md §7).
 type topicConfigs struct {
 	session *atomic.Pointer[zkstore.Session]
 }
 
-// Topic gives the keys set for a topic.
 func (r topicConfigs) Topic(ctx context.Context, topic string) (map[string]string, error) {
 	nodes, err := r.session.Load().Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.TopicPath(topic)},
 		{Op: zkpaths.GetData, Path: zkpaths.TopicConfigPath(topic)}})
@@ -32,12 +30,10 @@ func (r topicConfigs) Topic(ctx context.Context, topic string) (map[string]strin
 	return znodes.ConfigOf(zkpaths.TopicConfigPath(topic), nodes[1])
 }
 
-// AlterTopic replaces a topic's keys and tells all brokers.
 func (r topicConfigs) AlterTopic(ctx context.Context, topic string, change func(map[string]string) (map[string]string, error)) error {
 	return znodes.AlterConfigs(ctx, r.session.Load(), znodes.TopicEdit(topic, change))
 }
 
-// BrokerDefaults gives the dynamic configuration of all brokers.
 func (r topicConfigs) BrokerDefaults(ctx context.Context) (map[string]string, error) {
 	sets, err := znodes.Configs(ctx, r.session.Load(), znodes.AllBrokers)
 	if err != nil {
@@ -46,10 +42,8 @@ func (r topicConfigs) BrokerDefaults(ctx context.Context) (map[string]string, er
 	return sets[0], nil
 }
 
-// BrokerKeys are the keys that it may have.
 func (topicConfigs) BrokerKeys() endpoint.ConfigKeys { return brokerport.KeysOfAllBrokers() }
 
-// AlterBrokerDefaults replaces that, and tells all brokers.
 func (r topicConfigs) AlterBrokerDefaults(ctx context.Context, change func(map[string]string) (map[string]string, error)) error {
 	return znodes.AlterConfigs(ctx, r.session.Load(), znodes.Edit{Path: znodes.AllBrokers, Change: change})
 }
