@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
 )
 
 // Any broker serves these requests. Only the controller changes passwords.
@@ -22,4 +24,8 @@ func (l *Listener) describeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRA
 
 func (l *Listener) refuseToken(_ context.Context, req kmsg.Request) (kmsg.Response, error) {
 	return l.accounts.RefuseToken(req), nil
+}
+
+func (l *Listener) refuseACLs(_ context.Context, req kmsg.Request) (kmsg.Response, error) {
+	return refusal.ACLs(req, refusal.NoAuthorizer), nil
 }

@@ -8,7 +8,6 @@ import (
 const (
 	// transactionalIDAuthorizationFailed is the only InitProducerId error that no client retries.
 	transactionalIDAuthorizationFailed kafka.ErrorCode = 53
-	securityDisabled                   kafka.ErrorCode = 54
 	fetchSessionIDNotFound             kafka.ErrorCode = 70
 	invalidFetchSessionEpoch           kafka.ErrorCode = 71
 	fetchSessionTopicIDError           kafka.ErrorCode = 106

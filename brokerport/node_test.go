@@ -119,7 +119,7 @@ type topic struct {
 }
 
 // lead makes the broker leader of all partitions of topics, alone, and sends it
-// about the cluster.
+// the metadata of the cluster.
 func (b *broker) lead(t testing.TB, topics ...topic) {
 	t.Helper()
 	um := &control.UpdateMetadataRequest{Header: control.Header{ControllerID: b.ID(), ControllerEpoch: 1, BrokerEpoch: -1},

@@ -151,3 +151,6 @@ func (s Settings) inMilliseconds(key string) (string, bool) {
 	}
 	return "", false
 }
+
+// MaxConnections returns how many connections one listener keeps open.
+func (s Settings) MaxConnections() int { return int(s.number("max.connections")) }

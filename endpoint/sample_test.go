@@ -209,7 +209,7 @@ func wantRefusal(key kmsg.Key) func(kmsg.Response) bool {
 	case kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.DeleteRecords, kmsg.OffsetForLeaderEpoch, kmsg.DescribeProducers:
 		return expectCode(kafka.NotLeaderOrFollower)
 	case kmsg.DescribeACLs, kmsg.CreateACLs, kmsg.DeleteACLs: // an endpoint without a relay has no authorizer
-		return expectCode(securityDisabled)
+		return expectCode(54) // SECURITY_DISABLED
 	case kmsg.AlterUserSCRAMCredentials: // without Accounts
 		return expectCode(kafka.NotController)
 	}
