@@ -171,3 +171,19 @@ func (c *Controller) decodeState(tp kafka.TopicPartition, path string, n zkpaths
 	c.repaired(path)
 	return statemachine.ZKState{Leadership: l}
 }
+
+// recordingStore is the controller's store for package znodes. It adds what is read
+// and written to the record of the current event.
+type recordingStore struct{ c *Controller }
+
+func (s recordingStore) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+	return s.c.read(ctx, reads)
+}
+
+func (s recordingStore) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
+	out, err := s.c.store.Write(ctx, fence, writes)
+	if err == nil {
+		s.c.rec.writes(writes, out)
+	}
+	return out, err
+}
