@@ -1,23 +1,33 @@
-// Package brokerport is a broker's own port: requests of clients and of other
-// brokers' followers in, calls to the broker's Node, answers out. Port =
-// KafkaApis, sessions = FetchSessionCache, Leaders = BrokerBlockingSender.
+// Package brokerport serves a broker's Kafka port: it decodes the requests of clients
+// and followers, calls the broker's Node, and encodes the responses. In Kafka's terms
+// Port is KafkaApis, sessions is FetchSessionCache and Leaders is BrokerBlockingSender.
 //
-// It stands at the edge, between wire/ (frames and connections) and brokers/
-// (the loop that owns the replicas), and beside endpoint/, which answers what
-// only the controller may. What needs no state is checked here, on the
-// connection's goroutine: checksums and format of records, rows, names. What is
-// about replicas goes to the Node and comes back through a callback, so that an
-// acks=all produce or a fetch that waits holds up its own connection alone. What
-// any broker does by itself in ZooKeeper, creating topics for clients and
-// changing configurations, is done here, too (spec/admin-api.md §1).
+// It sits between package wire (frames and connections) and package brokers (the loop
+// that owns the replicas). Checks that need no state, such as checksums and names, run
+// on the connection's goroutine. The Node replies through a callback, so a waiting
+// produce or fetch blocks only its own connection. Callbacks run on the Node's loop and
+// must leave encoding to the connection (replyLater). What Kafka's brokers write to
+// ZooKeeper themselves, automatically created topics and configurations, is written
+// here too (spec/admin-api.md §1). Requests for the controller go to package endpoint.
 //
-// What always holds: ApiVersions lists exactly what is served, at the versions
-// the emulated release served; a request is answered once, or its connection
-// ends; records are sent from the log's memory, not copied.
+// ApiVersions lists exactly what is served, at the versions of the emulated release. A
+// request is answered once, or its connection is closed. Records are sent from the
+// log's memory without copying.
 //
-// The trap: a callback runs on the Node's loop. It hands over what it was given
-// and no more; what has to be encoded is encoded by the connection's goroutine.
+// Transactions are not implemented. A transactional id is directed to the real broker
+// that coordinates it, or refused with a message if the cluster has none.
 //
-// Left out: transactions. A transactional id is directed to the real broker that
-// coordinates it, or refused with a message where the cluster has none.
+// # How to add a request
+//
+//  1. Add a row to allAPIs in table.go: key, versions in Kafka 3.9.1, needs, handler.
+//     ApiVersions and the limits of older releases follow from it.
+//  2. Write the handler, a method of Listener. Wrap it in quick if it answers at once,
+//     in slow if it waits for ZooKeeper, and in called if the Node replies later.
+//  3. If it needs the state of replicas, add an event with an apply method to package
+//     brokers and a method that posts it to brokers/calls.go; LogDirs is the shortest
+//     example. The interface Node must not grow, so reach that method through a type
+//     assertion to a small interface.
+//
+// A request that only the controller can answer is instead a row of allAPIs in
+// endpoint/table.go with controller set. Every broker then offers it.
 package brokerport

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/sirupsen/logrus"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
@@ -14,14 +13,6 @@ import (
 // What only a controller does, at a broker that can be none (spec/admin-api.md
 // §1): the controller's endpoint knows where NOT_CONTROLLER goes in each answer,
 // so it is asked over a loop that is never in charge.
-
-// controllersAPIs are the requests that the controller's endpoint answers, as
-// the controller or as a standby.
-func controllersAPIs() []kmsg.Key {
-	return []kmsg.Key{kmsg.ControlledShutdown, kmsg.CreateTopics, kmsg.DeleteTopics, kmsg.CreatePartitions, kmsg.ElectLeaders,
-		kmsg.AlterPartitionAssignments, kmsg.ListPartitionReassignments, kmsg.AlterPartition, kmsg.UpdateFeatures, kmsg.AllocateProducerIDs,
-		kmsg.AlterUserSCRAMCredentials}
-}
 
 // neverInCharge is an endpoint.Loop that answers as a standby does.
 type neverInCharge struct{ p *Port }

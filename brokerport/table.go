@@ -2,7 +2,6 @@ package brokerport
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
+	"github.com/zkcontroller/zkcontroller/internal/apiversions"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -33,13 +33,13 @@ const (
 	coordinates
 )
 
-// allAPIs has the versions that 3.9.1 serves. Records are kept in format v2 alone:
-// what comes in or goes out by versions that do not know it is converted.
+// allAPIs returns the requests that a broker answers itself, with the versions of
+// Kafka 3.9.1. Records are stored in format v2 and converted for older versions.
 func allAPIs() []api {
 	all := []api{
 		{kmsg.Produce, 0, 11, logs, called((*Listener).produce)},
-		{kmsg.Fetch, 0, 17, logs, called((*Listener).fetch)},
-		{kmsg.ListOffsets, 0, 9, logs, called((*Listener).listOffsets)},
+		{kmsg.Fetch, 0, 17, nothing, called((*Listener).fetch)},
+		{kmsg.ListOffsets, 0, 9, nothing, called((*Listener).listOffsets)},
 		{kmsg.Metadata, 0, 12, nothing, (*Listener).metadata},
 		{kmsg.LeaderAndISR, 0, 7, nothing, (*Listener).handleControl},
 		{kmsg.StopReplica, 0, 4, nothing, (*Listener).handleControl},
@@ -48,7 +48,7 @@ func allAPIs() []api {
 		{kmsg.ApiVersions, 0, 4, nothing, nil},
 		{kmsg.DeleteRecords, 0, 2, logs, called((*Listener).deleteRecords)},
 		{kmsg.InitProducerID, 0, 5, logs | zookeeper, slow((*Listener).initProducerID)},
-		{kmsg.OffsetForLeaderEpoch, 0, 4, logs, called((*Listener).epochEnds)},
+		{kmsg.OffsetForLeaderEpoch, 0, 4, nothing, called((*Listener).epochEnds)},
 		{kmsg.DescribeACLs, 0, 3, nothing, quick((*Listener).refuseACLs)},
 		{kmsg.CreateACLs, 0, 3, nothing, quick((*Listener).refuseACLs)},
 		{kmsg.DeleteACLs, 0, 3, nothing, quick((*Listener).refuseACLs)},
@@ -72,15 +72,12 @@ func allAPIs() []api {
 	return all
 }
 
-// serves is what the port serves, by key: what is there, at the versions that
-// the broker's release had. Below 0.11 the requests about records are those of
-// 0.11, since only its format is kept. What only a controller may do goes to the
-// controller's endpoint of this process.
+// serves returns the rows of allAPIs whose needs are met and the controller's
+// requests, by key, limited to the versions of the broker's release.
 func (p *Port) serves() map[int16]api {
 	table := map[int16]api{}
 	o := p.node.Options()
-	own := brokers.APIVersions(o)
-	if len(own) == 0 { // before 0.10 nobody asks for versions
+	if o.Release.Less(kafka.ProtocolVersion{Minor: 1000}) { // ApiVersions came with 0.10
 		return table
 	}
 	have := nothing
@@ -95,15 +92,22 @@ func (p *Port) serves() map[int16]api {
 	}
 	rows := limitToProfile(allAPIs(), o)
 	for _, row := range p.controller.Table() {
-		if key := kmsg.Key(row.Key); slices.Contains(controllersAPIs(), key) {
-			rows = append(rows, api{key, row.Min, row.Max, nothing, (*Listener).askController})
+		if p.controller.ControllerOnly(row.Key) {
+			rows = append(rows, api{kmsg.Key(row.Key), row.Min, row.Max, nothing, (*Listener).askController})
 		}
 	}
-	newest := newestOf(o, own)
+	newest := newestVersion(o.Release)
 	for _, a := range rows {
 		top, ok := newest(int16(a.key))
 		if a.max = min(a.max, top); ok && a.min <= a.max && a.needs&^have == 0 {
 			table[int16(a.key)] = a
+		}
+	}
+	if o.Logs == nil && !p.standby { // its endpoint refuses producers and groups in a way that clients understand
+		for _, row := range p.controller.Table() {
+			if _, ok := table[row.Key]; !ok {
+				table[row.Key] = api{kmsg.Key(row.Key), row.Min, row.Max, nothing, (*Listener).askController}
+			}
 		}
 	}
 	return table
@@ -112,12 +116,12 @@ func (p *Port) serves() map[int16]api {
 // limitToProfile lowers the versions of clients' requests to those of the release
 // that the protocol version names, where the broker otherwise acts as a later one.
 // Under 2.6 topics have no ids, and a client that is offered Fetch 13 asks by id.
-// Requests that the release lacked altogether stay: they mislead nobody.
+// Requests that the release lacked altogether stay: they mislead no client.
 func limitToProfile(rows []api, o brokers.Options) []api {
-	release := kversion.FromString(releaseName(o.Version))
-	if release == nil || !brokers.ReleaseOf(o.Version).Less(o.Release) {
+	if !brokers.ReleaseOf(o.Version).Less(o.Release) {
 		return rows
 	}
+	release := apiversions.Of(o.Version)
 	exempt := []kmsg.Key{kmsg.LeaderAndISR, kmsg.StopReplica, kmsg.UpdateMetadata, kmsg.ApiVersions} // the controller may be newer
 	for i, row := range rows {
 		if top, ok := release.LookupMaxKeyVersion(int16(row.key)); ok && !slices.Contains(exempt, row.key) {
@@ -127,23 +131,16 @@ func limitToProfile(rows []api, o brokers.Options) []api {
 	return rows
 }
 
-// newestOf tells the newest version of a request that a release served.
-func newestOf(o brokers.Options, own []brokers.APIRange) func(key int16) (int16, bool) {
-	release := kversion.FromString(releaseName(o.Release))
+// newestVersion returns the newest version of a request that a release served, and
+// whether it served any. Before 0.11 the requests about records are those of 0.11,
+// whose format the logs use.
+func newestVersion(release kafka.ProtocolVersion) func(key int16) (int16, bool) {
+	served := apiversions.Of(release)
 	return func(key int16) (int16, bool) {
-		if o.Release.Less(kafka.V0_11_0IV0) {
-			switch kmsg.Key(key) {
-			case kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.InitProducerID:
-				return kversion.V0_11_0().LookupMaxKeyVersion(key)
-			}
+		if release.Less(kafka.V0_11_0IV0) && slices.Contains([]kmsg.Key{kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.InitProducerID}, kmsg.Key(key)) {
+			return kversion.V0_11_0().LookupMaxKeyVersion(key)
 		}
-		if i := slices.IndexFunc(own, func(r brokers.APIRange) bool { return r.Key == key }); i >= 0 {
-			return own[i].Max, true
-		}
-		if release == nil {
-			return -1, false
-		}
-		return release.LookupMaxKeyVersion(key)
+		return served.LookupMaxKeyVersion(key)
 	}
 }
 
@@ -153,19 +150,7 @@ func (l *Listener) askController(ctx context.Context, r *wire.Request) error {
 	return nil
 }
 
-// releaseName is a release as package kversion has it.
-func releaseName(v kafka.ProtocolVersion) string {
-	if v.Major == 0 {
-		minor, patch := v.Minor, 0
-		if minor >= 1000 {
-			minor, patch = v.Minor/100, v.Minor%100
-		}
-		return fmt.Sprintf("v0.%d.%d", minor, patch)
-	}
-	return fmt.Sprintf("v%d.%d", v.Major, v.Minor)
-}
-
-// Table is what the port serves, by key, for ApiVersions.
+// Table returns the requests and versions that the port serves, sorted by key.
 func (p *Port) Table() []wire.APIVersion {
 	var table []wire.APIVersion
 	for _, key := range slices.Sorted(maps.Keys(p.served)) {

@@ -143,12 +143,12 @@ func (e alterPartitionAnswered) apply(b *Broker, now time.Time) {
 		return
 	}
 	if e.err != nil || e.answer.wrongController() {
-		b.log.WithError(e.err).WithField("broker_id", b.opts.ID).Debug("AlterPartition goes to the controller again")
+		b.log.WithError(e.err).Debug("AlterPartition goes to the controller again")
 		b.alter.lookupAt = now.Add(controllerLookup)
 		return
 	}
 	if e.answer.Error != kafka.NoError {
-		b.log.WithFields(b.fields()).WithError(e.answer.Error).Warn("AlterPartition was refused as a whole and is sent again")
+		b.log.WithError(e.answer.Error).Warn("AlterPartition was refused as a whole and is sent again")
 		b.alter.inFlight = nil
 		b.alter.retryAt = now.Add(alterRetry)
 		return

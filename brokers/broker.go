@@ -2,7 +2,6 @@ package brokers
 
 import (
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
@@ -36,13 +35,14 @@ func (p phase) String() string { return phaseNames[p] }
 // and reaches the world only through the effects Step gives back. It has one
 // owner. Metadata alone may be read by others.
 type Broker struct {
-	opts   Options
-	does   behaviour
-	log    logrus.FieldLogger
-	debugs bool // log takes what is at debug level
-	repl   Replication
-	board  *Board
-	cache  *MetadataCache
+	opts    Options
+	logOpts LogOptions // opts.Logs, or defaults if that is nil
+	does    behaviour
+	log     *logrus.Entry
+	debugs  bool // log takes what is at debug level
+	repl    Replication
+	board   *Board
+	cache   *MetadataCache
 
 	phase      phase
 	run        run
@@ -73,7 +73,6 @@ type Broker struct {
 	counters   Counters
 	out        []Effect
 
-	// With LogOptions.
 	now           time.Time // of this step
 	configs       *topicConfigs
 	topics        map[string]*topicState // of what is hosted
@@ -104,6 +103,10 @@ type Broker struct {
 	deadDirs      []bool
 	doomed        error                           // why the process ends with this step
 	copies        map[kafka.TopicPartition]string // folders of unfinished copies, of a real broker
+
+	// A broker without records gives all its partitions the same log and topic.
+	emptyLog   *commitlog.Log
+	emptyTopic *topicState
 }
 
 // New makes a broker that is down. A nil board means that no other broker of
@@ -113,23 +116,25 @@ func New(opts Options, board *Board, logs logrus.FieldLogger) (*Broker, error) {
 		return nil, err
 	}
 	opts = opts.withDefaults()
-	if opts.Logs == nil && opts.Replication == nil {
-		opts.Replication = func(view View) Replication { return newPaced(opts.CatchUp, opts.ReplicaLagTimeMax, view) }
-	}
 	if logs == nil {
 		quiet := logrus.New()
 		quiet.SetLevel(logrus.PanicLevel)
 		logs = quiet
 	}
-	b := &Broker{opts: opts, does: behaviourOf(opts), log: logs, board: board, cache: newMetadataCache(board), debugs: debugs(logs),
-		disk: map[kafka.TopicPartition]*stored{}}
-	if opts.Logs != nil {
-		b.configs = &topicConfigs{defaults: opts.Logs.Topic}
-		b.newMemory()
-		if err := b.newCoordinator(); err != nil {
-			return nil, err
-		}
+	b := &Broker{opts: opts, logOpts: opts.logOptions(), does: behaviourOf(opts), log: logs.WithField("broker_id", opts.ID), debugs: debugs(logs),
+		board: board, cache: newMetadataCache(board), disk: map[kafka.TopicPartition]*stored{}}
+	b.configs = &topicConfigs{defaults: b.logOpts.Topic}
+	if len(b.logOpts.Dirs) == 0 {
+		b.memory = commitlog.NewMemory(b.logOpts.MemoryBytes)
 	}
+	if !b.keepsRecords() {
+		b.does.equalEndsStay, b.does.everyFetchRaises = false, false // all ends are equal, and no high watermark moves
+		b.emptyLog, b.emptyTopic = commitlog.New(commitlog.Options{}), &topicState{config: b.configs.base()}
+	}
+	if err := b.newCoordinator(); err != nil {
+		return nil, err
+	}
+	board.join(opts.ID)
 	b.forget()
 	return b, nil
 }
@@ -151,11 +156,7 @@ func (b *Broker) forget() {
 	b.goodbye = goodbye{}
 	b.faults.forget()
 	b.cache.clear()
-	if b.opts.Logs == nil {
-		b.repl = b.opts.Replication(b.view)
-		return
-	}
-	b.repl = logged{b}
+	b.repl = b.newReplication()
 	b.releaseLogs()
 	b.topics = map[string]*topicState{}
 	b.wantConfigs, b.unconfigured, b.early = nil, nil, nil
@@ -178,8 +179,6 @@ func (b *Broker) Options() Options { return b.opts }
 
 func (b *Broker) emit(e Effect) { b.out = append(b.out, e) }
 
-func (b *Broker) fields() logrus.Fields { return logrus.Fields{"broker_id": b.opts.ID} }
-
 // Step lets ev happen (nil: nothing but time), then all that is due at now, and
 // gives what is to be done, in order.
 func (b *Broker) Step(now time.Time, ev Event) []Effect {
@@ -192,20 +191,15 @@ func (b *Broker) Step(now time.Time, ev Event) []Effect {
 // StepAll is Step for several events. What waits for one of them is looked at
 // once, when all have happened.
 func (b *Broker) StepAll(now time.Time, evs []Event) []Effect {
-	if b.opts.Logs == nil {
-		now = now.Add(b.faults.skew)
-	}
 	b.now = now
 	for _, ev := range evs {
 		ev.apply(b, now)
 	}
 	b.due(now)
-	if b.opts.Logs != nil {
-		b.wakeAll(now)
-		b.bound(now)
-		b.runFetchers(now)
-		b.flushConfigs()
-	}
+	b.wakeAll(now)
+	b.bound(now)
+	b.runFetchers(now)
+	b.flushConfigs()
 	b.succumb(now)
 	b.flushReports()
 	b.flushWrites()
@@ -234,11 +228,10 @@ func (b *Broker) due(now time.Time) {
 	for _, r := range b.repl.Due(now) {
 		b.fetched(now, r)
 	}
-	if b.opts.Logs != nil {
-		b.logsDue(now)
-	}
+	b.logsDue(now)
 	if reached(b.shrinkAt, now) {
 		b.shrinkAt = next(b.shrinkAt, b.does.shrinkPeriod(b.opts.ReplicaLagTimeMax), now)
+		b.refreshViews(now)
 		b.shrinkAll(now)
 	}
 	if b.does.profile != ProfileC && reached(b.checkAt, now) {
@@ -303,20 +296,13 @@ func (b *Broker) Deadline() (time.Time, bool) {
 	}
 	sooner(b.retainAt)
 	sooner(b.cleanAt)
-	if b.opts.Logs == nil {
-		first = first.Add(-b.faults.skew)
-	}
 	return first, !first.IsZero()
 }
 
 // wall is what the broker's clock shows: the times of fetches, records and
 // announcements are its. Waits and periodic tasks go by a clock that nobody sets,
 // as Kafka's do, so that a fault of the clock neither hurries nor stops them.
-// Without logs all goes by the one clock.
 func (b *Broker) wall(now time.Time) time.Time {
-	if b.opts.Logs == nil {
-		return now
-	}
 	return now.Add(b.faults.skew)
 }
 
@@ -335,7 +321,7 @@ func (b *Broker) logsDue(now time.Time) {
 		b.checkpoint(now)
 	}
 	if reached(b.retainAt, now) {
-		b.retainAt = next(b.retainAt, b.opts.Logs.RetentionCheck, now)
+		b.retainAt = next(b.retainAt, b.logOpts.RetentionCheck, now)
 		b.retain(now)
 	}
 	if reached(b.cleanAt, now) {
@@ -364,16 +350,13 @@ func (Start) apply(b *Broker, now time.Time) {
 	b.standing.set(Coming)
 	b.announcer = isrnotify.NewPropagator(b.opts.Announcements, b.wall(now))
 	b.checkAt, b.shrinkAt = now, now // both tasks run at once, then every period
-	b.board.process(b.opts.ID, true, now)
-	if b.opts.Logs != nil {
-		b.retainAt = now.Add(firstCleanup)
-		if err := b.loadLogs(); err != nil {
-			b.fail(err, now)
-			return
-		}
-		if len(b.logDirs()) > 0 {
-			b.checkpointAt = now.Add(b.opts.Logs.Checkpoint)
-		}
+	b.retainAt = now.Add(firstCleanup)
+	if err := b.loadLogs(); err != nil {
+		b.fail(err, now)
+		return
+	}
+	if len(b.logDirs()) > 0 {
+		b.checkpointAt = now.Add(b.logOpts.Checkpoint)
 	}
 	b.emit(SetListening{Open: !b.faults.refusing})
 	b.register()
@@ -391,7 +374,7 @@ func (e registered) apply(b *Broker, now time.Time) {
 	if e.err == nil {
 		b.epoch, b.registered, b.attempts = e.epoch, true, 0
 		b.standing.set(Registered)
-		b.log.WithFields(b.fields()).WithField("broker_epoch", e.epoch).Info("registered")
+		b.log.WithField("broker_epoch", e.epoch).Info("registered")
 		if b.phase == starting {
 			b.phase = running
 			b.serveWaiting(now)
@@ -408,7 +391,7 @@ func (e registered) apply(b *Broker, now time.Time) {
 	}
 	var taken *EndpointTakenError
 	var conflict *ConflictError
-	log := b.log.WithFields(b.fields()).WithError(e.err)
+	log := b.log.WithError(e.err)
 	b.attempts++
 	switch {
 	case errors.Is(e.err, zkpaths.ErrSessionExpired):
@@ -437,7 +420,7 @@ func (e registered) apply(b *Broker, now time.Time) {
 // fail ends a broker that could not start. One that a fault had restarted can be
 // restarted again: only its process has ended.
 func (b *Broker) fail(err error, now time.Time) {
-	b.log.WithFields(b.fields()).WithError(err).Error("cannot start")
+	b.log.WithError(err).Error("cannot start")
 	if b.revival != nil {
 		b.revival.end(err)
 		b.die(now)
@@ -453,13 +436,9 @@ func (b *Broker) fail(err error, now time.Time) {
 // die ends the process: memory is lost, the port shut.
 func (b *Broker) die(now time.Time) {
 	for _, f := range b.local {
-		f.hangUp()
+		f.fail(ErrDown)
 	}
-	for _, ev := range slices.Concat(b.early, b.faults.held) {
-		if e, ok := ev.(peerRequest); ok {
-			e.hangUp()
-		}
-	}
+	failRequests(slices.Concat(b.early, b.faults.held)...)
 	for _, f := range b.fetchers {
 		b.interrupt(f)
 	}
@@ -470,7 +449,6 @@ func (b *Broker) die(now time.Time) {
 	b.standing.set(Down)
 	b.run++
 	b.forget()
-	b.board.process(b.opts.ID, false, now)
 	b.emit(SetListening{})
 }
 
@@ -482,7 +460,7 @@ func (SessionExpired) apply(b *Broker, _ time.Time) {
 		b.standing.set(Coming)
 	}
 	b.registerAt = time.Time{}
-	b.log.WithFields(b.fields()).Warn("ZooKeeper session expired")
+	b.log.Warn("ZooKeeper session expired")
 }
 
 func (SessionEstablished) apply(b *Broker, _ time.Time) {
@@ -491,12 +469,6 @@ func (SessionEstablished) apply(b *Broker, _ time.Time) {
 	}
 	b.attempts, b.registerAt = 0, time.Time{}
 	b.register()
-}
-
-func (e FollowerChanged) apply(b *Broker, now time.Time) {
-	if b.phase != down {
-		b.repl.Changed(now, e.Follower, e.Partitions)
-	}
 }
 
 func (e Control) apply(b *Broker, now time.Time) {
@@ -580,15 +552,9 @@ func (b *Broker) leaderAndISR(now time.Time, r *control.LeaderAndISRRequest) con
 	for _, s := range leaders {
 		resp.Errors[s.TopicPartition] = b.becomeLeader(now, s)
 	}
-	var follows []kafka.TopicPartition
 	for _, s := range followers {
-		code, follow := b.becomeFollower(now, s)
-		resp.Errors[s.TopicPartition] = code
-		if follow {
-			follows = append(follows, s.TopicPartition)
-		}
+		resp.Errors[s.TopicPartition] = b.becomeFollower(now, s)
 	}
-	b.publishFollowing(now, follows)
 	return resp
 }
 
@@ -626,9 +592,6 @@ func (b *Broker) openLog(p *partition, s *control.PartitionState) kafka.ErrorCod
 		return kafka.KafkaStorageError
 	}
 	b.identify(p, s.TopicID)
-	if b.opts.Logs == nil {
-		return kafka.NoError
-	}
 	if err := b.openStored(p); err != nil {
 		b.report(b.about(p.tp).WithError(err), logrus.ErrorLevel, "log cannot be opened")
 		return kafka.KafkaStorageError
@@ -648,59 +611,36 @@ func (b *Broker) becomeLeader(now time.Time, s *control.PartitionState) kafka.Er
 	if b.does.forgetsUnsent {
 		delete(b.alter.unsent, p.tp)
 	}
-	if b.opts.Logs != nil {
-		b.lead(now, p, newLeader)
-		b.logTransition(p)
-		return kafka.NoError
-	}
-	b.board.unfollow(b.opts.ID, p.tp, now)
-	b.repl.Lead(now, Leading{Partition: p.tp, LeaderEpoch: p.leaderEpoch, ISR: p.isr.isr, NewLeader: newLeader,
-		Followers: kafka.Without(p.assignment.Replicas, []kafka.BrokerID{b.opts.ID})})
-	b.watchOutsiders(now, p)
+	b.lead(now, p, newLeader)
+	b.scriptLead(now, p, newLeader)
 	b.logTransition(p)
 	return kafka.NoError
 }
 
 // becomeFollower changes nothing but the log when the new leader is not alive
 // in the metadata cache; the answer is NONE all the same (spec/broker.md §9.2, 6).
-func (b *Broker) becomeFollower(now time.Time, s *control.PartitionState) (code kafka.ErrorCode, follow bool) {
+func (b *Broker) becomeFollower(now time.Time, s *control.PartitionState) kafka.ErrorCode {
 	p := b.partitions[s.TopicPartition]
 	if code := b.openLog(p, s); code != kafka.NoError {
-		return code, false
+		return code
 	}
 	if !b.cache.Alive(s.Leader) {
 		b.report(b.about(p.tp).WithField("leader", s.Leader).
 			WithField("leader_epoch", s.LeaderEpoch), logrus.ErrorLevel, "cannot follow a leader that is not alive in the metadata cache")
-		return kafka.NoError, false
+		return kafka.NoError
 	}
 	before := *p
 	if !p.makeFollower(s, b.does.partitionEpochGuard) {
-		return kafka.NoError, false
+		return kafka.NoError
 	}
 	if b.does.forgetsUnsent {
 		delete(b.alter.unsent, p.tp)
 	}
 	b.repl.Unlead(p.tp)
 	p.fetching = b.phase == running // a leaver starts no fetchers
-	if b.opts.Logs != nil {
-		b.followLeader(now, p, &before)
-		b.logTransition(p)
-		return kafka.NoError, false
-	}
-	if !p.fetching {
-		b.board.unfollow(b.opts.ID, p.tp, now)
-	}
+	b.followLeader(now, p, &before)
 	b.logTransition(p)
-	return kafka.NoError, p.fetching
-}
-
-func (b *Broker) publishFollowing(now time.Time, tps []kafka.TopicPartition) {
-	following := make([]follow, 0, len(tps))
-	for _, tp := range tps {
-		p := b.partitions[tp]
-		following = append(following, follow{tp: tp, leader: p.leader, epoch: p.leaderEpoch})
-	}
-	b.board.follow(b.opts.ID, following, now)
+	return kafka.NoError
 }
 
 // debugs tells whether a logger takes what is at debug level; one that cannot be
@@ -734,25 +674,8 @@ func (b *Broker) updateMetadata(now time.Time, r *control.UpdateMetadataRequest)
 	if b.groups != nil {
 		b.forgetDeleted(now, r)
 	}
-	before := b.aliveSince
 	b.cache.update(r)
-	b.aliveSince = map[kafka.BrokerID]time.Time{}
-	changed := map[kafka.BrokerID]bool{}
-	for _, peer := range b.cache.Brokers() {
-		since, was := before[peer.ID]
-		if !was {
-			since, changed[peer.ID] = now, true
-		}
-		b.aliveSince[peer.ID] = since
-	}
-	for id := range before {
-		if _, still := b.aliveSince[id]; !still {
-			changed[id] = true
-		}
-	}
-	for _, id := range slices.Sorted(maps.Keys(changed)) {
-		b.repl.Changed(now, id, nil)
-	}
+	b.refreshViews(now)
 	return control.Response{Kind: r.Kind(), Request: r}
 }
 
@@ -771,7 +694,7 @@ func (b *Broker) stopReplica(now time.Time, r *control.StopReplicaRequest) contr
 		code := b.does.judgeStop(p, s)
 		resp.Errors[s.TopicPartition] = code
 		if code == kafka.NoError {
-			b.stop(now, p, s)
+			b.stop(p, s)
 		}
 	}
 	return resp
@@ -779,15 +702,11 @@ func (b *Broker) stopReplica(now time.Time, r *control.StopReplicaRequest) contr
 
 // stop ends fetching. Only a deletion forgets the partition: a leader that is
 // told to stop without one goes on believing that it leads (spec/broker.md §2.8).
-func (b *Broker) stop(now time.Time, p *partition, s control.StopPartition) {
+func (b *Broker) stop(p *partition, s control.StopPartition) {
 	if p != nil {
 		p.fetching = false
-		if b.opts.Logs != nil {
-			b.stopFollowing(p)
-			b.rouse(p, wakeFetches|wakeProduces|wakeDeletes)
-		} else {
-			b.board.unfollow(b.opts.ID, p.tp, now)
-		}
+		b.stopFollowing(p)
+		b.rouse(p, wakeFetches|wakeProduces|wakeDeletes)
 	}
 	if s.Delete {
 		b.repl.Unlead(s.TopicPartition)

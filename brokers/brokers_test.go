@@ -25,7 +25,8 @@ import (
 // its start. What a directive prints is what was done, and what came of it.
 func TestStories(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
-		w := newStory(t)
+		w := &story{}
+		w.reset(t)
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			w.t = t
 			w.out.Reset()
@@ -66,11 +67,11 @@ type actor struct {
 	asked  []brokers.Effect
 }
 
-func newStory(t *testing.T) *story {
-	w := &story{t: t, zk: sim.NewZooKeeper(), brokers: map[kafka.BrokerID]*actor{}}
+// reset starts over with an empty ZooKeeper and no brokers.
+func (w *story) reset(t *testing.T) {
+	*w = story{t: t, zk: sim.NewZooKeeper(), brokers: map[kafka.BrokerID]*actor{}}
 	w.origin = w.zk.Time()
 	w.board = brokers.NewBoard(func(to kafka.BrokerID, ev brokers.FollowerChanged) { w.news = append(w.news, news{to, ev}) })
-	return w
 }
 
 // time is what the brokers' clocks show.
@@ -283,7 +284,7 @@ func (w *story) directive(d *datadriven.TestData) {
 	case "broker":
 		w.broker(d)
 	case "fresh": // a new world
-		*w = *newStory(w.t)
+		w.reset(w.t)
 	case "lisr", "umr", "stop":
 		w.control(d)
 	case "state":
@@ -692,7 +693,8 @@ func (w *story) fault(d *datadriven.TestData) {
 // TestLateRegistration: the answer to a registration that was made in a session
 // which has expired since is no registration.
 func TestLateRegistration(t *testing.T) {
-	w := newStory(t)
+	w := &story{}
+		w.reset(t)
 	a := &actor{w: w, store: sim.NewStore(w.zk, func(zkpaths.Notice) {})}
 	a.world = brokers.World{Store: a.store, Process: a, Now: w.zk.Time}
 	b, err := brokers.New(brokers.Options{ID: 1, Version: kafka.V3_9IV0, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 1}}}, nil, nil)

@@ -1,6 +1,7 @@
 package brokers
 
 import (
+	"context"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -45,83 +46,56 @@ func (n *Node) LogDirs(reply func([]LogDir)) { n.Post(LogDirs{Reply: reply}) }
 // TopicConfig is how a topic is configured, as far as a broker that hosts it
 // has read it; what holds for all topics otherwise.
 func (n *Node) TopicConfig(topic string) TopicConfig {
-	if n.broker.configs == nil {
-		return DefaultTopicConfig()
-	}
 	return n.broker.configs.get(topic)
 }
 
-// leadHere sends a request straight to the loop of a leader that runs in this
-// process; false: it does not.
-func (n *Node) leadHere(e Effect) bool {
-	switch e := e.(type) {
-	case FetchFrom:
-		peer := n.peer(e.Leader)
-		if peer == nil {
-			return false
-		}
-		e.Request.prolong = true
-		peer.ask(Fetch{Request: e.Request,
-			Reply: func(results []FetchResult) { n.Post(e.Answer(results, nil)) },
-			fail:  func(err error) { n.Post(e.Answer(nil, err)) }})
-	case AskEpochEnds:
-		peer := n.peer(e.Leader)
-		if peer == nil {
-			return false
-		}
-		peer.ask(EpochEnds{Queries: e.Queries, Replica: n.ID(),
-			Reply: func(answers []EpochAnswer) { n.Post(e.Answer(answers, nil)) },
-			fail:  func(err error) { n.Post(e.Answer(nil, err)) }})
-	case AskOffsets:
-		peer := n.peer(e.Leader)
-		if peer == nil {
-			return false
-		}
-		peer.ask(ListOffsets{Queries: e.Queries, Replica: n.ID(),
-			Reply: func(answers []OffsetAnswer) { n.Post(e.Answer(answers, nil)) },
-			fail:  func(err error) { n.Post(e.Answer(nil, err)) }})
-	case InterruptFetch:
-		if peer := n.peer(e.Leader); peer != nil {
-			peer.Post(interrupted{e.request})
-		}
-	default:
+// sendLocal posts a follower's request straight to the leader, and reports whether
+// that one runs in this process.
+func (n *Node) sendLocal(e leaderEffect) bool {
+	peer := n.peers(e.leader())
+	if peer == nil {
 		return false
+	}
+	ev := e.local(n.ID(), n.Post)
+	peer.Post(ev)
+	select {
+	case <-peer.done:
+		failRequests(ev) // failing twice does no harm
+	default:
 	}
 	return true
 }
 
-// peerRequest is a request of another broker in this process, which has to hear
-// if it is never answered.
-type peerRequest interface {
-	Event
-	hangUp()
-}
-
-func (e Fetch) hangUp()       { hangUp(e.fail) }
-func (e EpochEnds) hangUp()   { hangUp(e.fail) }
-func (e ListOffsets) hangUp() { hangUp(e.fail) }
-
-func hangUp(fail func(error)) {
-	if fail != nil {
-		fail(ErrDown)
+// failRequests fails those of evs that are requests of followers in this process,
+// which have no timeout and would wait forever.
+func failRequests(evs ...Event) {
+	for _, ev := range evs {
+		var fail func(error)
+		switch e := ev.(type) {
+		case Fetch:
+			fail = e.fail
+		case EpochEnds:
+			fail = e.fail
+		case ListOffsets:
+			fail = e.fail
+		}
+		if fail != nil {
+			fail(ErrDown)
+		}
 	}
 }
 
-// ask posts a request of another broker in this process. Once Run has ended it
-// fails at once; failing twice does no harm.
-func (n *Node) ask(e peerRequest) {
-	n.Post(e)
+// query posts the event that build returns and waits for its reply. The error is
+// ErrDown if Run has ended, or the context's.
+func query[T any](ctx context.Context, n *Node, build func(reply func(T)) Event) (result T, err error) {
+	answer := make(chan T, 1)
+	n.Post(build(func(v T) { answer <- v }))
 	select {
+	case result = <-answer:
 	case <-n.done:
-		e.hangUp()
-	default:
+		err = ErrDown
+	case <-ctx.Done():
+		err = ctx.Err()
 	}
-}
-
-// peer gives another broker of this process, or nil.
-func (n *Node) peer(id kafka.BrokerID) *Node {
-	if n.peers == nil {
-		return nil
-	}
-	return n.peers(id)
+	return result, err
 }

@@ -21,7 +21,7 @@ func (b *Broker) moved(p *partition) {
 	st.dirty = true
 	if len(b.dirty) == 0 && len(b.logDirs()) == 0 {
 		// The task's grid begins at the first LeaderAndIsr (spec/broker.md §7.8).
-		b.checkpointAt = next(b.checkpointAt, b.opts.Logs.Checkpoint, b.now)
+		b.checkpointAt = next(b.checkpointAt, b.logOpts.Checkpoint, b.now)
 	}
 	b.dirty = append(b.dirty, dirtyLog{p.tp, st})
 }
@@ -40,7 +40,7 @@ func (b *Broker) checkpoint(now time.Time) {
 	if len(b.logDirs()) == 0 {
 		return
 	}
-	b.checkpointAt = next(b.checkpointAt, b.opts.Logs.Checkpoint, now)
+	b.checkpointAt = next(b.checkpointAt, b.logOpts.Checkpoint, now)
 	for i := range b.logDirs() {
 		if err := failed[i]; err != nil {
 			b.failDir(now, i, err)
@@ -53,7 +53,7 @@ func (b *Broker) checkpoint(now time.Time) {
 
 // checkpointOf is the effect that writes one directory's files of offsets.
 func (b *Broker) checkpointOf(dir int, last bool) WriteCheckpoint {
-	w := WriteCheckpoint{Dir: b.opts.Logs.Dirs[dir], HighWatermarks: map[kafka.TopicPartition]int64{}, Starts: map[kafka.TopicPartition]int64{},
+	w := WriteCheckpoint{Dir: b.logOpts.Dirs[dir], HighWatermarks: map[kafka.TopicPartition]int64{}, Starts: map[kafka.TopicPartition]int64{},
 		last: last, run: b.run, writer: b.checkpoints}
 	if last {
 		w.RecoveryPoints = map[kafka.TopicPartition]int64{}
@@ -84,7 +84,7 @@ func (b *Broker) closeLogs() {
 			st.checkpoint = st.log.HighWatermark()
 		}
 		if err := st.log.Flush(); err != nil {
-			b.report(b.log.WithFields(b.fields()).WithError(err), logrus.ErrorLevel, "a log could not be made safe on disk")
+			b.report(b.log.WithError(err), logrus.ErrorLevel, "a log could not be made safe on disk")
 		}
 	}
 	for i := range b.logDirs() {

@@ -34,7 +34,7 @@ func (n *Node) Coordinate(r groups.Request) { n.Post(Coordinate{r}) }
 
 // newCoordinator makes the coordinator of one life of the process.
 func (b *Broker) newCoordinator() error {
-	if b.opts.Groups == nil {
+	if b.opts.Groups == nil || !b.keepsRecords() {
 		return nil
 	}
 	o := *b.opts.Groups
@@ -56,7 +56,7 @@ func (b *Broker) newCoordinator() error {
 	}
 	if o.Told == nil {
 		o.Told = func(t groups.Transition) {
-			b.log.WithFields(b.fields()).WithField("group", t.Group).WithField("from", fmt.Sprint(t.From)).WithField("to", fmt.Sprint(t.To)).
+			b.log.WithField("group", t.Group).WithField("from", fmt.Sprint(t.From)).WithField("to", fmt.Sprint(t.To)).
 				WithField("generation", t.Generation).WithField("members", t.Members).WithField("reason", t.Reason).Debug("group changed")
 		}
 	}
@@ -124,7 +124,7 @@ func (b *Broker) loadGroups(now time.Time, p *partition, from int64) {
 	if b.partitions[p.tp] != p || p.role != leader || p.log == nil {
 		return // resigned meanwhile
 	}
-	log := b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition)
+	log := b.about(p.tp)
 	batches, err := p.log.Read(max(from, p.log.LogStartOffset()), loadBytes, p.log.LogEndOffset(), true)
 	if err != nil {
 		log.WithError(err).Error("groups could not be loaded whole")

@@ -163,15 +163,38 @@ func (w WriteCheckpoint) lane() lane {
 	return toDisk
 }
 
-// leaderEffect is a request to a leader, whose address is filled in last.
+// leaderEffect is a follower's request to a leader.
 type leaderEffect interface {
 	Effect
-	to(kafka.Broker) Effect
+	leader() kafka.BrokerID
+	// local returns the request as an event for a leader in the same process, which
+	// passes its answer to reply.
+	local(from kafka.BrokerID, reply func(Event)) Event
 }
 
-func (e FetchFrom) to(b kafka.Broker) Effect    { e.To = b; return e }
-func (e AskEpochEnds) to(b kafka.Broker) Effect { e.To = b; return e }
-func (e AskOffsets) to(b kafka.Broker) Effect   { e.To = b; return e }
+func (a Asking) leader() kafka.BrokerID         { return a.Leader }
+func (e InterruptFetch) leader() kafka.BrokerID { return e.Leader }
+
+func (e FetchFrom) local(_ kafka.BrokerID, reply func(Event)) Event {
+	e.Request.prolong = true
+	return Fetch{Request: e.Request,
+		Reply: func(results []FetchResult) { reply(e.Answer(results, nil)) },
+		fail:  func(err error) { reply(e.Answer(nil, err)) }}
+}
+
+func (e AskEpochEnds) local(from kafka.BrokerID, reply func(Event)) Event {
+	return EpochEnds{Queries: e.Queries, Replica: from,
+		Reply: func(answers []EpochAnswer) { reply(e.Answer(answers, nil)) },
+		fail:  func(err error) { reply(e.Answer(nil, err)) }}
+}
+
+func (e AskOffsets) local(from kafka.BrokerID, reply func(Event)) Event {
+	return ListOffsets{Queries: e.Queries, Replica: from,
+		Reply: func(answers []OffsetAnswer) { reply(e.Answer(answers, nil)) },
+		fail:  func(err error) { reply(e.Answer(nil, err)) }}
+}
+
+func (e InterruptFetch) local(kafka.BrokerID, func(Event)) Event { return interrupted{e.request} }
 
 // Answer is the event that answers it, for those who carry it out themselves. An
 // error means that no answer came.
@@ -209,6 +232,7 @@ type (
 	FollowerChanged struct {
 		Follower   kafka.BrokerID
 		Partitions []kafka.TopicPartition
+		carried    Event // a request or its answer, on the way through a Board
 	}
 )
 

@@ -82,7 +82,6 @@ type faults struct {
 	answers   []*wrongAnswer
 	followers map[kafka.BrokerID]condition // as seen by us, leading
 
-	// With logs.
 	all  condition                          // of our own fetchers
 	some map[kafka.TopicPartition]condition // overrides all
 	cut  map[kafka.BrokerID]bool            // no way to and from these
@@ -206,7 +205,7 @@ func (e Fault) apply(b *Broker, now time.Time) {
 		s := b.Snapshot()
 		resp.State = &s
 	} else {
-		b.log.WithFields(b.fields()).WithField("op", f.Op).WithField("partitions", f.Partitions).Warn("fault set")
+		b.log.WithField("op", f.Op).WithField("partitions", f.Partitions).Warn("fault set")
 	}
 	if e.Reply == nil {
 		return
@@ -275,7 +274,7 @@ func (b *Broker) misbehave(now time.Time, f fault) error {
 	case "mend":
 		b.mend(now, f.Peer)
 	case "skew":
-		b.setClock(time.Duration(f.DelayMS) * time.Millisecond)
+		b.faults.skew = time.Duration(f.DelayMS) * time.Millisecond
 	case "expire-session":
 		b.emit(ExpireSession{})
 	case "refuse", "accept":
@@ -301,7 +300,7 @@ func (b *Broker) misbehave(now time.Time, f fault) error {
 		b.failLogDir(now, f.tps)
 	case "clear":
 		b.faults.answers = nil
-		b.setClock(0)
+		b.faults.skew = 0
 		for _, id := range slices.Sorted(maps.Keys(b.faults.followers)) {
 			b.faults.followers[id] = condition{since: now} // it has to catch up from here
 			b.repl.Changed(now, id, nil)
@@ -313,20 +312,6 @@ func (b *Broker) misbehave(now time.Time, f fault) error {
 		return fmt.Errorf("unknown op; want one of %s", opNames())
 	}
 	return nil
-}
-
-// setClock makes the clock wrong by so much. Without logs what is due goes along.
-func (b *Broker) setClock(skew time.Duration) {
-	by := skew - b.faults.skew
-	b.faults.skew = skew
-	if b.opts.Logs != nil {
-		return
-	}
-	for _, at := range []*time.Time{&b.shrinkAt, &b.checkAt, &b.registerAt, &b.alter.lookupAt, &b.alter.retryAt, &b.goodbye.retryAt} {
-		if !at.IsZero() {
-			*at = at.Add(by)
-		}
-	}
 }
 
 func opNames() (names []string) {
@@ -357,11 +342,8 @@ func (b *Broker) disturbFetching(now time.Time, f fault) {
 				c.since = now
 			}
 			c.paused, c.behind, c.rate = false, time.Duration(f.DelayMS)*time.Millisecond, f.BytesPerSecond
+			b.adaptSlow(c)
 		}
-	}
-	if f.Follower == nil && b.opts.Logs == nil {
-		b.board.condition(b.opts.ID, f.tps, change)
-		return
 	}
 	if f.Follower == nil {
 		b.disturbOwn(now, f.tps, change)
@@ -371,19 +353,14 @@ func (b *Broker) disturbFetching(now time.Time, f fault) {
 	change(&c)
 	b.faults.followers[*f.Follower] = c
 	b.repl.Changed(now, *f.Follower, nil)
-	if b.opts.Logs != nil {
-		b.disturbFollower(now, *f.Follower, c)
-	}
+	b.disturbFollower(now, *f.Follower, c)
 }
 
 // failLogDir takes partitions offline, all of them if none are named
 // (spec/broker.md §1.9): they forget everything and answer KAFKA_STORAGE_ERROR.
 func (b *Broker) failLogDir(now time.Time, tps []kafka.TopicPartition) {
 	if len(tps) == 0 {
-		for tp := range b.partitions {
-			tps = append(tps, tp)
-		}
-		kafka.SortPartitions(tps)
+		tps = slices.SortedFunc(maps.Keys(b.partitions), kafka.TopicPartition.Compare)
 	}
 	for _, tp := range tps {
 		p := b.partitions[tp]
@@ -394,13 +371,7 @@ func (b *Broker) failLogDir(now time.Time, tps []kafka.TopicPartition) {
 			b.offline++
 		}
 		b.repl.Unlead(tp)
-		if b.opts.Logs != nil {
-			b.goOffline(now, p)
-			continue
-		}
-		b.board.unfollow(b.opts.ID, tp, time.Time{})
-		*p = *newPartition(tp)
-		p.offline = true
+		b.goOffline(now, p)
 	}
 	b.emit(NotifyLogDirFailure{Broker: b.opts.ID, run: b.run})
 }

@@ -1,6 +1,7 @@
 package brokers
 
 import (
+	"slices"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -49,10 +50,8 @@ type reading struct {
 
 func (e Fetch) apply(b *Broker, now time.Time) {
 	r := e.Request
-	if b.phase == down || b.faults.refusing && e.fail != nil {
-		if e.fail != nil {
-			e.fail(ErrDown)
-		}
+	if b.faults.refusing && e.fail != nil {
+		e.fail(ErrDown)
 		return
 	}
 	if !b.ready(e) || r.Replica >= 0 && b.faults.holds(b, now, e) {
@@ -198,7 +197,7 @@ func (s *reading) read(p *partition, row *FetchRow, res *FetchResult) kafka.Erro
 	if row.Offset < log.LogStartOffset() || row.Offset > log.LogEndOffset() {
 		return kafka.OffsetOutOfRange
 	}
-	limit := s.limit(p)
+	limit := s.r.limit(p)
 	if row.Offset >= limit {
 		return kafka.NoError
 	}
@@ -231,8 +230,6 @@ func (s *reading) read(p *partition, row *FetchRow, res *FetchResult) kafka.Erro
 }
 
 // limit is the offset below which the reader sees records (spec/broker.md §7.7).
-func (s *reading) limit(p *partition) int64 { return s.r.limit(p) }
-
 func (r *FetchRequest) limit(p *partition) int64 {
 	switch {
 	case r.Replica >= 0 || r.Replica == DebugConsumer:
@@ -252,10 +249,17 @@ func (row *FetchRow) hasNews(res *FetchResult) bool {
 func (b *Broker) followerFetched(now time.Time, p *partition, f *remote, row *FetchRow, brokerEpoch int64) {
 	f.renew(b)
 	before, low := f.end, f.logStart
-	f.fetched(b.does, row.Offset, row.LogStartOffset, p.log.LogEndOffset(), b.wall(now).UnixMilli(), brokerEpoch)
-	if !isMember(p.isr.isr, f.id) {
+	ms := b.wall(now).UnixMilli()
+	if ms-f.fetchTime > b.opts.ReplicaLagTimeMax.Milliseconds() {
+		f.fetchingSince = ms
+	}
+	f.fetched(b.does, row.Offset, row.LogStartOffset, p.log.LogEndOffset(), ms, brokerEpoch)
+	switch {
+	case b.scripted():
+		b.repl.Changed(now, f.id, []kafka.TopicPartition{p.tp})
+	case !slices.Contains(p.isr.isr, f.id):
 		b.fetched(now, kafka.PartitionReplica{TopicPartition: p.tp, Broker: f.id})
-	} else if f.end < before {
+	case f.end < before:
 		b.suspect(p) // it lost records
 	}
 	if before != f.end || b.does.everyFetchRaises {
@@ -264,15 +268,6 @@ func (b *Broker) followerFetched(now time.Time, p *partition, f *remote, row *Fe
 	if low != f.logStart && len(p.deletes) > 0 {
 		b.rouse(p, wakeDeletes)
 	}
-}
-
-func isMember(ids []kafka.BrokerID, id kafka.BrokerID) bool {
-	for _, i := range ids {
-		if i == id {
-			return true
-		}
-	}
-	return false
 }
 
 // delay lets a fetch wait until there is data or its time is over.
@@ -290,7 +285,7 @@ func (b *Broker) delay(now time.Time, e Fetch, parts []*partition) {
 		r := p.remote(e.Request.Replica)
 		r.waits, r.row = f, i
 		row := &e.Request.Rows[i]
-		owes = owes || !isMember(p.isr.isr, r.id) || p.log.HighWatermark() != row.highWatermark || p.log.LogStartOffset() > row.LogStartOffset
+		owes = owes || !slices.Contains(p.isr.isr, r.id) || p.log.HighWatermark() != row.highWatermark || p.log.LogStartOffset() > row.LogStartOffset
 	}
 	if e.fail != nil {
 		b.local[e.Request] = f
@@ -419,10 +414,7 @@ func (b *Broker) forgetFetch(now time.Time, f *delayedFetch) {
 		}
 		for n, w := range p.fetches {
 			if w.f == f && w.row == i {
-				last := len(p.fetches) - 1
-				copy(p.fetches[n:], p.fetches[n+1:])
-				p.fetches[last] = fetchWait{}
-				p.fetches = p.fetches[:last]
+				p.fetches = slices.Delete(p.fetches, n, n+1)
 				break
 			}
 		}

@@ -3,6 +3,7 @@ package brokers
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -58,7 +59,7 @@ type following struct {
 
 // fetcherOf gives the fetcher that a partition belongs to.
 func (b *Broker) fetcherOf(p *partition) *fetcher {
-	if b.beside != nil && b.beside(p.leader) && b.opts.Logs.FetchMinBytes <= 1 {
+	if b.beside != nil && b.beside(p.leader) && b.logOpts.FetchMinBytes <= 1 {
 		return b.shareOf(p.leader)
 	}
 	id := fetcherID{leader: p.leader}
@@ -91,7 +92,7 @@ func (b *Broker) fetcherCount() int {
 	if b.configs.fetchers > 0 {
 		return b.configs.fetchers
 	}
-	return b.opts.Logs.Fetchers
+	return b.logOpts.Fetchers
 }
 
 // startFollowing begins to copy a partition from its leader (spec/broker.md §8.2).
@@ -108,6 +109,7 @@ func (b *Broker) startFollowing(p *partition) {
 		p.follow.truncating = !b.does.startsFetching || p.log.LatestEpoch() < 0
 	}
 	f.parts = append(f.parts, p)
+	b.delayFirstFetch(p, b.now)
 	b.interrupt(f)
 	b.wakeFetcher(f)
 }
@@ -140,7 +142,7 @@ func (b *Broker) stopFollowing(p *partition) {
 // else might end it.
 func (b *Broker) interrupt(f *fetcher) {
 	if f.busy && f.sent != nil {
-		b.emit(InterruptFetch{Leader: f.id.leader, request: f.sent})
+		b.emitToLeader(InterruptFetch{Leader: f.id.leader, request: f.sent})
 		f.sent = nil
 	}
 }
@@ -175,8 +177,8 @@ func (b *Broker) runFetcher(now time.Time, f *fetcher) {
 		delete(b.fetchers, f.id)
 		return
 	}
-	if rest := b.fetcherRests(now, f.id.leader); !rest.IsZero() {
-		b.alarms.set(f, rest)
+	if b.faults.cut[f.id.leader] {
+		b.alarms.set(f, now.Add(b.logOpts.FetchBackoff))
 		return
 	}
 	rows := 0
@@ -209,7 +211,9 @@ func (b *Broker) runFetcher(now time.Time, f *fetcher) {
 		}
 	}
 	b.alarms.stop(f)
-	ask := Asking{Leader: f.id.leader, run: b.run, fetcher: f, turn: f.turn + 1}
+	to, _ := b.cache.Broker(f.id.leader) // without endpoints the request fails like a broken connection
+	to.ID = f.id.leader
+	ask := Asking{Leader: to.ID, To: to, run: b.run, fetcher: f, turn: f.turn + 1}
 	switch {
 	case len(lost) > 0:
 		b.send(f, AskOffsets{Asking: ask, Queries: offsetQueries(lost)})
@@ -231,9 +235,7 @@ func (b *Broker) runFetcher(now time.Time, f *fetcher) {
 func (b *Broker) send(f *fetcher, e leaderEffect) {
 	f.busy = true
 	f.turn++
-	to, _ := b.cache.Broker(f.id.leader)
-	to.ID = f.id.leader
-	b.emit(e.to(to))
+	b.emitToLeader(e)
 }
 
 // toldEpoch is the leader epoch that requests tell; they do from 2.0 on.
@@ -253,7 +255,7 @@ func (w *following) ready(now time.Time) bool {
 
 func (b *Broker) fillRow(p *partition, row *FetchRow) {
 	if row.Partition != p.tp {
-		*row = FetchRow{Partition: p.tp, LastFetchedEpoch: kafka.NoEpoch, MaxBytes: b.opts.Logs.FetchPartitionBytes}
+		*row = FetchRow{Partition: p.tp, LastFetchedEpoch: kafka.NoEpoch, MaxBytes: b.logOpts.FetchPartitionBytes}
 	}
 	row.TopicID, row.Offset, row.LogStartOffset, row.LeaderEpoch, row.highWatermark = p.topicID, p.follow.asked, p.log.LogStartOffset(), b.toldEpoch(p), p.log.HighWatermark()
 	if b.does.fetchTruncates {
@@ -286,8 +288,8 @@ func (b *Broker) fetchRequest(now time.Time, f *fetcher, n int) *FetchRequest {
 			b.fillRow(p, &rows[len(rows)-1])
 		}
 	}
-	r := &FetchRequest{first: first % n, Replica: b.opts.ID, ReplicaEpoch: kafka.NoBrokerEpoch, MaxWait: b.opts.ReplicaFetchWait, MinBytes: b.opts.Logs.FetchMinBytes,
-		MaxBytes: b.opts.Logs.FetchMaxBytes, Rows: rows, Fetcher: f.id.index, Anew: f.anew}
+	r := &FetchRequest{first: first % n, Replica: b.opts.ID, ReplicaEpoch: kafka.NoBrokerEpoch, MaxWait: b.opts.ReplicaFetchWait, MinBytes: b.logOpts.FetchMinBytes,
+		MaxBytes: b.logOpts.FetchMaxBytes, Rows: rows, Fetcher: f.id.index, Anew: f.anew}
 	f.anew = false
 	if b.does.tellsBrokerEpoch {
 		r.ReplicaEpoch = b.epoch
@@ -317,7 +319,7 @@ func (b *Broker) answered(now time.Time, a Asking, err error) bool {
 		return true
 	}
 	f.anew = true
-	b.log.WithFields(b.fields()).WithField("leader", f.id.leader).WithError(err).Debug("a request to the leader failed")
+	b.log.WithField("leader", f.id.leader).WithError(err).Debug("a request to the leader failed")
 	for _, p := range f.parts {
 		b.rest(now, p)
 	}
@@ -326,7 +328,7 @@ func (b *Broker) answered(now time.Time, a Asking, err error) bool {
 
 // rest lets a partition wait for replica.fetch.backoff.ms.
 func (b *Broker) rest(now time.Time, p *partition) {
-	p.follow.rest = now.Add(b.opts.Logs.FetchBackoff)
+	p.follow.rest = now.Add(b.logOpts.FetchBackoff)
 }
 
 // restBriefly is for a partition whose leader does not know yet that it leads:
@@ -335,7 +337,7 @@ func (b *Broker) rest(now time.Time, p *partition) {
 // replica.fetch.backoff.ms, which Kafka takes at once.
 func (b *Broker) restBriefly(now time.Time, p *partition) {
 	w := p.follow
-	w.refused = min(max(2*w.refused, time.Millisecond), b.opts.Logs.FetchBackoff)
+	w.refused = min(max(2*w.refused, time.Millisecond), b.logOpts.FetchBackoff)
 	w.rest = now.Add(w.refused)
 }
 
@@ -363,12 +365,15 @@ func (e fetched) apply(b *Broker, now time.Time) {
 			f.anew = true
 			continue
 		}
+		if b.cannotFollow(p, res) {
+			continue
+		}
 		if res.Error != kafka.NoError {
 			b.fetchFailed(now, p, res.Error)
 			continue
 		}
 		if res.Diverging {
-			b.diverged(now, p, res.DivergingEpoch, res.DivergingEnd)
+			b.diverged(p, res.DivergingEpoch, res.DivergingEnd)
 			continue
 		}
 		b.copied(now, p, res)
@@ -484,7 +489,7 @@ func (b *Broker) cut(p *partition, to int64) bool {
 
 // diverged cuts the log back towards where it parts from the leader's, whose end
 // of an epoch at most as high as ours is given (spec/broker.md §8.3).
-func (b *Broker) diverged(_ time.Time, p *partition, epoch int32, end int64) {
+func (b *Broker) diverged(p *partition, epoch int32, end int64) {
 	w := p.follow
 	own := p.log.LogEndOffset()
 	switch {
@@ -520,7 +525,7 @@ func (e epochEndsAnswered) apply(b *Broker, now time.Time) {
 			b.fetchFailed(now, p, a.Error)
 			continue
 		}
-		b.diverged(now, p, a.Epoch, a.EndOffset)
+		b.diverged(p, a.Epoch, a.EndOffset)
 	}
 }
 
@@ -547,12 +552,7 @@ func (e offsetsAnswered) apply(b *Broker, now time.Time) {
 			x.earliest = a.Offset
 		}
 	}
-	tps := make([]kafka.TopicPartition, 0, len(got))
-	for tp := range got {
-		tps = append(tps, tp)
-	}
-	slices.SortFunc(tps, kafka.TopicPartition.Compare)
-	for _, tp := range tps {
+	for _, tp := range slices.SortedFunc(maps.Keys(got), kafka.TopicPartition.Compare) {
 		p, x := b.current(e.fetcher, tp), got[tp]
 		if p == nil || !p.follow.outOfRange {
 			continue

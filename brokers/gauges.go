@@ -57,16 +57,7 @@ type Measure struct {
 // Gauges gives the figures as they are, with those of every partition if asked
 // for. The error is ErrDown, once Run has ended, or the context's.
 func (n *Node) Gauges(ctx context.Context, perPartition bool) (Gauges, error) {
-	answer := make(chan Gauges, 1)
-	n.Post(Measure{PerPartition: perPartition, Reply: func(g Gauges) { answer <- g }})
-	select {
-	case g := <-answer:
-		return g, nil
-	case <-n.done:
-		return Gauges{}, ErrDown
-	case <-ctx.Done():
-		return Gauges{}, ctx.Err()
-	}
+	return query(ctx, n, func(reply func(Gauges)) Event { return Measure{PerPartition: perPartition, Reply: reply} })
 }
 
 func (e Measure) apply(b *Broker, _ time.Time) {
@@ -149,7 +140,7 @@ func (b *Broker) measure(p *partition) PartitionGauges {
 		factor -= len(p.assignment.Adding)
 	}
 	g.UnderReplicated = g.InSyncReplicasCount < factor
-	if p.log != nil {
+	if p.log != nil && b.keepsRecords() {
 		g.UnderMinIsr, g.AtMinIsr = g.InSyncReplicasCount < b.minISR(p), g.InSyncReplicasCount == b.minISR(p)
 	}
 	return g
@@ -163,7 +154,7 @@ func (b *Broker) Snapshot() Snapshot {
 		s.Unannounced = b.announcer.Pending()
 	}
 	for _, tp := range slices.SortedFunc(maps.Keys(b.partitions), kafka.TopicPartition.Compare) {
-		s.Partitions = append(s.Partitions, b.partitions[tp].snapshot())
+		s.Partitions = append(s.Partitions, b.partitions[tp].snapshot(b.keepsRecords()))
 	}
 	return s
 }

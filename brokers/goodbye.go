@@ -30,7 +30,7 @@ func (b *Broker) sayGoodbye(now time.Time) {
 	b.goodbye.attempts++
 	controller, known := b.controller()
 	if !known && !b.does.controllerFromZK {
-		b.log.WithFields(b.fields()).Warn("controlled shutdown: no controller in the metadata cache")
+		b.log.Warn("controlled shutdown: no controller in the metadata cache")
 		b.goodbyeFailed(now)
 		return
 	}
@@ -46,11 +46,11 @@ func (e controlledShutdownAnswered) apply(b *Broker, now time.Time) {
 		return
 	}
 	if e.err == nil && e.code == kafka.NoError && len(e.remaining) == 0 {
-		b.log.WithFields(b.fields()).Info("controlled shutdown succeeded")
+		b.log.Info("controlled shutdown succeeded")
 		b.leave(now)
 		return
 	}
-	log := b.log.WithFields(b.fields()).WithField("remaining", len(e.remaining))
+	log := b.log.WithField("remaining", len(e.remaining))
 	if e.err != nil {
 		log = log.WithError(e.err)
 	} else if e.code != kafka.NoError {
@@ -62,7 +62,7 @@ func (e controlledShutdownAnswered) apply(b *Broker, now time.Time) {
 
 func (b *Broker) goodbyeFailed(now time.Time) {
 	if b.goodbye.attempts >= b.opts.ControlledShutdown.MaxRetries {
-		b.log.WithFields(b.fields()).Warn("stopping without a controlled shutdown: all attempts failed")
+		b.log.Warn("stopping without a controlled shutdown: all attempts failed")
 		b.leave(now)
 		return
 	}
@@ -79,9 +79,7 @@ func (b *Broker) goodbyeDue(now time.Time) {
 // leave ends the process in good order. The registration goes last, with the
 // session; changes not announced yet are lost, as in Kafka.
 func (b *Broker) leave(now time.Time) {
-	if b.opts.Logs != nil {
-		b.closeLogs()
-	}
+	b.closeLogs()
 	b.die(now)
 	b.emit(CloseSession{})
 	b.emit(Exit{})

@@ -23,13 +23,7 @@ type Host struct {
 
 // NewHost makes an empty Host.
 func NewHost(logs logrus.FieldLogger) *Host {
-	h := &Host{logs: logs}
-	h.board = NewBoard(func(leader kafka.BrokerID, ev FollowerChanged) {
-		if n := h.Node(leader); n != nil {
-			n.Post(ev)
-		}
-	})
-	return h
+	return &Host{logs: logs, board: NewBoard(nil)}
 }
 
 // Add makes a broker and its Node.

@@ -13,19 +13,10 @@ type Impaired struct {
 
 // Impaired asks the broker what its faults keep it from doing.
 func (n *Node) Impaired(ctx context.Context) (Impaired, error) {
-	answer := make(impairedQuery, 1)
-	n.Post(answer)
-	select {
-	case i := <-answer:
-		return i, nil
-	case <-n.done:
-		return Impaired{}, ErrDown
-	case <-ctx.Done():
-		return Impaired{}, ctx.Err()
-	}
+	return query(ctx, n, func(reply func(Impaired)) Event { return impairedQuery(reply) })
 }
 
-type impairedQuery chan Impaired
+type impairedQuery func(Impaired)
 
 func (q impairedQuery) apply(b *Broker, _ time.Time) {
 	f := &b.faults
@@ -44,7 +35,7 @@ func (q impairedQuery) apply(b *Broker, _ time.Time) {
 	for _, c := range f.followers {
 		i.Replication = i.Replication || c.hinders()
 	}
-	q <- i
+	q(i)
 }
 
 func (c condition) hinders() bool { return c.paused || c.behind > 0 || c.rate > 0 }

@@ -29,18 +29,11 @@ type Counters struct {
 // shrinkAll is one run of Kafka's isr-expiration task (spec/broker.md §3).
 func (b *Broker) shrinkAll(now time.Time) {
 	var tps []kafka.TopicPartition
-	look := func(p *partition) {
+	b.eachSuspect(func(p *partition) {
 		if len(b.outOfSync(now, p)) > 0 {
 			tps = append(tps, p.tp)
 		}
-	}
-	if b.opts.Logs == nil {
-		for _, p := range b.partitions {
-			look(p)
-		}
-	} else {
-		b.eachSuspect(look)
-	}
+	})
 	kafka.SortPartitions(tps)
 	for _, tp := range tps {
 		p := b.partitions[tp]
@@ -160,9 +153,7 @@ func (b *Broker) commit(now time.Time, p *partition, change *proposal, got kafka
 	if b.opts.ISRChanged != nil {
 		b.opts.ISRChanged(p.tp, ISRChange{At: b.wall(now).UnixMilli(), From: change.committed, To: got.ISR, Cause: change.cause})
 	}
-	if p.log != nil {
-		b.committed(now, p, change)
-	}
+	b.committed(now, p, change)
 	for _, id := range change.committed {
 		if !slices.Contains(got.ISR, id) {
 			b.repl.Watch(now, p.tp, id)
@@ -175,15 +166,6 @@ func (b *Broker) mark(kind proposalKind) {
 		b.counters.ISRShrinks++
 	} else {
 		b.counters.ISRExpands++
-	}
-}
-
-// watchOutsiders asks for the fetches of everybody who is not in the ISR.
-func (b *Broker) watchOutsiders(now time.Time, p *partition) {
-	for _, id := range p.assignment.Replicas {
-		if id != b.opts.ID && !slices.Contains(p.isr.isr, id) {
-			b.repl.Watch(now, p.tp, id)
-		}
 	}
 }
 
@@ -243,9 +225,7 @@ func (b *Broker) settle(now time.Time, row isrWritten) {
 	}
 	if b.does.profile == ProfileA { // it never was pending: the next occasion tries again
 		p.isr = isrState{isr: row.proposal.committed}
-		if p.log != nil {
-			b.raise(now, p) // the fetch that wanted in looks after the attempt; ours did with the joiner in the set
-		}
+		b.raise(now, p) // the fetch that wanted in looks after the attempt; ours did with the joiner in the set
 	}
 }
 
@@ -270,6 +250,6 @@ func (e announced) apply(b *Broker, now time.Time) {
 	}
 	if e.err != nil {
 		b.announcer.Failed()
-		b.log.WithFields(b.fields()).WithError(e.err).Error("ISR changes could not be announced: tried again at the next check")
+		b.log.WithError(e.err).Error("ISR changes could not be announced: tried again at the next check")
 	}
 }

@@ -2,6 +2,7 @@ package brokers
 
 import (
 	"os"
+	"slices"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -13,13 +14,15 @@ import (
 // (spec/broker.md §2.6, 5 to 9).
 func (b *Broker) lead(now time.Time, p *partition, newLeader bool) {
 	b.stopFollowing(p)
-	left := p.waitsOf(func(r *remote) bool { return !isMember(p.assignment.Replicas, r.id) })
+	left := p.waitsOf(func(r *remote) bool { return !slices.Contains(p.assignment.Replicas, r.id) })
 	p.reassign(b.opts.ID, b.does, b.wall(now))
 	p.epochStart = p.log.LogEndOffset()
-	if err := p.log.AssignEpoch(p.leaderEpoch, p.epochStart); err != nil {
-		b.report(b.about(p.tp).WithError(err), logrus.ErrorLevel, "the leader epoch could not be kept")
-		b.storageFailed(now, p, err)
-		return
+	if b.keepsRecords() {
+		if err := p.log.AssignEpoch(p.leaderEpoch, p.epochStart); err != nil {
+			b.report(b.about(p.tp).WithError(err), logrus.ErrorLevel, "the leader epoch could not be kept")
+			b.storageFailed(now, p, err)
+			return
+		}
 	}
 	p.reset(b.does, b.wall(now), newLeader)
 	b.suspect(p)
@@ -77,7 +80,7 @@ func (b *Broker) committed(now time.Time, p *partition, change *proposal) {
 	}
 	b.rouse(p, wakeFetches|wakeProduces|wakeDeletes)
 	for i := range p.remotes {
-		if r := &p.remotes[i]; !isMember(p.isr.isr, r.id) {
+		if r := &p.remotes[i]; !slices.Contains(p.isr.isr, r.id) {
 			b.owe(now, r.waits) // outside the ISR, each turn is an occasion to join
 		}
 	}
@@ -152,13 +155,7 @@ func (b *Broker) watchFlapping(now time.Time, p *partition, change *proposal) {
 		return
 	}
 	f, since := p.flaps, now.Add(-flapLags*b.opts.ReplicaLagTimeMax)
-	kept := f.returns[:0]
-	for _, at := range f.returns {
-		if at.After(since) {
-			kept = append(kept, at)
-		}
-	}
-	f.returns = append(kept, now)
+	f.returns = append(slices.DeleteFunc(f.returns, func(at time.Time) bool { return !at.After(since) }), now)
 	if len(f.returns) <= flapReturns || now.Sub(f.hinted) < hintRest && !f.hinted.IsZero() {
 		return
 	}

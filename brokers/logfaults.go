@@ -11,6 +11,14 @@ import (
 // errCut is what a fault of kind cut does to a request.
 var errCut = errors.New("no way to the broker: the fault cut is set")
 
+// condition is what the faults pause and slow do to a fetcher.
+type condition struct {
+	paused bool
+	behind time.Duration
+	rate   int64     // bytes per second; 0 means no limit
+	since  time.Time // of the last pause or resume
+}
+
 func (f *faults) condition(tp kafka.TopicPartition) condition {
 	if c, ok := f.some[tp]; ok {
 		return c
@@ -46,6 +54,9 @@ func (b *Broker) disturbOwn(now time.Time, tps []kafka.TopicPartition, change fu
 		a.apply(b, now)
 	}
 	for _, f := range b.fetchers {
+		for _, p := range f.parts {
+			b.delayFirstFetch(p, b.faults.condition(p.tp).since)
+		}
 		b.interrupt(f)
 		b.wakeFetcher(f)
 	}
@@ -127,14 +138,6 @@ func (b *Broker) releaseLate(now time.Time, r *FetchRequest) {
 			return
 		}
 	}
-}
-
-// fetcherRests gives when a fetcher may try again, if a fault cuts it off.
-func (b *Broker) fetcherRests(now time.Time, leader kafka.BrokerID) time.Time {
-	if b.faults.cut[leader] {
-		return now.Add(b.opts.Logs.FetchBackoff)
-	}
-	return time.Time{}
 }
 
 // lostRequest is what a broker of another process sent through a cut. It is not

@@ -53,7 +53,8 @@ func TestMoments(t *testing.T) {
 				lag := rapid.SampledFrom([]int{6000, 10000, 30000}).Draw(rt, "lag")
 				silent := rapid.IntRange(0, 150000).Draw(rt, "silent")
 				period := lag / c.periods
-				w := newStory(t)
+				w := &story{}
+				w.reset(t)
 				w.run(fmt.Sprintf("lead profile=%s log=10 ar=1/2 lag=%d", c.profile, lag))
 				for at := 500; at < silent; at += 500 { // it fetches what there is
 					w.run(fmt.Sprintf("clock %d", at))

@@ -45,6 +45,7 @@ func NewNode(b *Broker, w World) *Node {
 		w.Now = time.Now
 	}
 	n := &Node{broker: b, world: w, done: make(chan struct{}), inbox: inbox{ready: make(chan struct{}, 1)}}
+	n.peers = func(kafka.BrokerID) *Node { return nil }
 	n.died.Store(newLife())
 	n.Post(Start{}) // before anything else that is posted
 	return n
@@ -86,16 +87,7 @@ func (n *Node) HandleControl(ctx context.Context, r control.Request) (control.Re
 
 // Fault carries out an admin operation.
 func (n *Node) Fault(ctx context.Context, r FaultRequest) (FaultResponse, error) {
-	answer := make(chan FaultResponse, 1)
-	n.Post(Fault{Request: r, Reply: func(resp FaultResponse) { answer <- resp }})
-	select {
-	case resp := <-answer:
-		return resp, nil
-	case <-n.done:
-		return FaultResponse{}, ErrDown
-	case <-ctx.Done():
-		return FaultResponse{}, ctx.Err()
-	}
+	return query(ctx, n, func(reply func(FaultResponse)) Event { return Fault{Request: r, Reply: reply} })
 }
 
 // Run starts the broker and serves it until it was stopped, could not start, or
@@ -116,8 +108,8 @@ func (n *Node) Run(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	var armed time.Time
-	life := newLeash(ctx)
-	defer func() { life.cut() }()
+	remote := newScope(ctx) // of requests to other processes
+	defer func() { remote.cancel() }()
 	for {
 		effects, died, exit := n.turn(ctx)
 		if exit != nil {
@@ -125,15 +117,15 @@ func (n *Node) Run(ctx context.Context) error {
 		}
 		if died { // a dead process carries nothing out, not even once it lives again
 			zk.waiting, controller.waiting, disk.waiting = nil, nil, nil
-			life.cut()
-			life = newLeash(ctx)
+			remote.cancel()
+			remote = newScope(ctx)
 		}
 		for _, e := range effects {
 			if q := lanes[e.lane()]; q != nil {
 				q.waiting = append(q.waiting, e)
-			} else if !n.leadHere(e) {
-				life := life
-				n.workers.Go(func() { life.walk(func(ctx context.Context) { n.perform(ctx, e) }) })
+			} else if !n.sendLocal(e.(leaderEffect)) {
+				ctx := remote.ctx
+				n.workers.Go(func() { n.perform(ctx, e) })
 			}
 		}
 		if at, _ := n.broker.Deadline(); !at.Equal(armed) {
@@ -160,27 +152,23 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 }
 
-// leash bounds requests to leaders in other processes by one life of our own.
-type leash struct {
-	walk func(func(context.Context))
-	cut  func()
+// scope is a context that ends when the broker's process does.
+type scope struct {
+	ctx    context.Context
+	cancel context.CancelFunc
 }
 
-func newLeash(ctx context.Context) leash {
+func newScope(ctx context.Context) scope {
 	ctx, cancel := context.WithCancel(ctx)
-	return leash{walk: func(f func(context.Context)) { f(ctx) }, cut: cancel}
+	return scope{ctx, cancel}
 }
 
 // hangUp tells the followers in this process that their requests to us are lost.
 func (n *Node) hangUp() {
 	for _, f := range n.broker.local {
-		f.hangUp()
+		f.fail(ErrDown)
 	}
-	for _, ev := range n.inbox.take() {
-		if e, ok := ev.(peerRequest); ok {
-			e.hangUp()
-		}
-	}
+	failRequests(n.inbox.take()...)
 }
 
 // queue is what waits for one lane's worker.
@@ -226,7 +214,7 @@ func (n *Node) turn(ctx context.Context) (slow []Effect, died bool, exit *Exit) 
 		}
 		if e.lane() != atOnce {
 			if interrupt, ok := e.(InterruptFetch); ok {
-				n.leadHere(interrupt) // also that of a process which dies now
+				n.sendLocal(interrupt) // also that of a process which dies now
 				continue
 			}
 			slow = append(slow, e)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"sync"
 	"testing"
@@ -276,7 +277,7 @@ func story3(t *testing.T, version kafka.ProtocolVersion) {
 	c.fault(t, brokers.FaultRequest{Broker: 1, Op: "expire-session"})
 	synctest.Wait()
 	after := c.fault(t, brokers.FaultRequest{Broker: 1, Op: "status"}).State
-	if after.BrokerEpoch <= before.BrokerEpoch || !after.Registered || fmt.Sprint(after.Partitions) != fmt.Sprint(before.Partitions) {
+	if after.BrokerEpoch <= before.BrokerEpoch || !after.Registered || !reflect.DeepEqual(after.Partitions, before.Partitions) {
 		t.Fatalf("after expiry:\n%+v\nbefore:\n%+v", after, before)
 	}
 

@@ -19,10 +19,6 @@ type ListOffsets struct {
 }
 
 func (e ListOffsets) apply(b *Broker, _ time.Time) {
-	if b.phase == down && e.fail != nil {
-		e.fail(ErrDown)
-		return
-	}
 	if !b.ready(e) || b.faults.swallows(e.Replica, e.fail, e.refuse) {
 		return
 	}
@@ -98,10 +94,6 @@ type EpochEnds struct {
 }
 
 func (e EpochEnds) apply(b *Broker, _ time.Time) {
-	if b.phase == down && e.fail != nil {
-		e.fail(ErrDown)
-		return
-	}
 	if !b.ready(e) || b.faults.swallows(e.Replica, e.fail, e.refuse) {
 		return
 	}
@@ -141,7 +133,7 @@ type delayedDelete struct {
 }
 
 func (e DeleteRecords) apply(b *Broker, now time.Time) {
-	if !b.ready(e) {
+	if !b.keepsRecords() || !b.ready(e) {
 		return
 	}
 	d := &delayedDelete{results: map[kafka.TopicPartition]LowWatermark{}, wanted: map[kafka.TopicPartition]int64{}, reply: e.Reply}

@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
+	"github.com/zkcontroller/zkcontroller/internal/apiversions"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -283,49 +286,20 @@ func registrationVersion(o Options) int {
 // APIRange is a range of request versions that a broker serves.
 type APIRange struct{ Key, Min, Max int16 }
 
-// APIVersions is the ApiVersions table of a release: what an emulated broker
-// itself serves, at the versions that release served it. Before 0.10 the
-// request does not exist and the table is empty.
+// APIVersions returns the versions of Metadata, the control requests, ApiVersions and
+// DescribeCluster that o's release served. It returns nil before 0.10, which had no
+// ApiVersions. Everything that a broker serves is listed by brokerport.Port.Table.
 func APIVersions(o Options) []APIRange {
-	o = o.withDefaults()
-	pick := func(steps ...apiStep) int16 {
-		best := int16(-1)
-		for _, s := range steps {
-			if o.Release.AtLeast(s.from) {
-				best = s.max
-			}
-		}
-		return best
-	}
-	since := func(major, minor int, max int16) apiStep {
-		return apiStep{kafka.ProtocolVersion{Major: major, Minor: minor}, max}
-	}
-	rows := []struct {
-		key int16
-		max int16
-	}{
-		{3, pick(since(0, 9, 0), since(0, 1000, 1), since(0, 1001, 2), since(0, 1100, 4), since(1, 0, 5), since(2, 0, 6),
-			since(2, 1, 7), since(2, 3, 8), since(2, 4, 9), since(2, 8, 11), since(3, 1, 12))},
-		{4, pick(since(0, 9, 0), since(1, 0, 1), since(2, 2, 2), since(2, 4, 4), since(2, 8, 5), since(3, 2, 6), since(3, 4, 7))},
-		{5, pick(since(0, 9, 0), since(2, 2, 1), since(2, 4, 2), since(2, 6, 3), since(3, 4, 4))},
-		{6, pick(since(0, 9, 1), since(0, 1000, 2), since(0, 1002, 3), since(1, 0, 4), since(2, 2, 5), since(2, 4, 6),
-			since(2, 8, 7), since(3, 4, 8))},
-		{18, pick(since(0, 1000, 0), since(0, 1100, 1), since(2, 0, 2), since(2, 4, 3), since(3, 9, 4))},
-		{60, pick(since(2, 8, 0), since(3, 7, 1))},
-	}
-	if o.Release.Less(kafka.ProtocolVersion{Major: 0, Minor: 1000}) {
+	release := o.withDefaults().Release
+	if release.Less(kafka.ProtocolVersion{Minor: 1000}) {
 		return nil
 	}
 	var table []APIRange
-	for _, r := range rows {
-		if r.max >= 0 {
-			table = append(table, APIRange{Key: r.key, Max: r.max})
+	served := apiversions.Of(release)
+	for _, key := range []kmsg.Key{kmsg.Metadata, kmsg.LeaderAndISR, kmsg.StopReplica, kmsg.UpdateMetadata, kmsg.ApiVersions, kmsg.DescribeCluster} {
+		if newest, ok := served.LookupMaxKeyVersion(int16(key)); ok {
+			table = append(table, APIRange{Key: int16(key), Max: newest})
 		}
 	}
 	return table
-}
-
-type apiStep struct {
-	from kafka.ProtocolVersion
-	max  int16
 }

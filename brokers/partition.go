@@ -40,7 +40,6 @@ type partition struct {
 	gone            bool // deleted, or of an earlier life of the process
 	wake            uint8
 
-	// With LogOptions.
 	topic      *topicState
 	stored     *stored
 	log        *commitlog.Log
@@ -172,8 +171,8 @@ type PartitionSnapshot struct {
 	Pending         string               `json:"pending,omitempty"` // PendingExpand or PendingShrink
 	Fetching        bool                 `json:"fetching"`
 	Offline         bool                 `json:"offline"`
-	Log             *LogSnapshot         `json:"log,omitempty"`             // nil without logs
-	LastISRChange   *ISRChange           `json:"last_isr_change,omitempty"` // with logs
+	Log             *LogSnapshot         `json:"log,omitempty"` // nil without logs
+	LastISRChange   *ISRChange           `json:"last_isr_change,omitempty"`
 }
 
 // LogSnapshot is a partition's log, and what its leader knows of the followers'.
@@ -200,14 +199,14 @@ type FollowerSnapshot struct {
 	LogStart       int64          `json:"log_start"`
 }
 
-func (p *partition) snapshot() PartitionSnapshot {
+func (p *partition) snapshot(withLog bool) PartitionSnapshot {
 	s := PartitionSnapshot{Partition: p.tp, Role: p.role.String(), Leader: p.leader, LeaderEpoch: p.leaderEpoch,
 		PartitionEpoch: p.partitionEpoch, ControllerEpoch: p.controllerEpoch, Replicas: p.assignment.Replicas,
 		ISR: p.isr.isr, MaximalISR: p.isr.maximal(), Fetching: p.fetching, Offline: p.offline}
 	if p.isr.pending != nil {
 		s.Pending = p.isr.pending.kind.String()
 	}
-	if p.log != nil {
+	if p.log != nil && withLog {
 		s.Log = p.logSnapshot()
 	}
 	if p.flaps != nil {

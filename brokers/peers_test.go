@@ -59,7 +59,7 @@ func (f faraway) ListOffsets(ctx context.Context, leader kafka.Broker, q []broke
 
 // separate is newClusterWith, but for each broker a Host of its own: followers
 // reach leaders through a LeaderClient.
-func separate(t *testing.T, version kafka.ProtocolVersion) (c *cluster, nodes map[kafka.BrokerID]*brokers.Node, stop func()) {
+func separate(t *testing.T, version kafka.ProtocolVersion, logs *brokers.LogOptions) (c *cluster, nodes map[kafka.BrokerID]*brokers.Node, stop func()) {
 	c = &cluster{zk: sim.NewZooKeeper()}
 	c.controller = c.zk.NewSession()
 	state := kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 1, LeaderEpoch: 5, ISR: []kafka.BrokerID{1, 2, 3}}, ControllerEpoch: 4}
@@ -74,7 +74,7 @@ func separate(t *testing.T, version kafka.ProtocolVersion) (c *cluster, nodes ma
 		s := &site{c: c, store: sim.NewStore(c.zk, func(zkpaths.Notice) {})}
 		e := []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: int32(id)}}
 		h := brokers.NewHost(nil)
-		node, err := h.Add(brokers.Options{ID: id, Version: version, ReplicaLagTimeMax: 10 * time.Second, Logs: &brokers.LogOptions{}, Endpoints: e},
+		node, err := h.Add(brokers.Options{ID: id, Version: version, ReplicaLagTimeMax: 10 * time.Second, Logs: logs, Endpoints: e},
 			brokers.World{Store: s, Controller: s, Process: s, Leaders: faraway{nodes}})
 		if err != nil {
 			t.Fatal(err)
@@ -121,7 +121,7 @@ func peerStory(t *testing.T, seed uint64, near bool) string {
 		nodes = map[kafka.BrokerID]*brokers.Node{1: c.host.Node(1), 2: c.host.Node(2), 3: c.host.Node(3)}
 		stop = func() { c.host.Stop(); <-c.done }
 	} else {
-		c, nodes, stop = separate(t, version)
+		c, nodes, stop = separate(t, version, &brokers.LogOptions{})
 	}
 	r := rand.New(rand.NewPCG(seed, 5))
 	var out strings.Builder

@@ -33,7 +33,8 @@ type produceWait struct {
 // ready tells whether client requests are served; if not yet, the event waits.
 func (b *Broker) ready(ev Event) bool {
 	switch {
-	case b.phase == down || b.opts.Logs == nil:
+	case b.phase == down:
+		failRequests(ev)
 		return false
 	case b.phase == starting:
 		b.early = append(b.early, ev)
@@ -43,7 +44,7 @@ func (b *Broker) ready(ev Event) bool {
 }
 
 func (e Produce) apply(b *Broker, now time.Time) {
-	if !b.ready(e) {
+	if !b.keepsRecords() || !b.ready(e) {
 		return
 	}
 	r := e.Request
@@ -139,7 +140,7 @@ func (b *Broker) appendTo(now time.Time, p *partition, acks int16, records []byt
 	info, err := p.log.Append(records, p.leaderEpoch, b.wall(now))
 	if err != nil {
 		code := commitlog.Code(err)
-		b.log.WithFields(b.fields()).WithField("topic", p.tp.Topic).WithField("partition", p.tp.Partition).WithError(err).Debug("records refused")
+		b.about(p.tp).WithError(err).Debug("records refused")
 		if code == kafka.KafkaStorageError {
 			b.storageFailed(now, p, err)
 		}

@@ -22,6 +22,7 @@ type remote struct {
 	fetchLeaderEnd int64 // our log's end at that fetch
 	fetchTime      int64
 	caughtUp       int64
+	fetchingSince  int64 // its first fetch after a gap longer than replica.lag.time.max.ms
 	brokerEpoch    int64
 	told           int64         // high watermark of the last answer (2.4 and 2.5)
 	waits          *delayedFetch // its fetch that waits here, if any
@@ -85,7 +86,7 @@ func (p *partition) remote(id kafka.BrokerID) *remote {
 // reassign makes the followers those of the assignment; what is known of one
 // that stays is kept.
 func (p *partition) reassign(self kafka.BrokerID, d behaviour, now time.Time) {
-	remotes := make([]remote, 0, len(p.assignment.Replicas))
+	remotes := make([]remote, 0, len(p.assignment.Replicas)-1)
 	for _, id := range p.assignment.Replicas {
 		if id == self {
 			continue
@@ -140,29 +141,18 @@ func (b *Broker) eligible(id kafka.BrokerID) bool {
 // logged is Replication over logs: what a follower has fetched decides.
 type logged struct{ b *Broker }
 
-// Lead has nothing to do: the partition's own state says it all.
-func (logged) Lead(time.Time, Leading) {}
-
-// Unlead has nothing to do.
-func (logged) Unlead(kafka.TopicPartition) {}
-
-// Watch has nothing to do: followers come by themselves.
-func (logged) Watch(time.Time, kafka.TopicPartition, kafka.BrokerID) {}
-
-// Due gives nothing: fetches are events.
-func (logged) Due(time.Time) []kafka.PartitionReplica { return nil }
-
-// Next is never.
-func (logged) Next() (time.Time, bool) { return time.Time{}, false }
-
-// Changed has nothing to do.
+func (logged) Lead(time.Time, Leading)                                   {}
+func (logged) Unlead(kafka.TopicPartition)                               {}
+func (logged) Watch(time.Time, kafka.TopicPartition, kafka.BrokerID)     {}
+func (logged) Due(time.Time) []kafka.PartitionReplica                    { return nil }
+func (logged) Next() (time.Time, bool)                                   { return time.Time{}, false }
 func (logged) Changed(time.Time, kafka.BrokerID, []kafka.TopicPartition) {}
 
 // MayJoin is spec/broker.md §4.1, 5 and 6.
 func (l logged) MayJoin(_ time.Time, tp kafka.TopicPartition, id kafka.BrokerID) bool {
 	p := l.b.partitions[tp]
 	r := p.remote(id)
-	return r != nil && r.end >= p.log.HighWatermark() && (!l.b.does.joinsAtEpochStart || r.end >= p.epochStart)
+	return r != nil && !l.b.catchingUp(r) && r.end >= p.log.HighWatermark() && (!l.b.does.joinsAtEpochStart || r.end >= p.epochStart)
 }
 
 // OutOfSync is spec/broker.md §3.2.
@@ -175,7 +165,7 @@ func (l logged) OutOfSync(now time.Time, tp kafka.TopicPartition, id kafka.Broke
 	r.renew(l.b)
 	now = l.b.wall(now)
 	end := p.log.LogEndOffset()
-	if l.b.does.equalEndsStay && r.end == end {
+	if l.b.does.equalEndsStay && r.end == end || !l.b.keepsRecords() && r.waits != nil {
 		return false
 	}
 	if l.b.does.messageLag && r.end >= 0 && end-r.end > maxLagMessages {
@@ -189,7 +179,7 @@ const maxLagMessages = 4000
 
 // whyOut gives the cause of a shrink in words.
 func (b *Broker) whyOut(now time.Time, p *partition, gone []kafka.BrokerID) string {
-	if p.log == nil {
+	if !b.keepsRecords() {
 		return "behind for longer than replica.lag.time.max.ms"
 	}
 	var out []string
@@ -210,7 +200,7 @@ func (b *Broker) whyOut(now time.Time, p *partition, gone []kafka.BrokerID) stri
 
 // whyIn gives the cause of an expansion in words.
 func (b *Broker) whyIn(p *partition, id kafka.BrokerID) string {
-	if p.log == nil {
+	if !b.keepsRecords() {
 		return fmt.Sprintf("broker %d caught up", id)
 	}
 	r := p.remote(id)

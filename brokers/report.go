@@ -16,11 +16,11 @@ func (b *Broker) report(line *logrus.Entry, level logrus.Level, message string) 
 func (b *Broker) flushReports() {
 	if b.reported {
 		b.reported = false
-		b.repeats.Flush(b.log.WithFields(b.fields()))
+		b.repeats.Flush(b.log)
 	}
 }
 
 // about returns a log entry with the fields that name a partition.
 func (b *Broker) about(tp kafka.TopicPartition) *logrus.Entry {
-	return b.log.WithFields(b.fields()).WithFields(logrus.Fields{"topic": tp.Topic, "partition": tp.Partition})
+	return b.log.WithFields(logrus.Fields{"topic": tp.Topic, "partition": tp.Partition})
 }

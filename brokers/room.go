@@ -11,13 +11,6 @@ import (
 // memory where nobody says otherwise.
 const DefaultMemoryBytes = 256 << 20
 
-// newMemory makes the account of the logs in memory; nil: they are on disk.
-func (b *Broker) newMemory() {
-	if b.opts.Logs != nil && len(b.opts.Logs.Dirs) == 0 {
-		b.memory = commitlog.NewMemory(b.opts.Logs.MemoryBytes)
-	}
-}
-
 // bound makes room when the logs in memory hold more than they may. Followers hear of
 // it at the end of their wait; consumers that stand at what is gone are answered
 // OFFSET_OUT_OF_RANGE, as by Kafka.
@@ -35,7 +28,7 @@ func (b *Broker) bound(now time.Time) {
 	}
 	if b.bounded.IsZero() || now.Sub(b.bounded) >= boundedRest {
 		b.bounded = now
-		b.log.WithFields(b.fields()).WithField("limit", b.memory.Limit()).WithField("partitions", len(begun)).
+		b.log.WithField("limit", b.memory.Limit()).WithField("partitions", len(begun)).
 			Warn("logs in memory hold as much as they may: the oldest committed records of the largest topics go; give zkc.log.memory.bytes a larger value, or log.dirs, to keep more")
 	}
 	var tps []kafka.TopicPartition
@@ -65,7 +58,7 @@ func (b *Broker) full(now time.Time, p *partition) bool {
 	}
 	if b.refused.IsZero() || now.Sub(b.refused) >= boundedRest {
 		b.refused = now
-		b.log.WithFields(b.fields()).WithField("limit", b.memory.Limit()).WithField("topic", p.tp.Topic).
+		b.log.WithField("limit", b.memory.Limit()).WithField("topic", p.tp.Topic).
 			Warn("logs in memory are full, and nothing can go: records are refused; give zkc.log.memory.bytes a larger value, or log.dirs")
 	}
 	return true

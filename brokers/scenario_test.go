@@ -96,7 +96,7 @@ func (w *story) number(d *datadriven.TestData, key string, into *int64) bool {
 // at +0. profile=NAME [log=N] [checkpoint=N] [isr=] [ar=] [alive=] [min-isr=N]
 // [lag=MS] [grid=MS, not above 0: when the periodic tasks begin] [origin=MS].
 func (w *story) lead(d *datadriven.TestData) {
-	*w = *newStory(w.t)
+	w.reset(w.t)
 	origin, log, grid := int64(1_000_000), int64(0), int64(0)
 	w.number(d, "origin", &origin)
 	w.origin = time.UnixMilli(origin)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -56,16 +57,7 @@ type look struct {
 // Service asks the broker how far it serves a topic's partitions, or with "" all
 // that it leads. live tells which replicas are to be waited for.
 func (n *Node) Service(ctx context.Context, topic string, live func(kafka.BrokerID) bool) (Service, error) {
-	answer := make(chan Service, 1)
-	n.Post(look{topic, live, func(s Service) { answer <- s }})
-	select {
-	case s := <-answer:
-		return s, nil
-	case <-n.done:
-		return Service{}, ErrDown
-	case <-ctx.Done():
-		return Service{}, ctx.Err()
-	}
+	return query(ctx, n, func(reply func(Service)) Event { return look{topic, live, reply} })
 }
 
 func (e look) apply(b *Broker, _ time.Time) {
@@ -75,10 +67,10 @@ func (e look) apply(b *Broker, _ time.Time) {
 			continue
 		}
 		s.Led++
-		if why := p.waitsFor(b.opts.ID, e.live); why != "" {
+		if why := b.waitsFor(p, e.live); why != "" {
 			s.Behind++
 			for _, id := range p.assignment.Replicas {
-				if r := p.remote(id); r != nil {
+				if r := p.remote(id); r != nil && b.keepsRecords() {
 					s.Lag += max(p.epochStart-r.end, 0)
 				}
 			}
@@ -91,19 +83,19 @@ func (e look) apply(b *Broker, _ time.Time) {
 // waitsFor names what a led partition lacks to be as it was, or as it is to be:
 // live followers that have what it had when it was given its leader, and a high
 // watermark that says so. "" is nothing.
-func (p *partition) waitsFor(self kafka.BrokerID, live func(kafka.BrokerID) bool) string {
+func (b *Broker) waitsFor(p *partition, live func(kafka.BrokerID) bool) string {
 	for _, id := range p.assignment.Replicas {
-		if id == self || !live(id) {
+		if id == b.opts.ID || !live(id) {
 			continue
 		}
-		if !isMember(p.isr.isr, id) {
+		if !slices.Contains(p.isr.isr, id) {
 			return fmt.Sprintf("broker %d is not in sync", id)
 		}
-		if r := p.remote(id); p.log != nil && (r == nil || r.end < p.epochStart) {
+		if r := p.remote(id); b.keepsRecords() && (r == nil || r.end < p.epochStart) {
 			return fmt.Sprintf("broker %d has not fetched up to %d", id, p.epochStart)
 		}
 	}
-	if p.log != nil && p.log.HighWatermark() < p.epochStart {
+	if p.log.HighWatermark() < p.epochStart {
 		return fmt.Sprintf("the high watermark is %d of %d", p.log.HighWatermark(), p.epochStart)
 	}
 	return ""

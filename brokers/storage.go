@@ -88,6 +88,10 @@ func (b *Broker) store(tp kafka.TopicPartition) *stored {
 // openStored gives a partition its log, made or taken up again. The high
 // watermark is the one of the last checkpoint then (spec/broker.md §7.1).
 func (b *Broker) openStored(p *partition) error {
+	if !b.keepsRecords() {
+		p.topic, p.log = b.emptyTopic, b.emptyLog
+		return nil
+	}
 	if p.topic == nil {
 		p.topic = b.topic(p.tp.Topic)
 	}
@@ -111,7 +115,7 @@ func (b *Broker) openStored(p *partition) error {
 
 func (b *Broker) makeLog(p *partition, st *stored) error {
 	o := p.topic.config.log()
-	dirs := b.opts.Logs.Dirs
+	dirs := b.logOpts.Dirs
 	if len(dirs) == 0 {
 		o.Memory, o.Topic = b.memory, p.tp.Topic
 		st.log = commitlog.New(o)
@@ -151,7 +155,7 @@ func (b *Broker) saveTopicID(p *partition, st *stored, id kafka.TopicID) error {
 // roomiest is the directory with the fewest logs, of those that work; -1: none.
 func (b *Broker) roomiest() int {
 	best := -1
-	for i := range b.opts.Logs.Dirs {
+	for i := range b.logOpts.Dirs {
 		if !b.deadDirs[i] && (best < 0 || b.perDir[i] < b.perDir[best]) {
 			best = i
 		}
@@ -195,7 +199,7 @@ func readTopicID(dir string) (kafka.TopicID, error) {
 // loadLogs opens what the log directories hold. A directory with a log that cannot
 // be opened is offline as a whole.
 func (b *Broker) loadLogs() error {
-	dirs := b.opts.Logs.Dirs
+	dirs := b.logOpts.Dirs
 	if len(dirs) == 0 {
 		return nil
 	}
@@ -211,7 +215,7 @@ func (b *Broker) loadLogs() error {
 			b.deadDirs[i] = true
 			maps.DeleteFunc(b.disk, func(_ kafka.TopicPartition, st *stored) bool { return st.dir == i })
 			failed = append(failed, fmt.Errorf("log directory %s: %w", dir, err))
-			b.log.WithFields(b.fields()).WithField("dir", dir).WithError(err).Error("log directory cannot be used")
+			b.log.WithField("dir", dir).WithError(err).Error("log directory cannot be used")
 		}
 	}
 	if len(failed) == len(dirs) {
@@ -267,7 +271,7 @@ func (b *Broker) loadDir(i int, dir string) error {
 			continue
 		}
 		if other := b.disk[tp]; other != nil {
-			return &TwiceError{Partition: tp, Dirs: [2]string{b.opts.Logs.Dirs[other.dir], dir}}
+			return &TwiceError{Partition: tp, Dirs: [2]string{b.logOpts.Dirs[other.dir], dir}}
 		}
 		o := b.configs.base().log()
 		o.RecoveryPoint, o.LogStartOffset = points[1][tp], points[2][tp]
@@ -308,17 +312,14 @@ func (b *Broker) succumb(now time.Time) {
 	if b.doomed = nil; err == nil || b.phase == down {
 		return
 	}
-	b.log.WithFields(b.fields()).WithError(err).Error("the broker ends")
+	b.log.WithError(err).Error("the broker ends")
 	b.die(now)
 	b.emit(AbandonSession{})
 	b.emit(Exit{Err: err})
 }
 
 func (b *Broker) logDirs() []string {
-	if b.opts.Logs == nil {
-		return nil
-	}
-	return b.opts.Logs.Dirs
+	return b.logOpts.Dirs
 }
 
 // storageFailed takes the directory of a log that could not be used offline. A lack
@@ -342,9 +343,9 @@ func (b *Broker) failDir(now time.Time, dir int, err error) {
 	}
 	b.deadDirs[dir] = true
 	if !slices.Contains(b.deadDirs, false) {
-		b.doomed = fmt.Errorf("every log directory has failed, %s last: %w", b.opts.Logs.Dirs[dir], err)
+		b.doomed = fmt.Errorf("every log directory has failed, %s last: %w", b.logOpts.Dirs[dir], err)
 	}
-	b.log.WithFields(b.fields()).WithField("dir", b.opts.Logs.Dirs[dir]).WithError(err).Error("log directory failed")
+	b.log.WithField("dir", b.logOpts.Dirs[dir]).WithError(err).Error("log directory failed")
 	var tps []kafka.TopicPartition
 	for tp, p := range b.partitions {
 		if p.stored != nil && p.stored.dir == dir {

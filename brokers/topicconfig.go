@@ -244,9 +244,6 @@ type DefaultsChanged struct {
 }
 
 func (e DefaultsChanged) apply(b *Broker, now time.Time) {
-	if b.configs == nil {
-		return
-	}
 	if *b.configs.base() != e.Topic {
 		b.configs.mu.Lock()
 		b.configs.changed = &e.Topic
@@ -276,7 +273,7 @@ func (e topicConfigsRead) apply(b *Broker, now time.Time) {
 		return
 	}
 	if e.err != nil {
-		b.log.WithFields(b.fields()).WithError(e.err).Warn("topic configurations could not be read: tried again")
+		b.log.WithError(e.err).Warn("topic configurations could not be read: tried again")
 		b.later(now.Add(time.Second), func(b *Broker, _ time.Time) { b.wantConfigs = append(b.wantConfigs, e.topics...) })
 		return
 	}

@@ -274,7 +274,7 @@ type logDirNotified struct {
 
 func (e logDirNotified) apply(b *Broker, _ time.Time) {
 	if e.run == b.run && e.err != nil {
-		b.log.WithFields(b.fields()).WithError(e.err).Error("the failure of a log directory could not be announced")
+		b.log.WithError(e.err).Error("the failure of a log directory could not be announced")
 	}
 }
 

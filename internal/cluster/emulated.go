@@ -30,8 +30,8 @@ type emulated struct {
 	log  logrus.FieldLogger
 	node *brokers.Node
 	link *controllerLink
-	port *brokerport.Port // nil until serve; nil: a broker without logs
-	// leaders is the way to leaders in other processes; nil: a broker without logs.
+	port *brokerport.Port // nil until serve
+	// leaders is the way to leaders in other processes.
 	leaders *brokerport.Leaders
 	// candidate is the controller part; nil: only a broker.
 	candidate *candidate
@@ -124,12 +124,8 @@ func (e *emulated) join(host *brokers.Host) error {
 		listener = broker.Endpoints[0].Listener
 	}
 	e.link = &controllerLink{self: broker.ID, listener: listener, protocol: broker.Version, dialer: e.net.Dial, handover: e.handover}
-	w := brokers.World{Store: e, Controller: e.link, Process: e}
-	if broker.Logs != nil {
-		e.leaders = brokerport.NewLeaders(brokerport.LeadersOptions{Self: broker.ID, Version: broker.Version, Listener: listener, Dialer: e.net.Dial})
-		w.Leaders = e.leaders
-	}
-	node, err := host.Add(broker, w)
+	e.leaders = brokerport.NewLeaders(brokerport.LeadersOptions{Self: broker.ID, Version: broker.Version, Listener: listener, Dialer: e.net.Dial})
+	node, err := host.Add(broker, brokers.World{Store: e, Controller: e.link, Process: e, Leaders: e.leaders})
 	if err != nil {
 		return misconfigured(err)
 	}
@@ -139,9 +135,6 @@ func (e *emulated) join(host *brokers.Host) error {
 
 // serve makes what answers on the broker's ports, once its candidate is there.
 func (e *emulated) serve() error {
-	if e.plan.Broker.Logs == nil {
-		return nil
-	}
 	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link, Dialer: e.net.Dial,
 		ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
 	if err != nil {
@@ -357,20 +350,11 @@ func (e *emulated) Listen(open bool) error {
 		}
 	}
 	for i, ln := range lns {
-		h, table := e.handler(e.plan.Broker.Endpoints[i].Listener)
-		e.open = append(e.open, openPort{ln, wire.Serve(ln, h, wire.ServerOptions{Table: table, Room: e.room, Shared: e.shared,
+		h := e.port.Listener(e.plan.Broker.Endpoints[i].Listener)
+		e.open = append(e.open, openPort{ln, wire.Serve(ln, h, wire.ServerOptions{Table: e.port.Table(), Room: e.room, Shared: e.shared,
 			MaxConnections: e.plan.Settings.MaxConnections(), Log: e.log})})
 	}
 	return nil
-}
-
-// handler gives what answers on one listener, and what it serves.
-func (e *emulated) handler(listener string) (wire.Handler, []wire.APIVersion) {
-	if e.port != nil {
-		return e.port.Listener(listener), e.port.Table()
-	}
-	h := brokerHandler{e.node, listener, e.clusterID, e.candidate.port()}
-	return h, brokerTable(e.node.Options(), h.controller)
 }
 
 // OpenSession begins a session in the background; the store waits for it.

@@ -13,75 +13,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/endpoint"
-	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
-
-// brokerTable is what a broker of some release offers; one that may be the
-// controller offers what that one does besides.
-func brokerTable(o brokers.Options, controller *endpoint.Endpoint) []wire.APIVersion {
-	var table []wire.APIVersion
-	for _, r := range brokers.APIVersions(o) {
-		table = append(table, wire.APIVersion{Key: r.Key, VersionRange: kafka.VersionRange{Min: r.Min, Max: r.Max}})
-	}
-	if controller == nil {
-		return table
-	}
-	for _, row := range controller.Table() {
-		if !slices.ContainsFunc(table, func(v wire.APIVersion) bool { return v.Key == row.Key }) {
-			table = append(table, row)
-		}
-	}
-	return table
-}
-
-// brokerHandler answers the requests of one listener of an emulated broker that
-// keeps no records.
-type brokerHandler struct {
-	node       *brokers.Node
-	listener   string
-	clusterID  func(context.Context) string
-	controller *endpoint.Endpoint // nil: only a broker
-}
-
-// Handle is wire.Handler's.
-func (h brokerHandler) Handle(ctx context.Context, r *wire.Request) {
-	if r.Control != nil {
-		answer, err := h.node.HandleControl(ctx, r.Control)
-		if err != nil {
-			r.Hangup()
-			return
-		}
-		r.ReplyControl(answer)
-		return
-	}
-	var resp kmsg.Response
-	var err error
-	switch req := r.Kafka.(type) {
-	case *kmsg.MetadataRequest:
-		resp, err = endpoint.AnswerMetadata(ctx, req, h.listener, h.look)
-	case *kmsg.DescribeClusterRequest:
-		resp, err = endpoint.AnswerDescribeCluster(ctx, req, h.listener, h.look)
-	default:
-		if h.controller != nil {
-			h.controller.Handle(ctx, r)
-			return
-		}
-		err = fmt.Errorf("a %T is not served", req)
-	}
-	if err != nil {
-		r.Hangup()
-		return
-	}
-	r.Reply(resp)
-}
-
-// look gives what the last UpdateMetadata requests told.
-func (h brokerHandler) look(ctx context.Context, refs []events.TopicRef, all bool) (events.Cluster, error) {
-	return brokerport.Cluster(h.node.Metadata(), h.clusterID(ctx), refs, all), nil
-}
 
 // controllerLink is an emulated broker's way to the controller: one connection,
 // one request in flight, as Kafka's channel manager has it.

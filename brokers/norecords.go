@@ -1,0 +1,54 @@
+package brokers
+
+import (
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// keepsRecords reports whether the broker accepts records. If not, its logs stay
+// empty, and only the times of its followers' fetches decide about the ISR.
+func (b *Broker) keepsRecords() bool { return b.opts.Logs != nil }
+
+// logOptions returns o.Logs, or the settings of a broker without records.
+func (o Options) logOptions() LogOptions {
+	if o.Logs != nil {
+		return *o.Logs
+	}
+	// A longer backoff could exceed the lag time and cost the follower its place in the ISR.
+	return LogOptions{FetchBackoff: o.ReplicaFetchWait}.withDefaults()
+}
+
+// catchingUp reports whether a follower has fetched for less than Options.CatchUp.
+func (b *Broker) catchingUp(r *remote) bool {
+	return !b.keepsRecords() && b.opts.CatchUp > 0 && r.fetchTime-r.fetchingSince < b.opts.CatchUp.Milliseconds()
+}
+
+// adaptSlow makes the fault slow work without records to lag behind: a delay above
+// replica.lag.time.max.ms keeps the follower out of the ISR, and a shorter one
+// leaves it in.
+func (b *Broker) adaptSlow(c *condition) {
+	if lag := b.opts.ReplicaLagTimeMax; !b.keepsRecords() {
+		c.paused, c.behind = c.behind > lag, min(c.behind, lag-b.opts.ReplicaFetchWait)
+	}
+}
+
+// delayFirstFetch makes a slow follower without records start, and so join the ISR, late.
+func (b *Broker) delayFirstFetch(p *partition, start time.Time) {
+	if !b.keepsRecords() {
+		p.follow.rest = start.Add(b.faults.condition(p.tp).behind)
+	}
+}
+
+// cannotFollow reports whether the leader has records that this broker cannot keep.
+// If so, it stops fetching the partition, and the leader removes it from the ISR.
+func (b *Broker) cannotFollow(p *partition, res *FetchResult) bool {
+	if b.keepsRecords() || len(res.Records) == 0 && res.Error != kafka.OffsetOutOfRange {
+		return false
+	}
+	b.report(b.about(p.tp), logrus.WarnLevel, "the leader has records and this broker keeps none: it stops following; start it with --records")
+	p.follow.failed = true
+	return true
+}
