@@ -5,24 +5,22 @@ import (
 	"time"
 )
 
-// alarm is when something wants to be looked at. The zero value is not set.
+// alarm is a deadline in the broker's timer heap. The zero value is not set.
 type alarm struct {
 	at  time.Time
-	seq uint64 // alarms of one time ring in the order in which they were set
+	seq uint64 // orders alarms with the same deadline
 	pos int    // in the heap, from 1; 0: not set
 }
 
 func (a *alarm) clock() *alarm { return a }
 
-// alarmed is what has an alarm. ring is called once when it is due; it is not
-// set then.
+// alarmed is a value with an alarm. When it is due, the alarm is unset and ring is called.
 type alarmed interface {
 	clock() *alarm
 	ring(b *Broker, now time.Time)
 }
 
-// alarms are all that wait for a time. There is one Go timer a broker, however
-// many of them there are.
+// alarms holds all deadlines of a broker, which share one Go timer.
 type alarms struct {
 	heap alarmHeap
 	seq  uint64
@@ -52,7 +50,7 @@ func (a *alarms) next() (time.Time, bool) {
 	return a.heap[0].clock().at, true
 }
 
-// due takes the first alarm whose time has come, or gives nil.
+// due removes and returns the earliest alarm that is due, or nil.
 func (a *alarms) due(now time.Time) alarmed {
 	if len(a.heap) == 0 || a.heap[0].clock().at.After(now) {
 		return nil
@@ -87,17 +85,17 @@ func (h *alarmHeap) Pop() any {
 	return last
 }
 
-// errand is something to be done at a time.
-type errand struct {
+// timedCall is a function scheduled by later.
+type timedCall struct {
 	alarm
 	do func(b *Broker, now time.Time)
 }
 
-func (e *errand) ring(b *Broker, now time.Time) { e.do(b, now) }
+func (e *timedCall) ring(b *Broker, now time.Time) { e.do(b, now) }
 
-// later does something at a time, unless the process ends before.
-func (b *Broker) later(at time.Time, do func(b *Broker, now time.Time)) *errand {
-	e := &errand{do: do}
+// later calls do at the given time, unless the process ends first.
+func (b *Broker) later(at time.Time, do func(b *Broker, now time.Time)) *timedCall {
+	e := &timedCall{do: do}
 	b.alarms.set(e, at)
 	return e
 }

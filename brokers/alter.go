@@ -17,8 +17,8 @@ const (
 	controllerLookup = 100 * time.Millisecond // while no controller is known, or it was the wrong one
 )
 
-// ControllerClient reaches the controller: connect, ask, answer. An error means
-// that no answer came; who is controller is the Broker's business.
+// ControllerClient sends requests to the controller that the Broker names. An error means
+// that no response arrived.
 type ControllerClient interface {
 	AlterPartition(ctx context.Context, controller kafka.Broker, r *AlterPartitionRequest) (AlterPartitionAnswer, error)
 	ControlledShutdown(ctx context.Context, controller kafka.Broker, self kafka.BrokerID, brokerEpoch int64) (kafka.ErrorCode, []kafka.TopicPartition, error)
@@ -64,9 +64,8 @@ type alterItem struct {
 	order    uint64 // of put
 }
 
-// alterQueue is the batching machine of spec/broker.md §5.3: at most one
-// proposal a partition, at most one request in flight, which takes along all
-// that waits.
+// alterQueue batches ISR proposals (spec/broker.md §5.3). It holds at most one per partition
+// and has at most one request in flight.
 type alterQueue struct {
 	unsent   map[kafka.TopicPartition]*alterItem // also those in flight
 	taken    uint64                              // how many were ever put
@@ -75,7 +74,7 @@ type alterQueue struct {
 	lookupAt time.Time                           // zero: the request in flight is with the controller
 }
 
-// put adds a proposal; false when the partition has one on its way already.
+// put adds a proposal. It returns false if the partition already has one.
 func (q *alterQueue) put(item *alterItem) bool {
 	if q.unsent[item.tp] != nil {
 		return false
@@ -95,8 +94,8 @@ func (q *alterQueue) remove(item *alterItem) {
 	}
 }
 
-// build makes the request that takes all that waits. It stays as it is until
-// it was answered, also when it has to go to another controller.
+// build returns a request with all queued proposals. It stays unchanged until it is
+// answered, even if it goes to another controller.
 func (q *alterQueue) build(self kafka.BrokerID, epoch int64, idsKnown bool) *AlterPartitionRequest {
 	r := &AlterPartitionRequest{Broker: self, BrokerEpoch: epoch, ByID: idsKnown, items: slices.Collect(maps.Values(q.unsent))}
 	slices.SortFunc(r.items, func(a, b *alterItem) int { return cmp.Compare(a.order, b.order) })
@@ -108,7 +107,7 @@ func (q *alterQueue) build(self kafka.BrokerID, epoch int64, idsKnown bool) *Alt
 	return r
 }
 
-// propagate sends what waits, unless a request is in flight.
+// propagate sends the queued proposals, unless a request is in flight.
 func (b *Broker) propagate(now time.Time) {
 	if b.alter.inFlight != nil || len(b.alter.unsent) == 0 {
 		return
@@ -128,7 +127,7 @@ func (b *Broker) ask(now time.Time) {
 	b.emit(AskAlterPartition{Controller: controller, Request: b.alter.inFlight, run: b.run})
 }
 
-// controller gives the controller as the metadata cache knows it, if it can be reached.
+// controller returns the controller as the metadata cache knows it, if it can be reached.
 func (b *Broker) controller() (kafka.Broker, bool) {
 	_, c, listed := b.cache.Controller()
 	if !listed {
@@ -156,15 +155,15 @@ func (e alterPartitionAnswered) apply(b *Broker, now time.Time) {
 	for _, item := range e.request.items {
 		if result, ok := e.answer.Partitions[item.tp]; ok {
 			b.alter.remove(item)
-			b.altered(now, item, result)
+			b.completeProposal(now, item, result)
 		}
 	}
 	b.alter.inFlight = nil
 	b.propagate(now)
 }
 
-// wrongController: NOT_CONTROLLER anywhere sends the whole request elsewhere,
-// and the ISR code never sees the answer.
+// wrongController reports whether NOT_CONTROLLER occurs anywhere in the answer. The whole
+// request is then sent again.
 func (a AlterPartitionAnswer) wrongController() bool {
 	if a.Error == kafka.NotController {
 		return true
@@ -177,8 +176,8 @@ func (a AlterPartitionAnswer) wrongController() bool {
 	return false
 }
 
-// altered completes one proposal (spec/broker.md §5.4).
-func (b *Broker) altered(now time.Time, item *alterItem, r AlterPartitionResult) {
+// completeProposal completes one proposal (spec/broker.md §5.4).
+func (b *Broker) completeProposal(now time.Time, item *alterItem, r AlterPartitionResult) {
 	p := b.partitions[item.tp]
 	if p == nil || !p.isr.pending.equal(item.proposal) {
 		return // a LeaderAndIsr came first
@@ -189,29 +188,29 @@ func (b *Broker) altered(now time.Time, item *alterItem, r AlterPartitionResult)
 	}
 	b.counters.FailedISRUpdates++
 	log := b.about(p.tp).WithError(r.Error)
-	switch b.does.judgeAnswer(r.Error) {
+	switch b.does.classifyError(r.Error) {
 	case takenBack:
 		p.isr = isrState{isr: item.proposal.committed}
-		b.report(log, logrus.InfoLevel, "ISR change taken back")
+		b.report(log, logrus.InfoLevel, "ISR change rolled back")
 	case leftPending:
 		b.report(log, logrus.InfoLevel, "ISR change refused: nothing changes until the next LeaderAndIsr")
 	default:
-		b.report(log, logrus.WarnLevel, "ISR change failed and is asked for again")
+		b.report(log, logrus.WarnLevel, "ISR change failed; retrying")
 		b.alter.put(&alterItem{tp: p.tp, topicID: p.topicID, proposal: item.proposal})
 	}
 }
 
-// answerKind says what an error does to a proposal.
+// answerKind is the effect of an error on a proposal.
 type answerKind uint8
 
 const (
-	askedAgain  answerKind = iota // the same, at once
-	takenBack                     // surely not applied: what was committed holds
+	askedAgain  answerKind = iota // retried at once
+	takenBack                     // certainly not applied: the committed ISR stays
 	leftPending                   // until the next LeaderAndIsr
 )
 
-// judgeAnswer is the table of spec/broker.md §5.4, by what a release knows.
-func (d behaviour) judgeAnswer(code kafka.ErrorCode) answerKind {
+// classifyError classifies an AlterPartition error as the release does (spec/broker.md §5.4).
+func (d behaviour) classifyError(code kafka.ErrorCode) answerKind {
 	switch code {
 	case kafka.OperationNotAttempted:
 		return takenBack

@@ -30,8 +30,8 @@ func (bd *Board) join(id kafka.BrokerID) {
 	}
 }
 
-// share gives what the brokers of this process have in common: they are all told
-// the same of every topic, and keep it once.
+// share returns the stored copy of t if it is equal. Otherwise it stores and returns t,
+// reusing the unchanged partitions.
 func (bd *Board) share(t *TopicMetadata) *TopicMetadata {
 	if bd == nil {
 		return t
@@ -55,7 +55,7 @@ func (bd *Board) share(t *TopicMetadata) *TopicMetadata {
 	return t
 }
 
-// unshare forgets a topic that a broker has forgotten.
+// unshare removes a deleted topic.
 func (bd *Board) unshare(topic string) {
 	if bd == nil {
 		return

@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// phase is where in its life a broker is.
+// phase is a broker's lifecycle state.
 type phase uint8
 
 const (
@@ -28,21 +28,21 @@ const (
 
 var phaseNames = [...]string{"down", "starting", "running", "leaving"}
 
-// String gives the word that snapshots and case files use.
+// String returns the word that snapshots and case files use.
 func (p phase) String() string { return phaseNames[p] }
 
-// Broker is one emulated broker as a step function: it changes only in Step,
-// and reaches the world only through the effects Step gives back. It has one
-// owner. Metadata alone may be read by others.
+// Broker is one emulated broker as a step function: it changes only in Step and acts only
+// through the effects that Step returns. It is not safe for concurrent use, except for
+// Metadata.
 type Broker struct {
-	opts    Options
-	logOpts LogOptions // opts.Logs, or defaults if that is nil
-	does    behaviour
-	log     *logrus.Entry
-	debugs  bool // log takes what is at debug level
-	repl    Replication
-	board   *Board
-	cache   *MetadataCache
+	opts         Options
+	logOpts      LogOptions // opts.Logs, or defaults if that is nil
+	does         behaviour
+	log          *logrus.Entry
+	debugEnabled bool // debug logging is enabled
+	repl         Replication
+	board        *Board
+	cache        *MetadataCache
 
 	phase      phase
 	run        run
@@ -50,7 +50,7 @@ type Broker struct {
 	registrar  *registrar
 	registered bool
 	epoch      int64 // broker epoch: czxid of the last registration
-	attempts   int   // at registering, since the last success
+	attempts   int   // failed registrations since the last success
 	registerAt time.Time
 
 	controllerEpoch int32 // the highest seen
@@ -67,50 +67,49 @@ type Broker struct {
 	writes     []ISRWrite // of this step
 	aliveSince map[kafka.BrokerID]time.Time
 	faults     faults
-	revival    *revival // since a fault restarted the process; nil: it is the first one
+	restart    *restart // the last restart by a fault, or nil
 	standing   standing
-	goodbye    goodbye
+	shutdown   shutdownState
 	counters   Counters
 	out        []Effect
 
 	now           time.Time // of this step
 	configs       *topicConfigs
-	topics        map[string]*topicState // of what is hosted
+	topics        map[string]*topicState // hosted topics
 	wantConfigs   []string               // to be read
-	unconfigured  []Event                // wait for it
-	early         []Event                // of clients, until registered
+	unconfigured  []Event                // wait for those reads
+	early         []Event                // client requests that wait for the registration
 	alarms        alarms
-	suspects      []*partition // led, and perhaps a member of the ISR is behind
+	suspects      []*partition // led partitions whose ISR may have to shrink
 	woken         []*partition
 	fetchers      map[fetcherID]*fetcher
 	wokenFetchers []*fetcher
-	beside        func(kafka.BrokerID) bool       // tells which brokers run in this process; nil: none
-	roomy         map[kafka.BrokerID]*fetcher     // of a leader beside: the one that takes the next partition
-	shares        int                             // fetchers made for leaders beside
-	local         map[*FetchRequest]*delayedFetch // of followers in this process
+	isLocal       func(kafka.BrokerID) bool       // reports whether a broker runs in this process; may be nil
+	openFetcher   map[kafka.BrokerID]*fetcher     // per local leader, the fetcher that takes the next partition
+	shares        int                             // number of fetchers created for local leaders
+	local         map[*FetchRequest]*delayedFetch // waiting fetches of followers in this process
 	groups        *groups.Coordinator             // nil: none
 	dirty         []dirtyLog
-	checkpointAt  time.Time // on its grid; zero before the first LeaderAndIsr
+	checkpointAt  time.Time // zero before the first LeaderAndIsr
 	retainAt      time.Time
 	cleanAt       time.Time
-	memory        *commitlog.Memory // what logs in memory hold; nil: they are on disk
-	bounded       time.Time         // when it was last told that they are full
-	refused       time.Time         // when it was last told that nothing can go
+	memory        *commitlog.Memory // accounts for logs in memory; nil if they are on disk
+	warnedDropped time.Time         // last warning that records were dropped
+	warnedRefused time.Time         // last warning that records were refused
 	perDir        []int             // logs
 	repeats       brief.Repeats     // of the messages logged for each partition in one step
 	reported      bool              // repeats has something to flush
 	checkpoints   *checkpointWriter
 	deadDirs      []bool
-	doomed        error                           // why the process ends with this step
-	copies        map[kafka.TopicPartition]string // folders of unfinished copies, of a real broker
+	fatal         error                           // why the process ends with this step
+	copies        map[kafka.TopicPartition]string // future replica folders left by a real broker
 
 	// A broker without records gives all its partitions the same log and topic.
 	emptyLog   *commitlog.Log
 	emptyTopic *topicState
 }
 
-// New makes a broker that is down. A nil board means that no other broker of
-// this process is to be seen; logs nil means none.
+// New returns a broker that is down, or an error if opts are invalid. board and logs may be nil.
 func New(opts Options, board *Board, logs logrus.FieldLogger) (*Broker, error) {
 	if err := opts.Validate(); err != nil {
 		return nil, err
@@ -121,7 +120,7 @@ func New(opts Options, board *Board, logs logrus.FieldLogger) (*Broker, error) {
 		quiet.SetLevel(logrus.PanicLevel)
 		logs = quiet
 	}
-	b := &Broker{opts: opts, logOpts: opts.logOptions(), does: behaviourOf(opts), log: logs.WithField("broker_id", opts.ID), debugs: debugs(logs),
+	b := &Broker{opts: opts, logOpts: opts.logOptions(), does: behaviourOf(opts), log: logs.WithField("broker_id", opts.ID), debugEnabled: debugEnabled(logs),
 		board: board, cache: newMetadataCache(board), disk: map[kafka.TopicPartition]*stored{}}
 	b.configs = &topicConfigs{defaults: b.logOpts.Topic}
 	if len(b.logOpts.Dirs) == 0 {
@@ -139,13 +138,13 @@ func New(opts Options, board *Board, logs logrus.FieldLogger) (*Broker, error) {
 	return b, nil
 }
 
-// forget is what a process loses when it ends (spec/broker.md §1.7). The logs stay.
+// forget clears the state that a process loses when it ends (spec/broker.md §1.7). The logs stay.
 func (b *Broker) forget() {
 	for _, p := range b.partitions {
 		p.gone = true
 	}
 	b.partitions = map[kafka.TopicPartition]*partition{}
-	b.offline, b.doomed = 0, nil
+	b.offline, b.fatal = 0, nil
 	b.controllerEpoch, b.epoch, b.registered = 0, 0, false
 	b.registrar = &registrar{opts: b.opts, does: b.does}
 	b.attempts, b.registerAt = 0, time.Time{}
@@ -153,7 +152,7 @@ func (b *Broker) forget() {
 	b.alter = alterQueue{}
 	b.announcing = false
 	b.aliveSince = map[kafka.BrokerID]time.Time{}
-	b.goodbye = goodbye{}
+	b.shutdown = shutdownState{}
 	b.faults.forget()
 	b.cache.clear()
 	b.repl = b.newReplication()
@@ -162,25 +161,25 @@ func (b *Broker) forget() {
 	b.wantConfigs, b.unconfigured, b.early = nil, nil, nil
 	b.alarms = alarms{}
 	b.suspects, b.woken = nil, nil
-	b.fetchers, b.wokenFetchers, b.roomy = map[fetcherID]*fetcher{}, nil, map[kafka.BrokerID]*fetcher{}
+	b.fetchers, b.wokenFetchers, b.openFetcher = map[fetcherID]*fetcher{}, nil, map[kafka.BrokerID]*fetcher{}
 	b.local = map[*FetchRequest]*delayedFetch{}
 	b.dirty, b.checkpointAt, b.retainAt, b.cleanAt = nil, time.Time{}, time.Time{}, time.Time{}
-	_ = b.newCoordinator() // New has tried it
+	_ = b.newCoordinator() // New has checked the options
 }
 
-// ID is the broker's id.
+// ID returns the broker's id.
 func (b *Broker) ID() kafka.BrokerID { return b.opts.ID }
 
-// Metadata is the broker's metadata cache; any goroutine may read it.
+// Metadata returns the broker's metadata cache. Any goroutine may read it.
 func (b *Broker) Metadata() *MetadataCache { return b.cache }
 
-// Options gives the options with their defaults filled in.
+// Options returns the options with their defaults filled in.
 func (b *Broker) Options() Options { return b.opts }
 
 func (b *Broker) emit(e Effect) { b.out = append(b.out, e) }
 
-// Step lets ev happen (nil: nothing but time), then all that is due at now, and
-// gives what is to be done, in order.
+// Step applies ev, which may be nil, runs the tasks that are due at now, and returns the
+// effects to perform, in order.
 func (b *Broker) Step(now time.Time, ev Event) []Effect {
 	if ev == nil {
 		return b.StepAll(now, nil)
@@ -188,8 +187,7 @@ func (b *Broker) Step(now time.Time, ev Event) []Effect {
 	return b.StepAll(now, []Event{ev})
 }
 
-// StepAll is Step for several events. What waits for one of them is looked at
-// once, when all have happened.
+// StepAll is Step for several events. Delayed requests are checked once, after the last event.
 func (b *Broker) StepAll(now time.Time, evs []Event) []Effect {
 	b.now = now
 	for _, ev := range evs {
@@ -197,10 +195,10 @@ func (b *Broker) StepAll(now time.Time, evs []Event) []Effect {
 	}
 	b.due(now)
 	b.wakeAll(now)
-	b.bound(now)
+	b.enforceMemoryLimit(now)
 	b.runFetchers(now)
 	b.flushConfigs()
-	b.succumb(now)
+	b.exitIfFailed(now)
 	b.flushReports()
 	b.flushWrites()
 	out := b.out
@@ -208,8 +206,8 @@ func (b *Broker) StepAll(now time.Time, evs []Event) []Effect {
 	return out
 }
 
-// due runs what time brings: fetches first, then the shrink check, then the
-// announcements (spec/broker.md §0.4).
+// due runs the timed tasks: fetches first, then the shrink check, then ISR notifications
+// (spec/broker.md §0.4).
 func (b *Broker) due(now time.Time) {
 	if b.phase == down {
 		return
@@ -218,15 +216,15 @@ func (b *Broker) due(now time.Time) {
 		b.registerAt = time.Time{}
 		b.register()
 	}
-	if b.revival != nil {
-		b.revival.due(now)
+	if b.restart != nil {
+		b.restart.due(now)
 	}
-	b.goodbyeDue(now)
+	b.retryShutdown(now)
 	if b.phase == down {
 		return
 	}
 	for _, r := range b.repl.Due(now) {
-		b.fetched(now, r)
+		b.maybeExpand(now, r)
 	}
 	b.logsDue(now)
 	if reached(b.shrinkAt, now) {
@@ -249,7 +247,7 @@ func (b *Broker) due(now time.Time) {
 
 func reached(at, now time.Time) bool { return !at.IsZero() && !at.After(now) }
 
-// next is the first time after now on a grid; runs that were missed are not made up for.
+// next returns the first run of a periodic task after now. Missed runs are skipped.
 func next(at time.Time, period time.Duration, now time.Time) time.Time {
 	at = at.Add(period)
 	if !at.After(now) {
@@ -258,7 +256,8 @@ func next(at time.Time, period time.Duration, now time.Time) time.Time {
 	return at
 }
 
-// Deadline is when Step is wanted next though nothing happens; false is never.
+// Deadline returns when Step must be called next if no event arrives, or false if there is
+// no such time.
 func (b *Broker) Deadline() (time.Time, bool) {
 	if b.phase == down {
 		return time.Time{}, false
@@ -273,9 +272,9 @@ func (b *Broker) Deadline() (time.Time, bool) {
 	sooner(b.registerAt)
 	sooner(b.alter.lookupAt)
 	sooner(b.alter.retryAt)
-	sooner(b.goodbye.retryAt)
-	if b.revival != nil {
-		sooner(b.revival.until)
+	sooner(b.shutdown.retryAt)
+	if b.restart != nil {
+		sooner(b.restart.until)
 	}
 	if b.does.profile != ProfileC {
 		sooner(b.checkAt)
@@ -299,14 +298,14 @@ func (b *Broker) Deadline() (time.Time, bool) {
 	return first, !first.IsZero()
 }
 
-// wall is what the broker's clock shows: the times of fetches, records and
-// announcements are its. Waits and periodic tasks go by a clock that nobody sets,
-// as Kafka's do, so that a fault of the clock neither hurries nor stops them.
+// wall returns the broker's wall clock, which dates fetches, records and notifications. As
+// in Kafka, waits and periodic tasks use a monotonic clock, so the fault skew does not
+// affect them.
 func (b *Broker) wall(now time.Time) time.Time {
 	return now.Add(b.faults.skew)
 }
 
-// logsDue runs what time brings to logs and to those who wait for them.
+// logsDue expires delayed requests and runs checkpoints, retention and compaction.
 func (b *Broker) logsDue(now time.Time) {
 	for a := b.alarms.due(now); a != nil; a = b.alarms.due(now) {
 		a.ring(b, now)
@@ -325,7 +324,7 @@ func (b *Broker) logsDue(now time.Time) {
 		b.retain(now)
 	}
 	if reached(b.cleanAt, now) {
-		rest := cleanerRest
+		rest := cleanerBackoff
 		if b.clean(now) {
 			rest = time.Second
 		}
@@ -362,7 +361,7 @@ func (Start) apply(b *Broker, now time.Time) {
 	b.register()
 }
 
-// register asks for one attempt.
+// register starts one registration attempt.
 func (b *Broker) register() {
 	b.emit(Register{First: b.phase == starting, run: b.run, session: b.session, with: b.registrar})
 }
@@ -384,8 +383,8 @@ func (e registered) apply(b *Broker, now time.Time) {
 				ev.apply(b, now)
 			}
 		}
-		if b.revival != nil {
-			b.revival.end(nil)
+		if b.restart != nil {
+			b.restart.end(nil)
 		}
 		return
 	}
@@ -398,21 +397,21 @@ func (e registered) apply(b *Broker, now time.Time) {
 		b.attempts-- // the next session tries again
 	case errors.As(e.err, &taken):
 		b.fail(e.err, now)
-	case b.phase == starting && b.revival != nil && errors.As(e.err, &conflict):
-		if b.revival.why == nil {
-			log.Warn("registration failed; tried again until the old session has ended")
+	case b.phase == starting && b.restart != nil && errors.As(e.err, &conflict):
+		if b.restart.why == nil {
+			log.Warn("registration failed; retrying until the old session has ended")
 		}
-		b.registerAt = now.Add(b.revival.again(now, e.err, b.opts.RegisterRetry))
+		b.registerAt = now.Add(b.restart.again(now, e.err, b.opts.RegisterRetry))
 	case b.attempts < b.opts.RegisterAttempts:
-		log.Warn("registration failed; tried again")
+		log.Warn("registration failed; retrying")
 		b.registerAt = now.Add(b.opts.RegisterRetry)
 	case b.phase == starting:
 		b.fail(e.err, now)
 	case errors.As(e.err, &conflict):
 		// spec/broker.md §1.4: the process goes on unregistered until its next session.
-		log.Error("registration failed: going on unregistered until the next session")
+		log.Error("registration failed: staying unregistered until the next session")
 	default:
-		log.Error("registration failed; tried again")
+		log.Error("registration failed; retrying")
 		b.registerAt = now.Add(b.opts.RegisterRetry)
 	}
 }
@@ -421,8 +420,8 @@ func (e registered) apply(b *Broker, now time.Time) {
 // restarted again: only its process has ended.
 func (b *Broker) fail(err error, now time.Time) {
 	b.log.WithError(err).Error("cannot start")
-	if b.revival != nil {
-		b.revival.end(err)
+	if b.restart != nil {
+		b.restart.end(err)
 		b.die(now)
 		b.emit(CloseSession{})
 		return
@@ -433,7 +432,7 @@ func (b *Broker) fail(err error, now time.Time) {
 	b.emit(Exit{Err: err})
 }
 
-// die ends the process: memory is lost, the port shut.
+// die ends the process: its state is lost and its port closed.
 func (b *Broker) die(now time.Time) {
 	for _, f := range b.local {
 		f.fail(ErrDown)
@@ -442,8 +441,8 @@ func (b *Broker) die(now time.Time) {
 	for _, f := range b.fetchers {
 		b.interrupt(f)
 	}
-	if b.revival != nil {
-		b.revival.end(errKilledMeanwhile)
+	if b.restart != nil {
+		b.restart.end(errKilledMeanwhile)
 	}
 	b.phase = down
 	b.standing.set(Down)
@@ -509,8 +508,8 @@ func (b *Broker) handle(now time.Time, r control.Request) control.Response {
 	return control.Response{Kind: r.Kind(), Error: kafka.InvalidRequest, Request: r}
 }
 
-// leaderAndISR carries out spec/broker.md §9.2: all entries are judged first,
-// then leaders are made, then followers.
+// leaderAndISR validates all entries, then applies those for leaders, then those for
+// followers (spec/broker.md §9.2).
 func (b *Broker) leaderAndISR(now time.Time, r *control.LeaderAndISRRequest) control.Response {
 	resp := control.Response{Kind: r.Kind(), Request: r}
 	whole := func(code kafka.ErrorCode) control.Response {
@@ -532,7 +531,7 @@ func (b *Broker) leaderAndISR(now time.Time, r *control.LeaderAndISRRequest) con
 	var leaders, followers, identified []*control.PartitionState
 	for _, s := range r.Partitions {
 		p := b.host(s.TopicPartition)
-		verdict, code := b.does.judgeEntry(p, s, b.opts.ID)
+		verdict, code := b.does.checkEntry(p, s, b.opts.ID)
 		resp.Errors[s.TopicPartition] = code
 		switch verdict {
 		case becomeLeader:
@@ -558,7 +557,7 @@ func (b *Broker) leaderAndISR(now time.Time, r *control.LeaderAndISRRequest) con
 	return resp
 }
 
-// host gives the partition, made empty if it was not hosted.
+// host returns the partition, creating it if it is not hosted yet.
 func (b *Broker) host(tp kafka.TopicPartition) *partition {
 	p := b.partitions[tp]
 	if p == nil {
@@ -585,8 +584,8 @@ func (b *Broker) identify(p *partition, id kafka.TopicID) {
 	p.stored = st
 }
 
-// openLog makes the log if it is missing. With a failed log directory only a
-// partition that is new may be created (spec/controller.md §6.8).
+// openLog opens or creates the partition's log. After a log directory has failed, only new
+// partitions are created (spec/controller.md §6.8).
 func (b *Broker) openLog(p *partition, s *control.PartitionState) kafka.ErrorCode {
 	if b.disk[p.tp] == nil && !s.IsNew && (b.offline > 0 || slices.Contains(b.deadDirs, true)) {
 		return kafka.KafkaStorageError
@@ -637,15 +636,14 @@ func (b *Broker) becomeFollower(now time.Time, s *control.PartitionState) kafka.
 		delete(b.alter.unsent, p.tp)
 	}
 	b.repl.Unlead(p.tp)
-	p.fetching = b.phase == running // a leaver starts no fetchers
+	p.fetching = b.phase == running // no new fetchers during controlled shutdown
 	b.followLeader(now, p, &before)
 	b.logTransition(p)
 	return kafka.NoError
 }
 
-// debugs tells whether a logger takes what is at debug level; one that cannot be
-// asked does.
-func debugs(l logrus.FieldLogger) bool {
+// debugEnabled reports whether l logs at debug level. It returns true for unknown logger types.
+func debugEnabled(l logrus.FieldLogger) bool {
 	switch l := l.(type) {
 	case *logrus.Logger:
 		return l.IsLevelEnabled(logrus.DebugLevel)
@@ -656,7 +654,7 @@ func debugs(l logrus.FieldLogger) bool {
 }
 
 func (b *Broker) logTransition(p *partition) {
-	if !b.debugs {
+	if !b.debugEnabled {
 		return
 	}
 	b.about(p.tp).WithField("leader", p.leader).
@@ -664,7 +662,7 @@ func (b *Broker) logTransition(p *partition) {
 		WithField("controller_epoch", p.controllerEpoch).Debug("became " + p.role.String())
 }
 
-// updateMetadata is spec/broker.md §9.3.
+// updateMetadata implements spec/broker.md §9.3.
 func (b *Broker) updateMetadata(now time.Time, r *control.UpdateMetadataRequest) control.Response {
 	code, epoch := b.does.gate(b.epoch, b.controllerEpoch, r.Header)
 	if code != kafka.NoError {
@@ -679,7 +677,7 @@ func (b *Broker) updateMetadata(now time.Time, r *control.UpdateMetadataRequest)
 	return control.Response{Kind: r.Kind(), Request: r}
 }
 
-// stopReplica is spec/broker.md §9.4.
+// stopReplica implements spec/broker.md §9.4.
 func (b *Broker) stopReplica(now time.Time, r *control.StopReplicaRequest) control.Response {
 	resp := control.Response{Kind: r.Kind(), Request: r}
 	code, epoch := b.does.gate(b.epoch, b.controllerEpoch, r.Header)
@@ -691,7 +689,7 @@ func (b *Broker) stopReplica(now time.Time, r *control.StopReplicaRequest) contr
 	resp.Errors = make(map[kafka.TopicPartition]kafka.ErrorCode, len(r.Partitions))
 	for _, s := range r.Partitions {
 		p := b.partitions[s.TopicPartition]
-		code := b.does.judgeStop(p, s)
+		code := b.does.checkStop(p, s)
 		resp.Errors[s.TopicPartition] = code
 		if code == kafka.NoError {
 			b.stop(p, s)
@@ -700,13 +698,13 @@ func (b *Broker) stopReplica(now time.Time, r *control.StopReplicaRequest) contr
 	return resp
 }
 
-// stop ends fetching. Only a deletion forgets the partition: a leader that is
-// told to stop without one goes on believing that it leads (spec/broker.md §2.8).
+// stop stops fetching. Only a deletion removes the partition: otherwise a leader stays
+// leader (spec/broker.md §2.8).
 func (b *Broker) stop(p *partition, s control.StopPartition) {
 	if p != nil {
 		p.fetching = false
 		b.stopFollowing(p)
-		b.rouse(p, wakeFetches|wakeProduces|wakeDeletes)
+		b.wake(p, wakeFetches|wakeProduces|wakeDeletes)
 	}
 	if s.Delete {
 		b.repl.Unlead(s.TopicPartition)

@@ -25,7 +25,7 @@ import (
 // its start. What a directive prints is what was done, and what came of it.
 func TestStories(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
-		w := &story{}
+		w := &caseRun{}
 		w.reset(t)
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			w.t = t
@@ -39,7 +39,7 @@ func TestStories(t *testing.T) {
 	})
 }
 
-type story struct {
+type caseRun struct {
 	t       *testing.T
 	zk      *sim.ZooKeeper
 	board   *brokers.Board
@@ -59,7 +59,7 @@ type news struct {
 
 // actor is one broker with its session, port and what it asked the controller.
 type actor struct {
-	w      *story
+	w      *caseRun
 	b      *brokers.Broker
 	store  *sim.Store
 	world  brokers.World
@@ -68,18 +68,18 @@ type actor struct {
 }
 
 // reset starts over with an empty ZooKeeper and no brokers.
-func (w *story) reset(t *testing.T) {
-	*w = story{t: t, zk: sim.NewZooKeeper(), brokers: map[kafka.BrokerID]*actor{}}
+func (w *caseRun) reset(t *testing.T) {
+	*w = caseRun{t: t, zk: sim.NewZooKeeper(), brokers: map[kafka.BrokerID]*actor{}}
 	w.origin = w.zk.Time()
 	w.board = brokers.NewBoard(func(to kafka.BrokerID, ev brokers.FollowerChanged) { w.news = append(w.news, news{to, ev}) })
 }
 
 // time is what the brokers' clocks show.
-func (w *story) time() time.Time { return w.origin.Add(w.zk.Now) }
+func (w *caseRun) time() time.Time { return w.origin.Add(w.zk.Now) }
 
-func (w *story) printf(format string, args ...any) { fmt.Fprintf(&w.out, format+"\n", args...) }
+func (w *caseRun) printf(format string, args ...any) { fmt.Fprintf(&w.out, format+"\n", args...) }
 
-func (w *story) must(err error) {
+func (w *caseRun) must(err error) {
 	w.t.Helper()
 	if err != nil {
 		w.t.Fatal(err)
@@ -177,7 +177,7 @@ func (a *actor) trace(e brokers.Effect) {
 	}
 }
 
-// epochWord gives a broker epoch in words, since transaction ids are nobody's business.
+// epochWord returns a broker epoch in words, since transaction ids vary.
 func (a *actor) epochWord(epoch int64) string {
 	if own := a.b.Snapshot().BrokerEpoch; epoch >= 0 {
 		switch {
@@ -214,7 +214,7 @@ func (s *scripted) Due(time.Time) []kafka.PartitionReplica {
 	return due
 }
 
-func arg[T any](d *datadriven.TestData, w *story, key string, into *T) bool {
+func arg[T any](d *datadriven.TestData, w *caseRun, key string, into *T) bool {
 	if !d.HasArg(key) {
 		return false
 	}
@@ -256,7 +256,7 @@ func arg[T any](d *datadriven.TestData, w *story, key string, into *T) bool {
 }
 
 // ids reads 1/2/3; datadriven keeps commas for itself.
-func (w *story) ids(s string) []kafka.BrokerID {
+func (w *caseRun) ids(s string) []kafka.BrokerID {
 	ids := []kafka.BrokerID{}
 	for part := range strings.SplitSeq(s, "/") {
 		if part == "" || part == "none" {
@@ -269,7 +269,7 @@ func (w *story) ids(s string) []kafka.BrokerID {
 	return ids
 }
 
-func (w *story) actor(d *datadriven.TestData) *actor {
+func (w *caseRun) actor(d *datadriven.TestData) *actor {
 	id := kafka.BrokerID(1)
 	arg(d, w, "to", &id)
 	a := w.brokers[id]
@@ -279,7 +279,7 @@ func (w *story) actor(d *datadriven.TestData) *actor {
 	return a
 }
 
-func (w *story) directive(d *datadriven.TestData) {
+func (w *caseRun) directive(d *datadriven.TestData) {
 	switch d.Cmd {
 	case "broker":
 		w.broker(d)
@@ -351,7 +351,7 @@ func (w *story) directive(d *datadriven.TestData) {
 }
 
 // broker starts a broker: id= version= [release=] [lag=] [catch-up=] [listener=H:P] [session=HEX] [scripted] [lose-answer].
-func (w *story) broker(d *datadriven.TestData) {
+func (w *caseRun) broker(d *datadriven.TestData) {
 	opts := brokers.Options{ID: 1, Version: kafka.V2_6IV0, ReplicaLagTimeMax: 30 * time.Second}
 	arg(d, w, "id", &opts.ID)
 	arg(d, w, "version", &opts.Version)
@@ -388,7 +388,7 @@ func (w *story) broker(d *datadriven.TestData) {
 	a.step(brokers.Start{})
 }
 
-func (w *story) advance(to time.Duration) {
+func (w *caseRun) advance(to time.Duration) {
 	for {
 		var who *actor
 		var first time.Time
@@ -412,7 +412,7 @@ func (w *story) advance(to time.Duration) {
 	}
 }
 
-func (w *story) sortedIDs() []kafka.BrokerID {
+func (w *caseRun) sortedIDs() []kafka.BrokerID {
 	var ids []kafka.BrokerID
 	for id := range w.brokers {
 		ids = append(ids, id)
@@ -423,7 +423,7 @@ func (w *story) sortedIDs() []kafka.BrokerID {
 
 // control sends a control request: lisr, umr or stop. Broker epochs are in
 // words: own (the default), older, newer, none.
-func (w *story) control(d *datadriven.TestData) {
+func (w *caseRun) control(d *datadriven.TestData) {
 	a := w.actor(d)
 	h := control.Header{ControllerID: 9, ControllerEpoch: 4, BrokerEpoch: a.b.Snapshot().BrokerEpoch}
 	arg(d, w, "ce", &h.ControllerEpoch)
@@ -471,8 +471,8 @@ func answerText(resp control.Response) string {
 	return resp.Error.String() + strings.Join(rows, "")
 }
 
-// partitions gives as many partitions of one topic as count= says.
-func (w *story) partitions(d *datadriven.TestData) []*control.PartitionState {
+// partitions returns as many partitions of one topic as count= says.
+func (w *caseRun) partitions(d *datadriven.TestData) []*control.PartitionState {
 	s := control.PartitionState{IsNew: d.HasArg("new")}
 	s.TopicPartition = kafka.TopicPartition{Topic: "t"}
 	s.Leader, s.LeaderEpoch, s.ZKVersion, s.ControllerEpoch = 1, 5, 7, 4
@@ -503,7 +503,7 @@ func (w *story) partitions(d *datadriven.TestData) []*control.PartitionState {
 	return out
 }
 
-func (w *story) state(d *datadriven.TestData) {
+func (w *caseRun) state(d *datadriven.TestData) {
 	s := w.actor(d).b.Snapshot()
 	w.printf("%s registered=%t controller-epoch=%d unannounced=%v shrinks=%d expands=%d failed=%d", s.Phase, s.Registered, s.ControllerEpoch,
 		s.Unannounced, s.Counters.ISRShrinks, s.Counters.ISRExpands, s.Counters.FailedISRUpdates)
@@ -513,8 +513,8 @@ func (w *story) state(d *datadriven.TestData) {
 	}
 }
 
-// zookeeper is somebody else's access: get, set (version= what it becomes), delete, children.
-func (w *story) zookeeper(d *datadriven.TestData) {
+// zookeeper acts as another client: get, set (version= what it becomes), delete, children.
+func (w *caseRun) zookeeper(d *datadriven.TestData) {
 	op, path := d.CmdArgs[0].Key, d.CmdArgs[1].Key
 	switch op {
 	case "get":
@@ -568,7 +568,7 @@ func (w *story) zookeeper(d *datadriven.TestData) {
 	}
 }
 
-func (w *story) inject(d *datadriven.TestData) {
+func (w *caseRun) inject(d *datadriven.TestData) {
 	a := w.actor(d)
 	var what, op, path string
 	arg(d, w, "what", &what)
@@ -578,10 +578,10 @@ func (w *story) inject(d *datadriven.TestData) {
 	a.store.Inject(sim.Fault{Op: op, Path: path, Effect: effects[what], Code: zkpaths.NoAuth})
 }
 
-// answer gives the controller's answer to the oldest AlterPartition: error=, or
+// answer returns the controller's answer to the oldest AlterPartition: error=, or
 // rows "t-0 isr=1/2 leader-epoch=5 partition-epoch=8" or "t-0 error=CODE"; lost
 // breaks the connection.
-func (w *story) answer(d *datadriven.TestData) {
+func (w *caseRun) answer(d *datadriven.TestData) {
 	a := w.actor(d)
 	if len(a.asked) == 0 {
 		d.Fatalf(w.t, "nothing was asked")
@@ -625,7 +625,7 @@ func (w *story) answer(d *datadriven.TestData) {
 }
 
 // goodbye answers the oldest ControlledShutdown: [error=] [remaining=t-0] [lost].
-func (w *story) goodbye(d *datadriven.TestData) {
+func (w *caseRun) goodbye(d *datadriven.TestData) {
 	a := w.actor(d)
 	e := a.asked[0].(brokers.AskControlledShutdown)
 	a.asked = a.asked[1:]
@@ -659,7 +659,7 @@ func codeNamed(t *testing.T, name string) kafka.ErrorCode {
 	return 0
 }
 
-// fixedController gives one answer.
+// fixedController returns one answer.
 type fixedController struct {
 	answer    brokers.AlterPartitionAnswer
 	code      kafka.ErrorCode
@@ -678,7 +678,7 @@ func (c *fixedController) ControlledShutdown(_ context.Context, to kafka.Broker,
 }
 
 // fault takes the JSON form of a FaultRequest.
-func (w *story) fault(d *datadriven.TestData) {
+func (w *caseRun) fault(d *datadriven.TestData) {
 	var r brokers.FaultRequest
 	dec := json.NewDecoder(strings.NewReader(d.Input))
 	dec.DisallowUnknownFields()
@@ -693,8 +693,8 @@ func (w *story) fault(d *datadriven.TestData) {
 // TestLateRegistration: the answer to a registration that was made in a session
 // which has expired since is no registration.
 func TestLateRegistration(t *testing.T) {
-	w := &story{}
-		w.reset(t)
+	w := &caseRun{}
+	w.reset(t)
 	a := &actor{w: w, store: sim.NewStore(w.zk, func(zkpaths.Notice) {})}
 	a.world = brokers.World{Store: a.store, Process: a, Now: w.zk.Time}
 	b, err := brokers.New(brokers.Options{ID: 1, Version: kafka.V3_9IV0, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 1}}}, nil, nil)

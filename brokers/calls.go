@@ -7,8 +7,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Ended is closed when the present life of the process is over: what was asked
-// in it is answered no more. While the broker is down it is closed.
+// Ended returns a channel that is closed when the current process ends; its pending requests
+// get no reply. It is already closed while the broker is down.
 func (n *Node) Ended() <-chan struct{} { return n.died.Load().ended }
 
 // Produce appends records. reply is called once, from the broker's loop, so it
@@ -18,33 +18,33 @@ func (n *Node) Produce(r *ProduceRequest, reply func([]ProduceResult)) {
 	n.Post(Produce{Request: r, Reply: reply})
 }
 
-// Fetch reads records, for a consumer or a follower. reply is as Produce's.
+// Fetch reads records for a consumer or a follower. See Produce for reply.
 func (n *Node) Fetch(r *FetchRequest, reply func([]FetchResult)) {
 	n.Post(Fetch{Request: r, Reply: reply})
 }
 
-// ListOffsets answers in the order of the queries; replica is who asks, or
-// Consumer or DebugConsumer, and committed is read_committed. reply is as Produce's.
+// ListOffsets answers the queries in order. replica is the follower's id, Consumer or
+// DebugConsumer; committed means read_committed. See Produce for reply.
 func (n *Node) ListOffsets(q []OffsetQuery, replica kafka.BrokerID, committed bool, reply func([]OffsetAnswer)) {
 	n.Post(ListOffsets{Queries: q, Replica: replica, Committed: committed, Reply: reply})
 }
 
-// EpochEnds answers in the order of the queries. reply is as Produce's.
+// EpochEnds answers OffsetForLeaderEpoch queries in order. See Produce for reply.
 func (n *Node) EpochEnds(q []EpochQuery, replica kafka.BrokerID, reply func([]EpochAnswer)) {
 	n.Post(EpochEnds{Queries: q, Replica: replica, Reply: reply})
 }
 
-// DeleteRecords lets logs begin at the given offsets, -1 being the high
-// watermark, and answers when all live replicas do. reply is as Produce's.
+// DeleteRecords advances log start offsets (-1 means the high watermark) and replies when
+// all live replicas have followed. See Produce for reply.
 func (n *Node) DeleteRecords(offsets map[kafka.TopicPartition]int64, timeout time.Duration, reply func(map[kafka.TopicPartition]LowWatermark)) {
 	n.Post(DeleteRecords{Offsets: offsets, Timeout: timeout, Reply: reply})
 }
 
-// LogDirs tells what DescribeLogDirs does. reply is as Produce's.
+// LogDirs answers DescribeLogDirs. See Produce for reply.
 func (n *Node) LogDirs(reply func([]LogDir)) { n.Post(LogDirs{Reply: reply}) }
 
-// TopicConfig is how a topic is configured, as far as a broker that hosts it
-// has read it; what holds for all topics otherwise.
+// TopicConfig returns a hosted topic's configuration, or the broker's defaults if it has not
+// been read.
 func (n *Node) TopicConfig(topic string) TopicConfig {
 	return n.broker.configs.get(topic)
 }

@@ -12,22 +12,22 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// moved notes that a high watermark has to be checkpointed.
-func (b *Broker) moved(p *partition) {
+// markDirty notes that a high watermark has to be checkpointed.
+func (b *Broker) markDirty(p *partition) {
 	st := p.stored
 	if st.dirty {
 		return
 	}
 	st.dirty = true
 	if len(b.dirty) == 0 && len(b.logDirs()) == 0 {
-		// The task's grid begins at the first LeaderAndIsr (spec/broker.md §7.8).
+		// The task's schedule begins at the first LeaderAndIsr (spec/broker.md §7.8).
 		b.checkpointAt = next(b.checkpointAt, b.logOpts.Checkpoint, b.now)
 	}
 	b.dirty = append(b.dirty, dirtyLog{p.tp, st})
 }
 
-// checkpoint keeps the high watermarks (spec/broker.md §7.8). Every log directory
-// is written to, changed or not: so a lost one is noticed.
+// checkpoint saves the high watermarks (spec/broker.md §7.8). It writes to every log
+// directory, changed or not, which detects a lost one.
 func (b *Broker) checkpoint(now time.Time) {
 	failed := map[int]error{}
 	for _, d := range b.dirty {
@@ -51,7 +51,7 @@ func (b *Broker) checkpoint(now time.Time) {
 	}
 }
 
-// checkpointOf is the effect that writes one directory's files of offsets.
+// checkpointOf returns the effect that writes one directory's checkpoint files.
 func (b *Broker) checkpointOf(dir int, last bool) WriteCheckpoint {
 	w := WriteCheckpoint{Dir: b.logOpts.Dirs[dir], HighWatermarks: map[kafka.TopicPartition]int64{}, Starts: map[kafka.TopicPartition]int64{},
 		last: last, run: b.run, writer: b.checkpoints}
@@ -73,8 +73,8 @@ func (b *Broker) checkpointOf(dir int, last bool) WriteCheckpoint {
 	return w
 }
 
-// closeLogs is the end of a stop in good order: the last checkpoint, then the
-// logs (spec/broker.md §1.8, 7).
+// closeLogs flushes the logs and writes the last checkpoint of a clean shutdown
+// (spec/broker.md §1.8, 7).
 func (b *Broker) closeLogs() {
 	for _, st := range b.disk {
 		if st.log == nil {
@@ -84,7 +84,7 @@ func (b *Broker) closeLogs() {
 			st.checkpoint = st.log.HighWatermark()
 		}
 		if err := st.log.Flush(); err != nil {
-			b.report(b.log.WithError(err), logrus.ErrorLevel, "a log could not be made safe on disk")
+			b.report(b.log.WithError(err), logrus.ErrorLevel, "a log could not be flushed")
 		}
 	}
 	for i := range b.logDirs() {
@@ -94,14 +94,13 @@ func (b *Broker) closeLogs() {
 	}
 }
 
-// checkpointWriter orders the checkpoints of one life of the process: the last one
-// is written on another goroutine than the periodic ones, and must stay the last.
+// checkpointWriter keeps a periodic checkpoint from overwriting the final one, which is
+// written on another goroutine.
 type checkpointWriter struct {
 	mu     sync.Mutex
 	closed bool
 }
 
-// write carries out a checkpoint.
 func (w WriteCheckpoint) write() error {
 	if c := w.writer; c != nil {
 		c.mu.Lock()

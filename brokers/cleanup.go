@@ -8,8 +8,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// retain drops what retention.bytes and retention.ms leave no room for. Like clean,
-// it waits for the topic's own configuration: the defaults may keep less.
+// retain enforces retention.bytes and retention.ms. Like clean, it waits for the topic's own
+// configuration, because the defaults may keep less.
 func (b *Broker) retain(now time.Time) {
 	for tp, st := range b.disk {
 		if st.log == nil || !st.opened || st.log.Size() == 0 {
@@ -32,12 +32,11 @@ func (b *Broker) retainLog(now time.Time, tp kafka.TopicPartition, st *stored, c
 		return
 	}
 	if freed > 0 && p != nil {
-		b.owesStart(now, p)
+		b.logStartMoved(now, p)
 	}
 }
 
-// clean compacts the log that needs it most, of those of compacted topics, and
-// gives whether one did.
+// clean compacts the dirtiest eligible log and reports whether it compacted one.
 func (b *Broker) clean(now time.Time) bool {
 	var who kafka.TopicPartition
 	most := 0.0

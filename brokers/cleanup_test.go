@@ -19,7 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// addTopic gives broker 1 replicas of a new topic.
+// addTopic returns broker 1 replicas of a new topic.
 func (c *cluster) addTopic(t *testing.T, name string, partitions int32, leader kafka.BrokerID) {
 	t.Helper()
 	h := control.Header{ControllerID: 9, ControllerEpoch: 4, BrokerEpoch: kafka.NoBrokerEpoch}
@@ -75,7 +75,7 @@ func TestQuietTopicKeepsItsRecords(t *testing.T) {
 	})
 }
 
-// The policy is the broker's default here, and the lag passes while nobody writes.
+// The policy is the broker's default here, and the lag passes without any write.
 func TestCompactionAfterTheLag(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := brokers.DefaultTopicConfig().With(map[string]string{"cleanup.policy": "compact", "segment.bytes": "1500", "min.compaction.lag.ms": "60000"})

@@ -46,14 +46,14 @@ type ProduceResult struct {
 	BaseOffset     int64 // -1 with an error
 	AppendTime     int64 // ms; -1 unless the topic says LogAppendTime
 	LogStartOffset int64
-	Reason         string // for people, where the error does not say it
+	Reason         string // explanation, if the code is not enough
 }
 
 // FetchRequest reads from partitions led here. It is answered when MinBytes
 // are there, when a row has an error or a diverging epoch, or after MaxWait.
 type FetchRequest struct {
-	Replica      kafka.BrokerID // who follows, or Consumer
-	ReplicaEpoch int64          // broker epoch of the follower; -1: not told
+	Replica      kafka.BrokerID // the follower's id, or Consumer
+	ReplicaEpoch int64          // broker epoch of the follower; -1: not given
 	MaxWait      time.Duration
 	MinBytes     int
 	MaxBytes     int  // over all rows; the first batch comes whole even above it
@@ -61,29 +61,28 @@ type FetchRequest struct {
 	FromFollower bool // a consumer that a follower may answer, too (Fetch v11 and later)
 	Rows         []FetchRow
 
-	// Of a follower: which of its fetchers of this leader asks, from 0 on, and
-	// whether its last answer was not taken over in full, so that the leader has to
-	// tell also what it told then.
+	// Fetcher is the index of the follower's fetcher for this leader. Anew is set if the last
+	// response was not fully applied, so the fetch session must start over.
 	Fetcher int
 	Anew    bool
 
-	prolong bool // a follower in this process: with nothing to tell, the wait goes on
-	resting bool // a follower: partitions that rest are left out, and are to be asked for once MaxWait is over
-	first   int  // of Rows, where reading begins; the rows before it come last
+	prolong   bool // from a follower in this process: wait beyond MaxWait while nothing changes
+	inBackoff bool // partitions in backoff were left out, so the wait must end at MaxWait
+	first     int  // of Rows, where reading begins; the rows before it come last
 }
 
 // FetchRow asks for one partition.
 type FetchRow struct {
 	Partition        kafka.TopicPartition
-	TopicID          kafka.TopicID // zero: not told
+	TopicID          kafka.TopicID // zero: not given
 	Offset           int64
 	LogStartOffset   int64 // of a follower; -1 otherwise
-	LeaderEpoch      int32 // the one the sender knows; -1: not told
-	LastFetchedEpoch int32 // -1: not told, then divergence is not looked for
+	LeaderEpoch      int32 // the one the sender knows; -1: not given
+	LastFetchedEpoch int32 // -1 disables the check for divergence
 	MaxBytes         int
 
 	highWatermark int64      // what a follower in this process knows
-	part          *partition // what its leader found the last time: the rows are used again
+	part          *partition // cached by a leader in this process, since rows are reused
 }
 
 // FetchResult answers one row. Records are whole batches, to be read only.
@@ -93,14 +92,14 @@ type FetchResult struct {
 	HighWatermark    int64 // -1 with an error
 	LastStableOffset int64
 	LogStartOffset   int64
-	Diverging        bool // DivergingEpoch and DivergingEnd count, there are no records
+	Diverging        bool // DivergingEpoch and DivergingEnd are set, and there are no records
 	DivergingEpoch   int32
 	DivergingEnd     int64
 	Records          [][]byte
 	Aborted          []commitlog.AbortedTransaction // that have records there, for read_committed
 }
 
-// Offset queries with a meaning of their own instead of a time in ms.
+// Special values of OffsetQuery.Timestamp.
 const (
 	LatestOffset   int64 = -1
 	EarliestOffset int64 = -2
@@ -110,11 +109,11 @@ const (
 // OffsetQuery asks for the offset of a time.
 type OffsetQuery struct {
 	Partition   kafka.TopicPartition
-	LeaderEpoch int32 // the one the sender knows; -1: not told
-	Timestamp   int64 // ms, or LatestOffset and its kin
+	LeaderEpoch int32 // the one the sender knows; -1: not given
+	Timestamp   int64 // ms, or LatestOffset, EarliestOffset or MaxTimestamp
 }
 
-// OffsetAnswer answers it. Offset and Timestamp are -1 where no record is as late.
+// OffsetAnswer answers an OffsetQuery. Offset and Timestamp are -1 if no record is that recent.
 type OffsetAnswer struct {
 	Partition   kafka.TopicPartition
 	Error       kafka.ErrorCode
@@ -126,11 +125,11 @@ type OffsetAnswer struct {
 // EpochQuery asks where a leader epoch ends (OffsetForLeaderEpoch).
 type EpochQuery struct {
 	Partition   kafka.TopicPartition
-	LeaderEpoch int32 // the one the sender knows; -1: not told
+	LeaderEpoch int32 // the one the sender knows; -1: not given
 	Epoch       int32 // whose end is asked for
 }
 
-// EpochAnswer answers it; -1 and -1 are undefined (spec/broker.md §10.3).
+// EpochAnswer answers an EpochQuery. Epoch and EndOffset are -1 if undefined (spec/broker.md §10.3).
 type EpochAnswer struct {
 	Partition kafka.TopicPartition
 	Error     kafka.ErrorCode
@@ -152,7 +151,7 @@ type LogDir struct {
 	Logs  []LogDirRow // sorted
 }
 
-// LogDirRow is one log in it.
+// LogDirRow describes one log of a LogDir.
 type LogDirRow struct {
 	Partition kafka.TopicPartition
 	Size      int64 // bytes

@@ -12,13 +12,12 @@ import (
 )
 
 const (
-	// loadBytes of the offsets topic are read at a time, so that others have their turn.
+	// loadBytes limits one read of the offsets topic, so that loading does not block the loop.
 	loadBytes = 1 << 20
-	loadRest  = time.Millisecond
+	loadPause = time.Millisecond
 )
 
-// Coordinate is a request of the group protocol, of a kind in groups.Served. Its
-// Reply is as Fetch's.
+// Coordinate is the event for a request listed in groups.Served. See Fetch for its Reply.
 type Coordinate struct{ Request groups.Request }
 
 func (e Coordinate) apply(b *Broker, now time.Time) {
@@ -27,12 +26,11 @@ func (e Coordinate) apply(b *Broker, now time.Time) {
 	}
 }
 
-// Coordinate answers a request of the group protocol, of a kind in
-// groups.Served. Its Reply is as that of Produce. Without Options.Groups it is
-// never answered.
+// Coordinate answers a request listed in groups.Served. See Produce for its Reply, which is
+// never called without Options.Groups.
 func (n *Node) Coordinate(r groups.Request) { n.Post(Coordinate{r}) }
 
-// newCoordinator makes the coordinator of one life of the process.
+// newCoordinator creates an empty group coordinator, if the broker has one.
 func (b *Broker) newCoordinator() error {
 	if b.opts.Groups == nil || !b.keepsRecords() {
 		return nil
@@ -65,7 +63,6 @@ func (b *Broker) newCoordinator() error {
 	return err
 }
 
-// newUUID is a random UUID.
 func newUUID() string {
 	var u [16]byte
 	rand.Read(u[:]) // never fails
@@ -73,7 +70,7 @@ func newUUID() string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:])
 }
 
-// groupAppends carries out what the coordinator wants appended.
+// groupAppends appends the coordinator's records to the offsets topic.
 func (b *Broker) groupAppends(now time.Time, appends []groups.Append) {
 	for len(appends) > 0 {
 		a := appends[0]
@@ -84,7 +81,7 @@ func (b *Broker) groupAppends(now time.Time, appends []groups.Append) {
 	}
 }
 
-// groupAppend appends one batch; waits says that the coordinator hears of it later.
+// groupAppend appends one batch. If waits is true, the coordinator receives the result later.
 func (b *Broker) groupAppend(now time.Time, a groups.Append) (code kafka.ErrorCode, waits bool) {
 	tp := kafka.TopicPartition{Topic: groups.Topic, Partition: a.Partition}
 	p, code := b.led(tp)
@@ -127,7 +124,7 @@ func (b *Broker) loadGroups(now time.Time, p *partition, from int64) {
 	log := b.about(p.tp)
 	batches, err := p.log.Read(max(from, p.log.LogStartOffset()), loadBytes, p.log.LogEndOffset(), true)
 	if err != nil {
-		log.WithError(err).Error("groups could not be loaded whole")
+		log.WithError(err).Error("groups could not be loaded completely")
 		batches = nil
 	}
 	for _, records := range batches {
@@ -137,20 +134,21 @@ func (b *Broker) loadGroups(now time.Time, p *partition, from int64) {
 		from = lastOffset(records) + 1
 	}
 	if len(batches) > 0 && from < p.log.LogEndOffset() {
-		b.later(now.Add(loadRest), func(b *Broker, now time.Time) { b.loadGroups(now, p, from) })
+		b.later(now.Add(loadPause), func(b *Broker, now time.Time) { b.loadGroups(now, p, from) })
 		return
 	}
 	b.groupAppends(now, b.groups.Loaded(now, p.tp.Partition))
 }
 
-// resignGroups ends that; a negative epoch says that the partition is gone.
+// resignGroups stops coordinating a partition's groups. A negative epoch means that the
+// partition is gone.
 func (b *Broker) resignGroups(now time.Time, p *partition, epoch int32) {
 	if b.groups != nil && p.tp.Topic == groups.Topic {
 		b.groups.Resign(now, p.tp.Partition, epoch)
 	}
 }
 
-// lastOffset is that of the last of some whole batches, -1 without any.
+// lastOffset returns the last offset in records, or -1 if there is no batch.
 func lastOffset(records []byte) int64 {
 	last := int64(-1)
 	for b := range commitlog.Batches(records) {
@@ -159,7 +157,7 @@ func lastOffset(records []byte) int64 {
 	return last
 }
 
-// forgetDeleted lets groups forget the offsets of partitions that are deleted.
+// forgetDeleted removes the committed offsets of deleted partitions.
 func (b *Broker) forgetDeleted(now time.Time, r *control.UpdateMetadataRequest) {
 	if r.Metadata == nil {
 		return

@@ -34,7 +34,7 @@ func mustProduce(t *testing.T, c *cluster, leader kafka.BrokerID, values ...stri
 }
 
 // A broker is killed, something happens to its disk, and it comes back while
-// others lead: it has every acknowledged record again, and none are told lost.
+// others lead: it has every acknowledged record again, and none are reported lost.
 func TestDiskOfAFollowerThatReturns(t *testing.T) {
 	for _, tc := range []struct {
 		what string
@@ -79,7 +79,7 @@ func TestDiskOfAFollowerThatReturns(t *testing.T) {
 					}
 					for id := kafka.BrokerID(1); id <= 3; id++ {
 						if n := c.fault(t, brokers.FaultRequest{Broker: id, Op: "status"}).State.Counters.CommittedRecordsLost; n != 0 {
-							t.Errorf("broker %d tells of %d lost records", id, n)
+							t.Errorf("broker %d reports %d lost records", id, n)
 						}
 					}
 					c.end(t)
@@ -144,7 +144,7 @@ func TestDirectoryLostAtTheStart(t *testing.T) {
 	})
 }
 
-// What a stop in good order said to be safe holds for the next start alone: a
+// What a stop cleanly said to be safe holds for the next start alone: a
 // topic that was made again since, whose shorter log ends in half a batch after a
 // crash, is no damaged one.
 func TestRecoveryPointOfAnEarlierLog(t *testing.T) {
@@ -156,7 +156,7 @@ func TestRecoveryPointOfAnEarlierLog(t *testing.T) {
 		c.end(t)
 	})
 	if points, err := commitlog.ReadOffsets(filepath.Join(dir, "1", commitlog.RecoveryPointFile)); err != nil || points[t0] != 5 {
-		t.Fatalf("a stop in good order leaves %v, %v", points, err)
+		t.Fatalf("a stop cleanly leaves %v, %v", points, err)
 	}
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWith(t, kafka.V3_9IV0, o, nil)

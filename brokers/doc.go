@@ -1,46 +1,36 @@
-// Package brokers is the loop of emulated brokers: Kafka's replica manager on
-// ZooKeeper. Broker = KafkaServer + ReplicaManager + Partition, remote = Replica,
-// MetadataCache = MetadataCache, the queue in alter.go = AlterPartitionManager,
-// fetcher = ReplicaFetcherThread, the delayed requests = DelayedOperationPurgatory.
+// Package brokers emulates Kafka's ZooKeeper-mode brokers. In Kafka's terms Broker is
+// KafkaServer, ReplicaManager and Partition; remote is Replica, fetcher is
+// ReplicaFetcherThread, and alterQueue is AlterPartitionManager.
 //
-// It stands opposite the controller: control requests come in through
-// HandleControl and are answered; ISR changes go out as writes of state znodes
-// and announcements (profiles A and B) or to the controller (profile C). Clients
-// and followers come in through Produce, Fetch and their kin. Broker is a step
-// function: events and the time go in, effects come out, and World.Perform
-// carries an effect out and gives the event that answers it. So a simulation
-// steps many brokers on one goroutine, while Node.Run does the same with real
-// timers, and Host keeps many Nodes in one process.
+// Broker is a step function: events and the time go in, and effects come out.
+// World.Perform executes an effect and returns its result as the next event. A
+// simulation can step many brokers on one goroutine; Node.Run does the same in real
+// time, and Host runs many Nodes in one process. A result may arrive after the state
+// that asked for it is gone, so each is checked against the change in flight and the
+// current run of the process.
 //
-// With LogOptions each partition has a log (brokers/commitlog), and what
-// followers have fetched decides about ISR, high watermark and acknowledgement;
-// with Options.Groups the broker coordinates consumer groups (brokers/groups).
-// Without LogOptions Replication says how far followers are, by default by time
-// and faults alone.
+// Followers' fetches decide about the ISR, the high watermark and acknowledgements. A
+// leader writes ISR changes to ZooKeeper (profiles A and B) or sends them to the
+// controller (profile C). It writes a state znode only under its last known version,
+// is in every ISR that it proposes, and never moves the high watermark past a member
+// of the maximal ISR. A crash loses what a real broker would lose.
 //
-// Sockets stay outside. A program that serves a Node needs:
-//   - Process, to open the port (Options.Endpoints says where), drop it, and
-//     handle the ZooKeeper session; a Store on that session; a ControllerClient;
-//     a LeaderClient for leaders in other processes;
-//   - per connection, in order: APIVersions for ApiVersions, Node.HandleControl
-//     for LeaderAndIsr, UpdateMetadata and StopReplica, Node.Metadata for
-//     Metadata and DescribeCluster, Node.Produce and the others in calls.go;
-//     records are checked before (commitlog.Check with TopicConfig.Check);
-//   - Node.Post of SessionExpired and SessionEstablished, as the session tells,
-//     and of TopicConfigsChanged, as /config/changes tells;
-//   - Node.Fault for the admin port, Node.Stop at SIGTERM.
+// Without Options.Logs a broker accepts no records. Its followers still fetch, and
+// stay in the ISR for as long as they do (norecords.go).
 //
-// What always holds: a state znode is only written under the version last
-// known; a leader is always in the ISR it proposes; the high watermark never
-// passes a member of the maximal ISR; what a crash loses is what a real broker
-// loses. Followers in the leader's own process are not woken while there is
-// nothing to tell; what can be seen of them is as if they had fetched every
-// replica.fetch.wait.max.ms (remote.renew).
+// The fetch of a follower in the leader's process is prolonged: it waits for as long
+// as nothing changes, and the leader acts as if it had been repeated every
+// replica.fetch.wait.max.ms (remote.renew). Whatever makes that untrue, such as a
+// fault, a backoff or an ISR to join, must end the wait.
 //
-// The trap: an answer may come after the state it was asked for is gone, so
-// every answer is compared with the change in flight, and with the run of the
-// process, before it counts.
+// The package opens no sockets. A program that serves a Node:
+//   - provides a World;
+//   - passes each connection's requests, in order, to Node.HandleControl and the
+//     methods in calls.go, after validating records (commitlog.Check with
+//     TopicConfig.Check), and answers Metadata from Node.Metadata, as brokerport does;
+//   - posts SessionExpired, SessionEstablished and TopicConfigsChanged;
+//   - calls Node.Fault for the admin port and Node.Stop at SIGTERM.
 //
-// Left out: replication quotas (spec/broker.md §8.7), moves between log
-// directories, transactions, preferred read replicas.
+// Not implemented: replication quotas (spec/broker.md §8.7), moves between log
+// directories, transactions and preferred read replicas.
 package brokers

@@ -200,7 +200,7 @@ func (p *party) write(l kafka.Leadership) {
 }
 
 // elect takes a live member of the ISR for leader, drops the dead from the ISR as
-// long as one stays, and tells everybody.
+// long as one stays, and notifies all brokers.
 func (p *party) elect() {
 	l := p.state()
 	var live []kafka.BrokerID
@@ -210,7 +210,7 @@ func (p *party) elect() {
 		}
 	}
 	if len(live) == 0 {
-		return // nobody may lead: not uncleanly
+		return // no clean leader is available
 	}
 	p.epoch++
 	l.LeaderEpoch, l.Leader = p.epoch, rapid.SampledFrom(live).Draw(p.t, "leader")
@@ -332,7 +332,7 @@ func (p *party) advance(d time.Duration) {
 	p.zk.Now = end
 }
 
-// logOf gives the values of a broker's log by offset.
+// logOf returns the values of a broker's log by offset.
 func (p *party) logOf(id kafka.BrokerID) map[int64]string {
 	out := map[int64]string{}
 	p.ps[id].step(brokers.Fetch{Request: &brokers.FetchRequest{Replica: brokers.DebugConsumer, MaxBytes: 1 << 30, FromFollower: true, Rows: []brokers.FetchRow{

@@ -7,31 +7,29 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Event is what happens to a Broker: requests, answers to its effects, faults,
-// the session's fate.
+// Event is an input of a Broker: a request, the result of an effect, a fault or a session change.
 type Event interface {
 	apply(b *Broker, now time.Time)
 }
 
-// Effect is what a Broker wants from the world. World.Perform carries it out
-// and gives the Event that answers it.
+// Effect is an action that a Broker requests. World.Perform executes it and returns the
+// result as an Event.
 type Effect interface {
 	lane() lane
 }
 
-// lane says who carries an effect out; effects of one lane keep their order.
+// lane selects the goroutine that performs an effect. Effects of one lane keep their order.
 type lane uint8
 
 const (
 	atOnce       lane = iota // the process itself: never blocks
-	toZooKeeper              // may take as long as ZooKeeper is away
-	toController             // may take as long as the controller is away
+	toZooKeeper              // blocks while ZooKeeper is unreachable
+	toController             // blocks while the controller is unreachable
 	toDisk                   // may take as long as the disk is busy
-	toLeader                 // a request to another broker; each has a way of its own
+	toLeader                 // requests to other brokers, which run concurrently
 )
 
-// run ties an effect and its answer to one life of the process: what arrives
-// after a crash and a restart belongs to nobody.
+// run numbers the starts of the process, so that results from before a restart are ignored.
 type run int
 
 type (
@@ -40,20 +38,20 @@ type (
 	SetListening struct{ Open bool }
 	// OpenSession begins a session after a restart.
 	OpenSession struct{}
-	// CloseSession ends the session in good order.
+	// CloseSession closes the session.
 	CloseSession struct{}
 	// AbandonSession leaves the session to its timeout, as a killed process does.
 	AbandonSession struct{}
 	// ExpireSession ends the session as if the server had expired it.
 	ExpireSession struct{}
-	// Exit ends the broker. Err nil is a stop in good order.
+	// Exit ends the broker. Err is nil after a clean shutdown.
 	Exit struct{ Err error }
-	// Register makes one attempt at /brokers/ids/N; First also makes the parents
-	// and checks the addresses.
+	// Register tries once to create /brokers/ids/N. With First it also creates the parents and
+	// checks the addresses.
 	Register struct {
 		First   bool
 		run     run
-		session int // of the broker's sessions: the answer counts only in this one
+		session int // the result is ignored if this session has expired
 		with    *registrar
 	}
 	// WriteISRs sets state znodes (profiles A and B).
@@ -67,7 +65,7 @@ type (
 		Leadership kafka.Leadership
 		proposal   *proposal
 	}
-	// Announce creates /isr_change_notification nodes, one a batch.
+	// Announce creates one /isr_change_notification node per batch.
 	Announce struct {
 		Batches [][]kafka.TopicPartition
 		run     run
@@ -88,8 +86,7 @@ type (
 		Topics []string
 		run    run
 	}
-	// WriteCheckpoint writes a log directory's files of offsets; a nil map leaves
-	// its file alone.
+	// WriteCheckpoint writes a log directory's checkpoint files, except those whose map is nil.
 	WriteCheckpoint struct {
 		Dir                                    string
 		HighWatermarks, Starts, RecoveryPoints map[kafka.TopicPartition]int64
@@ -100,7 +97,7 @@ type (
 	// Asking is common to the requests that a follower sends to a leader.
 	Asking struct {
 		Leader  kafka.BrokerID
-		To      kafka.Broker // as the metadata cache has it; without endpoints if it has not
+		To      kafka.Broker // from the metadata cache; without endpoints if unknown
 		run     run
 		fetcher *fetcher
 		turn    int
@@ -126,12 +123,12 @@ type (
 		Leader  kafka.BrokerID
 		request *FetchRequest
 	}
-	// AskControlledShutdown tells the controller that we leave. With FromZooKeeper
-	// the controller is found there, as brokers up to 2.8 do.
+	// AskControlledShutdown sends ControlledShutdown. With FromZooKeeper the controller is
+	// looked up there, as brokers up to 2.8 do.
 	AskControlledShutdown struct {
 		Controller    kafka.Broker
 		FromZooKeeper bool
-		Broker        kafka.BrokerID // who leaves
+		Broker        kafka.BrokerID // the sender
 		BrokerEpoch   int64
 		run           run
 	}
@@ -155,7 +152,7 @@ func (AskEpochEnds) lane() lane          { return toLeader }
 func (AskOffsets) lane() lane            { return toLeader }
 func (InterruptFetch) lane() lane        { return toLeader }
 
-// lane: the last checkpoint is written before the session is closed.
+// lane ensures that the last checkpoint is written before the session is closed.
 func (w WriteCheckpoint) lane() lane {
 	if w.last {
 		return atOnce
@@ -196,24 +193,24 @@ func (e AskOffsets) local(from kafka.BrokerID, reply func(Event)) Event {
 
 func (e InterruptFetch) local(kafka.BrokerID, func(Event)) Event { return interrupted{e.request} }
 
-// Answer is the event that answers it, for those who carry it out themselves. An
-// error means that no answer came.
+// Answer returns the result event, for callers that perform the effect themselves. err means
+// that no response arrived.
 func (e FetchFrom) Answer(results []FetchResult, err error) Event {
 	return fetched{Asking: e.Asking, results: results, err: err}
 }
 
-// Answer is as FetchFrom's.
+// Answer is like FetchFrom.Answer.
 func (e AskEpochEnds) Answer(answers []EpochAnswer, err error) Event {
 	return epochEndsAnswered{Asking: e.Asking, answers: answers, err: err}
 }
 
-// Answer is as FetchFrom's.
+// Answer is like FetchFrom.Answer.
 func (e AskOffsets) Answer(answers []OffsetAnswer, err error) Event {
 	return offsetsAnswered{Asking: e.Asking, queries: e.Queries, answers: answers, err: err}
 }
 
 type (
-	// Start begins the process's life: the port, then the registration.
+	// Start starts the process: it opens the port, then registers.
 	Start struct{}
 	// Control is a control request. Reply is called once, or never if the
 	// process dies first, and must not block.
@@ -221,14 +218,14 @@ type (
 		Request control.Request
 		Reply   func(control.Response)
 	}
-	// SessionExpired says that the ZooKeeper session is over.
+	// SessionExpired reports that the ZooKeeper session is over.
 	SessionExpired struct{}
-	// SessionEstablished says that a new session was opened after an expiry.
+	// SessionEstablished reports that a new session was opened after an expiry.
 	SessionEstablished struct{}
-	// Stop asks for a stop in good order: controlled shutdown first.
+	// Stop starts a clean shutdown, beginning with controlled shutdown.
 	Stop struct{}
-	// FollowerChanged says that a follower in this process fetches differently
-	// now, in some partitions or, with none, in all.
+	// FollowerChanged is the event that a Board passes between brokers. One that a caller
+	// creates is forwarded to Replication.Changed.
 	FollowerChanged struct {
 		Follower   kafka.BrokerID
 		Partitions []kafka.TopicPartition
@@ -236,7 +233,7 @@ type (
 	}
 )
 
-// Answers to effects. Only World.Perform makes them.
+// Results of effects, created by World.Perform.
 type (
 	registered struct {
 		run     run
@@ -252,7 +249,7 @@ type (
 		ISRWrite
 		version int32 // of the znode now
 		ok      bool  // written, or found there already
-		err     error // the call failed: nobody knows
+		err     error // the outcome is unknown
 	}
 	announced struct {
 		run  run
@@ -286,7 +283,7 @@ type (
 		Asking
 		results []FetchResult
 		err     error
-		held    bool // by a fault, once
+		held    bool // already delayed by a fault
 	}
 	epochEndsAnswered struct {
 		Asking

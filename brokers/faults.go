@@ -10,35 +10,34 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// FaultRequest asks a broker to misbehave on purpose. Its JSON form is what
+// FaultRequest asks a broker to applyFault on purpose. Its JSON form is what
 // the admin port takes.
 type FaultRequest struct {
 	Broker kafka.BrokerID `json:"broker"`
 	// Op is one of FaultOps.
 	Op string `json:"op"`
-	// Follower, with pause, resume and slow: Broker, as a leader, sees this
-	// follower so. Without it Broker's own fetchers are meant, which only leaders
-	// in the same process see.
+	// Follower makes pause, resume and slow apply to that follower's fetches from Broker. If
+	// nil, they apply to Broker's own fetchers.
 	Follower *kafka.BrokerID `json:"follower,omitempty"`
-	// Partitions as topic-partition; none is all. For pause, resume, slow,
-	// answer and fail-log-dir.
+	// Partitions limits pause, resume, slow, answer and fail-log-dir to these, written
+	// topic-partition. Empty means all.
 	Partitions []string `json:"partitions,omitempty"`
 	// DelayMS is how far a slow follower stays behind, or with skew by how much the
 	// broker's clock is wrong; that may be negative.
 	DelayMS int64 `json:"delay_ms,omitempty"`
-	// BytesPerSecond, with slow: how fast followers copy, where there are logs.
+	// BytesPerSecond limits replication, for slow. It has no effect without records.
 	BytesPerSecond int64 `json:"bytes_per_second,omitempty"`
-	// Peer, with cut and mend: the broker at the other end, or Options.ControllerPeer.
+	// Peer is the other broker, or Options.ControllerPeer, for cut and mend.
 	Peer *kafka.BrokerID `json:"peer,omitempty"`
-	// API, with answer: LeaderAndIsr, UpdateMetadata or StopReplica; "" is all three.
+	// API is LeaderAndIsr, UpdateMetadata or StopReplica, for answer. Empty means all three.
 	API string `json:"api,omitempty"`
-	// Error, with answer: Kafka's name of the code.
+	// Error is Kafka's name of the error code, for answer.
 	Error string `json:"error,omitempty"`
-	// Times, with answer: how many requests; 0 is until clear.
+	// Times is the number of requests to fail, for answer. 0 means all until clear.
 	Times int `json:"times,omitempty"`
 }
 
-// FaultResponse tells what became of a FaultRequest.
+// FaultResponse is the result of a FaultRequest.
 type FaultResponse struct {
 	Broker kafka.BrokerID `json:"broker"`
 	Op     string         `json:"op"`
@@ -48,25 +47,25 @@ type FaultResponse struct {
 
 // FaultOps lists the operations, each with what it does.
 var FaultOps = []struct{ Op, Does string }{
-	{"pause", "fetchers stand still"},
-	{"resume", "fetchers go on at full speed"},
-	{"slow", "fetchers stay a delay behind, or copy no more than so many bytes a second; more than replica.lag.time.max.ms keeps them out of the ISR"},
-	{"cut", "nothing passes between this broker and its peer, fetches and control requests alike"},
-	{"mend", "it does again, with peer or, without one, with all"},
-	{"skew", "the broker's clock is fast by a delay, or slow by a negative one"},
+	{"pause", "stop fetching"},
+	{"resume", "fetch at full speed again"},
+	{"slow", "delay fetching or limit its bytes per second; a delay above replica.lag.time.max.ms keeps the follower out of the ISR"},
+	{"cut", "block fetches and control requests between this broker and a peer"},
+	{"mend", "end the cut to a peer, or all cuts if none is given"},
+	{"skew", "shift the broker's clock by a delay, which may be negative"},
 	{"bounce", "kill, then restart at once"},
-	{"kill", "the process ends: port shut, session closed at once"},
-	{"crash", "the process ends: port shut, session left to its timeout"},
-	{"restart", "a killed or crashed process starts again; its logs are still there. Done when it has registered, for which a crashed one waits until its old session has ended"},
-	{"expire-session", "the ZooKeeper session ends and a new one is opened"},
-	{"refuse", "the port is shut"},
-	{"accept", "the port is open again"},
-	{"hang", "control requests are not answered"},
-	{"unhang", "they are, those that waited first"},
-	{"answer", "control requests are not carried out but answered with an error"},
-	{"fail-log-dir", "partitions go offline, and the controller is told"},
-	{"clear", "answer, hang, cut and skew, and faults set on followers here, end"},
-	{"status", "nothing; gives the state"},
+	{"kill", "end the process and close its session at once"},
+	{"crash", "end the process and let its session time out"},
+	{"restart", "start a killed or crashed broker with its logs and wait until it registers; after a crash its old session must expire first"},
+	{"expire-session", "expire the ZooKeeper session and open a new one"},
+	{"refuse", "close the port"},
+	{"accept", "open the port again"},
+	{"hang", "stop answering control requests"},
+	{"unhang", "answer control requests again, oldest first"},
+	{"answer", "answer control requests with an error instead of applying them"},
+	{"fail-log-dir", "take partitions offline and notify the controller"},
+	{"clear", "end answer, hang, cut, skew and the faults set on this broker's followers"},
+	{"status", "show the broker's state"},
 }
 
 // Fault is a FaultRequest as an event. Reply is called once and must not block.
@@ -75,18 +74,18 @@ type Fault struct {
 	Reply   func(FaultResponse)
 }
 
-// faults are the misbehaviours in force.
+// faults holds the active faults.
 type faults struct {
 	refusing  bool
 	hanging   bool
 	answers   []*wrongAnswer
-	followers map[kafka.BrokerID]condition // as seen by us, leading
+	followers map[kafka.BrokerID]condition // applied to fetches from this broker
 
 	all  condition                          // of our own fetchers
 	some map[kafka.TopicPartition]condition // overrides all
-	cut  map[kafka.BrokerID]bool            // no way to and from these
-	held []Event                            // what came from paused followers, and from brokers behind a cut
-	late []*lateAnswer                      // what our slow fetchers wait for
+	cut  map[kafka.BrokerID]bool            // unreachable peers
+	held []Event                            // requests of paused followers and unreachable controllers
+	late []*lateAnswer                      // responses delayed by slow
 	lost []lostRequest                      // of brokers behind a cut in other processes
 	skew time.Duration                      // of our clock
 }
@@ -99,13 +98,13 @@ type wrongAnswer struct {
 	times      int                    // left; negative is forever
 }
 
-// forget ends the faults with the process, but for the clock's, which is the machine's.
+// forget clears the faults when the process ends. Clock skew belongs to the machine and stays.
 func (f *faults) forget() {
 	*f = faults{followers: map[kafka.BrokerID]condition{}, some: map[kafka.TopicPartition]condition{}, cut: map[kafka.BrokerID]bool{}, skew: f.skew}
 }
 
-// answer gives the wrong answer to a request, if one is due. Partitions that
-// the fault does not name are answered NONE, and nothing is carried out.
+// answer returns the injected response to r, if there is one. Partitions that the fault does
+// not name get NONE, and nothing is applied.
 func (f *faults) answer(r control.Request) (control.Response, bool) {
 	for _, a := range f.answers {
 		if a.times == 0 || a.kind != 0 && a.kind != r.Kind() {
@@ -151,7 +150,7 @@ func partitionsOf(r control.Request) []kafka.TopicPartition {
 	return tps
 }
 
-// fault is a FaultRequest that was understood.
+// fault is a parsed FaultRequest.
 type fault struct {
 	FaultRequest
 	tps  []kafka.TopicPartition
@@ -197,7 +196,7 @@ func (e Fault) apply(b *Broker, now time.Time) {
 	resp := FaultResponse{Broker: b.opts.ID, Op: e.Request.Op}
 	f, err := e.Request.parse()
 	if err == nil {
-		err = b.misbehave(now, f)
+		err = b.applyFault(now, f)
 	}
 	if err != nil {
 		resp.Error = fmt.Sprintf("broker %d: %s: %v", b.opts.ID, e.Request.Op, err)
@@ -211,7 +210,7 @@ func (e Fault) apply(b *Broker, now time.Time) {
 		return
 	}
 	if err == nil && (f.Op == "restart" || f.Op == "bounce") && b.phase != down {
-		b.revival.replies = append(b.revival.replies, func(err error) {
+		b.restart.replies = append(b.restart.replies, func(err error) {
 			if err != nil {
 				resp.Error = fmt.Sprintf("broker %d: %s: %v", b.opts.ID, f.Op, err)
 			}
@@ -222,19 +221,17 @@ func (e Fault) apply(b *Broker, now time.Time) {
 	e.Reply(resp)
 }
 
-// revive starts the process again. Whoever asked for it is answered when it has
-// registered.
-func (b *Broker) revive(now time.Time) error {
+// restartProcess starts the process again. It returns an error only if the start fails at once.
+func (b *Broker) restartProcess(now time.Time) error {
 	b.emit(OpenSession{})
 	failed := error(nil)
-	b.revival = &revival{until: now.Add(silencePatience), replies: []func(error){func(err error) { failed = err }}}
+	b.restart = &restart{until: now.Add(restartTimeout), replies: []func(error){func(err error) { failed = err }}}
 	Start{}.apply(b, now)
-	b.revival.replies = nil
-	return failed // it could not even begin
+	b.restart.replies = nil
+	return failed
 }
 
-// cutFromController tells whether a fault keeps a broker from the controller, who
-// has this id.
+// cutFromController reports whether a cut separates the broker from the controller with this id.
 func (b *Broker) cutFromController(id kafka.BrokerID) bool {
 	if b.opts.ControllerPeer != nil {
 		id = *b.opts.ControllerPeer
@@ -242,13 +239,13 @@ func (b *Broker) cutFromController(id kafka.BrokerID) bool {
 	return b.faults.cut[id]
 }
 
-func (b *Broker) misbehave(now time.Time, f fault) error {
+func (b *Broker) applyFault(now time.Time, f fault) error {
 	if b.phase == down && f.Op != "restart" && f.Op != "status" {
 		return fmt.Errorf("the broker is down: restart it first")
 	}
 	switch f.Op {
 	case "pause", "resume", "slow":
-		b.disturbFetching(now, f)
+		b.setFetchFault(now, f)
 	case "kill", "crash":
 		leaves := b.phase == leaving
 		b.die(now)
@@ -258,28 +255,28 @@ func (b *Broker) misbehave(now time.Time, f fault) error {
 			b.emit(AbandonSession{})
 		}
 		if leaves {
-			b.emit(Exit{}) // somebody waits for its end
+			b.emit(Exit{}) // the caller of Stop waits for it
 		}
 	case "restart":
 		if b.phase != down {
 			return fmt.Errorf("the broker is up")
 		}
-		return b.revive(now)
+		return b.restartProcess(now)
 	case "bounce":
 		b.die(now)
 		b.emit(CloseSession{})
-		return b.revive(now)
+		return b.restartProcess(now)
 	case "cut":
 		b.cutOff(now, *f.Peer)
 	case "mend":
-		b.mend(now, f.Peer)
+		b.endCut(now, f.Peer)
 	case "skew":
 		b.faults.skew = time.Duration(f.DelayMS) * time.Millisecond
 	case "expire-session":
 		b.emit(ExpireSession{})
 	case "refuse", "accept":
 		b.faults.refusing = f.Op == "refuse"
-		if b.faults.refusing { // connections end with the port, also those that are none
+		if b.faults.refusing { // followers in this process lose their connections too
 			for _, w := range b.local {
 				b.forgetFetch(now, w)
 				w.fail(ErrDown)
@@ -305,7 +302,7 @@ func (b *Broker) misbehave(now time.Time, f fault) error {
 			b.faults.followers[id] = condition{since: now} // it has to catch up from here
 			b.repl.Changed(now, id, nil)
 		}
-		b.mend(now, nil)
+		b.endCut(now, nil)
 		b.unhang(now)
 	case "status":
 	default:
@@ -328,7 +325,7 @@ func (b *Broker) unhang(now time.Time) {
 	}
 }
 
-func (b *Broker) disturbFetching(now time.Time, f fault) {
+func (b *Broker) setFetchFault(now time.Time, f fault) {
 	change := func(c *condition) {
 		switch f.Op {
 		case "pause":
@@ -346,14 +343,14 @@ func (b *Broker) disturbFetching(now time.Time, f fault) {
 		}
 	}
 	if f.Follower == nil {
-		b.disturbOwn(now, f.tps, change)
+		b.setFetcherFault(now, f.tps, change)
 		return
 	}
 	c := b.faults.followers[*f.Follower]
 	change(&c)
 	b.faults.followers[*f.Follower] = c
 	b.repl.Changed(now, *f.Follower, nil)
-	b.disturbFollower(now, *f.Follower, c)
+	b.setFollowerFault(now, *f.Follower, c)
 }
 
 // failLogDir takes partitions offline, all of them if none are named
@@ -376,7 +373,7 @@ func (b *Broker) failLogDir(now time.Time, tps []kafka.TopicPartition) {
 	b.emit(NotifyLogDirFailure{Broker: b.opts.ID, run: b.run})
 }
 
-// controllerOf gives who sent a control request.
+// controllerOf returns the sender of a control request.
 func controllerOf(r control.Request) kafka.BrokerID {
 	switch r := r.(type) {
 	case *control.LeaderAndISRRequest:

@@ -15,7 +15,7 @@ import (
 type Fetch struct {
 	Request *FetchRequest
 	Reply   func([]FetchResult)
-	fail    func(error) // of a follower in this process: the connection broke
+	fail    func(error) // set by followers in this process; acts as a broken connection
 	late    bool        // a fault has held it back already
 }
 
@@ -25,11 +25,11 @@ type delayedFetch struct {
 	Fetch
 	parts     []*partition // of the rows; nil: the row is not waited for
 	since     time.Time
-	prolonged bool // nothing is to be told at the end of MaxWait, so it goes on waiting
+	prolonged bool // waits beyond MaxWait while there is nothing to return
 	done      bool
 }
 
-// fetchWait is one row of a consumer's, in the list of its partition.
+// fetchWait is one row of a consumer's delayed fetch, listed at its partition.
 type fetchWait struct {
 	f   *delayedFetch
 	row int
@@ -44,7 +44,7 @@ type reading struct {
 	left    int  // bytes
 	minOne  bool // nothing has been read so far
 	results []FetchResult
-	atOnce  bool // a row has an error or a diverging epoch, or owes news
+	atOnce  bool // a row has an error, a diverging epoch or a high watermark that cannot wait
 	bytes   int
 }
 
@@ -67,8 +67,8 @@ func (e Fetch) apply(b *Broker, now time.Time) {
 	b.delay(now, e, parts)
 }
 
-// run reads all rows, and gives their partitions. A follower in this process is
-// told only what is news to it.
+// run reads all rows and stores their partitions in parts. A follower in this process gets
+// only the rows that changed.
 func (s *reading) run(parts []*partition) {
 	rows, first := s.r.Rows, s.r.first
 	s.left, s.minOne = s.r.MaxBytes, true
@@ -79,7 +79,7 @@ func (s *reading) run(parts []*partition) {
 			if s.again && rows[i].idle(parts[i]) {
 				continue
 			}
-			if parts[i] = s.row(&rows[i], &res); rows[i].hasNews(&res) {
+			if parts[i] = s.row(&rows[i], &res); rows[i].hasChanges(&res) {
 				s.results = append(s.results, res)
 			}
 		}
@@ -92,14 +92,14 @@ func (s *reading) run(parts []*partition) {
 	}
 }
 
-// idle tells whether there cannot be anything new in a partition, for a follower
-// whose fetch waits.
+// idle reports whether p has nothing new for a follower's waiting fetch.
 func (row *FetchRow) idle(p *partition) bool {
 	return p != nil && p.log != nil && p.role == leader && !p.gone && row.Offset == p.log.LogEndOffset() && row.highWatermark == p.log.HighWatermark() &&
-		row.LogStartOffset >= p.log.LogStartOffset() && p.judgeEpoch(row.LeaderEpoch) == kafka.NoError
+		row.LogStartOffset >= p.log.LogStartOffset() && p.checkEpoch(row.LeaderEpoch) == kafka.NoError
 }
 
-// row reads one row; for a follower's it then carries out spec/broker.md §2.4.
+// row reads one row and updates the follower's state (spec/broker.md §2.4). It returns nil
+// after an error or divergence.
 func (s *reading) row(row *FetchRow, res *FetchResult) *partition {
 	*res = FetchResult{Partition: row.Partition, HighWatermark: -1, LastStableOffset: -1, LogStartOffset: -1, DivergingEpoch: -1, DivergingEnd: -1}
 	p, f, code := s.admit(row)
@@ -123,15 +123,15 @@ func (s *reading) row(row *FetchRow, res *FetchResult) *partition {
 	}
 	if !s.again {
 		s.b.followerFetched(s.now, p, f, row, s.r.ReplicaEpoch)
-		if s.b.does.answersOwedHW && f.told < p.log.HighWatermark() {
+		if s.b.does.answersStaleHW && f.sentWatermark < p.log.HighWatermark() {
 			res.HighWatermark, s.atOnce = p.log.HighWatermark(), true
 		}
 	}
-	f.told = max(f.told, res.HighWatermark)
+	f.sentWatermark = max(f.sentWatermark, res.HighWatermark)
 	return p
 }
 
-// admit holds a row against what spec/broker.md §8.6 lists, up to the range.
+// admit runs the checks of spec/broker.md §8.6 that precede the offset range.
 func (s *reading) admit(row *FetchRow) (*partition, *remote, kafka.ErrorCode) {
 	b := s.b
 	if s.r.Replica < 0 && !b.cache.Knows(row.Partition) {
@@ -150,7 +150,7 @@ func (s *reading) admit(row *FetchRow) (*partition, *remote, kafka.ErrorCode) {
 	case !row.TopicID.IsZero() && !p.topicID.IsZero() && row.TopicID != p.topicID:
 		return nil, nil, kafka.InconsistentTopicID
 	}
-	if code := p.judgeEpoch(row.LeaderEpoch); code != kafka.NoError {
+	if code := p.checkEpoch(row.LeaderEpoch); code != kafka.NoError {
 		return nil, nil, code
 	}
 	if p.role != leader && !(s.r.Replica < 0 && s.r.FromFollower) {
@@ -168,12 +168,12 @@ func (s *reading) admit(row *FetchRow) (*partition, *remote, kafka.ErrorCode) {
 	return nil, nil, kafka.NotLeaderOrFollower
 }
 
-// judgeEpoch compares the leader epoch that somebody knows with ours.
-func (p *partition) judgeEpoch(told int32) kafka.ErrorCode {
+// checkEpoch compares a request's leader epoch with the partition's. A negative one passes.
+func (p *partition) checkEpoch(requested int32) kafka.ErrorCode {
 	switch {
-	case told < 0 || told == p.leaderEpoch:
+	case requested < 0 || requested == p.leaderEpoch:
 		return kafka.NoError
-	case told < p.leaderEpoch:
+	case requested < p.leaderEpoch:
 		return kafka.FencedLeaderEpoch
 	}
 	return kafka.UnknownLeaderEpoch
@@ -240,12 +240,12 @@ func (r *FetchRequest) limit(p *partition) int64 {
 	return p.log.HighWatermark()
 }
 
-func (row *FetchRow) hasNews(res *FetchResult) bool {
+func (row *FetchRow) hasChanges(res *FetchResult) bool {
 	return len(res.Records) > 0 || res.Error != kafka.NoError || res.Diverging || res.HighWatermark != row.highWatermark || res.LogStartOffset > row.LogStartOffset
 }
 
-// followerFetched is the order of spec/broker.md §2.4: the state, the ISR, the
-// high watermark.
+// followerFetched updates the follower's state, the ISR and the high watermark, in that
+// order (spec/broker.md §2.4).
 func (b *Broker) followerFetched(now time.Time, p *partition, f *remote, row *FetchRow, brokerEpoch int64) {
 	f.renew(b)
 	before, low := f.end, f.logStart
@@ -258,22 +258,22 @@ func (b *Broker) followerFetched(now time.Time, p *partition, f *remote, row *Fe
 	case b.scripted():
 		b.repl.Changed(now, f.id, []kafka.TopicPartition{p.tp})
 	case !slices.Contains(p.isr.isr, f.id):
-		b.fetched(now, kafka.PartitionReplica{TopicPartition: p.tp, Broker: f.id})
+		b.maybeExpand(now, kafka.PartitionReplica{TopicPartition: p.tp, Broker: f.id})
 	case f.end < before:
 		b.suspect(p) // it lost records
 	}
 	if before != f.end || b.does.everyFetchRaises {
-		b.raise(now, p)
+		b.advanceWatermark(now, p)
 	}
 	if low != f.logStart && len(p.deletes) > 0 {
-		b.rouse(p, wakeDeletes)
+		b.wake(p, wakeDeletes)
 	}
 }
 
-// delay lets a fetch wait until there is data or its time is over.
+// delay parks a fetch until there is data or MaxWait has passed.
 func (b *Broker) delay(now time.Time, e Fetch, parts []*partition) {
 	f := &delayedFetch{Fetch: e, parts: parts, since: now}
-	owes := false
+	mustAnswer := false
 	for i, p := range parts {
 		if p == nil {
 			continue
@@ -285,51 +285,49 @@ func (b *Broker) delay(now time.Time, e Fetch, parts []*partition) {
 		r := p.remote(e.Request.Replica)
 		r.waits, r.row = f, i
 		row := &e.Request.Rows[i]
-		owes = owes || !slices.Contains(p.isr.isr, r.id) || p.log.HighWatermark() != row.highWatermark || p.log.LogStartOffset() > row.LogStartOffset
+		mustAnswer = mustAnswer || !slices.Contains(p.isr.isr, r.id) || p.log.HighWatermark() != row.highWatermark || p.log.LogStartOffset() > row.LogStartOffset
 	}
 	if e.fail != nil {
 		b.local[e.Request] = f
 	}
-	// Where each fetch is an occasion to move the high watermark, none is left out.
-	// Neither is the end of one whose follower rests from asking for others.
-	if f.prolonged = e.Request.prolong && !e.Request.resting && e.Request.MinBytes <= 1 && !b.does.everyFetchRaises && b.faults.followers[e.Request.Replica].behind == 0; !f.prolonged || owes {
+	// Do not prolong if every fetch may move the high watermark, or if the follower has
+	// partitions in backoff.
+	if f.prolonged = e.Request.prolong && !e.Request.inBackoff && e.Request.MinBytes <= 1 && !b.does.everyFetchRaises && b.faults.followers[e.Request.Replica].behind == 0; !f.prolonged || mustAnswer {
 		b.alarms.set(f, now.Add(e.Request.MaxWait))
 	}
 }
 
-// lastTurn is the last time at which a prolonged fetch would have begun anew.
+// lastTurn returns when a prolonged fetch would last have been sent again.
 func (f *delayedFetch) lastTurn(now time.Time) time.Time {
 	wait := f.Request.MaxWait
 	return f.since.Add(now.Sub(f.since) / wait * wait)
 }
 
-// owe lets a prolonged fetch end when it would have ended by itself, for there
-// is something to tell then.
-func (b *Broker) owe(now time.Time, f *delayedFetch) {
+// endWaitAtTimeout makes a prolonged fetch end at its next regular timeout. f may be nil.
+func (b *Broker) endWaitAtTimeout(now time.Time, f *delayedFetch) {
 	if f != nil && !f.done && f.pos == 0 {
 		b.alarms.set(f, f.lastTurn(now).Add(f.Request.MaxWait))
 	}
 }
 
-// owesWatermark says that the high watermark moved: followers that wait hear of
-// it at the end of their wait (spec/broker.md §7.5).
-func (b *Broker) owesWatermark(now time.Time, p *partition) {
+// watermarkMoved ensures that waiting followers learn the new high watermark at their next
+// timeout (spec/broker.md §7.5).
+func (b *Broker) watermarkMoved(now time.Time, p *partition) {
 	for i := range p.remotes {
 		if f := p.remotes[i].waits; f != nil && f.prolonged {
-			b.owe(now, f)
+			b.endWaitAtTimeout(now, f)
 		}
 	}
 }
 
-// owesStart says the same of the log's start.
-func (b *Broker) owesStart(now time.Time, p *partition) {
+// logStartMoved does the same for the log start offset.
+func (b *Broker) logStartMoved(now time.Time, p *partition) {
 	if p.role == leader {
-		b.owesWatermark(now, p)
+		b.watermarkMoved(now, p)
 	}
 }
 
-// completeFetches answers what waits for a partition and has enough now, or is
-// to hear of an error.
+// completeFetches answers the fetches waiting for p that now have enough data or an error.
 func (b *Broker) completeFetches(now time.Time, p *partition) {
 	gone := b.partitions[p.tp] != p || p.offline || p.log == nil
 	for i := range p.remotes {
@@ -337,8 +335,8 @@ func (b *Broker) completeFetches(now time.Time, p *partition) {
 		if r.waits == nil {
 			continue
 		}
-		owed := b.does.answersOwedHW && !gone && p.log.HighWatermark() > r.told
-		if gone || owed || b.enough(r.waits, p, r.row) {
+		stale := b.does.answersStaleHW && !gone && p.log.HighWatermark() > r.sentWatermark
+		if gone || stale || b.enough(r.waits, p, r.row) {
 			b.complete(now, r.waits)
 		}
 	}
@@ -352,19 +350,18 @@ func (b *Broker) completeFetches(now time.Time, p *partition) {
 	}
 }
 
-// enough tells whether a fetch has what it waits for, once one of its partitions
-// has changed.
+// enough reports whether a delayed fetch can be answered after a change of p.
 func (b *Broker) enough(f *delayedFetch, p *partition, row int) bool {
 	r := f.Request
 	if p.role != leader && !(r.Replica < 0 && r.FromFollower) {
 		return true
 	}
-	told := &r.Rows[row]
+	requested := &r.Rows[row]
 	limit := r.limit(p)
 	switch {
-	case p.judgeEpoch(told.LeaderEpoch) != kafka.NoError || told.Offset > p.log.LogEndOffset() || told.Offset < p.log.LogStartOffset():
+	case p.checkEpoch(requested.LeaderEpoch) != kafka.NoError || requested.Offset > p.log.LogEndOffset() || requested.Offset < p.log.LogStartOffset():
 		return true
-	case told.Offset >= limit:
+	case requested.Offset >= limit:
 		return false
 	case r.MinBytes <= 1:
 		return true
@@ -396,7 +393,7 @@ func (b *Broker) complete(now time.Time, f *delayedFetch) {
 	f.Reply(pass.results)
 }
 
-// forgetFetch takes a wait out of all lists.
+// forgetFetch removes a delayed fetch from all lists without answering it.
 func (b *Broker) forgetFetch(now time.Time, f *delayedFetch) {
 	f.done = true
 	b.alarms.stop(f)
@@ -431,7 +428,7 @@ func (e interrupted) apply(b *Broker, now time.Time) {
 	}
 }
 
-// ring is the end of MaxWait.
+// ring answers the fetch when MaxWait has passed.
 func (f *delayedFetch) ring(b *Broker, now time.Time) {
 	if f.Request.Replica >= 0 {
 		b.counters.FollowerFetchExpires++

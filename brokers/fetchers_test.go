@@ -15,7 +15,7 @@ func TestAChangeReachesFewRows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.beside = func(id kafka.BrokerID) bool { return id == 2 }
+	b.isLocal = func(id kafka.BrokerID) bool { return id == 2 }
 	b.phase = running
 	now := time.Unix(1000, 0)
 	follow := func(n int32, leader kafka.BrokerID) *partition {
@@ -24,7 +24,7 @@ func TestAChangeReachesFewRows(t *testing.T) {
 		b.startFollowing(p)
 		return p
 	}
-	// run lets the fetchers send, and gives the rows of their requests.
+	// run lets the fetchers send and returns the rows of their requests.
 	run := func() (requests, rows, interrupted int) {
 		b.out = nil
 		b.runFetchers(now)

@@ -13,53 +13,51 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// fetcherID names one of Kafka's fetcher threads: leader and index (spec/broker.md §8.1).
-// A leader in this process has as many as its partitions need: share counts them.
+// fetcherID identifies a fetcher by leader and index, as in Kafka (spec/broker.md §8.1). The
+// fetchers of a leader in this process are numbered by share instead.
 type fetcherID struct {
 	leader kafka.BrokerID
 	index  int
 	share  int
 }
 
-// fetcherShare is how many partitions one fetcher of a leader in this process
-// has at most. Whatever happens to a partition ends the fetch that waits for it,
-// and all rows of that one are read and sent again: the cost of a change is that
-// of a share, however many partitions there are.
+// fetcherShare is the maximum number of partitions per fetcher of a leader in this process.
+// A change of one partition repeats the whole fetch, so this bounds its cost.
 const fetcherShare = 64
 
-// fetcher copies the partitions that one leader leads. At most one of its
-// requests is on its way; the alarm rings when a partition that rests may go on.
+// fetcher replicates partitions from one leader, with at most one request in flight. Its
+// alarm marks the end of a backoff.
 type fetcher struct {
 	alarm
 	id    fetcherID
 	parts []*partition
 	rows  []FetchRow    // of parts, used again for each fetch
-	first int           // of parts, in the next request: who got records goes last
-	busy  bool          // a request is on its way
-	sent  *FetchRequest // it, if it is a fetch
-	woken bool          // in Broker.fetchers to be run
-	turn  int           // of the request on its way; an answer of another turn counts no more
-	anew  bool          // an answer, or a part of one, was not taken over
+	first int           // index in parts where the next request starts, for fairness
+	busy  bool          // a request is in flight
+	sent  *FetchRequest // that request, if it is a fetch
+	woken bool          // listed in Broker.wokenFetchers
+	turn  int           // numbers the requests; responses to earlier ones are ignored
+	anew  bool          // a response was not fully applied
 }
 
 // following is a follower's side of a partition (spec/broker.md §8).
 type following struct {
 	f          *fetcher
 	index      int   // in f.parts
-	truncating bool  // the end of an epoch is to be asked for first
-	outOfRange bool  // the leader's offsets are to be asked for first
-	failed     bool  // nothing until a LeaderAndIsr
-	initial    int64 // where it began: the cut if the leader knows of no epoch
-	asked      int64 // offset of the request on its way
-	askedEpoch int32 // leader epoch of it
-	lag        int64 // behind the leader's high watermark, as last told
-	rest       time.Time
-	refused    time.Duration // the last rest because the leader did not know of its role; 0 once it does
+	truncating bool  // must ask for the epoch's end offset first
+	outOfRange bool  // must ask for the leader's offsets first
+	failed     bool  // stopped until the next LeaderAndIsr
+	initial    int64 // truncation offset if the leader knows no epoch
+	asked      int64 // offset of the request in flight
+	askedEpoch int32 // its leader epoch
+	lag        int64 // behind the leader's last known high watermark
+	retryAt    time.Time
+	refused    time.Duration // the last short backoff; 0 after a successful fetch
 }
 
-// fetcherOf gives the fetcher that a partition belongs to.
+// fetcherOf returns the fetcher that a partition belongs to.
 func (b *Broker) fetcherOf(p *partition) *fetcher {
-	if b.beside != nil && b.beside(p.leader) && b.logOpts.FetchMinBytes <= 1 {
+	if b.isLocal != nil && b.isLocal(p.leader) && b.logOpts.FetchMinBytes <= 1 {
 		return b.shareOf(p.leader)
 	}
 	id := fetcherID{leader: p.leader}
@@ -68,22 +66,22 @@ func (b *Broker) fetcherOf(p *partition) *fetcher {
 	}
 	f := b.fetchers[id]
 	if f == nil {
-		f = &fetcher{id: id, anew: true} // the leader may know a session of an earlier life
+		f = &fetcher{id: id, anew: true} // the leader may still have a fetch session from before a restart
 		b.fetchers[id] = f
 	}
 	return f
 }
 
-// shareOf gives the fetcher of a leader in this process that has room for one
+// shareOf returns the fetcher of a leader in this process that has room for one
 // more partition.
 func (b *Broker) shareOf(leader kafka.BrokerID) *fetcher {
-	f := b.roomy[leader]
+	f := b.openFetcher[leader]
 	if f != nil && b.fetchers[f.id] == f && len(f.parts) < fetcherShare {
 		return f
 	}
 	b.shares++
 	f = &fetcher{id: fetcherID{leader: leader, share: b.shares}}
-	b.fetchers[f.id], b.roomy[leader] = f, f
+	b.fetchers[f.id], b.openFetcher[leader] = f, f
 	return f
 }
 
@@ -102,7 +100,7 @@ func (b *Broker) startFollowing(p *partition) {
 	p.follow = &following{f: f, index: len(f.parts), initial: p.log.HighWatermark(), asked: -1, askedEpoch: -1}
 	switch {
 	case b.does.cutsToHW: // up to 0.10.2 (§8.4)
-		b.cut(p, p.log.HighWatermark())
+		b.truncate(p, p.log.HighWatermark())
 	case b.does.startsAtEnd: // 0.11 and 1.0
 		p.follow.initial, p.follow.truncating = p.log.LogEndOffset(), true
 	default:
@@ -128,7 +126,7 @@ func (b *Broker) stopFollowing(p *partition) {
 	p.follow = nil
 	b.interrupt(f)
 	if f.id.share > 0 && last <= fetcherShare/2 {
-		b.roomy[f.id.leader] = f
+		b.openFetcher[f.id.leader] = f
 	}
 	if last == 0 {
 		b.alarms.stop(f)
@@ -167,8 +165,8 @@ func (b *Broker) runFetchers(now time.Time) {
 
 func (f *fetcher) ring(b *Broker, _ time.Time) { b.wakeFetcher(f) }
 
-// runFetcher sends the fetcher's next request: it finds out where to cut first,
-// and fetches then (spec/broker.md §8.1).
+// runFetcher sends the fetcher's next request. Truncation comes before fetching
+// (spec/broker.md §8.1).
 func (b *Broker) runFetcher(now time.Time, f *fetcher) {
 	if f.busy || b.phase == down || b.fetchers[f.id] != f {
 		return
@@ -192,21 +190,21 @@ func (b *Broker) runFetcher(now time.Time, f *fetcher) {
 			rows++
 			w.ask(p)
 		case w.failed || b.faults.pausesFetching(p.tp):
-		case w.rest.After(now):
-			if soonest.IsZero() || w.rest.Before(soonest) {
-				soonest = w.rest
+		case w.retryAt.After(now):
+			if soonest.IsZero() || w.retryAt.Before(soonest) {
+				soonest = w.retryAt
 			}
 		case w.outOfRange:
 			lost = append(lost, p.tp)
 			w.ask(p)
 		case w.truncating && p.log.LatestEpoch() < 0:
-			if b.cut(p, w.initial) {
+			if b.truncate(p, w.initial) {
 				w.truncating = false
 				rows++
 				w.ask(p)
 			}
 		case w.truncating:
-			epochs = append(epochs, EpochQuery{Partition: p.tp, LeaderEpoch: b.toldEpoch(p), Epoch: p.log.LatestEpoch()})
+			epochs = append(epochs, EpochQuery{Partition: p.tp, LeaderEpoch: b.requestEpoch(p), Epoch: p.log.LatestEpoch()})
 			w.ask(p)
 		}
 	}
@@ -221,7 +219,7 @@ func (b *Broker) runFetcher(now time.Time, f *fetcher) {
 		b.send(f, AskEpochEnds{Asking: ask, Queries: epochs})
 	case rows > 0:
 		f.sent = b.fetchRequest(now, f, rows)
-		if f.sent.resting = !soonest.IsZero(); f.sent.resting { // those that rest go on when they may
+		if f.sent.inBackoff = !soonest.IsZero(); f.sent.inBackoff { // return in time for the end of the backoff
 			f.sent.MaxWait = min(f.sent.MaxWait, soonest.Sub(now).Truncate(time.Millisecond)+time.Millisecond)
 		}
 		b.send(f, FetchFrom{Asking: ask, Request: f.sent})
@@ -230,17 +228,15 @@ func (b *Broker) runFetcher(now time.Time, f *fetcher) {
 	}
 }
 
-// send emits a request to the fetcher's leader, found in the metadata cache. An
-// unknown leader is a broken connection.
 func (b *Broker) send(f *fetcher, e leaderEffect) {
 	f.busy = true
 	f.turn++
 	b.emitToLeader(e)
 }
 
-// toldEpoch is the leader epoch that requests tell; they do from 2.0 on.
-func (b *Broker) toldEpoch(p *partition) int32 {
-	if !b.does.tellsEpochs {
+// requestEpoch returns the leader epoch to put in requests, or NoEpoch before 2.0.
+func (b *Broker) requestEpoch(p *partition) int32 {
+	if !b.does.sendsEpochs {
 		return kafka.NoEpoch
 	}
 	return p.leaderEpoch
@@ -248,23 +244,23 @@ func (b *Broker) toldEpoch(p *partition) int32 {
 
 func (w *following) ask(p *partition) { w.asked, w.askedEpoch = p.log.LogEndOffset(), p.leaderEpoch }
 
-// ready tells whether there is nothing but to fetch.
+// ready reports whether the partition can be fetched now.
 func (w *following) ready(now time.Time) bool {
-	return !w.failed && !w.truncating && !w.outOfRange && !w.rest.After(now)
+	return !w.failed && !w.truncating && !w.outOfRange && !w.retryAt.After(now)
 }
 
 func (b *Broker) fillRow(p *partition, row *FetchRow) {
 	if row.Partition != p.tp {
 		*row = FetchRow{Partition: p.tp, LastFetchedEpoch: kafka.NoEpoch, MaxBytes: b.logOpts.FetchPartitionBytes}
 	}
-	row.TopicID, row.Offset, row.LogStartOffset, row.LeaderEpoch, row.highWatermark = p.topicID, p.follow.asked, p.log.LogStartOffset(), b.toldEpoch(p), p.log.HighWatermark()
+	row.TopicID, row.Offset, row.LogStartOffset, row.LeaderEpoch, row.highWatermark = p.topicID, p.follow.asked, p.log.LogStartOffset(), b.requestEpoch(p), p.log.HighWatermark()
 	if b.does.fetchTruncates {
 		row.LastFetchedEpoch = p.log.LatestEpoch()
 	}
 }
 
-// fetchRequest asks for those of the fetcher's partitions that are ready, n of
-// them: mostly all, in the memory of the last request, which has been answered.
+// fetchRequest returns a request for the n partitions that are ready. If all are, it reuses
+// the rows of the last request.
 func (b *Broker) fetchRequest(now time.Time, f *fetcher, n int) *FetchRequest {
 	all := n == len(f.parts)
 	if len(f.rows) != len(f.parts) {
@@ -291,7 +287,7 @@ func (b *Broker) fetchRequest(now time.Time, f *fetcher, n int) *FetchRequest {
 	r := &FetchRequest{first: first % n, Replica: b.opts.ID, ReplicaEpoch: kafka.NoBrokerEpoch, MaxWait: b.opts.ReplicaFetchWait, MinBytes: b.logOpts.FetchMinBytes,
 		MaxBytes: b.logOpts.FetchMaxBytes, Rows: rows, Fetcher: f.id.index, Anew: f.anew}
 	f.anew = false
-	if b.does.tellsBrokerEpoch {
+	if b.does.sendsBrokerEpoch {
 		r.ReplicaEpoch = b.epoch
 	}
 	return r
@@ -306,8 +302,8 @@ func offsetQueries(tps []kafka.TopicPartition) []OffsetQuery {
 	return qs
 }
 
-// answered takes the fetcher's request as done, if the answer is the one it
-// waits for.
+// answered completes the fetcher's request. It returns false if the response is stale or the
+// request failed.
 func (b *Broker) answered(now time.Time, a Asking, err error) bool {
 	f := a.fetcher
 	if a.run != b.run || b.phase == down || !f.busy || f.turn != a.turn {
@@ -321,27 +317,26 @@ func (b *Broker) answered(now time.Time, a Asking, err error) bool {
 	f.anew = true
 	b.log.WithField("leader", f.id.leader).WithError(err).Debug("a request to the leader failed")
 	for _, p := range f.parts {
-		b.rest(now, p)
+		b.backOff(now, p)
 	}
 	return false
 }
 
-// rest lets a partition wait for replica.fetch.backoff.ms.
-func (b *Broker) rest(now time.Time, p *partition) {
-	p.follow.rest = now.Add(b.logOpts.FetchBackoff)
+// backOff suspends fetching p for replica.fetch.backoff.ms.
+func (b *Broker) backOff(now time.Time, p *partition) {
+	p.follow.retryAt = now.Add(b.logOpts.FetchBackoff)
 }
 
-// restBriefly is for a partition whose leader does not know yet that it leads:
-// both are told at the same time, and whoever hears of it last does so
-// milliseconds later. Only if that lasts does the rest grow to
-// replica.fetch.backoff.ms, which Kafka takes at once.
-func (b *Broker) restBriefly(now time.Time, p *partition) {
+// backOffBriefly backs off exponentially from 1 ms to replica.fetch.backoff.ms, where Kafka
+// waits the full time at once. A new leader usually learns of its role within milliseconds
+// of its followers.
+func (b *Broker) backOffBriefly(now time.Time, p *partition) {
 	w := p.follow
 	w.refused = min(max(2*w.refused, time.Millisecond), b.logOpts.FetchBackoff)
-	w.rest = now.Add(w.refused)
+	w.retryAt = now.Add(w.refused)
 }
 
-// current finds the partition that an answer is for, unless it has moved on.
+// current returns the partition that a response is for, or nil if it changed since the request.
 func (b *Broker) current(f *fetcher, tp kafka.TopicPartition) *partition {
 	p := b.partitions[tp]
 	if p == nil || p.follow == nil || p.follow.f != f || p.follow.asked != p.log.LogEndOffset() || p.follow.askedEpoch != p.leaderEpoch {
@@ -376,21 +371,21 @@ func (e fetched) apply(b *Broker, now time.Time) {
 			b.diverged(p, res.DivergingEpoch, res.DivergingEnd)
 			continue
 		}
-		b.copied(now, p, res)
+		b.appendFetched(now, p, res)
 		if len(res.Records) > 0 && p.follow != nil {
 			f.first = p.follow.index + 1
 		}
 	}
 }
 
-// copied appends what the leader sent, then takes over its high watermark, then
-// its log's start (spec/broker.md §7.5).
-func (b *Broker) copied(now time.Time, p *partition, res *FetchResult) {
+// appendFetched appends the leader's records, then adopts its high watermark and log start offset
+// (spec/broker.md §7.5).
+func (b *Broker) appendFetched(now time.Time, p *partition, res *FetchResult) {
 	if b.memory.Full() {
 		b.takeWatermark(p, res.HighWatermark) // it may make room
 	}
 	if len(res.Records) > 0 && b.full(now, p) {
-		b.restBriefly(now, p)
+		b.backOffBriefly(now, p)
 		p.follow.f.anew = true
 		return
 	}
@@ -417,9 +412,9 @@ func (b *Broker) copied(now time.Time, p *partition, res *FetchResult) {
 func (b *Broker) takeWatermark(p *partition, high int64) {
 	before := p.log.HighWatermark()
 	if after := p.log.SetHighWatermark(high); after != before {
-		b.moved(p)
+		b.markDirty(p)
 		if len(p.fetches) > 0 && after > before {
-			b.rouse(p, wakeFetches)
+			b.wake(p, wakeFetches)
 		}
 	}
 }
@@ -427,13 +422,13 @@ func (b *Broker) takeWatermark(p *partition, high int64) {
 func (b *Broker) appendFailed(now time.Time, p *partition, err error) {
 	log := b.about(p.tp).WithError(err)
 	if commitlog.Code(err) == kafka.CorruptMessage {
-		b.report(log, logrus.ErrorLevel, "records from the leader are damaged: fetched again")
-		b.rest(now, p)
+		b.report(log, logrus.ErrorLevel, "records from the leader are damaged; fetching again")
+		b.backOff(now, p)
 		return
 	}
 	if commitlog.OutOfHandles(err) && p.log.Err() == nil {
-		b.report(log, logrus.WarnLevel, "no file handle for records from the leader: fetched again; raise ulimit -n")
-		b.rest(now, p)
+		b.report(log, logrus.WarnLevel, "no file handle for records from the leader; fetching again; raise ulimit -n")
+		b.backOff(now, p)
 		p.follow.f.anew = true
 		return
 	}
@@ -445,7 +440,7 @@ func (b *Broker) appendFailed(now time.Time, p *partition, err error) {
 	}
 }
 
-// fetchFailed is the table of spec/broker.md §8.6.
+// fetchFailed handles a partition's fetch error (spec/broker.md §8.6).
 func (b *Broker) fetchFailed(now time.Time, p *partition, code kafka.ErrorCode) {
 	log := b.about(p.tp).WithField("leader", p.leader).
 		WithField("leader_epoch", p.leaderEpoch)
@@ -457,15 +452,15 @@ func (b *Broker) fetchFailed(now time.Time, p *partition, code kafka.ErrorCode) 
 		p.follow.outOfRange = true
 	case kafka.UnknownLeaderEpoch, kafka.NotLeaderOrFollower, kafka.UnknownTopicOrPartition:
 		log.WithError(code).Debug("the leader does not know yet that it leads")
-		b.restBriefly(now, p)
+		b.backOffBriefly(now, p)
 	default:
 		log.WithError(code).Debug("fetch refused")
-		b.rest(now, p)
+		b.backOff(now, p)
 	}
 }
 
-// cut truncates a follower's log, and tells whether that worked.
-func (b *Broker) cut(p *partition, to int64) bool {
+// truncate truncates a follower's log, and reports whether that worked.
+func (b *Broker) truncate(p *partition, to int64) bool {
 	before, high := p.log.LogEndOffset(), p.log.HighWatermark()
 	if err := p.log.TruncateTo(to); err != nil {
 		b.appendFailed(b.now, p, err)
@@ -475,7 +470,7 @@ func (b *Broker) cut(p *partition, to int64) bool {
 	if end == before {
 		return true
 	}
-	b.moved(p)
+	b.markDirty(p)
 	log := b.about(p.tp).WithField("leader_epoch", p.leaderEpoch).
 		WithField("from", before).WithField("to", end)
 	if end < high {
@@ -487,25 +482,25 @@ func (b *Broker) cut(p *partition, to int64) bool {
 	return true
 }
 
-// diverged cuts the log back towards where it parts from the leader's, whose end
-// of an epoch at most as high as ours is given (spec/broker.md §8.3).
+// diverged truncates the log towards the point of divergence, given the leader's end offset
+// of an epoch (spec/broker.md §8.3).
 func (b *Broker) diverged(p *partition, epoch int32, end int64) {
 	w := p.follow
 	own := p.log.LogEndOffset()
 	switch {
 	case end < 0:
-		b.cut(p, w.initial)
-	case epoch < 0 || !b.does.answersTellEpochs:
-		b.cut(p, min(end, own))
+		b.truncate(p, w.initial)
+	case epoch < 0 || !b.does.answersHaveEpochs:
+		b.truncate(p, min(end, own))
 	default:
 		ownEpoch, ownEnd := p.log.EndOffset(epoch)
 		switch {
 		case ownEnd < 0: // nothing as high as that epoch
-			b.cut(p, min(end, own))
+			b.truncate(p, min(end, own))
 		case ownEpoch == epoch:
-			b.cut(p, min(ownEnd, end, own))
+			b.truncate(p, min(ownEnd, end, own))
 		default: // ask again, with the epoch that is the latest then
-			b.cut(p, min(ownEnd, own))
+			b.truncate(p, min(ownEnd, own))
 			return
 		}
 	}
@@ -529,7 +524,8 @@ func (e epochEndsAnswered) apply(b *Broker, now time.Time) {
 	}
 }
 
-// apply is spec/broker.md §8.5: the leader's end and start decide.
+// apply recovers from OFFSET_OUT_OF_RANGE with the leader's start and end offsets
+// (spec/broker.md §8.5).
 func (e offsetsAnswered) apply(b *Broker, now time.Time) {
 	if !b.answered(now, e.Asking, e.err) {
 		return
@@ -558,8 +554,8 @@ func (e offsetsAnswered) apply(b *Broker, now time.Time) {
 			continue
 		}
 		if x.code != kafka.NoError || x.latest < 0 || x.earliest < 0 {
-			b.rest(now, p)
-			p.follow.outOfRange = false // the next fetch tells again
+			b.backOff(now, p)
+			p.follow.outOfRange = false // the next fetch reports it again
 			continue
 		}
 		b.reachRange(now, p, x.latest, x.earliest)
@@ -573,15 +569,15 @@ func (b *Broker) reachRange(now time.Time, p *partition, latest, earliest int64)
 	switch {
 	case latest < own:
 		b.report(log.WithField("from", own).WithField("to", latest), logrus.WarnLevel, "the leader's log ends below ours: truncated")
-		b.cut(p, latest)
+		b.truncate(p, latest)
 	case earliest > own:
-		b.report(log.WithField("from", own).WithField("to", earliest), logrus.WarnLevel, "the leader's log begins above our end: begun anew there")
+		b.report(log.WithField("from", own).WithField("to", earliest), logrus.WarnLevel, "the leader's log begins above our end: restarting the log there")
 		if err := p.log.TruncateFullyAndStartAt(earliest); err != nil {
 			b.appendFailed(now, p, err)
 			return
 		}
-		b.moved(p)
-	default: // the leader may say the same again: not without a rest
-		b.rest(now, p)
+		b.markDirty(p)
+	default: // avoid a busy loop if the leader repeats the error
+		b.backOff(now, p)
 	}
 }

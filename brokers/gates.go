@@ -7,10 +7,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// gate is what all three control requests pass first (spec/broker.md §9.1):
-// the broker epoch, then the controller epoch. known is the highest controller
-// epoch seen; the caller keeps the one returned. A KRaft controller is obeyed
-// only in migration mode, which there is none of here.
+// gate checks a control request's broker epoch, then its controller epoch
+// (spec/broker.md §9.1). known is the highest controller epoch seen, and epoch its new
+// value. KRaft controllers are refused, since migration is not implemented.
 func (d behaviour) gate(own int64, known int32, h control.Header) (code kafka.ErrorCode, epoch int32) {
 	switch {
 	case h.KRaft:
@@ -27,7 +26,7 @@ func (d behaviour) gate(own int64, known int32, h control.Header) (code kafka.Er
 	return kafka.NoError, h.ControllerEpoch
 }
 
-// verdict says what becomes of one LeaderAndIsr entry.
+// verdict is the action for one LeaderAndIsr entry.
 type verdict uint8
 
 const (
@@ -37,9 +36,8 @@ const (
 	storeTopicID // same epoch, but it brings the id the log lacked
 )
 
-// judgeEntry is spec/broker.md §9.2, steps 1, 3 and 4, for a partition that
-// exists already or was just made.
-func (d behaviour) judgeEntry(p *partition, s *control.PartitionState, self kafka.BrokerID) (verdict, kafka.ErrorCode) {
+// checkEntry validates one LeaderAndIsr entry (spec/broker.md §9.2, steps 1, 3 and 4).
+func (d behaviour) checkEntry(p *partition, s *control.PartitionState, self kafka.BrokerID) (verdict, kafka.ErrorCode) {
 	if p.offline {
 		return refuse, kafka.KafkaStorageError
 	}
@@ -49,7 +47,7 @@ func (d behaviour) judgeEntry(p *partition, s *control.PartitionState, self kafk
 	}
 	switch {
 	case s.LeaderEpoch < p.leaderEpoch:
-		return refuse, kafka.StaleControllerEpoch // yes, this code
+		return refuse, kafka.StaleControllerEpoch // Kafka uses this code for a stale leader epoch
 	case s.LeaderEpoch > p.leaderEpoch:
 		if !slices.Contains(s.Replicas, self) {
 			return refuse, kafka.UnknownTopicOrPartition
@@ -66,8 +64,9 @@ func (d behaviour) judgeEntry(p *partition, s *control.PartitionState, self kafk
 	return refuse, kafka.StaleControllerEpoch
 }
 
-// judgeStop is spec/broker.md §9.4; p is nil when the partition is not hosted.
-func (d behaviour) judgeStop(p *partition, s control.StopPartition) kafka.ErrorCode {
+// checkStop validates one StopReplica entry (spec/broker.md §9.4). p is nil if the partition
+// is not hosted.
+func (d behaviour) checkStop(p *partition, s control.StopPartition) kafka.ErrorCode {
 	switch {
 	case p == nil:
 		return kafka.NoError
@@ -81,8 +80,8 @@ func (d behaviour) judgeStop(p *partition, s control.StopPartition) kafka.ErrorC
 	return kafka.FencedLeaderEpoch
 }
 
-// wholeRequestError finds what makes a broker fail a LeaderAndIsr as a whole,
-// before it looks at single partitions (spec/control-plane.md §1.7).
+// wholeRequestError returns the error that fails a whole LeaderAndIsr, or NoError
+// (spec/control-plane.md §1.7).
 func wholeRequestError(r *control.LeaderAndISRRequest) kafka.ErrorCode {
 	seen := make(map[kafka.TopicPartition]struct{}, len(r.Partitions))
 	for _, s := range r.Partitions {
@@ -94,7 +93,7 @@ func wholeRequestError(r *control.LeaderAndISRRequest) kafka.ErrorCode {
 	return kafka.NoError
 }
 
-// rows answers one code for every partition of a LeaderAndIsr.
+// rows maps every partition of r to code.
 func rows(r *control.LeaderAndISRRequest, code kafka.ErrorCode) map[kafka.TopicPartition]kafka.ErrorCode {
 	m := make(map[kafka.TopicPartition]kafka.ErrorCode, len(r.Partitions))
 	for _, s := range r.Partitions {

@@ -15,8 +15,8 @@ type Gauges struct {
 	LeaderCount               int
 	PartitionCount            int
 	UnderReplicatedPartitions int
-	UnderMinIsrPartitionCount int // with logs
-	AtMinIsrPartitionCount    int // with logs
+	UnderMinIsrPartitionCount int // 0 without records
+	AtMinIsrPartitionCount    int // 0 without records
 	OfflineReplicaCount       int
 	OfflineLogDirectoryCount  int
 	ReassigningPartitions     int
@@ -54,8 +54,8 @@ type Measure struct {
 	Reply        func(Gauges)
 }
 
-// Gauges gives the figures as they are, with those of every partition if asked
-// for. The error is ErrDown, once Run has ended, or the context's.
+// Gauges returns the current gauges, optionally per partition. The error is ErrDown if Run
+// has ended, or the context's.
 func (n *Node) Gauges(ctx context.Context, perPartition bool) (Gauges, error) {
 	return query(ctx, n, func(reply func(Gauges)) Event { return Measure{PerPartition: perPartition, Reply: reply} })
 }
@@ -136,7 +136,7 @@ func (b *Broker) measure(p *partition) PartitionGauges {
 	}
 	g.InSyncReplicasCount, g.ReplicasCount = len(p.isr.isr), len(p.assignment.Replicas)
 	factor := g.ReplicasCount
-	if b.does.addingCountsNot {
+	if b.does.ignoresAdding {
 		factor -= len(p.assignment.Adding)
 	}
 	g.UnderReplicated = g.InSyncReplicasCount < factor
@@ -146,7 +146,7 @@ func (b *Broker) measure(p *partition) PartitionGauges {
 	return g
 }
 
-// Snapshot gives the state between two steps; partitions are sorted.
+// Snapshot returns the state between two steps; partitions are sorted.
 func (b *Broker) Snapshot() Snapshot {
 	s := Snapshot{ID: b.opts.ID, Phase: b.phase.String(), Profile: b.does.profile.String(), Registered: b.registered,
 		BrokerEpoch: b.epoch, ControllerEpoch: b.controllerEpoch, Counters: b.counters}

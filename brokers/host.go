@@ -13,20 +13,19 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Host keeps many brokers in one process. They share a Board and nothing else.
-// All are added before Run.
+// Host runs many brokers in one process. Add them all before Run.
 type Host struct {
 	board *Board
 	logs  logrus.FieldLogger
 	nodes []*Node // by id
 }
 
-// NewHost makes an empty Host.
+// NewHost returns an empty Host.
 func NewHost(logs logrus.FieldLogger) *Host {
 	return &Host{logs: logs, board: NewBoard(nil)}
 }
 
-// Add makes a broker and its Node.
+// Add creates a broker and its Node. It fails if opts are invalid or the id is taken.
 func (h *Host) Add(opts Options, w World) (*Node, error) {
 	if h.Node(opts.ID) != nil {
 		return nil, fmt.Errorf("broker %d is given twice", opts.ID)
@@ -35,7 +34,7 @@ func (h *Host) Add(opts Options, w World) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.beside = func(id kafka.BrokerID) bool { return h.Node(id) != nil }
+	b.isLocal = func(id kafka.BrokerID) bool { return h.Node(id) != nil }
 	n := NewNode(b, w)
 	n.peers = h.Node
 	h.nodes = append(h.nodes, n)
@@ -43,7 +42,7 @@ func (h *Host) Add(opts Options, w World) (*Node, error) {
 	return n, nil
 }
 
-// Node gives the broker with an id, or nil.
+// Node returns the broker with an id, or nil.
 func (h *Host) Node(id kafka.BrokerID) *Node {
 	i, ok := slices.BinarySearchFunc(h.nodes, id, func(n *Node, id kafka.BrokerID) int { return cmp.Compare(n.ID(), id) })
 	if !ok {
@@ -52,11 +51,11 @@ func (h *Host) Node(id kafka.BrokerID) *Node {
 	return h.nodes[i]
 }
 
-// Nodes gives all brokers by id.
+// Nodes returns all brokers, sorted by id.
 func (h *Host) Nodes() []*Node { return slices.Clone(h.nodes) }
 
-// Run runs all brokers until each has ended. One that fails leaves the others
-// alone; the errors of all come back together.
+// Run runs all brokers until each has ended and returns their errors, joined. A failure of
+// one does not stop the others.
 func (h *Host) Run(ctx context.Context) error {
 	var all sync.WaitGroup
 	errs := make([]error, len(h.nodes))
@@ -71,14 +70,14 @@ func (h *Host) Run(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// Stop asks all brokers to stop in good order, all at once.
+// Stop starts a clean shutdown of all brokers at once.
 func (h *Host) Stop() {
 	for _, n := range h.nodes {
 		n.Stop()
 	}
 }
 
-// Fault carries out an admin operation on the broker it names.
+// Fault applies r to the broker it names. An unknown broker is reported in the response.
 func (h *Host) Fault(ctx context.Context, r FaultRequest) (FaultResponse, error) {
 	n := h.Node(r.Broker)
 	if n == nil {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Impaired says what the faults in force keep a broker from doing.
+// Impaired lists what the active faults keep a broker from doing.
 type Impaired struct {
 	Control     bool // carrying out the controller's requests
 	Replication bool // fetching, or being fetched from, at full speed

@@ -39,13 +39,13 @@ func (b *Broker) shrinkAll(now time.Time) {
 		p := b.partitions[tp]
 		gone := b.outOfSync(now, p)
 		change := p.proposeShrink(gone)
-		change.cause = b.whyOut(now, p, gone)
+		change.cause = b.shrinkCause(now, p, gone)
 		b.submit(now, p, change)
 	}
 }
 
 // suspect notes that a member of the ISR may be behind, so that the shrink check
-// need not walk the partitions where nobody is.
+// need not walk the partitions where all are in sync.
 func (b *Broker) suspect(p *partition) {
 	if !p.suspected && len(p.isr.isr) > 1 {
 		p.suspected = true
@@ -53,14 +53,13 @@ func (b *Broker) suspect(p *partition) {
 	}
 }
 
-// eachSuspect visits the partitions where somebody may have fallen out, and
-// forgets those where all members of the ISR are at the log's end.
-func (b *Broker) eachSuspect(look func(*partition)) {
+// eachSuspect visits the partitions whose ISR may have to shrink and drops the others from the list.
+func (b *Broker) eachSuspect(visit func(*partition)) {
 	kept := b.suspects[:0]
 	for _, p := range b.suspects {
 		if p.suspected = b.partitions[p.tp] == p && p.role == leader && !p.offline && b.mayShrink(p); p.suspected {
 			kept = append(kept, p)
-			look(p)
+			visit(p)
 		}
 	}
 	clear(b.suspects[len(kept):])
@@ -82,8 +81,8 @@ func (b *Broker) mayShrink(p *partition) bool {
 	return false
 }
 
-// outOfSync gives whom a leader takes out now: nobody while a change is in
-// flight; a member that is no replica any more regardless of time.
+// outOfSync returns the followers to remove from the ISR, including those that are no longer
+// replicas. It returns nil while a change is in flight.
 func (b *Broker) outOfSync(now time.Time, p *partition) []kafka.BrokerID {
 	if p.role != leader || p.offline || p.isr.pending != nil {
 		return nil
@@ -97,15 +96,16 @@ func (b *Broker) outOfSync(now time.Time, p *partition) []kafka.BrokerID {
 	return gone
 }
 
-// fetched is a follower's fetch: the only occasion to join (spec/broker.md §4.1).
-func (b *Broker) fetched(now time.Time, r kafka.PartitionReplica) {
+// maybeExpand proposes to add a follower to the ISR after its fetch, if it qualifies
+// (spec/broker.md §4.1).
+func (b *Broker) maybeExpand(now time.Time, r kafka.PartitionReplica) {
 	p := b.partitions[r.TopicPartition]
 	if p == nil || p.role != leader || p.offline || !slices.Contains(p.assignment.Replicas, r.Broker) {
 		return
 	}
 	if b.mayJoin(now, p, r.Broker) {
 		change := p.proposeExpand(r.Broker)
-		change.cause = b.whyIn(p, r.Broker)
+		change.cause = b.expandCause(p, r.Broker)
 		b.submit(now, p, change)
 	}
 	if !slices.Contains(p.isr.isr, r.Broker) {
@@ -177,7 +177,7 @@ func (e isrsWritten) apply(b *Broker, now time.Time) {
 	broken := false
 	for _, row := range e.rows {
 		failed := row.err != nil && row.proposal.kind == shrink
-		if broken && failed && !b.does.swallowsErrors {
+		if broken && failed && !b.does.errorIsRefusal {
 			b.skip(row)
 			continue
 		}
@@ -186,8 +186,8 @@ func (e isrsWritten) apply(b *Broker, now time.Time) {
 	}
 }
 
-// skip gives up a shrink whose round ended, because of an error, before Kafka
-// would have come to it: the next check looks anew (spec/broker.md §3.1, §5.2).
+// skip abandons a shrink that Kafka would not have attempted after an earlier error in the
+// same round. The next check retries it (spec/broker.md §3.1, §5.2).
 func (b *Broker) skip(row isrWritten) {
 	if p := b.partitions[row.Partition]; p != nil && p.isr.pending.equal(row.proposal) {
 		p.isr = isrState{isr: row.proposal.committed}
@@ -215,7 +215,7 @@ func (b *Broker) settle(now time.Time, row isrWritten) {
 	} else {
 		b.report(log.WithError(row.err), logrus.ErrorLevel, "ISR change could not be written")
 	}
-	if row.err == nil || b.does.swallowsErrors { // else it is nobody's attempt
+	if row.err == nil || b.does.errorIsRefusal { // otherwise Kafka does not count the attempt
 		if b.does.failedMeter {
 			b.counters.FailedISRUpdates++
 		}
@@ -223,16 +223,16 @@ func (b *Broker) settle(now time.Time, row isrWritten) {
 			b.mark(row.proposal.kind)
 		}
 	}
-	if b.does.profile == ProfileA { // it never was pending: the next occasion tries again
+	if b.does.profile == ProfileA { // profile A has no pending state and retries
 		p.isr = isrState{isr: row.proposal.committed}
-		b.raise(now, p) // the fetch that wanted in looks after the attempt; ours did with the joiner in the set
+		b.advanceWatermark(now, p) // the proposed follower no longer holds the high watermark back
 	}
 }
 
 // checkAnnouncements is one run of Kafka's isr-change-propagation task (spec/broker.md §6.3).
 func (b *Broker) checkAnnouncements(now time.Time) {
 	if b.announcing {
-		return // the last one is still with ZooKeeper
+		return // the previous write is in flight
 	}
 	if batches, ok := b.announcer.Check(b.wall(now)); ok {
 		b.announcing = true
@@ -250,6 +250,6 @@ func (e announced) apply(b *Broker, now time.Time) {
 	}
 	if e.err != nil {
 		b.announcer.Failed()
-		b.log.WithError(e.err).Error("ISR changes could not be announced: tried again at the next check")
+		b.log.WithError(e.err).Error("ISR changes could not be announced; retrying at the next check")
 	}
 }

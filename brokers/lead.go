@@ -10,8 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// lead is what becoming leader in a new epoch does besides taking the entry over
-// (spec/broker.md §2.6, 5 to 9).
+// lead resets the log and follower state for a new leader epoch (spec/broker.md §2.6, 5 to 9).
 func (b *Broker) lead(now time.Time, p *partition, newLeader bool) {
 	b.stopFollowing(p)
 	left := p.waitsOf(func(r *remote) bool { return !slices.Contains(p.assignment.Replicas, r.id) })
@@ -19,28 +18,28 @@ func (b *Broker) lead(now time.Time, p *partition, newLeader bool) {
 	p.epochStart = p.log.LogEndOffset()
 	if b.keepsRecords() {
 		if err := p.log.AssignEpoch(p.leaderEpoch, p.epochStart); err != nil {
-			b.report(b.about(p.tp).WithError(err), logrus.ErrorLevel, "the leader epoch could not be kept")
+			b.report(b.about(p.tp).WithError(err), logrus.ErrorLevel, "the leader epoch could not be saved")
 			b.storageFailed(now, p, err)
 			return
 		}
 	}
 	p.reset(b.does, b.wall(now), newLeader)
 	b.suspect(p)
-	b.raise(now, p)
-	b.rouse(p, wakeFetches|wakeProduces|wakeDeletes)
+	b.advanceWatermark(now, p)
+	b.wake(p, wakeFetches|wakeProduces|wakeDeletes)
 	for _, f := range left {
 		b.complete(now, f)
 	}
 	b.leadGroups(now, p)
 }
 
-// followLeader is the same for becoming follower (spec/broker.md §2.7); before is
-// what the partition was.
+// followLeader completes the transition to follower (spec/broker.md §2.7). before is the
+// partition's previous state.
 func (b *Broker) followLeader(now time.Time, p *partition, before *partition) {
 	waiting := p.waitsOf(func(*remote) bool { return true })
 	p.epochStart = -1
-	b.completeProduces(p)     // not later: what they wait for may be cut off, and others come to stand there
-	if b.does.previousFetch { // up to 0.10.1 the objects live on
+	b.completeProduces(p)     // now, before truncation lets other records take their offsets
+	if b.does.previousFetch { // up to 0.10.1 the follower state is kept
 		p.remotes = nil
 	}
 	for _, f := range waiting {
@@ -49,7 +48,7 @@ func (b *Broker) followLeader(now time.Time, p *partition, before *partition) {
 	if before.role == leader {
 		b.resignGroups(now, p, p.leaderEpoch)
 	}
-	b.rouse(p, wakeFetches|wakeProduces|wakeDeletes)
+	b.wake(p, wakeFetches|wakeProduces|wakeDeletes)
 	if !p.fetching {
 		b.stopFollowing(p)
 		return
@@ -60,7 +59,7 @@ func (b *Broker) followLeader(now time.Time, p *partition, before *partition) {
 	b.startFollowing(p)
 }
 
-// waitsOf gives the fetches that wait here, of the followers that are wanted.
+// waitsOf returns the delayed fetches of the followers that wanted selects.
 func (p *partition) waitsOf(wanted func(*remote) bool) []*delayedFetch {
 	var out []*delayedFetch
 	for i := range p.remotes {
@@ -71,24 +70,23 @@ func (p *partition) waitsOf(wanted func(*remote) bool) []*delayedFetch {
 	return out
 }
 
-// committed is what a confirmed ISR change does to what waits (spec/broker.md
-// §3.4, §5.5): the high watermark is looked at, and those outside are expected
-// to come again by themselves.
+// committed rechecks the high watermark and delayed requests after a confirmed ISR change
+// (spec/broker.md §3.4, §5.5).
 func (b *Broker) committed(now time.Time, p *partition, change *proposal) {
 	if b.does.profile != ProfileC || !b.does.silentCommits {
-		b.raise(now, p)
+		b.advanceWatermark(now, p)
 	}
-	b.rouse(p, wakeFetches|wakeProduces|wakeDeletes)
+	b.wake(p, wakeFetches|wakeProduces|wakeDeletes)
 	for i := range p.remotes {
 		if r := &p.remotes[i]; !slices.Contains(p.isr.isr, r.id) {
-			b.owe(now, r.waits) // outside the ISR, each turn is an occasion to join
+			b.endWaitAtTimeout(now, r.waits) // it must keep fetching in order to rejoin
 		}
 	}
 	b.watchFlapping(now, p, change)
 	b.suspect(p)
 }
 
-// deleteLog removes a log for good, and answers what waits for it.
+// deleteLog deletes a partition's log. p is nil if the partition is not hosted.
 func (b *Broker) deleteLog(tp kafka.TopicPartition, p *partition) {
 	st := b.disk[tp]
 	if st != nil && st.log != nil {
@@ -103,7 +101,7 @@ func (b *Broker) deleteLog(tp kafka.TopicPartition, p *partition) {
 		}
 		if path, ok := b.copies[tp]; ok {
 			delete(b.copies, tp)
-			_ = os.RemoveAll(path) // what is left of it is in nobody's way
+			_ = os.RemoveAll(path) // leftovers are harmless
 		}
 	}
 	if p == nil {
@@ -139,13 +137,13 @@ type flaps struct {
 }
 
 const (
-	// flapReturns within flapLags times the lag are too many.
-	flapReturns = 2
-	flapLags    = 10
-	hintRest    = time.Minute
+	// More than flapReturns expansions within flapLags times the lag time count as flapping.
+	flapReturns  = 2
+	flapLags     = 10
+	hintInterval = time.Minute
 )
 
-// watchFlapping says so when an ISR shrinks and grows again and again.
+// watchFlapping records an ISR change and warns if the ISR keeps shrinking and expanding.
 func (b *Broker) watchFlapping(now time.Time, p *partition, change *proposal) {
 	if p.flaps == nil {
 		p.flaps = &flaps{}
@@ -156,7 +154,7 @@ func (b *Broker) watchFlapping(now time.Time, p *partition, change *proposal) {
 	}
 	f, since := p.flaps, now.Add(-flapLags*b.opts.ReplicaLagTimeMax)
 	f.returns = append(slices.DeleteFunc(f.returns, func(at time.Time) bool { return !at.After(since) }), now)
-	if len(f.returns) <= flapReturns || now.Sub(f.hinted) < hintRest && !f.hinted.IsZero() {
+	if len(f.returns) <= flapReturns || now.Sub(f.hinted) < hintInterval && !f.hinted.IsZero() {
 		return
 	}
 	f.hinted = now

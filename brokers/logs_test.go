@@ -78,12 +78,12 @@ func consume(t *testing.T, n *brokers.Node, replica kafka.BrokerID) (values []st
 func TestReplication(t *testing.T) {
 	for _, version := range []kafka.ProtocolVersion{kafka.V2_6IV0, kafka.V3_9IV0} {
 		t.Run(version.String(), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { replicationStory(t, version) })
+			synctest.Test(t, func(t *testing.T) { runReplication(t, version) })
 		})
 	}
 }
 
-func replicationStory(t *testing.T, version kafka.ProtocolVersion) {
+func runReplication(t *testing.T, version kafka.ProtocolVersion) {
 	quiet, hook := logtest.NewNullLogger()
 	quiet.SetLevel(logrus.InfoLevel)
 	c := newClusterWith(t, version, &brokers.LogOptions{}, quiet)
@@ -122,10 +122,10 @@ func replicationStory(t *testing.T, version kafka.ProtocolVersion) {
 		}
 	}
 	if !strings.Contains(cause, "broker 3 last caught up 1") || !strings.HasSuffix(cause, "LEO 20 of 21") {
-		t.Fatalf("the cause is told as %q", cause)
+		t.Fatalf("the cause is %q", cause)
 	}
 	if last := c.state(t, 1).LastISRChange; last == nil || last.Cause != cause || !slices.Equal(last.To, []kafka.BrokerID{1, 2}) {
-		t.Fatalf("the last change is told as %+v", last)
+		t.Fatalf("the last change is %+v", last)
 	}
 	c.fault(t, brokers.FaultRequest{Broker: 3, Op: "resume"})
 	time.Sleep(time.Second)
@@ -147,7 +147,7 @@ func producing(n int, acks int16) *brokers.ProduceRequest {
 	return &brokers.ProduceRequest{Acks: acks, Timeout: 30 * time.Second, Rows: []brokers.ProduceRow{{Partition: t0, Records: commitlog.Encode(rs...)}}}
 }
 
-// state gives t-0 at a broker.
+// state returns t-0 at a broker.
 func (c *cluster) state(t *testing.T, id kafka.BrokerID) brokers.PartitionSnapshot {
 	t.Helper()
 	s := c.fault(t, brokers.FaultRequest{Broker: id, Op: "status"}).State
@@ -739,7 +739,7 @@ func TestDeleteRecords(t *testing.T) {
 	})
 }
 
-// TestFlappingHint: who leaves the ISR and returns again and again is told of,
+// TestFlappingHint: who leaves the ISR and returns again and again is reported,
 // once a minute.
 func TestFlappingHint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

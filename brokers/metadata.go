@@ -11,16 +11,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// MetadataCache is what UpdateMetadata told a broker: who lives, who is
-// controller, who leads what. The broker's loop writes it; any goroutine that
-// serves clients may read it. What it hands out is never changed afterwards.
+// MetadataCache holds the live brokers, the controller and the partition states from
+// UpdateMetadata. Any goroutine may read it, and returned values never change.
 type MetadataCache struct {
 	mu         sync.RWMutex
 	controller kafka.BrokerID
 	brokers    map[kafka.BrokerID]kafka.Broker
 	topics     map[string]*TopicMetadata
 	names      map[kafka.TopicID]string
-	board      *Board // what the brokers of one process have in common is kept once
+	board      *Board // shares topics between the brokers of a process
 }
 
 // TopicMetadata is one topic of the cache. It is never changed in place.
@@ -34,9 +33,8 @@ func newMetadataCache(board *Board) *MetadataCache {
 	return &MetadataCache{controller: kafka.NoController, topics: map[string]*TopicMetadata{}, names: map[kafka.TopicID]string{}, board: board}
 }
 
-// update applies a request that passed the gates (spec/broker.md §9.3): the
-// broker list and the controller are replaced, partitions are merged without
-// any look at their epochs.
+// update replaces the brokers and the controller, and merges partitions regardless of their
+// epochs (spec/broker.md §9.3).
 func (c *MetadataCache) update(r *control.UpdateMetadataRequest) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -57,8 +55,8 @@ func (c *MetadataCache) update(r *control.UpdateMetadataRequest) {
 	}
 }
 
-// byTopic gives the partitions of each topic. Controllers send them sorted; where
-// somebody else does not, a topic comes up more than once.
+// byTopic yields runs of partitions of one topic. If all is not sorted, a topic may occur
+// more than once.
 func byTopic(all []*control.PartitionState) iter.Seq[[]*control.PartitionState] {
 	return func(yield func([]*control.PartitionState) bool) {
 		for from, to := 0, 0; from < len(all); from = to {
@@ -100,7 +98,6 @@ func (c *MetadataCache) merge(topic string, parts []*control.PartitionState) {
 	}
 }
 
-// sameTopic tells whether two entries say the same.
 func sameTopic(a, b *TopicMetadata) bool {
 	return a.Name == b.Name && a.ID == b.ID && slices.EqualFunc(a.Partitions, b.Partitions, sameState)
 }
@@ -119,7 +116,7 @@ func (c *MetadataCache) clear() {
 	clear(c.names)
 }
 
-// Alive tells whether the last UpdateMetadata listed the broker.
+// Alive reports whether the last UpdateMetadata listed the broker.
 func (c *MetadataCache) Alive(id kafka.BrokerID) bool {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -127,7 +124,7 @@ func (c *MetadataCache) Alive(id kafka.BrokerID) bool {
 	return ok
 }
 
-// Broker gives a broker of the live set.
+// Broker returns the live broker with the given id, if there is one.
 func (c *MetadataCache) Broker(id kafka.BrokerID) (kafka.Broker, bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -135,7 +132,7 @@ func (c *MetadataCache) Broker(id kafka.BrokerID) (kafka.Broker, bool) {
 	return b, ok
 }
 
-// Knows tells whether UpdateMetadata has told of a partition.
+// Knows reports whether the cache contains the partition.
 func (c *MetadataCache) Knows(tp kafka.TopicPartition) bool {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -150,7 +147,7 @@ func (c *MetadataCache) Knows(tp kafka.TopicPartition) bool {
 	return ok
 }
 
-// Controller gives the controller's id, or kafka.NoController, and its
+// Controller returns the controller's id, or kafka.NoController, and its
 // registration if the last UpdateMetadata listed it.
 func (c *MetadataCache) Controller() (id kafka.BrokerID, b kafka.Broker, listed bool) {
 	c.mu.RLock()
@@ -159,7 +156,7 @@ func (c *MetadataCache) Controller() (id kafka.BrokerID, b kafka.Broker, listed 
 	return c.controller, b, listed
 }
 
-// Brokers gives the live brokers by id.
+// Brokers returns the live brokers, sorted by id.
 func (c *MetadataCache) Brokers() []kafka.Broker {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -170,14 +167,14 @@ func (c *MetadataCache) Brokers() []kafka.Broker {
 	return out
 }
 
-// Topic gives one topic, or nil.
+// Topic returns one topic, or nil.
 func (c *MetadataCache) Topic(name string) *TopicMetadata {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return c.topics[name]
 }
 
-// TopicByID gives the topic with an id, or nil.
+// TopicByID returns the topic with an id, or nil.
 func (c *MetadataCache) TopicByID(id kafka.TopicID) *TopicMetadata {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -187,7 +184,7 @@ func (c *MetadataCache) TopicByID(id kafka.TopicID) *TopicMetadata {
 	return nil
 }
 
-// Topics gives all topics by name.
+// Topics returns all topics, sorted by name.
 func (c *MetadataCache) Topics() []*TopicMetadata {
 	c.mu.RLock()
 	defer c.mu.RUnlock()

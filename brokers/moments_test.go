@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// run plays a line of a case file, and gives what it printed.
-func (w *story) run(line string) string {
+// run plays a line of a case file and returns what it printed.
+func (w *caseRun) run(line string) string {
 	w.out.Reset()
 	cmd, args, err := datadriven.ParseLine(line)
 	w.must(err)
@@ -53,7 +53,7 @@ func TestMoments(t *testing.T) {
 				lag := rapid.SampledFrom([]int{6000, 10000, 30000}).Draw(rt, "lag")
 				silent := rapid.IntRange(0, 150000).Draw(rt, "silent")
 				period := lag / c.periods
-				w := &story{}
+				w := &caseRun{}
 				w.reset(t)
 				w.run(fmt.Sprintf("lead profile=%s log=10 ar=1/2 lag=%d", c.profile, lag))
 				for at := 500; at < silent; at += 500 { // it fetches what there is

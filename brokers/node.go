@@ -11,21 +11,20 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// ErrDown is the answer to a control request at a broker that is down: the
-// connection it came on should be dropped.
+// ErrDown is returned for requests to a broker that is down. The caller should close the
+// request's connection.
 var ErrDown = errors.New("the broker is down")
 
-// Node runs a Broker with real time: one goroutine owns it, one carries out
-// what waits for ZooKeeper, one what waits for the controller, so that neither
-// keeps control requests from being answered.
+// Node runs a Broker in real time. One goroutine owns the Broker; others wait for ZooKeeper,
+// the controller and the disk, so that these never delay a request.
 type Node struct {
 	broker *Broker
 	world  World
 	inbox  inbox
 	done   chan struct{}        // closed when Run has ended
-	died   atomic.Pointer[life] // the present life of the process
+	died   atomic.Pointer[life] // replaced at each restart
 
-	peers   func(kafka.BrokerID) *Node // of this process; nil: none
+	peers   func(kafka.BrokerID) *Node // returns a broker of this process, or nil
 	workers sync.WaitGroup             // of Run
 }
 
@@ -39,7 +38,7 @@ func newLife() *life { return &life{ended: make(chan struct{})} }
 
 func (l *life) end() { l.once.Do(func() { close(l.ended) }) }
 
-// NewNode makes a Node that does nothing before Run.
+// NewNode returns a Node that is idle until Run.
 func NewNode(b *Broker, w World) *Node {
 	if w.Now == nil {
 		w.Now = time.Now
@@ -51,19 +50,19 @@ func NewNode(b *Broker, w World) *Node {
 	return n
 }
 
-// ID is the broker's id.
+// ID returns the broker's id.
 func (n *Node) ID() kafka.BrokerID { return n.broker.ID() }
 
-// Options gives the broker's options with their defaults filled in.
+// Options returns the broker's options with their defaults filled in.
 func (n *Node) Options() Options { return n.broker.Options() }
 
-// Metadata is the broker's metadata cache, for serving clients.
+// Metadata returns the broker's metadata cache.
 func (n *Node) Metadata() *MetadataCache { return n.broker.Metadata() }
 
-// Post lets an event happen. It never blocks.
+// Post queues an event. It never blocks.
 func (n *Node) Post(ev Event) { n.inbox.put(ev) }
 
-// Stop asks for a stop in good order; Run ends when it is done.
+// Stop starts a clean shutdown. Run returns when it is complete.
 func (n *Node) Stop() { n.Post(Stop{}) }
 
 // HandleControl answers one control request. It waits while the broker starts
@@ -85,7 +84,8 @@ func (n *Node) HandleControl(ctx context.Context, r control.Request) (control.Re
 	}
 }
 
-// Fault carries out an admin operation.
+// Fault injects or clears a fault. An invalid request is reported in the response; the error
+// is ErrDown or the context's.
 func (n *Node) Fault(ctx context.Context, r FaultRequest) (FaultResponse, error) {
 	return query(ctx, n, func(reply func(FaultResponse)) Event { return Fault{Request: r, Reply: reply} })
 }
@@ -115,7 +115,7 @@ func (n *Node) Run(ctx context.Context) error {
 		if exit != nil {
 			return exit.Err
 		}
-		if died { // a dead process carries nothing out, not even once it lives again
+		if died { // pending effects must not survive a restart
 			zk.waiting, controller.waiting, disk.waiting = nil, nil, nil
 			remote.cancel()
 			remote = newScope(ctx)
@@ -163,7 +163,7 @@ func newScope(ctx context.Context) scope {
 	return scope{ctx, cancel}
 }
 
-// hangUp tells the followers in this process that their requests to us are lost.
+// hangUp fails the pending requests of followers in this process.
 func (n *Node) hangUp() {
 	for _, f := range n.broker.local {
 		f.fail(ErrDown)
@@ -171,13 +171,13 @@ func (n *Node) hangUp() {
 	failRequests(n.inbox.take()...)
 }
 
-// queue is what waits for one lane's worker.
+// queue holds the effects that wait for one lane's worker.
 type queue struct {
 	ch      chan Effect
 	waiting []Effect
 }
 
-// open is the worker's channel while something waits.
+// open returns the worker's channel, or nil if the queue is empty.
 func (q *queue) open() chan Effect {
 	if len(q.waiting) == 0 {
 		return nil
@@ -196,13 +196,12 @@ func (q *queue) first() Effect {
 func (n *Node) crash() {
 	n.died.Load().end()
 	n.world.Process.AbandonSession()
-	// Shutting a port that is to stay shut cannot fail in a way that matters now.
+	// The process is ending, so an error does not matter.
 	_ = n.world.Process.Listen(false)
 }
 
-// turn steps through all that has happened, and carries out what concerns the
-// process itself. What has to wait for others comes back; died tells that the
-// process ended meanwhile, and with it all that waited before.
+// turn applies all queued events, performs the effects that cannot block, and returns the
+// others. died reports whether the process ended meanwhile.
 func (n *Node) turn(ctx context.Context) (slow []Effect, died bool, exit *Exit) {
 	queue := n.broker.StepAll(time.Now(), n.inbox.take())
 	for len(queue) > 0 {
@@ -214,7 +213,7 @@ func (n *Node) turn(ctx context.Context) (slow []Effect, died bool, exit *Exit) 
 		}
 		if e.lane() != atOnce {
 			if interrupt, ok := e.(InterruptFetch); ok {
-				n.sendLocal(interrupt) // also that of a process which dies now
+				n.sendLocal(interrupt) // even if the process ends in this turn
 				continue
 			}
 			slow = append(slow, e)
@@ -251,8 +250,7 @@ func (n *Node) perform(ctx context.Context, e Effect) {
 	}
 }
 
-// inbox is a queue of events without a bound, so that brokers can tell each
-// other news without waiting.
+// inbox is an unbounded event queue, so that brokers never block each other.
 type inbox struct {
 	mu     sync.Mutex
 	events []Event

@@ -251,12 +251,12 @@ func (c *cluster) children(path string) []string {
 func TestHost(t *testing.T) {
 	for _, version := range []kafka.ProtocolVersion{kafka.V2_6IV0, kafka.V3_9IV0} {
 		t.Run(version.String(), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { story3(t, version) })
+			synctest.Test(t, func(t *testing.T) { runHost(t, version) })
 		})
 	}
 }
 
-func story3(t *testing.T, version kafka.ProtocolVersion) {
+func runHost(t *testing.T, version kafka.ProtocolVersion) {
 	c := newCluster(t, version)
 	want := func(what string, after time.Duration, isr ...kafka.BrokerID) {
 		t.Helper()

@@ -38,7 +38,7 @@ func (b *Broker) adaptSlow(c *condition) {
 // delayFirstFetch makes a slow follower without records start, and so join the ISR, late.
 func (b *Broker) delayFirstFetch(p *partition, start time.Time) {
 	if !b.keepsRecords() {
-		p.follow.rest = start.Add(b.faults.condition(p.tp).behind)
+		p.follow.retryAt = start.Add(b.faults.condition(p.tp).behind)
 	}
 }
 

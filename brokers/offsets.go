@@ -8,8 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// ListOffsets asks for offsets of times or of either end. Replica is who asks, or
-// Consumer; Committed is read_committed. Reply is as Fetch's.
+// ListOffsets is the event for Node.ListOffsets.
 type ListOffsets struct {
 	Queries   []OffsetQuery
 	Replica   kafka.BrokerID
@@ -19,7 +18,7 @@ type ListOffsets struct {
 }
 
 func (e ListOffsets) apply(b *Broker, _ time.Time) {
-	if !b.ready(e) || b.faults.swallows(e.Replica, e.fail, e.refuse) {
+	if !b.ready(e) || b.faults.drops(e.Replica, e.fail, e.refuse) {
 		return
 	}
 	answers := make([]OffsetAnswer, len(e.Queries))
@@ -32,15 +31,14 @@ func (e ListOffsets) apply(b *Broker, _ time.Time) {
 	e.Reply(answers)
 }
 
-// offset answers one query. A client hears of nothing above the high watermark,
-// and of no end at all before that has reached the leader epoch's start
-// (spec/broker.md §7.7).
+// offset answers one query. Clients see nothing above the high watermark, and no end offset
+// until it has reached the start of the leader epoch (spec/broker.md §7.7).
 func (b *Broker) offset(e ListOffsets, q OffsetQuery, a *OffsetAnswer) kafka.ErrorCode {
 	p, code := b.hosted(q.Partition)
 	if code != kafka.NoError {
 		return code
 	}
-	if code := p.judgeEpoch(q.LeaderEpoch); code != kafka.NoError {
+	if code := p.checkEpoch(q.LeaderEpoch); code != kafka.NoError {
 		return code
 	}
 	if p.role != leader && e.Replica != DebugConsumer {
@@ -85,7 +83,7 @@ func (p *partition) find(timestamp int64) (commitlog.RecordTime, bool, error) {
 	return p.log.OffsetForTimestamp(timestamp)
 }
 
-// EpochEnds asks where leader epochs end (OffsetForLeaderEpoch). Reply is as Fetch's.
+// EpochEnds is the event for Node.EpochEnds.
 type EpochEnds struct {
 	Queries []EpochQuery
 	Replica kafka.BrokerID
@@ -94,7 +92,7 @@ type EpochEnds struct {
 }
 
 func (e EpochEnds) apply(b *Broker, _ time.Time) {
-	if !b.ready(e) || b.faults.swallows(e.Replica, e.fail, e.refuse) {
+	if !b.ready(e) || b.faults.drops(e.Replica, e.fail, e.refuse) {
 		return
 	}
 	answers := make([]EpochAnswer, len(e.Queries))
@@ -102,7 +100,7 @@ func (e EpochEnds) apply(b *Broker, _ time.Time) {
 		answers[i] = EpochAnswer{Partition: q.Partition, Epoch: -1, EndOffset: -1}
 		p, code := b.led(q.Partition)
 		if code == kafka.NoError {
-			code = p.judgeEpoch(q.LeaderEpoch)
+			code = p.checkEpoch(q.LeaderEpoch)
 		}
 		if code != kafka.NoError {
 			answers[i].Error = code
@@ -116,15 +114,15 @@ func (e EpochEnds) apply(b *Broker, _ time.Time) {
 	e.Reply(answers)
 }
 
-// DeleteRecords lets logs begin at given offsets (-1: the high watermark), and
-// answers once all live replicas do, or with REQUEST_TIMED_OUT.
+// DeleteRecords is the event for Node.DeleteRecords. Partitions not done within Timeout get
+// REQUEST_TIMED_OUT.
 type DeleteRecords struct {
 	Offsets map[kafka.TopicPartition]int64
 	Timeout time.Duration
 	Reply   func(map[kafka.TopicPartition]LowWatermark)
 }
 
-// delayedDelete is one that waits for followers.
+// delayedDelete is a DeleteRecords request that waits for followers.
 type delayedDelete struct {
 	alarm
 	results map[kafka.TopicPartition]LowWatermark
@@ -145,7 +143,7 @@ func (e DeleteRecords) apply(b *Broker, now time.Time) {
 			d.results[tp] = LowWatermark{Error: kafka.RequestTimedOut, Offset: -1}
 			p := b.partitions[tp]
 			p.deletes = append(p.deletes, d)
-			b.rouse(p, wakeDeletes)
+			b.wake(p, wakeDeletes)
 		}
 	}
 	if len(d.wanted) == 0 {
@@ -176,8 +174,8 @@ func (b *Broker) deleteTo(now time.Time, tp kafka.TopicPartition, offset int64) 
 		}
 		return 0, code
 	}
-	b.moved(p)
-	b.owesStart(now, p)
+	b.markDirty(p)
+	b.logStartMoved(now, p)
 	return offset, kafka.NoError
 }
 
@@ -192,7 +190,7 @@ func (b *Broker) lowWatermark(p *partition) int64 {
 	return low
 }
 
-// completeDeletes answers the DeleteRecords that have what they wait for.
+// completeDeletes answers the DeleteRecords requests waiting for p that are done or have failed.
 func (b *Broker) completeDeletes(p *partition) {
 	kept := p.deletes[:0]
 	for _, d := range p.deletes {
@@ -226,7 +224,7 @@ func (d *delayedDelete) ring(*Broker, time.Time) {
 	d.reply(d.results)
 }
 
-// LogDirs asks what DescribeLogDirs tells. Reply is as Fetch's.
+// LogDirs is the event for Node.LogDirs.
 type LogDirs struct{ Reply func([]LogDir) }
 
 func (e LogDirs) apply(b *Broker, _ time.Time) {

@@ -12,23 +12,23 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Profile says who writes a state znode when an ISR changes, and what a lost
-// race does (spec/broker.md §0.2).
+// Profile determines who writes the state znode when an ISR changes, and how conflicts are
+// handled (spec/broker.md §0.2).
 type Profile byte
 
 const (
-	// ProfileA: the leader writes; after a conflict it tries again at every occasion.
+	// ProfileA means that the leader writes, and keeps retrying after a conflict.
 	ProfileA Profile = 'A'
-	// ProfileB: the leader writes; after a conflict nothing moves until a LeaderAndIsr.
+	// ProfileB means that the leader writes, and waits for a LeaderAndIsr after a conflict.
 	ProfileB Profile = 'B'
-	// ProfileC: the leader asks the controller (AlterPartition).
+	// ProfileC means that the leader sends AlterPartition to the controller.
 	ProfileC Profile = 'C'
 )
 
-// String gives the letter.
+// String returns the letter.
 func (p Profile) String() string { return string(rune(p)) }
 
-// ProfileOf gives the profile of an inter.broker.protocol.version, for the
+// ProfileOf returns the profile of an inter.broker.protocol.version, for the
 // Release that it implies.
 func ProfileOf(v kafka.ProtocolVersion) Profile {
 	switch {
@@ -40,10 +40,9 @@ func ProfileOf(v kafka.ProtocolVersion) Profile {
 	return ProfileC
 }
 
-// ReleaseOf gives the Release of a broker of whom only its
-// inter.broker.protocol.version is known: below 2.4 and from 2.8 on the release of
-// that version. Between them it is 2.8, the first to have profile B, which is what
-// most brokers are that still run under such a version (spec/broker.md §0.2).
+// ReleaseOf returns the likely Release of a broker with inter.broker.protocol.version v.
+// That is v, except from 2.4 to 2.7, where it is 2.8, the first release with profile B
+// (spec/broker.md §0.2).
 func ReleaseOf(v kafka.ProtocolVersion) kafka.ProtocolVersion {
 	if first := (kafka.ProtocolVersion{Major: 2, Minor: 8}); v.AtLeast(kafka.V2_4IV0) && v.Less(first) {
 		return first
@@ -51,8 +50,7 @@ func ReleaseOf(v kafka.ProtocolVersion) kafka.ProtocolVersion {
 	return v
 }
 
-// Options is what a broker is told about itself. Zero durations and counts
-// mean the default named beside them.
+// Options configures a Broker. Zero durations and counts select the default named beside them.
 type Options struct {
 	ID        kafka.BrokerID
 	Endpoints []kafka.Endpoint // advertised; at least one
@@ -71,8 +69,8 @@ type Options struct {
 	InterBrokerListener string
 
 	ReplicaLagTimeMax  time.Duration // replica.lag.time.max.ms: 30 s, below 2.5 10 s
-	ReplicaFetchWait   time.Duration // replica.fetch.wait.max.ms: 500 ms; how often a follower outside the ISR knocks
-	CatchUp            time.Duration // how long a follower needs to reach the leader; 0 is at once
+	ReplicaFetchWait   time.Duration // replica.fetch.wait.max.ms: 500 ms
+	CatchUp            time.Duration // without Logs, how long a follower must fetch before it joins the ISR
 	Announcements      isrnotify.Options
 	RegisterAttempts   int           // against another session's registration: 5
 	RegisterRetry      time.Duration // between them: 1 s
@@ -82,18 +80,17 @@ type Options struct {
 	// Nil: the controller's own id.
 	ControllerPeer *kafka.BrokerID
 
-	// Logs makes the broker keep records and copy them. Nil: it has none, and
-	// Replication says how far followers are.
+	// Logs makes the broker store and replicate records. If nil, it accepts none, and followers
+	// stay in the ISR for as long as they keep fetching.
 	Logs *LogOptions
-	// Groups makes the broker, if it has Logs, coordinate consumer groups. A nil
-	// MemberID makes random ids; Partitions is asked while nobody has told of the
-	// offsets topic. Nil: it does not.
+	// Groups, with Logs, makes the broker coordinate consumer groups. A nil MemberID generates
+	// random ids; Partitions is used until the offsets topic is known.
 	Groups *groups.Options
-	// Replication makes the part that knows how far followers are where there are
-	// no Logs; nil is one that goes by time and faults alone.
+	// Replication, if set and Logs is nil, decides about the ISR in place of the followers'
+	// fetches. Tests use it to script ISR changes.
 	Replication func(view View) Replication
-	// ISRChanged is told of each confirmed change of an ISR that this broker leads,
-	// on the loop's goroutine, which waits for it. Nil: nobody is.
+	// ISRChanged, if set, is called on the broker's loop for each confirmed ISR change of a
+	// partition that it leads.
 	ISRChanged func(kafka.TopicPartition, ISRChange)
 }
 
@@ -138,7 +135,7 @@ func setDefault[T time.Duration | int](v *T, d T) {
 	}
 }
 
-// Validate says what cannot work.
+// Validate returns an error if a broker cannot run with these options.
 func (o Options) Validate() error {
 	o = o.withDefaults()
 	switch {
@@ -160,7 +157,7 @@ func (o Options) Validate() error {
 	return nil
 }
 
-// behaviour is what changed between releases (spec/broker.md §0.3).
+// behaviour holds the rules that differ between releases (spec/broker.md §0.3).
 type behaviour struct {
 	profile             Profile
 	checkAtFullLag      bool // <= 0.10.1: the shrink check runs every lag, not every half
@@ -176,7 +173,7 @@ type behaviour struct {
 	checksEndpoints     bool // >= 2.1 (2.0.1): refuses an endpoint another broker advertises
 	controllerFromZK    bool // <= 2.8: ControlledShutdown finds the controller in ZooKeeper
 	announces           bool // >= 0.9: there are announcements of ISR changes
-	swallowsErrors      bool // <= 1.0: a write that ZooKeeper did not answer is a refused one
+	errorIsRefusal      bool // <= 1.0: a write that ZooKeeper did not answer is a refused one
 	forgetsUnsent       bool // 2.7 and 2.8 in profile C: a LeaderAndIsr takes a proposal off the queue
 	asksByTopicID       bool // >= 3.3 with IBP >= 2.8: AlterPartition of version 2, if all topics have ids
 	knowsInvalidRequest bool // >= 3.2: INVALID_REQUEST to a proposal is final
@@ -187,23 +184,23 @@ type behaviour struct {
 	keepsLeaderEnd    bool // >= 3.3: and that end never falls
 	failuresTouch     bool // <= 2.3: a refused fetch wipes what is known of the follower
 	joinsAtEpochStart bool // >= 2.1 (2.0.1): a follower joins only from the leader epoch's start on
-	equalEndsStay     bool // >= 2.2: nobody falls out whose end is the leader's
+	equalEndsStay     bool // >= 2.2: a follower at the leader's end offset stays in the ISR
 	waitsForOutsiders bool // >= 0.10.2: the high watermark waits for caught-up followers outside the ISR
-	outsidersMustLive bool // >= 3.6: for those that may join alone
-	effectiveMinISR   bool // >= 3.7: no more replicas than there are; below it the high watermark stands
-	everyFetchRaises  bool // <= 2.3: each fetch looks at the high watermark, not only one that moves the follower's end
-	answersOwedHW     bool // 2.4 and 2.5: a follower that is owed a high watermark is answered at once
-	silentCommits     bool // 2.7 - 3.0 in profile C: a confirmed ISR does not look at the high watermark
+	outsidersMustLive bool // >= 3.6: but only for those eligible to join
+	effectiveMinISR   bool // >= 3.7: min ISR is capped at the replica count; below it the high watermark stops
+	everyFetchRaises  bool // <= 2.3: every fetch rechecks the high watermark, even if the follower's end is unchanged
+	answersStaleHW    bool // 2.4 and 2.5: a follower with a stale high watermark is answered at once
+	silentCommits     bool // 2.7 - 3.0 in profile C: a confirmed ISR does not recheck the high watermark
 	epochRefetches    bool // >= 2.1: a new epoch of the same leader makes a follower start anew
 	cutsToHW          bool // <= 0.10: a follower begins by cutting its log to the high watermark
 	startsAtEnd       bool // 0.11 and 1.0: it asks for the epoch's end from its log's end on
 	fetchTruncates    bool // IBP >= 2.7-IV1: divergence is found by fetching
 	startsFetching    bool // and >= 2.8: nothing is asked for before
-	answersTellEpochs bool // IBP >= 2.0: an epoch's end comes with the epoch
-	tellsEpochs       bool // IBP >= 2.0: requests tell the leader epoch
-	tellsBrokerEpoch  bool // IBP >= 3.5: fetches tell the follower's broker epoch
+	answersHaveEpochs bool // IBP >= 2.0: an epoch's end comes with the epoch
+	sendsEpochs       bool // IBP >= 2.0: requests carry the leader epoch
+	sendsBrokerEpoch  bool // IBP >= 3.5: fetches carry the follower's broker epoch
 	forgetsOldEpochs  bool // 0.11: a leader knows nothing of epochs below its first
-	addingCountsNot   bool // >= 2.5: replicas that are being added do not count as missing
+	ignoresAdding     bool // >= 2.5: replicas that are being added do not count as missing
 }
 
 func behaviourOf(o Options) behaviour {
@@ -231,7 +228,7 @@ func behaviourOf(o Options) behaviour {
 		checksEndpoints:     at(2, 1),
 		controllerFromZK:    !at(3, 0),
 		announces:           at(0, 9),
-		swallowsErrors:      !at(1, 1),
+		errorIsRefusal:      !at(1, 1),
 		forgetsUnsent:       at(2, 7) && !at(3, 0),
 		asksByTopicID:       at(3, 3) && o.Version.AtLeast(kafka.V2_8IV0),
 		knowsInvalidRequest: at(3, 2),
@@ -247,18 +244,18 @@ func behaviourOf(o Options) behaviour {
 		outsidersMustLive: at(3, 6),
 		effectiveMinISR:   at(3, 7),
 		everyFetchRaises:  !at(2, 4),
-		answersOwedHW:     at(2, 4) && !at(2, 6),
+		answersStaleHW:    at(2, 4) && !at(2, 6),
 		silentCommits:     at(2, 7) && !at(3, 1),
 		epochRefetches:    at(2, 1),
 		cutsToHW:          !at(0, 1100) || o.Version.Less(kafka.ProtocolVersion{Major: 0, Minor: 1100, IV: 2}),
 		startsAtEnd:       !at(1, 1),
 		fetchTruncates:    o.Version.AtLeast(kafka.ProtocolVersion{Major: 2, Minor: 7, IV: 1}),
 		startsFetching:    at(2, 8) && o.Version.AtLeast(kafka.ProtocolVersion{Major: 2, Minor: 7, IV: 1}),
-		answersTellEpochs: o.Version.AtLeast(kafka.ProtocolVersion{Major: 2}),
-		tellsEpochs:       o.Version.AtLeast(kafka.ProtocolVersion{Major: 2, IV: 1}),
-		tellsBrokerEpoch:  o.Version.AtLeast(kafka.ProtocolVersion{Major: 3, Minor: 5}),
+		answersHaveEpochs: o.Version.AtLeast(kafka.ProtocolVersion{Major: 2}),
+		sendsEpochs:       o.Version.AtLeast(kafka.ProtocolVersion{Major: 2, IV: 1}),
+		sendsBrokerEpoch:  o.Version.AtLeast(kafka.ProtocolVersion{Major: 3, Minor: 5}),
 		forgetsOldEpochs:  !at(1, 0),
-		addingCountsNot:   at(2, 5),
+		ignoresAdding:     at(2, 5),
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// role is what a broker is to a partition it hosts.
+// role is a broker's role for a hosted partition.
 type role uint8
 
 const (
@@ -19,11 +19,10 @@ const (
 
 var roleNames = [...]string{"none", "leader", "follower"}
 
-// String gives the word that snapshots and case files use.
+// String returns the word that snapshots and case files use.
 func (r role) String() string { return roleNames[r] }
 
-// partition is one hosted partition (spec/broker.md §2.1). The log itself, its
-// end and the high watermark are Replication's.
+// partition is one hosted partition (spec/broker.md §2.1).
 type partition struct {
 	tp              kafka.TopicPartition
 	topicID         kafka.TopicID
@@ -37,7 +36,7 @@ type partition struct {
 	fetching        bool // a follower whose fetcher was started
 	offline         bool // its log directory failed
 	suspected       bool // it is in Broker.suspects
-	gone            bool // deleted, or of an earlier life of the process
+	gone            bool // deleted, or from before a restart
 	wake            uint8
 
 	topic      *topicState
@@ -62,7 +61,7 @@ type isrState struct {
 	pending *proposal        // nil: Committed
 }
 
-// proposalKind tells the two kinds of pending states.
+// proposalKind distinguishes the two pending states.
 type proposalKind uint8
 
 const (
@@ -70,7 +69,7 @@ const (
 	shrink
 )
 
-// String gives Kafka's name of the pending state.
+// String returns Kafka's name of the pending state.
 func (k proposalKind) String() string {
 	if k == expand {
 		return "PendingExpand"
@@ -96,8 +95,8 @@ func (p *proposal) equal(o *proposal) bool {
 		slices.Equal(p.committed, o.committed) && p.leaderEpoch == o.leaderEpoch && p.partitionEpoch == o.partitionEpoch
 }
 
-// maximal is the set the high watermark waits for: the committed ISR and who
-// is about to join it. A shrink in flight takes nobody out yet.
+// maximal returns the replicas that the high watermark waits for: the committed ISR plus a
+// pending addition.
 func (s isrState) maximal() []kafka.BrokerID {
 	if s.pending != nil && s.pending.kind == expand {
 		return s.pending.isr
@@ -105,8 +104,8 @@ func (s isrState) maximal() []kafka.BrokerID {
 	return s.isr
 }
 
-// leading is the leadership a leader writes, with a given ISR (spec/broker.md
-// §5.1): its own epochs, and RECOVERED, which clears an earlier RECOVERING.
+// leading returns the state that a leader writes for isr (spec/broker.md §5.1). It is always
+// RECOVERED, which clears an earlier RECOVERING.
 func (p *partition) leading(isr []kafka.BrokerID) kafka.Leadership {
 	return kafka.Leadership{
 		LeaderAndISR:    kafka.LeaderAndISR{Leader: p.leader, LeaderEpoch: p.leaderEpoch, ISR: isr, ZKVersion: p.partitionEpoch},
@@ -126,9 +125,8 @@ func (p *partition) proposeExpand(joiner kafka.BrokerID) *proposal {
 		leaderEpoch: p.leaderEpoch, partitionEpoch: p.partitionEpoch}
 }
 
-// makeLeader carries out a LeaderAndIsr entry that makes us leader (spec/broker.md
-// §2.6). It tells whether the entry was taken: one with an older partition
-// epoch is passed over. The ISR is replaced, whatever was pending.
+// makeLeader applies a LeaderAndIsr entry and discards any pending ISR change
+// (spec/broker.md §2.6). With guard, an entry with an older partition epoch is not taken.
 func (p *partition) makeLeader(s *control.PartitionState, self kafka.BrokerID, guard bool) (taken, newLeader bool) {
 	if guard && s.ZKVersion < p.partitionEpoch {
 		return false, false
@@ -140,7 +138,7 @@ func (p *partition) makeLeader(s *control.PartitionState, self kafka.BrokerID, g
 	return true, newLeader
 }
 
-// makeFollower is the other half (spec/broker.md §2.7). A follower's ISR is empty.
+// makeFollower is like makeLeader for a follower, whose ISR is empty (spec/broker.md §2.7).
 func (p *partition) makeFollower(s *control.PartitionState, guard bool) (taken bool) {
 	if guard && s.ZKVersion < p.partitionEpoch {
 		return false
@@ -171,7 +169,7 @@ type PartitionSnapshot struct {
 	Pending         string               `json:"pending,omitempty"` // PendingExpand or PendingShrink
 	Fetching        bool                 `json:"fetching"`
 	Offline         bool                 `json:"offline"`
-	Log             *LogSnapshot         `json:"log,omitempty"` // nil without logs
+	Log             *LogSnapshot         `json:"log,omitempty"` // nil without records
 	LastISRChange   *ISRChange           `json:"last_isr_change,omitempty"`
 }
 

@@ -25,13 +25,13 @@ type faraway struct {
 	nodes map[kafka.BrokerID]*brokers.Node
 }
 
-var errNobody = errors.New("connection refused")
+var errRefused = errors.New("connection refused")
 
 func call[T any](ctx context.Context, f faraway, leader kafka.Broker, ask func(n *brokers.Node, reply func(T))) (T, error) {
 	var none T
 	n := f.nodes[leader.ID]
 	if n == nil {
-		return none, errNobody
+		return none, errRefused
 	}
 	answer, ended := make(chan T, 1), n.Ended()
 	ask(n, func(r T) { answer <- r })
@@ -39,7 +39,7 @@ func call[T any](ctx context.Context, f faraway, leader kafka.Broker, ask func(n
 	case r := <-answer:
 		return r, nil
 	case <-ended:
-		return none, errNobody
+		return none, errRefused
 	case <-ctx.Done():
 		return none, ctx.Err()
 	}
@@ -98,20 +98,20 @@ func separate(t *testing.T, version kafka.ProtocolVersion, logs *brokers.LogOpti
 // show in nothing.
 func TestNearAndFar(t *testing.T) {
 	for seed := range uint64(12) {
-		var stories [2]string
+		var traces [2]string
 		for i, near := range []bool{true, false} {
-			synctest.Test(t, func(t *testing.T) { stories[i] = peerStory(t, seed, near) })
+			synctest.Test(t, func(t *testing.T) { traces[i] = peerTrace(t, seed, near) })
 		}
-		if stories[0] != stories[1] {
-			t.Fatalf("seed %d: near\n%s\nfar\n%s", seed, stories[0], stories[1])
+		if traces[0] != traces[1] {
+			t.Fatalf("seed %d: near\n%s\nfar\n%s", seed, traces[0], traces[1])
 		}
 	}
 }
 
-// peerStory appends, pauses and resumes at times that the seed chooses, and tells
+// peerTrace appends, pauses and resumes at times that the seed chooses, and tells
 // each second what can be seen. Times are kept off the grid of fetches, so that
 // nothing depends on who is first within a millisecond.
-func peerStory(t *testing.T, seed uint64, near bool) string {
+func peerTrace(t *testing.T, seed uint64, near bool) string {
 	version := []kafka.ProtocolVersion{kafka.V2_6IV0, kafka.V3_9IV0}[seed%2]
 	var c *cluster
 	var nodes map[kafka.BrokerID]*brokers.Node
@@ -158,7 +158,7 @@ func peerStory(t *testing.T, seed uint64, near bool) string {
 	}
 	for _, id := range []kafka.BrokerID{2, 3} {
 		fault(t, nodes[id], "resume")
-		time.Sleep(3777 * time.Millisecond) // one after the other: who is first within an instant is nobody's promise
+		time.Sleep(3777 * time.Millisecond) // one after the other: who is first within an instant is unspecified
 	}
 	tell()
 	if isr := c.isr(t); len(isr) != 3 || !slices.Contains(isr, 3) {

@@ -23,14 +23,15 @@ type delayedProduce struct {
 	reply   func([]ProduceResult)
 }
 
-// produceWait is one row of it, in the list of its partition.
+// produceWait is one row of a delayedProduce, listed at its partition.
 type produceWait struct {
 	d        *delayedProduce
 	row      int
 	required int64 // one past its last record
 }
 
-// ready tells whether client requests are served; if not yet, the event waits.
+// ready reports whether requests are served. If not, ev is queued during startup and dropped
+// while the broker is down.
 func (b *Broker) ready(ev Event) bool {
 	switch {
 	case b.phase == down:
@@ -48,7 +49,7 @@ func (e Produce) apply(b *Broker, now time.Time) {
 		return
 	}
 	r := e.Request
-	if r.Acks == AcksAll && !b.knows(e, r.partitions) {
+	if r.Acks == AcksAll && !b.configsLoaded(e, r.partitions) {
 		return
 	}
 	results := make([]ProduceResult, len(r.Rows))
@@ -90,8 +91,7 @@ func (e Produce) apply(b *Broker, now time.Time) {
 	b.alarms.set(d, now.Add(r.Timeout))
 }
 
-// await keeps the waits in the order of their offsets: a record that was there
-// already waits with those of its time.
+// await inserts w in offset order. A duplicate batch may belong before later ones.
 func (p *partition) await(w produceWait) {
 	i := len(p.produces)
 	for i > 0 && p.produces[i-1].required > w.required {
@@ -114,7 +114,7 @@ func (b *Broker) appendRow(now time.Time, acks int16, row ProduceRow) (*partitio
 		return nil, commitlog.AppendInfo{}, kafka.InvalidRequiredAcks
 	}
 	if !b.cache.Knows(row.Partition) {
-		// spec/broker.md §1.5: until UpdateMetadata has told of the topic.
+		// spec/broker.md §1.5: until UpdateMetadata lists the topic.
 		return nil, commitlog.AppendInfo{}, kafka.UnknownTopicOrPartition
 	}
 	p, code := b.led(row.Partition)
@@ -152,8 +152,8 @@ func (b *Broker) appendTo(now time.Time, p *partition, acks int16, records []byt
 	b.counters.MessagesIn += info.LastOffset - info.BaseOffset + 1
 	b.counters.BytesIn += int64(len(records))
 	b.suspect(p)
-	if !b.raise(now, p) {
-		b.rouse(p, wakeFetches) // followers wait for data
+	if !b.advanceWatermark(now, p) {
+		b.wake(p, wakeFetches) // followers wait for data
 	}
 	b.trim(now, p)
 	return info, kafka.NoError
@@ -165,10 +165,10 @@ func (b *Broker) trim(now time.Time, p *partition) {
 	if len(b.logDirs()) == 0 && p.topic.known && c.Delete && c.RetentionBytes >= 0 && p.log.Size() > c.RetentionBytes+max(c.RetentionBytes/4, 1<<20) {
 		b.retainLog(now, p.tp, p.stored, c)
 	}
-	b.bound(now)
+	b.enforceMemoryLimit(now)
 }
 
-// led gives a partition that is led here, or why not.
+// led returns a partition that this broker leads, or nil and an error code.
 func (b *Broker) led(tp kafka.TopicPartition) (*partition, kafka.ErrorCode) {
 	p, code := b.hosted(tp)
 	if code == kafka.NoError && p.role != leader {
@@ -177,7 +177,7 @@ func (b *Broker) led(tp kafka.TopicPartition) (*partition, kafka.ErrorCode) {
 	return p, code
 }
 
-// hosted gives a partition with its log, or why it is not served (spec/broker.md §8.6).
+// hosted returns a partition with an open log, or nil and an error code (spec/broker.md §8.6).
 func (b *Broker) hosted(tp kafka.TopicPartition) (*partition, kafka.ErrorCode) {
 	p := b.partitions[tp]
 	switch {
@@ -193,7 +193,7 @@ func (b *Broker) hosted(tp kafka.TopicPartition) (*partition, kafka.ErrorCode) {
 	return p, kafka.NoError
 }
 
-// committedCode is what an acks=all row is answered once it is committed.
+// committedCode returns the result of a committed acks=all row.
 func (b *Broker) committedCode(p *partition) kafka.ErrorCode {
 	if len(p.isr.maximal()) < b.minISR(p) {
 		return kafka.NotEnoughReplicasAfterAppend
@@ -201,8 +201,7 @@ func (b *Broker) committedCode(p *partition) kafka.ErrorCode {
 	return kafka.NoError
 }
 
-// completeProduces answers the rows that wait for a partition and have what they
-// wait for, or never will.
+// completeProduces answers the rows waiting for p that are committed or have failed.
 func (b *Broker) completeProduces(p *partition) {
 	if len(p.produces) == 0 {
 		return
@@ -244,8 +243,7 @@ func (b *Broker) settleProduce(w produceWait, code kafka.ErrorCode) {
 	}
 }
 
-// ring is the request's timeout: what is not committed now is answered so. It
-// may still be committed later.
+// ring answers the request at its timeout. The records may still be committed later.
 func (d *delayedProduce) ring(b *Broker, _ time.Time) {
 	b.counters.ProduceExpires += d.open
 	d.open = 0
@@ -257,7 +255,7 @@ func (d *delayedProduce) ring(b *Broker, _ time.Time) {
 	d.reply(d.results)
 }
 
-// dropAnswered takes out what timed out, from the front, where the oldest stand.
+// dropAnswered removes timed-out rows from the front of the list.
 func (p *partition) dropAnswered() {
 	for len(p.produces) > 0 && p.produces[0].d.open == 0 {
 		p.produces[0] = produceWait{}

@@ -28,7 +28,7 @@ type leaderRun struct {
 	script     *scripted
 	late       []brokers.Effect // AlterPartition requests not answered yet
 	epoch      int32
-	told       int32 // highest leader epoch the broker was told
+	told       int32 // highest leader epoch the broker received
 	loseWrite  bool  // the next ISR write
 	changed    bool  // by the leader, not yet announced
 }

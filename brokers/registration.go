@@ -11,9 +11,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Store is a broker's ZooKeeper: one session. The only errors it returns are
-// zkpaths.ErrSessionExpired, ErrUnknownOutcome (Transact alone) and a
-// context's; all that concerns single operations stands in their own answers.
+// Store is a broker's ZooKeeper session. Its methods return only zkpaths.ErrSessionExpired,
+// ErrUnknownOutcome (Transact) and context errors. Failures of single operations are in
+// their results.
 type Store interface {
 	// Read answers every read, in order, no older than our last write.
 	Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error)
@@ -26,7 +26,7 @@ type Store interface {
 	Session() int64
 }
 
-// ConflictError says that another session holds this broker's registration.
+// ConflictError reports that another session holds this broker's registration.
 type ConflictError struct {
 	Broker kafka.BrokerID
 	Owner  int64 // session that owns the node; 0 is a persistent node
@@ -48,9 +48,9 @@ func (e *ConflictError) Error() string {
 		path, uint64(e.Owner), who, e.Broker)
 }
 
-// EndpointTakenError says that another broker advertises one of our addresses.
+// EndpointTakenError reports that another broker advertises one of our addresses.
 type EndpointTakenError struct {
-	Broker  kafka.BrokerID // we
+	Broker  kafka.BrokerID // this broker
 	Address string
 	Other   kafka.BrokerID
 }
@@ -67,36 +67,35 @@ type registrar struct {
 	opts    Options
 	does    behaviour
 	session int64
-	payload []byte // made once: an expired broker writes the same again
+	payload []byte // encoded once and reused after a session expiry
 }
 
-// ownership says what an existing registration is to us.
+// ownership identifies the owner of an existing registration.
 type ownership uint8
 
 const (
-	ours      ownership = iota // made by the present session: an answer was lost
-	ourElder                   // made by the session we registered with last, which the server has not ended yet
-	somebodys                  // another process, or our own before a restart
+	ours               ownership = iota // made by the present session: an answer was lost
+	ownPreviousSession                  // made by the session we registered with last, which the server has not ended yet
+	otherBroker                         // another process, or our own before a restart
 )
 
-// judge is the table of spec/broker.md §1.4.
-func (d behaviour) judge(owner, current, previous int64) ownership {
+// ownerOf classifies the session that owns a registration (spec/broker.md §1.4).
+func (d behaviour) ownerOf(owner, current, previous int64) ownership {
 	switch {
 	case owner == current && current != 0:
 		return ours
 	case d.brokerEpochs && owner == previous && previous != 0:
-		return ourElder
+		return ownPreviousSession
 	}
-	return somebodys
+	return otherBroker
 }
 
 // maxRegisterRounds bounds how often one attempt starts over because the node
 // came or went between two calls.
 const maxRegisterRounds = 16
 
-// register makes one attempt and gives the broker epoch: the czxid, or
-// kafka.NoBrokerEpoch before 2.2. The errors are *ConflictError, the store's,
-// and whatever ZooKeeper refused.
+// register tries once and returns the broker epoch: the czxid, or kafka.NoBrokerEpoch before
+// 2.2. It returns a *ConflictError if another session holds the id.
 func (r *registrar) register(ctx context.Context, store Store, now time.Time) (epoch int64, err error) {
 	if r.payload == nil {
 		r.payload = zkpaths.EncodeBroker(zkpaths.Registration{
@@ -123,13 +122,13 @@ func (r *registrar) register(ctx context.Context, store Store, now time.Time) (e
 			if err := node.Error(path); err != nil {
 				return 0, fmt.Errorf("reading a registration: %w", err)
 			}
-			switch r.does.judge(node.Stat.EphemeralOwner, session, r.session) {
-			case ourElder:
+			switch r.does.ownerOf(node.Stat.EphemeralOwner, session, r.session) {
+			case ownPreviousSession:
 				if err := r.remove(ctx, store, path, node.Stat.Version); err != nil {
 					return 0, err
 				}
 				continue
-			case somebodys:
+			case otherBroker:
 				return 0, r.conflict(node)
 			}
 			czxid = node.Stat.Czxid
@@ -191,7 +190,7 @@ func (r *registrar) conflict(node zkpaths.Node) error {
 	return e
 }
 
-// makeParents makes sure of the persistent nodes (spec/broker.md §1.1).
+// makeParents creates the persistent nodes that are missing (spec/broker.md §1.1).
 func makeParents(ctx context.Context, store Store, v kafka.ProtocolVersion) error {
 	var writes []zkpaths.Write
 	for _, path := range zkpaths.PersistentPaths(v) {
@@ -209,8 +208,8 @@ func makeParents(ctx context.Context, store Store, v kafka.ProtocolVersion) erro
 	return nil
 }
 
-// checkEndpoints refuses an address that another broker advertises. A
-// registration that cannot be read hides nothing from it but its own addresses.
+// checkEndpoints fails if another broker advertises one of this broker's addresses.
+// Unreadable registrations are skipped.
 func (r *registrar) checkEndpoints(ctx context.Context, store Store) error {
 	nodes, err := store.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: zkpaths.BrokerIDs}})
 	if err != nil {

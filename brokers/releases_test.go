@@ -30,16 +30,16 @@ func TestReleaseBoundaries(t *testing.T) {
 		"stopEpochs": {release(2, 6), never}, "stopRefusesEqual": {release(2, 6), release(3, 4)}, "topicIDs": {release(2, 8), never},
 		"partitionEpochGuard": {release(3, 3), never}, "joinersMustLive": {release(3, 3), never}, "failedMeter": {release(0, 1100), never},
 		"metersAttempts": {always, release(2, 4)}, "checksEndpoints": {release(2, 1), never}, "controllerFromZK": {always, release(3, 0)},
-		"announces": {release(0, 9), never}, "swallowsErrors": {always, release(1, 1)}, "forgetsUnsent": {release(2, 7), release(3, 0)},
+		"announces": {release(0, 9), never}, "errorIsRefusal": {always, release(1, 1)}, "forgetsUnsent": {release(2, 7), release(3, 0)},
 		"asksByTopicID": {release(3, 3), never}, "knowsInvalidRequest": {release(3, 2), never}, "knowsIneligible": {release(3, 3), never},
 		"messageLag": {always, release(0, 9)}, "previousFetch": {release(0, 1002), never}, "keepsLeaderEnd": {release(3, 3), never},
 		"failuresTouch": {always, release(2, 4)}, "joinsAtEpochStart": {release(2, 1), never}, "equalEndsStay": {release(2, 2), never},
 		"waitsForOutsiders": {release(0, 1002), never}, "outsidersMustLive": {release(3, 6), never}, "effectiveMinISR": {release(3, 7), never},
-		"everyFetchRaises": {always, release(2, 4)}, "answersOwedHW": {release(2, 4), release(2, 6)}, "silentCommits": {release(2, 7), release(3, 1)},
+		"everyFetchRaises": {always, release(2, 4)}, "answersStaleHW": {release(2, 4), release(2, 6)}, "silentCommits": {release(2, 7), release(3, 1)},
 		"epochRefetches": {release(2, 1), never}, "cutsToHW": {always, release(0, 1100)}, "startsAtEnd": {always, release(1, 1)},
-		"fetchTruncates": {release(2, 7), never}, "startsFetching": {release(2, 8), never}, "answersTellEpochs": {release(2, 0), never},
-		"tellsEpochs": {release(2, 0), never}, "tellsBrokerEpoch": {release(3, 5), never}, "forgetsOldEpochs": {always, release(1, 0)},
-		"addingCountsNot": {release(2, 5), never},
+		"fetchTruncates": {release(2, 7), never}, "startsFetching": {release(2, 8), never}, "answersHaveEpochs": {release(2, 0), never},
+		"sendsEpochs": {release(2, 0), never}, "sendsBrokerEpoch": {release(3, 5), never}, "forgetsOldEpochs": {always, release(1, 0)},
+		"ignoresAdding": {release(2, 5), never},
 	}
 	flags := reflect.TypeFor[behaviour]()
 	for i := range flags.NumField() {
@@ -86,7 +86,7 @@ func TestProfiles(t *testing.T) {
 		if got := behaviourOf(Options{Version: own, Release: r}).profile; got != want {
 			t.Errorf("%d.%d under its own version: profile %s", r.Major, r.Minor, got)
 		}
-		if old.fetchTruncates || old.startsFetching || old.tellsBrokerEpoch || !old.answersTellEpochs || !old.tellsEpochs {
+		if old.fetchTruncates || old.startsFetching || old.sendsBrokerEpoch || !old.answersHaveEpochs || !old.sendsEpochs {
 			t.Errorf("%d.%d under 2.6: %+v", r.Major, r.Minor, old)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// never is a time that a follower has not had yet (spec/broker.md §2.3). It is
-// a time like any other, so a clock that begins near it is a trap (§0.4).
+// never is the initial value of a follower's times (spec/broker.md §2.3). It is compared
+// like any other time, so a test clock must not start near 0 (§0.4).
 const never int64 = 0
 
 // remote is what a leader knows of one follower (spec/broker.md §2.3). Times are
@@ -24,13 +24,13 @@ type remote struct {
 	caughtUp       int64
 	fetchingSince  int64 // its first fetch after a gap longer than replica.lag.time.max.ms
 	brokerEpoch    int64
-	told           int64         // high watermark of the last answer (2.4 and 2.5)
+	sentWatermark  int64         // high watermark of the last answer (2.4 and 2.5)
 	waits          *delayedFetch // its fetch that waits here, if any
 	row            int           // of waits
 }
 
 func newRemote(id kafka.BrokerID) remote {
-	return remote{id: id, logStart: -1, end: -1, brokerEpoch: kafka.NoBrokerEpoch, told: -1}
+	return remote{id: id, logStart: -1, end: -1, brokerEpoch: kafka.NoBrokerEpoch, sentWatermark: -1}
 }
 
 // caughtUpAt is the caught-up test of spec/broker.md §2.3.
@@ -38,8 +38,8 @@ func (r *remote) caughtUpAt(now, leaderEnd int64, lag time.Duration) bool {
 	return r.end == leaderEnd || now-r.caughtUp <= lag.Milliseconds()
 }
 
-// fetched is spec/broker.md §2.4: a fetch from an offset, the leader's end being
-// leaderEnd before anything was read.
+// fetched records a fetch from offset (spec/broker.md §2.4). leaderEnd is the leader's end
+// offset before the read.
 func (r *remote) fetched(d behaviour, offset, logStart, leaderEnd, now, brokerEpoch int64) {
 	switch {
 	case d.messageLag: // 0.8: the time of the last fetch
@@ -56,12 +56,11 @@ func (r *remote) fetched(d behaviour, offset, logStart, leaderEnd, now, brokerEp
 	r.fetchLeaderEnd = leaderEnd
 }
 
-// failed is what a refused fetch did to the state up to 2.3.
+// failed resets the state after a refused fetch, as releases up to 2.3 do.
 func (r *remote) failed() { r.end, r.fetchLeaderEnd, r.fetchTime = -1, -1, -1 }
 
-// renew makes up for the fetches that a follower in this process would have sent
-// meanwhile, had its waiting fetch not been prolonged: one every MaxWait, each
-// at the log's end.
+// renew updates the state as if a prolonged fetch had been repeated every MaxWait, at the
+// end of the log.
 func (r *remote) renew(b *Broker) {
 	f := r.waits
 	if f == nil || !f.prolonged {
@@ -73,7 +72,7 @@ func (r *remote) renew(b *Broker) {
 	}
 }
 
-// remote gives the state of a follower, or nil.
+// remote returns the state of a follower, or nil.
 func (p *partition) remote(id kafka.BrokerID) *remote {
 	for i := range p.remotes {
 		if p.remotes[i].id == id {
@@ -83,8 +82,7 @@ func (p *partition) remote(id kafka.BrokerID) *remote {
 	return nil
 }
 
-// reassign makes the followers those of the assignment; what is known of one
-// that stays is kept.
+// reassign matches the followers to the assignment, keeping the state of those that stay.
 func (p *partition) reassign(self kafka.BrokerID, d behaviour, now time.Time) {
 	remotes := make([]remote, 0, len(p.assignment.Replicas)-1)
 	for _, id := range p.assignment.Replicas {
@@ -104,8 +102,7 @@ func (p *partition) reassign(self kafka.BrokerID, d behaviour, now time.Time) {
 	p.remotes = remotes
 }
 
-// reset is what becoming leader in a new epoch does to the followers' states
-// (spec/broker.md §2.6).
+// reset resets the followers' states for a new leader epoch (spec/broker.md §2.6).
 func (p *partition) reset(d behaviour, now time.Time, newLeader bool) {
 	ms := now.UnixMilli()
 	for i := range p.remotes {
@@ -132,31 +129,31 @@ func (p *partition) reset(d behaviour, now time.Time, newLeader bool) {
 	}
 }
 
-// eligible tells whether a follower may be let into the ISR as far as its broker
-// is concerned (spec/broker.md §4.1, 4).
+// eligible reports whether the broker may join an ISR (spec/broker.md §4.1, 4).
 func (b *Broker) eligible(id kafka.BrokerID) bool {
 	return !b.does.joinersMustLive || b.cache.Alive(id)
 }
 
-// logged is Replication over logs: what a follower has fetched decides.
-type logged struct{ b *Broker }
+// byFetches is the default Replication. It reads the followers' fetch state from the
+// partition and so needs no notifications.
+type byFetches struct{ b *Broker }
 
-func (logged) Lead(time.Time, Leading)                                   {}
-func (logged) Unlead(kafka.TopicPartition)                               {}
-func (logged) Watch(time.Time, kafka.TopicPartition, kafka.BrokerID)     {}
-func (logged) Due(time.Time) []kafka.PartitionReplica                    { return nil }
-func (logged) Next() (time.Time, bool)                                   { return time.Time{}, false }
-func (logged) Changed(time.Time, kafka.BrokerID, []kafka.TopicPartition) {}
+func (byFetches) Lead(time.Time, Leading)                                   {}
+func (byFetches) Unlead(kafka.TopicPartition)                               {}
+func (byFetches) Watch(time.Time, kafka.TopicPartition, kafka.BrokerID)     {}
+func (byFetches) Due(time.Time) []kafka.PartitionReplica                    { return nil }
+func (byFetches) Next() (time.Time, bool)                                   { return time.Time{}, false }
+func (byFetches) Changed(time.Time, kafka.BrokerID, []kafka.TopicPartition) {}
 
-// MayJoin is spec/broker.md §4.1, 5 and 6.
-func (l logged) MayJoin(_ time.Time, tp kafka.TopicPartition, id kafka.BrokerID) bool {
+// MayJoin implements spec/broker.md §4.1, 5 and 6.
+func (l byFetches) MayJoin(_ time.Time, tp kafka.TopicPartition, id kafka.BrokerID) bool {
 	p := l.b.partitions[tp]
 	r := p.remote(id)
 	return r != nil && !l.b.catchingUp(r) && r.end >= p.log.HighWatermark() && (!l.b.does.joinsAtEpochStart || r.end >= p.epochStart)
 }
 
-// OutOfSync is spec/broker.md §3.2.
-func (l logged) OutOfSync(now time.Time, tp kafka.TopicPartition, id kafka.BrokerID) bool {
+// OutOfSync implements spec/broker.md §3.2.
+func (l byFetches) OutOfSync(now time.Time, tp kafka.TopicPartition, id kafka.BrokerID) bool {
 	p := l.b.partitions[tp]
 	r := p.remote(id)
 	if r == nil {
@@ -177,8 +174,8 @@ func (l logged) OutOfSync(now time.Time, tp kafka.TopicPartition, id kafka.Broke
 // maxLagMessages is replica.lag.max.messages of 0.8.
 const maxLagMessages = 4000
 
-// whyOut gives the cause of a shrink in words.
-func (b *Broker) whyOut(now time.Time, p *partition, gone []kafka.BrokerID) string {
+// shrinkCause returns the cause of a shrink in words.
+func (b *Broker) shrinkCause(now time.Time, p *partition, gone []kafka.BrokerID) string {
 	if !b.keepsRecords() {
 		return "behind for longer than replica.lag.time.max.ms"
 	}
@@ -187,7 +184,7 @@ func (b *Broker) whyOut(now time.Time, p *partition, gone []kafka.BrokerID) stri
 		r := p.remote(id)
 		switch {
 		case r == nil:
-			out = append(out, fmt.Sprintf("broker %d is no replica any more", id))
+			out = append(out, fmt.Sprintf("broker %d is no longer a replica", id))
 		case r.caughtUp == never:
 			out = append(out, fmt.Sprintf("broker %d never caught up, LEO %d of %d", id, r.end, p.log.LogEndOffset()))
 		default:
@@ -198,8 +195,8 @@ func (b *Broker) whyOut(now time.Time, p *partition, gone []kafka.BrokerID) stri
 	return strings.Join(out, "; ")
 }
 
-// whyIn gives the cause of an expansion in words.
-func (b *Broker) whyIn(p *partition, id kafka.BrokerID) string {
+// expandCause returns the cause of an expansion in words.
+func (b *Broker) expandCause(p *partition, id kafka.BrokerID) string {
 	if !b.keepsRecords() {
 		return fmt.Sprintf("broker %d caught up", id)
 	}

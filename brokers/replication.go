@@ -9,32 +9,31 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Replication knows how far followers are; the broker asks it whether one may
-// join an ISR, or has fallen out of it. It is the seam behind which logs,
-// fetches and high watermarks live: paced, below, has none of them and goes by
-// time alone.
+// Replication decides when followers join and leave the ISR. By default their fetches do;
+// see Options.Replication.
 type Replication interface {
-	// Lead says that we lead a partition from now on, in a new leader epoch.
+	// Lead is called when the broker leads a partition in a new leader epoch.
 	Lead(now time.Time, l Leading)
-	// Unlead says that we no longer do.
+	// Unlead is called when it stops leading the partition.
 	Unlead(tp kafka.TopicPartition)
-	// Watch asks for fetches of a follower, from a time on: see Due.
+	// Watch asks Due to return the follower's first fetch at or after from.
 	Watch(from time.Time, tp kafka.TopicPartition, follower kafka.BrokerID)
-	// Due gives the fetches of watched followers up to now, each the occasion to
-	// join; who is still wanted afterwards is watched anew.
+	// Due returns the watched followers that have fetched by now. Those that do not join the ISR
+	// are watched again.
 	Due(now time.Time) []kafka.PartitionReplica
-	// Next is when Due has something at the earliest; false is never, as things are.
+	// Next returns the earliest time at which Due has a result, or false if there is none.
 	Next() (time.Time, bool)
-	// MayJoin: the follower has reached high watermark and epoch start (spec/broker.md §4.1, 5 and 6).
+	// MayJoin reports whether the follower has reached the high watermark and the epoch's start
+	// (spec/broker.md §4.1, 5 and 6).
 	MayJoin(now time.Time, tp kafka.TopicPartition, follower kafka.BrokerID) bool
-	// OutOfSync: the follower is behind and was last caught up more than the lag ago (spec/broker.md §3.2).
+	// OutOfSync reports whether the follower has been behind for longer than the lag time
+	// (spec/broker.md §3.2).
 	OutOfSync(now time.Time, tp kafka.TopicPartition, follower kafka.BrokerID) bool
-	// Changed says that FollowerView may differ for a follower, in the given
-	// partitions or, with none, in all.
+	// Changed is called when a follower's View may have changed. Empty tps means all partitions.
 	Changed(now time.Time, follower kafka.BrokerID, tps []kafka.TopicPartition)
 }
 
-// Leading is what Replication.Lead is told.
+// Leading is the argument of Replication.Lead.
 type Leading struct {
 	Partition   kafka.TopicPartition
 	LeaderEpoch int32
@@ -43,14 +42,14 @@ type Leading struct {
 	NewLeader   bool             // false: re-elected, so what is known of followers stays
 }
 
-// View gives what the leader of a partition, in a leader epoch, sees of a follower.
+// View returns what the leader of a partition, in a leader epoch, sees of a follower.
 type View func(tp kafka.TopicPartition, leaderEpoch int32, follower kafka.BrokerID) FollowerView
 
 // FollowerView is what a leader sees of a follower: whether it fetches, since
 // when that is so, and how far behind it stays on purpose.
 type FollowerView struct {
 	Fetching bool
-	Since    time.Time // zero: as long as anybody knows
+	Since    time.Time // zero if unknown
 	Behind   time.Duration
 }
 
@@ -61,7 +60,7 @@ func (b *Broker) newReplication() Replication {
 	if b.scripted() {
 		return b.opts.Replication(b.view)
 	}
-	return logged{b}
+	return byFetches{b}
 }
 
 // scriptLead passes a new leadership on to Options.Replication.

@@ -31,7 +31,7 @@ var profiles = map[string]struct {
 }
 
 // scenario has the directives of brokers with logs (testdata/b).
-func (w *story) scenario(d *datadriven.TestData) {
+func (w *caseRun) scenario(d *datadriven.TestData) {
 	switch d.Cmd {
 	case "lead":
 		w.lead(d)
@@ -74,13 +74,13 @@ func (w *story) scenario(d *datadriven.TestData) {
 	}
 }
 
-func (w *story) ms(s string) time.Duration {
+func (w *caseRun) ms(s string) time.Duration {
 	n, err := strconv.Atoi(s)
 	w.must(err)
 	return time.Duration(n) * time.Millisecond
 }
 
-func (w *story) number(d *datadriven.TestData, key string, into *int64) bool {
+func (w *caseRun) number(d *datadriven.TestData, key string, into *int64) bool {
 	var s string
 	if !d.HasArg(key) {
 		return false
@@ -95,7 +95,7 @@ func (w *story) number(d *datadriven.TestData, key string, into *int64) bool {
 // lead is the common start of spec/broker.md §12: broker 1 becomes leader of t-0
 // at +0. profile=NAME [log=N] [checkpoint=N] [isr=] [ar=] [alive=] [min-isr=N]
 // [lag=MS] [grid=MS, not above 0: when the periodic tasks begin] [origin=MS].
-func (w *story) lead(d *datadriven.TestData) {
+func (w *caseRun) lead(d *datadriven.TestData) {
 	w.reset(w.t)
 	origin, log, grid := int64(1_000_000), int64(0), int64(0)
 	w.number(d, "origin", &origin)
@@ -129,7 +129,7 @@ func (w *story) lead(d *datadriven.TestData) {
 }
 
 // logged makes a broker with logs that has not begun.
-func (w *story) logged(d *datadriven.TestData, id kafka.BrokerID) *actor {
+func (w *caseRun) logged(d *datadriven.TestData, id kafka.BrokerID) *actor {
 	name := "B"
 	arg(d, w, "profile", &name)
 	p, ok := profiles[name]
@@ -156,7 +156,7 @@ func (w *story) logged(d *datadriven.TestData, id kafka.BrokerID) *actor {
 }
 
 // begin starts the broker, or starts it again.
-func (w *story) begin(a *actor, again bool) {
+func (w *caseRun) begin(a *actor, again bool) {
 	if !again {
 		a.step(brokers.Start{})
 		return
@@ -165,7 +165,7 @@ func (w *story) begin(a *actor, again bool) {
 }
 
 // tell sends UpdateMetadata and then LeaderAndIsr.
-func (w *story) tell(a *actor, alive []kafka.BrokerID, s *control.PartitionState) {
+func (w *caseRun) tell(a *actor, alive []kafka.BrokerID, s *control.PartitionState) {
 	h := control.Header{ControllerID: 9, ControllerEpoch: 4, BrokerEpoch: kafka.NoBrokerEpoch}
 	m := &control.Metadata{Partitions: []*control.PartitionState{s}}
 	for _, id := range append(slices.Clone(alive), 9) {
@@ -183,7 +183,7 @@ func (w *story) tell(a *actor, alive []kafka.BrokerID, s *control.PartitionState
 // past gives a broker a log, in an earlier life in which it led with broker 9 as
 // its follower: the epochs and where they began, the log's end and start, and
 // the high watermark that the life before left behind.
-func (w *story) past(a *actor, epochs []commitlog.EpochEntry, end, checkpoint, start int64) {
+func (w *caseRun) past(a *actor, epochs []commitlog.EpochEntry, end, checkpoint, start int64) {
 	w.zk.Now = -100 * time.Second
 	w.begin(a, false)
 	id := a.b.ID()
@@ -212,13 +212,13 @@ func (w *story) past(a *actor, epochs []commitlog.EpochEntry, end, checkpoint, s
 }
 
 // follow is a fetch of broker 9 in the past.
-func (w *story) follow(a *actor, offset int64) {
+func (w *caseRun) follow(a *actor, offset int64) {
 	a.step(brokers.Fetch{Request: &brokers.FetchRequest{Replica: 9, ReplicaEpoch: -1, Rows: []brokers.FetchRow{
 		{Partition: t0, Offset: offset, LeaderEpoch: -1, LastFetchedEpoch: -1, MaxBytes: 1}}}, Reply: func([]brokers.FetchResult) {}})
 }
 
 // withLog gives a broker a log and starts it: id= epochs=4:0/5:10 end=N checkpoint=N [start=N] [profile=] [lead|follow=ID] le=N.
-func (w *story) withLog(d *datadriven.TestData) {
+func (w *caseRun) withLog(d *datadriven.TestData) {
 	id := kafka.BrokerID(1)
 	arg(d, w, "id", &id)
 	a := w.logged(d, id)
@@ -246,7 +246,7 @@ func (w *story) withLog(d *datadriven.TestData) {
 }
 
 // line is a partition in one line.
-func (w *story) line(a *actor) {
+func (w *caseRun) line(a *actor) {
 	s := a.b.Snapshot()
 	if len(s.Partitions) == 0 {
 		w.printf("hosts nothing")
@@ -285,7 +285,7 @@ func (w *story) line(a *actor) {
 }
 
 // followers prints the tuples of spec/broker.md §12.1.
-func (w *story) followers(d *datadriven.TestData) {
+func (w *caseRun) followers(d *datadriven.TestData) {
 	a := w.actor(d)
 	at := func(ms int64) string {
 		switch {
@@ -306,7 +306,7 @@ func (w *story) followers(d *datadriven.TestData) {
 // fetches lets replicas fetch, in one step: 2@10 3@7 … [le=N] [last=N] [wait=MS]
 // [min=N] [topic-id=N] [committed]; -1@N is a consumer. Errors are printed, and all
 // answers with show.
-func (w *story) fetches(d *datadriven.TestData) {
+func (w *caseRun) fetches(d *datadriven.TestData) {
 	a := w.actor(d)
 	le, last, wait, least := int64(-1), int64(-1), int64(0), int64(1)
 	w.number(d, "le", &le)
@@ -364,7 +364,7 @@ func fetchText(r brokers.FetchResult) string {
 
 // append is a number of records, each a batch: [acks=] [timeout=MS], or one batch of
 // the idempotent producer 7 that begins at sequence=N.
-func (w *story) append(d *datadriven.TestData) {
+func (w *caseRun) append(d *datadriven.TestData) {
 	n, err := strconv.Atoi(d.CmdArgs[0].Key)
 	w.must(err)
 	acks, timeout, sequence := int64(1), int64(30000), int64(0)
@@ -388,7 +388,7 @@ func (w *story) append(d *datadriven.TestData) {
 	w.actor(d).step(ev)
 }
 
-func (w *story) producing(n int, acks int16, timeout time.Duration, reply func(brokers.ProduceResult)) brokers.Produce {
+func (w *caseRun) producing(n int, acks int16, timeout time.Duration, reply func(brokers.ProduceResult)) brokers.Produce {
 	var batches []byte
 	for range n { // one record a batch, so that logs can be cut anywhere
 		batches = append(batches, commitlog.Encode(commitlog.Record{Timestamp: w.time().UnixMilli(), Value: []byte("v")})...)
@@ -397,7 +397,7 @@ func (w *story) producing(n int, acks int16, timeout time.Duration, reply func(b
 		Reply: func(r []brokers.ProduceResult) { reply(r[0]) }}
 }
 
-func (w *story) appendRecords(a *actor, n int, acks int16) {
+func (w *caseRun) appendRecords(a *actor, n int, acks int16) {
 	a.step(w.producing(n, acks, time.Second, func(r brokers.ProduceResult) {
 		if r.Error != kafka.NoError {
 			w.t.Fatalf("append: %s", r.Error)
@@ -407,7 +407,7 @@ func (w *story) appendRecords(a *actor, n int, acks int16) {
 
 // repeat is period=MS until=MS append=N, with follower 2 at follower=K times the
 // round, or at the leader's end of the round before (follower=previous).
-func (w *story) repeat(d *datadriven.TestData) {
+func (w *caseRun) repeat(d *datadriven.TestData) {
 	a := w.actor(d)
 	var period, to, n int64
 	w.number(d, "period", &period)
@@ -444,7 +444,7 @@ func (w *story) repeat(d *datadriven.TestData) {
 
 // gauges prints the figures of spec/broker.md §11.2 that are not 0, and those of
 // the first partition.
-func (w *story) gauges(d *datadriven.TestData) {
+func (w *caseRun) gauges(d *datadriven.TestData) {
 	w.actor(d).step(brokers.Measure{PerPartition: true, Reply: func(g brokers.Gauges) {
 		var out []string
 		for _, x := range []struct {
@@ -470,7 +470,7 @@ func (w *story) gauges(d *datadriven.TestData) {
 }
 
 // offset asks for an offset as a client: timestamp=latest|earliest|MS [by=ID].
-func (w *story) offset(d *datadriven.TestData) {
+func (w *caseRun) offset(d *datadriven.TestData) {
 	q := brokers.OffsetQuery{Partition: t0, LeaderEpoch: -1, Timestamp: brokers.LatestOffset}
 	by := brokers.Consumer
 	arg(d, w, "by", &by)
@@ -480,7 +480,7 @@ func (w *story) offset(d *datadriven.TestData) {
 }
 
 // route hands a follower's request to its leader, if that one is here.
-func (w *story) route(a *actor, e brokers.Effect) bool {
+func (w *caseRun) route(a *actor, e brokers.Effect) bool {
 	to := func(id kafka.BrokerID) bool {
 		return w.brokers[id] != nil && w.brokers[id].b.Snapshot().Phase != "down"
 	}
@@ -516,7 +516,7 @@ func (w *story) route(a *actor, e brokers.Effect) bool {
 // here: lost; a fetch by error=CODE, diverging=EPOCH:END, or nothing with hw=N
 // [start=N]; a question for an epoch's end by diverging=; one for the log's
 // start and end by range=START:END.
-func (w *story) leaderAnswers(d *datadriven.TestData) {
+func (w *caseRun) leaderAnswers(d *datadriven.TestData) {
 	a := w.actor(d)
 	if len(a.asked) == 0 {
 		d.Fatalf(w.t, "nothing was asked")

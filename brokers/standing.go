@@ -11,7 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Standing is what a broker is to its cluster.
+// Standing is a broker's registration state.
 type Standing uint32
 
 const (
@@ -20,7 +20,7 @@ const (
 	Down                       // it was ended, or could not start
 )
 
-// standing is written by the broker's loop and read by anybody.
+// standing is written by the broker's loop and read by any goroutine.
 type standing struct {
 	now atomic.Uint32
 	why atomic.Pointer[error] // of a start that failed
@@ -28,8 +28,8 @@ type standing struct {
 
 func (s *standing) set(to Standing) { s.now.Store(uint32(to)) }
 
-// Standing tells what the broker is to its cluster now, and why it could not
-// start, if so. It does not wait for the broker.
+// Standing returns the registration state, and the error if the broker could not start. It
+// does not block.
 func (n *Node) Standing() (Standing, error) {
 	s := &n.broker.standing
 	if why := s.why.Load(); why != nil {
@@ -38,29 +38,29 @@ func (n *Node) Standing() (Standing, error) {
 	return Standing(s.now.Load()), nil
 }
 
-// Service is how far a broker serves what it leads.
+// Service summarizes the readiness of the partitions that a broker leads.
 type Service struct {
-	Led    int   // partitions it leads, knows to lead, and can take records for
+	Led    int   // online partitions that it leads
 	Behind int   // of these, partitions that wait for a live follower or for their high watermark
 	Lag    int64 // records that the followers of those have yet to fetch
 	// Example is one of those, and what it waits for; "" if there is none.
 	Example string
 }
 
-// look asks a broker for its Service.
-type look struct {
+// serviceQuery is the event for Node.Service.
+type serviceQuery struct {
 	topic string // "" is all
 	live  func(kafka.BrokerID) bool
 	reply func(Service)
 }
 
-// Service asks the broker how far it serves a topic's partitions, or with "" all
-// that it leads. live tells which replicas are to be waited for.
+// Service returns the readiness of a topic's partitions, or of all if topic is empty. live
+// selects the replicas to wait for. The error is ErrDown or the context's.
 func (n *Node) Service(ctx context.Context, topic string, live func(kafka.BrokerID) bool) (Service, error) {
-	return query(ctx, n, func(reply func(Service)) Event { return look{topic, live, reply} })
+	return query(ctx, n, func(reply func(Service)) Event { return serviceQuery{topic, live, reply} })
 }
 
-func (e look) apply(b *Broker, _ time.Time) {
+func (e serviceQuery) apply(b *Broker, _ time.Time) {
 	var s Service
 	for tp, p := range b.partitions {
 		if p.role != leader || p.offline || e.topic != "" && tp.Topic != e.topic {
@@ -80,9 +80,8 @@ func (e look) apply(b *Broker, _ time.Time) {
 	e.reply(s)
 }
 
-// waitsFor names what a led partition lacks to be as it was, or as it is to be:
-// live followers that have what it had when it was given its leader, and a high
-// watermark that says so. "" is nothing.
+// waitsFor returns why a led partition is not ready, or "". It is ready when its live
+// followers are in sync and they and the high watermark have reached the epoch's start.
 func (b *Broker) waitsFor(p *partition, live func(kafka.BrokerID) bool) string {
 	for _, id := range p.assignment.Replicas {
 		if id == b.opts.ID || !live(id) {
@@ -101,25 +100,24 @@ func (b *Broker) waitsFor(p *partition, live func(kafka.BrokerID) bool) string {
 	return ""
 }
 
-// revival is a restart by a fault, whose answer waits for the registration.
-type revival struct {
+// restart is a restart by a fault, whose answer waits for the registration.
+type restart struct {
 	replies []func(error)
-	until   time.Time     // they are told by then, whatever has become of it
+	until   time.Time     // deadline for the replies
 	pause   time.Duration // before the next attempt against our own old session
 	why     error         // of the last attempt
 }
 
 const (
-	// silencePatience is for a ZooKeeper that does not answer: the process is up
-	// then, and registers as soon as it can.
-	silencePatience = 3 * time.Second
-	// conflictPatience is longer than a session's time: a crashed broker's old
-	// registration has gone by then.
-	conflictPatience = 20 * time.Second
+	// restartTimeout limits the wait for an unresponsive ZooKeeper. The restart then counts as
+	// done, and the broker registers when it can.
+	restartTimeout = 3 * time.Second
+	// conflictTimeout exceeds the session timeout, after which a crashed broker's registration is gone.
+	conflictTimeout = 20 * time.Second
 )
 
-// end answers those who wait for the broker.
-func (r *revival) end(err error) {
+// end sends the pending replies.
+func (r *restart) end(err error) {
 	replies := r.replies
 	r.replies, r.until = nil, time.Time{}
 	for _, reply := range replies {
@@ -127,8 +125,8 @@ func (r *revival) end(err error) {
 	}
 }
 
-// due tells those who have waited long enough.
-func (r *revival) due(now time.Time) {
+// due sends the replies if their deadline has passed.
+func (r *restart) due(now time.Time) {
 	if !reached(r.until, now) {
 		return
 	}
@@ -136,14 +134,14 @@ func (r *revival) due(now time.Time) {
 		r.end(nil)
 		return
 	}
-	r.end(fmt.Errorf("it is up, but not registered after %v, and goes on trying: %w", conflictPatience, r.why))
+	r.end(fmt.Errorf("it is up, but not registered after %v, and keeps trying: %w", conflictTimeout, r.why))
 }
 
-// again is the pause before the next attempt of a restarted broker that found its
-// id registered: mostly by the session that it had before, which ends by itself.
-func (r *revival) again(now time.Time, why error, retry time.Duration) time.Duration {
+// again returns the backoff after the id was found registered, usually by the broker's own
+// previous session.
+func (r *restart) again(now time.Time, why error, retry time.Duration) time.Duration {
 	if r.why == nil && !r.until.IsZero() {
-		r.until = now.Add(conflictPatience)
+		r.until = now.Add(conflictTimeout)
 	}
 	r.why = why
 	r.pause = min(max(2*r.pause, 5*time.Millisecond), retry)

@@ -16,14 +16,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// LogOptions say how records are kept and copied. Zero values mean the default
-// named beside them.
+// LogOptions configures storage and replication. Zero values select the default named beside them.
 type LogOptions struct {
 	Dirs []string // log.dirs; none: in memory
-	// MemoryBytes is what all logs in memory may hold together: DefaultMemoryBytes;
-	// negative: no bound. The largest topics are compacted or lose their oldest records.
+	// MemoryBytes limits all logs in memory together; 0 means DefaultMemoryBytes, negative no
+	// limit. At the limit the largest topics are compacted or lose their oldest records.
 	MemoryBytes int64
-	Topic       TopicConfig // what holds for topics that set nothing; zero: DefaultTopicConfig
+	Topic       TopicConfig // topic defaults; zero: DefaultTopicConfig
 
 	Fetchers            int           // num.replica.fetchers: 1
 	FetchMinBytes       int           // replica.fetch.min.bytes: 1
@@ -52,10 +51,10 @@ func (o LogOptions) withDefaults() LogOptions {
 }
 
 const (
-	// firstCleanup is when logs are first looked at for old records, as in Kafka.
+	// firstCleanup is the delay of the first retention check, as in Kafka.
 	firstCleanup = 30 * time.Second
-	// cleanerRest is how long Kafka's cleaner waits when nothing is to be compacted.
-	cleanerRest = 15 * time.Second
+	// cleanerBackoff is how long Kafka's cleaner waits when nothing is to be compacted.
+	cleanerBackoff = 15 * time.Second
 	// idFile is where a log on disk keeps its topic's id (Kafka's partition.metadata).
 	idFile = "partition.metadata"
 )
@@ -63,10 +62,10 @@ const (
 // stored is a log. It outlives the process: a restarted broker finds it again.
 type stored struct {
 	id         kafka.TopicID
-	log        *commitlog.Log // nil without LogOptions
+	log        *commitlog.Log // nil without records
 	dir        int            // of LogOptions.Dirs
 	checkpoint int64          // high watermark at the last checkpoint; 0: none
-	opened     bool           // in this life of the process
+	opened     bool           // since the last start
 	dirty      bool           // the high watermark moved since the last checkpoint
 }
 
@@ -85,8 +84,8 @@ func (b *Broker) store(tp kafka.TopicPartition) *stored {
 	return st
 }
 
-// openStored gives a partition its log, made or taken up again. The high
-// watermark is the one of the last checkpoint then (spec/broker.md §7.1).
+// openStored attaches a new or existing log to p, with the high watermark of the last
+// checkpoint (spec/broker.md §7.1).
 func (b *Broker) openStored(p *partition) error {
 	if !b.keepsRecords() {
 		p.topic, p.log = b.emptyTopic, b.emptyLog
@@ -121,7 +120,7 @@ func (b *Broker) makeLog(p *partition, st *stored) error {
 		st.log = commitlog.New(o)
 		return nil
 	}
-	st.dir = b.roomiest()
+	st.dir = b.leastUsedDir()
 	if st.dir < 0 {
 		return errors.New("every log directory has failed")
 	}
@@ -152,8 +151,8 @@ func (b *Broker) saveTopicID(p *partition, st *stored, id kafka.TopicID) error {
 	return nil
 }
 
-// roomiest is the directory with the fewest logs, of those that work; -1: none.
-func (b *Broker) roomiest() int {
+// leastUsedDir returns the working directory with the fewest logs, or -1.
+func (b *Broker) leastUsedDir() int {
 	best := -1
 	for i := range b.logOpts.Dirs {
 		if !b.deadDirs[i] && (best < 0 || b.perDir[i] < b.perDir[best]) {
@@ -193,7 +192,7 @@ func readTopicID(dir string) (kafka.TopicID, error) {
 			return kafka.ParseTopicID(strings.TrimSpace(word))
 		}
 	}
-	return kafka.TopicID{}, fmt.Errorf("%s names no topic_id; remove it, and the controller gives it again", path)
+	return kafka.TopicID{}, fmt.Errorf("%s names no topic_id; remove it, and the controller sends it again", path)
 }
 
 // loadLogs opens what the log directories hold. A directory with a log that cannot
@@ -224,8 +223,7 @@ func (b *Broker) loadLogs() error {
 	return nil
 }
 
-// canWrite finds out now that nothing can be written in a directory, not when the
-// first log is to be made there. Real brokers lock this file.
+// canWrite detects a read-only directory at startup by opening the file that real brokers lock.
 func canWrite(dir string) error {
 	f, err := os.OpenFile(filepath.Join(dir, ".lock"), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
@@ -286,8 +284,8 @@ func (b *Broker) loadDir(i int, dir string) error {
 		b.disk[tp] = st
 		b.perDir[i]++
 	}
-	// It held when the process before ended in good order. From now on logs are cut,
-	// deleted and made anew: after a crash every batch is to be checked again.
+	// The recovery points become stale once logs are truncated or recreated, so after a crash
+	// every batch must be checked.
 	return dropMarks(dir, commitlog.RecoveryPointFile)
 }
 
@@ -306,13 +304,13 @@ func (b *Broker) releaseLogs() {
 	}
 }
 
-// succumb ends the process once the step is over in which its last log directory failed.
-func (b *Broker) succumb(now time.Time) {
-	err := b.doomed
-	if b.doomed = nil; err == nil || b.phase == down {
+// exitIfFailed ends the process after a step in which its last log directory failed.
+func (b *Broker) exitIfFailed(now time.Time) {
+	err := b.fatal
+	if b.fatal = nil; err == nil || b.phase == down {
 		return
 	}
-	b.log.WithError(err).Error("the broker ends")
+	b.log.WithError(err).Error("the broker exits")
 	b.die(now)
 	b.emit(AbandonSession{})
 	b.emit(Exit{Err: err})
@@ -335,15 +333,14 @@ func (b *Broker) storageFailed(now time.Time, p *partition, err error) {
 	}
 }
 
-// failDir takes a log directory offline. Without any a broker is of no use: its
-// process ends at once, as that of a real one does, and others may take over.
+// failDir takes a log directory offline. As in Kafka, the process ends when the last one fails.
 func (b *Broker) failDir(now time.Time, dir int, err error) {
 	if b.deadDirs[dir] || commitlog.OutOfHandles(err) {
 		return
 	}
 	b.deadDirs[dir] = true
 	if !slices.Contains(b.deadDirs, false) {
-		b.doomed = fmt.Errorf("every log directory has failed, %s last: %w", b.logOpts.Dirs[dir], err)
+		b.fatal = fmt.Errorf("every log directory has failed, %s last: %w", b.logOpts.Dirs[dir], err)
 	}
 	b.log.WithField("dir", b.logOpts.Dirs[dir]).WithError(err).Error("log directory failed")
 	var tps []kafka.TopicPartition

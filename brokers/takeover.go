@@ -11,14 +11,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Marks that a real broker leaves in a log directory, and trusts when it comes
-// back. They do not hold once somebody else has written there, and it does without.
+// Marker files that a real broker trusts at startup. They become stale once another program
+// writes to the directory, and are safe to remove.
 const (
 	cleanShutdownFile = ".kafka_cleanshutdown"      // nothing has to be checked
 	cleanerFile       = "cleaner-offset-checkpoint" // what is below is compacted
 )
 
-// metadataLogFolder holds the KRaft log of a broker in migration. It is no replica.
+// metadataLogFolder holds the KRaft log of a broker in migration. It is not a replica.
 const metadataLogFolder = "__cluster_metadata-0"
 
 // Folders of partitions that are deleted, or copied from another log directory:
@@ -28,7 +28,7 @@ var (
 	futureFolder  = regexp.MustCompile(`^(.+)\.[0-9a-f]{32}-future$`)
 )
 
-// dropMarks makes a real broker check all that it does not find to be safe.
+// dropMarks durably removes the named marker files.
 func dropMarks(dir string, names ...string) error {
 	removed := false
 	for _, name := range names {
@@ -51,8 +51,7 @@ func dropMarks(dir string, names ...string) error {
 	return d.Sync()
 }
 
-// finishDeletion removes the folder of a partition that was deleted when the process
-// before ended, and tells whether it is one.
+// finishDeletion reports whether name is the folder of a deleted partition, and removes it if so.
 func finishDeletion(dir, name string) (bool, error) {
 	if !deletedFolder.MatchString(name) {
 		return false, nil
@@ -64,8 +63,7 @@ func finishDeletion(dir, name string) (bool, error) {
 	return true, nil
 }
 
-// noteCopy keeps the folder of a partition's unfinished copy, which a real broker
-// would go on with: it is to go with the partition.
+// noteCopy remembers a future replica's folder, to delete it with its partition.
 func (b *Broker) noteCopy(dir, name string) {
 	m := futureFolder.FindStringSubmatch(name)
 	if m == nil {
@@ -79,8 +77,7 @@ func (b *Broker) noteCopy(dir, name string) {
 	}
 }
 
-// TwiceError refuses log directories of which two have the same partition: nobody
-// knows which one counts.
+// TwiceError reports that two log directories contain the same partition.
 type TwiceError struct {
 	Partition kafka.TopicPartition
 	Dirs      [2]string

@@ -83,7 +83,7 @@ func TestPartitionInTwoDirectories(t *testing.T) {
 	}
 }
 
-// A log directory that is gone is noticed though nobody writes; without the last one
+// A log directory that is gone is noticed without any write; without the last one
 // the process ends, as a real broker's does.
 func TestLostDirectories(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -13,8 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// TopicConfig is what a topic's configuration says to the brokers that host it,
-// under Kafka's names.
+// TopicConfig is the part of a topic's configuration that brokers act on.
 type TopicConfig struct {
 	MinISR          int           // min.insync.replicas
 	RetentionBytes  int64         // retention.bytes; negative: no bound
@@ -39,14 +38,13 @@ type TopicConfig struct {
 	TimestampDifference time.Duration // message.timestamp.difference.max.ms, which With uses for bounds at their default
 }
 
-// DefaultTopicConfig has Kafka's defaults.
+// DefaultTopicConfig returns Kafka's defaults.
 func DefaultTopicConfig() TopicConfig {
 	return TopicConfig{MinISR: 1, RetentionBytes: commitlog.NoRetention, Retention: 7 * 24 * time.Hour, Delete: true, CleanableRatio: 0.5,
 		DeleteRetention: 24 * time.Hour, SegmentBytes: 1 << 30, SegmentAge: 7 * 24 * time.Hour, MaxMessageBytes: 1<<20 + 12, Compression: commitlog.AsProduced, ProducerIDExpiration: commitlog.DefaultProducerIDExpiration}
 }
 
-// With gives the configuration with what a topic sets for itself. A value that
-// cannot be read is passed over: whoever set it was told.
+// With returns c with a topic's overrides applied. Invalid values are ignored.
 func (c TopicConfig) With(set map[string]string) TopicConfig {
 	for _, name := range slices.Sorted(maps.Keys(set)) {
 		c.set(name, strings.TrimSpace(set[name]))
@@ -135,7 +133,7 @@ func milliseconds(n int64) time.Duration {
 	return time.Duration(min(n, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
 }
 
-// bound is a limit of time whose largest value means none.
+// bound converts a limit in milliseconds. It returns 0, meaning no limit, if n is out of range.
 func bound(n int64) time.Duration {
 	if n < 0 || n > math.MaxInt64/int64(time.Millisecond) {
 		return 0
@@ -143,7 +141,7 @@ func bound(n int64) time.Duration {
 	return max(milliseconds(n), time.Millisecond)
 }
 
-// Check is how records of the topic are checked before they come to the loop.
+// Check returns the options for validating the topic's records.
 func (c TopicConfig) Check(now time.Time) commitlog.CheckOptions {
 	return commitlog.CheckOptions{MaxMessageBytes: c.MaxMessageBytes, Compacted: c.Compact, LogAppendTime: c.LogAppendTime,
 		Now: now, TimestampBefore: c.TimestampBefore, TimestampAfter: c.TimestampAfter}
@@ -167,8 +165,8 @@ type topicState struct {
 type topicConfigs struct {
 	mu       sync.RWMutex
 	defaults TopicConfig  // what the broker was started with; never changed
-	changed  *TopicConfig // at run time; never changed in place; nil: it was not
-	fetchers int          // num.replica.fetchers at run time; 0: as it was started; the loop's alone
+	changed  *TopicConfig // dynamic defaults, or nil; never changed in place
+	fetchers int          // dynamic num.replica.fetchers, or 0; used by the loop only
 	topics   map[string]TopicConfig
 }
 
@@ -181,7 +179,7 @@ func (c *topicConfigs) get(topic string) TopicConfig {
 	return *c.inForce()
 }
 
-// base is what holds for topics that set nothing.
+// base returns the current topic defaults.
 func (c *topicConfigs) base() *TopicConfig {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -208,8 +206,7 @@ func (c *topicConfigs) put(topic string, t TopicConfig, own bool) {
 	c.topics[topic] = t
 }
 
-// topic gives the state of a topic that is hosted here, made if it is new; its
-// configuration is asked for then.
+// topic returns a hosted topic's state. For a new topic it schedules a read of the configuration.
 func (b *Broker) topic(name string) *topicState {
 	t := b.topics[name]
 	if t == nil {
@@ -220,9 +217,8 @@ func (b *Broker) topic(name string) *topicState {
 	return t
 }
 
-// TopicConfigsChanged says that topics are configured differently now: the
-// change was announced below /config/changes. Topics that are not hosted here
-// are of no interest. Nil is all topics.
+// TopicConfigsChanged makes the broker read the configurations of Topics again, if it hosts
+// them. Nil means all topics.
 type TopicConfigsChanged struct{ Topics []string }
 
 func (e TopicConfigsChanged) apply(b *Broker, _ time.Time) {
@@ -236,8 +232,8 @@ func (e TopicConfigsChanged) apply(b *Broker, _ time.Time) {
 	}
 }
 
-// DefaultsChanged says that the broker is configured differently at run time:
-// Topic holds for topics that set nothing, Fetchers is num.replica.fetchers.
+// DefaultsChanged carries a dynamic broker configuration: the topic defaults and
+// num.replica.fetchers.
 type DefaultsChanged struct {
 	Topic    TopicConfig
 	Fetchers int
@@ -273,7 +269,7 @@ func (e topicConfigsRead) apply(b *Broker, now time.Time) {
 		return
 	}
 	if e.err != nil {
-		b.log.WithError(e.err).Warn("topic configurations could not be read: tried again")
+		b.log.WithError(e.err).Warn("topic configurations could not be read; retrying")
 		b.later(now.Add(time.Second), func(b *Broker, _ time.Time) { b.wantConfigs = append(b.wantConfigs, e.topics...) })
 		return
 	}
@@ -290,7 +286,7 @@ func (e topicConfigsRead) apply(b *Broker, now time.Time) {
 	}
 }
 
-// configure puts a configuration in force.
+// configure applies a configuration to a topic and its logs.
 func (b *Broker) configure(t *topicState, c TopicConfig) {
 	if t.known && *t.config == c {
 		return
@@ -300,7 +296,7 @@ func (b *Broker) configure(t *topicState, c TopicConfig) {
 		t.config = b.configs.base()
 	}
 	if c.Compact && b.cleanAt.IsZero() {
-		b.cleanAt = b.now.Add(cleanerRest)
+		b.cleanAt = b.now.Add(cleanerBackoff)
 	}
 	for _, st := range t.logs {
 		if st.log != nil {
@@ -309,9 +305,9 @@ func (b *Broker) configure(t *topicState, c TopicConfig) {
 	}
 }
 
-// knows tells whether the configuration of all topics was read; if not, the
-// event waits for it.
-func (b *Broker) knows(ev Event, topics func(yield func(kafka.TopicPartition) bool)) bool {
+// configsLoaded reports whether the configurations of all the topics have been read. If not, it
+// queues ev until they are.
+func (b *Broker) configsLoaded(ev Event, topics func(yield func(kafka.TopicPartition) bool)) bool {
 	for tp := range topics {
 		if p := b.partitions[tp]; p != nil && p.topic != nil && !p.topic.known {
 			b.unconfigured = append(b.unconfigured, ev)

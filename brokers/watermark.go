@@ -14,11 +14,11 @@ func (b *Broker) minISR(p *partition) int {
 	return n
 }
 
-// raise moves the high watermark of a partition led here as far as its followers
-// allow, and tells whether it moved (spec/broker.md §7.2). It is called after
+// advanceWatermark moves the high watermark of a partition led here as far as its followers
+// allow, and reports whether it moved (spec/broker.md §7.2). It is called after
 // each append, each fetch that changed a follower's end, each change of the ISR,
 // and never by time alone.
-func (b *Broker) raise(now time.Time, p *partition) bool {
+func (b *Broker) advanceWatermark(now time.Time, p *partition) bool {
 	if b.does.effectiveMinISR && len(p.isr.isr) < b.minISR(p) {
 		return false
 	}
@@ -27,22 +27,22 @@ func (b *Broker) raise(now time.Time, p *partition) bool {
 	maximal := p.isr.maximal()
 	for i := range p.remotes {
 		r := &p.remotes[i]
-		if r.end < to && (slices.Contains(maximal, r.id) || b.holds(now, r, end)) {
+		if r.end < to && (slices.Contains(maximal, r.id) || b.holdsWatermark(now, r, end)) {
 			to = r.end
 		}
 	}
 	if !p.log.RaiseHighWatermark(to) {
 		return false
 	}
-	b.moved(p)
-	b.rouse(p, wakeFetches|wakeProduces|wakeDeletes)
-	b.owesWatermark(now, p)
+	b.markDirty(p)
+	b.wake(p, wakeFetches|wakeProduces|wakeDeletes)
+	b.watermarkMoved(now, p)
 	return true
 }
 
-// holds tells whether a follower outside the maximal ISR keeps the high
+// holdsWatermark reports whether a follower outside the maximal ISR keeps the high
 // watermark back.
-func (b *Broker) holds(now time.Time, r *remote, end int64) bool {
+func (b *Broker) holdsWatermark(now time.Time, r *remote, end int64) bool {
 	if !b.does.waitsForOutsiders || b.does.outsidersMustLive && !b.eligible(r.id) {
 		return false
 	}
@@ -50,7 +50,7 @@ func (b *Broker) holds(now time.Time, r *remote, end int64) bool {
 	return r.caughtUpAt(b.wall(now).UnixMilli(), end, b.opts.ReplicaLagTimeMax)
 }
 
-// What is to be looked at again once a step's events have happened.
+// Kinds of delayed requests to recheck at the end of a step.
 const (
 	wakeFetches uint8 = 1 << iota
 	wakeProduces
@@ -58,8 +58,8 @@ const (
 	woken // it is in Broker.woken
 )
 
-// rouse lets what waits for a partition be looked at before the step ends.
-func (b *Broker) rouse(p *partition, what uint8) {
+// wake schedules a recheck of p's delayed requests before the step ends.
+func (b *Broker) wake(p *partition, what uint8) {
 	if p.wake&woken == 0 {
 		p.wake |= woken
 		b.woken = append(b.woken, p)
@@ -67,8 +67,8 @@ func (b *Broker) rouse(p *partition, what uint8) {
 	p.wake |= what
 }
 
-// wakeAll looks at what waits for the partitions that changed. Answers may
-// change others, so it goes on until nothing does.
+// wakeAll rechecks the delayed requests of all changed partitions, including those that
+// change meanwhile.
 func (b *Broker) wakeAll(now time.Time) {
 	for i := 0; i < len(b.woken); i++ {
 		p := b.woken[i]

@@ -12,7 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Process is what a broker does to its own process. No method blocks for long.
+// Process controls a broker's port and ZooKeeper session. No method blocks for long.
 type Process interface {
 	// Listen opens or shuts the broker's port, dropping its connections.
 	Listen(open bool) error
@@ -27,19 +27,19 @@ type Process interface {
 	ExpireSession()
 }
 
-// World is what effects are carried out against.
+// World holds the dependencies that perform effects.
 type World struct {
 	Store      Store
 	Controller ControllerClient
 	Process    Process
-	// Leaders reaches leaders in other processes, for brokers with logs.
+	// Leaders reaches leaders in other processes.
 	Leaders LeaderClient
 	// Now is read when a registration's timestamp is made.
 	Now func() time.Time
 }
 
-// Perform carries one effect out and gives the event that answers it, or nil.
-// A cancelled context gives answers that say so.
+// Perform executes an effect and returns its result event, or nil if it has none. Errors,
+// including a canceled context, are part of the event.
 func (w World) Perform(ctx context.Context, e Effect) Event {
 	switch e := e.(type) {
 	case SetListening:
@@ -82,10 +82,9 @@ func (w World) Perform(ctx context.Context, e Effect) Event {
 	return nil
 }
 
-// LeaderClient is a follower's way to the leaders of other processes, over
-// Kafka's protocol. A call blocks until it is answered; an error means that no
-// answer came. FetchRequest.MaxWait bounds how long a leader may wait. The
-// results' records need not have been checked.
+// LeaderClient sends a follower's requests to leaders in other processes. Calls block,
+// fetches for about MaxWait at most; an error means that no response arrived. The broker
+// validates the returned records.
 type LeaderClient interface {
 	Fetch(ctx context.Context, leader kafka.Broker, r *FetchRequest) ([]FetchResult, error)
 	EpochEnds(ctx context.Context, leader kafka.Broker, queries []EpochQuery) ([]EpochAnswer, error)
@@ -93,28 +92,28 @@ type LeaderClient interface {
 	ListOffsets(ctx context.Context, leader kafka.Broker, queries []OffsetQuery) ([]OffsetAnswer, error)
 }
 
-// errNoWay: there is no LeaderClient, or the metadata cache has no address.
-var errNoWay = errors.New("the leader cannot be reached: it has no address here")
+// errNoAddress means that there is no LeaderClient or the metadata cache has no address.
+var errNoAddress = errors.New("the leader cannot be reached: it has no address here")
 
 func (w World) askLeader(ctx context.Context, e Effect) Event {
 	switch e := e.(type) {
 	case FetchFrom:
 		if w.Leaders == nil || len(e.To.Endpoints) == 0 {
-			return e.Answer(nil, errNoWay)
+			return e.Answer(nil, errNoAddress)
 		}
-		results, err := w.Leaders.Fetch(ctx, e.To, e.Request.turned())
+		results, err := w.Leaders.Fetch(ctx, e.To, e.Request.rotated())
 		for i := range results {
 			checkFetched(&results[i])
 		}
 		return e.Answer(results, err)
 	case AskEpochEnds:
 		if w.Leaders == nil || len(e.To.Endpoints) == 0 {
-			return e.Answer(nil, errNoWay)
+			return e.Answer(nil, errNoAddress)
 		}
 		return e.Answer(w.Leaders.EpochEnds(ctx, e.To, e.Queries))
 	case AskOffsets:
 		if w.Leaders == nil || len(e.To.Endpoints) == 0 {
-			return e.Answer(nil, errNoWay)
+			return e.Answer(nil, errNoAddress)
 		}
 		answers, err := w.Leaders.ListOffsets(ctx, e.To, e.Queries)
 		if err == nil && len(answers) != len(e.Queries) {
@@ -125,9 +124,8 @@ func (w World) askLeader(ctx context.Context, e Effect) Event {
 	return nil
 }
 
-// turned is the request with its rows in the order in which they are to be read,
-// in memory of its own.
-func (r *FetchRequest) turned() *FetchRequest {
+// rotated returns a copy of the request with its rows in reading order.
+func (r *FetchRequest) rotated() *FetchRequest {
 	c := *r
 	c.Rows, c.first = slices.Concat(r.Rows[r.first:], r.Rows[:r.first]), 0
 	return &c
@@ -162,13 +160,13 @@ func (w World) topicConfigs(ctx context.Context, topics []string) ([]map[string]
 		if err := n.Error(reads[i].Path); err != nil {
 			return nil, fmt.Errorf("reading topic configurations: %w", err)
 		}
-		// A node that nobody can read sets nothing.
+		// An unreadable node counts as empty.
 		sets[i], _ = zkpaths.DecodeConfig(reads[i].Path, n.Data)
 	}
 	return sets, nil
 }
 
-// broken says that the process cannot go on.
+// broken reports that the process cannot go on.
 type broken struct{ err error }
 
 func (e broken) apply(b *Broker, now time.Time) {
@@ -191,9 +189,8 @@ func (w World) register(ctx context.Context, e Register) (int64, error) {
 	return e.with.register(ctx, w.Store, w.Now())
 }
 
-// writeISRs sets the state znodes, each on its own. A set that finds another
-// version is compared with what is there: a set that was sent again after a
-// lost answer meets itself (spec/broker.md §5.2).
+// writeISRs sets the state znodes independently. After a version conflict it compares the
+// contents, since a retried write conflicts with itself (spec/broker.md §5.2).
 func (w World) writeISRs(ctx context.Context, rows []ISRWrite) []isrWritten {
 	writes := make([]zkpaths.Write, len(rows))
 	for i, r := range rows {

@@ -13,12 +13,12 @@ import (
 // of at least ten characters (spec/broker.md §6.4).
 const NamePrefix = "isr_change_"
 
-// Name gives the child name ZooKeeper makes of a sequence number. It counts in
-// 32 bits and prints a minus sign after two thousand million announcements.
+// Name returns ZooKeeper's child name for a sequence number, which turns negative when 32
+// bits overflow.
 func Name(seq int32) string { return fmt.Sprintf("%s%010d", NamePrefix, seq) }
 
-// ParseName gives the sequence number of a child of /isr_change_notification,
-// or false if the name is not one ZooKeeper makes.
+// ParseName returns the sequence number of a child of /isr_change_notification, or false if
+// the name is malformed.
 func ParseName(name string) (seq int32, ok bool) {
 	digits, found := strings.CutPrefix(name, NamePrefix)
 	if !found {
@@ -37,9 +37,9 @@ type Announcement struct {
 	Data []byte // nil is a null payload
 }
 
-// Union gives all announced partitions, each once and sorted, and, in the
-// order given, a *zkpaths.PayloadError for each announcement that could not be
-// read. A bad one hurts only itself (spec/controller.md §1.11).
+// Union returns all announced partitions, sorted and without duplicates, and a
+// *zkpaths.PayloadError for each announcement that it had to skip
+// (spec/controller.md §1.11).
 func Union(announcements []Announcement) (tps []kafka.TopicPartition, bad []error) {
 	seen := map[kafka.TopicPartition]struct{}{}
 	for _, a := range announcements {

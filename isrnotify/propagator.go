@@ -13,16 +13,15 @@ const (
 	DefaultMaxDelay    = 60 * time.Second
 )
 
-// DefaultMaxPayload bounds one announcement, in bytes. ZooKeeper refuses
-// frames of a mebibyte (jute.maxbuffer), and takes the connection with them;
-// half of that leaves room for everybody's overhead.
+// DefaultMaxPayload limits one announcement, in bytes. It is half of jute.maxbuffer, above
+// which ZooKeeper closes the connection.
 const DefaultMaxPayload = 512 << 10
 
-// Options are the constants of a Propagator; a zero field means its default.
+// Options configures a Propagator. A zero field selects its default.
 type Options struct {
 	CheckPeriod time.Duration // how often the owner calls Check
 	Linger      time.Duration // a change must be older than this, unless MaxDelay has passed
-	MaxDelay    time.Duration // since the last announcement, after which nobody lingers
+	MaxDelay    time.Duration // time since the last announcement after which Linger is ignored
 	MaxPayload  int           // bytes of one announcement; one partition always fits
 }
 
@@ -42,8 +41,8 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Propagator collects changed partitions and says when to announce them. One
-// owner calls it; it must be made with NewPropagator.
+// Propagator collects changed partitions and decides when to announce them. Create it with
+// NewPropagator. It is not safe for concurrent use.
 type Propagator struct {
 	opts            Options
 	changes         map[kafka.TopicPartition]uint64 // changeSet; the value is the count of the last Record
@@ -53,8 +52,7 @@ type Propagator struct {
 	lastPropagation time.Time
 }
 
-// NewPropagator makes an empty Propagator. Both of its times are now, the
-// broker's start (spec/broker.md §6.2).
+// NewPropagator returns an empty Propagator for a broker that starts at now (spec/broker.md §6.2).
 func NewPropagator(opts Options, now time.Time) *Propagator {
 	return &Propagator{
 		opts: opts.withDefaults(), changes: map[kafka.TopicPartition]uint64{},
@@ -62,7 +60,7 @@ func NewPropagator(opts Options, now time.Time) *Propagator {
 	}
 }
 
-// CheckPeriod is how often Check wants to be called, the first time at construction.
+// CheckPeriod returns how often to call Check, starting at construction.
 func (p *Propagator) CheckPeriod() time.Duration { return p.opts.CheckPeriod }
 
 // Record notes that the ISR of tp was written.
@@ -72,7 +70,7 @@ func (p *Propagator) Record(tp kafka.TopicPartition, now time.Time) {
 	p.lastChange = now
 }
 
-// Pending gives the partitions that wait to be announced, sorted.
+// Pending returns the partitions that wait to be announced, sorted.
 func (p *Propagator) Pending() []kafka.TopicPartition {
 	tps := make([]kafka.TopicPartition, 0, len(p.changes))
 	for tp := range p.changes {
@@ -82,9 +80,8 @@ func (p *Propagator) Pending() []kafka.TopicPartition {
 	return tps
 }
 
-// Check tells whether to announce now, and what: one batch a znode, nearly
-// always a single one. It changes nothing that matters: the caller creates the
-// znodes in order and reports each by Sent, or gives up with Failed.
+// Check reports whether to announce now, and returns one batch per znode. The caller creates
+// the znodes in order and calls Sent for each, or Failed.
 func (p *Propagator) Check(now time.Time) (batches [][]kafka.TopicPartition, ok bool) {
 	lingered := p.lastChange.Add(p.opts.Linger).Before(now)
 	overdue := p.lastPropagation.Add(p.opts.MaxDelay).Before(now)
@@ -117,7 +114,7 @@ func (p *Propagator) Sent(batch []kafka.TopicPartition, now time.Time) {
 // are (spec/broker.md §6.5), so the next Check offers the rest again.
 func (p *Propagator) Failed() { p.offered = 0 }
 
-// frame is what an announcement has around its entries, with some room.
+// frame is an upper bound for the JSON around an announcement's entries.
 const frame = 64
 
 // divide cuts sorted partitions into batches whose JSON stays within limit bytes.

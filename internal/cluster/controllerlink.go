@@ -17,8 +17,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// controllerLink is an emulated broker's way to the controller: one connection,
-// one request in flight, as Kafka's channel manager has it.
+// controllerLink is an emulated broker's connection to the controller. As in Kafka, it has
+// one request in flight.
 type controllerLink struct {
 	self     kafka.BrokerID
 	listener string
@@ -47,7 +47,7 @@ func (l *controllerLink) drop() {
 	}
 }
 
-// Ask is brokerport.Controller's.
+// Ask implements brokerport.Controller.
 func (l *controllerLink) Ask(ctx context.Context, controller kafka.Broker, req kmsg.Request, lo, hi int16) (kmsg.Response, error) {
 	e, ok := controller.Endpoint(l.listener)
 	if !ok {
@@ -87,7 +87,7 @@ func (l *controllerLink) Ask(ctx context.Context, controller kafka.Broker, req k
 	return resp, nil
 }
 
-// AlterPartition is brokers.ControllerClient's.
+// AlterPartition implements brokers.ControllerClient.
 func (l *controllerLink) AlterPartition(ctx context.Context, controller kafka.Broker, r *brokers.AlterPartitionRequest) (brokers.AlterPartitionAnswer, error) {
 	req := kmsg.NewPtrAlterPartitionRequest()
 	req.BrokerID, req.BrokerEpoch = int32(r.Broker), r.BrokerEpoch
@@ -139,8 +139,8 @@ func (l *controllerLink) AlterPartition(ctx context.Context, controller kafka.Br
 	return answer, nil
 }
 
-// shutdownVersion is that of ControlledShutdown under a protocol version
-// (spec/broker.md §1.8); the oldest we know, 0.9, has version 1.
+// shutdownVersion returns the ControlledShutdown version to use under a protocol version
+// (spec/broker.md §1.8).
 func shutdownVersion(v kafka.ProtocolVersion) int16 {
 	switch {
 	case v == kafka.ProtocolVersion{} || v.AtLeast(kafka.ProtocolVersion{Major: 2, Minor: 4, IV: 1}):
@@ -151,7 +151,7 @@ func shutdownVersion(v kafka.ProtocolVersion) int16 {
 	return 1
 }
 
-// ControlledShutdown is brokers.ControllerClient's.
+// ControlledShutdown implements brokers.ControllerClient.
 func (l *controllerLink) ControlledShutdown(ctx context.Context, controller kafka.Broker, self kafka.BrokerID, epoch int64) (kafka.ErrorCode, []kafka.TopicPartition, error) {
 	req := kmsg.NewPtrControlledShutdownRequest()
 	req.BrokerID, req.BrokerEpoch = int32(self), epoch

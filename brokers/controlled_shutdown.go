@@ -6,8 +6,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// goodbye is a controlled shutdown in progress (spec/broker.md §1.8).
-type goodbye struct {
+// shutdownState tracks a controlled shutdown (spec/broker.md §1.8).
+type shutdownState struct {
 	attempts int
 	retryAt  time.Time // zero: none is due
 }
@@ -17,25 +17,25 @@ func (Stop) apply(b *Broker, now time.Time) {
 	case b.phase == down:
 		b.emit(Exit{})
 	case b.phase == running && !b.opts.ControlledShutdown.Disabled:
-		// Set first: from here on no fetcher is started for what we are told to follow.
+		// Set first, so that no more fetchers start.
 		b.phase = leaving
-		b.sayGoodbye(now)
+		b.requestShutdown(now)
 	default: // never up, or asked twice
 		b.leave(now)
 	}
 }
 
-// sayGoodbye asks the controller to take leaderships away.
-func (b *Broker) sayGoodbye(now time.Time) {
-	b.goodbye.attempts++
+// requestShutdown asks the controller to move this broker's leaderships.
+func (b *Broker) requestShutdown(now time.Time) {
+	b.shutdown.attempts++
 	controller, known := b.controller()
 	if !known && !b.does.controllerFromZK {
 		b.log.Warn("controlled shutdown: no controller in the metadata cache")
-		b.goodbyeFailed(now)
+		b.shutdownFailed(now)
 		return
 	}
 	if b.cutFromController(controller.ID) {
-		b.goodbyeFailed(now)
+		b.shutdownFailed(now)
 		return
 	}
 	b.emit(AskControlledShutdown{Controller: controller, FromZooKeeper: b.does.controllerFromZK, Broker: b.opts.ID, BrokerEpoch: b.epoch, run: b.run})
@@ -57,27 +57,27 @@ func (e controlledShutdownAnswered) apply(b *Broker, now time.Time) {
 		log = log.WithError(e.code)
 	}
 	log.Warn("controlled shutdown failed")
-	b.goodbyeFailed(now)
+	b.shutdownFailed(now)
 }
 
-func (b *Broker) goodbyeFailed(now time.Time) {
-	if b.goodbye.attempts >= b.opts.ControlledShutdown.MaxRetries {
+func (b *Broker) shutdownFailed(now time.Time) {
+	if b.shutdown.attempts >= b.opts.ControlledShutdown.MaxRetries {
 		b.log.Warn("stopping without a controlled shutdown: all attempts failed")
 		b.leave(now)
 		return
 	}
-	b.goodbye.retryAt = now.Add(b.opts.ControlledShutdown.RetryBackoff)
+	b.shutdown.retryAt = now.Add(b.opts.ControlledShutdown.RetryBackoff)
 }
 
-func (b *Broker) goodbyeDue(now time.Time) {
-	if b.phase == leaving && reached(b.goodbye.retryAt, now) {
-		b.goodbye.retryAt = time.Time{}
-		b.sayGoodbye(now)
+func (b *Broker) retryShutdown(now time.Time) {
+	if b.phase == leaving && reached(b.shutdown.retryAt, now) {
+		b.shutdown.retryAt = time.Time{}
+		b.requestShutdown(now)
 	}
 }
 
-// leave ends the process in good order. The registration goes last, with the
-// session; changes not announced yet are lost, as in Kafka.
+// leave ends the process cleanly, closing the session last. Pending ISR notifications are
+// lost, as in Kafka.
 func (b *Broker) leave(now time.Time) {
 	b.closeLogs()
 	b.die(now)

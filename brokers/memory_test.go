@@ -21,7 +21,7 @@ func (c *cluster) fill(t *testing.T, batches int) {
 	}
 }
 
-// fillOne appends one of them, and gives what it is answered.
+// fillOne appends one of them and returns the result.
 func (c *cluster) fillOne() kafka.ErrorCode {
 	code := make(chan kafka.ErrorCode, 1)
 	records := commitlog.Encode(commitlog.Record{Timestamp: time.Now().UnixMilli(), Value: make([]byte, 16<<10)})

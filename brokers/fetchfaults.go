@@ -8,8 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// errCut is what a fault of kind cut does to a request.
-var errCut = errors.New("no way to the broker: the fault cut is set")
+var errCut = errors.New("the broker is unreachable: the fault cut is set")
 
 // condition is what the faults pause and slow do to a fetcher.
 type condition struct {
@@ -28,15 +27,14 @@ func (f *faults) condition(tp kafka.TopicPartition) condition {
 
 func (f *faults) pausesFetching(tp kafka.TopicPartition) bool { return f.condition(tp).paused }
 
-// lateAnswer is an answer that a slow fetcher of ours has not got yet.
+// lateAnswer is a fetch response that the fault slow delays.
 type lateAnswer struct {
 	fetched
-	due *errand
+	due *timedCall
 }
 
-// disturbOwn changes what faults do to our own fetchers. Those that wait for an
-// answer wait anew, if they still have to.
-func (b *Broker) disturbOwn(now time.Time, tps []kafka.TopicPartition, change func(*condition)) {
+// setFetcherFault changes the faults of this broker's fetchers. Delayed responses are rescheduled.
+func (b *Broker) setFetcherFault(now time.Time, tps []kafka.TopicPartition, change func(*condition)) {
 	if len(tps) == 0 {
 		change(&b.faults.all)
 		clear(b.faults.some)
@@ -62,9 +60,9 @@ func (b *Broker) disturbOwn(now time.Time, tps []kafka.TopicPartition, change fu
 	}
 }
 
-// disturbFollower: a paused follower's requests are held, also those that wait
-// here; a slow one's wait, but not for longer than they would by themselves.
-func (b *Broker) disturbFollower(now time.Time, id kafka.BrokerID, c condition) {
+// setFollowerFault applies c to a follower's waiting fetches: those of a paused one are held,
+// and others end at their regular timeout.
+func (b *Broker) setFollowerFault(now time.Time, id kafka.BrokerID, c condition) {
 	if !c.paused {
 		b.release(now, func(r kafka.BrokerID) bool { return r == id })
 	}
@@ -73,12 +71,12 @@ func (b *Broker) disturbFollower(now time.Time, id kafka.BrokerID, c condition) 
 			b.forgetFetch(now, f)
 			b.faults.held = append(b.faults.held, f.Fetch)
 		} else if f.prolonged {
-			b.owe(now, f)
+			b.endWaitAtTimeout(now, f)
 		}
 	}
 }
 
-// waitsOfBroker gives all fetches of a follower that wait here.
+// waitsOfBroker returns all fetches of a follower that wait here.
 func (b *Broker) waitsOfBroker(id kafka.BrokerID) []*delayedFetch {
 	seen := map[*delayedFetch]bool{}
 	var out []*delayedFetch
@@ -91,12 +89,12 @@ func (b *Broker) waitsOfBroker(id kafka.BrokerID) []*delayedFetch {
 	return out
 }
 
-// holds tells whether a follower's fetch is not to be looked at now.
+// holds reports whether a fault holds back or drops a follower's fetch.
 func (f *faults) holds(b *Broker, now time.Time, e Fetch) bool {
 	id := e.Request.Replica
 	c := f.followers[id]
 	switch {
-	case f.swallows(id, e.fail, e.refuse):
+	case f.drops(id, e.fail, e.refuse):
 	case c.paused:
 		f.held = append(f.held, e)
 	case c.behind > 0 && !e.late:
@@ -108,7 +106,7 @@ func (f *faults) holds(b *Broker, now time.Time, e Fetch) bool {
 	return true
 }
 
-// release lets what was held from some brokers happen now.
+// release applies the held requests of the brokers that of selects.
 func (b *Broker) release(now time.Time, of func(kafka.BrokerID) bool) {
 	held := b.faults.held
 	b.faults.held = nil
@@ -128,7 +126,7 @@ func (b *Broker) release(now time.Time, of func(kafka.BrokerID) bool) {
 	}
 }
 
-// releaseLate lets a slow follower's fetch happen.
+// releaseLate applies a slow follower's fetch after its delay.
 func (b *Broker) releaseLate(now time.Time, r *FetchRequest) {
 	for i, ev := range b.faults.held {
 		if e, ok := ev.(Fetch); ok && e.Request == r {
@@ -140,21 +138,19 @@ func (b *Broker) releaseLate(now time.Time, r *FetchRequest) {
 	}
 }
 
-// lostRequest is what a broker of another process sent through a cut. It is not
-// answered while that lasts, as on a line that swallows all, and with errors when
-// it ends: its sender would wait for its socket's timeout else, and by then what it
-// asked may not hold any more.
+// lostRequest is a request that another process sent through a cut. It is answered with
+// errors when the cut ends, so that the sender need not wait for its socket timeout.
 type lostRequest struct {
 	from   kafka.BrokerID
 	refuse func()
 }
 
-// maxLostRequests are kept; a sender that gave up left its behind.
+// maxLostRequests bounds the list, which also holds requests whose senders gave up.
 const maxLostRequests = 64
 
-// swallows tells whether a request came through a cut. One of this process fails
-// at once, for its sender has no timeout.
-func (f *faults) swallows(from kafka.BrokerID, fail func(error), refuse func()) bool {
+// drops reports whether a cut drops the request. One from this process fails at once,
+// because its sender has no timeout.
+func (f *faults) drops(from kafka.BrokerID, fail func(error), refuse func()) bool {
 	if !f.cut[from] {
 		return false
 	}
@@ -169,7 +165,7 @@ func (f *faults) swallows(from kafka.BrokerID, fail func(error), refuse func()) 
 	return true
 }
 
-// refuse answers each row with an error after which it is asked for again.
+// refuse answers each row with a retriable error.
 func (e Fetch) refuse() {
 	results := make([]FetchResult, len(e.Request.Rows))
 	for i := range results {
@@ -199,7 +195,7 @@ func (b *Broker) cutOff(now time.Time, peer kafka.BrokerID) {
 	b.faults.cut[peer] = true
 	for _, f := range b.waitsOfBroker(peer) {
 		b.forgetFetch(now, f)
-		b.faults.swallows(peer, f.fail, f.refuse)
+		b.faults.drops(peer, f.fail, f.refuse)
 	}
 	for id, f := range b.fetchers {
 		if id.leader == peer {
@@ -208,8 +204,8 @@ func (b *Broker) cutOff(now time.Time, peer kafka.BrokerID) {
 	}
 }
 
-// mend ends a cut, or all of them.
-func (b *Broker) mend(now time.Time, peer *kafka.BrokerID) {
+// endCut ends the cut to peer, or all cuts if peer is nil.
+func (b *Broker) endCut(now time.Time, peer *kafka.BrokerID) {
 	if peer == nil {
 		clear(b.faults.cut)
 	} else {
@@ -227,8 +223,7 @@ func (b *Broker) mend(now time.Time, peer *kafka.BrokerID) {
 	b.release(now, func(id kafka.BrokerID) bool { return !b.faults.cut[id] && !b.faults.followers[id].paused })
 }
 
-// heldAnswer drops what comes from behind a cut, and lets a slow fetcher have
-// its records late.
+// heldAnswer reports whether a fault has dropped or delayed a fetch response.
 func (b *Broker) heldAnswer(now time.Time, e fetched) bool {
 	if b.faults.cut[e.Leader] && e.err == nil {
 		e.err, e.results = errCut, nil
@@ -263,7 +258,7 @@ func (b *Broker) heldAnswer(now time.Time, e fetched) bool {
 	return true
 }
 
-// goOffline is what a failed log directory does to a partition (spec/broker.md §1.9).
+// goOffline takes a partition offline after its log directory failed (spec/broker.md §1.9).
 func (b *Broker) goOffline(now time.Time, p *partition) {
 	waiting := p.waitsOf(func(*remote) bool { return true })
 	b.stopFollowing(p)
@@ -275,5 +270,5 @@ func (b *Broker) goOffline(now time.Time, p *partition) {
 	for _, f := range waiting {
 		b.complete(now, f)
 	}
-	b.rouse(p, wakeFetches|wakeProduces|wakeDeletes)
+	b.wake(p, wakeFetches|wakeProduces|wakeDeletes)
 }

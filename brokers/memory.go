@@ -1,0 +1,68 @@
+package brokers
+
+import (
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// DefaultMemoryBytes is the default limit for all logs that one process keeps in memory.
+const DefaultMemoryBytes = 256 << 20
+
+// enforceMemoryLimit drops records when the logs in memory exceed their limit. Consumers of
+// those offsets get OFFSET_OUT_OF_RANGE, as after retention.
+func (b *Broker) enforceMemoryLimit(now time.Time) {
+	if !b.memory.Over() {
+		return
+	}
+	b.memory.Tell(b.wall(now))
+	begun := map[*commitlog.Log]bool{}
+	for _, l := range b.memory.Shrink() {
+		begun[l] = true
+	}
+	if len(begun) == 0 {
+		return
+	}
+	if b.warnedDropped.IsZero() || now.Sub(b.warnedDropped) >= memoryWarningInterval {
+		b.warnedDropped = now
+		b.log.WithField("limit", b.memory.Limit()).WithField("partitions", len(begun)).
+			Warn("logs in memory are at their limit: dropping the oldest committed records of the largest topics; raise zkc.log.memory.bytes or set log.dirs to keep more")
+	}
+	var tps []kafka.TopicPartition
+	for tp, st := range b.disk {
+		if begun[st.log] {
+			tps = append(tps, tp)
+		}
+	}
+	kafka.SortPartitions(tps)
+	for _, tp := range tps {
+		if p := b.partitions[tp]; p != nil {
+			b.logStartMoved(now, p)
+		}
+	}
+}
+
+// full reports whether p's log must refuse records until others are committed or can be compacted.
+func (b *Broker) full(now time.Time, p *partition) bool {
+	if !b.memory.Full() {
+		return false
+	}
+	b.memory.Tell(b.wall(now))
+	b.enforceMemoryLimit(now)
+	if !b.memory.Refuses(p.log) {
+		return false
+	}
+	if b.warnedRefused.IsZero() || now.Sub(b.warnedRefused) >= memoryWarningInterval {
+		b.warnedRefused = now
+		b.log.WithField("limit", b.memory.Limit()).WithField("topic", p.tp.Topic).
+			Warn("logs in memory are full, and nothing can be dropped: records are refused; raise zkc.log.memory.bytes or set log.dirs")
+	}
+	return true
+}
+
+// memoryFull is the error message for producers.
+const memoryFull = "the broker's logs in memory are full, and nothing can be dropped or compacted now (zkc.log.memory.bytes)"
+
+// memoryWarningInterval is the minimum time between warnings about memory.
+const memoryWarningInterval = time.Minute
