@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// api is one row of what the port serves.
+// api is one request that the port serves.
 type api struct {
 	key      kmsg.Key
 	min, max int16
@@ -23,7 +23,7 @@ type api struct {
 	handle   handler // nil: answered by wire.Server
 }
 
-// need is what a row needs besides the Node: without it, it is not served.
+// need is a set of things besides the Node without which a request is not served.
 type need uint8
 
 const (

@@ -117,8 +117,8 @@ func Topic(name string, partitions, replication int) Option {
 	}
 }
 
-// WithoutRecords makes brokers keep no records, serve no producers and consumers,
-// and followers keep up by the clock alone, for tests of what happens to partitions.
+// WithoutRecords makes brokers accept no records and coordinate no groups, for tests of
+// partition states. A follower that stops fetching leaves the ISR without any traffic.
 func WithoutRecords() Option { return func(s *settings) { s.records = false } }
 
 // SessionTimeout is what controller and brokers ask of ZooKeeper, 6 s without it.
