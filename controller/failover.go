@@ -236,7 +236,10 @@ func (c *Controller) loadStates(ctx context.Context) error {
 // Before 2.3 it leaves replicas on dead brokers alone: they stay in the ISR until
 // their leader takes them out, or the next leader is elected.
 func (c *Controller) startReplicas(ctx context.Context) error {
-	var online, offline []statemachine.Replica
+	total := 0
+	c.state.EachPartition(func(p *statemachine.Partition) { total += len(p.Assignment.Replicas) })
+	online := make([]statemachine.Replica, 0, total)
+	var offline []statemachine.Replica
 	c.state.EachPartition(func(p *statemachine.Partition) {
 		for _, id := range p.Assignment.Replicas {
 			r := statemachine.Replica{Partition: p, Broker: id}

@@ -90,8 +90,13 @@ func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica
 	for _, r := range plan.Stop {
 		c.outbox.Stop(r.Broker, c.state.StopEntry(r.Partition, to == statemachine.ReplicaDeletionStarted))
 	}
-	for _, n := range plan.Notify {
-		c.addLeaderAndISR(n.Partition, n.Leadership, n.Brokers, to == statemachine.NewReplica)
+	var brokers []kafka.BrokerID
+	for i, r := range plan.Notify { // the replicas of a partition share one entry
+		brokers = append(brokers, r.Broker)
+		if i+1 == len(plan.Notify) || plan.Notify[i+1].Partition != r.Partition {
+			c.addLeaderAndISR(r.Partition, r.Leadership, brokers, to == statemachine.NewReplica)
+			brokers = brokers[:0]
+		}
 	}
 	if plan.BrokerList {
 		c.outbox.Metadata(c.state.BrokerIDs())

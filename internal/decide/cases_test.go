@@ -153,9 +153,7 @@ func (d directive) planReplicas() (out string) {
 	list("leave ISR", plan.LeaveISR)
 	list("assign", plan.Unassigned)
 	list("StopReplica", plan.Stop)
-	for _, n := range plan.Notify {
-		out += fmt.Sprintln("LeaderAndIsr", n.Brokers)
-	}
+	list("LeaderAndIsr", plan.Notify)
 	if plan.BrokerList {
 		out += "UpdateMetadata"
 	}

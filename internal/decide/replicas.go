@@ -41,14 +41,8 @@ type ReplicaPlan struct {
 	LeaveISR   []statemachine.Replica // change state once they are removed from the ISR
 	Unassigned []statemachine.Replica // must be added to the assignment in memory
 	Stop       []statemachine.Replica // receive a StopReplica
-	Notify     []Recipients           // receive a LeaderAndIsr
+	Notify     []statemachine.Replica // receive a LeaderAndIsr with the cached leadership
 	BrokerList bool                   // all brokers receive an UpdateMetadata, even without partitions
-}
-
-// Recipients names the brokers that receive a partition's cached leadership.
-type Recipients struct {
-	*statemachine.Partition
-	Brokers []kafka.BrokerID
 }
 
 // PlanReplicas decides how rs, sorted by partition, reach a state (spec/controller.md §5.3).
@@ -58,14 +52,16 @@ func PlanReplicas(rs []statemachine.Replica, to statemachine.ReplicaState) Repli
 	if to == statemachine.OfflineReplica || to == statemachine.ReplicaDeletionStarted {
 		plan.Stop = slices.Clone(legal)
 	}
-	for _, r := range legal {
+	for i, r := range legal {
 		switch from := r.Replica(r.Broker); {
 		case to == statemachine.NewReplica && r.HasLeadership && r.Leader == r.Broker:
 			plan.Failures = append(plan.Failures, statemachine.Failure{Partition: r.TopicPartition, Broker: r.Broker,
 				From: from.String(), To: to.String(), Err: fmt.Errorf("%w: it leads the partition already", statemachine.ErrStateChange)})
 			continue
 		case to == statemachine.NewReplica, to == statemachine.OnlineReplica && from != statemachine.NewReplica:
-			plan.notify(r)
+			if r.HasLeadership {
+				plan.Notify = append(slices.Grow(plan.Notify, len(legal)-i), r) // allocates once
+			}
 		case to == statemachine.OnlineReplica && !slices.Contains(r.Assignment.Replicas, r.Broker):
 			plan.Unassigned = append(plan.Unassigned, r)
 		case to == statemachine.OfflineReplica && r.NeedsLeadership():
@@ -77,12 +73,4 @@ func PlanReplicas(rs []statemachine.Replica, to statemachine.ReplicaState) Repli
 		plan.Done = append(plan.Done, r)
 	}
 	return plan
-}
-
-func (p *ReplicaPlan) notify(r statemachine.Replica) {
-	if last := len(p.Notify) - 1; last >= 0 && p.Notify[last].Partition == r.Partition {
-		p.Notify[last].Brokers = append(p.Notify[last].Brokers, r.Broker)
-	} else if r.HasLeadership {
-		p.Notify = append(p.Notify, Recipients{r.Partition, []kafka.BrokerID{r.Broker}})
-	}
 }
