@@ -10,9 +10,9 @@ import (
 	"github.com/magiconair/properties"
 )
 
-// otherWriter looks for a process that uses the folder. Apache's server takes
-// no lock, and two servers on one folder mix two histories. What this process
-// may not look at, it cannot tell.
+// otherWriter describes another process that uses the folder, or returns "". Apache's
+// server takes no lock, and two servers would corrupt the data. It misses processes that
+// it may not inspect.
 func otherWriter(dir string) string {
 	dir, err := filepath.EvalSymlinks(dir)
 	if err != nil {
@@ -31,7 +31,7 @@ func otherWriter(dir string) string {
 	return ""
 }
 
-// writes tells whether a process has a log of the folder open for writing.
+// writes reports whether a process has a log of the folder open for writing.
 func writes(proc, dir string) bool {
 	fds, _ := filepath.Glob(proc + "/fd/*")
 	for _, fd := range fds {
@@ -43,8 +43,8 @@ func writes(proc, dir string) bool {
 	return false
 }
 
-// serves tells whether a process is an Apache ZooKeeper server on the folder,
-// by what it was started with: it opens no log before the first write.
+// serves reports whether a process is an Apache ZooKeeper server on the folder, going by
+// its command line: such a server opens no log before the first write.
 func serves(proc, dir string) bool {
 	line, err := os.ReadFile(proc + "/cmdline")
 	_, args, java := strings.Cut(string(line), "\x00org.apache.zookeeper.server.")
@@ -72,7 +72,7 @@ func serves(proc, dir string) bool {
 		}
 		cfg, err := (&properties.Loader{Encoding: properties.ISO_8859_1, DisableExpansion: true}).LoadFile(arg)
 		if err != nil {
-			continue // no configuration
+			continue // not a configuration file
 		}
 		for _, key := range []string{"dataDir", "dataLogDir"} {
 			if path, ok := cfg.Map()[key]; ok && isIt(strings.TrimSpace(path)) {
@@ -83,7 +83,7 @@ func serves(proc, dir string) bool {
 	return false
 }
 
-// forWriting tells whether a descriptor of a process may write.
+// forWriting reports whether a descriptor of a process may write.
 func forWriting(pid, fd string) bool {
 	info, err := os.ReadFile(filepath.Join("/proc", pid, "fdinfo", fd))
 	if err != nil {

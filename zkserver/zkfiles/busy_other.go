@@ -2,5 +2,5 @@
 
 package zkfiles
 
-// otherWriter cannot be told here.
+// otherWriter returns "": only on Linux can other processes be inspected.
 func otherWriter(string) string { return "" }

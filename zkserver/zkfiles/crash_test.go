@@ -271,7 +271,7 @@ func TestKill(t *testing.T) {
 	}
 }
 
-// chanceAt gives the choices for a zxid, the same in every process.
+// chanceAt returns the choices for a zxid, the same in every process.
 func chanceAt(zxid int64) func(n int) int {
 	r := rand.New(rand.NewPCG(uint64(zxid), 7))
 	return r.IntN

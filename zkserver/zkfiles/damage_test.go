@@ -128,7 +128,7 @@ func TestCutFirst(t *testing.T) {
 }
 
 // TestDamage flips every byte of a log that later entries follow: never are
-// fewer transactions given without an error that tells where.
+// fewer transactions given without an error that says where.
 func TestDamage(t *testing.T) {
 	const n = 6
 	dir, log, ends := written(t, n)
@@ -367,7 +367,7 @@ func TestRecoverFiles(t *testing.T) {
 		{what: "a file that is no log", build: func(t *testing.T, dir string) {
 			snapshotsT(t, dir, 0)
 			write(t, filepath.Join(dir, versionFolder, "log.1"), []byte("these are the words of another program"))
-		}, err: "it does not begin as a log of ZooKeeper does"},
+		}, err: "it does not begin with a ZooKeeper log header"},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
 			dir := t.TempDir()

@@ -2,7 +2,7 @@ package zkfiles
 
 import "fmt"
 
-// CorruptError says that a file does not hold what it should.
+// CorruptError reports a damaged file.
 type CorruptError struct {
 	Path   string
 	Offset int64 // of the entry or field; in the uncompressed bytes of a snapshot
@@ -23,17 +23,17 @@ func (e *CorruptError) Error() string {
 	return s
 }
 
-// Unwrap gives the cause.
+// Unwrap returns the cause.
 func (e *CorruptError) Unwrap() error { return e.Err }
 
-// MissingError says that transactions between two files are not there.
+// MissingError reports a gap in the sequence of transactions.
 type MissingError struct {
-	After, Before int64  // zxids around the hole
-	Path          string // of the file behind it; "" if the files end before Before
+	After, Before int64  // zxids around the gap
+	Path          string // of the file after the gap; "" if the files end before Before
 	Remedy        string
 }
 
-// Error names the hole and the remedy.
+// Error names the gap and the remedy.
 func (e *MissingError) Error() string {
 	where := "the logs end there"
 	if e.Path != "" {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// seeds gives all golden files of a kind to the fuzzer.
+// seeds passes all golden files of a kind to the fuzzer.
 func seeds(f *testing.F, pattern string, add func(name string, b []byte)) {
 	f.Helper()
 	names, err := filepath.Glob(filepath.Join("testdata", "apache-*", "*", versionFolder, pattern))

@@ -8,7 +8,7 @@ import (
 // lockName is the file that a process holds as long as it uses the folder.
 const lockName = "zkserver.lock"
 
-// LockedError says that another process uses the data.
+// LockedError reports that another process uses the data.
 type LockedError struct {
 	Path   string // of the lock, or of the folder if its user takes none
 	Holder string // what the holder wrote about itself; may be empty
@@ -20,7 +20,7 @@ func (e *LockedError) Error() string {
 	if who == "" {
 		who = "another process"
 	}
-	return fmt.Sprintf("ZooKeeper's data are in use: %s has %s; stop it, or name another data folder", who, e.Path)
+	return fmt.Sprintf("ZooKeeper's data is in use: %s holds %s; stop it, or name another data folder", who, e.Path)
 }
 
 func writeHolder(f *os.File) error {

@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// lock needs a lock that ends with the process, which is made with flock.
+// lock always fails: it needs flock, whose locks end with the process.
 func lock(path string) (*os.File, error) {
 	return nil, errors.New("lock " + path + ": data on disk needs a Unix system; run the server in memory (without a data folder), or in a container")
 }

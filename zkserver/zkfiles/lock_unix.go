@@ -10,8 +10,7 @@ import (
 	"syscall"
 )
 
-// lock takes the file for this process. The kernel gives it back when the
-// process ends, however it ends; the text inside only tells who has it.
+// lock locks the file until it is closed or the process ends. Its text only names the holder.
 func lock(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {

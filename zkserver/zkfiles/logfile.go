@@ -15,8 +15,8 @@ const (
 	snapMagic  = 0x5a4b534e // ZKSN
 	version    = 2
 	headerSize = 16
-	// preallocated is how far a log is grown at a time; the zeros behind the
-	// last entry say that it is the last. They are a hole and cost no disk.
+	// preallocated is the step by which a log grows. The zeros after the last entry mark the
+	// end; they are sparse and take no disk space.
 	preallocated = 64 << 20
 )
 
@@ -31,7 +31,7 @@ type logFile struct {
 	reached int64 // the file's size with its zeros
 }
 
-// makeLog makes the file of the log whose first transaction is zxid.
+// makeLog creates the file of the log whose first transaction is zxid.
 func makeLog(dir string, zxid int64) (*os.File, error) {
 	path := filepath.Join(dir, fileName(logPrefix, zxid))
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
@@ -41,7 +41,7 @@ func makeLog(dir string, zxid int64) (*os.File, error) {
 	return f, nil
 }
 
-// begin makes f, which makeLog has made in dir, the log that is written to.
+// begin writes the header to f, a new file in dir, and makes it the current log.
 func (l *logFile) begin(f, dir *os.File, sync bool) error {
 	// The header is on disk before the file grows: Apache does not start on a
 	// log that begins with zeros.
@@ -62,19 +62,19 @@ func (l *logFile) begin(f, dir *os.File, sync bool) error {
 	return nil
 }
 
-// outOfFiles tells whether a file could not be opened because too many are.
+// outOfFiles reports whether a file could not be opened because too many are.
 func outOfFiles(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
-// append writes entries behind the last one.
+// append writes entries after the last one.
 func (l *logFile) append(b []byte, sync bool) error {
 	if err := l.put(b); err != nil {
 		return err
 	}
 	if sync {
 		if err := syncData(l.f); err != nil {
-			return fmt.Errorf("sync %s: %w; look at the disk, then start again", l.f.Name(), err)
+			return fmt.Errorf("sync %s: %w; check the disk, then start again", l.f.Name(), err)
 		}
 	}
 	return nil

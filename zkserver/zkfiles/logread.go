@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// txnHeaderSize is session, cxid, zxid, time and type: no entry is shorter.
+	// txnHeaderSize covers session, cxid, zxid, time and type: no entry is shorter.
 	txnHeaderSize = 32
 	// zxidAt is where the zxid is in an entry's bytes.
 	zxidAt = 12
@@ -23,22 +23,21 @@ const (
 	maxRead = 256 << 20
 )
 
-// errTorn: the bytes are no whole entry. It may be one that was being written
-// when the process or the machine died.
+// errTorn describes an incomplete entry, such as one that was being written during a crash.
 type errTorn struct{ reason string }
 
 func (e errTorn) Error() string { return e.reason }
 
-// logReader gives the entries of one log, one after the other.
+// logReader reads the entries of one log in order.
 type logReader struct {
 	f    *os.File
 	br   *bufio.Reader
 	size int64
-	off  int64 // of the next entry; behind the last one at the end
+	off  int64 // of the next entry, or of the end of the last
 	buf  []byte
 }
 
-// openLog opens a log. errNoEntries: its writer died before the header was whole.
+// openLog opens a log. It returns errNoEntries if the header is incomplete.
 func openLog(path string) (*logReader, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -52,7 +51,6 @@ func openLog(path string) (*logReader, error) {
 	return r, nil
 }
 
-// errNoEntries: a log that ends inside its header.
 var errNoEntries = errors.New("the log ends inside its header")
 
 func (r *logReader) begin() error {
@@ -71,18 +69,17 @@ func (r *logReader) begin() error {
 		r.off = headerSize
 		return nil
 	}
-	if bytes.HasPrefix(want, bytes.TrimRight(h[:n], "\x00")) && !r.dataBehind(headerSize) {
+	if bytes.HasPrefix(want, bytes.TrimRight(h[:n], "\x00")) && !r.dataAfter(headerSize) {
 		return errNoEntries
 	}
-	return &CorruptError{Path: r.f.Name(), Reason: fmt.Sprintf("it does not begin as a log of ZooKeeper does (% x)", h[:n]),
-		Remedy: "move the file out of the folder if it is none, else restore it from a backup"}
+	return &CorruptError{Path: r.f.Name(), Reason: fmt.Sprintf("it does not begin with a ZooKeeper log header (% x)", h[:n]),
+		Remedy: "move the file out of the folder if it is not a log, or restore it from a backup"}
 }
 
 func (r *logReader) close() { r.f.Close() }
 
-// next gives the next transaction, whose bytes it checks. io.EOF: there are no
-// more, errTorn: at r.off is no whole entry. *CorruptError: it is whole, and
-// still no transaction.
+// next returns the next transaction. The error is io.EOF at the end, errTorn if there is
+// no intact entry at r.off, and a *CorruptError if an intact entry cannot be decoded.
 func (r *logReader) next() (*zkwire.Txn, error) {
 	var h [entryHead]byte
 	switch n, err := io.ReadFull(r.br, h[:]); {
@@ -119,7 +116,7 @@ func (r *logReader) next() (*zkwire.Txn, error) {
 	}
 	t, err := zkwire.DecodeTxn(body[:n])
 	if err != nil {
-		return nil, &CorruptError{Path: r.f.Name(), Offset: r.off, Reason: "its checksum holds, but it cannot be read", Err: err,
+		return nil, &CorruptError{Path: r.f.Name(), Offset: r.off, Reason: "its checksum is valid, but it cannot be decoded", Err: err,
 			Remedy: "it was written by a release that this one does not know: recover with that release, take a snapshot, then start this one"}
 	}
 	r.off += entryHead + n + 1
@@ -144,11 +141,11 @@ func readGrowing(r io.Reader, buf []byte, n int) ([]byte, error) {
 	return buf, nil
 }
 
-// window is how much of a tail is looked at in one piece.
+// window is how much of a tail is scanned at a time.
 const window = 1 << 20
 
-// dataBehind tells whether a byte at or behind off is not zero.
-func (r *logReader) dataBehind(off int64) bool {
+// dataAfter reports whether a byte at or after off is not zero.
+func (r *logReader) dataAfter(off int64) bool {
 	buf := make([]byte, 64<<10)
 	for off < r.size {
 		off = r.skipHole(off)
@@ -178,7 +175,7 @@ func zero(b []byte) bool {
 	return true
 }
 
-// skipHole gives the offset of the next byte that the disk really holds.
+// skipHole returns the offset of the next byte that the disk really holds.
 func (r *logReader) skipHole(off int64) int64 {
 	if seekData < 0 {
 		return off
@@ -190,36 +187,35 @@ func (r *logReader) skipHole(off int64) int64 {
 	case isNoData(err):
 		return r.size
 	}
-	return off // the file system does not tell
+	return off // the file system does not report holes
 }
 
-// errTooDamaged: the search for whole entries behind a damaged one was given up.
+// errTooDamaged means that entryAfter exhausted its budget.
 var errTooDamaged = errors.New("too much damage to tell what follows it")
 
-// seen is what a look at a candidate for an entry needs: up to its zxid.
-const seen = entryHead + zxidAt + 8
+// candidateSize is the length of an entry up to the end of its zxid.
+const candidateSize = entryHead + zxidAt + 8
 
-// entryBehind looks for a whole entry behind off whose zxid is above last. It
-// gives its offset, or -1. Its work is bounded.
-func (r *logReader) entryBehind(off, last int64) (int64, error) {
+// entryAfter returns the offset of an intact entry after off whose zxid is above last, or -1.
+func (r *logReader) entryAfter(off, last int64) (int64, error) {
 	buf := make([]byte, window)
 	budget := int64(256 << 20)
-	for off++; off+seen <= r.size; {
+	for off++; off+candidateSize <= r.size; {
 		// An entry whose first bytes are zero may begin in the hole before data.
-		off = max(off, r.skipHole(off)-seen)
+		off = max(off, r.skipHole(off)-candidateSize)
 		n, err := r.f.ReadAt(buf[:min(window, r.size-off)], off)
 		if err != nil && err != io.EOF {
 			return -1, fmt.Errorf("read %s: %w", r.f.Name(), err)
 		}
-		if n < seen {
+		if n < candidateSize {
 			break
 		}
 		if zero(buf[:n]) {
-			off += int64(n - seen + 1)
+			off += int64(n - candidateSize + 1)
 			continue
 		}
-		for p := 0; p+seen <= n; p++ {
-			length, sum, ok := r.candidate(buf[p:p+seen], off+int64(p), last)
+		for p := 0; p+candidateSize <= n; p++ {
+			length, sum, ok := r.candidate(buf[p:p+candidateSize], off+int64(p), last)
 			if !ok {
 				continue
 			}
@@ -230,12 +226,12 @@ func (r *logReader) entryBehind(off, last int64) (int64, error) {
 				return -1, errTooDamaged
 			}
 		}
-		off += int64(n - seen + 1)
+		off += int64(n - candidateSize + 1)
 	}
 	return -1, nil
 }
 
-// candidate tells whether an entry might begin with the bytes of c, which are at off.
+// candidate reports whether an entry might begin with the bytes of c, which are at off.
 func (r *logReader) candidate(c []byte, off, last int64) (length int64, sum uint64, ok bool) {
 	if c[0]|c[1]|c[2]|c[3] != 0 { // an Adler-32 in a long
 		return 0, 0, false
@@ -244,13 +240,13 @@ func (r *logReader) candidate(c []byte, off, last int64) (length int64, sum uint
 	if length < txnHeaderSize || length > min(maxRead, r.size-off-entryHead-1) {
 		return 0, 0, false
 	}
-	const epochs = 1 << 16 // as many elections may lie between
+	const epochs = 1 << 16 // the most elections assumed between two entries
 	zxid := int64(binary.BigEndian.Uint64(c[entryHead+zxidAt:]))
 	return length, binary.BigEndian.Uint64(c), zxid > last && zxid>>32 <= (last>>32)+epochs
 }
 
-// wholeAt tells whether an entry of the length and checksum is at off. What it
-// reads is taken off the budget.
+// wholeAt reports whether an entry of the length and checksum is at off. What it reads is
+// taken off the budget.
 func (r *logReader) wholeAt(off, length int64, sum uint64, budget *int64) bool {
 	var end [1]byte
 	if _, err := r.f.ReadAt(end[:], off+entryHead+length); err != nil || end[0] != endMark {

@@ -134,7 +134,7 @@ func (m *model) remove(t *zkwire.Txn, p string) error {
 	return nil
 }
 
-// list gives the nodes, parents first.
+// list returns the nodes, parents first.
 func (m *model) list() []zkfiles.Node {
 	var out []zkfiles.Node
 	for _, p := range slices.Sorted(maps.Keys(m.nodes)) {

@@ -13,8 +13,7 @@ import (
 const (
 	logPrefix  = "log"
 	snapPrefix = "snapshot"
-	// tmpPrefix begins the names of files that are not whole yet: Apache takes
-	// none for its own.
+	// tmpPrefix begins the names of unfinished files, which Apache ignores.
 	tmpPrefix = "writing-"
 )
 
@@ -28,7 +27,7 @@ type file struct {
 	zxid int64
 }
 
-// list gives the files of a kind by rising zxid. A snapshot may be compressed.
+// list returns the files of a kind sorted by zxid. A snapshot may be compressed.
 func list(dir, prefix string) ([]file, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

@@ -7,12 +7,11 @@ import (
 	"strings"
 )
 
-// minRetain is Apache's least number of snapshots to keep.
+// minRetain is Apache's minimum number of snapshots to keep.
 const minRetain = 3
 
-// Purge keeps the newest snapshots, retain of them but at least 3, and the logs
-// that continue the oldest of those; the rest is removed. Snapshots that are
-// visibly not whole do not count.
+// Purge removes all but the newest max(retain, 3) snapshots and the logs that they need.
+// Visibly incomplete snapshots do not count.
 func (s *Store) Purge(retain int) error {
 	snaps, err := list(s.snapDir, snapPrefix)
 	if err != nil {
@@ -47,7 +46,7 @@ func (s *Store) Purge(retain int) error {
 	return nil
 }
 
-// looksWhole tells whether a snapshot ends as one does. Compressed ones are believed.
+// looksWhole reports whether a snapshot ends with a seal. Compressed ones are not checked.
 func looksWhole(path string) bool {
 	if strings.HasSuffix(path, ".gz") || strings.HasSuffix(path, ".snappy") {
 		return true

@@ -11,9 +11,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// Node is one node of a snapshot. Stat is as the file holds it: Cversion is
-// the count of creations of children, EphemeralOwner is raw (it tells container
-// and TTL nodes, too), DataLength and NumChildren are 0.
+// Node is one node of a snapshot. Stat is as the file holds it: Cversion is the count of
+// creations of children, EphemeralOwner is raw (it also marks container and TTL nodes),
+// DataLength and NumChildren are 0.
 type Node struct {
 	Path string // "/" is the root
 	Data []byte // nil is null
@@ -21,16 +21,14 @@ type Node struct {
 	Stat zkwire.Stat
 }
 
-// Recovery takes what the files hold. Reset comes first, and again if a
-// snapshot turns out to be unreadable and the one before it is read: it empties the tree
-// to that of a fresh server. Nodes come parents first. Nobody else keeps or changes the
-// slices, but nodes may share their ACL.
+// Recovery receives the contents of the files. Reset must restore the state of a new
+// server; it is called first, and again before falling back to an older snapshot. Parents
+// come before their children. The receiver owns the slices, but nodes may share an ACL.
 //
-// Transactions come in the order of zxids and may have been applied already,
-// in full or in part: a snapshot is written while the tree changes
-// (spec/zookeeper.md §7). Such a snapshot of Apache's can lack the ACL of a
-// node made meanwhile: ACL is nil then, and a TxnSetACL with the zxid of the
-// node's creation follows.
+// Transactions come in zxid order. They may already be applied, fully or in part, because
+// the tree changes while a snapshot is written (spec/zookeeper.md §7). Apache's snapshots
+// can lack the ACL of a node created meanwhile: ACL is then nil, and a TxnSetACL with the
+// creation's zxid follows.
 type Recovery interface {
 	Reset()
 	Session(id int64, timeoutMS int32)
@@ -40,20 +38,19 @@ type Recovery interface {
 
 // recovery is one run of Recover.
 type recovery struct {
-	s       *Store
-	to      Recovery
-	last    int64 // zxid up to which all is there
-	seen    int64 // zxid of the last entry read
-	fresh   bool  // there is no snapshot under the logs
-	fuzzyTo int64 // the snapshot may hold parts of transactions up to here
-	owed    map[string]Node
+	s          *Store
+	to         Recovery
+	last       int64 // last zxid recovered
+	seen       int64 // zxid of the last entry read
+	fresh      bool  // no snapshot precedes the logs
+	fuzzyTo    int64 // the snapshot may hold parts of transactions up to here
+	missingACL map[string]Node
 }
 
-// Recover reads the newest snapshot that is whole and the transactions behind
-// it, and gives the last zxid; 0 on an empty folder. A torn tail of the last
-// log, which was never acknowledged, is cut off. Damage that took acknowledged
-// transactions is a *CorruptError or a *MissingError, and one that to gives is
-// passed on. Call it once, before the first Append.
+// Recover reads the newest intact snapshot and the transactions after it, and returns the
+// last zxid, or 0 for an empty folder. It truncates a torn tail of the last log. If
+// acknowledged transactions are lost, it returns a *CorruptError or *MissingError; errors
+// from to are passed on. Call it once, before the first Append.
 func (s *Store) Recover(to Recovery) (lastZxid int64, err error) {
 	snaps, err := list(s.snapDir, snapPrefix)
 	if err != nil {
@@ -63,7 +60,7 @@ func (s *Store) Recover(to Recovery) (lastZxid int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	r := &recovery{s: s, to: to, seen: -1, owed: map[string]Node{}}
+	r := &recovery{s: s, to: to, seen: -1, missingACL: map[string]Node{}}
 	newest, err := r.snapshot(snaps, len(logs) > 0)
 	if err != nil {
 		return 0, err
@@ -71,7 +68,7 @@ func (s *Store) Recover(to Recovery) (lastZxid int64, err error) {
 	if err := r.logs(logs); err != nil {
 		return 0, err
 	}
-	if err := r.complete(newest); err != nil {
+	if err := r.checkComplete(newest); err != nil {
 		return 0, err
 	}
 	s.mu.Lock()
@@ -83,15 +80,15 @@ func (s *Store) Recover(to Recovery) (lastZxid int64, err error) {
 	return r.last, nil
 }
 
-// snapshot reads the newest whole snapshot. It gives the zxid of the newest
-// one, whole or not: the data reached at least that far once.
+// snapshot reads the newest intact snapshot. It returns the zxid of the newest one,
+// intact or not, which recovery must reach.
 func (r *recovery) snapshot(snaps []file, logs bool) (newest int64, err error) {
 	var bad []error
 	for i := len(snaps) - 1; i >= 0; i-- {
 		f := snaps[i]
 		newest = max(newest, f.zxid)
 		r.to.Reset()
-		clear(r.owed)
+		clear(r.missingACL)
 		if r.fuzzyTo, err = r.readSnapshot(f.path); err == nil {
 			r.last = f.zxid
 			return newest, nil
@@ -100,7 +97,7 @@ func (r *recovery) snapshot(snaps []file, logs bool) (newest int64, err error) {
 		bad = append(bad, err)
 	}
 	r.to.Reset()
-	clear(r.owed)
+	clear(r.missingACL)
 	r.fresh = true
 	if len(bad) > 0 && !logs {
 		return 0, fmt.Errorf("recover ZooKeeper's data: no snapshot can be read, and there is no log: %w", errors.Join(bad...))
@@ -108,13 +105,13 @@ func (r *recovery) snapshot(snaps []file, logs bool) (newest int64, err error) {
 	return newest, nil
 }
 
-// complete tells whether the files gave all that they once held.
-func (r *recovery) complete(newest int64) error {
+// checkComplete returns an error if the files once held more than was recovered.
+func (r *recovery) checkComplete(newest int64) error {
 	if r.last < newest {
 		return &MissingError{After: r.last, Before: newest + 1,
 			Remedy: "the newest snapshot cannot be read, and the logs do not reach as far as it did: restore one of them from a backup"}
 	}
-	for path := range r.owed {
+	for path := range r.missingACL {
 		return fmt.Errorf("recover ZooKeeper's data: the snapshot holds %s without its ACL, and no log has it; restore the logs that belong to the snapshot", path)
 	}
 	if r.last < r.fuzzyTo {
@@ -124,7 +121,7 @@ func (r *recovery) complete(newest int64) error {
 	return nil
 }
 
-// logs replays what is behind r.last.
+// logs replays the transactions after r.last.
 func (r *recovery) logs(files []file) error {
 	for i, f := range files { // the first one that may hold the next transaction
 		if f.zxid > r.last+1 {
@@ -147,9 +144,9 @@ func (r *recovery) log(path string, newest bool) error {
 	lr, err := openLog(path)
 	if errors.Is(err, errNoEntries) {
 		if newest {
-			return r.forget(path)
+			return r.removeEmpty(path)
 		}
-		return nil // what it lacks, the next log's first zxid tells
+		return nil // the next log's first zxid shows whether anything is missing
 	}
 	if err != nil {
 		return err
@@ -162,7 +159,7 @@ func (r *recovery) log(path string, newest bool) error {
 			return r.tail(lr, err, newest)
 		}
 		if _, failed := t.Record.(*zkwire.TxnError); failed && t.Zxid == r.seen {
-			continue // Apache logs its answer to a body it cannot read, which costs no zxid, under the one before
+			continue // Apache logs the error for an undecodable request under the previous zxid
 		}
 		if t.Zxid <= r.seen {
 			return &CorruptError{Path: path, Offset: at, Reason: fmt.Sprintf("zxid 0x%x comes after 0x%x", t.Zxid, r.seen),
@@ -172,7 +169,7 @@ func (r *recovery) log(path string, newest bool) error {
 		if t.Zxid <= r.last {
 			continue
 		}
-		if err := r.follows(t.Zxid, path, first); err != nil {
+		if err := r.checkSequence(t.Zxid, path, first); err != nil {
 			return err
 		}
 		r.last = t.Zxid
@@ -182,10 +179,10 @@ func (r *recovery) log(path string, newest bool) error {
 	}
 }
 
-// follows tells whether zxid comes next. After an election an ensemble counts
-// from the next epoch on. A hole between two logs is a lost log; inside of one
-// nothing of ours can have lost it.
-func (r *recovery) follows(zxid int64, path string, first bool) error {
+// checkSequence returns an error if transactions before zxid are missing. An ensemble
+// starts a new epoch after an election. A gap between logs means a lost file; one inside
+// a log is only logged.
+func (r *recovery) checkSequence(zxid int64, path string, first bool) error {
 	epoch, count := zxid>>32, uint32(zxid)
 	switch {
 	case zxid == r.last+1, epoch > r.last>>32 && count <= 1 && !r.fresh, r.fresh && r.last == 0 && epoch <= 1 && count == 1:
@@ -193,53 +190,53 @@ func (r *recovery) follows(zxid int64, path string, first bool) error {
 		return nil
 	case !first:
 		r.s.log.WithFields(logrus.Fields{"path": path, "zxid": fmt.Sprintf("0x%x", zxid), "after": fmt.Sprintf("0x%x", r.last)}).
-			Warn("the log leaves zxids out")
+			Warn("the log skips zxids")
 		return nil
 	case r.fresh:
 		return &MissingError{After: 0, Before: zxid, Path: path, Remedy: "there is no snapshot that can be read and that the logs continue: restore one from a backup"}
 	}
 	return &MissingError{After: r.last, Before: zxid, Path: path,
-		Remedy: "restore the log that held them; without it, the state of before is had by moving this file and those behind it away"}
+		Remedy: "restore the log that held them; or move this file and all later ones away to return to the earlier state"}
 }
 
-// tail looks at how a log ends, and cuts off what a killed writer left.
+// tail checks the end of a log, and truncates what a killed writer left there.
 func (r *recovery) tail(lr *logReader, err error, newest bool) error {
 	var torn errTorn
 	switch isTorn := errors.As(err, &torn); {
 	case !isTorn && err != io.EOF:
 		return err
 	case !isTorn:
-		torn.reason = "zeros, as behind the last entry"
+		torn.reason = "zeros mark the end of the log"
 	}
 	path := lr.f.Name()
-	at, serr := lr.entryBehind(lr.off, r.seen)
+	at, serr := lr.entryAfter(lr.off, r.seen)
 	if errors.Is(serr, errTooDamaged) {
 		return &CorruptError{Path: path, Offset: lr.off, Reason: torn.reason, Err: serr,
-			Remedy: "restore the file from a backup; cutting it at this offset loses all behind it"}
+			Remedy: "restore the file from a backup; cutting it at this offset loses everything after it"}
 	}
 	if serr != nil {
 		return serr
 	}
 	if at >= 0 {
 		return &CorruptError{Path: path, Offset: lr.off, Reason: fmt.Sprintf("%s, but a whole entry follows at offset %d", torn.reason, at),
-			Remedy: fmt.Sprintf("restore the file from a backup; if the machine lost its power just before, nothing behind was acknowledged: truncate -s %d %s", lr.off, path)}
+			Remedy: fmt.Sprintf("restore the file from a backup; if the machine has just lost power, nothing after this offset was acknowledged: truncate -s %d %s", lr.off, path)}
 	}
 	if !newest {
-		return nil // Apache begins a new log and leaves the torn one; the next zxid tells whether anything is missing
+		return nil // Apache begins a new log and leaves the torn one; the next zxid shows whether anything is missing
 	}
 	if lr.off == headerSize {
-		return r.forget(path)
+		return r.removeEmpty(path)
 	}
-	if err == io.EOF && !lr.dataBehind(lr.off) {
+	if err == io.EOF && !lr.dataAfter(lr.off) {
 		return nil
 	}
 	r.s.log.WithFields(logrus.Fields{"path": path, "offset": lr.off, "bytes": lr.size - lr.off, "reason": torn.reason}).
 		Info("the torn tail of the log is cut off; it was never acknowledged")
-	return cut(path, lr.off)
+	return truncate(path, lr.off)
 }
 
-// cut ends the file at size.
-func cut(path string, size int64) error {
+// truncate shortens a file and syncs it.
+func truncate(path string, size int64) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
 		return fmt.Errorf("cut a torn tail: %w", err)
@@ -255,8 +252,8 @@ func cut(path string, size int64) error {
 	return nil
 }
 
-// forget removes a log without entries: the next one may get its name.
-func (r *recovery) forget(path string) error {
+// removeEmpty removes a log without entries, whose name the next log may need.
+func (r *recovery) removeEmpty(path string) error {
 	if err := os.Remove(path); err != nil {
 		return fmt.Errorf("remove a log without entries: %w", err)
 	}
@@ -267,41 +264,40 @@ func (r *recovery) apply(t *zkwire.Txn) error {
 	if err := r.to.Txn(t); err != nil {
 		return err
 	}
-	if len(r.owed) == 0 {
+	if len(r.missingACL) == 0 {
 		return nil
 	}
 	if m, ok := t.Record.(*zkwire.TxnMulti); ok {
 		for _, p := range m.Parts {
-			if err := r.settle(t, p); err != nil {
+			if err := r.restoreACL(t, p); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	return r.settle(t, t.Record)
+	return r.restoreACL(t, t.Record)
 }
 
-// settle gives a node of the snapshot the ACL that the snapshot lacks: the node
-// was made while the snapshot was written, so a log has its creation.
-func (r *recovery) settle(t *zkwire.Txn, rec zkwire.TxnRecord) error {
+// restoreACL supplies an ACL that the snapshot lacks from the node's logged creation.
+func (r *recovery) restoreACL(t *zkwire.Txn, rec zkwire.TxnRecord) error {
 	switch rec := rec.(type) {
 	case *zkwire.TxnCreate:
-		n, ok := r.owed[rec.Path]
+		n, ok := r.missingACL[rec.Path]
 		if !ok {
 			return nil
 		}
-		delete(r.owed, rec.Path)
+		delete(r.missingACL, rec.Path)
 		late := *t
 		late.Record = &zkwire.TxnSetACL{Path: rec.Path, ACL: rec.ACL, Version: n.Stat.Aversion}
 		return r.to.Txn(&late)
 	case *zkwire.TxnSetACL:
-		delete(r.owed, rec.Path)
+		delete(r.missingACL, rec.Path)
 	case *zkwire.TxnDelete:
-		delete(r.owed, rec.Path)
+		delete(r.missingACL, rec.Path)
 	case *zkwire.TxnCloseSession:
-		for path, n := range r.owed {
+		for path, n := range r.missingACL {
 			if n.Stat.EphemeralOwner == t.Session {
-				delete(r.owed, path)
+				delete(r.missingACL, path)
 			}
 		}
 	}

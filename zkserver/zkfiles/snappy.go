@@ -9,15 +9,14 @@ import (
 	"github.com/klauspost/compress/s2"
 )
 
-// snappyHeader begins what Java's snappy writes: eight bytes of magic, the
-// version and the oldest one that can read it. Blocks follow, each with its
-// length.
+// Java's snappy streams begin with eight bytes of magic, the version and the oldest one
+// that can read it. Blocks follow, each with its length.
 const (
 	snappyMagic  = "\x82SNAPPY\x00"
 	snappyHeader = len(snappyMagic) + 8
 )
 
-// maxBlock is the longest block that we take, compressed or not; writers use 32 KiB.
+// maxBlock is the longest block accepted, compressed or not; writers use 32 KiB.
 const maxBlock = 16 << 20
 
 // snappyReader uncompresses a snapshot that Apache wrote with snapshot.compression.method=snappy.
@@ -29,7 +28,7 @@ type snappyReader struct {
 	left  []byte // of out, not read yet
 }
 
-// Read gives uncompressed bytes.
+// Read implements io.Reader.
 func (s *snappyReader) Read(p []byte) (int, error) {
 	for len(s.left) == 0 {
 		if err := s.block(); err != nil {
@@ -45,7 +44,7 @@ func (s *snappyReader) block() error {
 	if !s.begun {
 		var h [snappyHeader]byte
 		if _, err := io.ReadFull(s.r, h[:]); err != nil || string(h[:len(snappyMagic)]) != snappyMagic {
-			return errors.New("snappy: it does not begin as Java's snappy does")
+			return errors.New("snappy: the stream header is missing")
 		}
 		s.begun = true
 	}

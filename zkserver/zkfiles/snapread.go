@@ -22,15 +22,14 @@ const (
 	openACL = -1
 	// maxField is the longest string or buffer that we read from a snapshot.
 	maxField = 256 << 20
-	// statSize is a node's stat without what is counted: 4 longs, 3 ints, owner, pzxid.
+	// statSize is the size of a stored Stat: 4 longs, 3 ints, owner, pzxid.
 	statSize = 4*8 + 3*4 + 2*8
 	sealSize = 8 + 4 + 1
-	// digestSize is a zxid, the version of the digest and the tree's digest.
+	// digestSize covers a zxid, the version of the digest and the tree's digest.
 	digestSize = 8 + 4 + 8
 )
 
-// snapReader reads the fields of a snapshot and sums them up. The first error
-// stays; later reads give zero values.
+// snapReader reads and checksums a snapshot's fields. After an error, reads return zero values.
 type snapReader struct {
 	path string
 	br   *bufio.Reader
@@ -40,7 +39,7 @@ type snapReader struct {
 	buf  [256]byte
 }
 
-// openSnapshot opens a snapshot, which its suffix says to be compressed or not.
+// openSnapshot opens a snapshot and decompresses it according to its suffix.
 func openSnapshot(path string) (*snapReader, io.Closer, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -74,7 +73,7 @@ func (r *snapReader) fail(reason string, err error) {
 	}
 }
 
-// fixed reads n bytes, at most 256, which hold until the next read.
+// fixed reads n bytes, at most 256, which are valid until the next read.
 func (r *snapReader) fixed(n int) []byte {
 	p := r.buf[:n]
 	r.fill(p)
@@ -110,7 +109,7 @@ func (r *snapReader) length() int {
 	return int(n)
 }
 
-// buffer reads a buffer of its own; nil is null.
+// buffer reads a buffer into new memory; nil is null.
 func (r *snapReader) buffer() []byte {
 	n := r.length()
 	if n < 0 {
@@ -139,7 +138,7 @@ func (r *snapReader) string() string {
 	return string(b)
 }
 
-// seal checks the checksum of all before it.
+// seal verifies the checksum of everything read so far.
 func (r *snapReader) seal() {
 	sum := uint64(r.sum.Sum32())
 	at := r.off
@@ -152,8 +151,8 @@ func (r *snapReader) seal() {
 	}
 }
 
-// readSnapshot gives the whole snapshot to the recovery. fuzzyTo is the zxid up
-// to which changes may be in it, 0 if the file does not tell.
+// readSnapshot passes a snapshot to r.to. fuzzyTo is the last zxid that it may reflect,
+// or 0 if unknown.
 func (r *recovery) readSnapshot(path string) (fuzzyTo int64, err error) {
 	in, c, err := openSnapshot(path)
 	if err != nil {
@@ -162,7 +161,7 @@ func (r *recovery) readSnapshot(path string) (fuzzyTo int64, err error) {
 	defer c.Close()
 	if h := in.fixed(headerSize); in.err == nil && string(h[:8]) != string(appendHeader(nil, snapMagic, 0)[:8]) {
 		in.off = 0
-		in.fail(fmt.Sprintf("it does not begin as a snapshot of ZooKeeper does (% x)", h), nil)
+		in.fail(fmt.Sprintf("it does not begin with a ZooKeeper snapshot header (% x)", h), nil)
 	}
 	for n := in.int32(); n > 0 && in.err == nil; n-- {
 		id, timeout := in.int64(), in.int32()
@@ -181,7 +180,7 @@ func (r *recovery) readSnapshot(path string) (fuzzyTo int64, err error) {
 	return r.sections(in)
 }
 
-// acls reads the table of access lists.
+// acls reads the table of ACLs.
 func (r *snapReader) acls() map[int64][]zkwire.ACL {
 	table := map[int64][]zkwire.ACL{openACL: {{Perms: zkwire.PermAll, Scheme: "world", ID: "anyone"}}}
 	for n := r.int32(); n > 0 && r.err == nil; n-- {
@@ -225,7 +224,7 @@ func (r *recovery) nodes(in *snapReader, acls map[int64][]zkwire.ACL) error {
 		}
 		var known bool
 		if n.ACL, known = acls[key]; !known {
-			r.owed[path] = Node{Path: path, Stat: n.Stat}
+			r.missingACL[path] = Node{Path: path, Stat: n.Stat}
 		}
 		if err := r.to.Node(n); err != nil {
 			in.off = at
@@ -241,9 +240,8 @@ func (r *snapReader) stat() zkwire.Stat {
 		Version: d.Int32(), Cversion: d.Int32(), Aversion: d.Int32(), EphemeralOwner: d.Int64(), Pzxid: d.Int64()}
 }
 
-// sections reads what later versions put behind the first seal, each with a
-// seal of its own: the digest (3.6), the last zxid (3.9). What it does not know
-// is left out: the nodes are whole.
+// sections reads the sealed sections that newer versions add after the nodes: the digest
+// (3.6) and the last zxid (3.9). It ignores unknown ones.
 func (r *recovery) sections(in *snapReader) (fuzzyTo int64, err error) {
 	const both = digestSize + sealSize + 8 + sealSize
 	rest, err := in.br.Peek(both + 1)
@@ -264,7 +262,7 @@ func (r *recovery) sections(in *snapReader) (fuzzyTo int64, err error) {
 			in.seal()
 		}
 	default:
-		r.s.log.WithFields(logrus.Fields{"path": in.path, "offset": in.off}).Warn("the snapshot ends with bytes that are not known and left out")
+		r.s.log.WithFields(logrus.Fields{"path": in.path, "offset": in.off}).Warn("the snapshot ends with unknown bytes, which are ignored")
 	}
 	return fuzzyTo, in.err
 }

@@ -21,9 +21,9 @@ type SnapshotWriter struct {
 	zxid     int64
 	sessions []byte
 	count    int32
-	keys     map[string]int64 // encoded access lists
+	keys     map[string]int64 // encoded ACLs
 	table    []byte
-	nodes    *os.File // beside the file, since the table comes before the nodes
+	nodes    *os.File // a temporary file, since the ACL table must precede the nodes
 	w        *bufio.Writer
 	sum      hash.Hash32
 	size     int64
@@ -32,9 +32,10 @@ type SnapshotWriter struct {
 	err      error
 }
 
-// BeginSnapshot begins a snapshot that holds all up to zxid, which was appended
-// already. The next Append begins a new log, so that the old ones can be purged.
-// It does not touch the disk.
+// BeginSnapshot begins a snapshot that covers all transactions up to zxid, which was
+// appended already. The next Append begins a new log, so that the old ones can be purged.
+// It does not touch the disk, and fails if another snapshot is running or the store has
+// stopped.
 func (s *Store) BeginSnapshot(zxid int64) (*SnapshotWriter, error) {
 	s.mu.Lock()
 	busy, failed := s.snapping, s.failed
@@ -51,8 +52,7 @@ func (s *Store) BeginSnapshot(zxid int64) (*SnapshotWriter, error) {
 	return &SnapshotWriter{s: s, zxid: zxid, keys: map[string]int64{}, sum: adler32.New()}, nil
 }
 
-// create makes the file of the nodes, with the first of them: BeginSnapshot is
-// called under the server's lock, which does not wait for a disk.
+// create creates the temporary file. BeginSnapshot cannot, as it runs under the server's lock.
 func (w *SnapshotWriter) create() (err error) {
 	if w.nodes, err = os.Create(w.temporary("nodes")); err != nil {
 		return fmt.Errorf("begin snapshot 0x%x: %w", w.zxid, err)
@@ -65,14 +65,13 @@ func (w *SnapshotWriter) temporary(what string) string {
 	return filepath.Join(w.s.snapDir, tmpPrefix+what)
 }
 
-// Session adds a session; before the first node.
+// Session adds a session. Call it before the first node.
 func (w *SnapshotWriter) Session(id int64, timeoutMS int32) {
 	w.sessions = zkwire.AppendInt32(zkwire.AppendInt64(w.sessions, id), timeoutMS)
 	w.count++
 }
 
-// Node adds a node. Its path is as Recovery.Node gets it; "" is the root, too.
-// The error stays until Commit, which gives it again.
+// Node adds a node. The root's path is "/" or "". After an error, Node and Commit return it again.
 func (w *SnapshotWriter) Node(n Node) error {
 	if w.err != nil {
 		return w.err
@@ -109,7 +108,7 @@ func appendStat(b []byte, s *zkwire.Stat) []byte {
 	return zkwire.AppendInt64(zkwire.AppendInt64(b, s.EphemeralOwner), s.Pzxid)
 }
 
-// key gives an access list's number in the table.
+// key returns an ACL's number in the table.
 func (w *SnapshotWriter) key(acl []zkwire.ACL) int64 {
 	if len(acl) == 1 && acl[0] == (zkwire.ACL{Perms: zkwire.PermAll, Scheme: "world", ID: "anyone"}) {
 		return openACL
@@ -151,7 +150,7 @@ func (w *SnapshotWriter) Commit() error {
 	return err
 }
 
-// Abort leaves the snapshot out.
+// Abort discards the snapshot.
 func (w *SnapshotWriter) Abort() { w.done() }
 
 func (w *SnapshotWriter) done() {
@@ -168,7 +167,7 @@ func (w *SnapshotWriter) done() {
 
 func (w *SnapshotWriter) commit() error {
 	tmp := w.temporary("snapshot")
-	defer os.Remove(tmp) // gone by its name when all went well
+	defer os.Remove(tmp) // no effect after the rename
 	f, err := os.Create(tmp)
 	if err != nil {
 		return fmt.Errorf("write a snapshot: %w", err)
@@ -191,7 +190,7 @@ func (w *SnapshotWriter) commit() error {
 		return fmt.Errorf("write snapshot %s: %w; make room on the disk", name, err)
 	}
 	w.s.mu.Lock()
-	w.s.bare = false
+	w.s.noSnapshot = false
 	w.s.mu.Unlock()
 	return nil
 }
@@ -223,8 +222,8 @@ func (w *SnapshotWriter) assemble(f *os.File) error {
 	return err
 }
 
-// combine gives the Adler-32 of two pieces behind each other, from that of each
-// and the second one's length.
+// combine returns the Adler-32 of two concatenated pieces, from that of each and the
+// second one's length.
 func combine(a, b uint32, size int64) uint32 {
 	const mod = 65521
 	n := uint32(size % mod)

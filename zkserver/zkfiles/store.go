@@ -18,9 +18,9 @@ import (
 // versionFolder is where Apache keeps the files under dataDir and dataLogDir.
 const versionFolder = "version-2"
 
-// Options say where the files are.
+// Options configures a Store.
 type Options struct {
-	DataDir string // snapshots; made if it is not there
+	DataDir string // snapshots; created if missing
 	LogDir  string // logs; "" is DataDir
 	// ForceSync makes Sync wait until the disk has the bytes. Without it they
 	// survive a kill of the process, not a power cut.
@@ -38,21 +38,21 @@ type Store struct {
 	locks   []*os.File
 	member  bool // see OfMember
 
-	mu       sync.Mutex // guards what follows, never held while the disk works
-	buf      []byte     // entries appended, not yet handed to Sync
-	starts   []start    // where in buf new logs begin
-	roll     bool       // the next Append begins a new log
-	appended int64      // zxid of the last Append
-	failed   bool
-	snapping bool
-	bare     bool // there is no snapshot
+	mu         sync.Mutex // guards what follows, never held during I/O
+	buf        []byte     // entries appended, not yet handed to Sync
+	starts     []start    // where in buf new logs begin
+	roll       bool       // the next Append begins a new log
+	appended   int64      // zxid of the last Append
+	failed     bool
+	snapping   bool
+	noSnapshot bool // there is no snapshot
 
 	syncMu  sync.Mutex // guards what follows
 	spare   []byte     // the other buffer
 	spareS  []start
 	out     logFile
 	logDirF *os.File // the open folder of the logs
-	reserve *os.File // nothing but a file that can be closed for another one
+	reserve *os.File // a spare descriptor: see makeLog
 	durable int64
 	err     error // the first write error; it stays
 }
@@ -63,8 +63,8 @@ type start struct {
 	zxid int64
 }
 
-// Open makes the folders and takes their lock, which ends with Close or with
-// the process. Another holder is a *LockedError.
+// Open creates the folders and locks them until Close or the end of the process. It
+// returns a *LockedError if they are in use.
 func Open(o Options) (*Store, error) {
 	if o.DataDir == "" {
 		return nil, errors.New("open ZooKeeper's data: no folder is named; set DataDir")
@@ -96,7 +96,7 @@ func (s *Store) open() error {
 		_, err := os.Stat(dir)
 		existed := err == nil
 		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return fmt.Errorf("make ZooKeeper's folder: %w; name one that can be written", err)
+			return fmt.Errorf("create ZooKeeper's folder: %w; name one that can be written", err)
 		}
 		l, err := lock(filepath.Join(dir, lockName))
 		if err != nil {
@@ -109,7 +109,7 @@ func (s *Store) open() error {
 			}
 		}
 		if !existed {
-			continue // a running server would have made it
+			continue // a running server would have created it
 		}
 		if who := otherWriter(dir); who != "" {
 			return &LockedError{Path: dir, Holder: who}
@@ -130,7 +130,7 @@ func (s *Store) open() error {
 	if err != nil {
 		return err
 	}
-	s.bare = len(snaps) == 0
+	s.noSnapshot = len(snaps) == 0
 	return s.sweepTemporary()
 }
 
@@ -149,12 +149,12 @@ func (s *Store) checkSplit() error {
 	return nil
 }
 
-// NeedsSnapshot tells whether there is no snapshot: then Apache would refuse
-// the folder as soon as it has logs, so a server writes one before it serves.
+// NeedsSnapshot reports whether there is no snapshot: then Apache would refuse the folder
+// as soon as it has logs, so a server writes one before it serves.
 func (s *Store) NeedsSnapshot() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.bare
+	return s.noSnapshot
 }
 
 // entryHead is an entry's checksum, a long, and its length, an int.
@@ -167,8 +167,8 @@ const endMark = 0x42
 // jute.maxbuffer, twice of which it allows.
 const maxEntry = 2 * zkwire.MaxFrame
 
-// Append takes the transaction into memory; Sync makes it durable. Calls come
-// in the order of zxids. It never waits for the disk.
+// Append buffers a transaction in memory; Sync makes it durable. Calls must be in zxid
+// order. It never waits for the disk.
 func (s *Store) Append(t *zkwire.Txn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -182,8 +182,8 @@ func (s *Store) Append(t *zkwire.Txn) {
 	at := len(s.buf)
 	s.buf = appendEntry(s.buf, t)
 	if c, ok := t.Record.(*zkwire.TxnCloseSession); ok && c.Known && len(s.buf)-at > maxEntry {
-		// Apache would not read so long an entry. Without its paths it says the
-		// same: all that the session owns goes.
+		// Apache would reject so long an entry. Without paths it means the same: all nodes of the
+		// session.
 		whole := *t
 		whole.Record = &zkwire.TxnCloseSession{}
 		s.buf = appendEntry(s.buf[:at], &whole)
@@ -213,9 +213,9 @@ func seal(b []byte) {
 // maxSpare is the largest buffer kept for the next round.
 const maxSpare = 4 << 20
 
-// Sync writes all that was appended, with one write for each log, and waits for the
-// disk if ForceSync is set. It gives the zxid up to which all is durable. The
-// first error stays: nothing is durable after it, and the server has to stop.
+// Sync writes all that was appended, with one write for each log, and waits for the disk
+// if ForceSync is set. It returns the last durable zxid. After an error every later call
+// fails, and the server has to stop.
 func (s *Store) Sync() (durable int64, err error) {
 	s.syncMu.Lock()
 	defer s.syncMu.Unlock()
@@ -267,7 +267,7 @@ func (s *Store) write(buf []byte, starts []start) error {
 		switch {
 		case err == nil:
 		case s.out.f != nil && outOfFiles(err):
-			s.log.WithError(err).Warn("too many files are open to begin a log; the one before goes on")
+			s.log.WithError(err).Warn("too many files are open to begin a log; the previous one is continued")
 			continue
 		default:
 			return err
@@ -282,8 +282,7 @@ func (s *Store) write(buf []byte, starts []start) error {
 	}
 }
 
-// makeLog makes a log's file. Clients can use up the files that the process may
-// open, so the store has one in reserve: that is no reason for it to fail.
+// makeLog creates a log file. If clients have used up the file descriptors, it uses the spare one.
 func (s *Store) makeLog(zxid int64) (*os.File, error) {
 	f, err := makeLog(s.logDir, zxid)
 	if err != nil && outOfFiles(err) && s.reserve != nil {
@@ -292,13 +291,12 @@ func (s *Store) makeLog(zxid int64) (*os.File, error) {
 		f, err = makeLog(s.logDir, zxid)
 	}
 	if s.reserve == nil {
-		s.reserve, _ = os.Open(s.logDir) // none: the next time is early enough
+		s.reserve, _ = os.Open(s.logDir) // on failure, the next call tries again
 	}
 	return f, err
 }
 
-// Close makes durable what was appended, closes the log and gives the lock
-// back. It gives the first error, also that of an earlier Sync.
+// Close syncs and closes the log and releases the lock. It also returns an earlier Sync's error.
 func (s *Store) Close() error {
 	_, err := s.Sync()
 	s.syncMu.Lock()

@@ -96,7 +96,7 @@ func TestWriteErrorStays(t *testing.T) {
 		t.Errorf("durable to %d (%v) after a failed write", durable, err)
 	}
 	if len(s.buf) != 0 {
-		t.Errorf("%d bytes are kept that nobody will write", len(s.buf))
+		t.Errorf("%d bytes are kept that will never be written", len(s.buf))
 	}
 	if _, err := s.BeginSnapshot(3); err == nil {
 		t.Error("a snapshot of what is not durable was begun")
@@ -456,7 +456,7 @@ func TestLateACL(t *testing.T) {
 		{"created", false, create, []*zkwire.Txn{create, late}, false},
 		{"created in a multi", false, multi, []*zkwire.Txn{multi, late}, false},
 		{"deleted", false, closed, []*zkwire.Txn{closed}, false},
-		{"never told", false, setData(5, ""), nil, true},
+		{"never logged", false, setData(5, ""), nil, true},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
 			dir := t.TempDir()
@@ -498,7 +498,7 @@ func TestSections(t *testing.T) {
 			write(t, path, b)
 			s := openT(t, t.TempDir())
 			defer s.Close()
-			return (&recovery{s: s, to: &taken{Sessions: map[int64]int32{}}, owed: map[string]Node{}}).readSnapshot(path)
+			return (&recovery{s: s, to: &taken{Sessions: map[int64]int32{}}, missingACL: map[string]Node{}}).readSnapshot(path)
 		}
 		if to, err := try(b); err != nil || to != tc.to {
 			t.Errorf("%s: up to %d (%v)", tc.what, to, err)
@@ -506,7 +506,7 @@ func TestSections(t *testing.T) {
 		for i := headerSize; i < len(b); i++ {
 			b[i] ^= 0x10
 			if _, err := try(b); err == nil {
-				t.Errorf("%s: byte %d of %d is flipped, and nobody sees it", tc.what, i, len(b))
+				t.Errorf("%s: byte %d of %d is flipped, and that is not detected", tc.what, i, len(b))
 			}
 			b[i] ^= 0x10
 		}

@@ -6,7 +6,7 @@ import (
 	"syscall"
 )
 
-// seekData is lseek's way to the next byte that is not in a hole.
+// seekData is lseek's SEEK_DATA.
 const seekData = 3
 
 // syncData makes the file's bytes durable, without its times.
@@ -18,5 +18,5 @@ func syncData(f *os.File) error {
 	}
 }
 
-// isNoData tells that lseek found nothing but a hole up to the end.
+// isNoData reports whether lseek found nothing but a hole up to the end.
 func isNoData(err error) bool { return errors.Is(err, syscall.ENXIO) }

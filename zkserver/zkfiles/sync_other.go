@@ -4,7 +4,7 @@ package zkfiles
 
 import "os"
 
-// seekData: holes are read as the zeros they are.
+// seekData is negative because SEEK_DATA is not used here: holes are read as zeros.
 const seekData = -1
 
 // syncData makes the file's bytes durable.
