@@ -32,7 +32,7 @@ func TestEnforcedAuthentication(t *testing.T) {
 	c.create("/a", "", 0)
 }
 
-// TestSkipACL: lists are kept, and bind nobody.
+// TestSkipACL: ACLs are stored but not enforced.
 func TestSkipACL(t *testing.T) {
 	s := serverFor(t, Options{Clock: NewManualClock(), Access: Access{SkipACL: true}})
 	owner, other := dial(t, s, 10*time.Second), dial(t, s, 10*time.Second)

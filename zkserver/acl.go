@@ -19,31 +19,30 @@ const (
 	PermAll int32 = 31
 )
 
-// ACL is one entry of a node's access list.
+// ACL is one entry of a node's ACL.
 type ACL = zkwire.ACL
 
-// OpenACL lets everyone do everything.
+// OpenACL returns an ACL that grants all permissions to anyone.
 func OpenACL() []ACL { return []ACL{{Perms: PermAll, Scheme: "world", ID: "anyone"}} }
 
-// Identity is one proven identity of a client: (ip, address), (digest,
-// user:hash), (x509, subject), (sasl, user) or (super, "").
+// Identity is one authenticated identity of a client: (ip, address), (digest, user:hash),
+// (x509, subject), (sasl, user) or (super, "").
 type Identity struct{ Scheme, ID string }
 
-// Who asks: the session that writes belong to, and the identities that
+// Who identifies a caller: the session that writes belong to, and the identities that
 // permissions are checked against.
 type Who struct {
 	Session    int64
 	Identities []Identity
 }
 
-// may tells whether any entry of a list grants any of the wanted permissions.
+// may reports whether any entry of a list grants any of the wanted permissions.
 func (t *Tree) may(who *Who, want int32, acl uint32) bool {
 	l := &t.acls.lists[acl]
 	return l.world&want != 0 || t.Access.SkipACL || Permits(who.Identities, want, l.entries)
 }
 
-// aclTable has every access list once, and nodes have its number. A list
-// that no node has any more is forgotten.
+// aclTable stores each distinct ACL once, with a reference count. Nodes refer to it by number.
 type aclTable struct {
 	lists  []aclList
 	free   []uint32
@@ -53,7 +52,7 @@ type aclTable struct {
 
 type aclList struct {
 	entries []ACL // never changed: results and notices share it
-	world   int32 // what everyone may
+	world   int32 // permissions granted to anyone
 	refs    int
 	key     string
 }
@@ -71,7 +70,7 @@ func isOpen(entries []ACL) bool {
 	return len(entries) == 1 && entries[0].Perms == PermAll && entries[0].Scheme == "world" && entries[0].ID == "anyone"
 }
 
-// internOpen is intern, and an absent list is the open one.
+// internOpen is like intern, but treats an empty list as the open ACL.
 func (a *aclTable) internOpen(entries []ACL) uint32 {
 	if len(entries) == 0 {
 		return openACL
@@ -79,7 +78,7 @@ func (a *aclTable) internOpen(entries []ACL) uint32 {
 	return a.intern(entries)
 }
 
-// intern gives the number of a list for one more node.
+// intern adds a reference to an ACL and returns its number.
 func (a *aclTable) intern(entries []ACL) uint32 {
 	if isOpen(entries) {
 		return openACL
@@ -118,8 +117,8 @@ func (a *aclTable) release(acl uint32) {
 	}
 }
 
-// Permits tells whether an access list grants a permission to somebody with
-// these identities. The server also asks it before it delivers a watch notice.
+// Permits reports whether acl grants any of the wanted permissions to a client with these
+// identities.
 func Permits(ids []Identity, want int32, acl []ACL) bool {
 	for _, id := range ids {
 		if id.Scheme == "super" {
@@ -154,9 +153,9 @@ func matches(a ACL, id Identity) bool {
 	return ok && prefix.Contains(addr.Unmap())
 }
 
-// ipPrefix reads a.b.c.d or an IPv6 address, with /bits or without. As in
-// Apache's server numbers may have a sign and zeros in front, and an IPv6
-// address neither a zone nor the form with dots.
+// ipPrefix parses an IP address with an optional /bits. As in Apache's server, numbers
+// may have a sign and leading zeros, and an IPv6 address may have neither a zone nor
+// dots.
 func ipPrefix(s string) (netip.Prefix, bool) {
 	text, suffix, short := strings.Cut(s, "/")
 	a, ok := ipAddr(text)
@@ -194,8 +193,8 @@ func ipAddr(s string) (netip.Addr, bool) {
 	return netip.AddrFrom4(b), true
 }
 
-// fixACL is what create and setACL do to a list before it is stored
-// (spec/zookeeper.md §4.9). Nil means it is invalid.
+// fixACL returns an ACL as it is stored, without duplicates and with the auth scheme
+// expanded (spec/zookeeper.md §4.9). It returns nil if the ACL is invalid.
 func (t *Tree) fixACL(who Who, acl []ACL) []ACL {
 	var out []ACL
 	add := func(a ACL) { out = append(out, a) }

@@ -12,18 +12,18 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// auth adds an identity to the connection (spec/zookeeper.md §4.9). Its answer
-// has zxid 0; a scheme that nobody can prove ends the connection.
+// auth adds an identity to the connection (spec/zookeeper.md §4.9). Its answer has zxid
+// 0; an unsupported scheme closes the connection.
 func (c *conn) auth(xid int32, d *zkwire.Decoder) {
 	var req zkwire.AuthRequest
 	if req.Decode(d); d.Err() != nil {
-		c.complain("an auth request cannot be read", d.Err())
+		c.logClientError("an auth request cannot be read", d.Err())
 		c.closing = true
 		return
 	}
 	switch req.Scheme {
 	case "digest":
-		if req.Auth == nil { // null credentials prove nothing, empty ones a user without a name
+		if req.Auth == nil { // null credentials fail; empty ones are a user without a name
 			break
 		}
 		c.identify(c.s.digest(asText(string(req.Auth)))...)
@@ -44,7 +44,7 @@ func (c *conn) auth(xid int32, d *zkwire.Decoder) {
 func (c *conn) identify(ids ...Identity) {
 	for _, id := range ids {
 		if !slices.Contains(c.who.Identities, id) {
-			// Identities that answers may still point to are not changed in place.
+			// Copy the slice, which may still be referenced.
 			c.who.Identities = inApacheOrder(append(slices.Clone(c.who.Identities), id))
 		}
 	}
@@ -71,9 +71,8 @@ func (c *conn) certificateIdentities() ([]Identity, error) {
 	return ids, nil
 }
 
-// inApacheOrder puts identities in the order in which Apache tells of them and
-// puts them into access lists of the scheme auth: it keeps them in a hash
-// table, whose places are twice as many whenever three quarters are taken.
+// inApacheOrder sorts identities as Apache lists them in whoAmI and in expanded ACLs: by
+// bucket of a hash table that doubles when it is three quarters full.
 func inApacheOrder(ids []Identity) []Identity {
 	size := uint32(16)
 	for len(ids) >= int(size)*3/4 {
@@ -87,7 +86,7 @@ func inApacheOrder(ids []Identity) []Identity {
 	return ids
 }
 
-// javaHash is the hash of a Java string.
+// javaHash returns Java's String.hashCode of s.
 func javaHash(s string) uint32 {
 	h := uint32(0)
 	for _, u := range utf16.Encode([]rune(s)) {
@@ -96,7 +95,7 @@ func javaHash(s string) uint32 {
 	return h
 }
 
-// digest gives the identities that user:password proves.
+// digest returns the identities that user:password proves.
 func (s *Server) digest(credentials string) []Identity {
 	user, _, _ := strings.Cut(credentials, ":")
 	sum := sha1.Sum([]byte(credentials))

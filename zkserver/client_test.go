@@ -36,7 +36,7 @@ func serverFor(t *testing.T, o Options) *Server {
 	return s
 }
 
-// rawClient is a client: it sends what it is told to, and shows all that comes.
+// rawClient sends arbitrary requests and exposes everything that it receives.
 type rawClient struct {
 	t        *testing.T
 	nc       net.Conn
@@ -53,7 +53,7 @@ type seen struct {
 	Path string
 }
 
-// dialRaw gives a connection without a session.
+// dialRaw returns a connection without a session.
 func dialRaw(t *testing.T, s *Server) *rawClient {
 	t.Helper()
 	nc, err := s.Dial(context.Background(), "", "")
@@ -145,7 +145,7 @@ func (c *rawClient) take(d *zkwire.Decoder) {
 	c.events = append(c.events, seen{EventType(e.Type), e.Path})
 }
 
-// do sends one request and gives its answer.
+// do sends one request and returns its answer.
 func (c *rawClient) do(op int32, body []byte) (zkwire.Err, *zkwire.Decoder) {
 	c.t.Helper()
 	c.write(c.request(op, body))
@@ -201,7 +201,7 @@ func (c *rawClient) exists(path string) bool {
 	return err == zkwire.OK
 }
 
-// gone demands that the server closes the connection, and gives what else came.
+// gone demands that the server closes the connection, and returns what else came.
 func (c *rawClient) gone() {
 	c.t.Helper()
 	c.nc.SetReadDeadline(time.Now().Add(patience))
@@ -210,7 +210,7 @@ func (c *rawClient) gone() {
 	}
 }
 
-// heard tells whether exactly these events came.
+// heard reports whether exactly these events came.
 func (c *rawClient) heard(want ...seen) {
 	c.t.Helper()
 	if !slices.Equal(c.events, want) {

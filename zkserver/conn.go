@@ -17,21 +17,20 @@ import (
 
 const (
 	handshakeTime = 10 * time.Second // for a connection to get a session
-	lingerTime    = time.Second      // that a client has to notice the end of its connection before its packets are refused
-	batchFrames   = 64               // requests that one hold of the lock carries out at most
-	batchBytes    = 256 << 10        // or so many bytes of them
+	lingerTime    = time.Second      // for a client to notice the close before its packets cause a reset
+	batchFrames   = 64               // most requests handled per lock acquisition
+	batchBytes    = 256 << 10        // most bytes of such requests
 	readSmall     = 4 << 10          // an idle connection's read buffer
 	readLarge     = 64 << 10         // a busy one's; only a single longer frame needs more
-	sendKeep      = 256 << 10        // a longer send buffer is not kept for another use
-	sendHigh      = 1 << 20          // so much unsent: no more requests are read
-	sendTotal     = 256 << 20        // so much unsent to all clients together: those with the most lose their connections
-	sendMax       = 64 << 20         // so much unsent: a client that is too slow for its notices, or asks for too much at once, loses its connection
+	sendKeep      = 256 << 10        // larger send buffers are not reused
+	sendHigh      = 1 << 20          // unsent bytes above which no more requests are read
+	sendTotal     = 256 << 20        // unsent bytes of all clients above which the largest backlogs are disconnected
+	sendMax       = 64 << 20         // unsent bytes above which a client is disconnected
 )
 
-// conn is one client's connection. Its reader goroutine carries out its
-// requests and sends the answers itself; only notices, and answers that wait
-// for the disk, are sent by a goroutine that lives as long as there is
-// something to send. Below "under the lock", all is guarded by Server.mu.
+// conn is one client's connection. Its reader goroutine handles requests and writes the
+// replies. Notices, and replies that wait for the disk, are written by a temporary
+// goroutine.
 type conn struct {
 	s    *Server
 	nc   net.Conn
@@ -39,22 +38,22 @@ type conn struct {
 	host string // its address without the port, as the ip scheme has it
 	in   frames
 
-	// Under the lock.
+	// Guarded by Server.mu:
 	who      Who
 	nonce    string // of the SASL challenge that awaits its response
 	sess     *session
 	out      []byte    // answers and notices not yet being written
 	unsent   int64     // bytes of out, and of what is being written
-	marks    []mark    // up to where out may be sent once which zxid is durable; none in memory
-	writing  bool      // somebody is writing to nc, or about to
+	marks    []mark    // which parts of out wait for which zxid; unused without a DataDir
+	writing  bool      // a goroutine is writing to nc, or about to
 	dirty    bool      // it is in Server.dirty
-	waiting  bool      // it is in keeper.waiting
+	waiting  bool      // it is in durability.waiting
 	closing  bool      // nothing more is read; it is closed when out is sent
-	dead     bool      // nothing is sent any more: nc is closed, or its client is about to see its end
+	dead     bool      // nothing more is sent: nc is closed or half-closed
 	drained  bool      // the reader has ended and reads no more
 	counted  bool      // it counts for maxClientCnxns
 	room     sync.Cond // out has become shorter, or the connection has ended
-	readOnly bool      // the client knows of read-only servers: answers have the flag
+	readOnly bool      // the client sent the read-only flag, so the response has it too
 	info     connStats
 }
 
@@ -78,12 +77,12 @@ func newConn(s *Server, nc net.Conn) *conn {
 	return c
 }
 
-// serve is the reader: it ends with the connection.
+// serve reads and handles requests until the connection ends.
 func (c *conn) serve() {
 	defer c.s.wg.Done()
 	defer c.drain()
 	defer c.end()
-	c.nc.SetReadDeadline(time.Now().Add(handshakeTime)) // an error shows at the next read
+	c.nc.SetReadDeadline(time.Now().Add(handshakeTime)) // an error surfaces at the next read
 	if !c.open() {
 		return
 	}
@@ -91,12 +90,12 @@ func (c *conn) serve() {
 	for {
 		frame, err := c.in.peek()
 		if err != nil {
-			c.complain("a request has an impossible length", err)
+			c.logClientError("a request has an impossible length", err)
 			return
 		}
 		if frame == nil {
 			if err := c.in.fill(c.nc); err != nil {
-				c.gone(err)
+				c.logIOError(err)
 				return
 			}
 			continue
@@ -107,25 +106,25 @@ func (c *conn) serve() {
 	}
 }
 
-// gone tells of an end that somebody may want to know about.
-func (c *conn) gone(err error) {
+// logIOError logs a connection's error, unless it is an ordinary close.
+func (c *conn) logIOError(err error) {
 	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) {
 		return
 	}
 	if t, ok := c.nc.(*tls.Conn); ok && !t.ConnectionState().HandshakeComplete {
-		c.complain("a client cannot agree with this server on TLS", err)
+		c.logClientError("the TLS handshake with a client failed", err)
 		return
 	}
 	c.s.log.WithError(err).WithField("client", c.nc.RemoteAddr().String()).Debug("a connection broke")
 }
 
-// complain logs what a client did wrong, once: its connection ends with it.
-func (c *conn) complain(what string, err error) {
+// logClientError logs the client's mistake for which its connection is closed.
+func (c *conn) logClientError(what string, err error) {
 	c.s.log.WithError(err).WithField("client", c.nc.RemoteAddr().String()).Warn(what + "; the connection is closed")
 }
 
-// batch carries out the requests that have arrived, in one hold of the lock,
-// and sends the answers. False: the connection is over.
+// batch handles the requests that have arrived under one lock acquisition, and sends the
+// replies. It reports whether the connection stays open.
 func (c *conn) batch() bool {
 	s := c.s
 	s.mu.Lock()
@@ -151,17 +150,17 @@ func (c *conn) batch() bool {
 	c.info.received += int64(n)
 	c.latency(now)
 	s.trim()
-	s.settle(c)
+	s.flush(c)
 	return !c.closing && !c.dead
 }
 
-// admit waits until the connection's requests may be carried out: the server
-// is not paused, the disk is not too far behind, the client takes its answers.
+// admit waits while the server is paused, the disk lags or the client does not read its
+// replies. It returns false if the connection has ended.
 func (c *conn) admit() bool {
 	s := c.s
 	for !c.dead && !s.closed {
 		switch {
-		case s.stands() || s.behind():
+		case s.blocked() || s.behind():
 			s.resumed.Wait()
 		case len(c.out) > sendHigh:
 			c.room.Wait()
@@ -172,8 +171,8 @@ func (c *conn) admit() bool {
 	return false
 }
 
-// send begins a frame in out. Each finish ends the frame that send began.
-func (c *conn) send() (mark int) {
+// beginFrame starts a frame in out, which finish completes.
+func (c *conn) beginFrame() (mark int) {
 	if c.out == nil {
 		c.out = c.s.buffer()
 	}
@@ -186,7 +185,7 @@ func (c *conn) finish(mark int) {
 	c.s.stats.sent++
 	c.info.sent++
 	if c.dead {
-		return // it was cut by what came before in the same request
+		return // disconnected earlier in the same request
 	}
 	c.unsent += int64(len(c.out) - mark)
 	c.s.unsent += int64(len(c.out) - mark)
@@ -195,13 +194,13 @@ func (c *conn) finish(mark int) {
 		c.s.dirty = append(c.s.dirty, c)
 	}
 	if c.s.unsent > c.s.sendTotal {
-		c.s.relieve()
+		c.s.shedBacklog()
 	}
 }
 
-// relieve cuts off the clients for which most is queued, until there is room
-// again: many that take nothing must not use up the memory together.
-func (s *Server) relieve() {
+// shedBacklog disconnects the clients with the most unsent bytes until the total is well
+// below the limit, so that many stalled clients cannot exhaust the memory.
+func (s *Server) shedBacklog() {
 	for s.unsent > s.sendTotal-s.sendTotal/8 {
 		var most *conn
 		for _, c := range s.conns {
@@ -212,20 +211,20 @@ func (s *Server) relieve() {
 		if most == nil {
 			return
 		}
-		most.overrun("too much is queued for all clients together, and most for one that does not take it; its connection is closed")
+		most.overrun("too much output is queued for all clients together; the connection with the largest backlog is closed")
 	}
 }
 
-// notice queues a watch notice. A client that takes none for too long is cut off.
+// notice queues a watch notice, or disconnects the client if its backlog is too large.
 func (c *conn) notice(f *Fired) {
 	if c.dead || c.closing {
 		return
 	}
 	if len(c.out) > c.s.sendMax {
-		c.overrun("a client does not take its notices; the connection is closed")
+		c.overrun("a client does not read its watch events; the connection is closed")
 		return
 	}
-	m := c.send()
+	m := c.beginFrame()
 	c.out = zkwire.ReplyHeader{Xid: zkwire.XidNotice, Zxid: f.Zxid}.Append(c.out)
 	c.out = (&zkwire.WatcherEvent{Type: int32(f.Type), State: zkwire.StateSyncConnected, Path: f.Path}).Append(c.out)
 	c.finish(m)
@@ -234,23 +233,23 @@ func (c *conn) notice(f *Fired) {
 // overrun ends a connection for which too much is queued.
 func (c *conn) overrun(why string) {
 	c.s.log.WithFields(logrus.Fields{"client": c.nc.RemoteAddr().String(), "unsent_bytes": len(c.out)}).Warn(why)
-	c.s.cut(c)
+	c.s.drop(c)
 	c.out, c.marks = nil, nil
 }
 
-// settle ends a stretch of work under the lock: all that was queued meanwhile
-// is on its way. What the connection own has to send is sent here, with the
-// lock given up meanwhile; others get a goroutine.
-func (s *Server) settle(own *conn) {
+// flush starts sending everything that was queued under the lock. It writes the output of
+// own, if not nil, itself and releases the lock meanwhile; other connections get a
+// goroutine.
+func (s *Server) flush(own *conn) {
 	zxid := s.tree.Zxid()
 	for i, c := range s.dirty {
 		s.dirty[i] = nil
 		c.dirty = false
-		if s.durable() && zxid > s.keep.durable {
+		if s.durable() && zxid > s.disk.durable {
 			c.mark(zxid)
 			if !c.waiting {
 				c.waiting = true
-				s.keep.waiting = append(s.keep.waiting, c)
+				s.disk.waiting = append(s.disk.waiting, c)
 			}
 		}
 		if c != own {
@@ -268,7 +267,7 @@ func (s *Server) settle(own *conn) {
 	}
 }
 
-// wake has a connection's output sent by a goroutine, if there is any to send.
+// wake starts a goroutine that sends a connection's output, if there is any.
 func (s *Server) wake(c *conn) {
 	if c.mayWrite() && !s.closed {
 		c.writing = true
@@ -282,7 +281,7 @@ func (s *Server) wake(c *conn) {
 	}
 }
 
-// mark notes that all that is in out waits for a zxid.
+// mark records that everything in out waits for zxid to be durable.
 func (c *conn) mark(zxid int64) {
 	if n := len(c.marks); n > 0 && c.marks[n-1].zxid == zxid {
 		c.marks[n-1].end = len(c.out)
@@ -291,11 +290,11 @@ func (c *conn) mark(zxid int64) {
 	c.marks = append(c.marks, mark{zxid, len(c.out)})
 }
 
-// sendable is how many bytes of out may be sent now.
+// sendable returns how many bytes of out may be sent now.
 func (c *conn) sendable() int {
 	n := len(c.out)
 	for i := range c.marks {
-		if c.marks[i].zxid > c.s.keep.durable {
+		if c.marks[i].zxid > c.s.disk.durable {
 			n = 0
 			if i > 0 {
 				n = c.marks[i-1].end
@@ -310,8 +309,8 @@ func (c *conn) mayWrite() bool {
 	return !c.writing && !c.dead && (c.closing || c.sendable() > 0)
 }
 
-// write sends what may be sent until nothing is left, giving up the lock for
-// each write. The caller holds the lock and has set writing.
+// write sends what may be sent until nothing is left, releasing the lock for each write.
+// The caller holds the lock and has set writing.
 func (c *conn) write() {
 	s := c.s
 	for !c.dead {
@@ -322,7 +321,7 @@ func (c *conn) write() {
 		buf := c.take(n)
 		s.mu.Unlock()
 		_, err := c.nc.Write(buf)
-		// Many may wait for the lock, and none of them holds on to what is sent.
+		// Recycle first, so that goroutines waiting for the lock do not pin their buffers.
 		sent := int64(len(buf))
 		s.recycle(buf)
 		s.mu.Lock()
@@ -330,17 +329,17 @@ func (c *conn) write() {
 			c.unsent -= sent
 			s.unsent -= sent
 		}
-		if c.sess != nil && sent > readLarge { // who takes so much is alive, also while its pings wait
-			s.touch(c.sess, s.ticks())
+		if c.sess != nil && sent > readLarge { // a client that reads this much is alive, even if its pings are waiting
+			s.touch(c.sess, s.uptime())
 		}
 		if err != nil {
-			s.cut(c)
+			s.drop(c)
 		}
 		c.room.Broadcast()
 	}
 	c.writing = false
 	if c.closing && len(c.out) == 0 {
-		s.cut(c)
+		s.drop(c)
 	}
 }
 
@@ -362,7 +361,7 @@ func (c *conn) take(n int) []byte {
 	return buf
 }
 
-// buffer gives an empty send buffer, recycle takes one back.
+// buffer returns an empty send buffer from the pool.
 func (s *Server) buffer() []byte {
 	if p, ok := s.bufs.Get().(*[]byte); ok {
 		return (*p)[:0]
@@ -376,17 +375,16 @@ func (s *Server) recycle(b []byte) {
 	}
 }
 
-// cut ends a connection at once: what it has not been sent is lost, its
-// session lives on. Under the lock; closing a TLS connection may take a
-// while, so that has a goroutine of its own.
-func (s *Server) cut(c *conn) {
+// drop ends a connection and discards its unsent output; the session survives. s.mu must
+// be held. Closing a TLS connection may block, so a goroutine does that.
+func (s *Server) drop(c *conn) {
 	if c.dead {
 		return
 	}
 	c.dead, c.closing = true, true
 	s.unsent -= c.unsent
 	c.unsent = 0
-	s.forget(c)
+	s.detach(c)
 	delete(s.conns, c.id)
 	if c.counted {
 		if s.perAddr[c.host]--; s.perAddr[c.host] <= 0 {
@@ -400,7 +398,7 @@ func (s *Server) cut(c *conn) {
 			c.nc.Close()
 			return
 		}
-		// Errors show at the next read. A write that is under way ends.
+		// Errors show at the next read. A write that is in progress ends.
 		s.ending[c] = struct{}{}
 		tcp.CloseWrite()
 		tcp.SetReadDeadline(time.Now().Add(lingerTime))
@@ -414,9 +412,8 @@ func (s *Server) cut(c *conn) {
 	}()
 }
 
-// forget parts a connection from its watches and its session, which both end
-// with the reading from it.
-func (s *Server) forget(c *conn) {
+// detach removes a connection's watches and separates it from its session.
+func (s *Server) detach(c *conn) {
 	s.tree.DropWatcher(c.id)
 	if c.sess != nil && c.sess.conn == c {
 		c.sess.conn = nil
@@ -424,33 +421,31 @@ func (s *Server) forget(c *conn) {
 	c.sess = nil
 }
 
-// end is the reader's last act: the connection closes once all is sent, which
-// must not take the client for ever.
+// end runs when the reader stops. The connection closes once its output is sent or times out.
 func (c *conn) end() {
 	s := c.s
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c.closing = true
-	s.forget(c)
+	s.detach(c)
 	if c.dead {
 		return
 	}
 	if len(c.out) == 0 && !c.writing {
-		s.cut(c)
+		s.drop(c)
 		return
 	}
-	c.nc.SetWriteDeadline(time.Now().Add(handshakeTime)) // an error shows at the write
+	c.nc.SetWriteDeadline(time.Now().Add(handshakeTime)) // an error surfaces at the write
 	s.wake(c)
 }
 
-// drain lets what the client still sends come to nothing for a while. Packets
-// to a closed socket are answered with a reset, and that may reach the client
-// before the last answer does.
+// drain discards the client's input for a while. Packets to a closed socket are answered
+// with a reset, and that may reach the client before the last answer does.
 func (c *conn) drain() {
 	s := c.s
 	if tcp, ok := c.nc.(*net.TCPConn); ok {
-		tcp.SetReadDeadline(time.Now().Add(lingerTime)) // an error shows at the read
-		io.Copy(io.Discard, struct{ io.Reader }{tcp})   // whatever ends it
+		tcp.SetReadDeadline(time.Now().Add(lingerTime)) // an error surfaces at the read
+		io.Copy(io.Discard, struct{ io.Reader }{tcp})   // any error ends it
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -461,16 +456,16 @@ func (c *conn) drain() {
 	}
 }
 
-// frames takes a connection's bytes apart. The buffer is small while little
-// comes, and grows with what has arrived, never by what a length promises.
+// frames splits a connection's input into frames. Its buffer grows with the bytes that
+// arrive, never with a declared length, and shrinks when traffic is low.
 type frames struct {
 	buf   []byte
-	r, w  int // what is read but not taken
+	r, w  int // buf[r:w] is not consumed yet
 	limit int
-	quiet int // reads in a row that a small buffer had done for
+	quiet int // consecutive reads that would have fit a small buffer
 }
 
-// peek gives the next whole frame without its length, nil if it is not there.
+// peek returns the next frame without its length prefix, or nil if it is incomplete.
 func (f *frames) peek() ([]byte, error) {
 	if f.w-f.r < 4 {
 		return nil, nil
@@ -485,14 +480,14 @@ func (f *frames) peek() ([]byte, error) {
 	return f.buf[f.r+4 : f.r+4+n : f.r+4+n], nil
 }
 
-// skip takes away what peek gave. The bytes stay valid until fill.
+// skip consumes the frame that peek returned. The bytes stay valid until fill.
 func (f *frames) skip(frame []byte) {
 	if f.r += 4 + len(frame); f.r == f.w {
 		f.r, f.w = 0, 0
 	}
 }
 
-// fill reads more.
+// fill reads once from r, resizing the buffer as needed.
 func (f *frames) fill(r io.Reader) error {
 	if f.buf == nil {
 		f.buf = make([]byte, readSmall)

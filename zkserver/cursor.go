@@ -5,8 +5,7 @@ import (
 	"strings"
 )
 
-// Cursor goes over a tree in pieces, for a snapshot that does not stop the
-// world.
+// Cursor iterates over a tree in batches, so that a snapshot does not block writes.
 type Cursor struct {
 	t     *Tree
 	begun bool
@@ -14,23 +13,22 @@ type Cursor struct {
 	stack []frame
 }
 
-// frame is a node whose children are being visited. Numbers of nodes are good
-// within one call of Next alone; over the calls the frame goes by names.
+// frame is a node whose children are being visited. Node numbers are valid only within
+// one call of Next, so the position is kept by name.
 type frame struct {
 	path string
-	last string // the newest child that was visited
+	last string // the last child visited
 	kids []uint32
 	next int
-	call int // when kids was asked for
+	call int // the call of Next that fetched kids
 }
 
-// Cursor begins at the root.
+// Cursor returns a cursor positioned at the root.
 func (t *Tree) Cursor() *Cursor { return &Cursor{t: t} }
 
-// Next gives up to max more nodes, parents before children, and nil at the
-// end. The tree may be written to between two calls: then what comes out is
-// not the tree of any one moment, but restored, and with the transactions
-// since Cursor was called replayed in order (Tree.Replay), it is the present one.
+// Next returns up to max more nodes, parents before children, or nil at the end. The tree
+// may change between calls. The result is then a fuzzy snapshot, which becomes consistent
+// once the transactions since the call of Cursor are replayed on it (Tree.Replay).
 func (c *Cursor) Next(max int) []Saved {
 	t := c.t
 	c.calls++

@@ -1,52 +1,45 @@
-// Package zkserver is ZooKeeper's side of the picture: the data tree that
-// brokers, controllers and tools meet in.
+// Package zkserver is an embeddable ZooKeeper server that behaves like a standalone
+// Apache ZooKeeper 3.9.5 (spec/zookeeper.md §4, §8). It knows nothing of Kafka.
 //
-// Tree is its heart and pure: nodes, sessions, watches, access lists and
-// transactions in the semantics of ZooKeeper 3.9.5 (spec/zookeeper.md §4, §8),
-// with session ids, watcher ids and times as arguments. It knows no Kafka.
-// What always holds: one write attempt costs one zxid, whether it succeeds or
-// not; a failed transaction leaves no trace but that; the notices a write
-// causes come back with its result, in the order of its operations. The trap:
-// Stat's cversion counts creations and deletions of children, but sequence
-// numbers count creations alone.
+// [New] returns a [Server], which clients reach over a socket ([Server.Serve]) or in
+// memory ([Server.Dial]). All requests and watch events ("notices") have one order, and a
+// client receives the notice of a change before it can read the change. With a DataDir,
+// no reply or notice is sent before the state that it shows is on disk, so a crash never
+// undoes what a client has seen.
 //
-// # How a tree is kept
+// [Tree] holds the nodes, sessions, watches and ACLs, and does no I/O. Every write
+// attempt consumes one zxid; a failed one has no other effect. A write returns its notices
+// in the order of its operations. Stat.Cversion counts creations and deletions of
+// children, but sequence numbers count only creations.
 //
-// Nodes go by number. There is no map of paths and hardly a pointer, so that
-// the garbage collector has next to nothing to look through:
+// # Locking
+//
+// One lock guards the tree, the sessions and all queued output (adr/0012). A connection's
+// reader takes it once for a batch of requests. It is never held while writing to a socket
+// or waiting for the disk, so a slow client stalls only itself. This means that conn.write,
+// Server.sync and Server.flush release it temporarily, and their callers must expect changes.
+//
+// # Storage
+//
+// Nodes are identified by number. There is no map of paths and almost no pointer, so the
+// garbage collector has little to scan:
 //
 //	"/p/node-7" ── hash ──► pathIndex   one uint64 each: hash | number
 //	                            │
 //	                            ▼
-//	nodes (slab, 64 bytes)   node 12: zxids, times, version, parent 5, access list 0
+//	nodes (slab, 64 bytes)   node 12: zxids, times, version, parent 5, ACL 0
 //	                            │ page, offset            │ extra (few have one)
 //	                            ▼                         ▼
-//	texts (pages, 32 KiB)    …|12|107|node-7|data…|…   owner, pzxid, creations, dir: 12, 14, 13 …
+//	arena (pages, 32 KiB)    …|12|107|node-7|data…|…   owner, pzxid, creations, dir: 12, 14, 13 …
 //
-// A candidate of the index is compared name by name up to the root. Pages are
-// appended to and never written again: a set makes a new entry, pages with
-// many dead ones are cleared (texts). Therefore what was handed out stays as
-// it was for ever, also outside the lock, and what is handed in is copied. A
-// change keeps a list of what it did, to undo it or to release what nobody
-// can want back (change).
+// The tree copies its input into pages that are never overwritten, so the data that it
+// returns stays valid outside the lock. A transaction keeps an undo log until it commits.
 //
-// # What it costs
+// # Memory
 //
-// A node of 100 bytes with a name of 13 takes 207 bytes: 64 for itself, 121
-// of text, 17 in the index, 4 among its siblings. A collection of a million
-// takes about 5 ms. A process that made a million such nodes by multis of 500
-// had, at GOGC=100, 20 and 10, a resident size of 267, 225 and 219 MB, and
-// after two million sets 473, 294 and 268 MB; 100 000 nodes 33 MB at GOGC=100
-// and 55 MB after the sets. Collections being so cheap, a server does well to
-// give the heap about 32 MB of headroom or a tenth of what lives, whichever is
-// more: GOGC = max(10, 100 * 32 MB / live heap).
-//
-// Server serves a Tree over sockets or in memory, as one Apache ZooKeeper 3.9.5
-// standalone server would (spec/zookeeper.md §4, §8). What always holds: all
-// requests and notices have one order, and a connection hears of a change
-// before it can see it; with a DataDir nothing that shows a state is sent
-// before the state is on disk, reads included; nobody writes to a socket while
-// holding the lock, so a slow client stalls itself alone. The trap: write,
-// wake and settle give up the lock on the way, so nothing that was read under
-// it before they are called may be believed after.
+// A node with 100 bytes of data and a 13-byte name takes 207 bytes: 64 for the node, 121 in
+// the arena, 17 in the index and 4 in its parent's list. With a million such nodes a
+// garbage collection takes about 5 ms. At GOGC=100, 20 and 10 their resident size is 267,
+// 225 and 219 MB, and 473, 294 and 268 MB after two million updates. [TuneGC] uses these
+// cheap collections to keep the heap small.
 package zkserver

@@ -10,51 +10,46 @@ import (
 // are no longer read, as in Apache's server.
 const maxBehind = 1000
 
-// journal is where transactions are made durable. Append is called in order of
-// zxids, under the server's lock, and does not wait for the disk. Sync writes
-// all that was appended before it and tells up to which zxid all is durable;
-// one at a time, Append may run meanwhile.
+// journal makes transactions durable. Append is called in zxid order under the server's
+// lock and does not wait for the disk. Sync writes everything appended so far and returns
+// the last durable zxid. It may run concurrently with Append, but not with itself.
 type journal interface {
 	Append(t *zkwire.Txn)
 	Sync() (zxid int64, err error)
 	Close() error
 }
 
-// keeper is what a server knows of its durability. Nothing that shows a state
-// is sent before that state is durable, reads and notices included: what a
-// client has seen, no crash takes back.
-type keeper struct {
+// durability tracks which transactions are on disk and which connections wait for them.
+type durability struct {
 	log      journal
 	secret   []byte // of session passwords; nil: Apache's rule
 	appended int64  // newest zxid that was appended
 	durable  int64  // newest zxid that is durable
-	syncing  bool   // somebody is in Sync, or about to be
+	syncing  bool   // a goroutine is in Sync, or about to be
 	failed   error  // Sync's error: the server answers no more
 	waiting  []*conn
 }
 
-// durable tells whether the server keeps its tree in files.
-func (s *Server) durable() bool { return s.keep.log != nil }
+// durable reports whether the server keeps its tree in files.
+func (s *Server) durable() bool { return s.disk.log != nil }
 
-// pending is how many transactions are appended and not durable: each has a
-// zxid, one above the one before.
-func (k *keeper) pending() int64 { return k.appended - k.durable }
+// pending returns how many transactions wait for the disk. Their zxids are consecutive.
+func (k *durability) pending() int64 { return k.appended - k.durable }
 
-// behind tells whether the disk is too far behind to take more requests.
-func (s *Server) behind() bool { return s.keep.pending() > maxBehind || s.keep.failed != nil }
+// behind reports whether the disk is too far behind to take more requests.
+func (s *Server) behind() bool { return s.disk.pending() > maxBehind || s.disk.failed != nil }
 
 func (s *Server) append(t *zkwire.Txn) {
-	s.keep.log.Append(t)
-	s.keep.appended = t.Zxid
+	s.disk.log.Append(t)
+	s.disk.appended = t.Zxid
 	s.snap.since++
 }
 
-// commit makes durable what was appended, if nobody else is at it. The
-// connection own, whose reader calls, does one Sync itself: in the common case
-// its own answers are what everybody waits for, and a switch of goroutines
-// would cost more than the write. What was appended meanwhile is for a goroutine.
+// commit syncs the log unless a sync is running. The reader of own, if not nil, does the
+// first Sync itself: usually only its replies are waiting, and a goroutine switch would
+// cost more than the write. A new goroutine syncs whatever remains.
 func (s *Server) commit(own *conn) {
-	k := &s.keep
+	k := &s.disk
 	if k.syncing || k.appended <= k.durable || k.failed != nil {
 		return
 	}
@@ -78,10 +73,10 @@ func (s *Server) commit(own *conn) {
 	k.syncing = false
 }
 
-// sync does one Sync, giving up the lock meanwhile, and sends what waited for
-// it; own's output is left to the caller.
+// sync does one Sync, releasing the lock meanwhile, and sends what waited for it; own's
+// output is left to the caller.
 func (s *Server) sync(own *conn) {
-	k := &s.keep
+	k := &s.disk
 	s.mu.Unlock()
 	zxid, err := k.log.Sync()
 	s.mu.Lock()
@@ -108,12 +103,12 @@ func (s *Server) sync(own *conn) {
 // fail stops the server from answering: what cannot be made durable must not
 // be acknowledged.
 func (s *Server) fail(err error) {
-	s.keep.failed = fmt.Errorf("make transactions durable: %w", err)
-	s.log.WithError(err).Error("transactions cannot be made durable: the server stops. Free space or mend the disk under dataDir and dataLogDir, then start it again")
+	s.disk.failed = fmt.Errorf("make transactions durable: %w", err)
+	s.log.WithError(err).Error("transactions cannot be made durable: the server stops. Free space or repair the disk under dataDir and dataLogDir, then start it again")
 	for _, c := range s.conns {
-		s.cut(c)
+		s.drop(c)
 	}
-	for l := range s.lists {
+	for l := range s.listeners {
 		l.Close()
 	}
 }

@@ -16,14 +16,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// killed gives a copy of a server's directory as a kill would leave it: it
+// killed returns a copy of a server's directory as a kill would leave it: it
 // stands still meanwhile, but tidies up nothing.
 func killed(t *testing.T, s *Server, dir string) string {
 	t.Helper()
 	left := t.TempDir()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for s.snap.running || s.keep.syncing { // their files would change under the copy
+	for s.snap.running || s.disk.syncing { // their files would change under the copy
 		s.mu.Unlock()
 		runtime.Gosched()
 		s.mu.Lock()
@@ -215,12 +215,12 @@ func (g *gate) Sync() (int64, error) {
 func gated(s *Server) *gate {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	g := &gate{journal: s.keep.log, open: make(chan error), waiting: make(chan struct{})}
-	s.keep.log = g
+	g := &gate{journal: s.disk.log, open: make(chan error), waiting: make(chan struct{})}
+	s.disk.log = g
 	return g
 }
 
-// held tells how much is queued for a client, and whether it is being sent.
+// held reports how much is queued for a client, and whether it is being sent.
 func (s *Server) held(c *rawClient) (bytes int, writing bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -264,7 +264,7 @@ func TestNothingIsShownBeforeItIsDurable(t *testing.T) {
 		t.Errorf("the third: %v", err)
 	}
 	s.mu.Lock()
-	s.keep.log = g.journal
+	s.disk.log = g.journal
 	s.mu.Unlock()
 }
 
@@ -288,7 +288,7 @@ func TestADiskThatFailsEndsTheServer(t *testing.T) {
 		t.Errorf("a new connection: %v", err)
 	}
 	s.mu.Lock()
-	s.keep.log = g.journal
+	s.disk.log = g.journal
 	s.mu.Unlock()
 }
 
@@ -307,14 +307,14 @@ func TestTooManyPendingTransactionsStopTheReading(t *testing.T) {
 	}()
 	var pending int64
 	for pending <= maxBehind {
-		s.Look(func(*Tree) { pending = s.keep.pending() })
+		s.Look(func(*Tree) { pending = s.disk.pending() })
 	}
 	go func() {
 		for range g.waiting {
 		}
 	}()
 	for range 100 {
-		s.Look(func(*Tree) { pending = s.keep.pending() })
+		s.Look(func(*Tree) { pending = s.disk.pending() })
 		if pending > maxBehind+batchFrames {
 			t.Fatalf("%d transactions are pending", pending)
 		}

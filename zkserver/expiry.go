@@ -6,58 +6,57 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// expiry is the sessions by the tick at which they end (spec/zookeeper.md
-// §4.9): deadline = ((now + timeout)/tick + 1) ticks. A packet only moves a
-// session's deadline; the bucket it lies in is looked at when its tick comes,
-// and those whose deadline has moved on are filed again.
+// expiry groups sessions by the tick at which they expire: (now + timeout)/tick + 1
+// (spec/zookeeper.md §4.9). A packet only updates the deadline; the session moves to a
+// later bucket when its current one is due.
 type expiry struct {
 	buckets map[int64]map[*session]struct{}
-	seen    int64 // buckets up to this tick are gone
+	seen    int64 // last tick processed
 }
 
-// ticks is the time since the server was made, in ms.
-func (s *Server) ticks() int64 { return s.o.Clock.Now().Sub(s.began).Milliseconds() }
+// uptime returns the milliseconds since the server was created.
+func (s *Server) uptime() int64 { return s.o.Clock.Now().Sub(s.began).Milliseconds() }
 
-// touch gives a session its full timeout from now (milliseconds since the start).
+// touch restarts a session's timeout. now is the server's uptime.
 func (s *Server) touch(sess *session, now int64) {
 	tick := s.o.TickTime.Milliseconds()
 	sess.deadline = (now+sess.timeout.Milliseconds())/tick + 1
-	if sess.deadline < sess.filed { // it was taken up with a shorter timeout
-		s.unfile(sess)
+	if sess.deadline < sess.bucket { // it was resumed with a shorter timeout
+		s.unschedule(sess)
 	}
-	if sess.filed == 0 {
-		s.file(sess)
+	if sess.bucket == 0 {
+		s.schedule(sess)
 	}
 }
 
-func (s *Server) file(sess *session) {
-	sess.filed = sess.deadline
-	b := s.expiry.buckets[sess.filed]
+func (s *Server) schedule(sess *session) {
+	sess.bucket = sess.deadline
+	b := s.expiry.buckets[sess.bucket]
 	if b == nil {
 		b = map[*session]struct{}{}
-		s.expiry.buckets[sess.filed] = b
+		s.expiry.buckets[sess.bucket] = b
 	}
 	b[sess] = struct{}{}
 }
 
-func (s *Server) unfile(sess *session) {
-	if b := s.expiry.buckets[sess.filed]; b != nil {
+func (s *Server) unschedule(sess *session) {
+	if b := s.expiry.buckets[sess.bucket]; b != nil {
 		if delete(b, sess); len(b) == 0 {
-			delete(s.expiry.buckets, sess.filed)
+			delete(s.expiry.buckets, sess.bucket)
 		}
 	}
-	sess.filed = 0
+	sess.bucket = 0
 }
 
 // expire ends the sessions whose tick has come.
 func (s *Server) expire() {
-	now := s.ticks() / s.o.TickTime.Milliseconds()
+	now := s.uptime() / s.o.TickTime.Milliseconds()
 	for s.expiry.seen < now {
 		s.expiry.seen++
 		tick := s.expiry.seen
 		for sess := range s.expiry.buckets[tick] {
-			if s.unfile(sess); sess.deadline > now {
-				s.file(sess)
+			if s.unschedule(sess); sess.deadline > now {
+				s.schedule(sess)
 				continue
 			}
 			s.log.WithField("session", hexID(sess.id)).WithField("timeout", sess.timeout).Info("a session has expired")
@@ -80,7 +79,7 @@ func (s *Server) sweep() {
 	}
 }
 
-// clamp brings a wanted session timeout into the server's bounds.
+// clamp limits a requested session timeout to the server's bounds.
 func (s *Server) clamp(wanted int32) time.Duration {
 	return min(max(time.Duration(wanted)*time.Millisecond, s.o.MinSessionTimeout), s.o.MaxSessionTimeout)
 }

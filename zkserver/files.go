@@ -11,19 +11,17 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// Owners by which Apache's files tell container and TTL nodes from others: the
-// lowest number there is, and 0xFF in the highest byte with the TTL below
-// (spec/zookeeper.md §7).
+// Apache's files mark container and TTL nodes by these ephemeral owners. The TTL is in
+// the low bytes (spec/zookeeper.md §7).
 const (
 	containerOwner = math.MinInt64
 	ttlOwnerMask   = -1 << 56
 )
 
-// snapshotPiece is how many nodes a snapshot takes in one hold of the lock.
+// snapshotPiece is how many nodes a snapshot reads per lock acquisition.
 const snapshotPiece = 256
 
-// recover opens the directory and brings back what was in it. Sessions that
-// were alive go on, with their timeout from the start of serving.
+// recover loads the data directory. The timeouts of its sessions restart when serving begins.
 func (s *Server) recover() error {
 	store, err := zkfiles.Open(zkfiles.Options{DataDir: s.o.DataDir, LogDir: s.o.LogDir, ForceSync: !s.o.NoForceSync, Log: s.log})
 	if err != nil {
@@ -36,13 +34,12 @@ func (s *Server) recover() error {
 	return nil
 }
 
-// errMember keeps the data of an ensemble from two histories.
-var errMember = errors.New("these are the data of a member of an ensemble (version-2/currentEpoch): what a server of its own writes there would contradict the other members. " +
-	"Take Apache ZooKeeper; or copy the folder and remove currentEpoch and acceptedEpoch from the copy, which no ensemble can have back then")
+// errMember keeps an ensemble's data from diverging.
+var errMember = errors.New("the data belongs to a member of an ensemble (version-2/currentEpoch): writes by a standalone server would conflict with the other members. " +
+	"Use Apache ZooKeeper; or copy the folder and remove currentEpoch and acceptedEpoch from the copy, which must never rejoin an ensemble")
 
-// alone tells whether the ensemble that wrote the data has one member: then
-// there is nobody to contradict. Members keep a list of all in a node.
-func (r *recovery) alone() bool {
+// singleMember reports whether /zookeeper/config lists exactly one server.
+func (r *recovery) singleMember() bool {
 	data, _, code := r.tree.GetData(Who{Identities: []Identity{{Scheme: "super"}}}, configPath)
 	return code == OK && strings.Count("\n"+string(data), "\nserver.") == 1
 }
@@ -54,13 +51,13 @@ func (s *Server) recoverFrom(store *zkfiles.Store) error {
 	if err != nil {
 		return err
 	}
-	if store.OfMember() && !r.alone() {
+	if store.OfMember() && !r.singleMember() {
 		return errMember
 	}
 	s.tree = r.tree
 	s.tree.AdvanceZxid(zxid)
-	s.store, s.keep.log = store, store
-	s.keep.appended, s.keep.durable = zxid, zxid
+	s.store, s.disk.log = store, store
+	s.disk.appended, s.disk.durable = zxid, zxid
 	s.snap.since = r.txns
 	for id, timeout := range r.timeouts {
 		s.sessions[id] = &session{id: id, timeout: time.Duration(timeout) * time.Millisecond}
@@ -74,9 +71,8 @@ func (s *Server) recoverFrom(store *zkfiles.Store) error {
 	return nil
 }
 
-// firstSnapshot writes the snapshot without which Apache would refuse the
-// logs. No client gets a session, and so nothing gets into a log, before it is
-// there; but the server starts meanwhile, since a disk may take its time.
+// firstSnapshot writes, in the background, the snapshot without which Apache would refuse
+// the logs. Until it is done no client gets a session, so nothing is logged.
 func (s *Server) firstSnapshot() {
 	s.snap.first, s.snap.running = true, true
 	s.wg.Add(1)
@@ -93,7 +89,7 @@ func (s *Server) firstSnapshot() {
 	}()
 }
 
-// recovery makes a tree of what the files hold.
+// recovery implements zkfiles.Recovery by building a Tree.
 type recovery struct {
 	s        *Server
 	tree     *Tree
@@ -101,7 +97,7 @@ type recovery struct {
 	txns     int
 }
 
-// Reset begins anew.
+// Reset starts over with a new tree.
 func (r *recovery) Reset() {
 	r.tree = NewTree()
 	r.tree.ExtendedTypes, r.tree.Access = r.s.o.ExtendedTypes, r.s.o.Access
@@ -109,13 +105,13 @@ func (r *recovery) Reset() {
 	r.txns = 0
 }
 
-// Session is a live session of the snapshot.
+// Session restores a session from the snapshot.
 func (r *recovery) Session(id int64, timeoutMS int32) {
 	r.timeouts[id] = timeoutMS
 	r.tree.AddSession(id)
 }
 
-// Node is a node of the snapshot.
+// Node restores a node from the snapshot.
 func (r *recovery) Node(n zkfiles.Node) error {
 	saved := Saved{Path: n.Path, Data: n.Data, ACL: n.ACL, Created: n.Stat.Cversion, Stat: n.Stat}
 	switch owner := n.Stat.EphemeralOwner; {
@@ -125,12 +121,12 @@ func (r *recovery) Node(n zkfiles.Node) error {
 	case owner&ttlOwnerMask == ttlOwnerMask:
 		saved.Mode, saved.TTL, saved.Stat.EphemeralOwner = PersistentTTL, owner&maxTTL, 0
 	default:
-		saved.Mode = Ephemeral // its session may have been opened or closed while the snapshot was written: the log tells
+		saved.Mode = Ephemeral // the log decides whether its session is still open
 	}
 	return r.tree.Restore(saved)
 }
 
-// Txn is a transaction of the log.
+// Txn replays a transaction from the log.
 func (r *recovery) Txn(t *zkwire.Txn) error {
 	r.txns++
 	switch rec := t.Record.(type) {
@@ -146,14 +142,14 @@ func (r *recovery) Txn(t *zkwire.Txn) error {
 type snap struct {
 	since   int // transactions since the newest one
 	running bool
-	first   bool // the one under way is what requests wait for
+	first   bool // the running snapshot is the first, which requests wait for
 }
 
-// maybeSnapshot begins a snapshot if there were enough transactions since the
-// last one: more for a larger tree, so that under a storm of writes the disk
-// does not spend more on snapshots than on the log. Under the lock.
+// maybeSnapshot starts a snapshot after enough transactions; s.mu must be held. The
+// threshold grows with the tree, so that snapshots do not cost more disk time than the
+// log.
 func (s *Server) maybeSnapshot() {
-	if s.store == nil || s.snap.since < s.o.SnapCount+s.tree.Len() || s.snap.running || s.closed || s.keep.failed != nil {
+	if s.store == nil || s.snap.since < s.o.SnapCount+s.tree.Len() || s.snap.running || s.closed || s.disk.failed != nil {
 		return
 	}
 	s.snap.running = true
@@ -169,8 +165,7 @@ func (s *Server) maybeSnapshot() {
 	}()
 }
 
-// snapshot writes the tree in pieces, between which requests go on: the log
-// makes up for what changes meanwhile.
+// snapshot writes the tree in batches. The log covers the changes between them.
 func (s *Server) snapshot() error {
 	s.mu.Lock()
 	w, err := s.store.BeginSnapshot(s.tree.Zxid())
@@ -204,7 +199,7 @@ func (s *Server) snapshot() error {
 	}
 }
 
-// fileNode is a node as the files have it.
+// fileNode converts a node to its form in a snapshot file.
 func fileNode(n *Saved) zkfiles.Node {
 	f := zkfiles.Node{Path: n.Path, Data: n.Data, ACL: n.ACL, Stat: n.Stat}
 	f.Stat.Cversion = n.Created
@@ -228,12 +223,12 @@ func (s *Server) purge() {
 	}()
 }
 
-// closeFiles makes durable what was appended and gives the directory back.
+// closeFiles syncs the log and unlocks the directory.
 func (s *Server) closeFiles() error {
-	if s.keep.log == nil {
+	if s.disk.log == nil {
 		return nil
 	}
-	if err := s.keep.log.Close(); err != nil {
+	if err := s.disk.log.Close(); err != nil {
 		return fmt.Errorf("close the transaction log: %w", err)
 	}
 	return nil

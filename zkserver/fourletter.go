@@ -15,12 +15,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// version is what the server calls itself. The date has the form that both
-// people's scripts and go-zookeeper's parser read.
+// version is the reported version. Monitoring scripts and go-zookeeper parse this date format.
 const version = "3.9.5-zkcontroller, built on 01/02/2026 00:00 UTC"
 
-// stats count since the start or the last srst. Latencies are in milliseconds,
-// of the batches in which requests were carried out.
+// stats holds the counters since the start or the last srst.
 type stats struct {
 	received, sent                   int64
 	rejected                         int64
@@ -28,7 +26,7 @@ type stats struct {
 	timed                            int64
 }
 
-// connStats are one connection's, for cons.
+// connStats holds a connection's counters for cons.
 type connStats struct {
 	received, sent                   int64
 	since                            time.Time
@@ -39,7 +37,7 @@ type connStats struct {
 	lastLatency, timed               int64
 }
 
-// latency notes how long a batch took from its arrival.
+// latency records how long a batch took from its arrival.
 func (c *conn) latency(arrived time.Time) {
 	now := c.s.o.Clock.Now()
 	ms := now.Sub(arrived).Milliseconds()
@@ -66,8 +64,8 @@ func average(total, n int64) float64 {
 	return float64(total) / float64(n)
 }
 
-// isFourLetterWord tells whether a connection's first bytes are one of
-// ZooKeeper's words. Others are taken for the length of a frame.
+// isFourLetterWord reports whether a connection's first bytes are one of ZooKeeper's
+// words. Others are taken for the length of a frame.
 func isFourLetterWord(w string) bool {
 	switch w {
 	case "conf", "cons", "crst", "dirs", "dump", "envi", "gtmk", "hash", "isro", "lsnp", "mntr", "orst", "ruok", "srst", "srvr", "stat", "stmk", "wchc", "wchp", "wchs":
@@ -84,16 +82,16 @@ func (c *conn) fourLetter(word string) {
 		text = word + " is not executed because it is not in the whitelist."
 	} else if answer := s.words()[word]; answer != nil {
 		s.mu.Lock()
-		for s.stands() && !c.dead { // who is told of a server that is ready may open a session
+		for s.blocked() && !c.dead { // a client that gets an answer must be able to open a session
 			s.resumed.Wait()
 		}
 		finish := answer()
 		s.mu.Unlock()
 		text = finish()
 	}
-	c.nc.SetWriteDeadline(time.Now().Add(handshakeTime)) // an error shows at the write
+	c.nc.SetWriteDeadline(time.Now().Add(handshakeTime)) // an error surfaces at the write
 	if _, err := c.nc.Write([]byte(text)); err != nil {
-		c.gone(err)
+		c.logIOError(err)
 	}
 }
 
@@ -101,7 +99,7 @@ func (c *conn) fourLetter(word string) {
 // the server's lock, and finish sorts, formats and reads the disk without it.
 type report func() (finish func() string)
 
-// locked makes a report of an answer that is cheap.
+// locked returns a report that runs entirely under the lock, so it must be cheap.
 func locked(answer func() string) report {
 	return func() func() string {
 		text := answer()
@@ -109,11 +107,10 @@ func locked(answer func() string) report {
 	}
 }
 
-// unlocked makes a report of an answer that needs nothing under the lock.
+// unlocked returns a report that runs without the lock.
 func unlocked(answer func() string) report { return func() func() string { return answer } }
 
-// words are those that a standalone server has an answer to; the rest are
-// answered by nothing.
+// words returns the reports of a standalone server. Other words get an empty answer.
 func (s *Server) words() map[string]report {
 	return map[string]report{
 		"ruok": unlocked(func() string { return "imok" }),
@@ -150,17 +147,17 @@ func (s *Server) srvr() string { return s.versionLine() + s.srvrRest() }
 func (s *Server) srvrRest() string {
 	st := &s.stats
 	return fmt.Sprintf("Latency min/avg/max: %d/%.4f/%d\nReceived: %d\nSent: %d\nConnections: %d\nOutstanding: %d\nZxid: 0x%x\nMode: standalone\nNode count: %d\n",
-		st.minLatency, average(st.totalLat, st.timed), st.maxLatency, st.received, st.sent, len(s.conns), s.keep.pending(), s.tree.Zxid(), s.nodeCount())
+		st.minLatency, average(st.totalLat, st.timed), st.maxLatency, st.received, st.sent, len(s.conns), s.disk.pending(), s.tree.Zxid(), s.nodeCount())
 }
 
-// nodeCount is Apache's, which counts the root twice.
+// nodeCount returns the number of nodes. Like Apache it counts the root twice.
 func (s *Server) nodeCount() int { return s.tree.Len() + 1 }
 
 func (s *Server) stat() string {
 	return s.versionLine() + "Clients:\n" + s.listConns(false) + "\n" + s.srvrRest()
 }
 
-// sortedConns are the open connections in order of arrival.
+// sortedConns returns the open connections in order of arrival.
 func (s *Server) sortedConns() []*conn {
 	all := make([]*conn, 0, len(s.conns))
 	for _, id := range slices.Sorted(maps.Keys(s.conns)) {
@@ -169,7 +166,7 @@ func (s *Server) sortedConns() []*conn {
 	return all
 }
 
-// listConns gives a line for each connection; full is the form of cons.
+// listConns returns a line for each connection; full is the form of cons.
 func (s *Server) listConns(full bool) string {
 	var b strings.Builder
 	for _, c := range s.sortedConns() {
@@ -189,7 +186,7 @@ func (s *Server) listConns(full bool) string {
 	return b.String()
 }
 
-// opName is Apache's short name of an op.
+// opName returns Apache's short name of an op.
 func opName(op int32) string {
 	names := map[int32]string{
 		zkwire.OpCreate: "CREA", zkwire.OpDelete: "DELE", zkwire.OpExists: "EXIS", zkwire.OpGetData: "GETD", zkwire.OpSetData: "SETD",
@@ -218,7 +215,7 @@ func (s *Server) conf() string {
 		o.MinSessionTimeout.Milliseconds(), o.MaxSessionTimeout.Milliseconds())
 }
 
-// port is how Apache shows a port: -1 is none.
+// port returns a port as Apache shows it, with -1 for none.
 func port(n int) int {
 	if n == 0 {
 		return -1
@@ -226,7 +223,7 @@ func port(n int) int {
 	return n
 }
 
-// envi tells of the process. What it cannot find out is empty.
+// envi describes the process. Unknown values are empty.
 func envi() string {
 	host := hostName()
 	dir, _ := os.Getwd()
@@ -243,7 +240,7 @@ func envi() string {
 	return b.String()
 }
 
-// hostName is the canonical name of this host, as Java would find it.
+// hostName returns the canonical name of this host, as Java would find it.
 func hostName() string {
 	name, err := os.Hostname()
 	if err != nil {
@@ -334,7 +331,7 @@ func (s *Server) mntr() func() string {
 	}{
 		{"version", version}, {"server_state", "standalone"}, {"avg_latency", fmt.Sprintf("%.4f", average(st.totalLat, st.timed))},
 		{"max_latency", st.maxLatency}, {"min_latency", st.minLatency}, {"packets_received", st.received}, {"packets_sent", st.sent},
-		{"num_alive_connections", len(s.conns)}, {"outstanding_requests", s.keep.pending()}, {"znode_count", s.nodeCount()},
+		{"num_alive_connections", len(s.conns)}, {"outstanding_requests", s.disk.pending()}, {"znode_count", s.nodeCount()},
 		{"watch_count", s.tree.watches.count}, {"ephemerals_count", s.tree.EphemeralCount()}, {"approximate_data_size", s.tree.DataSize()},
 		{"global_sessions", len(s.sessions)}, {"local_sessions", 0},
 		{"connection_rejected", st.rejected}, {"uptime", s.o.Clock.Now().Sub(s.began).Milliseconds()}, {"last_zxid", s.tree.Zxid()},
@@ -347,8 +344,7 @@ func (s *Server) mntr() func() string {
 	}
 }
 
-// openFiles counts this process's open files and gives their limit; -1 where
-// that cannot be told.
+// openFiles returns the process's number of open files and its limit, each -1 if unknown.
 func openFiles() (open, limit int) {
 	open, limit = -1, -1
 	if fds, err := os.ReadDir("/proc/self/fd"); err == nil {
@@ -374,7 +370,7 @@ func (s *Server) dirs() string {
 	return fmt.Sprintf("datadir_size: %d\nlogdir_size: %d\n", dirSize(s.o.DataDir), dirSize(logDir))
 }
 
-// versionDir is where a server keeps its files in a directory.
+// versionDir returns the subdirectory of dir that holds the server's files.
 func versionDir(dir string) string {
 	if dir == "" {
 		return "(in memory)"
@@ -382,13 +378,13 @@ func versionDir(dir string) string {
 	return filepath.Join(dir, "version-2")
 }
 
-// dirSize is the size of the files of a directory, 0 in memory.
+// dirSize returns the total size of the server's files in dir, or 0 if dir is "".
 func dirSize(dir string) int64 {
 	size := int64(0)
 	if dir == "" {
 		return 0
 	}
-	files, _ := os.ReadDir(versionDir(dir)) // what cannot be read counts nothing
+	files, _ := os.ReadDir(versionDir(dir)) // an unreadable directory counts as empty
 	for _, f := range files {
 		if info, err := f.Info(); err == nil {
 			size += info.Size()

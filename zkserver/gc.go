@@ -8,19 +8,17 @@ import (
 	"sync/atomic"
 )
 
-// gcRoom is how much garbage a heap of some live size may gather before it is
-// collected. A percentage alone makes small heaps collect all the time and
-// large ones take twice their size.
+// gcRoom returns how much garbage may accumulate beside a live heap of the given size.
+// With a fixed percentage, small heaps are collected constantly and large ones double.
 func gcRoom(live uint64) uint64 {
 	const small, large = 12 << 20, 64 << 20
 	return min(max(live/8, small), large)
 }
 
-// TuneGC lets the garbage collector of this process run by a room in bytes
-// instead of a percentage: a command that is a server and nothing else calls
-// it once. room gives the bytes of garbage that may gather beside some bytes
-// that live; nil is what suits a server of znodes, whose collections are cheap.
-// stop ends it and brings the former setting back.
+// TuneGC paces the process's garbage collector by headroom in bytes instead of a
+// percentage. Call it once, in a program that is only a server. room returns the headroom
+// for a live heap size; nil suits a znode tree, which is cheap to collect. stop restores
+// the former setting.
 func TuneGC(room func(live uint64) uint64) (stop func()) {
 	if room == nil {
 		room = gcRoom
@@ -52,5 +50,5 @@ func TuneGC(room func(live uint64) uint64) (stop func()) {
 	}
 }
 
-// gcWatch is garbage as soon as it is made: its finalizer runs after each collection.
+// gcWatch is unreachable from the start, so its finalizer runs after each collection.
 type gcWatch struct{ _ [32]byte }

@@ -163,8 +163,8 @@ func TestWordsWaitForAServerThatIsReady(t *testing.T) {
 	})
 }
 
-// TestHandshake: what is asked for decides the answer's form, and who has seen
-// more than this server hears nothing.
+// TestHandshake: what is asked for decides the answer's form, and a client that has seen
+// more than this server gets no reply.
 func TestHandshake(t *testing.T) {
 	s := serverFor(t, Options{Clock: NewManualClock(), DataDir: t.TempDir(), NoForceSync: true})
 	for _, asks := range []bool{false, true} {

@@ -12,13 +12,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// open reads what a fresh connection begins with: a four-letter word, which is
-// answered and ends it, or the request for a session. False: the connection
-// has no session and ends.
+// open handles a connection's first message, a four-letter word or a connect request. It
+// reports whether the connection now has a session.
 func (c *conn) open() bool {
 	for c.in.w < 4 {
 		if err := c.in.fill(c.nc); err != nil {
-			c.gone(err)
+			c.logIOError(err)
 			return false
 		}
 	}
@@ -29,7 +28,7 @@ func (c *conn) open() bool {
 	for {
 		frame, err := c.in.peek()
 		if err != nil {
-			c.complain("what came is not ZooKeeper's protocol", err)
+			c.logClientError("a client's input is not ZooKeeper's protocol", err)
 			return false
 		}
 		if frame != nil {
@@ -37,7 +36,7 @@ func (c *conn) open() bool {
 			return c.connect(frame)
 		}
 		if err := c.in.fill(c.nc); err != nil {
-			c.gone(err)
+			c.logIOError(err)
 			return false
 		}
 	}
@@ -48,12 +47,12 @@ func (c *conn) connect(frame []byte) bool {
 	var req zkwire.ConnectRequest
 	d := zkwire.NewDecoder(frame)
 	if req.Decode(d); d.Err() != nil {
-		c.complain("the request for a session cannot be read", d.Err())
+		c.logClientError("the request for a session cannot be read", d.Err())
 		return false
 	}
 	ids, err := c.certificateIdentities()
 	if err != nil {
-		c.complain("a client's certificate names nobody", err)
+		c.logClientError("a client's certificate has no readable subject", err)
 		return false
 	}
 	s := c.s
@@ -65,12 +64,11 @@ func (c *conn) connect(frame []byte) bool {
 	c.identify(ids...)
 	s.stats.received++
 	c.info.received++
-	// A client that is ahead may find a server that has caught up, and keep its
-	// session: it is cut off without a word. Data in memory began with this
-	// process, so whoever is ahead of them comes from an earlier life and has to
-	// hear that its session is over.
+	// A client that is ahead is disconnected without a reply, so that it can keep its
+	// session on a server that has caught up. With data in memory, however, it must come
+	// from an earlier process, and has to learn that its session has expired.
 	if zxid := s.tree.Zxid(); req.LastZxid > zxid && s.durable() {
-		c.complain("a client is ahead of this server", fmt.Errorf("it has seen zxid %#x, the last one here is %#x", req.LastZxid, zxid))
+		c.logClientError("a client is ahead of this server", fmt.Errorf("it has seen zxid %#x, the last one here is %#x", req.LastZxid, zxid))
 		return false
 	}
 	c.readOnly = req.HasReadOnly
@@ -79,13 +77,13 @@ func (c *conn) connect(frame []byte) bool {
 		c.attach(s.openSession(timeout))
 	} else if sess := s.resume(c, &req); sess != nil {
 		sess.timeout = timeout
-		s.touch(sess, s.ticks())
+		s.touch(sess, s.uptime())
 		c.attach(sess)
 	} else {
 		c.closing = true
 	}
-	c.greet()
-	s.settle(c)
+	c.replyConnect()
+	s.flush(c)
 	return !c.closing
 }
 
@@ -94,15 +92,15 @@ func (c *conn) attach(sess *session) {
 	c.info.session = sess.id
 }
 
-// resume finds the session that a client wants back. Whoever is connected to
-// it loses its connection first, whether the password is right or not.
+// resume returns the session that a client asks for, or nil if the id or password is
+// wrong. The session's current connection is closed even if the password is wrong.
 func (s *Server) resume(c *conn, req *zkwire.ConnectRequest) *session {
 	sess := s.sessions[req.SessionID]
 	if sess == nil {
 		return nil
 	}
 	if old := sess.conn; old != nil && old != c {
-		s.cut(old)
+		s.drop(old)
 	}
 	if subtle.ConstantTimeCompare(req.Password, s.password(sess.id)) != 1 {
 		s.log.WithField("client", c.host).WithField("session", hexID(sess.id)).Warn("a client asked for a session with a wrong password")
@@ -111,42 +109,41 @@ func (s *Server) resume(c *conn, req *zkwire.ConnectRequest) *session {
 	return sess
 }
 
-// greet queues the answer to connect; without a session it is a refusal.
-func (c *conn) greet() {
+// replyConnect queues the answer to connect; without a session it is a refusal.
+func (c *conn) replyConnect() {
 	resp := zkwire.ConnectResponse{Password: make([]byte, 16), HasReadOnly: c.readOnly}
 	if c.sess != nil {
 		resp.Timeout = int32(c.sess.timeout / time.Millisecond)
 		resp.SessionID = c.sess.id
 		resp.Password = c.s.password(c.sess.id)
 	}
-	m := c.send()
+	m := c.beginFrame()
 	c.out = resp.Append(c.out)
 	c.finish(m)
 }
 
-// newSecret is what the passwords of a server in memory are made with.
+// newSecret returns a key for the session passwords of an in-memory server.
 func newSecret() []byte {
 	b := make([]byte, 32)
 	rand.Read(b) // never fails
 	return b
 }
 
-// password gives a session's password. In memory it is a MAC of the id with a
-// secret of this process. On a directory it is what Apache makes of the id:
-// a session then outlives the change from Apache's server to this one and
-// back. It is no secret to whoever knows the id; access lists are not
-// weakened, as identities belong to connections and not to sessions.
+// password returns a session's password. In memory it is a MAC of the id. With a DataDir
+// it is derived as in Apache's server, so that sessions survive a switch between the two.
+// Anyone who knows the id can then compute it, but ACLs still hold, because identities
+// belong to connections.
 func (s *Server) password(id int64) []byte {
-	if s.keep.secret == nil {
+	if s.disk.secret == nil {
 		return javaPassword(id)
 	}
-	mac := hmac.New(sha256.New, s.keep.secret)
+	mac := hmac.New(sha256.New, s.disk.secret)
 	mac.Write(binary.BigEndian.AppendUint64(nil, uint64(id)))
 	return mac.Sum(nil)[:16]
 }
 
-// javaPassword is 16 bytes of Java's linear congruential generator, seeded
-// with the id and Apache's constant.
+// javaPassword returns 16 bytes of Java's linear congruential generator, seeded with the
+// id and Apache's constant.
 func javaPassword(id int64) []byte {
 	const mult, mask = 0x5DEECE66D, 1<<48 - 1
 	seed := (uint64(id) ^ 0xB3415C00 ^ mult) & mask

@@ -34,7 +34,7 @@ func (s *settings) saslUsers(a *Access) error {
 		return fmt.Errorf("-Djava.security.auth.login.config=%s: %w", path, err)
 	}
 	if a.SASLUsers == nil {
-		s.warnings = append(s.warnings, fmt.Sprintf("%s has no section %s: nobody can log in by SASL", path, section))
+		s.warnings = append(s.warnings, fmt.Sprintf("%s has no section %s: no client can log in by SASL", path, section))
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func jaasUsers(text, section string) (map[string]string, error) {
 			if !ok {
 				continue
 			}
-			// Taken literally, either would be a password that anybody can guess.
+			// Taken literally, either would be an easily guessed password.
 			if value := tokens[i+1]; value == ";" || strings.Contains(value, "${") {
 				return nil, fmt.Errorf("user_%s has no password, or one with ${…}, which is not expanded here: write the password itself", user)
 			}
@@ -69,7 +69,7 @@ func jaasUsers(text, section string) (map[string]string, error) {
 		}
 	}
 	if users != nil {
-		return nil, fmt.Errorf("section %s does not end: add }; behind it", section)
+		return nil, fmt.Errorf("section %s does not end: add }; after it", section)
 	}
 	return nil, nil
 }

@@ -44,7 +44,7 @@ func newModel() *model {
 }
 
 // someone is a writer of the model's world: a session and what it may do.
-// 1 is nobody, 2 is u:h, 3 is super.
+// 1 is anonymous, 2 is u:h, 3 is super.
 func someone(session int64) Who {
 	ids := []Identity{{"ip", "10.0.0.1"}}
 	switch session {
@@ -140,13 +140,13 @@ func goodPath(p string) bool {
 		!slices.Contains(strings.Split(p, "/"), "..")
 }
 
-// outcome is what one op did: a code, its result and what it tells, as "TYPE
+// outcome is what one op did: a code, its result and its events, as "TYPE
 // path acl".
 type outcome struct {
-	code Code
-	path string
-	stat Stat
-	told []event
+	code   Code
+	path   string
+	stat   Stat
+	events []event
 }
 
 type event struct {
@@ -201,20 +201,20 @@ func (m *model) one(session, now int64, op Op) outcome {
 	case op.Version != AnyVersion && op.Version != version:
 		return refuse(BadVersion)
 	}
-	var told []event
+	var events []event
 	switch op.Kind {
 	case OpCheck:
 		return outcome{}
 	case OpSet:
 		n.data, n.null, n.stat.Mzxid, n.stat.Mtime = string(op.Data), op.Data == nil, m.zxid, now
 		n.stat.Version++
-		told = []event{{EventDataChanged, op.Path, n.acl}}
+		events = []event{{EventDataChanged, op.Path, n.acl}}
 	case OpSetACL:
 		n.acl = acl
 		n.stat.Aversion++
 	}
 	m.nodes[op.Path] = n
-	return outcome{stat: m.stat(op.Path), told: told}
+	return outcome{stat: m.stat(op.Path), events: events}
 }
 
 func (m *model) create(session, now int64, op Op) outcome {
@@ -257,7 +257,7 @@ func (m *model) create(session, now int64, op Op) outcome {
 	parent.made++
 	parent.stat.Pzxid = m.zxid
 	m.nodes[up(path)] = parent
-	return outcome{path: path, stat: m.stat(path), told: []event{{EventCreated, path, acl}, {EventChildrenChanged, up(path), parent.acl}}}
+	return outcome{path: path, stat: m.stat(path), events: []event{{EventCreated, path, acl}, {EventChildrenChanged, up(path), parent.acl}}}
 }
 
 func (m *model) delete(session int64, op Op) outcome {
@@ -279,7 +279,7 @@ func (m *model) delete(session int64, op Op) outcome {
 	case len(m.children(op.Path)) > 0:
 		return refuse(NotEmpty)
 	}
-	return outcome{told: m.drop(op.Path)}
+	return outcome{events: m.drop(op.Path)}
 }
 
 func (m *model) due(path string, now int64) bool {
@@ -294,7 +294,7 @@ func (m *model) sweep(now int64, path string) outcome {
 	if !m.due(path, now) {
 		return refuse(NotEmpty)
 	}
-	return outcome{told: m.drop(path)}
+	return outcome{events: m.drop(path)}
 }
 
 func (m *model) drop(path string) []event {
@@ -305,12 +305,12 @@ func (m *model) drop(path string) []event {
 	return []event{{EventDeleted, path, n.acl}, {EventChildrenChanged, up(path), parent.acl}}
 }
 
-// multi gives the outcome of each op, and the notices.
+// multi returns the outcome of each op, and the notices.
 func (m *model) multi(session, now int64, ops []Op) ([]outcome, []string) {
 	m.zxid++
 	before := maps.Clone(m.nodes)
 	out := make([]outcome, len(ops))
-	var told []event
+	var events []event
 	for i, op := range ops {
 		out[i] = m.one(session, now, op)
 		if out[i].code != OK {
@@ -321,16 +321,16 @@ func (m *model) multi(session, now int64, ops []Op) ([]outcome, []string) {
 			}
 			return out, nil
 		}
-		told = append(told, out[i].told...)
+		events = append(events, out[i].events...)
 	}
-	return out, m.fire(told)
+	return out, m.fire(events)
 }
 
-// fire gives "who TYPE path acl", a watcher once per event: data, child,
+// fire returns "who TYPE path acl", a watcher once per event: data, child,
 // persistent, then recursive watches upwards.
-func (m *model) fire(told []event) []string {
+func (m *model) fire(events []event) []string {
 	var out []string
-	for _, e := range told {
+	for _, e := range events {
 		hit := []Watcher{}
 		look := func(kind WatchKind, path string) {
 			for _, a := range m.watches {
@@ -363,13 +363,13 @@ func (m *model) fire(told []event) []string {
 
 func (m *model) close(session int64) (closed, fired []string) {
 	m.zxid++
-	var told []event
+	var events []event
 	for _, p := range m.ephemerals(session) {
-		told = append(told, m.drop(p)...)
+		events = append(events, m.drop(p)...)
 		closed = append(closed, p)
 	}
 	delete(m.alive, session)
-	return closed, m.fire(told)
+	return closed, m.fire(events)
 }
 
 func (m *model) ephemerals(session int64) []string {
@@ -398,20 +398,20 @@ func (m *model) unwatch(a armed) Code {
 	return OK
 }
 
-// rearm catches up with one path of a kind; exist tells that the node was
+// rearm catches up with one path of a kind; exist means that the node was
 // absent when it was watched.
 func (m *model) rearm(who Watcher, seen int64, kind WatchKind, exist bool, path string) []string {
 	n, there := m.nodes[path]
-	tell := func(e EventType) []string { return []string{fmt.Sprintf("%d %s %s", who, e, path)} }
+	notify := func(e EventType) []string { return []string{fmt.Sprintf("%d %s %s", who, e, path)} }
 	switch {
 	case exist && there:
-		return tell(EventCreated)
+		return notify(EventCreated)
 	case !exist && !there && kind <= ChildWatch:
-		return tell(EventDeleted)
+		return notify(EventDeleted)
 	case kind == DataWatch && !exist && n.stat.Mzxid > seen:
-		return tell(EventDataChanged)
+		return notify(EventDataChanged)
 	case kind == ChildWatch && n.stat.Pzxid > seen:
-		return tell(EventChildrenChanged)
+		return notify(EventChildrenChanged)
 	}
 	m.watch(armed{who, kind, path})
 	return nil

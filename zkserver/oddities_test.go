@@ -215,7 +215,7 @@ func TestEndIsNoReset(t *testing.T) {
 	}
 }
 
-// TestWatchesOfTheClosingSession: a client that closes its session still hears
+// TestWatchesOfTheClosingSession: a client that closes its session still sees
 // its own ephemerals go, before the answer.
 func TestWatchesOfTheClosingSession(t *testing.T) {
 	s := serverFor(t, Options{Clock: NewManualClock()})
@@ -230,8 +230,8 @@ func TestWatchesOfTheClosingSession(t *testing.T) {
 	}
 }
 
-// TestSetWatchesTellsOfWhatMayNotBeRead: what a client missed is told without
-// a look at access lists, unlike what happens while it watches.
+// TestSetWatchesTellsOfWhatMayNotBeRead: what a client missed is reported without
+// a check of ACLs, unlike what happens while it watches.
 func TestSetWatchesTellsOfWhatMayNotBeRead(t *testing.T) {
 	s := serverFor(t, Options{Clock: NewManualClock()})
 	c := dial(t, s, time.Second)

@@ -13,8 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// Options of a Server. The zero value is a server in memory with Apache's
-// defaults, which serves nobody until Serve or Dial.
+// Options configures a Server. The zero value is an in-memory server with Apache's defaults.
 type Options struct {
 	// TickTime is the unit of session expiry, 3 s if 0. Session timeouts are
 	// clamped to [MinSessionTimeout, MaxSessionTimeout], 2 and 20 ticks if 0.
@@ -23,25 +22,25 @@ type Options struct {
 	MaxClientCnxns  int           // connections per client address; 0: no limit
 	FourLetterWords []string      // those that are answered besides srvr; {"*"}: all
 	ExtendedTypes   bool          // TTL nodes are allowed
-	Reconfig        bool          // reconfig is answered as a server alone does, instead of as disabled
+	Reconfig        bool          // reconfig fails as unimplemented, as on a standalone server, instead of as disabled
 	SuperDigest     string        // user:base64(sha1(user:password)) of the super user; "": none
-	Access          Access        // whom it believes, and what it asks of them
+	Access          Access        // authentication and authorization
 	MaxBuffer       int           // longest request in bytes, 1 048 575 if 0
 	ContainerCheck  time.Duration // how often container and TTL nodes are swept, 60 s if 0
 
 	DataDir, LogDir string        // where snapshots and transaction logs are; DataDir "": in memory; LogDir "": DataDir
-	NoForceSync     bool          // do not fsync the log: a crash of the machine may lose the newest writes, one of the process may not
-	SnapCount       int           // transactions from one snapshot to the next, besides one for each node; 100 000 if 0
+	NoForceSync     bool          // do not fsync the log: the newest writes survive a crash of the process, but not of the machine
+	SnapCount       int           // transactions from one snapshot to the next, plus one for each node; 100 000 if 0
 	PurgeRetain     int           // snapshots that a purge leaves, 3 if 0
 	PurgeInterval   time.Duration // how often old files are purged; 0: never
 
 	Clock Clock              // nil: the real one
 	Log   logrus.FieldLogger // nil: none
 
-	ClientPort, SecureClientPort int // what conf tells, 0: none; Serve listens where it is told to
+	ClientPort, SecureClientPort int // only reported by conf; 0: none
 }
 
-// withDefaults fills in what is not set.
+// withDefaults fills in defaults and validates the options.
 func (o Options) withDefaults() (Options, error) {
 	set := func(d *time.Duration, def time.Duration) {
 		if *d == 0 {
@@ -84,14 +83,14 @@ func (o Options) withDefaults() (Options, error) {
 	return o, nil
 }
 
-// mayAsk tells whether a four-letter word is in the whitelist. srvr always is:
-// zkServer.sh and health checks live by it.
+// mayAsk reports whether a four-letter word is in the whitelist. srvr always is:
+// zkServer.sh and health checks depend on it.
 func (o *Options) mayAsk(word string) bool {
 	return word == "srvr" || slices.Contains(o.FourLetterWords, "*") || slices.Contains(o.FourLetterWords, word)
 }
 
-// Clock is where a server has its time from: sessions expire and containers are
-// swept by it. Handshakes end by the connection's own deadlines.
+// Clock is the time source for session expiry and container sweeps. Handshake timeouts
+// use real time.
 type Clock interface {
 	Now() time.Time
 	// AfterFunc calls f once, d from now. stop keeps it from being called.
@@ -106,7 +105,7 @@ func (realClock) AfterFunc(d time.Duration, f func()) func() {
 	return func() { t.Stop() }
 }
 
-// ManualClock is a clock that stands still until it is moved.
+// ManualClock is a Clock that moves only when Advance is called.
 type ManualClock struct {
 	mu    sync.Mutex
 	now   time.Time
@@ -119,17 +118,17 @@ type alarm struct {
 	f  func()
 }
 
-// NewManualClock gives a clock that shows the time it is made at.
+// NewManualClock returns a clock set to the current time.
 func NewManualClock() *ManualClock { return &ManualClock{now: time.Now()} }
 
-// Now is the time it shows.
+// Now returns the clock's time.
 func (c *ManualClock) Now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.now
 }
 
-// AfterFunc has f called by the Advance that reaches it.
+// AfterFunc schedules f to be called by the Advance that reaches its time.
 func (c *ManualClock) AfterFunc(d time.Duration, f func()) func() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -142,8 +141,8 @@ func (c *ManualClock) AfterFunc(d time.Duration, f func()) func() {
 	}
 }
 
-// Advance moves the clock, and on its way calls what is due, in order of time.
-// When it returns, sessions that had to expire by then have expired.
+// Advance moves the clock and calls the functions that become due, in order. When it
+// returns, sessions that had to expire by then have expired.
 func (c *ManualClock) Advance(d time.Duration) {
 	c.moved.Lock()
 	defer c.moved.Unlock()

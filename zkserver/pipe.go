@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// pipeRoom is how many bytes one direction of an in-memory connection holds
+// pipeBuffer is how many bytes one direction of an in-memory connection holds
 // before a Write waits.
-const pipeRoom = 256 << 10
+const pipeBuffer = 256 << 10
 
-// newPipe gives both ends of an in-memory connection: buffered, unlike
-// net.Pipe, with deadlines, and at home in a testing/synctest bubble. What was
-// written before an end is closed can still be read at the other.
+// newPipe returns both ends of an in-memory connection. Unlike net.Pipe it is buffered,
+// and data written before Close can still be read. It supports deadlines and
+// testing/synctest.
 func newPipe() (client, server net.Conn) {
 	a, b := newStream(), newStream()
 	return &pipeEnd{in: a, out: b}, &pipeEnd{in: b, out: a}
@@ -51,13 +51,13 @@ type pipeAddr struct{}
 func (pipeAddr) Network() string { return "memory" }
 func (pipeAddr) String() string  { return "127.0.0.1:0" }
 
-// stream is one direction.
+// stream is one direction of a pipe.
 type stream struct {
 	mu              sync.Mutex
 	changed         sync.Cond
 	buf             []byte // what is to be read, from r on
 	r               int
-	noWriter        bool // the writing end is closed: EOF behind what is left
+	noWriter        bool // the writing end is closed: EOF after the buffered bytes
 	noReader        bool // the reading end is closed
 	readBy, writeBy deadline
 }
@@ -68,12 +68,11 @@ func newStream() *stream {
 	return s
 }
 
-// deadline is a time after which an operation fails. A later set makes an
-// alarm that is under way void.
+// deadline is a time after which an operation fails. Setting it cancels the earlier one.
 type deadline struct {
-	timer  *time.Timer
-	passed bool
-	turn   int
+	timer      *time.Timer
+	passed     bool
+	generation int
 }
 
 func (d *deadline) set(s *stream, t time.Time) {
@@ -83,14 +82,14 @@ func (d *deadline) set(s *stream, t time.Time) {
 		d.timer.Stop()
 		d.timer = nil
 	}
-	d.turn++
-	turn, left := d.turn, time.Until(t)
+	d.generation++
+	generation, left := d.generation, time.Until(t)
 	d.passed = !t.IsZero() && left <= 0
 	if !t.IsZero() && !d.passed {
 		d.timer = time.AfterFunc(left, func() {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			if d.turn == turn {
+			if d.generation == generation {
 				d.passed = true
 				s.changed.Broadcast()
 			}
@@ -142,7 +141,7 @@ func (s *stream) write(b []byte) (int, error) {
 		case len(b) == done:
 			return done, nil
 		}
-		if room := pipeRoom - (len(s.buf) - s.r); room > 0 {
+		if room := pipeBuffer - (len(s.buf) - s.r); room > 0 {
 			if s.r > 0 && len(s.buf)+room > cap(s.buf) {
 				s.buf = s.buf[:copy(s.buf, s.buf[s.r:])]
 				s.r = 0
@@ -172,7 +171,7 @@ func (s *stream) closeWriter() {
 	s.end()
 }
 
-// end stops the alarms of both sides once nobody can wait for them.
+// end stops the timer of each closed side and wakes all waiters.
 func (s *stream) end() {
 	if s.noReader && s.readBy.timer != nil {
 		s.readBy.timer.Stop()

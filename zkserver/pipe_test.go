@@ -16,12 +16,12 @@ import (
 func TestPipeCarriesBytes(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		a, b := newPipe()
-		size := rapid.IntRange(0, 3*pipeRoom).Draw(r, "size")
+		size := rapid.IntRange(0, 3*pipeBuffer).Draw(r, "size")
 		want := make([]byte, size)
 		for i := range want {
 			want[i] = byte(i * 7)
 		}
-		in, out := rapid.IntRange(1, pipeRoom).Draw(r, "in"), rapid.IntRange(1, pipeRoom).Draw(r, "out")
+		in, out := rapid.IntRange(1, pipeBuffer).Draw(r, "in"), rapid.IntRange(1, pipeBuffer).Draw(r, "out")
 		go func() {
 			for p := want; len(p) > 0; {
 				n := min(in, len(p))
@@ -57,11 +57,11 @@ func TestPipeDeadlinesAndCloses(t *testing.T) {
 			t.Errorf("read: %v after %v", err, time.Since(start))
 		}
 		a.SetDeadline(time.Now().Add(time.Minute))
-		if n, err := a.Write(make([]byte, pipeRoom+1)); !errors.Is(err, os.ErrDeadlineExceeded) || n != pipeRoom {
+		if n, err := a.Write(make([]byte, pipeBuffer+1)); !errors.Is(err, os.ErrDeadlineExceeded) || n != pipeBuffer {
 			t.Errorf("write into a full pipe: %d, %v", n, err)
 		}
 		a.SetDeadline(time.Time{})
-		if _, err := io.ReadFull(b, make([]byte, pipeRoom)); err != nil {
+		if _, err := io.ReadFull(b, make([]byte, pipeBuffer)); err != nil {
 			t.Error(err)
 		}
 		a.SetReadDeadline(time.Now().Add(-time.Second))

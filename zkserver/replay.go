@@ -7,8 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// LogRecord is what a server's log says of a single op and its result: what
-// it did, or TxnError if it failed.
+// LogRecord returns the log record for a single op and its result, a TxnError if it failed.
 func LogRecord(op Op, r OpResult) zkwire.TxnRecord {
 	if r.Code != OK {
 		return &zkwire.TxnError{Err: zkwire.Err(r.Code)}
@@ -38,8 +37,8 @@ func LogRecord(op Op, r OpResult) zkwire.TxnRecord {
 	return &zkwire.TxnError{Err: zkwire.ErrUnimplemented}
 }
 
-// Record is what a server's log says of a multi of these ops. Every part of
-// a failed one is a TxnError.
+// Record returns the log record for a multi of these ops. Every part of a failed one is a
+// TxnError.
 func (r Result) Record(ops []Op) zkwire.TxnRecord {
 	failed := r.Code() != OK
 	parts := make([]zkwire.TxnRecord, len(ops))
@@ -53,12 +52,11 @@ func (r Result) Record(ops []Op) zkwire.TxnRecord {
 	return &zkwire.TxnMulti{Parts: parts}
 }
 
-// Replay applies a logged transaction to a tree that was restored from a
-// snapshot which may hold some of its effects already, and effects of later
-// ones: a snapshot is taken while writes go on (spec/zookeeper.md §7). When
-// all transactions behind the snapshot's zxid were replayed in order, the
-// tree is the one that was logged. It fires no watch and checks nothing; the
-// only error is a record it does not know.
+// Replay applies a logged transaction to a tree restored from a fuzzy snapshot, which may
+// already contain its effects and later ones (spec/zookeeper.md §7). The tree is
+// consistent once all transactions after the snapshot's zxid are replayed in order.
+// Replay fires no watch and checks no ACL or version. It fails only for an unknown record
+// or an invalid path.
 func (t *Tree) Replay(txn *zkwire.Txn) error {
 	t.zxid = max(t.zxid, txn.Zxid)
 	return t.replay(txn, txn.Record)
@@ -69,7 +67,7 @@ func (t *Tree) replay(txn *zkwire.Txn, record zkwire.TxnRecord) error {
 	case *zkwire.TxnCreate:
 		return t.replayCreate(txn, r)
 	case *zkwire.TxnDelete:
-		t.uproot(r.Path, txn.Zxid)
+		t.removeSubtree(r.Path, txn.Zxid)
 	case *zkwire.TxnSetData:
 		if id := t.find(r.Path); id != 0 {
 			n := t.nodes.at(id)
@@ -81,7 +79,7 @@ func (t *Tree) replay(txn *zkwire.Txn, record zkwire.TxnRecord) error {
 			acl := t.acls.internOpen(r.ACL)
 			t.acls.release(n.acl)
 			n.acl = acl
-			t.ext(n).aversion = r.Version
+			t.ensureExtra(n).aversion = r.Version
 		}
 	case *zkwire.TxnCreateSession:
 		t.AddSession(txn.Session)
@@ -96,8 +94,8 @@ func (t *Tree) replay(txn *zkwire.Txn, record zkwire.TxnRecord) error {
 	return nil
 }
 
-// replayMulti: one failed part, and none of them happened. Apache's log has
-// the parts before the failing one as if they had succeeded.
+// replayMulti applies a multi unless one of its parts failed. Apache's log has the parts
+// before the failing one as if they had succeeded.
 func (t *Tree) replayMulti(txn *zkwire.Txn, m *zkwire.TxnMulti) error {
 	for _, p := range m.Parts {
 		if _, failed := p.(*zkwire.TxnError); failed {
@@ -112,9 +110,8 @@ func (t *Tree) replayMulti(txn *zkwire.Txn, m *zkwire.TxnMulti) error {
 	return nil
 }
 
-// replayCreate raises the parent's counters even if the node is there
-// already: the snapshot may have met the parent before this create, and the
-// node behind it. It never lowers them: the snapshot may know later ones.
+// replayCreate raises the parent's counters even if the node exists: the snapshot may
+// have saved the parent before the create and the node after it. It never lowers them.
 func (t *Tree) replayCreate(txn *zkwire.Txn, r *zkwire.TxnCreate) error {
 	if fault := pathFault(r.Path); fault != "" {
 		return fmt.Errorf("replay zxid 0x%x, create %q: the path %s", txn.Zxid, r.Path, fault)
@@ -122,40 +119,39 @@ func (t *Tree) replayCreate(txn *zkwire.Txn, r *zkwire.TxnCreate) error {
 	above, name := split(r.Path)
 	aboveID := t.find(above)
 	if aboveID == 0 {
-		return nil // deleted later, and the snapshot knows
+		return nil // the snapshot already reflects the parent's later deletion
 	}
 	h := t.index.hash(r.Path)
 	there := t.search(h, r.Path) != 0
-	e := t.ext(t.nodes.at(aboveID))
+	e := t.ensureExtra(t.nodes.at(aboveID))
 	switch {
-	case r.ParentCreated == -1 && e.created >= 0: // logs of old servers do not say
+	case r.ParentCreated == -1 && e.created >= 0: // old logs lack the count
 		if !there {
 			e.created++
 		}
-	case r.ParentCreated-e.created > 0: // the difference, so that it may overflow
+	case r.ParentCreated-e.created > 0: // subtract, because the count may wrap around
 		e.created = r.ParentCreated
 	}
 	e.pzxid = max(e.pzxid, txn.Zxid)
 	if there {
 		return nil
 	}
-	id, n := t.plant(h, aboveID, r.Path, name, r.Data, t.acls.internOpen(r.ACL))
+	id, n := t.insert(h, aboveID, r.Path, name, r.Data, t.acls.internOpen(r.ACL))
 	n.czxid, n.mzxid, n.ctime, n.mtime = txn.Zxid, txn.Zxid, txn.Time, txn.Time
 	switch {
 	case r.Op == zkwire.OpCreateContainer:
-		t.become(id, n, Container, 0)
+		t.setMode(id, n, Container, 0)
 	case r.Op == zkwire.OpCreateTTL:
-		t.become(id, n, PersistentTTL, r.TTL)
+		t.setMode(id, n, PersistentTTL, r.TTL)
 	case r.Ephemeral:
-		t.become(id, n, Ephemeral, txn.Session)
+		t.setMode(id, n, Ephemeral, txn.Session)
 	}
 	return nil
 }
 
-// uproot takes a node out with all below it: whatever a snapshot has there is
-// of a later time, and its transactions are still to come. The parent learns
-// of it even if the node is gone already.
-func (t *Tree) uproot(path string, zxid int64) {
+// removeSubtree removes a node and its descendants, which later transactions will
+// recreate. It updates the parent's pzxid even if the node is already gone.
+func (t *Tree) removeSubtree(path string, zxid int64) {
 	if path == "" || path == "/" || path[0] != '/' {
 		return
 	}
@@ -164,7 +160,7 @@ func (t *Tree) uproot(path string, zxid int64) {
 	if parent == nil {
 		return
 	}
-	e := t.ext(parent)
+	e := t.ensureExtra(parent)
 	e.pzxid = max(e.pzxid, zxid)
 	h := t.index.hash(path)
 	id := t.search(h, path)
@@ -173,20 +169,20 @@ func (t *Tree) uproot(path string, zxid int64) {
 	}
 	n := t.nodes.at(id)
 	for _, kid := range slices.Clone(t.children(n)) {
-		t.uproot(t.path(kid), zxid)
+		t.removeSubtree(t.path(kid), zxid)
 	}
 	t.unlink(h, id, n, path)
-	t.forget(id)
+	t.free(id)
 	t.compact()
 }
 
 func (t *Tree) replayClose(txn *zkwire.Txn, r *zkwire.TxnCloseSession) {
 	for _, p := range r.Paths {
-		t.uproot(p, txn.Zxid)
+		t.removeSubtree(p, txn.Zxid)
 	}
 	if s := t.sessions[txn.Session]; s != nil {
 		for _, o := range t.paths(s.owned) {
-			t.uproot(o.path, txn.Zxid)
+			t.removeSubtree(o.path, txn.Zxid)
 		}
 	}
 	delete(t.sessions, txn.Session)

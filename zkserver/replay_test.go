@@ -38,7 +38,7 @@ func TestReplayOfForeignLogs(t *testing.T) {
 	for _, row := range []struct {
 		name   string
 		record zkwire.TxnRecord
-		path   string // whose Stat is told
+		path   string // whose Stat is checked
 		want   string // "" is: no such node
 	}{
 		{"Apache logs the parts before the failing one as if they stood",
@@ -50,7 +50,7 @@ func TestReplayOfForeignLogs(t *testing.T) {
 		{"and leaves the node", create("/p/e", 7), "/p/e", "c=3 m=3 p=3 v=0 cv=0 av=0 owner=1 len=0 children=0"},
 		{"a create below a node that is gone", create("/gone/x", 1), "/gone/x", ""},
 		{"a delete takes what came later along", &zkwire.TxnDelete{Path: "/p"}, "/p/e", ""},
-		{"a delete of nothing is told to the parent", &zkwire.TxnDelete{Path: "/p/x"}, "/p", "c=3 m=3 p=9 v=0 cv=1 av=0 owner=0 len=0 children=1"},
+		{"a delete of nothing updates the parent", &zkwire.TxnDelete{Path: "/p/x"}, "/p", "c=3 m=3 p=9 v=0 cv=1 av=0 owner=0 len=0 children=1"},
 		{"a set has the version of the log", &zkwire.TxnSetData{Path: "/p", Data: []byte("xy"), Version: 4}, "/p", "c=3 m=9 p=3 v=4 cv=1 av=0 owner=0 len=2 children=1"},
 		{"a set of nothing", &zkwire.TxnSetData{Path: "/q", Version: 4}, "/q", ""},
 		{"an access list, and none is the open one", &zkwire.TxnSetACL{Path: "/p", Version: 3}, "/p", "c=3 m=3 p=3 v=0 cv=1 av=3 owner=0 len=0 children=1"},
@@ -199,8 +199,8 @@ func TestRecords(t *testing.T) {
 	}
 }
 
-// Behind 2147483647 sequence numbers are negative (spec/zookeeper.md §4.5);
-// a transaction that fails there gives the number back, and a log tells it.
+// After 2147483647 sequence numbers are negative (spec/zookeeper.md §4.5);
+// a transaction that fails there gives the number back, and the log records it.
 func TestSequenceOverflow(t *testing.T) {
 	tree := NewTree()
 	tree.OpenSession(1)

@@ -9,13 +9,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// request carries out one request of a connection, under the lock, and queues
-// its answer. now is in milliseconds.
+// request handles one request of a connection, under the lock, and queues its answer. now
+// is in milliseconds.
 func (c *conn) request(frame []byte, now int64) {
 	d := zkwire.NewDecoder(frame)
 	var h zkwire.RequestHeader
 	if h.Decode(d); d.Err() != nil {
-		c.complain("a request has no header", d.Err())
+		c.logClientError("a request has no header", d.Err())
 		c.closing = true
 		return
 	}
@@ -31,13 +31,13 @@ func (c *conn) request(frame []byte, now int64) {
 		c.read(h, d)
 	case zkwire.OpCreate, zkwire.OpCreate2, zkwire.OpCreateContainer, zkwire.OpCreateTTL,
 		zkwire.OpDelete, zkwire.OpSetData, zkwire.OpSetACL, zkwire.OpDeleteContainer:
-		c.write1(h, d, now)
+		c.singleWrite(h, d, now)
 	case zkwire.OpMulti:
 		c.multi(h, d, now)
 	case zkwire.OpMultiRead:
 		c.multiRead(h, d)
 	case zkwire.OpGetACL, zkwire.OpSync, zkwire.OpGetEphemerals, zkwire.OpGetAllChildrenNumber, zkwire.OpWhoAmI:
-		c.look(h, d)
+		c.query(h, d)
 	case zkwire.OpSetWatches, zkwire.OpSetWatches2, zkwire.OpAddWatch, zkwire.OpCheckWatches, zkwire.OpRemoveWatches:
 		c.watch(h, d)
 	case zkwire.OpAuth:
@@ -47,7 +47,7 @@ func (c *conn) request(frame []byte, now int64) {
 	case zkwire.OpReconfig:
 		c.reconfig(h, d, now)
 	case zkwire.OpCloseSession:
-		// Its own watches still see its ephemerals go.
+		// The connection's own watches still fire for its ephemeral nodes.
 		sess := c.sess
 		sess.conn, c.sess = nil, nil
 		s.endSession(sess, h.Xid)
@@ -63,7 +63,7 @@ func (c *conn) request(frame []byte, now int64) {
 
 // begin starts an answer; finish(m) ends it.
 func (c *conn) begin(xid int32, zxid int64, err zkwire.Err) (m int) {
-	m = c.send()
+	m = c.beginFrame()
 	c.out = zkwire.ReplyHeader{Xid: xid, Zxid: zxid, Err: err}.Append(c.out)
 	return m
 }
@@ -73,23 +73,22 @@ func (c *conn) reply(xid int32, zxid int64, err zkwire.Err) {
 	c.finish(c.begin(xid, zxid, err))
 }
 
-// ok starts a good answer with the zxid of now.
+// ok starts a successful reply with the current zxid.
 func (c *conn) ok(h zkwire.RequestHeader) (m int) {
 	return c.begin(h.Xid, c.s.tree.Zxid(), zkwire.OK)
 }
 
-// fail queues an error with the zxid of now.
+// fail queues an error with the current zxid.
 func (c *conn) fail(h zkwire.RequestHeader, code Code) {
 	c.reply(h.Xid, c.s.tree.Zxid(), zkwire.Err(code))
 }
 
-// malformed answers a body that cannot be read: the connection stays.
+// malformed replies to a request that cannot be decoded. The connection stays open.
 func (c *conn) malformed(h zkwire.RequestHeader) {
 	c.reply(h.Xid, c.s.tree.Zxid(), zkwire.ErrMarshalling)
 }
 
-// refuse answers an attempt that fails before the tree is asked, and costs a
-// zxid all the same.
+// refuse replies to a write that fails before it reaches the tree. It still consumes a zxid.
 func (c *conn) refuse(h zkwire.RequestHeader, now int64, err zkwire.Err) {
 	s := c.s
 	s.tree.AdvanceZxid(s.tree.Zxid() + 1)
@@ -99,8 +98,7 @@ func (c *conn) refuse(h zkwire.RequestHeader, now int64, err zkwire.Err) {
 	c.reply(h.Xid, s.tree.Zxid(), err)
 }
 
-// createSession is the server's own op. A client that sends it is greeted once
-// more, as if it had just been connected.
+// createSession handles an op that is internal to servers by repeating the connect response.
 func (c *conn) createSession(h zkwire.RequestHeader, d *zkwire.Decoder, now int64) {
 	if d.Int32(); d.Err() != nil {
 		c.refuse(h, now, zkwire.ErrMarshalling)
@@ -112,10 +110,10 @@ func (c *conn) createSession(h zkwire.RequestHeader, d *zkwire.Decoder, now int6
 		s.append(&zkwire.Txn{Session: c.sess.id, Cxid: h.Xid, Zxid: s.tree.Zxid(), Time: now,
 			Record: &zkwire.TxnCreateSession{Timeout: int32(c.sess.timeout / time.Millisecond)}})
 	}
-	c.greet()
+	c.replyConnect()
 }
 
-// reconfig fails either way: a server alone has no ensemble to change.
+// reconfig always fails: a standalone server has no ensemble to change.
 func (c *conn) reconfig(h zkwire.RequestHeader, d *zkwire.Decoder, now int64) {
 	var r zkwire.ReconfigRequest
 	switch r.Decode(d); {
@@ -172,8 +170,8 @@ func (c *conn) read(h zkwire.RequestHeader, d *zkwire.Decoder) {
 	c.finish(m)
 }
 
-// look answers the reads that have one path at most, and no watch.
-func (c *conn) look(h zkwire.RequestHeader, d *zkwire.Decoder) {
+// query answers the reads that have one path at most, and no watch.
+func (c *conn) query(h zkwire.RequestHeader, d *zkwire.Decoder) {
 	t := c.s.tree
 	if h.Op == zkwire.OpWhoAmI {
 		m := c.ok(h)
@@ -206,7 +204,7 @@ func (c *conn) look(h zkwire.RequestHeader, d *zkwire.Decoder) {
 		c.finish(m)
 	case zkwire.OpGetEphemerals:
 		if p := strings.TrimFunc(path, func(r rune) bool { return r <= ' ' }); p == "" || p == "/" {
-			path = "/" // a blank prefix is every prefix
+			path = "/" // a blank prefix matches everything
 		}
 		paths := slices.DeleteFunc(t.Ephemerals(c.who.Session), func(p string) bool { return !strings.HasPrefix(p, path) })
 		m := c.ok(h)
@@ -224,9 +222,8 @@ func (c *conn) look(h zkwire.RequestHeader, d *zkwire.Decoder) {
 	}
 }
 
-// decodeWrite reads the body of a single write; data stay in the request's
-// bytes, which the tree copies. whole is false if it cannot be
-// read, named if its path is not null.
+// decodeWrite decodes a single write, whose data aliases the request. named reports
+// whether the path is not null, and whole whether decoding succeeded.
 func decodeWrite(op int32, d *zkwire.Decoder) (o Op, named, whole bool) {
 	o.Path, named = d.NullString()
 	switch op {
@@ -247,14 +244,13 @@ func decodeWrite(op int32, d *zkwire.Decoder) (o Op, named, whole bool) {
 			o.TTL = d.Int64()
 		}
 		o.Mode = createMode(op, flags)
-		// A container's flags may ask for a number behind its name.
+		// A container's flags may ask for a sequence number.
 		o.Sequential = op == zkwire.OpCreateContainer && Mode(flags).sequential()
 	}
 	return o, named, d.Err() == nil
 }
 
-// createMode is the kind of node that an op code and its flags ask for; what
-// cannot be gives a mode that the tree refuses.
+// createMode returns the mode for an op code and its flags. The tree rejects invalid ones.
 func createMode(op, flags int32) Mode {
 	mode := Mode(flags)
 	switch {
@@ -264,8 +260,8 @@ func createMode(op, flags int32) Mode {
 	return mode
 }
 
-// write1 carries out a single write.
-func (c *conn) write1(h zkwire.RequestHeader, d *zkwire.Decoder, now int64) {
+// singleWrite handles a write outside a multi.
+func (c *conn) singleWrite(h zkwire.RequestHeader, d *zkwire.Decoder, now int64) {
 	op, named, whole := decodeWrite(h.Op, d)
 	if !whole || !named && h.Op == zkwire.OpDeleteContainer {
 		c.malformed(h)
@@ -276,7 +272,7 @@ func (c *conn) write1(h zkwire.RequestHeader, d *zkwire.Decoder, now int64) {
 	case h.Op == zkwire.OpCreateTTL && !op.Mode.ttl():
 		op.Mode = -1 // in a multi it is an ordinary create
 	case op.Mode == Container && h.Op != zkwire.OpCreateContainer:
-		op.Mode = Persistent // the op code makes a container, flags do so in a multi alone
+		op.Mode = Persistent // outside a multi, only the op code creates a container
 	}
 	switch code := s.tree.checkMode(&op); {
 	case named:
@@ -294,7 +290,7 @@ func (c *conn) write1(h zkwire.RequestHeader, d *zkwire.Decoder, now int64) {
 		c.refuse(h, now, zkwire.ErrBadVersion)
 		return
 	}
-	clear(s.ops) // nothing of the last request is held on to
+	clear(s.ops) // release the previous request's memory
 	s.ops = append(s.ops[:0], op)
 	res := s.tree.MultiInto(c.who, now, s.ops, s.results)
 	s.results = res.Ops
@@ -317,7 +313,7 @@ func (c *conn) write1(h zkwire.RequestHeader, d *zkwire.Decoder, now int64) {
 	c.finish(m)
 }
 
-// multi carries out a transaction (spec/zookeeper.md §4.6).
+// multi handles a transaction (spec/zookeeper.md §4.6).
 func (c *conn) multi(h zkwire.RequestHeader, d *zkwire.Decoder, now int64) {
 	s := c.s
 	ops, fault := s.decodeMulti(d)
@@ -349,19 +345,19 @@ func (c *conn) multi(h zkwire.RequestHeader, d *zkwire.Decoder, now int64) {
 	c.finish(m)
 }
 
-// multiFault is why a multi is not tried.
+// multiFault is the reason why a multi is rejected before it is executed.
 type multiFault uint8
 
 const (
 	multiFine       multiFault = iota
-	multiUnreadable            // costs a zxid all the same
-	multiNullACL               // costs none; an empty list is tried, and so is a null one with a TTL
+	multiUnreadable            // still consumes a zxid
+	multiNullACL               // consumes none; not for an empty ACL, nor for createTTL
 )
 
-// decodeMulti reads the operations of a multi, and their op codes, into the
-// server's scratch. The first fault counts.
+// decodeMulti reads the operations of a multi, and their op codes, into the server's
+// scratch. It stops at the first fault.
 func (s *Server) decodeMulti(d *zkwire.Decoder) (ops []Op, fault multiFault) {
-	clear(s.ops) // nothing of the last one is held on to
+	clear(s.ops) // release the previous request's memory
 	ops, s.opTypes = s.ops[:0], s.opTypes[:0]
 	for {
 		typ, done := d.Int32(), d.Bool()
@@ -391,7 +387,7 @@ func (s *Server) decodeMulti(d *zkwire.Decoder) (ops []Op, fault multiFault) {
 	return ops, multiFine
 }
 
-// multiWrite tells whether an op code is one of those that a multi has.
+// multiWrite reports whether an op code is allowed in a multi.
 func multiWrite(typ int32) bool {
 	switch typ {
 	case zkwire.OpCreate, zkwire.OpCreate2, zkwire.OpCreateContainer, zkwire.OpCreateTTL, zkwire.OpDelete, zkwire.OpSetData, zkwire.OpCheck:
@@ -400,9 +396,9 @@ func multiWrite(typ int32) bool {
 	return false
 }
 
-// multiCreate is the op code that a creation in a multi counts as. Flags that
-// say no kind of node cannot be read there, unless a TTL is with them; and
-// createTTL with the flags of a node without one is create.
+// multiCreate returns the effective op code of a create in a multi, and whether its flags
+// are acceptable. createTTL accepts any flags, and is a plain create if they ask for no
+// TTL.
 func multiCreate(typ int32, mode Mode) (as int32, ok bool) {
 	switch plain := mode >= Persistent && mode <= Container; {
 	case typ != zkwire.OpCreateTTL:
@@ -413,8 +409,8 @@ func multiCreate(typ int32, mode Mode) (as int32, ok bool) {
 	return typ, true
 }
 
-// resultType is the op code that a multi's result has: creations that are
-// answered with a Stat are all create2.
+// resultType returns the op code of a result in a multi: creations that are answered with
+// a Stat are all create2.
 func resultType(typ int32, op *Op) int32 {
 	if op.Kind == OpCreate && (typ != zkwire.OpCreate || op.Mode == Container || op.Mode.ttl()) {
 		return zkwire.OpCreate2
@@ -440,7 +436,7 @@ func (c *conn) multiRead(h zkwire.RequestHeader, d *zkwire.Decoder) {
 			d.Bool()
 		}
 		if !readable || d.Err() != nil {
-			c.out = c.out[:m] // an error has no body, but for a multi of writes: no results
+			c.out = c.out[:m] // an error has no body, except that a multi of writes gets an empty list
 			if n > 0 || !multiWrite(typ) {
 				c.malformed(h)
 				return
@@ -469,7 +465,7 @@ func (c *conn) multiRead(h zkwire.RequestHeader, d *zkwire.Decoder) {
 		}
 		c.out = r.Append(c.out)
 		if len(c.out) > c.s.sendMax {
-			c.overrun("a multiRead has too long an answer; the connection is closed")
+			c.overrun("the reply to a multiRead is too large; the connection is closed")
 			return
 		}
 	}
@@ -477,7 +473,7 @@ func (c *conn) multiRead(h zkwire.RequestHeader, d *zkwire.Decoder) {
 	c.finish(m)
 }
 
-// watch arms, checks and removes watches.
+// watch adds, checks and removes watches.
 func (c *conn) watch(h zkwire.RequestHeader, d *zkwire.Decoder) {
 	switch h.Op {
 	case zkwire.OpSetWatches, zkwire.OpSetWatches2:
@@ -492,7 +488,7 @@ func (c *conn) watch(h zkwire.RequestHeader, d *zkwire.Decoder) {
 	}
 	t := c.s.tree
 	if !named {
-		path = "\x00" // null: can be watched, and nothing happens to it
+		path = "\x00" // a null path can be watched, but never fires
 	}
 	if h.Op == zkwire.OpAddWatch {
 		switch n {
@@ -529,7 +525,7 @@ func (c *conn) watch(h zkwire.RequestHeader, d *zkwire.Decoder) {
 	c.finish(c.ok(h))
 }
 
-// watchKindsOf is what a type of removeWatches and checkWatches means.
+// watchKindsOf translates a watcher type of removeWatches and checkWatches, if it is valid.
 func watchKindsOf(typ int32) ([]WatchKind, bool) {
 	switch typ {
 	case zkwire.WatcherChildren:
@@ -546,8 +542,7 @@ func watchKindsOf(typ int32) ([]WatchKind, bool) {
 	return nil, false
 }
 
-// setWatches arms what a client watched before it reconnected; what it missed
-// is told before the answer.
+// setWatches restores a client's watches after a reconnect. Missed notices precede the reply.
 func (c *conn) setWatches(h zkwire.RequestHeader, d *zkwire.Decoder) {
 	var r zkwire.SetWatches
 	if h.Op == zkwire.OpSetWatches2 {
@@ -561,11 +556,11 @@ func (c *conn) setWatches(h zkwire.RequestHeader, d *zkwire.Decoder) {
 	}
 	whole := r.Data != nil && r.Exist != nil && r.Child != nil && (h.Op == zkwire.OpSetWatches || r.Persistent != nil && r.PersistentRecursive != nil)
 	if !whole { // lists before the null one count
-		dropBehindNull(&r)
+		dropAfterNull(&r)
 	}
 	missed := c.s.tree.Rearm(c.id, r.RelativeZxid, r.Data, r.Exist, r.Child, r.Persistent, r.PersistentRecursive)
 	for i := range missed {
-		missed[i].Zxid = -1 // no transaction of now
+		missed[i].Zxid = -1
 		c.notice(&missed[i])
 	}
 	if !whole {
@@ -575,8 +570,8 @@ func (c *conn) setWatches(h zkwire.RequestHeader, d *zkwire.Decoder) {
 	c.finish(c.ok(h))
 }
 
-// dropBehindNull empties the lists behind the first that is null.
-func dropBehindNull(r *zkwire.SetWatches) {
+// dropAfterNull empties the lists after the first that is null.
+func dropAfterNull(r *zkwire.SetWatches) {
 	null := false
 	for _, l := range []*[]string{&r.Data, &r.Exist, &r.Child, &r.Persistent, &r.PersistentRecursive} {
 		if null = null || *l == nil; null {
@@ -585,7 +580,7 @@ func dropBehindNull(r *zkwire.SetWatches) {
 	}
 }
 
-// asText is what Java makes of a string's bytes: each that is no UTF-8 becomes U+FFFD.
+// asText replaces each byte that is not valid UTF-8 by U+FFFD, as Java does.
 func asText(s string) string {
 	if utf8.ValidString(s) {
 		return s

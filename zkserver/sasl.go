@@ -29,7 +29,7 @@ func (c *conn) sasl(xid int32, token []byte) {
 		c.closing = true
 		return
 	case access.SASLUsers == nil:
-		// Apache answers with a null token, of which clients only say AuthFailed.
+		// Apache answers with a null token, which clients report only as AuthFailed.
 		c.s.log.WithField("client", c.host).Warn("a client tries SASL, but this server has no users: name a JAAS file by -Djava.security.auth.login.config in SERVER_JVMFLAGS")
 	case c.nonce == "":
 		c.nonce = rand.Text()
@@ -38,7 +38,7 @@ func (c *conn) sasl(xid int32, token []byte) {
 		user, proof, err := verifyDigestMD5(string(token), c.nonce, access.SASLUsers)
 		c.nonce = ""
 		if err != nil {
-			c.complain("a client failed to log in by SASL", err)
+			c.logClientError("a client failed to log in by SASL", err)
 			code, c.closing = zkwire.ErrAuthFailed, true
 			if slices.Contains(access.Enforce, "sasl") {
 				code = zkwire.ErrSessionClosedNeedsSASL
@@ -119,7 +119,7 @@ func directives(s string) map[string]string {
 	return all
 }
 
-// isPrincipal reports whether an access list may name id: a plain name, or NAME[/HOST]@REALM.
+// isPrincipal reports whether an ACL may name id: a plain name, or NAME[/HOST]@REALM.
 func isPrincipal(id string) bool {
 	name, realm, ok := strings.Cut(id, "@")
 	return !ok || strings.Count(name, "/") <= 1 && !strings.ContainsAny(realm, "/@")

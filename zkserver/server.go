@@ -15,49 +15,46 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// ErrServerClosed is what a Server says once it is closed.
+// ErrServerClosed is returned by Serve and Dial after Close.
 var ErrServerClosed = errors.New("zkserver: the server is closed")
 
-// Server serves a Tree over ZooKeeper's protocol, as one Apache ZooKeeper
-// 3.9.5 standalone server would. One lock guards the tree, the sessions and
-// what every connection has yet to be sent; a connection's reader takes it once
-// for all requests that have arrived. Nobody writes to a socket while holding it.
+// Server serves a Tree like a standalone Apache ZooKeeper 3.9.5. It is safe for concurrent use.
 type Server struct {
 	o   Options
 	log logrus.FieldLogger
 
-	mu       sync.Mutex
-	tree     *Tree
-	sessions map[int64]*session
-	conns    map[Watcher]*conn
-	ending   map[*conn]struct{} // those that were cut and are not closed yet
-	perAddr  map[string]int     // open connections of a client address
-	lists    map[net.Listener]struct{}
-	lastConn Watcher
-	lastID   int64   // newest session id
-	dirty    []*conn // those that were written to under the lock since settle
-	began    time.Time
-	serving  bool
-	paused   bool
-	closed   bool
-	resumed  sync.Cond // paused or closed changed, or transactions became durable
-	expiry   expiry
-	stats    stats
-	keep     keeper         // durability
-	store    *zkfiles.Store // nil: in memory
-	snap     snap
+	mu        sync.Mutex
+	tree      *Tree
+	sessions  map[int64]*session
+	conns     map[Watcher]*conn
+	ending    map[*conn]struct{} // dropped, but not closed yet
+	perAddr   map[string]int     // open connections of a client address
+	listeners map[net.Listener]struct{}
+	lastConn  Watcher
+	lastID    int64   // newest session id
+	dirty     []*conn // connections with new output since the last flush
+	began     time.Time
+	serving   bool
+	paused    bool
+	closed    bool
+	resumed   sync.Cond // paused or closed changed, or transactions became durable
+	expiry    expiry
+	stats     stats
+	disk      durability
+	store     *zkfiles.Store // nil: in memory
+	snap      snap
 
 	stopTimers []func()
 	done       chan struct{}  // closed by Close
 	wg         sync.WaitGroup // all goroutines; Add only under mu and before closed
-	bufs       sync.Pool      // *[]byte, for what is to be sent
-	sendMax    int            // the const sendMax, but for tests
-	sendTotal  int64          // and sendTotal
+	bufs       sync.Pool      // *[]byte send buffers
+	sendMax    int            // the constant sendMax, except in tests
+	sendTotal  int64          // likewise
 	unsent     int64          // bytes that are queued for all connections
 	scratch
 }
 
-// scratch is memory that one request after the other uses.
+// scratch holds buffers that are reused between requests.
 type scratch struct {
 	ops     []Op
 	opTypes []int32 // of a multi's ops, on the wire
@@ -65,10 +62,10 @@ type scratch struct {
 	names   []string
 }
 
-// scratchKeep is how many entries scratch may have to be kept.
+// scratchKeep is the largest capacity that trim keeps.
 const scratchKeep = 4096
 
-// trim lets go of what an uncommonly large request needed.
+// trim releases the buffers of an unusually large request.
 func (s *scratch) trim() {
 	if cap(s.ops) > scratchKeep || cap(s.results) > scratchKeep {
 		s.ops, s.opTypes, s.results = nil, nil, nil
@@ -78,82 +75,81 @@ func (s *scratch) trim() {
 	}
 }
 
-// session is one client's session.
 type session struct {
 	id       int64
 	timeout  time.Duration
 	deadline int64 // the tick at which it ends
-	filed    int64 // the bucket it lies in; deadline may have moved on
-	conn     *conn // nil: nobody is connected
+	bucket   int64 // its expiry bucket, which may be earlier than deadline
+	conn     *conn // nil while disconnected
 }
 
-// New makes a server and, with a DataDir, recovers what was in it. It serves
-// nobody yet.
+// New returns a server, with the data recovered from DataDir if that is set. Clients
+// connect through Serve or Dial.
 func New(o Options) (*Server, error) {
 	o, err := o.withDefaults()
 	if err != nil {
-		return nil, fmt.Errorf("make a ZooKeeper server: %w", err)
+		return nil, fmt.Errorf("create a ZooKeeper server: %w", err)
 	}
 	s := &Server{
 		o: o, log: o.Log, tree: NewTree(), sessions: map[int64]*session{}, conns: map[Watcher]*conn{}, ending: map[*conn]struct{}{},
-		perAddr: map[string]int{}, lists: map[net.Listener]struct{}{}, began: o.Clock.Now(), done: make(chan struct{}), sendMax: sendMax, sendTotal: sendTotal,
+		perAddr: map[string]int{}, listeners: map[net.Listener]struct{}{}, began: o.Clock.Now(), done: make(chan struct{}), sendMax: sendMax, sendTotal: sendTotal,
 	}
 	s.resumed.L = &s.mu
 	s.tree.ExtendedTypes, s.tree.Access = o.ExtendedTypes, o.Access
 	s.expiry.buckets = map[int64]map[*session]struct{}{}
 	s.lastID = firstSessionID(s.began)
 	if o.DataDir == "" {
-		s.keep.secret = newSecret()
+		s.disk.secret = newSecret()
 		return s, nil
 	}
 	if err := s.recover(); err != nil {
-		return nil, fmt.Errorf("make a ZooKeeper server on %s: %w", o.DataDir, err)
+		return nil, fmt.Errorf("create a ZooKeeper server on %s: %w", o.DataDir, err)
 	}
 	return s, nil
 }
 
-// firstSessionID is Apache's rule: server 1, 40 bits of the start in
-// milliseconds, and a counter (spec/zookeeper.md §4.2).
+// firstSessionID follows Apache's rule: server 1, 40 bits of the start in milliseconds,
+// and a counter (spec/zookeeper.md §4.2).
 func firstSessionID(start time.Time) int64 {
 	return 1<<56 | int64(uint64(start.UnixMilli())<<24>>8)
 }
 
-// begin starts the clocks of sessions and sweeps with the first client's way in.
+// begin starts the periodic tasks at the first Serve or Dial. It fails if the server has stopped.
 func (s *Server) begin() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
 	case s.closed:
 		return ErrServerClosed
-	case s.keep.failed != nil:
-		return s.keep.failed
+	case s.disk.failed != nil:
+		return s.disk.failed
 	case s.serving:
 		return nil
 	}
 	s.serving = true
 	for _, sess := range s.sessions {
-		s.touch(sess, s.ticks())
+		s.touch(sess, s.uptime())
 	}
 	s.every(s.o.TickTime, s.expire)
 	s.every(s.o.ContainerCheck, s.sweep)
 	if s.o.DataDir != "" && s.o.PurgeInterval > 0 {
-		s.purge() // a server that is started every day is purged, too
+		s.purge() // the server may be restarted more often than the interval
 		s.every(s.o.PurgeInterval, s.purge)
 	}
 	return nil
 }
 
-// every has f called under the lock again and again until Close.
+// every calls f under the lock at intervals of d until Close.
 func (s *Server) every(d time.Duration, f func()) {
 	i := len(s.stopTimers)
 	s.stopTimers = append(s.stopTimers, nil)
-	// In step with the ticks that sessions are filed by.
+	// Align with the ticks of the expiry buckets.
 	next := s.began.Add(s.o.Clock.Now().Sub(s.began).Truncate(d))
 	var run func()
 	arm := func() {
 		next = next.Add(d)
 		now := s.o.Clock.Now()
-		if !next.After(now) { // the machine slept: no calls to make up for
+		if !next.After(now) { // the machine slept: skip the missed calls
 			next = now.Add(d)
 		}
 		s.stopTimers[i] = s.o.Clock.AfterFunc(next.Sub(now), run)
@@ -164,18 +160,17 @@ func (s *Server) every(d time.Duration, f func()) {
 		if s.closed {
 			return
 		}
-		if !s.stands() {
+		if !s.blocked() {
 			f()
-			s.settle(nil)
+			s.flush(nil)
 		}
 		arm()
 	}
 	arm()
 }
 
-// Serve accepts connections from l until Close, which makes it return nil.
-// Several listeners may be served at once. A full table of files only makes it
-// slower.
+// Serve accepts connections from l until Close, which makes it return nil. Several
+// listeners may be served at once. If file descriptors run out, it retries.
 func (s *Server) Serve(l net.Listener) error {
 	if err := s.begin(); err != nil {
 		l.Close()
@@ -187,13 +182,13 @@ func (s *Server) Serve(l net.Listener) error {
 		l.Close()
 		return ErrServerClosed
 	}
-	s.lists[l] = struct{}{}
+	s.listeners[l] = struct{}{}
 	s.wg.Add(1)
 	s.mu.Unlock()
 	defer func() {
 		l.Close()
 		s.mu.Lock()
-		delete(s.lists, l)
+		delete(s.listeners, l)
 		s.mu.Unlock()
 		s.wg.Done()
 	}()
@@ -225,11 +220,11 @@ func (s *Server) Serve(l net.Listener) error {
 	}
 }
 
-// failure is why the server does not answer any more.
+// failure returns the disk error that stopped the server, or nil.
 func (s *Server) failure() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.keep.failed
+	return s.disk.failed
 }
 
 func (s *Server) isClosed() bool {
@@ -238,8 +233,7 @@ func (s *Server) isClosed() bool {
 	return s.closed
 }
 
-// Dial gives an in-memory connection to the server, as a client's dialer wants
-// it; network and address do not matter.
+// Dial returns an in-memory connection to the server. It ignores the network and address.
 func (s *Server) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -252,10 +246,10 @@ func (s *Server) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	return client, nil
 }
 
-// accept takes a connection in and starts its reader.
+// accept registers a connection and starts its reader.
 func (s *Server) accept(nc net.Conn) {
 	if tcp, ok := nc.(*net.TCPConn); ok {
-		tcp.SetNoDelay(true) // an error shows at the next read
+		tcp.SetNoDelay(true) // an error surfaces at the next read
 	}
 	c := newConn(s, nc)
 	s.mu.Lock()
@@ -282,9 +276,8 @@ func (s *Server) accept(nc net.Conn) {
 	go c.serve()
 }
 
-// Close ends the server: what was answered is on disk, connections are closed,
-// and all of its goroutines have ended when it returns. Sessions stay as they
-// are for the next server on the directory.
+// Close closes all connections, waits for the server's goroutines and syncs the log.
+// Sessions remain valid for the next server on the same directory.
 func (s *Server) Close() error {
 	s.mu.Lock()
 	if s.closed {
@@ -297,11 +290,11 @@ func (s *Server) Close() error {
 	for _, stop := range s.stopTimers {
 		stop()
 	}
-	for l := range s.lists {
+	for l := range s.listeners {
 		l.Close()
 	}
 	for _, c := range s.conns {
-		s.cut(c)
+		s.drop(c)
 	}
 	for c := range s.ending {
 		c.nc.Close()
@@ -312,8 +305,7 @@ func (s *Server) Close() error {
 	return s.closeFiles()
 }
 
-// Look calls f under the server's lock. f may read the tree, and must keep
-// nothing of it.
+// Look calls f under the server's lock. f may read the tree, but must not retain it.
 func (s *Server) Look(f func(*Tree)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -324,7 +316,7 @@ func (s *Server) Look(f func(*Tree)) {
 type SessionInfo struct {
 	ID         int64
 	Timeout    time.Duration
-	Client     string // address of its connection; "": nobody is connected
+	Client     string // address of its connection; "" while disconnected
 	Ephemerals []string
 }
 
@@ -349,8 +341,8 @@ func (s *Server) Sessions() []SessionInfo {
 	return all
 }
 
-// Expire ends a session as if its time had run out: its ephemerals go, its
-// connection is closed without a word. False: there is no such session.
+// Expire ends a session as if it had timed out, deleting its ephemeral nodes and closing
+// its connection. It reports whether the session existed.
 func (s *Server) Expire(id int64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -359,12 +351,12 @@ func (s *Server) Expire(id int64) bool {
 		return false
 	}
 	s.endSession(sess, 0)
-	s.settle(nil)
+	s.flush(nil)
 	return true
 }
 
-// Disconnect closes a session's connection; the session lives on. False: there
-// is no such session, or nobody is connected.
+// Disconnect closes a session's connection but keeps the session. It reports whether
+// there was such a connection.
 func (s *Server) Disconnect(id int64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -372,7 +364,7 @@ func (s *Server) Disconnect(id int64) bool {
 	if sess == nil || sess.conn == nil {
 		return false
 	}
-	s.cut(sess.conn)
+	s.drop(sess.conn)
 	return true
 }
 
@@ -385,8 +377,8 @@ func (s *Server) Pause() {
 	s.paused = true
 }
 
-// stands tells whether the server hangs, or does not accept sessions yet.
-func (s *Server) stands() bool { return s.paused || s.snap.first }
+// blocked reports whether the server is paused or still writing its first snapshot.
+func (s *Server) blocked() bool { return s.paused || s.snap.first }
 
 // Resume ends a Pause.
 func (s *Server) Resume() {
@@ -394,12 +386,12 @@ func (s *Server) Resume() {
 	defer s.mu.Unlock()
 	s.paused = false
 	for _, sess := range s.sessions {
-		s.touch(sess, s.ticks())
+		s.touch(sess, s.uptime())
 	}
 	s.resumed.Broadcast()
 }
 
-// openSession makes a session for a client; it costs a zxid.
+// openSession creates a session, which consumes a zxid.
 func (s *Server) openSession(timeout time.Duration) *session {
 	s.lastID++
 	for s.sessions[s.lastID] != nil {
@@ -408,18 +400,18 @@ func (s *Server) openSession(timeout time.Duration) *session {
 	sess := &session{id: s.lastID, timeout: timeout}
 	s.sessions[sess.id] = sess
 	zxid := s.tree.OpenSession(sess.id)
-	s.touch(sess, s.ticks())
+	s.touch(sess, s.uptime())
 	if s.durable() {
 		s.append(&zkwire.Txn{Session: sess.id, Zxid: zxid, Time: s.now(), Record: &zkwire.TxnCreateSession{Timeout: int32(timeout / time.Millisecond)}})
 	}
 	return sess
 }
 
-// endSession closes a session with its ephemerals, in one transaction, and
-// tells those who watch. Its connection is cut, unless it asked for it itself.
+// endSession deletes a session and its ephemeral nodes in one transaction and notifies
+// watchers. It drops the connection unless that is already closing.
 func (s *Server) endSession(sess *session, cxid int32) {
 	delete(s.sessions, sess.id)
-	s.unfile(sess)
+	s.unschedule(sess)
 	res := s.tree.CloseSession(sess.id)
 	if s.durable() {
 		s.append(&zkwire.Txn{Session: sess.id, Cxid: cxid, Zxid: res.Zxid, Time: s.now(), Record: &zkwire.TxnCloseSession{Paths: res.Closed, Known: true}})
@@ -427,14 +419,13 @@ func (s *Server) endSession(sess *session, cxid int32) {
 	if c := sess.conn; c != nil {
 		sess.conn, c.sess = nil, nil
 		if !c.closing {
-			s.cut(c)
+			s.drop(c)
 		}
 	}
 	s.deliver(res.Fired)
 }
 
-// deliver puts notices where their connections will be sent them. A watcher
-// that may not read the node hears nothing (spec/zookeeper.md §4.8).
+// deliver queues notices for the watchers that may read the node (spec/zookeeper.md §4.8).
 func (s *Server) deliver(fired []Fired) {
 	for i := range fired {
 		f := &fired[i]
@@ -444,5 +435,5 @@ func (s *Server) deliver(fired []Fired) {
 	}
 }
 
-// now is the time that nodes are stamped with, in milliseconds.
+// now returns the time that nodes are stamped with, in milliseconds.
 func (s *Server) now() int64 { return s.o.Clock.Now().UnixMilli() }

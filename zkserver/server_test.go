@@ -63,7 +63,7 @@ func TestSessionIsResumedMovedAndRefused(t *testing.T) {
 	b.gone() // even so
 	c, ok := resume(t, s, b)
 	if !ok || !c.exists("/e") {
-		t.Fatal("the session did not outlive somebody's wrong password")
+		t.Fatal("the session did not outlive another client's wrong password")
 	}
 	c.must(zkwire.OpCloseSession, nil)
 	c.gone()
@@ -116,7 +116,7 @@ func TestTestsHands(t *testing.T) {
 		t.Errorf("sessions %+v", info)
 	}
 	if !s.Disconnect(a.session) || s.Disconnect(a.session) || s.Disconnect(1) {
-		t.Error("Disconnect tells wrongly whether somebody was connected")
+		t.Error("Disconnect misreports whether a client was connected")
 	}
 	a.gone()
 	a2, ok := resume(t, s, a)
@@ -136,7 +136,7 @@ func TestTestsHands(t *testing.T) {
 		t.Errorf("after the pause: %v, %v", h.Err, err)
 	}
 	if !s.Expire(a.session) || s.Expire(a.session) {
-		t.Error("Expire tells wrongly whether there was a session")
+		t.Error("Expire misreports whether there was a session")
 	}
 	a2.gone()
 	if b.exists("/a") {
@@ -253,7 +253,7 @@ func TestSlowReaderStallsNobody(t *testing.T) {
 	if i < 20_000 {
 		t.Errorf("it lost its connection after %d notices already", i)
 	}
-	if !strings.Contains(out.String(), "does not take its notices") || out.count() != 1 {
+	if !strings.Contains(out.String(), "does not read its watch events") || out.count() != 1 {
 		t.Errorf("the log says %q", out)
 	}
 	if _, ok := resume(t, s, slow); !ok {
@@ -529,13 +529,13 @@ func TestGoZooKeeper(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Somebody else changes it: this client's own requests would race with its
+	// Another client changes it: this client's own requests would race with its
 	// setWatches (spec/zookeeper.md §1.3, 2).
 	other := dial(t, s, 10*time.Second)
 	s.Disconnect(conn.SessionID())
 	other.set("/a", "2")
 	if e := <-watch; e.Type != zk.EventNodeDataChanged {
-		t.Errorf("after a reconnect the watch tells %v", e)
+		t.Errorf("after a reconnect the watch reports %v", e)
 	}
 	other.must(zkwire.OpCloseSession, nil)
 	other.gone()
@@ -607,7 +607,7 @@ func TestServeOutlivesAFullTableOfFiles(t *testing.T) {
 	if out.count() != 1 || !strings.Contains(out.String(), "cannot be accepted") {
 		t.Errorf("the log: %s", out)
 	}
-	l.Close() // somebody else closes it: that is an error
+	l.Close() // closed from outside: that is an error
 	if err := <-ended; !errors.Is(err, net.ErrClosed) {
 		t.Errorf("Serve: %v", err)
 	}
@@ -669,7 +669,7 @@ func TestReconfig(t *testing.T) {
 	}
 }
 
-// TestNewLifeInMemory: clients of a server in memory that ended hear from the
+// TestNewLifeInMemory: clients of a server in memory that ended learn from the
 // next one that their session is over, however soon it comes and however far
 // they were; and numbers stay so small that every reader of JSON keeps them.
 func TestNewLifeInMemory(t *testing.T) {

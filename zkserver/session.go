@@ -5,24 +5,23 @@ import (
 	"slices"
 )
 
-// OpenSession makes a session known; it costs a zxid.
+// OpenSession registers a new session and returns the zxid that this consumes.
 func (t *Tree) OpenSession(id int64) (zxid int64) {
 	t.zxid++
 	t.AddSession(id)
 	return t.zxid
 }
 
-// AddSession makes a session known that existed before a restart; it costs
-// no zxid.
-func (t *Tree) AddSession(id int64) { t.tenant(id).open = true }
+// AddSession registers a session from before a restart, without consuming a zxid.
+func (t *Tree) AddSession(id int64) { t.ensureSession(id).open = true }
 
-// Alive tells whether a session is known.
+// Alive reports whether a session is open.
 func (t *Tree) Alive(id int64) bool {
 	s := t.sessions[id]
 	return s != nil && s.open
 }
 
-// Sessions lists the known sessions, sorted.
+// Sessions returns the ids of the open sessions, sorted.
 func (t *Tree) Sessions() []int64 {
 	ids := make([]int64, 0, len(t.sessions))
 	for id, s := range t.sessions {
@@ -34,7 +33,7 @@ func (t *Tree) Sessions() []int64 {
 	return ids
 }
 
-// owned is a node that goes with its session.
+// owned is an ephemeral node with its path.
 type owned struct {
 	path string
 	id   uint32
@@ -62,12 +61,11 @@ func (t *Tree) Ephemerals(id int64) []string {
 	return paths
 }
 
-// EphemeralCount is the number of ephemeral nodes of all sessions.
+// EphemeralCount returns the number of ephemeral nodes of all sessions.
 func (t *Tree) EphemeralCount() int { return t.ephemerals }
 
-// CloseSession ends a session: it costs one zxid, and its ephemerals go in
-// it, sorted by path (ZooKeeper promises no order). An unknown session costs
-// the zxid all the same.
+// CloseSession ends a session and deletes its ephemeral nodes in path order (ZooKeeper
+// promises no order). It consumes one zxid, even for an unknown session.
 func (t *Tree) CloseSession(id int64) Result {
 	t.zxid++
 	c := t.begin(Who{}, 0)
@@ -80,12 +78,12 @@ func (t *Tree) CloseSession(id int64) Result {
 	}
 	delete(t.sessions, id)
 	c.commit()
-	res.Fired = t.watches.fire(c.told, t.zxid)
+	res.Fired = t.watches.fire(c.events, t.zxid)
 	return res
 }
 
-// removeAll removes a node and, first, whatever is below it: an ephemeral has
-// children in a damaged snapshot alone, and then some may be gone already.
+// removeAll removes a node, if it still exists, and its descendants, and appends their
+// paths to closed. Only a damaged snapshot can give an ephemeral node children.
 func (c *change) removeAll(o owned, closed []string) []string {
 	t := c.t
 	h := t.index.hash(o.path)
@@ -101,10 +99,8 @@ func (c *change) removeAll(o owned, closed []string) []string {
 	return append(closed, o.path)
 }
 
-// RemoveOrphans deletes the ephemerals of sessions that nobody opened, and
-// gives their paths. After a snapshot and the log behind it such a session
-// ended before the crash (Apache does the same when it starts). No zxid, no
-// watch.
+// RemoveOrphans deletes the ephemeral nodes of sessions that are not open, as Apache does
+// after recovery, and returns their paths. It consumes no zxid and fires no watch.
 func (t *Tree) RemoveOrphans() []string {
 	var gone []string
 	for id, s := range t.sessions {
@@ -112,7 +108,7 @@ func (t *Tree) RemoveOrphans() []string {
 			continue
 		}
 		for _, o := range t.paths(s.owned) {
-			t.uproot(o.path, t.zxid)
+			t.removeSubtree(o.path, t.zxid)
 			gone = append(gone, o.path)
 		}
 		delete(t.sessions, id)

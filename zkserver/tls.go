@@ -67,7 +67,7 @@ func (s *settings) tls() (*tls.Config, error) {
 	return conf, nil
 }
 
-// mustBePEM refuses stores of Java's own kinds, told by type or by name.
+// mustBePEM rejects Java key stores, which it recognizes by type or file name.
 func mustBePEM(key, location, typ string) error {
 	name := strings.ToLower(location)
 	java := strings.HasSuffix(name, ".jks") || strings.HasSuffix(name, ".p12") || strings.HasSuffix(name, ".pfx") || strings.HasSuffix(name, ".bcfks")
@@ -77,7 +77,7 @@ func mustBePEM(key, location, typ string) error {
 	return nil
 }
 
-// certificateChecks refuses keys that would keep some certificates out of Apache's server.
+// certificateChecks rejects keys that ask for certificate checks that this server lacks.
 func (s *settings) certificateChecks() error {
 	for _, key := range []string{"ssl.crl", "ssl.ocsp", "ssl.clientHostnameVerification"} {
 		if strings.EqualFold(s.take(key), "true") {

@@ -8,14 +8,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// Code is an error code of ZooKeeper's protocol; it is an error, so that it
-// can be returned and compared as one.
+// Code is an error code of ZooKeeper's protocol. It implements error.
 type Code int32
 
-// The codes a Tree answers (spec/zookeeper.md §4.4).
+// The codes a Tree returns (spec/zookeeper.md §4.4).
 const (
 	OK                      Code = 0
-	RuntimeInconsistency    Code = -2 // multi: an operation behind the failing one
+	RuntimeInconsistency    Code = -2 // multi: an operation after the failing one
 	Unimplemented           Code = -6
 	BadArguments            Code = -8
 	NoNode                  Code = -101
@@ -35,7 +34,7 @@ var codeNames = map[Code]string{
 	NodeExists: "NODEEXISTS", NotEmpty: "NOTEMPTY", SessionExpired: "SESSIONEXPIRED", InvalidACL: "INVALIDACL", NoWatcher: "NOWATCHER",
 }
 
-// String gives ZooKeeper's name of the code.
+// String returns ZooKeeper's name of the code.
 func (c Code) String() string {
 	if s, ok := codeNames[c]; ok {
 		return s
@@ -43,14 +42,14 @@ func (c Code) String() string {
 	return fmt.Sprintf("Code(%d)", int32(c))
 }
 
-// Error makes a code usable as a Go error.
+// Error returns the same text as String.
 func (c Code) Error() string { return c.String() }
 
-// Stat is what ZooKeeper tells about a node. Times are milliseconds.
-// EphemeralOwner is 0 for container and TTL nodes, too.
+// Stat is a node's metadata. Times are milliseconds. EphemeralOwner is 0 for container
+// and TTL nodes, too.
 type Stat = zkwire.Stat
 
-// Mode is the kind of node a create makes; the values are the flags of the protocol.
+// Mode is the kind of node to create; the values are the flags of the protocol.
 type Mode int32
 
 const (
@@ -72,83 +71,79 @@ func (m Mode) sequential() bool {
 // maxTTL is the longest TTL in milliseconds that ZooKeeper can store.
 const maxTTL = 0x00FF_FFFF_FFFF
 
-// Tree is ZooKeeper's data tree with its sessions and watches: pure, without
-// clock, goroutine or socket. Session ids, times (milliseconds) and watcher
-// ids are arguments. Data and access lists that it is given are copied; what
-// it hands out (data, names, access lists) are views that no later write
-// changes, and that nobody else may change. The zero-copy views keep up to a
-// page of 32 KiB alive. One lock for everything: GetChildren, Walk, Cursor
-// and Ephemerals may put lists in order although they only read.
+// Tree is ZooKeeper's data tree with its sessions and watches. It has no clock, goroutine
+// or socket: session ids, watcher ids and times (in milliseconds) are arguments. It
+// copies its input. The data, names and ACLs that it returns never change and must not be
+// modified; each may keep a page of 32 KiB alive. Even reads need exclusive access,
+// because they sort lists of children.
 type Tree struct {
 	nodes  slab[node]
 	extras slab[extra]
-	texts  texts
+	arena  arena
 	index  pathIndex
 	acls   aclTable
 
-	sessions   map[int64]*tenant
+	sessions   map[int64]*treeSession
 	sweep      []uint32 // container and TTL nodes
 	ephemerals int
 	size       int64 // of all paths and data
 	watches    watchTables
 	zxid       int64
-	change     change // the attempt under way; its memory is used again
+	change     change // the current transaction; its memory is reused
 
 	// ExtendedTypes allows TTL nodes (zookeeper.extendedTypesEnabled).
 	ExtendedTypes bool
-	// Access says which schemes access lists may name, and whether they bind.
+	// Access says which schemes ACLs may name, and whether they are enforced.
 	Access Access
 }
 
 // configPath is the one node only a super user may change.
 const configPath = "/zookeeper/config"
 
-// NewTree gives the tree of a fresh server (spec/zookeeper.md §4.5): all
-// zxids and times are 0, and the first write gets zxid 1.
+// NewTree returns the tree of a fresh server (spec/zookeeper.md §4.5): all zxids and
+// times are 0, and the first write gets zxid 1.
 func NewTree() *Tree {
 	t := &Tree{
-		texts:    texts{pages: make([]page, 1), spare: freeOfCare},
+		arena:    arena{pages: make([]page, 1), spare: wasteAllowance},
 		index:    newPathIndex(),
 		acls:     newACLTable(),
-		sessions: map[int64]*tenant{},
+		sessions: map[int64]*treeSession{},
 		watches:  newWatchTables(),
 	}
-	root := t.nodes.at(t.nodes.take())
+	root := t.nodes.at(t.nodes.alloc())
 	t.write(rootID, root, "", []byte{})
 	t.size = int64(len("/"))
 	for _, p := range []string{"/zookeeper", "/zookeeper/quota", configPath} {
 		parent, name := split(p)
-		_, n := t.plant(t.index.hash(p), t.find(parent), p, name, []byte{}, openACL) // not counted as a creation, as in ZooKeeper
+		_, n := t.insert(t.index.hash(p), t.find(parent), p, name, []byte{}, openACL) // not counted as a creation, as in ZooKeeper
 		if p == configPath {
 			n.acl = t.acls.intern([]ACL{{Perms: PermRead, Scheme: "world", ID: "anyone"}})
-			t.ext(n).aversion = -1
+			t.ensureExtra(n).aversion = -1
 		}
 	}
 	return t
 }
 
-// split cuts a path that has a slash into its parent's ("" is the root) and
-// its name.
+// split returns the parent ("" for the root) and the name of a path, which must contain a slash.
 func split(path string) (parent, name string) {
 	slash := strings.LastIndexByte(path, '/')
 	return path[:slash], path[slash+1:]
 }
 
-// Zxid is the zxid of the last write attempt.
+// Zxid returns the zxid of the last write attempt.
 func (t *Tree) Zxid() int64 { return t.zxid }
 
-// AdvanceZxid raises the last zxid, for a server that starts from a snapshot
-// or must begin above what it once handed out. It never lowers it.
+// AdvanceZxid raises the last zxid, for a server that starts from a snapshot or must
+// begin above zxids that it used before. It never lowers it.
 func (t *Tree) AdvanceZxid(zxid int64) { t.zxid = max(t.zxid, zxid) }
 
-// Len is the number of nodes, the root and ZooKeeper's own included.
+// Len returns the number of nodes, the root and ZooKeeper's own included.
 func (t *Tree) Len() int { return t.index.used + 1 }
 
-// DataSize is the sum of the lengths of all paths and data in bytes, as
-// ZooKeeper reports it.
+// DataSize returns the sum of the lengths of all paths and data in bytes, as ZooKeeper reports it.
 func (t *Tree) DataSize() int64 { return t.size }
 
-// node gives the node at a path, nil if there is none.
+// node returns the node at a path, nil if there is none.
 func (t *Tree) node(path string) *node {
 	if id := t.find(path); id != 0 {
 		return t.nodes.at(id)
@@ -156,7 +151,7 @@ func (t *Tree) node(path string) *node {
 	return nil
 }
 
-// readable gives the node at a path that who may read.
+// readable returns the node at a path, or NoNode, or NoAuth if who may not read it.
 func (t *Tree) readable(who *Who, path string) (*node, Code) {
 	n := t.node(path)
 	switch {
@@ -168,7 +163,7 @@ func (t *Tree) readable(who *Who, path string) (*node, Code) {
 	return n, OK
 }
 
-// Exists gives a node's Stat. Permission READ is needed (3.8.4 and later).
+// Exists returns a node's Stat. Permission READ is needed (3.8.4 and later).
 func (t *Tree) Exists(who Who, path string) (Stat, Code) {
 	if strings.IndexByte(path, 0) >= 0 {
 		return Stat{}, BadArguments
@@ -177,36 +172,35 @@ func (t *Tree) Exists(who Who, path string) (Stat, Code) {
 	if code != OK {
 		return Stat{}, code
 	}
-	return t.full(n), OK
+	return t.stat(n), OK
 }
 
-// GetData gives a node's data (nil is null, which is not empty) and Stat. The
-// data is a view: it never changes, and nobody may change it.
+// GetData returns a node's data, which is nil if null and must not be modified, and its Stat.
 func (t *Tree) GetData(who Who, path string) ([]byte, Stat, Code) {
 	n, code := t.readable(&who, path)
 	if code != OK {
 		return nil, Stat{}, code
 	}
-	return t.data(n), t.full(n), OK
+	return t.data(n), t.stat(n), OK
 }
 
-// GetChildren gives the names of a node's children, sorted, and its Stat.
+// GetChildren returns the names of a node's children, sorted, and its Stat.
 func (t *Tree) GetChildren(who Who, path string) ([]string, Stat, Code) {
 	n, code := t.readable(&who, path)
 	if code != OK {
 		return nil, Stat{}, code
 	}
 	kids := t.children(n)
-	return t.names(make([]string, 0, len(kids)), kids), t.full(n), OK
+	return t.names(make([]string, 0, len(kids)), kids), t.stat(n), OK
 }
 
-// AppendChildren is GetChildren into the memory of dst.
+// AppendChildren is like GetChildren, but appends the names to dst.
 func (t *Tree) AppendChildren(dst []string, who Who, path string) ([]string, Stat, Code) {
 	n, code := t.readable(&who, path)
 	if code != OK {
 		return dst, Stat{}, code
 	}
-	return t.names(dst, t.children(n)), t.full(n), OK
+	return t.names(dst, t.children(n)), t.stat(n), OK
 }
 
 func (t *Tree) names(dst []string, kids []uint32) []string {
@@ -216,15 +210,15 @@ func (t *Tree) names(dst []string, kids []uint32) []string {
 	return dst
 }
 
-// GetACL gives a node's ACL; READ or ADMIN is needed. Without ADMIN the
-// hashes of digest ids are masked.
+// GetACL returns a node's ACL; READ or ADMIN is needed. Without ADMIN the hashes of
+// digest ids are masked.
 func (t *Tree) GetACL(who Who, path string) ([]ACL, Stat, Code) {
 	n := t.node(path)
 	switch {
 	case n == nil:
 		return nil, Stat{}, NoNode
 	case t.may(&who, PermAdmin, n.acl):
-		return t.acls.entries(n.acl), t.full(n), OK
+		return t.acls.entries(n.acl), t.stat(n), OK
 	case !t.may(&who, PermRead, n.acl):
 		return nil, Stat{}, NoAuth
 	}
@@ -234,16 +228,16 @@ func (t *Tree) GetACL(who Who, path string) ([]ACL, Stat, Code) {
 			masked[i].ID = user + ":x"
 		}
 	}
-	return masked, t.full(n), OK
+	return masked, t.stat(n), OK
 }
 
-// CountDescendants is the number of nodes below path.
+// CountDescendants returns the number of nodes below path.
 func (t *Tree) CountDescendants(who Who, path string) (int, Code) {
 	n, code := t.readable(&who, path)
 	if code != OK {
 		return 0, code
 	}
-	return int(t.look(n).below), OK
+	return int(t.readExtra(n).below), OK
 }
 
 // Saved is one node as a snapshot holds it.
@@ -270,19 +264,18 @@ func (t *Tree) Walk(visit func(Saved)) {
 const walkBatch = 512
 
 func (t *Tree) saved(path string, n *node) Saved {
-	e := t.look(n)
-	s := Saved{Path: path, Data: t.data(n), ACL: t.acls.entries(n.acl), Mode: n.kind(), Created: e.created, Stat: t.full(n)}
+	e := t.readExtra(n)
+	s := Saved{Path: path, Data: t.data(n), ACL: t.acls.entries(n.acl), Mode: n.kind(), Created: e.created, Stat: t.stat(n)}
 	if s.Mode == PersistentTTL {
 		s.TTL = e.owner
 	}
 	return s
 }
 
-// Restore puts a node in as it was saved: no zxid, no watch, no creation
-// counted. Its parent must be there. An ephemeral's session need not: a
-// snapshot that was taken while writes went on may hold nodes of a session
-// whose opening is still to be replayed (RemoveOrphans). A node that is there
-// already is replaced, its children stay.
+// Restore inserts a saved node, or replaces the existing one and keeps its children. It
+// consumes no zxid, fires no watch and leaves the parent's counters alone. It fails if
+// the path is invalid or the parent is missing. An ephemeral node's session need not be
+// open yet (see RemoveOrphans).
 func (t *Tree) Restore(s Saved) error {
 	if fault := pathFault(s.Path); fault != "" {
 		return fmt.Errorf("restore %q: the path %s", s.Path, fault)
@@ -297,26 +290,26 @@ func (t *Tree) Restore(s Saved) error {
 		if above == 0 {
 			return fmt.Errorf("restore %s: its parent is missing", s.Path)
 		}
-		id, _ = t.plant(t.index.hash(s.Path), above, s.Path, name, s.Data, t.acls.internOpen(s.ACL))
+		id, _ = t.insert(t.index.hash(s.Path), above, s.Path, name, s.Data, t.acls.internOpen(s.ACL))
 	} else {
 		t.overwrite(id, s)
 	}
 	n := t.nodes.at(id)
 	n.czxid, n.mzxid, n.ctime, n.mtime, n.version = s.Stat.Czxid, s.Stat.Mzxid, s.Stat.Ctime, s.Stat.Mtime, s.Stat.Version
 	if s.Stat.Pzxid != n.czxid || s.Created != 0 || s.Stat.Aversion != 0 || n.extra != 0 {
-		e := t.ext(n)
+		e := t.ensureExtra(n)
 		e.pzxid, e.created, e.aversion = s.Stat.Pzxid, s.Created, s.Stat.Aversion
 	}
 	owner := s.TTL
 	if s.Mode == Ephemeral {
 		owner = s.Stat.EphemeralOwner
 	}
-	t.become(id, n, s.Mode, owner)
+	t.setMode(id, n, s.Mode, owner)
 	t.zxid = max(t.zxid, s.Stat.Czxid, s.Stat.Mzxid, s.Stat.Pzxid)
 	return nil
 }
 
-// overwrite gives a node new data and a new access list, and unlists it.
+// overwrite replaces a node's data and ACL, and unlists it.
 func (t *Tree) overwrite(id uint32, s Saved) {
 	n := t.nodes.at(id)
 	t.unlist(n)
@@ -326,17 +319,16 @@ func (t *Tree) overwrite(id uint32, s Saved) {
 	t.setData(id, n, s.Data)
 }
 
-// setData replaces a node's data for good.
+// setData replaces a node's data without a way to undo it.
 func (t *Tree) setData(id uint32, n *node, data []byte) {
 	pg, off := n.page, n.off
 	t.size += int64(len(data) - t.dataLen(n))
 	t.write(id, n, t.name(n), data)
-	t.texts.release(pg, off)
+	t.arena.release(pg, off)
 	t.compact()
 }
 
-// pathFault is ZooKeeper's rule for a path that may be created
-// (spec/zookeeper.md §4.5): "", or what is wrong with it.
+// pathFault returns why a path cannot be created, or "" if it is valid (spec/zookeeper.md §4.5).
 func pathFault(path string) string {
 	switch {
 	case path == "":
@@ -363,12 +355,13 @@ func pathFault(path string) string {
 		begin = i + 1
 	}
 	if odd && strings.ContainsFunc(path, forbidden) {
-		return "has a character that no path may have"
+		return "has an illegal character"
 	}
 	return ""
 }
 
-// forbidden: D800-F8FF covers the UTF-16 surrogates, so everything above FFFF too.
+// forbidden reports whether r is illegal in a path. That includes all runes above FFFF,
+// which Java sees as surrogates.
 func forbidden(r rune) bool {
 	return r <= 0x1F || r >= 0x7F && r <= 0x9F || r >= 0xD800 && r <= 0xF8FF || r >= 0xFFF0
 }

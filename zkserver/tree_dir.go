@@ -2,10 +2,9 @@ package zkserver
 
 import "slices"
 
-// dir is the children of a node, by number. The first `sorted` places are in
-// order of name, what was added since is behind them; a child that left is a
-// hole (0). Whoever asks for the list puts it in order first (Tree.children),
-// so that a directory that does not change is never sorted twice.
+// dir holds the numbers of a node's children. order[:sorted] is sorted by name, newer
+// children follow, and a removed child leaves a 0. Tree.children sorts on demand, so an
+// unchanged directory is never sorted twice.
 type dir struct {
 	order  []uint32
 	sorted int
@@ -15,8 +14,7 @@ type dir struct {
 // tinyDir is the size up to which an emptied directory is kept for the next child.
 const tinyDir = 16
 
-// addChild enters a node into its parent's list. A name behind all others, as
-// sequence numbers give, leaves the list in order.
+// addChild appends a node to its parent's list, which stays sorted for sequential names.
 func (t *Tree) addChild(p *extra, id uint32, n *node) {
 	if p.dir == nil {
 		p.dir = &dir{}
@@ -68,7 +66,7 @@ func (t *Tree) closeHoles(d *dir) {
 	}
 }
 
-// children gives a node's children in order of name, good until the next write.
+// children returns a node's children in order of name, valid until the next write.
 func (t *Tree) children(n *node) []uint32 {
 	if n.extra == 0 || t.extras.at(n.extra).dir == nil {
 		return nil
@@ -83,7 +81,7 @@ func (t *Tree) children(n *node) []uint32 {
 	return d.order
 }
 
-// sortNew sorts what is behind the sorted part and merges it in from the end.
+// sortNew sorts the unsorted tail and merges it in from the end.
 func (t *Tree) sortNew(d *dir) {
 	fresh := slices.Clone(d.order[d.sorted:])
 	slices.SortFunc(fresh, t.byName)

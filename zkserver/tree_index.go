@@ -2,11 +2,10 @@ package zkserver
 
 import "hash/maphash"
 
-// pathIndex finds a node by the hash of its path: an open table whose slots
-// have the hash in the upper half and the node's number in the lower. The
-// paths themselves are nowhere: a candidate is compared name by name, up to
-// the root. The seed is random, so that nobody can choose paths that collide;
-// nothing else depends on it.
+// pathIndex is an open-addressing hash table from paths to nodes. A slot has the hash in
+// its upper half and the node's number in the lower. Paths are not stored: a candidate is
+// compared name by name up to the root. The seed is random, so that clients cannot choose
+// colliding paths.
 type pathIndex struct {
 	seed  maphash.Seed
 	slots []uint64 // a power of two
@@ -51,7 +50,7 @@ func (x *pathIndex) resize(size int) {
 	}
 }
 
-// remove closes the gap, so that no search ends too early.
+// remove deletes an entry and closes the gap, so that no search ends too early.
 func (x *pathIndex) remove(h, id uint32) {
 	mask := uint32(len(x.slots) - 1)
 	gap := h & mask
@@ -72,7 +71,7 @@ func (x *pathIndex) remove(h, id uint32) {
 	}
 }
 
-// find gives the number of a node, or 0; "" is another name of the root
+// find returns the number of a node, or 0; "" is another name of the root
 // (spec/zookeeper.md §4.5).
 func (t *Tree) find(path string) uint32 {
 	if path == "" || path == "/" {
@@ -95,7 +94,7 @@ func (t *Tree) search(h uint32, path string) uint32 {
 	return 0
 }
 
-// isAt tells whether a node has this path.
+// isAt reports whether a node has this path.
 func (t *Tree) isAt(id uint32, path string) bool {
 	for id != rootID {
 		n := t.nodes.at(id)
@@ -108,7 +107,7 @@ func (t *Tree) isAt(id uint32, path string) bool {
 	return path == ""
 }
 
-// path of a node.
+// path returns a node's full path.
 func (t *Tree) path(id uint32) string {
 	if id == rootID {
 		return "/"

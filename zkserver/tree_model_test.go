@@ -69,7 +69,7 @@ type driver struct {
 
 func newDriver(t fataler, pick func(int) int) *driver {
 	d := &driver{t: t, pick: pick, tree: NewTree(), m: newModel(), every: 1, held: map[string][]byte{}}
-	d.tree.texts.spare = 100 // so that pages are cleared all the time
+	d.tree.arena.spare = 100 // so that pages are cleared all the time
 	d.m.extended = pick(3) > 0
 	d.tree.ExtendedTypes = d.m.extended
 	for s := int64(1); s <= 3; s++ {
@@ -200,7 +200,7 @@ func (d *driver) write(session int64, ops []Op, multi bool) {
 		got = append(got, outcome{code: o.Code, path: o.Path, stat: o.Stat})
 	}
 	for i := range want {
-		want[i].told = nil
+		want[i].events = nil
 	}
 	if fmt.Sprint(want) != fmt.Sprint(append([]outcome{}, got...)) {
 		d.t.Fatalf("ops %.300s\nmodel %+v\ntree  %+v", fmt.Sprint(ops), want, got)
@@ -261,7 +261,7 @@ func (d *driver) rearm() {
 	d.equal("missed", want, notices(d.tree.Rearm(who, seen, lists[0], lists[1], lists[2], lists[3], lists[4]), false))
 }
 
-// read compares what somebody may see of a node.
+// read compares what a client may see of a node.
 func (d *driver) read(who Who) {
 	path := d.path()
 	n, there := d.m.nodes[clean(path)]
@@ -408,13 +408,13 @@ func checkInside(t *Tree) error {
 		return err
 	}
 	size := int64(0)
-	for _, p := range t.texts.pages {
+	for _, p := range t.arena.pages {
 		size += int64(len(p.buf))
 	}
 	switch {
-	case live != t.texts.live || size != t.texts.size:
-		return fmt.Errorf("texts: %d of %d bytes live, counted %d of %d", live, size, t.texts.live, t.texts.size)
-	case size-live > live/waste+t.texts.spare+pageSize:
+	case live != t.arena.live || size != t.arena.size:
+		return fmt.Errorf("texts: %d of %d bytes live, counted %d of %d", live, size, t.arena.live, t.arena.size)
+	case size-live > live/waste+t.arena.spare+pageSize:
 		return fmt.Errorf("texts: %d of %d bytes are dead", size-live, size)
 	case int(t.nodes.next)-len(t.nodes.free) != t.Len() || int(t.extras.next)-len(t.extras.free) != extras:
 		return fmt.Errorf("%d nodes and %d extras are taken, there are %d and %d", int(t.nodes.next)-len(t.nodes.free),

@@ -2,13 +2,12 @@ package zkserver
 
 import "slices"
 
-// node is one znode: 64 bytes without a pointer. What few nodes need is in
-// its extra; its name and data are in a page of texts, its access list in the
-// table of lists.
+// node is one znode, in 64 bytes without a pointer. Rarely used fields are in its extra,
+// its name and data in the arena, and its ACL in the aclTable.
 type node struct {
 	czxid, mzxid, ctime, mtime int64
 
-	page    uint32 // with off: where its text begins
+	page    uint32 // with off: its entry in the arena
 	off     uint16
 	mode    uint8 // Persistent, Ephemeral, Container or PersistentTTL
 	null    bool  // no data, which is not empty data
@@ -22,9 +21,9 @@ type node struct {
 
 func (n *node) kind() Mode { return Mode(n.mode) }
 
-// extra is what a node gets with its first child, owner, TTL or setACL.
-// created counts the creations of children: sequence numbers are drawn from
-// it, and Stat's cversion is derived from it.
+// extra holds the fields that a node gets with its first child, owner, TTL or setACL.
+// created counts the creations of children: sequence numbers are drawn from it, and
+// Stat's cversion is derived from it.
 type extra struct {
 	pzxid    int64
 	owner    int64 // session of an ephemeral, TTL in ms of a TTL node
@@ -35,26 +34,26 @@ type extra struct {
 	dir      *dir
 }
 
-// tenant is a session and the ephemerals that it owns.
-type tenant struct {
-	open  bool // false: a snapshot names it as an owner, and nobody has opened it yet
+// treeSession is a session and its ephemeral nodes.
+type treeSession struct {
+	open  bool // false if it is known only as an owner in a snapshot
 	owned []uint32
 }
 
 // rootID is the root's number; its name is "" and it has no parent.
 const rootID = 1
 
-// ext gives a node its extra.
-func (t *Tree) ext(n *node) *extra {
+// ensureExtra returns a node's extra, allocating it if necessary.
+func (t *Tree) ensureExtra(n *node) *extra {
 	if n.extra == 0 {
-		n.extra = t.extras.take()
+		n.extra = t.extras.alloc()
 		t.extras.at(n.extra).pzxid = n.czxid
 	}
 	return t.extras.at(n.extra)
 }
 
-// look gives a node's extra for reading alone.
-func (t *Tree) look(n *node) extra {
+// readExtra returns a copy of a node's extra, or the defaults if it has none.
+func (t *Tree) readExtra(n *node) extra {
 	if n.extra == 0 {
 		return extra{pzxid: n.czxid}
 	}
@@ -69,8 +68,7 @@ func (t *Tree) hasChildren(n *node) bool {
 	return d != nil && d.live > 0
 }
 
-// full is the Stat that ZooKeeper tells.
-func (t *Tree) full(n *node) Stat {
+func (t *Tree) stat(n *node) Stat {
 	s := Stat{Czxid: n.czxid, Mzxid: n.mzxid, Pzxid: n.czxid, Ctime: n.ctime, Mtime: n.mtime, Version: n.version,
 		DataLength: int32(t.dataLen(n))}
 	if n.extra == 0 {
@@ -88,10 +86,9 @@ func (t *Tree) full(n *node) Stat {
 	return s
 }
 
-// plant makes a persistent node with a reference to an access list, without
-// any trace in its parent's counters.
-func (t *Tree) plant(h, parent uint32, path, name string, data []byte, acl uint32) (uint32, *node) {
-	id := t.nodes.take()
+// insert adds a persistent node without updating its parent's pzxid and creation count.
+func (t *Tree) insert(h, parent uint32, path, name string, data []byte, acl uint32) (uint32, *node) {
+	id := t.nodes.alloc()
 	n := t.nodes.at(id)
 	n.parent, n.acl = parent, acl
 	t.write(id, n, name, data)
@@ -99,11 +96,10 @@ func (t *Tree) plant(h, parent uint32, path, name string, data []byte, acl uint3
 	return id, n
 }
 
-// link enters a node wherever nodes are listed; unlink is its reverse. What
-// the node itself has stays as it is.
+// link adds a node to the index, its parent and the totals; unlink reverses that.
 func (t *Tree) link(h, id uint32, n *node, path string) {
 	t.index.insert(h, id)
-	t.addChild(t.ext(t.nodes.at(n.parent)), id, n)
+	t.addChild(t.ensureExtra(t.nodes.at(n.parent)), id, n)
 	t.count(n.parent, 1)
 	t.size += int64(len(path) + t.dataLen(n))
 	t.enlist(id, n)
@@ -117,28 +113,28 @@ func (t *Tree) unlink(h, id uint32, n *node, path string) {
 	t.index.remove(h, id)
 }
 
-// count adds to the number of nodes below a node and below all above it.
+// count adjusts the descendant counts of a node and its ancestors.
 func (t *Tree) count(id uint32, by int32) {
 	for ; id != 0; id = t.nodes.at(id).parent {
 		t.extras.at(t.nodes.at(id).extra).below += by
 	}
 }
 
-// list is where nodes of this one's kind are listed, nil for most.
+// list returns the list that tracks an ephemeral, container or TTL node, or nil for others.
 func (t *Tree) list(n *node) *[]uint32 {
 	switch n.kind() {
 	case Ephemeral:
-		return &t.tenant(t.extras.at(n.extra).owner).owned
+		return &t.ensureSession(t.extras.at(n.extra).owner).owned
 	case Container, PersistentTTL:
 		return &t.sweep
 	}
 	return nil
 }
 
-func (t *Tree) tenant(session int64) *tenant {
+func (t *Tree) ensureSession(session int64) *treeSession {
 	s := t.sessions[session]
 	if s == nil {
-		s = &tenant{}
+		s = &treeSession{}
 		t.sessions[session] = s
 	}
 	return s
@@ -152,7 +148,7 @@ func (t *Tree) enlist(id uint32, n *node) {
 	if n.kind() == Ephemeral {
 		t.ephemerals++
 	}
-	t.ext(n).listed = uint32(len(*list))
+	t.ensureExtra(n).listed = uint32(len(*list))
 	*list = append(*list, id)
 }
 
@@ -174,22 +170,22 @@ func (t *Tree) unlist(n *node) {
 	}
 }
 
-// become makes an unlisted node one of another kind and lists it.
-func (t *Tree) become(id uint32, n *node, mode Mode, owner int64) {
+// setMode sets the mode and owner of an unlisted node and lists it.
+func (t *Tree) setMode(id uint32, n *node, mode Mode, owner int64) {
 	n.mode = uint8(mode)
 	if owner != 0 || mode != Persistent {
-		t.ext(n).owner = owner
+		t.ensureExtra(n).owner = owner
 	}
 	t.enlist(id, n)
 }
 
-// forget gives back all that a node which is linked nowhere had.
-func (t *Tree) forget(id uint32) {
+// free releases the storage of an unlinked node.
+func (t *Tree) free(id uint32) {
 	n := t.nodes.at(id)
-	t.texts.release(n.page, n.off)
+	t.arena.release(n.page, n.off)
 	t.acls.release(n.acl)
 	if n.extra != 0 {
-		t.extras.give(n.extra)
+		t.extras.release(n.extra)
 	}
-	t.nodes.give(id)
+	t.nodes.release(id)
 }

@@ -1,20 +1,20 @@
 package zkserver
 
-// slabChunk is how many records a slab gets at once.
+// slabChunk is how many records a slab allocates at once.
 const slabChunk = 64
 
-// slab hands out records by number, from 1: number 0 is nobody. Its chunks
-// never move, so a pointer to a record is good until the record is given back.
+// slab allocates records numbered from 1; 0 means none. Its chunks never move, so a
+// pointer to a record is valid until the record is released.
 type slab[T any] struct {
 	chunks []*[slabChunk]T
-	free   []uint32 // numbers that were given back
-	next   uint32   // the lowest number that was never in use, less one
+	free   []uint32 // released numbers
+	next   uint32   // the highest number ever allocated
 }
 
 func (s *slab[T]) at(id uint32) *T { return &s.chunks[id/slabChunk][id%slabChunk] }
 
-// take gives the number of a zero record.
-func (s *slab[T]) take() uint32 {
+// alloc returns the number of a zeroed record.
+func (s *slab[T]) alloc() uint32 {
 	if n := len(s.free); n > 0 {
 		id := s.free[n-1]
 		s.free = s.free[:n-1]
@@ -27,7 +27,7 @@ func (s *slab[T]) take() uint32 {
 	return s.next
 }
 
-func (s *slab[T]) give(id uint32) {
+func (s *slab[T]) release(id uint32) {
 	var zero T
 	*s.at(id) = zero
 	s.free = append(s.free, id)

@@ -18,14 +18,14 @@ const (
 
 var eventNames = [...]string{"", "NodeCreated", "NodeDeleted", "NodeDataChanged", "NodeChildrenChanged"}
 
-// String gives ZooKeeper's name of the event.
+// String returns ZooKeeper's name of the event.
 func (e EventType) String() string { return eventNames[e] }
 
-// Watcher is whoever watches: one connection, in ZooKeeper's terms.
+// Watcher identifies the owner of a watch, which in ZooKeeper is a connection.
 type Watcher int64
 
-// Fired is one notice to one watcher. A server delivers it only if the
-// watcher's identities may read ACL (3.8.3 and later).
+// Fired is one notice to one watcher. A server delivers it only if ACL lets the watcher
+// read (3.8.3 and later).
 type Fired struct {
 	Watcher Watcher
 	Type    EventType
@@ -45,32 +45,32 @@ const (
 	watchKinds
 )
 
-// watchTables has all watches, by kind and path and by watcher.
+// watchTables indexes all watches by kind and path and by watcher.
 type watchTables struct {
-	kinds   [watchKinds]map[string]*watchList
-	clients map[Watcher]*client
-	count   int
-	onData  dataWatches
-	turn    uint64    // numbers the events, so that nobody is told of one twice
-	hit     []*client // who is told of the present one
+	kinds    [watchKinds]map[string]*watchList
+	clients  map[Watcher]*client
+	count    int
+	onData   dataWatches
+	eventSeq uint64    // numbers the events, so that no client is notified twice
+	hit      []*client // the clients to notify of the current event
 }
 
-// watchList is who watches one path in one way, in the order of arming. One
-// that left is a hole (nil) until the holes are the half.
+// watchList holds the clients with one kind of watch on one path, oldest first. A removed
+// client leaves a nil until half of the entries are nil.
 type watchList struct {
 	kind WatchKind
 	path string
 	who  []*client
-	left int // how many are no holes
+	left int // entries that are not nil
 	one  [1]*client
 }
 
-// client is a watcher, and where it stands in the lists it is in.
+// client is a watcher with its position in each of its lists.
 type client struct {
-	id     Watcher
-	armed  map[*watchList]uint32
-	onData int    // paths on whose data it has a watch
-	told   uint64 // the last turn it was told of
+	id        Watcher
+	armed     map[*watchList]uint32
+	onData    int    // paths on whose data it has a watch
+	lastEvent uint64 // the last event it was notified of
 }
 
 func newWatchTables() watchTables {
@@ -105,7 +105,7 @@ func (w *watchTables) add(who Watcher, kind WatchKind, path string) {
 	w.countWatch(c, l, 1)
 }
 
-// armed gives the list in which a watcher stands, nil if it does not.
+// armed returns the client and list of a watch, or nils if it is not set.
 func (w *watchTables) armed(who Watcher, kind WatchKind, path string) (*client, *watchList) {
 	c, l := w.clients[who], w.kinds[kind][rootName(path)]
 	if c == nil || l == nil {
@@ -117,7 +117,7 @@ func (w *watchTables) armed(who Watcher, kind WatchKind, path string) (*client, 
 	return c, l
 }
 
-// disarm takes a client out of a list in which it stands.
+// disarm removes a client from a list that contains it.
 func (w *watchTables) disarm(c *client, l *watchList) {
 	l.who[c.armed[l]] = nil
 	delete(c.armed, l)
@@ -136,7 +136,7 @@ func (w *watchTables) disarm(c *client, l *watchList) {
 	}
 }
 
-// take hits all of a path's one-shot watches, and uses them up.
+// take triggers and removes a path's one-shot watches of one kind.
 func (w *watchTables) take(kind WatchKind, path string) {
 	l := w.kinds[kind][path]
 	if l == nil {
@@ -159,14 +159,14 @@ func (w *watchTables) hitAll(l *watchList) {
 		return
 	}
 	for _, c := range l.who {
-		if c != nil && c.told != w.turn {
-			c.told = w.turn
+		if c != nil && c.lastEvent != w.eventSeq {
+			c.lastEvent = w.eventSeq
 			w.hit = append(w.hit, c)
 		}
 	}
 }
 
-// hitAbove hits the recursive watches of a path and of all paths above it.
+// hitAbove triggers the recursive watches of a path and of all paths above it.
 func (w *watchTables) hitAbove(path string) {
 	table := w.kinds[RecursiveWatch]
 	if len(table) == 0 {
@@ -178,13 +178,13 @@ func (w *watchTables) hitAbove(path string) {
 	w.hitAll(table["/"])
 }
 
-// fire finds who is told about what happened, in order, and uses up the
-// one-shot watches (spec/zookeeper.md §4.8). Nobody hears of one thing twice.
-func (w *watchTables) fire(told []happened, zxid int64) []Fired {
+// fire returns the notices for events, in order and at most one per event and watcher. It
+// removes the one-shot watches that fired (spec/zookeeper.md §4.8).
+func (w *watchTables) fire(events []nodeEvent, zxid int64) []Fired {
 	var out []Fired
-	for i := range told {
-		h := &told[i]
-		w.turn++
+	for i := range events {
+		h := &events[i]
+		w.eventSeq++
 		w.hit = w.hit[:0]
 		if h.kind != EventChildrenChanged {
 			w.take(DataWatch, h.path)
@@ -204,12 +204,11 @@ func (w *watchTables) fire(told []happened, zxid int64) []Fired {
 	return out
 }
 
-// Watch arms a watch. A path that this watcher has armed already in the same
-// table is not armed twice. Whether a read may arm one (getData and
-// getChildren only on a node that exists, exists always) is the caller's to see.
+// Watch sets a watch, unless it is already set. The caller must check that the read may
+// set one: exists always may, getData and getChildren only on an existing node.
 func (t *Tree) Watch(who Watcher, kind WatchKind, path string) { t.watches.add(who, kind, path) }
 
-// Unwatch takes a watch back; NoWatcher if there was none.
+// Unwatch removes a watch. It returns NoWatcher if there was none.
 func (t *Tree) Unwatch(who Watcher, kind WatchKind, path string) Code {
 	c, l := t.watches.armed(who, kind, path)
 	if c == nil {
@@ -219,13 +218,13 @@ func (t *Tree) Unwatch(who Watcher, kind WatchKind, path string) Code {
 	return OK
 }
 
-// Watches tells whether a watch is armed.
+// Watches reports whether a watch is set.
 func (t *Tree) Watches(who Watcher, kind WatchKind, path string) bool {
 	c, _ := t.watches.armed(who, kind, path)
 	return c != nil
 }
 
-// CountWatches gives the number of watches, watched paths and watchers.
+// CountWatches returns the number of watches, watched paths and watchers.
 func (t *Tree) CountWatches() (watches, paths, watchers int) {
 	w := &t.watches
 	for kind, table := range w.kinds {
@@ -247,8 +246,7 @@ func (t *Tree) CountWatches() (watches, paths, watchers int) {
 	return w.count, paths, watchers
 }
 
-// WatchedPaths visits every watched path in order, with those who watch it,
-// sorted and each once.
+// WatchedPaths visits every watched path in order, with its distinct watchers, sorted.
 func (t *Tree) WatchedPaths(visit func(path string, who []Watcher)) {
 	paths := map[string][]Watcher{}
 	for _, table := range t.watches.kinds {
@@ -267,7 +265,7 @@ func (t *Tree) WatchedPaths(visit func(path string, who []Watcher)) {
 	}
 }
 
-// DropWatcher forgets a connection that ended, with all its watches.
+// DropWatcher removes all watches of a watcher.
 func (t *Tree) DropWatcher(who Watcher) {
 	c := t.watches.clients[who]
 	if c == nil {
@@ -279,15 +277,15 @@ func (t *Tree) DropWatcher(who Watcher) {
 	delete(t.watches.clients, who)
 }
 
-// noZxid is the zxid of a notice that no transaction set off.
+// noZxid is the zxid of a notice that no transaction triggered.
 const noZxid int64 = -1
 
-// Rearm is setWatches: it arms what a client watched before it reconnected
-// and gives the notices it missed since the zxid it saw last, in the order of
-// the lists. Persistent kinds are armed without catching up.
+// Rearm implements setWatches. It restores a client's watches and returns the notices
+// missed since the zxid seen, in the order of the lists. Persistent watches do not catch
+// up.
 func (t *Tree) Rearm(who Watcher, seen int64, data, exist, child, persistent, recursive []string) []Fired {
 	var missed []Fired
-	tell := func(e EventType, path string, n *node) {
+	notify := func(e EventType, path string, n *node) {
 		acl := uint32(openACL)
 		if n != nil {
 			acl = n.acl
@@ -297,16 +295,16 @@ func (t *Tree) Rearm(who Watcher, seen int64, data, exist, child, persistent, re
 	for _, p := range data {
 		switch n := t.node(p); {
 		case n == nil:
-			tell(EventDeleted, p, nil)
+			notify(EventDeleted, p, nil)
 		case n.mzxid > seen:
-			tell(EventDataChanged, p, n)
+			notify(EventDataChanged, p, n)
 		default:
 			t.Watch(who, DataWatch, p)
 		}
 	}
 	for _, p := range exist {
 		if n := t.node(p); n != nil {
-			tell(EventCreated, p, n)
+			notify(EventCreated, p, n)
 		} else {
 			t.Watch(who, DataWatch, p)
 		}
@@ -314,9 +312,9 @@ func (t *Tree) Rearm(who Watcher, seen int64, data, exist, child, persistent, re
 	for _, p := range child {
 		switch n := t.node(p); {
 		case n == nil:
-			tell(EventDeleted, p, nil)
-		case t.look(n).pzxid > seen:
-			tell(EventChildrenChanged, p, n)
+			notify(EventDeleted, p, nil)
+		case t.readExtra(n).pzxid > seen:
+			notify(EventChildrenChanged, p, n)
 		default:
 			t.Watch(who, ChildWatch, p)
 		}

@@ -18,7 +18,7 @@ func TestWatchTotals(t *testing.T) {
 		case 1:
 			tree.Unwatch(who, kind, path)
 		case 2:
-			tree.watches.fire([]happened{{kind: EventType(1 + r.IntN(4)), path: path}}, 1)
+			tree.watches.fire([]nodeEvent{{kind: EventType(1 + r.IntN(4)), path: path}}, 1)
 		default:
 			tree.Watch(who, kind, path)
 		}

@@ -28,32 +28,32 @@ type Op struct {
 	Version int32  // expected; OpSetACL compares it with aversion
 	Mode    Mode   // OpCreate
 	TTL     int64  // OpCreate of a TTL mode, milliseconds
-	// OpCreate: the path gets a number also if Mode does not say so.
+	// Sequential makes OpCreate append a sequence number whatever the Mode.
 	Sequential bool
 	ACL        []ACL // OpCreate, OpSetACL
 }
 
-// OpResult is what became of one Op.
+// OpResult is the outcome of one Op.
 type OpResult struct {
 	Code Code
 	Path string // OpCreate: the path it got
 	Stat Stat   // OpCreate, OpSet, OpSetACL: after the change
-	// What a log has to know besides (LogRecord): the access list as it was
-	// stored (OpCreate, OpSetACL), and the parent's creations after OpCreate.
+	// For LogRecord: the ACL as stored (OpCreate, OpSetACL), and the parent's creation count
+	// after OpCreate.
 	ACL           []ACL
 	ParentCreated int32
 }
 
-// Result is what became of a write attempt, a multi or a session's end.
+// Result is the outcome of a write attempt, a multi or a session's end.
 type Result struct {
-	Zxid  int64 // every attempt costs one, also a failing one
+	Zxid  int64 // every attempt consumes one, even if it fails
 	Ops   []OpResult
-	Fired []Fired // the watches it set off, in order
-	// Closed: the ephemerals that CloseSession deleted, in its order.
+	Fired []Fired // the watches it triggered, in order
+	// Closed lists the ephemeral nodes that CloseSession deleted, in order.
 	Closed []string
 }
 
-// Code is the first failure, or OK.
+// Code returns the first failure, or OK.
 func (r Result) Code() Code {
 	for _, o := range r.Ops {
 		if o.Code != OK && o.Code != RuntimeInconsistency {
@@ -63,21 +63,20 @@ func (r Result) Code() Code {
 	return OK
 }
 
-// change is one attempt under way: what it did so far, and what it would fire.
-// It lives in the tree, whose next attempt uses its memory again.
+// change is the current transaction, with its undo log and the events that it will fire.
 type change struct {
-	t    *Tree
-	who  Who
-	now  int64
-	done []done
-	told []happened
+	t      *Tree
+	who    Who
+	now    int64
+	undo   []undoRecord
+	events []nodeEvent
 }
 
-// done is one step: what to know to undo it, and to finish it for good.
-type done struct {
+// undoRecord holds what is needed to roll back or commit one step.
+type undoRecord struct {
 	what    step
 	null    bool
-	off     uint16 // with page: the text before a set
+	off     uint16 // with page: the arena entry before a set
 	id      uint32
 	page    uint32
 	acl     uint32 // before a setACL
@@ -93,45 +92,45 @@ const (
 	created step = iota
 	deleted
 	wrote
-	relisted // a new access list
+	aclSet
 )
 
-// happened is one node event that watches may be interested in.
-type happened struct {
+// nodeEvent is a change that may trigger watches.
+type nodeEvent struct {
 	kind EventType
 	path string
 	acl  []ACL
 }
 
-// keptDone is how long a change's lists may be and still be kept for the next.
-const keptDone = 4096
+// undoKeep is the largest capacity at which a change's lists are reused.
+const undoKeep = 4096
 
 func (t *Tree) begin(who Who, now int64) *change {
 	c := &t.change
-	if cap(c.done) > keptDone {
-		c.done, c.told = nil, nil
+	if cap(c.undo) > undoKeep {
+		c.undo, c.events = nil, nil
 	}
-	clear(c.done)
-	clear(c.told)
-	c.t, c.who, c.now, c.done, c.told = t, who, now, c.done[:0], c.told[:0]
+	clear(c.undo)
+	clear(c.events)
+	c.t, c.who, c.now, c.undo, c.events = t, who, now, c.undo[:0], c.events[:0]
 	return c
 }
 
-// tell notes an event, if anybody watches anything.
-func (c *change) tell(kind EventType, path string, acl uint32) {
+// addEvent records an event, unless the tree has no watches.
+func (c *change) addEvent(kind EventType, path string, acl uint32) {
 	if c.t.watches.count > 0 {
-		c.told = append(c.told, happened{kind, path, c.t.acls.entries(acl)})
+		c.events = append(c.events, nodeEvent{kind, path, c.t.acls.entries(acl)})
 	}
 }
 
-// Write tries one op.
+// Write executes one op as a transaction.
 func (t *Tree) Write(who Who, now int64, op Op) Result { return t.Multi(who, now, []Op{op}) }
 
-// Multi tries ops as one transaction: each sees the effects of those before
-// it, and if one fails nothing happened, sequence numbers included.
+// Multi executes ops as one transaction: each sees the effects of those before it, and if
+// one fails all are undone, sequence numbers included.
 func (t *Tree) Multi(who Who, now int64, ops []Op) Result { return t.MultiInto(who, now, ops, nil) }
 
-// MultiInto is Multi with the memory of room for the results.
+// MultiInto is like Multi, but reuses the memory of room for the results.
 func (t *Tree) MultiInto(who Who, now int64, ops []Op, room []OpResult) Result {
 	t.zxid++
 	c := t.begin(who, now)
@@ -153,11 +152,11 @@ func (t *Tree) MultiInto(who Who, now int64, ops []Op, room []OpResult) Result {
 		return res
 	}
 	c.commit()
-	res.Fired = t.watches.fire(c.told, t.zxid)
+	res.Fired = t.watches.fire(c.events, t.zxid)
 	return res
 }
 
-// apply tries one op. The order of checks is ZooKeeper's (spec/zookeeper.md §4.5).
+// apply executes one op. The order of checks is ZooKeeper's (spec/zookeeper.md §4.5).
 func (c *change) apply(op *Op, r *OpResult, alive bool) Code {
 	switch {
 	case op.Kind == OpSweep:
@@ -207,7 +206,7 @@ func (c *change) create(op *Op, r *OpResult) Code {
 		return NoAuth
 	}
 	if op.Sequential || op.Mode.sequential() {
-		path = sequential(path, t.look(parent).created)
+		path = sequential(path, t.readExtra(parent).created)
 		name = path[len(above)+1:]
 	}
 	if pathFault(path) != "" {
@@ -221,33 +220,32 @@ func (c *change) create(op *Op, r *OpResult) Code {
 		return NoChildrenForEphemerals
 	}
 
-	id, n := t.plant(h, aboveID, path, name, op.Data, t.acls.intern(fixed))
+	id, n := t.insert(h, aboveID, path, name, op.Data, t.acls.intern(fixed))
 	n.czxid, n.mzxid, n.ctime, n.mtime = t.zxid, t.zxid, c.now, c.now
-	c.own(id, n, op)
-	e := t.ext(parent)
-	c.done = append(c.done, done{what: created, id: id, path: path, zxid: e.pzxid})
+	c.applyMode(id, n, op)
+	e := t.ensureExtra(parent)
+	c.undo = append(c.undo, undoRecord{what: created, id: id, path: path, zxid: e.pzxid})
 	e.created++
 	e.pzxid = t.zxid
-	c.tell(EventCreated, path, n.acl)
-	c.tell(EventChildrenChanged, rootName(above), parent.acl)
-	r.Path, r.Stat, r.ACL, r.ParentCreated = path, t.full(n), t.acls.entries(n.acl), e.created
+	c.addEvent(EventCreated, path, n.acl)
+	c.addEvent(EventChildrenChanged, rootName(above), parent.acl)
+	r.Path, r.Stat, r.ACL, r.ParentCreated = path, t.stat(n), t.acls.entries(n.acl), e.created
 	return OK
 }
 
-// own makes a new node what the op's mode says.
-func (c *change) own(id uint32, n *node, op *Op) {
+// applyMode sets a new node's mode and owner from op.
+func (c *change) applyMode(id uint32, n *node, op *Op) {
 	switch {
 	case op.Mode.ephemeral():
-		c.t.become(id, n, Ephemeral, c.who.Session)
+		c.t.setMode(id, n, Ephemeral, c.who.Session)
 	case op.Mode == Container:
-		c.t.become(id, n, Container, 0)
+		c.t.setMode(id, n, Container, 0)
 	case op.Mode.ttl():
-		c.t.become(id, n, PersistentTTL, op.TTL)
+		c.t.setMode(id, n, PersistentTTL, op.TTL)
 	}
 }
 
-// sequential appends the count of creations as ten digits, the sign among
-// them: behind 2147483647 comes -2147483648, as in Java.
+// sequential appends the creation count to path as %010d. It wraps around as in Java.
 func sequential(path string, created int32) string {
 	var buf [11]byte
 	i, most, left := len(buf), 1, int64(created)
@@ -277,7 +275,7 @@ func (t *Tree) checkMode(op *Op) Code {
 	return OK
 }
 
-// isEphemeral tells whether there is a node and it ends with its session.
+// isEphemeral reports whether an ephemeral node exists at path.
 func (t *Tree) isEphemeral(path string) bool {
 	n := t.node(path)
 	return n != nil && n.kind() == Ephemeral
@@ -323,18 +321,18 @@ func (c *change) delete(op *Op) Code {
 	return OK
 }
 
-// remove takes a childless node out. It is forgotten when the change stands.
+// remove unlinks a childless node, which commit frees.
 func (c *change) remove(h, id uint32, path string) {
 	t := c.t
 	n := t.nodes.at(id)
 	parent := t.nodes.at(n.parent)
 	e := t.extras.at(parent.extra)
 	t.unlink(h, id, n, path)
-	c.done = append(c.done, done{what: deleted, id: id, path: path, zxid: e.pzxid})
+	c.undo = append(c.undo, undoRecord{what: deleted, id: id, path: path, zxid: e.pzxid})
 	e.pzxid = t.zxid
-	c.tell(EventDeleted, path, n.acl)
+	c.addEvent(EventDeleted, path, n.acl)
 	above, _ := split(path)
-	c.tell(EventChildrenChanged, rootName(above), parent.acl)
+	c.addEvent(EventChildrenChanged, rootName(above), parent.acl)
 }
 
 func (c *change) set(op *Op, r *OpResult) Code {
@@ -350,18 +348,17 @@ func (c *change) set(op *Op, r *OpResult) Code {
 	case op.Version != AnyVersion && op.Version != n.version:
 		return BadVersion
 	}
-	c.done = append(c.done, done{what: wrote, id: id, page: n.page, off: n.off, null: n.null, version: n.version, zxid: n.mzxid, time: n.mtime})
+	c.undo = append(c.undo, undoRecord{what: wrote, id: id, page: n.page, off: n.off, null: n.null, version: n.version, zxid: n.mzxid, time: n.mtime})
 	t.size += int64(len(op.Data) - t.dataLen(n))
 	t.write(id, n, t.name(n), op.Data)
 	n.version++
 	n.mzxid, n.mtime = t.zxid, c.now
-	c.tell(EventDataChanged, op.Path, n.acl)
-	r.Stat = t.full(n)
+	c.addEvent(EventDataChanged, op.Path, n.acl)
+	r.Stat = t.stat(n)
 	return OK
 }
 
-// missing is the answer to a write of a path that no node has: what is wrong
-// with the path itself comes first. A path that a node has is a good one.
+// missing returns the code for a write to a path without a node. Only such a path can be invalid.
 func missing(path string) Code {
 	if pathFault(path) != "" {
 		return BadArguments
@@ -402,21 +399,21 @@ func (c *change) setACL(op *Op, r *OpResult) Code {
 	switch {
 	case !t.may(&c.who, PermAdmin, n.acl):
 		return NoAuth
-	case op.Version != AnyVersion && op.Version != t.look(n).aversion:
+	case op.Version != AnyVersion && op.Version != t.readExtra(n).aversion:
 		return BadVersion
 	}
-	c.done = append(c.done, done{what: relisted, id: id, acl: n.acl})
+	c.undo = append(c.undo, undoRecord{what: aclSet, id: id, acl: n.acl})
 	n.acl = t.acls.intern(acl)
-	t.ext(n).aversion++
-	r.Stat, r.ACL = t.full(n), t.acls.entries(n.acl)
+	t.ensureExtra(n).aversion++
+	r.Stat, r.ACL = t.stat(n), t.acls.entries(n.acl)
 	return OK
 }
 
 // rollback undoes all steps, the last one first.
 func (c *change) rollback() {
 	t := c.t
-	for i := len(c.done) - 1; i >= 0; i-- {
-		d := &c.done[i]
+	for i := len(c.undo) - 1; i >= 0; i-- {
+		d := &c.undo[i]
 		n := t.nodes.at(d.id)
 		switch d.what {
 		case created:
@@ -424,7 +421,7 @@ func (c *change) rollback() {
 			e.created--
 			e.pzxid = d.zxid
 			t.unlink(t.index.hash(d.path), d.id, n, d.path)
-			t.forget(d.id)
+			t.free(d.id)
 		case deleted:
 			t.extras.at(t.nodes.at(n.parent).extra).pzxid = d.zxid
 			t.link(t.index.hash(d.path), d.id, n, d.path)
@@ -432,8 +429,8 @@ func (c *change) rollback() {
 			page, off, now := n.page, n.off, t.dataLen(n)
 			n.page, n.off, n.null, n.version, n.mzxid, n.mtime = d.page, d.off, d.null, d.version, d.zxid, d.time
 			t.size += int64(t.dataLen(n) - now)
-			t.texts.release(page, off)
-		case relisted:
+			t.arena.release(page, off)
+		case aclSet:
 			t.acls.release(n.acl)
 			n.acl = d.acl
 			t.extras.at(n.extra).aversion--
@@ -442,16 +439,16 @@ func (c *change) rollback() {
 	t.compact()
 }
 
-// commit gives back what only an undo would have needed.
+// commit releases the storage that was kept for a rollback.
 func (c *change) commit() {
 	t := c.t
-	for i := range c.done {
-		switch d := &c.done[i]; d.what {
+	for i := range c.undo {
+		switch d := &c.undo[i]; d.what {
 		case deleted:
-			t.forget(d.id)
+			t.free(d.id)
 		case wrote:
-			t.texts.release(d.page, d.off)
-		case relisted:
+			t.arena.release(d.page, d.off)
+		case aclSet:
 			t.acls.release(d.acl)
 		}
 	}
@@ -477,9 +474,9 @@ func (t *Tree) isDue(n *node, now int64) bool {
 	case t.hasChildren(n):
 		return false
 	case n.kind() == Container:
-		return t.look(n).created > 0
+		return t.readExtra(n).created > 0
 	}
-	return n.kind() == PersistentTTL && now-n.mtime > t.look(n).owner
+	return n.kind() == PersistentTTL && now-n.mtime > t.readExtra(n).owner
 }
 
 func (c *change) sweepNode(path string) Code {

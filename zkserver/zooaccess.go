@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// access reads the keys that decide who may come in and do what. One that
-// cannot be honoured is an error: a server is never more open than its file says.
+// access reads the keys for authentication and authorization. One that cannot be honoured
+// is an error: a server is never more open than its file says.
 func (s *settings) access(o *Options) error {
 	a := &o.Access
 	o.SuperDigest = s.take("DigestAuthenticationProvider.superDigest")
@@ -22,18 +22,18 @@ func (s *settings) access(o *Options) error {
 		return err
 	}
 	if alg := s.take("DigestAuthenticationProvider.digestAlg"); alg != "" && !strings.EqualFold(alg, "SHA1") && !strings.EqualFold(alg, "SHA-1") {
-		return fmt.Errorf("%s: DigestAuthenticationProvider.digestAlg is %s, and only SHA1 is known here: nobody would be recognised by the access lists", s.path, alg)
+		return fmt.Errorf("%s: DigestAuthenticationProvider.digestAlg is %s, and only SHA1 is supported: no client would match the ACLs", s.path, alg)
 	}
 	if strings.EqualFold(s.take("DigestAuthenticationProvider.enabled"), "false") {
-		return fmt.Errorf("%s: DigestAuthenticationProvider.enabled=false: digest credentials are always taken here; leave the line out", s.path)
+		return fmt.Errorf("%s: DigestAuthenticationProvider.enabled=false: digest credentials are always accepted here; leave the line out", s.path)
 	}
 	if user := s.take("letAnySaslUserDoX"); user != "" {
-		return fmt.Errorf("%s: letAnySaslUserDoX=%s is not known here: give those users entries in the access lists", s.path, user)
+		return fmt.Errorf("%s: letAnySaslUserDoX=%s is not supported: add those users to the ACLs", s.path, user)
 	}
 	return s.enforced(a)
 }
 
-// enforced reads which proof a client must give before it may ask anything.
+// enforced reads the schemes with which clients must authenticate.
 func (s *settings) enforced(a *Access) error {
 	sasl, enabled, schemes := s.take("sessionRequireClientSASLAuth"), s.take("enforce.auth.enabled"), s.take("enforce.auth.schemes")
 	key := "enforce.auth.schemes"
@@ -50,15 +50,15 @@ func (s *settings) enforced(a *Access) error {
 		}
 	}
 	for _, scheme := range a.Enforce {
-		if !a.knows(scheme) {
-			return fmt.Errorf("%s: %s demands the scheme %s, which nobody can prove to this server: "+
+		if !a.supports(scheme) {
+			return fmt.Errorf("%s: %s requires the scheme %s, which this server does not offer: "+
 				"it has digest and ip, x509 with a secure client port, and sasl with a SASLAuthenticationProvider and users in -Djava.security.auth.login.config", s.path, key, scheme)
 		}
 	}
 	return nil
 }
 
-// providers looks at who is to say who a client is.
+// providers reads the authProvider.* keys and rejects unknown classes.
 func (s *settings) providers(a *Access) error {
 	for _, from := range []map[string]string{s.file, s.flags} {
 		for _, key := range slices.Sorted(maps.Keys(from)) {
@@ -74,7 +74,7 @@ func (s *settings) providers(a *Access) error {
 			case "SASLAuthenticationProvider":
 				a.SASL = true
 			default:
-				return fmt.Errorf("%s: %s is %s, which is a program of Java: this server cannot ask it who a client is. Leave the line out, or take Apache ZooKeeper", s.path, key, class)
+				return fmt.Errorf("%s: %s is %s, a Java class that this server cannot load. Leave the line out, or use Apache ZooKeeper", s.path, key, class)
 			}
 		}
 	}

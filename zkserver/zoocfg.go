@@ -26,8 +26,8 @@ type ZooCfg struct {
 	Warnings   []string    // what has no effect here, and why
 }
 
-// settings are the keys of a configuration by where they stand. take removes
-// what it gives, so that what is left is unknown.
+// settings holds configuration keys by source. take removes a key, so those that remain
+// are unknown.
 type settings struct {
 	path  string
 	file  map[string]string // the lines of zoo.cfg
@@ -38,11 +38,10 @@ type settings struct {
 	warnings []string
 }
 
-// ParseZooCfg reads a zoo.cfg, which is a file of Java's properties, and below
-// it the -D settings of jvmflags: as with Apache's server the file wins. Keys
-// without effect here are one warning; those that decide where the data are or
-// who may come in are honoured, or an error that names them. TLS keys that
-// cannot be used are a warning, and that port stays shut.
+// ParseZooCfg reads a zoo.cfg and the -D settings in jvmflags; as in Apache's server the
+// file wins. Keys without effect produce one warning, but unsupported keys about data
+// location or access are errors. Unusable TLS keys produce a warning, and that port stays
+// closed.
 func ParseZooCfg(path, jvmflags string) (*ZooCfg, error) {
 	file, err := readProperties(path)
 	if err != nil {
@@ -52,7 +51,7 @@ func ParseZooCfg(path, jvmflags string) (*ZooCfg, error) {
 	for flag := range strings.FieldsSeq(jvmflags) {
 		def, ok := strings.CutPrefix(flag, "-D")
 		if !ok {
-			continue // a matter of Java
+			continue // an option of the JVM itself
 		}
 		name, value, _ := strings.Cut(def, "=")
 		if key, ours := strings.CutPrefix(name, "zookeeper."); ours {
@@ -77,7 +76,7 @@ func readProperties(path string) (map[string]string, error) {
 	}
 	p, err := loader.LoadBytes(text)
 	if err != nil {
-		return nil, fmt.Errorf("%s is no file of Java's properties: %w", path, err)
+		return nil, fmt.Errorf("%s is not a Java properties file: %w", path, err)
 	}
 	out := p.Map()
 	for key, value := range out {
@@ -100,7 +99,7 @@ func (s *settings) config() (*ZooCfg, error) {
 	if err != nil {
 		return nil, err
 	}
-	if port == 0 && member != "" { // the client port stands behind the ; of today's form
+	if port == 0 && member != "" { // a server.N line may have the client port after a semicolon
 		if host, port, err = clientOf(member); err != nil {
 			return nil, fmt.Errorf("%s: %w", s.path, err)
 		}
@@ -114,7 +113,7 @@ func (s *settings) config() (*ZooCfg, error) {
 	}
 	if conf, err := s.tls(); securePort != 0 {
 		if err != nil {
-			cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("the secure client port %d stays shut: %v", securePort, err))
+			cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("the secure client port %d stays closed: %v", securePort, err))
 		} else {
 			o.SecureClientPort = securePort
 			cfg.SecureAddr, cfg.TLS = net.JoinHostPort(secureHost, strconv.Itoa(securePort)), conf
@@ -124,7 +123,7 @@ func (s *settings) config() (*ZooCfg, error) {
 	case cfg.ClientAddr == "" && securePort == 0:
 		return nil, errors.New("neither clientPort nor secureClientPort is set: write clientPort=2181")
 	case cfg.ClientAddr == "" && cfg.SecureAddr == "":
-		return nil, fmt.Errorf("no port would be open: %s; mend it, or write clientPort=2181", cfg.Warnings[0])
+		return nil, fmt.Errorf("no port would be open: %s; correct that, or write clientPort=2181", cfg.Warnings[0])
 	}
 	if err := s.access(o); err != nil {
 		return nil, err
@@ -150,10 +149,9 @@ func (s *settings) options(o *Options) {
 			o.FourLetterWords = append(o.FourLetterWords, strings.TrimSpace(w))
 		}
 	}
-	// Each of these has its own rule with Apache, and another word than people
-	// expect must not switch off what keeps data safe.
+	// Apache parses each of these differently. An unexpected value must not turn off forceSync.
 	o.ExtendedTypes = strings.EqualFold(s.take("extendedTypesEnabled"), "true")
-	o.Reconfig = s.yes("reconfigEnabled", false)
+	o.Reconfig = s.boolean("reconfigEnabled", false)
 	o.NoForceSync = s.take("forceSync") == "no"
 	o.SnapCount = s.decode("snapCount")
 	o.PurgeRetain = max(3, s.number("autopurge.snapRetainCount", 3))
@@ -179,14 +177,14 @@ func (s *settings) folders(o *Options) error {
 				continue
 			}
 			if _, err := os.Stat(filepath.Join(dir, "version-2")); err != nil {
-				return fmt.Errorf("datadir.autocreate is false, and the data are not there: %w; mend the path, or make the folder", err)
+				return fmt.Errorf("datadir.autocreate is false, and the data is missing: %w; correct the path, or create the folder", err)
 			}
 		}
 	}
 	return nil
 }
 
-// take gives a key's value, that of the file first.
+// take removes a key and returns its value, or "". The file wins over the flags.
 func (s *settings) take(key string) string {
 	v, ok := s.file[key]
 	if !ok {
@@ -197,7 +195,7 @@ func (s *settings) take(key string) string {
 	return v
 }
 
-// has tells whether a key is there, also without a value.
+// has reports whether a key is set, even without a value.
 func (s *settings) has(key string) bool {
 	_, file := s.file[key]
 	_, flag := s.flags[key]
@@ -210,7 +208,7 @@ func (s *settings) fail(key, value, want string) {
 	}
 }
 
-// number gives a key's whole number, or def without it.
+// number returns a key's decimal value, or def if it is not set.
 func (s *settings) number(key string, def int) int {
 	if !s.has(key) {
 		return def
@@ -218,9 +216,7 @@ func (s *settings) number(key string, def int) int {
 	return s.integer(key, s.take(key), 10)
 }
 
-// decode gives a key's whole number, 0 without it. It is one of those that
-// Apache takes from Java's system properties, which may be hexadecimal, and
-// octal behind a 0.
+// decode returns a key's value, or 0. Like Java's Integer.decode it accepts hexadecimal and octal.
 func (s *settings) decode(key string) int {
 	if !s.has(key) {
 		return 0
@@ -253,7 +249,7 @@ func (s *settings) millis(key string) time.Duration {
 	return time.Duration(s.number(key, 0)) * time.Millisecond
 }
 
-func (s *settings) yes(key string, def bool) bool {
+func (s *settings) boolean(key string, def bool) bool {
 	if !s.has(key) {
 		return def
 	}

@@ -90,7 +90,7 @@ clientport=1
 			want: ZooCfg{ClientAddr: ":2181", Options: with(func(o *Options) { o.Access = Access{SASL: true, SkipACL: true, Enforce: []string{"digest", "ip"}} })}},
 		{name: "a Java key store", text: "dataDir=/x\nclientPort=2181\nsecureClientPort=2281\nssl.keyStore.location=/x/server.jks\nssl.keyStore.password=secret",
 			want: ZooCfg{ClientAddr: ":2181", Options: least,
-				Warnings: []string{"the secure client port 2281 stays shut: ssl.keyStore.location /x/server.jks is not a PEM store: convert it (openssl pkcs12 -nodes) and set ssl.keyStore.type=PEM"}}},
+				Warnings: []string{"the secure client port 2281 stays closed: ssl.keyStore.location /x/server.jks is not a PEM store: convert it (openssl pkcs12 -nodes) and set ssl.keyStore.type=PEM"}}},
 	} {
 		path := zooCfg(t, c.text)
 		got, err := ParseZooCfg(path, c.flags)
@@ -133,16 +133,16 @@ func TestZooCfgThatCannotBe(t *testing.T) {
 		"dataDir=/x\nclientPort=1\npeerType=observer":                                    "a member of an ensemble",
 		dynamic("server.1=a:1:2;3\nserver.2=b:1:2;3"):                                    "server.N names 2 servers",
 		"dataDir=/x\nclientPort=1\ndynamicConfigFile=/no":                                "cannot be read",
-		"dataDir=/x\nserver.1=a:1:2;x":                                                   "is no port",
+		"dataDir=/x\nserver.1=a:1:2;x":                                                   "is not a valid port",
 		"dataDir=/x\ntickTime=2000":                                                      "neither clientPort nor secureClientPort is set",
-		"dataDir=/x\nsecureClientPort=1\nssl.keyStore.location=/x.jks":                   "no port would be open: the secure client port 1 stays shut",
+		"dataDir=/x\nsecureClientPort=1\nssl.keyStore.location=/x.jks":                   "no port would be open: the secure client port 1 stays closed",
 		"clientPort=0x1":                                                                 `zoo.cfg: clientPort is "0x1": it must be a whole number`,
 		"clientPort=2181\ndataLogDir=/tmp/x":                                             "dataDir is not set",
-		"dataDir=/no/such\nclientPort=1\ndatadir.autocreate=false":                       "the data are not there",
+		"dataDir=/no/such\nclientPort=1\ndatadir.autocreate=false":                       "the data is missing",
 		"dataDir=/x\nclientPort=2181\nmaxSessionTimeout=100":                             "the longest must not be below the shortest",
-		"dataDir=/x\nclientPort=1\nsessionRequireClientSASLAuth=true":                    "sessionRequireClientSASLAuth demands the scheme sasl",
+		"dataDir=/x\nclientPort=1\nsessionRequireClientSASLAuth=true":                    "sessionRequireClientSASLAuth requires the scheme sasl",
 		"dataDir=/x\nclientPort=1\nenforce.auth.enabled=true":                            "enforce.auth.schemes names none",
-		"dataDir=/x\nclientPort=1\nenforce.auth.enabled=true\nenforce.auth.schemes=x509": "enforce.auth.schemes demands the scheme x509",
+		"dataDir=/x\nclientPort=1\nenforce.auth.enabled=true\nenforce.auth.schemes=x509": "enforce.auth.schemes requires the scheme x509",
 		"dataDir=/x\nclientPort=1\nauthProvider.1=com.example.Ours":                      "authProvider.1 is com.example.Ours",
 		"dataDir=/x\nclientPort=1\nDigestAuthenticationProvider.digestAlg=SHA3-256":      "only SHA1",
 		"dataDir=/x\nclientPort=1\nDigestAuthenticationProvider.enabled=false":           "leave the line out",
@@ -217,7 +217,7 @@ func TestTLSPort(t *testing.T) {
 	if !c.exists("/tls") {
 		t.Error("the node is not there")
 	}
-	// Plain bytes on the TLS port hurt nobody, and so does a client without a certificate.
+	// Plain bytes on the TLS port do no harm, and neither does a client without a certificate.
 	plain, err := net.Dial("tcp", l.Addr().String())
 	if err != nil {
 		t.Fatal(err)

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// harmless are keys that one server alone has no use for, or that only tune
-// Apache's threads and logs: nobody needs to hear of them. One that ends with a
-// dot stands for all below it.
+// harmless lists the keys that are ignored without a warning, because they concern
+// ensembles or only tune Apache's threads and logs. An entry that ends with a dot is a
+// prefix.
 var harmless = []string{
 	"initLimit", "syncLimit", "connectToLearnerMasterLimit", "electionAlg", "cnxTimeout", "quorumListenOnAllIPs", "standaloneEnabled", "syncEnabled",
 	"localSessionsEnabled", "localSessionsUpgradingEnabled", "leaderServes", "observerMasterPort", "multiAddress.", "quorum.", "sslQuorum",
@@ -28,8 +28,7 @@ func isHarmless(key string) bool {
 	})
 }
 
-// withoutEffect tells of all keys that are left, in one sentence, "" if nobody
-// would miss them.
+// withoutEffect returns a warning about the remaining keys, or "" if all are harmless.
 func (s *settings) withoutEffect() string {
 	if strings.EqualFold(s.file["admin.enableServer"], "false") || strings.EqualFold(s.flags["admin.enableServer"], "false") {
 		maps.DeleteFunc(s.file, func(key, _ string) bool { return strings.HasPrefix(key, "admin.") })

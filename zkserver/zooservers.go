@@ -9,9 +9,8 @@ import (
 	"strings"
 )
 
-// servers looks at who else has these data: the server.N lines, which stand in
-// zoo.cfg or, once an ensemble has changed them, in the file that it names. It
-// refuses an ensemble, and gives the line of the only server, "" for none.
+// servers reads the server.N lines of zoo.cfg or its dynamicConfigFile. It returns the
+// only one, "" if there is none, and an error for an ensemble.
 func (s *settings) servers() (string, error) {
 	lines, where := s.file, s.path
 	if path := s.take("dynamicConfigFile"); path != "" {
@@ -22,7 +21,7 @@ func (s *settings) servers() (string, error) {
 		where = path
 	}
 	if strings.EqualFold(s.take("peerType"), "observer") {
-		return "", fmt.Errorf("%s: peerType=observer: this is a member of an ensemble, whose data a server of its own must not write. Take Apache ZooKeeper, or leave the line out on a copy of the data", s.path)
+		return "", fmt.Errorf("%s: peerType=observer: this is a member of an ensemble, whose data a standalone server must not write. Use Apache ZooKeeper, or leave the line out on a copy of the data", s.path)
 	}
 	var only string
 	n := 0
@@ -37,12 +36,12 @@ func (s *settings) servers() (string, error) {
 		}
 	}
 	if n > 1 {
-		return "", fmt.Errorf("%s: server.N names %d servers, but this is one server and no ensemble: each of them would keep data of its own. Take Apache ZooKeeper, or leave these lines out", where, n)
+		return "", fmt.Errorf("%s: server.N names %d servers, but this is a standalone server: each of them would keep data of its own. Use Apache ZooKeeper, or leave these lines out", where, n)
 	}
 	return only, nil
 }
 
-// clientOf gives the address for clients out of the line of a server,
+// clientOf returns the client address in a server line,
 // HOST:PORT:PORT[:ROLE];[HOST:]PORT; port 0 if there is none.
 func clientOf(server string) (host string, port int, err error) {
 	_, client, ok := strings.Cut(server, ";")
@@ -52,11 +51,11 @@ func clientOf(server string) (host string, port int, err error) {
 	text := strings.TrimSpace(client)
 	if strings.Contains(text, ":") {
 		if host, text, err = net.SplitHostPort(text); err != nil {
-			return "", 0, fmt.Errorf("the client address behind the ; of %q: %w", server, err)
+			return "", 0, fmt.Errorf("the client address after the ; of %q: %w", server, err)
 		}
 	}
 	if port, err = strconv.Atoi(text); err != nil || port < 1 || port > 65535 {
-		return "", 0, fmt.Errorf("the client port behind the ; of %q is no port", server)
+		return "", 0, fmt.Errorf("the client port after the ; of %q is not a valid port", server)
 	}
 	return host, port, nil
 }

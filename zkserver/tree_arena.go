@@ -6,29 +6,28 @@ import (
 )
 
 const (
-	smallPage  = 4 << 10
-	pageSize   = 32 << 10
-	ownPage    = pageSize / 4 // a longer entry gets a page of its own
-	entryHead  = 8
-	waste      = 4        // a fourth of what lives may be dead entries…
-	freeOfCare = 64 << 10 // …and this much besides
+	smallPage      = 4 << 10
+	pageSize       = 32 << 10
+	ownPage        = pageSize / 4 // a longer entry gets a page of its own
+	entryHead      = 8
+	waste          = 4        // dead entries may take a quarter of the live bytes…
+	wasteAllowance = 64 << 10 // …plus this many
 )
 
-// texts keeps the names and data of all nodes in pages. An entry is
+// arena keeps the names and data of all nodes in pages. An entry is
 //
 //	node number, 4 bytes | length of name and data, 4 bytes | name | data
 //
-// A page is only ever appended to, and forgotten when nothing in it lives:
-// what was handed out from it stays as it was for as long as somebody holds
-// it. A node that is set gets a new entry; when the dead ones are too many,
-// the pages that have the most are cleared (Tree.compact).
-type texts struct {
-	pages []page // number 0 is nobody
+// Pages are append-only and dropped when all their entries are dead, so a slice of one
+// never changes. Setting a node's data adds a new entry. When too many entries are dead,
+// Tree.compact clears the worst pages.
+type arena struct {
+	pages []page // number 0 is unused
 	free  []uint32
 	open  uint32 // the page that is being filled
 	size  int64  // bytes of all entries
-	live  int64  // bytes of the entries that nodes have
-	spare int64  // how many bytes may be dead besides the fourth
+	live  int64  // bytes of the entries in use
+	spare int64  // wasteAllowance, except in tests
 }
 
 type page struct {
@@ -36,8 +35,8 @@ type page struct {
 	live int
 }
 
-// put writes an entry.
-func (x *texts) put(id uint32, name string, data []byte) (pg uint32, off uint16) {
+// put appends an entry and returns its position.
+func (x *arena) put(id uint32, name string, data []byte) (pg uint32, off uint16) {
 	need := entryHead + len(name) + len(data)
 	pg = x.open
 	if p := &x.pages[pg]; need > ownPage || cap(p.buf)-len(p.buf) < need {
@@ -55,8 +54,8 @@ func (x *texts) put(id uint32, name string, data []byte) (pg uint32, off uint16)
 	return pg, off
 }
 
-// page gives a page for an entry. Small trees have small pages.
-func (x *texts) page(need int) uint32 {
+// page allocates a page for an entry of the given size. Small trees get small pages.
+func (x *arena) page(need int) uint32 {
 	size := need
 	if need <= ownPage {
 		size = max(min(int(x.live), pageSize), smallPage, need)
@@ -79,13 +78,13 @@ func (x *texts) page(need int) uint32 {
 	return pg
 }
 
-// length is that of name and data together.
-func (x *texts) length(pg uint32, off uint16) int {
+// length returns the combined length of an entry's name and data.
+func (x *arena) length(pg uint32, off uint16) int {
 	return int(binary.LittleEndian.Uint32(x.pages[pg].buf[int(off)+4:]))
 }
 
-// release says that an entry is dead.
-func (x *texts) release(pg uint32, off uint16) {
+// release marks an entry as dead.
+func (x *arena) release(pg uint32, off uint16) {
 	need := entryHead + x.length(pg, off)
 	p := &x.pages[pg]
 	p.live -= need
@@ -95,7 +94,7 @@ func (x *texts) release(pg uint32, off uint16) {
 	}
 }
 
-func (x *texts) drop(pg uint32) {
+func (x *arena) drop(pg uint32) {
 	if pg == 0 {
 		return
 	}
@@ -104,8 +103,8 @@ func (x *texts) drop(pg uint32) {
 	x.free = append(x.free, pg)
 }
 
-// worst is the closed page with the most dead bytes, 0 if none has any.
-func (x *texts) worst() uint32 {
+// worst returns the closed page with the most dead bytes, 0 if none has any.
+func (x *arena) worst() uint32 {
 	worst, most := 0, 0
 	for i := range x.pages {
 		if dead := len(x.pages[i].buf) - x.pages[i].live; dead > most && i != int(x.open) {
@@ -115,39 +114,37 @@ func (x *texts) worst() uint32 {
 	return uint32(worst)
 }
 
-// name of a node. It is a view of a page, which never changes.
+// name returns a node's name without copying it.
 func (t *Tree) name(n *node) string {
 	if n.nameLen == 0 {
 		return ""
 	}
-	return unsafe.String(&t.texts.pages[n.page].buf[int(n.off)+entryHead], int(n.nameLen))
+	return unsafe.String(&t.arena.pages[n.page].buf[int(n.off)+entryHead], int(n.nameLen))
 }
 
-// data of a node: a view, too, and nil if it is null.
+// data returns a node's data without copying it, or nil if it is null.
 func (t *Tree) data(n *node) []byte {
 	if n.null {
 		return nil
 	}
-	buf := t.texts.pages[n.page].buf
-	end := int(n.off) + entryHead + t.texts.length(n.page, n.off)
+	buf := t.arena.pages[n.page].buf
+	end := int(n.off) + entryHead + t.arena.length(n.page, n.off)
 	return buf[int(n.off)+entryHead+int(n.nameLen) : end : end]
 }
 
 func (t *Tree) dataLen(n *node) int {
-	return t.texts.length(n.page, n.off) - int(n.nameLen)
+	return t.arena.length(n.page, n.off) - int(n.nameLen)
 }
 
-// write gives a node its name and data; what it had before is the caller's to
-// release.
+// write stores a node's name and data. The caller must release the previous entry.
 func (t *Tree) write(id uint32, n *node, name string, data []byte) {
-	n.page, n.off = t.texts.put(id, name, data)
+	n.page, n.off = t.arena.put(id, name, data)
 	n.nameLen, n.null = uint32(len(name)), data == nil
 }
 
-// compact clears pages until few enough entries are dead. Nothing may be
-// under way that could still be undone.
+// compact clears pages until few enough entries are dead. It must not run during a transaction.
 func (t *Tree) compact() {
-	x := &t.texts
+	x := &t.arena
 	for x.size-x.live > x.live/waste+x.spare {
 		pg := x.worst()
 		if pg == 0 {
@@ -157,16 +154,15 @@ func (t *Tree) compact() {
 	}
 }
 
-// clearPage moves the entries that live into the open page. An entry lives if
-// its node knows of it.
+// clearPage moves the entries that nodes still refer to into the open page.
 func (t *Tree) clearPage(pg uint32) {
-	buf := t.texts.pages[pg].buf
+	buf := t.arena.pages[pg].buf
 	for off := 0; off < len(buf); {
 		id, length := binary.LittleEndian.Uint32(buf[off:]), int(binary.LittleEndian.Uint32(buf[off+4:]))
 		n := t.nodes.at(id)
 		if n.page == pg && int(n.off) == off {
 			t.write(id, n, t.name(n), t.data(n))
-			t.texts.release(pg, uint16(off))
+			t.arena.release(pg, uint16(off))
 		}
 		off += entryHead + length
 	}
