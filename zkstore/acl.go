@@ -6,9 +6,9 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// aclFor is the ACL of a new node, by its path without the chroot: open, or
-// with SecureACL creator-all and world-read, without the latter where secrets
-// are (spec/controller.md §1.0).
+// aclFor returns the ACL for a new node; path is without the chroot. With SecureACL it is
+// creator-all and world-read, or only the former for nodes that hold secrets
+// (spec/controller.md §1.0).
 func (s *Session) aclFor(path string) []zk.ACL {
 	switch {
 	case !s.opt.SecureACL || isUnder(path, "/consumers"):
@@ -34,7 +34,7 @@ func isUnder(path, root string) bool {
 	return path == root || strings.HasPrefix(path, root) && path[len(root)] == '/'
 }
 
-// aclBytes is the size of an ACL list on the wire.
+// aclBytes returns the size of an ACL list on the wire.
 func aclBytes(acl []zk.ACL) int {
 	n := 4
 	for _, a := range acl {

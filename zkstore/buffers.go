@@ -57,7 +57,7 @@ func (s *Session) reserve(ctx context.Context, size int) error {
 	for size > smallBuffer && !b.large.Load() {
 		b.wanted.Store(true)
 		_, err := call(ctx, s, func() (bool, error) { ok, _, err := s.conn.Exists("/"); return ok, err })
-		if stop(ctx, err) {
+		if isFinal(ctx, err) {
 			return err
 		}
 	}

@@ -22,36 +22,36 @@ import (
 type bulk struct {
 	s *Session
 
-	acked   atomic.Int64 // highest zxid in an answer
-	covered atomic.Int64 // every notice up to this zxid has been delivered
-	shown   atomic.Int64 // highest zxid whose state a caller may have seen
-	blind   atomic.Int64 // notices without a zxid so far (servers before 3.9)
-	seen    atomic.Int64 // how many of them an answer here, or a sync there, has covered since
-	lagged  atomic.Bool  // this server was behind the main connection's once
+	acked         atomic.Int64 // highest zxid in an answer
+	covered       atomic.Int64 // every notice up to this zxid has been delivered
+	shown         atomic.Int64 // highest zxid whose state a caller may have seen
+	noZxid        atomic.Int64 // count of notices without a zxid (servers before 3.9)
+	noZxidCovered atomic.Int64 // how many of those a bulk reply or a main sync has covered
+	lagged        atomic.Bool  // this server was behind the main connection's once
 
-	mu          sync.Mutex
-	cur         *pipe
-	dialing     chan struct{} // closed when the attempt under way has ended
-	sid         int64
-	pass        []byte
-	unsupported bool      // multiRead was answered as unknown
-	proven      bool      // multiRead was answered
-	notBefore   time.Time // of the next attempt
-	reviving    bool
-	closed      bool
-	sizes       map[int]int // bytes a node by depth of path, from earlier answers
+	mu           sync.Mutex
+	cur          *pipe
+	dialing      chan struct{} // closed when the attempt in progress has ended
+	sid          int64
+	pass         []byte
+	unsupported  bool      // the server rejected multiRead
+	supported    bool      // the server answered a multiRead
+	notBefore    time.Time // earliest time of the next attempt
+	reconnecting bool
+	closed       bool
+	sizes        map[int]int // mean node size by path depth, from earlier replies
 }
 
 var errNoBulk = errors.New("no bulk connection")
 
 const (
-	bulkPause = 5 * time.Second // after a failed attempt, when nothing waits for its watches
+	bulkPause = 5 * time.Second // after a failed attempt, if it holds no watches
 	bulkClose = 500 * time.Millisecond
 )
 
 func newBulk(s *Session) *bulk { return &bulk{s: s, sizes: map[int]int{}} }
 
-// get gives the live connection, opening it if there is none.
+// get returns the connection, opening it if necessary. It fails with errNoBulk or ctx's error.
 func (b *bulk) get(ctx context.Context) (*pipe, error) {
 	for {
 		b.mu.Lock()
@@ -90,7 +90,7 @@ func (b *bulk) attempt(ctx context.Context) (*pipe, error) {
 		return nil, ctx.Err()
 	case err != nil:
 		b.notBefore = time.Now().Add(bulkPause)
-		if !b.reviving {
+		if !b.reconnecting {
 			b.s.log.WithField("error", err).Warn("no bulk connection to ZooKeeper: reading over the main one")
 		}
 		return nil, fmt.Errorf("%w: %w", errNoBulk, err)
@@ -112,7 +112,7 @@ func (p *pipe) broken() bool {
 }
 
 // connect opens or resumes the session, on the main connection's server first,
-// authenticates, catches up and arms the watches again.
+// authenticates, catches up and restores the watches.
 func (b *bulk) connect(ctx context.Context) (*pipe, error) {
 	var errs []error
 	servers := slices.Clone(b.s.opt.Servers)
@@ -143,7 +143,7 @@ func (b *bulk) connect(ctx context.Context) (*pipe, error) {
 var errRefused = errors.New("the bulk session is over")
 
 func (b *bulk) handshake(ctx context.Context, addr string) (*pipe, *bufio.Reader, error) {
-	ctx, cancel := context.WithTimeout(ctx, b.s.link.patience())
+	ctx, cancel := context.WithTimeout(ctx, b.s.link.connectTimeout())
 	defer cancel()
 	conn, err := b.s.opt.Dialer(ctx, "tcp", addr)
 	if err != nil {
@@ -190,10 +190,8 @@ func (b *bulk) handshake(ctx context.Context, addr string) (*pipe, *bufio.Reader
 	return &pipe{conn: conn, addr: addr, b: b, timeout: time.Duration(resp.Timeout) * time.Millisecond, down: make(chan struct{})}, br, nil
 }
 
-// begin starts the connection's goroutines, authenticates, lets the server
-// catch up and arms what was armed before. Relative to the last covered
-// zxid the server tells what changed meanwhile, whether the session is the old
-// one or new.
+// begin starts the connection's goroutines, authenticates, syncs and restores the
+// watches. The server reports changes since the last covered zxid, even in a new session.
 func (b *bulk) begin(ctx context.Context, p *pipe, br *bufio.Reader) error {
 	rel := b.covered.Load()
 	if !b.s.track(2) {
@@ -206,13 +204,13 @@ func (b *bulk) begin(ctx context.Context, p *pipe, br *bufio.Reader) error {
 		p.write(zkwire.RequestHeader{Xid: zkwire.XidAuth, Op: zkwire.OpAuth}, (&zkwire.AuthRequest{Scheme: a.Scheme, Auth: a.Data}).Append)
 		p.mu.Unlock()
 	}
-	if err := p.sync(b.s.outer("/")).wait(ctx, b.s.over); err != nil {
+	if err := p.sync(b.s.serverPath("/")).wait(ctx, b.s.over); err != nil {
 		return fmt.Errorf("sync with %s: %w", p.addr, err)
 	}
 	b.lagged.Store(false)
 	var lists watchLists
-	for _, a := range b.s.arms.bulk() {
-		lists.add(a.key, a.base.exists)
+	for _, a := range b.s.watches.bulk() {
+		lists.add(a.key, a.lastSeen.exists)
 	}
 	for _, r := range lists.send(p, rel) {
 		if err := r.wait(ctx, b.s.over); err != nil {
@@ -227,7 +225,7 @@ func (p *pipe) sync(path string) *reply {
 	return p.send(zkwire.OpSync, func(b []byte) []byte { return zkwire.AppendString(b, path) })
 }
 
-// onNotice is called by the receiver, before it hands out any later answer.
+// onNotice is called by the receiver before it delivers any later reply.
 func (b *bulk) onNotice(zxid int64, e zkwire.WatcherEvent) {
 	t := zkpaths.NoticeType(e.Type)
 	if t < zkpaths.NodeCreated || t > zkpaths.NodeChildrenChanged {
@@ -236,32 +234,31 @@ func (b *bulk) onNotice(zxid int64, e zkwire.WatcherEvent) {
 	if zxid > 0 {
 		raise(&b.shown, zxid)
 	} else {
-		b.blind.Add(1)
+		b.noZxid.Add(1)
 	}
 	b.s.onNotice(t, e.Path, onBulk)
 }
 
-// onDown notes that a connection ended, and sees to its watches.
+// onDown records the end of a connection, and reconnects if it held watches.
 func (b *bulk) onDown(p *pipe, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.cur == p {
 		b.cur = nil
 	}
-	if b.closed || b.reviving || !b.s.arms.anyBulk() {
+	if b.closed || b.reconnecting || !b.s.watches.anyBulk() {
 		return
 	}
 	b.s.log.WithField("error", err).Warn("bulk connection to ZooKeeper lost")
 	if b.s.track(1) {
-		b.reviving = true
-		go func() { defer b.s.wg.Done(); b.revive() }()
+		b.reconnecting = true
+		go func() { defer b.s.wg.Done(); b.reconnect() }()
 	}
 }
 
-// revive connects again, so that the watches live on. Watches that were blind
-// for a whole session time-out are given up: each gets a notice, so that it is
-// read, and armed, anew.
-func (b *bulk) revive() {
+// reconnect tries to restore the connection and its watches. After a whole session
+// timeout without success it drops the watches.
+func (b *bulk) reconnect() {
 	ctx, cancel := context.WithCancel(b.s.link.ctx)
 	defer cancel()
 	began, pause := time.Now(), 10*time.Millisecond
@@ -271,14 +268,14 @@ func (b *bulk) revive() {
 		b.mu.Unlock()
 		_, _ = b.get(ctx) // cur decides: the new connection may have broken already
 		b.mu.Lock()
-		if b.cur != nil || b.closed || !b.s.arms.anyBulk() {
-			b.reviving = false
+		if b.cur != nil || b.closed || !b.s.watches.anyBulk() {
+			b.reconnecting = false
 			b.mu.Unlock()
 			return
 		}
 		b.mu.Unlock()
 		if time.Since(began) > b.s.Timeout() {
-			b.lapse()
+			b.dropWatches()
 			began = time.Now()
 		}
 		wait := time.NewTimer(pause)
@@ -290,41 +287,40 @@ func (b *bulk) revive() {
 		pause = min(2*pause, time.Second)
 	}
 	b.mu.Lock()
-	b.reviving = false
+	b.reconnecting = false
 	b.mu.Unlock()
 }
 
-// lapse gives the watches up.
-func (b *bulk) lapse() {
-	all := b.s.arms.bulk()
-	b.s.log.WithField("watches", len(all)).Warn("bulk connection to ZooKeeper stays away: its watches are told as changed")
+// dropWatches fires every bulk watch, so that the caller reads and watches the node again.
+func (b *bulk) dropWatches() {
+	all := b.s.watches.bulk()
+	b.s.log.WithField("watches", len(all)).Warn("bulk connection to ZooKeeper cannot be restored: its watched nodes are reported as changed")
 	for _, a := range all {
 		t := zkpaths.NodeDataChanged
 		if a.key.table == childTable {
 			t = zkpaths.NodeChildrenChanged
-		} else if !a.base.exists {
+		} else if !a.lastSeen.exists {
 			t = zkpaths.NodeCreated
 		}
-		b.s.arms.forget(a.key)
-		b.s.queue.put(zkpaths.Notice{Type: t, Path: b.s.inner(a.key.path)})
+		b.s.watches.forget(a.key)
+		b.s.queue.put(zkpaths.Notice{Type: t, Path: b.s.clientPath(a.key.path)})
 	}
 }
 
-// giveUp marks the server as one that does not know multiRead.
-func (b *bulk) giveUp(p *pipe) {
+// markUnsupported records that the server does not support multiRead.
+func (b *bulk) markUnsupported(p *pipe) {
 	b.mu.Lock()
 	first := !b.unsupported
 	b.unsupported = true
 	b.mu.Unlock()
 	if first {
-		b.s.log.Info("ZooKeeper does not know multiRead (it is older than 3.6): reading over the main connection")
+		b.s.log.Info("ZooKeeper does not support multiRead (it is older than 3.6): reading over the main connection")
 	}
 	p.fail(errNoBulk)
 }
 
-// close ends the bulk connection for good, and its session if that can be done
-// at once.
-func (b *bulk) close(ctx context.Context, politely bool) {
+// close ends the bulk connection permanently. If graceful, it briefly tries to close its session.
+func (b *bulk) close(ctx context.Context, graceful bool) {
 	b.mu.Lock()
 	b.closed = true
 	p := b.cur
@@ -333,7 +329,7 @@ func (b *bulk) close(ctx context.Context, politely bool) {
 	if p == nil {
 		return
 	}
-	if politely {
+	if graceful {
 		ctx, cancel := context.WithTimeout(ctx, bulkClose)
 		stop := context.AfterFunc(ctx, func() { p.conn.Close() })
 		<-p.send(zkwire.OpCloseSession, nil).done

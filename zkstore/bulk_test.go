@@ -13,7 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// grow makes n nodes below /n in their own batch and gives their paths.
+// grow makes n nodes below /n in their own batch and returns their paths.
 func grow(t testing.TB, s *zkstore.Session, n int) []string {
 	t.Helper()
 	ws := []zkpaths.Write{create("/n", "")}
@@ -234,8 +234,8 @@ func TestUnimplemented(t *testing.T) {
 	}
 }
 
-// TestBulkLapses: if the bulk connection stays away for a session time-out, its
-// watches are told as changed, so that they are read and armed anew elsewhere.
+// TestBulkLapses: if the bulk connection stays away for a session timeout, its
+// watches are reported as changed, so that they are read and armed anew elsewhere.
 func TestBulkLapses(t *testing.T) {
 	z := real.ZooKeeper(t, real.WithTick(50*time.Millisecond))
 	p := newTamper(t, z.Addr())

@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	bulkFrom    = 21        // reads in one call from which the bulk connection is used
+	bulkFrom    = 21        // fewest reads in one call that use the bulk connection
 	bulkOps     = 500       // operations in one multiRead
-	bulkFirst   = 100       // as long as nothing is known of the size of the nodes
-	bulkReply   = 512 << 10 // bytes wanted in one answer
-	bulkWindow  = 4         // packets unanswered at a time
+	bulkFirst   = 100       // the same, while the size of the nodes is unknown
+	bulkReply   = 512 << 10 // target size of one reply
+	bulkWindow  = 4         // requests in flight
 	bulkRequest = 512 << 10 // bytes in one request
 )
 
@@ -24,7 +24,7 @@ type bulkRead struct {
 	b     *bulk
 	p     *pipe
 	ctx   context.Context
-	floor int64 // answers must not be older
+	floor int64 // lowest acceptable zxid of a reply
 	reads []zkpaths.Read
 	nodes []zkpaths.Node
 	zxids []int64 // of the answer that each read came with
@@ -33,8 +33,8 @@ type bulkRead struct {
 	bytes, count int // of the answers so far
 }
 
-// readBulk answers the reads, or returns errNoBulk: then the main connection
-// must. A connection that breaks is tried once more.
+// readBulk fills in nodes, retrying once if the connection breaks. It returns errNoBulk
+// if the caller must use the main connection instead.
 func (s *Session) readBulk(ctx context.Context, reads []zkpaths.Read, nodes []zkpaths.Node) error {
 	var err error
 	for range 2 {
@@ -69,36 +69,35 @@ func (s *Session) readBulk(ctx context.Context, reads []zkpaths.Read, nodes []zk
 func (r *bulkRead) run() error {
 	r.catchUp()
 	if len(r.reads) < bulkFrom {
-		return r.few()
+		return r.readEach()
 	}
 	r.zxids = make([]int64, len(r.reads))
 	r.depth = strings.Count(r.reads[0].Path, "/")
-	var flying []*chunk
+	var inFlight []*chunk
 	window := r.b.window()
-	for next := 0; next < len(r.reads) || len(flying) > 0; window = bulkWindow {
-		for next < len(r.reads) && len(flying) < window {
+	for next := 0; next < len(r.reads) || len(inFlight) > 0; window = bulkWindow {
+		for next < len(r.reads) && len(inFlight) < window {
 			c := r.cut(next)
 			r.send(c)
-			flying, next = append(flying, c), c.to
+			inFlight, next = append(inFlight, c), c.to
 		}
-		if err := r.take(flying[0]); err != nil {
+		if err := r.take(inFlight[0]); err != nil {
 			return err
 		}
-		flying = flying[1:]
+		inFlight = inFlight[1:]
 	}
 	r.b.learn(r.depth, r.bytes/max(1, r.count))
-	if err := r.arm(); err != nil {
+	if err := r.setWatches(); err != nil {
 		return err
 	}
-	return r.denied()
+	return r.retryDenied()
 }
 
-// catchUp puts a sync in front when this connection is known to be behind, or
-// when the main one brought a notice whose zxid is not known yet. Its answer is
-// not waited for: what follows on this connection is executed after it.
+// catchUp sends a sync if this connection is known to lag, or if the main one received a
+// notice without a zxid. It need not wait: later requests are executed after the sync.
 func (r *bulkRead) catchUp() {
-	if r.b.s.link.blind.Load() || r.b.lagged.Load() && r.b.acked.Load() < r.floor {
-		r.p.sync(r.b.s.outer("/"))
+	if r.b.s.link.noZxid.Load() || r.b.lagged.Load() && r.b.acked.Load() < r.floor {
+		r.p.sync(r.b.s.serverPath("/"))
 	}
 }
 
@@ -108,7 +107,7 @@ type chunk struct {
 	reply    *reply
 }
 
-// cut takes as many reads as make an answer of the wanted size.
+// cut returns the next chunk, sized for a reply of about bulkReply bytes.
 func (r *bulkRead) cut(from int) *chunk {
 	n := r.b.opsFor(r.depth)
 	if r.count > 0 {
@@ -123,8 +122,8 @@ func (r *bulkRead) cut(from int) *chunk {
 	return &chunk{from: from, to: to}
 }
 
-// opCount is 2 for children: getData brings their node's Stat, which
-// getChildren in a multiRead leaves out.
+// opCount returns how many operations a read takes. GetChildren needs a getData as well,
+// because in a multiRead it returns no Stat.
 func opCount(rd zkpaths.Read) int {
 	if rd.Op == zkpaths.GetChildren {
 		return 2
@@ -146,15 +145,15 @@ func (b *bulk) opsFor(depth int) int {
 func (b *bulk) learn(depth, bytes int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.sizes[depth], b.proven = bytes, true
+	b.sizes[depth], b.supported = bytes, true
 }
 
-// window is how many packets are sent before the first answer: one as long as
-// it is not known that the server understands them.
+// window returns how many requests to send before the first reply: only one until the
+// server is known to support multiRead.
 func (b *bulk) window() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.proven {
+	if b.supported {
 		return bulkWindow
 	}
 	return 1
@@ -163,7 +162,7 @@ func (b *bulk) window() int {
 func (r *bulkRead) send(c *chunk) {
 	c.reply = r.p.send(zkwire.OpMultiRead, func(b []byte) []byte {
 		for _, rd := range r.reads[c.from:c.to] {
-			path := r.b.s.outer(rd.Path)
+			path := r.b.s.serverPath(rd.Path)
 			b = (&zkwire.Op{Type: zkwire.OpGetData, Path: path}).Append(b)
 			if rd.Op == zkpaths.GetChildren {
 				b = (&zkwire.Op{Type: zkwire.OpGetChildren, Path: path}).Append(b)
@@ -173,8 +172,7 @@ func (r *bulkRead) send(c *chunk) {
 	})
 }
 
-// take waits for a chunk's answer. One that is too old is asked for again,
-// behind a sync.
+// take waits for a chunk's reply. If that is too old, it syncs and sends the chunk again.
 func (r *bulkRead) take(c *chunk) error {
 	for {
 		if err := c.reply.wait(r.ctx, r.b.s.over); err != nil {
@@ -182,7 +180,7 @@ func (r *bulkRead) take(c *chunk) error {
 		}
 		h := c.reply.hdr
 		if h.Err == zkwire.ErrUnimplemented {
-			r.b.giveUp(r.p)
+			r.b.markUnsupported(r.p)
 			return errNoBulk
 		}
 		if h.Err != zkwire.OK {
@@ -192,7 +190,7 @@ func (r *bulkRead) take(c *chunk) error {
 			break
 		}
 		r.b.lagged.Store(true)
-		r.p.sync(r.b.s.outer("/"))
+		r.p.sync(r.b.s.serverPath("/"))
 		r.send(c)
 	}
 	d := zkwire.NewDecoder(c.reply.body)
@@ -209,7 +207,7 @@ func (r *bulkRead) take(c *chunk) error {
 	return nil
 }
 
-// nodeOf makes the answer to a read out of the results of its operations.
+// nodeOf converts the results of a read's operations to a Node.
 func nodeOf(op zkpaths.ReadOp, rs []zkwire.Result) zkpaths.Node {
 	last := rs[len(rs)-1]
 	if rs[0].Err != zkwire.OK || last.Err != zkwire.OK {
@@ -248,9 +246,9 @@ func wireStat(st zkwire.Stat) zkpaths.Stat {
 		NumChildren: st.NumChildren, Mtime: st.Mtime}
 }
 
-// denied asks again over the main connection what multiRead may not tell: an
-// exists needs no right to read, a getData does.
-func (r *bulkRead) denied() error {
+// retryDenied repeats refused Exists reads on the main connection. In a multiRead they
+// are sent as getData, which needs a permission that exists may not need.
+func (r *bulkRead) retryDenied() error {
 	for i, rd := range r.reads {
 		if r.nodes[i].Code == zkpaths.NoAuth && rd.Op == zkpaths.Exists {
 			n, err := r.b.s.readOne(r.ctx, rd)
@@ -263,22 +261,22 @@ func (r *bulkRead) denied() error {
 	return nil
 }
 
-// arm sets the watches that were asked for and are not armed. multiRead ignores
-// its watch flag (seen on 3.8.0, 3.8.4 and 3.9.5), so setWatches arms them,
-// relative to the state that was read: what changed since is told at once.
-func (r *bulkRead) arm() error {
+// setWatches sets the requested watches that are not set yet, because multiRead ignores
+// its watch flag (seen on 3.8.0, 3.8.4 and 3.9.5). Nodes that changed since the read fire
+// at once.
+func (r *bulkRead) setWatches() error {
 	byZxid := map[int64]*watchLists{}
-	marks := map[int64][]*arm{}
+	marks := map[int64][]*watch{}
 	for i, rd := range r.reads {
 		n := r.nodes[i]
 		if !rd.Watch || n.Code != zkpaths.OK && !(n.Code == zkpaths.NoNode && rd.Op == zkpaths.Exists) {
 			continue
 		}
-		k := armKey{dataTable, r.b.s.outer(rd.Path)}
+		k := watchKey{dataTable, r.b.s.serverPath(rd.Path)}
 		if rd.Op == zkpaths.GetChildren {
 			k.table = childTable
 		}
-		mark := r.b.s.arms.begin(k, onBulk)
+		mark := r.b.s.watches.begin(k, onBulk)
 		if mark == nil {
 			continue
 		}
@@ -317,7 +315,7 @@ type watchLists struct {
 	missing            map[string]bool
 }
 
-func (w *watchLists) add(k armKey, exists bool) {
+func (w *watchLists) add(k watchKey, exists bool) {
 	switch {
 	case k.table == childTable:
 		w.child = append(w.child, k.path)
@@ -332,7 +330,7 @@ func (w *watchLists) add(k armKey, exists bool) {
 	}
 }
 
-// send arms them in requests of bounded size.
+// send sets the watches, in requests of bounded size.
 func (w *watchLists) send(p *pipe, rel int64) []*reply {
 	var out []*reply
 	part := zkwire.SetWatches{RelativeZxid: rel}
@@ -364,14 +362,14 @@ func (w *watchLists) send(p *pipe, rel int64) []*reply {
 	return out
 }
 
-// few reads a handful of nodes by plain requests, which arm their watches
-// themselves: for nodes whose watches live on this connection.
-func (r *bulkRead) few() error {
+// readEach sends one plain request per node, which also sets its watch. It serves short
+// reads of nodes that are watched on this connection.
+func (r *bulkRead) readEach() error {
 	replies := make([]*reply, len(r.reads))
-	marks := make([]*arm, len(r.reads))
+	marks := make([]*watch, len(r.reads))
 	ask := func(i int) {
 		rd := r.reads[i]
-		k := armKey{dataTable, r.b.s.outer(rd.Path)}
+		k := watchKey{dataTable, r.b.s.serverPath(rd.Path)}
 		op := zkwire.OpGetData
 		if rd.Op == zkpaths.GetChildren {
 			k.table, op = childTable, zkwire.OpGetChildren2
@@ -379,7 +377,7 @@ func (r *bulkRead) few() error {
 			op = zkwire.OpExists
 		}
 		if rd.Watch && marks[i] == nil {
-			marks[i] = r.b.s.arms.begin(k, onBulk)
+			marks[i] = r.b.s.watches.begin(k, onBulk)
 		}
 		replies[i] = r.p.send(op, zkwire.PathWatch{Path: k.path, Watch: marks[i] != nil}.Append)
 	}
@@ -395,7 +393,7 @@ func (r *bulkRead) few() error {
 				break
 			}
 			r.b.lagged.Store(true)
-			r.p.sync(r.b.s.outer("/"))
+			r.p.sync(r.b.s.serverPath("/"))
 			ask(i)
 		}
 		n, err := plainNode(rd.Op, replies[i])
@@ -408,7 +406,7 @@ func (r *bulkRead) few() error {
 				return err
 			}
 		} else {
-			r.b.s.arms.abort(marks[i])
+			r.b.s.watches.abort(marks[i])
 		}
 	}
 	return nil

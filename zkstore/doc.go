@@ -1,25 +1,25 @@
-// Package zkstore is the controller's ZooKeeper: sessions, watches, reads in
-// bulk and epoch-fenced writes in batches.
+// Package zkstore is the ZooKeeper client of the controller, brokers and tools. It
+// provides sessions, watches, bulk reads and batched writes fenced by the controller
+// epoch.
 //
-// It stands at the edge, between controller/ (whose Store it implements) and
-// ZooKeeper. A Session is one ZooKeeper session over go-zookeeper/zk, which is
-// never shown to others: its Conn opens a new session by itself after expiry,
-// loses watch events at reconnects and drops events past six, so it is wrapped
-// by the rules of spec/zookeeper.md §1.5. Many znodes at a time are read over a
-// second connection (bulk) that speaks multiRead through zkwire.
+// A [Session] is one ZooKeeper session and implements controller.Store. It hides
+// go-zookeeper/zk, whose Conn silently opens a new session after expiry, loses watch
+// events at reconnects and buffers only six events (spec/zookeeper.md §1.5). Large reads
+// use multiRead on a second, "bulk" connection. A watch event is called a notice.
 //
-// What always holds:
+// Guarantees:
 //
-//   - After Expired is closed nothing is sent any more. A session that was out
-//     of reach for its whole time-out is treated as expired without asking.
-//   - While the connection is down, and until every armed watch was looked at
-//     again after it is back, callers wait; nothing is sent.
-//   - An answer is never older than this session's last acknowledged write, nor
-//     than the notice that made the caller read, whichever connection it takes.
-//   - A write whose answer was lost is looked up before anything is said of it.
+//   - Nothing is sent after Expired is closed. A session that is unreachable for its
+//     whole timeout counts as expired, since another controller may have been elected by
+//     then.
+//   - Callers wait while the connection is down, and until every watched node has been
+//     read again after a reconnect.
+//   - On either connection, a read is never older than the session's last acknowledged
+//     write, nor than the notice that prompted it.
+//   - If the reply to a Write is lost, the node is read to determine the outcome.
 //   - No request is larger than 1 000 000 bytes.
 //
-// The trap: a watch is one-shot and belongs to a connection. The set of armed
-// paths must be marked before a request is sent and cleared where notices
-// arrive, else a notice that overtakes its reader leaves a path armed for ever.
+// A watch fires once and belongs to a connection. It must be recorded before its request
+// is sent and removed where notices arrive; otherwise a notice that overtakes the reader
+// leaves the path marked as watched forever.
 package zkstore

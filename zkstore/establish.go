@@ -13,7 +13,7 @@ import (
 // ErrNoChroot is returned by Dial if Options.ExistingChroot is set and the chroot is missing.
 var ErrNoChroot = errors.New("the chroot does not exist")
 
-// establish waits for the session, authenticates it and makes the chroot.
+// establish waits for the session, authenticates it and creates the chroot.
 func (s *Session) establish(ctx context.Context) error {
 	wait, cancel := context.WithTimeout(ctx, s.opt.ConnectTimeout)
 	defer cancel()

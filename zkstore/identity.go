@@ -36,8 +36,8 @@ func (s *Session) checkOwner(ctx context.Context, path string) error {
 	if err := s.reserve(ctx, len(path)); err != nil {
 		return err
 	}
-	acl, err := retried(ctx, s, func() ([]zk.ACL, error) { acl, _, err := s.conn.GetACL(s.outer(path)); return acl, err })
-	if stop(ctx, err) {
+	acl, err := retried(ctx, s, func() ([]zk.ACL, error) { acl, _, err := s.conn.GetACL(s.serverPath(path)); return acl, err })
+	if isFinal(ctx, err) {
 		return err
 	}
 	theirs, ours := owners(acl), s.identities()
@@ -46,8 +46,8 @@ func (s *Session) checkOwner(ctx context.Context, path string) error {
 	}
 	// Only the server knows about passwords, super users and addresses. It checks
 	// the ACL before the version, so a write that cannot succeed asks it.
-	_, err = retried(ctx, s, func() (*zk.Stat, error) { return s.conn.Set(s.outer(path), nil, math.MinInt32) })
-	if stop(ctx, err) {
+	_, err = retried(ctx, s, func() (*zk.Stat, error) { return s.conn.Set(s.serverPath(path), nil, math.MinInt32) })
+	if isFinal(ctx, err) {
 		return err
 	}
 	var harm string
@@ -61,11 +61,11 @@ func (s *Session) checkOwner(ctx context.Context, path string) error {
 	default:
 		return nil
 	}
-	return fmt.Errorf("%s belongs to %s, but this process is %s and %s: %w", s.outer(path),
+	return fmt.Errorf("%s belongs to %s, but this process is %s and %s: %w", s.serverPath(path),
 		strings.Join(theirs, " and "), cmp.Or(strings.Join(ours, " and "), "not authenticated"), harm, ErrOtherIdentity)
 }
 
-// owners returns the users that an ACL lets write, and none if everybody may.
+// owners returns the users that an ACL lets write, or nil if anyone may.
 func owners(acl []zk.ACL) []string {
 	var names []string
 	for _, a := range acl {

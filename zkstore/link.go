@@ -16,26 +16,25 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// link is the road under a zk.Conn: its dialer, its host provider and what can
-// be seen on the wire but is not told by the library: the session time-out that
-// was granted, the zxid of every answer, when the server was heard last, and
-// when a multi has really been sent.
+// link is the dialer and host provider of a zk.Conn. It also observes what the library
+// does not expose: the granted session timeout, the zxid of every reply, when the server
+// last sent anything, and when a multi is sent.
 type link struct {
 	opt   Options
 	ctx   context.Context // ends with the session: nothing is dialled after that
-	epoch time.Time       // base of heard
+	epoch time.Time       // origin of lastRead
 
 	buffers buffers
 
-	zxid    atomic.Int64 // highest zxid in an answer
-	blind   atomic.Bool  // a notice without a zxid came (servers before 3.9), and no answer since
-	heard   atomic.Int64 // time of the last bytes from the server, since epoch
-	granted atomic.Int64 // negotiated session time-out
-	packets atomic.Int64 // frames sent
-	written atomic.Int64 // bytes sent
-	sent    chan struct{}
+	zxid     atomic.Int64 // highest zxid in an answer
+	noZxid   atomic.Bool  // a notice without a zxid came (servers before 3.9), and no answer since
+	lastRead atomic.Int64 // time of the last bytes from the server, since epoch
+	granted  atomic.Int64 // negotiated session timeout
+	packets  atomic.Int64 // frames sent
+	written  atomic.Int64 // bytes sent
+	sent     chan struct{}
 
-	faking atomic.Bool // the notices that come are our own: see wire.Read
+	faking atomic.Bool // incoming notices are synthetic: see linkConn.Read
 
 	mu      sync.Mutex
 	cur     net.Conn
@@ -56,20 +55,19 @@ func newLink(ctx context.Context, opt Options) *link {
 
 func (l *link) now() time.Duration { return time.Since(l.epoch) }
 
-// silent is how long the server has not been heard.
-func (l *link) silent() time.Duration { return l.now() - time.Duration(l.heard.Load()) }
+// silent returns the time since the server last sent anything.
+func (l *link) silent() time.Duration { return l.now() - time.Duration(l.lastRead.Load()) }
 
-// Init, Len, Next and Connected make a link the zk.HostProvider: the library's
-// own sleeps a second before each reconnect to a single server and resolves
-// names only once (spec/zookeeper.md §1.3, 12).
+// Init implements zk.HostProvider. The library's own provider sleeps a second before each
+// reconnect to a single server and resolves names only once (spec/zookeeper.md §1.3, 12).
 func (l *link) Init([]string) error { return nil }
 
-// Len is the number of servers.
+// Len returns the number of servers.
 func (l *link) Len() int { return len(l.opt.Servers) }
 
-// Next gives the next server to try: the first round without a pause, then
-// with growing ones. A link whose session is over says retryStart, since only
-// there the library looks whether it was closed.
+// Next returns the next server to try, with growing pauses after the first round. Once
+// the session is over it returns retryStart, which makes the library check whether it was
+// closed.
 func (l *link) Next() (string, bool) {
 	l.mu.Lock()
 	s := l.opt.Servers[l.next%len(l.opt.Servers)]
@@ -92,8 +90,8 @@ func (l *link) Next() (string, bool) {
 	return s, l.ctx.Err() != nil
 }
 
-// Connected starts the rounds anew. The next attempt tries the same server
-// first: after a cut it has the session and the same view.
+// Connected resets the backoff. The next attempt starts with the same server, which has
+// the session and the same view.
 func (l *link) Connected() {
 	l.mu.Lock()
 	l.used = 0
@@ -101,11 +99,11 @@ func (l *link) Connected() {
 	l.mu.Unlock()
 }
 
-// patience is the time for one server to accept and to finish the handshake. One
-// that has just started may accept and never answer; were it given the whole
-// time-out, the session would go with it. So the first attempts have a third
-// and two thirds, and a server that is only slow has all of it from then on.
-func (l *link) patience() time.Duration {
+// connectTimeout returns the time one server has to accept and finish the handshake. A
+// server that has just started may accept and never answer, which must not cost the
+// session. So the first round gets a third of the session timeout, the second two thirds,
+// later ones all of it.
+func (l *link) connectTimeout() time.Duration {
 	l.mu.Lock()
 	thirds := min(3, 1+max(0, l.used-1)/len(l.opt.Servers))
 	l.mu.Unlock()
@@ -117,18 +115,18 @@ func (l *link) dial(network, addr string, _ time.Duration) (net.Conn, error) {
 	if l.ctx.Err() != nil {
 		return nil, errSessionOver
 	}
-	ctx, cancel := context.WithTimeout(l.ctx, l.patience())
+	ctx, cancel := context.WithTimeout(l.ctx, l.connectTimeout())
 	defer cancel()
 	c, err := l.opt.Dialer(ctx, network, addr)
 	if err != nil {
 		l.fail(err)
 		return nil, err
 	}
-	w := &wire{Conn: c, link: l, addr: addr, br: bufio.NewReaderSize(c, smallBuffer), handshake: time.Now().Add(l.patience())}
+	w := &linkConn{Conn: c, link: l, addr: addr, br: bufio.NewReaderSize(c, smallBuffer), handshake: time.Now().Add(l.connectTimeout())}
 	l.mu.Lock()
 	l.cur = w
 	l.mu.Unlock()
-	if l.ctx.Err() != nil { // drop has come too early for this one
+	if l.ctx.Err() != nil { // drop ran before cur was set
 		c.Close()
 		return nil, errSessionOver
 	}
@@ -148,11 +146,11 @@ func (l *link) lastError() error {
 	return l.last
 }
 
-// server is the address that the session is connected to, or "".
+// server returns the address of the latest connection, or "" if there was none.
 func (l *link) server() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if w, ok := l.cur.(*wire); ok {
+	if w, ok := l.cur.(*linkConn); ok {
 		return w.addr
 	}
 	return ""
@@ -167,26 +165,25 @@ func (l *link) drop() {
 	}
 }
 
-// wire is one TCP connection of a link.
-type wire struct {
+// linkConn is one TCP connection of a link.
+type linkConn struct {
 	net.Conn
 	link      *link
 	addr      string
 	handshake time.Time // deadline until the first frame is there
 	open      atomic.Bool
 
-	// The reader's alone:
+	// Used only by the reader:
 	br    *bufio.Reader
-	frame []byte   // being handed out
-	buf   []byte   // for the next one
-	ended error    // the connection's end, told when fakes is empty
+	frame []byte   // unread rest of the current frame
+	buf   []byte   // reused for the next frame
+	ended error    // returned once fakes is empty
 	fakes []string // paths whose watches the library must forget first
 }
 
-// SetReadDeadline keeps to the deadline of the handshake until it is over: the
-// library allows 6.7 session time-outs for it, and no end for its body
-// (spec/zookeeper.md §1.3, 13).
-func (w *wire) SetReadDeadline(t time.Time) error {
+// SetReadDeadline enforces the handshake's deadline: the library allows 6.7 session
+// timeouts for it, and unlimited time for its body (spec/zookeeper.md §1.3, 13).
+func (w *linkConn) SetReadDeadline(t time.Time) error {
 	if w.link.faking.Load() {
 		return nil
 	}
@@ -194,25 +191,24 @@ func (w *wire) SetReadDeadline(t time.Time) error {
 }
 
 // SetWriteDeadline is clamped in the same way.
-func (w *wire) SetWriteDeadline(t time.Time) error { return w.Conn.SetWriteDeadline(w.clamp(t)) }
+func (w *linkConn) SetWriteDeadline(t time.Time) error { return w.Conn.SetWriteDeadline(w.clamp(t)) }
 
-func (w *wire) clamp(t time.Time) time.Time {
+func (w *linkConn) clamp(t time.Time) time.Time {
 	if !w.open.Load() && (t.IsZero() || t.After(w.handshake)) {
 		return w.handshake
 	}
 	return t
 }
 
-// Write sends one frame. An error closes the connection and is not told: the
-// reader finds out. A write error told to the library while it sends
-// credentials again locks it up for ever (spec/zookeeper.md §1.3, 7).
-func (w *wire) Write(p []byte) (int, error) {
+// Write sends one frame. On an error it closes the connection and leaves the report to
+// Read: a write error while it resends credentials deadlocks the library
+// (spec/zookeeper.md §1.3, 7).
+func (w *linkConn) Write(p []byte) (int, error) {
 	w.link.buffers.onWrite()
 	w.link.packets.Add(1)
 	w.link.written.Add(int64(len(p)))
-	// Told before it is on the socket: told after, the answer could be there
-	// first, and the word be taken for the next multi's. The library writes on one
-	// goroutine, so what is asked for now comes behind.
+	// Signal before writing: a later signal could arrive after the reply and be mistaken for
+	// the next multi's. The library writes on one goroutine, so the order still holds.
 	if len(p) >= 12 && w.open.Load() && int32(binary.BigEndian.Uint32(p[8:])) == zkwire.OpMulti {
 		select {
 		case w.link.sent <- struct{}{}:
@@ -226,17 +222,16 @@ func (w *wire) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Read hands out frames as they are, whole ones only, and notes what their
-// headers say. Before it tells the end of the connection it makes the library
-// forget its watches, by notices of our own: it would arm them again behind our
-// back, with a zxid that it reads while another goroutine writes it
-// (spec/zookeeper.md §1.3, 2). The resync arms them.
-func (w *wire) Read(p []byte) (int, error) {
+// Read passes on complete frames and records their headers. Before it returns the
+// connection's error, it clears the library's watches with synthetic notices and leaves
+// them to the resync. The library would restore them with a zxid that it reads in a data
+// race (spec/zookeeper.md §1.3, 2).
+func (w *linkConn) Read(p []byte) (int, error) {
 	for len(w.frame) == 0 {
 		if w.ended == nil {
 			if err := w.nextFrame(); err != nil {
 				w.ended = err
-				if w.open.Load() { // before the handshake the library takes what it reads for the answer to it
+				if w.open.Load() { // any earlier, the library would take a notice for the handshake
 					w.fakes = w.link.forgetWatches()
 					w.link.faking.Store(true)
 					w.link.fail(fmt.Errorf("read from %s: %w", w.addr, err))
@@ -256,7 +251,7 @@ func (w *wire) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-func (w *wire) nextFrame() error {
+func (w *linkConn) nextFrame() error {
 	limit := 4096
 	if w.open.Load() {
 		limit = maxReply
@@ -268,7 +263,7 @@ func (w *wire) nextFrame() error {
 	}
 	w.buf = whole
 	body := whole[4:]
-	w.link.heard.Store(int64(w.link.now()))
+	w.link.lastRead.Store(int64(w.link.now()))
 	d := zkwire.NewDecoder(body)
 	if !w.open.Load() {
 		var r zkwire.ConnectResponse
@@ -290,8 +285,7 @@ func (w *wire) nextFrame() error {
 	return nil
 }
 
-// fakeNotice is a frame that says a node was deleted: it takes every kind of
-// watch off the path.
+// fakeNotice appends a NodeDeleted notice, which clears every kind of watch on the path.
 func fakeNotice(b []byte, path string) []byte {
 	b, mark := zkwire.BeginFrame(b)
 	b = zkwire.ReplyHeader{Xid: zkwire.XidNotice, Zxid: -1}.Append(b)
@@ -299,21 +293,21 @@ func fakeNotice(b []byte, path string) []byte {
 	return zkwire.EndFrame(e.Append(b), mark)
 }
 
-// watching notes that the library may hold a watch on a path.
+// watching records that the library may hold a watch on a path.
 func (l *link) watching(path string) {
 	l.mu.Lock()
 	l.watched[path] = struct{}{}
 	l.mu.Unlock()
 }
 
-// unwatch notes that it holds none any more.
+// unwatch records that the library holds no watch on a path.
 func (l *link) unwatch(path string) {
 	l.mu.Lock()
 	delete(l.watched, path)
 	l.mu.Unlock()
 }
 
-// forgetWatches gives all of them, and forgets them.
+// forgetWatches empties the set of watched paths and returns what it held.
 func (l *link) forgetWatches() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -325,13 +319,13 @@ func (l *link) forgetWatches() []string {
 	return out
 }
 
-// note keeps the zxid of a frame. An answer covers every notice before it.
-func (w *wire) note(xid int32, zxid int64) {
+// note records the zxid of a frame. An answer covers every notice before it.
+func (w *linkConn) note(xid int32, zxid int64) {
 	raise(&w.link.zxid, zxid)
 	if xid == zkwire.XidNotice {
-		w.link.blind.Store(zxid <= 0 || w.link.blind.Load())
+		w.link.noZxid.Store(zxid <= 0 || w.link.noZxid.Load())
 	} else if zxid > 0 {
-		w.link.blind.Store(false)
+		w.link.noZxid.Store(false)
 	}
 }
 

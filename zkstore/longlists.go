@@ -7,8 +7,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// listLimits are the longest answers that Java clients take by default, the
-// highest first. ZooKeeper lets a list of children grow past both.
+// listLimits are the longest answers that Java clients accept by default, the highest
+// first. ZooKeeper lets a list of children grow past both.
 var listLimits = []struct {
 	bytes   int
 	warning string

@@ -16,23 +16,22 @@ const (
 	undecided  verdict = iota // its history since is not known
 	applied                   // it looks as the write leaves it
 	notApplied                // certainly not applied: the node shows what came instead
-	notSeen                   // not applied, unless somebody undid it since
+	notSeen                   // not applied, unless another client undid it since
 )
 
-// finding is the verdict on one write. zxid is the transaction that made the
-// node look like this, 0 if it is not to be seen.
+// finding is the verdict on one write. zxid is the transaction that applied it, or 0 if unknown.
 type finding struct {
 	verdict verdict
 	zxid    int64
 	out     zkpaths.Outcome // if it was applied
 }
 
-// lookUp decides what became of a multi whose answer was lost, after the
-// session is connected again (whose resync begins with a sync, so that nothing
-// of ours is still on its way). All writes of a multi share one transaction:
-// one certain finding decides for all. If it was applied, or if that cannot be
-// decided, its writes are settled and true is returned; false: send it again.
-func (f *flight) lookUp(ops []*op, before int64) (bool, error) {
+// lookUp determines the outcome of a multi whose reply was lost. It reads after the
+// resync, whose sync ensures that the multi is no longer in flight. One certain finding
+// decides for the whole transaction. lookUp returns false if the multi must be sent
+// again; if it was applied, or that cannot be decided, it settles the writes and returns
+// true.
+func (f *writeCall) lookUp(ops []*op, before int64) (bool, error) {
 	found := make([]finding, len(ops))
 	nodes, err := f.s.inspect(f.ctx, ops)
 	if err != nil {
@@ -75,8 +74,7 @@ func (s *Session) inspect(ctx context.Context, ops []*op) ([]zkpaths.Node, error
 	return nodes, s.readMain(ctx, reads, nodes)
 }
 
-// find judges one write by the node it was meant for. before is a zxid from
-// before it was sent.
+// find compares a write with its node. before is a zxid from before the write was sent.
 func (s *Session) find(w zkpaths.Write, n zkpaths.Node, before int64) finding {
 	missing := n.Code == zkpaths.NoNode
 	if n.Code != zkpaths.OK && !missing {
@@ -90,7 +88,7 @@ func (s *Session) find(w zkpaths.Write, n zkpaths.Node, before int64) finding {
 		case missing:
 			return finding{verdict: applied}
 		case n.Stat.Czxid > before:
-			return finding{} // perhaps deleted and made again
+			return finding{} // perhaps deleted and recreated
 		}
 		return finding{verdict: notApplied}
 	case zkpaths.Create, zkpaths.CreateEphemeral:
@@ -111,7 +109,7 @@ func findSet(w zkpaths.Write, n zkpaths.Node, before int64) finding {
 	case w.Version == zkpaths.AnyVersion:
 		return finding{verdict: notSeen}
 	case n.Stat.Version == w.Version+1:
-		return finding{verdict: notApplied} // somebody else's data took this version
+		return finding{verdict: notApplied} // another client wrote this version
 	}
 	return finding{}
 }
@@ -129,14 +127,13 @@ func (s *Session) findCreate(w zkpaths.Write, n zkpaths.Node, before int64) find
 	case sameData(w.Data, n.Data) || owner != 0:
 		return finding{applied, n.Stat.Czxid, zkpaths.Outcome{Zxid: n.Stat.Czxid}}
 	case n.Stat.Version == 0:
-		return finding{verdict: notApplied} // made by somebody else
+		return finding{verdict: notApplied} // another client created it
 	}
 	return finding{}
 }
 
-// findSequential looks for a child that was made since with our data. One that
-// somebody else made with the same name and data cannot be told apart, and
-// serves as well.
+// findSequential searches for a new child with the write's prefix and data. An identical
+// one from another client is indistinguishable, and serves as well.
 func (s *Session) findSequential(ctx context.Context, w zkpaths.Write, before int64) (finding, error) {
 	dir := parent(w.Path)
 	list, err := s.readOne(ctx, zkpaths.Read{Op: zkpaths.GetChildren, Path: dir})
@@ -160,7 +157,7 @@ func (s *Session) findSequential(ctx context.Context, w zkpaths.Write, before in
 	return finding{verdict: notSeen}, nil
 }
 
-// conclude gives the verdict on a whole multi from those on its writes.
+// conclude returns the verdict on a whole multi from those on its writes.
 func conclude(found []finding) (verdict, int64) {
 	var zxid int64
 	some, all := false, true
@@ -170,7 +167,7 @@ func conclude(found []finding) (verdict, int64) {
 			return notApplied, 0
 		case applied:
 			if f.zxid != 0 && zxid != 0 && f.zxid != zxid {
-				// They look right but come from several transactions, so from others.
+				// Several transactions wrote these nodes, so it was not this multi.
 				return notApplied, 0
 			}
 			zxid = max(zxid, f.zxid)
@@ -191,8 +188,8 @@ func conclude(found []finding) (verdict, int64) {
 	return undecided, 0
 }
 
-// whenApplied is the outcome of a write whose multi was carried out, whatever
-// happened to its node since.
+// whenApplied returns the outcome of a write whose multi was applied, whatever happened
+// to its node since.
 func whenApplied(w zkpaths.Write, f finding, zxid int64) zkpaths.Outcome {
 	if f.verdict == applied {
 		return f.out
@@ -200,7 +197,7 @@ func whenApplied(w zkpaths.Write, f finding, zxid int64) zkpaths.Outcome {
 	out := zkpaths.Outcome{Zxid: zxid}
 	if w.Op == zkpaths.Set {
 		if w.Version == zkpaths.AnyVersion {
-			// Which version it made is not to be known any more.
+			// The version that it produced can no longer be determined.
 			return zkpaths.Outcome{Code: zkpaths.BadVersion}
 		}
 		out.Version = w.Version + 1
@@ -208,7 +205,7 @@ func whenApplied(w zkpaths.Write, f finding, zxid int64) zkpaths.Outcome {
 	return out
 }
 
-// whenUndecided answers the code that makes the caller read again.
+// whenUndecided returns an outcome that makes the caller read again.
 func whenUndecided(w zkpaths.Write, f finding) zkpaths.Outcome {
 	switch {
 	case w.Op == zkpaths.Delete && f.verdict == applied:
@@ -221,7 +218,7 @@ func whenUndecided(w zkpaths.Write, f finding) zkpaths.Outcome {
 
 // afterLoss reconsiders a refusal of a write that may have been applied by an
 // earlier multi whose answer was lost.
-func (f *flight) afterLoss(o *op, refusal zkpaths.Outcome) (zkpaths.Outcome, error) {
+func (f *writeCall) afterLoss(o *op, refusal zkpaths.Outcome) (zkpaths.Outcome, error) {
 	switch {
 	case o.w.Op == zkpaths.Delete && refusal.Code == zkpaths.NoNode:
 		return zkpaths.Outcome{}, nil

@@ -11,8 +11,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// TestLostAnswers loses the answer to a multi, executed or not, lets somebody
-// else write in between or not, and demands the truth of every outcome.
+// TestLostAnswers loses the answer to a multi, executed or not, lets another
+// client write in between or not, and demands the truth of every outcome.
 func TestLostAnswers(t *testing.T) {
 	eph := func(path, data string) zkpaths.Write {
 		return zkpaths.Write{Op: zkpaths.CreateEphemeral, Path: path, Data: []byte(data)}
@@ -23,9 +23,9 @@ func TestLostAnswers(t *testing.T) {
 		name     string
 		executed bool
 		writes   []zkpaths.Write
-		between  []zkpaths.Write // by somebody else, before the answer is looked up
+		between  []zkpaths.Write // by another client, before the answer is looked up
 		want     []zkpaths.Code
-		fence    bool // somebody else becomes controller
+		fence    bool // another client becomes controller
 	}{
 		{"set, executed", true, []zkpaths.Write{set("/a", "new", 0)}, nil, []zkpaths.Code{ok}, false},
 		{"set, not executed", false, []zkpaths.Write{set("/a", "new", 0)}, nil, []zkpaths.Code{ok}, false},

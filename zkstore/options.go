@@ -13,25 +13,24 @@ import (
 	"github.com/sirupsen/logrus"
 )
 
-// Options says how to reach ZooKeeper. Servers is required; the zero value of
-// everything else has a default.
+// Options configures a Session. Only Servers is required.
 type Options struct {
 	Servers        []string      // HOST:PORT each
-	Chroot         string        // "" or an absolute path; made when it is missing
-	ExistingChroot bool          // a missing chroot is ErrNoChroot instead: for tools, where it is a typing mistake
+	Chroot         string        // "" or an absolute path; created if missing
+	ExistingChroot bool          // fail with ErrNoChroot instead of creating the chroot
 	SessionTimeout time.Duration // asked of the server, which may grant another; default 18 s
 	ConnectTimeout time.Duration // for the first session; default SessionTimeout
 	Auth           []Auth        // sent on every connection
 	SecureACL      bool          // zookeeper.set.acl: creator all, world read (spec/controller.md §1.0)
 
 	Batch    int // writes in one multi, default 500; 1 is Kafka's own order and count
-	InFlight int // requests unanswered at a time, default 32
+	InFlight int // requests in flight, default 32
 
 	Log    logrus.FieldLogger
 	Dialer func(ctx context.Context, network, addr string) (net.Conn, error) // default net.Dialer
 }
 
-// Auth is one credential, say {"digest", "user:password"}.
+// Auth is one credential, such as {"digest", "user:password"}.
 type Auth struct {
 	Scheme string
 	Data   []byte
@@ -43,7 +42,7 @@ const (
 	defaultInFlight       = 32
 )
 
-// withDefaults checks the options and fills in what is not given.
+// withDefaults validates the options and fills in defaults.
 func (o Options) withDefaults() (Options, error) {
 	if len(o.Servers) == 0 {
 		return o, errors.New("ZooKeeper: no servers given (HOST:PORT[,HOST:PORT…][/chroot])")
@@ -84,8 +83,8 @@ func orDefault(n, d int) int {
 	return n
 }
 
-// ParseConnect reads zookeeper.connect: HOST:PORT[,HOST:PORT…][/chroot]. A host
-// without a port gets 2181, as in Kafka; IPv6 hosts stand in brackets.
+// ParseConnect parses zookeeper.connect: HOST:PORT[,HOST:PORT…][/chroot]. A host without
+// a port gets 2181, as in Kafka; IPv6 hosts go in brackets.
 func ParseConnect(s string) (servers []string, chroot string, err error) {
 	hosts := s
 	if i := strings.IndexByte(s, '/'); i >= 0 {
@@ -124,7 +123,7 @@ func checkServer(s string) error {
 	return nil
 }
 
-// cleanChroot gives "" for none, else an absolute path without a final slash.
+// cleanChroot validates a chroot and removes trailing slashes. The root becomes "".
 func cleanChroot(s string) (string, error) {
 	s = strings.TrimRight(s, "/")
 	if s == "" {

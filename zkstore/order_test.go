@@ -10,7 +10,7 @@ import (
 )
 
 // A standby sets a watch on /controller and reads it in one call. If the data were
-// read first, a deletion in between would go unseen, and nobody would be elected.
+// read first, a deletion in between would go unseen, and no controller would be elected.
 func TestDataAreNoOlderThanTheWatch(t *testing.T) {
 	opt := embedded(t, zkserver.Options{})
 	opt.SessionTimeout = time.Minute

@@ -20,7 +20,7 @@ type pipe struct {
 	addr    string
 	b       *bulk
 	timeout time.Duration // granted by the server
-	rearmed atomic.Bool   // it has the watches of the connection before it
+	rearmed atomic.Bool   // the previous connection's watches are restored
 
 	mu   sync.Mutex // guards writing and the fields below
 	xid  int32
@@ -29,7 +29,7 @@ type pipe struct {
 	down chan struct{} // closed with err
 }
 
-// reply is an answer to come.
+// reply is the future result of a request.
 type reply struct {
 	xid  int32
 	hdr  zkwire.ReplyHeader
@@ -40,7 +40,7 @@ type reply struct {
 
 var errPipeClosed = errors.New("the bulk connection was closed")
 
-// send writes one request. Its answer is waited for with reply.wait.
+// send writes one request and returns without waiting for the reply.
 func (p *pipe) send(op int32, body func([]byte) []byte) *reply {
 	r := &reply{done: make(chan struct{})}
 	p.mu.Lock()
@@ -57,8 +57,8 @@ func (p *pipe) send(op int32, body func([]byte) []byte) *reply {
 	return r
 }
 
-// write frames and sends a request; with mu held. A failure closes the
-// connection, and the reader tells everybody.
+// write sends a request; p.mu must be held. On failure it closes the connection, so that
+// receive fails all pending requests.
 func (p *pipe) write(h zkwire.RequestHeader, body func([]byte) []byte) {
 	b, mark := zkwire.BeginFrame(make([]byte, 0, 1024))
 	b = h.Append(b)
@@ -85,7 +85,7 @@ func (r *reply) wait(ctx context.Context, over <-chan struct{}) error {
 	}
 }
 
-// receive hands out answers and notices until the connection ends.
+// receive delivers replies and notices until the connection ends.
 func (p *pipe) receive(br *bufio.Reader) {
 	defer p.b.s.wg.Done()
 	for {
@@ -113,9 +113,9 @@ func (p *pipe) receive(br *bufio.Reader) {
 			raise(&p.b.covered, h.Zxid)
 		}
 		if h.Xid != zkwire.XidPing && h.Zxid > 0 {
-			// It covers every notice before it, also one that did not say its zxid.
+			// A reply covers all earlier notices, including those without a zxid.
 			raise(&p.b.shown, h.Zxid)
-			p.b.seen.Store(p.b.blind.Load())
+			p.b.noZxidCovered.Store(p.b.noZxid.Load())
 		}
 		switch {
 		case h.Xid == zkwire.XidPing:
@@ -148,11 +148,11 @@ func (p *pipe) deliver(h zkwire.ReplyHeader, body []byte) bool {
 
 // commit records a watch that this connection has armed. It fails once the
 // connection has ended, since the next one may have missed that watch.
-func (p *pipe) commit(mark *arm, exists bool) error {
+func (p *pipe) commit(mark *watch, exists bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.err == nil && mark != nil {
-		p.b.s.tell(mark.key.path, p.b.s.arms.commit(mark, look{exists: exists}))
+		p.b.s.queueNotices(mark.key.path, p.b.s.watches.commit(mark, nodeState{exists: exists}))
 	}
 	return p.err
 }

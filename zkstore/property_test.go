@@ -135,7 +135,7 @@ func (w *watcher) check(t *testing.T, other *zkstore.Session) {
 	}
 }
 
-// Whoever last read with a watch hears of the next change, on either connection,
+// Whoever last read with a watch is notified of the next change, on either connection,
 // wherever connections break and whatever a second client writes meanwhile.
 func TestNoChangeIsMissed(t *testing.T) {
 	eachSeed(t, *seeds, func(t *testing.T, r *rand.Rand) {

@@ -11,8 +11,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Read answers every read, in order, no older than our last write. The only
-// errors are zkpaths.ErrSessionExpired and ctx's.
+// Read returns a Node for each read, in order, no older than the session's last write.
+// The only errors are zkpaths.ErrSessionExpired and ctx's.
 func (s *Session) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
 	nodes := make([]zkpaths.Node, len(reads))
 	if err := s.read(ctx, reads, nodes); err != nil {
@@ -21,7 +21,7 @@ func (s *Session) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Nod
 	for i, r := range reads {
 		// The watch is on the other connection and has not fired. If that one is
 		// down until the node is gone again, no comparison will show a change.
-		if r.Watch && r.Op != zkpaths.GetChildren && nodes[i].Code == zkpaths.OK && s.arms.sawCreation(s.outer(r.Path)) {
+		if r.Watch && r.Op != zkpaths.GetChildren && nodes[i].Code == zkpaths.OK && s.watches.sawCreation(s.serverPath(r.Path)) {
 			s.queue.put(zkpaths.Notice{Type: zkpaths.NodeCreated, Path: r.Path})
 		}
 	}
@@ -47,32 +47,31 @@ func (s *Session) read(ctx context.Context, reads []zkpaths.Read, nodes []zkpath
 		}
 		clear(nodes)
 	}
-	if err := s.freshen(ctx); err != nil {
+	if err := s.catchUp(ctx); err != nil {
 		return err
 	}
 	return s.readMain(ctx, reads, nodes)
 }
 
-// suitsBulk tells whether reads go over the bulk connection: many do, and those
-// whose watches live there.
+// suitsBulk reports whether the reads are many, or include a path watched on the bulk connection.
 func (s *Session) suitsBulk(reads []zkpaths.Read) bool {
 	if slices.ContainsFunc(reads, func(r zkpaths.Read) bool { return checkPath(r.Path) != nil }) {
 		return false
 	}
-	return len(reads) >= bulkFrom || slices.ContainsFunc(reads, func(r zkpaths.Read) bool { return s.arms.isAway(s.outer(r.Path)) })
+	return len(reads) >= bulkFrom || slices.ContainsFunc(reads, func(r zkpaths.Read) bool { return s.watches.isBulkPath(s.serverPath(r.Path)) })
 }
 
-// freshen lets the main connection's server catch up with what the bulk
+// catchUp lets the main connection's server catch up with what the bulk
 // connection has shown: views never go back in time.
-func (s *Session) freshen(ctx context.Context) error {
-	blind := s.bulk.blind.Load()
-	if s.bulk.seen.Load() >= blind && s.link.zxid.Load() >= s.bulk.shown.Load() {
+func (s *Session) catchUp(ctx context.Context) error {
+	noZxid := s.bulk.noZxid.Load()
+	if s.bulk.noZxidCovered.Load() >= noZxid && s.link.zxid.Load() >= s.bulk.shown.Load() {
 		return nil
 	}
 	if err := s.Sync(ctx); err != nil {
 		return err
 	}
-	raise(&s.bulk.seen, blind)
+	raise(&s.bulk.noZxidCovered, noZxid)
 	return nil
 }
 
@@ -100,41 +99,41 @@ func (s *Session) readOne(ctx context.Context, r zkpaths.Read) (zkpaths.Node, er
 		return zkpaths.Node{}, err
 	}
 	for {
-		n, err := call(ctx, s, func() (zkpaths.Node, error) { return s.ask(r) })
-		if err == nil || stop(ctx, err) {
+		n, err := call(ctx, s, func() (zkpaths.Node, error) { return s.tryRead(r) })
+		if err == nil || isFinal(ctx, err) {
 			return n, err
 		}
 	}
 }
 
-// ask sends one read. Its error is nil whenever ZooKeeper answered.
-func (s *Session) ask(r zkpaths.Read) (zkpaths.Node, error) {
+// tryRead sends one read. Its error is nil if ZooKeeper answered.
+func (s *Session) tryRead(r zkpaths.Read) (zkpaths.Node, error) {
 	if err := checkPath(r.Path); err != nil {
 		return zkpaths.Node{Code: zkpaths.Failed, Err: err}, nil
 	}
-	path := s.outer(r.Path)
-	var mark *arm
+	path := s.serverPath(r.Path)
+	var mark *watch
 	if r.Watch {
 		t := dataTable
 		if r.Op == zkpaths.GetChildren {
 			t = childTable
 		}
-		mark = s.arms.begin(armKey{t, path}, onMain)
+		mark = s.watches.begin(watchKey{t, path}, onMain)
 	}
 	n, st, err := s.request(r.Op, path, mark != nil)
-	fate, code := judge(err)
+	status, code := classify(err)
 	switch {
-	case fate != answered:
-		// It may have armed the watch: the mark stays for the resync to look at.
+	case status != answered:
+		// The watch may be set, so it stays recorded for the resync.
 		return n, err
 	case code == zkpaths.OK:
-		s.tell(path, s.arms.commit(mark, lookAt(st)))
+		s.queueNotices(path, s.watches.commit(mark, stateOf(st)))
 		n.Stat = stat(st)
 	case code == zkpaths.NoNode && r.Op == zkpaths.Exists:
-		s.tell(path, s.arms.commit(mark, look{}))
+		s.queueNotices(path, s.watches.commit(mark, nodeState{}))
 		n.Code = code
 	default:
-		s.arms.abort(mark)
+		s.watches.abort(mark)
 		n = zkpaths.Node{Code: code}
 		if code == zkpaths.Failed {
 			n.Err = err
@@ -146,7 +145,7 @@ func (s *Session) ask(r zkpaths.Read) (zkpaths.Node, error) {
 func (s *Session) request(op zkpaths.ReadOp, path string, watch bool) (n zkpaths.Node, st *zk.Stat, err error) {
 	if watch {
 		s.link.watching(path)
-		// A notice for an older watch may have taken the note away meanwhile.
+		// A notice for an older watch may have removed the entry meanwhile.
 		defer s.link.watching(path)
 	}
 	switch {
@@ -181,6 +180,6 @@ func stat(st *zk.Stat) zkpaths.Stat {
 // Sync waits until the server that serves the session has caught up with the
 // ensemble's leader.
 func (s *Session) Sync(ctx context.Context) error {
-	_, err := retried(ctx, s, func() (string, error) { return s.conn.Sync(s.outer("/")) })
+	_, err := retried(ctx, s, func() (string, error) { return s.conn.Sync(s.serverPath("/")) })
 	return err
 }

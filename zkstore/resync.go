@@ -8,17 +8,15 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// resync looks at every watched path again after a reconnect, before the gate
-// opens: the library re-arms watches too late and with a zxid that may be too
-// new, so that notices can be lost (spec/zookeeper.md §1.3, 2). What changed
-// since it was armed gets a notice of our own. False: the connection went down
-// again, and another resync follows.
-func (s *Session) resync(turn int, watches []*arm) bool {
+// resync reads every watched path again after a reconnect, before other requests may
+// proceed, and queues notices for what changed. The library restores watches too late and
+// with a zxid that may be too new, which loses notices (spec/zookeeper.md §1.3, 2).
+// resync returns false if the connection was lost again.
+func (s *Session) resync(generation int, watches []*watch) bool {
 	ctx := context.Background()
-	// A notice does not count into the zxid that the handshake compares, so the
-	// new server may be behind what was told already.
-	if _, err := direct(ctx, s, func() (string, error) { return s.conn.Sync(s.outer("/")) }); err != nil {
-		if fate, _ := judge(err); fate != answered {
+	// The zxid in the handshake ignores notices, so the new server may lag behind one.
+	if _, err := direct(ctx, s, func() (string, error) { return s.conn.Sync(s.serverPath("/")) }); err != nil {
+		if status, _ := classify(err); status != answered {
 			return false
 		}
 	}
@@ -32,11 +30,11 @@ func (s *Session) resync(turn int, watches []*arm) bool {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.turn == turn
+	return s.generation == generation
 }
 
-// reexamine reads one watched node with a watch and compares.
-func (s *Session) reexamine(ctx context.Context, n *arm) error {
+// reexamine reads and watches one node, and queues notices if it changed.
+func (s *Session) reexamine(ctx context.Context, n *watch) error {
 	op := zkpaths.Exists
 	if n.key.table == childTable {
 		op = zkpaths.GetChildren
@@ -45,27 +43,27 @@ func (s *Session) reexamine(ctx context.Context, n *arm) error {
 		_, st, err := s.request(op, n.key.path, true)
 		return st, err
 	})
-	fate, code := judge(err)
-	if fate != answered {
+	status, code := classify(err)
+	if status != answered {
 		return err
 	}
-	var told []zkpaths.NoticeType
+	var changed []zkpaths.NoticeType
 	switch {
 	case code == zkpaths.OK:
-		told = s.arms.settle(n, lookAt(st), true)
+		changed = s.watches.settle(n, stateOf(st), true)
 	case code == zkpaths.NoNode:
-		told = s.arms.settle(n, look{}, op == zkpaths.Exists)
+		changed = s.watches.settle(n, nodeState{}, op == zkpaths.Exists)
 	default:
-		// It cannot be looked at, so it is told as changed.
-		told = s.arms.settle(n, look{exists: true}, false)
+		// A node that cannot be read is reported as changed.
+		changed = s.watches.settle(n, nodeState{exists: true}, false)
 	}
-	s.tell(n.key.path, told)
+	s.queueNotices(n.key.path, changed)
 	return nil
 }
 
-// tell queues notices of our own.
-func (s *Session) tell(path string, types []zkpaths.NoticeType) {
+// queueNotices queues notices for a server path.
+func (s *Session) queueNotices(path string, types []zkpaths.NoticeType) {
 	for _, t := range types {
-		s.queue.put(zkpaths.Notice{Type: t, Path: s.inner(path)})
+		s.queue.put(zkpaths.Notice{Type: t, Path: s.clientPath(path)})
 	}
 }

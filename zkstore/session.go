@@ -14,40 +14,40 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// State of a Session.
+// State is the connection state of a Session.
 type State int
 
 const (
 	Connecting State = iota // no session yet
 	Connected               // requests are sent
-	Suspended               // the connection is down, or its watches are being looked at again
-	Expired                 // over: by the server's word, or out of reach for a whole time-out
-	Closed                  // over: Close was called
+	Suspended               // the connection is down, or its watches are being restored
+	Expired                 // the server ended it, or was unreachable for a whole timeout
+	Closed                  // Close was called
 )
 
 var stateNames = [...]string{"CONNECTING", "CONNECTED", "SUSPENDED", "EXPIRED", "CLOSED"}
 
-// String gives the state's name in capitals, as the SessionState gauge shows it.
+// String returns the state's name in capitals, as the SessionState gauge shows it.
 func (s State) String() string { return stateNames[s] }
 
 // Session is one ZooKeeper session. It never becomes another one: after
 // Expired, close it and Dial again. Its methods may be called from any
 // goroutine.
 type Session struct {
-	opt    Options
-	log    logrus.FieldLogger
-	link   *link
-	conn   *zk.Conn
-	ready  chan struct{} // closed when conn is set
-	acls   aclSet
-	bulk   *bulk
-	arms   *arms
-	queue  *notices
-	stats  counters
-	slots  chan struct{} // one per request in flight
-	multis chan struct{} // held while a multi is on its way to the socket
-	id     atomic.Int64
-	warned sync.Map // set of longList
+	opt     Options
+	log     logrus.FieldLogger
+	link    *link
+	conn    *zk.Conn
+	ready   chan struct{} // closed when conn is set
+	acls    aclSet
+	bulk    *bulk
+	watches *watchSet
+	queue   *notices
+	stats   counters
+	slots   chan struct{} // one per request in flight
+	multis  chan struct{} // held while a multi is on its way to the socket
+	id      atomic.Int64
+	warned  sync.Map // set of longList
 
 	cancel   context.CancelFunc // ends link.ctx
 	over     chan struct{}      // closed when the session is over
@@ -55,18 +55,18 @@ type Session struct {
 	loopDone chan struct{}      // the library's goroutines have ended
 	wg       sync.WaitGroup     // our goroutines
 
-	mu      sync.Mutex
-	state   State
-	change  chan struct{} // closed and replaced at each change of state
-	turn    int           // counts connections: a resync of an older one is void
-	ended   bool
-	suspect *time.Timer
+	mu          sync.Mutex
+	state       State
+	change      chan struct{} // closed and replaced at each change of state
+	generation  int           // counts connections: a resync of an older one is ignored
+	ended       bool
+	expiryTimer *time.Timer
 }
 
-// Dial makes a session and waits for it, at most Options.ConnectTimeout. notify
-// is called for every notice, in order, from one goroutine; it may block, but
-// must not call Close. Paths given and returned are without the chroot, which is
-// made if it is missing, unless Options.ExistingChroot is set.
+// Dial opens a session and waits for it, at most Options.ConnectTimeout. notify is called
+// for every notice, in order, from one goroutine; it may block, but must not call Close.
+// Paths given and returned are without the chroot, which is created if it is missing,
+// unless Options.ExistingChroot is set.
 func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Session, error) {
 	opt, err := opt.withDefaults()
 	if err != nil {
@@ -75,13 +75,13 @@ func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Sessi
 	lctx, cancel := context.WithCancel(context.Background())
 	s := &Session{
 		opt: opt, log: opt.Log, link: newLink(lctx, opt), ready: make(chan struct{}), acls: newACLs(),
-		arms: newArms(), queue: newNotices(), slots: make(chan struct{}, opt.InFlight), multis: make(chan struct{}, 1),
+		watches: newWatchSet(), queue: newNotices(), slots: make(chan struct{}, opt.InFlight), multis: make(chan struct{}, 1),
 		cancel: cancel, over: make(chan struct{}), expired: make(chan struct{}), loopDone: make(chan struct{}),
 		change: make(chan struct{}),
 	}
 	s.bulk = newBulk(s)
 	conn, events, err := zk.Connect(opt.Servers, opt.SessionTimeout, zk.WithEventCallback(s.onEvent), s.link.buffers.option(opt),
-		zk.WithHostProvider(s.link), zk.WithDialer(s.link.dial), zk.WithLogger(quiet{s.log}), zk.WithLogInfo(false))
+		zk.WithHostProvider(s.link), zk.WithDialer(s.link.dial), zk.WithLogger(debugLogger{s.log}), zk.WithLogInfo(false))
 	if err != nil {
 		cancel()
 		return nil, fmt.Errorf("connect to ZooKeeper at %s: %w", strings.Join(opt.Servers, ","), err)
@@ -89,7 +89,7 @@ func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Sessi
 	s.conn = conn
 	close(s.ready)
 	s.wg.Add(1)
-	go func() { // the channel is not listened to: it drops what it cannot hold
+	go func() { // only drained: the library drops events that do not fit
 		defer s.wg.Done()
 		for range events {
 		}
@@ -111,36 +111,34 @@ func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Sessi
 func retried[T any](ctx context.Context, s *Session, f func() (T, error)) (T, error) {
 	for {
 		v, err := call(ctx, s, f)
-		if fate, _ := judge(err); fate == answered || fate == expired || stop(ctx, err) {
+		if status, _ := classify(err); status == answered || status == expired || isFinal(ctx, err) {
 			return v, err
 		}
 	}
 }
 
-// stop tells whether an error is not the library's but ours: the caller left,
-// or the session is over.
-func stop(ctx context.Context, err error) bool {
+// isFinal reports whether err rules out a retry: ctx has ended, or the session has.
+func isFinal(ctx context.Context, err error) bool {
 	return errors.Is(err, zkpaths.ErrSessionExpired) || ctx.Err() != nil && errors.Is(err, ctx.Err())
 }
 
-// ID is the session's id: the ephemeralOwner of its ephemeral nodes.
+// ID returns the session's id: the ephemeralOwner of its ephemeral nodes.
 func (s *Session) ID() int64 { return s.id.Load() }
 
-// Timeout is the session time-out that the server granted.
+// Timeout returns the session timeout that the server granted.
 func (s *Session) Timeout() time.Duration { return time.Duration(s.link.granted.Load()) }
 
-// Expired is closed when the session has expired. Close does not close it.
+// Expired returns a channel that is closed when the session expires. Close does not close it.
 func (s *Session) Expired() <-chan struct{} { return s.expired }
 
-// State tells where the session stands.
+// State returns the current state.
 func (s *Session) State() State {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.state
 }
 
-// onEvent is called by the library's own goroutines, in order. It must not
-// block, nor call what waits for an answer.
+// onEvent is called by the library's own goroutines, in order. It must not block.
 func (s *Session) onEvent(e zk.Event) {
 	if e.Type != zk.EventSession && s.link.faking.Load() {
 		return
@@ -155,9 +153,9 @@ func (s *Session) onEvent(e zk.Event) {
 		case zk.StateExpired:
 			s.log.WithField("session", sessionName(s.ID())).Warn("ZooKeeper session expired")
 			s.end(Expired)
-			s.wg.Add(1) // also while Close waits: the library's loop, which calls here, is still counted
-			// Closing keeps the library from opening a session of its own, which the link
-			// lets it no more. Here, on its own loop, it would wait a second for itself.
+			s.wg.Add(1) // safe while Close waits: the library's loop, our caller, is still counted
+			// Close stops the library from trying to open a new session. Called here, on the
+			// library's own loop, it would wait a second for itself.
 			go func() { defer s.wg.Done(); <-s.ready; s.conn.Close(); s.link.drop() }()
 		}
 	case zk.EventNodeCreated:
@@ -172,9 +170,9 @@ func (s *Session) onEvent(e zk.Event) {
 	}
 }
 
-func (s *Session) onNotice(t zkpaths.NoticeType, path string, from home) {
-	if s.arms.fire(t, path, from) {
-		s.queue.put(zkpaths.Notice{Type: t, Path: s.inner(path)})
+func (s *Session) onNotice(t zkpaths.NoticeType, path string, from connKind) {
+	if s.watches.fire(t, path, from) {
+		s.queue.put(zkpaths.Notice{Type: t, Path: s.clientPath(path)})
 	}
 }
 
@@ -184,25 +182,25 @@ func (s *Session) onConnected() {
 	if s.ended {
 		return
 	}
-	s.turn++
+	s.generation++
 	s.stats.connects.Add(1)
-	if s.suspect != nil {
-		s.suspect.Stop()
+	if s.expiryTimer != nil {
+		s.expiryTimer.Stop()
 	}
-	turn, first := s.turn, s.state == Connecting
-	// Marked now, before the library can bring notices of the new connection.
-	watches := s.arms.suspend()
+	generation, first := s.generation, s.state == Connecting
+	// Suspend now, before the library can deliver notices of the new connection.
+	watches := s.watches.suspend()
 	s.wg.Add(1)
 	go func() {
 		defer s.wg.Done()
 		<-s.ready
 		s.id.Store(s.conn.SessionID())
-		if !first && !s.resync(turn, watches) {
+		if !first && !s.resync(generation, watches) {
 			return
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.turn == turn && !s.ended {
+		if s.generation == generation && !s.ended {
 			s.setState(Connected)
 		}
 	}()
@@ -211,7 +209,7 @@ func (s *Session) onConnected() {
 func (s *Session) onDisconnected() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.turn++
+	s.generation++
 	if s.ended || s.state == Connecting {
 		return
 	}
@@ -220,15 +218,14 @@ func (s *Session) onDisconnected() {
 		s.log.WithField("error", s.link.lastError()).Warn("connection to ZooKeeper lost")
 	}
 	s.setState(Suspended)
-	if s.suspect != nil {
-		s.suspect.Stop()
+	if s.expiryTimer != nil {
+		s.expiryTimer.Stop()
 	}
-	s.suspect = time.AfterFunc(s.Timeout()-s.link.silent(), s.checkSuspect)
+	s.expiryTimer = time.AfterFunc(s.Timeout()-s.link.silent(), s.checkExpiry)
 }
 
-// checkSuspect declares a session expired that was not heard of for its whole
-// time-out: the server has, or will have, ended it.
-func (s *Session) checkSuspect() {
+// checkExpiry expires the session if the server has been silent for a whole timeout.
+func (s *Session) checkExpiry() {
 	left := s.Timeout() - s.link.silent()
 	s.mu.Lock()
 	if s.ended {
@@ -237,14 +234,14 @@ func (s *Session) checkSuspect() {
 	}
 	if left > 0 {
 		if s.state == Suspended {
-			s.suspect = time.AfterFunc(left, s.checkSuspect)
+			s.expiryTimer = time.AfterFunc(left, s.checkExpiry)
 		}
 		s.mu.Unlock()
 		return
 	}
 	s.wg.Add(1)
 	s.mu.Unlock()
-	s.log.WithField("session", sessionName(s.ID())).Warn("no word from ZooKeeper for a whole session time-out: the session is treated as expired")
+	s.log.WithField("session", sessionName(s.ID())).Warn("no response from ZooKeeper for a whole session timeout: the session is treated as expired")
 	s.end(Expired)
 	go func() { defer s.wg.Done(); s.conn.Close(); s.link.drop() }()
 }
@@ -256,7 +253,7 @@ func (s *Session) setState(st State) {
 	s.change = make(chan struct{})
 }
 
-// track counts goroutines that Close waits for; false: it is too late to start any.
+// track adds n goroutines for Close to wait for. It returns false if the session has ended.
 func (s *Session) track(n int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -266,8 +263,8 @@ func (s *Session) track(n int) bool {
 	return !s.ended
 }
 
-// end makes the session over; true for the first caller. One that is closed lets
-// nothing new in from now on, and is over when Close has closed over.
+// end ends the session and reports whether this was the first call. For Closed it only
+// rejects new requests; Close closes s.over after those in flight.
 func (s *Session) end(st State) bool {
 	if !s.setEnded(st) {
 		return false
@@ -285,8 +282,8 @@ func (s *Session) setEnded(st State) bool {
 		return false
 	}
 	s.ended = true
-	if s.suspect != nil {
-		s.suspect.Stop()
+	if s.expiryTimer != nil {
+		s.expiryTimer.Stop()
 	}
 	s.setState(st)
 	if st == Expired {
@@ -309,7 +306,7 @@ func (s *Session) wait(ctx context.Context) error {
 			if s.link.silent() <= s.Timeout() {
 				return nil
 			}
-			s.checkSuspect()
+			s.checkExpiry()
 			continue
 		case Expired, Closed:
 			return zkpaths.ErrSessionExpired
@@ -322,7 +319,7 @@ func (s *Session) wait(ctx context.Context) error {
 	}
 }
 
-// enter waits for the gate and a slot; leave gives the slot back.
+// enter waits until the session is connected and takes a request slot, which leave releases.
 func (s *Session) enter(ctx context.Context) error {
 	for {
 		if err := s.wait(ctx); err != nil {
@@ -335,7 +332,7 @@ func (s *Session) enter(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		// The gate may have shut while we queued for the slot.
+		// The connection may have been lost while waiting for the slot.
 		s.mu.Lock()
 		open := s.state == Connected
 		if open {
@@ -354,8 +351,8 @@ func (s *Session) leave() {
 	s.wg.Done()
 }
 
-// call runs one request of the library, which knows no context. A caller that
-// leaves early abandons the request: its effect is then unknown.
+// call runs one request of the library, which takes no context. A caller that gives up
+// abandons the request: its effect is then unknown.
 func call[T any](ctx context.Context, s *Session, f func() (T, error)) (T, error) {
 	var none T
 	if err := ctx.Err(); err != nil {
@@ -367,7 +364,7 @@ func call[T any](ctx context.Context, s *Session, f func() (T, error)) (T, error
 	return direct(ctx, s, func() (T, error) { defer s.leave(); return f() })
 }
 
-// direct is call without the gate: for the resync, which happens behind it.
+// direct is like call, but waits for neither the Connected state nor a slot.
 func direct[T any](ctx context.Context, s *Session, f func() (T, error)) (T, error) {
 	type result struct {
 		v   T
@@ -383,13 +380,12 @@ func direct[T any](ctx context.Context, s *Session, f func() (T, error)) (T, err
 	}()
 	select {
 	case r := <-done:
-		if fate, _ := judge(r.err); fate == expired || fate == unknown && s.isOver() {
+		if status, _ := classify(r.err); status == expired || status == unknown && s.isOver() {
 			return r.v, zkpaths.ErrSessionExpired
 		}
 		return r.v, r.err
 	case <-s.over:
-		// The library fails its requests when it is closed; a result that is
-		// there already is better than none.
+		// Prefer a result that has already arrived.
 		select {
 		case r := <-done:
 			if r.err == nil {
@@ -414,20 +410,20 @@ func (s *Session) isOver() bool {
 	}
 }
 
-// Close ends the session: its ephemeral nodes go now if ZooKeeper can be
+// Close ends the session: its ephemeral nodes are deleted at once if ZooKeeper can be
 // reached. It returns within a few seconds even if not, and earlier if ctx ends.
 func (s *Session) Close(ctx context.Context) error {
 	s.mu.Lock()
 	up := s.state == Connected
 	s.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, closePatience)
+	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
 	defer cancel()
 	if s.end(Closed) {
 		if up {
 			s.drain(ctx)
 		} else {
 			s.cancel()
-			s.link.drop() // nobody answers there
+			s.link.drop() // the server would not answer
 		}
 		close(s.over)
 		s.bulk.close(ctx, up)
@@ -450,7 +446,7 @@ func (s *Session) Close(ctx context.Context) error {
 	}
 }
 
-const closePatience = 3 * time.Second
+const closeTimeout = 3 * time.Second
 
 // drain waits a moment for the requests in flight, so that their callers get
 // the answers: the library fails them at its Close even if the server executes
@@ -467,7 +463,7 @@ func (s *Session) drain(ctx context.Context) {
 	}
 }
 
-// checkPath refuses what would leave the chroot; all else is the server's to judge.
+// checkPath rejects relative paths, which would escape the chroot. The server checks the rest.
 func checkPath(path string) error {
 	if !strings.HasPrefix(path, "/") {
 		return fmt.Errorf("path %q does not begin with /", path)
@@ -475,8 +471,8 @@ func checkPath(path string) error {
 	return nil
 }
 
-// outer gives the server's path; inner takes the chroot off.
-func (s *Session) outer(path string) string {
+// serverPath adds the chroot to a path, and clientPath removes it.
+func (s *Session) serverPath(path string) string {
 	if s.opt.Chroot == "" {
 		return path
 	}
@@ -486,7 +482,7 @@ func (s *Session) outer(path string) string {
 	return s.opt.Chroot + path
 }
 
-func (s *Session) inner(path string) string {
+func (s *Session) clientPath(path string) string {
 	if p := strings.TrimPrefix(path, s.opt.Chroot); p != "" {
 		return p
 	}
@@ -495,9 +491,9 @@ func (s *Session) inner(path string) string {
 
 func sessionName(id int64) string { return fmt.Sprintf("0x%x", uint64(id)) }
 
-// quiet takes the library's log lines down to debug: what matters is logged here.
-type quiet struct{ log logrus.FieldLogger }
+// debugLogger logs the library's messages at debug level.
+type debugLogger struct{ log logrus.FieldLogger }
 
-func (q quiet) Printf(format string, args ...any) {
+func (q debugLogger) Printf(format string, args ...any) {
 	q.log.WithField("message", fmt.Sprintf(format, args...)).Debug("ZooKeeper client")
 }

@@ -35,7 +35,7 @@ func (b *inbox) notify(n zkpaths.Notice) {
 	b.more = make(chan struct{})
 }
 
-// await waits until the notice has come, and gives all up to then.
+// await waits until the notice has come, and returns all up to then.
 func (b *inbox) await(t *testing.T, want zkpaths.Notice) []zkpaths.Notice {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -86,7 +86,7 @@ func (w writer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// chroot gives each test its own tree.
+// chroot returns a separate tree for each test.
 func chroot(t *testing.T) string {
 	return fmt.Sprintf("/%s-%d", strings.NewReplacer("/", "_", " ", "_", ",", "").Replace(t.Name()), time.Now().UnixNano())
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// counters are the sums that Stats shows.
+// counters holds the totals behind Stats.
 type counters struct {
 	requests, connects               atomic.Int64
 	disconnects, expiries            atomic.Int64
@@ -26,9 +26,9 @@ func (c *counters) latency(d time.Duration) {
 	c.buckets[min(i, latencyBuckets-1)].Add(1)
 }
 
-// Stats are sums since Dial.
+// Stats holds a session's totals since Dial.
 type Stats struct {
-	Requests    int64 // calls of the main connection, its pings apart
+	Requests    int64 // requests on the main connection, without pings
 	Packets     int64 // frames sent on the main connection, pings and handshakes too
 	Bytes       int64 // their bytes
 	BulkPackets int64 // frames sent on the bulk connection
@@ -38,7 +38,7 @@ type Stats struct {
 	Connects    int64 // connections of the session, the first one and each that resumed it
 	Disconnects int64
 	Expiries    int64
-	Watches     int // armed now
+	Watches     int // currently set
 	Notices     int64
 
 	// Latency counts main requests by duration: bucket i has those below
@@ -47,7 +47,7 @@ type Stats struct {
 	LatencySpan time.Duration // sum of all durations
 }
 
-// Stats gives the session's counters, for metrics.
+// Stats returns the session's counters, for metrics.
 func (s *Session) Stats() Stats {
 	st := Stats{
 		Requests: s.stats.requests.Load(), Packets: s.link.packets.Load(), Bytes: s.link.written.Load(),
@@ -58,9 +58,9 @@ func (s *Session) Stats() Stats {
 	for i := range st.Latency {
 		st.Latency[i] = s.stats.buckets[i].Load()
 	}
-	s.arms.mu.Lock()
-	st.Watches = len(s.arms.m)
-	s.arms.mu.Unlock()
+	s.watches.mu.Lock()
+	st.Watches = len(s.watches.m)
+	s.watches.mu.Unlock()
 	s.queue.mu.Lock()
 	st.Notices = s.queue.total
 	s.queue.mu.Unlock()

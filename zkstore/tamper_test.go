@@ -100,7 +100,7 @@ func (p *tamper) onReply(f func(c *relay, op int32, h zkwire.ReplyHeader, body [
 	p.mu.Unlock()
 }
 
-// count gives how often an op was asked for.
+// count returns how often an op was asked for.
 func (p *tamper) count(bulk bool, op int32) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -10,9 +10,9 @@ import (
 // errRolledBack is the Err of a write whose transaction failed at another one.
 var errRolledBack = errors.New("not applied: the transaction was rolled back")
 
-// Transact applies all writes, or none, unfenced. If one is refused, its
-// Outcome has the code and all others are Failed, the error is nil. A lost
-// answer is zkpaths.ErrUnknownOutcome: the caller looks it up.
+// Transact applies all writes or none, without a fence. If one is refused, its Outcome
+// has the code, all others are Failed, and the error is nil. If the reply is lost, it
+// returns zkpaths.ErrUnknownOutcome, and the caller must find out what happened.
 func (s *Session) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	ops, size := make([]*op, len(writes)), s.fenceSize()
 	for i, w := range writes {
@@ -27,7 +27,7 @@ func (s *Session) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpat
 	}
 	for {
 		answers, err := s.multi(ctx, zkpaths.Unfenced, ops, nil)
-		fate, code := judge(err)
+		status, code := classify(err)
 		switch {
 		case err == nil:
 			outs := make([]zkpaths.Outcome, len(ops))
@@ -35,13 +35,13 @@ func (s *Session) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpat
 				outs[i] = s.success(o.w, answers, i, multiZxid(answers))
 			}
 			return outs, nil
-		case stop(ctx, err):
+		case isFinal(ctx, err):
 			return nil, err
-		case fate == expired:
+		case status == expired:
 			return nil, zkpaths.ErrSessionExpired
-		case fate == unsent:
+		case status == unsent:
 			continue
-		case fate == unknown:
+		case status == unknown:
 			s.stats.lost.Add(1)
 			return nil, zkpaths.ErrUnknownOutcome
 		}
@@ -49,7 +49,7 @@ func (s *Session) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpat
 		if k < 0 || k >= len(ops) {
 			k, opErr = 0, err
 		} else {
-			_, code = judge(opErr)
+			_, code = classify(opErr)
 		}
 		return rolledBack(len(ops), k, refused(code, opErr)), nil
 	}

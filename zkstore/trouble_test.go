@@ -28,7 +28,7 @@ func await(t *testing.T, what string, ok func() bool) {
 }
 
 // TestResync: whatever happened to watched nodes while the connection was away
-// is told after it, and what did not change is still watched.
+// is reported after it, and what did not change is still watched.
 func TestResync(t *testing.T) {
 	z := shared.Get(t)
 	p := real.NewProxy(t, z.Addr())
@@ -71,7 +71,7 @@ func TestResync(t *testing.T) {
 }
 
 // TestNothingLost cuts the connection many times while another writes one node:
-// every last change is told or read.
+// every last change is notified or read.
 func TestNothingLost(t *testing.T) {
 	z := shared.Get(t)
 	p := real.NewProxy(t, z.Addr())
@@ -98,7 +98,7 @@ func TestNothingLost(t *testing.T) {
 	}
 }
 
-// TestExpiry: cut off for longer than its time-out, the session is over for its
+// TestExpiry: cut off for longer than its timeout, the session is over for its
 // owner before or when it is for the server, and nothing is written any more.
 func TestExpiry(t *testing.T) {
 	z := real.ZooKeeper(t, real.WithTick(50*time.Millisecond))
@@ -177,7 +177,7 @@ func TestWaiting(t *testing.T) {
 	}
 }
 
-// TestCloseWhileDown: Close ends in time though nobody answers.
+// TestCloseWhileDown: Close ends in time though the server does not answer.
 func TestCloseWhileDown(t *testing.T) {
 	for _, how := range []string{"cut", "silent"} {
 		t.Run(how, func(t *testing.T) {
@@ -343,7 +343,7 @@ func (f failing) Write(p []byte) (int, error) {
 }
 
 // TestWriteErrors fails each of the first writes after a reconnect, the
-// credentials' among them: told to the library, such an error locks it up for
+// credentials' among them: returned to the library, such an error locks it up for
 // ever (spec/zookeeper.md §1.3, 7).
 func TestWriteErrors(t *testing.T) {
 	z := shared.Get(t)
@@ -371,7 +371,7 @@ func TestWriteErrors(t *testing.T) {
 }
 
 // TestSilentServer: a server that accepts and says nothing costs its share of
-// the time-out, not the 6.7 time-outs that the library would wait.
+// the timeout, not the 6.7 timeouts that the library would wait.
 func TestSilentServer(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

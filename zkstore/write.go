@@ -12,12 +12,11 @@ import (
 )
 
 const (
-	// maxRequest is what we send at most: a frame above 1 048 575 bytes makes the
-	// server close the connection without a word, and with it everything in
-	// flight (spec/zookeeper.md §1.3, 9).
+	// maxRequest limits the size of a request. Above 1 048 575 bytes the server silently
+	// closes the connection, failing everything in flight (spec/zookeeper.md §1.3, 9).
 	maxRequest = 1_000_000
 
-	// batchBytes is what one multi holds, unless a single write is larger.
+	// batchBytes limits the size of a multi, unless a single write is larger.
 	batchBytes = 256 << 10
 
 	controllerEpoch = "/controller_epoch"
@@ -26,7 +25,7 @@ const (
 	frameHeader = 8 // xid and opcode
 )
 
-// op is one write on its way.
+// op is one pending write.
 type op struct {
 	i    int // index in the caller's list
 	w    zkpaths.Write
@@ -39,7 +38,7 @@ type op struct {
 
 // newOp encodes a write for the library.
 func (s *Session) newOp(i int, w zkpaths.Write) *op {
-	path := s.outer(w.Path)
+	path := s.serverPath(w.Path)
 	o := &op{i: i, w: w, size: multiHeader + 4 + len(path) + 4}
 	switch w.Op {
 	case zkpaths.Set:
@@ -63,7 +62,7 @@ func (s *Session) newOp(i int, w zkpaths.Write) *op {
 	return o
 }
 
-// fenceSize is what a multi costs besides its writes.
+// fenceSize returns the size of a fenced multi without its writes.
 func (s *Session) fenceSize() int {
 	return frameHeader + 2*multiHeader + 4 + len(s.opt.Chroot) + len(controllerEpoch) + 4
 }
@@ -74,7 +73,7 @@ func (s *Session) fenceSize() int {
 // zkpaths.ErrControllerMoved, ErrFenceLost, ErrSessionExpired and ctx's; writes
 // that were not settled by then are Failed with that error.
 func (s *Session) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
-	f := &flight{s: s, fence: fence, outs: make([]zkpaths.Outcome, len(writes)), settled: make([]bool, len(writes)),
+	f := &writeCall{s: s, fence: fence, outs: make([]zkpaths.Outcome, len(writes)), settled: make([]bool, len(writes)),
 		claims: claims{paths: map[string]int{}, under: map[string]int{}}}
 	f.idle = sync.NewCond(&f.mu)
 	f.ctx, f.cancel = context.WithCancelCause(ctx)
@@ -90,8 +89,8 @@ func (s *Session) Write(ctx context.Context, fence int32, writes []zkpaths.Write
 	return f.outs, err
 }
 
-// flight is one call of Write: batches under way and what became of the writes.
-type flight struct {
+// writeCall is one call of Write, with its batches in flight and the outcomes so far.
+type writeCall struct {
 	s      *Session
 	fence  int32
 	ctx    context.Context
@@ -106,17 +105,16 @@ type flight struct {
 	settled []bool
 }
 
-func (f *flight) err() error {
+func (f *writeCall) err() error {
 	if f.ctx.Err() == nil {
 		return nil
 	}
 	return context.Cause(f.ctx)
 }
 
-// launch cuts the writes into batches and starts each as soon as nothing it
-// depends on is still under way: a batch in flight may be cut and sent again,
-// behind those that were sent after it.
-func (f *flight) launch(writes []zkpaths.Write) {
+// launch splits the writes into batches. Each waits for those it depends on, because a
+// batch in flight may be split and sent again after later ones.
+func (f *writeCall) launch(writes []zkpaths.Write) {
 	var batch []*op
 	room := batchBytes - f.s.fenceSize()
 	size := 0
@@ -152,7 +150,7 @@ func (f *flight) launch(writes []zkpaths.Write) {
 }
 
 // start runs a batch on a goroutine of its own, InFlight of them at a time.
-func (f *flight) start(batch []*op) {
+func (f *writeCall) start(batch []*op) {
 	f.mu.Lock()
 	for f.running >= f.s.opt.InFlight && f.ctx.Err() == nil {
 		f.idle.Wait()
@@ -163,11 +161,11 @@ func (f *flight) start(batch []*op) {
 	}
 	f.mu.Unlock()
 	// The first multi of a batch goes out before the next batch starts.
-	turn := make(chan struct{})
+	firstSent := make(chan struct{})
 	f.wg.Add(1)
 	go func() {
 		defer f.wg.Done()
-		f.run(batch, turn)
+		f.run(batch, firstSent)
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.running--
@@ -176,16 +174,16 @@ func (f *flight) start(batch []*op) {
 		}
 		f.idle.Broadcast()
 	}()
-	<-turn
+	<-firstSent
 }
 
-func (f *flight) conflicts(w zkpaths.Write) bool {
+func (f *writeCall) conflicts(w zkpaths.Write) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.claims.conflict(w)
 }
 
-func (f *flight) awaitClear(w zkpaths.Write) {
+func (f *writeCall) awaitClear(w zkpaths.Write) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for f.claims.conflict(w) {
@@ -193,29 +191,28 @@ func (f *flight) awaitClear(w zkpaths.Write) {
 	}
 }
 
-func (f *flight) settle(o *op, out zkpaths.Outcome) {
+func (f *writeCall) settle(o *op, out zkpaths.Outcome) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.outs[o.i], f.settled[o.i] = out, true
 }
 
-// run sends one batch until each of its writes is settled: the failing one is
-// found by its index and taken out, what was found good before it goes next,
-// and pieces grow again while they succeed.
-func (f *flight) run(todo []*op, turn chan struct{}) {
+// run sends one batch until all its writes are settled. After a refusal it removes the
+// failed write and sends those before it; the size doubles again with each success.
+func (f *writeCall) run(todo []*op, firstSent chan struct{}) {
 	limit := len(todo)
-	first := sync.OnceFunc(func() { close(turn) })
+	first := sync.OnceFunc(func() { close(firstSent) })
 	defer first()
 	for len(todo) > 0 && f.ctx.Err() == nil {
 		n := min(limit, len(todo))
 		before := f.s.link.zxid.Load()
 		answers, err := f.s.multi(f.ctx, f.fence, todo[:n], first)
-		fate, _ := judge(err)
+		status, _ := classify(err)
 		switch {
-		case stop(f.ctx, err) || fate == expired:
+		case isFinal(f.ctx, err) || status == expired:
 			f.fail(err)
-		case fate == unsent:
-		case fate == unknown:
+		case status == unsent:
+		case status == unknown:
 			f.s.stats.lost.Add(1)
 			applied, err := f.lookUp(todo[:n], before)
 			if err != nil {
@@ -233,11 +230,11 @@ func (f *flight) run(todo []*op, turn chan struct{}) {
 	}
 }
 
-// fail ends the whole flight.
-func (f *flight) fail(err error) {
+// fail aborts the whole call.
+func (f *writeCall) fail(err error) {
 	if err == nil {
 		err = zkpaths.ErrSessionExpired
-	} else if fate, _ := judge(err); fate == expired {
+	} else if status, _ := classify(err); status == expired {
 		err = zkpaths.ErrSessionExpired
 	}
 	f.cancel(err)
@@ -246,11 +243,11 @@ func (f *flight) fail(err error) {
 	f.mu.Unlock()
 }
 
-// fenced puts the check of the controller epoch in front.
+// fenced returns the requests of ops, after a check of the controller epoch unless Unfenced.
 func (s *Session) fenced(fence int32, ops []*op) []any {
 	reqs := make([]any, 0, len(ops)+1)
 	if fence != zkpaths.Unfenced {
-		reqs = append(reqs, &zk.CheckVersionRequest{Path: s.outer(controllerEpoch), Version: fence})
+		reqs = append(reqs, &zk.CheckVersionRequest{Path: s.serverPath(controllerEpoch), Version: fence})
 	}
 	for _, o := range ops {
 		reqs = append(reqs, o.req)
@@ -258,8 +255,8 @@ func (s *Session) fenced(fence int32, ops []*op) []any {
 	return reqs
 }
 
-// applied settles the writes of a multi that was carried out.
-func (f *flight) applied(ops []*op, answers []zk.MultiResponse) {
+// applied settles the writes of a multi that succeeded.
+func (f *writeCall) applied(ops []*op, answers []zk.MultiResponse) {
 	if f.fence != zkpaths.Unfenced {
 		answers = answers[min(1, len(answers)):]
 	}
@@ -269,8 +266,7 @@ func (f *flight) applied(ops []*op, answers []zk.MultiResponse) {
 	}
 }
 
-// multiZxid is the transaction that all operations of a multi share, where one
-// of them tells it; else 0.
+// multiZxid returns the zxid of a multi, or 0 if no result has a Stat.
 func multiZxid(answers []zk.MultiResponse) int64 {
 	for _, a := range answers {
 		if a.Stat != nil {
@@ -289,14 +285,14 @@ func (s *Session) success(w zkpaths.Write, answers []zk.MultiResponse, j int, zx
 		out.Version, out.Zxid = st.Version, st.Mzxid
 	}
 	if w.Op == zkpaths.CreateSequential {
-		out.Path = s.inner(answers[j].String)
+		out.Path = s.clientPath(answers[j].String)
 	}
 	return out
 }
 
-// refuse takes the failing operation out of the first n and says how many to
+// refuse settles the failed write among the first n. It returns the rest and how many to
 // send next.
-func (f *flight) refuse(todo []*op, n int, answers []zk.MultiResponse, err error) ([]*op, int) {
+func (f *writeCall) refuse(todo []*op, n int, answers []zk.MultiResponse, err error) ([]*op, int) {
 	k, opErr := failing(answers)
 	if f.fence != zkpaths.Unfenced && k >= 0 {
 		if k == 0 {
@@ -313,7 +309,7 @@ func (f *flight) refuse(todo []*op, n int, answers []zk.MultiResponse, err error
 		k, opErr = 0, err
 	}
 	o := todo[k]
-	_, code := judge(opErr)
+	_, code := classify(opErr)
 	out := refused(code, opErr)
 	if o.lost {
 		var err error
@@ -330,8 +326,7 @@ func (f *flight) refuse(todo []*op, n int, answers []zk.MultiResponse, err error
 	return rest, max(1, n/2)
 }
 
-// failing finds the operation that made a multi fail: those before it say ok,
-// those behind it a code of their own.
+// failing returns the index and error of the operation that made a multi fail, or -1.
 func failing(answers []zk.MultiResponse) (int, error) {
 	for i, a := range answers {
 		if a.Error != nil {
@@ -341,8 +336,8 @@ func failing(answers []zk.MultiResponse) (int, error) {
 	return -1, nil
 }
 
-// fenceFailed ends the flight by what the check of the epoch said.
-func (f *flight) fenceFailed(err error) {
+// fenceFailed aborts the call after the epoch check failed.
+func (f *writeCall) fenceFailed(err error) {
 	switch {
 	case errors.Is(err, zk.ErrBadVersion):
 		f.fail(zkpaths.ErrControllerMoved)
@@ -353,9 +348,8 @@ func (f *flight) fenceFailed(err error) {
 	}
 }
 
-// multi sends one transaction. Multis leave in the order in which they were
-// asked for: each holds the way out until its frame is on the socket. sent is
-// called then, or when it will not be sent.
+// multi sends one transaction. To keep multis in order, each holds s.multis until its
+// frame is written. sent is called at that point, or when the multi is abandoned.
 func (s *Session) multi(ctx context.Context, fence int32, ops []*op, sent func()) ([]zk.MultiResponse, error) {
 	if sent != nil {
 		defer sent()
@@ -420,8 +414,7 @@ func bump(m map[string]int, k string, d int) {
 	}
 }
 
-// conflict tells whether w may have to see what is in flight: the same path,
-// its parent being made or deleted, or its children.
+// conflict reports whether w depends on a write in flight to its path, parent or children.
 func (c claims) conflict(w zkpaths.Write) bool {
 	if c.paths[claimPath(w)] > 0 {
 		return true
@@ -431,8 +424,8 @@ func (c claims) conflict(w zkpaths.Write) bool {
 
 func changesTree(w zkpaths.Write) bool { return w.Op != zkpaths.Set && w.Op != zkpaths.Check }
 
-// claimPath is the path a write claims for itself. Sequential nodes of one
-// parent keep their order, whatever their names begin with.
+// claimPath returns the path a write claims for itself. Sequential nodes of one parent
+// keep their order, whatever their names begin with.
 func claimPath(w zkpaths.Write) string {
 	if w.Op == zkpaths.CreateSequential {
 		return parent(w.Path) + "/\x00sequence"

@@ -9,19 +9,19 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// fate is what an error of the library means for the request.
-type fate uint8
+// delivery is what an error of the library implies about the request.
+type delivery uint8
 
 const (
-	answered fate = iota // ZooKeeper's own answer; the code says which
-	unsent               // it was never sent
-	expired              // the session is over
-	unknown              // it may or may not have been executed
+	answered delivery = iota // ZooKeeper's own answer; the code says which
+	unsent                   // it was never sent
+	expired                  // the session is over
+	unknown                  // it may or may not have been executed
 )
 
-// judge sorts errors by exclusion: whatever is not known to be ZooKeeper's
-// answer may hide a success (spec/zookeeper.md §1.3, 15).
-func judge(err error) (fate, zkpaths.Code) {
+// classify interprets an error of the library. Any error that is not known to come from
+// ZooKeeper may hide a success (spec/zookeeper.md §1.3, 15).
+func classify(err error) (delivery, zkpaths.Code) {
 	switch {
 	case err == nil:
 		return answered, zkpaths.OK
@@ -48,8 +48,7 @@ func judge(err error) (fate, zkpaths.Code) {
 	return unknown, zkpaths.Failed
 }
 
-// isAnswer knows the other answers: named errors, local refusals, and codes the
-// library has no name for.
+// isAnswer reports whether err is any other definite refusal, by the server or the library.
 func isAnswer(err error) bool {
 	for _, e := range []error{zk.ErrAPIError, zk.ErrNoChildrenForEphemerals, zk.ErrInvalidACL, zk.ErrInvalidFlags,
 		zk.ErrAuthFailed, zk.ErrNothing, zk.ErrReconfigDisabled, zk.ErrBadArguments, zk.ErrInvalidPath} {
@@ -60,7 +59,7 @@ func isAnswer(err error) bool {
 	return strings.HasPrefix(err.Error(), "unknown error: ")
 }
 
-// outcome gives the Outcome of a refused operation.
+// refused returns the Outcome of a refused operation.
 func refused(code zkpaths.Code, err error) zkpaths.Outcome {
 	o := zkpaths.Outcome{Code: code}
 	if code == zkpaths.Failed {
