@@ -38,7 +38,7 @@ const (
 	OpError                int32 = -1
 )
 
-// Xids with a meaning of their own.
+// Reserved xids.
 const (
 	XidNotice     int32 = -1
 	XidPing       int32 = -2
@@ -90,7 +90,7 @@ const (
 // AnyVersion matches every version of a node.
 const AnyVersion int32 = -1
 
-// MaxFrame is the longest request a server with the default jute.maxbuffer takes.
+// MaxFrame is the longest request a server with the default jute.maxbuffer accepts.
 const MaxFrame = 0xFFFFF
 
 // Err is ZooKeeper's error code. 0 is no error.
@@ -132,7 +132,7 @@ const (
 	ErrThrottled               Err = -127
 )
 
-// Error gives the code with its name.
+// Error returns the code with its name.
 func (e Err) Error() string {
 	if n := e.name(); n != "" {
 		return fmt.Sprintf("ZooKeeper: %s (%d)", n, int32(e))

@@ -9,13 +9,13 @@ import (
 )
 
 var (
-	// ErrShort: the bytes end inside a field.
+	// ErrShort means that the input ends inside a field.
 	ErrShort = errors.New("zkwire: the record ends inside a field")
-	// ErrLength: a length or count is negative (other than null) or impossible.
+	// ErrLength means that a length or count is negative (other than null) or impossible.
 	ErrLength = errors.New("zkwire: impossible length")
-	// ErrFrameSize: a frame's length is negative or above the limit.
+	// ErrFrameSize means that a frame's length is negative or above the limit.
 	ErrFrameSize = errors.New("zkwire: frame length out of bounds")
-	// ErrOpType: a multi holds an operation that may not be in it.
+	// ErrOpType means that a multi contains an operation that is not allowed there.
 	ErrOpType = errors.New("zkwire: operation not allowed in a multi")
 )
 
@@ -56,23 +56,22 @@ func AppendStrings(b []byte, v []string) []byte {
 	return b
 }
 
-// Decoder reads fields one after the other. The first error stays; all later
-// reads give zero values.
+// Decoder reads fields in sequence. After an error, all reads return zero values.
 type Decoder struct {
 	b   []byte
 	err error
 }
 
-// NewDecoder reads from b, which it does not copy.
+// NewDecoder returns a Decoder for b, which it does not copy.
 func NewDecoder(b []byte) *Decoder { return &Decoder{b: b} }
 
-// Err is the first error.
+// Err returns the first error, or nil.
 func (d *Decoder) Err() error { return d.err }
 
-// Len is how many bytes are left.
+// Len returns the number of unread bytes.
 func (d *Decoder) Len() int { return len(d.b) }
 
-// Rest takes all bytes that are left.
+// Rest consumes and returns all unread bytes.
 func (d *Decoder) Rest() []byte { return d.take(len(d.b)) }
 
 func (d *Decoder) fail(err error) {
@@ -127,27 +126,28 @@ func (d *Decoder) Buffer() []byte {
 	return d.take(int(n))
 }
 
-// String reads a string; null gives "".
+// String reads a string; null reads as "".
 func (d *Decoder) String() string {
 	s, _ := d.NullString()
 	return s
 }
 
-// NullString reads a string and tells whether it is not null.
+// NullString reads a string and reports whether it is not null.
 func (d *Decoder) NullString() (string, bool) {
 	p := d.Buffer()
 	return string(p), p != nil
 }
 
-// count reads a vector's count; each element needs at least size bytes, so a
-// count that lies cannot make us allocate.
+// count reads a vector's length, or -1 for null or an error. It checks that so many
+// elements of at least size bytes can follow, so that a false length causes no large
+// allocation.
 func (d *Decoder) count(size int) int {
 	n := d.Int32()
 	switch {
 	case d.err != nil || n == -1:
 		return -1
 	case n < 0:
-		return 0 // as Java reads it: there is no element before the end
+		return 0 // Java reads this as an empty vector
 	case int(n) > len(d.b)/size:
 		d.fail(ErrLength)
 		return -1
@@ -171,7 +171,7 @@ func (d *Decoder) Strings() []string {
 	return v
 }
 
-// BeginFrame leaves room for a frame's length. mark goes to EndFrame.
+// BeginFrame reserves space for a frame's length. Pass mark to EndFrame.
 func BeginFrame(b []byte) (_ []byte, mark int) {
 	return append(b, 0, 0, 0, 0), len(b)
 }
@@ -182,8 +182,8 @@ func EndFrame(b []byte, mark int) []byte {
 	return b
 }
 
-// ReadFrame reads one frame of at most limit bytes into buf, which it grows as
-// bytes arrive and not by what the length promises. The result may alias buf.
+// ReadFrame reads one frame of at most limit bytes into buf, which it grows as bytes
+// arrive and not by the declared length. The result may alias buf.
 func ReadFrame(r io.Reader, buf []byte, limit int) ([]byte, error) {
 	var h [4]byte
 	if _, err := io.ReadFull(r, h[:]); err != nil {
@@ -192,7 +192,7 @@ func ReadFrame(r io.Reader, buf []byte, limit int) ([]byte, error) {
 	return readBody(r, h, buf[:0], limit)
 }
 
-// ReadWholeFrame is ReadFrame with the frame's length left in front.
+// ReadWholeFrame is like ReadFrame, but the result includes the length prefix.
 func ReadWholeFrame(r io.Reader, buf []byte, limit int) ([]byte, error) {
 	var h [4]byte
 	if _, err := io.ReadFull(r, h[:]); err != nil {

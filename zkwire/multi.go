@@ -2,10 +2,10 @@ package zkwire
 
 import "fmt"
 
-// Op is one operation of a multi or a multiRead. Which fields count depends on
-// Type: Version for delete, setData and check; Data for create and setData; ACL
-// and Flags for create; TTL for createTTL; Watch for getData and getChildren,
-// where servers do not honour it.
+// Op is one operation of a multi or a multiRead. Which fields are used depends on Type:
+// Version for delete, setData and check; Data for create and setData; ACL and Flags for
+// create; TTL for createTTL; Watch for getData and getChildren, where servers do not
+// honour it.
 type Op struct {
 	Type    int32
 	Path    string
@@ -41,9 +41,8 @@ func (o *Op) Append(b []byte) []byte {
 	return PathWatch{o.Path, o.Watch}.Append(b)
 }
 
-// DecodeOps reads the body of a multi or a multiRead. ErrOpType, with the type
-// in its text, means that an operation of an unknown type is in it: where it
-// ends cannot be known.
+// DecodeOps reads the body of a multi or a multiRead. It returns nil on an error, which
+// is left in d; an unknown operation is ErrOpType.
 func DecodeOps(d *Decoder) []Op {
 	var ops []Op
 	for d.err == nil {
@@ -86,14 +85,14 @@ func (o *Op) decode(d *Decoder) {
 	}
 }
 
-// Result is one answer of a multi or a multiRead. Type is that of the
-// operation, or OpError: then only Err counts. In a failed multi every
-// operation is an OpError, with OK for those before the failing one.
+// Result is one answer of a multi or a multiRead. Type is that of the operation, or
+// OpError: then only Err is set. In a failed multi every operation is an OpError, with OK
+// for those before the failing one.
 type Result struct {
 	Type     int32
 	Err      Err
 	Path     string   // create
-	Stat     Stat     // create2 and its kin, setData, getData
+	Stat     Stat     // create2, createContainer, createTTL, setData, getData
 	Data     []byte   // getData
 	Children []string // getChildren
 }

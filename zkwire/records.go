@@ -25,7 +25,7 @@ func (r *ConnectRequest) Append(b []byte) []byte {
 	return b
 }
 
-// Decode reads the record, which is all that is left.
+// Decode reads the record, which must be the last in d.
 func (r *ConnectRequest) Decode(d *Decoder) {
 	r.Protocol, r.LastZxid, r.Timeout, r.SessionID, r.Password = d.Int32(), d.Int64(), d.Int32(), d.Int64(), d.Buffer()
 	if r.HasReadOnly = d.Len() > 0; r.HasReadOnly {
@@ -33,7 +33,8 @@ func (r *ConnectRequest) Decode(d *Decoder) {
 	}
 }
 
-// ConnectResponse answers it. Timeout and SessionID 0: refused, the session is over.
+// ConnectResponse answers a ConnectRequest. Timeout and SessionID are 0 if the session
+// has expired.
 type ConnectResponse struct {
 	Protocol    int32
 	Timeout     int32 // ms
@@ -55,7 +56,7 @@ func (r *ConnectResponse) Append(b []byte) []byte {
 	return b
 }
 
-// Decode reads the record, which is all that is left.
+// Decode reads the record, which must be the last in d.
 func (r *ConnectResponse) Decode(d *Decoder) {
 	r.Protocol, r.Timeout, r.SessionID, r.Password = d.Int32(), d.Int32(), d.Int64(), d.Buffer()
 	if r.HasReadOnly = d.Len() > 0; r.HasReadOnly {
@@ -91,7 +92,7 @@ func (h ReplyHeader) Append(b []byte) []byte {
 // Decode reads the header.
 func (h *ReplyHeader) Decode(d *Decoder) { h.Xid, h.Zxid, h.Err = d.Int32(), d.Int64(), Err(d.Int32()) }
 
-// Stat is a node's bookkeeping. Times are ms since 1970.
+// Stat is a node's metadata. Times are ms since 1970.
 type Stat struct {
 	Czxid, Mzxid, Ctime, Mtime  int64
 	Version, Cversion, Aversion int32
@@ -125,7 +126,7 @@ func (s *Stat) Decode(d *Decoder) {
 	s.EphemeralOwner, s.DataLength, s.NumChildren, s.Pzxid = d.Int64(), d.Int32(), d.Int32(), d.Int64()
 }
 
-// ACL is one entry of an access list.
+// ACL is one entry of an ACL.
 type ACL struct {
 	Perms  int32
 	Scheme string
@@ -201,8 +202,8 @@ func (r *SetDataRequest) Decode(d *Decoder) {
 	r.Path, r.Data, r.Version = d.String(), d.Buffer(), d.Int32()
 }
 
-// CreateRequest is the body of create, create2 and createContainer; for
-// createTTL a TTL in ms follows, which AppendTTL and DecodeTTL have.
+// CreateRequest is the body of create, create2 and createContainer; for createTTL a TTL
+// in ms follows, which AppendTTL and DecodeTTL include.
 type CreateRequest struct {
 	Path  string
 	Data  []byte
@@ -244,9 +245,8 @@ func (r *SetACLRequest) Decode(d *Decoder) {
 	r.Path, r.ACL, r.Version = d.String(), d.ACLs(), d.Int32()
 }
 
-// SetWatches arms watches again after a reconnect: what changed after
-// RelativeZxid is told at once, the rest is armed. The last two lists are of
-// setWatches2 alone.
+// SetWatches restores watches after a reconnect. Those whose node changed after
+// RelativeZxid fire at once. Only setWatches2 has the last two lists.
 type SetWatches struct {
 	RelativeZxid int64
 	Data         []string

@@ -7,13 +7,12 @@ import (
 	"slices"
 )
 
-// ErrTxnType: a transaction, or a part of a multi, is of a type that is not
-// known; where it ends and what it did cannot be told.
+// ErrTxnType means that a transaction, or a part of a multi, has an unknown type.
 var ErrTxnType = errors.New("zkwire: unknown type of transaction")
 
-// Txn is one committed transaction, as a server's log holds it. Time is ms
-// since 1970, Cxid the xid of the request that asked for it. An attempt that
-// failed is a transaction too (TxnError): it cost a zxid.
+// Txn is one committed transaction, as a server's log holds it. Time is ms since 1970,
+// Cxid the xid of the request that asked for it. An attempt that failed is a transaction
+// too (TxnError): it consumes a zxid.
 type Txn struct {
 	Session int64
 	Cxid    int32
@@ -22,55 +21,54 @@ type Txn struct {
 	Record  TxnRecord
 }
 
-// TxnRecord is what a transaction did; its Type is the op code that the log
-// names it by.
+// TxnRecord is the effect of a transaction. Type returns its op code in the log.
 type TxnRecord interface{ Type() int32 }
 
-// TxnCreate made a node. The type tells the kind: OpCreate or OpCreate2,
-// OpCreateContainer, OpCreateTTL. ParentCreated is the parent's count of
-// creations after it (Apache calls it parentCVersion).
+// TxnCreate records a new node. Op is OpCreate or OpCreate2, OpCreateContainer,
+// OpCreateTTL. ParentCreated is the parent's count of creations after it (Apache calls it
+// parentCVersion).
 type TxnCreate struct {
 	Op            int32
 	Path          string
 	Data          []byte // nil is null
 	ACL           []ACL
 	Ephemeral     bool  // its owner is the transaction's session
-	ParentCreated int32 // -1: not told (logs before 3.4), one more than the parent has
-	TTL           int64 // ms, OpCreateTTL alone
+	ParentCreated int32 // -1 in logs before 3.4: increment the parent's count
+	TTL           int64 // ms, OpCreateTTL only
 }
 
-// TxnDelete took a node away. Container sweeps are OpDeleteContainer.
+// TxnDelete records a deletion. Container sweeps are OpDeleteContainer.
 type TxnDelete struct {
 	Op   int32 // OpDelete or OpDeleteContainer
 	Path string
 }
 
-// TxnSetData wrote a node. Version is the one after it. A reconfig of an
-// ensemble is read as one, too: it wrote /zookeeper/config.
+// TxnSetData records a node's new data and version. An ensemble's reconfig, which writes
+// /zookeeper/config, is also decoded as one.
 type TxnSetData struct {
 	Path    string
 	Data    []byte
 	Version int32
 }
 
-// TxnSetACL changed a node's access list. Version is the aversion after it.
+// TxnSetACL records a node's new ACL and aversion.
 type TxnSetACL struct {
 	Path    string
 	ACL     []ACL
 	Version int32
 }
 
-// TxnCheck is a check that held, inside a multi.
+// TxnCheck is a check that passed inside a multi.
 type TxnCheck struct {
 	Path    string
 	Version int32
 }
 
-// TxnCreateSession opened a session. Timeout is in ms.
+// TxnCreateSession records a new session. Timeout is in ms.
 type TxnCreateSession struct{ Timeout int32 }
 
-// TxnCloseSession ended a session with its ephemerals. Old logs leave the
-// paths out (Known false): then all that the session owns go.
+// TxnCloseSession records the end of a session and its ephemeral nodes. Old logs omit the
+// paths (Known is false), which stands for all nodes of the session.
 type TxnCloseSession struct {
 	Paths []string
 	Known bool
@@ -79,44 +77,42 @@ type TxnCloseSession struct {
 // TxnError is an attempt that failed.
 type TxnError struct{ Err Err }
 
-// TxnMulti is several at once. In a failed one every part is a TxnError, OK
-// before the failing one.
+// TxnMulti records a multi. In a failed one every part is a TxnError, OK before the failing one.
 type TxnMulti struct{ Parts []TxnRecord }
 
-// Type is the op code that the log names the record by.
+// Type returns t.Op.
 func (t *TxnCreate) Type() int32 { return t.Op }
 
-// Type is the op code that the log names the record by.
+// Type returns t.Op.
 func (t *TxnDelete) Type() int32 { return t.Op }
 
-// Type is the op code that the log names the record by.
+// Type returns OpSetData.
 func (*TxnSetData) Type() int32 { return OpSetData }
 
-// Type is the op code that the log names the record by.
+// Type returns OpSetACL.
 func (*TxnSetACL) Type() int32 { return OpSetACL }
 
-// Type is the op code that the log names the record by.
+// Type returns OpCheck.
 func (*TxnCheck) Type() int32 { return OpCheck }
 
-// Type is the op code that the log names the record by.
+// Type returns OpCreateSession.
 func (*TxnCreateSession) Type() int32 { return OpCreateSession }
 
-// Type is the op code that the log names the record by.
+// Type returns OpCloseSession.
 func (*TxnCloseSession) Type() int32 { return OpCloseSession }
 
-// Type is the op code that the log names the record by.
+// Type returns OpError.
 func (*TxnError) Type() int32 { return OpError }
 
-// Type is the op code that the log names the record by.
+// Type returns OpMulti.
 func (*TxnMulti) Type() int32 { return OpMulti }
 
-// digestSize is what a server with digests puts behind the record: an int,
-// the version of the digest, and the tree's digest, a long.
+// digestSize is the size of the optional digest after a record: a version and the tree's hash.
 const digestSize = 4 + 8
 
 // AppendTxn encodes a transaction as a log holds it, without a digest
-// (spec/zookeeper.md §7). An OpCreate2 inside of a multi becomes an OpCreate,
-// which did the same: servers up to 3.8.0 do not know it there.
+// (spec/zookeeper.md §7). An OpCreate2 inside a multi becomes the equivalent OpCreate:
+// servers up to 3.8.0 do not know it there.
 func AppendTxn(b []byte, t *Txn) []byte {
 	b = AppendInt64(b, t.Session)
 	b = AppendInt32(b, t.Cxid)
@@ -155,7 +151,7 @@ func appendTxnRecord(b []byte, r TxnRecord) []byte {
 				typ = OpCreate
 			}
 			var mark int
-			b, mark = BeginFrame(AppendInt32(b, typ)) // a buffer begins as a frame does
+			b, mark = BeginFrame(AppendInt32(b, typ)) // a buffer has the same length prefix as a frame
 			b = EndFrame(appendTxnRecord(b, p), mark)
 		}
 	}
@@ -174,10 +170,8 @@ func (t *TxnCreate) append(b []byte) []byte {
 	return b
 }
 
-// DecodeTxn reads a transaction. Nothing of it aliases b. What follows the
-// record (a digest, or what a later version may add) is left out. Old logs'
-// closeSession without paths and create without a count of the parent's
-// creations are read as such.
+// DecodeTxn decodes a transaction; the result does not alias b. It ignores trailing bytes
+// such as a digest, and accepts the shorter closeSession and create records of old logs.
 func DecodeTxn(b []byte) (*Txn, error) {
 	d := NewDecoder(b)
 	t := &Txn{Session: d.Int64(), Cxid: d.Int32(), Zxid: d.Int64(), Time: d.Int64()}
@@ -235,8 +229,8 @@ func decodeTxnCreate(d *Decoder, typ int32) TxnRecord {
 	return t
 }
 
-// decodeTxnClose reads the paths, if they are there. Twelve bytes that begin
-// with the version of a digest are one: two paths do not fit into the rest.
+// decodeTxnClose reads the paths, if present. Twelve bytes that begin with 2 are a digest
+// of that version: two paths would not fit.
 func decodeTxnClose(d *Decoder) TxnRecord {
 	if d.err == nil && (d.Len() == 0 || d.Len() == digestSize && NewDecoder(d.b).Int32() == 2) {
 		return &TxnCloseSession{}
@@ -262,8 +256,8 @@ func decodeTxnMulti(d *Decoder) TxnRecord {
 	return t
 }
 
-// fail makes errors of all parts if one is: Apache logs the parts before the
-// failing one as if they had been done, and leaves them out when it replays.
+// fail turns all parts into errors if one is an error. Apache logs the parts before the
+// failed one as successes, and skips them on replay.
 func (t *TxnMulti) fail() {
 	first := slices.IndexFunc(t.Parts, func(p TxnRecord) bool { return p.Type() == OpError })
 	if first < 0 {

@@ -231,7 +231,7 @@ func TestFrames(t *testing.T) {
 	}
 }
 
-// FuzzDecode gives any bytes to every decoder: no panic, and what they allocate
+// FuzzDecode passes any bytes to every decoder: no panic, and what they allocate
 // is bounded by what they were given.
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte{})
