@@ -10,7 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// newest is the newest version of a request that can be decoded; -1 is none.
+// newest returns the highest version of a request that can be decoded, or -1.
 func newest(key int16) int16 {
 	if isControl(key) {
 		return MaxVersion(control.Kind(key))
@@ -45,8 +45,8 @@ func (s *Server) apiVersions(version int16, req kmsg.Request) kmsg.Response {
 	return resp
 }
 
-// softwareName tells whether a client's name or version is legal: letters,
-// digits, dots and dashes, with a letter or digit at either end (KIP-511).
+// softwareName reports whether a client's name or version is legal: letters, digits, dots
+// and dashes, with a letter or digit at either end (KIP-511).
 func softwareName(s string) bool {
 	alnum := func(c byte) bool { return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' }
 	for i := range len(s) {

@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// manyPartitions gives 1000 topics of 100 partitions with 3 replicas.
+// manyPartitions returns 1000 topics of 100 partitions with 3 replicas.
 func manyPartitions() []*control.PartitionState {
 	var out []*control.PartitionState
 	for i := range 1000 {

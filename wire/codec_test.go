@@ -120,7 +120,7 @@ func TestAnswersWithoutTopicID(t *testing.T) {
 	}
 }
 
-// Rows nobody asked for are not handed on.
+// Rows for partitions that were not requested are dropped.
 func TestUnaskedRows(t *testing.T) {
 	asked := &control.StopReplicaRequest{Partitions: []control.StopPartition{{TopicPartition: tp("a", 0)}, {TopicPartition: tp("a", 1)}}}
 	more := &control.StopReplicaRequest{Partitions: append([]control.StopPartition{{TopicPartition: tp("z", 0)}}, asked.Partitions...)}

@@ -25,12 +25,12 @@ const (
 
 const (
 	defaultMaxFrame = 100 << 20 // Kafka's socket.request.max.bytes
-	keepBuffer      = 1 << 20   // larger buffers are not kept for the next message
+	keepBuffer      = 1 << 20   // larger buffers are not reused
 	readStep        = 1 << 20   // memory for a body grows by at least this much
 	ioBuffer        = 4 << 10
 )
 
-// DialOptions are the settings of a client's connection.
+// DialOptions configures a client's connection.
 type DialOptions struct {
 	ClientID       string
 	ConnectTimeout time.Duration // 0: as long as the context allows
@@ -78,7 +78,7 @@ func Dial(ctx context.Context, addr string, o DialOptions) (*Conn, error) {
 // Close closes the connection; a request in flight fails.
 func (c *Conn) Close() error { return c.nc.Close() }
 
-// Served is how many requests were answered on this connection.
+// Served returns how many requests were answered on this connection.
 func (c *Conn) Served() int { return c.served }
 
 // Request sends one kmsg request at the version set in it and waits for the
@@ -100,8 +100,8 @@ func (c *Conn) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, er
 	return resp, nil
 }
 
-// Forward sends a request as it came in on another connection, and gives the
-// answer as it is. The broker must know the version.
+// Forward sends a request from another connection unchanged, and returns the response as
+// Encoded. The server must support the request's version.
 func (c *Conn) Forward(ctx context.Context, r *Request) (kmsg.Response, error) {
 	resp := r.Kafka.ResponseKind()
 	c.start(r.Key, r.Version, r.Kafka.IsFlexible())
@@ -114,7 +114,7 @@ func (c *Conn) Forward(ctx context.Context, r *Request) (kmsg.Response, error) {
 	return Encoded{resp, body}, nil
 }
 
-// readInto decodes with kmsg; bytes from a stranger must not end the process.
+// readInto decodes with kmsg, and turns a panic on malformed input into an error.
 func readInto(m interface{ ReadFrom([]byte) error }, body []byte) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -124,9 +124,9 @@ func readInto(m interface{ ReadFrom([]byte) error }, body []byte) (err error) {
 	return m.ReadFrom(body)
 }
 
-// Control sends one control request and waits for the answer. The request is
-// as Sendable gives it. shared, if not nil, is what AppendMetadata gave for an
-// UpdateMetadata of this version; it is sent without being copied.
+// Control sends one control request, which must have passed through Sendable, and waits
+// for the response. shared, if not nil, is the output of AppendMetadata for this request
+// and version; it is sent without being copied.
 func (c *Conn) Control(ctx context.Context, req control.Request, version int16, shared []byte) (*control.Response, error) {
 	body, err := c.control(ctx, req, version, shared)
 	if err != nil {
@@ -139,7 +139,7 @@ func (c *Conn) Control(ctx context.Context, req control.Request, version int16, 
 	return resp, err
 }
 
-// ControlFailures is Control with an answer as DecodeFailures gives it.
+// ControlFailures is like Control, but decodes the response with DecodeFailures.
 func (c *Conn) ControlFailures(ctx context.Context, req control.Request, version int16) (resp *control.Response, full bool, err error) {
 	body, err := c.control(ctx, req, version, nil)
 	if err != nil {
@@ -186,7 +186,7 @@ func (c *Conn) start(key, version int16, flexible bool) {
 	c.head = endStruct(c.head, flexible)
 }
 
-// roundTrip sends c.head and tail as one frame and gives the answer's body.
+// roundTrip sends c.head and tail as one frame and returns the response body.
 func (c *Conn) roundTrip(ctx context.Context, tail []byte, flexibleHeader bool) ([]byte, error) {
 	stop := context.AfterFunc(ctx, func() { c.nc.Close() })
 	body, err := c.exchange(tail, flexibleHeader)
@@ -224,7 +224,7 @@ func (c *Conn) exchange(tail []byte, flexibleHeader bool) ([]byte, error) {
 		return nil, fmt.Errorf("an answer of %d bytes is outside 4 to %d", n, c.max)
 	}
 	if corr := int32(binary.BigEndian.Uint32(h[4:])); corr != c.corr {
-		return nil, fmt.Errorf("an answer to request %d came, awaited was %d", corr, c.corr)
+		return nil, fmt.Errorf("received the answer to request %d, expected %d", corr, c.corr)
 	}
 	c.br.Discard(8)
 	in, err := readBody(c.br, c.in, n-4)
@@ -244,8 +244,8 @@ func (c *Conn) exchange(tail []byte, flexibleHeader bool) ([]byte, error) {
 	return in, nil
 }
 
-// readBody reads n bytes into buf's room or more. It asks for memory as bytes
-// arrive, so that a claimed size alone costs nothing.
+// readBody reads n bytes into buf. It grows buf as bytes arrive, so a declared size alone
+// costs nothing.
 func readBody(r io.Reader, buf []byte, n int) ([]byte, error) {
 	buf = buf[:0]
 	for len(buf) < n {
@@ -271,8 +271,8 @@ func readBody(r io.Reader, buf []byte, n int) ([]byte, error) {
 // Versions has the version range of every request a server offers, by key.
 type Versions map[int16]kafka.VersionRange
 
-// APIVersions asks what the server offers: with version 3, and again with 0 (or
-// the newest the server knows) when it does not know that.
+// APIVersions returns the versions that the server offers. It asks with version 3, and
+// falls back to an older one if necessary.
 func (c *Conn) APIVersions(ctx context.Context) (Versions, error) {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.ClientSoftwareName, req.ClientSoftwareVersion = "zkcontroller", "1"

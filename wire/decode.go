@@ -7,11 +7,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// DecodeRequest reads the body of a control request. Partitions keep the order
-// they came in. kraft is isKRaftController, which no ZooKeeper-mode controller
-// sets. Fields a version lacks are: broker epoch kafka.NoBrokerEpoch, leader
-// epoch of a StopReplica kafka.NoEpoch, topic id zero, listener name that of
-// the protocol. Nothing in the answer points into body.
+// DecodeRequest reads the body of a control request. Partitions keep the order they came
+// in. kraft is isKRaftController, which no ZooKeeper-mode controller sets. Fields a
+// version lacks are: broker epoch kafka.NoBrokerEpoch, leader epoch of a StopReplica
+// kafka.NoEpoch, topic id zero, listener name that of the protocol. Nothing in the result
+// points into body.
 func DecodeRequest(kind control.Kind, version int16, body []byte) (req control.Request, kraft bool, err error) {
 	return decodeRequest(kind, version, body, nil)
 }
@@ -29,7 +29,7 @@ func decodeRequest(kind control.Kind, version int16, body []byte, common *Shared
 	case control.StopReplicaKey:
 		req, kraft = decodeStopReplica(r, version)
 	}
-	if kind != control.UpdateMetadataKey { // there it is done
+	if kind != control.UpdateMetadataKey { // decodeMetadata has checked the end
 		r.tags()
 		err = r.done()
 	} else {
@@ -135,7 +135,7 @@ func decodeUpdateMetadata(r *reader, version int16, common *Shared) (*control.Up
 	return &control.UpdateMetadataRequest{Header: h, Metadata: m}, kraft
 }
 
-// decodeMetadata reads the rest of an UpdateMetadata request; nil: r has the error.
+// decodeMetadata reads the rest of an UpdateMetadata request. It returns nil if r fails.
 func decodeMetadata(r *reader, version int16) *control.Metadata {
 	m := &control.Metadata{}
 	m.Partitions = decodeStates(r, version < 5, version >= 7, func(p *control.PartitionState) {

@@ -15,7 +15,7 @@ const (
 	MaxStopReplica    int16 = 4
 )
 
-// MaxVersion is the newest version of a kind that this package codes.
+// MaxVersion returns the highest supported version of a control request, or -1 for other kinds.
 func MaxVersion(k control.Kind) int16 {
 	switch k {
 	case control.LeaderAndISRKey:
@@ -28,7 +28,7 @@ func MaxVersion(k control.Kind) int16 {
 	return -1
 }
 
-// flexibleFrom is the first flexible version of a kind.
+// flexibleFrom returns the first flexible version of a kind.
 func flexibleFrom(k control.Kind) int16 {
 	switch k {
 	case control.LeaderAndISRKey:
@@ -39,10 +39,9 @@ func flexibleFrom(k control.Kind) int16 {
 	return 2 // StopReplica
 }
 
-// AppendRequest appends the body of a control request, 0 <= version <=
-// MaxVersion. The request must be as Sendable gives it. A StopReplica below v3
-// carries one flag for all its partitions, that of the first: divide it with
-// SplitStopReplica.
+// AppendRequest appends the body of a control request, 0 <= version <= MaxVersion. The
+// request must have passed through Sendable. A StopReplica below v3 carries one flag for
+// all its partitions, that of the first: divide it with SplitStopReplica.
 func AppendRequest(dst []byte, r control.Request, version int16) []byte {
 	switch r := r.(type) {
 	case *control.LeaderAndISRRequest:
@@ -55,9 +54,8 @@ func AppendRequest(dst []byte, r control.Request, version int16) []byte {
 	panic("wire: not a control request")
 }
 
-// appendHeader writes the fields every control request begins with. A broker
-// outside migration mode answers isKRaftController with an error
-// (spec/control-plane.md §0.3).
+// appendHeader writes the fields every control request begins with. A broker outside
+// migration mode answers isKRaftController with an error (spec/control-plane.md §1.3).
 func appendHeader(dst []byte, h control.Header, kraft, brokerEpoch bool) []byte {
 	dst = appendInt32(dst, int32(h.ControllerID))
 	if kraft {
@@ -70,9 +68,8 @@ func appendHeader(dst []byte, h control.Header, kraft, brokerEpoch bool) []byte 
 	return dst
 }
 
-// topics counts runs of one topic, and gives about the bytes they need, going
-// by each topic's first partition. perPartition tells that the name stands with
-// each partition.
+// topics counts the runs of partitions of one topic and estimates their encoded size.
+// perPartition means that each partition repeats the topic's name.
 func topics(parts []*control.PartitionState, perPartition bool) (runs, bytes int) {
 	for i := 0; i < len(parts); {
 		p, end := parts[i], topicEnd(parts, i)
@@ -87,7 +84,7 @@ func topics(parts []*control.PartitionState, perPartition bool) (runs, bytes int
 	return runs, bytes
 }
 
-// topicEnd gives the index after the run of the topic at i.
+// topicEnd returns the index after the run of the topic at i.
 func topicEnd(parts []*control.PartitionState, i int) int {
 	topic := parts[i].Topic
 	for i++; i < len(parts) && parts[i].Topic == topic; i++ {
@@ -150,8 +147,8 @@ func appendLeaderAndISRPartition(dst []byte, p *control.PartitionState, version 
 	return endStruct(dst, flexible)
 }
 
-// appendLeadership writes what LeaderAndIsr and UpdateMetadata say alike, from
-// the partition number to its replicas.
+// appendLeadership writes the fields common to LeaderAndIsr and UpdateMetadata, from the
+// partition number to its replicas.
 func appendLeadership(dst []byte, p *control.PartitionState, flexible bool) []byte {
 	dst = appendInt32(dst, p.Partition)
 	dst = appendInt32(dst, p.ControllerEpoch)
@@ -162,8 +159,8 @@ func appendLeadership(dst []byte, p *control.PartitionState, flexible bool) []by
 	return appendIDs(dst, p.Replicas, flexible)
 }
 
-// AppendUpdateMetadataHeader appends the part of an UpdateMetadata body that
-// names its receiver; AppendMetadata gives the rest.
+// AppendUpdateMetadataHeader appends the part of an UpdateMetadata body that names its
+// receiver; AppendMetadata appends the rest.
 func AppendUpdateMetadataHeader(dst []byte, h control.Header, version int16) []byte {
 	return appendHeader(dst, h, version >= 8, version >= 5)
 }
@@ -247,8 +244,8 @@ func appendLiveBroker(dst []byte, b *kafka.Broker, version int16) []byte {
 	return endStruct(dst, flexible)
 }
 
-// unnamed gives the endpoints that versions without listener names can tell
-// apart: those named like their protocol.
+// unnamed returns the endpoints that versions without listener names can tell apart:
+// those named like their protocol.
 func unnamed(endpoints []kafka.Endpoint) []kafka.Endpoint {
 	var out []kafka.Endpoint
 	for _, e := range endpoints {

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// A client at fault tends to connect again at once and to do the same: each
-// host's fault of one kind is told once in faultPause, with how often it came in
-// between. Of more than maxFaults kinds the oldest knowledge is dropped.
+// A faulty client tends to reconnect at once and repeat its mistake, so each kind of
+// fault is logged once per host and faultPause, with a count. At most maxFaults kinds are
+// tracked.
 const (
 	faultPause = time.Minute
 	maxFaults  = 256
@@ -21,21 +21,20 @@ type fault struct {
 	key, version int16
 }
 
-// faults remembers what was told.
+// faults limits the rate at which client errors are logged.
 type faults struct {
-	mu   sync.Mutex
-	told map[fault]*toldFault
-	full time.Time // when there were too many kinds last
+	mu     sync.Mutex
+	logged map[fault]*loggedFault
+	full   time.Time // when the table last overflowed
 }
 
-type toldFault struct {
+type loggedFault struct {
 	at   time.Time
-	more int // came since
+	more int // occurrences since then
 }
 
-// note counts a complaint and says whether to tell it, and how many like it
-// came since the last time.
-func (f *faults) note(remote net.Addr, c *complaint, now time.Time) (more int, tell bool) {
+// note counts an error. It reports whether to log it, and how many like it were suppressed.
+func (f *faults) note(remote net.Addr, c *clientError, now time.Time) (more int, report bool) {
 	host, _, err := net.SplitHostPort(remote.String())
 	if err != nil {
 		host = remote.String()
@@ -43,18 +42,18 @@ func (f *faults) note(remote net.Addr, c *complaint, now time.Time) (more int, t
 	kind := fault{host, c.reason, c.key, c.version}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	t := f.told[kind]
+	t := f.logged[kind]
 	switch {
-	case t == nil && len(f.told) >= maxFaults && now.Sub(f.full) < faultPause:
+	case t == nil && len(f.logged) >= maxFaults && now.Sub(f.full) < faultPause:
 		return 0, false
 	case t == nil:
-		if len(f.told) >= maxFaults {
-			f.told, f.full = nil, now
+		if len(f.logged) >= maxFaults {
+			f.logged, f.full = nil, now
 		}
-		if f.told == nil {
-			f.told = map[fault]*toldFault{}
+		if f.logged == nil {
+			f.logged = map[fault]*loggedFault{}
 		}
-		f.told[kind] = &toldFault{at: now}
+		f.logged[kind] = &loggedFault{at: now}
 		return 0, true
 	case now.Sub(t.at) < faultPause:
 		t.more++

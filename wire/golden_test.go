@@ -69,7 +69,7 @@ func goldenResponse(kind control.Kind) *control.Response {
 	return r
 }
 
-// without gives what is left of a request when it travelled as version.
+// without returns what is left of a request when it travelled as version.
 func without(r control.Request, version int16) control.Request {
 	states := func(parts []*control.PartitionState, f func(*control.PartitionState)) {
 		for i, p := range parts {

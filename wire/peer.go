@@ -22,29 +22,28 @@ type peer struct {
 	s        *Server
 	nc       net.Conn
 	br       *bufio.Reader
-	in       []byte // room for a control request's frame
-	out      []byte // room for an answer
-	reserved int64  // of taken, for the present request
+	in       []byte // buffer for a control request's frame
+	out      []byte // buffer for a response
+	reserved int64  // bytes that the current request holds in taken
 	taken    *Room
-	readBy   time.Time  // deadline for the rest of the present request
+	readBy   time.Time  // deadline for the rest of the current request
 	watch    chan error // set while a goroutine waits for the client's next byte
 }
 
-// header is a request's header.
 type header struct {
 	key, version int16
 	corr         int32
 	clientID     string
 }
 
-// complaint is why a connection is closed on a client that is at fault.
-type complaint struct {
+// clientError is a client's mistake for which its connection is closed.
+type clientError struct {
 	reason       string
 	key, version int16
 	err          error
 }
 
-func (c *complaint) Error() string { return c.reason }
+func (c *clientError) Error() string { return c.reason }
 
 var errHangup = errors.New("the handler closed the connection")
 
@@ -58,16 +57,16 @@ func (p *peer) serve(server context.Context) {
 	defer cancel()
 	var err error
 	for err == nil {
-		err = p.one(ctx, server)
+		err = p.serveOne(ctx, server)
 	}
 	if p.watch != nil {
 		p.nc.Close()
 		<-p.watch
 	}
-	var c *complaint
+	var c *clientError
 	if errors.As(err, &c) && ctx.Err() == nil {
-		more, tell := p.s.faults.note(p.nc.RemoteAddr(), c, time.Now())
-		if !tell {
+		more, report := p.s.faults.note(p.nc.RemoteAddr(), c, time.Now())
+		if !report {
 			return
 		}
 		fields := logrus.Fields{"listener": p.nc.LocalAddr().String(), "remote": p.nc.RemoteAddr().String()}
@@ -84,8 +83,8 @@ func (p *peer) serve(server context.Context) {
 	}
 }
 
-// one reads, handles and answers one request.
-func (p *peer) one(ctx, server context.Context) error {
+// serveOne reads, handles and answers one request.
+func (p *peer) serveOne(ctx, server context.Context) error {
 	frame, err := p.read(ctx)
 	defer p.release()
 	if err != nil {
@@ -94,7 +93,7 @@ func (p *peer) one(ctx, server context.Context) error {
 	r := &Request{Remote: p.nc.RemoteAddr(), Local: p.nc.LocalAddr(), answer: make(chan answer, 1)}
 	h, err := p.s.parse(frame, r)
 	if err != nil {
-		return &complaint{"a request cannot be read", h.key, h.version, err}
+		return &clientError{"a request cannot be read", h.key, h.version, err}
 	}
 	if h.key == keyAPIVersions {
 		return p.write(h, answer{kafka: p.s.apiVersions(h.version, r.Kafka)})
@@ -104,14 +103,13 @@ func (p *peer) one(ctx, server context.Context) error {
 	p.s.handler.Handle(ctx, r)
 	a, err := p.await(ctx, cancel, r)
 	if err != nil {
-		p.leaveBehind(server, r)
+		p.releaseLater(server, r)
 		return err
 	}
 	return p.write(h, a)
 }
 
-// await gives the handler's answer. While it is not there, the connection is
-// watched, so that a client that leaves frees what waits on its behalf.
+// await waits for the handler's answer. It cancels the request if the client disconnects.
 func (p *peer) await(ctx context.Context, cancel context.CancelFunc, r *Request) (answer, error) {
 	select {
 	case a := <-r.answer:
@@ -141,8 +139,7 @@ func (p *peer) await(ctx context.Context, cancel context.CancelFunc, r *Request)
 	}
 }
 
-// read gives the next request's frame. What it cannot be is found out from its
-// first eight bytes, before any more are read.
+// read returns the next request's frame. It checks size, key and version before it reads the body.
 func (p *peer) read(ctx context.Context) ([]byte, error) {
 	o := &p.s.o
 	var idle time.Time
@@ -163,19 +160,19 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 	p.startReadTimeout()
 	b, err := p.br.Peek(8)
 	if err != nil {
-		return nil, cut(err, -1, -1)
+		return nil, truncated(err, -1, -1)
 	}
 	size := int64(int32(binary.BigEndian.Uint32(b)))
 	key, version := int16(binary.BigEndian.Uint16(b[4:])), int16(binary.BigEndian.Uint16(b[6:]))
-	if most := o.most(key); size < 8 || size > most {
+	if limit := o.maxSize(key); size < 8 || size > limit {
 		if b[0] == 0x16 && b[1] == 3 { // a handshake record of any version of TLS
-			return nil, &complaint{"a TLS client came to a port without TLS; set its security.protocol to PLAINTEXT", -1, -1, nil}
+			return nil, &clientError{"a TLS client connected to a port without TLS; set its security.protocol to PLAINTEXT", -1, -1, nil}
 		}
-		return nil, &complaint{"no Kafka request", -1, -1, fmt.Errorf("a size of %d bytes is outside 8 to %d", size, most)}
+		return nil, &clientError{"not a Kafka request", -1, -1, fmt.Errorf("a size of %d bytes is outside 8 to %d", size, limit)}
 	}
 	served, ok := p.s.table[key]
 	if !ok || version < served.Min || version > served.Max && key != keyAPIVersions {
-		return nil, &complaint{"the request is not served here", key, version, nil}
+		return nil, &clientError{"the request is not served here", key, version, nil}
 	}
 	p.br.Discard(4)
 	var buf []byte
@@ -183,11 +180,11 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 		buf = p.in
 	}
 	if err := p.reserve(ctx, key, size); err != nil {
-		return nil, cut(err, key, version)
+		return nil, truncated(err, key, version)
 	}
 	frame, err := readBody(bodyReader{p}, buf, int(size))
 	if err != nil {
-		return nil, cut(err, key, version)
+		return nil, truncated(err, key, version)
 	}
 	if isControl(key) && cap(frame) <= keepBuffer {
 		p.in = frame
@@ -197,10 +194,9 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 	return frame, nil
 }
 
-// reserve takes a request's share of the room for its kind, and waits for it if
-// need be: meanwhile nothing more of this connection is read. Small requests, and
-// those of a controller, never wait; nor do the fetches of followers, which are
-// what requests with acks=all wait for.
+// reserve waits until a request fits into its Room. Requests up to their unreserved size
+// never wait. That covers the usual control requests, and follower fetches, on which
+// acks=all depends.
 func (p *peer) reserve(ctx context.Context, key int16, size int64) error {
 	room := p.s.o.Room
 	if key != keyProduce {
@@ -227,23 +223,23 @@ func (p *peer) reserve(ctx context.Context, key int16, size int64) error {
 	return nil
 }
 
-// What requests without records take unfolds to some 25 times their size.
+// Size limits. A request without records takes about 25 times its size once decoded.
 const (
-	largest      = 16 << 20 // of a request that brings neither records nor a controller's orders
-	small        = 64 << 10 // needs no room
-	smallFetch   = 4 << 20
-	smallControl = 16 << 20
+	maxOtherRequest = 16 << 20 // for requests other than Produce and control requests
+	small           = 64 << 10 // needs no reservation
+	smallFetch      = 4 << 20
+	smallControl    = 16 << 20
 )
 
-// most is how large a request may be.
-func (o *ServerOptions) most(key int16) int64 {
+// maxSize returns the size limit for a request.
+func (o *ServerOptions) maxSize(key int16) int64 {
 	if key == keyProduce || isControl(key) {
 		return int64(o.MaxFrame)
 	}
-	return int64(min(o.MaxFrame, largest))
+	return int64(min(o.MaxFrame, maxOtherRequest))
 }
 
-// unreserved is up to which size a request is read without room for it.
+// unreserved returns the size up to which a request needs no reservation.
 func unreserved(key int16) int64 {
 	switch {
 	case key == keyFetch:
@@ -254,9 +250,9 @@ func unreserved(key int16) int64 {
 	return small
 }
 
-// leaveBehind keeps the room of a request whose client has gone until the handler
-// answers, for it holds the records until then.
-func (p *peer) leaveBehind(server context.Context, r *Request) {
+// releaseLater keeps a disconnected client's reservation until the handler, which still
+// holds the records, answers.
+func (p *peer) releaseLater(server context.Context, r *Request) {
 	if p.reserved == 0 {
 		return
 	}
@@ -269,23 +265,24 @@ func (p *peer) leaveBehind(server context.Context, r *Request) {
 		case <-r.answer:
 		case <-server.Done():
 		}
-		room.giveBack(size)
+		room.release(size)
 	}()
 }
 
 func (p *peer) release() {
 	if p.reserved > 0 {
-		p.taken.giveBack(p.reserved)
+		p.taken.release(p.reserved)
 		p.reserved, p.taken = 0, nil
 	}
 }
 
-// cut says what an error inside a frame means.
-func cut(err error, key, version int16) error {
+// truncated turns an error inside a frame into a clientError, unless the server closed
+// the connection.
+func truncated(err error, key, version int16) error {
 	if errors.Is(err, net.ErrClosed) {
 		return err
 	}
-	return &complaint{"the connection ended inside a request", key, version, err}
+	return &clientError{"the connection ended inside a request", key, version, err}
 }
 
 func isControl(key int16) bool {
@@ -296,13 +293,13 @@ func isControl(key int16) bool {
 	return false
 }
 
-// parse reads header and body of a request that the table has into r.
+// parse decodes a request that the server offers into r.
 func (s *Server) parse(frame []byte, r *Request) (header, error) {
 	d := &reader{b: frame}
 	h := header{key: d.int16(), version: d.int16(), corr: d.int32()}
 	r.Key, r.Version = h.key, h.version
 	if h.key == keyAPIVersions && h.version > s.table[h.key].Max {
-		return h, nil // whatever else it has; the answer says which versions are known
+		return h, nil // ignore the rest; the response lists the supported versions
 	}
 	if h.key != keyControlledShutdown || h.version > 0 {
 		h.clientID, _ = d.nullable()
@@ -366,7 +363,7 @@ func (p *peer) write(h header, a answer) error {
 	return nil
 }
 
-// gather gives out with the inserts at their places, and how many bytes that is.
+// gather interleaves out with the inserts, and returns the pieces and their total size.
 func gather(out []byte, inserts []Insert) (bufs net.Buffers, size int) {
 	size = len(out)
 	from := 0

@@ -10,13 +10,12 @@ import (
 
 var errShort = errors.New("it ends inside a field")
 
-// reader takes fields off a body. After the first error everything reads as
-// zero and the error stays.
+// reader decodes the fields of a body. After an error, all reads return zero values.
 type reader struct {
 	b        []byte
 	flexible bool
 	err      error
-	ids      []kafka.BrokerID // room that id lists are cut from
+	ids      []kafka.BrokerID // backing array for id lists
 }
 
 func (r *reader) fail(err error) {
@@ -69,7 +68,7 @@ func (r *reader) int64() int64 {
 func (r *reader) uvarint() uint32 {
 	v, n := binary.Uvarint(r.b)
 	if n <= 0 || v > 1<<32-1 {
-		r.fail(errors.New("a length is no 32-bit varint"))
+		r.fail(errors.New("a length is not a 32-bit varint"))
 		return 0
 	}
 	r.b = r.b[n:]
@@ -87,9 +86,8 @@ func (r *reader) length(short bool) int {
 	return int(r.int32())
 }
 
-// array reads the length of an array whose elements take at least size bytes
-// each, so that no claimed length makes us ask for more memory than a multiple
-// of what arrived.
+// array reads the length of an array whose elements take at least size bytes each, so
+// that no claimed length allocates more memory than a multiple of what arrived.
 func (r *reader) array(size int) int {
 	n := r.length(false)
 	if r.err == nil && (n < 0 || n > len(r.b)/size) {

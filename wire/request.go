@@ -24,11 +24,10 @@ type Request struct {
 
 	body     *[]byte // what Kafka was decoded from; a pointer keeps Request comparable
 	answered atomic.Bool
-	answer   chan answer // room for one
+	answer   chan answer // capacity 1
 }
 
-// answer is what the connection's goroutine writes: one of both, nothing, or
-// neither to close the connection.
+// answer is a handler's result. At most one field is set; the zero value closes the connection.
 type answer struct {
 	kafka   kmsg.Response
 	control *control.Response
@@ -39,8 +38,8 @@ type answer struct {
 // records in a log: they are sent without being copied.
 type Scattered interface {
 	kmsg.Response
-	// AppendScattered appends to dst all but those bytes, and gives them with the
-	// places in dst where they belong, ascending.
+	// AppendScattered appends everything else to dst, and returns those bytes with their
+	// offsets in dst, in ascending order.
 	AppendScattered(dst []byte) ([]byte, []Insert)
 }
 
@@ -50,17 +49,17 @@ type Insert struct {
 	Bytes [][]byte
 }
 
-func (r *Request) give(a answer) {
+func (r *Request) complete(a answer) {
 	if r.answered.Swap(true) {
 		panic("wire: a request was answered twice")
 	}
 	r.answer <- a
 }
 
-// Reply answers; the response's version is set to the request's.
+// Reply sends resp, after setting its version to the request's.
 func (r *Request) Reply(resp kmsg.Response) {
 	resp.SetVersion(r.Version)
-	r.give(answer{kafka: resp})
+	r.complete(answer{kafka: resp})
 }
 
 // ReplyControl answers a control request; Kind and, if missing, Request are
@@ -70,17 +69,16 @@ func (r *Request) ReplyControl(resp control.Response) {
 	if resp.Request == nil {
 		resp.Request = r.Control
 	}
-	r.give(answer{control: &resp})
+	r.complete(answer{control: &resp})
 }
 
-// Done goes on with the connection's next request without an answer, as after a
-// Produce with acks=0.
-func (r *Request) Done() { r.give(answer{nothing: true}) }
+// Done completes the request without a response, as for a Produce with acks=0.
+func (r *Request) Done() { r.complete(answer{nothing: true}) }
 
 // Hangup closes the connection without an answer.
-func (r *Request) Hangup() { r.give(answer{}) }
+func (r *Request) Hangup() { r.complete(answer{}) }
 
-// Encoded is an answer that somebody else has encoded already, at the request's version.
+// Encoded is a response that is already encoded at the request's version.
 type Encoded struct {
 	kmsg.Response // of the right kind, otherwise empty
 	Body          []byte

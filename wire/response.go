@@ -30,7 +30,7 @@ func AppendResponse(dst []byte, resp *control.Response, version int16) []byte {
 	return endStruct(dst, flexible)
 }
 
-// row is one asked partition and its answer.
+// row is the result for one requested partition.
 type row struct {
 	kafka.TopicPartition
 	id   kafka.TopicID
@@ -94,24 +94,21 @@ func appendRowsByID(dst []byte, rows []row) []byte {
 	return dst
 }
 
-// DecodeResponse reads the body of the answer to asked, which was sent as
-// version and whose partitions are sorted, as Sendable gives them. Rows about
-// partitions that were not asked are left out, and so are rows that could mean
-// several partitions with different answers: LeaderAndIsr v5 and later name
-// topics by id alone, and topics without id all look alike.
+// DecodeResponse decodes the response to asked, which must have passed through Sendable.
+// It drops rows for partitions that were not requested, and ambiguous ones: from v5 on
+// LeaderAndIsr names topics only by id, so topics without an id are indistinguishable.
 func DecodeResponse(asked control.Request, version int16, body []byte) (*control.Response, error) {
-	rs := rows{errs: make(map[kafka.TopicPartition]kafka.ErrorCode, asks(asked))}
+	rs := rows{errs: make(map[kafka.TopicPartition]kafka.ErrorCode, partitionCount(asked))}
 	return decodeResponse(asked, version, body, &rs)
 }
 
-// DecodeFailures is DecodeResponse without the rows that say NONE: most answers
-// have no others, and a map of 100 000 of them costs more than the request did.
-// If the answer has not as many rows as partitions were asked, it is as
-// DecodeResponse gives it, and full is true.
+// DecodeFailures is like DecodeResponse, but omits rows without an error, because a map
+// of 100 000 of them costs more than the request. If the number of rows differs from the
+// number of requested partitions, it omits none and full is true.
 func DecodeFailures(asked control.Request, version int16, body []byte) (resp *control.Response, full bool, err error) {
 	rs := rows{errs: map[kafka.TopicPartition]kafka.ErrorCode{}, failuresOnly: true}
 	resp, err = decodeResponse(asked, version, body, &rs)
-	if err == nil && rs.n != asks(asked) {
+	if err == nil && rs.n != partitionCount(asked) {
 		resp, err = DecodeResponse(asked, version, body)
 		return resp, true, err
 	}
@@ -125,18 +122,18 @@ type rows struct {
 	n            int // rows, those left out included
 }
 
-// add takes the row of partition n of a topic's run.
+// add records the row of partition n of a topic's run.
 func (s *rows) add(r run, key func(int) kafka.TopicPartition, n int32, code kafka.ErrorCode) {
 	if s.failuresOnly && code == kafka.NoError {
-		s.n++ // not looked up: that would touch all of what was asked once more
+		s.n++ // skip the costly lookup
 	} else if tp, ok := r.find(key, n); ok {
 		s.n++
 		s.errs[tp] = code
 	}
 }
 
-// asks is how many partitions a request wants an answer for.
-func asks(r control.Request) int {
+// partitionCount returns how many rows the response to a request should have.
+func partitionCount(r control.Request) int {
 	switch r := r.(type) {
 	case *control.LeaderAndISRRequest:
 		return len(r.Partitions)
@@ -169,11 +166,10 @@ func decodeResponse(asked control.Request, version int16, body []byte, rs *rows)
 	return resp, nil
 }
 
-// run is where one topic's partitions lie in a sorted list: answers of 100 000
-// rows must not cost a look-up in a large map each.
+// run is the range of one topic's partitions in a sorted list. It saves a map lookup per row.
 type run struct{ start, end int }
 
-// find gives the asked partition of a run that has a number.
+// find returns the partition with number n, if the run contains it.
 func (r run) find(key func(int) kafka.TopicPartition, n int32) (kafka.TopicPartition, bool) {
 	if r.start == r.end {
 		return kafka.TopicPartition{}, false
@@ -252,9 +248,8 @@ func decodeRowsByID(r *reader, asked *control.LeaderAndISRRequest, rs *rows) {
 	}
 }
 
-// matchWithoutID gives rows without a topic id to the partitions asked without
-// one, where only one answer is possible: as many rows of a partition number as
-// partitions with it, all with one code.
+// matchWithoutID assigns rows without a topic id to partitions without one, where that is
+// unambiguous: a partition number has as many rows as partitions, all with the same code.
 func matchWithoutID(asked *control.LeaderAndISRRequest, codes map[int32][]kafka.ErrorCode, rs *rows) {
 	candidates := map[int32]int{}
 	for _, p := range asked.Partitions {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// DefaultLarge is the room for requests without records.
+// DefaultLarge is the default size of ServerOptions.Large in bytes.
 const DefaultLarge = 32 << 20
 
 // usualRequest is the default of producers' max.request.size, with its headers.
@@ -16,16 +16,15 @@ const usualRequest = 1<<20 + 64<<10
 // overtakenFor is how long smaller requests may pass one that waits for room.
 const overtakenFor = 15 * time.Second
 
-// Room bounds the bytes of requests from the time they are read until they are
-// answered, over all connections of the servers that share it. A request that
-// does not fit waits, and its connection is not read meanwhile; one larger than
-// the bound comes alone.
+// Room bounds the bytes of requests from the time they are read until they are answered,
+// over all connections of the servers that share it. A request that does not fit waits,
+// and its connection is not read meanwhile; one larger than the bound is admitted alone.
 //
-// A request takes all its room at once, so half-read requests never wait for each
-// other. Senders that stall cannot keep others out: a part of the room stays free
-// for requests of the usual size, and see bodyReader.
+// A request takes all its room at once, so half-read requests never wait for each other.
+// Senders that stall cannot keep others out: a part of the room stays free for requests
+// of the usual size, and a stalled sender is disconnected when others wait.
 type Room struct {
-	most int64
+	limit int64
 
 	mu      sync.Mutex
 	used    int64
@@ -39,10 +38,10 @@ type claim struct {
 	granted     chan struct{}
 }
 
-// NewRoom makes a Room of so many bytes.
-func NewRoom(bytes int64) *Room { return &Room{most: bytes, waiting: new([]*claim)} }
+// NewRoom returns a Room of the given size.
+func NewRoom(bytes int64) *Room { return &Room{limit: bytes, waiting: new([]*claim)} }
 
-// Used is how many bytes are taken now.
+// Used returns the number of bytes currently reserved.
 func (r *Room) Used() int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -56,12 +55,12 @@ func (r *Room) wanted() bool {
 	return len(*r.waiting) > 0
 }
 
-// take takes room for a request, and reports whether it had to wait.
+// take reserves room for a request, and reports whether it had to wait.
 func (r *Room) take(ctx context.Context, size int64) (waited bool, err error) {
-	size = min(size, r.most)
+	size = min(size, r.limit)
 	needs := size
 	if size > usualRequest {
-		needs = min(size+r.most/16, r.most)
+		needs = min(size+r.limit/16, r.limit)
 	}
 	r.mu.Lock()
 	if r.fits(needs, *r.waiting) {
@@ -90,10 +89,10 @@ func (r *Room) take(ctx context.Context, size int64) (waited bool, err error) {
 
 // fits reports whether a request may go on although others wait ahead of it. r.mu is held.
 func (r *Room) fits(needs int64, ahead []*claim) bool {
-	return needs <= r.most-r.used && (len(ahead) == 0 || time.Since(ahead[0].since) <= overtakenFor)
+	return needs <= r.limit-r.used && (len(ahead) == 0 || time.Since(ahead[0].since) <= overtakenFor)
 }
 
-// grant ends the waits that can end. r.mu is held.
+// grant admits the waiting requests that fit. r.mu is held.
 func (r *Room) grant() {
 	left := (*r.waiting)[:0]
 	for _, c := range *r.waiting {
@@ -108,9 +107,9 @@ func (r *Room) grant() {
 	*r.waiting = left
 }
 
-func (r *Room) giveBack(size int64) {
+func (r *Room) release(size int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.used -= min(size, r.most)
+	r.used -= min(size, r.limit)
 	r.grant()
 }

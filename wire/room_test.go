@@ -161,7 +161,7 @@ func TestAnnouncedRequestsKeepNobodyOut(t *testing.T) {
 }
 
 // Requests without records unfold to many times their size: those that are not
-// small share a room, too, and who finds none in time is told to go. Small ones,
+// small share a room, too, and a client that waits too long is disconnected. Small ones,
 // and a controller's, go on.
 func TestLarge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -219,7 +219,7 @@ func TestLarge(t *testing.T) {
 	})
 }
 
-// Servers that are told the same share the room for large requests.
+// Servers with the same Shared share the room for large requests.
 func TestLargeIsShared(t *testing.T) {
 	shared := &Shared{}
 	one, two := ServerOptions{Shared: shared}.withDefaults(), ServerOptions{Shared: shared}.withDefaults()

@@ -7,11 +7,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Sendable gives the request without what must never reach a broker, and the
-// names of the topics that were left out. A topic name that is too long halts a
-// broker with one log directory, and a topic or a partition that comes twice is
-// refused with the whole request (spec/control-plane.md §1.7). A clean request
-// is returned itself; the given one is never changed.
+// Sendable returns the request without what must never reach a broker, and the names of
+// the topics that were left out. A topic name that is too long halts a broker with one
+// log directory, and a topic or a partition that comes twice is refused with the whole
+// request (spec/control-plane.md §1.7). A clean request is returned itself; the given one
+// is never changed.
 func Sendable(r control.Request) (control.Request, []string) {
 	switch r := r.(type) {
 	case *control.LeaderAndISRRequest:

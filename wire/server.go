@@ -19,42 +19,41 @@ type APIVersion struct {
 	kafka.VersionRange
 }
 
-// Handler answers requests. It must see to it that r.Reply, r.ReplyControl,
-// r.Done or r.Hangup is called exactly once, from any goroutine, now or later; until then
-// the connection's next request waits. The context ends when the connection or
-// the server does.
+// Handler answers requests. It must ensure that r.Reply, r.ReplyControl, r.Done or
+// r.Hangup is called exactly once, from any goroutine, now or later; until then the
+// connection's next request waits. The context ends when the connection or the server
+// does.
 type Handler interface {
 	Handle(ctx context.Context, r *Request)
 }
 
-// HandlerFunc makes a function a Handler.
+// HandlerFunc adapts a function to the Handler interface.
 type HandlerFunc func(ctx context.Context, r *Request)
 
 // Handle calls f.
 func (f HandlerFunc) Handle(ctx context.Context, r *Request) { f(ctx, r) }
 
-// ServerOptions are the settings of a Server. Zero values mean the defaults.
+// ServerOptions configures a Server. Zero values mean the defaults.
 type ServerOptions struct {
-	// Table is what the server offers, cut to what can be decoded. Any other key
-	// or version closes the connection. If it has ApiVersions (18), the server
-	// answers that itself.
+	// Table is what the server offers, limited to what can be decoded. Any other key or
+	// version closes the connection. If it has ApiVersions (18), the server answers that
+	// itself.
 	Table []APIVersion
 
-	MaxFrame int // bytes of one request; 100 MiB, 16 MiB for those that bring neither records nor a controller's orders
-	// Room is for the records that producers send, until their requests are
-	// answered; nil: no bound. Servers may share one.
+	MaxFrame int // bytes of one request, default 100 MiB; only Produce and control requests may exceed 16 MiB
+	// Room limits the memory of unanswered Produce requests; nil means no limit. Servers may
+	// share one.
 	Room *Room
-	// Large is for all other requests that are not small, until they are answered;
-	// nil: DefaultLarge bytes, together with the servers that have the same Shared.
+	// Large does the same for all other large requests. If it is nil, the servers with the
+	// same Shared share DefaultLarge bytes.
 	Large *Room
-	// Shared keeps once what several servers are told in the same words; nil: each
-	// keeps its own.
+	// Shared, if not nil, lets several servers decode identical UpdateMetadata requests once.
 	Shared *Shared
 
-	MaxConnections int           // more are closed at once; no limit
-	IdleTimeout    time.Duration // between requests; none
-	ReadTimeout    time.Duration // for the rest of a request whose size was read; 30 s
-	WriteTimeout   time.Duration // for one answer; 30 s
+	MaxConnections int           // more are closed at once; default unlimited
+	IdleTimeout    time.Duration // between requests; default none
+	ReadTimeout    time.Duration // for the rest of a request whose size was read; default 30 s
+	WriteTimeout   time.Duration // for one answer; default 30 s
 
 	Log logrus.FieldLogger
 }
@@ -114,10 +113,10 @@ func Serve(ln net.Listener, h Handler, o ServerOptions) *Server {
 	return s
 }
 
-// Addr is the address listened on.
+// Addr returns the listener's address.
 func (s *Server) Addr() net.Addr { return s.ln.Addr() }
 
-// Connections is the number of open connections.
+// Connections returns the number of open connections.
 func (s *Server) Connections() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -197,7 +196,7 @@ func (s *Server) admit(nc net.Conn) bool {
 		s.full = true
 		return false
 	}
-	// Not at once: at the limit every place that gets free would be told anew.
+	// Warn again only after the count has fallen by a tenth, not for every freed slot.
 	s.full = s.full && len(s.conns) > s.o.MaxConnections-1-(s.o.MaxConnections-1)/10
 	s.conns[nc] = struct{}{}
 	return true

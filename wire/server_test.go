@@ -254,7 +254,7 @@ func TestGarbage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			hook.Reset()
 			s.faults.mu.Lock()
-			s.faults.told = nil // or the like would not be told again
+			s.faults.logged = nil // or the same fault would not be logged again
 			s.faults.mu.Unlock()
 			nc := rawDial(t, s)
 			nc.Write(c.bytes)
@@ -377,7 +377,7 @@ func TestConnectionLimit(t *testing.T) {
 	clusterID(t, dial(t, s), 12)
 }
 
-// At the limit, places that get free and are taken again are not told each time.
+// At the limit, a slot that is freed and taken again is not logged each time.
 func TestConnectionLimitIsToldOnce(t *testing.T) {
 	s, hook := serve(t, ServerOptions{MaxConnections: 20}, echo)
 	var open []*Conn
@@ -526,7 +526,7 @@ func TestWrongAnswers(t *testing.T) {
 		answer []byte
 		want   string
 	}{
-		"another correlation id": {frame([]byte{0, 0, 0, 9, 0, 0, 0}), "an answer to request 9 came, awaited was 1"},
+		"another correlation id": {frame([]byte{0, 0, 0, 9, 0, 0, 0}), "received the answer to request 9, expected 1"},
 		"too small":              {[]byte{0, 0, 0, 3, 0, 0, 0, 1}, "outside 4 to"},
 		"too large":              {[]byte{0x7f, 0, 0, 0, 0, 0, 0, 1}, "outside 4 to"},
 		"no header tags":         {frame([]byte{0, 0, 0, 1}), "varint"},
@@ -607,7 +607,7 @@ func TestTLSClientIsNamed(t *testing.T) {
 		c.Close()
 		t.Fatal("the handshake succeeded")
 	}
-	if e := hook.LastEntry(); e == nil || !strings.Contains(e.Message, "a TLS client came to a port without TLS") {
+	if e := hook.LastEntry(); e == nil || !strings.Contains(e.Message, "a TLS client connected to a port without TLS") {
 		t.Errorf("logged: %+v", e)
 	}
 }

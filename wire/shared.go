@@ -8,21 +8,19 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 )
 
-// Shared lets the brokers of one process keep once what a controller tells each of
-// them in the same words: the metadata of an UpdateMetadata request. It holds on
-// to nothing: what no broker keeps goes. They share the room for large requests,
-// too. The zero value is ready; nil shares nothing.
-//
-// The trap: what several requests have in common is not to be changed.
+// Shared lets the brokers of one process share the decoded metadata of identical
+// UpdateMetadata requests, which they must not modify. It holds weak pointers, so
+// metadata that no broker uses is freed. They also share the Room for large requests. The
+// zero value is ready to use; nil shares nothing.
 type Shared struct {
 	mu   sync.Mutex
 	last [sharedRequests]*shared // a ring
 	next int
 
-	large *Room // nil: not made yet
+	large *Room // created on first use
 }
 
-// room is what servers without a Room of their own for large requests take.
+// room returns the default for ServerOptions.Large.
 func (s *Shared) room() *Room {
 	if s == nil {
 		return NewRoom(DefaultLarge)
@@ -35,19 +33,18 @@ func (s *Shared) room() *Room {
 	return s.large
 }
 
-// sharedRequests is how many different requests are on their way at a time, or
-// fewer.
+// sharedRequests is the most distinct requests expected in flight at a time.
 const sharedRequests = 64
 
-// shared is one metadata, found by the bytes that it was told in.
+// shared is a decoded Metadata, identified by the hash of its encoding.
 type shared struct {
 	sum      [sha256.Size]byte
 	decoding sync.Mutex
 	metadata weak.Pointer[control.Metadata]
 }
 
-// metadata gives what decode gives for body, or gave before for the same bytes in
-// the same version. decode gives nil where body cannot be read.
+// metadata returns the cached result for body and version, or else that of decode, which
+// is nil on failure.
 func (s *Shared) metadata(version int16, body []byte, decode func() *control.Metadata) *control.Metadata {
 	if s == nil {
 		return decode()

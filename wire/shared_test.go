@@ -19,8 +19,8 @@ func updateMetadata(t *testing.T, common *Shared, version int16, body []byte) *c
 	return req.(*control.UpdateMetadataRequest)
 }
 
-// Brokers that are told the same have it once, with the header of their own; what
-// differs in a byte, in the version or cannot be read is no one else's.
+// Identical metadata is shared, while each request keeps its header. Metadata that
+// differs in a byte or in the version, or is malformed, is not shared.
 func TestSharedMetadata(t *testing.T) {
 	common := &Shared{}
 	for version := int16(0); version <= MaxVersion(control.UpdateMetadataKey); version++ {

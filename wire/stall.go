@@ -37,7 +37,7 @@ func (p bodyReader) Read(b []byte) (int, error) {
 	}
 }
 
-// startReadTimeout gives the rest of the present request its time.
+// startReadTimeout sets the deadline for the rest of the current request.
 func (p *peer) startReadTimeout() {
 	p.readBy = time.Now().Add(p.s.o.ReadTimeout)
 	p.nc.SetReadDeadline(p.readBy)

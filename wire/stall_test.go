@@ -14,8 +14,8 @@ import (
 func producing(t *testing.T, room *Room) (send func([]byte) net.Conn) {
 	ln := newPipes()
 	s := Serve(ln, HandlerFunc(func(_ context.Context, r *Request) {
-		if used := room.Used(); used > room.most {
-			t.Errorf("%d bytes used of %d", used, room.most)
+		if used := room.Used(); used > room.limit {
+			t.Errorf("%d bytes used of %d", used, room.limit)
 		}
 		r.Reply(r.Kafka.ResponseKind())
 	}), ServerOptions{Table: []APIVersion{offer(0, 3, 9)}, Room: room})
@@ -106,11 +106,11 @@ func TestALargeRequestIsNotOvertakenForever(t *testing.T) {
 		time.Sleep(overtakenFor + time.Second)
 		take(10)
 		want(20)
-		room.giveBack(10)
+		room.release(10)
 		want(10)
-		room.giveBack(10)
+		room.release(10)
 		want(100)
-		room.giveBack(100)
+		room.release(100)
 		want(10)
 	})
 }
