@@ -14,12 +14,12 @@ import (
 // and encoded once per version by the first sender that needs it.
 type body struct {
 	given   *control.Metadata
-	sources []weak.Pointer[body] // of a merged one: what it was made of, in order
+	sources []weak.Pointer[body] // the bodies merged into this one, in order
 
-	once    sync.Once
-	clean   *control.Metadata
-	invalid []string // topics left out
-	ends    bool     // tells the end of a topic
+	once        sync.Once
+	clean       *control.Metadata
+	invalid     []string // topics left out
+	hasDeletion bool     // it announces the deletion of a topic
 
 	encoded [wire.MaxUpdateMetadata + 1]struct {
 		once  sync.Once
@@ -27,22 +27,22 @@ type body struct {
 	}
 }
 
-// metadata gives what may be sent, and the topics that may not.
+// metadata returns the sendable metadata and the topics that were left out.
 func (b *body) metadata() (*control.Metadata, []string) {
 	b.once.Do(func() {
 		b.clean, b.invalid = wire.SendableMetadata(b.given)
-		b.ends = slices.ContainsFunc(b.clean.Partitions, func(p *control.PartitionState) bool { return p.Leader == kafka.LeaderDuringDelete })
+		b.hasDeletion = slices.ContainsFunc(b.clean.Partitions, func(p *control.PartitionState) bool { return p.Leader == kafka.LeaderDuringDelete })
 	})
 	return b.clean, b.invalid
 }
 
-// deletes tells whether the end of some topic is told.
+// deletes reports whether the body announces the deletion of a topic.
 func (b *body) deletes() bool {
 	b.metadata()
-	return b.ends
+	return b.hasDeletion
 }
 
-// bytes gives the encoded body; it must not be changed.
+// bytes returns the encoded body; it must not be changed.
 func (b *body) bytes(version int16) []byte {
 	e := &b.encoded[version]
 	e.once.Do(func() {
@@ -52,9 +52,8 @@ func (b *body) bytes(version int16) []byte {
 	return e.bytes
 }
 
-// bodies finds the body of a Metadata that several brokers are sent, and the
-// merged body of several. Only the queues keep bodies alive; a flush fills them
-// one right after the other.
+// bodies caches recent bodies so that brokers share them. Only the queues keep them
+// alive. A few entries suffice, because a flush fills all queues in quick succession.
 type bodies struct {
 	mu     sync.Mutex
 	recent [8]weak.Pointer[body]
@@ -85,8 +84,8 @@ func (s *bodies) of(m *control.Metadata) *body {
 	return s.remember(&body{given: m})
 }
 
-// merged gives the body that stands for several, with the live brokers of the
-// last. Brokers that were silent together share it.
+// merged returns one body that combines parts and lists the given live brokers. Brokers
+// with the same backlog share it.
 func (s *bodies) merged(parts []*body, live []kafka.Broker) *body {
 	sources := make([]weak.Pointer[body], len(parts))
 	lists := make([][]*control.PartitionState, len(parts))

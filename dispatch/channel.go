@@ -18,7 +18,7 @@ type item struct {
 	req  control.Request
 	at   time.Time // when it was queued
 	body *body     // of an UpdateMetadata
-	n    uint64    // counts the channel's requests
+	n    uint64    // its number in the channel
 	seq  uint64    // the event that sent it, if events are recorded
 }
 
@@ -30,19 +30,19 @@ type channel struct {
 	log    logrus.FieldLogger
 	cancel context.CancelFunc
 	done   chan struct{} // closed when run has returned
-	wake   chan struct{} // room for one
+	wake   chan struct{} // capacity 1
 
 	mu         sync.Mutex
 	broker     kafka.Broker
 	queue      []item
-	aside      int // requests taken out of the queue to be coalesced
-	coalesceAt int // queue length that makes coalescing worth a try
+	coalescing int // requests taken out of the queue to be coalesced
+	coalesceAt int // queue length above which to coalesce
 	inFlight   bool
-	since      time.Time // inFlight is true
-	last       uint64    // number of the last one that was queued
-	current    uint64    // of the one in flight
+	since      time.Time // when the request in flight was taken
+	last       uint64    // number of the last request queued
+	current    uint64    // number of the request in flight
 	answeredTo uint64
-	awaited    []awaited
+	waiters    []waiter
 	connected  bool
 	stopped    bool
 	counters   Counters
@@ -74,13 +74,13 @@ func (c *channel) target() kafka.Broker {
 	return c.broker
 }
 
-// stop ends the sender without waiting for it. No event is put after it.
+// stop ends the sender without waiting for it. No event is delivered afterwards.
 func (c *channel) stop() (waiting int, counters Counters) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	waiting = c.aside + len(c.queue)
+	waiting = c.coalescing + len(c.queue)
 	c.stopped, c.queue = true, nil
-	c.tell()
+	c.releaseWaiters()
 	c.cancel()
 	return waiting, c.counters
 }
@@ -88,7 +88,7 @@ func (c *channel) stop() (waiting int, counters Counters) {
 func (c *channel) snapshot() BrokerStats {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return BrokerStats{QueueSize: c.aside + len(c.queue), InFlight: c.inFlight, Connected: c.connected, Counters: c.counters}
+	return BrokerStats{QueueSize: c.coalescing + len(c.queue), InFlight: c.inFlight, Connected: c.connected, Counters: c.counters}
 }
 
 // next waits for a request and takes it from the queue.
@@ -109,7 +109,7 @@ func (c *channel) take() (item, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.inFlight, c.answeredTo = false, max(c.answeredTo, c.current)
-	c.tell()
+	c.releaseWaiters()
 	if len(c.queue) == 0 {
 		c.queue, c.coalesceAt = nil, coalesceAbove
 		return item{}, false
@@ -129,15 +129,15 @@ func (c *channel) take() (item, bool) {
 	return it, true
 }
 
-// shorten coalesces the queue; c.mu is held, but not meanwhile, as the loop
-// must never wait for it.
+// shorten coalesces the queue. c.mu must be held; it is released meanwhile so as not to
+// block Send.
 func (c *channel) shorten() {
 	long := c.queue
-	c.queue, c.aside = nil, len(long)
+	c.queue, c.coalescing = nil, len(long)
 	c.mu.Unlock()
 	short := coalesce(long, &c.d.bodies)
 	c.mu.Lock()
-	c.aside = 0
+	c.coalescing = 0
 	if c.stopped {
 		return
 	}
@@ -146,7 +146,7 @@ func (c *channel) shorten() {
 	c.queue = append(short, c.queue...)
 }
 
-// count changes the counters.
+// count updates the counters under the lock.
 func (c *channel) count(f func(*Counters)) {
 	c.mu.Lock()
 	f(&c.counters)
@@ -159,7 +159,7 @@ func (c *channel) setConnected(yes bool) {
 	c.mu.Unlock()
 }
 
-// event puts an answer's event, unless the channel was stopped meanwhile.
+// event delivers a response's event, unless the channel was stopped meanwhile.
 func (c *channel) event(ev events.Event, to item) {
 	if to.seq != 0 {
 		ev = cause.Wrap(ev, cause.Cause{Answer: to.req.Kind().String(), From: c.id, ToSeq: to.seq})
@@ -171,12 +171,12 @@ func (c *channel) event(ev events.Event, to item) {
 	}
 }
 
-// answered turns an answer into its event (spec/controller.md §6.6). Kafka
-// drops a StopReplica answer that has only a top-level error, and the replica
-// then stays "deletion started" for long; the event is put here.
+// answered delivers the event for a response (spec/controller.md §6.6). That includes a
+// StopReplica response with only a top-level error, which Kafka drops, stalling the
+// deletion.
 func (c *channel) answered(resp *control.Response, failuresOnly bool, it item) {
 	if resp.Error == kafka.StaleBrokerEpoch && resp.Request.Epoch() < c.epoch {
-		return // an entry for an older incarnation
+		return // the request was meant for an earlier broker epoch
 	}
 	switch r := resp.Request.(type) {
 	case *control.LeaderAndISRRequest:

@@ -25,7 +25,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// numbered gives an UpdateMetadata that tells itself apart.
+// numbered returns an UpdateMetadata that can be recognized by its number.
 func numbered(b kafka.Broker, n int32) *control.UpdateMetadataRequest {
 	return umr(b, &control.Metadata{Partitions: []*control.PartitionState{state("t", n, 1, n)}})
 }
@@ -238,8 +238,8 @@ func TestVersions(t *testing.T) {
 	}
 }
 
-// A broker that knows only newer versions than ours cannot be told anything;
-// that is said, and others are served.
+// A broker that knows only newer versions than ours receives nothing;
+// that is logged, and others are served.
 func TestNoCommonVersion(t *testing.T) {
 	old := newSink(t, 1, table(7, 8, 4), nil)
 	tab := table(7, 8, 4)
@@ -397,7 +397,7 @@ func TestIllegalTopics(t *testing.T) {
 	}
 }
 
-// One broker that does not answer delays nobody, and can be removed.
+// One broker that does not answer delays no other, and can be removed.
 func TestSilentBroker(t *testing.T) {
 	silent := newSink(t, 1, table(7, 8, 4), func(*wire.Request) bool { return true })
 	well := newSink(t, 2, table(7, 8, 4), nil)
@@ -505,7 +505,7 @@ func TestAddress(t *testing.T) {
 	}
 }
 
-// A broker that cannot be reached is tried every 100 ms at most, told of once,
+// A broker that cannot be reached is tried every 100 ms at most, logged once,
 // and let go of at once when it is removed, also in the middle of connecting.
 func TestUnreachable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

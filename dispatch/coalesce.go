@@ -10,10 +10,8 @@ import (
 // coalesceAbove is the queue length up to which nothing is merged.
 const coalesceAbove = 10
 
-// coalesce lets UpdateMetadata requests of a long queue join an earlier one, so
-// that a broker that was away is not told every step it missed. Every other
-// request stays, in its order. The argument that the broker ends up with the
-// same replicas and the same metadata is in doc.go.
+// coalesce merges UpdateMetadata requests into earlier ones, so that a broker that was
+// unreachable skips intermediate states. The package comment explains why this is safe.
 func coalesce(q []item, s *bodies) []item {
 	out := make([]item, 0, len(q))
 	var g group
@@ -43,47 +41,47 @@ type group struct {
 	header control.Header
 	live   []kafka.Broker
 	bodies []*body // empty: no group is open
-	topics map[string]topicNews
+	topics map[string]topicUpdate
 }
 
-// topicNews is what a group says of one topic.
-type topicNews struct {
-	id    kafka.TopicID
-	fate  fate
-	known bool
+// topicUpdate summarizes what a group says about one topic.
+type topicUpdate struct {
+	id     kafka.TopicID
+	status topicStatus
+	known  bool
 }
 
-type fate uint8
+type topicStatus uint8
 
 const (
-	lives   fate = iota
-	deleted      // all partitions have LeaderDuringDelete
+	alive   topicStatus = iota
+	deleted             // all partitions have LeaderDuringDelete
 	mixed
 )
 
 func (g *group) open(it item, um *control.UpdateMetadataRequest, at int) {
-	*g = group{at: at, header: um.Header, live: um.LiveBrokers, bodies: []*body{it.body}, topics: map[string]topicNews{}}
+	*g = group{at: at, header: um.Header, live: um.LiveBrokers, bodies: []*body{it.body}, topics: map[string]topicUpdate{}}
 	m, _ := it.body.metadata()
-	for topic, n := range newsOf(m) {
+	for topic, n := range updatesOf(m) {
 		g.topics[topic] = n
 	}
 }
 
-// join takes a request in if nothing is lost by it; adjacent says that no other
-// request would be passed.
+// join adds a request to the group if that is safe, and reports whether it did. adjacent
+// means that it would overtake no other request.
 func (g *group) join(it item, um *control.UpdateMetadataRequest, adjacent bool) bool {
 	if len(g.bodies) == 0 || um.Header != g.header || !adjacent && !sameBrokers(g.live, um.LiveBrokers) {
 		return false
 	}
 	m, _ := it.body.metadata()
-	news := newsOf(m)
-	for topic, n := range news {
+	updates := updatesOf(m)
+	for topic, n := range updates {
 		old := g.topics[topic]
-		if n.fate != lives && !adjacent || old.known && (old.id != n.id || old.fate != n.fate || n.fate == mixed) {
+		if n.status != alive && !adjacent || old.known && (old.id != n.id || old.status != n.status || n.status == mixed) {
 			return false
 		}
 	}
-	for topic, n := range news {
+	for topic, n := range updates {
 		g.topics[topic] = n
 	}
 	g.bodies = append(g.bodies, it.body)
@@ -101,11 +99,11 @@ func (g *group) close(out []item, s *bodies) {
 	out[g.at].body = b
 }
 
-func newsOf(m *control.Metadata) map[string]topicNews {
-	news := map[string]topicNews{}
+func updatesOf(m *control.Metadata) map[string]topicUpdate {
+	updates := map[string]topicUpdate{}
 	for i := 0; i < len(m.Partitions); {
 		topic := m.Partitions[i].Topic
-		n := topicNews{id: m.Partitions[i].TopicID, known: true}
+		n := topicUpdate{id: m.Partitions[i].TopicID, known: true}
 		dead, start := 0, i
 		for ; i < len(m.Partitions) && m.Partitions[i].Topic == topic; i++ {
 			if m.Partitions[i].Leader == kafka.LeaderDuringDelete {
@@ -115,16 +113,16 @@ func newsOf(m *control.Metadata) map[string]topicNews {
 		switch dead {
 		case 0:
 		case i - start:
-			n.fate = deleted
+			n.status = deleted
 		default:
-			n.fate = mixed
+			n.status = mixed
 		}
-		news[topic] = n
+		updates[topic] = n
 	}
-	return news
+	return updates
 }
 
-// sameBrokers compares what an UpdateMetadata tells of brokers.
+// sameBrokers compares the fields of brokers that UpdateMetadata carries.
 func sameBrokers(a, b []kafka.Broker) bool {
 	if len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) {
 		return true
@@ -134,8 +132,7 @@ func sameBrokers(a, b []kafka.Broker) bool {
 	})
 }
 
-// mergePartitions gives the union of lists that are sorted each; of equal
-// partitions the one in the later list.
+// mergePartitions merges sorted lists. For equal partitions the later list wins.
 func mergePartitions(lists [][]*control.PartitionState) []*control.PartitionState {
 	switch len(lists) {
 	case 0:

@@ -15,22 +15,22 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Options is what a Dispatcher is told. Zero durations mean the defaults.
+// Options configures a Dispatcher. Zero durations mean the defaults.
 type Options struct {
 	ControllerID kafka.BrokerID
 	// Version is inter.broker.protocol.version. It bounds the request versions;
 	// what a broker offers in ApiVersions bounds them too.
 	Version kafka.ProtocolVersion
-	// Listener is control.plane.listener.name or inter.broker.listener.name. ""
-	// takes PLAINTEXT, or else a broker's first listener.
+	// Listener is control.plane.listener.name or inter.broker.listener.name. "" selects
+	// PLAINTEXT, or else a broker's first listener.
 	Listener string
 
-	ConnectTimeout time.Duration // controller.socket.timeout.ms; 30 s
-	RequestTimeout time.Duration // request.timeout.ms; 30 s
-	RetryPause     time.Duration // after a failure; 100 ms
+	ConnectTimeout time.Duration // controller.socket.timeout.ms; default 30 s
+	RequestTimeout time.Duration // request.timeout.ms; default 30 s
+	RetryPause     time.Duration // after a failure; default 100 ms
 
-	// FailuresOnly leaves rows that say NONE out of LeaderAndIsr answers' events,
-	// which then carry the request (events.LeaderAndISRResponse).
+	// FailuresOnly omits partitions without an error from events.LeaderAndISRResponse, which
+	// then carries the request instead.
 	FailuresOnly bool
 
 	// Put queues an answer's event. It is called from the brokers' goroutines
@@ -48,7 +48,7 @@ type Dispatcher struct {
 	ours   versions
 	bodies bodies
 	wg     sync.WaitGroup
-	once   sync.Map // facts that were logged already
+	once   sync.Map // keys of messages that were already logged
 
 	mu       sync.Mutex
 	closed   bool
@@ -57,7 +57,7 @@ type Dispatcher struct {
 	gone     Counters                           // of removed channels
 }
 
-// New makes a Dispatcher without channels.
+// New returns a Dispatcher without channels.
 func New(o Options) *Dispatcher {
 	def := func(v *time.Duration, d time.Duration) {
 		if *v <= 0 {
@@ -75,9 +75,9 @@ func New(o Options) *Dispatcher {
 	return &Dispatcher{o: o, ours: versionsFor(o.Version), channels: map[kafka.BrokerID]*channel{}, leaving: map[kafka.BrokerID]<-chan struct{}{}}
 }
 
-// Add opens a broker's channel and starts connecting. The same id with another
-// epoch replaces the channel and drops what waits in it; with the same epoch
-// only the address is taken over, for the next connection.
+// Add opens a broker's channel and starts connecting. A known id with another epoch
+// replaces the channel and drops its queue; with the same epoch it only sets the address
+// for the next connection.
 func (d *Dispatcher) Add(b kafka.Broker) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -108,7 +108,7 @@ func (d *Dispatcher) Add(b kafka.Broker) {
 	}()
 }
 
-// Remove closes a broker's channel and drops what waits in it.
+// Remove closes a broker's channel and drops its queue.
 func (d *Dispatcher) Remove(id kafka.BrokerID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -126,7 +126,7 @@ func (d *Dispatcher) Clear() {
 	}
 }
 
-// Close removes all channels for good and waits for their goroutines.
+// Close removes all channels permanently and waits for their goroutines.
 func (d *Dispatcher) Close() {
 	d.mu.Lock()
 	d.closed = true
@@ -164,7 +164,7 @@ func (d *Dispatcher) Send(id kafka.BrokerID, r control.Request) {
 	c.put(it)
 }
 
-// address picks the endpoint of a broker that control requests go to.
+// address returns a broker's address for control requests, and whether it has one.
 func (d *Dispatcher) address(b kafka.Broker) (string, bool) {
 	name := d.o.Listener
 	if name == "" {
@@ -177,12 +177,12 @@ func (d *Dispatcher) address(b kafka.Broker) (string, bool) {
 	return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), ok
 }
 
-// reportInvalid logs, once each, topics that are kept from brokers.
+// reportInvalid logs, once each, topics that are withheld from brokers.
 func (d *Dispatcher) reportInvalid(topics []string) {
 	for _, t := range topics {
 		if _, known := d.once.LoadOrStore("topic "+t, nil); !known {
 			d.o.Log.WithFields(logrus.Fields{"topic": t, "error": kafka.ValidTopicName(t)}).
-				Error("topic is not told to brokers: its name could stop them; delete its znode under /brokers/topics")
+				Error("topic is withheld from brokers: its name could stop them; delete its znode under /brokers/topics")
 		}
 	}
 }

@@ -1,42 +1,33 @@
-// Package dispatch delivers control requests to brokers: per broker one
-// unbounded queue, one goroutine and one request in flight, sent again until it
-// is answered or the broker is removed (Kafka: ControllerChannelManager).
+// Package dispatch delivers control requests to brokers, like Kafka's
+// ControllerChannelManager. Each broker has an unbounded queue, a goroutine and one
+// request in flight, which is retried until it is answered or the broker is removed. The
+// controller's loop never waits for a queue, and receives the responses as events.
 //
-// It stands at the edge, between the controller's loop, which fills the queues
-// and never waits for them, and the brokers' ports. Answers go back to the loop
-// as events.
+// A broker receives its requests in the order they were queued: within a batch
+// LeaderAndIsr, then UpdateMetadata, then StopReplica. An unresponsive broker delays no
+// other. After Remove, Clear or Close returns, the removed queues produce no more events.
 //
-// What always holds: a broker gets its requests in the order they were queued,
-// LeaderAndIsr before UpdateMetadata before StopReplica within a batch; one
-// broker's silence delays nobody else; after Remove, Clear or Close returns, no
-// event of that broker's queue is put any more.
-//
-// The trap: a request may reach a broker more than once, and a removed broker
-// may have obeyed one whose answer nobody saw. Brokers tell repeats by leader
-// epochs, so nothing here may change a request between two attempts.
+// A request may reach a broker twice, and a removed broker may have applied one whose
+// response was lost. Brokers recognize repeats by their epochs, so a request must not
+// change between attempts.
 //
 // # Coalescing
 //
-// When more than ten requests wait for a broker, UpdateMetadata requests may
-// join an earlier one (coalesce). It is only ever UpdateMetadata that moves, and
-// only towards the front, past LeaderAndIsr requests; StopReplica is never
-// passed. What a broker keeps of an UpdateMetadata is, per partition, the last
-// entry, and the last list of live brokers (spec/control-plane.md §1.4). What it
-// does on a LeaderAndIsr depends on the live brokers it knows at that time
-// (followers of a leader not alive are not started), and on nothing else that an
-// UpdateMetadata brings (spec/broker.md §9.2, §9.3). So the final state is that
-// of the unmerged queue if
+// When more than ten requests wait for a broker, UpdateMetadata requests may be merged
+// into an earlier one. They overtake LeaderAndIsr requests, but never StopReplica. From
+// UpdateMetadata a broker keeps the last entry per partition and the last list of live
+// brokers (spec/control-plane.md §1.4). Only that list affects how it handles
+// LeaderAndIsr: it does not follow a leader that is not alive (spec/broker.md §9.2,
+// §9.3). The final state is therefore unchanged under these rules:
 //
-//   - the live brokers known at every LeaderAndIsr stay the same: a request that
-//     passes one must list the brokers that the joined one lists;
-//   - per partition the later entry wins;
-//   - entries of one topic cannot interfere: the broker forgets a topic, its id
-//     included, with its last partition, so a join that would have a topic both
-//     deleted and alive, or under two ids, does not happen;
-//   - deletions, which also make a broker forget consumer offsets of the groups
-//     it has loaded, pass nothing: a LeaderAndIsr may load groups;
-//   - all come from one controller epoch and are for one broker epoch.
+//   - A request that overtakes a LeaderAndIsr lists the same live brokers as the one it joins.
+//   - For each partition the later entry wins.
+//   - No merged request has a topic both deleted and alive, or under two ids, because a
+//     broker forgets a topic and its id with the last partition.
+//   - Deletions overtake nothing. They remove the offsets of loaded consumer groups, and
+//     a LeaderAndIsr may load groups.
+//   - All merged requests have the same controller epoch and broker epoch.
 //
-// In between, a broker may tell clients of a leader shortly before that leader
-// was told; between two brokers that is always so.
+// Meanwhile a broker may name a leader to clients shortly before that leader learns of
+// its role. Between two brokers this can always happen.
 package dispatch

@@ -119,8 +119,8 @@ func (b *realBroker) ask(t *testing.T, c *wire.Conn, offered wire.Versions, topi
 }
 
 // Every version of every control request that a real broker offers: it answers
-// without errors, leads what it was told to lead, tells clients so, and forgets
-// what it was told to delete.
+// without errors, leads the requested partitions, reports that to clients, and forgets
+// the deleted ones.
 func TestEveryVersionOnRealBrokers(t *testing.T) {
 	for _, version := range []string{"2.4.1", "3.9.1"} {
 		t.Run(version, func(t *testing.T) {
@@ -227,7 +227,7 @@ func TestDispatcherWithRealBrokers(t *testing.T) {
 			if err := b.Start(); err != nil {
 				t.Fatal(err)
 			}
-			take(events.UpdateMetadataResponse{Broker: 1, Error: kafka.StaleBrokerEpoch}) // it registered again, which nobody has said yet
+			take(events.UpdateMetadataResponse{Broker: 1, Error: kafka.StaleBrokerEpoch}) // it registered again, which the dispatcher does not know yet
 		})
 	}
 }

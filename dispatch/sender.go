@@ -14,21 +14,20 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// sender is the connection's side of a channel; one goroutine uses it.
+// sender owns a channel's connection; one goroutine uses it.
 type sender struct {
-	c        *channel
-	conn     *wire.Conn
-	versions versions
-	unasked  bool // this broker closes connections on ApiVersions: go by the protocol version
-	proven   bool // the present connection answered a control request
-	failing  bool // reported, and no answer since
-	greeted  bool // the first connection was logged
+	c            *channel
+	conn         *wire.Conn
+	versions     versions
+	skipVersions bool // the broker closes connections on ApiVersions, so it is not asked
+	answered     bool // the current connection answered a control request
+	failing      bool // a failure was logged, and no response came since
+	logged       bool // the first connection was logged
 }
 
 var errVersionsRefused = errors.New("the broker closed the connection on ApiVersions")
 
-// run sends what is queued until the context ends. It connects ahead of the
-// first request, which so need not wait for it.
+// run sends queued requests until ctx ends. It connects early to speed up the first one.
 func (c *channel) run(ctx context.Context) {
 	s := &sender{c: c}
 	defer s.hangup()
@@ -41,7 +40,7 @@ func (c *channel) run(ctx context.Context) {
 	}
 }
 
-// deliver sends one item until it is answered; false when the context ended.
+// deliver retries one item until it is answered. It returns false if ctx ended.
 func (s *sender) deliver(ctx context.Context, it item) bool {
 	for rest := []control.Request{it.req}; len(rest) > 0; {
 		if s.conn == nil {
@@ -73,10 +72,9 @@ func (s *sender) deliver(ctx context.Context, it item) bool {
 	return true
 }
 
-// attempt sends a request once. Topics with illegal names are kept back: asked
-// to delete those, no broker can have anything of them, and that is answered
-// for it. A nil response means that nothing was left to send. failuresOnly is
-// that of wire.DecodeFailures.
+// attempt sends a request once, without topics that have illegal names. No broker can
+// have their data, so StopReplica succeeds for them. resp is nil if nothing was left to
+// send. failuresOnly reports whether resp omits the successful partitions.
 func (s *sender) attempt(ctx context.Context, asked control.Request, b *body, version int16) (resp *control.Response, failuresOnly bool, err error) {
 	var shared []byte
 	var invalid []string
@@ -116,10 +114,10 @@ func (s *sender) exchange(ctx context.Context, req control.Request, version int1
 	if err != nil {
 		return nil, false, err
 	}
-	if s.unasked && !s.proven {
+	if s.skipVersions && !s.answered {
 		s.connected()
 	}
-	s.proven = true
+	s.answered = true
 	s.c.count(func(n *Counters) { n.Answers++ })
 	if s.failing {
 		s.failing = false
@@ -135,10 +133,10 @@ func empty(r control.Request) bool {
 	case *control.StopReplicaRequest:
 		return len(r.Partitions) == 0
 	}
-	return false // an UpdateMetadata always brings the live brokers
+	return false // an UpdateMetadata always carries the live brokers
 }
 
-// answerInvalid gives the answer with rows for the topics that were kept back.
+// answerInvalid adds a success for each withheld partition to resp, which may be nil.
 func answerInvalid(resp *control.Response, asked *control.StopReplicaRequest) *control.Response {
 	if resp == nil {
 		resp = &control.Response{Kind: control.StopReplicaKey, Errors: map[kafka.TopicPartition]kafka.ErrorCode{}}
@@ -152,7 +150,7 @@ func answerInvalid(resp *control.Response, asked *control.StopReplicaRequest) *c
 	return resp
 }
 
-// connect opens a connection and settles the request versions.
+// connect opens a connection and negotiates the request versions.
 func (s *sender) connect(ctx context.Context) error {
 	o := &s.c.d.o
 	addr, ok := s.c.d.address(s.c.target())
@@ -163,8 +161,8 @@ func (s *sender) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.conn, s.proven, s.versions = conn, false, s.c.d.ours
-	if !s.unasked {
+	s.conn, s.answered, s.versions = conn, false, s.c.d.ours
+	if !s.skipVersions {
 		if err := s.askVersions(ctx); err != nil {
 			return err
 		}
@@ -173,19 +171,19 @@ func (s *sender) connect(ctx context.Context) error {
 	return nil
 }
 
-// connected notes that the broker has answered on the present connection.
+// connected records that the broker has answered on the current connection.
 func (s *sender) connected() {
 	s.c.setConnected(true)
-	if !s.failing && !s.greeted {
-		s.greeted = true
+	if !s.failing && !s.logged {
+		s.logged = true
 		addr, _ := s.c.d.address(s.c.target())
 		s.c.log.WithField("address", addr).Info("connected to broker")
 	}
 }
 
-// askVersions asks the broker for its versions. A broker that closes the
-// connection instead is older than the question, expects TLS, or is breaking down: the next
-// connection goes without, and if that fails too the one after asks again.
+// askVersions sends ApiVersions. A broker that closes the connection is too old for it,
+// expects TLS or is failing, so connections then alternate between skipping and sending
+// it.
 func (s *sender) askVersions(ctx context.Context) error {
 	timed, cancel := context.WithTimeout(ctx, s.c.d.o.RequestTimeout)
 	defer cancel()
@@ -193,7 +191,7 @@ func (s *sender) askVersions(ctx context.Context) error {
 	if err == nil {
 		s.versions, err = s.c.d.ours.within(offered)
 	} else if closed(err) {
-		s.unasked = true
+		s.skipVersions = true
 		err = fmt.Errorf("%w: %w", errVersionsRefused, err)
 	}
 	if err != nil {
@@ -202,13 +200,13 @@ func (s *sender) askVersions(ctx context.Context) error {
 	return err
 }
 
-// failed ends an attempt: hang up, tell once, pause. It is false when the
-// context ended. A connection that worked and was closed since, as idle ones
-// are, is replaced at once.
+// failed closes the connection, logs the first failure and pauses. It returns false if
+// ctx ended. A working connection that the broker closed, perhaps as idle, is replaced at
+// once.
 func (s *sender) failed(ctx context.Context, err error) bool {
-	again := s.proven && closed(err) || errors.Is(err, errVersionsRefused)
-	if s.conn != nil && s.unasked && !s.proven {
-		s.unasked = false
+	again := s.answered && closed(err) || errors.Is(err, errVersionsRefused)
+	if s.conn != nil && s.skipVersions && !s.answered {
+		s.skipVersions = false
 	}
 	s.hangup()
 	if ctx.Err() != nil {
@@ -239,12 +237,12 @@ func (s *sender) failed(ctx context.Context, err error) bool {
 func (s *sender) hangup() {
 	if s.conn != nil {
 		s.conn.Close()
-		s.conn, s.proven = nil, false
+		s.conn, s.answered = nil, false
 		s.c.setConnected(false)
 	}
 }
 
-// closed tells whether the other side closed the connection.
+// closed reports whether the other side closed the connection.
 func closed(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }

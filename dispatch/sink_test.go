@@ -90,7 +90,7 @@ func success(r control.Request) control.Response {
 	return control.Response{Errors: errs}
 }
 
-// wait blocks until n requests were seen and gives them.
+// wait blocks until n requests were seen and returns them.
 func (s *sink) wait(n int) []seen {
 	s.t.Helper()
 	stop := context.AfterFunc(s.t.Context(), s.cond.Broadcast)

@@ -6,11 +6,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Counters only rise. QueueTime over Requests is the mean time a request waited
-// before its first attempt (Kafka: RequestRateAndQueueTimeMs).
+// Counters holds running totals. QueueTime divided by Requests is the mean time a request
+// waited before its first attempt (Kafka: RequestRateAndQueueTimeMs).
 type Counters struct {
 	Requests  uint64        // first attempts
-	Answers   uint64        // answered
+	Answers   uint64        // responses received
 	Failures  uint64        // attempts, connecting included, that failed
 	Merged    uint64        // UpdateMetadata requests that went out as part of another
 	QueueTime time.Duration // sum over Requests
@@ -32,14 +32,14 @@ type BrokerStats struct {
 	Counters
 }
 
-// Stats is a snapshot. The totals contain removed channels.
+// Stats is a snapshot of all channels. Total includes removed ones.
 type Stats struct {
 	Brokers        map[kafka.BrokerID]BrokerStats
 	TotalQueueSize int
 	Total          Counters
 }
 
-// Stats takes a snapshot.
+// Stats returns a snapshot of all channels.
 func (d *Dispatcher) Stats() Stats {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -27,8 +27,8 @@ type since struct {
 	version int16
 }
 
-// What a controller of some inter.broker.protocol.version sends at most
-// (spec/controller.md §6.4), newest first.
+// The highest request versions for each inter.broker.protocol.version, newest first
+// (spec/controller.md §6.4).
 var (
 	leaderAndISRSince = []since{{kafka.V3_4IV0, 7}, {kafka.V3_2IV0, 6}, {kafka.V2_8IV1, 5}, {kafka.V2_4IV1, 4},
 		{kafka.V2_4IV0, 3}, {kafka.V2_2IV0, 2}, {kafka.V1_0IV0, 1}}
@@ -46,12 +46,12 @@ func newest(table []since, ibp kafka.ProtocolVersion) int16 {
 	return 0
 }
 
-// versionsFor gives the versions that belong to a protocol version.
+// versionsFor returns the versions that belong to a protocol version.
 func versionsFor(ibp kafka.ProtocolVersion) versions {
 	return versions{newest(leaderAndISRSince, ibp), newest(updateMetadataSince, ibp), newest(stopReplicaSince, ibp)}
 }
 
-// within gives the newest versions that are both ours and offered by a broker.
+// within returns the newest versions that both sides support, or an error if there is none.
 func (v versions) within(offered wire.Versions) (versions, error) {
 	var err error
 	pick := func(k control.Kind, ours int16) int16 {
