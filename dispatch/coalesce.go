@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/control"
@@ -60,11 +61,8 @@ const (
 )
 
 func (g *group) open(it item, um *control.UpdateMetadataRequest, at int) {
-	*g = group{at: at, header: um.Header, live: um.LiveBrokers, bodies: []*body{it.body}, topics: map[string]topicUpdate{}}
 	m, _ := it.body.metadata()
-	for topic, n := range updatesOf(m) {
-		g.topics[topic] = n
-	}
+	*g = group{at: at, header: um.Header, live: um.LiveBrokers, bodies: []*body{it.body}, topics: updatesOf(m)}
 }
 
 // join adds a request to the group if that is safe, and reports whether it did. adjacent
@@ -81,9 +79,7 @@ func (g *group) join(it item, um *control.UpdateMetadataRequest, adjacent bool) 
 			return false
 		}
 	}
-	for topic, n := range updates {
-		g.topics[topic] = n
-	}
+	maps.Copy(g.topics, updates)
 	g.bodies = append(g.bodies, it.body)
 	g.live = um.LiveBrokers
 	return true

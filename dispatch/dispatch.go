@@ -97,15 +97,13 @@ func (d *Dispatcher) Add(b kafka.Broker) {
 	c := &channel{d: d, id: b.ID, epoch: b.Epoch, cancel: cancel, done: make(chan struct{}), wake: make(chan struct{}, 1),
 		log: d.o.Log.WithField("broker", int32(b.ID)), broker: b, coalesceAt: coalesceAbove}
 	d.channels[b.ID] = c
-	d.wg.Add(1)
-	go func() {
-		defer d.wg.Done()
+	d.wg.Go(func() {
 		defer close(c.done)
 		if before != nil {
 			<-before // two connections must not overtake each other
 		}
 		c.run(ctx)
-	}()
+	})
 }
 
 // Remove closes a broker's channel and drops its queue.

@@ -92,6 +92,36 @@ func topicEnd(parts []*control.PartitionState, i int) int {
 	return i
 }
 
+// stateLayout says whether a partition list is flat or grouped by topic, has topic ids,
+// and uses the flexible encoding.
+type stateLayout struct{ flat, ids, flexible bool }
+
+// appendStates appends a sorted partition list, using one to encode each partition.
+func appendStates(dst []byte, parts []*control.PartitionState, topics int, l stateLayout, version int16,
+	one func([]byte, *control.PartitionState, int16) []byte) []byte {
+	if l.flat {
+		dst = appendLen(dst, len(parts), l.flexible)
+		for _, p := range parts {
+			dst = one(appendString(dst, p.Topic, l.flexible), p, version)
+		}
+		return dst
+	}
+	dst = appendLen(dst, topics, l.flexible)
+	for i := 0; i < len(parts); {
+		end := topicEnd(parts, i)
+		dst = appendString(dst, parts[i].Topic, l.flexible)
+		if l.ids {
+			dst = append(dst, parts[i].TopicID[:]...)
+		}
+		dst = appendLen(dst, end-i, l.flexible)
+		for ; i < end; i++ {
+			dst = one(dst, parts[i], version)
+		}
+		dst = endStruct(dst, l.flexible)
+	}
+	return dst
+}
+
 func appendLeaderAndISR(dst []byte, r *control.LeaderAndISRRequest, version int16) []byte {
 	flexible := version >= 4
 	n, bytes := topics(r.Partitions, version < 2)
@@ -100,27 +130,7 @@ func appendLeaderAndISR(dst []byte, r *control.LeaderAndISRRequest, version int1
 	if version >= 5 {
 		dst = append(dst, 0) // Type: 0 in ZooKeeper mode
 	}
-	if version < 2 {
-		dst = appendLen(dst, len(r.Partitions), flexible)
-		for _, p := range r.Partitions {
-			dst = appendString(dst, p.Topic, flexible)
-			dst = appendLeaderAndISRPartition(dst, p, version)
-		}
-	} else {
-		dst = appendLen(dst, n, flexible)
-		for i := 0; i < len(r.Partitions); {
-			end := topicEnd(r.Partitions, i)
-			dst = appendString(dst, r.Partitions[i].Topic, flexible)
-			if version >= 5 {
-				dst = append(dst, r.Partitions[i].TopicID[:]...)
-			}
-			dst = appendLen(dst, end-i, flexible)
-			for ; i < end; i++ {
-				dst = appendLeaderAndISRPartition(dst, r.Partitions[i], version)
-			}
-			dst = endStruct(dst, flexible)
-		}
-	}
+	dst = appendStates(dst, r.Partitions, n, stateLayout{flat: version < 2, ids: version >= 5, flexible: flexible}, version, appendLeaderAndISRPartition)
 	dst = appendLen(dst, len(r.LiveLeaders), flexible)
 	for _, l := range r.LiveLeaders {
 		dst = appendInt32(dst, int32(l.ID))
@@ -171,27 +181,7 @@ func AppendMetadata(dst []byte, m *control.Metadata, version int16) []byte {
 	flexible := version >= 6
 	n, bytes := topics(m.Partitions, version < 5)
 	dst = slices.Grow(dst, 64+bytes+len(m.LiveBrokers)*128)
-	if version < 5 {
-		dst = appendLen(dst, len(m.Partitions), flexible)
-		for _, p := range m.Partitions {
-			dst = appendString(dst, p.Topic, flexible)
-			dst = appendMetadataPartition(dst, p, version)
-		}
-	} else {
-		dst = appendLen(dst, n, flexible)
-		for i := 0; i < len(m.Partitions); {
-			end := topicEnd(m.Partitions, i)
-			dst = appendString(dst, m.Partitions[i].Topic, flexible)
-			if version >= 7 {
-				dst = append(dst, m.Partitions[i].TopicID[:]...)
-			}
-			dst = appendLen(dst, end-i, flexible)
-			for ; i < end; i++ {
-				dst = appendMetadataPartition(dst, m.Partitions[i], version)
-			}
-			dst = endStruct(dst, flexible)
-		}
-	}
+	dst = appendStates(dst, m.Partitions, n, stateLayout{flat: version < 5, ids: version >= 7, flexible: flexible}, version, appendMetadataPartition)
 	dst = appendLen(dst, len(m.LiveBrokers), flexible)
 	for i := range m.LiveBrokers {
 		dst = appendLiveBroker(dst, &m.LiveBrokers[i], version)

@@ -258,15 +258,13 @@ func (p *peer) releaseLater(server context.Context, r *Request) {
 	}
 	room, size := p.taken, p.reserved
 	p.reserved, p.taken = 0, nil
-	p.s.wg.Add(1)
-	go func() {
-		defer p.s.wg.Done()
+	p.s.wg.Go(func() {
 		select {
 		case <-r.answer:
 		case <-server.Done():
 		}
 		room.release(size)
-	}()
+	})
 }
 
 func (p *peer) release() {
@@ -285,13 +283,7 @@ func truncated(err error, key, version int16) error {
 	return &clientError{"the connection ended inside a request", key, version, err}
 }
 
-func isControl(key int16) bool {
-	switch control.Kind(key) {
-	case control.LeaderAndISRKey, control.UpdateMetadataKey, control.StopReplicaKey:
-		return true
-	}
-	return false
-}
+func isControl(key int16) bool { return MaxVersion(control.Kind(key)) >= 0 }
 
 // parse decodes a request that the server offers into r.
 func (s *Server) parse(frame []byte, r *Request) (header, error) {

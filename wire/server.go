@@ -137,10 +137,8 @@ func (s *Server) DropConnections() {
 func (s *Server) Close() {
 	s.mu.Lock()
 	s.closed = true
-	for c := range s.conns {
-		c.Close()
-	}
 	s.mu.Unlock()
+	s.DropConnections()
 	s.cancel()
 	s.ln.Close()
 	s.wg.Wait()
@@ -173,12 +171,10 @@ func (s *Server) accept(ctx context.Context) {
 			nc.Close()
 			continue
 		}
-		s.wg.Add(1)
-		go func() {
-			defer s.wg.Done()
+		s.wg.Go(func() {
 			defer s.leave(nc)
 			s.newPeer(nc).serve(ctx)
-		}()
+		})
 	}
 }
 

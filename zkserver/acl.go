@@ -197,51 +197,42 @@ func ipAddr(s string) (netip.Addr, bool) {
 // expanded (spec/zookeeper.md §4.9). It returns nil if the ACL is invalid.
 func (t *Tree) fixACL(who Who, acl []ACL) []ACL {
 	var out []ACL
-	add := func(a ACL) { out = append(out, a) }
 	for i, a := range acl {
-		if slices.Contains(acl[:i], a) {
-			continue
-		}
-		switch a.Scheme {
-		case "world":
-			if a.ID != "anyone" {
-				return nil
-			}
-			add(a)
-		case "auth":
-			found := false
+		switch {
+		case slices.Contains(acl[:i], a):
+		case a.Scheme == "auth":
+			before := len(out)
 			for _, id := range who.Identities {
 				if id.Scheme != "ip" && id.Scheme != "super" && (id.Scheme != "sasl" || t.Access.SASL) {
-					add(ACL{Perms: a.Perms, Scheme: id.Scheme, ID: id.ID})
-					found = true
+					out = append(out, ACL{Perms: a.Perms, Scheme: id.Scheme, ID: id.ID})
 				}
 			}
-			if !found {
+			if len(out) == before {
 				return nil
 			}
-		case "digest":
-			if strings.Count(strings.TrimRight(a.ID, ":"), ":") != 1 { // colons at the end do not count
-				return nil
-			}
-			add(a)
-		case "ip":
-			if _, ok := ipPrefix(a.ID); !ok {
-				return nil
-			}
-			add(a)
-		case "sasl":
-			if !t.Access.SASL || !isPrincipal(a.ID) {
-				return nil
-			}
-			add(a)
-		case "x509":
-			if !t.Access.X509 || !isDN(a.ID) {
-				return nil
-			}
-			add(a)
+		case t.validEntry(a):
+			out = append(out, a)
 		default:
 			return nil
 		}
 	}
 	return out
+}
+
+// validEntry reports whether an entry has an enabled scheme and a well-formed id.
+func (t *Tree) validEntry(a ACL) bool {
+	switch a.Scheme {
+	case "world":
+		return a.ID == "anyone"
+	case "digest":
+		return strings.Count(strings.TrimRight(a.ID, ":"), ":") == 1 // trailing colons do not count
+	case "ip":
+		_, ok := ipPrefix(a.ID)
+		return ok
+	case "sasl":
+		return t.Access.SASL && isPrincipal(a.ID)
+	case "x509":
+		return t.Access.X509 && isDN(a.ID)
+	}
+	return false
 }

@@ -72,7 +72,6 @@ func newConn(s *Server, nc net.Conn) *conn {
 	c.who.Identities = []Identity{{Scheme: "ip", ID: c.host}}
 	c.room.L = &s.mu
 	c.info.since = s.o.Clock.Now()
-	c.info.minLatency = -1
 	c.in.limit = s.o.MaxBuffer
 	return c
 }
@@ -271,13 +270,11 @@ func (s *Server) flush(own *conn) {
 func (s *Server) wake(c *conn) {
 	if c.mayWrite() && !s.closed {
 		c.writing = true
-		s.wg.Add(1)
-		go func() {
-			defer s.wg.Done()
+		s.wg.Go(func() {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			c.write()
-		}()
+		})
 	}
 }
 
@@ -405,11 +402,9 @@ func (s *Server) drop(c *conn) {
 		tcp.SetWriteDeadline(time.Now())
 		return
 	}
-	s.wg.Add(1)
-	go func() {
-		defer s.wg.Done()
+	s.wg.Go(func() {
 		c.nc.Close()
-	}()
+	})
 }
 
 // detach removes a connection's watches and separates it from its session.

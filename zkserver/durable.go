@@ -58,16 +58,14 @@ func (s *Server) commit(own *conn) {
 		s.sync(own)
 	}
 	if k.appended > k.durable && k.failed == nil {
-		s.wg.Add(1)
-		go func() {
-			defer s.wg.Done()
+		s.wg.Go(func() {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			for k.appended > k.durable && k.failed == nil {
 				s.sync(nil)
 			}
 			k.syncing = false
-		}()
+		})
 		return
 	}
 	k.syncing = false

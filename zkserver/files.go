@@ -75,9 +75,7 @@ func (s *Server) recoverFrom(store *zkfiles.Store) error {
 // the logs. Until it is done no client gets a session, so nothing is logged.
 func (s *Server) firstSnapshot() {
 	s.snap.first, s.snap.running = true, true
-	s.wg.Add(1)
-	go func() {
-		defer s.wg.Done()
+	s.wg.Go(func() {
 		err := s.snapshot()
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -86,7 +84,7 @@ func (s *Server) firstSnapshot() {
 			s.fail(err)
 		}
 		s.resumed.Broadcast()
-	}()
+	})
 }
 
 // recovery implements zkfiles.Recovery by building a Tree.
@@ -153,16 +151,14 @@ func (s *Server) maybeSnapshot() {
 		return
 	}
 	s.snap.running = true
-	s.wg.Add(1)
-	go func() {
-		defer s.wg.Done()
+	s.wg.Go(func() {
 		if err := s.snapshot(); err != nil {
 			s.log.WithError(err).Error("a snapshot could not be written; the log goes on, and the next one is tried later")
 		}
 		s.mu.Lock()
 		s.snap.running = false
 		s.mu.Unlock()
-	}()
+	})
 }
 
 // snapshot writes the tree in batches. The log covers the changes between them.
@@ -214,13 +210,11 @@ func fileNode(n *Saved) zkfiles.Node {
 
 // purge removes old snapshots and logs, outside of the lock.
 func (s *Server) purge() {
-	s.wg.Add(1)
-	go func() {
-		defer s.wg.Done()
+	s.wg.Go(func() {
 		if err := s.store.Purge(s.o.PurgeRetain); err != nil {
 			s.log.WithError(err).Warn("old snapshots and logs could not be removed; it is tried again at the next purge")
 		}
-	}()
+	})
 }
 
 // closeFiles syncs the log and unlocks the directory.

@@ -1,6 +1,7 @@
 package zkserver
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -20,49 +21,43 @@ const version = "3.9.5-zkcontroller, built on 01/02/2026 00:00 UTC"
 
 // stats holds the counters since the start or the last srst.
 type stats struct {
-	received, sent                   int64
-	rejected                         int64
-	minLatency, maxLatency, totalLat int64
-	timed                            int64
+	received, sent int64
+	rejected       int64
+	latency        latencies
 }
 
 // connStats holds a connection's counters for cons.
 type connStats struct {
-	received, sent                   int64
-	since                            time.Time
-	session                          int64
-	op, cxid                         int32
-	last                             int64 // ms since 1970 of the newest batch
-	minLatency, maxLatency, totalLat int64
-	lastLatency, timed               int64
+	received, sent int64
+	since          time.Time
+	session        int64
+	op, cxid       int32
+	last           int64 // ms since 1970 of the newest batch
+	latency        latencies
 }
 
 // latency records how long a batch took from its arrival.
 func (c *conn) latency(arrived time.Time) {
 	now := c.s.o.Clock.Now()
 	ms := now.Sub(arrived).Milliseconds()
-	st, i := &c.s.stats, &c.info
-	if st.timed == 0 || ms < st.minLatency {
-		st.minLatency = ms
-	}
-	st.maxLatency = max(st.maxLatency, ms)
-	st.totalLat += ms
-	st.timed++
-	if i.timed == 0 || ms < i.minLatency {
-		i.minLatency = ms
-	}
-	i.maxLatency = max(i.maxLatency, ms)
-	i.totalLat += ms
-	i.lastLatency, i.last = ms, now.UnixMilli()
-	i.timed++
+	c.s.stats.latency.add(ms)
+	c.info.latency.add(ms)
+	c.info.last = now.UnixMilli()
 }
 
-func average(total, n int64) float64 {
-	if n == 0 {
-		return 0
+// latencies summarizes the durations of request batches, in milliseconds.
+type latencies struct{ min, max, last, total, count int64 }
+
+func (l *latencies) add(ms int64) {
+	if l.count == 0 || ms < l.min {
+		l.min = ms
 	}
-	return float64(total) / float64(n)
+	l.max, l.last = max(l.max, ms), ms
+	l.total += ms
+	l.count++
 }
+
+func (l *latencies) mean() float64 { return float64(l.total) / float64(max(1, l.count)) }
 
 // isFourLetterWord reports whether a connection's first bytes are one of ZooKeeper's
 // words. Others are taken for the length of a frame.
@@ -147,7 +142,7 @@ func (s *Server) srvr() string { return s.versionLine() + s.srvrRest() }
 func (s *Server) srvrRest() string {
 	st := &s.stats
 	return fmt.Sprintf("Latency min/avg/max: %d/%.4f/%d\nReceived: %d\nSent: %d\nConnections: %d\nOutstanding: %d\nZxid: 0x%x\nMode: standalone\nNode count: %d\n",
-		st.minLatency, average(st.totalLat, st.timed), st.maxLatency, st.received, st.sent, len(s.conns), s.disk.pending(), s.tree.Zxid(), s.nodeCount())
+		st.latency.min, st.latency.mean(), st.latency.max, st.received, st.sent, len(s.conns), s.disk.pending(), s.tree.Zxid(), s.nodeCount())
 }
 
 // nodeCount returns the number of nodes. Like Apache it counts the root twice.
@@ -179,7 +174,7 @@ func (s *Server) listConns(full bool) string {
 		if full && c.sess != nil {
 			fmt.Fprintf(&b, ",sid=%s,lop=%s,est=%d,to=%d,lcxid=0x%x,lzxid=0x%x,lresp=%d,llat=%d,minlat=%d,avglat=%.0f,maxlat=%d",
 				hexID(c.sess.id), opName(i.op), i.since.UnixMilli(), c.sess.timeout.Milliseconds(), uint32(i.cxid), uint64(s.tree.Zxid()),
-				i.last, i.lastLatency, max(0, i.minLatency), average(i.totalLat, i.timed), i.maxLatency)
+				i.last, i.latency.last, max(0, i.latency.min), i.latency.mean(), i.latency.max)
 		}
 		b.WriteString(")\n")
 	}
@@ -197,30 +192,16 @@ func opName(op int32) string {
 		zkwire.OpGetEphemerals: "GETE", zkwire.OpGetAllChildrenNumber: "GETA", zkwire.OpSetWatches2: "SETW", zkwire.OpAddWatch: "ADDW",
 		zkwire.OpWhoAmI: "WHOA", zkwire.OpCloseSession: "CLOS",
 	}
-	if n := names[op]; n != "" {
-		return n
-	}
-	return "NA"
+	return cmp.Or(names[op], "NA")
 }
 
 func (s *Server) conf() string {
 	o := &s.o
-	logDir := o.LogDir
-	if logDir == "" {
-		logDir = o.DataDir
-	}
+	logDir := cmp.Or(o.LogDir, o.DataDir)
 	return fmt.Sprintf("clientPort=%d\nsecureClientPort=%d\ndataDir=%s\ndataDirSize=%d\ndataLogDir=%s\ndataLogSize=%d\ntickTime=%d\nmaxClientCnxns=%d\n"+
 		"minSessionTimeout=%d\nmaxSessionTimeout=%d\nclientPortListenBacklog=-1\nserverId=0\n",
-		port(o.ClientPort), port(o.SecureClientPort), versionDir(o.DataDir), dirSize(o.DataDir), versionDir(logDir), dirSize(logDir), o.TickTime.Milliseconds(), o.MaxClientCnxns,
+		cmp.Or(o.ClientPort, -1), cmp.Or(o.SecureClientPort, -1), versionDir(o.DataDir), dirSize(o.DataDir), versionDir(logDir), dirSize(logDir), o.TickTime.Milliseconds(), o.MaxClientCnxns,
 		o.MinSessionTimeout.Milliseconds(), o.MaxSessionTimeout.Milliseconds())
-}
-
-// port returns a port as Apache shows it, with -1 for none.
-func port(n int) int {
-	if n == 0 {
-		return -1
-	}
-	return n
 }
 
 // envi describes the process. Unknown values are empty.
@@ -329,8 +310,8 @@ func (s *Server) mntr() func() string {
 		key   string
 		value any
 	}{
-		{"version", version}, {"server_state", "standalone"}, {"avg_latency", fmt.Sprintf("%.4f", average(st.totalLat, st.timed))},
-		{"max_latency", st.maxLatency}, {"min_latency", st.minLatency}, {"packets_received", st.received}, {"packets_sent", st.sent},
+		{"version", version}, {"server_state", "standalone"}, {"avg_latency", fmt.Sprintf("%.4f", st.latency.mean())},
+		{"max_latency", st.latency.max}, {"min_latency", st.latency.min}, {"packets_received", st.received}, {"packets_sent", st.sent},
 		{"num_alive_connections", len(s.conns)}, {"outstanding_requests", s.disk.pending()}, {"znode_count", s.nodeCount()},
 		{"watch_count", s.tree.watches.count}, {"ephemerals_count", s.tree.EphemeralCount()}, {"approximate_data_size", s.tree.DataSize()},
 		{"global_sessions", len(s.sessions)}, {"local_sessions", 0},
@@ -363,10 +344,7 @@ func openFiles() (open, limit int) {
 }
 
 func (s *Server) dirs() string {
-	logDir := s.o.LogDir
-	if logDir == "" {
-		logDir = s.o.DataDir
-	}
+	logDir := cmp.Or(s.o.LogDir, s.o.DataDir)
 	return fmt.Sprintf("datadir_size: %d\nlogdir_size: %d\n", dirSize(s.o.DataDir), dirSize(logDir))
 }
 

@@ -1,6 +1,7 @@
 package zkserver
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -42,24 +43,13 @@ type Options struct {
 
 // withDefaults fills in defaults and validates the options.
 func (o Options) withDefaults() (Options, error) {
-	set := func(d *time.Duration, def time.Duration) {
-		if *d == 0 {
-			*d = def
-		}
-	}
-	set(&o.TickTime, 3*time.Second)
-	set(&o.MinSessionTimeout, 2*o.TickTime)
-	set(&o.MaxSessionTimeout, 20*o.TickTime)
-	set(&o.ContainerCheck, time.Minute)
-	if o.MaxBuffer == 0 {
-		o.MaxBuffer = zkwire.MaxFrame
-	}
-	if o.SnapCount == 0 {
-		o.SnapCount = 100_000
-	}
-	if o.PurgeRetain == 0 {
-		o.PurgeRetain = 3
-	}
+	o.TickTime = cmp.Or(o.TickTime, 3*time.Second)
+	o.MinSessionTimeout = cmp.Or(o.MinSessionTimeout, 2*o.TickTime)
+	o.MaxSessionTimeout = cmp.Or(o.MaxSessionTimeout, 20*o.TickTime)
+	o.ContainerCheck = cmp.Or(o.ContainerCheck, time.Minute)
+	o.MaxBuffer = cmp.Or(o.MaxBuffer, zkwire.MaxFrame)
+	o.SnapCount = cmp.Or(o.SnapCount, 100_000)
+	o.PurgeRetain = cmp.Or(o.PurgeRetain, 3)
 	if o.Clock == nil {
 		o.Clock = realClock{}
 	}

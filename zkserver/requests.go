@@ -560,7 +560,6 @@ func (c *conn) setWatches(h zkwire.RequestHeader, d *zkwire.Decoder) {
 	}
 	missed := c.s.tree.Rearm(c.id, r.RelativeZxid, r.Data, r.Exist, r.Child, r.Persistent, r.PersistentRecursive)
 	for i := range missed {
-		missed[i].Zxid = -1
 		c.notice(&missed[i])
 	}
 	if !whole {

@@ -1,6 +1,7 @@
 package zkserver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -332,12 +333,7 @@ func (s *Server) Sessions() []SessionInfo {
 		}
 		all = append(all, info)
 	}
-	slices.SortFunc(all, func(a, b SessionInfo) int {
-		if a.ID < b.ID {
-			return -1
-		}
-		return 1
-	})
+	slices.SortFunc(all, func(a, b SessionInfo) int { return cmp.Compare(a.ID, b.ID) })
 	return all
 }
 

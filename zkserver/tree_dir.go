@@ -1,6 +1,9 @@
 package zkserver
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // dir holds the numbers of a node's children. order[:sorted] is sorted by name, newer
 // children follow, and a removed child leaves a 0. Tree.children sorts on demand, so an
@@ -100,12 +103,5 @@ func (t *Tree) sortNew(d *dir) {
 }
 
 func (t *Tree) byName(a, b uint32) int {
-	x, y := t.name(t.nodes.at(a)), t.name(t.nodes.at(b))
-	switch {
-	case x < y:
-		return -1
-	case x > y:
-		return 1
-	}
-	return 0
+	return strings.Compare(t.name(t.nodes.at(a)), t.name(t.nodes.at(b)))
 }

@@ -177,7 +177,8 @@ func (c *change) apply(op *Op, r *OpResult, alive bool) Code {
 	case OpSet:
 		return c.set(op, r)
 	case OpCheck:
-		return c.check(op)
+		_, code := c.target(op, PermRead)
+		return code
 	case OpSetACL:
 		return c.setACL(op, r)
 	}
@@ -337,17 +338,11 @@ func (c *change) remove(h, id uint32, path string) {
 
 func (c *change) set(op *Op, r *OpResult) Code {
 	t := c.t
-	id := t.search(t.index.hash(op.Path), op.Path)
-	if id == 0 {
-		return missing(op.Path)
+	id, code := c.target(op, PermWrite)
+	if code != OK {
+		return code
 	}
 	n := t.nodes.at(id)
-	switch {
-	case !t.may(&c.who, PermWrite, n.acl):
-		return NoAuth
-	case op.Version != AnyVersion && op.Version != n.version:
-		return BadVersion
-	}
 	c.undo = append(c.undo, undoRecord{what: wrote, id: id, page: n.page, off: n.off, null: n.null, version: n.version, zxid: n.mzxid, time: n.mtime})
 	t.size += int64(len(op.Data) - t.dataLen(n))
 	t.write(id, n, t.name(n), op.Data)
@@ -358,28 +353,23 @@ func (c *change) set(op *Op, r *OpResult) Code {
 	return OK
 }
 
-// missing returns the code for a write to a path without a node. Only such a path can be invalid.
-func missing(path string) Code {
-	if pathFault(path) != "" {
-		return BadArguments
-	}
-	return NoNode
-}
-
-func (c *change) check(op *Op) Code {
+// target returns the node of a set or check, if the permission and the version allow the op.
+func (c *change) target(op *Op, perm int32) (uint32, Code) {
 	t := c.t
 	id := t.search(t.index.hash(op.Path), op.Path)
 	if id == 0 {
-		return missing(op.Path)
+		if pathFault(op.Path) != "" { // the path of an existing node needs no check
+			return 0, BadArguments
+		}
+		return 0, NoNode
 	}
-	n := t.nodes.at(id)
-	switch {
-	case !t.may(&c.who, PermRead, n.acl):
-		return NoAuth
+	switch n := t.nodes.at(id); {
+	case !t.may(&c.who, perm, n.acl):
+		return 0, NoAuth
 	case op.Version != AnyVersion && op.Version != n.version:
-		return BadVersion
+		return 0, BadVersion
 	}
-	return OK
+	return id, OK
 }
 
 func (c *change) setACL(op *Op, r *OpResult) Code {

@@ -1,9 +1,11 @@
 package zkserver
 
 import (
+	"cmp"
 	"encoding/asn1"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -45,10 +47,7 @@ func distinguishedName(raw []byte) (string, error) {
 func rdnText(oid string, value asn1.RawValue) string {
 	name := rdnNames[oid]
 	if name == "" || !isText(value) {
-		if name == "" {
-			name = oid
-		}
-		return name + "=#" + hex.EncodeToString(value.FullBytes)
+		return cmp.Or(name, oid) + "=#" + hex.EncodeToString(value.FullBytes)
 	}
 	text := string(value.Bytes)
 	if !utf8.ValidString(text) { // T61: its usual letters are Latin-1
@@ -110,10 +109,8 @@ func isRDN(s string) bool {
 	if name = strings.ToUpper(strings.TrimSpace(name)); !ok || name == "" {
 		return false
 	}
-	for _, w := range rdnWords {
-		if w == name {
-			return true
-		}
+	if slices.Contains(rdnWords, name) {
+		return true
 	}
 	number := strings.TrimPrefix(name, "OID.")
 	return strings.Trim(number, "0123456789.") == "" && strings.Contains(number, ".")

@@ -1,6 +1,7 @@
 package zkstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -210,8 +211,8 @@ func (r *bulkRead) take(c *chunk) error {
 // nodeOf converts the results of a read's operations to a Node.
 func nodeOf(op zkpaths.ReadOp, rs []zkwire.Result) zkpaths.Node {
 	last := rs[len(rs)-1]
-	if rs[0].Err != zkwire.OK || last.Err != zkwire.OK {
-		return failedNode(cmpErr(rs[0].Err, last.Err))
+	if err := cmp.Or(rs[0].Err, last.Err); err != zkwire.OK {
+		return failedNode(err)
 	}
 	n := zkpaths.Node{Stat: wireStat(rs[0].Stat)}
 	switch op {
@@ -222,13 +223,6 @@ func nodeOf(op zkpaths.ReadOp, rs []zkwire.Result) zkpaths.Node {
 		slices.Sort(n.Children)
 	}
 	return n
-}
-
-func cmpErr(a, b zkwire.Err) zkwire.Err {
-	if a != zkwire.OK {
-		return a
-	}
-	return b
 }
 
 func failedNode(e zkwire.Err) zkpaths.Node {
@@ -272,10 +266,7 @@ func (r *bulkRead) setWatches() error {
 		if !rd.Watch || n.Code != zkpaths.OK && !(n.Code == zkpaths.NoNode && rd.Op == zkpaths.Exists) {
 			continue
 		}
-		k := watchKey{dataTable, r.b.s.serverPath(rd.Path)}
-		if rd.Op == zkpaths.GetChildren {
-			k.table = childTable
-		}
+		k := keyFor(rd.Op, r.b.s.serverPath(rd.Path))
 		mark := r.b.s.watches.begin(k, onBulk)
 		if mark == nil {
 			continue
@@ -369,10 +360,10 @@ func (r *bulkRead) readEach() error {
 	marks := make([]*watch, len(r.reads))
 	ask := func(i int) {
 		rd := r.reads[i]
-		k := watchKey{dataTable, r.b.s.serverPath(rd.Path)}
+		k := keyFor(rd.Op, r.b.s.serverPath(rd.Path))
 		op := zkwire.OpGetData
 		if rd.Op == zkpaths.GetChildren {
-			k.table, op = childTable, zkwire.OpGetChildren2
+			op = zkwire.OpGetChildren2
 		} else if rd.Op == zkpaths.Exists {
 			op = zkwire.OpExists
 		}

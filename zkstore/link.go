@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -311,10 +312,7 @@ func (l *link) unwatch(path string) {
 func (l *link) forgetWatches() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	out := make([]string, 0, len(l.watched))
-	for p := range l.watched {
-		out = append(out, p)
-	}
+	out := slices.Collect(maps.Keys(l.watched))
 	clear(l.watched)
 	return out
 }

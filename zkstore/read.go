@@ -114,11 +114,7 @@ func (s *Session) tryRead(r zkpaths.Read) (zkpaths.Node, error) {
 	path := s.serverPath(r.Path)
 	var mark *watch
 	if r.Watch {
-		t := dataTable
-		if r.Op == zkpaths.GetChildren {
-			t = childTable
-		}
-		mark = s.watches.begin(watchKey{t, path}, onMain)
+		mark = s.watches.begin(keyFor(r.Op, path), onMain)
 	}
 	n, st, err := s.request(r.Op, path, mark != nil)
 	status, code := classify(err)

@@ -88,15 +88,12 @@ func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Sessi
 	}
 	s.conn = conn
 	close(s.ready)
-	s.wg.Add(1)
-	go func() { // only drained: the library drops events that do not fit
-		defer s.wg.Done()
+	s.wg.Go(func() { // only drained: the library drops events that do not fit
 		for range events {
 		}
 		close(s.loopDone)
-	}()
-	s.wg.Add(1)
-	go func() { defer s.wg.Done(); s.queue.deliver(notify, s.over) }()
+	})
+	s.wg.Go(func() { s.queue.deliver(notify, s.over) })
 
 	if err := s.establish(ctx); err != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
@@ -190,9 +187,7 @@ func (s *Session) onConnected() {
 	generation, first := s.generation, s.state == Connecting
 	// Suspend now, before the library can deliver notices of the new connection.
 	watches := s.watches.suspend()
-	s.wg.Add(1)
-	go func() {
-		defer s.wg.Done()
+	s.wg.Go(func() {
 		<-s.ready
 		s.id.Store(s.conn.SessionID())
 		if !first && !s.resync(generation, watches) {
@@ -203,7 +198,7 @@ func (s *Session) onConnected() {
 		if s.generation == generation && !s.ended {
 			s.setState(Connected)
 		}
-	}()
+	})
 }
 
 func (s *Session) onDisconnected() {
@@ -427,8 +422,7 @@ func (s *Session) Close(ctx context.Context) error {
 		}
 		close(s.over)
 		s.bulk.close(ctx, up)
-		s.wg.Add(1)
-		go func() { defer s.wg.Done(); s.conn.Close() }()
+		s.wg.Go(func() { s.conn.Close() })
 		select {
 		case <-s.loopDone:
 		case <-ctx.Done():

@@ -28,6 +28,14 @@ type watchKey struct {
 	path  string // as the server knows it, with the chroot
 }
 
+// keyFor returns the key of the watch that a read sets.
+func keyFor(op zkpaths.ReadOp, path string) watchKey {
+	if op == zkpaths.GetChildren {
+		return watchKey{childTable, path}
+	}
+	return watchKey{dataTable, path}
+}
+
 // nodeState is what a read saw of a node. Two of them show whether it changed.
 type nodeState struct {
 	exists              bool

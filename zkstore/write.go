@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -162,9 +163,7 @@ func (f *writeCall) start(batch []*op) {
 	f.mu.Unlock()
 	// The first multi of a batch goes out before the next batch starts.
 	firstSent := make(chan struct{})
-	f.wg.Add(1)
-	go func() {
-		defer f.wg.Done()
+	f.wg.Go(func() {
 		f.run(batch, firstSent)
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -173,7 +172,7 @@ func (f *writeCall) start(batch []*op) {
 			f.claims.add(o.w, -1)
 		}
 		f.idle.Broadcast()
-	}()
+	})
 	<-firstSent
 }
 
@@ -232,9 +231,7 @@ func (f *writeCall) run(todo []*op, firstSent chan struct{}) {
 
 // fail aborts the whole call.
 func (f *writeCall) fail(err error) {
-	if err == nil {
-		err = zkpaths.ErrSessionExpired
-	} else if status, _ := classify(err); status == expired {
+	if status, _ := classify(err); err == nil || status == expired {
 		err = zkpaths.ErrSessionExpired
 	}
 	f.cancel(err)
@@ -319,7 +316,7 @@ func (f *writeCall) refuse(todo []*op, n int, answers []zk.MultiResponse, err er
 		}
 	}
 	f.settle(o, out)
-	rest := append(append(make([]*op, 0, len(todo)-1), todo[:k]...), todo[k+1:]...)
+	rest := slices.Concat(todo[:k], todo[k+1:])
 	if k > 0 {
 		return rest, k
 	}

@@ -1,6 +1,7 @@
 package zkfiles
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 )
@@ -16,10 +17,7 @@ type LockedError struct {
 
 // Error names the holder and the remedy.
 func (e *LockedError) Error() string {
-	who := e.Holder
-	if who == "" {
-		who = "another process"
-	}
+	who := cmp.Or(e.Holder, "another process")
 	return fmt.Sprintf("ZooKeeper's data is in use: %s holds %s; stop it, or name another data folder", who, e.Path)
 }
 

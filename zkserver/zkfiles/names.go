@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 )
@@ -47,6 +48,12 @@ func list(dir, prefix string) ([]file, error) {
 	}
 	slices.SortFunc(out, func(a, b file) int { return cmp.Or(cmp.Compare(a.zxid, b.zxid), cmp.Compare(a.path, b.path)) })
 	return out, nil
+}
+
+// firstNeeded returns the index of the first log that may hold a transaction after zxid.
+func firstNeeded(logs []file, zxid int64) int {
+	later := sort.Search(len(logs), func(i int) bool { return logs[i].zxid > zxid+1 })
+	return max(later-1, 0)
 }
 
 func compressed(prefix, suffix string) bool {

@@ -31,13 +31,7 @@ func (s *Store) Purge(retain int) error {
 	if err != nil {
 		return err
 	}
-	// The last log that begins at or before the next zxid may hold it.
-	needed := 0
-	for i, f := range logs {
-		if f.zxid <= snaps[keep].zxid+1 {
-			needed = i
-		}
-	}
+	needed := firstNeeded(logs, snaps[keep].zxid)
 	for _, f := range append(snaps[:keep:keep], logs[:needed]...) {
 		if err := os.Remove(f.path); err != nil {
 			return fmt.Errorf("purge ZooKeeper's files: %w", err)

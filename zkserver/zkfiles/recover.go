@@ -123,15 +123,7 @@ func (r *recovery) checkComplete(newest int64) error {
 
 // logs replays the transactions after r.last.
 func (r *recovery) logs(files []file) error {
-	for i, f := range files { // the first one that may hold the next transaction
-		if f.zxid > r.last+1 {
-			files = files[max(i-1, 0):]
-			break
-		}
-		if i == len(files)-1 {
-			files = files[i:]
-		}
-	}
+	files = files[firstNeeded(files, r.last):]
 	for i, f := range files {
 		if err := r.log(f.path, i == len(files)-1); err != nil {
 			return err
