@@ -62,12 +62,15 @@ func compressed(prefix, suffix string) bool {
 
 // sweepTemporary removes snapshots that a killed process left unfinished.
 func (s *Store) sweepTemporary() error {
-	old, err := filepath.Glob(filepath.Join(s.snapDir, tmpPrefix+"*"))
+	entries, err := os.ReadDir(s.snapDir)
 	if err != nil {
-		return err
+		return fmt.Errorf("list ZooKeeper's files: %w", err)
 	}
-	for _, p := range old {
-		if err := os.Remove(p); err != nil {
+	for _, e := range entries {
+		if !strings.HasPrefix(e.Name(), tmpPrefix) {
+			continue
+		}
+		if err := os.Remove(filepath.Join(s.snapDir, e.Name())); err != nil {
 			return fmt.Errorf("remove an unfinished snapshot: %w", err)
 		}
 	}

@@ -187,6 +187,20 @@ func TestUnfinishedSnapshot(t *testing.T) {
 	}
 }
 
+// A folder's name is not a pattern: it may be malformed as one, or match another folder.
+func TestFolderNameWithWildcards(t *testing.T) {
+	root := t.TempDir()
+	openT(t, filepath.Join(root, "zk1"))
+	unfinished := filepath.Join(root, "zk1", versionFolder, tmpPrefix+"nodes")
+	write(t, unfinished, nil)
+	for _, name := range []string{"zk[1]", "zk["} {
+		openT(t, filepath.Join(root, name))
+		if _, err := os.Stat(unfinished); err != nil {
+			t.Errorf("opening %s removed another store's file: %v", name, err)
+		}
+	}
+}
+
 func TestLock(t *testing.T) {
 	dir, logs := t.TempDir(), t.TempDir()
 	s, err := Open(Options{DataDir: dir, LogDir: logs})
