@@ -90,7 +90,7 @@ func TestDistinguishedNames(t *testing.T) {
 		t.Errorf("two bytes are %q", got)
 	}
 	for s, ok := range map[string]bool{"": true, "CN=a": true, "cn=a\\,b,O=\"x,y\";C=CH": true, "CN=": true, "1.2.3=#0401ff": true, "OID.1.2.3=x": true,
-		"CN=a+OU=b": true, "foo": false, "FOO=x": false, "CN=a,": false, "CN=a,,": false, "=x": false} {
+		"CN=a+OU=b": true, "foo": false, "FOO=x": false, "CN=a,": false, "CN=a,,": false, "=x": false, `foo\`: false, `CN=a\`: false, `CN=a\\`: true} {
 		if isDN(s) != ok {
 			t.Errorf("%q is taken for a distinguished name: %v", s, !ok)
 		}

@@ -88,7 +88,9 @@ func isDN(s string) bool {
 	for i := 0; i <= len(s); i++ {
 		switch {
 		case i < len(s) && s[i] == '\\':
-			i++
+			if i++; i == len(s) {
+				return false // nothing follows the escape
+			}
 			continue
 		case i < len(s) && s[i] == '"':
 			quoted = !quoted
@@ -96,7 +98,7 @@ func isDN(s string) bool {
 		case i < len(s) && (quoted || !strings.ContainsRune(",;+", rune(s[i]))):
 			continue
 		}
-		if !isRDN(s[start:min(i, len(s))]) {
+		if !isRDN(s[start:i]) {
 			return false
 		}
 		start = i + 1
