@@ -10,8 +10,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Where the fields of a batch of format v2 stand. The checksum covers what
-// comes after it, so offset and leader epoch can be written without it.
+// Byte positions of the fields of a v2 batch. The checksum covers only what follows it, so the base
+// offset and leader epoch can change without recomputing it.
 const (
 	posBaseOffset      = 0  // int64
 	posLength          = 8  // int32, of what follows it
@@ -29,7 +29,7 @@ const (
 
 	// HeaderSize is the size of a batch without records.
 	HeaderSize = 61
-	// overhead is what stands before the bytes that the length field counts.
+	// overhead is the size of the base offset and length, which the length does not count.
 	overhead = 12
 )
 
@@ -47,63 +47,63 @@ const NoProducer int64 = -1
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Batch is one whole record batch of format v2. The methods read its fields in
-// place; they may be called on what Next, Batches or Read gave.
+// Batch is a complete record batch in format v2. Its methods read fields in place and assume a
+// valid header, as in the batches that Next, Batches and Read return.
 type Batch []byte
 
 func (b Batch) int16(at int) int16 { return int16(binary.BigEndian.Uint16(b[at:])) }
 func (b Batch) int32(at int) int32 { return int32(binary.BigEndian.Uint32(b[at:])) }
 func (b Batch) int64(at int) int64 { return int64(binary.BigEndian.Uint64(b[at:])) }
 
-// BaseOffset is the offset of the first record, also where compaction took it.
+// BaseOffset returns the offset of the first record, even if compaction removed it.
 func (b Batch) BaseOffset() int64 { return b.int64(posBaseOffset) }
 
-// LastOffset is the offset of the last record, also where compaction took it.
+// LastOffset returns the offset of the last record, even if compaction removed it.
 func (b Batch) LastOffset() int64 { return b.BaseOffset() + int64(b.int32(posLastOffsetDelta)) }
 
-// Size is the number of bytes of the whole batch.
+// Size returns the size of the batch in bytes, including the header.
 func (b Batch) Size() int { return overhead + int(b.int32(posLength)) }
 
-// LeaderEpoch is the epoch of the leader that appended it.
+// LeaderEpoch returns the epoch of the leader that appended the batch.
 func (b Batch) LeaderEpoch() int32 { return b.int32(posLeaderEpoch) }
 
-// Magic is the version of the format.
+// Magic returns the format version.
 func (b Batch) Magic() int8 { return int8(b[posMagic]) }
 
-// Attributes are the bits that tell compression, kind of timestamp and so on.
+// Attributes returns the attribute bits: codec, timestamp type and flags.
 func (b Batch) Attributes() int16 { return b.int16(posAttributes) }
 
-// Compression is how the records are packed.
+// Compression returns the codec of the records.
 func (b Batch) Compression() Codec { return Codec(b.Attributes() & compressionBits) }
 
-// LogAppendTime tells that every record has the time MaxTimestamp.
+// LogAppendTime reports whether every record's timestamp is MaxTimestamp, set by the broker.
 func (b Batch) LogAppendTime() bool { return b.Attributes()&logAppendTimeBit != 0 }
 
-// Transactional tells that the batch belongs to a transaction.
+// Transactional reports whether the batch belongs to a transaction.
 func (b Batch) Transactional() bool { return b.Attributes()&transactionalBit != 0 }
 
-// Control tells that the batch holds a transaction's end.
+// Control reports whether the batch holds a control record, such as a transaction marker.
 func (b Batch) Control() bool { return b.Attributes()&controlBit != 0 }
 
-// LastOffsetDelta is LastOffset less BaseOffset.
+// LastOffsetDelta returns LastOffset minus BaseOffset.
 func (b Batch) LastOffsetDelta() int32 { return b.int32(posLastOffsetDelta) }
 
-// BaseTimestamp is what the records' times are counted from, in ms.
+// BaseTimestamp returns the base of the records' timestamp deltas, in Unix milliseconds.
 func (b Batch) BaseTimestamp() int64 { return b.int64(posBaseTimestamp) }
 
-// MaxTimestamp is the largest time of its records, in ms; -1 without.
+// MaxTimestamp returns the largest timestamp in Unix milliseconds, or -1 if there is none.
 func (b Batch) MaxTimestamp() int64 { return b.int64(posMaxTimestamp) }
 
-// ProducerID is the id of an idempotent producer, or NoProducer.
+// ProducerID returns the id of an idempotent producer, or NoProducer.
 func (b Batch) ProducerID() int64 { return b.int64(posProducerID) }
 
-// ProducerEpoch is the epoch of that producer.
+// ProducerEpoch returns the epoch of the producer.
 func (b Batch) ProducerEpoch() int16 { return b.int16(posProducerEpoch) }
 
-// BaseSequence is the producer's sequence number of the first record; -1 without.
+// BaseSequence returns the sequence number of the first record, or -1 if there is none.
 func (b Batch) BaseSequence() int32 { return b.int32(posBaseSequence) }
 
-// LastSequence is the sequence number of the last record. Numbers go on with 0 after 2³¹-1.
+// LastSequence returns the sequence number of the last record, or -1. It wraps to 0 after 2³¹-1.
 func (b Batch) LastSequence() int32 {
 	if b.BaseSequence() < 0 {
 		return -1
@@ -111,15 +111,15 @@ func (b Batch) LastSequence() int32 {
 	return addSequence(b.BaseSequence(), b.LastOffsetDelta())
 }
 
-// Count is the number of records in it; compaction can leave none.
+// Count returns the number of records, which can be 0 after compaction.
 func (b Batch) Count() int32 { return b.int32(posCount) }
 
-// deleteHorizon is the time after which compaction drops its tombstones.
+// deleteHorizon returns the time after which compaction drops the batch's tombstones, if set.
 func (b Batch) deleteHorizon() (ms int64, ok bool) {
 	return b.BaseTimestamp(), b.Attributes()&deleteHorizonBit != 0
 }
 
-// CheckCRC compares the checksum with the bytes.
+// CheckCRC reports whether the checksum is correct.
 func (b Batch) CheckCRC() bool {
 	return binary.BigEndian.Uint32(b[posCRC:]) == crc32.Checksum(b[posAttributes:], castagnoli)
 }
@@ -138,10 +138,9 @@ func (b Batch) setMaxTimestamp(ms int64) {
 	binary.BigEndian.PutUint64(b[posMaxTimestamp:], uint64(ms))
 }
 
-// Next cuts the first batch off b. A *Error says that what is there is no batch
-// of format v2: INVALID_RECORD for formats 0 and 1, else CORRUPT_MESSAGE. When b
-// ends before the batch does, the error wraps ErrPartial. The checksum is not
-// looked at, nor are the records.
+// Next splits the first batch off b, without verifying its checksum or records. If b does not start
+// with a v2 batch, it returns an *Error: INVALID_RECORD for formats v0 and v1 or an impossible
+// record count, otherwise CORRUPT_MESSAGE. If the batch is truncated, the error wraps ErrPartial.
 func Next(b []byte) (batch Batch, rest []byte, err error) {
 	if len(b) <= posMagic {
 		return nil, nil, partial(len(b))
@@ -154,21 +153,21 @@ func Next(b []byte) (batch Batch, rest []byte, err error) {
 		return nil, nil, refuse(kafka.CorruptMessage, "a batch of the unknown format %d", magic)
 	}
 	if length < HeaderSize-overhead {
-		return nil, nil, refuse(kafka.CorruptMessage, "a batch says it is %d bytes long, its header alone has %d", int64(length)+overhead, HeaderSize)
+		return nil, nil, refuse(kafka.CorruptMessage, "a batch declares %d bytes, its header alone has %d", int64(length)+overhead, HeaderSize)
 	}
 	size := int64(length) + overhead
 	if int64(len(b)) < size {
 		return nil, nil, partial(len(b))
 	}
 	batch = Batch(b[:size:size])
-	if err := batch.shape(); err != nil {
+	if err := batch.checkOffsets(); err != nil {
 		return nil, nil, err
 	}
 	return batch, b[size:], nil
 }
 
-// shape checks what the header says of itself.
-func (b Batch) shape() error {
+// checkOffsets checks that the offsets and the record count in the header are consistent.
+func (b Batch) checkOffsets() error {
 	base, delta, count := b.BaseOffset(), b.LastOffsetDelta(), b.Count()
 	if base < 0 || delta < 0 || base > math.MaxInt64-1-int64(delta) {
 		return refuse(kafka.CorruptMessage, "a batch with base offset %d and last offset delta %d", base, delta)
@@ -179,7 +178,7 @@ func (b Batch) shape() error {
 	return nil
 }
 
-// Batches walks the batches in b. It ends after the first error.
+// Batches returns an iterator over the batches in b. It stops after the first error.
 func Batches(b []byte) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
 		for len(b) > 0 {
@@ -193,5 +192,5 @@ func Batches(b []byte) iter.Seq2[Batch, error] {
 }
 
 func partial(n int) error {
-	return &Error{Code: kafka.CorruptMessage, Record: -1, Reason: fmt.Sprintf("the last %d bytes are no whole batch", n), partial: true}
+	return &Error{Code: kafka.CorruptMessage, Record: -1, Reason: fmt.Sprintf("the last %d bytes are not a whole batch", n), partial: true}
 }

@@ -7,47 +7,44 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// CheckOptions say what a topic takes from producers.
+// CheckOptions configures which batches Check accepts.
 type CheckOptions struct {
-	MaxMessageBytes int  // max.message.bytes, of a whole batch; 0: no bound
-	MaxDecompressed int  // bytes the records may unpack to; 0: DefaultMaxDecompressed
+	MaxMessageBytes int  // max.message.bytes, per batch; 0 means no limit
+	MaxDecompressed int  // limit on the decompressed size; 0 means DefaultMaxDecompressed
 	Compacted       bool // every record needs a key
-	LogAppendTime   bool // the log writes the times, so those in the records do not count
+	LogAppendTime   bool // the log sets the timestamps, so the producer's are not checked
 	NoZstd          bool // the request is older than zstd (Produce before v7)
 
 	Now             time.Time
-	TimestampBefore time.Duration // message.timestamp.before.max.ms: how much older than Now; 0: no bound
-	TimestampAfter  time.Duration // message.timestamp.after.max.ms: how much newer; 0: no bound
+	TimestampBefore time.Duration // message.timestamp.before.max.ms, relative to Now; 0 means no limit
+	TimestampAfter  time.Duration // message.timestamp.after.max.ms, relative to Now; 0 means no limit
 
-	Transactional bool // batches of a transaction are taken
+	Transactional bool // accept transactional batches
 }
 
-// Checked is what Check found.
+// Checked summarizes a batch that passed Check.
 type Checked struct {
 	Records      int
 	MaxTimestamp int64 // ms
 	Codec        Codec
 }
 
-// unpacked are buffers for the records of compressed batches.
-var unpacked = sync.Pool{New: func() any { return new([]byte) }}
+// decompressBuffers pools the buffers that Check decompresses into.
+var decompressBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// keepUnpacked bounds the buffers that wait in the pool.
-const keepUnpacked = 1 << 20
+// maxPooledBuffer is the capacity above which a buffer is not pooled.
+const maxPooledBuffer = 1 << 20
 
-// Check holds what a producer sent for one partition against the rules that need
-// no state: exactly one batch, of format v2, whole, its checksum right, every
-// record well-formed. It needs no lock and may run on any goroutine.
-// Where the batch's largest time is not that of its records, Check corrects it
-// in place, as Kafka's leaders do. A refusal is an *Error:
+// Check validates what a producer sent for one partition: exactly one complete v2 batch with a
+// correct checksum and well-formed records. It needs no log and is safe for concurrent use. Like
+// Kafka, it corrects a wrong maximum timestamp in place. It fails with an *Error:
 //
-//	INVALID_RECORD          formats v0 and v1 (so does Kafka for Produce v3 and later); no batch or more than one;
-//	                        a base offset that is not 0; records that contradict the header, or without a
-//	                        key in a compacted topic; a control batch
-//	CORRUPT_MESSAGE         lengths or checksum wrong, bytes that do not unpack
-//	MESSAGE_TOO_LARGE       max.message.bytes, or the bound on unpacked bytes
-//	INVALID_TIMESTAMP       outside the bounds, or of the kind that only a log writes
-//	UNSUPPORTED_COMPRESSION_TYPE, INVALID_TXN_STATE
+//   - INVALID_RECORD: format v0 or v1; not exactly one batch; a base offset other than 0; records
+//     that contradict the header; a missing key in a compacted topic; a control batch
+//   - CORRUPT_MESSAGE: a wrong length or checksum, or data that cannot be decompressed
+//   - MESSAGE_TOO_LARGE: MaxMessageBytes or MaxDecompressed is exceeded
+//   - INVALID_TIMESTAMP: a timestamp out of range or of type LogAppendTime
+//   - UNSUPPORTED_COMPRESSION_TYPE, INVALID_TXN_STATE
 func Check(batches []byte, o CheckOptions) (Checked, error) {
 	if len(batches) == 0 {
 		return Checked{}, refuse(kafka.InvalidRecord, "there is no record batch")
@@ -57,7 +54,7 @@ func Check(batches []byte, o CheckOptions) (Checked, error) {
 		return Checked{}, err
 	}
 	if len(rest) > 0 {
-		return Checked{}, refuse(kafka.InvalidRecord, "%d bytes behind the first record batch: a producer sends one for a partition", len(rest))
+		return Checked{}, refuse(kafka.InvalidRecord, "%d bytes after the first record batch: a producer sends one for a partition", len(rest))
 	}
 	if err := checkHeader(b, o); err != nil {
 		return Checked{}, err
@@ -86,9 +83,9 @@ func checkHeader(b Batch, o CheckOptions) error {
 	case b.Compression() > Zstd || b.Compression() == Zstd && o.NoZstd:
 		return refuse(kafka.UnsupportedCompressionType, "compression %s", b.Compression())
 	case b.LogAppendTime():
-		return refuse(kafka.InvalidTimestamp, "the time is said to be that of the append, which only the log writes")
+		return refuse(kafka.InvalidTimestamp, "timestamp type LogAppendTime, which only the broker may set")
 	case b.Attributes()&deleteHorizonBit != 0:
-		return refuse(kafka.InvalidRecord, "a time to delete tombstones, which only the log writes")
+		return refuse(kafka.InvalidRecord, "a delete horizon, which only the broker may set")
 	}
 	return nil
 }
@@ -101,15 +98,15 @@ func checkRecords(b Batch, o CheckOptions) (Checked, error) {
 	var buf *[]byte
 	var room []byte
 	if b.Compression() != Uncompressed {
-		buf = unpacked.Get().(*[]byte)
-		defer unpacked.Put(buf)
+		buf = decompressBuffers.Get().(*[]byte)
+		defer decompressBuffers.Put(buf)
 		room = *buf
 	}
 	body, err := decompress(room, b[HeaderSize:], b.Compression(), bound)
 	if err != nil {
 		return Checked{}, b.unpackError(err, bound)
 	}
-	if buf != nil && cap(body) <= keepUnpacked {
+	if buf != nil && cap(body) <= maxPooledBuffer {
 		*buf = body
 	}
 	oldest, newest := o.timeBounds()
@@ -120,11 +117,11 @@ func checkRecords(b Batch, o CheckOptions) (Checked, error) {
 		largest = max(largest, at)
 		switch {
 		case int(r.offsetDelta) != r.index:
-			bad.add(kafka.InvalidRecord, r.index, "its offset is the batch's %d", r.offsetDelta)
+			bad.add(kafka.InvalidRecord, r.index, "unexpected offset delta %d", r.offsetDelta)
 		case o.Compacted && r.key == nil:
-			bad.add(kafka.InvalidRecord, r.index, "a compacted topic takes no record without a key")
+			bad.add(kafka.InvalidRecord, r.index, "a compacted topic accepts no record without a key")
 		case at != -1 && (at < oldest || at > newest):
-			bad.add(kafka.InvalidTimestamp, r.index, "its time %d is outside %d to %d", at, oldest, newest)
+			bad.add(kafka.InvalidTimestamp, r.index, "its timestamp %d is outside %d to %d", at, oldest, newest)
 		}
 		return nil
 	})
@@ -141,8 +138,8 @@ func checkRecords(b Batch, o CheckOptions) (Checked, error) {
 	return Checked{Records: int(b.Count()), MaxTimestamp: largest, Codec: b.Compression()}, nil
 }
 
-// timeBounds gives the range of times that are taken. A record without a time (-1),
-// as producers before 0.10 send, is taken always.
+// timeBounds returns the range of accepted timestamps. It does not apply to records without a
+// timestamp (-1), which producers before 0.10 send.
 func (o CheckOptions) timeBounds() (oldest, newest int64) {
 	oldest, newest = -1<<63, 1<<63-1
 	if o.LogAppendTime {
@@ -157,10 +154,9 @@ func (o CheckOptions) timeBounds() (oldest, newest int64) {
 	return oldest, newest
 }
 
-// CheckReplicated holds what a leader answered to a follower's fetch against
-// what a follower relies on: format v2, lengths, checksums, rising offsets. A
-// last batch that is cut off, as Kafka's leaders send it, is left out of whole.
-// It may run on any goroutine.
+// CheckReplicated validates batches fetched from a leader: format v2, lengths, checksums and
+// increasing offsets. It returns them without a truncated last batch, which Kafka's leaders may
+// send. It is safe for concurrent use.
 func CheckReplicated(batches []byte) (whole []byte, err error) {
 	next := int64(0)
 	for rest := batches; len(rest) > 0; {
@@ -175,7 +171,7 @@ func CheckReplicated(batches []byte) (whole []byte, err error) {
 			return nil, refuse(kafka.CorruptMessage, "the checksum of the batch at offset %d does not match", b.BaseOffset())
 		}
 		if b.BaseOffset() < next {
-			return nil, refuse(kafka.CorruptMessage, "a batch at offset %d behind one that ends at %d", b.BaseOffset(), next-1)
+			return nil, refuse(kafka.CorruptMessage, "a batch at offset %d after one that ends at %d", b.BaseOffset(), next-1)
 		}
 		next, rest = b.LastOffset()+1, after
 	}

@@ -12,15 +12,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Kafka's files of offsets, one of each in a log directory.
+// Names of Kafka's offset checkpoint files. A log directory has one of each.
 const (
 	HighWatermarkFile  = "replication-offset-checkpoint"
 	RecoveryPointFile  = "recovery-point-offset-checkpoint"
 	LogStartOffsetFile = "log-start-offset-checkpoint"
 )
 
-// ReadOffsets reads a file of offsets as Kafka writes it. One that is not there
-// holds none.
+// ReadOffsets reads an offset checkpoint file. It returns an empty map if the file does not exist,
+// and a *StorageError if it is unreadable or malformed.
 func ReadOffsets(path string) (map[kafka.TopicPartition]int64, error) {
 	data, err := os.ReadFile(path)
 	if os.IsNotExist(err) {
@@ -41,15 +41,14 @@ func ReadOffsets(path string) (map[kafka.TopicPartition]int64, error) {
 		p, err1 := strconv.ParseInt(f[1], 10, 32)
 		o, err2 := strconv.ParseInt(f[2], 10, 64)
 		if err1 != nil || err2 != nil || p < 0 || o < 0 {
-			return nil, bad(fmt.Errorf("%q is no topic, partition and offset", strings.Join(f, " ")))
+			return nil, bad(fmt.Errorf("%q is not a topic, partition and offset", strings.Join(f, " ")))
 		}
 		out[kafka.TopicPartition{Topic: f[0], Partition: int32(p)}] = o
 	}
 	return out, nil
 }
 
-// WriteOffsets replaces a file of offsets: a reader, or a start after a crash,
-// finds the old one or the new one whole.
+// WriteOffsets replaces an offset checkpoint file atomically and durably.
 func WriteOffsets(path string, offsets map[kafka.TopicPartition]int64) error {
 	tps := make([]kafka.TopicPartition, 0, len(offsets))
 	for tp := range offsets {
@@ -63,39 +62,37 @@ func WriteOffsets(path string, offsets map[kafka.TopicPartition]int64) error {
 	return writeFile(path, b, true)
 }
 
-// parseCheckpoint reads a version, a number of lines, and as many lines of words.
-// Kafka makes these files empty, and writes to them only when there is something
-// to keep.
+// parseCheckpoint parses a version, a line count, and that many lines with the given number of
+// fields. An empty file is valid: Kafka creates checkpoints before it has entries for them.
 func parseCheckpoint(data []byte, words int) ([][]string, error) {
 	if len(data) == 0 {
 		return nil, nil
 	}
 	lines := strings.Split(strings.TrimSuffix(string(bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))), "\n"), "\n")
 	if lines[0] != "0" {
-		return nil, fmt.Errorf("version %q is not 0", shown(lines[0]))
+		return nil, fmt.Errorf("version %q is not 0", excerpt(lines[0]))
 	}
 	if len(lines) < 2 {
 		return nil, fmt.Errorf("the number of lines is missing")
 	}
 	if n, err := strconv.Atoi(strings.TrimSpace(lines[1])); err != nil || n != len(lines)-2 {
-		return nil, fmt.Errorf("%q lines are announced, there are %d", shown(lines[1]), len(lines)-2)
+		return nil, fmt.Errorf("%q lines are announced, there are %d", excerpt(lines[1]), len(lines)-2)
 	}
 	out := make([][]string, 0, len(lines)-2)
 	for _, line := range lines[2:] {
 		f := strings.Fields(line)
 		if len(f) != words {
-			return nil, fmt.Errorf("line %q has not %d words", shown(line), words)
+			return nil, fmt.Errorf("line %q does not have %d fields", excerpt(line), words)
 		}
 		out = append(out, f)
 	}
 	return slices.Clip(out), nil
 }
 
-// shown is the begin of what may be a whole file of garbage.
-func shown(line string) string { return line[:min(len(line), 40)] }
+// excerpt shortens a line for use in an error message.
+func excerpt(line string) string { return line[:min(len(line), 40)] }
 
-// writeFile replaces a file's contents at once; with sync they survive a loss of
-// power, too.
+// writeFile replaces a file atomically. With sync, the change also survives a power loss.
 func writeFile(path string, data []byte, sync bool) error {
 	tmp := path + tmpSuffix
 	f, err := os.Create(tmp)

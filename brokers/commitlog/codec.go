@@ -13,7 +13,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// Codec is how the records of a batch are packed.
+// Codec is the compression type of a batch.
 type Codec int8
 
 // Kafka's codecs.
@@ -25,10 +25,10 @@ const (
 	Zstd
 )
 
-// AsProduced is no codec: records stay packed as their producer did it.
+// AsProduced stands for compression.type=producer: batches keep their original codec.
 const AsProduced Codec = -1
 
-// ParseCodec reads a value of compression.type.
+// ParseCodec parses a value of compression.type.
 func ParseCodec(name string) (Codec, error) {
 	switch name {
 	case "producer":
@@ -41,11 +41,11 @@ func ParseCodec(name string) (Codec, error) {
 			return c, nil
 		}
 	}
-	return AsProduced, fmt.Errorf("%q is no codec", name)
+	return AsProduced, fmt.Errorf("%q is not a codec", name)
 }
 
-// Repack gives the batch with its records packed by another codec. b has passed
-// Check; bound is that of CheckOptions.MaxDecompressed, 0 is its default.
+// Repack returns a copy of b compressed with c. The batch must have passed Check. The bound has the
+// meaning of CheckOptions.MaxDecompressed.
 func (b Batch) Repack(c Codec, bound int) (Batch, error) {
 	if bound <= 0 {
 		bound = DefaultMaxDecompressed
@@ -64,7 +64,7 @@ func (b Batch) Repack(c Codec, bound int) (Batch, error) {
 	return out, nil
 }
 
-// String gives the name that compression.type uses.
+// String returns the name that compression.type uses.
 func (c Codec) String() string {
 	if c < 0 || int(c) >= len(codecNames) {
 		return fmt.Sprintf("codec(%d)", int8(c))
@@ -74,11 +74,10 @@ func (c Codec) String() string {
 
 var codecNames = [...]string{"none", "gzip", "snappy", "lz4", "zstd"}
 
-// errTooLarge says that records would unpack to more than the bound.
 var errTooLarge = errors.New("unpacked records are larger than allowed")
 
-// decompress unpacks src into dst's memory, or into new memory where that is
-// too small, and never holds more than about bound bytes.
+// decompress decompresses src, reusing dst if it is large enough. It returns errTooLarge, without
+// allocating much more than bound bytes, if the result would exceed bound.
 func decompress(dst, src []byte, c Codec, bound int) ([]byte, error) {
 	dst = dst[:0]
 	switch c {
@@ -100,16 +99,16 @@ func decompress(dst, src []byte, c Codec, bound int) ([]byte, error) {
 	return nil, fmt.Errorf("%s is unknown", c)
 }
 
-// unzstd unpacks all at once: so a frame's claim of a large window costs no memory.
+// unzstd decodes in one call, so that a frame which declares a large window allocates none.
 func unzstd(dst, src []byte, bound int) ([]byte, error) {
 	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
-		zstd.WithDecoderMaxMemory(uint64(bound)), zstd.WithDecoderMaxWindow(128<<20)) // the largest that Java's levels write
+		zstd.WithDecoderMaxMemory(uint64(bound)), zstd.WithDecoderMaxWindow(128<<20)) // the largest window that Java clients use
 	if err != nil {
 		return nil, err
 	}
 	defer d.Close()
 	out, err := d.DecodeAll(src, dst)
-	// A window above the bound says only that more may come.
+	// A window above the bound is treated like output above the bound.
 	if errors.Is(err, zstd.ErrDecoderSizeExceeded) || errors.Is(err, zstd.ErrWindowSizeExceeded) || len(out) > bound {
 		return nil, errTooLarge
 	}
@@ -140,11 +139,11 @@ func readBounded(dst []byte, r io.Reader, bound int) ([]byte, error) {
 	}
 }
 
-// xerial is how Java's snappy begins; its blocks follow, each with its length
-// before it. Other clients send one bare block.
+// xerial is the magic of Java's snappy framing, in which each block has a length prefix. Other
+// clients send a single raw block.
 var xerial = []byte{0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0}
 
-const xerialHeader = 16 // with two int32 of versions
+const xerialHeader = 16 // the magic and two int32 versions
 
 func unsnappy(dst, src []byte, bound int) ([]byte, error) {
 	if !bytes.HasPrefix(src, xerial) {
@@ -170,7 +169,7 @@ func unsnappy(dst, src []byte, bound int) ([]byte, error) {
 	return dst, nil
 }
 
-// snappyBlock appends one unpacked block to dst.
+// snappyBlock appends one decompressed block to dst.
 func snappyBlock(dst, block []byte, bound int) ([]byte, error) {
 	n, err := s2.DecodedLen(block)
 	if err != nil {
@@ -179,8 +178,7 @@ func snappyBlock(dst, block []byte, bound int) ([]byte, error) {
 	if n > bound-len(dst) {
 		return nil, errTooLarge
 	}
-	// A block cannot unpack to more than some 64 bytes for each of its own:
-	// claims above that do not get memory.
+	// Snappy expands at most about 64 times; do not allocate for a larger declared length.
 	if n > 64*len(block)+64 {
 		return nil, s2.ErrCorrupt
 	}
@@ -196,7 +194,7 @@ func snappyBlock(dst, block []byte, bound int) ([]byte, error) {
 	return dst[:len(dst)+len(out)], nil
 }
 
-// compress packs src as a Java client would.
+// compress compresses src in the framing that Java clients use.
 func compress(src []byte, c Codec) ([]byte, error) {
 	var out bytes.Buffer
 	switch c {
@@ -206,7 +204,7 @@ func compress(src []byte, c Codec) ([]byte, error) {
 		w := gzip.NewWriter(&out)
 		return finish(&out, w, src)
 	case Snappy:
-		return snap(src), nil
+		return snappyEncode(src), nil
 	case LZ4:
 		return finish(&out, lz4.NewWriter(&out), src)
 	case Zstd:
@@ -229,7 +227,7 @@ func finish(out *bytes.Buffer, w io.WriteCloser, src []byte) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-func snap(src []byte) []byte {
+func snappyEncode(src []byte) []byte {
 	out := append([]byte{}, xerial...)
 	out = append(out, 0, 0, 0, 1, 0, 0, 0, 1)
 	for len(src) > 0 {

@@ -11,12 +11,12 @@ import (
 	"time"
 )
 
-// Dirty gives how many bytes Compact has not seen yet, of those it may see, and
-// how many there are in all; their ratio is what min.cleanable.dirty.ratio bounds.
-// The time is the one at which the log was last appended to.
+// Dirty is DirtyAt for the time of the last append.
 func (l *Log) Dirty() (dirty, total int64) { return l.DirtyAt(time.UnixMilli(l.now)) }
 
-// DirtyAt is Dirty at a time: records younger than min.compaction.lag.ms do not count.
+// DirtyAt returns how many cleanable bytes are not compacted yet, and the total of cleanable bytes,
+// for comparison with min.cleanable.dirty.ratio. Records younger than min.compaction.lag.ms are not
+// cleanable.
 func (l *Log) DirtyAt(now time.Time) (dirty, total int64) {
 	for _, s := range l.cleanable(now) {
 		total += s.size
@@ -27,9 +27,8 @@ func (l *Log) DirtyAt(now time.Time) (dirty, total int64) {
 	return dirty, total
 }
 
-// cleanable are the segments that lie wholly below the last stable offset, without
-// the one that is written to, and without what is younger than
-// min.compaction.lag.ms.
+// cleanable returns the segments entirely below the last stable offset, excluding the active
+// segment and those younger than min.compaction.lag.ms.
 func (l *Log) cleanable(now time.Time) []*segment {
 	stable := l.LastStableOffset()
 	n := 0
@@ -45,13 +44,12 @@ func (l *Log) cleanable(now time.Time) []*segment {
 	return l.segments[:n]
 }
 
-// Compact keeps, of the records that cleanable gives, the last one of each
-// key, at its offset (cleanup.policy=compact). A null value deletes its key, and
-// goes itself once a compaction has met it and tombstones (delete.retention.ms)
-// have passed since. Records without a key go, and those of aborted transactions.
-// Of a batch without records the header stays while it tells where the log or its
-// producer stands. It gives how many bytes went; an error leaves a whole log, or
-// on disk a broken one.
+// Compact keeps only the last record of each key in the cleanable segments (cleanup.policy=compact)
+// and returns the number of bytes freed. Offsets do not change. A tombstone is removed once the
+// duration tombstones (delete.retention.ms) has passed since its first compaction. Records without
+// a key and records of aborted transactions are removed. An emptied batch keeps its header while it
+// is the last of the log or of its producer. After an error the log is intact, unless Err reports
+// otherwise.
 func (l *Log) Compact(now time.Time, tombstones time.Duration) (freed int64, err error) {
 	if l.failed != nil {
 		return 0, l.failed
@@ -63,7 +61,7 @@ func (l *Log) Compact(now time.Time, tombstones time.Duration) (freed int64, err
 	c := &compaction{l: l, now: now.UnixMilli(), horizon: now.Add(tombstones).UnixMilli(), newest: map[string]int64{}, aborted: l.txns.batches()}
 	for _, s := range sources {
 		if s.next > l.cleaned {
-			if err := c.learn(s); err != nil {
+			if err := c.indexKeys(s); err != nil {
 				return 0, err
 			}
 		}
@@ -91,20 +89,19 @@ func (l *Log) Compact(now time.Time, tombstones time.Duration) (freed int64, err
 			s.release()
 		}
 		sources = sources[n:]
-		l.segments = slices.Concat(done, sources, rest) // what was replaced is free at once
+		l.segments = slices.Concat(done, sources, rest) // let the replaced segments be collected now
 		l.measure()
 	}
 	l.cleaned = end
 	if len(c.aborted) > 0 {
-		if err := l.reckonTransactions(); err != nil {
+		if err := l.rebuildTransactions(); err != nil {
 			return 0, l.fail(err)
 		}
 	}
 	return before - l.size, nil
 }
 
-// join makes one segment, in Kafka's sense, of pieces of memory whose segments fit
-// into one.
+// join merges adjacent in-memory runs that together fit into segment.bytes.
 func (l *Log) join(sources []*segment) {
 	if l.disk != nil {
 		return
@@ -125,7 +122,7 @@ func (l *Log) join(sources []*segment) {
 	}
 }
 
-// measure adds up the segments.
+// measure recomputes the size of the log.
 func (l *Log) measure() {
 	l.size = 0
 	for _, s := range l.segments {
@@ -133,7 +130,7 @@ func (l *Log) measure() {
 	}
 }
 
-// group gives how many of the segments fit into one.
+// group returns how many of the segments fit into one.
 func (l *Log) group(sources []*segment) int {
 	limit := l.segmentBytes()
 	if l.disk == nil {
@@ -152,14 +149,14 @@ func (l *Log) group(sources []*segment) int {
 type compaction struct {
 	l       *Log
 	now     int64
-	horizon int64            // when tombstones met now may go
+	horizon int64            // delete horizon for tombstones first seen in this run
 	newest  map[string]int64 // offset of the last record of each key, of the dirty part
 	aborted abortedBatches
 	buf     []byte
 }
 
-// learn notes the keys of a segment.
-func (c *compaction) learn(s *segment) error {
+// indexKeys records the latest offset of each key in s.
+func (c *compaction) indexKeys(s *segment) error {
 	var failed error
 	err := s.walk(s.before(c.l.cleaned), true, func(_ int64, b Batch) bool {
 		if b.Control() || b.LastOffset() < c.l.cleaned || c.aborted.has(b) {
@@ -179,14 +176,14 @@ func (c *compaction) learn(s *segment) error {
 	return failed
 }
 
-// rewrite makes one segment of several.
+// rewrite compacts sources into one segment. It returns sources[0] if nothing changes.
 func (c *compaction) rewrite(sources []*segment) (*segment, error) {
 	w, err := c.newWriter(sources[0].base)
 	if err != nil {
 		return nil, err
 	}
 	if c.l.disk == nil {
-		w.s.run, w.s.born, w.s.made = sources[0].run, sources[0].born, sources[0].made
+		w.s.run, w.s.serial, w.s.created = sources[0].run, sources[0].serial, sources[0].created
 	}
 	changed := len(sources) > 1
 	for _, s := range sources {
@@ -221,34 +218,34 @@ func (c *compaction) rewrite(sources []*segment) (*segment, error) {
 	return w.s, nil
 }
 
-// keep gives what stays of a batch: the very same, another one, or nothing.
+// keep returns what remains of b: b itself, a rewritten batch, or nil.
 func (c *compaction) keep(b Batch) (Batch, error) {
 	if b.Control() {
 		return b, nil
 	}
 	due, dated := b.deleteHorizon()
-	tombs := false
+	hasTombstones := false
 	var kept []Record
-	void := c.aborted.has(b)
+	isAborted := c.aborted.has(b)
 	err := b.each(c.buf, DefaultMaxDecompressed, func(r *raw) error {
 		o := b.BaseOffset() + int64(r.offsetDelta)
 		newest, known := c.newest[string(r.key)]
-		if void || o < c.l.start || r.key == nil || known && newest > o || r.value == nil && dated && due <= c.now {
+		if isAborted || o < c.l.start || r.key == nil || known && newest > o || r.value == nil && dated && due <= c.now {
 			return nil
 		}
 		headers, err := r.readHeaders()
 		kept = append(kept, Record{Offset: o, Timestamp: b.BaseTimestamp() + r.timestampDelta, Key: r.key, Value: r.value, Headers: headers})
-		tombs = tombs || r.value == nil
+		hasTombstones = hasTombstones || r.value == nil
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 	switch {
-	case len(kept) == int(b.Count()) && (dated || !tombs) && len(kept) > 0:
+	case len(kept) == int(b.Count()) && (dated || !hasTombstones) && len(kept) > 0:
 		return b, nil
 	case len(kept) > 0:
-		return c.repack(b, kept, tombs)
+		return c.repack(b, kept, hasTombstones)
 	}
 	p := c.l.producers[b.ProducerID()]
 	if b.LastOffset()+1 == c.l.end || p != nil && p.lastOffset() == b.LastOffset() {
@@ -257,12 +254,11 @@ func (c *compaction) keep(b Batch) (Batch, error) {
 	return nil, nil
 }
 
-// repack makes a batch of the records that stay, with the offsets they had. One
-// with tombstones gets the time at which those may go as what its times are
-// counted from (Kafka's delete horizon).
-func (c *compaction) repack(b Batch, kept []Record, tombs bool) (Batch, error) {
+// repack returns a batch of the kept records at their original offsets. If it has tombstones, its
+// base timestamp becomes the delete horizon, as in Kafka.
+func (c *compaction) repack(b Batch, kept []Record, hasTombstones bool) (Batch, error) {
 	attributes, base := b.Attributes(), b.BaseTimestamp()
-	if tombs && attributes&deleteHorizonBit == 0 {
+	if hasTombstones && attributes&deleteHorizonBit == 0 {
 		attributes, base = attributes|deleteHorizonBit, c.horizon
 	}
 	e := newEncoder(base, len(b))
@@ -281,7 +277,7 @@ func (c *compaction) repack(b Batch, kept []Record, tombs bool) (Batch, error) {
 	return out, nil
 }
 
-// emptied is the batch's header alone.
+// emptied returns b without its records.
 func emptied(b Batch) Batch {
 	if b.Count() == 0 {
 		return b
@@ -294,7 +290,7 @@ func emptied(b Batch) Batch {
 	return out
 }
 
-// inherit gives out what b says of itself besides its records.
+// inherit copies the offset, epoch and producer fields of b to out, and completes the header.
 func inherit(out, b Batch, attributes int16, baseTimestamp, maxTimestamp int64) {
 	copy(out[posBaseOffset:posLength], b[posBaseOffset:posLength])
 	copy(out[posLeaderEpoch:posMagic], b[posLeaderEpoch:posMagic])
@@ -305,11 +301,10 @@ func inherit(out, b Batch, attributes int16, baseTimestamp, maxTimestamp int64) 
 	out.setCRC()
 }
 
-// writer collects the batches of a new segment, in memory or in a file that
-// takes its name only when it is whole.
+// writer builds a new segment, in memory or in a temporary file.
 type writer struct {
 	s    *segment
-	name string // the file's name when it is done
+	name string // final file name
 	file *os.File
 	out  *bufio.Writer
 }

@@ -44,14 +44,14 @@ func kill(l *Log) {
 // A log whose last file ends at any byte opens with the batches that are whole,
 // and goes on from there.
 func TestCutAtEveryByte(t *testing.T) {
-	made := t.TempDir()
-	last, all, ends := killed(t, made)
+	created := t.TempDir()
+	last, all, ends := killed(t, created)
 	data, err := os.ReadFile(last)
 	must(t, err)
 	first := len(all) - len(data) // where the last segment begins in all
 	for cut := range len(data) + 1 {
 		dir := t.TempDir()
-		must(t, os.CopyFS(dir, os.DirFS(made)))
+		must(t, os.CopyFS(dir, os.DirFS(created)))
 		must(t, os.Truncate(filepath.Join(dir, filepath.Base(last)), int64(cut)))
 		checkRecovered(t, dir, fmt.Sprintf("cut at %d", cut), all, ends, first+cut)
 	}
@@ -60,8 +60,8 @@ func TestCutAtEveryByte(t *testing.T) {
 // The same with other bytes there instead of an end: what a batch's file block
 // held before, zeros, or a byte that is wrong.
 func TestWrongAtEveryByte(t *testing.T) {
-	made := t.TempDir()
-	last, all, ends := killed(t, made)
+	created := t.TempDir()
+	last, all, ends := killed(t, created)
 	data, err := os.ReadFile(last)
 	must(t, err)
 	first := len(all) - len(data)
@@ -85,7 +85,7 @@ func TestWrongAtEveryByte(t *testing.T) {
 				continue
 			}
 			dir := t.TempDir()
-			must(t, os.CopyFS(dir, os.DirFS(made)))
+			must(t, os.CopyFS(dir, os.DirFS(created)))
 			must(t, os.WriteFile(filepath.Join(dir, filepath.Base(last)), bad, 0o644))
 			checkRecovered(t, dir, fmt.Sprintf("%s at %d", what, at), all, ends, first+wrong)
 		}
@@ -111,7 +111,7 @@ func checkRecovered(t *testing.T, dir, what string, all []byte, ends []int, n in
 		size = ends[whole]
 		whole++
 	}
-	for range 2 { // the second time nothing is left to mend
+	for range 2 { // the second time nothing is left to repair
 		l, err := Open(dir, Options{SegmentBytes: 500})
 		if err != nil {
 			t.Fatalf("%s: %v", what, err)
@@ -305,8 +305,8 @@ func TestCheckpoints(t *testing.T) {
 }
 
 func FuzzOpen(f *testing.F) {
-	made := f.TempDir()
-	last, all, _ := killed(f, made)
+	created := f.TempDir()
+	last, all, _ := killed(f, created)
 	data, err := os.ReadFile(last)
 	must(f, err)
 	f.Add(all, []byte("0\n1\n3 0\n"), int64(0))

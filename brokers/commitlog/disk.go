@@ -13,37 +13,36 @@ import (
 )
 
 const (
-	epochFile  = "leader-epoch-checkpoint"
-	tmpSuffix  = ".tmp"
-	goneSuffix = ".deleted"
-	// Compaction writes cleanedSuffix, renames it to swapSuffix when it is whole,
-	// removes what it replaces, and gives it its name.
+	epochFile     = "leader-epoch-checkpoint"
+	tmpSuffix     = ".tmp"
+	deletedSuffix = ".deleted"
+	// Compaction writes a .cleaned file, renames it to .swap when it is complete, removes the old
+	// segments, and then drops the suffix.
 	cleanedSuffix = ".cleaned"
 	swapSuffix    = ".swap"
 )
 
-// disk is what a log on disk knows besides.
+// disk holds the additional state of a log that is stored in files.
 type disk struct {
 	dir     string
-	flushed int64 // offsets below are safe on disk
+	flushed int64 // offsets below it are synced
 	cut     int64 // bytes of torn batches that Open cut off
 	unsaved bool  // the file of leader epochs is out of date
 }
 
-// Open opens or makes the log in a folder that is the partition's own, with
-// Kafka's names in it. Every batch from the recovery point on is checked, and
-// the log is cut at the first that is not whole, as a process that was killed
-// leaves it; batches that were safe before and are damaged are a *DamageError.
-// The high watermark is the log's start: set it from its checkpoint.
+// Open opens or creates the log in a partition directory with Kafka's layout. It verifies every
+// batch from the recovery point on and truncates the log at the first invalid one. Damage below the
+// recovery point is a *DamageError. The high watermark begins at the log start offset; the caller
+// restores it from its checkpoint.
 func Open(dir string, o Options) (*Log, error) {
 	l := &Log{opts: o, disk: &disk{dir: dir}}
 	if os.Mkdir(dir, 0o755) == nil { // nothing to read, so no file handle is needed
 		return l, l.startAt(o.LogStartOffset)
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, &StorageError{"make", dir, err}
+		return nil, &StorageError{"create", dir, err}
 	}
-	bases, indexed, err := l.tidy()
+	bases, indexed, err := l.finishSwaps()
 	if err != nil {
 		return nil, err
 	}
@@ -80,17 +79,17 @@ func Open(dir string, o Options) (*Log, error) {
 	return l, l.startAt(o.LogStartOffset)
 }
 
-// trustIndexes keeps the files beside a segment where a recovery point vouches for
-// them, as it does for the records. Others may be half of what they should be.
+// trustIndexes keeps the index files of a segment below the recovery point. It removes any others,
+// because they may be incomplete.
 func (l *Log) trustIndexes(s *segment, whole bool) error {
 	if !whole || s.next > l.opts.RecoveryPoint {
 		return s.unindex()
 	}
-	s.listed, s.listedTime, s.listedSafe = len(s.marks)+1, s.maxTimestamp, true
+	s.indexedMarks, s.indexedTime, s.indexSynced = len(s.marks)+1, s.maxTimestamp, true
 	return nil
 }
 
-// startAt moves the start to where the checkpoint has it.
+// startAt applies the checkpointed log start offset.
 func (l *Log) startAt(start int64) error {
 	l.high = l.end
 	var err error
@@ -103,7 +102,7 @@ func (l *Log) startAt(start int64) error {
 	return err
 }
 
-// RecoveredBytes is how many bytes of torn batches Open cut off.
+// RecoveredBytes returns the number of bytes that Open truncated.
 func (l *Log) RecoveredBytes() int64 {
 	if l.disk == nil {
 		return 0
@@ -138,8 +137,8 @@ func (l *Log) roll(base int64) (*segment, error) {
 	return s, nil
 }
 
-// keepPlace leaves a file that tells where an empty log on disk stands.
-func (l *Log) keepPlace(x int64) error {
+// persistEnd creates an empty segment if there is none, so that end offset x survives a restart.
+func (l *Log) persistEnd(x int64) error {
 	if l.disk == nil || len(l.segments) > 0 || x == 0 {
 		return nil
 	}
@@ -147,7 +146,7 @@ func (l *Log) keepPlace(x int64) error {
 	return err
 }
 
-// fail breaks a log on disk: what its files hold is not known any more.
+// fail marks a disk log as failed, because the state of its files is unknown, and returns err.
 func (l *Log) fail(err error) error {
 	if l.disk != nil && l.failed == nil {
 		l.failed = err
@@ -155,7 +154,7 @@ func (l *Log) fail(err error) error {
 	return err
 }
 
-// failOpen is fail for a step that changes nothing if it gets no file handle.
+// failOpen is like fail, but running out of file handles leaves the log usable.
 func (l *Log) failOpen(err error) error {
 	if OutOfHandles(err) {
 		return err
@@ -163,16 +162,15 @@ func (l *Log) failOpen(err error) error {
 	return l.fail(err)
 }
 
-// Err returns why the log takes nothing until it is opened again, or nil.
+// Err returns the error that makes the log reject writes until it is reopened, or nil.
 func (l *Log) Err() error { return l.failed }
 
-// written ends an append: the epochs are kept, and the file is synced as the
-// options say.
-func (l *Log) written(news bool) error {
+// written completes an append: it saves changed epochs and applies flush.messages.
+func (l *Log) written(epochsChanged bool) error {
 	if l.disk == nil {
 		return nil
 	}
-	if news || l.disk.unsaved {
+	if epochsChanged || l.disk.unsaved {
 		if err := l.saveEpochs(); err != nil {
 			return err
 		}
@@ -183,8 +181,7 @@ func (l *Log) written(news bool) error {
 	return nil
 }
 
-// Flush makes all that was appended safe on disk; RecoveryPoint is the end then.
-// In memory it does nothing.
+// Flush syncs all appended records and advances RecoveryPoint. In memory it does nothing.
 func (l *Log) Flush() error {
 	if l.disk == nil || l.disk.flushed >= l.end {
 		return nil
@@ -231,8 +228,7 @@ func syncDir(dir string) error {
 	return nil
 }
 
-// RecoveryPoint is the offset below which all is safe on disk, for
-// recovery-point-offset-checkpoint. In memory it is the end.
+// RecoveryPoint returns the offset below which all records are synced; in memory, the end offset.
 func (l *Log) RecoveryPoint() int64 {
 	if l.disk == nil {
 		return l.end
@@ -255,7 +251,7 @@ func (l *Log) Close() error {
 	return err
 }
 
-// Delete drops everything, the folder included.
+// Delete removes all records and the partition directory.
 func (l *Log) Delete() error {
 	for _, s := range l.segments {
 		s.close()
@@ -270,7 +266,7 @@ func (l *Log) Delete() error {
 		return nil
 	}
 	l.failed = &StorageError{"use", dir, os.ErrClosed}
-	// What a crash or an error leaves must not become part of a new topic of this name.
+	// Rename first, so that leftovers of a failed removal cannot end up in a new topic of this name.
 	if gone := deletedName(dir); os.Rename(dir, gone) == nil {
 		dir = gone
 	}
@@ -280,15 +276,15 @@ func (l *Log) Delete() error {
 	return nil
 }
 
-// deletedName returns Kafka's name for a partition folder that is being removed.
+// deletedName returns Kafka's name for a partition directory that is being removed.
 func deletedName(dir string) string {
 	const longestName = 255
 	name := fmt.Sprintf("%s.%016x%016x-delete", filepath.Base(dir), rand.Uint64(), rand.Uint64())
 	return filepath.Join(filepath.Dir(dir), name[max(0, len(name)-longestName):])
 }
 
-// loadEpochs reads the epochs' file, forgets what begins at the end or above,
-// and learns from the batches what the file lacks.
+// loadEpochs reads the leader epoch checkpoint, drops entries at or above the end offset, and adds
+// newer epochs seen in the batches.
 func (l *Log) loadEpochs(seen epochCache) error {
 	path := filepath.Join(l.disk.dir, epochFile)
 	data, err := os.ReadFile(path)
@@ -298,13 +294,13 @@ func (l *Log) loadEpochs(seen epochCache) error {
 	if err == nil {
 		lines, err := parseCheckpoint(data, 2)
 		if err != nil {
-			return &StorageError{"read", path, fmt.Errorf("%w; remove it, and it is made anew from the records", err)}
+			return &StorageError{"read", path, fmt.Errorf("%w; remove it, and it is rebuilt from the records", err)}
 		}
 		for _, f := range lines {
 			epoch, err1 := strconv.ParseInt(f[0], 10, 32)
 			start, err2 := strconv.ParseInt(f[1], 10, 64)
 			if err1 != nil || err2 != nil || epoch < 0 || start < 0 {
-				return &StorageError{"read", path, fmt.Errorf("%q is no epoch and offset; remove it, and it is made anew from the records", strings.Join(f, " "))}
+				return &StorageError{"read", path, fmt.Errorf("%q is not an epoch and offset; remove it, and it is rebuilt from the records", strings.Join(f, " "))}
 			}
 			l.epochs.assign(int32(epoch), start)
 		}
@@ -322,7 +318,7 @@ func (l *Log) loadEpochs(seen epochCache) error {
 	return l.saveEpochs()
 }
 
-// saveEpochs writes the epochs' file of a log on disk.
+// saveEpochs writes the leader epoch checkpoint. In memory it does nothing.
 func (l *Log) saveEpochs() error {
 	if l.disk == nil {
 		return nil

@@ -1,20 +1,19 @@
-// Package commitlog is the log of one partition: Kafka's UnifiedLog, with its
-// LeaderEpochFileCache, ProducerStateManager and LogCleaner, over record batches
-// of format v2 that are kept as the bytes they came as.
+// Package commitlog implements the log of one partition. It corresponds to Kafka's UnifiedLog,
+// LeaderEpochFileCache, ProducerStateManager and LogCleaner, and stores v2 record batches in their
+// wire format.
 //
-// It stands below the brokers' loop, which owns each Log and calls it from one
-// goroutine with the time as an argument; Check and CheckReplicated are for the
-// port, on any goroutine, before bytes come to the loop. A Log lives in memory
-// (New), where Memory bounds what all logs of a broker hold together, or in
-// segment files that Kafka's own tools read (Open).
+// A Log is kept in memory (New) or in segment files that Kafka's tools can read (Open). The
+// broker's event loop owns each Log and passes in the current time. Check and CheckReplicated
+// validate batches beforehand, on any goroutine.
 //
-// What always holds: LogStartOffset ≤ HighWatermark ≤ LogEndOffset; offsets rise
-// from batch to batch; what Read has given away never changes, since bytes are
-// only ever added behind it and a cut log goes on in new memory; a refused call
-// leaves the Log as it was, except where a write to disk failed: then it is
-// broken until it is opened again.
+// Memory limits all in-memory logs of a broker together, in addition to retention.bytes and
+// retention.ms. It evicts from the largest topic first; producers are rejected if nothing can be
+// evicted.
 //
-// The trap: Append writes offset, leader epoch and, for LogAppendTime, time and
-// checksum into the bytes it is given, then copies them: give it bytes that
-// nobody else reads.
+// Invariants:
+//   - LogStartOffset ≤ HighWatermark ≤ LogEndOffset, and offsets increase from batch to batch.
+//   - Bytes returned by Read never change, even after truncation.
+//   - A rejected call leaves the Log unchanged. After a failed disk write it must be reopened.
+//
+// Append modifies the batch headers in its argument, so the caller must not share those bytes.
 package commitlog

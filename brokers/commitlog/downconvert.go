@@ -7,12 +7,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Downconvert gives whole batches as a message set of format v0 or v1 (magic), as
-// consumers before Kafka 0.11 read them: packed as the batch is, or one plain
-// message for each record from offset from on. Headers are lost, in v0 also times.
-// As Kafka's, the set ends early, behind a whole batch, where it would be larger
-// than the batches are, for plain messages can be several times as large as
-// records. An *Error says UNSUPPORTED_COMPRESSION_TYPE: these formats have no zstd.
+// Downconvert converts batches to a message set of format v0 or v1 (magic) for consumers before
+// Kafka 0.11. Compressed batches keep their codec; others yield one message per record at or above
+// from. Headers are dropped, and in v0 timestamps too. As in Kafka, it stops at a batch boundary
+// before the result outgrows the input, but always converts the first batch. For zstd it returns an
+// *Error with UNSUPPORTED_COMPRESSION_TYPE.
 func Downconvert(batches []byte, magic int8, from int64) ([]byte, error) {
 	var set []byte
 	for b, err := range Batches(batches) {
@@ -33,11 +32,11 @@ func Downconvert(batches []byte, magic int8, from int64) ([]byte, error) {
 	return set, nil
 }
 
-// appendOld appends what a batch is in an old format.
+// appendOld appends b to dst in format v0 or v1.
 func (b Batch) appendOld(dst []byte, magic int8, from int64) ([]byte, error) {
 	codec := b.Compression()
 	if codec > LZ4 {
-		return nil, refuse(kafka.UnsupportedCompressionType, "records packed with %s: clients that fetch format v%d do not know that", codec, magic)
+		return nil, refuse(kafka.UnsupportedCompressionType, "records compressed with %s: clients that fetch format v%d do not support it", codec, magic)
 	}
 	out := dst
 	var inner []byte
@@ -55,7 +54,7 @@ func (b Batch) appendOld(dst []byte, magic int8, from int64) ([]byte, error) {
 			if first < 0 {
 				first = offset
 			}
-			if last = offset; magic == 1 { // offsets inside count from the first
+			if last = offset; magic == 1 { // inner offsets are relative in v1
 				offset -= first
 			}
 			inner = appendMessage(inner, magic, offset, attributes, b.timestamp(r), r.key, r.value)
@@ -67,10 +66,10 @@ func (b Batch) appendOld(dst []byte, magic int8, from int64) ([]byte, error) {
 	}
 	packed, err := compress(inner, codec)
 	if err != nil {
-		return nil, refuse(kafka.UnknownServerError, "pack with %s: %v", codec, err)
+		return nil, refuse(kafka.UnknownServerError, "compress with %s: %v", codec, err)
 	}
 	if codec == LZ4 && magic == 0 {
-		spoilLZ4(packed)
+		setLegacyLZ4Checksum(packed)
 	}
 	return appendMessage(out, magic, last, attributes|byte(codec), b.MaxTimestamp(), nil, packed), nil
 }

@@ -2,16 +2,16 @@ package commitlog
 
 import "slices"
 
-// EpochEntry says where a leader epoch's records begin.
+// EpochEntry is a leader epoch and its start offset.
 type EpochEntry struct {
 	Epoch int32
 	Start int64
 }
 
-// epochCache is what is known of leader epochs, rising in epoch and start.
+// epochCache lists the leader epochs in increasing order of epoch and start offset.
 type epochCache []EpochEntry
 
-// latest gives the last epoch, -1 without any.
+// latest returns the last epoch, or -1 if there is none.
 func (c epochCache) latest() int32 {
 	if len(c) == 0 {
 		return -1
@@ -19,8 +19,7 @@ func (c epochCache) latest() int32 {
 	return c[len(c)-1].Epoch
 }
 
-// assign notes that epoch e begins at s (spec/broker.md §10.2) and tells whether
-// that was news.
+// assign records that epoch e starts at s (spec/broker.md §10.2) and reports whether c changed.
 func (c *epochCache) assign(e int32, s int64) bool {
 	if e < 0 {
 		return false
@@ -36,8 +35,7 @@ func (c *epochCache) assign(e int32, s int64) bool {
 	return true
 }
 
-// endOffset gives the largest epoch that is not above e, and where it ended, in
-// a log that ends at end (§10.3); -1, -1: undefined.
+// endOffset implements Log.EndOffset for a log that ends at end.
 func (c epochCache) endOffset(e int32, end int64) (int32, int64) {
 	if e < 0 {
 		return -1, -1
@@ -60,7 +58,7 @@ func (c epochCache) endOffset(e int32, end int64) (int32, int64) {
 	return c[i-1].Epoch, c[i].Start
 }
 
-// at gives the epoch of the record at offset o, -1 where it is not known.
+// at returns the epoch of the record at offset o, or -1 if it is unknown.
 func (c epochCache) at(o int64) int32 {
 	for i := len(c) - 1; i >= 0; i-- {
 		if c[i].Start <= o {

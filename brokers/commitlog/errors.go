@@ -8,25 +8,24 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// ErrPartial is wrapped by the error of a batch whose end is missing.
+// ErrPartial is wrapped by the error for a truncated batch.
 var ErrPartial = errors.New("not a whole batch")
 
-// ErrUnpacksTooLarge is wrapped by the refusal of records that unpack to more
-// than the bound.
+// ErrUnpacksTooLarge is wrapped by the error for records that exceed the decompression limit.
 var ErrUnpacksTooLarge = errors.New("records unpack to too many bytes")
 
-// Error refuses records, for a reason that is the sender's to mend.
+// Error describes why records were rejected. The fault lies with their sender.
 type Error struct {
-	Code   kafka.ErrorCode // what the wire answers
-	Record int             // which record of the batch, from 0; -1: the batch as a whole
+	Code   kafka.ErrorCode // error code for the response
+	Record int             // index of the record in the batch, or -1 for the whole batch
 	Reason string
-	Next   *Error // the next refused record of the same batch, or nil
+	Next   *Error // the next rejected record of the same batch, or nil
 
 	partial bool
 	tooMuch bool // it wraps ErrUnpacksTooLarge
 }
 
-// Error gives the code's name and the reason.
+// Error returns the code's name and the reason.
 func (e *Error) Error() string {
 	if e.Record >= 0 {
 		return fmt.Sprintf("%s: record %d: %s", e.Code, e.Record, e.Reason)
@@ -51,11 +50,11 @@ func refuseRecord(code kafka.ErrorCode, record int, format string, args ...any) 
 	return &Error{Code: code, Record: record, Reason: fmt.Sprintf(format, args...)}
 }
 
-// maxRecordErrors bounds the answer to a small compressed batch of millions of bad records.
+// maxRecordErrors bounds the response to a small compressed batch of millions of bad records.
 const maxRecordErrors = 10_000
 
-// recordErrors collects the refused records of a batch. The first carries the code
-// of the whole: INVALID_TIMESTAMP if any record has it, as in Kafka.
+// recordErrors collects the rejected records of a batch. The first carries the code for the batch:
+// INVALID_TIMESTAMP if any record has it, as in Kafka.
 type recordErrors struct {
 	first, last *Error
 	count       int
@@ -76,49 +75,47 @@ func (r *recordErrors) add(code kafka.ErrorCode, record int, format string, args
 	}
 }
 
-// OffsetOutOfRange answers a read below the log's start or above its end, and
-// an offset that the log cannot be moved to.
+// OffsetOutOfRange is the error for an offset outside the range that an operation allows.
 type OffsetOutOfRange struct{ Offset, Start, End int64 }
 
-// Error names the offset and the range.
+// Error returns a message with the offset and the range.
 func (e *OffsetOutOfRange) Error() string {
 	return fmt.Sprintf("OFFSET_OUT_OF_RANGE: offset %d is not in the log's %d to %d", e.Offset, e.Start, e.End)
 }
 
-// UnexpectedOffset refuses a follower's append that would go back.
+// UnexpectedOffset is the error for a follower append below the log end offset.
 type UnexpectedOffset struct{ Offset, End int64 }
 
-// Error names both offsets.
+// Error returns a message with both offsets.
 func (e *UnexpectedOffset) Error() string {
 	return fmt.Sprintf("append of offset %d to a log that ends at %d", e.Offset, e.End)
 }
 
-// StorageError says that a file could not be read or written. After a failed
-// write the Log takes nothing more until it is opened again.
+// StorageError reports a failed file operation. After a failed write the Log must be reopened.
 type StorageError struct {
 	Op, Path string
 	Err      error
 }
 
-// Error gives what was done to which file.
+// Error returns the operation, the path and the cause.
 func (e *StorageError) Error() string { return fmt.Sprintf("%s %s: %v", e.Op, e.Path, e.Err) }
 
-// Unwrap gives the cause.
+// Unwrap returns the cause.
 func (e *StorageError) Unwrap() error { return e.Err }
 
-// DamageError says that records which were once safe on disk cannot be read.
+// DamageError reports corruption of records that had been written successfully.
 type DamageError struct {
 	Path   string
-	At     int64 // byte in the file
+	At     int64 // byte position in the file
 	Reason string
 }
 
-// Error names the place and the remedy.
+// Error returns the position, the reason and the remedy.
 func (e *DamageError) Error() string {
 	return fmt.Sprintf("%s is damaged at byte %d: %s; remove the partition's folder, so that it is copied again from its leader", e.Path, e.At, e.Reason)
 }
 
-// Code gives what the wire answers for an error of this package.
+// Code returns the Kafka error code for an error of this package, and NoError for nil.
 func Code(err error) kafka.ErrorCode {
 	var (
 		e      *Error
@@ -141,8 +138,7 @@ func Code(err error) kafka.ErrorCode {
 
 func isPartial(err error) bool { return errors.Is(err, ErrPartial) }
 
-// OutOfHandles reports whether err is a lack of file handles, which passes and says
-// nothing about the disk.
+// OutOfHandles reports whether err is a temporary lack of file handles rather than a disk failure.
 func OutOfHandles(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }

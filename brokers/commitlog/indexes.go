@@ -9,21 +9,20 @@ import (
 	"strings"
 )
 
-// What Kafka keeps beside a segment's .log, under the same number. It trusts what
-// it finds there, and makes anew what is missing. So whoever changes a .log
-// removes the others first, and they are written once the .log stands.
+// Suffixes of the files that accompany a segment's .log. Kafka trusts existing ones and rebuilds
+// missing ones, so they are removed before a .log is rewritten and written again afterwards.
 const (
 	offsetIndexSuffix = ".index"
 	timeIndexSuffix   = ".timeindex"
 	txnIndexSuffix    = ".txnindex"
-	snapshotSuffix    = ".snapshot" // of all producers, at the offset of its name; only Kafka writes it
+	snapshotSuffix    = ".snapshot" // producer state at the offset in its name; only Kafka writes it
 )
 
 var companions = []string{offsetIndexSuffix, timeIndexSuffix, txnIndexSuffix, snapshotSuffix}
 
-// unindex removes what stands beside the segment's file.
+// unindex removes the segment's index and snapshot files.
 func (s *segment) unindex() error {
-	s.listed, s.listedTime, s.listedSafe = 0, -1, false
+	s.indexedMarks, s.indexedTime, s.indexSynced = 0, -1, false
 	if s.path == "" {
 		return nil
 	}
@@ -36,23 +35,22 @@ func (s *segment) unindex() error {
 	return nil
 }
 
-// index writes what the files beside the segment lack. With sync they are safe
-// then, as those of all but the last segment have to be before a recovery point
-// says so: Kafka checks the last one always.
+// index brings the segment's index files up to date. They must be synced before a recovery point
+// covers them, except those of the last segment, which Kafka always checks.
 func (s *segment) index(aborted []transaction, sync bool) error {
-	if s.path == "" || s.size == 0 && !sync || s.listedSafe || s.listed == len(s.marks)+1 && s.listedTime == s.maxTimestamp && !sync {
+	if s.path == "" || s.size == 0 && !sync || s.indexSynced || s.indexedMarks == len(s.marks)+1 && s.indexedTime == s.maxTimestamp && !sync {
 		return nil
 	}
 	var offsets, times []byte
 	at := func(ms, offset int64) {
-		if ms > s.listedTime && offset-s.base <= math.MaxInt32 {
+		if ms > s.indexedTime && offset-s.base <= math.MaxInt32 {
 			times = binary.BigEndian.AppendUint64(times, uint64(ms))
 			times = binary.BigEndian.AppendUint32(times, uint32(offset-s.base))
-			s.listedTime = ms
+			s.indexedTime = ms
 		}
 	}
-	begin := s.listed == 0
-	for _, m := range s.marks[max(s.listed-1, 0):] {
+	begin := s.indexedMarks == 0
+	for _, m := range s.marks[max(s.indexedMarks-1, 0):] {
 		if m.offset-s.base > math.MaxInt32 || m.pos > math.MaxInt32 {
 			break
 		}
@@ -61,7 +59,7 @@ func (s *segment) index(aborted []transaction, sync bool) error {
 		at(m.maxBefore, m.maxLast)
 	}
 	at(s.maxTimestamp, s.maxLast)
-	s.listed = len(s.marks) + 1
+	s.indexedMarks = len(s.marks) + 1
 	stem := strings.TrimSuffix(s.path, ".log")
 	err := extend(stem+offsetIndexSuffix, offsets, begin, sync)
 	if err == nil {
@@ -76,14 +74,14 @@ func (s *segment) index(aborted []transaction, sync bool) error {
 	if err == nil && len(ended) > 0 {
 		err = extend(stem+txnIndexSuffix, ended, true, sync)
 	}
-	if err != nil { // half of them would be trusted
+	if err != nil { // Kafka would trust an incomplete index
 		return s.unindex()
 	}
-	s.listedSafe = sync
+	s.indexSynced = sync
 	return nil
 }
 
-// extend adds data to a file, or begins it anew.
+// extend appends data to a file. If begin is set, it truncates the file first.
 func extend(path string, data []byte, begin, sync bool) error {
 	if len(data) == 0 && !begin && !sync {
 		return nil
@@ -106,8 +104,8 @@ func extend(path string, data []byte, begin, sync bool) error {
 	return err
 }
 
-// WriteIndexes brings the files beside the last segment up to its records, for
-// tools that read them. In memory it does nothing.
+// WriteIndexes updates the last segment's index files for external tools. In memory it does
+// nothing.
 func (l *Log) WriteIndexes() error {
 	if l.disk == nil || l.failed != nil || len(l.segments) == 0 {
 		return nil
@@ -118,7 +116,7 @@ func (l *Log) WriteIndexes() error {
 	return nil
 }
 
-// indexAll writes what is missing beside any segment.
+// indexAll brings the index files of all segments up to date.
 func (l *Log) indexAll() error {
 	for i, s := range l.segments {
 		if err := s.index(l.txns.aborted, i < len(l.segments)-1); err != nil {
@@ -128,7 +126,7 @@ func (l *Log) indexAll() error {
 	return nil
 }
 
-// dropSnapshots removes what Kafka noted of producers at offsets above x.
+// dropSnapshots removes Kafka's producer snapshots above offset x.
 func (l *Log) dropSnapshots(x int64) error {
 	if l.disk == nil {
 		return nil

@@ -119,7 +119,7 @@ func TestIndexesFollowTheLog(t *testing.T) {
 	}
 }
 
-// Files of a real broker that nobody vouches for go, or are made anew: they may be
+// Files of a real broker above the recovery point are removed or rebuilt: they may be
 // half of what they should be. What it says of producers at offsets that are cut off
 // goes, too.
 func TestFilesOfARealBroker(t *testing.T) {

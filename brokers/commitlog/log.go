@@ -8,29 +8,28 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Options are what a topic's configuration says of its logs. The zero value is
-// a log of Kafka's defaults.
+// Options configures a Log, mostly from its topic's configuration. The zero value is ready to use.
 type Options struct {
 	LogAppendTime        bool          // message.timestamp.type
-	SegmentBytes         int64         // segment.bytes; 0: 1 GiB
-	SegmentAge           time.Duration // segment.ms; 0: no bound
+	SegmentBytes         int64         // segment.bytes; 0 means 1 GiB
+	SegmentAge           time.Duration // segment.ms; 0 means no limit
 	CompactionLag        time.Duration // min.compaction.lag.ms
-	ProducerIDExpiration time.Duration // producer.id.expiration.ms; 0: a day
+	ProducerIDExpiration time.Duration // producer.id.expiration.ms; 0 means one day
 
 	// In memory only.
-	Memory     *Memory       // counts the chunks; nil: nobody does. Not to be changed later
-	Topic      string        // whose records they are, for Memory. Not to be changed later
-	Kept       bool          // the records are only compacted (cleanup.policy): Memory may not drop them
-	Compacted  bool          // they are compacted, too: Memory does that first
-	Tombstones time.Duration // delete.retention.ms, for that
+	Memory     *Memory       // shared memory limit, or nil; cannot be changed later
+	Topic      string        // topic that Memory charges; cannot be changed later
+	Kept       bool          // cleanup.policy is compact only, so Memory must not drop records
+	Compacted  bool          // cleanup.policy includes compact, so Memory compacts first
+	Tombstones time.Duration // delete.retention.ms, for compaction by Memory
 
 	// On disk only.
-	FlushMessages  int64 // flush.messages: an fsync after as many records; 0: only when Flush is called
+	FlushMessages  int64 // flush.messages: sync after this many records; 0 means only in Flush
 	LogStartOffset int64 // from log-start-offset-checkpoint
-	RecoveryPoint  int64 // from recovery-point-offset-checkpoint: offsets below it are known to be safe on disk
+	RecoveryPoint  int64 // from recovery-point-offset-checkpoint: offsets below it are synced
 }
 
-// Log is one partition's log. One goroutine at a time may use it.
+// Log is the log of one partition. It is not safe for concurrent use.
 type Log struct {
 	opts      Options
 	disk      *disk // nil in memory
@@ -42,14 +41,13 @@ type Log struct {
 	epochs    epochCache
 	producers producers
 	txns      transactions
-	cleaned   int64 // Compact has seen what is below
-	ended     bool  // the last segment takes nothing more
-	now       int64 // ms, as it was told last
-	failed    error // a write to disk that did not succeed
+	cleaned   int64 // offsets below it are compacted
+	ended     bool  // the next append starts a new segment
+	now       int64 // time of the last Append, in ms
+	failed    error // first failed disk write
 }
 
-// AppendInfo says where a leader's append went. With Duplicate, the batch was
-// there already, and the offsets are those of that time.
+// AppendInfo is the result of Append. If Duplicate is set, it describes the original append.
 type AppendInfo struct {
 	BaseOffset   int64
 	LastOffset   int64
@@ -57,30 +55,29 @@ type AppendInfo struct {
 	Duplicate    bool
 }
 
-// New makes an empty log in memory.
+// New returns an empty in-memory log.
 func New(o Options) *Log { return &Log{opts: o} }
 
-// SetOptions replaces the options, as when a topic's configuration changes; the
-// Memory and the topic stay.
+// SetOptions replaces the options, except for Memory and Topic.
 func (l *Log) SetOptions(o Options) {
 	o.Memory, o.Topic = l.opts.Memory, l.opts.Topic
 	l.opts = o
 }
 
-// LogStartOffset is the first offset that still exists.
+// LogStartOffset returns the first offset that still exists.
 func (l *Log) LogStartOffset() int64 { return l.start }
 
-// LogEndOffset is the offset that the next record gets.
+// LogEndOffset returns the offset that the next record gets.
 func (l *Log) LogEndOffset() int64 { return l.end }
 
-// HighWatermark is the offset below which records are committed.
+// HighWatermark returns the offset below which records are committed.
 func (l *Log) HighWatermark() int64 { return l.high }
 
-// Size is the number of bytes of the batches, as DescribeLogDirs tells it.
+// Size returns the total size of the batches in bytes, as DescribeLogDirs reports it.
 func (l *Log) Size() int64 { return l.size }
 
 // RaiseHighWatermark moves the high watermark up to x, but not past the log's
-// end, as a leader does, and tells whether it moved (spec/broker.md §7.4).
+// end, as a leader does, and reports whether it moved (spec/broker.md §7.4).
 func (l *Log) RaiseHighWatermark(x int64) bool {
 	if x = min(x, l.end); x <= l.high {
 		return false
@@ -91,9 +88,8 @@ func (l *Log) RaiseHighWatermark(x int64) bool {
 	return true
 }
 
-// SetHighWatermark sets the high watermark to x, or the nearest offset of the
-// log, up or down, as a follower does or a checkpoint says (§7.1, §7.5), and
-// gives what it is now.
+// SetHighWatermark sets the high watermark to x, clamped to the log's range, and returns the new
+// value. Followers and checkpoints may also lower it (spec/broker.md §7.1, §7.5).
 func (l *Log) SetHighWatermark(x int64) int64 {
 	before := l.high
 	l.high = max(l.start, min(x, l.end))
@@ -104,11 +100,10 @@ func (l *Log) SetHighWatermark(x int64) int64 {
 	return l.high
 }
 
-// Append adds batches as the leader of an epoch: it writes offsets, epoch and,
-// for LogAppendTime, time into the bytes, and copies them. They have been
-// through Check, or Encode made them. All are appended or none; a *Error says
-// OUT_OF_ORDER_SEQUENCE_NUMBER or INVALID_PRODUCER_EPOCH, or that the bytes are
-// no batches.
+// Append appends batches as the leader, all or none. They must have passed Check or come from
+// Encode. It writes the offsets, the epoch and, for LogAppendTime, the timestamp into batches
+// before copying them. It returns an *Error for OUT_OF_ORDER_SEQUENCE_NUMBER,
+// INVALID_PRODUCER_EPOCH and malformed batches.
 func (l *Log) Append(batches []byte, leaderEpoch int32, now time.Time) (AppendInfo, error) {
 	if l.failed != nil {
 		return AppendInfo{}, l.failed
@@ -128,7 +123,7 @@ func (l *Log) Append(batches []byte, leaderEpoch int32, now time.Time) (AppendIn
 	next := l.end
 	for rest := batches; len(rest) > 0; {
 		var b Batch
-		b, rest, _ = Next(rest) // admit has walked them
+		b, rest, _ = Next(rest) // admit has validated them
 		if int64(b.LastOffsetDelta()) >= math.MaxInt64-next {
 			return AppendInfo{}, refuse(kafka.InvalidRecord, "the log's offsets are used up")
 		}
@@ -146,11 +141,10 @@ func (l *Log) Append(batches []byte, leaderEpoch int32, now time.Time) (AppendIn
 	return info, l.add(batches)
 }
 
-// AppendAsFollower adds batches as the leader sent them, with its offsets and
-// epochs; they have been through CheckReplicated. The first must not lie below
-// the log's end, else the error is an *UnexpectedOffset. It may lie above, for
-// compaction leaves gaps. Where the log holds nothing yet and its start lies
-// within the first batch, the log restarts at that batch's base offset.
+// AppendAsFollower appends batches that passed CheckReplicated, keeping their offsets and epochs.
+// Gaps are allowed, because compaction leaves them. A batch below the end offset is an
+// *UnexpectedOffset, unless the log is empty and starts within that batch: then the log restarts at
+// the batch's base offset.
 func (l *Log) AppendAsFollower(batches []byte) error {
 	if l.failed != nil {
 		return l.failed
@@ -170,8 +164,7 @@ func (l *Log) AppendAsFollower(batches []byte) error {
 	return l.add(batches)
 }
 
-// ascending walks batches whose offsets must rise, and gives the first offset
-// of all and the last of the first batch; -1 without any.
+// ascending checks that offsets increase. It returns the first batch's offset range, or -1, -1.
 func ascending(batches []byte) (first, last int64, err error) {
 	first, last = -1, -1
 	next := int64(0)
@@ -181,7 +174,7 @@ func ascending(batches []byte) (first, last int64, err error) {
 			return 0, 0, err
 		}
 		if b.BaseOffset() < next {
-			return 0, 0, refuse(kafka.CorruptMessage, "a batch at offset %d behind one that ends at %d", b.BaseOffset(), next-1)
+			return 0, 0, refuse(kafka.CorruptMessage, "a batch at offset %d after one that ends at %d", b.BaseOffset(), next-1)
 		}
 		if next = b.LastOffset() + 1; first < 0 {
 			first, last = b.BaseOffset(), b.LastOffset()
@@ -190,7 +183,7 @@ func ascending(batches []byte) (first, last int64, err error) {
 	return first, last, nil
 }
 
-// add writes batches whose offsets stand, and notes them.
+// add writes batches whose offsets are final and updates the log's state.
 func (l *Log) add(batches []byte) error {
 	s, err := l.active(batches)
 	if err != nil {
@@ -200,18 +193,17 @@ func (l *Log) add(batches []byte) error {
 	if err := s.write(batches); err != nil {
 		return l.failOpen(err)
 	}
-	news := false
+	epochsChanged := false
 	for b := range Batches(batches) {
 		s.note(b, pos)
 		pos += int64(len(b))
-		news = l.noteBatch(b) || news
+		epochsChanged = l.noteBatch(b) || epochsChanged
 	}
 	l.size += int64(len(batches))
-	return l.written(news)
+	return l.written(epochsChanged)
 }
 
-// noteBatch keeps what the log itself is to know of a batch at its end, and
-// tells whether its epoch is new.
+// noteBatch updates the log's state for an appended batch and reports whether its epoch is new.
 func (l *Log) noteBatch(b Batch) bool {
 	l.end = b.LastOffset() + 1
 	l.producers.note(b)
@@ -219,13 +211,13 @@ func (l *Log) noteBatch(b Batch) bool {
 	return l.epochs.assign(b.LeaderEpoch(), b.BaseOffset())
 }
 
-// active gives the file, or the piece of memory, that takes the batches.
+// active returns the segment to append the batches to, starting a new one if needed.
 func (l *Log) active(batches []byte) (*segment, error) {
 	var s *segment
 	if n := len(l.segments); n > 0 {
 		s = l.segments[n-1]
 	}
-	same := s != nil && !l.ends(s, batches)
+	same := s != nil && !l.shouldRoll(s, batches)
 	if same && (l.disk != nil || s.room(len(batches))) {
 		return s, nil
 	}
@@ -234,9 +226,9 @@ func (l *Log) active(batches []byte) (*segment, error) {
 		return l.roll(l.end)
 	}
 	c := newSegment("", l.end)
-	c.made = l.now
+	c.created = l.now
 	if same {
-		c.run, c.earlier, c.firstTime, c.made = s.run, s.earlier+s.size, s.firstTime, s.made
+		c.run, c.earlier, c.firstTime, c.created = s.run, s.earlier+s.size, s.firstTime, s.created
 	}
 	c.mem = make([]byte, 0, chunkFor(s, len(batches), l.chunkLimit()))
 	l.segments = append(l.segments, c)
@@ -251,8 +243,8 @@ func (l *Log) segmentBytes() int64 {
 	return l.opts.SegmentBytes
 }
 
-// chunkLimit is how large a piece of memory may be: a small part of what all logs
-// may hold, for it goes as a whole.
+// chunkLimit returns the maximum chunk size. It is a small fraction of the memory limit, because
+// chunks are evicted whole.
 func (l *Log) chunkLimit() int {
 	limit := min(l.segmentBytes(), chunkSize)
 	if m := l.opts.Memory; m != nil && m.limit >= 0 {
@@ -261,9 +253,9 @@ func (l *Log) chunkLimit() int {
 	return int(limit)
 }
 
-// ends tells whether the log's last segment ends before the batches, by
-// segment.bytes or segment.ms. Its age is that of its records, as in Kafka.
-func (l *Log) ends(s *segment, batches []byte) bool {
+// shouldRoll reports whether the batches need a new segment because of segment.bytes or segment.ms.
+// As in Kafka, age is measured by record timestamps.
+func (l *Log) shouldRoll(s *segment, batches []byte) bool {
 	size := s.earlier + s.size
 	switch {
 	case Batch(batches).BaseOffset()-s.run >= math.MaxInt32:
@@ -275,7 +267,7 @@ func (l *Log) ends(s *segment, batches []byte) bool {
 	case l.opts.SegmentAge <= 0:
 		return false
 	case s.firstTime < 0:
-		return s.made > 0 && l.now-s.made > l.opts.SegmentAge.Milliseconds()
+		return s.created > 0 && l.now-s.created > l.opts.SegmentAge.Milliseconds()
 	}
 	newest := int64(-1)
 	for b := range Batches(batches) {
@@ -284,7 +276,7 @@ func (l *Log) ends(s *segment, batches []byte) bool {
 	return newest-s.firstTime > l.opts.SegmentAge.Milliseconds()
 }
 
-// runAt gives the pieces of the segment, in Kafka's sense, that begins at i.
+// runAt returns the segments from index i to the end of its run.
 func (l *Log) runAt(i int) []*segment {
 	n := i + 1
 	for n < len(l.segments) && l.segments[n].run == l.segments[i].run {
@@ -293,8 +285,8 @@ func (l *Log) runAt(i int) []*segment {
 	return l.segments[i:n]
 }
 
-// chunkFor gives the size of the memory that takes n bytes and what may follow:
-// it doubles from chunk to chunk up to the limit, and is a multiple of a large n.
+// chunkFor returns the capacity of a new chunk for an append of n bytes. It doubles from chunk to
+// chunk up to limit; for a large n it is a multiple of n.
 func chunkFor(before *segment, n, limit int) int {
 	if n > limit/8 {
 		return n * max(1, limit/n)
@@ -306,9 +298,8 @@ func chunkFor(before *segment, n, limit int) int {
 	return max(n, min(size, limit))
 }
 
-// AssignEpoch notes that a leader epoch begins at an offset, as a leader does at
-// its log's end when it becomes one (spec/broker.md §10.2). Only a log on disk
-// can fail.
+// AssignEpoch records the start offset of a leader epoch, as a new leader does (spec/broker.md
+// §10.2). It fails only if the checkpoint cannot be written.
 func (l *Log) AssignEpoch(epoch int32, start int64) error {
 	if l.epochs.assign(epoch, start) {
 		return l.saveEpochs()
@@ -316,21 +307,21 @@ func (l *Log) AssignEpoch(epoch int32, start int64) error {
 	return nil
 }
 
-// EndOffset gives the largest epoch that is not above the one given, and the
-// offset at which it ended (§10.3); -1, -1: undefined.
+// EndOffset returns the largest epoch not above the given one and its end offset, or -1, -1 if that
+// is undefined (spec/broker.md §10.3).
 func (l *Log) EndOffset(epoch int32) (int32, int64) { return l.epochs.endOffset(epoch, l.end) }
 
-// LatestEpoch is the last leader epoch known, -1 without any.
+// LatestEpoch returns the latest leader epoch, or -1 if there is none.
 func (l *Log) LatestEpoch() int32 { return l.epochs.latest() }
 
-// EpochAt is the leader epoch of the record at an offset, -1 where none is known.
+// EpochAt returns the leader epoch of the record at offset, or -1 if it is unknown.
 func (l *Log) EpochAt(offset int64) int32 { return l.epochs.at(offset) }
 
-// Epochs is a copy of the leader epochs and their first offsets.
+// Epochs returns a copy of the leader epochs and their first offsets.
 func (l *Log) Epochs() []EpochEntry { return slices.Clone(l.epochs) }
 
-// ExpireProducers forgets the producers that wrote nothing for
-// producer.id.expiration.ms, and gives how many those were.
+// ExpireProducers removes the producers idle for producer.id.expiration.ms and returns their
+// number.
 func (l *Log) ExpireProducers(now time.Time) int {
 	idle := l.opts.ProducerIDExpiration
 	if idle <= 0 {
@@ -339,5 +330,5 @@ func (l *Log) ExpireProducers(now time.Time) int {
 	return l.producers.expire(now, idle)
 }
 
-// Producers is the number of idempotent producers that are known.
+// Producers returns the number of known idempotent producers.
 func (l *Log) Producers() int { return len(l.producers) }

@@ -7,50 +7,46 @@ import (
 	"time"
 )
 
-// Memory counts what the logs of one broker hold in memory, all of them without an
-// exception, and makes room when that is too much. It belongs to the goroutine of
-// the logs.
-//
-// The trap: a chunk counts with all of its room, not with the bytes in it, for
-// that is what it costs. So what is counted is above what the logs' Size says.
+// Memory tracks the memory used by all logs of a broker and evicts records to enforce a limit. It
+// must be used from the goroutine that owns the logs. It counts the capacity of chunks, so Held
+// exceeds the sum of the logs' sizes.
 type Memory struct {
-	limit  int64
-	held   int64
-	again  int64 // above it Shrink looks at the chunks again, while nothing is committed
-	born   int64 // chunks so far
-	now    time.Time
-	looked time.Time // at the last Shrink
-	topics map[string]*share
+	limit      int64
+	held       int64
+	retryAbove int64 // usage above which a Shrink that could not free enough is retried
+	serial     int64 // number of chunks allocated so far
+	now        time.Time
+	lastShrink time.Time
+	topics     map[string]*share
 }
 
-// share is what the logs of one topic hold.
+// share is the memory usage of one topic.
 type share struct {
 	topic string
 	held  int64
 	logs  map[*Log]int // how many chunks each has
 }
 
-// NewMemory makes the account of logs that may hold about limit bytes together;
-// negative: there is no bound.
+// NewMemory returns a Memory with an approximate limit in bytes. A negative limit means none.
 func NewMemory(limit int64) *Memory { return &Memory{limit: limit, topics: map[string]*share{}} }
 
-// Held is how many bytes the logs hold.
+// Held returns how many bytes the logs hold.
 func (m *Memory) Held() int64 { return m.held }
 
-// Limit is how many they may hold.
+// Limit returns the limit passed to NewMemory.
 func (m *Memory) Limit() int64 { return m.limit }
 
-// Tell says what time it is: some records may go only when they are old enough.
+// Tell sets the current time, which decides whether records are old enough to be compacted.
 func (m *Memory) Tell(now time.Time) {
 	if m == nil {
 		return
 	}
-	if m.now = now; now.Sub(m.looked) >= time.Second {
-		m.again = 0
+	if m.now = now; now.Sub(m.lastShrink) >= time.Second {
+		m.retryAbove = 0
 	}
 }
 
-// take counts a chunk of a log. One that takes the place of others is as old as they.
+// take starts counting a chunk. A chunk that replaces others keeps their age.
 func (m *Memory) take(l *Log, s *segment) {
 	if m == nil || s.path != "" || s.memory != nil {
 		return
@@ -60,8 +56,8 @@ func (m *Memory) take(l *Log, s *segment) {
 		t = &share{topic: l.opts.Topic, logs: map[*Log]int{}}
 		m.topics[l.opts.Topic] = t
 	}
-	if m.born++; s.born == 0 {
-		s.born = m.born
+	if m.serial++; s.serial == 0 {
+		s.serial = m.serial
 	}
 	s.memory, s.owner, s.held = m, l, int64(cap(s.mem))
 	m.held += s.held
@@ -69,7 +65,7 @@ func (m *Memory) take(l *Log, s *segment) {
 	t.logs[l]++
 }
 
-// release says that a segment's memory is not held any more.
+// release stops counting the segment's memory.
 func (s *segment) release() {
 	m := s.memory
 	if m == nil {
@@ -87,15 +83,15 @@ func (s *segment) release() {
 	s.memory, s.owner = nil, nil
 }
 
-// Over tells whether Shrink has something to do. It is cheap.
-func (m *Memory) Over() bool { return m.Full() && m.held > m.again }
+// Over reports whether Shrink has something to do. It is cheap.
+func (m *Memory) Over() bool { return m.Full() && m.held > m.retryAbove }
 
-// Full tells that the logs hold more than they may, but for an eighth that is for
-// topics which hold little. After a Shrink it means that nothing can go now.
+// Full reports whether usage exceeds seven eighths of the limit; the rest is reserved for small
+// topics. Right after Shrink, it means that nothing more can be evicted yet.
 func (m *Memory) Full() bool { return m != nil && m.limit >= 0 && m.held > m.limit-m.limit/8 }
 
-// Refuses tells whether a log should take nothing: the memory is full, and its topic
-// holds more than others, or nothing at all is left.
+// Refuses reports whether appends to l should be rejected: the limit is exceeded, or memory is Full
+// and the topic uses at least the average.
 func (m *Memory) Refuses(l *Log) bool {
 	if !m.Full() {
 		return false
@@ -104,47 +100,45 @@ func (m *Memory) Refuses(l *Log) bool {
 	return m.held > m.limit || t != nil && t.held >= m.held/int64(len(m.topics))
 }
 
-// committed says that a high watermark rose: what it held may go now.
+// committed is called when a high watermark advances, which may make records evictable.
 func (m *Memory) committed() {
 	if m != nil {
-		m.again = 0
+		m.retryAbove = 0
 	}
 }
 
-// Shrink makes room, and a sixteenth more than is needed, so that it need not be
-// called at every append. The topics that hold the most give,
-// until they hold no more than others; a quiet one keeps its records. Those of
-// compacted topics are compacted, others lose their oldest records. What reaches
-// above a high watermark stays: whoever is in the ISR may yet have to copy it. It
-// gives the logs that begin later than before.
-func (m *Memory) Shrink() (begun []*Log) {
+// Shrink frees memory and returns the logs whose start offset advanced. It frees an extra sixteenth
+// of the limit so that it need not run on every append. The largest topics shrink first, by
+// compaction or by losing their oldest records. Records above the high watermark stay, because
+// followers in the ISR may still need them.
+func (m *Memory) Shrink() (advanced []*Log) {
 	if !m.Over() {
 		return nil
 	}
-	m.looked = m.now
+	m.lastShrink = m.now
 	starts := map[*Log]int64{}
 	shares := slices.SortedFunc(maps.Values(m.topics), func(a, b *share) int {
 		return cmp.Or(cmp.Compare(b.held, a.held), cmp.Compare(a.topic, b.topic))
 	})
 	m.level(shares, m.limit-m.limit/8-m.limit/16, starts)
-	for len(shares) > 0 && m.held > m.limit { // the largest cannot give: no more than is needed, of the next ones
+	for len(shares) > 0 && m.held > m.limit { // the largest cannot shrink: take the minimum from the others
 		m.level(shares, m.limit, starts)
 		shares = shares[1:]
 	}
-	m.again = 0
-	if m.Full() { // nothing more may go now: not before some more has come
-		m.again = m.held + m.limit/16
+	m.retryAbove = 0
+	if m.Full() { // nothing more is evictable; retry after further growth
+		m.retryAbove = m.held + m.limit/16
 	}
 	for l, start := range starts {
 		if l.start > start {
-			begun = append(begun, l)
+			advanced = append(advanced, l)
 		}
 	}
-	return begun
+	return advanced
 }
 
-// level lets the largest shares, which come first, shrink to one level, at which
-// all hold the target together.
+// level shrinks the largest shares to a common size at which total usage meets target. The shares
+// are sorted by decreasing size.
 func (m *Memory) level(shares []*share, target int64, starts map[*Log]int64) {
 	surplus, level := m.held-target, int64(0)
 	sum := int64(0)
@@ -162,17 +156,17 @@ func (m *Memory) level(shares []*share, target int64, starts map[*Log]int64) {
 	}
 }
 
-// reduce makes one topic hold less, if that can be.
+// reduce shrinks one topic, as far as possible, until it reaches level or the total reaches target.
 func (m *Memory) reduce(t *share, level, target int64, starts map[*Log]int64) {
 	enough := func() bool { return t.held <= level || m.held <= target }
 	var old []*segment
-	logs := slices.SortedFunc(maps.Keys(t.logs), func(a, b *Log) int { return cmp.Compare(a.segments[0].born, b.segments[0].born) })
+	logs := slices.SortedFunc(maps.Keys(t.logs), func(a, b *Log) int { return cmp.Compare(a.segments[0].serial, b.segments[0].serial) })
 	for _, l := range logs {
 		if _, ok := starts[l]; !ok {
 			starts[l] = l.start
 		}
 		if l.opts.Compacted || l.opts.Kept {
-			l.squeeze(m.now)
+			l.compactEarly(m.now)
 		}
 		if enough() {
 			return
@@ -187,21 +181,20 @@ func (m *Memory) reduce(t *share, level, target int64, starts map[*Log]int64) {
 			old = append(old, s)
 		}
 	}
-	slices.SortFunc(old, func(a, b *segment) int { return cmp.Compare(a.born, b.born) })
+	slices.SortFunc(old, func(a, b *segment) int { return cmp.Compare(a.serial, b.serial) })
 	for _, s := range old {
 		if enough() {
 			return
 		}
 		if l := s.owner; l != nil {
-			_ = l.RaiseStart(s.next) // it is below the high watermark, and there is no disk that could fail
+			_ = l.RaiseStart(s.next) // cannot fail in memory and below the high watermark
 		}
 	}
 }
 
-// squeeze compacts a log before its time, its last segment included, which ends
-// by that. It does so only where an eighth of the log is new: the work is in
-// proportion to what was written then.
-func (l *Log) squeeze(now time.Time) {
+// compactEarly rolls the active segment and compacts the log. It requires that an eighth of the log
+// is new, which keeps the work proportional to the bytes appended.
+func (l *Log) compactEarly(now time.Time) {
 	stable, fresh := l.LastStableOffset(), int64(0)
 	for _, s := range l.segments {
 		if s.next > l.cleaned && s.next <= stable {
@@ -212,7 +205,7 @@ func (l *Log) squeeze(now time.Time) {
 		return
 	}
 	l.rollAt(stable)
-	// Records that cannot be unpacked stay as they are.
+	// Records that cannot be decompressed stay as they are.
 	_, _ = l.Compact(now, l.opts.Tombstones)
 }
 

@@ -36,13 +36,13 @@ func TestMemoryTakesFromTheLargest(t *testing.T) {
 		l := busy[i%2]
 		appendAs(t, l, 1, 10)
 		l.RaiseHighWatermark(l.LogEndOffset())
-		begun := m.Shrink()
+		advanced := m.Shrink()
 		if held := reckoned(append(busy, quiet, stuck)...); m.Held() > m.Limit() || m.Held() != held {
 			t.Fatalf("append %d: %d bytes are counted, %d are held, %d may be", i, m.Held(), held, m.Limit())
 		}
-		for _, l := range begun {
+		for _, l := range advanced {
 			if l.LogStartOffset() == 0 {
-				t.Fatal("a log is told to begin later, and does not")
+				t.Fatal("Shrink returned a log whose start did not advance")
 			}
 		}
 	}

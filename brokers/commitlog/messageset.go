@@ -9,8 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Where the fields of a message of formats v0 and v1 stand; v1 has a time before
-// the key. The checksum, CRC-32, covers what comes after it.
+// Byte positions of the fields of a v0 or v1 message. The CRC-32 covers everything after it.
 const (
 	msgOffset     = 0  // int64
 	msgSize       = 8  // int32, of what follows it
@@ -24,12 +23,12 @@ const (
 	msgBody     = msgMagic          // what the checksum covers
 )
 
-// OldFormat tells that records begin with a message of format v0 or v1.
+// OldFormat reports whether records begin with a message of format v0 or v1.
 func OldFormat(records []byte) bool {
 	return len(records) > posMagic && (records[posMagic] == 0 || records[posMagic] == 1)
 }
 
-// Packed tells that records begin with a batch or a message that is compressed.
+// Packed reports whether records begin with a batch or a message that is compressed.
 func Packed(records []byte) bool {
 	switch {
 	case OldFormat(records):
@@ -40,17 +39,15 @@ func Packed(records []byte) bool {
 	return Batch(records).Compression() != Uncompressed
 }
 
-// Upconvert makes one batch of format v2, as a producer would send it, from a
-// message set of format v0 or v1: plain messages, or one that wraps others packed
-// with gzip, snappy or lz4; then the batch is packed in the same way. Keys, values
-// and times are kept (v0 has none: -1), offsets are given anew. Of o, it uses the
-// two bounds; the rest is for Check, on what comes out. A refusal is an *Error:
+// Upconvert converts a v0 or v1 message set to one v2 batch, which the caller then passes to Check.
+// The set holds either uncompressed messages or one gzip, snappy or lz4 wrapper, whose codec is
+// kept. Keys, values and timestamps (-1 for v0) are preserved; offsets start at 0. Only the size
+// limits of o apply. It fails with an *Error:
 //
-//	CORRUPT_MESSAGE    lengths or checksums wrong, bytes that do not unpack
-//	INVALID_RECORD     formats mixed; something beside a packed message or packed in it again;
-//	                   a packed message without any
-//	INVALID_TIMESTAMP  a time of the kind that only a log writes, or below -1
-//	UNSUPPORTED_COMPRESSION_TYPE, MESSAGE_TOO_LARGE
+//   - CORRUPT_MESSAGE: a wrong length or checksum, or data that cannot be decompressed
+//   - INVALID_RECORD: mixed formats, or a wrapper that is empty, nested or not alone
+//   - INVALID_TIMESTAMP: a timestamp below -1 or of type LogAppendTime
+//   - UNSUPPORTED_COMPRESSION_TYPE, MESSAGE_TOO_LARGE
 func Upconvert(set []byte, o CheckOptions) (Batch, error) {
 	if len(set) == 0 {
 		return nil, refuse(kafka.InvalidRecord, "there is no message")
@@ -61,7 +58,7 @@ func Upconvert(set []byte, o CheckOptions) (Batch, error) {
 	}
 	magic, codec := m[msgMagic], m.codec()
 	if magic > 1 {
-		return nil, refuse(kafka.InvalidRecord, "format v%d is no message set", magic)
+		return nil, refuse(kafka.InvalidRecord, "format v%d is not a message set", magic)
 	}
 	if codec == Uncompressed {
 		e := newEncoder(-1, len(set))
@@ -71,7 +68,7 @@ func Upconvert(set []byte, o CheckOptions) (Batch, error) {
 		return nil, err
 	}
 	if len(rest) > 0 {
-		return nil, refuse(kafka.InvalidRecord, "%d bytes behind a message packed with %s: a producer sends one for a partition", len(rest), codec)
+		return nil, refuse(kafka.InvalidRecord, "%d bytes after a message compressed with %s: a producer sends one for a partition", len(rest), codec)
 	}
 	inner, err := m.unpack(o.MaxDecompressed)
 	if err != nil {
@@ -80,7 +77,7 @@ func Upconvert(set []byte, o CheckOptions) (Batch, error) {
 	return newEncoder(-1, len(inner)).addAll(inner, magic, 0, codec)
 }
 
-// addAll adds a message set of plain messages and makes a batch of it.
+// addAll encodes a set of uncompressed messages as a batch.
 func (e *encoder) addAll(set []byte, magic byte, maxBytes int, codec Codec) (Batch, error) {
 	n := 0
 	for ; len(set) > 0; n++ {
@@ -92,7 +89,7 @@ func (e *encoder) addAll(set []byte, magic byte, maxBytes int, codec Codec) (Bat
 			return nil, err
 		}
 		if m.codec() != Uncompressed {
-			return nil, refuseRecord(kafka.InvalidRecord, n, "it is packed with %s beside or inside others", m.codec())
+			return nil, refuseRecord(kafka.InvalidRecord, n, "it is compressed with %s beside or inside others", m.codec())
 		}
 		r, err := m.record(n)
 		if err != nil {
@@ -109,7 +106,7 @@ func (e *encoder) addAll(set []byte, magic byte, maxBytes int, codec Codec) (Bat
 	}
 	b, err := e.finish(codec, int32(n-1))
 	if err != nil {
-		return nil, refuse(kafka.UnknownServerError, "pack with %s: %v", codec, err)
+		return nil, refuse(kafka.UnknownServerError, "compress with %s: %v", codec, err)
 	}
 	return b, nil
 }
@@ -117,17 +114,17 @@ func (e *encoder) addAll(set []byte, magic byte, maxBytes int, codec Codec) (Bat
 // message is one whole message of format v0 or v1, with its offset and size.
 type message []byte
 
-// nextMessage cuts the first message off set; n is its number there.
+// nextMessage splits the first message off set; n is its index, for errors.
 func nextMessage(set []byte, n int) (m message, rest []byte, err error) {
 	if len(set) < msgOverhead {
 		return nil, nil, refuseRecord(kafka.CorruptMessage, n, "it ends after %d bytes", len(set))
 	}
 	size := int64(int32(binary.BigEndian.Uint32(set[msgSize:])))
 	if size < msgMinSize {
-		return nil, nil, refuseRecord(kafka.CorruptMessage, n, "it says it is %d bytes long, the shortest have %d", size, msgMinSize)
+		return nil, nil, refuseRecord(kafka.CorruptMessage, n, "it declares %d bytes, the shortest have %d", size, msgMinSize)
 	}
 	if size > int64(len(set)-msgOverhead) {
-		return nil, nil, refuseRecord(kafka.CorruptMessage, n, "it says it is %d bytes long, %d are left", size, len(set)-msgOverhead)
+		return nil, nil, refuseRecord(kafka.CorruptMessage, n, "it declares %d bytes, %d are left", size, len(set)-msgOverhead)
 	}
 	end := msgOverhead + size
 	return message(set[:end:end]), set[end:], nil
@@ -135,7 +132,7 @@ func nextMessage(set []byte, n int) (m message, rest []byte, err error) {
 
 func (m message) codec() Codec { return Codec(m[msgAttributes] & compressionBits) }
 
-// check holds a message against what needs no look at its key and value.
+// check validates the size, checksum and header of a message.
 func (m message) check(n int, magic byte, maxBytes int) error {
 	switch {
 	case maxBytes > 0 && len(m) > maxBytes:
@@ -147,22 +144,22 @@ func (m message) check(n int, magic byte, maxBytes int) error {
 	case m.codec() > LZ4:
 		return refuseRecord(kafka.UnsupportedCompressionType, n, "compression %s in a message of format v%d", m.codec(), magic)
 	case magic == 1 && m[msgAttributes]&logAppendTimeBit != 0:
-		return refuseRecord(kafka.InvalidTimestamp, n, "the time is said to be that of the append, which only the log writes")
+		return refuseRecord(kafka.InvalidTimestamp, n, "timestamp type LogAppendTime, which only the broker may set")
 	}
 	return nil
 }
 
-// record takes the message apart. Key and value point into it.
+// record decodes the message. The key and value alias m.
 func (m message) record(n int) (Record, error) {
 	r := Record{Timestamp: -1}
 	b := m[msgAttributes+1:]
 	if m[msgMagic] == 1 {
 		if len(b) < 8 {
-			return r, refuseRecord(kafka.CorruptMessage, n, "its time is cut off")
+			return r, refuseRecord(kafka.CorruptMessage, n, "its timestamp is cut off")
 		}
 		r.Timestamp, b = int64(binary.BigEndian.Uint64(b)), b[8:]
 		if r.Timestamp < -1 {
-			return r, refuseRecord(kafka.InvalidTimestamp, n, "its time is %d", r.Timestamp)
+			return r, refuseRecord(kafka.InvalidTimestamp, n, "its timestamp is %d", r.Timestamp)
 		}
 	}
 	var ok bool
@@ -173,7 +170,7 @@ func (m message) record(n int) (Record, error) {
 		return r, refuseRecord(kafka.CorruptMessage, n, "its value is cut off")
 	}
 	if len(b) > 0 {
-		return r, refuseRecord(kafka.CorruptMessage, n, "%d bytes are left behind its value", len(b))
+		return r, refuseRecord(kafka.CorruptMessage, n, "%d bytes are left after its value", len(b))
 	}
 	return r, nil
 }
@@ -193,7 +190,7 @@ func sized(b message) (v []byte, rest message, ok bool) {
 	return b[:n:n], b[n:], true
 }
 
-// unpack gives the messages in a packed one.
+// unpack returns the decompressed message set inside a wrapper message.
 func (m message) unpack(bound int) ([]byte, error) {
 	if bound <= 0 {
 		bound = DefaultMaxDecompressed
@@ -204,16 +201,16 @@ func (m message) unpack(bound int) ([]byte, error) {
 	}
 	packed := wrapper.Value
 	if m[msgMagic] == 0 && m.codec() == LZ4 {
-		packed = mendLZ4(packed)
+		packed = withStandardLZ4Checksum(packed)
 	}
 	inner, err := decompress(nil, packed, m.codec(), bound)
 	switch {
 	case errors.Is(err, errTooLarge):
 		return nil, refuseUnpacked("messages", bound)
 	case err != nil:
-		return nil, refuse(kafka.CorruptMessage, "messages packed with %s: %v", m.codec(), err)
+		return nil, refuse(kafka.CorruptMessage, "messages compressed with %s: %v", m.codec(), err)
 	case len(inner) == 0:
-		return nil, refuse(kafka.InvalidRecord, "a message packed with %s holds none", m.codec())
+		return nil, refuse(kafka.InvalidRecord, "a message compressed with %s holds none", m.codec())
 	}
 	return inner, nil
 }

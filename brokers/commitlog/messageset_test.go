@@ -130,20 +130,20 @@ func TestUpconvertRefuses(t *testing.T) {
 		{"nothing", nil, kafka.InvalidRecord, "no message"},
 		{"format v2", Encode(Record{Value: []byte("v")}), kafka.InvalidRecord, "format v2"},
 		{"formats mixed", slices.Concat(one, zero), kafka.InvalidRecord, "record 1: it is of format v0"},
-		{"short size", spoilt(msgSize, 0, 0, 0, 13), kafka.CorruptMessage, "it says it is 13 bytes"},
-		{"negative size", spoilt(msgSize, 0xff, 0xff, 0xff, 0xff), kafka.CorruptMessage, "it says it is -1 bytes"},
+		{"short size", spoilt(msgSize, 0, 0, 0, 13), kafka.CorruptMessage, "it declares 13 bytes"},
+		{"negative size", spoilt(msgSize, 0xff, 0xff, 0xff, 0xff), kafka.CorruptMessage, "it declares -1 bytes"},
 		{"no time", spoilt(msgSize, 0, 0, 0, 14)[:26], kafka.CorruptMessage, "checksum"},
 		{"negative key", spoilt(26, 0xff, 0xff, 0xff, 0xfe), kafka.CorruptMessage, "its key is cut off"},
 		{"long value", spoilt(33, 0, 0, 0, 6), kafka.CorruptMessage, "its value is cut off"},
 		{"short value", spoilt(33, 0, 0, 0, 4), kafka.CorruptMessage, "1 bytes are left"},
-		{"negative time", spoilt(msgTime, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xfe), kafka.InvalidTimestamp, "its time is -2"},
-		{"append time", spoilt(msgAttributes, logAppendTimeBit), kafka.InvalidTimestamp, "only the log writes"},
+		{"negative time", spoilt(msgTime, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xfe), kafka.InvalidTimestamp, "its timestamp is -2"},
+		{"append time", spoilt(msgAttributes, logAppendTimeBit), kafka.InvalidTimestamp, "only the broker may set"},
 		{"zstd", spoilt(msgAttributes, byte(Zstd)), kafka.UnsupportedCompressionType, "zstd"},
-		{"a codec nobody knows", spoilt(msgAttributes, 7), kafka.UnsupportedCompressionType, "codec(7)"},
-		{"no gzip", spoilt(msgAttributes, byte(Gzip)), kafka.CorruptMessage, "packed with gzip"},
-		{"beside a packed one", slices.Concat(packedSet(t, 1, Gzip, one), one), kafka.InvalidRecord, "behind a message packed"},
-		{"packed beside another", slices.Concat(one, packedSet(t, 1, Gzip, one)), kafka.InvalidRecord, "record 1: it is packed with gzip"},
-		{"packed twice", packedSet(t, 1, Snappy, packedSet(t, 1, Gzip, one)), kafka.InvalidRecord, "record 0: it is packed with gzip"},
+		{"an unknown codec", spoilt(msgAttributes, 7), kafka.UnsupportedCompressionType, "codec(7)"},
+		{"no gzip", spoilt(msgAttributes, byte(Gzip)), kafka.CorruptMessage, "compressed with gzip"},
+		{"beside a packed one", slices.Concat(packedSet(t, 1, Gzip, one), one), kafka.InvalidRecord, "after a message compressed"},
+		{"packed beside another", slices.Concat(one, packedSet(t, 1, Gzip, one)), kafka.InvalidRecord, "record 1: it is compressed with gzip"},
+		{"packed twice", packedSet(t, 1, Snappy, packedSet(t, 1, Gzip, one)), kafka.InvalidRecord, "record 0: it is compressed with gzip"},
 		{"another format inside", packedSet(t, 1, LZ4, zero), kafka.InvalidRecord, "it is of format v0"},
 		{"nothing inside", packedSet(t, 1, Gzip, nil), kafka.InvalidRecord, "holds none"},
 		{"null inside", appendMessage(nil, 1, 0, byte(Snappy), 0, nil, nil), kafka.CorruptMessage, "snappy"},
@@ -294,12 +294,12 @@ func TestLZ4Header(t *testing.T) {
 		}
 		r, err := message(set).record(0)
 		must(t, err)
-		mended := mendLZ4(r.Value)
+		mended := withStandardLZ4Checksum(r.Value)
 		if got := bytes.Equal(mended, r.Value); got != (magic == 1) {
 			t.Errorf("%s: its frame is right: %t", name, got)
 		}
 		if magic == 0 {
-			spoilLZ4(mended)
+			setLegacyLZ4Checksum(mended)
 			if !bytes.Equal(mended, r.Value) {
 				t.Errorf("%s: our wrong checksum is not its wrong checksum", name)
 			}

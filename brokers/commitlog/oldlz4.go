@@ -6,46 +6,44 @@ import (
 	"math/bits"
 )
 
-// Clients write LZ4 frames in messages of format v0 with a wrong checksum of the
-// frame's header: it covers the four bytes that begin the frame, too.
+// In format v0, clients compute the LZ4 header checksum incorrectly: they include the magic number.
 
-const lz4Begin = 4 // bytes that tell an LZ4 frame
+const lz4MagicSize = 4
 
-// lz4Header gives the number of bytes before the header's checksum; false: src is
-// no frame.
+// lz4Header returns the position of the header checksum, or false if src is not an LZ4 frame.
 func lz4Header(src []byte) (n int, ok bool) {
-	if len(src) <= lz4Begin || binary.LittleEndian.Uint32(src) != 0x184D2204 {
+	if len(src) <= lz4MagicSize || binary.LittleEndian.Uint32(src) != 0x184D2204 {
 		return 0, false
 	}
-	n = lz4Begin + 2
-	if src[lz4Begin]&0x08 != 0 { // the size of what is packed
+	n = lz4MagicSize + 2
+	if src[lz4MagicSize]&0x08 != 0 { // content size
 		n += 8
 	}
-	if src[lz4Begin]&0x01 != 0 { // a dictionary's id
+	if src[lz4MagicSize]&0x01 != 0 { // dictionary id
 		n += 4
 	}
 	return n, n < len(src)
 }
 
-// mendLZ4 gives a frame with the right checksum.
-func mendLZ4(src []byte) []byte {
+// withStandardLZ4Checksum returns a copy of the frame with the correct header checksum.
+func withStandardLZ4Checksum(src []byte) []byte {
 	n, ok := lz4Header(src)
 	if !ok {
 		return src
 	}
 	src = bytes.Clone(src)
-	src[n] = byte(xxh32(src[lz4Begin:n]) >> 8)
+	src[n] = byte(xxh32(src[lz4MagicSize:n]) >> 8)
 	return src
 }
 
-// spoilLZ4 makes a frame's checksum, in place, what clients of format v0 expect.
-func spoilLZ4(src []byte) {
+// setLegacyLZ4Checksum overwrites the header checksum with the one that v0 clients expect.
+func setLegacyLZ4Checksum(src []byte) {
 	if n, ok := lz4Header(src); ok {
 		src[n] = byte(xxh32(src[:n]) >> 8)
 	}
 }
 
-// xxh32 is the hash XXH32 with seed 0.
+// xxh32 returns the XXH32 hash of b with seed 0.
 func xxh32(b []byte) uint32 {
 	const p1, p2, p3, p4, p5 uint32 = 2654435761, 2246822519, 3266489917, 668265263, 374761393
 	round := func(acc uint32, b []byte) uint32 {

@@ -7,19 +7,19 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// remembered is how many of a producer's last batches are known again.
-const remembered = 5
+// recentBatches is how many batches per producer are kept to detect duplicates.
+const recentBatches = 5
 
-// DefaultProducerIDExpiration is producer.id.expiration.ms.
+// DefaultProducerIDExpiration is the default of producer.id.expiration.ms.
 const DefaultProducerIDExpiration = 24 * time.Hour
 
-// producer is what the log knows of one idempotent producer.
+// producer is the state of one idempotent producer.
 type producer struct {
 	epoch    int16
 	n        uint8
-	lastTime int64                // of its newest batch, ms
-	since    int64                // offset of the first batch of it that was seen
-	recent   [remembered]sequence // n of them, oldest first
+	lastTime int64                   // of its newest batch, ms
+	since    int64                   // offset of its first known batch
+	recent   [recentBatches]sequence // n of them, oldest first
 }
 
 // sequence is one batch of a producer.
@@ -27,10 +27,10 @@ type sequence struct {
 	last       int32 // sequence number of its last record
 	delta      int32 // from its first record to its last
 	lastOffset int64
-	timestamp  int64 // its largest
+	timestamp  int64 // largest timestamp
 }
 
-// addSequence goes n on from s; after 2³¹-1 comes 0.
+// addSequence returns s+n, wrapping to 0 after 2³¹-1.
 func addSequence(s, n int32) int32 {
 	if s > math.MaxInt32-n {
 		return n - (math.MaxInt32 - s) - 1
@@ -38,12 +38,12 @@ func addSequence(s, n int32) int32 {
 	return s + n
 }
 
-// follows tells whether next comes right after last.
+// follows reports whether next comes right after last.
 func follows(last, next int32) bool {
 	return int64(next) == int64(last)+1 || next == 0 && last == math.MaxInt32
 }
 
-// duplicate finds b among the batches that are remembered.
+// duplicate returns the recent batch that b repeats, if any.
 func (p *producer) duplicate(b Batch) (sequence, bool) {
 	if b.ProducerEpoch() != p.epoch {
 		return sequence{}, false
@@ -56,17 +56,16 @@ func (p *producer) duplicate(b Batch) (sequence, bool) {
 	return sequence{}, false
 }
 
-// check says why b may not follow what the producer wrote. A producer that is
-// not known may go on with any sequence number, since Kafka 2.5: it may have
-// been forgotten.
+// check returns an error if the epoch or sequence of b cannot follow the producer's last batch. As
+// in Kafka since 2.5, unknown producers are not checked, because their state may have expired.
 func (p *producer) check(b Batch) error {
 	id := b.ProducerID()
 	switch {
 	case b.ProducerEpoch() < p.epoch:
-		return refuse(kafka.InvalidProducerEpoch, "epoch %d of producer id %d is over: it is at %d", b.ProducerEpoch(), id, p.epoch)
+		return refuse(kafka.InvalidProducerEpoch, "epoch %d of producer id %d is fenced: the current epoch is %d", b.ProducerEpoch(), id, p.epoch)
 	case b.ProducerEpoch() > p.epoch:
 		if b.BaseSequence() != 0 {
-			return refuse(kafka.OutOfOrderSequenceNumber, "sequence %d begins epoch %d of producer id %d: 0 does", b.BaseSequence(), b.ProducerEpoch(), id)
+			return refuse(kafka.OutOfOrderSequenceNumber, "sequence %d begins epoch %d of producer id %d: expected 0", b.BaseSequence(), b.ProducerEpoch(), id)
 		}
 		return nil
 	}
@@ -80,16 +79,16 @@ func (p *producer) check(b Batch) error {
 	return nil
 }
 
-// add notes one more batch.
+// add records an appended batch.
 func (p *producer) add(b Batch) {
 	if p.epoch != b.ProducerEpoch() {
 		p.epoch, p.n = b.ProducerEpoch(), 0
 	}
 	p.lastTime = b.MaxTimestamp()
-	if b.Control() || b.BaseSequence() < 0 { // the end of a transaction has no sequence
+	if b.Control() || b.BaseSequence() < 0 { // transaction markers have no sequence
 		return
 	}
-	if p.n == remembered {
+	if p.n == recentBatches {
 		copy(p.recent[:], p.recent[1:])
 		p.n--
 	}
@@ -97,7 +96,7 @@ func (p *producer) add(b Batch) {
 	p.n++
 }
 
-// lastOffset of what is remembered, -1 without.
+// lastOffset returns the last offset of the producer's latest batch, or -1.
 func (p *producer) lastOffset() int64 {
 	if p.n == 0 {
 		return -1
@@ -105,10 +104,10 @@ func (p *producer) lastOffset() int64 {
 	return p.recent[p.n-1].lastOffset
 }
 
-// producers are those that wrote to this log, by id.
+// producers maps producer ids to their state.
 type producers map[int64]*producer
 
-// note keeps what batch b says of its producer.
+// note updates the state of the producer of b.
 func (ps *producers) note(b Batch) {
 	id := b.ProducerID()
 	if id < 0 {
@@ -125,10 +124,10 @@ func (ps *producers) note(b Batch) {
 	p.add(b)
 }
 
-// admit holds the batches of one append against the producers. A duplicate of a
-// remembered batch ends it: the whole append is one.
+// admit validates the epochs and sequences of one append. If any batch repeats a recent one, admit
+// returns the original, and the whole append counts as a duplicate.
 func (ps producers) admit(batches []byte) (dup *sequence, err error) {
-	var staged producers // what the batches before, in this same append, changed
+	var staged producers // state after the earlier batches of this append
 	for rest := batches; len(rest) > 0; {
 		var b Batch
 		if b, rest, err = Next(rest); err != nil {
@@ -164,7 +163,7 @@ func (ps producers) admit(batches []byte) (dup *sequence, err error) {
 	return nil, nil
 }
 
-// expire forgets those that wrote nothing for the time given.
+// expire removes the producers that were idle for the given time and returns their number.
 func (ps producers) expire(now time.Time, idle time.Duration) int {
 	n := 0
 	for id, p := range ps {

@@ -40,7 +40,7 @@ func (n *naive) know(b naiveBatch) {
 	n.known[b.id] = k[max(0, len(k)-5):]
 }
 
-// judge gives what an idempotent batch is answered: a code, or the batch that it
+// judge returns what an idempotent batch is answered: a code, or the batch that it
 // repeats.
 func (n *naive) judge(b naiveBatch) (kafka.ErrorCode, *naiveBatch) {
 	k := n.known[b.id]
@@ -84,7 +84,7 @@ func (n *naive) truncate(x int64) {
 	}
 }
 
-// read gives the bytes that a read is answered with.
+// read returns the bytes that a read is answered with.
 func (n *naive) read(offset int64, maxBytes int, limit int64, minOne bool) (out []byte) {
 	for _, b := range n.batches {
 		if b.last < offset {
@@ -229,7 +229,7 @@ func (p *pair) retain(t *rapid.T) {
 	p.n.start = start
 }
 
-// has tells whether there are records from an offset on and below another.
+// has reports whether there are records from an offset on and below another.
 func (n *naive) has(from, to int64) bool {
 	return slices.ContainsFunc(n.batches, func(b naiveBatch) bool { return b.last >= from && b.base < to })
 }

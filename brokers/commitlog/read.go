@@ -2,16 +2,13 @@ package commitlog
 
 import "sort"
 
-// Read gives whole batches from the one that holds offset on, in order, each
-// slice one or more of them: those that end below limit (the high watermark for
-// consumers, the log's end for followers), up to maxBytes of them. With minOne
-// the first comes even where it is larger. The first batch may begin below
-// offset. An offset above limit, or at the end, gives nothing; one outside
-// LogStartOffset to LogEndOffset an *OffsetOutOfRange.
+// Read returns up to maxBytes of complete batches, starting with the one that contains offset. Only
+// batches that end below limit are included: consumers pass the high watermark, followers the end
+// offset. With minOne, the first batch is returned even if it exceeds maxBytes. The result is empty
+// at or above limit. An offset outside the log is an *OffsetOutOfRange.
 //
-// The slices are for reading only and stay as they are whatever becomes of the
-// log, on any goroutine; they keep alive the memory around them, up to 256 KiB
-// each or one append.
+// Each slice holds one or more batches. The slices must not be modified, and stay valid on any
+// goroutine. Each keeps its chunk alive: up to 256 KiB, or one larger append.
 func (l *Log) Read(offset int64, maxBytes int, limit int64, minOne bool) ([][]byte, error) {
 	if offset < l.start || offset > l.end {
 		return nil, &OffsetOutOfRange{offset, l.start, l.end}
@@ -35,13 +32,12 @@ func (l *Log) Read(offset int64, maxBytes int, limit int64, minOne bool) ([][]by
 	return out, nil
 }
 
-// segmentOf is the first segment that has a batch at offset or above.
+// segmentOf returns the index of the first segment that has a batch at offset or above.
 func (l *Log) segmentOf(offset int64) int {
 	return sort.Search(len(l.segments), func(i int) bool { return l.segments[i].next > offset })
 }
 
-// take gives the segment's batches from the one that holds offset on. done says
-// that none of the next segment may follow.
+// take implements Read for one segment. If done is set, Read must not go on to the next segment.
 func (s *segment) take(offset, maxBytes, limit int64, minOne bool) (b []byte, done bool, err error) {
 	pos := s.before(offset)
 	n := s.size - pos
@@ -56,7 +52,7 @@ func (s *segment) take(offset, maxBytes, limit int64, minOne bool) (b []byte, do
 		h := Batch(b[to:])
 		size := int64(h.Size())
 		if size < HeaderSize {
-			return nil, true, &DamageError{s.path, pos + to, "what was a batch is none any more"}
+			return nil, true, &DamageError{s.path, pos + to, "invalid batch length"}
 		}
 		if h.LastOffset() < offset {
 			to += size
@@ -77,8 +73,7 @@ func (s *segment) take(offset, maxBytes, limit int64, minOne bool) (b []byte, do
 	return b[from:to:to], false, nil
 }
 
-// whole gives the one batch of size bytes at from in b, which stands at pos, from
-// the file where b ends before the batch does.
+// whole returns the batch at b[from:], where b was read at pos. It reads again if b ends too early.
 func (s *segment) whole(b []byte, pos, from, size int64) ([]byte, error) {
 	if end := from + size; end <= int64(len(b)) {
 		return b[from:end:end], nil
@@ -86,15 +81,15 @@ func (s *segment) whole(b []byte, pos, from, size int64) ([]byte, error) {
 	return s.read(pos+from, size)
 }
 
-// RecordTime is where a time was found.
+// RecordTime is the result of a lookup by timestamp.
 type RecordTime struct {
 	Offset      int64
 	Timestamp   int64 // ms
 	LeaderEpoch int32
 }
 
-// OffsetForTimestamp gives the first record with a time of ts ms or later, to
-// the record also in packed batches; false: there is none.
+// OffsetForTimestamp returns the first record with a timestamp of at least ts milliseconds, or
+// false if there is none. It also searches inside compressed batches.
 func (l *Log) OffsetForTimestamp(ts int64) (RecordTime, bool, error) {
 	for _, s := range l.segments {
 		if s.maxTimestamp < ts || s.next <= l.start {
@@ -108,8 +103,7 @@ func (l *Log) OffsetForTimestamp(ts int64) (RecordTime, bool, error) {
 	return RecordTime{}, false, nil
 }
 
-// MaxTimestamp gives the first record that has the largest time of the log;
-// false: the log has no record with a time.
+// MaxTimestamp returns the first record with the largest timestamp, or false if none has one.
 func (l *Log) MaxTimestamp() (RecordTime, bool, error) {
 	var in *segment
 	at, largest := int64(0), int64(-1)
@@ -131,8 +125,8 @@ func (l *Log) MaxTimestamp() (RecordTime, bool, error) {
 	return in.find(in.before(at), l.start, func(t int64) bool { return t >= largest })
 }
 
-// largest gives the largest time of the batches that reach start or above, and
-// the base offset of the first that has it; -1 without any.
+// largest returns the largest timestamp at or above offset start, and the base offset of the first
+// batch that has it. The timestamp is -1 if there is none.
 func (s *segment) largest(start int64) (ms, at int64, err error) {
 	if s.base >= start {
 		return s.maxTimestamp, s.maxAt, nil
@@ -144,7 +138,7 @@ func (s *segment) largest(start int64) (ms, at int64, err error) {
 		if b.LastOffset() < start {
 			return true
 		}
-		if b.BaseOffset() < start && !b.LogAppendTime() { // its header counts records that are gone
+		if b.BaseOffset() < start && !b.LogAppendTime() { // the header also covers deleted records
 			t = -1
 			unread = b.each(nil, DefaultMaxDecompressed, func(r *raw) error {
 				if b.BaseOffset()+int64(r.offsetDelta) >= start {
@@ -164,7 +158,7 @@ func (s *segment) largest(start int64) (ms, at int64, err error) {
 	return ms, at, err
 }
 
-// find looks from pos on for the first record at or above start whose time is wanted.
+// find returns the first record from pos on, at or above start, whose timestamp satisfies wanted.
 func (s *segment) find(pos, start int64, wanted func(ms int64) bool) (found RecordTime, ok bool, err error) {
 	walk := s.walk(pos, true, func(_ int64, b Batch) bool {
 		if !wanted(b.MaxTimestamp()) || b.LastOffset() < start {

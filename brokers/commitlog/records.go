@@ -8,8 +8,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Record is one record with its offset and its time in ms. A nil Key or Value
-// is Kafka's null, and differs from an empty one.
+// Record is one record with its offset and its timestamp in ms. A nil Key or Value is Kafka's null,
+// and differs from an empty one.
 type Record struct {
 	Offset     int64
 	Timestamp  int64
@@ -17,18 +17,17 @@ type Record struct {
 	Headers    []Header
 }
 
-// Header is a name and a value that go with a record.
+// Header is a record header.
 type Header struct {
 	Key   string
 	Value []byte
 }
 
-// DefaultMaxDecompressed bounds what the records of one batch may unpack to.
+// DefaultMaxDecompressed is the default limit on the decompressed size of a batch.
 const DefaultMaxDecompressed = 64 << 20
 
-// Records unpacks the batch's records. Keys and values point into the batch
-// where that is uncompressed. The checksum is not looked at. An *Error says
-// which record is malformed.
+// Records decodes the batch's records without verifying the checksum. Keys and values alias an
+// uncompressed batch. A malformed record is an *Error.
 func (b Batch) Records() ([]Record, error) {
 	out := make([]Record, 0, min(int(b.Count()), 1024))
 	err := b.each(nil, DefaultMaxDecompressed, func(r *raw) error {
@@ -44,7 +43,7 @@ func (b Batch) Records() ([]Record, error) {
 	return out, nil
 }
 
-// timestamp is the time of one record of the batch.
+// timestamp returns the timestamp of one record of the batch.
 func (b Batch) timestamp(r *raw) int64 {
 	if b.LogAppendTime() {
 		return b.MaxTimestamp()
@@ -52,17 +51,16 @@ func (b Batch) timestamp(r *raw) int64 {
 	return b.BaseTimestamp() + r.timestampDelta
 }
 
-// raw is one record as it stands in an unpacked batch.
+// raw is a partly decoded record that aliases its batch.
 type raw struct {
 	timestampDelta int64
 	offsetDelta    int32
-	key, value     []byte // nil: null
-	headers        []byte // from their count on
+	key, value     []byte // nil means null
+	headers        []byte // still encoded, including their count
 	index          int
 }
 
-// each unpacks the records, into buf's memory if it can, and hands them over one
-// by one: as many as the header counts, and nothing behind them.
+// each calls f for every record. It fails if the records do not match the count in the header.
 func (b Batch) each(buf []byte, bound int, f func(*raw) error) error {
 	body, err := decompress(buf, b[HeaderSize:], b.Compression(), bound)
 	if err != nil {
@@ -75,7 +73,7 @@ func (b Batch) unpackError(err error, bound int) error {
 	if err == errTooLarge {
 		return refuseUnpacked("records", bound)
 	}
-	return refuse(kafka.CorruptMessage, "records packed with %s: %v", b.Compression(), err)
+	return refuse(kafka.CorruptMessage, "records compressed with %s: %v", b.Compression(), err)
 }
 
 func eachRecord(body []byte, count int, f func(*raw) error) error {
@@ -87,7 +85,7 @@ func eachRecord(body []byte, count int, f func(*raw) error) error {
 			return refuseRecord(kafka.InvalidRecord, i, "its length is missing: the batch counts %d records", count)
 		}
 		if n < 0 || n > int64(len(body)-at) {
-			return refuseRecord(kafka.InvalidRecord, i, "it says it is %d bytes long, %d are left", n, len(body)-at)
+			return refuseRecord(kafka.InvalidRecord, i, "it declares %d bytes, %d are left", n, len(body)-at)
 		}
 		if err := r.read(body[at : at+int(n)]); err != nil {
 			return refuseRecord(kafka.InvalidRecord, i, "%v", err)
@@ -98,20 +96,20 @@ func eachRecord(body []byte, count int, f func(*raw) error) error {
 		body = body[at+int(n):]
 	}
 	if len(body) > 0 {
-		return refuse(kafka.InvalidRecord, "%d bytes are left behind %d records", len(body), count)
+		return refuse(kafka.InvalidRecord, "%d bytes are left after %d records", len(body), count)
 	}
 	return nil
 }
 
-// read takes one record apart, except for its headers.
+// read decodes a record. Headers are validated but not decoded.
 func (r *raw) read(b []byte) error {
 	if len(b) < 1 {
 		return fmt.Errorf("it is empty")
 	}
-	b = b[1:] // attributes, of which none is in use
+	b = b[1:] // attributes, unused
 	d, n := binary.Varint(b)
 	if n <= 0 {
-		return fmt.Errorf("its time is cut off")
+		return fmt.Errorf("its timestamp is cut off")
 	}
 	r.timestampDelta, b = d, b[n:]
 	o, n := varint(b)
@@ -133,7 +131,7 @@ func (r *raw) read(b []byte) error {
 	return r.eachHeader(nil)
 }
 
-// eachHeader walks the headers to the record's last byte.
+// eachHeader validates the headers and calls f, if not nil, for each.
 func (r *raw) eachHeader(f func(key, value []byte)) error {
 	count, n := varint(r.headers)
 	b := r.headers[max(n, 0):]
@@ -157,7 +155,7 @@ func (r *raw) eachHeader(f func(key, value []byte)) error {
 		}
 	}
 	if len(b) > 0 {
-		return fmt.Errorf("%d bytes are left behind its headers", len(b))
+		return fmt.Errorf("%d bytes are left after its headers", len(b))
 	}
 	return nil
 }
@@ -180,13 +178,13 @@ func nullable(b []byte, what string) (v, rest []byte, err error) {
 	case size < 0:
 		return nil, b[n:], nil
 	case size > int64(len(b)-n):
-		return nil, nil, fmt.Errorf("its %s says it is %d bytes long, %d are left", what, size, len(b)-n)
+		return nil, nil, fmt.Errorf("its %s declares %d bytes, %d are left", what, size, len(b)-n)
 	}
 	end := n + int(size)
 	return b[n:end:end], b[end:], nil
 }
 
-// varint reads a zigzag number of 32 bits; n ≤ 0 says there is none.
+// varint decodes a 32-bit zigzag varint; n ≤ 0 means that it is invalid.
 func varint(b []byte) (v int64, n int) {
 	if len(b) > 0 && b[0] < 0x80 {
 		return int64(b[0]>>1) ^ -int64(b[0]&1), 1
@@ -198,9 +196,8 @@ func varint(b []byte) (v int64, n int) {
 	return v, n
 }
 
-// BatchSpec is what Encode writes besides the records. The zero value is a batch
-// as of a client without idempotence, but for ProducerID, where 0 is an id:
-// NoProducerSpec gives that.
+// BatchSpec holds the header fields for Encode. Since 0 is a valid producer id, start from
+// NoProducerSpec for a batch without idempotence.
 type BatchSpec struct {
 	Codec         Codec
 	ProducerID    int64
@@ -211,14 +208,12 @@ type BatchSpec struct {
 	Transactional bool
 }
 
-// NoProducerSpec is a batch of nobody in particular, at offset 0.
+// NoProducerSpec returns the spec of an uncompressed batch at offset 0 without a producer id.
 func NoProducerSpec() BatchSpec {
 	return BatchSpec{ProducerID: NoProducer, ProducerEpoch: -1, BaseSequence: -1, LeaderEpoch: -1}
 }
 
-// Encode makes an uncompressed batch of the records, at base offset 0 and of no
-// producer, as Append wants it. Their offsets are not looked at: they follow
-// each other. No records make an empty slice.
+// Encode returns the records as a batch for Append, using NoProducerSpec.
 func Encode(records ...Record) []byte {
 	b, err := NoProducerSpec().Encode(records...)
 	if err != nil {
@@ -227,7 +222,8 @@ func Encode(records ...Record) []byte {
 	return b
 }
 
-// Encode makes a batch of the records as the spec says.
+// Encode returns a batch of the records, or nil if there are none. It ignores their Offset fields
+// and numbers them consecutively.
 func (s BatchSpec) Encode(records ...Record) (Batch, error) {
 	if len(records) == 0 {
 		return nil, nil
@@ -252,7 +248,7 @@ func (s BatchSpec) Encode(records ...Record) (Batch, error) {
 	return b, nil
 }
 
-// encoder collects records behind a header's room.
+// encoder builds a batch record by record.
 type encoder struct {
 	buf     Batch
 	scratch []byte
@@ -284,7 +280,7 @@ func (e *encoder) add(offsetDelta int32, r *Record) {
 	e.count++
 }
 
-// finish packs the records and writes the header, without a producer.
+// finish compresses the records and writes the header, without a producer.
 func (e *encoder) finish(c Codec, lastOffsetDelta int32) (Batch, error) {
 	b := e.buf
 	if c != Uncompressed {

@@ -13,9 +13,9 @@ import (
 	"strings"
 )
 
-// tidy finishes what a compaction or a removal left, and lists the segments and
-// those that have indexes.
-func (l *Log) tidy() (bases []int64, indexed map[int64]bool, err error) {
+// finishSwaps completes interrupted compactions. It returns the base offsets of all segments, and
+// which of them have indexes.
+func (l *Log) finishSwaps() (bases []int64, indexed map[int64]bool, err error) {
 	bases, swaps, indexed, err := l.list()
 	if err != nil {
 		return nil, nil, err
@@ -54,8 +54,8 @@ func (l *Log) tidy() (bases []int64, indexed map[int64]bool, err error) {
 	return bases, indexed, nil
 }
 
-// list gives the base offsets of segments, rising, of swap files, and of segments
-// with indexes; it removes what is left of unfinished work.
+// list returns the sorted base offsets of segments and of swap files, and which segments have
+// indexes. It removes temporary files.
 func (l *Log) list() (bases, swaps []int64, indexed map[int64]bool, err error) {
 	entries, err := os.ReadDir(l.disk.dir)
 	if err != nil {
@@ -69,7 +69,7 @@ func (l *Log) list() (bases, swaps []int64, indexed map[int64]bool, err error) {
 		stem, swap := strings.CutSuffix(name, swapSuffix)
 		kind := filepath.Ext(stem)
 		switch {
-		case strings.HasSuffix(name, tmpSuffix), strings.HasSuffix(name, cleanedSuffix), strings.HasSuffix(name, goneSuffix), swap && kind != ".log":
+		case strings.HasSuffix(name, tmpSuffix), strings.HasSuffix(name, cleanedSuffix), strings.HasSuffix(name, deletedSuffix), swap && kind != ".log":
 			if base, err := strconv.ParseInt(strings.TrimSuffix(name, ".log"+cleanedSuffix), 10, 64); err == nil {
 				unfinished = min(unfinished, base)
 			}
@@ -87,7 +87,7 @@ func (l *Log) list() (bases, swaps []int64, indexed map[int64]bool, err error) {
 		}
 		base, err := strconv.ParseInt(strings.TrimSuffix(stem, ".log"), 10, 64)
 		if err != nil || base < 0 || segmentName(base) != stem {
-			return nil, nil, nil, &StorageError{"open", path, fmt.Errorf("its name is no segment's; move it out of the partition's folder")}
+			return nil, nil, nil, &StorageError{"open", path, fmt.Errorf("not a valid segment name; move it out of the partition's folder")}
 		}
 		if swap {
 			swaps = append(swaps, base)
@@ -97,7 +97,7 @@ func (l *Log) list() (bases, swaps []int64, indexed map[int64]bool, err error) {
 	}
 	slices.Sort(bases)
 	slices.Sort(swaps)
-	// Parts of a segment that Kafka was dividing: the whole one is still there.
+	// These are parts of an interrupted segment split by Kafka; the original still exists.
 	for len(swaps) > 0 && swaps[len(swaps)-1] > unfinished {
 		path := filepath.Join(l.disk.dir, segmentName(swaps[len(swaps)-1])+swapSuffix)
 		if err := os.Remove(path); err != nil {
@@ -112,8 +112,8 @@ func (l *Log) list() (bases, swaps []int64, indexed map[int64]bool, err error) {
 	return bases, swaps, indexed, nil
 }
 
-// recover walks a segment's file, checks what the recovery point does not cover,
-// notes its batches, and cuts it at the first that is not whole.
+// recover rebuilds the state of a segment from its file, verifying batches from the recovery point
+// on. It truncates the file at the first invalid batch and reports whether it did.
 func (l *Log) recover(s *segment, seen *epochCache) (torn bool, err error) {
 	f, err := os.OpenFile(s.path, os.O_RDWR, 0)
 	if err != nil {
@@ -166,8 +166,8 @@ type scanner struct {
 	buf  []byte
 }
 
-// batch reads the next batch: whole where it reaches the recovery point or above,
-// else its header alone. A reason says why it is none.
+// batch reads the next batch, or only the header of a data batch below the recovery point. If the
+// batch is invalid, it returns the reason.
 func (r *scanner) batch(recoveryPoint int64) (b Batch, reason string, err error) {
 	if r.left < msgOverhead+msgMinSize { // a message of an old format may be shorter than a header
 		return nil, fmt.Sprintf("%d bytes are left", r.left), nil
@@ -187,7 +187,7 @@ func (r *scanner) batch(recoveryPoint int64) (b Batch, reason string, err error)
 	if h.Magic() != 2 || size < HeaderSize || size > r.left {
 		return nil, fmt.Sprintf("no batch of format v2 that fits in %d bytes", r.left), nil
 	}
-	if err := h.shape(); err != nil {
+	if err := h.checkOffsets(); err != nil {
 		return nil, err.Error(), nil
 	}
 	r.left -= size
@@ -195,8 +195,7 @@ func (r *scanner) batch(recoveryPoint int64) (b Batch, reason string, err error)
 		r.buf = append(r.buf[:0], head...)
 		return r.buf, "", r.skip(size)
 	}
-	// The buffer grows with what is there to read, not with what a length claims:
-	// size is at most the file's.
+	// size was checked against the file size, so a corrupt length cannot exhaust memory.
 	if int64(cap(r.buf)) < size {
 		r.buf = make([]byte, size)
 	}
@@ -210,8 +209,8 @@ func (r *scanner) batch(recoveryPoint int64) (b Batch, reason string, err error)
 	return b, "", nil
 }
 
-// oldMessage tells whether a whole message of an old format is next: no torn
-// batch, to be cut off, but somebody's data. The scan ends here either way.
+// oldMessage reports whether a valid v0 or v1 message follows. That is user data and must not be
+// truncated as a torn write. It consumes the bytes, so the scan cannot continue.
 func (r *scanner) oldMessage(size int64) bool {
 	m := make([]byte, size)
 	_, err := readFull(r.r, m)

@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// chunkSize is how large a piece of memory for batches gets.
+	// chunkSize is the usual maximum size of an in-memory chunk.
 	chunkSize = 256 << 10
-	// firstChunk is how large it begins, so that many small logs cost little.
+	// firstChunk is the size of a log's first chunk, small so that many logs stay cheap.
 	firstChunk = 128
 	// indexInterval is how many bytes lie between two marks (Kafka's log.index.interval.bytes).
 	indexInterval = 4096
@@ -18,53 +18,51 @@ const (
 	scanWindow = 64 << 10
 )
 
-// segment is a run of batches: a file, or a piece of memory. What Kafka calls a
-// segment, which ends by segment.bytes and segment.ms and goes as a whole, is a run
-// of such pieces in memory.
+// segment is a sequence of batches in a file or in a chunk of memory. In memory, a run of chunks
+// makes up one Kafka segment, the unit of rolling and retention.
 type segment struct {
-	base         int64 // the offset it is named by: no batch is below
+	base         int64 // lower bound of its offsets, and its file name
 	next         int64 // one past its last batch
 	size         int64 // bytes
-	maxTimestamp int64 // largest time of its batches, -1 without
+	maxTimestamp int64 // largest timestamp, or -1
 	maxAt        int64 // base offset of the first batch with that time
-	maxLast      int64 // the last offset of it
+	maxLast      int64 // last offset of that batch
 	firstTime    int64 // largest time of the run's first batch
-	made         int64 // when it was begun, ms; 0: not known
-	run          int64 // base of the segment, in Kafka's sense, that it is; in memory it is a piece of one
-	met          int64 // when Retain met it, where its records have no time; 0: not yet
+	created      int64 // creation time in ms; 0 if unknown
+	run          int64 // base offset of the run that it belongs to
+	firstSeen    int64 // stands in for missing timestamps (see newest); 0 if unset
 	marks        []mark
-	marked       int64 // where the next mark may stand
+	marked       int64 // earliest position of the next mark
 
 	mem     []byte  // in memory
-	memory  *Memory // that counts it; nil: none does
-	owner   *Log    // whose it is, while it is counted
-	held    int64   // bytes that it counts
-	born    int64   // rises from chunk to chunk
-	earlier int64   // bytes of the pieces of the same run before it
+	memory  *Memory // nil unless the chunk is counted
+	owner   *Log    // set while the chunk is counted
+	held    int64   // bytes counted
+	serial  int64   // allocation order
+	earlier int64   // total size of the earlier chunks of the run
 
 	path string   // on disk
 	file *os.File // on disk, while it is written to
 
-	listed     int   // one more than the marks that the files beside it have; 0: there are none
-	listedTime int64 // the last time that they have
-	listedSafe bool  // they are whole and safe on disk
+	indexedMarks int   // 1 + the number of marks in the index files; 0 without files
+	indexedTime  int64 // last timestamp in the time index
+	indexSynced  bool  // the index files are complete and synced
 }
 
-// mark says that a batch with this last offset stands at pos, what the largest time
-// before it was, and the last offset of the batch that had it.
+// mark is an entry of the sparse index.
 type mark struct{ offset, pos, maxBefore, maxLast int64 }
 
 func segmentName(base int64) string { return fmt.Sprintf("%020d.log", base) }
 
 func newSegment(dir string, base int64) *segment {
-	s := &segment{base: base, next: base, run: base, maxTimestamp: -1, maxAt: -1, maxLast: -1, marked: indexInterval, listedTime: -1}
+	s := &segment{base: base, next: base, run: base, maxTimestamp: -1, maxAt: -1, maxLast: -1, marked: indexInterval, indexedTime: -1}
 	if dir != "" {
 		s.path = filepath.Join(dir, segmentName(base))
 	}
 	return s
 }
 
-// note keeps what is to be known of batch b at pos. Its bytes are there already.
+// note updates the segment's index and bounds for batch b, already written at pos.
 func (s *segment) note(b Batch, pos int64) {
 	if pos >= s.marked {
 		s.marks = append(s.marks, mark{b.LastOffset(), pos, s.maxTimestamp, s.maxLast})
@@ -76,16 +74,16 @@ func (s *segment) note(b Batch, pos int64) {
 	if t := b.MaxTimestamp(); t > s.maxTimestamp {
 		s.maxTimestamp, s.maxAt, s.maxLast = t, b.BaseOffset(), b.LastOffset()
 	}
-	s.next, s.met = b.LastOffset()+1, 0
+	s.next, s.firstSeen = b.LastOffset()+1, 0
 	s.size = pos + int64(b.Size())
 }
 
-// room tells whether n more bytes go into the segment's memory.
+// room reports whether n more bytes fit into the segment's memory.
 func (s *segment) room(n int) bool { return n <= cap(s.mem)-len(s.mem) }
 
-// write adds the bytes at the end. note follows for each batch.
+// write appends b. The caller then calls note for each batch.
 func (s *segment) write(b []byte) error {
-	s.listedSafe = false
+	s.indexSynced = false
 	if s.path == "" {
 		s.mem = append(s.mem, b...)
 		return nil
@@ -103,7 +101,7 @@ func (s *segment) write(b []byte) error {
 	return nil
 }
 
-// read gives n bytes from pos on.
+// read returns n bytes from pos on.
 func (s *segment) read(pos, n int64) ([]byte, error) {
 	if s.path == "" {
 		return s.mem[pos : pos+n : pos+n], nil
@@ -127,8 +125,8 @@ func (s *segment) readInto(b []byte, pos int64) error {
 	return nil
 }
 
-// before gives a place at or before the batch that holds offset o: fewer than
-// indexInterval bytes of batches begin between the two.
+// before returns a position less than indexInterval bytes before the start of the first batch that
+// ends at or above offset o.
 func (s *segment) before(o int64) int64 {
 	i := sort.Search(len(s.marks), func(i int) bool { return s.marks[i].offset > o })
 	if i == 0 {
@@ -137,7 +135,7 @@ func (s *segment) before(o int64) int64 {
 	return s.marks[i-1].pos
 }
 
-// beforeTime gives a place before which no batch has a time of ts or later.
+// beforeTime returns a position before which no batch has a timestamp of ts or later.
 func (s *segment) beforeTime(ts int64) int64 {
 	i := sort.Search(len(s.marks), func(i int) bool { return s.marks[i].maxBefore >= ts })
 	if i == 0 {
@@ -146,8 +144,8 @@ func (s *segment) beforeTime(ts int64) int64 {
 	return s.marks[i-1].pos
 }
 
-// walk hands over the batches from pos on until f says no. Without whole, only
-// a batch's header need be there. The bytes are good during the call.
+// walk calls f for each batch from pos on until f returns false. Unless whole is set, f may receive
+// only the header. The bytes are valid only during the call.
 func (s *segment) walk(pos int64, whole bool, f func(pos int64, b Batch) bool) error {
 	if s.path == "" {
 		for b := range Batches(s.mem[pos:s.size]) {
@@ -177,7 +175,7 @@ func (s *segment) walk(pos int64, whole bool, f func(pos int64, b Batch) bool) e
 type window struct {
 	s   *segment
 	buf []byte
-	at  int64 // where buf stands in the file
+	at  int64 // file position of buf
 }
 
 func (w *window) batch(pos int64, whole bool) (Batch, error) {
@@ -187,7 +185,7 @@ func (w *window) batch(pos int64, whole bool) (Batch, error) {
 	}
 	size := int64(Batch(b).Size())
 	if size < HeaderSize || pos+size > w.s.size {
-		return nil, &DamageError{w.s.path, pos, "what was a batch is none any more"}
+		return nil, &DamageError{w.s.path, pos, "invalid batch length"}
 	}
 	if !whole {
 		return Batch(b), nil
@@ -214,13 +212,13 @@ func (w *window) bytes(pos, n int64) ([]byte, error) {
 	return w.buf[pos-w.at : pos-w.at+n : pos-w.at+n], nil
 }
 
-// cut drops what stands at pos and behind it.
+// cut truncates the segment at pos.
 func (s *segment) cut(pos int64) error {
 	if err := s.unindex(); err != nil {
 		return err
 	}
 	if s.path == "" {
-		// What readers hold lies in this memory: it is not written to again.
+		// Readers may still hold these bytes, so cap the slice to prevent overwriting them.
 		s.mem = s.mem[:pos:pos]
 	} else if err := os.Truncate(s.path, pos); err != nil {
 		return &StorageError{"truncate", s.path, err}

@@ -6,19 +6,18 @@ import (
 	"sort"
 )
 
-// AbortedTransaction says that what a producer wrote from an offset on, up to the
-// end of its transaction, is void.
+// AbortedTransaction identifies an aborted transaction by its producer and first offset.
 type AbortedTransaction struct{ ProducerID, FirstOffset int64 }
 
-// transaction is one that has ended.
+// transaction is a completed transaction.
 type transaction struct {
 	producer int64
 	first    int64 // offset of its first batch
 	last     int64 // of the marker that ended it
-	stable   int64 // the last stable offset once it had ended, as if all were committed
+	stable   int64 // last stable offset after it ended, ignoring the high watermark
 }
 
-// appendTo writes a row of Kafka's .txnindex.
+// appendTo appends t as an entry of Kafka's .txnindex.
 func (t transaction) appendTo(b []byte) []byte {
 	b = binary.BigEndian.AppendUint16(b, 0) // version
 	for _, v := range []int64{t.producer, t.first, t.last, t.stable} {
@@ -27,15 +26,14 @@ func (t transaction) appendTo(b []byte) []byte {
 	return b
 }
 
-// transactions are what a log's batches say of them. Nobody but the log itself
-// says more: Kafka's .txnindex is made of the same batches.
+// transactions is the transaction state, derived from the batches alone; .txnindex is never read.
 type transactions struct {
-	open    map[int64]int64 // offset of the first batch, by producer id; nil: the log has had none
-	ended   []transaction   // whose end is not committed yet, by their ends
-	aborted []transaction   // by their ends
+	open    map[int64]int64 // first offset by producer id; nil if the log never had a transaction
+	ended   []transaction   // with a marker at or above the high watermark, in marker order
+	aborted []transaction   // in marker order
 }
 
-// note keeps what a whole batch says.
+// note updates the state for a complete batch.
 func (ts *transactions) note(b Batch) {
 	if !b.Transactional() {
 		return
@@ -66,7 +64,7 @@ func (ts *transactions) note(b Batch) {
 	}
 }
 
-// endsTransaction reads the marker in a control batch; not ok: it has none.
+// endsTransaction decodes the marker of a control batch; ok is false if there is none.
 func (b Batch) endsTransaction() (committed, ok bool) {
 	_ = b.each(nil, DefaultMaxDecompressed, func(r *raw) error {
 		if len(r.key) >= 4 { // version, kind
@@ -96,8 +94,8 @@ func (ts *transactions) begin(start int64) {
 	}
 }
 
-// LastStableOffset is the offset below which all is committed and no transaction
-// is undecided: consumers with read_committed, and compaction, go no further.
+// LastStableOffset returns the offset below which all records are replicated and all transactions
+// are decided. It limits read_committed consumers and compaction.
 func (l *Log) LastStableOffset() int64 {
 	stable := l.high
 	for _, first := range l.txns.open {
@@ -109,8 +107,8 @@ func (l *Log) LastStableOffset() int64 {
 	return max(stable, min(l.start, l.high))
 }
 
-// Aborted gives the aborted transactions that concern what Read gave from an offset
-// on, for consumers with read_committed.
+// Aborted returns the aborted transactions that overlap read, the result of a Read at offset from,
+// or nil. Consumers with read_committed need them.
 func (l *Log) Aborted(from int64, read [][]byte) []AbortedTransaction {
 	i := sort.Search(len(l.txns.aborted), func(i int) bool { return l.txns.aborted[i].last >= from })
 	if i == len(l.txns.aborted) || len(read) == 0 {
@@ -132,8 +130,8 @@ func (l *Log) Aborted(from int64, read [][]byte) []AbortedTransaction {
 	return out
 }
 
-// reckonTransactions finds out anew what the batches say, once some of them went.
-func (l *Log) reckonTransactions() error {
+// rebuildTransactions recomputes the transaction state after batches were removed.
+func (l *Log) rebuildTransactions() error {
 	if l.txns.open == nil { // even a committed one counts: a truncation may open it again
 		return nil
 	}
@@ -151,8 +149,8 @@ func (l *Log) reckonTransactions() error {
 	return nil
 }
 
-// abortedBatches tells which batches are void.
-type abortedBatches map[int64][]transaction // by producer, by their ends
+// abortedBatches identifies the batches of aborted transactions.
+type abortedBatches map[int64][]transaction // by producer id, in marker order
 
 func (ts *transactions) batches() abortedBatches {
 	out := abortedBatches{}

@@ -13,7 +13,7 @@ import (
 )
 
 // writer of transactions: each word is a step, as "1:a=x" for a record of producer
-// 1, "1 commit", "1 abort", or "a=x" for a record of nobody.
+// 1, "1 commit", "1 abort", or "a=x" for a non-transactional record.
 type transactor struct {
 	l    *Log
 	seqs map[int64]int32
@@ -49,7 +49,7 @@ func (w *transactor) end(t *testing.T, id int64, commit bool) {
 }
 
 // transactional is: 0 a=1 committed by 1, 1 its marker, 2 a=2 aborted by 1, 3 b=1 of
-// nobody, 4 the marker, 5 a=3 of 2, open, 6 b=2 of nobody.
+// no producer, 4 the marker, 5 a=3 of 2, open, 6 b=2 of no producer.
 func transactional(t *testing.T, l *Log) *transactor {
 	t.Helper()
 	w := &transactor{l: l, seqs: map[int64]int32{}}

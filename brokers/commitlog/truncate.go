@@ -5,10 +5,9 @@ import (
 	"time"
 )
 
-// TruncateTo drops the records at x and above (spec/broker.md §10.4). Where x
-// lies within a batch, all of that batch goes, so the log may end below x. At
-// the log's end or above only leader epochs that begin there are forgotten. The
-// high watermark and the start come down with the end.
+// TruncateTo removes the records at x and above (spec/broker.md §10.4). A batch that contains x is
+// removed entirely, so the log may end below x. The high watermark and start offset are lowered if
+// needed. If x is at or above the end offset, only leader epochs that start there are removed.
 func (l *Log) TruncateTo(x int64) error {
 	if l.failed != nil {
 		return l.failed
@@ -27,11 +26,11 @@ func (l *Log) TruncateTo(x int64) error {
 	l.start = min(l.start, end)
 	l.high = min(l.high, end)
 	l.cleaned = min(l.cleaned, end)
-	news := l.epochs.cutEnd(end)
-	if err := l.forget(end); err != nil {
+	epochsChanged := l.epochs.cutEnd(end)
+	if err := l.rebuildProducers(end); err != nil {
 		return l.fail(err)
 	}
-	if err := l.reckonTransactions(); err != nil {
+	if err := l.rebuildTransactions(); err != nil {
 		return l.fail(err)
 	}
 	if err := l.dropSnapshots(end); err != nil {
@@ -40,13 +39,13 @@ func (l *Log) TruncateTo(x int64) error {
 	if l.disk != nil {
 		l.disk.flushed = min(l.disk.flushed, end)
 	}
-	if news {
+	if epochsChanged {
 		return l.saveEpochs()
 	}
 	return nil
 }
 
-// cut drops the batches that hold offsets of x and above, and gives the end.
+// cut drops the batches that hold offsets of x and above, and returns the new end offset.
 func (l *Log) cut(x int64) (end int64, err error) {
 	for n := len(l.segments); n > 0; n-- {
 		s := l.segments[n-1]
@@ -79,13 +78,13 @@ func (l *Log) cut(x int64) (end int64, err error) {
 		x = below
 		break
 	}
-	return x, l.keepPlace(x)
+	return x, l.persistEnd(x)
 }
 
-// forget takes back what batches at end and above said of their producers: for
-// each that wrote such, what the remaining batches say of it.
-func (l *Log) forget(end int64) error {
-	open := map[int64]*producer{} // as they were known
+// rebuildProducers restores, from the remaining batches, the state of each producer that wrote at
+// or above end.
+func (l *Log) rebuildProducers(end int64) error {
+	open := map[int64]*producer{} // previous state of the producers still to rebuild
 	for id, p := range l.producers {
 		if p.lastOffset() < end && (p.n > 0 || p.since < end) {
 			continue
@@ -108,7 +107,7 @@ func (l *Log) forget(end int64) error {
 		}
 		for id, older := range here {
 			older.since = open[id].since
-			if l.recall(id, older) {
+			if l.mergeOlder(id, older) {
 				delete(open, id)
 			}
 		}
@@ -116,25 +115,24 @@ func (l *Log) forget(end int64) error {
 	return nil
 }
 
-// recall puts an older segment's batches of a producer before those found in
-// newer ones, and tells whether more would not count.
-func (l *Log) recall(id int64, older *producer) (enough bool) {
+// mergeOlder prepends a producer's batches from an older segment to those already found, and
+// reports whether its state is complete.
+func (l *Log) mergeOlder(id int64, older *producer) (enough bool) {
 	p := l.producers[id]
 	if p == nil {
-		l.producers[id] = older // the map is there: it had this id
-		return older.n == remembered
+		l.producers[id] = older // the map is not nil: it contained this id
+		return older.n == recentBatches
 	}
 	if older.epoch != p.epoch {
 		return true
 	}
 	known := append(slices.Clone(older.recent[:older.n]), p.recent[:p.n]...)
-	known = known[max(0, len(known)-remembered):]
+	known = known[max(0, len(known)-recentBatches):]
 	p.n = uint8(copy(p.recent[:], known))
-	return p.n == remembered
+	return p.n == recentBatches
 }
 
-// TruncateFullyAndStartAt drops everything: the log is empty and begins at x
-// (§10.4).
+// TruncateFullyAndStartAt empties the log and restarts it at x (spec/broker.md §10.4).
 func (l *Log) TruncateFullyAndStartAt(x int64) error {
 	if l.failed != nil {
 		return l.failed
@@ -153,23 +151,22 @@ func (l *Log) TruncateFullyAndStartAt(x int64) error {
 	l.segments, l.size, l.txns = nil, 0, transactions{}
 	l.start, l.end, l.high, l.cleaned = x, x, x, x
 	l.producers = nil
-	news := len(l.epochs) > 0
+	epochsChanged := len(l.epochs) > 0
 	l.epochs = nil
 	if l.disk != nil {
 		l.disk.flushed = x
 	}
-	if err := l.keepPlace(x); err != nil {
+	if err := l.persistEnd(x); err != nil {
 		return l.fail(err)
 	}
-	if news {
+	if epochsChanged {
 		return l.saveEpochs()
 	}
 	return nil
 }
 
-// RaiseStart lets the log begin at x, and drops the segments that lie wholly
-// below it. At or below the start it does nothing; above the high watermark it
-// is refused with an *OffsetOutOfRange (§10.4).
+// RaiseStart advances the log start offset to x, if x is higher, and removes the segments entirely
+// below it. An x above the high watermark is an *OffsetOutOfRange (spec/broker.md §10.4).
 func (l *Log) RaiseStart(x int64) error {
 	if l.failed != nil {
 		return l.failed
@@ -192,8 +189,8 @@ func (l *Log) RaiseStart(x int64) error {
 	return nil
 }
 
-// dropBelow removes the segments that end at x or below. On disk the last one
-// stays, or an empty one that tells where the log ends.
+// dropBelow removes the segments that end at x or below. On disk the last one stays, or an empty
+// one that records the end offset.
 func (l *Log) dropBelow(x int64) error {
 	n := 0
 	for ; n < len(l.segments) && l.segments[n].next <= x && (l.segments[n].size > 0 || n < len(l.segments)-1); n++ {
@@ -203,15 +200,14 @@ func (l *Log) dropBelow(x int64) error {
 		}
 	}
 	l.segments = slices.Delete(l.segments, 0, n)
-	return l.keepPlace(l.end)
+	return l.persistEnd(l.end)
 }
 
-// NoRetention turns a bound of Retain off, as -1 in retention.bytes and retention.ms.
+// NoRetention disables a limit of Retain, like -1 in retention.bytes and retention.ms.
 const NoRetention = -1
 
-// Retain drops the oldest segments: those without which the log still has
-// retention.bytes, and those whose newest record is older than retention.ms;
-// but none that reaches above the high watermark. It gives how many bytes went.
+// Retain removes the oldest segments according to retention.bytes and retention.ms, and returns the
+// number of bytes freed. Segments that reach above the high watermark stay.
 func (l *Log) Retain(now time.Time, bytes int64, age time.Duration) (freed int64, err error) {
 	l.ExpireProducers(now)
 	start, left := l.start, l.size
@@ -222,7 +218,7 @@ func (l *Log) Retain(now time.Time, bytes int64, age time.Duration) (freed int64
 		for _, s := range run {
 			size += s.size
 		}
-		if size == 0 { // emptied by compaction: it goes with the next one
+		if size == 0 { // emptied by compaction: removed with the next one
 			continue
 		}
 		old := age >= 0 && now.UnixMilli()-newest(run, now) > age.Milliseconds()
@@ -241,8 +237,8 @@ func (l *Log) Retain(now time.Time, bytes int64, age time.Duration) (freed int64
 	return before - l.size, err
 }
 
-// newest is the time of the newest record in pieces of a segment. Where no record
-// has one, it is the time at which they were first met as they are.
+// newest returns the largest timestamp of a run. If it has none, newest returns the time of its
+// first call since the last append.
 func newest(run []*segment, now time.Time) int64 {
 	ms := int64(-1)
 	for _, s := range run {
@@ -252,8 +248,8 @@ func newest(run []*segment, now time.Time) int64 {
 		return ms
 	}
 	last := run[len(run)-1]
-	if last.met == 0 {
-		last.met = now.UnixMilli()
+	if last.firstSeen == 0 {
+		last.firstSeen = now.UnixMilli()
 	}
-	return last.met
+	return last.firstSeen
 }
