@@ -15,8 +15,7 @@ import (
 // groupType is what ListGroups calls groups of this protocol.
 const groupType = "classic"
 
-// allOperations is what may be done to a group where nothing is forbidden:
-// READ, DELETE and DESCRIBE, as bits.
+// allOperations is the bit set of the ACL operations on a group: READ, DELETE and DESCRIBE.
 const allOperations = 1<<3 | 1<<6 | 1<<8
 
 func (c *Coordinator) handleDescribe(r Request, req *kmsg.DescribeGroupsRequest) {
@@ -32,7 +31,7 @@ func (c *Coordinator) handleDescribe(r Request, req *kmsg.DescribeGroupsRequest)
 	r.Reply(resp)
 }
 
-// describe tells about a group. One that is not there is dead.
+// describe returns the description of a group. An unknown group is reported as Dead.
 func (c *Coordinator) describe(id string) kmsg.DescribeGroupsResponseGroup {
 	d := kmsg.DescribeGroupsResponseGroup{Group: id}
 	p, code := c.find(id, true)
@@ -65,7 +64,7 @@ func (c *Coordinator) handleList(r Request, req *kmsg.ListGroupsRequest) {
 	typeAsked := len(req.TypesFilter) == 0 || slices.ContainsFunc(req.TypesFilter, is(groupType))
 	for _, p := range c.partitions {
 		if p.loader != nil {
-			resp.ErrorCode = int16(kafka.CoordinatorLoadInProgress) // what is loaded is listed all the same
+			resp.ErrorCode = int16(kafka.CoordinatorLoadInProgress) // loaded groups are still listed
 		}
 	}
 	c.eachGroup(func(g *group) {
@@ -105,6 +104,6 @@ func (c *Coordinator) delete(now time.Time, id string) kafka.ErrorCode {
 		return nonEmptyGroup
 	}
 	c.move(now, g, Dead, "deleted on request")
-	c.forget(now, g, g.without(g.allPartitions()))
+	c.writeTombstones(now, g, g.removeOffsets(g.allPartitions()))
 	return kafka.NoError
 }

@@ -16,16 +16,15 @@ import (
 // Topic is where groups and their offsets are kept.
 const Topic = kafka.OffsetsTopic
 
-// DefaultPartitions is offsets.topic.num.partitions where nothing else is said.
+// DefaultPartitions is the default of offsets.topic.num.partitions.
 const DefaultPartitions = 50
 
-// TopicConfig is what Kafka configures the offsets topic with when it makes it.
+// TopicConfig returns the configuration with which Kafka creates the offsets topic.
 func TopicConfig() map[string]string {
 	return map[string]string{"cleanup.policy": "compact", "compression.type": "producer", "segment.bytes": "104857600"}
 }
 
-// Options are Kafka's group.* and offsets.* keys. Zero values mean zero: start
-// from DefaultOptions.
+// Options configures a Coordinator. Zero values are not defaults: start from DefaultOptions.
 type Options struct {
 	MinSessionTimeout     time.Duration // group.min.session.timeout.ms
 	MaxSessionTimeout     time.Duration // group.max.session.timeout.ms
@@ -39,19 +38,18 @@ type Options struct {
 	// Version is inter.broker.protocol.version: it chooses the versions of the
 	// records. The zero value is the newest.
 	Version kafka.ProtocolVersion
-	// Partitions is how many partitions the offsets topic has now, or will have.
-	// Nil, or a count below one, is DefaultPartitions.
+	// Partitions returns the partition count of the offsets topic. If it is nil or returns less than
+	// 1, DefaultPartitions applies.
 	Partitions func() int32
-	// Known tells whether a partition exists. Nil knows all.
+	// Known reports whether a partition exists. If it is nil, all partitions do.
 	Known func(kafka.TopicPartition) bool
-	// MemberID gives the random part of a new member's id: a UUID. It must be there.
+	// MemberID returns the random part of a new member's id: a UUID. It is required.
 	MemberID func() string
-	// Told hears of each change of a group's state. It may be nil, must not
-	// block and must not call the Coordinator.
+	// Told, if not nil, is called on each state change. It must not block or call the Coordinator.
 	Told func(Transition)
 }
 
-// DefaultOptions are Kafka's defaults. MemberID is still to be set.
+// DefaultOptions returns Kafka's defaults. The caller must set MemberID.
 func DefaultOptions() Options {
 	return Options{
 		MinSessionTimeout:     6 * time.Second,
@@ -68,12 +66,12 @@ func DefaultOptions() Options {
 func (o Options) check() error {
 	switch {
 	case o.MemberID == nil:
-		return errors.New("groups: Options.MemberID is missing; give a source of UUIDs")
+		return errors.New("groups: Options.MemberID is missing; set it to a source of UUIDs")
 	case o.MinSessionTimeout > o.MaxSessionTimeout:
 		return fmt.Errorf("groups: group.min.session.timeout.ms=%d is above group.max.session.timeout.ms=%d; raise the one or lower the other",
 			o.MinSessionTimeout.Milliseconds(), o.MaxSessionTimeout.Milliseconds())
 	case o.MaxSize < 1:
-		return fmt.Errorf("groups: group.max.size=%d lets nobody join; set 1 or more", o.MaxSize)
+		return fmt.Errorf("groups: group.max.size=%d admits no members; set 1 or more", o.MaxSize)
 	case o.RetentionCheck <= 0:
 		return fmt.Errorf("groups: offsets.retention.check.interval.ms=%d must be 1 or more", o.RetentionCheck.Milliseconds())
 	case o.OffsetsRetention <= 0:
@@ -88,44 +86,41 @@ type Transition struct {
 	From, To   State
 	Generation int32
 	Members    int
-	Reason     string // with what the client said (KIP-800)
+	Reason     string // includes the client's reason (KIP-800)
 }
 
-// Request is a client's request. The Coordinator keeps what the request points
-// to, so its memory is not to be written to again. Reply is called once, at once or later, or
-// never if the process dies first; it must not block and must not call the
-// Coordinator.
+// Request is a client request. The Coordinator retains its memory, so the caller must not reuse it.
+// Reply is called once, possibly after Handle returns; it must not block or call the Coordinator.
 type Request struct {
-	Request    kmsg.Request // decoded, with the version that was asked
+	Request    kmsg.Request // decoded, with its version set
 	ClientID   string
 	ClientHost string // IP address, without port
 	Reply      func(kmsg.Response)
 }
 
-// Token names an append. Later appends have higher tokens.
+// Token identifies an append. Later appends have higher tokens.
 type Token uint64
 
-// Append is a record batch for a partition of the offsets topic. The owner
-// appends it if it still leads the partition in this epoch, and calls Appended
-// once with the outcome: with acks all when it is committed, NOT_ENOUGH_REPLICAS
-// or whatever else refuses it, REQUEST_TIMED_OUT after Timeout.
+// Append is a record batch for a partition of the offsets topic. The broker appends it if it still
+// leads the partition in Epoch, and then calls Appended once: when the batch is committed (with
+// acks=all), when it is rejected, or with REQUEST_TIMED_OUT after Timeout.
 type Append struct {
 	Token     Token
 	Partition int32
 	Epoch     int32 // leader epoch that Lead was called with
-	Acks      int16 // -1: all; 0: tombstones, which are made again when they get lost
+	Acks      int16 // -1 (all), or 0 for tombstones, which are written again if lost
 	Timeout   time.Duration
-	Batch     []byte // one whole batch of format v2, base offset 0; the owner may write into it
+	Batch     []byte // one v2 batch with base offset 0; the broker may modify it
 }
 
-// Versions of a request kind that Handle serves.
+// Versions is the supported version range of an API.
 type Versions struct {
 	Key      kmsg.Key
 	Min, Max int16
 }
 
-// Served lists the requests that Handle serves, by key. FindCoordinator is the
-// port's: it needs the cluster's metadata and PartitionFor.
+// Served returns the APIs that Handle serves, sorted by key. FindCoordinator is left to the caller,
+// because it needs cluster metadata.
 func Served() []Versions {
 	return []Versions{
 		{kmsg.OffsetCommit, 0, 9}, {kmsg.OffsetFetch, 0, 9},
@@ -143,7 +138,7 @@ type Coordinator struct {
 	last       Token
 	out        []Append
 	due        dueGroups
-	nextCheck  time.Time // of expired offsets; zero while nothing is led
+	nextCheck  time.Time // next check for expired offsets; zero while no partition is led
 }
 
 // partition is one partition of the offsets topic that is led here.
@@ -154,13 +149,13 @@ type partition struct {
 	groups map[string]*group
 }
 
-// inFlight is an append that has not come to its end.
+// inFlight is an append that has not completed.
 type inFlight struct {
 	partition *partition
-	done      func(now time.Time, code kafka.ErrorCode) // nil: nobody waits
+	done      func(now time.Time, code kafka.ErrorCode) // may be nil
 }
 
-// New makes a coordinator that leads nothing yet.
+// New returns a coordinator that leads no partition yet. It fails if o is invalid.
 func New(o Options) (*Coordinator, error) {
 	if err := o.check(); err != nil {
 		return nil, err
@@ -168,7 +163,7 @@ func New(o Options) (*Coordinator, error) {
 	return &Coordinator{o: o, partitions: map[int32]*partition{}, inFlight: map[Token]*inFlight{}}, nil
 }
 
-// PartitionFor is the partition of Topic that keeps a group.
+// PartitionFor returns the partition of Topic that stores a group.
 func (c *Coordinator) PartitionFor(group string) int32 {
 	n := int32(0)
 	if c.o.Partitions != nil {
@@ -180,10 +175,9 @@ func (c *Coordinator) PartitionFor(group string) int32 {
 	return kafka.GroupPartition(group, n)
 }
 
-// Lead says that this broker leads a partition in an epoch now. It reports
-// whether the partition is to be loaded: then its groups are refused with
-// COORDINATOR_LOAD_IN_PROGRESS until Loaded. One that was led already keeps its
-// groups, and an older epoch changes nothing.
+// Lead records that this broker leads partition n, and reports whether the caller must load it.
+// Until Loaded, its groups get COORDINATOR_LOAD_IN_PROGRESS. A partition that was already led keeps
+// its groups; an older epoch is ignored.
 func (c *Coordinator) Lead(now time.Time, n, epoch int32) (load bool) {
 	if p := c.partitions[n]; p != nil {
 		p.epoch = max(p.epoch, epoch)
@@ -196,9 +190,8 @@ func (c *Coordinator) Lead(now time.Time, n, epoch int32) (load bool) {
 	return true
 }
 
-// Load takes whole record batches of a partition that is loading, in the order
-// of the log. The error names what could not be read; the rest was taken.
-// Batches for a partition that is not loading are left alone.
+// Load replays complete batches of partition n, in log order. It skips unreadable records and
+// reports them in the error. It does nothing if the partition is not loading.
 func (c *Coordinator) Load(n int32, batches []byte) error {
 	p := c.partitions[n]
 	if p == nil || p.loader == nil {
@@ -226,14 +219,14 @@ func (c *Coordinator) Loaded(now time.Time, n int32) []Append {
 		for _, m := range g.order {
 			c.expectHeartbeat(now, g, m, m.session)
 		}
-		c.settle(now, g)
+		c.runDeadlines(now, g)
 	}
 	return c.take()
 }
 
-// Resign says that this broker does not lead a partition any more, as of an
-// epoch; a negative epoch means that the partition is gone. An older epoch than
-// that of Lead changes nothing. Whoever waits is told NOT_COORDINATOR.
+// Resign records that this broker no longer leads partition n, and fails pending requests with
+// NOT_COORDINATOR. A negative epoch means that the partition was deleted; an epoch older than that
+// of Lead is ignored.
 func (c *Coordinator) Resign(now time.Time, n, epoch int32) {
 	p := c.partitions[n]
 	if p == nil || epoch >= 0 && epoch < p.epoch {
@@ -257,11 +250,10 @@ func (c *Coordinator) Resign(now time.Time, n, epoch int32) {
 			c.end(now, t, kafka.NotLeaderOrFollower)
 		}
 	}
-	c.out = nil // nothing of what the answers led to can be appended here
+	c.out = nil // appends caused by these responses can no longer be written
 }
 
-// Appended tells how an append ended. A token that is not known, or known no
-// more, is left alone.
+// Appended completes an append with the given result. An unknown token is ignored.
 func (c *Coordinator) Appended(now time.Time, t Token, code kafka.ErrorCode) []Append {
 	c.end(now, t, code)
 	return c.take()
@@ -275,26 +267,25 @@ func (c *Coordinator) end(now time.Time, t Token, code kafka.ErrorCode) {
 	}
 }
 
-// TopicsDeleted forgets the offsets of partitions that are no more.
+// TopicsDeleted removes the committed offsets of deleted partitions.
 func (c *Coordinator) TopicsDeleted(now time.Time, gone []kafka.TopicPartition) []Append {
-	c.eachGroup(func(g *group) { c.forget(now, g, g.without(gone)) })
+	c.eachGroup(func(g *group) { c.writeTombstones(now, g, g.removeOffsets(gone)) })
 	return c.take()
 }
 
-// Tick does what time alone brings about, once Deadline has come. Earlier or
-// later is harmless.
+// Tick processes timeouts and expires offsets. Call it at Deadline; other times are harmless.
 func (c *Coordinator) Tick(now time.Time) []Append {
 	for g := c.due.first(); g != nil && !g.next.After(now); g = c.due.first() {
-		c.settle(now, g)
+		c.runDeadlines(now, g)
 	}
 	if !c.nextCheck.IsZero() && !c.nextCheck.After(now) {
 		c.nextCheck = now.Add(c.o.RetentionCheck)
-		c.eachGroup(func(g *group) { c.forget(now, g, g.expired(now, c.o.OffsetsRetention)) })
+		c.eachGroup(func(g *group) { c.writeTombstones(now, g, g.removeExpired(now, c.o.OffsetsRetention)) })
 	}
 	return c.take()
 }
 
-// Deadline is when Tick is due next, or false.
+// Deadline returns when Tick is next due, or false if nothing is scheduled.
 func (c *Coordinator) Deadline() (time.Time, bool) {
 	at := c.nextCheck
 	if g := c.due.first(); g != nil && (at.IsZero() || g.next.Before(at)) {
@@ -303,7 +294,7 @@ func (c *Coordinator) Deadline() (time.Time, bool) {
 	return at, !at.IsZero()
 }
 
-// Led lists the partitions led here, loading or loaded.
+// Led returns the partitions that this broker leads, sorted, including those still loading.
 func (c *Coordinator) Led() []int32 { return slices.Sorted(maps.Keys(c.partitions)) }
 
 func (c *Coordinator) eachGroup(f func(g *group)) {
@@ -321,7 +312,7 @@ func (c *Coordinator) take() []Append {
 	return out
 }
 
-// append sends records on their way; done, if not nil, hears how it ended.
+// append queues records for the broker to append. If done is not nil, it receives the result.
 func (c *Coordinator) append(now time.Time, p *partition, acks int16, records []record, done func(now time.Time, code kafka.ErrorCode)) Token {
 	c.last++
 	c.inFlight[c.last] = &inFlight{partition: p, done: done}
@@ -329,7 +320,7 @@ func (c *Coordinator) append(now time.Time, p *partition, acks int16, records []
 	return c.last
 }
 
-// Handle serves a request of one of the kinds in Served.
+// Handle serves a request. It panics if the API is not in Served.
 func (c *Coordinator) Handle(now time.Time, r Request) []Append {
 	switch req := r.Request.(type) {
 	case *kmsg.JoinGroupRequest:
@@ -358,8 +349,8 @@ func (c *Coordinator) Handle(now time.Time, r Request) []Append {
 	return c.take()
 }
 
-// find gives a group's partition, or why it is not served. Requests that came
-// before there was membership take the empty name, too.
+// find returns a group's partition, or the error code if it is not served here. APIs that predate
+// group membership set emptyName to allow an empty group id.
 func (c *Coordinator) find(id string, emptyName bool) (*partition, kafka.ErrorCode) {
 	if id == "" && !emptyName || len(id) > maxString {
 		return nil, invalidGroupID

@@ -1,30 +1,21 @@
-// Package groups is the coordinator of consumer groups: Kafka's classic
-// protocol, as release 3.9.1 has it. Coordinator = GroupCoordinator with
-// GroupMetadataManager, group = GroupMetadata.
+// Package groups coordinates consumer groups with the classic protocol of Kafka 3.9.1. Coordinator
+// corresponds to Kafka's GroupCoordinator and GroupMetadataManager, group to GroupMetadata.
 //
-// It stands inside a broker's loop, beside the replica manager. Like the
-// broker it is a step function with one owner: requests, times and the fate of
-// appends go in, answers and appends come out. What it must keep goes as
-// records, in Kafka's own format, into the partitions of __consumer_offsets
-// that this broker leads, so that a real broker can go on where this one
-// stopped, and the other way round. The owner
-//   - calls Lead when it becomes leader of such a partition and, if Lead says
-//     so, feeds every batch of the log through Load, to the log's end (records
-//     above the high watermark included), then calls Loaded; Resign when it is
-//     leader no longer, or deletes the partition;
-//   - gives client requests to Handle, and appends what any method returns, in
-//     that order; for each it calls Appended once it is committed or has failed;
-//   - calls Tick when Deadline has come.
+// A Coordinator is a state machine driven by the broker's event loop. It stores its state in
+// __consumer_offsets in Kafka's format, so real and emulated brokers can take over from each other.
+// The broker
+//   - calls Lead when it becomes leader of an offsets partition. If Lead returns true, it passes
+//     the whole log to Load, including records above the high watermark, and then calls Loaded;
+//   - calls Resign when it loses leadership or deletes the partition;
+//   - passes client requests to Handle, and calls Tick at Deadline;
+//   - writes every Append that a method returns, in order, and reports each result to Appended.
 //
-// What always holds: a client hears that a commit or an assignment stands only
-// after the record of it was committed; every request is answered once, unless
-// the process dies first; the assignment of a generation comes from that
-// generation's leader alone.
+// Offset commits and assignments are acknowledged only after their records are committed. Every
+// request is answered exactly once. Only the leader of a generation provides its assignment.
 //
-// The trap: an append may come to its end after the group has moved on, or
-// after this broker led its last. So its end is looked up by token, and the
-// state it was made for is compared with the state that is.
+// An append may complete after its group has changed or the broker has resigned, so completion
+// callbacks check the current state first.
 //
-// Left out: transactions. TxnOffsetCommit is not served, but transactional
-// commits that a real broker wrote are read as far as they were committed.
+// TxnOffsetCommit is not supported, but committed transactional offsets written by a real broker
+// are loaded.
 package groups

@@ -28,8 +28,7 @@ const (
 	coordinatorNotAvailable                 = kafka.CoordinatorNotAvailable
 )
 
-// groupError is what a client hears when the record of its group could not be
-// appended.
+// groupError maps the result of appending a group record to the client's error code.
 func groupError(code kafka.ErrorCode) kafka.ErrorCode {
 	switch code {
 	case unknownTopicOrPartition, notEnoughReplicas, notEnoughReplicasAfter:
@@ -44,8 +43,8 @@ func groupError(code kafka.ErrorCode) kafka.ErrorCode {
 	return code
 }
 
-// commitError is what a client hears when its offsets could not be appended. A
-// time-out passes as it is: the client tries again.
+// commitError maps the result of appending offsets to the client's error code. A timeout is passed
+// on unchanged, and the client retries.
 func commitError(code kafka.ErrorCode) kafka.ErrorCode {
 	switch code {
 	case kafka.NetworkException:

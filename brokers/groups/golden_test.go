@@ -121,7 +121,7 @@ func TestRealLog(t *testing.T) {
 	}
 }
 
-// TestKafkaLoadsOurs gives Kafka 3.9.1 an offsets topic that ours wrote: it must
+// TestKafkaLoadsOurs returns Kafka 3.9.1 an offsets topic that ours wrote: it must
 // answer like ours, and let the members go on.
 func TestKafkaLoadsOurs(t *testing.T) {
 	w := newWorld(t)
@@ -142,7 +142,7 @@ func TestKafkaLoadsOurs(t *testing.T) {
 	prepare(t, k.Addr())
 	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
 	defer cancel()
-	// Nobody but an admin client may write to the offsets topic.
+	// Only an admin client may write to the offsets topic.
 	conn, err := wire.Dial(ctx, k.Addr(), wire.DialOptions{ClientID: "__admin_client"})
 	if err != nil {
 		t.Fatal(err)

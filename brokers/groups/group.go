@@ -11,18 +11,18 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// State of a group.
+// State is the state of a group.
 type State uint8
 
 const (
-	Empty               State = iota // no members; offsets may be there
+	Empty               State = iota // no members, but possibly offsets
 	PreparingRebalance               // waiting for the members to join
 	CompletingRebalance              // waiting for the leader's assignment
 	Stable                           // every member may fetch its assignment
-	Dead                             // gone, here or altogether
+	Dead                             // deleted, or moved to another coordinator
 )
 
-// String gives Kafka's name.
+// String returns Kafka's name.
 func (s State) String() string {
 	switch s {
 	case Empty:
@@ -39,18 +39,16 @@ func (s State) String() string {
 	return "State(" + strconv.Itoa(int(s)) + ")"
 }
 
-// consumerProtocol is the protocol type of consumers, whose subscriptions can
-// be read.
+// consumerProtocol is the protocol type whose subscriptions the coordinator can parse.
 const consumerProtocol = "consumer"
 
-// protocol is one that a member offers, with what it says under it.
+// protocol is a protocol that a member supports, with the member's metadata for it.
 type protocol struct {
 	name     string
 	metadata []byte
 }
 
-// member is one of a group. join or sync is there while the member waits for
-// the answer to such a request.
+// member is a group member. Its join or sync callback is set while that request is pending.
 type member struct {
 	id         string
 	instance   *string // group.instance.id of a static member
@@ -63,23 +61,23 @@ type member struct {
 
 	join func(joinResult)
 	sync func(syncResult)
-	// fresh members have not got their first generation. They may expire while
-	// they wait: nobody else would notice that they are gone.
+	// fresh is set until the member's first generation. Such a member can expire during its join,
+	// since nothing else would reveal that its client is gone.
 	fresh    bool
-	deadline time.Time // of the next heartbeat; zero: none is expected
+	deadline time.Time // of the next heartbeat; zero if none is expected
 }
 
-// waits tells whether the member is known to be there, since it waits for us.
+// waits reports whether a pending request exempts the member from heartbeats.
 func (m *member) waits() bool { return !m.fresh && (m.join != nil || m.sync != nil) }
 
-// offers tells whether the member says exactly this.
+// offers reports whether the member has exactly these protocols and metadata.
 func (m *member) offers(protocols []protocol) bool {
 	return slices.EqualFunc(m.protocols, protocols, func(a, b protocol) bool {
 		return a.name == b.name && string(a.metadata) == string(b.metadata)
 	})
 }
 
-// metadata is what the member says under a protocol.
+// metadata returns the member's metadata for a protocol, or nil.
 func (m *member) metadata(name string) []byte {
 	for _, p := range m.protocols {
 		if p.name == name {
@@ -92,51 +90,51 @@ func (m *member) metadata(name string) []byte {
 // offset is a committed offset.
 type offset struct {
 	offset      int64
-	leaderEpoch int32 // -1: not told
+	leaderEpoch int32 // -1 if unknown
 	metadata    string
 	committed   int64 // ms
-	expires     int64 // ms; noExpiry: after the broker's retention
-	token       Token // of the append; zero: loaded
+	expires     int64 // ms; with noExpiry the broker's retention applies
+	token       Token // of the append; zero if loaded from the log
 }
 
 const noExpiry int64 = -1
 
-// group is one group's state. Its methods change nothing but itself.
+// group is the state of one group. Its methods do not touch the Coordinator.
 type group struct {
 	id        string
 	partition *partition
 	state     State
-	since     int64 // ms, of the state; -1: not known
+	since     int64 // time of the last state change in ms; -1 if unknown
 
-	protocolType string  // "": never had a member
+	protocolType string  // empty if the group never had a member
 	protocol     *string // chosen for this generation
 	generation   int32
-	leader       string // "": no members
+	leader       string // empty without members
 
 	members   map[string]*member
-	order     []*member            // as they joined
+	order     []*member            // in join order
 	static    map[string]string    // instance id to member id
-	pending   map[string]time.Time // member ids given out, and until when they are good
-	supported map[string]int       // protocol to the members that offer it
+	pending   map[string]time.Time // issued member ids that have not joined yet, with their expiry
+	supported map[string]int       // number of members that support each protocol
 	awaiting  int                  // members with a join to answer
 
 	subscribed      map[string]bool // topics of the generation
 	subscribedKnown bool
 
-	joinDeadline   time.Time     // PreparingRebalance ends without those who did not join
-	initialDelay   bool          // it is that of a group that was empty: all wait to its end
-	delay          time.Duration // the initial delay that runs
-	remaining      time.Duration // how much longer it may be made
-	newMemberAdded bool          // since it began
+	joinDeadline   time.Time     // when PreparingRebalance ends without the missing members
+	initialDelay   bool          // the group was empty, so the join phase cannot end early
+	delay          time.Duration // current period of the initial delay
+	remaining      time.Duration // how far the initial delay may still be extended
+	newMemberAdded bool          // during the current period
 
-	pendingSync  map[string]bool // members whose SyncGroup is to come
+	pendingSync  map[string]bool // members that have not sent SyncGroup yet
 	syncDeadline time.Time
 
 	offsets     map[kafka.TopicPartition]offset
-	uncommitted map[kafka.TopicPartition]Token // latest append of each that has not ended
+	uncommitted map[kafka.TopicPartition]Token // latest append in flight for each partition
 
-	next time.Time // not later than the earliest deadline; zero: none
-	heap int       // place in dueGroups, from 1; 0: not there
+	next time.Time // not later than the earliest deadline; zero if there is none
+	heap int       // 1 + index in dueGroups; 0 if not scheduled
 }
 
 func newGroup(p *partition, id string, now time.Time) *group {
@@ -162,7 +160,7 @@ func (g *group) count(m *member, by int) {
 	})
 }
 
-// supports tells whether a member that offers this can be one of the group.
+// supports reports whether a member with these protocols is compatible with the group.
 func (g *group) supports(protocolType string, protocols []protocol) bool {
 	if g.state == Empty {
 		return protocolType != "" && len(protocols) > 0
@@ -172,7 +170,7 @@ func (g *group) supports(protocolType string, protocols []protocol) bool {
 	})
 }
 
-// add makes a member one of the group, and its leader if there is none.
+// add adds a member, which becomes the leader if there is none.
 func (g *group) add(m *member, protocolType string) {
 	if len(g.members) == 0 {
 		g.protocolType = protocolType
@@ -192,8 +190,7 @@ func (g *group) add(m *member, protocolType string) {
 	delete(g.pending, m.id)
 }
 
-// remove takes a member, or a member id given out, from the group. A request
-// of it that waits is told that it is unknown.
+// remove removes a member or a pending member id. Its pending requests get UNKNOWN_MEMBER_ID.
 func (g *group) remove(id string) {
 	delete(g.pending, id)
 	delete(g.pendingSync, id)
@@ -217,8 +214,7 @@ func (g *group) remove(id string) {
 	}
 }
 
-// replace gives a static member a new id: the same instance has started again.
-// Whoever still waits under the old id is fenced.
+// replace assigns a new id to a restarted static member and fences requests under the old id.
 func (g *group) replace(m *member, id string) {
 	old := m.id
 	g.answerJoin(m, joinError(old, fencedInstanceID))
@@ -236,20 +232,20 @@ func (g *group) replace(m *member, id string) {
 	}
 }
 
-// update notes what a member says now, and the join that waits for the answer.
+// update stores a member's protocols, timeouts and pending join.
 func (g *group) update(m *member, protocols []protocol, rebalance, session time.Duration, join func(joinResult)) {
 	g.count(m, -1)
 	m.protocols, m.rebalance, m.session = protocols, rebalance, session
 	g.count(m, 1)
-	// An earlier join of the same member comes from a connection that it has
-	// given up; it is answered all the same, since answers keep their order.
+	// An earlier join comes from an abandoned connection. It still needs a response, because responses
+	// are sent in order.
 	g.answerJoin(m, joinError(m.id, rebalanceInProgress))
 	if m.join = join; join != nil {
 		g.awaiting++
 	}
 }
 
-// answerJoin answers the join that waits, if one does.
+// answerJoin answers the member's pending join, if any.
 func (g *group) answerJoin(m *member, res joinResult) {
 	if m.join != nil {
 		join := m.join
@@ -259,7 +255,7 @@ func (g *group) answerJoin(m *member, res joinResult) {
 	}
 }
 
-// answerSync answers the sync that waits, if one does.
+// answerSync answers the member's pending sync and reports whether there was one.
 func (g *group) answerSync(m *member, res syncResult) bool {
 	if m.sync == nil {
 		return false
@@ -270,11 +266,10 @@ func (g *group) answerSync(m *member, res syncResult) bool {
 	return true
 }
 
-// allJoined tells whether a rebalance need wait for nobody.
+// allJoined reports whether all members, including pending ones, have joined.
 func (g *group) allJoined() bool { return g.awaiting == len(g.members) && len(g.pending) == 0 }
 
-// electJoined makes sure that the leader is one that joined, or tells that
-// there is none.
+// electJoined ensures that the leader is a member that has joined. It returns false if none has.
 func (g *group) electJoined() bool {
 	if m := g.members[g.leader]; m == nil || m.join != nil {
 		return m != nil
@@ -288,7 +283,7 @@ func (g *group) electJoined() bool {
 	return false
 }
 
-// rebalanceTimeout is the longest that a member asks for.
+// rebalanceTimeout returns the longest rebalance timeout of all members.
 func (g *group) rebalanceTimeout() time.Duration {
 	var d time.Duration
 	for _, m := range g.order {
@@ -297,8 +292,8 @@ func (g *group) rebalanceTimeout() time.Duration {
 	return d
 }
 
-// selectProtocol lets every member vote for the first of its protocols that all
-// have. Among equals the one that was voted for first wins.
+// selectProtocol returns the protocol with the most votes. Each member votes for its first protocol
+// that all support; a tie goes to the one voted for first.
 func (g *group) selectProtocol() string {
 	votes := map[string]int{}
 	var best string
@@ -322,7 +317,7 @@ func (g *group) selectProtocol() string {
 	return best
 }
 
-// nextGeneration counts the generation up and chooses its protocol.
+// nextGeneration increments the generation and chooses its protocol.
 func (g *group) nextGeneration() {
 	g.generation++
 	g.protocol = nil
@@ -334,8 +329,7 @@ func (g *group) nextGeneration() {
 	clear(g.pendingSync)
 }
 
-// subscribe works out which topics the members are subscribed to, as far as
-// that can be known.
+// subscribe computes the subscribed topics, if the members' metadata can be parsed.
 func (g *group) subscribe() {
 	g.subscribed, g.subscribedKnown = map[string]bool{}, false
 	if g.protocolType != consumerProtocol || len(g.members) > 0 && g.protocol == nil {
@@ -353,8 +347,7 @@ func (g *group) subscribe() {
 	g.subscribedKnown = true
 }
 
-// subscription reads the topics of a consumer's metadata. All versions begin
-// like the first.
+// subscription parses the topics in a consumer's metadata. All versions share the prefix of v0.
 func subscription(metadata []byte) (topics []string, ok bool) {
 	b := kbin.Reader{Src: metadata}
 	if b.Int16() < 0 {
@@ -370,13 +363,13 @@ func subscription(metadata []byte) (topics []string, ok bool) {
 	return topics, b.Ok()
 }
 
-// mayConsume tells whether members may be reading a topic.
+// mayConsume reports whether members may be reading a topic.
 func (g *group) mayConsume(topic string) bool { return !g.subscribedKnown || g.subscribed[topic] }
 
-// hasOffsets tells whether offsets are there or on their way.
+// hasOffsets reports whether the group has committed or pending offsets.
 func (g *group) hasOffsets() bool { return len(g.offsets) > 0 || len(g.uncommitted) > 0 }
 
-// commit settles an append of offsets that was committed.
+// commit applies an offset whose append succeeded.
 func (g *group) commit(tp kafka.TopicPartition, o offset) {
 	latest, ok := g.uncommitted[tp]
 	if !ok {
@@ -390,16 +383,15 @@ func (g *group) commit(tp kafka.TopicPartition, o offset) {
 	}
 }
 
-// failed settles one that was not.
+// failed discards a pending offset whose append failed.
 func (g *group) failed(tp kafka.TopicPartition, t Token) {
 	if g.uncommitted[tp] == t {
 		delete(g.uncommitted, tp)
 	}
 }
 
-// without drops the offsets of some partitions, and gives those that it had or
-// was about to have.
-func (g *group) without(tps []kafka.TopicPartition) []kafka.TopicPartition {
+// removeOffsets removes the committed and pending offsets of tps and returns those that had one.
+func (g *group) removeOffsets(tps []kafka.TopicPartition) []kafka.TopicPartition {
 	var had []kafka.TopicPartition
 	for _, tp := range tps {
 		_, stored := g.offsets[tp]
@@ -413,12 +405,11 @@ func (g *group) without(tps []kafka.TopicPartition) []kafka.TopicPartition {
 	return had
 }
 
-// expired drops the offsets whose time is over, and gives them. Members keep
-// the offsets of what they are subscribed to.
-func (g *group) expired(now time.Time, retention time.Duration) []kafka.TopicPartition {
+// removeExpired removes expired offsets of unsubscribed topics and returns their partitions.
+func (g *group) removeExpired(now time.Time, retention time.Duration) []kafka.TopicPartition {
 	ofGroup := false // the time counts from when the group became empty
 	switch {
-	case g.protocolType == "": // offsets are all that this group is
+	case g.protocolType == "": // the group only stores offsets
 	case g.state == Empty:
 		ofGroup = g.since >= 0
 	case g.protocolType == consumerProtocol && g.subscribedKnown && g.state == Stable:
@@ -433,7 +424,7 @@ func (g *group) expired(now time.Time, retention time.Duration) []kafka.TopicPar
 			since = g.since
 		}
 		over := ms-since >= retention.Milliseconds()
-		if o.expires != noExpiry { // the client said so, in a version that could
+		if o.expires != noExpiry { // set by the client, with OffsetCommit v2 to v4
 			over = ms >= o.expires
 		}
 		if _, pending := g.uncommitted[tp]; over && !pending && !g.subscribed[tp.Topic] {
@@ -441,17 +432,17 @@ func (g *group) expired(now time.Time, retention time.Duration) []kafka.TopicPar
 		}
 	}
 	kafka.SortPartitions(gone)
-	return g.without(gone)
+	return g.removeOffsets(gone)
 }
 
-// partitions lists where offsets are, in order.
+// partitions returns the partitions with committed offsets, sorted.
 func (g *group) partitions() []kafka.TopicPartition {
 	tps := slices.Collect(maps.Keys(g.offsets))
 	kafka.SortPartitions(tps)
 	return tps
 }
 
-// allPartitions lists where offsets are or will be, in order.
+// allPartitions returns the partitions with committed or pending offsets, sorted.
 func (g *group) allPartitions() []kafka.TopicPartition {
 	tps := g.partitions()
 	for tp := range g.uncommitted {

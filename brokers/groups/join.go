@@ -8,11 +8,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// newMemberTimeout is how long a new member is waited for. It sends no
-// heartbeats while its join waits, and one that gave up joins again as another.
+// newMemberTimeout limits the first join of a member. It sends no heartbeats meanwhile, and a
+// client that gives up rejoins under a new id.
 const newMemberTimeout = 5 * time.Minute
 
-// joinResult answers a JoinGroup, in whatever version.
+// joinResult is a version-independent JoinGroup response.
 type joinResult struct {
 	code         kafka.ErrorCode
 	memberID     string
@@ -20,7 +20,7 @@ type joinResult struct {
 	protocolType *string
 	protocol     *string
 	leader       string
-	skip         bool // the leader is not to assign
+	skip         bool // the leader must skip the assignment
 	members      []kmsg.JoinGroupResponseMember
 }
 
@@ -28,8 +28,8 @@ func joinError(memberID string, code kafka.ErrorCode) joinResult {
 	return joinResult{code: code, memberID: memberID, generation: -1}
 }
 
-// joiner is a JoinGroup request, ready to be looked at.
-type joiner struct {
+// joinRequest is a version-independent JoinGroup request.
+type joinRequest struct {
 	memberID     string
 	instance     *string
 	clientID     string
@@ -44,8 +44,8 @@ type joiner struct {
 	reply        func(joinResult)
 }
 
-func newJoiner(r Request, req *kmsg.JoinGroupRequest) joiner {
-	j := joiner{
+func newJoinRequest(r Request, req *kmsg.JoinGroupRequest) joinRequest {
+	j := joinRequest{
 		memberID: req.MemberID, instance: req.InstanceID, clientID: r.ClientID, clientHost: "/" + r.ClientHost,
 		session: millis(req.SessionTimeoutMillis), rebalance: millis(req.RebalanceTimeoutMillis), protocolType: req.ProtocolType,
 		needsID: req.Version >= 4 && req.InstanceID == nil, maySkip: req.Version >= 9, reason: clientReason(req.Reason),
@@ -68,7 +68,7 @@ func newJoiner(r Request, req *kmsg.JoinGroupRequest) joiner {
 
 func millis(ms int32) time.Duration { return time.Duration(ms) * time.Millisecond }
 
-// clientReason is what a client says about its request (KIP-800).
+// clientReason returns the reason that a client sent (KIP-800), or a placeholder.
 func clientReason(s *string) string {
 	if s == nil || *s == "" {
 		return "not given"
@@ -77,7 +77,7 @@ func clientReason(s *string) string {
 }
 
 func (c *Coordinator) handleJoin(now time.Time, r Request, req *kmsg.JoinGroupRequest) {
-	j := newJoiner(r, req)
+	j := newJoinRequest(r, req)
 	p, code := c.find(req.Group, false)
 	switch {
 	case code != kafka.NoError:
@@ -110,11 +110,11 @@ func (c *Coordinator) handleJoin(now time.Time, r Request, req *kmsg.JoinGroupRe
 		c.joinKnown(now, g, j)
 	}
 	c.maybeCompleteJoin(now, g)
-	c.settle(now, g)
+	c.runDeadlines(now, g)
 }
 
-// tooLong tells whether a string would not fit into a record.
-func (j joiner) tooLong() bool {
+// tooLong reports whether a string would not fit into a record.
+func (j joinRequest) tooLong() bool {
 	bad := len(j.memberID) > maxString || len(j.clientID) > maxString-idRoom || len(j.clientHost) > maxString || len(j.protocolType) > maxString ||
 		j.instance != nil && len(*j.instance) > maxString-idRoom
 	for _, p := range j.protocols {
@@ -123,8 +123,7 @@ func (j joiner) tooLong() bool {
 	return bad
 }
 
-// accepts tells whether a group has room for a member. While it gathers, those
-// who came first have it.
+// accepts reports whether the group has room for a member. In a rebalance, the first to join win.
 func (c *Coordinator) accepts(g *group, id string) bool {
 	m := g.members[id]
 	switch g.state {
@@ -136,8 +135,8 @@ func (c *Coordinator) accepts(g *group, id string) bool {
 	return true
 }
 
-// joinNew lets one join who has no member id yet.
-func (c *Coordinator) joinNew(now time.Time, g *group, j joiner) {
+// joinNew handles a join without a member id.
+func (c *Coordinator) joinNew(now time.Time, g *group, j joinRequest) {
 	if j.instance != nil {
 		id := *j.instance + "-" + c.o.MemberID()
 		if old, ok := g.static[*j.instance]; ok {
@@ -154,12 +153,12 @@ func (c *Coordinator) joinNew(now time.Time, g *group, j joiner) {
 		return
 	}
 	g.pending[j.memberID] = now.Add(j.session)
-	c.soon(g, now.Add(j.session))
+	c.scheduleBy(g, now.Add(j.session))
 	j.reply(joinError(j.memberID, memberIDRequired))
 }
 
-// addMember adds a new member and has the group rebalance.
-func (c *Coordinator) addMember(now time.Time, g *group, j joiner) {
+// addMember adds a new member and starts a rebalance.
+func (c *Coordinator) addMember(now time.Time, g *group, j joinRequest) {
 	m := &member{id: j.memberID, instance: j.instance, clientID: j.clientID, clientHost: j.clientHost, rebalance: j.rebalance, session: j.session,
 		protocols: j.protocols, join: j.reply, fresh: true}
 	if g.state == PreparingRebalance && g.generation == 0 {
@@ -170,10 +169,10 @@ func (c *Coordinator) addMember(now time.Time, g *group, j joiner) {
 	c.maybePrepareRebalance(now, g, "member "+m.id+" is new; client's reason: "+j.reason)
 }
 
-// joinKnown lets one join who has a member id.
-func (c *Coordinator) joinKnown(now time.Time, g *group, j joiner) {
+// joinKnown handles a join with a member id.
+func (c *Coordinator) joinKnown(now time.Time, g *group, j joinRequest) {
 	if _, ok := g.pending[j.memberID]; ok {
-		if j.instance != nil { // ids are given out to dynamic members alone
+		if j.instance != nil { // only dynamic members can be pending
 			j.reply(joinError(j.memberID, unknownMemberID))
 			return
 		}
@@ -188,7 +187,7 @@ func (c *Coordinator) joinKnown(now time.Time, g *group, j joiner) {
 	same := m.offers(j.protocols)
 	switch {
 	case g.state == CompletingRebalance && same:
-		// The answer to its first join got lost.
+		// The response to its previous join was lost.
 		j.reply(g.joined(m))
 	case g.state == Stable && same && g.leader != m.id:
 		res := g.joined(m)
@@ -203,8 +202,8 @@ func (c *Coordinator) joinKnown(now time.Time, g *group, j joiner) {
 	}
 }
 
-// current finds a member by the ids of a request. An instance id whose member
-// id is another's by now is fenced (KIP-345).
+// current returns the member that a request identifies, or an error code. The request is fenced if
+// its instance id now belongs to another member id (KIP-345).
 func (g *group) current(id string, instance *string) (*member, kafka.ErrorCode) {
 	if instance != nil {
 		now, ok := g.static[*instance]
@@ -222,7 +221,7 @@ func (g *group) current(id string, instance *string) (*member, kafka.ErrorCode) 
 	return m, kafka.NoError
 }
 
-// joined is a member's answer for the generation that is.
+// joined returns the member's join response for the current generation.
 func (g *group) joined(m *member) joinResult {
 	res := joinResult{memberID: m.id, generation: g.generation, protocolType: &g.protocolType, protocol: g.protocol, leader: g.leader}
 	if g.leader == m.id {
@@ -235,10 +234,9 @@ func (g *group) joined(m *member) joinResult {
 	return res
 }
 
-// replaceStatic lets an instance join that is a member already, under a new
-// member id. A stable group whose protocol stays needs no rebalance for that,
-// but a record: a failover must not bring the old id back.
-func (c *Coordinator) replaceStatic(now time.Time, g *group, m *member, id string, j joiner) {
+// replaceStatic handles a known static member that joins under a new member id. A stable group does
+// not rebalance unless its protocol changes, but is stored so that a failover keeps the new id.
+func (c *Coordinator) replaceStatic(now time.Time, g *group, m *member, id string, j joinRequest) {
 	oldID, oldLeader := m.id, g.leader
 	oldProtocols, oldRebalance, oldSession := m.protocols, m.rebalance, m.session
 	g.replace(m, id)
@@ -251,14 +249,14 @@ func (c *Coordinator) replaceStatic(now time.Time, g *group, m *member, id strin
 		c.prepareRebalance(now, g, why)
 		return
 	case g.state != Stable:
-		return // it has joined the rebalance that goes on
+		return // it has joined the ongoing rebalance
 	case g.protocol == nil || g.selectProtocol() != *g.protocol:
 		c.maybePrepareRebalance(now, g, why+"; the protocol changes")
 		return
 	}
 	c.store(now, g, assignments(g), func(now time.Time, code kafka.ErrorCode) {
 		if g.state != Stable || g.members[id] != m {
-			return // a rebalance, or whoever removed the member, answers
+			return // the rebalance or the member's removal answers the join
 		}
 		if code != kafka.NoError {
 			answer := m.join
@@ -278,8 +276,7 @@ func (c *Coordinator) replaceStatic(now time.Time, g *group, m *member, id strin
 		}
 		res := g.joined(m)
 		if res.skip = j.maySkip && g.leader == id; !j.maySkip {
-			// One who takes itself for the leader would assign, and nobody would
-			// hear of it. The old id keeps it from that.
+			// Report the old leader id, or the client would compute an assignment that is never distributed.
 			res.leader, res.members = oldLeader, nil
 		}
 		g.answerJoin(m, res)

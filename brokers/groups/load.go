@@ -14,7 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// loader gathers what a partition's log says, record by record.
+// loader rebuilds groups and offsets from the log of a partition.
 type loader struct {
 	groups  map[string]*group
 	offsets map[groupPartition]loaded
@@ -26,7 +26,7 @@ type groupPartition struct {
 	tp    kafka.TopicPartition
 }
 
-// loaded is an offset, and where the log has it. Nil is a tombstone.
+// loaded is a committed offset, or nil for a tombstone, and the log offset of its record.
 type loaded struct {
 	offset *offset
 	at     int64
@@ -36,11 +36,10 @@ func newLoader() *loader {
 	return &loader{groups: map[string]*group{}, offsets: map[groupPartition]loaded{}, open: map[int64]map[groupPartition]loaded{}}
 }
 
-// maxErrors is how much is told of a log that is damaged all over.
+// maxErrors limits the errors that one Load reports.
 const maxErrors = 10
 
-// batches reads whole batches, one behind the other. What cannot be read is
-// left out, up to the end if not even its length can be trusted.
+// batches replays the batches in src. It skips unreadable ones and stops at an invalid header.
 func (l *loader) batches(src []byte) error {
 	var errs []error
 	failed := func(err error) {
@@ -95,7 +94,7 @@ func (l *loader) marker(producer int64, key []byte) error {
 	const commit = 1
 	if binary.BigEndian.Uint16(key[2:]) == commit {
 		for at, o := range l.open[producer] {
-			// What was committed behind it in the log is newer.
+			// The commit that comes later in the log wins.
 			if have, ok := l.offsets[at]; !ok || have.at < o.at {
 				l.offsets[at] = o
 			}
@@ -140,12 +139,12 @@ func (l *loader) record(r commitlog.Record, offsets map[groupPartition]loaded) e
 		}
 		l.groups[k.Group] = g
 	}
-	// Other versions belong to protocols that came later: not to these groups.
+	// Other key versions belong to newer group protocols and are ignored.
 	return nil
 }
 
-// finish gives the groups that the log has, in order. A group that has offsets
-// alone was written by consumers without membership, and is empty.
+// finish returns the loaded groups, sorted by id. Offsets without a group record come from
+// standalone consumers and yield an Empty group.
 func (l *loader) finish(p *partition, now time.Time) []*group {
 	for at, o := range l.offsets {
 		if o.offset == nil {

@@ -8,21 +8,20 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Acks of appends.
 const (
 	acksAll  int16 = -1
 	acksNone int16 = 0
 )
 
-// maxTopic is far above what a topic's name may be, and fits into a record.
+// maxTopic is longer than any valid topic name, yet short enough for a record.
 const maxTopic = 1024
 
-// exists tells whether a partition is one to keep offsets of.
+// exists reports whether offsets may be committed for tp.
 func (c *Coordinator) exists(tp kafka.TopicPartition) bool {
 	return len(tp.Topic) <= maxTopic && (c.o.Known == nil || c.o.Known(tp))
 }
 
-// commit is an OffsetCommit request, sorted.
+// commit is an OffsetCommit request with its partitions classified.
 type commit struct {
 	req      *kmsg.OffsetCommitRequest
 	unknown  map[kafka.TopicPartition]bool // partitions that do not exist
@@ -36,7 +35,7 @@ func (c *Coordinator) newCommit(now time.Time, req *kmsg.OffsetCommitRequest) co
 	for _, t := range req.Topics {
 		for _, row := range t.Partitions {
 			tp := kafka.TopicPartition{Topic: t.Topic, Partition: row.Partition}
-			o := committing(now, req, row)
+			o := requestedOffset(now, req, row)
 			_, twice := cm.offsets[tp]
 			switch {
 			case !c.exists(tp):
@@ -53,9 +52,9 @@ func (c *Coordinator) newCommit(now time.Time, req *kmsg.OffsetCommitRequest) co
 	return cm
 }
 
-// answer gives every row its code: code itself, unless the partition does not
-// exist or, once the group has let the request in, the row was not stored.
-func (cm commit) answer(code kafka.ErrorCode, letIn bool) *kmsg.OffsetCommitResponse {
+// answer returns a response with code for each partition. Unknown partitions get their own error,
+// as do those with oversized metadata if the group accepted the request.
+func (cm commit) answer(code kafka.ErrorCode, accepted bool) *kmsg.OffsetCommitResponse {
 	resp := cm.req.ResponseKind().(*kmsg.OffsetCommitResponse)
 	for _, t := range cm.req.Topics {
 		topic := kmsg.OffsetCommitResponseTopic{Topic: t.Topic}
@@ -64,7 +63,7 @@ func (cm commit) answer(code kafka.ErrorCode, letIn bool) *kmsg.OffsetCommitResp
 			switch {
 			case cm.unknown[tp]:
 				code = unknownTopicOrPartition
-			case letIn && cm.tooLarge[tp]:
+			case accepted && cm.tooLarge[tp]:
 				code = offsetMetadataTooLarge
 			}
 			topic.Partitions = append(topic.Partitions, kmsg.OffsetCommitResponseTopicPartition{Partition: row.Partition, ErrorCode: int16(code)})
@@ -74,11 +73,10 @@ func (cm commit) answer(code kafka.ErrorCode, letIn bool) *kmsg.OffsetCommitResp
 	return resp
 }
 
-// handleOffsetCommit stores offsets. Version 0 belongs in ZooKeeper, and comes
-// here only from a port that has none.
+// handleOffsetCommit stores offsets. Version 0 gets here only if the broker has no ZooKeeper.
 func (c *Coordinator) handleOffsetCommit(now time.Time, r Request, req *kmsg.OffsetCommitRequest) {
 	cm := c.newCommit(now, req)
-	if len(cm.order)+len(cm.tooLarge) == 0 { // the group is not even looked at
+	if len(cm.order)+len(cm.tooLarge) == 0 { // no known partition, so the group is not checked
 		r.Reply(cm.answer(kafka.NoError, false))
 		return
 	}
@@ -94,8 +92,8 @@ func (c *Coordinator) handleOffsetCommit(now time.Time, r Request, req *kmsg.Off
 	c.storeOffsets(now, g, cm, func(code kafka.ErrorCode) { r.Reply(cm.answer(code, true)) })
 }
 
-// committing is the offset that a row wants stored.
-func committing(now time.Time, req *kmsg.OffsetCommitRequest, row kmsg.OffsetCommitRequestTopicPartition) offset {
+// requestedOffset returns the offset to store for one partition of a request.
+func requestedOffset(now time.Time, req *kmsg.OffsetCommitRequest, row kmsg.OffsetCommitRequestTopicPartition) offset {
 	o := offset{offset: row.Offset, leaderEpoch: -1, committed: now.UnixMilli(), expires: noExpiry}
 	if row.Metadata != nil {
 		o.metadata = *row.Metadata
@@ -112,8 +110,7 @@ func committing(now time.Time, req *kmsg.OffsetCommitRequest, row kmsg.OffsetCom
 	return o
 }
 
-// groupForCommit finds the group that may commit, or makes it for a consumer
-// that wants nothing but its offsets kept.
+// groupForCommit validates a commit and returns its group, creating it for a standalone consumer.
 func (c *Coordinator) groupForCommit(now time.Time, req *kmsg.OffsetCommitRequest) (*group, kafka.ErrorCode) {
 	generation, memberID, instance := req.Generation, req.MemberID, req.InstanceID
 	if req.Version == 0 {
@@ -134,7 +131,7 @@ func (c *Coordinator) groupForCommit(now time.Time, req *kmsg.OffsetCommitReques
 	case generation < 0 && g.state == Empty:
 		return g, kafka.NoError
 	case generation < 0 && memberID == "" && instance == nil:
-		return nil, unknownMemberID // where there are members, only they commit
+		return nil, unknownMemberID // only members may commit to a non-empty group
 	}
 	m, code := g.current(memberID, instance)
 	switch {
@@ -192,7 +189,7 @@ func (c *Coordinator) handleOffsetFetch(r Request, req *kmsg.OffsetFetchRequest)
 		want.Topics = append(want.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: t.Topic, Partitions: t.Partitions})
 	}
 	got := c.fetch(want, req.RequireStable)
-	if req.Version < 2 && got.ErrorCode != 0 { // these have no place for it but the rows
+	if req.Version < 2 && got.ErrorCode != 0 { // these versions have no top-level error code
 		for _, t := range want.Topics {
 			got.Topics = append(got.Topics, fetchedTopic(t.Topic, t.Partitions, func(int32) (offset, kafka.ErrorCode) {
 				return noOffset(), kafka.ErrorCode(got.ErrorCode)
@@ -211,11 +208,11 @@ func (c *Coordinator) handleOffsetFetch(r Request, req *kmsg.OffsetFetchRequest)
 	r.Reply(resp)
 }
 
-// noOffset is the answer where nothing was committed.
+// noOffset returns the value for a partition without a committed offset.
 func noOffset() offset { return offset{offset: -1, leaderEpoch: -1} }
 
-// fetch reads one group's offsets; no topics at all means all that there are.
-// Offsets on their way are not told to whoever requires stable ones.
+// fetch returns a group's offsets, all of them if want.Topics is nil. If stable is set, partitions
+// with a pending commit get UNSTABLE_OFFSET_COMMIT.
 func (c *Coordinator) fetch(want kmsg.OffsetFetchRequestGroup, stable bool) kmsg.OffsetFetchResponseGroup {
 	resp := kmsg.OffsetFetchResponseGroup{Group: want.Group}
 	p, code := c.find(want.Group, true)
@@ -262,7 +259,7 @@ func fetchedTopic(topic string, partitions []int32, get func(int32) (offset, kaf
 	return t
 }
 
-// handleOffsetDelete forgets offsets of topics that no member is subscribed to.
+// handleOffsetDelete deletes offsets of topics that no member is subscribed to.
 func (c *Coordinator) handleOffsetDelete(now time.Time, r Request, req *kmsg.OffsetDeleteRequest) {
 	resp := req.ResponseKind().(*kmsg.OffsetDeleteResponse)
 	defer func() { r.Reply(resp) }()
@@ -315,14 +312,14 @@ func (c *Coordinator) deleteOffsets(now time.Time, id string, tps []kafka.TopicP
 		free = append(free, tp)
 	}
 	if len(free) > 0 {
-		c.forget(now, g, g.without(free))
+		c.writeTombstones(now, g, g.removeOffsets(free))
 	}
 	return kafka.NoError
 }
 
-// forget writes tombstones for offsets that a group has no more, and lets the
-// group go if nothing is left of it.
-func (c *Coordinator) forget(now time.Time, g *group, gone []kafka.TopicPartition) {
+// writeTombstones appends tombstones for removed offsets. It also deletes the group if that has
+// neither members nor offsets.
+func (c *Coordinator) writeTombstones(now time.Time, g *group, gone []kafka.TopicPartition) {
 	if g.state == Empty && !g.hasOffsets() {
 		c.move(now, g, Dead, "neither members nor offsets are left")
 	}

@@ -81,7 +81,7 @@ const (
 	waits               // for an answer
 )
 
-// next has somebody do what is to be done.
+// next lets a client send its next request.
 func (m *crowd) next(rt *rapid.T) { m.step(rt, m.who(rt)) }
 
 func (m *crowd) step(rt *rapid.T, p *person) {
@@ -154,7 +154,7 @@ func (m *crowd) join(rt *rapid.T, p *person) {
 					p.lead = append(p.lead, o.MemberID)
 				}
 			} else if len(resp.Members) > 0 && !resp.SkipAssignment {
-				rt.Fatalf("%s leads not, and is told the members: %+v", resp.MemberID, resp)
+				rt.Fatalf("%s is not the leader but received the members: %+v", resp.MemberID, resp)
 			}
 		case "MEMBER_ID_REQUIRED":
 			p.member = resp.MemberID
@@ -304,7 +304,7 @@ func (m *crowd) failover(rt *rapid.T) {
 	m.generation = loadedGeneration(rt, m.w.log, "g")
 }
 
-// heal lets everybody behave and nothing fail: all that the group has room for
+// heal lets all clients behave and nothing fail: all that the group has room for
 // are members of one generation then, and stay.
 func (m *crowd) heal(rt *rapid.T) {
 	m.release(rt)
@@ -339,7 +339,7 @@ func (m *crowd) describe() (g kmsg.DescribeGroupsResponseGroup) {
 	return g
 }
 
-// end lets everybody go: sessions and rebalances end by themselves.
+// end stops all clients: sessions and rebalances end by themselves.
 func (m *crowd) end(rt *rapid.T) {
 	m.heal(rt)
 	m.w.advance(time.Hour)

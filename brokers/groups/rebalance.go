@@ -6,14 +6,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// expectHeartbeat expects a member's next sign of life. None is expected of one
-// who waits for us.
+// expectHeartbeat sets the member's heartbeat deadline, or clears it while the member waits.
 func (c *Coordinator) expectHeartbeat(now time.Time, g *group, m *member, within time.Duration) {
 	if m.deadline = now.Add(within); m.waits() {
 		m.deadline = time.Time{}
 		return
 	}
-	c.soon(g, m.deadline)
+	c.scheduleBy(g, m.deadline)
 }
 
 func (c *Coordinator) maybePrepareRebalance(now time.Time, g *group, reason string) {
@@ -27,7 +26,7 @@ func (c *Coordinator) maybePrepareRebalance(now time.Time, g *group, reason stri
 // waits for more members before its first generation.
 func (c *Coordinator) prepareRebalance(now time.Time, g *group, reason string) {
 	if g.state == CompletingRebalance {
-		c.giveUpAssignment(now, g, rebalanceInProgress)
+		c.abortAssignment(now, g, rebalanceInProgress)
 	}
 	clear(g.pendingSync)
 	g.syncDeadline = time.Time{}
@@ -38,20 +37,20 @@ func (c *Coordinator) prepareRebalance(now time.Time, g *group, reason string) {
 	} else {
 		g.joinDeadline = now.Add(g.rebalanceTimeout())
 	}
-	c.soon(g, g.joinDeadline)
+	c.scheduleBy(g, g.joinDeadline)
 	c.move(now, g, PreparingRebalance, reason)
 	c.maybeCompleteJoin(now, g)
 }
 
-// maybeCompleteJoin ends the gathering if nobody is waited for.
+// maybeCompleteJoin ends the join phase if all members have joined.
 func (c *Coordinator) maybeCompleteJoin(now time.Time, g *group) {
 	if g.state == PreparingRebalance && !g.initialDelay && g.allJoined() {
 		c.completeJoin(now, g)
 	}
 }
 
-// joinTimedOut ends the gathering, or a piece of the initial delay: as long as
-// new members come, it is made longer, up to the rebalance time-out.
+// joinTimedOut ends the join phase, or extends the initial delay, up to the rebalance timeout, if
+// new members have arrived.
 func (c *Coordinator) joinTimedOut(now time.Time, g *group) {
 	if g.initialDelay && g.newMemberAdded && g.remaining > 0 {
 		g.newMemberAdded = false
@@ -59,18 +58,17 @@ func (c *Coordinator) joinTimedOut(now time.Time, g *group) {
 		g.delay = min(c.o.InitialRebalanceDelay, g.remaining)
 		g.remaining = max(g.remaining-ran, 0)
 		g.joinDeadline = now.Add(g.delay)
-		c.soon(g, g.joinDeadline)
+		c.scheduleBy(g, g.joinDeadline)
 		return
 	}
 	c.completeJoin(now, g)
 }
 
-// shortestWait is how often, at most, a rebalance is looked at that nobody joins,
-// however short a rebalance time-out the members ask for.
+// shortestWait is the minimum interval between checks of a rebalance that no member joins.
 const shortestWait = 100 * time.Millisecond
 
-// completeJoin begins the next generation with those who joined. Static members
-// stay, joined or not, until their session ends.
+// completeJoin begins the next generation with the members that joined. Static members stay, joined
+// or not, until their session ends.
 func (c *Coordinator) completeJoin(now time.Time, g *group) {
 	g.joinDeadline, g.initialDelay = time.Time{}, false
 	for _, m := range append([]*member(nil), g.order...) {
@@ -81,7 +79,7 @@ func (c *Coordinator) completeJoin(now time.Time, g *group) {
 	if len(g.members) > 0 && !g.electJoined() {
 		// Only static members are left, and none has joined. Their sessions decide.
 		g.joinDeadline = now.Add(max(g.rebalanceTimeout(), shortestWait))
-		c.soon(g, g.joinDeadline)
+		c.scheduleBy(g, g.joinDeadline)
 		return
 	}
 	g.nextGeneration()
@@ -95,7 +93,7 @@ func (c *Coordinator) completeJoin(now time.Time, g *group) {
 		g.pendingSync[m.id] = true
 	}
 	g.syncDeadline = now.Add(g.rebalanceTimeout())
-	c.soon(g, g.syncDeadline)
+	c.scheduleBy(g, g.syncDeadline)
 	for _, m := range g.order {
 		g.answerJoin(m, g.joined(m))
 		c.expectHeartbeat(now, g, m, m.session)
@@ -103,7 +101,7 @@ func (c *Coordinator) completeJoin(now time.Time, g *group) {
 	}
 }
 
-// syncTimedOut removes those who joined and did not ask for their assignment.
+// syncTimedOut removes the members that joined but sent no SyncGroup.
 func (c *Coordinator) syncTimedOut(now time.Time, g *group) {
 	g.syncDeadline = time.Time{}
 	if len(g.pendingSync) == 0 || g.state != CompletingRebalance && g.state != Stable {
@@ -117,7 +115,7 @@ func (c *Coordinator) syncTimedOut(now time.Time, g *group) {
 	c.prepareRebalance(now, g, "members joined but did not sync in time")
 }
 
-// removeMember takes a member out, and has the others rebalance.
+// removeMember removes a member and rebalances the group.
 func (c *Coordinator) removeMember(now time.Time, g *group, m *member, reason string) {
 	g.remove(m.id)
 	if g.state == PreparingRebalance {
@@ -129,8 +127,8 @@ func (c *Coordinator) removeMember(now time.Time, g *group, m *member, reason st
 	}
 }
 
-// giveUpAssignment tells all who wait for their assignment that there is none.
-func (c *Coordinator) giveUpAssignment(now time.Time, g *group, code kafka.ErrorCode) {
+// abortAssignment clears the assignment and fails all pending syncs with code.
+func (c *Coordinator) abortAssignment(now time.Time, g *group, code kafka.ErrorCode) {
 	for _, m := range g.order {
 		m.assignment = nil
 	}
@@ -141,7 +139,7 @@ func (c *Coordinator) giveUpAssignment(now time.Time, g *group, code kafka.Error
 	}
 }
 
-// assignments is what every member has now.
+// assignments returns the current assignment by member id.
 func assignments(g *group) map[string][]byte {
 	a := make(map[string][]byte, len(g.order))
 	for _, m := range g.order {
@@ -150,14 +148,14 @@ func assignments(g *group) map[string][]byte {
 	return a
 }
 
-// store appends the record of a group. done hears the client's error code, or none.
+// store appends the group's record. If done is not nil, it receives the client's error code.
 func (c *Coordinator) store(now time.Time, g *group, assignment map[string][]byte, done func(now time.Time, code kafka.ErrorCode)) {
 	var ended func(time.Time, kafka.ErrorCode)
 	if done != nil {
 		ended = func(now time.Time, code kafka.ErrorCode) {
 			if g.state != Dead {
 				done(now, groupError(code))
-				c.settle(now, g)
+				c.runDeadlines(now, g)
 			}
 		}
 	}

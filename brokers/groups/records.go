@@ -17,7 +17,7 @@ import (
 const (
 	// maxString is the longest string of a record, in bytes.
 	maxString = 1<<15 - 1
-	// idRoom is what a member id has beside the client's or the instance's id.
+	// idRoom is the space reserved for the suffix that turns a client or instance id into a member id.
 	idRoom = 64
 )
 
@@ -29,10 +29,10 @@ func utf16Len(s string) int {
 	return n
 }
 
-// record is one of the offsets topic. A nil value is a tombstone.
+// record is a record of the offsets topic. A nil value is a tombstone.
 type record struct{ key, value []byte }
 
-// Versions of keys, which tell what a record is about.
+// Key versions, which identify the record type.
 const (
 	offsetKeyVersion int16 = 1 // and 0
 	groupKeyVersion  int16 = 2
@@ -48,7 +48,7 @@ func groupKey(group string) []byte {
 	return k.AppendTo(nil)
 }
 
-// Protocol versions from which on records have a newer form.
+// Protocol versions that introduced new record formats.
 var (
 	v0_10_1 = kafka.ProtocolVersion{Major: 0, Minor: 1001}
 	v2_1    = kafka.ProtocolVersion{Major: 2, Minor: 1}
@@ -56,11 +56,10 @@ var (
 	v2_3    = kafka.ProtocolVersion{Major: 2, Minor: 3}
 )
 
-// before tells whether a version that was told is older than another.
+// before reports whether v is set and older than o.
 func before(v, o kafka.ProtocolVersion) bool { return v != kafka.ProtocolVersion{} && v.Less(o) }
 
-// offsetValue writes an offset as brokers of a protocol version read it. An
-// expiry of its own needs the old form.
+// offsetValue encodes an offset for protocol version v. An explicit expiry requires format 1.
 func offsetValue(o offset, v kafka.ProtocolVersion) []byte {
 	val := kmsg.OffsetCommitValue{Version: 3, Offset: o.offset, LeaderEpoch: o.leaderEpoch, Metadata: o.metadata, CommitTimestamp: o.committed, ExpireTimestamp: o.expires}
 	switch {
@@ -72,8 +71,7 @@ func offsetValue(o offset, v kafka.ProtocolVersion) []byte {
 	return val.AppendTo(nil)
 }
 
-// groupValue writes a group, with an assignment, as brokers of a protocol
-// version read it.
+// groupValue encodes a group and its assignment for protocol version v.
 func groupValue(g *group, assignment map[string][]byte, v kafka.ProtocolVersion) []byte {
 	val := kmsg.GroupMetadataValue{Version: 3, ProtocolType: g.protocolType, Generation: g.generation, Protocol: g.protocol, CurrentStateTimestamp: g.since}
 	switch {
@@ -99,7 +97,7 @@ func groupValue(g *group, assignment map[string][]byte, v kafka.ProtocolVersion)
 	return val.AppendTo(nil)
 }
 
-// encodeBatch makes one batch of records, as of a time.
+// encodeBatch returns a batch of the records with timestamp now.
 func encodeBatch(records []record, now time.Time) []byte {
 	rs := make([]commitlog.Record, len(records))
 	for i, r := range records {
@@ -108,7 +106,7 @@ func encodeBatch(records []record, now time.Time) []byte {
 	return commitlog.Encode(rs...)
 }
 
-// maxValueVersion is the newest form of either value.
+// maxValueVersion is the newest known version of offset and group values.
 const maxValueVersion = 4
 
 func valueVersion(value []byte) (int16, error) {
@@ -141,8 +139,7 @@ func readOffset(value []byte) (offset, error) {
 	return o, nil
 }
 
-// readGroup reads a group: stable if it has members, since what was going on
-// when another coordinator ended is lost.
+// readGroup decodes a group. It is Stable if it has members, since rebalances are not stored.
 func readGroup(id string, value []byte) (*group, error) {
 	version, err := valueVersion(value)
 	if err != nil {
@@ -168,7 +165,7 @@ func readGroup(id string, value []byte) (*group, error) {
 			return nil, fmt.Errorf("member %q is there twice", m.MemberID)
 		}
 		if max(len(m.MemberID), len(m.ClientID), len(m.ClientHost), len(val.ProtocolType), len(*val.Protocol)) > maxString {
-			return nil, errors.New("a string is too long") // the forms that we write have no place for it
+			return nil, errors.New("a string is too long") // it could not be written back
 		}
 		rebalance := millis(m.RebalanceTimeoutMillis)
 		if version == 0 {

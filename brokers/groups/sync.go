@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// syncResult answers a SyncGroup, in whatever version.
+// syncResult is a version-independent SyncGroup response.
 type syncResult struct {
 	code         kafka.ErrorCode
 	protocolType *string
@@ -28,7 +28,7 @@ func (c *Coordinator) handleSync(now time.Time, r Request, req *kmsg.SyncGroupRe
 	}
 	p, code := c.find(req.Group, false)
 	if code == kafka.CoordinatorLoadInProgress {
-		// What was going on is lost; old clients do not know the code itself.
+		// The rebalance was lost, and old clients do not expect the loading error here.
 		code = rebalanceInProgress
 	}
 	if code != kafka.NoError {
@@ -46,7 +46,7 @@ func (c *Coordinator) handleSync(now time.Time, r Request, req *kmsg.SyncGroupRe
 		return
 	}
 	c.sync(now, g, m, req, reply)
-	c.settle(now, g)
+	c.runDeadlines(now, g)
 }
 
 func (g *group) checkSync(req *kmsg.SyncGroupRequest) (*member, kafka.ErrorCode) {
@@ -66,7 +66,7 @@ func (g *group) checkSync(req *kmsg.SyncGroupRequest) (*member, kafka.ErrorCode)
 	return m, kafka.NoError
 }
 
-// synced notes that a member has asked for its assignment.
+// synced records that a member has asked for its assignment.
 func (g *group) synced(id string) {
 	delete(g.pendingSync, id)
 	if len(g.pendingSync) == 0 {
@@ -82,7 +82,7 @@ func (c *Coordinator) sync(now time.Time, g *group, m *member, req *kmsg.SyncGro
 		c.expectHeartbeat(now, g, m, m.session)
 		return
 	}
-	g.answerSync(m, syncResult{code: rebalanceInProgress}) // of a connection given up
+	g.answerSync(m, syncResult{code: rebalanceInProgress}) // an earlier sync from an abandoned connection
 	m.sync = reply
 	if g.leader != m.id {
 		return
@@ -96,10 +96,10 @@ func (c *Coordinator) sync(now time.Time, g *group, m *member, req *kmsg.SyncGro
 	generation := g.generation
 	c.store(now, g, assignment, func(now time.Time, code kafka.ErrorCode) {
 		if g.state != CompletingRebalance || g.generation != generation {
-			return // the group has moved on, and whoever waited was told
+			return // the group has changed, and pending syncs were answered then
 		}
 		if code != kafka.NoError {
-			c.giveUpAssignment(now, g, code)
+			c.abortAssignment(now, g, code)
 			c.maybePrepareRebalance(now, g, "the assignment could not be stored: "+code.String())
 			return
 		}
@@ -107,7 +107,7 @@ func (c *Coordinator) sync(now time.Time, g *group, m *member, req *kmsg.SyncGro
 	})
 }
 
-// assign gives every member that waits what the leader assigned to it.
+// assign applies the leader's assignment and answers the pending syncs.
 func (c *Coordinator) assign(now time.Time, g *group, assignment map[string][]byte) {
 	for _, m := range g.order {
 		m.assignment = assignment[m.id]
@@ -130,7 +130,7 @@ func (c *Coordinator) handleHeartbeat(now time.Time, r Request, req *kmsg.Heartb
 func (c *Coordinator) heartbeat(now time.Time, req *kmsg.HeartbeatRequest) kafka.ErrorCode {
 	p, code := c.find(req.Group, false)
 	if code == kafka.CoordinatorLoadInProgress {
-		return kafka.NoError // nobody's session runs yet
+		return kafka.NoError // sessions start only after loading
 	}
 	if code != kafka.NoError {
 		return code
@@ -179,12 +179,11 @@ func (c *Coordinator) handleLeave(now time.Time, r Request, req *kmsg.LeaveGroup
 	}
 	r.Reply(resp)
 	if g != nil {
-		c.settle(now, g)
+		c.runDeadlines(now, g)
 	}
 }
 
-// leave takes one member out. An administrator names a static member by its
-// instance alone.
+// leave removes a member. An admin client may identify a static member by instance id alone.
 func (c *Coordinator) leave(now time.Time, g *group, l kmsg.LeaveGroupRequestMember) kafka.ErrorCode {
 	id := l.MemberID
 	if id == "" && l.InstanceID != nil {

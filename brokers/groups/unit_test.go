@@ -116,7 +116,7 @@ func TestServed(t *testing.T) {
 }
 
 // TestDamagedLog loads logs with something wrong in the middle: what is wrong
-// is told, and the rest is there.
+// is reported, and the rest is there.
 func TestDamagedLog(t *testing.T) {
 	commit := func(group string, version byte) commitlog.Record {
 		k := kmsg.OffsetCommitKey{Version: 1, Group: group, Topic: "t"}

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// dueGroups is the groups by when they want to be looked at.
+// dueGroups is a heap of groups ordered by their next deadline.
 type dueGroups []*group
 
 func (d dueGroups) Len() int           { return len(d) }
@@ -43,7 +43,7 @@ func (d *dueGroups) remove(g *group) {
 	}
 }
 
-// set notes when a group wants to be looked at; the zero time is never.
+// set schedules g for next. The zero time unschedules it.
 func (d *dueGroups) set(g *group, next time.Time) {
 	g.next = next
 	switch {
@@ -56,15 +56,14 @@ func (d *dueGroups) set(g *group, next time.Time) {
 	}
 }
 
-// soon makes sure that a group is looked at by a time. A deadline that moves
-// away needs no call: the group is looked at too early, once.
-func (c *Coordinator) soon(g *group, at time.Time) {
+// scheduleBy schedules g for no later than at. Postponing a deadline needs no call: the group is
+// merely checked early once.
+func (c *Coordinator) scheduleBy(g *group, at time.Time) {
 	if g.next.IsZero() || at.Before(g.next) {
 		c.due.set(g, at)
 	}
 }
 
-// deadline is one of a group's deadlines.
 type deadline struct {
 	at   time.Time
 	kind deadlineKind
@@ -80,8 +79,7 @@ const (
 	joinWait
 )
 
-// deadlines lists the deadlines of a group up to a time, in order, and the
-// first one after it.
+// deadlines returns the deadlines due by now, in order, and the time of the next one.
 func (g *group) deadlines(now time.Time) (due []deadline, next time.Time) {
 	add := func(at time.Time, kind deadlineKind, id string) {
 		switch {
@@ -104,10 +102,9 @@ func (g *group) deadlines(now time.Time) (due []deadline, next time.Time) {
 	return due, next
 }
 
-// settle does what a group's time has come for, and what becomes due by that. It
-// comes behind every request: only when something may be due are the members
-// gone through, or many who join at once would cost the square of their number.
-func (c *Coordinator) settle(now time.Time, g *group) {
+// runDeadlines processes the group's due deadlines until none is left. It runs after requests, so
+// it scans the members only if something may be due; otherwise a mass join would be quadratic.
+func (c *Coordinator) runDeadlines(now time.Time, g *group) {
 	for g.state != Dead {
 		if g.next.IsZero() || g.next.After(now) {
 			return
@@ -124,7 +121,7 @@ func (c *Coordinator) settle(now time.Time, g *group) {
 	c.due.remove(g)
 }
 
-// expire ends one deadline, unless it was moved or dropped meanwhile.
+// expire handles one deadline, unless it was moved or dropped meanwhile.
 func (c *Coordinator) expire(now time.Time, g *group, d deadline) {
 	switch d.kind {
 	case pendingMember:

@@ -146,7 +146,7 @@ func text(s *string) string {
 	return *s
 }
 
-// send gives a request to the coordinator as the wire would: encoded and
+// send returns a request to the coordinator as the wire would: encoded and
 // decoded in its version, and so the answer.
 func (w *world) send(who *client, req kmsg.Request, answered func(kmsg.Response)) {
 	if w.remote != nil {
