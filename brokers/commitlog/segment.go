@@ -50,7 +50,13 @@ type segment struct {
 }
 
 // mark is an entry of the sparse index.
-type mark struct{ offset, pos, maxBefore, maxLast int64 }
+type mark struct {
+	pos       int64 // position of the batch
+	from      int64 // all earlier batches end below this offset
+	offset    int64 // last offset of the batch, as Kafka's index files have it
+	maxBefore int64 // largest timestamp of the earlier batches
+	maxLast   int64 // last offset of the batch with that timestamp
+}
 
 func segmentName(base int64) string { return fmt.Sprintf("%020d.log", base) }
 
@@ -65,7 +71,7 @@ func newSegment(dir string, base int64) *segment {
 // note updates the segment's index and bounds for batch b, already written at pos.
 func (s *segment) note(b Batch, pos int64) {
 	if pos >= s.marked {
-		s.marks = append(s.marks, mark{b.LastOffset(), pos, s.maxTimestamp, s.maxLast})
+		s.marks = append(s.marks, mark{pos, s.next, b.LastOffset(), s.maxTimestamp, s.maxLast})
 		s.marked = pos + indexInterval
 	}
 	if pos == 0 && s.earlier == 0 {
@@ -128,7 +134,7 @@ func (s *segment) readInto(b []byte, pos int64) error {
 // before returns a position less than indexInterval bytes before the start of the first batch that
 // ends at or above offset o.
 func (s *segment) before(o int64) int64 {
-	i := sort.Search(len(s.marks), func(i int) bool { return s.marks[i].offset > o })
+	i := sort.Search(len(s.marks), func(i int) bool { return s.marks[i].from > o })
 	if i == 0 {
 		return 0
 	}
