@@ -206,7 +206,12 @@ func compress(src []byte, c Codec) ([]byte, error) {
 	case Snappy:
 		return snappyEncode(src), nil
 	case LZ4:
-		return finish(&out, lz4.NewWriter(&out), src)
+		// Kafka's block size. With the default, every reader needs 4 MiB buffers per batch.
+		w := lz4.NewWriter(&out)
+		if err := w.Apply(lz4.BlockSizeOption(lz4.Block64Kb)); err != nil {
+			return nil, err
+		}
+		return finish(&out, w, src)
 	case Zstd:
 		w, err := zstd.NewWriter(&out, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20), zstd.WithLowerEncoderMem(true))
 		if err != nil {
