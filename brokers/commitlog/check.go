@@ -91,10 +91,6 @@ func checkHeader(b Batch, o CheckOptions) error {
 }
 
 func checkRecords(b Batch, o CheckOptions) (Checked, error) {
-	bound := o.MaxDecompressed
-	if bound <= 0 {
-		bound = DefaultMaxDecompressed
-	}
 	var buf *[]byte
 	var room []byte
 	if b.Compression() != Uncompressed {
@@ -102,9 +98,9 @@ func checkRecords(b Batch, o CheckOptions) (Checked, error) {
 		defer decompressBuffers.Put(buf)
 		room = *buf
 	}
-	body, err := decompress(room, b[HeaderSize:], b.Compression(), bound)
+	body, err := b.body(room, o.MaxDecompressed)
 	if err != nil {
-		return Checked{}, b.unpackError(err, bound)
+		return Checked{}, err
 	}
 	if buf != nil && cap(body) <= maxPooledBuffer {
 		*buf = body

@@ -2,7 +2,9 @@ package commitlog
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -50,11 +52,7 @@ func ReadOffsets(path string) (map[kafka.TopicPartition]int64, error) {
 
 // WriteOffsets replaces an offset checkpoint file atomically and durably.
 func WriteOffsets(path string, offsets map[kafka.TopicPartition]int64) error {
-	tps := make([]kafka.TopicPartition, 0, len(offsets))
-	for tp := range offsets {
-		tps = append(tps, tp)
-	}
-	kafka.SortPartitions(tps)
+	tps := slices.SortedFunc(maps.Keys(offsets), kafka.TopicPartition.Compare)
 	b := fmt.Appendf(nil, "0\n%d\n", len(tps))
 	for _, tp := range tps {
 		b = fmt.Appendf(b, "%s %d %d\n", tp.Topic, tp.Partition, offsets[tp])
@@ -92,6 +90,15 @@ func parseCheckpoint(data []byte, words int) ([][]string, error) {
 // excerpt shortens a line for use in an error message.
 func excerpt(line string) string { return line[:min(len(line), 40)] }
 
+// closeWritten closes f after a write that returned err, syncing it first if asked.
+// It returns the first error.
+func closeWritten(f *os.File, err error, sync bool) error {
+	if err == nil && sync {
+		err = f.Sync()
+	}
+	return cmp.Or(err, f.Close())
+}
+
 // writeFile replaces a file atomically. With sync, the change also survives a power loss.
 func writeFile(path string, data []byte, sync bool) error {
 	tmp := path + tmpSuffix
@@ -100,13 +107,7 @@ func writeFile(path string, data []byte, sync bool) error {
 		return &StorageError{"create", tmp, err}
 	}
 	_, err = f.Write(data)
-	if err == nil && sync {
-		err = f.Sync()
-	}
-	if closing := f.Close(); err == nil {
-		err = closing
-	}
-	if err != nil {
+	if err := closeWritten(f, err, sync); err != nil {
 		return &StorageError{"write", tmp, err}
 	}
 	if err := os.Rename(tmp, path); err != nil {

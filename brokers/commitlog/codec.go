@@ -47,12 +47,9 @@ func ParseCodec(name string) (Codec, error) {
 // Repack returns a copy of b compressed with c. The batch must have passed Check. The bound has the
 // meaning of CheckOptions.MaxDecompressed.
 func (b Batch) Repack(c Codec, bound int) (Batch, error) {
-	if bound <= 0 {
-		bound = DefaultMaxDecompressed
-	}
-	body, err := decompress(nil, b[HeaderSize:], b.Compression(), bound)
+	body, err := b.body(nil, bound)
 	if err != nil {
-		return nil, b.unpackError(err, bound)
+		return nil, err
 	}
 	if body, err = compress(body, c); err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package commitlog
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/binary"
 	"math"
 	"os"
@@ -152,7 +153,6 @@ type compaction struct {
 	horizon int64            // delete horizon for tombstones first seen in this run
 	newest  map[string]int64 // offset of the last record of each key, of the dirty part
 	aborted abortedBatches
-	buf     []byte
 }
 
 // indexKeys records the latest offset of each key in s.
@@ -162,7 +162,7 @@ func (c *compaction) indexKeys(s *segment) error {
 		if b.Control() || b.LastOffset() < c.l.cleaned || c.aborted.has(b) {
 			return true
 		}
-		failed = b.each(c.buf, DefaultMaxDecompressed, func(r *raw) error {
+		failed = b.each(func(r *raw) error {
 			if r.key != nil {
 				c.newest[string(r.key)] = b.BaseOffset() + int64(r.offsetDelta)
 			}
@@ -170,10 +170,7 @@ func (c *compaction) indexKeys(s *segment) error {
 		})
 		return failed == nil
 	})
-	if err != nil {
-		return err
-	}
-	return failed
+	return cmp.Or(err, failed)
 }
 
 // rewrite compacts sources into one segment. It returns sources[0] if nothing changes.
@@ -197,10 +194,7 @@ func (c *compaction) rewrite(sources []*segment) (*segment, error) {
 			failed = w.add(kept)
 			return failed == nil
 		})
-		if err == nil {
-			err = failed
-		}
-		if err != nil {
+		if err := cmp.Or(err, failed); err != nil {
 			w.abandon()
 			return nil, err
 		}
@@ -227,7 +221,7 @@ func (c *compaction) keep(b Batch) (Batch, error) {
 	hasTombstones := false
 	var kept []Record
 	isAborted := c.aborted.has(b)
-	err := b.each(c.buf, DefaultMaxDecompressed, func(r *raw) error {
+	err := b.each(func(r *raw) error {
 		o := b.BaseOffset() + int64(r.offsetDelta)
 		newest, known := c.newest[string(r.key)]
 		if isAborted || o < c.l.start || r.key == nil || known && newest > o || r.value == nil && dated && due <= c.now {
@@ -351,14 +345,7 @@ func (w *writer) replace(sources []*segment) error {
 		w.s.mem = append(make([]byte, 0, len(w.s.mem)), w.s.mem...)
 		return nil
 	}
-	err := w.out.Flush()
-	if err == nil {
-		err = w.file.Sync()
-	}
-	if closing := w.file.Close(); err == nil {
-		err = closing
-	}
-	if err != nil {
+	if err := closeWritten(w.file, w.out.Flush(), true); err != nil {
 		return &StorageError{"write", w.file.Name(), err}
 	}
 	swap := strings.TrimSuffix(w.file.Name(), cleanedSuffix) + swapSuffix

@@ -45,7 +45,7 @@ func (b Batch) appendOld(dst []byte, magic int8, from int64) ([]byte, error) {
 	if b.LogAppendTime() && magic == 1 {
 		attributes = logAppendTimeBit
 	}
-	err := b.each(nil, DefaultMaxDecompressed, func(r *raw) error {
+	err := b.each(func(r *raw) error {
 		offset := b.BaseOffset() + int64(r.offsetDelta)
 		switch {
 		case codec == Uncompressed && offset >= from:

@@ -95,13 +95,7 @@ func extend(path string, data []byte, begin, sync bool) error {
 		return err
 	}
 	_, err = f.Write(data)
-	if err == nil && sync {
-		err = f.Sync()
-	}
-	if closing := f.Close(); err == nil {
-		err = closing
-	}
-	return err
+	return closeWritten(f, err, sync)
 }
 
 // WriteIndexes updates the last segment's index files for external tools. In memory it does

@@ -2,7 +2,6 @@ package commitlog
 
 import (
 	"encoding/binary"
-	"errors"
 	"hash/crc32"
 	"math"
 
@@ -192,9 +191,6 @@ func sized(b message) (v []byte, rest message, ok bool) {
 
 // unpack returns the decompressed message set inside a wrapper message.
 func (m message) unpack(bound int) ([]byte, error) {
-	if bound <= 0 {
-		bound = DefaultMaxDecompressed
-	}
 	wrapper, err := m.record(0)
 	if err != nil {
 		return nil, err
@@ -203,14 +199,9 @@ func (m message) unpack(bound int) ([]byte, error) {
 	if m[msgMagic] == 0 && m.codec() == LZ4 {
 		packed = withStandardLZ4Checksum(packed)
 	}
-	inner, err := decompress(nil, packed, m.codec(), bound)
-	switch {
-	case errors.Is(err, errTooLarge):
-		return nil, refuseUnpacked("messages", bound)
-	case err != nil:
-		return nil, refuse(kafka.CorruptMessage, "messages compressed with %s: %v", m.codec(), err)
-	case len(inner) == 0:
+	inner, err := decompressRecords(nil, packed, m.codec(), bound, "messages")
+	if err == nil && len(inner) == 0 {
 		return nil, refuse(kafka.InvalidRecord, "a message compressed with %s holds none", m.codec())
 	}
-	return inner, nil
+	return inner, err
 }

@@ -140,7 +140,7 @@ func (s *segment) largest(start int64) (ms, at int64, err error) {
 		}
 		if b.BaseOffset() < start && !b.LogAppendTime() { // the header also covers deleted records
 			t = -1
-			unread = b.each(nil, DefaultMaxDecompressed, func(r *raw) error {
+			unread = b.each(func(r *raw) error {
 				if b.BaseOffset()+int64(r.offsetDelta) >= start {
 					t = max(t, b.timestamp(r))
 				}
@@ -164,7 +164,7 @@ func (s *segment) find(pos, start int64, wanted func(ms int64) bool) (found Reco
 		if !wanted(b.MaxTimestamp()) || b.LastOffset() < start {
 			return true
 		}
-		err = b.each(nil, DefaultMaxDecompressed, func(r *raw) error {
+		err = b.each(func(r *raw) error {
 			at, t := b.BaseOffset()+int64(r.offsetDelta), b.timestamp(r)
 			if !ok && at >= start && wanted(t) {
 				found, ok = RecordTime{at, t, b.LeaderEpoch()}, true

@@ -30,7 +30,7 @@ const DefaultMaxDecompressed = 64 << 20
 // uncompressed batch. A malformed record is an *Error.
 func (b Batch) Records() ([]Record, error) {
 	out := make([]Record, 0, min(int(b.Count()), 1024))
-	err := b.each(nil, DefaultMaxDecompressed, func(r *raw) error {
+	err := b.each(func(r *raw) error {
 		rec := Record{Offset: b.BaseOffset() + int64(r.offsetDelta), Timestamp: b.timestamp(r), Key: r.key, Value: r.value}
 		headers, err := r.readHeaders()
 		rec.Headers = headers
@@ -61,19 +61,32 @@ type raw struct {
 }
 
 // each calls f for every record. It fails if the records do not match the count in the header.
-func (b Batch) each(buf []byte, bound int, f func(*raw) error) error {
-	body, err := decompress(buf, b[HeaderSize:], b.Compression(), bound)
+func (b Batch) each(f func(*raw) error) error {
+	body, err := b.body(nil, 0)
 	if err != nil {
-		return b.unpackError(err, bound)
+		return err
 	}
 	return eachRecord(body, int(b.Count()), f)
 }
 
-func (b Batch) unpackError(err error, bound int) error {
-	if err == errTooLarge {
-		return refuseUnpacked("records", bound)
+// body returns the decompressed records, reusing buf if possible. A bound of 0 means the default.
+func (b Batch) body(buf []byte, bound int) ([]byte, error) {
+	return decompressRecords(buf, b[HeaderSize:], b.Compression(), bound, "records")
+}
+
+// decompressRecords is like decompress, but applies the default bound and returns an *Error.
+func decompressRecords(dst, src []byte, c Codec, bound int, what string) ([]byte, error) {
+	if bound <= 0 {
+		bound = DefaultMaxDecompressed
 	}
-	return refuse(kafka.CorruptMessage, "records compressed with %s: %v", b.Compression(), err)
+	out, err := decompress(dst, src, c, bound)
+	switch {
+	case err == errTooLarge:
+		return nil, refuseUnpacked(what, bound)
+	case err != nil:
+		return nil, refuse(kafka.CorruptMessage, "%s compressed with %s: %v", what, c, err)
+	}
+	return out, nil
 }
 
 func eachRecord(body []byte, count int, f func(*raw) error) error {

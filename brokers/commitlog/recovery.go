@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -200,7 +201,7 @@ func (r *scanner) batch(recoveryPoint int64) (b Batch, reason string, err error)
 		r.buf = make([]byte, size)
 	}
 	b = r.buf[:size]
-	if _, err := readFull(r.r, b); err != nil {
+	if _, err := io.ReadFull(r.r, b); err != nil {
 		return nil, "", err
 	}
 	if !b.CheckCRC() {
@@ -213,7 +214,7 @@ func (r *scanner) batch(recoveryPoint int64) (b Batch, reason string, err error)
 // truncated as a torn write. It consumes the bytes, so the scan cannot continue.
 func (r *scanner) oldMessage(size int64) bool {
 	m := make([]byte, size)
-	_, err := readFull(r.r, m)
+	_, err := io.ReadFull(r.r, m)
 	return err == nil && binary.BigEndian.Uint32(m[msgCRC:]) == crc32.ChecksumIEEE(m[msgBody:])
 }
 
@@ -226,18 +227,6 @@ func (r *scanner) skip(n int64) error {
 		n -= int64(d)
 	}
 	return nil
-}
-
-func readFull(r *bufio.Reader, b []byte) (int, error) {
-	n := 0
-	for n < len(b) {
-		m, err := r.Read(b[n:])
-		n += m
-		if err != nil {
-			return n, err
-		}
-	}
-	return n, nil
 }
 
 func (l *Log) dropFiles(bases []int64) error {

@@ -66,7 +66,7 @@ func (ts *transactions) note(b Batch) {
 
 // endsTransaction decodes the marker of a control batch; ok is false if there is none.
 func (b Batch) endsTransaction() (committed, ok bool) {
-	_ = b.each(nil, DefaultMaxDecompressed, func(r *raw) error {
+	_ = b.each(func(r *raw) error {
 		if len(r.key) >= 4 { // version, kind
 			kind := binary.BigEndian.Uint16(r.key[2:])
 			committed, ok = kind == 1, kind <= 1
