@@ -26,15 +26,14 @@ type brokerProcess struct {
 	ended  bool
 }
 
-// Listen and the rest make a brokerProcess its broker's own Process.
+// Listen and the following methods implement brokers.Process.
 func (b *brokerProcess) Listen(bool) error  { return nil }
 func (b *brokerProcess) OpenSession() error { b.store.Reconnect(); return nil }
 func (b *brokerProcess) CloseSession()      { b.p.w.ZK.EndSession(b.store.Session()) }
 func (b *brokerProcess) AbandonSession()    {}
 func (b *brokerProcess) ExpireSession()     { b.p.w.ZK.EndSession(b.store.Session()) }
 
-// AlterPartition and ControlledShutdown are not asked for in these cases: a
-// broker here registers, and answers.
+// AlterPartition and ControlledShutdown always fail: no case needs them.
 func (b *brokerProcess) AlterPartition(context.Context, kafka.Broker, *brokers.AlterPartitionRequest) (brokers.AlterPartitionAnswer, error) {
 	return brokers.AlterPartitionAnswer{}, errors.New("the case's broker has no connection to a controller")
 }
@@ -43,7 +42,7 @@ func (b *brokerProcess) ControlledShutdown(context.Context, kafka.Broker, kafka.
 	return kafka.UnknownServerError, nil, errors.New("the case's broker has no connection to a controller")
 }
 
-// caseHost is the host that cases give broker N.
+// caseHost returns the host name that cases use for a broker.
 func caseHost(id kafka.BrokerID) string { return "kafka-" + strconv.Itoa(int(id)) + ".example.net" }
 
 func caseRegistration(id kafka.BrokerID) []byte {
@@ -52,7 +51,7 @@ func caseRegistration(id kafka.BrokerID) []byte {
 	return zkpaths.EncodeBroker(r)
 }
 
-// process makes the process of a broker, with a session of its own.
+// process creates a broker process. If session is 0, it gets a new one.
 func (p *player) process(key string, id kafka.BrokerID, session int64, endpoints []kafka.Endpoint) (*brokerProcess, error) {
 	b, err := brokers.New(brokers.Options{ID: id, Endpoints: endpoints, Version: kafka.V3_9IV0}, nil, nil)
 	if err != nil {
@@ -67,7 +66,7 @@ func (p *player) process(key string, id kafka.BrokerID, session int64, endpoints
 	return bp, nil
 }
 
-// running gives the process of a broker that is there from the start.
+// running returns the process of a registered broker, starting it on first use.
 func (p *player) running(id kafka.BrokerID) (*brokerProcess, error) {
 	key := fmt.Sprintf("%d/", id)
 	if b := p.brokers[key]; b != nil {
@@ -75,19 +74,19 @@ func (p *player) running(id kafka.BrokerID) (*brokerProcess, error) {
 	}
 	known := p.w.Brokers[id]
 	if known == nil || known.Session == 0 {
-		return nil, fmt.Errorf("broker %d is not there", id)
+		return nil, fmt.Errorf("broker %d is not registered", id)
 	}
 	b, err := p.process(key, id, known.Session, endpointsOf(id, ""))
 	if err != nil {
 		return nil, err
 	}
-	b.happen(brokers.Start{})
+	b.handle(brokers.Start{})
 	return b, nil
 }
 
-// happen lets an event happen and carries out what follows, waiting in virtual
-// time for what the broker itself waits for, for at most a minute.
-func (b *brokerProcess) happen(ev brokers.Event) {
+// handle passes ev to the broker and performs the effects. It advances virtual time to the broker's
+// deadlines until the broker is registered, for at most a minute.
+func (b *brokerProcess) handle(ev brokers.Event) {
 	world := brokers.World{Store: b.store, Controller: b, Process: b, Now: b.p.w.ZK.Time}
 	todo := []brokers.Event{ev}
 	until := b.p.w.ZK.Now + time.Minute
@@ -125,10 +124,10 @@ func (b *brokerProcess) isRegistered() bool {
 	return code == zkserver.OK && st.EphemeralOwner == b.store.Session()
 }
 
-// brokerSession is what happens to a broker's session.
+// brokerSession expires or re-registers a broker's session.
 func brokerSession(p *player, s *Step) error {
 	if s.Broker == nil {
-		return errWhich
+		return errNoBroker
 	}
 	id := kafka.BrokerID(*s.Broker)
 	var what string
@@ -155,9 +154,9 @@ func brokerSession(p *player, s *Step) error {
 			if bp, err = p.process(key, id, sessions["old"], endpointsOf(id, s.Host)); err != nil {
 				return err
 			}
-			bp.happen(brokers.Start{})
+			bp.handle(brokers.Start{})
 		}
-		bp.happen(brokers.SessionExpired{})
+		bp.handle(brokers.SessionExpired{})
 		p.w.ZK.OpenSession(sessions["new"])
 		bp.store.Attach(sessions["new"])
 		return nil
@@ -179,10 +178,10 @@ func (p *player) registerProcess(key string, id kafka.BrokerID, bp *brokerProces
 		if s.LoseAnswer {
 			bp.store.Inject(sim.Fault{Op: "create", Path: zkpaths.BrokerPath(id), Effect: sim.LoseAnswer})
 		}
-		bp.happen(brokers.Start{})
+		bp.handle(brokers.Start{})
 		return nil
 	}
-	bp.happen(brokers.SessionEstablished{})
+	bp.handle(brokers.SessionEstablished{})
 	return nil
 }
 
@@ -193,7 +192,7 @@ func endpointsOf(id kafka.BrokerID, host string) []kafka.Endpoint {
 	return []kafka.Endpoint{{Listener: "PLAINTEXT", Protocol: kafka.Plaintext, Host: host, Port: 9092}}
 }
 
-// reconnectBroker tells whether a session is that of a broker process, whose
+// reconnectBroker reports whether a session is that of a broker process, whose
 // store resumed by itself.
 func (p *player) reconnectBroker(name string) bool {
 	id, err := parseSession(name)
@@ -211,7 +210,7 @@ func (p *player) reconnectBroker(name string) bool {
 // brokerStart starts a process with the given endpoints or meta.properties.
 func brokerStart(p *player, s *Step) error {
 	if s.Broker == nil {
-		return errWhich
+		return errNoBroker
 	}
 	id := kafka.BrokerID(*s.Broker)
 	if s.MetaProperties != nil {
@@ -245,7 +244,7 @@ func brokerStart(p *player, s *Step) error {
 	if err != nil {
 		return err
 	}
-	bp.happen(brokers.Start{})
+	bp.handle(brokers.Start{})
 	return nil
 }
 
@@ -300,7 +299,7 @@ func (p *player) expectNotifications(want []announced) {
 	left := p.isr.changes
 	for at := p.isr.start; at <= end+2*time.Minute; at += a.CheckPeriod() {
 		var later []isrChange
-		for _, c := range left { // those up to now, in time order: the file's order is not time's
+		for _, c := range left { // the file need not list them in time order
 			if c.at > at {
 				later = append(later, c)
 			}

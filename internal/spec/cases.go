@@ -14,10 +14,10 @@ import (
 	"strings"
 )
 
-// Case is one field case.
+// Case is a field case, read from a JSON file (see testdata/cases/README.md).
 type Case struct {
 	ID, Title, Kind, Basis string
-	Source, Checked, Note  string // for people
+	Source, Checked, Note  string // documentation only
 	Given                  Given
 	When                   []Step
 	Then                   Expect
@@ -25,7 +25,7 @@ type Case struct {
 	file string
 }
 
-// Given is what is there before the first step.
+// Given is the state before the first step.
 type Given struct {
 	Znodes  map[string]*string
 	Brokers []struct {
@@ -56,10 +56,10 @@ type CaseConfig struct {
 		Linger   int64 `json:"linger_ms"`
 		MaxDelay int64 `json:"max_delay_ms"`
 	} `json:"isr_propagation"`
-	SessionTimeout int64 `json:"session_timeout_ms"` // for people: sessions end when a step says so
+	SessionTimeout int64 `json:"session_timeout_ms"` // documentation only: steps end sessions explicitly
 }
 
-// Step is one event of when: the union of all fields.
+// Step is an element of "when". It has the fields of all step types.
 type Step struct {
 	Do   string
 	Hold bool
@@ -132,7 +132,7 @@ type generated struct {
 	Replicas       []int32 `json:"replicas"`
 }
 
-// Expect is what has to be true: then, or the fields of an expect step.
+// Expect holds the assertions of "then" or of an expect step.
 type Expect struct {
 	Znodes        map[string]*string  `json:"znodes"`
 	Absent        []string            `json:"absent"`
@@ -154,7 +154,7 @@ type Expect struct {
 	ChildCount    map[string]int      `json:"child_count"`
 	RequestCounts []map[string]any    `json:"request_counts"`
 	AllPartitions map[string]any      `json:"all_partitions"`
-	// WithinMS bounds the virtual time since the first step that is no clock.
+	// WithinMS bounds the virtual time since the first step other than "clock".
 	WithinMS *int64   `json:"within_ms"`
 	MustNot  []string `json:"must_not"`
 }
@@ -173,17 +173,15 @@ type announced struct {
 	Data string
 }
 
-// Run plays the case files it is given, or those in the directories it is
-// given, and prints one line for each to out, the last line with the totals. A
-// file that is no case fails, and the others are played. An error means that
-// nothing could be judged (no such path, no case in it), or that ctx ended first.
+// Run runs the case files and directories in paths, and prints one line per case and the totals to
+// out. A malformed file counts as a failed case. Run returns an error if a path is missing or has
+// no cases, or if ctx ends.
 func Run(ctx context.Context, paths []string, out io.Writer) (passed, failed, skipped int, err error) {
 	return RunWith(ctx, nil, paths, out)
 }
 
-// RunWith is Run with operators' commands, by the name that cases call them;
-// create-topic, add-partitions and execute are requests to the controller if not
-// given, any other is skipped.
+// RunWith is like Run, with implementations of admin commands by name. Without one, create-topic,
+// add-partitions and execute become requests to the controller, and other commands are skipped.
 func RunWith(ctx context.Context, tools map[string]Tool, paths []string, out io.Writer) (passed, failed, skipped int, err error) {
 	files, err := caseFiles(paths)
 	if err != nil {
@@ -244,8 +242,7 @@ func caseFiles(paths []string) ([]string, error) {
 	return files, nil
 }
 
-// readCase reads a file, in which a field that nothing reads is a mistake: what
-// it was meant to check would go unchecked.
+// readCase parses a case file. It rejects unknown fields, so that a typo cannot disable a check.
 func readCase(file string) (*Case, error) {
 	data, err := os.ReadFile(file)
 	if err != nil {
@@ -266,7 +263,7 @@ func readCase(file string) (*Case, error) {
 		return fmt.Errorf("%s: not a case file: %w", file, err)
 	}
 	c := &Case{file: file}
-	if err := strictly(data, c); err != nil {
+	if err := decodeStrict(data, c); err != nil {
 		return nil, bad(err)
 	}
 	var raw struct{ When []json.RawMessage }
@@ -290,7 +287,7 @@ func readCase(file string) (*Case, error) {
 	return c, nil
 }
 
-// parseSession reads a session id as cases write it.
+// parseSession parses a hexadecimal session id.
 func parseSession(s string) (int64, error) {
 	id, err := strconv.ParseInt(strings.TrimPrefix(s, "0x"), 16, 64)
 	if err != nil {

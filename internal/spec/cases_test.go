@@ -203,7 +203,7 @@ func TestBrokersRefuse(t *testing.T) {
 		 "when":[{"do":"elect","broker":1},` + create + `,{"do":"delete","path":"/controller"},
 		  {"do":"rmr","path":"/brokers/topics/t"},{"do":"elect","broker":2},` + create + `],
 		 "then":{"errors":[{"about":"t-0","says":"` + code + `"}]}}`
-		if err := strictly([]byte(data), &c); err != nil {
+		if err := decodeStrict([]byte(data), &c); err != nil {
 			t.Fatal(err)
 		}
 		if out := play(t.Context(), &c, nil); len(out.fails)+len(out.skips) > 0 {

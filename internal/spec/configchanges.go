@@ -17,7 +17,7 @@ type configFollower struct {
 	due   bool // its watch has fired, or is not set
 }
 
-// followConfigChanges lets each live broker handle the notifications it was told of.
+// followConfigChanges lets each live broker handle its pending change notifications.
 func (p *player) followConfigChanges() {
 	for _, id := range slices.Sorted(maps.Keys(p.w.Brokers)) {
 		session := p.w.Brokers[id].Session

@@ -65,7 +65,7 @@ func decodeNode(path string, data []byte) (any, error) {
 		id, err := zkpaths.DecodeClusterID(data)
 		return map[string]any{"id": id}, err
 	}
-	return nil, fmt.Errorf("%s: there is nothing known about the data of such a path", path)
+	return nil, fmt.Errorf("%s: no decoder for this path", path)
 }
 
 func decodeBroker(id kafka.BrokerID, data []byte) (any, error) {
@@ -88,7 +88,7 @@ func decodeBroker(id kafka.BrokerID, data []byte) (any, error) {
 	out["endpoints"] = endpoints
 	again, err := zkpaths.DecodeBroker(id, zkpaths.EncodeBroker(r))
 	if err != nil || len(again.Endpoints) != len(r.Endpoints) {
-		return nil, fmt.Errorf("%s: encoding it again gives something else: %w", zkpaths.BrokerPath(id), err)
+		return nil, fmt.Errorf("%s: it does not survive re-encoding: %w", zkpaths.BrokerPath(id), err)
 	}
 	return out, nil
 }
@@ -111,7 +111,5 @@ func decodeTopic(topic string, data []byte) (any, error) {
 	if !t.ID.IsZero() {
 		out["topic_id"] = t.ID.String()
 	}
-	// An origin or target that covers every moving partition alike is told in
-	// full; cases name only the partitions they are about.
 	return out, nil
 }

@@ -1,10 +1,8 @@
-// Package spec plays specifications against the project's own code: field
-// cases (Run) and, in its tests, scenarios written as directives.
+// Package spec runs executable specifications against the controller: field cases in JSON (Run) and
+// line-based scripts (Scenario). Both use package sim, so they exercise the real controller and
+// codecs on one goroutine in virtual time.
 //
-// Both stand on sim: one goroutine, virtual time, the real controller, state
-// machines and codecs, over zkserver.Tree. What always holds: a case is
-// checked in full or fails; only steps that need a capability which is not
-// built are skipped, and named. The trap: expected values come from the spec
-// and the cases; a difference is a finding about the code, never a reason to
-// record the code's answer.
+// A case is checked completely, except for steps that need an unavailable feature; those are
+// reported as skipped. Expected values come from the specification. If a result differs, fix the
+// code instead of recording its output.
 package spec

@@ -19,7 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// expect checks everything an expectation names.
+// expect checks all assertions in e.
 func (p *player) expect(e *Expect) {
 	p.expectNodes(e)
 	p.expectStates(e.States)
@@ -113,9 +113,8 @@ func quoted(data []byte) string {
 	return strconv.Quote(string(data))
 }
 
-// sameNode compares payloads: as JSON values when both are objects or lists,
-// else byte by byte. A null payload and an empty one are the same here only if
-// the case says "" for what the program wrote as null, which cases do.
+// sameNode compares payloads as JSON if both are objects or arrays, and otherwise as bytes. Null
+// and empty payloads are equal.
 func sameNode(want, got []byte) bool {
 	if len(want) == 0 {
 		return len(got) == 0
@@ -142,7 +141,7 @@ func (p *player) expectStates(want map[string]any) {
 			if name == "epoch" {
 				p.expectEpoch(want[name])
 			} else if !emptyList(want[name]) {
-				p.fail("states.%s: nobody is controller", name)
+				p.fail("states.%s: no controller is active", name)
 			}
 			continue
 		}
@@ -223,8 +222,8 @@ func (p *player) expectStateMap(st *statemachine.Context, what string, want any)
 	}
 }
 
-// plain turns a value into what JSON would make of it.
-func plain(v any) any {
+// jsonValue returns v after a round trip through JSON.
+func jsonValue(v any) any {
 	data, err := json.Marshal(v)
 	if err != nil {
 		return v
@@ -237,19 +236,19 @@ func plain(v any) any {
 }
 
 func (p *player) compare(what string, want, got any) {
-	if g := plain(got); !reflect.DeepEqual(want, g) {
+	if g := jsonValue(got); !reflect.DeepEqual(want, g) {
 		p.fail("%s: expected %s, got %s", what, asJSON(want), asJSON(g))
 	}
 }
 
 func (p *player) compareSet(what string, want, got any) {
 	w, ok1 := want.([]any)
-	g, ok2 := plain(got).([]any)
-	if got == nil || plain(got) == nil {
+	g, ok2 := jsonValue(got).([]any)
+	if got == nil || jsonValue(got) == nil {
 		g, ok2 = []any{}, true
 	}
 	if !ok1 || !ok2 || !sameSet(w, g) {
-		p.fail("%s: expected %s, got %s", what, asJSON(want), asJSON(plain(got)))
+		p.fail("%s: expected %s, got %s", what, asJSON(want), asJSON(jsonValue(got)))
 	}
 }
 
@@ -287,7 +286,7 @@ func (p *player) expectReplies(want []any) {
 		return v
 	}
 	for i := range want {
-		if !reflect.DeepEqual(bare(want[i]), bare(plain(p.replies[i]))) {
+		if !reflect.DeepEqual(bare(want[i]), bare(jsonValue(p.replies[i]))) {
 			p.fail("reply %d: expected %s, got %s", i+1, asJSON(want[i]), asJSON(p.replies[i]))
 		}
 	}
@@ -341,8 +340,8 @@ func (p *player) since(from int) []sim.Note {
 	return p.w.Notes[from:]
 }
 
-// expectResult compares what decode, tools and transactions gave: a list in
-// order, or one; of each only the given fields count.
+// expectResult compares the results of decode, tool and multi steps: all of them if want is a list,
+// otherwise the last. Only the fields in want are compared.
 func (p *player) expectResult(want any) {
 	list, ok := want.([]any)
 	if !ok {
@@ -350,7 +349,7 @@ func (p *player) expectResult(want any) {
 		if len(p.results) > 0 {
 			last = p.results[len(p.results)-1]
 		}
-		p.expectPart("result", want, plain(last))
+		p.expectPart("result", want, jsonValue(last))
 		return
 	}
 	if len(list) != len(p.results) {
@@ -358,14 +357,14 @@ func (p *player) expectResult(want any) {
 		return
 	}
 	for i := range list {
-		p.expectPart(fmt.Sprintf("result %d", i+1), list[i], plain(p.results[i]))
+		p.expectPart(fmt.Sprintf("result %d", i+1), list[i], jsonValue(p.results[i]))
 	}
 }
 
 // expectPart compares the fields that want has.
 func (p *player) expectPart(what string, want, got any) {
 	if got == skippedResult {
-		p.skip("%s was not looked at", what)
+		p.skip("%s was not checked", what)
 		return
 	}
 	m, ok := want.(map[string]any)
@@ -390,11 +389,11 @@ func (p *player) expectPart(what string, want, got any) {
 	}
 }
 
-// expectAllPartitions wants the same of every partition of every topic.
+// expectAllPartitions compares every partition of every topic with want.
 func (p *player) expectAllPartitions(want map[string]any) {
 	c := p.active()
 	if c == nil {
-		p.fail("all_partitions: nobody is controller")
+		p.fail("all_partitions: no controller is active")
 		return
 	}
 	for _, t := range c.Controller().State().Topics() {
@@ -404,7 +403,7 @@ func (p *player) expectAllPartitions(want map[string]any) {
 				got["leader"], got["leader_epoch"], got["isr"], got["controller_epoch"] = l.Leader, l.LeaderEpoch, l.ISR, l.ControllerEpoch
 				got["version"] = l.ZKVersion
 			}
-			p.expectPart("all_partitions "+part.TopicPartition.String(), want, plain(got))
+			p.expectPart("all_partitions "+part.TopicPartition.String(), want, jsonValue(got))
 			if len(p.fails) > 8 {
 				return
 			}

@@ -11,9 +11,8 @@ import (
 	"strings"
 )
 
-// stepFields has, for each step, the fields that it reads beside do and hold.
-// A field that is not here would be passed over in silence, and what it was
-// meant to check would hold whatever the program does.
+// stepFields lists the fields that each step reads besides "do" and "hold". Others are rejected,
+// because ignoring them would silently disable a check.
 var stepFields = map[string]string{
 	"elect":                 "broker",
 	"create":                "path data rc",
@@ -54,9 +53,8 @@ var stepFields = map[string]string{
 	"clock":                 "start_ms at_ms",
 }
 
-// requestFields has what a description of a sent request may name, by its api;
-// "" is for every api. A name that no request has would match nothing, and
-// "was not sent" would always hold.
+// requestFields lists the fields of a request pattern by API; "" applies to all. Others are
+// rejected, because they would never match and "not_sent" would always pass.
 var requestFields = map[string]string{
 	"":               "api to from broker_epoch controller_id controller_epoch partition",
 	"LeaderAndIsr":   "leader leader_epoch isr zk_version partition_epoch replicas adding removing state_controller_epoch leader_recovery_state is_new",
@@ -64,14 +62,14 @@ var requestFields = map[string]string{
 	"StopReplica":    "delete leader_epoch",
 }
 
-// strictly decodes JSON in which every field has to be one that v has.
-func strictly(data []byte, v any) error {
+// decodeStrict decodes JSON and rejects unknown fields.
+func decodeStrict(data []byte, v any) error {
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.DisallowUnknownFields()
 	return dec.Decode(v)
 }
 
-// checkStep refuses an unknown step, and fields that a step does not read.
+// checkStep rejects an unknown step, and fields that a step does not read.
 func checkStep(raw json.RawMessage) error {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(raw, &fields); err != nil {
@@ -92,7 +90,7 @@ func checkStep(raw json.RawMessage) error {
 			return err
 		}
 		var e Expect
-		if err := strictly(rest, &e); err != nil {
+		if err := decodeStrict(rest, &e); err != nil {
 			return fmt.Errorf("expect: %w", err)
 		}
 		return e.check()
@@ -116,7 +114,7 @@ func checkStep(raw json.RawMessage) error {
 	return nil
 }
 
-// check refuses descriptions of requests that name what no request has.
+// check rejects unknown fields in the expectation.
 func (e *Expect) check() error {
 	for name, list := range map[string][]map[string]any{"sent": e.Sent, "not_sent": e.NotSent, "last_sent": e.LastSent, "request_counts": e.RequestCounts} {
 		for i, want := range list {
@@ -157,7 +155,7 @@ func checkRequest(want map[string]any) error {
 	return nil
 }
 
-// withoutBounds returns m without at_least and at_most, of which it needs one.
+// withoutBounds returns m without at_least and at_most. It fails if m has neither.
 func withoutBounds(m map[string]any) (map[string]any, error) {
 	rest := maps.Clone(m)
 	maps.DeleteFunc(rest, func(name string, v any) bool {
@@ -170,7 +168,7 @@ func withoutBounds(m map[string]any) (map[string]any, error) {
 	return rest, nil
 }
 
-// checkNames refuses unknown names in the parts of an expectation that are not structs.
+// checkNames rejects unknown names in the parts of an expectation that are not structs.
 func (e *Expect) checkNames() error {
 	if err := onlyFields(e.States, "controller epoch live shutting_down reassigning deleting ineligible partitions replicas"); err != nil {
 		return fmt.Errorf("states: %w", err)
@@ -186,7 +184,7 @@ func (e *Expect) checkNames() error {
 	return nil
 }
 
-// checkOps refuses fields that the operations of a transaction do not read.
+// checkOps rejects fields that the operations of a transaction do not read.
 func checkOps(raw json.RawMessage) error {
 	if raw == nil {
 		return nil

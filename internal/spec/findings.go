@@ -9,9 +9,8 @@ import (
 	"github.com/sirupsen/logrus"
 )
 
-// findings has the kinds of findings that only these commands report. When a
-// command was skipped, they are the ones that nobody can expect; whatever else
-// a case expects has to be reported all the same.
+// findings lists, by command, the kinds of findings that only that command reports. If it is
+// skipped, only expectations of these kinds are skipped with it.
 var findings = map[string]string{
 	"doctor": `chroot-not-at-end chroot-missing no-kafka-here no-auth invalid-json wrong-type missing-field unsupported-version
 		topic-without-data listener-without-protocol znode-near-limit too-many-children no-controller stale-controller
@@ -31,9 +30,7 @@ var findings = map[string]string{
 	"verify":            "throttle-left-over",
 }
 
-// unreportable tells whether only a command that was skipped could have reported
-// this: it is of a kind that the command reports, and not about the topic of one
-// that ran.
+// unreportable reports whether only a skipped command could have reported e.
 func (p *player) unreportable(e expectedError) bool {
 	if slices.Contains(p.toolTopics, e.About) {
 		return false
@@ -46,12 +43,11 @@ func (p *player) unreportable(e expectedError) bool {
 	return false
 }
 
-// bookkeeping are fields of log lines that say who wrote a line and when, not
-// what it is about: their numbers would be taken for what a case looks for.
+// bookkeeping lists the log fields that are left out of matching, because their numbers could match
+// by accident.
 var bookkeeping = []string{"controller_id", "controller_epoch", "event", "seq", "zk_version"}
 
-// says tells whether a text has these words; a number has to stand there as a
-// whole, so that 4 is not found in 14.
+// says reports whether text contains words. Numbers match as a whole, so 4 is not found in 14.
 func says(text, words string) bool {
 	if words == "" || strings.Trim(words, "0123456789") != "" {
 		return strings.Contains(text, words)
@@ -59,8 +55,7 @@ func says(text, words string) bool {
 	return regexp.MustCompile(`(^|[^0-9])` + words + `($|[^0-9])`).MatchString(text)
 }
 
-// expectErrors looks for each error among what was reported: the text names
-// about and contains says.
+// expectErrors checks that for each error some report contains both About and Says.
 func (p *player) expectErrors(want []expectedError) {
 	if len(want) == 0 {
 		return
@@ -92,7 +87,7 @@ func texts(ps []problem) string {
 	return asJSON(out)
 }
 
-// fieldsOf gives the fields of a log line that say what it is about, sorted.
+// fieldsOf returns the sorted field names of a log entry, without bookkeeping.
 func fieldsOf(all logrus.Fields) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(k string) bool { return slices.Contains(bookkeeping, k) })
 }

@@ -19,23 +19,22 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// player carries one case out.
+// player runs one case.
 type player struct {
-	ctx context.Context // of the run: commands that a case calls end with it
+	ctx context.Context // cancels the commands that the case calls
 	c   *Case
 	w   *sim.World
 
-	step  int // of when, for messages
+	step  int // position in "when", for messages
 	fails []string
 	skips []string
 	tools map[string]Tool
 	// toolSkips are the commands that were skipped, toolTopics the topics of those that ran.
 	toolSkips  map[string]bool
 	toolTopics []string
-	// undone says which step that changes something was skipped: what is expected
-	// after it cannot be judged.
-	undone string
-	began  time.Duration // when the first step other than clock came; -1 before it
+	// skippedChange describes a skipped step that would have changed the state.
+	skippedChange string
+	began         time.Duration // time of the first step other than "clock"; -1 before it
 
 	replies   []any
 	results   []any
@@ -49,25 +48,24 @@ type player struct {
 	followers map[int64]*configFollower // by the broker's session
 	faults    []func(*sim.Store)
 
-	candidate *sim.Candidate // the last one told to take part in an election
+	candidate *sim.Candidate // the candidate of the last elect step
 }
 
-// problem is something the sequence reported.
+// problem is a log entry, finding or error reported during a case.
 type problem struct {
 	level logrus.Level
 	text  string
 }
 
-// outcome of a case.
 type outcome struct{ fails, skips []string }
 
-// play runs a case from its given to its then.
+// play runs a case and returns its failures and skips.
 func play(ctx context.Context, c *Case, tools map[string]Tool) (out outcome) {
 	p := &player{ctx: ctx, c: c, tools: tools, epochs: map[int64]int64{}, clients: map[string]*client{}, first: -1, began: -1, brokers: map[string]*brokerProcess{},
 		followers: map[int64]*configFollower{}, toolSkips: map[string]bool{}}
 	defer func() {
 		if r := recover(); r != nil {
-			p.fail("panic: %v at %s", r, firstOwnLine(debug.Stack()))
+			p.fail("panic: %v at %s", r, panicSite(debug.Stack()))
 		}
 		out = outcome{p.fails, p.skips}
 	}()
@@ -84,15 +82,15 @@ func play(ctx context.Context, c *Case, tools map[string]Tool) (out outcome) {
 	}
 	p.step = 0
 	p.settle()
-	p.judge(&c.Then)
+	p.verify(&c.Then)
 	for _, v := range p.w.Violations() {
 		p.fail("invariant %s", v)
 	}
 	return outcome{}
 }
 
-// firstOwnLine finds where a panic came from.
-func firstOwnLine(stack []byte) string {
+// panicSite returns the file and line at which a panic was raised.
+func panicSite(stack []byte) string {
 	after := false
 	for _, line := range strings.Split(string(stack), "\n") {
 		line = strings.TrimSpace(line)
@@ -109,13 +107,12 @@ func (p *player) fail(format string, args ...any) {
 	p.fails = append(p.fails, p.where()+fmt.Sprintf(format, args...))
 }
 
-// judge checks an expectation. Where a step before it was skipped that changes
-// something, what differs is no fault: it is named among what was skipped.
-func (p *player) judge(e *Expect) {
+// verify checks an expectation. After a skipped state change, mismatches count as skips.
+func (p *player) verify(e *Expect) {
 	before := len(p.fails)
 	p.expect(e)
-	if p.undone != "" && len(p.fails) > before {
-		p.skips = append(p.skips, fmt.Sprintf("%s%d expectations could not be judged, since %s", p.where(), len(p.fails)-before, p.undone))
+	if p.skippedChange != "" && len(p.fails) > before {
+		p.skips = append(p.skips, fmt.Sprintf("%s%d expectations could not be checked, since %s", p.where(), len(p.fails)-before, p.skippedChange))
 		p.fails = p.fails[:before]
 	}
 }
@@ -123,7 +120,7 @@ func (p *player) judge(e *Expect) {
 // leaveOut skips a step that would have changed something.
 func (p *player) leaveOut(why string) {
 	p.skip("%s", why)
-	p.undone = why
+	p.skippedChange = why
 }
 
 func (p *player) skip(format string, args ...any) {
@@ -137,7 +134,7 @@ func (p *player) where() string {
 	return fmt.Sprintf("step %d: ", p.step)
 }
 
-// options are those of the controllers in a case.
+// options returns the controller options of a case.
 func (c *Case) options() controller.Options {
 	cfg := c.Given.Config
 	v := kafka.V2_7IV2
@@ -156,7 +153,7 @@ func (c *Case) options() controller.Options {
 	}
 }
 
-// begin makes the world of the case.
+// begin sets up the state in "given".
 func (p *player) begin() error {
 	w, err := sim.NewWorld(1, p.c.options())
 	if err != nil {
@@ -215,7 +212,7 @@ func (p *player) applyStat(path string, n *zkserver.Saved) error {
 	return nil
 }
 
-// startGiven puts a broker in that is there from the start.
+// startGiven registers a broker listed in "given".
 func (p *player) startGiven(id kafka.BrokerID, epoch int64) error {
 	path := zkpaths.BrokerPath(id)
 	data := caseRegistration(id)
@@ -244,7 +241,7 @@ func (p *player) settle() {
 	}
 }
 
-// do carries a step out, and settles unless it holds.
+// do runs a step and then settles, unless the step has "hold".
 func (p *player) do(s *Step) {
 	f := stepOf(s.Do)
 	if f == nil {
@@ -263,11 +260,10 @@ func (p *player) do(s *Step) {
 	}
 }
 
-// active is the controller in charge; without one, the last one made.
+// active returns the active controller, or nil.
 func (p *player) active() *sim.Candidate { return p.w.Active() }
 
-// logged gives the lines of the log since the start as problems, and those
-// that decoding and tools added.
+// reported returns the problems from decode and tool steps and the controllers' log entries.
 func (p *player) reported() []problem {
 	out := slices.Clone(p.problems)
 	for _, n := range p.w.Notes {
@@ -278,8 +274,7 @@ func (p *player) reported() []problem {
 	return out
 }
 
-// logText gives message and the named fields as one text; a topic and partition field
-// are also joined.
+// logText formats the message and the named fields, plus topic-partition if the entry has both.
 func logText(l sim.Logged, fields []string) string {
 	var b strings.Builder
 	b.WriteString(l.Message)

@@ -11,8 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/sim"
 )
 
-// views gives a sent request as a case may describe it: one view for the
-// whole, and one for each partition in it.
+// views flattens a request for matching: one map per partition, then one for the whole request.
 func views(s sim.Sent) []map[string]any {
 	whole := map[string]any{"api": s.Request.Kind().String(), "to": s.To, "from": s.From, "broker_epoch": s.Request.Epoch()}
 	var rows []map[string]any
@@ -70,7 +69,7 @@ func noNil(ids []kafka.BrokerID) []kafka.BrokerID {
 	return ids
 }
 
-// matches tells whether a request is one with at least these fields.
+// matches reports whether a request is one with at least these fields.
 func (p *player) matches(want map[string]any, s sim.Sent) bool {
 	for _, v := range views(s) {
 		if p.matchesView(want, v) {
@@ -89,7 +88,7 @@ func (p *player) matchesView(want, view map[string]any) bool {
 		if n, isNumber := w.(float64); isNumber && k == "broker_epoch" {
 			w = float64(p.epochOf(int64(n)))
 		}
-		g := plain(got)
+		g := jsonValue(got)
 		if wl, isList := w.([]any); isList && (k == "partitions" || k == "live") {
 			gl, _ := g.([]any)
 			if !sameSet(wl, gl) {
@@ -157,8 +156,7 @@ func (p *player) expectRequests(e *Expect) {
 	}
 }
 
-// expectLast wants the last request of its kind, receiver and partition to
-// have the other fields.
+// expectLast checks that the last request with the same API, receiver and partition matches want.
 func (p *player) expectLast(want map[string]any, all []sim.Sent) {
 	key := map[string]any{}
 	for _, k := range []string{"api", "to", "partition"} {
@@ -182,7 +180,7 @@ func (p *player) similar(want map[string]any, all []sim.Sent) string {
 	var out []string
 	for _, s := range all {
 		for _, v := range views(s) {
-			if v["api"] != want["api"] || want["to"] != nil && !reflect.DeepEqual(plain(v["to"]), want["to"]) ||
+			if v["api"] != want["api"] || want["to"] != nil && !reflect.DeepEqual(jsonValue(v["to"]), want["to"]) ||
 				want["partition"] != nil && v["partition"] != want["partition"] {
 				continue
 			}
@@ -206,7 +204,7 @@ func describe(s sim.Sent) string {
 	return asJSON(v[:max(1, len(v)-1)])
 }
 
-// expectOrder wants these to have happened in this order.
+// expectOrder checks that the items happened in this order.
 func (p *player) expectOrder(want []any) {
 	at := 0
 	for i, w := range want {

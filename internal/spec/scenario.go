@@ -24,14 +24,14 @@ import (
 // spec/controller.md §10: brokers 1, 2 and 3 live, each with a candidate, 1 in
 // charge with epoch 1, partition t-0 on [1,2,3], the latest protocol version.
 //
-// What acts, then settles unless "hold" stands before it:
+// Actions; the world settles after each, unless it is prefixed with "hold":
 //
 //	brokers 4,5               start these
 //	topic T 0=1,2 1=2,1       create a topic's znode
 //	elect N                   start a candidate
 //	die N,M   bounce N        sessions end (in one go); end and come back in one go
 //	start N,M                 start brokers that died
-//	stop N                    the process ends in good order (no controlled shutdown)
+//	stop N                    the process exits cleanly (no controlled shutdown)
 //	expire N                  the candidate's session ends, then it gets a new one
 //	create|set PATH DATA      znodes by hand; no DATA is null, "" is empty
 //	delete|rmr PATH
@@ -50,14 +50,14 @@ import (
 //	tick · advance 5s · go    auto-balancing; virtual time; just settle
 //	fault N OP PATH EFFECT [TIMES|always]   N's next such operation: a code, lose, expire
 //	before N OP PATH | CMD | CMD …          ahead of N's next such operation, in the middle of its handler, others act
-//	step N [COUNT]            N handles one event; with "hold" nobody else does anything
+//	step N [COUNT]            N handles one event; with "hold" nothing else runs
 //	version V                 the protocol version of candidates started from now on
 //	unclean-default <default>|N true|false  the broker-wide configuration, as kafka-configs changes it
 //	answer-top N ERROR        N's held answers come as an error of the whole request
 //	event N NAME              put an event without content into N's queue
-//	api …                     a request to the one in charge; see scenarioAPI
+//	api …                     a request to the active controller; see Scenario.api
 //
-// What shows:
+// Queries:
 //
 //	state [T-0 …]   partitions with their znode and state; all known if none is named
 //	assign T-0      the topic znode's lists
@@ -67,24 +67,24 @@ import (
 //	answers         what brokers answered since the last answers
 //	reports         reports about znodes since the last reports: path, reason, remedy
 //	handled         events processed since the last handled
-//	active          who believes to be the controller · hosts N · meter (unclean elections) · metadata N
+//	active          candidates that consider themselves active · hosts N · meter (unclean elections) · metadata N
 //	znode PATH · stat PATH · topic-id T · children PATH · controller · gauges · queues · log [LEVEL]
 type Scenario struct {
 	w       *sim.World
 	out     strings.Builder
-	shown   int // notes that sent has shown, and so on
+	shown   int // position in Notes of the "sent" query; the fields below serve the other queries
 	written int
 	logged  int
 
-	answered, told, handled int
+	answered, reported, handled int
 
-	nobody bool                     // brokers start without a candidate, until one was elected by hand
-	ids    map[string]kafka.TopicID // that topic-id has shown
+	noCandidates bool                     // brokers start without a candidate until the first "elect"
+	ids          map[string]kafka.TopicID // that topic-id has shown
 }
 
-// NewScenario makes a world. Options are words: "version=2.4", "controller=3",
-// "brokers=1,2", "empty" (no topic), "nobody" (no candidate yet), "unclean",
-// "no-deletion", "rebalance", "kafka-order" (no step shares a batch with another, as in the original).
+// NewScenario returns a scenario. Options are words: "version=2.4", "controller=3", "brokers=1,2",
+// "empty" (no topic), "nobody" (no candidate yet), "unclean", "no-deletion", "rebalance",
+// "kafka-order" (no step shares a batch with another, as in Kafka).
 func NewScenario(options []string) (*Scenario, error) {
 	opts := controller.Options{Version: kafka.V3_9IV0, DeleteTopics: true, ImbalancePercent: 10, ImbalanceCheck: 300 * time.Second,
 		DefaultPartitions: 1, DefaultReplication: 1}
@@ -122,7 +122,7 @@ func NewScenario(options []string) (*Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Scenario{w: w, nobody: nobody}
+	s := &Scenario{w: w, noCandidates: nobody}
 	for _, id := range list {
 		if err := w.Start(id, nil); err != nil {
 			return nil, err
@@ -148,10 +148,10 @@ func NewScenario(options []string) (*Scenario, error) {
 	return s, err
 }
 
-// World is the world underneath.
+// World returns the simulated cluster.
 func (s *Scenario) World() *sim.World { return s.w }
 
-// Play runs a script and gives what its lines showed.
+// Play runs a script and returns the output of its queries. It stops at the first error.
 func (s *Scenario) Play(script string) (string, error) {
 	s.out.Reset()
 	for _, line := range strings.Split(script, "\n") {
@@ -172,7 +172,7 @@ func (s *Scenario) Play(script string) (string, error) {
 func (s *Scenario) line(line string) error {
 	rest, hold := strings.CutPrefix(line, "hold ")
 	words := strings.Fields(rest)
-	if show := s.shower(words[0]); show != nil {
+	if show := s.query(words[0]); show != nil {
 		return show(words[1:])
 	}
 	if words[0] == "before" {
@@ -187,7 +187,7 @@ func (s *Scenario) line(line string) error {
 func parseID(s string) (kafka.BrokerID, error) {
 	n, err := strconv.ParseInt(s, 10, 32)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no broker id", s)
+		return 0, fmt.Errorf("%q is not a broker id", s)
 	}
 	return kafka.BrokerID(n), nil
 }
@@ -210,7 +210,7 @@ func parseIDs(s string) ([]kafka.BrokerID, error) {
 // each calls f for the ids in the first word.
 func each(words []string, f func(kafka.BrokerID) error) error {
 	if len(words) == 0 {
-		return errWhich
+		return errNoBroker
 	}
 	list, err := parseIDs(words[0])
 	if err != nil {
@@ -231,7 +231,7 @@ func (s *Scenario) act(cmd string, words []string, line string) error {
 	case "topic":
 		return s.topic(words)
 	case "elect":
-		s.nobody = false
+		s.noCandidates = false
 		return each(words, func(id kafka.BrokerID) error { s.w.Candidate(id).Put(events.Startup{}); return nil })
 	case "stop":
 		return each(words, s.stop)
@@ -313,7 +313,7 @@ func (s *Scenario) start(id kafka.BrokerID) error {
 	if err := s.w.Start(id, nil); err != nil {
 		return err
 	}
-	if !s.nobody {
+	if !s.noCandidates {
 		s.w.Candidate(id).Put(events.Startup{})
 	}
 	return nil
@@ -333,7 +333,7 @@ func (s *Scenario) stop(id kafka.BrokerID) error {
 func (s *Scenario) put(ev events.Event) error {
 	c := s.w.Active()
 	if c == nil {
-		return fmt.Errorf("nobody is controller")
+		return fmt.Errorf("no controller is active")
 	}
 	c.Put(ev)
 	return nil
@@ -510,7 +510,7 @@ func (s *Scenario) answer(words []string) error {
 			s.w.Answer(a)
 		}
 		if !found {
-			return fmt.Errorf("broker %d has no answer to give", id)
+			return fmt.Errorf("broker %d has no held answer", id)
 		}
 		return nil
 	})
@@ -598,9 +598,8 @@ func (s *Scenario) event(words []string) error {
 	return each(words, func(id kafka.BrokerID) error { s.w.Candidate(id).Put(known[words[1]]); return nil })
 }
 
-// ---- what shows
-
-func (s *Scenario) shower(cmd string) func(words []string) error {
+// query returns the function that prints a query, or nil if cmd is not a query.
+func (s *Scenario) query(cmd string) func(words []string) error {
 	switch cmd {
 	case "state":
 		return s.showState
@@ -644,13 +643,13 @@ func (s *Scenario) shower(cmd string) func(words []string) error {
 	case "metadata":
 		return s.showMetadata
 	}
-	return s.showerOfMore(cmd)
+	return s.moreQuery(cmd)
 }
 
-// forget makes all showers begin from here.
+// forget makes all queries ignore what has happened so far.
 func (s *Scenario) forget() {
 	n := len(s.w.Notes)
-	s.shown, s.written, s.logged, s.answered, s.told, s.handled = n, n, n, n, n, n
+	s.shown, s.written, s.logged, s.answered, s.reported, s.handled = n, n, n, n, n, n
 }
 
 func (s *Scenario) print(format string, args ...any) { fmt.Fprintf(&s.out, format+"\n", args...) }
@@ -751,8 +750,8 @@ func (s *Scenario) showReplicas(words []string) error {
 	return nil
 }
 
-// showSent merges requests that differ only in their receiver, as long as
-// nothing but requests of the same kind to others stands between them.
+// showSent prints the requests sent. It merges those that differ only in their receiver, unless
+// that would reorder request types or the requests to one broker.
 func (s *Scenario) showSent() {
 	type group struct {
 		text string

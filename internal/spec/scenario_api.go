@@ -11,14 +11,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// api sends a request to the one in charge, or to broker N with "to=N". The
-// answer is printed when it comes.
+// api sends a request to the active controller, or to broker N with "to=N". The answer is printed
+// when it comes.
 //
 //	api reassign T-0=4,5 T-1=cancel
 //	api list [T-0 …]
 //	api elect preferred|unclean [T-0 …]
 //	api shutdown N [epoch=E]
-//	api alter N T-0 isr=1,2 [le=] [pe=] [recovery=] [v=] [epoch=]    what is left out is right
+//	api alter N T-0 isr=1,2 [le=] [pe=] [recovery=] [v=] [epoch=]    omitted values are the current ones
 //	api create T 0=1,2 … · api partitions T COUNT · api delete T
 //	api pids N
 func (s *Scenario) api(words []string) error {
@@ -62,7 +62,7 @@ func (s *Scenario) api(words []string) error {
 	return s.put(ev)
 }
 
-// checkOptions refuses an option that a request would pass over in silence.
+// checkOptions rejects options that the request would ignore.
 func checkOptions(request string, args []string) error {
 	known, ok := map[string]string{"shutdown": "to epoch", "alter": "to isr le pe recovery v epoch topic-id", "pids": "to"}[request]
 	for _, w := range args {
@@ -94,7 +94,7 @@ func number(words []string, key string, otherwise int64) (int64, error) {
 	}
 	n, err := strconv.ParseInt(v, 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("%s=%q is no number", key, v)
+		return 0, fmt.Errorf("%s=%q is not a number", key, v)
 	}
 	return n, nil
 }
@@ -149,7 +149,7 @@ func (s *Scenario) apiElect(words []string) (events.Event, error) {
 
 func (s *Scenario) apiShutdown(words []string) (events.Event, error) {
 	if len(words) == 0 {
-		return nil, errWhich
+		return nil, errNoBroker
 	}
 	id, err := parseID(words[0])
 	if err != nil {
@@ -258,7 +258,7 @@ func (s *Scenario) apiTopics(cmd string, words []string) (events.Event, error) {
 
 func (s *Scenario) apiProducerIDs(words []string) (events.Event, error) {
 	if len(words) == 0 {
-		return nil, errWhich
+		return nil, errNoBroker
 	}
 	id, err := parseID(words[0])
 	if err != nil {

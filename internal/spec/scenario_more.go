@@ -13,10 +13,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// before lets others act in the middle of a handler: ahead of N's next
-// operation of that kind on that path the commands are carried out, and every
-// other candidate handles what comes of them. So N goes on with a view of the
-// world that is no longer true.
+// before runs commands in the middle of a handler, just before N's next matching operation. The
+// other candidates handle the resulting events, and N continues with a stale view.
 func (s *Scenario) before(line string) error {
 	parts := strings.Split(line, "|")
 	words := strings.Fields(parts[0])
@@ -56,7 +54,7 @@ func (s *Scenario) stepOthers(id kafka.BrokerID) bool {
 	return false
 }
 
-// step lets a candidate handle so many events, and nobody else anything.
+// step lets one candidate handle the given number of events.
 func (s *Scenario) step(words []string) error {
 	n := 1
 	if len(words) > 1 {
@@ -75,7 +73,7 @@ func (s *Scenario) step(words []string) error {
 	})
 }
 
-// setVersion is the protocol version of candidates that start from now on.
+// setVersion sets the protocol version of candidates that start from now on.
 func (s *Scenario) setVersion(words []string) error {
 	if len(words) != 1 {
 		return fmt.Errorf("which version?")
@@ -85,8 +83,7 @@ func (s *Scenario) setVersion(words []string) error {
 	return err
 }
 
-// answerTop gives a broker's held answers as an error for the request as a
-// whole, with no row for any partition.
+// answerTop delivers a broker's held responses with a top-level error and no partitions.
 func (s *Scenario) answerTop(words []string) error {
 	if len(words) != 2 {
 		return fmt.Errorf("want a broker and an error")
@@ -103,7 +100,7 @@ func (s *Scenario) answerTop(words []string) error {
 	return s.answer(words[:1])
 }
 
-// faultTimes reads how often a fault happens.
+// faultTimes parses how often a fault happens.
 func (s *Scenario) faultTimes(f *sim.Fault, words []string) error {
 	if len(words) < 5 {
 		return nil
@@ -117,9 +114,7 @@ func (s *Scenario) faultTimes(f *sim.Fault, words []string) error {
 	return err
 }
 
-// ---- what shows
-
-func (s *Scenario) showerOfMore(cmd string) func(words []string) error {
+func (s *Scenario) moreQuery(cmd string) func(words []string) error {
 	switch cmd {
 	case "answers":
 		return func([]string) error { s.showAnswers(); return nil }
@@ -177,11 +172,11 @@ func (s *Scenario) showHosts(words []string) error {
 	})
 }
 
-// showReports shows what was reported about znodes since the last time, each
-// line as often as it was logged: path, reason, remedy (design decision D10).
+// showReports shows what was reported about znodes since the last time, each line as often as it
+// was logged: path, reason, remedy (adr/0003).
 func (s *Scenario) showReports() {
-	for ; s.told < len(s.w.Notes); s.told++ {
-		l, ok := s.w.Notes[s.told].(sim.Logged)
+	for ; s.reported < len(s.w.Notes); s.reported++ {
+		l, ok := s.w.Notes[s.reported].(sim.Logged)
 		if !ok {
 			continue
 		}
@@ -203,7 +198,7 @@ func (s *Scenario) showHandled() {
 	}
 }
 
-// showActive shows who believes to be the controller, whatever /controller says.
+// showActive shows the candidates that consider themselves active, regardless of /controller.
 func (s *Scenario) showActive() {
 	var ids []kafka.BrokerID
 	for id, c := range s.w.Candidates {
@@ -215,8 +210,8 @@ func (s *Scenario) showActive() {
 	s.print("active %s", list(ids))
 }
 
-// showTopicID tells whether a topic's znode has an id, and whether it is the
-// one that was shown before.
+// showTopicID shows whether a topic's znode has an id, and whether it is the one that was shown
+// before.
 func (s *Scenario) showTopicID(words []string) error {
 	if len(words) != 1 {
 		return fmt.Errorf("which topic?")

@@ -19,7 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// stepOf gives what carries a step of a case's when out, or nil.
+// stepOf returns the function that runs a step, or nil if the step is unknown.
 func stepOf(do string) func(*player, *Step) error {
 	switch do {
 	case "elect":
@@ -41,7 +41,7 @@ func stepOf(do string) func(*player, *Step) error {
 	case "deliver":
 		return deliver
 	case "expect":
-		return func(p *player, s *Step) error { p.judge(&s.Expect); return nil }
+		return func(p *player, s *Step) error { p.verify(&s.Expect); return nil }
 	case "tick":
 		return tick
 	case "topic-unclean-enabled":
@@ -63,11 +63,11 @@ func stepOf(do string) func(*player, *Step) error {
 	case "mark-requests":
 		return func(p *player, _ *Step) error { p.marked = len(p.w.Notes); return nil }
 	}
-	return edgeStepOf(do)
+	return sessionStepOf(do)
 }
 
-// edgeStepOf has the steps about sessions, connections and clocks.
-func edgeStepOf(do string) func(*player, *Step) error {
+// sessionStepOf is stepOf for the steps about sessions, connections and clocks.
+func sessionStepOf(do string) func(*player, *Step) error {
 	switch do {
 	case "zk":
 		return zkCall
@@ -102,11 +102,11 @@ func edgeStepOf(do string) func(*player, *Step) error {
 	return nil
 }
 
-var errWhich = errors.New("it does not say which broker")
+var errNoBroker = errors.New("it does not say which broker")
 
 func elect(p *player, s *Step) error {
 	if s.Broker == nil {
-		return errWhich
+		return errNoBroker
 	}
 	if p.first < 0 {
 		p.first = len(p.w.Notes)
@@ -132,7 +132,7 @@ func changeNode(p *player, s *Step) error {
 	var code zkserver.Code
 	switch s.Do {
 	case "create":
-		p.needParent(s.Path)
+		p.createParents(s.Path)
 		code = p.w.ZK.Write(p.w.Admin, op).Code
 	case "set":
 		op.Kind = zkserver.OpSet
@@ -146,8 +146,8 @@ func changeNode(p *player, s *Step) error {
 	return wantCode(code, s.RC)
 }
 
-// needParent makes what a create stands on, for a case's parents exist.
-func (p *player) needParent(path string) {
+// createParents creates the missing ancestors of path, which cases take for granted.
+func (p *player) createParents(path string) {
 	for i := 1; i < len(path); i++ {
 		if path[i] == '/' {
 			p.w.ZK.Write(p.w.Admin, zkserver.Op{Path: path[:i], ACL: zkserver.OpenACL()})
@@ -167,7 +167,7 @@ func wantCode(got zkserver.Code, want string) error {
 
 func register(p *player, s *Step) error {
 	if s.Broker == nil {
-		return errWhich
+		return errNoBroker
 	}
 	id := kafka.BrokerID(*s.Broker)
 	data, err := text(s.Data)
@@ -198,7 +198,7 @@ func register(p *player, s *Step) error {
 
 func unregister(p *player, s *Step) error {
 	if s.Broker == nil {
-		return errWhich
+		return errNoBroker
 	}
 	id := kafka.BrokerID(*s.Broker)
 	if p.w.Brokers[id] == nil || p.w.Brokers[id].Session == 0 {
@@ -214,7 +214,7 @@ func unregister(p *player, s *Step) error {
 
 func sessionExpired(p *player, s *Step) error {
 	if s.Broker == nil {
-		return errWhich
+		return errNoBroker
 	}
 	id := kafka.BrokerID(*s.Broker)
 	if c := p.w.Candidates[id]; c != nil && s.Paused {
@@ -227,11 +227,10 @@ func sessionExpired(p *player, s *Step) error {
 	return nil
 }
 
-// resume wakes a paused process with a session of its own, so that only the
-// fence stands between it and the cluster.
+// resume wakes a paused process with a new session, so that only fencing can stop its writes.
 func resume(p *player, s *Step) error {
 	if s.Broker == nil {
-		return errWhich
+		return errNoBroker
 	}
 	c := p.w.Candidates[kafka.BrokerID(*s.Broker)]
 	if c == nil || !c.Paused {
@@ -247,7 +246,7 @@ func resume(p *player, s *Step) error {
 	}
 	c.Store.Reconnect()
 	c.Queue.ClearAndPut(ev)
-	c.Put(events.Expire{}) // of which it learns when it has done that
+	c.Put(events.Expire{}) // it learns of the expiry only afterwards
 	c.Paused = false
 	return nil
 }
@@ -363,7 +362,7 @@ func orderedLists(raw json.RawMessage) (names []string, lists [][]int32, err err
 
 func (p *player) controlledShutdown(s *Step, answer func(any)) (events.Event, error) {
 	if s.Broker == nil {
-		return nil, errWhich
+		return nil, errNoBroker
 	}
 	epoch := kafka.NoBrokerEpoch
 	if s.BrokerEpoch != nil {
@@ -412,7 +411,7 @@ func electLeaders(s *Step, answer func(any)) (events.Event, error) {
 	return ev, nil
 }
 
-// errorCodes gives Kafka's error codes by name.
+// errorCodes returns Kafka's error codes by name.
 func errorCodes() map[string]kafka.ErrorCode {
 	m := map[string]kafka.ErrorCode{}
 	for c := kafka.ErrorCode(-1); c < 200; c++ {
@@ -421,14 +420,14 @@ func errorCodes() map[string]kafka.ErrorCode {
 	return m
 }
 
-// reply is a broker's answer to the controller's last request of that kind.
+// reply delivers a broker's response to the controller's last request of that kind.
 func reply(p *player, s *Step) error {
 	if s.From == nil {
-		return errWhich
+		return errNoBroker
 	}
 	c := p.active()
 	if c == nil {
-		return errors.New("nobody is controller")
+		return errors.New("no controller is active")
 	}
 	from := kafka.BrokerID(*s.From)
 	codes := map[kafka.TopicPartition]kafka.ErrorCode{}
@@ -451,8 +450,8 @@ func reply(p *player, s *Step) error {
 	}
 	last := p.lastRequest(from, s)
 	if last == nil && s.API == "StopReplica" && !s.Delete {
-		// A plain stop may have gone out together with the deletion: its answer
-		// is then one to a request of the same rows that deletes nothing.
+		// The stop may have been merged into the deletion. Answer an equivalent request that deletes
+		// nothing.
 		stop := &control.StopReplicaRequest{}
 		for tp := range codes {
 			stop.Partitions = append(stop.Partitions, control.StopPartition{TopicPartition: tp})
@@ -474,9 +473,8 @@ func orNone(s string) string {
 	return s
 }
 
-// lastRequest finds the last request that a scripted reply answers. Deletions
-// the script did not answer yet stay pending in one broker's later answers, so
-// a StopReplica is looked for that names the partitions, too.
+// lastRequest returns the last request that a scripted reply could answer, or nil. A StopReplica
+// must also name one of the reply's partitions, since several may be pending.
 func (p *player) lastRequest(to kafka.BrokerID, s *Step) control.Request {
 	for _, n := range slices.Backward(p.w.Notes) {
 		sent, ok := n.(sim.Sent)
@@ -498,7 +496,7 @@ func (p *player) lastRequest(to kafka.BrokerID, s *Step) control.Request {
 
 func deliver(p *player, s *Step) error {
 	if s.To == nil {
-		return errWhich
+		return errNoBroker
 	}
 	b, err := p.running(kafka.BrokerID(*s.To))
 	if err != nil {
@@ -510,7 +508,7 @@ func deliver(p *player, s *Step) error {
 	}
 	var resp control.Response
 	answered := false
-	b.happen(brokers.Control{Request: req, Reply: func(r control.Response) { resp, answered = r, true }})
+	b.handle(brokers.Control{Request: req, Reply: func(r control.Response) { resp, answered = r, true }})
 	switch {
 	case !answered:
 		return fmt.Errorf("broker %d gave no answer", *s.To)
@@ -526,7 +524,7 @@ func deliver(p *player, s *Step) error {
 
 func (p *player) controlRequest(s *Step) (control.Request, kafka.TopicPartition, error) {
 	var tp kafka.TopicPartition
-	if s.Partition != "" || s.API != "UpdateMetadata" { // which may carry the list of brokers alone
+	if s.Partition != "" || s.API != "UpdateMetadata" { // UpdateMetadata may have no partitions
 		var err error
 		if tp, err = kafka.ParseTopicPartition(s.Partition); err != nil {
 			return nil, tp, err
@@ -575,8 +573,8 @@ func tick(p *player, s *Step) error {
 	return nil
 }
 
-// race runs the inner step between two operations of the active controller, or,
-// while nobody is in charge, of the candidate that was told last to take part.
+// race runs the inner step between two operations of the active controller, or, if there is none,
+// of the candidate of the last elect step.
 func race(p *player, s *Step) error {
 	c := p.active()
 	if c == nil {
@@ -663,7 +661,7 @@ func zkACL(p *player, s *Step) error {
 	return nil
 }
 
-// everyStore applies a fault to the stores of all candidates, those to come too.
+// everyStore applies a fault to the stores of all current and future candidates.
 func (p *player) everyStore(f func(*sim.Store)) {
 	p.faults = append(p.faults, f)
 	for _, c := range p.w.Candidates {
@@ -676,7 +674,7 @@ func generateTopics(p *player, s *Step) error {
 	if err := json.Unmarshal(s.Replicas, &lists); err != nil {
 		var one []int32
 		if err := json.Unmarshal(s.Replicas, &one); err != nil {
-			return fmt.Errorf("replicas %.40s is no list of broker ids: %w", s.Replicas, err)
+			return fmt.Errorf("replicas %.40s is not a list of broker ids: %w", s.Replicas, err)
 		}
 		lists = [][]int32{one}
 	}

@@ -20,30 +20,29 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// skippedResult stands in the results for a tool that was skipped.
+// skippedResult is the placeholder result of a skipped command.
 const skippedResult = "\x00skipped"
 
-// ToolCall is an operator's command in a case: the fields it has.
+// ToolCall is an admin command in a case, with its arguments.
 type ToolCall struct {
 	Cmd, Topic, Plan, Connect string
 	Assignment                map[int32][]kafka.BrokerID
 	Cancel                    []kafka.TopicPartition
 
-	// Of generate: the topics to move, and the brokers to move them to.
+	// For "generate": the topics to move, and the brokers to move them to.
 	Topics      []string
 	Brokers     []kafka.BrokerID
 	IgnoreRacks bool
 }
 
-// ToolAnswer is what a command gave: a result that has the fields the case may
-// look at, and what it reported, one text a finding. Err is a finding, too.
+// ToolAnswer is the outcome of a command. Err is matched like a finding.
 type ToolAnswer struct {
 	Result   any
 	Findings []string
 	Err      error
 }
 
-// Tool carries a command out on a ZooKeeper session.
+// Tool runs a command on a ZooKeeper session.
 type Tool func(ctx context.Context, zk controller.Store, call ToolCall) ToolAnswer
 
 // toolStep runs an operator's command.
@@ -107,7 +106,7 @@ func (p *player) runTool(t Tool, s *Step) error {
 	return nil
 }
 
-// generatePlan makes topics of one replica and the plan that moves them.
+// generatePlan creates topics with one replica and returns a plan that moves them.
 func (p *player) generatePlan(g *generated) (string, error) {
 	var moves []zkpaths.Reassignment
 	for i := range g.Topics {
@@ -125,14 +124,13 @@ func (p *player) generatePlan(g *generated) (string, error) {
 	return string(zkpaths.EncodeReassignments(moves)), nil
 }
 
-// inCharge gives the active controller, electing one first if there is none:
-// the commands go through it.
-func (p *player) inCharge() error {
+// ensureController elects a controller if none is active.
+func (p *player) ensureController() error {
 	if p.active() != nil {
 		return nil
 	}
 	if len(p.c.Given.Brokers) == 0 {
-		return fmt.Errorf("no broker is there to be controller")
+		return fmt.Errorf("the case has no broker to elect")
 	}
 	id := p.c.Given.Brokers[0].ID
 	if err := elect(p, &Step{Broker: &id}); err != nil {
@@ -146,7 +144,7 @@ func (p *player) inCharge() error {
 }
 
 func createTopic(p *player, s *Step) error {
-	if err := p.inCharge(); err != nil {
+	if err := p.ensureController(); err != nil {
 		return err
 	}
 	t := events.NewTopic{Name: s.Topic, Partitions: -1, ReplicationFactor: -1, Assignment: map[int32][]kafka.BrokerID{}}
@@ -166,7 +164,7 @@ func createTopic(p *player, s *Step) error {
 
 // executePlan asks the controller for the moves of a plan.
 func executePlan(p *player, s *Step) error {
-	if err := p.inCharge(); err != nil {
+	if err := p.ensureController(); err != nil {
 		return err
 	}
 	plan := s.Plan
@@ -212,7 +210,7 @@ func (p *player) toolAnswer(about string, e events.RowError) {
 }
 
 func addPartitions(p *player, s *Step) error {
-	if err := p.inCharge(); err != nil {
+	if err := p.ensureController(); err != nil {
 		return err
 	}
 	more := events.MorePartitions{Topic: s.Topic, Count: int32(s.Count)}
@@ -246,7 +244,7 @@ func unquote(raw json.RawMessage, s *string) error {
 	return nil
 }
 
-// sortedChanges gives the changes up to a time, in time order.
+// sortedChanges returns the changes up to a time, in time order.
 func sortedChanges(all []isrChange, until time.Duration) []isrChange {
 	var out []isrChange
 	for _, c := range all {

@@ -9,15 +9,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// client is one named ZooKeeper session of a case, with what a real client
-// library keeps: the watches it believes to have, and the last zxid it saw.
+// client is a named ZooKeeper session. Like a real client, it tracks its watches and last zxid.
 type client struct {
 	name      string
 	session   int64
 	watcher   zkserver.Watcher
 	connected bool
 	seen      int64
-	armed     []clientWatch
+	watches   []clientWatch
 }
 
 type clientWatch struct {
@@ -31,7 +30,7 @@ type clientNote struct {
 	data                        []byte
 }
 
-// is tells whether a case's description of an answer or an event fits.
+// is reports whether n matches the description in a case.
 func (n clientNote) is(want map[string]any) bool {
 	for k, v := range want {
 		var got any
@@ -85,7 +84,7 @@ func (p *player) connect(c *client) {
 }
 
 func (p *player) notice(c *client, n zkpaths.Notice) {
-	c.armed = slices.DeleteFunc(c.armed, func(w clientWatch) bool {
+	c.watches = slices.DeleteFunc(c.watches, func(w clientWatch) bool {
 		return w.path == n.Path && ((w.kind == "child") == (n.Type == zkpaths.NodeChildrenChanged) || n.Type == zkpaths.NodeDeleted)
 	})
 	p.w.Add(clientNote{session: c.name, watch: noticeNames[n.Type], path: n.Path})
@@ -124,8 +123,8 @@ func zkCall(p *player, s *Step) error {
 	}
 	if s.Watch && (code == zkserver.OK || kind == "exist") {
 		tree.Watch(c.watcher, table, s.Path)
-		if w := (clientWatch{kind, s.Path}); !slices.Contains(c.armed, w) {
-			c.armed = append(c.armed, w)
+		if w := (clientWatch{kind, s.Path}); !slices.Contains(c.watches, w) {
+			c.watches = append(c.watches, w)
 		}
 	}
 	c.seen = tree.Zxid()
@@ -160,8 +159,7 @@ func zkOp(s *Step) (zkserver.Op, error) {
 	return op, nil
 }
 
-// zkMulti adds the codes of its operations to the results. What a client makes
-// of them is the first code below zero other than -2.
+// zkMulti runs a transaction and adds its overall and per-operation codes to the results.
 func (p *player) zkMulti(c *client, s *Step) error {
 	var ops []zkserver.Op
 	for i := range s.Ops {
@@ -192,7 +190,7 @@ func zkDisconnect(p *player, s *Step) error {
 	return nil
 }
 
-// zkReconnect resumes the session and arms its watches again (setWatches).
+// zkReconnect resumes the session and sets its watches again (setWatches).
 func zkReconnect(p *player, s *Step) error {
 	if p.reconnectBroker(s.Session) {
 		return nil
@@ -203,7 +201,7 @@ func zkReconnect(p *player, s *Step) error {
 	}
 	p.connect(c)
 	lists := map[string][]string{}
-	for _, w := range c.armed {
+	for _, w := range c.watches {
 		lists[w.kind] = append(lists[w.kind], w.path)
 	}
 	missed := p.w.ZK.Tree.Rearm(c.watcher, c.seen, lists["data"], lists["exist"], lists["child"], nil, nil)
@@ -229,7 +227,7 @@ func zkConnect(p *player, s *Step) error {
 	return nil
 }
 
-// zkFault disturbs an operation of the controllers.
+// zkFault injects a fault into an operation of the controllers.
 func zkFault(p *player, s *Step) error {
 	codes := map[string]zkpaths.Code{"NONODE": zkpaths.NoNode, "NODEEXISTS": zkpaths.NodeExists, "BADVERSION": zkpaths.BadVersion,
 		"NOTEMPTY": zkpaths.NotEmpty, "NOAUTH": zkpaths.NoAuth}
