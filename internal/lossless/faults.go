@@ -9,36 +9,35 @@ import (
 	"time"
 )
 
-// Op is something to do to a cluster.
+// Op is a fault, its removal, or an admin operation.
 type Op string
 
-// What may happen to a cluster. Kill to Resume are a broker's; Cut parts it and a
-// peer; Expire ends a session. Move and Prefer are done by Run itself.
+// The operations. Run performs Move and Prefer itself and passes the others to Cluster.Do.
 const (
-	Kill     Op = "kill"     // the process ends, nobody is told
-	Crash    Op = "crash"    // and its session lasts until its timeout
-	Restart  Op = "restart"  // with its logs
-	Pause    Op = "pause"    // it does not follow
-	Freeze   Op = "freeze"   // the whole process stands still
-	Resume   Op = "resume"   // it goes on after Pause, Slow and Freeze
-	Slow     Op = "slow"     // it follows at so many bytes a second
-	Cut      Op = "cut"      // nothing passes between it and a peer
-	Mend     Op = "mend"     // it does again
-	Expire   Op = "expire"   // its ZooKeeper session ends
-	Failover Op = "failover" // another controller, or another term of the same
-	Move     Op = "move"     // a partition's replicas change places, or change
-	Prefer   Op = "prefer"   // preferred leaders are elected
+	Kill     Op = "kill"     // stop a broker without controlled shutdown
+	Crash    Op = "crash"    // like Kill, but its session lasts until the timeout
+	Restart  Op = "restart"  // start it again with its logs
+	Pause    Op = "pause"    // stop its replica fetchers
+	Freeze   Op = "freeze"   // suspend the whole process
+	Resume   Op = "resume"   // undo Pause, Slow and Freeze
+	Slow     Op = "slow"     // throttle its replica fetchers
+	Cut      Op = "cut"      // block traffic between it and a peer
+	Mend     Op = "mend"     // undo Cut
+	Expire   Op = "expire"   // expire its ZooKeeper session
+	Failover Op = "failover" // force a controller election
+	Move     Op = "move"     // reassign a partition
+	Prefer   Op = "prefer"   // elect preferred leaders
 )
 
-// Act is one deed.
+// Act is an operation with its arguments.
 type Act struct {
 	Op     Op
 	Broker int32
 	Peer   int32 // with Cut
-	Bytes  int64 // with Slow: a second
+	Bytes  int64 // with Slow: bytes per second
 }
 
-// String gives the deed in short form.
+// String returns the action in short form.
 func (a Act) String() string {
 	s := string(a.Op)
 	if !slices.Contains([]Op{Failover, Move, Prefer}, a.Op) {
@@ -53,21 +52,21 @@ func (a Act) String() string {
 	return s
 }
 
-// Cluster is what is judged. Topics are made with a client.
+// Cluster is the cluster under test.
 type Cluster interface {
 	Seeds() []string // HOST:PORT
 	Brokers() []int32
-	Peers() []int32 // from whom brokers can be cut: each other and, maybe, controllers
-	Ops() []Op      // those that Do knows
+	Peers() []int32 // valid peers for Cut: brokers and possibly controllers
+	Ops() []Op      // the operations that Do supports
 	Do(ctx context.Context, a Act) error
-	// Heal undoes all that Do did; brokers may need a while from then on.
+	// Heal removes all faults. It need not wait for the brokers to recover.
 	Heal(ctx context.Context) error
-	// Uncleanly tells whether any leader was elected from outside an ISR so far.
+	// Uncleanly reports whether any leader was elected from outside an ISR so far.
 	Uncleanly(ctx context.Context) (bool, error)
 }
 
-// fate draws what happens next.
-type fate struct {
+// faultPicker chooses random actions and tracks which brokers are down or frozen.
+type faultPicker struct {
 	rng    *rand.Rand
 	ids    []int32
 	peers  []int32
@@ -76,8 +75,8 @@ type fate struct {
 	frozen map[int32]bool
 }
 
-func newFate(seed uint64, c Cluster) *fate {
-	f := &fate{rng: rand.New(rand.NewPCG(seed, 0x6c6f73736c657373)), ids: slices.Clone(c.Brokers()), peers: slices.Clone(c.Peers()), down: map[int32]bool{}, frozen: map[int32]bool{}}
+func newFaultPicker(seed uint64, c Cluster) *faultPicker {
+	f := &faultPicker{rng: rand.New(rand.NewPCG(seed, 0x6c6f73736c657373)), ids: slices.Clone(c.Brokers()), peers: slices.Clone(c.Peers()), down: map[int32]bool{}, frozen: map[int32]bool{}}
 	f.ops = append(slices.Clone(c.Ops()), Move, Prefer)
 	slices.Sort(f.ids)
 	slices.Sort(f.peers)
@@ -85,8 +84,8 @@ func newFate(seed uint64, c Cluster) *fate {
 	return f
 }
 
-// next draws a pause and a deed that makes sense.
-func (f *fate) next() (time.Duration, Act) {
+// next returns a delay and an action that is valid in the current state.
+func (f *faultPicker) next() (time.Duration, Act) {
 	pause := time.Duration(20+f.rng.IntN(380)) * time.Millisecond
 	for {
 		a := Act{Op: f.ops[f.rng.IntN(len(f.ops))], Broker: f.ids[f.rng.IntN(len(f.ids))]}
@@ -98,7 +97,7 @@ func (f *fate) next() (time.Duration, Act) {
 			}
 			f.down[a.Broker] = true
 		case Restart:
-			// Of those that are down one comes back, so that more live than not.
+			// Pick among the stopped brokers, so that most brokers are up most of the time.
 			if len(f.down) == 0 {
 				continue
 			}
@@ -133,8 +132,8 @@ func (f *fate) next() (time.Duration, Act) {
 	}
 }
 
-// undo takes back what next noted of a deed that failed.
-func (f *fate) undo(a Act) {
+// undo reverts the state change that next recorded for an action that failed.
+func (f *faultPicker) undo(a Act) {
 	switch a.Op {
 	case Kill, Crash:
 		delete(f.down, a.Broker)
@@ -145,7 +144,7 @@ func (f *fate) undo(a Act) {
 	}
 }
 
-func (f *fate) oneOf(set map[int32]bool) int32 {
+func (f *faultPicker) oneOf(set map[int32]bool) int32 {
 	var ids []int32
 	for id := range set {
 		ids = append(ids, id)
@@ -154,7 +153,7 @@ func (f *fate) oneOf(set map[int32]bool) int32 {
 	return ids[f.rng.IntN(len(ids))]
 }
 
-// summary counts deeds by kind: "3 kill, 2 move".
+// summary counts actions by kind: "3 kill, 2 move".
 func summary(acts []Act) string {
 	count := map[Op]int{}
 	for _, a := range acts {

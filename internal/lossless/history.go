@@ -9,19 +9,18 @@ import (
 	"strings"
 )
 
-// Record tells one record from all others: the n-th that a producer sent to a
-// partition, from 0 on.
+// Record identifies the Nth record, counted from 0, that a producer sent to a partition.
 type Record struct {
 	Producer, N int
 }
 
-// Position is where a record stands in a topic.
+// Position is the location of a record in a topic.
 type Position struct {
 	Partition int32
 	Offset    int64
 }
 
-// At is a record and where it stood, as an acknowledgement or a fetch told.
+// At is a record and its position according to an acknowledgement or a fetch.
 type At struct {
 	Position
 	Record
@@ -31,19 +30,18 @@ type At struct {
 type History struct {
 	Sent  map[int32][]int // by partition, then producer: how many records were sent
 	Acked []At
-	Seen  []At // by consumers, while things happened
-	// Logs is what is there at last: by broker, or Reading for what consumers get from
-	// leaders, then partition, in order of offsets.
+	Seen  []At // by consumers during the faults
+	// Logs holds the final logs by broker id (or Reading) and partition, in offset order.
 	Logs map[int32]map[int32][]At
 }
 
 // Reading is the key in History.Logs of what a consumer reads from leaders.
 const Reading int32 = -1
 
-// maxComplaints bounds what Check tells of one kind.
+// maxComplaints limits the violations of one kind that Check lists.
 const maxComplaints = 8
 
-// complaints collects broken promises, not too many of one kind.
+// complaints collects violations.
 type complaints struct {
 	list  []string
 	count map[string]int
@@ -65,13 +63,13 @@ func (c *complaints) all() []string {
 	return c.list
 }
 
-// Check gives one line for each broken promise; none is none:
+// Check returns one line for each violation, or nil. The kinds are:
 //   - lost: an acknowledged record is not where its acknowledgement said;
 //   - twice: a record is there more than once;
-//   - order: of one producer, a later record stands before an earlier one;
-//   - unsent: what nobody sent;
+//   - order: of one producer, a later record precedes an earlier one;
+//   - unsent: a record that no producer sent;
 //   - gap: offsets that have no record;
-//   - unread: a consumer saw what is not there at last;
+//   - unread: a consumer saw a record that the final log lacks;
 //   - replica: two brokers differ.
 func (h *History) Check() []string {
 	c := &complaints{count: map[string]int{}}
@@ -110,7 +108,7 @@ func (h *History) Check() []string {
 	return c.all()
 }
 
-// checkLog looks at what a consumer reads by itself.
+// checkLog checks the final log for gaps, unsent records, duplicates and reordering.
 func (h *History) checkLog(c *complaints, log map[int32][]At) {
 	for _, p := range slices.Sorted(maps.Keys(log)) {
 		at := map[Record]int64{}
@@ -137,7 +135,7 @@ func (h *History) checkLog(c *complaints, log map[int32][]At) {
 	}
 }
 
-// difference tells where a replica leaves what is read; "" is nowhere.
+// difference describes the first difference between a replica and the leader's log, or returns "".
 func difference(replica, read []At) string {
 	for i := range max(len(replica), len(read)) {
 		switch {
@@ -160,22 +158,21 @@ func (p Position) String() string {
 	return fmt.Sprintf("partition %d offset %d", p.Partition, p.Offset)
 }
 
-// value is what is written: who, how many, and padding that no codec shortens to
-// nothing.
+// value encodes r as a record value.
 func (r Record) value(padding string) []byte {
 	return []byte(strconv.Itoa(r.Producer) + "/" + strconv.Itoa(r.N) + "/" + padding)
 }
 
-// parse reads a value.
+// parse decodes a record value.
 func parse(value []byte) (Record, error) {
 	parts := strings.SplitN(string(value), "/", 3)
 	if len(parts) != 3 {
-		return Record{}, fmt.Errorf("%.40q is no value of ours", value)
+		return Record{}, fmt.Errorf("%.40q is not a test record", value)
 	}
 	producer, err1 := strconv.Atoi(parts[0])
 	n, err2 := strconv.Atoi(parts[1])
 	if err := cmp.Or(err1, err2); err != nil {
-		return Record{}, fmt.Errorf("%.40q is no value of ours: %w", value, err)
+		return Record{}, fmt.Errorf("%.40q is not a test record: %w", value, err)
 	}
 	return Record{producer, n}, nil
 }

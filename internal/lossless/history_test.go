@@ -97,7 +97,7 @@ func (still) Ops() []Op {
 // A seed decides the deeds; each makes sense when it comes.
 func TestFate(t *testing.T) {
 	draw := func(seed uint64) (acts []Act) {
-		f := newFate(seed, still{})
+		f := newFaultPicker(seed, still{})
 		for range 2000 {
 			pause, a := f.next()
 			if pause <= 0 {

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// Reassign gives a partition one target after the other, without waiting for the
-// moves to end. A nil target cancels the move if it still runs.
+// Reassign reassigns a partition to one target after the other, without waiting for the moves to
+// end. A nil target cancels the move if it still runs.
 func (s Scene) Reassign(ctx context.Context, partition int32, targets ...[]int32) error {
 	for _, target := range targets {
 		var want kadm.AlterPartitionAssignmentsReq
@@ -28,8 +28,8 @@ func (s Scene) Reassign(ctx context.Context, partition int32, targets ...[]int32
 	return nil
 }
 
-// move gives a partition other replicas, or the same in another order. Two of three
-// moves are replaced at once, or cancelled and asked for again.
+// move reassigns a random partition. Two of three reassignments are immediately replaced, or
+// canceled and resubmitted.
 func (r *round) move(ctx context.Context, rng *rand.Rand) error {
 	draw := func() []int32 {
 		ids := slices.Sorted(slices.Values(r.cluster.Brokers()))

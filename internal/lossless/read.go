@@ -22,7 +22,7 @@ func (r *round) readAll(ctx context.Context) (map[int32]map[int32][]At, error) {
 		return nil, err
 	}
 	// Versions below 13 name topics.
-	if r.oneByOne, err = r.client(kgo.MaxVersions(kversion.V2_4_0())); err != nil {
+	if r.replicaClient, err = r.client(kgo.MaxVersions(kversion.V2_4_0())); err != nil {
 		return nil, err
 	}
 	logs := map[int32]map[int32][]At{Reading: {}}
@@ -44,8 +44,8 @@ func (r *round) readAll(ctx context.Context) (map[int32]map[int32][]At, error) {
 	return logs, nil
 }
 
-// readReplicas reads a partition of all who have it. A broker may be the last to
-// hear that the partition has moved: then it is asked for anew who that is.
+// readReplicas reads every replica of a partition. It retries with fresh metadata, because a broker
+// may not have learned of a reassignment yet.
 func (r *round) readReplicas(ctx context.Context, p int32, end int64) (map[int32][]At, error) {
 	for {
 		logs := map[int32][]At{}
@@ -69,8 +69,8 @@ func (r *round) readReplicas(ctx context.Context, p int32, end int64) (map[int32
 	}
 }
 
-// ends waits until consumers may read all partitions as far as records were
-// acknowledged, which a leader that is new may find a moment later.
+// ends returns the end offsets once they cover all acknowledged records. A new leader may need a
+// moment to advance its high watermark.
 func (r *round) ends(ctx context.Context) (map[int32]int64, error) {
 	want := map[int32]int64{}
 	for _, a := range r.history.Acked {
@@ -89,15 +89,14 @@ func (r *round) ends(ctx context.Context) (map[int32]int64, error) {
 				short += fmt.Sprintf(" partition %d ends at %d, acknowledged up to %d;", o.Partition, o.Offset, want[o.Partition])
 			}
 		})
-		// An unclean election, or what a script does, may take what was acknowledged;
-		// Check tells of it.
+		// An unclean election or a script may lose acknowledged records; Check reports that.
 		if err == nil && len(ends) == int(r.o.Partitions) && (short == "" || r.report.Unclean || r.o.Forgiving) {
 			return ends, nil
 		}
 		select {
 		case <-ctx.Done():
 			if err == nil && len(ends) == int(r.o.Partitions) {
-				return ends, nil // and Check tells what was lost
+				return ends, nil // and Check reports what was lost
 			}
 			return nil, fmt.Errorf("ask for the ends of the logs:%s %w", short, err)
 		case <-time.After(50 * time.Millisecond):
@@ -105,7 +104,7 @@ func (r *round) ends(ctx context.Context) (map[int32]int64, error) {
 	}
 }
 
-// read gives a partition as a consumer gets it from its leader.
+// read returns a partition as a consumer gets it from its leader.
 func (r *round) read(ctx context.Context, partition int32, end int64) ([]At, error) {
 	cl, err := r.client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{r.o.Topic: {partition: kgo.NewOffset().At(0)}}))
 	if err != nil {
@@ -137,8 +136,7 @@ func at(partition int32, offset int64, value []byte) At {
 	return At{Position{partition, offset}, what}
 }
 
-// readReplica gives what one broker has of a partition, as it tells a consumer
-// that prefers its replica.
+// readReplica returns one broker's copy of a partition, using fetch-from-follower.
 func (r *round) readReplica(ctx context.Context, broker, partition int32, end int64) ([]At, error) {
 	var out []At
 	for next := int64(0); next < end; {
@@ -156,7 +154,7 @@ func (r *round) readReplica(ctx context.Context, broker, partition int32, end in
 			// A follower learns of a high watermark with its next fetch.
 			select {
 			case <-ctx.Done():
-				return out, nil // too short: Check tells where it ends
+				return out, nil // too short: Check reports where it ends
 			case <-time.After(20 * time.Millisecond):
 			}
 		}
@@ -175,7 +173,7 @@ func (r *round) fetch(ctx context.Context, broker, partition int32, offset int64
 	p.Partition, p.FetchOffset, p.CurrentLeaderEpoch, p.PartitionMaxBytes = partition, offset, -1, 8<<20
 	t.Partitions = append(t.Partitions, p)
 	req.Topics = append(req.Topics, t)
-	resp, err := r.oneByOne.Broker(int(broker)).Request(ctx, req)
+	resp, err := r.replicaClient.Broker(int(broker)).Request(ctx, req)
 	if err != nil {
 		return nil, err
 	}

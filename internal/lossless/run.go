@@ -16,22 +16,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Options are one round. Zero values mean what is named beside them.
+// Options configures a round. Zero values select the defaults.
 type Options struct {
 	Seed       uint64
-	Topic      string        // one that does not exist: lossless-SEED
-	Partitions int32         // 3
-	Replicas   int16         // 3
-	MinISR     int           // 1
+	Topic      string        // must not exist yet; default lossless-SEED
+	Partitions int32         // default 3
+	Replicas   int16         // default 3
+	MinISR     int           // default 1
 	Unclean    bool          // unclean.leader.election.enable
-	Producers  int           // 3
-	Every      time.Duration // between records of one producer: 2 ms
-	Faults     time.Duration // how long there are any: 6 s
-	Patience   time.Duration // for all to be well again: 90 s
-	// Script is what happens instead of what the seed draws. An error ends the round.
+	Producers  int           // default 3
+	Every      time.Duration // interval between a producer's records; default 2 ms
+	Faults     time.Duration // duration of the fault phase; default 6 s
+	Patience   time.Duration // timeout for recovery; default 90 s
+	// Script, if set, replaces the random faults. An error ends the round.
 	Script func(ctx context.Context, s Scene) error
-	// Forgiving lets producers go on when a leader has lost what it acknowledged;
-	// else they give up what they still have.
+	// Forgiving lets producers continue after they detect data loss, instead of failing their records.
 	Forgiving bool
 	Log       func(format string, args ...any)
 }
@@ -64,28 +63,28 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Scene is what a script sees of its round.
+// Scene is a script's access to its round.
 type Scene struct {
 	Topic string
 	Admin *kadm.Client
 	Acked func() int // records acknowledged so far
 }
 
-// Report is what a round came to.
+// Report is the result of a round.
 type Report struct {
 	Acts       []Act
 	Sent       int
 	Acked      int
-	Refused    map[string]int // records that a producer gave up, by error
+	Refused    map[string]int // failed records, by error
 	Seen       int            // by consumers, while there were faults
 	Healed     time.Duration  // from the end of faults until all was in sync and acknowledged
 	Unclean    bool           // a leader came from outside an ISR
-	Complaints []string       // broken promises
+	Complaints []string       // violations found by History.Check
 }
 
-// String is one line.
+// String returns a one-line summary.
 func (r Report) String() string {
-	s := fmt.Sprintf("%d sent, %d acknowledged, %d seen by consumers, well again after %d ms; %s", r.Sent, r.Acked, r.Seen, r.Healed.Milliseconds(), summary(r.Acts))
+	s := fmt.Sprintf("%d sent, %d acknowledged, %d seen by consumers, recovered after %d ms; %s", r.Sent, r.Acked, r.Seen, r.Healed.Milliseconds(), summary(r.Acts))
 	if r.Unclean {
 		s += "; unclean election"
 	}
@@ -95,24 +94,23 @@ func (r Report) String() string {
 	return s
 }
 
-// round is one run.
+// round is the state of one Run.
 type round struct {
-	o       Options
-	cluster Cluster
-	admin   *kadm.Client
-	// oneByOne reads replicas.
-	oneByOne *kgo.Client
-	clients  []*kgo.Client
-	report   Report
+	o             Options
+	cluster       Cluster
+	admin         *kadm.Client
+	replicaClient *kgo.Client
+	clients       []*kgo.Client
+	report        Report
 
 	mu      sync.Mutex
 	history History
 	refused map[string]int
 }
 
-// Run makes a topic, has producers write and consumers read it while there are
-// faults, heals the cluster, and judges. An error means that the round could not
-// be judged, or that the cluster did not get well again.
+// Run creates a topic, produces and consumes while injecting faults, heals the cluster and checks
+// the logs. Violations are in the report; an error means that the cluster did not recover or could
+// not be checked.
 func Run(ctx context.Context, c Cluster, o Options) (Report, error) {
 	o = o.withDefaults()
 	r := &round{o: o, cluster: c, refused: map[string]int{}, history: History{Sent: map[int32][]int{}}}
@@ -161,30 +159,30 @@ func (r *round) counts() (sent, acked, seen int) {
 	return sent, len(r.history.Acked), len(r.history.Seen)
 }
 
-// refusals tells which broker refused a batch for good, and why.
-type refusals struct{ log func(string, ...any) }
+// batchErrorLogger is a kgo.Logger that logs only permanently failed batches.
+type batchErrorLogger struct{ log func(string, ...any) }
 
-// Level is kgo.Logger's.
-func (refusals) Level() kgo.LogLevel { return kgo.LogLevelInfo }
+// Level implements kgo.Logger.
+func (batchErrorLogger) Level() kgo.LogLevel { return kgo.LogLevelInfo }
 
-// Log is kgo.Logger's.
-func (l refusals) Log(_ kgo.LogLevel, msg string, about ...any) {
+// Log implements kgo.Logger.
+func (l batchErrorLogger) Log(_ kgo.LogLevel, msg string, about ...any) {
 	if strings.HasPrefix(msg, "batch errored") {
 		l.log("%s: %v", msg, about)
 	}
 }
 
-// client makes a client that never gives up, and notices soon that a broker is gone.
+// client returns a client that keeps retrying and detects dead brokers quickly.
 func (r *round) client(more ...kgo.Opt) (*kgo.Client, error) {
 	opts := append([]kgo.Opt{
-		kgo.WithLogger(refusals{r.o.Log}), kgo.SeedBrokers(r.cluster.Seeds()...), kgo.MetadataMinAge(50 * time.Millisecond), kgo.MetadataMaxAge(2 * time.Second),
+		kgo.WithLogger(batchErrorLogger{r.o.Log}), kgo.SeedBrokers(r.cluster.Seeds()...), kgo.MetadataMinAge(50 * time.Millisecond), kgo.MetadataMaxAge(2 * time.Second),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }), kgo.RequestRetries(1 << 30),
-		// A broker that dies before its first answer is not one that wants SASL.
+		// Otherwise kgo takes an EOF before the first response for a SASL requirement.
 		kgo.AlwaysRetryEOF(), kgo.RetryTimeout(r.o.Patience), kgo.DialTimeout(time.Second), kgo.RequestTimeoutOverhead(2 * time.Second),
 	}, more...)
 	cl, err := kgo.NewClient(opts...)
 	if err != nil {
-		return nil, fmt.Errorf("make a client: %w", err)
+		return nil, fmt.Errorf("create a client: %w", err)
 	}
 	r.clients = append(r.clients, cl)
 	return cl, nil
@@ -200,7 +198,7 @@ func (r *round) createTopic(ctx context.Context) error {
 	return nil
 }
 
-// play is the round up to where all is well again.
+// play runs the clients and the faults, and waits for recovery.
 func (r *round) play(ctx context.Context) error {
 	producing, enough := context.WithCancel(ctx)
 	defer enough()
@@ -213,7 +211,7 @@ func (r *round) play(ctx context.Context) error {
 		if !r.o.Forgiving {
 			more = append(more, kgo.StopProducerOnDataLossDetected())
 		}
-		// The buffer is never full: who waits for room would wait for the faults to end.
+		// The buffer must not fill up, or Produce would block until the faults end.
 		cl, err := r.client(append(more, kgo.RequiredAcks(kgo.AllISRAcks()), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 			kgo.UnknownTopicRetries(-1), kgo.RecordRetries(1<<30), kgo.ProducerLinger(time.Millisecond), kgo.ProduceRequestTimeout(3*time.Second), kgo.MaxBufferedRecords(1<<20))...)
 		if err != nil {
@@ -233,7 +231,7 @@ func (r *round) play(ctx context.Context) error {
 	if r.o.Script != nil {
 		failed = r.o.Script(ctx, Scene{Topic: r.o.Topic, Admin: r.admin, Acked: func() int { _, acked, _ := r.counts(); return acked }})
 	} else {
-		r.hurt(ctx)
+		r.injectFaults(ctx)
 	}
 	enough()
 	producers.Wait()
@@ -265,7 +263,7 @@ func (r *round) produce(producing, ctx context.Context, producer int, cl *kgo.Cl
 		rec := Record{producer, r.history.Sent[p][producer]}
 		r.history.Sent[p][producer]++
 		r.mu.Unlock()
-		// The context is the round's: one that ended would make records be given up.
+		// Use the round's context: canceling producing must not fail buffered records.
 		cl.Produce(ctx, &kgo.Record{Topic: r.o.Topic, Partition: p, Value: rec.value(padding[:rng.IntN(len(padding))])}, func(done *kgo.Record, err error) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
@@ -278,7 +276,7 @@ func (r *round) produce(producing, ctx context.Context, producer int, cl *kgo.Cl
 	}
 }
 
-// consume notes what a consumer gets, as long as it may.
+// consume records what a consumer receives until ctx ends.
 func (r *round) consume(ctx context.Context, cl *kgo.Client) {
 	for {
 		fetches := cl.PollFetches(ctx)
@@ -297,9 +295,9 @@ func (r *round) consume(ctx context.Context, cl *kgo.Client) {
 	}
 }
 
-// hurt does one deed after the other as the seed says.
-func (r *round) hurt(ctx context.Context) {
-	f := newFate(r.o.Seed, r.cluster)
+// injectFaults performs random actions for the duration of the fault phase.
+func (r *round) injectFaults(ctx context.Context) {
+	f := newFaultPicker(r.o.Seed, r.cluster)
 	end := time.NewTimer(r.o.Faults)
 	defer end.Stop()
 	for {
@@ -322,7 +320,7 @@ func (r *round) hurt(ctx context.Context) {
 			err = r.cluster.Do(within, a)
 		}
 		cancel()
-		if err != nil { // many a deed makes no sense at its moment
+		if err != nil { // a random action often does not apply
 			f.undo(a)
 			r.o.Log("%s: %v", a, err)
 			continue
@@ -332,8 +330,8 @@ func (r *round) hurt(ctx context.Context) {
 	}
 }
 
-// heal makes all well again and waits until it is: every record has its answer,
-// every partition a full ISR, no move is under way.
+// heal removes all faults and waits until every record is answered, every ISR is full and no
+// reassignment is running.
 func (r *round) heal(ctx context.Context, producers []*kgo.Client) error {
 	if err := r.cluster.Heal(ctx); err != nil {
 		return fmt.Errorf("heal: %w", err)
@@ -346,20 +344,20 @@ func (r *round) heal(ctx context.Context, producers []*kgo.Client) error {
 		}
 	}
 	for {
-		why := r.unwell(ctx)
+		why := r.whyUnhealthy(ctx)
 		if why == "" {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("not well again after %s: %s (%s)", r.o.Patience, why, r.state())
+			return fmt.Errorf("not recovered after %s: %s (%s)", r.o.Patience, why, r.state())
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }
 
-// unwell tells what is not in order; "" is nothing.
-func (r *round) unwell(ctx context.Context) string {
+// whyUnhealthy returns why the topic has not recovered, or "" if it has.
+func (r *round) whyUnhealthy(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	moves, err := r.admin.ListPartitionReassignments(ctx, nil)
@@ -386,7 +384,7 @@ func (r *round) unwell(ctx context.Context) string {
 	return ""
 }
 
-// state describes the topic for people.
+// state describes the topic for error messages.
 func (r *round) state() string {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
