@@ -15,7 +15,7 @@ import (
 // cut is where a controller dies, and what becomes of its last words.
 type cut struct {
 	// write counts the controller's own writes that took effect, its election
-	// included if it was elected in the story.
+	// included if it was elected in the scenario.
 	write int
 	// answered: it saw the answer and went on up to its next write.
 	answered bool
@@ -42,7 +42,7 @@ func (c cut) String() string {
 // killed is the panic that ends a controller in the middle of a handler.
 type killed struct{ id kafka.BrokerID }
 
-// play is one run of a story.
+// play is one run of a scenario.
 type play struct {
 	w         *sim.World
 	cuts      []cut
@@ -73,8 +73,8 @@ type request struct {
 // firstController is the id of the first candidate; the others count on.
 const firstController kafka.BrokerID = 101
 
-// run plays a story with controllers that die at the cuts, one after another.
-func run(s story, v kafka.ProtocolVersion, seed int64, cuts ...cut) (*play, error) {
+// run plays a scenario with controllers that die at the cuts, one after another.
+func run(s scenario, v kafka.ProtocolVersion, seed int64, cuts ...cut) (*play, error) {
 	w, err := sim.NewWorld(seed, controller.Options{Version: v, DeleteTopics: true, ImbalancePercent: 10, UncleanElection: s.unclean})
 	if err != nil {
 		return nil, err

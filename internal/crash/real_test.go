@@ -261,7 +261,7 @@ func (s *site) fault(id kafka.BrokerID, op string) (*brokers.Snapshot, error) {
 	return out.State, nil
 }
 
-// state gives the facts about one topic and about what is left over: znodes,
+// state returns the facts about one topic and about what is left over: znodes,
 // and what every broker hosts and tells clients. The topic is called T in it.
 func (s *site) state(name string) (world, error) {
 	all, states := znodes(s)
@@ -364,7 +364,7 @@ func (s *site) rest(what, name string, ok func(world) error) world {
 	return last
 }
 
-// realStory is a story for real processes; T stands for its topic.
+// realStory is a scenario for real processes; T stands for its topic.
 type realStory struct {
 	name       string
 	partitions []string // replica lists
@@ -436,29 +436,29 @@ func expect(w world, facts map[string]string) error {
 
 // TestRealProcesses kills zkcontroller processes by SIGKILL, each right after
 // one of its writes to a ZooKeeper, and lets another process go on. On Apache's
-// the first story is enough to see that it makes no difference.
+// the first scenario is enough to see that it makes no difference.
 func TestRealProcesses(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs real processes and half a minute; run without -short")
 	}
-	stories := realStories
+	scenarios := realStories
 	if real.Chosen(t) == real.Apache {
-		stories = stories[:1]
+		scenarios = scenarios[:1]
 	}
 	points, kills := 0, 0
-	for i, story := range stories {
-		t.Run(story.name, func(t *testing.T) {
+	for i, scenario := range scenarios {
+		t.Run(scenario.name, func(t *testing.T) {
 			s := newSite(t, fmt.Sprintf("/crash%d", i))
-			p, k := s.everyWrite(story)
+			p, k := s.everyWrite(scenario)
 			points, kills = points+p, kills+k
 		})
 	}
 	t.Logf("%d crash points, %d kills", points, kills)
 }
 
-// everyWrite plays a story undisturbed, then again and again with a kill one
+// everyWrite plays a scenario undisturbed, then again and again with a kill one
 // write later, until there is no such write.
-func (s *site) everyWrite(story realStory) (points, kills int) {
+func (s *site) everyWrite(scenario realStory) (points, kills int) {
 	var before, end world
 	run := 0
 	for limit := -1; ; limit++ {
@@ -469,22 +469,22 @@ func (s *site) everyWrite(story realStory) (points, kills int) {
 			}
 			run++
 			topic := fmt.Sprintf("crash%03d", run)
-			s.create(topic, story.partitions)
+			s.create(topic, scenario.partitions)
 			if limit < 0 {
-				before = s.rest("the topic is created", topic, created(story))
+				before = s.rest("the topic is created", topic, created(scenario))
 				s.holder.tap.arm(never, true)
-				story.act(s, topic)
-				end = s.rest("the undisturbed end", topic, story.ends)
+				scenario.act(s, topic)
+				end = s.rest("the undisturbed end", topic, scenario.ends)
 				points = s.holder.tap.counted() + 1
 				s.t.Logf("undisturbed: %d writes", points-1)
-				s.clean(story, topic)
+				s.clean(scenario, topic)
 				continue
 			}
 			s.await("the topic is created", s.is(before, topic))
-			if reached = s.killAt(story, topic, end, limit, answered, kills%8 == 7); reached {
+			if reached = s.killAt(scenario, topic, end, limit, answered, kills%8 == 7); reached {
 				kills++
 			}
-			s.clean(story, topic)
+			s.clean(scenario, topic)
 			if s.t.Failed() {
 				return points, kills
 			}
@@ -496,10 +496,10 @@ func (s *site) everyWrite(story realStory) (points, kills int) {
 	}
 }
 
-func created(story realStory) func(world) error {
+func created(scenario realStory) func(world) error {
 	return func(w world) error {
 		facts := map[string]string{}
-		for n, list := range story.partitions {
+		for n, list := range scenario.partitions {
 			leader, _, _ := strings.Cut(list, ",")
 			facts[fmt.Sprintf("/brokers/topics/T/partitions/%d/state", n)] = fmt.Sprintf("leader %s isr %s recovery 0", leader, sorted(ids(list)))
 			facts[fmt.Sprintf("broker 4 knows T-%d", n)] = fmt.Sprintf("leader %s isr %s replicas %v", leader, sorted(ids(list)), ids(list))
@@ -517,12 +517,12 @@ func (s *site) create(topic string, partitions []string) {
 		zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.TopicPath(topic), Data: zkpaths.EncodeTopic(node)})
 }
 
-// killAt plays a story with a kill; false if it ended before that write came.
-func (s *site) killAt(story realStory, topic string, end world, limit int, answered, expire bool) bool {
+// killAt plays a scenario with a kill; false if it ended before that write came.
+func (s *site) killAt(scenario realStory, topic string, end world, limit int, answered, expire bool) bool {
 	s.t.Helper()
 	victim := s.holder
 	victim.tap.arm(limit, answered)
-	story.act(s, topic)
+	scenario.act(s, topic)
 	what := fmt.Sprintf("kill at write %d, answered %v, expire %v", limit, answered, expire)
 	if !s.untilDead(victim, topic, end) {
 		if n := victim.tap.counted(); n != limit {
@@ -558,7 +558,7 @@ func (s *site) expire() {
 	}
 }
 
-// untilDead waits for the kill; false if the story has ended without it.
+// untilDead waits for the kill; false if the scenario has ended without it.
 func (s *site) untilDead(victim *office, topic string, end world) bool {
 	s.t.Helper()
 	var since time.Time
@@ -586,10 +586,10 @@ func (s *site) untilDead(victim *office, topic string, end world) bool {
 }
 
 // clean makes the world what it was before the topic.
-func (s *site) clean(story realStory, topic string) {
+func (s *site) clean(scenario realStory, topic string) {
 	s.t.Helper()
-	if story.undo != nil {
-		story.undo(s)
+	if scenario.undo != nil {
+		scenario.undo(s)
 	}
 	if _, _, ok := s.get(zkpaths.TopicPath(topic)); ok {
 		s.write(zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.DeleteTopicPath(topic)})

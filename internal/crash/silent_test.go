@@ -12,7 +12,7 @@ import (
 )
 
 // TestSilentBroker: a broker that is registered but does not answer holds up
-// the end of a move and of a topic for a while, not for ever; one that goes
+// the end of a move and of a topic for a while, not forever; one that goes
 // away holds up nothing.
 func TestSilentBroker(t *testing.T) {
 	for _, row := range []struct {
@@ -43,7 +43,7 @@ func TestSilentBroker(t *testing.T) {
 			t.Run(row.name+", "+what, func(t *testing.T) {
 				var open []bool
 				look := func(p *play) { open = append(open, row.open(p.w)) }
-				p, err := run(story{before: topic("t", ids("1,2")), steps: do{
+				p, err := run(scenario{before: topic("t", ids("1,2")), steps: do{
 					func(p *play) { p.w.Mute[row.silent] = true }, row.step,
 					look, func(p *play) { p.w.Advance(500 * time.Millisecond) }, look, ends, look,
 				}}, kafka.V3_9IV0, 0)

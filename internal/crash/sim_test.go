@@ -13,9 +13,9 @@ func wait(p *play) { p.w.Advance(time.Second) }
 
 var v2_2 = kafka.V2_2IV0
 
-// versionsOf gives the protocol versions a story is played with: leaders that
+// versionsOf returns the protocol versions a scenario is played with: leaders that
 // ask the controller, leaders that write themselves, and the old reassignment.
-func versionsOf(s story) []kafka.ProtocolVersion {
+func versionsOf(s scenario) []kafka.ProtocolVersion {
 	out := []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_7IV0}
 	if s.old {
 		out = append(out, v2_2)
@@ -23,13 +23,13 @@ func versionsOf(s story) []kafka.ProtocolVersion {
 	return out
 }
 
-// undisturbed is how a story ends when nobody dies.
+// undisturbed is how a scenario ends when nobody dies.
 type undisturbed struct {
 	writes int
 	end    world
 }
 
-func play0(t *testing.T, s story, v kafka.ProtocolVersion) undisturbed {
+func play0(t *testing.T, s scenario, v kafka.ProtocolVersion) undisturbed {
 	t.Helper()
 	p, err := run(s, v, 0)
 	if err != nil {
@@ -40,12 +40,12 @@ func play0(t *testing.T, s story, v kafka.ProtocolVersion) undisturbed {
 		t.Fatalf("%s, %s, undisturbed: %s", s.name, v, bad)
 	}
 	if u.writes == 0 {
-		t.Fatalf("%s, %s: the story writes nothing", s.name, v)
+		t.Fatalf("%s, %s: the scenario writes nothing", s.name, v)
 	}
 	return u
 }
 
-// cutsOf gives every death of a controller that makes n writes.
+// cutsOf returns every death of a controller that makes n writes.
 func cutsOf(n int) []cut {
 	var out []cut
 	for k := range n + 1 {
@@ -59,10 +59,10 @@ func cutsOf(n int) []cut {
 	return out
 }
 
-// TestEveryWrite kills the controller after each single write of each story.
+// TestEveryWrite kills the controller after each single write of each scenario.
 func TestEveryWrite(t *testing.T) {
 	points, runs := 0, 0
-	for _, s := range stories {
+	for _, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) {
 			for _, v := range versionsOf(s) {
 				u := play0(t, s, v)
@@ -90,7 +90,7 @@ func TestShuffled(t *testing.T) {
 	}
 	const seeds = 3
 	points, runs := 0, 0
-	for _, s := range stories {
+	for _, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) {
 			for seed := int64(1); seed <= seeds; seed++ {
 				for _, v := range versionsOf(s) {
@@ -123,7 +123,7 @@ func TestTwoDeaths(t *testing.T) {
 		t.Skip("needs half a minute; run without -short")
 	}
 	points, runs := 0, 0
-	for _, s := range stories {
+	for _, s := range scenarios {
 		if !s.small {
 			continue
 		}
@@ -161,8 +161,8 @@ func next(f fate) fate {
 	return delivered + late - f
 }
 
-// try runs a story with deaths; false after a failure.
-func try(t *testing.T, s story, v kafka.ProtocolVersion, u undisturbed, seed int64, cuts ...cut) (*play, bool) {
+// try runs a scenario with deaths; false after a failure.
+func try(t *testing.T, s scenario, v kafka.ProtocolVersion, u undisturbed, seed int64, cuts ...cut) (*play, bool) {
 	t.Helper()
 	p, err := run(s, v, seed, cuts...)
 	if err != nil {

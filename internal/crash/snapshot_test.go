@@ -60,7 +60,7 @@ type reader interface {
 	children(path string) []string
 }
 
-// znodes gives what the tree says about topics, and what is left over.
+// znodes returns what the tree says about topics, and what is left over.
 func znodes(r reader) (world, map[kafka.TopicPartition]kafka.Leadership) {
 	out := world{}
 	states := map[kafka.TopicPartition]kafka.Leadership{}

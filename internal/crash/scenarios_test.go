@@ -10,9 +10,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// story is what happens to five brokers, 1 to 5. After each step everything
+// scenario is what happens to five brokers, 1 to 5. After each step everything
 // settles. before is not part of what is counted.
-type story struct {
+type scenario struct {
 	name    string
 	before  func(*play)
 	steps   []func(*play)
@@ -21,7 +21,7 @@ type story struct {
 	small   bool // short enough to kill the second controller as well
 }
 
-// steps of stories; a step may do several things at once.
+// steps of scenarios; a step may do several things at once.
 
 func topic(name string, partitions ...[]kafka.BrokerID) func(*play) {
 	return func(p *play) {
@@ -44,7 +44,7 @@ func topic(name string, partitions ...[]kafka.BrokerID) func(*play) {
 func (p *play) write(op zkserver.Op) {
 	op.ACL = zkserver.OpenACL()
 	if res := p.w.ZK.Write(p.w.Admin, op); res.Code != zkserver.OK {
-		panic(fmt.Sprintf("a story writes %s: %s", op.Path, res.Code))
+		panic(fmt.Sprintf("a scenario writes %s: %s", op.Path, res.Code))
 	}
 }
 
@@ -239,7 +239,7 @@ func big(p *play) {
 	topic("big", parts...)(p)
 }
 
-var stories = []story{
+var scenarios = []scenario{
 	{name: "reassignment by znode, leader goes", old: true, small: true, before: topic("t", ids("1,2")), steps: do{byZnode("t-0=3,4")}},
 	{name: "reassignment by znode, leader stays", old: true, before: topic("t", ids("1,2,3")), steps: do{byZnode("t-0=1,4,5")}},
 	{name: "reassignment by znode, only the order changes", old: true, before: topic("t", ids("1,2")), steps: do{byZnode("t-0=2,1")}},

@@ -106,7 +106,7 @@ func meddle(m meddling, v kafka.ProtocolVersion, speed pace, n int) (p *play, re
 			p.w.Crash(firstController)
 		}
 	}
-	p, err = run(story{before: topic("t", rows("1,2", "1,2")...), steps: do{begin, elect(false), lag(), failover}}, v, 0)
+	p, err = run(scenario{before: topic("t", rows("1,2", "1,2")...), steps: do{begin, elect(false), lag(), failover}}, v, 0)
 	return p, reached, err
 }
 
@@ -140,7 +140,7 @@ func TestUsersAtEveryStep(t *testing.T) {
 	runs := 0
 	for _, m := range meddlings() {
 		t.Run(m.name, func(t *testing.T) {
-			for _, v := range versionsOf(story{old: m.old != nil}) {
+			for _, v := range versionsOf(scenario{old: m.old != nil}) {
 				for _, speed := range []pace{atOnce, halfWay, whenSettled} {
 					if played(v, speed) {
 						runs += meddleEverywhere(t, m, v, speed)
