@@ -28,7 +28,7 @@ var strange = []string{
 	"[" + strings.Repeat("1,", 10_000) + "2]", `{"x":{"min_version":1,"max_version":0}}`, `{"f":{"max_version_level":3}}`, strings.Repeat("[", 500) + strings.Repeat("]", 500),
 }
 
-// garble gives a payload to put in place of a good one.
+// garble returns a payload to put in place of a good one.
 func garble(rng *rand.Rand, good []byte) []byte {
 	var v any
 	dec := json.NewDecoder(bytes.NewReader(good))

@@ -14,7 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// start gives a cluster of four brokers with three healthy topics, h0 to h2,
+// start returns a cluster of four brokers with three healthy topics, h0 to h2,
 // and candidate 101 in charge; visible means that it shows itself as a broker.
 func start(t *testing.T, version kafka.ProtocolVersion, visible bool) *attack {
 	t.Helper()

@@ -260,7 +260,7 @@ func (a *attack) told(from int, limit int) string {
 func (a *attack) healthy() string {
 	c := a.w.Active()
 	if c == nil {
-		return "nobody is controller"
+		return "no controller is active"
 	}
 	for _, name := range []string{"h0", "h1", "h2"} {
 		for n := range int32(2) {
@@ -288,7 +288,7 @@ func (a *attack) healthy() string {
 	return ""
 }
 
-// unreadable tells whether a payload is damage that must stay.
+// unreadable reports whether a payload is damage that must stay.
 func unreadable(path string, data []byte) bool {
 	var err error
 	switch {
