@@ -13,13 +13,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// Node is one that can be asked.
+// Node is a broker or controller to send requests to.
 type Node struct {
 	Name, Addr string
 }
 
-// Compare asks two nodes every question, at every version that the first one
-// offers, and gives a line for each answer that differs.
+// Compare sends every question to both nodes, at each version that right supports, and returns one
+// entry per differing response. It fails if right does not answer.
 func Compare(ctx context.Context, right, other Node, questions []Question) ([]string, error) {
 	versions, err := offered(ctx, right.Addr)
 	if err != nil {
@@ -53,7 +53,7 @@ func Compare(ctx context.Context, right, other Node, questions []Question) ([]st
 	return diffs, nil
 }
 
-// settled asks again while a coordinator is only being found.
+// settled is like Ask, but retries on COORDINATOR_NOT_AVAILABLE.
 func settled(ctx context.Context, addr string, build func() kmsg.Request, version int16) (string, error) {
 	for {
 		answer, err := Ask(ctx, addr, build(), version)
@@ -77,7 +77,7 @@ func offered(ctx context.Context, addr string) (wire.Versions, error) {
 	return c.APIVersions(ctx)
 }
 
-// Ask gives the answer to one request as text that can be compared.
+// Ask returns the answer to one request as text that can be compared.
 func Ask(ctx context.Context, addr string, req kmsg.Request, version int16) (string, error) {
 	c, err := wire.Dial(ctx, addr, wire.DialOptions{ClientID: "anynode"})
 	if err != nil {
@@ -92,7 +92,7 @@ func Ask(ctx context.Context, addr string, req kmsg.Request, version int16) (str
 	return text(resp)
 }
 
-// text is an answer without what may differ: messages and the order of rows.
+// text returns resp as JSON, without messages and with rows sorted.
 func text(resp kmsg.Response) (string, error) {
 	raw, err := json.Marshal(resp)
 	if err != nil {
@@ -102,23 +102,23 @@ func text(resp kmsg.Response) (string, error) {
 	if err := json.Unmarshal(raw, &all); err != nil {
 		return "", fmt.Errorf("show the answer: %w", err)
 	}
-	raw, err = json.Marshal(comparable(all))
+	raw, err = json.Marshal(normalize(all))
 	return string(raw), err
 }
 
-func comparable(v any) any {
+func normalize(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		for _, name := range []string{"ErrorMessage", "ThrottleMillis", "UnknownTags", "Version", "Documentation"} {
 			delete(v, name)
 		}
 		for k, inner := range v {
-			v[k] = comparable(inner)
+			v[k] = normalize(inner)
 		}
 	case []any:
 		rows := make([]string, len(v))
 		for i := range v {
-			v[i] = comparable(v[i])
+			v[i] = normalize(v[i])
 			raw, _ := json.Marshal(v[i]) // it came from JSON
 			rows[i] = string(raw)
 		}

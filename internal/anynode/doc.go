@@ -1,7 +1,6 @@
-// Package anynode has the requests that a client may send to any node that
-// Metadata lists, and compares what the nodes answer: a client picks one by
-// chance, so whatever only some of them answer looks like a fault of the client.
+// Package anynode checks that all nodes listed in Metadata answer alike the requests that a client
+// may send to any of them. Clients pick a node at random, so a difference shows up as an
+// intermittent client failure.
 //
-// Not compared is what a node says of itself alone (its logs, its version, its
-// configuration), and the wording of messages.
+// Node-specific data (logs, version, own configuration) and error messages are not compared.
 package anynode

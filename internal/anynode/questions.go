@@ -4,11 +4,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Question is one request; it is asked at every version that the nodes offer,
-// between From and To.
+// Question is a request to send at every supported version from From to To.
 type Question struct {
 	Name     string
-	From, To int16 // To 0: the newest
+	From, To int16 // a To of 0 means the newest
 	Build    func() kmsg.Request
 }
 
@@ -20,8 +19,8 @@ const (
 	anything  = 2
 )
 
-// Questions are requests that change nothing, or nothing that was not asked for
-// before. A topic of that name must exist, and no other than it and the internal ones.
+// Questions returns read-only or idempotent requests. The topic must exist and be the only
+// non-internal one.
 func Questions(topic string) []Question {
 	all := clusterQuestions(topic)
 	all = append(all, configQuestions(topic)...)

@@ -2,7 +2,7 @@ package anynode
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// securityQuestions are about ACLs, users, quotas and tokens.
+// securityQuestions returns requests about ACLs, users, quotas and tokens.
 func securityQuestions() []Question {
 	quotas := func(strict bool, parts ...kmsg.DescribeClientQuotasRequestComponent) func() kmsg.Request {
 		return func() kmsg.Request {
@@ -55,7 +55,7 @@ func securityQuestions() []Question {
 	}, quotaChanges()...)
 }
 
-// quotaChanges only ask whether they could be made.
+// quotaChanges returns validate-only AlterClientQuotas requests.
 func quotaChanges() []Question {
 	alter := func(key string, value float64, entity ...string) func() kmsg.Request {
 		return func() kmsg.Request {
@@ -81,8 +81,8 @@ func quotaChanges() []Question {
 		{Name: "a quota for a user", Build: alter("producer_byte_rate", 1000, "user", "alice")},
 		{Name: "a quota for all clients of a user", Build: alter("request_percentage", 12.5, "user", "alice", "client-id", "<default>")},
 		{Name: "a quota with a fraction", Build: alter("producer_byte_rate", 0.5, "user", "alice")},
-		{Name: "a quota that there is not", Build: alter("no_such_rate", 1, "user", "alice")},
-		{Name: "a quota for nobody", Build: alter("producer_byte_rate", 1)},
+		{Name: "an unknown quota", Build: alter("no_such_rate", 1, "user", "alice")},
+		{Name: "a quota without an entity", Build: alter("producer_byte_rate", 1)},
 		{Name: "a quota for an empty name", Build: alter("producer_byte_rate", 1, "user", "")},
 		{Name: "a quota for an unknown kind", Build: alter("producer_byte_rate", 1, "planet", "mars")},
 		{Name: "a quota for an address", Build: alter("connection_creation_rate", 5, "ip", "127.0.0.1")},
