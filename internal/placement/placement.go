@@ -19,7 +19,8 @@ type Partition struct {
 // ErrMixedRacks is returned when only some of the brokers have a rack.
 var ErrMixedRacks = errors.New("some of the brokers have a rack and some have none")
 
-// Propose returns the new replicas of each partition, in the order given.
+// Propose returns the new replicas of each partition, in the order given. It fails if there are too
+// few brokers, or with ErrMixedRacks.
 func Propose(partitions []Partition, brokers []reassign.BrokerRack) ([][]kafka.BrokerID, error) {
 	for _, b := range brokers {
 		if b.HasRack != brokers[0].HasRack {
@@ -38,7 +39,7 @@ func Propose(partitions []Partition, brokers []reassign.BrokerRack) ([][]kafka.B
 	return l.ordered(partitions), nil
 }
 
-// layout is a plan in the making. It names brokers by their index in ids.
+// layout is a plan under construction. It identifies brokers by their index in ids.
 type layout struct {
 	ids   []kafka.BrokerID
 	rack  []int // by broker; brokers without racks share one
