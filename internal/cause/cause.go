@@ -1,7 +1,7 @@
 // Package cause carries the reason for an event from where the event arises to
 // the controller's record (docs/record.md).
 //
-// The type of an event does not tell its cause: a TopicChange may come from a
+// The type of an event does not reveal its cause: a TopicChange may come from a
 // watch, a retry timer or the controller itself. So its source wraps it, and the
 // controller unwraps it. Nothing is wrapped unless a record file is open.
 package cause
