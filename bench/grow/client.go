@@ -20,10 +20,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// timeout of a request, in ms: one topic of very many partitions takes its time.
+// timeout is the request timeout in ms, long enough for very large topics.
 const timeout = 300_000
 
-// client asks the cluster that started it, and measures that one.
+// client runs all phases against the parent process and writes the result to $GROW_RESULT.
 func client(ctx context.Context, o options) error {
 	i := slices.IndexFunc(shapes, func(s shape) bool { return s.name == o.shape })
 	if i < 0 {
@@ -46,13 +46,13 @@ func client(ctx context.Context, o options) error {
 	}
 	each := o.size / len(names)
 	steps := [phases]func([]string) error{
-		creating: func(some []string) error { return create(ctx, cl, some, each/2, o.replicas) },
-		growing:  func(some []string) error { return grow(ctx, cl, some, each) },
-		deleting: func(some []string) error { return remove(ctx, cl, some) },
+		creating: func(batch []string) error { return create(ctx, cl, batch, each/2, o.replicas) },
+		growing:  func(batch []string) error { return grow(ctx, cl, batch, each) },
+		deleting: func(batch []string) error { return remove(ctx, cl, batch) },
 	}
 	var r result
 	pid := os.Getppid()
-	if _, err := rest(pid); err != nil {
+	if _, err := awaitIdle(pid); err != nil {
 		return err
 	}
 	for p, step := range steps {
@@ -62,25 +62,25 @@ func client(ctx context.Context, o options) error {
 			return err
 		}
 		begin := time.Now()
-		for some := range slices.Chunk(names, s.together) {
-			if err := step(some); err != nil {
+		for batch := range slices.Chunk(names, s.together) {
+			if err := step(batch); err != nil {
 				return fmt.Errorf("%s: %w", phaseNames[p], err)
 			}
 		}
 		if p == deleting {
-			if err := gone(conn); err != nil {
+			if err := awaitDeletions(conn); err != nil {
 				return err
 			}
 		}
 		r.Wall[p] = time.Since(begin).Seconds()
-		after, err := rest(pid)
+		after, err := awaitIdle(pid)
 		if err != nil {
 			return err
 		}
 		r.CPU[p] = after - before
 		stop()
 	}
-	if r.Highest, err = highest(pid); err != nil {
+	if r.Highest, err = peakRSS(pid); err != nil {
 		return err
 	}
 	text, err := json.Marshal(r)
@@ -89,7 +89,7 @@ func client(ctx context.Context, o options) error {
 
 type silent struct{}
 
-// Printf says nothing.
+// Printf discards the message.
 func (silent) Printf(string, ...any) {}
 
 func create(ctx context.Context, cl *kgo.Client, names []string, partitions, replicas int) error {
@@ -146,8 +146,8 @@ func remove(ctx context.Context, cl *kgo.Client, names []string) error {
 	return err
 }
 
-// gone waits until no deletion is under way.
-func gone(conn *zk.Conn) error {
+// awaitDeletions waits until no topic deletion is pending.
+func awaitDeletions(conn *zk.Conn) error {
 	for {
 		_, stat, err := conn.Exists("/admin/delete_topics")
 		if err != nil || stat.NumChildren == 0 {
@@ -157,8 +157,8 @@ func gone(conn *zk.Conn) error {
 	}
 }
 
-// rest waits until the process has done next to nothing for a while, and gives its CPU.
-func rest(pid int) (float64, error) {
+// awaitIdle waits until the process has been idle for a second and returns its CPU seconds.
+func awaitIdle(pid int) (float64, error) {
 	last, err := cpu(pid)
 	for quiet := 0; err == nil && quiet < 4; {
 		time.Sleep(250 * time.Millisecond)
@@ -172,7 +172,7 @@ func rest(pid int) (float64, error) {
 	return last, err
 }
 
-// cpu gives the seconds that all threads of a process have used, exactly.
+// cpu returns the seconds that all threads of a process have used, exactly.
 func cpu(pid int) (float64, error) {
 	files, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
 	if err != nil || len(files) == 0 {
@@ -194,8 +194,8 @@ func cpu(pid int) (float64, error) {
 	return sum, nil
 }
 
-// highest gives the most memory that a process had resident, in MB.
-func highest(pid int) (int, error) {
+// peakRSS returns the peak resident memory of a process in MB.
+func peakRSS(pid int) (int, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return 0, err

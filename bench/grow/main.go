@@ -1,11 +1,8 @@
-// Command grow measures how the cost of creating, growing and deleting topics
-// grows with their number: CPU seconds of a whole cluster in one process
-// (zkcontroller dev), for ten times as many partitions each time.
+// Command grow measures how the cost of creating, expanding and deleting topics scales with the
+// number of partitions, in CPU seconds of zkcontroller dev.
 //
-// It starts dev anew for each measurement, which runs this command again as its
-// client, so that the client's own work does not count. What follows a request
-// (deletion, brokers that catch up) counts to the phase that caused it: a phase
-// ends when the process has come to rest.
+// Each measurement starts a new dev process, which runs this command as its client, so the client's
+// work is not counted. A phase lasts until dev is idle and thus includes background work.
 package main
 
 import (
@@ -21,7 +18,7 @@ import (
 	"strings"
 )
 
-// phases of a measurement.
+// The phases of a measurement.
 const (
 	creating = iota
 	growing
@@ -31,7 +28,7 @@ const (
 
 var phaseNames = [phases]string{"create", "grow", "delete"}
 
-// shape is how the partitions of a measurement are asked for.
+// shape describes how the partitions are divided into topics and requests.
 type shape struct {
 	name     string
 	topics   func(partitions int) int
@@ -44,11 +41,11 @@ var shapes = []shape{
 	{"four-topics", func(int) int { return 4 }, 1}, // one of 100 000 partitions does not fit into a znode
 }
 
-// result is what one cluster took.
+// result is one measurement.
 type result struct {
 	CPU     [phases]float64 // seconds
 	Wall    [phases]float64
-	Highest int // MB resident at most
+	Highest int // peak resident MB
 }
 
 type options struct {
@@ -58,9 +55,9 @@ type options struct {
 	replicas int
 	brokers  int
 	flags    []string
-	profile  string // what the names of profiles begin with
-	seconds  int    // that a profile takes
-	admin    string // where it is asked for
+	profile  string // file name prefix
+	seconds  int    // duration of a profile
+	admin    string // address of the pprof endpoint
 	shape    string
 	size     int
 }
@@ -68,17 +65,17 @@ type options struct {
 func main() {
 	var o options
 	sizes := flag.String("sizes", "1000,10000,100000", "partitions, each ten times the one before")
-	only := flag.String("shapes", "one-by-one,together,four-topics", "how topics are asked for")
-	flags := flag.String("flags", "", "more flags of dev, with blanks between")
-	flag.StringVar(&o.program, "zkcontroller", "bin/zkcontroller", "the program")
+	only := flag.String("shapes", "one-by-one,together,four-topics", "how partitions are divided into topics and requests")
+	flags := flag.String("flags", "", "additional flags for dev, space-separated")
+	flag.StringVar(&o.program, "zkcontroller", "bin/zkcontroller", "path of the zkcontroller binary")
 	flag.IntVar(&o.rounds, "rounds", 3, "measurements of each size below 100000; the median counts")
-	flag.IntVar(&o.replicas, "replicas", 1, "of each partition")
-	flag.IntVar(&o.brokers, "brokers", 3, "how many")
-	flag.StringVar(&o.profile, "profile", "", "write a CPU profile of each phase to a file whose name begins so")
-	flag.IntVar(&o.seconds, "seconds", 20, "that a profile takes; a phase lasts as long")
-	flag.StringVar(&o.admin, "admin", "127.0.0.1:21510", "where dev gives profiles")
-	flag.StringVar(&o.shape, "client", "", "of one measurement; set by this command itself")
-	flag.IntVar(&o.size, "size", 0, "of one measurement")
+	flag.IntVar(&o.replicas, "replicas", 1, "replication factor")
+	flag.IntVar(&o.brokers, "brokers", 3, "number of brokers")
+	flag.StringVar(&o.profile, "profile", "", "write a CPU profile of each phase to a file with this prefix")
+	flag.IntVar(&o.seconds, "seconds", 20, "duration of each profile")
+	flag.StringVar(&o.admin, "admin", "127.0.0.1:21510", "admin address of dev, for profiles")
+	flag.StringVar(&o.shape, "client", "", "internal: shape of one measurement")
+	flag.IntVar(&o.size, "size", 0, "internal: size of one measurement")
 	flag.Parse()
 	o.flags = strings.Fields(*flags)
 	err := func() error {
@@ -88,7 +85,7 @@ func main() {
 		for _, s := range strings.Split(*sizes, ",") {
 			n, err := strconv.Atoi(s)
 			if err != nil || n < 20 {
-				return fmt.Errorf("-sizes %s: numbers from 20 on are wanted, with commas between", *sizes)
+				return fmt.Errorf("-sizes %s: want comma-separated numbers of at least 20", *sizes)
 			}
 			o.sizes = append(o.sizes, n)
 		}
@@ -107,7 +104,7 @@ const maxGrowth = 1.3
 // table measures all sizes of all shapes and prints seconds and ratios. It fails at
 // the end if a ratio is too high.
 func table(o options, names []string) error {
-	fmt.Printf("%-11s %-7s %10s %9s %7s %9s %9s\n", "shape", "phase", "partitions", "CPU s", "ratio", "wall s", "MB most")
+	fmt.Printf("%-11s %-7s %10s %9s %7s %9s %9s\n", "shape", "phase", "partitions", "CPU s", "ratio", "wall s", "peak MB")
 	var steep []error
 	for _, name := range names {
 		var last result
@@ -133,7 +130,7 @@ func table(o options, names []string) error {
 	return errors.Join(steep...)
 }
 
-// median measures some times; large sizes once.
+// median returns the median of o.rounds measurements. Large sizes are measured once.
 func median(o options) (result, error) {
 	rounds := o.rounds
 	if o.size >= 100_000 {
@@ -176,10 +173,10 @@ func measure(o options) (result, error) {
 		"-seconds", strconv.Itoa(o.seconds), "-admin", o.admin)
 	cmd := exec.Command(o.program, args...)
 	cmd.Env = append(os.Environ(), "GROW_RESULT="+out.Name())
-	var said strings.Builder
-	cmd.Stdout, cmd.Stderr = &said, &said
+	var output strings.Builder
+	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Run(); err != nil {
-		return result{}, fmt.Errorf("%w: %s", err, strings.TrimSpace(said.String()))
+		return result{}, fmt.Errorf("%w: %s", err, strings.TrimSpace(output.String()))
 	}
 	var r result
 	text, err := os.ReadFile(out.Name())

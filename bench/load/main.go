@@ -1,12 +1,8 @@
-// Command load writes to and reads from any Kafka cluster, and tells how fast
-// that went: the same load for each cluster that is to be compared.
+// Command load measures the throughput and latency of any Kafka cluster.
 //
-// It stands outside the program and knows only Kafka's protocol. Three phases,
-// each on a topic of its own: as many records as the cluster takes, then a fixed
-// rate, whose latencies count from when a record was due, then a consumer that
-// reads the first topic from its beginning. What always holds: what was
-// acknowledged is what is counted. The trap: the generator shares the machine
-// with the cluster, so figures compare only with others of the same run.
+// It produces at full speed, then produces to a second topic at a fixed rate, and finally consumes
+// the first topic. Only acknowledged records count. The generator shares the machine with the
+// cluster, so compare only figures from the same run.
 package main
 
 import (
@@ -29,7 +25,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// options are the flags.
 type options struct {
 	seeds      []string
 	topic      string
@@ -50,7 +45,7 @@ type result struct {
 	PerSecond   float64 `json:"records_per_second"`
 	MBPerSecond float64 `json:"mb_per_second"`
 	AtFull      times   `json:"latency_at_full_speed_ms"`
-	Rate        float64 `json:"rate_per_second"` // that was reached in the second phase
+	Rate        float64 `json:"rate_per_second"` // achieved in the second phase
 	AtRate      times   `json:"latency_at_rate_ms"`
 	ReadRecords int64   `json:"read_records"`
 	ReadMB      float64 `json:"read_mb_per_second"`
@@ -66,16 +61,16 @@ type times struct {
 
 func main() {
 	var o options
-	seeds := flag.String("brokers", "127.0.0.1:9092", "HOST:PORT, several with commas between")
-	flag.StringVar(&o.topic, "topic", "load", "beginning of the topics' names; they must not be there")
-	flag.IntVar(&o.partitions, "partitions", 6, "of each topic")
-	flag.IntVar(&o.replicas, "replicas", 3, "of each partition")
+	seeds := flag.String("brokers", "127.0.0.1:9092", "bootstrap servers, comma-separated HOST:PORT")
+	flag.StringVar(&o.topic, "topic", "load", "name prefix of the topics to create")
+	flag.IntVar(&o.partitions, "partitions", 6, "partitions per topic")
+	flag.IntVar(&o.replicas, "replicas", 3, "replication factor")
 	flag.IntVar(&o.minISR, "min-isr", 2, "min.insync.replicas")
-	flag.IntVar(&o.producers, "producers", 2, "clients that write")
-	flag.IntVar(&o.size, "size", 1024, "bytes of a value; they do not compress")
+	flag.IntVar(&o.producers, "producers", 2, "number of producers")
+	flag.IntVar(&o.size, "size", 1024, "value size in bytes (incompressible)")
 	flag.StringVar(&o.codec, "compression", "none", "none, gzip, snappy, lz4 or zstd")
-	flag.DurationVar(&o.seconds, "time", 20*time.Second, "of each phase")
-	flag.DurationVar(&o.warm, "warm", 5*time.Second, "before the first phase counts")
+	flag.DurationVar(&o.seconds, "time", 20*time.Second, "duration of each phase")
+	flag.DurationVar(&o.warm, "warm", 5*time.Second, "warm-up before the first phase")
 	flag.IntVar(&o.rate, "rate", 2000, "records a second in the second phase")
 	flag.Parse()
 	o.seeds = strings.Split(*seeds, ",")
@@ -154,7 +149,7 @@ func (o options) producer(topic string, more ...kgo.Opt) (*kgo.Client, error) {
 		kgo.ProducerBatchCompression(codec), kgo.RecordPartitioner(kgo.RoundRobinPartitioner())}, more...)...)
 }
 
-// values are some that do not compress; records share them.
+// values returns incompressible record values.
 func values(size int) [][]byte {
 	rng := rand.New(rand.NewPCG(1, 2))
 	all := make([][]byte, 64)
@@ -167,7 +162,7 @@ func values(size int) [][]byte {
 	return all
 }
 
-// latencies collects from many goroutines.
+// latencies collects samples. It is safe for concurrent use.
 type latencies struct {
 	mu  sync.Mutex
 	all []time.Duration
@@ -195,11 +190,10 @@ func (l *latencies) times() times {
 	return times{at(0.5), at(0.99), at(0.999), at(1)}
 }
 
-// outstanding bounds what one client has sent and not heard of, so that the
-// latency at full speed is the cluster's and not that of an endless queue.
+// outstanding limits a client's unacknowledged records, so that queueing does not dominate latency.
 const outstanding = 2000
 
-// fullSpeed writes as much as the cluster takes.
+// fullSpeed produces as fast as the cluster accepts records.
 func fullSpeed(ctx context.Context, o options, topic string, r *result) error {
 	stop, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -260,8 +254,7 @@ func pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// atRate writes so many records a second; each one's time counts from when it
-// was due, whether or not the generator was late.
+// atRate produces at a fixed rate. Latency counts from when a record was due, even if sent late.
 func atRate(ctx context.Context, o options, topic string, r *result) error {
 	cl, err := o.producer(topic, kgo.ProducerLinger(0), kgo.MaxBufferedRecords(1_000_000))
 	if err != nil {
@@ -303,14 +296,14 @@ func readBack(ctx context.Context, o options, admin *kadm.Client, topic string, 
 		err = starts.Error()
 	}
 	if err != nil {
-		return fmt.Errorf("beginnings of %s: %w", topic, err)
+		return fmt.Errorf("start offsets of %s: %w", topic, err)
 	}
 	ends, err := admin.ListEndOffsets(ctx, topic)
 	if err == nil {
 		err = ends.Error()
 	}
 	if err != nil {
-		return fmt.Errorf("ends of %s: %w", topic, err)
+		return fmt.Errorf("end offsets of %s: %w", topic, err)
 	}
 	total := int64(0)
 	ends.Each(func(e kadm.ListedOffset) {

@@ -1,12 +1,9 @@
-// Command many makes very many partitions on a cluster of emulated brokers in one
-// process, and tells what they cost: memory, CPU when nothing happens, and what a
-// storm of ISR changes does to ZooKeeper and the controller.
+// Command many creates a large number of partitions on emulated brokers in one process. It reports
+// memory, idle CPU, and the load that a storm of ISR changes puts on ZooKeeper and the controller.
 //
-// It stands outside the program: it knows the brokers' addresses, their process,
-// and their admin port. The storm: some brokers' fetchers stand still, every
-// partition gets a record, so that all partitions they follow shrink their ISR at
-// about the same time. The trap: without records nothing shrinks, since a follower
-// whose log ends where the leader's does is in sync however long it was silent.
+// For the storm it pauses the fetchers of some brokers and produces one record to every partition.
+// The record is needed because a follower at the leader's end offset stays in sync without
+// fetching.
 package main
 
 import (
@@ -39,17 +36,17 @@ type options struct {
 
 func main() {
 	var o options
-	seeds := flag.String("brokers", "", "HOST:PORT of some, with commas between")
+	seeds := flag.String("brokers", "", "bootstrap servers, comma-separated HOST:PORT")
 	flag.StringVar(&o.zookeeper, "zookeeper", "", "HOST:PORT")
 	flag.StringVar(&o.admin, "admin", "", "HOST:PORT of the brokers' admin port")
 	flag.StringVar(&o.metrics, "metrics", "", "HOST:PORT of the controller's admin port")
-	flag.IntVar(&o.pid, "pid", 0, "process of the brokers")
-	flag.IntVar(&o.topics, "topics", 10_000, "how many")
-	flag.IntVar(&o.partitions, "partitions", 10, "of each topic")
-	flag.IntVar(&o.replicas, "replicas", 3, "of each partition")
+	flag.IntVar(&o.pid, "pid", 0, "process id of the brokers")
+	flag.IntVar(&o.topics, "topics", 10_000, "number of topics")
+	flag.IntVar(&o.partitions, "partitions", 10, "partitions per topic")
+	flag.IntVar(&o.replicas, "replicas", 3, "replication factor")
 	flag.DurationVar(&o.idle, "idle", 30*time.Second, "how long CPU is measured")
-	flag.IntVar(&o.paused, "pause", 5, "brokers that stand still in the storm; 0 leaves it out")
-	flag.IntVar(&o.first, "first", 1, "the first of them")
+	flag.IntVar(&o.paused, "pause", 5, "number of brokers to pause; 0 skips the storm")
+	flag.IntVar(&o.first, "first", 1, "id of the first broker to pause")
 	flag.Parse()
 	o.seeds = strings.Split(*seeds, ",")
 	if err := run(context.Background(), o); err != nil {
@@ -85,19 +82,19 @@ func run(ctx context.Context, o options) error {
 
 type silent struct{}
 
-// Printf says nothing.
+// Printf discards the message.
 func (silent) Printf(string, ...any) {}
 
-// create makes the topics, some at a time, and waits until all are led.
+// create creates the topics in batches and waits until all have leaders and full ISRs.
 func create(ctx context.Context, o options, admin *kadm.Client) ([]string, error) {
 	begin := time.Now()
 	var names []string
 	for i := range o.topics {
 		names = append(names, fmt.Sprintf("many-%05d", i))
 	}
-	const some = 200
-	for i := 0; i < len(names); i += some {
-		got, err := admin.CreateTopics(ctx, int32(o.partitions), int16(o.replicas), nil, names[i:min(i+some, len(names))]...)
+	const batchSize = 200
+	for i := 0; i < len(names); i += batchSize {
+		got, err := admin.CreateTopics(ctx, int32(o.partitions), int16(o.replicas), nil, names[i:min(i+batchSize, len(names))]...)
 		if err != nil {
 			return nil, fmt.Errorf("create topics: %w", err)
 		}
@@ -129,9 +126,9 @@ func create(ctx context.Context, o options, admin *kadm.Client) ([]string, error
 	return names, nil
 }
 
-// cost tells memory and, when nothing happens, CPU.
+// cost prints memory usage and idle CPU.
 func cost(ctx context.Context, o options) error {
-	if err := pause(ctx, 10*time.Second); err != nil { // what creation left comes to rest
+	if err := pause(ctx, 10*time.Second); err != nil { // let background work from the creation finish
 		return err
 	}
 	before, err := cpu(o.pid)
@@ -154,7 +151,7 @@ func cost(ctx context.Context, o options) error {
 	return nil
 }
 
-// cpu gives the seconds that a process has used.
+// cpu returns the seconds that a process has used.
 func cpu(pid int) (float64, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -171,7 +168,7 @@ func cpu(pid int) (float64, error) {
 	return (user + system) / ticks, errors.Join(err1, err2)
 }
 
-// memory gives a process's resident kB, now and at most.
+// memory returns the current and peak resident memory of a process in kB.
 func memory(pid int) (now, highest int, err error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
@@ -182,7 +179,7 @@ func memory(pid int) (now, highest int, err error) {
 		if len(fields) < 2 {
 			continue
 		}
-		n, _ := strconv.Atoi(fields[1]) // other lines are no numbers
+		n, _ := strconv.Atoi(fields[1]) // other lines are not numbers
 		switch fields[0] {
 		case "VmRSS:":
 			now = n
@@ -220,11 +217,11 @@ func (o options) fault(broker int, op string) error {
 
 const announcements = "/isr_change_notification"
 
-// storm makes ISRs shrink and grow, and tells what that took.
+// storm makes ISRs shrink and grow, and prints the cost.
 func storm(ctx context.Context, o options, cl *kgo.Client, conn *zk.Conn, names []string) error {
 	_, before, err := conn.Exists(announcements)
 	if err != nil {
-		return fmt.Errorf("look at %s: %w", announcements, err)
+		return fmt.Errorf("stat %s: %w", announcements, err)
 	}
 	for i := range o.paused {
 		if err := o.fault(o.first+i, "pause"); err != nil {
@@ -245,14 +242,14 @@ func storm(ctx context.Context, o options, cl *kgo.Client, conn *zk.Conn, names 
 	if err := cl.Flush(ctx); err != nil {
 		return err
 	}
-	fmt.Printf("storm: a record for each partition within %.1f s, %d failed; %d brokers stand still\n", time.Since(begin).Seconds(), failed, o.paused)
+	fmt.Printf("storm: a record for each partition within %.1f s, %d failed; %d brokers paused\n", time.Since(begin).Seconds(), failed, o.paused)
 	shrunk, queue, longest, err := o.settle(ctx, cl, conn, func(under int) bool { return under > 0 })
 	if err != nil {
 		return err
 	}
 	_, between, err := conn.Exists(announcements)
 	if err != nil {
-		return fmt.Errorf("look at %s: %w", announcements, err)
+		return fmt.Errorf("stat %s: %w", announcements, err)
 	}
 	fmt.Printf("storm: %d ISRs shrank; %d announcements, at most %d at once; the controller's queue at most %d long\n", shrunk, created(before, between), queue, longest)
 	for i := range o.paused {
@@ -267,7 +264,7 @@ func storm(ctx context.Context, o options, cl *kgo.Client, conn *zk.Conn, names 
 	}
 	_, after, err := conn.Exists(announcements)
 	if err != nil {
-		return fmt.Errorf("look at %s: %w", announcements, err)
+		return fmt.Errorf("stat %s: %w", announcements, err)
 	}
 	fmt.Printf("storm: all but %d grew back within %.1f s; %d announcements, at most %d at once; the controller's queue at most %d long\n", left, time.Since(begin).Seconds(), created(between, after), queue, longest)
 	now, highest, err := memory(o.pid)
@@ -278,13 +275,13 @@ func storm(ctx context.Context, o options, cl *kgo.Client, conn *zk.Conn, names 
 	return nil
 }
 
-// created counts announcements that came between two looks: each is made and deleted.
+// created returns the number of children created between two stats. Cversion also counts deletions.
 func created(before, after *zk.Stat) int32 {
 	return (after.Cversion - before.Cversion + after.NumChildren - before.NumChildren) / 2
 }
 
-// settle waits until the count of partitions with an ISR that lacks somebody, as
-// brokers' metadata tell it, is as wanted and has not changed for longer than replica.lag.time.max.ms.
+// settle waits, for at most five minutes, until the number of under-replicated partitions satisfies
+// enough and has been stable for longer than replica.lag.time.max.ms.
 func (o options) settle(ctx context.Context, cl *kgo.Client, conn *zk.Conn, enough func(under int) bool) (under, children, longest int, err error) {
 	admin := kadm.NewClient(cl)
 	last, since := -1, time.Now()
@@ -318,7 +315,7 @@ func (o options) settle(ctx context.Context, cl *kgo.Client, conn *zk.Conn, enou
 	return under, children, longest, nil
 }
 
-// queue is the length of the controller's event queue; 0 where it is not told.
+// queue returns the length of the controller's event queue, or 0 if it is unavailable.
 func (o options) queue() int {
 	if o.metrics == "" {
 		return 0
@@ -334,7 +331,7 @@ func (o options) queue() int {
 	}
 	for _, line := range strings.Split(text.String(), "\n") {
 		if value, ok := strings.CutPrefix(line, "kafka_controller_controllereventmanager_eventqueuesize "); ok {
-			n, _ := strconv.ParseFloat(value, 64) // 0 if it is none
+			n, _ := strconv.ParseFloat(value, 64)
 			return int(n)
 		}
 	}
