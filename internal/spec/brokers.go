@@ -1,9 +1,11 @@
 package spec
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -296,18 +298,11 @@ func (p *player) expectNotifications(want []announced) {
 		end = max(end, c.at)
 	}
 	var got []announced
-	left := p.isr.changes
+	left := slices.SortedStableFunc(slices.Values(p.isr.changes), func(a, b isrChange) int { return cmp.Compare(a.at, b.at) })
 	for at := p.isr.start; at <= end+2*time.Minute; at += a.CheckPeriod() {
-		var later []isrChange
-		for _, c := range left { // the file need not list them in time order
-			if c.at > at {
-				later = append(later, c)
-			}
+		for ; len(left) > 0 && left[0].at <= at; left = left[1:] {
+			a.Record(left[0].tp, base.Add(left[0].at))
 		}
-		for _, c := range sortedChanges(left, at) {
-			a.Record(c.tp, base.Add(c.at))
-		}
-		left = later
 		batches, ok := a.Check(base.Add(at))
 		if !ok {
 			continue

@@ -129,13 +129,7 @@ func (p *player) expectRequests(e *Expect) {
 		}
 	}
 	for _, want := range e.SentCounts {
-		n := 0
-		for _, s := range counted {
-			if p.matches(want.Match, s) {
-				n++
-			}
-		}
-		if n != want.Count {
+		if n := p.count(want.Match, counted); n != want.Count {
 			p.fail("sent %d times, expected %d: %s", n, want.Count, asJSON(want.Match))
 		}
 	}
@@ -146,14 +140,17 @@ func (p *player) expectRequests(e *Expect) {
 		match := maps.Clone(want)
 		delete(match, "at_most")
 		delete(match, "at_least")
-		n := 0
-		for _, s := range counted {
-			if p.matches(match, s) {
-				n++
-			}
-		}
-		p.expectRange("requests like "+asJSON(match), want, float64(n))
+		p.expectRange("requests like "+asJSON(match), want, float64(p.count(match, counted)))
 	}
+}
+
+func (p *player) count(want map[string]any, sent []sim.Sent) (n int) {
+	for _, s := range sent {
+		if p.matches(want, s) {
+			n++
+		}
+	}
+	return n
 }
 
 // expectLast checks that the last request with the same API, receiver and partition matches want.

@@ -147,17 +147,22 @@ func (s *Scenario) apiElect(words []string) (events.Event, error) {
 		}}, err
 }
 
-func (s *Scenario) apiShutdown(words []string) (events.Event, error) {
+// sender returns the broker named by the first word and its epoch, or unknown if it never started.
+func (s *Scenario) sender(words []string, unknown int64) (kafka.BrokerID, int64, error) {
 	if len(words) == 0 {
-		return nil, errNoBroker
+		return 0, 0, errNoBroker
 	}
 	id, err := parseID(words[0])
+	if b := s.w.Brokers[id]; b != nil {
+		return id, b.Epoch, err
+	}
+	return id, unknown, err
+}
+
+func (s *Scenario) apiShutdown(words []string) (events.Event, error) {
+	id, epoch, err := s.sender(words, kafka.NoBrokerEpoch)
 	if err != nil {
 		return nil, err
-	}
-	epoch := kafka.NoBrokerEpoch
-	if b := s.w.Brokers[id]; b != nil {
-		epoch = b.Epoch
 	}
 	if epoch, err = number(words, "epoch", epoch); err != nil {
 		return nil, err
@@ -171,7 +176,7 @@ func (s *Scenario) apiAlter(words []string) (events.Event, error) {
 	if len(words) < 2 {
 		return nil, fmt.Errorf("want a broker and a partition")
 	}
-	id, err := parseID(words[0])
+	id, epoch, err := s.sender(words, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -180,10 +185,6 @@ func (s *Scenario) apiAlter(words []string) (events.Event, error) {
 		return nil, err
 	}
 	l, _ := s.w.Leadership(tps[0])
-	epoch := int64(0)
-	if b := s.w.Brokers[id]; b != nil {
-		epoch = b.Epoch
-	}
 	values := map[string]int64{"le": int64(l.LeaderEpoch), "pe": int64(l.ZKVersion), "recovery": int64(l.Recovery), "v": 3, "epoch": epoch}
 	for k, d := range values {
 		if values[k], err = number(words, k, d); err != nil {
@@ -257,16 +258,9 @@ func (s *Scenario) apiTopics(cmd string, words []string) (events.Event, error) {
 }
 
 func (s *Scenario) apiProducerIDs(words []string) (events.Event, error) {
-	if len(words) == 0 {
-		return nil, errNoBroker
-	}
-	id, err := parseID(words[0])
+	id, epoch, err := s.sender(words, 0)
 	if err != nil {
 		return nil, err
-	}
-	epoch := int64(0)
-	if b := s.w.Brokers[id]; b != nil {
-		epoch = b.Epoch
 	}
 	return events.AllocateProducerIDs{Broker: id, BrokerEpoch: epoch, Reply: func(code kafka.ErrorCode, start int64, n int32) {
 		s.print("answer %s %d+%d", code, start, n)

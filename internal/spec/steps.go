@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -374,11 +375,7 @@ func (p *player) controlledShutdown(s *Step, answer func(any)) (events.Event, er
 				answer(code.String())
 				return
 			}
-			left := []any{}
-			for _, tp := range remaining {
-				left = append(left, tp.String())
-			}
-			answer(left)
+			answer(names(remaining))
 		}}, nil
 }
 
@@ -389,12 +386,9 @@ func electLeaders(s *Step, answer func(any)) (events.Event, error) {
 		if err := json.Unmarshal(s.Partitions, &names); err != nil {
 			return nil, fmt.Errorf("partitions %.40s is not a list: %w", s.Partitions, err)
 		}
-		for _, n := range names {
-			tp, err := kafka.ParseTopicPartition(n)
-			if err != nil {
-				return nil, err
-			}
-			ev.Partitions = append(ev.Partitions, tp)
+		var err error
+		if ev.Partitions, err = parsePartitions(names); err != nil {
+			return nil, err
 		}
 	}
 	ev.Reply = func(top kafka.ErrorCode, rows []events.ElectionResult) {
@@ -462,15 +456,8 @@ func reply(p *player, s *Step) error {
 	if last == nil {
 		return fmt.Errorf("broker %d was sent no %s to answer", from, s.API)
 	}
-	p.w.Answer(sim.Answered{From: from, To: c.ID, Response: control.Response{Kind: last.Kind(), Error: errorCodes()[orNone(s.Error)], Errors: codes, Request: last}})
+	p.w.Answer(sim.Answered{From: from, To: c.ID, Response: control.Response{Kind: last.Kind(), Error: errorCodes()[cmp.Or(s.Error, "NONE")], Errors: codes, Request: last}})
 	return nil
-}
-
-func orNone(s string) string {
-	if s == "" {
-		return "NONE"
-	}
-	return s
 }
 
 // lastRequest returns the last request that a scripted reply could answer, or nil. A StopReplica

@@ -1,14 +1,13 @@
 package spec
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/sirupsen/logrus"
 
@@ -75,16 +74,8 @@ func toolStep(p *player, s *Step) error {
 }
 
 func (p *player) runTool(t Tool, s *Step) error {
-	call := ToolCall{Cmd: s.Cmd, Topic: s.Topic, Plan: s.Plan, Connect: s.Connect, Assignment: map[int32][]kafka.BrokerID{}}
+	call := ToolCall{Cmd: s.Cmd, Topic: s.Topic, Plan: s.Plan, Connect: s.Connect, Assignment: s.assignment()}
 	call.Topics, call.Brokers, call.IgnoreRacks = s.Topics, brokerIDs(s.Brokers), s.RackAware != nil && !*s.RackAware
-	for n, ids := range s.Assignment {
-		call.Assignment[n] = brokerIDs(ids)
-	}
-	if g := s.GenerateAssignment; g != nil {
-		for n := range g.Partitions {
-			call.Assignment[n] = brokerIDs(g.Replicas)
-		}
-	}
 	if g := s.GeneratePlan; g != nil {
 		var err error
 		if call.Plan, err = p.generatePlan(g); err != nil {
@@ -143,19 +134,25 @@ func (p *player) ensureController() error {
 	return nil
 }
 
+// assignment returns the explicit and generated replica assignment of a tool step.
+func (s *Step) assignment() map[int32][]kafka.BrokerID {
+	out := map[int32][]kafka.BrokerID{}
+	for n, ids := range s.Assignment {
+		out[n] = brokerIDs(ids)
+	}
+	if g := s.GenerateAssignment; g != nil {
+		for n := range g.Partitions {
+			out[n] = brokerIDs(g.Replicas)
+		}
+	}
+	return out
+}
+
 func createTopic(p *player, s *Step) error {
 	if err := p.ensureController(); err != nil {
 		return err
 	}
-	t := events.NewTopic{Name: s.Topic, Partitions: -1, ReplicationFactor: -1, Assignment: map[int32][]kafka.BrokerID{}}
-	for n, ids := range s.Assignment {
-		t.Assignment[n] = brokerIDs(ids)
-	}
-	if g := s.GenerateAssignment; g != nil {
-		for n := range g.Partitions {
-			t.Assignment[n] = brokerIDs(g.Replicas)
-		}
-	}
+	t := events.NewTopic{Name: s.Topic, Partitions: -1, ReplicationFactor: -1, Assignment: s.assignment()}
 	p.active().Put(events.CreateTopics{Topics: []events.NewTopic{t}, Reply: func(rows []events.NewTopicResult) {
 		p.toolAnswer(s.Topic, rows[0].RowError)
 	}})
@@ -219,11 +216,7 @@ func addPartitions(p *player, s *Step) error {
 		more.Count = count
 	}
 	if len(s.Assignment) > 0 {
-		keys := make([]int32, 0, len(s.Assignment))
-		for n := range s.Assignment {
-			keys = append(keys, n)
-		}
-		slices.Sort(keys)
+		keys := slices.Sorted(maps.Keys(s.Assignment))
 		for _, n := range keys {
 			more.Assignment = append(more.Assignment, brokerIDs(s.Assignment[n]))
 		}
@@ -242,16 +235,4 @@ func unquote(raw json.RawMessage, s *string) error {
 		return fmt.Errorf("%.40s is not text", raw)
 	}
 	return nil
-}
-
-// sortedChanges returns the changes up to a time, in time order.
-func sortedChanges(all []isrChange, until time.Duration) []isrChange {
-	var out []isrChange
-	for _, c := range all {
-		if c.at <= until {
-			out = append(out, c)
-		}
-	}
-	slices.SortStableFunc(out, func(a, b isrChange) int { return cmp.Compare(a.at, b.at) })
-	return out
 }
