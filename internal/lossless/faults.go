@@ -3,6 +3,7 @@ package lossless
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -145,11 +146,7 @@ func (f *faultPicker) undo(a Act) {
 }
 
 func (f *faultPicker) oneOf(set map[int32]bool) int32 {
-	var ids []int32
-	for id := range set {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
+	ids := slices.Sorted(maps.Keys(set))
 	return ids[f.rng.IntN(len(ids))]
 }
 
@@ -160,13 +157,8 @@ func summary(acts []Act) string {
 		count[a.Op]++
 	}
 	var parts []string
-	for op, n := range count {
-		parts = append(parts, fmt.Sprintf("%d %s", n, op))
+	for _, op := range slices.Sorted(maps.Keys(count)) {
+		parts = append(parts, fmt.Sprintf("%d %s", count[op], op))
 	}
-	slices.SortFunc(parts, func(a, b string) int { // by name
-		_, a, _ = strings.Cut(a, " ")
-		_, b, _ = strings.Cut(b, " ")
-		return strings.Compare(a, b)
-	})
 	return strings.Join(parts, ", ")
 }

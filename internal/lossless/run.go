@@ -1,6 +1,7 @@
 package lossless
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,27 +37,14 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
-	set := func(v *int, d int) {
-		if *v == 0 {
-			*v = d
-		}
-	}
-	if o.Topic == "" {
-		o.Topic = "lossless-" + strconv.FormatUint(o.Seed, 10)
-	}
-	if o.Partitions == 0 {
-		o.Partitions = 3
-	}
-	if o.Replicas == 0 {
-		o.Replicas = 3
-	}
-	set(&o.MinISR, 1)
-	set(&o.Producers, 3)
-	for v, d := range map[*time.Duration]time.Duration{&o.Every: 2 * time.Millisecond, &o.Faults: 6 * time.Second, &o.Patience: 90 * time.Second} {
-		if *v == 0 {
-			*v = d
-		}
-	}
+	o.Topic = cmp.Or(o.Topic, "lossless-"+strconv.FormatUint(o.Seed, 10))
+	o.Partitions = cmp.Or(o.Partitions, 3)
+	o.Replicas = cmp.Or(o.Replicas, 3)
+	o.MinISR = cmp.Or(o.MinISR, 1)
+	o.Producers = cmp.Or(o.Producers, 3)
+	o.Every = cmp.Or(o.Every, 2*time.Millisecond)
+	o.Faults = cmp.Or(o.Faults, 6*time.Second)
+	o.Patience = cmp.Or(o.Patience, 90*time.Second)
 	if o.Log == nil {
 		o.Log = func(string, ...any) {}
 	}
@@ -285,11 +273,7 @@ func (r *round) consume(ctx context.Context, cl *kgo.Client) {
 		}
 		r.mu.Lock()
 		fetches.EachRecord(func(rec *kgo.Record) {
-			what, err := parse(rec.Value)
-			if err != nil {
-				what = Record{-1, -1} // Check finds that nobody sent it
-			}
-			r.history.Seen = append(r.history.Seen, At{Position{rec.Partition, rec.Offset}, what})
+			r.history.Seen = append(r.history.Seen, at(rec.Partition, rec.Offset, rec.Value))
 		})
 		r.mu.Unlock()
 	}
