@@ -77,16 +77,13 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	r, err := run(ctx, o)
+	if err == nil {
+		err = json.NewEncoder(os.Stdout).Encode(r)
+	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "load:", err)
 		os.Exit(1)
 	}
-	text, err := json.Marshal(r)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "load:", err)
-		os.Exit(1)
-	}
-	fmt.Println(string(text))
 }
 
 func run(ctx context.Context, o options) (r result, err error) {
@@ -180,6 +177,8 @@ func (l *latencies) add(d time.Duration, err error) {
 }
 
 func (l *latencies) times() times {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	slices.Sort(l.all)
 	at := func(q float64) float64 {
 		if len(l.all) == 0 {
@@ -242,6 +241,8 @@ func fullSpeed(ctx context.Context, o options, topic string, r *result) error {
 	r.PerSecond = float64(r.Records) / took
 	r.MBPerSecond = r.PerSecond * float64(o.size) / 1e6
 	r.AtFull = counting.times()
+	counting.mu.Lock() // records may still be in flight
+	defer counting.mu.Unlock()
 	return counting.err
 }
 
