@@ -16,9 +16,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// TestEpochTampered: whatever happens to /controller_epoch while somebody is in
+// TestEpochTampered: whatever happens to /controller_epoch while a controller is in
 // charge, there is a controller again that can write, or, as long as the node
-// says nothing, one clear report and nobody in charge.
+// says nothing, one clear report and no controller.
 func TestEpochTampered(t *testing.T) {
 	for name, tamper := range map[string]func(*attack){
 		"raised":      func(a *attack) { a.put(zkpaths.ControllerEpoch, []byte("50")) },
@@ -137,7 +137,7 @@ func TestLeaderEpochs(t *testing.T) {
 }
 
 // TestDeniedPaths: what a controller may not read or list, but can do without,
-// does not keep it from taking over, and is told once.
+// does not keep it from taking over, and is logged once.
 func TestDeniedPaths(t *testing.T) {
 	for _, path := range []string{zkpaths.Feature, zkpaths.DeleteTopics, zkpaths.ISRNotifications, zkpaths.LogDirNotifications, zkpaths.ReassignPartitions,
 		zkpaths.PreferredElection, zkpaths.ConfigChanges, zkpaths.ConfigBrokers + "/<default>", zkpaths.TopicConfigPath("h0"), zkpaths.TopicPath("v0"),

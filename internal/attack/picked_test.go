@@ -135,7 +135,7 @@ func TestScrubNegativeID(t *testing.T) {
 	a.pass("a topic with negative replica ids")
 	for n := range int32(3) {
 		if l := a.leader("v0", n); l.Leader < 1 || l.Leader > brokers {
-			t.Errorf("v0-%d is led by nobody: %s", n, l)
+			t.Errorf("v0-%d has no leader: %s", n, l)
 		}
 	}
 }
@@ -156,7 +156,7 @@ func TestTopicLosesItsPartitions(t *testing.T) {
 			t.Errorf("%s became %s", text, now)
 		}
 		if l := a.leader("v0", 0); l.Leader < 2 {
-			t.Errorf("v0-0 is led by nobody: %s", l)
+			t.Errorf("v0-0 has no leader: %s", l)
 		}
 		if n := a.lines("lost its partitions"); n != 1 {
 			t.Errorf("%s: told %d times", text, n)
@@ -167,7 +167,7 @@ func TestTopicLosesItsPartitions(t *testing.T) {
 }
 
 // TestNotificationThatStays: a notification that has children cannot be
-// deleted; that is told once, however many come after it.
+// deleted; that is logged once, however many come after it.
 func TestNotificationThatStays(t *testing.T) {
 	a := start(t, kafka.V2_7IV0, false)
 	for _, dir := range []string{zkpaths.ISRNotifications, zkpaths.LogDirNotifications, zkpaths.DeleteTopics} {
@@ -191,7 +191,7 @@ func TestNotificationThatStays(t *testing.T) {
 	}
 }
 
-// TestConfigChangeWithAHugeNumber: a name somebody made up does not hide later notifications.
+// TestConfigChangeWithAHugeNumber: an invented name does not hide later notifications.
 func TestConfigChangeWithAHugeNumber(t *testing.T) {
 	a := start(t, kafka.V3_9IV0, false)
 	a.put(zkpaths.TopicPath("v0"), []byte(`{"version":3,"partitions":{"0":[1,2]}}`))
@@ -209,7 +209,7 @@ func TestConfigChangeWithAHugeNumber(t *testing.T) {
 		t.Fatal(err)
 	}
 	if l := a.leader("v0", 0); l.Leader != -1 {
-		t.Fatalf("led by somebody out of sync: %s", l)
+		t.Fatalf("led by a replica out of sync: %s", l)
 	}
 	a.put(zkpaths.TopicConfigPath("v0"), []byte(`{"version":1,"config":{"unclean.leader.election.enable":"true"}}`))
 	a.put(zkpaths.ConfigChanges+"/config_change_0000000000", zkpaths.EncodeConfigChange(zkpaths.ConfigChange{EntityPath: "topics/v0"}))

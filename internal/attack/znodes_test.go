@@ -256,7 +256,7 @@ func (a *attack) told(from int, limit int) string {
 	return ""
 }
 
-// healthy demands that topics which nobody touched are led.
+// healthy demands that undamaged topics have leaders.
 func (a *attack) healthy() string {
 	c := a.w.Active()
 	if c == nil {
@@ -455,7 +455,7 @@ func (a *attack) run() string {
 
 // final is sim's last judgement. Partitions whose garbage asked for brokers
 // that do not exist cannot be led, nor moved; an assignment that was readable
-// counts until somebody asks for another.
+// counts until a client asks for another.
 func (a *attack) final() []string {
 	var out []string
 	for _, s := range a.w.Final() {

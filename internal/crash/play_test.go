@@ -27,7 +27,7 @@ type fate int
 
 const (
 	lost      fate = iota // never sent
-	delivered             // sent; the answers reach nobody
+	delivered             // sent; the responses are lost
 	late                  // they arrive when the next controller has settled
 )
 

@@ -23,7 +23,7 @@ func versionsOf(s scenario) []kafka.ProtocolVersion {
 	return out
 }
 
-// undisturbed is how a scenario ends when nobody dies.
+// undisturbed is how a scenario ends without a crash.
 type undisturbed struct {
 	writes int
 	end    world

@@ -131,7 +131,7 @@ func snapshot(w *sim.World) world {
 	return out
 }
 
-// hosted describes a replica. A follower's ISR is nobody's business: leaders
+// hosted describes a replica. A follower's ISR is not compared: leaders
 // change it without telling followers.
 func hosted(id kafka.BrokerID, h *sim.Hosted, zk kafka.Leadership) string {
 	s := fmt.Sprintf("leader %d replicas %v present epoch %v", h.Leader, sorted(h.Replicas), h.LeaderEpoch == zk.LeaderEpoch)

@@ -23,14 +23,14 @@ func TestCheck(t *testing.T) {
 		want   string // the beginning of the only complaint; "" is none
 	}{
 		{"as it should be", func(*History) {}, ""},
-		{"a record nobody was told of may be there", func(h *History) { h.Acked = h.Acked[:2] }, ""},
-		{"a record nobody was told of may be missing", func(h *History) { h.Sent[0] = []int{5} }, ""},
+		{"an unacknowledged record may be there", func(h *History) { h.Acked = h.Acked[:2] }, ""},
+		{"an unacknowledged record may be missing", func(h *History) { h.Sent[0] = []int{5} }, ""},
 		{"lost at the end", func(h *History) { h.put(rows(0, 1)) }, "lost: record 2 of producer 0 was acknowledged at partition 0 offset 2, where the log has nothing"},
 		{"replaced", func(h *History) { h.Sent[0] = []int{4}; h.put(rows(0, 1, 3)) },
 			"lost: record 2 of producer 0 was acknowledged at partition 0 offset 2, where record 3 of producer 0 is"},
 		{"there twice", func(h *History) { h.put(rows(0, 1, 2, 1)) }, "twice: record 1 of producer 0 at partition 0 offset 3 and at offset 1"},
 		{"out of order", func(h *History) { h.Acked, h.Seen = nil, nil; h.put(rows(0, 2, 1)) }, "order: record 1 of producer 0 at partition 0 offset 2 stands behind record 2"},
-		{"from nobody", func(h *History) { h.put(rows(0, 1, 2, 3)) }, "unsent: record 3 of producer 0"},
+		{"never sent", func(h *History) { h.put(rows(0, 1, 2, 3)) }, "unsent: record 3 of producer 0"},
 		{"no value of ours", func(h *History) { h.put(append(rows(0, 1, 2), At{Position{0, 3}, Record{-1, -1}})) }, "unsent: "},
 		{"an offset left out", func(h *History) {
 			h.Acked = nil

@@ -23,7 +23,7 @@ import (
 
 var (
 	rounds    = flag.Int("lossless.rounds", 10, "how many rounds are played")
-	seed      = flag.Uint64("lossless.seed", 0, "seed of the first round; 0 draws one, which is told")
+	seed      = flag.Uint64("lossless.seed", 0, "seed of the first round; 0 draws one, which is logged")
 	faultTime = flag.Duration("lossless.time", 2*time.Second, "how long there are faults in a round")
 )
 
@@ -37,7 +37,7 @@ type inProcess struct {
 
 const controllerID = 1000
 
-// startInProcess starts n brokers with the manners of a release, as tune has them.
+// startInProcess starts n brokers that emulate a release, as tune has them.
 func startInProcess(t *testing.T, n int, release string, tune func(*assembly.ClusterOptions)) *inProcess {
 	t.Helper()
 	v, err := kafka.ParseProtocolVersion(release)
