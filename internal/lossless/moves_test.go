@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,6 +37,32 @@ func TestReplacedMovesLoseNothing(t *testing.T) {
 				t.Errorf("the producer gave up %d records: %s", n, why)
 			}
 		})
+	}
+}
+
+func TestRecoveryWaitsForMoves(t *testing.T) {
+	c := startInProcess(t, 2, "3.9", func(*assembly.ClusterOptions) {})
+	script := func(ctx context.Context, scene lossless.Scene) error {
+		s := &stage{t: t, c: c, Scene: scene}
+		if err := s.awaitMore(ctx, 1); err != nil {
+			return err
+		}
+		for _, id := range c.Brokers() {
+			if err := c.Do(ctx, lossless.Act{Op: lossless.Pause, Broker: id}); err != nil {
+				return err
+			}
+		}
+		if err := s.Reassign(ctx, 0, c.Brokers()); err != nil {
+			return err
+		}
+		return s.await(ctx, "the move to be noticed", func() (bool, error) {
+			return strings.Contains(lossless.WhyUnhealthy(ctx, scene, 1), "partition 0 moves"), nil
+		})
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	if _, err := lossless.Run(ctx, c, lossless.Options{Partitions: 1, Replicas: 1, Producers: 1, Script: script}); err != nil {
+		t.Fatal(err)
 	}
 }
 

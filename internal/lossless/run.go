@@ -344,8 +344,13 @@ func (r *round) heal(ctx context.Context, producers []*kgo.Client) error {
 func (r *round) whyUnhealthy(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	moves, err := r.admin.ListPartitionReassignments(ctx, nil)
-	if err != nil {
+	var all kadm.TopicsSet // for an empty set, kadm sends no request
+	for p := range r.o.Partitions {
+		all.Add(r.o.Topic, p)
+	}
+	moves, err := r.admin.ListPartitionReassignments(ctx, all)
+	// Before 2.4 there is no reassignment API, so no move was started. kgo does not export this error.
+	if err != nil && !strings.Contains(err.Error(), "broker is too old") {
 		return err.Error()
 	}
 	for _, topic := range moves {
