@@ -17,25 +17,25 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// AdminPort opens the port of metrics, probes and faults at a loopback HOST:PORT.
-// It is given from outside, so that who needs none does not need what it is made of.
+// AdminPort serves metrics, probes and fault injection at a loopback HOST:PORT. Callers pass it in
+// so that this package does not depend on Prometheus.
 type AdminPort func(address string, shown Shown, log logrus.FieldLogger) (at net.Addr, stop func(), err error)
 
-// Shown is what an admin port is about.
+// Shown is what an admin port exposes.
 type Shown struct {
-	Controller *Vitals       // nil: there is none in this process
-	Brokers    *brokers.Host // nil: there are none
+	Controller *Vitals       // nil if the process has no controller
+	Brokers    *brokers.Host // nil if the process has no brokers
 	// Fault applies a fault to one of Brokers.
 	Fault func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)
 }
 
-// open is the port; "" is none. stop may be called in any case.
+// open starts the admin port unless address is empty. The returned stop is never nil.
 func (a AdminPort) open(address string, shown Shown, log logrus.FieldLogger) (at net.Addr, stop func(), err error) {
 	if address == "" {
 		return nil, func() {}, nil
 	}
 	if a == nil {
-		return nil, func() {}, misconfigured(errors.New("an admin port is asked for, and nothing that serves one is there"))
+		return nil, func() {}, misconfigured(errors.New("an admin address is set, but no admin server was provided"))
 	}
 	at, stop, err = a(address, shown, log)
 	if stop == nil {
@@ -44,12 +44,11 @@ func (a AdminPort) open(address string, shown Shown, log logrus.FieldLogger) (at
 	return at, stop, err
 }
 
-// Vitals are the figures of the controller in this process: of several candidates,
-// those of the one in charge. Counters are sums over all, so that a failover does
-// not set them back.
+// Vitals provides the metrics of the active controller in this process. Counters are summed over
+// all candidates, so that a failover does not reset them.
 type Vitals struct{ all []*process }
 
-// present is the candidate in charge, or the first where none is.
+// present returns the active candidate, or the first if none is active.
 func (v *Vitals) present() *process {
 	for _, p := range v.all {
 		if p.inCharge.Load() {
@@ -59,15 +58,14 @@ func (v *Vitals) present() *process {
 	return v.all[0]
 }
 
-// Observe lets f hear of every event, by Kafka's name. It is called before the
-// controller runs.
+// Observe registers f to be called after every event. Call it before the controller runs.
 func (v *Vitals) Observe(f func(event string, waited, took time.Duration)) {
 	for _, p := range v.all {
 		p.observed = f
 	}
 }
 
-// Gauges asks the controller's loop, and is false if that has no time before ctx ends.
+// Gauges returns the controller's gauges, or false if its event loop stays busy until ctx ends.
 func (v *Vitals) Gauges(ctx context.Context) (g controller.Gauges, ok bool) {
 	answer := make(chan controller.Gauges, 1)
 	p := v.present()
@@ -80,8 +78,8 @@ func (v *Vitals) Gauges(ctx context.Context) (g controller.Gauges, ok bool) {
 	}
 }
 
-// withEarlierTerms adds what the other candidates counted while they were in charge,
-// so that a cluster's counters do not fall at a failover.
+// withEarlierTerms adds what the other candidates counted while they were active, so that a
+// cluster's counters do not fall at a failover.
 func (p *process) withEarlierTerms(g controller.Gauges, all []*process) controller.Gauges {
 	for _, other := range all {
 		if past := other.resigned.Load(); other != p && past != nil {
@@ -92,13 +90,13 @@ func (p *process) withEarlierTerms(g controller.Gauges, all []*process) controll
 	return g
 }
 
-// Waiting is how many events wait, and how long the first has.
+// Waiting returns the length of the event queue and the age of its oldest event.
 func (v *Vitals) Waiting() (events int, oldest time.Duration) {
 	q := v.present().queue
 	return q.Len(), q.Oldest()
 }
 
-// Events are the sums over all events.
+// Events returns the event statistics, summed over all candidates.
 func (v *Vitals) Events() controller.Stats {
 	sum := controller.Stats{State: v.present().controller.Stats().State, Events: map[string]controller.EventStats{}}
 	for _, p := range v.all {
@@ -114,10 +112,10 @@ func (v *Vitals) Events() controller.Stats {
 	return sum
 }
 
-// Channels are the figures of the ways to brokers.
+// Channels returns the statistics of the controller's channels to brokers.
 func (v *Vitals) Channels() dispatch.Stats { return v.present().dispatcher.Stats() }
 
-// ZooKeeper has the figures of all sessions so far, and the state of the present one.
+// ZooKeeper returns the statistics of all sessions so far, and the state of the current one.
 func (v *Vitals) ZooKeeper() (zkstore.Stats, zkstore.State) {
 	p := v.present()
 	sum := p.zkStats()
@@ -129,7 +127,7 @@ func (v *Vitals) ZooKeeper() (zkstore.Stats, zkstore.State) {
 	return sum, p.session.Load().State()
 }
 
-// Snapshot is the state of one broker.
+// Snapshot returns the state of a broker. It fails if the host does not have that broker.
 func Snapshot(ctx context.Context, host *brokers.Host, id kafka.BrokerID) (*brokers.Snapshot, error) {
 	resp, err := host.Fault(ctx, brokers.FaultRequest{Broker: id, Op: "status"})
 	switch {

@@ -14,7 +14,7 @@ import (
 )
 
 // An ISR change on the wire (spec/broker.md §5.3): by name and as a list of ids up to
-// version 1, by topic id from 2 on, with broker epochs that nobody checks from 3 on;
+// version 1, by topic id from 2 on, with broker epochs that are not checked from 3 on;
 // always RECOVERED. The answer comes back under the topic's name.
 func TestAlterPartitionOnTheWire(t *testing.T) {
 	id := kafka.TopicID{15: 7}

@@ -14,19 +14,17 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// What the controller's port answers as a broker does.
-
-// current is the session in use, whichever that is.
+// current forwards to whichever session is in use.
 type current struct {
 	session *atomic.Pointer[zkstore.Session]
 }
 
-// Read is the session's.
+// Read reads through the current session.
 func (c current) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
 	return c.session.Load().Read(ctx, reads)
 }
 
-// Write is the session's.
+// Write writes through the current session.
 func (c current) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	return c.session.Load().Write(ctx, fence, writes)
 }
@@ -38,7 +36,7 @@ func (p *process) endpointOptions(listener string) endpoint.Options {
 		MaxConnections: p.o.Settings.MaxConnections(), Log: p.log}
 }
 
-// shown is what a controller with a port of its own tells of configurations.
+// shown returns the configuration that a standalone controller reports in DescribeConfigs.
 func (p *process) shown() brokerport.Shown {
 	settings := maps.Clone(p.o.Settings)
 	if settings == nil {

@@ -21,43 +21,42 @@ import (
 
 // BrokerOptions is one emulated broker: where it listens, and how it behaves.
 type BrokerOptions struct {
-	// Bind has HOST:PORT of each of Broker.Endpoints. An endpoint with port 0 gets
+	// Bind holds the HOST:PORT to listen on for each of Broker.Endpoints. An endpoint with port 0 gets
 	// the port that was bound.
 	Bind   []string
 	Broker brokers.Options
-	// Settings are what server.properties would give, under Kafka's keys; what is
-	// missing has Kafka's default.
+	// Settings holds the keys of server.properties. Missing keys have Kafka's defaults.
 	Settings brokerport.Settings
-	// LikeReal: it makes /cluster/id if nobody has, and claims LogDirs.
+	// LikeReal makes the broker create /cluster/id if it is missing, and claim LogDirs.
 	LikeReal bool
 	LogDirs  []string
 }
 
-// BrokersOptions is one process of emulated brokers.
+// BrokersOptions configures the emulated brokers of one process.
 type BrokersOptions struct {
 	Brokers   []BrokerOptions
-	ZooKeeper zkstore.Options // each broker has a session of its own; Log is filled in where it is not given
-	// Candidate makes the one broker a candidate for the controller, too, under its
-	// own id. Its Listeners and Admin are not used.
+	ZooKeeper zkstore.Options // each broker opens its own session; Log defaults to the Log below
+	// Candidate, if set, makes the only broker a controller candidate under its own id. Its Listeners
+	// and Admin are ignored.
 	Candidate *ControllerOptions
 	// Beside is a controller in the same process: the admin port shows it, too.
 	Beside *Controller
-	// candidates makes each broker a candidate, in place of Candidate; nil: none is.
+	// candidates, if set, replaces Candidate and makes every broker a candidate.
 	candidates func(kafka.BrokerID) ControllerOptions
 	handover   *handover // of those candidates
-	// LogMemory is what the logs of all these brokers may hold in memory, in equal
-	// shares, in bytes: 0 is brokers.DefaultMemoryBytes, -1 no bound.
+	// LogMemory is the memory limit in bytes for all logs, divided equally among the brokers. 0 means
+	// brokers.DefaultMemoryBytes, -1 no limit.
 	LogMemory int64
-	shared    *wire.Shared // what all of them are told
-	identify  bool         // the first makes /cluster/id if nobody has
+	shared    *wire.Shared // UpdateMetadata contents shared by all brokers
+	identify  bool         // create /cluster/id if it is missing
 	unpacking *brokerport.Unpacking
-	Patience  time.Duration // for brokers that leave; 0 has no limit
-	Admin     string        // loopback HOST:PORT of faults, metrics and probes; "" is none
+	Patience  time.Duration // timeout for controlled shutdown; 0 means none
+	Admin     string        // loopback HOST:PORT of faults, metrics and probes; optional
 	Network   Network
-	// Record is a file that gets a line for every confirmed change of an ISR, with
-	// its cause, as a JSON object; "" is none. Candidate has its own.
+	// Record, if set, is a file that receives one JSON line per confirmed ISR change. Candidate has
+	// its own Record.
 	Record string
-	Log    logrus.FieldLogger // nil: nothing is said
+	Log    logrus.FieldLogger // nil discards the log
 }
 
 // Brokers are emulated brokers with their ports and ZooKeeper sessions.
@@ -68,12 +67,11 @@ type Brokers struct {
 	stopAdmin func()
 	admin     net.Addr
 	recorder  *recordFile
-	begun     chan struct{} // closed when Run has let all candidates take part
+	begun     chan struct{} // closed when Run has started all candidates
 	once      sync.Once
 }
 
-// NewBrokers opens ports and sessions; Run makes the brokers live. An error
-// names the broker, and leaves nothing open.
+// NewBrokers opens the brokers' ports and sessions; Run starts them. On error nothing stays open.
 func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Brokers, error) {
 	o.Log = orQuiet(o.Log)
 	if o.ZooKeeper.Log == nil {
@@ -117,7 +115,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	return b, nil
 }
 
-// processes are the controllers of this process.
+// processes returns the controllers of this process.
 func (b *Brokers) processes() []*process {
 	if b.o.Beside != nil {
 		return []*process{&b.o.Beside.process}
@@ -132,7 +130,7 @@ func (b *Brokers) processes() []*process {
 	return all
 }
 
-// candidates are those of all brokers that are more than that.
+// candidates returns the controller candidates of the brokers.
 func (b *Brokers) candidates() []*candidate {
 	var all []*candidate
 	for _, e := range b.running {
@@ -143,24 +141,24 @@ func (b *Brokers) candidates() []*candidate {
 	return all
 }
 
-// shareMemory gives the brokers that keep records in memory equal shares of what
-// they may hold together; one that has a bound of its own keeps it.
+// shareMemory divides total equally among the brokers with in-memory logs and no limit of their
+// own.
 func shareMemory(all []BrokerOptions, total int64) []BrokerOptions {
 	if total == 0 {
 		total = brokers.DefaultMemoryBytes
 	}
-	some := func(p BrokerOptions) bool {
+	inMemory := func(p BrokerOptions) bool {
 		return p.Broker.Logs != nil && len(p.Broker.Logs.Dirs) == 0 && p.Broker.Logs.MemoryBytes == 0
 	}
 	n := int64(0)
 	for _, p := range all {
-		if some(p) {
+		if inMemory(p) {
 			n++
 		}
 	}
 	all = slices.Clone(all)
 	for i, p := range all {
-		if some(p) {
+		if inMemory(p) {
 			logs := *p.Broker.Logs
 			if logs.MemoryBytes = -1; total > 0 {
 				logs.MemoryBytes = max(total/n, 1)
@@ -197,9 +195,8 @@ func (b *Brokers) add(ctx context.Context, p BrokerOptions) error {
 	return err
 }
 
-// Run runs all brokers until each has ended. One that fails leaves the others
-// alone. When ctx ends all are asked to leave in good order, and those that have
-// not left after Patience end like crashed ones. Everything is closed then.
+// Run runs the brokers until all have stopped, and then closes b. One broker's failure does not
+// stop the others. When ctx ends, they begin a controlled shutdown and are killed after Patience.
 func (b *Brokers) Run(ctx context.Context) error {
 	defer b.Close()
 	for _, e := range b.running {
@@ -215,8 +212,8 @@ func (b *Brokers) Run(ctx context.Context) error {
 		}
 	}
 	close(b.begun)
-	// The brokers outlive ctx: they leave in good order.
-	life, end := context.WithCancel(context.WithoutCancel(ctx))
+	// The brokers outlive ctx to complete their controlled shutdown.
+	running, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
 	stop := context.AfterFunc(ctx, func() {
 		for _, c := range b.candidates() {
@@ -228,11 +225,11 @@ func (b *Brokers) Run(ctx context.Context) error {
 		}
 	})
 	defer stop()
-	var minding sync.WaitGroup
-	minding.Go(func() { b.mindController(ctx, life) })
-	err := b.host.Run(life)
+	var monitor sync.WaitGroup
+	monitor.Go(func() { b.monitorController(ctx, running) })
+	err := b.host.Run(running)
 	end()
-	minding.Wait()
+	monitor.Wait()
 	var taken *brokers.ConflictError
 	var address *brokers.EndpointTakenError
 	if errors.As(err, &taken) || errors.As(err, &address) {
@@ -241,8 +238,7 @@ func (b *Brokers) Run(ctx context.Context) error {
 	return err
 }
 
-// Close ends brokers that do not run: ports shut, sessions closed. Run does it
-// by itself.
+// Close releases the ports and sessions of brokers that are not running. Run calls it on return.
 func (b *Brokers) Close() {
 	b.once.Do(func() {
 		b.stopAdmin()
@@ -253,7 +249,7 @@ func (b *Brokers) Close() {
 	})
 }
 
-// Fault makes the broker that the request names misbehave, or tells its state.
+// Fault injects a fault into the broker that r names, or returns its status.
 func (b *Brokers) Fault(ctx context.Context, r brokers.FaultRequest) (brokers.FaultResponse, error) {
 	for _, e := range b.running {
 		if e.handover != nil && e.node.ID() == r.Broker {
@@ -263,8 +259,7 @@ func (b *Brokers) Fault(ctx context.Context, r brokers.FaultRequest) (brokers.Fa
 	return b.host.Fault(ctx, r)
 }
 
-// Advertised gives what each broker tells of its ports, in the order of
-// BrokersOptions.
+// Advertised returns each broker's advertised endpoints, in the order of BrokersOptions.
 func (b *Brokers) Advertised() [][]kafka.Endpoint {
 	all := make([][]kafka.Endpoint, len(b.running))
 	for i, e := range b.running {
@@ -273,7 +268,7 @@ func (b *Brokers) Advertised() [][]kafka.Endpoint {
 	return all
 }
 
-// Admin is the address of the admin port; "" where there is none.
+// Admin returns the address of the admin port, or "" if there is none.
 func (b *Brokers) Admin() string {
 	if b.admin == nil {
 		return ""
@@ -281,7 +276,7 @@ func (b *Brokers) Admin() string {
 	return b.admin.String()
 }
 
-// bindPorts opens a broker's ports and puts the picked ones into its options.
+// bindPorts opens a broker's listeners and stores the chosen port numbers in p.
 func bindPorts(n Network, p *BrokerOptions) ([]net.Listener, error) {
 	if len(p.Bind) != len(p.Broker.Endpoints) {
 		return nil, misconfigured(fmt.Errorf("%d ports to bind for %d endpoints: give one for each", len(p.Bind), len(p.Broker.Endpoints)))
@@ -297,7 +292,7 @@ func bindPorts(n Network, p *BrokerOptions) ([]net.Listener, error) {
 			return nil, err
 		}
 		open = append(open, ln)
-		// The same port again when it is shut and opened.
+		// Reuse this port when the listener is reopened.
 		if host, _, err := net.SplitHostPort(address); err == nil {
 			p.Bind[i] = net.JoinHostPort(host, strconv.Itoa(int(port)))
 		}

@@ -13,33 +13,32 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// candidate is the controller part of a broker's process. Like a real broker of
-// ZooKeeper mode it takes part in the election under the broker's id, is asked
-// on the broker's port, and sends control requests to its own broker as to any
-// other. It has a ZooKeeper session of its own, which goes when the broker's
-// goes. A nil candidate is that of a broker that is only one: it does nothing.
+// candidate is the controller inside a broker's process. As in Kafka, it runs for election under
+// the broker's id, answers on the broker's port, and sends control requests to its own broker like
+// to any other. It has a separate ZooKeeper session that ends with the broker's. A broker that
+// cannot become controller has a nil candidate.
 type candidate struct {
 	process
 	mounted    *endpoint.Endpoint
-	registered func(context.Context) bool // tells whether the broker is; it takes part only then, as Kafka's do
+	registered func(context.Context) bool // as in Kafka, only a registered broker may be elected
 	handover   *handover                  // nil outside a Cluster
 	entered    atomic.Bool                // it takes part in elections
-	killed     atomic.Bool                // down, for other goroutines to read
+	killed     atomic.Bool                // copy of down for other goroutines
 
-	toZooKeeper dialer                    // nil: TCP
+	toZooKeeper dialer                    // nil means TCP
 	line        atomic.Pointer[severable] // of the session in use
-	leaving     atomic.Bool               // the broker's next end is that of the process
-	end         func()                    // what assemble left
+	leaving     atomic.Bool               // the process exits when the broker stops
+	end         func()                    // cleanup returned by assemble
 	cancel      context.CancelFunc
 	ended       chan struct{} // closed when control has returned
-	rested      sync.Once
+	halted      sync.Once
 	stopped     sync.Once
 }
 
-// newCandidate makes the parts and a session; run makes it take part.
+// newCandidate creates a candidate and its session; run enters it into the election.
 func newCandidate(ctx context.Context, o ControllerOptions) (*candidate, error) {
 	cand := &candidate{process: newProcess(o), ended: make(chan struct{})}
-	cand.isBroker, cand.orders = true, make(chan func(context.Context), 64)
+	cand.isBroker, cand.commands = true, make(chan func(context.Context), 64)
 	cand.toZooKeeper = o.ZooKeeper.Dialer
 	cand.newLine()
 	cand.o.ZooKeeper.Dialer = func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -57,7 +56,7 @@ func newCandidate(ctx context.Context, o ControllerOptions) (*candidate, error) 
 
 func (c *candidate) newLine() { c.line.Store(newSeverable(c.toZooKeeper)) }
 
-// port is what answers the controller's requests, or nil.
+// port returns the handler for controller requests, or nil if c is nil.
 func (c *candidate) port() *endpoint.Endpoint {
 	if c == nil {
 		return nil
@@ -70,25 +69,24 @@ func (c *candidate) run(ctx context.Context, registered func(context.Context) bo
 	c.start(ctx, registered, c.enter)
 }
 
-// start runs the controller's loop until stop, beginning with the order first.
+// start runs the event loop until stop, with first as its first command.
 func (c *candidate) start(ctx context.Context, registered func(context.Context) bool, first func(context.Context)) {
 	c.registered = registered
 	ctx, c.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	c.order(first)
+	c.submit(first)
 	go func() {
 		defer close(c.ended)
-		// control has no errors but those it has told.
+		// control logs its errors itself.
 		_ = c.control(ctx)
 	}()
 }
 
-// rest is the end of everything that the controller does: nothing is decided or
-// written any more. /controller stays until stop.
-func (c *candidate) rest() {
+// halt stops the event loop, so that nothing more is written. /controller remains until stop.
+func (c *candidate) halt() {
 	if c == nil {
 		return
 	}
-	c.rested.Do(func() {
+	c.halted.Do(func() {
 		if c.cancel != nil {
 			c.cancel()
 			<-c.ended
@@ -96,30 +94,29 @@ func (c *candidate) rest() {
 	})
 }
 
-// stop is rest, and ends the session; /controller, if it is ours, goes with it.
+// stop halts the candidate and closes its session, which releases /controller.
 func (c *candidate) stop() {
 	if c == nil {
 		return
 	}
 	c.stopped.Do(func() {
-		c.rest()
+		c.halt()
 		c.mounted.Close()
 		c.end()
 	})
 }
 
-// order asks for something between two events. It waits only behind very many others.
-func (c *candidate) order(f func(context.Context)) {
+// submit queues a command for process.control. It blocks only if the queue is full.
+func (c *candidate) submit(f func(context.Context)) {
 	select {
-	case c.orders <- f:
+	case c.commands <- f:
 	case <-c.ended:
 	}
 }
 
-// enter lets the controller take part as soon as the broker is registered. A
-// later order comes first: it ends the broker.
+// enter joins the election once the broker is registered. It gives up if another command arrives.
 func (c *candidate) enter(ctx context.Context) {
-	pause := time.Millisecond // registering takes a few; against an old registration, seconds
+	pause := time.Millisecond // registration takes milliseconds, or seconds if an old one must expire
 	for ; !c.registered(ctx); pause = min(2*pause, 20*time.Millisecond) {
 		wait := time.NewTimer(pause)
 		select {
@@ -128,7 +125,7 @@ func (c *candidate) enter(ctx context.Context) {
 			return
 		case <-wait.C:
 		}
-		if len(c.orders) > 0 {
+		if len(c.commands) > 0 {
 			return
 		}
 	}
@@ -137,7 +134,7 @@ func (c *candidate) enter(ctx context.Context) {
 	c.handover.changed(true)
 }
 
-// restart is the broker's restart.
+// restart reconnects a killed candidate and rejoins the election.
 func (c *candidate) restart(ctx context.Context) {
 	if c.down {
 		c.newLine()
@@ -149,7 +146,7 @@ func (c *candidate) restart(ctx context.Context) {
 	}
 }
 
-// kill ends the controller's life with its session, and /controller with that.
+// kill resigns and closes the session, which releases /controller.
 func (c *candidate) kill(ctx context.Context) {
 	if c.down {
 		return
@@ -157,7 +154,7 @@ func (c *candidate) kill(ctx context.Context) {
 	c.down = true
 	c.dispatcher.Clear()
 	c.queue.ClearAndPut(events.Expire{})
-	if c.between(ctx, func() {}) {
+	if c.onLoop(ctx, func() {}) {
 		c.closeSession(c.session.Load())
 		// A watch that fired before the session was closed may have had it elected again.
 		c.queue.Put(events.Expire{})
@@ -180,20 +177,19 @@ func (c *candidate) expire(ctx context.Context) {
 	}
 }
 
-// follow makes the controller part share what happens to the broker's session.
-// A nil candidate follows nothing.
+// follow applies a change of the broker's session to its candidate. It does nothing if c is nil.
 func (c *candidate) follow(what func(*candidate, context.Context)) {
 	if c != nil {
-		c.order(func(ctx context.Context) { what(c, ctx) })
+		c.submit(func(ctx context.Context) { what(c, ctx) })
 	}
 }
 
-// leave says that the process is going: the broker's next end is the last one.
+// leave records that the process is exiting, so the broker will not restart.
 func (c *candidate) leave() {
 	if c != nil {
 		c.leaving.Store(true)
 	}
 }
 
-// isLeaving tells whether the broker's next end is the last one.
+// isLeaving reports whether leave was called.
 func (c *candidate) isLeaving() bool { return c != nil && c.leaving.Load() }

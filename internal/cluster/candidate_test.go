@@ -13,7 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// A broker that is the controller leaves in good order: its registration goes
+// A broker that is the controller shuts down gracefully: its registration goes
 // first, /controller behind it, as with the one session of a real broker
 // (spec/broker.md §1.8; run 0.10.2.2, 2.8.2), and with everything else it did.
 func TestCandidateLeavesInOrder(t *testing.T) {

@@ -23,46 +23,45 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// ClusterOptions say what a whole cluster in this process is like. Server,
-// ControllerID, Version and Brokers are required.
+// ClusterOptions configures an in-process cluster. Server, ControllerID, Version and Brokers are
+// required.
 type ClusterOptions struct {
-	// Server is the ZooKeeper that controller and brokers reach in memory, as who
-	// else wants to does by its Dial or a listener. Close leaves it alone.
+	// Server is the ZooKeeper server, reached over in-memory connections. Close does not stop it.
 	Server *zkserver.Server
 
-	// ControllerID is an id that no broker has. The controller sits in the brokers and
-	// has the id of one; this one stands for it in faults (FaultRequest.Peer), and is
-	// its id while all brokers are down.
+	// ControllerID is an id that no broker uses. It denotes the controller in faults
+	// (FaultRequest.Peer), and is the controller's id while all brokers are down. Otherwise the
+	// controller runs in a broker and has that broker's id.
 	ControllerID kafka.BrokerID
-	// ControllerBind is a HOST:PORT where whoever is the controller answers, beside the
-	// brokers' ports; "" is any free port of 127.0.0.1.
+	// ControllerBind is an additional HOST:PORT that always reaches the active controller. The default
+	// is a free port on 127.0.0.1.
 	ControllerBind string
-	// Rules are the controller's settings, but for its id; nil: see Defaults.
+	// Rules configures the controller, except for its id. Nil means Defaults.
 	Rules   *controller.Options
 	Version kafka.ProtocolVersion
 	Brokers []BrokerOptions
 
-	SessionTimeout time.Duration // of controller and brokers; 0 is 6 s
-	Admin          string        // loopback HOST:PORT of faults, metrics and probes; "" is none
+	SessionTimeout time.Duration // of controller and brokers; 0 means 6 s
+	Admin          string        // loopback HOST:PORT of faults, metrics and probes; optional
 	LogMemory      int64         // see BrokersOptions
 	Network        Network
-	Log            logrus.FieldLogger // nil: nothing is said
-	// ISRChanged is told of each confirmed change of an ISR by its leader, with the
-	// cause; it is called on the brokers' goroutines, which wait for it. Nil: nobody is.
+	Log            logrus.FieldLogger // nil discards the log
+	// ISRChanged, if set, is called for each confirmed ISR change made by a leader. It runs on that
+	// broker's goroutine and blocks it.
 	ISRChanged func(kafka.TopicPartition, brokers.ISRChange)
 	// LeadershipChanged receives the changes that the controller makes. It is called on
 	// the controller's loop and must not block; it may be nil.
 	LeadershipChanged func(LeadershipChange)
 }
 
-// LocalBroker is an emulated broker on loopback; port 0 takes any free one. It
-// has the manners of an inter.broker.protocol.version.
+// LocalBroker returns the options of a broker at host and port that emulates the given
+// inter.broker.protocol.version. Port 0 picks a free port.
 func LocalBroker(id kafka.BrokerID, host string, port int, version kafka.ProtocolVersion) BrokerOptions {
 	return BrokerOptions{
 		Bind: []string{net.JoinHostPort(host, strconv.Itoa(port))},
 		Broker: brokers.Options{ID: id, Version: version,
 			Endpoints: []kafka.Endpoint{{Listener: kafka.Plaintext.String(), Host: host, Port: int32(port)}},
-			// The whole cluster goes at once: there is nobody to hand leaderships to.
+			// All brokers stop together, so none could take over leadership.
 			ControlledShutdown: brokers.ControlledShutdownOptions{Disabled: true}},
 	}
 }
@@ -75,16 +74,16 @@ func (p *BrokerOptions) KeepRecords() {
 		logs.Dirs = p.LogDirs
 	}
 	if _, given := p.Settings[rebalanceDelay]; !given && !p.LikeReal {
-		group.InitialRebalanceDelay = 0 // on one machine members need not wait for others to come
+		group.InitialRebalanceDelay = 0 // local members join at about the same time
 	}
 	p.Broker.Logs, p.Broker.Groups = &logs, &group
 }
 
 const rebalanceDelay = "group.initial.rebalance.delay.ms"
 
-// fewBrokers lets the offsets topic have no more replicas than there are brokers,
-// unless it is said how many.
-func fewBrokers(all []BrokerOptions) []BrokerOptions {
+// capOffsetsReplication lowers the default replication factor of the offsets topic to the number of
+// brokers.
+func capOffsetsReplication(all []BrokerOptions) []BrokerOptions {
 	const key = "offsets.topic.replication.factor"
 	all = slices.Clone(all)
 	for i := range all {
@@ -99,8 +98,7 @@ func fewBrokers(all []BrokerOptions) []BrokerOptions {
 	return all
 }
 
-// offsetsTopic is what brokers that coordinate groups make of that topic; nil:
-// there are none.
+// offsetsTopic returns the template for the offsets topic, or nil if no broker coordinates groups.
 func offsetsTopic(all []BrokerOptions) *events.NewTopic {
 	for _, p := range all {
 		if p.Broker.Groups != nil {
@@ -111,8 +109,7 @@ func offsetsTopic(all []BrokerOptions) *events.NewTopic {
 	return nil
 }
 
-// autoTopic is what brokers that serve producers make of a topic that a client
-// asks for; nil: they make none.
+// autoTopic returns the template for auto-created topics, or nil if none are created.
 func autoTopic(all []BrokerOptions) *events.NewTopic {
 	for _, p := range all {
 		if p.Broker.Logs != nil {
@@ -122,8 +119,7 @@ func autoTopic(all []BrokerOptions) *events.NewTopic {
 	return nil
 }
 
-// Cluster is emulated brokers, each a candidate for the controller as in Kafka, on
-// a ZooKeeper server in this process.
+// Cluster is a set of emulated brokers, each a controller candidate, on an in-process ZooKeeper.
 type Cluster struct {
 	o        ClusterOptions
 	brokers  *Brokers
@@ -132,14 +128,14 @@ type Cluster struct {
 
 	stopBrokers context.CancelFunc
 	brokersDone chan struct{}
-	brokersErr  error // behind brokersDone
+	brokersErr  error // valid once brokersDone is closed
 	once        sync.Once
 }
 
 const clusterSessionTimeout = 6 * time.Second
 
-// StartCluster opens all ports and starts everything. Ready waits until it can
-// be used. admin is as NewBrokers'.
+// StartCluster opens all ports and starts the cluster; Ready waits until it is usable. The admin
+// function may be nil if o.Admin is empty.
 func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Cluster, error) {
 	if len(o.Brokers) == 0 {
 		return nil, misconfigured(errors.New("a cluster without brokers: give at least one"))
@@ -155,7 +151,7 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 	c.endOldSessions()
 	// Any name will do as address: every connection goes to the server.
 	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, SessionTimeout: o.SessionTimeout, Dialer: o.Server.Dial, Log: o.Log}
-	plans := fewBrokers(o.Brokers)
+	plans := capOffsetsReplication(o.Brokers)
 	for i := range plans {
 		plans[i].Broker.ISRChanged, plans[i].Broker.ControllerPeer = o.ISRChanged, &c.o.ControllerID
 	}
@@ -184,7 +180,7 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 		return nil, fmt.Errorf("start the controller: %w", err)
 	}
 	c.brokers, err = NewBrokers(ctx, BrokersOptions{identify: true, Brokers: plans, ZooKeeper: store, candidates: candidate, handover: c.handover,
-		Patience: idlePatience, LogMemory: o.LogMemory, Admin: o.Admin, Network: o.Network, Log: o.Log}, admin)
+		Patience: clusterStopTimeout, LogMemory: o.LogMemory, Admin: o.Admin, Network: o.Network, Log: o.Log}, admin)
 	if err != nil {
 		c.port.close()
 		c.handover.reserve.stop()
@@ -194,8 +190,8 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 	return c, nil
 }
 
-// idlePatience is for brokers that leave together with their whole cluster.
-const idlePatience = 2 * time.Second
+// clusterStopTimeout limits the wait for the brokers when the whole cluster stops.
+const clusterStopTimeout = 2 * time.Second
 
 // run starts everything; it outlives ctx until Close.
 func (c *Cluster) run(ctx context.Context) {
@@ -208,10 +204,9 @@ func (c *Cluster) run(ctx context.Context) {
 	}()
 }
 
-// mayEnter lets a broker take part in the election of a controller. All brokers come
-// first: a controller that was there before them would find the leaders that a server
-// with data remembers dead, and make ISRs smaller for a moment. Brokers whose logs are
-// large take many seconds. Then the first one is elected, and the others stand by.
+// mayEnter reports whether a broker may join the controller election yet. The election waits for
+// all brokers to register, because an earlier controller would treat persisted leaders as dead and
+// shrink their ISRs. Then the first broker is elected, and the others stand by.
 func (c *Cluster) mayEnter(id kafka.BrokerID) bool {
 	if c.handover.begun.Load() {
 		first := c.handover.members[0]
@@ -229,7 +224,7 @@ func (c *Cluster) mayEnter(id kafka.BrokerID) bool {
 	return first != nil && first.node.ID() == id
 }
 
-// exists tells whether a znode is there.
+// exists reports whether a znode exists.
 func (c *Cluster) exists(path string) (is bool) {
 	c.o.Server.Look(func(t *zkserver.Tree) {
 		_, code := t.Exists(zkserver.Who{}, path)
@@ -238,8 +233,8 @@ func (c *Cluster) exists(path string) (is bool) {
 	return is
 }
 
-// endOldSessions ends what an earlier life of this cluster left in a server that
-// kept its data: nobody else has these ids, and their sessions would be waited for.
+// endOldSessions expires the sessions that a previous run left in a persistent server. No other
+// process uses these broker ids, and waiting for the timeout would take seconds.
 func (c *Cluster) endOldSessions() {
 	paths := []string{zkpaths.Controller}
 	for _, b := range c.o.Brokers {
@@ -252,22 +247,22 @@ func (c *Cluster) endOldSessions() {
 	}
 }
 
-// Topic is one to create.
+// Topic describes a topic to create.
 type Topic struct {
 	Name        string
-	Partitions  int // -1: num.partitions, which is 1
-	Replication int // -1: default.replication.factor, which is 1
+	Partitions  int // -1 means num.partitions
+	Replication int // -1 means default.replication.factor
 }
 
-// Fault makes a broker misbehave, or tells its state.
+// Fault injects a fault into a broker, or returns its status.
 func (c *Cluster) Fault(ctx context.Context, r brokers.FaultRequest) (brokers.FaultResponse, error) {
 	return c.brokers.Fault(ctx, r)
 }
 
-// Controller is a HOST:PORT where whoever is the controller answers.
+// Controller returns a HOST:PORT that always reaches the active controller.
 func (c *Cluster) Controller() string { return address(c.port.endpoint) }
 
-// Bootstrap is the HOST:PORT of every broker, in the order of the options.
+// Bootstrap returns the HOST:PORT of every broker, in the order of the options.
 func (c *Cluster) Bootstrap() []string {
 	var all []string
 	for _, endpoints := range c.brokers.Advertised() {
@@ -278,30 +273,28 @@ func (c *Cluster) Bootstrap() []string {
 
 func address(e kafka.Endpoint) string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
 
-// Admin is the address of the admin port; "" where there is none.
+// Admin returns the address of the admin port, or "" if there is none.
 func (c *Cluster) Admin() string { return c.brokers.Admin() }
 
-// Done is closed when no broker lives any more: after Close, or because none
-// could go on, which Err tells.
+// Done returns a channel that is closed when all brokers have stopped, after Close or a failure.
 func (c *Cluster) Done() <-chan struct{} { return c.brokersDone }
 
-// Err is why the brokers ended, once Done is closed.
+// Err waits for Done and returns the error that stopped the brokers, if any.
 func (c *Cluster) Err() error {
 	<-c.brokersDone
 	return c.brokersErr
 }
 
-// Close ends the controller and then the brokers, so that partitions keep their
-// leaders and ISRs: with a server that keeps its data the next cluster finds
-// them as they were. It waits until nothing is left of them.
+// Close stops the cluster and waits until it has stopped. The controller stops first, so that
+// leaders and ISRs stay as they are for the next run on the same data.
 func (c *Cluster) Close() error {
 	c.once.Do(func() {
-		<-c.brokers.begun // who has not begun cannot rest
-		var resting sync.WaitGroup
+		<-c.brokers.begun // a candidate must start before it can halt
+		var halting sync.WaitGroup
 		for _, cand := range c.handover.all() {
-			resting.Go(cand.rest)
+			halting.Go(cand.halt)
 		}
-		resting.Wait()
+		halting.Wait()
 		c.port.close()
 		c.handover.reserve.stop()
 		c.stopBrokers()

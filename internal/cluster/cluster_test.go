@@ -53,12 +53,12 @@ func TestMemory(t *testing.T) {
 	c.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := m.Dial(ctx, "tcp", "a:9092"); !errors.Is(err, context.Canceled) { // nobody accepts
+	if _, err := m.Dial(ctx, "tcp", "a:9092"); !errors.Is(err, context.Canceled) { // Accept is never called
 		t.Errorf("dialled in no time: %v", err)
 	}
 	first.Close()
 	second.Close()
-	if _, err := m.Dial(t.Context(), "tcp", "a:9092"); !errors.Is(err, errNobodyListens) {
+	if _, err := m.Dial(t.Context(), "tcp", "a:9092"); !errors.Is(err, errConnRefused) {
 		t.Errorf("a shut port: %v", err)
 	}
 	if _, err := first.Accept(); !errors.Is(err, net.ErrClosed) {

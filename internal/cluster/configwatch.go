@@ -17,15 +17,15 @@ import (
 // configRetry is how long to wait after a poll that failed.
 const configRetry = time.Second
 
-// configWatch follows /config/changes for one broker with logs: it tells the
-// broker which topics to read again, or what was changed for the broker itself, and
-// removes what is old (Kafka's ZkNodeChangeNotificationListener).
+// configWatch follows /config/changes for one broker, like Kafka's
+// ZkNodeChangeNotificationListener. It passes on topic and broker changes and purges old
+// notifications.
 type configWatch struct {
-	news chan struct{} // has one token when the children may have changed
-	feed configchanges.Feed
+	fired chan struct{} // has one token when the children may have changed
+	feed  configchanges.Feed
 }
 
-func newConfigWatch() *configWatch { return &configWatch{news: make(chan struct{}, 1)} }
+func newConfigWatch() *configWatch { return &configWatch{fired: make(chan struct{}, 1)} }
 
 // notice is called for every watch that fires; it does not block.
 func (w *configWatch) notice(n zkpaths.Notice) {
@@ -33,7 +33,7 @@ func (w *configWatch) notice(n zkpaths.Notice) {
 		return
 	}
 	select {
-	case w.news <- struct{}{}:
+	case w.fired <- struct{}{}:
 	default:
 	}
 }
@@ -52,8 +52,8 @@ func (e *emulated) watchConfigs() {
 			err = e.configs.feed.Poll(e.ctx, s.Session, time.Now(), func(changes []zkpaths.ConfigChange) error { return e.applyChanges(e.ctx, s, changes) })
 			if err == nil {
 				e.configs.wait(e.ctx, s)
-			} else if e.ctx.Err() == nil { // the session may be over, though nobody has opened the next
-				e.log.WithError(err).Debug("changed configurations")
+			} else if e.ctx.Err() == nil { // the session may have expired without a replacement yet
+				e.log.WithError(err).Debug("cannot read configuration changes")
 				pause(e.ctx, configRetry)
 			}
 		}
@@ -69,17 +69,17 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// wait ends with news or with the session.
+// wait blocks until the watch fires, or the session or ctx ends.
 func (w *configWatch) wait(ctx context.Context, s *zkSession) {
 	select {
 	case <-ctx.Done():
-	case <-w.news:
+	case <-w.fired:
 	case <-s.left:
 	case <-s.Expired():
 	}
 }
 
-// applyChanges tells the broker of the changes that concern it.
+// applyChanges notifies the broker of the changes that concern it.
 func (e *emulated) applyChanges(ctx context.Context, s *zkSession, changes []zkpaths.ConfigChange) error {
 	topics, ours := changed(changes, e.plan.Broker.ID)
 	if ours {
@@ -95,8 +95,8 @@ func (e *emulated) applyChanges(ctx context.Context, s *zkSession, changes []zkp
 	return nil
 }
 
-// takeDefaults lets the broker begin with what was changed at run time.
-func (e *emulated) takeDefaults(ctx context.Context) {
+// loadDynamicConfig applies the dynamic broker configuration before the broker starts.
+func (e *emulated) loadDynamicConfig(ctx context.Context) {
 	if e.plan.Broker.Logs == nil {
 		return
 	}
@@ -107,25 +107,25 @@ func (e *emulated) takeDefaults(ctx context.Context) {
 	e.static = brokers.DefaultsChanged{Topic: logs.Topic, Fetchers: max(1, logs.Fetchers)}
 	d, err := e.readDefaults(ctx, e)
 	if err != nil {
-		e.log.WithError(err).Warn("what was changed at run time is not known: the broker begins without it")
+		e.log.WithError(err).Warn("cannot read the dynamic broker configuration; starting without it")
 		return
 	}
 	logs.Topic, logs.Fetchers = d.Topic, d.Fetchers
 	e.plan.Broker.Logs = &logs
 }
 
-// readDefaults gives what the static configuration and the changes at run time come
-// to, for all brokers and for this one (spec/admin-api.md §7.1).
+// readDefaults returns the static configuration merged with the cluster-wide and per-broker dynamic
+// configurations (spec/admin-api.md §7.1).
 func (e *emulated) readDefaults(ctx context.Context, z znodes.Reader) (brokers.DefaultsChanged, error) {
 	paths := []string{znodes.AllBrokers, zkpaths.BrokerConfigPath(e.plan.Broker.ID)}
 	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: paths[0]}, {Op: zkpaths.GetData, Path: paths[1]}})
 	if err != nil {
-		return brokers.DefaultsChanged{}, fmt.Errorf("read what is configured for brokers: %w", err)
+		return brokers.DefaultsChanged{}, fmt.Errorf("read the dynamic broker configuration: %w", err)
 	}
 	var sets [2]map[string]string
 	for i, path := range paths {
 		if sets[i], err = znodes.ConfigOf(path, nodes[i]); err != nil {
-			e.log.WithError(err).Warn("a configuration at run time has no effect")
+			e.log.WithError(err).Warn("ignoring an unreadable dynamic configuration")
 		}
 	}
 	if len(sets[0])+len(sets[1]) == 0 {

@@ -116,7 +116,7 @@ func TestBrokerConfigsAtRunTime(t *testing.T) {
 		}
 	}
 	for _, p := range w.processes {
-		p.running[0].takeDefaults(ctx) // as a process does that starts
+		p.running[0].loadDynamicConfig(ctx) // as a process does that starts
 		if logs := p.running[0].plan.Broker.Logs; logs.Topic.MaxMessageBytes != 6000 || logs.Fetchers != 3 {
 			t.Errorf("a broker that starts now begins with %+v", logs)
 		}

@@ -23,33 +23,30 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// ControllerOptions say what one controller is and how it is reached.
+// ControllerOptions configures a controller and its listeners.
 type ControllerOptions struct {
-	// Rules are the controller's own settings, see Defaults. Self, Now, Rand and
-	// UUID are filled in where they are not given.
+	// Rules holds the controller's settings; see Defaults. Self, Now, Rand and UUID are optional.
 	Rules     controller.Options
-	ZooKeeper zkstore.Options // Log is filled in where it is not given
-	Listeners []Listener      // none: hidden, nobody asks it anything
-	Rack      string          // shown with the listeners
-	// Settings are what clients are told of the controller's own configuration, and of
-	// what topics inherit while no broker is there; broker.id is filled in.
+	ZooKeeper zkstore.Options // Log defaults to the Log below
+	Listeners []Listener      // without any, the controller is hidden and serves no requests
+	Rack      string          // advertised with the listeners
+	// Settings is what DescribeConfigs reports for the controller, and as topic defaults while no
+	// broker is up. The key broker.id is set automatically.
 	Settings brokerport.Settings
-	// OffsetsTopic is what __consumer_offsets is like where the controller creates
-	// it for a client that looks for its group's coordinator; nil: brokers do that.
+	// OffsetsTopic is the template for creating __consumer_offsets on FindCoordinator. If it is nil,
+	// that is left to the brokers.
 	OffsetsTopic *events.NewTopic
-	// AutoTopic is what a topic is like, but for its name, that the controller
-	// creates because a client asks for its metadata; nil: none.
+	// AutoTopic is the template for topics auto-created by Metadata requests. Nil disables that.
 	AutoTopic *events.NewTopic
-	Record    string // file to which the record of every event is appended; "" is none
-	Admin     string // loopback HOST:PORT of metrics, probes and profiles; "" is none
+	Record    string // file to which the record of every event is appended; optional
+	Admin     string // loopback HOST:PORT of metrics, probes and profiles; optional
 	Network   Network
-	Log       logrus.FieldLogger // nil: nothing is said
+	Log       logrus.FieldLogger // nil discards the log
 
 	leadershipChanged func(LeadershipChange) // see ClusterOptions
 }
 
-// Defaults gives a controller of an id the settings that Kafka has by default.
-// version is inter.broker.protocol.version.
+// Defaults returns Kafka's default controller settings for an id and inter.broker.protocol.version.
 func Defaults(id kafka.BrokerID, version kafka.ProtocolVersion) controller.Options {
 	return controller.Options{ID: id, Version: version, DeleteTopics: true, AutoRebalance: true, ImbalancePercent: 10,
 		ImbalanceCheck: 5 * time.Minute, DefaultPartitions: 1, DefaultReplication: 1}
@@ -62,10 +59,9 @@ type Controller struct {
 	once sync.Once
 }
 
-// NewController opens the ports and a session, and serves; Run takes part in
-// the election. The session is given ZooKeeper.ConnectTimeout at most. An error
-// leaves nothing open. admin serves ControllerOptions.Admin, and may be nil where
-// that is "".
+// NewController opens the listeners and a ZooKeeper session, waiting at most
+// ZooKeeper.ConnectTimeout; Run joins the election. On error nothing stays open. The admin function
+// may be nil if o.Admin is empty.
 func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*Controller, error) {
 	c := &Controller{process: newProcess(o)}
 	bound, err := bindListeners(o.Network, o.Listeners)
@@ -96,15 +92,13 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 	return c, nil
 }
 
-// Run takes part until ctx ends, gives the role back if it has it, and closes
-// everything. It may be called once.
+// Run takes part in elections until ctx ends, then resigns and closes c. Call it at most once.
 func (c *Controller) Run(ctx context.Context) error {
 	defer c.Close()
 	return c.control(ctx)
 }
 
-// Close ends a Controller that does not run: ports shut, session closed. Run
-// does it by itself.
+// Close releases the ports and session of a Controller that is not running. Run calls it on return.
 func (c *Controller) Close() {
 	c.once.Do(func() {
 		for _, f := range slices.Backward(c.ends) {
@@ -113,16 +107,16 @@ func (c *Controller) Close() {
 	})
 }
 
-// Advertised is what brokers and clients are told of the ports.
+// Advertised returns the endpoints published to brokers and clients.
 func (c *Controller) Advertised() []kafka.Endpoint { return slices.Clone(c.advertised) }
 
 // process is one running controller without its ports.
 type process struct {
 	o        ControllerOptions
 	log      logrus.FieldLogger
-	isBroker bool                       // a broker of the same id is in the same process, and shows itself
-	orders   chan func(context.Context) // from a broker in the same process; nil: there is none
-	down     bool                       // by such an order: no session, nothing to do
+	isBroker bool                       // the process also runs the broker with this id
+	commands chan func(context.Context) // from that broker; nil for a standalone controller
+	down     bool                       // killed by a command, and without a session
 
 	advertised []kafka.Endpoint
 	queue      *controller.Queue
@@ -131,15 +125,15 @@ type process struct {
 	session    atomic.Pointer[zkstore.Session]
 	timers     timers
 	producers  *brokerport.ProducerIDs
-	observed   func(event string, waited, took time.Duration) // every event; set before control runs
+	observed   func(event string, waited, took time.Duration) // called after every event; set before control runs
 	inCharge   atomic.Bool                                    // after the last event
 	waiters    waiters
 	leadership leadershipWatch
 	resigned   atomic.Pointer[controller.Gauges] // as of the end of its last term; nil before
-	tasks      sync.WaitGroup                    // what goes on beside control
+	tasks      sync.WaitGroup                    // background goroutines
 
 	mu   sync.Mutex
-	past zkstore.Stats // sums of the sessions that are over
+	past zkstore.Stats // totals of previous sessions
 }
 
 func newProcess(o ControllerOptions) process {
@@ -150,14 +144,14 @@ func newProcess(o ControllerOptions) process {
 	return process{o: o, log: o.Log, leadership: leadershipWatch{report: o.leadershipChanged}}
 }
 
-// zkStats sums over all sessions; gauges are the present one's.
+// zkStats returns the counters of all sessions and the gauges of the current one.
 func (p *process) zkStats() zkstore.Stats {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return sumStats(p.past, p.session.Load().Stats())
 }
 
-// sumStats adds the counters of a session that is over to the present one's.
+// sumStats returns now with the counters of past added.
 func sumStats(past, now zkstore.Stats) zkstore.Stats {
 	now.Requests += past.Requests
 	now.Packets += past.Packets
@@ -177,15 +171,15 @@ func sumStats(past, now zkstore.Stats) zkstore.Stats {
 	return now
 }
 
-// Times that together stay under the five seconds a process may take to leave.
+// Shutdown timeouts. Together they stay below the five seconds allowed for exiting.
 const (
-	handBackPatience  = 2000 * time.Millisecond
-	lastEventPatience = 300 * time.Millisecond
-	closePatience     = 1000 * time.Millisecond
+	resignTimeout    = 2000 * time.Millisecond
+	lastEventTimeout = 300 * time.Millisecond
+	closeTimeout     = 1000 * time.Millisecond
 )
 
-// assemble makes all parts but ports, and a session. end is what to call when
-// control has returned, or when there was an error.
+// assemble creates the session and all components except the listeners. The caller must call end
+// after control returns, and also on error.
 func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (end func(), err error) {
 	var ends []func()
 	end = func() {
@@ -230,7 +224,7 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 		if p.observed != nil {
 			p.observed(name, waited, took)
 		}
-		p.waiters.tell(p.controller)
+		p.waiters.notify(p.controller)
 	})
 	p.producers = brokerport.NewProducerIDs(func(ctx context.Context) (zkpaths.ProducerBlock, error) {
 		return znodes.TakeProducerIDs(ctx, p.session.Load(), rules.ID)
@@ -238,14 +232,14 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 	return end, nil
 }
 
-// control runs the loop and renews the session until ctx ends; then it leaves.
+// control runs the loop and renews the session until ctx ends; then it resigns.
 func (p *process) control(ctx context.Context) error {
-	// The loop outlives ctx: leaving is an event like any other.
+	// The loop outlives ctx: shutdown is an event like any other.
 	loopCtx, stopLoop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopLoop()
 	var loop sync.WaitGroup
 	loop.Go(func() { p.controller.Run(loopCtx, p.queue) })
-	if p.orders == nil {
+	if p.commands == nil {
 		p.queue.Put(events.Startup{})
 	}
 	for ctx.Err() == nil {
@@ -255,40 +249,40 @@ func (p *process) control(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-		case order := <-p.orders:
-			order(ctx)
+		case command := <-p.commands:
+			command(ctx)
 		case <-expired:
 			p.renew(ctx)
 		}
 	}
 	p.log.WithField("why", context.Cause(ctx)).Info("leaving")
 	p.leave()
-	p.queue.Close() // the loop ends when it has handled what it is at
+	p.queue.Close() // the loop ends after its current event
 	ended := make(chan struct{})
 	go func() { loop.Wait(); close(ended) }()
 	select {
 	case <-ended:
-	case <-time.After(lastEventPatience):
+	case <-time.After(lastEventTimeout):
 		stopLoop()
 		<-ended
 	}
 	return nil
 }
 
-// leave gives the role back, unless ZooKeeper does not answer in time: then it
-// goes with the session, as that of a candidate always does.
+// leave resigns. A standalone controller deletes /controller if ZooKeeper answers in time;
+// otherwise the znode disappears with the session.
 func (p *process) leave() {
-	ctx, cancel := context.WithTimeout(context.Background(), handBackPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), resignTimeout)
 	defer cancel()
 	p.queue.ClearAndPut(events.Shutdown{KeepRole: p.isBroker})
-	if !p.between(ctx, func() {}) {
+	if !p.onLoop(ctx, func() {}) {
 		p.log.Warn("ZooKeeper does not answer; /controller goes with the session")
 	}
 }
 
-// between runs f on the loop behind everything that waits, and tells whether it
-// ran before ctx ended.
-func (p *process) between(ctx context.Context, f func()) bool {
+// onLoop runs f on the event loop after all queued events, and reports whether it ran before ctx
+// ended.
+func (p *process) onLoop(ctx context.Context, f func()) bool {
 	done := make(chan struct{})
 	p.queue.Put(events.Inspect{Look: func() { f(); close(done) }})
 	select {
@@ -299,12 +293,11 @@ func (p *process) between(ctx context.Context, f func()) bool {
 	}
 }
 
-// renew replaces an expired session: the loop resigns first, then there is
-// another one to be elected with (spec/controller.md §2.6).
+// renew resigns, replaces the expired session and rejoins the election (spec/controller.md §2.6).
 func (p *process) renew(ctx context.Context) {
 	p.log.Warn("ZooKeeper session expired")
 	p.queue.ClearAndPut(events.Expire{})
-	if !p.between(ctx, func() {}) {
+	if !p.onLoop(ctx, func() {}) {
 		return
 	}
 	old := p.session.Load()
@@ -319,12 +312,12 @@ func (p *process) renew(ctx context.Context) {
 	}
 }
 
-// redial tries until the loop has another session, or ctx ends.
+// redial retries until the loop has a new session. It returns false if ctx ends first.
 func (p *process) redial(ctx context.Context) bool {
 	for ctx.Err() == nil {
 		session, err := p.dial(ctx)
 		if err == nil {
-			return p.between(ctx, func() { p.controller.SetStore(p.leadership.wrap(session)) })
+			return p.onLoop(ctx, func() { p.controller.SetStore(p.leadership.wrap(session)) })
 		}
 		p.log.WithError(err).Warn("no new ZooKeeper session yet")
 		select {
@@ -357,14 +350,14 @@ func (p *process) closeSession(s *zkstore.Session) {
 	if s == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), closePatience)
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	if err := s.Close(ctx); err != nil {
 		p.log.WithError(err).Debug("closing the ZooKeeper session")
 	}
 }
 
-// refuseTakenID: two processes of one id would be taken for one by everybody.
+// refuseTakenID returns an error if a live broker has the controller's id.
 func (p *process) refuseTakenID(ctx context.Context, s znodes.Store) error {
 	path := zkpaths.BrokerPath(p.o.Rules.ID)
 	_, ok, err := znodes.Get(ctx, s, path)
@@ -377,7 +370,7 @@ func (p *process) refuseTakenID(ctx context.Context, s znodes.Store) error {
 	return nil
 }
 
-// connectString is what zookeeper.connect says.
+// connectString returns o in the form of zookeeper.connect.
 func connectString(o zkstore.Options) string { return strings.Join(o.Servers, ",") + o.Chroot }
 
 func (p *process) rules(advertised []kafka.Endpoint) controller.Options {

@@ -78,7 +78,7 @@ func TestSessionStatsAddUp(t *testing.T) {
 	}
 }
 
-// What is bound is what is told, with picked ports.
+// The bound addresses are advertised, with picked ports.
 func TestBindListeners(t *testing.T) {
 	told := func(name, host string, port int32) []kafka.Endpoint {
 		return []kafka.Endpoint{{Listener: name, Host: host, Port: port}}

@@ -12,9 +12,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// controllerPort is an address where the controller answers, whichever broker has
-// the role. Clients need none: they find the controller among the brokers. It is for
-// those who ask it directly.
+// controllerPort is a fixed address of the active controller, whichever broker that is. Kafka
+// clients do not need it: they find the controller through Metadata.
 type controllerPort struct {
 	net.Listener
 	endpoint kafka.Endpoint
@@ -22,7 +21,7 @@ type controllerPort struct {
 	server   *wire.Server // nil before serve
 }
 
-// openControllerPort opens it; nobody is served before serve.
+// openControllerPort binds the port; serve starts accepting requests.
 func openControllerPort(n Network, bind string, log logrus.FieldLogger) (*controllerPort, error) {
 	host, _, err := net.SplitHostPort(bind)
 	if err != nil {
@@ -41,13 +40,12 @@ func openControllerPort(n Network, bind string, log logrus.FieldLogger) (*contro
 }
 
 const (
-	controllerFrame   = 16 << 20 // bytes of a request: some 500 000 partitions to reassign
-	controllerRecords = 32 << 20 // bytes of records, which are refused, at one time
+	controllerFrame   = 16 << 20 // maximum request size, enough to reassign about 500 000 partitions
+	controllerRecords = 32 << 20 // memory for Produce requests, which are read only to be rejected
 	controllerIdle    = 10 * time.Minute
 )
 
-// serve passes every request to the candidate in charge. While there is none any
-// other answers, as a broker does that is not the controller.
+// serve passes every request to the active candidate, or to a standby if none is active.
 func (p *controllerPort) serve(h *handover) {
 	pass := func(ctx context.Context, r *wire.Request) {
 		cmp.Or(h.inCharge(), h.members[0]).mounted.Handle(ctx, r)

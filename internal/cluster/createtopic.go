@@ -16,9 +16,8 @@ const (
 	createTimeout       = 30 * time.Second
 )
 
-// CreateTopic asks the controller for a topic, as any client does. When it returns
-// without an error every live broker knows the topic and its leaders serve, as far
-// as no fault prevents that.
+// CreateTopic creates a topic through the controller. On success every live broker knows the topic
+// and its leaders are serving, unless an injected fault prevents that.
 func (c *Cluster) CreateTopic(ctx context.Context, t Topic) error {
 	err := createTopic(ctx, c.o.Network, c.Controller(), t, c.awaitController)
 	if err == nil {

@@ -8,18 +8,15 @@ import (
 	"slices"
 )
 
-// lockFile is what a broker holds in each of its log directories as long as it
-// lives: real brokers hold the same one.
+// lockFile is the file that a broker, real or emulated, locks in each log directory.
 const lockFile = ".lock"
 
-// errHeld says that another process holds a lock.
+// errHeld means that another process holds a lock.
 var errHeld = errors.New("it is held")
 
-// lockLogDirs takes the log directories for this process, before anything in
-// them is read: a log that is opened is cut where a crash left it torn, and a
-// living writer's last batch looks just so. A directory where no file can be
-// written is left to whoever opens it, who takes it as failed. The locks last
-// until unlock, or until the process ends, however it ends.
+// lockLogDirs locks the log directories until unlock is called or the process exits. It must
+// precede opening any log, because recovery would truncate another process's write in progress.
+// Unwritable directories are skipped; the broker marks them offline.
 func lockLogDirs(dirs []string) (unlock func(), err error) {
 	var held []*os.File
 	unlock = func() {

@@ -7,8 +7,7 @@ import (
 	"syscall"
 )
 
-// openFileLock is Linux's F_OFD_SETLK: the lock is the open file's, and one that
-// Java takes (a record lock of its process) stands against it.
+// openFileLock is F_OFD_SETLK. The lock belongs to the open file and conflicts with Java's locks.
 const openFileLock = 37
 
 func lockOpen(f *os.File) error {

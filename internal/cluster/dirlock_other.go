@@ -4,5 +4,5 @@ package cluster
 
 import "os"
 
-// lockOpen takes nothing: elsewhere whoever starts brokers keeps their folders apart.
+// lockOpen does nothing: log directories are locked only on Linux.
 func lockOpen(*os.File) error { return nil }

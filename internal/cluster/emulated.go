@@ -21,8 +21,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// emulated is the process around one emulated broker: its ports, its ZooKeeper
-// session, its way to the controller.
+// emulated owns the ports, ZooKeeper session and controller connection of one emulated broker.
 type emulated struct {
 	plan BrokerOptions
 	zk   zkstore.Options
@@ -33,7 +32,7 @@ type emulated struct {
 	port *brokerport.Port // nil until serve
 	// leaders is the way to leaders in other processes.
 	leaders *brokerport.Leaders
-	// candidate is the controller part; nil: only a broker.
+	// candidate is nil if the broker cannot become controller.
 	candidate *candidate
 	handover  *handover       // nil outside a Cluster
 	ctx       context.Context // ends with close; sessions are opened under it
@@ -41,41 +40,40 @@ type emulated struct {
 	tasks     sync.WaitGroup
 
 	cluster atomic.Pointer[string]  // /cluster/id, once it was read
-	configs *configWatch            // nil: a broker without logs, to whom configurations mean nothing
-	static  brokers.DefaultsChanged // what holds where nothing was changed at run time
-	room    *wire.Room              // of all listeners
-	unlock  func()                  // gives the log directories back
-	shared  *wire.Shared            // what all brokers of this process are told
-	// unpacking is what all brokers of this process have room for.
+	configs *configWatch            // nil if the broker does not follow configuration changes
+	static  brokers.DefaultsChanged // configuration without dynamic overrides
+	room    *wire.Room              // Produce memory shared by all listeners
+	unlock  func()                  // unlocks the log directories
+	shared  *wire.Shared            // UpdateMetadata contents shared within the process
+	// unpacking limits decompression across all brokers of the process.
 	unpacking *brokerport.Unpacking
 
-	mu      sync.Mutex
-	bound   []net.Listener // opened before the first Listen
-	open    []openPort
-	life    int           // how often the broker has ended; a session belongs to one life
-	session *zkSession    // nil while there is none
-	changed chan struct{} // closed and replaced when session changes
-	parted  chan struct{} // closed when a leaving candidate's sessions are over; nil before
+	mu             sync.Mutex
+	bound          []net.Listener // opened before the first Listen
+	open           []openPort
+	incarnation    int           // number of times the broker has stopped; a session belongs to one incarnation
+	session        *zkSession    // nil while there is none
+	changed        chan struct{} // closed and replaced when session changes
+	sessionsClosed chan struct{} // closed when an exiting candidate's sessions have ended; nil before
 }
 
-// openPort is a port and who serves it.
+// openPort is a listener and its server.
 type openPort struct {
 	net.Listener
 	server *wire.Server
 }
 
-// zkSession is a session that can also be left to its timeout.
+// zkSession is a session that can be cut off without closing it, to simulate a crash.
 type zkSession struct {
 	*zkstore.Session
-	life int // see emulated.life
-	line *severable
-	left chan struct{} // closed when we end it ourselves: nobody is told
+	incarnation int // see emulated.incarnation
+	line        *severable
+	left        chan struct{} // closed when the session is ended on purpose
 }
 
-// newEmulated opens ports and a session. The emulated that comes with an error
-// has to be closed.
+// newEmulated opens a broker's ports and session. The caller must close the result even on error.
 func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emulated, error) {
-	p.Bind, p.Broker.Endpoints = slices.Clone(p.Bind), slices.Clone(p.Broker.Endpoints) // ports are written there
+	p.Bind, p.Broker.Endpoints = slices.Clone(p.Bind), slices.Clone(p.Broker.Endpoints) // bindPorts modifies them
 	e := &emulated{plan: p, zk: o.ZooKeeper, net: o.Network, log: o.Log.WithField("broker", int32(p.Broker.ID)), changed: make(chan struct{}),
 		unlock: func() {}, room: wire.NewRoom(p.Settings.ProduceBytes()), handover: o.handover, shared: o.shared, unpacking: o.unpacking}
 	if p.Broker.Logs != nil {
@@ -101,7 +99,7 @@ func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emula
 	if err := refuseOtherIdentity(ctx, s.Session); err != nil {
 		return e, err
 	}
-	e.takeDefaults(ctx)
+	e.loadDynamicConfig(ctx)
 	if o.identify && !p.LikeReal {
 		_, err = ensureClusterID(ctx, e)
 		return e, err
@@ -144,8 +142,7 @@ func (e *emulated) serve() error {
 	return nil
 }
 
-// shown are the settings with what makes this broker itself, which a real one's
-// server.properties would give: DescribeConfigs shows it.
+// shown returns the settings plus the broker's id, listeners and rack, for DescribeConfigs.
 func (p BrokerOptions) shown() brokerport.Settings {
 	out := brokerport.Settings{"broker.id": strconv.Itoa(int(p.Broker.ID))}
 	var ports []string
@@ -168,7 +165,7 @@ func (e *emulated) close() {
 	for _, ln := range e.bound {
 		ln.Close()
 	}
-	s, parted := e.session, e.parted
+	s, sessionsClosed := e.session, e.sessionsClosed
 	e.session = nil
 	e.mu.Unlock()
 	_ = e.Listen(false)
@@ -179,10 +176,10 @@ func (e *emulated) close() {
 		e.leaders.Close()
 	}
 	e.tasks.Go(func() {
-		if parted != nil {
-			<-parted
+		if sessionsClosed != nil {
+			<-sessionsClosed
 		}
-		e.part(s)
+		e.closeSessions(s)
 	})
 	if e.link != nil {
 		e.link.close()
@@ -202,13 +199,12 @@ func (e *emulated) dial(ctx context.Context) (*zkSession, error) {
 	return &zkSession{Session: s, line: line, left: make(chan struct{})}, nil
 }
 
-// use makes s the session in use; whoever waits for one looks again. It is
-// false after close, which would not see s any more, and if the life that s was
-// opened for has ended meanwhile.
+// use makes s the current session and wakes its waiters. It returns false after close, or if the
+// broker has stopped since s was requested.
 func (e *emulated) use(s *zkSession) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.ctx.Err() != nil || s.life != e.life {
+	if e.ctx.Err() != nil || s.incarnation != e.incarnation {
 		return false
 	}
 	e.session = s
@@ -223,25 +219,25 @@ func (e *emulated) end(s *zkSession) {
 }
 
 func (e *emulated) endNow(s *zkSession) {
-	ctx, cancel := context.WithTimeout(context.Background(), closePatience)
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	if err := s.Close(ctx); err != nil {
 		e.log.WithError(err).Debug("closing the ZooKeeper session")
 	}
 }
 
-// part ends the broker's session, nil if it has none, and its candidate's. A
-// real broker has one for both: its controller module has ended before, and
-// /controller does not go before the registration (spec/broker.md §1.8).
-func (e *emulated) part(s *zkSession) {
-	e.candidate.rest()
+// closeSessions closes s, which may be nil, and the candidate's session. The order imitates a real
+// broker's single session: the controller stops first, and /controller does not disappear before
+// the registration (spec/broker.md §1.8).
+func (e *emulated) closeSessions(s *zkSession) {
+	e.candidate.halt()
 	if s != nil {
 		e.endNow(s)
 	}
 	e.candidate.stop()
 }
 
-// take removes the session in use, if any.
+// take removes and returns the current session, or nil.
 func (e *emulated) take() *zkSession {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -253,7 +249,7 @@ func (e *emulated) take() *zkSession {
 	return s
 }
 
-// watchSession tells the broker when its session is over, and opens the next.
+// watchSession replaces the current session in the background when it expires.
 func (e *emulated) watchSession() {
 	e.mu.Lock()
 	s := e.session
@@ -282,30 +278,30 @@ func (e *emulated) watchSession() {
 	})
 }
 
-// replace opens the successor of an expired session. The broker hears of both even if
-// it was restarted in between: after the first alone it would never register again.
+// replace opens the successor of an expired session. It posts both events even if the broker
+// restarted in between, because after SessionExpired alone the broker would never register.
 func (e *emulated) replace(expired *zkSession) {
 	e.node.Post(brokers.SessionExpired{})
-	e.reopen(expired.life)
+	e.reopen(expired.incarnation)
 	if e.ctx.Err() == nil {
 		e.node.Post(brokers.SessionEstablished{})
 	}
 }
 
-// endLife is take for a broker that ends: sessions still being opened are discarded.
-func (e *emulated) endLife() *zkSession {
+// endIncarnation is like take, but also invalidates sessions that are still being opened.
+func (e *emulated) endIncarnation() *zkSession {
 	e.mu.Lock()
-	e.life++
+	e.incarnation++
 	e.mu.Unlock()
 	return e.take()
 }
 
 // reopen tries until there is a session or the process ends.
-func (e *emulated) reopen(life int) {
+func (e *emulated) reopen(incarnation int) {
 	for e.ctx.Err() == nil {
 		s, err := e.dial(e.ctx)
 		if err == nil {
-			s.life = life
+			s.incarnation = incarnation
 			if !e.use(s) {
 				e.end(s)
 				return
@@ -324,7 +320,7 @@ func (e *emulated) reopen(life int) {
 	}
 }
 
-// Listen opens or shuts the broker's ports, dropping its connections.
+// Listen opens or closes the broker's ports, dropping its connections.
 func (e *emulated) Listen(open bool) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -360,27 +356,27 @@ func (e *emulated) Listen(open bool) error {
 // OpenSession begins a session in the background; the store waits for it.
 func (e *emulated) OpenSession() error {
 	e.mu.Lock()
-	life := e.life
+	incarnation := e.incarnation
 	e.mu.Unlock()
-	e.tasks.Go(func() { e.reopen(life) })
+	e.tasks.Go(func() { e.reopen(incarnation) })
 	e.candidate.follow((*candidate).restart)
 	return nil
 }
 
-// CloseSession ends the session; its registration goes at once.
+// CloseSession closes the session, which removes the registration immediately.
 func (e *emulated) CloseSession() {
-	s := e.endLife()
+	s := e.endIncarnation()
 	switch {
 	case s == nil:
 		e.candidate.follow((*candidate).kill)
 	case e.candidate.isLeaving():
-		parted := make(chan struct{})
+		sessionsClosed := make(chan struct{})
 		e.mu.Lock()
-		e.parted = parted
+		e.sessionsClosed = sessionsClosed
 		e.mu.Unlock()
 		e.tasks.Go(func() {
-			defer close(parted)
-			e.part(s)
+			defer close(sessionsClosed)
+			e.closeSessions(s)
 		})
 	default:
 		e.candidate.follow((*candidate).kill)
@@ -388,18 +384,16 @@ func (e *emulated) CloseSession() {
 	}
 }
 
-// AbandonSession leaves the session to its timeout: the line is cut first, so
-// that nothing tells the server.
+// AbandonSession cuts the connection, so that the session lasts until its timeout.
 func (e *emulated) AbandonSession() {
-	if s := e.endLife(); s != nil {
+	if s := e.endIncarnation(); s != nil {
 		s.line.sever()
 		e.end(s)
 	}
 	e.candidate.follow((*candidate).crash)
 }
 
-// ExpireSession ends the session and opens another. Closing it makes its
-// ephemeral nodes go as an expiry does.
+// ExpireSession simulates an expiry by closing the session and opening another.
 func (e *emulated) ExpireSession() {
 	s := e.take()
 	if s == nil {
@@ -433,7 +427,7 @@ func (e *emulated) current(ctx context.Context) (*zkSession, error) {
 	}
 }
 
-// Read is brokers.Store's.
+// Read implements brokers.Store.
 func (e *emulated) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
 	s, err := e.current(ctx)
 	if err != nil {
@@ -442,7 +436,7 @@ func (e *emulated) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.No
 	return s.Session.Read(ctx, reads)
 }
 
-// Write is brokers.Store's.
+// Write implements brokers.Store.
 func (e *emulated) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	s, err := e.current(ctx)
 	if err != nil {
@@ -451,7 +445,7 @@ func (e *emulated) Write(ctx context.Context, fence int32, writes []zkpaths.Writ
 	return s.Session.Write(ctx, fence, writes)
 }
 
-// Transact is brokers.Store's.
+// Transact implements brokers.Store.
 func (e *emulated) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	s, err := e.current(ctx)
 	if err != nil {
@@ -460,7 +454,7 @@ func (e *emulated) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpa
 	return s.Session.Transact(ctx, writes)
 }
 
-// Session is the id of the session in use, 0 while there is none.
+// Session returns the id of the current session, or 0 if there is none.
 func (e *emulated) Session() int64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -470,8 +464,7 @@ func (e *emulated) Session() int64 {
 	return e.session.ID()
 }
 
-// clusterID is what /cluster/id has; "" while nobody made it or ZooKeeper does
-// not answer.
+// clusterID returns the id in /cluster/id, or "" if it is missing or cannot be read.
 func (e *emulated) clusterID(ctx context.Context) string {
 	if id := e.cluster.Load(); id != nil {
 		return *id
@@ -484,7 +477,7 @@ func (e *emulated) clusterID(ctx context.Context) string {
 	}
 	id, err := zkpaths.DecodeClusterID(n.Data)
 	if err != nil {
-		e.log.WithError(err).Debug("the cluster's id")
+		e.log.WithError(err).Debug("cannot decode the cluster id")
 		return ""
 	}
 	e.cluster.Store(&id)

@@ -45,7 +45,7 @@ func TestLeftSessionIsLetGo(t *testing.T) {
 	})
 }
 
-// A session that comes after close is not taken into use: nobody would end it.
+// A session that comes after close is not taken into use: it would never be closed.
 func TestNoSessionAfterClose(t *testing.T) {
 	e := idleEmulated()
 	e.close()

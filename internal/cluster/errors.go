@@ -2,15 +2,15 @@ package cluster
 
 import "fmt"
 
-// Kind sorts errors by who can help.
+// Kind classifies startup errors.
 type Kind int
 
 const (
-	// Misconfigured: the options cannot work.
+	// Misconfigured means that the options are invalid.
 	Misconfigured Kind = iota + 1
-	// Unreachable: ZooKeeper does not answer.
+	// Unreachable means that ZooKeeper does not answer.
 	Unreachable
-	// Refused: somebody else has the id, the address or the log directory.
+	// Refused means that the id, address or log directory belongs to another process.
 	Refused
 )
 
@@ -20,10 +20,10 @@ type Error struct {
 	Err  error
 }
 
-// Error gives the text of Err.
+// Error returns the text of Err.
 func (e *Error) Error() string { return e.Err.Error() }
 
-// Unwrap gives Err.
+// Unwrap returns Err.
 func (e *Error) Unwrap() error { return e.Err }
 
 func misconfigured(err error) error { return &Error{Misconfigured, err} }

@@ -27,9 +27,9 @@ type handover struct {
 	begun    atomic.Bool // a broker has taken part
 }
 
-// handoverPatience bounds the wait for the next controller: faults must also work
+// handoverTimeout bounds the wait for the next controller: faults must also work
 // while ZooKeeper is paused.
-const handoverPatience = 2 * time.Second
+const handoverTimeout = 2 * time.Second
 
 func (h *handover) add(c *candidate) {
 	c.handover = h
@@ -57,12 +57,12 @@ func (h *handover) changed(entered bool) {
 		h.begun.Store(true)
 	}
 	select {
-	case h.reserve.orders <- h.adjustReserve:
-	default: // the orders that wait do the same
+	case h.reserve.commands <- h.adjustReserve:
+	default: // a queued command will do the same
 	}
 }
 
-// adjustReserve runs as an order of the reserve.
+// adjustReserve is a command that runs the reserve only while no broker is available.
 func (h *handover) adjustReserve(ctx context.Context) {
 	available := func(c *candidate) bool { return c.entered.Load() || !c.killed.Load() && c.registered(ctx) }
 	if !h.begun.Load() || slices.ContainsFunc(h.members, available) {
@@ -94,7 +94,7 @@ func (h *handover) fault(ctx context.Context, e *emulated, r brokers.FaultReques
 		e.candidate.follow((*candidate).restart)
 	}
 	if slices.Contains([]string{"restart", "bounce", "accept"}, r.Op) && h.reserve.entered.Load() {
-		ctx, cancel := context.WithTimeout(ctx, handoverPatience)
+		ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
 		defer cancel()
 		h.awaitSuccessor(ctx, h.reserve)
 	}
@@ -103,11 +103,11 @@ func (h *handover) fault(ctx context.Context, e *emulated, r brokers.FaultReques
 
 // withdraw takes a candidate out of the election, and waits until another one is in charge.
 func (h *handover) withdraw(ctx context.Context, c *candidate) {
-	ctx, cancel := context.WithTimeout(ctx, handoverPatience)
+	ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
 	defer cancel()
-	c.between(ctx, func() {}) // it still handles what earlier faults have caused
+	c.onLoop(ctx, func() {}) // it still handles what earlier faults have caused
 	wasInCharge := make(chan bool, 1)
-	c.order(func(ctx context.Context) {
+	c.submit(func(ctx context.Context) {
 		was := c.inCharge.Load()
 		c.kill(ctx)
 		wasInCharge <- was

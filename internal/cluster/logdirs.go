@@ -15,12 +15,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Like real brokers, emulated ones say in each of log.dirs whose it is, and refuse
-// somebody else's.
-
-// checkLogDirs refuses a log directory that is named twice, for two would keep
-// one's files, and those of another broker. One that cannot be read is left to
-// the broker, which goes on with its others.
+// checkLogDirs rejects a directory that is listed twice or whose meta.properties names another
+// broker.
 func checkLogDirs(dirs []string, id int32, log logrus.FieldLogger) error {
 	seen := map[string]string{}
 	return eachLogDir(dirs, log, func(dir string) error {
@@ -40,8 +36,8 @@ func checkLogDirs(dirs []string, id int32, log logrus.FieldLogger) error {
 	})
 }
 
-// claimLogDirs refuses the log directories of another cluster, and puts our
-// name into those that have none.
+// claimLogDirs rejects directories of another cluster and writes meta.properties where it is
+// missing.
 func claimLogDirs(dirs []string, id int32, cluster string, log logrus.FieldLogger) error {
 	return eachLogDir(dirs, log, func(dir string) error {
 		path, m, ok, err := readMetaProperties(dir)
@@ -65,8 +61,7 @@ func claimLogDirs(dirs []string, id int32, cluster string, log logrus.FieldLogge
 	})
 }
 
-// eachLogDir does something with each directory. What a file system refuses is
-// told, and an error only if none of them works.
+// eachLogDir calls do for each directory. I/O errors are only logged, unless all directories fail.
 func eachLogDir(dirs []string, log logrus.FieldLogger, do func(dir string) error) error {
 	var failed []error
 	for _, dir := range dirs {
@@ -114,8 +109,7 @@ func readMetaProperties(dir string) (path string, m metaproperties.Properties, o
 	return path, m, err == nil, err
 }
 
-// ensureClusterID gives /cluster/id, which the first broker of a cluster makes: an
-// id of the kind that topics have.
+// ensureClusterID returns the id in /cluster/id, creating a random one if the znode is missing.
 func ensureClusterID(ctx context.Context, z znodes.Store) (string, error) {
 	out, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Cluster},
 		{Op: zkpaths.Create, Path: zkpaths.ClusterID, Data: zkpaths.EncodeClusterID(RandomTopicID().String())}})

@@ -10,8 +10,8 @@ import (
 	"github.com/sirupsen/logrus/hooks/test"
 )
 
-// A directory that a file system refuses is told and left to the broker, which
-// has others; with none that works, and with somebody else's data, there is no start.
+// A directory that a file system refuses is logged and left to the broker, which
+// has others; with none that works, and with foreign data, there is no start.
 func TestLogDirs(t *testing.T) {
 	root := t.TempDir()
 	at := func(name string) string { return filepath.Join(root, name) }

@@ -9,17 +9,16 @@ import (
 	"sync"
 )
 
-// Memory is a network without sockets: ports are names, connections are
-// net.Pipes. It is at home in a testing/synctest bubble.
+// Memory is a network of net.Pipe connections. It works inside a testing/synctest bubble.
 type Memory struct {
 	mu    sync.Mutex
 	ports map[string]*memoryListener
 }
 
-// NewMemory makes a network on which nobody listens yet.
+// NewMemory returns a network without listeners.
 func NewMemory() *Memory { return &Memory{ports: map[string]*memoryListener{}} }
 
-// Network gives the form that options take.
+// Network returns m as a Network for use in options.
 func (m *Memory) Network() Network { return Network{Listen: m.Listen, Dial: m.Dial} }
 
 // firstMemoryPort is where the search for a free port begins: Kafka's own.
@@ -34,7 +33,7 @@ func (m *Memory) Listen(address string) (net.Listener, error) {
 	}
 	port, err := strconv.Atoi(text)
 	if err != nil || port < 0 {
-		return nil, fmt.Errorf("listen in memory at %s: the port is no number", address)
+		return nil, fmt.Errorf("listen in memory at %s: invalid port", address)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -42,27 +41,27 @@ func (m *Memory) Listen(address string) (net.Listener, error) {
 		for port = firstMemoryPort; m.ports[net.JoinHostPort(host, strconv.Itoa(port))] != nil; port++ {
 		}
 	}
-	l := &memoryListener{network: m, address: memoryAddr(net.JoinHostPort(host, strconv.Itoa(port))), come: make(chan net.Conn), shut: make(chan struct{})}
+	l := &memoryListener{network: m, address: memoryAddr(net.JoinHostPort(host, strconv.Itoa(port))), incoming: make(chan net.Conn), shut: make(chan struct{})}
 	if m.ports[string(l.address)] != nil {
-		return nil, fmt.Errorf("listen in memory at %s: somebody listens there", l.address)
+		return nil, fmt.Errorf("listen in memory at %s: address already in use", l.address)
 	}
 	m.ports[string(l.address)] = l
 	return l, nil
 }
 
-// Dial connects to HOST:PORT. Where nobody listens it fails at once.
+// Dial connects to HOST:PORT. It fails immediately if there is no listener.
 func (m *Memory) Dial(ctx context.Context, _, address string) (net.Conn, error) {
 	m.mu.Lock()
 	l := m.ports[address]
 	m.mu.Unlock()
-	refused := &net.OpError{Op: "dial", Net: "memory", Addr: memoryAddr(address), Err: errNobodyListens}
+	refused := &net.OpError{Op: "dial", Net: "memory", Addr: memoryAddr(address), Err: errConnRefused}
 	if l == nil {
 		return nil, refused
 	}
 	client, server := net.Pipe()
 	at := l.address
 	select {
-	case l.come <- memoryConn{server, at, "client"}:
+	case l.incoming <- memoryConn{server, at, "client"}:
 		return memoryConn{client, "client", at}, nil
 	case <-l.shut:
 	case <-ctx.Done():
@@ -73,7 +72,7 @@ func (m *Memory) Dial(ctx context.Context, _, address string) (net.Conn, error) 
 	return nil, refused
 }
 
-var errNobodyListens = errors.New("nobody listens there")
+var errConnRefused = errors.New("connection refused")
 
 type memoryAddr string
 
@@ -89,24 +88,24 @@ func (c memoryConn) LocalAddr() net.Addr  { return c.local }
 func (c memoryConn) RemoteAddr() net.Addr { return c.remote }
 
 type memoryListener struct {
-	network *Memory
-	address memoryAddr
-	come    chan net.Conn
-	once    sync.Once
-	shut    chan struct{}
+	network  *Memory
+	address  memoryAddr
+	incoming chan net.Conn
+	once     sync.Once
+	shut     chan struct{}
 }
 
-// Accept is net.Listener's.
+// Accept implements net.Listener.
 func (l *memoryListener) Accept() (net.Conn, error) {
 	select {
-	case c := <-l.come:
+	case c := <-l.incoming:
 		return c, nil
 	case <-l.shut:
 		return nil, net.ErrClosed
 	}
 }
 
-// Close is net.Listener's.
+// Close implements net.Listener.
 func (l *memoryListener) Close() error {
 	l.once.Do(func() {
 		l.network.mu.Lock()
@@ -117,5 +116,5 @@ func (l *memoryListener) Close() error {
 	return nil
 }
 
-// Addr is net.Listener's.
+// Addr implements net.Listener.
 func (l *memoryListener) Addr() net.Addr { return l.address }

@@ -14,7 +14,7 @@ import (
 )
 
 // Clients of brokers whose logs in memory are full: what they produce is taken, the
-// beginning of the log moves on, and a consumer that stands before it is told so.
+// beginning of the log moves on, and a consumer that is behind it gets an error.
 func TestClientsOfFullMemory(t *testing.T) {
 	w := overTheWire(t, version(t, "3.9"), 2, func(p *BrokerOptions) { p.Broker.Logs.MemoryBytes = 256 << 10 })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -18,7 +18,7 @@ type Network struct {
 	// Listen opens a port at HOST:PORT; port 0 takes any free one. The listener's
 	// address must be a HOST:PORT with the port that was taken.
 	Listen func(address string) (net.Listener, error)
-	// Dial reaches one.
+	// Dial connects to such a port.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
@@ -29,11 +29,11 @@ func (n Network) listen(address string) (net.Listener, error) {
 	return net.Listen("tcp", address)
 }
 
-// open is listen; the error names the listener and the remedy.
+// open listens on address and returns the bound port number.
 func (n Network) open(name, address string) (net.Listener, int32, error) {
 	ln, err := n.listen(address)
 	if err != nil {
-		return nil, 0, fmt.Errorf("open listener %s://%s: %w; give another port, or stop who has it", name, address, err)
+		return nil, 0, fmt.Errorf("open listener %s://%s: %w; give another port, or stop the process that uses it", name, address, err)
 	}
 	_, text, err := net.SplitHostPort(ln.Addr().String())
 	var port int
@@ -51,12 +51,12 @@ func (n Network) open(name, address string) (net.Listener, int32, error) {
 type Listener struct {
 	Name string // such as PLAINTEXT
 	Bind string // HOST:PORT; no host is all interfaces, port 0 any free one
-	// Advertise is what brokers and clients are told of it. Port 0 is the one that
-	// was bound; no host, or one that means all interfaces, is this machine's name.
+	// Advertise lists the endpoints published to brokers and clients. Port 0 stands for the bound
+	// port, and an empty or wildcard host for this machine's name.
 	Advertise []kafka.Endpoint
 }
 
-// boundListener is an open port that nobody serves yet.
+// boundListener is an open port that is not served yet.
 type boundListener struct {
 	net.Listener
 	name string
@@ -67,7 +67,7 @@ type boundListeners struct {
 	advertised []kafka.Endpoint
 }
 
-// take hands the ports over to who serves, and closes, them.
+// take passes ownership of the open ports to the caller.
 func (b *boundListeners) take() []boundListener {
 	open := b.open
 	b.open = nil
@@ -80,7 +80,6 @@ func (b *boundListeners) closeUnserved() {
 	}
 }
 
-// bindListeners opens the ports.
 func bindListeners(n Network, listeners []Listener) (*boundListeners, error) {
 	b := &boundListeners{}
 	for _, l := range listeners {
@@ -104,7 +103,7 @@ func bindListeners(n Network, listeners []Listener) (*boundListeners, error) {
 	return b, nil
 }
 
-// ReachableHost gives the machine's name for a host that stands for all
+// ReachableHost returns the machine's name for a host that stands for all
 // interfaces, as Kafka does, and any other host as it is.
 func ReachableHost(host string) (string, error) {
 	if host != "" && host != "0.0.0.0" && host != "::" {
@@ -117,7 +116,7 @@ func ReachableHost(host string) (string, error) {
 	return name, nil
 }
 
-// orQuiet gives a logger that says nothing for none.
+// orQuiet returns log, or a logger that discards everything if log is nil.
 func orQuiet(log logrus.FieldLogger) logrus.FieldLogger {
 	if log != nil {
 		return log

@@ -8,30 +8,30 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// /controller is missing for a moment in every election, so only several looks in a
-// row show that there is no controller.
+// /controller is missing for a moment in every election, so only several checks in a row show that
+// there is no controller.
 const (
-	vacancyLooks    = 4
+	vacancyChecks   = 4
 	vacancyInterval = 250 * time.Millisecond
 )
 
-// mindController serves brokers that depend on a controller elsewhere. It warns if there
-// is none at their start, and ends a controlled shutdown that nobody can answer.
-// serving ends when the brokers are asked to stop, life when they have stopped.
-func (b *Brokers) mindController(serving, life context.Context) {
+// monitorController runs for brokers that depend on an external controller. If there is none, it
+// warns at startup and skips the controlled shutdown. The context serving ends when the brokers are
+// asked to stop, running when they have stopped.
+func (b *Brokers) monitorController(serving, running context.Context) {
 	if len(b.processes()) > 0 {
 		return
 	}
-	if b.vacant(life) && serving.Err() == nil {
+	if b.vacant(running) && serving.Err() == nil {
 		b.o.Log.Warn("the cluster has no controller, so no topic can be created and no partition gets a leader; " +
 			`start "zkcontroller run" beside the brokers, or use "broker --config FILE --controller"`)
 	}
 	select {
 	case <-serving.Done():
-	case <-life.Done():
+	case <-running.Done():
 	}
-	for life.Err() == nil {
-		if b.vacant(life) {
+	for running.Err() == nil {
+		if b.vacant(running) {
 			b.o.Log.Info("there is no controller; stopping without a controlled shutdown")
 			b.host.Stop() // a broker that is asked twice leaves at once
 			return
@@ -41,7 +41,7 @@ func (b *Brokers) mindController(serving, life context.Context) {
 
 // vacant reports whether /controller stays missing.
 func (b *Brokers) vacant(ctx context.Context) bool {
-	for range vacancyLooks {
+	for range vacancyChecks {
 		select {
 		case <-ctx.Done():
 			return false

@@ -52,8 +52,7 @@ func (c *Cluster) onBrokersEnd(f func(error)) (stop func()) {
 	return func() { close(over); <-done }
 }
 
-// Await waits until enough says so of the figures of the controller in charge, see
-// Controller.Await.
+// Await is like Controller.Await for the active controller.
 func (c *Cluster) Await(ctx context.Context, enough func(controller.Gauges) bool) error {
 	return c.handover.await(ctx, enough)
 }
@@ -71,17 +70,17 @@ func (c *Cluster) awaitController(ctx context.Context) error {
 	return c.Await(ctx, func(g controller.Gauges) bool { return g.Ready && g.ActiveBrokers >= len(c.registered()) })
 }
 
-// Pauses between two looks at what is to be waited for.
+// Bounds of the polling backoff.
 const (
-	firstLook = 200 * time.Microsecond
-	lastLook  = 20 * time.Millisecond
+	minPollInterval = 200 * time.Microsecond
+	maxPollInterval = 20 * time.Millisecond
 )
 
-// poll looks until done is true or gives an error.
+// poll calls done until it returns true or an error, or ctx ends.
 func (c *Cluster) poll(ctx context.Context, done func() (bool, error)) error {
 	t := time.NewTimer(0)
 	defer t.Stop()
-	for pause := firstLook; ; pause = min(pause*5/4, lastLook) {
+	for pause := minPollInterval; ; pause = min(pause*5/4, maxPollInterval) {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -94,12 +93,12 @@ func (c *Cluster) poll(ctx context.Context, done func() (bool, error)) error {
 	}
 }
 
-// stallPatience is how long replicas may make no progress before settle goes on
+// stallTimeout is how long replicas may make no progress before settle goes on
 // without them: one damaged log must not hold up the cluster.
-const stallPatience = 10 * time.Second
+const stallTimeout = 10 * time.Second
 
-// settle waits until the brokers have heard all that the controller has decided, and
-// serve a topic, or with "" all topics. It does not wait for what a fault prevents.
+// settle waits until the brokers have received all control requests and serve the topic, or all
+// topics if it is "". It does not wait for brokers impaired by a fault.
 func (c *Cluster) settle(ctx context.Context, topic string) error {
 	if err := c.awaitController(ctx); err != nil {
 		return err
@@ -107,7 +106,7 @@ func (c *Cluster) settle(ctx context.Context, topic string) error {
 	var last brokers.Service
 	since := time.Now()
 	return c.poll(ctx, func() (bool, error) {
-		// The queues come first: an answered request shows in what brokers tell afterwards.
+		// Read the queues first, so that the broker state below includes every answered request.
 		active := c.handover.inCharge()
 		if active == nil {
 			return false, c.ended()
@@ -131,7 +130,7 @@ func (c *Cluster) settle(ctx context.Context, topic string) error {
 		if s.Behind != last.Behind || s.Lag != last.Lag {
 			last, since = s, time.Now()
 		}
-		stalled := time.Since(since) > stallPatience
+		stalled := time.Since(since) > stallTimeout
 		if stalled {
 			c.o.Log.WithField("partitions", s.Behind).WithField("example", s.Example).Warn("not all replicas catch up; going on without them")
 		}

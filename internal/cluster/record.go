@@ -14,10 +14,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// recordFile has the story of every event, one JSON object a line.
+// recordFile records every event as JSON lines (docs/record.md).
 type recordFile struct {
 	file *recordWriter // nil: nothing is recorded
-	run  string        // tells our lines from those of other writers
+	run  string        // distinguishes this run's lines from those of other writers
 }
 
 // recordRows is how many routine rows of a kind an event lists; the rest are counted.
@@ -128,8 +128,7 @@ type recordedISR struct {
 	Run       string           `json:"run"`
 }
 
-// isrChanged gives what tells a broker's changes to the file, and to next; either
-// may be missing.
+// isrChanged returns a callback that records ISR changes and then calls next, which may be nil.
 func (r *recordFile) isrChanged(self kafka.BrokerID, next func(kafka.TopicPartition, brokers.ISRChange)) func(kafka.TopicPartition, brokers.ISRChange) {
 	if r.file == nil {
 		return next
@@ -145,6 +144,6 @@ func (r *recordFile) isrChanged(self kafka.BrokerID, next func(kafka.TopicPartit
 
 func (r *recordFile) close() {
 	if r.file != nil {
-		r.file.close(closePatience)
+		r.file.close(closeTimeout)
 	}
 }

@@ -96,7 +96,7 @@ func (w *wireCluster) client(opts ...kgo.Opt) *kgo.Client {
 	return cl
 }
 
-// leader gives who leads t, once a broker knows.
+// leader returns who leads t, once a broker knows.
 func (w *wireCluster) leader(ctx context.Context) kafka.BrokerID {
 	w.t.Helper()
 	for {
@@ -161,7 +161,7 @@ func recordsOverTheWire(t *testing.T, v kafka.ProtocolVersion) {
 	}
 }
 
-// inSync tells whether a broker was told that all replicas of t are in sync.
+// inSync reports whether a broker was told that all replicas of t are in sync.
 func inSync(n *brokers.Node) bool {
 	topic := n.Metadata().Topic("t")
 	if topic == nil {
@@ -209,7 +209,7 @@ func TestProducersHaveRoom(t *testing.T) {
 	}
 }
 
-// An election from outside the ISR is told in the record of the controller's
+// An election from outside the ISR appears in the record of the controller's
 // events; others are not told to be one.
 func TestUncleanElectionIsRecorded(t *testing.T) {
 	w := overTheWire(t, version(t, "3.9"), 2, func(*BrokerOptions) {})
@@ -234,7 +234,7 @@ func TestUncleanElectionIsRecorded(t *testing.T) {
 	await("the leader alone", func(p kadm.PartitionDetail) bool { return len(p.ISR) == 1 })
 	w.fault(ctx, brokers.FaultRequest{Broker: leader, Op: "kill"})
 	w.fault(ctx, brokers.FaultRequest{Broker: follower, Op: "restart"})
-	await("nobody leads", func(p kadm.PartitionDetail) bool { return p.Leader == -1 })
+	await("no leader", func(p kadm.PartitionDetail) bool { return p.Leader == -1 })
 	unclean := func() int {
 		data, err := os.ReadFile(w.record)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 )
 
-// timers are the controller's clock: an event is queued later.
+// timers implements controller.Timers with the real clock.
 type timers struct {
 	queue  *controller.Queue
 	mu     sync.Mutex
@@ -18,7 +18,7 @@ type timers struct {
 
 type armedTimer struct{ *time.Timer }
 
-// After queues ev in d; stop takes it back if it is not yet queued.
+// After queues ev after d, unless stop is called first.
 func (t *timers) After(d time.Duration, ev events.Event) (stop func()) {
 	a := &armedTimer{}
 	t.mu.Lock()

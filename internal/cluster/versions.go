@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// RandomTopicID gives a random id of Kafka's kind: a version 4 UUID whose text
+// RandomTopicID returns a random id of Kafka's kind: a version 4 UUID whose text
 // does not begin with a dash, which tools would take for an option.
 func RandomTopicID() kafka.TopicID {
 	for {
@@ -29,9 +29,8 @@ func RandomTopicID() kafka.TopicID {
 	}
 }
 
-// updateMetadataSince tells which UpdateMetadata version a broker of a protocol
-// version takes at least (spec/control-plane.md §1.1): the request whose version
-// rose most often, so it tells releases apart best.
+// updateMetadataSince maps protocol versions to the UpdateMetadata version they require
+// (spec/control-plane.md §1.1). That request changed most often, so it distinguishes releases best.
 var updateMetadataSince = []struct {
 	version kafka.ProtocolVersion
 	request int16
@@ -58,7 +57,7 @@ type versionChecks struct {
 	stop     context.CancelFunc
 	wg       sync.WaitGroup
 	mu       sync.Mutex
-	seen     map[kafka.BrokerID]int64 // the epoch that was looked at
+	seen     map[kafka.BrokerID]int64 // broker epoch last checked
 }
 
 func newVersionChecks(v kafka.ProtocolVersion, listener string, network Network, log logrus.FieldLogger) *versionChecks {
@@ -72,8 +71,8 @@ func (c *versionChecks) close() {
 	c.wg.Wait()
 }
 
-// look asks a broker in the background, once per registration.
-func (c *versionChecks) look(b kafka.Broker) {
+// check queries a broker's API versions in the background, once per registration.
+func (c *versionChecks) check(b kafka.Broker) {
 	c.mu.Lock()
 	epoch, known := c.seen[b.ID]
 	c.seen[b.ID] = b.Epoch
@@ -90,7 +89,7 @@ func (c *versionChecks) look(b kafka.Broker) {
 		defer cancel()
 		conn, err := wire.Dial(ctx, net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), wire.DialOptions{Dialer: c.net.Dial})
 		if err != nil {
-			return // the broker's channel tells that it cannot be reached
+			return // the dispatcher logs unreachable brokers
 		}
 		defer conn.Close()
 		offered, err := conn.APIVersions(ctx)
@@ -104,7 +103,7 @@ func (c *versionChecks) look(b kafka.Broker) {
 	})
 }
 
-// checkedChannels looks at every broker that gets a channel.
+// checkedChannels checks the version of every broker that gets a channel.
 type checkedChannels struct {
 	*dispatch.Dispatcher
 	checks *versionChecks
@@ -113,5 +112,5 @@ type checkedChannels struct {
 // Add opens the broker's channel.
 func (c checkedChannels) Add(b kafka.Broker) {
 	c.Dispatcher.Add(b)
-	c.checks.look(b)
+	c.checks.check(b)
 }

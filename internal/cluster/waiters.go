@@ -9,7 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 )
 
-// waiters are told the controller's figures after every event, while there are any.
+// waiters holds the pending calls of Await.
 type waiters struct {
 	mu  sync.Mutex
 	all []*waiter
@@ -20,8 +20,8 @@ type waiter struct {
 	done   chan struct{}
 }
 
-// tell is called on the controller's loop.
-func (w *waiters) tell(c *controller.Controller) {
+// notify releases the waiters whose condition holds. It runs on the event loop after every event.
+func (w *waiters) notify(c *controller.Controller) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(w.all) == 0 {
@@ -37,9 +37,8 @@ func (w *waiters) tell(c *controller.Controller) {
 	})
 }
 
-// Await waits until enough says so of the controller's figures. It is asked now
-// and after every event, on the controller's loop, so it must be quick. The
-// controller has to run.
+// Await waits until enough returns true for the gauges of the running controller, or ctx ends. It
+// calls enough on the event loop, now and after every event, so enough must be fast.
 func (c *Controller) Await(ctx context.Context, enough func(controller.Gauges) bool) error {
 	return c.await(ctx, enough)
 }
@@ -49,7 +48,7 @@ func (c *process) await(ctx context.Context, enough func(controller.Gauges) bool
 	c.waiters.mu.Lock()
 	c.waiters.all = append(c.waiters.all, w)
 	c.waiters.mu.Unlock()
-	// An event of its own: nothing else may ever happen.
+	// Trigger a first check, since no other event may come.
 	c.queue.Put(events.Inspect{Look: func() {}})
 	select {
 	case <-w.done:
