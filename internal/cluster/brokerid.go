@@ -31,11 +31,7 @@ func AssignBrokerID(ctx context.Context, zk zkstore.Options, dirs []string, rese
 	if err != nil {
 		return 0, unreachable(connectString(zk), err)
 	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
-		defer cancel()
-		_ = session.Close(ctx) // it owns no znode, and expires by itself
-	}()
+	defer closeSession(session, orQuiet(zk.Log))
 	return generateBrokerID(ctx, session, reserved)
 }
 

@@ -120,14 +120,10 @@ func (b *Brokers) processes() []*process {
 	if b.o.Beside != nil {
 		return []*process{&b.o.Beside.process}
 	}
-	var all []*process
-	for _, c := range b.candidates() {
-		all = append(all, &c.process)
-	}
 	if b.o.handover != nil {
-		all = append(all, &b.o.handover.reserve.process)
+		return processesOf(b.o.handover.all())
 	}
-	return all
+	return processesOf(b.candidates())
 }
 
 // candidates returns the controller candidates of the brokers.

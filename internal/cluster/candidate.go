@@ -116,16 +116,10 @@ func (c *candidate) submit(f func(context.Context)) {
 
 // enter joins the election once the broker is registered. It gives up if another command arrives.
 func (c *candidate) enter(ctx context.Context) {
-	pause := time.Millisecond // registration takes milliseconds, or seconds if an old one must expire
-	for ; !c.registered(ctx); pause = min(2*pause, 20*time.Millisecond) {
-		wait := time.NewTimer(pause)
-		select {
-		case <-ctx.Done():
-			wait.Stop()
-			return
-		case <-wait.C:
-		}
-		if len(c.commands) > 0 {
+	delay := time.Millisecond // registration takes milliseconds, or seconds if an old one must expire
+	for ; !c.registered(ctx); delay = min(2*delay, 20*time.Millisecond) {
+		pause(ctx, delay)
+		if ctx.Err() != nil || len(c.commands) > 0 {
 			return
 		}
 	}
@@ -155,7 +149,7 @@ func (c *candidate) kill(ctx context.Context) {
 	c.dispatcher.Clear()
 	c.queue.ClearAndPut(events.Expire{})
 	if c.onLoop(ctx, func() {}) {
-		c.closeSession(c.session.Load())
+		closeSession(c.session.Load(), c.log)
 		// A watch that fired before the session was closed may have had it elected again.
 		c.queue.Put(events.Expire{})
 	}

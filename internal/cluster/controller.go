@@ -198,7 +198,7 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 	if err != nil {
 		return end, unreachable(connectString(p.o.ZooKeeper), err)
 	}
-	ends = append(ends, func() { p.closeSession(p.session.Load()); p.tasks.Wait() })
+	ends = append(ends, func() { closeSession(p.session.Load(), p.log); p.tasks.Wait() })
 	if !p.isBroker {
 		if err := refuseOtherIdentity(ctx, session); err != nil {
 			return end, err
@@ -303,9 +303,9 @@ func (p *process) renew(ctx context.Context) {
 	old := p.session.Load()
 	if old.State() == zkstore.Expired {
 		// Nothing is sent on it any more, but the library takes a second to end.
-		p.tasks.Go(func() { p.closeSession(old) })
+		p.tasks.Go(func() { closeSession(old, p.log) })
 	} else {
-		p.closeSession(old)
+		closeSession(old, p.log)
 	}
 	if p.redial(ctx) {
 		p.queue.Put(events.Startup{})
@@ -320,10 +320,7 @@ func (p *process) redial(ctx context.Context) bool {
 			return p.onLoop(ctx, func() { p.controller.SetStore(p.leadership.wrap(session)) })
 		}
 		p.log.WithError(err).Warn("no new ZooKeeper session yet")
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
+		pause(ctx, time.Second)
 	}
 	return false
 }
@@ -346,14 +343,14 @@ func (p *process) dial(ctx context.Context) (*zkstore.Session, error) {
 	return s, nil
 }
 
-func (p *process) closeSession(s *zkstore.Session) {
+func closeSession(s *zkstore.Session, log logrus.FieldLogger) {
 	if s == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	if err := s.Close(ctx); err != nil {
-		p.log.WithError(err).Debug("closing the ZooKeeper session")
+		log.WithError(err).Debug("closing the ZooKeeper session")
 	}
 }
 

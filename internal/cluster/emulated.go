@@ -215,15 +215,7 @@ func (e *emulated) use(s *zkSession) bool {
 
 // end closes a session in the background.
 func (e *emulated) end(s *zkSession) {
-	e.tasks.Go(func() { e.endNow(s) })
-}
-
-func (e *emulated) endNow(s *zkSession) {
-	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
-	defer cancel()
-	if err := s.Close(ctx); err != nil {
-		e.log.WithError(err).Debug("closing the ZooKeeper session")
-	}
+	e.tasks.Go(func() { closeSession(s.Session, e.log) })
 }
 
 // closeSessions closes s, which may be nil, and the candidate's session. The order imitates a real
@@ -232,7 +224,7 @@ func (e *emulated) endNow(s *zkSession) {
 func (e *emulated) closeSessions(s *zkSession) {
 	e.candidate.halt()
 	if s != nil {
-		e.endNow(s)
+		closeSession(s.Session, e.log)
 	}
 	e.candidate.stop()
 }
@@ -313,10 +305,7 @@ func (e *emulated) reopen(incarnation int) {
 			return
 		}
 		e.log.WithError(err).Warn("no ZooKeeper session yet")
-		select {
-		case <-e.ctx.Done():
-		case <-time.After(time.Second):
-		}
+		pause(e.ctx, time.Second)
 	}
 }
 
@@ -403,7 +392,7 @@ func (e *emulated) ExpireSession() {
 		e.candidate.follow((*candidate).expire)
 	}
 	e.tasks.Go(func() {
-		e.endNow(s)
+		closeSession(s.Session, e.log)
 		e.replace(s)
 	})
 }

@@ -142,7 +142,7 @@ func (h *handover) await(ctx context.Context, enough func(controller.Gauges) boo
 		return accepted
 	}
 	all := h.all()
-	processes := h.processes()
+	processes := processesOf(all)
 	done := make(chan error, len(all))
 	for _, c := range all {
 		go func() {
@@ -157,10 +157,9 @@ func (h *handover) await(ctx context.Context, enough func(controller.Gauges) boo
 	return err
 }
 
-// processes returns the controller of every candidate.
-func (h *handover) processes() []*process {
+func processesOf(candidates []*candidate) []*process {
 	var out []*process
-	for _, c := range h.all() {
+	for _, c := range candidates {
 		out = append(out, &c.process)
 	}
 	return out

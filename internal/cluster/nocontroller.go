@@ -42,12 +42,8 @@ func (b *Brokers) monitorController(serving, running context.Context) {
 // vacant reports whether /controller stays missing.
 func (b *Brokers) vacant(ctx context.Context) bool {
 	for range vacancyChecks {
-		select {
-		case <-ctx.Done():
-			return false
-		case <-time.After(vacancyInterval):
-		}
-		if !b.controllerMissing(ctx) {
+		pause(ctx, vacancyInterval)
+		if ctx.Err() != nil || !b.controllerMissing(ctx) {
 			return false
 		}
 	}

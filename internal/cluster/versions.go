@@ -3,8 +3,6 @@ package cluster
 import (
 	"context"
 	"crypto/rand"
-	"net"
-	"strconv"
 	"sync"
 	"time"
 
@@ -87,7 +85,7 @@ func (c *versionChecks) check(b kafka.Broker) {
 	c.wg.Go(func() {
 		ctx, cancel := context.WithTimeout(c.ctx, 10*time.Second)
 		defer cancel()
-		conn, err := wire.Dial(ctx, net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), wire.DialOptions{Dialer: c.net.Dial})
+		conn, err := wire.Dial(ctx, address(e), wire.DialOptions{Dialer: c.net.Dial})
 		if err != nil {
 			return // the dispatcher logs unreachable brokers
 		}
