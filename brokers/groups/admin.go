@@ -92,14 +92,10 @@ func (c *Coordinator) handleDelete(now time.Time, r Request, req *kmsg.DeleteGro
 }
 
 func (c *Coordinator) delete(now time.Time, id string) kafka.ErrorCode {
-	p, code := c.find(id, true)
-	if code != kafka.NoError {
-		return code
-	}
-	g := p.groups[id]
+	g, code := c.findGroup(id, true, groupIDNotFound)
 	switch {
-	case g == nil:
-		return groupIDNotFound
+	case code != kafka.NoError:
+		return code
 	case g.state != Empty:
 		return nonEmptyGroup
 	}

@@ -365,6 +365,18 @@ func (c *Coordinator) find(id string, emptyName bool) (*partition, kafka.ErrorCo
 	return p, kafka.NoError
 }
 
+// findGroup is like find, but returns the group, or the code missing if it does not exist.
+func (c *Coordinator) findGroup(id string, emptyName bool, missing kafka.ErrorCode) (*group, kafka.ErrorCode) {
+	p, code := c.find(id, emptyName)
+	if code != kafka.NoError {
+		return nil, code
+	}
+	if g := p.groups[id]; g != nil {
+		return g, kafka.NoError
+	}
+	return nil, missing
+}
+
 func (c *Coordinator) newGroup(now time.Time, p *partition, id string) *group {
 	g := newGroup(p, id, now)
 	p.groups[id] = g

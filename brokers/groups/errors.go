@@ -5,11 +5,8 @@ import "github.com/zkcontroller/zkcontroller/kafka"
 // The codes of the group protocol, under Kafka's numbers.
 const (
 	invalidFetchSize        kafka.ErrorCode = 4
-	messageTooLarge         kafka.ErrorCode = 10
 	offsetMetadataTooLarge  kafka.ErrorCode = 12
 	recordListTooLarge      kafka.ErrorCode = 18
-	notEnoughReplicas       kafka.ErrorCode = 19
-	notEnoughReplicasAfter  kafka.ErrorCode = 20
 	illegalGeneration       kafka.ErrorCode = 22
 	inconsistentProtocol    kafka.ErrorCode = 23
 	invalidGroupID          kafka.ErrorCode = 24
@@ -24,20 +21,18 @@ const (
 	fencedInstanceID        kafka.ErrorCode = 82
 	groupSubscribedToTopic  kafka.ErrorCode = 86
 	unstableOffsetCommit    kafka.ErrorCode = 88
-	unknownTopicOrPartition                 = kafka.UnknownTopicOrPartition
-	coordinatorNotAvailable                 = kafka.CoordinatorNotAvailable
 )
 
 // groupError maps the result of appending a group record to the client's error code.
 func groupError(code kafka.ErrorCode) kafka.ErrorCode {
 	switch code {
-	case unknownTopicOrPartition, notEnoughReplicas, notEnoughReplicasAfter:
-		return coordinatorNotAvailable
+	case kafka.UnknownTopicOrPartition, kafka.NotEnoughReplicas, kafka.NotEnoughReplicasAfterAppend:
+		return kafka.CoordinatorNotAvailable
 	case kafka.NotLeaderOrFollower, kafka.KafkaStorageError:
 		return kafka.NotCoordinator
 	case kafka.RequestTimedOut:
 		return rebalanceInProgress
-	case messageTooLarge, recordListTooLarge, invalidFetchSize:
+	case kafka.MessageTooLarge, recordListTooLarge, invalidFetchSize:
 		return kafka.UnknownServerError
 	}
 	return code
@@ -49,11 +44,11 @@ func commitError(code kafka.ErrorCode) kafka.ErrorCode {
 	switch code {
 	case kafka.NetworkException:
 		return kafka.CoordinatorLoadInProgress
-	case unknownTopicOrPartition, notEnoughReplicas, notEnoughReplicasAfter:
-		return coordinatorNotAvailable
+	case kafka.UnknownTopicOrPartition, kafka.NotEnoughReplicas, kafka.NotEnoughReplicasAfterAppend:
+		return kafka.CoordinatorNotAvailable
 	case kafka.NotLeaderOrFollower, kafka.KafkaStorageError:
 		return kafka.NotCoordinator
-	case messageTooLarge, recordListTooLarge, invalidFetchSize:
+	case kafka.MessageTooLarge, recordListTooLarge, invalidFetchSize:
 		return invalidCommitOffsetSize
 	}
 	return code

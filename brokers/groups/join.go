@@ -223,14 +223,12 @@ func (g *group) current(id string, instance *string) (*member, kafka.ErrorCode) 
 
 // joined returns the member's join response for the current generation.
 func (g *group) joined(m *member) joinResult {
-	res := joinResult{memberID: m.id, generation: g.generation, protocolType: &g.protocolType, protocol: g.protocol, leader: g.leader}
+	res := joinResult{memberID: m.id, generation: g.generation, protocolType: new(g.protocolType), protocol: g.protocol, leader: g.leader}
 	if g.leader == m.id {
 		for _, o := range g.order {
 			res.members = append(res.members, kmsg.JoinGroupResponseMember{MemberID: o.id, InstanceID: o.instance, ProtocolMetadata: o.metadata(*g.protocol)})
 		}
 	}
-	protocolType := g.protocolType
-	res.protocolType = &protocolType
 	return res
 }
 

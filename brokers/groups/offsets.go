@@ -62,7 +62,7 @@ func (cm commit) answer(code kafka.ErrorCode, accepted bool) *kmsg.OffsetCommitR
 			tp, code := kafka.TopicPartition{Topic: t.Topic, Partition: row.Partition}, code
 			switch {
 			case cm.unknown[tp]:
-				code = unknownTopicOrPartition
+				code = kafka.UnknownTopicOrPartition
 			case accepted && cm.tooLarge[tp]:
 				code = offsetMetadataTooLarge
 			}
@@ -271,7 +271,7 @@ func (c *Coordinator) handleOffsetDelete(now time.Time, r Request, req *kmsg.Off
 			if _, twice := codes[tp]; twice {
 				continue
 			}
-			if codes[tp] = unknownTopicOrPartition; c.exists(tp) {
+			if codes[tp] = kafka.UnknownTopicOrPartition; c.exists(tp) {
 				codes[tp] = kafka.NoError
 				known = append(known, tp)
 			}
@@ -292,14 +292,10 @@ func (c *Coordinator) handleOffsetDelete(now time.Time, r Request, req *kmsg.Off
 }
 
 func (c *Coordinator) deleteOffsets(now time.Time, id string, tps []kafka.TopicPartition, codes map[kafka.TopicPartition]kafka.ErrorCode) kafka.ErrorCode {
-	p, code := c.find(id, false)
-	if code != kafka.NoError {
-		return code
-	}
-	g := p.groups[id]
+	g, code := c.findGroup(id, false, groupIDNotFound)
 	switch {
-	case g == nil:
-		return groupIDNotFound
+	case code != kafka.NoError:
+		return code
 	case g.state != Empty && g.protocolType != consumerProtocol:
 		return nonEmptyGroup
 	}

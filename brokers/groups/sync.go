@@ -26,18 +26,13 @@ func (c *Coordinator) handleSync(now time.Time, r Request, req *kmsg.SyncGroupRe
 		reply(syncResult{code: inconsistentProtocol})
 		return
 	}
-	p, code := c.find(req.Group, false)
+	g, code := c.findGroup(req.Group, false, unknownMemberID)
 	if code == kafka.CoordinatorLoadInProgress {
 		// The rebalance was lost, and old clients do not expect the loading error here.
 		code = rebalanceInProgress
 	}
 	if code != kafka.NoError {
 		reply(syncResult{code: code})
-		return
-	}
-	g := p.groups[req.Group]
-	if g == nil {
-		reply(syncResult{code: unknownMemberID})
 		return
 	}
 	m, code := g.checkSync(req)
@@ -128,16 +123,12 @@ func (c *Coordinator) handleHeartbeat(now time.Time, r Request, req *kmsg.Heartb
 }
 
 func (c *Coordinator) heartbeat(now time.Time, req *kmsg.HeartbeatRequest) kafka.ErrorCode {
-	p, code := c.find(req.Group, false)
+	g, code := c.findGroup(req.Group, false, unknownMemberID)
 	if code == kafka.CoordinatorLoadInProgress {
 		return kafka.NoError // sessions start only after loading
 	}
 	if code != kafka.NoError {
 		return code
-	}
-	g := p.groups[req.Group]
-	if g == nil {
-		return unknownMemberID
 	}
 	m, code := g.current(req.MemberID, req.InstanceID)
 	switch {
