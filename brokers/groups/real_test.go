@@ -126,7 +126,7 @@ func replay(t *testing.T, addr, file string) {
 	r := &remote{ctx: ctx, addr: addr, free: map[string][]*wire.Conn{}, answers: make(chan func(), 100)}
 	theirs, ours := newWorld(t), newWorld(t)
 	theirs.remote = r
-	writeTombstones(t, r)
+	forget(t, r)
 	before := logLines(t, addr)
 	var want, got []string
 	var wantLog []string
@@ -184,7 +184,7 @@ func stateOf(r kmsg.Response) string {
 }
 
 // forget removes all groups, members first.
-func writeTombstones(t *testing.T, r *remote) {
+func forget(t *testing.T, r *remote) {
 	t.Helper()
 	list := kmsg.NewListGroupsRequest()
 	for _, g := range r.ask(t, &list).(*kmsg.ListGroupsResponse).Groups {

@@ -75,10 +75,10 @@ func TestCreateTopicsHasKafkasMessages(t *testing.T) {
 		req := &kmsg.CreateTopicsRequest{Version: 4, TimeoutMillis: 60000, Topics: []kmsg.CreateTopicsRequestTopic{topic}}
 		return askNode[*kmsg.CreateTopicsResponse](t, node, req).Topics[0].ErrorMessage
 	}
-	commands := kmsg.CreateTopicsRequestTopic{Topic: "orders", NumPartitions: 1, ReplicationFactor: 1}
-	create(commands)
+	orders := kmsg.CreateTopicsRequestTopic{Topic: "orders", NumPartitions: 1, ReplicationFactor: 1}
+	create(orders)
 	for want, topic := range map[string]kmsg.CreateTopicsRequestTopic{
-		"Topic 'orders' already exists.":                          commands,
+		"Topic 'orders' already exists.":                          orders,
 		"Replication factor: 3 larger than available brokers: 1.": {Topic: "t", NumPartitions: 1, ReplicationFactor: 3},
 		"Null value not supported for topic configs: a,b":         {Topic: "t", Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: "a"}, {Name: "b"}}},
 		"partitions should be a consecutive 0-based integer sequence": {Topic: "t", NumPartitions: -1, ReplicationFactor: -1,

@@ -95,7 +95,7 @@ func (still) Ops() []Op {
 }
 
 // A seed decides the deeds; each makes sense when it comes.
-func TestFate(t *testing.T) {
+func TestFaultPicker(t *testing.T) {
 	draw := func(seed uint64) (acts []Act) {
 		f := newFaultPicker(seed, still{})
 		for range 2000 {

@@ -32,7 +32,7 @@ var (
 	goTest    = regexp.MustCompile(`(?m)((?:^//.*\n)+)func (Test\w+)\(`)
 )
 
-// numbersOf returns the rows that a comment is the head of, and what it says.
+// numbersOf gives the rows that a comment is the head of, and what it says.
 func numbersOf(comment string) (rows []int, text string) {
 	m := heading.FindStringSubmatch(comment)
 	if m == nil {
@@ -53,7 +53,7 @@ func numbersOf(comment string) (rows []int, text string) {
 	return rows, comment[len(m[0]):]
 }
 
-// caseComments returns the comment above each directive of a case file that has
+// caseComments gives the comment above each directive of a case file that has
 // something to show: a lone # or an empty line ends a paragraph, and the last one counts.
 func caseComments(data string) (out []string) {
 	var comment []string
@@ -88,14 +88,14 @@ func globbed(t *testing.T, patterns []string) (paths []string) {
 	return paths
 }
 
-// brokerTellings returns the cases and tests of each row.
-func brokerTellings(t *testing.T) map[int][]reported {
+// brokerTellings gives the cases and tests of each row.
+func brokerTellings(t *testing.T) map[int][]told {
 	t.Helper()
-	out := map[int][]reported{}
+	out := map[int][]told{}
 	add := func(where, comment string) {
 		rows, text := numbersOf(comment)
 		for _, row := range rows {
-			out[row] = append(out[row], reported{where, text})
+			out[row] = append(out[row], told{where, text})
 		}
 	}
 	read := func(path string) (string, string) {

@@ -21,18 +21,18 @@ const (
 )
 
 // told is one scenario of a file: the file's name and the comment above it.
-type reported struct{ file, text string }
+type told struct{ file, text string }
 
 var rowNumber = regexp.MustCompile(`^C-\d{3}$`)
 
-// tellings returns the comment above each directive of the scenario files.
-func tellings(t *testing.T) []reported {
+// tellings gives the comment above each directive of the scenario files.
+func tellings(t *testing.T) []told {
 	t.Helper()
 	files, err := filepath.Glob(scenarioDir + "/*")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no scenario files: %v", err)
 	}
-	var out []reported
+	var out []told
 	for _, path := range files {
 		data, err := os.ReadFile(path)
 		if err != nil {
@@ -45,7 +45,7 @@ func tellings(t *testing.T) []reported {
 			case isComment:
 				comment = append(comment, text)
 			case strings.HasPrefix(line, "scenario") || line == "then":
-				out = append(out, reported{filepath.Base(path), strings.Join(comment, " ")})
+				out = append(out, told{filepath.Base(path), strings.Join(comment, " ")})
 				comment = nil
 			default:
 				comment = nil
@@ -93,10 +93,10 @@ var rewriteDocs = func() bool { f := flag.Lookup("rewrite"); return f != nil && 
 // docs/spec/coverage.md says so, with those of spec/broker.md §12 behind them. It is
 // written anew with -rewrite.
 func TestEveryScenarioIsTold(t *testing.T) {
-	byNumber := map[string][]reported{}
+	byNumber := map[string][]told{}
 	for _, s := range tellings(t) {
 		if id, text, ok := strings.Cut(s.text, " "); ok && rowNumber.MatchString(id) {
-			byNumber[id] = append(byNumber[id], reported{s.file, text})
+			byNumber[id] = append(byNumber[id], told{s.file, text})
 		}
 	}
 	remarks := notes(t)
@@ -112,7 +112,7 @@ func TestEveryScenarioIsTold(t *testing.T) {
 		delete(remarks, id)
 		if n.test != "" {
 			checkTestNames(t, id, n)
-			list = append(list, reported{n.file + " " + n.test, ""})
+			list = append(list, told{n.file + " " + n.test, ""})
 		}
 		if len(list) == 0 && !strings.HasPrefix(n.text, "not told: ") {
 			t.Errorf("%s: no scenario begins with it, no test is named for it, and no reason is given", id)
@@ -159,7 +159,7 @@ func checkTestNames(t *testing.T, id string, n note) {
 	}
 }
 
-// betterTraces are the rows of traces/better.md.
+// betterTraces are the traces named in docs/where-we-differ.md.
 var betterTraces = []string{
 	"damage-topic-null-data", "topic-create-malformed-znode", "damage-state-lacks-field", "damage-broker-id-not-a-number",
 	"elect-znode-never-led", "elect-api-never-led", "reassign-znode-no-replicas", "reassign-znode-duplicate-replica",
@@ -173,7 +173,7 @@ var betterRules = []string{
 	"A missing /controller_epoch",
 }
 
-// TestEveryDifferenceIsTold: each row and rule of traces/better.md is the head
+// TestEveryDifferenceIsTold: each of these traces and rules is the head
 // of a scenario in testdata/scenarios/better and stands in docs/where-we-differ.md,
 // and every Go test which that page names exists.
 func TestEveryDifferenceIsTold(t *testing.T) {
@@ -182,7 +182,7 @@ func TestEveryDifferenceIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range slices.Concat(betterTraces, betterRules) {
-		if !slices.ContainsFunc(tellings(t), func(s reported) bool { return s.file == "better" && strings.HasPrefix(s.text, name) }) {
+		if !slices.ContainsFunc(tellings(t), func(s told) bool { return s.file == "better" && strings.HasPrefix(s.text, name) }) {
 			t.Errorf("no scenario in %s/better begins with %q", scenarioDir, name)
 		}
 		if !bytes.Contains(page, []byte(name)) {
