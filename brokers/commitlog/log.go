@@ -298,8 +298,8 @@ func chunkFor(before *segment, n, limit int) int {
 	return max(n, min(size, limit))
 }
 
-// AssignEpoch records the start offset of a leader epoch, as a new leader does (spec/broker.md
-// §10.2). It fails only if the checkpoint cannot be written.
+// AssignEpoch records the start offset of a leader epoch, as a new leader does
+// (spec/broker.md §10.2). It fails only if the checkpoint cannot be written.
 func (l *Log) AssignEpoch(epoch int32, start int64) error {
 	if l.epochs.assign(epoch, start) {
 		return l.saveEpochs()

@@ -30,7 +30,7 @@ type emulated struct {
 	node *brokers.Node
 	link *controllerLink
 	port *brokerport.Port // nil until serve
-	// leaders is the way to leaders in other processes.
+	// leaders connects to the leaders in other processes.
 	leaders *brokerport.Leaders
 	// candidate is nil if the broker cannot become controller.
 	candidate *candidate
@@ -131,7 +131,7 @@ func (e *emulated) join(host *brokers.Host) error {
 	return nil
 }
 
-// serve makes what answers on the broker's ports, once its candidate is there.
+// serve creates the broker's request handler. Its candidate, if any, must be set first.
 func (e *emulated) serve() error {
 	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link, Dialer: e.net.Dial,
 		ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
