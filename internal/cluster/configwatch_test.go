@@ -91,8 +91,8 @@ func TestBrokerConfigsAtRunTime(t *testing.T) {
 		t.Errorf("read %d records: %+v", len(got), got)
 	}
 
-	for key, why := range map[string]string{"num.io.threads": "means nothing", "listeners": "cannot be changed", "broker.id": "cannot be changed", "message.max.bytes": "no whole number",
-		"listener.name.internal.ssl.key.password": "means nothing", "num.replica.fetchers": "less than 1"} {
+	for key, why := range map[string]string{"num.io.threads": "has no effect", "listeners": "cannot be changed", "broker.id": "cannot be changed", "message.max.bytes": "no whole number",
+		"listener.name.internal.ssl.key.password": "has no effect", "num.replica.fetchers": "less than 1"} {
 		value := "0"
 		if key == "message.max.bytes" {
 			value = "many"
