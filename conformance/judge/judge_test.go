@@ -134,7 +134,7 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// Every trace that is handed out must be readable and written as this program writes it.
+// Every committed trace must be readable and written as this program writes it.
 func TestTracesOnDisk(t *testing.T) {
 	files, _ := filepath.Glob("traces/*.json")
 	if len(files) == 0 {

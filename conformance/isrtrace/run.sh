@@ -3,25 +3,25 @@
 # bin/zkcontroller, each a process and a candidate for the controller, on its own
 # ZooKeeper, and compares every change of every znode, from the transaction log.
 #
-#   scripts/isr.sh short               # one or two oracles of each release, about 100 seconds
-#   scripts/isr.sh full                # all, about 15 minutes
-#   scripts/isr.sh 2.8.2/isr-basic     # these
+#   run.sh short               # one or two oracles of each release, about 100 seconds
+#   run.sh full                # all, about 15 minutes
+#   run.sh 2.8.2/isr-basic     # these
 #
 # ISR_PARALLEL (3) are played at once, ports from ISR_PORT (32000) on, 10 for
 # each; recordings and the brokers' output go to OUT (.cache/judges/isr). Windows
 # are for an idle machine: ISR_SLACK (0) milliseconds are added to their ends. A
-# play that differs is tried once more, and both are told of. Differences that
-# scripts/isr-artefacts.txt names are those of a recording, not ours: they are
+# play that differs is tried once more, and both are reported. Differences that
+# artefacts.txt names are those of a recording, not ours: they are
 # counted only.
 # Exit code 1 if an oracle differs twice.
 # shellcheck disable=SC2016,SC2317 # play is called by xargs, which fills in the slot
 set -uo pipefail
-cd "$(dirname "$0")/.." || exit
+cd "$(dirname "$0")/../.." || exit
 oracles=$PWD/conformance/isrtrace/recordings
 mkdir -p .cache/bin "${OUT:=$PWD/.cache/judges/isr}"
 isrtrace=$PWD/.cache/bin/isrtrace
 ours=${ZKC:-$PWD/bin/zkcontroller}
-export oracles isrtrace ours artefacts=$PWD/scripts/isr-artefacts.txt OUT ISR_PORT=${ISR_PORT:-32000} ISR_SLACK=${ISR_SLACK:-0}
+export oracles isrtrace ours artefacts=$PWD/conformance/isrtrace/artefacts.txt OUT ISR_PORT=${ISR_PORT:-32000} ISR_SLACK=${ISR_SLACK:-0}
 
 # Of each release one or two, the longest first: shrink, expand and announcements
 # in every profile, admin znodes in both flows, a controller that leaves. Not for a
