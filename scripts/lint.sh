@@ -20,12 +20,12 @@ if [ ! -x "$bin/staticcheck-$staticcheck" ]; then
   fi
   mv "$bin/staticcheck" "$bin/staticcheck-$staticcheck"
 fi
-for module in . conformance; do
+for module in . conformance internal/containertests; do
   (cd $module && $go vet ./...) || code=1
   (cd $module && "$bin/staticcheck-$staticcheck" ./...) || code=1
 done
 if command -v shellcheck >/dev/null; then
-  shellcheck scripts/*.sh bench/*.sh .ci/run || code=1
+  shellcheck scripts/*.sh bench/*.sh conformance/*/*.sh conformance/zkdiff/suites/*.sh .ci/run || code=1
 else
   echo "lint: shellcheck is not installed, scripts not checked"
 fi

@@ -16,14 +16,17 @@ lacks() { # PART REASON
   case ",${REQUIRE_REAL:-}," in *",$1,"*) code=3 ;; esac
 }
 wants() { case " $parts " in *" $1 "*) true ;; *) false ;; esac; }
+# apt_install installs Debian packages if it may; callers check for what they need afterwards.
+apt_install() {
+  if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then return; fi
+  { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 \
+    install -y -q --no-install-recommends "$@"; } >>.cache/apt.log 2>&1 || echo "real parts: cannot install $*, see .cache/apt.log" >&2
+}
 parts="${*:-docker java kafka python}"
 
 echo "export ZKC_JARS='$jars'"
 if wants java || wants kafka; then
-  if ! java -version >/dev/null 2>&1 && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-    { apt-get update -q && apt-get -o DPkg::Lock::Timeout=300 \
-      install -y -q --no-install-recommends openjdk-17-jdk-headless maven; } >.cache/apt.log 2>&1 || true
-  fi
+  java -version >/dev/null 2>&1 || apt_install openjdk-17-jdk-headless maven
   if ! java -version >/dev/null 2>&1; then
     lacks java "java is missing; install a JDK of 11 or later"
     lacks kafka "it needs java"
@@ -33,21 +36,14 @@ if wants java || wants kafka; then
     lacks kafka "the jars of Kafka 3.9.1 and 2.4.1 are missing under $jars"
   fi
 fi
-# Debian's own ZooKeeper, of another release than the jars.
-if wants docker && ! docker compose version >/dev/null 2>&1 && ! command -v docker-compose >/dev/null && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-  { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 \
-    install -y -q --no-install-recommends docker-compose; } >>.cache/apt.log 2>&1 || echo "real parts: no docker-compose, see .cache/apt.log" >&2
-fi
-if wants java && [ ! -e /usr/share/java/zookeeper.jar ] && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-  { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 \
-    install -y -q --no-install-recommends zookeeper; } >>.cache/apt.log 2>&1 || echo "real parts: no Debian ZooKeeper, see .cache/apt.log" >&2
-fi
+if wants kafka && ! command -v kcat >/dev/null; then apt_install kcat; fi
+if wants lint && ! command -v shellcheck >/dev/null; then apt_install shellcheck; fi
+if wants docker && ! docker compose version >/dev/null 2>&1 && ! command -v docker-compose >/dev/null; then apt_install docker-compose; fi
+# Debian's own ZooKeeper is of another release than the jars.
+if wants java && [ ! -e /usr/share/java/zookeeper.jar ]; then apt_install zookeeper; fi
 # kazoo's own tests run in a virtual environment with what PyPI has; the summaries of other judges need Python, too.
 if wants python && ! python3 -c 'import ensurepip, venv' 2>/dev/null; then
-  if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-    { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 \
-      install -y -q --no-install-recommends python3 python3-venv; } >>.cache/apt.log 2>&1 || true
-  fi
+  apt_install python3 python3-venv
   python3 -c 'import ensurepip, venv' 2>/dev/null || lacks python "python3 with its venv module is missing; install Python 3 (Debian: python3-venv)"
 fi
 if wants docker; then

@@ -1,15 +1,14 @@
 #!/usr/bin/env bash
-# The whole test run, CI's too. Order: real parts; build; all tests with the race
-# detector, on the embedded ZooKeeper; those that need a ZooKeeper again, on
-# Apache's; container and process tests; fuzzing; lint; judges in short form.
-# Beside all this the judges that mostly sleep; what they found comes at the end.
+# The whole test run, CI's too. Steps that mostly wait are paired with steps that
+# only compute, which run in the background at a low priority.
 # REQUIRE_REAL=docker,java,kafka,python makes a test that would skip for want of one
 # of these fail. The last lines say what ran and what did not.
 # shellcheck disable=SC2317 # functions are called by name, through step
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 go=${GO:-go}
-fuzztime=${FUZZTIME:-10s}
+# The flags of make build, so that all steps without the race detector share compiled packages.
+export CGO_ENABLED=0 GOFLAGS="${GOFLAGS:-$($go env GOFLAGS)} -trimpath"
 out=$PWD/.cache/test
 mkdir -p "$out"
 rm -f "$out"/*.log
@@ -40,45 +39,22 @@ gotest() {
   return "$code"
 }
 
-# fuzzone gives one target its time. Found inputs stay under testdata/fuzz.
-fuzzone() { # DIR TARGET
-  local log try
-  log=$out/fuzz-$(echo "$1-$2" | tr -c 'A-Za-z0-9\n' -).log
-  for try in 1 2 3; do
-    if $go test "$1" -run '^$' -fuzz "^$2\$" -fuzztime "$fuzztime" -parallel 1 >"$log" 2>&1; then
-      echo "fuzz $1 $2: ok"
-      return 0
-    fi
-    # The fuzzer itself sometimes fails when its time is up; an input that fails is written down.
-    if grep -q 'Failing input' "$log" || ! grep -q 'context deadline exceeded' "$log"; then break; fi
-    echo "fuzz $1 $2: the fuzzer did not end in time, run $try"
-  done
-  echo "fuzz $1 $2: FAILED"
-  tail -30 "$log"
-  return 1
-}
-export -f fuzzone
-export go out fuzztime
-
-# fuzz runs every target, two at a time.
-fuzz() {
-  git ls-files -co --exclude-standard '*_test.go' | xargs -r grep -noE '^func Fuzz[A-Za-z0-9_]*' |
-    sed -E 's|^([^:]*)/[^/:]*:[0-9]+:func |./\1 |' | sort -u | xargs -r -P 2 -L 1 bash -c 'fuzzone "$@"' fuzzone
-}
-
 # judges runs judges in short form, and keeps their verdicts for the count.
 judges() {
   scripts/judges.sh short "$@" | tee "$out/judges.log"
 }
 
-# ofjudges runs the judges' own tests.
-ofjudges() (
-  cd conformance && gotest conformance.log -race -count=1 ./...
+# inmodule runs the tests of a nested module.
+inmodule() ( # DIR LOG ARGS...
+  cd "$1" && gotest "${@:2}" ./...
 )
+
+# raced runs a command with cgo, which the race detector needs.
+raced() { CGO_ENABLED=1 "$@"; }
 
 realparts() {
   local vars
-  vars=$(scripts/real-parts.sh docker java kafka python)
+  vars=$(scripts/real-parts.sh docker java kafka python lint)
   local code=$?
   eval "$vars"
   return "$code"
@@ -112,18 +88,23 @@ onapache() {
   return "$code"
 }
 
-# beside starts the judges that mostly sleep; aside is their process group.
-beside() {
-  setsid nice -n 10 scripts/judges.sh short beside >"$out/beside.log" 2>&1 &
-  aside=$!
-  # Nothing is left behind when this script is stopped.
-  trap 'kill -- -"$aside" 2>/dev/null' EXIT
+# background starts a command in a process group of its own. It stays in this
+# session, since Linux compares priorities only within one.
+declare -A groups
+background() { # NAME NICENESS COMMAND...
+  set -m
+  nice -n "$2" "${@:3}" </dev/null >"$out/$1.log" 2>&1 &
+  groups[$1]=$!
+  set +m
+  trap 'kill -- "${groups[@]/#/-}" 2>/dev/null' EXIT
 }
 
-besides() {
-  wait "$aside"
+# collect waits for a background command and prints its output.
+collect() { # NAME
+  wait "${groups[$1]}"
   local code=$?
-  cat "$out/beside.log"
+  unset "groups[$1]"
+  cat "$out/$1.log"
   return "$code"
 }
 
@@ -132,24 +113,29 @@ main() {
   cat <<TEXT
 This takes about 40 minutes on two cores; "make quick" is the short form. It fetches
 Kafka, ZooKeeper and client libraries into .cache/. As root on Debian it also installs
-what is missing of Java, Maven, Python, ZooKeeper and Docker, and starts Docker's
-daemon, which goes on running. Elsewhere, tests that lack one of these are skipped.
+what is missing of Java, Maven, Python, ZooKeeper, kcat, shellcheck and Docker, and starts
+Docker's daemon, which goes on running. Elsewhere, tests that lack one of these are skipped.
 TEXT
   step "real parts" realparts
-  step build env CGO_ENABLED=0 "$go" build -trimpath -o bin/zkcontroller ./cmd/zkcontroller
-  beside
+  step build make -s build
+  background beside 0 scripts/judges.sh short beside
   mapfile -t packages < <($go list ./... | grep -vE '/internal/(realtests|crash)$')
-  step "tests, race detector on" gotest race.log -race -count=1 -timeout 15m "${packages[@]}"
+  step "tests, race detector on" raced gotest race.log -race -vet=off -count=1 -timeout 15m "${packages[@]}"
+  step "judges that ran beside them" collect beside
+  background lint 19 scripts/lint.sh
   # Its simulations have one goroutine and its processes are not built for the detector, which costs them minutes.
-  step "crash points" gotest crash.log -count=1 -timeout 15m ./internal/crash
+  step "crash points" gotest crash.log -vet=off -count=1 -timeout 15m ./internal/crash
   step "tests on Apache ZooKeeper" onapache
-  step "container and process tests" gotest real.log -count=1 -timeout 20m ./internal/realtests/...
+  background fuzz-build 19 scripts/fuzz.sh build
+  step "process tests" gotest real.log -vet=off -count=1 -timeout 20m ./internal/realtests/...
+  step "container tests" inmodule internal/containertests containers.log -vet=off -count=1 -timeout 10m
   step compose composed
-  step fuzz fuzz
-  step lint scripts/lint.sh
-  step "tests of the judges" ofjudges
-  step "judges, short form" judges traces cases peers bench zktraces zkpeers kgo
-  step "judges that ran beside" besides
+  step lint collect lint
+  step "fuzz targets built" collect fuzz-build
+  step "tests of the judges" raced inmodule conformance conformance.log -race -vet=off -count=1
+  background fuzz 5 scripts/fuzz.sh
+  step "judges, short form" judges cases traces+zktraces peers bench zkpeers kgo
+  step fuzz collect fuzz
 
   echo "=== real servers that ran"
   grep -hoE 'real: .*' "$out"/*.log | sed -E 's/ (on|at) 127.*//; s/ broker [0-9]+//' | sort | uniq -c
