@@ -87,14 +87,14 @@ func Open(o Options) (*Store, error) {
 }
 
 func (s *Store) open() error {
-	dirs := []string{s.snapDir}
-	if s.logDir != s.snapDir {
-		dirs = append(dirs, s.logDir)
-	}
 	s.member = lastUsedByMember(s.snapDir)
-	for _, dir := range dirs {
-		_, err := os.Stat(dir)
+	for i, dir := range []string{s.snapDir, s.logDir} {
+		info, err := os.Stat(dir)
 		existed := err == nil
+		if first, _ := os.Stat(s.snapDir); i > 0 && os.SameFile(first, info) {
+			s.logDir = s.snapDir // one folder, perhaps under two names
+			break
+		}
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return fmt.Errorf("create ZooKeeper's folder: %w; name one that can be written", err)
 		}

@@ -201,6 +201,20 @@ func TestFolderNameWithWildcards(t *testing.T) {
 	}
 }
 
+func TestOneFolderUnderTwoNames(t *testing.T) {
+	dir, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink(dir, link); err != nil {
+		t.Fatal(err)
+	}
+	s, err := Open(Options{DataDir: dir, LogDir: link})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestLock(t *testing.T) {
 	dir, logs := t.TempDir(), t.TempDir()
 	s, err := Open(Options{DataDir: dir, LogDir: logs})
