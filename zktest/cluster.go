@@ -19,24 +19,23 @@ import (
 // controllerID stands for the controller in Cut, whichever broker has the role.
 const controllerID kafka.BrokerID = 1000
 
-// startPatience is how long a cluster may take to be ready. It takes
-// milliseconds; on a machine that is very busy it may take longer.
-const startPatience = time.Minute
+// startTimeout limits the start of a cluster. It is generous for the sake of busy machines.
+const startTimeout = time.Minute
 
-// Cluster is emulated brokers, one of which is the controller, on a ZooKeeper of
-// their own, all in this process. Its methods may be called from any goroutine.
+// Cluster is a ZooKeeper server and a set of emulated brokers in this process. One of the
+// brokers is the controller. A Cluster is safe for concurrent use.
 type Cluster struct {
-	// ZooKeeper is the server, with all that can be done to it.
+	// ZooKeeper is the cluster's ZooKeeper server.
 	ZooKeeper *ZooKeeper
 
 	parts  *cluster.Cluster
-	memory *cluster.Memory // nil: sockets
+	memory *cluster.Memory // nil unless InMemory is set
 	once   sync.Once
 	err    error
 }
 
-// StartCluster starts a cluster that ends with the test. When it returns the
-// controller is in charge, every broker knows every topic, and all followers have
+// StartCluster starts a cluster that is closed when the test ends, or fails the test. When it
+// returns, the controller is active, every broker knows every topic, and all followers have
 // caught up.
 func StartCluster(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
@@ -52,8 +51,8 @@ func StartCluster(t testing.TB, options ...Option) *Cluster {
 	return c
 }
 
-// NewCluster starts a cluster for programs that are no tests; they call Close.
-// ctx bounds the start alone.
+// NewCluster is like [StartCluster] but returns an error if an option is invalid or the start
+// fails. The caller must call Close. The context applies only to the start.
 func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	s, err := settingsOf(options)
 	if err != nil {
@@ -83,7 +82,7 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 		}
 		o.Brokers = append(o.Brokers, p)
 	}
-	ctx, cancel := context.WithTimeout(ctx, startPatience)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	if c.parts, err = cluster.StartCluster(ctx, o, nil); err == nil {
 		err = c.begin(ctx, s.topics)
@@ -99,14 +98,14 @@ func (c *Cluster) begin(ctx context.Context, topics []cluster.Topic) error {
 		return err
 	}
 	for _, t := range topics {
-		if err := c.parts.CreateTopic(ctx, t); err != nil && !errors.Is(err, kafka.TopicAlreadyExists) { // a DataDir had it
+		if err := c.parts.CreateTopic(ctx, t); err != nil && !errors.Is(err, kafka.TopicAlreadyExists) { // it may exist in the DataDir
 			return err
 		}
 	}
 	return nil
 }
 
-// Close ends everything and waits until nothing is left.
+// Close stops the brokers and ZooKeeper and waits for them. Later calls return the same result.
 func (c *Cluster) Close() error {
 	c.once.Do(func() {
 		if c.parts != nil {
@@ -119,18 +118,17 @@ func (c *Cluster) Close() error {
 	return c.err
 }
 
-// Bootstrap is HOST:PORT of every broker. In memory these are names that only
-// DialKafka understands.
+// Bootstrap returns the HOST:PORT of every broker. With [InMemory], only DialKafka can reach them.
 func (c *Cluster) Bootstrap() []string { return c.parts.Bootstrap() }
 
-// BootstrapServers is Bootstrap with commas between, as configurations want it.
+// BootstrapServers returns the addresses of Bootstrap joined by commas, for bootstrap.servers.
 func (c *Cluster) BootstrapServers() string { return strings.Join(c.Bootstrap(), ",") }
 
-// Controller is a HOST:PORT where the controller answers, whichever broker it is.
+// Controller returns a HOST:PORT that reaches the controller, whichever broker has the role.
 func (c *Cluster) Controller() string { return c.parts.Controller() }
 
-// DialKafka connects to a broker or the controller, in memory or by TCP; it
-// fits franz-go's kgo.Dialer.
+// DialKafka connects to a broker or the controller, in memory or over TCP. It can be passed to
+// franz-go's kgo.Dialer.
 func (c *Cluster) DialKafka(ctx context.Context, network, address string) (net.Conn, error) {
 	if c.memory != nil {
 		return c.memory.Dial(ctx, network, address)
@@ -138,18 +136,18 @@ func (c *Cluster) DialKafka(ctx context.Context, network, address string) (net.C
 	return (&net.Dialer{}).DialContext(ctx, network, address)
 }
 
-// CreateTopic asks the controller for a topic. When it returns without an error
-// every live broker knows the topic and its leaders serve, as far as no fault
-// prevents that.
+// CreateTopic creates a topic and waits until every live broker knows it and its leaders
+// serve, unless a fault prevents that. If the controller refuses, the error wraps a
+// [kafka.ErrorCode] such as [kafka.TopicAlreadyExists].
 func (c *Cluster) CreateTopic(ctx context.Context, name string, partitions, replication int) error {
 	return c.parts.CreateTopic(ctx, cluster.Topic{Name: name, Partitions: partitions, Replication: replication})
 }
 
-// Partition is a partition's leadership as ZooKeeper has it; Leader is -1
-// without one.
+// Partition is a partition's leader, ISR and epochs. Leader is -1 if there is none.
 type Partition = kafka.Leadership
 
-// Partition looks at a partition; ok is false where it never had a leader.
+// Partition returns a partition's state in ZooKeeper; ok is false if the partition has never
+// had a leader or its state cannot be decoded.
 func (c *Cluster) Partition(topic string, partition int32) (p Partition, ok bool) {
 	tp := kafka.TopicPartition{Topic: topic, Partition: partition}
 	n, ok := c.ZooKeeper.Node(zkpaths.PartitionStatePath(tp))
@@ -160,7 +158,7 @@ func (c *Cluster) Partition(topic string, partition int32) (p Partition, ok bool
 	return p, err == nil
 }
 
-// Leader is who leads a partition; -1: nobody.
+// Leader returns the leader of a partition, or -1 if it has none or does not exist.
 func (c *Cluster) Leader(topic string, partition int32) kafka.BrokerID {
 	p, ok := c.Partition(topic, partition)
 	if !ok {
@@ -169,13 +167,13 @@ func (c *Cluster) Leader(topic string, partition int32) kafka.BrokerID {
 	return p.Leader
 }
 
-// AwaitLeader waits until a partition is led by somebody else than the brokers
-// named, and gives who leads it.
-func (c *Cluster) AwaitLeader(ctx context.Context, topic string, partition int32, but ...kafka.BrokerID) (kafka.BrokerID, error) {
+// AwaitLeader waits until a partition has a leader that is not in except, and returns it. It
+// returns an error if ctx ends first.
+func (c *Cluster) AwaitLeader(ctx context.Context, topic string, partition int32, except ...kafka.BrokerID) (kafka.BrokerID, error) {
 	leader := kafka.NoLeader
 	err := c.ZooKeeper.Await(ctx, func() bool {
 		leader = c.Leader(topic, partition)
-		for _, id := range but {
+		for _, id := range except {
 			if leader == id {
 				return false
 			}
@@ -188,19 +186,20 @@ func (c *Cluster) AwaitLeader(ctx context.Context, topic string, partition int32
 	return leader, nil
 }
 
-// Await waits until ok, which is called again and again, is true.
+// Await polls ok until it returns true. It returns an error if ctx ends first.
 func (c *Cluster) Await(ctx context.Context, ok func() bool) error { return c.ZooKeeper.Await(ctx, ok) }
 
-// Registered tells whether a broker is in /brokers/ids.
+// Registered reports whether a broker is in /brokers/ids.
 func (c *Cluster) Registered(id kafka.BrokerID) bool {
 	return c.ZooKeeper.Exists(zkpaths.BrokerPath(id))
 }
 
-// FaultRequest is a fault, see Fault.
+// FaultRequest describes an operation for [Cluster.Fault].
 type FaultRequest = brokers.FaultRequest
 
-// Fault makes a broker misbehave, or tells its state: brokers.FaultOps lists
-// the operations.
+// Fault applies one of [brokers.FaultOps] to a broker; the operation "status" returns the
+// broker's state. It returns an error if the broker or the operation is unknown or the
+// operation fails.
 func (c *Cluster) Fault(ctx context.Context, r FaultRequest) (*brokers.Snapshot, error) {
 	resp, err := c.parts.Fault(ctx, r)
 	if err == nil && resp.Error != "" {
@@ -217,58 +216,56 @@ func (c *Cluster) fault(ctx context.Context, id kafka.BrokerID, op string) error
 	return err
 }
 
-// Kill ends a broker: its port is shut, its session closed at once.
+// Kill stops a broker and closes its port and its ZooKeeper session at once.
 func (c *Cluster) Kill(ctx context.Context, id kafka.BrokerID) error { return c.fault(ctx, id, "kill") }
 
-// Crash ends a broker as a power cut does: its session lives until it expires.
+// Crash stops a broker without closing its session, so it stays registered until the session expires.
 func (c *Cluster) Crash(ctx context.Context, id kafka.BrokerID) error {
 	return c.fault(ctx, id, "crash")
 }
 
-// Restart starts a killed or crashed broker again, and waits until it has
-// registered. After a Crash that takes until the old session has expired, which
-// ExpireBroker brings about at once. If the session is still there after 20 s,
-// Restart returns an error and the broker keeps trying.
+// Restart starts a killed or crashed broker and waits until it has registered. After a Crash
+// the old session must expire first; call ExpireBroker to skip that wait. If the session still
+// exists after 20 s, Restart returns an error and the broker keeps trying.
 func (c *Cluster) Restart(ctx context.Context, id kafka.BrokerID) error {
 	return c.fault(ctx, id, "restart")
 }
 
-// Pause makes a broker's fetchers stand still: leaders take it out of their ISRs
-// after replica.lag.time.max.ms, 30 s. Resume ends it.
+// Pause stops a broker's replica fetchers until Resume. Leaders remove the broker from an ISR
+// once it has lagged for replica.lag.time.max.ms (30 s with the default Release).
 func (c *Cluster) Pause(ctx context.Context, id kafka.BrokerID) error {
 	return c.fault(ctx, id, "pause")
 }
 
-// Resume ends a Pause.
+// Resume undoes Pause and Slow.
 func (c *Cluster) Resume(ctx context.Context, id kafka.BrokerID) error {
 	return c.fault(ctx, id, "resume")
 }
 
-// Slow lets a broker's fetchers copy no more than so many bytes a second, all
-// together. Resume ends it.
+// Slow limits the combined rate of a broker's replica fetchers until Resume.
 func (c *Cluster) Slow(ctx context.Context, id kafka.BrokerID, bytesPerSecond int64) error {
 	_, err := c.Fault(ctx, FaultRequest{Broker: id, Op: "slow", BytesPerSecond: bytesPerSecond})
 	return err
 }
 
-// Cut stops replication between two brokers or, with the peer 1000, all traffic
-// between a broker and the controller. Mend ends it.
+// Cut blocks replication between two brokers until Mend. If peer is 1000, it blocks all
+// traffic between the broker and the controller instead.
 func (c *Cluster) Cut(ctx context.Context, id, peer kafka.BrokerID) error {
 	_, err := c.Fault(ctx, FaultRequest{Broker: id, Op: "cut", Peer: &peer})
 	return err
 }
 
-// Mend ends all Cuts of a broker.
+// Mend undoes every Cut of a broker.
 func (c *Cluster) Mend(ctx context.Context, id kafka.BrokerID) error { return c.fault(ctx, id, "mend") }
 
-// Bounce ends a broker and starts it again at once, with another session.
+// Bounce kills a broker and restarts it at once with a new session.
 func (c *Cluster) Bounce(ctx context.Context, id kafka.BrokerID) error {
 	return c.fault(ctx, id, "bounce")
 }
 
-// FailLogDir lets a broker lose the disk of some partitions, or of all: they are
-// offline there until it is killed and restarted, and the controller hears of it
-// through /log_dir_event_notification.
+// FailLogDir simulates a disk failure for the given partitions of a broker, or for all if none
+// are given. The broker notifies the controller through /log_dir_event_notification, and the
+// replicas stay offline until the broker is killed and restarted.
 func (c *Cluster) FailLogDir(ctx context.Context, id kafka.BrokerID, partitions ...kafka.TopicPartition) error {
 	r := FaultRequest{Broker: id, Op: "fail-log-dir"}
 	for _, tp := range partitions {
@@ -278,25 +275,25 @@ func (c *Cluster) FailLogDir(ctx context.Context, id kafka.BrokerID, partitions 
 	return err
 }
 
-// Skew makes a broker's clock fast, or slow by a negative time; 0 sets it right.
+// Skew sets how far a broker's clock is ahead. A negative value puts it behind, and 0 resets it.
 func (c *Cluster) Skew(ctx context.Context, id kafka.BrokerID, fast time.Duration) error {
 	_, err := c.Fault(ctx, FaultRequest{Broker: id, Op: "skew", DelayMS: fast.Milliseconds()})
 	return err
 }
 
-// ExpireBroker ends a broker's session on the server. The broker hears of it and
-// registers again. False: it is not registered.
+// ExpireBroker expires a broker's ZooKeeper session; a running broker then registers again. It
+// reports whether the broker was registered.
 func (c *Cluster) ExpireBroker(id kafka.BrokerID) bool {
 	return c.ZooKeeper.Expire(c.ZooKeeper.SessionOf(zkpaths.BrokerPath(id)))
 }
 
-// ExpireController ends the session of the controller in charge; one of the
-// brokers is elected with another epoch. False: nobody is in charge.
+// ExpireController expires the active controller's session, which starts an election with a
+// new epoch. It reports whether there was a controller.
 func (c *Cluster) ExpireController() bool {
 	return c.ZooKeeper.Expire(c.ZooKeeper.SessionOf(zkpaths.Controller))
 }
 
-// ControllerEpoch is how many controllers there have been; 0 before the first.
+// ControllerEpoch returns the value of /controller_epoch, or 0 if it is missing or invalid.
 func (c *Cluster) ControllerEpoch() int32 {
 	n, ok := c.ZooKeeper.Node(zkpaths.ControllerEpoch)
 	if !ok {

@@ -1,47 +1,43 @@
-// Package zktest starts ZooKeeper servers and whole Kafka control planes inside
-// a test, in milliseconds, with their faults and their time in the test's hand.
+// Package zktest starts a ZooKeeper server or an emulated Kafka cluster inside a Go test. Both
+// start in milliseconds, need no JVM, and let the test inject faults and control time.
 //
-// # A ZooKeeper
+// # ZooKeeper
 //
-// StartZooKeeper gives a server that any client reaches at its Connect string.
-// It speaks the protocol as one Apache ZooKeeper 3.9 server does, is in memory,
-// and ends with the test:
+// [StartZooKeeper] starts a server that speaks the protocol of a standalone Apache ZooKeeper
+// 3.9. It keeps its data in memory and stops when the test ends:
 //
 //	z := zktest.StartZooKeeper(t)
 //	conn, _, err := zk.Connect([]string{z.Connect()}, 4*time.Second)
 //
-// Look at it past all clients with Node, Children, Paths and Dump. Hurt it:
-// Expire ends a session as if its time had run out, Disconnect cuts a
-// connection, Pause makes the server hang until Resume. With ManualClock nothing
-// expires until Advance says so.
+// Node, Children, Paths and Dump read znodes without a client. Expire, Disconnect and Pause
+// inject faults. With [ManualClock], sessions time out only when the test calls Advance.
 //
-// # A cluster
+// # Kafka cluster
 //
-// StartCluster adds three emulated brokers, one of them the controller. They register,
-// elect leaders, replicate, shrink and expand ISRs as Kafka's do, and serve
-// producers, consumers and their groups, with records in memory.
+// [StartCluster] starts a ZooKeeper server and three emulated brokers, one of which is the
+// controller. They elect leaders, replicate, and shrink and expand ISRs as Kafka's brokers do.
+// They serve producers, consumers and consumer groups, and keep records in memory:
 //
 //	c := zktest.StartCluster(t, zktest.Topic("orders", 3, 2))
 //	client, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...))
 //
-// Kill, Crash, Bounce, Restart, Pause, Slow, Resume, Cut, Mend, FailLogDir and Skew
-// happen to a broker; ExpireBroker and ExpireController end sessions; Fault has all
-// other operations. AwaitLeader and Await wait for what comes of it. A fault has
-// the same effect on every broker: the controller moves out of its way first.
+// Kill, Crash, Bounce, Pause, Slow, Cut, FailLogDir and Skew inject faults into a broker;
+// Restart, Resume and Mend end them. ExpireBroker and ExpireController expire sessions, and
+// [Cluster.Fault] offers all other operations. A fault has the same effect on every broker,
+// because the controller role first moves away from the broker concerned.
 //
-// # Without sockets, without waiting
+// A fault is in effect when its method returns, but the cluster reacts asynchronously. Wait
+// for the result with [Cluster.AwaitLeader] or [Cluster.Await].
 //
-// InMemory opens no port: clients come by ZooKeeper.DialTimeout (go-zookeeper),
-// ZooKeeper.Dial, and Cluster.DialKafka (franz-go). Such a server or cluster works
-// in a testing/synctest bubble, where half a minute of lag or a session timeout
-// passes at once. Start it inside the bubble.
+// # Virtual time
 //
-// # Outside of tests
+// With [InMemory] no port is opened. Clients connect through [ZooKeeper.Dial],
+// [ZooKeeper.DialTimeout] (go-zookeeper) or [Cluster.DialKafka] (franz-go), with the same
+// protocol, sessions and timeouts as over TCP. Start such a server or cluster inside a
+// [testing/synctest] bubble, and a session timeout or 30 seconds of replica lag pass at once.
 //
-// NewZooKeeper and NewCluster give an error instead of failing a test, and are
-// closed by hand; otherwise they are the same.
+// # Outside tests
 //
-// What always holds: when Close has returned, or the test's cleanup has run, no
-// goroutine, timer or port is left. The trap: a fault has happened when its
-// method returns, but what comes of it happens in other goroutines; wait for it.
+// [NewZooKeeper] and [NewCluster] return an error instead of failing a test, and the caller
+// must call Close. After Close, or the test's cleanup, no goroutine, timer or port is left.
 package zktest

@@ -12,8 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// Option changes what is started. Those about brokers mean nothing to a
-// ZooKeeper alone.
+// Option configures a ZooKeeper or a Cluster. Options for brokers have no effect on a ZooKeeper.
 type Option func(*settings)
 
 type settings struct {
@@ -30,8 +29,7 @@ type settings struct {
 	log            logrus.FieldLogger
 }
 
-// Defaults, chosen for tests: sessions from 200 ms to 40 s, which expire within
-// 100 ms of their time.
+// The defaults allow session timeouts from 200 ms to 40 s, checked every 100 ms.
 const (
 	defaultTick       = 100 * time.Millisecond
 	defaultMaxSession = 40 * time.Second
@@ -45,7 +43,7 @@ func settingsOf(options []Option) (settings, error) {
 	for _, o := range options {
 		o(&s)
 	}
-	if s.log != nil { // else Server may have set one
+	if s.log != nil { // otherwise keep the one that Server may have set
 		s.server.Log = s.log
 	}
 	if s.inMemory && s.address != anyPort {
@@ -64,15 +62,15 @@ func settingsOf(options []Option) (settings, error) {
 	return s, nil
 }
 
-// InMemory opens no sockets: clients come by Dial, DialTimeout and DialKafka
-// alone. It is what makes a server or cluster work in a testing/synctest bubble.
+// InMemory opens no sockets: clients connect only through Dial, DialTimeout and DialKafka. It
+// is required in a [testing/synctest] bubble, and cannot be combined with [Address].
 func InMemory() Option { return func(s *settings) { s.inMemory = true } }
 
-// Address is where ZooKeeper listens; without it, on any free port of 127.0.0.1.
+// Address sets the address on which ZooKeeper listens. The default is a free port of 127.0.0.1.
 func Address(hostPort string) Option { return func(s *settings) { s.address = hostPort } }
 
-// ManualClock makes ZooKeeper's time stand still until ZooKeeper.Advance moves
-// it: no session expires before. Clients keep the time they have.
+// ManualClock stops ZooKeeper's clock, so that sessions time out only in [ZooKeeper.Advance].
+// The clocks of clients are not affected.
 func ManualClock() Option {
 	return func(s *settings) {
 		s.clock = zkserver.NewManualClock()
@@ -80,18 +78,17 @@ func ManualClock() Option {
 	}
 }
 
-// Server changes the server's options after zktest's own defaults, which are a
-// tick of 100 ms, sessions up to 40 s, all four-letter words and TTL nodes.
+// Server lets change modify the ZooKeeper server's options. The defaults are a tick of 100 ms,
+// session timeouts of up to 40 s, all four-letter words, and TTL nodes enabled.
 func Server(change func(*zkserver.Options)) Option {
 	return func(s *settings) { change(&s.server) }
 }
 
-// DataDir makes ZooKeeper keep its znodes in a folder, in Apache ZooKeeper's own
-// format; the next one on it finds them again.
+// DataDir makes ZooKeeper store its znodes in dir, in Apache ZooKeeper's format, and load
+// those that are already there. Brokers still keep their records in memory.
 func DataDir(dir string) Option { return func(s *settings) { s.server.DataDir = dir } }
 
-// Brokers is how many emulated brokers a cluster has, 3 without it. Their ids
-// begin at 1.
+// Brokers sets the number of brokers, at least 1. Their ids are 1 to n. The default is 3.
 func Brokers(n int) Option {
 	return func(s *settings) {
 		s.brokers = nil
@@ -101,16 +98,16 @@ func Brokers(n int) Option {
 	}
 }
 
-// BrokerIDs names a cluster's brokers one by one.
+// BrokerIDs sets the ids of the brokers. They must be distinct, not negative and not 1000.
 func BrokerIDs(ids ...kafka.BrokerID) Option { return func(s *settings) { s.brokers = ids } }
 
-// Release is the Kafka release whose manners brokers and controller have, as
-// inter.broker.protocol.version says it: 2.6 without it, where leaders write
-// partition states themselves; from 2.7-IV2 on they ask the controller.
+// Release sets the Kafka release to emulate, written as in inter.broker.protocol.version. The
+// default is 2.6, whose leaders write ISR changes to ZooKeeper themselves; from 2.7-IV2 on
+// they send them to the controller.
 func Release(version string) Option { return func(s *settings) { s.release = version } }
 
-// Topic is created before the cluster is handed out. It may be given again. A
-// topic that a DataDir has already stays as it is.
+// Topic creates a topic while the cluster starts. It may be repeated. A topic that already
+// exists in the [DataDir] is left unchanged.
 func Topic(name string, partitions, replication int) Option {
 	return func(s *settings) {
 		s.topics = append(s.topics, cluster.Topic{Name: name, Partitions: partitions, Replication: replication})
@@ -121,9 +118,8 @@ func Topic(name string, partitions, replication int) Option {
 // partition states. A follower that stops fetching leaves the ISR without any traffic.
 func WithoutRecords() Option { return func(s *settings) { s.records = false } }
 
-// SessionTimeout is what controller and brokers ask of ZooKeeper, 6 s without it.
+// SessionTimeout sets the ZooKeeper session timeout of controller and brokers. The default is 6 s.
 func SessionTimeout(d time.Duration) Option { return func(s *settings) { s.sessionTimeout = d } }
 
-// Log is where server, controller and brokers say what they do; without it
-// nowhere.
+// Log sets the logger of ZooKeeper, controller and brokers. By default nothing is logged.
 func Log(log logrus.FieldLogger) Option { return func(s *settings) { s.log = log } }

@@ -9,7 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// Node is a znode at one moment, seen past all access lists.
+// Node is a copy of a znode.
 type Node struct {
 	Path string
 	Data []byte
@@ -17,7 +17,7 @@ type Node struct {
 	Stat zkserver.Stat
 }
 
-// Node looks at a znode; ok is false where there is none.
+// Node returns the znode at path, regardless of its ACL; ok is false if it does not exist.
 func (z *ZooKeeper) Node(path string) (n Node, ok bool) {
 	z.server.Look(func(t *zkserver.Tree) {
 		data, stat, code := t.GetData(super(), path)
@@ -30,19 +30,19 @@ func (z *ZooKeeper) Node(path string) (n Node, ok bool) {
 	return n, ok
 }
 
-// Data gives a znode's data as text; "" where there is none.
+// Data returns a znode's data as a string, or "" if the znode does not exist.
 func (z *ZooKeeper) Data(path string) string {
 	n, _ := z.Node(path)
 	return string(n.Data)
 }
 
-// Exists tells whether there is a znode.
+// Exists reports whether a znode exists.
 func (z *ZooKeeper) Exists(path string) bool {
 	_, ok := z.Node(path)
 	return ok
 }
 
-// Children lists a znode's children by name; none where there is no such znode.
+// Children returns the sorted names of a znode's children, or nil if the znode does not exist.
 func (z *ZooKeeper) Children(path string) []string {
 	var names []string
 	z.server.Look(func(t *zkserver.Tree) {
@@ -52,17 +52,16 @@ func (z *ZooKeeper) Children(path string) []string {
 	return names
 }
 
-// Paths lists all znodes from a root on, parents first. The nodes of ZooKeeper
-// itself, /zookeeper and below, are left out of those of "/".
+// Paths returns the paths of root and its descendants, parents first, or nil if root does not
+// exist. For the root "/" it omits "/" itself and the subtree /zookeeper.
 func (z *ZooKeeper) Paths(root string) []string {
 	var paths []string
 	z.walk(root, func(s zkserver.Saved) { paths = append(paths, s.Path) })
 	return paths
 }
 
-// Dump shows znodes from a root on, one a line: path, data in quotes, version,
-// and for ephemeral ones the owner. It is for people, and for golden files of
-// trees without ephemerals.
+// Dump returns one line for each znode of Paths(root): path, quoted data, version and, for an
+// ephemeral znode, its owner. Without ephemeral znodes the result suits a golden file.
 func (z *ZooKeeper) Dump(root string) string {
 	var b strings.Builder
 	z.walk(root, func(s zkserver.Saved) {
@@ -75,7 +74,7 @@ func (z *ZooKeeper) Dump(root string) string {
 	return b.String()
 }
 
-// super is who may read everything.
+// super returns an identity that passes every ACL.
 func super() zkserver.Who {
 	return zkserver.Who{Identities: []zkserver.Identity{{Scheme: "super"}}}
 }

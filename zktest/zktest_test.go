@@ -25,7 +25,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// connect gives a client whose session is there.
+// connect returns a client whose session is there.
 func connect(t *testing.T, z *zktest.ZooKeeper, timeout time.Duration, dial zk.Dialer) (*zk.Conn, <-chan zk.Event) {
 	t.Helper()
 	conn, events, err := zk.Connect([]string{z.Connect()}, timeout, zk.WithDialer(dial), zk.WithLogInfo(false), zk.WithLogger(silent{}))

@@ -11,12 +11,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// memoryAddress is what a ZooKeeper without a socket is called: an address that
-// is reserved for documentation, since clients look names up before they dial.
+// memoryAddress is the address of a server without a socket. It is an IP address reserved for
+// documentation, because clients resolve host names before they dial.
 const memoryAddress = "192.0.2.1:2181"
 
-// ZooKeeper is a ZooKeeper server in this process. Its methods may be called
-// from any goroutine.
+// ZooKeeper is a ZooKeeper server in this process. It is safe for concurrent use.
 type ZooKeeper struct {
 	server  *zkserver.Server
 	clock   *zkserver.ManualClock
@@ -26,7 +25,7 @@ type ZooKeeper struct {
 	err     error
 }
 
-// StartZooKeeper starts a server that ends with the test.
+// StartZooKeeper starts a server that is closed when the test ends, or fails the test.
 func StartZooKeeper(t testing.TB, options ...Option) *ZooKeeper {
 	t.Helper()
 	z, err := NewZooKeeper(options...)
@@ -41,7 +40,7 @@ func StartZooKeeper(t testing.TB, options ...Option) *ZooKeeper {
 	return z
 }
 
-// NewZooKeeper starts a server for programs that are no tests; they call Close.
+// NewZooKeeper is like [StartZooKeeper] but returns an error. The caller must call Close.
 func NewZooKeeper(options ...Option) (*ZooKeeper, error) {
 	s, err := settingsOf(options)
 	if err != nil {
@@ -69,15 +68,15 @@ func newZooKeeper(s settings) (*ZooKeeper, error) {
 	}
 	if l != nil {
 		z.serving.Go(func() {
-			// It ends with the server; a port that somebody else shut stays shut.
+			// Serve returns when the server or the listener is closed.
 			_ = z.server.Serve(l)
 		})
 	}
 	return z, nil
 }
 
-// Close ends the server and waits until nothing is left of it. Sessions end
-// with a server in memory; one with a DataDir keeps them for its successor.
+// Close stops the server and waits for it. With a [DataDir], sessions survive for the next
+// server on that directory. Later calls return the same result.
 func (z *ZooKeeper) Close() error {
 	z.once.Do(func() {
 		if err := z.server.Close(); err != nil {
@@ -88,12 +87,11 @@ func (z *ZooKeeper) Close() error {
 	return z.err
 }
 
-// Connect is the connect string, HOST:PORT. In memory it is an address that
-// leads nowhere but by a dialer of this ZooKeeper.
+// Connect returns the connect string, HOST:PORT. With [InMemory], only Dial and DialTimeout can reach it.
 func (z *ZooKeeper) Connect() string { return z.address }
 
-// Dial gives an in-memory connection to the server; network and address do not
-// matter. It works beside sockets, too.
+// Dial returns an in-memory connection to the server, with or without [InMemory]. It ignores
+// network and address.
 func (z *ZooKeeper) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	return z.server.Dial(ctx, network, address)
 }
@@ -107,28 +105,28 @@ func (z *ZooKeeper) DialTimeout(network, address string, timeout time.Duration) 
 	return z.server.Dial(ctx, network, address)
 }
 
-// Server is the server itself, for what is not here.
+// Server returns the underlying server.
 func (z *ZooKeeper) Server() *zkserver.Server { return z.server }
 
-// Session is one live session.
+// Session describes a live session.
 type Session = zkserver.SessionInfo
 
-// Sessions lists the live sessions, ordered by id.
+// Sessions returns the live sessions, ordered by id.
 func (z *ZooKeeper) Sessions() []Session { return z.server.Sessions() }
 
-// SessionOf gives the session that owns an ephemeral node; 0: there is no such
-// node, or it is not ephemeral.
+// SessionOf returns the id of the session that owns a znode, or 0 if the znode does not exist
+// or is not ephemeral.
 func (z *ZooKeeper) SessionOf(path string) int64 {
 	n, _ := z.Node(path)
-	return max(0, n.Stat.EphemeralOwner) // below 0 are containers and nodes with a TTL
+	return max(0, n.Stat.EphemeralOwner) // container and TTL nodes have negative owners
 }
 
-// Expire ends a session as if its time had run out: its ephemeral nodes go, and
-// its client hears of it when it connects again. False: there is no such session.
+// Expire ends a session as if it had timed out: its ephemeral znodes are deleted, and its
+// client learns of the expiry when it reconnects. It reports whether the session existed.
 func (z *ZooKeeper) Expire(session int64) bool { return z.server.Expire(session) }
 
-// Disconnect closes the connection of a session, which lives on. False: there
-// is no such session, or nobody is connected.
+// Disconnect closes a session's connection without ending the session. It reports whether
+// there was such a connection.
 func (z *ZooKeeper) Disconnect(session int64) bool { return z.server.Disconnect(session) }
 
 // DisconnectAll closes the connections of all sessions.
@@ -138,15 +136,14 @@ func (z *ZooKeeper) DisconnectAll() {
 	}
 }
 
-// Pause makes the server hang: nothing is answered and no session expires until
-// Resume, which gives every session its full time again.
+// Pause makes the server hang: it answers no request and expires no session until Resume.
 func (z *ZooKeeper) Pause() { z.server.Pause() }
 
-// Resume ends a Pause.
+// Resume undoes Pause and restarts the timeout of every session.
 func (z *ZooKeeper) Resume() { z.server.Resume() }
 
-// Advance moves the clock of a ZooKeeper that was started with ManualClock.
-// Sessions that had to expire by then have expired when it returns.
+// Advance moves the server's clock forward and expires the sessions that time out, before it
+// returns. It panics unless the server was started with [ManualClock].
 func (z *ZooKeeper) Advance(d time.Duration) {
 	if z.clock == nil {
 		panic("zktest: Advance needs a ZooKeeper that was started with ManualClock")
@@ -154,8 +151,7 @@ func (z *ZooKeeper) Advance(d time.Duration) {
 	z.clock.Advance(d)
 }
 
-// Await waits until ok, which is called again and again, is true. It is for
-// conditions that nobody announces.
+// Await polls ok until it returns true. It returns an error if ctx ends first.
 func (z *ZooKeeper) Await(ctx context.Context, ok func() bool) error {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
