@@ -15,13 +15,13 @@ import (
 	"github.com/sirupsen/logrus"
 )
 
-// probes say whether the process lives and whether it can do its work; nil is yes.
+// probes holds the liveness and readiness checks, which return nil on success.
 type probes struct {
 	live, ready func(ctx context.Context) error
 }
 
-// serveHTTP serves metrics, probes and profiles on a loopback address until stop
-// is called; "" serves nothing. more adds handlers.
+// serveHTTP serves metrics, probes, profiles and the handlers in more on a loopback address
+// until stop is called. It does nothing if address is empty.
 func serveHTTP(address string, log logrus.FieldLogger, metrics prometheus.Collector, p probes, more map[string]http.HandlerFunc) (at net.Addr, stop func(), err error) {
 	if address == "" {
 		return nil, func() {}, nil

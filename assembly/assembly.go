@@ -9,27 +9,25 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// What is put together stands in internal/cluster, which zktest uses too: there
-// nobody needs the modules that the admin port is made of.
+// These types live in internal/cluster, so that zktest does not depend on Prometheus.
 type (
-	// BrokerOptions is one emulated broker: where it listens, and how it behaves.
+	// BrokerOptions configures one emulated broker.
 	BrokerOptions = cluster.BrokerOptions
 	// Brokers are emulated brokers with their ports and ZooKeeper sessions.
 	Brokers = cluster.Brokers
-	// BrokersOptions is one process of emulated brokers.
+	// BrokersOptions configures the emulated brokers of a process.
 	BrokersOptions = cluster.BrokersOptions
-	// Cluster is a controller and emulated brokers on a ZooKeeper server in this
-	// process.
+	// Cluster is a controller and emulated brokers on a ZooKeeper server in this process.
 	Cluster = cluster.Cluster
-	// ClusterOptions say what a whole cluster in this process is like.
+	// ClusterOptions configures a Cluster.
 	ClusterOptions = cluster.ClusterOptions
 	// Controller is one controller with its ports and its ZooKeeper session.
 	Controller = cluster.Controller
-	// ControllerOptions say what one controller is and how it is reached.
+	// ControllerOptions configures a Controller.
 	ControllerOptions = cluster.ControllerOptions
 	// Error is an error of a known kind. Its text is that of Err.
 	Error = cluster.Error
-	// Kind sorts errors by who can help.
+	// Kind classifies an Error.
 	Kind = cluster.Kind
 	// LeadershipChange is a change of a leader or an ISR that the controller decided.
 	LeadershipChange = cluster.LeadershipChange
@@ -39,7 +37,7 @@ type (
 	Memory = cluster.Memory
 	// Network is how Kafka's ports are opened and reached. The zero value is TCP.
 	Network = cluster.Network
-	// Topic is one to create.
+	// Topic describes a topic to create.
 	Topic = cluster.Topic
 	// Znodes reads and writes znodes.
 	Znodes = znodes.Store
@@ -47,62 +45,58 @@ type (
 
 // Kinds of errors.
 const (
-	// Misconfigured: the options cannot work.
+	// Misconfigured means that the options are invalid.
 	Misconfigured = cluster.Misconfigured
-	// Unreachable: ZooKeeper does not answer.
+	// Unreachable means that ZooKeeper does not answer.
 	Unreachable = cluster.Unreachable
-	// Refused: somebody else has the id, the address or the log directory.
+	// Refused means that the id, address or log directory belongs to another broker or process.
 	Refused = cluster.Refused
 )
 
-// NewController opens the ports and a session, and serves; Run takes part in
-// the election. The session is given ZooKeeper.ConnectTimeout at most. An error
-// leaves nothing open.
+// NewController opens the ports and a ZooKeeper session and starts serving; Run joins the
+// election. It waits at most ZooKeeper.ConnectTimeout for the session. On error nothing is
+// left open.
 func NewController(ctx context.Context, o ControllerOptions) (*Controller, error) {
 	return cluster.NewController(ctx, o, adminPort)
 }
 
-// NewBrokers opens ports and sessions; Run makes the brokers live. An error
-// names the broker, and leaves nothing open.
+// NewBrokers opens ports and sessions; Run starts the brokers. An error names the broker
+// concerned and leaves nothing open.
 func NewBrokers(ctx context.Context, o BrokersOptions) (*Brokers, error) {
 	return cluster.NewBrokers(ctx, o, adminPort)
 }
 
-// StartCluster opens all ports and starts everything. Cluster.Ready waits until it
-// can be used.
+// StartCluster opens all ports and starts a cluster. Cluster.Ready waits until it can be used.
 func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	return cluster.StartCluster(ctx, o, adminPort)
 }
 
-// NewMemory makes a network without ports.
+// NewMemory returns an in-memory network.
 func NewMemory() *Memory { return cluster.NewMemory() }
 
-// LocalBroker is an emulated broker on loopback; port 0 takes any free one. It
-// behaves as one of an inter.broker.protocol.version.
+// LocalBroker returns the options of a broker on loopback that emulates the given
+// inter.broker.protocol.version. Port 0 selects a free port.
 func LocalBroker(id kafka.BrokerID, host string, port int, version kafka.ProtocolVersion) BrokerOptions {
 	return cluster.LocalBroker(id, host, port, version)
 }
 
-// Defaults gives a controller of an id the settings that Kafka has by default.
-// version is inter.broker.protocol.version.
+// Defaults returns Kafka's default controller settings for an id and inter.broker.protocol.version.
 func Defaults(id kafka.BrokerID, version kafka.ProtocolVersion) controller.Options {
 	return cluster.Defaults(id, version)
 }
 
-// AlterTopicConfig replaces the keys set for a topic by what change makes of the
-// present ones, and tells all brokers.
+// AlterTopicConfig replaces a topic's overrides with the result of change and notifies all brokers.
 func AlterTopicConfig(ctx context.Context, z Znodes, topic string, change func(set map[string]string) (map[string]string, error)) error {
 	return znodes.AlterConfigs(ctx, z, znodes.TopicEdit(topic, change))
 }
 
-// AnnounceConfig tells all brokers that an entity's configuration has changed.
+// AnnounceConfig notifies all brokers that an entity's configuration has changed.
 func AnnounceConfig(ctx context.Context, z Znodes, entity string) error {
 	return znodes.Announce(ctx, z, entity)
 }
 
-// RandomTopicID gives an id for a new topic, as Kafka makes them.
+// RandomTopicID returns a random topic id of the kind that Kafka generates.
 func RandomTopicID() kafka.TopicID { return cluster.RandomTopicID() }
 
-// ReachableHost gives the machine's name for a host that stands for all
-// interfaces, as Kafka does, and any other host as it is.
+// ReachableHost returns host or, like Kafka, the machine's name if host means all interfaces.
 func ReachableHost(host string) (string, error) { return cluster.ReachableHost(host) }

@@ -16,10 +16,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/cluster"
 )
 
-// adminPort serves metrics and probes of what is in this process, and faults of
-// its brokers.
+// adminPort serves the metrics and probes of this process and, if it has brokers, POST /fault.
 func adminPort(address string, shown cluster.Shown, log logrus.FieldLogger) (net.Addr, func(), error) {
-	var all together
+	var all multiCollector
 	p := probes{live: func(context.Context) error { return nil }}
 	var m *controllerMetrics
 	if shown.Controller != nil {
@@ -49,14 +48,13 @@ func adminPort(address string, shown cluster.Shown, log logrus.FieldLogger) (net
 	return serveHTTP(address, log, all, p, map[string]http.HandlerFunc{"POST /fault": faultHandler(shown.Fault)})
 }
 
-// together is several collectors as one, whose set of metrics may change.
-type together []prometheus.Collector
+// multiCollector combines collectors whose sets of metrics may change.
+type multiCollector []prometheus.Collector
 
-// Describe sends nothing, which tells that.
-func (together) Describe(chan<- *prometheus.Desc) {}
+// Describe sends nothing, which makes this an unchecked collector.
+func (multiCollector) Describe(chan<- *prometheus.Desc) {}
 
-// Collect is prometheus.Collector's.
-func (t together) Collect(ch chan<- prometheus.Metric) {
+func (t multiCollector) Collect(ch chan<- prometheus.Metric) {
 	for _, c := range t {
 		c.Collect(ch)
 	}

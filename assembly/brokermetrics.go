@@ -10,22 +10,20 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 )
 
-// partitionSeries is how many partitions a broker may host for each to have
-// series of its own: beyond, a scrape would be larger than it is worth.
+// partitionSeries bounds a scrape: a broker with more partitions has no per-partition series.
 const partitionSeries = 1000
 
-// brokerMetrics has the names that dashboards know from Kafka's brokers
-// (spec/broker.md §11.2, §11.3), by broker.
+// brokerMetrics collects each broker's metrics under Kafka's names (spec/broker.md §11.2, §11.3).
 type brokerMetrics struct{ host *brokers.Host }
 
 // Describe sends nothing: partitions come and go.
 func (m brokerMetrics) Describe(chan<- *prometheus.Desc) {}
 
-// Collect is prometheus.Collector's. A broker that does not answer is left out.
+// Collect omits brokers that do not answer.
 func (m brokerMetrics) Collect(ch chan<- prometheus.Metric) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	c := collected{ch}
+	c := scrape{ch}
 	for _, n := range m.host.Nodes() {
 		g, err := n.Gauges(ctx, false)
 		if err != nil {
@@ -40,7 +38,7 @@ func (m brokerMetrics) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-func (c collected) broker(id string, g brokers.Gauges) {
+func (c scrape) broker(id string, g brokers.Gauges) {
 	const k = "kafka_server_replicamanager_"
 	for _, m := range []struct {
 		name, help string
@@ -74,7 +72,7 @@ func (c collected) broker(id string, g brokers.Gauges) {
 	}
 }
 
-func (c collected) meters(id string, n brokers.Counters) {
+func (c scrape) meters(id string, n brokers.Counters) {
 	const topics = "kafka_server_brokertopicmetrics_"
 	for _, m := range []struct {
 		name, help string
@@ -98,7 +96,7 @@ func (c collected) meters(id string, n brokers.Counters) {
 	}
 }
 
-func (c collected) partition(id string, p brokers.PartitionGauges) {
+func (c scrape) partition(id string, p brokers.PartitionGauges) {
 	labels := []string{"broker", id, "topic", p.Partition.Topic, "partition", strconv.Itoa(int(p.Partition.Partition))}
 	one := func(is bool) float64 {
 		if is {

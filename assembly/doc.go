@@ -1,16 +1,11 @@
-// Package assembly puts the parts together: one controller with all its edges,
-// or one process of emulated brokers.
+// Package assembly builds a running controller, a set of emulated brokers or a whole cluster,
+// with an admin port for metrics, probes and faults. Tests should use package zktest.
 //
-// It stands between cmd/, which has flags, signals and exit codes, and the parts
-// themselves; zktest/ and the command dev start the same things in their own
-// process. NewController and NewBrokers open ports and ZooKeeper sessions, Run
-// takes part until its context ends, then leaves in good order and closes all.
-// Every connection can be replaced: ZooKeeper's by zkstore.Options.Dialer,
-// Kafka's by Network.
+// NewController and NewBrokers open ports and ZooKeeper sessions. Run works until its context
+// ends and then shuts down cleanly. The caller must call Run or Close, after which no
+// goroutine, port or session is left. The event loop briefly outlives Run's context, because
+// releasing /controller is an event like any other.
 //
-// What always holds: whoever made a Controller or Brokers calls Run or Close,
-// and after that nothing of it is left, no goroutine, port or session. An Error
-// says which kind of trouble it is, so that a command can tell it by its exit
-// code. The trap: the loop outlives Run's context for a moment, since handing
-// /controller back is an event like any other.
+// zkstore.Options.Dialer replaces the connections to ZooKeeper, and Network those of Kafka's
+// protocol. An Error has a Kind, from which commands derive their exit code.
 package assembly

@@ -21,7 +21,7 @@ import (
 // failover of a large cluster on a slow ZooKeeper takes minutes.
 const maxQueueAge = 10 * time.Minute
 
-// newControllerMetrics is called before the controller runs.
+// newControllerMetrics must be called before the controller runs.
 func newControllerMetrics(v *cluster.Vitals) *controllerMetrics {
 	m := &controllerMetrics{of: v, times: newEventTimes()}
 	v.Observe(m.times.observe)
@@ -35,19 +35,19 @@ func (m *controllerMetrics) live(context.Context) error {
 	return nil
 }
 
-// controllerMetrics has the names that jmx_exporter's example rules give to the
-// beans of Kafka's controller (spec/controller.md §8.2), and zkc_ ones.
+// controllerMetrics collects the metrics of Kafka's controller, named as by jmx_exporter's
+// example rules (spec/controller.md §8.2), and additional ones that start with zkc_.
 type controllerMetrics struct {
 	of    *cluster.Vitals
 	times eventTimes
 
 	mu   sync.Mutex
-	last controller.Gauges // from the last time the loop had time
+	last controller.Gauges // the event loop's latest answer
 	at   time.Time
 }
 
-// gauges asks the loop. While it is busy with a long event the last figures
-// stand, which age tells.
+// gauges returns the event loop's gauges or, while it is busy, the previous ones and their
+// age; ok is false if it has never answered.
 func (m *controllerMetrics) gauges(ctx context.Context) (g controller.Gauges, age time.Duration, ok bool) {
 	g, ok = m.of.Gauges(ctx)
 	m.mu.Lock()
@@ -58,7 +58,7 @@ func (m *controllerMetrics) gauges(ctx context.Context) (g controller.Gauges, ag
 	return m.last, time.Since(m.at), !m.at.IsZero()
 }
 
-// ready: in charge with the failover done, or standing by for somebody.
+// ready returns nil if this controller has completed its failover or another one is active.
 func (m *controllerMetrics) ready(ctx context.Context) error {
 	if _, s := m.of.ZooKeeper(); s != zkstore.Connected {
 		return fmt.Errorf("the ZooKeeper session is %s", s)
@@ -92,8 +92,7 @@ func (t eventTimes) observe(name string, waited, took time.Duration) {
 	t.waited.WithLabelValues(name).Observe(waited.Seconds())
 }
 
-// timerName is Kafka's ControllerStats timer of a state (spec/controller.md
-// §2.3); "" for the states without one.
+// timerName returns the name of a state's ControllerStats timer (spec/controller.md §2.3), or "".
 func timerName(k events.Kind) string {
 	switch k {
 	case events.Idle, events.UpdateMetadataResponseKind:
@@ -119,10 +118,10 @@ func lower(s string) string {
 // Describe sends nothing: the set of timers and brokers changes while we run.
 func (m *controllerMetrics) Describe(chan<- *prometheus.Desc) {}
 
-// collected is one scrape under way.
-type collected struct{ ch chan<- prometheus.Metric }
+// scrape receives the metrics of one scrape.
+type scrape struct{ ch chan<- prometheus.Metric }
 
-func (c collected) put(t prometheus.ValueType, name, help string, v float64, labels ...string) {
+func (c scrape) put(t prometheus.ValueType, name, help string, v float64, labels ...string) {
 	var names, values []string
 	for i := 0; i+1 < len(labels); i += 2 {
 		names, values = append(names, labels[i]), append(values, labels[i+1])
@@ -130,16 +129,16 @@ func (c collected) put(t prometheus.ValueType, name, help string, v float64, lab
 	c.ch <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, names, nil), t, v, values...)
 }
 
-func (c collected) gauge(name, help string, v float64, labels ...string) {
+func (c scrape) gauge(name, help string, v float64, labels ...string) {
 	c.put(prometheus.GaugeValue, name, help, v, labels...)
 }
 
-func (c collected) counter(name, help string, v float64, labels ...string) {
+func (c scrape) counter(name, help string, v float64, labels ...string) {
 	c.put(prometheus.CounterValue, name, help, v, labels...)
 }
 
-// summary is a count and a sum, as jmx_exporter shows a timer without its percentiles.
-func (c collected) summary(name, help string, count uint64, sum float64, labels ...string) {
+// summary sends a count and a sum, as jmx_exporter shows a timer without its percentiles.
+func (c scrape) summary(name, help string, count uint64, sum float64, labels ...string) {
 	var names, values []string
 	for i := 0; i+1 < len(labels); i += 2 {
 		names, values = append(names, labels[i]), append(values, labels[i+1])
@@ -147,11 +146,10 @@ func (c collected) summary(name, help string, count uint64, sum float64, labels 
 	c.ch <- prometheus.MustNewConstSummary(prometheus.NewDesc(name, help, names, nil), count, sum, nil, values...)
 }
 
-// Collect is prometheus.Collector's.
 func (m *controllerMetrics) Collect(ch chan<- prometheus.Metric) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
-	c := collected{ch}
+	c := scrape{ch}
 	if g, age, ok := m.gauges(ctx); ok {
 		c.controller(g, age)
 	}
@@ -162,7 +160,7 @@ func (m *controllerMetrics) Collect(ch chan<- prometheus.Metric) {
 	c.zookeeper(m.of.ZooKeeper())
 }
 
-func (c collected) controller(g controller.Gauges, age time.Duration) {
+func (c scrape) controller(g controller.Gauges, age time.Duration) {
 	const k = "kafka_controller_kafkacontroller_"
 	active := 0.0
 	if g.Active {
@@ -179,7 +177,7 @@ func (c collected) controller(g controller.Gauges, age time.Duration) {
 	c.gauge(k+"topicsineligibletodeletecount", "Topics whose deletion must wait.", float64(g.TopicsIneligibleToDelete))
 	c.gauge(k+"replicasineligibletodeletecount", "Replicas whose deletion must wait.", float64(g.ReplicasIneligibleToDelete))
 	c.gauge(k+"fencedbrokercount", "Always 0 on ZooKeeper.", 0)
-	if g.Active { // KRaft controllers have 1, 2 and 3: who has no role has no state
+	if g.Active { // a standby reports no state, since the active controller may be KRaft's (1 to 3)
 		c.gauge(k+"zkmigrationstate", "4: on ZooKeeper.", 4)
 	}
 	c.counter("kafka_controller_controllerstats_uncleanleaderelections_total", "Leaders taken from outside the ISR.", float64(g.UncleanElections))
@@ -193,7 +191,7 @@ func (c collected) controller(g controller.Gauges, age time.Duration) {
 	c.gauge("zkc_snapshot_age_seconds", "How old these figures are: the loop was busy since.", age.Seconds())
 }
 
-func (c collected) loop(v *cluster.Vitals) {
+func (c scrape) loop(v *cluster.Vitals) {
 	s := v.Events()
 	waiting, oldest := v.Waiting()
 	c.gauge("kafka_controller_kafkacontroller_controllerstate", "Kafka's ControllerState of the event in progress.", float64(s.State))
@@ -201,7 +199,7 @@ func (c collected) loop(v *cluster.Vitals) {
 	c.summary("kafka_controller_controllereventmanager_eventqueuetimems", "Time events waited.", s.QueueCount, millis(s.QueueTime))
 	c.gauge("zkc_event_queue_age_seconds", "How long the first event has waited.", oldest.Seconds())
 	timers := map[string]controller.EventStats{}
-	for k := events.Idle; k <= events.UpdateFeaturesKind; k++ { // Kafka's are there from the start
+	for k := events.Idle; k <= events.UpdateFeaturesKind; k++ { // Kafka's timers exist before their first event
 		if t := timerName(k); t != "" {
 			timers[t] = controller.EventStats{}
 		}
@@ -220,7 +218,7 @@ func (c collected) loop(v *cluster.Vitals) {
 	}
 }
 
-func (c collected) channels(s dispatch.Stats) {
+func (c scrape) channels(s dispatch.Stats) {
 	const k = "kafka_controller_controllerchannelmanager_"
 	c.gauge(k+"totalqueuesize", "Control requests that wait, for all brokers.", float64(s.TotalQueueSize))
 	for id, b := range s.Brokers {
@@ -236,7 +234,7 @@ func (c collected) channels(s dispatch.Stats) {
 	}
 }
 
-func (c collected) zookeeper(s zkstore.Stats, state zkstore.State) {
+func (c scrape) zookeeper(s zkstore.Stats, state zkstore.State) {
 	const k = "kafka_server_sessionexpirelistener_"
 	c.counter(k+"zookeeperdisconnects_total", "Connections to ZooKeeper that were lost.", float64(s.Disconnects))
 	c.counter(k+"zookeeperexpires_total", "Sessions that expired.", float64(s.Expiries))
@@ -254,7 +252,7 @@ func (c collected) zookeeper(s zkstore.Stats, state zkstore.State) {
 	var count uint64
 	for i, n := range s.Latency {
 		count += uint64(n)
-		if i < len(s.Latency)-1 { // the last is the rest
+		if i < len(s.Latency)-1 { // the last bucket is unbounded
 			buckets[(125 * time.Microsecond << i).Seconds()] = count
 		}
 	}

@@ -20,7 +20,7 @@ import (
 // Names that dashboards ask for (spec/controller.md §8.2, as jmx_exporter writes them).
 func TestControllerMetricNames(t *testing.T) {
 	ch := make(chan prometheus.Metric, 100)
-	collected{ch}.controller(controller.Gauges{Active: true, Gauges: statemachine.Gauges{OfflinePartitions: 3}}, 0)
+	scrape{ch}.controller(controller.Gauges{Active: true, Gauges: statemachine.Gauges{OfflinePartitions: 3}}, 0)
 	close(ch)
 	var b strings.Builder
 	for m := range ch {
@@ -46,7 +46,7 @@ func TestControllerMetricNames(t *testing.T) {
 func TestMigrationStateIsTheControllers(t *testing.T) {
 	const name = "kafka_controller_kafkacontroller_zkmigrationstate"
 	for _, active := range []bool{true, false} {
-		got, there := scrape(t, func(c collected) { c.controller(controller.Gauges{Active: active}, 0) })[name]
+		got, there := scrape(t, func(c scrape) { c.controller(controller.Gauges{Active: active}, 0) })[name]
 		if there != active || active && got != 4 {
 			t.Errorf("in charge: %t; %s is there: %t, %v", active, name, there, got)
 		}
