@@ -6,12 +6,11 @@ import (
 	"time"
 )
 
-// Config has every setting under the name Kafka gives it. Fields of brokers
-// are unused by a controller and the other way round.
+// Config holds the settings of a process. A controller ignores the fields for brokers and vice versa.
 type Config struct {
-	BrokerID               int32              // broker.id; -1 is not given
-	Listeners              []Endpoint         // listeners: where to bind; none is hidden
-	AdvertisedListeners    []Endpoint         // advertised.listeners: what others are told; defaults to Listeners
+	BrokerID               int32              // broker.id; -1 if not set
+	Listeners              []Endpoint         // listeners: addresses to bind; a controller without any is hidden
+	AdvertisedListeners    []Endpoint         // advertised.listeners: published addresses; defaults to Listeners
 	ListenerProtocols      map[string]string  // listener.security.protocol.map: listener name to protocol
 	InterBrokerListener    string             // inter.broker.listener.name; "" is PLAINTEXT
 	ControlPlaneListener   string             // control.plane.listener.name; "" is the inter-broker listener
@@ -42,7 +41,7 @@ type Config struct {
 	Admin                  string             // zkc.admin: HOST:PORT of metrics, probes and pprof; "" is off
 	LogLevel               string             // zkc.log.level
 	LogFormat              string             // zkc.log.format: text or json
-	LogMemory              int64              // zkc.log.memory.bytes: what the logs of this process's brokers may hold in memory; -1 is no bound, 0 the built-in one
+	LogMemory              int64              // zkc.log.memory.bytes: limit of this process's in-memory logs; -1 is unlimited, 0 the built-in limit
 	ZKDigest               string             // zkc.zk.digest: USER:PASSWORD for ZooKeeper's digest scheme; "" is no credentials
 	ZKBatch                int                // zkc.zk.batch: writes per ZooKeeper transaction; 0 is the built-in limit, 1 Kafka's order
 	settings               map[string]Setting // every known key, and the other keys of the file
@@ -59,7 +58,7 @@ type Endpoint struct {
 	Port     int
 }
 
-// String gives NAME://host:port, as Kafka writes it.
+// String returns NAME://host:port, as Kafka writes it.
 func (e Endpoint) String() string {
 	host := e.Host
 	if strings.Contains(host, ":") {
@@ -76,28 +75,26 @@ type Setting struct {
 	Origin string `json:"origin,omitempty"`
 }
 
-// ValueError says which value is wrong, where it stands and what helps.
+// ValueError describes an invalid value, its origin and the remedy.
 type ValueError struct {
 	Key, Value, Origin string
 	Reason             string
 	Remedy             string
 }
 
-// Error gives key, value, origin, reason and remedy in one line.
+// Error returns key, value, origin, reason and remedy in one line.
 func (e *ValueError) Error() string {
 	return fmt.Sprintf("%s=%q (%s): %s; %s", e.Key, e.Value, e.Origin, e.Reason, e.Remedy)
 }
 
-// Source is where Load looks, strongest first: Flags, the process's ZKC_*
-// variables, File.
+// Source names the inputs of Load. Flags override ZKC_* variables, which override File.
 type Source struct {
-	// Flags has the values given on the command line by Kafka's key, each with
-	// the flag's name as origin.
+	// Flags holds the values from the command line by configuration key.
 	Flags map[string]Flag
 	// File is YAML or JSON (by its extension, or if it begins with { or ---), or else a
 	// server.properties; "" is none.
 	File string
-	// Also tells which further keys of the file the command uses, see Others. Nil: none.
+	// Also reports whether the command uses a key that has no field; see Others. It may be nil.
 	Also func(key string) bool
 }
 

@@ -1,13 +1,11 @@
-// Package config turns flags, environment, a file and defaults into one typed
-// struct.
+// Package config merges flags, environment variables, a file and defaults into one typed struct.
 //
-// It stands at the edge, before anything runs: cmd/zkcontroller/ calls Load
-// and hands each package its own small options. What always holds: flags win
-// over ZKC_* variables, those over the file (YAML, or Kafka's
-// server.properties), the file over defaults; every value remembers where it
-// came from; no error contains a secret. Names, defaults and minima are those of
-// internal/keys, by which each command decides what to warn about or refuse.
-// The trap: Kafka's keys have dots and viper splits on dots and
-// lower-cases, so viper works with another delimiter here and never sees the
-// keys of a file that this package does not know.
+// Flags override ZKC_* variables, which override the file (YAML, JSON or Kafka's
+// server.properties), which overrides the defaults. Every value records its origin, and no
+// error contains a secret. Names, defaults and minimums come from internal/keys, which also
+// explains how to add a key. The commands call Load and pass each package only its own
+// options.
+//
+// Viper splits keys at dots and converts them to lower case. It therefore uses another
+// delimiter here, and never sees a file's unknown keys.
 package config

@@ -84,7 +84,7 @@ func readYAML(data []byte) (map[string]string, error) {
 			return values, nil
 		}
 		if err == nil {
-			// A full decoding refuses aliases that contain themselves, which flatten would follow for ever.
+			// A full decoding refuses aliases that contain themselves, which flatten would follow forever.
 			err = document.Decode(new(map[string]any))
 		}
 		if err != nil {

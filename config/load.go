@@ -16,8 +16,8 @@ import (
 // delimiter never occurs in a key, so viper does not split any.
 const delimiter = "\x00"
 
-// Load reads all sources and checks the value of every field by itself, then
-// Validate checks them against each other.
+// Load reads all sources, checks each value and calls Validate. It returns a *ValueError for
+// an invalid value, and another error if the file cannot be read or parsed.
 func Load(src Source) (*Config, error) {
 	c := &Config{file: src.File, settings: map[string]Setting{}}
 	var file map[string]string
@@ -143,9 +143,8 @@ func (c *Config) derive() {
 	}
 }
 
-// nameListeners puts names in capitals, as Kafka does with those of its files,
-// but for those of a flag: they are told to the cluster as given. A name that
-// means a listener of another spelling becomes that one's.
+// nameListeners converts listener names to upper case, as Kafka does, except those from flags,
+// which are published as given. References to a listener take on its spelling.
 func (c *Config) nameListeners() {
 	named := func(key, name string) string {
 		if strings.HasPrefix(c.Lookup(key).Origin, "flag ") {

@@ -2,20 +2,19 @@ package config
 
 import "github.com/zkcontroller/zkcontroller/internal/metaproperties"
 
-// MetaPropertiesFile is the name of the file in each of log.dirs that says whose data they are.
+// MetaPropertiesFile is the name of the file that identifies the owner of a log directory.
 const MetaPropertiesFile = metaproperties.FileName
 
-// MetaProperties is what a broker on ZooKeeper keeps there. An id that the file
-// lacks is nil or "", as old releases left them.
+// MetaProperties is the content of that file. A missing id, as with old releases, is nil or "".
 type MetaProperties = metaproperties.Properties
 
-// ParseMetaProperties reads the file at path.
+// ParseMetaProperties parses data, the content of the file at path.
 func ParseMetaProperties(path string, data []byte) (MetaProperties, error) {
 	return metaproperties.Parse(path, data)
 }
 
-// MetaPropertiesOf makes sense of the keys of the file at path. Keys that mean
-// nothing here, such as directory.id, are left alone.
+// MetaPropertiesOf interprets the keys of the file at path and ignores unused ones such as
+// directory.id. It fails on an invalid broker id or a version other than 0.
 func MetaPropertiesOf(path string, keys map[string]string) (MetaProperties, error) {
 	return metaproperties.Of(path, keys)
 }

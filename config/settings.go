@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	byDefault = "default"  // the origin of what nobody set
+	byDefault = "default"  // the origin of a key that is not set
 	hidden    = "(hidden)" // in place of a secret
 )
 

@@ -98,8 +98,7 @@ func list(field func(*Config) *[]string) func(*Config, string) error {
 	}
 }
 
-// split takes a comma-separated list apart as Kafka does: blanks around the
-// members are dropped, and so are empty ones.
+// split splits a comma-separated list as Kafka does: it trims the items and drops empty ones.
 func split(value string) []string {
 	var out []string
 	for _, part := range strings.Split(value, ",") {
@@ -266,7 +265,7 @@ func loopback(c *Config, value string) error {
 	return nil
 }
 
-// digestKey has the credentials that ZooKeeper's digest scheme takes.
+// digestKey is the key of the credentials for ZooKeeper's digest scheme.
 const digestKey = "zkc.zk.digest"
 
 func digest(c *Config, value string) error {

@@ -8,8 +8,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Validate checks settings against each other, as Kafka does when it starts.
-// What only one command needs (a broker id, ZooKeeper) that command asks for.
+// Validate returns a *ValueError if settings contradict each other, as Kafka does at startup.
+// Each command checks for itself that the keys it requires are set.
 func (c *Config) Validate() error {
 	bad := func(key, reason, remedy string) error { return c.Lookup(key).Refuse(reason, remedy) }
 	if id := c.Lookup("broker.id").Value; kafka.IntConfig.Understood(id) != kafka.IntConfig.Understood(c.Lookup("node.id").Value) {
@@ -51,7 +51,7 @@ func (c *Config) Validate() error {
 			return bad("advertised.listeners", fmt.Sprintf("nobody can connect to %s", e.Host), "give the address that others use")
 		}
 	}
-	// A controller without a listener may still be told how brokers are addressed.
+	// A controller without a listener may still name the listener on which it reaches brokers.
 	if name := c.InterBrokerListener; name != "" && len(c.Listeners) > 0 &&
 		!slices.ContainsFunc(c.Listeners, func(l Endpoint) bool { return l.Name == name }) {
 		return bad("inter.broker.listener.name", "no such listener", "give the name of one of listeners")
