@@ -6,18 +6,17 @@ import (
 	"strings"
 )
 
-// ParseBool reads a boolean as Kafka's ConfigDef does: neither case nor space
-// around it matters, and nothing but true and false is one.
+// ParseBool parses "true" or "false", ignoring case and surrounding space as Kafka's ConfigDef
+// does. For any other value ok is false.
 func ParseBool(value string) (v, ok bool) {
 	value = strings.TrimSpace(value)
 	v = strings.EqualFold(value, "true")
 	return v, v || strings.EqualFold(value, "false")
 }
 
-// Understood gives the text of a value as Kafka's ConfigDef shows it once it has
-// parsed it: true for "True", 5 for " +5", delete,compact for "delete, compact".
-// Two texts stand for the same value if what is understood is the same. What
-// cannot be parsed comes back without the space around it.
+// Understood returns the canonical form of a value, as Kafka's ConfigDef prints it: true for
+// "True", 5 for " +5", delete,compact for "delete, compact". A value that cannot be parsed is
+// only trimmed.
 func (t ConfigType) Understood(value string) string {
 	value = strings.TrimSpace(value)
 	switch t {
@@ -61,8 +60,7 @@ func javaDouble(f float64) string {
 	return mantissa + "E" + strconv.Itoa(n)
 }
 
-// UnderstoodTopicConfig is Understood for a configuration of topics. A name that is
-// not known keeps its value.
+// UnderstoodTopicConfig returns the canonical form of a topic key's value, or value if the key is unknown.
 func UnderstoodTopicConfig(name, value string) string {
 	if c, ok := topicConfigs[name]; ok {
 		return c.Type.Understood(value)
@@ -70,7 +68,7 @@ func UnderstoodTopicConfig(name, value string) string {
 	return value
 }
 
-// UnderstoodTopicConfigs gives a set that was checked as it is to be stored.
+// UnderstoodTopicConfigs returns a copy of set with canonical values, or nil if set is nil.
 func UnderstoodTopicConfigs(set map[string]string) map[string]string {
 	if set == nil {
 		return nil

@@ -1,8 +1,6 @@
-// Package kafka is the vocabulary shared by every other package: broker ids,
-// topic partitions, replica assignments, leadership, error codes and protocol
-// versions, under Kafka's own names.
+// Package kafka defines the types that all other packages share, under Kafka's names: broker
+// ids, topic partitions, replica assignments, leadership, error codes and protocol versions.
 //
-// It imports nothing of this module and holds no state. The one trap: a nil
-// and an empty replica list mean the same thing here; codecs that must tell
-// null from empty do so in their own package.
+// It imports no other package of this module and holds no state. A nil and an empty replica
+// list are equivalent here; codecs that must distinguish them do so in their own packages.
 package kafka

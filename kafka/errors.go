@@ -8,11 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// ErrorCode is a code of Kafka's protocol. It is an error, so that a decision
-// can return it as its reason.
+// ErrorCode is an error code of Kafka's protocol. It implements error.
 type ErrorCode int16
 
-// The codes this project answers or understands. All others have names, too.
+// The codes that this project uses. String and ParseErrorCode know all of Kafka's codes.
 const (
 	UnknownServerError           ErrorCode = -1
 	NoError                      ErrorCode = 0
@@ -77,7 +76,7 @@ const (
 // lastErrorCode is above any code that a release of Kafka has.
 const lastErrorCode ErrorCode = 255
 
-// name gives Kafka's name of the code, or "".
+// name returns Kafka's name of the code, or "".
 func (e ErrorCode) name() string {
 	switch e {
 	case NoError:
@@ -91,7 +90,7 @@ func (e ErrorCode) name() string {
 	return "" // the library answers UNKNOWN_SERVER_ERROR
 }
 
-// String gives Kafka's name of the code, as its newest releases have it.
+// String returns Kafka's name of the code, as its newest releases have it.
 func (e ErrorCode) String() string {
 	if name := e.name(); name != "" {
 		return name
@@ -99,7 +98,7 @@ func (e ErrorCode) String() string {
 	return "ErrorCode(" + strconv.Itoa(int(e)) + ")"
 }
 
-// ParseErrorCode reads Kafka's name of a code, in any case.
+// ParseErrorCode returns the code with the given name, ignoring case, or an error if there is none.
 func ParseErrorCode(name string) (ErrorCode, error) {
 	for e := UnknownServerError; e < lastErrorCode && name != ""; e++ {
 		if strings.EqualFold(e.name(), name) {
@@ -109,5 +108,5 @@ func ParseErrorCode(name string) (ErrorCode, error) {
 	return 0, fmt.Errorf("%q is none of Kafka's error codes, such as KAFKA_STORAGE_ERROR", name)
 }
 
-// Error makes a code usable as a Go error.
+// Error returns the same as String.
 func (e ErrorCode) Error() string { return e.String() }

@@ -2,11 +2,10 @@ package kafka
 
 import "unicode/utf16"
 
-// OffsetsTopic keeps what consumer groups commit: who leads a group's partition of
-// it coordinates the group.
+// OffsetsTopic stores committed offsets. The leader of a group's partition is its coordinator.
 const OffsetsTopic = "__consumer_offsets"
 
-// JavaHash is Java's hash of a string, by which Kafka spreads names.
+// JavaHash returns Java's String.hashCode of s.
 func JavaHash(s string) int32 {
 	var h int32
 	for _, u := range utf16.Encode([]rune(s)) {
@@ -15,11 +14,10 @@ func JavaHash(s string) int32 {
 	return h
 }
 
-// GroupPartition is the partition of OffsetsTopic, which has n of them, that keeps
-// a group: the hash of its name without the sign, modulo n, which is above 0.
+// GroupPartition returns which of the n partitions of OffsetsTopic stores a group; n must be positive.
 func GroupPartition(group string, n int32) int32 {
 	h := JavaHash(group)
-	if h = max(h, -h); h < 0 { // the smallest number has no counterpart with the other sign
+	if h = max(h, -h); h < 0 { // math.MinInt32 cannot be negated
 		return 0
 	}
 	return h % n

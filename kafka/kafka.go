@@ -13,11 +13,11 @@ import (
 type BrokerID int32
 
 const (
-	// NoLeader stands in a leadership record of a partition nobody leads.
+	// NoLeader is the leader of a partition that has none.
 	NoLeader BrokerID = -1
-	// LeaderDuringDelete tells brokers that a partition is being deleted (spec/controller.md §6.2).
+	// LeaderDuringDelete is the leader of a partition that is being deleted (spec/controller.md §6.2).
 	LeaderDuringDelete BrokerID = -2
-	// NoController is the answer to "who is controller" when nobody is.
+	// NoController is the controller id while there is no controller.
 	NoController BrokerID = -1
 )
 
@@ -38,7 +38,7 @@ type TopicPartition struct {
 	Partition int32
 }
 
-// String gives the form that logs and case files use: topic-partition.
+// String returns the form that logs and case files use: topic-partition.
 func (tp TopicPartition) String() string {
 	return tp.Topic + "-" + strconv.Itoa(int(tp.Partition))
 }
@@ -54,8 +54,7 @@ func (tp TopicPartition) Compare(o TopicPartition) int {
 // SortPartitions sorts in place by topic, then by partition number.
 func SortPartitions(tps []TopicPartition) { slices.SortFunc(tps, TopicPartition.Compare) }
 
-// ParseTopicPartition reads the form String writes. Topic names may contain
-// dashes, so the last dash divides.
+// ParseTopicPartition parses the result of String. It splits at the last dash.
 func ParseTopicPartition(s string) (TopicPartition, error) {
 	i := strings.LastIndexByte(s, '-')
 	if i <= 0 {
@@ -74,7 +73,7 @@ type PartitionReplica struct {
 	Broker BrokerID
 }
 
-// String gives topic-partition/broker.
+// String returns topic-partition/broker.
 func (r PartitionReplica) String() string {
 	return r.TopicPartition.String() + "/" + strconv.Itoa(int(r.Broker))
 }
@@ -90,13 +89,13 @@ func (r PartitionReplica) Compare(o PartitionReplica) int {
 // TopicID is a topic's 16-byte id. The zero value means "none".
 type TopicID [16]byte
 
-// String gives 22 characters of URL-safe base64 without padding, as the topic znode stores it.
+// String returns 22 characters of URL-safe base64 without padding, as the topic znode stores it.
 func (id TopicID) String() string { return base64.RawURLEncoding.EncodeToString(id[:]) }
 
-// IsZero tells whether there is no id.
+// IsZero reports whether the id is unset.
 func (id TopicID) IsZero() bool { return id == TopicID{} }
 
-// ParseTopicID reads the form String writes.
+// ParseTopicID parses the result of String.
 func ParseTopicID(s string) (TopicID, error) {
 	var id TopicID
 	b, err := base64.RawURLEncoding.DecodeString(s)
@@ -130,7 +129,7 @@ type Leadership struct {
 	ControllerEpoch int32
 }
 
-// String prints leadership the way the state-change log orders it.
+// String returns the fields in the order of Kafka's state-change log.
 func (l Leadership) String() string {
 	return fmt.Sprintf("leader=%d isr=%v recovery=%d leader_epoch=%d zk_version=%d controller_epoch=%d",
 		l.Leader, l.ISR, l.Recovery, l.LeaderEpoch, l.ZKVersion, l.ControllerEpoch)
@@ -144,16 +143,16 @@ type ReplicaAssignment struct {
 	Removing []BrokerID // RR
 }
 
-// Reassigning tells whether a move is in progress.
+// Reassigning reports whether a move is in progress.
 func (a ReplicaAssignment) Reassigning() bool { return len(a.Adding) > 0 || len(a.Removing) > 0 }
 
-// Original is ORS = RS - AR, order kept.
+// Original returns Replicas without Adding (ORS), in order.
 func (a ReplicaAssignment) Original() []BrokerID { return Without(a.Replicas, a.Adding) }
 
-// Target is TRS = RS - RR, order kept.
+// Target returns Replicas without Removing (TRS), in order.
 func (a ReplicaAssignment) Target() []BrokerID { return Without(a.Replicas, a.Removing) }
 
-// ReassignTo gives the assignment that moves a to target: target first, then
+// ReassignTo returns the assignment that moves a to target: target first, then
 // what is left of the original replicas (KIP-455, spec/controller.md §7.9).
 func (a ReplicaAssignment) ReassignTo(target []BrokerID) ReplicaAssignment {
 	original := a.Original()
@@ -171,12 +170,12 @@ func (a ReplicaAssignment) ReassignTo(target []BrokerID) ReplicaAssignment {
 	return ReplicaAssignment{Replicas: full, Adding: Without(full, original), Removing: Without(full, target)}
 }
 
-// Equal compares all three lists in order.
+// Equal reports whether all three lists are equal, including their order.
 func (a ReplicaAssignment) Equal(b ReplicaAssignment) bool {
 	return slices.Equal(a.Replicas, b.Replicas) && slices.Equal(a.Adding, b.Adding) && slices.Equal(a.Removing, b.Removing)
 }
 
-// Without gives the members of ids that are not in drop, order kept. It
+// Without returns the members of ids that are not in drop, in order. It
 // returns ids itself when nothing is dropped.
 func Without(ids, drop []BrokerID) []BrokerID {
 	i := 0
@@ -215,7 +214,7 @@ const (
 
 var protocolNames = map[SecurityProtocol]string{Plaintext: "PLAINTEXT", SSL: "SSL", SASLPlaintext: "SASL_PLAINTEXT", SASLSSL: "SASL_SSL"}
 
-// String gives Kafka's name of the protocol.
+// String returns Kafka's name of the protocol.
 func (p SecurityProtocol) String() string {
 	if s, ok := protocolNames[p]; ok {
 		return s
@@ -223,7 +222,7 @@ func (p SecurityProtocol) String() string {
 	return "SecurityProtocol(" + strconv.Itoa(int(p)) + ")"
 }
 
-// ParseSecurityProtocol reads Kafka's name of a protocol, in any case.
+// ParseSecurityProtocol parses Kafka's name of a protocol, in any case.
 func ParseSecurityProtocol(s string) (SecurityProtocol, error) {
 	for p, name := range protocolNames {
 		if strings.EqualFold(s, name) {
@@ -242,11 +241,11 @@ type Broker struct {
 	Epoch     int64 // czxid of the registration
 	Endpoints []Endpoint
 	Rack      string // "" is no rack
-	HasRack   bool   // tells an empty rack from none
+	HasRack   bool   // distinguishes an empty rack from none
 	Features  map[string]VersionRange
 }
 
-// Endpoint gives the endpoint of a listener, or false.
+// Endpoint returns the broker's endpoint for a listener, if it has one.
 func (b Broker) Endpoint(listener string) (Endpoint, bool) {
 	for _, e := range b.Endpoints {
 		if e.Listener == listener {
@@ -259,9 +258,9 @@ func (b Broker) Endpoint(listener string) (Endpoint, bool) {
 // MaxTopicName is the longest legal topic name.
 const MaxTopicName = 249
 
-// ValidTopicName tells why a name is illegal, or "" (spec/admin-api.md §2). A
-// name that fails this is never sent to a broker: one too long for the file
-// system halts a broker with a single log directory (spec/control-plane.md §1.7).
+// ValidTopicName returns why a name is illegal, or "" if it is legal (spec/admin-api.md §2).
+// Illegal names are never sent to brokers: a name too long for the file system halts a broker
+// with a single log directory (spec/control-plane.md §1.7).
 func ValidTopicName(name string) string {
 	switch {
 	case name == "":

@@ -25,7 +25,7 @@ const (
 var configTypeNames = map[ConfigType]string{BooleanConfig: "boolean", StringConfig: "string", IntConfig: "int", ShortConfig: "short", LongConfig: "long",
 	DoubleConfig: "double", ListConfig: "list"}
 
-// String gives Kafka's name of the type, in lower case.
+// String returns Kafka's name of the type, in lower case.
 func (t ConfigType) String() string {
 	if s, ok := configTypeNames[t]; ok {
 		return s
@@ -33,22 +33,22 @@ func (t ConfigType) String() string {
 	return "ConfigType(" + strconv.Itoa(int(t)) + ")"
 }
 
-// TopicConfig is what is known about one configuration of topics.
+// TopicConfig describes a topic configuration key.
 type TopicConfig struct {
 	Type    ConfigType
 	Default string
-	// check tells why a value of the right type is illegal, or "". Nil allows all.
+	// check returns why a value of the right type is illegal, or "". Nil allows all.
 	check func(value string) string
 }
 
-// TopicConfigFor gives a topic's configuration by name. The names are those of
-// Kafka 3.9 (spec/admin-api.md §7.4), which has all that older releases have.
+// TopicConfigFor returns the topic key with the given name, if it exists. The keys are those
+// of Kafka 3.9 (spec/admin-api.md §7.4), which include those of all older releases.
 func TopicConfigFor(name string) (TopicConfig, bool) {
 	c, ok := topicConfigs[name]
 	return c, ok
 }
 
-// Check tells why a value is illegal, or "". Space around a value is allowed.
+// Check returns why a value is illegal, or "". Space around a value is allowed.
 func (c TopicConfig) Check(value string) string {
 	value = strings.TrimSpace(value)
 	bad := false
@@ -83,9 +83,8 @@ var valueForms = map[ConfigType]string{
 	DoubleConfig:  "a number such as 0.5",
 }
 
-// RemoteStorage is the configuration that puts a topic into tiered storage. Only
-// brokers with remote.log.storage.system.enable have that; others do not start any
-// more once a topic says so.
+// RemoteStorage is the topic key that enables tiered storage. Once a topic sets it, brokers
+// without remote.log.storage.system.enable no longer start.
 const RemoteStorage = "remote.storage.enable"
 
 // CheckTieredTopicConfigs is CheckTopicConfigs for a cluster with tiered storage.
@@ -97,7 +96,7 @@ func CheckTieredTopicConfigs(set map[string]string) string {
 	return CheckTopicConfigs(set)
 }
 
-// CheckTopicConfigs tells why a set of configurations is illegal, or "": an
+// CheckTopicConfigs returns why a set of configurations is illegal, or "": an
 // unknown name, an illegal value, or two that contradict each other.
 func CheckTopicConfigs(set map[string]string) string {
 	names := make([]string, 0, len(set))
@@ -121,7 +120,7 @@ func CheckTopicConfigs(set map[string]string) string {
 	return ""
 }
 
-// longOf gives a long that was checked, or its default.
+// longOf returns a long that was checked, or its default.
 func longOf(set map[string]string, name string) int64 {
 	value, ok := set[name]
 	if !ok {
@@ -131,8 +130,7 @@ func longOf(set map[string]string, name string) int64 {
 	return n
 }
 
-// Items gives the members of a list value, without space around them. The empty
-// value has none.
+// Items returns the trimmed items of a list value, or nil if the value is blank.
 func (c TopicConfig) Items(value string) []string {
 	if strings.TrimSpace(value) == "" {
 		return nil
@@ -182,7 +180,7 @@ func fraction(value string) string {
 	return ""
 }
 
-// cleanupPolicy may have neither: such a topic keeps everything.
+// cleanupPolicy accepts any list of compact and delete. With an empty list a topic keeps everything.
 func cleanupPolicy(value string) string {
 	if value == "" {
 		return ""
@@ -195,7 +193,7 @@ func cleanupPolicy(value string) string {
 	return ""
 }
 
-// throttledReplicas is * for all, or partition:broker pairs.
+// throttledReplicas accepts * or a list of partition:broker pairs.
 func throttledReplicas(value string) string {
 	if value == "*" || value == "" {
 		return ""
@@ -219,7 +217,7 @@ func noTieredStorage(value string) string {
 	return ""
 }
 
-// notOnZooKeeper refuses to switch on what tiered storage has with KRaft alone.
+// notOnZooKeeper refuses to enable a tiered storage feature that requires KRaft.
 func notOnZooKeeper(value string) string {
 	if on, _ := ParseBool(value); on {
 		return "clusters on ZooKeeper do not have it"

@@ -11,8 +11,7 @@ import (
 // bare release is the last internal version of that release.
 type ProtocolVersion struct{ Major, Minor, IV int }
 
-// lastIV has every release from 0.9.0 to 3.9, as Major and Minor, and its last
-// internal version, which the bare release stands for.
+// lastIV maps Major and Minor of each release from 0.9.0 to 3.9 to its last internal version.
 var lastIV = map[[2]int]int{
 	{0, 9}: 0, {0, 1000}: 1, {0, 1001}: 2, {0, 1002}: 0, {0, 1100}: 2, {1, 0}: 0, {1, 1}: 0, {2, 0}: 1, {2, 1}: 2, {2, 2}: 1, {2, 3}: 1, {2, 4}: 1, {2, 5}: 0, {2, 6}: 0, {2, 7}: 2, {2, 8}: 1,
 	{3, 0}: 1, {3, 1}: 0, {3, 2}: 0, {3, 3}: 3, {3, 4}: 0, {3, 5}: 2, {3, 6}: 2, {3, 7}: 4, {3, 8}: 0, {3, 9}: 0,
@@ -43,7 +42,7 @@ var (
 	V3_9IV0    = ProtocolVersion{3, 9, 0}
 )
 
-// Less tells whether v is older than o.
+// Less reports whether v is older than o.
 func (v ProtocolVersion) Less(o ProtocolVersion) bool {
 	if v.Major != o.Major {
 		return v.Major < o.Major
@@ -54,10 +53,10 @@ func (v ProtocolVersion) Less(o ProtocolVersion) bool {
 	return v.IV < o.IV
 }
 
-// AtLeast tells whether v is o or newer.
+// AtLeast reports whether v is o or newer.
 func (v ProtocolVersion) AtLeast(o ProtocolVersion) bool { return !v.Less(o) }
 
-// String gives Kafka's long form, for example 2.7-IV2 or 0.10.2-IV0.
+// String returns Kafka's long form, for example 2.7-IV2 or 0.10.2-IV0.
 func (v ProtocolVersion) String() string {
 	if v.Major == 0 && v.Minor >= 1000 {
 		return fmt.Sprintf("0.%d.%d-IV%d", v.Minor/100, v.Minor%100, v.IV)
@@ -65,7 +64,7 @@ func (v ProtocolVersion) String() string {
 	return fmt.Sprintf("%d.%d-IV%d", v.Major, v.Minor, v.IV)
 }
 
-// ParseProtocolVersion reads 2.4, 2.4.1, 2.7-IV2, 0.10.2, 0.10.2.2, 0.11.0-IV1
+// ParseProtocolVersion parses 2.4, 2.4.1, 2.7-IV2, 0.10.2, 0.10.2.2, 0.11.0-IV1
 // and the like; the patch number is ignored as Kafka does.
 func ParseProtocolVersion(s string) (ProtocolVersion, error) {
 	bad := fmt.Errorf("inter.broker.protocol.version %q is not a Kafka release from 0.9 to 3.9, such as 2.4, 2.7-IV2 or 0.10.2.2", s)
