@@ -8,7 +8,7 @@ import (
 // AnyVersion makes a Set or Delete unconditional.
 const AnyVersion int32 = -1
 
-// Code is what ZooKeeper said about one operation.
+// Code is the result code of one ZooKeeper operation.
 type Code int
 
 const (
@@ -18,13 +18,13 @@ const (
 	BadVersion      // the expected version is not the present one
 	NotEmpty        // delete: has children
 	NoAuth          // an ACL forbids it
-	TooLarge        // refused by us: the request would exceed jute.maxbuffer and cost the connection
-	Failed          // anything else; Err says what
+	TooLarge        // not sent: the request exceeds jute.maxbuffer, so the server would close the connection
+	Failed          // any other failure; see Err
 )
 
 var codeNames = [...]string{"ok", "no-node", "node-exists", "bad-version", "not-empty", "no-auth", "too-large", "failed"}
 
-// String gives the word that case files use.
+// String returns the word that case files use.
 func (c Code) String() string {
 	if int(c) < len(codeNames) {
 		return codeNames[c]
@@ -38,7 +38,7 @@ type WriteOp uint8
 const (
 	Create WriteOp = iota
 	CreateEphemeral
-	CreateSequential // persistent; Outcome.Path has the name ZooKeeper gave
+	CreateSequential // persistent; Outcome.Path has the resulting name
 	Set
 	Delete
 	Check // only the version is compared
@@ -53,7 +53,7 @@ type Write struct {
 	Version int32 // Set, Delete, Check: the expected version, or AnyVersion
 }
 
-// Outcome is what became of a Write.
+// Outcome is the result of a Write.
 type Outcome struct {
 	Code    Code
 	Version int32  // Set: the version after it; Create: 0
@@ -62,10 +62,10 @@ type Outcome struct {
 	Err     error  // Failed: the reason
 }
 
-// OK tells whether the write was applied.
+// OK reports whether the write was applied.
 func (o Outcome) OK() bool { return o.Code == OK }
 
-// Error gives the outcome as an error with its path, or nil.
+// Error returns the outcome as an error with its path, or nil.
 func (o Outcome) Error(path string) error {
 	switch {
 	case o.Code == OK:
@@ -84,11 +84,11 @@ type ReadOp uint8
 const (
 	GetData ReadOp = iota
 	GetChildren
-	Exists // with Watch it also arms a watch on a missing node
+	Exists // can also watch a missing node
 )
 
-// Read is one wanted answer. Watch arms a one-shot watch; a path that is armed
-// already is not armed twice. Data watches and child watches are separate.
+// Read is a request to read one znode. Watch sets a one-shot watch unless the path already has
+// one. Data watches and child watches are separate.
 type Read struct {
 	Op    ReadOp
 	Path  string
@@ -114,10 +114,10 @@ type Node struct {
 	Err      error    // Failed: the reason
 }
 
-// Error gives a node's code as an error with its path; nil when it was read.
+// Error returns a node's code as an error with its path; nil when it was read.
 func (n Node) Error(path string) error { return Outcome{Code: n.Code, Err: n.Err}.Error(path) }
 
-// NoticeType is what a watch told.
+// NoticeType is the kind of change that fired a watch.
 type NoticeType uint8
 
 const (
@@ -127,34 +127,34 @@ const (
 	NodeChildrenChanged
 )
 
-// Notice is a fired watch. It says where to look, never what was there.
+// Notice is a watch notification. It names the znode but carries no data.
 type Notice struct {
 	Type NoticeType
 	Path string
 }
 
 var (
-	// ErrControllerMoved: the fence failed; another controller was elected.
+	// ErrControllerMoved means that a fenced write failed because another controller was elected.
 	ErrControllerMoved = errors.New("controller moved: /controller_epoch has another version")
-	// ErrSessionExpired: the ZooKeeper session is over or must be treated so.
+	// ErrSessionExpired means that the ZooKeeper session has expired or must be treated as expired.
 	ErrSessionExpired = errors.New("ZooKeeper session expired")
-	// ErrUnknownOutcome: the answer to a transaction was lost. The caller looks it up.
+	// ErrUnknownOutcome means that the answer to a transaction was lost; read to learn the outcome.
 	ErrUnknownOutcome = errors.New("ZooKeeper's answer was lost; the outcome is unknown")
-	// ErrFenceLost: /controller_epoch is gone, so nothing can be written safely.
+	// ErrFenceLost means that /controller_epoch was deleted, so nothing can be written safely.
 	ErrFenceLost = errors.New("/controller_epoch is missing: no write can be fenced")
 )
 
-// PayloadError says that a znode's content cannot be read.
+// PayloadError reports a znode whose content cannot be decoded.
 type PayloadError struct {
 	Path   string
 	Reason string
 	Remedy string // what an operator does about it
 }
 
-// Error gives path, reason and remedy in one line.
+// Error returns path, reason and remedy in one line.
 func (e *PayloadError) Error() string {
 	return fmt.Sprintf("%s: %s (%s)", e.Path, e.Reason, e.Remedy)
 }
 
-// Unfenced as the fence of a write means: no check of /controller_epoch.
+// Unfenced is the fence of a write that does not check /controller_epoch.
 const Unfenced int32 = -1

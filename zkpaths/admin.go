@@ -9,13 +9,13 @@ import (
 
 const adminRemedy = "nothing in it is carried out and the node stays; delete it and ask again"
 
-// Reassignment is one wanted move in /admin/reassign_partitions.
+// Reassignment is one entry of /admin/reassign_partitions.
 type Reassignment struct {
 	Partition kafka.TopicPartition
 	Replicas  []kafka.BrokerID
 }
 
-// EncodeReassignments gives the payload of /admin/reassign_partitions
+// EncodeReassignments returns the payload of /admin/reassign_partitions
 // (spec/controller.md §1.9), entries in the order given.
 func EncodeReassignments(moves []Reassignment) []byte {
 	b := append(make([]byte, 0, 64+80*len(moves)), `{"version":1,"partitions":[`...)
@@ -31,10 +31,9 @@ func EncodeReassignments(moves []Reassignment) []byte {
 	return append(b, ']', '}')
 }
 
-// DecodeReassignments reads /admin/reassign_partitions. Strict is how 2.4 and
-// later read it: an unknown field makes all of it unreadable. A partition that
-// is listed twice keeps its first place and gets its last replicas. Whether the
-// replicas make sense is for the caller to judge.
+// DecodeReassignments decodes /admin/reassign_partitions. If strict is set, an unknown field
+// is an error, as in Kafka 2.4 and later. A partition listed twice keeps its first position
+// and its last replicas. The caller must validate the replicas.
 func DecodeReassignments(data []byte, strict bool) ([]Reassignment, error) {
 	moves, err := decodeReassignments(data, strict)
 	if err != nil {
@@ -84,7 +83,7 @@ func decodeReassignments(data []byte, strict bool) ([]Reassignment, error) {
 	return moves, nil
 }
 
-// only tells which field is not among names.
+// only returns an error if the object has a field that is not in names.
 func (o object) only(names ...string) error {
 next:
 	for _, name := range o.names() {
@@ -98,12 +97,11 @@ next:
 	return nil
 }
 
-// EncodePreferredElection gives the payload of /admin/preferred_replica_election
+// EncodePreferredElection returns the payload of /admin/preferred_replica_election
 // (spec/controller.md §1.10), partitions in the order given.
 func EncodePreferredElection(tps []kafka.TopicPartition) []byte { return encodePartitions(tps) }
 
-// DecodePreferredElection reads /admin/preferred_replica_election. A partition
-// that is listed twice is given once.
+// DecodePreferredElection decodes /admin/preferred_replica_election and drops duplicates.
 func DecodePreferredElection(data []byte) ([]kafka.TopicPartition, error) {
 	tps, err := decodePartitions(data)
 	if err != nil {

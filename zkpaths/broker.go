@@ -25,7 +25,7 @@ type Registration struct {
 	Timestamp int64 // milliseconds
 }
 
-// EncodeBroker gives the payload in Version 1 to 5; anything else means 5.
+// EncodeBroker returns the payload in Version 1 to 5; anything else means 5.
 // host and port are not taken from r but are those of the first endpoint whose
 // protocol is PLAINTEXT, or null and -1, as in Kafka.
 func EncodeBroker(r Registration) []byte {
@@ -99,9 +99,8 @@ func appendBrokerFeatures(b []byte, features map[string]kafka.VersionRange) []by
 	return append(b, '}')
 }
 
-// DecodeBroker reads the payload of a registration of any version from 1 on.
-// Null data is a *PayloadError too: between the two halves of a registration
-// the node has none, and its change follows.
+// DecodeBroker decodes a registration of version 1 or later. Null data is a *PayloadError, but
+// may be temporary: the znode has none between the two steps of a registration.
 func DecodeBroker(id kafka.BrokerID, data []byte) (Registration, error) {
 	r, err := decodeBroker(data)
 	if err != nil {
@@ -140,7 +139,7 @@ func decodeBroker(data []byte) (r Registration, err error) {
 			return r, err
 		}
 	}
-	if o.has("timestamp") { // nobody decides by it
+	if o.has("timestamp") { // informational, so an invalid one is ignored
 		r.Timestamp, _ = o.textInteger("timestamp")
 	}
 	if o.has("rack") && string(o["rack"]) != "null" {
@@ -230,7 +229,7 @@ func decodeBrokerFeatures(o object) (map[string]kafka.VersionRange, error) {
 	return features, nil
 }
 
-// FormatEndpoint gives LISTENER://host:port, an IPv6 address in brackets.
+// FormatEndpoint returns LISTENER://host:port, an IPv6 address in brackets.
 func FormatEndpoint(e kafka.Endpoint) string {
 	host := e.Host
 	if strings.Contains(host, ":") {
@@ -239,8 +238,8 @@ func FormatEndpoint(e kafka.Endpoint) string {
 	return e.Listener + "://" + host + ":" + strconv.Itoa(int(e.Port))
 }
 
-// ParseEndpoint reads what FormatEndpoint writes; the protocol is left PLAINTEXT
-// since the text does not say it. Listener names are upper case.
+// ParseEndpoint parses the result of FormatEndpoint and converts the listener name to upper
+// case. Protocol is always PLAINTEXT, since the text does not contain it.
 func ParseEndpoint(s string) (kafka.Endpoint, error) {
 	bad := fmt.Errorf("%q is not LISTENER://host:port", s)
 	listener, address, ok := strings.Cut(s, "://")

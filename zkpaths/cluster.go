@@ -12,13 +12,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// EncodeClusterID gives the payload of /cluster/id. Its version is a string.
+// EncodeClusterID returns the payload of /cluster/id. Its version is a string.
 func EncodeClusterID(id string) []byte {
 	b := append(make([]byte, 0, 48), `{"version":"1","id":`...)
 	return append(appendText(b, id), '}')
 }
 
-// DecodeClusterID reads the payload of /cluster/id.
+// DecodeClusterID decodes the payload of /cluster/id.
 func DecodeClusterID(data []byte) (string, error) {
 	o, err := parseObject(data)
 	id := ""
@@ -35,14 +35,13 @@ func DecodeClusterID(data []byte) (string, error) {
 	return id, nil
 }
 
-// ProducerBlock is the last block of producer ids that was given out: Start to
-// End, both included.
+// ProducerBlock is an allocated block of producer ids, from Start to End inclusive.
 type ProducerBlock struct {
 	Broker     kafka.BrokerID
 	Start, End int64
 }
 
-// EncodeProducerBlock gives the payload of /latest_producer_id_block; the two
+// EncodeProducerBlock returns the payload of /latest_producer_id_block; the two
 // ends are strings.
 func EncodeProducerBlock(p ProducerBlock) []byte {
 	b := append(make([]byte, 0, 80), `{"version":1,"broker":`...)
@@ -54,8 +53,8 @@ func EncodeProducerBlock(p ProducerBlock) []byte {
 	return append(b, '"', '}')
 }
 
-// DecodeProducerBlock reads the payload of /latest_producer_id_block; ok is
-// false without an error when no block was given out yet, null or empty data.
+// DecodeProducerBlock decodes /latest_producer_id_block. Null or empty data means that no
+// block has been allocated; ok is then false and err nil.
 func DecodeProducerBlock(data []byte) (p ProducerBlock, ok bool, err error) {
 	if len(data) == 0 {
 		return p, false, nil
@@ -80,14 +79,13 @@ func DecodeProducerBlock(data []byte) (p ProducerBlock, ok bool, err error) {
 	return p, true, nil
 }
 
-// ProducerBlockSize is how many producer ids are taken at once.
+// ProducerBlockSize is the number of producer ids in a block.
 const ProducerBlockSize = 1000
 
-// TakeProducerBlock gives the write that takes the next block of producer ids,
-// and the block, after n was read of /latest_producer_id_block. It is
-// conditional on n and not fenced: whoever gives out ids writes this node
-// (spec/controller.md §7.17). BADVERSION and NODEEXISTS mean that somebody else
-// took the block; read again.
+// TakeProducerBlock returns the next block of producer ids and the write that allocates it,
+// given n, the znode /latest_producer_id_block. It fails if n is unreadable or no ids are
+// left. The write is conditional on n's version and not fenced, since brokers allocate too
+// (spec/controller.md §7.17). After BadVersion or NodeExists, read again and retry.
 func TakeProducerBlock(n Node, broker kafka.BrokerID) (Write, ProducerBlock, error) {
 	w := Write{Op: Set, Path: ProducerIDBlock, Version: n.Stat.Version}
 	start := int64(0)
@@ -113,22 +111,21 @@ func TakeProducerBlock(n Node, broker kafka.BrokerID) (Write, ProducerBlock, err
 	return w, block, nil
 }
 
-// What Features.Status can be.
+// The values of Features.Status.
 const (
 	FeaturesDisabled = 0
 	FeaturesEnabled  = 1
 )
 
-// Features is the payload of /feature: the finalized features
-// (spec/controller.md §7.16). Of a range Max is the finalized level; version 2
-// does not keep Min, and reading it gives Min equal to Max.
+// Features is the payload of /feature (spec/controller.md §7.16). The Max of a range is the
+// finalized level. Version 2 does not store Min, which is decoded as equal to Max.
 type Features struct {
 	Version  int // 1 below 3.3-IV0, 2 from there on
 	Status   int
 	Features map[string]kafka.VersionRange
 }
 
-// EncodeFeatures gives the payload: version 1 if Version is 1, else version 2.
+// EncodeFeatures returns the payload: version 1 if Version is 1, else version 2.
 func EncodeFeatures(f Features) []byte {
 	if f.Version != 1 {
 		f.Version = 2
@@ -154,7 +151,7 @@ func EncodeFeatures(f Features) []byte {
 	return append(b, '}', '}')
 }
 
-// DecodeFeatures reads the payload of /feature.
+// DecodeFeatures decodes the payload of /feature.
 func DecodeFeatures(data []byte) (Features, error) {
 	f, err := decodeFeatures(data)
 	if err != nil {
@@ -223,7 +220,7 @@ type MigrationState struct {
 	MetadataEpoch   int32
 }
 
-// EncodeMigration gives the payload of /migration.
+// EncodeMigration returns the payload of /migration.
 func EncodeMigration(m MigrationState) []byte {
 	b := append(make([]byte, 0, 144), `{"version":0,"kraft_controller_id":`...)
 	b = appendInt(b, m.KRaftController)
@@ -236,7 +233,7 @@ func EncodeMigration(m MigrationState) []byte {
 	return append(b, '}')
 }
 
-// DecodeMigration reads the payload of /migration.
+// DecodeMigration decodes the payload of /migration.
 func DecodeMigration(data []byte) (MigrationState, error) {
 	var m MigrationState
 	o, err := parseObject(data)
@@ -259,17 +256,17 @@ func DecodeMigration(data []byte) (MigrationState, error) {
 	return m, nil
 }
 
-// GeneratedBrokerID is the id that a broker without one takes: it sets
-// /brokers/seqid to empty data and adds the node's new version to
-// reserved.broker.max.id (spec/controller.md §1.7).
+// GeneratedBrokerID returns the id for a broker that has none configured:
+// reserved.broker.max.id plus the version of /brokers/seqid after the broker has set it to
+// empty data (spec/controller.md §1.7).
 func GeneratedBrokerID(version, reservedMax int32) kafka.BrokerID {
 	return kafka.BrokerID(version + reservedMax)
 }
 
-// EncodeConsumerOffset gives the plain decimal text of a ConsumerOffsetPath.
+// EncodeConsumerOffset returns the plain decimal text of a ConsumerOffsetPath.
 func EncodeConsumerOffset(offset int64) []byte { return appendInt(nil, offset) }
 
-// DecodeConsumerOffset reads the offset at path.
+// DecodeConsumerOffset decodes the offset at path.
 func DecodeConsumerOffset(path string, data []byte) (int64, error) {
 	n, err := strconv.ParseInt(string(bytes.TrimSpace(data)), 10, 64)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// EncodeConfig gives the payload of a configuration entity
+// EncodeConfig returns the payload of a configuration entity
 // (spec/controller.md §1.12), keys sorted.
 func EncodeConfig(config map[string]string) []byte {
 	b := append(make([]byte, 0, 32+64*len(config)), `{"version":1,"config":{`...)
@@ -20,7 +20,7 @@ func EncodeConfig(config map[string]string) []byte {
 	return append(b, '}', '}')
 }
 
-// DecodeConfig reads the configuration at path. Null or empty data, and an
+// DecodeConfig decodes the configuration at path. Null or empty data, and an
 // object without "config", mean no overrides. Values are strings.
 func DecodeConfig(path string, data []byte) (map[string]string, error) {
 	if len(data) == 0 {

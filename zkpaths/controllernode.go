@@ -20,7 +20,7 @@ type ControllerNode struct {
 	KRaftEpoch int32 // NoKRaftEpoch unless a KRaft controller holds the node; not in version 1
 }
 
-// EncodeController gives the payload: version 1 if Version is 1, else version 2.
+// EncodeController returns the payload: version 1 if Version is 1, else version 2.
 func EncodeController(n ControllerNode) []byte {
 	b := append(make([]byte, 0, 96), `{"version":`...)
 	if n.Version != 1 {
@@ -39,8 +39,7 @@ func EncodeController(n ControllerNode) []byte {
 	return append(b, '}')
 }
 
-// DecodeController reads the payload of /controller. Only brokerid must be
-// there: nobody decides by the rest.
+// DecodeController decodes /controller. Only the field brokerid is required.
 func DecodeController(data []byte) (ControllerNode, error) {
 	if id, err := strconv.ParseInt(string(bytes.TrimSpace(data)), 10, 32); err == nil {
 		return ControllerNode{Broker: kafka.BrokerID(id), KRaftEpoch: NoKRaftEpoch}, nil
@@ -63,14 +62,13 @@ func DecodeController(data []byte) (ControllerNode, error) {
 	return n, nil
 }
 
-// EncodeEpoch gives the payload of /controller_epoch: plain decimal text.
+// EncodeEpoch returns the payload of /controller_epoch: plain decimal text.
 func EncodeEpoch(epoch int32) []byte { return appendInt(make([]byte, 0, 11), epoch) }
 
-// DecodeEpoch reads the payload of /controller_epoch. Blanks around the number
-// are taken; a negative one is not.
+// DecodeEpoch decodes /controller_epoch. It accepts surrounding space but no negative number.
 func DecodeEpoch(data []byte) (int32, error) {
 	n, err := strconv.ParseInt(string(bytes.TrimSpace(data)), 10, 32)
-	if err != nil || n < 0 || n == math.MaxInt32 { // none could follow the last
+	if err != nil || n < 0 || n == math.MaxInt32 { // the largest value cannot be incremented
 		return 0, &PayloadError{Path: ControllerEpoch, Reason: fmt.Sprintf("is not a controller epoch: %.40q", data),
 			Remedy: "set it to a plain number not below the highest controller_epoch of any state znode"}
 	}

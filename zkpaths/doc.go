@@ -1,17 +1,12 @@
-// Package zkpaths knows every znode of Kafka's ZooKeeper mode: its path, its
-// payload in all versions found in the wild, and how reads and writes of
-// znodes are asked for and answered (Read, Write, Outcome).
+// Package zkpaths defines the znodes of Kafka's ZooKeeper mode: their paths, codecs for all
+// versions of their payloads, and the types that describe access to them (Read, Write,
+// Outcome). It performs no I/O.
 //
-// It stands between the deciding packages and ZooKeeper and is pure: bytes in,
-// values out. Writing is deterministic: one key order per payload, the one in
-// which spec/controller.md §1 shows the example, so equal values give equal
-// bytes. What is written means the same as what Kafka 3.9 writes.
+// Encoding is deterministic, with the key order of spec/controller.md §1, and equivalent to
+// what Kafka 3.9 writes. Decoding ignores key order, white space and unknown fields (but see
+// DecodeReassignments). It returns either the whole payload or a *PayloadError with path,
+// reason and remedy; a missing required field is never replaced by a default.
 //
-// Reading never depends on key order or blanks, ignores unknown fields
-// (/admin/reassign_partitions from 2.4 on excepted), and either gives the whole
-// payload or a *PayloadError with path, reason and remedy: nothing is guessed
-// and no default stands in for a field that must be there.
-//
-// The trap: null data, empty data and the text "null" are three things to
-// ZooKeeper. Each Decode says which of them it takes.
+// ZooKeeper distinguishes null data, empty data and the text "null". A Decode function rejects
+// all three unless its documentation says otherwise.
 package zkpaths

@@ -17,8 +17,8 @@ import (
 // value counts, as for Kafka.
 type object map[string]json.RawMessage
 
-// parseObject reads the first JSON value of data, which must be an object. Like
-// Kafka's reader it does not look at what stands behind that value.
+// parseObject parses the first JSON value of data, which must be an object. Like Kafka, it
+// ignores trailing data.
 func parseObject(data []byte) (object, error) {
 	switch {
 	case data == nil:
@@ -113,8 +113,7 @@ func asText(raw json.RawMessage) (string, error) {
 	return s, nil
 }
 
-// textInteger reads a number that Kafka writes as a string. The plain number
-// is taken as well: it cannot mean anything else.
+// textInteger reads a number that Kafka writes as a string. It also accepts a plain number.
 func (o object) textInteger(name string) (int64, error) {
 	raw, err := o.get(name)
 	if err != nil {
@@ -176,8 +175,7 @@ func (o object) brokers(name string) ([]kafka.BrokerID, error) {
 	return ids, nil
 }
 
-// names gives the object's names in order, so that what is reported of several
-// errors does not depend on chance.
+// names returns the sorted field names, so that the first error found is deterministic.
 func (o object) names() []string {
 	names := make([]string, 0, len(o))
 	for name := range o {
@@ -187,9 +185,8 @@ func (o object) names() []string {
 	return names
 }
 
-// lexer walks over the usual form of a payload without allocating; blanks may
-// stand anywhere. Escapes, floats, nested values and what is no JSON it
-// refuses: such input is read again with encoding/json, which says what is wrong.
+// lexer scans the usual form of a payload without allocating. It rejects escapes, floats,
+// nested values and invalid JSON; the caller then falls back to encoding/json.
 type lexer struct {
 	b []byte
 	i int
@@ -206,7 +203,7 @@ func (x *lexer) space() {
 	}
 }
 
-// take skips blanks and then one c; it tells whether there was one.
+// take skips white space, consumes c if it comes next, and reports whether it did.
 func (x *lexer) take(c byte) bool {
 	if x.i < len(x.b) && x.b[x.i] == c {
 		x.i++
@@ -220,7 +217,7 @@ func (x *lexer) take(c byte) bool {
 	return false
 }
 
-// end tells whether only blanks are left.
+// end reports whether only blanks are left.
 func (x *lexer) end() bool {
 	x.space()
 	return x.i == len(x.b)
@@ -286,7 +283,6 @@ func (x *lexer) brokers(ids []kafka.BrokerID) ([]kafka.BrokerID, bool) {
 	}
 }
 
-// appendInt appends a number in decimal.
 func appendInt[T ~int | ~int32 | ~int64](b []byte, n T) []byte {
 	return strconv.AppendInt(b, int64(n), 10)
 }
@@ -308,7 +304,7 @@ const hex = "0123456789abcdef"
 // appendText appends a JSON string. Only what JSON forbids is escaped.
 func appendText(b []byte, s string) []byte {
 	b = append(b, '"')
-	for _, r := range s { // a broken byte comes out as U+FFFD
+	for _, r := range s { // invalid UTF-8 becomes U+FFFD
 		switch {
 		case r == '"' || r == '\\':
 			b = append(b, '\\', byte(r))

@@ -55,7 +55,7 @@ func startOracle(t *testing.T) *oracle {
 	return o
 }
 
-// through gives what Kafka writes for the value it reads from data; ok is false
+// through returns what Kafka writes for the value it reads from data; ok is false
 // with its reason when it cannot read it.
 func (o *oracle) through(t *testing.T, codec string, data []byte) (back []byte, ok bool, reason string) {
 	t.Helper()

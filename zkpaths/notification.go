@@ -10,11 +10,11 @@ import (
 
 const noticeRemedy = "it is passed over; remove the node if it stays"
 
-// EncodeISRNotification gives the payload by which a leader announces that it
+// EncodeISRNotification returns the payload by which a leader announces that it
 // changed these partitions' ISR (spec/controller.md §1.11).
 func EncodeISRNotification(tps []kafka.TopicPartition) []byte { return encodePartitions(tps) }
 
-// DecodeISRNotification reads the announcement at path, each partition once.
+// DecodeISRNotification decodes the announcement at path, each partition once.
 func DecodeISRNotification(path string, data []byte) ([]kafka.TopicPartition, error) {
 	tps, err := decodePartitions(data)
 	if err != nil {
@@ -26,13 +26,13 @@ func DecodeISRNotification(path string, data []byte) ([]kafka.TopicPartition, er
 // LogDirFailure is the only Event of a LogDirEvent so far.
 const LogDirFailure = 1
 
-// LogDirEvent tells that something happened to a log directory of a broker.
+// LogDirEvent is a notification about a broker's log directory.
 type LogDirEvent struct {
 	Broker kafka.BrokerID
 	Event  int
 }
 
-// EncodeLogDirEvent gives the payload of a log directory notification.
+// EncodeLogDirEvent returns the payload of a log directory notification.
 func EncodeLogDirEvent(e LogDirEvent) []byte {
 	b := append(make([]byte, 0, 40), `{"version":1,"broker":`...)
 	b = appendInt(b, e.Broker)
@@ -40,7 +40,7 @@ func EncodeLogDirEvent(e LogDirEvent) []byte {
 	return append(appendInt(b, e.Event), '}')
 }
 
-// DecodeLogDirEvent reads the notification at path.
+// DecodeLogDirEvent decodes the notification at path.
 func DecodeLogDirEvent(path string, data []byte) (LogDirEvent, error) {
 	var e LogDirEvent
 	o, err := parseObject(data)
@@ -58,19 +58,18 @@ func DecodeLogDirEvent(path string, data []byte) (LogDirEvent, error) {
 	return e, nil
 }
 
-// ConfigChange tells whose configuration to read again.
+// ConfigChange is a notification that an entity's configuration has changed.
 type ConfigChange struct {
 	EntityPath string // topics/foo, users/alice/clients/c; names sanitised
 }
 
-// EncodeConfigChange gives the payload of a change notification, version 2.
+// EncodeConfigChange returns the payload of a change notification, version 2.
 func EncodeConfigChange(c ConfigChange) []byte {
 	b := append(make([]byte, 0, 64), `{"version":2,"entity_path":`...)
 	return append(appendText(b, c.EntityPath), '}')
 }
 
-// DecodeConfigChange reads the notification at path. Version 1, with type and
-// name apart, is read as well (spec/controller.md §1.12).
+// DecodeConfigChange decodes the notification at path, of version 1 or 2 (spec/controller.md §1.12).
 func DecodeConfigChange(path string, data []byte) (ConfigChange, error) {
 	c, err := decodeConfigChange(data)
 	if err != nil {
@@ -117,10 +116,9 @@ func decodeConfigChange(data []byte) (c ConfigChange, err error) {
 	return c, nil
 }
 
-// SanitizeEntity gives the form in which an entity's name stands in a path:
-// its UTF-8 bytes percent-encoded, but for letters, digits, '.', '-' and '_'
-// (spec/admin-api.md §7.1). DefaultEntity is a node name already and does not
-// go through here.
+// SanitizeEntity returns an entity's name for use in a path. It percent-encodes all bytes
+// except letters, digits, '.', '-' and '_' (spec/admin-api.md §7.1). Do not apply it to
+// DefaultEntity.
 func SanitizeEntity(name string) string {
 	const upperHex = "0123456789ABCDEF"
 	b := make([]byte, 0, len(name)+8)
@@ -135,7 +133,7 @@ func SanitizeEntity(name string) string {
 	return string(b)
 }
 
-// DesanitizeEntity is the reverse of SanitizeEntity; '+' is a blank, as in URLs.
+// DesanitizeEntity reverses SanitizeEntity and turns '+' into a space. It fails on an invalid escape.
 func DesanitizeEntity(s string) (string, error) {
 	b := make([]byte, 0, len(s))
 	for i := 0; i < len(s); i++ {

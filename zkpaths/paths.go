@@ -48,72 +48,71 @@ const (
 	ExtendedACLChanges     = "/kafka-acl-extended-changes"
 )
 
-// What a sequential create is asked for: ZooKeeper appends ten digits.
+// The prefixes of sequential znodes, to which ZooKeeper appends ten digits.
 const (
 	ISRNotificationPrefix    = ISRNotifications + "/isr_change_"
 	LogDirNotificationPrefix = LogDirNotifications + "/log_dir_event_"
 	ConfigChangePrefix       = ConfigChanges + "/config_change_"
 )
 
-// DefaultEntity is the name of a configuration entity that stands for all others.
+// DefaultEntity names the entity whose configuration is the default for all others of its type.
 const DefaultEntity = "<default>"
 
-// BrokerPath is the registration of a broker.
+// BrokerPath returns the path of a broker's registration.
 func BrokerPath(id kafka.BrokerID) string { return BrokerIDs + "/" + strconv.Itoa(int(id)) }
 
-// TopicPath is the node with a topic's assignment.
+// TopicPath returns the path of a topic's assignment.
 func TopicPath(topic string) string { return BrokerTopics + "/" + topic }
 
-// PartitionsPath is the parent of a topic's partitions.
+// PartitionsPath returns the parent path of a topic's partitions.
 func PartitionsPath(topic string) string { return BrokerTopics + "/" + topic + "/partitions" }
 
-// PartitionPath is the parent of a partition's state.
+// PartitionPath returns the parent path of a partition's state.
 func PartitionPath(tp kafka.TopicPartition) string {
 	return BrokerTopics + "/" + tp.Topic + "/partitions/" + strconv.Itoa(int(tp.Partition))
 }
 
-// PartitionStatePath is the node with a partition's leadership.
+// PartitionStatePath returns the path of a partition's leader and ISR.
 func PartitionStatePath(tp kafka.TopicPartition) string {
 	return BrokerTopics + "/" + tp.Topic + "/partitions/" + strconv.Itoa(int(tp.Partition)) + "/state"
 }
 
-// DeleteTopicPath is the mark that asks for a topic's deletion.
+// DeleteTopicPath returns the path that marks a topic for deletion.
 func DeleteTopicPath(topic string) string { return DeleteTopics + "/" + topic }
 
-// TopicConfigPath is the node with a topic's overrides.
+// TopicConfigPath returns the path of a topic's overrides.
 func TopicConfigPath(topic string) string { return ConfigTopics + "/" + topic }
 
-// BrokerConfigPath is the node with a broker's dynamic configuration.
+// BrokerConfigPath returns the path of a broker's dynamic configuration.
 func BrokerConfigPath(id kafka.BrokerID) string {
 	return ConfigBrokers + "/" + strconv.Itoa(int(id))
 }
 
-// EntityConfigPath is the node of an entity path as a ConfigChange has it, such
-// as topics/foo or users/alice/clients/c.
+// EntityConfigPath returns the path for an entity such as topics/foo or users/alice/clients/c.
 func EntityConfigPath(entityPath string) string { return Config + "/" + entityPath }
 
-// ISRNotificationPath is a child of /isr_change_notification.
+// ISRNotificationPath returns the path of a child of /isr_change_notification.
 func ISRNotificationPath(child string) string { return ISRNotifications + "/" + child }
 
-// LogDirNotificationPath is a child of /log_dir_event_notification.
+// LogDirNotificationPath returns the path of a child of /log_dir_event_notification.
 func LogDirNotificationPath(child string) string { return LogDirNotifications + "/" + child }
 
-// ConfigChangePath is a child of /config/changes.
+// ConfigChangePath returns the path of a child of /config/changes.
 func ConfigChangePath(child string) string { return ConfigChanges + "/" + child }
 
-// ConsumerOffsetPath is the plain decimal offset that old consumers kept.
+// ConsumerOffsetPath returns the path at which old consumers store an offset.
 func ConsumerOffsetPath(group string, tp kafka.TopicPartition) string {
 	return Consumers + "/" + group + "/offsets/" + tp.Topic + "/" + strconv.Itoa(int(tp.Partition))
 }
 
-// ParseBrokerID reads a child of /brokers/ids. Only the form BrokerPath writes
-// is an id: "+1" or "01" name no broker.
+// ParseBrokerID parses a child of /brokers/ids. It returns false unless the name is a number
+// as BrokerPath writes it, so also for "+1" and "01".
 func ParseBrokerID(child string) (kafka.BrokerID, bool) {
 	n, ok := parseNumber(child)
 	return kafka.BrokerID(n), ok
 }
 
-// ParseBrokerPath gives the broker whose registration path is.
+// ParseBrokerPath reverses BrokerPath. It returns false for any other path.
 func ParseBrokerPath(path string) (kafka.BrokerID, bool) {
 	child, ok := strings.CutPrefix(path, BrokerIDs+"/")
 	if !ok {
@@ -122,13 +121,13 @@ func ParseBrokerPath(path string) (kafka.BrokerID, bool) {
 	return ParseBrokerID(child)
 }
 
-// ParseTopicPath gives the topic whose assignment path is.
+// ParseTopicPath reverses TopicPath. It returns false for any other path.
 func ParseTopicPath(path string) (topic string, ok bool) {
 	topic, ok = strings.CutPrefix(path, BrokerTopics+"/")
 	return topic, ok && topic != "" && !strings.Contains(topic, "/")
 }
 
-// ParsePartitionStatePath gives the partition whose state path is.
+// ParsePartitionStatePath reverses PartitionStatePath. It returns false for any other path.
 func ParsePartitionStatePath(path string) (tp kafka.TopicPartition, ok bool) {
 	rest, ok := strings.CutPrefix(path, BrokerTopics+"/")
 	if !ok {
@@ -144,8 +143,8 @@ func ParsePartitionStatePath(path string) (tp kafka.TopicPartition, ok bool) {
 	return kafka.TopicPartition{Topic: topic, Partition: n}, true
 }
 
-// SequenceNumber gives the number ZooKeeper appended to prefix in path or in
-// its last element.
+// SequenceNumber returns the number that ZooKeeper appended to prefix, or false if there is
+// none. Only the last elements of path and prefix are compared.
 func SequenceNumber(path, prefix string) (int64, bool) {
 	last := func(s string) string { return s[strings.LastIndexByte(s, '/')+1:] }
 	digits, ok := strings.CutPrefix(last(path), last(prefix))
@@ -165,9 +164,8 @@ func parseNumber(s string) (int32, bool) {
 	return int32(n), err == nil
 }
 
-// PersistentPaths lists what a broker or controller of version v makes sure of
-// at start, with null data: parents first, every level on its own
-// (spec/controller.md §1.0).
+// PersistentPaths returns the znodes that a broker or controller of version v creates with
+// null data at startup, each after its parent (spec/controller.md §1.0).
 func PersistentPaths(v kafka.ProtocolVersion) []string {
 	paths := []string{Consumers, Brokers, BrokerIDs, BrokerTopics, Config, ConfigChanges, Admin, DeleteTopics, BrokerSeqID, ISRNotifications}
 	if v.AtLeast(kafka.V0_11_0IV0) {

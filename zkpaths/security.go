@@ -10,7 +10,7 @@ type ACLEntry struct {
 	Host           string // * is any
 }
 
-// EncodeACLs gives the payload of an ACL node, entries in the order given.
+// EncodeACLs returns the payload of an ACL node, entries in the order given.
 func EncodeACLs(acls []ACLEntry) []byte {
 	b := append(make([]byte, 0, 32+96*len(acls)), `{"version":1,"acls":[`...)
 	for i, a := range acls {
@@ -29,7 +29,7 @@ func EncodeACLs(acls []ACLEntry) []byte {
 	return append(b, ']', '}')
 }
 
-// DecodeACLs reads the ACL node at path.
+// DecodeACLs decodes the ACL node at path.
 func DecodeACLs(path string, data []byte) ([]ACLEntry, error) {
 	o, err := parseObject(data)
 	if err != nil {
@@ -74,8 +74,7 @@ type DelegationToken struct {
 	TokenID         string
 }
 
-// DecodeDelegationToken reads the token at path, of any version. Nobody but
-// brokers writes tokens.
+// DecodeDelegationToken decodes the token at path, of any version.
 func DecodeDelegationToken(path string, data []byte) (DelegationToken, error) {
 	t, err := decodeDelegationToken(data)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 const stateRemedy = `the partition is left alone until the node holds its leadership again, in the form ` +
 	`{"version":1,"leader":1,"leader_epoch":5,"controller_epoch":3,"isr":[1,2]}; leader -1 asks for an election`
 
-// EncodePartitionState gives the payload of a state znode (spec/controller.md §1.6).
+// EncodePartitionState returns the payload of a state znode (spec/controller.md §1.6).
 func EncodePartitionState(l kafka.Leadership) []byte {
 	return AppendPartitionState(make([]byte, 0, 88+len(l.ISR)*6), l)
 }
@@ -33,7 +33,7 @@ func AppendPartitionState(dst []byte, l kafka.Leadership) []byte {
 	return append(dst, '}')
 }
 
-// DecodePartitionState reads the payload of tp's state znode; zkVersion is the
+// DecodePartitionState decodes the payload of tp's state znode; zkVersion is the
 // version of the node it was read with. Null or empty data, and data that lack
 // a required field, are a *PayloadError.
 func DecodePartitionState(tp kafka.TopicPartition, data []byte, zkVersion int32) (kafka.Leadership, error) {
@@ -51,8 +51,7 @@ func DecodePartitionState(tp kafka.TopicPartition, data []byte, zkVersion int32)
 	return l, nil
 }
 
-// impossible tells what in a state no controller or leader writes, or "". Epochs
-// start at 0, and each change of leadership raises them.
+// impossible returns why no controller or leader can have written l, or "".
 func impossible(l kafka.Leadership) string {
 	switch {
 	case l.Leader < kafka.NoLeader:
@@ -114,7 +113,7 @@ func fastState(data []byte) (l kafka.Leadership, ok bool) {
 	return l, x.take('}') && x.end() && seen == all
 }
 
-// listLen gives how many elements the list that comes next can have at most.
+// listLen returns an upper bound on the length of the next list.
 func (x *lexer) listLen() int {
 	n := 1
 	for _, c := range x.b[x.i:] {

@@ -28,7 +28,7 @@ type Topic struct {
 	Partitions []PartitionAssignment
 }
 
-// TopicVersion is the Version in which a release writes topic znodes.
+// TopicVersion returns the Version in which a release writes topic znodes.
 func TopicVersion(release kafka.ProtocolVersion) int {
 	switch {
 	case release.AtLeast(kafka.V2_8IV0):
@@ -39,9 +39,9 @@ func TopicVersion(release kafka.ProtocolVersion) int {
 	return 1
 }
 
-// CreateTopic gives the writes that make a topic. They belong into one
-// transaction: a configuration without its topic would be that of the next one
-// of the name. leftOver tells that there is such a configuration already.
+// CreateTopic returns the writes that create a topic. Apply them in one transaction, because a
+// configuration left without its topic would apply to the next topic of that name. Set
+// leftOver if such a configuration already exists.
 func CreateTopic(name string, t Topic, config map[string]string, leftOver bool) []Write {
 	set := Write{Op: Create, Path: TopicConfigPath(name), Data: EncodeConfig(config)}
 	if leftOver {
@@ -50,8 +50,8 @@ func CreateTopic(name string, t Topic, config map[string]string, leftOver bool) 
 	return []Write{set, {Op: Create, Path: TopicPath(name), Data: EncodeTopic(t)}}
 }
 
-// EncodeTopic gives the payload in Version 1, 2 or 3; 0 means 3. Versions 1
-// and 2 have no room for the id, version 1 none for moves in progress.
+// EncodeTopic returns the payload in Version 1, 2 or 3; 0 means 3. Versions 1 and 2 omit the
+// id, and version 1 also omits reassignments in progress.
 func EncodeTopic(t Topic) []byte {
 	if t.Version < 1 || t.Version > 3 {
 		t.Version = 3
@@ -106,9 +106,9 @@ func appendReplicaMap(b []byte, ps []PartitionAssignment, empty bool, list func(
 	return b
 }
 
-// DecodeTopic reads the payload of a topic's node. A missing "partitions" is a
-// topic without partitions; null or empty data, and all that is no object, is
-// a *PayloadError. The replica lists share memory and must not be changed.
+// DecodeTopic decodes a topic's znode. If "partitions" is missing, the topic has none.
+// Anything but a JSON object is a *PayloadError. The replica lists share memory and must not
+// be changed.
 func DecodeTopic(topic string, data []byte) (Topic, error) {
 	if t, ok := fastTopic(data); ok {
 		return t, nil
@@ -235,7 +235,7 @@ func (x *lexer) topicID() (kafka.TopicID, bool) {
 		return kafka.TopicID{}, false
 	}
 	var id kafka.TopicID
-	if len(s) != base64.RawURLEncoding.EncodedLen(len(id)) { // else it would not fit, or bring padding
+	if len(s) != base64.RawURLEncoding.EncodedLen(len(id)) { // any other length would overflow id or include padding
 		return id, false
 	}
 	n, err := base64.RawURLEncoding.Decode(id[:], s)
