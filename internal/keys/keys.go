@@ -1,10 +1,3 @@
-// Package keys is the one table of configuration keys: type, default, and which part
-// of the program acts on each.
-//
-// Package config takes defaults and bounds from it, brokerport answers DescribeConfigs
-// from it, the commands use it to warn about or refuse what they cannot honour, and the
-// tables of docs/configuration.md are generated from it. When code starts to read a
-// key, name that part in the key's row: until then users are told that it has no effect.
 package keys
 
 import (

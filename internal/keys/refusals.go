@@ -2,7 +2,7 @@ package keys
 
 import "strings"
 
-// Refusal explains why a key cannot be ignored: it decides where data are or who may come in.
+// Refusal explains why a key cannot be ignored: it affects access control or where data are stored.
 type Refusal struct {
 	By             Parts // who refuses it
 	Reason, Remedy string
@@ -40,20 +40,20 @@ func hasZeroLimit(value string) bool {
 }
 
 // Refused reports whether one of the parts must not start with this value, and why.
-// A key for one listener, listener.name.NAME.KEY, is judged like KEY.
+// A key for one listener, listener.name.NAME.KEY, is treated like KEY.
 func Refused(name, value string, parts Parts) (Refusal, bool) {
 	if rest, ok := strings.CutPrefix(name, "listener.name."); ok {
 		_, name, _ = strings.Cut(rest, ".")
 	}
 	r := refusals[name]
-	if r.By&parts == 0 || asksNothing(name, value) {
+	if r.By&parts == 0 || isNeutral(name, value) {
 		return Refusal{}, false
 	}
 	return r, r.only == nil || r.only(value)
 }
 
-// asksNothing reports whether a key that could be refused is empty or has its default.
-func asksNothing(name, value string) bool {
+// isNeutral reports whether a key that could be refused is empty or has its default.
+func isNeutral(name, value string) bool {
 	_, refusable := refusals[name]
 	value = strings.TrimSpace(value)
 	return refusable && (value == "" || strings.EqualFold(value, byName()[name].Default))

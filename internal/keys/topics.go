@@ -7,8 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// topicKeysSince has the configurations of topics that are younger than the
-// oldest release that is emulated (spec/admin-api.md §7.4).
+// topicKeysSince maps topic keys to the release that introduced them (spec/admin-api.md §7.4).
 var topicKeysSince = map[string]kafka.ProtocolVersion{
 	"message.format.version":                  {Major: 0, Minor: 1000},
 	"message.timestamp.difference.max.ms":     {Major: 0, Minor: 1000},
@@ -61,7 +60,7 @@ func InheritedBy(topicKey string) (Key, bool) {
 	return k, ok
 }
 
-// Unit is a key that gives a duration in a unit larger than milliseconds.
+// Unit is a key for a duration in a unit larger than milliseconds.
 type Unit struct {
 	Name   string
 	Millis int64

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// Ignored reports whether users must be told that the parts do not act on a key. Tools
-// are often given a server's file, so for them only a key that nobody knows counts.
+// Ignored reports whether to warn that the parts do not act on a key. Tools are often given a
+// server's file, so they warn only about unknown keys.
 func Ignored(name, value string, parts Parts) bool {
 	k, known := Find(name)
 	if !known {
 		return true
 	}
-	return parts != Tools && k.By&parts == 0 && !k.Is(Harmless) && !asksNothing(name, value)
+	return parts != Tools && k.By&parts == 0 && !k.Is(Harmless) && !isNeutral(name, value)
 }
 
 // Warning returns one line about keys and variables without effect, or "" if there are none.
