@@ -1,13 +1,11 @@
-// Package real starts real servers for tests: a ZooKeeper, ours in this process
-// or in one of its own or Apache's, Kafka's own brokers, and a TCP proxy to cut,
-// hold and restore connections. Each start is told as "real: WHAT".
+// Package real starts servers for tests: ZooKeeper (embedded or Apache's), Apache Kafka's
+// brokers, and a TCP proxy that can cut and stall connections. Each start is logged as "real:
+// WHAT".
 //
-// It stands outside the program: only tests use it. What always holds: every
-// listener is on 127.0.0.1, what is started is stopped with its test (or, on
-// Linux, dies with the test process), and a test that lacks a real part skips
-// with the reason and the remedy, unless REQUIRE_REAL names the part: then it
-// fails (spec/environment.md §5).
+// Every server listens on 127.0.0.1 and stops with its test; on Linux it also dies with the
+// test process. A test that lacks a prerequisite is skipped with the reason and the remedy, or
+// fails if REQUIRE_REAL names that prerequisite.
 //
-// The trap: the port of a server is picked before the server binds it. Start
-// tries again when another process was faster, but Restart keeps the port.
+// A port is chosen before its server binds it. StartZooKeeper retries if another process takes
+// the port first, but Restart does not.
 package real

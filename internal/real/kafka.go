@@ -99,8 +99,8 @@ func (k *KafkaServer) Start() error {
 	return k.awaitAnswer(3 * time.Minute)
 }
 
-func (k *KafkaServer) awaitAnswer(patience time.Duration) error {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+func (k *KafkaServer) awaitAnswer(timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	poll := time.NewTicker(100 * time.Millisecond)
 	defer poll.Stop()
@@ -110,7 +110,7 @@ func (k *KafkaServer) awaitAnswer(patience time.Duration) error {
 			return fmt.Errorf("broker of Kafka %s ended before it served: %s", k.Version, k.out)
 		case <-ctx.Done():
 			k.Kill()
-			return fmt.Errorf("broker of Kafka %s did not serve within %s: %s", k.Version, patience, k.out)
+			return fmt.Errorf("broker of Kafka %s did not serve within %s: %s", k.Version, timeout, k.out)
 		case <-poll.C:
 		}
 		if k.answers(ctx) {
@@ -129,18 +129,18 @@ func (k *KafkaServer) answers(ctx context.Context) bool {
 	return err == nil
 }
 
-// String says which broker ran.
+// String describes the broker for test logs.
 func (k *KafkaServer) String() string {
 	return fmt.Sprintf("Apache Kafka %s, broker %d on %s", k.Version, k.ID, k.Addr())
 }
 
-// Addr is HOST:PORT.
+// Addr returns the broker's HOST:PORT.
 func (k *KafkaServer) Addr() string { return fmt.Sprintf("127.0.0.1:%d", k.port) }
 
-// Port is the listener's port.
+// Port returns the listener's port.
 func (k *KafkaServer) Port() int { return k.port }
 
-// Output is the end of what the broker printed: warnings and errors.
+// Output returns the broker's latest warnings and errors.
 func (k *KafkaServer) Output() string { return k.out.String() }
 
 // Stop ends the broker by SIGTERM, which is a controlled shutdown, and waits.

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Proxy is a TCP relay on 127.0.0.1 whose connections a test can cut, hold and
-// refuse. Cut is how a session is made to expire: pausing a server is not.
+// Proxy is a TCP relay on 127.0.0.1 whose connections a test can cut, hold and refuse. Use Cut
+// to expire a session; pausing the server does not do that reliably.
 type Proxy struct {
 	l      net.Listener
 	target string
@@ -22,7 +22,7 @@ type Proxy struct {
 	accept int
 }
 
-// Direction of bytes through a Proxy.
+// Direction is the direction of traffic through a Proxy.
 type Direction int
 
 const (
@@ -45,7 +45,7 @@ func NewProxy(t testing.TB, target string) *Proxy {
 	return p
 }
 
-// Addr is where clients connect.
+// Addr returns the address to which clients connect.
 func (p *Proxy) Addr() string { return p.l.Addr().String() }
 
 // SetTarget changes where later connections go.
@@ -73,7 +73,7 @@ func (p *Proxy) Drop() {
 // alive, and nothing arrives.
 func (p *Proxy) Hold(d Direction) { p.mu.Lock(); p.hold[d] = true; p.mu.Unlock() }
 
-// Release lets held bytes of both directions go on.
+// Release undoes Hold in both directions.
 func (p *Proxy) Release() {
 	p.mu.Lock()
 	p.hold = [2]bool{}
@@ -81,7 +81,7 @@ func (p *Proxy) Release() {
 	p.mu.Unlock()
 }
 
-// Restore accepts connections again and lets held bytes go on.
+// Restore undoes Cut and Hold.
 func (p *Proxy) Restore() {
 	p.mu.Lock()
 	p.refuse = false
@@ -139,7 +139,7 @@ func (p *Proxy) relay(c net.Conn) {
 	both.Wait()
 }
 
-// enter lists a pair of connections, unless the proxy was cut meanwhile.
+// enter registers a pair of connections. It returns false if the proxy was cut or closed meanwhile.
 func (p *Proxy) enter(c, s net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -18,15 +18,14 @@ const (
 	Browser = "browser"
 )
 
-// Required tells whether REQUIRE_REAL, a comma-separated list, names the part.
+// Required reports whether REQUIRE_REAL, a comma-separated list, names the part.
 func Required(part string) bool {
 	return slices.ContainsFunc(strings.Split(os.Getenv("REQUIRE_REAL"), ","), func(s string) bool {
 		return strings.TrimSpace(s) == part
 	})
 }
 
-// Missing ends a test for which a real part is not there: it fails when
-// REQUIRE_REAL names the part, else skips; both say why and the remedy.
+// Missing skips a test that lacks a part, or fails it if REQUIRE_REAL names the part.
 func Missing(t testing.TB, part, reason, remedy string) {
 	t.Helper()
 	if Required(part) {
@@ -35,8 +34,7 @@ func Missing(t testing.TB, part, reason, remedy string) {
 	t.Skipf("needs %s: %s; %s", part, reason, remedy)
 }
 
-// Require skips or fails the test when the part is not there. Java and Kafka
-// are looked for by use; the other parts are for their own helpers to probe.
+// Require calls Missing if the part, Java or Kafka, is not available.
 func Require(t testing.TB, part string) {
 	t.Helper()
 	switch part {
@@ -76,8 +74,8 @@ func firstLine(s string) string {
 	return s
 }
 
-// JarsDir is the folder whose sub-folders are sets of jars (3.9.1, zk-3.9.5, …):
-// ZKC_JARS, else .cache/jars under the project's root.
+// JarsDir returns the directory that holds the sets of jars (3.9.1, zk-3.9.5, …): ZKC_JARS, or
+// else .cache/jars under the module's root.
 func JarsDir() string {
 	if d := os.Getenv("ZKC_JARS"); d != "" {
 		return d
@@ -96,7 +94,7 @@ func JarsDir() string {
 	}
 }
 
-// JarSet is the folder of one set of jars, or "" when it is not complete.
+// JarSet returns the directory of a set of jars, or "" if it has none.
 func JarSet(name string) string {
 	d := filepath.Join(JarsDir(), name)
 	if m, err := filepath.Glob(filepath.Join(d, "*.jar")); err != nil || len(m) == 0 {
@@ -105,7 +103,7 @@ func JarSet(name string) string {
 	return d
 }
 
-// KafkaVersions are the Kafka versions whose jars are there, oldest first.
+// KafkaVersions returns the Kafka versions whose jars are available, oldest first.
 func KafkaVersions() []string {
 	m, _ := filepath.Glob(filepath.Join(JarsDir(), "*", "kafka-clients-*.jar"))
 	var out []string

@@ -22,7 +22,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// ZKKind is what serves as ZooKeeper.
+// ZKKind selects the ZooKeeper implementation.
 type ZKKind string
 
 const (
@@ -31,9 +31,8 @@ const (
 	Apache   ZKKind = "apache"   // Apache ZooKeeper as a Java child process
 )
 
-// Chosen is the kind that TEST_ZOOKEEPER names, Embedded if it is unset. It is
-// for tests that do not care, which run on both so: "make test" plays them again
-// with TEST_ZOOKEEPER=apache. A test that cares says On.
+// Chosen returns the kind that TEST_ZOOKEEPER names, or Embedded if it is unset. "make test"
+// repeats tests with TEST_ZOOKEEPER=apache; a test that needs one kind uses On.
 func Chosen(t testing.TB) ZKKind {
 	t.Helper()
 	switch k := ZKKind(os.Getenv("TEST_ZOOKEEPER")); k {
@@ -51,26 +50,26 @@ func Chosen(t testing.TB) ZKKind {
 type ZKOption func(*zkConfig)
 
 type zkConfig struct {
-	kind     ZKKind
-	program  string // built zkcontroller, of Process
-	jars     string // set of jars; "" picks
-	tick     time.Duration
-	keys     map[string]string
-	props    []string
-	heap     string
-	patience time.Duration
+	kind    ZKKind
+	program string // path of zkcontroller, for Process
+	jars    string // set of jars; "" selects any
+	tick    time.Duration
+	keys    map[string]string
+	props   []string
+	heap    string
+	timeout time.Duration
 }
 
-// On picks the kind of server whatever TEST_ZOOKEEPER says.
+// On selects the kind of server regardless of TEST_ZOOKEEPER.
 func On(k ZKKind) ZKOption { return func(c *zkConfig) { c.kind = k } }
 
-// WithProgram makes it a Process of the built zkcontroller at path.
+// WithProgram runs the server as a Process of the zkcontroller binary at path.
 func WithProgram(path string) ZKOption {
 	return func(c *zkConfig) { c.kind, c.program = Process, path }
 }
 
-// WithJars makes it Apache's from a set of jars: "zk-3.9.5", "3.9.1" (ZooKeeper
-// 3.8.4), "2.4.1" (3.5.7), or "debian" for /usr/share/java (3.8.0).
+// WithJars runs Apache ZooKeeper from a set of jars: "zk-3.9.5", "3.9.1" (ZooKeeper 3.8.4),
+// "2.4.1" (3.5.7), or "debian" for /usr/share/java (3.8.0).
 func WithJars(set string) ZKOption { return func(c *zkConfig) { c.kind, c.jars = Apache, set } }
 
 // WithTick sets tickTime, 500 ms unless given. Session time-outs are between 2 and 20 ticks.
@@ -84,15 +83,15 @@ func WithProperty(key, value string) ZKOption {
 	return func(c *zkConfig) { c.props = append(c.props, "-D"+key+"="+value) }
 }
 
-// WithHeap sets -Xmx of Apache's, 256m unless given.
+// WithHeap sets -Xmx for Apache ZooKeeper. The default is 256m.
 func WithHeap(s string) ZKOption { return func(c *zkConfig) { c.heap = s } }
 
 // ZKServer is a running ZooKeeper on 127.0.0.1.
 type ZKServer struct {
-	Version  string           // as srvr says it: 3.9.5-…
-	Kind     ZKKind           // what it is
-	Set      string           // the set of jars, of Apache's
-	Embedded *zkserver.Server // of Embedded; another one after each Restart
+	Version  string // as reported by srvr
+	Kind     ZKKind
+	Set      string           // the set of jars, for Apache
+	Embedded *zkserver.Server // for Embedded; Restart replaces it
 	cfg      zkConfig
 	dir      string
 	port     int
@@ -101,7 +100,6 @@ type ZKServer struct {
 	exited   chan struct{} // closed when it has ended
 }
 
-// errNoZooKeeper says that no jars are there.
 var errNoZooKeeper = errors.New("no ZooKeeper jars")
 
 // ZooKeeper starts a server for one test and stops it with the test.
@@ -115,8 +113,7 @@ func ZooKeeper(t testing.TB, opts ...ZKOption) *ZKServer {
 	return z
 }
 
-// chosen puts the kind that TEST_ZOOKEEPER names first, so that On overrules it,
-// and looks whether what it needs is there.
+// chosen prepends the kind from TEST_ZOOKEEPER, so that On overrides it, and requires Java if needed.
 func chosen(t testing.TB, opts []ZKOption) []ZKOption {
 	t.Helper()
 	opts = append([]ZKOption{On(Chosen(t))}, opts...)
@@ -152,7 +149,7 @@ type SharedZooKeeper struct {
 	err  error
 }
 
-// Get gives the server, or skips or fails the test.
+// Get returns the server, or skips or fails the test.
 func (s *SharedZooKeeper) Get(t testing.TB) *ZKServer {
 	t.Helper()
 	opts := chosen(t, s.Options)
@@ -180,7 +177,7 @@ func (s *SharedZooKeeper) Stop() {
 // accepts sessions (srvr shows a Mode). Without On it is Apache's. The caller ends
 // it with Stop or Kill.
 func StartZooKeeper(dir string, opts ...ZKOption) (*ZKServer, error) {
-	cfg := zkConfig{kind: Apache, tick: 500 * time.Millisecond, keys: map[string]string{"forceSync": "no"}, heap: "256m", patience: 3 * time.Minute}
+	cfg := zkConfig{kind: Apache, tick: 500 * time.Millisecond, keys: map[string]string{"forceSync": "no"}, heap: "256m", timeout: 3 * time.Minute}
 	for _, o := range opts {
 		o(&cfg)
 	}
@@ -223,10 +220,9 @@ func zkClasspath(set string) (name, classpath string, err error) {
 	return "debian", debian + ":/usr/share/java/slf4j-simple.jar", nil
 }
 
-// FreePort finds a port of 127.0.0.1 that nobody listens on at the moment. It is
-// below those that systems give to connections, one of which might have it before
-// the server has started, or while it is restarted. Tests that run beside each
-// other, in other processes too, get different ones: a file has the next.
+// FreePort returns an unused port of 127.0.0.1. It is below the ephemeral range, so that no
+// outgoing connection takes it while a server starts or restarts. A counter in a locked file
+// keeps concurrent tests, also in other processes, from getting the same port.
 func FreePort() (int, error) {
 	const first, ports = 10_000, 8_000
 	path := filepath.Join(os.TempDir(), "zkc-test-ports")
@@ -262,7 +258,7 @@ func FreePort() (int, error) {
 	return 0, errors.New("find a free port: none from 10000 to 17999")
 }
 
-// start writes zoo.cfg and starts whatever serves on it.
+// start writes zoo.cfg and starts the server.
 func (z *ZKServer) start() error {
 	var cfg bytes.Buffer
 	fmt.Fprintf(&cfg, "clientPort=%d\nclientPortAddress=127.0.0.1\ndataDir=%s\ntickTime=%d\n", z.port, filepath.Join(z.dir, "data"), z.cfg.tick.Milliseconds())
@@ -305,7 +301,7 @@ func (z *ZKServer) run(cmd *exec.Cmd) error {
 	return z.awaitMode()
 }
 
-// embed serves in this process, by the same zoo.cfg.
+// embed starts a server in this process from the given zoo.cfg.
 func (z *ZKServer) embed(file string) error {
 	cfg, err := zkserver.ParseZooCfg(file, strings.Join(z.cfg.props, " "))
 	if err != nil {
@@ -334,9 +330,9 @@ func (z *ZKServer) embed(file string) error {
 	return z.awaitMode()
 }
 
-// awaitMode polls srvr: it is the sign to wait for (spec/zookeeper.md §8).
+// awaitMode polls srvr until it shows a mode, which means that the server is ready (spec/zookeeper.md §8).
 func (z *ZKServer) awaitMode() error {
-	deadline := time.Now().Add(z.cfg.patience)
+	deadline := time.Now().Add(z.cfg.timeout)
 	each := 50 * time.Millisecond
 	if z.Kind != Apache {
 		each = time.Millisecond
@@ -358,10 +354,10 @@ func (z *ZKServer) awaitMode() error {
 		}
 	}
 	z.Kill()
-	return fmt.Errorf("ZooKeeper (%s) did not serve within %s: %s", z.Set, z.cfg.patience, z.out)
+	return fmt.Errorf("ZooKeeper (%s) did not serve within %s: %s", z.Set, z.cfg.timeout, z.out)
 }
 
-// String says which server ran.
+// String describes the server for test logs.
 func (z *ZKServer) String() string {
 	switch z.Kind {
 	case Embedded:
@@ -372,10 +368,10 @@ func (z *ZKServer) String() string {
 	return fmt.Sprintf("Apache ZooKeeper %s (%s) on %s", z.Version, z.Set, z.Addr())
 }
 
-// Addr is HOST:PORT.
+// Addr returns the server's HOST:PORT.
 func (z *ZKServer) Addr() string { return fmt.Sprintf("127.0.0.1:%d", z.port) }
 
-// PID is the id of the server's process, or of the test's for Embedded.
+// PID returns the server's process id, which for Embedded is the test's.
 func (z *ZKServer) PID() int {
 	if z.Kind == Embedded {
 		return os.Getpid()
@@ -383,12 +379,11 @@ func (z *ZKServer) PID() int {
 	return z.cmd.Process.Pid
 }
 
-// Stop ends the server in good order (SIGTERM) and waits for it.
+// Stop stops the server with SIGTERM and waits for it.
 func (z *ZKServer) Stop() { z.end(syscall.SIGTERM) }
 
-// Kill ends the server by SIGKILL and waits for it. Embedded cannot be killed
-// without the test: it ends in good order, but without a word to its clients, as
-// every ZooKeeper does.
+// Kill stops the server with SIGKILL and waits for it. An Embedded server is closed instead,
+// which looks the same to its clients.
 func (z *ZKServer) Kill() { z.end(syscall.SIGKILL) }
 
 func (z *ZKServer) end(sig syscall.Signal) {
@@ -419,18 +414,18 @@ func (z *ZKServer) Signal(sig syscall.Signal) error {
 // Restart starts the stopped server on the same port and data.
 func (z *ZKServer) Restart() error { return z.start() }
 
-// FourLetterWord asks an administrative word of a ZooKeeper server.
+// FourLetterWord sends a four-letter command to a ZooKeeper server and returns the answer.
 func FourLetterWord(addr, word string) (string, error) {
 	return fourLetterWord(addr, word, 10*time.Second)
 }
 
-func fourLetterWord(addr, word string, patience time.Duration) (string, error) {
+func fourLetterWord(addr, word string, timeout time.Duration) (string, error) {
 	c, err := net.DialTimeout("tcp", addr, 2*time.Second)
 	if err != nil {
 		return "", err
 	}
 	defer c.Close()
-	c.SetDeadline(time.Now().Add(patience))
+	c.SetDeadline(time.Now().Add(timeout))
 	if _, err := c.Write([]byte(word)); err != nil {
 		return "", err
 	}
