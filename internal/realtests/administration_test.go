@@ -110,7 +110,7 @@ func TestAdministrationBesideKafka(t *testing.T) {
 	t.Run("ACLs hold for passwords", a.lockedOut)
 }
 
-// client gives a client a topic of its name, and reads the record that it committed there.
+// client returns a client a topic of its name, and reads the record that it committed there.
 func (a administered) client(t *testing.T, name string, run func(t *testing.T, name string)) {
 	t.Run(name, func(t *testing.T) {
 		created, err := a.admin.CreateTopic(patiently(t), 1, 1, nil, name)

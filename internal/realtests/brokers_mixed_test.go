@@ -219,7 +219,7 @@ func mixedCluster(t *testing.T, release, ibp string, ours bool) {
 	}
 }
 
-// configsOf gives what a broker tells of a configuration.
+// configsOf returns what a broker tells of a configuration.
 func configsOf(ctx context.Context, t *testing.T, cl *kgo.Client, broker int, kind kmsg.ConfigResourceType, name string) map[string]kmsg.DescribeConfigsResponseResourceConfig {
 	t.Helper()
 	req := kmsg.NewPtrDescribeConfigsRequest()
@@ -368,7 +368,7 @@ func czxidOf(t *testing.T, conn *zkclient.Conn, id int) int64 {
 	return stat.Czxid
 }
 
-// onlyDeleted tells whether folders are marked for deletion, as Kafka does it a minute before.
+// onlyDeleted reports whether folders are marked for deletion, as Kafka does it a minute before.
 func onlyDeleted(paths []string) bool {
 	return !slices.ContainsFunc(paths, func(p string) bool {
 		_, err := os.Stat(p)

@@ -73,7 +73,7 @@ func (b *ourBroker) fault(request map[string]any) error {
 	return nil
 }
 
-// dialZooKeeper gives a session that ends with the test.
+// dialZooKeeper returns a session that ends with the test.
 func dialZooKeeper(t *testing.T, server string) *zk.Conn {
 	t.Helper()
 	conn, _, err := zk.Connect([]string{server}, 10*time.Second, zk.WithLogger(silent{}))

@@ -82,7 +82,7 @@ func startTools(t *testing.T, bootstrap string) *tools {
 	return k
 }
 
-// on gives the tools to a test.
+// on returns the tools to a test.
 func (k *tools) on(t *testing.T) tool { return tool{k, t} }
 
 // word is a word of a command as Tools.java reads it.
@@ -93,7 +93,7 @@ func word(s string) string {
 	return base64.StdEncoding.EncodeToString([]byte(s))
 }
 
-// run gives what a command printed to standard output and error. It is given the
+// run returns what a command printed to standard output and error. It is given the
 // bootstrap servers, unless its arguments say otherwise.
 func (k tool) run(stdin, class string, args ...string) string {
 	k.t.Helper()
@@ -168,7 +168,7 @@ func (k tool) want(patterns []string, class string, args ...string) string {
 	}
 }
 
-// missing gives the first pattern that the text does not match; "" is none.
+// missing returns the first pattern that the text does not match; "" is none.
 func missing(text string, patterns []string) string {
 	for _, p := range patterns {
 		if !regexp.MustCompile(p).MatchString(text) {
@@ -178,7 +178,7 @@ func missing(text string, patterns []string) string {
 	return ""
 }
 
-// whole gives the number that a pattern's group has.
+// whole returns the number that a pattern's group has.
 func whole(t *testing.T, text string) int {
 	t.Helper()
 	n, err := strconv.Atoi(text)

@@ -1,9 +1,7 @@
-// Package realtests runs the built program against real servers: ZooKeeper in
-// containers, alone and as an ensemble, and Apache Kafka's own brokers.
+// Package realtests runs the zkcontroller binary against Apache ZooKeeper and Apache Kafka's
+// brokers, tools and clients. Tests that need Docker are in the module
+// internal/containertests.
 //
-// It stands outside everything: only the binary's command line is used, and what
-// is checked is what ZooKeeper and clients see. What always holds: ports are on
-// 127.0.0.1; a test whose real part is missing says so and skips, or fails
-// where REQUIRE_REAL names it; what a test starts ends with it. The trap: a
-// paused container does not surely lose its sessions, a disconnected one does.
+// The tests use only the command line, and check what ZooKeeper and clients see. Package real
+// starts the servers and skips a test whose prerequisites are missing.
 package realtests

@@ -180,7 +180,7 @@ var (
 	}
 )
 
-// warnings gives the kinds of warnings in a broker's log, each with one line.
+// warnings returns the kinds of warnings in a broker's log, each with one line.
 func warnings(log string) map[string]string {
 	out := map[string]string{}
 	for _, line := range strings.Split(log, "\n") {
