@@ -1,6 +1,6 @@
-// Package metaproperties reads and writes meta.properties, the file in each of a
-// broker's log directories that says whose data they are. It has no other
-// settings, so that whoever needs this file needs no package for configurations.
+// Package metaproperties reads and writes meta.properties, which names the broker and cluster
+// that own a log directory. It is separate from config so that zktest does not depend on
+// viper.
 package metaproperties
 
 import (
@@ -14,14 +14,13 @@ import (
 // FileName is the file's name in each of log.dirs.
 const FileName = "meta.properties"
 
-// Properties is what a broker on ZooKeeper keeps there. An id that the file
-// lacks is nil or "", as old releases left them.
+// Properties is the file's content. A missing id, as with old releases, is nil or "".
 type Properties struct {
 	BrokerID  *int32
 	ClusterID string
 }
 
-// Parse reads the file at path.
+// Parse parses data, the content of the file at path.
 func Parse(path string, data []byte) (Properties, error) {
 	loader := properties.Loader{Encoding: properties.ISO_8859_1, DisableExpansion: true}
 	p, err := loader.LoadBytes(data)
@@ -31,8 +30,8 @@ func Parse(path string, data []byte) (Properties, error) {
 	return Of(path, p.Map())
 }
 
-// Of makes sense of the keys of the file at path. Keys that mean
-// nothing here, such as directory.id, are left alone.
+// Of interprets the keys of the file at path and ignores unused ones such as directory.id. It
+// fails on an invalid broker id or a version other than 0.
 func Of(path string, keys map[string]string) (Properties, error) {
 	if v := keys["version"]; v != "" && v != "0" {
 		return Properties{}, fmt.Errorf("%s has version=%s; data of a cluster on ZooKeeper have version=0, 1 is KRaft's; give log.dirs that are not used otherwise", path, v)
@@ -48,7 +47,7 @@ func Of(path string, keys map[string]string) (Properties, error) {
 	return m, nil
 }
 
-// CheckBroker refuses the data of another broker.
+// CheckBroker returns an error if the directory belongs to another broker.
 func (m Properties) CheckBroker(path string, id int32) error {
 	if m.BrokerID == nil || *m.BrokerID == id {
 		return nil
@@ -57,7 +56,7 @@ func (m Properties) CheckBroker(path string, id int32) error {
 		path, *m.BrokerID, id, *m.BrokerID)
 }
 
-// CheckCluster refuses the data of another cluster.
+// CheckCluster returns an error if the directory belongs to another cluster.
 func (m Properties) CheckCluster(path, cluster string) error {
 	if m.ClusterID == "" || m.ClusterID == cluster {
 		return nil
@@ -66,7 +65,7 @@ func (m Properties) CheckCluster(path, cluster string) error {
 		path, m.ClusterID, cluster)
 }
 
-// Encode gives the file's content.
+// Encode returns the file's content.
 func (m Properties) Encode() []byte {
 	var b bytes.Buffer
 	b.WriteString("#\nversion=0\n")
