@@ -167,3 +167,15 @@ func startTarget(t *testing.T) target {
 	awaitBrokers(t, c.zk, 1, 2, 3)
 	return c
 }
+
+// folder is t.TempDir for brokers: its path has no comma, which log.dirs would take
+// for the end of a path.
+func folder(t *testing.T) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "broker")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
+}

@@ -16,8 +16,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/real"
 )
 
-func contains(c *child, text string) bool { return strings.Contains(c.out.String(), text) }
-
 // kafkaBroker is one of Kafka's own brokers.
 type kafkaBroker struct {
 	*child

@@ -1,3 +1,5 @@
+// The module internal/containertests uses this file through a symbolic link.
+
 package realtests
 
 import (
@@ -27,7 +29,7 @@ func runTests(m *testing.M) int {
 	}
 	defer os.RemoveAll(dir)
 	binary = filepath.Join(dir, "zkcontroller")
-	build := exec.Command("go", "build", "-o", binary, "../../cmd/zkcontroller")
+	build := exec.Command("go", "build", "-C", "../..", "-o", binary, "./cmd/zkcontroller")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "build the program: %v\n%s", err, out)
@@ -52,18 +54,6 @@ func await(t *testing.T, what string, ok func() bool) {
 		<-tick.C
 	}
 	t.Logf("%-58s %6d ms", what, time.Since(begin).Milliseconds())
-}
-
-// folder is t.TempDir for brokers: its path has no comma, which log.dirs would take
-// for the end of a path.
-func folder(t *testing.T) string {
-	t.Helper()
-	dir, err := os.MkdirTemp("", "broker")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	return dir
 }
 
 // output keeps what a process wrote.

@@ -1,0 +1,1 @@
+../realtests/controller_rig_test.go

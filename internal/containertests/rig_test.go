@@ -1,0 +1,1 @@
+../realtests/rig_test.go
