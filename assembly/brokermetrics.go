@@ -98,16 +98,10 @@ func (c scrape) meters(id string, n brokers.Counters) {
 
 func (c scrape) partition(id string, p brokers.PartitionGauges) {
 	labels := []string{"broker", id, "topic", p.Partition.Topic, "partition", strconv.Itoa(int(p.Partition.Partition))}
-	one := func(is bool) float64 {
-		if is {
-			return 1
-		}
-		return 0
-	}
 	const k = "kafka_cluster_partition_"
-	c.gauge(k+"underreplicated", "1 while the ISR of the leader here lacks a replica.", one(p.UnderReplicated), labels...)
-	c.gauge(k+"underminisr", "1 while it is below min.insync.replicas.", one(p.UnderMinIsr), labels...)
-	c.gauge(k+"atminisr", "1 while it is just min.insync.replicas.", one(p.AtMinIsr), labels...)
+	c.gauge(k+"underreplicated", "1 while the ISR of the leader here lacks a replica.", oneIf(p.UnderReplicated), labels...)
+	c.gauge(k+"underminisr", "1 while it is below min.insync.replicas.", oneIf(p.UnderMinIsr), labels...)
+	c.gauge(k+"atminisr", "1 while it is just min.insync.replicas.", oneIf(p.AtMinIsr), labels...)
 	c.gauge(k+"insyncreplicascount", "Size of the ISR; 0 on a follower.", float64(p.InSyncReplicasCount), labels...)
 	c.gauge(k+"replicascount", "Replicas; 0 on a follower.", float64(p.ReplicasCount), labels...)
 	c.gauge(k+"laststableoffsetlag", "Records between stable offset and high watermark.", float64(p.LastStableOffsetLag), labels...)

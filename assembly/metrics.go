@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -102,17 +103,7 @@ func timerName(k events.Kind) string {
 	case events.AlterPartitionReassignmentKind:
 		return "partitionreassignmentrateandtimems"
 	}
-	return lower(k.String()) + "rateandtimems"
-}
-
-func lower(s string) string {
-	b := []byte(s)
-	for i, c := range b {
-		if c >= 'A' && c <= 'Z' {
-			b[i] = c + 'a' - 'A'
-		}
-	}
-	return string(b)
+	return strings.ToLower(k.String()) + "rateandtimems"
 }
 
 // Describe sends nothing: the set of timers and brokers changes while we run.
@@ -121,29 +112,36 @@ func (m *controllerMetrics) Describe(chan<- *prometheus.Desc) {}
 // scrape receives the metrics of one scrape.
 type scrape struct{ ch chan<- prometheus.Metric }
 
-func (c scrape) put(t prometheus.ValueType, name, help string, v float64, labels ...string) {
+// describe returns a metric's descriptor and label values, given pairs of label name and value.
+func describe(name, help string, labels []string) (*prometheus.Desc, []string) {
 	var names, values []string
 	for i := 0; i+1 < len(labels); i += 2 {
 		names, values = append(names, labels[i]), append(values, labels[i+1])
 	}
-	c.ch <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, names, nil), t, v, values...)
+	return prometheus.NewDesc(name, help, names, nil), values
+}
+
+func oneIf(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
 }
 
 func (c scrape) gauge(name, help string, v float64, labels ...string) {
-	c.put(prometheus.GaugeValue, name, help, v, labels...)
+	desc, values := describe(name, help, labels)
+	c.ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, v, values...)
 }
 
 func (c scrape) counter(name, help string, v float64, labels ...string) {
-	c.put(prometheus.CounterValue, name, help, v, labels...)
+	desc, values := describe(name, help, labels)
+	c.ch <- prometheus.MustNewConstMetric(desc, prometheus.CounterValue, v, values...)
 }
 
 // summary sends a count and a sum, as jmx_exporter shows a timer without its percentiles.
 func (c scrape) summary(name, help string, count uint64, sum float64, labels ...string) {
-	var names, values []string
-	for i := 0; i+1 < len(labels); i += 2 {
-		names, values = append(names, labels[i]), append(values, labels[i+1])
-	}
-	c.ch <- prometheus.MustNewConstSummary(prometheus.NewDesc(name, help, names, nil), count, sum, nil, values...)
+	desc, values := describe(name, help, labels)
+	c.ch <- prometheus.MustNewConstSummary(desc, count, sum, nil, values...)
 }
 
 func (m *controllerMetrics) Collect(ch chan<- prometheus.Metric) {
@@ -162,11 +160,7 @@ func (m *controllerMetrics) Collect(ch chan<- prometheus.Metric) {
 
 func (c scrape) controller(g controller.Gauges, age time.Duration) {
 	const k = "kafka_controller_kafkacontroller_"
-	active := 0.0
-	if g.Active {
-		active = 1
-	}
-	c.gauge(k+"activecontrollercount", "1 while this process is the controller.", active)
+	c.gauge(k+"activecontrollercount", "1 while this process is the controller.", oneIf(g.Active))
 	c.gauge(k+"activebrokercount", "Registered brokers, those shutting down included.", float64(g.ActiveBrokers))
 	c.gauge(k+"offlinepartitionscount", "Partitions without a leader.", float64(g.OfflinePartitions))
 	c.gauge(k+"preferredreplicaimbalancecount", "Partitions not led by their first replica.", float64(g.PreferredReplicaImbalance))
@@ -225,11 +219,7 @@ func (c scrape) channels(s dispatch.Stats) {
 		broker := strconv.Itoa(int(id))
 		c.gauge(k+"queuesize", "Control requests that wait.", float64(b.QueueSize), "broker_id", broker)
 		c.summary(k+"requestrateandqueuetimems", "Time requests waited before they were sent.", b.Requests, millis(b.QueueTime), "broker_id", broker)
-		connected := 0.0
-		if b.Connected {
-			connected = 1
-		}
-		c.gauge("zkc_channel_connected", "1 while the broker is connected.", connected, "broker_id", broker)
+		c.gauge("zkc_channel_connected", "1 while the broker is connected.", oneIf(b.Connected), "broker_id", broker)
 		c.counter("zkc_channel_failures_total", "Attempts that failed.", float64(b.Failures), "broker_id", broker)
 	}
 }

@@ -99,12 +99,7 @@ func CheckTieredTopicConfigs(set map[string]string) string {
 // CheckTopicConfigs returns why a set of configurations is illegal, or "": an
 // unknown name, an illegal value, or two that contradict each other.
 func CheckTopicConfigs(set map[string]string) string {
-	names := make([]string, 0, len(set))
-	for name := range set {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(set)) {
 		c, ok := topicConfigs[name]
 		if !ok {
 			return fmt.Sprintf("there is no topic configuration %q", name)

@@ -3,6 +3,7 @@ package zkpaths
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -85,14 +86,10 @@ func decodeReassignments(data []byte, strict bool) ([]Reassignment, error) {
 
 // only returns an error if the object has a field that is not in names.
 func (o object) only(names ...string) error {
-next:
 	for _, name := range o.names() {
-		for _, known := range names {
-			if name == known {
-				continue next
-			}
+		if !slices.Contains(names, name) {
+			return fmt.Errorf("has the unknown field %q", name)
 		}
-		return fmt.Errorf("has the unknown field %q", name)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -173,12 +174,7 @@ func (c *Cluster) AwaitLeader(ctx context.Context, topic string, partition int32
 	leader := kafka.NoLeader
 	err := c.ZooKeeper.Await(ctx, func() bool {
 		leader = c.Leader(topic, partition)
-		for _, id := range except {
-			if leader == id {
-				return false
-			}
-		}
-		return leader != kafka.NoLeader
+		return leader != kafka.NoLeader && !slices.Contains(except, leader)
 	})
 	if err != nil {
 		return leader, fmt.Errorf("%w; %s-%d is led by %d", err, topic, partition, leader)

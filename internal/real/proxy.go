@@ -48,9 +48,6 @@ func NewProxy(t testing.TB, target string) *Proxy {
 // Addr returns the address to which clients connect.
 func (p *Proxy) Addr() string { return p.l.Addr().String() }
 
-// SetTarget changes where later connections go.
-func (p *Proxy) SetTarget(addr string) { p.mu.Lock(); p.target = addr; p.mu.Unlock() }
-
 // Cut closes every connection and refuses new ones until Restore.
 func (p *Proxy) Cut() {
 	p.mu.Lock()

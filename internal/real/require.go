@@ -12,10 +12,9 @@ import (
 
 // The parts that REQUIRE_REAL can name.
 const (
-	Docker  = "docker"
-	Java    = "java"
-	Kafka   = "kafka"
-	Browser = "browser"
+	Docker = "docker"
+	Java   = "java"
+	Kafka  = "kafka"
 )
 
 // Required reports whether REQUIRE_REAL, a comma-separated list, names the part.
@@ -47,14 +46,6 @@ func Require(t testing.TB, part string) {
 		if len(KafkaVersions()) == 0 {
 			Missing(t, part, "no Kafka jars under "+JarsDir(),
 				"run scripts/jars.sh .cache/jars 3.9.1 (another folder is named in ZKC_JARS)")
-		}
-	case Docker:
-		if out, err := exec.Command("docker", "info").CombinedOutput(); err != nil {
-			Missing(t, part, "docker info fails: "+firstLine(string(out)), "start Docker, or as root recipes/docker-up.sh")
-		}
-	case Browser:
-		if !slices.ContainsFunc([]string{"chromium", "google-chrome"}, func(n string) bool { _, err := exec.LookPath(n); return err == nil }) {
-			Missing(t, part, "no chromium on PATH", "apt-get install chromium")
 		}
 	default:
 		t.Fatalf("real.Require: unknown part %q", part)

@@ -56,7 +56,6 @@ type zkConfig struct {
 	tick    time.Duration
 	keys    map[string]string
 	props   []string
-	heap    string
 	timeout time.Duration
 }
 
@@ -82,9 +81,6 @@ func WithKey(key, value string) ZKOption { return func(c *zkConfig) { c.keys[key
 func WithProperty(key, value string) ZKOption {
 	return func(c *zkConfig) { c.props = append(c.props, "-D"+key+"="+value) }
 }
-
-// WithHeap sets -Xmx for Apache ZooKeeper. The default is 256m.
-func WithHeap(s string) ZKOption { return func(c *zkConfig) { c.heap = s } }
 
 // ZKServer is a running ZooKeeper on 127.0.0.1.
 type ZKServer struct {
@@ -177,7 +173,7 @@ func (s *SharedZooKeeper) Stop() {
 // accepts sessions (srvr shows a Mode). Without On it is Apache's. The caller ends
 // it with Stop or Kill.
 func StartZooKeeper(dir string, opts ...ZKOption) (*ZKServer, error) {
-	cfg := zkConfig{kind: Apache, tick: 500 * time.Millisecond, keys: map[string]string{"forceSync": "no"}, heap: "256m", timeout: 3 * time.Minute}
+	cfg := zkConfig{kind: Apache, tick: 500 * time.Millisecond, keys: map[string]string{"forceSync": "no"}, timeout: 3 * time.Minute}
 	for _, o := range opts {
 		o(&cfg)
 	}
@@ -283,7 +279,7 @@ func (z *ZKServer) start() error {
 	if err != nil {
 		return err
 	}
-	args := []string{"-Xmx" + z.cfg.heap, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"}
+	args := []string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"}
 	args = append(args, z.cfg.props...)
 	return z.run(exec.Command("java", append(args, "-cp", classpath, "org.apache.zookeeper.server.quorum.QuorumPeerMain", file)...))
 }
@@ -370,14 +366,6 @@ func (z *ZKServer) String() string {
 
 // Addr returns the server's HOST:PORT.
 func (z *ZKServer) Addr() string { return fmt.Sprintf("127.0.0.1:%d", z.port) }
-
-// PID returns the server's process id, which for Embedded is the test's.
-func (z *ZKServer) PID() int {
-	if z.Kind == Embedded {
-		return os.Getpid()
-	}
-	return z.cmd.Process.Pid
-}
 
 // Stop stops the server with SIGTERM and waits for it.
 func (z *ZKServer) Stop() { z.end(syscall.SIGTERM) }
