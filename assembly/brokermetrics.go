@@ -23,7 +23,7 @@ func (m brokerMetrics) Describe(chan<- *prometheus.Desc) {}
 func (m brokerMetrics) Collect(ch chan<- prometheus.Metric) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	c := scrape{ch}
+	c := emitter{ch}
 	for _, n := range m.host.Nodes() {
 		g, err := n.Gauges(ctx, false)
 		if err != nil {
@@ -38,7 +38,7 @@ func (m brokerMetrics) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-func (c scrape) broker(id string, g brokers.Gauges) {
+func (c emitter) broker(id string, g brokers.Gauges) {
 	const k = "kafka_server_replicamanager_"
 	for _, m := range []struct {
 		name, help string
@@ -48,7 +48,7 @@ func (c scrape) broker(id string, g brokers.Gauges) {
 		{k + "partitioncount", "Partitions this broker hosts.", g.PartitionCount},
 		{k + "underreplicatedpartitions", "Led partitions whose ISR lacks a replica.", g.UnderReplicatedPartitions},
 		{k + "underminisrpartitioncount", "Led partitions whose ISR is below min.insync.replicas.", g.UnderMinIsrPartitionCount},
-		{k + "atminisrpartitioncount", "Led partitions whose ISR is just min.insync.replicas.", g.AtMinIsrPartitionCount},
+		{k + "atminisrpartitioncount", "Led partitions whose ISR equals min.insync.replicas.", g.AtMinIsrPartitionCount},
 		{k + "offlinereplicacount", "Partitions in a failed log directory.", g.OfflineReplicaCount},
 		{"kafka_log_logmanager_offlinelogdirectorycount", "Log directories that have failed.", g.OfflineLogDirectoryCount},
 		{k + "reassigningpartitions", "Led partitions that are being moved.", g.ReassigningPartitions},
@@ -72,7 +72,7 @@ func (c scrape) broker(id string, g brokers.Gauges) {
 	}
 }
 
-func (c scrape) meters(id string, n brokers.Counters) {
+func (c emitter) meters(id string, n brokers.Counters) {
 	const topics = "kafka_server_brokertopicmetrics_"
 	for _, m := range []struct {
 		name, help string
@@ -85,8 +85,8 @@ func (c scrape) meters(id string, n brokers.Counters) {
 		{topics + "bytesin_total", "Bytes appended.", n.BytesIn},
 		{topics + "bytesout_total", "Bytes read by clients.", n.BytesOut},
 		{topics + "replicationbytesin_total", "Bytes copied from leaders.", n.ReplicationBytesIn},
-		{"kafka_server_delayedproducemetrics_expires_total", "Rows of acks=all that timed out.", int64(n.ProduceExpires)},
-		{"zkc_isr_flapping_hints_total", "Times an ISR was told to flap.", int64(n.FlappingHints)},
+		{"kafka_server_delayedproducemetrics_expires_total", "Partitions of acks=all requests that timed out.", int64(n.ProduceExpires)},
+		{"zkc_isr_flapping_hints_total", "Times an ISR was reported as flapping.", int64(n.FlappingHints)},
 		{"zkc_committed_records_lost_total", "Records cut off a log below its high watermark.", n.CommittedRecordsLost},
 	} {
 		c.counter(m.name, m.help, float64(m.v), "broker", id)
@@ -96,12 +96,12 @@ func (c scrape) meters(id string, n brokers.Counters) {
 	}
 }
 
-func (c scrape) partition(id string, p brokers.PartitionGauges) {
+func (c emitter) partition(id string, p brokers.PartitionGauges) {
 	labels := []string{"broker", id, "topic", p.Partition.Topic, "partition", strconv.Itoa(int(p.Partition.Partition))}
 	const k = "kafka_cluster_partition_"
 	c.gauge(k+"underreplicated", "1 while the ISR of the leader here lacks a replica.", oneIf(p.UnderReplicated), labels...)
-	c.gauge(k+"underminisr", "1 while it is below min.insync.replicas.", oneIf(p.UnderMinIsr), labels...)
-	c.gauge(k+"atminisr", "1 while it is just min.insync.replicas.", oneIf(p.AtMinIsr), labels...)
+	c.gauge(k+"underminisr", "1 while the ISR is below min.insync.replicas.", oneIf(p.UnderMinIsr), labels...)
+	c.gauge(k+"atminisr", "1 while the ISR equals min.insync.replicas.", oneIf(p.AtMinIsr), labels...)
 	c.gauge(k+"insyncreplicascount", "Size of the ISR; 0 on a follower.", float64(p.InSyncReplicasCount), labels...)
 	c.gauge(k+"replicascount", "Replicas; 0 on a follower.", float64(p.ReplicasCount), labels...)
 	c.gauge(k+"laststableoffsetlag", "Records between stable offset and high watermark.", float64(p.LastStableOffsetLag), labels...)

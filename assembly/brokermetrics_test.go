@@ -12,10 +12,10 @@ import (
 )
 
 // scrape collects what fill sends, by name and labels but the broker's.
-func scrape(t *testing.T, fill func(c scrape)) map[string]float64 {
+func scrape(t *testing.T, fill func(c emitter)) map[string]float64 {
 	t.Helper()
 	ch := make(chan prometheus.Metric, 1000)
-	fill(scrape{ch})
+	fill(emitter{ch})
 	close(ch)
 	r := prometheus.NewRegistry()
 	r.MustRegister(fixedMetrics(func(to chan<- prometheus.Metric) {
@@ -97,7 +97,7 @@ func TestBrokerMetricNames(t *testing.T) {
 			want[name+" partition="+p+" topic=t"] = figures[i]
 		}
 	}
-	if d := cmp.Diff(want, scrape(t, func(c scrape) { c.broker("7", g) })); d != "" {
+	if d := cmp.Diff(want, scrape(t, func(c emitter) { c.broker("7", g) })); d != "" {
 		t.Error(d)
 	}
 }

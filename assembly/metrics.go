@@ -71,7 +71,7 @@ func (m *controllerMetrics) ready(ctx context.Context) error {
 	case g.Active && !g.Ready:
 		return errors.New("taking over")
 	case !g.Active && g.Controller < 0:
-		return errors.New("nobody is controller")
+		return errors.New("there is no active controller")
 	}
 	return nil
 }
@@ -85,7 +85,7 @@ func newEventTimes() eventTimes {
 			Buckets: prometheus.ExponentialBuckets(0.0001, 4, 11)}, []string{"event"}) // 0.1 ms to 105 s
 	}
 	return eventTimes{make("zkc_event_seconds", "Time events took, by Kafka's name."),
-		make("zkc_event_wait_seconds", "Time events waited before they were taken up, by Kafka's name.")}
+		make("zkc_event_wait_seconds", "Time events waited in the queue, by Kafka's name.")}
 }
 
 func (t eventTimes) observe(name string, waited, took time.Duration) {
@@ -109,8 +109,8 @@ func timerName(k events.Kind) string {
 // Describe sends nothing: the set of timers and brokers changes while we run.
 func (m *controllerMetrics) Describe(chan<- *prometheus.Desc) {}
 
-// scrape receives the metrics of one scrape.
-type scrape struct{ ch chan<- prometheus.Metric }
+// emitter sends the metrics of one scrape.
+type emitter struct{ ch chan<- prometheus.Metric }
 
 // describe returns a metric's descriptor and label values, given pairs of label name and value.
 func describe(name, help string, labels []string) (*prometheus.Desc, []string) {
@@ -128,18 +128,18 @@ func oneIf(b bool) float64 {
 	return 0
 }
 
-func (c scrape) gauge(name, help string, v float64, labels ...string) {
+func (c emitter) gauge(name, help string, v float64, labels ...string) {
 	desc, values := describe(name, help, labels)
 	c.ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, v, values...)
 }
 
-func (c scrape) counter(name, help string, v float64, labels ...string) {
+func (c emitter) counter(name, help string, v float64, labels ...string) {
 	desc, values := describe(name, help, labels)
 	c.ch <- prometheus.MustNewConstMetric(desc, prometheus.CounterValue, v, values...)
 }
 
 // summary sends a count and a sum, as jmx_exporter shows a timer without its percentiles.
-func (c scrape) summary(name, help string, count uint64, sum float64, labels ...string) {
+func (c emitter) summary(name, help string, count uint64, sum float64, labels ...string) {
 	desc, values := describe(name, help, labels)
 	c.ch <- prometheus.MustNewConstSummary(desc, count, sum, nil, values...)
 }
@@ -147,7 +147,7 @@ func (c scrape) summary(name, help string, count uint64, sum float64, labels ...
 func (m *controllerMetrics) Collect(ch chan<- prometheus.Metric) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
-	c := scrape{ch}
+	c := emitter{ch}
 	if g, age, ok := m.gauges(ctx); ok {
 		c.controller(g, age)
 	}
@@ -158,7 +158,7 @@ func (m *controllerMetrics) Collect(ch chan<- prometheus.Metric) {
 	c.zookeeper(m.of.ZooKeeper())
 }
 
-func (c scrape) controller(g controller.Gauges, age time.Duration) {
+func (c emitter) controller(g controller.Gauges, age time.Duration) {
 	const k = "kafka_controller_kafkacontroller_"
 	c.gauge(k+"activecontrollercount", "1 while this process is the controller.", oneIf(g.Active))
 	c.gauge(k+"activebrokercount", "Registered brokers, those shutting down included.", float64(g.ActiveBrokers))
@@ -175,17 +175,17 @@ func (c scrape) controller(g controller.Gauges, age time.Duration) {
 		c.gauge(k+"zkmigrationstate", "4: on ZooKeeper.", 4)
 	}
 	c.counter("kafka_controller_controllerstats_uncleanleaderelections_total", "Leaders taken from outside the ISR.", float64(g.UncleanElections))
-	c.gauge("kafka_server_metadataloader_currentcontrollerid", "Who /controller names; -1 nobody.", float64(g.Controller))
+	c.gauge("kafka_server_metadataloader_currentcontrollerid", "Broker id in /controller, or -1.", float64(g.Controller))
 	c.gauge("zkc_reassigning_partitions", "Partitions being reassigned.", float64(g.Reassigning))
 	c.gauge("zkc_under_replicated_partitions", "Partitions whose ISR lacks a replica.", float64(g.UnderReplicated))
 	c.gauge("zkc_leaderless_partitions", "Partitions without a live leader.", float64(g.Leaderless))
 	c.gauge("zkc_controller_epoch", "Epoch this process was elected with; 0 while it is not.", float64(g.ControllerEpoch))
 	c.counter("zkc_failed_transitions_total", "State changes that failed.", float64(g.Failures))
 	c.gauge("zkc_damaged_znodes", "Znodes that cannot be read; the log names them.", float64(len(g.Damaged)))
-	c.gauge("zkc_snapshot_age_seconds", "How old these figures are: the loop was busy since.", age.Seconds())
+	c.gauge("zkc_snapshot_age_seconds", "Age of these values; it grows while the event loop is busy.", age.Seconds())
 }
 
-func (c scrape) loop(v *cluster.Vitals) {
+func (c emitter) loop(v *cluster.Vitals) {
 	s := v.Events()
 	waiting, oldest := v.Waiting()
 	c.gauge("kafka_controller_kafkacontroller_controllerstate", "Kafka's ControllerState of the event in progress.", float64(s.State))
@@ -212,7 +212,7 @@ func (c scrape) loop(v *cluster.Vitals) {
 	}
 }
 
-func (c scrape) channels(s dispatch.Stats) {
+func (c emitter) channels(s dispatch.Stats) {
 	const k = "kafka_controller_controllerchannelmanager_"
 	c.gauge(k+"totalqueuesize", "Control requests that wait, for all brokers.", float64(s.TotalQueueSize))
 	for id, b := range s.Brokers {
@@ -224,7 +224,7 @@ func (c scrape) channels(s dispatch.Stats) {
 	}
 }
 
-func (c scrape) zookeeper(s zkstore.Stats, state zkstore.State) {
+func (c emitter) zookeeper(s zkstore.Stats, state zkstore.State) {
 	const k = "kafka_server_sessionexpirelistener_"
 	c.counter(k+"zookeeperdisconnects_total", "Connections to ZooKeeper that were lost.", float64(s.Disconnects))
 	c.counter(k+"zookeeperexpires_total", "Sessions that expired.", float64(s.Expiries))
@@ -233,7 +233,7 @@ func (c scrape) zookeeper(s zkstore.Stats, state zkstore.State) {
 		c.counter(k+name+"_total", "Always 0: such connections are not made.", 0)
 	}
 	c.gauge(k+"sessionstate", "1 in the state that the label names.", 1, "state", state.String())
-	c.counter("zkc_zookeeper_packets_total", "Frames sent, bulk reads apart.", float64(s.Packets))
+	c.counter("zkc_zookeeper_packets_total", "Frames sent, excluding bulk reads.", float64(s.Packets))
 	c.counter("zkc_zookeeper_bulk_packets_total", "Frames of bulk reads.", float64(s.BulkPackets))
 	c.counter("zkc_zookeeper_bytes_total", "Bytes sent.", float64(s.Bytes+s.BulkBytes))
 	c.counter("zkc_zookeeper_notices_total", "Watches that fired.", float64(s.Notices))

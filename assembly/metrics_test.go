@@ -20,7 +20,7 @@ import (
 // Names that dashboards ask for (spec/controller.md §8.2, as jmx_exporter writes them).
 func TestControllerMetricNames(t *testing.T) {
 	ch := make(chan prometheus.Metric, 100)
-	scrape{ch}.controller(controller.Gauges{Active: true, Gauges: statemachine.Gauges{OfflinePartitions: 3}}, 0)
+	emitter{ch}.controller(controller.Gauges{Active: true, Gauges: statemachine.Gauges{OfflinePartitions: 3}}, 0)
 	close(ch)
 	var b strings.Builder
 	for m := range ch {
@@ -46,7 +46,7 @@ func TestControllerMetricNames(t *testing.T) {
 func TestMigrationStateIsTheControllers(t *testing.T) {
 	const name = "kafka_controller_kafkacontroller_zkmigrationstate"
 	for _, active := range []bool{true, false} {
-		got, there := scrape(t, func(c scrape) { c.controller(controller.Gauges{Active: active}, 0) })[name]
+		got, there := scrape(t, func(c emitter) { c.controller(controller.Gauges{Active: active}, 0) })[name]
 		if there != active || active && got != 4 {
 			t.Errorf("in charge: %t; %s is there: %t, %v", active, name, there, got)
 		}
@@ -79,7 +79,7 @@ func TestEventTimes(t *testing.T) {
 	}
 }
 
-// Probes answer 200 or 503 with the reason, faults 400 for what is no fault.
+// Probes answer 200 or 503 with the reason, faults 400 for an invalid request.
 func TestProbes(t *testing.T) {
 	r := httptest.NewRecorder()
 	probe(func(context.Context) error { return nil })(r, httptest.NewRequest("GET", "/livez", nil))

@@ -152,13 +152,13 @@ func TestRefusals(t *testing.T) {
 		{"listeners=PLAINTEXT://h:1,PLAINTEXT://h:2", "listeners", "named twice"},
 		{"listeners=OTHER://h:1", "listeners", "no security protocol"},
 		{"listeners=PLAINTEXT://h:1,SSL://h:1", "listeners", "same address"},
-		{"listener.security.protocol.map=A:TLS", "listener.security.protocol.map", "no security protocol"},
+		{"listener.security.protocol.map=A:TLS", "listener.security.protocol.map", "not a security protocol"},
 		{"inter.broker.protocol.version=2.10", "inter.broker.protocol.version", "not a Kafka release"},
 		{"broker.id=1\nnode.id=2", "node.id", "means the same"},
 		{"inter.broker.listener.name=A\nsecurity.inter.broker.protocol=PLAINTEXT", "security.inter.broker.protocol", "given too"},
 		{"listeners=\nadvertised.listeners=PLAINTEXT://h:1", "advertised.listeners", "nothing listens there"},
 		{"listeners=PLAINTEXT://h:1\nadvertised.listeners=SSL://h:1", "advertised.listeners", "no listener SSL"},
-		{"listeners=PLAINTEXT://:1\nadvertised.listeners=PLAINTEXT://0.0.0.0:1", "advertised.listeners", "nobody can connect"},
+		{"listeners=PLAINTEXT://:1\nadvertised.listeners=PLAINTEXT://0.0.0.0:1", "advertised.listeners", "clients cannot connect"},
 		{"listeners=PLAINTEXT://h:1\ninter.broker.listener.name=IN", "inter.broker.listener.name", "no such listener"},
 		{"inter.broker.listener.name=A\ncontrol.plane.listener.name=A", "control.plane.listener.name", "the same as"},
 		{"zookeeper.connect=a:b", "zookeeper.connect", "is not HOST:PORT"},
@@ -216,7 +216,7 @@ func FuzzServerProperties(f *testing.F) {
 	})
 }
 
-// A listener's name on the command line is told as given; in a file it is in
+// A listener's name on the command line is published as given; in a file it is in
 // capitals, as Kafka has it. Either way capitals make no other listener.
 func TestListenerNames(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "server.properties")

@@ -41,7 +41,7 @@ func readFile(path string) (map[string]string, error) {
 	loader := properties.Loader{Encoding: encoding, DisableExpansion: true}
 	p, err := loader.LoadBytes(bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")))
 	if err != nil {
-		return nil, fmt.Errorf("%s is no server.properties: %w; correct the line named", path, err)
+		return nil, fmt.Errorf("%s is not a valid server.properties: %w; correct the line named", path, err)
 	}
 	return p.Map(), nil
 }
@@ -123,7 +123,7 @@ func flatten(out map[string]string, prefix string, mapping *yaml.Node) error {
 }
 
 // textOf returns a scalar as written, since 2.10 and 0012 are not numbers to
-// Kafka, and a list of scalars with commas between.
+// Kafka, and a list of scalars joined by commas.
 func textOf(node *yaml.Node) (string, bool) {
 	items := []*yaml.Node{node}
 	if node.Kind == yaml.SequenceNode {

@@ -16,7 +16,7 @@ func TestMetaProperties(t *testing.T) {
 		{"version=0\nbroker.id=3\ncluster.id=x\n", "data of cluster x, but zookeeper.connect leads to cluster Rj8qQd1TQm6Z0cX2yWvBfA"},
 		{"version=1\nnode.id=3\ncluster.id=x\n", "version=1"},
 		{"version=0\nbroker.id=three\n", `broker.id="three"`},
-		{"version=0\nbroker.id=-1\n", "no broker id"},
+		{"version=0\nbroker.id=-1\n", "not a broker id"},
 	} {
 		m, err := ParseMetaProperties(path, []byte(tc.content))
 		if err == nil {

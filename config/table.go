@@ -27,16 +27,16 @@ func hasField(key string) bool {
 const (
 	aBool = "true or false"
 	aMS   = "a whole number of milliseconds, without a unit"
-	aList = "NAME://HOST:PORT, several with commas between"
+	aList = "NAME://HOST:PORT, separated by commas"
 )
 
 // table has the rows in the order in which Settings returns them.
 var table = []row{
-	{"broker.id", "a whole number from 0 on", whole(math.MaxInt32, func(c *Config) *int32 { return &c.BrokerID })},
+	{"broker.id", "a whole number of at least 0", whole(math.MaxInt32, func(c *Config) *int32 { return &c.BrokerID })},
 	{"listeners", aList, endpoints(func(c *Config) *[]Endpoint { return &c.Listeners })},
 	{"advertised.listeners", aList, endpoints(func(c *Config) *[]Endpoint { return &c.AdvertisedListeners })},
 	{"listener.security.protocol.map",
-		"NAME:PROTOCOL, several with commas between; protocols are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL", protocolMap},
+		"NAME:PROTOCOL, separated by commas; protocols are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL", protocolMap},
 	{"inter.broker.listener.name", "the name of a listener", text(func(c *Config) *string { return &c.InterBrokerListener })},
 	{"control.plane.listener.name", "the name of a listener", text(func(c *Config) *string { return &c.ControlPlaneListener })},
 	{"broker.rack", "a name", text(func(c *Config) *string { return &c.Rack })},
@@ -48,28 +48,28 @@ var table = []row{
 	{"unclean.leader.election.enable", aBool, boolean(func(c *Config) *bool { return &c.UncleanElection })},
 	{"delete.topic.enable", aBool, boolean(func(c *Config) *bool { return &c.DeleteTopics })},
 	{"auto.leader.rebalance.enable", aBool, boolean(func(c *Config) *bool { return &c.AutoRebalance })},
-	{"leader.imbalance.check.interval.seconds", "a whole number of seconds from 1 on, without a unit",
+	{"leader.imbalance.check.interval.seconds", "a whole number of seconds, at least 1, without a unit",
 		duration(time.Second, func(c *Config) *time.Duration { return &c.ImbalanceCheck })},
-	{"leader.imbalance.per.broker.percentage", "a whole number from 0 on", whole(math.MaxInt32, func(c *Config) *int { return &c.ImbalancePercent })},
+	{"leader.imbalance.per.broker.percentage", "a whole number of at least 0", whole(math.MaxInt32, func(c *Config) *int { return &c.ImbalancePercent })},
 	{"default.replication.factor", "a whole number from 1 to 32767", whole(math.MaxInt16, func(c *Config) *int16 { return &c.DefaultReplication })},
-	{"num.partitions", "a whole number from 1 on", whole(math.MaxInt32, func(c *Config) *int32 { return &c.NumPartitions })},
+	{"num.partitions", "a whole number of at least 1", whole(math.MaxInt32, func(c *Config) *int32 { return &c.NumPartitions })},
 	{"replica.lag.time.max.ms", aMS, millis(func(c *Config) *time.Duration { return &c.ReplicaLag })},
 	{"replica.fetch.wait.max.ms", aMS, millis(func(c *Config) *time.Duration { return &c.ReplicaFetchWait })},
-	{"min.insync.replicas", "a whole number from 1 on", whole(math.MaxInt32, func(c *Config) *int { return &c.MinInsyncReplicas })},
-	{"log.dirs", "folders with commas between", list(func(c *Config) *[]string { return &c.LogDirs })},
+	{"min.insync.replicas", "a whole number of at least 1", whole(math.MaxInt32, func(c *Config) *int { return &c.MinInsyncReplicas })},
+	{"log.dirs", "directories separated by commas", list(func(c *Config) *[]string { return &c.LogDirs })},
 	{"auto.create.topics.enable", aBool, boolean(func(c *Config) *bool { return &c.AutoCreateTopics })},
-	{"offsets.topic.num.partitions", "a whole number from 1 on", whole(math.MaxInt32, func(c *Config) *int32 { return &c.OffsetsPartitions })},
+	{"offsets.topic.num.partitions", "a whole number of at least 1", whole(math.MaxInt32, func(c *Config) *int32 { return &c.OffsetsPartitions })},
 	{"offsets.topic.replication.factor", "a whole number from 1 to 32767", whole(math.MaxInt16, func(c *Config) *int16 { return &c.OffsetsReplication })},
 	{"controlled.shutdown.enable", aBool, boolean(func(c *Config) *bool { return &c.ControlledShutdown })},
-	{"controlled.shutdown.max.retries", "a whole number from 0 on", whole(math.MaxInt32, func(c *Config) *int { return &c.ControlledRetries })},
+	{"controlled.shutdown.max.retries", "a whole number of at least 0", whole(math.MaxInt32, func(c *Config) *int { return &c.ControlledRetries })},
 	{"controlled.shutdown.retry.backoff.ms", aMS, millis(func(c *Config) *time.Duration { return &c.ControlledRetryBackoff })},
-	{"bootstrap.servers", "HOST:PORT, several with commas between", text(func(c *Config) *string { return &c.BootstrapServers })},
+	{"bootstrap.servers", "HOST:PORT, separated by commas", text(func(c *Config) *string { return &c.BootstrapServers })},
 	{"zkc.admin", "HOST:PORT with a loopback host, such as 127.0.0.1:9097; port 0 takes a free one", loopback},
 	{"zkc.log.level", "one of error, warn, info, debug, trace", oneOf(func(c *Config) *string { return &c.LogLevel }, "error", "warn", "info", "debug", "trace")},
 	{"zkc.log.format", "text or json", oneOf(func(c *Config) *string { return &c.LogFormat }, "text", "json")},
 	{digestKey, "USER:PASSWORD; better in a file or in ZKC_ZK_DIGEST than elsewhere", digest},
 	{"zkc.log.memory.bytes", "a whole number of bytes, without a unit; -1 is no bound, 0 the built-in one", whole(math.MaxInt64, func(c *Config) *int64 { return &c.LogMemory })},
-	{"zkc.zk.batch", "a whole number from 0 on; 0 is the built-in limit, 1 writes one by one as Kafka does", whole(100_000, func(c *Config) *int { return &c.ZKBatch })},
+	{"zkc.zk.batch", "a whole number of at least 0; 0 is the built-in limit, 1 writes one by one as Kafka does", whole(100_000, func(c *Config) *int { return &c.ZKBatch })},
 }
 
 func text(field func(*Config) *string) func(*Config, string) error {
@@ -213,7 +213,7 @@ func protocolMap(c *Config, value string) error {
 		case !ok || strings.TrimSpace(name) == "":
 			return fmt.Errorf("%q is not NAME:PROTOCOL", part)
 		case protocol != "PLAINTEXT" && protocol != "SSL" && protocol != "SASL_PLAINTEXT" && protocol != "SASL_SSL":
-			return fmt.Errorf("%q is no security protocol", protocol)
+			return fmt.Errorf("%q is not a security protocol", protocol)
 		}
 		c.ListenerProtocols[strings.ToUpper(strings.TrimSpace(name))] = protocol
 	}

@@ -48,7 +48,7 @@ func (c *Config) Validate() error {
 			return bad("advertised.listeners", fmt.Sprintf("there is no listener %s", e.Name), "name it in listeners, or take it out here")
 		}
 		if c.Given("advertised.listeners") && (e.Host == "0.0.0.0" || e.Host == "::") {
-			return bad("advertised.listeners", fmt.Sprintf("nobody can connect to %s", e.Host), "give the address that others use")
+			return bad("advertised.listeners", fmt.Sprintf("clients cannot connect to %s", e.Host), "give the address that others use")
 		}
 	}
 	// A controller without a listener may still name the listener on which it reaches brokers.

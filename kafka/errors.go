@@ -105,7 +105,7 @@ func ParseErrorCode(name string) (ErrorCode, error) {
 			return e, nil
 		}
 	}
-	return 0, fmt.Errorf("%q is none of Kafka's error codes, such as KAFKA_STORAGE_ERROR", name)
+	return 0, fmt.Errorf("%q is not one of Kafka's error codes, such as KAFKA_STORAGE_ERROR", name)
 }
 
 // Error returns the same as String.

@@ -100,7 +100,7 @@ func ParseTopicID(s string) (TopicID, error) {
 	var id TopicID
 	b, err := base64.RawURLEncoding.DecodeString(s)
 	if err != nil || len(b) != len(id) {
-		return id, fmt.Errorf("%q is no topic id: want 22 characters of URL-safe base64", s)
+		return id, fmt.Errorf("%q is not a topic id: want 22 characters of URL-safe base64", s)
 	}
 	copy(id[:], b)
 	return id, nil

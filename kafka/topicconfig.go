@@ -157,7 +157,7 @@ func oneOf(words ...string) func(string) string {
 		if slices.Contains(words, value) {
 			return ""
 		}
-		return fmt.Sprintf("%q is none of %s", value, strings.Join(words, ", "))
+		return fmt.Sprintf("%q is not one of %s", value, strings.Join(words, ", "))
 	}
 }
 
@@ -225,7 +225,7 @@ func messageFormat(value string) string {
 		return ""
 	}
 	if _, err := ParseProtocolVersion(value); err != nil {
-		return fmt.Sprintf("%q is no release of Kafka", value)
+		return fmt.Sprintf("%q is not a Kafka release", value)
 	}
 	return ""
 }

@@ -92,7 +92,7 @@ func TestNamedProtocolVersions(t *testing.T) {
 	}
 }
 
-// What is no release from 0.9 to 3.9 is refused, and so is an internal version
+// What is not a release from 0.9 to 3.9 is refused, and so is an internal version
 // that a release never had.
 func TestBadProtocolVersions(t *testing.T) {
 	for _, s := range []string{"", "2", "2.", ".4", "2.x", "-1.2", "2.4-", "2.4-IV", "2.4-iv1", "2.4-IV2", "2.4-IV-1", "2.7-IV3", "3.9-IV1", "0.10.2-IV1", "0.9.0-IV1",

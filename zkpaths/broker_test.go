@@ -111,7 +111,7 @@ func TestBrokerVersions(t *testing.T) {
 	}
 }
 
-// TestFieldTopics is R-017: moves are told by the lists of topic versions 2 and 3.
+// TestFieldTopics is R-017: moves are recognized by the lists of topic versions 2 and 3.
 func TestFieldTopics(t *testing.T) {
 	for data, want := range map[string]map[int32][2][]kafka.BrokerID{ // moving partition -> origin, target
 		`{"version":1,"partitions":{"0":[1001,1002],"1":[1002,1001]}}`: {},

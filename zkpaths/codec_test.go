@@ -23,7 +23,7 @@ type codec struct {
 	encode func(v any) []byte
 }
 
-// of makes a codec of two functions.
+// of builds a codec from two functions.
 func of[T any](name string, decode func([]byte) (T, error), encode func(T) []byte) codec {
 	return codec{name, func(b []byte) (any, error) { v, err := decode(b); return v, err }, func(v any) []byte { return encode(v.(T)) }}
 }

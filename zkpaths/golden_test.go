@@ -89,8 +89,8 @@ func jsonValue(t *testing.T, data []byte) any {
 	return v
 }
 
-// A release's own topics have the version that TopicVersion gives; which one it
-// is does not depend on the protocol version that the release was told.
+// A release's own topics have the version that TopicVersion returns; which one it
+// is does not depend on the protocol version that the release was configured with.
 func TestTopicVersion(t *testing.T) {
 	topics := 0
 	for _, g := range goldens(t) {

@@ -185,10 +185,10 @@ func TestKafkaAgrees(t *testing.T) {
 		_, ok, reason := o.through(t, kind, data)
 		// Kafka takes odd spellings of a partition's number and negative ones, does
 		// not look at what moves in a partition that is not there, and cuts the
-		// recovery state down to a byte. It believes leaders and epochs that nobody
+		// recovery state down to a byte. It accepts leaders and epochs that no broker
 		// can have written, and counts on from them.
-		if ourErr != nil && ok && !slices.ContainsFunc([]string{"no partition number", "adding_replicas", "removing_replicas", "neither 0 nor 1",
-			"impossible leader", "impossible controller epoch", "a leader epoch that cannot be"},
+		if ourErr != nil && ok && !slices.ContainsFunc([]string{"not a partition number", "adding_replicas", "removing_replicas", "neither 0 nor 1",
+			"impossible leader", "impossible controller epoch", "negative or cannot be raised"},
 			func(s string) bool { return strings.Contains(ourErr.Error(), s) }) {
 			r.Fatalf("%s %q: Kafka reads it, we do not: %v", kind, data, ourErr)
 		}

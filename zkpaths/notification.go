@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-const noticeRemedy = "it is passed over; remove the node if it stays"
+const noticeRemedy = "it is skipped; remove the node if it stays"
 
 // EncodeISRNotification returns the payload by which a leader announces that it
 // changed these partitions' ISR (spec/controller.md §1.11).
@@ -146,7 +146,7 @@ func DesanitizeEntity(s string) (string, error) {
 			}
 			n, err := strconv.ParseUint(s[i+1:i+3], 16, 8)
 			if err != nil {
-				return "", fmt.Errorf("%q is not a percent-encoded name: %q is no hexadecimal number", s, s[i+1:i+3])
+				return "", fmt.Errorf("%q is not a percent-encoded name: %q is not a hexadecimal number", s, s[i+1:i+3])
 			}
 			b = append(b, byte(n))
 			i += 2

@@ -57,7 +57,7 @@ func impossible(l kafka.Leadership) string {
 	case l.Leader < kafka.NoLeader:
 		return fmt.Sprintf("has the impossible leader %d", l.Leader)
 	case l.LeaderEpoch < 0 || l.LeaderEpoch == math.MaxInt32:
-		return fmt.Sprintf("has a leader epoch that cannot be, or cannot be raised: %d", l.LeaderEpoch)
+		return fmt.Sprintf("has a leader epoch that is negative or cannot be raised: %d", l.LeaderEpoch)
 	case l.ControllerEpoch < 0:
 		return fmt.Sprintf("has the impossible controller epoch %d", l.ControllerEpoch)
 	}

@@ -291,7 +291,7 @@ func slowReplicaMap(o object, name string) (map[int32][]kafka.BrokerID, error) {
 	for _, key := range inner.names() {
 		n, ok := parseNumber(key)
 		if !ok { // "01" would leave open which of two lists is meant
-			return nil, field(name, fmt.Errorf("has the key %q, which is no partition number", key))
+			return nil, field(name, fmt.Errorf("has the key %q, which is not a partition number", key))
 		}
 		var err error
 		if out[n], err = inner.brokers(key); err != nil {

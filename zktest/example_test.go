@@ -53,7 +53,7 @@ func ExampleZooKeeper_Expire() {
 	// held: false
 }
 
-// A leader dies and somebody else leads.
+// A leader dies and another broker leads.
 func ExampleNewCluster() {
 	ctx := context.Background()
 	c, err := zktest.NewCluster(ctx, zktest.InMemory(), zktest.Topic("orders", 1, 2))
@@ -71,9 +71,9 @@ func ExampleNewCluster() {
 		log.Fatal(err)
 	}
 	p, _ := c.Partition("orders", 0)
-	fmt.Println("somebody else leads:", leader != old)
+	fmt.Println("another broker leads:", leader != old)
 	fmt.Println("leader epoch", p.LeaderEpoch, "in-sync replicas", len(p.ISR))
 	// Output:
-	// somebody else leads: true
+	// another broker leads: true
 	// leader epoch 1 in-sync replicas 1
 }

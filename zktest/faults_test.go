@@ -41,7 +41,7 @@ func TestFaults(t *testing.T) {
 				}
 				return c.Restart(ctx, id)
 			}, false},
-		// A clock two minutes fast ends no session, and makes nobody late who has all.
+		// A clock two minutes fast ends no session, and does not make a caught-up follower lag.
 		{"Skew", func(ctx context.Context, c *zktest.Cluster, _, leader kafka.BrokerID) error {
 			return c.Skew(ctx, leader, 2*time.Minute)
 		}, func(ctx context.Context, c *zktest.Cluster, _, leader kafka.BrokerID) error {

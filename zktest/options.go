@@ -55,7 +55,7 @@ func settingsOf(options []Option) (settings, error) {
 	seen := map[kafka.BrokerID]bool{controllerID: true}
 	for _, id := range s.brokers {
 		if id < 0 || seen[id] {
-			return s, fmt.Errorf("zktest: broker id %d: ids are different, not negative and not %d, which the controller has", id, controllerID)
+			return s, fmt.Errorf("zktest: broker id %d: ids must be distinct, not negative and not %d, which is reserved for the controller", id, controllerID)
 		}
 		seen[id] = true
 	}

@@ -141,7 +141,7 @@ func controllerIsABroker(t *testing.T) {
 	if m := metadata(t, c, c.Controller()); !slices.Equal(nodes(m), []int32{2, 3}) || m.ControllerID != 2 && m.ControllerID != 3 {
 		t.Errorf("after the kill: nodes %v, controller %d", nodes(m), m.ControllerID)
 	}
-	for id := kafka.BrokerID(2); id <= 3; id++ { // nobody is left
+	for id := kafka.BrokerID(2); id <= 3; id++ { // no broker is left
 		check(t, c.Kill(ctx, id))
 		check(t, c.Await(ctx, func() bool { p, _ := c.Partition("t", 0); return slices.Equal(p.ISR, []kafka.BrokerID{3}) }))
 	}

@@ -210,7 +210,7 @@ func TestDataDir(t *testing.T) {
 	}
 }
 
-// What cannot be is told.
+// Invalid options are reported.
 func TestBadOptions(t *testing.T) {
 	taken := zktest.StartZooKeeper(t)
 	for want, o := range map[string][]zktest.Option{
@@ -254,7 +254,7 @@ func TestServersOwnLog(t *testing.T) {
 	}
 }
 
-// A leader dies, somebody else leads; it comes back and is in sync again.
+// A leader dies, another broker leads; it comes back and is in sync again.
 func TestFailover(t *testing.T) {
 	for _, release := range []string{"2.3", "2.6", "3.9"} {
 		t.Run(release, func(t *testing.T) {
@@ -366,7 +366,7 @@ func TestKafkaClientInMemory(t *testing.T) {
 	if resp, err := admin.CreateTopic(t.Context(), 4, 2, nil, "payments"); err != nil || resp.Err != nil {
 		t.Fatal(err, resp.Err)
 	}
-	if err := c.Await(t.Context(), func() bool { // brokers are told a moment later
+	if err := c.Await(t.Context(), func() bool { // brokers learn of it a moment later
 		topics, err := admin.ListTopics(t.Context(), "payments")
 		return err == nil && len(topics["payments"].Partitions) == 4
 	}); err != nil {

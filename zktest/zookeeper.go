@@ -55,7 +55,7 @@ func newZooKeeper(s settings) (*ZooKeeper, error) {
 	var err error
 	if !s.inMemory {
 		if l, err = net.Listen("tcp", s.address); err != nil {
-			return nil, fmt.Errorf("zktest: open ZooKeeper's port: %w; give another Address, or stop who has it", err)
+			return nil, fmt.Errorf("zktest: open ZooKeeper's port: %w; give another Address, or stop the process that uses it", err)
 		}
 		z.address = l.Addr().String()
 		s.server.ClientPort = l.Addr().(*net.TCPAddr).Port
@@ -159,7 +159,7 @@ func (z *ZooKeeper) Await(ctx context.Context, ok func() bool) error {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return fmt.Errorf("zktest: what was waited for did not come: %w", context.Cause(ctx))
+			return fmt.Errorf("zktest: the awaited condition was not met: %w", context.Cause(ctx))
 		}
 	}
 	return nil

@@ -91,7 +91,7 @@ func TestBrokerConfigsAtRunTime(t *testing.T) {
 		t.Errorf("read %d records: %+v", len(got), got)
 	}
 
-	for key, why := range map[string]string{"num.io.threads": "has no effect", "listeners": "cannot be changed", "broker.id": "cannot be changed", "message.max.bytes": "no whole number",
+	for key, why := range map[string]string{"num.io.threads": "has no effect", "listeners": "cannot be changed", "broker.id": "cannot be changed", "message.max.bytes": "not a whole number",
 		"listener.name.internal.ssl.key.password": "has no effect", "num.replica.fetchers": "less than 1"} {
 		value := "0"
 		if key == "message.max.bytes" {

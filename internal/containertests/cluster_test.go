@@ -56,7 +56,7 @@ func TestEnsembleFailover(t *testing.T) {
 	}
 }
 
-// The server stops and starts again within the sessions' time: nobody loses
+// The server stops and starts again within the sessions' time: no client loses
 // anything, and what changed meanwhile is seen.
 func TestZooKeeperRestarts(t *testing.T) {
 	requireDocker(t)

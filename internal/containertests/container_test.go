@@ -123,7 +123,7 @@ func startEnsemble(t *testing.T) []zooKeeperContainer {
 	return nodes
 }
 
-// srvr asks from outside; "" where nobody answers.
+// srvr asks from outside; it returns "" if the server does not answer.
 func (z zooKeeperContainer) srvr() string {
 	s, err := real.FourLetterWord(z.addr, "srvr")
 	if err != nil {

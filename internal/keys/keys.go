@@ -120,13 +120,13 @@ func (k Key) checkType(value string) string {
 		}
 	case k.Type == double:
 		if _, err := strconv.ParseFloat(value, 64); err != nil {
-			return fmt.Sprintf("%q is no number", value)
+			return fmt.Sprintf("%q is not a number", value)
 		}
 	case k.Whole():
 		bits := map[kafka.ConfigType]int{short: 16, integer: 32, long: 64}[k.Type]
 		n, err := strconv.ParseInt(value, 10, bits)
 		if err != nil {
-			return fmt.Sprintf("%q is no whole number of %d bits", value, bits)
+			return fmt.Sprintf("%q is not a whole number of %d bits", value, bits)
 		}
 		if n < k.Min {
 			return fmt.Sprintf("%d is less than %d", n, k.Min)

@@ -22,7 +22,7 @@ var refusals = map[string]Refusal{
 	"security.inter.broker.protocol":   {Brokers, "emulated brokers would replicate without TLS or SASL", realBrokers, nil},
 	"zookeeper.ssl.client.enable": {ZooKeeperClient | Dev, "the connection to ZooKeeper would not be encrypted",
 		"remove the key and give ZooKeeper's plain client port", nil},
-	"zookeeper.set.acl": {Dev, "the znodes of dev are open to everybody", "remove the key, or use the commands zookeeper and broker", nil},
+	"zookeeper.set.acl": {Dev, "the znodes of dev are open to every client", "remove the key, or use the commands zookeeper and broker", nil},
 	"process.roles": {Controller | Brokers, "this configures a KRaft node, whose metadata are not in ZooKeeper",
 		"give the configuration of a broker in ZooKeeper mode", nil},
 	"zookeeper.metadata.migration.enable": {Brokers, "emulated brokers would not take part in the migration to KRaft", realBrokers, nil},

@@ -40,7 +40,7 @@ func Of(path string, keys map[string]string) (Properties, error) {
 	if text, ok := keys["broker.id"]; ok {
 		id, err := strconv.ParseInt(text, 10, 32)
 		if err != nil || id < 0 {
-			return Properties{}, fmt.Errorf("%s has broker.id=%q, which is no broker id; repair it", path, text)
+			return Properties{}, fmt.Errorf("%s has broker.id=%q, which is not a broker id; repair it", path, text)
 		}
 		m.BrokerID = new(int32(id))
 	}

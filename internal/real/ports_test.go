@@ -7,7 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/real"
 )
 
-// Nobody is given a port that somebody else was given a moment ago and has not
+// No caller gets a port that another one got a moment ago and has not
 // opened yet.
 func TestFreePortsDiffer(t *testing.T) {
 	const askers, each = 8, 25

@@ -107,7 +107,7 @@ func TestKcat(t *testing.T) {
 	}
 }
 
-// franz-go: what a program does with brokers, and what it is told when it errs.
+// franz-go: what a program does with brokers, and the errors that it gets.
 func TestFranzGo(t *testing.T) {
 	c := startTarget(t)
 	admin := kadm.NewClient(kafkaClient(t, c.seeds...))

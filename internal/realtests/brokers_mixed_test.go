@@ -22,7 +22,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/real"
 )
 
-// createOn makes a topic whose replicas are given, as nobody but the test should
+// createOn creates a topic with the given replicas, as only the test should
 // choose them.
 func createOn(ctx context.Context, t *testing.T, cl *kgo.Client, topic string, configs map[string]string, replicas ...[]int32) {
 	t.Helper()
@@ -197,7 +197,7 @@ func mixedCluster(t *testing.T, release, ibp string, ours bool) {
 		s, ok := statusOf(t, zk)
 		return ok && s.has(2, 3) && len(s.Leaderless) == 0 && (s.Controller != nil || !ours)
 	})
-	if ours { // else nobody elects
+	if ours { // otherwise no election happens
 		produceMixed(ctx, t, seeds, "mix", 3000, 1000)
 	}
 	theirs.again(t)
@@ -219,7 +219,7 @@ func mixedCluster(t *testing.T, release, ibp string, ours bool) {
 	}
 }
 
-// configsOf returns what a broker tells of a configuration.
+// configsOf returns what a broker reports for a configuration.
 func configsOf(ctx context.Context, t *testing.T, cl *kgo.Client, broker int, kind kmsg.ConfigResourceType, name string) map[string]kmsg.DescribeConfigsResponseResourceConfig {
 	t.Helper()
 	req := kmsg.NewPtrDescribeConfigsRequest()

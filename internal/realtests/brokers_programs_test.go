@@ -15,7 +15,7 @@ import (
 // programSteps is what each program of testdata/clients says it has done.
 var programSteps = []string{"create", "acks=0", "acks=1", "acks=all", "idempotent", "consume", "group", "committed", "configs", "partitions", "groups", "delete"}
 
-// The same story through client libraries of four languages: see
+// The same scenario through client libraries of four languages: see
 // testdata/clients/README.md.
 func TestClientPrograms(t *testing.T) {
 	requireOurs(t)
@@ -51,7 +51,7 @@ func TestClientPrograms(t *testing.T) {
 	}
 }
 
-// programOf installs a client library and gives the command that runs our
+// programOf installs a client library and returns the command that runs our
 // program for it.
 func programOf(t *testing.T, client, needs string) []string {
 	t.Helper()

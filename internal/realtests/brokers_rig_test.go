@@ -89,7 +89,7 @@ type silent struct{}
 // Printf says nothing.
 func (silent) Printf(string, ...any) {}
 
-// awaitBrokers waits until exactly these brokers are registered and somebody is in charge.
+// awaitBrokers waits until exactly these brokers are registered and a controller is active.
 func awaitBrokers(t *testing.T, zk string, ids ...int) {
 	t.Helper()
 	await(t, fmt.Sprintf("brokers %v registered", ids), func() bool {

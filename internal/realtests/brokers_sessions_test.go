@@ -13,8 +13,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/real"
 )
 
-// tellOfSessions makes a broker of Kafka's write down what each fetch is to it.
-func tellOfSessions(ctx context.Context, t *testing.T, cl *kgo.Client, broker int32) {
+// logFetchSessions makes a Kafka broker log how it classifies each fetch.
+func logFetchSessions(ctx context.Context, t *testing.T, cl *kgo.Client, broker int32) {
 	t.Helper()
 	const brokerLogger = 8
 	await(t, "Kafka tells of fetch sessions", func() bool {
@@ -61,7 +61,7 @@ func fetchSessions(t *testing.T, release, ibp string) {
 	awaitHealthy(t, zk, 4)
 	sessions := func() {
 		t.Helper()
-		tellOfSessions(ctx, t, cl, 1)
+		logFetchSessions(ctx, t, cl, 1)
 		produceSome(ctx, t, cl, "orders") // acks=all: the follower has them
 		await(t, "incremental fetches", func() bool {
 			return strings.Contains(theirs.out.String(), "incremental FetchContext for session id")

@@ -29,8 +29,8 @@ type tools struct {
 	stderr    output
 }
 
-// tool is the tools within one test. What goes wrong is often told in a command's
-// output alone: the exit code says little (spec/environment.md §6).
+// tool is the tools within one test. What goes wrong is often reported in a command's
+// output alone: the exit code says little.
 type tool struct {
 	*tools
 	t *testing.T
@@ -122,7 +122,7 @@ func (k tool) run(stdin, class string, args ...string) string {
 		select {
 		case answer, ok := <-k.answers:
 			words := strings.Split(answer, " ")
-			if ok && words[0] != number { // of a command that somebody had no patience with
+			if ok && words[0] != number { // of a command that timed out
 				continue
 			}
 			if len(words) != 3 {
@@ -150,7 +150,7 @@ func (k tool) once(patterns []string, class string, args ...string) {
 }
 
 // want runs a command that looks until its output has all of the patterns: what
-// one broker was told another one may show a moment later.
+// one broker has received another one may show a moment later.
 func (k tool) want(patterns []string, class string, args ...string) string {
 	k.t.Helper()
 	tick := time.NewTicker(200 * time.Millisecond)

@@ -59,7 +59,7 @@ func createAt(t *testing.T, address string) kafka.ErrorCode {
 // process is killed, so broker and controller go together; one of the others
 // takes over and elects leaders. The dead one returns and is taken into the
 // ISRs, which leaders can only ask of the new controller. At the end each
-// leaves in good order, the controller among them.
+// leaves cleanly, the controller among them.
 func TestBrokersAsCandidates(t *testing.T) {
 	z := real.ZooKeeper(t)
 	zk := z.Addr() + "/kafka"

@@ -15,8 +15,8 @@ func TestSessionsExpire(t *testing.T) {
 	sessionsExpire(t, p.Addr(), z.Addr(), func() (heal func()) { p.Cut(); return p.Restore })
 }
 
-// The embedded server is told that sessions are over, whenever one likes: the
-// controller hears it from the server, and is elected anew at once, ten times.
+// The embedded server expires sessions on demand: the
+// controller learns of it from the server, and is elected anew at once, ten times.
 func TestSessionsEnded(t *testing.T) {
 	z := real.ZooKeeper(t, real.On(real.Embedded))
 	zk := z.Addr() + "/kafka"

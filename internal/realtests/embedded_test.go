@@ -66,7 +66,7 @@ func recordWarnings(t *testing.T, lives int) {
 	}
 }
 
-// liveOn plays one life of two brokers and gives the kinds of warnings and
+// liveOn plays one life of two brokers and returns the kinds of warnings and
 // errors that they printed, each with one example.
 func liveOn(t *testing.T, z *real.ZKServer) map[string]string {
 	zk := z.Addr() + "/kafka"

@@ -117,7 +117,7 @@ func roundTrip(t *testing.T, topic string, n, want int, seeds ...string) {
 }
 
 // Brokers of 3.9.1 under our visible controller: create, produce, consume, a
-// leader killed, back again, moved away, shut down in good order, deleted.
+// leader killed, back again, moved away, shut down cleanly, deleted.
 func TestKafka391(t *testing.T) {
 	real.Require(t, real.Kafka)
 	z := real.ZooKeeper(t)
@@ -158,7 +158,7 @@ func TestKafka391(t *testing.T) {
 	roundTrip(t, "orders", 100, 300, seeds[1:]...)
 
 	brokers[1].leaveKafka()
-	await(t, "broker 2 left in good order", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 3) && len(s.Leaderless) == 0 })
+	await(t, "broker 2 left cleanly", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 3) && len(s.Leaderless) == 0 })
 	if !contains(brokers[1].child, "Controlled shutdown request returned successfully") {
 		t.Error("broker 2 did not get leave from the controller")
 	}

@@ -41,7 +41,7 @@ func runTests(m *testing.M) int {
 // patience is how long anything may take on a busy machine.
 const patience = 2 * time.Minute
 
-// await looks at a condition until it holds, and tells how long that took.
+// await polls a condition until it holds, and logs how long that took.
 func await(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	begin := time.Now()
@@ -128,7 +128,7 @@ func (c *child) leave(within time.Duration) {
 	c.t.Logf("%-58s %6d ms", c.name+" left", time.Since(begin).Milliseconds())
 }
 
-// zkc runs a one-shot command and gives its output and exit code.
+// zkc runs a one-shot command and returns its output and exit code.
 func zkc(t *testing.T, args ...string) (string, int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
