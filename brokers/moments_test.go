@@ -42,7 +42,7 @@ func moment(t *rapid.T, re *regexp.Regexp, printed string) int {
 // follows after more than 5 s and at most 7.5 s, or, if nothing was announced for a
 // minute, at the next check, every 2.5 s (§6.3). The check of the same millisecond
 // comes before the write: both tasks begin with the process, that one first (§1.5).
-// With its first fetch the follower is back. Recordings of real brokers lie within (§15).
+// With its first fetch the follower is back. Recordings of real brokers agree.
 func TestMoments(t *testing.T) {
 	for _, c := range []struct {
 		profile string
