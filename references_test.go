@@ -1,0 +1,227 @@
+package zkcontroller_test
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+var (
+	webAddress = regexp.MustCompile(`\w+://[^\s)]+`)
+	// pageOrSection matches the name of a Markdown file with an optional anchor, or a section number.
+	pageOrSection = regexp.MustCompile(`([\w./-]*\w\.md\b(?:#[\w-]+)?)|§ ?(\d+(?:\.\d+)*)`)
+	// sectionGap matches what may separate a page from its sections, including a line break in a comment.
+	sectionGap   = regexp.MustCompile("^(?:[\\s,`()/#]|and|to)*$")
+	rowNumber    = regexp.MustCompile(`\b(?:[BC]-\d{3}|I-\d{2})\b`)
+	adrNumber    = regexp.MustCompile(`(?:adr/|ADR |decisions? )(\d{4}|D\d+)\b`)
+	markdownLink = regexp.MustCompile(`\]\(([^\s)]+)\)`)
+	codeBlock    = regexp.MustCompile("(?s)```.*?```")
+	codeSpan     = regexp.MustCompile("`[^`]*`")
+	notInAnchor  = regexp.MustCompile(`[^\pL\pN_ -]`)
+)
+
+// A repository holds the text files of a source tree and what references can point to.
+type repository struct {
+	texts map[string]string
+	// targets contains paths, "path#anchor", "path §1.2", and from docs/ also "§1.2", "C-001" and "adr/0001".
+	targets map[string]bool
+}
+
+// readRepository walks the tree instead of asking git, so that it also works in a source archive.
+func readRepository(t *testing.T, tree fs.FS) repository {
+	t.Helper()
+	r := repository{map[string]string{}, map[string]bool{}}
+	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		hidden := strings.HasPrefix(d.Name(), ".") && name != "." && name != ".ci"
+		if d.IsDir() && (hidden || slices.Contains([]string{"bin", "out", "dist", "vendor", "node_modules"}, d.Name())) {
+			return fs.SkipDir
+		}
+		r.targets[name] = true
+		if !d.Type().IsRegular() {
+			return nil
+		}
+		data, err := fs.ReadFile(tree, name)
+		if bytes.IndexByte(data, 0) < 0 {
+			r.texts[name] = string(data)
+		}
+		if path.Ext(name) == ".md" {
+			r.indexPage(name)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func (r repository) indexPage(name string) {
+	if path.Dir(name) == "docs/adr" {
+		number, _, _ := strings.Cut(path.Base(name), "-")
+		r.targets["adr/"+number] = true
+	}
+	isSpec := path.Dir(name) == "docs/spec" && path.Base(name) != "coverage.md"
+	for line := range strings.Lines(blank(codeBlock, r.texts[name])) {
+		marker, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
+		first, _, _ := strings.Cut(rest, " ")
+		switch {
+		case strings.HasPrefix(marker, "#"):
+			anchor := strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(rest), ""), " ", "-")
+			section := "§" + strings.TrimSuffix(first, ".")
+			r.targets[name+"#"+anchor] = true
+			r.targets[name+" "+section] = true
+			if isSpec {
+				r.targets[section] = true
+			}
+		case marker == "|" && isSpec && rowNumber.MatchString(first):
+			r.targets[first] = true
+		}
+	}
+}
+
+// blank removes the matches of re from text but keeps the line numbers.
+func blank(re *regexp.Regexp, text string) string {
+	return re.ReplaceAllStringFunc(text, func(s string) string { return strings.Repeat("\n", strings.Count(s, "\n")) })
+}
+
+// findPage resolves ref against the directory of the file from, its parents, and docs/.
+// It returns the path without the anchor, or "" if the page or the anchor is missing.
+func (r repository) findPage(from, ref string) string {
+	var dirs []string
+	for dir := path.Dir(from); dir != "."; dir = path.Dir(dir) {
+		dirs = append(dirs, dir)
+	}
+	for _, dir := range append(dirs, ".", "docs") {
+		if target := path.Join(dir, ref); r.targets[target] {
+			page, _, _ := strings.Cut(target, "#")
+			return page
+		}
+	}
+	return ""
+}
+
+// brokenReferences returns one message for each reference in the named file that has no target.
+func (r repository) brokenReferences(name string) []string {
+	var broken []string
+	text := r.texts[name]
+	report := func(offset int, target string) {
+		broken = append(broken, fmt.Sprintf("%s:%d: %s does not exist", name, 1+strings.Count(text[:offset], "\n"), target))
+	}
+	require := func(offset int, target string) {
+		if !r.targets[target] {
+			report(offset, target)
+		}
+	}
+	// A section directly after a page must be in that page; any other must be in some specification.
+	page, end := "", 0
+	for _, m := range matches(pageOrSection, text, ".md", "§") {
+		switch {
+		case m[2] >= 0:
+			if page = r.findPage(name, text[m[2]:m[3]]); page == "" {
+				report(m[0], text[m[2]:m[3]])
+			}
+		case page != "" && sectionGap.MatchString(text[end:m[0]]):
+			require(m[0], page+" §"+text[m[4]:m[5]])
+		default:
+			page = ""
+			require(m[0], "§"+text[m[4]:m[5]])
+		}
+		end = m[1]
+	}
+	for _, m := range matches(rowNumber, text, "B-", "C-", "I-") {
+		require(m[0], text[m[0]:m[1]])
+	}
+	for _, m := range matches(adrNumber, text, "adr/", "ADR ", "decision") {
+		require(m[0], "adr/"+text[m[2]:m[3]])
+	}
+	if path.Ext(name) == ".md" {
+		text = blank(codeSpan, blank(codeBlock, text))
+		for _, m := range matches(markdownLink, text, "](") {
+			if link := text[m[2]:m[3]]; link[0] == '#' {
+				require(m[0], name+link)
+			} else {
+				require(m[0], path.Join(path.Dir(name), link))
+			}
+		}
+	}
+	return broken
+}
+
+// matches returns the submatch offsets of re in text, outside URLs. For speed it
+// searches only the lines that contain one of the hints.
+func matches(re *regexp.Regexp, text string, hints ...string) [][]int {
+	var all [][]int
+	offset := 0
+	for line := range strings.Lines(text) {
+		if slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(line, hint) }) {
+			line = webAddress.ReplaceAllStringFunc(line, func(s string) string { return strings.Repeat(" ", len(s)) })
+			for _, m := range re.FindAllStringSubmatchIndex(line, -1) {
+				for i := range m {
+					if m[i] >= 0 {
+						m[i] += offset
+					}
+				}
+				all = append(all, m)
+			}
+		}
+		offset += len(line)
+	}
+	return all
+}
+
+// TestReferences checks that every page, section, row, ADR, link and anchor that a text file cites exists.
+func TestReferences(t *testing.T) {
+	r := readRepository(t, os.DirFS("."))
+	for _, name := range []string{"README.md", "doc.go", "conformance/README.md", "testdata/scenarios/elections"} {
+		if r.texts[name] == "" {
+			t.Errorf("%s was not read", name)
+		}
+	}
+	delete(r.texts, "references_test.go") // its examples are broken on purpose
+	for _, name := range slices.Sorted(maps.Keys(r.texts)) {
+		for _, message := range r.brokenReferences(name) {
+			t.Error(message)
+		}
+	}
+}
+
+func TestReferencesReportsMissingTargets(t *testing.T) {
+	for _, tc := range []struct{ file, text, want string }{
+		{"p/x.go", "spec/a.md §1, §1.2; see also §7, C-001, adr/0001, https://example.org/gone.md", ""},
+		{"docs/x.md", "# Top\n[a](spec/a.md#12-the-brokers-id) [b](#top) [c](adr/) `f[T](x)` [d](https://example.org)", ""},
+		{"p/x.go", "\nspec/gone.md", "p/x.go:2: spec/gone.md"},
+		{"p/x.go", "spec/a.md §1.3", "a.md §1.3"},
+		{"p/x.go", "spec/a.md §1 and\n// §7", "a.md §7"},
+		{"p/x.go", "see §8", "§8"},
+		{"p/x.go", "docs/spec/a.md#gone", "#gone"},
+		{"p/testdata/x", "# C-002", "C-002"},
+		{".ci/run", "decision 0002", "adr/0002"},
+		{"p/x.go", "design decision D5", "adr/D5"},
+		{"p/x.md", "[a](spec/a.md)", "p/spec/a.md"},
+		{"x.md", "[a](gone.go)", "gone.go"},
+		{"x.md", "```\n# comment\n```\n[a](#comment)", "x.md:4: x.md#comment"},
+	} {
+		r := readRepository(t, fstest.MapFS{
+			"docs/spec/a.md":        {Data: []byte("## 1. One\n### 1.2 The broker's `id`\n| C-001 | unlike C-002 |\n")},
+			"docs/spec/b.md":        {Data: []byte("## 7. Seven\n")},
+			"docs/spec/coverage.md": {Data: []byte("| C-002 | |\n")},
+			"docs/adr/0001-x.md":    {},
+			tc.file:                 {Data: []byte(tc.text)},
+		})
+		got := strings.Join(r.brokenReferences(tc.file), "\n")
+		if (got == "") != (tc.want == "") || !strings.Contains(got, tc.want) {
+			t.Errorf("%s with %q: got %q, want %q", tc.file, tc.text, got, tc.want)
+		}
+	}
+}
