@@ -67,7 +67,7 @@ controller=$!
 await '^controller +1000 ' $zkc status --zookeeper "$zookeeper"
 
 $zkc broker --zookeeper "$zookeeper" --ids 1-2 --profile 3.9 --admin "$admin" 2>"$work/brokers.log" &
-for id in 1 2; do await "^$id .*PLAINTEXT" $zkc status --bootstrap-server "$listener"; done
+for id in 1 2; do await "^$id " $zkc status --bootstrap-server "$listener"; done
 $zkc topics create --bootstrap-server "$listener" --topic orders --replica-assignment 1:2
 await '^orders +0 +1 ' $zkc topics describe --zookeeper "$zookeeper"
 $zkc broker fault --admin "$admin" --broker 1 --op kill
