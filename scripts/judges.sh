@@ -30,6 +30,11 @@ port=${ZKC_JUDGE_PORT:-27000}
 export ZK_CACHE=$PWD/.cache/zk PEER_CACHE=$PWD/.cache/peersuite
 mkdir -p "$bin" "$out" "$ZK_CACHE"
 
+build() {
+  [ -n "${built:-}" ] || (cd "$judges" && $go build -o "$bin/" ./judge ./ctlbench ./zkdiff) || exit 1
+  built=yes
+}
+
 verdict() { # NAME CODE LAST-LINES LOG
   echo "--- $1: $([ "$2" = 0 ] && echo ok || echo FAILED), $((SECONDS - began)) s, log $4"
   tail -n "$3" "$4" | sed 's/^/    /'
@@ -55,6 +60,7 @@ runjudge() { # JUDGE
   local need began=$SECONDS
   need=$(missing "$1")
   if [ -z "$need" ]; then
+    build
     "$1"
   elif [ "$form" = short ] && [[ ,${REQUIRE_REAL:-}, != *,${need#*:},* ]]; then
     echo "--- $1: skipped, no ${need%:*}"
@@ -197,6 +203,7 @@ together() { # JUDGE[+JUDGE...]
     runjudge "$1"
     return
   fi
+  build
   for name in "${names[@]}"; do
     runjudge "$name" >"$out/$name.verdict" 2>&1 &
     pids+=($!)
@@ -241,7 +248,6 @@ main() {
         ;;
     esac
   done
-  (cd "$judges" && $go build -o "$bin/" ./judge ./ctlbench ./zkdiff) || exit 1
   for name in "$@"; do
     together "$name" || failed+=("$name")
   done

@@ -12,6 +12,7 @@ export CGO_ENABLED=0 GOFLAGS="${GOFLAGS:-$($go env GOFLAGS)} -trimpath"
 out=$PWD/.cache/test
 mkdir -p "$out"
 rm -f "$out"/*.log
+touch "$out/began"
 failed=()
 began=$SECONDS
 
@@ -51,6 +52,11 @@ inmodule() ( # DIR LOG ARGS...
 
 # raced runs a command with cgo, which the race detector needs.
 raced() { CGO_ENABLED=1 "$@"; }
+
+# leftovers fails if a test that starts its own binary left testscript's copy of it behind.
+leftovers() {
+  ! find "${TMPDIR:-/tmp}" -maxdepth 1 -name 'testscript-main*' -newer "$out/began" | grep .
+}
 
 realparts() {
   local vars
@@ -136,6 +142,7 @@ TEXT
   background fuzz 5 scripts/fuzz.sh
   step "judges, short form" judges cases traces+zktraces peers bench zkpeers kgo
   step fuzz collect fuzz
+  step "nothing left behind" leftovers
 
   echo "=== real servers that ran"
   grep -hoE 'real: .*' "$out"/*.log | sed -E 's/ (on|at) 127.*//; s/ broker [0-9]+//' | sort | uniq -c

@@ -32,7 +32,7 @@ func startOracle(t *testing.T) *oracle {
 	real.Require(t, real.Kafka)
 	jars := real.JarSet("3.9.1")
 	if jars == "" {
-		real.Missing(t, real.Kafka, "no jars of 3.9.1 under "+real.JarsDir(), "run recipes/kafka-jars.sh DEST 3.9.1 and name DEST in ZKC_JARS")
+		real.Missing(t, real.Kafka, "no jars of 3.9.1 under "+real.JarsDir(), "run scripts/jars.sh DEST 3.9.1 and name DEST in ZKC_JARS")
 	}
 	cmd := exec.CommandContext(t.Context(), "java", "-Xmx200m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
 		"-cp", filepath.Join(jars, "*"), "testdata/KafkaCodec.java")
@@ -133,6 +133,9 @@ func asNewest(c codec, value any) []byte {
 // TestKafkaAgrees: Kafka 3.9.1 reads what we read as the same value, and writes
 // the same JSON for it. Where it reads less or more, the reason stands here.
 func TestKafkaAgrees(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts a JVM; run without -short")
+	}
 	o := startOracle(t)
 	inputs := 0
 	compare := func(c codec, data []byte, differs string) {
