@@ -96,7 +96,7 @@ func panicSite(stack []byte) string {
 		line = strings.TrimSpace(line)
 		if strings.HasPrefix(line, "panic(") {
 			after = true
-		} else if after && strings.HasPrefix(line, "/") && !strings.Contains(line, "/runtime/") {
+		} else if after && strings.Contains(line, ".go:") && !strings.Contains(line, "runtime/") {
 			return line[strings.LastIndexByte(line, '/')+1:]
 		}
 	}
