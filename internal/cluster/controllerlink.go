@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -91,11 +90,12 @@ func (l *controllerLink) Ask(ctx context.Context, controller kafka.Broker, req k
 func (l *controllerLink) AlterPartition(ctx context.Context, controller kafka.Broker, r *brokers.AlterPartitionRequest) (brokers.AlterPartitionAnswer, error) {
 	req := kmsg.NewPtrAlterPartitionRequest()
 	req.BrokerID, req.BrokerEpoch = int32(r.Broker), r.BrokerEpoch
-	names := map[kafka.TopicID]string{}
+	names, index := map[kafka.TopicID]string{}, map[string]int{}
 	for _, p := range r.Partitions {
 		names[p.TopicID] = p.Partition.Topic
-		i := slices.IndexFunc(req.Topics, func(t kmsg.AlterPartitionRequestTopic) bool { return t.Topic == p.Partition.Topic })
-		if i < 0 {
+		i, ok := index[p.Partition.Topic]
+		if !ok {
+			index[p.Partition.Topic] = len(req.Topics)
 			t := kmsg.NewAlterPartitionRequestTopic()
 			t.Topic, t.TopicID = p.Partition.Topic, p.TopicID
 			req.Topics, i = append(req.Topics, t), len(req.Topics)
