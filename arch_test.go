@@ -57,6 +57,9 @@ var mayImport = []importRule{
 	{"internal/znodes", []string{"kafka", "zkpaths", "internal/refusal", "internal/topicplan"}, false},
 	{"internal/accounts", []string{"kafka", "zkpaths", "internal/refusal", "internal/znodes"}, false},
 	{"internal/configchanges", []string{"zkpaths", "internal/znodes"}, false},
+	{"internal/survey", []string{"kafka", "zkpaths"}, false},
+	{"internal/survey/surveytest", anythingButCmd, false},
+	{"internal/report", []string{"kafka", "zkpaths", "internal/survey"}, true},
 	{"bench", nil, false},
 	{"cmd", anything, false},
 }

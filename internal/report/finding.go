@@ -1,0 +1,77 @@
+package report
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Severity says how urgent a finding is.
+type Severity string
+
+const (
+	Info    Severity = "info"
+	Warning Severity = "warning" // it will cause harm later
+	Error   Severity = "error"   // something does not work, or will not
+	Never   Severity = "never"   // a threshold that no finding reaches
+)
+
+func (s Severity) rank() int { return slices.Index([]Severity{Info, Warning, Error, Never}, s) }
+
+// Finding is one cause of trouble.
+type Finding struct {
+	Name      string     `json:"finding"`
+	Severity  Severity   `json:"severity"`
+	About     string     `json:"about"` // the first of All
+	All       []string   `json:"all"`
+	Count     int        `json:"count"`
+	Says      string     `json:"says"`
+	BecauseOf string     `json:"because_of,omitempty"`
+	Evidence  []Evidence `json:"evidence,omitempty"`
+	Remedy    []Remedy   `json:"remedy,omitempty"`
+}
+
+// Evidence is a znode that a finding rests on.
+type Evidence struct {
+	Path    string `json:"path"`
+	Version int32  `json:"version"`
+	Has     string `json:"has"`
+}
+
+// Remedy is something to do or a command to run. One without a condition
+// continues the remedy before it.
+type Remedy struct {
+	If  string `json:"if,omitempty"`
+	Do  string `json:"do,omitempty"`
+	Run string `json:"run,omitempty"`
+}
+
+// NewFinding returns a finding about one or more objects.
+func NewFinding(name string, severity Severity, says string, about ...string) Finding {
+	all := slices.Compact(slices.Sorted(slices.Values(about)))
+	return Finding{Name: name, Severity: severity, Says: says, About: all[0], All: all, Count: len(all)}
+}
+
+// Names joins at most eight names and counts the rest.
+func Names(names []string) string {
+	const limit = 8
+	if len(names) <= limit {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
+}
+
+var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+
+// Command returns a command line of this program, quoted for a POSIX shell.
+func Command(args ...string) string {
+	words := []string{"zkcontroller"}
+	for _, arg := range args {
+		if !plainWord.MatchString(arg) {
+			arg = "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
+		}
+		words = append(words, arg)
+	}
+	return strings.Join(words, " ")
+}

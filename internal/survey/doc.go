@@ -1,0 +1,10 @@
+// Package survey reads Kafka's part of a ZooKeeper tree for the operator tools
+// (spec/operator.md §0.4).
+//
+// A [Source] can only read. A live session, a file and a [Tree] in memory all
+// serve as one. [Read] decodes a source into a [Cluster]; [Copy] keeps its
+// znodes as they are. Both read in batches, parents before children.
+//
+// ZooKeeper cannot read a whole tree at one moment. A node that vanishes during
+// the read is not an error, and one that cannot be used affects only itself.
+package survey

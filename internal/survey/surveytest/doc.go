@@ -1,0 +1,3 @@
+// Package surveytest builds ZooKeeper trees for tests and benchmarks of the
+// operator tools.
+package surveytest
