@@ -57,7 +57,7 @@ var mayImport = []importRule{
 	{"internal/znodes", []string{"kafka", "zkpaths", "internal/refusal", "internal/topicplan"}, false},
 	{"internal/accounts", []string{"kafka", "zkpaths", "internal/refusal", "internal/znodes"}, false},
 	{"internal/configchanges", []string{"zkpaths", "internal/znodes"}, false},
-	{"internal/survey", []string{"kafka", "zkpaths"}, false},
+	{"internal/survey", []string{"kafka", "zkpaths", "zkwire"}, false},
 	{"internal/survey/surveytest", anythingButCmd, false},
 	{"internal/report", []string{"kafka", "zkpaths", "internal/survey"}, true},
 	{"bench", nil, false},

@@ -33,10 +33,7 @@ func (s *Session) CheckIdentity(ctx context.Context) error {
 }
 
 func (s *Session) checkOwner(ctx context.Context, path string) error {
-	if err := s.reserve(ctx, len(path)); err != nil {
-		return err
-	}
-	acl, err := retried(ctx, s, func() ([]zk.ACL, error) { acl, _, err := s.conn.GetACL(s.serverPath(path)); return acl, err })
+	acl, err := s.getACL(ctx, path)
 	if isFinal(ctx, err) {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -47,17 +48,26 @@ func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger
 	opt.ExistingChroot = true
 	s, err := zkstore.Dial(ctx, opt, func(zkpaths.Notice) {})
 	if errors.Is(err, zkstore.ErrNoChroot) {
-		return nil, nil, fmt.Errorf("there is no %s in this ZooKeeper: compare %s with the brokers' zookeeper.connect", opt.Chroot, c.ZooKeeperConnect)
+		return nil, nil, noChrootError{strings.Join(opt.Servers, ","), opt.Chroot}
 	}
 	if err != nil {
 		return nil, nil, withCode(3, err)
 	}
-	return znodes.Guard{Store: s}, func() {
-		// The tool is done; a server that does not answer ends the session by itself.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
-		defer cancel()
-		if err := s.Close(ctx); err != nil {
-			log.WithError(err).Debug("closing the ZooKeeper session")
-		}
-	}, nil
+	return znodes.Guard{Store: s}, func() { closeSession(ctx, s.Close, log) }, nil
+}
+
+// closeSession ends a tool's session. A server that does not answer ends it by itself.
+func closeSession(ctx context.Context, end func(context.Context) error, log logrus.FieldLogger) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+	defer cancel()
+	if err := end(ctx); err != nil {
+		log.WithError(err).Debug("closing the ZooKeeper session")
+	}
+}
+
+// noChrootError reports that ZooKeeper lacks the chroot of the connect string.
+type noChrootError struct{ servers, chroot string }
+
+func (e noChrootError) Error() string {
+	return fmt.Sprintf("there is no %s in this ZooKeeper: compare %s with the brokers' zookeeper.connect", e.chroot, e.servers+e.chroot)
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -18,6 +19,18 @@ const (
 )
 
 func (s Severity) rank() int { return slices.Index([]Severity{Info, Warning, Error, Never}, s) }
+
+// Set, String and Type make a Severity the value of a flag.
+func (s *Severity) Set(word string) error {
+	if Severity(word).rank() < 0 {
+		return errors.New("give error, warning, info or never")
+	}
+	*s = Severity(word)
+	return nil
+}
+
+func (s Severity) String() string { return string(s) }
+func (Severity) Type() string     { return "string" }
 
 // Finding is one cause of trouble.
 type Finding struct {
@@ -68,10 +81,25 @@ var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
 func Command(args ...string) string {
 	words := []string{"zkcontroller"}
 	for _, arg := range args {
-		if !plainWord.MatchString(arg) {
-			arg = "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
-		}
-		words = append(words, arg)
+		words = append(words, quote(arg))
 	}
 	return strings.Join(words, " ")
+}
+
+func quote(word string) string {
+	switch {
+	case plainWord.MatchString(word):
+		return word
+	case isPrintable(word):
+		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	}
+	escaped := []byte("$'")
+	for _, c := range []byte(word) {
+		if c < ' ' || c > '~' || c == '\'' || c == '\\' {
+			escaped = fmt.Appendf(escaped, `\%03o`, c)
+		} else {
+			escaped = append(escaped, c)
+		}
+	}
+	return string(escaped) + "'"
 }

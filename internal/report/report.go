@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -30,6 +31,14 @@ type Source struct {
 	Chroot  string    `json:"chroot,omitempty"`
 	Zxid    string    `json:"zxid,omitempty"`
 	Taken   time.Time `json:"taken,omitzero"`
+}
+
+// At returns s with the given zxid, unless it has one.
+func (s Source) At(zxid int64) Source {
+	if s.Zxid == "" && zxid != 0 {
+		s.Zxid = fmt.Sprintf("%#x", zxid)
+	}
+	return s
 }
 
 // Controller is the holder of /controller.

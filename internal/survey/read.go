@@ -16,7 +16,7 @@ var (
 )
 
 // Read decodes the cluster in src. If src fails, Read returns the error together
-// with what it has read until then; the rest is Unread.
+// with what it has read until then; the rest is Unread. The result has no secrets.
 func Read(ctx context.Context, src Source) (*Cluster, error) {
 	c := &Cluster{Children: map[string][]string{}, NumChildren: map[string]int{}, BrokerConfigs: map[string]*Value[map[string]string]{}}
 	r := reader{newBatch(ctx, src), c}
@@ -64,7 +64,10 @@ func get[T any](r reader, path string, v *Value[T], decode func([]byte) (T, erro
 }
 
 func (r reader) getConfig(path string, v *Value[map[string]string]) {
-	get(r, path, v, func(data []byte) (map[string]string, error) { return zkpaths.DecodeConfig(path, data) })
+	get(r, path, v, func(data []byte) (map[string]string, error) {
+		data, _ = Redact(path, data)
+		return zkpaths.DecodeConfig(path, data)
+	})
 }
 
 func (r reader) readRoots() {

@@ -4,12 +4,23 @@ import (
 	"context"
 
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // Source is a tree that can only be read. It answers every read, in order.
 type Source interface {
 	Read(context.Context, []zkpaths.Read) ([]zkpaths.Node, error)
 }
+
+// ACLSource is a Source that also has ACLs, as a live session does.
+type ACLSource interface {
+	Source
+	// ACL returns the ACL of a node, or the code with which it was refused.
+	ACL(ctx context.Context, path string) ([]ACL, zkpaths.Code, error)
+}
+
+// ACL is one entry of a node's ACL.
+type ACL = zkwire.ACL
 
 // batchSize bounds the raw payloads held at a time, and what is lost if the
 // source fails. A session splits a batch into several requests.

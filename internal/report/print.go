@@ -1,0 +1,116 @@
+package report
+
+import (
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Width is the number of columns that text for people fits into.
+const Width = 100
+
+// Style selects how findings are printed.
+type Style struct {
+	All   bool // also findings of severity info
+	Color bool
+}
+
+var colors = map[Severity]string{Error: "\x1b[31m", Warning: "\x1b[33m", Info: "\x1b[36m"}
+
+// PrintFindings writes each finding, its remedies and an empty line. Text is
+// wrapped; a command has a line of its own and is never broken.
+func PrintFindings(w io.Writer, findings []Finding, style Style) error {
+	const indent = "         "
+	var b strings.Builder
+	for _, f := range findings {
+		if f.Severity == Info && !style.All {
+			continue
+		}
+		text := Wrap(fmt.Sprintf("%-*s%s  ", len(indent), f.Severity, f.Name), indent, Names(f.All)+": "+f.Says)
+		if style.Color {
+			text = colors[f.Severity] + string(f.Severity) + "\x1b[0m" + text[len(f.Severity):]
+		}
+		b.WriteString(text)
+		for _, r := range f.Remedy {
+			if r.If != "" {
+				b.WriteString(Wrap(indent+"- ", indent+"  ", "if "+r.If+": "+r.Do))
+			} else if r.Do != "" {
+				b.WriteString(Wrap(indent+"  ", indent+"  ", r.Do))
+			}
+			if r.Run != "" {
+				b.WriteString(indent + "    " + Printable(r.Run) + "\n")
+			}
+		}
+		b.WriteByte('\n')
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// PrintSummary writes the last line of a report. read says what was read, such as
+// "4 topics, 6 partitions, 3 brokers".
+func PrintSummary(w io.Writer, h *Header, read string, took time.Duration) error {
+	n := map[Severity]int{}
+	for _, f := range h.Findings {
+		n[f.Severity]++
+	}
+	totals := Counted(n[Error], "error") + ", " + Counted(n[Warning], "warning")
+	if n[Info] > 0 {
+		totals += fmt.Sprintf(", %d info", n[Info])
+	}
+	if h.Ignored > 0 {
+		totals += fmt.Sprintf(", %d ignored", h.Ignored)
+	}
+	_, err := io.WriteString(w, Wrap("", "", fmt.Sprintf("%s; %s in %.1f s; %s", totals, read, took.Seconds(), h.Exit)))
+	return err
+}
+
+// Counted returns "1 replica" or "2 replicas".
+func Counted(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return strconv.Itoa(n) + " " + noun
+}
+
+// Wrap returns Printable(text) as lines of at most Width columns. The first line
+// starts with first, the others with indent. Words are never broken.
+func Wrap(first, indent, text string) string {
+	var b strings.Builder
+	line := first
+	for word := range strings.FieldsSeq(Printable(text)) {
+		if utf8.RuneCountInString(line+word) > Width && len(line) > len(indent) {
+			b.WriteString(strings.TrimRight(line, " ") + "\n")
+			line = indent
+		}
+		line += word + " "
+	}
+	return b.String() + strings.TrimRight(line, " ") + "\n"
+}
+
+// Printable escapes control characters, including line breaks, and invalid UTF-8,
+// so that text from a cluster or a file cannot control a terminal.
+func Printable(s string) string {
+	if isPrintable(s) {
+		return s
+	}
+	var b strings.Builder
+	for len(s) > 0 {
+		_, size := utf8.DecodeRuneInString(s)
+		char := s[:size]
+		if !isPrintable(char) {
+			char = strings.Trim(strconv.Quote(char), `"`)
+		}
+		b.WriteString(char)
+		s = s[size:]
+	}
+	return b.String()
+}
+
+func isPrintable(s string) bool {
+	return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsGraphic(r) })
+}

@@ -1,0 +1,61 @@
+package zkstore
+
+import (
+	"context"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkwire"
+)
+
+// Reader is a session that never sends a write request.
+type Reader struct{ s *Session }
+
+// DialReader is like Dial, but always returns ErrNoChroot if the chroot is missing.
+func DialReader(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Reader, error) {
+	opt.ExistingChroot = true
+	s, err := Dial(ctx, opt, notify)
+	if err != nil {
+		return nil, err
+	}
+	return &Reader{s}, nil
+}
+
+// Read is [Session.Read].
+func (r *Reader) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+	return r.s.Read(ctx, reads)
+}
+
+// ACL returns the ACL of a node, or the code with which ZooKeeper refused it.
+func (r *Reader) ACL(ctx context.Context, path string) ([]zkwire.ACL, zkpaths.Code, error) {
+	if err := checkPath(path); err != nil {
+		return nil, zkpaths.Failed, err
+	}
+	entries, err := r.s.getACL(ctx, path)
+	if isFinal(ctx, err) {
+		return nil, zkpaths.Failed, err
+	}
+	var acl []zkwire.ACL
+	for _, e := range entries {
+		acl = append(acl, zkwire.ACL(e))
+	}
+	_, code := classify(err)
+	return acl, code, nil
+}
+
+func (s *Session) getACL(ctx context.Context, path string) ([]zk.ACL, error) {
+	if err := s.reserve(ctx, len(path)); err != nil {
+		return nil, err
+	}
+	return retried(ctx, s, func() ([]zk.ACL, error) { acl, _, err := s.conn.GetACL(s.serverPath(path)); return acl, err })
+}
+
+// Sync is [Session.Sync].
+func (r *Reader) Sync(ctx context.Context) error { return r.s.Sync(ctx) }
+
+// Expired is [Session.Expired].
+func (r *Reader) Expired() <-chan struct{} { return r.s.Expired() }
+
+// Close is [Session.Close].
+func (r *Reader) Close(ctx context.Context) error { return r.s.Close(ctx) }
