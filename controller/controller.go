@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"time"
 
 	"github.com/sirupsen/logrus"
 
@@ -26,6 +27,10 @@ type Controller struct {
 	queue  putter
 	log    logrus.FieldLogger
 
+	// opts.Now is for deadlines. The three clocks differ only with a Tap.
+	wallClock func() time.Time // for timestamps in znodes
+	stopwatch func() time.Time // for statistics; no decision depends on it
+
 	term
 	outbox    outbox
 	candidacy candidacy
@@ -46,7 +51,7 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 		opts: opts, policy: reassign.PolicyOf(opts.Version), store: store, ch: ch, timers: timers, queue: queue,
 		log:   log.WithField("controller_id", opts.ID),
 		term:  newTerm(statemachine.NewContext(opts.Version.AtLeast(kafka.V3_2IV0), opts.DeleteTopics)),
-		known: kafka.NoController,
+		known: kafka.NoController, wallClock: opts.Now, stopwatch: opts.Now,
 	}
 	c.rec = &recorder{c: c, limit: math.MaxInt}
 	c.outbox = outbox{send: c.sendBatch, neverHold: opts.KafkaOrder}
@@ -55,7 +60,12 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 
 // SetStore replaces the session. It may be called only between two events,
 // after Expire was processed.
-func (c *Controller) SetStore(s Store) { c.store = s }
+func (c *Controller) SetStore(s Store) {
+	if c.rec.tap != nil {
+		s = c.rec.tap.Store(s)
+	}
+	c.store = s
+}
 
 // Active reports whether this process is the active controller.
 func (c *Controller) Active() bool { return c.active }
@@ -82,9 +92,9 @@ func (c *Controller) Handle(ctx context.Context, ev events.Event) {
 
 // HandleTogether handles a batch from Queue.Next: one or more events of the same type.
 func (c *Controller) HandleTogether(ctx context.Context, batch []events.Event) {
-	start := c.opts.Now()
+	start := c.stopwatch()
 	c.stats.begin(batch[0].Kind())
-	c.rec.begin(batch)
+	c.rec.begin(batch, start)
 	err := c.handle(ctx, batch)
 	if err == nil || !isFatal(err) {
 		c.outbox.FlushUnlessHeld() // what was written before an error is still announced
@@ -100,7 +110,7 @@ func (c *Controller) HandleTogether(ctx context.Context, batch []events.Event) {
 	}
 	c.repeats.Flush(c.log)
 	c.rec.end(err)
-	c.stats.end(batch[0], c.opts.Now().Sub(start))
+	c.stats.end(batch[0], c.stopwatch().Sub(start))
 }
 
 // failed resigns, retries or logs, depending on a handler's error (spec/controller.md §2.1, adr/0003).

@@ -227,7 +227,7 @@ func (c *Controller) claim(ctx context.Context) (epoch, version int32, err error
 		nodeVersion = 1
 	}
 	c.candidacy.claim = zkpaths.EncodeController(zkpaths.ControllerNode{Version: nodeVersion, Broker: c.opts.ID,
-		Timestamp: c.opts.Now().UnixMilli(), KRaftEpoch: -1})
+		Timestamp: c.wallClock().UnixMilli(), KRaftEpoch: -1})
 	epoch = value + 1
 	raise := zkpaths.Write{Op: zkpaths.Set, Path: zkpaths.ControllerEpoch, Data: zkpaths.EncodeEpoch(epoch), Version: at}
 	if at == noEpoch {

@@ -203,7 +203,7 @@ func (c *Controller) warnOldRequests(ctx context.Context) error {
 		if n.Code != zkpaths.OK {
 			continue
 		}
-		age := c.opts.Now().Sub(time.UnixMilli(n.Stat.Mtime)).Round(time.Second)
+		age := c.wallClock().Sub(time.UnixMilli(n.Stat.Mtime)).Round(time.Second)
 		c.log.WithFields(logrus.Fields{"path": paths[i], "age": age.String()}).
 			Warn(fmt.Sprintf("%s was written %v ago, perhaps while a KRaft controller was in charge; it is carried out now", paths[i], age))
 	}

@@ -195,7 +195,7 @@ func (c *Controller) commitDrafts(group []draft, out []zkpaths.Outcome) {
 		out = out[len(d.writes):]
 		c.state.CommitPartitions(res.Done)
 		c.announce(res.Done)
-		c.reportPartitions(statemachine.OnlinePartition, statemachine.OfflineElection, res)
+		c.reportPartitions(statemachine.OnlinePartition, firstLeader, nil, res)
 		for _, p := range d.Partitions() {
 			for _, id := range p.Assignment.Replicas {
 				c.setReplica(statemachine.Replica{Partition: p, Broker: id}, statemachine.OnlineReplica)

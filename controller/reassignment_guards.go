@@ -37,7 +37,7 @@ func (c *Controller) handOver(ctx context.Context, moves []decide.Move, bad map[
 		c.state.CommitPartitions(res.Done)
 		c.announce(res.Done)
 		c.outbox.FlushUnlessHeld()
-		c.reportPartitions(statemachine.OnlinePartition, statemachine.ReassignElection, statemachine.PartitionResult{Done: res.Done})
+		c.reportPartitions(statemachine.OnlinePartition, handOver, zk, statemachine.PartitionResult{Done: res.Done})
 		for _, f := range res.Failures {
 			bad[f.Partition] = &reassign.Refusal{Code: kafka.InvalidReplicaAssignment, Reason: f.Err.Error()}
 		}

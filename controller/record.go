@@ -31,8 +31,9 @@ type Record struct {
 	Requests    []RecordedRequest `json:"requests,omitempty"`
 	Error       string            `json:"error,omitempty"`
 
-	Cause    *Cause          `json:"cause,omitempty"`    // nil if the event's source gave none
-	Together []RecordedEvent `json:"together,omitempty"` // the rest of the batch
+	Waited   int64           `json:"waited_micros,omitempty"` // time in the queue
+	Cause    *Cause          `json:"cause,omitempty"`         // nil if the event's source gave none
+	Together []RecordedEvent `json:"together,omitempty"`      // the rest of the batch
 
 	OmittedReads       int `json:"omitted_reads,omitempty"` // see SetRecordLimit
 	OmittedTransitions int `json:"omitted_transitions,omitempty"`
@@ -56,6 +57,14 @@ type RecordedRead struct {
 	Data     *string  `json:"data,omitempty"` // null payloads are left out
 	Version  int32    `json:"version"`
 	Children []string `json:"children,omitempty"`
+
+	// Only in record files: the rest of the Stat, and the reason for the code "failed".
+	Czxid       int64  `json:"czxid,omitempty"`
+	Mzxid       int64  `json:"mzxid,omitempty"`
+	Mtime       int64  `json:"mtime,omitempty"`
+	Owner       int64  `json:"owner,omitempty"`
+	NumChildren int32  `json:"num_children,omitempty"`
+	Error       string `json:"error,omitempty"`
 }
 
 // RecordedWrite is one write and its outcome.
@@ -66,6 +75,10 @@ type RecordedWrite struct {
 	Expect  int32   `json:"if_version"`
 	Code    string  `json:"code"`
 	Version int32   `json:"version"` // after it
+
+	// Only in record files.
+	Created string `json:"created,omitempty"` // the path of a sequential znode
+	Error   string `json:"error,omitempty"`   // the reason for the code "failed"
 }
 
 // Transition is a change of state and its cause, or one that failed and why.
@@ -77,6 +90,8 @@ type Transition struct {
 	Leadership *kafka.Leadership `json:"leadership,omitempty"`
 	Unclean    bool              `json:"unclean,omitempty"` // the leader is from outside the ISR: records may be lost
 	Error      string            `json:"error,omitempty"`
+	Chosen     string            `json:"chosen,omitempty"` // as in Decision
+	Rule       string            `json:"rule,omitempty"`
 }
 
 // RecordedRequest is one control request as it was queued.
@@ -85,16 +100,19 @@ type RecordedRequest struct {
 	To         int32    `json:"to"`
 	Partitions []string `json:"partitions"`
 	Omitted    int      `json:"omitted_partitions,omitempty"` // see SetRecordLimit
+	Hash       string   `json:"hash,omitempty"`               // of the whole request; only in record files
 }
 
-// recorder fills a Record while an event runs. Without a sink all its methods
-// do nothing.
+// recorder fills a Record while an event runs. Without a sink or observers all its methods do nothing.
 type recorder struct {
-	c     *Controller
-	sink  func(Record)
-	seq   uint64
-	now   Record
-	limit int
+	c         *Controller
+	sink      func(Record)
+	tap       Tap
+	observers []DecisionObserver // including tap
+	seq       uint64
+	now       Record
+	limit     int
+	notable   int // elections and failures in now
 }
 
 // SetRecorder passes each event's Record to sink, which must not block; nil disables recording. Call it before
@@ -103,46 +121,58 @@ func (c *Controller) SetRecorder(sink func(Record)) { c.rec.sink = sink }
 
 // SetRecordLimit bounds the cost of recording large events. Past this many rows,
 // a Record only counts reads, routine transitions and each request's partitions.
-// Writes, elections and failures are always listed. There is no limit by default.
+// As many elections and failures are listed in addition. There is no limit by default.
 // Call it before events are processed.
 func (c *Controller) SetRecordLimit(rows int) { c.rec.limit = max(rows, 0) }
 
-func (r *recorder) on() bool { return r.sink != nil }
+// on reports whether the Record is to have details.
+func (r *recorder) on() bool { return r.sink != nil || r.tap != nil }
+
+// observed reports whether anybody receives the Record.
+func (r *recorder) observed() bool { return r.sink != nil || len(r.observers) > 0 }
 
 // begin starts a record, and strips the events in batch of their causes.
-func (r *recorder) begin(batch []events.Event) {
+func (r *recorder) begin(batch []events.Event, start time.Time) {
 	r.seq++
 	for i := range batch {
 		ev, why := cause.Unwrap(batch[i])
 		if why != nil {
 			batch[i] = ev
 		}
-		if !r.on() {
+		if !r.observed() {
 			continue
 		}
 		var about any
-		if d, ok := ev.(events.Detailed); ok {
+		if d, ok := ev.(events.Detailed); ok && r.on() {
 			about = d.Details()
 		}
 		if i == 0 {
-			r.now = Record{Seq: r.seq, Time: r.c.opts.Now(), Event: ev.Name(), Cause: why, About: about}
+			r.now = Record{Seq: r.seq, Time: start, Waited: r.c.stats.waiting.Microseconds(), Event: ev.Name(), Cause: why, About: about}
 		} else {
 			r.now.Together = append(r.now.Together, RecordedEvent{Cause: why, About: about})
 		}
 	}
+	if r.tap != nil {
+		r.tap.Begin(batch)
+	}
 }
 
 func (r *recorder) end(err error) {
-	if !r.on() {
+	if !r.observed() {
 		return
 	}
-	r.now.Micros = r.c.opts.Now().Sub(r.now.Time).Microseconds()
+	r.now.Micros = r.c.stopwatch().Sub(r.now.Time).Microseconds()
 	r.now.Active, r.now.Epoch = r.c.active, r.c.state.Epoch
 	if err != nil {
 		r.now.Error = err.Error()
 	}
-	r.sink(r.now)
-	r.now = Record{}
+	if r.sink != nil {
+		r.sink(r.now)
+	}
+	for _, o := range r.observers {
+		o.Handled(r.now)
+	}
+	r.now, r.notable = Record{}, 0
 }
 
 var readNames = map[zkpaths.ReadOp]string{zkpaths.GetData: "getData", zkpaths.GetChildren: "getChildren", zkpaths.Exists: "exists"}
@@ -159,7 +189,7 @@ func text(data []byte) *string {
 }
 
 func (r *recorder) reads(reads []zkpaths.Read, nodes []zkpaths.Node) {
-	if !r.on() {
+	if r.sink == nil {
 		return
 	}
 	listed := min(len(nodes), r.limit-len(r.now.Reads))
@@ -171,7 +201,7 @@ func (r *recorder) reads(reads []zkpaths.Read, nodes []zkpaths.Node) {
 }
 
 func (r *recorder) writes(writes []zkpaths.Write, out []zkpaths.Outcome) {
-	if !r.on() {
+	if r.sink == nil {
 		return
 	}
 	r.now.Writes = slices.Grow(r.now.Writes, len(writes))
@@ -191,6 +221,15 @@ func (r *recorder) admitRoutine() bool {
 	return false
 }
 
+// admitNotable is admitRoutine for elections and failures.
+func (r *recorder) admitNotable() bool {
+	if r.notable++; r.notable <= r.limit {
+		return true
+	}
+	r.now.OmittedTransitions++
+	return false
+}
+
 func (r *recorder) replica(rep statemachine.Replica, to statemachine.ReplicaState) {
 	if r.on() && r.admitRoutine() {
 		r.now.Transitions = append(r.now.Transitions, Transition{Who: rep.Name().String(), From: rep.Replica(rep.Broker).String(), To: to.String()})
@@ -198,12 +237,19 @@ func (r *recorder) replica(rep statemachine.Replica, to statemachine.ReplicaStat
 }
 
 func (r *recorder) request(a control.Addressed) {
-	if !r.on() {
+	if !r.observed() {
 		return
+	}
+	if r.tap != nil {
+		r.tap.Sent(a.Request)
+	}
+	limit := 0
+	if r.on() {
+		limit = r.limit
 	}
 	rec := RecordedRequest{Kind: a.Request.Kind().String(), To: int32(a.To)}
 	list := func(n int, partition func(int) kafka.TopicPartition) {
-		rec.Omitted = max(0, n-r.limit)
+		rec.Omitted = max(0, n-limit)
 		for i := range n - rec.Omitted {
 			rec.Partitions = append(rec.Partitions, partition(i).String())
 		}
@@ -228,22 +274,14 @@ func (r Record) MarshalLine() ([]byte, error) {
 // ---- the state-change log
 
 // reportPartitions records and logs the transitions of partitions and their failures (spec/controller.md §8.3).
-func (c *Controller) reportPartitions(to statemachine.PartitionState, s statemachine.Strategy, res statemachine.PartitionResult) {
+func (c *Controller) reportPartitions(to statemachine.PartitionState, why reason, zk map[*statemachine.Partition]statemachine.ZKState, res statemachine.PartitionResult) {
 	for _, ch := range res.Done {
 		if ch.Unclean {
 			c.stats.unclean++
-			c.repeats.Log(c.stateLog(ch.TopicPartition).WithFields(logrus.Fields{"leader": ch.Leadership.Leader, "leader_epoch": ch.Leadership.LeaderEpoch, "strategy": s.String()}), logrus.WarnLevel, "unclean leader election: the leader is from outside the ISR, so committed records that it lacks are lost")
+			c.repeats.Log(c.stateLog(ch.TopicPartition).WithFields(logrus.Fields{"leader": ch.Leadership.Leader, "leader_epoch": ch.Leadership.LeaderEpoch, "strategy": why.cause}), logrus.WarnLevel, "unclean leader election: the leader is from outside the ISR, so committed records that it lacks are lost")
 		}
-		if c.rec.on() && (ch.Leadership != nil || c.rec.admitRoutine()) {
-			t := Transition{Who: ch.TopicPartition.String(), From: ch.From.String(), To: ch.To.String(), Unclean: ch.Unclean}
-			if ch.Leadership != nil { // copied: the record outlives the event
-				t.Leadership = new(*ch.Leadership)
-				t.Leadership.ISR = slices.Clone(t.Leadership.ISR)
-			}
-			if ch.Leadership != nil && !ch.IsNew {
-				t.Cause = s.String()
-			}
-			c.rec.now.Transitions = append(c.rec.now.Transitions, t)
+		if c.rec.observed() {
+			c.rec.partition(ch, why, zk)
 		}
 		if debug(c.log) {
 			c.stateLog(ch.TopicPartition).WithFields(logrus.Fields{"from": ch.From.String(), "to": ch.To.String(), "leadership": leadershipText(ch.Leadership)}).Debug("partition changed state")
@@ -274,7 +312,7 @@ func (c *Controller) reportReplicas(to statemachine.ReplicaState, done []statema
 
 func (c *Controller) reportFailures(failures []statemachine.Failure) {
 	for _, f := range failures {
-		if c.rec.on() {
+		if c.rec.on() && c.rec.admitNotable() {
 			who := f.Partition.String()
 			if f.Broker != kafka.NoLeader {
 				who = kafka.PartitionReplica{TopicPartition: f.Partition, Broker: f.Broker}.String()

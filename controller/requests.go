@@ -185,6 +185,7 @@ func (c *Controller) writeISRs(ctx context.Context, changes []isrChange, answers
 		switch out[i].Code {
 		case zkpaths.OK:
 			ch.next.ZKVersion = out[i].Version
+			c.rec.decided(ch.Partition, ch.Partition.Leadership, ch.next, leaderAsked, false)
 			ch.Partition.SetLeadership(ch.next)
 			answer.LeaderAndISR = ch.next.LeaderAndISR
 			written = append(written, ch.Partition)

@@ -44,7 +44,7 @@ func (c *Controller) movePartitions(ctx context.Context, ps []*statemachine.Part
 		res := plan.Settle(out)
 		c.state.CommitPartitions(res.Done)
 		c.announce(res.Done)
-		c.reportPartitions(to, s, res)
+		c.reportPartitions(to, electedBy(s), zk, res)
 		all.done = append(all.done, res.Done...)
 		all.failures = append(all.failures, res.Failures...)
 		ps = res.Retry
@@ -136,6 +136,9 @@ func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Repli
 		}
 		res := plan.Settle(out)
 		for _, step := range res.Done {
+			if step.Write >= 0 && c.rec.observed() {
+				c.rec.decided(step.Partition, zk[step.Partition].Leadership, step.Leadership, replicaOffline, false)
+			}
 			step.Partition.SetLeadership(step.Leadership)
 			if !c.state.Queued(step.TopicPartition.Topic) {
 				c.addLeaderAndISR(step.Partition, step.Leadership, kafka.Without(step.Assignment.Replicas, []kafka.BrokerID{step.Broker}), false)
@@ -204,7 +207,7 @@ func (c *Controller) bumpEpochs(ctx context.Context, ps []*statemachine.Partitio
 			ch.Partition.SetLeadership(*ch.Leadership)
 			bumped = append(bumped, ch.Partition)
 		}
-		c.reportPartitions(statemachine.OnlinePartition, statemachine.ReassignElection, res)
+		c.reportPartitions(statemachine.OnlinePartition, epochBump, zk, res)
 		ps = res.Retry
 	}
 	return bumped, nil

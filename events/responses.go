@@ -33,9 +33,14 @@ type UpdateMetadataResponse struct {
 	Request *control.UpdateMetadataRequest
 }
 
-func (UpdateMetadataResponse) Kind() Kind     { return UpdateMetadataResponseKind }
-func (UpdateMetadataResponse) Name() string   { return "UpdateMetadataResponseReceived" }
-func (e UpdateMetadataResponse) Details() any { return e }
+func (UpdateMetadataResponse) Kind() Kind   { return UpdateMetadataResponseKind }
+func (UpdateMetadataResponse) Name() string { return "UpdateMetadataResponseReceived" }
+func (e UpdateMetadataResponse) Details() any {
+	return struct {
+		Broker kafka.BrokerID
+		Error  kafka.ErrorCode
+	}{e.Broker, e.Error}
+}
 
 // StopReplicaResponse is the response to a StopReplica that deletes. Request
 // has what was asked, since a top-level error comes without rows.
@@ -61,11 +66,24 @@ type responseSummary struct {
 	Broker     kafka.BrokerID
 	Error      kafka.ErrorCode
 	Partitions int
-	Errors     map[string]kafka.ErrorCode `json:",omitempty"` // without NONE
+	Errors     map[string]kafka.ErrorCode `json:",omitempty"` // without NONE; empty if there are more than maxListedErrors
+	Failed     int                        `json:",omitempty"` // their number in that case
 }
+
+const maxListedErrors = 1000
 
 func summarize(broker kafka.BrokerID, top kafka.ErrorCode, rows map[kafka.TopicPartition]kafka.ErrorCode) responseSummary {
 	a := responseSummary{Broker: broker, Error: top, Partitions: len(rows), Errors: map[string]kafka.ErrorCode{}}
+	failed := 0
+	for _, code := range rows {
+		if code != kafka.NoError {
+			failed++
+		}
+	}
+	if failed > maxListedErrors {
+		a.Failed = failed
+		return a
+	}
 	for tp, code := range rows {
 		if code != kafka.NoError {
 			a.Errors[tp.String()] = code

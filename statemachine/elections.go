@@ -39,43 +39,27 @@ type Election struct {
 // (spec/controller.md §4.7).
 func (c *Context) Elect(p *Partition, zk kafka.Leadership, s Strategy, uncleanAllowed bool) (Election, bool) {
 	online := func(id kafka.BrokerID) bool { return c.Online(p, id) }
-	inISR := func(id kafka.BrokerID) bool { return slices.Contains(zk.ISR, id) }
-	replicas := p.Assignment.Replicas
+	leader, fit := c.choose(p, zk.ISR, s, nil)
 	var e Election
 	next := zk.LeaderAndISR
+	next.Leader = leader
 	switch s {
 	case OfflineElection, OfflineUncleanElection:
-		e.Recipients = filter(replicas, online)
-		if leader, ok := first(replicas, func(id kafka.BrokerID) bool { return online(id) && inISR(id) }); ok {
-			next.Leader, next.ISR = leader, filter(zk.ISR, online)
-		} else if leader, ok := first(replicas, online); ok && uncleanAllowed {
-			next.Leader, next.ISR, e.Unclean = leader, []kafka.BrokerID{leader}, true
-		} else {
-			return e, false
+		e.Recipients = filter(p.Assignment.Replicas, online)
+		next.ISR = filter(zk.ISR, online)
+		if fit == liveOutOfSync && uncleanAllowed {
+			next.ISR, e.Unclean = []kafka.BrokerID{leader}, true
 		}
 	case ReassignElection:
-		target := p.Assignment.Target()
-		e.Recipients = target
-		leader, ok := first(target, func(id kafka.BrokerID) bool { return online(id) && inISR(id) })
-		if !ok {
-			return e, false
-		}
-		next.Leader = leader
+		e.Recipients = p.Assignment.Target()
 	case PreferredElection:
-		e.Recipients = replicas
-		if len(replicas) == 0 || !online(replicas[0]) || !inISR(replicas[0]) {
-			return e, false
-		}
-		next.Leader = replicas[0]
+		e.Recipients = p.Assignment.Replicas
 	case ControlledShutdownElection:
-		present := func(id kafka.BrokerID) bool { return c.OnlineOrShutting(p, id) }
-		e.Recipients = filter(replicas, present)
-		leader, ok := first(replicas, func(id kafka.BrokerID) bool { return present(id) && inISR(id) && !c.ShuttingDown(id) })
-		if !ok {
-			return e, false
-		}
-		next.Leader = leader
+		e.Recipients = filter(p.Assignment.Replicas, func(id kafka.BrokerID) bool { return c.OnlineOrShutting(p, id) })
 		next.ISR = filter(zk.ISR, func(id kafka.BrokerID) bool { return !c.ShuttingDown(id) })
+	}
+	if fit != liveInSync && !e.Unclean {
+		return e, false
 	}
 	next.LeaderEpoch++
 	if e.Unclean && c.RecoveryState {

@@ -126,6 +126,7 @@ type process struct {
 	timers     timers
 	producers  *brokerport.ProducerIDs
 	observed   func(event string, waited, took time.Duration) // called after every event; set before control runs
+	decisions  controller.DecisionObserver                    // optional; set before assemble
 	inCharge   atomic.Bool                                    // after the last event
 	waiters    waiters
 	leadership leadershipWatch
@@ -214,7 +215,7 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 	p.dispatcher = dispatch.New(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
 		Listener: rules.ControlListener, FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial})
 	ends = append(ends, p.timers.stopAll, checks.close, p.dispatcher.Close)
-	p.controller = recorder.newController(rules, p.leadership.wrap(session), checkedChannels{p.dispatcher, checks}, &p.timers, p.queue, p.log)
+	p.controller = recorder.newController(rules, p.leadership.wrap(session), checkedChannels{p.dispatcher, checks}, &p.timers, p.queue, p.decisions, p.log)
 	p.controller.SetObserver(func(name string, waited, took time.Duration) {
 		if p.inCharge.Load() && !p.controller.Active() {
 			p.resigned.Store(new(p.controller.Gauges()))

@@ -61,19 +61,25 @@ type recordHeader struct {
 	Options map[string]any `json:"options"`
 }
 
-// newController is controller.New for a controller whose events go to the file, if there is one.
+// newController is controller.New for a controller whose events go to the file and to decisions. Both are optional.
 func (r *recordFile) newController(o controller.Options, store controller.Store, ch controller.Channels, timers controller.Timers,
-	queue *controller.Queue, log logrus.FieldLogger) *controller.Controller {
-	if r.file == nil {
+	queue *controller.Queue, decisions controller.DecisionObserver, log logrus.FieldLogger) *controller.Controller {
+	if r.file == nil && decisions == nil {
 		return controller.New(o, store, ch, timers, queue, log)
+	}
+	ports := &causingPorts{Channels: ch, timers: timers, queue: queue, seq: 1}
+	c := controller.New(o, store, ports, ports, ports, log)
+	c.AddDecisionObserver(ports)
+	if decisions != nil {
+		c.AddDecisionObserver(withCauses{decisions})
+	}
+	if r.file == nil {
+		return c
 	}
 	r.putLine(recordHeader{Form: 2, Run: r.run, At: o.Now(), PID: os.Getpid(),
 		Options: map[string]any{"id": o.ID, "version": o.Version.String(), "unclean": o.UncleanElection}})
-	ports := &causingPorts{Channels: ch, timers: timers, queue: queue, seq: 1}
-	c := controller.New(o, store, ports, ports, ports, log)
 	c.SetRecordLimit(recordRows)
 	c.SetRecorder(func(rec controller.Record) {
-		ports.seq = rec.Seq + 1
 		if rec.Cause == nil {
 			rec.Cause = processCause(rec.Event)
 		}

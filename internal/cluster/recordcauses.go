@@ -33,12 +33,28 @@ func (p *causingPorts) Put(ev events.Event) {
 	p.queue.Put(cause.Wrap(ev, cause.Cause{Own: true, SetBy: p.seq}))
 }
 
+func (*causingPorts) Decided(controller.Decision) {}
+
+func (p *causingPorts) Handled(rec controller.Record) { p.seq = rec.Seq + 1 }
+
+// withCauses gives an observer a cause for every event.
+type withCauses struct{ controller.DecisionObserver }
+
+func (o withCauses) Handled(rec controller.Record) {
+	if rec.Cause == nil {
+		rec.Cause = processCause(rec.Event)
+	}
+	o.DecisionObserver.Handled(rec)
+}
+
+func (p *process) tracksCauses() bool { return p.o.Record != "" || p.decisions != nil }
+
 var noticeNames = map[zkpaths.NoticeType]string{zkpaths.NodeCreated: "created", zkpaths.NodeDeleted: "deleted",
 	zkpaths.NodeDataChanged: "data", zkpaths.NodeChildrenChanged: "children"}
 
 // putNotice queues the event that a watch notification became.
 func (p *process) putNotice(ev events.Event, n zkpaths.Notice) {
-	if p.o.Record != "" {
+	if p.tracksCauses() {
 		ev = cause.Wrap(ev, cause.Cause{Notice: noticeNames[n.Type], Path: n.Path})
 	}
 	p.queue.Put(ev)
@@ -46,7 +62,7 @@ func (p *process) putNotice(ev events.Event, n zkpaths.Notice) {
 
 // requestLoop returns the queue as the ports see it.
 func (p *process) requestLoop() endpoint.Loop {
-	if p.o.Record == "" {
+	if !p.tracksCauses() {
 		return p.queue
 	}
 	return requestQueue{p.queue}

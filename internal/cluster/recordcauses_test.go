@@ -88,7 +88,7 @@ func newRecordRig(t testing.TB, zk *sim.ZooKeeper, path string) *recordRig {
 	r := &recordRig{file: file, queue: controller.NewQueue(nil)}
 	o := Defaults(1000, kafka.V3_9IV0)
 	o.Now, o.UUID, o.Rand = time.Now, RandomTopicID, func(int) int { return 0 }
-	r.Controller = file.newController(o, sim.NewStore(zk, func(zkpaths.Notice) {}), r, r, r.queue, orQuiet(nil))
+	r.Controller = file.newController(o, sim.NewStore(zk, func(zkpaths.Notice) {}), r, r, r.queue, nil, orQuiet(nil))
 	return r
 }
 

@@ -1,0 +1,74 @@
+package statemachine
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// fitness is how well a replica qualifies as leader, in ascending order.
+type fitness uint8
+
+const (
+	notLive fitness = iota
+	shuttingDown
+	inOfflineDir
+	liveOutOfSync
+	liveInSync
+)
+
+var fitnessNames = [...]string{"not live", "shutting down", "in an offline log directory", "live, not in sync", "live, in sync"}
+
+func (c *Context) fitness(p *Partition, id kafka.BrokerID, isr []kafka.BrokerID) fitness {
+	switch {
+	case !c.Registered(id):
+		return notLive
+	case c.ShuttingDown(id):
+		return shuttingDown
+	case c.dirOffline(p, id):
+		return inOfflineDir
+	case !slices.Contains(isr, id):
+		return liveOutOfSync
+	}
+	return liveInSync
+}
+
+// choose returns the first of the fittest candidates under a strategy. If seen is not nil, it is called for each
+// candidate that is examined.
+func (c *Context) choose(p *Partition, isr []kafka.BrokerID, s Strategy, seen func(kafka.BrokerID, fitness)) (kafka.BrokerID, fitness) {
+	candidates := p.Assignment.Replicas
+	if s == ReassignElection {
+		candidates = p.Assignment.Target()
+	} else if s == PreferredElection && len(candidates) > 0 {
+		candidates = candidates[:1]
+	}
+	leader, best := kafka.NoLeader, notLive
+	for _, id := range candidates {
+		f := c.fitness(p, id, isr)
+		if seen != nil {
+			seen(id, f)
+		}
+		if f > best {
+			leader, best = id, f
+		}
+		if best == liveInSync {
+			break
+		}
+	}
+	return leader, best
+}
+
+// Why describes the replicas that Elect examines, in order, such as "2 not live; 3 live, in sync".
+// If none is in sync, an unclean election takes the first live one.
+func (c *Context) Why(p *Partition, zk kafka.Leadership, s Strategy) string {
+	text := make([]byte, 0, 128)
+	c.choose(p, zk.ISR, s, func(id kafka.BrokerID, f fitness) {
+		if len(text) > 0 {
+			text = append(text, "; "...)
+		}
+		text = append(strconv.AppendInt(text, int64(id), 10), ' ')
+		text = append(text, fitnessNames[f]...)
+	})
+	return string(text)
+}
