@@ -45,7 +45,7 @@ func (r *recovery) singleMember() bool {
 }
 
 func (s *Server) recoverFrom(store *zkfiles.Store) error {
-	r := &recovery{s: s}
+	r := &recovery{o: s.o}
 	r.Reset()
 	zxid, err := store.Recover(r)
 	if err != nil {
@@ -89,7 +89,8 @@ func (s *Server) firstSnapshot() {
 
 // recovery implements zkfiles.Recovery by building a Tree.
 type recovery struct {
-	s        *Server
+	o        Options
+	before   func(*Tree, *zkwire.Txn) error // see ReadTree
 	tree     *Tree
 	timeouts map[int64]int32 // of live sessions, ms
 	txns     int
@@ -98,7 +99,7 @@ type recovery struct {
 // Reset starts over with a new tree.
 func (r *recovery) Reset() {
 	r.tree = NewTree()
-	r.tree.ExtendedTypes, r.tree.Access = r.s.o.ExtendedTypes, r.s.o.Access
+	r.tree.ExtendedTypes, r.tree.Access = r.o.ExtendedTypes, r.o.Access
 	r.timeouts = map[int64]int32{}
 	r.txns = 0
 }
@@ -126,6 +127,11 @@ func (r *recovery) Node(n zkfiles.Node) error {
 
 // Txn replays a transaction from the log.
 func (r *recovery) Txn(t *zkwire.Txn) error {
+	if r.before != nil {
+		if err := r.before(r.tree, t); err != nil {
+			return err
+		}
+	}
 	r.txns++
 	switch rec := t.Record.(type) {
 	case *zkwire.TxnCreateSession:

@@ -35,6 +35,10 @@ type Options struct {
 	PurgeRetain     int           // snapshots that a purge leaves, 3 if 0
 	PurgeInterval   time.Duration // how often old files are purged; 0: never
 
+	// Tree is the initial data of a server in memory, which takes it over and ends its
+	// sessions. nil: an empty tree.
+	Tree *Tree
+
 	Clock Clock              // nil: the real one
 	Log   logrus.FieldLogger // nil: none
 
@@ -67,6 +71,8 @@ func (o Options) withDefaults() (Options, error) {
 		return o, fmt.Errorf("jute.maxbuffer is %d bytes: less than 1024 leaves no room for a request", o.MaxBuffer)
 	case o.MaxClientCnxns < 0 || o.SnapCount < 0 || o.PurgeRetain < 0 || o.ContainerCheck < 0:
 		return o, errors.New("maxClientCnxns, snapCount, autopurge.snapRetainCount and the container interval must not be negative")
+	case o.Tree != nil && o.DataDir != "":
+		return o, errors.New("both an initial tree and dataDir are set: give one of them")
 	case o.LogDir != "" && o.DataDir == "":
 		return o, errors.New("dataLogDir is set but dataDir is not: give both or none")
 	}

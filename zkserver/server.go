@@ -95,6 +95,12 @@ func New(o Options) (*Server, error) {
 		o: o, log: o.Log, tree: NewTree(), sessions: map[int64]*session{}, conns: map[Watcher]*conn{}, ending: map[*conn]struct{}{},
 		perAddr: map[string]int{}, listeners: map[net.Listener]struct{}{}, began: o.Clock.Now(), done: make(chan struct{}), sendMax: sendMax, sendTotal: sendTotal,
 	}
+	if o.Tree != nil {
+		s.tree = o.Tree
+		for _, id := range s.tree.Sessions() {
+			s.tree.CloseSession(id)
+		}
+	}
 	s.resumed.L = &s.mu
 	s.tree.ExtendedTypes, s.tree.Access = o.ExtendedTypes, o.Access
 	s.expiry.buckets = map[int64]map[*session]struct{}{}

@@ -36,7 +36,7 @@ type Recovery interface {
 	Txn(t *zkwire.Txn) error
 }
 
-// recovery is one run of Recover.
+// recovery is one run of Recover or Read.
 type recovery struct {
 	s          *Store
 	to         Recovery
@@ -45,6 +45,7 @@ type recovery struct {
 	fresh      bool  // no snapshot precedes the logs
 	fuzzyTo    int64 // the snapshot may hold parts of transactions up to here
 	missingACL map[string]Node
+	readOnly   bool
 }
 
 // Recover reads the newest intact snapshot and the transactions after it, and returns the
@@ -60,7 +61,21 @@ func (s *Store) Recover(to Recovery) (lastZxid int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	r := &recovery{s: s, to: to, seen: -1, missingACL: map[string]Node{}}
+	r := &recovery{s: s, to: to}
+	if _, err := r.run(snaps, logs); err != nil {
+		return 0, err
+	}
+	s.mu.Lock()
+	s.appended = r.last
+	s.mu.Unlock()
+	s.syncMu.Lock()
+	s.durable = r.last
+	s.syncMu.Unlock()
+	return r.last, nil
+}
+
+func (r *recovery) run(snaps, logs []file) (lastZxid int64, err error) {
+	r.seen, r.missingACL = -1, map[string]Node{}
 	newest, err := r.snapshot(snaps, len(logs) > 0)
 	if err != nil {
 		return 0, err
@@ -71,12 +86,6 @@ func (s *Store) Recover(to Recovery) (lastZxid int64, err error) {
 	if err := r.checkComplete(newest); err != nil {
 		return 0, err
 	}
-	s.mu.Lock()
-	s.appended = r.last
-	s.mu.Unlock()
-	s.syncMu.Lock()
-	s.durable = r.last
-	s.syncMu.Unlock()
 	return r.last, nil
 }
 
@@ -135,7 +144,7 @@ func (r *recovery) logs(files []file) error {
 func (r *recovery) log(path string, newest bool) error {
 	lr, err := openLog(path)
 	if errors.Is(err, errNoEntries) {
-		if newest {
+		if newest && !r.readOnly {
 			return r.removeEmpty(path)
 		}
 		return nil // the next log's first zxid shows whether anything is missing
@@ -202,6 +211,9 @@ func (r *recovery) tail(lr *logReader, err error, newest bool) error {
 	}
 	path := lr.f.Name()
 	at, serr := lr.entryAfter(lr.off, r.seen)
+	if r.readOnly && lr.grew() {
+		return nil // a running server has written on
+	}
 	if errors.Is(serr, errTooDamaged) {
 		return &CorruptError{Path: path, Offset: lr.off, Reason: torn.reason, Err: serr,
 			Remedy: "restore the file from a backup; cutting it at this offset loses everything after it"}
@@ -213,7 +225,7 @@ func (r *recovery) tail(lr *logReader, err error, newest bool) error {
 		return &CorruptError{Path: path, Offset: lr.off, Reason: fmt.Sprintf("%s, but a whole entry follows at offset %d", torn.reason, at),
 			Remedy: fmt.Sprintf("restore the file from a backup; if the machine has just lost power, nothing after this offset was acknowledged: truncate -s %d %s", lr.off, path)}
 	}
-	if !newest {
+	if !newest || r.readOnly {
 		return nil // Apache begins a new log and leaves the torn one; the next zxid shows whether anything is missing
 	}
 	if lr.off == headerSize {

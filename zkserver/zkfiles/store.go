@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/adler32"
-	"io"
 	"os"
 	"path/filepath"
 	"sync"
@@ -72,13 +71,8 @@ func Open(o Options) (*Store, error) {
 	if o.LogDir == "" {
 		o.LogDir = o.DataDir
 	}
-	s := &Store{opts: o, log: o.Log, roll: true,
+	s := &Store{opts: o, log: orSilent(o.Log), roll: true,
 		snapDir: filepath.Join(o.DataDir, versionFolder), logDir: filepath.Join(o.LogDir, versionFolder)}
-	if s.log == nil {
-		l := logrus.New()
-		l.SetOutput(io.Discard)
-		s.log = l
-	}
 	if err := s.open(); err != nil {
 		s.unlock()
 		return nil, err

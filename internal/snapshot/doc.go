@@ -1,0 +1,8 @@
+// Package snapshot keeps Kafka's part of a ZooKeeper tree in a file, and compares
+// such trees (spec/operator.md §2).
+//
+// [Save] writes JSON lines and always leaves secrets out. [Open] reads them, and
+// also ZooKeeper's own files, zk-shell copies and ZooNavigator exports. It returns
+// a whole tree or an error, and never changes what it reads. A tree from one of
+// the other formats still has its secrets: redact before printing a payload.
+package snapshot

@@ -1,0 +1,89 @@
+package snapshot
+
+import (
+	"fmt"
+	"path"
+	"strconv"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+)
+
+// FromServer returns the nodes of a server's tree, except ZooKeeper's own.
+func FromServer(from *zkserver.Tree) *survey.Tree {
+	t := survey.NewTree()
+	from.Walk(func(n zkserver.Saved) {
+		if s := n.Stat; n.Path != "/" && !within(n.Path, zooKeeperRoot) {
+			t.Put(survey.Znode{Path: n.Path, Data: n.Data,
+				Stat: zkpaths.Stat{Czxid: s.Czxid, Mzxid: s.Mzxid, Version: s.Version, EphemeralOwner: s.EphemeralOwner, Mtime: s.Mtime}})
+		}
+	})
+	return t
+}
+
+const zooKeeperRoot = "/zookeeper"
+
+func within(path, root string) bool {
+	rest, ok := strings.CutPrefix(path, root)
+	return ok && (rest == "" || rest[0] == '/')
+}
+
+// ToServer returns a server's tree with the nodes of t, and an open session for
+// each ephemeral owner. Unreadable nodes deny access; all others are open. If t
+// has no stats, the controller and each broker get a session and a zxid.
+func ToServer(t *survey.Tree) (*zkserver.Tree, error) {
+	to := zkserver.NewTree()
+	open := []zkserver.ACL{{Perms: zkserver.PermAll, Scheme: "world", ID: "anyone"}}
+	denied := []zkserver.ACL{{Perms: zkserver.PermAdmin, Scheme: "world", ID: "anyone"}}
+	for z := range t.Below("/") {
+		if within(z.Path, zooKeeperRoot) {
+			continue
+		}
+		s := z.Stat
+		if t.NoStats && ephemeralInKafka(z.Path) {
+			next := to.Zxid() + 1
+			s.Czxid, s.Mzxid, s.EphemeralOwner = next, next, next
+		}
+		n := zkserver.Saved{Path: z.Path, Data: z.Data, ACL: open, Created: nextSequence(t, z),
+			Stat: zkserver.Stat{Czxid: s.Czxid, Mzxid: s.Mzxid, Pzxid: s.Czxid, Ctime: s.Mtime, Mtime: s.Mtime, Version: s.Version, EphemeralOwner: s.EphemeralOwner}}
+		if z.Code != zkpaths.OK {
+			n.ACL = denied
+		}
+		if s.EphemeralOwner != 0 {
+			if s.NumChildren > 0 {
+				return nil, fmt.Errorf("%s is ephemeral but has children; remove them from the snapshot", z.Path)
+			}
+			n.Mode = zkserver.Ephemeral
+			to.AddSession(s.EphemeralOwner)
+		}
+		if err := to.Restore(n); err != nil {
+			return nil, err
+		}
+	}
+	return to, nil
+}
+
+func ephemeralInKafka(p string) bool {
+	return p == zkpaths.Controller || path.Dir(p) == zkpaths.BrokerIDs
+}
+
+// nextSequence returns a sequence number above those of z's children. Snapshots
+// do not have the counter, and brokers ignore a notification with an old number.
+func nextSequence(t *survey.Tree, z survey.Znode) int32 {
+	const digits = 10
+	next := z.Stat.NumChildren
+	if next == 0 || within(z.Path, zkpaths.Brokers) {
+		return next
+	}
+	for _, name := range children(t, z.Path) {
+		if len(name) < digits {
+			continue
+		}
+		if n, err := strconv.ParseInt(name[len(name)-digits:], 10, 32); err == nil {
+			next = max(next, int32(n)+1)
+		}
+	}
+	return next
+}
