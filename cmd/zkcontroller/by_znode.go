@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/topicplan"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -55,11 +56,7 @@ func (a byZnode) list(ctx context.Context) ([]topicView, error) {
 }
 
 func (a byZnode) describe(ctx context.Context, names []string, all bool) ([]topicView, error) {
-	topics, err := readTopics(ctx, a.z, names, all)
-	if err != nil {
-		return nil, err
-	}
-	return topics, readLeadership(ctx, a.z, topics)
+	return readTopics(ctx, a.z, survey.Selection{Names: names, All: all, States: true})
 }
 
 // addDetails has nothing to add: describe reads them with the topics.
@@ -82,83 +79,55 @@ func createOnly(ctx context.Context, z znodes.Store, path string, data []byte) (
 	return false, nil
 }
 
-// readTopics returns the named topics, or all, without leaders and ISRs. Missing topics are
-// omitted, and unreadable ones have Error set.
-func readTopics(ctx context.Context, z znodes.Store, names []string, all bool) ([]topicView, error) {
-	if all {
-		var err error
-		if names, err = znodes.Children(ctx, z, zkpaths.BrokerTopics); err != nil {
-			return nil, err
-		}
-	}
-	reads := make([]zkpaths.Read, 0, 3*len(names))
-	for _, name := range names {
-		reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.TopicPath(name)},
-			zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.TopicConfigPath(name)},
-			zkpaths.Read{Op: zkpaths.Exists, Path: zkpaths.DeleteTopicPath(name)})
-	}
-	nodes, err := z.Read(ctx, reads)
+// readTopics returns the selected topics, named ones in the given order. Missing topics
+// are omitted, and unreadable ones have Error set.
+func readTopics(ctx context.Context, src survey.Source, s survey.Selection) ([]topicView, error) {
+	c, err := survey.ReadTopics(ctx, src, s)
 	if err != nil {
 		return nil, fmt.Errorf("read the topics: %w", err)
 	}
-	var topics []topicView
-	for i, name := range names {
-		node, configNode, mark := nodes[3*i], nodes[3*i+1], nodes[3*i+2]
-		if node.Code == zkpaths.NoNode {
-			continue
-		}
-		t := topicView{Name: name, Deleting: mark.Code == zkpaths.OK, version: node.Stat.Version, Partitions: []partitionView{}}
-		err := node.Error(zkpaths.TopicPath(name))
-		if err == nil {
-			t.payload, err = zkpaths.DecodeTopic(name, node.Data)
-		}
-		if err == nil && configNode.Code == zkpaths.OK {
-			t.Config, err = zkpaths.DecodeConfig(zkpaths.TopicConfigPath(name), configNode.Data)
-		}
-		if err != nil {
-			t.Error = err.Error()
-		}
-		if !t.payload.ID.IsZero() {
-			t.ID = t.payload.ID.String()
-		}
-		for _, p := range t.payload.Partitions {
-			t.Partitions = append(t.Partitions, partitionView{Partition: p.Partition, Leader: kafka.NoLeader, Replicas: p.Replicas,
-				Adding: p.Adding, Removing: p.Removing, ISR: []kafka.BrokerID{}, Epoch: kafka.NoEpoch})
-		}
-		topics = append(topics, t)
+	if p := c.Problem(zkpaths.BrokerTopics); p != nil {
+		return nil, p.Err
 	}
-	return topics, nil
+	if s.All {
+		s.Names = c.Children[zkpaths.BrokerTopics]
+	}
+	return topicViews(c, s.Names), nil
 }
 
-func readLeadership(ctx context.Context, z znodes.Store, topics []topicView) error {
-	var reads []zkpaths.Read
-	var into []*partitionView
-	var tps []kafka.TopicPartition
-	for i := range topics {
-		for j := range topics[i].Partitions {
-			p := &topics[i].Partitions[j]
-			tp := kafka.TopicPartition{Topic: topics[i].Name, Partition: p.Partition}
-			reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.PartitionStatePath(tp)})
-			into, tps = append(into, p), append(tps, tp)
+func topicViews(c *survey.Cluster, names []string) (views []topicView) {
+	for _, name := range names {
+		if t := c.Topic(name); t != nil {
+			views = append(views, topicViewOf(c, t))
 		}
 	}
-	nodes, err := z.Read(ctx, reads)
-	if err != nil {
-		return fmt.Errorf("read the partition states: %w", err)
+	return views
+}
+
+func topicViewOf(c *survey.Cluster, t *survey.Topic) topicView {
+	v := topicView{Name: t.Name, Deleting: t.Deleting, Partitions: make([]partitionView, len(t.Partitions)), payload: t.Payload, version: t.Stat.Version}
+	if p := c.Problem(zkpaths.TopicPath(t.Name)); p != nil {
+		v.Error = p.Err.Error()
+		return v
 	}
-	for i, n := range nodes {
-		if n.Code == zkpaths.NoNode {
-			continue // it has never had a leader
-		}
-		l, err := zkpaths.DecodePartitionState(tps[i], n.Data, n.Stat.Version)
-		if e := n.Error(reads[i].Path); e != nil {
-			err = e
-		}
-		if err != nil {
-			into[i].Error = err.Error()
-			continue
-		}
-		into[i].Leader, into[i].Epoch, into[i].ISR = l.Leader, l.LeaderEpoch, l.ISR
+	v.Config = t.Config.Payload
+	// A configuration that an ACL hides does not make the topic unusable.
+	if p := c.Problem(zkpaths.TopicConfigPath(t.Name)); p != nil && p.Code == zkpaths.OK {
+		v.Error = p.Err.Error()
 	}
-	return nil
+	if !t.Payload.ID.IsZero() {
+		v.ID = t.Payload.ID.String()
+	}
+	for i, p := range t.Partitions {
+		view := partitionView{Partition: p.Partition, Leader: p.Leader(), Replicas: p.Replicas,
+			Adding: p.Adding, Removing: p.Removing, ISR: []kafka.BrokerID{}, Epoch: kafka.NoEpoch}
+		switch p.State.Status {
+		case survey.Present:
+			view.Epoch, view.ISR = p.State.Payload.LeaderEpoch, p.State.Payload.ISR
+		case survey.Unusable:
+			view.Error = c.Problem(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})).Err.Error()
+		}
+		v.Partitions[i] = view
+	}
+	return v
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -18,7 +19,7 @@ func (a byZnode) ongoing(ctx context.Context) ([]ongoing, error) {
 	if err != nil {
 		return nil, err
 	}
-	topics, err := readTopics(ctx, a.z, nil, true)
+	topics, err := readTopics(ctx, a.z, survey.Selection{All: true})
 	if err != nil {
 		return nil, err
 	}

@@ -3,12 +3,13 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
+	"fmt"
 	"net"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -23,98 +24,75 @@ func (a byZnode) checkHealth(ctx context.Context, broker kafka.BrokerID) error {
 
 // status reads the cluster once. Unreadable znodes are listed in Problems.
 func (a byZnode) status(ctx context.Context) (*status, error) {
-	s := newStatus()
-	s.Deletions, s.Elections, s.Notifications, s.Reassignments = []string{}, []string{}, map[string]int{}, []ongoing{}
-	if err := s.readController(ctx, a.z); err != nil {
-		return nil, err
-	}
-	brokers, problems, err := znodes.Brokers(ctx, a.z)
+	c, err := survey.Read(ctx, a.z)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("read the cluster: %w", err)
 	}
-	s.Problems = append(s.Problems, problems...)
-	for _, b := range brokers {
-		v := statusBroker{ID: b.ID, Epoch: b.Epoch, Rack: b.Rack, Endpoints: []string{}}
-		for _, e := range b.Endpoints {
+	s := newStatus()
+	s.addController(c)
+	s.addBrokers(c)
+	s.addProblems(c, zkpaths.BrokerTopics)
+	topics := topicViews(c, c.Children[zkpaths.BrokerTopics])
+	for _, t := range topics {
+		s.add(t)
+	}
+	s.addPending(c, topics)
+	return s, nil
+}
+
+// addProblems adds those of the given znodes. Problems of znodes that status does
+// not show must not change its exit code.
+func (s *status) addProblems(c *survey.Cluster, paths ...string) {
+	for _, path := range paths {
+		if p := c.Problem(path); p != nil {
+			s.Problems = append(s.Problems, p.Err.Error())
+		}
+	}
+}
+
+func (s *status) addController(c *survey.Cluster) {
+	s.addProblems(c, zkpaths.Controller, zkpaths.ControllerEpoch)
+	if c.Controller.Status == survey.Present {
+		s.Controller = &statusController{ID: c.Controller.Payload.Broker}
+		if mtime := c.Controller.Stat.Mtime; mtime != 0 { // some snapshot formats have no times
+			s.Controller.Since = time.UnixMilli(mtime).UTC()
+		}
+	}
+	if c.ControllerEpoch.Status == survey.Present {
+		s.Epoch = new(c.ControllerEpoch.Payload)
+	}
+}
+
+func (s *status) addBrokers(c *survey.Cluster) {
+	s.addProblems(c, zkpaths.BrokerIDs)
+	for _, name := range c.Children[zkpaths.BrokerIDs] {
+		if _, ok := zkpaths.ParseBrokerID(name); !ok {
+			s.Problems = append(s.Problems, fmt.Sprintf("%s/%s: not a broker id (remove the node)", zkpaths.BrokerIDs, name))
+		}
+	}
+	for _, b := range c.Brokers {
+		if b.Status != survey.Present {
+			s.addProblems(c, zkpaths.BrokerPath(b.ID))
+			continue
+		}
+		v := statusBroker{ID: b.ID, Epoch: b.Payload.Epoch, Rack: b.Payload.Rack, Endpoints: []string{}}
+		for _, e := range b.Payload.Endpoints {
 			v.Endpoints = append(v.Endpoints, e.Listener+"://"+net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))))
 		}
 		s.Brokers = append(s.Brokers, v)
 	}
-	topics, err := a.describe(ctx, nil, true)
-	if err != nil {
-		return nil, err
-	}
-	for _, t := range topics {
-		s.add(t)
-	}
-	return s, s.readPending(ctx, a.z, topics)
 }
 
-func (s *status) readController(ctx context.Context, z znodes.Store) error {
-	n, ok, err := znodes.Get(ctx, z, zkpaths.Controller)
-	if err != nil {
-		return err
-	}
-	if ok {
-		if c, err := zkpaths.DecodeController(n.Data); err != nil {
-			s.Problems = append(s.Problems, err.Error())
-		} else {
-			s.Controller = &statusController{ID: c.Broker, Since: time.UnixMilli(n.Stat.Mtime).UTC()}
-		}
-	}
-	n, ok, err = znodes.Get(ctx, z, zkpaths.ControllerEpoch)
-	if err != nil {
-		return err
-	}
-	if ok {
-		if epoch, err := zkpaths.DecodeEpoch(n.Data); err != nil {
-			s.Problems = append(s.Problems, err.Error())
-		} else {
-			s.Epoch = &epoch
-		}
-	}
-	return nil
-}
-
-func (s *status) readPending(ctx context.Context, z znodes.Store, topics []topicView) error {
-	wanted, err := wantedMoves(ctx, z)
-	if err := s.problem(err); err != nil {
-		return err
-	}
-	s.Reassignments = append(s.Reassignments, joinOngoing(topics, wanted)...)
-	marks, err := znodes.Children(ctx, z, zkpaths.DeleteTopics)
-	if err != nil {
-		return err
-	}
-	s.Deletions = append(s.Deletions, marks...)
-	n, ok, err := znodes.Get(ctx, z, zkpaths.PreferredElection)
-	if err != nil {
-		return err
-	}
-	if ok {
-		tps, err := zkpaths.DecodePreferredElection(n.Data)
-		if err := s.problem(err); err != nil {
-			return err
-		}
-		for _, tp := range tps {
-			s.Elections = append(s.Elections, tp.String())
-		}
+func (s *status) addPending(c *survey.Cluster, topics []topicView) {
+	s.addProblems(c, zkpaths.ReassignPartitions, zkpaths.DeleteTopics, zkpaths.PreferredElection)
+	s.Reassignments = append([]ongoing{}, joinOngoing(topics, c.Reassignments.Payload)...)
+	s.Deletions = append([]string{}, c.Children[zkpaths.DeleteTopics]...)
+	s.Elections, s.Notifications = []string{}, map[string]int{}
+	for _, tp := range c.Elections.Payload {
+		s.Elections = append(s.Elections, tp.String())
 	}
 	for _, path := range []string{zkpaths.ISRNotifications, zkpaths.LogDirNotifications} {
-		names, err := znodes.Children(ctx, z, path)
-		if err != nil {
-			return err
-		}
-		s.Notifications[strings.TrimPrefix(path, "/")] = len(names)
+		s.addProblems(c, path)
+		s.Notifications[strings.TrimPrefix(path, "/")] = c.NumChildren[path]
 	}
-	return nil
-}
-
-// problem adds a payload error to Problems and returns any other error.
-func (s *status) problem(err error) error {
-	if p, ok := errors.AsType[*zkpaths.PayloadError](err); ok {
-		s.Problems = append(s.Problems, p.Error())
-		return nil
-	}
-	return err
 }

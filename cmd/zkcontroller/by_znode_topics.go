@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/topicplan"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -18,7 +19,7 @@ import (
 
 // one returns a topic. It fails if the topic is missing, unreadable or being deleted.
 func (a byZnode) one(ctx context.Context, name string) (topicView, error) {
-	topics, err := readTopics(ctx, a.z, []string{name}, false)
+	topics, err := readTopics(ctx, a.z, survey.Selection{Names: []string{name}})
 	switch {
 	case err != nil:
 		return topicView{}, err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -96,8 +97,18 @@ func (r *reading) openSnapshot(cmd *cobra.Command) error {
 	case file == "":
 		return usageError("--snapshot needs the name of a file")
 	}
-	defer showProgress(cmd.ErrOrStderr(), "loading "+file)()
-	return usageError("%s: unknown format", file)
+	stop := showProgress(cmd.ErrOrStderr(), "loading "+file)
+	tree, h, err := snapshot.Open(file)
+	stop()
+	if err != nil {
+		return withCode(2, err)
+	}
+	for _, warning := range h.Warnings {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", report.Printable(warning))
+	}
+	r.tree, r.root = tree, tree
+	r.info = report.Source{Kind: "snapshot", Address: file, Chroot: h.Chroot, Taken: h.Taken}.At(int64(h.Zxid[1]))
+	return nil
 }
 
 func (r *reading) dial(ctx context.Context, anyChroot bool) error {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -56,16 +57,17 @@ func statusCommand() *cobra.Command {
 		Use: "status", Short: "Show brokers, controller, pending operations and problems", Args: cobra.NoArgs,
 		Long: `Show brokers, controller, pending operations and problems. The exit code is 1
 if there is no controller, a partition lacks a leader or a replica, or a znode
-cannot be read. Epochs and pending znodes are shown only with --zookeeper.`,
+cannot be read. Epochs and pending znodes are not available through brokers.`,
 		Example: `  zkcontroller status --zookeeper localhost:2181 --watch
-  zkcontroller status --bootstrap-server localhost:9092 -o json`,
+  zkcontroller status --bootstrap-server localhost:9092 -o json
+  zkcontroller status --snapshot cluster.jsonl`,
 	}
 	f := cmd.Flags()
 	watch := f.Bool("watch", false, "print again whenever something changed")
 	interval := f.Duration("interval", 2*time.Second, "polling interval of --watch")
 	health := f.Bool("health", false, "print no status; exit with 0 if there is a controller and --broker, if set, is registered")
 	broker := numberFlag[int32](f, "broker", -1, "with --health: this broker must be registered")
-	format, at := formatFlag(cmd), addressFlags(cmd)
+	format, at := formatFlag(cmd), addressFlags(cmd).forReading(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *watch {
 			return watchStatus(cmd, at, *format, *interval)
@@ -74,7 +76,9 @@ cannot be read. Epochs and pending znodes are shown only with --zookeeper.`,
 			if *health { // for containers, whose image has no shell
 				return admin.checkHealth(ctx, kafka.BrokerID(*broker))
 			}
+			stop := showProgress(cmd.ErrOrStderr(), "reading the cluster")
 			s, err := admin.status(ctx)
+			stop()
 			if err != nil {
 				return err
 			}
@@ -102,6 +106,9 @@ func checkRegistered(ctx context.Context, admin clusterReader, broker kafka.Brok
 // watchStatus prints the status at every change and returns nil on a signal. While the cluster
 // is unreachable, it prints the error and retries.
 func watchStatus(cmd *cobra.Command, at *target, format string, interval time.Duration) error {
+	if cmd.Flags().Changed("snapshot") {
+		return usageError("--watch needs a live cluster; a snapshot does not change")
+	}
 	if interval <= 0 {
 		return usageError("--interval %v: give a positive time such as 2s", interval)
 	}
@@ -202,7 +209,7 @@ func (s *status) print(w io.Writer, format string) error {
 	}
 	var brokers [][]string
 	for _, b := range s.Brokers {
-		row := []string{strconv.Itoa(int(b.ID)), "-", b.Rack, strconv.Itoa(b.Leads), strconv.Itoa(b.Replicas)}
+		row := []string{strconv.Itoa(int(b.ID)), "-", report.Printable(b.Rack), strconv.Itoa(b.Leads), strconv.Itoa(b.Replicas)}
 		if b.Epoch >= 0 {
 			row[1] = strconv.FormatInt(b.Epoch, 10)
 		}
@@ -210,7 +217,7 @@ func (s *status) print(w io.Writer, format string) error {
 			brokers = append(brokers, append(row, ""))
 		}
 		for _, endpoint := range b.Endpoints { // one per line
-			brokers, row = append(brokers, append(row, endpoint)), make([]string, len(row))
+			brokers, row = append(brokers, append(row, report.Printable(endpoint))), make([]string, len(row))
 		}
 	}
 	fmt.Fprintln(w)
@@ -218,7 +225,7 @@ func (s *status) print(w io.Writer, format string) error {
 		return err
 	}
 	for _, p := range s.Problems {
-		if _, err := fmt.Fprintln(w, "problem:", p); err != nil {
+		if _, err := fmt.Fprintln(w, "problem:", report.Printable(p)); err != nil {
 			return err
 		}
 	}
@@ -227,12 +234,12 @@ func (s *status) print(w io.Writer, format string) error {
 
 // overview returns a row for each available field.
 func (s *status) overview() (rows [][]string) {
-	add := func(name string, value any) { rows = append(rows, []string{name, fmt.Sprint(value)}) }
+	add := func(name string, value any) { rows = append(rows, []string{name, report.Printable(fmt.Sprint(value))}) }
 	fromZnodes := s.Notifications != nil
 	switch {
 	case s.Controller == nil:
 		add("controller", "none")
-	case fromZnodes:
+	case !s.Controller.Since.IsZero():
 		add("controller", fmt.Sprintf("%d since %s", s.Controller.ID, s.Controller.Since.Format(time.RFC3339)))
 	default:
 		add("controller", s.Controller.ID)

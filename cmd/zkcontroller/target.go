@@ -12,10 +12,21 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 )
 
 // target is where a tool acts: on ZooKeeper, or through brokers.
-type target struct{ timeout time.Duration }
+type target struct {
+	timeout  time.Duration
+	readOnly bool
+}
+
+// forReading adds --snapshot, and makes the ZooKeeper session one that cannot write.
+func (t *target) forReading(cmd *cobra.Command) *target {
+	snapshotFlag(cmd)
+	t.readOnly = true
+	return t
+}
 
 func targetFlags(cmd *cobra.Command) *target {
 	keyFlag(cmd.Flags(), "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version, which selects the znode format")
@@ -34,7 +45,7 @@ func addressFlags(cmd *cobra.Command) *target {
 // completeTopics offers the cluster's topics to a shell, which cannot wait long.
 func completeTopics(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	var names []string
-	at := target{timeout: 3 * time.Second}
+	at := target{timeout: 3 * time.Second, readOnly: true}
 	err := at.act(cmd, func(ctx context.Context, admin clusterAdmin) error {
 		topics, err := admin.list(ctx)
 		for _, t := range topics {
@@ -66,6 +77,7 @@ type connection struct {
 	log       logrus.FieldLogger
 	timeout   time.Duration
 	zooKeeper bool
+	readOnly  bool
 
 	admin      clusterAdmin // nil while not connected
 	disconnect func()
@@ -81,6 +93,16 @@ func (t *target) open(cmd *cobra.Command) (*connection, error) {
 	if err != nil {
 		return nil, err
 	}
+	if t.readOnly && cmd.Flags().Changed("snapshot") {
+		if cmd.Flags().Changed("bootstrap-server") {
+			return nil, usageError("give --bootstrap-server or --snapshot, not both")
+		}
+		var r reading
+		if err := r.openSnapshot(cmd); err != nil {
+			return nil, err
+		}
+		return &connection{timeout: t.timeout, admin: byZnode{z: znodes.ReadOnly{Reader: r.tree}}, disconnect: func() {}}, nil
+	}
 	_, needsBrokers := cmd.Annotations[brokersOnly]
 	zk, brokers := cmd.Flags().Changed("zookeeper"), cmd.Flags().Changed("bootstrap-server")
 	if !zk && !brokers {
@@ -95,7 +117,7 @@ func (t *target) open(cmd *cobra.Command) (*connection, error) {
 	case zk && c.ZooKeeperConnect == "", !zk && c.BootstrapServers == "":
 		return nil, usageError("no cluster: give --zookeeper or --bootstrap-server")
 	}
-	return &connection{config: c, log: log, timeout: t.timeout, zooKeeper: zk}, nil
+	return &connection{config: c, log: log, timeout: t.timeout, zooKeeper: zk, readOnly: t.readOnly}, nil
 }
 
 // step calls do within --timeout. Each step has a limit of its own, so the time
@@ -128,7 +150,11 @@ func (c *connection) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	z, disconnect, err := dialZooKeeper(ctx, c.config, c.log)
+	dial := dialZooKeeper
+	if c.readOnly {
+		dial = dialReadOnly
+	}
+	z, disconnect, err := dial(ctx, c.config, c.log)
 	if err != nil {
 		return err
 	}

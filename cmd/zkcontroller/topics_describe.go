@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -22,7 +23,7 @@ func topicsList() *cobra.Command {
 	}
 	selection := selectionFlags(cmd.Flags())
 	selection.ifExists = true
-	format, at := formatFlag(cmd), targetFlags(cmd)
+	format, at := formatFlag(cmd), targetFlags(cmd).forReading(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return at.act(cmd, func(ctx context.Context, admin clusterAdmin) error {
 			topics, err := selection.list(ctx, admin)
@@ -32,7 +33,7 @@ func topicsList() *cobra.Command {
 			names := namesOf(topics)
 			var rows [][]string
 			for _, t := range internalLast(topics) {
-				row := t.Name
+				row := report.Printable(t.Name)
 				if t.Deleting {
 					row += " - marked for deletion"
 				}
@@ -60,7 +61,7 @@ func topicsDescribe() *cobra.Command {
 	f.BoolVar(&only.underMinISR, "under-min-isr-partitions", false, "only partitions without a leader or with an ISR below min.insync.replicas")
 	f.BoolVar(&only.unavailable, "unavailable-partitions", false, "only partitions without a leader")
 	summary := f.Bool("summary", false, "one line per topic")
-	format, at := formatFlag(cmd), targetFlags(cmd)
+	format, at := formatFlag(cmd), targetFlags(cmd).forReading(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		filtered := only != partitionFilter{}
 		if filtered && *summary {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/report"
 )
 
 var partitionHead = []string{"PARTITION", "LEADER", "EPOCH", "REPLICAS", "ISR", "ADDING", "REMOVING", "NOTE"}
@@ -17,7 +19,7 @@ func printTopicTable(w io.Writer, topics []topicView, details bool) error {
 	var rows [][]string
 	for _, t := range topics {
 		for _, row := range partitionRows(t) {
-			rows = append(rows, append([]string{t.Name}, row...))
+			rows = append(rows, append([]string{report.Printable(t.Name)}, row...))
 		}
 	}
 	if err := printTable(w, append([]string{"TOPIC"}, partitionHead...), rows); err != nil || !details {
@@ -64,16 +66,19 @@ func topicHeading(t topicView, details bool) string {
 		}
 		lines = append(append(lines, facts), pairs(t.Config)...)
 	}
+	for i, line := range lines {
+		lines[i] = report.Printable(line)
+	}
 	return strings.Join(lines, "\n  ")
 }
 
 func partitionRows(t topicView) [][]string {
 	var rows [][]string
 	if t.Error != "" || len(t.Partitions) == 0 {
-		rows = append(rows, []string{"-", "-", "-", "-", "-", "-", "-", cmp.Or(t.Error, "no partitions")})
+		rows = append(rows, []string{"-", "-", "-", "-", "-", "-", "-", cmp.Or(report.Printable(t.Error), "no partitions")})
 	}
 	for _, p := range t.Partitions {
-		note := p.Error
+		note := report.Printable(p.Error)
 		switch {
 		case note != "":
 		case t.Deleting:
@@ -121,7 +126,8 @@ func printSummaries(w io.Writer, format string, topics []topicView) error {
 	for _, t := range topics {
 		s := summarize(t)
 		summaries = append(summaries, s)
-		rows = append(rows, []string{strconv.Itoa(s.Partitions), strconv.Itoa(s.Factor), strconv.Itoa(s.UnderReplicated), strconv.Itoa(s.Leaderless), s.Name, s.Error})
+		rows = append(rows, []string{strconv.Itoa(s.Partitions), strconv.Itoa(s.Factor), strconv.Itoa(s.UnderReplicated), strconv.Itoa(s.Leaderless),
+			report.Printable(s.Name), report.Printable(s.Error)})
 	}
 	return printData(w, format, summaries, []string{"PARTITIONS", "RF", "UNDER-REPL", "OFFLINE", "TOPIC"}, rows)
 }

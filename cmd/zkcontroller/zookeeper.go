@@ -56,6 +56,19 @@ func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger
 	return znodes.Guard{Store: s}, func() { closeSession(ctx, s.Close, log) }, nil
 }
 
+// dialReadOnly is like dialZooKeeper, with the same exit codes, but the session cannot write.
+func dialReadOnly(ctx context.Context, c *config.Config, log logrus.FieldLogger) (znodes.Store, func(), error) {
+	opt, err := storeOptions(c, log)
+	if err != nil {
+		return nil, nil, err
+	}
+	session, disconnect, err := dialReader(ctx, opt, func(zkpaths.Notice) {})
+	if missing, ok := errors.AsType[noChrootError](err); ok {
+		return nil, nil, missing
+	}
+	return znodes.ReadOnly{Reader: session}, disconnect, err
+}
+
 // closeSession ends a tool's session. A server that does not answer ends it by itself.
 func closeSession(ctx context.Context, end func(context.Context) error, log logrus.FieldLogger) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)

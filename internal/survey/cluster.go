@@ -86,6 +86,11 @@ func (c *Cluster) Broker(id kafka.BrokerID) *Broker {
 	return find(c.Brokers, id, func(b *Broker) kafka.BrokerID { return b.ID })
 }
 
+// Problem returns the problem of the node at path, or nil.
+func (c *Cluster) Problem(path string) *Problem {
+	return find(c.Problems, path, func(p *Problem) string { return p.Path })
+}
+
 // Topic returns the topic with the given name, or nil.
 func (c *Cluster) Topic(name string) *Topic {
 	return find(c.Topics, name, func(t *Topic) string { return t.Name })

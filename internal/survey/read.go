@@ -18,9 +18,45 @@ var (
 // Read decodes the cluster in src. If src fails, Read returns the error together
 // with what it has read until then; the rest is Unread. The result has no secrets.
 func Read(ctx context.Context, src Source) (*Cluster, error) {
+	r := newReader(ctx, src)
+	return r.run(r.readRoots, r.readBrokers, r.readListedTopics, r.readStates, r.findStrays)
+}
+
+// Selection is the part of a cluster that ReadTopics reads.
+type Selection struct {
+	Names  []string // those that do not exist are left out
+	All    bool     // every topic instead of Names
+	States bool     // also the states of the partitions
+}
+
+// ReadTopics is like Read, but reads only topics, with their configurations and
+// deletion markers. It does not look for Strays.
+func ReadTopics(ctx context.Context, src Source, s Selection) (*Cluster, error) {
+	r := newReader(ctx, src)
+	levels := []func(){func() { r.readNamedTopics(s.Names) }}
+	if s.All {
+		levels = []func(){func() { r.list(zkpaths.BrokerTopics, zkpaths.DeleteTopics) }, r.readListedTopics}
+	}
+	if s.States {
+		levels = append(levels, r.readStates)
+	}
+	return r.run(levels...)
+}
+
+type reader struct {
+	*batch
+	c *Cluster
+}
+
+func newReader(ctx context.Context, src Source) reader {
 	c := &Cluster{Children: map[string][]string{}, NumChildren: map[string]int{}, BrokerConfigs: map[string]*Value[map[string]string]{}}
-	r := reader{newBatch(ctx, src), c}
-	for _, level := range []func(){r.readRoots, r.readBrokers, r.readTopics, r.readStates, r.findStrays} {
+	return reader{newBatch(ctx, src), c}
+}
+
+// run calls each function when the reads queued by the one before are answered.
+func (r reader) run(levels ...func()) (*Cluster, error) {
+	c := r.c
+	for _, level := range levels {
 		level()
 		r.flush()
 	}
@@ -28,11 +64,6 @@ func Read(ctx context.Context, src Source) (*Cluster, error) {
 	c.Topics = slices.DeleteFunc(c.Topics, func(t Topic) bool { return t.Status == Missing })
 	slices.SortFunc(c.Problems, func(a, b Problem) int { return cmp.Compare(a.Path, b.Path) })
 	return c, r.err
-}
-
-type reader struct {
-	*batch
-	c *Cluster
 }
 
 // classify records a failed read as a problem.
@@ -81,17 +112,21 @@ func (r reader) readRoots() {
 	get(r, zkpaths.ReassignPartitions, &c.Reassignments, func(data []byte) ([]zkpaths.Reassignment, error) {
 		return zkpaths.DecodeReassignments(data, false)
 	})
-	for _, path := range listed {
-		r.add(zkpaths.GetChildren, path, func(n zkpaths.Node) {
-			if r.classify(path, n) == Present {
-				c.Children[path] = n.Children
-			}
-		})
-	}
+	r.list(listed...)
 	for _, path := range counted {
 		r.add(zkpaths.GetData, path, func(n zkpaths.Node) {
 			if r.classify(path, n) == Present {
 				c.NumChildren[path] = int(n.Stat.NumChildren)
+			}
+		})
+	}
+}
+
+func (r reader) list(paths ...string) {
+	for _, path := range paths {
+		r.add(zkpaths.GetChildren, path, func(n zkpaths.Node) {
+			if r.classify(path, n) == Present {
+				r.c.Children[path] = n.Children
 			}
 		})
 	}
@@ -119,14 +154,30 @@ func (r reader) readBrokers() {
 	}
 }
 
-func (r reader) readTopics() {
-	names := r.c.Children[zkpaths.BrokerTopics]
+func (r reader) readListedTopics() { r.readTopics(r.c.Children[zkpaths.BrokerTopics]) }
+
+func (r reader) readNamedTopics(names []string) {
+	r.readTopics(slices.Compact(slices.Sorted(slices.Values(names))))
+	for i := range r.c.Topics {
+		t := &r.c.Topics[i]
+		r.add(zkpaths.Exists, zkpaths.DeleteTopicPath(t.Name), func(n zkpaths.Node) { t.Deleting = n.Code == zkpaths.OK })
+	}
+}
+
+func (r reader) readTopics(names []string) {
 	r.c.Topics = make([]Topic, len(names))
 	for i, name := range names {
 		t := &r.c.Topics[i]
 		t.Name = name
 		_, t.Deleting = slices.BinarySearch(r.c.Children[zkpaths.DeleteTopics], name)
-		get(r, zkpaths.TopicPath(name), &t.Value, func(data []byte) (zkpaths.Topic, error) { return zkpaths.DecodeTopic(name, data) })
+		get(r, zkpaths.TopicPath(name), &t.Value, func(data []byte) (zkpaths.Topic, error) {
+			topic, err := zkpaths.DecodeTopic(name, data)
+			t.Partitions = make([]Partition, len(topic.Partitions))
+			for j := range t.Partitions {
+				t.Partitions[j].PartitionAssignment = &topic.Partitions[j]
+			}
+			return topic, err
+		})
 		r.getConfig(zkpaths.TopicConfigPath(name), &t.Config)
 	}
 }
@@ -134,10 +185,8 @@ func (r reader) readTopics() {
 func (r reader) readStates() {
 	for i := range r.c.Topics {
 		t := &r.c.Topics[i]
-		t.Partitions = make([]Partition, len(t.Payload.Partitions))
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
-			p.PartitionAssignment = &t.Payload.Partitions[j]
 			tp := kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}
 			get(r, zkpaths.PartitionStatePath(tp), &p.State, func(data []byte) (kafka.Leadership, error) {
 				return zkpaths.DecodePartitionState(tp, data, p.State.Stat.Version)
@@ -146,14 +195,32 @@ func (r reader) readStates() {
 	}
 }
 
+// findStrays lists the partitions of a topic only if their number is not that of
+// its states.
 func (r reader) findStrays() {
+	var suspects []*Topic
 	for i := range r.c.Topics {
 		t := &r.c.Topics[i]
+		path := zkpaths.PartitionsPath(t.Name)
+		r.add(zkpaths.GetData, path, func(n zkpaths.Node) {
+			unexplained := n.Stat.NumChildren
+			for j := range t.Partitions {
+				if t.Partitions[j].State.Status != Missing {
+					unexplained--
+				}
+			}
+			if r.classify(path, n) == Present && unexplained != 0 {
+				suspects = append(suspects, t)
+			}
+		})
+	}
+	r.flush()
+	for _, t := range suspects {
 		path := zkpaths.PartitionsPath(t.Name)
 		r.add(zkpaths.GetChildren, path, func(n zkpaths.Node) {
 			r.classify(path, n)
 			for _, name := range n.Children {
-				if number, err := strconv.ParseInt(name, 10, 32); err != nil || t.partition(int32(number)) == nil {
+				if number, err := strconv.ParseInt(name, 10, 32); err != nil || strconv.FormatInt(number, 10) != name || t.partition(int32(number)) == nil {
 					t.Strays = append(t.Strays, name)
 				}
 			}
