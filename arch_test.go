@@ -51,6 +51,7 @@ var mayImport = []importRule{
 	{"assembly", anythingButCmd, false},
 	{"zktest", anythingButCmd, false},
 	{"internal", anythingButCmd, false},
+	{"internal/rehearsal", anythingButCmd, false},
 	{"internal/apiversions", []string{"kafka"}, true},
 	{"internal/refusal", []string{"kafka", "events"}, true},
 	{"internal/topicplan", []string{"kafka", "zkpaths", "events", "reassign", "internal/refusal"}, true},

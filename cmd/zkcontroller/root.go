@@ -38,6 +38,8 @@ func rootCommand() *cobra.Command {
 	keyFlag(f, "log-level", "zkc.log.level", "error, warn, info, debug or trace")
 	keyFlag(f, "log-format", "zkc.log.format", "text or json")
 	root.AddCommand(devCommand(), zookeeperCommand(), runCommand(), brokerCommand(), topicsCommand(), reassignCommand(), electCommand(), statusCommand(), casesCommand(), configCommand(), versionCommand())
+	root.AddCommand(rehearseCommand())
+	addRehearsalDryRuns(root)
 	completeFlagValues(root)
 	return root
 }

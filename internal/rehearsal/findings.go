@@ -1,0 +1,102 @@
+package rehearsal
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// findings merges the findings that differ only in what they are about.
+type findings struct {
+	order []finding
+	about map[finding][]string
+}
+
+type finding struct {
+	name         string
+	severity     report.Severity
+	says, remedy string
+}
+
+func (f *findings) add(key finding, about string) {
+	if f.about == nil {
+		f.about = map[finding][]string{}
+	}
+	if f.about[key] == nil {
+		f.order = append(f.order, key)
+	}
+	f.about[key] = append(f.about[key], about)
+}
+
+func (f *findings) fail(name, about, says, remedy string) {
+	f.add(finding{name, report.Error, says, remedy}, about)
+}
+
+func (f *findings) warn(name, about, says, remedy string) {
+	f.add(finding{name, report.Warning, says, remedy}, about)
+}
+
+func (f *findings) has(name string, severity report.Severity) bool {
+	return slices.ContainsFunc(f.order, func(k finding) bool { return k.name == name && k.severity == severity })
+}
+
+// failed reports whether there is an error about the change.
+func (f *findings) failed() bool {
+	return slices.ContainsFunc(f.order, func(k finding) bool { return k.severity == report.Error })
+}
+
+func (f *findings) list() []report.Finding {
+	var all []report.Finding
+	for _, key := range f.order {
+		slices.Sort(f.about[key])
+		one := report.NewFinding(key.name, key.severity, key.says, slices.Compact(f.about[key])...)
+		if key.remedy != "" {
+			one.Remedy = []report.Remedy{{Do: key.remedy}}
+		}
+		all = append(all, one)
+	}
+	return all
+}
+
+// answered records the controller's answer about a partition or topic, and
+// reports whether it is a success.
+func (r *rehearsal) answered(about string, row events.RowError) bool {
+	if r.halted() {
+		return false
+	}
+	r.report.Predicted[about] = row.Error.String()
+	switch row.Error {
+	case kafka.NoError:
+		return true
+	case kafka.UnknownTopicOrPartition:
+		r.fail("unknown-partition", about, "there is no such topic or partition", "check the name, and that this is the right cluster")
+	case kafka.ReassignmentInProgress:
+		r.fail("reassignment-in-progress", about, row.Message, "wait for the move, or cancel it")
+	default:
+		r.fail("refused", about, strings.TrimSuffix(row.Error.String()+": "+row.Message, ": "), "")
+	}
+	return false
+}
+
+// differs warns of a rule of docs/where-we-differ.md if the live controller may be Kafka's.
+func (r *rehearsal) differs(about, kafkaDoes string) {
+	if c := r.report.Controller; c != nil && c.Registered {
+		r.warn("differs-from-kafka", about, fmt.Sprintf("broker %d is the controller; if it runs Kafka, it %s", c.ID, kafkaDoes), "")
+	}
+}
+
+func brokerName(id kafka.BrokerID) string { return "broker " + strconv.Itoa(int(id)) }
+
+func joinIDs(ids []kafka.BrokerID) string {
+	words := make([]string, len(ids))
+	for i, id := range ids {
+		words[i] = strconv.Itoa(int(id))
+	}
+	return cmp.Or(strings.Join(words, ","), "-")
+}
