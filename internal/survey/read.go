@@ -19,7 +19,7 @@ var (
 // with what it has read until then; the rest is Unread. The result has no secrets.
 func Read(ctx context.Context, src Source) (*Cluster, error) {
 	r := newReader(ctx, src)
-	return r.run(r.readRoots, r.readBrokers, r.readListedTopics, r.readStates, r.findStrays)
+	return r.run(r.readRoots, func() { r.readBrokers(); r.readListedTopics() }, func() { r.readStates(); r.findStrays() })
 }
 
 // Selection is the part of a cluster that ReadTopics reads.
@@ -195,12 +195,19 @@ func (r reader) readStates() {
 	}
 }
 
+// fewTopics is the number up to which counting first costs more requests than it saves.
+const fewTopics = 20
+
 // findStrays lists the partitions of a topic only if their number is not that of
-// its states.
+// its states, whose reads must have been queued before.
 func (r reader) findStrays() {
 	var suspects []*Topic
 	for i := range r.c.Topics {
 		t := &r.c.Topics[i]
+		if len(r.c.Topics) <= fewTopics {
+			r.listStrays(t)
+			continue
+		}
 		path := zkpaths.PartitionsPath(t.Name)
 		r.add(zkpaths.GetData, path, func(n zkpaths.Node) {
 			unexplained := n.Stat.NumChildren
@@ -216,14 +223,18 @@ func (r reader) findStrays() {
 	}
 	r.flush()
 	for _, t := range suspects {
-		path := zkpaths.PartitionsPath(t.Name)
-		r.add(zkpaths.GetChildren, path, func(n zkpaths.Node) {
-			r.classify(path, n)
-			for _, name := range n.Children {
-				if number, err := strconv.ParseInt(name, 10, 32); err != nil || strconv.FormatInt(number, 10) != name || t.partition(int32(number)) == nil {
-					t.Strays = append(t.Strays, name)
-				}
-			}
-		})
+		r.listStrays(t)
 	}
+}
+
+func (r reader) listStrays(t *Topic) {
+	path := zkpaths.PartitionsPath(t.Name)
+	r.add(zkpaths.GetChildren, path, func(n zkpaths.Node) {
+		r.classify(path, n)
+		for _, name := range n.Children {
+			if number, err := strconv.ParseInt(name, 10, 32); err != nil || strconv.FormatInt(number, 10) != name || t.partition(int32(number)) == nil {
+				t.Strays = append(t.Strays, name)
+			}
+		}
+	})
 }
