@@ -57,7 +57,7 @@ var mayImport = []importRule{
 	{"internal/topicplan", []string{"kafka", "zkpaths", "events", "reassign", "internal/refusal"}, true},
 	{"internal/znodes", []string{"kafka", "zkpaths", "internal/refusal", "internal/topicplan"}, false},
 	{"internal/accounts", []string{"kafka", "zkpaths", "internal/refusal", "internal/znodes"}, false},
-	{"internal/snapshot", []string{"kafka", "zkpaths", "zkserver", "zkwire", "internal/survey"}, false},
+	{"internal/snapshot", []string{"kafka", "zkpaths", "zkserver", "zkwire", "internal/survey", "internal/report"}, false},
 	{"internal/configchanges", []string{"zkpaths", "internal/znodes"}, false},
 	{"internal/survey", []string{"kafka", "zkpaths", "zkwire"}, false},
 	{"internal/survey/surveytest", anythingButCmd, false},

@@ -54,6 +54,9 @@ func (s *Session) getACL(ctx context.Context, path string) ([]zk.ACL, error) {
 // Sync is [Session.Sync].
 func (r *Reader) Sync(ctx context.Context) error { return r.s.Sync(ctx) }
 
+// Zxid returns the server's last zxid as of the latest Sync, or a later one.
+func (r *Reader) Zxid() int64 { return r.s.link.zxid.Load() }
+
 // Expired is [Session.Expired].
 func (r *Reader) Expired() <-chan struct{} { return r.s.Expired() }
 

@@ -17,6 +17,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -38,9 +40,14 @@ A command after -- is run with the addresses in ZKC_ZOOKEEPER,
 ZKC_BOOTSTRAP_SERVERS and ZKC_ADMIN, and with zkcontroller in its PATH. dev
 passes signals on to it and ends with its status.
 
+--load starts from a snapshot, with emulated brokers of the same ids and racks
+and empty logs. The hosts in it are never contacted. --port-base then counts the
+brokers in the order of their ids, and the profile is 3.9 if topics have ids.
+
 Kafka's keys for brokers and controller are read from the file of --config.`,
 		Example: `  zkcontroller dev --topic orders:6:3
   zkcontroller dev --data-dir ./cluster --listen 2181 --port-base 19090
+  zkcontroller dev --load prod.jsonl.gz
   zkcontroller dev --brokers 5 --topic orders -- zkcontroller topics list`,
 	}
 	d := dev{}
@@ -48,6 +55,7 @@ Kafka's keys for brokers and controller are read from the file of --config.`,
 	f.IntVar(&d.brokers, "brokers", 3, "number of brokers; ids start at 1")
 	f.StringArrayVar(&d.topicTexts, "topic", nil, "NAME:PARTITIONS:RF of a topic to create; may be repeated")
 	f.StringVar(&d.dataDir, "data-dir", "", "directory that keeps znodes and records across runs (default: in memory)")
+	f.StringVar(&d.load, "load", "", "start with the brokers, topics and leaders of this snapshot `FILE`")
 	f.StringVar(&d.listen, "listen", "127.0.0.1:0", "HOST:PORT of ZooKeeper, or a port on loopback; port 0 takes any free one")
 	f.IntVar(&d.portBase, "port-base", 0, "broker N listens on 127.0.0.1, port base + N, the controller on the base; 0 takes any free ports")
 	f.BoolVar(&d.records, "records", true, "brokers keep records, and serve producers and consumers; in memory without --data-dir")
@@ -69,6 +77,12 @@ Kafka's keys for brokers and controller are read from the file of --config.`,
 		if d.admin == "" {
 			d.admin = "127.0.0.1:0"
 		}
+		d.began = time.Now()
+		if f.Changed("load") {
+			if err := d.readSnapshot(cmd); err != nil {
+				return err
+			}
+		}
 		if err := d.check(); err != nil {
 			return err
 		}
@@ -82,6 +96,7 @@ type dev struct {
 	brokers, portBase               int
 	topicTexts                      []string
 	dataDir, listen, profile, admin string
+	load                            string
 	records                         bool
 	config                          *config.Config
 	log                             *logrus.Logger
@@ -89,6 +104,8 @@ type dev struct {
 	version kafka.ProtocolVersion
 	topics  []assembly.Topic
 	began   time.Time
+	members snapshot.Members
+	saved   *survey.Tree // of --load, until the server has it
 }
 
 // check validates and parses the flags.
@@ -141,9 +158,11 @@ func parseTopic(text string) (assembly.Topic, error) {
 
 // run starts the cluster and stops it on a signal or, if there is a command, when that exits.
 func (d *dev) run(cmd *cobra.Command, command []string) error {
-	d.began = time.Now()
 	ctx := cmd.Context()
 	cfg, err := listenConfig(d.listen, d.dataDir)
+	if err == nil && d.load != "" {
+		err = d.loadTree(cmd, &cfg.Options)
+	}
 	if err != nil {
 		return err
 	}
@@ -205,8 +224,10 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 		return d.portBase + n
 	}
 	o.ControllerBind = net.JoinHostPort("127.0.0.1", strconv.Itoa(port(0)))
-	for id := 1; id <= d.brokers; id++ {
-		p := assembly.LocalBroker(kafka.BrokerID(id), "127.0.0.1", port(id), d.version)
+	for n := 1; n <= d.brokers; n++ {
+		b := d.broker(n)
+		p := assembly.LocalBroker(b.ID, "127.0.0.1", port(n), d.version)
+		p.Broker.Rack, p.Broker.HasRack = b.Rack, b.HasRack
 		p.Settings = sharedSettings(d.config, keys.Dev)
 		setReplicaTimes(d.config, &p.Broker)
 		if d.records {
@@ -214,12 +235,23 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 		}
 		if d.records && d.dataDir != "" {
 			p.LikeReal = true // writes and checks meta.properties
-			p.LogDirs = []string{filepath.Join(d.dataDir, fmt.Sprintf("broker-%d", id))}
+			p.LogDirs = []string{filepath.Join(d.dataDir, fmt.Sprintf("broker-%d", b.ID))}
 			p.Broker.Logs.Dirs = p.LogDirs
 		}
 		o.Brokers = append(o.Brokers, p)
 	}
+	if d.load != "" {
+		d.matchSnapshot(&o)
+	}
 	return o
+}
+
+// broker returns the id and rack of the nth broker, counting from 1.
+func (d *dev) broker(n int) kafka.Broker {
+	if d.load != "" {
+		return d.members.Up[n-1]
+	}
+	return kafka.Broker{ID: kafka.BrokerID(n)}
 }
 
 // prepare waits for the cluster, and creates the topics that are not there yet.

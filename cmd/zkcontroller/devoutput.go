@@ -23,13 +23,13 @@ func (d *dev) printAddresses(w io.Writer, server *zookeeper, c *assembly.Cluster
 	if brief {
 		return
 	}
-	me := invocation()
+	me, victim := invocation(), d.broker(min(2, d.brokers)).ID
 	fmt.Fprintf(w, "\nTry in another terminal:\n")
 	for _, line := range []string{
 		"topics create --bootstrap-server " + bootstrap[0] + fmt.Sprintf(" --topic %s --partitions 3 --replication-factor %d", d.freeName(server.server), min(2, d.brokers)),
 		"topics describe --zookeeper " + zk,
-		fmt.Sprintf("broker fault --admin %s --broker %d --op kill", c.Admin(), min(2, d.brokers)),
-		fmt.Sprintf("broker fault --admin %s --broker %d --op restart", c.Admin(), min(2, d.brokers)),
+		fmt.Sprintf("broker fault --admin %s --broker %d --op kill", c.Admin(), victim),
+		fmt.Sprintf("broker fault --admin %s --broker %d --op restart", c.Admin(), victim),
 		"status --watch --zookeeper " + zk, // last: it does not end
 	} {
 		fmt.Fprintf(w, "  %s %s\n", me, line)

@@ -40,6 +40,7 @@ func rootCommand() *cobra.Command {
 	root.AddCommand(devCommand(), zookeeperCommand(), runCommand(), brokerCommand(), topicsCommand(), reassignCommand(), electCommand(), statusCommand(), casesCommand(), configCommand(), versionCommand())
 	root.AddCommand(rehearseCommand())
 	addRehearsalDryRuns(root)
+	root.AddCommand(snapshotCommand())
 	completeFlagValues(root)
 	return root
 }

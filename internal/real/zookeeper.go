@@ -257,7 +257,7 @@ func FreePort() (int, error) {
 // start writes zoo.cfg and starts the server.
 func (z *ZKServer) start() error {
 	var cfg bytes.Buffer
-	fmt.Fprintf(&cfg, "clientPort=%d\nclientPortAddress=127.0.0.1\ndataDir=%s\ntickTime=%d\n", z.port, filepath.Join(z.dir, "data"), z.cfg.tick.Milliseconds())
+	fmt.Fprintf(&cfg, "clientPort=%d\nclientPortAddress=127.0.0.1\ndataDir=%s\ntickTime=%d\n", z.port, z.DataDir(), z.cfg.tick.Milliseconds())
 	cfg.WriteString("admin.enableServer=false\n4lw.commands.whitelist=*\nmaxClientCnxns=0\ninitLimit=40\nsyncLimit=20\n")
 	for k, v := range z.cfg.keys {
 		fmt.Fprintf(&cfg, "%s=%s\n", k, v)
@@ -363,6 +363,9 @@ func (z *ZKServer) String() string {
 	}
 	return fmt.Sprintf("Apache ZooKeeper %s (%s) on %s", z.Version, z.Set, z.Addr())
 }
+
+// DataDir returns the server's dataDir.
+func (z *ZKServer) DataDir() string { return filepath.Join(z.dir, "data") }
 
 // Addr returns the server's HOST:PORT.
 func (z *ZKServer) Addr() string { return fmt.Sprintf("127.0.0.1:%d", z.port) }

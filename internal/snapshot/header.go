@@ -16,8 +16,7 @@ type Header struct {
 	Taken   time.Time `json:"taken,omitzero"`
 	// Zxid has the server's last zxid before and after the tree was read.
 	Zxid    [2]Hex   `json:"zxid,omitzero"`
-	Server  string   `json:"server,omitempty"` // ZooKeeper's version
-	Nodes   int      `json:"nodes"`            // the number of lines that follow
+	Nodes   int      `json:"nodes"` // the number of lines that follow
 	NoStats bool     `json:"no_stats,omitempty"`
 	LeftOut []string `json:"left_out"`
 	Has     string   `json:"has"`

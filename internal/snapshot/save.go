@@ -20,7 +20,7 @@ import (
 
 // Save writes t without its secrets to a file that only its owner can read,
 // compressed if the name ends in .gz. The file is replaced completely or not at
-// all. Of h, only Taken, Zxid and Server are used.
+// all. Of h, only Taken and Zxid are used.
 func Save(ctx context.Context, path string, t *survey.Tree, h Header) error {
 	err := replaceFile(path, func(w io.Writer) error {
 		if !strings.HasSuffix(path, ".gz") {

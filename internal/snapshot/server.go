@@ -34,11 +34,21 @@ func within(path, root string) bool {
 // each ephemeral owner. Unreadable nodes deny access; all others are open. If t
 // has no stats, the controller and each broker get a session and a zxid.
 func ToServer(t *survey.Tree) (*zkserver.Tree, error) {
-	to := zkserver.NewTree()
-	open := []zkserver.ACL{{Perms: zkserver.PermAll, Scheme: "world", ID: "anyone"}}
+	return toServer(t, func(survey.Znode) bool { return false })
+}
+
+// toServer leaves out the nodes for which omit is true, with their descendants.
+func toServer(t *survey.Tree, omit func(survey.Znode) bool) (*zkserver.Tree, error) {
+	to, omitted := zkserver.NewTree(), zooKeeperRoot
+	open := zkserver.OpenACL()
 	denied := []zkserver.ACL{{Perms: zkserver.PermAdmin, Scheme: "world", ID: "anyone"}}
 	for z := range t.Below("/") {
-		if within(z.Path, zooKeeperRoot) {
+		if within(z.Path, omitted) {
+			continue
+		}
+		if z.Path == zooKeeperRoot || omit(z) {
+			omitted = z.Path
+			to.AdvanceZxid(z.Stat.Mzxid) // broker epochs must keep rising
 			continue
 		}
 		s := z.Stat

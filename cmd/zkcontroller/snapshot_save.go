@@ -1,0 +1,42 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/snapshot"
+)
+
+func snapshotSaveCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "save FILE", Short: "Write a cluster's metadata to a file", Args: fileArgs(1),
+		Long: `Writes one JSON line for each znode, sorted by path. FILE.gz is compressed, and
+- is standard output. The file has host names and topic names, but no
+credentials, passwords, ACLs or delegation tokens, so it is not a backup.`,
+		Example: `  zkcontroller snapshot save prod.jsonl.gz --zookeeper 127.0.0.1:2181/kafka
+  zkcontroller snapshot save prod.jsonl --snapshot /var/lib/zookeeper`,
+	}
+	from := sourceFlags(cmd)
+	consumers := cmd.Flags().Bool("consumers", false, "also save /consumers, the offsets of old consumers")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		t, h, err := from.take(cmd, *consumers)
+		if err != nil {
+			return err
+		}
+		if file := args[0]; file == "-" {
+			err = snapshot.Write(cmd.Context(), cmd.OutOrStdout(), t, h)
+		} else {
+			stop := showProgress(cmd.ErrOrStderr(), "writing "+file)
+			err = snapshot.Save(cmd.Context(), file, t, h)
+			if stop(); err == nil {
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), "Saved %s to %s.\n", snapshot.Describe(t), file)
+			}
+		}
+		if err != nil {
+			return withCode(1, err)
+		}
+		return unreadableError(snapshot.Unreadable(t), "the snapshot is incomplete")
+	}
+	return cmd
+}

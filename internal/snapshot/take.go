@@ -1,0 +1,69 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// ErrNoCluster is returned for a tree that has none of Kafka's znodes.
+var ErrNoCluster = errors.New("there is no Kafka cluster: " + zkpaths.Brokers + " does not exist")
+
+// Take copies Kafka's part of src without its secrets, and /consumers if asked.
+func Take(ctx context.Context, src survey.Source, consumers bool) (*survey.Tree, error) {
+	roots := survey.KafkaRoots()
+	if consumers {
+		roots = append(roots, zkpaths.Consumers)
+	}
+	t, err := survey.Copy(ctx, src, roots)
+	if err != nil {
+		return nil, err
+	}
+	if !exists(t, zkpaths.Brokers) {
+		return nil, ErrNoCluster
+	}
+	if from, ok := src.(*survey.Tree); ok {
+		t.NoStats = from.NoStats
+	}
+	for z := range t.Below(zkpaths.Config) {
+		z.Data, _ = survey.Redact(z.Path, z.Data)
+		t.Put(z)
+	}
+	return t, nil
+}
+
+// Unreadable returns the paths that could not be read. It omits users, whose
+// payloads no snapshot has.
+func Unreadable(t *survey.Tree) (paths []string) {
+	for z := range t.Below("/") {
+		if z.Code != zkpaths.OK && !within(z.Path, zkpaths.ConfigUsers) {
+			paths = append(paths, z.Path)
+		}
+	}
+	return paths
+}
+
+// Session is the part of a live session that dates a snapshot.
+type Session interface {
+	Sync(context.Context) error
+	Zxid() int64
+}
+
+// TakeLive is like Take for a tree that is read through s, which has been synced.
+func TakeLive(ctx context.Context, s Session, src survey.Source, consumers bool) (*survey.Tree, Header, error) {
+	taken, before := time.Now().UTC().Truncate(time.Second), s.Zxid()
+	t, err := Take(ctx, src, consumers)
+	if err == nil {
+		err = s.Sync(ctx)
+	}
+	return t, Header{Taken: taken, Zxid: [2]Hex{Hex(before), Hex(s.Zxid())}}, err
+}
+
+// Describe counts the brokers and topics of t, for a message.
+func Describe(t *survey.Tree) string {
+	return report.Counted(len(children(t, zkpaths.BrokerIDs)), "broker") + " and " + report.Counted(len(children(t, zkpaths.BrokerTopics)), "topic")
+}
