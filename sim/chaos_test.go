@@ -24,6 +24,7 @@ type chaos struct {
 	story     []string
 	leaving   map[kafka.BrokerID]bool // brokers that asked for a controlled shutdown
 	rewritten bool                    // /admin/reassign_partitions was changed in place
+	started   func(*Candidate)        // if set, it is called for each new controller
 }
 
 func newChaos(t *testing.T, seed int64, opts controller.Options) *chaos {
@@ -82,6 +83,9 @@ func (c *chaos) start(id kafka.BrokerID) {
 	c.tell("start %d", id)
 	if err := c.w.Start(id, nil); err != nil {
 		c.t.Fatal(err)
+	}
+	if c.started != nil && c.w.Candidates[id] == nil {
+		c.started(c.w.Candidate(id))
 	}
 	c.w.Candidate(id).Put(events.Startup{})
 }

@@ -47,7 +47,7 @@ SIGINT or SIGTERM starts a controlled shutdown. A second signal ends it at once.
 	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for faults, /metrics and probes")
 	f.BoolVar(&b.records, "records", true, "keep records: in log.dirs or, with --ids or without log.dirs, in memory")
 	f.BoolVar(&b.controller, "controller", false, "also take part in the controller election (with --config)")
-	f.StringVar(&b.record, "record", "", "append ISR changes and their causes to this file as JSON Lines; with --controller, also controller events")
+	b.record.add(f, "append ISR changes and their causes to this file as JSON Lines; with --controller, also controller events")
 	cmd.RunE = b.run
 	cmd.AddCommand(brokerFaultCommand())
 	return cmd
@@ -55,9 +55,10 @@ SIGINT or SIGTERM starts a controlled shutdown. A second signal ends it at once.
 
 // brokerFlags are the flags of broker that set no key.
 type brokerFlags struct {
-	idList, profile, record string
-	portBase                int
-	records, controller     bool
+	idList, profile     string
+	record              recordFlags
+	portBase            int
+	records, controller bool
 }
 
 func (b *brokerFlags) parts() keys.Parts {
@@ -98,7 +99,7 @@ func (b *brokerFlags) run(cmd *cobra.Command, _ []string) error {
 
 func (b *brokerFlags) options(cmd *cobra.Command, c *config.Config, log logrus.FieldLogger) (assembly.BrokersOptions, error) {
 	var err error
-	o := assembly.BrokersOptions{Log: log, Admin: c.Admin, Record: b.record}
+	o := assembly.BrokersOptions{Log: log, Admin: c.Admin, Record: b.record.path, RecordMax: int64(b.record.max)}
 	switch {
 	case b.idList != "" && c.BrokerID >= 0:
 		return o, usageError("--ids and broker.id: give one")
@@ -128,7 +129,7 @@ func (b *brokerFlags) options(cmd *cobra.Command, c *config.Config, log logrus.F
 		if err != nil {
 			return o, err
 		}
-		candidate.Record = b.record
+		candidate.Record, candidate.RecordMax = o.Record, o.RecordMax
 		o.Candidate = &candidate
 	}
 	defaultsOfRelease(c, &o)

@@ -60,9 +60,13 @@ Kafka's keys for brokers and controller are read from the file of --config.`,
 	f.IntVar(&d.portBase, "port-base", 0, "broker N listens on 127.0.0.1, port base + N, the controller on the base; 0 takes any free ports")
 	f.BoolVar(&d.records, "records", true, "brokers keep records, and serve producers and consumers; in memory without --data-dir")
 	f.StringVar(&d.profile, "profile", "2.6", "Kafka release to emulate, or A (2.3), B (2.6), C (3.9)")
+	d.record.add(f, "append controller events and ISR changes to this file as JSON Lines")
 	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for faults, /metrics and probes; defaults to a free port")
 	keyFlag(f, "lag-time-ms", "replica.lag.time.max.ms", "how long a follower may be behind before it leaves the ISR, in ms; the default depends on the release")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := d.record.check(); err != nil {
+			return err
+		}
 		if dash := cmd.ArgsLenAtDash(); len(args) > 0 && dash != 0 {
 			return usageError("%s: a command to run must follow --", args[0])
 		}
@@ -98,6 +102,7 @@ type dev struct {
 	dataDir, listen, profile, admin string
 	load                            string
 	records                         bool
+	record                          recordFlags
 	config                          *config.Config
 	log                             *logrus.Logger
 
@@ -213,6 +218,7 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 
 func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 	o := assembly.ClusterOptions{Server: server, ControllerID: devController, Version: d.version, LogMemory: d.config.LogMemory, Admin: d.admin, Log: d.log}
+	o.Record, o.RecordMax = d.record.path, int64(d.record.max)
 	o.Rules = new(controllerRules(d.config, d.version))
 	if d.config.Given("zookeeper.session.timeout.ms") {
 		o.SessionTimeout = d.config.ZooKeeperSession

@@ -44,8 +44,12 @@ On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 	keyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version, such as 2.4, 2.7-IV2, 0.10.2.2")
 	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for /metrics, /livez, /readyz and pprof")
 	keyFlag(f, "zk-batch", "zkc.zk.batch", "writes per ZooKeeper transaction; 1 writes in the same order as Kafka")
-	record := f.String("record", "", "append every event to this file as JSON Lines")
+	var record recordFlags
+	record.add(f, "append every event to this file as JSON Lines")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if err := record.check(); err != nil {
+			return err
+		}
 		c, log, err := loadConfigFor(cmd, keys.Run|keys.Controller|keys.ZooKeeperClient)
 		if err != nil {
 			return err
@@ -63,7 +67,8 @@ On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 		if o.Listeners, err = controllerListeners(c, log); err != nil {
 			return err
 		}
-		o.Record, o.Admin, o.Settings = *record, c.Admin, brokerSettings(c)
+		o.Record, o.RecordMax = record.path, int64(record.max)
+		o.Admin, o.Settings = c.Admin, brokerSettings(c)
 		controller, err := assembly.NewController(cmd.Context(), o)
 		if err != nil {
 			return unlessInterrupted(cmd.Context(), err)

@@ -55,8 +55,9 @@ type BrokersOptions struct {
 	Network   Network
 	// Record, if set, is a file that receives one JSON line per confirmed ISR change. Candidate has
 	// its own Record.
-	Record string
-	Log    logrus.FieldLogger // nil discards the log
+	Record    string
+	RecordMax int64              // see ControllerOptions
+	Log       logrus.FieldLogger // nil discards the log
 }
 
 // Brokers are emulated brokers with their ports and ZooKeeper sessions.
@@ -90,7 +91,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	}
 	o.Brokers, o.shared = shareMemory(o.Brokers, o.LogMemory), &wire.Shared{}
 	o.unpacking = brokerport.NewUnpacking()
-	recorder, err := openRecorder(o.Record, o.Log)
+	recorder, err := openRecorder(o.Record, o.RecordMax, o.Log)
 	if err != nil {
 		return nil, err
 	}

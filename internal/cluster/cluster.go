@@ -44,6 +44,8 @@ type ClusterOptions struct {
 	SessionTimeout time.Duration // of controller and brokers; 0 means 6 s
 	Admin          string        // loopback HOST:PORT of faults, metrics and probes; optional
 	LogMemory      int64         // see BrokersOptions
+	Record         string        // file for the events of all controllers and the brokers' ISR changes; optional
+	RecordMax      int64         // see ControllerOptions
 	Network        Network
 	Log            logrus.FieldLogger // nil discards the log
 	// ISRChanged, if set, is called for each confirmed ISR change made by a leader. It runs on that
@@ -163,7 +165,7 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 		rules := rules
 		rules.ID = id
 		return ControllerOptions{OffsetsTopic: offsetsTopic(plans), AutoTopic: autoTopic(plans), Rules: rules, ZooKeeper: store, Network: o.Network,
-			Log: o.Log.WithField("controller", int32(id)), leadershipChanged: o.LeadershipChanged}
+			Record: o.Record, RecordMax: o.RecordMax, Log: o.Log.WithField("controller", int32(id)), leadershipChanged: o.LeadershipChanged}
 	}
 	if c.exists(zkpaths.BrokerPath(o.ControllerID)) {
 		return nil, refused("a live broker has the id %d, which is to stand for the controller; give another one", o.ControllerID)
@@ -180,6 +182,7 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 		return nil, fmt.Errorf("start the controller: %w", err)
 	}
 	c.brokers, err = NewBrokers(ctx, BrokersOptions{identify: true, Brokers: plans, ZooKeeper: store, candidates: candidate, handover: c.handover,
+		Record: o.Record, RecordMax: o.RecordMax,
 		Patience: clusterStopTimeout, LogMemory: o.LogMemory, Admin: o.Admin, Network: o.Network, Log: o.Log}, admin)
 	if err != nil {
 		c.port.close()

@@ -39,6 +39,7 @@ type ControllerOptions struct {
 	// AutoTopic is the template for topics auto-created by Metadata requests. Nil disables that.
 	AutoTopic *events.NewTopic
 	Record    string // file to which the record of every event is appended; optional
+	RecordMax int64  // size in bytes at which that file is renamed to FILE.1 and begun anew; 0 means never
 	Admin     string // loopback HOST:PORT of metrics, probes and profiles; optional
 	Network   Network
 	Log       logrus.FieldLogger // nil discards the log
@@ -188,7 +189,7 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 			f()
 		}
 	}
-	recorder, err := openRecorder(p.o.Record, p.log)
+	recorder, err := openRecorder(p.o.Record, p.o.RecordMax, p.log)
 	if err != nil {
 		return end, err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/replay"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -20,20 +21,17 @@ type recordFile struct {
 	run  string        // distinguishes this run's lines from those of other writers
 }
 
-// recordRows is how many routine rows of a kind an event lists; the rest are counted.
-const recordRows = 1000
-
 // openRecorder appends to a file; "" records nothing.
-func openRecorder(path string, log logrus.FieldLogger) (*recordFile, error) {
+func openRecorder(path string, maxSize int64, log logrus.FieldLogger) (*recordFile, error) {
 	if path == "" {
 		return &recordFile{}, nil
 	}
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+	f, err := openRotating(path, maxSize)
 	if err != nil {
 		return nil, misconfigured(fmt.Errorf("--record: %w", err))
 	}
 	run := fmt.Sprintf("%012x", rand.Uint64()>>16)
-	return &recordFile{file: newRecordWriter(f, endsMidLine(f), run, log.WithField("path", path)), run: run}, nil
+	return &recordFile{file: newRecordWriter(f, endsMidLine(f.File), run, log.WithField("path", path)), run: run}, nil
 }
 
 // endsMidLine reports whether an earlier writer left half a line in f.
@@ -52,15 +50,6 @@ func endsMidLine(f *os.File) bool {
 	return err == nil && last[0] != '\n'
 }
 
-// recordHeader is the first line of a controller's run.
-type recordHeader struct {
-	Form    int            `json:"record"`
-	Run     string         `json:"run"`
-	At      time.Time      `json:"at"`
-	PID     int            `json:"pid"`
-	Options map[string]any `json:"options"`
-}
-
 // newController is controller.New for a controller whose events go to the file and to decisions. Both are optional.
 func (r *recordFile) newController(o controller.Options, store controller.Store, ch controller.Channels, timers controller.Timers,
 	queue *controller.Queue, decisions controller.DecisionObserver, log logrus.FieldLogger) *controller.Controller {
@@ -76,14 +65,12 @@ func (r *recordFile) newController(o controller.Options, store controller.Store,
 	if r.file == nil {
 		return c
 	}
-	r.putLine(recordHeader{Form: 2, Run: r.run, At: o.Now(), PID: os.Getpid(),
-		Options: map[string]any{"id": o.ID, "version": o.Version.String(), "unclean": o.UncleanElection}})
-	c.SetRecordLimit(recordRows)
-	c.SetRecorder(func(rec controller.Record) {
-		if rec.Cause == nil {
-			rec.Cause = processCause(rec.Event)
+	r.file.begin(replay.NewHeader(r.run, o))
+	replay.Capture(c, r.run, replay.PlainRows, func(e *replay.Event) {
+		if e.Cause == nil {
+			e.Cause = processCause(e.Event)
 		}
-		r.putEvent(rec)
+		r.file.put(e.Weight(), e.Encode)
 	})
 	return c
 }
@@ -91,47 +78,12 @@ func (r *recordFile) newController(o controller.Options, store controller.Store,
 // putLine queues v, which is small, as one line.
 func (r *recordFile) putLine(v any) {
 	line, err := json.Marshal(v)
-	r.file.put(len(line)+rowWeight, func(emit func([]byte) error) error {
+	r.file.put(2*len(line), func(emit func([]byte) error) error {
 		if err != nil {
 			return err
 		}
 		return emit(line)
 	})
-}
-
-// putEvent queues a record, to be encoded off the loop.
-func (r *recordFile) putEvent(rec controller.Record) {
-	weight := recordWeight(rec) + freezeAbout(&rec.About)
-	for i := range rec.Together {
-		weight += rowWeight + freezeAbout(&rec.Together[i].About)
-	}
-	r.file.put(weight, recordLine{Record: rec, Run: r.run}.encode)
-}
-
-// freezeAbout encodes an event's content in place, since its memory belongs to
-// the event's sender, and returns the size.
-func freezeAbout(about *any) int {
-	if *about == nil {
-		return 0
-	}
-	data, err := json.Marshal(*about)
-	if err == nil { // otherwise the writer meets the error again, and reports it
-		*about = json.RawMessage(data)
-	}
-	return len(data)
-}
-
-// recordedISR is a confirmed change of an ISR as its leader saw it.
-type recordedISR struct {
-	Time      time.Time        `json:"time"`
-	Event     string           `json:"event"` // IsrChange
-	Broker    kafka.BrokerID   `json:"broker"`
-	Topic     string           `json:"topic"`
-	Partition int32            `json:"partition"`
-	From      []kafka.BrokerID `json:"from"`
-	To        []kafka.BrokerID `json:"to"`
-	Cause     string           `json:"cause"`
-	Run       string           `json:"run"`
 }
 
 // isrChanged returns a callback that records ISR changes and then calls next, which may be nil.
@@ -140,7 +92,7 @@ func (r *recordFile) isrChanged(self kafka.BrokerID, next func(kafka.TopicPartit
 		return next
 	}
 	return func(tp kafka.TopicPartition, c brokers.ISRChange) {
-		r.putLine(recordedISR{Time: time.UnixMilli(c.At), Event: "IsrChange", Broker: self, Topic: tp.Topic, Partition: tp.Partition,
+		r.putLine(replay.ISRChange{Time: time.UnixMilli(c.At), Event: "IsrChange", Broker: self, Topic: tp.Topic, Partition: tp.Partition,
 			From: c.From, To: c.To, Cause: c.Cause, Run: r.run})
 		if next != nil {
 			next(tp, c)

@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/replay"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -19,14 +20,14 @@ import (
 )
 
 // recordedEvents returns the complete lines of a file that are events.
-func recordedEvents(t testing.TB, path string) (all []recordLine) {
+func recordedEvents(t testing.TB, path string) (all []replay.Event) {
 	t.Helper()
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for line := range bytes.Lines(data[:bytes.LastIndexByte(data, '\n')+1]) {
-		var l recordLine
+		var l replay.Event
 		if err := json.Unmarshal(line, &l); err != nil || len(line) > 1<<20 {
 			t.Fatalf("line of %d bytes: %v: %.200s", len(line), err, line)
 		}
@@ -80,15 +81,19 @@ func (r *recordRig) After(_ time.Duration, ev events.Event) func() {
 }
 
 func newRecordRig(t testing.TB, zk *sim.ZooKeeper, path string) *recordRig {
+	return newRecordRigOn(t, sim.NewStore(zk, func(zkpaths.Notice) {}), path)
+}
+
+func newRecordRigOn(t testing.TB, store controller.Store, path string) *recordRig {
 	t.Helper()
-	file, err := openRecorder(path, orQuiet(nil))
+	file, err := openRecorder(path, 0, orQuiet(nil))
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := &recordRig{file: file, queue: controller.NewQueue(nil)}
 	o := Defaults(1000, kafka.V3_9IV0)
 	o.Now, o.UUID, o.Rand = time.Now, RandomTopicID, func(int) int { return 0 }
-	r.Controller = file.newController(o, sim.NewStore(zk, func(zkpaths.Notice) {}), r, r, r.queue, nil, orQuiet(nil))
+	r.Controller = file.newController(o, store, r, r, r.queue, nil, orQuiet(nil))
 	return r
 }
 

@@ -1,12 +1,15 @@
 package cluster
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"sync"
 	"time"
 
 	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/replay"
 )
 
 // maxRecordBacklog is how many bytes may wait for the disk before events are dropped.
@@ -29,6 +32,8 @@ type recordWriter struct {
 	torn    bool // the file ends in the middle of a line
 	lost    int  // events that no gap line has reported yet
 	failing bool
+	header  *replay.Header // the first line of this run in every file; nil for brokers
+	headed  bool           // the current file has it
 }
 
 // recordJob is one waiting event.
@@ -44,6 +49,9 @@ func newRecordWriter(out io.WriteCloser, torn bool, run string, log logrus.Field
 	go w.drain()
 	return w
 }
+
+// begin sets the header, which is written with the first event. Call it before put.
+func (w *recordWriter) begin(h replay.Header) { w.header = &h }
 
 // put queues an event that holds about weight bytes, or drops it. It never blocks.
 func (w *recordWriter) put(weight int, encode func(emit func([]byte) error) error) {
@@ -78,8 +86,11 @@ func (w *recordWriter) next() (job recordJob, ok bool) {
 func (w *recordWriter) drain() {
 	defer close(w.done)
 	for job, ok := w.next(); ok; job, ok = w.next() {
-		w.reportGap()
-		err := job.encode(w.writeLine)
+		err := w.prepare()
+		if err == nil {
+			w.reportGap()
+			err = job.encode(w.writeLine)
+		}
 		if err != nil {
 			w.lost++
 			if !w.failing {
@@ -88,11 +99,36 @@ func (w *recordWriter) drain() {
 		}
 		w.failing = err != nil
 		w.lost += job.dropped
-		w.reportGap()
+		if !w.failing {
+			w.reportGap()
+		}
 	}
+	w.reportGap()
 	if err := w.out.Close(); err != nil {
 		w.log.WithError(err).Error("the last records may be lost")
 	}
+}
+
+// prepare begins a new file if that is due, and writes the header if the file lacks it.
+func (w *recordWriter) prepare() error {
+	if f, ok := w.out.(*rotatingFile); ok {
+		fresh, err := f.rotate()
+		if fresh {
+			w.torn, w.headed = false, false
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if w.headed || w.header == nil {
+		return nil
+	}
+	line, err := json.Marshal(w.header)
+	if err == nil {
+		err = w.writeLine(line)
+	}
+	w.headed = err == nil
+	return err
 }
 
 func (w *recordWriter) reportGap() {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/replay"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -74,7 +75,9 @@ func TestRecordFileStartsOnAFreshLine(t *testing.T) {
 	if err := os.WriteFile(path, []byte("{torn"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	newRecordRig(t, sim.NewZooKeeper(), path).file.file.close(time.Minute)
+	r := newRecordRig(t, sim.NewZooKeeper(), path)
+	r.handle(t, events.Startup{})
+	r.file.file.close(time.Minute)
 	if data, _ := os.ReadFile(path); !bytes.HasPrefix(data, []byte("{torn\n{")) {
 		t.Errorf("file: %s", data)
 	}
@@ -88,7 +91,7 @@ func TestRecordFileSplitsLongEvents(t *testing.T) {
 		rec.Writes = append(rec.Writes, controller.RecordedWrite{Version: i, Data: new(huge[:10_000])})
 	}
 	f := newRecordRig(t, sim.NewZooKeeper(), path).file
-	f.putEvent(rec)
+	f.file.put(1, (&replay.Event{Record: rec}).Encode)
 	f.file.close(time.Minute)
 	var writes []controller.RecordedWrite
 	for _, l := range recordedEvents(t, path) {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -58,6 +59,11 @@ type Event struct {
 
 	Part int  `json:"part,omitempty"` // from 2 on
 	More bool `json:"more,omitempty"`
+
+	// Set by Capture.
+	sent      []control.Request // one for each row of Requests
+	aboutSize int
+	err       error // why the event cannot be encoded
 }
 
 // Call is one call of the controller's store. It accounts for the next Rows reads or writes of its event.

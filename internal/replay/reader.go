@@ -9,9 +9,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 )
 
 // Entry is one item of a record file. Exactly one of Header, Event, ISR, Gap and Warning is set.
@@ -40,7 +37,7 @@ type Reader struct {
 
 // NewReader returns a Reader of in. To follow a growing file, pass a reader that waits at its end.
 func NewReader(in io.Reader) *Reader {
-	s := bufio.NewScanner(transform.NewReader(in, unicode.BOMOverride(transform.Nop)))
+	s := bufio.NewScanner(in)
 	s.Buffer(nil, maxReadLine)
 	return &Reader{in: s, open: map[string]Entry{}}
 }
@@ -50,7 +47,11 @@ func (r *Reader) Next() (Entry, error) {
 	for len(r.ready) == 0 {
 		if r.in.Scan() {
 			r.line++
-			if err := r.parse(bytes.TrimSpace(r.in.Bytes())); err != nil {
+			line := bytes.TrimPrefix(r.in.Bytes(), []byte("\ufeff"))
+			if r.line == 1 && (bytes.HasPrefix(line, []byte("\xff\xfe")) || bytes.HasPrefix(line, []byte("\xfe\xff"))) {
+				return Entry{}, errors.New("the file is in UTF-16; save it as UTF-8")
+			}
+			if err := r.parse(bytes.TrimSpace(line)); err != nil {
 				r.torn = r.line
 				r.ready = append(r.ready, Entry{Line: r.line, Warning: "the line is cut off or damaged: " + err.Error()})
 			}

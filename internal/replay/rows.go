@@ -39,15 +39,15 @@ func readRow(r zkpaths.Read, n zkpaths.Node) controller.RecordedRead {
 		Owner: n.Stat.EphemeralOwner, NumChildren: n.Stat.NumChildren, Error: errorText(n.Err)}
 }
 
-// nodeOf returns the answer in a row, and whether its code is valid.
-func nodeOf(r controller.RecordedRead) (zkpaths.Node, bool) {
-	code, ok := parseCode(r.Code)
+// nodeOf returns the answer in a row.
+func nodeOf(r controller.RecordedRead) zkpaths.Node {
+	code, _ := parseCode(r.Code)
 	n := zkpaths.Node{Code: code, Children: slices.Clone(r.Children), Err: textError(r.Error),
 		Stat: zkpaths.Stat{Version: r.Version, Czxid: r.Czxid, Mzxid: r.Mzxid, Mtime: r.Mtime, EphemeralOwner: r.Owner, NumChildren: r.NumChildren}}
 	if r.Data != nil {
 		n.Data = []byte(*r.Data)
 	}
-	return n, ok
+	return n
 }
 
 func writeRow(w zkpaths.Write, o zkpaths.Outcome) controller.RecordedWrite {
@@ -55,10 +55,10 @@ func writeRow(w zkpaths.Write, o zkpaths.Outcome) controller.RecordedWrite {
 		Code: codeName(o.Code), Version: o.Version, Created: o.Path, Error: errorText(o.Err)}
 }
 
-// outcomeOf returns the answer in a row, and whether its code is valid.
-func outcomeOf(w controller.RecordedWrite) (zkpaths.Outcome, bool) {
-	code, ok := parseCode(w.Code)
-	return zkpaths.Outcome{Code: code, Version: w.Version, Path: w.Created, Err: textError(w.Error)}, ok
+// outcomeOf returns the answer in a row.
+func outcomeOf(w controller.RecordedWrite) zkpaths.Outcome {
+	code, _ := parseCode(w.Code)
+	return zkpaths.Outcome{Code: code, Version: w.Version, Path: w.Created, Err: textError(w.Error)}
 }
 
 func text(data []byte) *string {

@@ -1,0 +1,49 @@
+package sim
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/replay"
+	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// TestReplay records all controllers of a run with faults in one file, and replays it.
+func TestReplay(t *testing.T) {
+	n := max(1, *seeds/4)
+	if testing.Short() {
+		n = min(n, 3)
+	}
+	for seed := *firstSeed; seed < *firstSeed+n; seed++ {
+		t.Run(fmt.Sprint("T-006/", seed), func(t *testing.T) {
+			c := newChaos(t, seed, controller.Options{Version: versions[int(seed)%len(versions)], AutoRebalance: seed%2 == 0, UncleanElection: seed%7 == 0, KafkaOrder: seed%5 == 0})
+			var file bytes.Buffer
+			runs, events := 0, 0
+			c.started = func(cand *Candidate) {
+				runs++
+				o, run := c.w.Options, fmt.Sprint(runs)
+				o.ID, o.Now = cand.ID, c.w.ZK.Time
+				c.must(json.NewEncoder(&file).Encode(replay.NewHeader(run, o)))
+				replay.Capture(cand.Controller(), run, []int{replay.PlainRows, 2, 0}[seed%3], func(e *replay.Event) {
+					events++
+					c.must(e.Encode(func(line []byte) error { file.Write(line); return file.WriteByte('\n') }))
+				})
+			}
+			for id := kafka.BrokerID(1); id <= simBrokers; id++ {
+				c.start(id)
+			}
+			c.storm()
+			c.heal()
+			var r replay.Replayer
+			c.must(r.Read(t.Context(), "record", &file))
+			if res := r.Result(); res.Exit != report.OK || res.Events != events || res.Writes == 0 || res.Requests == 0 {
+				t.Errorf("%d of %d events were replayed", res.Events, events)
+				c.must(res.Print(t.Output()))
+			}
+		})
+	}
+}
