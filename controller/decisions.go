@@ -18,7 +18,7 @@ type Decision struct {
 	Cause   string `json:"cause"`
 	Chosen  string `json:"chosen,omitempty"` // for an election: see statemachine.Context.Why
 	Rule    string `json:"rule"`             // a section in docs/spec
-	Unclean bool   `json:"unclean,omitempty"`
+	Unclean bool   `json:"outside_isr,omitempty"`
 }
 
 // DecisionObserver follows a controller at a fraction of the cost of SetRecorder. Its methods run on the event loop

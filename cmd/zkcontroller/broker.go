@@ -72,6 +72,9 @@ func (b *brokerFlags) parts() keys.Parts {
 }
 
 func (b *brokerFlags) run(cmd *cobra.Command, _ []string) error {
+	if err := b.record.check(); err != nil {
+		return err
+	}
 	ctx := cmd.Context()
 	c, log, err := loadConfigFor(cmd, b.parts())
 	if err != nil {

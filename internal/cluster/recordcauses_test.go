@@ -68,13 +68,16 @@ type recordRig struct {
 	*controller.Controller
 	file  *recordFile
 	queue *controller.Queue
+	sent  []control.Addressed
 	due   []events.Event
 }
 
-func (*recordRig) Add(kafka.Broker)                     {}
-func (*recordRig) Remove(kafka.BrokerID)                {}
-func (*recordRig) Clear()                               {}
-func (*recordRig) Send(kafka.BrokerID, control.Request) {}
+func (*recordRig) Add(kafka.Broker)      {}
+func (*recordRig) Remove(kafka.BrokerID) {}
+func (*recordRig) Clear()                {}
+func (r *recordRig) Send(to kafka.BrokerID, q control.Request) {
+	r.sent = append(r.sent, control.Addressed{To: to, Request: q})
+}
 func (r *recordRig) After(_ time.Duration, ev events.Event) func() {
 	r.due = append(r.due, ev)
 	return func() {}

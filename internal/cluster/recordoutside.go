@@ -11,7 +11,7 @@ type Recorder struct{ file *recordFile }
 
 // OpenRecorder appends to the file at path, and logs failures to write it.
 func OpenRecorder(path string, log logrus.FieldLogger) (Recorder, error) {
-	file, err := openRecorder(path, log)
+	file, err := openRecorder(path, 0, log)
 	return Recorder{file}, err
 }
 

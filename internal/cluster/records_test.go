@@ -19,6 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/replay"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -52,6 +53,7 @@ func overTheWire(t *testing.T, v kafka.ProtocolVersion, n int, tune func(*Broker
 	}
 	t.Cleanup(func() { server.Close() })
 	w := &wireCluster{t: t, net: NewMemory().Network(), record: filepath.Join(t.TempDir(), "events")}
+	t.Cleanup(func() { replays(t, w.record) }) // after the controller has stopped
 	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, SessionTimeout: 6 * time.Second, Dialer: server.Dial}
 	c, err := NewController(t.Context(), ControllerOptions{Rules: Defaults(1000, v), ZooKeeper: store, Network: w.net, Record: w.record,
 		Listeners: []Listener{{Name: "PLAINTEXT", Bind: "controller:0", Advertise: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "controller"}}}}}, nil)
@@ -264,7 +266,7 @@ func TestISRChangesAreRecorded(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	leader := w.leader(ctx)
-	await := func(lines int) []recordedISR {
+	await := func(lines int) []replay.ISRChange {
 		t.Helper()
 		for {
 			if _, err := w.processes[leader-1].running[0].node.Gauges(ctx, false); err != nil { // each is a turn of the broker's loop
@@ -277,9 +279,9 @@ func TestISRChangesAreRecorded(t *testing.T) {
 			if strings.Count(string(data), "\n") < lines {
 				continue
 			}
-			var all []recordedISR
+			var all []replay.ISRChange
 			for line := range strings.Lines(string(data)) {
-				var r recordedISR
+				var r replay.ISRChange
 				if err := json.Unmarshal([]byte(line), &r); err != nil {
 					t.Fatalf("%q: %v", line, err)
 				}

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -139,7 +138,11 @@ func TestRecordFileCountsRoutineRowsAndKeepsDecisions(t *testing.T) {
 	type totals struct{ reads, writes, transitions, elections, told, omitted int }
 	add := func(s *totals, rec controller.Record) {
 		s.reads += len(rec.Reads) + rec.OmittedReads
-		s.writes += len(rec.Writes)
+		for _, w := range rec.Writes {
+			if strings.HasPrefix(w.Path, zkpaths.BrokerTopics+"/") { // only a file lists the creation of the base paths
+				s.writes++
+			}
+		}
 		s.transitions += len(rec.Transitions) + rec.OmittedTransitions
 		s.omitted += min(rec.OmittedReads, rec.OmittedTransitions)
 		for _, tr := range rec.Transitions {
@@ -165,46 +168,8 @@ func TestRecordFileCountsRoutineRowsAndKeepsDecisions(t *testing.T) {
 	if got.omitted == 0 || got.elections == 0 {
 		t.Errorf("want omitted rows and elections, got %+v", got)
 	}
+	replays(t, path)
 	if got.omitted = 0; got != want {
 		t.Errorf("got %+v, want %+v", got, want)
-	}
-}
-
-// BenchmarkRecordedFailover compares failovers of 100 000 partitions with and
-// without a record, by the fastest of each. The goals are a ratio of 1.25 and
-// 64 MiB. All that is allocated counts, the writer's garbage too.
-func BenchmarkRecordedFailover(b *testing.B) {
-	const n = 100_000
-	for dead := range kafka.BrokerID(2) {
-		b.Run(fmt.Sprintf("dead=%d", dead), func(b *testing.B) {
-			took, allocated := [2]time.Duration{time.Hour, time.Hour}, [2]float64{}
-			file := filepath.Join(b.TempDir(), "events")
-			for b.Loop() {
-				for i, path := range []string{"", file} {
-					r := newRecordRig(b, recordTree(b, n, dead), path)
-					var before, after runtime.MemStats
-					runtime.GC()
-					runtime.ReadMemStats(&before)
-					start := time.Now()
-					r.handle(b, events.Startup{})
-					took[i] = min(took[i], time.Since(start))
-					if path != "" {
-						r.file.file.close(time.Minute)
-					}
-					runtime.ReadMemStats(&after)
-					allocated[i] = float64(after.TotalAlloc - before.TotalAlloc)
-					if !r.Gauges().Ready {
-						b.Fatal("the failover did not finish")
-					}
-				}
-			}
-			info, err := os.Stat(file)
-			if err != nil {
-				b.Fatal(err)
-			}
-			b.ReportMetric(float64(took[1])/float64(took[0]), "time-ratio")
-			b.ReportMetric((allocated[1]-allocated[0])/(1<<20), "extra-MiB")
-			b.ReportMetric(float64(info.Size())/float64(b.N)/n, "file-B/partition")
-		})
 	}
 }

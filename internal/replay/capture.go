@@ -65,10 +65,6 @@ func (c *capture) Handled(rec controller.Record) {
 	for i := range e.Together {
 		e.freezeAbout(&e.Together[i].About)
 	}
-	e.Error = redactError(e.Error)
-	for i := range e.Transitions {
-		e.Transitions[i].Error = redactError(e.Transitions[i].Error)
-	}
 	c.sink(e)
 }
 
