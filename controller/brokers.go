@@ -321,7 +321,7 @@ func (c *Controller) decodeBroker(id kafka.BrokerID, n zkpaths.Node) (kafka.Brok
 			"let the broker advertise that listener, or set control.plane.listener.name; until then it gets no requests and counts as dead")
 		return kafka.Broker{}, false
 	}
-	if reason := c.features.refuses(b); reason != "" {
+	if reason := decide.Incompatibility(c.features, b); reason != "" {
 		c.reportOnce(path, reason, "upgrade the broker; until then it counts as dead")
 		return kafka.Broker{}, false
 	}

@@ -3,9 +3,6 @@ package controller
 import (
 	"context"
 	"errors"
-	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -13,17 +10,6 @@ import (
 
 // finalized is the cluster's finalized features: name to level.
 type finalized map[string]int16
-
-// refuses returns why a broker is incompatible, or "" (spec/controller.md §7.16).
-func (f finalized) refuses(b kafka.Broker) string {
-	for _, name := range slices.Sorted(maps.Keys(f)) {
-		supported, ok := b.Features[name]
-		if !ok || f[name] > supported.Max || f[name] < supported.Min {
-			return fmt.Sprintf("the broker does not support feature %s at its finalized level %d", name, f[name])
-		}
-	}
-	return ""
-}
 
 // setUpFeatures creates /feature where it is missing and leaves enabled
 // features alone. An unreadable node is reported and left alone.

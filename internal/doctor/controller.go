@@ -1,0 +1,161 @@
+package doctor
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// wakeController adds the remedy for work that the controller should have done.
+func (l *look) wakeController(d draft) {
+	if l.newElection() == "" {
+		d.BecauseOf = zkpaths.Controller
+		d.remedy("", "this is the controller's work: see to "+zkpaths.Controller+" first")
+		return
+	}
+	d.remedy("", "elect a new controller, which reads everything again", l.newElection())
+}
+
+func findNoController(l *look) {
+	if l.c.Controller.Status == survey.Missing && len(l.c.Brokers) > 0 && l.holdsAt(zkpaths.Controller) {
+		l.add(zkpaths.Controller, "there is no controller for %s, so no leader is elected and no topic changes", report.Counted(len(l.c.Brokers), "registered broker")).
+			remedy("there is a finding about "+zkpaths.ControllerEpoch, "repair that first").
+			remedy("there is none", `read the brokers' controller.log; start a Kafka broker or "zkcontroller run"`)
+	}
+}
+
+func findStaleController(l *look) {
+	node := l.c.Controller
+	b := l.c.Broker(node.Payload.Broker)
+	if node.Status != survey.Present || b == nil || node.Stat.EphemeralOwner == 0 || b.Stat.EphemeralOwner == 0 ||
+		b.Stat.EphemeralOwner == node.Stat.EphemeralOwner || b.Stat.Czxid <= node.Stat.Czxid {
+		return
+	}
+	// Our own brokers keep a second session for the controller. Only a working
+	// controller gets a broker into an ISR after it has registered.
+	if l.broker(b.ID).lastInSync < b.Stat.Czxid && l.holds(zkpaths.Controller, node.Stat.Czxid) {
+		l.add(zkpaths.Controller, "broker %d has registered in a new session since it became controller; the node may belong to a dead process", b.ID).
+			evidence(zkpaths.Controller, node.Stat, "session %#x", uint64(node.Stat.EphemeralOwner)).
+			evidence(zkpaths.BrokerPath(b.ID), b.Stat, "session %#x", uint64(b.Stat.EphemeralOwner)).
+			remedy("it outlasts the session timeout", "elect a new controller", l.newElection())
+	}
+}
+
+func findPersistentRegistration(l *look) {
+	check := func(path string, stat zkpaths.Stat, id kafka.BrokerID, harm string) {
+		if l.hasStats && stat.EphemeralOwner == 0 && l.holdsAt(path) {
+			l.add(path, "the node is not ephemeral, as in a copied or restored tree: it never expires, and %s", harm).
+				evidence(path, stat, "no owner").remedy("no running process of "+brokerName(id)+" relies on it", "delete the node", l.delete(path, stat))
+		}
+	}
+	if node := l.c.Controller; node.Status == survey.Present && !l.kraft() {
+		check(zkpaths.Controller, node.Stat, node.Payload.Broker, "no other controller can be elected")
+	}
+	for _, b := range l.registrations() {
+		check(zkpaths.BrokerPath(b.ID), b.Stat, b.ID, "the broker cannot register")
+	}
+}
+
+func findKRaftController(l *look) {
+	if node := l.c.Controller; l.kraft() && l.holdsAt(zkpaths.Controller) {
+		l.endMigration(l.add(zkpaths.Controller, "KRaft controller %d is in charge; ZooKeeper has only a copy of the metadata", node.Payload.Broker).
+			evidence(zkpaths.Controller, node.Stat, "kraftControllerEpoch %d", node.Payload.KRaftEpoch))
+	}
+}
+
+func findMigration(l *look) {
+	if l.c.Migration.Status == survey.Present && l.holdsAt(zkpaths.Migration) {
+		l.endMigration(l.add(zkpaths.Migration, "a migration to KRaft was begun%s; a later one would skip copying the metadata", l.age(l.c.Migration.Stat)))
+	}
+}
+
+func (l *look) endMigration(d draft) {
+	var commands []string
+	if l.c.Migration.Status != survey.Missing {
+		commands = append(commands, l.delete(zkpaths.Migration, l.c.Migration.Stat))
+	}
+	if l.kraft() {
+		commands = append(commands, l.delete(zkpaths.Controller, l.c.Controller.Stat))
+	}
+	d.remedy("the migration is in progress or complete", "change nothing in ZooKeeper").
+		remedy("it was rolled back and all KRaft controllers are stopped", "remove what it left; metadata that only KRaft has is lost", commands...)
+}
+
+func findEpochMissing(l *look) {
+	if l.c.ControllerEpoch.Status == survey.Missing && l.maxEpoch > 0 && l.holdsAt(zkpaths.ControllerEpoch) {
+		l.restoreEpoch(l.add(zkpaths.ControllerEpoch, "the node is missing, but partition states have controller epochs up to %d; Kafka would start again at 1", l.maxEpoch))
+	}
+}
+
+func findEpochBehind(l *look) {
+	if ps := l.partitions(partition.statePath, l.fromLaterEpoch); ps != nil {
+		l.restoreEpoch(l.addAll(each(ps, partition.statePath), "states have controller epochs up to %d, but %s is %d, so the controller may not change them",
+			l.maxEpoch, zkpaths.ControllerEpoch, l.c.ControllerEpoch.Payload).example(ps[0]))
+	}
+}
+
+func (l *look) restoreEpoch(d draft) {
+	epoch := l.maxEpoch
+	if l.Since != nil {
+		epoch = max(epoch, l.Since.ControllerEpoch.Payload)
+	}
+	write := l.set(zkpaths.ControllerEpoch, l.c.ControllerEpoch.Stat, zkpaths.EncodeEpoch(epoch))
+	if l.c.ControllerEpoch.Status == survey.Missing {
+		write = l.command("zk", "create", zkpaths.ControllerEpoch, number(epoch))
+	}
+	d.remedy("", "write the highest known epoch and elect a new controller", write, l.newElection()).
+		remedy("brokers then answer STALE_CONTROLLER_EPOCH", "they have seen a higher epoch: write the one in their state-change.log")
+}
+
+// dueLeader returns the replica that should replace a missing leader.
+func (f *facts) dueLeader(p partition) (kafka.BrokerID, bool) {
+	unclean, _ := kafka.ParseBool(f.setting(p.topic, f.c.Controller.Payload.Broker, "unclean.leader.election.enable"))
+	return f.successor(p, statemachine.OfflineElection, unclean)
+}
+
+func (f *facts) overdue(p partition) bool {
+	if !f.leaderless(p) || !p.validReplicas() {
+		return false
+	}
+	_, ok := f.dueLeader(p)
+	return ok
+}
+
+func findElectionOverdue(l *look) {
+	ps := l.partitions(partition.String, func(p partition) bool { return l.overdue(p) && !l.fromLaterEpoch(p) && !l.readOnly[p.guardedPath()] })
+	if ps == nil {
+		return
+	}
+	due := brokerNames(sortedSet(each(ps, func(p partition) kafka.BrokerID { id, _ := l.dueLeader(p); return id })))
+	d := l.addAll(names(ps), "no live leader, although %s could lead", due).example(ps[0])
+	l.wakeController(d)
+	d.remedy("that does not help", "look for a failed log directory or an unfinished shutdown on "+due)
+}
+
+func findElectionLeftOver(l *look) {
+	if node := l.c.Elections; node.Status == survey.Present && l.holds(zkpaths.PreferredElection, node.Stat.Czxid) {
+		l.add(zkpaths.PreferredElection, "the request for %s is still there%s and blocks the next one",
+			cmp.Or(report.Names(each(node.Payload, kafka.TopicPartition.String)), "no partition"), l.age(node.Stat)).
+			remedy("", "delete it; its elections are not held", l.delete(zkpaths.PreferredElection, node.Stat))
+	}
+}
+
+func findClusterIDMissing(l *look) {
+	// Version 4 of the registration is the first that is newer than cluster ids.
+	needed := slices.ContainsFunc(l.registrations(), func(b survey.Broker) bool { return b.Payload.Version >= 4 })
+	if l.c.ClusterID.Status != survey.Missing || !needed || !l.holdsAt(zkpaths.ClusterID) {
+		return
+	}
+	d := l.add(zkpaths.ClusterID, "the node is missing; the next broker to start makes up a new id, and brokers with the old one then refuse to start")
+	if l.Since != nil && l.Since.ClusterID.Status == survey.Present {
+		d.remedy("", "restore the id of the snapshot", l.command("zk", "create", zkpaths.ClusterID, string(zkpaths.EncodeClusterID(l.Since.ClusterID.Payload))))
+		return
+	}
+	d.remedy("", "restore the id from meta.properties: run this in a log directory of any broker",
+		`sed -n 's/^cluster\.id=\([A-Za-z0-9_-]*\).*/{"version":"1","id":"\1"}/p' meta.properties | `+l.command("zk", "create", zkpaths.ClusterID, "-"))
+}

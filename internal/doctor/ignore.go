@@ -1,0 +1,54 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// Pattern selects findings to ignore.
+type Pattern struct{ name, about *regexp.Regexp }
+
+// ParsePattern parses NAME or NAME@ABOUT. In both parts * matches any text,
+// including slashes, and ? any one character. NAME must match some finding.
+func ParsePattern(text string) (Pattern, error) {
+	name, about, hasAbout := strings.Cut(text, "@")
+	switch {
+	case !utf8.ValidString(text):
+		return Pattern{}, fmt.Errorf("%q is not UTF-8", text)
+	case hasAbout && about == "":
+		return Pattern{}, fmt.Errorf("%q has nothing after the @; write NAME or NAME@ABOUT", text)
+	}
+	p := Pattern{wildcard(name), wildcard(cmp.Or(about, "*"))}
+	if !slices.ContainsFunc(Names(), p.name.MatchString) {
+		return Pattern{}, fmt.Errorf("there is no finding %q; doctor --help lists them", name)
+	}
+	return p, nil
+}
+
+// ParsePatterns parses one pattern a line. A # begins a comment.
+func ParsePatterns(text string) (patterns []Pattern, _ error) {
+	for i, line := range strings.Split(text, "\n") {
+		line, _, _ = strings.Cut(line, "#")
+		if line = strings.TrimSpace(line); line == "" {
+			continue
+		}
+		p, err := ParsePattern(line)
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", i+1, err)
+		}
+		patterns = append(patterns, p)
+	}
+	return patterns, nil
+}
+
+func wildcard(text string) *regexp.Regexp {
+	return regexp.MustCompile("(?s)^" + strings.NewReplacer(`\\`, `\\`, `\*`, ".*", `\?`, ".").Replace(regexp.QuoteMeta(text)) + "$")
+}
+
+func (p Pattern) matches(name, about string) bool {
+	return p.name.MatchString(name) && p.about.MatchString(about)
+}
