@@ -58,6 +58,7 @@ var mayImport = []importRule{
 	{"internal/znodes", []string{"kafka", "zkpaths", "internal/refusal", "internal/topicplan"}, false},
 	{"internal/accounts", []string{"kafka", "zkpaths", "internal/refusal", "internal/znodes"}, false},
 	{"internal/snapshot", []string{"kafka", "zkpaths", "zkserver", "zkwire", "internal/survey", "internal/report"}, false},
+	{"internal/doctor", []string{"kafka", "zkpaths", "zkwire", "statemachine", "reassign", "internal/decide", "internal/topicplan", "internal/survey", "internal/report"}, false},
 	{"internal/configchanges", []string{"zkpaths", "internal/znodes"}, false},
 	{"internal/survey", []string{"kafka", "zkpaths", "zkwire"}, false},
 	{"internal/survey/surveytest", anythingButCmd, false},

@@ -38,7 +38,7 @@ func rootCommand() *cobra.Command {
 	keyFlag(f, "log-level", "zkc.log.level", "error, warn, info, debug or trace")
 	keyFlag(f, "log-format", "zkc.log.format", "text or json")
 	root.AddCommand(devCommand(), zookeeperCommand(), runCommand(), brokerCommand(), topicsCommand(), reassignCommand(), electCommand(), statusCommand(), casesCommand(), configCommand(), versionCommand())
-	root.AddCommand(rehearseCommand())
+	root.AddCommand(doctorCommand(), rehearseCommand())
 	addRehearsalDryRuns(root)
 	root.AddCommand(snapshotCommand())
 	completeFlagValues(root)

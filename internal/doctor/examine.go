@@ -3,6 +3,8 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
@@ -54,12 +56,18 @@ func Unread(source report.Source, exit report.Exit) *Report {
 	return r
 }
 
+// ErrOtherCluster is returned if Options.Since has a different cluster id.
+var ErrOtherCluster = errors.New("the snapshot is of another cluster")
+
 // Examine judges the cluster below o.Source.Chroot in root. The report is never
 // nil: if the source fails, it has what was found until then.
 func Examine(ctx context.Context, root survey.Source, o Options) (*Report, error) {
 	o.FailOn = cmp.Or(o.FailOn, report.Error)
 	first := newLook(root, o)
 	c, err := survey.Read(ctx, first.src)
+	if id := c.ClusterID.Payload; o.Since != nil && id != "" && cmp.Or(o.Since.ClusterID.Payload, id) != id {
+		return Unread(o.Source, report.Usage), fmt.Errorf("%w: its id is %q, not %q", ErrOtherCluster, o.Since.ClusterID.Payload, id)
+	}
 	r := first.judge(ctx, c, err)
 	err = first.err
 	if err == nil && o.Wait != nil && r.Exit == report.OK && (r.Has(report.Warning) || r.Has(o.FailOn)) {

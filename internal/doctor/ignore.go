@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // Pattern selects findings to ignore.
@@ -29,8 +32,13 @@ func ParsePattern(text string) (Pattern, error) {
 	return p, nil
 }
 
-// ParsePatterns parses one pattern a line. A # begins a comment.
-func ParsePatterns(text string) (patterns []Pattern, _ error) {
+// ParsePatterns parses a file with one pattern a line, in UTF-8 or, with a byte
+// order mark, UTF-16. A # begins a comment.
+func ParsePatterns(data []byte) (patterns []Pattern, _ error) {
+	text, _, err := transform.String(unicode.BOMOverride(transform.Nop), string(data))
+	if err != nil {
+		return nil, err
+	}
 	for i, line := range strings.Split(text, "\n") {
 		line, _, _ = strings.Cut(line, "#")
 		if line = strings.TrimSpace(line); line == "" {
