@@ -7,6 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
 // answer is the stored form of a broker's response. Of the request it keeps what decisions depend on: the names of
@@ -139,4 +140,19 @@ func (g *grouper) others() []answerRows {
 		}
 	}
 	return rest.rows
+}
+
+// shorten reduces a response about more than limit partitions to its storage errors. No decision depends on the
+// other rows, unless the broker has replicas in an offline log directory.
+func shorten(e events.LeaderAndISRResponse, state *statemachine.Context, limit int) events.LeaderAndISRResponse {
+	if e.Request == nil || len(e.Request.Partitions) <= limit || len(state.FailedReplicas(e.Broker)) > 0 {
+		return e
+	}
+	short := events.LeaderAndISRResponse{Broker: e.Broker, Error: e.Error, Errors: errorRows{}}
+	for tp, code := range e.Errors {
+		if code == kafka.KafkaStorageError {
+			short.Errors[tp] = code
+		}
+	}
+	return short
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -27,7 +28,7 @@ const (
 // It lists up to plainRows rows of each kind, and packs the others. Call Capture before c handles events.
 func Capture(c *controller.Controller, run string, plainRows int, sink func(*Event)) {
 	c.SetRecordLimit(plainRows)
-	c.SetTap(&capture{run: run, limit: plainRows, sink: sink})
+	c.SetTap(&capture{run: run, limit: plainRows, sink: sink, state: c.State()})
 }
 
 // capture is the controller.Tap that records.
@@ -35,6 +36,7 @@ type capture struct {
 	run   string
 	limit int
 	sink  func(*Event)
+	state *statemachine.Context
 	event *Event
 	pack  packer
 }
@@ -43,6 +45,9 @@ func (c *capture) Begin(batch []events.Event) {
 	e := &Event{Run: c.run, Type: reflect.TypeOf(batch[0]).Name()}
 	c.event = e
 	for i, ev := range batch {
+		if answer, ok := ev.(events.LeaderAndISRResponse); ok {
+			ev = shorten(answer, c.state, c.limit)
+		}
 		data, err := encodeInput(ev)
 		e.err = errors.Join(e.err, err)
 		if len(e.Inputs) == i && len(data) <= maxPlainValue {

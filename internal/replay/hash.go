@@ -1,86 +1,91 @@
 package replay
 
 import (
+	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// hasher computes checksums over all fields of requests. They detect accidents, not forgery.
-type hasher struct {
-	encoder
-	sum     uint32
-	body    *control.Metadata // the last one; all brokers share it
-	bodySum uint32
+// checksum is built from words. Encoding a failover's requests for a standard hash takes several times as long.
+// Each step is a bijection, so a change of one word always shows. It detects accidents, not forgery.
+type checksum uint64
+
+func (c checksum) word(v uint64) checksum {
+	c = (c ^ checksum(v)) * 0x9e3779b97f4a7c15
+	return c ^ c>>32
 }
 
-func (h *hasher) request(r control.Request) string {
-	h.sum = 0
-	var header control.Header
-	switch r := r.(type) {
-	case *control.LeaderAndISRRequest:
-		header = r.Header
-		h.states(r.Partitions)
-		for _, l := range r.LiveLeaders {
-			h.ints(int64(l.ID), int64(l.Port))
-			h.text(l.Host)
-		}
-	case *control.UpdateMetadataRequest:
-		header = r.Header
-		if r.Metadata != h.body {
-			h.metadata(r.Metadata)
-			h.body, h.bodySum = r.Metadata, h.sum
-		}
-		h.sum = h.bodySum
-	case *control.StopReplicaRequest:
-		header = r.Header
-		for _, p := range r.Partitions {
-			h.text(p.Topic)
-			h.ints(int64(p.Partition), int64(p.LeaderEpoch), bit(p.Delete))
-			h.flush(hashChunk)
-		}
+func (c checksum) pair(a, b int32) checksum { return c.word(uint64(a)<<32 | uint64(uint32(b))) }
+
+func (c checksum) text(s string) checksum {
+	for c = c.word(uint64(len(s))); len(s) > 0; {
+		var chunk [8]byte
+		s = s[copy(chunk[:], s):]
+		c = c.word(binary.LittleEndian.Uint64(chunk[:]))
 	}
-	h.ints(int64(header.ControllerID), int64(header.ControllerEpoch), header.BrokerEpoch, bit(header.KRaft))
-	h.flush(0)
-	return fmt.Sprintf("%08x", h.sum)
+	return c
+}
+
+// brokers adds the members of a list, each with a number that tells the lists apart.
+func (c checksum) brokers(list int32, ids []kafka.BrokerID) checksum {
+	for _, id := range ids {
+		c = c.pair(list, int32(id))
+	}
+	return c
+}
+
+func (c checksum) states(ps []*control.PartitionState) checksum {
+	c = c.word(uint64(len(ps)))
+	for i, p := range ps {
+		if i == 0 || p.Topic != ps[i-1].Topic || p.TopicID != ps[i-1].TopicID {
+			c = c.text(p.Topic).text(string(p.TopicID[:]))
+		}
+		c = c.pair(p.Partition, int32(p.Leader)).pair(p.LeaderEpoch, p.ZKVersion).pair(p.ControllerEpoch, int32(p.Recovery)<<1|int32(bit(p.IsNew)))
+		c = c.brokers(-1, p.ISR).brokers(-2, p.Replicas).brokers(-3, p.Adding).brokers(-4, p.Removing).brokers(-5, p.Offline)
+	}
+	return c
 }
 
 // metadata leaves out the brokers' epochs and features, which are not sent.
-func (h *hasher) metadata(m *control.Metadata) {
-	h.states(m.Partitions)
+func (c checksum) metadata(m *control.Metadata) checksum {
+	c = c.states(m.Partitions)
 	for _, b := range m.LiveBrokers {
-		h.ints(int64(b.ID), bit(b.HasRack), int64(len(b.Endpoints)))
-		h.text(b.Rack)
+		c = c.pair(int32(b.ID), int32(bit(b.HasRack))).text(b.Rack).word(uint64(len(b.Endpoints)))
 		for _, e := range b.Endpoints {
-			h.ints(int64(e.Protocol), int64(e.Port))
-			h.text(e.Listener)
-			h.text(e.Host)
+			c = c.pair(int32(e.Protocol), e.Port).text(e.Listener).text(e.Host)
 		}
 	}
-	h.flush(0)
+	return c
 }
 
-func (h *hasher) states(ps []*control.PartitionState) {
-	h.ints(int64(len(ps)))
-	for _, p := range ps {
-		h.text(p.Topic)
-		h.buf = append(h.buf, p.TopicID[:]...)
-		h.ints(int64(p.Partition), bit(p.IsNew))
-		h.leadership(&p.Leadership)
-		h.brokers(p.Replicas)
-		h.brokers(p.Adding)
-		h.brokers(p.Removing)
-		h.brokers(p.Offline)
-		h.flush(hashChunk)
-	}
+// hasher computes checksums over all fields of requests.
+type hasher struct {
+	body    *control.Metadata // the last one; all brokers share it
+	bodySum checksum
 }
 
-const hashChunk = 8 << 10
-
-// flush adds the buffer to the sum if it holds at least n bytes.
-func (h *hasher) flush(n int) {
-	if len(h.buf) >= n {
-		h.sum, h.buf = crc32.Update(h.sum, crc32.IEEETable, h.buf), h.buf[:0]
+func (h *hasher) request(r control.Request) string {
+	c := checksum(1).word(uint64(r.Kind()))
+	var header control.Header
+	switch r := r.(type) {
+	case *control.LeaderAndISRRequest:
+		header, c = r.Header, c.states(r.Partitions)
+		for _, l := range r.LiveLeaders {
+			c = c.pair(int32(l.ID), l.Port).text(l.Host)
+		}
+	case *control.UpdateMetadataRequest:
+		if r.Metadata != h.body {
+			h.body, h.bodySum = r.Metadata, c.metadata(r.Metadata)
+		}
+		header, c = r.Header, h.bodySum
+	case *control.StopReplicaRequest:
+		header = r.Header
+		for _, p := range r.Partitions {
+			c = c.text(p.Topic).pair(p.Partition, p.LeaderEpoch).word(uint64(bit(p.Delete)))
+		}
 	}
+	c = c.pair(int32(header.ControllerID), header.ControllerEpoch).word(uint64(header.BrokerEpoch)).word(uint64(bit(header.KRaft)))
+	return fmt.Sprintf("%016x", uint64(c))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/replay"
@@ -58,6 +59,12 @@ func night(t *testing.T, plainRows int, nodes map[string]string, others ...event
 	c.Put(events.CreateTopics{Reply: func([]events.NewTopicResult) {},
 		Topics: append(others, events.NewTopic{Name: "orders", Partitions: -1, ReplicationFactor: -1, Assignment: map[int32][]kafka.BrokerID{0: {2, 3}}})})
 	must(t, w.Settle())
+	// A log directory of broker 1 fails and recovers.
+	spare := kafka.TopicPartition{Topic: "placed"}
+	for _, errs := range []map[kafka.TopicPartition]kafka.ErrorCode{{spare: kafka.KafkaStorageError}, nil} {
+		c.Put(events.LeaderAndISRResponse{Broker: 1, Errors: errs, Request: &control.LeaderAndISRRequest{Partitions: []*control.PartitionState{{TopicPartition: spare}}}})
+	}
+	must(t, w.Settle())
 	w.Crash(2)
 	must(t, w.Settle())
 	must(t, w.Start(2, nil))
@@ -97,7 +104,8 @@ func expect(t *testing.T, file string, code int, pattern string) {
 }
 
 func TestReplay(t *testing.T) {
-	file := night(t, replay.PlainRows, nil, events.NewTopic{Name: "placed", Partitions: 2, ReplicationFactor: 3})
+	placed := events.NewTopic{Name: "placed", Partitions: 2, ReplicationFactor: 3}
+	file := night(t, replay.PlainRows, nil, placed)
 	all, lines := eventsOf(t, file), slices.Collect(strings.Lines(file))
 	edit := func(pattern, with string) string { // the first match
 		return regexp.MustCompile("^((?s).*?)"+pattern).ReplaceAllString(file, "${1}"+with)
@@ -117,6 +125,7 @@ func TestReplay(t *testing.T) {
 		want       string
 	}{
 		{"T-006", file, 0, same},
+		{"packed", night(t, 0, nil, placed), 0, same},
 		{"T-007", edit(`(orders/partitions/0/state","data":"[^}]*}","if_version":0,"code":)"ok","version":1`, `$2"bad-version","version":0`), 1, changes[0] + `.* \| `},
 		{"T-008", edit(`"unclean":true`, `"unclean":false`), 1, changes[2] + `.*orders/partitions/0/state.*"leader":2[^\n]* \|`},
 		{"T-009", string(released), 2, "form 1 lacks the options.*clock"},
