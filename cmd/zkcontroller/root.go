@@ -41,6 +41,7 @@ func rootCommand() *cobra.Command {
 	root.AddCommand(doctorCommand(), rehearseCommand())
 	addRehearsalDryRuns(root)
 	root.AddCommand(snapshotCommand())
+	root.AddCommand(timelineCommand())
 	completeFlagValues(root)
 	return root
 }
