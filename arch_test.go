@@ -52,6 +52,8 @@ var mayImport = []importRule{
 	{"zktest", anythingButCmd, false},
 	{"internal", anythingButCmd, false},
 	{"internal/rehearsal", anythingButCmd, false},
+	{"internal/planfile", []string{"kafka", "zkpaths", "internal/report"}, false},
+	{"internal/placement", []string{"kafka", "reassign"}, true},
 	{"internal/apiversions", []string{"kafka"}, true},
 	{"internal/refusal", []string{"kafka", "events"}, true},
 	{"internal/topicplan", []string{"kafka", "zkpaths", "events", "reassign", "internal/refusal"}, true},

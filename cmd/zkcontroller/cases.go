@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/spec"
 )
 
@@ -43,7 +44,7 @@ process and need no running cluster. The repository has many in testdata/cases.`
 // caseTools are the znode commands that cases may run, without prompts and output.
 var caseTools = map[string]spec.Tool{
 	"execute-via-znode": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
-		moves, err := parsePlan("plan", []byte(call.Plan))
+		moves, err := planfile.Parse("plan", []byte(call.Plan))
 		var c change
 		if err == nil {
 			c, err = prepareMoves(ctx, byZnode{z: zk}, moves, false, noThrottle)
@@ -60,11 +61,11 @@ var caseTools = map[string]spec.Tool{
 	"generate": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
 		var notes strings.Builder
 		now, then, err := generateMoves(ctx, byZnode{z: zk}, call.Topics, call.Brokers, call.IgnoreRacks, &notes)
-		return spec.ToolAnswer{Result: map[string]plan{"current": planOf(now), "proposed": planOf(then)},
+		return spec.ToolAnswer{Result: map[string]planfile.Plan{"current": planfile.Of(now), "proposed": planfile.Of(then)},
 			Findings: strings.FieldsFunc(notes.String(), func(r rune) bool { return r == '\n' }), Err: err}
 	},
 	"verify": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
-		moves, err := parsePlan("plan", []byte(call.Plan))
+		moves, err := planfile.Parse("plan", []byte(call.Plan))
 		if err != nil {
 			return spec.ToolAnswer{Err: err}
 		}

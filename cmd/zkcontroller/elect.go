@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/internal/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 )
@@ -32,7 +33,7 @@ func electCommand() *cobra.Command {
 
 func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
 	cmd.Args = cobra.NoArgs
-	cmd.Long = cmd.Short + ".\nA file of partitions has this form:\n\n  " + electionForm
+	cmd.Long = cmd.Short + ".\nA file of partitions has this form:\n\n  " + planfile.ElectionForm
 	f := cmd.Flags()
 	topic := f.String("topic", "", "topic name, with --partition")
 	partition := numberFlag[int32](f, "partition", -1, "partition number, with --topic")

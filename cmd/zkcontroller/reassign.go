@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/internal/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -35,7 +36,7 @@ const planUsage = "Kafka's reassignment `FILE` or the output of generate; - is s
 func reassignExecute() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "execute --reassignment-json-file F", Short: "Start the moves of a file", Args: cobra.NoArgs,
-		Long: "Start the moves of a file of this form:\n\n  " + planForm,
+		Long: "Start the moves of a file of this form:\n\n  " + planfile.PlanForm,
 		Example: `  zkcontroller reassign execute --bootstrap-server localhost:9092 \
     --reassignment-json-file plan.json --throttle 10000000`,
 	}
@@ -96,7 +97,7 @@ func prepareMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reass
 		back = append(back, zkpaths.Reassignment{Partition: m.Partition, Replicas: from})
 		c.steps = append(c.steps, result{Item: m.Partition.String(), Plan: fmt.Sprintf("move %s from %s to %s", m.Partition, joinIDs(from), joinIDs(m.Replicas))})
 	}
-	c.notes = []string{"to go back, execute: " + planOf(back).line()}
+	c.notes = []string{"to go back, execute: " + planfile.Of(back).String()}
 	if rate != noThrottle {
 		c.notes = append(c.notes, fmt.Sprintf(`throttle of %d bytes a second, until "reassign verify" removes it`, rate))
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/brief"
 	"github.com/zkcontroller/zkcontroller/internal/placement"
+	"github.com/zkcontroller/zkcontroller/internal/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -24,7 +25,7 @@ func reassignGenerate() *cobra.Command {
 		Long: `Propose to spread the topics' replicas evenly over the listed brokers and their
 racks, with the fewest copies that achieve this. The file has this form:
 
-  ` + topicsForm,
+  ` + planfile.TopicsForm,
 		Example: `  zkcontroller reassign generate --zookeeper localhost:2181 \
     --topics-to-move-json-file topics.json --broker-list 1,2,3 >plan.json`,
 	}
@@ -163,8 +164,8 @@ func printProposal(cmd *cobra.Command, format string, now, then []zkpaths.Reassi
 		fmt.Fprintf(cmd.ErrOrStderr(), "the proposal copies %s and changes %s\n", counted(copies, "replica"), counted(leaders, "preferred leader"))
 	}
 	if format != "table" {
-		return printData(cmd.OutOrStdout(), format, map[string]plan{"current": planOf(now), "proposed": planOf(then)}, nil, nil)
+		return printData(cmd.OutOrStdout(), format, map[string]planfile.Plan{"current": planfile.Of(now), "proposed": planfile.Of(then)}, nil, nil)
 	}
-	_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s\n%s\n\n%s\n%s\n", currentHeading, planOf(now).line(), proposedHeading, planOf(then).line())
+	_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s\n%s\n\n%s\n%s\n", planfile.CurrentHeading, planfile.Of(now).String(), planfile.ProposedHeading, planfile.Of(then).String())
 	return err
 }

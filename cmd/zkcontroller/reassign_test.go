@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -204,9 +205,9 @@ func BenchmarkLargePlan(b *testing.B) {
 				topics = append(topics, topicView{Name: name, Partitions: []partitionView{{Replicas: []kafka.BrokerID{1}}}})
 				moves = append(moves, zkpaths.Reassignment{Partition: kafka.TopicPartition{Topic: name}, Replicas: []kafka.BrokerID{2}})
 			}
-			file := []byte(planOf(moves).line())
+			file := []byte(planfile.Of(moves).String())
 			for b.Loop() {
-				moves, err := parsePlan("plan", file)
+				moves, err := planfile.Parse("plan", file)
 				index := indexTopics(topics)
 				_, listErr := movablePartitions(topicsOf(partitionsOf(moves)), index, nil, io.Discard)
 				if err := errors.Join(err, listErr, checkPlan(moves, index, map[kafka.BrokerID]reassign.BrokerRack{2: {}})); err != nil {

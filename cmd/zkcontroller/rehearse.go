@@ -86,6 +86,7 @@ func rehearseReassign() *cobra.Command {
 	f.String(planFlag, "", planUsage)
 	f.Bool("additional", false, "start even if other moves are in progress")
 	numberFlag[int64](f, "throttle", noThrottle, "estimate the time at `BYTES` a second for each broker; needs sizes")
+	sizesFlags(cmd)
 	byZnodeFlag(cmd)
 	return cmd
 }

@@ -58,7 +58,10 @@ func readReassign(cmd *cobra.Command, o *rehearsal.Options) (rehearsal.Change, e
 	if o.Throttle = f.number("throttle"); o.Throttle <= 0 && o.Throttle != noThrottle {
 		return nil, usageError("--throttle %d: give at least 1 byte a second, or leave it out", o.Throttle)
 	}
-	moves, err := readPlan(cmd)
+	moves, err := checkPlanFile(cmd, &o.Findings)
+	if err == nil {
+		o.Sizes, err = readSizes(cmd)
+	}
 	return rehearsal.Reassign{Moves: moves, Additional: f.on("additional")}, err
 }
 
