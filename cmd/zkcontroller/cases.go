@@ -74,6 +74,6 @@ var caseTools = map[string]spec.Tool{
 		for _, r := range v.results {
 			found[r.Item] = r.Result
 		}
-		return spec.ToolAnswer{Result: map[string]any{"verify": found}, Findings: v.removed, Err: err}
+		return spec.ToolAnswer{Result: found, Findings: v.removed, Err: err}
 	},
 }

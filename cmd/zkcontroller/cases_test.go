@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -13,17 +12,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Every field case is checked, with our own tools; only steps of commands that
-// are not built are left out.
+// Every field case passes, and nothing in it is skipped.
 func TestCases(t *testing.T) {
 	var out strings.Builder
 	if err := run(context.Background(), []string{"cases", "run", "../../testdata/cases"}, &out); err != nil {
 		t.Errorf("%v\n%s", err, out.String())
 	}
-	notBuilt := regexp.MustCompile(`step \d+: (doctor|rehearse) is not built`)
-	other := regexp.MustCompile(`step \d+: |runner|is as it was`)
-	for _, line := range strings.Split(out.String(), "\n") {
-		if strings.HasPrefix(line, "skip ") && other.MatchString(notBuilt.ReplaceAllString(line, "")) {
+	for line := range strings.Lines(out.String()) {
+		if !strings.HasPrefix(line, "pass ") && !strings.HasSuffix(line, " passed, 0 failed, 0 skipped\n") {
 			t.Error(line)
 		}
 	}

@@ -71,6 +71,7 @@ func (s *source) read(cmd *cobra.Command, do func(context.Context, *reading) err
 }
 
 // open loads the file, or connects and syncs within --timeout. The caller closes the result.
+// If only loading or connecting fails, the result still describes the source.
 func (s *source) open(cmd *cobra.Command) (*reading, error) {
 	c, log, err := loadConfig(cmd)
 	if err != nil {

@@ -29,6 +29,7 @@ func TestFieldCases(t *testing.T) {
 			for _, why := range out.fails {
 				t.Errorf("%s: %s", c.Title, why)
 			}
+			checkFoundByTools(t, c, out)
 			for _, why := range out.skips {
 				t.Log(why)
 			}
@@ -39,14 +40,14 @@ func TestFieldCases(t *testing.T) {
 // TestRunReport: one line a case and the totals last.
 func TestRunReport(t *testing.T) {
 	var out strings.Builder
-	passed, failed, skipped, err := Run(t.Context(), []string{filepath.Join(caseDir, "R-001.json"), filepath.Join(caseDir, "R-153.json")}, &out)
+	passed, failed, skipped, err := Run(t.Context(), []string{filepath.Join(caseDir, "R-001.json"), filepath.Join(caseDir, "R-142.json")}, &out)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if passed != 1 || failed != 0 || skipped != 1 {
 		t.Errorf("passed %d, failed %d, skipped %d", passed, failed, skipped)
 	}
-	want := regexp.MustCompile(`^pass R-001 .*\nskip R-153 .*doctor.*\n1 passed, 0 failed, 1 skipped\n$`)
+	want := regexp.MustCompile(`^pass R-001 .*\nskip R-142 .*execute-via-znode.*\n1 passed, 0 failed, 1 skipped\n$`)
 	if !want.MatchString(out.String()) {
 		t.Errorf("report:\n%s", out.String())
 	}
@@ -64,7 +65,14 @@ func TestExpectationsCanFail(t *testing.T) {
 		{"R-123.json", `-103, -2`, `-103, 0`, "result"},
 		// The number of the controller's epoch, which is in every line, is not what the case looks for.
 		{"R-079.json", `"says": "3"`, `"says": "4"`, "nothing reported"},
-		// A skipped command takes only its own findings along.
+		{"R-153.json", `"broker-down"`, `"isolated-broker"`, "nothing reported"},
+		{"R-153.json", `"findings_at_most": 8`, `"findings_at_most": 3`, "expected at most 3"},
+		{"R-153.json", `"at_least": 40`, `"at_least": 43`, "expected at least 43"},
+		{"R-153.json", `"at_least"`, `"atleast"`, "only the numbers"},
+		{"R-153.json", `because_of_3`, `because_of_9`, "expected a number"},
+		{"R-074.json", `"warning"`, `"error"`, "expected severity error"},
+		{"R-140.json", `"says": "4"`, `"says": "44"`, `the text "44"`},
+		{"R-070.json", `"preferred_after": 3`, `"preferred_after": 1`, "preferred_after: expected 1"},
 		{"R-141.json", `"says": "my.topic"`, `"says": "yours"`, "nothing reported"},
 		{"R-011.json", `"about": "clicks2"`, `"about": "clicks2", "says": "seven"`, "nothing reported"},
 	} {

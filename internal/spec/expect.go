@@ -374,6 +374,10 @@ func (p *player) expectPart(what string, want, got any) {
 		}
 		return
 	}
+	if m["at_least"] != nil || m["at_most"] != nil {
+		p.expectBounds(what, m, got)
+		return
+	}
 	g, ok := got.(map[string]any)
 	if !ok {
 		p.fail("%s: expected %s, got %s", what, asJSON(want), asJSON(got))
@@ -381,11 +385,30 @@ func (p *player) expectPart(what string, want, got any) {
 	}
 	for _, k := range slices.Sorted(maps.Keys(m)) {
 		if base, ok := strings.CutSuffix(k, "_min"); ok {
-			n, _ := g[base].(float64)
-			p.expectRange(what+"."+base, map[string]any{"at_least": m[k]}, n)
-			continue
+			p.expectBounds(what+"."+base, map[string]any{"at_least": m[k]}, g[base])
+		} else if base, ok := strings.CutSuffix(k, "_at_most"); ok {
+			p.expectBounds(what+"."+base, map[string]any{"at_most": m[k]}, g[base])
+		} else {
+			p.expectPart(what+"."+k, m[k], g[k])
 		}
-		p.expectPart(what+"."+k, m[k], g[k])
+	}
+}
+
+// expectBounds checks a number, or the length of a list.
+func (p *player) expectBounds(what string, bounds map[string]any, got any) {
+	for name, limit := range bounds {
+		if _, ok := limit.(float64); !ok || name != "at_least" && name != "at_most" {
+			p.fail("%s: %s may have only the numbers at_least and at_most", what, asJSON(bounds))
+			return
+		}
+	}
+	switch got := got.(type) {
+	case float64:
+		p.expectRange(what, bounds, got)
+	case []any:
+		p.expectRange(what, bounds, float64(len(got)))
+	default:
+		p.fail("%s: expected a number or a list, got %s", what, asJSON(got))
 	}
 }
 

@@ -33,7 +33,7 @@ var stepFields = map[string]string{
 	"repeat":                "times event",
 	"settle":                "brokers_answer",
 	"decode":                "path data",
-	"tool":                  "cmd topic plan connect assignment generate_assignment generate_plan cancel count partitions topics brokers rack_aware",
+	"tool":                  "cmd topic plan connect assignment generate_assignment generate_plan cancel count partitions topics brokers rack_aware stop_broker throttle",
 	"generate-topics":       "count name partitions replicas leader isr",
 	"generate-znodes":       "count path data",
 	"mark-requests":         "",

@@ -1,31 +1,21 @@
 package spec
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/report"
 )
 
 // findings lists, by command, the kinds of findings that only that command reports. If it is
 // skipped, only expectations of these kinds are skipped with it.
 var findings = map[string]string{
-	"doctor": `chroot-not-at-end chroot-missing no-kafka-here no-auth invalid-json wrong-type missing-field unsupported-version
-		topic-without-data listener-without-protocol znode-near-limit too-many-children no-controller stale-controller
-		persistent-registration kraft-controller migration-left-over controller-epoch-missing controller-epoch-behind
-		election-overdue election-left-over cluster-id-missing broker-down unknown-broker isolated-broker under-replicated
-		broker-without-replicas invalid-broker-id duplicate-endpoint rack-missing incompatible-features broker-unreachable
-		partition-0-missing partition-gap illegal-topic-name name-collision topic-id-lost duplicate-topic-id empty-replicas
-		duplicate-replica mixed-replication-factor one-rack single-replica min-isr-unreachable state-without-partition
-		config-without-topic offline-partition no-leader-yet under-min-isr isr-outside-assignment leader-outside-isr
-		leader-recovering leaders-unbalanced stuck-reassignment request-ignored unknown-partition nothing-to-do
-		deletion-waits deletion-without-topic throttle-left-over`,
-	"rehearse": `invalid-json missing-field wrong-type unknown-field unsupported-version empty-replicas duplicate-replica
-		duplicate-partition log-dirs-size unknown-partition unknown-broker queued-for-deletion mixed-replication-factor one-rack
-		reassignment-in-progress plan-too-large never-completes would-lose-leader preferred-not-available under-min-isr
-		deletion-waits differs-from-kafka`,
 	"execute-via-znode": "reassignment-in-progress plan-too-large",
 	"verify":            "throttle-left-over",
 }
@@ -55,7 +45,18 @@ func says(text, words string) bool {
 	return regexp.MustCompile(`(^|[^0-9])` + words + `($|[^0-9])`).MatchString(text)
 }
 
-// expectErrors checks that for each error some report contains both About and Says.
+// concerns reports whether f has the expected name, if one is given, and object.
+func (e expectedError) concerns(f report.Finding) bool {
+	return f.Name == cmp.Or(e.Kind, f.Name) && slices.Contains(f.All, e.About)
+}
+
+// metBy looks for Says in the finding as it is printed: object and text.
+func (e expectedError) metBy(f report.Finding) bool {
+	return e.concerns(f) && f.Severity == cmp.Or(report.Severity(e.Severity), report.Error) && says(e.About+": "+f.Says, e.Says)
+}
+
+// expectErrors checks each error against the findings that concern it. If there are none, a
+// log line or an answer must contain both About and Says.
 func (p *player) expectErrors(want []expectedError) {
 	if len(want) == 0 {
 		return
@@ -70,19 +71,25 @@ func (p *player) expectErrors(want []expectedError) {
 			return r.level <= limit && strings.Contains(r.text, e.About) && says(r.text, e.Says)
 		})
 		switch {
+		case slices.ContainsFunc(p.findings, e.metBy):
+		case slices.ContainsFunc(p.findings, e.concerns):
+			p.fail("%s about %s: expected severity %s and the text %q; tools reported %s", e.Kind, e.About, cmp.Or(e.Severity, "error"), e.Says, p.toolTexts())
 		case found:
 		case p.unreportable(e):
 			p.skip("finding %s about %s was not looked for", e.Kind, e.About)
 		default:
-			p.fail("nothing reported names %q and says %q (%s); tools reported %s", e.About, e.Says, e.Kind, texts(p.problems))
+			p.fail("nothing reported names %q and says %q (%s); tools reported %s", e.About, e.Says, e.Kind, p.toolTexts())
 		}
 	}
 }
 
-func texts(ps []problem) string {
+func (p *player) toolTexts() string {
 	out := []string{}
-	for _, p := range ps {
-		out = append(out, p.text)
+	for _, f := range p.findings {
+		out = append(out, fmt.Sprintf("%s %s %s: %s", f.Severity, f.Name, report.Names(f.All), f.Says))
+	}
+	for _, problem := range p.problems {
+		out = append(out, problem.text)
 	}
 	return asJSON(out)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -38,6 +39,9 @@ type player struct {
 
 	replies   []any
 	results   []any
+	byTool    map[string]any // the last result of each command
+	findings  []report.Finding
+	denied    map[string]int32 // the permissions that zk-acl took away, by path
 	problems  []problem
 	epochs    map[int64]int64 // broker epochs of the case -> czxids of the run, where they differ
 	clients   map[string]*client
@@ -57,17 +61,20 @@ type problem struct {
 	text  string
 }
 
-type outcome struct{ fails, skips []string }
+type outcome struct {
+	fails, skips []string
+	findings     []report.Finding
+}
 
 // play runs a case and returns its failures and skips.
 func play(ctx context.Context, c *Case, tools map[string]Tool) (out outcome) {
 	p := &player{ctx: ctx, c: c, tools: tools, epochs: map[int64]int64{}, clients: map[string]*client{}, first: -1, began: -1, brokers: map[string]*brokerProcess{},
-		followers: map[int64]*configFollower{}, toolSkips: map[string]bool{}}
+		followers: map[int64]*configFollower{}, toolSkips: map[string]bool{}, byTool: map[string]any{}, denied: map[string]int32{}}
 	defer func() {
 		if r := recover(); r != nil {
 			p.fail("panic: %v at %s", r, panicSite(debug.Stack()))
 		}
-		out = outcome{p.fails, p.skips}
+		out = outcome{p.fails, p.skips, p.findings}
 	}()
 	if err := p.begin(); err != nil {
 		p.fail("given: %v", err)

@@ -629,25 +629,6 @@ func brokerConfig(p *player, s *Step) error {
 	return nil
 }
 
-// zkACL denies reading or writing of a path to the controllers, from now on.
-func zkACL(p *player, s *Step) error {
-	deny := string(s.Deny)
-	inject := func(st *sim.Store) {
-		ops := []string{}
-		if deny == "" || strings.Contains(deny, "read") {
-			ops = append(ops, "get", "children", "exists")
-		}
-		if deny == "" || strings.Contains(deny, "write") {
-			ops = append(ops, "create", "set", "delete")
-		}
-		for _, op := range ops {
-			st.Inject(sim.Fault{Op: op, Path: s.Path, Times: -1, Code: zkpaths.NoAuth})
-		}
-	}
-	p.everyStore(inject)
-	return nil
-}
-
 // everyStore applies a fault to the stores of all current and future candidates.
 func (p *player) everyStore(f func(*sim.Store)) {
 	p.faults = append(p.faults, f)

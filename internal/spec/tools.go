@@ -13,8 +13,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -27,17 +27,22 @@ type ToolCall struct {
 	Cmd, Topic, Plan, Connect string
 	Assignment                map[int32][]kafka.BrokerID
 	Cancel                    []kafka.TopicPartition
+	StopBroker                *kafka.BrokerID
+	Throttle                  int64 // bytes a second; 0 is none
 
 	// For "generate": the topics to move, and the brokers to move them to.
 	Topics      []string
+	AllTopics   bool
 	Brokers     []kafka.BrokerID
 	IgnoreRacks bool
 }
 
-// ToolAnswer is the outcome of a command. Err is matched like a finding.
+// ToolAnswer is the outcome of a command. Findings and Err are matched like log lines,
+// Reported by name, severity and object.
 type ToolAnswer struct {
 	Result   any
 	Findings []string
+	Reported []report.Finding
 	Err      error
 }
 
@@ -48,7 +53,7 @@ type Tool func(ctx context.Context, zk controller.Store, call ToolCall) ToolAnsw
 func toolStep(p *player, s *Step) error {
 	if t := p.tools[s.Cmd]; t != nil {
 		p.toolTopics = append(p.toolTopics, s.Topic)
-		return p.runTool(t, s)
+		return p.runTool(s, func(call ToolCall) (ToolAnswer, error) { return t(p.ctx, p.toolSession(), call), nil })
 	}
 	switch s.Cmd {
 	case "create-topic":
@@ -59,13 +64,13 @@ func toolStep(p *player, s *Step) error {
 		return addPartitions(p, s)
 	case "execute":
 		return executePlan(p, s)
-	}
-	p.toolSkips[s.Cmd] = true
-	p.results = append(p.results, skippedResult)
-	switch s.Cmd {
-	case "doctor", "rehearse": // they change nothing
-		p.skip("%s is not built", s.Cmd)
+	case "doctor":
+		return p.runTool(s, p.doctor)
+	case "rehearse":
+		return p.runTool(s, p.rehearse)
 	case "execute-via-znode", "verify", "generate":
+		p.toolSkips[s.Cmd] = true
+		p.results = append(p.results, skippedResult)
 		p.leaveOut("the runner was not given the command " + s.Cmd)
 	default:
 		return fmt.Errorf("unknown command %q", s.Cmd)
@@ -73,9 +78,10 @@ func toolStep(p *player, s *Step) error {
 	return nil
 }
 
-func (p *player) runTool(t Tool, s *Step) error {
+func (p *player) runTool(s *Step, tool func(ToolCall) (ToolAnswer, error)) error {
 	call := ToolCall{Cmd: s.Cmd, Topic: s.Topic, Plan: s.Plan, Connect: s.Connect, Assignment: s.assignment()}
-	call.Topics, call.Brokers, call.IgnoreRacks = s.Topics, brokerIDs(s.Brokers), s.RackAware != nil && !*s.RackAware
+	call.Topics, call.Brokers, call.IgnoreRacks = s.Topics.names, brokerIDs(s.Brokers), s.RackAware != nil && !*s.RackAware
+	call.AllTopics, call.StopBroker, call.Throttle = s.Topics.all, (*kafka.BrokerID)(s.StopBroker), s.Throttle
 	if g := s.GeneratePlan; g != nil {
 		var err error
 		if call.Plan, err = p.generatePlan(g); err != nil {
@@ -86,8 +92,15 @@ func (p *player) runTool(t Tool, s *Step) error {
 	if call.Cancel, err = parsePartitions(s.Cancel); err != nil {
 		return err
 	}
-	got := t(p.ctx, sim.NewStore(p.w.ZK, func(zkpaths.Notice) {}), call)
-	p.results = append(p.results, got.Result)
+	got, err := tool(call)
+	if err != nil {
+		return err
+	}
+	// A result also has the last result of every command so far, under its name.
+	result := fieldsOfResult(got.Result)
+	p.byTool[s.Cmd] = maps.Clone(result)
+	maps.Copy(result, p.byTool)
+	p.results, p.findings = append(p.results, result), append(p.findings, got.Reported...)
 	for _, f := range got.Findings {
 		p.problems = append(p.problems, problem{logrus.WarnLevel, f})
 	}
@@ -95,6 +108,14 @@ func (p *player) runTool(t Tool, s *Step) error {
 		p.problems = append(p.problems, problem{logrus.ErrorLevel, got.Err.Error()})
 	}
 	return nil
+}
+
+// fieldsOfResult returns the JSON fields of a result; none if it is not an object.
+func fieldsOfResult(result any) map[string]any {
+	if fields, ok := jsonValue(result).(map[string]any); ok {
+		return fields
+	}
+	return map[string]any{}
 }
 
 // generatePlan creates topics with one replica and returns a plan that moves them.

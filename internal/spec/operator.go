@@ -1,0 +1,71 @@
+package spec
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/doctor"
+	"github.com/zkcontroller/zkcontroller/internal/planfile"
+	"github.com/zkcontroller/zkcontroller/internal/rehearsal"
+	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+// doctor examines the case's tree. Every server of the connect string stands for
+// the case's ZooKeeper; none is dialed.
+func (p *player) doctor(call ToolCall) (ToolAnswer, error) {
+	r := doctor.CheckConnect(call.Connect, nil)
+	if r == nil {
+		servers, chroot, err := zkstore.ParseConnect(cmp.Or(call.Connect, "localhost"))
+		if err != nil {
+			return ToolAnswer{Result: doctor.Unread(report.Source{}, report.Usage), Err: err}, nil
+		}
+		source := report.Source{Kind: "zookeeper", Address: strings.Join(servers, ","), Chroot: chroot}
+		if r, err = doctor.Examine(p.ctx, p.toolSession(), doctor.Options{Source: source}); err != nil {
+			return ToolAnswer{}, err
+		}
+	}
+	result := fieldsOfResult(r)
+	for id, n := range r.UnderReplicatedBecauseOf {
+		result[fmt.Sprint("under_replicated_because_of_", id)] = n
+	}
+	return ToolAnswer{Result: result, Reported: r.Findings}, nil
+}
+
+// rehearse carries out a plan, a cancellation or a shutdown on a copy of the case's tree.
+func (p *player) rehearse(call ToolCall) (ToolAnswer, error) {
+	rules, o := p.c.options(), rehearsal.Options{Settings: rehearsal.DefaultSettings(), Throttle: call.Throttle}
+	o.Settings.Version, o.Settings.UncleanElection, o.Settings.DeleteTopics = rules.Version, rules.UncleanElection, rules.DeleteTopics
+	var changes []rehearsal.Change
+	if call.Plan != "" {
+		var change rehearsal.Reassign
+		change.Moves, o.Findings = planfile.Check("plan", []byte(call.Plan))
+		changes = append(changes, change)
+	}
+	if len(call.Cancel) > 0 {
+		changes = append(changes, rehearsal.Cancel{Partitions: call.Cancel})
+	}
+	if call.StopBroker != nil {
+		changes = append(changes, rehearsal.Stop{Brokers: []kafka.BrokerID{*call.StopBroker}})
+	}
+	if len(changes) != 1 {
+		return ToolAnswer{}, errors.New("rehearse needs exactly one of plan, cancel and stop_broker")
+	}
+	tree, err := survey.Copy(p.ctx, p.toolSession(), survey.KafkaRoots())
+	if err != nil {
+		return ToolAnswer{}, err
+	}
+	r, err := rehearsal.Run(p.ctx, tree, changes[0], o)
+	if err != nil {
+		return ToolAnswer{}, err
+	}
+	result := fieldsOfResult(r)
+	for partition, move := range r.Moves {
+		result[partition] = move
+	}
+	return ToolAnswer{Result: result, Reported: r.Findings}, nil
+}
