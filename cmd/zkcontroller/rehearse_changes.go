@@ -69,7 +69,10 @@ func readCancel(cmd *cobra.Command, o *rehearsal.Options) (rehearsal.Change, err
 	if flagsOf(cmd).text(planFlag) == "" {
 		return rehearsal.Cancel{}, nil
 	}
-	moves, err := readPlan(cmd)
+	moves, err := checkPlanFile(cmd, &o.Findings)
+	if err == nil && len(moves)+len(o.Findings) == 0 {
+		return nil, usageError("--%s names no partition; leave it out to cancel all moves", planFlag)
+	}
 	return rehearsal.Cancel{Partitions: partitionsOf(moves)}, err
 }
 

@@ -87,7 +87,12 @@ func (run *rehearsalRun) copyTree(cmd *cobra.Command) (tree *survey.Tree, from *
 		if tree, _ = r.tree.(*survey.Tree); tree != nil {
 			return nil
 		}
-		if tree, err = survey.Copy(ctx, r.tree, survey.KafkaRoots()); err != nil {
+		if run.after != "" {
+			tree, err = survey.Copy(ctx, r.tree, survey.KafkaRoots())
+		} else {
+			tree, err = rehearsal.ReadTree(ctx, r.tree)
+		}
+		if err != nil {
 			return withCode(3, fmt.Errorf("read the cluster: %w", err))
 		}
 		return nil
@@ -95,9 +100,10 @@ func (run *rehearsalRun) copyTree(cmd *cobra.Command) (tree *survey.Tree, from *
 	if err != nil {
 		return nil, nil, err
 	}
-	if _, ok := tree.Get(zkpaths.Brokers); !ok {
+	parent, _ := tree.Get(zkpaths.Brokers)
+	if _, ok := tree.Get(zkpaths.BrokerTopics); !ok && parent.Code == zkpaths.OK {
 		return nil, nil, withCode(3, fmt.Errorf("%s%s has no Kafka cluster: %s is missing; check the chroot, or run doctor to find it",
-			from.info.Address, from.info.Chroot, zkpaths.Brokers))
+			from.info.Address, from.info.Chroot, zkpaths.BrokerTopics))
 	}
 	return tree, from, nil
 }
@@ -118,7 +124,7 @@ func (run *rehearsalRun) rehearse(cmd *cobra.Command, tree *survey.Tree, change 
 		}()
 		run.options.NewController = recorder.NewController
 	}
-	run.options.After = run.after != ""
+	run.options.After, run.options.Connect = run.after != "", from.connect
 	rep, err := rehearsal.Run(cmd.Context(), tree, change, run.options)
 	if err != nil {
 		return nil, err

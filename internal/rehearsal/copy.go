@@ -1,14 +1,11 @@
 package rehearsal
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/sim"
@@ -90,19 +87,4 @@ func (r *rehearsal) exportController(after *survey.Tree) {
 	}
 	z.Data, z.Stat.EphemeralOwner = zkpaths.EncodeController(holder), registration.Stat.EphemeralOwner
 	after.Put(z)
-}
-
-// reportProblems adds a finding for each znode that cannot be used.
-func (r *rehearsal) reportProblems() {
-	for _, p := range r.cluster.Problems {
-		name := "no-auth"
-		if bad, ok := errors.AsType[*zkpaths.PayloadError](p.Err); ok {
-			name = bad.Kind()
-		}
-		severity := report.Warning
-		if strings.HasPrefix(p.Path, zkpaths.Brokers) {
-			severity = report.Error
-		}
-		r.report.Findings = append(r.report.Findings, report.NewFinding(name, severity, p.Err.Error(), p.Path))
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/doctor"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -62,6 +63,20 @@ func (f *findings) list() []report.Finding {
 		all = append(all, one)
 	}
 	return all
+}
+
+// reportProblems adds doctor's findings about the znodes that cannot be used.
+func (r *rehearsal) reportProblems() {
+	unusable := map[string]bool{}
+	for _, p := range r.cluster.Problems {
+		unusable[p.Path] = true
+	}
+	examined, _ := doctor.Examine(r.ctx, r.tree, doctor.Options{Connect: r.opts.Connect}) // fails only if interrupted
+	for _, f := range examined.Findings {
+		if unusable[f.About] {
+			r.report.Findings = append(r.report.Findings, f)
+		}
+	}
 }
 
 // answered records the controller's answer about a partition or topic, and

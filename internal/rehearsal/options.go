@@ -71,6 +71,8 @@ type Options struct {
 
 	Steps, Writes, After bool // fill in StepList, WriteList and After of the report
 
+	Connect []string // flags such as --zookeeper, for the commands in remedies
+
 	// Findings are those of the caller's input, such as a plan file. If one is
 	// an error, nothing is rehearsed.
 	Findings []report.Finding

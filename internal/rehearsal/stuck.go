@@ -2,6 +2,7 @@ package rehearsal
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,6 +22,10 @@ func (r *rehearsal) listStuck() {
 	for _, name := range r.state().QueuedTopics() {
 		r.report.Stuck = append(r.report.Stuck, r.stuckDeletion(name))
 	}
+	maps.DeleteFunc(r.lagging, func(replica kafka.PartitionReplica, _ bool) bool {
+		now := r.partition(replica.TopicPartition).now
+		return !slices.Contains(now.Replicas, replica.Broker) || slices.Contains(now.ISR, replica.Broker)
+	})
 	if n := len(r.lagging); n > 0 {
 		r.limit("followers that are out of sync now stay so (%d; see --catch-up)", n)
 	}
