@@ -42,6 +42,7 @@ func rootCommand() *cobra.Command {
 	addRehearsalDryRuns(root)
 	root.AddCommand(snapshotCommand())
 	root.AddCommand(timelineCommand())
+	root.AddCommand(zkCommand())
 	completeFlagValues(root)
 	return root
 }

@@ -1,0 +1,101 @@
+package zkshell
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// protect refuses a change that would damage a Kafka cluster.
+func (c *Change) protect(ctx context.Context) error {
+	_, isBroker := zkpaths.ParseBrokerPath(c.Path)
+	switch {
+	case c.After == nil && (c.Path == zkpaths.Controller || c.Path == zkpaths.Migration):
+		return nil // also under a KRaft controller: this is how a migration is rolled back
+	case c.After == nil:
+		if err := c.protectFromDeletion(ctx); err != nil {
+			return err
+		}
+	case c.After.Problem != "":
+		return refuse(c.Path, "%s; Kafka could not use this payload. Correct it, or write it with --force", c.After.Problem)
+	case c.Before == nil && (isBroker || c.Path == zkpaths.Controller):
+		return refuse(c.Path, "persistent-registration: the node would never expire and would block the real one; --force creates it")
+	case c.Before == nil && path.Dir(c.Path) == zkpaths.BrokerIDs:
+		return refuse(c.Path, "invalid-broker-id: Kafka's controller would stop noticing broker changes; --force creates it")
+	}
+	guard := znodes.Guard{Store: c.store}
+	c.store = guard
+	return guard.Check(ctx)
+}
+
+// protectFromDeletion also recognizes a cluster whose chroot is not in the connect string.
+func (c *Change) protectFromDeletion(ctx context.Context) error {
+	for chroot, rest := range chroots(c.Path) {
+		advice := c.insteadOfDeleting(rest)
+		if advice == "" {
+			continue
+		}
+		ids, err := lookUp(ctx, c.store, zkpaths.GetChildren, chroot+zkpaths.BrokerIDs)
+		if err != nil {
+			return err
+		}
+		if len(ids.Children) > 0 || ids.Code == zkpaths.NoAuth {
+			return refuse(c.Path, "brokers are registered and rely on this node; %s, or delete it with --force", advice)
+		}
+	}
+	for _, z := range c.seen {
+		for _, rest := range chroots(z.Path) {
+			if id, ok := zkpaths.ParseBrokerPath(rest); ok && z.Stat.EphemeralOwner != 0 {
+				return refuse(c.Path, "broker %d would keep running without a registration; stop it, or delete the node with --force", id)
+			}
+		}
+	}
+	return nil
+}
+
+// insteadOfDeleting returns advice if running brokers rely on the node at p, else "".
+func (c *Change) insteadOfDeleting(p string) string {
+	_, isTopic := zkpaths.ParseTopicPath(p)
+	_, inTopic := zkpaths.ParseTopicPath(path.Dir(p))
+	switch {
+	case p == zkpaths.BrokerTopics, (isTopic || inTopic) && c.Below > 0:
+		return `use "zkcontroller topics delete", which also removes the replicas`
+	case p == zkpaths.Controller, p == zkpaths.Migration:
+		return ""
+	case slices.Contains(survey.KafkaRoots(), p), path.Dir(p) == zkpaths.Config, path.Dir(p) == zkpaths.Brokers,
+		slices.Contains([]string{zkpaths.ClusterID, zkpaths.DeleteTopics, zkpaths.ACLs, zkpaths.ExtendedACLs}, p):
+		return "stop them first"
+	}
+	return ""
+}
+
+// note returns what is not obvious about the effect of the change, or "".
+func (c *Change) note() string {
+	const rollback = "This rolls back a migration to KRaft. Stop all KRaft controllers first."
+	_, isTopic := zkpaths.ParseTopicPath(c.Path)
+	entity, isConfig := configEntity(c.Path)
+	switch op := c.request.Op; {
+	case op == zkpaths.Delete && c.Path == zkpaths.Migration:
+		return rollback
+	case op == zkpaths.Delete && c.Path == zkpaths.Controller:
+		if n, err := zkpaths.DecodeController(c.seen[c.Below].Data); err == nil && n.KRaftEpoch != zkpaths.NoKRaftEpoch {
+			return rollback
+		}
+		return "This starts a controller election. The winner reads all of the cluster's state again."
+	case op == zkpaths.Delete && c.Path == zkpaths.ReassignPartitions:
+		return `Since Kafka 2.4, reassignments that have started go on; "reassign cancel" stops them.`
+	case op == zkpaths.Set && (c.Path == zkpaths.ReassignPartitions || c.Path == zkpaths.PreferredElection):
+		return "Kafka reads this request only when it is created and after a controller election."
+	case op == zkpaths.Set && isTopic:
+		return "New partitions take effect at once, other changes after a controller election."
+	case op != zkpaths.Delete && isConfig:
+		return fmt.Sprintf("Running brokers read this only after: zk create --sequential %s '%s'",
+			zkpaths.ConfigChangePrefix, zkpaths.EncodeConfigChange(zkpaths.ConfigChange{EntityPath: entity}))
+	}
+	return ""
+}
