@@ -78,7 +78,13 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// The controller puts off writing a large topic, so this needs its timers.
+// With a leftover /migration, the election waits for a timer.
+func TestTimersRun(t *testing.T) {
+	leftover := zkpaths.EncodeMigration(zkpaths.MigrationState{KRaftController: 3000, KRaftEpoch: 1, MetadataOffset: 9, MetadataEpoch: 1})
+	found(t, run(t, given(set(zkpaths.Migration, string(leftover))), Stop{ids{12}}, Options{}))
+}
+
+// The controller puts off writing a large topic.
 func TestLargeTopic(t *testing.T) {
 	var c Reassign
 	for p := range int32(150) {

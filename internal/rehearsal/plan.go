@@ -74,6 +74,7 @@ func (r *rehearsal) checkPlanSize(moves []zkpaths.Reassignment) bool {
 	return size <= znodeRoom
 }
 
+// znodeRoom is the largest request znode: the client's request limit less path and headers.
 const znodeRoom = 1_000_000 - 1024
 
 // checkRequestZnode warns if the cluster's request znode is one that Kafka mishandles.

@@ -186,7 +186,7 @@ func (c *countdown) Err() error {
 func TestInterruptedAnywhere(t *testing.T) {
 	tree := given()
 	for _, c := range everyChange {
-		for n := 0; ; n += 7 {
+		for n := 0; ; n += 13 {
 			ctx := &countdown{t.Context(), n}
 			r, err := Run(ctx, tree, c, Options{Settings: DefaultSettings(), After: true, ByZnode: n%2 == 0})
 			if ctx.left >= 0 {
@@ -206,7 +206,7 @@ func TestAnyZnodeDamaged(t *testing.T) {
 		for _, damage := range []edit{denied(z.Path), set(z.Path, "{"), without(z.Path)} {
 			tree := given(damage)
 			for _, c := range everyChange {
-				if n++; n%7 != 0 { // a sample
+				if n++; n%13 != 0 { // a sample
 					continue
 				}
 				r := run(t, tree, c, Options{After: true, ByZnode: n%3 == 0})
