@@ -12,7 +12,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -98,14 +97,9 @@ func (r *reading) openSnapshot(cmd *cobra.Command) error {
 	case file == "":
 		return usageError("--snapshot needs the name of a file")
 	}
-	stop := showProgress(cmd.ErrOrStderr(), "loading "+file)
-	tree, h, err := snapshot.Open(file)
-	stop()
+	tree, h, err := openSnapshotFile(cmd, file)
 	if err != nil {
-		return withCode(2, err)
-	}
-	for _, warning := range h.Warnings {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", report.Printable(warning))
+		return err
 	}
 	r.tree, r.root = tree, tree
 	r.info = report.Source{Kind: "snapshot", Address: file, Chroot: h.Chroot, Taken: h.Taken}.At(int64(h.Zxid[1]))

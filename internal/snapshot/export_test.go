@@ -1,0 +1,4 @@
+package snapshot
+
+// Read lets the fuzz target do without files.
+var Read = read
