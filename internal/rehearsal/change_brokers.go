@@ -41,7 +41,9 @@ func (c Restart) rehearse(r *rehearsal) {
 		registration, _ := r.tree.Get(zkpaths.BrokerPath(id))
 		r.touchReplicas(id)
 		r.admin.Reconnect() // each broker has its own session
-		if r.halted() || !r.write(zkpaths.Write{Op: zkpaths.CreateEphemeral, Path: registration.Path, Data: registration.Data}) {
+		create := zkpaths.Write{Op: zkpaths.CreateEphemeral, Path: registration.Path, Data: registration.Data}
+		set := zkpaths.Write{Op: zkpaths.Set, Path: create.Path, Data: create.Data} // a broker learns its epoch from this
+		if r.halted() || !r.write(create, set) {
 			return
 		}
 		r.startBroker(id)
