@@ -60,7 +60,7 @@ func TestDevLoadDialsNoSavedHost(t *testing.T) {
 	g.Controller(1000)
 	g.Topic("pay", surveytest.IDs{0, 1000})
 	name := savedTree(t, g.Tree)
-	out, _ := exec.CommandContext(t.Context(), installed(t), "dev", "--load", name, "--", "zkcontroller", "snapshot", "diff", name).CombinedOutput()
+	out, _ := exec.CommandContext(t.Context(), installed(t), "dev", "--load", name, "--profile=3.9", "--", "zkcontroller", "snapshot", "diff", name).CombinedOutput()
 	if !strings.Contains(string(out), "controller  epoch 5 -> 6\n") || strings.Contains(string(out), "pay-0") {
 		t.Errorf("the controller or the leader has changed:\n%s", out)
 	}

@@ -1,4 +1,7 @@
 package snapshot
 
-// Read lets the fuzz target do without files.
-var Read = read
+var (
+	Read             = read
+	DecodeLine       = decodeLine
+	DecodeCommonLine = decodeCommonLine
+)

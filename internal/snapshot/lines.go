@@ -70,7 +70,7 @@ func encodeLine(buf *bytes.Buffer, z survey.Znode, leftOut []string) error {
 
 // canInline reports whether data reads back unchanged as a JSON value in a line.
 func canInline(data []byte) bool {
-	if len(data) < 2 || bytes.ContainsAny(data, "\r\n") {
+	if len(data) < 2 || bytes.IndexByte(data, '\n') >= 0 || bytes.IndexByte(data, '\r') >= 0 {
 		return false
 	}
 	if ends := string([]byte{data[0], data[len(data)-1]}); ends != "{}" && ends != "[]" {
@@ -151,15 +151,18 @@ func readLines(name string, r io.Reader) (*survey.Tree, Header, error) {
 	case h.Version < 1:
 		return fail(errors.New("the first line has no format version"))
 	}
-	t, seen := survey.NewTree(), map[string]int{}
+	t, seen := survey.NewTree(), make(map[string]int, min(max(h.Nodes, 0), 1<<18))
 	t.NoStats = h.NoStats
 	for in.Scan() {
 		if number++; len(bytes.TrimSpace(in.Bytes())) == 0 {
 			continue
 		}
-		z, err := decodeLine(in.Bytes())
-		if err != nil {
-			return fail(err)
+		z, common := decodeCommonLine(in.Bytes())
+		if !common {
+			var err error
+			if z, err = decodeLine(in.Bytes()); err != nil {
+				return fail(err)
+			}
 		}
 		if first := seen[z.Path]; first != 0 {
 			return fail(fmt.Errorf("%s is already on line %d", z.Path, first))

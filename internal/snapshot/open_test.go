@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -127,6 +128,9 @@ func FuzzRead(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
+		for line := range bytes.SplitSeq(data, []byte("\n")) {
+			expectSameDecoding(t, line)
+		}
 		tree, _, err := snapshot.Read("f", bytes.NewReader(data))
 		if err != nil {
 			return
@@ -142,4 +146,30 @@ func FuzzRead(f *testing.F) {
 			}
 		}
 	})
+}
+
+func expectSameDecoding(t *testing.T, line []byte) (common bool) {
+	got, common := snapshot.DecodeCommonLine(line)
+	if !common {
+		return false
+	}
+	if want, err := snapshot.DecodeLine(line); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("%q: got %+v, want %+v, %v", line, got, want, err)
+	}
+	return true
+}
+
+func TestCommonLine(t *testing.T) {
+	const line = `{"path":"/a/b","czxid":"0x1e","mzxid":"0x2f","version":2147483647,"mtime":17,"json":{"a": [1]}}`
+	if !expectSameDecoding(t, []byte(line)) {
+		t.Fatal("the line takes the slow path")
+	}
+	for i := range len(line) {
+		expectSameDecoding(t, []byte(line[:i]))
+		for c := range 256 {
+			changed := []byte(line)
+			changed[i] = byte(c)
+			expectSameDecoding(t, changed)
+		}
+	}
 }
