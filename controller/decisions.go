@@ -17,7 +17,7 @@ type Decision struct {
 	// Cause is the name of a statemachine.Strategy, or "new", "replica-offline", "alter-partition" or "epoch-bump".
 	Cause   string `json:"cause"`
 	Chosen  string `json:"chosen,omitempty"` // for an election: see statemachine.Context.Why
-	Rule    string `json:"rule"`             // a section in docs/spec
+	Rule    string `json:"rule"`             // a section of the specification
 	Unclean bool   `json:"outside_isr,omitempty"`
 }
 
@@ -44,16 +44,16 @@ type reason struct {
 }
 
 var (
-	firstLeader    = reason{cause: "new", rule: "controller.md 4.4", elects: true}
-	replicaOffline = reason{cause: "replica-offline", rule: "controller.md 5.4"}
-	leaderAsked    = reason{cause: "alter-partition", rule: "controller.md 7.12"}
-	epochBump      = reason{cause: "epoch-bump", rule: "controller.md 7.9", strategy: statemachine.ReassignElection}
-	handOver       = reason{cause: "reassign", rule: "controller.md 7.9", strategy: statemachine.ReassignElection,
+	firstLeader    = reason{cause: "new", rule: "spec/controller.md §4.4", elects: true}
+	replicaOffline = reason{cause: "replica-offline", rule: "spec/controller.md §5.4"}
+	leaderAsked    = reason{cause: "alter-partition", rule: "spec/controller.md §7.12"}
+	epochBump      = reason{cause: "epoch-bump", rule: "spec/controller.md §7.9", strategy: statemachine.ReassignElection}
+	handOver       = reason{cause: "reassign", rule: "spec/controller.md §7.9", strategy: statemachine.ReassignElection,
 		chosen: "the first live in-sync replica that is kept"}
 )
 
 func electedBy(s statemachine.Strategy) reason {
-	return reason{cause: s.String(), rule: "controller.md 4.7", strategy: s, elects: true}
+	return reason{cause: s.String(), rule: "spec/controller.md §4.7", strategy: s, elects: true}
 }
 
 // decided tells the observers of a write that has just succeeded.

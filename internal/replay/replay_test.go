@@ -167,9 +167,9 @@ func TestDecisionsHaveReasons(t *testing.T) {
 			}
 		}
 	}
-	want := []string{"[]->2 new, controller.md 4.4, false: 2 live, in sync",
-		"[2 3]->3 offline, controller.md 4.7, false: 2 not live; 3 live, in sync",
-		"[3]->2 offline, controller.md 4.7, true: 2 live, not in sync; 3 not live"}
+	want := []string{"[]->2 new, spec/controller.md §4.4, false: 2 live, in sync",
+		"[2 3]->3 offline, spec/controller.md §4.7, false: 2 not live; 3 live, in sync",
+		"[3]->2 offline, spec/controller.md §4.7, true: 2 live, not in sync; 3 not live"}
 	if diff := cmp.Diff(want, got); diff != "" || len(chosen) != len(want) {
 		t.Error(diff, chosen)
 	}
