@@ -52,6 +52,7 @@ var mayImport = []importRule{
 	{"zktest", anythingButCmd, false},
 	{"internal", anythingButCmd, false},
 	{"internal/rehearsal", anythingButCmd, false},
+	{"internal/proposal", []string{"kafka", "zkpaths", "reassign", "internal/placement", "internal/planfile", "internal/rehearsal", "internal/report", "internal/survey"}, false},
 	{"internal/planfile", []string{"kafka", "zkpaths", "internal/report"}, false},
 	{"internal/placement", []string{"kafka", "reassign"}, true},
 	{"internal/apiversions", []string{"kafka"}, true},

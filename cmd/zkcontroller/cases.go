@@ -10,7 +10,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/planfile"
+	"github.com/zkcontroller/zkcontroller/internal/proposal"
 	"github.com/zkcontroller/zkcontroller/internal/spec"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
 )
 
 func casesCommand() *cobra.Command {
@@ -59,10 +61,19 @@ var caseTools = map[string]spec.Tool{
 		return spec.ToolAnswer{Result: answer, Err: err}
 	},
 	"generate": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
-		var notes strings.Builder
-		now, then, err := generateMoves(ctx, byZnode{z: zk}, call.Topics, call.Brokers, call.IgnoreRacks, &notes)
-		return spec.ToolAnswer{Result: map[string]planfile.Plan{"current": planfile.Of(now), "proposed": planfile.Of(then)},
-			Findings: strings.FieldsFunc(notes.String(), func(r rune) bool { return r == '\n' }), Err: err}
+		c, err := survey.Read(ctx, zk)
+		if err != nil {
+			return spec.ToolAnswer{Err: err}
+		}
+		r, err := proposal.Generate(ctx, c, proposal.Goals{Topics: call.Topics, Brokers: call.Brokers, IgnoreRacks: call.IgnoreRacks})
+		if err != nil {
+			return spec.ToolAnswer{Err: err}
+		}
+		answer := spec.ToolAnswer{Result: r}
+		for _, f := range r.Findings {
+			answer.Findings = append(answer.Findings, strings.Join(f.All, ", ")+": "+f.Says)
+		}
+		return answer
 	},
 	"verify": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
 		moves, err := planfile.Parse("plan", []byte(call.Plan))

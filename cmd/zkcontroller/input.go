@@ -4,14 +4,20 @@ import (
 	"context"
 	"io"
 	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/planfile"
 )
 
 // readInput reads the file that a flag names; "-" is standard input. The name it
 // returns is for messages.
 func readInput(cmd *cobra.Command, flag string) (name string, data []byte, err error) {
 	path := cmd.Flag(flag).Value.String()
+	if flag == planFlag && planFolder(cmd) != "" {
+		path = filepath.Join(path, planfile.AllFile)
+	}
 	name, read := path, func() ([]byte, error) { return os.ReadFile(path) }
 	switch path {
 	case "":

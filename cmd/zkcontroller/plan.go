@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/planfile"
@@ -28,6 +30,29 @@ func parseInput[T any](cmd *cobra.Command, flag string, parse func(string, []byt
 
 func readPlan(cmd *cobra.Command) ([]zkpaths.Reassignment, error) {
 	return parseInput(cmd, planFlag, planfile.Parse)
+}
+
+// planFolder returns the plan's directory, or "" if the plan is a file.
+func planFolder(cmd *cobra.Command) string {
+	name := flagsOf(cmd).text(planFlag)
+	if info, err := os.Stat(name); name == "-" || err != nil || !info.IsDir() {
+		return ""
+	}
+	return name
+}
+
+// readBatches returns the batches of a folder, or a file as the only batch.
+func readBatches(cmd *cobra.Command) ([][]zkpaths.Reassignment, error) {
+	dir := planFolder(cmd)
+	if dir == "" {
+		moves, err := readPlan(cmd)
+		return [][]zkpaths.Reassignment{moves}, err
+	}
+	batches, err := planfile.ReadBatches(dir)
+	if err != nil {
+		return nil, usageError("--%s: %w", planFlag, err)
+	}
+	return batches, nil
 }
 
 // checkPlanFile is like readPlan, but adds the faults of the file to findings.

@@ -31,33 +31,80 @@ func reassignCommand() *cobra.Command {
 	return group
 }
 
-const planUsage = "Kafka's reassignment `FILE` or the output of generate; - is standard input"
+const planUsage = "Kafka's reassignment `FILE`, or the output or folder of generate; - is standard input"
 
 func reassignExecute() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "execute --reassignment-json-file F", Short: "Start the moves of a file", Args: cobra.NoArgs,
-		Long: "Start the moves of a file of this form:\n\n  " + planfile.PlanForm,
+		Use: "execute --reassignment-json-file F|DIR", Short: "Start the moves of a file or folder", Args: cobra.NoArgs,
+		Long: "Start the moves of a file of this form:\n\n  " + planfile.PlanForm + `
+
+With --wait, the batches of a folder from "generate --out" run one after the
+other. If a broker is gone or a partition is under its minimum ISR, the next one
+does not start and the exit code is 5. The same command continues from there.`,
 		Example: `  zkcontroller reassign execute --bootstrap-server localhost:9092 \
-    --reassignment-json-file plan.json --throttle 10000000`,
+    --reassignment-json-file plan.json --throttle 10000000
+  zkcontroller reassign execute --zookeeper localhost:2181 \
+    --reassignment-json-file plan --throttle 10000000 --wait`,
 	}
 	f := cmd.Flags()
 	f.String(planFlag, "", planUsage)
 	additional := f.Bool("additional", false, "start even if other moves are in progress; with --zookeeper only if those were started through brokers")
 	rate := numberFlag[int64](f, "throttle", noThrottle, "limit each broker's copying to `BYTES` a second; -1 is no limit")
+	wait := f.Bool("wait", false, "follow the moves to their end, then remove the throttles")
 	m := mutationFlags(cmd)
+	sizesFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *rate <= 0 && *rate != noThrottle {
 			return usageError("--throttle %d: give at least 1 byte a second, or leave it out", *rate)
 		}
-		moves, err := readPlan(cmd)
+		batches, err := readBatches(cmd)
 		if err != nil {
 			return err
 		}
+		conditions, err := readConditions(cmd, *rate)
+		moves := slices.Concat(batches...)
+		switch {
+		case err != nil:
+			return err
+		case len(moves) == 0:
+			return printResults(cmd.OutOrStdout(), *m.format, nil)
+		case m.dryRun:
+		case *wait:
+			return (&rollout{cmd: cmd, batches: batches, additional: *additional, conditions: conditions}).run(m)
+		case len(batches) > 1:
+			return usageError("%s has %d batches: give --wait to run them in turn, or name one file", planFolder(cmd), len(batches))
+		}
 		return m.run(cmd, func(ctx context.Context, admin clusterAdmin) (change, error) {
-			return prepareMoves(ctx, admin, moves, *additional, *rate)
+			c, err := prepareBatches(ctx, admin, batches, *additional, *rate)
+			if err == nil {
+				printCost(ctx, admin, moves, conditions, cmd.ErrOrStderr())
+			}
+			return c, err
 		})
 	}
 	return cmd
+}
+
+// prepareBatches joins the changes of batches. Only a dry run has more than one.
+func prepareBatches(ctx context.Context, admin clusterAdmin, batches [][]zkpaths.Reassignment, additional bool, rate int64) (all change, _ error) {
+	var changes []change
+	for _, moves := range batches {
+		c, err := prepareMoves(ctx, admin, moves, additional, rate)
+		if err != nil || len(batches) == 1 {
+			return c, err
+		}
+		changes, all.steps = append(changes, c), append(all.steps, c.steps...)
+	}
+	all.apply = func(ctx context.Context, admin clusterAdmin) (results []result, _ error) {
+		for _, c := range changes {
+			more, err := c.apply(ctx, admin)
+			if results = append(results, more...); err != nil {
+				return results, err
+			}
+		}
+		return results, nil
+	}
+	return all, nil
 }
 
 // prepareMoves checks a plan. With --zookeeper one invalid move rejects the whole
@@ -89,15 +136,7 @@ func prepareMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reass
 		heldBack := errors.New("not started, because another move of the plan is refused")
 		return change{refusals: checkEachMove(moves, topics, live, heldBack)}, invalid
 	}
-	c := change{activity: "starting " + counted(len(moves), "move"), inDoubt: `the moves may have begun: see "reassign list"`}
-	var back []zkpaths.Reassignment
-	for _, m := range moves {
-		p, _ := topics.partition(m.Partition)
-		from := p.assignment().Target()
-		back = append(back, zkpaths.Reassignment{Partition: m.Partition, Replicas: from})
-		c.steps = append(c.steps, result{Item: m.Partition.String(), Plan: fmt.Sprintf("move %s from %s to %s", m.Partition, joinIDs(from), joinIDs(m.Replicas))})
-	}
-	c.notes = []string{"to go back, execute: " + planfile.Of(back).String()}
+	c := describeMoves(moves, topics)
 	if rate != noThrottle {
 		c.notes = append(c.notes, fmt.Sprintf(`throttle of %d bytes a second, until "reassign verify" removes it`, rate))
 	}
@@ -111,6 +150,20 @@ func prepareMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reass
 		return startThrottled(ctx, admin, moves, throttlesFor(moves, topics, live, rate))
 	}
 	return c, nil
+}
+
+// describeMoves returns a change with the steps and the rollback of moves.
+func describeMoves(moves []zkpaths.Reassignment, topics topicIndex) change {
+	c := change{activity: "starting " + counted(len(moves), "move"), inDoubt: `the moves may have begun: see "reassign list"`}
+	var back []zkpaths.Reassignment
+	for _, m := range moves {
+		p, _ := topics.partition(m.Partition)
+		from := p.assignment().Target()
+		back = append(back, zkpaths.Reassignment{Partition: m.Partition, Replicas: from})
+		c.steps = append(c.steps, result{Item: m.Partition.String(), Plan: fmt.Sprintf("move %s from %s to %s", m.Partition, joinIDs(from), joinIDs(m.Replicas))})
+	}
+	c.notes = []string{"to go back, execute: " + planfile.Of(back).String()}
+	return c
 }
 
 // checkPlan returns an error if a move is invalid. As in Kafka, only a broker that gets a new

@@ -1,171 +1,167 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/brief"
-	"github.com/zkcontroller/zkcontroller/internal/placement"
 	"github.com/zkcontroller/zkcontroller/internal/planfile"
-	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/internal/proposal"
+	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 func reassignGenerate() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "generate", Short: "Print the current and a proposed assignment", Args: cobra.NoArgs,
-		Long: `Propose to spread the topics' replicas evenly over the listed brokers and their
-racks, with the fewest copies that achieve this. The file has this form:
+		Use: "generate", Short: "Propose an assignment that copies as little as possible", Args: cobra.NoArgs,
+		Long: `Propose a plan and print its cost. Nothing is written to the cluster.
+
+Only what must move moves, unless --balance asks for more. --broker-list without
+another goal spreads the replicas evenly over those brokers and their racks. The
+other goals apply to all topics unless some are named. A file of topics is:
 
   ` + planfile.TopicsForm,
 		Example: `  zkcontroller reassign generate --zookeeper localhost:2181 \
-    --topics-to-move-json-file topics.json --broker-list 1,2,3 >plan.json`,
+    --decommission 4 --batch 50 --out plan
+  zkcontroller reassign generate --bootstrap-server localhost:9092 \
+    --topics 'orders,log*' --balance bytes --balance leaders >plan.json`,
 	}
-	f := cmd.Flags()
-	f.String("topics-to-move-json-file", "", "`FILE` that names the topics; - is standard input")
-	list := f.String("broker-list", "", "brokers to move to, such as 1,2,3")
-	noRacks := f.Bool("disable-rack-aware", false, "place replicas as if brokers had no racks")
-	format, at := formatFlag(cmd), targetFlags(cmd)
+	goalFlags(cmd)
+	out := cmd.Flags().String("out", "", "write the plan, its rollback and its batches to this new `DIR`")
+	format, at := formatFlag(cmd), targetFlags(cmd).forReading(cmd)
+	sizesFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		names, err := readTopicsToMove(cmd)
+		goals, err := readGoals(cmd)
 		if err != nil {
 			return err
 		}
-		ids, err := parseBrokers(*list)
-		if err != nil {
-			return err
-		}
-		return at.act(cmd, func(ctx context.Context, admin clusterAdmin) error {
-			now, then, err := generateMoves(ctx, admin, names, ids, *noRacks, cmd.ErrOrStderr())
-			if err != nil {
-				return err
+		if *out != "" {
+			if err := planfile.CheckEmpty(*out); err != nil {
+				return usageError("--out: %w", err)
 			}
-			return printProposal(cmd, *format, now, then)
-		})
+		}
+		c, from, err := readForPlan(cmd, at, &goals)
+		if err != nil {
+			return err
+		}
+		if len(goals.Sizes) == 0 && (goals.Balance.Bytes || goals.Max.Bytes > 0 || goals.Batch.Bytes > 0) {
+			return usageError("--balance bytes, --max-bytes and --batch-bytes need partition sizes: give --sizes or --bootstrap-server")
+		}
+		stop := showProgress(cmd.ErrOrStderr(), "planning")
+		r, err := proposal.Generate(cmd.Context(), c, goals)
+		if stop(); err != nil {
+			return err
+		}
+		r.Source = from.At(c.Zxid)
+		if *out != "" && *r.Accepted {
+			if err := r.Folder.Write(*out); err != nil {
+				return fmt.Errorf("--out: %w", err)
+			}
+		}
+		defer explainProposal(cmd.ErrOrStderr(), r)
+		return printReport(cmd, *format, r, r.Exit, func(w io.Writer, _ report.Style) error { return printProposal(w, r, *out) })
 	}
 	return cmd
 }
 
-// generateMoves returns the current and the proposed assignment of topics.
-func generateMoves(ctx context.Context, admin clusterAdmin, names []string, ids []kafka.BrokerID, noRacks bool, notes io.Writer) (now, then []zkpaths.Reassignment, _ error) {
-	brokers, err := listedBrokers(ctx, admin, ids, noRacks)
-	if err != nil {
-		return nil, nil, err
+// readForPlan reads the cluster and fills in the conditions of goals. Beside
+// --zookeeper or --snapshot, --bootstrap-server only provides sizes.
+func readForPlan(cmd *cobra.Command, at *target, goals *proposal.Goals) (c *survey.Cluster, from report.Source, err error) {
+	if f := cmd.Flags(); !f.Changed("zookeeper") && !f.Changed("snapshot") {
+		conn, err := at.open(cmd)
+		if err != nil {
+			return nil, from, err
+		}
+		defer conn.close()
+		if !conn.zooKeeper {
+			c, err = readThroughBrokers(cmd, conn, &goals.Conditions)
+			return c, report.Source{Kind: "brokers", Address: conn.config.BootstrapServers, Taken: time.Now().UTC().Truncate(time.Second)}, err
+		}
 	}
-	topics, err := admin.describe(ctx, names, false)
-	if err != nil {
-		return nil, nil, err
+	if goals.Sizes, err = readSizes(cmd); err != nil {
+		return nil, from, err
 	}
-	moving, err := admin.ongoing(ctx)
-	if err != nil && !errors.Is(err, errMovesUnknown) {
-		return nil, nil, err
-	}
-	now, err = movablePartitions(names, indexTopics(topics), moving, notes)
-	if err != nil {
-		return nil, nil, err
-	}
-	then, err = propose(now, brokers)
-	return now, then, err
+	err = (&source{timeout: at.timeout}).read(cmd, func(ctx context.Context, r *reading) (err error) {
+		from, goals.ByZnode = r.info, true
+		if goals.Settings, err = rehearsalSettings(r.config); err != nil {
+			return err
+		}
+		if c, err = survey.Read(ctx, r.tree); err != nil {
+			return withCode(3, fmt.Errorf("read the cluster: %w", err))
+		}
+		if _, ok := c.Children[zkpaths.BrokerIDs]; !ok && len(c.Problems) == 0 && !goals.OnlyBrokers() {
+			return withCode(3, fmt.Errorf("%s%s has no Kafka cluster; check the chroot, or run doctor to find it", from.Address, from.Chroot))
+		}
+		return nil
+	})
+	return c, from, err
 }
 
-func listedBrokers(ctx context.Context, admin clusterReader, ids []kafka.BrokerID, noRacks bool) ([]reassign.BrokerRack, error) {
-	live, err := liveBrokers(ctx, admin)
-	if err != nil {
+func readThroughBrokers(cmd *cobra.Command, conn *connection, on *proposal.Conditions) (c *survey.Cluster, err error) {
+	if on.Sizes, err = readSizesFile(cmd); err != nil {
 		return nil, err
 	}
-	var brokers []reassign.BrokerRack
-	for _, id := range ids {
-		b, ok := live[id]
-		if !ok {
-			return nil, fmt.Errorf("--broker-list: broker %d is not registered", id)
-		}
-		if noRacks {
-			b = reassign.BrokerRack{ID: id}
-		}
-		brokers = append(brokers, b)
+	if on.Settings, err = rehearsalSettings(conn.config); err != nil {
+		return nil, err
 	}
-	return brokers, nil
+	stop := showProgress(cmd.ErrOrStderr(), "reading the cluster")
+	err = conn.step(cmd.Context(), func(ctx context.Context, admin clusterAdmin) (err error) {
+		c, err = surveyOf(ctx, admin, nil)
+		return err
+	})
+	if stop(); err == nil {
+		askSizes(cmd.Context(), conn.admin, on, cmd.ErrOrStderr())
+	}
+	return c, err
 }
 
-// movablePartitions returns the current replicas of the partitions that can be
-// moved now, and names the others in notes.
-func movablePartitions(names []string, topics topicIndex, moves []ongoing, notes io.Writer) (now []zkpaths.Reassignment, _ error) {
-	moving := indexMoves(moves)
-	skipped := map[string][]string{}
-	skip := func(why, name string) { skipped[why] = append(skipped[why], name) }
-	for _, name := range names {
-		t, ok := topics[name]
-		switch {
-		case !ok:
-			return nil, fmt.Errorf("topic %s: %w", name, errTopicMissing)
-		case t.Deleting:
-			skip("marked for deletion", name)
-			continue
-		case t.Error != "" || len(t.Partitions) == 0:
-			return nil, fmt.Errorf("topic %s: %s", name, cmp.Or(t.Error, "it has no partitions"))
+// printProposal prints both plans as Kafka's tool does or, if they are in a
+// folder, what they mean for each broker.
+func printProposal(w io.Writer, r *proposal.Report, dir string) error {
+	if !*r.Accepted {
+		return nil
+	}
+	if dir == "" {
+		_, err := fmt.Fprintf(w, "%s\n%s\n\n%s\n%s\n", planfile.CurrentHeading, r.Current, planfile.ProposedHeading, r.Proposed)
+		return err
+	}
+	change := func(before, after any) string {
+		if before == after {
+			return fmt.Sprint(after)
 		}
-		for _, p := range t.Partitions {
-			tp := kafka.TopicPartition{Topic: name, Partition: p.Partition}
-			switch _, busy := moving[tp]; {
-			case busy:
-				skip("being moved already", tp.String())
-			case p.Leader < 0:
-				skip("no leader to copy from", tp.String())
-			default:
-				now = append(now, zkpaths.Reassignment{Partition: tp, Replicas: p.Replicas})
-			}
-		}
+		return fmt.Sprintf("%v -> %v", before, after)
 	}
-	for _, why := range slices.Sorted(maps.Keys(skipped)) {
-		fmt.Fprintf(notes, "left out, %s: %s\n", why, brief.List(skipped[why]))
+	head := []string{"BROKER", "REPLICAS", "LEADERS"}
+	if r.Cost.Bytes != nil {
+		head = append(head, "SIZE")
 	}
-	return now, nil
-}
-
-func propose(now []zkpaths.Reassignment, brokers []reassign.BrokerRack) ([]zkpaths.Reassignment, error) {
-	partitions := make([]placement.Partition, len(now))
-	for i, m := range now {
-		partitions[i] = placement.Partition{Topic: m.Partition.Topic, Replicas: m.Replicas}
+	var rows [][]string
+	for _, id := range slices.Sorted(maps.Keys(r.Spread)) {
+		a, b := r.Spread[id].Before, r.Spread[id].After
+		row := []string{fmt.Sprint(id), change(a.Replicas, b.Replicas), change(a.Leaders, b.Leaders), change(report.Bytes(a.Bytes), report.Bytes(b.Bytes))}
+		rows = append(rows, row[:len(head)])
 	}
-	lists, err := placement.Propose(partitions, brokers)
-	if errors.Is(err, placement.ErrMixedRacks) {
-		err = fmt.Errorf("%w; set broker.rack on all of them, or give --disable-rack-aware", err)
+	if err := printTable(w, head, rows); err != nil {
+		return err
 	}
-	if err != nil {
-		return nil, fmt.Errorf("--broker-list: %w", err)
+	moves := counted(len(r.Folder.All.Moves), "move")
+	if n := len(r.Folder.Batches); n > 1 {
+		moves += fmt.Sprintf(" in %d batches", n)
 	}
-	then := slices.Clone(now)
-	for i := range then {
-		then[i].Replicas = lists[i]
-	}
-	return then, nil
-}
-
-// printProposal prints both plans as Kafka's tool does, and the cost on standard error.
-func printProposal(cmd *cobra.Command, format string, now, then []zkpaths.Reassignment) error {
-	copies, leaders := 0, 0
-	for i, m := range then {
-		copies += len(kafka.Without(m.Replicas, now[i].Replicas))
-		if len(m.Replicas) > 0 && m.Replicas[0] != now[i].Replicas[0] {
-			leaders++
-		}
-	}
-	if copies == 0 {
-		fmt.Fprintln(cmd.ErrOrStderr(), "nothing to do: the proposal is the current assignment")
-	} else {
-		fmt.Fprintf(cmd.ErrOrStderr(), "the proposal copies %s and changes %s\n", counted(copies, "replica"), counted(leaders, "preferred leader"))
-	}
-	if format != "table" {
-		return printData(cmd.OutOrStdout(), format, map[string]planfile.Plan{"current": planfile.Of(now), "proposed": planfile.Of(then)}, nil, nil)
-	}
-	_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s\n%s\n\n%s\n%s\n", planfile.CurrentHeading, planfile.Of(now).String(), planfile.ProposedHeading, planfile.Of(then).String())
+	_, err := fmt.Fprintf(w, "\nwrote %s to %s\n", moves, dir)
 	return err
+}
+
+// explainProposal prints the findings and the cost.
+func explainProposal(w io.Writer, r *proposal.Report) {
+	_ = report.PrintFindings(w, r.Findings, report.Style{All: true, Color: wantsColor(onTerminal(w))}) // w is standard error
+	if len(r.Folder.All.Moves) > 0 {
+		fmt.Fprint(w, report.Wrap("", "", r.Cost.String()))
+	}
 }

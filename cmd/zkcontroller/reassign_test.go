@@ -54,7 +54,7 @@ func TestExecuteDryRun(t *testing.T) {
 func TestGeneratedPlanIsExecuted(t *testing.T) {
 	eachWay(t, func(_ *testing.T, c *toolCluster) {
 		for _, step := range []struct{ flags, cost, replicas string }{
-			{"--broker-list 1,3", "copies 2 replicas and changes 1 preferred leader", "1,3"},
+			{"--broker-list 1,3", "copies 2 replicas; changes 1 preferred leader", "1,3"},
 			{"--broker-list 1,2 -o json", "copies 2 replicas", "1,2"},
 			{"--broker-list 1,2", "nothing to do", "1,2"},
 		} {
@@ -142,7 +142,7 @@ func TestCancel(t *testing.T) {
 		c.settle("topics describe", "1,3,2")
 		c.want("reassign cancel --dry-run", 0, "^cancel pay-0: back to 1,2$")
 		c.stdin = `{"topics":[{"topic":"pay"}]}`
-		c.want(generateStdin+" --broker-list 1,2", 0, "^left out, being moved already: pay-0$")
+		c.want(generateStdin+" --broker-list 1,2", 0, "pay-0: left out, being moved already$")
 		c.want("reassign cancel", 0, "^pay-0  cancel")
 		c.stdin = movePay("1,2")
 		c.want(verifyStdin+" --wait", 0, "complete")
@@ -168,7 +168,7 @@ func TestTopicMarkedForDeletionIsNotMoved(t *testing.T) {
 	c.fault("kill", 2) // the deletion waits for it
 	c.want("topics delete --topic pay", 0, "")
 	c.stdin = `{"topics":[{"topic":"pay"}]}`
-	if out := c.want(generateStdin+" --broker-list 1,3", 0, "^left out, marked for deletion: pay$"); strings.Contains(out, "pay") {
+	if out := c.want(generateStdin+" --broker-list 1,3", 0, "pay: left out, marked for deletion$"); strings.Contains(out, "pay") {
 		t.Error(out)
 	}
 	c.stdin = movePay("1,3")
@@ -209,8 +209,7 @@ func BenchmarkLargePlan(b *testing.B) {
 			for b.Loop() {
 				moves, err := planfile.Parse("plan", file)
 				index := indexTopics(topics)
-				_, listErr := movablePartitions(topicsOf(partitionsOf(moves)), index, nil, io.Discard)
-				if err := errors.Join(err, listErr, checkPlan(moves, index, map[kafka.BrokerID]reassign.BrokerRack{2: {}})); err != nil {
+				if err := errors.Join(err, checkPlan(moves, index, map[kafka.BrokerID]reassign.BrokerRack{2: {}})); err != nil {
 					b.Fatal(err)
 				}
 				verify(topics, joinOngoing(topics, moves), moves)

@@ -108,6 +108,7 @@ func awaitMoves(ctx context.Context, notes io.Writer, poll func() ([]result, err
 type verification struct {
 	results []result
 	code    int
+	topics  topicIndex
 	removed []string // throttles
 }
 
@@ -123,13 +124,18 @@ func verifyMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassi
 	if err != nil {
 		return v, err
 	}
+	markMoves(topics, moving)
+	v.topics = indexTopics(topics)
 	if v.results, v.code = verify(topics, moving, moves); !keep && len(moving) == 0 {
 		v.removed, err = dropThrottles(ctx, admin, topics)
 	}
 	return v, err
 }
 
-const resultInProgress = "in progress"
+const (
+	resultInProgress = "in progress"
+	resultComplete   = "complete"
+)
 
 // verify compares a file with the cluster: complete, in progress, or failed.
 func verify(topics []topicView, moving []ongoing, moves []zkpaths.Reassignment) (results []result, code int) {
@@ -149,7 +155,7 @@ func verify(topics []topicView, moving []ongoing, moves []zkpaths.Reassignment) 
 		case busy:
 			r.Result, r.Error, code = "failed", "another move is in progress, to "+joinIDs(o.Target), 1
 		case slices.Equal(p.Replicas, m.Replicas):
-			r.Result = "complete"
+			r.Result = resultComplete
 		default:
 			r.Result, r.Error, code = "failed", "no move is in progress and the replicas are "+joinIDs(p.Replicas), 1
 		}

@@ -11,29 +11,31 @@ import (
 // same loads is cheaper, and the graph has no negative cycle.
 type balancer struct {
 	*layout
-	// edges[a][b][c+1] counts the partitions that can move a replica from a to b
-	// at cost c: 1 is one more copy, 0 redirects a copy, -1 takes one back.
-	edges  [][][3]int32
-	held   [][]*replicaSet // by broker
-	cursor []int           // where the next search in held begins
+	// toRack[a][rack of b][c+1] + toBroker[a][b][c+1] counts the partitions that can
+	// move a replica from a to b at cost c: 1 is one more copy, 0 redirects a copy,
+	// -1 takes one back. toBroker has only the exceptions, so an update is cheap.
+	toRack, toBroker [][][3]int32
+	maxCost          int // of an edge; 0 allows no further copies
+	held             holdings
+	cursor           []int // where the next search in held begins
 }
 
 type edge struct{ from, to, cost int }
 
-func newBalancer(l *layout) *balancer {
+func newBalancer(l *layout, maxCost int) *balancer {
 	n := len(l.ids)
-	g := &balancer{layout: l, edges: make([][][3]int32, n), held: make([][]*replicaSet, n), cursor: make([]int, n)}
-	for a := range g.edges {
-		g.edges[a] = make([][3]int32, n)
+	g := &balancer{layout: l, maxCost: maxCost, held: l.holdings(), cursor: make([]int, n)}
+	for range n {
+		g.toRack, g.toBroker = append(g.toRack, make([][3]int32, l.racks)), append(g.toBroker, make([][3]int32, n))
 	}
-	for i := range l.sets {
-		s := &l.sets[i]
+	for _, s := range l.sets {
 		g.count(s, 1)
-		for _, b := range s.now {
-			g.held[b] = append(g.held[b], s)
-		}
 	}
 	return g
+}
+
+func (g *balancer) exhausted(e edge) bool {
+	return g.toRack[e.from][g.rack[e.to]][e.cost+1]+g.toBroker[e.from][e.to][e.cost+1] == 0
 }
 
 // copies returns what a replica on b costs.
@@ -48,16 +50,76 @@ func (s *replicaSet) copies(b int) int {
 func (g *balancer) count(s *replicaSet, delta int32) {
 	var buf [8]int
 	for _, a := range s.now {
-		others, saved := without(buf[:0], s.now, a), s.copies(a)
-		for b := range g.ids {
+		if slices.Contains(s.pinned, a) {
+			continue
+		}
+		others, free := without(buf[:0], s.now, a), 1-s.copies(a) // the index for a target that needs no copy
+		if s.only != nil {
+			for _, b := range s.only {
+				if b != a {
+					g.toBroker[a][b][free+s.copies(b)] += delta
+				}
+			}
+			continue
+		}
+		for rack := range g.racks {
+			if g.rackFits(others, rack, s.factor) {
+				g.toRack[a][rack][free+1] += delta
+			}
+		}
+		for _, b := range s.now {
+			if g.rackFits(others, g.rack[b], s.factor) {
+				g.toBroker[a][b][free+1] -= delta
+			}
+		}
+		for _, b := range s.before {
 			if b != a && g.fits(others, b, s.factor) {
-				g.edges[a][b][s.copies(b)-saved+1] += delta
+				g.toBroker[a][b][free+1] -= delta
+				g.toBroker[a][b][free] += delta
 			}
 		}
 	}
 }
 
+// distribute shares a broker's excess over the mean among the brokers below it.
+// This does most of the work with one search for each broker.
+func (g *balancer) distribute(from int) {
+	distance, last := g.cheapestPaths(from)
+	total, reached := 0, 0
+	for b, d := range distance {
+		if d != unreachable {
+			total, reached = total+g.load[b], reached+1
+		}
+	}
+	mean, deficit := total/reached, 0
+	for b, d := range distance {
+		if d != unreachable {
+			deficit += max(0, mean-g.load[b])
+		}
+	}
+	for to, d := range distance {
+		if room, excess := mean-g.load[to], g.load[from]-mean; d != unreachable && room > 0 && excess > 0 {
+			g.send(from, to, last, min(room, int(int64(excess)*int64(room)/int64(deficit))))
+			deficit -= room
+		}
+	}
+}
+
+// send moves up to n replicas along a path, which stays cheapest while its edges last.
+func (g *balancer) send(from, to int, last []edge, n int) {
+	var path []edge
+	for b := to; b != from; b = last[b].from {
+		path = append(path, last[b])
+	}
+	for ; n > 0 && !slices.ContainsFunc(path, g.exhausted); n-- {
+		g.shift(path)
+	}
+}
+
 func (g *balancer) balance() {
+	for from := range g.ids {
+		g.distribute(from)
+	}
 	for improved := true; improved; {
 		improved = false
 		for from := range g.ids {
@@ -81,16 +143,9 @@ func (g *balancer) relieve(from int) bool {
 	if to < 0 {
 		return false
 	}
-	var path []edge
-	for b := to; b != from; b = last[b].from {
-		path = append(path, last[b])
-	}
-	// A path stays cheapest while its edges last. Closing only a part of the gap
-	// leaves room for the other brokers, so little has to be taken back.
-	exhausted := func(e edge) bool { return g.edges[e.from][e.to][e.cost+1] == 0 }
-	for n := max(1, (g.load[from]-g.load[to])/16); n > 0 && !slices.ContainsFunc(path, exhausted); n-- {
-		g.shift(path)
-	}
+	// Closing only a part of the gap leaves room for the other brokers, so little
+	// has to be taken back.
+	g.send(from, to, last, max(1, (g.load[from]-g.load[to])/4))
 	return true
 }
 
@@ -106,10 +161,11 @@ func (g *balancer) cheapestPaths(from int) (distance []int, last []edge) {
 	for queue := []int{from}; len(queue) > 0; queue = queue[1:] {
 		a := queue[0]
 		for b := range n {
-			i := slices.IndexFunc(g.edges[a][b][:], func(count int32) bool { return count > 0 })
-			if d := distance[a] + (i-1)*n + 1; i >= 0 && d < distance[b] {
-				distance[b], last[b] = d, edge{a, b, i - 1}
-				queue = append(queue, b)
+			for cost := -1; cost <= g.maxCost && distance[a]+cost*n+1 < distance[b]; cost++ {
+				if e := (edge{a, b, cost}); !g.exhausted(e) {
+					distance[b], last[b] = distance[a]+cost*n+1, e
+					queue = append(queue, b)
+				}
 			}
 		}
 	}
@@ -129,31 +185,42 @@ func (g *balancer) shift(path []edge) {
 		g.remove(s, e.from)
 		g.add(s, e.to)
 		g.count(s, 1)
-		g.held[e.to] = append(g.held[e.to], s)
+		g.held.put(e.to, s)
 	}
 }
 
-// take removes from held and returns a partition that provides the edge: among
-// the next few, the one whose topic gains most in spread.
+// take removes from held and returns a partition that provides the edge: the
+// smallest to copy, or the largest not to copy after all.
 func (g *balancer) take(e edge) *replicaSet {
-	const candidates = 64
-	var buf [8]int
 	held := g.held[e.from]
-	gain := func(s *replicaSet) int32 { return s.topicLoad[e.from] - s.topicLoad[e.to] }
-	best := -1
-	for seen, found := 0, 0; seen < len(held) && found < candidates; seen++ {
-		i := g.cursor[e.from] % len(held)
-		g.cursor[e.from] = i + 1
-		s := held[i]
-		if s.copies(e.to)-s.copies(e.from) != e.cost || !g.fits(without(buf[:0], s.now, e.from), e.to, s.factor) {
-			continue
-		}
-		if found++; best < 0 || gain(s) > gain(held[best]) {
-			best = i
+	i, step := 0, 1
+	if e.cost < 0 {
+		i, step = len(held)-1, -1
+	}
+	if held[0].size != held[len(held)-1].size {
+		for !g.provides(held[i], e) {
+			i += step
 		}
 	}
-	s := held[best]
-	held[best] = held[len(held)-1]
-	g.held[e.from] = held[:len(held)-1]
-	return s
+	first, end := g.held.upTo(e.from, held[i].size-1), g.held.upTo(e.from, held[i].size)
+	return g.held.take(e.from, first+g.bestSpread(held[first:end], e))
+}
+
+func (g *balancer) provides(s *replicaSet, e edge) bool {
+	return s.copies(e.to)-s.copies(e.from) == e.cost && g.movable(s, e.from, e.to)
+}
+
+// bestSpread returns the index of the set whose topic gains most in spread, among
+// the next few that provide the edge.
+func (g *balancer) bestSpread(sets []*replicaSet, e edge) int {
+	const candidates = 48
+	best, most := -1, int32(math.MinInt32)
+	for seen := 0; seen < len(sets) && (seen < candidates || best < 0); seen++ {
+		i := g.cursor[e.from] % len(sets)
+		g.cursor[e.from] = i + 1
+		if gain := sets[i].topicLoad[e.from] - sets[i].topicLoad[e.to]; gain > most && g.provides(sets[i], e) {
+			best, most = i, gain
+		}
+	}
+	return best
 }

@@ -3,14 +3,15 @@
 //
 // A plan meets these goals, each as far as the earlier ones allow:
 //
-//  1. Replicas are on the given brokers only, every partition keeps its
-//     replication factor, and its replicas are in as many racks as possible.
-//  2. The brokers have equally many replicas.
-//  3. The fewest replicas are copied.
-//  4. Each topic, and the preferred leaders, are spread over the brokers.
+//  1. Replicas are on the given brokers only, and every partition has its
+//     replication factor. One whose brokers change is in as many racks as possible.
+//  2. What Options asks for is spread evenly.
+//  3. The fewest replicas are copied, small ones first.
+//  4. The brokers have equally many replicas.
+//  5. Each topic, and the preferred leaders, are spread over the brokers.
 //
-// The first three are met exactly; the fourth only breaks ties. A partition
-// whose brokers stay the same also keeps their order, and so its leader.
+// Counts of replicas and leaders are optimal. Bytes are handled greedily, and the
+// fifth goal only breaks ties.
 //
 // This is a minimum-cost flow, solved by successive shortest paths. The graph
 // has one node per broker and none per partition, so it stays small: an edge

@@ -29,7 +29,7 @@ func created(t testing.TB, brokers []reassign.BrokerRack, topics, partitions int
 			t.Fatal(err)
 		}
 		for p := range int32(partitions) {
-			all = append(all, Partition{fmt.Sprint("t", n), rows[p]})
+			all = append(all, Partition{Topic: fmt.Sprint("t", n), Replicas: rows[p]})
 		}
 	}
 	return all
@@ -37,7 +37,7 @@ func created(t testing.TB, brokers []reassign.BrokerRack, topics, partitions int
 
 func TestRemovingABrokerCopiesOnlyItsReplicas(t *testing.T) {
 	before := created(t, brokersIn(10, 1), 1, 30)
-	after, err := Propose(before, brokersIn(9, 1))
+	after, err := Propose(before, brokersIn(9, 1), Options{Replicas: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestRemovingABrokerCopiesOnlyItsReplicas(t *testing.T) {
 
 func TestNewBrokerGetsItsShareOfTopicsAndLeaders(t *testing.T) {
 	before := created(t, brokersIn(3, 1), 4, 12)
-	after, err := Propose(before, brokersIn(4, 1))
+	after, err := Propose(before, brokersIn(4, 1), Options{Replicas: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,10 +76,10 @@ func TestNewBrokerGetsItsShareOfTopicsAndLeaders(t *testing.T) {
 
 func TestRefusals(t *testing.T) {
 	partitions := created(t, brokersIn(3, 1), 1, 1)
-	if _, err := Propose(partitions, brokersIn(2, 1)); err == nil {
+	if _, err := Propose(partitions, brokersIn(2, 1), Options{Replicas: true}); err == nil {
 		t.Error("three replicas fit on two brokers")
 	}
-	if _, err := Propose(partitions, append(brokersIn(3, 1), reassign.BrokerRack{ID: 7})); !errors.Is(err, ErrMixedRacks) {
+	if _, err := Propose(partitions, append(brokersIn(3, 1), reassign.BrokerRack{ID: 7}), Options{Replicas: true}); !errors.Is(err, ErrMixedRacks) {
 		t.Errorf("mixed racks: %v", err)
 	}
 }
@@ -102,8 +102,9 @@ func legalSets(brokers []reassign.BrokerRack, size int) (sets [][]kafka.BrokerID
 	return sets
 }
 
-// bestScore tries all choices. An even load counts first, then few copies.
-func bestScore(partitions []Partition, choices func(i int) [][]kafka.BrokerID) int {
+// bestScore tries all choices. If balanced, an even load counts first, then few
+// copies; otherwise the other way around.
+func bestScore(partitions []Partition, balanced bool, choices func(i int) [][]kafka.BrokerID) int {
 	copiesByLoad := map[[6]int]int{{}: 0}
 	for i, p := range partitions {
 		next := map[[6]int]int{}
@@ -121,11 +122,16 @@ func bestScore(partitions []Partition, choices func(i int) [][]kafka.BrokerID) i
 		copiesByLoad = next
 	}
 	best := math.MaxInt
-	for load, score := range copiesByLoad {
+	for load, copies := range copiesByLoad {
+		squares := 0
 		for _, n := range load {
-			score += 1000 * n * n
+			squares += n * n
 		}
-		best = min(best, score)
+		if balanced {
+			best = min(best, 1000*squares+copies)
+		} else {
+			best = min(best, 1000*copies+squares)
+		}
 	}
 	return best
 }
@@ -138,39 +144,97 @@ func TestNoPlanIsBetter(t *testing.T) {
 		}
 		id := rapid.SampledFrom([]kafka.BrokerID{0, 1, 7, 2, 3, 4, 5, 6})
 		list := rapid.SliceOfNDistinct(id, 1, min(4, len(brokers)), rapid.ID)
+		o := Options{Replicas: rapid.Bool().Draw(t, "replicas"), Racks: rapid.Bool().Draw(t, "racks"), Leaders: rapid.Bool().Draw(t, "leaders")}
+		factor := rapid.IntRange(0, min(4, len(brokers))).Draw(t, "factor")
 		var before, again []Partition
 		for _, replicas := range rapid.SliceOfN(list, 1, 6).Draw(t, "partitions") {
-			before = append(before, Partition{"t", replicas})
+			before = append(before, Partition{Topic: "t", Replicas: replicas, Factor: factor, Size: rapid.Int64Range(0, 2).Draw(t, "size")})
 		}
-		after, err := Propose(before, brokers)
+		after, err := Propose(before, brokers, o)
 		if err != nil {
 			t.Fatal(err)
 		}
-		legal := func(i int) [][]kafka.BrokerID { return legalSets(brokers, len(before[i].Replicas)) }
+		legal := func(i int) [][]kafka.BrokerID {
+			p := before[i]
+			if !o.Replicas && !o.Racks && p.factor() == len(p.Replicas) && int(slices.Max(p.Replicas)) < len(brokers) {
+				return [][]kafka.BrokerID{slices.Sorted(slices.Values(p.Replicas))}
+			}
+			return legalSets(brokers, p.factor())
+		}
 		for i, list := range after {
 			set := slices.Sorted(slices.Values(list))
 			if !slices.ContainsFunc(legal(i), func(s []kafka.BrokerID) bool { return slices.Equal(s, set) }) {
 				t.Fatalf("%v is not legal", list)
 			}
-			again = append(again, Partition{"t", list})
+			again = append(again, Partition{Topic: "t", Replicas: list})
 		}
-		got := bestScore(before, func(i int) [][]kafka.BrokerID { return after[i : i+1] })
-		if want := bestScore(before, legal); got != want {
+		got := bestScore(before, o.Replicas, func(i int) [][]kafka.BrokerID { return after[i : i+1] })
+		if want := bestScore(before, o.Replicas, legal); got != want {
 			t.Fatalf("%v scores %d, the best plan %d", after, got, want)
 		}
-		if second, _ := Propose(again, brokers); !slices.EqualFunc(second, after, slices.Equal) {
+		if o.Leaders {
+			checkLeaders(t, before, after)
+		}
+		if second, _ := Propose(again, brokers, o); !slices.EqualFunc(second, after, slices.Equal) {
 			t.Fatalf("a second run changes %v to %v", after, second)
 		}
 	})
 }
 
+// checkLeaders fails if other first replicas are more even, or as even with fewer changes.
+func checkLeaders(t *rapid.T, before []Partition, after [][]kafka.BrokerID) {
+	var firsts []Partition
+	for _, p := range before {
+		firsts = append(firsts, Partition{Replicas: p.Replicas[:1]})
+	}
+	all := func(i int) [][]kafka.BrokerID { return slices.Collect(slices.Chunk(after[i], 1)) }
+	got := bestScore(firsts, true, func(i int) [][]kafka.BrokerID { return all(i)[:1] })
+	if want := bestScore(firsts, true, all); got != want {
+		t.Fatalf("the leaders of %v score %d, the best %d", after, got, want)
+	}
+}
+
+func TestBytesAreEvenedOut(t *testing.T) {
+	before, total := created(t, brokersIn(6, 3), 10, 30), int64(0)
+	for i := range before {
+		before[i].Size = int64(i * i % 997)
+		total += 3 * before[i].Size
+	}
+	after, err := Propose(before, brokersIn(9, 3), Options{Bytes: true})
+	load, copied := make([]int64, 9), int64(0)
+	for i, list := range after {
+		copied += before[i].Size * int64(len(kafka.Without(list, before[i].Replicas)))
+		for _, id := range list {
+			load[id] += before[i].Size
+		}
+	}
+	if err != nil || slices.Max(load)-slices.Min(load) > total/9/20 || copied > total/3 {
+		t.Errorf("loads %v after copying %d of %d: %v", load, copied, total, err)
+	}
+}
+
+// BenchmarkPropose starts from 100 brokers.
 func BenchmarkPropose(b *testing.B) {
-	for _, brokers := range []int{99, 150} {
+	for _, c := range []struct {
+		name           string
+		brokers, racks int
+		sized          bool
+		Options
+	}{
+		{"99-brokers", 99, 4, false, Options{}},
+		{"150-brokers", 150, 4, false, Options{Replicas: true}},
+		{"150-brokers-3-racks-leaders", 150, 3, false, Options{Replicas: true, Leaders: true}},
+		{"150-brokers-with-sizes", 150, 4, true, Options{Replicas: true}},
+		{"150-brokers-bytes", 150, 3, true, Options{Bytes: true}},
+	} {
 		for _, topics := range []int{100, 1000} {
-			b.Run(fmt.Sprintf("100-to-%d-brokers/%d-partitions", brokers, 100*topics), func(b *testing.B) {
-				before := created(b, brokersIn(100, 4), topics, 100)
+			b.Run(fmt.Sprintf("%s/%d", c.name, 100*topics), func(b *testing.B) {
+				before := created(b, brokersIn(100, c.racks), topics, 100)
+				for i := 0; c.sized && i < len(before); i++ {
+					before[i].Size = int64(i) * int64(i) % 99991
+				}
 				for b.Loop() {
-					if _, err := Propose(before, brokersIn(brokers, 4)); err != nil {
+					if _, err := Propose(before, brokersIn(c.brokers, c.racks), c.Options); err != nil {
 						b.Fatal(err)
 					}
 				}

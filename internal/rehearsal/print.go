@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -189,30 +188,12 @@ func (r *Report) cost() string {
 	}
 	copies := "copies " + report.Counted(c.Replicas, "replica")
 	if c.Bytes != nil {
-		copies += ", " + formatBytes(*c.Bytes)
+		copies += ", " + report.Bytes(*c.Bytes)
 	}
 	if c.Seconds != nil {
-		copies += fmt.Sprintf(", %s at %s/s", formatSeconds(*c.Seconds), formatBytes(c.throttle))
+		copies += fmt.Sprintf(", %s at %s/s", report.Seconds(*c.Seconds), report.Bytes(c.throttle))
 	}
 	return copies + "; " + text
-}
-
-func formatBytes(n int64) string {
-	units, size := []string{"B", "KiB", "MiB", "GiB", "TiB"}, float64(n)
-	for size >= 1024 && len(units) > 1 {
-		units, size = units[1:], size/1024
-	}
-	return strings.TrimSuffix(fmt.Sprintf("%.1f", size), ".0") + " " + units[0]
-}
-
-func formatSeconds(s float64) string {
-	switch {
-	case s < 120:
-		return fmt.Sprintf("%.0f s", math.Ceil(s))
-	case s < 7200:
-		return fmt.Sprintf("%.0f min", s/60)
-	}
-	return fmt.Sprintf("%.1f h", s/3600)
 }
 
 func arrow(from, to kafka.BrokerID) string {

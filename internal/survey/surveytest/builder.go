@@ -47,6 +47,17 @@ func Healthy() *Builder {
 	return b
 }
 
+// Uneven returns the cluster K of spec/operator.md §5.5.
+func Uneven() *Builder {
+	b := New()
+	for i, rack := range []string{"a", "b", "c", "a", "b"} {
+		b.Broker(kafka.BrokerID(21+i), rack)
+	}
+	b.Controller(21)
+	b.Topic("pay", IDs{21, 22}, IDs{22, 23}, IDs{23, 24}, IDs{24, 22}, IDs{21, 23}, IDs{21, 22})
+	return b
+}
+
 // Large returns a healthy cluster with brokers numbered from 1 and topics of ten
 // partitions with three replicas.
 func Large(brokers, partitions int) *Builder {
