@@ -1,18 +1,17 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/planfile"
-	"github.com/zkcontroller/zkcontroller/internal/proposal"
 	"github.com/zkcontroller/zkcontroller/internal/spec"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 func casesCommand() *cobra.Command {
@@ -46,34 +45,15 @@ process and need no running cluster. The repository has many in testdata/cases.`
 // caseTools are the znode commands that cases may run, without prompts and output.
 var caseTools = map[string]spec.Tool{
 	"execute-via-znode": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
-		moves, err := planfile.Parse("plan", []byte(call.Plan))
-		var c change
-		if err == nil {
-			c, err = prepareMoves(ctx, byZnode{z: zk}, moves, false, noThrottle)
-		}
-		if err == nil {
-			_, err = c.apply(ctx, byZnode{z: zk})
-		}
+		err := executeCasePlan(ctx, byZnode{z: zk}, call)
 		answer := map[string]any{"accepted": err == nil}
 		if large, ok := errors.AsType[*planTooLargeError](err); ok {
 			answer["suggested_pieces"] = large.pieces
 		}
 		return spec.ToolAnswer{Result: answer, Err: err}
 	},
-	"generate": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
-		c, err := survey.Read(ctx, zk)
-		if err != nil {
-			return spec.ToolAnswer{Err: err}
-		}
-		r, err := proposal.Generate(ctx, c, proposal.Goals{Topics: call.Topics, Brokers: call.Brokers, IgnoreRacks: call.IgnoreRacks})
-		if err != nil {
-			return spec.ToolAnswer{Err: err}
-		}
-		answer := spec.ToolAnswer{Result: r}
-		for _, f := range r.Findings {
-			answer.Findings = append(answer.Findings, strings.Join(f.All, ", ")+": "+f.Says)
-		}
-		return answer
+	"throttle": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
+		return spec.ToolAnswer{Err: executeCasePlan(ctx, throttleOnly{byZnode{z: zk}}, call)}
 	},
 	"verify": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
 		moves, err := planfile.Parse("plan", []byte(call.Plan))
@@ -87,4 +67,33 @@ var caseTools = map[string]spec.Tool{
 		}
 		return spec.ToolAnswer{Result: found, Findings: v.removed, Err: err}
 	},
+}
+
+func executeCasePlan(ctx context.Context, admin clusterAdmin, call spec.ToolCall) error {
+	moves, err := planfile.Parse("plan", []byte(call.Plan))
+	if err != nil {
+		return err
+	}
+	c, err := prepareMoves(ctx, admin, moves, false, cmp.Or(call.Throttle, noThrottle))
+	if err == nil {
+		_, err = c.apply(ctx, admin)
+	}
+	return err
+}
+
+// throttleOnly sets the throttles of a plan whose request the case runner sends itself.
+type throttleOnly struct{ byZnode }
+
+func (throttleOnly) checkMoves(context.Context, []zkpaths.Reassignment, topicIndex, bool) error {
+	return nil
+}
+
+// startMoves predicts the controller's answers, so that a refused plan leaves no throttles.
+func (a throttleOnly) startMoves(ctx context.Context, moves []zkpaths.Reassignment) ([]result, error) {
+	topics, err := a.describe(ctx, topicsOf(partitionsOf(moves)), false)
+	if err != nil {
+		return nil, err
+	}
+	live, err := liveBrokers(ctx, a)
+	return checkEachMove(moves, indexTopics(topics), live, nil), err
 }

@@ -47,6 +47,28 @@ func TestCasesGenerate(t *testing.T) {
 	}
 }
 
+func TestCasesThrottle(t *testing.T) {
+	const rates = `"follower.replication.throttled.rate":"1000","leader.replication.throttled.rate":"1000"`
+	for _, tc := range []struct {
+		cmd            string
+		to             int
+		config, moving string
+	}{{"execute", 2, rates, `"t-0"`}, {"execute-via-znode", 2, rates, `"t-0"`}, {"execute", 7, "", ""}} {
+		file := filepath.Join(t.TempDir(), "R-000.json")
+		plan := fmt.Sprintf(`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[%d]}]}`, tc.to)
+		data := fmt.Appendf(nil, `{"id":"R","given":{"brokers":[{"id":1,"epoch":5},{"id":2,"epoch":6}]},
+		 "when":[{"do":"generate-topics","count":1,"name":"t","partitions":1,"replicas":[1]},{"do":"elect","broker":1},
+		  {"do":"tool","cmd":%q,"plan":%q,"throttle":1000}],
+		 "then":{"znodes":{"/config/brokers/1":%q},"states":{"reassigning":[%s]}}}`, tc.cmd, plan, `{"version":1,"config":{`+tc.config+`}}`, tc.moving)
+		if err := os.WriteFile(file, data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if out, err := outputAndError(t, "cases run", file); err != nil || !strings.Contains(out, "1 passed") {
+			t.Errorf("%+v: %v\n%s", tc, err, out)
+		}
+	}
+}
+
 // A signal ends the run at once, as it ends every one-shot command.
 func TestCasesInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())

@@ -126,14 +126,11 @@ type Step struct {
 	Expect // of an expect step
 }
 
-// topicList is a list of names, or the word "all".
-type topicList struct {
-	names []string
-	all   bool
-}
+// topicList is a list of names, or nil for the word "all".
+type topicList []string
 
 func (l *topicList) UnmarshalJSON(data []byte) error {
-	if l.all = string(data) == `"all"`; l.all || json.Unmarshal(data, &l.names) == nil {
+	if string(data) == `"all"` || json.Unmarshal(data, (*[]string)(l)) == nil {
 		return nil
 	}
 	return fmt.Errorf(`"topics" is neither a list of names nor "all": %.40s`, data)
@@ -196,8 +193,8 @@ func Run(ctx context.Context, paths []string, out io.Writer) (passed, failed, sk
 }
 
 // RunWith is like Run, with implementations of admin commands by name. Without one, create-topic,
-// add-partitions and execute become requests to the controller, doctor and rehearse run as
-// always, and other commands are skipped.
+// add-partitions and execute become requests to the controller, doctor, rehearse and generate
+// run as always, and other commands are skipped.
 func RunWith(ctx context.Context, tools map[string]Tool, paths []string, out io.Writer) (passed, failed, skipped int, err error) {
 	files, err := caseFiles(paths)
 	if err != nil {

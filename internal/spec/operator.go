@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/doctor"
 	"github.com/zkcontroller/zkcontroller/internal/planfile"
+	"github.com/zkcontroller/zkcontroller/internal/proposal"
 	"github.com/zkcontroller/zkcontroller/internal/rehearsal"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
@@ -38,8 +39,7 @@ func (p *player) doctor(call ToolCall) (ToolAnswer, error) {
 
 // rehearse carries out a plan, a cancellation or a shutdown on a copy of the case's tree.
 func (p *player) rehearse(call ToolCall) (ToolAnswer, error) {
-	rules, o := p.c.options(), rehearsal.Options{Settings: rehearsal.DefaultSettings(), Throttle: call.Throttle}
-	o.Settings.Version, o.Settings.UncleanElection, o.Settings.DeleteTopics = rules.Version, rules.UncleanElection, rules.DeleteTopics
+	o := rehearsal.Options{Settings: p.c.settings(), Throttle: call.Throttle}
 	var changes []rehearsal.Change
 	if call.Plan != "" {
 		var change rehearsal.Reassign
@@ -68,4 +68,28 @@ func (p *player) rehearse(call ToolCall) (ToolAnswer, error) {
 		result[partition] = move
 	}
 	return ToolAnswer{Result: result, Reported: r.Findings}, nil
+}
+
+// generate proposes a plan for the case's tree.
+func (p *player) generate(call ToolCall) (ToolAnswer, error) {
+	c, err := survey.Read(p.ctx, p.toolSession())
+	if err != nil {
+		return ToolAnswer{}, err
+	}
+	goals := proposal.Goals{Topics: call.Topics, IgnoreRacks: call.IgnoreRacks, Conditions: proposal.Conditions{Settings: p.c.settings(), Throttle: call.Throttle}}
+	if len(call.Brokers) > 0 {
+		goals.Brokers = call.Brokers
+	}
+	r, err := proposal.Generate(p.ctx, c, goals)
+	if err != nil {
+		return ToolAnswer{}, err
+	}
+	return ToolAnswer{Result: r, Reported: r.Findings}, nil
+}
+
+// settings returns the case's configuration for a rehearsal.
+func (c *Case) settings() rehearsal.Settings {
+	s, o := rehearsal.DefaultSettings(), c.options()
+	s.Version, s.UncleanElection, s.DeleteTopics = o.Version, o.UncleanElection, o.DeleteTopics
+	return s
 }

@@ -30,6 +30,8 @@ func TestToolSteps(t *testing.T) {
 		{`{"do":"unregister","broker":1},` + doctor + `,{"do":"tool","cmd":"rehearse","stop_broker":2}`,
 			`"errors":[{"kind":"would-lose-leader","about":"broker 2","says":"2"}],
 			 "result":{"doctor":{"brokers_read":[2,3]},"rehearse":{"offline":["t-0","t-1"]},"accepted":false}`},
+		{`{"do":"tool","cmd":"generate","topics":["t"],"brokers":[3]},{"do":"tool","cmd":"generate","topics":"all","brokers":[2,3]}`,
+			`"errors":[{"kind":"too-few-brokers","about":"t"}],"result":[{"accepted":false},{"accepted":true,"topics":["t"],"skipped":[]}]`},
 	} {
 		var c Case
 		data := `{"given":{"brokers":[{"id":1,"epoch":5},{"id":2,"epoch":6},{"id":3,"epoch":7}],"znodes":{"/controller_epoch":"3"}},

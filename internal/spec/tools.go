@@ -30,9 +30,8 @@ type ToolCall struct {
 	StopBroker                *kafka.BrokerID
 	Throttle                  int64 // bytes a second; 0 is none
 
-	// For "generate": the topics to move, and the brokers to move them to.
+	// For "generate": the topics to move (nil is all), and the brokers to move them to.
 	Topics      []string
-	AllTopics   bool
 	Brokers     []kafka.BrokerID
 	IgnoreRacks bool
 }
@@ -68,7 +67,9 @@ func toolStep(p *player, s *Step) error {
 		return p.runTool(s, p.doctor)
 	case "rehearse":
 		return p.runTool(s, p.rehearse)
-	case "execute-via-znode", "verify", "generate":
+	case "generate":
+		return p.runTool(s, p.generate)
+	case "execute-via-znode", "verify":
 		p.toolSkips[s.Cmd] = true
 		p.results = append(p.results, skippedResult)
 		p.leaveOut("the runner was not given the command " + s.Cmd)
@@ -80,8 +81,8 @@ func toolStep(p *player, s *Step) error {
 
 func (p *player) runTool(s *Step, tool func(ToolCall) (ToolAnswer, error)) error {
 	call := ToolCall{Cmd: s.Cmd, Topic: s.Topic, Plan: s.Plan, Connect: s.Connect, Assignment: s.assignment()}
-	call.Topics, call.Brokers, call.IgnoreRacks = s.Topics.names, brokerIDs(s.Brokers), s.RackAware != nil && !*s.RackAware
-	call.AllTopics, call.StopBroker, call.Throttle = s.Topics.all, (*kafka.BrokerID)(s.StopBroker), s.Throttle
+	call.Topics, call.Brokers, call.IgnoreRacks = s.Topics, brokerIDs(s.Brokers), s.RackAware != nil && !*s.RackAware
+	call.StopBroker, call.Throttle = (*kafka.BrokerID)(s.StopBroker), s.Throttle
 	if g := s.GeneratePlan; g != nil {
 		var err error
 		if call.Plan, err = p.generatePlan(g); err != nil {
@@ -180,7 +181,8 @@ func createTopic(p *player, s *Step) error {
 	return nil
 }
 
-// executePlan asks the controller for the moves of a plan.
+// executePlan asks the controller for the moves of a plan. A throttle is set before
+// that, by the command "throttle".
 func executePlan(p *player, s *Step) error {
 	if err := p.ensureController(); err != nil {
 		return err
@@ -197,6 +199,13 @@ func executePlan(p *player, s *Step) error {
 		p.results = append(p.results, map[string]any{"accepted": false})
 		p.problems = append(p.problems, problem{logrus.ErrorLevel, "plan: " + err.Error()})
 		return nil
+	}
+	if throttle := p.tools["throttle"]; s.Throttle > 0 && throttle == nil {
+		p.leaveOut("the runner was not given the command throttle")
+	} else if s.Throttle > 0 {
+		if err := throttle(p.ctx, p.toolSession(), ToolCall{Plan: plan, Throttle: s.Throttle}).Err; err != nil {
+			p.problems = append(p.problems, problem{logrus.ErrorLevel, err.Error()})
+		}
 	}
 	ev := events.AlterReassignments{}
 	for _, m := range moves {
