@@ -62,6 +62,8 @@ var mayImport = []importRule{
 	{"internal/accounts", []string{"kafka", "zkpaths", "internal/refusal", "internal/znodes"}, false},
 	{"internal/snapshot", []string{"kafka", "zkpaths", "zkserver", "zkwire", "internal/survey", "internal/report"}, false},
 	{"internal/doctor", []string{"kafka", "zkpaths", "zkwire", "statemachine", "reassign", "internal/decide", "internal/topicplan", "internal/survey", "internal/report"}, false},
+	{"internal/timeline", []string{"kafka", "zkpaths", "control", "events", "statemachine", "controller", "internal/replay", "internal/survey", "internal/report"}, false},
+	{"internal/timeline/txnlog", anythingButCmd, false},
 	{"internal/configchanges", []string{"zkpaths", "internal/znodes"}, false},
 	{"internal/survey", []string{"kafka", "zkpaths", "zkwire"}, false},
 	{"internal/survey/surveytest", anythingButCmd, false},

@@ -14,9 +14,10 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/timeline/feed"
 )
 
-// adminPort serves the metrics and probes of this process and, if it has brokers, POST /fault.
+// adminPort serves the metrics, probes and events of this process and, if it has brokers, POST /fault.
 func adminPort(address string, shown cluster.Shown, log logrus.FieldLogger) (net.Addr, func(), error) {
 	var all multiCollector
 	p := probes{live: func(context.Context) error { return nil }}
@@ -25,9 +26,10 @@ func adminPort(address string, shown cluster.Shown, log logrus.FieldLogger) (net
 		m = newControllerMetrics(shown.Controller)
 		all, p.live, p.ready = append(all, m), m.live, m.ready
 	}
+	routes := map[string]http.HandlerFunc{"GET " + feed.Path: feed.Handler(shown.Events, address)}
 	host := shown.Brokers
 	if host == nil {
-		return serveHTTP(address, log, all, p, nil)
+		return serveHTTP(address, log, all, p, routes)
 	}
 	all = append(all, brokerMetrics{host})
 	p.ready = func(ctx context.Context) error {
@@ -45,7 +47,8 @@ func adminPort(address string, shown cluster.Shown, log logrus.FieldLogger) (net
 		}
 		return nil
 	}
-	return serveHTTP(address, log, all, p, map[string]http.HandlerFunc{"POST /fault": faultHandler(shown.Fault)})
+	routes["POST /fault"] = faultHandler(shown.Fault)
+	return serveHTTP(address, log, all, p, routes)
 }
 
 // multiCollector combines collectors whose sets of metrics may change.

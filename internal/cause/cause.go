@@ -3,7 +3,7 @@
 //
 // The type of an event does not reveal its cause: a TopicChange may come from a
 // watch, a retry timer or the controller itself. So its source wraps it, and the
-// controller unwraps it. Nothing is wrapped unless a record file is open.
+// controller unwraps it. Nothing is wrapped unless a record file or an admin port is open.
 package cause
 
 import (
@@ -24,6 +24,9 @@ type Cause struct {
 	From  any    `json:"from,omitempty"`
 	ToSeq uint64 `json:"to_seq,omitempty"`
 	SetBy uint64 `json:"set_by,omitempty"`
+
+	// Inferred marks a cause that was deduced from ZooKeeper's log. It may have no other field.
+	Inferred bool `json:"inferred,omitempty"`
 }
 
 type event struct {

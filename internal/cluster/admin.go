@@ -13,6 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/dispatch"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -25,6 +26,7 @@ type AdminPort func(address string, shown Shown, log logrus.FieldLogger) (at net
 type Shown struct {
 	Controller *Vitals       // nil if the process has no controller
 	Brokers    *brokers.Host // nil if the process has no brokers
+	Events     *timeline.Ring
 	// Fault applies a fault to one of Brokers.
 	Fault func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)
 }

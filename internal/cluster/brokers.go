@@ -14,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -47,8 +48,9 @@ type BrokersOptions struct {
 	// LogMemory is the memory limit in bytes for all logs, divided equally among the brokers. 0 means
 	// brokers.DefaultMemoryBytes, -1 no limit.
 	LogMemory int64
-	shared    *wire.Shared // UpdateMetadata contents shared by all brokers
-	identify  bool         // create /cluster/id if it is missing
+	shared    *wire.Shared   // UpdateMetadata contents shared by all brokers
+	identify  bool           // create /cluster/id if it is missing
+	ring      *timeline.Ring // of the process; nil without an admin port
 	unpacking *brokerport.Unpacking
 	Patience  time.Duration // timeout for controlled shutdown; 0 means none
 	Admin     string        // loopback HOST:PORT of faults, metrics and probes; optional
@@ -91,19 +93,20 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	}
 	o.Brokers, o.shared = shareMemory(o.Brokers, o.LogMemory), &wire.Shared{}
 	o.unpacking = brokerport.NewUnpacking()
+	o.ring = brokersRing(o)
 	recorder, err := openRecorder(o.Record, o.RecordMax, o.Log)
 	if err != nil {
 		return nil, err
 	}
 	b := &Brokers{o: o, host: brokers.NewHost(o.Log), stopAdmin: func() {}, recorder: recorder, begun: make(chan struct{})}
 	for _, p := range o.Brokers {
-		p.Broker.ISRChanged = recorder.isrChanged(p.Broker.ID, p.Broker.ISRChanged)
+		p.Broker.ISRChanged = recorder.isrChanged(p.Broker.ID, isrChangesTo(o.ring, p.Broker.ID, p.Broker.ISRChanged))
 		if err := b.add(ctx, p); err != nil {
 			b.Close()
 			return nil, fmt.Errorf("broker %d: %w", p.Broker.ID, err)
 		}
 	}
-	shown := Shown{Brokers: b.host, Fault: b.Fault}
+	shown := Shown{Brokers: b.host, Fault: b.Fault, Events: o.ring}
 	if all := b.processes(); len(all) > 0 {
 		shown.Controller = &Vitals{all}
 	}
@@ -180,6 +183,7 @@ func (b *Brokers) add(ctx context.Context, p BrokerOptions) error {
 	}
 	if err == nil && o != nil {
 		own := *o
+		own.ring = b.o.ring
 		own.Settings = p.Settings // new topics are described with this broker's defaults
 		e.candidate, err = newCandidate(ctx, own)
 	}

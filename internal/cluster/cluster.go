@@ -176,12 +176,13 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 	}
 	c.handover = &handover{address: c.Controller(), mayEnter: c.mayEnter}
 	reserve := candidate(o.ControllerID)
+	reserve.ring = ringFor(o.Admin)
 	reserve.Rules.Self = &kafka.Broker{ID: o.ControllerID, Epoch: kafka.NoBrokerEpoch, Endpoints: []kafka.Endpoint{c.port.endpoint}}
 	if c.handover.reserve, err = newCandidate(ctx, reserve); err != nil {
 		c.port.close()
 		return nil, fmt.Errorf("start the controller: %w", err)
 	}
-	c.brokers, err = NewBrokers(ctx, BrokersOptions{identify: true, Brokers: plans, ZooKeeper: store, candidates: candidate, handover: c.handover,
+	c.brokers, err = NewBrokers(ctx, BrokersOptions{identify: true, Brokers: plans, ZooKeeper: store, candidates: candidate, handover: c.handover, ring: reserve.ring,
 		Record: o.Record, RecordMax: o.RecordMax,
 		Patience: clusterStopTimeout, LogMemory: o.LogMemory, Admin: o.Admin, Network: o.Network, Log: o.Log}, admin)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/dispatch"
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/listeners"
@@ -45,6 +46,7 @@ type ControllerOptions struct {
 	Log       logrus.FieldLogger // nil discards the log
 
 	leadershipChanged func(LeadershipChange) // see ClusterOptions
+	ring              *timeline.Ring         // of the process; nil without an admin port
 }
 
 // Defaults returns Kafka's default controller settings for an id and inter.broker.protocol.version.
@@ -64,6 +66,7 @@ type Controller struct {
 // ZooKeeper.ConnectTimeout; Run joins the election. On error nothing stays open. The admin function
 // may be nil if o.Admin is empty.
 func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*Controller, error) {
+	o.ring = ringFor(o.Admin)
 	c := &Controller{process: newProcess(o)}
 	bound, err := bindListeners(o.Network, o.Listeners)
 	if err != nil {
@@ -84,7 +87,7 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 		c.ends = append(c.ends, e.Close)
 		c.log.WithFields(logrus.Fields{"listener": l.name, "address": e.Addr().String()}).Info("listening")
 	}
-	_, stopAdmin, err := admin.open(o.Admin, Shown{Controller: &Vitals{[]*process{&c.process}}}, c.log)
+	_, stopAdmin, err := admin.open(o.Admin, Shown{Controller: &Vitals{[]*process{&c.process}}, Events: o.ring}, c.log)
 	if err != nil {
 		c.Close()
 		return nil, err
@@ -127,7 +130,7 @@ type process struct {
 	timers     timers
 	producers  *brokerport.ProducerIDs
 	observed   func(event string, waited, took time.Duration) // called after every event; set before control runs
-	decisions  controller.DecisionObserver                    // optional; set before assemble
+	decisions  controller.DecisionObserver                    // optional; set by assemble
 	inCharge   atomic.Bool                                    // after the last event
 	waiters    waiters
 	leadership leadershipWatch
@@ -194,6 +197,7 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 		return end, err
 	}
 	ends = append(ends, recorder.close)
+	p.feedRing(recorder)
 
 	p.queue = controller.NewQueue(nil)
 	session, err := p.dial(ctx)

@@ -30,9 +30,11 @@ func openRecorder(path string, maxSize int64, log logrus.FieldLogger) (*recordFi
 	if err != nil {
 		return nil, misconfigured(fmt.Errorf("--record: %w", err))
 	}
-	run := fmt.Sprintf("%012x", rand.Uint64()>>16)
+	run := newRunID()
 	return &recordFile{file: newRecordWriter(f, endsMidLine(f.File), run, log.WithField("path", path)), run: run}, nil
 }
+
+func newRunID() string { return fmt.Sprintf("%012x", rand.Uint64()>>16) }
 
 // endsMidLine reports whether an earlier writer left half a line in f.
 func endsMidLine(f *os.File) bool {

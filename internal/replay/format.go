@@ -20,6 +20,8 @@ type Header struct {
 	PID     int       `json:"pid"`
 	Options Options   `json:"options"`
 	Program string    `json:"program,omitempty"`
+
+	Imported bool `json:"imported,omitempty"` // from ZooKeeper's log; there are no Options
 }
 
 // Options is the stored form of controller.Options.
@@ -45,6 +47,7 @@ type Event struct {
 	controller.Record
 	Run       string                `json:"run"`
 	Decisions []controller.Decision `json:"decisions,omitempty"`
+	Txn       *Txn                  `json:"txn,omitempty"` // only in an imported run
 
 	Type   string            `json:"type,omitempty"`   // a key of controller.EventTypes
 	Inputs []json.RawMessage `json:"inputs,omitempty"` // the fields of each event in the batch
@@ -64,6 +67,15 @@ type Event struct {
 	sent      []control.Request // one for each row of Requests
 	aboutSize int
 	err       error // why the event cannot be encoded
+}
+
+// Txn is the ZooKeeper transaction behind an imported event.
+type Txn struct {
+	Zxid       string           `json:"zxid"`
+	Session    string           `json:"session"`
+	Controller kafka.BrokerID   `json:"controller"` // the holder of /controller, or -1
+	Because    string           `json:"because"`
+	Brokers    []kafka.BrokerID `json:"brokers,omitempty"` // whose registrations it changed
 }
 
 // Call is one call of the controller's store. It accounts for the next Rows reads or writes of its event.

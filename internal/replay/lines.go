@@ -30,7 +30,7 @@ func (e *Event) Encode(emit func(line []byte) error) error {
 		p.line = make([]byte, 0, maxRecordLine) // cheaper than growing to it
 	}
 	p.json = json.NewEncoder(&p.row)
-	head := Event{Record: e.Record, Run: e.Run, Type: e.Type, OmittedWrites: e.OmittedWrites}
+	head := Event{Record: e.Record, Run: e.Run, Txn: e.Txn, Type: e.Type, OmittedWrites: e.OmittedWrites}
 	head.Together, head.Reads, head.Writes, head.Transitions, head.Requests = nil, nil, nil, nil, nil
 	p.open(head)
 	packRows(&p, "together", e.Together)

@@ -102,6 +102,8 @@ func (r *Replayer) run(e Entry) *Run {
 	}
 	run := &Run{Run: e.Run, Controller: kafka.NoController}
 	switch {
+	case e.Header != nil && e.Header.Imported:
+		run.Missing = "an imported log has only writes, not the controller's inputs; read it with timeline show"
 	case e.Header != nil:
 		var err error
 		run.player, err = newPlayer(e.Header)

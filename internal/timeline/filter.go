@@ -1,0 +1,143 @@
+package timeline
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Scope is a topic, one of its partitions or, if zero, everything.
+type Scope struct {
+	Topic     string
+	Partition *int32
+}
+
+// ScopeOf returns the scope of one partition.
+func ScopeOf(tp kafka.TopicPartition) Scope { return Scope{tp.Topic, &tp.Partition} }
+
+func (s Scope) has(tp kafka.TopicPartition) bool {
+	return s.Topic == "" || s.Topic == tp.Topic && (s.Partition == nil || *s.Partition == tp.Partition)
+}
+
+func (s Scope) hasName(partition string) bool {
+	if !strings.HasPrefix(partition, s.Topic) {
+		return false
+	}
+	tp, err := kafka.ParseTopicPartition(partition)
+	return err == nil && s.has(tp)
+}
+
+// narrow reduces e to what concerns the scope, and reports whether anything does.
+func (s Scope) narrow(e *Event) bool {
+	if s.Topic == "" {
+		return true
+	}
+	e.Changes = only(e.Changes, func(c Change) bool { return s.has(c.name()) })
+	e.Failures = only(e.Failures, func(f Failure) bool { return s.hasName(f.Partition) })
+	e.Writes = only(e.Writes, func(w Write) bool {
+		if s.Partition != nil {
+			return w == Write{"delete", zkpaths.TopicPath(s.Topic)}
+		}
+		return w.Path == zkpaths.TopicPath(s.Topic) || w.Path == zkpaths.TopicConfigPath(s.Topic) || w.Path == zkpaths.DeleteTopicPath(s.Topic)
+	})
+	var requests []Request
+	for _, r := range e.Requests {
+		if r.Partitions = only(r.Partitions, s.hasName); len(r.Partitions) > 0 || r.Omitted > 0 && slices.ContainsFunc(e.Changes, r.implies) {
+			requests = append(requests, r)
+		}
+	}
+	e.Requests = requests
+	return len(e.Changes)+len(e.Failures)+len(e.Writes)+len(e.Requests) > 0
+}
+
+// implies reports whether a request whose partitions are not listed presumably carries a change of its event.
+func (r Request) implies(c Change) bool {
+	removed := c.Cause == causeOffline && c.From != nil && slices.Contains(c.From.ISR, r.To) && (c.To.Leader < 0 || !slices.Contains(c.To.ISR, r.To))
+	switch r.Kind {
+	case control.LeaderAndISRKey.String():
+		return slices.Contains(c.Replicas, r.To) && !removed && c.Cause != causeAsked
+	case control.StopReplicaKey.String():
+		return removed
+	}
+	return true
+}
+
+// only returns the items to keep in a new slice, so that a large event can be freed.
+func only[T any](items []T, keep func(T) bool) (kept []T) {
+	for _, item := range items {
+		if keep(item) {
+			kept = append(kept, item)
+		}
+	}
+	return kept
+}
+
+// Filter selects the events that meet all its conditions.
+type Filter struct {
+	Scope
+	Broker       *kafka.BrokerID
+	Event        string // NAME, SEQ or RUN:SEQ
+	Since, Until Moment
+	All          bool // also events without effect
+}
+
+func (f *Filter) names(e *Event) bool {
+	seq := strconv.FormatUint(e.Seq, 10)
+	return strings.EqualFold(f.Event, e.Name) || e.Seq > 0 && (f.Event == seq || f.Event == e.Run+":"+seq)
+}
+
+// narrow is Scope.narrow for all conditions but the times.
+func (f *Filter) narrow(e *Event) bool {
+	if f.Event != "" && !f.names(e) || f.Event == "" && !f.All && e.idle() || !f.Scope.narrow(e) {
+		return false
+	}
+	if f.Broker == nil || slices.Contains(e.Brokers, *f.Broker) {
+		return true
+	}
+	id := *f.Broker
+	e.Changes = only(e.Changes, func(c Change) bool {
+		return slices.Contains(c.Replicas, id) || slices.Contains(c.To.ISR, id) || c.From != nil && slices.Contains(c.From.ISR, id)
+	})
+	e.Requests = only(e.Requests, func(r Request) bool { return r.To == id })
+	return len(e.Changes) > 0 || slices.ContainsFunc(e.Requests, func(r Request) bool { return f.All || r.Kind != control.UpdateMetadataKey.String() })
+}
+
+// Selection is a Sink that keeps the events that pass a filter.
+type Selection struct {
+	Filter
+	Inventory
+	kept []Event
+}
+
+// Add implements Sink.
+func (s *Selection) Add(e Event) {
+	s.Inventory.Add(e)
+	if s.narrow(&e) && s.inTime(e) {
+		s.kept = append(s.kept, e)
+	}
+}
+
+func (f *Filter) inTime(e Event) bool {
+	return (!f.Since.dated() || !e.Time.Before(f.Since.at)) && !f.Past(e.Time)
+}
+
+// Past reports whether t is after Until.
+func (f *Filter) Past(t time.Time) bool {
+	return f.Until.dated() && !t.Before(f.Until.at.Add(f.Until.span))
+}
+
+// Take returns the events kept since the last call, by time.
+func (s *Selection) Take() []Event {
+	if s.events > 0 {
+		s.Since.settle(s.first, s.last)
+		s.Until.settle(s.first, s.last)
+	}
+	kept := slices.DeleteFunc(s.kept, func(e Event) bool { return !s.inTime(e) })
+	s.kept = nil
+	return inOrder(kept)
+}

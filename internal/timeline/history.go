@@ -1,0 +1,237 @@
+package timeline
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// History is a Sink that collects the events of one partition.
+type History struct {
+	Inventory
+	partition kafka.TopicPartition
+	kept      []Event
+	answers   map[eventID][]Event // to the LeaderAndIsr of each kept event
+	links     map[eventID]link    // of all events with an effect
+
+	// The latest controller of a running process.
+	active   string // its run
+	epoch    int32
+	resigned bool
+}
+
+type eventID struct {
+	run string
+	seq uint64
+}
+
+// link is an event in a chain of causes.
+type link struct {
+	name, because string
+	parent        uint64
+}
+
+// NewHistory returns an empty history of a partition.
+func NewHistory(tp kafka.TopicPartition) *History {
+	return &History{partition: tp, answers: map[eventID][]Event{}, links: map[eventID]link{}}
+}
+
+// Add implements Sink.
+func (h *History) Add(e Event) {
+	h.Inventory.Add(e)
+	id := eventID{e.Run, e.Seq}
+	if e.Source == FromAdmin && (e.Epoch > h.epoch || e.Run == h.active) {
+		h.active, h.epoch, h.resigned = e.Run, max(h.epoch, e.Epoch), e.Epoch == 0 && e.Seq > 0
+	}
+	if e.Cause != nil && e.Source != FromImport && !e.idle() && !e.isPeriodic() {
+		h.links[id] = link{e.Name, e.Because, cmp.Or(e.Cause.SetBy, e.Cause.ToSeq)}
+	}
+	if ScopeOf(h.partition).narrow(&e) {
+		h.kept, h.answers[id] = append(h.kept, e), nil
+	}
+	if e.Cause != nil && e.Cause.Answer == control.LeaderAndISRKey.String() {
+		asked := eventID{e.Run, e.Cause.ToSeq}
+		if earlier, ok := h.answers[asked]; ok {
+			h.answers[asked] = append(earlier, e)
+		}
+	}
+}
+
+// because follows the causes of an event back through the events that led to it.
+func (h *History) because(e *Event) string {
+	const depth = 3
+	text, at := e.Because, h.links[eventID{e.Run, e.Seq}]
+	for range depth {
+		parent, ok := h.links[eventID{e.Run, at.parent}]
+		if !ok {
+			break
+		}
+		text, at = text+", "+join(": ", parent.name, parent.because), parent
+	}
+	return join("; ", text, e.title())
+}
+
+var sourceLimits = map[string]string{
+	FromForm1:  "this form has neither the causes of events nor the brokers' answers",
+	FromImport: "ZooKeeper's log has no requests or answers, and causes and rules are inferred",
+	FromAdmin:  "it has only the changes made by that process, and no error codes of answers",
+}
+
+// Explain returns the explanation, or false if no event has a state of the partition. address names the source.
+func (h *History) Explain(address string) (*Explanation, bool) {
+	h.kept = inOrder(h.kept)
+	s := story{history: h, recorded: map[[3]int32]time.Time{}}
+	for _, e := range h.kept {
+		for _, c := range e.Changes {
+			if e.Source != FromImport && c.Cause != Seen {
+				s.recorded[c.To.key()] = e.Time
+			}
+		}
+	}
+	for i := range h.kept {
+		s.apply(&h.kept[i])
+	}
+	if s.now == nil {
+		return nil, false
+	}
+	source := &s.now.Source
+	source.Address, source.Until, source.Warnings = address, h.last, h.Warnings
+	if limit, ok := sourceLimits[source.Kind]; ok {
+		source.Limits = append(source.Limits, limit)
+	}
+	if h.resigned {
+		source.Limits = slices.Insert(source.Limits, 0, "it is no longer the controller, so this may be out of date")
+	}
+	return s.now, true
+}
+
+func (s State) key() [3]int32 { return [3]int32{int32(s.Leader), s.Epoch, s.Version} }
+
+// story applies a partition's events in order.
+type story struct {
+	history  *History
+	recorded map[[3]int32]time.Time // when a controller wrote each state
+	now      *Explanation
+	brief    string // now.Because as it will read under "before"
+}
+
+func (s *story) apply(e *Event) {
+	var failed string
+	if len(e.Failures) > 0 {
+		failed = e.Failures[len(e.Failures)-1].Error + "; " + e.title()
+	}
+	for _, c := range e.Changes {
+		switch at, recorded := s.recorded[c.To.key()]; {
+		case e.Source == FromImport && recorded && e.Time.Sub(at).Abs() < time.Minute: // the record knows more
+		case e.Seq == 0:
+			s.reported(e, c.To)
+		case c.Cause == Seen:
+			s.see(e, c.To)
+		default:
+			s.change(e, &c)
+			if c.To.Leader >= 0 && c.movesLeader() {
+				failed = ""
+			}
+		}
+	}
+	if s.now == nil {
+		return
+	}
+	s.now.Failed = cmp.Or(failed, s.now.Failed)
+	if len(e.Writes) > 0 { // the scope keeps only the topic's deletion
+		s.now.Deleted = &e.Time
+	}
+}
+
+// begin starts a tenure whose cause is not known yet.
+func (s *story) begin(e *Event, state State) {
+	next := &Explanation{Partition: s.history.partition.String(), Epoch: state.Epoch, ISR: ISR{Members: state.ISR}, Source: Source{Kind: e.Source},
+		Tenure: Tenure{Leader: state.Leader, Since: e.Time, Earlier: true, Because: "unknown: the source does not have that change"}}
+	if s.now != nil {
+		next.Before = new(s.now.Tenure)
+		next.Before.Because = s.brief
+	}
+	s.now, s.brief = next, next.Because
+}
+
+// see takes note of a state that somebody else may have written.
+func (s *story) see(e *Event, state State) {
+	if s.now == nil || s.now.Leader != state.Leader || s.now.Deleted != nil {
+		s.begin(e, state)
+	}
+	if s.now.Epoch != unknown && state.Epoch > s.now.Epoch+1 {
+		s.limit(fmt.Sprintf("it lacks the changes between leader epochs %d and %d, so others may have led meanwhile", s.now.Epoch, state.Epoch))
+	}
+	s.now.Epoch = state.Epoch
+	s.setISR(e, state.ISR, "changed earlier, and first seen by "+e.title())
+}
+
+func (s *story) limit(text string) {
+	if !slices.Contains(s.now.Source.Limits, text) {
+		s.now.Source.Limits = append(s.now.Source.Limits, text)
+	}
+}
+
+func (s *story) setISR(e *Event, members []kafka.BrokerID, because string) {
+	if old := s.now.ISR.Members; len(old) != len(members) || len(kafka.Without(old, members)) > 0 {
+		s.now.ISR = ISR{members, e.Time, because}
+	}
+}
+
+// reported applies a leader's own report. It has no epoch and comes from another clock, so it never overrules a controller.
+func (s *story) reported(e *Event, state State) {
+	if s.now == nil || s.now.Epoch == unknown {
+		s.see(e, state)
+	}
+	if s.now.Leader == state.Leader {
+		s.now.ISR = ISR{state.ISR, e.Time, s.history.because(e)}
+	} else {
+		s.limit(fmt.Sprintf("broker %d later reported as the leader, so an election may be missing", state.Leader))
+	}
+}
+
+func (s *story) change(e *Event, c *Change) {
+	// A leader's report may precede the write that it asked for, so only the leader and the epoch count here.
+	if c.From != nil && (s.now == nil || s.now.Leader != c.From.Leader || s.now.Epoch != c.From.Epoch) {
+		s.see(e, *c.From)
+	}
+	if s.now != nil && !c.movesLeader() {
+		s.now.Epoch, s.now.Failed = c.To.Epoch, ""
+		s.setISR(e, c.To.ISR, s.history.because(e))
+		return
+	}
+	s.begin(e, c.To)
+	x := s.now
+	s.brief = s.history.because(e)
+	x.Because = fmt.Sprintf("%s, of %s, epoch %d", s.brief, controllerText(e.Controller), e.Epoch)
+	if c.Cause == causeNew {
+		x.Before, s.brief = nil, "first leader of a new partition; "+e.title()
+	} else if c.Unclean {
+		s.brief = "unclean election; " + s.brief
+	}
+	x.Earlier, x.Inferred, x.Event = false, e.Source == FromImport, fmt.Sprintf("%s:%d", e.Run, e.Seq)
+	x.Rule, x.Unclean, x.Told = c.ruleText(), c.Unclean, recipients(e.Requests)
+	x.Written = &Written{zkpaths.PartitionStatePath(c.name()), c.To.Version}
+	x.Answered = s.history.answer(e, x.Leader)
+	if slices.ContainsFunc(e.Requests, func(r Request) bool { return len(r.Partitions) == 0 }) {
+		s.limit("who was told is inferred from the recipients of the event's requests")
+	}
+}
+
+// answer returns a broker's last answer to the LeaderAndIsr requests of an event, or nil.
+func (h *History) answer(e *Event, from kafka.BrokerID) (last *Answer) {
+	for _, a := range h.answers[eventID{e.Run, e.Seq}] {
+		if slices.Contains(a.Brokers, from) {
+			last = &Answer{a.Time.Sub(e.Time).Microseconds(), a.Error}
+			for _, f := range a.Failures {
+				last.Error = f.Error
+			}
+		}
+	}
+	return last
+}
