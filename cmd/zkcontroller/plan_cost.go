@@ -112,8 +112,14 @@ func (a byRequest) dropStandaloneController(ctx context.Context, live map[kafka.
 	if err != nil || nodes.ControllerID < 0 {
 		return err
 	}
-	hasLogs, err := offers(ctx, a.client.Broker(int(nodes.ControllerID)), kmsg.DeleteRecords)
-	if err == nil && !hasLogs {
+	node := a.client.Broker(int(nodes.ControllerID))
+	if ok, err := offers(ctx, node, kmsg.DescribeLogDirs); !ok {
+		return err
+	}
+	req := kmsg.NewPtrDescribeLogDirsRequest()
+	req.Topics = []kmsg.DescribeLogDirsRequestTopic{}
+	resp, err := ask[*kmsg.DescribeLogDirsResponse](ctx, node, req)
+	if err == nil && len(resp.Dirs) == 1 && resp.Dirs[0].Dir == "controller-without-logs" { // as package endpoint names it
 		delete(live, kafka.BrokerID(nodes.ControllerID))
 	}
 	return err

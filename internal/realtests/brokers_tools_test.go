@@ -216,6 +216,26 @@ func reassignTools(k tool) {
 		k.t.Errorf("after --verify:\n%s", out)
 	}
 	k.want([]string{`No partition reassignments found`}, moveTool, "--list")
+	k.t.Run("P-016", func(t *testing.T) { verifyOurThrottles(k.on(t), plan) })
+}
+
+// verifyOurThrottles has Kafka's tool read our plan and clear our throttles. It then restores a plan.
+func verifyOurThrottles(k tool, restore string) {
+	ours := func(args ...string) string { return must(k.t, append(args, "--bootstrap-server", k.bootstrap)...) }
+	dir := filepath.Join(k.t.TempDir(), "plan")
+	ours("reassign", "generate", "--topics", "tools", "--decommission", "3", "--out", dir)
+	ours("reassign", "execute", "--reassignment-json-file", dir, "--throttle", "1000000")
+	topic := []string{"--describe", "--entity-type", "topics", "--entity-name", "tools"}
+	broker := []string{"--describe", "--entity-type", "brokers", "--entity-name", "1"}
+	k.want([]string{`leader.replication.throttled.replicas=0:3,0:1,1:2,1:3 `, `follower.replication.throttled.replicas=0:2,1:1 `}, configTool, topic...)
+	k.want([]string{`leader.replication.throttled.rate=1000000`, `follower.replication.throttled.rate=1000000`}, configTool, broker...)
+	k.want([]string{`tools-0 is completed`, `tools-1 is completed`, `Clearing topic-level throttles`},
+		moveTool, "--verify", "--reassignment-json-file", filepath.Join(dir, "all.json"))
+	await(k.t, "only the throttles are gone", func() bool {
+		out := k.run("", configTool, topic...) + k.run("", configTool, broker...)
+		return !strings.Contains(out, "throttled") && strings.Contains(out, "retention.ms=86400000")
+	})
+	ours("reassign", "execute", "--reassignment-json-file", restore, "--wait")
 }
 
 func electionTools(k tool) {
