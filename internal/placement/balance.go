@@ -180,13 +180,17 @@ func (g *balancer) shift(path []edge) {
 		sets[i] = g.take(e)
 	}
 	for i, e := range path {
-		s := sets[i]
-		g.count(s, -1)
-		g.remove(s, e.from)
-		g.add(s, e.to)
-		g.count(s, 1)
-		g.held.put(e.to, s)
+		g.move(sets[i], e.from, e.to)
 	}
+}
+
+// move moves a replica that was taken out of held.
+func (g *balancer) move(s *replicaSet, from, to int) {
+	g.count(s, -1)
+	g.remove(s, from)
+	g.add(s, to)
+	g.count(s, 1)
+	g.held.put(to, s)
 }
 
 // take removes from held and returns a partition that provides the edge: the

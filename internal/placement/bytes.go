@@ -8,14 +8,13 @@ import (
 // byteBalancer evens out the brokers' bytes greedily; the exact problem is NP-hard.
 // Every move lowers the sum of the squares of the loads, so it terminates.
 type byteBalancer struct {
-	*layout
-	held  holdings
+	*balancer
 	mean  int64
 	slack int64 // a difference that is not worth a copy
 }
 
 func (l *layout) balanceBytes() {
-	g := byteBalancer{layout: l, held: l.holdings()}
+	g := byteBalancer{balancer: newBalancer(l, 1)}
 	for _, n := range l.bytes {
 		g.mean += n
 	}
@@ -32,6 +31,7 @@ func (g *byteBalancer) pass(pick func(from, to int) int) (moved bool) {
 	for b := range order {
 		order[b] = b
 	}
+	tried := make([]bool, len(order)*len(order)) // pairs for which pick found nothing
 	step := func() bool {
 		slices.SortFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(g.bytes[a], g.bytes[b]), a-b) })
 		for _, from := range slices.Backward(order) {
@@ -39,13 +39,14 @@ func (g *byteBalancer) pass(pick func(from, to int) int) (moved bool) {
 				if stuck[from] || g.bytes[from]-g.bytes[to] <= g.slack {
 					break
 				}
+				if tried[from*len(order)+to] || !g.connected(from, to) {
+					continue
+				}
 				if i := pick(from, to); i >= 0 {
-					s := g.held.take(from, i)
-					g.remove(s, from)
-					g.add(s, to)
-					g.held.put(to, s)
+					g.move(g.held.take(from, i), from, to)
 					return true
 				}
+				tried[from*len(order)+to] = true
 			}
 			stuck[from] = true
 		}
@@ -55,6 +56,11 @@ func (g *byteBalancer) pass(pick func(from, to int) int) (moved bool) {
 		moved = true
 	}
 	return moved
+}
+
+// connected reports whether any replica can move between two brokers.
+func (g *byteBalancer) connected(from, to int) bool {
+	return !g.exhausted(edge{from, to, 1}) || !g.exhausted(edge{from, to, 0}) || !g.exhausted(edge{from, to, -1})
 }
 
 // towardMean picks a replica that takes neither broker past the mean, so no byte

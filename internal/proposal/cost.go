@@ -121,7 +121,7 @@ func (c Cost) String() string {
 		parts = append(parts, "time unknown without --sizes")
 	}
 	if c.Writes != nil {
-		parts = append(parts, report.Counted(*c.Writes, "znode write"), report.Counted(*c.Requests, "request"))
+		parts = append(parts, report.Counted(*c.Writes, "znode write"))
 	} else {
 		parts = append(parts, `not rehearsed: see "rehearse reassign"`)
 	}

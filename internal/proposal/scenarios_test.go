@@ -225,5 +225,6 @@ func TestCostEqualsThatOfAFullRehearsal(t *testing.T) {
 		requests += q.LeaderAndISR + q.UpdateMetadata + q.StopReplica
 	}
 	equal(t, fmt.Sprintf("copies 2 replicas, 3 MiB; broker 21 takes most, 3 MiB; changes 1 preferred leader; 3 s at 1 MiB/s; "+
-		"%d znode writes; %d requests; the median size stands in for 1 partition", writes, requests), r.Cost)
+		"%d znode writes; the median size stands in for 1 partition", writes), r.Cost)
+	equal(t, fmt.Sprint(requests), *r.Cost.Requests)
 }
