@@ -19,6 +19,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 )
 
+const defaultConfirm = 2 * time.Second
+
 // examination holds the flags of doctor.
 type examination struct {
 	from       *source
@@ -49,7 +51,7 @@ answer or has no cluster, and 5 if some znodes could not be read.
 	f.Var(&e.failOn, "fail-on", "the lowest `SEVERITY` that gives exit code 1: error, warning, info or never")
 	f.BoolVar(&e.all, "all", false, "also print findings of severity info, and long lists of findings and commands")
 	f.StringArrayVar(&e.ignore, "ignore", nil, "hide `NAME[@ABOUT]`, with * and ? as wildcards, or each line of @FILE; may be repeated")
-	f.DurationVar(&e.confirm, "confirm", 2*time.Second, "look again after this time and report only what still holds; 0 looks once")
+	f.DurationVar(&e.confirm, "confirm", defaultConfirm, "look again after this time and report only what still holds; 0 looks once")
 	f.BoolVar(&e.probe, "probe", false, "connect to the endpoints of all registered brokers")
 	f.StringVar(&e.since, "since", "", "take lost ids, assignments and brokers from this earlier snapshot `FILE`")
 	return cmd
@@ -146,7 +148,8 @@ func (e *examination) examine(cmd *cobra.Command, o doctor.Options) (*doctor.Rep
 	} else if err != nil {
 		return doctor.Unread(r.info, report.Unreachable), err
 	}
-	defer showProgress(cmd.ErrOrStderr(), "examining the cluster")()
+	stopProgress := showProgress(cmd.ErrOrStderr(), "examining the cluster")
+	defer func() { stopProgress() }()
 	o.Source, o.Connect = r.info, r.connect
 	ctx, cancel := context.WithCancelCause(cmd.Context())
 	defer cancel(nil)
@@ -156,10 +159,9 @@ func (e *examination) examine(cmd *cobra.Command, o doctor.Options) (*doctor.Rep
 		if e.confirm > 0 {
 			o.Wait = func(ctx context.Context) error {
 				limit.Reset(time.Until(deadline.Add(e.confirm))) // the pause does not count towards --timeout
-				select {
-				case <-time.After(e.confirm):
-				case <-ctx.Done():
-				}
+				stopProgress()
+				e.pause(ctx, cmd.ErrOrStderr())
+				stopProgress = showProgress(cmd.ErrOrStderr(), "looking again")
 				return ctx.Err()
 			}
 		}
@@ -172,4 +174,15 @@ func (e *examination) examine(cmd *cobra.Command, o doctor.Options) (*doctor.Rep
 		err = fmt.Errorf("the examination is incomplete: %w", cmp.Or(context.Cause(ctx), err))
 	}
 	return found, err
+}
+
+// pause waits for the second look. By default it is silent unless a person is watching.
+func (e *examination) pause(ctx context.Context, notes io.Writer) {
+	if e.confirm > defaultConfirm || onTerminal(notes) {
+		fmt.Fprintf(notes, "looking again in %v\n", e.confirm)
+	}
+	select {
+	case <-time.After(e.confirm):
+	case <-ctx.Done():
+	}
 }

@@ -120,7 +120,7 @@ func (l *look) probe(ctx context.Context) {
 	var owners ids
 	var addresses []string
 	for _, b := range l.registrations() {
-		if _, failed := l.earlier[symptom{rule: "broker-unreachable", about: brokerName(b.ID)}]; failed || l.earlier == nil {
+		if l.earlier == nil || l.earlier[symptom{rule: "broker-unreachable", about: brokerName(b.ID)}] {
 			for _, e := range b.Payload.Endpoints {
 				owners, addresses = append(owners, b.ID), append(addresses, address(e))
 			}

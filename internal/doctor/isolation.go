@@ -80,5 +80,5 @@ func (l *look) blame(members ids) {
 	}
 	l.addAll(each(members, brokerName), "registered and leading %s, but in no ISR together with the other brokers", report.Counted(leads, "partition")).
 		remedy("", "check the network between "+brokerNames(members)+" and the others").
-		remedy("you consider a restart", "first see which partitions would go offline", l.command("rehearse", "stop", list(members), "--fail-on", "never"))
+		remedy("you consider a restart", "first see which partitions would go offline; the exit code is 1 if there are any", l.command("rehearse", "stop", list(members)))
 }

@@ -206,6 +206,9 @@ func findThrottleLeftOver(l *look) {
 	if paths == nil {
 		return
 	}
+	for _, t := range l.topics { // tools set throttles just before a move, which may be of any topic
+		l.suspects[t.Name] = true
+	}
 	d := l.addAll(paths, "nothing moves, but replication is throttled, which slows a broker that catches up: %s", report.Names(sortedSet(settings)))
 	if plan == nil {
 		plan = fallback
