@@ -49,7 +49,6 @@ type BrokersOptions struct {
 	// brokers.DefaultMemoryBytes, -1 no limit.
 	LogMemory int64
 	shared    *wire.Shared   // UpdateMetadata contents shared by all brokers
-	identify  bool           // create /cluster/id if it is missing
 	ring      *timeline.Ring // of the process; nil without an admin port
 	unpacking *brokerport.Unpacking
 	Patience  time.Duration // timeout for controlled shutdown; 0 means none

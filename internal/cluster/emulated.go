@@ -100,18 +100,11 @@ func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emula
 		return e, err
 	}
 	e.loadDynamicConfig(ctx)
-	if o.identify && !p.LikeReal {
-		_, err = ensureClusterID(ctx, e)
+	cluster, err := ensureClusterID(ctx, e)
+	if err != nil || !p.LikeReal {
 		return e, err
 	}
-	if p.LikeReal {
-		cluster, err := ensureClusterID(ctx, e)
-		if err != nil {
-			return e, err
-		}
-		return e, claimLogDirs(p.LogDirs, int32(p.Broker.ID), cluster, e.log)
-	}
-	return e, nil
+	return e, claimLogDirs(p.LogDirs, int32(p.Broker.ID), cluster, e.log)
 }
 
 // join adds the broker to the others of this process.
