@@ -133,13 +133,19 @@ func probeEndpoint(ctx context.Context, address string) error {
 }
 
 // examine returns no report only for a usage error.
-func (e *examination) examine(cmd *cobra.Command, o doctor.Options) (*doctor.Report, error) {
+func (e *examination) examine(cmd *cobra.Command, o doctor.Options) (_ *doctor.Report, err error) {
 	deadline := time.Now().Add(e.from.timeout)
 	r, err := e.from.open(cmd)
 	if r == nil {
 		return nil, err
 	}
-	defer r.close()
+	defer func() {
+		if errors.As(err, new(timeLimit)) {
+			go r.close() // waiting for a silent server would exceed --timeout, and the session owns no nodes
+		} else {
+			r.close()
+		}
+	}()
 	if misplaced := doctor.CheckConnect(r.config.ZooKeeperConnect, r.connect); misplaced != nil && !cmd.Flags().Changed("snapshot") {
 		return misplaced, nil
 	}

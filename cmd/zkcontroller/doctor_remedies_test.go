@@ -101,7 +101,7 @@ func (p *patient) snapshot() {
 func (p *patient) await(what string, ok func(doctor.Report) bool) doctor.Report {
 	p.t.Helper()
 	tick := time.Tick(20 * time.Millisecond)
-	for deadline := time.Now().Add(time.Minute); ; <-tick {
+	for deadline := time.Now().Add(15 * time.Second); ; <-tick {
 		if r := doctorReport(p.t, p.flags...); ok(r) {
 			return r
 		}
@@ -119,8 +119,9 @@ func findingNamed(r doctor.Report, name string) *report.Finding {
 	return nil
 }
 
-// treat passes the first remedy that has commands to a shell.
-func (p *patient) treat(f *report.Finding) {
+// treat passes the first remedy that has commands to a shell. Each must exit with code.
+func (p *patient) treat(finding string, code int) {
+	f := findingNamed(p.await(finding, func(r doctor.Report) bool { return findingNamed(r, finding) != nil }), finding)
 	ran := false
 	for _, step := range f.Remedy {
 		if ran && step.Do != "" {
@@ -136,8 +137,8 @@ func (p *patient) treat(f *report.Finding) {
 		out, err := sh.CombinedOutput()
 		cancel()
 		p.t.Logf("$ %.400s\n%.1500s", step.Run, out)
-		if err != nil {
-			p.t.Fatal(err)
+		if sh.ProcessState.ExitCode() != code {
+			p.t.Fatalf("want exit code %d: %v", code, err)
 		}
 		ran = true
 	}
@@ -235,7 +236,7 @@ var ailments = []struct {
 		}
 	}},
 	{"D-058", "topic-id-lost", func(p *patient) { p.snapshot(); p.hang(); p.replace(patientLog, `,"topic_id":"[^"]*"`, "") }},
-	{"D-059", "duplicate-topic-id", func(p *patient) { p.put("/brokers/topics/copy", p.ZooKeeper.Data(patientLog)) }},
+	{"D-059", "duplicate-topic-id", func(p *patient) { p.hang(); p.put("/brokers/topics/copy", p.ZooKeeper.Data(patientLog)) }},
 	{"D-061", "one-rack", func(p *patient) {
 		for id, rack := range map[kafka.BrokerID]string{11: "a", 12: "b", 13: "a", 14: "b"} {
 			p.replace(zkpaths.BrokerPath(id), `^\{`, `{"rack":"`+rack+`",`)
@@ -268,7 +269,7 @@ func TestDoctorRemedies(t *testing.T) {
 			t.Parallel()
 			p := admitPatient(t)
 			a.damage(p)
-			p.treat(findingNamed(p.await(a.finding, func(r doctor.Report) bool { return findingNamed(r, a.finding) != nil }), a.finding))
+			p.treat(a.finding, 0)
 			p.await("the recovery", func(r doctor.Report) bool {
 				return len(r.Deleting)+len(r.Reassigning) == 0 && !slices.ContainsFunc(r.Findings, func(f report.Finding) bool {
 					return f.Name == a.finding || f.Severity == report.Error && f.Name != "broker-down" && f.Name != "unknown-broker"
@@ -276,4 +277,19 @@ func TestDoctorRemedies(t *testing.T) {
 			})
 		})
 	}
+}
+
+// These commands only show something, so their findings stay.
+func TestDoctorRemediesThatInspect(t *testing.T) {
+	t.Parallel()
+	p := admitPatient(t)
+	p.hang()
+	for partition, isr := range map[string]string{"pay/partitions/0": "11", "pay/partitions/1": "12,13", "log/partitions/0": "11", "log/partitions/1": "13"} {
+		p.replace("/brokers/topics/"+partition+"/state", `\[.*\]`, "["+isr+"]")
+	}
+	p.treat("isolated-broker", 1) // D-009: the rehearsal advises against stopping it
+	p.replace(patientState, "}", `,"leader_recovery_state":1}`)
+	p.treat("leader-recovering", 0) // D-044
+	p.replace(patientState, "isr", "x")
+	p.treat("missing-field", 0) // D-025
 }

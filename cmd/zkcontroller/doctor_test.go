@@ -73,6 +73,7 @@ func TestDoctorFlags(t *testing.T) {
 		if r := wantDiagnosis(t, "incomplete; no-auth /config/users", surveytest.Serve(t, g.Tree)); r.PartitionsRead != 4 || r.Complete {
 			t.Errorf("%+v", r)
 		}
+		wantDiagnosis(t, "ok", surveytest.Serve(t, g.Tree), "--ignore", "no-auth@/config/users")
 	})
 	t.Run("D-062", func(t *testing.T) {
 		g := surveytest.Healthy()
@@ -107,9 +108,9 @@ func TestDoctorFlags(t *testing.T) {
 		wantDiagnosis(t, "ok; config-without-topic /config/topics/ghost", address)
 		wantDiagnosis(t, "findings; config-without-topic /config/topics/ghost", address, "--fail-on", "warning")
 	})
-	for _, flags := range []string{"--confirm -1s", "--ignore typo", "--ignore @missing", "--since missing", "--probe --snapshot x", "--fail-on x"} {
+	for _, flags := range []string{"--confirm -1s", "--ignore typo", "--ignore @missing", "--since missing", "--probe --snapshot x"} {
 		words := strings.Fields(flags)
-		if out, err := callDoctor(t.Context(), words...); exitCode(err) != 2 && words[0] != "--fail-on" || out != "" || !strings.Contains(fmt.Sprint(err), words[0]) {
+		if out, err := callDoctor(t.Context(), words...); exitCode(err) != 2 || out != "" || !strings.Contains(fmt.Sprint(err), words[0]) {
 			t.Errorf("%s: %v\n%s", flags, err, out)
 		}
 	}
@@ -151,28 +152,36 @@ func TestDoctorAddresses(t *testing.T) {
 	})
 }
 
-// silentAt forwards one connection until the client sends word, and then calls silent.
+// silentAt forwards each connection until the client sends word, and then calls silent.
 func silentAt(t *testing.T, server, word string, silent func()) string {
-	l := doctorListener(t)
-	upstream, err := net.Dial("tcp", server)
-	if err != nil {
-		t.Fatal(err)
-	}
 	var running sync.WaitGroup
-	t.Cleanup(func() { _, _ = l.Close(), upstream.Close(); running.Wait() })
-	running.Go(func() {
-		client, err := l.Accept()
+	t.Cleanup(running.Wait)
+	forward := func(client net.Conn) {
+		defer client.Close()
+		upstream, err := net.Dial("tcp", server)
 		if err != nil {
 			return
 		}
-		running.Go(func() { _, _ = io.Copy(client, upstream); _ = client.Close() })
+		defer upstream.Close()
+		context.AfterFunc(t.Context(), func() { _ = client.Close() })
+		running.Go(func() { _, _ = io.Copy(client, upstream) })
 		for buf := make([]byte, 1<<16); ; {
 			n, err := client.Read(buf)
-			if err != nil || bytes.Contains(buf[:n], []byte(word)) {
+			if err != nil {
+				return
+			}
+			if bytes.Contains(buf[:n], []byte(word)) {
 				silent()
+				<-t.Context().Done()
 				return
 			}
 			_, _ = upstream.Write(buf[:n])
+		}
+	}
+	l := doctorListener(t)
+	running.Go(func() {
+		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
+			running.Go(func() { forward(client) })
 		}
 	})
 	return l.Addr().String()

@@ -80,6 +80,9 @@ func Examine(ctx context.Context, root survey.Source, o Options) (*Report, error
 		r.Exit, r.Complete = report.Unreachable, false
 	}
 	r.Conclude(o.FailOn)
+	if r.Exit == report.Incomplete && !slices.ContainsFunc(r.Unreadable, func(path string) bool { return !first.ignored[symptom{rule: "no-auth", about: path}] }) {
+		r.Exit = report.OK // so that a secured cluster can be monitored without credentials
+	}
 	return r, err
 }
 

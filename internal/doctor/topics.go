@@ -126,7 +126,10 @@ func findDuplicateTopicID(l *look) {
 			same = same[1:]
 		}
 		for _, t := range same {
-			d.remedy(t.Name+" is a copy", "delete it; its records are lost", l.command("zk", "create", zkpaths.DeleteTopicPath(t.Name)))
+			payload := t.Payload
+			payload.ID = kafka.TopicID{} // Kafka's controller cannot load the topic with it
+			d.remedy(t.Name+" is a copy", "remove its id, delete it and elect a new controller; its records are lost",
+				l.setTopic(t, payload), l.command("zk", "create", zkpaths.DeleteTopicPath(t.Name)), l.newElection())
 		}
 	}
 }
