@@ -127,7 +127,13 @@ func (f *facts) overdue(p partition) bool {
 }
 
 func findElectionOverdue(l *look) {
-	ps := l.partitions(partition.String, func(p partition) bool { return l.overdue(p) && !l.fromLaterEpoch(p) && !l.readOnly[p.guardedPath()] })
+	refused := map[*survey.Topic]bool{} // Kafka creates no state for a topic whose id is taken
+	for _, t := range slices.Concat(l.sharingIDs()...) {
+		refused[t] = true
+	}
+	ps := l.partitions(partition.String, func(p partition) bool {
+		return l.overdue(p) && !l.fromLaterEpoch(p) && !l.readOnly[p.guardedPath()] && (p.hasState() || !refused[p.topic])
+	})
 	if ps == nil {
 		return
 	}

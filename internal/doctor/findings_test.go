@@ -179,6 +179,7 @@ var scenarios = []struct {
 		g.State("pay", 0, 11, 11, 13)
 	}, "e under-replicated|pay-0|12; e unsupported-version|/brokers/ids/13|0; e wrong-type|" + logState + "|leader"},
 	{"brokers that share no partition", func(g tree) { g.Broker(14, "d"); g.Topic("solo", ids{14}) }, ""},
+	{"a copied topic", func(g tree) { g.identify("log", someID); g.identify("pay", someID); g.Delete(logState) }, "e duplicate-topic-id|" + logPath + "|pay"},
 	{"two halves", func(g tree) {
 		g.Broker(14, "d")
 		g.Broker(15, "e")

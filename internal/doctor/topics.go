@@ -114,9 +114,15 @@ func findTopicIDLost(l *look) {
 	}
 }
 
+// sharingIDs returns the sets of topics that have the same id.
+func (f *facts) sharingIDs() [][]*survey.Topic {
+	byID := groups(filter(f.topics, hasID), func(t *survey.Topic) kafka.TopicID { return t.Payload.ID })
+	return filter(byID, func(same []*survey.Topic) bool { return len(same) > 1 })
+}
+
 func findDuplicateTopicID(l *look) {
-	for _, same := range groups(filter(l.topics, hasID), func(t *survey.Topic) kafka.TopicID { return t.Payload.ID }) {
-		if len(same) == 1 || !l.holds(topicPath(same[0]), 0, each(same, topicName)...) {
+	for _, same := range l.sharingIDs() {
+		if !l.holds(topicPath(same[0]), 0, each(same, topicName)...) {
 			continue
 		}
 		d := l.addAll(each(same, topicPath), "%s have the same topic id %s, as after copying a znode", strings.Join(each(same, topicName), " and "), same[0].Payload.ID)
