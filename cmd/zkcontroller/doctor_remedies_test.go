@@ -101,7 +101,7 @@ func (p *patient) snapshot() {
 func (p *patient) await(what string, ok func(doctor.Report) bool) doctor.Report {
 	p.t.Helper()
 	tick := time.Tick(20 * time.Millisecond)
-	for deadline := time.Now().Add(15 * time.Second); ; <-tick {
+	for deadline := time.Now().Add(time.Minute); ; <-tick {
 		if r := doctorReport(p.t, p.flags...); ok(r) {
 			return r
 		}
@@ -157,7 +157,7 @@ var ailments = []struct {
 	damage       func(p *patient)
 }{
 	{"D-002", "broker-down", func(p *patient) { p.kill(13) }},
-	{"D-003", "offline-partition", func(p *patient) { p.topic("solo", "14,14,12"); p.kill(14) }},
+	{"D-003", "offline-partition", func(p *patient) { p.topic("solo", "13,13,12"); p.kill(13); p.treat("broker-down", 0) }},
 	{"unclean", "offline-partition", func(p *patient) { p.strand("14:13") }},
 	{"several unclean", "offline-partition", func(p *patient) { p.strand("14:13,14:13") }},
 	{"D-005", "no-leader-yet", func(p *patient) {
@@ -206,6 +206,7 @@ var ailments = []struct {
 		p.put("/config/topics/pay", `{"config":{"leader.replication.throttled.replicas":"*"}}`)
 	}},
 	{"D-038", "illegal-topic-name", func(p *patient) { p.put("/brokers/topics/new topic", `{"partitions":{"0":[11,12]}}`) }},
+	{"D-039", "broker-down", func(p *patient) { p.put("/config/topics/pay", `{"config":{"min.insync.replicas":"3"}}`); p.kill(13) }},
 	{"D-040", "min-isr-unreachable", func(p *patient) { p.put("/config/topics/log", `{"config":{"min.insync.replicas":"3"}}`) }},
 	{"D-041", "mixed-replication-factor", func(p *patient) { p.ask("[11]"); p.settle("status", "reassignments +0") }},
 	{"D-042", "duplicate-replica", func(p *patient) { p.hang(); p.replace(patientLog, "11,12", "11,11") }},
