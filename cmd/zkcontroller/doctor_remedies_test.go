@@ -26,6 +26,8 @@ type patient struct {
 	session *zkstore.Session
 	dir     string   // in which remedies run
 	flags   []string // of doctor
+
+	afterwards func() // called after the remedy
 }
 
 func admitPatient(t *testing.T) *patient {
@@ -35,7 +37,7 @@ func admitPatient(t *testing.T) *patient {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = session.Close(context.Background()) })
-	p := &patient{&toolCluster{Cluster: c, t: t, way: "--zookeeper"}, t, session, t.TempDir(), []string{"--zookeeper", c.ZooKeeper.Connect()}}
+	p := &patient{&toolCluster{Cluster: c, t: t, way: "--zookeeper"}, t, session, t.TempDir(), []string{"--zookeeper", c.ZooKeeper.Connect()}, func() {}}
 	p.topic("pay", "11:12:13,12:13:11")
 	p.topic("log", "11:12,13:11")
 	return p
@@ -219,7 +221,11 @@ var ailments = []struct {
 		p.hang()
 		p.put(zkpaths.PreferredElection, `{"partitions":[{"topic":"pay","partition":0}]}`)
 	}},
-	{"D-048", "leaders-unbalanced", func(p *patient) { p.ask("[12,11]"); p.settle("status", "reassignments +0") }},
+	{"D-048", "leaders-unbalanced", func(p *patient) {
+		p.hang() // or automatic balancing might come first
+		p.replace(patientLog, "11,12", "12,11")
+		p.afterwards = func() { p.settle("status", "elections +1: log-0"); p.remove(zkpaths.Controller) }
+	}},
 	{"D-055", "persistent-registration", func(p *patient) {
 		data := p.ZooKeeper.Data("/brokers/ids/14")
 		p.kill(14)
@@ -271,6 +277,7 @@ func TestDoctorRemedies(t *testing.T) {
 			p := admitPatient(t)
 			a.damage(p)
 			p.treat(a.finding, 0)
+			p.afterwards()
 			p.await("the recovery", func(r doctor.Report) bool {
 				return len(r.Deleting)+len(r.Reassigning) == 0 && !slices.ContainsFunc(r.Findings, func(f report.Finding) bool {
 					return f.Name == a.finding || f.Severity == report.Error && f.Name != "broker-down" && f.Name != "unknown-broker"
