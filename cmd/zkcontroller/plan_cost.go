@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -59,8 +60,21 @@ func printCost(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassign
 	_, on.ByZnode = admin.(byZnode)
 	askSizes(ctx, admin, &on, w)
 	cost := proposal.Estimate(ctx, c, moves, on)
-	fmt.Fprint(w, report.Wrap("", "", cost.String()))
+	writeCost(w, cost)
 	return cost
+}
+
+// writeCost breaks lines only between clauses, so a number stays with its unit.
+func writeCost(w io.Writer, cost proposal.Cost) {
+	line := ""
+	for clause := range strings.SplitAfterSeq(cost.String(), "; ") {
+		if len(line)+len(clause) > report.Width {
+			fmt.Fprintln(w, strings.TrimSpace(line))
+			line = ""
+		}
+		line += clause
+	}
+	fmt.Fprintln(w, line)
 }
 
 // surveyOf returns the brokers and the named topics, or all topics if names is nil.

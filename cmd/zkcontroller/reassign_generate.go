@@ -162,6 +162,6 @@ func printProposal(w io.Writer, r *proposal.Report, dir string) error {
 func explainProposal(w io.Writer, r *proposal.Report) {
 	_ = report.PrintFindings(w, r.Findings, report.Style{All: true, Color: wantsColor(onTerminal(w))}) // w is standard error
 	if len(r.Folder.All.Moves) > 0 {
-		fmt.Fprint(w, report.Wrap("", "", r.Cost.String()))
+		writeCost(w, r.Cost)
 	}
 }
