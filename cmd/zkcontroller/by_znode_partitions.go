@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/internal/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -56,9 +57,6 @@ func wantedMoves(ctx context.Context, z znodes.Store) ([]zkpaths.Reassignment, e
 	return zkpaths.DecodeReassignments(n.Data, false)
 }
 
-// planRoom is the largest plan in bytes: the client's request limit less path and headers.
-const planRoom = 1_000_000 - 1024
-
 // planTooLargeError reports that a plan does not fit into one znode.
 type planTooLargeError struct{ size, pieces int }
 
@@ -69,20 +67,10 @@ func (e *planTooLargeError) Error() string {
 
 // fitsZnode returns a *planTooLargeError if the plan has to be split.
 func fitsZnode(moves []zkpaths.Reassignment) error {
-	size := len(zkpaths.EncodeReassignments(moves))
-	if size <= planRoom {
-		return nil
+	if size, pieces := planfile.ZnodeSize(moves); pieces > 1 {
+		return withCode(4, &planTooLargeError{size, pieces})
 	}
-	frame := len(zkpaths.EncodeReassignments(nil))
-	pieces, room := 1, planRoom-frame
-	for i := range moves {
-		entry := len(zkpaths.EncodeReassignments(moves[i:i+1])) - frame + len(",")
-		if entry > room {
-			pieces, room = pieces+1, planRoom-frame
-		}
-		room -= entry
-	}
-	return withCode(4, &planTooLargeError{size, pieces})
+	return nil
 }
 
 // checkMoves enforces that the request znode holds one plan, and a partition one move.
@@ -171,7 +159,7 @@ func (a byZnode) elect(ctx context.Context, e election) ([]result, error) {
 		return nil, fmt.Errorf("there is no partition %s", brief.List(e.missing))
 	case len(e.needed) == 0:
 		return e.expected, nil
-	case len(data) > planRoom:
+	case len(data) > planfile.ZnodeRoom:
 		return nil, refused("%d partitions do not fit into %s: name fewer with --path-to-json-file, or use --bootstrap-server", len(e.needed), zkpaths.PreferredElection)
 	}
 	_, busy, err := znodes.Get(ctx, a.z, zkpaths.PreferredElection) // a dry run learns nothing from its write

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -96,7 +97,7 @@ func TestFitsZnode(t *testing.T) {
 			high = n - 1
 		}
 	}
-	if size := len(zkpaths.EncodeReassignments(moves(fits))); size > planRoom || size < planRoom-200 {
+	if size := len(zkpaths.EncodeReassignments(moves(fits))); size > planfile.ZnodeRoom || size < planfile.ZnodeRoom-200 {
 		t.Errorf("%d moves of %d bytes fit", fits, size)
 	}
 	for n, want := range map[int]int{fits + 1: 2, 2*fits - 1000: 2, 3*fits + 100: 4} {

@@ -15,6 +15,7 @@ func rehearseCommand() *cobra.Command {
 		Long: `Carry out a change on a copy of the cluster's metadata, with this program's
 controller, and report who leads afterwards, what gets stuck and what it costs.
 Nothing is written to the cluster. The exit code is 1 if the change is not safe.
+Warnings, such as a partition that is offline during a restart, leave it at 0.
 
 ZooKeeper does not show the brokers' static settings. Give their
 server.properties with --config; the report lists the values that it assumed.`,

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -37,7 +39,7 @@ func (run *rehearsalRun) execute(cmd *cobra.Command, read changeReader) error {
 	}
 	tree, from, err := run.copyTree(cmd)
 	if err != nil {
-		return err
+		return reportUnread(cmd, from, err)
 	}
 	if run.options.Settings, err = rehearsalSettings(from.config); err != nil {
 		return err
@@ -80,32 +82,47 @@ func (run *rehearsalRun) checkOutputs(cmd *cobra.Command) error {
 	return nil
 }
 
-// copyTree reads the cluster. The session is closed when it returns.
+var errNoCluster = errors.New("no Kafka cluster")
+
+// copyTree reads the cluster and closes the session. If connecting or reading
+// fails, from still describes the source.
 func (run *rehearsalRun) copyTree(cmd *cobra.Command) (tree *survey.Tree, from *reading, err error) {
-	err = run.from.read(cmd, func(ctx context.Context, r *reading) (err error) {
-		from = r
-		if tree, _ = r.tree.(*survey.Tree); tree != nil {
-			return nil
-		}
-		if run.after != "" {
-			tree, err = survey.Copy(ctx, r.tree, survey.KafkaRoots())
-		} else {
-			tree, err = rehearsal.ReadTree(ctx, r.tree)
-		}
-		if err != nil {
-			return withCode(3, fmt.Errorf("read the cluster: %w", err))
-		}
-		return nil
-	})
+	ctx, cancel := context.WithTimeoutCause(cmd.Context(), run.from.timeout, timeLimit(run.from.timeout))
+	defer cancel()
+	if from, err = run.from.open(cmd); err != nil {
+		return nil, from, err
+	}
+	defer from.close()
+	defer showProgress(cmd.ErrOrStderr(), "reading the cluster")()
+	switch tree, _ = from.tree.(*survey.Tree); {
+	case tree != nil:
+	case run.after != "":
+		tree, err = survey.Copy(ctx, from.tree, survey.KafkaRoots())
+	default:
+		tree, err = rehearsal.ReadTree(ctx, from.tree)
+	}
 	if err != nil {
-		return nil, nil, err
+		return nil, from, timedOut(ctx, withCode(3, fmt.Errorf("read the cluster: %w", err)))
 	}
 	parent, _ := tree.Get(zkpaths.Brokers)
 	if _, ok := tree.Get(zkpaths.BrokerTopics); !ok && parent.Code == zkpaths.OK {
-		return nil, nil, withCode(3, fmt.Errorf("%s%s has no Kafka cluster: %s is missing; check the chroot, or run doctor to find it",
-			from.info.Address, from.info.Chroot, zkpaths.BrokerTopics))
+		return nil, from, withCode(3, fmt.Errorf("%s%s has %w: %s is missing; check the chroot, or run doctor to find it",
+			from.info.Address, from.info.Chroot, errNoCluster, zkpaths.BrokerTopics))
 	}
 	return tree, from, nil
+}
+
+// reportUnread prints the JSON or YAML report for a source that could not be
+// read, and returns err. For people, the error says it all.
+func reportUnread(cmd *cobra.Command, from *reading, err error) error {
+	exit, format := exitWord(cmd, err), flagsOf(cmd).text("output")
+	if errors.Is(err, errNoCluster) {
+		exit = report.NotACluster
+	}
+	if from == nil || exit == report.Usage || format == "table" {
+		return err
+	}
+	return cmp.Or(printData(cmd.OutOrStdout(), format, rehearsal.Unread(from.info, exit, err), nil, nil), withCode(exit.Code(), err))
 }
 
 // rehearse runs the rehearsal and writes the files of --record and --after.
@@ -124,7 +141,7 @@ func (run *rehearsalRun) rehearse(cmd *cobra.Command, tree *survey.Tree, change 
 		}()
 		run.options.NewController = recorder.NewController
 	}
-	run.options.After, run.options.Connect = run.after != "", from.connect
+	run.options.After, run.options.Connect, run.options.InferVersion = run.after != "", from.connect, true
 	rep, err := rehearsal.Run(cmd.Context(), tree, change, run.options)
 	if err != nil {
 		return nil, err

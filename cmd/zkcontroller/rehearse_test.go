@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/rehearsal"
+	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -112,6 +113,15 @@ func TestRehearse(t *testing.T) {
 			rehearsed(t, "rehearse "+line+file, 2)
 		}
 		rehearsed(t, "rehearse failover"+live+"/config", 3, "no Kafka cluster")
+	})
+	t.Run("unread source", func(t *testing.T) {
+		for flags, want := range map[string]report.Exit{"/config": report.NotACluster, "/absent": report.NotACluster, " --timeout 1ns": report.Unreachable} {
+			var r rehearsal.Report
+			out := rehearsed(t, "rehearse stop 11 -o json"+live+flags, 3, `"accepted": false`, `"moves": {}`)
+			if err := json.Unmarshal([]byte(out), &r); err != nil || r.Exit != want || r.Complete || r.Source.Address == "" {
+				t.Errorf("%s: %v\n%s", flags, err, out)
+			}
+		}
 	})
 }
 

@@ -25,14 +25,17 @@ type Failover struct{}
 const replicateFirst = "give them an in-sync replica on another broker first"
 
 func (c Stop) rehearse(r *rehearsal) {
-	for _, id := range r.checkBrokers(c.Brokers) {
+	ids := r.checkBrokers(c.Brokers)
+	for _, id := range ids {
 		r.blame(report.Error, "", func() { r.shutDown(id) }, id)
 	}
+	r.checkStalledMoves(ids)
 }
 
 func (c Lose) rehearse(r *rehearsal) {
 	ids := r.checkBrokers(c.Brokers)
 	r.blame(report.Error, "", func() { r.unregister(ids...) }, ids...)
+	r.checkStalledMoves(ids)
 }
 
 func (c Restart) rehearse(r *rehearsal) {
@@ -63,13 +66,28 @@ func (r *rehearsal) checkBrokers(ids []kafka.BrokerID) (distinct []kafka.BrokerI
 			distinct = append(distinct, id)
 		}
 	}
-	if r.failed() {
+	if r.has("unknown-broker", report.Error) {
 		return nil
 	}
-	if c := r.report.Controller; c != nil && slices.Contains(ids, c.ID) {
+	if c := r.report.Controller; c == nil {
+		r.fail("no-controller", zkpaths.Controller, "no controller is known to be in charge, and without one no leader would move", "run doctor on the same source")
+	} else if slices.Contains(ids, c.ID) {
+		r.checkRequestZnode() // the next controller reads it
 		r.limit("broker %d is the controller: the failover that follows is not included (see rehearse failover)", c.ID)
 	}
 	return distinct
+}
+
+// checkStalledMoves warns of the moves in progress that need a broker that is gone.
+func (r *rehearsal) checkStalledMoves(gone []kafka.BrokerID) {
+	for _, tp := range r.state().MovingPartitions() {
+		p := r.state().Partition(tp)
+		for _, id := range gone {
+			if p != nil && slices.Contains(p.Assignment.Target(), id) {
+				r.warn("never-completes", tp.String(), "the move in progress would not end until "+brokerName(id)+" is back", "wait for the move, or cancel it")
+			}
+		}
+	}
 }
 
 // blame calls remove and reports the partitions that it leaves without a leader.

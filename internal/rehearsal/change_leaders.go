@@ -5,6 +5,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/decide"
+	"github.com/zkcontroller/zkcontroller/internal/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -72,7 +73,7 @@ func (r *rehearsal) electByZnode(tps []kafka.TopicPartition) (results []events.E
 	case len(needed) == 0 || slices.ContainsFunc(results, unknown): // the live command writes nothing
 	case r.cluster.Elections.Status != survey.Missing:
 		r.fail("refused", path, "the request znode exists", "wait until the controller has removed it")
-	case len(data) > znodeRoom:
+	case len(data) > planfile.ZnodeRoom:
 		r.fail("plan-too-large", "plan", report.Counted(len(needed), "partition")+" do not fit into "+path, "name fewer, or go through brokers")
 	case r.write(zkpaths.Write{Op: zkpaths.Create, Path: path, Data: data}):
 		r.settle()

@@ -29,10 +29,17 @@ type Alter struct {
 	DeleteConfig []string
 }
 
+// coordinatorTopics says what Kafka keeps in its own topics. It finds an entry by
+// a hash modulo the number of partitions.
+var coordinatorTopics = map[string]string{kafka.OffsetsTopic: "committed offsets", "__transaction_state": "transaction states"}
+
 func (c Delete) rehearse(r *rehearsal) {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(c.Topics))) {
 		if c.IfExists && r.cluster.Topic(name) == nil || !r.answered(name, r.deleteTopic(name)) {
 			continue
+		}
+		if holds := coordinatorTopics[name]; holds != "" {
+			r.fail("internal-topic", name, "all "+holds+" would be lost", "")
 		}
 		if _, code := r.zk.Tree.Exists(zkserver.Who{}, zkpaths.TopicPath(name)); code != zkserver.NoNode {
 			r.fail("deletion-waits", name, "the deletion would not end: "+r.stuckDeletion(name).Why, "bring those brokers back, or move the replicas off them first")
@@ -62,6 +69,9 @@ func (c Alter) rehearse(r *rehearsal) {
 	for _, name := range c.Topics {
 		if !r.answered(name, c.alter(r, name)) {
 			continue
+		}
+		if holds := coordinatorTopics[name]; holds != "" && c.Partitions != 0 {
+			r.fail("internal-topic", name, "brokers would look for "+holds+" in the wrong partitions after their next restart", "")
 		}
 		for _, p := range r.state().Topic(name).Partitions() {
 			if !p.HasLeadership && r.cluster.Partition(p.TopicPartition) == nil {

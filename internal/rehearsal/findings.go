@@ -3,6 +3,7 @@ package rehearsal
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,7 +11,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/doctor"
 	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // findings merges the findings that differ only in what they are about.
@@ -73,9 +76,31 @@ func (r *rehearsal) reportProblems() {
 	}
 	examined, _ := doctor.Examine(r.ctx, r.tree, doctor.Options{Connect: r.opts.Connect}) // fails only if interrupted
 	for _, f := range examined.Findings {
-		if unusable[f.About] {
+		if unusable[f.About] || slices.ContainsFunc(f.All, func(about string) bool { return unusable[about] }) {
 			r.report.Findings = append(r.report.Findings, f)
 		}
+	}
+}
+
+// reportHidden reports the unreadable directories that a survey does not read.
+// A copy lacks their children, which would pass for missing.
+func (r *rehearsal) reportHidden() {
+	dirs := []string{zkpaths.Admin, zkpaths.Brokers, zkpaths.Config}
+	for _, t := range r.cluster.Topics {
+		for _, p := range t.Partitions {
+			if p.State.Status == survey.Missing {
+				dirs = append(dirs, path.Dir(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})))
+			}
+		}
+	}
+	dirs = slices.DeleteFunc(dirs, func(dir string) bool {
+		z, _ := r.tree.Get(dir)
+		return z.Code == zkpaths.OK
+	})
+	if len(dirs) > 0 {
+		f := report.NewFinding("no-auth", report.Error, "the znodes below it cannot be listed, and the result depends on them", dirs...)
+		f.Remedy = []report.Remedy{{Do: "read the cluster with the brokers' credentials"}}
+		r.report.Findings, r.report.Complete = append(r.report.Findings, f), false
 	}
 }
 

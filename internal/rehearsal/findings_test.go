@@ -20,7 +20,7 @@ var (
 	byZnode = Options{ByZnode: true}
 	old     = Settings{Version: kafka.V2_2IV0, MinISR: 1}
 	pay     = []string{"pay"}
-	offline = []edit{without("/brokers/ids/12"), state(log0, -1, 12)}
+	offline = []edit{without("/brokers/ids/12"), state(log0, -1, 12), state(kafka.TopicPartition{Topic: "pay", Partition: 1}, 13, 13, 11)}
 )
 
 var findingCases = map[string]struct {
@@ -42,7 +42,7 @@ var findingCases = map[string]struct {
 	"beside it":         {[]edit{moving}, plan(log0, 11, 13), byZnode, ""},
 	"additional":        {[]edit{moving}, Reassign{plan(pay0, 11, 13, 14).Moves, true}, Options{}, ""},
 	"the same again":    {[]edit{moving}, Reassign{plan(pay0, 12, 13, 14).Moves, true}, Options{}, ""},
-	"request znode":     {[]edit{set(zkpaths.ReassignPartitions, requested)}, plan(log0, 11, 13), byZnode, "error reassignment-in-progress /admin/reassign_partitions"},
+	"request znode":     {[]edit{set(zkpaths.ReassignPartitions, requested)}, plan(log0, 11, 13), byZnode, "error reassignment-in-progress /admin/reassign_partitions|warning controller-behind pay-0"},
 	"replaced znode":    {[]edit{moving, set(zkpaths.ReassignPartitions, requested)}, Cancel{}, byZnode, "warning differs-from-kafka /admin/reassign_partitions"},
 	"bad entry":         {[]edit{set(zkpaths.ReassignPartitions, strings.Replace(requested, "14", "13", 1))}, Failover{}, Options{}, "warning differs-from-kafka pay-0"},
 	"too large":         {nil, Reassign{Moves: slices.Repeat(plan(pay0, 12, 13, 14).Moves, 25_000)}, byZnode, "error plan-too-large plan: 2 pieces"},
@@ -55,7 +55,7 @@ var findingCases = map[string]struct {
 	"unclean, asked":    {offline, Elect{Unclean: true}, Options{}, "warning unclean-election log-0"},
 	"unclean, enabled":  {offline, Alter{Topics: []string{"log"}, SetConfig: map[string]string{uncleanKey: "true"}}, Options{}, "error unclean-election log-0"},
 	"unclean, static":   {[]edit{state(log0, 11, 11)}, Stop{ids{11}}, Options{Settings: Settings{Version: kafka.V3_9IV0, MinISR: 1, UncleanElection: true}}, "error unclean-election log-0"},
-	"no live replica":   {[]edit{solo(19)}, Elect{Unclean: true}, Options{}, "error never-completes solo-0: 19"},
+	"no live replica":   {[]edit{solo(19), state(kafka.TopicPartition{Topic: "solo"}, -1, 19)}, Elect{Unclean: true}, Options{}, "error never-completes solo-0: 19"},
 	"lagging follower":  {[]edit{state(log0, 11, 11)}, Stop{ids{11}}, Options{}, "error would-lose-leader broker 11: log-0"},
 	"it catches up":     {[]edit{state(log0, 11, 11)}, Stop{ids{11}}, Options{CatchUp: CatchUpAll}, ""},
 	"offline before":    {offline, Lose{ids{14}}, Options{}, ""},

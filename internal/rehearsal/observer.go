@@ -19,6 +19,10 @@ type observer struct {
 	configs    map[string]map[string]string        // of the topics that the change configures
 	current    Step
 	lastPath   string // of the last write
+
+	// reliesOnMinISR is set if an ISR shrank to one replica, and only the
+	// assumed default of min.insync.replicas allows that.
+	reliesOnMinISR bool
 }
 
 // znodeState is what ZooKeeper says about a partition. It has no replicas if the
@@ -37,12 +41,13 @@ type partition struct {
 	kafka.TopicPartition
 	before, now znodeState
 
-	wasLeaderless, wasUnderMin bool // before the change, which is then not to blame
-	touched                    bool
-	unclean                    bool    // a leader came from outside the ISR
-	window                     *Window // the one that is open
-	epochs                     int32   // how often the leader epoch was raised
-	takeoverEpochs             int32   // see noteTakeoverEpochs
+	wasLeaderless  bool // before the change, which is then not to blame
+	wasShort       int  // the shortfall before the change
+	touched        bool
+	unclean        bool    // a leader came from outside the ISR
+	window         *Window // the one that is open
+	epochs         int32   // how often the leader epoch was raised
+	takeoverEpochs int32   // see noteTakeoverEpochs
 }
 
 // partition returns the record of tp. The first call notes the partition's
@@ -67,7 +72,9 @@ func (r *rehearsal) partition(tp kafka.TopicPartition) *partition {
 func (r *rehearsal) rebase(p *partition) {
 	p.before, p.window, p.epochs, p.unclean = p.now, nil, 0, false
 	p.wasLeaderless = p.now.hasState && !r.running(p.now.Leader)
-	p.wasUnderMin = p.now.hasState && r.underMinISR(p)
+	if p.wasShort = 0; p.now.hasState {
+		p.wasShort = r.shortfall(p)
+	}
 }
 
 // resetBaseline makes the present state the one that the report compares with.
@@ -75,6 +82,7 @@ func (r *rehearsal) resetBaseline() {
 	for _, p := range r.partitions {
 		r.rebase(p)
 	}
+	r.reliesOnMinISR = false
 	rep := r.report
 	rep.Steps, rep.StepList, rep.WriteList, rep.Windows = 0, nil, nil, []*Window{}
 	rep.Writes, rep.Requests = map[string]int{}, map[kafka.BrokerID]*Requests{}

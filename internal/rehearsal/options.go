@@ -2,13 +2,17 @@ package rehearsal
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // A Change is one of [Reassign], [Cancel], [Elect], [Stop], [Lose], [Restart],
@@ -31,16 +35,42 @@ type Settings struct {
 	Origins map[string]string
 }
 
-const minISRKey = "min.insync.replicas"
+const (
+	minISRKey  = "min.insync.replicas"
+	versionKey = "inter.broker.protocol.version"
+)
 
 // DefaultSettings returns the defaults of Kafka 3.9.
 func DefaultSettings() Settings {
 	return Settings{Version: kafka.V3_9IV0, MinISR: 1, DeleteTopics: true}
 }
 
+// inferVersion returns s with a version that fits c. A controller enables /feature
+// from 2.7 on, and gives every topic an id from 2.8 on.
+func (s Settings) inferVersion(c *survey.Cluster) Settings {
+	var origin string
+	hasID := func(t survey.Topic) bool { return !t.Payload.ID.IsZero() }
+	readable := func(t survey.Topic) bool { return t.Status == survey.Present }
+	switch f := c.Features; {
+	case s.Origins[versionKey] != "" || f.Status == survey.Unusable:
+		return s
+	case f.Payload.Status != zkpaths.FeaturesEnabled:
+		s.Version, origin = kafka.V2_6IV0, "at most: /feature is not enabled"
+	case slices.ContainsFunc(c.Topics, readable) && !slices.ContainsFunc(c.Topics, hasID):
+		s.Version, origin = kafka.V2_7IV2, "no topic has an id"
+	default:
+		return s
+	}
+	origins := map[string]string{}
+	maps.Copy(origins, s.Origins)
+	origins[versionKey] = origin
+	s.Origins = origins
+	return s
+}
+
 func (s Settings) assumptions() []Assumption {
 	all := []Assumption{
-		{Key: "inter.broker.protocol.version", Value: s.Version.String()},
+		{Key: versionKey, Value: s.Version.String()},
 		{Key: "unclean.leader.election.enable", Value: strconv.FormatBool(s.UncleanElection)},
 		{Key: minISRKey, Value: strconv.Itoa(s.MinISR)},
 		{Key: "delete.topic.enable", Value: strconv.FormatBool(s.DeleteTopics)},
@@ -72,6 +102,10 @@ type Options struct {
 	Steps, Writes, After bool // fill in StepList, WriteList and After of the report
 
 	Connect []string // flags such as --zookeeper, for the commands in remedies
+
+	// InferVersion lowers Settings.Version, unless it has an origin, to the
+	// highest that the tree allows.
+	InferVersion bool
 
 	// Findings are those of the caller's input, such as a plan file. If one is
 	// an error, nothing is rehearsed.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -67,15 +68,12 @@ func (r *rehearsal) checkNames(row events.ReassignmentRow) bool {
 
 // checkPlanSize reports whether moves fit into the request znode.
 func (r *rehearsal) checkPlanSize(moves []zkpaths.Reassignment) bool {
-	size := len(zkpaths.EncodeReassignments(moves))
-	if size > znodeRoom {
-		r.fail("plan-too-large", "plan", fmt.Sprintf("the plan has %d bytes as a znode and needs at least %d pieces", size, size/znodeRoom+1), "split it, or go through brokers")
+	size, pieces := planfile.ZnodeSize(moves)
+	if pieces > 1 {
+		r.fail("plan-too-large", "plan", fmt.Sprintf("the plan has %d bytes as a znode and needs at least %d pieces", size, pieces), "split it, or go through brokers")
 	}
-	return size <= znodeRoom
+	return pieces == 1
 }
-
-// znodeRoom is the largest request znode: the client's request limit less path and headers.
-const znodeRoom = 1_000_000 - 1024
 
 // checkRequestZnode warns if the cluster's request znode is one that Kafka mishandles.
 func (r *rehearsal) checkRequestZnode() {

@@ -37,6 +37,24 @@ type Report struct {
 	limits []string
 }
 
+func newReport(c *survey.Cluster, assumed []Assumption) *Report {
+	return &Report{
+		Header: report.NewHeader("rehearse", c), Cluster: c, Assumed: assumed,
+		Predicted: map[string]string{}, Moves: map[string]*Move{}, Offline: []string{}, Windows: []*Window{}, Stuck: []Stuck{},
+		Requests: map[kafka.BrokerID]*Requests{}, Writes: map[string]int{},
+		Takeover: Takeover{Writes: map[string]int{}, Moves: map[string]*Move{}},
+	}
+}
+
+// Unread returns the report for a source that could not be read.
+func Unread(source report.Source, exit report.Exit, why error) *Report {
+	r := newReport(new(survey.Cluster), []Assumption{})
+	r.Source, r.Exit, r.Complete, r.Accepted = source, exit, false, new(false)
+	r.answer = "not rehearsed: " + why.Error()
+	r.Says = r.answer
+	return r
+}
+
 // Assumption is a setting that the result depends on and the tree does not show.
 type Assumption struct {
 	Key   string `json:"key"`

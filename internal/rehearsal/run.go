@@ -3,9 +3,7 @@ package rehearsal
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
-	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
@@ -39,13 +37,11 @@ func Run(ctx context.Context, tree *survey.Tree, change Change, opts Options) (*
 	if err != nil && ctx.Err() == nil {
 		return nil, err
 	}
-	r := &rehearsal{ctx: ctx, opts: opts, tree: tree, cluster: cluster, report: &Report{
-		Header: report.NewHeader("rehearse", cluster), Cluster: cluster, Assumed: opts.Settings.assumptions(),
-		Predicted: map[string]string{}, Moves: map[string]*Move{}, Offline: []string{}, Stuck: []Stuck{},
-		Takeover: Takeover{Writes: map[string]int{}, Moves: map[string]*Move{}},
-	}}
+	if opts.InferVersion {
+		opts.Settings = opts.Settings.inferVersion(cluster)
+	}
+	r := &rehearsal{ctx: ctx, opts: opts, tree: tree, cluster: cluster, report: newReport(cluster, opts.Settings.assumptions())}
 	r.partitions, r.configs = map[kafka.TopicPartition]*partition{}, map[string]map[string]string{}
-	r.resetBaseline()
 	if r.checkInput() && ctx.Err() == nil {
 		if err := r.load(); err != nil {
 			return nil, err
@@ -66,6 +62,7 @@ func (r *rehearsal) checkInput() bool {
 		r.report.Complete = false
 		r.reportProblems()
 	}
+	r.reportHidden()
 	if c := r.report.Controller; c != nil && c.KRaft {
 		r.fail("kraft-controller", zkpaths.Controller, "a KRaft controller is in charge, and its decisions cannot be rehearsed", "")
 		return false
@@ -85,11 +82,28 @@ func (r *rehearsal) takeOver() bool {
 	return r.ctrl.Active() && !r.halted()
 }
 
+// judgeTakeover reports the repairs that the takeover made and the live
+// controller has not. The change is rehearsed after them, so they could hide its harm.
+func (r *rehearsal) judgeTakeover() {
+	for _, p := range r.partitions {
+		switch {
+		case p.unclean:
+			r.fail("unclean-election", p.String(), "at the next failover at the latest, "+uncleanSays,
+				"bring an in-sync replica back first, or turn unclean.leader.election.enable off")
+		case r.report.Controller == nil || r.deleting(p.Topic):
+		case p.before.Leader != p.now.Leader || !p.before.Equal(p.now.ReplicaAssignment):
+			r.warn("controller-behind", p.String(), "a new controller would change the leader or replicas at once; the result assumes that this has happened",
+				"rehearse again; if this remains, run doctor")
+		}
+	}
+}
+
 func (r *rehearsal) carryOut(change Change) {
 	_, failover := change.(Failover)
 	_, cancel := change.(Cancel) // catching up first would leave nothing to cancel
 	if !failover {
 		r.noteTakeoverEpochs()
+		r.judgeTakeover()
 	}
 	r.startReplication()
 	if r.opts.CatchUp == CatchUpAll && !cancel {
@@ -113,58 +127,3 @@ func (r *rehearsal) carryOut(change Change) {
 
 // state returns the controller's view of the copy.
 func (r *rehearsal) state() *statemachine.Context { return r.ctrl.State() }
-
-// conclude sets the verdict of the report.
-func (r *rehearsal) conclude() {
-	rep := r.report
-	rep.Findings = append(rep.Findings, r.findings.list()...)
-	if r.ctx.Err() != nil {
-		rep.Exit, rep.Complete, rep.After = report.Interrupted, false, nil
-	}
-	rep.Conclude(report.Error)
-	rep.Accepted = new(!rep.Has(report.Error) && rep.Exit != report.Interrupted)
-	rep.answer = rep.verdict()
-	if r.ctrl != nil {
-		r.limit("no clients and no lag are emulated")
-		r.limit("time is counted in steps, not seconds")
-		r.limit("the controller is zkcontroller's, without automatic leader balancing")
-	}
-	rep.Says = strings.Join(append([]string{rep.answer}, rep.limits...), "; ")
-}
-
-// limit adds a remark on what the rehearsal cannot know.
-func (r *rehearsal) limit(format string, args ...any) {
-	r.report.limits = append(r.report.limits, fmt.Sprintf(format, args...))
-}
-
-// verdict returns the answer in one line. The findings must be sorted.
-func (r *Report) verdict() string {
-	switch {
-	case r.Exit == report.Interrupted:
-		return "interrupted: the rehearsal did not finish"
-	case len(r.Offline) > 0:
-		return "not safe: " + report.Counted(len(r.Offline), "partition") + " would have no leader"
-	case !*r.Accepted:
-		return "not safe: " + r.Findings[0].About + ": " + r.Findings[0].Says
-	}
-	leaders := 0
-	for _, m := range r.Moves {
-		if m.changesLeader() {
-			leaders++
-		}
-	}
-	word := "safe"
-	if !r.Complete {
-		word = "safe as far as the tree could be read"
-	} else if r.Has(report.Warning) {
-		word = "possible, with warnings"
-	}
-	if len(r.Moves) == 0 {
-		return word + ": no partition would change"
-	}
-	return fmt.Sprintf("%s: %s would change, %s would move", word, report.Counted(len(r.Moves), "partition"), report.Counted(leaders, "leader"))
-}
-
-func (m *Move) changesLeader() bool {
-	return m.LeaderBefore != m.LeaderAfter && m.PreferredBefore != kafka.NoLeader && len(m.Replicas) > 0
-}

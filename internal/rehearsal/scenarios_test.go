@@ -28,6 +28,7 @@ func TestBrokers(t *testing.T) {
 		leaders(t, r)
 		equal(t, "[{partition:log-0,what:leaderless,from:0,steps:1,ends:BrokerChange},{partition:pay-0,what:leaderless,from:0,steps:1,ends:BrokerChange}]", r.Windows)
 		equal(t, "4,[12,13],[13]", r.Writes["state"], r.Moves["pay-1"].ISRAfter, r.Moves["log-1"].ISRAfter)
+		equal(t, "1,1", r.Moves["pay-1"].LeaderEpochs, r.Moves["log-1"].LeaderEpochs)
 		equal(t, "0,0,true", r.Requests[14].LeaderAndISR, r.Requests[14].StopReplica, r.Requests[14].UpdateMetadata > 0)
 	})
 	t.Run("H-002", func(t *testing.T) {
@@ -128,7 +129,8 @@ func TestTopicsAndLeaders(t *testing.T) {
 			equal(t, "true,false,true", err == nil, strings.Contains(file.String(), "/pay"), strings.Contains(file.String(), "/topics/log"))
 		})
 		t.Run("H-006/"+way, func(t *testing.T) {
-			found(t, run(t, given(without("/brokers/ids/13")), Delete{Topics: []string{"pay"}}, o), "error deletion-waits pay: 13")
+			down := run(t, given(), Lose{ids{13}}, o).After
+			found(t, run(t, down, Delete{Topics: []string{"pay"}}, o), "error deletion-waits pay: 13")
 		})
 		t.Run("H-007/"+way, func(t *testing.T) {
 			r := run(t, given(state(pay0, 12, 11, 12, 13)), Elect{}, o)

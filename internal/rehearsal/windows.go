@@ -13,6 +13,9 @@ import (
 func (r *rehearsal) observe(event string) {
 	for _, p := range r.touched {
 		p.touched = false
+		if len(p.now.ISR) == 1 && len(p.before.ISR) > 1 && !r.reliesOnMinISR && !r.exempt(p) {
+			_, r.reliesOnMinISR = r.minISR(p)
+		}
 		what := r.condition(p)
 		if w := p.window; w != nil && w.What != what {
 			w.Steps, w.Ends, p.window = r.report.Steps-w.From, &event, nil
@@ -25,32 +28,40 @@ func (r *rehearsal) observe(event string) {
 	r.touched = r.touched[:0]
 }
 
-// condition returns what is wrong with p and was not before, or "".
+// exempt reports whether p is not in service yet or is being deleted.
+func (r *rehearsal) exempt(p *partition) bool {
+	return !p.now.hasState || r.state().Queued(p.Topic) || r.state().Topic(p.Topic) == nil
+}
+
+// condition returns what is wrong with p and is new or worse than before, or "".
 func (r *rehearsal) condition(p *partition) string {
 	led := r.running(p.now.Leader)
 	switch {
-	case !p.now.hasState || r.state().Queued(p.Topic) || r.state().Topic(p.Topic) == nil:
+	case r.exempt(p):
 		return ""
 	case !led && !p.wasLeaderless:
 		return Leaderless
-	case led && !p.wasUnderMin && r.underMinISR(p):
+	case led && r.shortfall(p) > p.wasShort:
 		return UnderMinISR
 	}
 	return ""
 }
 
-func (r *rehearsal) underMinISR(p *partition) bool {
+// shortfall returns how many live replicas the ISR of p is below its minimum.
+func (r *rehearsal) shortfall(p *partition) int {
 	inSync := 0
 	for _, id := range p.now.ISR {
 		if r.running(id) {
 			inSync++
 		}
 	}
-	return inSync < r.minISR(p)
+	least, _ := r.minISR(p)
+	return max(0, least-inSync)
 }
 
-// minISR returns the min.insync.replicas that the leader of p applies.
-func (r *rehearsal) minISR(p *partition) int {
+// minISR returns the min.insync.replicas that the leader of p applies, and
+// whether that is only the assumed default.
+func (r *rehearsal) minISR(p *partition) (n int, assumed bool) {
 	config, changed := r.configs[p.Topic]
 	if t := r.cluster.Topic(p.Topic); t != nil && !changed {
 		config = t.Config.Payload
@@ -63,10 +74,11 @@ func (r *rehearsal) minISR(p *partition) int {
 	}
 	if value != "" {
 		if n, err := strconv.Atoi(strings.TrimSpace(value)); err == nil {
-			return n
+			return n, false
 		}
 	}
-	return r.opts.Settings.MinISR
+	s := r.opts.Settings
+	return s.MinISR, s.MinISR == 1 && s.Origins[minISRKey] == ""
 }
 
 // stillLeaderless returns the partitions of the leaderless windows that are open, sorted.
