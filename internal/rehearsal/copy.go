@@ -14,9 +14,9 @@ import (
 )
 
 // load makes the copy, without /controller. Its clock starts at the newest change.
-func (r *rehearsal) load() (err error) {
+func (r *rehearsal) load(tree *survey.Tree) (err error) {
 	r.zk = sim.NewZooKeeper()
-	if r.zk.Tree, err = snapshot.ToServer(r.tree); err != nil {
+	if r.zk.Tree, err = snapshot.ToServer(tree); err != nil {
 		return fmt.Errorf("copy the tree: %w", err)
 	}
 	if r.cluster.Mtime > 0 {

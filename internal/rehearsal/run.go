@@ -43,7 +43,7 @@ func Run(ctx context.Context, tree *survey.Tree, change Change, opts Options) (*
 	r := &rehearsal{ctx: ctx, opts: opts, tree: tree, cluster: cluster, report: newReport(cluster, opts.Settings.assumptions())}
 	r.partitions, r.configs = map[kafka.TopicPartition]*partition{}, map[string]map[string]string{}
 	if r.checkInput() && ctx.Err() == nil {
-		if err := r.load(); err != nil {
+		if err := r.load(r.excerpt(change)); err != nil {
 			return nil, err
 		}
 		if r.takeOver() {
