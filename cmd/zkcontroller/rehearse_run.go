@@ -72,7 +72,10 @@ func (run *rehearsalRun) checkOutputs(cmd *cobra.Command) error {
 		if dir, err := os.Stat(filepath.Dir(name)); name == "-" || err != nil || !dir.IsDir() {
 			return usageError("--%s %s: name a file in a directory that exists", output, name)
 		}
-		a, _ := os.Stat(name)
+		a, err := os.Stat(name)
+		if err == nil && a.IsDir() {
+			return usageError("--%s %s is a directory; name a file", output, name)
+		}
 		for _, other := range flags[i+1:] {
 			if b, _ := os.Stat(f.text(other)); os.SameFile(a, b) || filepath.Clean(name) == filepath.Clean(f.text(other)) {
 				return usageError("--%s and --%s both name %s; choose another file", output, other, name)

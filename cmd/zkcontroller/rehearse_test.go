@@ -112,6 +112,7 @@ func TestRehearse(t *testing.T) {
 			"grow --topic pay", "delete", "elect preferred", "reassign --reassignment-json-file absent.json"} {
 			rehearsed(t, "rehearse "+line+file, 2)
 		}
+		rehearsed(t, "rehearse stop 11 --after ."+file, 2, "is a directory")
 		rehearsed(t, "rehearse failover"+live+"/config", 3, "no Kafka cluster")
 	})
 	t.Run("unread source", func(t *testing.T) {

@@ -51,7 +51,11 @@ func (r *Report) verdict(provisos []string) string {
 	case len(r.Offline) > 0:
 		return "not safe: " + report.Counted(len(r.Offline), "partition") + " would have no leader"
 	case !*r.Accepted:
-		return "not safe: " + r.Findings[0].About + ": " + r.Findings[0].Says
+		f := r.Findings[0]
+		if f.Count > 1 {
+			f.About += fmt.Sprintf(" and %d more", f.Count-1)
+		}
+		return "not safe: " + f.About + ": " + f.Says
 	case !r.Complete:
 		word = "possible as far as the tree could be read"
 	case r.Has(report.Warning):
@@ -63,7 +67,7 @@ func (r *Report) verdict(provisos []string) string {
 	return word + ": " + r.effect()
 }
 
-// effect sums up the moves.
+// effect returns the most important consequence of an accepted change.
 func (r *Report) effect() string {
 	leaders, deleted := 0, 0
 	for _, m := range r.Moves {
@@ -73,7 +77,13 @@ func (r *Report) effect() string {
 			leaders++
 		}
 	}
+	unavailable := map[string]bool{}
+	for _, w := range r.Windows {
+		unavailable[w.Partition] = true
+	}
 	switch {
+	case len(unavailable) > 0:
+		return report.Counted(len(unavailable), "partition") + " would refuse writes for a time"
 	case len(r.Moves) == 0:
 		return "no partition would change"
 	case deleted > 0:
