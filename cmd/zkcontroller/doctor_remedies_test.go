@@ -224,7 +224,7 @@ var ailments = []struct {
 	{"D-048", "leaders-unbalanced", func(p *patient) {
 		p.hang() // or automatic balancing might come first
 		p.replace(patientLog, "11,12", "12,11")
-		p.afterwards = func() { p.settle("status", "elections +1: log-0"); p.remove(zkpaths.Controller) }
+		p.afterwards = func() { p.want("status", 0, "elections +1: log-0"); p.remove(zkpaths.Controller) }
 	}},
 	{"D-055", "persistent-registration", func(p *patient) {
 		data := p.ZooKeeper.Data("/brokers/ids/14")
