@@ -42,7 +42,7 @@ func (a byZnode) create(ctx context.Context, t newTopic) error {
 		return topicError(err)
 	}
 	planner.DefaultPartitions, planner.DefaultReplication = int32(a.defaultPartitions), int16(a.defaultReplication)
-	// The configuration is left to checkConfigIn, which finds out whether there is tiered storage.
+	// The configuration is left to checkConfig, which finds out whether there is tiered storage.
 	req := events.NewTopic{Name: t.name, Partitions: int32(t.partitions), ReplicationFactor: int16(t.factor)}
 	if t.rows != nil {
 		req.Assignment = map[int32][]kafka.BrokerID{}
@@ -54,7 +54,7 @@ func (a byZnode) create(ctx context.Context, t newTopic) error {
 	if payload.Partitions, err = planner.Topic(req); err != nil {
 		return responseError(refusal.Fields(err))
 	}
-	if err := checkConfigIn(ctx, a.z, t.config); err != nil {
+	if err := a.checkConfig(ctx, nil, t.config); err != nil {
 		return err
 	}
 	return topicError(znodes.CreateTopic(ctx, a.z, t.name, payload, kafka.UnderstoodTopicConfigs(t.config), assembly.RandomTopicID()))
@@ -118,22 +118,22 @@ func (a byZnode) alterConfig(ctx context.Context, name string, set map[string]st
 			}
 			delete(config, key)
 		}
-		if tiered, _ := kafka.ParseBool(have[kafka.RemoteStorage]); tiered { // so the brokers have tiered storage
-			if why := kafka.CheckTieredTopicConfigs(config); why != "" {
-				return nil, errors.New(why)
-			}
-			return config, nil
-		}
-		return config, checkConfigIn(ctx, a.z, config)
+		return config, a.checkConfig(ctx, have, config)
 	}))
 }
 
-// checkConfig refuses a configuration that a broker would ignore or fail on.
-func checkConfig(config map[string]string) error {
-	if tiered, _ := kafka.ParseBool(config[kafka.RemoteStorage]); tiered {
-		return fmt.Errorf("configuration %s: ZooKeeper does not show whether the brokers have tiered storage; use --bootstrap-server", kafka.RemoteStorage)
+// checkConfig refuses a configuration that a broker would ignore or fail on. Switching
+// tiered storage on requires the topic that brokers with tiered storage create.
+func (a byZnode) checkConfig(ctx context.Context, old, config map[string]string) error {
+	wasOn, _ := kafka.ParseBool(old[kafka.RemoteStorage])
+	if on, _ := kafka.ParseBool(config[kafka.RemoteStorage]); on && !wasOn {
+		if _, tiered, err := znodes.Get(ctx, a.z, zkpaths.TopicPath("__remote_log_metadata")); err != nil {
+			return err
+		} else if !tiered {
+			return fmt.Errorf("configuration %s: ZooKeeper does not show whether the brokers have tiered storage; use --bootstrap-server", kafka.RemoteStorage)
+		}
 	}
-	if why := kafka.CheckTopicConfigs(config); why != "" {
+	if why := kafka.CheckTieredTopicConfigs(config); why != "" {
 		return errors.New(why)
 	}
 	return nil

@@ -184,8 +184,8 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	defer changes.printTo(out)()
 	select {
 	case <-ctx.Done():
-	case <-zk.failed:
-		return zk.why
+	case <-zk.failed.Done():
+		return context.Cause(zk.failed)
 	case <-cluster.Done():
 		return errors.Join(errors.New("all brokers have stopped"), cluster.Err())
 	}

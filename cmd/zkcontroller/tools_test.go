@@ -256,7 +256,7 @@ func TestToolMessages(t *testing.T) {
 	if got, err := parsePairs([]string{"retention.ms = 5"}); got["retention.ms"] != "5" {
 		t.Errorf("%q, %v", got, err)
 	}
-	if err := checkConfig(map[string]string{"retention.ms": "7d"}); !strings.Contains(fmt.Sprint(err), "whole number") {
+	if err := (byZnode{}).checkConfig(t.Context(), nil, map[string]string{"retention.ms": "7d"}); !strings.Contains(fmt.Sprint(err), "whole number") {
 		t.Error(err)
 	}
 }

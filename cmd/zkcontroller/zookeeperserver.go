@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -94,16 +95,14 @@ func serveZooKeeper(ctx context.Context, cfg *zkserver.ZooCfg, log *logrus.Logge
 	for _, w := range cfg.Warnings {
 		log.Warn(w)
 	}
-	if os.Getenv("GOGC") == "" {
-		defer zkserver.TuneGC(nil)()
-	}
+	defer tuneGC(nil)()
 	z, err := startZooKeeper(cfg, log)
 	if err != nil {
 		return err
 	}
 	select {
-	case <-z.failed:
-		err = z.why
+	case <-z.failed.Done():
+		err = context.Cause(z.failed)
 	case <-ctx.Done():
 		log.WithField("why", context.Cause(ctx)).Info("leaving")
 	}
@@ -174,9 +173,8 @@ type zookeeper struct {
 	server  *zkserver.Server
 	ports   []net.Listener
 	serving sync.WaitGroup
-	failed  chan struct{} // closed when a listener fails
-	why     error         // set before failed is closed
-	failing sync.Once
+	failed  context.Context // canceled with the error of the first listener that fails
+	fail    context.CancelCauseFunc
 	once    sync.Once
 	err     error
 }
@@ -192,7 +190,8 @@ func startZooKeeper(cfg *zkserver.ZooCfg, log *logrus.Logger) (*zookeeper, error
 	if o.ClientPort == 0 && cfg.ClientAddr != "" {
 		o.ClientPort = ports[0].Addr().(*net.TCPAddr).Port
 	}
-	z := &zookeeper{ports: ports, failed: make(chan struct{})}
+	z := &zookeeper{ports: ports}
+	z.failed, z.fail = context.WithCancelCause(context.Background())
 	if z.server, err = zkserver.New(o); err != nil {
 		for _, l := range ports {
 			l.Close()
@@ -203,10 +202,7 @@ func startZooKeeper(cfg *zkserver.ZooCfg, log *logrus.Logger) (*zookeeper, error
 		log.WithField("address", l.Addr().String()).Info("serving ZooKeeper")
 		z.serving.Go(func() {
 			if err := z.server.Serve(l); err != nil && !errors.Is(err, zkserver.ErrServerClosed) {
-				z.failing.Do(func() {
-					z.why = err
-					close(z.failed)
-				})
+				z.fail(err)
 			}
 		})
 	}
@@ -217,24 +213,13 @@ func startZooKeeper(cfg *zkserver.ZooCfg, log *logrus.Logger) (*zookeeper, error
 // call end.
 func (z *zookeeper) whileServing(ctx context.Context) (serving context.Context, end func()) {
 	serving, cancel := context.WithCancel(ctx)
-	go func() {
-		select {
-		case <-z.failed:
-			cancel()
-		case <-serving.Done():
-		}
-	}()
-	return serving, cancel
+	stop := context.AfterFunc(z.failed, cancel)
+	return serving, func() { stop(); cancel() }
 }
 
 // cause returns the error of a failed listener if there is one, and err otherwise.
 func (z *zookeeper) cause(err error) error {
-	select {
-	case <-z.failed:
-		return z.why
-	default:
-		return err
-	}
+	return cmp.Or(context.Cause(z.failed), err)
 }
 
 func (z *zookeeper) address() string { return z.ports[0].Addr().String() }
