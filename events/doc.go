@@ -6,10 +6,12 @@
 // # How to add an event
 //
 //  1. Declare the type here, with the methods of [Event] and of either [Retryable] or [Request].
-//     If it has fields, implement [Detailed] too.
+//     If it has fields, implement [Detailed] too. The kinds are Kafka's, so choose the closest [Kind].
 //  2. Write its handler in package controller, and add it to the table in controller/handlers.go.
-//  3. Queue it. For a watch, add a row to listeners.Paths; the handler's read sets the watch, so
-//     Controller.failover must make that read once. Requests are queued by package endpoint.
+//  3. Queue it. Requests are queued by package endpoint. For a watch, name the znode in package zkpaths,
+//     and add a row to listeners.Paths and to listeners/testdata/watched.txt.
+//  4. The handler's read sets the watch, so make that read once in Controller.failover.
 //
 // TestEveryEvent in package controller finds the new type by itself, and fails if step 1 or 2 is incomplete.
+// TestFailoverSetsEveryWatch fails without step 4.
 package events

@@ -12,5 +12,7 @@
 //     config/table.go, and its command passes the field on.
 //  3. Run "go test ./internal/keys -rewrite" to update docs/configuration.md.
 //
-// TestTableSaysWhoActsOnAKey in cmd/zkcontroller fails if steps 1 and 2 disagree.
+// TestKeysThatBrokersReadHaveParts, or TestTableSaysWhoActsOnAKey in cmd/zkcontroller, fails
+// if steps 1 and 2 disagree. The latter compares options, so add a key that only the port
+// reads to its list notInOptions.
 package keys
