@@ -80,8 +80,21 @@ func (c *Controller) Handle(ctx context.Context, ev events.Event) {
 	c.HandleTogether(ctx, []events.Event{ev})
 }
 
-// HandleTogether handles a batch from Queue.Next: one or more events of the same type.
+// HandleTogether handles events in order. Those that Queue.Next would return together share one call of their
+// handler.
 func (c *Controller) HandleTogether(ctx context.Context, batch []events.Event) {
+	for len(batch) > 0 {
+		h, n := handlerOf(batch[0]), 1
+		for h.batched && n < len(batch) && handlerOf(batch[n]).event == h.event {
+			n++
+		}
+		c.process(ctx, batch[:n])
+		batch = batch[n:]
+	}
+}
+
+// process runs one handler, sends its requests and records the outcome.
+func (c *Controller) process(ctx context.Context, batch []events.Event) {
 	start := c.opts.Now()
 	c.stats.begin(batch[0].Kind())
 	c.rec.begin(batch)

@@ -18,7 +18,7 @@ type outbox struct {
 }
 
 // Hold runs steps and merges their requests, so that a broker receives one of each kind, with the last entry for
-// each partition (adr/0009). If steps fails, HandleTogether sends or drops the requests, depending on the error.
+// each partition (adr/0009). If steps fails, process sends or drops the requests, depending on the error.
 func (o *outbox) Hold(steps func() error) error {
 	if o.neverHold {
 		return steps()
@@ -38,6 +38,7 @@ func (o *outbox) FlushUnlessHeld() {
 	}
 }
 
+// sendBatch empties b into the brokers' queues, from which package dispatch sends.
 func (c *Controller) sendBatch(b *control.Batch) {
 	for _, a := range b.Flush(control.Sender{ID: c.opts.ID, Epoch: c.state.Epoch, Self: c.opts.Self,
 		Brokers: c.state.Brokers(), Listener: c.opts.ControlListener}) {
