@@ -9,7 +9,7 @@
 // that asked for it is gone, so each is checked against the change in flight and the
 // current run of the process.
 //
-// Followers' fetches decide about the ISR, the high watermark and acknowledgements. A
+// Followers' fetches determine the ISR, the high watermark and acknowledgements. A
 // leader writes ISR changes to ZooKeeper (profiles A and B) or sends them to the
 // controller (profile C). It writes a state znode only under its last known version,
 // is in every ISR that it proposes, and never moves the high watermark past a member

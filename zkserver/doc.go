@@ -21,7 +21,7 @@
 //
 // # Storage
 //
-// Nodes are identified by number. There is no map of paths and almost no pointer, so the
+// Nodes are identified by number. There is no map of paths and there are few pointers, so the
 // garbage collector has little to scan:
 //
 //	"/p/node-7" ── hash ──► pathIndex   one uint64 each: hash | number

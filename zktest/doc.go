@@ -21,10 +21,11 @@
 //	c := zktest.StartCluster(t, zktest.Topic("orders", 3, 2))
 //	client, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...))
 //
-// Kill, Crash, Bounce, Pause, Slow, Cut, FailLogDir and Skew inject faults into a broker;
-// Restart, Resume and Mend end them. ExpireBroker and ExpireController expire sessions, and
-// [Cluster.Fault] offers all other operations. A fault has the same effect on every broker,
-// because the controller role first moves away from the broker concerned.
+// Kill, Crash, Bounce, Pause, Slow, Cut, FailLogDir and Skew inject faults into a broker.
+// Restart undoes Kill and Crash, Resume undoes Pause and Slow, and Mend undoes Cut.
+// ExpireBroker and ExpireController expire sessions, and [Cluster.Fault] offers all other
+// operations. A fault has the same effect on every broker, because the controller role moves
+// away before a broker is stopped or made unreachable.
 //
 // A fault is in effect when its method returns, but the cluster reacts asynchronously. Wait
 // for the result with [Cluster.AwaitLeader] or [Cluster.Await].

@@ -5,7 +5,7 @@
 //
 //  1. Replicas are on the given brokers only, every partition keeps its
 //     replication factor, and its replicas are in as many racks as possible.
-//  2. The brokers have equally many replicas.
+//  2. The brokers have the same number of replicas.
 //  3. The fewest replicas are copied.
 //  4. Each topic, and the preferred leaders, are spread over the brokers.
 //

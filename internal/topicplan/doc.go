@@ -3,6 +3,6 @@
 //
 // Clients see the first check that fails, so the checks run in Kafka's order.
 // Messages that are capitalized are Kafka's, which tools compare. Every error wraps
-// the kafka.ErrorCode to answer. The package is pure: whether the topic itself
-// exists is for the caller to find out, before anything else.
+// the kafka.ErrorCode for the response. The package is pure, so the caller must
+// first check whether the topic exists.
 package topicplan

@@ -10,6 +10,6 @@
 // remedy. After a write error every Sync fails. A second process is refused. Memory use
 // does not depend on the lengths that a file declares.
 //
-// Apache refuses logs without a snapshot, so a server that starts on an empty folder must
+// Apache refuses logs without a snapshot, so a server that starts on an empty directory must
 // write one before it serves (see [Store.NeedsSnapshot]).
 package zkfiles
