@@ -159,6 +159,9 @@ func (s *reading) admit(row *FetchRow) (*partition, *remote, kafka.ErrorCode) {
 	if s.r.Replica < 0 {
 		return p, nil, kafka.NoError
 	}
+	if row.Offset > 0 && b.cannotLead(s.r.Replica) {
+		return nil, nil, kafka.NotLeaderOrFollower
+	}
 	if f := p.remote(s.r.Replica); f != nil {
 		return p, f, kafka.NoError
 	}

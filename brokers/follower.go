@@ -99,6 +99,7 @@ func (b *Broker) startFollowing(p *partition) {
 	f := b.fetcherOf(p)
 	p.follow = &following{f: f, index: len(f.parts), initial: p.log.HighWatermark(), asked: -1, askedEpoch: -1}
 	switch {
+	case !b.keepsRecords(): // nothing to truncate
 	case b.does.cutsToHW: // up to 0.10.2 (§8.4)
 		b.truncate(p, p.log.HighWatermark())
 	case b.does.startsAtEnd: // 0.11 and 1.0

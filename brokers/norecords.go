@@ -52,3 +52,9 @@ func (b *Broker) cannotFollow(p *partition, res *FetchResult) bool {
 	p.follow.failed = true
 	return true
 }
+
+// cannotLead reports whether this broker must turn away a follower that has
+// records: given the end of an empty log, the follower would delete them.
+func (b *Broker) cannotLead(replica kafka.BrokerID) bool {
+	return !b.keepsRecords() && replica != Consumer // old requests do not name the follower
+}

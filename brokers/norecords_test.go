@@ -26,6 +26,30 @@ func TestNoRecordsAcrossProcesses(t *testing.T) {
 	}
 }
 
+// OFFSET_OUT_OF_RANGE, or the end of an epoch, would make the follower truncate its log.
+func TestNoRecordsLeaderRefusesFollowerWithRecords(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, nodes, stop := separate(t, kafka.V3_9IV0, nil)
+		defer stop()
+		codes := make(chan kafka.ErrorCode, 1)
+		for offset, want := range map[int64]kafka.ErrorCode{0: kafka.NoError, 7: kafka.NotLeaderOrFollower} {
+			row := brokers.FetchRow{Partition: t0, Offset: offset, LeaderEpoch: 5, LastFetchedEpoch: kafka.NoEpoch}
+			nodes[1].Fetch(&brokers.FetchRequest{Replica: 2, Rows: []brokers.FetchRow{row}}, func(r []brokers.FetchResult) { codes <- r[0].Error })
+			if got := <-codes; got != want {
+				t.Errorf("fetch at %d: %v, want %v", offset, got, want)
+			}
+		}
+		for replica, want := range map[kafka.BrokerID]kafka.ErrorCode{
+			brokers.Consumer: kafka.NoError, brokers.DebugConsumer: kafka.NotLeaderOrFollower, 2: kafka.NotLeaderOrFollower,
+		} {
+			nodes[1].EpochEnds([]brokers.EpochQuery{{Partition: t0, LeaderEpoch: 5, Epoch: 4}}, replica, func(a []brokers.EpochAnswer) { codes <- a[0].Error })
+			if got := <-codes; got != want {
+				t.Errorf("end of an epoch for replica %d: %v, want %v", replica, got, want)
+			}
+		}
+	})
+}
+
 // byView is a Replication that drops the followers which its View reports as stopped.
 type byView struct {
 	scripted

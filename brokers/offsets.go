@@ -99,6 +99,9 @@ func (e EpochEnds) apply(b *Broker, _ time.Time) {
 	for i, q := range e.Queries {
 		answers[i] = EpochAnswer{Partition: q.Partition, Epoch: -1, EndOffset: -1}
 		p, code := b.led(q.Partition)
+		if b.cannotLead(e.Replica) {
+			code = kafka.NotLeaderOrFollower
+		}
 		if code == kafka.NoError {
 			code = p.checkEpoch(q.LeaderEpoch)
 		}
