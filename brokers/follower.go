@@ -333,6 +333,9 @@ func (b *Broker) backOff(now time.Time, p *partition) {
 // of its followers.
 func (b *Broker) backOffBriefly(now time.Time, p *partition) {
 	w := p.follow
+	if !b.keepsRecords() { // no producer waits, and early retries slow down a busy leader
+		w.refused = max(w.refused, b.logOpts.FetchBackoff/4)
+	}
 	w.refused = min(max(2*w.refused, time.Millisecond), b.logOpts.FetchBackoff)
 	w.retryAt = now.Add(w.refused)
 }
@@ -443,19 +446,21 @@ func (b *Broker) appendFailed(now time.Time, p *partition, err error) {
 
 // fetchFailed handles a partition's fetch error (spec/broker.md §8.6).
 func (b *Broker) fetchFailed(now time.Time, p *partition, code kafka.ErrorCode) {
-	log := b.about(p.tp).WithField("leader", p.leader).
-		WithField("leader_epoch", p.leaderEpoch)
+	log := func() *logrus.Entry {
+		return b.about(p.tp).WithField("leader", p.leader).WithField("leader_epoch", p.leaderEpoch)
+	}
+	if b.debugEnabled { // building the entry costs more than the fetch
+		log().WithError(code).Debug("fetch refused")
+	}
 	switch code {
 	case kafka.FencedLeaderEpoch: // current made sure that the epoch is still ours
-		b.report(log, logrus.InfoLevel, "the leader has a newer epoch: nothing is fetched until the next LeaderAndIsr")
+		b.report(log(), logrus.InfoLevel, "the leader has a newer epoch: nothing is fetched until the next LeaderAndIsr")
 		p.follow.failed = true
 	case kafka.OffsetOutOfRange:
 		p.follow.outOfRange = true
 	case kafka.UnknownLeaderEpoch, kafka.NotLeaderOrFollower, kafka.UnknownTopicOrPartition:
-		log.WithError(code).Debug("the leader does not know yet that it leads")
 		b.backOffBriefly(now, p)
 	default:
-		log.WithError(code).Debug("fetch refused")
 		b.backOff(now, p)
 	}
 }
