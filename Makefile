@@ -25,7 +25,8 @@ package: ## archives, Debian packages and checksums in dist/; TARGETS=linux/amd6
 .PHONY: quick
 quick: ## decisions, scenarios, cases and simulation: under a minute once compiled
 	$(GO) test -short . ./kafka ./zkpaths ./control ./statemachine ./reassign ./deletion ./isrnotify ./listeners \
-		./controller ./config ./brokers ./sim ./internal/spec ./internal/attack
+		./controller ./config ./brokers ./sim ./internal/spec ./internal/attack \
+		./internal/decide ./internal/topicplan ./internal/keys
 
 .PHONY: test
 test: ## everything CI runs: real servers, race, fuzz, lint, the judges in short form

@@ -3,7 +3,7 @@
 # TOPICS (10000) of 10 partitions with REPLICAS (3) replicas, our ZooKeeper and
 # controller beside them; then a storm of ISR changes (PAUSE brokers stand still,
 # 5; 0 leaves it out). Ports from PORT (32060) on, which are below those that Linux
-# gives to clients; the manners are those of
+# gives to clients; the brokers emulate the release
 # PROFILE (2.6: leaders announce their changes).
 set -euo pipefail
 cd "$(dirname "$0")/.."
