@@ -45,7 +45,7 @@ var mayImport = []importRule{
 	{"endpoint", []string{"kafka", "control", "events", "wire", "internal/refusal"}, false},
 	{"brokerport", []string{"kafka", "control", "events", "zkpaths", "brokers", "wire", "endpoint", "internal/apiversions", "internal/keys", "internal/accounts", "internal/refusal", "internal/znodes"}, false},
 	{"zkwire", nil, false},
-	{"internal/keys", []string{"kafka"}, true},
+	{"internal/keys", []string{"kafka"}, false}, // pure but for its lazily built tables
 	{"config", []string{"kafka", "internal/keys", "internal/metaproperties"}, false},
 	{"sim", anythingButCmd, false},
 	{"assembly", anythingButCmd, false},
