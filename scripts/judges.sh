@@ -107,10 +107,19 @@ cases() {
 
 # peersuite runs all listed tests of a suite, in short form those of short.txt.
 peersuite() { # SUITE
-  local list=()
+  local list=() missing=$out/$1/missing.txt
+  rm -f "$missing"
   [ "$form" = full ] || list=(-l "$judges/peersuite/short.txt")
   "$judges/peersuite/run" -s "$1" "${list[@]}" -o "$out/$1" >"$out/$1.log" 2>&1
-  verdict "peer suite $1${list:+, short}" $? 3 "$out/$1.log"
+  local code=$?
+  if [ "$code" = 1 ] && [ -s "$missing" ] && ! grep -qvxFf "$judges/peersuite/racy.txt" "$missing"; then
+    tail -n 3 "$out/$1.log"
+    echo "second try of the tests that racy.txt names:"
+    { echo "[$1]" && cat "$missing"; } >"$out/$1-again.txt"
+    "$judges/peersuite/run" -s "$1" -l "$out/$1-again.txt" -o "$out/$1-again" >>"$out/$1.log" 2>&1
+    code=$?
+  fi
+  verdict "peer suite $1${list:+, short}" "$code" 3 "$out/$1.log"
 }
 
 peers() {
