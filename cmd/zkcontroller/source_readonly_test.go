@@ -24,7 +24,7 @@ var readingCommands = []string{
 	"reassign cancel --dry-run=rehearse", "elect preferred --dry-run=rehearse --all-topic-partitions",
 	"topics delete --dry-run=rehearse --topic t000000", "topics alter --dry-run=rehearse --topic t000000 --partitions 11",
 	"zk ls /", "zk tree /", "zk get /controller", "zk acl /controller", "zk watch /controller --for 10ms",
-	"snapshot diff before --all",
+	"timeline explain t000000-0", "snapshot diff before --all",
 }
 
 // S-002: the server receives nothing but reads, also if the chroot is missing.
@@ -71,7 +71,7 @@ func withoutReads(requests map[int32]int) map[int32]int {
 	return requests
 }
 
-// The remaining commands that never write, such as those of timeline, take no ZooKeeper address.
+// The remaining commands that never write, such as timeline replay, take no ZooKeeper address.
 func TestReadingCommandsAreAllListed(t *testing.T) {
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {
