@@ -68,7 +68,7 @@ func (z *zkTool) runLine(ctx context.Context, shell *cobra.Command, line string)
 	if err != nil {
 		return withCode(2, err)
 	}
-	if len(words) > 0 && words[0] == "zk" { // as messages and help pages spell commands
+	for len(words) > 0 && (words[0] == "zkcontroller" || words[0] == "zk") { // as messages spell commands
 		words = words[1:]
 	}
 	if len(words) == 0 {
@@ -78,10 +78,7 @@ func (z *zkTool) runLine(ctx context.Context, shell *cobra.Command, line string)
 	root := &cobra.Command{Use: "zk", Short: shell.Short, Args: cobra.NoArgs, RunE: requireSubcommand, SilenceUsage: true, SilenceErrors: true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 		PersistentPreRun:  func(*cobra.Command, []string) { started = true }}
-	for _, verb := range z.verbs() {
-		verb.Example = strings.NewReplacer("zkcontroller zk ", "", "\\\n    ", "").Replace(verb.Example)
-		root.AddCommand(verb)
-	}
+	root.AddCommand(z.verbs()...)
 	root.AddCommand(&cobra.Command{Use: "exit", Aliases: []string{"quit"}, Short: "Leave the shell", Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return errLeaveShell }})
 	root.SetHelpFunc(printHelp)

@@ -79,7 +79,7 @@ func (w *zkWrite) parse(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	r.Path = paths[0]
+	r.Path, r.Connect = paths[0], connectFlags(cmd)
 	if cmd.Flags().Changed("if-version") {
 		r.IfVersion = w.version
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
@@ -19,7 +20,8 @@ type Request struct {
 	Data      []byte
 	IfVersion *int32
 	Recursive bool
-	Force     bool // skip the checks that protect Kafka
+	Force     bool     // skip the checks that protect Kafka
+	Connect   []string // the flags that lead a printed command to the same cluster
 }
 
 // RefusedError is the reason why a write was not made.
@@ -86,8 +88,8 @@ func (c *Change) prepareCreate(ctx context.Context) error {
 		return refuse(c.Path, `the node exists; "zk get" shows it and "zk set" changes it`)
 	}
 	parent, err := read(ctx, c.store, zkpaths.Exists, path.Dir(c.Path))
-	if err != nil {
-		return fmt.Errorf("the parent %w", err)
+	if err != nil && parent.Code != zkpaths.NoAuth { // creating needs no permission to read
+		return fmt.Errorf("parent: %w", err)
 	}
 	if parent.Stat.EphemeralOwner != 0 {
 		return refuse(c.Path, "its parent is ephemeral and cannot have children")
@@ -153,7 +155,8 @@ func (c *Change) String() string {
 	}
 	text := wrap("", head) + difference(c.Before, c.After) + c.Before.words("before: ") + c.After.words("after:  ")
 	if c.Note != "" {
-		text += wrap("note:   ", c.Note)
+		note, command, _ := strings.Cut(c.Note, "\n")
+		text += wrap("note:   ", note) + PrintableLines(command)
 	}
 	return text
 }

@@ -2,10 +2,10 @@ package zkshell
 
 import (
 	"context"
-	"fmt"
 	"path"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -74,7 +74,8 @@ func (c *Change) insteadOfDeleting(p string) string {
 	return ""
 }
 
-// note returns what is not obvious about the effect of the change, or "".
+// note returns what is not obvious about the effect of the change, or "". A second
+// line is a command.
 func (c *Change) note() string {
 	const rollback = "This rolls back a migration to KRaft. Stop all KRaft controllers first."
 	_, isTopic := zkpaths.ParseTopicPath(c.Path)
@@ -94,8 +95,9 @@ func (c *Change) note() string {
 	case op == zkpaths.Set && isTopic:
 		return "New partitions take effect at once, other changes after a controller election."
 	case op != zkpaths.Delete && isConfig:
-		return fmt.Sprintf("Running brokers read this only after: zk create --sequential %s '%s'",
-			zkpaths.ConfigChangePrefix, zkpaths.EncodeConfigChange(zkpaths.ConfigChange{EntityPath: entity}))
+		notify := []string{"zk", "create", "--sequential", zkpaths.ConfigChangePrefix,
+			string(zkpaths.EncodeConfigChange(zkpaths.ConfigChange{EntityPath: entity}))}
+		return "Running brokers read this only after a notification:\n" + report.Command(append(notify, c.request.Connect...)...)
 	}
 	return ""
 }

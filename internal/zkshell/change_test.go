@@ -1,0 +1,129 @@
+package zkshell
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+func serve(t *testing.T, tree *survey.Tree) *zkstore.Session {
+	s, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{surveytest.Serve(t, tree)}}, func(zkpaths.Notice) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = s.Close(context.Background()) })
+	return s
+}
+
+func create(p, data string) Request { return Request{Op: zkpaths.Create, Path: p, Data: []byte(data)} }
+func set(p, data string) Request    { return Request{Op: zkpaths.Set, Path: p, Data: []byte(data)} }
+func remove(p string) Request       { return Request{Op: zkpaths.Delete, Path: p, Recursive: true} }
+func forced(r Request) Request      { r.Force = true; return r }
+
+// write makes a change, which must fail with refusal unless that is "".
+func write(t *testing.T, store znodes.Store, r Request, refusal string) (done int) {
+	t.Helper()
+	c, err := Prepare(t.Context(), store, r)
+	if err == nil {
+		done, err = c.Apply(t.Context())
+	}
+	if (err == nil) != (refusal == "") || !strings.Contains(fmt.Sprint(err), refusal) {
+		t.Errorf("%s: got %v, want %q", r.Path, err, refusal)
+	}
+	return done
+}
+
+func TestRefusals(t *testing.T) {
+	g := surveytest.Healthy()
+	g.Put(survey.Znode{Path: "/app/locked", Code: zkpaths.NoAuth})
+	s := serve(t, g.Tree)
+	for refusal, r := range map[string]Request{
+		"cannot be deleted":       forced(remove("/")),
+		"topics delete":           remove("/brokers/topics/pay"),
+		"stop them first":         remove("/controller_epoch"),
+		"broker 12 would":         remove("/brokers/ids/12"),
+		"nothing was deleted":     remove("/app"),
+		"-R deletes":              {Op: zkpaths.Delete, Path: "/app"},
+		"no permission":           set("/app/locked", ""),
+		"its ACL":                 create("/app/locked/x", ""),
+		"parent: /no: no such":    create("/no/x", ""),
+		"ephemeral":               create("/controller/x", ""),
+		"invalid-broker-id":       create("/brokers/ids/x", ""),
+		"persistent-registration": create("/brokers/ids/9", `{"version":1,"host":"h","port":1}`),
+		"unknown-field":           create("/admin/reassign_partitions", `{"version":1,"partitions":[],"x":1}`),
+		"invalid-json":            set("/config/topics/pay", "{"),
+		"znode-too-large":         forced(create("/big", strings.Repeat("x", maxWrite))),
+	} {
+		write(t, s, r, refusal)
+	}
+	write(t, s, create("/big", strings.Repeat("x", maxWrite-4)), "")
+	write(t, s, remove("/brokers/topics/pay/partitions/1"), "")
+
+	s = serve(t, surveytest.Below("/kafka", surveytest.Healthy().Tree))
+	write(t, s, remove("/kafka/brokers/topics"), "topics delete")
+	write(t, s, remove("/kafka"), "without a registration")
+	write(t, serve(t, surveytest.New().Tree), remove("/brokers"), "")
+}
+
+func TestRollbackOfAMigration(t *testing.T) {
+	g := surveytest.Healthy()
+	g.Set(zkpaths.Controller, zkpaths.EncodeController(zkpaths.ControllerNode{Version: 2, Broker: 500, KRaftEpoch: 4}))
+	g.Set(zkpaths.Migration, zkpaths.EncodeMigration(zkpaths.MigrationState{KRaftController: 500}))
+	s, marker := serve(t, g.Tree), create("/admin/delete_topics/pay", "")
+	write(t, s, marker, "KRaft")
+	write(t, s, forced(create("/x", "")), "")
+	write(t, s, remove(zkpaths.Migration), "")
+	write(t, s, remove(zkpaths.Controller), "")
+	write(t, s, marker, "")
+}
+
+// racing is a store on which something happens right before each transaction.
+type racing struct {
+	znodes.Store
+	first func()
+}
+
+func (r racing) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
+	r.first()
+	return r.Store.Transact(ctx, writes)
+}
+
+func TestChangeAfterTheLastCheck(t *testing.T) {
+	g := surveytest.Healthy()
+	for i := range transactionSize + 5 {
+		g.Set(fmt.Sprint("/app/", i), nil)
+	}
+	s := serve(t, g.Tree)
+	after := func(r Request) racing { return racing{s, func() { write(t, s, r, "") }} }
+	write(t, after(set(zkpaths.ControllerEpoch, "6")), remove(zkpaths.Controller), "in the meantime")
+	if done := write(t, after(set("/app/0", "x")), remove("/app"), "/app/0: another"); done != transactionSize {
+		t.Errorf("%d nodes were deleted, want %d", done, transactionSize)
+	}
+}
+
+func TestWatcher(t *testing.T) {
+	s, w := serve(t, survey.NewTree()), Watcher{Path: "/a"}
+	step := func(want string, requests ...Request) {
+		t.Helper()
+		for _, r := range requests {
+			write(t, s, r, "")
+		}
+		if e, err := w.Poll(t.Context(), s); err != nil || !strings.HasSuffix(fmt.Sprint(e), want) {
+			t.Errorf("got %q, %v; want %q", e, err, want)
+		}
+	}
+	step("/a missing\n")
+	step("<nil>")
+	step("/a created, version 0\n+ x\n", create("/a", "x"))
+	step("/a recreated, version 0\n", remove("/a"), create("/a", "x"))
+	step("/a changed, version 2 (1 version not seen)\n- x\n+ z\n", set("/a", "y"), set("/a", "z"))
+	step("/a children\n+ child b\n", create("/a/b", ""))
+	step("/a deleted\n- z\n- child b\n", remove("/a"))
+}
