@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/real"
@@ -26,11 +27,12 @@ func TestDoctorsRemediesUnderKafka(t *testing.T) {
 		p.brokers = append(p.brokers, startBroker(t, p.zk, id, false, "inter.broker.protocol.version=3.9"))
 	}
 	awaitBrokers(t, p.zk, 1, 2, 3, 100)
+	await(t, "Kafka has started", func() bool { return strings.Contains(kafka.out.String(), "] started (kafka.server.KafkaServer)") })
 	client := kafkaClient(t, kafka.addr)
-	for topic, replicas := range map[string][]int32{"stuck": {1}, "ignored": {1}, "ahead": {2, 1}, "unclean": {3, 2}, "lost": {3}, "doomed": {3, 100}} {
+	for topic, replicas := range map[string][]int32{"stuck": {1}, "ignored": {1}, "ahead": {2, 1}, "unclean": {3, 2}, "lost": {3}, "doomed": {3, 100}, "plain": {3, 1}} {
 		createOn(t.Context(), t, client, topic, nil, replicas)
 	}
-	awaitHealthy(t, p.zk, 6)
+	awaitHealthy(t, p.zk, 7)
 	p.wantHealthy()
 
 	// A slow move is no fault. An entry that is added to its request is never read.
@@ -76,7 +78,7 @@ func TestDoctorsRemediesUnderKafka(t *testing.T) {
 	}
 
 	p.cure("broker-down", "broker 3")
-	awaitHealthy(t, p.zk, 6)
+	awaitHealthy(t, p.zk, 7)
 	p.cure("leaders-unbalanced", "brokers")
 	p.wantHealthy()
 	p.awaitNode("/controller", "the controller is 100")
