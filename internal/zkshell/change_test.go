@@ -48,6 +48,8 @@ func TestRefusals(t *testing.T) {
 		"cannot be deleted":       forced(remove("/")),
 		"topics delete":           remove("/brokers/topics/pay"),
 		"stop them first":         remove("/controller_epoch"),
+		"seen epoch 5":            set("/controller_epoch", "4"),
+		"refuse to start":         set("/cluster/id", `{"version":"1","id":"x"}`),
 		"broker 12 would":         remove("/brokers/ids/12"),
 		"nothing was deleted":     remove("/app"),
 		"-R deletes":              {Op: zkpaths.Delete, Path: "/app"},
@@ -64,12 +66,41 @@ func TestRefusals(t *testing.T) {
 		write(t, s, r, refusal)
 	}
 	write(t, s, create("/big", strings.Repeat("x", maxWrite-4)), "")
-	write(t, s, remove("/brokers/topics/pay/partitions/1"), "")
 
 	s = serve(t, surveytest.Below("/kafka", surveytest.Healthy().Tree))
 	write(t, s, remove("/kafka/brokers/topics"), "topics delete")
 	write(t, s, remove("/kafka"), "without a registration")
 	write(t, serve(t, surveytest.New().Tree), remove("/brokers"), "")
+}
+
+func TestOutdatedRemedies(t *testing.T) {
+	const topic = "/brokers/topics/solo"
+	assign := func(id, partitions string) Request {
+		return set(topic, `{"version":3,"topic_id":"`+id+`AECAwQFBgcICQoLDA0ODw","partitions":{`+partitions+`}}`)
+	}
+	g := surveytest.Healthy()
+	g.Topic("solo", surveytest.IDs{13}, surveytest.IDs{12})
+	g.State("pay", 7, 11, 11)
+	g.Set("/config/topics/ghost", nil)
+	s := serve(t, g.Tree)
+	write(t, s, remove("/config/topics/pay"), "the topic exists")
+	write(t, s, remove("/config/topics/ghost"), "")
+	write(t, s, remove("/brokers/topics/pay/partitions/1"), "12 leads pay-1")
+	write(t, s, remove("/brokers/topics/pay/partitions/7"), "")
+
+	write(t, s, forced(set(topic, "{")), "")
+	write(t, s, assign("A", `"0":[13]`), "12 leads solo-1")
+	write(t, s, assign("A", `"0":[13],"1":[12]`), "")
+	write(t, s, assign("B", `"0":[13],"1":[12]`), "an earlier topic")
+
+	startEmpty := []Request{assign("A", `"0":[11],"1":[12]`), remove(topic + "/partitions/0/state")}
+	for _, r := range startEmpty {
+		write(t, s, r, "13 leads solo-0")
+	}
+	write(t, s, forced(remove("/brokers/ids/13")), "")
+	for _, r := range startEmpty {
+		write(t, s, r, "")
+	}
 }
 
 func TestRollbackOfAMigration(t *testing.T) {
@@ -79,8 +110,10 @@ func TestRollbackOfAMigration(t *testing.T) {
 	s, marker := serve(t, g.Tree), create("/admin/delete_topics/pay", "")
 	write(t, s, marker, "KRaft")
 	write(t, s, forced(create("/x", "")), "")
-	write(t, s, remove(zkpaths.Migration), "")
-	write(t, s, remove(zkpaths.Controller), "")
+	for _, p := range []string{zkpaths.Migration, zkpaths.Controller} {
+		write(t, s, remove(p), "stop all KRaft controllers")
+		write(t, s, forced(remove(p)), "")
+	}
 	write(t, s, marker, "")
 }
 

@@ -2,6 +2,7 @@ package zkshell
 
 import (
 	"context"
+	"errors"
 	"path"
 	"slices"
 
@@ -16,13 +17,27 @@ func (c *Change) protect(ctx context.Context) error {
 	_, isBroker := zkpaths.ParseBrokerPath(c.Path)
 	switch {
 	case c.After == nil && (c.Path == zkpaths.Controller || c.Path == zkpaths.Migration):
-		return nil // also under a KRaft controller: this is how a migration is rolled back
+		err := znodes.Guard{Store: c.store}.Check(ctx)
+		if kraft, ok := errors.AsType[*znodes.KRaftError](err); ok {
+			return refuse(c.Path, "KRaft controller %d is in charge; to roll the migration back, stop all KRaft controllers and add --force", kraft.Controller)
+		}
+		return err
 	case c.After == nil:
 		if err := c.protectFromDeletion(ctx); err != nil {
 			return err
 		}
 	case c.After.Problem != "":
 		return refuse(c.Path, "%s; Kafka could not use this payload. Correct it, or write it with --force", c.After.Problem)
+	case c.Before != nil && c.Path == zkpaths.ControllerEpoch:
+		before, err := zkpaths.DecodeEpoch(c.seen[0].Data)
+		if after, _ := zkpaths.DecodeEpoch(c.request.Data); err == nil && after < before {
+			return refuse(c.Path, "brokers that have seen epoch %d ignore a controller with a lower one; --force lowers it", before)
+		}
+	case c.Before != nil && c.Path == zkpaths.ClusterID:
+		before, err := zkpaths.DecodeClusterID(c.seen[0].Data)
+		if after, _ := zkpaths.DecodeClusterID(c.request.Data); err == nil && after != before {
+			return refuse(c.Path, "brokers with the id %s in meta.properties would refuse to start; --force changes it", before)
+		}
 	case c.Before == nil && (isBroker || c.Path == zkpaths.Controller):
 		return refuse(c.Path, "persistent-registration: the node would never expire and would block the real one; --force creates it")
 	case c.Before == nil && path.Dir(c.Path) == zkpaths.BrokerIDs:
@@ -30,7 +45,10 @@ func (c *Change) protect(ctx context.Context) error {
 	}
 	guard := znodes.Guard{Store: c.store}
 	c.store = guard
-	return guard.Check(ctx)
+	if err := guard.Check(ctx); err != nil {
+		return err
+	}
+	return c.protectTopic(ctx)
 }
 
 // protectFromDeletion also recognizes a cluster whose chroot is not in the connect string.
