@@ -164,7 +164,8 @@ func (e *examination) examine(cmd *cobra.Command, o doctor.Options) (_ *doctor.R
 		defer limit.Stop()
 		if e.confirm > 0 {
 			o.Wait = func(ctx context.Context) error {
-				limit.Reset(time.Until(deadline.Add(e.confirm))) // the pause does not count towards --timeout
+				deadline = deadline.Add(e.confirm) // the pause does not count towards --timeout
+				limit.Reset(time.Until(deadline))
 				stopProgress()
 				e.pause(ctx, cmd.ErrOrStderr())
 				stopProgress = showProgress(cmd.ErrOrStderr(), "looking again")
@@ -182,7 +183,7 @@ func (e *examination) examine(cmd *cobra.Command, o doctor.Options) (_ *doctor.R
 	return found, err
 }
 
-// pause waits for the second look. By default it is silent unless a person is watching.
+// pause waits for the next look. By default it is silent unless a person is watching.
 func (e *examination) pause(ctx context.Context, notes io.Writer) {
 	if e.confirm > defaultConfirm || onTerminal(notes) {
 		fmt.Fprintf(notes, "looking again in %v\n", e.confirm)

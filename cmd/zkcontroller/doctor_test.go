@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-zookeeper/zk"
+
 	"github.com/zkcontroller/zkcontroller/internal/doctor"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
@@ -75,6 +77,7 @@ func TestDoctorFlags(t *testing.T) {
 		}
 		wantDiagnosis(t, "ok", surveytest.Serve(t, g.Tree), "--ignore", "no-auth@/config/users")
 	})
+	t.Run("D-053", testDoctorReadOnlyState)
 	t.Run("D-062", func(t *testing.T) {
 		g := surveytest.Healthy()
 		g.Topic("solo", surveytest.IDs{12})
@@ -113,6 +116,31 @@ func TestDoctorFlags(t *testing.T) {
 		if out, err := callDoctor(t.Context(), words...); exitCode(err) != 2 || out != "" || !strings.Contains(fmt.Sprint(err), words[0]) {
 			t.Errorf("%s: %v\n%s", flags, err, out)
 		}
+	}
+}
+
+func testDoctorReadOnlyState(t *testing.T) {
+	g := surveytest.Healthy()
+	g.Delete("/brokers/ids/11")
+	g.Controller(12)
+	g.State("pay", 0, 12, 12, 13)
+	g.State("pay", 1, 12, 12, 13)
+	g.State("log", 1, 13, 13)
+	address := surveytest.Serve(t, surveytest.Below("/k", g.Tree))
+	wantDiagnosis(t, "findings; broker-down broker 11; election-overdue log-0", address+"/k")
+	conn, _, err := zk.Connect([]string{address}, time.Minute, zk.WithLogInfo(false))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if _, err := conn.SetACL("/k"+patientState, zk.WorldACL(zk.PermRead), -1); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := conn.Set("/k"+patientState, nil, -1); !errors.Is(err, zk.ErrNoAuth) {
+		t.Fatalf("writing the state: %v", err)
+	}
+	if f := wantDiagnosis(t, "findings; broker-down broker 11; no-auth "+patientState, address+"/k").Findings[1]; !strings.Contains(f.Says, "write") {
+		t.Errorf("%+v", f)
 	}
 }
 

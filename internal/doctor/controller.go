@@ -70,7 +70,7 @@ func findKRaftController(l *look) {
 
 func findMigration(l *look) {
 	if l.c.Migration.Status == survey.Present && l.holdsAt(zkpaths.Migration) {
-		l.endMigration(l.add(zkpaths.Migration, "a migration to KRaft was begun%s; a later one would skip copying the metadata", l.age(l.c.Migration.Stat)))
+		l.endMigration(l.add(zkpaths.Migration, "a migration to KRaft was begun%s; if it was rolled back, a later one would skip copying the metadata", l.age(l.c.Migration.Stat)))
 	}
 }
 
@@ -81,6 +81,7 @@ func (l *look) endMigration(d draft) {
 	}
 	if l.kraft() {
 		commands = append(commands, l.delete(zkpaths.Controller, l.c.Controller.Stat))
+		commands = each(commands, func(command string) string { return command + " --force" })
 	}
 	d.remedy("the migration is in progress or complete", "change nothing in ZooKeeper").
 		remedy("it was rolled back and all KRaft controllers are stopped", "remove what it left; metadata that only KRaft has is lost", commands...)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
@@ -21,7 +22,7 @@ type Options struct {
 	Ignore  []Pattern
 	Since   *survey.Cluster // the same cluster at an earlier time, or nil
 
-	// Wait pauses before the second look. If it is nil, there is only one look.
+	// Wait pauses before each further look. If it is nil, there is only one look.
 	Wait func(context.Context) error
 	// Probe connects to a broker's endpoint. It may be nil, and is called concurrently.
 	Probe func(ctx context.Context, address string) error
@@ -63,45 +64,55 @@ var ErrOtherCluster = errors.New("the snapshot is of another cluster")
 // nil: if the source fails, it has what was found until then.
 func Examine(ctx context.Context, root survey.Source, o Options) (*Report, error) {
 	o.FailOn = cmp.Or(o.FailOn, report.Error)
-	first := newLook(root, o)
-	c, err := survey.Read(ctx, first.src)
+	l := newLook(root, o)
+	c, err := survey.Read(ctx, l.src)
 	if id := c.ClusterID.Payload; o.Since != nil && id != "" && cmp.Or(o.Since.ClusterID.Payload, id) != id {
 		return Unread(o.Source, report.Usage), fmt.Errorf("%w: its id is %q, not %q", ErrOtherCluster, o.Since.ClusterID.Payload, id)
 	}
-	r := first.judge(ctx, c, err)
-	err = first.err
-	if err == nil && o.Wait != nil && r.Exit == report.OK && (r.Has(report.Warning) || r.Has(o.FailOn)) {
+	r := l.judge(ctx, c, err)
+	err = l.err
+	unsure := r.Has(report.Warning) || r.Has(o.FailOn)
+	for n := 1; n < maxLooks && unsure && err == nil && o.Wait != nil && r.Exit == report.OK; n++ {
+		next := newLook(root, o)
 		var confirmed *Report
-		if confirmed, err = first.again(ctx); err == nil {
-			r = confirmed
+		if confirmed, err = next.confirm(ctx, l); err == nil {
+			l, r = next, confirmed
+			unsure = l.unconfirmed && !r.Has(report.Error)
 		}
 	}
 	if err != nil {
 		r.Exit, r.Complete = report.Unreachable, false
+		for i := range r.Findings {
+			withhold(&r.Findings[i], "no commands, because the examination is incomplete")
+		}
 	}
 	r.Conclude(o.FailOn)
-	if r.Exit == report.Incomplete && !slices.ContainsFunc(r.Unreadable, func(path string) bool { return !first.ignored[symptom{rule: "no-auth", about: path}] }) {
+	if r.Exit == report.Incomplete && !slices.ContainsFunc(r.Unreadable, func(path string) bool { return !l.ignored[symptom{rule: "no-auth", about: path}] }) {
 		r.Exit = report.OK // so that a secured cluster can be monitored without credentials
 	}
 	return r, err
 }
 
-// again takes the second look. It uses up the receiver.
-func (l *look) again(ctx context.Context) (*Report, error) {
+// maxLooks allows a third look for errors that only the second one saw. Otherwise a
+// lagging broker that dies during the pause would leave nothing to report.
+const maxLooks = 3
+
+// confirm pauses and reports what an earlier look has seen too. It uses up previous.
+func (l *look) confirm(ctx context.Context, previous *look) (*Report, error) {
 	if err := l.Wait(ctx); err != nil {
 		return nil, err
 	}
-	second := newLook(l.root, l.Options)
-	second.earlier = l.seen
-	before := l.c
-	l.facts = nil
-	before.Topics = slices.DeleteFunc(before.Topics, func(t survey.Topic) bool { return l.suspects[t.Name] })
+	l.earlier = previous.seen
+	maps.Copy(l.earlier, previous.earlier)
+	before := previous.c
+	previous.facts = nil
+	before.Topics = slices.DeleteFunc(before.Topics, func(t survey.Topic) bool { return previous.suspects[t.Name] })
 	c, err := refresh(ctx, l.src, before)
 	if err != nil {
 		return nil, err
 	}
-	r := second.judge(ctx, c, nil)
-	return r, second.err
+	r := l.judge(ctx, c, nil)
+	return r, l.err
 }
 
 // refresh reads the cluster again, except for the topics that before has. If

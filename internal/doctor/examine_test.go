@@ -58,7 +58,7 @@ func TestACLs(t *testing.T) {
 		state, others survey.ACL
 		want          string
 	}{
-		{"D-053", survey.ACL{Perms: zkwire.PermRead, Scheme: "world", ID: "anyone"}, open, "no-auth|" + logState + "|write"},
+		{"read-only", survey.ACL{Perms: zkwire.PermRead, Scheme: "world", ID: "anyone"}, open, "no-auth|" + logState + "|write"},
 		{"another owner", survey.ACL{Perms: zkwire.PermAll, Scheme: "sasl", ID: "admin"}, brokers, "no-auth|" + logState + "|write"},
 		{"secured", brokers, brokers, "election-overdue|log-0|12"},
 		{"left open", open, brokers, "election-overdue|log-0|12"},
@@ -75,19 +75,21 @@ func TestSecondLook(t *testing.T) {
 		name          string
 		before, pause func(tree)
 		want          string
+		pauses        int
 	}{
-		{"D-065", func(g tree) { g.stateless("[12]") }, func(g tree) { g.State("load", 0, 12, 12) }, ""},
-		{"one has caught up", tree.lag13, func(g tree) { g.State("log", 1, 13, 13, 11) }, "e under-replicated|pay-0|2 partitions"},
-		{"the broker is back", tree.lose13, func(g tree) { g.Broker(13, "c") }, ""},
-		{"the next request", func(g tree) { g.ask("[12,13]") }, func(g tree) { g.Delete(request); g.ask("[13,12]") }, ""},
-		{"a topic is created", func(g tree) { g.config("topics/new", "a", "b") }, func(g tree) { g.Topic("new", ids{11, 12}) }, ""},
-		{"a throttled move begins", tree.throttle, func(g tree) { g.replace(logPath, `"removing_replicas":{}`, `"removing_replicas":{"0":[12]}`) }, ""},
+		{"D-065", func(g tree) { g.stateless("[12]") }, func(g tree) { g.State("load", 0, 12, 12) }, "", 1},
+		{"one has caught up", tree.lag13, func(g tree) { g.State("log", 1, 13, 13, 11) }, "e under-replicated|pay-0|2 partitions", 1},
+		{"the broker is back", tree.lose13, func(g tree) { g.Broker(13, "c") }, "e under-replicated|log-1|13", 2},
+		{"a lagging broker dies", tree.lag13, tree.lose13, "e broker-down|broker 13|3 partitions", 2},
+		{"the next request", func(g tree) { g.ask("[12,13]") }, func(g tree) { g.Delete(request); g.ask("[13,12]") }, "", 2},
+		{"a topic is created", func(g tree) { g.config("topics/new", "a", "b") }, func(g tree) { g.Topic("new", ids{11, 12}) }, "", 1},
+		{"a throttled move begins", tree.throttle, func(g tree) { g.replace(logPath, `"removing_replicas":{}`, `"removing_replicas":{"0":[12]}`) }, "", 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			g, pauses := healthy(), 0
 			c.before(g)
 			expect(t, examine(t, g.Tree, Options{Wait: func(context.Context) error { c.pause(g); pauses++; return nil }}), c.want)
-			if pauses != 1 {
+			if pauses != c.pauses {
 				t.Errorf("%d pauses", pauses)
 			}
 		})

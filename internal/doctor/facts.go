@@ -77,8 +77,8 @@ type facts struct {
 	brokers    map[kafka.BrokerID]*brokerFacts
 	requested  map[kafka.TopicPartition]ids // by /admin/reassign_partitions
 	maxEpoch   int32                        // the highest controller epoch in a state
-	hasBrokers bool                         // /brokers/ids could be listed, or is missing
-	hasTopics  bool                         // the same for /brokers/topics
+	hasBrokers bool                         // all running brokers are known
+	hasTopics  bool                         // /brokers/topics could be listed, or is missing
 	whole      bool                         // every assignment and state is known
 
 	topicsRead, partitionsRead int
@@ -99,7 +99,8 @@ func gather(c *survey.Cluster) *facts {
 	listed := func(dir string) bool {
 		return c.Controller.Status != survey.Unread && !slices.ContainsFunc(c.Problems, func(p survey.Problem) bool { return p.Path == dir })
 	}
-	f.hasBrokers, f.hasTopics = listed(zkpaths.BrokerIDs), listed(zkpaths.BrokerTopics)
+	// A broker that has been restarted in KRaft mode runs without a registration.
+	f.hasBrokers, f.hasTopics = listed(zkpaths.BrokerIDs) && !f.kraft(), listed(zkpaths.BrokerTopics)
 	f.whole = f.hasTopics
 	for _, b := range c.Brokers {
 		if f.incompatibility(b) == "" {

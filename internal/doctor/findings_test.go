@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -241,6 +242,8 @@ func expect(t *testing.T, r *Report, want string) {
 
 func noPause(context.Context) error { return nil }
 
+var writingCommand = regexp.MustCompile(`zkcontroller (zk (create|set|delete)|reassign|elect) `)
+
 func TestFindings(t *testing.T) {
 	for _, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) {
@@ -259,6 +262,11 @@ func TestFindings(t *testing.T) {
 			t.Run("D-071", func(t *testing.T) {
 				if again := examine(t, saved(t, g.Tree), Options{}); !reflect.DeepEqual(again.Findings, r.Findings) {
 					t.Errorf("from a snapshot:\n%s\nwant:\n%s", printed(t, again, true), printed(t, r, true))
+				}
+				r := examine(t, g.Tree, Options{Source: report.Source{Kind: "snapshot"}})
+				expect(t, r, s.want)
+				if text := printed(t, r, true); writingCommand.MatchString(text) {
+					t.Errorf("a command that writes:\n%s", text)
 				}
 			})
 		})

@@ -31,10 +31,12 @@ type look struct {
 
 	rule     *rule // being applied
 	findings []report.Finding
-	seen     map[symptom]bool
-	earlier  map[symptom]bool // seen by the first look; nil during it
+	seen     map[symptom]bool // for the first time
+	earlier  map[symptom]bool // seen by earlier looks; nil during the first
 	ignored  map[symptom]bool
 	suspects map[string]bool // topics to read again
+
+	unconfirmed bool // an error was left out because no earlier look saw it
 }
 
 // symptom is what has to be the same at both looks.
@@ -72,6 +74,7 @@ func (l *look) judge(ctx context.Context, c *survey.Cluster, readErr error) *Rep
 			l.suspects[p.topic.Name] = true
 		}
 	}
+	l.reviewRemedies()
 	r := newReport(c, l.Source)
 	r.Findings, r.Ignored = append(r.Findings, l.findings...), len(l.ignored)
 	l.fill(r)
@@ -82,14 +85,13 @@ func (l *look) judge(ctx context.Context, c *survey.Cluster, readErr error) *Rep
 }
 
 // holds records that the current rule applies to an object, and reports whether
-// to report it: it is not ignored, and the first look saw it too. The given
-// topics are read again for the second look.
+// to report it: it is not ignored, and an earlier look saw it too. The given
+// topics are read again for the next look.
 func (l *look) holds(about string, detail int64, topics ...string) bool {
 	s := symptom{l.rule.name, about, detail}
-	if l.earlier == nil {
+	known := l.earlier[s]
+	if !known {
 		l.seen[s] = true
-	} else if !l.earlier[s] {
-		return false
 	}
 	if slices.ContainsFunc(l.Ignore, func(p Pattern) bool { return p.matches(l.rule.name, about) }) {
 		l.ignored[symptom{rule: l.rule.name, about: about}] = true
@@ -98,7 +100,11 @@ func (l *look) holds(about string, detail int64, topics ...string) bool {
 	for _, name := range topics {
 		l.suspects[name] = true
 	}
-	return true
+	if l.earlier == nil || known {
+		return true
+	}
+	l.unconfirmed = l.unconfirmed || l.rule.severity == report.Error
+	return false
 }
 
 func (l *look) holdsAt(path string) bool { return l.holds(path, 0, topicOf(path)) }

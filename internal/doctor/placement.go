@@ -54,7 +54,13 @@ func (l *look) setFactor(d draft, condition string, factor int) {
 func findMixedFactor(l *look) {
 	for _, t := range l.topics {
 		if least, most := l.factors(t); least != most && l.holds(t.Name, 0, t.Name) {
-			l.setFactor(l.add(t.Name, "its partitions have between %d and %d replicas; new ones get as many as partition 0", least, most), "", usualFactor(t))
+			d := l.add(t.Name, "its partitions have between %d and %d replicas; new ones get as many as partition 0", least, most)
+			if usual := usualFactor(t); usual < most {
+				l.setFactor(d, "the longest replica lists are right", most)
+				l.setFactor(d, "fewer replicas are enough, also for min.insync.replicas", usual)
+			} else {
+				l.setFactor(d, "", most)
+			}
 		}
 	}
 }

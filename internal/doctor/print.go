@@ -41,19 +41,17 @@ func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) erro
 // abridged leaves out the commands of long remedies. It never keeps a part of
 // them, because running only some can do harm.
 func abridged(f report.Finding) report.Finding {
-	rest := f.Remedy
+	all := f.Remedy
 	f.Remedy = nil
-	for len(rest) > 0 {
-		n, size := 1, len(rest[0].Run)
-		for ; n < len(rest) && rest[n].Do == ""; n++ {
-			size += len(rest[n].Run)
+	for course := range courses(all) {
+		size := 0
+		for _, step := range course {
+			size += len(step.Run)
 		}
 		if size > maxCommandBytes {
-			f.Remedy = append(f.Remedy, report.Remedy{If: rest[0].If, Do: fmt.Sprintf("%s (--all prints %s, %d kB)", rest[0].Do, report.Counted(n, "command"), size/1000)})
-		} else {
-			f.Remedy = append(f.Remedy, rest[:n]...)
+			course = []report.Remedy{{If: course[0].If, Do: fmt.Sprintf("%s (--all prints %s, %d kB)", course[0].Do, report.Counted(len(course), "command"), size/1000)}}
 		}
-		rest = rest[n:]
+		f.Remedy = append(f.Remedy, course...)
 	}
 	return f
 }

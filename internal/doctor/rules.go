@@ -74,7 +74,7 @@ var sections = []struct {
 		{"duplicate-topic-id", report.Error, findDuplicateTopicID, "two topics have the same id", "delete the copy"},
 		{"empty-replicas", report.Error, findEmptyReplicas, "a replica list is empty", "write a valid list; new election"},
 		{"duplicate-replica", report.Error, findDuplicateReplica, "a replica list names a broker twice", "write a valid list; new election"},
-		{"mixed-replication-factor", report.Warning, findMixedFactor, "replica lists of a topic differ in length", "reassign to the most common length"},
+		{"mixed-replication-factor", report.Warning, findMixedFactor, "replica lists of a topic differ in length", "reassign to the greatest or the most common length"},
 		{"one-rack", report.Warning, findOneRack, "all replicas of a partition share a rack", "reassign across racks"},
 		{"single-replica", report.Info, findSingleReplica, "a topic is not replicated", "raise the replication factor"},
 		{"min-isr-unreachable", report.Warning, findMinISRUnreachable, "min.insync.replicas exceeds the replicas", "change either number"},

@@ -72,7 +72,7 @@ func findIllegalName(l *look) {
 		if why := kafka.ValidTopicName(t.Name); why != "" && l.holdsAt(zkpaths.TopicPath(t.Name)) {
 			// "topics delete" would take the name for a pattern.
 			l.add(zkpaths.TopicPath(t.Name), "Kafka does not allow this name: %s", why).
-				remedy("", "copy what you need to another topic, then delete this one; its records are lost", l.command("zk", "create", zkpaths.DeleteTopicPath(t.Name)))
+				remedy("you have copied what you need to another topic", "delete this one; its records are lost", l.command("zk", "create", zkpaths.DeleteTopicPath(t.Name)))
 		}
 	}
 }

@@ -69,12 +69,13 @@ func (f *findings) list() []report.Finding {
 }
 
 // reportProblems adds doctor's findings about the znodes that cannot be used.
+// The tree is a copy of unknown age, so they have no commands that write.
 func (r *rehearsal) reportProblems() {
 	unusable := map[string]bool{}
 	for _, p := range r.cluster.Problems {
 		unusable[p.Path] = true
 	}
-	examined, _ := doctor.Examine(r.ctx, r.tree, doctor.Options{Connect: r.opts.Connect}) // fails only if interrupted
+	examined, _ := doctor.Examine(r.ctx, r.tree, doctor.Options{Source: report.Source{Kind: "snapshot"}, Connect: r.opts.Connect}) // fails only if interrupted
 	for _, f := range examined.Findings {
 		if unusable[f.About] || slices.ContainsFunc(f.All, func(about string) bool { return unusable[about] }) {
 			r.report.Findings = append(r.report.Findings, f)
