@@ -46,13 +46,15 @@ func TestScriptsOnZooKeeper(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/zookeeper", Cmds: commands,
 		Setup: func(e *testscript.Env) error {
-			port, err := real.FreePort()
-			if err != nil {
-				return err
+			for _, name := range []string{"PORT", "PORT2", "PORT3"} {
+				port, err := real.FreePort()
+				if err != nil {
+					return err
+				}
+				e.Setenv(name, strconv.Itoa(port))
 			}
 			e.Setenv("ZK", fmt.Sprintf("%s/test%d", z.Addr(), n.Add(1)))
 			e.Setenv("ZK_ROOT", z.Addr())
-			e.Setenv("PORT", strconv.Itoa(port))
 			return nil
 		},
 	})

@@ -103,7 +103,7 @@ func (s *cleanupScope) end() {
 	}
 }
 
-func resourcesUsed(b *testing.B) (cpu, allocated float64) {
+func resourcesUsed(b testing.TB) (cpu, allocated float64) {
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
 		b.Fatal(err)

@@ -284,7 +284,8 @@ func TestKafkaControlsOurs(t *testing.T) {
 func kafkaControls(t *testing.T, ibp string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
 	defer cancel()
-	zk := real.ZooKeeper(t).Addr()
+	server := real.ZooKeeper(t)
+	zk := server.Addr()
 	kafka := startKafka(t, "3.9.1", zk, 100, map[string]string{"inter.broker.protocol.version": ibp, "auto.leader.rebalance.enable": "false"})
 	awaitBrokers(t, zk, 100)
 	var all []*ourBroker
@@ -318,6 +319,10 @@ func kafkaControls(t *testing.T, ibp string) {
 	reassign(ctx, t, admin, "orders", map[int32][]int32{0: {3, 2}, 1: {1, 2}})
 	all[1].kill()
 	await(t, "broker 2 is gone", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 3, 100) && len(s.Leaderless) == 0 })
+	t.Run("T-014", func(t *testing.T) {
+		checkImportedElection(t, server, 1, 1, "offline", "broker 2 left: its registration ended with its session")
+		checkImportedElection(t, server, 0, 3, "reassign", "a reassignment was requested")
+	})
 	produceSome(ctx, t, cl, "orders")
 	all[1].again(t)
 	awaitHealthy(t, zk, 4)
@@ -325,6 +330,7 @@ func kafkaControls(t *testing.T, ibp string) {
 	// A goodbye: the controller takes its leaderships first.
 	all[0].leave(20 * time.Second)
 	await(t, "broker 1 left, others lead", func() bool { s, ok := statusOf(t, zk); return ok && s.has(2, 3, 100) && len(s.Leaderless) == 0 })
+	checkImportedElection(t, server, 1, 2, "controlled-shutdown", "broker 1 was still registered")
 	all[0].again(t)
 	awaitHealthy(t, zk, 4)
 

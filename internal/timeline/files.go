@@ -139,9 +139,12 @@ func (f *file) reopen() (bool, error) {
 	}
 	named, err := os.Stat(f.Name())
 	switch {
+	case open.Size() < offset:
+		_, err = f.Seek(0, io.SeekStart)
+		return true, err
 	case errors.Is(err, os.ErrNotExist):
 		return false, nil
-	case err != nil, os.SameFile(open, named) && open.Size() >= offset:
+	case err != nil, os.SameFile(open, named):
 		return false, err
 	case !f.renamed:
 		f.renamed = true // other writers get one more round to notice
