@@ -348,7 +348,7 @@ var unreadable = []struct {
 	{"isr", `{"partitions":[{"topic":"a","partition":-1}]}`, `is negative: -1`},
 	{"isr", `{"partitions":[7]}`, `entry 0 of "partitions": is not a JSON object`},
 	{"log_dir", `{"version":1,"broker":1}`, `lacks the field "event"`},
-	{"config", `{"version":1,"config":{"retention.ms":1000}}`, `is not a string: 1000`},
+	{"config", `{"version":1,"config":{"retention.ms":1000}}`, `field "retention.ms": is not a string`},
 	{"config", `{"version":1,"config":[]}`, `field "config"`},
 	{"config", `xx`, `not JSON`},
 	{"config_change", `{"version":3,"entity_path":"topics/foo"}`, `version 3`},

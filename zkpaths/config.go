@@ -1,6 +1,9 @@
 package zkpaths
 
 import (
+	"encoding/json"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 )
@@ -34,8 +37,12 @@ func DecodeConfig(path string, data []byte) (map[string]string, error) {
 	return config, nil
 }
 
+// decodeConfig never quotes a value in an error, since it may be a password.
 func decodeConfig(data []byte) (map[string]string, error) {
 	o, err := parseObject(data)
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return nil, fmt.Errorf("is not JSON: invalid character at byte %d", syntax.Offset)
+	}
 	if err != nil || !o.has("config") {
 		return map[string]string{}, err
 	}
@@ -46,7 +53,7 @@ func decodeConfig(data []byte) (map[string]string, error) {
 	config := make(map[string]string, len(inner))
 	for _, key := range inner.names() {
 		if config[key], err = inner.text(key); err != nil {
-			return nil, field("config", err)
+			return nil, field("config", field(key, errors.New("is not a string")))
 		}
 	}
 	return config, nil

@@ -151,7 +151,10 @@ func (run *rehearsalRun) rehearse(cmd *cobra.Command, tree *survey.Tree, change 
 	}
 	rep.Source = from.info.At(rep.Cluster.Zxid)
 	if rep.After != nil {
-		err = snapshot.Save(cmd.Context(), run.after, rep.After, snapshot.Header{Taken: from.info.Taken})
+		// A data folder also has the znodes of other applications.
+		if rep.After, err = snapshot.Take(cmd.Context(), rep.After, false); err == nil {
+			err = snapshot.Save(cmd.Context(), run.after, rep.After, snapshot.Header{Taken: from.info.Taken})
+		}
 	} else if run.after != "" {
 		from.log.WithField("path", run.after).Warn("--after is not written, because the rehearsal has no result")
 	}

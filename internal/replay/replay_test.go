@@ -208,6 +208,12 @@ func TestLargeAndBinaryValues(t *testing.T) {
 	expect(t, head+`"more":true}`, 2, "event 1 is cut off after part 1")
 }
 
+// Kafka ignores text after a payload, so its settings must also apply in the replay.
+func TestRedactionKeepsSettings(t *testing.T) {
+	config := `{"version":1,"config":{"ssl.key.password":"x","unclean.leader.election.enable":"false"}}}`
+	expect(t, night(t, replay.PlainRows, map[string]string{"/config/brokers/<default>": config}), 0, "\nsame")
+}
+
 func TestSecretsAreLeftOut(t *testing.T) {
 	const secret = "73737373737"
 	for _, rows := range []int{replay.PlainRows, 2} {

@@ -2,6 +2,7 @@ package replay
 
 import (
 	"encoding/json"
+	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
@@ -10,9 +11,20 @@ import (
 
 // marshalRedacted encodes part of an event. Only new topics carry configurations.
 func marshalRedacted(v any) (json.RawMessage, error) {
-	data, err := json.Marshal(v)
-	if _, ok := v.([]events.NewTopic); ok {
-		data, _ = survey.Redact(zkpaths.ConfigTopics, data)
+	topics, ok := v.([]events.NewTopic)
+	if !ok {
+		return json.Marshal(v)
 	}
-	return data, err
+	topics = slices.Clone(topics)
+	for i, t := range topics {
+		clean, leftOut := survey.Redact(zkpaths.ConfigTopics, zkpaths.EncodeConfig(t.Configs))
+		if leftOut == nil {
+			continue
+		}
+		var err error
+		if topics[i].Configs, err = zkpaths.DecodeConfig(zkpaths.ConfigTopics, clean); err != nil {
+			return nil, err
+		}
+	}
+	return json.Marshal(topics)
 }

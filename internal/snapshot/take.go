@@ -19,7 +19,7 @@ func Take(ctx context.Context, src survey.Source, consumers bool) (*survey.Tree,
 	if consumers {
 		roots = append(roots, zkpaths.Consumers)
 	}
-	t, err := survey.Copy(ctx, src, roots)
+	t, err := survey.Copy(ctx, redacted{src}, roots)
 	if err != nil {
 		return nil, err
 	}
@@ -29,11 +29,18 @@ func Take(ctx context.Context, src survey.Source, consumers bool) (*survey.Tree,
 	if from, ok := src.(*survey.Tree); ok {
 		t.NoStats = from.NoStats
 	}
-	for z := range t.Below(zkpaths.Config) {
-		z.Data, _ = survey.Redact(z.Path, z.Data)
-		t.Put(z)
-	}
 	return t, nil
+}
+
+// redacted is a Source without its secrets.
+type redacted struct{ survey.Source }
+
+func (r redacted) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+	nodes, err := r.Source.Read(ctx, reads)
+	for i := range nodes {
+		nodes[i].Data, _ = survey.Redact(reads[i].Path, nodes[i].Data)
+	}
+	return nodes, err
 }
 
 // Unreadable returns the paths that could not be read. It omits users, whose

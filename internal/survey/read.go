@@ -96,8 +96,11 @@ func get[T any](r reader, path string, v *Value[T], decode func([]byte) (T, erro
 
 func (r reader) getConfig(path string, v *Value[map[string]string]) {
 	get(r, path, v, func(data []byte) (map[string]string, error) {
-		data, _ = Redact(path, data)
-		return zkpaths.DecodeConfig(path, data)
+		config, err := zkpaths.DecodeConfig(path, data)
+		if clean, leftOut := Redact(path, data); err == nil && leftOut != nil {
+			return zkpaths.DecodeConfig(path, clean)
+		}
+		return config, err
 	})
 }
 

@@ -5,11 +5,19 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-var secretSuffixes = []string{"password", "secret", "jaas.config", "keystore.key", "secret.key", "master.key"}
+var secretSuffixes = []string{
+	"password", "secret", "jaas.config", "keystore.key", "secret.key", "master.key", "scram-sha-256", "scram-sha-512",
+	// Keys of plugins, such as tiered storage and metrics reporters.
+	"access.key", "account.key", "api.key", "private.key", "passphrase", "token", "credentials", "credentials.json", "user.info", "connection.string",
+}
+
+// otherText is what Redact reports for a secret that is not the value of a key.
+const otherText = "(other text)"
 
 // WholePayload is what Redact reports in place of keys if it kept nothing of a payload.
 const WholePayload = "*"
@@ -26,50 +34,96 @@ func SecretKey(key string) bool {
 }
 
 // Redact returns a payload without its secrets, and the sorted keys whose values
-// it left out. It keeps all other bytes and does not modify data. The payload of
-// a SecretPath becomes null. A configuration that cannot be decoded stays so.
+// it left out. It does not modify data. The payload of a SecretPath becomes null.
+// A configuration can be decoded afterwards if and only if it could be before.
 func Redact(path string, data []byte) (clean []byte, leftOut []string) {
 	switch {
 	case len(data) == 0:
 		return data, nil
 	case SecretPath(path):
 		return nil, []string{WholePayload}
-	case !strings.HasPrefix(path, zkpaths.Config+"/") || !mayHaveSecret(data):
+	case !isConfig(path, data) || !mayHaveSecret(data):
 		return data, nil
-	case !json.Valid(data):
+	}
+	d := json.NewDecoder(bytes.NewReader(data))
+	if !utf8.Valid(data) || d.Decode(new(json.RawMessage)) != nil {
 		return []byte("(left out)"), []string{WholePayload}
 	}
-	clean, leftOut = blankSecrets(data)
+	if end := d.InputOffset(); len(bytes.TrimSpace(data[end:])) > 0 { // Kafka ignores the rest
+		data, leftOut = data[:end], []string{otherText}
+	}
+	// In a payload of another shape, the keys do not tell which values are secret.
+	config, _ := zkpaths.DecodeConfig(path, data)
+	misshapen := len(config) == 0 && !strings.HasPrefix(path, zkpaths.ConfigChanges+"/")
+	clean, keys := blankSecrets(data, misshapen)
+	leftOut = append(leftOut, keys...)
 	slices.Sort(leftOut)
 	return clean, slices.Compact(leftOut)
 }
 
+// isConfig also recognizes a configuration that was copied elsewhere, or is read with a wrong chroot.
+func isConfig(path string, data []byte) bool {
+	return strings.HasPrefix(path, zkpaths.Config+"/") || bytes.HasPrefix(data, []byte(`{"version":1,"config":`))
+}
+
 func mayHaveSecret(data []byte) bool {
-	text := strings.ToLower(string(data))
+	text := strings.ToLower(strings.ReplaceAll(string(data), "\x00", "")) // UTF-16 has zeros between the letters
 	return strings.Contains(text, `\u`) || slices.ContainsFunc(secretSuffixes, func(suffix string) bool { return strings.Contains(text, suffix) })
 }
 
-// blankSecrets replaces the values of secret keys at any depth of valid JSON:
-// strings with "", all others with 0.
-func blankSecrets(data []byte) (clean []byte, keys []string) {
-	d, copied := json.NewDecoder(bytes.NewReader(data)), 0
-	d.UseNumber()
+// assignsSecret reports whether text has a part such as "password=", as JAAS
+// entries, URLs and the values that Kafka has encrypted do.
+func assignsSecret(text string) bool {
 	for {
+		i := strings.IndexAny(text, "=:")
+		if i < 0 {
+			return false
+		}
+		name := strings.TrimRight(text[:i], `\"' `)
+		listener := text[i] == ':' && len(name) == i && !strings.HasSuffix(name, "encryptedPassword") // as in TOKEN://host
+		if SecretKey(name) && !listener {
+			return true
+		}
+		text = text[i+1:]
+	}
+}
+
+// blankSecrets replaces the secrets at any depth of valid JSON: strings with "",
+// other values with 0. With all, every string or number but the version is one.
+func blankSecrets(data []byte, all bool) (clean []byte, keys []string) {
+	d, copied, key := json.NewDecoder(bytes.NewReader(data)), 0, otherText
+	d.UseNumber()
+	// blank replaces what d has read since the offset from.
+	blank := func(from int64) {
+		end := int(d.InputOffset())
+		value, with := bytes.TrimLeft(data[from:end], ",: \t\r\n"), "0"
+		if value[0] == '"' {
+			with = `""`
+		}
+		clean = append(append(clean, data[copied:end-len(value)]...), with...)
+		copied, keys = end, append(keys, key)
+	}
+	for {
+		start := d.InputOffset()
 		token, err := d.Token()
 		if err != nil {
 			return append(clean, data[copied:]...), keys
 		}
-		key, _ := token.(string)
-		isKey := bytes.HasPrefix(bytes.TrimLeft(data[d.InputOffset():], " \t\r\n"), []byte(":"))
-		var value json.RawMessage
-		if !isKey || !SecretKey(key) || d.Decode(&value) != nil {
+		text, isText := token.(string)
+		_, isNumber := token.(json.Number)
+		end := d.InputOffset()
+		if isKey := bytes.HasPrefix(bytes.TrimLeft(data[end:], " \t\r\n"), []byte(":")); !isKey {
+			if assignsSecret(text) || all && (isText || isNumber) && key != "version" {
+				blank(start)
+			}
 			continue
 		}
-		blank, end := "0", int(d.InputOffset())
-		if value[0] == '"' {
-			blank = `""`
+		if key = text; assignsSecret(text) {
+			key = otherText
+			blank(start)
 		}
-		clean = append(append(clean, data[copied:end-len(value)]...), blank...)
-		copied, keys = end, append(keys, key)
+		if SecretKey(text) && d.Decode(new(json.RawMessage)) == nil {
+			blank(end)
+		}
 	}
 }
