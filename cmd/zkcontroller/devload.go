@@ -18,6 +18,9 @@ func (d *dev) readSnapshot(cmd *cobra.Command) (err error) {
 	if cmd.Flags().Changed("brokers") {
 		return usageError("give --brokers or --load, not both: the snapshot names the brokers")
 	}
+	if record := flagsOf(cmd).text("record"); isSourceFile(record, d.load) {
+		return usageError("--load and --record both name %s; record to another file", record)
+	}
 	if d.saved, _, err = takeFromFile(cmd, d.load, true); err != nil {
 		return err
 	}

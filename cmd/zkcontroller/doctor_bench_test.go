@@ -43,6 +43,7 @@ func BenchmarkDoctor(b *testing.B) {
 				b.ReportMetric(live.cpu/status.cpu, "cpu/status")
 				b.ReportMetric(live.peak/status.peak, "memory/status")
 				b.ReportMetric(saved.wall/live.wall, "snapshot/live")
+				b.ReportMetric(saved.cpu/live.cpu, "cpu-snapshot/live")
 			})
 		}
 	}

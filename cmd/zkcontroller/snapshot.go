@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -38,6 +40,14 @@ func fileArgs(most int) cobra.PositionalArgs {
 		}
 		return cobra.MaximumNArgs(most)(cmd, args)
 	}
+}
+
+// isSourceFile reports whether output is the file that source, a name for snapshot.Open, refers to.
+func isSourceFile(output, source string) bool {
+	source, _, _ = strings.Cut(source, "#/")
+	in, _ := os.Stat(source)
+	out, _ := os.Stat(output)
+	return os.SameFile(in, out)
 }
 
 // openSnapshotFile is snapshot.Open with progress, warnings and an exit code.

@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -22,9 +20,7 @@ credentials, passwords, ACLs or delegation tokens, so it is not a backup.`,
 	from := sourceFlags(cmd)
 	consumers := cmd.Flags().Bool("consumers", false, "also save /consumers, the offsets of old consumers")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		source, _, _ := strings.Cut(flagsOf(cmd).text("snapshot"), "#/")
-		in, _ := os.Stat(source)
-		if out, _ := os.Stat(args[0]); os.SameFile(in, out) {
+		if isSourceFile(args[0], flagsOf(cmd).text("snapshot")) {
 			return usageError("%s is also the source, and a snapshot keeps only a part of it; choose another file", args[0])
 		}
 		t, h, err := from.take(cmd, *consumers)

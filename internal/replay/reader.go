@@ -51,6 +51,9 @@ func (r *Reader) Next() (Entry, error) {
 			if r.line == 1 && (bytes.HasPrefix(line, []byte("\xff\xfe")) || bytes.HasPrefix(line, []byte("\xfe\xff"))) {
 				return Entry{}, errors.New("the file is in UTF-16; save it as UTF-8")
 			}
+			if r.line == 1 && bytes.HasPrefix(line, []byte("\x1f\x8b")) {
+				return Entry{}, errors.New("the file is compressed; unpack it with gunzip")
+			}
 			if err := r.parse(bytes.TrimSpace(line)); err != nil {
 				r.torn = r.line
 				r.ready = append(r.ready, Entry{Line: r.line, Warning: "the line is cut off or damaged: " + err.Error()})

@@ -132,6 +132,10 @@ func (r *Replayer) play(ctx context.Context, run *Run, e *Event) *Difference {
 	if p == nil {
 		return nil
 	}
+	if e.Seq <= run.Events {
+		run.stop(fmt.Sprintf("event %d is repeated; give each file once", e.Seq))
+		return nil
+	}
 	if e.Seq != run.Events+1 {
 		run.stop(fmt.Sprintf("event %d is missing, and the next is %d; replay needs every event since the controller started, "+
 			"so give all files, oldest first (FILE.1 FILE)", run.Events+1, e.Seq))

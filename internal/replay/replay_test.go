@@ -146,14 +146,17 @@ func TestReplay(t *testing.T) {
 		{"BOM and CRLF", "\ufeff" + strings.ReplaceAll(file, "\n", "\r\n"), 0, "^run r.*" + same},
 		{"torn", file + `{"seq":9`, 0, "^warning: f:.*cut off.*" + same},
 		{"gap", file + `{"gap":3,"run":"r"}`, 5, "3 events could not"},
+		{"twice", file + file, 5, "event 1 is repeated"},
 		{"no header", strings.Join(lines[1:], ""), 2, "header"},
 		{"no beginning", lines[0] + lines[3], 2, "event 1 is missing"},
 		{"no record", strings.Repeat("text\n", 20), 2, "and 12 more"},
 	} {
 		t.Run(tc.name, func(t *testing.T) { expect(t, tc.file, tc.code, tc.want) })
 	}
-	if err := new(replay.Replayer).Read(t.Context(), "f", strings.NewReader("\xff\xfe{\x00")); err == nil || !strings.Contains(err.Error(), "UTF-16") {
-		t.Errorf("UTF-16: %v", err)
+	for content, want := range map[string]string{"\xff\xfe{\x00": "UTF-16", "\x1f\x8b\x08": "gunzip"} {
+		if err := new(replay.Replayer).Read(t.Context(), "f", strings.NewReader(content)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", want, err)
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"fmt"
 	"io"
+	"os"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -29,6 +30,8 @@ func readDataDir(path, logDir string) (*survey.Tree, Header, error) {
 	}
 	if newest == 0 {
 		from.Walk(func(n zkserver.Saved) { newest = max(newest, n.Stat.Mtime) })
+	} else if info, err := os.Stat(path); err == nil && !info.IsDir() {
+		warnings = append(warnings, path+": later transactions from the logs were applied; to read this file alone, copy it to an empty folder")
 	}
 	zxid := Hex(from.Zxid())
 	return FromServer(from), Header{Taken: time.UnixMilli(newest).UTC(), Zxid: [2]Hex{zxid, zxid}, Warnings: warnings}, nil

@@ -149,7 +149,7 @@ func readLines(name string, r io.Reader) (*survey.Tree, Header, error) {
 	case err != nil:
 		return fail(explainJSON(err))
 	case h.Version < 1:
-		return fail(errors.New("the first line has no format version"))
+		return nil, Header{}, fmt.Errorf("%s:1: the first line has no format version; use a file from `snapshot save`", name)
 	}
 	t, seen := survey.NewTree(), make(map[string]int, min(max(h.Nodes, 0), 1<<18))
 	t.NoStats = h.NoStats
