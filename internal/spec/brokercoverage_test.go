@@ -130,7 +130,7 @@ func writeBrokerScenarios(t *testing.T, doc *bytes.Buffer) {
 	t.Helper()
 	doc.WriteString("\n# Scenarios of spec/broker.md §12\n\n" +
 		"Written by the same test from the comments above the cases. Case files of `brokers/` and `isrnotify/` are run by their `TestStories`.\n\n" +
-		"| number | file | what the case says |\n|---|---|---|\n")
+		"| number | file |\n|---|---|\n")
 	byRow := brokerTellings(t)
 	for n := 1; n <= lastBrokerScenario; n++ {
 		list := byRow[n]
@@ -138,16 +138,7 @@ func writeBrokerScenarios(t *testing.T, doc *bytes.Buffer) {
 		if len(list) == 0 {
 			t.Errorf("B-%03d: no case in %v begins with it, and no test in %v", n, brokerCases, brokerTests)
 		}
-		var files, texts []string
-		for _, s := range list {
-			if !slices.Contains(files, s.file) {
-				files = append(files, s.file)
-			}
-			if text := strings.ReplaceAll(s.text, "|", "\\|"); text != "" && !slices.Contains(texts, text) {
-				texts = append(texts, text)
-			}
-		}
-		fmt.Fprintf(doc, "| B-%03d | %s | %s |\n", n, strings.Join(files, ", "), strings.Join(texts, " / "))
+		fmt.Fprintf(doc, "| B-%03d | %s |\n", n, filesOf(list))
 	}
 	if len(byRow) > 0 {
 		t.Errorf("numbers that spec/broker.md does not have: %v", slices.Sorted(maps.Keys(byRow)))

@@ -104,7 +104,7 @@ func TestEveryScenarioIsTold(t *testing.T) {
 	doc.WriteString("# Scenarios of spec/controller.md §10\n\n" +
 		"Written by `go test ./internal/spec -run TestEveryScenarioIsTold -rewrite` from `testdata/scenarios/` and\n" +
 		"`internal/spec/testdata/scenario-notes`. The test is `TestScenarios/<file>` in `internal/spec` unless another one is named.\n\n" +
-		"| number | file | what the scenario says | note |\n|---|---|---|---|\n")
+		"| number | file | note |\n|---|---|---|\n")
 	for i := 1; i <= lastScenario; i++ {
 		id := fmt.Sprintf("C-%03d", i)
 		list, n := byNumber[id], remarks[id]
@@ -117,16 +117,7 @@ func TestEveryScenarioIsTold(t *testing.T) {
 		if len(list) == 0 && !strings.HasPrefix(n.text, "not told: ") {
 			t.Errorf("%s: no scenario begins with it, no test is named for it, and no reason is given", id)
 		}
-		var files, texts []string
-		for _, s := range list {
-			if !slices.Contains(files, s.file) {
-				files = append(files, s.file)
-			}
-			if s.text != "" {
-				texts = append(texts, strings.ReplaceAll(s.text, "|", "\\|"))
-			}
-		}
-		fmt.Fprintf(&doc, "| %s | %s | %s | %s |\n", id, strings.Join(files, ", "), strings.Join(texts, " / "), n.text)
+		fmt.Fprintf(&doc, "| %s | %s | %s |\n", id, filesOf(list), n.text)
 	}
 	if len(byNumber)+len(remarks) > 0 {
 		t.Errorf("numbers that the spec does not have: %v %v", slices.Sorted(maps.Keys(byNumber)), slices.Sorted(maps.Keys(remarks)))
@@ -143,6 +134,17 @@ func TestEveryScenarioIsTold(t *testing.T) {
 	if have, err := os.ReadFile(path); err != nil || !bytes.Equal(have, doc.Bytes()) {
 		t.Errorf("docs/spec/coverage.md is not what the scenarios say (%v): run this test with -rewrite", err)
 	}
+}
+
+// filesOf lists the files of some scenarios, each once.
+func filesOf(list []told) string {
+	var files []string
+	for _, s := range list {
+		if !slices.Contains(files, s.file) {
+			files = append(files, s.file)
+		}
+	}
+	return strings.Join(files, ", ")
 }
 
 // checkTestNames: the test exists, and its comment names the number.
