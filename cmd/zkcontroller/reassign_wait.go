@@ -120,6 +120,7 @@ func (r *rollout) prepare(ctx context.Context, admin clusterAdmin, all []zkpaths
 	r.brokers = slices.Collect(maps.Keys(brokers))
 	w, rest := r.cmd.ErrOrStderr(), slices.Concat(s.running, s.pending)
 	if len(s.pending) < len(all) {
+		r.throttle.resumed = true
 		fmt.Fprintf(w, "%d of %s already done, %d in progress\n", len(all)-len(rest), counted(len(all), "move"), len(s.running))
 	}
 	if len(rest) > 0 {
@@ -157,7 +158,7 @@ func (r *rollout) runBatch(i int) error {
 	return r.follow(s.pending, func(ctx context.Context, admin clusterAdmin) ([]result, error) {
 		if i > 0 {
 			if err := r.checkHealth(ctx, admin, slices.Concat(r.batches[i:]...)); err != nil {
-				return nil, fmt.Errorf("stopped before batch %d of %d: %w", i+1, len(r.batches), err)
+				return nil, fmt.Errorf("stopped before batch %d of %d: %w\nrun doctor, or execute that batch's file to skip this check", i+1, len(r.batches), err)
 			}
 		}
 		c, err := prepareMoves(ctx, admin, s.pending, r.additional, noThrottle)
@@ -196,7 +197,7 @@ func (r *rollout) follow(moves []zkpaths.Reassignment, start func(context.Contex
 	if releaseErr := r.release(moves); releaseErr != nil || err == nil {
 		return errors.Join(err, releaseErr)
 	}
-	return fmt.Errorf("%w; the throttles are removed", err)
+	return fmt.Errorf("%w; the throttles are removed, so moves in progress run at full speed", err)
 }
 
 func (r *rollout) await(moves []zkpaths.Reassignment) error {
@@ -250,9 +251,9 @@ func (r *rollout) release(moves []zkpaths.Reassignment) error {
 	return nil
 }
 
-// checkHealth fails with exit code 5 if a broker is gone or a partition is under
-// its minimum ISR. Partitions that are still to move do not count, since the plan
-// may be what repairs them.
+// checkHealth fails with exit code 5 if a broker is gone or a partition is offline
+// or under its minimum ISR. Those that are still to move may be under it, since the
+// plan may be what repairs them.
 func (r *rollout) checkHealth(ctx context.Context, admin clusterAdmin, rest []zkpaths.Reassignment) error {
 	live, err := liveBrokers(ctx, admin)
 	if err != nil {
@@ -269,17 +270,24 @@ func (r *rollout) checkHealth(ctx context.Context, admin clusterAdmin, rest []zk
 	if err != nil {
 		return err
 	}
-	var under []string
+	var offline, under []string
 	planned := partitionSet(rest)
 	for _, t := range topics {
 		for _, p := range t.Partitions {
 			tp := kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}
 			// A minimum above the replication factor is not something to wait for.
 			need := min(cmp.Or(least[t.Name], r.conditions.Settings.MinISR), len(p.Replicas))
-			if !t.Deleting && (p.Leader < 0 || len(p.ISR) < need && !planned[tp]) {
+			switch {
+			case t.Deleting:
+			case p.Leader < 0:
+				offline = append(offline, tp.String())
+			case len(p.ISR) < need && !planned[tp]:
 				under = append(under, tp.String())
 			}
 		}
+	}
+	if offline != nil {
+		return withCode(5, errors.New("without a leader: "+report.Printable(report.Names(offline))))
 	}
 	if under != nil {
 		return withCode(5, errors.New("under min.insync.replicas: "+report.Printable(report.Names(under))))

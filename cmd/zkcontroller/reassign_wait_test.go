@@ -141,7 +141,7 @@ func TestExecuteAndWait(t *testing.T) {
 	t.Run("interrupted and resumed", func(t *testing.T) {
 		eachStalledRollout(t, "--batch 1", func(t *testing.T, c *stalledRollout) {
 			_ = c.process.Process.Signal(os.Interrupt)
-			c.ends(130, "the throttles are removed\nto continue")
+			c.ends(130, "the throttles are removed, so moves in progress run at full speed\nto continue")
 			c.wantNoThrottles()
 			var wg sync.WaitGroup
 			wg.Go(func() {
@@ -167,6 +167,13 @@ func TestWaitKeepsOtherThrottles(t *testing.T) {
 	c.wantSettings("topics/pay", leaderReplicasKey+"=1:2,1:1 retention.ms=7000000")
 	c.wantSettings("brokers/1", followerRateKey+"=7 "+leaderRateKey+"=7")
 	c.wantSettings("brokers/3", "")
+
+	c.stdin = movePay("3,1")
+	c.want(executeStdin+" --wait --throttle 7", 0, "complete") // the rate that is there already
+	c.wantSettings("brokers/1", followerRateKey+"=7 "+leaderRateKey+"=7")
+	c.wantSettings("brokers/2", followerRateKey+"=7 "+leaderRateKey+"=7")
+	c.wantSettings("brokers/3", "")
+	c.want(verifyStdin, 0, "brokers/1: throttle removed: ")
 }
 
 func TestBatchWaitsForMinISR(t *testing.T) {
@@ -179,6 +186,9 @@ func TestBatchWaitsForMinISR(t *testing.T) {
 	c.want("reassign generate --topics p* --replication-factor 1 --batch 1 --out plan", 0, "2 moves in 2 batches")
 	c.want(executeWait+"plan --dry-run", 0, "^move pay-0 .*\nmove pay-1 ")
 	c.want(executeWait+"plan", 5, "before batch 2 of 2: under min.insync.replicas: thin-0")
+	c.fault("kill", 1)
+	c.settle("topics describe --unavailable-partitions", "thin")
+	c.want(executeWait+"plan", 5, "before batch 2 of 2: without a leader: .*thin-0")
 }
 
 func TestStandaloneControllerGetsNoReplicas(t *testing.T) {

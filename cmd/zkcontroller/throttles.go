@@ -147,7 +147,7 @@ func dropThrottles(ctx context.Context, admin clusterAdmin, topics []topicView) 
 		}
 	})
 	for _, edit := range edits {
-		line := edit.where + ": throttle left over, removed:"
+		line := edit.where + ": throttle removed:"
 		for _, key := range throttleKeys {
 			if value, ok := edit.before[key]; ok {
 				line += " " + key + "=" + value

@@ -14,11 +14,12 @@ import (
 )
 
 // throttleLease sets throttles for the duration of some moves. It recognizes its
-// settings by partition and rate, so it also removes those of a run that was killed.
+// settings by partition and rate, so it can also remove those of a run that was killed.
 type throttleLease struct {
-	rate   int64
-	held   bool
-	before map[entity]map[string]string // the settings that acquire replaced
+	rate    int64
+	held    bool
+	resumed bool                         // an earlier run may have set the same rate
+	before  map[entity]map[string]string // the settings that acquire replaced
 }
 
 // acquire throttles moves. If they are running already, the settings it finds are
@@ -31,12 +32,13 @@ func (l *throttleLease) acquire(ctx context.Context, admin clusterAdmin, moves [
 		l.before = map[entity]map[string]string{}
 	}
 	t := throttlesFor(moves, s.topics, s.live, l.rate)
-	edits, err := admin.editThrottles(ctx, slices.Collect(maps.Keys(t)), t.set)
-	if !running {
-		for _, edit := range edits {
-			l.before[edit.entity] = edit.before
+	_, err := admin.editThrottles(ctx, slices.Collect(maps.Keys(t)), func(e entity, settings map[string]string) {
+		// Noted before the write, which may take effect even if it reports an error.
+		if edit, changed := editFunc(t.set).try(e, "", maps.Clone(settings)); changed && !running {
+			l.before[e] = edit.before
 		}
-	}
+		t.set(e, settings)
+	})
 	return err
 }
 
@@ -63,8 +65,8 @@ func (l *throttleLease) release(ctx context.Context, admin clusterAdmin, moves [
 		for key, value := range settings {
 			switch key {
 			case leaderRateKey, followerRateKey:
-				if value == strconv.FormatInt(l.rate, 10) {
-					value = l.before[e][key]
+				if before, replaced := l.before[e]; value == strconv.FormatInt(l.rate, 10) && (replaced || l.resumed) {
+					value = before[key]
 				}
 			case leaderReplicasKey, followerReplicasKey:
 				value = strings.Join(slices.DeleteFunc(strings.Split(value, ","), func(replica string) bool {

@@ -105,8 +105,12 @@ func topicsAlter() *cobra.Command {
 			(*drop)[i] = strings.TrimSpace(key)
 			details = append(details, "delete-config="+(*drop)[i])
 		}
+		harm := "a wrong setting can lose committed offsets or transaction states"
+		if count != 0 {
+			harm = "with more partitions, restarted brokers look for offsets or transactions in the wrong ones"
+		}
 		return m.eachTopic(cmd, *names, topicChange{
-			activity: "altering", done: "altered", details: details,
+			activity: "altering", done: "altered", details: details, harm: harm,
 			apply: func(ctx context.Context, admin clusterAdmin, name string) (err error) {
 				if configures && count != 0 { // a refusal must not leave half of the change
 					err = admin.validating().addPartitions(ctx, name, count, rows)
@@ -135,6 +139,7 @@ func topicsDelete() *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return m.eachTopic(cmd, *names, topicChange{
 			activity: "deleting", done: "marked for deletion", details: []string{"and all its data"},
+			harm: "the committed offsets or transaction states in it will be lost",
 			apply: func(ctx context.Context, admin clusterAdmin, name string) error {
 				err := admin.remove(ctx, name)
 				if *quiet && errors.Is(err, errTopicMissing) {
@@ -162,6 +167,7 @@ func givenFlags(f *pflag.FlagSet, names ...string) []string {
 type topicChange struct {
 	activity, done string
 	details        []string // follow the topic's name in the plan
+	harm           string   // what the change does to an internal topic
 	apply          func(ctx context.Context, admin clusterAdmin, name string) error
 }
 
@@ -178,6 +184,9 @@ func (m *mutation) eachTopic(cmd *cobra.Command, names []string, t topicChange) 
 	for _, name := range names {
 		words := append([]string{cmd.Name(), "topic", name}, t.details...)
 		c.steps = append(c.steps, result{Item: name, Plan: strings.Join(words, " ")})
+		if t.harm != "" && (topicView{Name: name}).internal() {
+			c.notes = append(c.notes, "note: "+name+" is one of Kafka's internal topics:\n  "+t.harm)
+		}
 	}
 	c.apply = func(ctx context.Context, admin clusterAdmin) (results []result, _ error) {
 		for _, name := range names {

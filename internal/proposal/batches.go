@@ -65,16 +65,16 @@ func (g *generator) limit(moves []move, lists [][]kafka.BrokerID) []move {
 	return kept
 }
 
-// batchLimit returns Goals.Batch, or else a limit with which each batch fits into
-// the request znode.
+// batchLimit returns Goals.Batch. Without a number of moves, it gets one with which
+// each batch fits into the request znode.
 func (g *generator) batchLimit() Limit {
 	const room, perEntry, perReplica = 990_000, 50, 11
 	moves, longest := g.report.Folder.All.Moves, 0
 	for _, m := range moves {
 		longest = max(longest, perEntry+len(m.Partition.Topic)+perReplica*len(m.Replicas))
 	}
-	if g.goals.Batch == (Limit{}) && longest*len(moves) > room {
-		return Limit{Moves: room / longest}
+	if g.goals.Batch.Moves == 0 && longest*len(moves) > room {
+		return Limit{Moves: room / longest, Bytes: g.goals.Batch.Bytes}
 	}
 	return g.goals.Batch
 }

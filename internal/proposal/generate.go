@@ -156,6 +156,8 @@ func (g *generator) plan(ctx context.Context, listAll bool) error {
 	for _, m := range moves {
 		g.checkCompletion(m, lists[m.index])
 	}
+	g.checkShrinking(r.Folder.All)
+	g.checkDecommission(r.Folder.All)
 	r.Cost = Estimate(ctx, g.cluster, r.Folder.All.Moves, g.goals.Conditions)
 	return nil
 }
@@ -174,6 +176,35 @@ func (g *generator) step(moves []move, lists [][]kafka.BrokerID) planfile.Step {
 		s.Back[i] = zkpaths.Reassignment{Partition: g.name(m.index), Replicas: g.partitions[m.index].Replicas}
 	}
 	return s
+}
+
+// checkShrinking warns of topics that lose replicas: a replication factor that is
+// meant to raise some topics also lowers the others.
+func (g *generator) checkShrinking(all planfile.Step) {
+	last := ""
+	for i, m := range all.Moves {
+		if n := len(m.Replicas); n < len(all.Back[i].Replicas) && m.Partition.Topic != last {
+			last = m.Partition.Topic
+			g.find(report.Warning, "fewer-replicas", last,
+				fmt.Sprintf("the replication factor drops to %d; check min.insync.replicas, or narrow the plan with --topics", n))
+		}
+	}
+}
+
+// checkDecommission warns of brokers that the plan does not empty, counting all topics.
+func (g *generator) checkDecommission(all planfile.Step) {
+	for _, id := range g.goals.Decommission {
+		left := g.replicasOn(id)
+		for _, m := range all.Back {
+			if slices.Contains(m.Replicas, id) {
+				left--
+			}
+		}
+		if left > 0 {
+			g.find(report.Warning, "replicas-remain", brokerName(id),
+				"keeps "+report.Counted(left, "replica")+" that this plan does not move; do not remove the broker yet")
+		}
+	}
 }
 
 // checkCompletion warns of a move that keeps a replica that is not in sync.

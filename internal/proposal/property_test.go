@@ -124,6 +124,8 @@ func TestBatchesShareTheBrokers(t *testing.T) {
 func TestLargePlanIsSplitToFitZnodes(t *testing.T) {
 	b := surveytest.Large(2, 0)
 	b.Topic(strings.Repeat("t", 249), slices.Repeat([]ids{{1}}, 3600)...)
-	batches := generate(t, b.Tree, Goals{Decommission: ids{1}}).Folder.Batches
-	equal(t, "2 true", len(batches), len(zkpaths.EncodeReassignments(batches[0].Moves)) < 998_000)
+	for _, limit := range []Limit{{}, {Bytes: 1 << 30}} {
+		batches := generate(t, b.Tree, Goals{Decommission: ids{1}, Batch: limit}).Folder.Batches
+		equal(t, "2 true", len(batches), len(zkpaths.EncodeReassignments(batches[0].Moves)) < 998_000)
+	}
 }

@@ -195,6 +195,21 @@ func TestFindings(t *testing.T) {
 		r := generate(t, b.Tree, Goals{Balance: replicas})
 		equal(t, "[log] [pay]", r.Skipped, r.Topics)
 	})
+	t.Run("fewer replicas", func(t *testing.T) {
+		b := surveytest.Large(3, 0)
+		b.Topic("thin", ids{1})
+		b.Topic("wide", ids{1, 2, 3}, ids{2, 3, 1})
+		r := generate(t, b.Tree, Goals{Factor: 2})
+		found(t, r, "fewer-replicas", "wide", "drops to 2")
+		equal(t, "1 0", len(r.Findings), r.Exit.Code())
+	})
+	t.Run("replicas remain", func(t *testing.T) {
+		b := surveytest.Large(2, 0)
+		b.Topic("a", ids{1})
+		b.Topic("b", ids{1}, ids{1})
+		found(t, generate(t, b.Tree, Goals{Decommission: ids{1}, Topics: []string{"a"}}), "replicas-remain", "broker 1", "2 replicas")
+		equal(t, "[]", generate(t, b.Tree, Goals{Decommission: ids{1}}).Findings)
+	})
 	t.Run("names", func(t *testing.T) {
 		b := surveytest.Uneven()
 		b.Delete(zkpaths.BrokerPath(24))

@@ -20,14 +20,14 @@ func (g *generator) selectBrokers() {
 	g.registered, g.leaving = map[kafka.BrokerID]bool{}, map[kafka.BrokerID]bool{}
 	for _, id := range g.goals.Decommission {
 		g.leaving[id] = true
-		if g.cluster.Broker(id) == nil && !g.hasReplicas(id) {
+		if g.cluster.Broker(id) == nil && g.replicasOn(id) == 0 {
 			g.find(report.Warning, "unknown-broker", brokerName(id), "not registered and without replicas; check --decommission")
 		}
 	}
 	for _, id := range g.goals.Brokers {
 		if g.cluster.Broker(id) == nil && !g.leaving[id] {
 			name := "unknown-broker"
-			if g.hasReplicas(id) {
+			if g.replicasOn(id) > 0 {
 				name = "broker-down"
 			}
 			g.find(report.Error, name, brokerName(id), brokerName(id)+" is not registered; start it, or change --broker-list")
@@ -54,10 +54,15 @@ func (g *generator) leaves(id kafka.BrokerID) bool {
 	return g.leaving[id] || g.goals.Brokers != nil && !slices.Contains(g.goals.Brokers, id)
 }
 
-func (g *generator) hasReplicas(id kafka.BrokerID) bool {
-	return slices.ContainsFunc(g.cluster.Topics, func(t survey.Topic) bool {
-		return slices.ContainsFunc(t.Partitions, func(p survey.Partition) bool { return slices.Contains(p.Replicas, id) })
-	})
+func (g *generator) replicasOn(id kafka.BrokerID) (n int) {
+	for _, t := range g.cluster.Topics {
+		for i := range t.Partitions {
+			if slices.Contains(t.Partitions[i].Replicas, id) {
+				n++
+			}
+		}
+	}
+	return n
 }
 
 // unusable reports whether a znode could not be read or decoded, and adds the finding.

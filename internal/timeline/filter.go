@@ -135,7 +135,11 @@ func (f *Filter) Past(t time.Time) bool {
 func (s *Selection) Take() []Event {
 	if s.events > 0 {
 		s.Since.settle(s.first, s.last)
+		undated := s.Until.undated
 		s.Until.settle(s.first, s.last)
+		if undated && s.Past(s.Since.at) { // the source ends within the range
+			s.Until.at = s.Until.at.AddDate(0, 0, 1)
+		}
 	}
 	kept := slices.DeleteFunc(s.kept, func(e Event) bool { return !s.inTime(e) })
 	s.kept = nil

@@ -1,0 +1,22 @@
+package timeline
+
+import (
+	"errors"
+	"testing"
+	"time"
+)
+
+func TestRangeAroundTheEndOfALongRecord(t *testing.T) {
+	last := time.Date(2026, 1, 5, 3, 15, 0, 0, time.UTC)
+	since, sinceErr := ParseMoment("03:00", last)
+	until, untilErr := ParseMoment("04:00", last)
+	if err := errors.Join(sinceErr, untilErr); err != nil {
+		t.Fatal(err)
+	}
+	s := &Selection{Filter: Filter{Since: since, Until: until, All: true}}
+	s.Add(Event{Seq: 1, Time: last.AddDate(0, 0, -2)})
+	s.Add(Event{Seq: 2, Time: last})
+	if got := s.Take(); len(got) != 1 || got[0].Seq != 2 {
+		t.Errorf("got %+v, want only the last event", got)
+	}
+}
