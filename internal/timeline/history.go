@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -208,6 +210,9 @@ func (s *story) change(e *Event, c *Change) {
 	s.begin(e, c.To)
 	x := s.now
 	s.brief = s.history.because(e)
+	if c.Cause == statemachine.ReassignElection.String() && e.Source != FromImport { // the event only says that an ISR changed
+		s.brief = "a reassignment had its replicas in sync: " + s.brief
+	}
 	x.Because = fmt.Sprintf("%s, of %s, epoch %d", s.brief, controllerText(e.Controller), e.Epoch)
 	if c.Cause == causeNew {
 		x.Before, s.brief = nil, "first leader of a new partition; "+e.title()
@@ -216,6 +221,9 @@ func (s *story) change(e *Event, c *Change) {
 	}
 	x.Earlier, x.Inferred, x.Event = false, e.Source == FromImport, fmt.Sprintf("%s:%d", e.Run, e.Seq)
 	x.Rule, x.Unclean, x.Told = c.ruleText(), c.Unclean, recipients(e.Requests)
+	if x.Leader < 0 && e.Name == (events.TopicDeletion{}).Name() {
+		x.Rule = c.Cause + ": all replicas are taken offline when their topic is deleted"
+	}
 	x.Written = &Written{zkpaths.PartitionStatePath(c.name()), c.To.Version}
 	x.Answered = s.history.answer(e, x.Leader)
 	if slices.ContainsFunc(e.Requests, func(r Request) bool { return len(r.Partitions) == 0 }) {

@@ -25,7 +25,11 @@ func TestHistory(t *testing.T) {
 	deleted := Event{Writes: []Write{{"delete", "/brokers/topics/orders"}}}
 	refused := Event{Cause: &controller.Cause{Answer: "LeaderAndIsr", From: 3.0, ToSeq: 1}}
 	addAbout(&refused, map[string]any{"Errors": map[string]any{"orders-2": float64(kafka.KafkaStorageError)}})
+	deleting := change(FromRecord, causeOffline, &first, State{-1, 1, ids{2}, 1})
+	deleting.Name = "TopicDeletion"
 	for want, all := range map[string][]Event{
+		`has no leader.* when their topic is deleted`:                        {created, deleting},
+		`because a reassignment had its replicas in sync`:                    {created, change(FromRecord, "reassign", &first, second)},
 		`led by 3, epoch 1, since \S+ or earlier because unknown.* before 2`: {created, change(FromRecord, Seen, nil, second)},
 		`no answer of the leader is known before 2 since \S+ or earlier`:     {elected},
 		`led by 2, epoch 4.* others may have led`:                            {created, change(FromRecord, Seen, nil, State{2, 4, ids{2}, 9})},
