@@ -80,6 +80,7 @@ func TestDoctorsRemediesUnderKafka(t *testing.T) {
 	p.cure("broker-down", "broker 3")
 	awaitHealthy(t, p.zk, 7)
 	p.cure("leaders-unbalanced", "brokers")
+	p.cureDamagedZnodes()
 	p.wantHealthy()
 	p.awaitNode("/controller", "the controller is 100")
 }
@@ -89,6 +90,23 @@ type patient struct {
 	t       *testing.T
 	zk      string
 	brokers []*ourBroker
+}
+
+// cureDamagedZnodes damages the healthy cluster in three ways, and repairs each.
+func (p *patient) cureDamagedZnodes() {
+	p.edit(firstState("ahead"), `"isr":\[.*?\]`, `"isr":[1]`)
+	p.cure("leader-outside-isr", firstState("ahead"))
+	p.awaitState("ahead", `leader 1,.* in sync \d,\d`)
+
+	p.run("zk", "delete", "/controller_epoch", "--force")
+	p.cure("controller-epoch-missing", "/controller_epoch")
+	p.cure("leaders-unbalanced", "brokers")
+
+	p.run("zk", "create", "/brokers/topics/copy", p.run("zk", "get", "--raw", "/brokers/topics/ahead"))
+	p.cure("duplicate-topic-id", "/brokers/topics/copy")
+	p.awaitNode("/brokers/topics/copy", "no such node")
+	p.awaitNode("/admin/delete_topics/copy", "no such node")
+	roundTrip(p.t, "ahead", 5, 10, p.brokers[0].addr)
 }
 
 // loseBroker3 ends broker 3 while 2 is down, and then asks to delete one of its topics.
