@@ -111,6 +111,6 @@ func findLeaderRecovering(l *look) {
 	all := l.partitions(partition.String, func(p partition) bool { return p.State.Payload.Recovery == kafka.Recovering && !l.leaderless(p) })
 	for _, ps := range groups(all, partition.Leader) {
 		l.addAll(names(ps), "broker %d became leader in an unclean election%s; records may be lost", ps[0].Leader(), l.age(ps[0].State.Stat)).example(ps[0]).
-			remedy("", "the leader clears the mark itself; see what is known about the election", l.command("timeline", "explain", ps[0].String()))
+			remedy("", "the leader clears the mark at its next ISR change; see what is known about the election", l.command("timeline", "explain", ps[0].String()))
 	}
 }
