@@ -26,7 +26,7 @@ package: ## archives, Debian packages and checksums in dist/; TARGETS=linux/amd6
 quick: ## decisions, scenarios, cases and simulation: under a minute once compiled
 	$(GO) test -short . ./kafka ./zkpaths ./control ./statemachine ./reassign ./deletion ./isrnotify ./listeners \
 		./controller ./config ./brokers ./sim ./internal/spec ./internal/attack \
-		./internal/decide ./internal/topicplan ./internal/keys
+		./internal/decide ./internal/topicplan ./internal/keys ./internal/doctor ./internal/rehearsal
 
 .PHONY: test
 test: ## everything CI runs: real servers, race, fuzz, lint, the judges in short form

@@ -50,8 +50,8 @@ inmodule() ( # DIR LOG ARGS...
   cd "$1" && gotest "${@:2}" ./...
 )
 
-# raced runs a command with cgo, which the race detector needs.
-raced() { CGO_ENABLED=1 "$@"; }
+# raced runs a command with cgo, which the race detector needs, and without its pause of a second at every exit.
+raced() { CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 "$@"; }
 
 # leftovers fails if a test that starts its own binary left testscript's copy of it behind.
 leftovers() {
