@@ -85,3 +85,13 @@ func (e FollowerChanged) apply(b *Broker, now time.Time) {
 		b.repl.Changed(now, e.Follower, e.Partitions)
 	}
 }
+
+// lookup returns the version of a topic that was shared last, or nil.
+func (bd *Board) lookup(topic string) *TopicMetadata {
+	if bd == nil {
+		return nil
+	}
+	bd.shared.Lock()
+	defer bd.shared.Unlock()
+	return bd.topics[topic]
+}

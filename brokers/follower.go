@@ -260,16 +260,17 @@ func (b *Broker) fillRow(p *partition, row *FetchRow) {
 	}
 }
 
-// fetchRequest returns a request for the n partitions that are ready. If all are, it reuses
+// fetchRequest returns a request for the n partitions that are ready. It reuses
 // the rows of the last request.
 func (b *Broker) fetchRequest(now time.Time, f *fetcher, n int) *FetchRequest {
 	all := n == len(f.parts)
-	if len(f.rows) != len(f.parts) {
-		f.rows = make([]FetchRow, len(f.parts))
+	if size := len(f.parts); size < len(f.rows) || size > cap(f.rows) {
+		f.rows = make([]FetchRow, size, size+size/3) // partitions arrive a few at a time
 	}
+	f.rows = f.rows[:len(f.parts)]
 	rows := f.rows
 	if !all {
-		rows = make([]FetchRow, 0, n)
+		rows = rows[:0]
 	}
 	first := f.first % len(f.parts)
 	for i, p := range f.parts {

@@ -70,8 +70,15 @@ func byTopic(all []*control.PartitionState) iter.Seq[[]*control.PartitionState] 
 }
 
 func (c *MetadataCache) merge(topic string, parts []*control.PartitionState) {
+	old := c.topics[topic]
+	if old == nil { // usually another broker of this process has just built the same new topic
+		if t := c.board.lookup(topic); t != nil && t.ID == parts[len(parts)-1].TopicID && slices.EqualFunc(t.Partitions, parts, sameState) {
+			c.put(t)
+			return
+		}
+	}
 	next := &TopicMetadata{Name: topic, Partitions: make([]*control.PartitionState, 0, len(parts))}
-	if old := c.topics[topic]; old != nil {
+	if old != nil {
 		next.Name = old.Name
 		delete(c.names, old.ID)
 		next.Partitions = append(next.Partitions, old.Partitions...)
@@ -92,9 +99,13 @@ func (c *MetadataCache) merge(topic string, parts []*control.PartitionState) {
 		c.board.unshare(topic)
 		return
 	}
-	c.topics[next.Name] = c.board.share(next)
-	if !next.ID.IsZero() {
-		c.names[next.ID] = next.Name
+	c.put(c.board.share(next))
+}
+
+func (c *MetadataCache) put(t *TopicMetadata) {
+	c.topics[t.Name] = t
+	if !t.ID.IsZero() {
+		c.names[t.ID] = t.Name
 	}
 }
 

@@ -92,7 +92,7 @@ func (b *brokerFlags) run(cmd *cobra.Command, _ []string) error {
 			return unlessInterrupted(ctx, err)
 		}
 	}
-	defer tuneBrokers()()
+	defer tuneBrokers(o.Brokers[0].Broker.Logs != nil)()
 	all, err := assembly.NewBrokers(ctx, o)
 	if err != nil {
 		return unlessInterrupted(ctx, err)

@@ -8,7 +8,13 @@ import (
 )
 
 // tuneBrokers sets the GC headroom for a process that runs only brokers, unless GOGC is set.
-func tuneBrokers() (stop func()) { return tuneGC(brokersHeadroom) }
+// Without records every collection scans the whole heap, so collections are made rarer.
+func tuneBrokers(records bool) (stop func()) {
+	if records {
+		return tuneGC(brokersHeadroom)
+	}
+	return tuneGC(func(live uint64) uint64 { return max(brokersHeadroom(live), min(live, 160<<20)) })
+}
 
 // tuneCluster is the same for a process that has ZooKeeper and the controller too.
 func tuneCluster() (stop func()) {
