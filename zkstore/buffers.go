@@ -10,7 +10,7 @@ import (
 const (
 	smallBuffer  = 16 << 10
 	largeBuffer  = 1536 << 10 // the library's default
-	requestSlack = 64         // covers the length, header and flags around a path
+	requestSlack = 64         // covers the length, header, flags and watchMark around a path
 )
 
 // buffers keeps the library's two buffers small until a session needs more. At

@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -35,14 +34,11 @@ type link struct {
 	written  atomic.Int64 // bytes sent
 	sent     chan struct{}
 
-	faking atomic.Bool // incoming notices are synthetic: see linkConn.Read
-
-	mu      sync.Mutex
-	cur     net.Conn
-	watched map[string]struct{} // paths that the library may hold watches on
-	last    error               // of the last attempt to connect
-	next    int
-	used    int // attempts since the last success
+	mu   sync.Mutex
+	cur  net.Conn
+	last error // of the last attempt to connect
+	next int
+	used int // attempts since the last success
 }
 
 var errSessionOver = errors.New("the session is over")
@@ -51,7 +47,7 @@ func newLink(ctx context.Context, opt Options) *link {
 	// Clients with the same connect string must not all pick the same server.
 	opt.Servers = slices.Clone(opt.Servers)
 	rand.Shuffle(len(opt.Servers), func(i, j int) { opt.Servers[i], opt.Servers[j] = opt.Servers[j], opt.Servers[i] })
-	return &link{opt: opt, ctx: ctx, epoch: time.Now(), sent: make(chan struct{}, 64), watched: map[string]struct{}{}}
+	return &link{opt: opt, ctx: ctx, epoch: time.Now(), sent: make(chan struct{}, 64)}
 }
 
 func (l *link) now() time.Duration { return time.Since(l.epoch) }
@@ -176,18 +172,13 @@ type linkConn struct {
 
 	// Used only by the reader:
 	br    *bufio.Reader
-	frame []byte   // unread rest of the current frame
-	buf   []byte   // reused for the next frame
-	ended error    // returned once fakes is empty
-	fakes []string // paths whose watches the library must forget first
+	frame []byte // unread rest of the current frame
+	buf   []byte // reused for the next frame
 }
 
 // SetReadDeadline enforces the handshake's deadline: the library allows 6.7 session
 // timeouts for it, and unlimited time for its body (spec/zookeeper.md §1.3, 13).
 func (w *linkConn) SetReadDeadline(t time.Time) error {
-	if w.link.faking.Load() {
-		return nil
-	}
 	return w.Conn.SetReadDeadline(w.clamp(t))
 }
 
@@ -205,6 +196,8 @@ func (w *linkConn) clamp(t time.Time) time.Time {
 // Read: a write error while it resends credentials deadlocks the library
 // (spec/zookeeper.md §1.3, 7).
 func (w *linkConn) Write(p []byte) (int, error) {
+	n := len(p)
+	p = applyWatchMark(p)
 	w.link.buffers.onWrite()
 	w.link.packets.Add(1)
 	w.link.written.Add(int64(len(p)))
@@ -220,31 +213,19 @@ func (w *linkConn) Write(p []byte) (int, error) {
 		w.link.fail(fmt.Errorf("write to %s: %w", w.addr, err))
 		w.Conn.Close()
 	}
-	return len(p), nil
+	return n, nil
 }
 
-// Read passes on complete frames and records their headers. Before it returns the
-// connection's error, it clears the library's watches with synthetic notices and leaves
-// them to the resync. The library would restore them with a zxid that it reads in a data
-// race (spec/zookeeper.md §1.3, 2).
+// Read passes on complete frames and records their headers.
 func (w *linkConn) Read(p []byte) (int, error) {
-	for len(w.frame) == 0 {
-		if w.ended == nil {
-			if err := w.nextFrame(); err != nil {
-				w.ended = err
-				if w.open.Load() { // any earlier, the library would take a notice for the handshake
-					w.fakes = w.link.forgetWatches()
-					w.link.faking.Store(true)
-					w.link.fail(fmt.Errorf("read from %s: %w", w.addr, err))
-				} else {
-					w.link.fail(handshakeError(w.addr, err))
-				}
+	if len(w.frame) == 0 {
+		if err := w.nextFrame(); err != nil {
+			if w.open.Load() {
+				w.link.fail(fmt.Errorf("read from %s: %w", w.addr, err))
+			} else {
+				w.link.fail(handshakeError(w.addr, err))
 			}
-		} else if len(w.fakes) > 0 {
-			w.frame, w.fakes = fakeNotice(w.frame[:0], w.fakes[0]), w.fakes[1:]
-		} else {
-			w.link.faking.Store(false)
-			return 0, w.ended
+			return 0, err
 		}
 	}
 	n := copy(p, w.frame)
@@ -284,37 +265,6 @@ func (w *linkConn) nextFrame() error {
 	}
 	w.frame = whole
 	return nil
-}
-
-// fakeNotice appends a NodeDeleted notice, which clears every kind of watch on the path.
-func fakeNotice(b []byte, path string) []byte {
-	b, mark := zkwire.BeginFrame(b)
-	b = zkwire.ReplyHeader{Xid: zkwire.XidNotice, Zxid: -1}.Append(b)
-	e := zkwire.WatcherEvent{Type: zkwire.NodeDeleted, State: zkwire.StateSyncConnected, Path: path}
-	return zkwire.EndFrame(e.Append(b), mark)
-}
-
-// watching records that the library may hold a watch on a path.
-func (l *link) watching(path string) {
-	l.mu.Lock()
-	l.watched[path] = struct{}{}
-	l.mu.Unlock()
-}
-
-// unwatch records that the library holds no watch on a path.
-func (l *link) unwatch(path string) {
-	l.mu.Lock()
-	delete(l.watched, path)
-	l.mu.Unlock()
-}
-
-// forgetWatches empties the set of watched paths and returns what it held.
-func (l *link) forgetWatches() []string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	out := slices.Collect(maps.Keys(l.watched))
-	clear(l.watched)
-	return out
 }
 
 // note records the zxid of a frame. An answer covers every notice before it.

@@ -140,26 +140,16 @@ func (s *Session) tryRead(r zkpaths.Read) (zkpaths.Node, error) {
 
 func (s *Session) request(op zkpaths.ReadOp, path string, watch bool) (n zkpaths.Node, st *zk.Stat, err error) {
 	if watch {
-		s.link.watching(path)
-		// A notice for an older watch may have removed the entry meanwhile.
-		defer s.link.watching(path)
+		path += watchMark
 	}
-	switch {
-	case op == zkpaths.GetData && watch:
-		n.Data, st, _, err = s.conn.GetW(path)
-	case op == zkpaths.GetData:
+	switch op {
+	case zkpaths.GetData:
 		n.Data, st, err = s.conn.Get(path)
-	case op == zkpaths.GetChildren && watch:
-		n.Children, st, _, err = s.conn.ChildrenW(path)
-	case op == zkpaths.GetChildren:
+	case zkpaths.GetChildren:
 		n.Children, st, err = s.conn.Children(path)
 	default:
 		var ok bool
-		if watch {
-			ok, st, _, err = s.conn.ExistsW(path)
-		} else {
-			ok, st, err = s.conn.Exists(path)
-		}
+		ok, st, err = s.conn.Exists(path)
 		if err == nil && !ok {
 			err = zk.ErrNoNode
 		}

@@ -137,9 +137,6 @@ func (s *Session) State() State {
 
 // onEvent is called by the library's own goroutines, in order. It must not block.
 func (s *Session) onEvent(e zk.Event) {
-	if e.Type != zk.EventSession && s.link.faking.Load() {
-		return
-	}
 	switch e.Type {
 	case zk.EventSession:
 		switch e.State {
@@ -158,7 +155,6 @@ func (s *Session) onEvent(e zk.Event) {
 	case zk.EventNodeCreated:
 		s.onNotice(zkpaths.NodeCreated, e.Path, onMain)
 	case zk.EventNodeDeleted:
-		s.link.unwatch(e.Path)
 		s.onNotice(zkpaths.NodeDeleted, e.Path, onMain)
 	case zk.EventNodeDataChanged:
 		s.onNotice(zkpaths.NodeDataChanged, e.Path, onMain)

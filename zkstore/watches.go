@@ -64,8 +64,7 @@ type watch struct {
 	held     zkpaths.NoticeType // a notice that came while it was resyncing; 0: none
 }
 
-// watchSet holds a session's watches. It keeps a path from being watched twice: the
-// library adds a channel for every request with a watch and never removes one.
+// watchSet holds a session's watches. It keeps a path from being watched twice.
 type watchSet struct {
 	mu        sync.Mutex
 	m         map[watchKey]*watch
