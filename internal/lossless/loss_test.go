@@ -82,6 +82,19 @@ func (s *stage) awaitMore(ctx context.Context, n int) error {
 // producers send one every two milliseconds at most.
 const checkpointed = 300
 
+// awaitCheckpoint waits until a broker with logs on disk has stored a high watermark above 0.
+func (s *stage) awaitCheckpoint(ctx context.Context, id int32) error {
+	dir := filepath.Join(s.dir, fmt.Sprint(id))
+	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	return s.await(ctx, "a checkpoint", func() (bool, error) {
+		text, err := os.ReadFile(filepath.Join(dir, "replication-offset-checkpoint"))
+		_, offset, found := strings.Cut(string(text), s.Topic+" 0 ")
+		return found && !strings.HasPrefix(offset, "0"), err
+	})
+}
+
 // alone lets the leader have records that its follower lacks, then ends it. It
 // gives who leads and who follows.
 func (s *stage) alone(ctx context.Context) (leader, follower int32, err error) {
@@ -95,6 +108,7 @@ func (s *stage) alone(ctx context.Context) (leader, follower int32, err error) {
 	follower = 3 - leader
 	for _, step := range []func() error{
 		func() error { return s.awaitMore(ctx, checkpointed) },
+		func() error { return s.awaitCheckpoint(ctx, follower) },
 		func() error { return s.deed(ctx, lossless.Kill, follower) },
 		func() error { return s.awaitLed(ctx, leader, leader) },
 		func() error { return s.awaitMore(ctx, checkpointed) },
