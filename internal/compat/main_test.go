@@ -40,7 +40,9 @@ func TestMain(m *testing.M) {
 	defer os.RemoveAll(dir)
 	binary = sync.OnceValues(func() (string, error) {
 		path := filepath.Join(dir, "zkcontroller")
-		if out, err := exec.Command("go", "build", "-C", *tree, "-ldflags=-s -w", "-o", path, "./cmd/zkcontroller").CombinedOutput(); err != nil {
+		build := exec.Command("go", "build", "-C", *tree, "-ldflags=-s -w", "-o", path, "./cmd/zkcontroller")
+		build.Env = append(os.Environ(), "CGO_ENABLED=0") // as in make build
+		if out, err := build.CombinedOutput(); err != nil {
 			return "", fmt.Errorf("go build: %w\n%s", err, out)
 		}
 		// The test cache knows only of files that this process opens.

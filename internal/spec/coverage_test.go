@@ -172,7 +172,7 @@ var betterTraces = []string{
 
 // betterRules are its rules without a trace, by how their scenarios begin.
 var betterRules = []string{
-	"No request takes the last in-sync leader away", "Nothing found at failover makes a controller give up",
+	"No request removes the last live in-sync replica", "Interrupted deletions and reassignments never make a failover fail",
 	"A missing /controller_epoch",
 }
 
