@@ -34,11 +34,12 @@ type link struct {
 	written  atomic.Int64 // bytes sent
 	sent     chan struct{}
 
-	mu   sync.Mutex
-	cur  net.Conn
-	last error // of the last attempt to connect
-	next int
-	used int // attempts since the last success
+	mu      sync.Mutex
+	cur     net.Conn
+	last    error // of the last attempt to connect
+	next    int
+	used    int // attempts since the last success
+	stalled int // those of them that timed out
 }
 
 var errSessionOver = errors.New("the session is over")
@@ -91,18 +92,18 @@ func (l *link) Next() (string, bool) {
 // the session and the same view.
 func (l *link) Connected() {
 	l.mu.Lock()
-	l.used = 0
+	l.used, l.stalled = 0, 0
 	l.next += len(l.opt.Servers) - 1
 	l.mu.Unlock()
 }
 
 // connectTimeout returns the time one server has to accept and finish the handshake. A
 // server that has just started may accept and never answer, which must not cost the
-// session. So the first round gets a third of the session timeout, the second two thirds,
-// later ones all of it.
+// session. So a round gets a third of the session timeout, and more only after rounds that
+// timed out. The refusals of a server that is restarting do not count.
 func (l *link) connectTimeout() time.Duration {
 	l.mu.Lock()
-	thirds := min(3, 1+max(0, l.used-1)/len(l.opt.Servers))
+	thirds := min(3, 1+l.stalled/len(l.opt.Servers))
 	l.mu.Unlock()
 	return max(time.Second, l.opt.SessionTimeout/time.Duration(len(l.opt.Servers))*time.Duration(thirds)/3)
 }
@@ -116,6 +117,7 @@ func (l *link) dial(network, addr string, _ time.Duration) (net.Conn, error) {
 	defer cancel()
 	c, err := l.opt.Dialer(ctx, network, addr)
 	if err != nil {
+		l.countTimeout(err)
 		l.fail(err)
 		return nil, err
 	}
@@ -129,6 +131,14 @@ func (l *link) dial(network, addr string, _ time.Duration) (net.Conn, error) {
 	}
 	l.buffers.beforeConnection()
 	return w, nil
+}
+
+func (l *link) countTimeout(err error) {
+	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() {
+		l.mu.Lock()
+		l.stalled++
+		l.mu.Unlock()
+	}
 }
 
 func (l *link) fail(err error) {
@@ -223,6 +233,7 @@ func (w *linkConn) Read(p []byte) (int, error) {
 			if w.open.Load() {
 				w.link.fail(fmt.Errorf("read from %s: %w", w.addr, err))
 			} else {
+				w.link.countTimeout(err)
 				w.link.fail(handshakeError(w.addr, err))
 			}
 			return 0, err
