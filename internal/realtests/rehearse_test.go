@@ -238,7 +238,7 @@ func (s *stage) live() map[string]znodeView {
 		}
 		nodes[queue[0]] = viewOf(data, stat.Version, stat.EphemeralOwner)
 		for _, name := range names {
-			if child := path.Join(queue[0], name); child != "/zookeeper" {
+			if child := path.Join(queue[0], name); child != "/zookeeper" && child != zkpaths.Consumers { // no snapshot has them by default
 				queue = append(queue, child)
 			}
 		}
