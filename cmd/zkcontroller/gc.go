@@ -13,7 +13,7 @@ func tuneBrokers(records bool) (stop func()) {
 	if records {
 		return tuneGC(brokersHeadroom)
 	}
-	return tuneGC(func(live uint64) uint64 { return max(brokersHeadroom(live), min(live, 160<<20)) })
+	return tuneGC(func(live uint64) uint64 { return max(brokersHeadroom(live), min(2*live, 160<<20)) })
 }
 
 // tuneCluster is the same for a process that has ZooKeeper and the controller too.
