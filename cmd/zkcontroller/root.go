@@ -41,6 +41,7 @@ func rootCommand() *cobra.Command {
 	root.AddCommand(doctorCommand(), rehearseCommand())
 	addRehearsalDryRuns(root)
 	root.AddCommand(snapshotCommand())
+	root.AddCommand(kraftCommand())
 	root.AddCommand(timelineCommand())
 	root.AddCommand(zkCommand())
 	completeFlagValues(root)
