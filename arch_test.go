@@ -68,6 +68,7 @@ var mayImport = []importRule{
 	{"internal/configchanges", []string{"zkpaths", "internal/znodes"}, false},
 	{"internal/survey", []string{"kafka", "zkpaths", "zkwire"}, false},
 	{"internal/survey/surveytest", anythingButCmd, false},
+	{"internal/kraft/phase", []string{"zkpaths", "internal/survey"}, false},
 	{"internal/zkshell", []string{"kafka", "zkpaths", "zkwire", "internal/survey", "internal/report", "internal/znodes"}, false},
 	{"internal/report", []string{"kafka", "zkpaths", "internal/survey"}, true},
 	{"bench", nil, false},
