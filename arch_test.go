@@ -54,6 +54,8 @@ var mayImport = []importRule{
 	{"internal/rehearsal", anythingButCmd, false},
 	{"internal/proposal", []string{"kafka", "zkpaths", "reassign", "internal/placement", "internal/planfile", "internal/rehearsal", "internal/report", "internal/survey"}, false},
 	{"internal/planfile", []string{"kafka", "zkpaths", "internal/report"}, false},
+	{"internal/kraft/quorum", nil, false},
+	{"internal/kraft/metadatalog", []string{"kafka", "zkpaths", "internal/survey"}, false},
 	{"internal/kraft/registration", []string{"kafka", "wire"}, false},
 	{"internal/placement", []string{"kafka", "reassign"}, true},
 	{"internal/apiversions", []string{"kafka"}, true},
