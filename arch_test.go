@@ -55,7 +55,7 @@ var mayImport = []importRule{
 	{"internal/proposal", []string{"kafka", "zkpaths", "reassign", "internal/placement", "internal/planfile", "internal/rehearsal", "internal/report", "internal/survey"}, false},
 	{"internal/planfile", []string{"kafka", "zkpaths", "internal/report"}, false},
 	{"internal/kraft/quorum", nil, false},
-	{"internal/kraft/metadatalog", []string{"kafka", "zkpaths", "internal/survey"}, false},
+	{"internal/kraft/metadatalog", []string{"kafka", "zkpaths", "brokers/commitlog", "internal/survey"}, false},
 	{"internal/kraft/registration", []string{"kafka", "wire"}, false},
 	{"internal/placement", []string{"kafka", "reassign"}, true},
 	{"internal/apiversions", []string{"kafka"}, true},

@@ -1,0 +1,10 @@
+// Package metadatalog reads the metadata log of a KRaft controller of Kafka 3.9
+// and compares it with a ZooKeeper tree (spec/kraft-migration.md §4.4).
+//
+// [Read] replays a log and [FromTree] reads a tree; both yield an [Image].
+// [Compare] lists the differences between two images, without their secrets.
+//
+// A log may be read while its controller runs. The controller writes to
+// ZooKeeper after the log and sets the offset in /migration last, so a tree read
+// during a change can differ from the log: compare again before reporting it.
+package metadatalog
