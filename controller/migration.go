@@ -22,6 +22,8 @@ import (
 const (
 	// migrationPulse is how long /migration must stay unchanged for the KRaft controller to count as gone.
 	migrationPulse = 2500 * time.Millisecond
+	// migrationPoll is the interval at which /migration is read meanwhile, since a rollback deletes it.
+	migrationPoll = 250 * time.Millisecond
 	// splitRecheck is the delay before a running one is checked again.
 	splitRecheck = 30 * time.Second
 )
@@ -56,8 +58,8 @@ func (c *Controller) kraftIsGone(ctx context.Context) (bool, error) {
 	case same && now.Sub(m.at) >= migrationPulse:
 		m.waiting, m.split = false, false
 		return true, nil
-	case same:
-		c.scheduleElection(migrationPulse-now.Sub(m.at), events.Reelect{})
+	case same, m.waiting && now.Sub(m.at) < migrationPulse:
+		c.scheduleElection(min(migrationPoll, migrationPulse-now.Sub(m.at)), events.Reelect{})
 		return false, nil
 	case m.waiting && now.Sub(m.at) < 2*migrationPulse:
 		m.waiting, m.at = false, time.Time{}
@@ -66,7 +68,7 @@ func (c *Controller) kraftIsGone(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	m.czxid, m.version, m.at, m.waiting = n.Stat.Czxid, n.Stat.Version, now, true
-	c.scheduleElection(migrationPulse, events.Reelect{})
+	c.scheduleElection(migrationPoll, events.Reelect{})
 	return false, nil
 }
 
@@ -90,7 +92,7 @@ func (c *Controller) warnLeftoverMigration() {
 	}
 	m.warned = m.czxid
 	c.log.WithFields(logrus.Fields{"path": zkpaths.Migration, "phase": "rolled-back",
-		"remedy": "delete /migration before any KRaft controller starts"}).
+		"remedy": "run zkcontroller zk delete /migration before any KRaft controller starts"}).
 		Warn("/migration is left over from a migration that was rolled back: the next one would skip the copy and delete every topic")
 }
 

@@ -15,9 +15,10 @@ import (
 
 // byZnode is the clusterAdmin that reads and writes znodes (spec/controller.md §7.18).
 type byZnode struct {
-	z       znodes.Store
-	version kafka.ProtocolVersion
-	random  func(n int) int
+	z        znodes.Store
+	snapshot bool // z is a saved tree
+	version  kafka.ProtocolVersion
+	random   func(n int) int
 
 	defaultPartitions  int
 	defaultReplication int

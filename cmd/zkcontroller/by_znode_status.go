@@ -37,7 +37,7 @@ func (a byZnode) status(ctx context.Context) (*status, error) {
 		s.add(t)
 	}
 	s.addPending(c, topics)
-	return s, nil
+	return s, a.addMigration(ctx, s, c)
 }
 
 // addProblems adds those of the given znodes. Problems of znodes that status does

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -31,6 +32,7 @@ type status struct {
 	Deletions       []string          `json:"deletions"`
 	Elections       []string          `json:"elections"`
 	Notifications   map[string]int    `json:"notifications"`
+	Migration       *statusMigration  `json:"migration"`
 	Problems        []string          `json:"problems"`
 }
 
@@ -56,8 +58,9 @@ func statusCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show brokers, controller, pending operations and problems", Args: cobra.NoArgs,
 		Long: `Show brokers, controller, pending operations and problems. The exit code is 1
-if there is no controller, a partition lacks a leader or a replica, or a znode
-cannot be read. Epochs and pending znodes are not available through brokers.`,
+if there is no controller, a partition lacks a leader or a replica, a znode
+cannot be read, or a migration to KRaft has gone wrong. Epochs, pending znodes
+and the migration are not available through brokers.`,
 		Example: `  zkcontroller status --zookeeper localhost:2181 --watch
   zkcontroller status --bootstrap-server localhost:9092 -o json
   zkcontroller status --snapshot cluster.jsonl`,
@@ -145,16 +148,18 @@ func printChange(ctx context.Context, w io.Writer, admin clusterReader, format, 
 		return last, err
 	}
 	var b strings.Builder
-	if err := s.print(&b, format); err != nil {
+	if err := s.steady().print(&b, format); err != nil {
 		return last, err
 	}
 	if b.String() == last {
 		return last, nil
 	}
-	if format == "table" {
-		_, err = fmt.Fprintf(w, "%s\n%s\n", time.Now().Format(time.DateTime), b.String())
-	} else {
-		_, err = io.WriteString(w, b.String())
+	if format != "table" {
+		return b.String(), s.print(w, format)
+	}
+	var table strings.Builder
+	if err = s.print(&table, format); err == nil {
+		_, err = fmt.Fprintf(w, "%s\n%s\n", time.Now().Format(time.DateTime), &table)
 	}
 	return b.String(), err
 }
@@ -248,6 +253,9 @@ func (s *status) overview() (rows [][]string) {
 		add("controller epoch", *s.Epoch)
 	} else if fromZnodes {
 		add("controller epoch", "none")
+	}
+	if s.Migration != nil && s.Migration.Phase != phase.None {
+		add("migration", s.Migration)
 	}
 	add("topics", s.Topics)
 	add("partitions", s.Partitions)

@@ -101,7 +101,7 @@ func (t *target) open(cmd *cobra.Command) (*connection, error) {
 		if err := r.openSnapshot(cmd); err != nil {
 			return nil, err
 		}
-		return &connection{timeout: t.timeout, admin: byZnode{z: znodes.ReadOnly{Reader: r.tree}}, disconnect: func() {}}, nil
+		return &connection{timeout: t.timeout, admin: byZnode{z: znodes.ReadOnly{Reader: r.tree}, snapshot: true}, disconnect: func() {}}, nil
 	}
 	_, needsBrokers := cmd.Annotations[brokersOnly]
 	zk, brokers := cmd.Flags().Changed("zookeeper"), cmd.Flags().Changed("bootstrap-server")

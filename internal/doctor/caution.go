@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -50,7 +51,7 @@ func (l *look) doubt(finding string) string {
 	if l.Source.Kind == "snapshot" { // it may be old, and the environment may name another cluster
 		return "for the commands, run doctor on the live cluster"
 	}
-	if l.kraft() && finding != "kraft-controller" && finding != "migration-left-over" {
+	if (l.kraft() || l.migration.Phase == phase.Split) && finding != "kraft-controller" && finding != "migration-left-over" {
 		return "not through ZooKeeper while a KRaft controller is in charge"
 	}
 	for _, path := range []string{zkpaths.Controller, zkpaths.BrokerIDs, zkpaths.DeleteTopics, zkpaths.ReassignPartitions} {

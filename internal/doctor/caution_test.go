@@ -64,3 +64,13 @@ func TestMixedFactorIsRaisedFirst(t *testing.T) {
 		t.Errorf("%+v", first)
 	}
 }
+
+func TestRollbackRaisesTheEpochBeforeTheElection(t *testing.T) {
+	g := healthy()
+	g.migrate()
+	g.replace(logState, `"controller_epoch":5`, `"controller_epoch":50`)
+	text := printed(t, examine(t, g.Tree, Options{}), true)
+	if _, rest, _ := strings.Cut(text, "zk set /controller_epoch 50 "); !strings.Contains(rest, "zk delete /controller ") {
+		t.Error(text)
+	}
+}

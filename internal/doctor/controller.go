@@ -24,7 +24,7 @@ func (l *look) wakeController(d draft) {
 func findNoController(l *look) {
 	if l.c.Controller.Status == survey.Missing && len(l.c.Brokers) > 0 && l.holdsAt(zkpaths.Controller) {
 		l.add(zkpaths.Controller, "there is no controller for %s, so no leader is elected and no topic changes", report.Counted(len(l.c.Brokers), "registered broker")).
-			remedy("there is a finding about "+zkpaths.ControllerEpoch, "repair that first").
+			remedy("there is a finding about "+zkpaths.ControllerEpoch+" or "+zkpaths.Migration, "repair that first").
 			remedy("there is none", `read the brokers' controller.log; start a Kafka broker or "zkcontroller run"`)
 	}
 }
@@ -59,32 +59,6 @@ func findPersistentRegistration(l *look) {
 	for _, b := range l.registrations() {
 		check(zkpaths.BrokerPath(b.ID), b.Stat, b.ID, "the broker cannot register")
 	}
-}
-
-func findKRaftController(l *look) {
-	if node := l.c.Controller; l.kraft() && l.holdsAt(zkpaths.Controller) {
-		l.endMigration(l.add(zkpaths.Controller, "KRaft controller %d is in charge; ZooKeeper has only a copy of the metadata", node.Payload.Broker).
-			evidence(zkpaths.Controller, node.Stat, "kraftControllerEpoch %d", node.Payload.KRaftEpoch))
-	}
-}
-
-func findMigration(l *look) {
-	if l.c.Migration.Status == survey.Present && l.holdsAt(zkpaths.Migration) {
-		l.endMigration(l.add(zkpaths.Migration, "a migration to KRaft was begun%s; if it was rolled back, a later one would skip copying the metadata", l.age(l.c.Migration.Stat)))
-	}
-}
-
-func (l *look) endMigration(d draft) {
-	var commands []string
-	if l.c.Migration.Status != survey.Missing {
-		commands = append(commands, l.delete(zkpaths.Migration, l.c.Migration.Stat))
-	}
-	if l.kraft() {
-		commands = append(commands, l.delete(zkpaths.Controller, l.c.Controller.Stat))
-		commands = each(commands, func(command string) string { return command + " --force" })
-	}
-	d.remedy("the migration is in progress or complete", "change nothing in ZooKeeper").
-		remedy("it was rolled back and all KRaft controllers are stopped", "remove what it left; metadata that only KRaft has is lost", commands...)
 }
 
 func findEpochMissing(l *look) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/decide"
+	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -71,6 +72,7 @@ func (p partition) consistent() bool {
 // it, and allocates nothing for a healthy partition.
 type facts struct {
 	c          *survey.Cluster
+	migration  phase.State
 	topics     []*survey.Topic       // usable and not marked for deletion
 	notable    []partition           // those of their partitions that are not healthy and at rest
 	eligible   *statemachine.Context // has the brokers that a controller would use
@@ -95,7 +97,7 @@ type brokerFacts struct {
 }
 
 func gather(c *survey.Cluster) *facts {
-	f := &facts{c: c, eligible: statemachine.NewContext(false, true), brokers: map[kafka.BrokerID]*brokerFacts{}, requested: map[kafka.TopicPartition]ids{}}
+	f := &facts{c: c, migration: phase.Of(c), eligible: statemachine.NewContext(false, true), brokers: map[kafka.BrokerID]*brokerFacts{}, requested: map[kafka.TopicPartition]ids{}}
 	listed := func(dir string) bool {
 		return c.Controller.Status != survey.Unread && !slices.ContainsFunc(c.Problems, func(p survey.Problem) bool { return p.Path == dir })
 	}
@@ -194,7 +196,7 @@ func (f *facts) fromLaterEpoch(p partition) bool {
 	return f.c.ControllerEpoch.Status == survey.Present && p.State.Payload.ControllerEpoch > f.c.ControllerEpoch.Payload && !f.kraft()
 }
 
-func (f *facts) kraft() bool { return f.c.Controller.Payload.KRaftEpoch > 0 }
+func (f *facts) kraft() bool { return f.migration.KRaft() }
 
 func (f *facts) leaderless(p partition) bool {
 	return p.State.Status == survey.Missing || p.hasState() && (p.Leader() == kafka.NoLeader || f.absent(p.Leader()))

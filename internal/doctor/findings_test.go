@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
@@ -133,6 +134,9 @@ var scenarios = []struct {
 		g.Set("/controller", zkpaths.EncodeController(zkpaths.ControllerNode{Broker: 500, KRaftEpoch: 4}))
 		g.Set("/migration", zkpaths.EncodeMigration(zkpaths.MigrationState{}))
 	}, "e kraft-controller|/controller|500; w migration-left-over|/migration|KRaft"},
+	{"a rolled-back migration", func(g tree) { g.Set("/migration", krafttest.Migration(20)) }, "e migration-left-over|/migration|delete every topic"},
+	{"a prepared migration", func(g tree) { g.Set("/migration", krafttest.Unclaimed()) }, "w migration-left-over|/migration|prepared"},
+	{"a half-cleared migration", func(g tree) { g.migrate() }, "e kraft-controller|/controller|half-cleared"},
 	{"D-035", func(g tree) { g.throttle() }, "w throttle-left-over|/config/brokers/12|1000"},
 	{"D-036", func(g tree) { g.throttle(); g.Broker(14, "d"); g.moveTo14() }, ""},
 	{"D-037", func(g tree) { g.Topic("a.b", ids{11, 12}); g.Topic("a_b", ids{11, 12}) }, "w name-collision|a.b|a_b"},

@@ -74,7 +74,7 @@ func NewHeader(name string, c *survey.Cluster) Header {
 	h := Header{Report: name, Schema: 1, Exit: OK, Findings: []Finding{}}
 	h.Complete = !slices.ContainsFunc(c.Problems, func(p survey.Problem) bool { return p.Code != zkpaths.OK })
 	if node := c.Controller.Payload; c.Controller.Status == survey.Present {
-		h.Controller = &Controller{ID: node.Broker, Epoch: c.ControllerEpoch.Payload, Registered: c.Broker(node.Broker) != nil, KRaft: node.KRaftEpoch > 0}
+		h.Controller = &Controller{ID: node.Broker, Epoch: c.ControllerEpoch.Payload, Registered: c.Broker(node.Broker) != nil, KRaft: node.KRaftEpoch >= 0}
 	}
 	return h
 }

@@ -57,6 +57,8 @@ func (d *differ) compareChildren(parent string) {
 			continue
 		case p == zkpaths.Consumers && inA != inB: // it is saved on request only
 			continue
+		case p == zkpaths.Migration && inA && inB: // a KRaft controller changes it twice a second
+			continue
 		case inA && inB:
 			d.compareNodes(was, is)
 		case inA:

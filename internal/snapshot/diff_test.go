@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
@@ -19,6 +20,19 @@ func diff(t *testing.T, a, b *survey.Tree, all bool) string {
 	var out strings.Builder
 	check(t, snapshot.PrintDiff(&out, snapshot.Diff(a, b, all)))
 	return out.String()
+}
+
+func TestDiffIgnoresTheProgressOfAMigration(t *testing.T) {
+	before, after := surveytest.Healthy(), surveytest.Healthy()
+	after.Set(zkpaths.Migration, krafttest.Migration(20))
+	if got := diff(t, before.Tree, after.Tree, false); !strings.HasPrefix(got, "/migration  new") {
+		t.Errorf("a new migration: %q", got)
+	}
+	before.Set(zkpaths.Migration, krafttest.Migration(20))
+	after.Set(zkpaths.Migration, krafttest.Migration(21))
+	if got := diff(t, before.Tree, after.Tree, true); got != "" {
+		t.Errorf("a later offset: %q", got)
+	}
 }
 
 func TestDiff(t *testing.T) {

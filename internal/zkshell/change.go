@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
@@ -47,11 +48,19 @@ type Change struct {
 	store   znodes.Store
 	seen    []survey.Znode // the nodes to set or delete, children first
 	writes  []zkpaths.Write
+
+	migration phase.State // read only for a step of a rollback
 }
 
 // Prepare checks a request and writes nothing. store must not be a znodes.Guard.
 func Prepare(ctx context.Context, store znodes.Store, r Request) (*Change, error) {
 	c := &Change{Path: r.Path, Result: "planned", request: r, store: store}
+	if r.rollsBack() {
+		var err error
+		if c.migration, err = phase.Read(ctx, store); err != nil {
+			return nil, err
+		}
+	}
 	prepare := c.prepareCreate
 	if r.Op == zkpaths.Set || r.Op == zkpaths.Delete {
 		prepare = c.prepareExisting
@@ -66,6 +75,9 @@ func Prepare(ctx context.Context, store znodes.Store, r Request) (*Change, error
 		return nil, refuse(r.Path, "znode-too-large: the payload has %d bytes; with the path, the limit is %d", len(r.Data), maxWrite)
 	}
 	c.Note = c.note()
+	if r.rollsBack() && c.migration.Phase != phase.None {
+		c.Note = c.rollbackNote()
+	}
 	if r.Force {
 		return c, nil
 	}

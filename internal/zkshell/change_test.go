@@ -109,10 +109,16 @@ func TestRollbackOfAMigration(t *testing.T) {
 	g.Set(zkpaths.Migration, zkpaths.EncodeMigration(zkpaths.MigrationState{KRaftController: 500}))
 	s, marker := serve(t, g.Tree), create("/admin/delete_topics/pay", "")
 	write(t, s, marker, "KRaft")
-	write(t, s, forced(create("/x", "")), "")
-	for _, p := range []string{zkpaths.Migration, zkpaths.Controller} {
-		write(t, s, remove(p), "stop all KRaft controllers")
-		write(t, s, forced(remove(p)), "")
+	write(t, s, create("/kafka-acl", ""), "KRaft")
+	write(t, s, forced(create("/admin/x", "")), "")
+	write(t, s, create("/administrator", ""), "")
+	for i, r := range []Request{set(zkpaths.ControllerEpoch, "9"), remove(zkpaths.Migration), remove(zkpaths.Controller)} {
+		want := "phase " + []string{"copying", "copying", "half-cleared"}[i]
+		write(t, s, r, want+"; to roll it back, stop all KRaft controllers")
+		if c, err := Prepare(t.Context(), s, forced(r)); err != nil || !strings.Contains(c.String(), want) {
+			t.Errorf("%s: got %v, %v; want %q", r.Path, c, err, want)
+		}
+		write(t, s, forced(r), "")
 	}
 	write(t, s, marker, "")
 }

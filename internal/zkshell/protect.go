@@ -2,7 +2,6 @@ package zkshell
 
 import (
 	"context"
-	"errors"
 	"path"
 	"slices"
 
@@ -15,13 +14,12 @@ import (
 // protect refuses a change that would damage a Kafka cluster.
 func (c *Change) protect(ctx context.Context) error {
 	_, isBroker := zkpaths.ParseBrokerPath(c.Path)
-	switch {
-	case c.After == nil && (c.Path == zkpaths.Controller || c.Path == zkpaths.Migration):
-		err := znodes.Guard{Store: c.store}.Check(ctx)
-		if kraft, ok := errors.AsType[*znodes.KRaftError](err); ok {
-			return refuse(c.Path, "KRaft controller %d is in charge; to roll the migration back, stop all KRaft controllers and add --force", kraft.Controller)
-		}
+	if err := c.protectMigration(); err != nil {
 		return err
+	}
+	switch {
+	case c.After == nil && c.request.rollsBack():
+		return znodes.Guard{Store: c.store}.Check(ctx) // KRaft may have taken over since the phase was read
 	case c.After == nil:
 		if err := c.protectFromDeletion(ctx); err != nil {
 			return err
@@ -42,6 +40,9 @@ func (c *Change) protect(ctx context.Context) error {
 		return refuse(c.Path, "persistent-registration: the node would never expire and would block the real one; --force creates it")
 	case c.Before == nil && path.Dir(c.Path) == zkpaths.BrokerIDs:
 		return refuse(c.Path, "invalid-broker-id: Kafka's controller would stop noticing broker changes; --force creates it")
+	}
+	if !isKafkas(c.Path) {
+		return nil
 	}
 	guard := znodes.Guard{Store: c.store}
 	c.store = guard
@@ -95,16 +96,10 @@ func (c *Change) insteadOfDeleting(p string) string {
 // note returns what is not obvious about the effect of the change, or "". A second
 // line is a command.
 func (c *Change) note() string {
-	const rollback = "This rolls back a migration to KRaft. Stop all KRaft controllers first."
 	_, isTopic := zkpaths.ParseTopicPath(c.Path)
 	entity, isConfig := configEntity(c.Path)
 	switch op := c.request.Op; {
-	case op == zkpaths.Delete && c.Path == zkpaths.Migration:
-		return rollback
 	case op == zkpaths.Delete && c.Path == zkpaths.Controller:
-		if n, err := zkpaths.DecodeController(c.seen[c.Below].Data); err == nil && n.KRaftEpoch != zkpaths.NoKRaftEpoch {
-			return rollback
-		}
 		return "This starts a controller election. The winner reads all of the cluster's state again."
 	case op == zkpaths.Delete && c.Path == zkpaths.ReassignPartitions:
 		return `Since Kafka 2.4, reassignments that have started go on; "reassign cancel" stops them.`

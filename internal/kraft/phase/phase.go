@@ -52,6 +52,27 @@ type State struct {
 	Phase      Phase
 	Controller survey.Value[zkpaths.ControllerNode]
 	Migration  survey.Value[zkpaths.MigrationState]
+
+	watched bool // by Read
+}
+
+// Name returns the phase, or both phases that a single read leaves possible.
+func (s State) Name() string {
+	switch {
+	case !s.watched && s.Phase == Silent:
+		return string(DualWrite + " or " + Silent)
+	case !s.watched && s.Phase == RolledBack:
+		return string(RolledBack + " or " + Split)
+	}
+	return string(s.Phase)
+}
+
+// Describe returns the name with its meaning.
+func (s State) Describe() string {
+	if !s.watched && s.Phase == Silent {
+		return s.Name() + ": one read cannot show whether /migration is being written"
+	}
+	return s.Name() + ": " + s.Phase.Meaning()
 }
 
 // KRaft reports whether a KRaft controller holds /controller.
@@ -91,6 +112,19 @@ func (s State) atRest(denied bool) Phase {
 		return HalfCleared
 	}
 	return Copying
+}
+
+// Watch refines a result of Of by reading the live tree, if that can make a
+// difference and the deadline of ctx leaves time for it. On failure it returns s.
+func (s State) Watch(ctx context.Context, src survey.Source) (State, error) {
+	if deadline, ok := ctx.Deadline(); !s.mayChange() || ok && time.Until(deadline) < Pulse+time.Second {
+		return s, nil
+	}
+	live, err := Read(ctx, src)
+	if err != nil {
+		return s, err
+	}
+	return live, nil
 }
 
 // Read returns the state of a live tree. Where the phase depends on whether
@@ -137,7 +171,7 @@ func readOnce(ctx context.Context, src survey.Source) (State, error) {
 	if err != nil {
 		return State{}, fmt.Errorf("read %s: %w", zkpaths.Migration, err)
 	}
-	s := State{Controller: decode(nodes[0], zkpaths.DecodeController), Migration: decode(nodes[1], zkpaths.DecodeMigration)}
+	s := State{Controller: decode(nodes[0], zkpaths.DecodeController), Migration: decode(nodes[1], zkpaths.DecodeMigration), watched: true}
 	s.Phase = s.atRest(nodes[1].Code != zkpaths.OK)
 	return s, nil
 }

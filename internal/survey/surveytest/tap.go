@@ -17,6 +17,7 @@ type Tap struct {
 
 	mu     sync.Mutex
 	counts map[int32]int
+	before func(op int32)
 }
 
 // NewTap starts a proxy for the server at addr.
@@ -63,12 +64,23 @@ func (tap *Tap) forward(server io.Writer, client io.Reader) {
 		}
 		tap.mu.Lock()
 		tap.counts[op]++
+		before := tap.before
 		tap.mu.Unlock()
+		if before != nil {
+			before(op)
+		}
 		frame, mark := zkwire.BeginFrame(nil)
 		if _, err := server.Write(zkwire.EndFrame(append(frame, body...), mark)); err != nil {
 			return
 		}
 	}
+}
+
+// Before makes each request wait for a call of f with its opcode.
+func (tap *Tap) Before(f func(op int32)) {
+	tap.mu.Lock()
+	defer tap.mu.Unlock()
+	tap.before = f
 }
 
 // Take returns the number of requests by opcode since the last call, without pings.
