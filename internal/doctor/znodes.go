@@ -68,6 +68,9 @@ func findBadPayload(l *look) {
 				l.command("zk", "get", "--raw", p.Path), l.delete(p.Path, p.Stat), l.newElection())
 		case p.Path == zkpaths.Controller:
 			d.remedy("", "elect a new controller", l.newElection())
+		case p.Path == zkpaths.Migration && l.c.Migration.Size == 0 && !l.kraft():
+			d.Says += "; a KRaft controller would hang when it reads the node"
+			d.remedy("", "delete the empty node", l.delete(p.Path, p.Stat))
 		case p.Path == zkpaths.ControllerEpoch:
 			l.restoreEpoch(d)
 		case strings.HasPrefix(p.Path, zkpaths.Config+"/"):
