@@ -3,6 +3,8 @@ package quorum
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"syscall"
 )
 
@@ -37,6 +39,14 @@ func portInUse(addr string) error {
 
 func diskFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}
+
+// isFull reports whether a small file no longer fits into dir. Kafka ignores
+// some failed writes and ends later, with another error.
+func isFull(dir string) bool {
+	probe := filepath.Join(dir, "probe")
+	defer os.Remove(probe)
+	return diskFull(os.WriteFile(probe, make([]byte, 64<<10), 0o600))
 }
 
 // fileError explains a failed write below dir.

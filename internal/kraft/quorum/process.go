@@ -110,7 +110,7 @@ func (p *process) explain(o Options, name string) *ExitError {
 		reason, text = ErrStopped, "was stopped"
 	case logged("OutOfMemoryError: Java heap", "Too small maximum heap", "GC triggered before VM initialization"):
 		reason, text = ErrOutOfHeap, fmt.Sprintf("ran out of heap (%d MB)", o.Heap>>20)
-	case logged("No space left on device", "quota exceeded") || p.out.diskFull:
+	case logged("No space left on device", "quota exceeded") || p.out.diskFull || isFull(o.Dir):
 		reason, text = ErrNoSpace, fmt.Sprintf("ended: %v", noSpace(o.Dir))
 	case logged("Address already in use"):
 		reason, text = ErrPortInUse, fmt.Sprintf("ended: %v", portInUse(loopback(o.Port)))
@@ -128,8 +128,11 @@ func (p *process) explain(o Options, name string) *ExitError {
 
 // fatalEntry returns the entry most likely to explain an exit.
 func fatalEntry(s Status) Entry {
-	if e, ok := s.Find("Encountered fatal fault"); ok {
-		return e
+	// The fatal fault that follows an aborted copy does not repeat its exception.
+	for _, text := range []string{"Aborting the metadata migration", "Encountered fatal fault"} {
+		if e, ok := s.Find(text); ok {
+			return e
+		}
 	}
 	if e, ok := s.LastError(); ok {
 		return e
