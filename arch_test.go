@@ -46,7 +46,8 @@ var mayImport = []importRule{
 	{"brokerport", []string{"kafka", "control", "events", "zkpaths", "brokers", "wire", "endpoint", "internal/apiversions", "internal/keys", "internal/accounts", "internal/refusal", "internal/znodes"}, false},
 	{"zkwire", nil, false},
 	{"internal/keys", []string{"kafka"}, false}, // pure but for its lazily built tables
-	{"config", []string{"kafka", "internal/keys", "internal/metaproperties"}, false},
+	{"config", []string{"kafka", "internal/keys", "internal/metaproperties", "internal/propfile"}, false},
+	{"internal/propfile", nil, false},
 	{"sim", anythingButCmd, false},
 	{"assembly", anythingButCmd, false},
 	{"zktest", anythingButCmd, false},
@@ -66,6 +67,7 @@ var mayImport = []importRule{
 	{"internal/snapshot", []string{"kafka", "zkpaths", "zkserver", "zkwire", "internal/survey", "internal/report"}, false},
 	{"internal/doctor", []string{"internal/kraft/phase", "kafka", "zkpaths", "zkwire", "statemachine", "reassign", "internal/decide", "internal/topicplan", "internal/survey", "internal/report"}, false},
 	{"internal/timeline", []string{"kafka", "zkpaths", "control", "events", "statemachine", "controller", "internal/replay", "internal/survey", "internal/report"}, false},
+	{"internal/kraft/readiness", []string{"kafka", "zkpaths", "zkwire", "internal/doctor", "internal/kraft/phase", "internal/metaproperties", "internal/propfile", "internal/report", "internal/survey"}, false},
 	{"internal/timeline/txnlog", anythingButCmd, false},
 	{"internal/configchanges", []string{"zkpaths", "internal/znodes"}, false},
 	{"internal/survey", []string{"kafka", "zkpaths", "zkwire"}, false},

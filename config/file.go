@@ -2,7 +2,6 @@ package config
 
 import (
 	"bytes"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,19 +10,19 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"unicode/utf16"
 
-	"github.com/magiconair/properties"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/zkcontroller/zkcontroller/internal/propfile"
 )
 
 // readFile returns the file's keys and values as they are written.
 func readFile(path string) (map[string]string, error) {
-	data, err := os.ReadFile(path)
+	raw, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("read the configuration: %w; give --config a readable YAML file or server.properties", err)
 	}
-	data, encoding := decodeMarked(data)
+	data := propfile.Text(raw)
 	extension, start := strings.ToLower(filepath.Ext(path)), string(bytes.TrimSpace(data))
 	switch {
 	case extension == ".toml", strings.HasPrefix(start, "<"), bytes.ContainsRune(data, 0):
@@ -36,33 +35,11 @@ func readFile(path string) (map[string]string, error) {
 		}
 		return values, nil
 	}
-	// Java expands nothing in these files. It continues a line after a backslash
-	// and CRLF, which the library does only for LF.
-	loader := properties.Loader{Encoding: encoding, DisableExpansion: true}
-	p, err := loader.LoadBytes(bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")))
+	values, err := propfile.Parse(raw)
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a valid server.properties: %w; correct the line named", path, err)
 	}
-	return p.Map(), nil
-}
-
-// decodeMarked converts text that has a byte order mark to UTF-8 without one. Other
-// text is unchanged: as a properties file it is Latin-1, as Kafka reads it.
-func decodeMarked(data []byte) ([]byte, properties.Encoding) {
-	if rest, ok := bytes.CutPrefix(data, []byte("\uFEFF")); ok {
-		return rest, properties.UTF8
-	}
-	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
-		if len(data) < 2 || order.Uint16(data) != 0xFEFF {
-			continue
-		}
-		var units []uint16
-		for rest := data[2:]; len(rest) >= 2; rest = rest[2:] {
-			units = append(units, order.Uint16(rest))
-		}
-		return []byte(string(utf16.Decode(units))), properties.UTF8
-	}
-	return data, properties.ISO_8859_1
+	return values, nil
 }
 
 // quotedValue matches the places where the YAML library quotes a value, which may be a password.

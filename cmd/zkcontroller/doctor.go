@@ -45,6 +45,15 @@ answer or has no cluster, and 5 if some znodes could not be read.
   zkcontroller doctor --zookeeper localhost:2181 --fail-on warning \
     --ignore 'one-rack@test-*' -o json`,
 	}
+	e.sharedFlags(cmd)
+	f := cmd.Flags()
+	f.BoolVar(&e.probe, "probe", false, "connect to the endpoints of all registered brokers")
+	f.StringVar(&e.since, "since", "", "take lost ids, assignments and brokers from this earlier snapshot `FILE`")
+	return cmd
+}
+
+// sharedFlags adds the flags that kraft check has too.
+func (e *examination) sharedFlags(cmd *cobra.Command) {
 	e.from, e.format = sourceFlags(cmd), formatFlag(cmd)
 	e.from.anyChroot = true
 	f := cmd.Flags()
@@ -52,9 +61,6 @@ answer or has no cluster, and 5 if some znodes could not be read.
 	f.BoolVar(&e.all, "all", false, "also print findings of severity info, and long lists of findings and commands")
 	f.StringArrayVar(&e.ignore, "ignore", nil, "hide `NAME[@ABOUT]`, with * and ? as wildcards, or each line of @FILE; may be repeated")
 	f.DurationVar(&e.confirm, "confirm", defaultConfirm, "look again after this time and report only what still holds; 0 looks once")
-	f.BoolVar(&e.probe, "probe", false, "connect to the endpoints of all registered brokers")
-	f.StringVar(&e.since, "since", "", "take lost ids, assignments and brokers from this earlier snapshot `FILE`")
-	return cmd
 }
 
 func (e *examination) run(cmd *cobra.Command, _ []string) error {
@@ -63,7 +69,9 @@ func (e *examination) run(cmd *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	r, err := e.examine(cmd, o)
+	r, err := e.examine(cmd, o, func(ctx context.Context, r *reading, o doctor.Options) (*doctor.Report, error) {
+		return doctor.Examine(ctx, r.root, o)
+	})
 	if r == nil {
 		return err
 	}
@@ -77,8 +85,9 @@ func (e *examination) run(cmd *cobra.Command, _ []string) error {
 	}))
 }
 
-// options checks the flags and reads the files that they name.
-func (e *examination) options(cmd *cobra.Command) (doctor.Options, error) {
+// options checks the flags and reads the files that they name. --ignore also
+// accepts the names in more.
+func (e *examination) options(cmd *cobra.Command, more ...string) (doctor.Options, error) {
 	o := doctor.Options{FailOn: e.failOn}
 	switch {
 	case e.confirm < 0:
@@ -89,7 +98,7 @@ func (e *examination) options(cmd *cobra.Command) (doctor.Options, error) {
 		o.Probe = probeEndpoint
 	}
 	for _, word := range e.ignore {
-		patterns, err := ignorePatterns(cmd.Context(), word)
+		patterns, err := ignorePatterns(cmd.Context(), word, more)
 		if err != nil {
 			return o, usageError("--ignore %s: %w", word, err)
 		}
@@ -111,17 +120,17 @@ func (e *examination) options(cmd *cobra.Command) (doctor.Options, error) {
 	return o, err
 }
 
-func ignorePatterns(ctx context.Context, word string) ([]doctor.Pattern, error) {
+func ignorePatterns(ctx context.Context, word string, more []string) ([]doctor.Pattern, error) {
 	file, ok := strings.CutPrefix(word, "@")
 	if !ok {
-		p, err := doctor.ParsePattern(word)
+		p, err := doctor.ParsePattern(word, more...)
 		return []doctor.Pattern{p}, err
 	}
 	data, err := readUntilDone(ctx, func() ([]byte, error) { return os.ReadFile(file) })
 	if err != nil {
 		return nil, err
 	}
-	return doctor.ParsePatterns(data)
+	return doctor.ParsePatterns(data, more...)
 }
 
 func probeEndpoint(ctx context.Context, address string) error {
@@ -132,8 +141,12 @@ func probeEndpoint(ctx context.Context, address string) error {
 	return err
 }
 
-// examine returns no report only for a usage error.
-func (e *examination) examine(cmd *cobra.Command, o doctor.Options) (_ *doctor.Report, err error) {
+// judgeFunc examines an open source.
+type judgeFunc func(context.Context, *reading, doctor.Options) (*doctor.Report, error)
+
+// examine opens the source and calls judge within --timeout. If it does not get that
+// far, it returns a report of its own, or none for a usage error.
+func (e *examination) examine(cmd *cobra.Command, o doctor.Options, judge judgeFunc) (_ *doctor.Report, err error) {
 	deadline := time.Now().Add(e.from.timeout)
 	r, err := e.from.open(cmd)
 	if r == nil {
@@ -173,7 +186,7 @@ func (e *examination) examine(cmd *cobra.Command, o doctor.Options) (_ *doctor.R
 			}
 		}
 	}
-	found, err := doctor.Examine(ctx, r.root, o)
+	found, err := judge(ctx, r, o)
 	switch {
 	case errors.Is(err, doctor.ErrOtherCluster):
 		return nil, usageError("--since %s: %w", e.since, err)

@@ -47,6 +47,8 @@ type reading struct {
 	config  *config.Config
 	log     logrus.FieldLogger
 	close   func()
+
+	redacted bool // a snapshot without secrets
 }
 
 func (r *reading) live() bool { return r.info.Kind == "zookeeper" }
@@ -101,7 +103,7 @@ func (r *reading) openSnapshot(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	r.tree, r.root = tree, tree
+	r.tree, r.root, r.redacted = tree, tree, len(h.LeftOut) > 0
 	r.info = report.Source{Kind: "snapshot", Address: file, Chroot: h.Chroot, Taken: h.Taken}.At(int64(h.Zxid[1]))
 	return nil
 }

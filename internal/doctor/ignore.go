@@ -16,8 +16,9 @@ import (
 type Pattern struct{ name, about *regexp.Regexp }
 
 // ParsePattern parses NAME or NAME@ABOUT. In both parts * matches any text,
-// including slashes, and ? any one character. NAME must match some finding.
-func ParsePattern(text string) (Pattern, error) {
+// including slashes, and ? any one character. NAME must match some finding,
+// or one of more.
+func ParsePattern(text string, more ...string) (Pattern, error) {
 	name, about, hasAbout := strings.Cut(text, "@")
 	switch {
 	case !utf8.ValidString(text):
@@ -26,7 +27,10 @@ func ParsePattern(text string) (Pattern, error) {
 		return Pattern{}, fmt.Errorf("%q has nothing after the @; write NAME or NAME@ABOUT", text)
 	}
 	p := Pattern{wildcard(name), wildcard(cmp.Or(about, "*"))}
-	if !slices.ContainsFunc(Names(), p.name.MatchString) {
+	if !slices.ContainsFunc(append(Names(), more...), p.name.MatchString) {
+		if more != nil {
+			return Pattern{}, fmt.Errorf("there is no finding %q; --help lists them", name)
+		}
 		return Pattern{}, fmt.Errorf("there is no finding %q; doctor --help lists them", name)
 	}
 	return p, nil
@@ -34,7 +38,7 @@ func ParsePattern(text string) (Pattern, error) {
 
 // ParsePatterns parses a file with one pattern a line, in UTF-8 or, with a byte
 // order mark, UTF-16. A # begins a comment.
-func ParsePatterns(data []byte) (patterns []Pattern, _ error) {
+func ParsePatterns(data []byte, more ...string) (patterns []Pattern, _ error) {
 	text, _, err := transform.String(unicode.BOMOverride(transform.Nop), string(data))
 	if err != nil {
 		return nil, err
@@ -44,7 +48,7 @@ func ParsePatterns(data []byte) (patterns []Pattern, _ error) {
 		if line = strings.TrimSpace(line); line == "" {
 			continue
 		}
-		p, err := ParsePattern(line)
+		p, err := ParsePattern(line, more...)
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", i+1, err)
 		}
@@ -57,6 +61,7 @@ func wildcard(text string) *regexp.Regexp {
 	return regexp.MustCompile("(?s)^" + strings.NewReplacer(`\\`, `\\`, `\*`, ".*", `\?`, ".").Replace(regexp.QuoteMeta(text)) + "$")
 }
 
-func (p Pattern) matches(name, about string) bool {
+// Matches reports whether p selects the named finding about an object.
+func (p Pattern) Matches(name, about string) bool {
 	return p.name.MatchString(name) && p.about.MatchString(about)
 }

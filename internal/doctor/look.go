@@ -93,7 +93,7 @@ func (l *look) holds(about string, detail int64, topics ...string) bool {
 	if !known {
 		l.seen[s] = true
 	}
-	if slices.ContainsFunc(l.Ignore, func(p Pattern) bool { return p.matches(l.rule.name, about) }) {
+	if slices.ContainsFunc(l.Ignore, func(p Pattern) bool { return p.Matches(l.rule.name, about) }) {
 		l.ignored[symptom{rule: l.rule.name, about: about}] = true
 		return false
 	}

@@ -15,10 +15,10 @@ const (
 	maxCommandBytes   = 4000 // of one course of action
 )
 
-// Print writes the report for people.
-func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) error {
+// FormatFindings returns findings as text. Unless style.All is set, it shortens long lists.
+func FormatFindings(all []report.Finding, style report.Style) string {
 	var b strings.Builder
-	for _, findings := range groups(r.Findings, func(f report.Finding) string { return f.Name + string(f.Severity) }) {
+	for _, findings := range groups(all, func(f report.Finding) string { return f.Name + string(f.Severity) }) {
 		shown := findings
 		if !style.All {
 			shown = each(findings[:min(len(findings), maxFindingsOfRule)], abridged)
@@ -28,6 +28,13 @@ func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) erro
 			fmt.Fprintf(&b, "and %d more of %s; --all prints them\n\n", more, findings[0].Name)
 		}
 	}
+	return b.String()
+}
+
+// Print writes the report for people.
+func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) error {
+	var b strings.Builder
+	b.WriteString(FormatFindings(r.Findings, style))
 	if len(r.Unreadable) > 0 {
 		b.WriteString(report.Wrap("could not be read: ", "  ", report.Names(r.Unreadable)))
 	}

@@ -1,0 +1,8 @@
+// Package readiness finds what would stop or spoil a migration to KRaft with Kafka
+// 3.9 (spec/kraft-migration.md §3). It reads a tree, the servers' properties files
+// and their log directories, and never writes.
+//
+// A rule that lacks its input says so in Report.NotChecked. Rules see secrets, so
+// they never quote a payload or a decoder's error about one, and pass keys and the
+// values of files through shown.
+package readiness
