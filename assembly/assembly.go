@@ -35,6 +35,8 @@ type (
 	Listener = cluster.Listener
 	// Memory is a network inside this process.
 	Memory = cluster.Memory
+	// MigrationOptions configures a broker in migration mode.
+	MigrationOptions = cluster.MigrationOptions
 	// Network is how Kafka's ports are opened and reached. The zero value is TCP.
 	Network = cluster.Network
 	// Topic describes a topic to create.

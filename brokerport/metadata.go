@@ -3,6 +3,7 @@ package brokerport
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -81,6 +82,12 @@ func (p *Port) cachedCluster(ctx context.Context, refs []events.TopicRef, all bo
 func Cluster(cache *brokers.MetadataCache, id string, refs []events.TopicRef, all bool) events.Cluster {
 	c := events.Cluster{ID: id, Brokers: cache.Brokers()}
 	c.Controller, _, _ = cache.Controller()
+	if cache.KRaft() { // clients cannot reach it, and every broker forwards
+		c.Controller = kafka.NoController
+		if len(c.Brokers) > 0 {
+			c.Controller = c.Brokers[rand.IntN(len(c.Brokers))].ID
+		}
+	}
 	if all {
 		for _, t := range cache.Topics() {
 			c.Topics = append(c.Topics, described(t))

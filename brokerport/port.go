@@ -57,6 +57,8 @@ type Options struct {
 	TopicID func() kafka.TopicID
 	// ToController requests blocks of producer ids, from 3.0-IV0 on. If it is nil, they are taken in ZooKeeper.
 	ToController Controller
+	// Quorum receives forwarded requests while a KRaft controller is in charge. It may be nil.
+	Quorum Quorum
 	// Dialer, if set, replaces TCP for connections to other brokers.
 	Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
 	// ClusterID returns /cluster/id, or "" while it is unknown.
@@ -81,7 +83,8 @@ type Port struct {
 	topicID    func() kafka.TopicID
 	accounts   *accounts.Accounts
 	producers  *ProducerIDs
-	// toController may be nil.
+	// quorum and toController may be nil.
+	quorum       Quorum
 	toController Controller
 	served       map[int16]api
 	sessions     *sessions
@@ -125,6 +128,7 @@ func New(o Options) (*Port, error) {
 	}
 	p.accounts, p.dialer = accounts.New(o.Store), o.Dialer
 	p.toController, p.producers = o.ToController, NewProducerIDs(p.producerBlock)
+	p.quorum = o.Quorum
 	p.served = p.serves()
 	p.ctx, p.endWork = context.WithCancel(context.Background())
 	return p, nil
@@ -209,22 +213,27 @@ func quick[R kmsg.Request](f func(*Listener, context.Context, R) (kmsg.Response,
 func slow[R kmsg.Request](f func(*Listener, context.Context, R) (kmsg.Response, error)) handler {
 	answer := quick(f)
 	return func(l *Listener, ctx context.Context, r *wire.Request) error {
-		l.mu.Lock()
-		if l.closed {
-			l.mu.Unlock()
-			return errHangup
-		}
-		l.work.Add(1)
-		l.mu.Unlock()
-		go func() {
-			defer l.work.Done()
-			ctx, cancel := context.WithCancel(ctx)
-			defer cancel()
-			defer context.AfterFunc(l.ctx, cancel)()
-			l.guard(r, func() error { return answer(l, ctx, r) })
-		}()
-		return nil
+		return l.background(ctx, r, func(ctx context.Context) error { return answer(l, ctx, r) })
 	}
+}
+
+// background runs answer on its own goroutine, with a context that also ends with Close.
+func (l *Listener) background(ctx context.Context, r *wire.Request, answer func(context.Context) error) error {
+	l.mu.Lock()
+	if l.closed {
+		l.mu.Unlock()
+		return errHangup
+	}
+	l.work.Add(1)
+	l.mu.Unlock()
+	go func() {
+		defer l.work.Done()
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		defer context.AfterFunc(l.ctx, cancel)()
+		l.guard(r, func() error { return answer(ctx) })
+	}()
+	return nil
 }
 
 // called adapts a method that answers through r, at once or later.

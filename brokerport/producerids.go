@@ -85,17 +85,7 @@ func (p *Port) producerBlock(ctx context.Context) (block zkpaths.ProducerBlock, 
 
 func (p *Port) allocatedBlock(ctx context.Context) (zkpaths.ProducerBlock, error) {
 	none := zkpaths.ProducerBlock{}
-	id, controller, ok := p.node.Metadata().Controller()
-	if !ok {
-		return none, fmt.Errorf("ask for producer ids: the controller (%d) is not known here", id)
-	}
-	epoch, err := p.brokerEpoch(ctx)
-	if err != nil {
-		return none, err
-	}
-	req := kmsg.NewPtrAllocateProducerIDsRequest()
-	req.BrokerID, req.BrokerEpoch = int32(p.node.ID()), epoch
-	resp, err := p.toController.Ask(ctx, controller, req, 0, 0)
+	controller, resp, err := p.allocate(ctx)
 	if err != nil {
 		return none, err
 	}
@@ -104,11 +94,30 @@ func (p *Port) allocatedBlock(ctx context.Context) (zkpaths.ProducerBlock, error
 	case !ok:
 		return none, fmt.Errorf("AllocateProducerIds was answered by a %T", resp)
 	case got.ErrorCode != 0:
-		return none, fmt.Errorf("controller %d refused to allocate producer ids: %w", controller.ID, kafka.ErrorCode(got.ErrorCode))
+		return none, fmt.Errorf("controller %d refused to allocate producer ids: %w", controller, kafka.ErrorCode(got.ErrorCode))
 	case got.ProducerIDStart < 0 || got.ProducerIDLen <= 0:
-		return none, fmt.Errorf("controller %d returned an invalid block of %d producer ids starting at %d", controller.ID, got.ProducerIDLen, got.ProducerIDStart)
+		return none, fmt.Errorf("controller %d returned an invalid block of %d producer ids starting at %d", controller, got.ProducerIDLen, got.ProducerIDStart)
 	}
 	return zkpaths.ProducerBlock{Broker: p.node.ID(), Start: got.ProducerIDStart, End: got.ProducerIDStart + int64(got.ProducerIDLen) - 1}, nil
+}
+
+// allocate sends AllocateProducerIds to the controller, and returns its id and its response.
+func (p *Port) allocate(ctx context.Context) (id kafka.BrokerID, resp kmsg.Response, err error) {
+	req := kmsg.NewPtrAllocateProducerIDsRequest()
+	req.BrokerID = int32(p.node.ID())
+	id, controller, ok := p.node.Metadata().Controller()
+	switch {
+	case p.underKRaft():
+		req.BrokerEpoch = p.quorum.Epoch()
+		resp, err = p.quorum.Ask(ctx, req, 0, 0)
+	case !ok:
+		err = fmt.Errorf("ask for producer ids: the controller (%d) is not known here", id)
+	default:
+		if req.BrokerEpoch, err = p.brokerEpoch(ctx); err == nil {
+			resp, err = p.toController.Ask(ctx, controller, req, 0, 0)
+		}
+	}
+	return id, resp, err
 }
 
 // brokerEpoch reads the czxid of this broker's registration.

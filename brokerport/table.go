@@ -98,6 +98,9 @@ func (p *Port) serves() map[int16]api {
 	}
 	newest := newestVersion(o.Release)
 	for _, a := range rows {
+		if wire.Forwardable(int16(a.key)) {
+			a.handle = forwarding(a.handle)
+		}
 		top, ok := newest(int16(a.key))
 		if a.max = min(a.max, top); ok && a.min <= a.max && a.needs&^have == 0 {
 			table[int16(a.key)] = a

@@ -52,6 +52,10 @@ func (p *Port) createTopic(ctx context.Context, name string) kafka.ErrorCode {
 		return kafka.UnknownTopicOrPartition
 	}
 	t := p.settings.topicToCreate(name)
+	if p.underKRaft() {
+		p.createInKRaft(ctx, t)
+		return kafka.UnknownTopicOrPartition
+	}
 	err := p.withZooKeeper(ctx, func() error { return p.writeTopic(ctx, t) })
 	code := refusal.RowOf(err).Error
 	switch code {

@@ -112,7 +112,7 @@ func (b *Broker) propagate(now time.Time) {
 	if b.alter.inFlight != nil || len(b.alter.unsent) == 0 {
 		return
 	}
-	b.alter.inFlight = b.alter.build(b.opts.ID, b.epoch, b.does.asksByTopicID)
+	b.alter.inFlight = b.alter.build(b.opts.ID, b.brokerEpoch(), b.does.asksByTopicID)
 	b.ask(now)
 }
 
@@ -129,7 +129,10 @@ func (b *Broker) ask(now time.Time) {
 
 // controller returns the controller as the metadata cache knows it, if it can be reached.
 func (b *Broker) controller() (kafka.Broker, bool) {
-	_, c, listed := b.cache.Controller()
+	id, c, listed := b.cache.Controller()
+	if b.cache.KRaft() {
+		return kafka.Broker{ID: id}, true
+	}
 	if !listed {
 		return c, false
 	}
@@ -181,6 +184,9 @@ func (b *Broker) completeProposal(now time.Time, item *alterItem, r AlterPartiti
 	p := b.partitions[item.tp]
 	if p == nil || !p.isr.pending.equal(item.proposal) {
 		return // a LeaderAndIsr came first
+	}
+	if r.Error == kafka.NoError && p.fromKRaft && r.LeaderEpoch > p.leaderEpoch {
+		return // a LeaderAndIsr follows; see confirmProposal
 	}
 	if r.Error == kafka.NoError {
 		b.commit(now, p, item.proposal, r.LeaderAndISR)

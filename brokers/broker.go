@@ -52,6 +52,7 @@ type Broker struct {
 	epoch      int64 // broker epoch: czxid of the last registration
 	attempts   int   // failed registrations since the last success
 	registerAt time.Time
+	migration  MigrationChanged
 
 	controllerEpoch int32 // the highest seen
 	partitions      map[kafka.TopicPartition]*partition
@@ -146,6 +147,7 @@ func (b *Broker) forget() {
 	b.partitions = map[kafka.TopicPartition]*partition{}
 	b.offline, b.fatal = 0, nil
 	b.controllerEpoch, b.epoch, b.registered = 0, 0, false
+	b.migration.Epoch = kafka.NoBrokerEpoch
 	b.registrar = &registrar{opts: b.opts, does: b.does}
 	b.attempts, b.registerAt = 0, time.Time{}
 	b.waiting, b.writes = nil, nil
@@ -516,7 +518,7 @@ func (b *Broker) leaderAndISR(now time.Time, r *control.LeaderAndISRRequest) con
 		resp.Error, resp.Errors = code, rows(r, code)
 		return resp
 	}
-	code, epoch := b.does.gate(b.epoch, b.controllerEpoch, r.Header)
+	code, epoch := b.gate(r.Header)
 	if code != kafka.NoError {
 		return whole(code)
 	}
@@ -527,16 +529,23 @@ func (b *Broker) leaderAndISR(now time.Time, r *control.LeaderAndISRRequest) con
 	if code := wholeRequestError(r); code != kafka.NoError {
 		return whole(code)
 	}
+	if r.KRaft && r.Full {
+		if code := b.setStraysAside(r); code != kafka.NoError {
+			return whole(code)
+		}
+	}
 	resp.Errors = make(map[kafka.TopicPartition]kafka.ErrorCode, len(r.Partitions))
 	var leaders, followers, identified []*control.PartitionState
 	for _, s := range r.Partitions {
 		p := b.host(s.TopicPartition)
-		verdict, code := b.does.checkEntry(p, s, b.opts.ID)
+		verdict, code := b.does.checkEntry(p, s, b.opts.ID, r.KRaft)
 		resp.Errors[s.TopicPartition] = code
 		switch verdict {
 		case becomeLeader:
+			p.noteSender(r.KRaft)
 			leaders = append(leaders, s)
 		case becomeFollower:
+			p.noteSender(r.KRaft)
 			followers = append(followers, s)
 		case storeTopicID:
 			if b.disk[s.TopicPartition] == nil {
@@ -603,6 +612,7 @@ func (b *Broker) becomeLeader(now time.Time, s *control.PartitionState) kafka.Er
 	if code := b.openLog(p, s); code != kafka.NoError {
 		return code
 	}
+	pending, sameEpoch := p.isr.pending, s.LeaderEpoch == p.leaderEpoch
 	taken, newLeader := p.makeLeader(s, b.opts.ID, b.does.partitionEpochGuard)
 	if !taken {
 		return kafka.NoError
@@ -610,7 +620,14 @@ func (b *Broker) becomeLeader(now time.Time, s *control.PartitionState) kafka.Er
 	if b.does.forgetsUnsent {
 		delete(b.alter.unsent, p.tp)
 	}
-	b.lead(now, p, newLeader)
+	if sameEpoch && !newLeader {
+		b.keepLeading(now, p, pending)
+	} else {
+		b.lead(now, p, newLeader)
+	}
+	if p.fromKRaft && !p.offline {
+		b.confirmProposal(now, p, pending)
+	}
 	b.scriptLead(now, p, newLeader)
 	b.logTransition(p)
 	return kafka.NoError
@@ -664,11 +681,14 @@ func (b *Broker) logTransition(p *partition) {
 
 // updateMetadata implements spec/broker.md §9.3.
 func (b *Broker) updateMetadata(now time.Time, r *control.UpdateMetadataRequest) control.Response {
-	code, epoch := b.does.gate(b.epoch, b.controllerEpoch, r.Header)
+	code, epoch := b.gate(r.Header)
 	if code != kafka.NoError {
 		return control.Response{Kind: r.Kind(), Error: code, Request: r}
 	}
 	b.controllerEpoch = epoch
+	if r.KRaft && r.Metadata != nil && r.Full {
+		b.dropUnlisted(now, r)
+	}
 	if b.groups != nil {
 		b.forgetDeleted(now, r)
 	}
@@ -680,7 +700,7 @@ func (b *Broker) updateMetadata(now time.Time, r *control.UpdateMetadataRequest)
 // stopReplica implements spec/broker.md §9.4.
 func (b *Broker) stopReplica(now time.Time, r *control.StopReplicaRequest) control.Response {
 	resp := control.Response{Kind: r.Kind(), Request: r}
-	code, epoch := b.does.gate(b.epoch, b.controllerEpoch, r.Header)
+	code, epoch := b.gate(r.Header)
 	if code != kafka.NoError {
 		resp.Error = code
 		return resp

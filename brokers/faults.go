@@ -243,6 +243,10 @@ func (b *Broker) applyFault(now time.Time, f fault) error {
 	if b.phase == down && f.Op != "restart" && f.Op != "status" {
 		return fmt.Errorf("the broker is down: restart it first")
 	}
+	if f.Op == "fail-log-dir" && b.migration.Enabled {
+		b.log.WithError(errLogDirInMigration).Error("the broker exits")
+		f.Op = "crash"
+	}
 	switch f.Op {
 	case "pause", "resume", "slow":
 		b.setFetchFault(now, f)
@@ -369,6 +373,9 @@ func (b *Broker) failLogDir(now time.Time, tps []kafka.TopicPartition) {
 		}
 		b.repl.Unlead(tp)
 		b.goOffline(now, p)
+	}
+	if b.migration.Enabled && b.fatal == nil {
+		b.fatal = errLogDirInMigration
 	}
 	b.emit(NotifyLogDirFailure{Broker: b.opts.ID, run: b.run})
 }

@@ -290,7 +290,7 @@ func (b *Broker) fetchRequest(now time.Time, f *fetcher, n int) *FetchRequest {
 		MaxBytes: b.logOpts.FetchMaxBytes, Rows: rows, Fetcher: f.id.index, Anew: f.anew}
 	f.anew = false
 	if b.does.sendsBrokerEpoch {
-		r.ReplicaEpoch = b.epoch
+		r.ReplicaEpoch = b.brokerEpoch()
 	}
 	return r
 }

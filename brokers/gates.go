@@ -9,11 +9,9 @@ import (
 
 // gate checks a control request's broker epoch, then its controller epoch
 // (spec/broker.md §9.1). known is the highest controller epoch seen, and epoch its new
-// value. KRaft controllers are refused, since migration is not implemented.
+// value.
 func (d behaviour) gate(own int64, known int32, h control.Header) (code kafka.ErrorCode, epoch int32) {
 	switch {
-	case h.KRaft:
-		return kafka.UnknownServerError, known
 	case !d.brokerEpochs || h.BrokerEpoch == kafka.NoBrokerEpoch:
 	case h.BrokerEpoch < own:
 		return kafka.StaleBrokerEpoch, known
@@ -36,8 +34,9 @@ const (
 	storeTopicID // same epoch, but it brings the id the log lacked
 )
 
-// checkEntry validates one LeaderAndIsr entry (spec/broker.md §9.2, steps 1, 3 and 4).
-func (d behaviour) checkEntry(p *partition, s *control.PartitionState, self kafka.BrokerID) (verdict, kafka.ErrorCode) {
+// checkEntry validates one LeaderAndIsr entry (spec/broker.md §9.2, steps 1, 3 and 4). An equal
+// leader epoch is accepted from a KRaft controller, and once from the controller after a rollback.
+func (d behaviour) checkEntry(p *partition, s *control.PartitionState, self kafka.BrokerID, kraft bool) (verdict, kafka.ErrorCode) {
 	if p.offline {
 		return refuse, kafka.KafkaStorageError
 	}
@@ -48,7 +47,7 @@ func (d behaviour) checkEntry(p *partition, s *control.PartitionState, self kafk
 	switch {
 	case s.LeaderEpoch < p.leaderEpoch:
 		return refuse, kafka.StaleControllerEpoch // Kafka uses this code for a stale leader epoch
-	case s.LeaderEpoch > p.leaderEpoch:
+	case s.LeaderEpoch > p.leaderEpoch, kraft, p.fromKRaft:
 		if !slices.Contains(s.Replicas, self) {
 			return refuse, kafka.UnknownTopicOrPartition
 		}

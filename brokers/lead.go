@@ -53,7 +53,8 @@ func (b *Broker) followLeader(now time.Time, p *partition, before *partition) {
 		b.stopFollowing(p)
 		return
 	}
-	if before.role == follower && before.leader == p.leader && before.follow != nil && !b.does.epochRefetches {
+	sameLeader := before.role == follower && before.leader == p.leader && before.follow != nil
+	if sameLeader && (!b.does.epochRefetches || before.leaderEpoch == p.leaderEpoch && !before.follow.failed) {
 		return
 	}
 	b.startFollowing(p)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -16,6 +17,7 @@ import (
 type MetadataCache struct {
 	mu         sync.RWMutex
 	controller kafka.BrokerID
+	kraft      atomic.Bool
 	brokers    map[kafka.BrokerID]kafka.Broker
 	topics     map[string]*TopicMetadata
 	names      map[kafka.TopicID]string
@@ -39,6 +41,7 @@ func (c *MetadataCache) update(r *control.UpdateMetadataRequest) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.controller = r.ControllerID
+	c.kraft.Store(r.KRaft)
 	if r.ControllerID < 0 {
 		c.controller = kafka.NoController
 	}
@@ -125,7 +128,11 @@ func (c *MetadataCache) clear() {
 	defer c.mu.Unlock()
 	c.controller, c.brokers, c.topics = kafka.NoController, nil, map[string]*TopicMetadata{}
 	clear(c.names)
+	c.kraft.Store(false)
 }
+
+// KRaft reports whether the last UpdateMetadata came from a KRaft controller.
+func (c *MetadataCache) KRaft() bool { return c.kraft.Load() }
 
 // Alive reports whether the last UpdateMetadata listed the broker.
 func (c *MetadataCache) Alive(id kafka.BrokerID) bool {

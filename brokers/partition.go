@@ -37,6 +37,7 @@ type partition struct {
 	offline         bool // its log directory failed
 	suspected       bool // it is in Broker.suspects
 	gone            bool // deleted, or from before a restart
+	fromKRaft       bool // a KRaft controller sent the last LeaderAndIsr entry
 	wake            uint8
 
 	topic      *topicState

@@ -67,6 +67,7 @@ type LeaderAndISRRequest struct {
 	Header
 	Partitions  []*PartitionState
 	LiveLeaders []LiveLeader
+	Full        bool // from a KRaft controller: Partitions has all replicas of the receiver
 }
 
 // Kind is LeaderAndISRKey.
@@ -77,6 +78,7 @@ func (*LeaderAndISRRequest) Kind() Kind { return LeaderAndISRKey }
 type Metadata struct {
 	Partitions  []*PartitionState
 	LiveBrokers []kafka.Broker
+	Full        bool // from a KRaft controller: Partitions has all partitions of the cluster
 }
 
 // UpdateMetadataRequest brings a broker's metadata cache up to date.

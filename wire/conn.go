@@ -21,6 +21,7 @@ const (
 	keyProduce            int16 = 0
 	keyFetch              int16 = 1
 	keyAPIVersions        int16 = 18
+	keyEnvelope           int16 = 58
 )
 
 const (

@@ -101,10 +101,7 @@ func decodeLeadership(r *reader, p *control.PartitionState) {
 
 func decodeLeaderAndISR(r *reader, version int16) (*control.LeaderAndISRRequest, bool) {
 	h, kraft := decodeHeader(r, version >= 7, version >= 2)
-	if version >= 5 {
-		r.int8() // Type: only KRaft controllers use it
-	}
-	req := &control.LeaderAndISRRequest{Header: h}
+	req := &control.LeaderAndISRRequest{Header: h, Full: version >= 5 && r.int8() == typeFull}
 	req.Partitions = decodeStates(r, version < 2, version >= 5, func(p *control.PartitionState) {
 		decodeLeadership(r, p)
 		if version >= 3 {
@@ -152,12 +149,30 @@ func decodeMetadata(r *reader, version int16) *control.Metadata {
 		}
 		m.LiveBrokers = append(m.LiveBrokers, b)
 	}
-	r.tags()
+	if version >= 8 {
+		m.Full = decodeTaggedType(r) == typeFull
+	} else {
+		r.tags()
+	}
 	if err := r.done(); err != nil {
 		r.fail(err)
 		return nil
 	}
 	return m
+}
+
+// typeFull is the Type of a request with the complete state. Only KRaft controllers set a type.
+const typeFull = 2
+
+// decodeTaggedType reads the tagged fields of UpdateMetadata v8 and returns Type, which has tag 0.
+func decodeTaggedType(r *reader) (t byte) {
+	for n := r.uvarint(); n > 0 && r.err == nil; n-- {
+		tag := r.uvarint()
+		if value := r.take(int(r.uvarint())); tag == 0 && len(value) == 1 {
+			t = value[0]
+		}
+	}
+	return t
 }
 
 func decodeLiveBroker(r *reader, version int16) kafka.Broker {

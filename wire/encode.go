@@ -127,7 +127,9 @@ func appendLeaderAndISR(dst []byte, r *control.LeaderAndISRRequest, version int1
 	n, bytes := topics(r.Partitions, version < 2)
 	dst = slices.Grow(dst, 64+bytes+len(r.LiveLeaders)*32)
 	dst = appendHeader(dst, r.Header, version >= 7, version >= 2)
-	if version >= 5 {
+	if version >= 5 && r.Full {
+		dst = append(dst, typeFull)
+	} else if version >= 5 {
 		dst = append(dst, 0) // Type: 0 in ZooKeeper mode
 	}
 	dst = appendStates(dst, r.Partitions, n, stateLayout{flat: version < 2, ids: version >= 5, flexible: flexible}, version, appendLeaderAndISRPartition)
@@ -186,7 +188,10 @@ func AppendMetadata(dst []byte, m *control.Metadata, version int16) []byte {
 	for i := range m.LiveBrokers {
 		dst = appendLiveBroker(dst, &m.LiveBrokers[i], version)
 	}
-	return endStruct(dst, flexible) // v8's Type is a tagged field whose default, 0, is meant
+	if version >= 8 && m.Full {
+		return append(dst, 1, 0, 1, typeFull) // one tagged field: tag 0, one byte
+	}
+	return endStruct(dst, flexible)
 }
 
 func appendMetadataPartition(dst []byte, p *control.PartitionState, version int16) []byte {

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // peer is the server's side of one connection; its methods run on the
@@ -98,6 +99,14 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 	if h.key == keyAPIVersions {
 		return p.write(h, answer{kafka: p.s.apiVersions(h.version, r.Kafka)})
 	}
+	var forwarded header
+	enveloped := h.key == keyEnvelope && p.s.o.OpenEnvelopes
+	if enveloped {
+		var code kafka.ErrorCode
+		if forwarded, code = p.s.unwrap(r); code != kafka.NoError {
+			return p.write(h, answer{kafka: &kmsg.EnvelopeResponse{ErrorCode: int16(code)}})
+		}
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	p.s.handler.Handle(ctx, r)
@@ -105,6 +114,9 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 	if err != nil {
 		p.releaseLater(server, r)
 		return err
+	}
+	if enveloped && a.kafka != nil {
+		a.kafka = wrap(forwarded, a.kafka)
 	}
 	return p.write(h, a)
 }

@@ -44,7 +44,7 @@ func SendableMetadata(m *control.Metadata) (*control.Metadata, []string) {
 	if !changed {
 		return m, nil
 	}
-	return &control.Metadata{Partitions: parts, LiveBrokers: m.LiveBrokers}, bad
+	return &control.Metadata{Partitions: parts, LiveBrokers: m.LiveBrokers, Full: m.Full}, bad
 }
 
 func stateKey(p *control.PartitionState) kafka.TopicPartition { return p.TopicPartition }

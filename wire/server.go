@@ -39,6 +39,8 @@ type ServerOptions struct {
 	// version closes the connection. If it has ApiVersions (18), the server answers that
 	// itself.
 	Table []APIVersion
+	// OpenEnvelopes also offers Envelope (58). The handler gets the Forwardable request inside.
+	OpenEnvelopes bool
 
 	MaxFrame int // bytes of one request, default 100 MiB; only Produce and control requests may exceed 16 MiB
 	// Room limits the memory of unanswered Produce requests; nil means no limit. Servers may
@@ -107,6 +109,9 @@ func Serve(ln net.Listener, h Handler, o ServerOptions) *Server {
 		if v.Max = min(v.Max, newest(v.Key)); v.Min <= v.Max {
 			s.table[v.Key] = v.VersionRange
 		}
+	}
+	if o.OpenEnvelopes {
+		s.table[keyEnvelope] = kafka.VersionRange{}
 	}
 	s.wg.Add(1)
 	go s.accept(ctx)

@@ -267,7 +267,7 @@ func (l *Log) Delete() error {
 	}
 	l.failed = &StorageError{"use", dir, os.ErrClosed}
 	// Rename first, so that leftovers of a failed removal cannot end up in a new topic of this name.
-	if gone := deletedName(dir); os.Rename(dir, gone) == nil {
+	if gone := retiredName(dir, "delete"); os.Rename(dir, gone) == nil {
 		dir = gone
 	}
 	if err := os.RemoveAll(dir); err != nil {
@@ -276,10 +276,25 @@ func (l *Log) Delete() error {
 	return nil
 }
 
-// deletedName returns Kafka's name for a partition directory that is being removed.
-func deletedName(dir string) string {
+// SetAside closes a log on disk and gives its directory the suffix -stray, so that no broker
+// loads it. It does nothing to a log in memory.
+func (l *Log) SetAside() error {
+	if l.disk == nil {
+		return nil
+	}
+	if err := l.Close(); err != nil {
+		return err
+	}
+	if err := os.Rename(l.disk.dir, retiredName(l.disk.dir, "stray")); err != nil {
+		return &StorageError{"rename", l.disk.dir, err}
+	}
+	return nil
+}
+
+// retiredName returns Kafka's name for a partition directory that is no longer used.
+func retiredName(dir, suffix string) string {
 	const longestName = 255
-	name := fmt.Sprintf("%s.%016x%016x-delete", filepath.Base(dir), rand.Uint64(), rand.Uint64())
+	name := fmt.Sprintf("%s.%016x%016x-%s", filepath.Base(dir), rand.Uint64(), rand.Uint64(), suffix)
 	return filepath.Join(filepath.Dir(dir), name[max(0, len(name)-longestName):])
 }
 

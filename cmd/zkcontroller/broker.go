@@ -26,6 +26,8 @@ leaders write ISR changes to ZooKeeper, as under protocols 2.4 to 2.7-IV1.
 With --config, a single broker emulates the release that
 inter.broker.protocol.version names (default 3.9; 2.4 to 2.7: like 2.8 under
 that version). Without broker.id it takes the id in log.dirs, or generates one.
+With zookeeper.metadata.migration.enable=true it also registers with the KRaft
+quorum, and follows its controller once that takes over.
 
 Brokers need a controller. Add --controller to --config to make the broker a
 candidate, as Kafka's brokers are, or start "zkcontroller run" beside them.

@@ -117,7 +117,8 @@ func planOfConfig(c *config.Config) ([]assembly.BrokerOptions, error) {
 	}
 	p.Broker = brokerOptions(c, kafka.BrokerID(c.BrokerID), v, advertised)
 	p.Broker.Release = brokers.ReleaseOf(v) // a configuration names only the protocol version
-	return []assembly.BrokerOptions{p}, nil
+	p.Migration, err = migrationOptions(c)
+	return []assembly.BrokerOptions{p}, err
 }
 
 func brokerOptions(c *config.Config, id kafka.BrokerID, v kafka.ProtocolVersion, advertised []kafka.Endpoint) brokers.Options {

@@ -45,7 +45,7 @@ func checkHonoured(c *config.Config, parts keys.Parts) error {
 	}
 	switch {
 	case parts&keys.OneBroker != 0:
-		return cmp.Or(checkBrokerID(c), checkBrokerListeners(c), checkRetention(c))
+		return cmp.Or(checkBrokerID(c), checkBrokerListeners(c), checkRetention(c), checkMigration(c))
 	case parts&keys.Brokers != 0:
 		return checkRetention(c)
 	case parts&keys.Run != 0:
@@ -93,8 +93,8 @@ func checkBrokerListeners(c *config.Config) error {
 		return control.Refuse("brokers use this listener among themselves", "give another one, or leave it out")
 	case c.ControlPlaneListener != "" && !slices.Contains(names, c.ControlPlaneListener):
 		return control.Refuse("no such listener is advertised", remedy)
-	case kraft.Value != "":
-		return kraft.Refuse("only KRaft has such listeners", "remove the key")
+	case kraft.Value != "" && !migrating(c):
+		return kraft.Refuse("must be empty when not running in KRaft mode", "remove the key, or set "+migrationKey+"=true")
 	case host.Value != "" && !c.Given("listeners"):
 		return host.Refuse("this old key is not read, so the broker would listen on all interfaces", "give listeners=PLAINTEXT://HOST:PORT")
 	}

@@ -31,6 +31,8 @@ type BrokerOptions struct {
 	// LikeReal makes the broker create /cluster/id if it is missing, and claim LogDirs.
 	LikeReal bool
 	LogDirs  []string
+	// Migration, if set, starts the broker in migration mode.
+	Migration *MigrationOptions
 }
 
 // BrokersOptions configures the emulated brokers of one process.

@@ -24,6 +24,7 @@ type controllerLink struct {
 	protocol kafka.ProtocolVersion // inter.broker.protocol.version; zero: the newest
 	dialer   dialer                // nil: TCP
 	handover *handover             // nil outside a Cluster
+	quorum   *quorumLink
 
 	mu      sync.Mutex
 	conn    *wire.Conn
@@ -48,6 +49,9 @@ func (l *controllerLink) drop() {
 
 // Ask implements brokerport.Controller.
 func (l *controllerLink) Ask(ctx context.Context, controller kafka.Broker, req kmsg.Request, lo, hi int16) (kmsg.Response, error) {
+	if l.quorum.inCharge() {
+		return l.quorum.Ask(ctx, req, lo, hi)
+	}
 	e, ok := controller.Endpoint(l.listener)
 	if !ok {
 		return nil, fmt.Errorf("controller %d has no listener %s", controller.ID, l.listener)
@@ -153,6 +157,9 @@ func shutdownVersion(v kafka.ProtocolVersion) int16 {
 
 // ControlledShutdown implements brokers.ControllerClient.
 func (l *controllerLink) ControlledShutdown(ctx context.Context, controller kafka.Broker, self kafka.BrokerID, epoch int64) (kafka.ErrorCode, []kafka.TopicPartition, error) {
+	if l.quorum.inCharge() {
+		return kafka.NoError, nil, l.quorum.shutDown(ctx)
+	}
 	req := kmsg.NewPtrControlledShutdownRequest()
 	req.BrokerID, req.BrokerEpoch = int32(self), epoch
 	resp, err := l.Ask(ctx, controller, req, 0, shutdownVersion(l.protocol))

@@ -30,6 +30,8 @@ type emulated struct {
 	node *brokers.Node
 	link *controllerLink
 	port *brokerport.Port // nil until serve
+	// quorum is idle outside migration mode.
+	quorum *quorumLink
 	// leaders connects to the leaders in other processes.
 	leaders *brokerport.Leaders
 	// candidate is nil if the broker cannot become controller.
@@ -79,6 +81,7 @@ func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emula
 	if p.Broker.Logs != nil {
 		e.configs = newConfigWatch()
 	}
+	e.quorum = &quorumLink{e: e}
 	e.ctx, e.stop = context.WithCancel(context.WithoutCancel(ctx))
 	var err error
 	if logs := p.Broker.Logs; logs != nil {
@@ -114,20 +117,23 @@ func (e *emulated) join(host *brokers.Host) error {
 	if listener == "" && len(broker.Endpoints) > 0 {
 		listener = broker.Endpoints[0].Listener
 	}
-	e.link = &controllerLink{self: broker.ID, listener: listener, protocol: broker.Version, dialer: e.net.Dial, handover: e.handover}
+	e.link = &controllerLink{self: broker.ID, listener: listener, protocol: broker.Version, dialer: e.net.Dial, handover: e.handover, quorum: e.quorum}
 	e.leaders = brokerport.NewLeaders(brokerport.LeadersOptions{Self: broker.ID, Version: broker.Version, Listener: listener, Dialer: e.net.Dial})
 	node, err := host.Add(broker, brokers.World{Store: e, Controller: e.link, Process: e, Leaders: e.leaders})
 	if err != nil {
 		return misconfigured(err)
 	}
 	e.node = node
+	if e.plan.Migration != nil {
+		return e.quorum.enable(*e.plan.Migration)
+	}
 	return nil
 }
 
 // serve creates the broker's request handler. Its candidate, if any, must be set first.
 func (e *emulated) serve() error {
 	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link, Dialer: e.net.Dial,
-		ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
+		Quorum: e.quorum, ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
 	if err != nil {
 		return misconfigured(err)
 	}
@@ -154,6 +160,7 @@ func (p BrokerOptions) shown() brokerport.Settings {
 
 func (e *emulated) close() {
 	e.stop()
+	e.quorum.stop(false)
 	e.mu.Lock()
 	for _, ln := range e.bound {
 		ln.Close()
@@ -330,6 +337,7 @@ func (e *emulated) Listen(open bool) error {
 	for i, ln := range lns {
 		h := e.port.Listener(e.plan.Broker.Endpoints[i].Listener)
 		e.open = append(e.open, openPort{ln, wire.Serve(ln, h, wire.ServerOptions{Table: e.port.Table(), Room: e.room, Shared: e.shared,
+			OpenEnvelopes:  e.plan.Migration != nil && e.candidate != nil, // real brokers in migration mode forward to any controller
 			MaxConnections: e.plan.Settings.MaxConnections(), Log: e.log})})
 	}
 	return nil
@@ -341,12 +349,14 @@ func (e *emulated) OpenSession() error {
 	incarnation := e.incarnation
 	e.mu.Unlock()
 	e.tasks.Go(func() { e.reopen(incarnation) })
+	e.quorum.restart()
 	e.candidate.follow((*candidate).restart)
 	return nil
 }
 
 // CloseSession closes the session, which removes the registration immediately.
 func (e *emulated) CloseSession() {
+	e.quorum.stop(true)
 	s := e.endIncarnation()
 	switch {
 	case s == nil:
@@ -368,6 +378,7 @@ func (e *emulated) CloseSession() {
 
 // AbandonSession cuts the connection, so that the session lasts until its timeout.
 func (e *emulated) AbandonSession() {
+	e.quorum.stop(false)
 	if s := e.endIncarnation(); s != nil {
 		s.line.sever()
 		e.end(s)

@@ -25,8 +25,9 @@ var refusals = map[string]Refusal{
 	"zookeeper.set.acl": {Dev, "the znodes of dev are open to every client", "remove the key, or use the commands zookeeper and broker", nil},
 	"process.roles": {Controller | Brokers, "this configures a KRaft node, whose metadata are not in ZooKeeper",
 		"give the configuration of a broker in ZooKeeper mode", nil},
-	"zookeeper.metadata.migration.enable": {Brokers, "emulated brokers would not take part in the migration to KRaft", realBrokers, nil},
-	"remote.log.storage.system.enable":    {Brokers, "emulated brokers would neither read nor write tiered storage", realBrokers, nil},
+	"zookeeper.metadata.migration.enable": {ManyBrokers | Dev, "these brokers would not take part in the migration to KRaft",
+		"use broker --config without --ids, or dev --kraft-migration", nil},
+	"remote.log.storage.system.enable": {Brokers, "emulated brokers would neither read nor write tiered storage", realBrokers, nil},
 }
 
 // hasZeroLimit reports whether a limit, or one in a list of HOST:LIMIT, is zero.

@@ -71,6 +71,17 @@ func (l *Lifecycle) Close() {
 	<-l.done
 }
 
+// Fence is like Close, but also asks the quorum to fence the broker now. That moves its
+// leaderships and lets the next incarnation register.
+func (l *Lifecycle) Fence(ctx context.Context) error {
+	l.Close()
+	s := l.Status()
+	if s.Epoch == kafka.NoBrokerEpoch || s.MayShutDown {
+		return nil
+	}
+	return l.heartbeat(ctx, s, &kmsg.BrokerHeartbeatRequest{WantFence: true}).Err
+}
+
 // Status returns the current status.
 func (l *Lifecycle) Status() Status {
 	l.mu.Lock()
@@ -131,7 +142,7 @@ func (l *Lifecycle) run(ctx context.Context) {
 		if registering {
 			s.Epoch, s.Err = l.register(bounded)
 		} else {
-			s = l.heartbeat(bounded, s, leaving)
+			s = l.heartbeat(bounded, s, &kmsg.BrokerHeartbeatRequest{WantShutdown: leaving})
 		}
 		cancel()
 		if ctx.Err() != nil {
@@ -172,10 +183,9 @@ func (l *Lifecycle) register(ctx context.Context) (int64, error) {
 	}
 }
 
-// heartbeat sends one heartbeat and returns the new status.
-func (l *Lifecycle) heartbeat(ctx context.Context, s Status, leaving bool) Status {
-	req := kmsg.NewPtrBrokerHeartbeatRequest()
-	req.BrokerID, req.BrokerEpoch, req.WantShutdown = int32(l.o.Broker.ID), s.Epoch, leaving
+// heartbeat completes and sends req, and returns the new status.
+func (l *Lifecycle) heartbeat(ctx context.Context, s Status, req *kmsg.BrokerHeartbeatRequest) Status {
+	req.BrokerID, req.BrokerEpoch = int32(l.o.Broker.ID), s.Epoch
 	// A controlled shutdown waits until all other brokers report the offset of its last
 	// record. A migrating broker gets its metadata by request, so it never lags in the log.
 	req.CurrentMetadataOffset = math.MaxInt64

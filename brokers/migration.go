@@ -1,0 +1,138 @@
+package brokers
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// MigrationChanged is the event that turns migration mode on or off, or reports a registration
+// with the KRaft quorum (spec/kraft-migration.md §2.3). The mode survives a restart.
+//
+// While MetadataCache.KRaft is true, the ControllerClient must send to the quorum's leader.
+type MigrationChanged struct {
+	Enabled bool
+	Epoch   int64 // the broker epoch that the quorum assigned, or kafka.NoBrokerEpoch
+}
+
+func (e MigrationChanged) apply(b *Broker, _ time.Time) { b.migration = e }
+
+// A KRaft controller does not read /log_dir_event_notification, so the broker has to stop.
+var errLogDirInMigration = errors.New("a log directory has failed in migration mode")
+
+// brokerEpoch returns the epoch by which the current controller knows this broker.
+func (b *Broker) brokerEpoch() int64 {
+	if b.cache.KRaft() {
+		return b.migration.Epoch
+	}
+	return b.epoch
+}
+
+// gate checks a control request against the broker epoch that its sender knows.
+func (b *Broker) gate(h control.Header) (code kafka.ErrorCode, controllerEpoch int32) {
+	switch {
+	case !h.KRaft:
+		return b.does.gate(b.epoch, b.controllerEpoch, h)
+	case !b.migration.Enabled:
+		return kafka.UnknownServerError, b.controllerEpoch
+	case b.migration.Epoch == kafka.NoBrokerEpoch: // meant for an earlier incarnation
+		return kafka.StaleBrokerEpoch, b.controllerEpoch
+	}
+	return b.does.gate(b.migration.Epoch, b.controllerEpoch, h)
+}
+
+// noteSender records which kind of controller sent an accepted LeaderAndIsr entry. After a
+// rollback the partition epoch is a znode's version again, which may be below KRaft's count.
+func (p *partition) noteSender(kraft bool) {
+	if p.fromKRaft && !kraft {
+		p.partitionEpoch = 0
+	}
+	p.fromKRaft = kraft
+}
+
+// confirmProposal reports an ISR change that a KRaft controller confirms by LeaderAndIsr. Its
+// answer to AlterPartition comes later or, for a shrink, already has the next leader epoch.
+func (b *Broker) confirmProposal(now time.Time, p *partition, change *proposal) {
+	if change != nil && len(change.isr) == len(p.isr.isr) && len(kafka.Without(change.isr, p.isr.isr)) == 0 {
+		b.commit(now, p, change, p.leading(p.isr.isr).LeaderAndISR)
+	}
+}
+
+// keepLeading applies a new ISR or assignment within a leader epoch. The followers' progress and
+// the epoch's start offset stay. pending is the proposal from before the entry, if any.
+func (b *Broker) keepLeading(now time.Time, p *partition, pending *proposal) {
+	if pending != nil && pending.partitionEpoch == p.partitionEpoch && b.alter.unsent[p.tp] != nil {
+		p.isr.pending = pending // it may still be accepted, so the high watermark must wait for it
+	}
+	left := p.waitsOf(func(r *remote) bool { return !slices.Contains(p.assignment.Replicas, r.id) })
+	p.reassign(b.opts.ID, b.does, b.wall(now))
+	b.suspect(p)
+	b.advanceWatermark(now, p)
+	b.wake(p, wakeFetches|wakeProduces|wakeDeletes)
+	for _, f := range left {
+		b.complete(now, f)
+	}
+	for i := range p.remotes {
+		if r := &p.remotes[i]; !slices.Contains(p.isr.isr, r.id) {
+			b.endWaitAtTimeout(now, r.waits) // it must keep fetching in order to rejoin
+		}
+	}
+}
+
+// setStraysAside stops the replicas that a full LeaderAndIsr does not list under their topic id.
+// As in Kafka, a log without a topic id fails the request.
+func (b *Broker) setStraysAside(r *control.LeaderAndISRRequest) kafka.ErrorCode {
+	listed := make(map[kafka.TopicPartition]kafka.TopicID, len(r.Partitions))
+	for _, s := range r.Partitions {
+		listed[s.TopicPartition] = s.TopicID
+	}
+	var strays []kafka.TopicPartition
+	for _, tp := range slices.SortedFunc(maps.Keys(b.disk), kafka.TopicPartition.Compare) {
+		switch id := b.disk[tp].id; {
+		case id.IsZero():
+			b.about(tp).Error("the log has no topic id, which a KRaft controller requires; move its folder out of log.dirs")
+			return kafka.UnknownServerError
+		case id != listed[tp]:
+			strays = append(strays, tp)
+		}
+	}
+	for _, tp := range strays {
+		if st := b.disk[tp]; st.log != nil && len(b.logDirs()) > 0 {
+			if err := st.log.SetAside(); err != nil {
+				b.fatal = errors.Join(errLogDirInMigration, err)
+				return kafka.KafkaStorageError
+			}
+			st.log, b.checkpointAt = nil, b.now
+			b.perDir[st.dir]--
+		}
+		b.stop(b.partitions[tp], control.StopPartition{TopicPartition: tp, Delete: true})
+		b.report(b.about(tp), logrus.WarnLevel, "stray replica: the KRaft controller does not assign it to this broker")
+	}
+	return kafka.NoError
+}
+
+// dropUnlisted removes the topics whose ids a full UpdateMetadata lacks, as if they were deleted.
+func (b *Broker) dropUnlisted(now time.Time, r *control.UpdateMetadataRequest) {
+	listed := map[kafka.TopicID]bool{}
+	for _, s := range r.Partitions {
+		listed[s.TopicID] = true
+	}
+	deletion := &control.Metadata{LiveBrokers: r.LiveBrokers}
+	for _, t := range b.cache.Topics() {
+		if listed[t.ID] || t.ID.IsZero() {
+			continue
+		}
+		for _, s := range t.Partitions {
+			deleted := *s
+			deleted.Leader = kafka.LeaderDuringDelete
+			deletion.Partitions = append(deletion.Partitions, &deleted)
+		}
+	}
+	b.updateMetadata(now, &control.UpdateMetadataRequest{Header: r.Header, Metadata: deletion})
+}

@@ -1,0 +1,77 @@
+package wire
+
+import (
+	"errors"
+	"fmt"
+	"net"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Envelope wraps the request of an anonymous client, so that a broker can forward it to the
+// controller (KIP-590). A client without an IP address appears as 127.0.0.1.
+func Envelope(req kmsg.Request, clientID string, client net.Addr) *kmsg.EnvelopeRequest {
+	c := Conn{clientID: clientID}
+	c.start(req.Key(), req.GetVersion(), req.IsFlexible())
+	e := kmsg.NewPtrEnvelopeRequest()
+	e.RequestData = req.AppendTo(c.head)[4:] // without the frame's size
+	e.RequestPrincipal = (&kmsg.DefaultPrincipalData{Type: "User", Name: "ANONYMOUS"}).AppendTo(nil)
+	e.ClientHostAddress = []byte{127, 0, 0, 1}
+	if tcp, ok := client.(*net.TCPAddr); ok && tcp.IP != nil {
+		e.ClientHostAddress = tcp.AddrPort().Addr().Unmap().AsSlice()
+	}
+	return e
+}
+
+// OpenEnvelope returns the response to req that e contains. An error of the envelope itself is
+// returned as a kafka.ErrorCode.
+func OpenEnvelope(e *kmsg.EnvelopeResponse, req kmsg.Request) (kmsg.Response, error) {
+	if e.ErrorCode != 0 {
+		return nil, kafka.ErrorCode(e.ErrorCode)
+	}
+	resp := req.ResponseKind()
+	r := &reader{b: e.ResponseData, flexible: resp.IsFlexible()}
+	r.int32() // correlation id
+	r.tags()
+	if err := errors.Join(r.err, readInto(resp, r.b)); err != nil {
+		return nil, fmt.Errorf("the answer to a forwarded %s cannot be read: %w", kmsg.NameForKey(req.Key()), err)
+	}
+	return resp, nil
+}
+
+// Forwardable reports whether brokers send requests with this key to the controller in an
+// Envelope. Requests for delegation tokens are left out: a PLAINTEXT listener refuses them first.
+func Forwardable(key int16) bool {
+	switch kmsg.Key(key) {
+	case kmsg.CreateTopics, kmsg.DeleteTopics, kmsg.CreatePartitions, kmsg.CreateACLs, kmsg.DeleteACLs,
+		kmsg.AlterConfigs, kmsg.IncrementalAlterConfigs, kmsg.ElectLeaders, kmsg.AlterPartitionAssignments,
+		kmsg.ListPartitionReassignments, kmsg.AlterClientQuotas, kmsg.AlterUserSCRAMCredentials, kmsg.UpdateFeatures:
+		return true
+	}
+	return false
+}
+
+// unwrap replaces the Envelope in r by the request that it contains, and returns that one's header.
+func (s *Server) unwrap(r *Request) (header, kafka.ErrorCode) {
+	frame := r.Kafka.(*kmsg.EnvelopeRequest).RequestData
+	d := &reader{b: frame}
+	key, version := d.int16(), d.int16()
+	if d.err != nil || !Forwardable(key) {
+		return header{}, kafka.InvalidRequest
+	}
+	if served, ok := s.table[key]; !ok || version < served.Min || version > served.Max {
+		return header{}, kafka.UnsupportedVersion
+	}
+	h, err := s.parse(frame, r)
+	if err != nil {
+		return header{}, kafka.InvalidRequest
+	}
+	return h, kafka.NoError
+}
+
+// wrap puts the response to a forwarded request into an Envelope.
+func wrap(h header, resp kmsg.Response) kmsg.Response {
+	return &kmsg.EnvelopeResponse{ResponseData: resp.AppendTo(endStruct(appendInt32(nil, h.corr), resp.IsFlexible()))}
+}
