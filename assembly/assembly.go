@@ -27,6 +27,8 @@ type (
 	ControllerOptions = cluster.ControllerOptions
 	// Error is an error of a known kind. Its text is that of Err.
 	Error = cluster.Error
+	// KRaftOptions lets a Cluster migrate to a real KRaft controller.
+	KRaftOptions = cluster.KRaftOptions
 	// Kind classifies an Error.
 	Kind = cluster.Kind
 	// LeadershipChange is a change of a leader or an ISR that the controller decided.

@@ -3,6 +3,7 @@ package assembly
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -48,6 +49,9 @@ func adminPort(address string, shown cluster.Shown, log logrus.FieldLogger) (net
 		return nil
 	}
 	routes["POST /fault"] = faultHandler(shown.Fault)
+	if shown.KRaft != nil {
+		routes["POST /kraft/{step}"] = http.NewCrossOriginProtection().Handler(kraftHandler(shown.KRaft)).ServeHTTP
+	}
 	return serveHTTP(address, log, all, p, routes)
 }
 
@@ -85,5 +89,23 @@ func faultHandler(apply func(context.Context, brokers.FaultRequest) (brokers.Fau
 		}
 		// The client is gone if this fails.
 		_ = json.NewEncoder(w).Encode(resp)
+	}
+}
+
+// kraftHandler performs a step of a migration and responds when it is complete.
+func kraftHandler(perform func(context.Context, string) error) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		err := perform(r.Context(), r.PathValue("step"))
+		e, known := errors.AsType[*Error](err)
+		switch {
+		case err == nil:
+			w.WriteHeader(http.StatusNoContent)
+		case known && e.Kind == Misconfigured:
+			http.Error(w, err.Error(), http.StatusBadRequest)
+		case known && e.Kind == Refused:
+			http.Error(w, err.Error(), http.StatusConflict)
+		default:
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		}
 	}
 }

@@ -69,6 +69,9 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	}
 	o := cluster.ClusterOptions{Server: c.ZooKeeper.server, ControllerID: controllerID, Version: version,
 		SessionTimeout: s.sessionTimeout, Log: s.log}
+	if o.KRaft = s.kraft; o.KRaft != nil {
+		o.KRaft.ZooKeeper = c.ZooKeeper.Connect()
+	}
 	host := func(string) string { return "127.0.0.1" }
 	if s.inMemory {
 		c.memory = cluster.NewMemory()

@@ -30,6 +30,11 @@
 // A fault is in effect when its method returns, but the cluster reacts asynchronously. Wait
 // for the result with [Cluster.AwaitLeader] or [Cluster.Await].
 //
+// # Migration to KRaft
+//
+// With [KRaftMigration], [Cluster.Migrate] hands a running cluster over to a real KRaft
+// controller, and [Cluster.RollBack] returns it to ZooKeeper mode. Only this needs Java.
+//
 // # Virtual time
 //
 // With [InMemory] no port is opened. Clients connect through [ZooKeeper.Dial],

@@ -23,6 +23,8 @@ type settings struct {
 
 	brokers        []kafka.BrokerID
 	release        string
+	releaseGiven   bool
+	kraft          *cluster.KRaftOptions
 	topics         []cluster.Topic
 	records        bool
 	sessionTimeout time.Duration
@@ -51,6 +53,12 @@ func settingsOf(options []Option) (settings, error) {
 	}
 	if s.clock != nil && s.server.Clock != zkserver.Clock(s.clock) {
 		return s, errors.New("zktest: a manual clock and another clock: give one")
+	}
+	if s.kraft != nil && s.inMemory {
+		return s, errors.New("zktest: InMemory opens no port, which the JVM of KRaftMigration needs: give one of the two")
+	}
+	if s.kraft != nil && !s.releaseGiven {
+		s.release = "3.9"
 	}
 	seen := map[kafka.BrokerID]bool{controllerID: true}
 	for _, id := range s.brokers {
@@ -104,7 +112,9 @@ func BrokerIDs(ids ...kafka.BrokerID) Option { return func(s *settings) { s.brok
 // Release sets the Kafka release to emulate, written as in inter.broker.protocol.version. The
 // default is 2.6, whose leaders write ISR changes to ZooKeeper themselves; from 2.7-IV2 on
 // they send them to the controller.
-func Release(version string) Option { return func(s *settings) { s.release = version } }
+func Release(version string) Option {
+	return func(s *settings) { s.release, s.releaseGiven = version, true }
+}
 
 // Topic creates a topic while the cluster starts. It may be repeated. A topic that already
 // exists in the [DataDir] is left unchanged.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,10 +45,14 @@ passes signals on to it and ends with its status.
 and empty logs. The hosts in it are never contacted. --port-base then counts the
 brokers in the order of their ids, and the profile is 3.9 if topics have ids.
 
+--kraft-migration starts in ZooKeeper mode too, with profile 3.9. "dev kraft"
+then migrates to a real KRaft controller from --kafka, and back. It needs Java.
+
 Kafka's keys for brokers and controller are read from the file of --config.`,
 		Example: `  zkcontroller dev --topic orders:6:3
   zkcontroller dev --data-dir ./cluster --listen 2181 --port-base 19090
   zkcontroller dev --load prod.jsonl.gz
+  zkcontroller dev --kraft-migration --kafka /opt/kafka
   zkcontroller dev --brokers 5 --topic orders -- zkcontroller topics list`,
 	}
 	d := dev{}
@@ -60,39 +65,45 @@ Kafka's keys for brokers and controller are read from the file of --config.`,
 	f.IntVar(&d.portBase, "port-base", 0, "broker N listens on 127.0.0.1, port base + N, the controller on the base; 0 takes any free ports")
 	f.BoolVar(&d.records, "records", true, "brokers keep records, and serve producers and consumers; in memory without --data-dir")
 	f.StringVar(&d.profile, "profile", "2.6", "Kafka release to emulate, or A (2.3), B (2.6), C (3.9)")
+	f.BoolVar(&d.kraft, "kraft-migration", false, "allow a migration to KRaft with dev kraft; requires --kafka")
+	f.StringVar(&d.kafka, "kafka", "", "`DIR` of an unpacked Apache Kafka 3.9, for --kraft-migration")
 	d.record.add(f, "append controller events and ISR changes to this file as JSON Lines")
 	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for faults, /metrics and probes; defaults to a free port")
 	keyFlag(f, "lag-time-ms", "replica.lag.time.max.ms", "how long a follower may be behind before it leaves the ISR, in ms; the default depends on the release")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := d.record.check(); err != nil {
-			return err
-		}
-		if dash := cmd.ArgsLenAtDash(); len(args) > 0 && dash != 0 {
-			return usageError("%s: a command to run must follow --", args[0])
-		}
-		c, log, err := loadConfigFor(cmd, keys.Dev|keys.Controller)
-		if err != nil {
-			return err
-		}
-		if !c.Given("zkc.log.level") {
-			log.SetLevel(logrus.WarnLevel) // dev prints its own progress
-		}
-		d.config, d.admin, d.log = c, c.Admin, log
-		if d.admin == "" {
-			d.admin = "127.0.0.1:0"
-		}
-		d.began = time.Now()
-		if f.Changed("load") {
-			if err := d.readSnapshot(cmd); err != nil {
-				return err
-			}
-		}
-		if err := d.check(); err != nil {
-			return err
-		}
-		return d.run(cmd, args)
-	}
+	cmd.RunE = d.start
+	cmd.AddCommand(devKRaftCommand())
 	return cmd
+}
+
+// start reads the flags and the configuration, and runs the cluster.
+func (d *dev) start(cmd *cobra.Command, args []string) error {
+	if err := cmp.Or(d.record.check(), d.checkKRaft(cmd)); err != nil {
+		return err
+	}
+	if dash := cmd.ArgsLenAtDash(); len(args) > 0 && dash != 0 {
+		return usageError("%s: a command to run must follow --", args[0])
+	}
+	c, log, err := loadConfigFor(cmd, keys.Dev|keys.Controller)
+	if err != nil {
+		return err
+	}
+	if !c.Given("zkc.log.level") {
+		log.SetLevel(logrus.WarnLevel) // dev prints its own progress
+	}
+	d.config, d.admin, d.log = c, c.Admin, log
+	if d.admin == "" {
+		d.admin = "127.0.0.1:0"
+	}
+	d.began = time.Now()
+	if cmd.Flags().Changed("load") {
+		if err := d.readSnapshot(cmd); err != nil {
+			return err
+		}
+	}
+	if err := d.check(); err != nil {
+		return err
+	}
+	return d.run(cmd, args)
 }
 
 // dev is one run of the command.
@@ -100,8 +111,8 @@ type dev struct {
 	brokers, portBase               int
 	topicTexts                      []string
 	dataDir, listen, profile, admin string
-	load                            string
-	records                         bool
+	load, kafka                     string
+	records, kraft                  bool
 	record                          recordFlags
 	config                          *config.Config
 	log                             *logrus.Logger
@@ -180,6 +191,9 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	defer end()
 	defer tuneCluster()()
 	o := d.cluster(zk.server)
+	if d.kraft {
+		o.KRaft = &assembly.KRaftOptions{Kafka: d.kafka, ZooKeeper: zk.address()}
+	}
 	changes := newISRChanges()
 	if len(command) == 0 {
 		o.ISRChanged, o.LeadershipChanged = changes.add, changes.addLeadership

@@ -25,6 +25,9 @@ func (d *dev) printAddresses(w io.Writer, server *zookeeper, c *assembly.Cluster
 	}
 	me, victim := invocation(), d.broker(min(2, d.brokers)).ID
 	fmt.Fprintf(w, "\nTry in another terminal:\n")
+	if d.kraft {
+		fmt.Fprintf(w, "  %[1]s dev kraft migrate --admin %[2]s\n  %[1]s dev kraft rollback --admin %[2]s\n", me, c.Admin())
+	}
 	for _, line := range []string{
 		"topics create --bootstrap-server " + bootstrap[0] + fmt.Sprintf(" --topic %s --partitions 3 --replication-factor %d", d.freeName(server.server), min(2, d.brokers)),
 		"topics describe --zookeeper " + zk,

@@ -29,6 +29,8 @@ type Shown struct {
 	Events     *timeline.Ring
 	// Fault applies a fault to one of Brokers.
 	Fault func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)
+	// KRaft is Cluster.KRaft, or nil outside a Cluster.
+	KRaft func(ctx context.Context, step string) error
 }
 
 // open starts the admin port unless address is empty. The returned stop is never nil.

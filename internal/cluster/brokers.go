@@ -46,7 +46,8 @@ type BrokersOptions struct {
 	Beside *Controller
 	// candidates, if set, replaces Candidate and makes every broker a candidate.
 	candidates func(kafka.BrokerID) ControllerOptions
-	handover   *handover // of those candidates
+	handover   *handover                                    // of those candidates
+	kraft      func(ctx context.Context, step string) error // nil outside a Cluster
 	// LogMemory is the memory limit in bytes for all logs, divided equally among the brokers. 0 means
 	// brokers.DefaultMemoryBytes, -1 no limit.
 	LogMemory int64
@@ -107,7 +108,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 			return nil, fmt.Errorf("broker %d: %w", p.Broker.ID, err)
 		}
 	}
-	shown := Shown{Brokers: b.host, Fault: b.Fault, Events: o.ring}
+	shown := Shown{Brokers: b.host, Fault: b.Fault, Events: o.ring, KRaft: o.kraft}
 	if all := b.processes(); len(all) > 0 {
 		shown.Controller = &Vitals{all}
 	}

@@ -48,6 +48,8 @@ type ClusterOptions struct {
 	RecordMax      int64         // see ControllerOptions
 	Network        Network
 	Log            logrus.FieldLogger // nil discards the log
+	// KRaft, if set, allows a migration to KRaft. It requires TCP and a Version of 3.6 or later.
+	KRaft *KRaftOptions
 	// ISRChanged, if set, is called for each confirmed ISR change made by a leader. It runs on that
 	// broker's goroutine and blocks it.
 	ISRChanged func(kafka.TopicPartition, brokers.ISRChange)
@@ -123,10 +125,11 @@ func autoTopic(all []BrokerOptions) *events.NewTopic {
 
 // Cluster is a set of emulated brokers, each a controller candidate, on an in-process ZooKeeper.
 type Cluster struct {
-	o        ClusterOptions
-	brokers  *Brokers
-	port     *controllerPort
-	handover *handover
+	o         ClusterOptions
+	brokers   *Brokers
+	port      *controllerPort
+	handover  *handover
+	migration *migration // nil without ClusterOptions.KRaft
 
 	stopBrokers context.CancelFunc
 	brokersDone chan struct{}
@@ -171,6 +174,11 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 		return nil, refused("a live broker has the id %d, which is to stand for the controller; give another one", o.ControllerID)
 	}
 	var err error
+	if o.KRaft != nil {
+		if c.migration, err = newMigration(ctx, c, store); err != nil {
+			return nil, err
+		}
+	}
 	if c.port, err = openControllerPort(o.Network, o.ControllerBind, o.Log); err != nil {
 		return nil, fmt.Errorf("start the controller: %w", err)
 	}
@@ -183,7 +191,7 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 		return nil, fmt.Errorf("start the controller: %w", err)
 	}
 	c.brokers, err = NewBrokers(ctx, BrokersOptions{Brokers: plans, ZooKeeper: store, candidates: candidate, handover: c.handover, ring: reserve.ring,
-		Record: o.Record, RecordMax: o.RecordMax,
+		Record: o.Record, RecordMax: o.RecordMax, kraft: c.KRaft,
 		Patience: clusterStopTimeout, LogMemory: o.LogMemory, Admin: o.Admin, Network: o.Network, Log: o.Log}, admin)
 	if err != nil {
 		c.port.close()
@@ -201,7 +209,8 @@ const clusterStopTimeout = 2 * time.Second
 func (c *Cluster) run(ctx context.Context) {
 	ctx, c.stopBrokers = context.WithCancel(context.WithoutCancel(ctx))
 	c.handover.reserve.start(ctx, func(context.Context) bool { return true }, c.handover.adjustReserve)
-	c.port.serve(c.handover)
+	c.port.serve(c.handover, c.forwarder)
+	c.migration.open()
 	go func() {
 		defer close(c.brokersDone)
 		c.brokersErr = c.brokers.Run(ctx)
@@ -299,6 +308,7 @@ func (c *Cluster) Close() error {
 			halting.Go(cand.halt)
 		}
 		halting.Wait()
+		c.migration.close()
 		c.port.close()
 		c.handover.reserve.stop()
 		c.stopBrokers()

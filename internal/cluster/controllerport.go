@@ -45,9 +45,14 @@ const (
 	controllerIdle    = 10 * time.Minute
 )
 
-// serve passes every request to the active candidate, or to a standby if none is active.
-func (p *controllerPort) serve(h *handover) {
+// serve passes every request to the active candidate, or to a standby if none is active. Under a
+// KRaft controller it uses the broker that forwarder returns.
+func (p *controllerPort) serve(h *handover, forwarder func() wire.Handler) {
 	pass := func(ctx context.Context, r *wire.Request) {
+		if broker := forwarder(); broker != nil {
+			broker.Handle(ctx, r)
+			return
+		}
 		cmp.Or(h.inCharge(), h.members[0]).mounted.Handle(ctx, r)
 	}
 	p.server = wire.Serve(p.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: h.members[0].mounted.Table(),

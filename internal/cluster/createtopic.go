@@ -19,7 +19,12 @@ const (
 // CreateTopic creates a topic through the controller. On success every live broker knows the topic
 // and its leaders are serving, unless an injected fault prevents that.
 func (c *Cluster) CreateTopic(ctx context.Context, t Topic) error {
-	err := createTopic(ctx, c.o.Network, c.Controller(), t, c.awaitController)
+	err := createTopic(ctx, c.o.Network, c.Controller(), t, func(ctx context.Context) error {
+		if err := c.awaitController(ctx); err != nil || !c.underKRaft() {
+			return err
+		}
+		return c.poll(ctx, func() (bool, error) { return c.forwarder() != nil || !c.underKRaft(), c.ended() })
+	})
 	if err == nil {
 		err = c.settle(ctx, t.Name)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,7 +25,8 @@ type MigrationOptions struct {
 // quorumLink keeps an emulated broker registered with the KRaft quorum while the broker is up
 // and in migration mode. It implements brokerport.Quorum.
 type quorumLink struct {
-	e *emulated
+	e    *emulated
+	held atomic.Bool // a rollback has begun: only heartbeats are sent
 
 	mu          sync.Mutex
 	o           *MigrationOptions // nil outside migration mode
@@ -53,6 +55,7 @@ func (q *quorumLink) enable(o MigrationOptions) (err error) {
 		return err
 	}
 	q.o = &o
+	q.held.Store(false)
 	q.begin()
 	return nil
 }
@@ -177,7 +180,7 @@ func (q *quorumLink) current() (*registration.Channel, *registration.Lifecycle) 
 // Ask implements brokerport.Quorum.
 func (q *quorumLink) Ask(ctx context.Context, req kmsg.Request, lo, hi int16) (kmsg.Response, error) {
 	channel, _ := q.current()
-	if channel == nil {
+	if channel == nil || q.held.Load() {
 		return nil, errNoQuorum
 	}
 	ctx, cancel := context.WithTimeout(ctx, controllerTimeout)

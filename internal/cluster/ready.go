@@ -67,7 +67,9 @@ func (c *Cluster) registered() []*emulated {
 
 // awaitController waits until a controller is in charge and knows all registered brokers.
 func (c *Cluster) awaitController(ctx context.Context) error {
-	return c.Await(ctx, func(g controller.Gauges) bool { return g.Ready && g.ActiveBrokers >= len(c.registered()) })
+	return c.Await(ctx, func(g controller.Gauges) bool {
+		return g.Ready && g.ActiveBrokers >= len(c.registered()) || c.underKRaft()
+	})
 }
 
 // Bounds of the polling backoff.
@@ -107,18 +109,17 @@ func (c *Cluster) settle(ctx context.Context, topic string) error {
 	since := time.Now()
 	return c.poll(ctx, func() (bool, error) {
 		// Read the queues first, so that the broker state below includes every answered request.
-		active := c.handover.inCharge()
-		if active == nil {
+		informed := c.informed(topic)
+		if informed == nil {
 			return false, c.ended()
 		}
-		queues := active.dispatcher.Stats().Brokers
 		healthy := map[kafka.BrokerID]bool{}
 		for _, e := range c.registered() {
 			impaired, err := e.node.Impaired(ctx)
 			if err != nil {
 				return false, ignoreDown(err)
 			}
-			if q := queues[e.node.ID()]; !impaired.Control && (q.QueueSize > 0 || q.InFlight) {
+			if !impaired.Control && !informed(e) {
 				return false, nil
 			}
 			healthy[e.node.ID()] = !impaired.Control && !impaired.Replication
@@ -136,6 +137,23 @@ func (c *Cluster) settle(ctx context.Context, topic string) error {
 		}
 		return stalled, nil
 	})
+}
+
+// informed returns a function that reports whether a broker has received the controller's
+// requests about a topic. It returns nil if no controller is in charge.
+func (c *Cluster) informed(topic string) func(*emulated) bool {
+	if c.underKRaft() {
+		return func(e *emulated) bool { return c.informedByKRaft(e, topic) }
+	}
+	active := c.handover.inCharge()
+	if active == nil {
+		return nil
+	}
+	queues := active.dispatcher.Stats().Brokers
+	return func(e *emulated) bool {
+		q := queues[e.node.ID()]
+		return q.QueueSize == 0 && !q.InFlight
+	}
 }
 
 // ended returns an error once the brokers have ended.
