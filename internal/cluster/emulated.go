@@ -31,7 +31,7 @@ type emulated struct {
 	link *controllerLink
 	port *brokerport.Port // nil until serve
 	// quorum is idle outside migration mode.
-	quorum *quorumLink
+	quorum quorumLink
 	// leaders connects to the leaders in other processes.
 	leaders *brokerport.Leaders
 	// candidate is nil if the broker cannot become controller.
@@ -81,7 +81,7 @@ func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emula
 	if p.Broker.Logs != nil {
 		e.configs = newConfigWatch()
 	}
-	e.quorum = &quorumLink{e: e}
+	e.quorum.e = e
 	e.ctx, e.stop = context.WithCancel(context.WithoutCancel(ctx))
 	var err error
 	if logs := p.Broker.Logs; logs != nil {
@@ -117,7 +117,7 @@ func (e *emulated) join(host *brokers.Host) error {
 	if listener == "" && len(broker.Endpoints) > 0 {
 		listener = broker.Endpoints[0].Listener
 	}
-	e.link = &controllerLink{self: broker.ID, listener: listener, protocol: broker.Version, dialer: e.net.Dial, handover: e.handover, quorum: e.quorum}
+	e.link = &controllerLink{self: broker.ID, listener: listener, protocol: broker.Version, dialer: e.net.Dial, handover: e.handover, quorum: &e.quorum}
 	e.leaders = brokerport.NewLeaders(brokerport.LeadersOptions{Self: broker.ID, Version: broker.Version, Listener: listener, Dialer: e.net.Dial})
 	node, err := host.Add(broker, brokers.World{Store: e, Controller: e.link, Process: e, Leaders: e.leaders})
 	if err != nil {
@@ -133,7 +133,7 @@ func (e *emulated) join(host *brokers.Host) error {
 // serve creates the broker's request handler. Its candidate, if any, must be set first.
 func (e *emulated) serve() error {
 	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link, Dialer: e.net.Dial,
-		Quorum: e.quorum, ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
+		Quorum: &e.quorum, ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
 	if err != nil {
 		return misconfigured(err)
 	}

@@ -1,0 +1,150 @@
+package brokers
+
+import (
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// migrant is broker 1 in migration mode. It leads pay-0, with broker 2 in sync and 3 not.
+type migrant struct {
+	*Broker
+	t       *testing.T
+	changes int // calls of ISRChanged
+}
+
+var (
+	pay0        = kafka.TopicPartition{Topic: "pay"}
+	zkHeader    = control.Header{ControllerID: 2, ControllerEpoch: 1, BrokerEpoch: 500}
+	kraftHeader = control.Header{ControllerID: 3000, ControllerEpoch: 1, BrokerEpoch: 7, KRaft: true}
+)
+
+func newMigrant(t *testing.T, dirs ...string) *migrant {
+	m := &migrant{t: t}
+	var err error
+	m.Broker, err = New(Options{ID: 1, Version: kafka.V3_9IV0, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT"}}, Logs: &LogOptions{Dirs: dirs},
+		ISRChanged: func(kafka.TopicPartition, ISRChange) { m.changes++ }}, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(m.releaseLogs)
+	m.Step(time.Unix(1e9, 0), Start{})
+	m.StepAll(m.now, []Event{registered{run: m.run, epoch: 500}, MigrationChanged{Enabled: true, Epoch: 7}})
+	m.send(&control.UpdateMetadataRequest{Header: kraftHeader, Metadata: &control.Metadata{Partitions: payEntry(kraftHeader, 4, 10).Partitions}}, kafka.NoError)
+	m.send(payEntry(kraftHeader, 4, 10, 1, 2), kafka.NoError)
+	return m
+}
+
+func payEntry(h control.Header, leaderEpoch, partitionEpoch int32, isr ...kafka.BrokerID) *control.LeaderAndISRRequest {
+	s := &control.PartitionState{TopicPartition: pay0, TopicID: kafka.TopicID{1}}
+	s.LeaderAndISR = kafka.LeaderAndISR{Leader: 1, LeaderEpoch: leaderEpoch, ZKVersion: partitionEpoch, ISR: isr}
+	s.Replicas = []kafka.BrokerID{1, 2, 3}
+	return &control.LeaderAndISRRequest{Header: h, Partitions: []*control.PartitionState{s}}
+}
+
+func (m *migrant) send(r control.Request, want kafka.ErrorCode) {
+	m.t.Helper()
+	resp := m.handle(m.now, r)
+	got := resp.Error
+	if got == kafka.NoError {
+		got = resp.Errors[pay0]
+	}
+	if got != want {
+		m.t.Fatalf("%s: %s, want %s", r.Kind(), got, want)
+	}
+}
+
+// B-3
+func TestEachControllerHasItsBrokerEpoch(t *testing.T) {
+	m := newMigrant(t)
+	for _, h := range []control.Header{zkHeader, kraftHeader} {
+		m.send(&control.UpdateMetadataRequest{Header: h}, kafka.NoError)
+		if m.brokerEpoch() != h.BrokerEpoch {
+			t.Errorf("the broker uses epoch %d towards %+v", m.brokerEpoch(), h)
+		}
+		h.BrokerEpoch--
+		m.send(&control.UpdateMetadataRequest{Header: h}, kafka.StaleBrokerEpoch)
+	}
+	m.forget()
+	m.send(&control.UpdateMetadataRequest{Header: kraftHeader}, kafka.StaleBrokerEpoch)
+}
+
+// B-4
+func TestEqualLeaderEpochKeepsProgressAndProposal(t *testing.T) {
+	m := newMigrant(t)
+	p := m.partitions[pay0]
+	p.remote(3).caughtUp = 123
+	m.submit(m.now, p, p.proposeExpand(3))
+	m.send(payEntry(kraftHeader, 4, 10, 1, 2), kafka.NoError)
+	if len(p.isr.maximal()) != 3 || p.remote(3).caughtUp != 123 {
+		t.Errorf("after a repeated entry: maximal ISR %v, follower %+v", p.isr.maximal(), p.remote(3))
+	}
+	m.send(payEntry(kraftHeader, 4, 11, 1, 2, 3), kafka.NoError)
+	if len(p.isr.isr) != 3 || p.isr.pending != nil || m.changes != 1 {
+		t.Errorf("after the expansion: %+v, %d changes reported", p.isr, m.changes)
+	}
+}
+
+func TestShrinkUnderKRaftWaitsForLeaderAndISR(t *testing.T) {
+	m := newMigrant(t)
+	p, next := m.partitions[pay0], payEntry(kraftHeader, 5, 11, 1)
+	m.submit(m.now, p, p.proposeShrink([]kafka.BrokerID{2}))
+	m.Step(m.now, alterPartitionAnswered{run: m.run, request: m.alter.inFlight, answer: AlterPartitionAnswer{
+		Partitions: map[kafka.TopicPartition]AlterPartitionResult{pay0: {LeaderAndISR: next.Partitions[0].LeaderAndISR}}}})
+	if len(p.isr.isr) != 2 {
+		t.Error("the ISR shrank before ZooKeeper had the change")
+	}
+	m.send(next, kafka.NoError)
+	if m.counters.ISRShrinks != 1 || m.counters.FailedISRUpdates != 0 || m.changes != 1 {
+		t.Errorf("counters %+v, %d changes reported", m.counters, m.changes)
+	}
+}
+
+func TestRollbackTakesTheZnodeVersion(t *testing.T) {
+	for _, version := range []int32{8, 12} {
+		m := newMigrant(t)
+		m.send(payEntry(zkHeader, 4, version, 1, 2), kafka.NoError)
+		if got := m.partitions[pay0].partitionEpoch; got != version {
+			t.Errorf("partition epoch %d, want %d", got, version)
+		}
+		m.send(payEntry(zkHeader, 4, version, 1, 2), kafka.StaleControllerEpoch)
+	}
+}
+
+// B-5
+func TestFullRequestsRemoveWhatTheyLack(t *testing.T) {
+	dir := t.TempDir()
+	for _, m := range []*migrant{newMigrant(t), newMigrant(t, dir)} {
+		for _, h := range []control.Header{zkHeader, kraftHeader} {
+			m.send(&control.LeaderAndISRRequest{Header: h, Full: true}, kafka.NoError)
+			m.send(&control.UpdateMetadataRequest{Header: h, Metadata: &control.Metadata{Full: true}}, kafka.NoError)
+			if hosted, known := m.partitions[pay0] != nil, m.cache.Knows(pay0); hosted == h.KRaft || known == h.KRaft {
+				t.Errorf("from %+v: hosted %v, known %v", h, hosted, known)
+			}
+		}
+		if err := m.loadLogs(); err != nil || len(m.disk) != 0 {
+			t.Errorf("after a restart: %v, %v", m.disk, err)
+		}
+	}
+	if strays, _ := filepath.Glob(filepath.Join(dir, "pay-0.*-stray")); len(strays) != 1 {
+		t.Errorf("stray folders: %v", strays)
+	}
+}
+
+func TestFullLeaderAndISRNeedsTopicIDs(t *testing.T) {
+	m := newMigrant(t)
+	m.disk[pay0].id = kafka.TopicID{}
+	m.send(&control.LeaderAndISRRequest{Header: kraftHeader, Full: true}, kafka.UnknownServerError)
+}
+
+func TestFailedLogDirStopsAMigratingBroker(t *testing.T) {
+	m := newMigrant(t)
+	m.failLogDir(m.now, nil)
+	if !slices.ContainsFunc(m.Step(m.now, nil), func(e Effect) bool { _, ok := e.(Exit); return ok }) {
+		t.Error("the broker goes on")
+	}
+}
