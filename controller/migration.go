@@ -80,7 +80,7 @@ func (c *Controller) logSplit(state zkpaths.MigrationState) {
 	c.candidacy.migration.split = true
 	c.log.WithFields(logrus.Fields{"path": zkpaths.Migration, "phase": "split",
 		"remedy": "restart the active KRaft controller: it claims the role again"}).
-		Errorf("/controller is missing, but a KRaft controller (%d, epoch %d) is still writing /migration: what it changes no longer reaches ZooKeeper. Not standing for election",
+		Errorf("/controller is missing, but a KRaft controller (%d, epoch %d) is still writing /migration: after an election its changes would no longer reach ZooKeeper. Not standing for election",
 			state.KRaftController, state.KRaftEpoch)
 }
 

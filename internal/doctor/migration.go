@@ -24,10 +24,13 @@ func findKRaftController(l *look) {
 	d := l.add(zkpaths.Controller, "KRaft controller %d is in charge; the phase is %s", node.Payload.Broker, m.Describe()).
 		evidence(zkpaths.Controller, node.Stat, "kraftControllerEpoch %d", node.Payload.KRaftEpoch)
 	if m.Phase == phase.HalfCleared {
-		d.remedy("KRaft controllers are running", "their changes no longer reach ZooKeeper: stop them and roll back")
+		d.remedy("KRaft controllers are running", "their changes no longer reach ZooKeeper, so stop them and roll back")
 	} else {
 		d.remedy("the migration is in progress", "read the log of the active KRaft controller; start it if it is down").
-			remedy("it is finalized", "change nothing: ZooKeeper is no longer used")
+			remedy("it is finalized", "change nothing; ZooKeeper is no longer used")
+	}
+	if m.Phase == phase.Silent {
+		d.remedy("the quorum was formatted after the copy", "stop it and roll back; running or restarting it can delete every topic")
 	}
 	l.rollBack(d)
 }
@@ -50,7 +53,7 @@ func findMigration(l *look) {
 	case m.Phase == phase.Split:
 		d.remedy("", "restart the active KRaft controller: it claims the role again")
 	default:
-		l.rollBack(d.remedy("a KRaft controller is still running", "restart it: it claims the role again"))
+		l.rollBack(d)
 	}
 }
 
