@@ -119,11 +119,15 @@ func TestRestartsAfterDamage(t *testing.T) {
 
 func TestSecondAttempt(t *testing.T) {
 	krafttest.Full(t)
-	s := newStage(t, krafttest.Base())
+	g := krafttest.Base()
+	g.Set(zkpaths.ACLChanges, nil)
+	g.Set(zkpaths.ACLs+"/Topic", nil)
+	s := newStage(t, g)
 	before := s.cluster()
-	s.startKRaft()
+	s.startKRaft("authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS")
 	s.register()
 	s.step("M-001", func() { s.migrated(before) })
+	s.step("an ACL and its notification", s.createACL)
 	s.kc.Kill()
 	s.step("M-024", func() {
 		ours := s.candidate(s.zk)
@@ -152,6 +156,19 @@ func TestSecondAttempt(t *testing.T) {
 		s.check(err)
 		s.awaitPhase(phase.HalfCleared, 1)
 		s.equal("the topic is in ZooKeeper", s.cluster().Topic("lost") != nil, false)
+	})
+}
+
+func (s *stage) createACL() {
+	resp := s.ask(&kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{{ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: "pay",
+		ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, Principal: "User:alice", Host: "*",
+		Operation: kmsg.ACLOperationRead, PermissionType: kmsg.ACLPermissionTypeAllow}}}, 2).(*kmsg.CreateACLsResponse)
+	s.equal("CreateAcls", resp.Results[0].ErrorCode, 0)
+	s.await("a notification after the ACL", func() bool {
+		nodes, err := s.session.Read(s.ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.ACLs + "/Topic/pay"},
+			{Op: zkpaths.GetData, Path: zkpaths.ACLChanges + "/acl_changes_0000000000"}})
+		s.check(err)
+		return nodes[0].Code == zkpaths.OK && nodes[1].Stat.Czxid > nodes[0].Stat.Czxid
 	})
 }
 

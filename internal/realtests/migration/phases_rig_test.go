@@ -111,18 +111,16 @@ func (s *stage) await(what string, done func() bool) {
 }
 
 // startKRaft starts a newly formatted controller that fences no broker.
-func (s *stage) startKRaft() {
+func (s *stage) startKRaft(properties ...string) {
 	s.Helper()
-	s.launchKRaft(0, map[string]string{"broker.session.timeout.ms": "600000"})
-	s.check(s.kc.AwaitState(s.ctx, quorum.WaitForBrokers))
-}
-
-func (s *stage) launchKRaft(port int, keys map[string]string) {
-	s.Helper()
-	keys["zookeeper.session.timeout.ms"], keys["auto.leader.rebalance.enable"] = "40000", "false"
+	keys := map[string]string{"broker.session.timeout.ms": "600000", "zookeeper.session.timeout.ms": "40000", "auto.leader.rebalance.enable": "false"}
+	for _, p := range properties {
+		key, value, _ := strings.Cut(p, "=")
+		keys[key] = value
+	}
 	kc, err := quorum.Start(s.ctx, quorum.Options{Kafka: s.kafka, Dir: s.whole.TempDir(), ClusterID: krafttest.ClusterID, ZooKeeper: s.zk,
-		Loggers: map[string]string{"kafka.zookeeper.ZooKeeperClient": "INFO", "org.apache.kafka.controller.FeatureControlManager": "INFO"},
-		Port:    port, Properties: keys})
+		Loggers:    map[string]string{"kafka.zookeeper.ZooKeeperClient": "INFO", "org.apache.kafka.controller.FeatureControlManager": "INFO"},
+		Properties: keys})
 	s.check(err)
 	s.whole.Cleanup(func() {
 		kc.Kill()
@@ -133,6 +131,7 @@ func (s *stage) launchKRaft(port int, keys map[string]string) {
 	})
 	s.kc, s.channel, s.brokers = kc, registration.NewChannel([]string{kc.Addr()}, wire.DialOptions{}), nil
 	s.whole.Cleanup(s.channel.Close)
+	s.check(kc.AwaitState(s.ctx, quorum.WaitForBrokers))
 }
 
 func (s *stage) restartKRaft(changes map[string]string) {
