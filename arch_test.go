@@ -52,6 +52,7 @@ var mayImport = []importRule{
 	{"assembly", anythingButCmd, false},
 	{"zktest", anythingButCmd, false},
 	{"internal", anythingButCmd, false},
+	{"internal/kraft/trial", anythingButCmd, false},
 	{"internal/rehearsal", anythingButCmd, false},
 	{"internal/proposal", []string{"kafka", "zkpaths", "reassign", "internal/placement", "internal/planfile", "internal/rehearsal", "internal/report", "internal/survey"}, false},
 	{"internal/planfile", []string{"kafka", "zkpaths", "internal/report"}, false},

@@ -1,0 +1,152 @@
+package trial
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/zkcontroller/zkcontroller/internal/kraft/quorum"
+	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Findings for a failure that no finding of the check explains.
+const (
+	kraftStuck = "kraft-stuck"
+	kraftDied  = "kraft-died"
+	differs    = "differs"
+)
+
+const lookAtLog = "rehearse with --keep DIR and read DIR/controller.log"
+
+// notReady ends a trial for reasons that are already among its findings.
+type notReady string
+
+func (e notReady) Error() string { return string(e) }
+
+// setback is the reason why a step failed.
+type setback struct {
+	name   string   // of the finding
+	about  []string // nil means /migration
+	brief  string   // for the step's line
+	says   string
+	remedy string
+	entry  quorum.Entry
+	clues  []string // more text for symptoms to match
+
+	unfinished bool        // the machine is at fault, so nothing is known about the cluster
+	exit       report.Exit // "" means report.Findings
+}
+
+func (s *setback) Error() string { return s.says }
+
+func stuck(state quorum.State, how string, e quorum.Entry) *setback {
+	return &setback{name: kraftStuck, brief: fmt.Sprint("stuck in ", state), entry: e, remedy: lookAtLog,
+		says: fmt.Sprintf("the KRaft controller is stuck in %s: %s", state, how)}
+}
+
+// symptoms has, for findings of the check, how their harm shows in a trial.
+var symptoms = map[string]string{
+	"migration-left-over":        `topic was .* is missing|skipped the copy`,
+	"migration-null":             `stuck in UNINITIALIZED`,
+	"topic-without-id":           `Error in topic consumer`,
+	"topic-unreadable":           `stuck in WAIT_FOR_BROKERS.*Exception`,
+	"replica-on-missing-broker":  `found in metadata|wait for a broker`,
+	"invalid-broker-id":          `stuck in WAIT_FOR_BROKERS.*not-a-number`,
+	"controller-epoch-missing":   `stuck in BECOME_CONTROLLER.*Exception`,
+	"kraft-controller-left-over": `stuck in BECOME_CONTROLLER`,
+	"duplicate-topic-id":         `stuck in SYNC_KRAFT_TO_ZK`,
+	"quota-unknown-key":          `Invalid configuration key`,
+	"empty-replicas":             `empty list|empty Vector`,
+	"quota-malformed":            `quota configuration value|Configuration \w+ must be`,
+	"scram-malformed":            `Credentials not valid|base64`,
+	"acl-malformed":              `principalType|^ACLs of|^/kafka-acl`,
+	"config-of-no-broker":        `died in ZK_MIGRATION.*not-a-number`,
+	"password-encoded":           `Password could not be decoded|\(encoded`,
+	"producer-ids-malformed":     `block_start|block_end|(?i:producer.?id)`,
+	"value-too-long":             `field is too long`,
+	"no-auth":                    `NoAuth`,
+	"state-made-up":              `isr was missing`,
+	"znode-near-limit":           `did not .* (in ZooKeeper|/migration)`,
+	"listener-name":              `INVALID_REGISTRATION`,
+}
+
+// explainedBy reports whether the setback is the harm that f predicts.
+func (s *setback) explainedBy(f report.Finding) bool {
+	if s.unfinished || symptoms[f.Name] == "" {
+		return false
+	}
+	symptom := regexp.MustCompile(symptoms[f.Name])
+	return symptom.MatchString(s.says+" "+s.entry.String()) || slices.ContainsFunc(s.clues, symptom.MatchString)
+}
+
+// fail records why a step failed and returns the text of its line.
+func (t *Trial) fail(ctx context.Context, step string, err error) string {
+	r := t.report
+	if _, ok := errors.AsType[notReady](err); ok {
+		return err.Error()
+	}
+	if errors.Is(ctx.Err(), context.Canceled) {
+		r.Exit, r.Complete = report.Interrupted, false
+		return "interrupted"
+	}
+	var status quorum.Status
+	if t.kraft != nil {
+		status = t.kraft.Status()
+	}
+	s := t.classify(err, status)
+	r.Exit, r.Complete = cmp.Or(s.exit, report.Findings), r.Complete && !s.unfinished
+	r.Failure = &Failure{Step: step, Kind: s.name, Finding: s.name, State: status.State, Says: s.says,
+		Line: s.entry.Message, Exception: s.entry.Exception, Cause: s.entry.Cause, unfinished: s.unfinished}
+	if i := slices.IndexFunc(r.Findings, s.explainedBy); i >= 0 {
+		r.Failure.Finding, r.Findings[i].Severity = r.Findings[i].Name, report.Error
+		return s.brief + ", because of " + r.Failure.Finding
+	}
+	if s.about == nil {
+		s.about = []string{zkpaths.Migration}
+	}
+	if r.Log != "" {
+		s.remedy = strings.Replace(s.remedy, lookAtLog, "read "+r.Log, 1)
+	}
+	r.add(s.name, report.Error, s.says, s.remedy, s.about...)
+	return s.brief
+}
+
+// classify turns the error of a step into a setback.
+func (t *Trial) classify(err error, status quorum.Status) *setback {
+	if s, ok := errors.AsType[*setback](err); ok {
+		return s
+	}
+	s := &setback{name: "rehearsal-failed", brief: "failed", says: err.Error(), remedy: lookAtLog, unfinished: true}
+	exit, died := errors.AsType[*quorum.ExitError](err)
+	if died {
+		s.name, s.brief, s.entry = kraftDied, "the KRaft controller died", exit.Entry
+	}
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		s.name, s.brief, s.exit, s.remedy = "timed-out", "timed out", report.Unreachable, "give a longer --timeout"
+		s.says = "the time was up; the KRaft controller's state: " + string(cmp.Or(status.State, "not running"))
+		s.entry, _ = status.LastError()
+	case errors.Is(err, quorum.ErrOutOfHeap):
+		s.remedy = fmt.Sprintf("give --heap %dm or more", max(2*t.report.Heap, defaultHeap(t.cluster))>>20)
+	case errors.Is(err, quorum.ErrKilled):
+		s.remedy = "rehearse again, on a machine with enough free memory"
+	case errors.Is(err, quorum.ErrNoSpace), errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+		s.brief, s.exit, s.remedy = "no room on disk", report.Usage, "select another disk with TMPDIR or --keep"
+	case errors.Is(err, quorum.ErrPortInUse):
+		s.exit, s.remedy = report.Usage, "give another --port"
+	case errors.Is(err, quorum.ErrKafka):
+		s.exit, s.remedy = report.Usage, "give another --kafka"
+	case died && status.State != "":
+		s.unfinished, s.brief = false, fmt.Sprint(s.brief, " in ", status.State)
+		if s.says = s.brief; heldByKRaft(t.zk.data(zkpaths.Controller)) {
+			s.says += "; /controller stays claimed, so the cluster would have no controller at all"
+		}
+	}
+	return s
+}
