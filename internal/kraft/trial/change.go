@@ -44,7 +44,7 @@ func (t *Trial) change(ctx context.Context) (string, error) {
 			}
 			slowest, count = max(slowest, time.Since(began)), count+1
 		}
-		if _, err := t.compareWithLog(ctx); err != nil {
+		if err := t.compareWithLog(ctx); err != nil {
 			return "", err
 		}
 	}

@@ -1,7 +1,6 @@
 package trial
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,13 +13,12 @@ import (
 
 // compare compares the copy before the migration, the log, and the copy now.
 func (t *Trial) compare(ctx context.Context) (string, error) {
-	log, written := t.compareWithLog(ctx)
-	if log == nil {
-		return "", written
+	log, err := t.readLog(ctx, t.zk.offset())
+	if err != nil {
+		return "", err
 	}
 	if log.CopyOffset >= 0 { // later records may rightly elect leaders
-		var err error
-		if log, err = metadatalog.Read(ctx, t.kraft.MetadataDir(), log.CopyOffset); err != nil {
+		if log, err = t.readLog(ctx, log.CopyOffset); err != nil {
 			return "", err
 		}
 	}
@@ -29,41 +27,47 @@ func (t *Trial) compare(ctx context.Context) (string, error) {
 		t.report.Records[kind] = n
 		records += n
 	}
-	copied := t.differ("the metadata log differs from what ZooKeeper held", metadatalog.Compare("before, log", t.before, log.Image))
-	if err := cmp.Or(copied, written); err != nil {
+	if err := t.differ("the metadata log differs from what ZooKeeper held", metadatalog.Compare("before, log", t.before, log.Image)); err != nil {
+		return "", err
+	}
+	if err := t.compareWithLog(ctx); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("%s copied; the log and the znodes before and after are equal", report.Counted(records, "record")), t.awaitRequests(ctx)
 }
 
+func (t *Trial) readLog(ctx context.Context, upTo int64) (*metadatalog.Log, error) {
+	log, err := metadatalog.Read(ctx, t.kraft.MetadataDir(), upTo)
+	if err == nil && len(log.Unknown) > 0 {
+		return nil, &setback{name: "unknown-record", exit: report.Incomplete, unfinished: true, brief: "the log cannot be compared",
+			says: "the metadata log has records that Kafka 3.9.1 does not write: " + report.Names(log.Unknown), remedy: "rehearse with Apache Kafka 3.9.1"}
+	}
+	return log, err
+}
+
 // compareWithLog compares the copy with the log up to the offset in /migration.
-// It returns the log even if they differ.
-func (t *Trial) compareWithLog(ctx context.Context) (*metadatalog.Log, error) {
+func (t *Trial) compareWithLog(ctx context.Context) error {
 	const looks = 5 // a record's znodes are written before its offset
 	for look := 1; ; look++ {
 		tree := t.zk.tree()
 		z, _ := tree.Get(zkpaths.Migration)
 		state, err := zkpaths.DecodeMigration(z.Data)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		log, err := metadatalog.Read(ctx, t.kraft.MetadataDir(), state.MetadataOffset)
+		log, err := t.readLog(ctx, state.MetadataOffset)
 		if err != nil {
-			return nil, err
-		}
-		if len(log.Unknown) > 0 {
-			return nil, &setback{name: "unknown-record", exit: report.Incomplete, unfinished: true, brief: "the log cannot be compared",
-				says: "the metadata log has records that Kafka 3.9.1 does not write: " + report.Names(log.Unknown), remedy: "rehearse with Apache Kafka 3.9.1"}
+			return err
 		}
 		image, err := metadatalog.FromTree(ctx, tree)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if found := metadatalog.Compare("log, after", log.Image, image); len(found) == 0 || look == looks {
-			return log, t.differ("ZooKeeper differs from the metadata log", found)
+			return t.differ("ZooKeeper differs from the metadata log", found)
 		}
 		if err := t.awaitNextOffset(ctx); err != nil {
-			return nil, err
+			return err
 		}
 	}
 }

@@ -62,7 +62,7 @@ var symptoms = map[string]string{
 	"kraft-controller-left-over": `stuck in BECOME_CONTROLLER`,
 	"duplicate-topic-id":         `stuck in SYNC_KRAFT_TO_ZK`,
 	"quota-unknown-key":          `Invalid configuration key`,
-	"empty-replicas":             `empty list|empty Vector`,
+	"empty-replicas":             `died in ZK_MIGRATION.*IndexOutOfBoundsException: 0`,
 	"quota-malformed":            `quota configuration value|Configuration \w+ must be`,
 	"scram-malformed":            `Credentials not valid|base64`,
 	"acl-malformed":              `principalType|^ACLs of|^/kafka-acl`,

@@ -183,6 +183,5 @@ func (t *Trial) failover(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	_, err = t.compareWithLog(ctx)
-	return fmt.Sprintf("DUAL_WRITE again after %.1f s; equal", took.Seconds()), err
+	return fmt.Sprintf("DUAL_WRITE again after %.1f s; equal", took.Seconds()), t.compareWithLog(ctx)
 }

@@ -35,7 +35,7 @@ var rehearsedDamage = []struct {
 	{"acl-malformed", false, quorum.ZKMigration, "principalType:principalName"},
 	{"config-of-no-broker", false, quorum.ZKMigration, "NumberFormatException"},
 	{"producer-ids-malformed", false, quorum.ZKMigration, "block_start"},
-	{"empty-replicas", false, quorum.ZKMigration, "NoSuchElementException"},
+	{"empty-replicas", false, quorum.ZKMigration, "IndexOutOfBoundsException"},
 	{"password-wrong-secret", true, quorum.ZKMigration, "BadPaddingException"},
 	{"value-too-long", false, quorum.ZKMigration, "'value' field is too long"},
 	{"quota-unknown-key", false, quorum.SyncKRaftToZK, "Invalid configuration key"},
