@@ -88,7 +88,8 @@ func Damaged() []Damage {
 		{"M-043", "value-too-long", "K-027", "value-too-long", Dies,
 			config(zkpaths.TopicConfigPath("log"), "leader.replication.throttled.replicas", strings.Repeat("0:1,", 8191)+"10:1")},
 		{"M-045", "quota-unknown-key", "K-011", "quota-unknown-key", Stuck, config(UserPath, "producer_byte_rates", "1024")},
-		{"M-045", "duplicate-topic-id", "K-008", "duplicate-topic-id", Stuck, editLog(func(t *zkpaths.Topic) { t.ID = TopicID("pay") })},
+		{"M-045", "duplicate-topic-id", "K-008", "duplicate-topic-id", Migrates, editLog(func(t *zkpaths.Topic) { t.ID = TopicID("pay") })},
+		{"M-045", "copied-topic-znode", "K-008", "duplicate-topic-id", Stuck, copyOfPay},
 		{"M-046", "state-missing", "K-020", "state-made-up", Migrates, remove(state)},
 		{"M-046", "state-cut-off", "K-020", "state-made-up", Migrates, set(state, `{"controller_epoch":5,"leader":3,"ver`)},
 		{"M-047", "password-no-secret", "K-016", "password-encoded", Migrates, password},
@@ -126,6 +127,12 @@ func assign(a kafka.ReplicaAssignment) change {
 func emptyReplicas(b *surveytest.Builder) {
 	assign(kafka.ReplicaAssignment{})(b)
 	b.Delete(zkpaths.PartitionPath(kafka.TopicPartition{Topic: "log"}))
+}
+
+// copyOfPay adds a topic with the id of pay and fewer partitions.
+func copyOfPay(b *surveytest.Builder) {
+	Topic(b, "old-pay", ids{1, 2, 3})
+	EditTopic(b, "old-pay", func(t *zkpaths.Topic) { t.ID = TopicID("pay") })
 }
 
 func requests(b *surveytest.Builder) {

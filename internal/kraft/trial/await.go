@@ -14,7 +14,7 @@ const (
 	pollInterval = 25 * time.Millisecond
 	// stuckAfter is how often the driver must fail in the same way. Nobody
 	// repairs the copy, so further attempts would fail too.
-	stuckAfter = 5
+	stuckAfter = 3
 	// writePatience is how long a controller in dual write may leave a write undone.
 	writePatience = time.Minute
 )

@@ -108,7 +108,7 @@ func (t *Trial) check(context.Context) (string, error) {
 		r.Complete = false
 		if !r.Has(report.Error) {
 			r.add("not-copied", report.Warning, "ZooKeeper refuses to show these znodes, so they cannot be copied",
-				"give this command the brokers' ZooKeeper login, or use --snapshot with a copy of ZooKeeper's data directory", hidden...)
+				"log in with zkc.zk.digest, or use --snapshot with a copy of ZooKeeper's data directory", hidden...)
 		}
 	}
 	switch totals := r.totals(); {

@@ -186,7 +186,7 @@ func BenchmarkRehearse(b *testing.B) {
 		b.Run(fmt.Sprint("M-065_", partitions), func(b *testing.B) {
 			zk := surveytest.Serve(b, krafttest.Large(20, partitions).Tree)
 			for b.Loop() {
-				r := newRehearsal(b, "--zookeeper", zk, "-ojson").start().finish(0)
+				r := newRehearsal(b, "--zookeeper", zk, "--timeout", "30m", "-ojson").start().finish(0)
 				took := r.States[len(r.States)-1].Seconds
 				b.ReportMetric(took, "s-to-dual-write")
 				b.ReportMetric(float64(r.HeapPeak>>20), "MiB-heap-peak")
