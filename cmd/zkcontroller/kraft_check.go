@@ -55,7 +55,7 @@ answer or has no cluster, and 5 if some znodes could not be read.
 // kraftCheckArgs explains what a shell makes of --server-properties *.properties.
 func kraftCheckArgs(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 && (cmd.Flags().Changed("server-properties") || cmd.Flags().Changed("controller-properties")) {
-		return fmt.Errorf("unexpected argument %q; repeat the flag for each file, or give it their directory", args[0])
+		return usageError("unexpected argument %q; repeat the flag for each file, or give it their directory", args[0])
 	}
 	return cobra.NoArgs(cmd, args)
 }

@@ -3,6 +3,7 @@ package propfile
 import (
 	"bytes"
 	"encoding/binary"
+	"strings"
 	"unicode/utf16"
 
 	"github.com/magiconair/properties"
@@ -11,14 +12,33 @@ import (
 // Parse returns the keys and values of a file as they are written.
 func Parse(data []byte) (map[string]string, error) {
 	data, encoding := decodeMarked(data)
-	// Java expands nothing in these files. It continues a line after a backslash
-	// and CRLF, which the library does only for LF.
-	loader := properties.Loader{Encoding: encoding, DisableExpansion: true}
-	p, err := loader.LoadBytes(bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")))
+	loader := properties.Loader{Encoding: encoding, DisableExpansion: true} // Java expands nothing
+	p, err := loader.LoadBytes(normalize(data))
 	if err != nil {
 		return nil, err
 	}
+	p.Delete(emptyKey)
 	return p.Map(), nil
+}
+
+// emptyKey stands in for the missing key of a line such as "=======".
+const emptyKey = "\x00"
+
+// normalize rewrites what Java accepts and the library does not: a backslash before
+// CRLF or the end of the file, and a line without a key.
+func normalize(data []byte) []byte {
+	var out []byte
+	continued := false
+	for line := range strings.SplitSeq(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(data)), "\n") {
+		start := strings.TrimLeft(line, " \t\f")
+		if !continued && strings.IndexAny(start, "=:") == 0 {
+			out = append(out, emptyKey...)
+		}
+		comment := !continued && strings.IndexAny(start, "#!") == 0
+		continued = !comment && (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1
+		out = append(append(out, line...), '\n')
+	}
+	return out
 }
 
 // Text returns data as UTF-8 without a byte order mark if it has one, else unchanged.

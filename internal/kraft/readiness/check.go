@@ -110,10 +110,13 @@ func (l *look) report() *Report {
 // illness returns the errors of doctor that no rule here reports in its own words.
 func (l *look) illness() (found []report.Finding) {
 	for _, f := range l.health {
-		if f.Severity != report.Error || slices.Contains(Names(), f.Name) || f.Name == "kraft-controller" || l.explained[symptom{f.Name, f.About}] {
+		if f.Severity != report.Error || slices.Contains(Names(), f.Name) || f.Name == "kraft-controller" {
 			continue
 		}
-		if f.All = slices.DeleteFunc(slices.Clone(f.All), func(about string) bool { return l.ignores(symptom{f.Name, about}) }); len(f.All) > 0 {
+		f.All = slices.DeleteFunc(slices.Clone(f.All), func(about string) bool {
+			return l.explained[symptom{f.Name, about}] || l.ignores(symptom{f.Name, about})
+		})
+		if len(f.All) > 0 {
 			f.About, f.Count, f.Remedy = f.All[0], len(f.All), doctorsRemedies(f)
 			found = append(found, f)
 		}

@@ -19,6 +19,9 @@ const (
 	maxDepth    = 3 // as in HOST/etc/kafka/server.properties
 )
 
+// serverKeys tell a server's file from the others in its directory.
+var serverKeys = []string{keyRoles, keyBrokerID, keyNodeID, keyLogDirs}
+
 var errNoServer = errors.New("not the properties file of a Kafka broker or controller; give the file that kafka-server-start.sh is started with")
 
 // ReadFiles reads the properties files of servers. Of a directory it takes the
@@ -88,10 +91,9 @@ func (s *search) addFile(path string) error {
 	if err != nil {
 		return err
 	}
-	// Old consumers and the schema registry have some of a server's keys.
+	// Old clients have zookeeper.connect too.
 	client := f.has("group.id") || f.has("bootstrap.servers")
-	if filepath.Base(path) == metaproperties.FileName ||
-		!slices.ContainsFunc([]string{keyRoles, keyBrokerID, keyNodeID, keyLogDirs}, f.has) && (client || !f.has(keyZooKeeper)) {
+	if filepath.Base(path) == metaproperties.FileName || !slices.ContainsFunc(serverKeys, f.has) && (client || !f.has(keyZooKeeper)) {
 		return fmt.Errorf("%s is %w", path, errNoServer)
 	}
 	s.files = append(s.files, f)
@@ -114,6 +116,9 @@ func readFile(path string) (*File, error) {
 	}
 	f := &File{Path: path}
 	if f.Keys, err = propfile.Parse(data); err != nil {
+		if !slices.ContainsFunc(append(serverKeys, keyZooKeeper), func(key string) bool { return bytes.Contains(text, []byte(key)) }) {
+			return nil, fmt.Errorf("%s is %w", path, errNoServer)
+		}
 		return nil, fmt.Errorf("%s: %w; correct that line", path, err)
 	}
 	if rest, marked := bytes.CutPrefix(data, []byte("\uFEFF")); !bytes.Equal(rest, text) {

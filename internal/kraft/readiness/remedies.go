@@ -34,6 +34,8 @@ func (d draft) repair(condition, do string, commands ...string) draft {
 		return d.advise(condition, do+" (no commands, because it is unknown whether a migration is running)")
 	case l.copied() && d.About != zkpaths.Controller:
 		return d.advise(condition, do+" (no commands, because a KRaft controller has copied the tree already)")
+	case l.rule.name != "topic-without-id" && l.newElection() != "" && slices.Contains(commands, l.newElection()) && l.idsLost():
+		do += "; BEFORE the election, repair every topic-without-id, or Kafka makes up a new id"
 	}
 	return d.advise(condition, do, commands...)
 }
@@ -45,7 +47,7 @@ var payloadFindings = []string{"invalid-json", "wrong-type", "missing-field", "u
 func (l *look) replaces(about string, names ...string) (remedies []report.Remedy) {
 	for _, f := range l.healthAbout[about] {
 		if slices.Contains(names, f.Name) {
-			l.explained[symptom{f.Name, f.About}] = true
+			l.explained[symptom{f.Name, about}] = true
 			remedies = append(remedies, doctorsRemedies(f)...)
 		}
 	}

@@ -11,15 +11,20 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+// idsLost reports whether some topics have an id and others do not.
+func (f *facts) idsLost() bool {
+	return slices.ContainsFunc(f.topics, func(t *survey.Topic) bool { return t.Payload.ID.IsZero() != f.topics[0].Payload.ID.IsZero() })
+}
+
 func findTopicWithoutID(l *look) {
 	l.needs(zkpaths.BrokerTopics)
 	const assign = "run all brokers with inter.broker.protocol.version 2.8 or later; the next controller then assigns ids"
-	someHaveIDs := slices.ContainsFunc(l.topics, func(t *survey.Topic) bool { return !t.Payload.ID.IsZero() })
+	lost := l.idsLost()
 	var all []string
 	for _, t := range l.topics {
 		switch path := zkpaths.TopicPath(t.Name); {
 		case !t.Payload.ID.IsZero() || !l.lasts(path):
-		case someHaveIDs:
+		case lost:
 			id := shell("sed", "-n", "s/^topic_id: //p", "./"+t.Name+"-0/partition.metadata")
 			l.addNode(path, t.Stat, "no topic_id", neverBegins).
 				repair("its replicas have a file partition.metadata", "restore that id before any election: run this in a log directory that has "+t.Name+"-0",
@@ -121,10 +126,11 @@ func findStateMadeUp(l *look) {
 			tp := partitionID(t, p)
 			if path := zkpaths.PartitionStatePath(tp); l.garbled(path) {
 				l.replaces(path, payloadFindings...)
-				l.add(tp.String(), "its state znode has %s; %s, or it dies during the copy", unusable(p.State.Size), madeUp).
+				l.add(tp.String(), "its state znode has %s; unless it dies during the copy, %s", unusable(p.State.Size), madeUp).
 					evidence(path, p.State.Stat, "%s", unusable(p.State.Size)).advise("it has records", fmt.Sprintf(restore, "zk set")).
 					repair(empty, "let a new ZooKeeper controller choose a leader, then restart the replicas", l.delete(path, p.State.Stat), l.newElection())
 			} else if p.State.Status == survey.Missing && l.lasts(tp.String()) {
+				l.replaces(tp.String(), "election-overdue") // a ZooKeeper controller would make up the same state
 				missing = append(missing, tp.String())
 			}
 		}

@@ -1,0 +1,225 @@
+package migration
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
+	"github.com/zkcontroller/zkcontroller/internal/kraft/registration"
+	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+	"github.com/zkcontroller/zkcontroller/zkwire"
+)
+
+func (l *checkLab) verdicts(n int, args []string) (verdicts []string) {
+	for line := range strings.Lines(l.java(append([]string{l.source("Judge")}, args...)...).succeeds()) {
+		if verdict, ok := strings.CutPrefix(line, "verdict: "); ok {
+			verdicts = append(verdicts, verdict)
+		}
+	}
+	if len(verdicts) != n {
+		l.Fatalf("%d verdicts, want %d", len(verdicts), n)
+	}
+	return verdicts
+}
+
+func TestCheckFilesAgainstKafka(t *testing.T) {
+	l, cases, args := newCheckLab(t, survey.NewTree()), krafttest.FileCases(), []string{"files"}
+	for i, c := range cases {
+		args = append(args, l.write(fmt.Sprint(i), c.Text))
+	}
+	for i, got := range l.verdicts(len(cases), args) {
+		t.Run("M-051 "+cases[i].Name, func(t *testing.T) {
+			if want := cmp.Or(cases[i].Refusal, "accepted"); !strings.Contains(got, want) {
+				t.Errorf("Kafka says %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestCheckPayloadsAgainstKafka(t *testing.T) {
+	l, cases, args := newCheckLab(t, survey.NewTree()), krafttest.Payloads(), []string{"trees", krafttest.EncoderSecret}
+	for _, p := range cases {
+		args = append(args, surveytest.Serve(t, p.Tree().Tree))
+	}
+	for i, got := range l.verdicts(len(cases), args) {
+		t.Run(cases[i].Name, func(t *testing.T) {
+			if !strings.HasPrefix(got, string(cases[i].Outcome)) {
+				t.Errorf("Kafka says %q, want %q", got, cases[i].Outcome)
+			}
+		})
+	}
+}
+
+const (
+	kafkaStarted  = "Kafka Server started"
+	aclAuthorizer = "authorizer.class.name=kafka.security.authorizer.AclAuthorizer"
+)
+
+var checkStarts = map[string]func(*checkLab){
+	"K-019 writes refused": func(l *checkLab) {
+		acl := []zkserver.ACL{{Perms: zkwire.PermRead, Scheme: "world", ID: "anyone"}}
+		l.change(zkserver.Op{Kind: zkserver.OpSetACL, Path: krafttest.UserPath, ACL: acl})
+		file := l.file("c", krafttest.ControllerFile)
+		l.expect("no-auth")
+		c := l.startKRaft(file, krafttest.ClusterID).logs(kafkaStarted)
+		for id := range kafka.BrokerID(3) {
+			l.must(l.register(id + 1))
+		}
+		c.logs("to SYNC_KRAFT_TO_ZK state").logs("NoAuth")
+		c.await("retries", func() bool { return strings.Count(c.output(), "Performing a full metadata sync") > 2 })
+	},
+	"K-030 below 3.6": func(l *checkLab) {
+		file := l.file("c", krafttest.ControllerFile, "inter.broker.protocol.version=3.6-IV0")
+		l.expect("version-mismatch")
+		l.startKRaft(file, krafttest.ClusterID).diesOf("does not support ZK migrations")
+	},
+	"K-034 unmapped": func(l *checkLab) {
+		file := l.file("b", krafttest.BrokerFile, "broker.id=4", "listener.security.protocol.map")
+		l.expect("controller-listener")
+		l.java("kafka.Kafka", file).diesOf("SecurityProtocol.CONTROLLER")
+	},
+	"K-038 AclAuthorizer": func(l *checkLab) {
+		file := l.file("c", krafttest.ControllerFile, aclAuthorizer)
+		l.expect("authorizer")
+		l.startKRaft(file, krafttest.ClusterID).logs(kafkaStarted).stop()
+		l.file("c", krafttest.ControllerFile, aclAuthorizer, "zookeeper.connect", "zookeeper.metadata.migration.enable")
+		l.java("kafka.Kafka", file).diesOf("AclAuthorizer.configure")
+	},
+	"K-039 combined": func(l *checkLab) {
+		file := l.file("c", krafttest.ControllerFile, "process.roles=broker,controller", "initial.broker.registration.timeout.ms=15000",
+			"listeners=PLAINTEXT://"+l.address()+",CONTROLLER://"+l.quorum)
+		l.expect("combined-roles")
+		l.startKRaft(file, krafttest.ClusterID).diesOf("unable to register with the controller quorum")
+	},
+	"K-040 one voter without the key": func(l *checkLab) {
+		second := l.address()
+		base := krafttest.Edit(krafttest.ControllerFile, "controller.quorum.voters=3000@"+l.quorum+",3001@"+second, "controller.quorum.fetch.timeout.ms=600000")
+		leader := l.file("c", base)
+		follower := l.file("d", base, "node.id=3001", "listeners=CONTROLLER://"+second, "zookeeper.metadata.migration.enable", "controller.quorum.election.timeout.ms=600000")
+		l.expect("quorum-not-migrating")
+		l.startKRaft(follower, krafttest.ClusterID)
+		l.startKRaft(leader, krafttest.ClusterID).logs("Controller 3001 has not enabled zookeeper.metadata.migration.enable")
+	},
+	"K-041 other id, K-038 no authorizer": func(l *checkLab) {
+		file := l.file("c", krafttest.ControllerFile)
+		c := l.startKRaft(file, "AAAAAAAAAAAAAAAAAAAAAg").logs(kafkaStarted)
+		if err := l.register(1); !errors.Is(err, registration.InconsistentClusterID) {
+			l.Errorf("registration: %v", err)
+		}
+		acl := kmsg.CreateACLsRequestCreation{ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: "pay", ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
+			Principal: "User:a", Host: "*", Operation: kmsg.ACLOperationRead, PermissionType: kmsg.ACLPermissionTypeAllow}
+		resp := l.ask(l.quorum, &kmsg.CreateACLsRequest{Version: 1, Creations: []kmsg.CreateACLsRequestCreation{acl}}).(*kmsg.CreateACLsResponse)
+		if resp.Results[0].ErrorCode != kerr.SecurityDisabled.Code {
+			l.Errorf("CreateAcls: %+v", resp)
+		}
+		c.stop()
+		remedy := l.expect("cluster-id-mismatch").Findings[0].Remedy[0].Run
+		l.must(os.RemoveAll(filepath.Join(l.dir, "c")))
+		l.java(strings.Fields(strings.Replace(remedy, "kafka-storage.sh", "kafka.tools.StorageTool", 1))...).succeeds()
+		l.expect("")
+	},
+}
+
+// TestCheckStarts has the consequences that only a running server shows.
+func TestCheckStarts(t *testing.T) {
+	krafttest.Full(t)
+	for _, name := range slices.Sorted(maps.Keys(checkStarts)) {
+		t.Run(name, func(t *testing.T) { checkStarts[name](newCheckLab(t, loopbackBase(t))) })
+	}
+}
+
+// change writes to the tree while no client is connected.
+func (l *checkLab) change(op zkserver.Op) {
+	op.Version = zkpaths.AnyVersion
+	l.server.Look(func(tree *zkserver.Tree) { tree.Write(zkserver.Who{}, surveytest.Mtime, op) })
+}
+
+func (l *checkLab) glob(pattern string) []string {
+	paths, err := filepath.Glob(filepath.Join(l.dir, pattern))
+	l.must(err)
+	return paths
+}
+
+// expectPolicy appends to a topic's cleanup.policy, and compares what testdata/check/Policy.java saw.
+func (l *checkLab) expectPolicy(address, want string) {
+	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "pay",
+		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "cleanup.policy", Op: kmsg.IncrementalAlterConfigOpAppend, Value: new("compact")}}}
+	resp := l.ask(address, &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{resource}})
+	if got := *cmp.Or(resp.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorMessage, new("")); got != "policy saw {cleanup.policy="+want+"}" {
+		l.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// TestCheckRealCluster takes a secured broker, whose znodes are all its own, through a migration.
+func TestCheckRealCluster(t *testing.T) {
+	tree := survey.NewTree()
+	tree.Put(survey.Znode{Path: zkpaths.ClusterID, Data: zkpaths.EncodeClusterID(krafttest.ClusterID)})
+	l := newCheckLab(t, tree)
+	l.must(exec.Command("javac", "-proc:none", "-cp", real.JarSet("3.9.1")+"/*", "-d", l.dir, l.source("Policy")).Run())
+	plain, sasl := l.address(), l.address()
+	common := []string{"password.encoder.secret=\\u00e9" + krafttest.Secret, "delegation.token.secret.key=" + krafttest.Secret,
+		"super.users=User:admin;User:ANONYMOUS", "alter.config.policy.class.name=Policy"}
+	migrating := append(slices.Clone(common), aclAuthorizer, "log.dirs=b1,b2", "log.flush.offset.checkpoint.interval.ms=500", "control.plane.listener.name=CP",
+		"listeners=PLAINTEXT://"+plain+",SASL://"+sasl+",CP://"+l.address(), "sasl.enabled.mechanisms=PLAIN",
+		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,CP:PLAINTEXT,SASL:SASL_PLAINTEXT",
+		"listener.name.sasl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="+krafttest.Secret+";")
+	controller := l.file("c", krafttest.ControllerFile, append(common, "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer")...)
+	broker := l.file("b", krafttest.BrokerFile, append(migrating, "zookeeper.metadata.migration.enable", "controller.listener.names")...)
+	const ofFiles = "alter-config-policy control-plane-listener several-log-dirs"
+
+	t.Log("no false alarm on what Kafka wrote")
+	b := l.java("kafka.Kafka", broker).logs("[KafkaServer id=1] started")
+	l.java(l.source("Populate"), sasl, krafttest.Secret).succeeds()
+	l.expect(ofFiles)
+	l.expectPolicy(plain, "compact")
+
+	t.Log("K-037: a restart cures a log that is assigned")
+	b.stop()
+	l.must(os.Remove(l.glob("b?/pay-0/partition.metadata")[0]))
+	l.must(os.Mkdir(filepath.Join(l.dir, "b1/ghost-0"), 0o700))
+	b = l.java("kafka.Kafka", broker)
+	b.await("partition.metadata", func() bool { return l.glob("b?/pay-0/partition.metadata") != nil })
+	l.expect("log-without-topic-id " + ofFiles)
+	b.stop()
+
+	t.Log("K-035: the broker migrates; K-037: it fails on the stray log")
+	// A controller that does nothing keeps the deletion pending.
+	l.change(zkserver.Op{Kind: zkserver.OpCreate, Path: zkpaths.Controller, Data: zkpaths.EncodeController(zkpaths.ControllerNode{Version: 1, Broker: 9}), ACL: zkserver.OpenACL()})
+	l.change(zkserver.Op{Kind: zkserver.OpCreate, Path: zkpaths.DeleteTopicPath("log"), ACL: zkserver.OpenACL()})
+	c := l.startKRaft(controller, krafttest.ClusterID)
+	b = l.java("kafka.Kafka", l.file("b", krafttest.BrokerFile, migrating...))
+	c.logs("to DUAL_WRITE state")
+	b.logs("does not have a topic ID").stop()
+
+	t.Log("K-021: the deleted topic's log is set aside")
+	l.must(os.Rename(filepath.Join(l.dir, "b1/ghost-0"), filepath.Join(l.dir, "ghost-0")))
+	b = l.java("kafka.Kafka", broker)
+	b.await("a stray log", func() bool { return l.glob("b?/log-0.*-stray/*.log") != nil })
+	if r := l.expect(ofFiles, "--ignore", "kraft-controller-left-over"); r.Phase != phase.DualWrite && r.Phase != phase.Silent { // a starved JVM is silent
+		t.Errorf("phase %s", r.Phase)
+	}
+
+	t.Log("K-042: the controller's policy sees the resulting value")
+	l.expectPolicy(plain, "delete,compact")
+
+	t.Log("K-036: one failed directory stops the broker")
+	l.must(os.Rename(filepath.Join(l.dir, "b2"), filepath.Join(l.dir, "failed")))
+	b.diesOf("during migration mode")
+}
