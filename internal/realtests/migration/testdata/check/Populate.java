@@ -28,7 +28,7 @@ public class Populate {
                 quota(admin, name, "controller_mutation_rate", 10000.5, "user", "client-id");
             }
             quota(admin, "only-a-pair", "consumer_byte_rate", 1024, "user", "client-id");
-            quota(admin, "::1", "connection_creation_rate", 1000, "ip");
+            quota(admin, "127.0.0.1", "connection_creation_rate", 1000, "ip");
             for (ScramMechanism mechanism : List.of(ScramMechanism.SCRAM_SHA_256, ScramMechanism.SCRAM_SHA_512)) {
                 admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion("alice@x", new ScramCredentialInfo(mechanism, 4096), password))).all().get();
             }
