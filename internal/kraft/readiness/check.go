@@ -74,7 +74,7 @@ func Check(ctx context.Context, root survey.Source, o Options) (*Report, error) 
 	l, err := lookAt(ctx, src, o, health.Findings, nil)
 	if err == nil && l.unsettled && o.Wait != nil {
 		if err = o.Wait(ctx); err == nil {
-			l, err = lookAt(ctx, src, o, health.Findings, l.seen)
+			l, err = lookAt(ctx, src, o, health.Findings, l)
 		}
 	}
 	if err != nil {

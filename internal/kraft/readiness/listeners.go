@@ -87,7 +87,7 @@ func endpointFault(b survey.Broker, name, protocol string) (fault, remedy string
 		return fmt.Sprintf("the controller reaches brokers on the listener %s, but broker %d has only %s; its registration is refused", shown(name), b.ID, report.Names(names)),
 			"set " + keyInterBrokerListener + " as on the brokers, and add that listener to " + keyProtocols
 	case endpoints[i].Protocol.String() != protocol:
-		return fmt.Sprintf("the listener %s is %v on broker %d, but %s here; the controller cannot reach the brokers", name, endpoints[i].Protocol, b.ID, shown(cmp.Or(protocol, "has no protocol"))),
+		return fmt.Sprintf("the protocol of the listener %s is %v on broker %d, but %s here; the controller cannot reach the brokers", name, endpoints[i].Protocol, b.ID, shown(cmp.Or(protocol, "undefined"))),
 			fmt.Sprintf("set %s=%s, and put %[2]s:%v into %s", keyInterBrokerListener, name, endpoints[i].Protocol, keyProtocols)
 	}
 	return "", ""

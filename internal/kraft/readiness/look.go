@@ -33,13 +33,21 @@ type look struct {
 
 type symptom struct{ finding, about string }
 
-func lookAt(ctx context.Context, src survey.Source, o Options, health []report.Finding, earlier map[symptom]bool) (*look, error) {
+// lookAt reads the tree and applies the rules. first is nil, or the look to confirm.
+func lookAt(ctx context.Context, src survey.Source, o Options, health []report.Finding, first *look) (*look, error) {
 	f, err := read(ctx, src)
 	if err != nil {
 		return nil, err
 	}
-	l := &look{Options: o, facts: f, health: health, earlier: earlier, healthAbout: map[string][]report.Finding{},
+	l := &look{Options: o, facts: f, health: health, healthAbout: map[string][]report.Finding{},
 		explained: map[symptom]bool{}, ignored: map[symptom]bool{}, seen: map[symptom]bool{}}
+	if first != nil { // ACLs take most of the time, and do not change by themselves
+		l.earlier, l.access = first.seen, first.access
+	} else if live, ok := src.(survey.ACLSource); ok {
+		if err := f.readACLs(ctx, live); err != nil {
+			return nil, err
+		}
+	}
 	for _, f := range health {
 		for _, about := range f.All {
 			l.healthAbout[about] = append(l.healthAbout[about], f)

@@ -12,6 +12,10 @@ import (
 func findNodeIDTaken(l *look) {
 	l.needs(zkpaths.BrokerIDs)
 	files := append(l.files(Controller, keyNodeID, keyBrokerID), where(l.Files, func(f *File) bool { return f.Role() != Controller })...)
+	remedy := "give the controller an unused node.id, also in " + keyVoters + "; " + formatsAnew
+	if l.kraftInCharge() {
+		remedy = "roll the migration back first; then " + remedy
+	}
 	l.addFaults(files, func(f *File) (string, string) {
 		ids := f.voters()
 		if id, ok := f.id(); ok && f.Role() == Controller {
@@ -19,8 +23,7 @@ func findNodeIDTaken(l *look) {
 		}
 		for _, id := range ids {
 			if l.c.Broker(id) != nil || slices.ContainsFunc(l.Files, func(b *File) bool { return b.Role() != Controller && b.is(id) }) {
-				return fmt.Sprintf("%d is the id of a controller and of a broker; that broker cannot start in KRaft mode", id),
-					"before the migration, give the controller an unused node.id, also in " + keyVoters + "; " + formatsAnew
+				return fmt.Sprintf("%d is the id of a controller and of a broker; that broker cannot start in KRaft mode", id), remedy
 			}
 		}
 		return "", ""

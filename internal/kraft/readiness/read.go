@@ -27,11 +27,16 @@ type facts struct {
 	topics   []*survey.Topic // usable and not marked for deletion: those that are copied
 	phase    phase.Phase
 	hasStats bool
-	hasACLs  bool
 
 	unreadable []string // paths that this session may not read
-	needLogin  []string // paths that are not open to everybody
-	needIP     []string // paths that are open to certain addresses
+	access
+}
+
+// access is what ZooKeeper's ACLs demand of a controller.
+type access struct {
+	hasACLs   bool
+	needLogin []string // paths that are not open to everybody
+	needIP    []string // paths that are open to certain addresses
 }
 
 func read(ctx context.Context, src survey.Source) (f *facts, err error) {
@@ -60,10 +65,7 @@ func read(ctx context.Context, src survey.Source) (f *facts, err error) {
 	}
 	f.unreadable = sortedSet(f.unreadable)
 	state := phase.Of(f.c)
-	if live, ok := src.(survey.ACLSource); ok {
-		if err := f.readACLs(ctx, live); err != nil {
-			return nil, err
-		}
+	if _, live := src.(survey.ACLSource); live {
 		state, err = phase.Read(ctx, src)
 	}
 	f.phase, f.c.Controller, f.c.Migration = state.Phase, state.Controller, state.Migration

@@ -148,7 +148,14 @@ func TestCheckStarts(t *testing.T) {
 // change writes to the tree while no client is connected.
 func (l *checkLab) change(op zkserver.Op) {
 	op.Version = zkpaths.AnyVersion
-	l.server.Look(func(tree *zkserver.Tree) { tree.Write(zkserver.Who{}, surveytest.Mtime, op) })
+	l.server.Look(func(tree *zkserver.Tree) {
+		const session = 1
+		tree.AddSession(session)
+		defer tree.CloseSession(session)
+		if code := tree.Write(zkserver.Who{Session: session}, surveytest.Mtime, op).Code(); code != zkserver.OK {
+			l.Fatalf("%s: %v", op.Path, code)
+		}
+	})
 }
 
 func (l *checkLab) glob(pattern string) []string {
@@ -196,7 +203,8 @@ func TestCheckRealCluster(t *testing.T) {
 	l.must(os.Mkdir(filepath.Join(l.dir, "b1/ghost-0"), 0o700))
 	b = l.java("kafka.Kafka", broker)
 	b.await("partition.metadata", func() bool { return l.glob("b?/pay-0/partition.metadata") != nil })
-	l.expect("log-without-topic-id " + ofFiles)
+	b.logs("[KafkaServer id=1] started")
+	l.expect("log-without-topic-id "+ofFiles, "--ignore", "election-overdue")
 	b.stop()
 
 	t.Log("K-035: the broker migrates; K-037: it fails on the stray log")
@@ -210,14 +218,16 @@ func TestCheckRealCluster(t *testing.T) {
 
 	t.Log("K-021: the deleted topic's log is set aside")
 	l.must(os.Rename(filepath.Join(l.dir, "b1/ghost-0"), filepath.Join(l.dir, "ghost-0")))
-	b = l.java("kafka.Kafka", broker)
+	b = l.java("kafka.Kafka", broker).logs("LeaderAndIsr request")
+	c.stop() // only a new controller sends a full request
+	l.java("kafka.Kafka", controller).logs("to DUAL_WRITE state")
 	b.await("a stray log", func() bool { return l.glob("b?/log-0.*-stray/*.log") != nil })
 	if r := l.expect(ofFiles, "--ignore", "kraft-controller-left-over"); r.Phase != phase.DualWrite && r.Phase != phase.Silent { // a starved JVM is silent
 		t.Errorf("phase %s", r.Phase)
 	}
 
 	t.Log("K-042: the controller's policy sees the resulting value")
-	l.expectPolicy(plain, "delete,compact")
+	l.expectPolicy(l.quorum, "delete,compact")
 
 	t.Log("K-036: one failed directory stops the broker")
 	l.must(os.Rename(filepath.Join(l.dir, "b2"), filepath.Join(l.dir, "failed")))
