@@ -20,7 +20,7 @@ var (
 	pageOrSection = regexp.MustCompile(`([\w./-]*\w\.md\b(?:#[\w-]+)?)|§ ?(\d+(?:\.\d+)*)`)
 	// sectionGap matches what may separate a page from its sections, including a line break in a comment.
 	sectionGap   = regexp.MustCompile("^(?:[\\s,`()/#]|and|to)*$")
-	rowNumber    = regexp.MustCompile(`\b(?:[BC]-\d{3}|I-\d{2})\b`)
+	rowNumber    = regexp.MustCompile(`\b(?:[BCKM]-\d{3}|I-\d{2})\b`)
 	adrNumber    = regexp.MustCompile(`(?:adr/|ADR |decisions? )(\d{4}|D\d+)\b`)
 	markdownLink = regexp.MustCompile(`\]\(([^\s)]+)\)`)
 	codeBlock    = regexp.MustCompile("(?s)```.*?```")
@@ -139,7 +139,7 @@ func (r repository) brokenReferences(name string) []string {
 		}
 		end = m[1]
 	}
-	for _, m := range matches(rowNumber, text, "B-", "C-", "I-") {
+	for _, m := range matches(rowNumber, text, "B-", "C-", "I-", "K-", "M-") {
 		require(m[0], text[m[0]:m[1]])
 	}
 	for _, m := range matches(adrNumber, text, "adr/", "ADR ", "decision") {
@@ -206,6 +206,8 @@ func TestReferencesReportsMissingTargets(t *testing.T) {
 		{"p/x.go", "see §8", "§8"},
 		{"p/x.go", "docs/spec/a.md#gone", "#gone"},
 		{"p/testdata/x", "# C-002", "C-002"},
+		{"p/x.go", "K-001", "K-001"},
+		{"p/x.go", "M-001", "M-001"},
 		{".ci/run", "decision 0002", "adr/0002"},
 		{"p/x.go", "design decision D5", "adr/D5"},
 		{"p/x.md", "[a](spec/a.md)", "p/spec/a.md"},

@@ -90,7 +90,7 @@ var rewriteDocs = func() bool { f := flag.Lookup("rewrite"); return f != nil && 
 
 // TestEveryScenarioIsTold: each number of spec/controller.md §10 stands at the
 // head of a scenario, or is named by a Go test, or has a reason why not; and
-// docs/spec/coverage.md says so, with those of spec/broker.md §12 and spec/operator.md
+// docs/spec/coverage.md says so, with those of spec/broker.md §12 and numberedPages
 // behind them. It is written anew with -rewrite.
 func TestEveryScenarioIsTold(t *testing.T) {
 	byNumber := map[string][]told{}
@@ -123,7 +123,9 @@ func TestEveryScenarioIsTold(t *testing.T) {
 		t.Errorf("numbers that the spec does not have: %v %v", slices.Sorted(maps.Keys(byNumber)), slices.Sorted(maps.Keys(remarks)))
 	}
 	writeBrokerScenarios(t, &doc)
-	writeOperatorScenarios(t, &doc)
+	for _, page := range numberedPages {
+		page.write(t, &doc)
+	}
 	path := root + "docs/spec/coverage.md"
 	if rewriteDocs() {
 		if err := os.WriteFile(path, doc.Bytes(), 0o644); err != nil {
