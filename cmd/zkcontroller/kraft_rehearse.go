@@ -178,14 +178,19 @@ func holdSignals(cmd *cobra.Command) (release func()) {
 	if !ok {
 		return func() {}
 	}
-	ending := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	signals := make(chan os.Signal, 1)
+	router.subscribers <- signals
 	if !signal.Ignored(syscall.SIGHUP) {
-		ending = append(ending, syscall.SIGHUP)
+		signal.Notify(signals, syscall.SIGHUP)
 	}
-	ctx, release := signal.NotifyContext(cmd.Context(), ending...)
-	cmd.SetContext(ctx)
-	discard := make(chan os.Signal, 1)
-	signal.Notify(discard, syscall.SIGPIPE)
-	router.subscribers <- discard
-	return release
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	done := make(chan struct{})
+	go func() {
+		select {
+		case s := <-signals:
+			router.first(s)
+		case <-done:
+		}
+	}()
+	return func() { close(done) }
 }

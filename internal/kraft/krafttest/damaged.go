@@ -131,8 +131,8 @@ func emptyReplicas(b *surveytest.Builder) {
 
 // copyOfPay adds a topic with the id of pay and fewer partitions.
 func copyOfPay(b *surveytest.Builder) {
-	Topic(b, "old-pay", ids{1, 2, 3})
-	EditTopic(b, "old-pay", func(t *zkpaths.Topic) { t.ID = TopicID("pay") })
+	Topic(b, "pay-copy", ids{1, 2, 3})
+	EditTopic(b, "pay-copy", func(t *zkpaths.Topic) { t.ID = TopicID("pay") })
 }
 
 func requests(b *surveytest.Builder) {

@@ -25,7 +25,7 @@ import (
 func defaultHeap(c *survey.Cluster) int64 {
 	heap := int64(256 << 20)
 	for _, topic := range c.Topics {
-		heap += int64(len(topic.Partitions)) * (4<<10 + 200*int64(len(c.Brokers)))
+		heap += int64(len(topic.Partitions)) * (2<<10 + 100*int64(len(c.Brokers)))
 	}
 	return heap &^ (1<<20 - 1)
 }
