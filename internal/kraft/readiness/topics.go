@@ -84,7 +84,7 @@ func findDuplicateTopicID(l *look) {
 	}
 	for _, t := range l.topics {
 		if id, same := t.Payload.ID, paths[t.Payload.ID]; !id.IsZero() && len(same) > 1 && same[0] == zkpaths.TopicPath(t.Name) {
-			l.addAll(same, "they have the same topic id %s; %s, even if one of them is deleted then", id, stuckInSync).
+			l.addAll(same, "they have the same topic id %s; either one of them is lost, or %s, even if one is deleted then", id, stuckInSync).
 				evidence(same[0], t.Stat, "topic_id %s", id).adopt(same[0], l.rule.name)
 		}
 	}

@@ -60,7 +60,7 @@ var symptoms = map[string]string{
 	"invalid-broker-id":          `stuck in WAIT_FOR_BROKERS.*not-a-number`,
 	"controller-epoch-missing":   `stuck in BECOME_CONTROLLER.*Exception`,
 	"kraft-controller-left-over": `stuck in BECOME_CONTROLLER`,
-	"duplicate-topic-id":         `stuck in SYNC_KRAFT_TO_ZK.*Exception|topic was .* is missing`,
+	"duplicate-topic-id":         `stuck in SYNC_KRAFT_TO_ZK.*Will retry\.$|topic was .* is missing`,
 	"quota-unknown-key":          `stuck in SYNC_KRAFT_TO_ZK.*Will retry\.$`, // Kafka logs no reason
 	"empty-replicas":             `died in ZK_MIGRATION.*IndexOutOfBoundsException: 0`,
 	"quota-malformed":            `quota configuration value|Configuration \w+ must be`,
@@ -103,7 +103,7 @@ func (t *Trial) fail(ctx context.Context, step string, err error) string {
 	s := t.classify(err, status)
 	r.Exit, r.Complete = cmp.Or(s.exit, report.Findings), r.Complete && !s.unfinished
 	r.Failure = &Failure{Step: step, Kind: s.name, Finding: s.name, State: status.State, Says: s.says,
-		Line: s.entry.Message, Exception: s.entry.Exception, Cause: s.entry.Cause, unfinished: s.unfinished}
+		Line: s.entry.Message, Exception: s.entry.Exception, Cause: s.entry.Cause, brief: s.brief, unfinished: s.unfinished}
 	if i := slices.IndexFunc(r.Findings, s.explainedBy); i >= 0 {
 		r.Failure.Finding, r.Findings[i].Severity = r.Findings[i].Name, report.Error
 		return s.brief + ", because of " + r.Failure.Finding

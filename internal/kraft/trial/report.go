@@ -63,6 +63,7 @@ type Failure struct {
 	Exception string       `json:"exception,omitempty"`
 	Cause     string       `json:"cause,omitempty"`
 
+	brief      string // already in the line of the step
 	unfinished bool
 }
 
@@ -132,7 +133,7 @@ func (r *Report) Print(w io.Writer, style report.Style) error {
 	}
 	if f := r.Failure; f != nil {
 		if f.Finding != f.Kind { // otherwise its finding says the same
-			line("  ", f.Says)
+			line("  ", strings.TrimPrefix(f.Says, f.brief+"; "))
 		}
 		line("  its log: ", shorten(f.Line))
 		line("  ", shorten(f.Exception))

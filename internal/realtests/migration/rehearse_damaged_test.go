@@ -40,7 +40,7 @@ var rehearsedDamage = []struct {
 	{"value-too-long", false, quorum.ZKMigration, "'value' field is too long"},
 	{"quota-unknown-key", false, quorum.SyncKRaftToZK, "Will retry"},
 	{"duplicate-topic-id", false, quorum.DualWrite, "log: topic was"},
-	{"copied-topic-znode", false, quorum.SyncKRaftToZK, "Exception"},
+	{"copied-topic-znode", false, quorum.SyncKRaftToZK, "Will retry"},
 	{"state-missing", true, quorum.DualWrite, madeUpState},
 	{"state-cut-off", false, quorum.DualWrite, madeUpState},
 	{"password-no-secret", false, quorum.DualWrite, "encoded text used as the password"},
