@@ -43,7 +43,7 @@ services:
       - "127.0.0.1:${ZKC_PORT_ZOOKEEPER:-2181}:2181"
     healthcheck:
       <<: *health
-      test: ["CMD-SHELL", "echo srvr | nc -w 2 127.0.0.1 2181 | grep -q '^Mode'"]
+      test: ["CMD-SHELL", "echo srvr | timeout 5 nc -w 2 127.0.0.1 2181 | grep -q '^Mode'"]
 
   controller:
     <<: *zkcontroller

@@ -60,7 +60,7 @@ func TestEnsembleFailover(t *testing.T) {
 // anything, and what changed meanwhile is seen.
 func TestZooKeeperRestarts(t *testing.T) {
 	requireDocker(t)
-	z := startZooKeeper(t, map[string]string{"ZOO_TICK_TIME": "3000"}, serving())
+	z := startStandalone(t, map[string]string{"ZOO_TICK_TIME": "3000"})
 	zk := z.addr
 	a := start(t, "controller 1000", binary, "run", "--zookeeper", zk, "--broker-id", "1000")
 	await(t, "controller elected", func() bool { s, ok := statusOf(t, zk); return ok && s.controlledBy(1000) })
@@ -72,6 +72,7 @@ func TestZooKeeperRestarts(t *testing.T) {
 	if err := z.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+	z.awaitServing(t)
 	brokers := start(t, "brokers", binary, "broker", "--zookeeper", zk, "--ids", "1-3") // profile B: the controller is hidden
 	await(t, "brokers registered", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 2, 3) })
 	must(t, "topics", "create", "--zookeeper", zk, "--topic", "t", "--partitions", "3", "--replication-factor", "3")
@@ -85,6 +86,6 @@ func TestZooKeeperRestarts(t *testing.T) {
 // The container is disconnected, because pausing it does not reliably expire sessions.
 func TestSessionsExpireOffNetwork(t *testing.T) {
 	requireDocker(t)
-	z := startZooKeeper(t, nil, serving())
+	z := startStandalone(t, nil)
 	sessionsExpire(t, z.addr, z.addr, func() (heal func()) { return z.cut(t) })
 }

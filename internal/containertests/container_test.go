@@ -1,22 +1,18 @@
 package realtests
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"net/netip"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/moby/moby/api/types/container"
 	dnet "github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 	"github.com/testcontainers/testcontainers-go/network"
-	"github.com/testcontainers/testcontainers-go/wait"
 
 	"github.com/zkcontroller/zkcontroller/internal/real"
 )
@@ -53,7 +49,7 @@ type zooKeeperContainer struct {
 
 // startZooKeeper starts a server. Settings that give an overloaded machine time
 // are raised; tickTime stays low so that sessions end soon.
-func startZooKeeper(t *testing.T, env map[string]string, ready wait.Strategy, more ...testcontainers.ContainerCustomizer) zooKeeperContainer {
+func startZooKeeper(t *testing.T, env map[string]string, more ...testcontainers.ContainerCustomizer) zooKeeperContainer {
 	t.Helper()
 	port, err := real.FreePort()
 	if err != nil {
@@ -74,7 +70,6 @@ func startZooKeeper(t *testing.T, env map[string]string, ready wait.Strategy, mo
 				HostIP: netip.MustParseAddr("127.0.0.1"), HostPort: strconv.Itoa(port),
 			}}}
 		}),
-		testcontainers.WithWaitStrategy(ready),
 	}, more...)
 	c, err := testcontainers.Run(t.Context(), zooKeeperImage, opts...)
 	testcontainers.CleanupContainer(t, c) // also what Run left half-way
@@ -86,14 +81,19 @@ func startZooKeeper(t *testing.T, env map[string]string, ready wait.Strategy, mo
 	return z
 }
 
-// serving waits for ZooKeeper itself: the published port accepts connections
-// before the server behind it does.
-func serving() wait.Strategy {
-	return wait.ForExec([]string{"sh", "-c", "echo srvr | nc -w 2 127.0.0.1 2181"}).
-		WithResponseMatcher(func(r io.Reader) bool {
-			b, err := io.ReadAll(r)
-			return err == nil && bytes.Contains(b, []byte("Mode:"))
-		}).WithPollInterval(100 * time.Millisecond).WithStartupTimeout(patience)
+// startStandalone starts one server and waits until it serves.
+func startStandalone(t *testing.T, env map[string]string) zooKeeperContainer {
+	t.Helper()
+	z := startZooKeeper(t, env)
+	z.awaitServing(t)
+	return z
+}
+
+// awaitServing asks with a deadline for each attempt. A starting ZooKeeper may
+// accept a connection and never answer it, and BusyBox's nc would wait for ever.
+func (z zooKeeperContainer) awaitServing(t *testing.T) {
+	t.Helper()
+	await(t, "ZooKeeper serves", func() bool { return strings.Contains(z.srvr(), "Mode: ") })
 }
 
 // startEnsemble starts three servers and waits until all serve.
@@ -109,17 +109,11 @@ func startEnsemble(t *testing.T) []zooKeeperContainer {
 	for i := 1; i <= 3; i++ {
 		// One alone has no quorum and never serves: start all, then wait.
 		nodes = append(nodes, startZooKeeper(t, map[string]string{"ZOO_MY_ID": strconv.Itoa(i), "ZOO_SERVERS": servers},
-			wait.ForExec([]string{"true"}), network.WithNetwork([]string{fmt.Sprintf("zk%d", i)}, nw)))
+			network.WithNetwork([]string{fmt.Sprintf("zk%d", i)}, nw)))
 	}
-	await(t, "all three ZooKeepers serve", func() bool {
-		n := 0
-		for _, z := range nodes {
-			if strings.Contains(z.srvr(), "Mode: ") {
-				n++
-			}
-		}
-		return n == 3
-	})
+	for _, z := range nodes {
+		z.awaitServing(t)
+	}
 	return nodes
 }
 
