@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -37,7 +38,7 @@ func (d *dev) readSnapshot(cmd *cobra.Command) (err error) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", err)
 	}
 	if down := d.members.Down; len(down) > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "Brokers that are down in %s are not started: %s\n", d.load, joinIDs(down))
+		fmt.Fprintf(cmd.ErrOrStderr(), "Brokers that are down in %s are not started: %s\n", d.load, report.BrokerIDs(down))
 	}
 	return nil
 }

@@ -15,8 +15,6 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
-
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // printData writes data as JSON or YAML, or the rows as a table.
@@ -112,14 +110,6 @@ func pairs(settings map[string]string) []string {
 		words = append(words, key+"="+settings[key])
 	}
 	return words
-}
-
-func joinIDs(ids []kafka.BrokerID) string {
-	words := make([]string, len(ids))
-	for i, id := range ids {
-		words[i] = strconv.Itoa(int(id))
-	}
-	return strings.Join(words, ",")
 }
 
 func emptyNotNull[T any](s []T) any {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/brief"
 	"github.com/zkcontroller/zkcontroller/internal/planfile"
+	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -160,7 +161,7 @@ func describeMoves(moves []zkpaths.Reassignment, topics topicIndex) change {
 		p, _ := topics.partition(m.Partition)
 		from := p.assignment().Target()
 		back = append(back, zkpaths.Reassignment{Partition: m.Partition, Replicas: from})
-		c.steps = append(c.steps, result{Item: m.Partition.String(), Plan: fmt.Sprintf("move %s from %s to %s", m.Partition, joinIDs(from), joinIDs(m.Replicas))})
+		c.steps = append(c.steps, result{Item: m.Partition.String(), Plan: fmt.Sprintf("move %s from %s to %s", m.Partition, report.BrokerIDs(from), report.BrokerIDs(m.Replicas))})
 	}
 	c.notes = []string{"to go back, execute: " + planfile.Of(back).String()}
 	return c
@@ -216,7 +217,7 @@ func reassignList() *cobra.Command {
 			}
 			var rows [][]string
 			for _, o := range moves {
-				rows = append(rows, []string{o.Partition, joinIDs(o.Replicas), joinIDs(o.Adding), joinIDs(o.Removing), joinIDs(o.Target), o.Source})
+				rows = append(rows, []string{o.Partition, report.BrokerIDs(o.Replicas), report.BrokerIDs(o.Adding), report.BrokerIDs(o.Removing), report.BrokerIDs(o.Target), o.Source})
 			}
 			return printData(cmd.OutOrStdout(), *format, emptyNotNull(moves), []string{"PARTITION", "REPLICAS", "ADDING", "REMOVING", "TARGET", "SOURCE"}, rows)
 		})
@@ -256,7 +257,7 @@ func reassignCancel() *cobra.Command {
 				apply: func(ctx context.Context, admin clusterAdmin) ([]result, error) { return admin.cancelMoves(ctx, moves) },
 			}
 			for _, o := range moves {
-				c.steps = append(c.steps, result{Item: o.Partition, Plan: fmt.Sprintf("cancel %s: back to %s", o.Partition, joinIDs(kafka.Without(o.Replicas, o.Adding)))})
+				c.steps = append(c.steps, result{Item: o.Partition, Plan: fmt.Sprintf("cancel %s: back to %s", o.Partition, report.BrokerIDs(kafka.Without(o.Replicas, o.Adding)))})
 			}
 			return c, nil
 		})

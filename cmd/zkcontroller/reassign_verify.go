@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -153,11 +154,11 @@ func verify(topics []topicView, moving []ongoing, moves []zkpaths.Reassignment) 
 				code = 5
 			}
 		case busy:
-			r.Result, r.Error, code = "failed", "another move is in progress, to "+joinIDs(o.Target), 1
+			r.Result, r.Error, code = "failed", "another move is in progress, to "+report.BrokerIDs(o.Target), 1
 		case slices.Equal(p.Replicas, m.Replicas):
 			r.Result = resultComplete
 		default:
-			r.Result, r.Error, code = "failed", "no move is in progress and the replicas are "+joinIDs(p.Replicas), 1
+			r.Result, r.Error, code = "failed", "no move is in progress and the replicas are "+report.BrokerIDs(p.Replicas), 1
 		}
 		results = append(results, r)
 	}

@@ -306,7 +306,7 @@ func missingBrokers(ids []kafka.BrokerID, moves []zkpaths.Reassignment, live map
 		return ""
 	}
 	slices.Sort(ids)
-	return "broker " + joinIDs(slices.Compact(ids))
+	return "broker " + report.BrokerIDs(slices.Compact(ids))
 }
 
 func partitionSet(moves []zkpaths.Reassignment) map[kafka.TopicPartition]bool {

@@ -270,7 +270,7 @@ func (s *status) overview() (rows [][]string) {
 	if s.Reassignments != nil {
 		var moves []string
 		for _, o := range s.Reassignments {
-			moves = append(moves, o.Partition+" to "+joinIDs(o.Target))
+			moves = append(moves, o.Partition+" to "+report.BrokerIDs(o.Target))
 		}
 		add("reassignments", countAndNames(moves))
 	}

@@ -93,7 +93,7 @@ func partitionRows(t topicView) [][]string {
 			leader = strconv.Itoa(int(p.Leader))
 		}
 		rows = append(rows, []string{strconv.Itoa(int(p.Partition)), leader, strconv.Itoa(int(p.Epoch)),
-			joinIDs(p.Replicas), joinIDs(p.ISR), joinIDs(p.Adding), joinIDs(p.Removing), note})
+			report.BrokerIDs(p.Replicas), report.BrokerIDs(p.ISR), report.BrokerIDs(p.Adding), report.BrokerIDs(p.Removing), note})
 	}
 	return rows
 }

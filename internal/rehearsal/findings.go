@@ -1,7 +1,6 @@
 package rehearsal
 
 import (
-	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -133,11 +132,3 @@ func (r *rehearsal) differs(about, kafkaDoes string) {
 }
 
 func brokerName(id kafka.BrokerID) string { return "broker " + strconv.Itoa(int(id)) }
-
-func joinIDs(ids []kafka.BrokerID) string {
-	words := make([]string, len(ids))
-	for i, id := range ids {
-		words[i] = strconv.Itoa(int(id))
-	}
-	return cmp.Or(strings.Join(words, ","), "-")
-}

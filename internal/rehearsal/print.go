@@ -66,14 +66,14 @@ func (r *Report) printMoves(b *bytes.Buffer) {
 	rows := [][]string{{"PARTITION", "LEADER", "REPLICAS", "ISR", "NOTE"}}
 	for _, name := range names[:min(maxRows, len(names))] {
 		m := r.Moves[name]
-		replicas := joinIDs(m.Replicas)
+		replicas := cmp.Or(report.BrokerIDs(m.Replicas), "-")
 		if len(m.Add) > 0 && m.PreferredBefore != kafka.NoLeader {
-			replicas += " +" + joinIDs(m.Add)
+			replicas += " +" + report.BrokerIDs(m.Add)
 		}
 		if len(m.Remove) > 0 && len(m.Replicas) > 0 {
-			replicas += " -" + joinIDs(m.Remove)
+			replicas += " -" + report.BrokerIDs(m.Remove)
 		}
-		rows = append(rows, []string{report.Printable(name), arrow(m.LeaderBefore, m.LeaderAfter), replicas, joinIDs(m.ISRAfter), notes[name].text})
+		rows = append(rows, []string{report.Printable(name), arrow(m.LeaderBefore, m.LeaderAfter), replicas, cmp.Or(report.BrokerIDs(m.ISRAfter), "-"), notes[name].text})
 	}
 	printColumns(b, rows)
 	if len(names) > maxRows {

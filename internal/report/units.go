@@ -3,7 +3,10 @@ package report
 import (
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // Bytes returns a size such as "1.4 GiB".
@@ -24,4 +27,13 @@ func Seconds(s float64) string {
 		return fmt.Sprintf("%.0f min", s/60)
 	}
 	return fmt.Sprintf("%.1f h", s/3600)
+}
+
+// BrokerIDs formats a list of brokers as Kafka's tools do: "1,2,3".
+func BrokerIDs(ids []kafka.BrokerID) string {
+	words := make([]string, len(ids))
+	for i, id := range ids {
+		words[i] = strconv.Itoa(int(id))
+	}
+	return strings.Join(words, ",")
 }

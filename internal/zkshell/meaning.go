@@ -1,6 +1,7 @@
 package zkshell
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"strings"
@@ -62,7 +63,7 @@ func fixedPathMeaning(p string, data []byte) (string, error) {
 	case zkpaths.ReassignPartitions:
 		moves, err := zkpaths.DecodeReassignments(data, true)
 		return "asks the controller to move " + names(moves, func(m zkpaths.Reassignment) string {
-			return m.Partition.String() + " to " + joinIDs(m.Replicas)
+			return m.Partition.String() + " to " + cmp.Or(report.BrokerIDs(m.Replicas), "none")
 		}), err
 	case zkpaths.ProducerIDBlock:
 		block, ok, err := zkpaths.DecodeProducerBlock(data)
@@ -98,7 +99,7 @@ func stateMeaning(tp kafka.TopicPartition, data []byte) (string, error) {
 	case s.Recovery == kafka.Recovering:
 		leader += " (recovering from an unclean election)"
 	}
-	return fmt.Sprintf("%s, epoch %d, in sync %s; controller epoch %d", leader, s.LeaderEpoch, joinIDs(s.ISR), s.ControllerEpoch), err
+	return fmt.Sprintf("%s, epoch %d, in sync %s; controller epoch %d", leader, s.LeaderEpoch, cmp.Or(report.BrokerIDs(s.ISR), "none"), s.ControllerEpoch), err
 }
 
 func topicMeaning(name string, data []byte) (string, error) {
@@ -106,7 +107,7 @@ func topicMeaning(name string, data []byte) (string, error) {
 	var moves []string
 	for _, a := range topic.Partitions {
 		if a.Reassigning() {
-			moves = append(moves, fmt.Sprintf("%s-%d (adding %s, removing %s)", name, a.Partition, joinIDs(a.Adding), joinIDs(a.Removing)))
+			moves = append(moves, fmt.Sprintf("%s-%d (adding %s, removing %s)", name, a.Partition, cmp.Or(report.BrokerIDs(a.Adding), "none"), cmp.Or(report.BrokerIDs(a.Removing), "none")))
 		}
 	}
 	text := "topic with " + report.Counted(len(topic.Partitions), "partition")
@@ -134,11 +135,4 @@ func names[T any](items []T, name func(T) string) string {
 		words[i] = name(item)
 	}
 	return report.Names(words)
-}
-
-func joinIDs(ids []kafka.BrokerID) string {
-	if len(ids) == 0 {
-		return "none"
-	}
-	return strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ",")
 }
