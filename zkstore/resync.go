@@ -12,7 +12,7 @@ import (
 // proceed, and queues notices for what changed. The library restores watches too late and
 // with a zxid that may be too new, which loses notices (spec/zookeeper.md §1.3, 2).
 // resync returns false if the connection was lost again.
-func (s *Session) resync(generation int, watches []*watch) bool {
+func (s *Session) resync(generation int, watches []suspended) bool {
 	ctx := context.Background()
 	// The zxid in the handshake ignores notices, so the new server may lag behind one.
 	if _, err := direct(ctx, s, func() (string, error) { return s.conn.Sync(s.serverPath("/")) }); err != nil {
@@ -34,7 +34,7 @@ func (s *Session) resync(generation int, watches []*watch) bool {
 }
 
 // reexamine reads and watches one node, and queues notices if it changed.
-func (s *Session) reexamine(ctx context.Context, n *watch) error {
+func (s *Session) reexamine(ctx context.Context, n suspended) error {
 	op := zkpaths.Exists
 	if n.key.table == childTable {
 		op = zkpaths.GetChildren

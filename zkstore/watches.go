@@ -69,6 +69,7 @@ type watchSet struct {
 	mu        sync.Mutex
 	m         map[watchKey]*watch
 	bulkPaths map[string]struct{} // paths that are watched, or were last, on the bulk connection
+	round     int                 // counts calls of suspend
 }
 
 func newWatchSet() *watchSet {
@@ -76,12 +77,13 @@ func newWatchSet() *watchSet {
 }
 
 // begin records a watch before the request that sets it is sent, so that even an early
-// notice finds it. It returns nil if the watch is already set.
+// notice finds it. It returns nil if the watch is already set. A watch that no read has
+// committed does not count as set: a resync would have nothing to compare with.
 func (a *watchSet) begin(k watchKey, h connKind) *watch {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	n := a.m[k]
-	if n != nil && n.phase != pending {
+	if n != nil && n.known {
 		return nil
 	}
 	if n == nil || n.conn != h {
@@ -162,16 +164,23 @@ func consumed(t zkpaths.NoticeType) []table {
 	return []table{dataTable}
 }
 
+// suspended is a watch in the hands of one resync.
+type suspended struct {
+	*watch
+	round int
+}
+
 // suspend marks the main connection's watches for a resync and returns them. That
 // includes pending ones, whose replies may still arrive.
-func (a *watchSet) suspend() []*watch {
+func (a *watchSet) suspend() []suspended {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	var out []*watch
+	a.round++
+	var out []suspended
 	for _, n := range a.m {
 		if n.conn == onMain {
 			n.phase = resyncing
-			out = append(out, n)
+			out = append(out, suspended{n, a.round})
 		}
 	}
 	return out
@@ -179,11 +188,12 @@ func (a *watchSet) suspend() []*watch {
 
 // settle records what a resync read and returns notices for the changes since lastSeen.
 // watched is false if the read set no watch. A held notice is returned if nothing else
-// is; it may have consumed the new watch, which is therefore dropped.
-func (a *watchSet) settle(n *watch, now nodeState, watched bool) []zkpaths.NoticeType {
+// is; it may have consumed the new watch, which is therefore dropped. What the resync
+// of an earlier connection read is ignored, since its watch ended with that connection.
+func (a *watchSet) settle(n suspended, now nodeState, watched bool) []zkpaths.NoticeType {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.m[n.key] != n || n.phase != resyncing {
+	if a.m[n.key] != n.watch || n.round != a.round {
 		return nil
 	}
 	var out []zkpaths.NoticeType

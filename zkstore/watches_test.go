@@ -67,6 +67,16 @@ func TestWatchSet(t *testing.T) {
 			a.suspend()
 			return a.settle(a.suspend()[0], is, true)
 		}, changed, true},
+		{"a resync settles after the next has begun", func(a *watchSet) []zkpaths.NoticeType {
+			a.commit(a.begin(k, onMain), was)
+			first, second := a.suspend()[0], a.suspend()[0]
+			return append(a.settle(first, was, true), a.settle(second, is, true)...)
+		}, changed, true},
+		{"a lost read is repeated during the resync", func(a *watchSet) []zkpaths.NoticeType {
+			a.begin(k, onMain)
+			w := a.suspend()[0]
+			return append(a.commit(a.begin(k, onMain), was), a.settle(w, is, true)...)
+		}, changed, true},
 		{"the bulk connection's are left alone", func(a *watchSet) []zkpaths.NoticeType {
 			a.commit(a.begin(k, onBulk), was)
 			if len(a.suspend()) > 0 || !a.anyBulk() || !a.isBulkPath("/a") {
