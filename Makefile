@@ -41,6 +41,11 @@ clients: build ## producers and consumers of five languages, and two clients' ow
 	$(GO) test -count=1 -v ./internal/realtests -run 'TestClientPrograms|TestKcat|TestFranzGo'
 	scripts/judges.sh full kgo kafkapython
 
+.PHONY: kraft
+kraft: ## all scenarios of the migration, against a real KRaft controller; needs a JDK and Maven
+	scripts/jars.sh "$${ZKC_JARS:-.cache/jars}" 3.9.1
+	REQUIRE_REAL=java,kafka TEST_KRAFT=full $(GO) test -count=1 -v -timeout 45m ./internal/realtests/migration
+
 .PHONY: lint
 lint: ## vet, staticcheck, formatting, shell scripts
 	scripts/lint.sh

@@ -125,7 +125,7 @@ TEXT
   step "real parts" realparts
   step build make -s build
   background beside 0 scripts/judges.sh short beside
-  mapfile -t packages < <($go list ./... | grep -vE '/internal/(realtests|crash)$')
+  mapfile -t packages < <($go list ./... | grep -vE '/internal/(realtests|crash)(/|$)')
   step "tests, race detector on" raced gotest race.log -race -vet=off -count=1 -timeout 15m "${packages[@]}"
   step "judges that ran beside them" collect beside
   background lint 19 scripts/lint.sh
@@ -133,7 +133,8 @@ TEXT
   step "crash points" gotest crash.log -vet=off -count=1 -timeout 15m ./internal/crash
   step "tests on Apache ZooKeeper" onapache
   background fuzz-build 19 scripts/fuzz.sh build
-  step "process tests" gotest real.log -vet=off -count=1 -timeout 20m ./internal/realtests/...
+  step "process tests" gotest real.log -vet=off -count=1 -timeout 20m ./internal/realtests
+  step "migration to KRaft" gotest migration.log -vet=off -count=1 -timeout 20m ./internal/realtests/migration
   step "container tests" inmodule internal/containertests containers.log -vet=off -count=1 -timeout 10m
   step compose composed
   step lint collect lint
