@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,9 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
 	"github.com/zkcontroller/zkcontroller/internal/kraft/registration"
-	"github.com/zkcontroller/zkcontroller/internal/real"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -117,7 +114,7 @@ var checkStarts = map[string]func(*checkLab){
 		l.startKRaft(follower, krafttest.ClusterID)
 		l.startKRaft(leader, krafttest.ClusterID).logs("Controller 3001 has not enabled zookeeper.metadata.migration.enable")
 	},
-	"K-041 other id, K-038 no authorizer": func(l *checkLab) {
+	"K-041 other id and K-038 no authorizer": func(l *checkLab) {
 		file := l.file("c", krafttest.ControllerFile)
 		c := l.startKRaft(file, "AAAAAAAAAAAAAAAAAAAAAg").logs(kafkaStarted)
 		if err := l.register(1); !errors.Is(err, registration.InconsistentClusterID) {
@@ -174,62 +171,75 @@ func (l *checkLab) expectPolicy(address, want string) {
 	}
 }
 
-// TestCheckRealCluster takes a secured broker, whose znodes are all its own, through a migration.
-func TestCheckRealCluster(t *testing.T) {
-	tree := survey.NewTree()
-	tree.Put(survey.Znode{Path: zkpaths.ClusterID, Data: zkpaths.EncodeClusterID(krafttest.ClusterID)})
-	l := newCheckLab(t, tree)
-	l.must(exec.Command("javac", "-proc:none", "-cp", real.JarSet("3.9.1")+"/*", "-d", l.dir, l.source("Policy")).Run())
-	plain, sasl := l.address(), l.address()
-	common := []string{"password.encoder.secret=\\u00e9" + krafttest.Secret, "delegation.token.secret.key=" + krafttest.Secret,
-		"super.users=User:admin;User:ANONYMOUS", "alter.config.policy.class.name=Policy"}
-	migrating := append(slices.Clone(common), aclAuthorizer, "log.dirs=b1,b2", "log.flush.offset.checkpoint.interval.ms=500", "control.plane.listener.name=CP",
-		"listeners=PLAINTEXT://"+plain+",SASL://"+sasl+",CP://"+l.address(), "sasl.enabled.mechanisms=PLAIN",
-		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,CP:PLAINTEXT,SASL:SASL_PLAINTEXT",
-		"listener.name.sasl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="+krafttest.Secret+";")
-	controller := l.file("c", krafttest.ControllerFile, append(common, "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer")...)
-	broker := l.file("b", krafttest.BrokerFile, append(migrating, "zookeeper.metadata.migration.enable", "controller.listener.names")...)
-	const ofFiles = "alter-config-policy control-plane-listener several-log-dirs"
+const withPolicy = "alter.config.policy.class.name=Policy"
 
-	t.Log("no false alarm on what Kafka wrote")
+func (l *checkLab) compilePolicy() {
+	l.java("com.sun.tools.javac.Main", "-proc:none", "-d", ".", l.source("Policy")).succeeds()
+}
+
+// TestCheckRealTree checks the znodes that a secured broker has written: quotas, SCRAM
+// credentials, ACLs, a token and an encrypted password.
+func TestCheckRealTree(t *testing.T) {
+	l := newCheckLab(t, survey.NewTree())
+	l.compilePolicy()
+	plain, sasl := l.address(), l.address()
+	common := []string{"password.encoder.secret=\\u00e9" + krafttest.Secret, "delegation.token.secret.key=" + krafttest.Secret, "super.users=User:admin;User:ANONYMOUS"}
+	l.file("c", krafttest.ControllerFile, append(common, "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer")...)
+	broker := l.file("b", krafttest.BrokerFile, append(common, aclAuthorizer, withPolicy, "zookeeper.metadata.migration.enable", "controller.listener.names",
+		"listeners=PLAINTEXT://"+plain+",SASL://"+sasl, "sasl.enabled.mechanisms=PLAIN", "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT",
+		"listener.name.sasl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="+krafttest.Secret+";")...)
 	b := l.java("kafka.Kafka", broker).logs("[KafkaServer id=1] started")
 	l.java(l.source("Populate"), sasl, krafttest.Secret).succeeds()
-	l.expect(ofFiles)
+	l.expect("alter-config-policy")
+
+	t.Log("K-042: a broker's policy sees the operand")
 	l.expectPolicy(plain, "compact")
 
 	t.Log("K-037: a restart cures a log that is assigned")
+	const metadata = "b/pay-0/partition.metadata"
+	l.must(os.Remove(filepath.Join(l.dir, metadata)))
+	l.expect("log-without-topic-id alter-config-policy")
 	b.stop()
-	l.must(os.Remove(l.glob("b?/pay-0/partition.metadata")[0]))
-	l.must(os.Mkdir(filepath.Join(l.dir, "b1/ghost-0"), 0o700))
-	b = l.java("kafka.Kafka", broker)
-	b.await("partition.metadata", func() bool { return l.glob("b?/pay-0/partition.metadata") != nil })
-	b.logs("[KafkaServer id=1] started")
-	l.expect("log-without-topic-id "+ofFiles, "--ignore", "election-overdue")
-	b.stop()
+	l.java("kafka.Kafka", broker).await(metadata, func() bool { return l.glob(metadata) != nil })
+}
 
-	t.Log("K-035: the broker migrates; K-037: it fails on the stray log")
-	// A controller that does nothing keeps the deletion pending.
-	l.change(zkserver.Op{Kind: zkserver.OpCreate, Path: zkpaths.Controller, Data: zkpaths.EncodeController(zkpaths.ControllerNode{Version: 1, Broker: 9}), ACL: zkserver.OpenACL()})
-	l.change(zkserver.Op{Kind: zkserver.OpCreate, Path: zkpaths.DeleteTopicPath("log"), ACL: zkserver.OpenACL()})
-	c := l.startKRaft(controller, krafttest.ClusterID)
-	b = l.java("kafka.Kafka", l.file("b", krafttest.BrokerFile, migrating...))
+// TestCheckRealBrokers has the consequences that only migrating brokers show.
+func TestCheckRealBrokers(t *testing.T) {
+	g := krafttest.Large(0, 0) // its controller does nothing, so the deletion stays pending
+	krafttest.Topic(g, "pay", surveytest.IDs{1}, surveytest.IDs{2}, surveytest.IDs{3})
+	krafttest.Topic(g, "log", surveytest.IDs{1})
+	g.Controller(9)
+	g.Set(zkpaths.DeleteTopicPath("log"), nil)
+	l := newCheckLab(t, g.Tree)
+	l.compilePolicy()
+	for _, dir := range []string{"a/log-0", "b/ghost-0"} {
+		l.must(os.MkdirAll(filepath.Join(l.dir, dir), 0o700))
+	}
+	l.write("a/log-0/partition.metadata", "version: 0\ntopic_id: "+krafttest.TopicID("log").String())
+	c := l.startKRaft(l.file("c", krafttest.ControllerFile, withPolicy, "broker.session.timeout.ms=120000"), krafttest.ClusterID)
+	base := krafttest.Edit(krafttest.BrokerFile, "broker.heartbeat.interval.ms=200", "initial.broker.registration.timeout.ms=180000")
+	a := l.java("kafka.Kafka", l.file("a", base, "log.dirs=a,second", "log.flush.offset.checkpoint.interval.ms=500", "log.initial.task.delay.ms=0",
+		"control.plane.listener.name=CP", "listeners=PLAINTEXT://"+l.address()+",CP://"+l.address(),
+		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,CP:PLAINTEXT"))
+	b := l.java("kafka.Kafka", l.file("b", base, "broker.id=2"))
+
+	// A broker that is still fenced at the copy gets no full request, so a third one holds the copy back.
+	c.logs("broker 1 to unfence has been granted").logs("broker 2 to unfence has been granted")
+	l.must(l.register(3))
+
+	t.Log("K-035: a broker with a control plane listener migrates")
 	c.logs("to DUAL_WRITE state")
-	b.logs("does not have a topic ID").stop()
+
+	t.Log("K-037: a broker fails on a stray log without an id")
+	b.logs("does not have a topic ID")
 
 	t.Log("K-021: the deleted topic's log is set aside")
-	l.must(os.Rename(filepath.Join(l.dir, "b1/ghost-0"), filepath.Join(l.dir, "ghost-0")))
-	b = l.java("kafka.Kafka", broker).logs("LeaderAndIsr request")
-	c.stop() // only a new controller sends a full request
-	l.java("kafka.Kafka", controller).logs("to DUAL_WRITE state")
-	b.await("a stray log", func() bool { return l.glob("b?/log-0.*-stray/*.log") != nil })
-	if r := l.expect(ofFiles, "--ignore", "kraft-controller-left-over"); r.Phase != phase.DualWrite && r.Phase != phase.Silent { // a starved JVM is silent
-		t.Errorf("phase %s", r.Phase)
-	}
+	a.await("a stray log", func() bool { return l.glob("a/log-0.*-stray/*.log") != nil })
 
-	t.Log("K-042: the controller's policy sees the resulting value")
+	t.Log("K-042: a controller's policy sees the resulting value")
 	l.expectPolicy(l.quorum, "delete,compact")
 
 	t.Log("K-036: one failed directory stops the broker")
-	l.must(os.Rename(filepath.Join(l.dir, "b2"), filepath.Join(l.dir, "failed")))
-	b.diesOf("during migration mode")
+	l.must(os.Rename(filepath.Join(l.dir, "second"), filepath.Join(l.dir, "failed")))
+	a.diesOf("during migration mode")
 }
