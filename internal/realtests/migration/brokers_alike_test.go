@@ -193,7 +193,7 @@ func TestBrokersMigrateAlike(t *testing.T) {
 			b.expect(strings.Contains(b.files("logs/meta.properties"), meta), "the directory id has changed")
 		})
 		b.row("B-6", func() {
-			b.awaitZnode("/latest_producer_id_block", fmt.Sprintf(`"block_start":"%d"`, b.producerID(b.addr)))
+			b.awaitZnode("/latest_producer_id_block", fmt.Sprintf(`"block_start":"%d"`, b.producerID(b.addr)+1000)) // KRaft writes the next block
 			b.administer(b.addr)
 			b.await("a group has a coordinator", func() bool {
 				_, codes := b.send(b.addr, "FindCoordinator", 3, `{"CoordinatorKey":"g"}`)
