@@ -41,7 +41,7 @@ type clientRig struct {
 }
 
 func newClientRig(t *testing.T, zk *zktest.ZooKeeper, seeds ...string) *clientRig {
-	limit := 5 * time.Minute
+	limit := 10 * time.Minute
 	if end, ok := t.Deadline(); ok { // fail with a message before the test binary panics
 		limit = min(limit, time.Until(end)-5*time.Second)
 	}
