@@ -119,6 +119,7 @@ func TestRollbackTakesTheZnodeVersion(t *testing.T) {
 func TestFullRequestsRemoveWhatTheyLack(t *testing.T) {
 	dir := t.TempDir()
 	for _, m := range []*migrant{newMigrant(t), newMigrant(t, dir)} {
+		m.dirty = append(m.dirty, dirtyLog{pay0, m.disk[pay0]})
 		for _, h := range []control.Header{zkHeader, kraftHeader} {
 			m.send(&control.LeaderAndISRRequest{Header: h, Full: true}, kafka.NoError)
 			m.send(&control.UpdateMetadataRequest{Header: h, Metadata: &control.Metadata{Full: true}}, kafka.NoError)
@@ -126,6 +127,7 @@ func TestFullRequestsRemoveWhatTheyLack(t *testing.T) {
 				t.Errorf("from %+v: hosted %v, known %v", h, hosted, known)
 			}
 		}
+		m.checkpoint(m.now) // still refers to the stray
 		if err := m.loadLogs(); err != nil || len(m.disk) != 0 {
 			t.Errorf("after a restart: %v, %v", m.disk, err)
 		}
