@@ -48,9 +48,17 @@ func (c checksum) states(ps []*control.PartitionState) checksum {
 	return c
 }
 
+// full changes c only for a full request, so that existing records keep their checksums.
+func (c checksum) full(is bool) checksum {
+	if is {
+		return c.word(1)
+	}
+	return c
+}
+
 // metadata leaves out the brokers' epochs and features, which are not sent.
 func (c checksum) metadata(m *control.Metadata) checksum {
-	c = c.states(m.Partitions)
+	c = c.states(m.Partitions).full(m.Full)
 	for _, b := range m.LiveBrokers {
 		c = c.pair(int32(b.ID), int32(bit(b.HasRack))).text(b.Rack).word(uint64(len(b.Endpoints)))
 		for _, e := range b.Endpoints {
@@ -71,7 +79,7 @@ func (h *hasher) request(r control.Request) string {
 	var header control.Header
 	switch r := r.(type) {
 	case *control.LeaderAndISRRequest:
-		header, c = r.Header, c.states(r.Partitions)
+		header, c = r.Header, c.states(r.Partitions).full(r.Full)
 		for _, l := range r.LiveLeaders {
 			c = c.pair(int32(l.ID), l.Port).text(l.Host)
 		}
