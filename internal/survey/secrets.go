@@ -63,7 +63,9 @@ func Redact(path string, data []byte) (clean []byte, leftOut []string) {
 
 // isConfig also recognizes a configuration that was copied elsewhere, or is read with a wrong chroot.
 func isConfig(path string, data []byte) bool {
-	return strings.HasPrefix(path, zkpaths.Config+"/") || bytes.HasPrefix(data, []byte(`{"version":1,"config":`))
+	return strings.HasPrefix(path, zkpaths.Config+"/") || bytes.HasPrefix(data, []byte(`{"version":1,"config":`)) ||
+		bytes.HasPrefix(data, []byte(`"{\"`)) || // encoded twice
+		strings.Contains(path, zkpaths.ConfigBrokers+"/") || strings.Contains(path, zkpaths.ConfigUsers+"/")
 }
 
 func mayHaveSecret(data []byte) bool {

@@ -28,6 +28,8 @@ func TestRedact(t *testing.T) {
 		{broker, strings.Join(strings.Split(`{"password":"4711"}`, ""), "\x00"), "(left out)", "*"},
 		{broker, "{\"config\":{\"password\":\"4711\xff\"}}", "(left out)", "*"},
 		{"/users/u", `{"version":1,"config":{"SCRAM-SHA-512":"4711"}}`, `{"version":1,"config":{"SCRAM-SHA-512":""}}`, "SCRAM-SHA-512"},
+		{"/kafka" + broker, `{"config":{"password":"4711"}}`, `{"config":{"password":""}}`, "password"},
+		{"/brokers/11", `"{\"config\":{\"password\":\"4711\"}}"`, `""`, "(other text)"},
 		{"/config/changes/c", `{"entity_path":"topics/password"}`, `{"entity_path":"topics/password"}`, ""},
 		{broker, `{"config":{"a":[{"keystore.key":["4711"]}]}}`, `{"config":{"a":[{"keystore.key":0}]}}`, "keystore.key"},
 		{broker, `{"config":{"password":"4711`, `(left out)`, "*"},
