@@ -83,7 +83,7 @@ func (k *kraftCheck) run(cmd *cobra.Command, _ []string) error {
 	}
 	return cmp.Or(err, printReport(cmd, *k.format, r, r.Exit, func(w io.Writer, style report.Style) error {
 		style.All = k.all || k.failOn == report.Info
-		return r.Print(w, style, time.Since(began), kraftRehearseLine(cmd, o.Files))
+		return r.Print(w, style, time.Since(began), k.rehearseLine(cmd))
 	}))
 }
 
@@ -117,14 +117,20 @@ func (k *kraftCheck) checkOptions(cmd *cobra.Command) (o readiness.Options, err 
 
 func isControllerFile(f *readiness.File) bool { return f.Role() == readiness.Controller }
 
-// kraftRehearseLine returns the command that rehearses what cmd has checked.
-func kraftRehearseLine(cmd *cobra.Command, files []*readiness.File) string {
+// rehearseLine returns the command that rehearses what cmd has checked.
+func (k *kraftCheck) rehearseLine(cmd *cobra.Command) string {
 	words := append([]string{"kraft", "rehearse", "--kafka", "DIR"}, connectFlags(cmd)...)
-	if snapshot := cmd.Flag("snapshot"); snapshot.Changed {
-		words = append(words, "--snapshot", snapshot.Value.String())
+	add := func(flag string, values ...string) {
+		for _, value := range values {
+			if value != "" {
+				words = append(words, "--"+flag, value)
+			}
+		}
 	}
-	if i := slices.IndexFunc(files, isControllerFile); i >= 0 {
-		words = append(words, "--controller-properties", files[i].Path)
-	}
+	add("snapshot", cmd.Flag("snapshot").Value.String())
+	add("server-properties", k.servers...)
+	add("controller-properties", k.controllers...)
+	add("metadata-version", k.metadataVersion)
+	add("ignore", k.ignore...)
 	return report.Command(words...)
 }
