@@ -61,11 +61,11 @@ func TestKRaftCheckEnds(t *testing.T) {
 		want        string // in the last line or the error
 	}{
 		{"M-040", "--controller-properties $DIR/c", 0, "ready: rehearse it with zkcontroller kraft rehearse --kafka DIR --zookeeper $ZK/k --controller-properties $DIR/c"},
-		{"warning", "--server-properties $DIR/b", 0, "ready: rehearse"},
+		{"warning", "--server-properties $DIR/b", 0, "rehearse --kafka DIR --zookeeper $ZK/k --server-properties $DIR/b"},
 		{"threshold", "--server-properties $DIR/b --fail-on warning", 1, "not ready: 0 errors, 1 warning"},
 		{"error", "--server-properties $DIR/b --metadata-version 3.8", 1, "not ready: 1 error, 1 warning"},
 		{"never", "--metadata-version 3.5 --fail-on never", 0, "not ready: 1 error"},
-		{"ignored", "--metadata-version 3.5 --ignore version-mismatch", 0, "ready: rehearse"},
+		{"ignored", "--metadata-version 3.5 --ignore version-mismatch", 0, "rehearse --kafka DIR --zookeeper $ZK/k --metadata-version 3.5 --ignore version-mismatch"},
 		{"no chroot", "--zookeeper $ZK", 3, "not ready: 1 error"},
 		{"unknown finding", "--ignore nonsense", 2, "no finding"},
 		{"bad version", "--metadata-version 4.0", 2, "up to 3.9"},
@@ -92,7 +92,7 @@ func TestKRaftCheckSaysWhatItLacks(t *testing.T) {
 		t.Helper()
 		for i, name := range readiness.Names() {
 			row := i + 1
-			want := slices.Contains(rows, row) || 30 <= row && row <= 43 // those about files
+			want := slices.Contains(rows, row) || 30 <= row && row != 44 // those about files
 			if got := slices.ContainsFunc(r.NotChecked, func(o readiness.Omission) bool { return o.Finding == name }); got != want {
 				t.Errorf("%s in not_checked: %v, want %v", name, got, want)
 			}

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -283,8 +284,9 @@ func TestRunningMigrationGetsNoCommands(t *testing.T) {
 		src.onRead = nil
 		g.Set(zkpaths.ControllerEpoch, []byte("2"))
 		silent := expect(t, src, Options{}, "error kraft-controller-left-over, warning acl-unknown-type")
-		if run := silent.Findings[0].Remedy[2].Run; !strings.Contains(run, "set /controller_epoch 5") {
-			t.Errorf("the rollback begins with %s", run)
+		order := regexp.MustCompile(`DELETE EVERY TOPIC.*restart it.*delete /migration --if-version.*set /controller_epoch 5.*delete /controller `)
+		if remedies := fmt.Sprint(silent.Findings[0].Remedy); !order.MatchString(remedies) {
+			t.Errorf("remedies: %s", remedies)
 		}
 	})
 }

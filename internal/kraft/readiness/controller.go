@@ -56,19 +56,26 @@ func findKRaftControllerLeftOver(l *look) {
 		return
 	}
 	var commands []string
+	if l.c.Migration.Status != survey.Missing { // first, since it fails if the quorum has resumed writing
+		commands = append(commands, l.delete(zkpaths.Migration, l.c.Migration.Stat))
+	}
 	if epoch, highest := l.c.ControllerEpoch, l.highestStateEpoch(); epoch.Status == survey.Present && epoch.Payload < highest {
 		commands = append(commands, l.set(zkpaths.ControllerEpoch, epoch.Stat, fmt.Sprint(highest)))
 	}
-	if l.c.Migration.Status != survey.Missing {
-		commands = append(commands, l.delete(zkpaths.Migration, l.c.Migration.Stat))
-	}
 	node := l.c.Controller
-	l.addNode(zkpaths.Controller, node.Stat, fmt.Sprintf("KRaft controller %d at epoch %d", node.Payload.Broker, node.Payload.KRaftEpoch),
+	d := l.addNode(zkpaths.Controller, node.Stat, fmt.Sprintf("KRaft controller %d at epoch %d", node.Payload.Broker, node.Payload.KRaftEpoch),
 		"there is no sign that it writes, and neither a broker nor a newly formatted quorum can take the role").
-		advise("the migration is finalized, or is copying right now", "change nothing").
-		advise("that quorum should go on", "read its log, repair the other findings and restart it; do not format it").
-		repair("that quorum is stopped for good and all brokers are in ZooKeeper mode",
-			"let a broker become controller before a new quorum starts; metadata that only KRaft has is lost", append(commands, l.delete(zkpaths.Controller, node.Stat))...)
+		advise("the migration is finalized, or is copying right now", "change nothing")
+	if l.copied() {
+		d.advise("the quorum was formatted after the copy", "stop it; running or restarting it can DELETE EVERY TOPIC")
+	}
+	if l.phase == phase.HalfCleared {
+		d.advise("that quorum is running", "stop it; /migration was deleted, so its changes do not reach ZooKeeper, even after a restart")
+	} else {
+		d.advise("that quorum still has its metadata log", "read its errors, repair the other findings and restart it; do not format it")
+	}
+	d.repair("that quorum is stopped for good and all brokers are in ZooKeeper mode",
+		"let a broker become controller before a new quorum starts; metadata that only KRaft has is lost", append(commands, l.delete(zkpaths.Controller, node.Stat))...)
 }
 
 func findEpochMissing(l *look) {

@@ -46,12 +46,20 @@ func TestFilesTogether(t *testing.T) {
 		o.MetadataVersion = kafka.ProtocolVersion{Major: 3, Minor: 7, IV: 4}
 		expectOmission(t, expect(t, g, o, ""), "version-mismatch", "no file of broker 2, 3")
 		expect(t, g, Options{MetadataVersion: kafka.V3_4IV0}, "error version-mismatch")
-		expect(t, g, withFiles(t, broker(keyVersion+"=3.9\\\nssl.key.password="+krafttest.Secret)), "error version-mismatch")
+		for _, separator := range []string{"=", ": ", " "} {
+			expect(t, g, withFiles(t, broker(keyVersion+"=3.9\\\nssl.key.password"+separator+krafttest.Secret)), "error version-mismatch")
+		}
 	})
 	t.Run("K-038", func(t *testing.T) {
 		secured, standard := broker(keyAuthorizer+"=com.example.Own", "super.users=User:a;User:b"), keyAuthorizer+"="+standardAuthorizer
 		expect(t, g, withFiles(t, secured, controller(standard, "super.users=User:c; User:b; User:a")), "")
 		expect(t, g, withFiles(t, secured, controller(standard, "super.users=User:a")), "warning authorizer")
+	})
+	t.Run("K-045", func(t *testing.T) {
+		expectOmission(t, expect(t, g, withFiles(t, controller("node.id=${env:ID}", "listeners=${env:LISTENERS}")), ""), "setting-invalid", "placeholder")
+		if f := expect(t, g, withFiles(t, controller(`process.roles="controller"`)), "error setting-invalid").Findings[0]; !strings.Contains(f.Remedy[0].Do, "quotes") {
+			t.Errorf("%+v", f)
+		}
 	})
 	t.Run("K-040", func(t *testing.T) {
 		o := withFiles(t, controller(keyVoters+"=3000@a:1,3001@b:1"))

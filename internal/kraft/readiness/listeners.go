@@ -120,10 +120,25 @@ func findControllerListener(l *look) {
 			}
 		}
 		if faults == nil {
-			return "", ""
+			return l.quorumProtocolFault(f, strings.ToUpper(names[0]))
 		}
 		return strings.Join(faults, " and ") + "; " + failsToStart, strings.Join(remedies, "; ")
 	})
+}
+
+// quorumProtocolFault compares the protocol of a broker's controller listener with the controllers'.
+func (l *look) quorumProtocolFault(f *File, listener string) (fault, remedy string) {
+	own := f.protocol(listener)
+	if f.Role() == Controller || !isProtocol(own) {
+		return "", ""
+	}
+	for _, c := range l.files(Controller, keyProtocols) {
+		if theirs := c.protocol(listener); isProtocol(theirs) && theirs != own && slices.Contains(c.listenerNames(), listener) {
+			return fmt.Sprintf("the protocol of the listener %s is %s here, but %s in %s; the broker cannot reach that controller", shown(listener), own, theirs, c.Path),
+				"give that listener the same protocol in " + keyProtocols + " of all servers"
+		}
+	}
+	return "", ""
 }
 
 func findControlPlaneListener(l *look) {

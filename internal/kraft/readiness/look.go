@@ -138,12 +138,15 @@ func (d draft) severity(s report.Severity) draft {
 	return d
 }
 
-var harmless = regexp.MustCompile(`^[\w .,:/$\\\[\]-]{0,300}$`)
+var (
+	secretLine = regexp.MustCompile(`(?i)(password|secret|\.key|jaas\.config)[ :]`)
+	harmless   = regexp.MustCompile(`^[\w .,:/$\\\[\]-]{0,300}$`)
+)
 
 // shown returns a key or a setting for a message, unless it may have swallowed a
 // secret, as a line does that ends in a backslash.
 func shown(text string) string {
-	if !harmless.MatchString(text) {
+	if !harmless.MatchString(text) || secretLine.MatchString(text) {
 		return "(not shown)"
 	}
 	return text

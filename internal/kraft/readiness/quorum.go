@@ -16,13 +16,14 @@ func findNodeIDTaken(l *look) {
 	if l.kraftInCharge() {
 		remedy = "roll the migration back first; then " + remedy
 	}
+	isBroker := func(f *File) bool { return f.Role() == Broker || f.get(keyRoles) == "broker" }
 	l.addFaults(files, func(f *File) (string, string) {
 		ids := f.voters()
 		if id, ok := f.id(); ok && f.Role() == Controller {
 			ids = append(ids, id)
 		}
 		for _, id := range ids {
-			if l.c.Broker(id) != nil || slices.ContainsFunc(l.Files, func(b *File) bool { return b.Role() != Controller && b.is(id) }) {
+			if l.c.Broker(id) != nil || slices.ContainsFunc(l.Files, func(b *File) bool { return isBroker(b) && b.is(id) }) {
 				return fmt.Sprintf("%d is the id of a controller and of a broker; that broker cannot start in KRaft mode", id), remedy
 			}
 		}

@@ -71,6 +71,7 @@ var rules = []rule{
 	{"alter-config-policy", report.Warning, findPolicy, "policies move to the controllers"},
 	{"file-encoding", report.Warning, findFileEncoding, "Kafka would misread a properties file"},
 	{"token-malformed", report.Error, findTokenMalformed, "a delegation token is unusable"},
+	{"setting-invalid", report.Error, findSettingInvalid, "Kafka refuses a setting for KRaft"},
 }
 
 // Names returns the names of the findings, without those of doctor.

@@ -1,0 +1,52 @@
+package readiness
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// findSettingInvalid checks the form of the settings that a migration adds to a file.
+func findSettingInvalid(l *look) {
+	check := func(key, want string, valid func(*File) bool, others ...string) {
+		l.addFaults(l.allFiles(append(others, key)...), func(f *File) (fault, remedy string) {
+			if valid(f) {
+				return "", ""
+			}
+			remedy = "set " + key + " accordingly"
+			if strings.ContainsAny(f.get(key), `#"'`) {
+				remedy = "remove quotes and comments from that line; Kafka reads them as part of the value"
+			}
+			return fmt.Sprintf("%s must be %s; %s", key, want, failsToStart), remedy
+		})
+	}
+	form := func(key, want, item string) {
+		pattern := regexp.MustCompile("^(?:" + item + ")$")
+		check(key, want, func(f *File) bool {
+			return !slices.ContainsFunc(f.list(key), func(s string) bool { return !pattern.MatchString(s) })
+		})
+	}
+	form(keyRoles, "broker or controller", `broker|controller`)
+	form(keyMigration, "true or false", `(?i)true|false`)
+	form(keyVoters, "a list of ID@HOST:PORT", `\d+@\S+:\d+`)
+	form(keyProtocols, "a list of NAME:PROTOCOL, with PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", `(?i).+:\s*(SASL_)?(PLAINTEXT|SSL)`)
+	check(keyNodeID, "a number, and on a controller one of the ids in "+keyVoters, (*File).hasNodeID, keyRoles, keyBrokerID, keyVoters)
+	check(keyListeners, "exactly the listeners that "+keyControllerListeners+" names", (*File).listensAsController, keyControllerListeners)
+}
+
+// hasNodeID reports whether a KRaft server has a usable id. It is true for any other server.
+func (f *File) hasNodeID() bool {
+	id, ok := f.id()
+	if voters := f.voters(); f.Role() == Controller && len(voters) > 0 {
+		return ok && slices.Contains(voters, id)
+	}
+	return ok || f.Role() == Broker
+}
+
+// listensAsController reports whether a dedicated controller has its controller
+// listeners and no others. It is true for any other server.
+func (f *File) listensAsController() bool {
+	names := f.list(keyControllerListeners)
+	return f.get(keyRoles) != "controller" || len(names) == 0 || slices.Equal(sortedSet(names), sortedSet(f.listenerNames()))
+}
