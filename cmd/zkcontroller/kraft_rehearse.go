@@ -88,10 +88,10 @@ func (k *kraftRehearsal) run(cmd *cobra.Command, _ []string) (err error) {
 	if i := slices.IndexFunc(o.Files, isControllerFile); i >= 0 {
 		k.trial.Controller = o.Files[i].Keys
 	}
-	k.trial.Progress = func(step string) func(trial.Step) { return k.progress(cmd, step) }
 	defer holdSignals(cmd)()
 	ctx, cancel := context.WithDeadline(cmd.Context(), deadline)
 	defer cancel()
+	k.trial.Progress = func(step string) func(trial.Step) { return k.progress(cmd, step, cancel) }
 	t, err := trial.Prepare(ctx, k.trial)
 	if ctx.Err() != nil && err != nil {
 		return withCode(exitWord(cmd, err).Code(), fmt.Errorf("ask Java for its version within --timeout: %w", err))
@@ -156,7 +156,8 @@ func (k *kraftRehearsal) checkFlags(cmd *cobra.Command) error {
 }
 
 // progress prints the line of each step when it ends. With -o json or yaml, that goes to standard error.
-func (k *kraftRehearsal) progress(cmd *cobra.Command, step string) func(trial.Step) {
+// It calls cancel if standard output fails, because nobody would see the verdict.
+func (k *kraftRehearsal) progress(cmd *cobra.Command, step string, cancel func()) func(trial.Step) {
 	w := cmd.OutOrStdout()
 	if *k.format != "table" {
 		w = cmd.ErrOrStderr()
@@ -167,7 +168,9 @@ func (k *kraftRehearsal) progress(cmd *cobra.Command, step string) func(trial.St
 	}
 	return func(s trial.Step) {
 		stop()
-		fmt.Fprint(w, s)
+		if _, err := fmt.Fprint(w, s); err != nil && *k.format == "table" {
+			cancel()
+		}
 	}
 }
 

@@ -104,6 +104,8 @@ func TestExit(t *testing.T) {
 		{`echo Terminating due to java.lang.OutOfMemoryError: Java heap space; exit 3`, ErrOutOfHeap, "256 MB"},
 		{`log ERROR write; echo java.io.IOException: No space left on device; exit 1`, ErrNoSpace, "free some space"},
 		{`log ERROR bind; echo a.B: c; echo Caused by: java.net.BindException: Address already in use; exit 1`, ErrPortInUse, "127.0.0.1"},
+		{`echo "# There is insufficient memory for the Java Runtime Environment to continue."; exit 1`, ErrResources, "memory"},
+		{`log ERROR open; echo java.io.IOException: Too many open files; exit 1`, ErrResources, "file descriptors"},
 		{`kill -9 $$`, ErrKilled, "signal 9"},
 		{`exit 143`, ErrKilled, "signal 15"},
 		{`printf unfinished; exit 2`, nil, "exit status 2: unfinished"},

@@ -15,6 +15,7 @@ var (
 	ErrPortInUse = errors.New("port in use")
 	ErrNoSpace   = errors.New("no room on disk")
 	ErrOutOfHeap = errors.New("out of heap")
+	ErrResources = errors.New("out of memory, threads or file descriptors")
 	ErrKilled    = errors.New("killed")  // by somebody else
 	ErrStopped   = errors.New("stopped") // by Stop or Kill
 )

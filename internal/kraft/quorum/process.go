@@ -112,6 +112,8 @@ func (p *process) explain(o Options, name string) *ExitError {
 		reason, text = ErrOutOfHeap, fmt.Sprintf("ran out of heap (%d MB)", o.Heap>>20)
 	case logged("No space left on device", "quota exceeded") || p.out.diskFull || isFull(o.Dir):
 		reason, text = ErrNoSpace, fmt.Sprintf("ended: %v", noSpace(o.Dir))
+	case logged("insufficient memory for the Java", "Could not reserve enough space", "unable to create native thread", "Too many open files"):
+		reason, text = ErrResources, fmt.Sprint("ran ", ErrResources)
 	case logged("Address already in use"):
 		reason, text = ErrPortInUse, fmt.Sprintf("ended: %v", portInUse(loopback(o.Port)))
 	case signal == syscall.SIGKILL:

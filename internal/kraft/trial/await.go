@@ -15,7 +15,7 @@ const (
 	// stuckAfter is how often the driver must fail in the same way. Nobody
 	// repairs the copy, so further attempts would fail too.
 	stuckAfter = 3
-	// writePatience is how long a controller in dual write may leave a write undone.
+	// writePatience is how long a controller that has logged a failure may leave a write undone.
 	writePatience = time.Minute
 )
 
@@ -55,16 +55,33 @@ func (t *Trial) await(ctx context.Context, done func(quorum.Status) bool) error 
 	}
 }
 
+// abandonedWrite returns the line that explains why a write is still undone.
+// Time alone proves nothing: the machine may be slow or may have been suspended.
+func abandonedWrite(s quorum.Status, waited time.Duration) (quorum.Entry, bool) {
+	if waited <= writePatience {
+		return quorum.Entry{}, false
+	}
+	for _, e := range slices.Backward(s.Entries) {
+		// ZooKeeper's client warns when the server drops an oversized write.
+		if e.State == s.State && (driverFailure.MatchString(e.Message) || e.Logger == "ClientCnxn") {
+			return e, true
+		}
+	}
+	return quorum.Entry{}, false
+}
+
 // awaitWrite waits for something that a controller in dual write does at once.
 func (t *Trial) awaitWrite(ctx context.Context, what string, done func() bool) error {
 	began := time.Now()
-	err := t.await(ctx, func(quorum.Status) bool { return done() || time.Since(began) > writePatience })
+	var reason quorum.Entry
+	err := t.await(ctx, func(s quorum.Status) (abandoned bool) {
+		reason, abandoned = abandonedWrite(s, time.Since(began))
+		return abandoned || done()
+	})
 	if err != nil || done() {
 		return err
 	}
-	status := t.kraft.Status()
-	last, _ := status.LastError()
-	return stuck(status.State, fmt.Sprintf("it did not %s within %.0f s", what, writePatience.Seconds()), last)
+	return stuck(reason.State, fmt.Sprintf("it did not %s within %.0f s", what, writePatience.Seconds()), reason)
 }
 
 // awaitNextOffset waits until the controller has written one more record to ZooKeeper.

@@ -96,7 +96,7 @@ func (t *Trial) judgeRollback(ctx context.Context, tree *survey.Tree) (string, e
 	}
 	if len(lost) > 0 {
 		return "", &setback{name: "not-led", about: lost, brief: report.Counted(len(lost), "partition") + " without a leader",
-			says: "these partitions had a leader before the migration and have none after the rollback", remedy: "rehearse with --keep DIR, then run doctor --snapshot DIR/after"}
+			says: "these partitions had a leader before the migration and have none after the rollback", remedy: "rehearse with --keep DIR, then read their states with zk --snapshot DIR/after"}
 	}
 	image, err := metadatalog.FromTree(ctx, tree)
 	if err != nil {

@@ -115,9 +115,8 @@ func (t *Trial) serve(tree *survey.Tree, d *disguise) (err error) {
 			o.MaxBuffer = max(o.MaxBuffer, 2*len(z.Data))
 		}
 	}
-	for p, perms := range t.original.perms {
-		acl := []zkserver.ACL{{Perms: perms | zkserver.PermAdmin, Scheme: "world", ID: "anyone"}}
-		o.Tree.Write(zkserver.Who{}, 0, zkserver.Op{Kind: zkserver.OpSetACL, Path: d.path(p), ACL: acl, Version: zkserver.AnyVersion})
+	if err := restrict(o.Tree, t.original.perms, d); err != nil {
+		return err
 	}
 	server, err := zkserver.New(o)
 	if err != nil {
@@ -130,6 +129,21 @@ func (t *Trial) serve(tree *survey.Tree, d *disguise) (err error) {
 		_ = server.Close() // it has no files
 		serving.Wait()
 	})
+	return nil
+}
+
+// restrict limits what anyone may do with the copies of the given znodes.
+func restrict(tree *zkserver.Tree, perms map[string]int32, d *disguise) error {
+	who := zkserver.Who{Session: 1}
+	tree.AddSession(who.Session)
+	defer tree.CloseSession(who.Session)
+	for p, allowed := range perms {
+		op := zkserver.Op{Kind: zkserver.OpSetACL, Path: d.path(p), Version: zkserver.AnyVersion,
+			ACL: []zkserver.ACL{{Perms: allowed | zkserver.PermAdmin, Scheme: "world", ID: "anyone"}}}
+		if code := tree.Write(who, 0, op).Ops[0].Code; code != zkserver.OK && code != zkserver.NoNode {
+			return fmt.Errorf("set the ACL of %s in the copy: %v", op.Path, code)
+		}
+	}
 	return nil
 }
 

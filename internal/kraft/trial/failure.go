@@ -22,7 +22,11 @@ const (
 	differs    = "differs"
 )
 
-const lookAtLog = "rehearse with --keep DIR and read DIR/controller.log"
+// Remedies that several findings share.
+const (
+	lookAtLog = "rehearse with --keep DIR and read DIR/controller.log"
+	logIn     = "log in with zkc.zk.digest, or use --snapshot with a copy of ZooKeeper's data directory"
+)
 
 // notReady ends a trial for reasons that are already among its findings.
 type notReady string
@@ -101,6 +105,11 @@ func (t *Trial) fail(ctx context.Context, step string, err error) string {
 		status = t.kraft.Status()
 	}
 	s := t.classify(err, status)
+	if strings.Contains(s.entry.String(), "NoAuth") && len(r.objects("no-auth")) == 0 {
+		// The copy refuses what we could not read, but the real controllers may have a login.
+		s = &setback{name: "rehearsal-failed", brief: "the copy is incomplete", entry: s.entry, unfinished: true, exit: report.Incomplete,
+			says: "the KRaft controller needs znodes that ZooKeeper did not show", remedy: logIn}
+	}
 	r.Exit, r.Complete = cmp.Or(s.exit, report.Findings), r.Complete && !s.unfinished
 	r.Failure = &Failure{Step: step, Kind: s.name, Finding: s.name, State: status.State, Says: s.says,
 		Line: s.entry.Message, Exception: s.entry.Exception, Cause: s.entry.Cause, brief: s.brief, unfinished: s.unfinished}
@@ -108,7 +117,9 @@ func (t *Trial) fail(ctx context.Context, step string, err error) string {
 		r.Failure.Finding, r.Findings[i].Severity = r.Findings[i].Name, report.Error
 		return s.brief + ", because of " + r.Failure.Finding
 	}
-	if s.about == nil {
+	if s.unfinished {
+		s.about = []string{"step " + step} // no znode is at fault
+	} else if s.about == nil {
 		s.about = []string{zkpaths.Migration}
 	}
 	if r.Log != "" {
@@ -137,6 +148,8 @@ func (t *Trial) classify(err error, status quorum.Status) *setback {
 		s.remedy = fmt.Sprintf("give --heap %dm or more", max(2*t.report.Heap, defaultHeap(t.cluster))>>20)
 	case errors.Is(err, quorum.ErrKilled):
 		s.remedy = "rehearse again, on a machine with enough free memory"
+	case errors.Is(err, quorum.ErrResources):
+		s.remedy = "free some memory, or raise the limits that ulimit -a shows"
 	case errors.Is(err, quorum.ErrNoSpace), errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		s.brief, s.exit, s.remedy = "no room on disk", report.Usage, "select another disk with TMPDIR or --keep"
 	case errors.Is(err, quorum.ErrPortInUse):

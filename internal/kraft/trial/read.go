@@ -103,12 +103,14 @@ func (t *Trial) check(context.Context) (string, error) {
 		r.add("already-migrating", report.Error, "a KRaft controller is in charge, so the migration has already begun",
 			"rehearse on a snapshot from before it", zkpaths.Controller)
 	}
+	if r.Ignored > 0 {
+		r.assume("what --ignore hides does no harm (" + report.Counted(r.Ignored, "finding") + ")")
+	}
 	hidden := t.original.unreadable()
 	if len(hidden) > 0 {
 		r.Complete = false
 		if !r.Has(report.Error) {
-			r.add("not-copied", report.Warning, "ZooKeeper refuses to show these znodes, so they cannot be copied",
-				"log in with zkc.zk.digest, or use --snapshot with a copy of ZooKeeper's data directory", hidden...)
+			r.add("not-copied", report.Warning, "ZooKeeper refuses to show these znodes, so they cannot be copied", logIn, hidden...)
 		}
 	}
 	switch totals := r.totals(); {

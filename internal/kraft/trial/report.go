@@ -183,6 +183,8 @@ func (r *Report) verdict() string {
 		return "no verdict: the rehearsal is incomplete"
 	case r.Failure != nil:
 		return "it would not migrate safely: " + r.Failure.Finding
+	case r.Controller != nil && r.Controller.KRaft:
+		return "not ready: a KRaft controller holds /controller; kraft check shows the phase of that migration"
 	case last.OK:
 		return "not ready: every step passed, but the check found " + r.totals()
 	}

@@ -139,6 +139,9 @@ func (t *Trial) runStep(ctx context.Context, s step) bool {
 	}
 	began := time.Now()
 	says, err := s.run(ctx)
+	if migrated := len(t.report.States) > 0; err == nil && migrated && t.kraft != nil {
+		err = t.kraft.Err() // a restart or the end of the trial would hide its death
+	}
 	if err = cmp.Or(ctx.Err(), err); err != nil {
 		says = t.fail(ctx, s.name, err)
 	}

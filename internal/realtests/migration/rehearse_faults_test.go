@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
 // TestRehearseRefusesEarly checks R-6: nothing connects to the cluster.
@@ -93,6 +96,50 @@ func TestRehearseInterrupted(t *testing.T) {
 	}
 }
 
+func TestRehearseClosedPipe(t *testing.T) {
+	krafttest.Full(t)
+	r := newRehearsal(t, "--zookeeper", surveytest.Serve(t, krafttest.Base().Tree), "--keep")
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer writer.Close()
+	reader.Close()
+	var stderr strings.Builder
+	r.cmd.Stdout, r.cmd.Stderr = writer, &stderr
+	if err := r.cmd.Run(); r.cmd.ProcessState.ExitCode() != 1 || !strings.Contains(stderr.String(), "broken pipe") {
+		t.Errorf("%v: %s", err, &stderr)
+	}
+	if _, err := os.Stat(filepath.Join(r.kept, "controller.log")); err == nil {
+		t.Error("it started Kafka although nobody reads the result")
+	}
+}
+
+func TestRehearseWithZooKeeperACLs(t *testing.T) {
+	krafttest.Full(t)
+	t.Run("read_only", func(t *testing.T) {
+		tree := surveytest.Below("/kafka", krafttest.Base().Tree)
+		server, zk := surveytest.Server(t, tree)
+		server.Look(func(served *zkserver.Tree) {
+			served.AddSession(1)
+			for z := range tree.Below("/") {
+				op := zkserver.Op{Kind: zkserver.OpSetACL, Path: z.Path, ACL: []zkserver.ACL{{Perms: zkserver.PermRead, Scheme: "world", ID: "anyone"}}}
+				if code := served.Write(zkserver.Who{Session: 1}, 0, op).Ops[0].Code; code != zkserver.OK {
+					t.Errorf("%s: %v", z.Path, code)
+				}
+			}
+		})
+		file := plannedController(t, zk, map[string]string{"zookeeper.connect": zk + "/kafka"})
+		newRehearsal(t, "--zookeeper", zk+"/kafka", "--controller-properties", file, "--anyway").
+			start().finish(1).says("NoAuth", "it would not migrate safely: no-auth")
+	})
+	t.Run("hidden_from_us_only", func(t *testing.T) {
+		tree := krafttest.Base()
+		tree.Put(survey.Znode{Path: krafttest.UserPath, Code: zkpaths.NoAuth})
+		newRehearsal(t, "--zookeeper", surveytest.Serve(t, tree.Tree), "--anyway").start().finish(5).says("the copy is incomplete", "no verdict")
+	})
+}
+
 func TestRehearseFaults(t *testing.T) {
 	krafttest.Full(t)
 	zk := surveytest.Serve(t, krafttest.Base().Tree)
@@ -118,11 +165,16 @@ func TestRehearseFaults(t *testing.T) {
 		r.cmd.Env = append(r.cmd.Env, "JAVA_HOME="+home)
 		r.start().finish(2).says("no room on disk", "TMPDIR", "no verdict")
 	})
-	t.Run("terminated", func(t *testing.T) {
-		r := newRehearsal(t, "--zookeeper", zk).start().after("copy")
-		_ = r.cmd.Process.Signal(syscall.SIGTERM)
-		r.finish(130).says("interrupted", "no verdict")
-	})
+	for _, s := range []os.Signal{syscall.SIGTERM, syscall.SIGHUP} {
+		t.Run(s.String(), func(t *testing.T) {
+			if signal.Ignored(s) {
+				t.Skip("the program would inherit that the signal is ignored")
+			}
+			r := newRehearsal(t, "--zookeeper", zk).start().after("copy")
+			_ = r.cmd.Process.Signal(s)
+			r.finish(130).says("interrupted", "no verdict")
+		})
+	}
 	t.Run("timeout", func(t *testing.T) {
 		newRehearsal(t, "--zookeeper", zk, "--timeout", "1s").start().finish(3).says("--timeout")
 	})
