@@ -34,6 +34,7 @@ type Channel struct {
 type connection struct {
 	*wire.Conn
 	offered wire.Versions
+	reused  bool
 }
 
 // NewChannel returns a channel to the controllers at the given host:port addresses. It connects
@@ -52,6 +53,7 @@ func (c *Channel) Close() {
 
 // Ask sends req in the highest version from lo to hi that the controller supports. It tries each
 // voter once, and skips those that are unreachable or answer NOT_CONTROLLER to a broker's request.
+// A request that fails on a reused connection is sent again, so it may arrive twice, as in Kafka.
 // If there is no such version, the error matches errors.ErrUnsupported.
 func (c *Channel) Ask(ctx context.Context, req kmsg.Request, lo, hi int16) (kmsg.Response, error) {
 	c.mu.Lock()
@@ -86,6 +88,9 @@ func (c *Channel) ask(ctx context.Context, voter int, req kmsg.Request, lo, hi i
 	}
 	req.SetVersion(version)
 	resp, err := conn.Request(ctx, req)
+	if err != nil && conn.reused && ctx.Err() == nil { // the controller may have closed it while it was idle
+		return c.ask(ctx, voter, req, lo, hi)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -126,6 +131,7 @@ func (c *Channel) take(ctx context.Context, voter int) (*connection, error) {
 	case closed:
 		return nil, net.ErrClosed
 	case idle != nil:
+		idle.reused = true
 		return idle, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
@@ -139,7 +145,7 @@ func (c *Channel) take(ctx context.Context, voter int) (*connection, error) {
 		conn.Close()
 		return nil, err
 	}
-	return &connection{conn, offered}, nil
+	return &connection{Conn: conn, offered: offered}, nil
 }
 
 func (c *Channel) release(voter int, conn *connection) {

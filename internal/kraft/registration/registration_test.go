@@ -95,6 +95,23 @@ func TestOnlyADuplicateIsWaitedOut(t *testing.T) {
 	}
 }
 
+func TestAskReplacesAStaleConnection(t *testing.T) {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := wire.Serve(ln, new(voter), wire.ServerOptions{Table: []wire.APIVersion{{Key: 18, VersionRange: kafka.VersionRange{Max: 3}}, {Key: 63}}})
+	defer server.Close()
+	channel := NewChannel([]string{ln.Addr().String()}, wire.DialOptions{})
+	defer channel.Close()
+	for range 2 {
+		if _, err := channel.Ask(t.Context(), &kmsg.BrokerHeartbeatRequest{}, 0, 0); err != nil {
+			t.Fatal(err)
+		}
+		server.DropConnections()
+	}
+}
+
 func TestLevel(t *testing.T) {
 	for text, want := range map[string]int16{"2.8": 0, "3.3": 0, "3.4": 8, "3.6": 14, "3.7-IV2": 17, "3.7": 19, "3.8": 20, "3.9": 21} {
 		if v, err := kafka.ParseProtocolVersion(text); err != nil || Level(v) != want {
