@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -303,4 +304,25 @@ func TestMixedBrokersMigrate(t *testing.T) {
 	}
 	log := ours.files("logs/pay-0/*.log")
 	r.expect(strings.Count(log, "a record of pay") == 3 && log == theirs.files("logs/pay-0/*.log"), "the logs differ or lack records")
+}
+
+// B-1. The directory that fails holds no partition.
+func TestFailedLogDirStopsBrokersAlike(t *testing.T) {
+	forEitherBroker(t, func(b *eitherBroker) {
+		b.start(migrationKeys(b.freePort()) + " log.dirs=a,b")
+		b.create("pay")
+		empty := filepath.Join(b.dir, "a")
+		if b.files("a/pay-0/*.log") != "" {
+			empty = filepath.Join(b.dir, "b")
+		}
+		conn, err := wire.Dial(b.ctx, b.addr, wire.DialOptions{})
+		b.must(err)
+		defer conn.Close()
+		b.must(os.Rename(empty, empty+".gone"))
+		b.must(os.WriteFile(empty, nil, 0o600))
+		// The broker may exit before it answers.
+		conn.Request(b.ctx, &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{{Topic: "log", NumPartitions: 1, ReplicationFactor: 1}}})
+		err = b.cmd.Wait()
+		b.expect(b.cmd.ProcessState.ExitCode() == 1 && regexp.MustCompile("log directory has failed (in|during) migration mode").MatchString(b.output()), "the broker ended with %v", err)
+	})
 }
