@@ -178,6 +178,9 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 		if c.migration, err = newMigration(ctx, c, store); err != nil {
 			return nil, err
 		}
+	} else if c.claimedByKRaft() {
+		o.Log.Warn("a KRaft controller holds /controller, so no broker can be elected; " +
+			"to roll back an interrupted migration, start once with dev --kraft-migration or zktest.KRaftMigration")
 	}
 	if c.port, err = openControllerPort(o.Network, o.ControllerBind, o.Log); err != nil {
 		return nil, fmt.Errorf("start the controller: %w", err)

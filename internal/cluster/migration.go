@@ -91,16 +91,21 @@ func (c *Cluster) KRaft(ctx context.Context, step string) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	defer context.AfterFunc(m.ctx, cancel)()
+	var err error
 	select {
 	case m.busy <- struct{}{}:
 		defer func() { <-m.busy }()
+		err = perform(ctx)
 	case <-ctx.Done():
-		return fmt.Errorf("%s: %w", step, ctx.Err())
+		err = ctx.Err()
 	}
-	if err := perform(ctx); err != nil {
-		return fmt.Errorf("%s: %w", step, err)
+	switch {
+	case err == nil:
+		return nil
+	case m.ctx.Err() != nil:
+		return fmt.Errorf("%s: the cluster was stopped", step)
 	}
-	return nil
+	return fmt.Errorf("%s: %w", step, err)
 }
 
 func (m *migration) prepare(ctx context.Context) error {
@@ -208,7 +213,7 @@ func (m *migration) rollBack(ctx context.Context) error {
 
 // leaveKRaft lets ZooKeeper catch up, ends migration mode, and removes the KRaft controller.
 func (m *migration) leaveKRaft(ctx context.Context) error {
-	if m.migrating.Load() && m.controller.Err() == nil && m.controller.Status().State == quorum.DualWrite {
+	if m.migrating.Load() && m.controller.Status().State == quorum.DualWrite {
 		for _, e := range m.c.brokers.running {
 			e.quorum.held.Store(true)
 		}

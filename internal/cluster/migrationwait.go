@@ -60,6 +60,9 @@ func (m *migration) awaitDualWrite(ctx context.Context) error {
 // waits for one more record, because brokers are told of a change after ZooKeeper; an idle
 // controller appends two a second.
 func (m *migration) awaitWriteBack(ctx context.Context) error {
+	if err := m.controller.Err(); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, writeBackTimeout)
 	defer cancel()
 	channel := registration.NewChannel([]string{m.controller.Addr()}, wire.DialOptions{ClientID: "zkcontroller"})
