@@ -138,7 +138,7 @@ type Endpoint struct {
 func Serve(ln net.Listener, o Options) *Endpoint {
 	e := newEndpoint(o)
 	e.server = wire.Serve(ln, e, wire.ServerOptions{Table: e.Table(), MaxFrame: maxFrame, Room: wire.NewRoom(maxRecords),
-		MaxConnections: o.MaxConnections, IdleTimeout: idleTimeout, Log: o.Log})
+		OpenEnvelopes: true, MaxConnections: o.MaxConnections, IdleTimeout: idleTimeout, Log: o.Log})
 	return e
 }
 
@@ -237,6 +237,9 @@ func (e *Endpoint) answerRequest(ctx context.Context, r *wire.Request) (resp kms
 			e.log.WithFields(logrus.Fields{"error": err, "stack": string(debug.Stack())}).Error("a request's handler failed")
 		}
 	}()
+	if r.Forwarded {
+		return e.answerForwarded(ctx, a, req)
+	}
 	if a.first != nil && e.relay != nil {
 		if resp, err := a.first(e, ctx, r); resp != nil || err != nil {
 			return resp, err

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net"
@@ -17,12 +18,17 @@ func Envelope(req kmsg.Request, clientID string, client net.Addr) *kmsg.Envelope
 	c.start(req.Key(), req.GetVersion(), req.IsFlexible())
 	e := kmsg.NewPtrEnvelopeRequest()
 	e.RequestData = req.AppendTo(c.head)[4:] // without the frame's size
-	e.RequestPrincipal = (&kmsg.DefaultPrincipalData{Type: "User", Name: "ANONYMOUS"}).AppendTo(nil)
+	e.RequestPrincipal = anonymous()
 	e.ClientHostAddress = []byte{127, 0, 0, 1}
 	if tcp, ok := client.(*net.TCPAddr); ok && tcp.IP != nil {
 		e.ClientHostAddress = tcp.AddrPort().Addr().Unmap().AsSlice()
 	}
 	return e
+}
+
+// anonymous returns the serialized principal User:ANONYMOUS.
+func anonymous() []byte {
+	return (&kmsg.DefaultPrincipalData{Type: "User", Name: "ANONYMOUS"}).AppendTo(nil)
 }
 
 // OpenEnvelope returns the response to req that e contains. An error of the envelope itself is
@@ -55,7 +61,14 @@ func Forwardable(key int16) bool {
 
 // unwrap replaces the Envelope in r by the request that it contains, and returns that one's header.
 func (s *Server) unwrap(r *Request) (header, kafka.ErrorCode) {
-	frame := r.Kafka.(*kmsg.EnvelopeRequest).RequestData
+	e := r.Kafka.(*kmsg.EnvelopeRequest)
+	if !bytes.Equal(e.RequestPrincipal, anonymous()) {
+		s.o.Log.WithField("remote", r.Remote.String()).
+			Warn("refused a request that a broker forwarded for an authenticated client: there is no authorizer here; let a real broker be the controller")
+		return header{}, kafka.ClusterAuthorizationFailed
+	}
+	r.Forwarded = true
+	frame := e.RequestData
 	d := &reader{b: frame}
 	key, version := d.int16(), d.int16()
 	if d.err != nil || !Forwardable(key) {
@@ -73,5 +86,8 @@ func (s *Server) unwrap(r *Request) (header, kafka.ErrorCode) {
 
 // wrap puts the response to a forwarded request into an Envelope.
 func wrap(h header, resp kmsg.Response) kmsg.Response {
+	if refusal, ok := resp.(*kmsg.EnvelopeResponse); ok {
+		return &kmsg.EnvelopeResponse{ErrorCode: refusal.ErrorCode}
+	}
 	return &kmsg.EnvelopeResponse{ResponseData: resp.AppendTo(endStruct(appendInt32(nil, h.corr), resp.IsFlexible()))}
 }

@@ -39,6 +39,11 @@ func TestEnvelope(t *testing.T) {
 			t.Errorf("%T v%d: %+v, %v; want %v", tc.req, tc.req.GetVersion(), resp, err, tc.want)
 		}
 	}
+	e := Envelope(&kmsg.CreateTopicsRequest{}, "inner", nil)
+	e.RequestPrincipal = (&kmsg.DefaultPrincipalData{Type: "User", Name: "ann"}).AppendTo(nil)
+	if resp, err := c.Request(t.Context(), e); err != nil || resp.(*kmsg.EnvelopeResponse).ErrorCode != int16(kafka.ClusterAuthorizationFailed) {
+		t.Errorf("an authenticated client got %+v, %v", resp, err)
+	}
 }
 
 func TestOnlyType2IsFull(t *testing.T) {

@@ -21,6 +21,9 @@ type Request struct {
 	Kafka   kmsg.Request
 	Control control.Request
 	KRaft   bool // isKRaftController of a control request
+	// Forwarded reports whether a broker sent the request in an Envelope. To refuse the Envelope
+	// itself, reply with a *kmsg.EnvelopeResponse.
+	Forwarded bool
 
 	body     *[]byte // what Kafka was decoded from; a pointer keeps Request comparable
 	answered atomic.Bool

@@ -40,6 +40,7 @@ type ServerOptions struct {
 	// itself.
 	Table []APIVersion
 	// OpenEnvelopes also offers Envelope (58). The handler gets the Forwardable request inside.
+	// Requests of authenticated clients are refused, because no handler could check their ACLs.
 	OpenEnvelopes bool
 
 	MaxFrame int // bytes of one request, default 100 MiB; only Produce and control requests may exceed 16 MiB
