@@ -95,7 +95,8 @@ func (r *logRecorder) try(req kmsg.Request, body string, args ...any) (kmsg.Resp
 	defer channel.Close()
 	resp, err := channel.Ask(childContext(r.T), req, 0, req.MaxVersion())
 	if text, _ := json.Marshal(resp); regexp.MustCompile(`"ErrorCode":[^0]`).Match(text) {
-		err = fmt.Errorf("%T: %s", resp, text)
+		last, _ := r.kc.Status().LastError()
+		err = fmt.Errorf("%T: %s; the controller's last error: %+v", resp, text, last)
 	}
 	return resp, err
 }
