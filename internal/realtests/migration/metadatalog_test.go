@@ -184,7 +184,6 @@ func (r *logRecorder) recordMigration() (dir string) {
 		"password.encoder.secret": krafttest.EncoderSecret, "delegation.token.secret.key": "key",
 		"broker.session.timeout.ms":      "3600000",
 		"metadata.log.segment.min.bytes": "1024", "metadata.log.segment.bytes": "4096",
-		"metadata.log.max.record.bytes.between.snapshots": "700",
 	}
 	var err error
 	r.zk, err = zkstore.Dial(r.Context(), zkstore.Options{Servers: []string{r.opts.ZooKeeper}}, func(zkpaths.Notice) {})
@@ -204,7 +203,9 @@ func (r *logRecorder) recordMigration() (dir string) {
 	r.must(err)
 	before := r.saveTree("before.json")
 
-	r.restart(nil)
+	// No checkpoints before now: if one ends a record before the aborted transaction,
+	// Kafka reverts that record too and forgets the last broker's registration.
+	r.restart(map[string]string{"metadata.log.max.record.bytes.between.snapshots": "700"})
 	if d := metadatalog.Compare("", before, r.awaitEqual("TOPIC_RECORD").Image); len(d) > 0 {
 		r.Errorf("the copy differs: %v", d)
 	}
