@@ -201,21 +201,38 @@ type gate struct {
 	journal
 	open    chan error // what Sync gets: nil lets it through
 	waiting chan struct{}
+	over    <-chan struct{} // closed when the test ends, so that a failed test can close its server
 }
 
 func (g *gate) Sync() (int64, error) {
-	g.waiting <- struct{}{}
-	if err := <-g.open; err != nil {
-		return 0, err
+	select {
+	case g.waiting <- struct{}{}:
+	case <-g.over:
+	}
+	select {
+	case err := <-g.open:
+		if err != nil {
+			return 0, err
+		}
+	case <-g.over:
 	}
 	return g.journal.Sync()
 }
 
-// gated puts a gate before a server's log.
-func gated(s *Server) *gate {
+// gated puts a gate before a server's log, once no connection is writing: a client can
+// have its answer before the goroutine that wrote it has the lock again.
+func gated(t *testing.T, s *Server) *gate {
+	for writing := true; writing; runtime.Gosched() {
+		writing = false
+		s.Look(func(*Tree) {
+			for _, c := range s.conns {
+				writing = writing || c.writing
+			}
+		})
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	g := &gate{journal: s.disk.log, open: make(chan error), waiting: make(chan struct{})}
+	g := &gate{journal: s.disk.log, open: make(chan error), waiting: make(chan struct{}), over: t.Context().Done()}
 	s.disk.log = g
 	return g
 }
@@ -234,7 +251,7 @@ func TestNothingIsShownBeforeItIsDurable(t *testing.T) {
 	w.create("/n", "old", 0)
 	w.create("/watched", "", 0)
 	r.must(zkwire.OpGetData, watchBody("/n"))
-	g := gated(s)
+	g := gated(t, s)
 	w.write(w.request(zkwire.OpSetData, setBody("/n", "new")))
 	<-g.waiting // the write is in the tree, and on its way to the disk
 	// The notice, and a read that sees the new state, are held back as well.
@@ -263,16 +280,13 @@ func TestNothingIsShownBeforeItIsDurable(t *testing.T) {
 	if h, _, err := other.reply(); err != nil || h.Xid != zkwire.XidPing {
 		t.Errorf("the third: %v", err)
 	}
-	s.mu.Lock()
-	s.disk.log = g.journal
-	s.mu.Unlock()
 }
 
 func TestADiskThatFailsEndsTheServer(t *testing.T) {
 	log, out := logged()
 	s := serverFor(t, Options{Clock: NewManualClock(), DataDir: t.TempDir(), NoForceSync: true, Log: log})
 	c := dial(t, s, 20*time.Second)
-	g := gated(s)
+	g := gated(t, s)
 	c.write(c.request(zkwire.OpCreate, createBody("/n", "", 0)))
 	<-g.waiting
 	full := errors.New("no space left on device")
@@ -287,16 +301,13 @@ func TestADiskThatFailsEndsTheServer(t *testing.T) {
 	if _, err := s.Dial(t.Context(), "", ""); !errors.Is(err, full) {
 		t.Errorf("a new connection: %v", err)
 	}
-	s.mu.Lock()
-	s.disk.log = g.journal
-	s.mu.Unlock()
 }
 
 func TestTooManyPendingTransactionsStopTheReading(t *testing.T) {
 	s := serverFor(t, Options{Clock: NewManualClock(), DataDir: t.TempDir(), NoForceSync: true})
 	c, d := dial(t, s, 20*time.Second), dial(t, s, 20*time.Second)
 	c.create("/n", "", 0)
-	g := gated(s)
+	g := gated(t, s)
 	c.write(c.request(zkwire.OpSetData, setBody("/n", "")))
 	<-g.waiting
 	const n = 5000
