@@ -220,7 +220,8 @@ func zkClasspath(set string) (name, classpath string, err error) {
 // outgoing connection takes it while a server starts or restarts. A counter in a locked file
 // keeps concurrent tests, also in other processes, from getting the same port.
 func FreePort() (int, error) {
-	const first, ports = 10_000, 8_000
+	// The tests of go-zookeeper, which run beside ours, pick from 10000 to 16010 without looking.
+	const first, ports = 16_100, 2_900
 	path := filepath.Join(os.TempDir(), "zkc-test-ports")
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o666)
 	if err != nil {
@@ -251,7 +252,7 @@ func FreePort() (int, error) {
 		}
 		return port, nil
 	}
-	return 0, errors.New("find a free port: none from 10000 to 17999")
+	return 0, errors.New("find a free port: none from 16100 to 18999")
 }
 
 // start writes zoo.cfg and starts the server.
