@@ -120,13 +120,17 @@ func TestKafkaTools(t *testing.T) {
 	k.want(true, has("log.retention.ms=5"), configs, "--entity-type", "brokers", "--entity-default", "--describe")
 	k.want(true, has(`"broker":9999`), "org.apache.kafka.tools.LogDirsCommand", "--describe")
 	k.want(true, nil, "org.apache.kafka.tools.FeatureCommand", "describe")
-	k.want(true, nil, "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand", "--list")
+	k.want(true, nil, "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand", "--list", "--timeout", "60000")
 	k.want(true, nil, "org.apache.kafka.tools.TransactionsCommand", "list")
-	k.want(true, has("id: 9999", "CreateTopics(19): 0 to 7 [usable: 7]"), "kafka.admin.BrokerApiVersionsCommand")
+	patient := filepath.Join(t.TempDir(), "client.properties") // by default this tool waits only 5 s
+	if err := os.WriteFile(patient, []byte("request.timeout.ms=60000\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	k.want(true, has("id: 9999", "CreateTopics(19): 0 to 7 [usable: 7]"), "kafka.admin.BrokerApiVersionsCommand", "--command-config", patient)
 
 	// Idempotent, as Java's producers are by default: it gets its id
 	// here and fails later, since no node here takes records.
-	out, _ := k.run("kafka.tools.ConsoleProducer", "--topic", "orders", "--max-block-ms", "2000", "--message-send-max-retries", "1")
+	out, _ := k.run("kafka.tools.ConsoleProducer", "--topic", "orders", "--request-timeout-ms", "30000", "--message-send-max-retries", "1")
 	if ids := controller.producers.(*smallProducers).next.Load(); ids == 0 || strings.Contains(out, "INIT_PRODUCER_ID") {
 		t.Errorf("the producer took %d ids:\n%s", ids, out)
 	}
