@@ -42,7 +42,6 @@ func TestScripts(t *testing.T) {
 
 func TestScriptsOnZooKeeper(t *testing.T) {
 	z := shared.Get(t)
-	var n atomic.Int64
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/zookeeper", Cmds: commands,
 		Setup: func(e *testscript.Env) error {
@@ -53,12 +52,15 @@ func TestScriptsOnZooKeeper(t *testing.T) {
 				}
 				e.Setenv(name, strconv.Itoa(port))
 			}
-			e.Setenv("ZK", fmt.Sprintf("%s/test%d", z.Addr(), n.Add(1)))
+			e.Setenv("ZK", fmt.Sprintf("%s/test%d", z.Addr(), scriptChroots.Add(1)))
 			e.Setenv("ZK_ROOT", z.Addr())
 			return nil
 		},
 	})
 }
+
+// scriptChroots numbers the chroots on the shared server, which outlives a round of -count.
+var scriptChroots atomic.Int64
 
 var commands = map[string]func(ts *testscript.TestScript, neg bool, args []string){
 	"code":  exits,
