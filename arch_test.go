@@ -56,6 +56,7 @@ var mayImport = []importRule{
 	{"internal/rehearsal", anythingButCmd, false},
 	{"internal/proposal", []string{"kafka", "zkpaths", "reassign", "internal/placement", "internal/planfile", "internal/rehearsal", "internal/report", "internal/survey"}, false},
 	{"internal/planfile", []string{"kafka", "zkpaths", "internal/report"}, false},
+	{"internal/secure", nil, false},
 	{"internal/kraft/quorum", nil, false},
 	{"internal/kraft/metadatalog", []string{"kafka", "zkpaths", "brokers/commitlog", "internal/survey"}, false},
 	{"internal/kraft/registration", []string{"kafka", "wire"}, false},

@@ -20,7 +20,7 @@ var (
 	pageOrSection = regexp.MustCompile(`([\w./-]*\w\.md\b(?:#[\w-]+)?)|§ ?(\d+(?:\.\d+)*)`)
 	// sectionGap matches what may separate a page from its sections, including a line break in a comment.
 	sectionGap   = regexp.MustCompile("^(?:[\\s,`()/#]|and|to)*$")
-	rowNumber    = regexp.MustCompile(`\b(?:[BCKM]-\d{3}|I-\d{2})\b`)
+	rowNumber    = regexp.MustCompile(`\b(?:[BCKLM]-\d{3}|I-\d{2})\b`)
 	adrNumber    = regexp.MustCompile(`(?:adr/|ADR |decisions? )(\d{4}|D\d+)\b`)
 	markdownLink = regexp.MustCompile(`\]\(([^\s)]+)\)`)
 	codeBlock    = regexp.MustCompile("(?s)```.*?```")
@@ -139,7 +139,7 @@ func (r repository) brokenReferences(name string) []string {
 		}
 		end = m[1]
 	}
-	for _, m := range matches(rowNumber, text, "B-", "C-", "I-", "K-", "M-") {
+	for _, m := range matches(rowNumber, text, "B-", "C-", "I-", "K-", "L-", "M-") {
 		require(m[0], text[m[0]:m[1]])
 	}
 	for _, m := range matches(adrNumber, text, "adr/", "ADR ", "decision") {

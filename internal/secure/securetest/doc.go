@@ -1,0 +1,3 @@
+// Package securetest makes certificate authorities, certificates and stores for tests.
+// For a foreign certificate, make a second Authority.
+package securetest

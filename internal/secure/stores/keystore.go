@@ -1,0 +1,165 @@
+package stores
+
+import (
+	"bytes"
+	"cmp"
+	"crypto"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"slices"
+
+	"github.com/youmark/pkcs8"
+	"software.sslmate.com/src/go-pkcs12"
+)
+
+// identity is a private key and the certificates stored with it, in any order.
+type identity struct {
+	key          any
+	certificates []*x509.Certificate
+}
+
+func (s settings) setCertificate(c *tls.Config) (err error) {
+	var id identity
+	source := "keystore.location"
+	key, chain := s.get("keystore.key"), s.get("keystore.certificate.chain")
+	switch inline, path := key != "" || chain != "", s.get(source); {
+	case inline && path != "":
+		return s.refuse(source, "a key or certificate chain is also given as text", "keep one of them")
+	case inline:
+		source = "keystore.certificate.chain"
+		id, err = s.pemIdentity("keystore.key", key, source, chain)
+	case path != "":
+		id, err = s.readKeyStore()
+	case s.get("keystore.password") != "":
+		return s.refuse("keystore.password", "there is no key store", "set "+s.prefix+source)
+	default:
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	certificate, ok := id.chain()
+	if !ok {
+		return s.refuse(source, "no certificate matches the private key", "give the certificate that was issued for this key")
+	}
+	c.Certificates = []tls.Certificate{certificate}
+	return nil
+}
+
+// chain returns the key's certificate followed by its issuers. A PKCS12 file also has
+// unrelated and repeated certificates, which a Java server would refuse.
+func (id identity) chain() (tls.Certificate, bool) {
+	out, rest := tls.Certificate{PrivateKey: id.key}, slices.Clone(id.certificates)
+	signer, ok := id.key.(crypto.Signer)
+	if !ok {
+		return out, false
+	}
+	i := slices.IndexFunc(rest, func(c *x509.Certificate) bool {
+		public, ok := c.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
+		return ok && public.Equal(signer.Public())
+	})
+	for i >= 0 {
+		last := rest[i]
+		out.Leaf, out.Certificate = cmp.Or(out.Leaf, last), append(out.Certificate, last.Raw)
+		rest = slices.DeleteFunc(rest, last.Equal)
+		i = slices.IndexFunc(rest, func(c *x509.Certificate) bool { return bytes.Equal(c.RawSubject, last.RawIssuer) })
+	}
+	return out, out.Leaf != nil
+}
+
+func (s settings) readKeyStore() (identity, error) {
+	f, err := s.open("keystore")
+	switch {
+	case err != nil:
+		return identity{}, err
+	case f.format == formatPEM:
+		return s.pemIdentity("keystore.location", string(f.data), "keystore.location", string(f.data))
+	case f.format == formatJKS:
+		return f.jksIdentity()
+	}
+	key, first, others, err := pkcs12.DecodeChain(f.data, f.password)
+	if err != nil {
+		return identity{}, f.explain(err)
+	}
+	return identity{key, append([]*x509.Certificate{first}, others...)}, nil
+}
+
+// keyPassword returns the name of the key that decrypts a private key. ZooKeeper has no separate one.
+func (s settings) keyPassword() string {
+	if s.prefix == ZooKeeper {
+		return "keystore.password"
+	}
+	return "key.password"
+}
+
+func (f file) jksIdentity() (id identity, err error) {
+	store, err := f.loadJKS()
+	if err != nil {
+		return id, err
+	}
+	aliases := store.Aliases()
+	i := slices.IndexFunc(aliases, store.IsPrivateKeyEntry)
+	if i < 0 {
+		return id, f.noKey()
+	}
+	entry, err := store.GetPrivateKeyEntry(aliases[i], jksPassword(cmp.Or(f.get(f.keyPassword()), f.password)))
+	if err != nil {
+		remedy := "set this key to the private key's password"
+		if f.prefix == ZooKeeper {
+			remedy = "give the private key the store's password with keytool -keypasswd"
+		}
+		return id, f.refuse(f.keyPassword(), "the private key in "+f.path+" has another password", remedy)
+	}
+	if id.key, err = x509.ParsePKCS8PrivateKey(entry.PrivateKey); err != nil {
+		return id, f.explain(err)
+	}
+	for _, stored := range entry.CertificateChain {
+		c, err := x509.ParseCertificate(stored.Content)
+		if err != nil {
+			return id, f.explain(err)
+		}
+		id.certificates = append(id.certificates, c)
+	}
+	return id, nil
+}
+
+// pemIdentity reads two texts. The names are the keys that gave them.
+func (s settings) pemIdentity(keyName, keyText, chainName, chainText string) (id identity, err error) {
+	const reencode = "convert an RSA or EC key with openssl pkcs8 -topk8 -v2 aes-256-cbc"
+	if s.prefix == Kafka && s.get("keystore.password") != "" {
+		return id, s.refuse("keystore.password", "a PEM key store has no password", "remove the key; an encrypted private key needs ssl.key.password")
+	}
+	blocks := pemBlocks(keyText, "PRIVATE KEY")
+	if len(blocks) != 1 {
+		return id, s.refuse(keyName, "there is no PEM private key, or more than one", "give one private key and its certificates")
+	}
+	switch der := blocks[0].Bytes; blocks[0].Type {
+	case "RSA PRIVATE KEY":
+		id.key, err = x509.ParsePKCS1PrivateKey(der)
+	case "EC PRIVATE KEY":
+		id.key, err = x509.ParseECPrivateKey(der)
+	case "ENCRYPTED PRIVATE KEY":
+		password := s.get(s.keyPassword())
+		if id.key, err = decryptKey(der, password); err != nil && (password == "" || err.Error() == "pkcs8: incorrect password") {
+			return id, s.refuse(s.keyPassword(), "the password of the encrypted private key is missing or incorrect", "set this key to its password")
+		}
+	default:
+		id.key, err = x509.ParsePKCS8PrivateKey(der)
+	}
+	if err != nil {
+		return id, s.refuse(keyName, "the private key is damaged, a DSA key, or encrypted with a scheme older than PBES2", reencode)
+	}
+	id.certificates, err = s.pemCertificates(chainName, chainText)
+	return id, err
+}
+
+// decryptKey guards against the library, which panics if the ciphertext or its IV has a wrong length.
+func decryptKey(der []byte, password string) (key any, err error) {
+	defer func() {
+		if recover() != nil {
+			err = errors.New("damaged key")
+		}
+	}()
+	return pkcs8.ParsePKCS8PrivateKey(der, []byte(password))
+}
