@@ -78,7 +78,7 @@ func (f file) explain(err error) error {
 		return f.unusable("has several private keys", "copy one to a new store with keytool -importkeystore -srcalias ALIAS")
 	case says("private key missing"):
 		return f.noKey()
-	case says("not marked as trusted"), says("only certificate bags"):
+	case says("not marked as trusted"), says("only certificate bags"), says("exactly 1 items in the authenticated safe"):
 		return f.unusable("has entries that are not trusted certificates", "make a trust store with keytool -importcert, or give a PEM file")
 	case says("unknown algorithm"):
 		return f.unusable("has a key of an unsupported algorithm such as DSA", "make a key with keytool -genkeypair -keyalg RSA or EC")
