@@ -17,6 +17,9 @@ type Request struct {
 	ClientID string // "" also when null
 	Remote   net.Addr
 	Local    net.Addr
+	// Principal is who the client has proven to be, such as "User:alice". It is empty for
+	// a client that has proven nothing, whom Kafka calls User:ANONYMOUS.
+	Principal string
 
 	Kafka   kmsg.Request
 	Control control.Request
