@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/x509name"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -232,7 +233,7 @@ func (t *Tree) validEntry(a ACL) bool {
 	case "sasl":
 		return t.Access.SASL && isPrincipal(a.ID)
 	case "x509":
-		return t.Access.X509 && isDN(a.ID)
+		return t.Access.X509 && x509name.Valid(a.ID)
 	}
 	return false
 }

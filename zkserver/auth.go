@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
+	"github.com/zkcontroller/zkcontroller/internal/x509name"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -60,7 +61,7 @@ func (c *conn) certificateIdentities() ([]Identity, error) {
 	if len(chains) == 0 {
 		return nil, nil
 	}
-	name, err := distinguishedName(chains[0][0].RawSubject)
+	name, err := x509name.Format(chains[0][0].RawSubject)
 	if err != nil {
 		return nil, err
 	}

@@ -130,7 +130,8 @@ func TestJAASThatCannotBe(t *testing.T) {
 		`Server { a.B required user_a="secret; };`:                           "line 1",
 		`Server { a.B required user_a="secret";`:                             "does not end",
 	} {
-		if _, err := jaasUsers(text, "Server"); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
+		_, err := ParseZooCfg(zooCfg(t, "dataDir=/x\nclientPort=1"), "-Djava.security.auth.login.config="+zooCfg(t, text))
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
 	}
