@@ -23,8 +23,9 @@ const (
 
 // settings gives access to the keys of one prefix, by their names without it.
 type settings struct {
-	prefix string
-	lookup func(key string) (value string, given bool)
+	prefix  string
+	lookup  func(key string) (value string, given bool)
+	decoder Decoder
 }
 
 func (s settings) get(name string) string {
@@ -44,12 +45,18 @@ func (s settings) refuse(name, reason, remedy string) error {
 
 // Client returns a client's configuration from the keys with the prefix Kafka or ZooKeeper.
 // lookup gets full names and reports false for keys that are not set. Every error is an *Error.
-func Client(prefix string, lookup func(key string) (value string, given bool)) (*tls.Config, error) {
-	s, c := settings{prefix, lookup}, &tls.Config{}
+func Client(prefix string, lookup func(key string) (value string, given bool), decoder Decoder) (*tls.Config, error) {
+	s := settings{prefix, lookup, decoder}
+	return s.config(s.setHostCheck)
+}
+
+// config applies the keys that clients and servers share, and then setPeerCheck.
+func (s settings) config(setPeerCheck func(*tls.Config) error) (*tls.Config, error) {
+	c := &tls.Config{}
 	if err := s.refuseUnsupported(); err != nil {
 		return nil, err
 	}
-	for _, set := range []func(*tls.Config) error{s.setVersions, s.setCipherSuites, s.setCertificate, s.setRoots, s.setHostCheck} {
+	for _, set := range []func(*tls.Config) error{s.setVersions, s.setCipherSuites, s.setCertificate, s.setRoots, setPeerCheck} {
 		if err := set(c); err != nil {
 			return nil, err
 		}

@@ -1,4 +1,4 @@
-package stores
+package stores_test
 
 import (
 	"crypto/tls"
@@ -8,7 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
 	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/secure/stores"
 )
 
 const (
@@ -24,7 +26,7 @@ func load(prefix, text string) (*tls.Config, error) {
 		key, value, _ := strings.Cut(setting, "=")
 		values[prefix+key] = value
 	}
-	return Client(prefix, func(key string) (string, bool) { value, ok := values[key]; return value, ok })
+	return stores.Client(prefix, func(key string) (string, bool) { value, ok := values[key]; return value, ok }, javastores.Decoder{})
 }
 
 func oneLine(t *testing.T, name string) string {
@@ -48,7 +50,7 @@ func TestStoresOfKeytoolAndOpenSSL(t *testing.T) {
 			";truststore.certificates=" + oneLine(t, "ca.pem"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, err := load(Kafka, text)
+			c, err := load(stores.Kafka, text)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -70,7 +72,7 @@ func TestGeneratedStoresWithZooKeeperKeys(t *testing.T) {
 	ca := securetest.NewAuthority(t)
 	id := ca.Issue(t, "alice")
 	for _, format := range []string{securetest.PEM, securetest.PKCS12, securetest.JKS} {
-		c, err := load(ZooKeeper, "keystore.password="+securetest.Password+";keystore.location="+id.KeyStore(t, format)+
+		c, err := load(stores.ZooKeeper, "keystore.password="+securetest.Password+";keystore.location="+id.KeyStore(t, format)+
 			";truststore.password="+securetest.Password+";truststore.location="+ca.TrustStore(t, format))
 		if err != nil || !c.RootCAs.Equal(ca.Pool()) || !c.Certificates[0].Leaf.Equal(id.Leaf) {
 			t.Errorf("%s was not read back: %v", format, err)
@@ -103,11 +105,20 @@ func TestRefusals(t *testing.T) {
 		{"host check", "endpoint.identification.algorithm=x", "endpoint.identification.algorithm", "https"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			_, err := load(Kafka, tc.text)
-			e, ok := errors.AsType[*Error](err)
-			if !ok || e.Key != Kafka+tc.key || !strings.Contains(e.Error(), tc.want) || strings.Contains(e.Error(), "s3cr3t") {
+			_, err := load(stores.Kafka, tc.text)
+			e, ok := errors.AsType[*stores.Error](err)
+			if !ok || e.Key != stores.Kafka+tc.key || !strings.Contains(e.Error(), tc.want) || strings.Contains(e.Error(), "s3cr3t") {
 				t.Errorf("got %v, want %s with %q", err, tc.key, tc.want)
 			}
 		})
+	}
+}
+
+func TestOnlyPlainPEMIsReadWithoutDecoder(t *testing.T) {
+	for name, read := range map[string]bool{"plain.pem": true, "encrypted.pem": false, "keytool.jks": false, "keytool.p12": false} {
+		_, err := stores.Client(stores.Kafka, func(key string) (string, bool) { return "testdata/" + name, key == "ssl.keystore.location" }, nil)
+		if (err == nil) != read || err != nil && !strings.Contains(err.Error(), "only the zkcontroller command") {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }

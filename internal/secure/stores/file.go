@@ -11,10 +11,6 @@ import (
 	"os"
 	"regexp"
 	"strings"
-
-	"github.com/pavlo-v-chernykh/keystore-go/v4"
-	"golang.org/x/text/encoding/charmap"
-	"software.sslmate.com/src/go-pkcs12"
 )
 
 const (
@@ -22,20 +18,12 @@ const (
 	maxStoreSize = 16 << 20
 )
 
-type format int
-
-const (
-	formatPEM format = iota
-	formatPKCS12
-	formatJKS
-)
-
 // file is the contents of a store.
 type file struct {
 	settings
 	kind           string // keystore or truststore
 	path, password string
-	format         format
+	isPEM          bool
 	data           []byte
 }
 
@@ -49,14 +37,12 @@ func (s settings) open(kind string) (file, error) {
 	switch {
 	case err != nil:
 		return f, s.refuse(kind+".location", err.Error(), "give the path of a readable file")
-	case bytes.HasPrefix(f.data, []byte{0xFE, 0xED, 0xFE, 0xED}):
-		f.format = formatJKS
-	case bytes.Contains(f.data, []byte("-----BEGIN ")):
-		f.format = formatPEM
-	case bytes.HasPrefix(f.data, []byte{0x30}):
-		f.format = formatPKCS12
-	default:
+	case !IsJKS(f.data) && bytes.Contains(f.data, []byte("-----BEGIN ")):
+		f.isPEM = true
+	case !IsJKS(f.data) && !bytes.HasPrefix(f.data, []byte{0x30}):
 		return f, f.unusable("is not a key or trust store", convert)
+	case s.decoder == nil:
+		return f, f.unusable("is a PKCS12 or JKS store, which only the zkcontroller command reads", "give a PEM file")
 	}
 	return f, nil
 }
@@ -65,49 +51,25 @@ func (f file) unusable(reason, remedy string) error {
 	return f.refuse(f.kind+".location", f.path+" "+reason, remedy)
 }
 
-// explain translates an error of the libraries, most of which have no type.
+// explain adds the key and the path to an error of the Decoder.
 func (f file) explain(err error) error {
-	says := func(text string) bool { return strings.Contains(err.Error(), text) }
-	switch {
-	case errors.Is(err, pkcs12.ErrIncorrectPassword), says("got invalid digest"):
-		if f.password == "" {
-			return f.refuse(f.kind+".password", f.path+" needs a password", "set this key to the store's password")
-		}
+	switch e, hasRemedy := errors.AsType[*Error](err); {
+	case err == nil:
+		return nil
+	case hasRemedy:
+		return f.unusable(e.Reason, e.Remedy)
+	case errors.Is(err, ErrPassword) && f.password == "":
+		return f.refuse(f.kind+".password", f.path+" needs a password", "set this key to the store's password")
+	case errors.Is(err, ErrPassword):
 		return f.refuse(f.kind+".password", "the password of "+f.path+" is incorrect", "give the store's password")
-	case says("exactly one key bag"):
-		return f.unusable("has several private keys", "copy one to a new store with keytool -importkeystore -srcalias ALIAS")
-	case says("private key missing"):
-		return f.noKey()
-	case says("not marked as trusted"), says("only certificate bags"), says("exactly 1 items in the authenticated safe"):
-		return f.unusable("has entries that are not trusted certificates", "make a trust store with keytool -importcert, or give a PEM file")
-	case says("unknown algorithm"):
-		return f.unusable("has a key of an unsupported algorithm such as DSA", "make a key with keytool -genkeypair -keyalg RSA or EC")
-	case says("asn1:"), says("EOF"):
-		return f.unusable("is damaged or of another format", convert)
+	case errors.Is(err, ErrKeyPassword):
+		remedy := "set this key to the private key's password"
+		if f.prefix == ZooKeeper {
+			remedy = "give the private key the store's password with keytool -keypasswd"
+		}
+		return f.refuse(f.keyPassword(), "the private key in "+f.path+" has another password", remedy)
 	}
-	return f.unusable(fmt.Sprintf("cannot be read (%v)", err), convert)
-}
-
-func (f file) noKey() error {
-	return f.unusable("has no private key", "give the key store, not the trust store")
-}
-
-// loadJKS reads a trust store even without a password, as Java does.
-func (f file) loadJKS() (keystore.KeyStore, error) {
-	store := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
-	err := store.Load(bytes.NewReader(f.data), jksPassword(f.password))
-	if err == nil || f.kind == "truststore" && f.password == "" && err.Error() == "got invalid digest" {
-		return store, nil
-	}
-	return store, f.explain(err)
-}
-
-// jksPassword returns Latin-1, because the library takes each byte for one Java character.
-func jksPassword(password string) []byte {
-	if latin, err := charmap.ISO8859_1.NewEncoder().String(password); err == nil {
-		password = latin
-	}
-	return []byte(password)
+	return f.unusable(err.Error(), convert)
 }
 
 var pemBlock = regexp.MustCompile(`(?s)-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END `)

@@ -8,9 +8,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"slices"
-
-	"github.com/youmark/pkcs8"
-	"software.sslmate.com/src/go-pkcs12"
 )
 
 // identity is a private key and the certificates stored with it, in any order.
@@ -73,16 +70,11 @@ func (s settings) readKeyStore() (identity, error) {
 	switch {
 	case err != nil:
 		return identity{}, err
-	case f.format == formatPEM:
+	case f.isPEM:
 		return s.pemIdentity("keystore.location", string(f.data), "keystore.location", string(f.data))
-	case f.format == formatJKS:
-		return f.jksIdentity()
 	}
-	key, first, others, err := pkcs12.DecodeChain(f.data, f.password)
-	if err != nil {
-		return identity{}, f.explain(err)
-	}
-	return identity{key, append([]*x509.Certificate{first}, others...)}, nil
+	key, certificates, err := s.decoder.KeyStore(f.data, f.password, cmp.Or(s.get(s.keyPassword()), f.password))
+	return identity{key, certificates}, f.explain(err)
 }
 
 // keyPassword returns the name of the key that decrypts a private key. ZooKeeper has no separate one.
@@ -91,37 +83,6 @@ func (s settings) keyPassword() string {
 		return "keystore.password"
 	}
 	return "key.password"
-}
-
-func (f file) jksIdentity() (id identity, err error) {
-	store, err := f.loadJKS()
-	if err != nil {
-		return id, err
-	}
-	aliases := store.Aliases()
-	i := slices.IndexFunc(aliases, store.IsPrivateKeyEntry)
-	if i < 0 {
-		return id, f.noKey()
-	}
-	entry, err := store.GetPrivateKeyEntry(aliases[i], jksPassword(cmp.Or(f.get(f.keyPassword()), f.password)))
-	if err != nil {
-		remedy := "set this key to the private key's password"
-		if f.prefix == ZooKeeper {
-			remedy = "give the private key the store's password with keytool -keypasswd"
-		}
-		return id, f.refuse(f.keyPassword(), "the private key in "+f.path+" has another password", remedy)
-	}
-	if id.key, err = x509.ParsePKCS8PrivateKey(entry.PrivateKey); err != nil {
-		return id, f.explain(err)
-	}
-	for _, stored := range entry.CertificateChain {
-		c, err := x509.ParseCertificate(stored.Content)
-		if err != nil {
-			return id, f.explain(err)
-		}
-		id.certificates = append(id.certificates, c)
-	}
-	return id, nil
 }
 
 // pemIdentity reads two texts. The names are the keys that gave them.
@@ -140,8 +101,10 @@ func (s settings) pemIdentity(keyName, keyText, chainName, chainText string) (id
 	case "EC PRIVATE KEY":
 		id.key, err = x509.ParseECPrivateKey(der)
 	case "ENCRYPTED PRIVATE KEY":
-		password := s.get(s.keyPassword())
-		if id.key, err = decryptKey(der, password); err != nil && (password == "" || err.Error() == "pkcs8: incorrect password") {
+		if s.decoder == nil {
+			return id, s.refuse(keyName, "the private key is encrypted, which only the zkcontroller command reads", "decrypt it with openssl pkey")
+		}
+		if id.key, err = s.decoder.EncryptedKey(der, s.get(s.keyPassword())); errors.Is(err, ErrKeyPassword) {
 			return id, s.refuse(s.keyPassword(), "the password of the encrypted private key is missing or incorrect", "set this key to its password")
 		}
 	default:
@@ -152,14 +115,4 @@ func (s settings) pemIdentity(keyName, keyText, chainName, chainText string) (id
 	}
 	id.certificates, err = s.pemCertificates(chainName, chainText)
 	return id, err
-}
-
-// decryptKey guards against the library, which panics if the ciphertext or its IV has a wrong length.
-func decryptKey(der []byte, password string) (key any, err error) {
-	defer func() {
-		if recover() != nil {
-			err = errors.New("damaged key")
-		}
-	}()
-	return pkcs8.ParsePKCS8PrivateKey(der, []byte(password))
 }

@@ -3,9 +3,6 @@ package stores
 import (
 	"crypto/tls"
 	"crypto/x509"
-
-	"github.com/pavlo-v-chernykh/keystore-go/v4"
-	"software.sslmate.com/src/go-pkcs12"
 )
 
 // setRoots leaves the system's roots in use only if no trust store is given.
@@ -35,41 +32,12 @@ func (s settings) readTrustStore() ([]*x509.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	var roots []*x509.Certificate
-	switch f.format {
-	case formatPEM:
-		roots, err = s.pemCertificates("truststore.location", string(f.data))
-	case formatJKS:
-		roots, err = f.jksRoots()
-	case formatPKCS12:
-		if roots, err = pkcs12.DecodeTrustStore(f.data, f.password); err != nil {
-			err = f.explain(err)
-		}
+	if f.isPEM {
+		return s.pemCertificates("truststore.location", string(f.data))
 	}
+	roots, err := s.decoder.TrustStore(f.data, f.password)
 	if err == nil && len(roots) == 0 {
-		err = f.unusable("has no usable certificate", "add the authority's with keytool -importcert")
+		return nil, f.unusable("has no usable certificate", "add the authority's with keytool -importcert")
 	}
-	return roots, err
-}
-
-// jksRoots returns what Java trusts: certificate entries, and the first certificate of each key.
-// It skips those that Go cannot parse, which copies of Java's cacerts contain.
-func (f file) jksRoots() ([]*x509.Certificate, error) {
-	store, err := f.loadJKS()
-	if err != nil {
-		return nil, err
-	}
-	var roots []*x509.Certificate
-	for _, alias := range store.Aliases() {
-		var trusted keystore.Certificate
-		if entry, err := store.GetTrustedCertificateEntry(alias); err == nil {
-			trusted = entry.Certificate
-		} else if chain, _ := store.GetPrivateKeyEntryCertificateChain(alias); len(chain) > 0 {
-			trusted = chain[0]
-		}
-		if root, err := x509.ParseCertificate(trusted.Content); err == nil {
-			roots = append(roots, root)
-		}
-	}
-	return roots, nil
+	return roots, f.explain(err)
 }
