@@ -13,6 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 // Options configures a Dispatcher. Zero durations mean the defaults.
@@ -24,6 +25,8 @@ type Options struct {
 	// Listener is control.plane.listener.name or inter.broker.listener.name. "" selects
 	// PLAINTEXT, or else a broker's first listener.
 	Listener string
+	// Security holds the credentials for that listener; nil means PLAINTEXT.
+	Security *wire.ClientSecurity
 
 	ConnectTimeout time.Duration // controller.socket.timeout.ms; default 30 s
 	RequestTimeout time.Duration // request.timeout.ms; default 30 s

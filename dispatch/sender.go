@@ -157,7 +157,8 @@ func (s *sender) connect(ctx context.Context) error {
 	if !ok {
 		return fmt.Errorf("the broker has no listener %q", o.Listener)
 	}
-	conn, err := wire.Dial(ctx, addr, wire.DialOptions{ClientID: strconv.Itoa(int(o.ControllerID)), ConnectTimeout: o.ConnectTimeout, Dialer: o.Dialer})
+	conn, err := wire.Dial(ctx, addr, wire.DialOptions{ClientID: strconv.Itoa(int(o.ControllerID)), ConnectTimeout: o.ConnectTimeout,
+		Security: o.Security, Dialer: o.Dialer})
 	if err != nil {
 		return err
 	}

@@ -36,6 +36,9 @@ type DialOptions struct {
 	ClientID       string
 	ConnectTimeout time.Duration // 0: as long as the context allows
 	MaxResponse    int           // bytes of one answer; 0 is 100 MiB
+	// Security makes Dial start TLS and authenticate; nil means PLAINTEXT. A Conn renews a
+	// SASL session itself before its lifetime ends.
+	Security *ClientSecurity
 	// Dialer replaces TCP, for tests and simulation.
 	Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
 }

@@ -1,10 +1,11 @@
 package wire
 
 import (
-	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -14,11 +15,17 @@ import (
 // Envelope wraps the request of an anonymous client, so that a broker can forward it to the
 // controller (KIP-590). A client without an IP address appears as 127.0.0.1.
 func Envelope(req kmsg.Request, clientID string, client net.Addr) *kmsg.EnvelopeRequest {
+	return EnvelopeAs("", req, clientID, client)
+}
+
+// EnvelopeAs is like Envelope for a client with the given Request.Principal.
+func EnvelopeAs(principal string, req kmsg.Request, clientID string, client net.Addr) *kmsg.EnvelopeRequest {
 	c := Conn{clientID: clientID}
 	c.start(req.Key(), req.GetVersion(), req.IsFlexible())
 	e := kmsg.NewPtrEnvelopeRequest()
 	e.RequestData = req.AppendTo(c.head)[4:] // without the frame's size
-	e.RequestPrincipal = anonymous()
+	kind, name, _ := strings.Cut(cmp.Or(principal, anonymous), ":")
+	e.RequestPrincipal = (&kmsg.DefaultPrincipalData{Type: kind, Name: name}).AppendTo(nil)
 	e.ClientHostAddress = []byte{127, 0, 0, 1}
 	if tcp, ok := client.(*net.TCPAddr); ok && tcp.IP != nil {
 		e.ClientHostAddress = tcp.AddrPort().Addr().Unmap().AsSlice()
@@ -26,9 +33,22 @@ func Envelope(req kmsg.Request, clientID string, client net.Addr) *kmsg.Envelope
 	return e
 }
 
-// anonymous returns the serialized principal User:ANONYMOUS.
-func anonymous() []byte {
-	return (&kmsg.DefaultPrincipalData{Type: "User", Name: "ANONYMOUS"}).AppendTo(nil)
+const anonymous = "User:ANONYMOUS"
+
+const principalDeserializationFailure kafka.ErrorCode = 97
+
+// forwardedPrincipal decodes the principal of an Envelope into a Request.Principal.
+func forwardedPrincipal(data []byte) (principal string, ok bool) {
+	d := &reader{b: data, flexible: true}
+	version := d.int16()
+	kind, _ := d.nullable()
+	name, _ := d.nullable()
+	d.int8() // whether the client used a delegation token
+	d.tags()
+	if principal = kind + ":" + name; principal == anonymous {
+		principal = ""
+	}
+	return principal, d.err == nil && version == 0 && kind != "" && !strings.Contains(kind, ":")
 }
 
 // OpenEnvelope returns the response to req that e contains. An error of the envelope itself is
@@ -62,12 +82,20 @@ func Forwardable(key int16) bool {
 // unwrap replaces the Envelope in r by the request that it contains, and returns that one's header.
 func (s *Server) unwrap(r *Request) (header, kafka.ErrorCode) {
 	e := r.Kafka.(*kmsg.EnvelopeRequest)
-	if !bytes.Equal(e.RequestPrincipal, anonymous()) {
+	principal, ok := forwardedPrincipal(e.RequestPrincipal)
+	if !ok {
+		return header{}, principalDeserializationFailure
+	}
+	if principal != "" && !s.o.EnvelopePrincipals {
 		s.o.Log.WithField("remote", r.Remote.String()).
 			Warn("refused a request that a broker forwarded for an authenticated client: there is no authorizer here; let a real broker be the controller")
 		return header{}, kafka.ClusterAuthorizationFailed
 	}
-	r.Forwarded = true
+	if n := len(e.ClientHostAddress); n != net.IPv4len && n != net.IPv6len {
+		return header{}, kafka.InvalidRequest
+	}
+	r.Forwarded, r.Forwarder, r.ForwarderAddr = true, r.Principal, r.Remote
+	r.Principal, r.Remote = principal, &net.TCPAddr{IP: e.ClientHostAddress}
 	frame := e.RequestData
 	d := &reader{b: frame}
 	key, version := d.int16(), d.int16()

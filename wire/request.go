@@ -27,6 +27,11 @@ type Request struct {
 	// Forwarded reports whether a broker sent the request in an Envelope. To refuse the Envelope
 	// itself, reply with a *kmsg.EnvelopeResponse.
 	Forwarded bool
+	// Forwarder and ForwarderAddr are the principal and address of the Envelope's sender.
+	// Principal and Remote are then the client's, as the sender claims them: they deserve
+	// trust only if the sender has ClusterAction.
+	Forwarder     string
+	ForwarderAddr net.Addr
 
 	body     *[]byte // what Kafka was decoded from; a pointer keeps Request comparable
 	answered atomic.Bool

@@ -40,8 +40,13 @@ type ServerOptions struct {
 	// itself.
 	Table []APIVersion
 	// OpenEnvelopes also offers Envelope (58). The handler gets the Forwardable request inside.
-	// Requests of authenticated clients are refused, because no handler could check their ACLs.
 	OpenEnvelopes bool
+	// EnvelopePrincipals declares that the handler authorizes both Request.Forwarder and
+	// Request.Principal. Without it, the Envelopes of authenticated clients are refused.
+	EnvelopePrincipals bool
+
+	// Security is what clients must prove before the handler gets a request; nil means PLAINTEXT.
+	Security *ServerSecurity
 
 	MaxFrame int // bytes of one request, default 100 MiB; only Produce and control requests may exceed 16 MiB
 	// Room limits the memory of unanswered Produce requests; nil means no limit. Servers may

@@ -1,0 +1,72 @@
+package wire
+
+import (
+	"crypto/tls"
+	"sync/atomic"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/principal"
+	"github.com/zkcontroller/zkcontroller/internal/sasl"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// ServerSecurity holds the TLS and SASL settings of a listener. It may be copied.
+type ServerSecurity struct {
+	// TLS, if not nil, is required of every client. Without Mechanisms, a verified client
+	// certificate determines the principal.
+	TLS   *tls.Config
+	Rules *principal.Rules // ssl.principal.mapping.rules; nil means DEFAULT
+
+	// Mechanisms, if not empty, makes SASL mandatory. The server then offers and answers
+	// SaslHandshake and SaslAuthenticate itself.
+	Mechanisms   []sasl.Mechanism
+	SCRAMUsers   sasl.SCRAMUsers // nil means that there are none
+	FailureDelay time.Duration   // connection.failed.authentication.delay.ms; 0 means none
+	MaxFrame     int             // sasl.server.max.receive.size; default 524288
+
+	// Counters, if not nil, counts the outcomes. Servers may share one.
+	Counters *AuthCounters
+}
+
+// AuthCounters counts authentications, with TLS or SASL. The comments name Kafka's metrics.
+type AuthCounters struct {
+	Successful atomic.Uint64 // successful-authentication-total plus successful-reauthentication-total
+	Failed     atomic.Uint64 // failed-authentication-total plus failed-reauthentication-total
+	Expired    atomic.Uint64 // expired-connections-killed-count
+}
+
+// ClientSecurity holds the TLS and SASL settings of a client.
+type ClientSecurity struct {
+	TLS  *tls.Config // nil means no TLS
+	SASL *sasl.Login // nil means no SASL
+	// Rules is how servers are expected to map the client certificate. Only messages use it.
+	Rules *principal.Rules
+}
+
+// Protocol returns the listener's security protocol. s may be nil.
+func (s *ServerSecurity) Protocol() kafka.SecurityProtocol {
+	return protocol(s != nil && s.TLS != nil, s != nil && len(s.Mechanisms) > 0)
+}
+
+// Protocol returns the client's security protocol. s may be nil.
+func (s *ClientSecurity) Protocol() kafka.SecurityProtocol {
+	return protocol(s != nil && s.TLS != nil, s != nil && s.SASL != nil)
+}
+
+func protocol(withTLS, withSASL bool) kafka.SecurityProtocol {
+	switch {
+	case withTLS && withSASL:
+		return kafka.SASLSSL
+	case withTLS:
+		return kafka.SSL
+	case withSASL:
+		return kafka.SASLPlaintext
+	}
+	return kafka.Plaintext
+}
+
+// AuthError reports that SASL failed for a reason that retrying does not cure.
+type AuthError struct{ Cause, Remedy string }
+
+// Error returns the cause and the remedy.
+func (e *AuthError) Error() string { return e.Cause + "; " + e.Remedy }
