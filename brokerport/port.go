@@ -19,6 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/accounts"
+	"github.com/zkcontroller/zkcontroller/internal/authorizer"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -66,6 +67,8 @@ type Options struct {
 	// Controller answers requests for the controller if this process is a candidate. If it is nil,
 	// they get NOT_CONTROLLER.
 	Controller *endpoint.Endpoint
+	// Authorizer checks every request. If it is nil, everything is allowed. Controller needs one, too.
+	Authorizer *authorizer.Authorizer
 	// Unpacking limits the memory for decompression. If it is nil, the port has a limit of its own.
 	Unpacking *Unpacking
 	Log       logrus.FieldLogger

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/authorizer"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -78,6 +79,8 @@ type Options struct {
 	Relay *Relay
 	// Accounts serves users, client quotas and delegation tokens. If it is nil, they are not served.
 	Accounts Accounts
+	// Authorizer checks every request and serves those about ACLs. If it is nil, everything is allowed.
+	Authorizer *authorizer.Authorizer
 	// Hooks may be nil. As a pointer it keeps Options comparable.
 	Hooks *Hooks
 	Log   logrus.FieldLogger
