@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/kraft/password"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -117,18 +118,11 @@ func (im *Image) setConfig(r configRecord) {
 	switch about := aboutConfig(r.ResourceType, r.ResourceName); {
 	case r.Value == nil:
 		delete(im.entities[about], r.Name)
-	case survey.SecretKey(r.Name) || isPassword(r.Name):
+	case survey.SecretKey(r.Name) || password.IsKey(r.Name):
 		im.set(about, r.Name, secret(*r.Value))
 	default:
 		im.set(about, r.Name, *r.Value)
 	}
-}
-
-// isPassword reports whether Kafka encrypts the key's value in ZooKeeper.
-func isPassword(key string) bool {
-	return slices.ContainsFunc([]string{"ssl.key.password", "ssl.keystore.password", "ssl.truststore.password",
-		"ssl.keystore.key", "ssl.keystore.certificate.chain", "ssl.truststore.certificates", "sasl.jaas.config"},
-		func(suffix string) bool { return strings.HasSuffix(key, suffix) })
 }
 
 func aboutQuota(entity []quotaEntity) string {

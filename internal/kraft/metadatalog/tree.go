@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/kraft/password"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -101,7 +102,7 @@ var passwordLength = regexp.MustCompile(`(?:^|,)passwordLength:(\d{1,9})(?:,|$)`
 func (im *Image) addConfigs(z survey.Znode, resource int8, name string) error {
 	config, err := zkpaths.DecodeConfig(z.Path, z.Data)
 	for key, value := range config {
-		if m := passwordLength.FindStringSubmatch(value); m != nil && isPassword(key) {
+		if m := passwordLength.FindStringSubmatch(value); m != nil && password.IsKey(key) {
 			length, _ := strconv.Atoi(m[1])
 			im.set(aboutConfig(resource, name), key, encodedPassword(length))
 		} else {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/zkcontroller/zkcontroller/internal/kraft/password"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -92,8 +93,8 @@ func findValueTooLong(l *look) {
 			continue
 		}
 		keys := c.keys(func(key, value string) bool {
-			if p, ok := parsePassword(value); ok && isPassword(key) { // the log gets it decrypted
-				return p.length > maxValue
+			if p, ok := password.Parse(value); ok && password.IsKey(key) { // the log gets it decrypted
+				return p.Length() > maxValue
 			}
 			return len(value) > maxValue
 		})

@@ -1,13 +1,13 @@
 package readiness
 
 import (
-	"encoding/base64"
 	"math"
 	"path"
 	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/kraft/password"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -108,34 +108,12 @@ func findSCRAMMalformed(l *look) {
 }
 
 func validCredential(text string) bool {
-	parts, ok := splitPairs(strings.TrimRight(text, ","), "=")
+	parts, ok := password.SplitPairs(strings.TrimRight(text, ","), "=")
 	for _, name := range []string{"salt", "stored_key", "server_key"} {
 		value, has := parts[name]
-		_, isBase64 := decodeBase64(value)
+		_, isBase64 := password.DecodeBase64(value)
 		ok = ok && has && isBase64
 	}
 	_, err := strconv.ParseInt(parts["iterations"], 10, 32)
 	return ok && err == nil && len(parts) == 4
-}
-
-// splitPairs parses a comma-separated list, and reports whether each item has the separator.
-func splitPairs(text, separator string) (map[string]string, bool) {
-	pairs := map[string]string{}
-	for item := range strings.SplitSeq(text, ",") {
-		name, value, ok := strings.Cut(item, separator)
-		if !ok {
-			return nil, false
-		}
-		pairs[name] = value
-	}
-	return pairs, true
-}
-
-// decodeBase64 follows Java's decoder, which needs no padding and allows no line breaks.
-func decodeBase64(text string) ([]byte, bool) {
-	data, err := base64.StdEncoding.DecodeString(text)
-	if err != nil {
-		data, err = base64.RawStdEncoding.DecodeString(text)
-	}
-	return data, err == nil && !strings.ContainsAny(text, "\r\n")
 }

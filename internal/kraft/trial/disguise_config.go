@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/readiness"
+	"github.com/zkcontroller/zkcontroller/internal/kraft/password"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -34,7 +34,7 @@ var (
 func (d *disguise) configValue(p, key, value string) string {
 	var parts []string
 	switch {
-	case readiness.IsPassword(key):
+	case password.IsKey(key):
 		return d.passwords.replace(p, value)
 	case survey.SecretKey(key) && scalar.MatchString(value):
 		return strings.Repeat("0", len(value))

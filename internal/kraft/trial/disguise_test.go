@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/kraft/password"
 	"github.com/zkcontroller/zkcontroller/internal/kraft/readiness"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -124,8 +125,8 @@ func TestPasswordsDecryptAsTheOriginalsDo(t *testing.T) {
 	} {
 		c.p.madeUp = "made-up"
 		value, got := c.p.replace("/p", c.value), "malformed"
-		if _, ok := readiness.PasswordLength(value); ok {
-			fits, _ := readiness.Decrypts("made-up", value)
+		if encoded, ok := password.Parse(value); ok && encoded.Plausible() {
+			fits, _ := encoded.Try("made-up")
 			got = fmt.Sprintf("fits %v, assumed %d", fits, len(c.p.unverified))
 		}
 		if got != c.want || value == c.value || c.value == good && len(value) != len(good) {

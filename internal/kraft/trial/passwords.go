@@ -1,16 +1,9 @@
 package trial
 
 import (
-	"bytes"
-	"crypto/aes"
-	"crypto/cipher"
-	"crypto/pbkdf2"
-	"crypto/sha512"
-	"encoding/base64"
-	"fmt"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/readiness"
+	"github.com/zkcontroller/zkcontroller/internal/kraft/password"
 )
 
 // passwords replaces encrypted passwords so that the JVM's made-up secret
@@ -26,34 +19,25 @@ type passwords struct {
 
 // replace returns what stands for value, which is from the znode at path.
 func (p *passwords) replace(path, value string) string {
-	length, wellFormed := readiness.PasswordLength(value)
+	encoded, wellFormed := password.Parse(value)
+	wellFormed = wellFormed && encoded.Plausible()
 	if !wellFormed && (!p.redacted || value != "") {
 		return scrambleFields(value)
 	}
 	var fits, tried bool
 	if wellFormed && !p.trust {
-		fits, tried = readiness.Decrypts(p.real, value)
+		fits, tried = encoded.Try(p.real)
 	}
 	if !tried && p.madeUp != "" && !slices.Contains(p.rejected, path) {
 		fits, p.unverified = true, append(p.unverified, path)
 	}
-	return encryptedPassword(p.madeUp, length, fits)
+	return encryptedPassword(p.madeUp, encoded.Length(), fits)
 }
 
 // encryptedPassword returns a random password in Kafka's default encoding. Unless
 // fits is set, decrypting it fails on the padding, as it does with a wrong secret.
 func encryptedPassword(secret string, length int, fits bool) string {
-	const iterations, keyBits = 4096, 128
-	salt, iv := []byte(randomText(256)), []byte(randomText(aes.BlockSize))
-	key, _ := pbkdf2.Key(sha512.New, secret, salt, iterations, keyBits/8) // these sizes are valid
-	block, _ := aes.NewCipher(key)
-	padding := aes.BlockSize - length%aes.BlockSize
-	text := append([]byte(randomText(length)), bytes.Repeat([]byte{byte(padding)}, padding)...)
-	if !fits {
-		text[len(text)-1] = 0
-	}
-	cipher.NewCBCEncrypter(block, iv).CryptBlocks(text, text)
-	b64 := base64.StdEncoding.EncodeToString
-	return fmt.Sprintf("encryptedPassword:%s,keyLength:%d,cipherAlgorithm:AES/CBC/PKCS5Padding,initializationVector:%s,"+
-		"keyFactoryAlgorithm:PBKDF2WithHmacSHA512,salt:%s,iterations:%d,passwordLength:%d", b64(text), keyBits, b64(iv), b64(salt), iterations, length)
+	e := password.Encoder{Secret: secret, Salt: []byte(randomText(256)), BadPadding: !fits}
+	copy(e.IV[:], randomText(len(e.IV)))
+	return e.Encode(randomText(length))
 }
