@@ -57,6 +57,7 @@ var mayImport = []importRule{
 	{"internal/kraft/trial", anythingButCmd, false},
 	{"internal/rehearsal", anythingButCmd, false},
 	{"internal/proposal", []string{"kafka", "zkpaths", "reassign", "internal/placement", "internal/planfile", "internal/rehearsal", "internal/report", "internal/survey"}, false},
+	{"internal/clientconfig", []string{"kafka", "internal/jaas", "internal/propfile", "internal/sasl", "internal/secure", "internal/secure/stores"}, false},
 	{"internal/planfile", []string{"kafka", "zkpaths", "internal/report"}, false},
 	{"internal/secure", nil, false},
 	{"internal/kraft/quorum", nil, false},
