@@ -23,7 +23,7 @@ type Options struct {
 	// what a broker offers in ApiVersions bounds them too.
 	Version kafka.ProtocolVersion
 	// Listener is control.plane.listener.name or inter.broker.listener.name. "" selects
-	// PLAINTEXT, or else a broker's first listener.
+	// the listener named like the protocol of Security, or else a broker's first listener.
 	Listener string
 	// Security holds the credentials for that listener; nil means PLAINTEXT.
 	Security *wire.ClientSecurity
@@ -167,15 +167,20 @@ func (d *Dispatcher) Send(id kafka.BrokerID, r control.Request) {
 
 // address returns a broker's address for control requests, and whether it has one.
 func (d *Dispatcher) address(b kafka.Broker) (string, bool) {
+	e, ok := d.endpoint(b)
+	return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), ok
+}
+
+func (d *Dispatcher) endpoint(b kafka.Broker) (kafka.Endpoint, bool) {
 	name := d.o.Listener
 	if name == "" {
-		name = kafka.Plaintext.String()
+		name = d.o.Security.Protocol().String()
 	}
 	e, ok := b.Endpoint(name)
 	if !ok && d.o.Listener == "" && len(b.Endpoints) > 0 {
 		e, ok = b.Endpoints[0], true
 	}
-	return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), ok
+	return e, ok
 }
 
 // reportInvalid logs, once each, topics that are withheld from brokers.

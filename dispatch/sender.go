@@ -19,10 +19,11 @@ type sender struct {
 	c            *channel
 	conn         *wire.Conn
 	versions     versions
-	skipVersions bool // the broker closes connections on ApiVersions, so it is not asked
-	answered     bool // the current connection answered a control request
-	failing      bool // a failure was logged, and no response came since
-	logged       bool // the first connection was logged
+	skipVersions bool   // the broker closes connections on ApiVersions, so it is not asked
+	answered     bool   // the current connection answered a control request
+	failing      bool   // a failure was logged, and no response came since
+	cause        string // the securityCause of that failure
+	logged       bool   // the first connection was logged
 }
 
 var errVersionsRefused = errors.New("the broker closed the connection on ApiVersions")
@@ -201,9 +202,9 @@ func (s *sender) askVersions(ctx context.Context) error {
 	return err
 }
 
-// failed closes the connection, logs the first failure and pauses. It returns false if
-// ctx ended. A working connection that the broker closed, perhaps as idle, is replaced at
-// once.
+// failed closes the connection, logs the first failure and each new refusal of TLS or SASL,
+// and pauses. It returns false if ctx ended. A working connection that the broker closed,
+// perhaps as idle, is replaced at once.
 func (s *sender) failed(ctx context.Context, err error) bool {
 	again := s.answered && closed(err) || errors.Is(err, errVersionsRefused)
 	if s.conn != nil && s.skipVersions && !s.answered {
@@ -217,13 +218,9 @@ func (s *sender) failed(ctx context.Context, err error) bool {
 	if again {
 		return true
 	}
-	if !s.failing {
-		s.failing = true
-		if closed(err) {
-			err = fmt.Errorf("%w: the broker closed a new connection; unless it is shutting down, its port may expect TLS or SASL: "+
-				"name a PLAINTEXT listener in control.plane.listener.name or inter.broker.listener.name", err)
-		}
-		s.c.log.WithField("error", err).Warn("broker does not answer; the request is sent again until it does or the broker is gone")
+	if cause := securityCause(err); !s.failing || cause != "" && cause != s.cause {
+		s.failing, s.cause = true, cause
+		s.c.log.WithField("error", s.c.explain(err)).Warn("broker does not answer; the request is sent again until it does or the broker is gone")
 	}
 	pause := time.NewTimer(s.c.d.o.RetryPause)
 	defer pause.Stop()

@@ -21,10 +21,16 @@ func newest(key int16) int16 {
 	return -1
 }
 
+// serves reports whether a request is answered. ApiVersions is, however new its version.
+func (s *Server) serves(key, version int16) bool {
+	served, ok := s.table[key]
+	return ok && version >= served.Min && (version <= served.Max || key == keyAPIVersions)
+}
+
 // apiVersions answers ApiVersions by the rules clients count on
 // (spec/control-plane.md §5.2): a version newer than served is answered with a
 // v0 body, error 35 and the range of ApiVersions alone.
-func (s *Server) apiVersions(version int16, req kmsg.Request) kmsg.Response {
+func (s *Server) apiVersions(version int16, req kmsg.Request) *kmsg.ApiVersionsResponse {
 	resp := kmsg.NewPtrApiVersionsResponse()
 	resp.Version = version
 	keys := slices.Sorted(maps.Keys(s.table))

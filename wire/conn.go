@@ -1,18 +1,19 @@
 package wire
 
 import (
-	"bufio"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"net"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/secure"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -21,6 +22,8 @@ const (
 	keyProduce            int16 = 0
 	keyFetch              int16 = 1
 	keyAPIVersions        int16 = 18
+	keySASLHandshake      int16 = 17
+	keySASLAuthenticate   int16 = 36
 	keyEnvelope           int16 = 58
 )
 
@@ -36,8 +39,8 @@ type DialOptions struct {
 	ClientID       string
 	ConnectTimeout time.Duration // 0: as long as the context allows
 	MaxResponse    int           // bytes of one answer; 0 is 100 MiB
-	// Security makes Dial start TLS and authenticate; nil means PLAINTEXT. A Conn renews a
-	// SASL session itself before its lifetime ends.
+	// Security makes Dial start TLS and authenticate; nil means PLAINTEXT. A Conn reconnects
+	// between two requests before the lifetime of its SASL session ends.
 	Security *ClientSecurity
 	// Dialer replaces TCP, for tests and simulation.
 	Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
@@ -47,17 +50,24 @@ type DialOptions struct {
 // Only Close may be called while another method runs. After any error but an
 // answer's own error code the connection is closed and of no more use.
 type Conn struct {
-	nc       net.Conn
-	br       *bufio.Reader
+	stream
 	clientID string
 	max      int
 	corr     int32
 	head     []byte // frame size, header and what is encoded for this receiver alone
 	in       []byte // an answer's bytes, valid until the next request
 	served   int    // requests answered
+
+	addr    string
+	options DialOptions
+	renewAt time.Time // when to replace the stream; zero means never
+
+	mu          sync.Mutex // orders Close and the replacement
+	closed      bool
+	stopRenewal context.CancelFunc
 }
 
-// Dial connects to host:port. The context bounds the connecting only.
+// Dial connects to host:port and authenticates. The context bounds only that.
 func Dial(ctx context.Context, addr string, o DialOptions) (*Conn, error) {
 	if o.ConnectTimeout > 0 {
 		var cancel context.CancelFunc
@@ -72,15 +82,27 @@ func Dial(ctx context.Context, addr string, o DialOptions) (*Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", addr, err)
 	}
-	c := &Conn{nc: nc, br: bufio.NewReaderSize(nc, ioBuffer), clientID: o.ClientID, max: o.MaxResponse}
+	c := &Conn{stream: newStream(nc), addr: addr, options: o, clientID: o.ClientID, max: o.MaxResponse}
 	if c.max <= 0 {
 		c.max = defaultMaxFrame
+	}
+	if err := c.authenticate(ctx); err != nil {
+		c.Close()
+		return nil, fmt.Errorf("connect to %s: %w", addr, err)
 	}
 	return c, nil
 }
 
 // Close closes the connection; a request in flight fails.
-func (c *Conn) Close() error { return c.nc.Close() }
+func (c *Conn) Close() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.closed = true
+	if c.stopRenewal != nil {
+		c.stopRenewal()
+	}
+	return c.nc.Close()
+}
 
 // Served returns how many requests were answered on this connection.
 func (c *Conn) Served() int { return c.served }
@@ -192,13 +214,24 @@ func (c *Conn) start(key, version int16, flexible bool) {
 
 // roundTrip sends c.head and tail as one frame and returns the response body.
 func (c *Conn) roundTrip(ctx context.Context, tail []byte, flexibleHeader bool) ([]byte, error) {
-	stop := context.AfterFunc(ctx, func() { c.nc.Close() })
-	body, err := c.exchange(tail, flexibleHeader)
+	if err := c.renew(ctx); err != nil {
+		return nil, err
+	}
+	return c.interruptible(ctx, func() ([]byte, error) { return c.exchange(tail, flexibleHeader) })
+}
+
+// interruptible runs an exchange. It closes the connection if that fails or ctx ends.
+func (c *Conn) interruptible(ctx context.Context, exchange func() ([]byte, error)) ([]byte, error) {
+	stop := context.AfterFunc(ctx, func() { c.Close() })
+	body, err := exchange()
+	if err != nil {
+		err = c.explainTLS(err)
+	}
 	if !stop() && err == nil {
 		err = ctx.Err() // closed just as the answer came
 	}
 	if err != nil {
-		c.nc.Close()
+		c.Close()
 		if cause := context.Cause(ctx); cause != nil {
 			err = cause
 		}
@@ -212,14 +245,16 @@ func (c *Conn) exchange(tail []byte, flexibleHeader bool) ([]byte, error) {
 	size := len(c.head) - 4 + len(tail)
 	binary.BigEndian.PutUint32(c.head, uint32(size))
 	if len(tail) > 0 {
-		bufs := net.Buffers{c.head, tail}
-		if _, err := bufs.WriteTo(c.nc); err != nil {
+		if err := c.sendPieces(net.Buffers{c.head, tail}); err != nil {
 			return nil, fmt.Errorf("send: %w", err)
 		}
-	} else if _, err := c.nc.Write(c.head); err != nil {
+	} else if err := c.send(c.head); err != nil {
 		return nil, fmt.Errorf("send: %w", err)
 	}
 	h, err := c.br.Peek(8)
+	if c.served == 0 && c.encrypted == nil && len(h) >= 2 && h[0] == 0x15 && h[1] == 3 { // a TLS alert
+		return nil, &secure.Error{Cause: "the server expects TLS on this port", Remedy: "use the security protocol SSL or SASL_SSL", Err: err}
+	}
 	if err != nil {
 		return nil, fmt.Errorf("await the answer: %w", err)
 	}
@@ -277,10 +312,12 @@ type Versions map[int16]kafka.VersionRange
 
 // APIVersions returns the versions that the server offers. It asks with version 3, and
 // falls back to an older one if necessary.
-func (c *Conn) APIVersions(ctx context.Context) (Versions, error) {
+func (c *Conn) APIVersions(ctx context.Context) (Versions, error) { return c.apiVersions(ctx, 3) }
+
+func (c *Conn) apiVersions(ctx context.Context, version int16) (Versions, error) {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.ClientSoftwareName, req.ClientSoftwareVersion = "zkcontroller", "1"
-	for version := int16(3); ; {
+	for {
 		req.Version = version
 		c.start(keyAPIVersions, version, version >= 3)
 		c.head = req.AppendTo(c.head)

@@ -8,6 +8,10 @@
 // A connection's requests are handled one at a time and answered in order. Malformed
 // input affects only its own connection.
 //
+// With [ServerSecurity], a connection passes TLS and SASL before any of its requests reaches
+// the handler, which finds the result in Request.Principal. With [ClientSecurity], [Dial]
+// does the client's part (spec/security.md §3, §4).
+//
 // The UpdateMetadata requests of a batch differ only in their header, so the rest is
 // encoded once ([AppendMetadata]). With [Shared], the brokers of one process also decode
 // it once and receive the same object, which none of them may modify.

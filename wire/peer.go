@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"bufio"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -20,9 +19,9 @@ import (
 // peer is the server's side of one connection; its methods run on the
 // connection's goroutine.
 type peer struct {
+	stream
+	session
 	s        *Server
-	nc       net.Conn
-	br       *bufio.Reader
 	in       []byte // buffer for a control request's frame
 	out      []byte // buffer for a response
 	reserved int64  // bytes that the current request holds in taken
@@ -46,17 +45,20 @@ type clientError struct {
 
 func (c *clientError) Error() string { return c.reason }
 
+// mistake returns a clientError that concerns no particular request. detail may be nil.
+func mistake(reason string, detail error) error { return &clientError{reason, -1, -1, detail} }
+
 var errHangup = errors.New("the handler closed the connection")
 
 func (s *Server) newPeer(nc net.Conn) *peer {
-	return &peer{s: s, nc: nc, br: bufio.NewReaderSize(nc, ioBuffer)}
+	return &peer{s: s, stream: newStream(nc)}
 }
 
 // serve handles one request after the other until the connection ends.
 func (p *peer) serve(server context.Context) {
 	ctx, cancel := context.WithCancel(server)
 	defer cancel()
-	var err error
+	err := p.authenticate(ctx)
 	for err == nil {
 		err = p.serveOne(ctx, server)
 	}
@@ -91,13 +93,16 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 	if err != nil {
 		return err
 	}
-	r := &Request{Remote: p.nc.RemoteAddr(), Local: p.nc.LocalAddr(), answer: make(chan answer, 1)}
+	r := &Request{Remote: p.nc.RemoteAddr(), Local: p.nc.LocalAddr(), Principal: p.principal, answer: make(chan answer, 1)}
 	h, err := p.s.parse(frame, r)
 	if err != nil {
 		return &clientError{"a request cannot be read", h.key, h.version, err}
 	}
 	if h.key == keyAPIVersions {
 		return p.write(h, answer{kafka: p.s.apiVersions(h.version, r.Kafka)})
+	}
+	if (h.key == keySASLHandshake || h.key == keySASLAuthenticate) && p.s.o.Security != nil {
+		return p.lateSASL(ctx, h, r.Kafka)
 	}
 	var forwarded header
 	enveloped := h.key == keyEnvelope && p.s.o.OpenEnvelopes
@@ -177,13 +182,15 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 	size := int64(int32(binary.BigEndian.Uint32(b)))
 	key, version := int16(binary.BigEndian.Uint16(b[4:])), int16(binary.BigEndian.Uint16(b[6:]))
 	if limit := o.maxSize(key); size < 8 || size > limit {
-		if b[0] == 0x16 && b[1] == 3 { // a handshake record of any version of TLS
-			return nil, &clientError{"a TLS client connected to a port without TLS; set its security.protocol to PLAINTEXT", -1, -1, nil}
+		if looksLikeTLS(b) && p.encrypted == nil {
+			return nil, p.s.unexpectedTLS()
 		}
 		return nil, &clientError{"not a Kafka request", -1, -1, fmt.Errorf("a size of %d bytes is outside 8 to %d", size, limit)}
 	}
-	served, ok := p.s.table[key]
-	if !ok || version < served.Min || version > served.Max && key != keyAPIVersions {
+	if err := p.checkSession(key); err != nil {
+		return nil, err
+	}
+	if !p.s.serves(key, version) {
 		return nil, &clientError{"the request is not served here", key, version, nil}
 	}
 	p.br.Discard(4)
@@ -361,7 +368,7 @@ func (p *peer) write(h header, a answer) error {
 	}
 	binary.BigEndian.PutUint32(out, uint32(size-4))
 	p.nc.SetWriteDeadline(time.Now().Add(p.s.o.WriteTimeout))
-	if _, err := bufs.WriteTo(p.nc); err != nil {
+	if err := p.sendPieces(bufs); err != nil {
 		return fmt.Errorf("answer: %w", err)
 	}
 	return nil

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"sync/atomic"
 	"time"
 
@@ -11,14 +12,16 @@ import (
 )
 
 // ServerSecurity holds the TLS and SASL settings of a listener. It may be copied.
+//
+// A server that has one offers and answers SaslHandshake and SaslAuthenticate itself. The zero
+// value is a PLAINTEXT listener that, like Kafka's, answers them with ILLEGAL_SASL_STATE.
 type ServerSecurity struct {
 	// TLS, if not nil, is required of every client. Without Mechanisms, a verified client
 	// certificate determines the principal.
 	TLS   *tls.Config
 	Rules *principal.Rules // ssl.principal.mapping.rules; nil means DEFAULT
 
-	// Mechanisms, if not empty, makes SASL mandatory. The server then offers and answers
-	// SaslHandshake and SaslAuthenticate itself.
+	// Mechanisms, if not empty, makes SASL mandatory.
 	Mechanisms   []sasl.Mechanism
 	SCRAMUsers   sasl.SCRAMUsers // nil means that there are none
 	FailureDelay time.Duration   // connection.failed.authentication.delay.ms; 0 means none
@@ -26,6 +29,21 @@ type ServerSecurity struct {
 
 	// Counters, if not nil, counts the outcomes. Servers may share one.
 	Counters *AuthCounters
+}
+
+const (
+	defaultSASLFrame    = 512 << 10
+	maxSASLAuthenticate = 2
+)
+
+func (s ServerSecurity) withDefaults() *ServerSecurity {
+	if s.MaxFrame <= 0 {
+		s.MaxFrame = defaultSASLFrame
+	}
+	if s.Counters == nil {
+		s.Counters = new(AuthCounters)
+	}
+	return &s
 }
 
 // AuthCounters counts authentications, with TLS or SASL. The comments name Kafka's metrics.
@@ -70,3 +88,20 @@ type AuthError struct{ Cause, Remedy string }
 
 // Error returns the cause and the remedy.
 func (e *AuthError) Error() string { return e.Cause + "; " + e.Remedy }
+
+// Principal returns the principal that servers are expected to give the client. s may be nil.
+// A listener that asks for no certificate makes it User:ANONYMOUS nevertheless.
+func (s *ClientSecurity) Principal() string {
+	switch {
+	case s == nil:
+	case s.SASL != nil:
+		return "User:" + s.SASL.User()
+	case s.TLS != nil && len(s.TLS.Certificates) > 0 && len(s.TLS.Certificates[0].Certificate) > 0:
+		if leaf, err := x509.ParseCertificate(s.TLS.Certificates[0].Certificate[0]); err == nil {
+			if name, err := certificatePrincipal(leaf, s.Rules); err == nil {
+				return name
+			}
+		}
+	}
+	return anonymous
+}

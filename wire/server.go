@@ -60,7 +60,7 @@ type ServerOptions struct {
 
 	MaxConnections int           // more are closed at once; default unlimited
 	IdleTimeout    time.Duration // between requests; default none
-	ReadTimeout    time.Duration // for the rest of a request whose size was read; default 30 s
+	ReadTimeout    time.Duration // for the rest of a request whose size was read, and for authentication; default 30 s
 	WriteTimeout   time.Duration // for one answer; default 30 s
 
 	Log logrus.FieldLogger
@@ -79,6 +79,9 @@ func (o ServerOptions) withDefaults() ServerOptions {
 	}
 	if o.MaxConnections <= 0 {
 		o.MaxConnections = math.MaxInt32
+	}
+	if o.Security != nil {
+		o.Security = o.Security.withDefaults()
 	}
 	if o.Large == nil {
 		o.Large = o.Shared.room()
@@ -111,6 +114,10 @@ type Server struct {
 func Serve(ln net.Listener, h Handler, o ServerOptions) *Server {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Server{o: o.withDefaults(), handler: h, ln: ln, cancel: cancel, conns: map[net.Conn]struct{}{}, table: map[int16]kafka.VersionRange{}}
+	if o.Security != nil {
+		s.table[keySASLHandshake] = kafka.VersionRange{Max: 1}
+		s.table[keySASLAuthenticate] = kafka.VersionRange{Max: maxSASLAuthenticate}
+	}
 	for _, v := range o.Table {
 		if v.Max = min(v.Max, newest(v.Key)); v.Min <= v.Max {
 			s.table[v.Key] = v.VersionRange

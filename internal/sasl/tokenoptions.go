@@ -58,7 +58,7 @@ func TokenLogin(options map[string]string) (*Login, error) {
 }
 
 // extension matches a key and its value in a client's first message (RFC 7628 §3.1).
-var extension = regexp.MustCompile(`^[A-Za-z]+=[\x20-\x7e\t\r\n]+$`)
+var extension = regexp.MustCompile(`^` + pair + `$`)
 
 func loginClaims(options map[string]string) (claims map[string]any, extensions map[string]string, err error) {
 	claims, extensions = map[string]any{}, map[string]string{}
