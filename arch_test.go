@@ -48,7 +48,8 @@ var mayImport = []importRule{
 	{"brokerport", []string{"kafka", "control", "events", "zkpaths", "brokers", "wire", "endpoint", "internal/apiversions", "internal/keys", "internal/accounts", "internal/refusal", "internal/znodes", "internal/access", "internal/authorizer"}, false},
 	{"zkwire", nil, false},
 	{"internal/keys", []string{"kafka"}, false}, // pure but for its lazily built tables
-	{"config", []string{"kafka", "internal/keys", "internal/metaproperties", "internal/propfile"}, false},
+	{"config", []string{"kafka", "internal/configproviders", "internal/keys", "internal/metaproperties", "internal/propfile"}, false},
+	{"internal/configproviders", []string{"internal/propfile"}, false},
 	{"internal/propfile", nil, false},
 	{"sim", anythingButCmd, false},
 	{"assembly", anythingButCmd, false},
@@ -60,6 +61,7 @@ var mayImport = []importRule{
 	{"internal/clientconfig", []string{"kafka", "internal/jaas", "internal/propfile", "internal/sasl", "internal/secure", "internal/secure/stores"}, false},
 	{"internal/planfile", []string{"kafka", "zkpaths", "internal/report"}, false},
 	{"internal/secure", nil, false},
+	{"internal/nodesecurity", []string{"kafka", "wire", "internal/jaas", "internal/keys", "internal/principal", "internal/sasl", "internal/secure", "internal/secure/stores"}, false},
 	{"internal/kraft/quorum", nil, false},
 	{"internal/kraft/metadatalog", []string{"kafka", "zkpaths", "brokers/commitlog", "internal/kraft/password", "internal/survey"}, false},
 	{"internal/kraft/password", nil, true},

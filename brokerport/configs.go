@@ -250,7 +250,7 @@ func brokerConfig(name string, layers []configLayer) kmsg.DescribeConfigsRespons
 	known, ok := keys.OfKafka(name)
 	c := kmsg.NewDescribeConfigsResponseResourceConfig()
 	c.Name, c.ConfigType, c.ReadOnly = name, kmsg.ConfigType(known.Type), !known.Is(keys.Listed|keys.Dynamic) && !known.Is(keys.Fixed)
-	c.IsSensitive = !ok || known.Secret()
+	c.IsSensitive = !ok || known.Type == 0 || known.Secret()
 	c.Source, c.IsDefault = kmsg.ConfigSourceDefaultConfig, true
 	c.ConfigSynonyms = synonyms(name, layers)
 	if len(c.ConfigSynonyms) > 0 {

@@ -46,6 +46,7 @@ type Config struct {
 	ZKBatch                int                // zkc.zk.batch: writes per ZooKeeper transaction; 0 is the built-in limit, 1 Kafka's order
 	settings               map[string]Setting // every known key, and the other keys of the file
 	unknown                []string           // see Unknown
+	unresolved             map[string]error   // see Unresolved
 	file                   string             // the file that was read
 }
 

@@ -39,6 +39,10 @@ func readFile(path string) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a valid server.properties: %w; correct the line named", path, err)
 	}
+	// The lines of a private key would be taken for unknown keys, and be printed in a warning.
+	if _, split := values["-----END"]; split {
+		return nil, fmt.Errorf("%s has PEM text that is not part of a value; end each of its lines but the last with a backslash", path)
+	}
 	return values, nil
 }
 

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/spf13/viper"
 
+	"github.com/zkcontroller/zkcontroller/internal/configproviders"
 	"github.com/zkcontroller/zkcontroller/internal/keys"
 )
 
@@ -29,18 +31,19 @@ func Load(src Source) (*Config, error) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(file)) {
 		c.settings[key] = Setting{Key: key, Value: strings.TrimSpace(file[key]), Origin: "file " + src.File}
-		if !hasField(key) && (src.Also == nil || !src.Also(key)) {
+		if !hasField(key) && !strings.HasPrefix(key, configproviders.Key) && (src.Also == nil || !src.Also(key)) {
 			c.unknown = append(c.unknown, key)
 		}
 	}
 	if err := c.merge(src.Flags); err != nil {
 		return nil, err
 	}
+	c.resolveReferences(file)
 	c.computeDefaults()
 	for _, r := range table {
 		s := c.Lookup(r.key)
 		if err := r.store(c, s.Value); err != nil {
-			return nil, s.Refuse(err.Error(), "give "+r.want)
+			return nil, cmp.Or(c.Unresolved(r.key), s.Refuse(err.Error(), "give "+r.want))
 		}
 	}
 	c.derive()

@@ -15,10 +15,14 @@ const (
 
 // Refuse returns a *ValueError about the setting. It does not contain a secret value.
 func (s Setting) Refuse(reason, remedy string) error {
-	if k, _ := keys.Find(s.Key); k.Secret() {
+	return &ValueError{Key: s.Key, Value: s.redacted().Value, Origin: s.Origin, Reason: reason, Remedy: remedy}
+}
+
+func (s Setting) redacted() Setting {
+	if s.Value != "" && keys.Secret(s.Key) {
 		s.Value = hidden
 	}
-	return &ValueError{Key: s.Key, Value: s.Value, Origin: s.Origin, Reason: reason, Remedy: remedy}
+	return s
 }
 
 // Lookup returns a key's value and origin. Unlike Settings it does not hide secrets.
@@ -30,19 +34,24 @@ func (c *Config) Lookup(key string) Setting {
 }
 
 // Settings returns every key that some command acts on, first those that have a
-// field. The password of zkc.zk.digest, the only secret among them, is hidden.
+// field, last those of single listeners. Secrets are hidden.
 func (c *Config) Settings() []Setting {
 	var out []Setting
 	for _, r := range table {
-		s := c.Lookup(r.key)
-		if user, _, ok := strings.Cut(s.Value, ":"); ok && s.Key == digestKey {
+		s := c.Lookup(r.key).redacted()
+		if user, _, ok := strings.Cut(c.ZKDigest, ":"); ok && s.Key == digestKey {
 			s.Value = user + ":" + hidden
 		}
 		out = append(out, s)
 	}
 	for k := range keys.All() {
 		if k.By != 0 && !hasField(k.Name) {
-			out = append(out, c.Lookup(k.Name))
+			out = append(out, c.Lookup(k.Name).redacted())
+		}
+	}
+	for _, name := range c.GivenKeys() {
+		if strings.HasPrefix(name, keys.ListenerPrefix) && !keys.Ignored(name, c.Lookup(name).Value, keys.Everything) {
+			out = append(out, c.Lookup(name).redacted())
 		}
 	}
 	return out

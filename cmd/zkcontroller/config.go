@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -31,7 +32,18 @@ func loadConfigFor(cmd *cobra.Command, parts keys.Parts) (*config.Config, *logru
 	if err := cmp.Or(checkValues(c, parts), checkHonoured(c, parts)); err != nil {
 		return nil, nil, err
 	}
-	warnOfIgnored(cmd, log, ignoredKeys(c, parts))
+	ignored := ignoredKeys(c, parts)
+	if parts&(keys.Run|keys.Brokers) != 0 {
+		security, err := nodeSecurity(c, parts)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, warning := range security.Warnings {
+			log.Warn(warning)
+		}
+		ignored = append(slices.DeleteFunc(ignored, func(name string) bool { return slices.Contains(security.Unused, name) }), security.Unused...)
+	}
+	warnOfIgnored(cmd, log, ignored)
 	return c, log, nil
 }
 
@@ -105,7 +117,7 @@ that would keep a broker from starting.`,
 			return err
 		}
 		warnOfIgnored(cmd, log, ignoredKeys(c, keys.Everything))
-		if err := checkHonoured(c, keys.OneBroker|keys.Port|keys.ZooKeeperClient); err != nil && configFile(cmd) != "" {
+		if err := checkBrokerStart(c); err != nil && configFile(cmd) != "" {
 			log.WithError(err).Warn("a broker would not start with this configuration")
 		}
 		settings := c.Settings()

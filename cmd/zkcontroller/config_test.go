@@ -50,11 +50,11 @@ func TestConfigurationsThatStopTheStart(t *testing.T) {
 		accepted = "no ZooKeeper"
 		dev      = "dev --brokers 0"
 		visible  = "run --listener PLAINTEXT://127.0.0.1:0"
-		acls     = "authorizer.class.name=kafka.security.authorizer.AclAuthorizer"
+		acls     = "authorizer.class.name=com.example.Authorizer"
 		two      = "listeners=IN://127.0.0.1:0,OUT://127.0.0.1:0 listener.security.protocol.map=IN:PLAINTEXT,OUT:PLAINTEXT"
 	)
 	for _, tc := range []struct{ command, settings, want string }{
-		{"broker", acls, `authorizer.class.name="kafka.security.authorizer.AclAuthorizer"`},
+		{"broker", acls, `authorizer.class.name="com.example.Authorizer"`},
 		{"broker --ids 1", acls, "authorizer.class.name="},
 		{dev, acls, "authorizer.class.name="},
 		{visible, acls, "authorizer.class.name="},
@@ -109,7 +109,7 @@ func TestWarningNamesKeysWithoutEffect(t *testing.T) {
 	for _, tc := range []struct{ command, silent, named string }{
 		{"broker", "num.io.threads=8 log.roll.ms=9 log.cleaner.min.compaction.lag.ms=9 min.insync.replicas=2 authorizer.class.name=",
 			"socket.request.max.bytes=9 log.flush.interval.ms=9 log.index.interval.bytes=9 log.segment.delete.delay.ms=9 log.preallocate=true " +
-				"log.local.retention.ms=9 compression.gzip.level=9 log.message.format.version=2.8 delete.topic.enable=false ssl.client.auth=required"},
+				"log.local.retention.ms=9 compression.gzip.level=9 log.message.format.version=2.8 delete.topic.enable=false ssl.keystore.type=PEM"},
 		{"broker --controller", "delete.topic.enable=false", "my.plug.in=1"},
 		{"run", "num.partitions=2", "min.insync.replicas=2 auto.create.topics.enable=false offsets.topic.num.partitions=1 offsets.topic.replication.factor=1"},
 		{"dev --brokers 0", "delete.topic.enable=false", "log.dirs=d broker.id=1"},

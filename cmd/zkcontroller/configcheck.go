@@ -16,13 +16,13 @@ import (
 func checkValues(c *config.Config, parts keys.Parts) error {
 	for _, name := range c.GivenKeys() {
 		k, _ := keys.Find(name)
-		if k.By&parts == 0 {
+		if k.By&parts == 0 || k.Security() { // loadSecurity checks those that a node needs
 			continue
 		}
-		s := c.Lookup(name)
-		if strings.Contains(s.Value, "${") && c.Given("config.providers") {
-			return s.Refuse("config.providers cannot be loaded, so this would be taken literally", "give the value itself, or set "+k.Variables()[0])
+		if err := c.Unresolved(name); err != nil {
+			return err
 		}
+		s := c.Lookup(name)
 		if why := k.Check(s.Value); why != "" {
 			return s.Refuse(why, "correct it, or remove it to get the default")
 		}

@@ -22,7 +22,7 @@ func TestTableSaysWhoActsOnAKey(t *testing.T) {
 	}
 	base := optionsWith(t, "broker.rack", "")
 	for k := range keys.All() {
-		if k.Is(keys.Own) || slices.Contains(notInOptions, k.Name) || k.By == 0 && !k.Is(keys.Listed) {
+		if k.Is(keys.Own) || k.Security() || slices.Contains(notInOptions, k.Name) || k.By == 0 && !k.Is(keys.Listed) {
 			continue
 		}
 		for parts, got := range optionsWith(t, k.Name, unusualValue(k)) {

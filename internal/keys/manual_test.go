@@ -49,6 +49,8 @@ func manual() string {
 		}
 	}
 	b.WriteString("\n### Refused keys\n\nAn empty value and Kafka's default are accepted.\n\n| key | refused by | reason |\n|---|---|---|\n")
+	refusals := maps.Clone(refusals)
+	maps.Copy(refusals, securityRefusals)
 	for _, name := range slices.Sorted(maps.Keys(refusals)) {
 		fmt.Fprintf(&b, "| %s | %s | %s |\n", code(name), partNames(refusals[name].By), refusals[name].Reason)
 	}

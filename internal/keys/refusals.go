@@ -13,13 +13,11 @@ type Refusal struct {
 const realBrokers = "remove the key to accept that, or use Kafka's brokers"
 
 var refusals = map[string]Refusal{
-	"authorizer.class.name":            {Port, "there is no authorizer here, so every client could read, write and delete", realBrokers, nil},
-	"principal.builder.class":          {Port, "Java classes cannot be loaded, so every client would be anonymous", realBrokers, nil},
 	"create.topic.policy.class.name":   {Port, "Java classes cannot be loaded, so every topic would be accepted", realBrokers, nil},
 	"alter.config.policy.class.name":   {Port, "Java classes cannot be loaded, so every change would be accepted", realBrokers, nil},
 	"max.connections.per.ip":           {Port, "a limit of 0 shuts addresses out, but here all could connect", realBrokers, hasZeroLimit},
 	"max.connections.per.ip.overrides": {Port, "a limit of 0 shuts addresses out, but here all could connect", realBrokers, hasZeroLimit},
-	"security.inter.broker.protocol":   {Brokers, "emulated brokers would replicate without TLS or SASL", realBrokers, nil},
+	"security.inter.broker.protocol":   {ManyBrokers | Dev, "the command chooses the listeners of these brokers", "use broker --config without --ids, or dev --secure", nil},
 	"zookeeper.ssl.client.enable": {ZooKeeperClient | Dev, "the connection to ZooKeeper would not be encrypted",
 		"remove the key and give ZooKeeper's plain client port", nil},
 	"zookeeper.set.acl": {Dev, "the znodes of dev are open to every client", "remove the key, or use the commands zookeeper and broker", nil},
@@ -41,12 +39,10 @@ func hasZeroLimit(value string) bool {
 }
 
 // Refused reports whether one of the parts must not start with this value, and why.
-// A key for one listener, listener.name.NAME.KEY, is treated like KEY.
+// A key for one listener, listener.name.NAME[.MECHANISM].KEY, is treated like KEY.
 func Refused(name, value string, parts Parts) (Refusal, bool) {
-	if rest, ok := strings.CutPrefix(name, "listener.name."); ok {
-		_, name, _ = strings.Cut(rest, ".")
-	}
-	r := refusals[name]
+	_, name = Split(name)
+	r, _ := refusalOf(name)
 	if r.By&parts == 0 || isNeutral(name, value) {
 		return Refusal{}, false
 	}
@@ -55,7 +51,14 @@ func Refused(name, value string, parts Parts) (Refusal, bool) {
 
 // isNeutral reports whether a key that could be refused is empty or has its default.
 func isNeutral(name, value string) bool {
-	_, refusable := refusals[name]
+	_, refusable := refusalOf(name)
 	value = strings.TrimSpace(value)
 	return refusable && (value == "" || strings.EqualFold(value, byName()[name].Default))
+}
+
+func refusalOf(name string) (Refusal, bool) {
+	if r, ok := refusals[name]; ok {
+		return r, true
+	}
+	return securityRefusal(name)
 }

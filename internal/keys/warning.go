@@ -8,9 +8,12 @@ import (
 // Ignored reports whether to warn that the parts do not act on a key. Tools are often given a
 // server's file, so they warn only about unknown keys.
 func Ignored(name, value string, parts Parts) bool {
+	if _, key := Split(name); byName()[key].Security() {
+		name = key
+	}
 	k, known := Find(name)
 	if !known {
-		return true
+		return !strings.HasPrefix(name, "config.providers")
 	}
 	return parts != Tools && k.By&parts == 0 && !k.Is(Harmless) && !isNeutral(name, value)
 }

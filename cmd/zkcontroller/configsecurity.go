@@ -1,0 +1,61 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"os"
+
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/jaas"
+	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// nodeSecurity returns the security settings of the controller or brokers that the parts
+// contain. loadConfigFor has already logged their warnings.
+func nodeSecurity(c *config.Config, parts keys.Parts) (*nodesecurity.Settings, error) {
+	src := nodesecurity.Source{Keys: sharedSettings(c, parts), ControllerOnly: parts&keys.Brokers == 0}
+	if parts&(keys.Run|keys.OneBroker) != 0 {
+		for _, l := range c.Listeners {
+			src.Listeners = append(src.Listeners, l.Name)
+		}
+	}
+	if len(src.Listeners) == 0 && !src.ControllerOnly {
+		src.Listeners = []string{kafka.Plaintext.String()}
+	}
+	return loadSecurity(c, src)
+}
+
+// loadSecurity is nodesecurity.Load with the JAAS file of c, all formats of stores,
+// and errors that say where a key was set.
+func loadSecurity(c *config.Config, src nodesecurity.Source) (*nodesecurity.Settings, error) {
+	file := c.Lookup(nodesecurity.JAASFileKey)
+	if file.Value == "" {
+		file = config.Setting{Key: jaas.FileProperty, Value: jaas.Property(os.Getenv("KAFKA_OPTS"), jaas.FileProperty), Origin: "environment KAFKA_OPTS"}
+	}
+	src.JAASFile, src.Decoder = file.Value, javastores.Decoder{}
+	settings, err := nodesecurity.Load(src)
+	switch e, ok := errors.AsType[*nodesecurity.Error](err); {
+	case ok && e.Key == nodesecurity.JAASFileKey:
+		return nil, &config.ValueError{Key: file.Key, Value: file.Value, Origin: file.Origin, Reason: e.Reason, Remedy: e.Remedy}
+	case ok:
+		return nil, cmp.Or(c.Unresolved(e.Key), c.Lookup(e.Key).Refuse(e.Reason, e.Remedy))
+	case err != nil:
+		return nil, err
+	}
+	for _, name := range settings.Used {
+		if err := c.Unresolved(name); err != nil {
+			return nil, err
+		}
+	}
+	return settings, nil
+}
+
+// checkBrokerStart returns the reason why broker --config would not start, or nil.
+func checkBrokerStart(c *config.Config) error {
+	const parts = keys.OneBroker | keys.Port | keys.ZooKeeperClient
+	_, err := nodeSecurity(c, parts)
+	return cmp.Or(checkHonoured(c, parts), err)
+}

@@ -1,0 +1,21 @@
+package config
+
+import "github.com/zkcontroller/zkcontroller/internal/configproviders"
+
+// resolveReferences replaces references such as ${env:NAME} by the providers of the file.
+func (c *Config) resolveReferences(file map[string]string) {
+	c.unresolved = map[string]error{}
+	for _, key := range c.GivenKeys() {
+		s := c.settings[key]
+		value, err := configproviders.Resolve(s.Value, file)
+		if err != nil {
+			c.unresolved[key] = s.Refuse(err.Error(), configproviders.Remedy)
+		}
+		c.settings[key] = Setting{key, value, s.Origin}
+	}
+}
+
+// Unresolved returns a *ValueError if the key's value has a reference, such as ${env:NAME}, that
+// could not be resolved. Load keeps such a value as written, so that a command can
+// share a file whose secrets it neither needs nor may read.
+func (c *Config) Unresolved(key string) error { return c.unresolved[key] }

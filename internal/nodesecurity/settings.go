@@ -1,0 +1,72 @@
+package nodesecurity
+
+import (
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/wire"
+)
+
+// Settings holds the security settings of a node. Nodes may share one, and must not modify it.
+// The methods treat a nil *Settings as PLAINTEXT without an authorizer.
+type Settings struct {
+	// The maps are indexed by listener name in upper case, and omit PLAINTEXT listeners.
+	servers    map[string]*wire.ServerSecurity
+	clients    map[string]*wire.ClientSecurity
+	quorum     *wire.ClientSecurity
+	authorizer *Authorizer
+
+	// InterBrokerListener is inter.broker.listener.name, or else security.inter.broker.protocol.
+	// ControlListener is control.plane.listener.name, or else the same. Both are in upper case.
+	InterBrokerListener, ControlListener string
+
+	Used     []string // keys that were set and read
+	Unused   []string // keys that these listeners do not need, in Kafka or here
+	Warnings []string // to be logged once at the start
+}
+
+// Authorizer holds the settings of Kafka's AclAuthorizer.
+type Authorizer struct {
+	SuperUsers    []string // super.users, each as TYPE:NAME
+	AllowEveryone bool     // allow.everyone.if.no.acl.found
+}
+
+// Server returns the settings of one of Source.Listeners, or nil if it is PLAINTEXT.
+// The result is a copy, in which the caller sets SCRAMUsers and Counters.
+func (s *Settings) Server(listener string) *wire.ServerSecurity {
+	if s == nil || s.servers[strings.ToUpper(listener)] == nil {
+		return nil
+	}
+	return new(*s.servers[strings.ToUpper(listener)])
+}
+
+// InterBroker returns how a broker connects to InterBrokerListener, or nil for PLAINTEXT.
+func (s *Settings) InterBroker() *wire.ClientSecurity {
+	if s == nil {
+		return nil
+	}
+	return s.clients[s.InterBrokerListener]
+}
+
+// Control returns how the node connects to ControlListener, or nil for PLAINTEXT.
+func (s *Settings) Control() *wire.ClientSecurity {
+	if s == nil {
+		return nil
+	}
+	return s.clients[s.ControlListener]
+}
+
+// Quorum returns how a broker connects to the first of controller.listener.names, or nil for PLAINTEXT.
+func (s *Settings) Quorum() *wire.ClientSecurity {
+	if s == nil {
+		return nil
+	}
+	return s.quorum
+}
+
+// Authorizer returns the authorizer's settings, or nil if everybody may do everything.
+func (s *Settings) Authorizer() *Authorizer {
+	if s == nil {
+		return nil
+	}
+	return s.authorizer
+}
