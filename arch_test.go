@@ -71,7 +71,7 @@ var mayImport = []importRule{
 	{"internal/refusal", []string{"kafka", "events"}, true},
 	{"internal/topicplan", []string{"kafka", "zkpaths", "events", "reassign", "internal/refusal"}, true},
 	{"internal/znodes", []string{"kafka", "zkpaths", "internal/refusal", "internal/topicplan"}, false},
-	{"internal/accounts", []string{"kafka", "zkpaths", "internal/refusal", "internal/znodes"}, false},
+	{"internal/accounts", []string{"kafka", "zkpaths", "internal/configchanges", "internal/refusal", "internal/znodes"}, false},
 	{"internal/acls", nil, true},
 	{"internal/authorizer", []string{"kafka", "zkpaths", "internal/acls", "internal/configchanges", "internal/refusal", "internal/znodes"}, false},
 	{"internal/access", []string{"kafka", "control", "events", "wire", "internal/acls", "internal/authorizer", "internal/refusal"}, false},

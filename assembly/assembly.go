@@ -33,7 +33,7 @@ type (
 	Kind = cluster.Kind
 	// LeadershipChange is a change of a leader or an ISR that the controller decided.
 	LeadershipChange = cluster.LeadershipChange
-	// Listener is a PLAINTEXT port of a controller.
+	// Listener is a port of a controller.
 	Listener = cluster.Listener
 	// Memory is a network inside this process.
 	Memory = cluster.Memory

@@ -20,7 +20,7 @@ import (
 
 // adminPort serves the metrics, probes and events of this process and, if it has brokers, POST /fault.
 func adminPort(address string, shown cluster.Shown, log logrus.FieldLogger) (net.Addr, func(), error) {
-	var all multiCollector
+	all := multiCollector{securityMetrics{shown}}
 	p := probes{live: func(context.Context) error { return nil }}
 	var m *controllerMetrics
 	if shown.Controller != nil {

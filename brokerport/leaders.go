@@ -23,6 +23,8 @@ type LeadersOptions struct {
 	Listener string                // inter.broker.listener.name
 	// Timeout limits a request beyond the leader's own wait (replica.socket.timeout.ms). 0 means 30 s.
 	Timeout time.Duration
+	// Security holds the credentials for Listener; nil means PLAINTEXT.
+	Security *wire.ClientSecurity
 	// Dialer, if set, replaces TCP.
 	Dialer func(ctx context.Context, network, address string) (net.Conn, error)
 }
@@ -83,7 +85,7 @@ func (l *Leaders) take(ctx context.Context, leader kafka.Broker) (*leaderLink, e
 	if link, err := l.reuse(leader.ID, address); link != nil || err != nil {
 		return link, err
 	}
-	conn, err := wire.Dial(ctx, address, wire.DialOptions{ClientID: "broker-" + strconv.Itoa(int(l.o.Self)) + "-fetcher", Dialer: l.o.Dialer})
+	conn, err := wire.Dial(ctx, address, wire.DialOptions{ClientID: "broker-" + strconv.Itoa(int(l.o.Self)) + "-fetcher", Dialer: l.o.Dialer, Security: l.o.Security})
 	if err != nil {
 		return nil, fmt.Errorf("reach leader %d: %w", leader.ID, err)
 	}

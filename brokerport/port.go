@@ -62,6 +62,8 @@ type Options struct {
 	Quorum Quorum
 	// Dialer, if set, replaces TCP for connections to other brokers.
 	Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
+	// InterBroker holds the credentials for the inter-broker listener; nil means PLAINTEXT.
+	InterBroker *wire.ClientSecurity
 	// ClusterID returns /cluster/id, or "" while it is unknown.
 	ClusterID func(context.Context) string
 	// Controller answers requests for the controller if this process is a candidate. If it is nil,
@@ -95,6 +97,7 @@ type Port struct {
 	unpacking    *Unpacking
 
 	dialer               func(ctx context.Context, network, addr string) (net.Conn, error)
+	interBroker          *wire.ClientSecurity
 	warnedOfTransactions atomic.Bool
 
 	fetchMaxBytes int // fetch.max.bytes, which only the first batch may exceed
@@ -129,7 +132,7 @@ func New(o Options) (*Port, error) {
 	if p.unpacking = o.Unpacking; p.unpacking == nil {
 		p.unpacking = NewUnpacking()
 	}
-	p.accounts, p.dialer = accounts.New(o.Store), o.Dialer
+	p.accounts, p.dialer, p.interBroker = accounts.New(o.Store), o.Dialer, o.InterBroker
 	p.toController, p.producers = o.ToController, NewProducerIDs(p.producerBlock)
 	p.quorum = o.Quorum
 	p.served = p.serves()

@@ -1,6 +1,7 @@
 package brokerport
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"strconv"
@@ -34,7 +35,7 @@ func (l *Listener) transactionsElsewhere(ctx context.Context, id string) bool {
 	var asking errgroup.Group
 	asking.SetLimit(8)
 	for _, b := range live {
-		ep, ok := b.Endpoint(l.name)
+		ep, ok := b.Endpoint(cmp.Or(l.node.Options().InterBrokerListener, l.name))
 		if !ok || b.ID == l.node.ID() {
 			continue
 		}
@@ -53,7 +54,8 @@ func (l *Listener) transactionsElsewhere(ctx context.Context, id string) bool {
 
 // askForTransactions reports whether the broker at ep has transactions.
 func (p *Port) askForTransactions(ctx context.Context, ep kafka.Endpoint, id string) (bool, error) {
-	conn, err := wire.Dial(ctx, net.JoinHostPort(ep.Host, strconv.Itoa(int(ep.Port))), wire.DialOptions{ClientID: strconv.Itoa(int(p.node.ID())), Dialer: p.dialer})
+	conn, err := wire.Dial(ctx, net.JoinHostPort(ep.Host, strconv.Itoa(int(ep.Port))),
+		wire.DialOptions{ClientID: strconv.Itoa(int(p.node.ID())), Dialer: p.dialer, Security: p.interBroker})
 	if err != nil {
 		return false, err
 	}

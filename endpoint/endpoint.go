@@ -85,6 +85,11 @@ type Options struct {
 	Hooks *Hooks
 	Log   logrus.FieldLogger
 
+	// Security is what Serve requires of clients; nil means PLAINTEXT.
+	Security *wire.ServerSecurity
+	// EnvelopePrincipals lets brokers forward the requests of authenticated clients to Serve's port.
+	EnvelopePrincipals bool
+
 	MaxConnections int // 0 is no limit
 	// MaxClientEvents and MaxBrokerEvents limit this endpoint's events in the queue; further
 	// requests wait. The defaults are 256 and 1024.
@@ -141,7 +146,7 @@ type Endpoint struct {
 func Serve(ln net.Listener, o Options) *Endpoint {
 	e := newEndpoint(o)
 	e.server = wire.Serve(ln, e, wire.ServerOptions{Table: e.Table(), MaxFrame: maxFrame, Room: wire.NewRoom(maxRecords),
-		OpenEnvelopes: true, MaxConnections: o.MaxConnections, IdleTimeout: idleTimeout, Log: o.Log})
+		Security: o.Security, OpenEnvelopes: true, EnvelopePrincipals: o.EnvelopePrincipals, MaxConnections: o.MaxConnections, IdleTimeout: idleTimeout, Log: o.Log})
 	return e
 }
 

@@ -26,6 +26,7 @@ leaders write ISR changes to ZooKeeper, as under protocols 2.4 to 2.7-IV1.
 With --config, a single broker emulates the release that
 inter.broker.protocol.version names (default 3.9; 2.4 to 2.7: like 2.8 under
 that version). Without broker.id it takes the id in log.dirs, or generates one.
+Kafka's keys for TLS, SASL and ACLs apply, and so does its JAAS file.
 With zookeeper.metadata.migration.enable=true it also registers with the KRaft
 quorum, and follows its controller once that takes over.
 
@@ -121,6 +122,9 @@ func (b *brokerFlags) options(cmd *cobra.Command, c *config.Config, log logrus.F
 		o.Brokers, err = planOfConfig(c)
 	}
 	if err != nil {
+		return o, err
+	}
+	if o.Security, err = nodeSecurity(c, b.parts()); err != nil {
 		return o, err
 	}
 	if b.records {

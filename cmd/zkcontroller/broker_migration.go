@@ -52,8 +52,6 @@ func checkMigration(c *config.Config) error {
 		return protocol.Refuse("cannot enable ZooKeeper migration with multiple log directories", "set it to 3.7-IV2 or higher")
 	case security == "":
 		return names.Refuse("the listener has no security protocol", "add "+listener+":PLAINTEXT to listener.security.protocol.map")
-	case security != kafka.Plaintext.String():
-		return names.Refuse("emulated brokers cannot reach the controllers by "+security, "name a PLAINTEXT listener first")
 	}
 	return nil
 }

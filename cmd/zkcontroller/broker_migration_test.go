@@ -37,7 +37,7 @@ func TestMigrationStartChecks(t *testing.T) {
 		"controller.quorum.bootstrap.servers=1@localhost:1": "give HOST:PORT",
 		"controller.listener.names=":                        "must not be empty",
 		"controller.listener.names=X":                       "add X:PLAINTEXT",
-		"controller.listener.names=S,C":                     "by SSL",
+		"controller.listener.names=S,C":                     "no ZooKeeper",
 		"broker.heartbeat.interval.ms=0":                    "must be positive",
 	} {
 		if said, code := tryConfig(t, "broker", migrationSettings+settings); code != 2 || !strings.Contains(said, want) {

@@ -96,7 +96,7 @@ func planOfConfig(c *config.Config) ([]assembly.BrokerOptions, error) {
 	}
 	p := assembly.BrokerOptions{LikeReal: true, Settings: brokerSettings(c)}
 	p.LogDirs = p.Settings.Logs().Dirs // log.dirs, or log.dir
-	bind := c.Listeners                // all PLAINTEXT, see checkHonoured
+	bind := c.Listeners
 	if len(bind) == 0 {
 		name := kafka.Plaintext.String()
 		bind = []config.Endpoint{{Name: name, Protocol: name, Port: 9092}} // Kafka's default of listeners
@@ -104,7 +104,7 @@ func planOfConfig(c *config.Config) ([]assembly.BrokerOptions, error) {
 	var advertised []kafka.Endpoint
 	for _, l := range bind {
 		p.Bind = append(p.Bind, hostPort(l))
-		e := kafka.Endpoint{Listener: l.Name, Host: l.Host, Port: int32(l.Port)}
+		e := endpointOf(l)
 		for _, a := range c.AdvertisedListeners {
 			if a.Name == l.Name {
 				e.Host, e.Port = a.Host, int32(a.Port)
@@ -123,12 +123,17 @@ func planOfConfig(c *config.Config) ([]assembly.BrokerOptions, error) {
 
 func brokerOptions(c *config.Config, id kafka.BrokerID, v kafka.ProtocolVersion, advertised []kafka.Endpoint) brokers.Options {
 	o := brokers.Options{
-		ID: id, Endpoints: advertised, Rack: c.Rack, HasRack: c.Rack != "", Version: v, InterBrokerListener: cmp.Or(c.InterBrokerListener, kafka.Plaintext.String()),
+		ID: id, Endpoints: advertised, Rack: c.Rack, HasRack: c.Rack != "", Version: v, InterBrokerListener: interBrokerListener(c),
 		ControlledShutdown: brokers.ControlledShutdownOptions{Disabled: !c.ControlledShutdown || c.ControlledRetries == 0, MaxRetries: c.ControlledRetries,
 			RetryBackoff: c.ControlledRetryBackoff},
 	}
 	setReplicaTimes(c, &o)
 	return o
+}
+
+// interBrokerListener returns the name of the listener that brokers use among themselves.
+func interBrokerListener(c *config.Config) string {
+	return cmp.Or(c.InterBrokerListener, strings.ToUpper(c.Lookup("security.inter.broker.protocol").Value), kafka.Plaintext.String())
 }
 
 // setReplicaTimes copies the replica timeouts that were set; the others keep the release's

@@ -39,8 +39,9 @@ func checkHonoured(c *config.Config, parts keys.Parts) error {
 		}
 	}
 	for _, l := range c.Listeners {
-		if parts&keys.Brokers != 0 && l.Protocol != kafka.Plaintext.String() {
-			return c.Lookup("listeners").Refuse("emulated brokers serve PLAINTEXT only, not "+l.Protocol, "remove the listener "+l.Name)
+		if parts&(keys.ManyBrokers|keys.Dev) != 0 && l.Protocol != kafka.Plaintext.String() {
+			return c.Lookup("listeners").Refuse("the command chooses the listeners of these brokers, so "+l.Protocol+" would not be served",
+				"remove the key, and use dev --secure or broker --config without --ids")
 		}
 	}
 	switch {
@@ -84,9 +85,11 @@ func checkBrokerListeners(c *config.Config) error {
 	if names == nil {
 		names = []string{plaintext}
 	}
-	between, remedy := cmp.Or(c.InterBrokerListener, plaintext), "give one of "+strings.Join(names, ", ")
+	between, remedy := interBrokerListener(c), "give one of "+strings.Join(names, ", ")
 	control, kraft, host := c.Lookup("control.plane.listener.name"), c.Lookup("controller.listener.names"), c.Lookup("host.name")
 	switch {
+	case !slices.Contains(names, between) && c.Given("security.inter.broker.protocol"):
+		return c.Lookup("security.inter.broker.protocol").Refuse("no listener of this name is advertised", "add one, or give inter.broker.listener.name instead")
 	case !slices.Contains(names, between):
 		return c.Lookup("inter.broker.listener.name").Refuse("brokers would use the listener "+between+", which is not advertised", remedy)
 	case c.ControlPlaneListener == between:
@@ -113,25 +116,10 @@ func checkRetention(c *config.Config) error {
 	return nil
 }
 
-// checkControllerListeners rejects advertised listeners without listeners, and a secured
-// protocol towards brokers, since the controller sends only plain text.
+// checkControllerListeners rejects advertised listeners without listeners.
 func checkControllerListeners(c *config.Config) error {
 	if len(c.AdvertisedListeners) > 0 && !c.Given("listeners") {
 		return c.Lookup("advertised.listeners").Refuse("nothing listens there", "give listeners too")
-	}
-	for _, key := range []string{"control.plane.listener.name", "inter.broker.listener.name", "security.inter.broker.protocol"} {
-		s := c.Lookup(key)
-		if s.Value == "" {
-			continue
-		}
-		protocol := strings.ToUpper(s.Value)
-		if strings.HasSuffix(key, ".listener.name") {
-			protocol = c.ListenerProtocols[protocol]
-		}
-		if protocol == "" || protocol == kafka.Plaintext.String() {
-			break
-		}
-		return s.Refuse("the controller cannot reach brokers by "+protocol, "give control.plane.listener.name a PLAINTEXT listener of the brokers")
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -90,6 +91,9 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 	if !c.Given("zkc.log.level") {
 		log.SetLevel(logrus.WarnLevel) // dev prints its own progress
 	}
+	if d.security, err = nodeSecurity(c, keys.Dev|keys.Controller); err != nil {
+		return err
+	}
 	d.config, d.admin, d.log = c, c.Admin, log
 	if d.admin == "" {
 		d.admin = "127.0.0.1:0"
@@ -115,6 +119,7 @@ type dev struct {
 	records, kraft                  bool
 	record                          recordFlags
 	config                          *config.Config
+	security                        *nodesecurity.Settings
 	log                             *logrus.Logger
 
 	version kafka.ProtocolVersion
@@ -233,7 +238,7 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 	o := assembly.ClusterOptions{Server: server, ControllerID: devController, Version: d.version, LogMemory: d.config.LogMemory, Admin: d.admin, Log: d.log}
 	o.Record, o.RecordMax = d.record.path, int64(d.record.max)
-	o.Rules = new(controllerRules(d.config, d.version))
+	o.Rules, o.Security = new(controllerRules(d.config, d.version)), d.security
 	if d.config.Given("zookeeper.session.timeout.ms") {
 		o.SessionTimeout = d.config.ZooKeeperSession
 	}

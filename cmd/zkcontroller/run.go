@@ -23,6 +23,9 @@ func runCommand() *cobra.Command {
 elected. Without --listener it is hidden: it accepts no requests from brokers
 or clients, which is enough for brokers before 2.7-IV2.
 
+For a cluster with TLS, SASL or ACLs, put the brokers' security keys into the
+file of --config.
+
 On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 		Example: `  # For brokers of 3.9, which must be able to reach the listener.
   zkcontroller run --zookeeper 127.0.0.1:2181 --broker-id 1000 \
@@ -38,7 +41,7 @@ On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 	f := cmd.Flags()
 	zookeeperFlag(f)
 	keyFlag(f, "broker-id", "broker.id", "the controller's id; no broker may have it")
-	keyFlag(f, "listener", "listeners", "PLAINTEXT://HOST:PORT, comma-separated")
+	keyFlag(f, "listener", "listeners", "NAME://HOST:PORT, comma-separated")
 	keyFlag(f, "advertised-listener", "advertised.listeners", "address published to brokers and clients; defaults to the listener")
 	keyFlag(f, "rack", "broker.rack", "rack published with the listener")
 	keyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version, such as 2.4, 2.7-IV2, 0.10.2.2")
@@ -50,7 +53,8 @@ On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 		if err := record.check(); err != nil {
 			return err
 		}
-		c, log, err := loadConfigFor(cmd, keys.Run|keys.Controller|keys.ZooKeeperClient)
+		const parts = keys.Run | keys.Controller | keys.ZooKeeperClient
+		c, log, err := loadConfigFor(cmd, parts)
 		if err != nil {
 			return err
 		}
@@ -64,11 +68,11 @@ On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 		if err != nil {
 			return err
 		}
-		if o.Listeners, err = controllerListeners(c, log); err != nil {
+		if o.Security, err = nodeSecurity(c, parts); err != nil {
 			return err
 		}
 		o.Record, o.RecordMax = record.path, int64(record.max)
-		o.Admin, o.Settings = c.Admin, brokerSettings(c)
+		o.Listeners, o.Admin, o.Settings = controllerListeners(c), c.Admin, brokerSettings(c)
 		controller, err := assembly.NewController(cmd.Context(), o)
 		if err != nil {
 			return unlessInterrupted(cmd.Context(), err)
@@ -118,27 +122,24 @@ func controllerRules(c *config.Config, v kafka.ProtocolVersion) controller.Optio
 // fail to start once a topic uses tiered storage.
 const tieredStorage = "remote.log.storage.system.enable"
 
-// controllerListeners returns the PLAINTEXT listeners. It skips others with a warning, so that
-// a broker's server.properties can be used, and fails if it skipped all.
-func controllerListeners(c *config.Config, log logrus.FieldLogger) ([]assembly.Listener, error) {
+// controllerListeners returns the listeners with their advertised addresses.
+func controllerListeners(c *config.Config) []assembly.Listener {
 	var served []assembly.Listener
 	for _, l := range c.Listeners {
-		if l.Protocol != kafka.Plaintext.String() {
-			log.WithFields(logrus.Fields{"listener": l.Name, "protocol": l.Protocol}).Warn("only PLAINTEXT listeners are served; this one is not opened")
-			continue
-		}
 		s := assembly.Listener{Name: l.Name, Bind: hostPort(l)}
 		for _, a := range c.AdvertisedListeners {
 			if a.Name == l.Name {
-				s.Advertise = append(s.Advertise, kafka.Endpoint{Listener: a.Name, Protocol: kafka.Plaintext, Host: a.Host, Port: int32(a.Port)})
+				s.Advertise = append(s.Advertise, endpointOf(a))
 			}
 		}
 		served = append(served, s)
 	}
-	if len(c.Listeners) > 0 && len(served) == 0 {
-		return nil, usageError("none of the listeners is PLAINTEXT; add one, or omit listeners to run a hidden controller")
-	}
-	return served, nil
+	return served
+}
+
+func endpointOf(e config.Endpoint) kafka.Endpoint {
+	protocol, _ := kafka.ParseSecurityProtocol(e.Protocol) // config.Load has checked it
+	return kafka.Endpoint{Listener: e.Name, Protocol: protocol, Host: e.Host, Port: int32(e.Port)}
 }
 
 func hostPort(e config.Endpoint) string { return net.JoinHostPort(e.Host, strconv.Itoa(e.Port)) }

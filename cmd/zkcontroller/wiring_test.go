@@ -129,7 +129,7 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// Bound listeners are advertised; those of other protocols are not opened.
+// Bound listeners are advertised with their protocols.
 func TestControllerListeners(t *testing.T) {
 	load := func(listeners, advertised string) *config.Config {
 		t.Helper()
@@ -144,17 +144,12 @@ func TestControllerListeners(t *testing.T) {
 		}
 		return c
 	}
-	got, err := controllerListeners(load("IN://127.0.0.1:0,TLS://127.0.0.1:0,OUT://127.0.0.1:7", "IN://127.0.0.1:0,OUT://out.example:9999"), quietLog())
-	if err != nil {
-		t.Fatal(err)
-	}
+	got := controllerListeners(load("IN://127.0.0.1:0,TLS://127.0.0.1:0,OUT://127.0.0.1:7", "IN://127.0.0.1:0,OUT://out.example:9999,TLS://tls.example:1"))
 	want := []assembly.Listener{{Name: "IN", Bind: "127.0.0.1:0", Advertise: []kafka.Endpoint{{Listener: "IN", Host: "127.0.0.1"}}},
+		{Name: "TLS", Bind: "127.0.0.1:0", Advertise: []kafka.Endpoint{{Listener: "TLS", Protocol: kafka.SSL, Host: "tls.example", Port: 1}}},
 		{Name: "OUT", Bind: "127.0.0.1:7", Advertise: []kafka.Endpoint{{Listener: "OUT", Host: "out.example", Port: 9999}}}}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
-	}
-	if _, err := controllerListeners(load("TLS://127.0.0.1:0", ""), quietLog()); exitCode(err) != 2 {
-		t.Errorf("only TLS: %v", err)
 	}
 }
 

@@ -13,8 +13,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/dispatch"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/authorizer"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
@@ -27,6 +29,8 @@ type Shown struct {
 	Controller *Vitals       // nil if the process has no controller
 	Brokers    *brokers.Host // nil if the process has no brokers
 	Events     *timeline.Ring
+	Logins     map[string]*wire.AuthCounters // by the name of a secured listener
+	Authorizer *authorizer.Authorizer        // may be nil
 	// Fault applies a fault to one of Brokers.
 	Fault func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)
 	// KRaft is Cluster.KRaft, or nil outside a Cluster.

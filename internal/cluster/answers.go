@@ -29,9 +29,16 @@ func (c current) Write(ctx context.Context, fence int32, writes []zkpaths.Write)
 	return c.session.Load().Write(ctx, fence, writes)
 }
 
+// Transact applies a transaction through the current session.
+func (c current) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
+	return c.session.Load().Transact(ctx, writes)
+}
+
 func (p *process) endpointOptions(listener string) endpoint.Options {
 	return endpoint.Options{ID: p.o.Rules.ID, Listener: listener, Loop: p.requestLoop(), Configs: topicConfigs{&p.session}, Producers: p.producers,
-		OffsetsTopic: p.o.OffsetsTopic, AutoTopic: p.o.AutoTopic, TieredStorage: p.o.Rules.TieredStorage, Accounts: accounts.New(current{&p.session}),
+		OffsetsTopic: p.o.OffsetsTopic, AutoTopic: p.o.AutoTopic, TieredStorage: p.o.Rules.TieredStorage,
+		Accounts: syncedAccounts{accounts.New(current{&p.session}), p.o.access}, Authorizer: p.o.access.authorizer,
+		Security: p.o.access.listeners[listener], EnvelopePrincipals: trustsEnvelopes(p.o.Security, listener),
 		Hooks:          &endpoint.Hooks{Shown: p.shown().Answer, TopicDefaults: p.shown().TopicDefaults, Told: p.dispatcher.Told},
 		MaxConnections: p.o.Settings.MaxConnections(), Log: p.log}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -39,8 +40,12 @@ type BrokerOptions struct {
 type BrokersOptions struct {
 	Brokers   []BrokerOptions
 	ZooKeeper zkstore.Options // each broker opens its own session; Log defaults to the Log below
-	// Candidate, if set, makes the only broker a controller candidate under its own id. Its Listeners
-	// and Admin are ignored.
+	// Security holds the TLS, SASL and authorizer settings of all brokers and their
+	// candidates. Nil means PLAINTEXT without an authorizer.
+	Security *nodesecurity.Settings
+	access   *accessControl // started by NewBrokers if it is nil
+	// Candidate, if set, makes the only broker a controller candidate under its own id. Its Listeners,
+	// Security and Admin are ignored.
 	Candidate *ControllerOptions
 	// Beside is a controller in the same process: the admin port shows it, too.
 	Beside *Controller
@@ -100,6 +105,12 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	if err != nil {
 		return nil, err
 	}
+	if o.access == nil {
+		if o.access, err = startAccessControl(ctx, o.Security, listenerNames(o.Brokers...), o.ZooKeeper, o.Log); err != nil {
+			recorder.close()
+			return nil, err
+		}
+	}
 	b := &Brokers{o: o, host: brokers.NewHost(o.Log), stopAdmin: func() {}, recorder: recorder, begun: make(chan struct{})}
 	for _, p := range o.Brokers {
 		p.Broker.ISRChanged = recorder.isrChanged(p.Broker.ID, isrChangesTo(o.ring, p.Broker.ID, p.Broker.ISRChanged))
@@ -112,7 +123,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	if all := b.processes(); len(all) > 0 {
 		shown.Controller = &Vitals{all}
 	}
-	at, stop, err := admin.open(o.Admin, shown, o.Log)
+	at, stop, err := admin.open(o.Admin, o.access.show(shown), o.Log)
 	if err != nil {
 		b.Close()
 		return nil, err
@@ -187,7 +198,7 @@ func (b *Brokers) add(ctx context.Context, p BrokerOptions) error {
 		own := *o
 		own.ring = b.o.ring
 		own.Settings = p.Settings // new topics are described with this broker's defaults
-		e.candidate, err = newCandidate(ctx, own)
+		e.candidate, err = newCandidate(ctx, own, b.o.access)
 	}
 	if err == nil && b.o.handover != nil {
 		b.o.handover.add(e.candidate)
@@ -248,6 +259,7 @@ func (b *Brokers) Close() {
 		for _, e := range b.running {
 			e.close()
 		}
+		b.o.access.close()
 		b.recorder.close()
 	})
 }
@@ -280,14 +292,14 @@ func (b *Brokers) Admin() string {
 }
 
 // bindPorts opens a broker's listeners and stores the chosen port numbers in p.
-func bindPorts(n Network, p *BrokerOptions) ([]net.Listener, error) {
+func bindPorts(n Network, p *BrokerOptions, s *nodesecurity.Settings) ([]net.Listener, error) {
 	if len(p.Bind) != len(p.Broker.Endpoints) {
 		return nil, misconfigured(fmt.Errorf("%d ports to bind for %d endpoints: give one for each", len(p.Bind), len(p.Broker.Endpoints)))
 	}
 	var open []net.Listener
 	for i, address := range p.Bind {
 		e := &p.Broker.Endpoints[i]
-		ln, port, err := n.open(e.Listener, address)
+		ln, port, err := n.open(e.Listener, address, s)
 		if err != nil {
 			for _, o := range open {
 				o.Close()

@@ -36,7 +36,8 @@ type candidate struct {
 }
 
 // newCandidate creates a candidate and its session; run enters it into the election.
-func newCandidate(ctx context.Context, o ControllerOptions) (*candidate, error) {
+func newCandidate(ctx context.Context, o ControllerOptions, access *accessControl) (*candidate, error) {
+	o.access, o.Security = access, access.security
 	cand := &candidate{process: newProcess(o), ended: make(chan struct{})}
 	cand.isBroker, cand.commands = true, make(chan func(context.Context), 64)
 	cand.toZooKeeper = o.ZooKeeper.Dialer
@@ -50,7 +51,7 @@ func newCandidate(ctx context.Context, o ControllerOptions) (*candidate, error) 
 		return nil, err
 	}
 	cand.end = end
-	cand.mounted = endpoint.Mount(cand.endpointOptions(cmp.Or(o.Rules.ControlListener, kafka.Plaintext.String())))
+	cand.mounted = endpoint.Mount(cand.endpointOptions(cmp.Or(cand.o.Rules.ControlListener, kafka.Plaintext.String())))
 	return cand, nil
 }
 

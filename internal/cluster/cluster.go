@@ -17,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -28,13 +29,20 @@ import (
 type ClusterOptions struct {
 	// Server is the ZooKeeper server, reached over in-memory connections. Close does not stop it.
 	Server *zkserver.Server
+	// ZooKeeper holds the nodes' credentials and SecureACL. Servers, Dialer, SessionTimeout and Log
+	// are replaced, and Chroot must be empty.
+	ZooKeeper zkstore.Options
+	// Security holds the TLS, SASL and authorizer settings of all nodes, for the listeners
+	// in Brokers. Nil means PLAINTEXT without an authorizer.
+	Security *nodesecurity.Settings
 
 	// ControllerID is an id that no broker uses. It denotes the controller in faults
 	// (FaultRequest.Peer), and is the controller's id while all brokers are down. Otherwise the
 	// controller runs in a broker and has that broker's id.
 	ControllerID kafka.BrokerID
 	// ControllerBind is an additional HOST:PORT that always reaches the active controller. The default
-	// is a free port on 127.0.0.1.
+	// is a free port on 127.0.0.1. With Security it serves the brokers' first listener, and each
+	// other listener gets a free port on the same host.
 	ControllerBind string
 	// Rules configures the controller, except for its id. Nil means Defaults.
 	Rules   *controller.Options
@@ -68,6 +76,12 @@ func LocalBroker(id kafka.BrokerID, host string, port int, version kafka.Protoco
 			// All brokers stop together, so none could take over leadership.
 			ControlledShutdown: brokers.ControlledShutdownOptions{Disabled: true}},
 	}
+}
+
+// AddListener gives a broker one more listener. Port 0 picks a free port.
+func (p *BrokerOptions) AddListener(name, host string, port int) {
+	p.Bind = append(p.Bind, net.JoinHostPort(host, strconv.Itoa(port)))
+	p.Broker.Endpoints = append(p.Broker.Endpoints, kafka.Endpoint{Listener: name, Host: host, Port: int32(port)})
 }
 
 // KeepRecords makes an emulated broker keep records in memory, and coordinate
@@ -145,6 +159,9 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 	if len(o.Brokers) == 0 {
 		return nil, misconfigured(errors.New("a cluster without brokers: give at least one"))
 	}
+	if err := o.checkSecurity(); err != nil {
+		return nil, misconfigured(err)
+	}
 	o.Log = orQuiet(o.Log)
 	if o.SessionTimeout == 0 {
 		o.SessionTimeout = clusterSessionTimeout
@@ -155,7 +172,34 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 	c := &Cluster{o: o, brokersDone: make(chan struct{})}
 	c.endOldSessions()
 	// Any name will do as address: every connection goes to the server.
-	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, SessionTimeout: o.SessionTimeout, Dialer: o.Server.Dial, Log: o.Log}
+	store := o.ZooKeeper
+	store.Servers, store.SessionTimeout, store.Dialer, store.Log = []string{"zookeeper:2181"}, o.SessionTimeout, o.Server.Dial, o.Log
+	if c.exists(zkpaths.BrokerPath(o.ControllerID)) {
+		return nil, refused("a live broker has the id %d, which is to stand for the controller; give another one", o.ControllerID)
+	}
+	var err error
+	if o.KRaft != nil {
+		if c.migration, err = newMigration(ctx, c, store); err != nil {
+			return nil, err
+		}
+	} else if c.claimedByKRaft() {
+		o.Log.Warn("a KRaft controller holds /controller, so no broker can be elected; " +
+			"to roll back an interrupted migration, start once with dev --kraft-migration or zktest.KRaftMigration")
+	}
+	if c.port, err = openControllerPort(o); err != nil {
+		return nil, fmt.Errorf("start the controller: %w", err)
+	}
+	if err := c.assemble(ctx, store, admin); err != nil {
+		c.port.close()
+		return nil, err
+	}
+	c.run(ctx)
+	return c, nil
+}
+
+// assemble creates the brokers and the controller candidates. On error none of them stays open.
+func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin AdminPort) error {
+	o := c.o
 	plans := capOffsetsReplication(o.Brokers)
 	for i := range plans {
 		plans[i].Broker.ISRChanged, plans[i].Broker.ControllerPeer = o.ISRChanged, &c.o.ControllerID
@@ -170,39 +214,30 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 		return ControllerOptions{OffsetsTopic: offsetsTopic(plans), AutoTopic: autoTopic(plans), Rules: rules, ZooKeeper: store, Network: o.Network,
 			Record: o.Record, RecordMax: o.RecordMax, Log: o.Log.WithField("controller", int32(id)), leadershipChanged: o.LeadershipChanged}
 	}
-	if c.exists(zkpaths.BrokerPath(o.ControllerID)) {
-		return nil, refused("a live broker has the id %d, which is to stand for the controller; give another one", o.ControllerID)
-	}
-	var err error
-	if o.KRaft != nil {
-		if c.migration, err = newMigration(ctx, c, store); err != nil {
-			return nil, err
-		}
-	} else if c.claimedByKRaft() {
-		o.Log.Warn("a KRaft controller holds /controller, so no broker can be elected; " +
-			"to roll back an interrupted migration, start once with dev --kraft-migration or zktest.KRaftMigration")
-	}
-	if c.port, err = openControllerPort(o.Network, o.ControllerBind, o.Log); err != nil {
-		return nil, fmt.Errorf("start the controller: %w", err)
+	access, err := startAccessControl(ctx, o.Security, listenerNames(plans...), store, o.Log)
+	if err != nil {
+		return err
 	}
 	c.handover = &handover{address: c.Controller(), mayEnter: c.mayEnter}
+	if o.Security != nil {
+		c.handover.address = c.ControllerOn(o.Security.InterBrokerListener)
+	}
 	reserve := candidate(o.ControllerID)
 	reserve.ring = ringFor(o.Admin)
-	reserve.Rules.Self = &kafka.Broker{ID: o.ControllerID, Epoch: kafka.NoBrokerEpoch, Endpoints: []kafka.Endpoint{c.port.endpoint}}
-	if c.handover.reserve, err = newCandidate(ctx, reserve); err != nil {
-		c.port.close()
-		return nil, fmt.Errorf("start the controller: %w", err)
+	reserve.Rules.Self = &kafka.Broker{ID: o.ControllerID, Epoch: kafka.NoBrokerEpoch, Endpoints: c.port.advertised}
+	if c.handover.reserve, err = newCandidate(ctx, reserve, access); err != nil {
+		access.close()
+		return fmt.Errorf("start the controller: %w", err)
 	}
 	c.brokers, err = NewBrokers(ctx, BrokersOptions{Brokers: plans, ZooKeeper: store, candidates: candidate, handover: c.handover, ring: reserve.ring,
-		Record: o.Record, RecordMax: o.RecordMax, kraft: c.KRaft,
+		Security: o.Security, access: access, Record: o.Record, RecordMax: o.RecordMax, kraft: c.KRaft,
 		Patience: clusterStopTimeout, LogMemory: o.LogMemory, Admin: o.Admin, Network: o.Network, Log: o.Log}, admin)
 	if err != nil {
-		c.port.close()
 		c.handover.reserve.stop()
-		return nil, fmt.Errorf("start the brokers: %w", err)
+		access.close()
+		return fmt.Errorf("start the brokers: %w", err)
 	}
-	c.run(ctx)
-	return c, nil
+	return nil
 }
 
 // clusterStopTimeout limits the wait for the brokers when the whole cluster stops.
@@ -212,7 +247,7 @@ const clusterStopTimeout = 2 * time.Second
 func (c *Cluster) run(ctx context.Context) {
 	ctx, c.stopBrokers = context.WithCancel(context.WithoutCancel(ctx))
 	c.handover.reserve.start(ctx, func(context.Context) bool { return true }, c.handover.adjustReserve)
-	c.port.serve(c.handover, c.forwarder)
+	c.port.serve(c.handover, c.brokers.o.access, c.forwarder)
 	c.migration.open()
 	go func() {
 		defer close(c.brokersDone)
@@ -276,7 +311,28 @@ func (c *Cluster) Fault(ctx context.Context, r brokers.FaultRequest) (brokers.Fa
 }
 
 // Controller returns a HOST:PORT that always reaches the active controller.
-func (c *Cluster) Controller() string { return address(c.port.endpoint) }
+func (c *Cluster) Controller() string { return address(c.port.advertised[0]) }
+
+// ControllerOn is like Controller for the named listener. It returns "" if there is no such listener.
+func (c *Cluster) ControllerOn(listener string) string { return addressOn(c.port.advertised, listener) }
+
+// BootstrapOn is like Bootstrap for the named listener. It omits brokers that do not have it.
+func (c *Cluster) BootstrapOn(listener string) []string {
+	var all []string
+	for _, endpoints := range c.brokers.Advertised() {
+		if at := addressOn(endpoints, listener); at != "" {
+			all = append(all, at)
+		}
+	}
+	return all
+}
+
+func addressOn(endpoints []kafka.Endpoint, listener string) string {
+	if e, ok := (kafka.Broker{Endpoints: endpoints}).Endpoint(listener); ok {
+		return address(e)
+	}
+	return ""
+}
 
 // Bootstrap returns the HOST:PORT of every broker, in the order of the options.
 func (c *Cluster) Bootstrap() []string {

@@ -16,10 +16,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/dispatch"
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/listeners"
+	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -31,6 +33,8 @@ type ControllerOptions struct {
 	ZooKeeper zkstore.Options // Log defaults to the Log below
 	Listeners []Listener      // without any, the controller is hidden and serves no requests
 	Rack      string          // advertised with the listeners
+	// Security holds the TLS, SASL and authorizer settings. Nil means PLAINTEXT without an authorizer.
+	Security *nodesecurity.Settings
 	// Settings is what DescribeConfigs reports for the controller, and as topic defaults while no
 	// broker is up. The key broker.id is set automatically.
 	Settings brokerport.Settings
@@ -45,6 +49,7 @@ type ControllerOptions struct {
 	Network   Network
 	Log       logrus.FieldLogger // nil discards the log
 
+	access            *accessControl         // of the process
 	leadershipChanged func(LeadershipChange) // see ClusterOptions
 	ring              *timeline.Ring         // of the process; nil without an admin port
 }
@@ -68,11 +73,15 @@ type Controller struct {
 func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*Controller, error) {
 	o.ring = ringFor(o.Admin)
 	c := &Controller{process: newProcess(o)}
-	bound, err := bindListeners(o.Network, o.Listeners)
+	bound, err := bindListeners(o.Network, o.Listeners, o.Security)
 	if err != nil {
 		return nil, err
 	}
 	defer bound.closeUnserved()
+	if c.o.access, err = startAccessControl(ctx, o.Security, bound.names(), c.o.ZooKeeper, c.log); err != nil {
+		return nil, err
+	}
+	c.ends = append(c.ends, c.o.access.close)
 	end, err := c.assemble(ctx, bound.advertised)
 	c.ends = append(c.ends, end)
 	if err != nil {
@@ -82,12 +91,14 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 	c.advertised = bound.advertised
 	for _, l := range bound.take() {
 		options := c.endpointOptions(l.name)
-		options.Relay = &endpoint.Relay{Dialer: o.Network.Dial}
+		if options.Security == nil && options.Authorizer == nil {
+			options.Relay = &endpoint.Relay{Dialer: o.Network.Dial}
+		}
 		e := endpoint.Serve(l.Listener, options)
 		c.ends = append(c.ends, e.Close)
 		c.log.WithFields(logrus.Fields{"listener": l.name, "address": e.Addr().String()}).Info("listening")
 	}
-	_, stopAdmin, err := admin.open(o.Admin, Shown{Controller: &Vitals{[]*process{&c.process}}, Events: o.ring}, c.log)
+	_, stopAdmin, err := admin.open(o.Admin, c.o.access.show(Shown{Controller: &Vitals{[]*process{&c.process}}, Events: o.ring}), c.log)
 	if err != nil {
 		c.Close()
 		return nil, err
@@ -145,6 +156,9 @@ func newProcess(o ControllerOptions) process {
 	o.Log = orQuiet(o.Log)
 	if o.ZooKeeper.Log == nil {
 		o.ZooKeeper.Log = o.Log
+	}
+	if s := o.Security; s != nil && o.Rules.ControlListener == "" && s.ControlListener != kafka.Plaintext.String() {
+		o.Rules.ControlListener = s.ControlListener
 	}
 	return process{o: o, log: o.Log, leadership: leadershipWatch{report: o.leadershipChanged}}
 }
@@ -216,9 +230,9 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 
 	p.timers.queue = p.queue
 	rules := p.rules(advertised)
-	checks := newVersionChecks(rules.Version, rules.ControlListener, p.o.Network, p.log)
+	checks := newVersionChecks(rules.Version, rules.ControlListener, wire.DialOptions{Dialer: p.o.Network.Dial, Security: p.o.Security.Control()}, p.log)
 	p.dispatcher = dispatch.New(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
-		Listener: rules.ControlListener, FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial})
+		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial})
 	ends = append(ends, p.timers.stopAll, checks.close, p.dispatcher.Close)
 	p.controller = recorder.newController(rules, p.leadership.wrap(session), checkedChannels{p.dispatcher, checks}, &p.timers, p.queue, p.decisions, p.log)
 	p.controller.SetObserver(func(name string, waited, took time.Duration) {

@@ -23,6 +23,7 @@ type controllerLink struct {
 	listener string
 	protocol kafka.ProtocolVersion // inter.broker.protocol.version; zero: the newest
 	dialer   dialer                // nil: TCP
+	security *wire.ClientSecurity  // nil: PLAINTEXT
 	handover *handover             // nil outside a Cluster
 	quorum   *quorumLink
 
@@ -66,7 +67,7 @@ func (l *controllerLink) Ask(ctx context.Context, controller kafka.Broker, req k
 	defer l.mu.Unlock()
 	if l.conn == nil || l.address != address {
 		l.drop()
-		conn, err := wire.Dial(ctx, address, wire.DialOptions{ClientID: strconv.Itoa(int(l.self)), Dialer: l.dialer})
+		conn, err := wire.Dial(ctx, address, wire.DialOptions{ClientID: strconv.Itoa(int(l.self)), Dialer: l.dialer, Security: l.security})
 		if err != nil {
 			return nil, fmt.Errorf("reach controller %d: %w", controller.ID, err)
 		}

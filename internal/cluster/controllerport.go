@@ -4,39 +4,42 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// controllerPort is a fixed address of the active controller, whichever broker that is. Kafka
-// clients do not need it: they find the controller through Metadata.
+// controllerPort holds fixed addresses of the active controller, whichever broker that is, one for
+// each listener. Kafka clients do not need them: they find the controller through Metadata.
 type controllerPort struct {
-	net.Listener
-	endpoint kafka.Endpoint
-	log      logrus.FieldLogger
-	server   *wire.Server // nil before serve
+	*boundListeners
+	log  logrus.FieldLogger
+	ends []func() // of serve
 }
 
-// openControllerPort binds the port; serve starts accepting requests.
-func openControllerPort(n Network, bind string, log logrus.FieldLogger) (*controllerPort, error) {
+// openControllerPort binds the ports; serve starts accepting requests.
+func openControllerPort(o ClusterOptions) (*controllerPort, error) {
+	bind := o.ControllerBind
 	host, _, err := net.SplitHostPort(bind)
 	if err != nil {
 		return nil, misconfigured(err)
 	}
-	name := kafka.Plaintext.String()
-	ln, port, err := n.open(name, bind)
-	if err != nil {
-		return nil, err
+	names := []string{kafka.Plaintext.String()}
+	if o.Security != nil {
+		names = listenerNames(o.Brokers...)
 	}
-	if host, err = ReachableHost(host); err != nil {
-		ln.Close()
-		return nil, err
+	var listeners []Listener
+	for _, name := range names {
+		listeners = append(listeners, Listener{Name: name, Bind: bind, Advertise: []kafka.Endpoint{{Listener: name, Host: host}}})
+		bind = net.JoinHostPort(host, "0")
 	}
-	return &controllerPort{Listener: ln, endpoint: kafka.Endpoint{Listener: name, Host: host, Port: port}, log: log}, nil
+	bound, err := bindListeners(o.Network, listeners, o.Security)
+	return &controllerPort{boundListeners: bound, log: o.Log}, err
 }
 
 const (
@@ -47,22 +50,33 @@ const (
 
 // serve passes every request to the active candidate, or to a standby if none is active. Under a
 // KRaft controller it uses the broker that forwarder returns.
-func (p *controllerPort) serve(h *handover, forwarder func() wire.Handler) {
-	pass := func(ctx context.Context, r *wire.Request) {
-		if broker := forwarder(); broker != nil {
-			broker.Handle(ctx, r)
-			return
+func (p *controllerPort) serve(h *handover, access *accessControl, forwarder func() wire.Handler) {
+	room := wire.NewRoom(controllerRecords)
+	for _, l := range p.take() {
+		mounted := map[*candidate]*endpoint.Endpoint{}
+		for _, c := range h.all() {
+			mounted[c] = c.mounted
+			if access.security != nil { // clients must be given the brokers' addresses on this listener
+				mounted[c] = endpoint.Mount(c.endpointOptions(l.name))
+				p.ends = append(p.ends, mounted[c].Close)
+			}
 		}
-		cmp.Or(h.inCharge(), h.members[0]).mounted.Handle(ctx, r)
+		pass := func(ctx context.Context, r *wire.Request) {
+			if broker := forwarder(); broker != nil {
+				broker.Handle(ctx, r)
+				return
+			}
+			mounted[cmp.Or(h.inCharge(), h.members[0])].Handle(ctx, r)
+		}
+		server := wire.Serve(l.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: h.members[0].mounted.Table(), Security: access.listeners[l.name],
+			MaxFrame: controllerFrame, Room: room, IdleTimeout: controllerIdle, Log: p.log})
+		p.ends = append(p.ends, server.Close)
 	}
-	p.server = wire.Serve(p.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: h.members[0].mounted.Table(),
-		MaxFrame: controllerFrame, Room: wire.NewRoom(controllerRecords), IdleTimeout: controllerIdle, Log: p.log})
 }
 
 func (p *controllerPort) close() {
-	if p.server != nil {
-		p.server.Close()
-		return
+	p.closeUnserved()
+	for _, end := range slices.Backward(p.ends) {
+		end()
 	}
-	p.Listener.Close()
 }

@@ -17,9 +17,10 @@ const (
 )
 
 // CreateTopic creates a topic through the controller. On success every live broker knows the topic
-// and its leaders are serving, unless an injected fault prevents that.
+// and its leaders are serving, unless an injected fault prevents that. It acts as the inter-broker user.
 func (c *Cluster) CreateTopic(ctx context.Context, t Topic) error {
-	err := createTopic(ctx, c.o.Network, c.Controller(), t, func(ctx context.Context) error {
+	dial := wire.DialOptions{ClientID: "zkcontroller", Dialer: c.o.Network.Dial, Security: c.o.Security.InterBroker()}
+	err := createTopic(ctx, dial, c.handover.address, t, func(ctx context.Context) error {
 		if err := c.awaitController(ctx); err != nil || !c.underKRaft() {
 			return err
 		}
@@ -35,8 +36,8 @@ func (c *Cluster) CreateTopic(ctx context.Context, t Topic) error {
 }
 
 // createTopic sends CreateTopics once elected has returned, and again if the controller has moved.
-func createTopic(ctx context.Context, net Network, at string, t Topic, elected func(context.Context) error) error {
-	conn, err := wire.Dial(ctx, at, wire.DialOptions{ClientID: "zkcontroller", Dialer: net.Dial})
+func createTopic(ctx context.Context, dial wire.DialOptions, at string, t Topic, elected func(context.Context) error) error {
+	conn, err := wire.Dial(ctx, at, dial)
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,8 @@ type emulated struct {
 	node *brokers.Node
 	link *controllerLink
 	port *brokerport.Port // nil until serve
+	// access is shared by the process.
+	access *accessControl
 	// quorum is idle outside migration mode.
 	quorum quorumLink
 	// leaders connects to the leaders in other processes.
@@ -77,13 +79,16 @@ type zkSession struct {
 func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emulated, error) {
 	p.Bind, p.Broker.Endpoints = slices.Clone(p.Bind), slices.Clone(p.Broker.Endpoints) // bindPorts modifies them
 	e := &emulated{plan: p, zk: o.ZooKeeper, net: o.Network, log: o.Log.WithField("broker", int32(p.Broker.ID)), changed: make(chan struct{}),
-		unlock: func() {}, room: wire.NewRoom(p.Settings.ProduceBytes()), handover: o.handover, shared: o.shared, unpacking: o.unpacking}
+		unlock: func() {}, room: wire.NewRoom(p.Settings.ProduceBytes()), access: o.access, handover: o.handover, shared: o.shared, unpacking: o.unpacking}
 	if p.Broker.Logs != nil {
 		e.configs = newConfigWatch()
 	}
 	e.quorum.e = e
 	e.ctx, e.stop = context.WithCancel(context.WithoutCancel(ctx))
-	var err error
+	err := e.plan.secure(o.Security)
+	if err != nil {
+		return e, err
+	}
 	if logs := p.Broker.Logs; logs != nil {
 		unlock, err := lockLogDirs(logs.Dirs)
 		if err != nil {
@@ -91,7 +96,7 @@ func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emula
 		}
 		e.unlock = unlock
 	}
-	if e.bound, err = bindPorts(e.net, &e.plan); err != nil {
+	if e.bound, err = bindPorts(e.net, &e.plan, e.access.security); err != nil {
 		return e, err
 	}
 	s, err := e.dial(ctx)
@@ -117,8 +122,9 @@ func (e *emulated) join(host *brokers.Host) error {
 	if listener == "" && len(broker.Endpoints) > 0 {
 		listener = broker.Endpoints[0].Listener
 	}
-	e.link = &controllerLink{self: broker.ID, listener: listener, protocol: broker.Version, dialer: e.net.Dial, handover: e.handover, quorum: &e.quorum}
-	e.leaders = brokerport.NewLeaders(brokerport.LeadersOptions{Self: broker.ID, Version: broker.Version, Listener: listener, Dialer: e.net.Dial})
+	security := e.access.security.InterBroker()
+	e.link = &controllerLink{self: broker.ID, listener: listener, protocol: broker.Version, dialer: e.net.Dial, security: security, handover: e.handover, quorum: &e.quorum}
+	e.leaders = brokerport.NewLeaders(brokerport.LeadersOptions{Self: broker.ID, Version: broker.Version, Listener: listener, Dialer: e.net.Dial, Security: security})
 	node, err := host.Add(broker, brokers.World{Store: e, Controller: e.link, Process: e, Leaders: e.leaders})
 	if err != nil {
 		return misconfigured(err)
@@ -133,6 +139,7 @@ func (e *emulated) join(host *brokers.Host) error {
 // serve creates the broker's request handler. Its candidate, if any, must be set first.
 func (e *emulated) serve() error {
 	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link, Dialer: e.net.Dial,
+		InterBroker: e.link.security, Authorizer: e.access.authorizer,
 		Quorum: &e.quorum, ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
 	if err != nil {
 		return misconfigured(err)
@@ -330,13 +337,14 @@ func (e *emulated) Listen(open bool) error {
 	e.bound = nil
 	if lns == nil {
 		var err error
-		if lns, err = bindPorts(e.net, &e.plan); err != nil {
+		if lns, err = bindPorts(e.net, &e.plan, e.access.security); err != nil {
 			return err
 		}
 	}
 	for i, ln := range lns {
-		h := e.port.Listener(e.plan.Broker.Endpoints[i].Listener)
-		e.open = append(e.open, openPort{ln, wire.Serve(ln, h, wire.ServerOptions{Table: e.port.Table(), Room: e.room, Shared: e.shared,
+		name := e.plan.Broker.Endpoints[i].Listener
+		e.open = append(e.open, openPort{ln, wire.Serve(ln, e.port.Listener(name), wire.ServerOptions{Table: e.port.Table(), Room: e.room, Shared: e.shared,
+			Security: e.access.listeners[name], EnvelopePrincipals: trustsEnvelopes(e.access.security, name),
 			OpenEnvelopes:  e.plan.Migration != nil && e.candidate != nil, // real brokers in migration mode forward to any controller
 			MaxConnections: e.plan.Settings.MaxConnections(), Log: e.log})})
 	}

@@ -17,7 +17,7 @@ import (
 // that bounces "the leader" would behave differently in the one run of three where
 // that broker is the controller (docs/adr/0013).
 type handover struct {
-	address string // of the controller port
+	address string // of the controller port, on the inter-broker listener
 	// reserve is a controller outside the brokers. It has the role, and a session,
 	// only while no broker is a candidate.
 	reserve *candidate

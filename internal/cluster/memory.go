@@ -7,6 +7,7 @@ import (
 	"net"
 	"strconv"
 	"sync"
+	"sync/atomic"
 )
 
 // Memory is a network of net.Pipe connections. It works inside a testing/synctest bubble.
@@ -58,7 +59,11 @@ func (m *Memory) Dial(ctx context.Context, _, address string) (net.Conn, error) 
 	if l == nil {
 		return nil, refused
 	}
-	client, server := net.Pipe()
+	pipe := net.Pipe
+	if l.buffered.Load() {
+		pipe = bufferedPipe
+	}
+	client, server := pipe()
 	at := l.address
 	select {
 	case l.incoming <- memoryConn{server, at, "client"}:
@@ -91,6 +96,7 @@ type memoryListener struct {
 	network  *Memory
 	address  memoryAddr
 	incoming chan net.Conn
+	buffered atomic.Bool // the port is secured; see bufferedPipe
 	once     sync.Once
 	shut     chan struct{}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -30,10 +31,13 @@ func (n Network) listen(address string) (net.Listener, error) {
 }
 
 // open listens on address and returns the bound port number.
-func (n Network) open(name, address string) (net.Listener, int32, error) {
+func (n Network) open(name, address string, s *nodesecurity.Settings) (net.Listener, int32, error) {
 	ln, err := n.listen(address)
 	if err != nil {
 		return nil, 0, fmt.Errorf("open listener %s://%s: %w; give another port, or stop the process that uses it", name, address, err)
+	}
+	if inMemory, ok := ln.(*memoryListener); ok {
+		inMemory.buffered.Store(s.Server(name) != nil)
 	}
 	_, text, err := net.SplitHostPort(ln.Addr().String())
 	var port int
@@ -47,7 +51,7 @@ func (n Network) open(name, address string) (net.Listener, int32, error) {
 	return ln, int32(port), nil
 }
 
-// Listener is a PLAINTEXT port of a controller.
+// Listener is a port of a controller. Its name selects its settings in ControllerOptions.Security.
 type Listener struct {
 	Name string // such as PLAINTEXT
 	Bind string // HOST:PORT; no host is all interfaces, port 0 any free one
@@ -74,16 +78,23 @@ func (b *boundListeners) take() []boundListener {
 	return open
 }
 
+func (b *boundListeners) names() (names []string) {
+	for _, l := range b.open {
+		names = append(names, l.name)
+	}
+	return names
+}
+
 func (b *boundListeners) closeUnserved() {
 	for _, l := range b.open {
 		l.Close()
 	}
 }
 
-func bindListeners(n Network, listeners []Listener) (*boundListeners, error) {
+func bindListeners(n Network, listeners []Listener, s *nodesecurity.Settings) (*boundListeners, error) {
 	b := &boundListeners{}
 	for _, l := range listeners {
-		ln, port, err := n.open(l.Name, l.Bind)
+		ln, port, err := n.open(l.Name, l.Bind, s)
 		if err != nil {
 			b.closeUnserved()
 			return nil, err
@@ -99,6 +110,11 @@ func bindListeners(n Network, listeners []Listener) (*boundListeners, error) {
 			}
 			b.advertised = append(b.advertised, e)
 		}
+	}
+	var err error
+	if b.advertised, err = withProtocols(b.advertised, s); err != nil {
+		b.closeUnserved()
+		return nil, err
 	}
 	return b, nil
 }

@@ -18,7 +18,7 @@ import (
 
 // MigrationOptions configures a broker in migration mode (spec/kraft-migration.md §2.3).
 type MigrationOptions struct {
-	Controllers []string      // HOST:PORT of the KRaft controllers' PLAINTEXT listeners
+	Controllers []string      // HOST:PORT of the KRaft controllers' listeners
 	Heartbeat   time.Duration // broker.heartbeat.interval.ms; 0 means 2 s
 }
 
@@ -130,7 +130,7 @@ func (q *quorumLink) run(ctx context.Context) {
 		return
 	}
 	self.Directories = q.directories
-	channel := registration.NewChannel(q.o.Controllers, wire.DialOptions{ClientID: strconv.Itoa(int(o.ID)), Dialer: q.e.net.Dial})
+	channel := registration.NewChannel(q.o.Controllers, wire.DialOptions{ClientID: strconv.Itoa(int(o.ID)), Dialer: q.e.net.Dial, Security: q.e.access.security.Quorum()})
 	defer channel.Close()
 	lifecycle := registration.Start(channel, registration.Options{Broker: self, Interval: q.o.Heartbeat, Changed: q.reporter(ctx)})
 	defer lifecycle.Close()

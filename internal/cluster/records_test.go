@@ -21,6 +21,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/replay"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -82,7 +83,7 @@ func overTheWire(t *testing.T, v kafka.ProtocolVersion, n int, tune func(*Broker
 	elected := func(ctx context.Context) error {
 		return c.Await(ctx, func(g controller.Gauges) bool { return g.Ready && g.ActiveBrokers >= n })
 	}
-	if err := createTopic(t.Context(), w.net, address(c.Advertised()[0]), Topic{Name: "t", Partitions: 1, Replication: n}, elected); err != nil {
+	if err := createTopic(t.Context(), wire.DialOptions{Dialer: w.net.Dial}, address(c.Advertised()[0]), Topic{Name: "t", Partitions: 1, Replication: n}, elected); err != nil {
 		t.Fatal(err)
 	}
 	return w

@@ -49,7 +49,7 @@ type versionChecks struct {
 	need     int16
 	version  kafka.ProtocolVersion
 	listener string
-	net      Network
+	dial     wire.DialOptions
 	log      logrus.FieldLogger
 	ctx      context.Context // ends with close; the checks are goroutines of their own
 	stop     context.CancelFunc
@@ -58,8 +58,8 @@ type versionChecks struct {
 	seen     map[kafka.BrokerID]int64 // broker epoch last checked
 }
 
-func newVersionChecks(v kafka.ProtocolVersion, listener string, network Network, log logrus.FieldLogger) *versionChecks {
-	c := &versionChecks{need: neededUpdateMetadata(v), version: v, listener: listener, net: network, log: log, seen: map[kafka.BrokerID]int64{}}
+func newVersionChecks(v kafka.ProtocolVersion, listener string, dial wire.DialOptions, log logrus.FieldLogger) *versionChecks {
+	c := &versionChecks{need: neededUpdateMetadata(v), version: v, listener: listener, dial: dial, log: log, seen: map[kafka.BrokerID]int64{}}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	return c
 }
@@ -79,13 +79,13 @@ func (c *versionChecks) check(b kafka.Broker) {
 	if !ok {
 		e, ok = b.Endpoint(kafka.Plaintext.String())
 	}
-	if c.need == 0 || known && epoch == b.Epoch || !ok || e.Protocol != kafka.Plaintext {
+	if c.need == 0 || known && epoch == b.Epoch || !ok || e.Protocol != c.dial.Security.Protocol() {
 		return
 	}
 	c.wg.Go(func() {
 		ctx, cancel := context.WithTimeout(c.ctx, 10*time.Second)
 		defer cancel()
-		conn, err := wire.Dial(ctx, address(e), wire.DialOptions{Dialer: c.net.Dial})
+		conn, err := wire.Dial(ctx, address(e), c.dial)
 		if err != nil {
 			return // the dispatcher logs unreachable brokers
 		}
