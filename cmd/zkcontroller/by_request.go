@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -18,19 +17,9 @@ import (
 
 // byRequest acts by requests to brokers and the controller (spec/admin-api.md).
 type byRequest struct {
-	client       *kgo.Client
+	client       brokerClient
 	timeout      time.Duration
 	validateOnly bool
-}
-
-// kafkaClient returns a client that finds the controller and retries when it moves.
-func kafkaClient(servers string, timeout time.Duration) (*kgo.Client, error) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(servers, ",")...), kgo.ClientID("zkcontroller"),
-		kgo.DialTimeout(min(timeout, 5*time.Second)), kgo.RetryTimeout(timeout))
-	if err != nil {
-		return nil, usageError("--bootstrap-server %s: %w", servers, err)
-	}
-	return client, nil
 }
 
 // requester is a client, which finds the right broker, or one broker.
@@ -38,15 +27,12 @@ type requester interface {
 	Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error)
 }
 
-// ask sends one request. A broker that cannot be reached is exit code 3.
+// ask sends one request.
 func ask[R kmsg.Response](ctx context.Context, client requester, req kmsg.Request) (R, error) {
 	var none R
 	answer, err := client.Request(ctx, req)
-	if _, ok := errors.AsType[*kgo.ErrFirstReadEOF](err); ok {
-		return none, withCode(3, errors.New("--bootstrap-server: the server closed the connection, so it is not a Kafka broker with a PLAINTEXT listener; if the port is ZooKeeper's, use --zookeeper"))
-	}
 	if err != nil {
-		return none, withCode(3, fmt.Errorf("ask the brokers (%s): %w", kmsg.NameForKey(req.Key()), err))
+		return none, err
 	}
 	r, ok := answer.(R)
 	if !ok {
@@ -118,7 +104,7 @@ func offers(ctx context.Context, node requester, key kmsg.Key) (bool, error) {
 		return false, err
 	}
 	served := slices.ContainsFunc(resp.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == int16(key) })
-	return served, responseError(resp.ErrorCode, nil)
+	return served, answerError(resp, resp.ErrorCode, nil)
 }
 
 func (a byRequest) brokers(ctx context.Context) ([]reassign.BrokerRack, error) {
@@ -144,8 +130,7 @@ func rackOf(b kmsg.MetadataResponseBroker) reassign.BrokerRack {
 
 func (a byRequest) list(ctx context.Context) ([]topicView, error) { return a.describe(ctx, nil, true) }
 
-// describe asks any broker. Topics that never had a live replica are not in its metadata.
-func (a byRequest) describe(ctx context.Context, names []string, all bool) ([]topicView, error) {
+func (a byRequest) metadata(ctx context.Context, names []string, all bool) (*kmsg.MetadataResponse, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	if !all {
 		req.Topics = []kmsg.MetadataRequestTopic{}
@@ -155,7 +140,12 @@ func (a byRequest) describe(ctx context.Context, names []string, all bool) ([]to
 			req.Topics = append(req.Topics, row)
 		}
 	}
-	resp, err := ask[*kmsg.MetadataResponse](ctx, a.client, req)
+	return ask[*kmsg.MetadataResponse](ctx, a.client, req)
+}
+
+// describe asks any broker. Topics that never had a live replica are not in its metadata.
+func (a byRequest) describe(ctx context.Context, names []string, all bool) ([]topicView, error) {
+	resp, err := a.metadata(ctx, names, all)
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +158,9 @@ func (a byRequest) describe(ctx context.Context, names []string, all bool) ([]to
 		if id := kafka.TopicID(row.TopicID); !id.IsZero() {
 			t.ID = id.String()
 		}
-		if err := responseError(row.ErrorCode, nil); err != nil {
+		if err := answerError(resp, row.ErrorCode, nil); notAuthorized(err) {
+			return nil, fmt.Errorf("topic %s: %w", t.Name, err)
+		} else if err != nil {
 			t.Error = err.Error()
 		}
 		for _, p := range row.Partitions {

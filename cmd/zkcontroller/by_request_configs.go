@@ -58,7 +58,7 @@ func describeConfigs(ctx context.Context, node requester, entities []entity, key
 		}
 		for _, r := range resp.Resources {
 			e := byName[r.ResourceName]
-			if err := responseError(r.ErrorCode, r.ErrorMessage); err != nil {
+			if err := answerError(resp, r.ErrorCode, r.ErrorMessage); err != nil {
 				failed = cmp.Or(failed, fmt.Errorf("configuration of %s: %w", e, err))
 				continue
 			}
@@ -97,7 +97,7 @@ func (a byRequest) alterConfigs(ctx context.Context, node requester, resources [
 	}
 	refusals := map[string]error{}
 	for _, r := range resp.Resources {
-		refusals[r.ResourceName] = responseError(r.ErrorCode, r.ErrorMessage)
+		refusals[r.ResourceName] = answerError(resp, r.ErrorCode, r.ErrorMessage)
 	}
 	return refusals, nil
 }

@@ -39,7 +39,7 @@ func (a byRequest) ongoing(ctx context.Context) ([]ongoing, error) {
 		}
 	}
 	slices.SortFunc(out, func(a, b ongoing) int { return a.tp.Compare(b.tp) })
-	return out, responseError(resp.ErrorCode, resp.ErrorMessage)
+	return out, answerError(resp, resp.ErrorCode, resp.ErrorMessage)
 }
 
 // checkMoves requires --additional while any move is in progress, as Kafka's tool does.
@@ -92,14 +92,14 @@ func (a byRequest) alterReassignments(ctx context.Context, moves []zkpaths.Reass
 	if err != nil {
 		return nil, err
 	}
-	if err := responseError(resp.ErrorCode, resp.ErrorMessage); err != nil {
+	if err := answerError(resp, resp.ErrorCode, resp.ErrorMessage); err != nil {
 		return nil, err
 	}
 	var results []result
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
-			results = append(results, resultOf(tp.String(), done, responseError(p.ErrorCode, p.ErrorMessage)))
+			results = append(results, resultOf(tp.String(), done, answerError(resp, p.ErrorCode, p.ErrorMessage)))
 		}
 	}
 	return results, nil
@@ -126,14 +126,14 @@ func (a byRequest) elect(ctx context.Context, e election) ([]result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := responseError(resp.ErrorCode, nil); err != nil {
+	if err := answerError(resp, resp.ErrorCode, nil); err != nil {
 		return nil, err
 	}
 	var results []result
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
-			results = append(results, electionResult(tp, "elected", responseError(p.ErrorCode, p.ErrorMessage)))
+			results = append(results, electionResult(tp, "elected", answerError(resp, p.ErrorCode, p.ErrorMessage)))
 		}
 	}
 	return results, nil

@@ -36,7 +36,7 @@ func (a byRequest) create(ctx context.Context, t newTopic) error {
 	if len(resp.Topics) != 1 {
 		return fmt.Errorf("the response has %d topics, expected one", len(resp.Topics))
 	}
-	return topicError(responseError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
+	return topicError(answerError(resp, resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
 }
 
 func (a byRequest) addPartitions(ctx context.Context, topic string, count int, rows [][]kafka.BrokerID) error {
@@ -63,7 +63,7 @@ func (a byRequest) addPartitions(ctx context.Context, topic string, count int, r
 	if len(resp.Topics) != 1 {
 		return fmt.Errorf("the response has %d topics, expected one", len(resp.Topics))
 	}
-	return topicError(responseError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
+	return topicError(answerError(resp, resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
 }
 
 func (a byRequest) alterConfig(ctx context.Context, topic string, set map[string]string, drop []string) error {
@@ -93,7 +93,7 @@ func (a byRequest) remove(ctx context.Context, topic string) error {
 	if len(resp.Topics) != 1 {
 		return fmt.Errorf("the response has %d topics, expected one", len(resp.Topics))
 	}
-	return topicError(responseError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
+	return topicError(answerError(resp, resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
 }
 
 // one returns a topic that must exist.

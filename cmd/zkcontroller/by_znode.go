@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/doctor"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/topicplan"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
@@ -22,6 +23,8 @@ type byZnode struct {
 
 	defaultPartitions  int
 	defaultReplication int
+
+	probe *doctor.Client // for status; may be nil
 }
 
 func (a byZnode) checkWritable(ctx context.Context) error {

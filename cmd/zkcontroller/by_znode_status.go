@@ -37,7 +37,15 @@ func (a byZnode) status(ctx context.Context) (*status, error) {
 		s.add(t)
 	}
 	s.addPending(c, topics)
-	return s, a.addMigration(ctx, s, c)
+	if err := a.addMigration(ctx, s, c); err != nil {
+		return s, err
+	}
+	var brokers []kafka.Broker
+	for _, b := range c.Brokers {
+		brokers = append(brokers, kafka.Broker{ID: b.ID, Endpoints: b.Payload.Endpoints})
+	}
+	s.addProbes(ctx, a.probe, brokers)
+	return s, nil
 }
 
 // addProblems adds those of the given znodes. Problems of znodes that status does

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"strings"
 	"time"
@@ -47,7 +46,8 @@ answer or has no cluster, and 5 if some znodes could not be read.
 	}
 	e.sharedFlags(cmd)
 	f := cmd.Flags()
-	f.BoolVar(&e.probe, "probe", false, "connect to the endpoints of all registered brokers")
+	f.BoolVar(&e.probe, "probe", false, "connect to the endpoints of all registered brokers; with --command-config, also log in")
+	commandConfigFlag(f)
 	f.StringVar(&e.since, "since", "", "take lost ids, assignments and brokers from this earlier snapshot `FILE`")
 	return cmd
 }
@@ -97,6 +97,11 @@ func (e *examination) options(cmd *cobra.Command, more ...string) (doctor.Option
 	case e.probe:
 		o.Probe = probeEndpoint
 	}
+	settings, err := readCommandConfig(cmd)
+	if err != nil {
+		return o, err
+	}
+	o.Client = probingClient(settings)
 	for _, word := range e.ignore {
 		patterns, err := ignorePatterns(cmd.Context(), word, more)
 		if err != nil {
@@ -131,14 +136,6 @@ func ignorePatterns(ctx context.Context, word string, more []string) ([]doctor.P
 		return nil, err
 	}
 	return doctor.ParsePatterns(data, more...)
-}
-
-func probeEndpoint(ctx context.Context, address string) error {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-	if err == nil {
-		_ = conn.Close() // nothing was sent
-	}
-	return err
 }
 
 // judgeFunc examines an open source.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -11,12 +12,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// sizesFlags adds --sizes and, unless the command has it, --bootstrap-server.
+// sizesFlags adds --sizes and, unless the command has it, --bootstrap-server with --command-config.
 func sizesFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.String("sizes", "", "`FILE` of partition sizes: {\"t-0\":1048576} or the output of kafka-log-dirs.sh --describe")
 	if f.Lookup("bootstrap-server") == nil {
 		keyFlag(f, "bootstrap-server", "bootstrap.servers", "HOST:PORT[,HOST:PORT...] of brokers to ask for partition sizes")
+		commandConfigFlag(f)
 	}
 }
 
@@ -32,13 +34,18 @@ func readSizesFile(cmd *cobra.Command) (planfile.Sizes, error) {
 func readSizes(cmd *cobra.Command) (planfile.Sizes, error) {
 	f := cmd.Flags()
 	if f.Changed("sizes") || !f.Changed("bootstrap-server") {
+		warnOfUnusedCommandConfig(cmd)
 		return readSizesFile(cmd)
 	}
 	timeout, err := f.GetDuration("timeout")
 	if err != nil {
 		return nil, err
 	}
-	client, err := kafkaClient(flagsOf(cmd).text("bootstrap-server"), timeout)
+	settings, err := readCommandConfig(cmd)
+	if err != nil {
+		return nil, err
+	}
+	client, err := kafkaClient(flagsOf(cmd).text("bootstrap-server"), timeout, settings)
 	if err != nil {
 		return nil, err
 	}
@@ -50,17 +57,37 @@ func readSizes(cmd *cobra.Command) (planfile.Sizes, error) {
 	return sizes, timedOut(ctx, err)
 }
 
-// sizes returns the size of each partition's largest replica. It fails only if no broker answers.
+// sizes is like logSizes, with a remedy in its error.
 func (a byRequest) sizes(ctx context.Context) (planfile.Sizes, error) {
+	sizes, err := a.logSizes(ctx)
+	if err == nil {
+		return sizes, nil
+	}
+	code := 3
+	if e := a.client.settings.Explain(err); e != nil {
+		if err = e; !e.Closed {
+			code = 4
+		}
+	} else if notAuthorized(err) {
+		code = 4
+	}
+	return nil, withCode(code, fmt.Errorf("ask the brokers for sizes (DescribeLogDirs): %w; --sizes takes them from a file", err))
+}
+
+// logSizes returns the size of each partition's largest replica. It fails only if no broker answers.
+func (a byRequest) logSizes(ctx context.Context) (planfile.Sizes, error) {
 	sizes, answered := planfile.Sizes{}, false
 	var failure error
 	for _, shard := range a.client.RequestSharded(ctx, kmsg.NewPtrDescribeLogDirsRequest()) {
 		resp, ok := shard.Resp.(*kmsg.DescribeLogDirsResponse)
 		if shard.Err != nil || !ok {
-			failure = shard.Err
+			failure = cmp.Or(failure, shard.Err)
 			continue
 		}
-		if err := responseError(resp.ErrorCode, nil); err != nil {
+		if resp.Version < 3 && len(resp.Dirs) == 0 { // these versions have no error code
+			resp.ErrorCode = int16(kafka.ClusterAuthorizationFailed)
+		}
+		if err := answerError(resp, resp.ErrorCode, nil); err != nil {
 			failure = err
 			continue
 		}
@@ -75,7 +102,7 @@ func (a byRequest) sizes(ctx context.Context) (planfile.Sizes, error) {
 		}
 	}
 	if !answered && failure != nil {
-		return nil, withCode(3, fmt.Errorf("ask the brokers for sizes (DescribeLogDirs): %w; --sizes takes them from a file", failure))
+		return nil, failure
 	}
 	return sizes, nil
 }

@@ -111,14 +111,24 @@ func readThroughBrokers(cmd *cobra.Command, conn *connection, on *proposal.Condi
 		return nil, err
 	}
 	stop := showProgress(cmd.ErrOrStderr(), "reading the cluster")
+	var hidden error
 	err = conn.step(cmd.Context(), func(ctx context.Context, admin clusterAdmin) (err error) {
-		c, err = surveyOf(ctx, admin, nil)
+		if c, err = surveyOf(ctx, admin, nil); err == nil {
+			hidden = hiddenTopicsOf(ctx, admin)
+		}
 		return err
 	})
-	if stop(); err == nil {
-		askSizes(cmd.Context(), conn.admin, on, cmd.ErrOrStderr())
+	if stop(); err != nil {
+		return nil, err
 	}
-	return c, err
+	if hidden != nil {
+		if f := cmd.Flags(); !f.Changed("topics") && !f.Changed(topicsFileFlag) { // a broker would only seem to be emptied
+			return nil, fmt.Errorf("cannot plan for all topics: %w; --topics plans for some", hidden)
+		}
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", hidden)
+	}
+	askSizes(cmd.Context(), conn.admin, on, cmd.ErrOrStderr())
+	return c, nil
 }
 
 // printProposal prints both plans as Kafka's tool does or, if they are in a

@@ -119,6 +119,11 @@ func (r *rollout) prepare(ctx context.Context, admin clusterAdmin, all []zkpaths
 	}
 	r.brokers = slices.Collect(maps.Keys(brokers))
 	w, rest := r.cmd.ErrOrStderr(), slices.Concat(s.running, s.pending)
+	if len(r.batches) > 1 {
+		if err := hiddenTopicsOf(ctx, admin); err != nil {
+			fmt.Fprintln(w, "warning: the check between batches is incomplete:", err)
+		}
+	}
 	if len(s.pending) < len(all) {
 		r.throttle.resumed = true
 		fmt.Fprintf(w, "%d of %s already done, %d in progress\n", len(all)-len(rest), counted(len(all), "move"), len(s.running))
@@ -322,7 +327,7 @@ func (r *rollout) nextCommands() string {
 	f := flagsOf(r.cmd)
 	command := func(plan string) string {
 		words := append([]string{"reassign", "execute", "--" + planFlag, plan, "--wait"}, connectFlags(r.cmd)...)
-		for _, name := range []string{"bootstrap-server", "inter-broker-protocol-version", "timeout", "throttle", "sizes"} {
+		for _, name := range []string{"bootstrap-server", commandConfig, "inter-broker-protocol-version", "timeout", "throttle", "sizes"} {
 			if f.set.Changed(name) {
 				words = append(words, "--"+name, f.text(name))
 			}

@@ -34,6 +34,7 @@ type status struct {
 	Notifications   map[string]int    `json:"notifications"`
 	Migration       *statusMigration  `json:"migration"`
 	Problems        []string          `json:"problems"`
+	NotAuthorized   []string          `json:"not_authorized,omitempty"` // what ACLs keep out of the other fields
 }
 
 type statusController struct {
@@ -60,7 +61,11 @@ func statusCommand() *cobra.Command {
 		Long: `Show brokers, controller, pending operations and problems. The exit code is 1
 if there is no controller, a partition lacks a leader or a replica, a znode
 cannot be read, or a migration to KRaft has gone wrong. Epochs, pending znodes
-and the migration are not available through brokers.`,
+and the migration are not available through brokers. If nothing is wrong but
+the brokers' ACLs hide something, the exit code is 4.
+
+With --command-config, also beside --zookeeper, it logs in to each broker and
+reports those that fail or are refusing the controller.`,
 		Example: `  zkcontroller status --zookeeper localhost:2181 --watch
   zkcontroller status --bootstrap-server localhost:9092 -o json
   zkcontroller status --snapshot cluster.jsonl`,
@@ -71,6 +76,7 @@ and the migration are not available through brokers.`,
 	health := f.Bool("health", false, "print no status; exit with 0 if there is a controller and --broker, if set, is registered")
 	broker := numberFlag[int32](f, "broker", -1, "with --health: this broker must be registered")
 	format, at := formatFlag(cmd), addressFlags(cmd).forReading(cmd)
+	at.probes = true
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *watch {
 			return watchStatus(cmd, at, *format, *interval)
@@ -85,10 +91,15 @@ and the migration are not available through brokers.`,
 			if err != nil {
 				return err
 			}
-			if err := s.print(cmd.OutOrStdout(), *format); err != nil || !s.unhealthy() {
+			switch err := s.print(cmd.OutOrStdout(), *format); {
+			case err != nil:
 				return err
+			case s.unhealthy():
+				return withCode(1, errSilent)
+			case len(s.NotAuthorized) > 0:
+				return withCode(4, errSilent)
 			}
-			return withCode(1, errSilent)
+			return nil
 		})
 	}
 	return cmd
@@ -129,7 +140,7 @@ func watchStatus(cmd *cobra.Command, at *target, format string, interval time.Du
 			return err
 		})
 		if err != nil && ctx.Err() == nil {
-			if exitCode(err) == 2 {
+			if code := exitCode(err); code == 2 || code == 4 && last == "" {
 				return err
 			}
 			fmt.Fprintln(cmd.ErrOrStderr(), "zkcontroller:", err)
@@ -228,6 +239,9 @@ func (s *status) print(w io.Writer, format string) error {
 	fmt.Fprintln(w)
 	if err := printTable(w, []string{"BROKER", "EPOCH", "RACK", "LEADS", "REPLICAS", "ENDPOINTS"}, brokers); err != nil {
 		return err
+	}
+	for _, line := range s.NotAuthorized {
+		fmt.Fprintln(w, line)
 	}
 	for _, p := range s.Problems {
 		if _, err := fmt.Fprintln(w, "problem:", report.Printable(p)); err != nil {

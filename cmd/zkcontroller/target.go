@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/clientconfig"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 )
 
@@ -19,6 +20,7 @@ import (
 type target struct {
 	timeout  time.Duration
 	readOnly bool
+	probes   bool // --command-config also has a use with --zookeeper
 }
 
 // forReading adds --snapshot, and makes the ZooKeeper session one that cannot write.
@@ -38,6 +40,7 @@ func addressFlags(cmd *cobra.Command) *target {
 	t := &target{}
 	zookeeperFlag(cmd.Flags())
 	keyFlag(cmd.Flags(), "bootstrap-server", "bootstrap.servers", "HOST:PORT[,HOST:PORT...] of brokers")
+	commandConfigFlag(cmd.Flags())
 	cmd.Flags().DurationVar(&t.timeout, "timeout", 30*time.Second, "how long to wait for the cluster")
 	return t
 }
@@ -74,6 +77,7 @@ func (t *target) act(cmd *cobra.Command, do func(context.Context, clusterAdmin) 
 // connection is a connection to a cluster. The first call of step establishes it.
 type connection struct {
 	config    *config.Config
+	client    clientconfig.Config
 	log       logrus.FieldLogger
 	timeout   time.Duration
 	zooKeeper bool
@@ -87,7 +91,7 @@ type connection struct {
 const brokersOnly = "brokers-only"
 
 // open loads the configuration and chooses between ZooKeeper and brokers. If both are
-// configured and neither flag is set, it chooses ZooKeeper.
+// configured and neither flag is set, it chooses ZooKeeper, unless --command-config is given.
 func (t *target) open(cmd *cobra.Command) (*connection, error) {
 	c, log, err := loadConfig(cmd)
 	if err != nil {
@@ -97,16 +101,24 @@ func (t *target) open(cmd *cobra.Command) (*connection, error) {
 		if cmd.Flags().Changed("bootstrap-server") {
 			return nil, usageError("give --bootstrap-server or --snapshot, not both")
 		}
+		warnOfUnusedCommandConfig(cmd)
 		var r reading
 		if err := r.openSnapshot(cmd); err != nil {
 			return nil, err
 		}
 		return &connection{timeout: t.timeout, admin: byZnode{z: znodes.ReadOnly{Reader: r.tree}, snapshot: true}, disconnect: func() {}}, nil
 	}
+	client, err := readCommandConfig(cmd)
+	if err != nil {
+		return nil, err
+	}
+	if !cmd.Flags().Changed("bootstrap-server") && len(client.Servers) > 0 {
+		c.BootstrapServers = strings.Join(client.Servers, ",")
+	}
 	_, needsBrokers := cmd.Annotations[brokersOnly]
 	zk, brokers := cmd.Flags().Changed("zookeeper"), cmd.Flags().Changed("bootstrap-server")
 	if !zk && !brokers {
-		zk = c.ZooKeeperConnect != "" && !needsBrokers
+		zk = c.ZooKeeperConnect != "" && !needsBrokers && (client.File == "" || c.BootstrapServers == "")
 		brokers = c.BootstrapServers != "" && !zk
 	}
 	switch {
@@ -116,8 +128,10 @@ func (t *target) open(cmd *cobra.Command) (*connection, error) {
 		return nil, usageError("this works only through brokers: give --bootstrap-server")
 	case zk && c.ZooKeeperConnect == "", !zk && c.BootstrapServers == "":
 		return nil, usageError("no cluster: give --zookeeper or --bootstrap-server")
+	case zk && !t.probes:
+		warnOfUnusedCommandConfig(cmd)
 	}
-	return &connection{config: c, log: log, timeout: t.timeout, zooKeeper: zk, readOnly: t.readOnly}, nil
+	return &connection{config: c, client: client, log: log, timeout: t.timeout, zooKeeper: zk, readOnly: t.readOnly}, nil
 }
 
 // step calls do within --timeout. Each step has a limit of its own, so the time
@@ -139,7 +153,7 @@ func (c *connection) step(ctx context.Context, do func(context.Context, clusterA
 
 func (c *connection) connect(ctx context.Context) error {
 	if !c.zooKeeper {
-		client, err := kafkaClient(c.config.BootstrapServers, c.timeout)
+		client, err := kafkaClient(c.config.BootstrapServers, c.timeout, c.client)
 		if err != nil {
 			return err
 		}
@@ -158,7 +172,7 @@ func (c *connection) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.admin, c.disconnect = byZnode{z: z, version: version, random: rand.IntN,
+	c.admin, c.disconnect = byZnode{z: z, version: version, random: rand.IntN, probe: probingClient(c.client),
 		defaultPartitions: int(c.config.NumPartitions), defaultReplication: int(c.config.DefaultReplication)}, disconnect
 	return nil
 }

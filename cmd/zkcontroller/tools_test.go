@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/clientconfig"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
@@ -93,7 +94,7 @@ func (c *toolCluster) settle(line, pattern string) {
 }
 
 func (c *toolCluster) brokersAgree() bool {
-	client, err := kafkaClient(c.BootstrapServers(), time.Minute)
+	client, err := kafkaClient(c.BootstrapServers(), time.Minute, clientconfig.Config{})
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -30,6 +30,7 @@ func topicsList() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			explainNoTopics(ctx, admin, topics, cmd.ErrOrStderr())
 			names := namesOf(topics)
 			var rows [][]string
 			for _, t := range internalLast(topics) {
@@ -72,6 +73,7 @@ func topicsDescribe() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			explainNoTopics(ctx, admin, topics, cmd.ErrOrStderr())
 			if err := admin.addDetails(ctx, topics); err != nil { // leaders matter most when the cluster is in trouble
 				fmt.Fprintln(cmd.ErrOrStderr(), "configurations or moves may be missing:", err)
 			}
@@ -93,6 +95,16 @@ func topicsDescribe() *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// explainNoTopics keeps a cluster whose ACLs hide its topics from looking empty.
+func explainNoTopics(ctx context.Context, admin clusterReader, topics []topicView, notes io.Writer) {
+	if len(topics) > 0 {
+		return
+	}
+	if err := hiddenTopicsOf(ctx, admin); notAuthorized(err) {
+		fmt.Fprintln(notes, "warning:", err)
+	}
 }
 
 // topicSelection says which topics a command shows.

@@ -30,20 +30,35 @@ func (l *look) otherFlags() []string {
 	return l.Connect
 }
 
-// viaBrokers returns a command line that goes through up to three brokers, or ""
-// if none has a plaintext listener.
+// viaBrokers returns a command line that goes through up to three brokers, or "" if
+// none is reachable. If they need a file that was not given, it says client.properties.
 func (l *look) viaBrokers(args ...string) string {
+	const file = "client.properties"
+	clients := []Client{{Protocol: kafka.Plaintext}, {Protocol: kafka.SASLSSL, File: file}, {Protocol: kafka.SSL, File: file}, {Protocol: kafka.SASLPlaintext, File: file}}
+	if l.Client != nil {
+		clients = slices.Insert(clients, 0, *l.Client)
+	}
+	for _, c := range clients {
+		if servers := l.bootstrapServers(c.Protocol); servers != "" {
+			flags := []string{"--bootstrap-server", servers}
+			if c.File != "" {
+				flags = append(flags, "--command-config", c.File)
+			}
+			return report.Command(slices.Concat(args, flags, l.otherFlags())...)
+		}
+	}
+	return ""
+}
+
+func (l *look) bootstrapServers(protocol kafka.SecurityProtocol) string {
 	var servers []string
 	for _, b := range l.registrations() {
-		i := slices.IndexFunc(b.Payload.Endpoints, func(e kafka.Endpoint) bool { return e.Protocol == kafka.Plaintext })
+		i := slices.IndexFunc(b.Payload.Endpoints, func(e kafka.Endpoint) bool { return e.Protocol == protocol })
 		if i >= 0 && len(servers) < 3 && l.unreachable[b.ID] == nil {
 			servers = append(servers, address(b.Payload.Endpoints[i]))
 		}
 	}
-	if servers == nil {
-		return ""
-	}
-	return report.Command(slices.Concat(args, []string{"--bootstrap-server", strings.Join(servers, ",")}, l.otherFlags())...)
+	return strings.Join(servers, ",")
 }
 
 // piped returns a pipeline that gives a command its standard input.

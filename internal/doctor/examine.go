@@ -26,6 +26,8 @@ type Options struct {
 	Wait func(context.Context) error
 	// Probe connects to a broker's endpoint. It may be nil, and is called concurrently.
 	Probe func(ctx context.Context, address string) error
+	// Client is named in printed commands, and logs in to brokers if Probe is set. It may be nil.
+	Client *Client
 }
 
 // Report is the result of an examination. Its lists are sorted.

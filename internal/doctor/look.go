@@ -27,6 +27,7 @@ type look struct {
 	chroots       []string          // that hold a cluster
 	raw           map[string][]byte // payloads, by path
 	readOnly      map[string]bool   // by path
+	logins        map[kafka.BrokerID]error
 	unreachable   map[kafka.BrokerID]error
 
 	rule     *rule // being applied

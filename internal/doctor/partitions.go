@@ -49,7 +49,7 @@ func (l *look) electUnclean(d draft, ps []partition) {
 	do := "elect a replica that is out of sync; the records that it lacks are lost"
 	command := l.viaBrokers("elect", "unclean", "--topic", ps[0].topic.Name, "--partition", number(ps[0].id().Partition))
 	if command == "" {
-		do += "; no listener is plaintext, so use kafka-leader-election.sh --election-type unclean"
+		do += "; run \"elect unclean\" from a host that reaches a broker"
 	} else if len(ps) > 1 {
 		command = piped(zkpaths.EncodePreferredElection(each(ps, partition.id)), l.viaBrokers("elect", "unclean", "--path-to-json-file", "-"))
 	}

@@ -1,0 +1,94 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// loginTimeout covers TLS, SASL and one request.
+const loginTimeout = 10 * time.Second
+
+// AllowController is the remedy for a broker whose ACLs refuse the controller.
+const AllowController = "allow the controller's principal ClusterAction on the cluster, or add it to super.users"
+
+// ErrNoMetadata means that a broker answers clients but knows no brokers, not even itself.
+var ErrNoMetadata = errors.New("it has no metadata, so it is refusing the controller or has not heard from one")
+
+// Client is the Kafka client of --command-config.
+type Client struct {
+	File     string
+	Protocol kafka.SecurityProtocol
+	// Ask logs in to an endpoint and requests metadata. It may return ErrNoMetadata,
+	// and is called concurrently.
+	Ask func(ctx context.Context, address string) error
+}
+
+// AskEach returns the result of Ask for each broker. A nil client asks none.
+func (c *Client) AskEach(ctx context.Context, brokers []kafka.Broker) map[kafka.BrokerID]error {
+	if c == nil {
+		return nil
+	}
+	errs := make([]error, len(brokers))
+	inParallel(len(brokers), func(i int) { errs[i] = c.askBroker(ctx, brokers[i]) })
+	results := map[kafka.BrokerID]error{}
+	for i, b := range brokers {
+		results[b.ID] = errs[i]
+	}
+	return results
+}
+
+// askBroker tries each listener with the client's protocol, since some may be for brokers only.
+func (c *Client) askBroker(ctx context.Context, b kafka.Broker) error {
+	err := fmt.Errorf("it has no %s listener; change security.protocol in %s", c.Protocol, c.File)
+	for _, e := range b.Endpoints {
+		if e.Protocol != c.Protocol {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(ctx, loginTimeout)
+		err = c.Ask(ctx, address(e))
+		if cancel(); err == nil || errors.Is(err, ErrNoMetadata) {
+			break
+		}
+		err = fmt.Errorf("%s: %w", address(e), err)
+	}
+	return err
+}
+
+// logIn asks the brokers that probe has not found unreachable.
+func (l *look) logIn(ctx context.Context) {
+	if l.Probe == nil {
+		return
+	}
+	var brokers []kafka.Broker
+	for _, b := range l.registrations() {
+		if l.unreachable[b.ID] == nil {
+			brokers = append(brokers, kafka.Broker{ID: b.ID, Endpoints: b.Payload.Endpoints})
+		}
+	}
+	l.logins = l.Client.AskEach(ctx, brokers)
+	l.err = ctx.Err()
+}
+
+func findBrokerLoginFails(l *look) {
+	for _, b := range l.c.Brokers {
+		if err := l.logins[b.ID]; err != nil && !errors.Is(err, ErrNoMetadata) && l.holds(brokerName(b.ID), 0) {
+			l.add(brokerName(b.ID), "%v", err).
+				remedy("all brokers fail", "check "+l.Client.File).
+				remedy("others work", "compare this broker's listeners, certificate and users with theirs")
+		}
+	}
+}
+
+func findBrokerWithoutMetadata(l *look) {
+	for _, b := range l.c.Brokers {
+		if errors.Is(l.logins[b.ID], ErrNoMetadata) && l.holds(brokerName(b.ID), 0) {
+			l.add(brokerName(b.ID), "%v", ErrNoMetadata).
+				remedy("the controller logs CLUSTER_AUTHORIZATION_FAILED", AllowController+"; then elect a new controller", l.newElection()).
+				remedy("it logs failed connections", "correct the TLS and SASL settings of the inter-broker listener")
+		}
+	}
+}
