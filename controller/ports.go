@@ -66,6 +66,8 @@ type Options struct {
 	// ControlListener is control.plane.listener.name, or inter.broker.listener.name:
 	// the listener a broker is addressed at. "" takes PLAINTEXT, else its first.
 	ControlListener string
+	// Principal is who the controller is on that listener, for messages. "" is User:ANONYMOUS.
+	Principal string
 
 	Now  func() time.Time
 	Rand func(n int) int      // in [0,n)

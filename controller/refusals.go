@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,7 +14,7 @@ import (
 
 // refused reports that a broker refused a control request, or some of its partitions.
 func (c *Controller) refused(broker kafka.BrokerID, request string, code kafka.ErrorCode, tps []kafka.TopicPartition) {
-	log := c.log.WithField("broker", broker).WithField("error", code.String()).WithField("remedy", remedyOf(code, len(tps) > 0))
+	log := c.log.WithField("broker", broker).WithField("error", code.String()).WithField("remedy", c.remedyOf(code, len(tps) > 0))
 	if len(tps) > 0 {
 		log = log.WithField("partitions", brief.List(tps)).WithField("path", zkpaths.TopicPath(tps[0].Topic)).
 			WithField("reason", fmt.Sprintf("broker %d answers %s", broker, code))
@@ -21,10 +22,11 @@ func (c *Controller) refused(broker kafka.BrokerID, request string, code kafka.E
 	log.Error("broker refused " + request)
 }
 
-func remedyOf(code kafka.ErrorCode, ofPartitions bool) string {
+func (c *Controller) remedyOf(code kafka.ErrorCode, ofPartitions bool) string {
 	switch {
 	case code == kafka.ClusterAuthorizationFailed:
-		return "on a PLAINTEXT listener this controller is User:ANONYMOUS: allow it ClusterAction on Cluster, or add it to the broker's super.users; until then that broker serves no partition given to it"
+		return fmt.Sprintf("this controller is %[1]s there: run kafka-acls --add --allow-principal '%[1]s' --operation ClusterAction --cluster, "+
+			"or add it to the broker's super.users; until then that broker serves no partition given to it", cmp.Or(c.opts.Principal, "User:ANONYMOUS"))
 	case code == kafka.InconsistentTopicID:
 		return "the broker has replicas of an earlier topic of this name, or the topic_id was changed: to keep their records, put the old id back and delete /controller; otherwise delete the topic with topics delete and create it again"
 	case code == kafka.StaleControllerEpoch && ofPartitions:

@@ -38,6 +38,7 @@ type Options struct {
 	TieredStorage      bool           `json:"tiered_storage,omitempty"`
 	KafkaOrder         bool           `json:"kafka_order,omitempty"`
 	ControlListener    string         `json:"control_listener,omitempty"`
+	Principal          string         `json:"principal,omitempty"`
 	Self               *kafka.Broker  `json:"self,omitempty"`
 }
 
