@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 // Any broker serves these requests. Only the controller changes passwords.
@@ -22,10 +23,10 @@ func (l *Listener) describeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRA
 	return l.accounts.DescribeSCRAM(ctx, req)
 }
 
-func (l *Listener) refuseToken(_ context.Context, req kmsg.Request) (kmsg.Response, error) {
-	return l.accounts.RefuseToken(req), nil
+func (l *Listener) refuseToken(r *wire.Request, req kmsg.Request) {
+	r.Reply(refusal.Token(req, r.Principal))
 }
 
-func (l *Listener) refuseACLs(_ context.Context, req kmsg.Request) (kmsg.Response, error) {
-	return refusal.ACLs(req, refusal.NoAuthorizer), nil
+func (l *Listener) answerACLs(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	return l.authorizer.Answer(ctx, req)
 }

@@ -76,7 +76,7 @@ func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string, els
 	}
 	t := cache.Topic(topic)
 	if t == nil {
-		l.createTopic(ctx, topic) // it logs failures, and the client retries
+		l.createTopic(ctx, topic, nil) // it logs failures, and the client retries
 		return refuse(kafka.CoordinatorNotAvailable, "the topic "+topic+" is being created")
 	}
 	p := findPartition(t, kafka.GroupPartition(key, int32(len(t.Partitions))))

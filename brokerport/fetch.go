@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/access"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -34,7 +35,7 @@ func (l *Listener) fetch(r *wire.Request, req *kmsg.FetchRequest) {
 	}
 	ask.MaxBytes = min(int(max(req.MaxBytes, 0)), l.fetchMaxBytes)
 	ask.MinBytes = min(int(req.MinBytes), ask.MaxBytes)
-	all := l.resolve(req.Version, fc.rows, ask)
+	all := l.resolve(req.Version, fc.rows, ask, access.NewFetcher(l.authorizer, r))
 	answer := func(results []brokers.FetchResult) {
 		r.Reply(&fetchResponse{build: func(resp *fetchResponse) { l.fetchAnswer(resp, req, ask, fc, all, results) }})
 	}
@@ -94,8 +95,8 @@ func keyOf(version int16, topic string, id kafka.TopicID, partition int32) rowKe
 	return rowKey{topic: topic, partition: partition}
 }
 
-// resolve adds the partitions that the metadata cache has to ask, and sets an error on the others.
-func (l *Listener) resolve(version int16, rows []*cachedRow, ask *brokers.FetchRequest) []fetchedRow {
+// resolve adds the partitions that are authorized and in the metadata cache to ask, and sets an error on the others.
+func (l *Listener) resolve(version int16, rows []*cachedRow, ask *brokers.FetchRequest, fetcher *access.Fetcher) []fetchedRow {
 	all := make([]fetchedRow, 0, len(rows))
 	ask.Rows = make([]brokers.FetchRow, 0, len(rows))
 	cache := l.node.Metadata()
@@ -111,13 +112,17 @@ func (l *Listener) resolve(version int16, rows []*cachedRow, ask *brokers.FetchR
 			last = t
 		}
 		a := fetchedRow{row: row, topic: row.topic}
+		if t != nil {
+			a.topic = t.Name
+		}
 		switch {
+		case !fetcher.Allows(a.topic):
+			a.result = refusedRow(kafka.TopicAuthorizationFailed)
 		case t == nil && version >= 13:
 			a.result = refusedRow(kafka.UnknownTopicID)
 		case t == nil:
 			a.result = refusedRow(kafka.UnknownTopicOrPartition)
 		default:
-			a.topic = t.Name
 			if findPartition(t, row.partition) == nil {
 				a.result = refusedRow(kafka.UnknownTopicOrPartition)
 				break

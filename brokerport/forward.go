@@ -70,7 +70,7 @@ func (p *Port) forwardRequest(ctx context.Context, r *wire.Request) (kmsg.Respon
 func (p *Port) forward(ctx context.Context, r *wire.Request, req kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
 	defer cancel()
-	envelope := wire.Envelope(req, r.ClientID, r.Remote)
+	envelope := wire.EnvelopeAs(r.Principal, req, r.ClientID, r.Remote)
 	for p.underKRaft() {
 		resp, err := p.quorum.Ask(ctx, envelope, 0, 0)
 		if err == nil {
@@ -85,9 +85,24 @@ func (p *Port) forward(ctx context.Context, r *wire.Request, req kmsg.Request) (
 	return nil, errRolledBack
 }
 
+// askQuorumAs sends req once, with the rights of client or, if that is nil, of this broker.
+func (p *Port) askQuorumAs(ctx context.Context, client *wire.Request, req kmsg.Request) (kmsg.Response, error) {
+	if client == nil {
+		if p.authorizer != nil {
+			return p.quorum.Ask(ctx, req, req.GetVersion(), req.GetVersion())
+		}
+		client = &wire.Request{} // the answer to an Envelope also reveals a change of leader
+	}
+	resp, err := p.quorum.Ask(ctx, wire.EnvelopeAs(client.Principal, req, client.ClientID, client.Remote), 0, 0)
+	if err != nil {
+		return nil, err
+	}
+	return wire.OpenEnvelope(resp.(*kmsg.EnvelopeResponse), req)
+}
+
 // createInKRaft asks the KRaft controller for a topic that a client needs. Failures are only
 // logged, since the client asks again.
-func (p *Port) createInKRaft(ctx context.Context, t events.NewTopic) {
+func (p *Port) createInKRaft(ctx context.Context, t events.NewTopic, client *wire.Request) {
 	bounded, cancel := context.WithTimeout(ctx, autoCreateTimeout)
 	defer cancel()
 	topic := kmsg.CreateTopicsRequestTopic{Topic: t.Name, NumPartitions: t.Partitions, ReplicationFactor: t.ReplicationFactor}
@@ -96,10 +111,7 @@ func (p *Port) createInKRaft(ctx context.Context, t events.NewTopic) {
 	}
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.Version, req.Topics = 7, []kmsg.CreateTopicsRequestTopic{topic}
-	resp, err := p.quorum.Ask(bounded, wire.Envelope(req, "", nil), 0, 0)
-	if err == nil {
-		resp, err = wire.OpenEnvelope(resp.(*kmsg.EnvelopeResponse), req)
-	}
+	resp, err := p.askQuorumAs(bounded, client, req)
 	if created, ok := resp.(*kmsg.CreateTopicsResponse); ok && len(created.Topics) == 1 && created.Topics[0].ErrorCode != 0 {
 		err = kafka.ErrorCode(created.Topics[0].ErrorCode)
 	}

@@ -31,7 +31,7 @@ func (l *Listener) metadata(ctx context.Context, r *wire.Request) error {
 	return slow(func(l *Listener, ctx context.Context, req *kmsg.MetadataRequest) (kmsg.Response, error) {
 		codes := map[string]kafka.ErrorCode{}
 		for _, name := range create {
-			codes[name] = l.createTopic(ctx, name)
+			codes[name] = l.createTopic(ctx, name, r)
 			if ctx.Err() != nil {
 				return nil, ctx.Err()
 			}
@@ -94,17 +94,20 @@ func Cluster(cache *brokers.MetadataCache, id string, refs []events.TopicRef, al
 		}
 	}
 	for _, r := range refs {
-		t := cache.Topic(r.Name)
-		if !r.ID.IsZero() {
-			t = cache.TopicByID(r.ID)
-		}
-		if t == nil {
+		if t := cachedTopic(cache, r); t == nil {
 			c.Topics = append(c.Topics, events.TopicDescription{Error: kafka.UnknownTopicOrPartition, Name: r.Name, ID: r.ID})
 		} else {
 			c.Topics = append(c.Topics, described(t))
 		}
 	}
 	return c
+}
+
+func cachedTopic(cache *brokers.MetadataCache, ref events.TopicRef) *brokers.TopicMetadata {
+	if !ref.ID.IsZero() {
+		return cache.TopicByID(ref.ID)
+	}
+	return cache.Topic(ref.Name)
 }
 
 func described(t *brokers.TopicMetadata) events.TopicDescription {

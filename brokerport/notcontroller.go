@@ -15,7 +15,7 @@ import (
 type standbyLoop struct{ p *Port }
 
 func newStandby(p *Port, log logrus.FieldLogger) *endpoint.Endpoint {
-	return endpoint.Mount(endpoint.Options{ID: p.node.ID(), Loop: standbyLoop{p}, Log: log})
+	return endpoint.Mount(endpoint.Options{ID: p.node.ID(), Loop: standbyLoop{p}, Authorizer: p.authorizer, Log: log})
 }
 
 // Put answers an event at once.

@@ -88,6 +88,7 @@ type Port struct {
 	topicID    func() kafka.TopicID
 	accounts   *accounts.Accounts
 	producers  *ProducerIDs
+	authorizer *authorizer.Authorizer // may be nil
 	// quorum and toController may be nil.
 	quorum       Quorum
 	toController Controller
@@ -125,6 +126,9 @@ func New(o Options) (*Port, error) {
 	if p.clusterID == nil {
 		p.clusterID = func(context.Context) string { return "" }
 	}
+	if p.authorizer = o.Authorizer; p.authorizer != nil && p.controller != nil && !p.controller.Authorizes() {
+		return nil, errors.New("the broker has an authorizer, but its controller's endpoint has none")
+	}
 	if p.controller == nil {
 		p.controller = newStandby(p, p.log)
 		p.standby = true
@@ -136,6 +140,9 @@ func New(o Options) (*Port, error) {
 	p.toController, p.producers = o.ToController, NewProducerIDs(p.producerBlock)
 	p.quorum = o.Quorum
 	p.served = p.serves()
+	if p.authorizer != nil {
+		p.authorizeAll()
+	}
 	p.ctx, p.endWork = context.WithCancel(context.Background())
 	return p, nil
 }

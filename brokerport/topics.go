@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -46,14 +47,14 @@ func (s Settings) OffsetsTopic() events.NewTopic {
 }
 
 // createTopic creates a topic and returns the code for the client: LEADER_NOT_AVAILABLE if it
-// now exists but is not yet in the cache.
-func (p *Port) createTopic(ctx context.Context, name string) kafka.ErrorCode {
+// now exists but is not yet in the cache. client is nil for a topic that the broker itself needs.
+func (p *Port) createTopic(ctx context.Context, name string, client *wire.Request) kafka.ErrorCode {
 	if name == transactionTopic { // left to real brokers, which have its settings
 		return kafka.UnknownTopicOrPartition
 	}
 	t := p.settings.topicToCreate(name)
 	if p.underKRaft() {
-		p.createInKRaft(ctx, t)
+		p.createInKRaft(ctx, t, client)
 		return kafka.UnknownTopicOrPartition
 	}
 	err := p.withZooKeeper(ctx, func() error { return p.writeTopic(ctx, t) })

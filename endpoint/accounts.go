@@ -2,14 +2,18 @@ package endpoint
 
 import (
 	"context"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-func (e *Endpoint) refuseToken(_ context.Context, req kmsg.Request) (kmsg.Response, error) {
+func (e *Endpoint) refuseToken(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	if r, ok := ctx.Value(originKey{}).(*wire.Request); ok && r.Principal != "" {
+		return refusal.Token(req, r.Principal), nil
+	}
 	return e.accounts.RefuseToken(req), nil
 }
 
@@ -41,19 +45,5 @@ func (e *Endpoint) alterSCRAM(ctx context.Context, req *kmsg.AlterUserSCRAMCrede
 	if why.Error == kafka.NoError {
 		return e.accounts.AlterSCRAM(ctx, req)
 	}
-	var users []string
-	for _, d := range req.Deletions {
-		users = append(users, d.Name)
-	}
-	for _, u := range req.Upsertions {
-		users = append(users, u.Name)
-	}
-	slices.Sort(users)
-	resp := req.ResponseKind().(*kmsg.AlterUserSCRAMCredentialsResponse)
-	for _, name := range slices.Compact(users) {
-		row := kmsg.NewAlterUserSCRAMCredentialsResponseResult()
-		row.User, row.ErrorCode, row.ErrorMessage = name, int16(why.Error), message(why)
-		resp.Results = append(resp.Results, row)
-	}
-	return resp, nil
+	return refusal.All(req, why), nil
 }

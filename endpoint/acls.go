@@ -8,13 +8,25 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// refuseACLs answers an ACL request that no broker has answered. Without a relay this
+// passACLs leaves a request about ACLs to a broker, unless this node has an authorizer.
+func (e *Endpoint) passACLs(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+	switch {
+	case e.authorizer != nil:
+		return nil, nil
+	case kmsg.Key(r.Key) == kmsg.DescribeACLs:
+		return e.passRead(ctx, r)
+	}
+	return e.passChange(ctx, r)
+}
+
+// answerACLs answers a request about ACLs that no broker has answered. Without a relay this
 // node is an emulated broker itself.
-func (e *Endpoint) refuseACLs(_ context.Context, req kmsg.Request) (kmsg.Response, error) {
-	if e.relay == nil {
-		return refusal.ACLs(req, refusal.NoAuthorizer), nil
+func (e *Endpoint) answerACLs(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	if e.authorizer != nil || e.relay == nil {
+		return e.authorizer.Answer(ctx, req)
 	}
 	return refusal.ACLs(req, e.noBroker()), nil
 }
@@ -27,7 +39,7 @@ func (e *Endpoint) noBroker() events.RowError {
 // mayAlterCluster returns a refusal unless a broker allows this listener's anonymous clients to
 // alter the cluster. It fails only when ctx ends.
 func (e *Endpoint) mayAlterCluster(ctx context.Context) (events.RowError, error) {
-	if e.relay == nil {
+	if e.relay == nil || e.authorizer != nil { // an authorizer has checked the request already
 		return events.RowError{}, nil
 	}
 	req := kmsg.NewPtrMetadataRequest()

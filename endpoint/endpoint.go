@@ -17,6 +17,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/refusal"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -126,6 +127,7 @@ type Endpoint struct {
 	tiered        bool             // the brokers have tiered storage
 	relay         *relay           // may be nil
 	accounts      Accounts
+	authorizer    *authorizer.Authorizer // may be nil
 	shown         func(context.Context, *kmsg.DescribeConfigsRequest) (kmsg.Response, error)
 	topicDefaults func(context.Context) (describedConfigs, error)
 	awaitAcks     func(context.Context)
@@ -173,7 +175,7 @@ func newEndpoint(o Options) *Endpoint {
 	e := &Endpoint{id: o.ID, listener: o.Listener, loop: o.Loop, configs: o.Configs, producers: o.Producers, offsets: o.OffsetsTopic, auto: o.AutoTopic,
 		tiered: o.TieredStorage, accounts: o.Accounts, shown: hooks.Shown, topicDefaults: hooks.TopicDefaults, awaitAcks: hooks.Told, log: o.Log,
 		clients: make(limiter, o.MaxClientEvents), brokers: make(limiter, o.MaxBrokerEvents),
-		whole: make(limiter, 4), reads: make(limiter, 8)}
+		authorizer: o.Authorizer, whole: make(limiter, 4), reads: make(limiter, 8)}
 	if e.log == nil {
 		quiet := logrus.New()
 		quiet.SetOutput(io.Discard)
@@ -245,6 +247,9 @@ func (e *Endpoint) answerRequest(ctx context.Context, r *wire.Request) (resp kms
 			e.log.WithFields(logrus.Fields{"error": err, "stack": string(debug.Stack())}).Error("a request's handler failed")
 		}
 	}()
+	if resp, err := e.authorize(ctx, r); resp != nil || err != nil {
+		return resp, err
+	}
 	if r.Forwarded {
 		return e.answerForwarded(ctx, a, req)
 	}
@@ -359,7 +364,7 @@ func message(r events.RowError) *string {
 }
 
 // notController answers a request that only the active controller serves.
-var notController = events.RowError{Error: kafka.NotController, Message: "this is not the active controller of the cluster"}
+var notController = refusal.NotController
 
 // checkRowCount returns err, or an error if the loop replied with the wrong number of rows.
 func checkRowCount(err error, asked, answered int) error {

@@ -28,11 +28,11 @@ func (e *Endpoint) answerForwarded(ctx context.Context, a api, req kmsg.Request)
 		return nil, errNoBroker // the broker retries after a disconnect
 	case denied.Error != kafka.NoError:
 		e.log.WithField("request", a.key.Name()).
-			Warn("refused a forwarded request: anonymous clients may not alter the cluster; let a real broker be the controller")
+			Warn("refused a forwarded request: anonymous clients may not alter the cluster; give the controller the brokers' authorizer.class.name")
 		return &kmsg.EnvelopeResponse{ErrorCode: int16(denied.Error)}, nil
-	case a.key == kmsg.CreateACLs || a.key == kmsg.DeleteACLs:
+	case e.authorizer == nil && (a.key == kmsg.CreateACLs || a.key == kmsg.DeleteACLs):
 		return refusal.ACLs(req, refusal.Row(refusal.NoAuthorizer.Error,
-			"brokers in migration mode leave ACLs to the controller, which has no authorizer; let a real broker be the controller")), nil
+			"brokers in migration mode leave ACLs to the controller, which has no authorizer; give the controller the brokers' authorizer.class.name")), nil
 	}
 	return a.handle(e, ctx, req)
 }

@@ -29,6 +29,9 @@ func (e *Endpoint) pass(ctx context.Context, p relayedRequest) (kmsg.Response, e
 	if err != nil {
 		return nil, err
 	}
+	if e.authorizer != nil {
+		p.raw = nil // it has the rows that the authorizer removed
+	}
 	resp, err := e.relay.ask(ctx, c.Brokers, p)
 	switch {
 	case err == nil:
@@ -43,7 +46,7 @@ func (e *Endpoint) pass(ctx context.Context, p relayedRequest) (kmsg.Response, e
 }
 
 // passMetadata answers Metadata from the controller's state. It forwards the request if it may
-// create topics, if it asks for authorized operations, or if this node is a standby.
+// create topics, if it asks for authorized operations that only brokers know, or if this node is a standby.
 func (e *Endpoint) passMetadata(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 	req, ok := r.Kafka.(*kmsg.MetadataRequest)
 	if !ok {
@@ -52,7 +55,7 @@ func (e *Endpoint) passMetadata(ctx context.Context, r *wire.Request) (kmsg.Resp
 	create, elsewhere := req.Version < 4 || req.AllowAutoTopicCreation, false
 	resp, err := AnswerMetadata(ctx, req, e.listener, func(ctx context.Context, refs []events.TopicRef, all bool) (events.Cluster, error) {
 		c, err := e.look(ctx, refs, all)
-		elsewhere = c.Controller != e.id || req.IncludeClusterAuthorizedOperations || req.IncludeTopicAuthorizedOperations
+		elsewhere = c.Controller != e.id || e.authorizer == nil && (req.IncludeClusterAuthorizedOperations || req.IncludeTopicAuthorizedOperations)
 		for i, t := range c.Topics {
 			elsewhere = elsewhere || create && !all && i < len(refs) && refs[i].Name != "" && t.Error == kafka.UnknownTopicOrPartition
 		}
@@ -125,9 +128,9 @@ func (e *Endpoint) passConfigChanges(ctx context.Context, r *wire.Request) (kmsg
 	return e.passChange(ctx, r)
 }
 
-// passAuthorized forwards DescribeCluster if it asks for authorized operations.
+// passAuthorized forwards DescribeCluster if it asks for authorized operations that only brokers know.
 func (e *Endpoint) passAuthorized(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-	if req, ok := r.Kafka.(*kmsg.DescribeClusterRequest); ok && req.IncludeClusterAuthorizedOperations {
+	if req, ok := r.Kafka.(*kmsg.DescribeClusterRequest); ok && req.IncludeClusterAuthorizedOperations && e.authorizer == nil {
 		return e.passRead(ctx, r)
 	}
 	return nil, nil

@@ -120,6 +120,7 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 		p.releaseLater(server, r)
 		return err
 	}
+	a = r.amended(a)
 	if enveloped && a.kafka != nil {
 		a.kafka = wrap(forwarded, a.kafka)
 	}

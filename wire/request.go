@@ -36,6 +36,8 @@ type Request struct {
 	body     *[]byte // what Kafka was decoded from; a pointer keeps Request comparable
 	answered atomic.Bool
 	answer   chan answer // capacity 1
+
+	amendments *amendment
 }
 
 // answer is a handler's result. At most one field is set; the zero value closes the connection.

@@ -29,6 +29,7 @@ type Authorizer struct {
 	log     logrus.FieldLogger
 	set     atomic.Pointer[acls.Set] // nil until loaded
 	denials atomic.Int64
+	logged  recentDenials
 	stale   atomic.Bool   // notifications may have been missed
 	fired   chan struct{} // has a token when Run has work
 

@@ -11,8 +11,8 @@ import (
 
 const securityDisabled kafka.ErrorCode = 54
 
-// NoAuthorizer is an emulated broker's answer to ACL requests (spec/admin-api.md §1).
-var NoAuthorizer = Row(securityDisabled, "no authorizer is configured on this broker")
+// NoAuthorizer answers ACL requests on a node without an authorizer (spec/admin-api.md §1).
+var NoAuthorizer = Row(securityDisabled, "No Authorizer is configured on the broker")
 
 // ACLs returns the response that refuses all of a DescribeAcls, CreateAcls or
 // DeleteAcls request. It returns nil for any other request.

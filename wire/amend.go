@@ -1,0 +1,43 @@
+package wire
+
+import (
+	"reflect"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Amend makes f edit the response before it is sent. f runs on the connection's goroutine and
+// gets the type that kmsg has for the response. If the request completes with Done, the
+// connection is closed, since the client cannot be told in another way. Amend must be
+// called before the request is answered.
+func (r *Request) Amend(f func(kmsg.Response)) {
+	r.amendments = &amendment{f, r.amendments}
+}
+
+// amendment is a list of edits, the latest first.
+type amendment struct {
+	edit func(kmsg.Response)
+	next *amendment
+}
+
+// amended applies the request's amendments to a.
+func (r *Request) amended(a answer) answer {
+	switch {
+	case r.amendments == nil:
+		return a
+	case a.kafka == nil:
+		return answer{}
+	case a.kafka.Key() != r.Key: // the Envelope was refused
+		return a
+	}
+	if plain := r.Kafka.ResponseKind(); reflect.TypeOf(plain) != reflect.TypeOf(a.kafka) {
+		if readInto(plain, a.kafka.AppendTo(nil)) != nil {
+			return answer{}
+		}
+		a.kafka = plain
+	}
+	for m := r.amendments; m != nil; m = m.next {
+		m.edit(a.kafka)
+	}
+	return a
+}
