@@ -199,6 +199,9 @@ func synonymOf(name, value string, source kmsg.ConfigSource) synonym {
 // larger unit is listed only after one in milliseconds.
 func synonyms(key string, layers []configLayer) []synonym {
 	names := []string{key}
+	if prefix, general := keys.Split(key); prefix != "" {
+		names = append(names, general)
+	}
 	for _, c := range keys.Coarser(key) {
 		names = append(names, c.Name)
 	}
@@ -247,9 +250,10 @@ func brokerConfigs(layers []configLayer) []kmsg.DescribeConfigsResponseResourceC
 }
 
 func brokerConfig(name string, layers []configLayer) kmsg.DescribeConfigsResponseResourceConfig {
-	known, ok := keys.OfKafka(name)
+	prefix, key := keys.Split(name)
+	known, ok := keys.OfKafka(key)
 	c := kmsg.NewDescribeConfigsResponseResourceConfig()
-	c.Name, c.ConfigType, c.ReadOnly = name, kmsg.ConfigType(known.Type), !known.Is(keys.Listed|keys.Dynamic) && !known.Is(keys.Fixed)
+	c.Name, c.ConfigType, c.ReadOnly = name, kmsg.ConfigType(known.Type), prefix != "" || !known.Is(keys.Listed|keys.Dynamic) && !known.Is(keys.Fixed)
 	c.IsSensitive = !ok || known.Type == 0 || known.Secret()
 	c.Source, c.IsDefault = kmsg.ConfigSourceDefaultConfig, true
 	c.ConfigSynonyms = synonyms(name, layers)

@@ -94,13 +94,14 @@ func (p *Port) brokerKeys() endpoint.ConfigKeys {
 
 // KeysOfAllBrokers returns the keys that a controller accepts for all brokers. Those
 // may be real ones, so keys without effect on emulated brokers are accepted too.
+// Security keys are not: Kafka changes them for one broker only.
 func KeysOfAllBrokers() endpoint.ConfigKeys {
 	defaultOf := func(name string) string {
 		known, _ := keys.OfKafka(name)
 		return known.Default
 	}
 	return brokerConfigKeys(defaultOf, func(name, value string) string {
-		if known, _ := keys.OfKafka(name); known.Is(keys.Dynamic) && !known.Is(keys.Listed) {
+		if known, _ := keys.OfKafka(name); known.Is(keys.Dynamic) && !known.Is(keys.Listed) && !known.Security() {
 			return ""
 		}
 		return checkBrokerKey(name, value)
@@ -129,7 +130,9 @@ func brokerConfigKeys(defaultOf func(name string) string, check func(name, value
 func checkBrokerKey(name, value string) string {
 	known, ok := keys.OfKafka(name)
 	switch {
-	case known.By == 0 && known.Is(keys.Dynamic) && !known.Is(keys.Listed), strings.HasPrefix(name, "listener.name."):
+	case keys.ReadAtStart(name):
+		return fmt.Sprintf("configuration %s is read when the broker starts; change the broker's file and restart it", name)
+	case known.By == 0 && known.Is(keys.Dynamic) && !known.Is(keys.Listed), strings.HasPrefix(name, keys.ListenerPrefix):
 		return fmt.Sprintf("configuration %s has no effect on an emulated broker, so it cannot be changed", name)
 	case !ok:
 		return ""

@@ -131,7 +131,7 @@ func TestWarningNamesKeysWithoutEffect(t *testing.T) {
 
 func TestNoOutputHasASecret(t *testing.T) {
 	for _, value := range []string{"tr0ub4dor", "me:tr0ub4dor", "me:${tr0ub4dor}"} {
-		settings := "config.providers=x listener.name.a.plain.sasl.jaas.config=" + value
+		settings := "plug.in.passwd=" + value + " config.providers=x listener.name.a.plain.sasl.jaas.config=" + value
 		for k := range keys.All() {
 			if k.Secret() {
 				settings += " " + k.Name + "=" + value

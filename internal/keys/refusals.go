@@ -41,6 +41,9 @@ func hasZeroLimit(value string) bool {
 // Refused reports whether one of the parts must not start with this value, and why.
 // A key for one listener, listener.name.NAME[.MECHANISM].KEY, is treated like KEY.
 func Refused(name, value string, parts Parts) (Refusal, bool) {
+	if r, ok := misspelled(name); ok && r.By&parts != 0 {
+		return r, true
+	}
 	_, name = Split(name)
 	r, _ := refusalOf(name)
 	if r.By&parts == 0 || isNeutral(name, value) {

@@ -35,6 +35,14 @@ func (k Key) Security() bool {
 	}, func(prefix string) bool { return strings.HasPrefix(k.Name, prefix) })
 }
 
+// ReadAtStart reports whether a key, with any prefix, defines the listeners or their security.
+// Kafka can change some of these at run time; emulated brokers cannot.
+func ReadAtStart(name string) bool {
+	_, key := Split(name)
+	k, _ := OfKafka(key)
+	return k.Security() || k.Is(Fixed)
+}
+
 // Secret reports whether the value of a key must never be printed. That includes
 // unknown keys, which may be misspelled passwords or belong to a plug-in.
 func Secret(name string) bool {
@@ -80,7 +88,7 @@ func except(accepted ...string) func(string) bool {
 	return func(value string) bool { return !slices.Contains(accepted, strings.TrimSpace(value)) }
 }
 
-// securityRefusal returns the refusal of a key without prefix, which may be a misspelled one.
+// securityRefusal returns the refusal of a key without prefix.
 func securityRefusal(key string) (Refusal, bool) {
 	if r, ok := securityRefusals[key]; ok {
 		return r, true
@@ -90,8 +98,25 @@ func securityRefusal(key string) (Refusal, bool) {
 			return r, true
 		}
 	}
-	if meant, _ := Find(suggest(key)); meant.Security() {
-		return Refusal{Port, "this looks like a misspelled security key", "write " + meant.Name + ", or remove the key", nil}, true
+	return Refusal{}, false
+}
+
+// misspelled returns a refusal if an unknown name is probably meant to be a security key.
+func misspelled(name string) (Refusal, bool) {
+	const reason = "this looks like a misspelled security key"
+	prefix, key := Split(name)
+	if _, known := Find(key); known {
+		return Refusal{}, false
+	}
+	meant := suggest(key)
+	if _, afterMechanism, _ := strings.Cut(key, "."); meant == "" && prefix != "" {
+		meant = suggest(afterMechanism)
+	}
+	if byName()[meant].Security() {
+		return Refusal{Port, reason, "write " + meant + ", or remove the key", nil}, true
+	}
+	if _, key := Split(ListenerPrefix + name); strings.HasPrefix(name, "listen") && byName()[key].Security() {
+		return Refusal{Port, reason, "write " + ListenerPrefix + "LISTENER." + key, nil}, true
 	}
 	return Refusal{}, false
 }

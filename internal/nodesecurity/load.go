@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/internal/secure/stores"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -99,11 +100,26 @@ func (l *loader) readProtocols() error {
 	return nil
 }
 
+func (s scope) requireProtocol() error {
+	if _, ok := s.protocols[s.listener]; !ok && s.listener != kafka.Plaintext.String() {
+		return refuse(protocolMapKey, "no security protocol is defined for the listener "+s.listener, "add "+s.listener+":PROTOCOL with "+protocolNames)
+	}
+	return nil
+}
+
+// hasCredentials reports whether any key of TLS or SASL is set.
+func (l *loader) hasCredentials() bool {
+	return slices.ContainsFunc(l.sortedKeys(), func(name string) bool {
+		_, key := keys.Split(name)
+		return strings.HasPrefix(key, "ssl.") || strings.HasPrefix(key, "sasl.")
+	})
+}
+
 func (l *loader) loadServers() (err error) {
 	for _, name := range l.Listeners {
 		s, server := l.scope(name), &wire.ServerSecurity{}
-		if _, ok := l.protocols[s.listener]; !ok && s.listener != kafka.Plaintext.String() {
-			return refuse(protocolMapKey, "no security protocol is defined for the listener "+name, "add "+name+":PROTOCOL with "+protocolNames)
+		if err := s.requireProtocol(); err != nil {
+			return err
 		}
 		if hasTLS(s.protocol()) {
 			err = s.serverTLS(server)
@@ -131,6 +147,10 @@ func (l *loader) loadClients() error {
 	}
 	for _, name := range slices.Compact(names) {
 		s, own := l.scope(name), l.out.servers[name]
+		// A controller may name the brokers' listener alone, which means PLAINTEXT unless other keys suggest more.
+		if err := s.requireProtocol(); err != nil && l.ControllerOnly && l.hasCredentials() {
+			return err
+		}
 		if s.protocol() == kafka.Plaintext {
 			continue
 		}

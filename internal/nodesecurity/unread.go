@@ -38,7 +38,8 @@ func (l *loader) checkUnread() error {
 		prefix, key := keys.Split(name)
 		k, _ := keys.Find(key)
 		value := strings.TrimSpace(l.Keys[name])
-		if l.read[name] || !k.Security() || k.By == 0 || value == "" || prefix == "" && strings.EqualFold(value, k.Default) {
+		relevant := k.Security() || key == protocolMapKey
+		if l.read[name] || !relevant || k.By == 0 || value == "" || prefix == "" && strings.EqualFold(value, k.Default) {
 			continue
 		}
 		if name == clientAuthKey && len(l.Listeners) > 0 && !slices.ContainsFunc(l.Listeners, func(n string) bool { return hasTLS(l.scope(n).protocol()) }) {

@@ -12,6 +12,7 @@ import (
 
 var secretSuffixes = []string{
 	"password", "secret", "jaas.config", "keystore.key", "secret.key", "master.key", "scram-sha-256", "scram-sha-512",
+	"passwd", "keystore.certificate.chain", "truststore.certificates",
 	// Keys of plugins, such as tiered storage and metrics reporters.
 	"access.key", "account.key", "api.key", "private.key", "passphrase", "token", "credentials", "credentials.json", "user.info", "connection.string",
 }

@@ -22,7 +22,11 @@ func (s settings) setCertificate(c *tls.Config) (err error) {
 	key, chain := s.get("keystore.key"), s.get("keystore.certificate.chain")
 	switch inline, path := key != "" || chain != "", s.get(source); {
 	case inline && path != "":
-		return s.refuse(source, "a key or certificate chain is also given as text", "keep one of them")
+		text := "keystore.key"
+		if key == "" {
+			text = "keystore.certificate.chain"
+		}
+		return s.refuse(text, s.prefix+source+" is given too", "keep one of them")
 	case inline:
 		source = "keystore.certificate.chain"
 		id, err = s.pemIdentity("keystore.key", key, source, chain)

@@ -10,7 +10,7 @@ func (s settings) setRoots(c *tls.Config) (err error) {
 	var roots []*x509.Certificate
 	switch text, path := s.get("truststore.certificates"), s.get("truststore.location"); {
 	case text != "" && path != "":
-		return s.refuse("truststore.location", s.prefix+"truststore.certificates is given too", "keep one of them")
+		return s.refuse("truststore.certificates", s.prefix+"truststore.location is given too", "keep one of them")
 	case text != "":
 		roots, err = s.pemCertificates("truststore.certificates", text)
 	case path != "":
