@@ -33,6 +33,9 @@ func (e *Endpoint) answerACLs(ctx context.Context, req kmsg.Request) (kmsg.Respo
 
 // noBroker returns an error after which clients retry.
 func (e *Endpoint) noBroker() events.RowError {
+	if e.relay.unchecked {
+		return refusal.Row(kafka.RequestTimedOut, "no broker answers, or the controller lacks the brokers' authorizer.class.name")
+	}
 	return refusal.Row(kafka.RequestTimedOut, "ACLs are kept by brokers, and none answers on a PLAINTEXT listener named %s", e.listener)
 }
 

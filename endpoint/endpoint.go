@@ -183,6 +183,7 @@ func newEndpoint(o Options) *Endpoint {
 	}
 	if o.Relay != nil {
 		e.relay = newRelay(*o.Relay, o.ID, o.Listener, e.log)
+		e.relay.unchecked = o.Authorizer == nil && (o.Relay.Listener != "" || o.Relay.Security != nil)
 	}
 	for _, a := range allAPIs() {
 		if a.key == kmsg.DescribeConfigs && o.Configs == nil || a.key == kmsg.InitProducerID && o.Producers == nil || a.accounts && o.Accounts == nil {

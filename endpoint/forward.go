@@ -29,12 +29,16 @@ func (e *Endpoint) pass(ctx context.Context, p relayedRequest) (kmsg.Response, e
 	if err != nil {
 		return nil, err
 	}
-	if e.authorizer != nil {
-		p.raw = nil // it has the rows that the authorizer removed
+	otherListener := e.relay.listener != e.listener
+	if e.authorizer != nil || otherListener {
+		p.raw = nil // it has the rows that the authorizer removed, and its response would not be decoded
 	}
 	resp, err := e.relay.ask(ctx, c.Brokers, p)
 	switch {
 	case err == nil:
+		if otherListener {
+			nodesOf(c, e.listener).readdress(resp)
+		}
 		return resp, nil
 	case ctx.Err() != nil:
 		return nil, ctx.Err()

@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,11 @@ import (
 
 // Relay configures forwarding to live brokers. Clients pick nodes at random, so all must answer alike.
 type Relay struct {
+	// Listener, if set, makes the node ask on that listener of the brokers, under its own name and
+	// with Security. Unless Options.Authorizer has checked a request, only a broker without an
+	// authorizer gets it. By default requests go anonymously to the PLAINTEXT listener that the client uses.
+	Listener string
+	Security *wire.ClientSecurity
 	// Dialer replaces TCP.
 	Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
 }
@@ -38,11 +44,13 @@ const maxRelayed = 64
 
 // relay opens a connection for each request: they are rare, and a new connection cannot be stale.
 type relay struct {
-	o        Relay
-	self     kafka.BrokerID
-	listener string
-	log      logrus.FieldLogger
-	slots    limiter
+	o         Relay
+	self      kafka.BrokerID
+	listener  string
+	log       logrus.FieldLogger
+	slots     limiter
+	unchecked bool // it acts under its own name for clients whose rights were not checked
+	warned    sync.Once
 
 	mu    sync.Mutex
 	known map[kafka.BrokerID]knownBroker
@@ -57,7 +65,7 @@ type knownBroker struct {
 }
 
 func newRelay(o Relay, self kafka.BrokerID, listener string, log logrus.FieldLogger) *relay {
-	return &relay{o: o, self: self, listener: listener, log: log, slots: make(limiter, maxRelayed), known: map[kafka.BrokerID]knownBroker{}}
+	return &relay{o: o, self: self, listener: cmp.Or(o.Listener, listener), log: log, slots: make(limiter, maxRelayed), known: map[kafka.BrokerID]knownBroker{}}
 }
 
 // relayedRequest is a request to forward.
@@ -125,7 +133,7 @@ func (r *relay) choose(brokers []kafka.Broker) []kafka.Broker {
 	for _, b := range brokers {
 		ep, ok := b.Endpoint(r.listener)
 		switch {
-		case b.ID == r.self || !ok || ep.Protocol != kafka.Plaintext:
+		case b.ID == r.self || !ok || ep.Protocol != r.o.Security.Protocol():
 		case time.Since(r.known[b.ID].failed) < failureBackoff:
 			bad = append(bad, b)
 		default:
@@ -160,12 +168,15 @@ func (r *relay) askOne(ctx context.Context, b kafka.Broker, p relayedRequest, tr
 	}()
 	ep, _ := b.Endpoint(r.listener)
 	conn, err := wire.Dial(bounded, net.JoinHostPort(ep.Host, strconv.Itoa(int(ep.Port))),
-		wire.DialOptions{ClientID: p.clientID, ConnectTimeout: readTimeout, Dialer: r.o.Dialer})
+		wire.DialOptions{ClientID: p.clientID, ConnectTimeout: readTimeout, Dialer: r.o.Dialer, Security: r.o.Security})
 	if err != nil {
 		return nil, false, err
 	}
 	defer conn.Close()
 	versions, err := r.versions(bounded, conn, b, p.once)
+	if err == nil && r.unchecked {
+		err = r.requireNoAuthorizer(bounded, conn)
+	}
 	if err != nil {
 		return nil, false, err
 	}

@@ -124,9 +124,9 @@ func scramChanges(req *kmsg.AlterUserSCRAMCredentialsRequest) ([]string, map[str
 		switch {
 		case c.refused != nil:
 		case u.Iterations < minIterations:
-			c.refused = refusal.New(unacceptableCredential, "%d iterations are fewer than %d", u.Iterations, minIterations)
+			c.refused = refusal.New(unacceptableCredential, "Too few iterations")
 		case u.Iterations > maxIterations:
-			c.refused = refusal.New(unacceptableCredential, "%d iterations are more than %d", u.Iterations, maxIterations)
+			c.refused = refusal.New(unacceptableCredential, "Too many iterations")
 		}
 	}
 	for _, c := range changes {
@@ -142,7 +142,7 @@ func (c *scramChange) apply(set map[string]string) error {
 	for _, number := range c.remove {
 		name := mechanisms[number].name
 		if _, ok := set[name]; !ok {
-			return refusal.New(resourceNotFound, "the user has no password for %s that could be deleted", name)
+			return refusal.New(resourceNotFound, "Attempt to delete a user credential that does not exist")
 		}
 		delete(set, name)
 	}

@@ -91,9 +91,7 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 	c.advertised = bound.advertised
 	for _, l := range bound.take() {
 		options := c.endpointOptions(l.name)
-		if options.Security == nil && options.Authorizer == nil {
-			options.Relay = &endpoint.Relay{Dialer: o.Network.Dial}
-		}
+		c.addRelay(&options)
 		e := endpoint.Serve(l.Listener, options)
 		c.ends = append(c.ends, e.Close)
 		c.log.WithFields(logrus.Fields{"listener": l.name, "address": e.Addr().String()}).Info("listening")
@@ -392,6 +390,9 @@ func connectString(o zkstore.Options) string { return strings.Join(o.Servers, ",
 
 func (p *process) rules(advertised []kafka.Endpoint) controller.Options {
 	o := p.o.Rules
+	if credentials := p.o.Security.Control(); credentials != nil {
+		o.Principal = principalOn(p.o.Security, o.ControlListener, credentials)
+	}
 	if o.Now == nil {
 		o.Now = time.Now
 	}

@@ -83,7 +83,7 @@ func TestBindListeners(t *testing.T) {
 	told := func(name, host string, port int32) []kafka.Endpoint {
 		return []kafka.Endpoint{{Listener: name, Host: host, Port: port}}
 	}
-	b, err := bindListeners(Network{}, []Listener{{"IN", "127.0.0.1:0", told("IN", "127.0.0.1", 0)}, {"OUT", "127.0.0.1:0", told("OUT", "out.example", 9999)}})
+	b, err := bindListeners(Network{}, []Listener{{"IN", "127.0.0.1:0", told("IN", "127.0.0.1", 0)}, {"OUT", "127.0.0.1:0", told("OUT", "out.example", 9999)}}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func TestBindListeners(t *testing.T) {
 	if d := cmp.Diff(append(told("IN", "127.0.0.1", picked), told("OUT", "out.example", 9999)...), b.advertised); d != "" {
 		t.Error(d)
 	}
-	if _, err := bindListeners(Network{}, []Listener{{Name: "IN", Bind: b.open[0].Addr().String()}}); err == nil || !strings.Contains(err.Error(), "another port") {
+	if _, err := bindListeners(Network{}, []Listener{{Name: "IN", Bind: b.open[0].Addr().String()}}, nil); err == nil || !strings.Contains(err.Error(), "another port") {
 		t.Errorf("a taken port: %v", err)
 	}
 }

@@ -26,6 +26,7 @@ type controllerLink struct {
 	security *wire.ClientSecurity  // nil: PLAINTEXT
 	handover *handover             // nil outside a Cluster
 	quorum   *quorumLink
+	warnings *peerWarnings
 
 	mu      sync.Mutex
 	conn    *wire.Conn
@@ -49,7 +50,8 @@ func (l *controllerLink) drop() {
 }
 
 // Ask implements brokerport.Controller.
-func (l *controllerLink) Ask(ctx context.Context, controller kafka.Broker, req kmsg.Request, lo, hi int16) (kmsg.Response, error) {
+func (l *controllerLink) Ask(ctx context.Context, controller kafka.Broker, req kmsg.Request, lo, hi int16) (resp kmsg.Response, err error) {
+	defer func() { l.warnings.note(controller.ID, deniedByController(resp), err) }()
 	if l.quorum.inCharge() {
 		return l.quorum.Ask(ctx, req, lo, hi)
 	}
@@ -83,7 +85,7 @@ func (l *controllerLink) Ask(ctx context.Context, controller kafka.Broker, req k
 		return nil, fmt.Errorf("controller %d does not serve %s in a version from %d to %d", controller.ID, kmsg.NameForKey(req.Key()), lo, hi)
 	}
 	req.SetVersion(version)
-	resp, err := l.conn.Request(ctx, req)
+	resp, err = l.conn.Request(ctx, req)
 	if err != nil {
 		l.drop()
 		return nil, fmt.Errorf("%s to controller %d: %w", kmsg.NameForKey(req.Key()), controller.ID, err)

@@ -125,7 +125,10 @@ func (e *emulated) join(host *brokers.Host) error {
 	security := e.access.security.InterBroker()
 	e.link = &controllerLink{self: broker.ID, listener: listener, protocol: broker.Version, dialer: e.net.Dial, security: security, handover: e.handover, quorum: &e.quorum}
 	e.leaders = brokerport.NewLeaders(brokerport.LeadersOptions{Self: broker.ID, Version: broker.Version, Listener: listener, Dialer: e.net.Dial, Security: security})
-	node, err := host.Add(broker, brokers.World{Store: e, Controller: e.link, Process: e, Leaders: e.leaders})
+	self := principalOn(e.access.security, listener, security)
+	e.link.warnings = &peerWarnings{message: "cannot use the controller", principal: self, log: e.log}
+	leaders := watchedLeaders{e.leaders, &peerWarnings{message: "cannot replicate from a leader", principal: self, log: e.log}}
+	node, err := host.Add(broker, brokers.World{Store: e, Controller: e.link, Process: e, Leaders: leaders})
 	if err != nil {
 		return misconfigured(err)
 	}

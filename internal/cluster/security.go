@@ -1,14 +1,18 @@
 package cluster
 
 import (
+	"cmp"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/sasl"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 // withProtocols returns the endpoints with the protocols that s gives their listeners. It fails
@@ -79,3 +83,27 @@ func trustsEnvelopes(s *nodesecurity.Settings, listener string) bool {
 }
 
 func isSCRAM(m sasl.Mechanism) bool { return m.Name == sasl.SCRAMSHA256 || m.Name == sasl.SCRAMSHA512 }
+
+// principalOn returns who a node with these credentials is on a listener of the brokers.
+func principalOn(s *nodesecurity.Settings, listener string, credentials *wire.ClientSecurity) string {
+	if own := s.Server(listener); own.Protocol() == kafka.SSL && own.TLS.ClientAuth == tls.NoClientCert {
+		credentials = nil // its certificate is not asked for
+	}
+	return credentials.Principal()
+}
+
+// addRelay decides how a standalone controller's listener answers what is normally left to brokers.
+func (p *process) addRelay(o *endpoint.Options) {
+	control := cmp.Or(p.o.Rules.ControlListener, kafka.Plaintext.String())
+	self := principalOn(p.o.Security, control, p.o.Security.Control())
+	switch {
+	case o.Security == nil && o.Authorizer == nil: // as anonymous as its clients
+		o.Relay = &endpoint.Relay{Dialer: p.o.Network.Dial}
+	case o.Authorizer == nil || o.Authorizer.IsSuperUser(self):
+		o.Relay = &endpoint.Relay{Dialer: p.o.Network.Dial, Listener: control, Security: p.o.Security.Control()}
+	default: // brokers would refuse requests that the client is entitled to
+		o.AutoTopic, o.OffsetsTopic = cmp.Or(o.AutoTopic, p.o.Settings.AutoTopic()), cmp.Or(o.OffsetsTopic, new(p.o.Settings.OffsetsTopic()))
+		p.log.WithField("listener", o.Listener).Warn(self + " is not in super.users, so this controller cannot ask brokers on behalf of clients: " +
+			"it takes topic defaults from its own configuration and finds no transaction coordinators; add it to super.users on all nodes")
+	}
+}

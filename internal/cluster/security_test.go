@@ -1,0 +1,177 @@
+package cluster
+
+import (
+	"errors"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/accounts"
+	"github.com/zkcontroller/zkcontroller/internal/sasl"
+	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
+)
+
+func brokersIn(resp *kmsg.MetadataResponse) (all []string) {
+	for _, b := range resp.Brokers {
+		all = append(all, net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port))))
+	}
+	return all
+}
+
+func TestSecuredCluster(t *testing.T) {
+	check := func(r *securedRig) {
+		c := r.cluster()
+		r.check(c.CreateTopic(r.ctx, Topic{Name: "t", Partitions: 1, Replication: 2}))
+		if got := brokersIn(r.metadata(c.Controller(), "admin", "t")); !slices.Equal(got, c.BootstrapOn("CLIENT")) {
+			r.Errorf("the controller lists %v, want %v", got, c.BootstrapOn("CLIENT"))
+		}
+		r.checkPorts(append(c.Bootstrap(), c.Controller()), append(c.BootstrapOn("INTERNAL"), c.ControllerOn("INTERNAL")))
+		must(c.Fault(r.ctx, brokers.FaultRequest{Broker: 1, Op: "kill"})) // the controller
+		r.until("broker 2 is alone", func() bool { return len(r.metadata(c.Bootstrap()[1], "admin", "t").Brokers) == 1 })
+		r.roundTrip(c.Bootstrap()[1], "after the failover")
+	}
+	t.Run("TCP", func(t *testing.T) {
+		r := newSecuredRig(t)
+		r.net = Network{Dial: new(net.Dialer).DialContext}
+		check(r)
+	})
+	t.Run("memory", func(t *testing.T) { check(newSecuredRig(t)) })
+}
+
+// checkPorts tries every port without credentials, with bad ones and with those of a user without rights.
+func (r *securedRig) checkPorts(client, internal []string) {
+	r.Helper()
+	certificate := func(ids ...securetest.Identity) *wire.ClientSecurity {
+		return &wire.ClientSecurity{TLS: r.ca.Config(ids...)}
+	}
+	for name, s := range map[string]*wire.ClientSecurity{
+		"plain text": nil, "no credentials": certificate(), "a wrong password": r.login(sasl.Plain, "admin", "wrong"),
+		"an expired certificate": certificate(r.ca.Issue(r, "node", securetest.Expired)),
+		"a foreign certificate":  certificate(securetest.NewAuthority(r).Issue(r, "node")),
+	} {
+		for _, at := range slices.Concat(client, internal) {
+			if r.admits(at, s) {
+				r.Errorf("%s admits a client with %s", at, name)
+			}
+		}
+	}
+	for s, ports := range map[*wire.ClientSecurity][]string{r.as("alice"): client, certificate(r.ca.Issue(r, "alice")): internal} {
+		for _, at := range ports {
+			resp, err := r.request(at, s, &kmsg.MetadataRequest{Version: 8, Topics: []kmsg.MetadataRequestTopic{{Topic: new("t")}}})
+			r.check(err)
+			if code := resp.(*kmsg.MetadataResponse).Topics[0].ErrorCode; code != topicDenied {
+				r.Errorf("%s answers alice with error %d", at, code)
+			}
+		}
+	}
+}
+
+// Brokers in separate processes replicate, and get producer ids from the controller.
+func TestSecuredConnectionsBetweenNodes(t *testing.T) {
+	for name, more := range map[string]map[string]string{
+		"mutual TLS": nil,
+		"SCRAM with a control plane listener": {
+			"inter.broker.listener.name": "CLIENT", "control.plane.listener.name": "INTERNAL", "sasl.mechanism.inter.broker.protocol": sasl.SCRAMSHA256,
+			"listener.name.client.scram-sha-256.sasl.jaas.config": `ScramLoginModule required username="admin" password="scram-pw";`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newSecuredRig(t)
+			must(accounts.New(r.session()).AlterSCRAM(r.ctx, setPassword("admin", "scram-pw")))
+			s := r.settings("node", more)
+			r.broker(1, s)
+			seed, controller := r.broker(2, s), r.controller(900, s, 2)
+			r.createTopic(controller, "t", 1, 2)
+			r.until("the broker has producer ids", func() bool {
+				return r.ask(seed, "admin", kmsg.NewPtrInitProducerIDRequest()).(*kmsg.InitProducerIDResponse).ErrorCode == 0
+			})
+			r.roundTrip(seed, "replicated")
+			r.until("both replicas are in sync", func() bool { return len(r.metadata(controller, "admin", "t").Topics[0].Partitions[0].ISR) == 2 })
+			r.checkPorts([]string{controller}, nil)
+		})
+	}
+}
+
+func TestL075L076ControllerWithoutClusterAction(t *testing.T) {
+	r := newSecuredRig(t)
+	broker := r.broker(1, r.settings("node", nil))
+	r.controller(900, r.settings("stranger", nil), 1)
+	r.untilLogged("UpdateMetadata", "CLUSTER_AUTHORIZATION_FAILED", "User:CN=stranger", "--operation ClusterAction --cluster")
+	if got := brokersIn(r.metadata(broker, "admin", "t")); len(got) > 0 {
+		t.Errorf("the broker has accepted the brokers %v", got)
+	}
+}
+
+func TestBrokerWarnsOfRefusedCredentials(t *testing.T) {
+	for name, tc := range map[string]struct {
+		password string
+		want     []string
+	}{
+		"wrong password":   {"wrong", []string{"Invalid username or password"}},
+		"no ClusterAction": {"alice-pw", []string{"User:alice", "--operation ClusterAction --cluster"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newSecuredRig(t)
+			as := func(user, password string) map[string]string {
+				return map[string]string{"inter.broker.listener.name": "CLIENT", "sasl.mechanism.inter.broker.protocol": sasl.Plain,
+					"listener.name.client.plain.sasl.jaas.config": `PlainLoginModule required user_admin="admin-pw" username="` + user + `" password="` + password + `";`}
+			}
+			r.broker(1, r.settings("node", nil))
+			follower := r.broker(2, r.settings("node", as("alice", tc.password)))
+			r.createTopic(r.controller(900, r.settings("node", nil), 2), "t", 1, 2)
+			r.untilLogged(append(tc.want, "cannot replicate")...)
+			r.until("the broker warns of the controller", func() bool {
+				r.ask(follower, "admin", kmsg.NewPtrInitProducerIDRequest())
+				return len(r.lines(append(tc.want, "cannot use the controller")...)) > 0
+			})
+			if lines := r.lines("cannot replicate"); len(lines) != 1 {
+				t.Errorf("want one warning: %q", lines)
+			}
+		})
+	}
+}
+
+func TestSecuredEndpointIsNeverServedInPlainText(t *testing.T) {
+	r := newSecuredRig(t)
+	p := r.plan(1)
+	p.AddListener("OTHER", "127.0.0.1", 0)
+	p.Broker.Endpoints[2].Protocol = kafka.SSL
+	b, err := NewBrokers(r.ctx, BrokersOptions{Brokers: []BrokerOptions{p}, ZooKeeper: r.store, Security: r.settings("node", nil), Network: r.net}, nil)
+	if err == nil {
+		b.Close()
+	}
+	if e, ok := errors.AsType[*Error](err); !ok || e.Kind != Misconfigured {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestBufferedPipe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := bufferedPipe()
+		a.SetDeadline(time.Now().Add(time.Hour))
+		if n, err := a.Write(make([]byte, pipeBuffer+1)); n != pipeBuffer || !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("wrote %d bytes without a reader: %v", n, err)
+		}
+		time.AfterFunc(time.Hour, func() { a.SetReadDeadline(time.Now()) })
+		a.SetDeadline(time.Time{})
+		if _, err := a.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("an interrupted read: %v", err)
+		}
+		go func() { a.Write(make([]byte, 3*pipeBuffer)); a.Close() }()
+		if got, err := io.ReadAll(b); len(got) != 4*pipeBuffer || err != nil {
+			t.Errorf("read %d bytes: %v", len(got), err)
+		}
+		if _, err := b.Write(make([]byte, pipeBuffer+1)); !errors.Is(err, io.ErrClosedPipe) {
+			t.Errorf("a long write to a closed peer: %v", err)
+		}
+	})
+}
