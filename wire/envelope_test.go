@@ -3,6 +3,8 @@ package wire
 import (
 	"context"
 	"errors"
+	"fmt"
+	"net"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -59,4 +61,33 @@ func TestOnlyType2IsFull(t *testing.T) {
 			t.Errorf("UpdateMetadata of type %d: %+v, %v", kind, r, err)
 		}
 	}
+}
+
+func TestEnvelopeHasBothPrincipals(t *testing.T) {
+	seen := make(chan string, 1)
+	o := ServerOptions{OpenEnvelopes: true, EnvelopePrincipals: true, Security: withSASL(0), Table: []APIVersion{offer(18, 0, 3), offer(19, 0, 6)}}
+	s, _ := serve(t, o, func(_ context.Context, r *Request) {
+		seen <- fmt.Sprintf("<%s> %v, via <%s> %v", r.Principal, r.Remote, r.Forwarder, r.ForwarderAddr)
+		r.Reply(r.Kafka.ResponseKind())
+	})
+	c := must(Dial(t.Context(), s.Addr().String(), DialOptions{Security: &ClientSecurity{SASL: token("broker", "600")}}))
+	defer c.Close()
+	req := &kmsg.CreateTopicsRequest{}
+	send := func(e *kmsg.EnvelopeRequest, want kafka.ErrorCode) {
+		t.Helper()
+		if got := must(c.Request(t.Context(), e)).(*kmsg.EnvelopeResponse).ErrorCode; got != int16(want) {
+			t.Fatalf("error %d, want %s", got, want)
+		}
+	}
+	for _, principal := range []string{"", "User:CN=a:b"} {
+		send(EnvelopeAs(principal, req, "", &net.TCPAddr{IP: net.IPv6loopback}), kafka.NoError)
+		contains(t, <-seen, "<"+principal+"> [::1]:0, via <User:broker> 127.0.0.1:")
+	}
+	must(c.Request(t.Context(), req))
+	contains(t, <-seen, "<User:broker> 127.0.0.1:")
+	e := Envelope(req, "", nil)
+	e.ClientHostAddress = nil
+	send(e, kafka.InvalidRequest)
+	e.RequestPrincipal = nil
+	send(e, principalDeserializationFailure)
 }

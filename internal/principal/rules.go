@@ -14,6 +14,7 @@ type Rules struct{ rules []rule }
 // rule is one rule. The zero value is DEFAULT.
 type rule struct {
 	pattern, whole *regexp.Regexp
+	atEnd          *regexp.Regexp // matches one character if pattern matches the empty text after it
 	template       string
 	letterCase     string // "L", "U" or ""
 }
@@ -58,6 +59,9 @@ func compile(pattern, replacement, letterCase string) (r rule, err error) {
 	}
 	if err != nil {
 		return r, fmt.Errorf("%w; write the pattern without look-around, back-references and possessive quantifiers", err)
+	}
+	if r.atEnd, err = regexp.Compile(`^(?s:.)(?:` + pattern + `)`); err != nil {
+		return r, err
 	}
 	r.letterCase = letterCase
 	r.template, err = template(replacement, r.pattern)
@@ -106,6 +110,14 @@ func (r *Rules) Name(subject string) (string, bool) {
 
 func (r rule) apply(subject string) string {
 	name := r.pattern.ReplaceAllString(subject, r.template)
+	// Unlike Go, Java also replaces an empty match after a match that reaches the end.
+	if subject != "" && r.pattern.FindString(subject) == subject {
+		last := subject[len(subject)-1:]
+		if m := r.atEnd.FindStringSubmatchIndex(last); m != nil {
+			m[0] = m[1]
+			name += string(r.atEnd.ExpandString(nil, r.template, last, m))
+		}
+	}
 	switch r.letterCase {
 	case "L":
 		return strings.ToLower(name)
