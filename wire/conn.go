@@ -253,7 +253,7 @@ func (c *Conn) exchange(tail []byte, flexibleHeader bool) ([]byte, error) {
 	}
 	h, err := c.br.Peek(8)
 	if c.served == 0 && c.encrypted == nil && len(h) >= 2 && h[0] == 0x15 && h[1] == 3 { // a TLS alert
-		return nil, &secure.Error{Cause: "the server expects TLS on this port", Remedy: "use the security protocol SSL or SASL_SSL", Err: err}
+		return nil, &secure.Error{Cause: "the server expects TLS on this port", Remedy: "use the security protocol SSL or SASL_SSL"}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("await the answer: %w", err)
