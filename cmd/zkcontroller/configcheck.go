@@ -40,11 +40,13 @@ func checkHonoured(c *config.Config, parts keys.Parts) error {
 	}
 	for _, l := range c.Listeners {
 		if parts&(keys.ManyBrokers|keys.Dev) != 0 && l.Protocol != kafka.Plaintext.String() {
-			return c.Lookup("listeners").Refuse("the command chooses the listeners of these brokers, so "+l.Protocol+" would not be served",
-				"remove the key, and use dev --secure or broker --config without --ids")
+			return refuseProtocol(c.Lookup("listeners"), l.Protocol)
 		}
 	}
-	switch {
+	plaintext := kafka.Plaintext.String()
+	switch protocol := cmp.Or(c.ListenerProtocols[plaintext], plaintext); {
+	case parts&(keys.ManyBrokers|keys.Dev) != 0 && protocol != plaintext:
+		return refuseProtocol(c.Lookup("listener.security.protocol.map"), protocol)
 	case parts&keys.OneBroker != 0:
 		return cmp.Or(checkBrokerID(c), checkBrokerListeners(c), checkRetention(c), checkMigration(c))
 	case parts&keys.Brokers != 0:
@@ -53,6 +55,11 @@ func checkHonoured(c *config.Config, parts keys.Parts) error {
 		return checkControllerListeners(c)
 	}
 	return nil
+}
+
+func refuseProtocol(s config.Setting, protocol string) error {
+	return s.Refuse("the command chooses the listeners of these brokers, so "+protocol+" would not be served",
+		"remove the key, and use dev --secure or broker --config without --ids")
 }
 
 // checkBrokerID rejects an id in the range of generated ids, and a missing id if none is

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +19,7 @@ import (
 
 // storeOptions returns the options of the ZooKeeper client, or a usage error.
 func storeOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, error) {
-	if err := checkHonoured(c, keys.ZooKeeperClient); err != nil {
+	if err := cmp.Or(checkValues(c, keys.ZooKeeperClient), checkHonoured(c, keys.ZooKeeperClient)); err != nil {
 		return zkstore.Options{}, err
 	}
 	servers, chroot, err := zkstore.ParseConnect(c.ZooKeeperConnect)

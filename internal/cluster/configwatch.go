@@ -128,6 +128,9 @@ func (e *emulated) readDefaults(ctx context.Context, z znodes.Reader) (brokers.D
 			e.log.WithError(err).Warn("ignoring an unreadable dynamic configuration")
 		}
 	}
+	if names := e.unappliedSecurity(sets[1]); len(names) > 0 {
+		e.log.WithField("keys", names).Warn("listener and security keys in ZooKeeper are not applied; set them in the broker's file and restart it")
+	}
 	if len(sets[0])+len(sets[1]) == 0 {
 		return e.static, nil
 	}

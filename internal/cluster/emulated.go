@@ -107,6 +107,9 @@ func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emula
 	if err := refuseOtherIdentity(ctx, s.Session); err != nil {
 		return e, err
 	}
+	if err := e.refuseStoredSecurity(ctx); err != nil {
+		return e, err
+	}
 	e.loadDynamicConfig(ctx)
 	cluster, err := ensureClusterID(ctx, e)
 	if err != nil || !p.LikeReal {
