@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/digestmd5"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -69,25 +70,6 @@ func TestCertificateIdentities(t *testing.T) {
 	as("none", verified).refused(zkwire.ErrAuthFailed, zkwire.OpAuth, auth)
 }
 
-// The exchange was recorded from Apache ZooKeeper.
-func TestDigestMD5(t *testing.T) {
-	const nonce = "rVn46ErAH0KDOQWtohUDb9u3dWgR8M3mIRCKQpw4"
-	const response = `charset=utf-8,username="kafka",realm="zk-sasl-md5",nonce="` + nonce +
-		`",nc=00000001,cnonce="cafe",digest-uri="zookeeper/zk-sasl-md5",maxbuf=65536,response=2c64268c83e41d552c6ec5a5fead3303,qop=auth`
-	users := map[string]string{"kafka": "zkpass"}
-	if user, proof, err := verifyDigestMD5(response, nonce, users); user != "kafka" || proof != "cc480c8cc790874b07d4c3e8d34ef69d" || err != nil {
-		t.Errorf("%q, %q, %v", user, proof, err)
-	}
-	if _, _, err := verifyDigestMD5(response, "another", users); err == nil {
-		t.Error("the response to another challenge is accepted")
-	}
-	for n := range strings.Index(response, ",qop") {
-		if _, _, err := verifyDigestMD5(response[:n], nonce, users); err == nil {
-			t.Errorf("%q is accepted", response[:n])
-		}
-	}
-}
-
 func TestSASL(t *testing.T) {
 	jaas := zooCfg(t, `Client { a.B required user_client="x"; };
 Server { // user_gone="x"
@@ -104,8 +86,11 @@ Server { // user_gone="x"
 		as := func(user, password string, want zkwire.Err) *rawClient {
 			c := dial(t, s, 10*time.Second)
 			challenge := c.must(zkwire.OpSASL, zkwire.AppendString(nil, "")).Buffer()
-			response := fmt.Sprintf("%s,username=%q,nc=00000001,cnonce=x,digest-uri=%q", challenge, user, saslURI)
-			c.refused(want, zkwire.OpSASL, zkwire.AppendString(nil, response+",response="+digestMD5("AUTHENTICATE", directives(response), password)))
+			response, _, err := digestmd5.Respond(string(challenge), user, password, "x")
+			if err != nil {
+				t.Fatal(err)
+			}
+			c.refused(want, zkwire.OpSASL, zkwire.AppendString(nil, response))
 			return c
 		}
 		as("kafka", "a;b}", zkwire.OK).own("/a", "sasl", "kafka")

@@ -27,9 +27,6 @@ type buffers struct {
 // option returns the option of zk.Connect that installs the small send buffer.
 func (b *buffers) option(opt Options) func(*zk.Conn) {
 	size := smallBuffer + requestSlack + len(opt.Chroot)
-	for _, a := range opt.Auth {
-		size += len(a.Scheme) + len(a.Data)
-	}
 	return func(c *zk.Conn) {
 		b.conn = c
 		zk.WithMaxConnBufferSize(size)(c)

@@ -122,7 +122,7 @@ func (b *bulk) connect(ctx context.Context) (*pipe, error) {
 	for _, addr := range servers {
 		for range 2 { // a refused resume is followed by a new session
 			p, br, err := b.handshake(ctx, addr)
-			if errors.Is(err, errRefused) {
+			if errors.Is(err, errBulkExpired) {
 				continue
 			}
 			if err != nil {
@@ -140,12 +140,12 @@ func (b *bulk) connect(ctx context.Context) (*pipe, error) {
 	return nil, errors.Join(errs...)
 }
 
-var errRefused = errors.New("the bulk session is over")
+var errBulkExpired = errors.New("the bulk session is over")
 
 func (b *bulk) handshake(ctx context.Context, addr string) (*pipe, *bufio.Reader, error) {
 	ctx, cancel := context.WithTimeout(ctx, b.s.link.connectTimeout())
 	defer cancel()
-	conn, err := b.s.opt.Dialer(ctx, "tcp", addr)
+	conn, err := b.s.opt.dial(ctx, addr)
 	if err != nil {
 		return nil, nil, fmt.Errorf("connect to %s: %w", addr, err)
 	}
@@ -171,6 +171,9 @@ func (b *bulk) handshake(ctx context.Context, addr string) (*pipe, *bufio.Reader
 			err = d.Err()
 		}
 	}
+	if err == nil && resp.Timeout > 0 {
+		err = exchange{conn, br}.login(&b.s.opt)
+	}
 	if err != nil {
 		conn.Close()
 		return nil, nil, fmt.Errorf("open a session with %s: %w", addr, err)
@@ -184,13 +187,13 @@ func (b *bulk) handshake(ctx context.Context, addr string) (*pipe, *bufio.Reader
 			return nil, nil, fmt.Errorf("%s refused a new session", addr)
 		}
 		b.sid, b.pass = 0, nil
-		return nil, nil, errRefused
+		return nil, nil, errBulkExpired
 	}
 	b.sid, b.pass = resp.SessionID, slices.Clone(resp.Password)
 	return &pipe{conn: conn, addr: addr, b: b, timeout: time.Duration(resp.Timeout) * time.Millisecond, down: make(chan struct{})}, br, nil
 }
 
-// begin starts the connection's goroutines, authenticates, syncs and restores the
+// begin starts the connection's goroutines, syncs and restores the
 // watches. The server reports changes since the last covered zxid, even in a new session.
 func (b *bulk) begin(ctx context.Context, p *pipe, br *bufio.Reader) error {
 	rel := b.covered.Load()
@@ -199,11 +202,6 @@ func (b *bulk) begin(ctx context.Context, p *pipe, br *bufio.Reader) error {
 	}
 	go p.receive(br)
 	go p.ping()
-	for _, a := range b.s.opt.Auth {
-		p.mu.Lock()
-		p.write(zkwire.RequestHeader{Xid: zkwire.XidAuth, Op: zkwire.OpAuth}, (&zkwire.AuthRequest{Scheme: a.Scheme, Auth: a.Data}).Append)
-		p.mu.Unlock()
-	}
 	if err := p.sync(b.s.serverPath("/")).wait(ctx, b.s.over); err != nil {
 		return fmt.Errorf("sync with %s: %w", p.addr, err)
 	}

@@ -17,6 +17,7 @@
 //   - On either connection, a read is never older than the session's last acknowledged
 //     write, nor than the notice that prompted it.
 //   - If the reply to a Write is lost, the node is read to determine the outcome.
+//   - Every connection has its TLS, SASL and digest identities before its first request.
 //   - No request is larger than 1 000 000 bytes.
 //
 // A watch fires once and belongs to a connection. It must be recorded before its request

@@ -13,12 +13,14 @@ import (
 // ErrNoChroot is returned by Dial if Options.ExistingChroot is set and the chroot is missing.
 var ErrNoChroot = errors.New("the chroot does not exist")
 
-// establish waits for the session, authenticates it and creates the chroot.
+// establish waits for an authenticated session and creates the chroot.
 func (s *Session) establish(ctx context.Context) error {
 	wait, cancel := context.WithTimeout(ctx, s.opt.ConnectTimeout)
 	defer cancel()
 	fail := func(doing string, err error) error {
 		switch {
+		case errors.Is(context.Cause(ctx), ErrRefused):
+			err = context.Cause(ctx)
 		case ctx.Err() != nil:
 			err = &abandonedError{why: ctx.Err(), cause: s.link.obstacle()}
 		case wait.Err() != nil:
@@ -29,11 +31,8 @@ func (s *Session) establish(ctx context.Context) error {
 	if err := s.wait(wait); err != nil {
 		return fail("open a session with", err)
 	}
-	for _, a := range s.opt.Auth {
-		_, err := call(wait, s, func() (struct{}, error) { return struct{}{}, s.conn.AddAuth(a.Scheme, a.Data) })
-		if err != nil {
-			return fail("authenticate ("+a.Scheme+") with", err)
-		}
+	if err := s.checkCreator(wait); err != nil {
+		return fail("set ACLs in", err)
 	}
 	if err := s.makeChroot(wait); err != nil {
 		return fail("open "+s.opt.Chroot+" in", err)
@@ -62,6 +61,9 @@ func (s *Session) makeChroot(ctx context.Context) error {
 		ok, err := exists(p)
 		if err == nil && !ok {
 			_, err = retried(ctx, s, func() (string, error) { return s.conn.Create(p, nil, 0, s.aclFor("/")) })
+		}
+		if errors.Is(err, zk.ErrNoAuth) {
+			return refusef("this process is %s and may not create %s; create it, or log in as a user who may", describe(s.identities()), p)
 		}
 		if err != nil && !errors.Is(err, zk.ErrNodeExists) {
 			return fmt.Errorf("%s: %w", p, err)

@@ -3,6 +3,8 @@ package zkstore
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"math"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/zkcontroller/zkcontroller/internal/x509name"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -48,18 +51,43 @@ func (s *Session) checkOwner(ctx context.Context, path string) error {
 		return err
 	}
 	var harm string
-	switch shared := slices.ContainsFunc(ours, func(id string) bool { return slices.Contains(theirs, id) }); {
-	case errors.Is(err, zk.ErrNoAuth) && shared:
+	shared := slices.IndexFunc(ours, func(id string) bool { return slices.Contains(theirs, id) })
+	switch {
+	case errors.Is(err, zk.ErrNoAuth) && shared >= 0 && strings.HasPrefix(ours[shared], "digest:"):
 		harm = "has another password"
+	case errors.Is(err, zk.ErrNoAuth) && shared >= 0:
+		harm = "is not recognized as such by the server (see its ssl.clientAuth and authProvider keys)"
 	case errors.Is(err, zk.ErrNoAuth):
 		harm = "may not write there"
-	case s.opt.SecureACL && len(ours) > 0 && !shared:
+	case s.opt.SecureACL && len(ours) > 0 && shared < 0:
 		harm = "would create znodes that the brokers may not write"
 	default:
 		return nil
 	}
 	return fmt.Errorf("%s belongs to %s, but this process is %s and %s: %w", s.serverPath(path),
-		strings.Join(theirs, " and "), cmp.Or(strings.Join(ours, " and "), "not authenticated"), harm, ErrOtherIdentity)
+		describe(theirs), describe(ours), harm, ErrOtherIdentity)
+}
+
+func describe(identities []string) string {
+	return cmp.Or(strings.Join(identities, " and "), "not authenticated")
+}
+
+// checkCreator returns a refusal if a member of the cluster could create no znode, because the server
+// takes neither its certificate nor its SASL user as an identity. The server expands an
+// ACL before it checks anything else, so a change that cannot succeed asks it.
+func (s *Session) checkCreator(ctx context.Context) error {
+	if !s.opt.SecureACL || s.opt.ExistingChroot || s.opt.TLS == nil && s.opt.SASL == nil {
+		return nil
+	}
+	_, err := retried(ctx, s, func() (*zk.Stat, error) { return s.conn.SetACL("/", s.acls.secure, math.MinInt32) })
+	switch {
+	case errors.Is(err, zk.ErrInvalidACL):
+		return refusef("zookeeper.set.acl is true, but the server sees no identity in this process, which is %s; "+
+			"give the server ssl.clientAuth=need or a SASLAuthenticationProvider", describe(s.identities()))
+	case isFinal(ctx, err):
+		return err
+	}
+	return nil
 }
 
 // owners returns the users that an ACL lets write, or nil if anyone may.
@@ -87,7 +115,26 @@ func (s *Session) identities() []string {
 			names = append(names, digestUser(string(a.Data)))
 		}
 	}
+	if s.opt.SASL != nil {
+		names = append(names, "sasl:"+s.opt.SASL.User)
+	}
+	if name, ok := subject(s.opt.TLS); ok {
+		names = append(names, "x509:"+name)
+	}
 	return names
+}
+
+// subject returns the name in the client's certificate.
+func subject(c *tls.Config) (string, bool) {
+	if c == nil || len(c.Certificates) == 0 || len(c.Certificates[0].Certificate) == 0 {
+		return "", false
+	}
+	leaf, err := x509.ParseCertificate(c.Certificates[0].Certificate[0])
+	if err != nil {
+		return "", false
+	}
+	name, err := x509name.Format(leaf.RawSubject)
+	return name, err == nil
 }
 
 // digestUser names the identity of USER:SECRET without the secret.

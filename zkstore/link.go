@@ -34,9 +34,13 @@ type link struct {
 	written  atomic.Int64 // bytes sent
 	sent     chan struct{}
 
+	probed sync.Map                // set of addresses; see probe
+	giveUp context.CancelCauseFunc // ends Dial's wait for the first session
+
 	mu      sync.Mutex
 	cur     net.Conn
 	last    error // of the last attempt to connect
+	refusal error // the latest since the last success
 	next    int
 	used    int // attempts since the last success
 	stalled int // those of them that timed out
@@ -44,11 +48,11 @@ type link struct {
 
 var errSessionOver = errors.New("the session is over")
 
-func newLink(ctx context.Context, opt Options) *link {
+func newLink(ctx context.Context, opt Options, giveUp context.CancelCauseFunc) *link {
 	// Clients with the same connect string must not all pick the same server.
 	opt.Servers = slices.Clone(opt.Servers)
 	rand.Shuffle(len(opt.Servers), func(i, j int) { opt.Servers[i], opt.Servers[j] = opt.Servers[j], opt.Servers[i] })
-	return &link{opt: opt, ctx: ctx, epoch: time.Now(), sent: make(chan struct{}, 64)}
+	return &link{opt: opt, ctx: ctx, giveUp: giveUp, epoch: time.Now(), sent: make(chan struct{}, 64)}
 }
 
 func (l *link) now() time.Duration { return time.Since(l.epoch) }
@@ -72,8 +76,13 @@ func (l *link) Next() (string, bool) {
 	l.next++
 	round := l.used / len(l.opt.Servers)
 	allFailed := l.used == len(l.opt.Servers)
+	refused := l.refusal
 	l.used++
 	l.mu.Unlock()
+	if round > 0 && refused != nil && l.granted.Load() == 0 { // after a whole round: another server might have accepted
+		l.giveUp(refused)
+		<-l.ctx.Done()
+	}
 	if allFailed && l.granted.Load() == 0 && l.ctx.Err() == nil {
 		l.opt.Log.WithError(l.lastError()).Warn("no ZooKeeper server can be reached yet; still trying")
 	}
@@ -92,7 +101,7 @@ func (l *link) Next() (string, bool) {
 // the session and the same view.
 func (l *link) Connected() {
 	l.mu.Lock()
-	l.used, l.stalled = 0, 0
+	l.used, l.stalled, l.refusal = 0, 0, nil
 	l.next += len(l.opt.Servers) - 1
 	l.mu.Unlock()
 }
@@ -109,16 +118,17 @@ func (l *link) connectTimeout() time.Duration {
 }
 
 // dial is the zk.Dialer.
-func (l *link) dial(network, addr string, _ time.Duration) (net.Conn, error) {
+func (l *link) dial(_, addr string, _ time.Duration) (net.Conn, error) {
 	if l.ctx.Err() != nil {
 		return nil, errSessionOver
 	}
 	ctx, cancel := context.WithTimeout(l.ctx, l.connectTimeout())
 	defer cancel()
-	c, err := l.opt.Dialer(ctx, network, addr)
+	c, err := l.opt.dial(ctx, addr)
 	if err != nil {
 		l.countTimeout(err)
 		l.fail(err)
+		l.noteRefusal(addr, l.asRefusal(addr, err))
 		return nil, err
 	}
 	w := &linkConn{Conn: c, link: l, addr: addr, br: bufio.NewReaderSize(c, smallBuffer), handshake: time.Now().Add(l.connectTimeout())}
@@ -133,8 +143,30 @@ func (l *link) dial(network, addr string, _ time.Duration) (net.Conn, error) {
 	return w, nil
 }
 
+// noteRefusal records a refusal, if there is one. A session that is reconnecting logs the first.
+func (l *link) noteRefusal(addr string, err error) {
+	if err == nil {
+		return
+	}
+	if len(l.opt.Servers) > 1 {
+		err = fmt.Errorf("%s: %w", addr, err)
+	}
+	l.mu.Lock()
+	first := l.refusal == nil
+	l.last, l.refusal = err, err
+	l.mu.Unlock()
+	if first && l.granted.Load() != 0 {
+		l.opt.Log.WithError(err).Warn("cannot authenticate a new connection to ZooKeeper; still trying")
+	}
+}
+
+func isTimeout(err error) bool {
+	e, ok := errors.AsType[net.Error](err)
+	return ok && e.Timeout()
+}
+
 func (l *link) countTimeout(err error) {
-	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() {
+	if isTimeout(err) {
 		l.mu.Lock()
 		l.stalled++
 		l.mu.Unlock()
@@ -177,7 +209,7 @@ type linkConn struct {
 	net.Conn
 	link      *link
 	addr      string
-	handshake time.Time // deadline until the first frame is there
+	handshake time.Time // deadline until the session is open and authenticated
 	open      atomic.Bool
 
 	// Used only by the reader:
@@ -203,8 +235,7 @@ func (w *linkConn) clamp(t time.Time) time.Time {
 }
 
 // Write sends one frame. On an error it closes the connection and leaves the report to
-// Read: a write error while it resends credentials deadlocks the library
-// (spec/zookeeper.md §1.3, 7).
+// Read, so that the library sees every failure in one place.
 func (w *linkConn) Write(p []byte) (int, error) {
 	n := len(p)
 	p = applyWatchMark(p)
@@ -221,7 +252,9 @@ func (w *linkConn) Write(p []byte) (int, error) {
 	}
 	if _, err := w.Conn.Write(p); err != nil {
 		w.link.fail(fmt.Errorf("write to %s: %w", w.addr, err))
-		w.Conn.Close()
+		if w.open.Load() || w.link.opt.TLS == nil { // otherwise an alert may be waiting to be read
+			w.Conn.Close()
+		}
 	}
 	return n, nil
 }
@@ -233,8 +266,7 @@ func (w *linkConn) Read(p []byte) (int, error) {
 			if w.open.Load() {
 				w.link.fail(fmt.Errorf("read from %s: %w", w.addr, err))
 			} else {
-				w.link.countTimeout(err)
-				w.link.fail(handshakeError(w.addr, err))
+				w.failHandshake(err)
 			}
 			return 0, err
 		}
@@ -242,6 +274,31 @@ func (w *linkConn) Read(p []byte) (int, error) {
 	n := copy(p, w.frame)
 	w.frame = w.frame[n:]
 	return n, nil
+}
+
+// failHandshake records why the connection got no session.
+func (w *linkConn) failHandshake(err error) {
+	l := w.link
+	l.countTimeout(err)
+	l.fail(handshakeError(w.addr, err))
+	refused := l.asRefusal(w.addr, err)
+	if gotFrame := w.buf != nil; l.opt.TLS == nil && !gotFrame && !isTimeout(err) && l.probe(w.addr, speaksTLS) {
+		refused = errTLSPort
+	}
+	l.noteRefusal(w.addr, refused)
+}
+
+// login authenticates while the library still waits for the connect response. The library has no
+// SASL, and can deadlock when it resends credentials (spec/zookeeper.md §1.3, 7).
+func (w *linkConn) login() error {
+	if err := w.Conn.SetWriteDeadline(w.handshake); err != nil {
+		return err
+	}
+	e := exchange{w.Conn, w.br}
+	if err := e.login(&w.link.opt); err != nil || w.link.granted.Load() != 0 {
+		return err
+	}
+	return e.checkAdmitted()
 }
 
 func (w *linkConn) nextFrame() error {
@@ -256,7 +313,7 @@ func (w *linkConn) nextFrame() error {
 	}
 	w.buf = whole
 	body := whole[4:]
-	w.link.lastRead.Store(int64(w.link.now()))
+	arrived := w.link.now()
 	d := zkwire.NewDecoder(body)
 	if !w.open.Load() {
 		var r zkwire.ConnectResponse
@@ -264,6 +321,9 @@ func (w *linkConn) nextFrame() error {
 			return fmt.Errorf("connect response: %w", d.Err())
 		}
 		if r.Timeout > 0 {
+			if err := w.login(); err != nil {
+				return err // lastRead stays, so that a session that cannot log in expires
+			}
 			w.link.granted.Store(int64(time.Duration(r.Timeout) * time.Millisecond))
 		}
 		w.open.Store(true)
@@ -274,6 +334,7 @@ func (w *linkConn) nextFrame() error {
 		}
 		w.note(h.Xid, h.Zxid)
 	}
+	w.link.lastRead.Store(int64(arrived))
 	w.frame = whole
 	return nil
 }

@@ -2,6 +2,7 @@ package zkstore
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -28,6 +29,9 @@ type Options struct {
 
 	Log    logrus.FieldLogger
 	Dialer func(ctx context.Context, network, addr string) (net.Conn, error) // default net.Dialer
+
+	TLS  *tls.Config // applied to what Dialer returns; nil is plaintext
+	SASL *Login      // logs in on every connection; nil is no SASL
 }
 
 // Auth is one credential, such as {"digest", "user:password"}.

@@ -119,11 +119,6 @@ func (p *pipe) receive(br *bufio.Reader) {
 		}
 		switch {
 		case h.Xid == zkwire.XidPing:
-		case h.Xid == zkwire.XidAuth:
-			if h.Err != zkwire.OK {
-				p.fail(fmt.Errorf("authenticate with %s: %w", p.addr, h.Err))
-				return
-			}
 		default:
 			if !p.deliver(h, d.Rest()) {
 				p.fail(fmt.Errorf("%s answered request %d, which was not the next", p.addr, h.Xid))

@@ -66,15 +66,18 @@ type Session struct {
 // Dial opens a session and waits for it, at most Options.ConnectTimeout. notify is called
 // for every notice, in order, from one goroutine; it may block, but must not call Close.
 // Paths given and returned are without the chroot, which is created if it is missing,
-// unless Options.ExistingChroot is set.
+// unless Options.ExistingChroot is set. If a server refuses (ErrRefused), Dial returns as
+// soon as it has tried the others.
 func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Session, error) {
 	opt, err := opt.withDefaults()
 	if err != nil {
 		return nil, err
 	}
+	ctx, giveUp := context.WithCancelCause(ctx)
+	defer giveUp(nil)
 	lctx, cancel := context.WithCancel(context.Background())
 	s := &Session{
-		opt: opt, log: opt.Log, link: newLink(lctx, opt), ready: make(chan struct{}), acls: newACLs(),
+		opt: opt, log: opt.Log, link: newLink(lctx, opt, giveUp), ready: make(chan struct{}), acls: newACLs(),
 		watches: newWatchSet(), queue: newNotices(), slots: make(chan struct{}, opt.InFlight), multis: make(chan struct{}, 1),
 		cancel: cancel, over: make(chan struct{}), expired: make(chan struct{}), loopDone: make(chan struct{}),
 		change: make(chan struct{}),

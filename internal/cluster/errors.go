@@ -1,6 +1,11 @@
 package cluster
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
 
 // Kind classifies startup errors.
 type Kind int
@@ -10,7 +15,8 @@ const (
 	Misconfigured Kind = iota + 1
 	// Unreachable means that ZooKeeper does not answer.
 	Unreachable
-	// Refused means that the id, address or log directory belongs to another process.
+	// Refused means that the id, address or log directory belongs to another process,
+	// or that credentials are not accepted.
 	Refused
 )
 
@@ -31,5 +37,8 @@ func misconfigured(err error) error { return &Error{Misconfigured, err} }
 func refused(format string, args ...any) error { return &Error{Refused, fmt.Errorf(format, args...)} }
 
 func unreachable(servers string, err error) error {
+	if errors.Is(err, zkstore.ErrRefused) {
+		return &Error{Refused, err}
+	}
 	return &Error{Unreachable, fmt.Errorf("reach ZooKeeper %s: %w", servers, err)}
 }

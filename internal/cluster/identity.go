@@ -12,7 +12,7 @@ import (
 func refuseOtherIdentity(ctx context.Context, s *zkstore.Session) error {
 	err := s.CheckIdentity(ctx)
 	if errors.Is(err, zkstore.ErrOtherIdentity) {
-		return refused("%w; set zkc.zk.digest to the brokers' USER:PASSWORD (this program cannot log in by SASL or certificate)", err)
+		return refused("%w; log in as the brokers do: with their JAAS file (sasl), zookeeper.ssl.keystore.location (x509) or zkc.zk.digest", err)
 	}
 	return err
 }
