@@ -97,6 +97,8 @@ type Source struct {
 	File string
 	// Also reports whether the command uses a key that has no field; see Others. It may be nil.
 	Also func(key string) bool
+	// ZooKeeperTLSFile is a properties file whose zookeeper.ssl.* keys override all other sources; "" is none.
+	ZooKeeperTLSFile string
 }
 
 // Flag is a value from the command line.

@@ -38,6 +38,9 @@ func Load(src Source) (*Config, error) {
 	if err := c.merge(src.Flags); err != nil {
 		return nil, err
 	}
+	if err := c.mergeZooKeeperTLS(src.ZooKeeperTLSFile); err != nil {
+		return nil, err
+	}
 	c.resolveReferences(file)
 	c.computeDefaults()
 	for _, r := range table {

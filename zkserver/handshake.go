@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"time"
 
@@ -23,6 +24,10 @@ func (c *conn) open() bool {
 	}
 	if word := string(c.in.buf[:4]); isFourLetterWord(word) {
 		c.fourLetter(word)
+		return false
+	}
+	if string(c.in.buf[:2]) == "\x16\x03" { // a TLS handshake record
+		c.logClientError("a TLS client came to a port without TLS", errors.New("give it the secureClientPort"))
 		return false
 	}
 	for {

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/digestmd5"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -85,12 +84,9 @@ Server { // user_gone="x"
 		s := serverFor(t, Options{Clock: NewManualClock(), Access: cfg.Options.Access})
 		as := func(user, password string, want zkwire.Err) *rawClient {
 			c := dial(t, s, 10*time.Second)
-			challenge := c.must(zkwire.OpSASL, zkwire.AppendString(nil, "")).Buffer()
-			response, _, err := digestmd5.Respond(string(challenge), user, password, "x")
-			if err != nil {
-				t.Fatal(err)
+			if got, _ := c.login(user, password); got != want {
+				t.Errorf("%s: %v, want %v", user, got, want)
 			}
-			c.refused(want, zkwire.OpSASL, zkwire.AppendString(nil, response))
 			return c
 		}
 		as("kafka", "a;b}", zkwire.OK).own("/a", "sasl", "kafka")

@@ -1,79 +1,70 @@
 package zkserver
 
 import (
+	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"os"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/secure/stores"
 )
 
-// tls reads the ssl.* keys: PEM files only. ssl.clientAuth is need (as in
-// ZooKeeper, the default), want or none.
+// StoreDecoder reads PKCS12 and JKS stores and encrypted PEM keys. This package has
+// none of its own, because that would add third-party modules to every importer.
+type StoreDecoder = stores.Decoder
+
+// tls reads the ssl.* keys.
 func (s *settings) tls() (*tls.Config, error) {
-	keyStore, keyType := s.take("ssl.keyStore.location"), s.take("ssl.keyStore.type")
-	trustStore, trustType := s.take("ssl.trustStore.location"), s.take("ssl.trustStore.type")
-	password, clientAuth := s.take("ssl.keyStore.password"), s.take("ssl.clientAuth")
-	s.take("ssl.trustStore.password") // PEM has none
-	if path := s.take("ssl.keyStore.passwordPath"); path != "" && password == "" {
-		b, err := os.ReadFile(path)
-		if err != nil {
-			return nil, fmt.Errorf("read ssl.keyStore.passwordPath: %w", err)
-		}
-		password = strings.TrimSpace(string(b))
+	unsupported := s.certificateChecks()
+	names, values := stores.ZooKeeperNames(), map[string]string{}
+	for key, name := range names {
+		values[key] = s.take(name)
 	}
-	if err := s.certificateChecks(); err != nil {
+	if err := cmp.Or(unsupported, s.passwordFile(values, "keyStore"), s.passwordFile(values, "trustStore"), s.clientAuth(values)); err != nil {
 		return nil, err
 	}
-	if keyStore == "" {
-		return nil, errors.New("ssl.keyStore.location is not set: give a PEM file with key and certificates")
+	conf, err := stores.Server(stores.ZooKeeper, func(key string) (string, bool) {
+		value := values[strings.TrimPrefix(key, stores.ZooKeeper)]
+		return value, value != ""
+	}, s.decoder)
+	if e, ok := errors.AsType[*stores.Error](err); ok {
+		e.Key = cmp.Or(names[strings.TrimPrefix(e.Key, stores.ZooKeeper)], e.Key)
 	}
-	if err := mustBePEM("ssl.keyStore", keyStore, keyType); err != nil {
-		return nil, err
-	}
-	if err := mustBePEM("ssl.trustStore", trustStore, trustType); err != nil {
-		return nil, err
-	}
-	if password != "" {
-		return nil, errors.New("ssl.keyStore.password is set: only PEM files whose key is not encrypted can be read")
-	}
-	pair, err := tls.LoadX509KeyPair(keyStore, keyStore)
-	if err != nil {
-		return nil, fmt.Errorf("read ssl.keyStore.location %s: %w", keyStore, err)
-	}
-	conf := &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}}
-	switch strings.ToLower(clientAuth) {
-	case "", "need":
-		conf.ClientAuth = tls.RequireAndVerifyClientCert
-	case "want":
-		conf.ClientAuth = tls.VerifyClientCertIfGiven
-	case "none":
-		return conf, nil
-	default:
-		return nil, fmt.Errorf("ssl.clientAuth is %q: it must be need, want or none", clientAuth)
-	}
-	if trustStore == "" {
-		return nil, errors.New("ssl.trustStore.location is not set, which ssl.clientAuth=need and want ask for: give a PEM file, or ssl.clientAuth=none")
-	}
-	pem, err := os.ReadFile(trustStore)
-	if err != nil {
-		return nil, fmt.Errorf("read ssl.trustStore.location: %w", err)
-	}
-	conf.ClientCAs = x509.NewCertPool()
-	if !conf.ClientCAs.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("ssl.trustStore.location %s has no PEM certificate", trustStore)
-	}
-	return conf, nil
+	return conf, err
 }
 
-// mustBePEM rejects Java key stores, which it recognizes by type or file name.
-func mustBePEM(key, location, typ string) error {
-	name := strings.ToLower(location)
-	java := strings.HasSuffix(name, ".jks") || strings.HasSuffix(name, ".p12") || strings.HasSuffix(name, ".pfx") || strings.HasSuffix(name, ".bcfks")
-	if typ != "" && !strings.EqualFold(typ, "PEM") || typ == "" && java {
-		return fmt.Errorf("%s.location %s is not a PEM store: convert it (openssl pkcs12 -nodes) and set %s.type=PEM", key, location, key)
+// passwordFile replaces a store's password by the contents of its passwordPath, if that is set.
+func (s *settings) passwordFile(values map[string]string, store string) error {
+	key := "ssl." + store + ".passwordPath"
+	path := s.take(key)
+	if path == "" {
+		return nil
 	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return fmt.Errorf("read %s: %w", key, err)
+	}
+	values[strings.ToLower(store)+".password"] = strings.TrimRight(string(text), "\r\n")
+	return nil
+}
+
+// clientAuth translates ssl.clientAuth, whose default is need, and checks that the stores it needs are named.
+func (s *settings) clientAuth(values map[string]string) error {
+	given := cmp.Or(s.take("ssl.clientAuth"), "need")
+	mode := map[string]string{"need": "required", "want": "requested", "none": "none"}[strings.ToLower(given)]
+	switch {
+	case values["keystore.location"] == "":
+		return errors.New("ssl.keyStore.location is not set: give a store with the server's key and certificate")
+	case mode == "":
+		return fmt.Errorf("ssl.clientAuth is %q: it must be need, want or none", given)
+	case mode == "none":
+		values["truststore.location"], values["truststore.password"] = "", ""
+	case values["truststore.location"] == "":
+		return errors.New("ssl.trustStore.location is not set, which ssl.clientAuth=need and want ask for: give a trust store, or ssl.clientAuth=none")
+	}
+	values["client.auth"] = mode
 	return nil
 }
 

@@ -35,19 +35,23 @@ type settings struct {
 	java  map[string]string // other -DKEY=VALUE; most are settings of other libraries
 	err   error
 
+	decoder  StoreDecoder
 	warnings []string
 }
 
 // ParseZooCfg reads a zoo.cfg and the -D settings in jvmflags; as in Apache's server the
 // file wins. Keys without effect produce one warning, but unsupported keys about data
 // location or access are errors. Unusable TLS keys produce a warning, and that port stays
-// closed.
-func ParseZooCfg(path, jvmflags string) (*ZooCfg, error) {
+// closed. Key and trust stores must be unencrypted PEM.
+func ParseZooCfg(path, jvmflags string) (*ZooCfg, error) { return ParseZooCfgWith(path, jvmflags, nil) }
+
+// ParseZooCfgWith is like ParseZooCfg, and reads other stores with decoder.
+func ParseZooCfgWith(path, jvmflags string, decoder StoreDecoder) (*ZooCfg, error) {
 	file, err := readProperties(path)
 	if err != nil {
 		return nil, fmt.Errorf("read the server's configuration: %w", err)
 	}
-	s := settings{path: path, file: file, flags: map[string]string{}, java: map[string]string{}}
+	s := settings{path: path, decoder: decoder, file: file, flags: map[string]string{}, java: map[string]string{}}
 	for flag := range strings.FieldsSeq(jvmflags) {
 		def, ok := strings.CutPrefix(flag, "-D")
 		if !ok {

@@ -88,9 +88,9 @@ clientport=1
 			want: ZooCfg{ClientAddr: "127.0.0.1:2181", Options: least}},
 		{name: "who may come in", text: "dataDir=/x\nclientPort=2181\nenforce.auth.enabled=true\nenforce.auth.schemes=digest, ip\nskipACL=yes\nauthProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
 			want: ZooCfg{ClientAddr: ":2181", Options: with(func(o *Options) { o.Access = Access{SASL: true, SkipACL: true, Enforce: []string{"digest", "ip"}} })}},
-		{name: "a Java key store", text: "dataDir=/x\nclientPort=2181\nsecureClientPort=2281\nssl.keyStore.location=/x/server.jks\nssl.keyStore.password=secret",
+		{name: "a missing key store", text: "dataDir=/x\nclientPort=2181\nsecureClientPort=2281\nssl.keyStore.location=/x/server.jks\nssl.clientAuth=none\nssl.keyStore.password=secret",
 			want: ZooCfg{ClientAddr: ":2181", Options: least,
-				Warnings: []string{"the secure client port 2281 stays closed: ssl.keyStore.location /x/server.jks is not a PEM store: convert it (openssl pkcs12 -nodes) and set ssl.keyStore.type=PEM"}}},
+				Warnings: []string{"the secure client port 2281 stays closed: ssl.keyStore.location: open /x/server.jks: no such file or directory; give the path of a readable file"}}},
 	} {
 		path := zooCfg(t, c.text)
 		got, err := ParseZooCfg(path, c.flags)
@@ -249,18 +249,18 @@ func TestTLSThatCannotBe(t *testing.T) {
 	good := pemPair(t, "good.pem")
 	empty := zooCfg(t, "nothing")
 	for keys, want := range map[string]string{
-		"":                                "ssl.keyStore.location is not set",
-		"ssl.crl=true":                    "ssl.crl=true asks for",
-		"ssl.authProvider=ours":           "only x509",
-		"ssl.keyStore.location=/no/x.pem": "no such file",
-		"ssl.keyStore.location=" + good + "\nssl.keyStore.type=JKS":                                                         "is not a PEM store",
+		"":                      "ssl.keyStore.location is not set",
+		"ssl.crl=true":          "ssl.crl=true asks for",
+		"ssl.authProvider=ours": "only x509",
+		"ssl.keyStore.location=/no/x.pem\nssl.clientAuth=none":                                                              "no such file",
+		"ssl.keyStore.location=" + good + "\nssl.keyStore.type=BCFKS\nssl.clientAuth=none":                                  "ssl.keyStore.type: ",
 		"ssl.keyStore.location=" + good:                                                                                     "ssl.trustStore.location is not set",
 		"ssl.keyStore.location=" + good + "\nssl.clientAuth=maybe":                                                          "ssl.clientAuth is",
-		"ssl.keyStore.location=" + good + "\nssl.trustStore.location=/x.p12":                                                "is not a PEM store",
-		"ssl.keyStore.location=" + good + "\nssl.trustStore.location=" + empty:                                              "has no PEM certificate",
-		"ssl.keyStore.location=" + good + "\nssl.keyStore.password=x":                                                       "not encrypted",
+		"ssl.keyStore.location=" + good + "\nssl.trustStore.location=/x.p12":                                                "ssl.trustStore.location: open /x.p12",
+		"ssl.keyStore.location=" + good + "\nssl.trustStore.location=" + empty:                                              "is not a key or trust store",
+		"ssl.keyStore.location=" + good + "\nssl.protocol=TLSv1.1\nssl.clientAuth=none":                                     "ssl.protocol: ",
 		"ssl.keyStore.location=" + good + "\nssl.keyStore.passwordPath=/no/x":                                               "no such file",
-		"ssl.keyStore.location=" + empty + "\nssl.clientAuth=none":                                                          "read ssl.keyStore.location",
+		"ssl.keyStore.location=" + empty + "\nssl.clientAuth=none":                                                          "ssl.keyStore.location: ",
 		"ssl.keyStore.location=" + good + "\nssl.clientAuth=want\nssl.trustStore.location=/no/y.pem\nssl.keyStore.type=PEM": "no such file",
 	} {
 		cfg, err := ParseZooCfg(zooCfg(t, "dataDir=/x\nclientPort=1\nsecureClientPort=2\n"+keys), "")

@@ -14,7 +14,7 @@ func TestOnlyTimeoutsLengthenTheHandshake(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var failure error
 		l := newLink(t.Context(), Options{Servers: []string{"zk:2181"}, SessionTimeout: time.Minute,
-			Dialer: func(context.Context, string, string) (net.Conn, error) { return nil, failure }})
+			Dialer: func(context.Context, string, string) (net.Conn, error) { return nil, failure }}, nil)
 		l.granted.Store(int64(time.Minute))
 		for i, c := range []struct {
 			failure error

@@ -44,6 +44,9 @@ func loadConfigFor(cmd *cobra.Command, parts keys.Parts) (*config.Config, *logru
 		ignored = append(slices.DeleteFunc(ignored, func(name string) bool { return slices.Contains(security.Unused, name) }), security.Unused...)
 	}
 	warnOfIgnored(cmd, log, ignored)
+	if parts&keys.ZooKeeperClient != 0 && !cmd.Flags().Changed(zkTLSFlag) {
+		warnOfZooKeeperTLS(c, log)
+	}
 	return c, log, nil
 }
 
@@ -69,6 +72,9 @@ func configFile(cmd *cobra.Command) string {
 func readConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
 	src := config.Source{File: configFile(cmd), Flags: map[string]config.Flag{}}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if f.Name == zkTLSFlag {
+			src.ZooKeeperTLSFile = f.Value.String()
+		}
 		if key := f.Annotations[keyAnnotation]; len(key) == 1 {
 			src.Flags[key[0]] = config.Flag{Name: f.Name, Value: f.Value.String()}
 		}

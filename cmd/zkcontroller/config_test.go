@@ -69,7 +69,7 @@ func TestConfigurationsThatStopTheStart(t *testing.T) {
 		{"broker", "listeners=SSL://127.0.0.1:0 inter.broker.listener.name=SSL", "ssl.keystore.location="},
 		{dev, "listeners=SASL_SSL://127.0.0.1:0", "listeners="},
 		{dev, "zookeeper.set.acl=true", "zookeeper.set.acl="},
-		{"run", "zookeeper.ssl.client.enable=true", "zookeeper.ssl.client.enable="},
+		{dev, "zookeeper.ssl.client.enable=true", "zookeeper.ssl.client.enable="},
 		{"broker", "security.inter.broker.protocol=SSL", "security.inter.broker.protocol="},
 		{"run", "security.inter.broker.protocol=SASL_SSL", "sasl.mechanism.inter.broker.protocol="},
 		{"run", "inter.broker.listener.name=SSL", accepted},

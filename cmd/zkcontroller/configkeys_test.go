@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/assembly"
@@ -22,6 +23,9 @@ func TestTableSaysWhoActsOnAKey(t *testing.T) {
 	}
 	base := optionsWith(t, "broker.rack", "")
 	for k := range keys.All() {
+		if strings.HasPrefix(k.Name, "zookeeper.ssl.") {
+			continue // only together; see TestClusterOnLockedZooKeeper
+		}
 		if k.Is(keys.Own) || k.Security() || slices.Contains(notInOptions, k.Name) || k.By == 0 && !k.Is(keys.Listed) {
 			continue
 		}

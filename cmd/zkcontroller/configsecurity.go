@@ -28,13 +28,19 @@ func nodeSecurity(c *config.Config, parts keys.Parts) (*nodesecurity.Settings, e
 	return loadSecurity(c, src)
 }
 
-// loadSecurity is nodesecurity.Load with the JAAS file of c, all formats of stores,
-// and errors that say where a key was set.
-func loadSecurity(c *config.Config, src nodesecurity.Source) (*nodesecurity.Settings, error) {
+// jaasFile returns the setting that names the JAAS file. Its value may be empty.
+func jaasFile(c *config.Config) config.Setting {
 	file := c.Lookup(nodesecurity.JAASFileKey)
 	if file.Value == "" {
 		file = config.Setting{Key: jaas.FileProperty, Value: jaas.Property(os.Getenv("KAFKA_OPTS"), jaas.FileProperty), Origin: "environment KAFKA_OPTS"}
 	}
+	return file
+}
+
+// loadSecurity is nodesecurity.Load with the JAAS file of c, all formats of stores,
+// and errors that say where a key was set.
+func loadSecurity(c *config.Config, src nodesecurity.Source) (*nodesecurity.Settings, error) {
+	file := jaasFile(c)
 	src.JAASFile, src.Decoder = file.Value, javastores.Decoder{}
 	settings, err := nodesecurity.Load(src)
 	switch e, ok := errors.AsType[*nodesecurity.Error](err); {

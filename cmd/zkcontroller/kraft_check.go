@@ -37,7 +37,8 @@ directory, the *.properties that configure a server are read; if it has none,
 those of its subdirectories.
 
 The exit code is 1 for findings at or above --fail-on, 3 if ZooKeeper does not
-answer or has no cluster, and 5 if some znodes could not be read.
+answer or has no cluster, 4 if TLS or the login fails, and 5 if some znodes
+could not be read.
 
 ` + readiness.Help(),
 		Example: `  zkcontroller kraft check --zookeeper localhost:2181

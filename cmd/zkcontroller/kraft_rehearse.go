@@ -50,7 +50,7 @@ The steps:
 
 The exit code is 0 if it would migrate, 1 for an error or a failed step, 2 if
 Java, Kafka, a port or disk space is missing, 3 if the time is up or there is no
-cluster, and 5 if some znodes could not be read.`,
+cluster, 4 if TLS or the login fails, and 5 if some znodes could not be read.`,
 		Example: `  zkcontroller kraft rehearse --kafka /opt/kafka --zookeeper localhost:2181
   zkcontroller kraft rehearse --kafka /opt/kafka --snapshot zookeeper-data/ \
     --controller-properties controller.properties --anyway --keep trial`,

@@ -72,6 +72,7 @@ func keyFlag(f *pflag.FlagSet, name, key, usage string) {
 
 func zookeeperFlag(f *pflag.FlagSet) {
 	keyFlag(f, "zookeeper", "zookeeper.connect", "HOST:PORT[,...][/chroot]")
+	f.String(zkTLSFlag, "", "properties `file` with the zookeeper.ssl.* keys")
 }
 
 func protocolVersion(c *config.Config) (kafka.ProtocolVersion, error) {

@@ -96,6 +96,6 @@ func unreadableError(paths []string, consequence string) error {
 	if len(paths) == 0 {
 		return nil
 	}
-	return withCode(5, fmt.Errorf("could not read %s, so %s; set zkc.zk.digest to an identity that may read the tree, or use ZooKeeper's data folder",
+	return withCode(5, fmt.Errorf("could not read %s, so %s; log in as the brokers do (JAAS file, --zk-tls-config-file or zkc.zk.digest), or use ZooKeeper's data folder",
 		report.Printable(report.Names(paths)), consequence))
 }

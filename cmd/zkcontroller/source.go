@@ -140,7 +140,7 @@ func dialReader(ctx context.Context, opt zkstore.Options, notify func(zkpaths.No
 		err = noChrootError{strings.Join(opt.Servers, ","), opt.Chroot}
 	}
 	if err != nil {
-		return nil, nil, withCode(3, err)
+		return nil, nil, dialError(err)
 	}
 	disconnect := func() { closeSession(ctx, session.Close, opt.Log) }
 	if err := session.Sync(ctx); err != nil {
@@ -154,7 +154,7 @@ func dialReader(ctx context.Context, opt zkstore.Options, notify func(zkpaths.No
 // printed command inherits the environment.
 func connectFlags(cmd *cobra.Command) []string {
 	var words []string
-	for _, name := range []string{"zookeeper", "config"} {
+	for _, name := range []string{"zookeeper", zkTLSFlag, "config"} {
 		if f := cmd.Flag(name); f != nil && f.Changed && f.Value.Type() == "string" {
 			words = append(words, "--"+name, f.Value.String())
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
 // printReport writes data as JSON or YAML, or calls table. It returns the error
@@ -35,6 +36,8 @@ func exitWord(cmd *cobra.Command, err error) report.Exit {
 		return report.NotACluster
 	case exitCode(err) == 2:
 		return report.Usage
+	case errors.Is(err, zkstore.ErrRefused):
+		return report.Refused
 	}
 	return report.Unreachable
 }

@@ -135,7 +135,7 @@ func (w *zkWrite) run(cmd *cobra.Command, args []string) error {
 		err = noChrootError{strings.Join(opt.Servers, ","), opt.Chroot}
 	}
 	if err != nil {
-		return withCode(3, err)
+		return dialError(err)
 	}
 	defer closeSession(cmd.Context(), session.Close, opt.Log)
 	var c *zkshell.Change

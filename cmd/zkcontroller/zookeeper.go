@@ -26,17 +26,20 @@ func storeOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, er
 	if err != nil {
 		return zkstore.Options{}, withCode(2, err)
 	}
-	if c.ZooKeeperSetACL && c.ZKDigest == "" { // every create would be refused, so no controller could be elected
-		return zkstore.Options{}, usageError("zookeeper.set.acl=true needs an authenticated connection to ZooKeeper: give zkc.zk.digest=USER:PASSWORD (SASL is not supported), or set it to false")
-	}
 	opt := zkstore.Options{
 		Servers: servers, Chroot: chroot, SessionTimeout: c.ZooKeeperSession, ConnectTimeout: c.ZooKeeperConnection,
 		Batch: c.ZKBatch, SecureACL: c.ZooKeeperSetACL, Log: log,
 	}
-	if c.ZKDigest != "" {
-		opt.Auth = []zkstore.Auth{{Scheme: "digest", Data: []byte(c.ZKDigest)}}
+	err = setZooKeeperLogin(&opt, c)
+	return opt, err
+}
+
+// dialError gives an error of zkstore.Dial its exit code.
+func dialError(err error) error {
+	if errors.Is(err, zkstore.ErrRefused) {
+		return withCode(4, err)
 	}
-	return opt, nil
+	return withCode(3, err)
 }
 
 // dialZooKeeper opens a session for a tool and returns a function that closes it. Writes fail
@@ -52,7 +55,7 @@ func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger
 		return nil, nil, noChrootError{strings.Join(opt.Servers, ","), opt.Chroot}
 	}
 	if err != nil {
-		return nil, nil, withCode(3, err)
+		return nil, nil, dialError(err)
 	}
 	return znodes.Guard{Store: s}, func() { closeSession(ctx, s.Close, log) }, nil
 }

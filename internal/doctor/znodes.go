@@ -33,7 +33,7 @@ func findNoAuth(l *look) {
 	const resetACLs = "reset the ACLs with Kafka's zookeeper-security-migration.sh"
 	for _, paths := range groups(denied, private) {
 		d := l.addAll(paths, "this session may not read it, so it was not examined").
-			remedy("the cluster is secured", "set zkc.zk.digest=USER:PASSWORD in the file of --config")
+			remedy("the cluster is secured", "log in with a JAAS file, --zk-tls-config-file or zkc.zk.digest")
 		if !private(paths[0]) {
 			d.Severity = report.Error
 			d.Says += "; a controller needs to read it"

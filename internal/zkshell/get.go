@@ -101,7 +101,7 @@ func ACL(ctx context.Context, src survey.Source, p string) (*Access, error) {
 	case err != nil:
 		return nil, fmt.Errorf("read the ACL of %s: %w", p, err)
 	case code == zkpaths.NoAuth:
-		return nil, fmt.Errorf("%s: no permission to read its ACL; give credentials as zkc.zk.digest=USER:PASSWORD", p)
+		return nil, fmt.Errorf("%s: no permission to read its ACL; log in with a JAAS file, --zk-tls-config-file or zkc.zk.digest", p)
 	case code != zkpaths.OK:
 		return nil, readError(ctx, src, p, zkpaths.Node{Code: code})
 	}

@@ -67,7 +67,7 @@ func read(ctx context.Context, src survey.Source, op zkpaths.ReadOp, p string) (
 	return n, readError(ctx, src, p, n)
 }
 
-const needCredentials = `see "zk acl", and give credentials as zkc.zk.digest=USER:PASSWORD`
+const needCredentials = `see "zk acl", and log in with a JAAS file, --zk-tls-config-file or zkc.zk.digest`
 
 func readError(ctx context.Context, src survey.Source, p string, n zkpaths.Node) error {
 	if n.Code == zkpaths.NoAuth {

@@ -93,7 +93,7 @@ func (l *look) needs(roots ...string) {
 		case l.Redacted && survey.SecretPath(root+"/"):
 			l.omit(withoutSecrets)
 		case slices.ContainsFunc(l.unreadable, func(p string) bool { return within(p, root) }):
-			l.omit("could not read %s; set zkc.zk.digest in the file of --config, or give ZooKeeper's data directory to --snapshot", report.Names(l.unreadable))
+			l.omit("could not read %s; log in with a JAAS file, --zk-tls-config-file or zkc.zk.digest, or give ZooKeeper's data directory to --snapshot", report.Names(l.unreadable))
 		}
 	}
 }

@@ -3,6 +3,7 @@ package readiness
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,7 +24,7 @@ const cautions = `while the migration runs, do not:
 func (r *Report) Print(w io.Writer, style report.Style, took time.Duration, rehearse string) error {
 	var b strings.Builder
 	b.WriteString(doctor.FormatFindings(r.Findings, style))
-	if r.Exit != report.Unreachable && r.Exit != report.NotACluster && r.Exit != report.Interrupted && r.Exit != report.Usage {
+	if !slices.Contains([]report.Exit{report.Unreachable, report.NotACluster, report.Refused, report.Interrupted, report.Usage}, r.Exit) {
 		b.WriteString(r.omissions() + cautions + r.servers())
 	}
 	if r.Phase != "" && r.Phase != phase.None {

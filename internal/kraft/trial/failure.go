@@ -25,7 +25,7 @@ const (
 // Remedies that several findings share.
 const (
 	lookAtLog = "rehearse with --keep DIR and read DIR/controller.log"
-	logIn     = "log in with zkc.zk.digest, or use --snapshot with a copy of ZooKeeper's data directory"
+	logIn     = "log in with a JAAS file, --zk-tls-config-file or zkc.zk.digest, or use --snapshot with a copy of ZooKeeper's data directory"
 )
 
 // notReady ends a trial for reasons that are already among its findings.

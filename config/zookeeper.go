@@ -1,0 +1,35 @@
+package config
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/propfile"
+)
+
+// mergeZooKeeperTLS puts the zookeeper.ssl.* keys of a properties file over all other sources.
+// Like Kafka's tools it ignores the file's other keys.
+func (c *Config) mergeZooKeeperTLS(path string) error {
+	if path == "" {
+		return nil
+	}
+	var values map[string]string
+	raw, err := os.ReadFile(path)
+	if err == nil {
+		values, err = propfile.Parse(raw)
+	}
+	if err != nil {
+		return fmt.Errorf("--zk-tls-config-file: %w; give a readable properties file with zookeeper.ssl.* keys", err)
+	}
+	for key, value := range values {
+		if _, known := keys.Find(key); known && strings.HasPrefix(key, "zookeeper.ssl.") {
+			c.settings[key] = Setting{Key: key, Value: strings.TrimSpace(value), Origin: "file " + path}
+		}
+	}
+	if enable := c.Lookup("zookeeper.ssl.client.enable"); !c.Given(enable.Key) {
+		return enable.Refuse("the connection would not be encrypted despite --zk-tls-config-file", "set it to true in "+path)
+	}
+	return nil
+}
