@@ -193,6 +193,7 @@ func TestAPIVersions(t *testing.T) {
 	want := wire.Versions{3: {Min: 0, Max: 12}, 7: {Min: 0, Max: 3}, 10: {Min: 0, Max: 6}, 16: {Min: 0, Max: 5}, 18: {Min: 0, Max: 4}, 19: {Min: 0, Max: 7},
 		20: {Min: 0, Max: 6}, 22: {Min: 0, Max: 5}, 32: {Min: 0, Max: 4}, 33: {Min: 0, Max: 2}, 35: {Min: 0, Max: 4}, 37: {Min: 0, Max: 3}, 43: {Min: 0, Max: 2}, 44: {Min: 0, Max: 1},
 		45: {}, 46: {}, 56: {Min: 0, Max: 3}, 57: {Min: 0, Max: 1}, 58: {}, 60: {Min: 0, Max: 1}, 66: {Min: 0, Max: 1}, 67: {},
+		17: {Max: 1}, 36: {Max: 2}, // SASL, which a PLAINTEXT listener refuses
 		// What others do, and brokers offer.
 		0: {Min: 0, Max: 11}, 1: {Min: 0, Max: 17}, 2: {Min: 0, Max: 9}, 8: {Min: 0, Max: 9}, 9: {Min: 0, Max: 9}, 11: {Min: 0, Max: 9}, 12: {Min: 0, Max: 4},
 		13: {Min: 0, Max: 5}, 14: {Min: 0, Max: 5}, 15: {Min: 0, Max: 5}, 21: {Min: 0, Max: 2}, 23: {Min: 0, Max: 4}, 24: {Min: 0, Max: 3}, 25: {Min: 0, Max: 4},

@@ -148,7 +148,7 @@ type Endpoint struct {
 func Serve(ln net.Listener, o Options) *Endpoint {
 	e := newEndpoint(o)
 	e.server = wire.Serve(ln, e, wire.ServerOptions{Table: e.Table(), MaxFrame: maxFrame, Room: wire.NewRoom(maxRecords),
-		Security: o.Security, OpenEnvelopes: true, EnvelopePrincipals: o.EnvelopePrincipals, MaxConnections: o.MaxConnections, IdleTimeout: idleTimeout, Log: o.Log})
+		Security: o.Security.OrPlaintext(), OpenEnvelopes: true, EnvelopePrincipals: o.EnvelopePrincipals, MaxConnections: o.MaxConnections, IdleTimeout: idleTimeout, Log: o.Log})
 	return e
 }
 

@@ -36,6 +36,14 @@ const (
 	maxSASLAuthenticate = 2
 )
 
+// OrPlaintext returns s, or the zero settings if s is nil.
+func (s *ServerSecurity) OrPlaintext() *ServerSecurity {
+	if s == nil {
+		return &ServerSecurity{}
+	}
+	return s
+}
+
 func (s ServerSecurity) withDefaults() *ServerSecurity {
 	if s.MaxFrame <= 0 {
 		s.MaxFrame = defaultSASLFrame

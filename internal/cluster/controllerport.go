@@ -68,7 +68,7 @@ func (p *controllerPort) serve(h *handover, access *accessControl, forwarder fun
 			}
 			mounted[cmp.Or(h.inCharge(), h.members[0])].Handle(ctx, r)
 		}
-		server := wire.Serve(l.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: h.members[0].mounted.Table(), Security: access.listeners[l.name],
+		server := wire.Serve(l.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: h.members[0].mounted.Table(), Security: access.listeners[l.name].OrPlaintext(),
 			MaxFrame: controllerFrame, Room: room, IdleTimeout: controllerIdle, Log: p.log})
 		p.ends = append(p.ends, server.Close)
 	}
