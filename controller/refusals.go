@@ -26,7 +26,7 @@ func (c *Controller) remedyOf(code kafka.ErrorCode, ofPartitions bool) string {
 	switch {
 	case code == kafka.ClusterAuthorizationFailed:
 		return fmt.Sprintf("this controller is %[1]s there: run kafka-acls --add --allow-principal '%[1]s' --operation ClusterAction --cluster, "+
-			"or add it to the broker's super.users; until then that broker serves no partition given to it", cmp.Or(c.opts.Principal, "User:ANONYMOUS"))
+			"or add it to the broker's super.users, and then restart this controller; until then that broker serves no partition given to it", cmp.Or(c.opts.Principal, "User:ANONYMOUS"))
 	case code == kafka.InconsistentTopicID:
 		return "the broker has replicas of an earlier topic of this name, or the topic_id was changed: to keep their records, put the old id back and delete /controller; otherwise delete the topic with topics delete and create it again"
 	case code == kafka.StaleControllerEpoch && ofPartitions:

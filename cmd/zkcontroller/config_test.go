@@ -74,6 +74,7 @@ func TestConfigurationsThatStopTheStart(t *testing.T) {
 		{"run", "security.inter.broker.protocol=SASL_SSL", "sasl.mechanism.inter.broker.protocol="},
 		{"run", "inter.broker.listener.name=SSL", accepted},
 		{"run", "inter.broker.listener.name=SSL control.plane.listener.name=PLAINTEXT", accepted},
+		{visible, "security.inter.broker.protocol=SSL", "listeners="},
 		{"broker", "host.name=127.0.0.1", "host.name="},
 		{"broker", "config.providers=env log.dirs=${env:DIR}", "log.dirs="},
 		{"broker", "process.roles=broker,controller", "process.roles="},

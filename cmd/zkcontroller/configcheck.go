@@ -123,10 +123,16 @@ func checkRetention(c *config.Config) error {
 	return nil
 }
 
-// checkControllerListeners rejects advertised listeners without listeners.
+// checkControllerListeners rejects advertised listeners without listeners, and listeners on
+// which secured brokers cannot reach the controller.
 func checkControllerListeners(c *config.Config) error {
 	if len(c.AdvertisedListeners) > 0 && !c.Given("listeners") {
 		return c.Lookup("advertised.listeners").Refuse("nothing listens there", "give listeners too")
+	}
+	between := interBrokerListener(c)
+	if len(c.Listeners) > 0 && c.ControlPlaneListener == "" && between != kafka.Plaintext.String() &&
+		!slices.ContainsFunc(c.Listeners, func(l config.Endpoint) bool { return l.Name == between }) {
+		return c.Lookup("listeners").Refuse("brokers reach the controller on the listener "+between+", which is missing", "add "+between+"://HOST:PORT")
 	}
 	return nil
 }

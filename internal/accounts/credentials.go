@@ -64,13 +64,28 @@ func (c *Credentials) update(ctx context.Context, all bool) error {
 		}
 	}
 	if err == nil && all {
-		names, err = c.accounts.users(ctx)
+		names, err = c.list(ctx)
 	}
 	if err == nil && (all || len(names) > 0) {
 		err = c.read(ctx, names, all)
 	}
 	c.loaded = err == nil
 	return err
+}
+
+// ErrNoAuth reports that ZooKeeper does not let this node read the users.
+var ErrNoAuth = errors.New("ZooKeeper's ACL forbids reading /config/users; give this node the brokers' ZooKeeper login")
+
+// list returns all users that have a znode.
+func (c *Credentials) list(ctx context.Context) ([]string, error) {
+	names, err := c.accounts.users(ctx)
+	if err != nil {
+		nodes, _ := c.accounts.store.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: zkpaths.EntityConfigPath("users")}})
+		if len(nodes) == 1 && nodes[0].Code == zkpaths.NoAuth {
+			return nil, ErrNoAuth
+		}
+	}
+	return names, err
 }
 
 // changed returns the users that new notifications name.

@@ -83,7 +83,9 @@ func (a *accessControl) load(ctx context.Context) error {
 		}
 	}
 	if a.users != nil {
-		if err := a.users.Load(ctx); err != nil {
+		if err := a.users.Load(ctx); errors.Is(err, accounts.ErrNoAuth) {
+			return refused("load the SCRAM users: %w", err)
+		} else if err != nil {
 			return fmt.Errorf("load the SCRAM users: %w", err)
 		}
 	}
@@ -152,6 +154,19 @@ func (a *accessControl) close() {
 		a.tasks.Wait()
 		closeSession(a.session.Load(), a.log)
 	}
+}
+
+// requireClusterAction returns an error if the brokers of a Cluster would refuse its own controller.
+// Such a cluster would start, but never serve a partition.
+func (a *accessControl) requireClusterAction() error {
+	if a.authorizer == nil {
+		return nil
+	}
+	self := acls.Client{Principal: principalOn(a.security, a.security.ControlListener, a.security.Control()), Host: "127.0.0.1"}
+	if a.authorizer.Allows(self, kmsg.ACLOperationClusterAction, kmsg.ACLResourceTypeCluster, acls.ClusterName) {
+		return nil
+	}
+	return refused("the brokers would refuse their controller, because %s lacks ClusterAction on the cluster; add it to super.users", self.Principal)
 }
 
 // show adds the counters to what an admin port exposes.

@@ -2,17 +2,20 @@ package cluster
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/accounts"
 	"github.com/zkcontroller/zkcontroller/internal/acls"
 	"github.com/zkcontroller/zkcontroller/internal/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
 const (
@@ -150,4 +153,19 @@ func TestACLsAndUsersAreLoadedForEachSession(t *testing.T) {
 	r.server.Expire(a.session.Load().ID())
 	r.untilLogin(false, "carol", "carol-pw", broker)
 	r.untilAliceSees(false, "t", broker)
+}
+
+func TestUnreadableUsersStopTheStart(t *testing.T) {
+	r := newSecuredRig(t)
+	r.write(zkpaths.Create, zkpaths.ConfigChanges, "")
+	anonymous := r.store
+	r.store.Auth, r.store.SecureACL = []zkstore.Auth{{Scheme: "digest", Data: []byte("kafka:pw")}}, true
+	r.write(zkpaths.Create, "/config/users/carol", carol)
+	a, err := startAccessControl(r.ctx, r.settings("node", nil), rigListeners, anonymous, r.log)
+	if err == nil {
+		a.close()
+	}
+	if e, ok := errors.AsType[*Error](err); !ok || e.Kind != Refused || !errors.Is(err, accounts.ErrNoAuth) {
+		t.Errorf("got %v", err)
+	}
 }

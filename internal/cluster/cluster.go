@@ -218,6 +218,10 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 	if err != nil {
 		return err
 	}
+	if err := access.requireClusterAction(); err != nil {
+		access.close()
+		return err
+	}
 	c.handover = &handover{address: c.Controller(), mayEnter: c.mayEnter}
 	if o.Security != nil {
 		c.handover.address = c.ControllerOn(o.Security.InterBrokerListener)

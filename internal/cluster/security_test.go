@@ -1,12 +1,15 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net"
 	"os"
 	"slices"
 	"strconv"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -109,6 +112,66 @@ func TestL075L076ControllerWithoutClusterAction(t *testing.T) {
 	if got := brokersIn(r.metadata(broker, "admin", "t")); len(got) > 0 {
 		t.Errorf("the broker has accepted the brokers %v", got)
 	}
+}
+
+func TestL075ClusterWithoutClusterActionDoesNotStart(t *testing.T) {
+	r := newSecuredRig(t)
+	c, err := StartCluster(r.ctx, ClusterOptions{Server: r.server, ControllerID: 1000, Version: version(t, "3.9"),
+		Brokers: []BrokerOptions{r.plan(1)}, Security: r.settings("stranger", nil), Network: r.net}, nil)
+	if err == nil {
+		c.Close()
+	}
+	if e, ok := errors.AsType[*Error](err); !ok || e.Kind != Refused || !strings.Contains(e.Error(), "User:CN=stranger lacks ClusterAction") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestEnvelopesAreTrustedOnlyBetweenNodes(t *testing.T) {
+	r := newSecuredRig(t)
+	client := r.controller(900, r.settings("node", nil), 0)
+	internal := "127.0.0.1:" + strconv.Itoa(firstMemoryPort+1)
+	certified := func(name string) *wire.ClientSecurity {
+		return &wire.ClientSecurity{TLS: r.ca.Config(r.ca.Issue(r, name))}
+	}
+	for _, tc := range []struct {
+		at        string
+		sender    *wire.ClientSecurity
+		principal string
+		want      kafka.ErrorCode
+	}{
+		{internal, certified("node"), "User:admin", kafka.NoError},
+		{internal, certified("node"), "User:alice", kafka.ClusterAuthorizationFailed},
+		{internal, certified("alice"), "User:admin", kafka.ClusterAuthorizationFailed},
+		{client, r.as("admin"), "User:admin", kafka.ClusterAuthorizationFailed},
+	} {
+		req := kmsg.NewPtrListPartitionReassignmentsRequest()
+		resp, err := r.request(tc.at, tc.sender, wire.EnvelopeAs(tc.principal, req, "", nil))
+		r.check(err)
+		if resp, err = wire.OpenEnvelope(resp.(*kmsg.EnvelopeResponse), req); err == nil {
+			err = kafka.ErrorCode(resp.(*kmsg.ListPartitionReassignmentsResponse).ErrorCode)
+		}
+		if !errors.Is(err, tc.want) {
+			t.Errorf("%s for %s at %s: %v, want %v", tc.sender.Principal(), tc.principal, tc.at, err, tc.want)
+		}
+	}
+}
+
+func TestSecuredQuorumLink(t *testing.T) {
+	r := newSecuredRig(t)
+	s := r.settings("node", map[string]string{"controller.listener.names": "KRAFT", "listener.security.protocol.map": "CLIENT:SASL_SSL,INTERNAL:SSL,KRAFT:SSL"})
+	ln, _, err := r.net.open("INTERNAL", "127.0.0.1:0", s)
+	r.check(err)
+	var principal atomic.Value
+	quorum := wire.Serve(ln, wire.HandlerFunc(func(_ context.Context, req *wire.Request) {
+		principal.Store(req.Principal)
+		req.Hangup()
+	}), wire.ServerOptions{Security: s.Server("INTERNAL"), Table: []wire.APIVersion{
+		{Key: int16(kmsg.ApiVersions), VersionRange: kafka.VersionRange{Max: 4}}, {Key: int16(kmsg.BrokerRegistration), VersionRange: kafka.VersionRange{Max: 4}}}})
+	t.Cleanup(quorum.Close)
+	p := r.plan(1)
+	p.Migration = &MigrationOptions{Controllers: []string{ln.Addr().String()}}
+	run(t, must(NewBrokers(r.ctx, BrokersOptions{Brokers: []BrokerOptions{p}, ZooKeeper: r.store, Security: s, Network: r.net, Log: r.log}, nil)).Run)
+	r.until("the broker registers with its certificate", func() bool { return principal.Load() == "User:CN=node" })
 }
 
 func TestBrokerWarnsOfRefusedCredentials(t *testing.T) {
