@@ -96,13 +96,16 @@ func principalOn(s *nodesecurity.Settings, listener string, credentials *wire.Cl
 func (p *process) addRelay(o *endpoint.Options) {
 	control := cmp.Or(p.o.Rules.ControlListener, kafka.Plaintext.String())
 	self := principalOn(p.o.Security, control, p.o.Security.Control())
+	if o.Authorizer != nil { // it decides whether a missing topic is forbidden or just unknown
+		o.AutoTopic = cmp.Or(o.AutoTopic, p.o.Settings.AutoTopic())
+	}
 	switch {
 	case o.Security == nil && o.Authorizer == nil: // as anonymous as its clients
 		o.Relay = &endpoint.Relay{Dialer: p.o.Network.Dial}
 	case o.Authorizer == nil || o.Authorizer.IsSuperUser(self):
 		o.Relay = &endpoint.Relay{Dialer: p.o.Network.Dial, Listener: control, Security: p.o.Security.Control()}
 	default: // brokers would refuse requests that the client is entitled to
-		o.AutoTopic, o.OffsetsTopic = cmp.Or(o.AutoTopic, p.o.Settings.AutoTopic()), cmp.Or(o.OffsetsTopic, new(p.o.Settings.OffsetsTopic()))
+		o.OffsetsTopic = cmp.Or(o.OffsetsTopic, new(p.o.Settings.OffsetsTopic()))
 		p.log.WithField("listener", o.Listener).Warn(self + " is not in super.users, so this controller cannot ask brokers on behalf of clients: " +
 			"it takes topic defaults from its own configuration and finds no transaction coordinators; add it to super.users on all nodes")
 	}

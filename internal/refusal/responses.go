@@ -150,6 +150,8 @@ func fail(row reflect.Value, why events.RowError) {
 			row.Field(i).SetInt(int64(why.Error))
 		case name == "ErrorMessage" && why.Message != "":
 			row.Field(i).Set(reflect.ValueOf(&why.Message))
+		case name == "Metadata": // of a committed offset
+			row.Field(i).Set(reflect.ValueOf(new("")))
 		case slices.Contains(unknownFields, name):
 			row.Field(i).SetInt(-1)
 		}
