@@ -59,6 +59,8 @@ var mayImport = []importRule{
 	{"internal/rehearsal", anythingButCmd, false},
 	{"internal/proposal", []string{"kafka", "zkpaths", "reassign", "internal/placement", "internal/planfile", "internal/rehearsal", "internal/report", "internal/survey"}, false},
 	{"internal/clientconfig", []string{"kafka", "internal/jaas", "internal/propfile", "internal/sasl", "internal/secure", "internal/secure/stores"}, false},
+	{"internal/adminclient", []string{"internal/report", "internal/secure"}, false},
+	{"internal/devsecurity", anythingButCmd, false},
 	{"internal/planfile", []string{"kafka", "zkpaths", "internal/report"}, false},
 	{"internal/secure", nil, false},
 	{"internal/nodesecurity", []string{"kafka", "wire", "internal/jaas", "internal/keys", "internal/principal", "internal/sasl", "internal/secure", "internal/secure/stores"}, false},

@@ -13,6 +13,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/cluster"
 )
 
 // probes holds the liveness and readiness checks, which return nil on success.
@@ -22,7 +24,7 @@ type probes struct {
 
 // serveHTTP serves metrics, probes, profiles and the handlers in more on a loopback address
 // until stop is called. It does nothing if address is empty.
-func serveHTTP(address string, log logrus.FieldLogger, metrics prometheus.Collector, p probes, more map[string]http.HandlerFunc) (at net.Addr, stop func(), err error) {
+func serveHTTP(address string, shown cluster.Shown, log logrus.FieldLogger, metrics prometheus.Collector, p probes, more map[string]http.HandlerFunc) (at net.Addr, stop func(), err error) {
 	if address == "" {
 		return nil, func() {}, nil
 	}
@@ -49,6 +51,7 @@ func serveHTTP(address string, log logrus.FieldLogger, metrics prometheus.Collec
 		return nil, nil, fmt.Errorf("open --admin %s: %w; give another port", address, err)
 	}
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
+	ln = secureAdmin(server, ln, shown, log)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

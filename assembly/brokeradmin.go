@@ -30,7 +30,7 @@ func adminPort(address string, shown cluster.Shown, log logrus.FieldLogger) (net
 	routes := map[string]http.HandlerFunc{"GET " + feed.Path: feed.Handler(shown.Events, address)}
 	host := shown.Brokers
 	if host == nil {
-		return serveHTTP(address, log, all, p, routes)
+		return serveHTTP(address, shown, log, all, p, routes)
 	}
 	all = append(all, brokerMetrics{host})
 	p.ready = func(ctx context.Context) error {
@@ -52,7 +52,7 @@ func adminPort(address string, shown cluster.Shown, log logrus.FieldLogger) (net
 	if shown.KRaft != nil {
 		routes["POST /kraft/{step}"] = http.NewCrossOriginProtection().Handler(kraftHandler(shown.KRaft)).ServeHTTP
 	}
-	return serveHTTP(address, log, all, p, routes)
+	return serveHTTP(address, shown, log, all, p, routes)
 }
 
 // multiCollector combines collectors whose sets of metrics may change.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/devsecurity"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -29,10 +30,11 @@ type Cluster struct {
 	// ZooKeeper is the cluster's ZooKeeper server.
 	ZooKeeper *ZooKeeper
 
-	parts  *cluster.Cluster
-	memory *cluster.Memory // nil unless InMemory is set
-	once   sync.Once
-	err    error
+	parts       *cluster.Cluster
+	memory      *cluster.Memory          // nil unless InMemory is set
+	credentials *devsecurity.Credentials // nil unless Secure is set
+	once        sync.Once
+	err         error
 }
 
 // StartCluster starts a cluster that is closed when the test ends, or fails the test. When it
@@ -64,7 +66,12 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 		return nil, fmt.Errorf("zktest: Release: %w", err)
 	}
 	c := &Cluster{}
-	if c.ZooKeeper, err = newZooKeeper(s); err != nil {
+	if s.secure {
+		if c.credentials, err = newCredentials(s); err != nil {
+			return nil, fmt.Errorf("zktest: Secure: %w", err)
+		}
+	}
+	if c.ZooKeeper, err = newZooKeeper(s, c.credentials); err != nil {
 		return nil, err
 	}
 	o := cluster.ClusterOptions{Server: c.ZooKeeper.server, ControllerID: controllerID, Version: version,
@@ -78,9 +85,9 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 		o.Network = c.memory.Network()
 		host = func(name string) string { return name }
 	}
-	o.ControllerBind = net.JoinHostPort(host("controller"), "0")
+	o.ControllerBind = net.JoinHostPort(host(controllerHost), "0")
 	for _, id := range s.brokers {
-		p := cluster.LocalBroker(id, host(fmt.Sprintf("broker-%d", id)), 0, version)
+		p := cluster.LocalBroker(id, host(brokerHost(id)), 0, version)
 		if s.records {
 			p.KeepRecords()
 		}
@@ -88,7 +95,10 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	if c.parts, err = cluster.StartCluster(ctx, o, nil); err == nil {
+	if err = c.secure(ctx, &o); err == nil {
+		c.parts, err = cluster.StartCluster(ctx, o, nil)
+	}
+	if err == nil {
 		err = c.begin(ctx, s.topics)
 	}
 	if err != nil {
@@ -96,6 +106,11 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	}
 	return c, nil
 }
+
+// controllerHost and brokerHost are the host names with InMemory.
+const controllerHost = "controller"
+
+func brokerHost(id kafka.BrokerID) string { return fmt.Sprintf("broker-%d", id) }
 
 func (c *Cluster) begin(ctx context.Context, topics []cluster.Topic) error {
 	if err := c.parts.Ready(ctx); err != nil {
@@ -132,7 +147,7 @@ func (c *Cluster) BootstrapServers() string { return strings.Join(c.Bootstrap(),
 func (c *Cluster) Controller() string { return c.parts.Controller() }
 
 // DialKafka connects to a broker or the controller, in memory or over TCP. It can be passed to
-// franz-go's kgo.Dialer.
+// franz-go's kgo.Dialer. It does not start TLS; with [Secure], see [Cluster.Client].
 func (c *Cluster) DialKafka(ctx context.Context, network, address string) (net.Conn, error) {
 	if c.memory != nil {
 		return c.memory.Dial(ctx, network, address)

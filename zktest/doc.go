@@ -30,6 +30,16 @@
 // A fault is in effect when its method returns, but the cluster reacts asynchronously. Wait
 // for the result with [Cluster.AwaitLeader] or [Cluster.Await].
 //
+// # TLS, SASL and ACLs
+//
+// With [Secure], every port asks for credentials:
+//
+//	c := zktest.StartCluster(t, zktest.Secure(), zktest.Topic("orders", 3, 2))
+//	client := c.Client(t, "alice", kgo.ConsumeTopics("orders"))
+//
+// Other clients use [Cluster.TLS] and [Cluster.Password], or the files in [Cluster.SecureDir].
+// [ClientOptions] reads such a file.
+//
 // # Migration to KRaft
 //
 // With [KRaftMigration], [Cluster.Migrate] hands a running cluster over to a real KRaft

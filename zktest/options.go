@@ -19,6 +19,7 @@ type settings struct {
 	server   zkserver.Options
 	address  string
 	inMemory bool
+	secure   bool
 	clock    *zkserver.ManualClock
 
 	brokers        []kafka.BrokerID
@@ -56,6 +57,9 @@ func settingsOf(options []Option) (settings, error) {
 	}
 	if s.kraft != nil && s.inMemory {
 		return s, errors.New("zktest: InMemory opens no port, which the JVM of KRaftMigration needs: give one of the two")
+	}
+	if s.kraft != nil && s.secure {
+		return s, errors.New("zktest: the controller of KRaftMigration cannot be Secure: give one of the two")
 	}
 	if s.kraft != nil && !s.releaseGiven {
 		s.release = "3.9"

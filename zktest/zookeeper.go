@@ -2,12 +2,15 @@ package zktest
 
 import (
 	"context"
+	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/devsecurity"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
@@ -17,12 +20,13 @@ const memoryAddress = "192.0.2.1:2181"
 
 // ZooKeeper is a ZooKeeper server in this process. It is safe for concurrent use.
 type ZooKeeper struct {
-	server  *zkserver.Server
-	clock   *zkserver.ManualClock
-	address string
-	serving sync.WaitGroup
-	once    sync.Once
-	err     error
+	server    *zkserver.Server
+	clock     *zkserver.ManualClock
+	address   string
+	clientTLS *tls.Config // nil without Secure
+	serving   sync.WaitGroup
+	once      sync.Once
+	err       error
 }
 
 // StartZooKeeper starts a server that is closed when the test ends, or fails the test.
@@ -46,10 +50,14 @@ func NewZooKeeper(options ...Option) (*ZooKeeper, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newZooKeeper(s)
+	if s.secure {
+		return nil, errors.New("zktest: Secure needs a cluster; use StartCluster and its ZooKeeper")
+	}
+	return newZooKeeper(s, nil)
 }
 
-func newZooKeeper(s settings) (*ZooKeeper, error) {
+// newZooKeeper starts a server, with TLS unless credentials is nil.
+func newZooKeeper(s settings, credentials *devsecurity.Credentials) (*ZooKeeper, error) {
 	z := &ZooKeeper{clock: s.clock, address: memoryAddress}
 	var l net.Listener
 	var err error
@@ -59,6 +67,13 @@ func newZooKeeper(s settings) (*ZooKeeper, error) {
 		}
 		z.address = l.Addr().String()
 		s.server.ClientPort = l.Addr().(*net.TCPAddr).Port
+	}
+	if credentials != nil {
+		z.clientTLS = credentials.ClientTLS(devsecurity.Admin)
+		if config := credentials.SecureZooKeeper(&s.server); l != nil {
+			l = tls.NewListener(l, config)
+			s.server.ClientPort, s.server.SecureClientPort = 0, s.server.ClientPort
+		}
 	}
 	if z.server, err = zkserver.New(s.server); err != nil {
 		if l != nil {

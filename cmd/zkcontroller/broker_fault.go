@@ -34,6 +34,7 @@ func brokerFaultCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	admin := f.String("admin", "", "the --admin address of the broker process (ZKC_ADMIN)")
+	adminConfigFlag(cmd)
 	var req brokers.FaultRequest
 	broker := f.Int32("broker", -1, "id of the broker")
 	f.StringVar(&req.Op, "op", "", "one of the operations listed above")
@@ -58,9 +59,13 @@ func brokerFaultCommand() *cobra.Command {
 		if f.Changed("peer") {
 			req.Peer = new(kafka.BrokerID(*peer))
 		}
+		transport, err := adminTransport(cmd)
+		if err != nil {
+			return err
+		}
 		ctx, cancel := context.WithTimeout(cmd.Context(), *timeout)
 		defer cancel()
-		return postFault(ctx, cmd.OutOrStdout(), *admin, req)
+		return postFault(ctx, cmd.OutOrStdout(), &http.Client{Transport: transport}, *admin, req)
 	}
 	return cmd
 }
@@ -69,7 +74,7 @@ func noAdminPort(address string, why error) error {
 	return fmt.Errorf("no --admin port of emulated brokers listens at %s (%w); give the address that dev prints as Faults, or that of broker --admin", address, why)
 }
 
-func postFault(ctx context.Context, out io.Writer, admin string, req brokers.FaultRequest) error {
+func postFault(ctx context.Context, out io.Writer, client *http.Client, admin string, req brokers.FaultRequest) error {
 	body, err := json.Marshal(req)
 	if err != nil {
 		return err
@@ -78,7 +83,7 @@ func postFault(ctx context.Context, out io.Writer, admin string, req brokers.Fau
 	if err != nil {
 		return usageError("--admin %s: %w", admin, err)
 	}
-	resp, err := http.DefaultClient.Do(post)
+	resp, err := client.Do(post)
 	if err != nil {
 		if e, ok := errors.AsType[*url.Error](err); ok {
 			err = e.Err // without the URL, which the user never typed
@@ -86,7 +91,7 @@ func postFault(ctx context.Context, out io.Writer, admin string, req brokers.Fau
 		if ctx.Err() != nil {
 			return withCode(3, fmt.Errorf("no answer from --admin %s: %w; the fault may have been applied, see --op status", admin, err))
 		}
-		return withCode(3, noAdminPort(admin, err))
+		return cmp.Or(adminRefusal(admin, err), withCode(3, noAdminPort(admin, err)))
 	}
 	defer resp.Body.Close()
 	answer, err := io.ReadAll(resp.Body)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
 )
 
 // loadConfig is loadConfigFor a command that is neither broker nor controller.
@@ -22,6 +23,11 @@ func loadConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
 // loadConfigFor reads the configuration of a command made of the given parts. It refuses
 // the keys that they must not ignore, and warns once about those that they do ignore.
 func loadConfigFor(cmd *cobra.Command, parts keys.Parts) (*config.Config, *logrus.Logger, error) {
+	return loadConfigWith(cmd, parts, nodeSecurity)
+}
+
+// loadConfigWith is loadConfigFor a command that has its own way to a node's security settings.
+func loadConfigWith(cmd *cobra.Command, parts keys.Parts, securityOf func(*config.Config, keys.Parts) (*nodesecurity.Settings, error)) (*config.Config, *logrus.Logger, error) {
 	c, log, err := readConfig(cmd)
 	if err != nil {
 		return nil, nil, err
@@ -34,7 +40,7 @@ func loadConfigFor(cmd *cobra.Command, parts keys.Parts) (*config.Config, *logru
 	}
 	ignored := ignoredKeys(c, parts)
 	if parts&(keys.Run|keys.Brokers) != 0 {
-		security, err := nodeSecurity(c, parts)
+		security, err := securityOf(c, parts)
 		if err != nil {
 			return nil, nil, err
 		}

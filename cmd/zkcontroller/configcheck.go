@@ -149,7 +149,7 @@ func ignoredKeys(c *config.Config, parts keys.Parts) []string {
 
 // unknownVariables returns the ZKC_ variables that are set and that nothing reads.
 func unknownVariables() []string {
-	known := map[string]bool{"ZKC_CONFIG": true, devAdminVariable: true}
+	known := map[string]bool{"ZKC_CONFIG": true, devAdminVariable: true, secureDirVariable: true, propertiesVariable: true}
 	for k := range keys.All() {
 		for _, name := range k.Variables() {
 			known[name] = true

@@ -56,7 +56,7 @@ func loadSecurity(c *config.Config, src nodesecurity.Source) (*nodesecurity.Sett
 			return nil, err
 		}
 	}
-	return settings, nil
+	return settings, setAdminSecurity(c, settings)
 }
 
 // checkBrokerStart returns the reason why broker --config would not start, or nil.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"path/filepath"
 	"strconv"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/devsecurity"
 	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
@@ -46,12 +48,19 @@ passes signals on to it and ends with its status.
 and empty logs. The hosts in it are never contacted. --port-base then counts the
 brokers in the order of their ids, and the profile is 3.9 if topics have ids.
 
+--secure adds TLS, SASL and ACLs, and every port asks for credentials. Files
+for the users admin, alice and nobody are in the folder that dev prints. A
+command gets it in ZKC_SECURE_DIR, and admin's file in ZKC_CLIENT_PROPERTIES.
+The listeners SASL_SSL, SSL, SASL_PLAINTEXT and INTERNAL of a broker are 1000
+ports apart with --port-base.
+
 --kraft-migration starts in ZooKeeper mode too, with profile 3.9. "dev kraft"
 then migrates to a real KRaft controller from --kafka, and back. It needs Java.
 
 Kafka's keys for brokers and controller are read from the file of --config.`,
 		Example: `  zkcontroller dev --topic orders:6:3
   zkcontroller dev --data-dir ./cluster --listen 2181 --port-base 19090
+  zkcontroller dev --secure --topic orders
   zkcontroller dev --load prod.jsonl.gz
   zkcontroller dev --kraft-migration --kafka /opt/kafka
   zkcontroller dev --brokers 5 --topic orders -- zkcontroller topics list`,
@@ -66,6 +75,8 @@ Kafka's keys for brokers and controller are read from the file of --config.`,
 	f.IntVar(&d.portBase, "port-base", 0, "broker N listens on 127.0.0.1, port base + N, the controller on the base; 0 takes any free ports")
 	f.BoolVar(&d.records, "records", true, "brokers keep records, and serve producers and consumers; in memory without --data-dir")
 	f.StringVar(&d.profile, "profile", "2.6", "Kafka release to emulate, or A (2.3), B (2.6), C (3.9)")
+	f.BoolVar(&d.secure, "secure", false, "require credentials on every port, and write files for clients")
+	f.DurationVar(&d.secureValid, "secure-valid", devsecurity.DefaultValidity, "lifetime of the certificates of --secure; each start issues new ones")
 	f.BoolVar(&d.kraft, "kraft-migration", false, "allow a migration to KRaft with dev kraft; requires --kafka")
 	f.StringVar(&d.kafka, "kafka", "", "`DIR` of an unpacked Apache Kafka 3.9, for --kraft-migration")
 	d.record.add(f, "append controller events and ISR changes to this file as JSON Lines")
@@ -78,27 +89,24 @@ Kafka's keys for brokers and controller are read from the file of --config.`,
 
 // start reads the flags and the configuration, and runs the cluster.
 func (d *dev) start(cmd *cobra.Command, args []string) error {
-	if err := cmp.Or(d.record.check(), d.checkKRaft(cmd)); err != nil {
+	if err := cmp.Or(d.record.check(), d.checkSecure(cmd), d.checkKRaft(cmd)); err != nil {
 		return err
 	}
 	if dash := cmd.ArgsLenAtDash(); len(args) > 0 && dash != 0 {
 		return usageError("%s: a command to run must follow --", args[0])
 	}
-	c, log, err := loadConfigFor(cmd, keys.Dev|keys.Controller)
+	d.began = time.Now()
+	c, log, err := loadConfigWith(cmd, keys.Dev|keys.Controller, d.loadSecurity)
 	if err != nil {
 		return err
 	}
 	if !c.Given("zkc.log.level") {
 		log.SetLevel(logrus.WarnLevel) // dev prints its own progress
 	}
-	if d.security, err = nodeSecurity(c, keys.Dev|keys.Controller); err != nil {
-		return err
-	}
 	d.config, d.admin, d.log = c, c.Admin, log
 	if d.admin == "" {
 		d.admin = "127.0.0.1:0"
 	}
-	d.began = time.Now()
 	if cmd.Flags().Changed("load") {
 		if err := d.readSnapshot(cmd); err != nil {
 			return err
@@ -106,6 +114,13 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 	}
 	if err := d.check(); err != nil {
 		return err
+	}
+	if d.secure {
+		remove, err := d.makeSecureDir()
+		if err != nil {
+			return unwritableSecureDir(err)
+		}
+		defer remove()
 	}
 	return d.run(cmd, args)
 }
@@ -122,6 +137,12 @@ type dev struct {
 	security                        *nodesecurity.Settings
 	log                             *logrus.Logger
 
+	secure      bool
+	secureValid time.Duration
+	secureKeys  map[string]string
+	secureDir   string                   // absolute
+	credentials *devsecurity.Credentials // nil without --secure
+
 	version kafka.ProtocolVersion
 	topics  []assembly.Topic
 	began   time.Time
@@ -134,8 +155,12 @@ func (d *dev) check() (err error) {
 	if d.brokers < 1 || d.brokers >= devController {
 		return usageError("--brokers %d: give 1 to %d", d.brokers, devController-1)
 	}
-	if d.portBase < 0 || d.portBase+d.brokers > 65535 {
-		return usageError("--port-base %d: broker %d would have port %d", d.portBase, d.brokers, d.portBase+d.brokers)
+	last := d.portBase + d.brokers
+	if d.secure {
+		last += devsecurity.PortSpan
+	}
+	if d.portBase < 0 || last > 65535 {
+		return usageError("--port-base %d: broker %d would have port %d", d.portBase, d.brokers, last)
 	}
 	if d.version, err = parseProfile(d.profile); err != nil {
 		return err
@@ -187,6 +212,9 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	if err != nil {
 		return err
 	}
+	if d.secure {
+		cfg.ClientAddr, cfg.SecureAddr, cfg.TLS = "", cfg.ClientAddr, d.credentials.SecureZooKeeper(&cfg.Options)
+	}
 	zk, err := startZooKeeper(cfg, d.log)
 	if err != nil {
 		return err
@@ -203,7 +231,7 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	if len(command) == 0 {
 		o.ISRChanged, o.LeadershipChanged = changes.add, changes.addLeadership
 	}
-	cluster, err := assembly.StartCluster(serving, o)
+	cluster, err := d.startCluster(serving, o)
 	if err != nil {
 		return unlessInterrupted(ctx, zk.cause(err))
 	}
@@ -221,8 +249,8 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	}
 	fmt.Fprintf(out, "Ready in %d ms.\n", time.Since(d.began).Milliseconds())
 	if len(command) > 0 {
-		return runChild(cmd, command, []string{"ZKC_ZOOKEEPER=" + zk.address(), "ZKC_BOOTSTRAP_SERVERS=" + strings.Join(cluster.Bootstrap(), ","),
-			adminVariable + "=" + cluster.Admin(), devAdminVariable + "=" + cluster.Admin()})
+		return runChild(cmd, command, append(d.secureVariables(), "ZKC_ZOOKEEPER="+zk.address(), "ZKC_BOOTSTRAP_SERVERS="+strings.Join(cluster.Bootstrap(), ","),
+			adminVariable+"="+cluster.Admin(), devAdminVariable+"="+cluster.Admin()))
 	}
 	defer changes.printTo(out)()
 	select {
@@ -233,6 +261,24 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 		return errors.Join(errors.New("all brokers have stopped"), cluster.Err())
 	}
 	return errors.Join(cluster.Close(), zk.close())
+}
+
+// startCluster starts the brokers and, with --secure, writes the files that name their ports.
+func (d *dev) startCluster(ctx context.Context, o assembly.ClusterOptions) (*assembly.Cluster, error) {
+	if !d.secure {
+		return assembly.StartCluster(ctx, o)
+	}
+	if err := d.credentials.Prepare(ctx, &o); err != nil {
+		return nil, err
+	}
+	c, err := assembly.StartCluster(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.writeClientFiles(c); err != nil {
+		return nil, errors.Join(unwritableSecureDir(err), c.Close())
+	}
+	return c, nil
 }
 
 func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
@@ -254,6 +300,7 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 		p := assembly.LocalBroker(b.ID, "127.0.0.1", port(n), d.version)
 		p.Broker.Rack, p.Broker.HasRack = b.Rack, b.HasRack
 		p.Settings = sharedSettings(d.config, keys.Dev)
+		maps.Copy(p.Settings, d.secureKeys)
 		setReplicaTimes(d.config, &p.Broker)
 		if d.records {
 			p.KeepRecords()
@@ -287,7 +334,7 @@ func (d *dev) prepare(ctx context.Context, out io.Writer, zk *zookeeper, c *asse
 	for _, t := range d.topics {
 		err := c.CreateTopic(ctx, t)
 		if errors.Is(err, kafka.TopicAlreadyExists) {
-			if why := printTopicMismatch(out, zk, t); why != nil {
+			if why := d.printTopicMismatch(out, zk, t); why != nil {
 				d.log.WithError(why).WithField("topic", t.Name).Warn("the topic exists, but cannot be compared with --topic")
 			}
 		} else if err != nil {

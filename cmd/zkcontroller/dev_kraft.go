@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"os"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/adminclient"
 	"github.com/zkcontroller/zkcontroller/internal/cluster"
 )
 
@@ -67,12 +67,12 @@ func postKRaftStep(ctx context.Context, admin, step string) error {
 	noDev := func(why any) error {
 		return fmt.Errorf("no dev cluster listens at %s (%v); give the address that dev prints as Faults", admin, why)
 	}
-	resp, err := http.DefaultClient.Do(post)
+	resp, err := adminclient.Transport{}.RoundTrip(post)
+	if adminRefusal(admin, err) != nil {
+		return refused("--admin %s is secured, and such a cluster cannot migrate; start dev with --kraft-migration instead of --secure", admin)
+	}
 	if err != nil && ctx.Err() != nil {
 		return withCode(3, fmt.Errorf("%s has not finished: %w; repeat the step, or roll back", step, ctx.Err()))
-	}
-	if e, ok := errors.AsType[*url.Error](err); ok {
-		err = e.Err // without the URL, which the user never typed
 	}
 	if err != nil {
 		return withCode(3, noDev(err))

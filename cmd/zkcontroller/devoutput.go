@@ -10,8 +10,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/devsecurity"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -20,19 +22,24 @@ import (
 func (d *dev) printAddresses(w io.Writer, server *zookeeper, c *assembly.Cluster, brief bool) {
 	zk, bootstrap := server.address(), c.Bootstrap()
 	fmt.Fprintf(w, "ZooKeeper   %s\nBrokers     %s\nController  %s\nFaults      %s (also /metrics)\n", zk, strings.Join(bootstrap, ","), c.Controller(), c.Admin())
+	if d.secure {
+		fmt.Fprintf(w, "Credentials %s (certificates expire %s)\n", d.secureDir, d.credentials.Expiry().Format(time.RFC3339))
+	}
 	if brief {
 		return
 	}
+	login := d.fileFlag(commandConfig, devsecurity.AdminFile)
+	zk += d.fileFlag(zkTLSFlag, devsecurity.ZooKeeperFile)
 	me, victim := invocation(), d.broker(min(2, d.brokers)).ID
 	fmt.Fprintf(w, "\nTry in another terminal:\n")
 	if d.kraft {
 		fmt.Fprintf(w, "  %[1]s dev kraft migrate --admin %[2]s\n  %[1]s dev kraft rollback --admin %[2]s\n", me, c.Admin())
 	}
 	for _, line := range []string{
-		"topics create --bootstrap-server " + bootstrap[0] + fmt.Sprintf(" --topic %s --partitions 3 --replication-factor %d", d.freeName(server.server), min(2, d.brokers)),
+		"topics create --bootstrap-server " + bootstrap[0] + login + fmt.Sprintf(" --topic %s --partitions 3 --replication-factor %d", d.freeName(server.server), min(2, d.brokers)),
 		"topics describe --zookeeper " + zk,
-		fmt.Sprintf("broker fault --admin %s --broker %d --op kill", c.Admin(), victim),
-		fmt.Sprintf("broker fault --admin %s --broker %d --op restart", c.Admin(), victim),
+		fmt.Sprintf("broker fault --admin %s --broker %d --op kill", c.Admin()+login, victim),
+		fmt.Sprintf("broker fault --admin %s --broker %d --op restart", c.Admin()+login, victim),
 		"status --watch --zookeeper " + zk, // last: it does not end
 	} {
 		fmt.Fprintf(w, "  %s %s\n", me, line)
@@ -42,6 +49,14 @@ func (d *dev) printAddresses(w io.Writer, server *zookeeper, c *assembly.Cluster
 		kept = "everything stays in " + d.dataDir
 	}
 	fmt.Fprintf(w, "Ctrl-C stops the cluster; %s.\n\n", kept)
+}
+
+// fileFlag returns a space and a flag that names a file of --secure, or "" without --secure.
+func (d *dev) fileFlag(flag, file string) string {
+	if !d.secure {
+		return ""
+	}
+	return " --" + flag + " " + quotePath(filepath.Join(d.secureDir, file))
 }
 
 // freeName returns a topic name that neither exists nor appears in --topic.
@@ -60,7 +75,7 @@ func (d *dev) freeName(server *zkserver.Server) string {
 }
 
 // printTopicMismatch prints how an existing topic differs from its --topic flag.
-func printTopicMismatch(w io.Writer, zk *zookeeper, want assembly.Topic) error {
+func (d *dev) printTopicMismatch(w io.Writer, zk *zookeeper, want assembly.Topic) error {
 	var data []byte
 	zk.server.Look(func(t *zkserver.Tree) { data, _, _ = t.GetData(zkserver.Who{}, zkpaths.TopicPath(want.Name)) })
 	kept, err := zkpaths.DecodeTopic(want.Name, data)
@@ -71,7 +86,7 @@ func printTopicMismatch(w io.Writer, zk *zookeeper, want assembly.Topic) error {
 	switch {
 	case n < want.Partitions:
 		fmt.Fprintf(w, "Topic %s exists with a partition count of %d, not %d. To add partitions:\n  %s topics alter --zookeeper %s --topic %s --partitions %d\n",
-			want.Name, n, want.Partitions, invocation(), zk.address(), want.Name, want.Partitions)
+			want.Name, n, want.Partitions, invocation(), zk.address()+d.fileFlag(zkTLSFlag, devsecurity.ZooKeeperFile), want.Name, want.Partitions)
 	case n > want.Partitions:
 		fmt.Fprintf(w, "Topic %s exists with a partition count of %d, not %d. Partitions cannot be removed.\n", want.Name, n, want.Partitions)
 	}
@@ -93,10 +108,7 @@ func invocationOf(path string, info *debug.BuildInfo) string {
 	goRun := regexp.MustCompile(`/(go-build\d+/b\d+/exe|[0-9a-f]{64}-d)/[^/]+$`)
 	switch {
 	case info == nil || !goRun.MatchString(filepath.ToSlash(path)):
-		if strings.ContainsAny(path, " '\"$&();") {
-			return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
-		}
-		return path
+		return quotePath(path)
 	case info.Main.Sum != "": // a downloaded module, not a clone
 		return "go run " + info.Path + "@" + info.Main.Version
 	}
@@ -104,4 +116,12 @@ func invocationOf(path string, info *debug.BuildInfo) string {
 		return "go run " + info.Path // works in every folder of the clone
 	}
 	return "go run ./cmd/zkcontroller"
+}
+
+// quotePath returns path as one word for a shell.
+func quotePath(path string) string {
+	if strings.ContainsAny(path, " '\"$&();") {
+		return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+	}
+	return path
 }

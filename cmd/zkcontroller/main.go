@@ -50,6 +50,7 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 		started = true
 		catchSIGPIPE(cmd)
 		unsetDevAdmin(cmd)
+		useDevCredentials(cmd)
 	}
 	cmd, err := root.ExecuteContextC(ctx)
 	switch {

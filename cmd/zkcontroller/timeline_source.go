@@ -26,6 +26,7 @@ type eventSource struct {
 
 func eventsAdminFlag(cmd *cobra.Command) {
 	cmd.Flags().String("admin", "", "read the recent events of the process with this admin `HOST:PORT` (ZKC_ADMIN)")
+	adminConfigFlag(cmd)
 }
 
 // openEvents opens the files or, if there are none, prepares to ask --admin for the changes in scope.
@@ -48,7 +49,11 @@ func openEvents(cmd *cobra.Command, names []string, scope timeline.Scope, timeou
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
 		return nil, usageError("--admin %s: give HOST:PORT, such as 127.0.0.1:9097", address)
 	}
-	return &eventSource{name: address, admin: &feed.Client{Address: address, Scope: scope, Timeout: timeout}}, nil
+	transport, err := adminTransport(cmd)
+	if err != nil {
+		return nil, err
+	}
+	return &eventSource{name: address, admin: &feed.Client{Address: address, Scope: scope, Timeout: timeout, Transport: transport}}, nil
 }
 
 func (s *eventSource) close() {
@@ -65,7 +70,7 @@ func (s *eventSource) read(cmd *cobra.Command, to timeline.Sink) error {
 		read, code = s.admin.Read, 3
 	}
 	if err := read(cmd.Context(), to); err != nil {
-		return cmp.Or(cmd.Context().Err(), withCode(code, err))
+		return cmp.Or(cmd.Context().Err(), adminRefusal(s.name, err), withCode(code, err))
 	}
 	return nil
 }
@@ -73,7 +78,7 @@ func (s *eventSource) read(cmd *cobra.Command, to timeline.Sink) error {
 // contents says what the source has, after f has matched nothing in seen.
 func (s *eventSource) contents(cmd *cobra.Command, seen *timeline.Inventory, f timeline.Filter) string {
 	if s.admin != nil && f.Topic != "" { // it has sent only the changes in scope
-		whole := eventSource{name: s.name, admin: &feed.Client{Address: s.admin.Address, Timeout: s.admin.Timeout}}
+		whole := eventSource{name: s.name, admin: &feed.Client{Address: s.admin.Address, Timeout: s.admin.Timeout, Transport: s.admin.Transport}}
 		seen = &timeline.Inventory{}
 		if err := whole.read(cmd, seen); err != nil {
 			return err.Error()

@@ -191,6 +191,9 @@ func startZooKeeper(cfg *zkserver.ZooCfg, log *logrus.Logger) (*zookeeper, error
 	if o.ClientPort == 0 && cfg.ClientAddr != "" {
 		o.ClientPort = ports[0].Addr().(*net.TCPAddr).Port
 	}
+	if o.SecureClientPort == 0 && cfg.SecureAddr != "" {
+		o.SecureClientPort = ports[len(ports)-1].Addr().(*net.TCPAddr).Port
+	}
 	z := &zookeeper{ports: ports}
 	z.failed, z.fail = context.WithCancelCause(context.Background())
 	if z.server, err = zkserver.New(o); err != nil {

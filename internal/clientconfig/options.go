@@ -2,6 +2,7 @@ package clientconfig
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
 	"net"
@@ -52,3 +53,6 @@ func (c Config) dialTLS(ctx context.Context, network, address string) (net.Conn,
 	}
 	return nil, err
 }
+
+// TLS returns the TLS settings, or nil if the protocol has none.
+func (c Config) TLS() *tls.Config { return c.tls }

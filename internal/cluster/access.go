@@ -169,11 +169,14 @@ func (a *accessControl) requireClusterAction() error {
 	return refused("the brokers would refuse their controller, because %s lacks ClusterAction on the cluster; add it to super.users", self.Principal)
 }
 
-// show adds the counters to what an admin port exposes.
+// show adds the counters and the security settings to what an admin port exposes.
 func (a *accessControl) show(shown Shown) Shown {
 	shown.Authorizer, shown.Logins = a.authorizer, map[string]*wire.AuthCounters{}
 	for name, l := range a.listeners {
 		shown.Logins[name] = l.Counters
+	}
+	if a.security != nil {
+		shown.Security, shown.SecuredNode = a.security.Admin, a.security.Secured()
 	}
 	return shown
 }

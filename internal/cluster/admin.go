@@ -31,6 +31,10 @@ type Shown struct {
 	Events     *timeline.Ring
 	Logins     map[string]*wire.AuthCounters // by the name of a secured listener
 	Authorizer *authorizer.Authorizer        // may be nil
+	// Security, if not nil, makes the port require certificates and ask Authorizer.
+	Security *wire.ServerSecurity
+	// SecuredNode means that the node's other ports or connections are secured.
+	SecuredNode bool
 	// Fault applies a fault to one of Brokers.
 	Fault func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)
 	// KRaft is Cluster.KRaft, or nil outside a Cluster.

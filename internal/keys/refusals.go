@@ -20,7 +20,7 @@ var refusals = map[string]Refusal{
 	"security.inter.broker.protocol":   {ManyBrokers | Dev, "the command chooses the listeners of these brokers", "use broker --config without --ids, or dev --secure", nil},
 	"zookeeper.ssl.client.enable": {Dev, "dev reaches its own ZooKeeper in memory",
 		"remove the key, or use the commands zookeeper and broker", nil},
-	"zookeeper.set.acl": {Dev, "the znodes of dev are open to every client", "remove the key, or use the commands zookeeper and broker", nil},
+	"zookeeper.set.acl": {Dev, "dev sets no ACLs on its znodes", "remove the key; with dev --secure only admin can reach ZooKeeper", nil},
 	"process.roles": {Controller | Brokers, "this configures a KRaft node, whose metadata are not in ZooKeeper",
 		"give the configuration of a broker in ZooKeeper mode", nil},
 	"zookeeper.metadata.migration.enable": {ManyBrokers | Dev, "these brokers would not take part in the migration to KRaft",

@@ -32,6 +32,7 @@ var table = []Key{
 	// This program's own keys.
 	{"bootstrap.servers", list, "", noMin, Tools, "", Own | Harmless},
 	{"zkc.admin", text, "", noMin, Run | Brokers, "", Own | Harmless},
+	{"zkc.admin.listener", text, "", noMin, Run | Brokers, "", Own | Harmless},
 	{"zkc.jaas.config", text, "", noMin, Everything, "", Own | Harmless},
 	{"zkc.log.format", text, "text", noMin, Everything, "", Own | Harmless},
 	{"zkc.log.level", text, "info", noMin, Everything, "", Own | Harmless},

@@ -71,7 +71,10 @@ func (s scope) serverMechanism() (sasl.Mechanism, error) {
 		if m.Tokens, err = sasl.ParseTokenRules(config.Options); err != nil {
 			return m, config.refuse(err.Error(), "correct the option")
 		}
-		s.warn("OAUTHBEARER accepts unsecured tokens, with which a client can claim any name; use it for tests only")
+		m.Tokens.PasswordClaim, m.Tokens.Passwords = config.Options[sasl.PasswordClaimOption], sasl.NewPasswords(config.Users())
+		if m.Tokens.PasswordClaim == "" {
+			s.warn("OAUTHBEARER accepts unsecured tokens, with which a client can claim any name; use it for tests only")
+		}
 	}
 	lifetime, err := s.number(reauthKey)
 	m.MaxLifetime = milliseconds(lifetime)

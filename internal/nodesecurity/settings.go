@@ -19,6 +19,9 @@ type Settings struct {
 	// ControlListener is control.plane.listener.name, or else the same. Both are in upper case.
 	InterBrokerListener, ControlListener string
 
+	// Admin, if not nil, has the TLS and Rules of the admin port, which then requires certificates.
+	Admin *wire.ServerSecurity
+
 	Used     []string // keys that were set and read
 	Unused   []string // keys that these listeners do not need, in Kafka or here
 	Warnings []string // to be logged once at the start
@@ -69,4 +72,9 @@ func (s *Settings) Authorizer() *Authorizer {
 		return nil
 	}
 	return s.authorizer
+}
+
+// Secured reports whether the node has an authorizer, or serves or uses a secured listener.
+func (s *Settings) Secured() bool {
+	return s != nil && (s.authorizer != nil || len(s.servers)+len(s.clients) > 0)
 }

@@ -29,4 +29,11 @@ type TokenRules struct {
 	ScopeClaim     string // default "scope"
 	RequiredScope  []string
 	ClockSkew      time.Duration
+
+	// PasswordClaim, if set, names a claim that must hold the user's password in Passwords.
+	PasswordClaim string
+	Passwords     Passwords
 }
+
+// PasswordClaimOption is the JAAS option for TokenRules.PasswordClaim. Kafka does not have it.
+const PasswordClaimOption = "zkcPasswordClaim"

@@ -35,6 +35,9 @@ func (r TokenRules) step(message []byte, now time.Time) (Result, error) {
 	if strings.TrimSpace(user) == "" {
 		return rejectToken(invalidToken, "the token names no user; add the claim "+subject)
 	}
+	if password, _ := claims[r.PasswordClaim].(string); r.PasswordClaim != "" && !r.Passwords.Match(user, password) {
+		return rejectToken(invalidToken, "unknown user or wrong password; put the user's password into the claim "+r.PasswordClaim)
+	}
 	expires, err := r.expiry(claims, now)
 	if err != nil {
 		return rejectToken(invalidToken, err.Error())

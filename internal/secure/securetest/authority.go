@@ -1,15 +1,13 @@
 package securetest
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"crypto/x509/pkix"
-	"net"
 	"testing"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/secure/certs"
 )
 
 // Authority issues certificates.
@@ -19,30 +17,18 @@ type Authority struct{ root Identity }
 type Identity struct{ tls.Certificate }
 
 // Option changes a certificate before it is signed.
-type Option func(*x509.Certificate)
+type Option = certs.Option
 
 // Expired makes a certificate that expired an hour ago.
 func Expired(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Hour) }
 
 // Hosts replaces the alternative names. Without hosts only the common name is left.
-func Hosts(hosts ...string) Option {
-	return func(c *x509.Certificate) {
-		c.DNSNames, c.IPAddresses = nil, nil
-		for _, host := range hosts {
-			if ip := net.ParseIP(host); ip != nil {
-				c.IPAddresses = append(c.IPAddresses, ip)
-			} else {
-				c.DNSNames = append(c.DNSNames, host)
-			}
-		}
-	}
-}
+func Hosts(hosts ...string) Option { return certs.Hosts(hosts...) }
 
 // NewAuthority returns an authority with a unique name.
 func NewAuthority(t testing.TB, options ...Option) *Authority {
 	t.Helper()
-	isCA := func(c *x509.Certificate) { c.IsCA, c.KeyUsage = true, x509.KeyUsageCertSign }
-	return &Authority{issue(t, tls.Certificate{}, "Test CA "+rand.Text()[:8], append([]Option{isCA}, options...))}
+	return &Authority{issue(t, tls.Certificate{}, "Test CA "+rand.Text()[:8], append([]Option{certs.Authority}, options...))}
 }
 
 // Issue returns a certificate with the subject CN=name, for clients and for servers on loopback.
@@ -69,23 +55,9 @@ func (a *Authority) Config(ids ...Identity) *tls.Config {
 
 func issue(t testing.TB, issuer tls.Certificate, name string, options []Option) Identity {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	c, err := certs.Issue(issuer, name, time.Now().Add(24*time.Hour), options...)
 	check(t, err)
-	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: name}, KeyUsage: x509.KeyUsageDigitalSignature, BasicConstraintsValid: true,
-		NotBefore: time.Now().Add(-24 * time.Hour), NotAfter: time.Now().Add(24 * time.Hour),
-	}
-	for _, option := range options {
-		option(template)
-	}
-	if issuer.Leaf == nil {
-		issuer.Leaf, issuer.PrivateKey = template, key
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, issuer.Leaf, key.Public(), issuer.PrivateKey)
-	check(t, err)
-	leaf, err := x509.ParseCertificate(der)
-	check(t, err)
-	return Identity{tls.Certificate{Certificate: append([][]byte{der}, issuer.Certificate...), PrivateKey: key, Leaf: leaf}}
+	return Identity{c}
 }
 
 func check(t testing.TB, err error) {

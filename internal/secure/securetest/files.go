@@ -3,13 +3,14 @@ package securetest
 import (
 	"bytes"
 	"crypto/x509"
-	"encoding/pem"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"software.sslmate.com/src/go-pkcs12"
+
+	"github.com/zkcontroller/zkcontroller/internal/secure/certs"
 )
 
 // The formats of stores, as in ssl.keystore.type.
@@ -35,7 +36,7 @@ func (a *Authority) TrustStore(t testing.TB, format string) string {
 		check(t, store.SetTrustedCertificateEntry("ca", keystore.TrustedCertificateEntry{Certificate: a.root.jksChain()[0]}))
 		return writeJKS(t, "truststore.jks", store)
 	}
-	return write(t, "truststore.pem", a.root.pemChain())
+	return write(t, "truststore.pem", []byte(certs.ChainPEM(a.root.Certificate)))
 }
 
 // KeyStore writes the key and its chain to a temporary file and returns its path.
@@ -55,14 +56,7 @@ func (id Identity) KeyStore(t testing.TB, format string) string {
 		check(t, store.SetPrivateKeyEntry("key", keystore.PrivateKeyEntry{PrivateKey: key, CertificateChain: id.jksChain()}, []byte(Password)))
 		return writeJKS(t, "keystore.jks", store)
 	}
-	return write(t, "keystore.pem", append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), id.pemChain()...))
-}
-
-func (id Identity) pemChain() (text []byte) {
-	for _, der := range id.Certificate.Certificate {
-		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
-	}
-	return text
+	return write(t, "keystore.pem", []byte(certs.PEM(id.Certificate)))
 }
 
 func (id Identity) jksChain() (chain []keystore.Certificate) {

@@ -20,10 +20,11 @@ import (
 
 // Client reads the events of an admin port.
 type Client struct {
-	Address string         // HOST:PORT
-	Scope   timeline.Scope // whose changes are wanted
-	Timeout time.Duration  // for each page; 0 means none
-	at      position
+	Address   string            // HOST:PORT
+	Scope     timeline.Scope    // whose changes are wanted
+	Timeout   time.Duration     // for each page; 0 means none
+	Transport http.RoundTripper // nil means plain HTTP
+	at        position
 }
 
 type page struct {
@@ -73,7 +74,7 @@ func (c *Client) get(ctx context.Context) (p page, err error) {
 	if err != nil {
 		return p, err
 	}
-	client := http.Client{Timeout: c.Timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	client := http.Client{Transport: c.Transport, Timeout: c.Timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	resp, err := client.Do(req)
 	if err != nil {
 		return p, errors.Unwrap(err) // without the URL, which the user never typed

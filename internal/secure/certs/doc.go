@@ -1,0 +1,2 @@
+// Package certs issues ECDSA P-256 certificates for throw-away clusters and tests.
+package certs
