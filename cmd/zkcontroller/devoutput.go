@@ -23,6 +23,9 @@ func (d *dev) printAddresses(w io.Writer, server *zookeeper, c *assembly.Cluster
 	zk, bootstrap := server.address(), c.Bootstrap()
 	fmt.Fprintf(w, "ZooKeeper   %s\nBrokers     %s\nController  %s\nFaults      %s (also /metrics)\n", zk, strings.Join(bootstrap, ","), c.Controller(), c.Admin())
 	if d.secure {
+		for _, name := range []string{devsecurity.SSL, devsecurity.SASLPlaintext, devsecurity.Internal} {
+			fmt.Fprintf(w, "Listener    %s %s (controller %s)\n", name, strings.Join(c.BootstrapOn(name), ","), c.ControllerOn(name))
+		}
 		fmt.Fprintf(w, "Credentials %s (certificates expire %s)\n", d.secureDir, d.credentials.Expiry().Format(time.RFC3339))
 	}
 	if brief {
