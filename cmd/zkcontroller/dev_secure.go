@@ -143,7 +143,7 @@ func useDevCredentials(cmd *cobra.Command) {
 		return
 	}
 	flag, file := zkTLSFlag, devsecurity.ZooKeeperFile
-	if _, needsBrokers := cmd.Annotations[brokersOnly]; needsBrokers || f.Lookup(flag) == nil {
+	if _, needsBrokers := cmd.Annotations[brokersOnly]; needsBrokers || f.Lookup("admin") != nil {
 		flag, file = commandConfig, devsecurity.AdminFile
 	}
 	_ = f.Set(flag, filepath.Join(dir, file)) // fails for commands that connect to nothing

@@ -140,6 +140,7 @@ func TestDevSecureRunsACommand(t *testing.T) {
 		test "$ZKC_CLIENT_PROPERTIES" = "$ZKC_SECURE_DIR/admin.properties"
 		zkcontroller topics list
 		zkcontroller broker fault --broker 1 --op status >/dev/null
+		zkcontroller timeline explain pay-0 >/dev/null
 		echo passed
 		zkcontroller timeline show --admin "$ZKC_ADMIN"`)
 	cmd.Env, cmd.WaitDelay = append(os.Environ(), "GORACE=atexit_sleep_ms=0"), time.Minute

@@ -92,6 +92,8 @@ func explainAlert(alert string) (cause, remedy string) {
 		return "the server refused the client certificate as expired", "renew the certificate in the key store"
 	case "unknown certificate", "unknown certificate authority", "unsupported certificate", "revoked certificate":
 		return "the server refused the client certificate as expired or not trusted (" + alert + ")", giveKey
+	case "error decrypting message":
+		return "the server could not verify the handshake (" + alert + ")", "check that the client's key belongs to its certificate"
 	case "protocol version not supported":
 		return "the server accepts none of the enabled TLS versions", "enable TLSv1.2 or TLSv1.3 on both sides"
 	case "handshake failure", "insufficient security level":
