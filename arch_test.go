@@ -58,7 +58,7 @@ var mayImport = []importRule{
 	{"internal/kraft/trial", anythingButCmd, false},
 	{"internal/rehearsal", anythingButCmd, false},
 	{"internal/proposal", []string{"kafka", "zkpaths", "reassign", "internal/placement", "internal/planfile", "internal/rehearsal", "internal/report", "internal/survey"}, false},
-	{"internal/clientconfig", []string{"kafka", "internal/jaas", "internal/propfile", "internal/sasl", "internal/secure", "internal/secure/stores"}, false},
+	{"internal/clientconfig", []string{"kafka", "internal/configproviders", "internal/jaas", "internal/propfile", "internal/sasl", "internal/secure", "internal/secure/stores"}, false},
 	{"internal/adminclient", []string{"internal/report", "internal/secure"}, false},
 	{"internal/devsecurity", anythingButCmd, false},
 	{"internal/planfile", []string{"kafka", "zkpaths", "internal/report"}, false},

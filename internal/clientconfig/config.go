@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/configproviders"
 	"github.com/zkcontroller/zkcontroller/internal/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/secure/stores"
@@ -51,6 +52,9 @@ func parse(data []byte, decoder stores.Decoder) (c Config, err error) {
 	p := properties{used: map[string]bool{}}
 	if p.values, err = propfile.Parse(data); err != nil || slices.Contains(propfile.Text(data), 0) {
 		return c, errors.New("not a properties file; give lines of KEY=VALUE, with each backslash doubled") // err may quote a secret
+	}
+	if err := p.resolve(); err != nil {
+		return c, err
 	}
 	if c.Protocol, err = p.protocol(); err != nil {
 		return c, err
@@ -92,6 +96,19 @@ func (p properties) lookup(key string) (string, bool) {
 func (p properties) get(key string) string {
 	value, _ := p.lookup(key)
 	return value
+}
+
+// resolve replaces references such as ${env:NAME}.
+func (p properties) resolve() (err error) {
+	written := maps.Clone(p.values)
+	for _, key := range slices.Sorted(maps.Keys(written)) {
+		if strings.HasPrefix(key, configproviders.Key) {
+			p.used[key] = true
+		} else if p.values[key], err = configproviders.Resolve(written[key], written); err != nil {
+			return refuse(key, err.Error(), configproviders.Remedy)
+		}
+	}
+	return nil
 }
 
 func refuse(key, reason, remedy string) error {
