@@ -72,6 +72,8 @@ func (o Outcome) Error(path string) error {
 		return nil
 	case o.Err != nil:
 		return fmt.Errorf("%s: %w", path, o.Err)
+	case o.Code == NoAuth:
+		return fmt.Errorf("%s: %w", path, ErrNoAuth)
 	case o.Code == TooLarge:
 		return fmt.Errorf("%s: the request would be larger than ZooKeeper takes (jute.maxbuffer, 1048575 bytes); nothing was sent", path)
 	}
@@ -158,3 +160,6 @@ func (e *PayloadError) Error() string {
 
 // Unfenced is the fence of a write that does not check /controller_epoch.
 const Unfenced int32 = -1
+
+// ErrNoAuth is wrapped by the error of an Outcome or Node with the code NoAuth.
+var ErrNoAuth = errors.New(NoAuth.String())

@@ -11,7 +11,7 @@ import (
 // (spec/controller.md §1.0).
 func (s *Session) aclFor(path string) []zk.ACL {
 	switch {
-	case !s.opt.SecureACL || isUnder(path, "/consumers"):
+	case !s.opt.SecureACL && !s.acls.copied || isUnder(path, "/consumers"):
 		return s.acls.open
 	case isUnder(path, "/config/users"), isUnder(path, "/config/brokers"), isUnder(path, "/delegation_token/tokens"):
 		return s.acls.secret
@@ -19,7 +19,10 @@ func (s *Session) aclFor(path string) []zk.ACL {
 	return s.acls.secure
 }
 
-type aclSet struct{ open, secure, secret []zk.ACL }
+type aclSet struct {
+	open, secure, secret []zk.ACL
+	copied               bool // by ProtectLike
+}
 
 func newACLs() aclSet {
 	creator := zk.AuthACL(zk.PermAll)

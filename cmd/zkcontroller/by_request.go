@@ -70,9 +70,7 @@ func (a byRequest) validating() clusterAdmin {
 // nodes returns metadata without topics. ControllerID is -1 unless the
 // controller is among the nodes.
 func (a byRequest) nodes(ctx context.Context) (*kmsg.MetadataResponse, error) {
-	req := kmsg.NewPtrMetadataRequest()
-	req.Topics = []kmsg.MetadataRequestTopic{}
-	resp, err := ask[*kmsg.MetadataResponse](ctx, a.client, req)
+	resp, err := a.metadata(ctx, nil, false)
 	if err != nil {
 		return nil, err
 	}
@@ -130,6 +128,8 @@ func rackOf(b kmsg.MetadataResponseBroker) reassign.BrokerRack {
 
 func (a byRequest) list(ctx context.Context) ([]topicView, error) { return a.describe(ctx, nil, true) }
 
+// metadata asks any broker. If that one knows no brokers, for example because it refuses
+// the controller, the client returns to the bootstrap servers, and each gets a try.
 func (a byRequest) metadata(ctx context.Context, names []string, all bool) (*kmsg.MetadataResponse, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	if !all {
@@ -140,7 +140,12 @@ func (a byRequest) metadata(ctx context.Context, names []string, all bool) (*kms
 			req.Topics = append(req.Topics, row)
 		}
 	}
-	return ask[*kmsg.MetadataResponse](ctx, a.client, req)
+	for retries := len(a.client.SeedBrokers()); ; retries-- {
+		resp, err := ask[*kmsg.MetadataResponse](ctx, a.client, req)
+		if err != nil || len(resp.Brokers) > 0 || retries == 0 {
+			return resp, err
+		}
+	}
 }
 
 // describe asks any broker. Topics that never had a live replica are not in its metadata.

@@ -55,7 +55,7 @@ const resultUnchanged = "unchanged"
 // resultOf returns done, or a failure if there is an error.
 func resultOf(item, done string, err error) result {
 	if err != nil {
-		return result{Item: item, Result: "failed", Error: err.Error(), denied: notAuthorized(err)}
+		return result{Item: item, Result: "failed", Error: explainNoAuth(err).Error(), denied: notAuthorized(err)}
 	}
 	return result{Item: item, Result: done}
 }

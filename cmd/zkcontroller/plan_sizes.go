@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/planfile"
@@ -78,7 +79,11 @@ func (a byRequest) sizes(ctx context.Context) (planfile.Sizes, error) {
 func (a byRequest) logSizes(ctx context.Context) (planfile.Sizes, error) {
 	sizes, answered := planfile.Sizes{}, false
 	var failure error
-	for _, shard := range a.client.RequestSharded(ctx, kmsg.NewPtrDescribeLogDirsRequest()) {
+	var shards []kgo.ResponseShard
+	for try := 0; len(shards) == 0 && try <= len(a.client.SeedBrokers()); try++ { // see metadata
+		shards = a.client.RequestSharded(ctx, kmsg.NewPtrDescribeLogDirsRequest())
+	}
+	for _, shard := range shards {
 		resp, ok := shard.Resp.(*kmsg.DescribeLogDirsResponse)
 		if shard.Err != nil || !ok {
 			failure = cmp.Or(failure, shard.Err)

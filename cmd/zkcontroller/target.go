@@ -144,7 +144,7 @@ func (c *connection) step(ctx context.Context, do func(context.Context, clusterA
 			return timedOut(ctx, err)
 		}
 	}
-	err := timedOut(ctx, do(ctx, c.admin))
+	err := timedOut(ctx, explainNoAuth(do(ctx, c.admin)))
 	if exitCode(err) == 3 { // the session may be over
 		c.close()
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -140,6 +141,9 @@ func (w *zkWrite) run(cmd *cobra.Command, args []string) error {
 	defer closeSession(cmd.Context(), session.Close, opt.Log)
 	var c *zkshell.Change
 	err = w.step(cmd, "reading", func(ctx context.Context) (err error) {
+		if err = session.ProtectLike(ctx, path.Dir(w.request.Path)); err != nil {
+			return err
+		}
 		if err = session.Sync(ctx); err == nil {
 			c, err = zkshell.Prepare(ctx, session, w.request)
 		}

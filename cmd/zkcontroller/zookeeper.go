@@ -57,6 +57,10 @@ func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger
 	if err != nil {
 		return nil, nil, dialError(err)
 	}
+	if err := s.ProtectLike(ctx, zkpaths.BrokerTopics); err != nil {
+		closeSession(ctx, s.Close, log)
+		return nil, nil, dialError(err)
+	}
 	return znodes.Guard{Store: s}, func() { closeSession(ctx, s.Close, log) }, nil
 }
 
@@ -87,4 +91,12 @@ type noChrootError struct{ servers, chroot string }
 
 func (e noChrootError) Error() string {
 	return fmt.Sprintf("there is no %s in this ZooKeeper: compare %s with the brokers' zookeeper.connect", e.chroot, e.servers+e.chroot)
+}
+
+// explainNoAuth adds the remedy to an error that the ACL of a znode caused.
+func explainNoAuth(err error) error {
+	if !errors.Is(err, zkpaths.ErrNoAuth) {
+		return err
+	}
+	return fmt.Errorf("%w (ZooKeeper's ACL forbids it); log in as the brokers do (JAAS file, --zk-tls-config-file or zkc.zk.digest), or use --bootstrap-server", err)
 }
