@@ -5,6 +5,7 @@
 #
 #   bench/brokers.sh                       # kafka, ours on disk, ours in memory
 #   ROUNDS=3 TIME=20s bench/brokers.sh kafka disk
+#   bench/brokers.sh disk disk+tls         # without and with mutual TLS, and the ratio
 #
 # Both have Apache ZooKeeper 3.9.5 or, with ZOOKEEPER=ours, ours. Kafka has the
 # JVM flags of its own scripts and a heap of HEAP (512m). DIR (a temporary folder)
@@ -48,16 +49,18 @@ zookeeper() {
 }
 
 broker() { # KIND ID FOLDER
-  local props=$3/b$2.properties
+  local props=$3/b$2.properties protocol=PLAINTEXT
+  [[ $1 != *+tls ]] || protocol=SSL
   cat >"$props" <<PROPS
 broker.id=$2
-listeners=PLAINTEXT://127.0.0.1:$((port + $2))
+listeners=$protocol://127.0.0.1:$((port + $2))
 zookeeper.connect=127.0.0.1:$port
 log.dirs=$3/data$2
 offsets.topic.replication.factor=3
 auto.leader.rebalance.enable=false
 PROPS
-  case $1 in
+  [ $protocol = PLAINTEXT ] || cat "$3/tls.properties" >>"$props"
+  case ${1%+tls} in
     kafka)
       printf 'log4j.rootLogger=WARN, stderr\nlog4j.appender.stderr=org.apache.log4j.ConsoleAppender\nlog4j.appender.stderr.target=System.err\nlog4j.appender.stderr.layout=org.apache.log4j.PatternLayout\n' >"$3/log4j.properties"
       java "-Xms${HEAP:-512m}" "-Xmx${HEAP:-512m}" -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent \
@@ -73,14 +76,18 @@ PROPS
 }
 
 cluster() { # KIND ROUND
-  local dir=$work/$1-$2 id memory=0 share=0
+  local dir=$work/$1-$2 id memory=0 share=0 flags=(-warm "${WARM:-5s}")
   mkdir -p "$dir"
+  if [[ $1 == *+tls ]]; then
+    bench/certificate.sh "$dir" >"$dir/tls.properties"
+    flags+=(-tls "$dir/key.pem")
+  fi
   zookeeper "$dir"
   for id in 1 2 3; do broker "$1" "$id" "$dir"; done
   for id in 1 2 3; do await 60 open $((port + id)); done
   sleep 3
   "$work/load" -brokers "127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2)),127.0.0.1:$((port + 3))" -time "${TIME:-15s}" -size "${SIZE:-1024}" \
-    -rate "${RATE:-2000}" -compression "${COMPRESSION:-none}" >"$dir/load.json" || { tail -n 5 "$dir"/b*.log >&2; stop; return 1; }
+    "${flags[@]}" -rate "${RATE:-2000}" -compression "${COMPRESSION:-none}" >"$dir/load.json" || { tail -n 5 "$dir"/b*.log >&2; stop; return 1; }
   for id in 1 2 3; do
     memory=$((memory + $(awk '/VmHWM/ {print $2}' "/proc/${pids[id]}/status")))
     share=$((share + $(awk '/^Pss:/ {print $2}' "/proc/${pids[id]}/smaps_rollup")))
@@ -95,14 +102,28 @@ import json, sys
 kind, n, memory, share, cpu, file = sys.argv[1:]
 r = json.load(open(file))
 f, p = r["latency_at_full_speed_ms"], r["latency_at_rate_ms"]
-print("%-7s round %s: %8.0f records/s %6.1f MB/s, p50 %.1f p99 %.1f ms | at %.0f/s p50 %.2f p99 %.2f p99.9 %.1f ms | read %.0f MB/s | %s MB at most, %s in the end with what they share counted once, %s CPU s"
+print("%-10s round %s: %8.0f records/s %6.1f MB/s, p50 %.1f p99 %.1f ms | at %.0f/s p50 %.2f p99 %.2f p99.9 %.1f ms | read %.0f MB/s | %s MB at most, %s in the end with what they share counted once, %s CPU s"
       % (kind, n, r["records_per_second"], r["mb_per_second"], f["p50"], f["p99"], r["rate_per_second"], p["p50"], p["p99"], p["p999"], r["read_mb_per_second"], memory, share, cpu))
 PYTHON
+  mv "$dir/load.json" "$dir.json"
   rm -rf "$dir"
+}
+
+ratio() { # KIND ROUND
+  python3 - "$1" "$2" "$work/$1+tls-$2.json" "$work/$1-$2.json" <<'PYTHON'
+import json, sys
+kind, n = sys.argv[1:3]
+tls, plain = (json.load(open(f)) for f in sys.argv[3:])
+write, read = (tls[k] / plain[k] for k in ("mb_per_second", "read_mb_per_second"))
+print("%-10s round %s: TLS / plaintext throughput: write %.2f, read %.2f" % (kind, n, write, read))
+PYTHON
 }
 
 kinds=("$@")
 [ $# -gt 0 ] || kinds=(kafka disk memory)
 for round in $(seq "${ROUNDS:-1}"); do
   for kind in "${kinds[@]}"; do cluster "$kind" "$round"; done
+  for kind in "${kinds[@]}"; do
+    [ ! -f "$work/$kind+tls-$round.json" ] || ratio "$kind" "$round"
+  done
 done

@@ -3,7 +3,7 @@
 #
 #   bench/pair.sh [WORKLOAD...]
 #
-# SCALE, ROUNDS, PORT, OUT, FLAGS, JUDGE_FLAGS, ZKC_JARS: see bench/README.md.
+# SCALE, ROUNDS, PORT, OUT, FLAGS, JUDGE_FLAGS, TLS, ZKC_JARS: see bench/README.md.
 # Exit codes: the judge's.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -12,6 +12,7 @@ jars=${ZKC_JARS:-$PWD/.cache/jars}
 port=${PORT:-28000}
 out=${OUT:-out/pair.json}
 bin=$PWD/.cache/bin
+[ $# -gt 0 ] || [ -z "${TLS:-}" ] || set -- W1a
 [ $# -gt 0 ] || set -- W1a W1b W2 W3 W4a W4b W5a W6a W7a W7b
 
 scripts/jars.sh "$jars" 3.9.1
@@ -23,8 +24,24 @@ work=$PWD/.cache/ctlbench-$port
 [ ! -d /dev/shm ] || work=/dev/shm/zkcontroller-ctlbench-$port
 trap 'rm -rf "$work"' EXIT
 export CTLBENCH_ZK_CLASSPATH="$jars/3.9.1/*" CTLBENCH_KAFKA_CLASSPATH="$jars/3.9.1/*"
+ours="$PWD/bin/zkcontroller run --broker-id {id} ${FLAGS:-}"
+first=(-controller kafka)
+if [ -n "${TLS:-}" ]; then
+  mkdir -p "$work"
+  bench/certificate.sh "$work" >"$work/tls.properties"
+  case $TLS in
+    brokers) zk='{zk}' ;;
+    all)
+      zk=127.0.0.1:$((port + 1))
+      printf 'zookeeper.%s\n' ssl.client.enable=true "ssl.keystore.location=$work/key.pem" "ssl.truststore.location=$work/trust.pem" >>"$work/tls.properties"
+      ;;
+    *) echo "bench: TLS=$TLS: use brokers or all" >&2 && exit 2 ;;
+  esac
+  first=(-tls "$work/key.pem" -label "tls-$TLS" -other-label plaintext
+    -controller "$ours --zookeeper $zk --listener SSL://127.0.0.1:{port} --config $work/tls.properties")
+fi
 # JUDGE_FLAGS are words on purpose.
 # shellcheck disable=SC2086
 "$bin/ctlbench" pair -dir "$work" -port "$port" -o "$out" -rounds "${ROUNDS:-3}" -scale "${SCALE:-0.1}" -zk-warm 200000 ${JUDGE_FLAGS:-} \
-  -controller kafka -other "$PWD/bin/zkcontroller run --zookeeper {zk} --broker-id {id} --listener PLAINTEXT://127.0.0.1:{port} ${FLAGS:-}" "$@"
+  "${first[@]}" -other "$ours --zookeeper {zk} --listener PLAINTEXT://127.0.0.1:{port}" "$@"
 echo "bench: results are in $out; '$bin/ctlbench table $out' shows them" >&2

@@ -7,6 +7,8 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -37,6 +39,17 @@ type options struct {
 	warm       time.Duration
 	rate       int // records a second in the second phase
 	minISR     int
+	tls        *tls.Config // nil for PLAINTEXT
+}
+
+func (o *options) loadTLS(file string) error {
+	cert, err := tls.LoadX509KeyPair(file, file)
+	if err != nil {
+		return err
+	}
+	o.tls = &tls.Config{Certificates: []tls.Certificate{cert}, RootCAs: x509.NewCertPool()}
+	o.tls.RootCAs.AddCert(cert.Leaf)
+	return nil
 }
 
 // result is what is printed, one JSON object.
@@ -72,6 +85,7 @@ func main() {
 	flag.DurationVar(&o.seconds, "time", 20*time.Second, "duration of each phase")
 	flag.DurationVar(&o.warm, "warm", 5*time.Second, "warm-up before the first phase")
 	flag.IntVar(&o.rate, "rate", 2000, "records a second in the second phase")
+	flag.Func("tls", "PEM `file` with the key and self-signed certificate that brokers and clients share", o.loadTLS)
 	flag.Parse()
 	o.seeds = strings.Split(*seeds, ",")
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -87,7 +101,7 @@ func main() {
 }
 
 func run(ctx context.Context, o options) (r result, err error) {
-	cl, err := kgo.NewClient(kgo.SeedBrokers(o.seeds...))
+	cl, err := kgo.NewClient(kgo.SeedBrokers(o.seeds...), kgo.DialTLSConfig(o.tls))
 	if err != nil {
 		return r, err
 	}
@@ -142,7 +156,7 @@ func (o options) producer(topic string, more ...kgo.Opt) (*kgo.Client, error) {
 	if !ok {
 		return nil, fmt.Errorf("compression %q: want none, gzip, snappy, lz4 or zstd", o.codec)
 	}
-	return kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(o.seeds...), kgo.DefaultProduceTopic(topic), kgo.RequiredAcks(kgo.AllISRAcks()),
+	return kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(o.seeds...), kgo.DialTLSConfig(o.tls), kgo.DefaultProduceTopic(topic), kgo.RequiredAcks(kgo.AllISRAcks()),
 		kgo.ProducerBatchCompression(codec), kgo.RecordPartitioner(kgo.RoundRobinPartitioner())}, more...)...)
 }
 
@@ -311,7 +325,7 @@ func readBack(ctx context.Context, o options, admin *kadm.Client, topic string, 
 		s, _ := starts.Lookup(topic, e.Partition)
 		total += e.Offset - s.Offset
 	})
-	cl, err := kgo.NewClient(kgo.SeedBrokers(o.seeds...), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	cl, err := kgo.NewClient(kgo.SeedBrokers(o.seeds...), kgo.DialTLSConfig(o.tls), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	if err != nil {
 		return err
 	}
