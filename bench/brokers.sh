@@ -114,7 +114,7 @@ ratio() { # KIND ROUND
 import json, sys
 kind, n = sys.argv[1:3]
 tls, plain = (json.load(open(f)) for f in sys.argv[3:])
-write, read = (tls[k] / plain[k] for k in ("mb_per_second", "read_mb_per_second"))
+write, read = (tls[k] / plain[k] if plain[k] else float("nan") for k in ("mb_per_second", "read_mb_per_second"))
 print("%-10s round %s: TLS / plaintext throughput: write %.2f, read %.2f" % (kind, n, write, read))
 PYTHON
 }
