@@ -134,3 +134,19 @@ func TestTokenOptions(t *testing.T) {
 		}
 	}
 }
+
+func TestTokenFitsBothAlphabets(t *testing.T) {
+	for _, user := range []string{"d???>>>", "~~~\x7f\x7f\x7f", "ÿÿÿ", `\?😿`} {
+		login, err := TokenLogin(map[string]string{"unsecuredLoginStringClaim_sub": user})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, message, err := login.Authenticate(t.Context(), "")
+		if err != nil || strings.ContainsAny(string(message), "-_+/") {
+			t.Errorf("%q: message %q, %v", user, message, err)
+		}
+		if r, err := (TokenRules{}).step(message, time.Now()); err != nil || r.User != user {
+			t.Errorf("%q: logged in as %q, %v", user, r.User, err)
+		}
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
@@ -53,8 +54,21 @@ func TokenLogin(options map[string]string) (*Login, error) {
 		issued["iat"], issued["exp"] = now, now+float64(seconds)
 		body, err := json.Marshal(issued)
 		encode := base64.RawURLEncoding.EncodeToString
-		return oauth.Auth{Token: encode([]byte(`{"alg":"none"}`)) + "." + encode(body) + ".", Extensions: extensions}, err
+		return oauth.Auth{Token: encode([]byte(`{"alg":"none"}`)) + "." + encode(escapeClaims(body)) + ".", Extensions: extensions}, err
 	}), user}, nil
+}
+
+// escapeClaims rewrites JSON so that both base64 alphabets encode it alike. A JWT uses the
+// URL alphabet, but Kafka 3.9 decodes the standard one.
+func escapeClaims(text []byte) (escaped []byte) {
+	for _, c := range utf16.Encode([]rune(string(text))) {
+		if c == '>' || c == '?' || c >= '~' { // only these can yield the digits 62 and 63
+			escaped = fmt.Appendf(escaped, `\u%04x`, c)
+		} else {
+			escaped = append(escaped, byte(c))
+		}
+	}
+	return escaped
 }
 
 // extension matches a key and its value in a client's first message (RFC 7628 §3.1).
