@@ -4,7 +4,6 @@ import (
 	"context"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -55,16 +54,5 @@ func TestClientPrograms(t *testing.T) {
 // program for it.
 func programOf(t *testing.T, client, needs string) []string {
 	t.Helper()
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.CommandContext(t.Context(), filepath.Join(root, "scripts", "clients.sh"), client)
-	var stderr strings.Builder
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		real.Missing(t, needs, strings.TrimSpace(stderr.String()), "scripts/clients.sh "+client+" says what it lacks")
-	}
-	return strings.Split(strings.TrimSpace(string(out)), "\n")
+	return real.ClientProgram(t, "../..", client, needs)
 }
