@@ -373,7 +373,7 @@ func (s *Server) recycle(b []byte) {
 }
 
 // drop ends a connection and discards its unsent output; the session survives. s.mu must
-// be held. Closing a TLS connection may block, so a goroutine does that.
+// be held.
 func (s *Server) drop(c *conn) {
 	if c.dead {
 		return
@@ -390,21 +390,43 @@ func (s *Server) drop(c *conn) {
 	}
 	c.room.Broadcast()
 	s.resumed.Broadcast()
-	if tcp, ok := c.nc.(*net.TCPConn); ok {
-		if c.drained || s.closed {
-			c.nc.Close()
-			return
-		}
-		// Errors show at the next read. A write that is in progress ends.
-		s.ending[c] = struct{}{}
+	tcp, ok := c.socket()
+	if !ok || c.drained || s.closed {
+		c.close()
+		return
+	}
+	// Errors show at the next read. A write that is in progress ends.
+	s.ending[c] = struct{}{}
+	tcp.SetReadDeadline(time.Now().Add(s.linger))
+	tcp.SetWriteDeadline(time.Now())
+	secured, ok := c.nc.(*tls.Conn)
+	if !ok || c.writing { // the closing alert cannot follow half a record
 		tcp.CloseWrite()
-		tcp.SetReadDeadline(time.Now().Add(lingerTime))
-		tcp.SetWriteDeadline(time.Now())
 		return
 	}
 	s.wg.Go(func() {
-		c.nc.Close()
+		secured.CloseWrite() // sets its own deadline
+		tcp.CloseWrite()
 	})
+}
+
+// socket returns the TCP connection, which may be below TLS.
+func (c *conn) socket() (*net.TCPConn, bool) {
+	nc := c.nc
+	if secured, ok := nc.(*tls.Conn); ok {
+		nc = secured.NetConn()
+	}
+	tcp, ok := nc.(*net.TCPConn)
+	return tcp, ok
+}
+
+// close closes the connection. With TLS that may block, so a goroutine does it.
+func (c *conn) close() {
+	if tcp, ok := c.nc.(*net.TCPConn); ok {
+		tcp.Close()
+		return
+	}
+	c.s.wg.Go(func() { c.nc.Close() })
 }
 
 // detach removes a connection's watches and separates it from its session.
@@ -438,16 +460,16 @@ func (c *conn) end() {
 // with a reset, and that may reach the client before the last answer does.
 func (c *conn) drain() {
 	s := c.s
-	if tcp, ok := c.nc.(*net.TCPConn); ok {
-		tcp.SetReadDeadline(time.Now().Add(lingerTime)) // an error surfaces at the read
-		io.Copy(io.Discard, struct{ io.Reader }{tcp})   // any error ends it
+	if tcp, ok := c.socket(); ok {
+		tcp.SetReadDeadline(time.Now().Add(s.linger)) // an error surfaces at the read
+		io.Copy(io.Discard, struct{ io.Reader }{tcp}) // any error ends it
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c.drained = true
 	delete(s.ending, c)
 	if c.dead {
-		c.nc.Close()
+		c.close()
 	}
 }
 

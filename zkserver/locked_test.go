@@ -126,3 +126,30 @@ func TestJavaStores(t *testing.T) {
 		}
 	}
 }
+
+func TestZooCfgFromWindowsStaysLocked(t *testing.T) {
+	const rest = "\r\nenforce.auth.schemes=digest\r\ndataDir=/é\r\nclientPort=1\r\n"
+	for _, first := range []string{"\uFEFFenforce.auth.enabled=true", "enforce.auth.enabled=\\\r\n  true"} {
+		cfg, err := ParseZooCfg(zooCfg(t, first+rest), "")
+		if err != nil || len(cfg.Options.Access.Enforce) != 1 || cfg.Options.DataDir != "/é" {
+			t.Errorf("%q: %+v, %v", first, cfg, err)
+		}
+	}
+}
+
+// Apache's server also starts with these lines, and accepts anonymous plaintext clients.
+func TestLinesThatLockNothingAreReported(t *testing.T) {
+	for _, line := range []string{
+		"sessionRequireClientSASLAuth=yes", "enforce.auth.enabled=true # locked", "enforce.auth.schemes=digest",
+		"ssl.clientAuth=need", "ssl.keyStore.password=s3cr3t", "client.portUnification=true", "requireClientAuthScheme=sasl",
+	} {
+		cfg, err := ParseZooCfg(zooCfg(t, "dataDir=/x\nclientPort=1\n"+line), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		key, _, _ := strings.Cut(line, "=")
+		if said := fmt.Sprint(cfg.Warnings); !strings.Contains(said, key) || strings.Contains(said, "s3cr3t") {
+			t.Errorf("%s: %s", line, said)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package zkserver
 
 import (
+	"crypto/tls"
 	"fmt"
 	"net"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -181,17 +183,28 @@ func TestIPOfAnAccessList(t *testing.T) {
 // TestEndIsNoReset: whoever goes on sending after the server has closed its
 // connection finds the last answer and an orderly end, not a reset.
 func TestEndIsNoReset(t *testing.T) {
-	s := serverFor(t, Options{})
+	ca := securetest.NewAuthority(t)
+	t.Run("TCP", func(t *testing.T) { testEndIsNoReset(t, nil) })
+	t.Run("TLS", func(t *testing.T) { testEndIsNoReset(t, ca.Config(ca.Issue(t, "zookeeper"))) })
+}
+
+func testEndIsNoReset(t *testing.T, conf *tls.Config) {
+	s := serverFor(t, Options{Clock: NewManualClock()})
+	s.linger = time.Hour
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	go s.Serve(l)
 	nc, err := net.Dial("tcp", l.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer nc.Close()
+	if conf != nil {
+		conf.ServerName = "127.0.0.1"
+		l, nc = tls.NewListener(l, conf), tls.Client(nc, conf)
+	}
+	go s.Serve(l)
 	c := &rawClient{t: t, nc: nc}
 	if !c.connect(zkwire.ConnectRequest{Timeout: 5000, Password: make([]byte, 16)}) {
 		t.Fatal("no session was opened")

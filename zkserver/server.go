@@ -29,6 +29,7 @@ type Server struct {
 	sessions  map[int64]*session
 	conns     map[Watcher]*conn
 	ending    map[*conn]struct{} // dropped, but not closed yet
+	linger    time.Duration      // lingerTime, except in tests
 	perAddr   map[string]int     // open connections of a client address
 	listeners map[net.Listener]struct{}
 	lastConn  Watcher
@@ -92,7 +93,7 @@ func New(o Options) (*Server, error) {
 		return nil, fmt.Errorf("create a ZooKeeper server: %w", err)
 	}
 	s := &Server{
-		o: o, log: o.Log, tree: NewTree(), sessions: map[int64]*session{}, conns: map[Watcher]*conn{}, ending: map[*conn]struct{}{},
+		o: o, log: o.Log, tree: NewTree(), sessions: map[int64]*session{}, conns: map[Watcher]*conn{}, ending: map[*conn]struct{}{}, linger: lingerTime,
 		perAddr: map[string]int{}, listeners: map[net.Listener]struct{}{}, began: o.Clock.Now(), done: make(chan struct{}), sendMax: sendMax, sendTotal: sendTotal,
 	}
 	if o.Tree != nil {
@@ -304,7 +305,7 @@ func (s *Server) Close() error {
 		s.drop(c)
 	}
 	for c := range s.ending {
-		c.nc.Close()
+		c.close()
 	}
 	s.resumed.Broadcast()
 	s.mu.Unlock()

@@ -71,7 +71,7 @@ func (s *settings) clientAuth(values map[string]string) error {
 // certificateChecks rejects keys that ask for certificate checks that this server lacks.
 func (s *settings) certificateChecks() error {
 	for _, key := range []string{"ssl.crl", "ssl.ocsp", "ssl.clientHostnameVerification"} {
-		if strings.EqualFold(s.take(key), "true") {
+		if s.enabled(key) {
 			return fmt.Errorf("%s=true asks for a check of certificates that this server does not make: remove the key, or use Apache ZooKeeper", key)
 		}
 	}

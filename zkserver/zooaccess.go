@@ -35,12 +35,15 @@ func (s *settings) access(o *Options) error {
 
 // enforced reads the schemes with which clients must authenticate.
 func (s *settings) enforced(a *Access) error {
-	sasl, enabled, schemes := s.take("sessionRequireClientSASLAuth"), s.take("enforce.auth.enabled"), s.take("enforce.auth.schemes")
+	sasl, enabled, schemes := s.enabled("sessionRequireClientSASLAuth"), s.enabled("enforce.auth.enabled"), s.take("enforce.auth.schemes")
 	key := "enforce.auth.schemes"
 	switch {
-	case strings.EqualFold(sasl, "true"):
+	case sasl:
 		key, a.Enforce = "sessionRequireClientSASLAuth", []string{"sasl"}
-	case !strings.EqualFold(enabled, "true"):
+	case !enabled:
+		if schemes != "" {
+			s.warnings = append(s.warnings, s.path+": enforce.auth.schemes has no effect without enforce.auth.enabled=true")
+		}
 		return nil
 	case schemes == "":
 		return fmt.Errorf("%s: enforce.auth.enabled is true, but enforce.auth.schemes names none: write enforce.auth.schemes=digest", s.path)

@@ -12,9 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
-	"github.com/magiconair/properties"
+	"github.com/zkcontroller/zkcontroller/internal/propfile"
 )
 
 // ZooCfg is a zoo.cfg together with the settings of Java's flags.
@@ -74,15 +73,10 @@ func readProperties(path string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	loader := properties.Loader{Encoding: properties.ISO_8859_1, DisableExpansion: true}
-	if utf8.Valid(text) {
-		loader.Encoding = properties.UTF8
-	}
-	p, err := loader.LoadBytes(text)
+	out, err := propfile.ParseUTF8(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a Java properties file: %w", path, err)
 	}
-	out := p.Map()
 	for key, value := range out {
 		out[key] = strings.TrimSpace(value)
 	}
@@ -115,8 +109,8 @@ func (s *settings) config() (*ZooCfg, error) {
 		o.ClientPort = port
 		cfg.ClientAddr = net.JoinHostPort(host, strconv.Itoa(port))
 	}
-	if conf, err := s.tls(); securePort != 0 {
-		if err != nil {
+	if securePort != 0 { // otherwise the ssl.* keys remain, and are reported
+		if conf, err := s.tls(); err != nil {
 			cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("the secure client port %d stays closed: %v", securePort, err))
 		} else {
 			o.SecureClientPort = securePort
@@ -251,6 +245,15 @@ func (s *settings) integer(key, v string, base int) int {
 
 func (s *settings) millis(key string) time.Duration {
 	return time.Duration(s.number(key, 0)) * time.Millisecond
+}
+
+// enabled reports whether a key is true. Apache takes any other value for false, which deserves a warning.
+func (s *settings) enabled(key string) bool {
+	v := strings.ToLower(s.take(key))
+	if v != "" && v != "true" && v != "false" {
+		s.warnings = append(s.warnings, fmt.Sprintf("%s: %s is %q, which counts as false: write true or false", s.path, key, v))
+	}
+	return v == "true"
 }
 
 func (s *settings) boolean(key string, def bool) bool {

@@ -105,8 +105,7 @@ func (p provider) property(path, name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// Kafka reads this file as UTF-8, which a byte order mark selects.
-	values, err := propfile.Parse(append([]byte("\uFEFF"), propfile.Text([]byte(text))...))
+	values, err := propfile.ParseUTF8([]byte(text)) // as Kafka reads it
 	if err != nil {
 		return "", err
 	}

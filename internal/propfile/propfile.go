@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"strings"
 	"unicode/utf16"
+	"unicode/utf8"
 
 	"github.com/magiconair/properties"
 )
@@ -19,6 +20,14 @@ func Parse(data []byte) (map[string]string, error) {
 	}
 	p.Delete(emptyKey)
 	return p.Map(), nil
+}
+
+// ParseUTF8 is like Parse, but reads valid UTF-8 as such even without a byte order mark.
+func ParseUTF8(data []byte) (map[string]string, error) {
+	if text := Text(data); utf8.Valid(text) {
+		data = append([]byte("\uFEFF"), text...)
+	}
+	return Parse(data)
 }
 
 // emptyKey stands in for the missing key of a line such as "=======".
