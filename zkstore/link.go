@@ -34,7 +34,7 @@ type link struct {
 	written  atomic.Int64 // bytes sent
 	sent     chan struct{}
 
-	probed sync.Map                // set of addresses; see probe
+	probed sync.Map                // set of addresses; see speaksOnly
 	giveUp context.CancelCauseFunc // ends Dial's wait for the first session
 
 	mu      sync.Mutex
@@ -282,7 +282,7 @@ func (w *linkConn) failHandshake(err error) {
 	l.countTimeout(err)
 	l.fail(handshakeError(w.addr, err))
 	refused := l.asRefusal(w.addr, err)
-	if gotFrame := w.buf != nil; l.opt.TLS == nil && !gotFrame && !isTimeout(err) && l.probe(w.addr, speaksTLS) {
+	if gotFrame := w.buf != nil; l.opt.TLS == nil && !gotFrame && !isTimeout(err) && l.speaksOnly(w.addr, speaksTLS, speaksPlaintext) {
 		refused = errTLSPort
 	}
 	l.noteRefusal(w.addr, refused)

@@ -1,6 +1,7 @@
 package zkstore_test
 
 import (
+	"bufio"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -27,6 +28,15 @@ func lockedAccess(enforce ...string) zkserver.Access {
 
 // serve starts a server on loopback, with TLS unless conf is nil.
 func serve(t *testing.T, access zkserver.Access, conf *tls.Config) []string {
+	return serveThrough(t, access, func(l net.Listener) net.Listener {
+		if conf == nil {
+			return l
+		}
+		return tls.NewListener(l, conf)
+	})
+}
+
+func serveThrough(t *testing.T, access zkserver.Access, wrap func(net.Listener) net.Listener) []string {
 	t.Helper()
 	server, err := zkserver.New(zkserver.Options{Access: access, MaxSessionTimeout: time.Hour})
 	if err != nil {
@@ -37,10 +47,7 @@ func serve(t *testing.T, access zkserver.Access, conf *tls.Config) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if conf != nil {
-		l = tls.NewListener(l, conf)
-	}
-	go server.Serve(l)
+	go server.Serve(wrap(l))
 	return []string{l.Addr().String()}
 }
 
@@ -75,6 +82,9 @@ func TestRefusalsEndDial(t *testing.T) {
 	plain, secured := serve(t, lockedAccess(), nil), serve(t, lockedAccess(), mutual(t, ca))
 	enforcing := serve(t, lockedAccess("sasl"), nil)
 	good, wrong := ca.Config(ca.Issue(t, "kafka")), &zkstore.Login{User: "kafka", Password: "bad-s3cr3t"}
+	// By default Go withholds a certificate whose issuer the server does not list.
+	insistent := ca.Config(foreign.Issue(t, "kafka"))
+	insistent.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &insistent.Certificates[0], nil }
 	for _, tc := range []struct {
 		name    string
 		servers []string
@@ -83,7 +93,7 @@ func TestRefusalsEndDial(t *testing.T) {
 		want    string
 	}{
 		{"L-084 no certificate", secured, ca.Config(), nil, "requires a client certificate"},
-		{"L-084 foreign certificate", secured, ca.Config(foreign.Issue(t, "kafka")), nil, "client certificate"},
+		{"L-084 foreign certificate", secured, insistent, nil, "(unknown certificate authority)"},
 		{"L-084 expired certificate", secured, ca.Config(ca.Issue(t, "kafka", securetest.Expired)), nil, "as expired"},
 		{"L-087 no login", enforcing, nil, nil, "requires a login"},
 		{"L-088 TLS to the plaintext port", plain, good, nil, "does not speak TLS"},
@@ -172,6 +182,52 @@ func TestCheckIdentityBySASLAndCertificate(t *testing.T) {
 					t.Errorf("%s: %v", name, err)
 				}
 			}
+		})
+	}
+}
+
+// unifiedListener accepts both TLS and plaintext, as client.portUnification does.
+// It closes the first connection, like a server that has no quorum yet.
+type unifiedListener struct {
+	net.Listener
+	conf    *tls.Config
+	started bool
+}
+
+type peekedConn struct {
+	net.Conn
+	r *bufio.Reader
+}
+
+func (c peekedConn) Read(p []byte) (int, error) { return c.r.Read(p) }
+
+func (l *unifiedListener) Accept() (net.Conn, error) {
+	for {
+		conn, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		c := peekedConn{conn, bufio.NewReader(conn)}
+		switch first, err := c.r.Peek(1); {
+		case err != nil || !l.started:
+			l.started = true
+			c.Close()
+		case first[0] == 0x16:
+			return tls.Server(c, l.conf), nil
+		default:
+			return c, nil
+		}
+	}
+}
+
+func TestRestartOfUnifiedPortIsNoRefusal(t *testing.T) {
+	ca := securetest.NewAuthority(t)
+	for name, client := range map[string]*tls.Config{"plaintext": nil, "TLS": ca.Config()} {
+		t.Run(name, func(t *testing.T) {
+			servers := serveThrough(t, zkserver.Access{}, func(l net.Listener) net.Listener {
+				return &unifiedListener{Listener: l, conf: ca.Config(ca.Issue(t, "zookeeper"))}
+			})
+			open(t, zkstore.Options{Servers: servers, TLS: client, SessionTimeout: time.Minute}, nil)
 		})
 	}
 }

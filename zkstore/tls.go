@@ -42,7 +42,7 @@ func (l *link) asRefusal(addr string, err error) error {
 	switch {
 	case ok && !e.Closed:
 		return refusal{e}
-	case ok && l.probe(addr, speaksPlaintext):
+	case ok && l.speaksOnly(addr, speaksPlaintext, speaksTLS):
 		return refusef("the server does not speak TLS on this port; give its secureClientPort, or set zookeeper.ssl.client.enable=false")
 	}
 	return nil
@@ -52,13 +52,19 @@ var errTLSPort = refusef("the port speaks TLS; set zookeeper.ssl.client.enable=t
 
 const probeTimeout = 5 * time.Second
 
-// probe runs a test on a new connection, at most once per server and only before the first session.
-// ZooKeeper closes silently if one side lacks TLS, as it does when it is full or has no quorum.
-// No test sends credentials or opens a session.
-func (l *link) probe(addr string, test func(net.Conn) bool) bool {
+// speaksOnly reports whether a server speaks the other protocol and not ours. It asks each server
+// once, before the first session. ZooKeeper closes silently if one side lacks TLS, but also when it
+// is full or has no quorum, and with client.portUnification it speaks both.
+func (l *link) speaksOnly(addr string, other, ours func(net.Conn) bool) bool {
 	if _, done := l.probed.LoadOrStore(addr, true); done || l.granted.Load() != 0 || l.ctx.Err() != nil {
 		return false
 	}
+	// The last probe rules out that the server stopped after the first.
+	return l.probe(addr, other) && !l.probe(addr, ours) && l.probe(addr, other)
+}
+
+// probe runs a test on a new connection. No test sends credentials or opens a session.
+func (l *link) probe(addr string, test func(net.Conn) bool) bool {
 	ctx, cancel := context.WithTimeout(l.ctx, min(probeTimeout, l.connectTimeout()))
 	defer cancel()
 	conn, err := l.opt.Dialer(ctx, "tcp", addr)
