@@ -28,7 +28,8 @@ func (c *Config) mergeZooKeeperTLS(path string) error {
 			c.settings[key] = Setting{Key: key, Value: strings.TrimSpace(value), Origin: "file " + path}
 		}
 	}
-	if enable := c.Lookup("zookeeper.ssl.client.enable"); !c.Given(enable.Key) {
+	enable := c.Lookup("zookeeper.ssl.client.enable")
+	if values[enable.Key] == "" && !strings.EqualFold(enable.Value, "true") {
 		return enable.Refuse("the connection would not be encrypted despite --zk-tls-config-file", "set it to true in "+path)
 	}
 	return nil

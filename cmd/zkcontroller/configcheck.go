@@ -16,7 +16,7 @@ import (
 func checkValues(c *config.Config, parts keys.Parts) error {
 	for _, name := range c.GivenKeys() {
 		k, _ := keys.Find(name)
-		if k.By&parts == 0 || k.Security() { // loadSecurity checks those that a node needs
+		if k.By&parts == 0 || isUnusedZooKeeperTLS(c, name) || k.Security() { // loadSecurity checks those that a node needs
 			continue
 		}
 		if err := c.Unresolved(name); err != nil {
@@ -141,6 +141,9 @@ func checkControllerListeners(c *config.Config) error {
 func ignoredKeys(c *config.Config, parts keys.Parts) []string {
 	names := slices.DeleteFunc(c.GivenKeys(), func(name string) bool {
 		s := c.Lookup(name)
+		if parts&keys.ZooKeeperClient != 0 && name != zkTLSKey && isUnusedZooKeeperTLS(c, name) {
+			return false
+		}
 		// ZKC_ZOOKEEPER is exported for the tools, also in the shell that starts dev.
 		return !keys.Ignored(name, s.Value, parts) || s.Origin == "environment ZKC_ZOOKEEPER"
 	})

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -75,14 +76,15 @@ func TestSecurityKeysThatStopTheStart(t *testing.T) {
 	const unsetPassword = envProvider + `listener.name.sasl_plaintext.plain.sasl.jaas.config=PlainLoginModule\trequired\tuser_a="${env:NOT_SET}";`
 	t.Setenv("KAFKA_OPTS", "-Dzookeeper.sasl.client=false -Djava.security.auth.login.config=gone.conf")
 	for _, tc := range []struct{ command, settings, want string }{
-		{"broker", "ssl.client.auth=required", "no listener uses TLS"},
-		{"broker --ids 1", "ssl.client.auth=required", "no listener uses TLS"},
-		{"dev --brokers 0", "ssl.client.auth=required", "no listener uses TLS"},
 		{"broker --ids 1", "listener.security.protocol.map=PLAINTEXT:SSL", "SSL would not be served"},
 		{"run", "listeners=PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0", "needs a key store"},
 		{"broker", noJAAS, `"gone.conf" (environment KAFKA_OPTS)`},
 		{"broker", noJAAS + "zkc.jaas.config=other.conf", `zkc.jaas.config="other.conf"`},
 		{"broker", noJAAS + unsetPassword, "${env:NOT_SET}: the variable is not set"},
+		{"broker", "authorizer.class.nam=" + keys.ACLAuthorizer, "write authorizer.class.name"},
+		{"dev --brokers 0", "authorizer.class.nam=" + keys.ACLAuthorizer, "write authorizer.class.name"},
+		{"run", "zookeeper.set.acls=true", "write zookeeper.set.acl"},
+		{"run", "zookeeper.ssl.client.enabled=true", "write " + zkTLSKey},
 		{"run", unsetPassword, "no ZooKeeper"}, // it does not need the key
 		{"status " + emptyZooKeeper(t), envProvider + "zkc.zk.digest=a:${env:NOT_SET}", "the variable is not set"},
 		{"broker", "ssl.keystore.key=-----BEGIN\tPRIVATE\tKEY----- s3cr3t -----END\tPRIVATE\tKEY-----", "backslash"},
@@ -115,5 +117,36 @@ func TestSecurityKeysInZooKeeperAreNotIgnored(t *testing.T) {
 	}
 	if log, err := start("broker.id=1 controlled.shutdown.enable=false listeners=PLAINTEXT://127.0.0.1:0"); err != nil || !strings.Contains(log, key) {
 		t.Errorf("an open broker: %v\n%s", err, log)
+	}
+}
+
+// Kafka would not use these keys on a PLAINTEXT broker either.
+func TestLeftoverSecurityKeysOnlyWarn(t *testing.T) {
+	for setting := range strings.FieldsSeq(`sasl.kerberos.service.name=kafka sasl.login.refresh.buffer.seconds=1 sasl.login.class=X
+		sasl.oauthbearer.expected.issuer=x ssl.provider=X ssl.client.auth=required ssl.keystore.pasword=s3cr3t security.providers=X
+		delegation.token.secret.key=s3cr3t authorizer.zookeeper.url=x super.user=User:a listener.name.gone.ssl.key.password=s3cr3t
+		listener.name.plaintext.sasl.enabled.mechanisms=PLAIN zookeeper.ssl.keystore.password=${env:NOT_SET} zookeeper.ssl.crl.enable=true`) {
+		for _, command := range []string{"broker", "broker --ids 1", "run --listener PLAINTEXT://127.0.0.1:0"} {
+			said, _ := tryConfig(t, command, setting)
+			if key, _, _ := strings.Cut(setting, "="); !strings.Contains(said, "no ZooKeeper") || !strings.Contains(said, key) || strings.Contains(said, "s3cr3t") {
+				t.Errorf("%s with %s: %s", command, setting, said)
+			}
+		}
+	}
+}
+
+func TestL100EverySecretKeyIsHidden(t *testing.T) {
+	secret, settings := regexp.MustCompile(`(password|secret|\.key|chain|certificates|sasl\.jaas\.config|digest)$`), ""
+	for k := range keys.All() {
+		if secret.MatchString(k.Name) {
+			settings += " " + k.Name + "=a:s3cr3t listener.name.ssl." + k.Name + "=a:s3cr3t"
+		}
+	}
+	for command, want := range map[string]int{"config show": 0, "config show --origin": 0, "broker": 2, "run": 2} {
+		for _, more := range []string{"", " listeners=SSL://127.0.0.1:0 security.inter.broker.protocol=SSL"} {
+			if said, code := tryConfig(t, command, settings+more); code != want || strings.Contains(said, "s3cr3t") {
+				t.Errorf("%s: code %d, %s", command, code, said)
+			}
+		}
 	}
 }

@@ -63,6 +63,15 @@ func zooKeeperTLSSetting(c *config.Config, key string) (config.Setting, bool) {
 	return config.Setting{Key: key, Value: value, Origin: "environment KAFKA_OPTS"}, true
 }
 
+// isUnusedZooKeeperTLS reports whether name is a zookeeper.ssl.* key while TLS is turned off.
+func isUnusedZooKeeperTLS(c *config.Config, name string) bool {
+	if !strings.HasPrefix(name, stores.ZooKeeper) {
+		return false
+	}
+	enable, _ := zooKeeperTLSSetting(c, zkTLSKey)
+	return enable.Value == "" || strings.EqualFold(enable.Value, "false")
+}
+
 // zooKeeperTLS returns nil if TLS is not enabled.
 func zooKeeperTLS(c *config.Config) (*tls.Config, error) {
 	enable, _ := zooKeeperTLSSetting(c, zkTLSKey)

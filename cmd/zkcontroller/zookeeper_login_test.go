@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
 	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -180,5 +182,47 @@ func TestLockedZooKeeperRefuses(t *testing.T) {
 	expectZooKeeperExit(t, "run --broker-id 9 --zookeeper "+z.plain+" --config "+propertiesFile(t, z.tls), 4, "ClientCnxnSocketNetty")
 	tool := "zk ls / --zookeeper " + z.plain + " --zk-tls-config-file " + propertiesFile(t, "ssl.truststore.location=x")
 	expectZooKeeperExit(t, tool, 2, "would not be encrypted")
+	expectZooKeeperExit(t, tool+" --config "+propertiesFile(t, zkTLSKey+"=false"), 2, "would not be encrypted")
 	expectZooKeeperExit(t, tool+".gone", 2, "no such file")
+}
+
+func TestEveryZooKeeperSecurityKeyHasAnEffectOrIsRefused(t *testing.T) {
+	z := newLockedZooKeeper(t)
+	effect := func(setting string) (string, error) {
+		c, err := config.Load(config.Source{File: propertiesFile(t, z.tls+"zookeeper.connect="+z.secure+" "+setting)})
+		if err != nil {
+			return "", err
+		}
+		o, err := storeOptions(c, quietLog())
+		if err != nil || o.TLS == nil {
+			return "plaintext", err
+		}
+		return fmt.Sprint(o.SecureACL, o.TLS.MinVersion, o.TLS.MaxVersion, o.TLS.CipherSuites, o.TLS.InsecureSkipVerify), nil
+	}
+	usual, err := effect("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for k := range keys.All() {
+		if strings.HasPrefix(k.Name, "zookeeper.ssl.") || k.Name == "zookeeper.set.acl" {
+			if _, err := effect(k.Name + "=foreign"); err == nil || !strings.HasPrefix(err.Error(), k.Name) {
+				t.Errorf("%s=foreign: %v", k.Name, err)
+			}
+		}
+	}
+	for setting := range strings.FieldsSeq(`set.acl=true ssl.client.enable=false ssl.protocol=TLSv1.3 ssl.enabled.protocols=TLSv1.2
+		ssl.cipher.suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256 ssl.endpoint.identification.algorithm=`) {
+		if got, err := effect("zookeeper." + setting); err != nil || got == usual {
+			t.Errorf("%s has no effect: %v", setting, err)
+		}
+	}
+}
+
+// Kafka's zookeeper-server-start.sh takes its flags from KAFKA_OPTS.
+func TestZooKeeperIsLockedByKafkaOpts(t *testing.T) {
+	t.Setenv("KAFKA_OPTS", zkJAASFlag(t, `Server { a.DigestLoginModule required user_kafka="s3cr3t"; };`)+" -Dzookeeper.sessionRequireClientSASLAuth=true")
+	cfg, err := zkserver.ParseZooCfg(propertiesFile(t, "dataDir=x clientPort=1 authProvider.sasl=a.SASLAuthenticationProvider"), javaFlags())
+	if err != nil || !slices.Equal(cfg.Options.Access.Enforce, []string{"sasl"}) {
+		t.Errorf("%+v, %v", cfg, err)
+	}
 }

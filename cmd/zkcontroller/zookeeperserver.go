@@ -34,8 +34,8 @@ func zookeeperCommand() *cobra.Command {
   zkcontroller zookeeper conf/zoo.cfg`,
 		Long: `Serves ZooKeeper's protocol as one Apache ZooKeeper 3.9 standalone server
 does: with the settings of a zoo.cfg, or with --listen. What the file leaves out
-is taken from SERVER_JVMFLAGS and JVMFLAGS (-Dzookeeper.KEY=VALUE). Without a
-clientPortAddress it listens on loopback.
+is taken from JVMFLAGS, SERVER_JVMFLAGS and KAFKA_OPTS (-Dzookeeper.KEY=VALUE).
+Without a clientPortAddress it listens on loopback.
 
 With a data directory it writes ZooKeeper's own transaction logs and snapshots:
 either server can open the other's data. Stop the other one first, because two
@@ -72,8 +72,11 @@ SIGINT or SIGTERM stops the server. A second signal ends it at once.`,
 	return cmd
 }
 
-// javaFlags returns the flags that zkServer.sh would pass to Java.
-func javaFlags() string { return os.Getenv("SERVER_JVMFLAGS") + " " + os.Getenv("JVMFLAGS") }
+// javaFlags returns the flags that zkServer.sh or Kafka's zookeeper-server-start.sh
+// would pass to Java. The last one of a name wins.
+func javaFlags() string {
+	return os.Getenv("KAFKA_OPTS") + " " + os.Getenv("SERVER_JVMFLAGS") + " " + os.Getenv("JVMFLAGS")
+}
 
 // listenConfig returns the configuration for --listen. It is meant for loopback, so all
 // four-letter words are enabled.

@@ -48,7 +48,7 @@ func manual() string {
 			ofTopics = append(ofTopics, code(k.Topic))
 		}
 	}
-	b.WriteString("\n### Refused keys\n\nAn empty value and Kafka's default are accepted.\n\n| key | refused by | reason |\n|---|---|---|\n")
+	b.WriteString("\n### Refused keys\n\nAn empty value and Kafka's default are accepted. So are the keys of TLS, SASL\nor an authorizer on a node that does not use them.\n\n| key | refused by | reason |\n|---|---|---|\n")
 	refusals := maps.Clone(refusals)
 	maps.Copy(refusals, securityRefusals)
 	for _, name := range slices.Sorted(maps.Keys(refusals)) {

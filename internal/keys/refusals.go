@@ -41,15 +41,17 @@ func hasZeroLimit(value string) bool {
 // Refused reports whether one of the parts must not start with this value, and why.
 // A key for one listener, listener.name.NAME[.MECHANISM].KEY, is treated like KEY.
 func Refused(name, value string, parts Parts) (Refusal, bool) {
-	if r, ok := misspelled(name); ok && r.By&parts != 0 {
-		return r, true
+	if parts&ZooKeeperClient != 0 && strings.EqualFold(value, "true") {
+		if meant := suggest(name); meant == "zookeeper.set.acl" || meant == "zookeeper.ssl.client.enable" {
+			return misspelling(ZooKeeperClient, meant), true
+		}
 	}
-	_, name = Split(name)
-	r, _ := refusalOf(name)
-	if r.By&parts == 0 || isNeutral(name, value) {
-		return Refusal{}, false
-	}
-	return r, r.only == nil || r.only(value)
+	_, key := Split(name)
+	return refusals[key], refusals[key].applies(key, value, parts)
+}
+
+func (r Refusal) applies(key, value string, parts Parts) bool {
+	return r.By&parts != 0 && !isNeutral(key, value) && (r.only == nil || r.only(value))
 }
 
 // isNeutral reports whether a key that could be refused is empty or has its default.

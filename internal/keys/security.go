@@ -52,28 +52,26 @@ func Secret(name string) bool {
 }
 
 // securityRefusals has the unsupported security features (spec/security.md §12).
+// They stop the start only of a node that would use them.
 // A name that ends in * stands for all other keys that begin like it.
 var securityRefusals = map[string]Refusal{
 	"authorizer.class.name": {Port, "only " + ACLAuthorizer + " is supported, and without an authorizer everybody may do everything",
 		"give that class, or use Kafka's brokers", except(ACLAuthorizer)},
-	"authorizer.zookeeper.*":  {Port, "ACLs are read through the session of zookeeper.connect", realBrokers, nil},
 	"principal.builder.class": {Port, noJava, "remove the key; ssl.principal.mapping.rules can rename certificates", nil},
+	"authorizer.zookeeper.*":  {Port, "ACLs are read through the session of zookeeper.connect", realBrokers, nil},
 	"sasl.server.callback.handler.class": {Port, noJava, "remove the key, and list the users in the JAAS entry or use SCRAM", except(
 		kafkaSecurity+"plain.internals.PlainServerCallbackHandler", kafkaSecurity+"oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler")},
 	"sasl.login.callback.handler.class": {Port, noJava, useJAAS,
 		except(kafkaSecurity + "oauthbearer.internals.unsecured.OAuthBearerUnsecuredLoginCallbackHandler")},
 	"sasl.client.callback.handler.class": {Port, noJava, useJAAS, nil},
 	"sasl.login.class":                   {Port, noJava, useJAAS, nil},
-	"sasl.login.*":                       {Port, "tokens are issued for each login, not fetched or refreshed", removeKey, nil},
-	"sasl.kerberos.*":                    {Port, "Kerberos is not supported", realBrokers, nil},
 	"sasl.oauthbearer.*":                 {Port, "only unsecured tokens are supported, for tests", "use SCRAM, or Kafka's brokers", nil},
-	"delegation.token.*":                 {Port, "delegation tokens are not supported", realBrokers, nil},
+	"delegation.token.master.key":        {Port, "delegation tokens are not supported", realBrokers, nil},
+	"delegation.token.secret.key":        {Port, "delegation tokens are not supported", realBrokers, nil},
 	"security.providers":                 {Port, noJava, removeKey, nil},
-	"ssl.allow.*":                        {Port, "stores cannot be changed at run time", removeKey, nil},
 	"ssl.engine.factory.class":           {Port, noJava, removeKey, except(kafkaSecurity + "ssl.DefaultSslEngineFactory")},
 	"ssl.keymanager.algorithm":           {Port, noJava, removeKey, nil},
 	"ssl.provider":                       {Port, noJava, removeKey, except("SunJSSE")},
-	"ssl.secure.random.implementation":   {Port, noJava, removeKey, nil},
 	"ssl.trustmanager.algorithm":         {Port, noJava, removeKey, nil},
 }
 
@@ -101,22 +99,33 @@ func securityRefusal(key string) (Refusal, bool) {
 	return Refusal{}, false
 }
 
-// misspelled returns a refusal if an unknown name is probably meant to be a security key.
-func misspelled(name string) (Refusal, bool) {
-	const reason = "this looks like a misspelled security key"
+// Unsupported reports whether a node that needs a key cannot honour it. Unlike Refused it covers
+// security features and misspelled names. key is the name as it was meant, without a prefix.
+func Unsupported(name, value string) (key string, r Refusal, ok bool) {
+	if key, spelling := misspelled(name); byName()[key].Security() {
+		return key, misspelling(Port, spelling), true
+	}
+	_, key = Split(name)
+	r, _ = refusalOf(key)
+	return key, r, r.applies(key, value, Port)
+}
+
+func misspelling(by Parts, spelling string) Refusal {
+	return Refusal{by, "this looks like a misspelled security key", "write " + spelling + ", or remove the key", nil}
+}
+
+// misspelled returns the key that an unknown name probably means, or "", and how to write it.
+func misspelled(name string) (meant, spelling string) {
 	prefix, key := Split(name)
 	if _, known := Find(key); known {
-		return Refusal{}, false
+		return "", ""
 	}
-	meant := suggest(key)
+	meant = suggest(key)
 	if _, afterMechanism, _ := strings.Cut(key, "."); meant == "" && prefix != "" {
 		meant = suggest(afterMechanism)
 	}
-	if byName()[meant].Security() {
-		return Refusal{Port, reason, "write " + meant + ", or remove the key", nil}, true
+	if _, key := Split(ListenerPrefix + name); meant == "" && strings.HasPrefix(name, "listen") {
+		return key, ListenerPrefix + "LISTENER." + key
 	}
-	if _, key := Split(ListenerPrefix + name); strings.HasPrefix(name, "listen") && byName()[key].Security() {
-		return Refusal{Port, reason, "write " + ListenerPrefix + "LISTENER." + key, nil}, true
-	}
-	return Refusal{}, false
+	return meant, meant
 }

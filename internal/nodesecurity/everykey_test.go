@@ -68,6 +68,8 @@ func TestEverySecurityKeyHasAnEffectOrIsRefused(t *testing.T) {
 		"listener.name.plaintext.", "listener.name.SASL_SSL.", "listener.name.typo."}
 	// This is independent of Key.Security, so that a key missing there is noticed.
 	aboutSecurity := regexp.MustCompile(`ssl|sasl|security|auth|principal|token|acl|super|policy\.class`)
+	// These only tune features that are refused, or Java's random numbers. A warning names them.
+	tuning := regexp.MustCompile(`^(sasl\.kerberos|sasl\.login\.(connect|read|refresh|retry)|delegation\.token\.(expiry|max)|ssl\.allow|ssl\.secure\.random)\.`)
 
 	ca := securetest.NewAuthority(t)
 	locked := lockedKeys(t, ca) + "control.plane.listener.name=SSL|controller.listener.names=SASL_SSL|sasl.mechanism.controller.protocol=PLAIN|" +
@@ -87,10 +89,17 @@ func TestEverySecurityKeyHasAnEffectOrIsRefused(t *testing.T) {
 				if strings.HasSuffix(value, ".pem") {
 					text = strings.TrimSuffix(locked, withPasswords)
 				}
+				if strings.HasPrefix(k.Name, "sasl.oauthbearer.") {
+					if _, err := Load(source(text + mechanismsKey + "=PLAIN,OAUTHBEARER|" + name + "=" + value)); !strings.HasPrefix(fmt.Sprint(err), name+": ") {
+						t.Errorf("%s=%s with OAUTHBEARER: %v", name, value, err)
+					}
+					continue
+				}
 				s, err := Load(source(text + name + "=" + value))
 				switch e, refused := errors.AsType[*Error](err); {
 				case refused && (e.Key != name || k.Secret() && strings.Contains(e.Error(), value)):
 					t.Errorf("%s=%s is refused with %v", name, value, err)
+				case tuning.MatchString(k.Name) && keys.Ignored(name, value, keys.Everything):
 				case !refused && effect(s, ca) == usual && !(slices.Contains(unread, name) && slices.Contains(s.Unused, name)):
 					t.Errorf("%s=%s has no effect and is not refused", name, value)
 				}

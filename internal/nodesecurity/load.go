@@ -43,7 +43,7 @@ type loader struct {
 func Load(src Source) (*Settings, error) {
 	l := &loader{Source: src, protocols: map[string]kafka.SecurityProtocol{}, read: map[string]bool{},
 		out: &Settings{servers: map[string]*wire.ServerSecurity{}, clients: map[string]*wire.ClientSecurity{}}}
-	for _, step := range []func() error{l.refuseUnsupported, l.readProtocols, l.loadAuthorizer, l.loadServers, l.loadClients, l.loadQuorum, l.checkUnread} {
+	for _, step := range []func() error{l.readProtocols, l.refuseUnsupported, l.loadAuthorizer, l.loadServers, l.loadClients, l.loadQuorum, l.checkUnread} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -89,7 +89,7 @@ func (l *loader) readProtocols() error {
 	switch {
 	case err != nil:
 		return refuse(interBrokerProtocolKey, "not a security protocol", "give "+protocolNames)
-	case name != "" && l.Keys[interBrokerProtocolKey] != "":
+	case name != "" && protocol != kafka.Plaintext:
 		return refuse(interBrokerProtocolKey, interBrokerNameKey+" is given too", "keep one of them")
 	case protocol != kafka.Plaintext && l.protocols[protocol.String()] != protocol:
 		return refuse(interBrokerProtocolKey, "the listener of this name has another protocol, or none",
@@ -107,11 +107,12 @@ func (s scope) requireProtocol() error {
 	return nil
 }
 
-// hasCredentials reports whether any key of TLS or SASL is set.
+// hasCredentials reports whether any supported key of TLS or SASL is set.
 func (l *loader) hasCredentials() bool {
 	return slices.ContainsFunc(l.sortedKeys(), func(name string) bool {
 		_, key := keys.Split(name)
-		return strings.HasPrefix(key, "ssl.") || strings.HasPrefix(key, "sasl.")
+		k, _ := keys.Find(key)
+		return k.By != 0 && (strings.HasPrefix(key, "ssl.") || strings.HasPrefix(key, "sasl."))
 	})
 }
 

@@ -102,7 +102,6 @@ func TestRefusals(t *testing.T) {
 		{"no such listener", "listeners=SSL", interBrokerProtocolKey, "no listener SASL_SSL"},
 		{"protocol mapped away", protocolMapKey + "=SASL_SSL:PLAINTEXT", interBrokerProtocolKey, "another protocol"},
 		{"mapped twice", protocolMapKey + "=SSL:SSL,ssl:PLAINTEXT", protocolMapKey, "two protocols"},
-		{"certificates without TLS", "listeners=PLAINTEXT|security.inter.broker.protocol|ssl.client.auth=required", clientAuthKey, "no listener uses TLS"},
 		{"misspelled key", "ssl.client.auht=required", "ssl.client.auht", "write ssl.client.auth"},
 		{"misspelled key of a mechanism", ofSASL + "plain.sasl.jaas.confg=s3cr3t", ofSASL + "plain.sasl.jaas.confg", "sasl.jaas.config"},
 		{"misspelled prefix", "listeners.name.ssl.ssl.client.auth=required", "listeners.name.ssl.ssl.client.auth", "listener.name."},
@@ -171,5 +170,20 @@ func TestEachConnectionHasItsListenersProtocol(t *testing.T) {
 	s = mustLoad(t, text+"|listeners|sasl.mechanism.inter.broker.protocol|sasl.kerberos.service.name=kafka|authorizer.class.name=X")
 	if s.Control().Protocol() != kafka.SSL || s.Authorizer() != nil {
 		t.Errorf("hidden: %v, %v", s.Control().Protocol(), s.Authorizer())
+	}
+}
+
+func TestKeysThatOpenNothingAreAccepted(t *testing.T) {
+	locked := lockedKeys(t, securetest.NewAuthority(t))
+	for _, text := range []string{
+		locked + "sasl.kerberos.service.name=kafka|" + ofSASL + "gssapi.sasl.jaas.config=Krb5LoginModule required;",
+		locked + "ssl.secure.random.implementation=SHA1PRNG|sasl.oauthbearer.expected.issuer=x",
+		"listeners=IN|" + protocolMapKey + "=IN:PLAINTEXT|inter.broker.listener.name=IN|security.inter.broker.protocol=PLAINTEXT",
+		"inter.broker.listener.name=IN|sasl.kerberos.service.name=kafka",
+	} {
+		mustLoad(t, text)
+	}
+	if s := mustLoad(t, "listeners=PLAINTEXT|ssl.client.auth=required"); !strings.Contains(fmt.Sprint(s.Warnings), "no listener uses TLS") {
+		t.Errorf("warnings: %q", s.Warnings)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/sasl"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 func (l *loader) warn(message string) {
@@ -13,18 +15,42 @@ func (l *loader) warn(message string) {
 	}
 }
 
-// refuseUnsupported refuses the keys that no listener can honour.
+// refuseUnsupported refuses the keys that the listeners would need and cannot honour.
 func (l *loader) refuseUnsupported() error {
-	if len(l.Listeners) == 0 {
-		return nil
+	for _, name := range l.sortedKeys() {
+		if key, r, ok := keys.Unsupported(name, l.Keys[name]); ok && l.needs(key) {
+			return refuse(name, r.Reason, r.Remedy)
+		}
 	}
-	return l.scope("").refuseUnsupportedOf(l.sortedKeys()...)
+	return nil
+}
+
+// needs reports whether Kafka would use a key, given without prefix, on one of the node's listeners.
+func (l *loader) needs(key string) bool {
+	begins := func(starts ...string) bool {
+		return slices.ContainsFunc(starts, func(start string) bool { return strings.HasPrefix(key, start) })
+	}
+	return slices.ContainsFunc(l.Listeners, func(name string) bool {
+		switch s := l.scope(name); {
+		case begins("ssl."):
+			return hasTLS(s.protocol())
+		case begins("sasl.oauthbearer."):
+			return hasSASL(s.protocol()) && slices.Contains(s.list(mechanismsKey), sasl.OAuthBearer)
+		case begins("sasl.", reauthKey, delayKey):
+			return hasSASL(s.protocol())
+		case begins("delegation.token.", "security.providers"):
+			return s.protocol() != kafka.Plaintext
+		case begins("authorizer.zookeeper.", "super.users", "allow.everyone."):
+			return l.Keys["authorizer.class.name"] != ""
+		}
+		return true
+	})
 }
 
 func (s scope) refuseUnsupportedOf(names ...string) error {
 	for _, key := range names {
 		name := s.name(key)
-		if r, refused := keys.Refused(name, s.Keys[name], keys.Port); refused {
+		if _, r, refused := keys.Unsupported(name, s.Keys[name]); refused {
 			return refuse(name, r.Reason, r.Remedy)
 		}
 	}
@@ -42,10 +68,10 @@ func (l *loader) checkUnread() error {
 		if l.read[name] || !relevant || k.By == 0 || value == "" || prefix == "" && strings.EqualFold(value, k.Default) {
 			continue
 		}
-		if name == clientAuthKey && len(l.Listeners) > 0 && !slices.ContainsFunc(l.Listeners, func(n string) bool { return hasTLS(l.scope(n).protocol()) }) {
-			return refuse(name, "no listener uses TLS, so no client would be asked for a certificate", "give a listener the protocol SSL, or remove the key")
+		if key == clientAuthKey && len(l.Listeners) > 0 && !l.needs(key) {
+			l.warn("no listener uses TLS, so no client is asked for a certificate despite " + name)
 		}
-		if prefix != "" && len(l.Listeners) > 0 {
+		if prefix != "" && l.needs(key) {
 			if reason, remedy := l.misplaced(prefix, key); reason != "" {
 				return refuse(name, reason, remedy)
 			}
@@ -79,7 +105,7 @@ func (l *loader) misplaced(prefix, key string) (reason, remedy string) {
 		return "the listener's protocol is " + protocol.String() + ", which does not use this key", "change the protocol in " + protocolMapKey + ", or remove the key"
 	case mechanism != "" && !ofMechanism:
 		return "this key cannot be set for one mechanism", "write " + s.own(key)
-	case mechanism != "" && loginModules[mechanism] == "":
+	case mechanism != "" && mechanism != "GSSAPI" && loginModules[mechanism] == "":
 		return "the mechanism " + mechanism + " is not supported", "correct the name, or remove the key"
 	}
 	return "", ""

@@ -71,7 +71,6 @@ func (s settings) refuseUnsupported() error {
 		{"provider", "SunJSSE", java},
 		{"keymanager.algorithm", "SunX509", java},
 		{"trustmanager.algorithm", "PKIX", java},
-		{"secure.random.implementation", "", java},
 		{"crl.enable", "false", revocation},
 		{"ocsp.enable", "false", revocation},
 	} {
