@@ -67,3 +67,11 @@ func TestSections(t *testing.T) {
 		}
 	}
 }
+
+func TestCommentEndsAtAnyLineBreak(t *testing.T) {
+	for _, eol := range []string{"\n", "\r\n", "\r"} {
+		if file, err := ParseFile("// comment" + eol + "Client { A required; }; // last"); err != nil || file["Client"] == nil {
+			t.Errorf("%q: %v, %v", eol, file, err)
+		}
+	}
+}

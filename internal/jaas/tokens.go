@@ -30,7 +30,7 @@ func split(text, quotes string) ([]token, error) {
 		switch c := text[0]; {
 		case c <= ' ':
 		case strings.HasPrefix(text, "//"):
-			_, rest, _ = strings.Cut(text, "\n")
+			rest = strings.TrimLeftFunc(text, func(r rune) bool { return r != '\n' && r != '\r' })
 		case strings.HasPrefix(text, "/*"):
 			_, rest, closed = strings.Cut(text[2:], "*/")
 		case strings.IndexByte("{}=;", c) >= 0:
