@@ -94,12 +94,15 @@ onapache() {
   return "$code"
 }
 
-# background starts a command in a process group of its own. It stays in this
-# session, since Linux compares priorities only within one.
+# background starts a command or function in a process group of its own. It stays in
+# this session, since Linux compares priorities only within one.
 declare -A groups
 background() { # NAME NICENESS COMMAND...
   set -m
-  nice -n "$2" "${@:3}" </dev/null >"$out/$1.log" 2>&1 &
+  (
+    renice -n "$2" -p "$BASHPID" >/dev/null 2>&1
+    "${@:3}"
+  ) </dev/null >"$out/$1.log" 2>&1 &
   groups[$1]=$!
   set +m
   trap 'kill -- "${groups[@]/#/-}" 2>/dev/null' EXIT
@@ -130,13 +133,17 @@ TEXT
   step "judges that ran beside them" collect beside
   background lint 19 scripts/lint.sh
   # Its simulations have one goroutine and its processes are not built for the detector, which costs them minutes.
-  step "crash points" gotest crash.log -vet=off -count=1 -timeout 15m ./internal/crash
+  local simulated='^Test(EveryWrite|Shuffled|TwoDeaths)$'
+  step "crash points" gotest crash.log -vet=off -count=1 -timeout 15m -skip "$simulated" ./internal/crash
+  background simulated 19 gotest crash-simulated.log -vet=off -count=1 -timeout 60m -run "$simulated" ./internal/crash
   step "tests on Apache ZooKeeper" onapache
   background fuzz-build 19 scripts/fuzz.sh build
   step "process tests" gotest real.log -vet=off -count=1 -timeout 20m ./internal/realtests
   step "migration to KRaft" gotest migration.log -vet=off -count=1 -timeout 20m ./internal/realtests/migration
+  step "secured clusters" gotest locked.log -vet=off -count=1 -timeout 15m -p 1 ./internal/realtests/locked...
   step "container tests" inmodule internal/containertests containers.log -vet=off -count=1 -timeout 10m
   step compose composed
+  step "simulated crash points" collect simulated
   step lint collect lint
   step "fuzz targets built" collect fuzz-build
   step "tests of the judges" raced inmodule conformance conformance.log -race -vet=off -count=1
