@@ -65,6 +65,8 @@ func TestClients(t *testing.T) {
 		t.Skip("-short: starts a JVM and many brokers")
 	}
 	java := startJava(t) // also runs Kafka's tools
+	// This runs first and alone, so that the JVM loads its classes before it competes for the CPU.
+	t.Run("dev --secure", func(t *testing.T) { tryDevFiles(t, java) })
 	zookeeper := real.ZooKeeper(t, real.WithTick(6*time.Second), real.WithKey("maxClientCnxns", "0")).Addr()
 	table := scenarios(t)
 	// The subtests mostly wait, so more of them run at once than t.Parallel would allow.
@@ -76,7 +78,6 @@ func TestClients(t *testing.T) {
 	} {
 		clients.Go(func() { t.Run(c.name, func(t *testing.T) { c.playAll(t, zookeeper, table, java) }) })
 	}
-	clients.Go(func() { t.Run("dev --secure", func(t *testing.T) { tryDevFiles(t, java) }) })
 	clients.Wait()
 }
 
