@@ -23,6 +23,7 @@ var ErrNoParent = errors.New("does not exist")
 
 // Feed is one broker's position in the notifications. The zero value is ready.
 type Feed struct {
+	parent  int64         // the zxid that created the parent
 	next    int64         // the lowest sequence number not handled yet
 	handled []handledNode // not removed yet, oldest first
 }
@@ -89,8 +90,11 @@ func (f *Feed) list(ctx context.Context, z znodes.ReadWriter, prefix string) (re
 		return nil, 0, fmt.Errorf("list %s: %w", parent, err)
 	}
 	if nodes[0].Code == zkpaths.NoNode {
-		*f = Feed{} // a new parent counts from 0 again
+		*f = Feed{}
 		return nil, 0, fmt.Errorf("%s %w", parent, ErrNoParent)
+	}
+	if created := nodes[0].Stat.Czxid; nodes[0].Code == zkpaths.OK && created != f.parent {
+		*f = Feed{parent: created} // a new parent counts from 0 again
 	}
 	next = f.next
 	var paths []string
