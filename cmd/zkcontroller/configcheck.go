@@ -16,7 +16,7 @@ import (
 func checkValues(c *config.Config, parts keys.Parts) error {
 	for _, name := range c.GivenKeys() {
 		k, _ := keys.Find(name)
-		if k.By&parts == 0 || isUnusedZooKeeperTLS(c, name) || k.Security() { // loadSecurity checks those that a node needs
+		if k.By&parts == 0 && !readWithAuthorizer(c, parts, name) || isUnusedZooKeeperTLS(c, name) || k.Security() { // loadSecurity checks those that a node needs
 			continue
 		}
 		if err := c.Unresolved(name); err != nil {
@@ -28,6 +28,16 @@ func checkValues(c *config.Config, parts keys.Parts) error {
 		}
 	}
 	return nil
+}
+
+// readWithAuthorizer reports whether run reads a key of brokers because it has an authorizer,
+// and so may have to answer for missing topics itself.
+func readWithAuthorizer(c *config.Config, parts keys.Parts, name string) bool {
+	switch name {
+	case "auto.create.topics.enable", "offsets.topic.num.partitions", "offsets.topic.replication.factor", "offsets.topic.segment.bytes":
+		return parts&keys.Run != 0 && len(c.Listeners) > 0 && c.Lookup("authorizer.class.name").Value != ""
+	}
+	return false
 }
 
 // checkHonoured rejects storage and security settings that the parts would otherwise ignore.
@@ -145,7 +155,7 @@ func ignoredKeys(c *config.Config, parts keys.Parts) []string {
 			return false
 		}
 		// ZKC_ZOOKEEPER is exported for the tools, also in the shell that starts dev.
-		return !keys.Ignored(name, s.Value, parts) || s.Origin == "environment ZKC_ZOOKEEPER"
+		return !keys.Ignored(name, s.Value, parts) || readWithAuthorizer(c, parts, name) || s.Origin == "environment ZKC_ZOOKEEPER"
 	})
 	return append(names, unknownVariables()...)
 }

@@ -150,3 +150,17 @@ func TestL100EverySecretKeyIsHidden(t *testing.T) {
 		}
 	}
 }
+
+func TestControllerWithAnAuthorizerReadsTopicKeys(t *testing.T) {
+	const plain = "broker.id=1 listeners=PLAINTEXT://127.0.0.1:0 auto.create.topics.enable=false "
+	const authorizing = plain + "authorizer.class.name=" + keys.ACLAuthorizer
+	for settings, ignored := range map[string]bool{plain: true, authorizing: false} {
+		log, err := logUntilElected(t, settings+" offsets.topic.num.partitions=3", "run", emptyZooKeeper(t))
+		if err != nil || strings.Contains(log, "no effect") != ignored {
+			t.Errorf("%s: %v\n%s", settings, err, log)
+		}
+	}
+	if _, err := logUntilElected(t, authorizing+" offsets.topic.num.partitions=many", "run", emptyZooKeeper(t)); exitCode(err) != 2 {
+		t.Errorf("an invalid value: %v", err)
+	}
+}
