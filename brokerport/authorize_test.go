@@ -143,8 +143,8 @@ func TestAllowEveryone(t *testing.T) {
 
 func TestL080NoAuthorizer(t *testing.T) {
 	c := door{addr: start(t, brokerOptions{id: 1}).addr()}.as(t, "")
-	for _, key := range []kmsg.Key{kmsg.DescribeACLs, kmsg.CreateACLs, kmsg.DeleteACLs} {
-		c.expect(sample(key, 3), "54 No Authorizer is configured on the broker", "ErrorMessage")
+	for key, end := range map[kmsg.Key]string{kmsg.DescribeACLs: " on the broker", kmsg.CreateACLs: ".", kmsg.DeleteACLs: "."} {
+		c.expect(sample(key, 3), "54 No Authorizer is configured"+end, "ErrorMessage")
 	}
 }
 

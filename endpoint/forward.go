@@ -42,6 +42,8 @@ func (e *Endpoint) pass(ctx context.Context, p relayedRequest) (kmsg.Response, e
 		return resp, nil
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
+	case errors.Is(err, errUnchecked) && !p.optional:
+		return refuseUnchecked(p.req), nil
 	case errors.Is(err, errOutcomeUnknown):
 		// The client must check whether it was applied. Kafka also closes the connection when it cannot answer.
 		return nil, err

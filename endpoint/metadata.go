@@ -51,7 +51,8 @@ func (n nodes) controller(c events.Cluster) int32 {
 }
 
 func (e *Endpoint) metadata(ctx context.Context, req *kmsg.MetadataRequest) (kmsg.Response, error) {
-	if e.auto == nil || req.Version >= 4 && !req.AllowAutoTopicCreation {
+	leftToBrokers := e.relay != nil && e.authorizer != nil // e.auto then only selects the error for a missing topic
+	if e.auto == nil || leftToBrokers || req.Version >= 4 && !req.AllowAutoTopicCreation {
 		return AnswerMetadata(ctx, req, e.listener, e.look)
 	}
 	return AnswerMetadata(ctx, req, e.listener, func(ctx context.Context, refs []events.TopicRef, all bool) (events.Cluster, error) {

@@ -99,7 +99,7 @@ func (r *relay) ask(ctx context.Context, brokers []kafka.Broker, p relayedReques
 		switch {
 		case why == nil:
 			return resp, nil
-		case p.optional:
+		case p.optional || errors.Is(why, errUnchecked):
 			return nil, why
 		case errors.Is(why, errNotServed):
 			translators = append(translators, b)

@@ -28,6 +28,16 @@ func (r *relay) requireNoAuthorizer(ctx context.Context, conn *wire.Conn) error 
 	return errUnchecked
 }
 
+// refuseUnchecked answers a request that a broker would have checked against its ACLs. It returns
+// nil for those that clients need to find the brokers.
+func refuseUnchecked(req kmsg.Request) kmsg.Response {
+	switch req.(type) {
+	case *kmsg.MetadataRequest, *kmsg.DescribeClusterRequest, *kmsg.FindCoordinatorRequest:
+		return nil
+	}
+	return refusal.All(req, refusal.Row(kafka.ClusterAuthorizationFailed, "the controller cannot check ACLs; give it the brokers' authorizer.class.name"))
+}
+
 // readdress replaces the addresses in a broker's response by those of the client's listener. It
 // removes the nodes that are not known to have that listener.
 func (n nodes) readdress(resp kmsg.Response) {

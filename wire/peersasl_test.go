@@ -119,6 +119,7 @@ func TestSASLMessages(t *testing.T) {
 		{"L-004 no user", sasl.Plain, "\x00\x00alice-pw", "Authentication failed: username not specified"},
 		{"L-005 other id", sasl.Plain, "bob" + alice, "Authentication failed: Client requested an authorization id that is different from username"},
 		{"L-006 two parts", sasl.Plain, alice[1:], "Invalid SASL/PLAIN response: expected 3 tokens, got 2"},
+		{"L-009 first step", sasl.SCRAMSHA256, "n,,n=eve,r=abc", wrongSCRAM},
 		{"L-014 delegation token", sasl.SCRAMSHA256, "n,,n=carol,r=abc,tokenauth=true", wrongSCRAM},
 		{"L-015 channel binding", sasl.SCRAMSHA256, "y,,n=carol,r=abc", wrongSCRAM},
 	} {
@@ -146,6 +147,7 @@ func TestSASLMessages(t *testing.T) {
 
 func TestSASLOrder(t *testing.T) {
 	versions := &kmsg.ApiVersionsRequest{}
+	talk(t, "L-007 not enabled", withSASL(0), func(d dialogue) { d.refused(choose(sasl.SCRAMSHA512), "33 "+mechanisms) })
 	talk(t, "L-008 lower case", withSASL(0), func(d dialogue) { d.refused(choose("plain"), "33 "+mechanisms) })
 	talk(t, "L-019 no handshake", withSASL(0), func(d dialogue) {
 		d.say(versions, "0")

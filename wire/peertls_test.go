@@ -90,12 +90,13 @@ func TestClientCertificates(t *testing.T) {
 		{"SASL names the user", both(tls.RequireAndVerifyClientCert), ClientSecurity{TLS: named.TLS, SASL: bob}, "as <User:bob>", "", ""},
 		{"no substitute for SASL", both(tls.RequireAndVerifyClientCert), named, "error", "", "security.protocol to SASL_SSL"},
 	})
-	t.Run("L-034 alert", func(t *testing.T) {
+	t.Run("L-034 L-035 alerts", func(t *testing.T) {
 		s := required("DEFAULT")
 		s.FailureDelay = time.Hour // so that no close races with the alert
 		l := lock(t, loopback(), s)
 		contains(t, l.ask(&none), "requires a client certificate")
 		contains(t, l.askWithFranz(&none), "certificate required")
+		contains(t, l.askWithFranz(&ClientSecurity{TLS: ca.Config(ca.Issue(t, "old", securetest.Expired))}), "expired certificate")
 	})
 	mapped := &ClientSecurity{TLS: named.TLS, Rules: required(rule).Rules}
 	for s, want := range map[*ClientSecurity]string{nil: anonymous, &none: anonymous, &named: subject, mapped: "User:alice", {SASL: bob}: "User:bob"} {

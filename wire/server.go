@@ -46,6 +46,7 @@ type ServerOptions struct {
 	EnvelopePrincipals bool
 
 	// Security is what clients must prove before the handler gets a request; nil means PLAINTEXT.
+	// It adds all versions of the SASL requests to a Table without SaslHandshake.
 	Security *ServerSecurity
 
 	MaxFrame int // bytes of one request, default 100 MiB; only Produce and control requests may exceed 16 MiB
@@ -114,14 +115,14 @@ type Server struct {
 func Serve(ln net.Listener, h Handler, o ServerOptions) *Server {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Server{o: o.withDefaults(), handler: h, ln: ln, cancel: cancel, conns: map[net.Conn]struct{}{}, table: map[int16]kafka.VersionRange{}}
-	if o.Security != nil {
-		s.table[keySASLHandshake] = kafka.VersionRange{Max: 1}
-		s.table[keySASLAuthenticate] = kafka.VersionRange{Max: maxSASLAuthenticate}
-	}
 	for _, v := range o.Table {
 		if v.Max = min(v.Max, newest(v.Key)); v.Min <= v.Max {
 			s.table[v.Key] = v.VersionRange
 		}
+	}
+	if _, listed := s.table[keySASLHandshake]; o.Security != nil && !listed {
+		s.table[keySASLHandshake] = kafka.VersionRange{Max: 1}
+		s.table[keySASLAuthenticate] = kafka.VersionRange{Max: maxSASLAuthenticate}
 	}
 	if o.OpenEnvelopes {
 		s.table[keyEnvelope] = kafka.VersionRange{}

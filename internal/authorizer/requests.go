@@ -18,7 +18,11 @@ var errInvalidFilter = refusal.New(kafka.InvalidRequest, "the filter has an unkn
 // If a is nil, the answer is SECURITY_DISABLED.
 func (a *Authorizer) Answer(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	if a == nil {
-		return refusal.ACLs(req, refusal.NoAuthorizer), nil
+		why := refusal.NoAuthorizer
+		if kmsg.Key(req.Key()) != kmsg.DescribeACLs {
+			why.Message = "No Authorizer is configured."
+		}
+		return refusal.ACLs(req, why), nil
 	}
 	switch req := req.(type) {
 	case *kmsg.DescribeACLsRequest:

@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -168,4 +171,60 @@ func TestUnreadableUsersStopTheStart(t *testing.T) {
 	if e, ok := errors.AsType[*Error](err); !ok || e.Kind != Refused || !errors.Is(err, accounts.ErrNoAuth) {
 		t.Errorf("got %v", err)
 	}
+}
+
+func TestUsersAreFollowedBelowANewParent(t *testing.T) {
+	r := newSecuredRig(t)
+	s := r.session()
+	users := accounts.NewCredentials(s, func(err error) { t.Error(err) })
+	announce := func() {
+		r.write(zkpaths.CreateSequential, zkpaths.ConfigChangePrefix, `{"version":2,"entity_path":"users/carol"}`)
+		r.check(users.Sync(r.ctx))
+	}
+	r.write(zkpaths.Create, "/config/users/carol", carol)
+	announce()
+	for _, path := range []string{zkpaths.ConfigChangePrefix + "0000000000", zkpaths.ConfigChanges, "/config/users/carol"} {
+		r.write(zkpaths.Delete, path, "")
+	}
+	announce()
+	if users.Lookup(sasl.SCRAMSHA256, "carol") != "" {
+		t.Error("a deleted user can still log in")
+	}
+}
+
+func TestClientsInMemoryComeFromLoopback(t *testing.T) {
+	r := newSecuredRig(t)
+	r.write(zkpaths.Create, "/kafka-acl/Topic/t", strings.Replace(aliceReads, "*", "127.0.0.1", 1))
+	if r.metadata(r.controller(900, r.settings("node", nil), 0), "alice", "t").Topics[0].ErrorCode == topicDenied {
+		t.Error("an ACL for 127.0.0.1 does not apply")
+	}
+}
+
+func TestNodeWithoutTheClustersAuthorizerWarns(t *testing.T) {
+	warnings := func(r *securedRig, want int) {
+		r.Helper()
+		if got := r.lines("ignores the cluster's ACLs", "authorizer.class.name"); len(got) != want {
+			r.Errorf("want %d warnings: %q", want, got)
+		}
+	}
+	t.Run("at the start", func(t *testing.T) {
+		r := newSecuredRig(t)
+		r.controller(900, r.settings("node", nil), 0)
+		must(NewController(r.ctx, ControllerOptions{Rules: Defaults(901, version(t, "2.4")), ZooKeeper: r.store, Network: r.net, Log: r.log}, nil)).Close() // hidden
+		warnings(r, 0)
+		r.controller(902, nil, 0)
+		warnings(r, 1)
+		must(NewBrokers(r.ctx, BrokersOptions{Brokers: []BrokerOptions{r.plan(1), r.plan(2)}, ZooKeeper: r.store, Network: r.net, Log: r.log}, nil)).Close()
+		warnings(r, 2)
+	})
+	t.Run("brokers start later", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			r := newSecuredRig(t)
+			r.controller(900, nil, 0)
+			warnings(r, 0)
+			r.write(zkpaths.Create, "/kafka-acl/Topic/t", aliceReads)
+			time.Sleep(3 * time.Minute)
+			warnings(r, 1)
+		})
+	})
 }

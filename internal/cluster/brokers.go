@@ -119,6 +119,9 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 			return nil, fmt.Errorf("broker %d: %w", p.Broker.ID, err)
 		}
 	}
+	if o.access.authorizer == nil && o.handover == nil && len(b.running) > 0 { // a Cluster may run on a copy of any tree
+		reportIgnoredACLs(ctx, b.running[0], o.Log)
+	}
 	shown := Shown{Brokers: b.host, Fault: b.Fault, Events: o.ring, KRaft: o.kraft}
 	if all := b.processes(); len(all) > 0 {
 		shown.Controller = &Vitals{all}

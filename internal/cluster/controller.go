@@ -88,6 +88,9 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 		c.Close()
 		return nil, err
 	}
+	if len(o.Listeners) > 0 && c.o.access.authorizer == nil {
+		c.ends = append(c.ends, c.watchIgnoredACLs(ctx))
+	}
 	c.advertised = bound.advertised
 	for _, l := range bound.take() {
 		options := c.endpointOptions(l.name)

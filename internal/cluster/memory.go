@@ -10,6 +10,9 @@ import (
 	"sync/atomic"
 )
 
+// memoryClient is the address of every client, so that ACLs for a host apply as on loopback.
+const memoryClient = "127.0.0.1:0"
+
 // Memory is a network of net.Pipe connections. It works inside a testing/synctest bubble.
 type Memory struct {
 	mu    sync.Mutex
@@ -66,8 +69,8 @@ func (m *Memory) Dial(ctx context.Context, _, address string) (net.Conn, error) 
 	client, server := pipe()
 	at := l.address
 	select {
-	case l.incoming <- memoryConn{server, at, "client"}:
-		return memoryConn{client, "client", at}, nil
+	case l.incoming <- memoryConn{server, at, memoryClient}:
+		return memoryConn{client, memoryClient, at}, nil
 	case <-l.shut:
 	case <-ctx.Done():
 		refused.Err = ctx.Err()

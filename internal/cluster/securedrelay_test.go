@@ -94,3 +94,30 @@ func TestControllerWithOnlyClusterAction(t *testing.T) {
 	r.ask(at, "admin", autoCreate("t"))
 	r.roundTrip(at, "modest")
 }
+
+func TestControllerWithoutTheBrokersAuthorizerDoesNotAnswerForThem(t *testing.T) {
+	r := newSecuredRig(t)
+	r.broker(1, r.settings("node", nil))
+	at := r.controller(900, r.settings("node", noAuthorizer), 1)
+	req := &kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker}}}
+	r.until("a broker has answered the controller", func() bool {
+		row := r.ask(at, "alice", req).(*kmsg.AlterConfigsResponse).Resources[0]
+		answered := len(r.lines("does not pass requests on")) > 0
+		if answered && (row.ErrorCode != int16(kafka.ClusterAuthorizationFailed) || !strings.Contains(*row.ErrorMessage, "authorizer.class.name")) {
+			t.Errorf("alice's change got error %d", row.ErrorCode)
+		}
+		return answered
+	})
+}
+
+func TestMissingTopicOnTheControllersPort(t *testing.T) {
+	r := newSecuredRig(t)
+	r.write(zkpaths.Create, "/kafka-acl/Topic/new", aliceReads)
+	at := r.controller(900, r.settings("node", nil), 0)
+	// Creation is left to brokers, even while none answers. An attempt here would fail for lack of replicas.
+	for user, want := range map[string]kafka.ErrorCode{"alice": kafka.TopicAuthorizationFailed, "admin": kafka.UnknownTopicOrPartition} {
+		if got := kafka.ErrorCode(r.ask(at, user, autoCreate("new")).(*kmsg.MetadataResponse).Topics[0].ErrorCode); got != want {
+			t.Errorf("%s got %v, want %v", user, got, want)
+		}
+	}
+}

@@ -23,6 +23,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -191,7 +192,7 @@ func setPassword(user, password string) *kmsg.AlterUserSCRAMCredentialsRequest {
 }
 
 func (r *securedRig) session() *zkstore.Session {
-	s, err := zkstore.Dial(r.ctx, r.store, nil)
+	s, err := zkstore.Dial(r.ctx, r.store, func(zkpaths.Notice) {})
 	r.check(err)
 	r.Cleanup(func() { closeSession(s, r.log) })
 	return s

@@ -8,7 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/zkcontroller/zkcontroller/endpoint"
+	"github.com/zkcontroller/zkcontroller/internal/apiversions"
 	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/sasl"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -80,6 +83,17 @@ func listenerNames(all ...BrokerOptions) (names []string) {
 func trustsEnvelopes(s *nodesecurity.Settings, listener string) bool {
 	return (s.Authorizer() != nil || s.Server(listener) != nil) &&
 		(strings.EqualFold(listener, s.InterBrokerListener) || strings.EqualFold(listener, s.ControlListener))
+}
+
+// saslVersions returns the SASL requests that a release of Kafka serves.
+func saslVersions(release kafka.ProtocolVersion) (table []wire.APIVersion) {
+	served := apiversions.Of(release)
+	for _, key := range []int16{int16(kmsg.SASLHandshake), int16(kmsg.SASLAuthenticate)} {
+		if newest, ok := served.LookupMaxKeyVersion(key); ok {
+			table = append(table, wire.APIVersion{Key: key, VersionRange: kafka.VersionRange{Max: newest}})
+		}
+	}
+	return table
 }
 
 func isSCRAM(m sasl.Mechanism) bool { return m.Name == sasl.SCRAMSHA256 || m.Name == sasl.SCRAMSHA512 }

@@ -238,3 +238,26 @@ func TestBufferedPipe(t *testing.T) {
 		}
 	})
 }
+
+func TestBrokersOfferTheSASLVersionsOfTheirRelease(t *testing.T) {
+	// The newest versions of SaslHandshake and SaslAuthenticate.
+	for release, want := range map[string][]int16{"0.10.2": {0}, "1.1": {1, 0}, "2.4": {1, 1}, "3.9": {1, 2}} {
+		t.Run(release, func(t *testing.T) {
+			r := newSecuredRig(t)
+			p := r.plan(1)
+			p.Broker.Version, p.Broker.Release = version(t, release), version(t, release)
+			b := must(NewBrokers(r.ctx, BrokersOptions{Brokers: []BrokerOptions{p}, ZooKeeper: r.store, Security: r.settings("node", nil), Network: r.net}, nil))
+			at := address(b.Advertised()[0][0])
+			run(t, b.Run)
+			var got []int16
+			for _, api := range r.ask(at, "alice", &kmsg.ApiVersionsRequest{}).(*kmsg.ApiVersionsResponse).ApiKeys {
+				if key := kmsg.Key(api.ApiKey); key == kmsg.SASLHandshake || key == kmsg.SASLAuthenticate {
+					got = append(got, api.MaxVersion)
+				}
+			}
+			if !slices.Equal(got, want) {
+				t.Errorf("got %v, want %v", got, want)
+			}
+		})
+	}
+}
