@@ -28,7 +28,8 @@ type clusterReader interface {
 	brokers(ctx context.Context) ([]reassign.BrokerRack, error)
 	// list returns all topics by name; only Name and Deleting are sure to be set.
 	list(ctx context.Context) ([]topicView, error)
-	// describe returns those of the named topics that exist, or all topics.
+	// describe returns those of the named topics that exist, or all topics. If ACLs hide a
+	// named topic, it returns the topics together with an error that satisfies notAuthorized.
 	describe(ctx context.Context, names []string, all bool) ([]topicView, error)
 	// addDetails adds configurations and moves, where describe left them out.
 	addDetails(ctx context.Context, topics []topicView) error

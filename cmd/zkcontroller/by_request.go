@@ -155,6 +155,7 @@ func (a byRequest) describe(ctx context.Context, names []string, all bool) ([]to
 		return nil, err
 	}
 	var topics []topicView
+	var denied error
 	for _, row := range resp.Topics {
 		if kafka.ErrorCode(row.ErrorCode) == kafka.UnknownTopicOrPartition || row.Topic == nil {
 			continue
@@ -164,8 +165,9 @@ func (a byRequest) describe(ctx context.Context, names []string, all bool) ([]to
 			t.ID = id.String()
 		}
 		if err := answerError(resp, row.ErrorCode, nil); notAuthorized(err) {
-			return nil, fmt.Errorf("topic %s: %w", t.Name, err)
-		} else if err != nil {
+			denied = cmp.Or(denied, fmt.Errorf("topic %s: %w", t.Name, err))
+		}
+		if err := responseError(row.ErrorCode, nil); err != nil {
 			t.Error = err.Error()
 		}
 		for _, p := range row.Partitions {
@@ -176,7 +178,7 @@ func (a byRequest) describe(ctx context.Context, names []string, all bool) ([]to
 		topics = append(topics, t)
 	}
 	slices.SortFunc(topics, func(a, b topicView) int { return strings.Compare(a.Name, b.Name) })
-	return topics, nil
+	return topics, denied
 }
 
 // addDetails adds as much as it can, also when it returns an error.

@@ -36,7 +36,7 @@ func answerError(resp kmsg.Response, code int16, message *string) error {
 	if e == kafka.ClusterAuthorizationFailed {
 		resource = "cluster"
 	}
-	return refused("not authorized (%w); the user needs an ACL that allows %s on the %s", e, neededOperation[kmsg.Key(resp.Key())], resource)
+	return fmt.Errorf("not authorized (%w); the user needs an ACL that allows %s on the %s", e, neededOperation[kmsg.Key(resp.Key())], resource)
 }
 
 // hiddenTopics returns an error that satisfies notAuthorized if ACLs keep topics out of

@@ -102,7 +102,7 @@ func (a byRequest) one(ctx context.Context, name string) (topicView, error) {
 		return topicView{}, errors.New(why)
 	}
 	topics, err := a.describe(ctx, []string{name}, false)
-	if len(topics) == 0 {
+	if err != nil || len(topics) == 0 {
 		return topicView{}, cmp.Or(err, errTopicMissing)
 	}
 	return topics[0], nil

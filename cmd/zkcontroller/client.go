@@ -48,31 +48,33 @@ func warnOfUnusedCommandConfig(cmd *cobra.Command) {
 type brokerClient struct {
 	*kgo.Client
 	settings clientconfig.Config
+	seed     string // the first bootstrap server
 }
 
 // kafkaClient returns a client that finds the controller and retries when it moves.
 func kafkaClient(servers string, timeout time.Duration, settings clientconfig.Config) (brokerClient, error) {
 	options := append([]kgo.Opt{kgo.ClientID("zkcontroller"), kgo.RetryTimeout(timeout)}, settings.Options(min(timeout, 5*time.Second))...)
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(servers, ",")...))...)
+	seeds := strings.Split(servers, ",")
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(seeds...))...)
 	if err != nil {
 		return brokerClient{}, usageError("--bootstrap-server %s: %w", servers, err)
 	}
-	return brokerClient{client, settings}, nil
+	return brokerClient{client, settings, seeds[0]}, nil
 }
 
 func (c brokerClient) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	resp, err := c.Client.Request(ctx, req)
-	return resp, c.explain(req, err)
+	return resp, c.explain(ctx, req, err)
 }
 
 func (c brokerClient) Broker(id int) requester { return oneBroker{c, id} }
 
 // explain gives err the exit code 4 if either side refused the other, and otherwise 3.
-func (c brokerClient) explain(req kmsg.Request, err error) error {
+func (c brokerClient) explain(ctx context.Context, req kmsg.Request, err error) error {
 	if err == nil {
 		return nil
 	}
-	switch e := c.settings.Explain(err); {
+	switch e := c.settings.Diagnose(ctx, c.seed, err); {
 	case e == nil:
 		return withCode(3, fmt.Errorf("ask the brokers (%s): %w", kmsg.NameForKey(req.Key()), err))
 	case e.Closed:
@@ -89,5 +91,5 @@ type oneBroker struct {
 
 func (b oneBroker) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	resp, err := b.client.Client.Broker(b.id).Request(ctx, req)
-	return resp, b.client.explain(req, err)
+	return resp, b.client.explain(ctx, req, err)
 }

@@ -96,7 +96,7 @@ func TestDevSecureFiles(t *testing.T) {
 	for _, file := range []string{"admin.properties", "alice.properties", "alice-plain.properties", "alice-tls.properties", "alice-oauth.properties", "alice.librdkafka"} {
 		d.tool("topics list --command-config DIR/"+file, 0, "pay\n")
 	}
-	d.tool("topics create --topic t --command-config DIR/nobody.properties", 4, "not authorized")
+	d.tool("topics create --topic t --command-config DIR/nobody.properties", 1, "not authorized")
 	forOldJava := securedNodes{T: t}.file(string(d.read("alice.properties")),
 		"ssl.truststore.type=PKCS12", "ssl.truststore.password=changeit", "ssl.truststore.location="+d.dir+"/truststore.p12")
 	d.tool("topics list --command-config "+forOldJava, 0, "pay\n")
@@ -151,7 +151,7 @@ func TestDevSecureRunsACommand(t *testing.T) {
 }
 
 func TestDevSecureRestarts(t *testing.T) {
-	const asAlice = "topics describe --topic old --command-config DIR/alice.properties"
+	const asAlice = "topics delete --dry-run --topic old --command-config DIR/alice.properties"
 	data := "--data-dir=" + t.TempDir()
 	printedBy(t, "dev", "--brokers=1", data, "--topic=old", "--", "true")
 
@@ -177,7 +177,7 @@ func TestDevSecureRestarts(t *testing.T) {
 	d.check(err)
 	d.check(os.WriteFile(filepath.Join(d.dir, "ca-key.pem"), []byte(certs.PEM(expired)), 0o600))
 	d = startSecureDev(t, data)
-	d.tool(asAlice, 4, "not authorized") // the ACL stays deleted
+	d.tool(asAlice, 1, "not authorized") // the ACL stays deleted
 	d.check(d.stop())
 
 	for _, file := range []string{"ca-key.pem", "passwords.json"} {

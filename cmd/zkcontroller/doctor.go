@@ -37,8 +37,8 @@ func doctorCommand() *cobra.Command {
 		Use: "doctor", Short: "Say what is wrong with a cluster, why, and what to type", Args: cobra.NoArgs, RunE: e.run,
 		Long: `Say what is wrong with a cluster, why, and what to type. It never writes.
 The exit code is 1 for findings at or above --fail-on, 3 if ZooKeeper does not
-answer or has no cluster, 4 if TLS or the login fails, and 5 if some znodes
-could not be read.
+answer or has no cluster, 4 if TLS or the login to ZooKeeper fails, and 5 if
+some znodes could not be read.
 
 ` + doctor.Help(),
 		Example: `  zkcontroller doctor --zookeeper localhost:2181

@@ -103,7 +103,7 @@ type election struct {
 func predictElection(ctx context.Context, admin clusterReader, unclean bool, tps []kafka.TopicPartition) (election, error) {
 	e, all := election{unclean: unclean, named: tps}, tps == nil
 	described, err := admin.describe(ctx, topicsOf(tps), all)
-	if err != nil {
+	if err != nil && !notAuthorized(err) { // an election needs no right on the topic
 		return e, err
 	}
 	live, err := liveBrokers(ctx, admin)
@@ -121,6 +121,8 @@ func predictElection(ctx context.Context, admin clusterReader, unclean bool, tps
 	for _, tp := range tps {
 		p, ok := topics.partition(tp)
 		switch {
+		case !ok && topics[tp.Topic].Error == kafka.TopicAuthorizationFailed.Error():
+			err = nil // only the controller can tell
 		case !ok:
 			e.missing, err = append(e.missing, tp), kafka.UnknownTopicOrPartition
 		case topics[tp.Topic].Deleting:

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -46,8 +45,6 @@ type result struct {
 	Result string `json:"result"`
 	Plan   string `json:"plan,omitempty"` // in a dry run
 	Error  string `json:"error,omitempty"`
-
-	denied bool // by an ACL
 }
 
 const resultUnchanged = "unchanged"
@@ -55,7 +52,7 @@ const resultUnchanged = "unchanged"
 // resultOf returns done, or a failure if there is an error.
 func resultOf(item, done string, err error) result {
 	if err != nil {
-		return result{Item: item, Result: "failed", Error: explainNoAuth(err).Error(), denied: notAuthorized(err)}
+		return result{Item: item, Result: "failed", Error: explainNoAuth(err).Error()}
 	}
 	return result{Item: item, Result: done}
 }
@@ -151,7 +148,7 @@ func promptToContinue(ctx context.Context, in io.Reader, w io.Writer) error {
 	return refused("not confirmed; nothing was changed")
 }
 
-// report prints the results. The exit code is 4 if ACLs denied all, 1 if all failed, 5 if some did.
+// report prints the results. The exit code is 1 if all failed, 5 if some did.
 func (m *mutation) report(w io.Writer, c change, results []result) error {
 	if m.dryRun {
 		plans := map[string]string{}
@@ -171,9 +168,6 @@ func (m *mutation) report(w io.Writer, c change, results []result) error {
 	case 0:
 		return nil
 	case len(results):
-		if !slices.ContainsFunc(results, func(r result) bool { return !r.denied }) {
-			return withCode(4, errSilent)
-		}
 		return withCode(1, errSilent)
 	}
 	return withCode(5, errSilent)

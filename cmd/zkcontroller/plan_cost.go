@@ -78,6 +78,7 @@ func writeCost(w io.Writer, cost proposal.Cost) {
 }
 
 // surveyOf returns the brokers and the named topics, or all topics if names is nil.
+// It omits moves in progress if the brokers cannot list them or the user may not.
 func surveyOf(ctx context.Context, admin clusterAdmin, names []string) (*survey.Cluster, error) {
 	live, err := liveBrokers(ctx, admin)
 	if err != nil {
@@ -89,7 +90,7 @@ func surveyOf(ctx context.Context, admin clusterAdmin, names []string) (*survey.
 	}
 	if a, ok := admin.(byRequest); ok {
 		moving, err := a.ongoing(ctx)
-		if err != nil && !errors.Is(err, errMovesUnknown) {
+		if err != nil && !errors.Is(err, errMovesUnknown) && !notAuthorized(err) {
 			return nil, err
 		}
 		markMoves(topics, moving)

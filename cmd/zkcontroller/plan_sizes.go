@@ -65,12 +65,12 @@ func (a byRequest) sizes(ctx context.Context) (planfile.Sizes, error) {
 		return sizes, nil
 	}
 	code := 3
-	if e := a.client.settings.Explain(err); e != nil {
+	if e := a.client.settings.Diagnose(ctx, a.client.seed, err); e != nil {
 		if err = e; !e.Closed {
 			code = 4
 		}
 	} else if notAuthorized(err) {
-		code = 4
+		code = 1
 	}
 	return nil, withCode(code, fmt.Errorf("ask the brokers for sizes (DescribeLogDirs): %w; --sizes takes them from a file", err))
 }

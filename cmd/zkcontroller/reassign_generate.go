@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -14,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/proposal"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -126,6 +128,9 @@ func readThroughBrokers(cmd *cobra.Command, conn *connection, on *proposal.Condi
 			return nil, fmt.Errorf("cannot plan for all topics: %w; --topics plans for some", hidden)
 		}
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", hidden)
+		if errors.Is(hidden, kafka.ClusterAuthorizationFailed) {
+			fmt.Fprintln(cmd.ErrOrStderr(), "warning: without that right, the plan assumes that no move is in progress")
+		}
 	}
 	askSizes(cmd.Context(), conn.admin, on, cmd.ErrOrStderr())
 	return c, nil

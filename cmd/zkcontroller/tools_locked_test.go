@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"regexp"
 	"strings"
@@ -18,7 +19,8 @@ import (
 // whose znodes belong to the brokers.
 //
 // In a command line, $owner and $guest are the flags for ZooKeeper, $brokers is the bootstrap
-// server, and $admin, $alice, $nobody and $wrong are each a --command-config.
+// server, and $admin, $alice, $reader, $operator, $nobody and $wrong are each a --command-config.
+// reader may describe the topic open, alice also the cluster, and operator may alter the cluster.
 type lockedTools struct {
 	flags  map[string]string
 	broker string // settings
@@ -28,7 +30,7 @@ func startLockedTools(t *testing.T) lockedTools {
 	ca := securetest.NewAuthority(t)
 	trust, key := ca.TrustStore(t, securetest.PEM), ca.Issue(t, "kafka").KeyStore(t, securetest.PEM)
 	t.Setenv("KAFKA_OPTS", zkJAASFlag(t, `KafkaServer { a.PlainLoginModule required username="admin" password="s3cr3t"
-		user_admin="s3cr3t" user_alice="s3cr3t" user_nobody="s3cr3t" user_wrong="other"; };`))
+		user_admin="s3cr3t" user_alice="s3cr3t" user_reader="s3cr3t" user_operator="s3cr3t" user_nobody="s3cr3t" user_wrong="other"; };`))
 	cfg, err := zkserver.ParseZooCfg(propertiesFile(t, "dataDir=x secureClientPort=1 ssl.keyStore.location="+key+" ssl.trustStore.location="+trust), "")
 	if err != nil {
 		t.Fatal(err)
@@ -47,11 +49,15 @@ func startLockedTools(t *testing.T) lockedTools {
 		c.flags[name] = fmt.Sprintf("--zookeeper %s --zk-tls-config-file %s", z.ports[0].Addr(),
 			propertiesFile(t, zkTLSKey+"=true zookeeper.ssl.keystore.location="+key+" zookeeper.ssl.truststore.location="+trust))
 	}
-	for _, user := range []string{"admin", "alice", "nobody", "wrong"} {
+	for _, user := range []string{"admin", "alice", "reader", "operator", "nobody", "wrong"} {
 		c.flags[user] = "--command-config " + propertiesFile(t, "security.protocol=SASL_SSL sasl.mechanism=PLAIN sasl.password=s3cr3t sasl.username="+user+" ssl.ca.location="+trust)
 	}
-	describe := string(zkpaths.EncodeACLs([]zkpaths.ACLEntry{{Principal: "User:alice", PermissionType: "Allow", Operation: "Describe", Host: "*"}}))
-	for _, node := range []string{"", "/Topic", "/Cluster", "/Topic/open " + describe, "/Cluster/kafka-cluster " + describe} {
+	aliceAnd := func(user, operation string) string {
+		return string(zkpaths.EncodeACLs([]zkpaths.ACLEntry{
+			{Principal: "User:alice", PermissionType: "Allow", Operation: "Describe", Host: "*"},
+			{Principal: "User:" + user, PermissionType: "Allow", Operation: operation, Host: "*"}}))
+	}
+	for _, node := range []string{"", "/Topic", "/Cluster", "/Topic/open " + aliceAnd("reader", "Describe"), "/Cluster/kafka-cluster " + aliceAnd("operator", "Alter")} {
 		c.want(t, "zk create /kafka-acl"+node+" $owner", 0, "")
 	}
 	c.flags["brokers"] = c.startBroker(t, 1, "User:admin", "--controller")
@@ -133,9 +139,13 @@ func (c lockedTools) testHiddenTopics(t *testing.T) {
 	c.want(t, "status $brokers $admin", 0, "topics +2")
 	c.want(t, "topics list $brokers $alice", 0, "^open\n$")
 	c.want(t, "topics list $brokers $nobody", 0, "^warning: topics may be missing")
-	c.want(t, "topics describe --topic hidden $brokers $alice", 4, "Describe on the topic")
+	c.want(t, "topics describe --topic hidden --topic open $brokers $alice", 0, "TOPIC_AUTHORIZATION_FAILED\nopen +0.*warning: topic hidden.*Describe on the topic")
+	c.want(t, "topics delete --topic hidden --dry-run $brokers $alice", 1, "Describe on the topic")
+	c.want(t, "elect preferred --topic hidden --partition 0 $brokers $operator", 0, "not needed")
+	c.want(t, "elect preferred --topic hidden --partition 0 --dry-run $brokers $operator", 0, "election of hidden-0")
+	c.want(t, "reassign generate --broker-list 1 --topics open $brokers $reader", 0, "assumes that no move is in progress")
 	c.want(t, "topics describe --topic open $brokers $alice", 0, "open +0.*DescribeConfigs on the topic")
-	c.want(t, "reassign generate --balance leaders $brokers $alice", 4, "cannot plan for all topics: 1 topic")
+	c.want(t, "reassign generate --balance leaders $brokers $alice", 1, "cannot plan for all topics: 1 topic")
 	c.want(t, "reassign generate --balance leaders --topics open $brokers $alice", 0, "warning: 1 topic missing")
 }
 
@@ -145,9 +155,27 @@ func (c lockedTools) testBadCredentials(t *testing.T) {
 		c.want(t, tool+" $brokers $wrong", 4, `refused the user "wrong".*Invalid username or password.*check the credentials`)
 		c.want(t, tool+" $brokers --command-config $dir/gone", 2, "gone: no such file")
 	}
-	c.want(t, "topics list $brokers", 3, "requires TLS.*--command-config")
+	c.want(t, "topics list $brokers", 3, "the listener requires TLS.*--command-config")
+	c.want(t, "topics list --bootstrap-server "+startAlertingPort(t), 3, "the listener requires TLS")
 	c.want(t, "topics list $guest $wrong", 0, "--command-config is ignored")
 	c.want(t, "doctor --probe --confirm 0 $owner $wrong", 1, "broker-login-fails")
+}
+
+// startAlertingPort returns the address of a port that answers with a TLS alert, as Java's TLS does to plaintext.
+func startAlertingPort(t *testing.T) string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			_, _ = conn.Write([]byte{21, 3, 3, 0, 2, 2, 80})
+			_, _ = io.Copy(io.Discard, conn) // closing first could reset the connection
+			conn.Close()
+		}
+	}()
+	return l.Addr().String()
 }
 
 func (c lockedTools) testMissingRights(t *testing.T) {
@@ -159,10 +187,10 @@ func (c lockedTools) testMissingRights(t *testing.T) {
 		"elect preferred --topic open --partition 0":        "Alter on the cluster",
 		"reassign execute --reassignment-json-file -":       "Alter on the cluster",
 	} {
-		c.want(t, tool+" $brokers $alice", 4, right)
+		c.want(t, tool+" $brokers $alice", 1, right)
 	}
-	c.want(t, "reassign list $brokers $nobody", 4, "Describe on the cluster")
-	c.want(t, "reassign generate --balance bytes $guest $brokers $nobody", 4, "Describe on the cluster; --sizes")
+	c.want(t, "reassign list $brokers $nobody", 1, "Describe on the cluster")
+	c.want(t, "reassign generate --balance bytes $guest $brokers $nobody", 1, "Describe on the cluster; --sizes")
 }
 
 func (c lockedTools) testZooKeeper(t *testing.T) {
@@ -203,5 +231,5 @@ func (c lockedTools) testRefusingBroker(t *testing.T) {
 	c.want(t, "status $guest $nobody", 1, "broker 2: "+refusing)
 	c.want(t, "status $admin "+second, 1, "the bootstrap server: "+refusing)
 	c.want(t, "doctor --probe --confirm 0 $owner $nobody", 1, `broker-without-metadata +broker 2.*zk delete /controller.*--zk-tls-config-file`)
-	c.want(t, "reassign execute --reassignment-json-file - --wait $brokers $alice", 4, "to continue:.*--command-config")
+	c.want(t, "reassign execute --reassignment-json-file - --wait $brokers $alice", 1, "to continue:.*--command-config")
 }

@@ -193,7 +193,7 @@ func (m *mutation) eachTopic(cmd *cobra.Command, names []string, t topicChange) 
 			switch err := t.apply(ctx, admin, name); {
 			case errors.Is(err, errUnchanged):
 				results = append(results, result{Item: name, Result: resultUnchanged})
-			case outcomeUnknown(ctx, err), exitCode(err) == 4 && !notAuthorized(err):
+			case outcomeUnknown(ctx, err), exitCode(err) == 4:
 				return results, fmt.Errorf("%s: %w", name, err)
 			default:
 				results = append(results, resultOf(name, t.done, err))

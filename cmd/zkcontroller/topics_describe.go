@@ -69,7 +69,7 @@ func topicsDescribe() *cobra.Command {
 			return usageError("--summary counts all partitions of a topic; leave it out to select partitions")
 		}
 		return at.act(cmd, func(ctx context.Context, admin clusterAdmin) error {
-			topics, err := selection.describe(ctx, admin)
+			topics, err := selection.describe(ctx, admin, cmd.ErrOrStderr())
 			if err != nil {
 				return err
 			}
@@ -133,10 +133,12 @@ func (s *topicSelection) list(ctx context.Context, admin clusterReader) ([]topic
 	return s.filter(topics)
 }
 
-func (s *topicSelection) describe(ctx context.Context, admin clusterReader) ([]topicView, error) {
+func (s *topicSelection) describe(ctx context.Context, admin clusterReader, notes io.Writer) ([]topicView, error) {
 	all := len(s.words) == 0 || slices.ContainsFunc(s.words, isPattern)
 	topics, err := admin.describe(ctx, distinct(slices.Clone(s.words)), all)
-	if err != nil {
+	if notAuthorized(err) {
+		fmt.Fprintln(notes, "warning:", err)
+	} else if err != nil {
 		return nil, err
 	}
 	return s.filter(topics)

@@ -2,9 +2,12 @@ package clientconfig
 
 import (
 	"cmp"
+	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -12,9 +15,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/secure"
 )
 
+// saslMissing is in the error of franz-go if a broker answered ApiVersions and then hung up.
+const saslMissing = "is SASL missing"
+
 // Explain returns the cause and remedy of an error of a client with c's options, or nil
 // if the error has nothing to do with TLS or SASL. Closed is set in the result if the
-// server hung up without giving a reason.
+// server hung up without giving a reason, or because the client used no TLS.
 func (c Config) Explain(err error) *secure.Error {
 	if err == nil {
 		return nil
@@ -22,13 +28,13 @@ func (c Config) Explain(err error) *secure.Error {
 	if e, ok := errors.AsType[*secure.Error](secure.Explain(err)); ok {
 		return e
 	}
-	e, file := &secure.Error{Err: err}, cmp.Or(c.File, "a file for --command-config")
+	e, file := &secure.Error{Err: err}, c.fileName()
 	_, e.Closed = errors.AsType[*kgo.ErrFirstReadEOF](err)
 	says := func(text string) bool { return strings.Contains(err.Error(), text) } // franz-go has no types for these
 	switch {
 	case says("speaking to a tls endpoint"):
-		e.Cause, e.Remedy = "the listener requires TLS", "set security.protocol to SSL or SASL_SSL in "+file
-	case e.Closed && c.login == nil && says("is SASL missing"):
+		return c.requiresTLS(err)
+	case e.Closed && c.login == nil && says(saslMissing):
 		e.Cause = "the broker closed the connection at the first request, as a listener with SASL does"
 		e.Remedy = "set security.protocol to SASL_SSL or SASL_PLAINTEXT, with credentials, in " + file
 	case e.Closed:
@@ -52,3 +58,30 @@ func (c Config) Explain(err error) *secure.Error {
 	}
 	return e
 }
+
+// Diagnose is like Explain, but if a server hung up on a client without TLS, it tries a
+// handshake with address to find out whether that was the reason. It sends no credentials.
+func (c Config) Diagnose(ctx context.Context, address string, err error) *secure.Error {
+	_, closed := errors.AsType[*kgo.ErrFirstReadEOF](err)
+	if closed && c.tls == nil && !strings.Contains(err.Error(), saslMissing) && speaksTLS(ctx, address) {
+		return c.requiresTLS(err)
+	}
+	return c.Explain(err)
+}
+
+func speaksTLS(ctx context.Context, address string) bool {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	conn, err := new(tls.Dialer).DialContext(ctx, "tcp", address)
+	if err == nil {
+		_ = conn.Close() // nothing was sent
+	}
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	return err == nil || untrusted
+}
+
+func (c Config) requiresTLS(err error) *secure.Error {
+	return &secure.Error{Cause: "the listener requires TLS", Remedy: "set security.protocol to SSL or SASL_SSL in " + c.fileName(), Closed: true, Err: err}
+}
+
+func (c Config) fileName() string { return cmp.Or(c.File, "a file for --command-config") }

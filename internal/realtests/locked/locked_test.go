@@ -98,9 +98,9 @@ func (c *cluster) operate() {
 		c.roundTrip()
 	})
 	c.step("no administration without rights", func() {
-		c.tool("topics create --topic other --replica-assignment 1"+c.as("alice"), 4, "TOPIC_AUTHORIZATION_FAILED")
-		c.tool("topics delete --topic orders"+c.as("alice"), 4, "TOPIC_AUTHORIZATION_FAILED")
-		c.tool("elect preferred --all-topic-partitions"+c.as("alice"), 4, "CLUSTER_AUTHORIZATION_FAILED")
+		c.tool("topics create --topic other --replica-assignment 1"+c.as("alice"), 1, "TOPIC_AUTHORIZATION_FAILED")
+		c.tool("topics delete --topic orders"+c.as("alice"), 1, "TOPIC_AUTHORIZATION_FAILED")
+		c.tool("elect preferred --all-topic-partitions"+c.as("alice"), 1, "CLUSTER_AUTHORIZATION_FAILED")
 	})
 	c.step("reassignment", func() {
 		c.write("plan.json", `{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[2,1]},{"topic":"orders","partition":1,"replicas":[1,2]}]}`)
