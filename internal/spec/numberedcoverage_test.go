@@ -21,13 +21,19 @@ type numberedPage struct {
 var numberedPages = []numberedPage{
 	{"spec/operator.md", "DSHTPZ", []string{"*/*_test.go", "*/*/*_test.go", "cmd/zkcontroller/testdata/*/*.txt*"}},
 	{"spec/kraft-migration.md", "KM", []string{"*/*_test.go", "*/*/*_test.go", "internal/*/*/*_test.go", "testdata/scenarios/migration"}},
+	{"spec/security.md", "L", []string{"*/*_test.go", "*/*/*_test.go", "internal/*/*/*_test.go"}},
 }
 
-// numbersIn returns the row numbers at the start of a subtest's name, of the comment
+var numberInName = regexp.MustCompile(`([A-Z])(\d{3})`)
+
+// numbersIn returns the row numbers in a test's name, at the start of a subtest's name, of the comment
 // above a test or benchmark, or of a comment in a script.
 func numbersIn(source string, heading, number *regexp.Regexp) (ids []string) {
 	for line := range strings.Lines(source) {
-		if strings.Contains(line, "-0") { // much faster than the expression
+		if strings.HasPrefix(line, "func Test") {
+			line = numberInName.ReplaceAllString(line, `"$1-$2`)
+		}
+		if strings.Contains(line, "-0") || strings.Contains(line, "-100") { // much faster than the expression
 			ids = append(ids, number.FindAllString(strings.Join(heading.FindAllString(line, -1), " "), -1)...)
 		}
 	}
