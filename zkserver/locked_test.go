@@ -153,3 +153,11 @@ func TestLinesThatLockNothingAreReported(t *testing.T) {
 		}
 	}
 }
+
+func TestExpiredCertificateIsReported(t *testing.T) {
+	store := securetest.NewAuthority(t).Issue(t, "zookeeper", securetest.Expired).KeyStore(t, securetest.PEM)
+	cfg, err := ParseZooCfg(zooCfg(t, "dataDir="+t.TempDir()+"\nsecureClientPort=2182\nssl.clientAuth=none\nssl.keyStore.location="+store+"\n"), "")
+	if err != nil || len(cfg.Warnings) != 1 || !strings.Contains(cfg.Warnings[0], "expired on") {
+		t.Errorf("%+v, %v", cfg, err)
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/propfile"
+	"github.com/zkcontroller/zkcontroller/internal/secure"
 )
 
 // ZooCfg is a zoo.cfg together with the settings of Java's flags.
@@ -115,6 +116,9 @@ func (s *settings) config() (*ZooCfg, error) {
 		} else {
 			o.SecureClientPort = securePort
 			cfg.SecureAddr, cfg.TLS = net.JoinHostPort(secureHost, strconv.Itoa(securePort)), conf
+			if err := secure.CheckServer(conf, ""); err != nil {
+				cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("clients will refuse the certificate in ssl.keyStore.location: %v", err))
+			}
 		}
 	}
 	switch {

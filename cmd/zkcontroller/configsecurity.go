@@ -3,12 +3,14 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"os"
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/jaas"
 	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/secure"
 	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -25,7 +27,24 @@ func nodeSecurity(c *config.Config, parts keys.Parts) (*nodesecurity.Settings, e
 	if len(src.Listeners) == 0 && !src.ControllerOnly {
 		src.Listeners = []string{kafka.Plaintext.String()}
 	}
-	return loadSecurity(c, src)
+	settings, err := loadSecurity(c, src)
+	if err == nil {
+		settings.Warnings = append(settings.Warnings, certificateWarnings(settings, c.AdvertisedListeners)...)
+	}
+	return settings, err
+}
+
+// certificateWarnings names the listeners whose certificates clients would refuse. As in Kafka
+// the node starts anyway, since clients may switch the check of the host off.
+func certificateWarnings(settings *nodesecurity.Settings, advertised []config.Endpoint) (warnings []string) {
+	for _, e := range advertised {
+		if server := settings.Server(e.Name); server != nil && server.TLS != nil {
+			if err := secure.CheckServer(server.TLS, e.Host); err != nil {
+				warnings = append(warnings, fmt.Sprintf("clients may refuse the listener %s: %v", e.Name, err))
+			}
+		}
+	}
+	return warnings
 }
 
 // jaasFile returns the setting that names the JAAS file. Its value may be empty.

@@ -10,7 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -162,5 +164,28 @@ func TestControllerWithAnAuthorizerReadsTopicKeys(t *testing.T) {
 	}
 	if _, err := logUntilElected(t, authorizing+" offsets.topic.num.partitions=many", "run", emptyZooKeeper(t)); exitCode(err) != 2 {
 		t.Errorf("an invalid value: %v", err)
+	}
+}
+
+func TestNodeWarnsOfItsOwnCertificate(t *testing.T) {
+	ca := securetest.NewAuthority(t)
+	for _, tc := range []struct {
+		option     securetest.Option
+		host, want string
+	}{
+		{securetest.Hosts("localhost"), "localhost", ""},
+		{securetest.Hosts("wrong.invalid"), "", ""},
+		{securetest.Hosts("wrong.invalid"), "localhost", "wrong.invalid"},
+		{securetest.Expired, "localhost", "expired on"},
+	} {
+		settings, err := nodesecurity.Load(nodesecurity.Source{Listeners: []string{"PLAINTEXT", "SSL"},
+			Keys: map[string]string{"ssl.keystore.location": ca.Issue(t, "broker", tc.option).KeyStore(t, securetest.PEM)}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := strings.Join(certificateWarnings(settings, []config.Endpoint{{Name: "PLAINTEXT"}, {Name: "SSL", Host: tc.host}}), "\n")
+		if !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
+			t.Errorf("host %q: got %q, want %q", tc.host, got, tc.want)
+		}
 	}
 }

@@ -31,9 +31,13 @@ func (a *Authorizer) Denied(d Denial) {
 	a.denials.Add(1)
 	d.Name = fmt.Sprintf("%.255s", d.Name)
 	if a.logged.add(d, time.Now()) {
+		level := logrus.InfoLevel
+		if d.Operation == kmsg.ACLOperationClusterAction { // usually another node, so the cluster does not work
+			level = logrus.WarnLevel
+		}
 		a.log.WithFields(logrus.Fields{"principal": d.Client.Principal, "host": d.Client.Host, "request": d.Request.Name(),
 			"operation": operationNames[d.Operation], "resource": typeNames[d.Type] + ":" + d.Name}).
-			Info("request denied by the ACLs; to allow it, grant the operation with kafka-acls")
+			Log(level, "request denied by the ACLs; to allow it, grant the operation with kafka-acls")
 	}
 }
 
