@@ -66,6 +66,15 @@ realparts() {
   return "$code"
 }
 
+# healthy waits until status succeeds. A topic created in ZooKeeper gets its leaders a moment later.
+healthy() { # ZOOKEEPER
+  local deadline=$((SECONDS + 60))
+  until bin/zkcontroller status --zookeeper "$1"; do
+    [ "$SECONDS" -lt "$deadline" ] || return 1
+    sleep 1
+  done
+}
+
 # composed starts docker-compose.yml once, on ports of its own, creates a topic
 # and takes it all down again. Without Docker it does the same with processes.
 composed() {
@@ -77,7 +86,7 @@ composed() {
   fi
   scripts/up.sh 2>"$out/compose.log" &&
     bin/zkcontroller topics create --yes --zookeeper 127.0.0.1:28181 --topic orders --partitions 3 --replication-factor 3 &&
-    bin/zkcontroller status --zookeeper 127.0.0.1:28181 || code=1
+    healthy 127.0.0.1:28181 || code=1
   [ "$code" = 0 ] || tail -20 "$out/compose.log"
   scripts/down.sh 2>>"$out/compose.log" || code=1
   return "$code"

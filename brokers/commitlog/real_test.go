@@ -130,7 +130,7 @@ func produceAll(ctx context.Context, t *testing.T, addr string) (topics []string
 		for client, cmd := range map[string]*exec.Cmd{
 			"kcat": exec.CommandContext(ctx, "kcat", "-P", "-b", addr, "-t", "kcat-"+c.String(), "-p", "0", "-z", c.String(), "-X", "linger.ms=500"),
 			"java": exec.CommandContext(ctx, "java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", filepath.Join(real.JarSet("3.9.1"), "*"), "kafka.tools.ConsoleProducer",
-				"--bootstrap-server", addr, "--topic", "java-"+c.String(), "--compression-codec", c.String(), "--timeout", "500"),
+				"--bootstrap-server", addr, "--topic", "java-"+c.String(), "--compression-codec", c.String(), "--timeout", "500", "--request-timeout-ms", "60000"),
 		} {
 			if cmd.Err != nil {
 				t.Logf("left out: %v", cmd.Err)

@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/real"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -436,12 +437,11 @@ func TestDevRefuses(t *testing.T) {
 func TestZooKeeperCommand(t *testing.T) {
 	path := installed(t)
 	dir := t.TempDir()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	free, err := real.FreePort()
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	l.Close()
+	port := strconv.Itoa(free)
 	cfg := filepath.Join(dir, "zoo.cfg")
 	text := "tickTime=500\ndataDir=" + dir + "/data\nclientPort=" + port + "\nmaxClientCnxns=0\nenforceQuota=true\n"
 	if err := os.WriteFile(cfg, []byte(text), 0o600); err != nil {

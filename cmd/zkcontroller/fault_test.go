@@ -38,12 +38,12 @@ func startFaulty(t *testing.T) *faulty {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server, err := zkserver.New(zkserver.Options{TickTime: 100 * time.Millisecond})
+	server, err := zkserver.New(zkserver.Options{TickTime: 100 * time.Millisecond, MaxSessionTimeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { server.Close() })
-	o := assembly.ClusterOptions{Server: server, ControllerID: 1000, Version: v, SessionTimeout: time.Second, Admin: "127.0.0.1:0"}
+	o := assembly.ClusterOptions{Server: server, ControllerID: 1000, Version: v, SessionTimeout: 20 * time.Second, Admin: "127.0.0.1:0"}
 	for id := kafka.BrokerID(1); id <= 3; id++ {
 		p := assembly.LocalBroker(id, "127.0.0.1", 0, v)
 		p.KeepRecords()

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/go-zookeeper/zk"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/real"
 )
@@ -98,6 +99,17 @@ func awaitBrokers(t *testing.T, zk string, ids ...int) {
 	})
 }
 
+// awaitMetadata waits until each broker has heard of all the others from the controller.
+func awaitMetadata(t *testing.T, addrs []string) {
+	t.Helper()
+	for _, broker := range kafkaClient(t, addrs...).SeedBrokers() {
+		await(t, "a broker knows all brokers", func() bool {
+			known, err := kmsg.NewPtrMetadataRequest().RequestWith(patiently(t), broker)
+			return err == nil && len(known.Brokers) == len(addrs)
+		})
+	}
+}
+
 // awaitHealthy waits until every partition has a leader and a full ISR.
 func awaitHealthy(t *testing.T, zk string, partitions int) {
 	t.Helper()
@@ -158,6 +170,7 @@ func startTarget(t *testing.T) target {
 	requireOurs(t)
 	if *brokersOf == "ours" {
 		f := startFleet(t, 3, "num.partitions=1", "default.replication.factor=3")
+		awaitMetadata(t, f.seeds())
 		return target{f.zk, f.seeds()}
 	}
 	c := target{zk: real.ZooKeeper(t).Addr()}
@@ -165,6 +178,7 @@ func startTarget(t *testing.T) target {
 		c.seeds = append(c.seeds, startKafka(t, "3.9.1", c.zk, id, map[string]string{"default.replication.factor": "3", "offsets.topic.replication.factor": "3"}).addr)
 	}
 	awaitBrokers(t, c.zk, 1, 2, 3)
+	awaitMetadata(t, c.seeds)
 	return c
 }
 

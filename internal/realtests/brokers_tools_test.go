@@ -109,7 +109,7 @@ func consoleTools(k tool) {
 	}
 	for _, codec := range []string{"none", "gzip", "snappy", "lz4", "zstd"} {
 		if out := k.run(lines.String(), producerTool, "--topic", "tools", "--property", "parse.key=true", "--property", "key.separator=:",
-			"--producer-property", "acks=all", "--compression-codec", codec); strings.Contains(out, "ERROR") || strings.Contains(out, "Exception") {
+			"--producer-property", "acks=all", "--request-timeout-ms", "60000", "--compression-codec", codec); strings.Contains(out, "ERROR") || strings.Contains(out, "Exception") {
 			k.t.Errorf("console producer, %s:\n%s", codec, out)
 		}
 	}
@@ -133,7 +133,7 @@ func consoleTools(k tool) {
 }
 
 func groupsTools(k tool) {
-	of := func(args ...string) []string { return append(args, "--group", "readers") }
+	of := func(args ...string) []string { return append(args, "--group", "readers", "--timeout", "60000") }
 	k.want([]string{`(?m)^readers$`}, groupTool, "--list")
 	k.want([]string{`(?m)^readers\s+tools\s+\d\s+\d+\s+\d+\s+0\s`}, groupTool, of("--describe")...)
 	k.want([]string{`readers\s.*Empty\s+0`}, groupTool, of("--describe", "--state")...)

@@ -40,7 +40,8 @@ func statusOf(t *testing.T, zk string) (s status, ok bool) {
 	if code > 1 || strings.Contains(out, "there is no /kafka in this ZooKeeper") { // the first server to start creates it
 		return s, false
 	}
-	if err := json.Unmarshal([]byte(out), &s); err != nil {
+	// With exit code 1, standard error follows the JSON. A slow run reports its progress there.
+	if err := json.NewDecoder(strings.NewReader(out)).Decode(&s); err != nil {
 		t.Fatalf("status: %v\n%s", err, out)
 	}
 	return s, true
@@ -104,17 +105,18 @@ func sessionsExpire(t *testing.T, to, lookAt string, cut func() (heal func())) {
 	heal := cut()
 	// The sessions end on the server's clock; the controller knows by its own.
 	await(t, "the controller resigned by itself", func() bool { return contains(a, "session expired") })
+	// Each session counts from its own last ping, so a broker's may outlive the controller's.
+	await(t, "the brokers gave up their sessions", func() bool { return strings.Count(brokers.out.String(), "session expired") >= 3 })
 	heal()
-	await(t, "elected again", func() bool {
+	await(t, "elected again, and every broker has a new epoch", func() bool {
 		s, ok := statusOf(t, zk)
+		for _, old := range before.Brokers {
+			if slices.Contains(s.Brokers, old) {
+				return false
+			}
+		}
 		return ok && s.controlledBy(1000) && s.has(1, 2, 3) && *s.Epoch > *before.Epoch && s.healthy()
 	})
-	s, _ := statusOf(t, zk)
-	for i, b := range s.Brokers {
-		if b.Epoch == before.Brokers[i].Epoch {
-			t.Errorf("broker %d still has epoch %d", b.ID, b.Epoch)
-		}
-	}
 	must(t, "topics", "create", "--zookeeper", zk, "--topic", "u", "--partitions", "2", "--replication-factor", "3")
 	await(t, "a new topic is led", func() bool { s, ok := statusOf(t, zk); return ok && s.Partitions == 8 && s.healthy() })
 	brokers.leave(10 * time.Second)

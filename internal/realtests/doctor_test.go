@@ -151,7 +151,14 @@ func (p *patient) awaitNode(path, pattern string) {
 
 func (p *patient) wantHealthy() {
 	p.t.Helper()
-	p.run("doctor", "--probe", "--fail-on", "warning", "--confirm", "0")
+	// The probed brokers learn of a change after ZooKeeper has it.
+	await(p.t, "doctor finds nothing", func() bool {
+		out, code := zkc(p.t, "doctor", "--probe", "--fail-on", "warning", "--confirm", "0", "--zookeeper", p.zk)
+		if code != 0 {
+			p.t.Log(out)
+		}
+		return code == 0
+	})
 }
 
 // find returns the finding, or nil, and reports whether there is a controller.

@@ -170,7 +170,7 @@ var (
 		what *regexp.Regexp
 		is   string
 	}{
-		{regexp.MustCompile(`^(.*\(type=\w+), .* (\([\w.]+\))$`), "$1…) $2"}, // a request with all its fields
+		{regexp.MustCompile(`^(.*\(type(?:=\w+|: \w+=)), .* (\([\w.]+\))$`), "$1…) $2"}, // a request with all its fields
 		{regexp.MustCompile(`/[^ ,)]*/logs\b`), "LOGS"},
 		{regexp.MustCompile(`\b(orders|payments|refunds|__consumer_offsets)\b`), "TOPIC"},
 		{regexp.MustCompile(`\b[A-Za-z0-9_-]{22}\b`), "ID"},
