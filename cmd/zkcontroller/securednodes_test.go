@@ -99,7 +99,7 @@ func TestRunAndBrokerWithKafkasSecuredFiles(t *testing.T) {
 	for _, topic := range []string{"by-run", "by-broker"} {
 		n.until("exit 0|exists", "topics", "create", "--topic", topic, bootstrap, client("admin"))
 		n.until(topic, "topics", "list", bootstrap, client("admin"))
-		n.until("exit 4", "topics", "create", "--topic", "denied", bootstrap, client("alice"))
+		n.until("(?s)TOPIC_AUTHORIZATION_FAILED.*exit 1:", "topics", "create", "--topic", "denied", bootstrap, client("alice"))
 		stopController()
 		n.until(`"controller": ?{\s*"id": ?1\b`, "status", bootstrap, client("admin"), "--output=json")
 	}
