@@ -62,7 +62,8 @@ func (c *cluster) awaitElected(candidates ...int) (id int) {
 		}
 		holder, err := zkpaths.DecodeController(data)
 		id = int(holder.Broker)
-		return err
+		// A node exits even if ZooKeeper has not yet confirmed the end of its session.
+		return errors.Join(err, errorUnless(c.nodes[id] != nil, "node %d has stopped but is still the controller", id))
 	})
 	c.check(errorUnless(slices.Contains(candidates, id), "the controller is %d, want one of %v", id, candidates))
 	return id

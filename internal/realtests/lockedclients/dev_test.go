@@ -14,7 +14,7 @@ import (
 func tryDevFiles(t *testing.T, java driver) {
 	data := t.TempDir()
 	dev := start(t, real.Command(t.Context(), binary, "dev", "--secure", "--data-dir", data, "--topic", "t1:1:3"))
-	check(t, dev.await(func() error { return dev.logged("Ctrl-C") }))
+	check(t, dev.await(func() error { return dev.logged("Ready in ") }))
 	_, rest, _ := strings.Cut(dev.output(), "ZooKeeper   ")
 	zookeeper, dir := strings.Fields(rest)[0], filepath.Join(data, "secure")
 	for _, c := range []struct{ file, do, want string }{
