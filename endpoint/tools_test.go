@@ -1,14 +1,11 @@
 package endpoint
 
 import (
-	"context"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/real"
@@ -17,39 +14,16 @@ import (
 
 // kafkaTools runs Kafka's own command-line tools against addr.
 type kafkaTools struct {
-	t         *testing.T
-	classpath string
-	log4j     string
-	addr      string
-}
-
-func newKafkaTools(t *testing.T, version, addr string) kafkaTools {
-	dir := real.JarSet(version)
-	if dir == "" {
-		real.Missing(t, real.Kafka, "no jars of Kafka "+version+" under "+real.JarsDir(), "run scripts/jars.sh .cache/jars "+version)
-	}
-	log4j := filepath.Join(t.TempDir(), "log4j.properties")
-	config := "log4j.rootLogger=WARN, stderr\nlog4j.appender.stderr=org.apache.log4j.ConsoleAppender\nlog4j.appender.stderr.target=System.err\n" +
-		"log4j.appender.stderr.layout=org.apache.log4j.PatternLayout\nlog4j.appender.stderr.layout.ConversionPattern=%p %m (%c)%n\n"
-	if err := os.WriteFile(log4j, []byte(config), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return kafkaTools{t, filepath.Join(dir, "*"), log4j, addr}
+	t    *testing.T
+	jvm  *real.Tools
+	addr string
 }
 
 // run returns a tool's output, and whether it succeeded.
 func (k kafkaTools) run(main string, args ...string) (string, bool) {
 	k.t.Helper()
-	ctx, cancel := context.WithTimeout(k.t.Context(), 2*time.Minute)
-	defer cancel()
-	java := []string{"-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j.configuration=file:" + k.log4j, "-cp", k.classpath, main, "--bootstrap-server", k.addr}
-	cmd := exec.CommandContext(ctx, "java", append(java, args...)...)
-	cmd.Stdin = strings.NewReader("a line\n") // for the producer
-	out, err := cmd.CombinedOutput()
-	if ctx.Err() != nil {
-		k.t.Fatalf("%s %v did not end: %s", main, args, out)
-	}
-	return string(out), err == nil
+	const stdin = "a line\n" // for the producer
+	return k.jvm.Run(k.t, stdin, main, append([]string{"--bootstrap-server", k.addr}, args...)...)
 }
 
 // want runs a tool and compares its end and what must and must not stand in its output.
@@ -70,11 +44,11 @@ func (k kafkaTools) want(ok bool, contains []string, main string, args ...string
 // server (spec/control-plane.md §5.3).
 func TestKafkaTools(t *testing.T) {
 	if testing.Short() {
-		t.Skip("starts some twenty JVMs; left out with -short")
+		t.Skip("starts a JVM; left out with -short")
 	}
 	real.Require(t, real.Kafka)
 	addr, l, controller := serveSmall(t, nil)
-	k := newKafkaTools(t, "3.9.1", addr)
+	k := kafkaTools{t, real.StartTools(t), addr}
 	const (
 		topics   = "org.apache.kafka.tools.TopicCommand"
 		reassign = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
