@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync"
 	"sync/atomic"
 )
 
@@ -24,6 +25,7 @@ func TuneGC(room func(live uint64) uint64) (stop func()) {
 		room = gcRoom
 	}
 	var stopped atomic.Bool
+	var mu sync.Mutex // keeps a running tune from overwriting what stop has restored
 	former := debug.SetGCPercent(400)
 	last := 400
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
@@ -35,15 +37,19 @@ func TuneGC(room func(live uint64) uint64) (stop func()) {
 		metrics.Read(live)
 		if n := live[0].Value.Uint64(); n > 0 {
 			percent := int(math.Ceil(100 * float64(room(n)) / float64(n)))
-			if percent = min(percent, 800); percent < last*9/10 || percent > last*11/10 {
+			mu.Lock()
+			if percent = min(percent, 800); !stopped.Load() && (percent < last*9/10 || percent > last*11/10) {
 				last = percent
 				debug.SetGCPercent(percent)
 			}
+			mu.Unlock()
 		}
 		runtime.SetFinalizer(w, tune) // again after the next collection
 	}
 	runtime.SetFinalizer(&gcWatch{}, tune)
 	return func() {
+		mu.Lock()
+		defer mu.Unlock()
 		if stopped.CompareAndSwap(false, true) {
 			debug.SetGCPercent(former)
 		}
