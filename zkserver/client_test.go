@@ -31,7 +31,14 @@ func serverFor(t *testing.T, o Options) *Server {
 		if err := s.Close(); err != nil {
 			t.Errorf("Close: %v", err)
 		}
-		goleak.VerifyNone(t, ignore)
+		// Find itself waits less than half a second for goroutines that are ending.
+		err := goleak.Find(ignore)
+		for start := time.Now(); err != nil && time.Since(start) < patience; {
+			err = goleak.Find(ignore)
+		}
+		if err != nil {
+			t.Error(err)
+		}
 	})
 	return s
 }

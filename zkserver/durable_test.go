@@ -106,6 +106,10 @@ func TestWhatWasAnsweredOutlivesAKill(t *testing.T) {
 func TestSnapshotsAmidWritesAndPurge(t *testing.T) {
 	o := Options{Clock: NewManualClock(), DataDir: t.TempDir(), NoForceSync: true, SnapCount: 100, PurgeInterval: time.Hour}
 	s := serverFor(t, o)
+	if err := s.begin(); err != nil {
+		t.Fatal(err)
+	}
+	s.wg.Wait() // the purge at the start must not remove files while they are copied or counted
 	var wg sync.WaitGroup
 	for w := range 4 {
 		c := dial(t, s, 20*time.Second)
@@ -129,7 +133,10 @@ func TestSnapshotsAmidWritesAndPurge(t *testing.T) {
 		t.Errorf("the tree after a kill (-want +got):\n%s", diff)
 	}
 	moreSnapshots(t, s, "/w1-999")
-	o.Clock.(*ManualClock).Advance(time.Hour)
+	clock := o.Clock.(*ManualClock)
+	clock.Advance(time.Hour - time.Second) // the sessions expire, which may start a snapshot
+	awaitSnapshots(s)
+	clock.Advance(time.Second)
 	if err := s.Close(); err != nil { // waits for the purge
 		t.Fatal(err)
 	}
@@ -143,6 +150,16 @@ func TestSnapshotsAmidWritesAndPurge(t *testing.T) {
 		}
 	}); t.Failed() {
 		return
+	}
+}
+
+// awaitSnapshots returns when no snapshot is running or due.
+func awaitSnapshots(s *Server) {
+	for running := true; running; runtime.Gosched() {
+		s.Look(func(*Tree) {
+			s.flush(nil) // starts one that is due
+			running = s.snap.running
+		})
 	}
 }
 
@@ -160,6 +177,7 @@ func moreSnapshots(t *testing.T, s *Server, path string) {
 		for range 200 {
 			c.reply()
 		}
+		awaitSnapshots(s)
 	}
 }
 

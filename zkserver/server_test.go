@@ -8,6 +8,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -349,7 +350,7 @@ func TestCloseDoesNotWaitForAClient(t *testing.T) {
 }
 
 // listen serves on a port of this machine.
-func listen(t *testing.T, s *Server) string {
+func listen(t *testing.T, s *Server) net.Listener {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -363,13 +364,13 @@ func listen(t *testing.T, s *Server) string {
 			t.Errorf("Serve: %v", err)
 		}
 	})
-	return l.Addr().String()
+	return l
 }
 
 func TestConnectionsPerAddressAreLimited(t *testing.T) {
 	log, out := logged()
-	s := serverFor(t, Options{MaxClientCnxns: 3, Log: log})
-	addr := listen(t, s)
+	s := serverFor(t, Options{Clock: NewManualClock(), MaxClientCnxns: 3, Log: log})
+	addr := listen(t, s).Addr().String()
 	var open []net.Conn
 	for range 3 {
 		nc, err := net.Dial("tcp", addr)
@@ -510,8 +511,8 @@ func TestContainersAndTTLNodesAreSwept(t *testing.T) {
 // TestGoZooKeeper runs the genuine Go client over TCP, and its parser of srvr.
 func TestGoZooKeeper(t *testing.T) {
 	s := serverFor(t, Options{FourLetterWords: []string{"*"}})
-	addr := listen(t, s)
-	conn, events, err := zk.Connect([]string{addr}, 10*time.Second, zk.WithLogger(silent{}))
+	addr := listen(t, s).Addr().String()
+	conn, events, err := zk.Connect([]string{addr}, time.Minute, zk.WithLogger(silent{}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -531,7 +532,7 @@ func TestGoZooKeeper(t *testing.T) {
 	}
 	// Another client changes it: this client's own requests would race with its
 	// setWatches (spec/zookeeper.md §1.3, 2).
-	other := dial(t, s, 10*time.Second)
+	other := dial(t, s, time.Minute)
 	s.Disconnect(conn.SessionID())
 	other.set("/a", "2")
 	if e := <-watch; e.Type != zk.EventNodeDataChanged {
@@ -615,14 +616,18 @@ func TestServeOutlivesAFullTableOfFiles(t *testing.T) {
 
 func TestServeEndsAndRefusesAfterClose(t *testing.T) {
 	s := serverFor(t, Options{})
-	addr := listen(t, s)
-	c := dial(t, s, 10*time.Second)
+	l := listen(t, s)
+	for serving := false; !serving; runtime.Gosched() {
+		s.Look(func(*Tree) { _, serving = s.listeners[l] })
+	}
+	c := dial(t, s, time.Minute)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 	c.gone()
-	if _, err := net.Dial("tcp", addr); err == nil {
-		t.Error("the port is still open")
+	// Ask the listener, because another process may have taken the port by now.
+	if err := l.Close(); !errors.Is(err, net.ErrClosed) {
+		t.Errorf("the port is still open: closing it returns %v", err)
 	}
 	if _, err := s.Dial(context.Background(), "", ""); !errors.Is(err, ErrServerClosed) {
 		t.Errorf("Dial: %v", err)

@@ -66,9 +66,14 @@ func TestLogsOutliveAFullTableOfFiles(t *testing.T) {
 		syncT(t, s)
 	}
 	put()
-	f, err := os.Open(os.DevNull) // whoever waits for a file takes the one that was free
-	if err == nil {
-		defer f.Close()
+	// No descriptor is available now, even if the garbage collector closes a file of an earlier test.
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		t.Fatal(err)
+	}
+	limit.Cur = 0
+	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		t.Fatal(err)
 	}
 	s.roll = true
 	put()

@@ -142,13 +142,29 @@ func start(t *testing.T, dir, set, compression string) *real.ZKServer {
 	return z
 }
 
+// clientConn is a connection with its events.
+type clientConn struct {
+	*zk.Conn
+	events <-chan zk.Event
+}
+
+// Close waits until the server has closed the session; zk.Conn.Close gives up after a second.
+func (c clientConn) Close() {
+	c.Conn.Close()
+	for range c.events {
+	}
+}
+
 // client opens a session that outlives restarts of the server.
-func client(t *testing.T, addr string) *zk.Conn {
+func client(t *testing.T, addr string) clientConn {
 	t.Helper()
 	c, events, err := zk.Connect([]string{addr}, 10*time.Minute, zk.WithLogInfo(false), zk.WithLogger(quiet{}))
 	if err != nil {
 		t.Fatal(err)
 	}
+	// An open client would keep dialing a port that another test may get. Without a server,
+	// Close can take a second.
+	t.Cleanup(func() { go c.Close() })
 	for e := range events {
 		if e.State == zk.StateHasSession {
 			break
@@ -157,7 +173,7 @@ func client(t *testing.T, addr string) *zk.Conn {
 	if err := c.AddAuth("digest", []byte("user:secret")); err != nil {
 		t.Fatal(err)
 	}
-	return c
+	return clientConn{c, events}
 }
 
 type quiet struct{}
@@ -198,7 +214,7 @@ func script(t *testing.T, addr string) {
 		}
 	}
 	all, mine := zk.WorldACL(zk.PermAll), zk.DigestACL(zk.PermAll, "user", "secret")
-	create := func(c *zk.Conn, p string, data []byte, flags int32, acl []zk.ACL) {
+	create := func(c clientConn, p string, data []byte, flags int32, acl []zk.ACL) {
 		t.Helper()
 		_, err := c.Create(p, data, flags, acl)
 		must(err)
