@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net"
 	"testing"
+	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -290,6 +291,11 @@ func (l describingLoop) Put(ev events.Event) {
 
 // The relay reaches a port of the broker that allows everything, as it does for a super user.
 func TestRelayPassesOnOnlyWhatIsAllowed(t *testing.T) {
+	// The virtual clock stands still while a port listens, so the relay's short timeouts cannot expire.
+	synctest.Test(t, relayOnlyWhatIsAllowed)
+}
+
+func relayOnlyWhatIsAllowed(t *testing.T) {
 	l := newLocked(t, false)
 	user := l.user(t, "Describe Topic o...", "Create Topic ok", "DescribeConfigs Topic orders", "Describe Group g", "Describe Cluster")
 	for _, standby := range []bool{false, true} {

@@ -171,7 +171,7 @@ func TestOldKcat(t *testing.T) {
 	run := func(stdin string, args ...string) string {
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
-		cmd := exec.CommandContext(ctx, kcat, append([]string{"-b", b.addr(), "-X", "api.version.request=false", "-X", "broker.version.fallback=0.9.0"}, args...)...)
+		cmd := exec.CommandContext(ctx, kcat, append([]string{"-b", b.addr(), "-m", "30", "-X", "api.version.request=false", "-X", "broker.version.fallback=0.9.0"}, args...)...)
 		cmd.Stdin = strings.NewReader(stdin)
 		var out, trouble bytes.Buffer
 		cmd.Stdout, cmd.Stderr = &out, &trouble

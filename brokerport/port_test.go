@@ -35,6 +35,7 @@ func TestProduceAndConsume(t *testing.T) {
 	b := start(t, brokerOptions{id: 1})
 	b.lead(t, orders)
 	var want []string
+	c := dial(t, b)
 	for _, acks := range []kgo.Acks{kgo.NoAck(), kgo.LeaderAck(), kgo.AllISRAcks()} {
 		for i, codec := range []kgo.CompressionCodec{kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()} {
 			cl := client(t, b, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(acks), kgo.ProducerBatchCompression(codec), kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -42,6 +43,10 @@ func TestProduceAndConsume(t *testing.T) {
 			if err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Partition: 1, Value: []byte(v)}).FirstErr(); err != nil {
 				t.Fatalf("%s: %v", v, err)
 			}
+			// With acks=0 the next client could overtake this one, so wait for the record.
+			appended := plainFetch("orders", 1, int64(len(want)))
+			appended.MinBytes, appended.MaxWaitMillis = 1, 20_000
+			ask[*kmsg.FetchResponse](t, c, appended, 11)
 			want = append(want, v)
 		}
 	}
@@ -77,7 +82,7 @@ func TestKcat(t *testing.T) {
 	run := func(stdin string, args ...string) string {
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
-		cmd := exec.CommandContext(ctx, kcat, append([]string{"-b", b.addr()}, args...)...)
+		cmd := exec.CommandContext(ctx, kcat, append([]string{"-b", b.addr(), "-m", "30"}, args...)...)
 		cmd.Stdin = strings.NewReader(stdin)
 		var out, trouble bytes.Buffer
 		cmd.Stdout, cmd.Stderr = &out, &trouble

@@ -46,6 +46,7 @@ func (c *cluster) put(topic string, size int) kafka.ErrorCode {
 	records := commitlog.Encode(commitlog.Record{Timestamp: time.Now().UnixMilli(), Key: []byte("k"), Value: make([]byte, size)})
 	c.host.Node(1).Produce(&brokers.ProduceRequest{Acks: brokers.AcksLeader, Rows: []brokers.ProduceRow{{Partition: kafka.TopicPartition{Topic: topic}, Records: records}}},
 		func(r []brokers.ProduceResult) { code <- r[0].Error })
+	synctest.Wait() // followers copy one batch at a time
 	return <-code
 }
 

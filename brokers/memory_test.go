@@ -17,7 +17,6 @@ func (c *cluster) fill(t *testing.T, batches int) {
 		if code := c.fillOne(); code != kafka.NoError {
 			t.Error(code)
 		}
-		synctest.Wait()
 	}
 }
 
@@ -27,6 +26,7 @@ func (c *cluster) fillOne() kafka.ErrorCode {
 	records := commitlog.Encode(commitlog.Record{Timestamp: time.Now().UnixMilli(), Value: make([]byte, 16<<10)})
 	c.host.Node(1).Produce(&brokers.ProduceRequest{Acks: brokers.AcksLeader, Rows: []brokers.ProduceRow{{Partition: t0, Records: records}}},
 		func(r []brokers.ProduceResult) { code <- r[0].Error })
+	synctest.Wait() // followers copy one batch at a time
 	return <-code
 }
 

@@ -105,6 +105,9 @@ func (s *site) AlterPartition(_ context.Context, to kafka.Broker, r *brokers.Alt
 	if to.ID != 9 && to.ID != fleetController {
 		return brokers.AlterPartitionAnswer{}, errors.New("connection refused")
 	}
+	if to.ID == fleetController {
+		time.Sleep(time.Millisecond) // virtual latency, so that batching does not depend on scheduling
+	}
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
 	s.c.altered = append(s.c.altered, len(r.Partitions))
@@ -215,6 +218,7 @@ func (c *cluster) announce(t *testing.T, n *brokers.Node, live []kafka.Broker, s
 			t.Fatalf("broker %d: %s: %v %v", n.ID(), r.Kind(), resp.Error, err)
 		}
 	}
+	synctest.Wait() // the response comes before the first fetch
 }
 
 func (c *cluster) isr(t *testing.T) []kafka.BrokerID {
@@ -230,9 +234,12 @@ func (c *cluster) isr(t *testing.T) []kafka.BrokerID {
 	return l.ISR
 }
 
+// fault applies r once the brokers are idle, and waits for its effects, which follow the response.
 func (c *cluster) fault(t *testing.T, r brokers.FaultRequest) brokers.FaultResponse {
 	t.Helper()
+	synctest.Wait()
 	resp, err := c.host.Fault(t.Context(), r)
+	synctest.Wait()
 	if err != nil || resp.Error != "" {
 		t.Fatal(resp.Error, err)
 	}
@@ -282,7 +289,6 @@ func runHost(t *testing.T, version kafka.ProtocolVersion) {
 	}
 
 	c.fault(t, brokers.FaultRequest{Broker: 3, Op: "kill"})
-	synctest.Wait() // the answer comes before the session is closed
 	if got := c.children(zkpaths.BrokerIDs); !slices.Equal(got, []string{"1", "2"}) {
 		t.Fatalf("registered: %v", got)
 	}

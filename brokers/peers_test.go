@@ -87,8 +87,8 @@ func separate(t *testing.T, version kafka.ProtocolVersion, logs *brokers.LogOpti
 	for _, h := range hosts {
 		all.Go(func() { _ = h.Run(ctx) })
 	}
-	for _, n := range nodes {
-		c.announce(t, n, live, state)
+	for id := kafka.BrokerID(1); id <= 3; id++ { // the leader first, or followers back off
+		c.announce(t, nodes[id], live, state)
 	}
 	return c, nodes, func() { cancel(); all.Wait() }
 }
@@ -170,7 +170,9 @@ func peerTrace(t *testing.T, seed uint64, near bool) string {
 
 func fault(t *testing.T, n *brokers.Node, op string) {
 	t.Helper()
+	synctest.Wait()
 	if r, err := n.Fault(t.Context(), brokers.FaultRequest{Broker: n.ID(), Op: op}); err != nil || r.Error != "" {
 		t.Fatal(r.Error, err)
 	}
+	synctest.Wait()
 }

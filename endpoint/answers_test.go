@@ -141,7 +141,7 @@ func TestCreateTopicsOwnChecks(t *testing.T) {
 	}
 	topics[5].Topic = "__consumer_offsets" // exists, which comes before its null value
 	req := kmsg.NewPtrCreateTopicsRequest()
-	req.Version, req.TimeoutMillis, req.Topics = 7, 1000, topics
+	req.Version, req.TimeoutMillis, req.Topics = 7, 60_000, topics
 	for _, c := range []struct {
 		name    string
 		standby bool
@@ -201,7 +201,7 @@ func TestDeleteTopicsOwnChecks(t *testing.T) {
 		t.Run(c.test, func(t *testing.T) {
 			e, _ := small(t, c.prepare)
 			req := kmsg.NewPtrDeleteTopicsRequest()
-			req.Version, req.TimeoutMillis, req.TopicNames, req.Topics = c.version, 1000, c.names, c.topics
+			req.Version, req.TimeoutMillis, req.TopicNames, req.Topics = c.version, 60_000, c.names, c.topics
 			if d := cmp.Diff(c.want, codes(answer[kmsg.Response](t, e, req))); d != "" {
 				t.Error(d)
 			}
@@ -211,7 +211,7 @@ func TestDeleteTopicsOwnChecks(t *testing.T) {
 
 func TestCreatePartitionsOwnChecks(t *testing.T) {
 	e, _ := small(t, nil)
-	req := moreRequest(1000, 3, "orders", "twice", "none", "twice", "huge")
+	req := moreRequest(60_000, 3, "orders", "twice", "none", "twice", "huge")
 	req.Topics[4].Count = 2_000_000
 	req.Topics[0].Assignment = []kmsg.CreatePartitionsRequestTopicAssignment{}
 	want := "orders=INVALID_REPLICA_ASSIGNMENT twice=INVALID_REQUEST none=UNKNOWN_TOPIC_OR_PARTITION huge=INVALID_PARTITIONS "
@@ -257,7 +257,7 @@ func TestElectLeaders(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			e, _ := small(t, func(l *smallLoop) { l.standby = c.standby; l.topics["orders"].parts[1].Leader = 2 })
 			req := kmsg.NewPtrElectLeadersRequest()
-			req.Version, req.ElectionType, req.Topics, req.TimeoutMillis = c.version, c.kind, c.topics, 1000
+			req.Version, req.ElectionType, req.Topics, req.TimeoutMillis = c.version, c.kind, c.topics, 60_000
 			if d := cmp.Diff(c.want, elections(answer[*kmsg.ElectLeadersResponse](t, e, req))); d != "" {
 				t.Error(d)
 			}

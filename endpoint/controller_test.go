@@ -79,7 +79,11 @@ func serveWorld(t *testing.T) (worldLoop, *kadm.Client, string) {
 		}
 	})
 	l.do(func() {})
-	cl, err := kgo.NewClient(kgo.SeedBrokers(ln.Addr().String()), kgo.MetadataMinAge(10*time.Millisecond), kgo.RetryTimeout(20*time.Second))
+	// The client picks nodes at random, and the simulated brokers' host names do not exist.
+	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, ln.Addr().String())
+	}
+	cl, err := kgo.NewClient(kgo.SeedBrokers(ln.Addr().String()), kgo.Dialer(dial), kgo.MetadataMinAge(10*time.Millisecond), kgo.RetryTimeout(20*time.Second))
 	if err != nil {
 		t.Fatal(err)
 	}

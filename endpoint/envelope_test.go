@@ -31,7 +31,7 @@ func TestForwardedRequests(t *testing.T) {
 		"not authorized": {selfID, kmsg.ACLOperationDescribe, kafka.ClusterAuthorizationFailed},
 		"standby":        {3000, kmsg.ACLOperationAlter, kafka.NotController},
 	} {
-		t.Run(name, func(t *testing.T) {
+		runUntimed(t, name, func(t *testing.T) {
 			listen := func() net.Listener {
 				ln, err := net.Listen("tcp", "127.0.0.1:0")
 				if err != nil {

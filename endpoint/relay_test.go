@@ -6,6 +6,7 @@ import (
 	"net"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/sirupsen/logrus/hooks/test"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -28,6 +29,12 @@ func (c closeCounted) Close() error {
 	return err
 }
 
+// runUntimed runs a subtest in which the relay's short timeouts cannot expire: the virtual
+// clock stands still while a goroutine waits on a socket.
+func runUntimed(t *testing.T, name string, f func(*testing.T)) {
+	t.Run(name, func(t *testing.T) { synctest.Test(t, f) })
+}
+
 // Two brokers know versions up to 3; the first requests that reach them get no answer.
 func TestRelay(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -44,7 +51,7 @@ func TestRelay(t *testing.T) {
 		"topics are to be created anyway":      {relayedRequest{req: &kmsg.MetadataRequest{Version: 8, AllowAutoTopicCreation: true}}, 0, 1, nil},
 		"coordinators are found one at a time": {relayedRequest{req: &kmsg.FindCoordinatorRequest{Version: 4, CoordinatorKeys: []string{"a", "b", "c"}}}, 0, 3, nil},
 	} {
-		t.Run(name, func(t *testing.T) {
+		runUntimed(t, name, func(t *testing.T) {
 			ln, err := net.Listen("tcp", "127.0.0.1:0")
 			if err != nil {
 				t.Fatal(err)

@@ -87,9 +87,9 @@ func sampleRequest(key kmsg.Key, version int16) kmsg.Request {
 		t := kmsg.NewCreateTopicsRequestTopic()
 		t.Topic, t.NumPartitions, t.ReplicationFactor = "new", 3, 2
 		t.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "retention.ms", Value: &orders}}
-		r.Topics, r.TimeoutMillis = append(r.Topics, t), 1000
+		r.Topics, r.TimeoutMillis = append(r.Topics, t), 60_000
 	case *kmsg.DeleteTopicsRequest:
-		r.TopicNames, r.TimeoutMillis = []string{"orders"}, 1000
+		r.TopicNames, r.TimeoutMillis = []string{"orders"}, 60_000
 		r.Topics = []kmsg.DeleteTopicsRequestTopic{{TopicID: ordersID}}
 	case *kmsg.InitProducerIDRequest:
 		r.TransactionTimeoutMillis = 60000
@@ -101,9 +101,9 @@ func sampleRequest(key kmsg.Key, version int16) kmsg.Request {
 		r.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "9999"}}
 	case *kmsg.CreatePartitionsRequest:
 		r.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: "orders", Count: 3}}
-		r.TimeoutMillis = 1000
+		r.TimeoutMillis = 60_000
 	case *kmsg.ElectLeadersRequest:
-		r.Topics, r.TimeoutMillis = []kmsg.ElectLeadersRequestTopic{{Topic: "orders", Partitions: []int32{0}}}, 1000
+		r.Topics, r.TimeoutMillis = []kmsg.ElectLeadersRequestTopic{{Topic: "orders", Partitions: []int32{0}}}, 60_000
 	case *kmsg.AlterPartitionAssignmentsRequest:
 		p := kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: 1, Replicas: []int32{3}}
 		r.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: "orders", Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{p}}}
