@@ -49,6 +49,8 @@ type Session struct {
 	id      atomic.Int64
 	warned  sync.Map // set of longList
 
+	closeTimeout time.Duration // bounds Close; a third of it is for requests in flight
+
 	cancel   context.CancelFunc // ends link.ctx
 	over     chan struct{}      // closed when the session is over
 	expired  chan struct{}      // closed when it is over by expiry
@@ -80,7 +82,7 @@ func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Sessi
 		opt: opt, log: opt.Log, link: newLink(lctx, opt, giveUp), ready: make(chan struct{}), acls: newACLs(),
 		watches: newWatchSet(), queue: newNotices(), slots: make(chan struct{}, opt.InFlight), multis: make(chan struct{}, 1),
 		cancel: cancel, over: make(chan struct{}), expired: make(chan struct{}), loopDone: make(chan struct{}),
-		change: make(chan struct{}),
+		change: make(chan struct{}), closeTimeout: defaultCloseTimeout,
 	}
 	s.bulk = newBulk(s)
 	conn, events, err := zk.Connect(opt.Servers, opt.SessionTimeout, zk.WithEventCallback(s.onEvent), s.link.buffers.option(opt),
@@ -355,11 +357,17 @@ func call[T any](ctx context.Context, s *Session, f func() (T, error)) (T, error
 	if err := s.enter(ctx); err != nil {
 		return none, err
 	}
-	return direct(ctx, s, func() (T, error) { defer s.leave(); return f() })
+	return runRequest(ctx, s, s.leave, f)
 }
 
 // direct is like call, but waits for neither the Connected state nor a slot.
 func direct[T any](ctx context.Context, s *Session, f func() (T, error)) (T, error) {
+	return runRequest(ctx, s, func() {}, f)
+}
+
+// runRequest runs f on a new goroutine and waits for its result. It calls release only
+// once the result can be received, because Close treats a free slot as an answered request.
+func runRequest[T any](ctx context.Context, s *Session, release func(), f func() (T, error)) (T, error) {
 	type result struct {
 		v   T
 		err error
@@ -368,6 +376,7 @@ func direct[T any](ctx context.Context, s *Session, f func() (T, error)) (T, err
 	begun := time.Now()
 	s.stats.requests.Add(1)
 	go func() {
+		defer release()
 		v, err := f()
 		s.stats.latency(time.Since(begun))
 		done <- result{v, err}
@@ -410,7 +419,7 @@ func (s *Session) Close(ctx context.Context) error {
 	s.mu.Lock()
 	up := s.state == Connected
 	s.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.closeTimeout)
 	defer cancel()
 	if s.end(Closed) {
 		if up {
@@ -439,13 +448,13 @@ func (s *Session) Close(ctx context.Context) error {
 	}
 }
 
-const closeTimeout = 3 * time.Second
+const defaultCloseTimeout = 3 * time.Second
 
 // drain waits a moment for the requests in flight, so that their callers get
 // the answers: the library fails them at its Close even if the server executes
 // them (spec/zookeeper.md §1.3, 16).
 func (s *Session) drain(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	ctx, cancel := context.WithTimeout(ctx, s.closeTimeout/3)
 	defer cancel()
 	for range cap(s.slots) {
 		select {

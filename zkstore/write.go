@@ -385,8 +385,7 @@ func (s *Session) multi(ctx context.Context, fence int32, ops []*op, sent func()
 			sent()
 		}
 	}()
-	return direct(ctx, s, func() ([]zk.MultiResponse, error) {
-		defer s.leave()
+	return runRequest(ctx, s, s.leave, func() ([]zk.MultiResponse, error) {
 		defer close(returned)
 		return s.conn.Multi(reqs...)
 	})
