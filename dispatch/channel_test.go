@@ -131,11 +131,11 @@ func TestBadAnswers(t *testing.T) {
 	for name, f := range bad {
 		t.Run(name, func(t *testing.T) {
 			s := newSink(t, 1, table(7, 8, 4), nil)
-			s.server.Close()
-			ln, err := net.Listen("tcp", s.addr)
+			ln, err := net.Listen("tcp", "127.0.0.1:0")
 			if err != nil {
 				t.Fatal(err)
 			}
+			s.broker.Endpoints[0].Port = int32(ln.Addr().(*net.TCPAddr).Port)
 			fl := &flaky{Listener: ln, bad: slices.Repeat([]func(net.Conn){f}, 5)}
 			server := wire.Serve(fl, wire.HandlerFunc(s.handle), wire.ServerOptions{Table: s.table})
 			defer server.Close()

@@ -1,14 +1,18 @@
 package zkstore_test
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/real"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
@@ -234,19 +238,44 @@ func TestUnimplemented(t *testing.T) {
 	}
 }
 
+// mainOnly closes a bulk connection, which it recognizes as a relay does.
+type mainOnly struct {
+	net.Conn
+	used atomic.Bool
+}
+
+func (c *mainOnly) Write(p []byte) (int, error) {
+	if !c.used.Swap(true) && len(p) == 4+45 {
+		c.Close()
+	}
+	return c.Conn.Write(p)
+}
+
 // TestBulkLapses: if the bulk connection stays away for a session timeout, its
 // watches are reported as changed, so that they are read and armed anew elsewhere.
-func TestBulkLapses(t *testing.T) {
-	z := real.ZooKeeper(t, real.WithTick(50*time.Millisecond))
-	p := newTamper(t, z.Addr())
+func TestBulkLapses(t *testing.T) { synctest.Test(t, testBulkLapses) }
+
+func testBulkLapses(t *testing.T) {
+	opt := embedded(t, zkserver.Options{})
+	opt.SessionTimeout = 10 * time.Second
+	before, drop := context.WithCancel(t.Context())
+	dial := opt.Dialer
+	opt.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := dial(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		if before.Err() != nil {
+			return &mainOnly{Conn: conn}, nil
+		}
+		context.AfterFunc(before, func() { conn.Close() })
+		return conn, nil
+	}
 	box := newInbox()
-	s := open(t, zkstore.Options{Servers: []string{p.addr()}, SessionTimeout: time.Second}, box.notify)
+	s := open(t, opt, box.notify)
 	paths := grow(t, s, 30)
 	read(t, s, append(gets(paths, true), watched(zkpaths.Exists, "/n/none"), watched(zkpaths.GetChildren, "/n"))...)
-	p.mu.Lock()
-	p.noBulk = true
-	p.mu.Unlock()
-	p.drop()
+	drop()
 	for _, want := range []zkpaths.Notice{{Type: zkpaths.NodeDataChanged, Path: paths[29]}, {Type: zkpaths.NodeCreated, Path: "/n/none"},
 		{Type: zkpaths.NodeChildrenChanged, Path: "/n"}} {
 		box.await(t, want)

@@ -13,7 +13,10 @@ import (
 var _ controller.Store = (*zkstore.Session)(nil)
 
 // shared is the ZooKeeper of all tests here that leave it running.
-var shared real.SharedZooKeeper
+var shared = real.SharedZooKeeper{Options: []real.ZKOption{longSessions}}
+
+// longSessions makes a server grant the session timeout that open asks for.
+var longSessions = real.WithKey("maxSessionTimeout", "60000")
 
 func TestMain(m *testing.M) {
 	code := m.Run()

@@ -2,6 +2,7 @@ package zkstore_test
 
 import (
 	"errors"
+	"net"
 	"strings"
 	"testing"
 	"time"
@@ -21,7 +22,10 @@ func digest(credentials ...string) (auth []zkstore.Auth) {
 
 func TestCheckIdentity(t *testing.T) {
 	servers := []string{shared.Get(t).Addr()}
-	admin, _, err := zk.Connect(servers, time.Minute, zk.WithLogInfo(false))
+	admin, _, err := zk.Connect(servers, time.Minute, zk.WithLogInfo(false),
+		zk.WithDialer(func(network, addr string, _ time.Duration) (net.Conn, error) { // the library allows one second
+			return net.DialTimeout(network, addr, patience)
+		}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -137,7 +137,7 @@ func TestSessionThatCannotLogInAgainExpires(t *testing.T) {
 		opt := embedded(t, zkserver.Options{Access: lockedAccess()})
 		login, dial := *kafkaUser, opt.Dialer
 		var first net.Conn
-		opt.SASL = &login
+		opt.SASL, opt.SessionTimeout = &login, 10*time.Second
 		opt.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
 			conn, err := dial(ctx, network, addr)
 			if first == nil {

@@ -95,7 +95,7 @@ func chroot(t *testing.T) string {
 func open(t *testing.T, opt zkstore.Options, notify func(zkpaths.Notice)) *zkstore.Session {
 	t.Helper()
 	if opt.SessionTimeout == 0 {
-		opt.SessionTimeout = 10 * time.Second
+		opt.SessionTimeout = time.Minute // also keeps pings, which carry a zxid, out of short tests
 	}
 	if opt.ConnectTimeout == 0 {
 		opt.ConnectTimeout = patience
@@ -189,7 +189,7 @@ func TestReadWriteWatch(t *testing.T) {
 	box := newInbox()
 	z := shared.Get(t)
 	s := open(t, zkstore.Options{Servers: []string{z.Addr()}, Chroot: chroot(t) + "/deep/er"}, box.notify)
-	if s.State() != zkstore.Connected || s.ID() == 0 || s.Timeout() != 10*time.Second {
+	if s.State() != zkstore.Connected || s.ID() == 0 || s.Timeout() != time.Minute {
 		t.Fatalf("state %s, id %d, timeout %s", s.State(), s.ID(), s.Timeout())
 	}
 	n := read(t, s, watched(zkpaths.Exists, "/a"), watched(zkpaths.GetChildren, "/"), watched(zkpaths.GetData, "/a"))
@@ -213,18 +213,23 @@ func TestReadWriteWatch(t *testing.T) {
 }
 
 func TestClose(t *testing.T) {
-	ignore := goleak.IgnoreCurrent()
 	z := shared.Get(t)
+	ignore := goleak.IgnoreCurrent()
 	s := open(t, zkstore.Options{Servers: []string{z.Addr()}}, nil)
 	mustApply(t, s, zkpaths.Unfenced, zkpaths.Write{Op: zkpaths.CreateEphemeral, Path: "/mine-" + fmt.Sprint(s.ID())})
+	s.SetCloseTimeout(patience)
 	if err := s.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.Read(t.Context(), []zkpaths.Read{get("/")}); err != zkpaths.ErrSessionExpired {
 		t.Fatalf("read after Close: %v", err)
 	}
-	if err := goleak.Find(ignore); err != nil {
-		t.Fatal(err)
+	// Find waits less than a second. This limit stays below the session's timers.
+	leak := goleak.Find(ignore)
+	for deadline := time.Now().Add(15 * time.Second); leak != nil; leak = goleak.Find(ignore) {
+		if time.Now().After(deadline) {
+			t.Fatal(leak)
+		}
 	}
 	dump, err := real.FourLetterWord(z.Addr(), "dump")
 	if err != nil || strings.Contains(dump, "mine-") {
@@ -236,6 +241,7 @@ func TestClose(t *testing.T) {
 func TestCloseAwaitsAnswers(t *testing.T) {
 	p := newTamper(t, shared.Get(t).Addr())
 	s := open(t, zkstore.Options{Servers: []string{p.addr()}, Chroot: chroot(t)}, nil)
+	s.SetCloseTimeout(patience)
 	executed, release := make(chan struct{}), make(chan struct{})
 	p.onReply(func(_ *relay, op int32, h zkwire.ReplyHeader, body []byte) (zkwire.ReplyHeader, []byte) {
 		if op == zkwire.OpMulti {

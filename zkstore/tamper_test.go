@@ -21,7 +21,6 @@ type tamper struct {
 	conns   map[net.Conn]struct{}
 	held    <-chan struct{} // new connections wait for it
 	hellos  int
-	noBulk  bool                   // bulk connections are closed
 	refuse  bool                   // resumes are answered as those of an expired session
 	ops     map[bool]map[int32]int // by bulk or main, by op code
 	request func(c *relay, op int32, body []byte) action
@@ -128,11 +127,8 @@ func (p *tamper) serve(c net.Conn) {
 	hello, err := zkwire.ReadFrame(cr, nil, 1<<20)
 	p.mu.Lock()
 	p.hellos++
-	refuse, noBulk := p.refuse, p.noBulk && len(hello) == 45
+	refuse := p.refuse
 	p.mu.Unlock()
-	if noBulk {
-		return
-	}
 	if refuse && err == nil {
 		frame(c, (&zkwire.ConnectResponse{Password: make([]byte, 16)}).Append(nil))
 		return

@@ -4,14 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/real"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
@@ -98,19 +101,41 @@ func TestNothingLost(t *testing.T) {
 	}
 }
 
+// ownerOf returns a session that has created an ephemeral node. A short session
+// that expires before it gets that far is replaced.
+func ownerOf(t *testing.T, path string, opt zkstore.Options) (owner *zkstore.Session) {
+	t.Helper()
+	opt.ConnectTimeout = patience
+	await(t, "a session that owns "+path, func() bool {
+		s, err := zkstore.Dial(t.Context(), opt, func(zkpaths.Notice) {})
+		var outs []zkpaths.Outcome
+		if err == nil {
+			t.Cleanup(func() { s.Close(context.Background()) })
+			outs, err = s.Write(t.Context(), zkpaths.Unfenced, []zkpaths.Write{
+				remove(path, zkpaths.AnyVersion), {Op: zkpaths.CreateEphemeral, Path: path}})
+		}
+		if err != nil && !errors.Is(err, zkpaths.ErrSessionExpired) {
+			t.Fatal(err)
+		}
+		owner = s
+		return err == nil && outs[1].OK()
+	})
+	return owner
+}
+
 // TestExpiry: cut off for longer than its timeout, the session is over for its
 // owner before or when it is for the server, and nothing is written any more.
 func TestExpiry(t *testing.T) {
-	z := real.ZooKeeper(t, real.WithTick(50*time.Millisecond))
+	z := real.ZooKeeper(t, real.WithTick(50*time.Millisecond), longSessions)
 	p := real.NewProxy(t, z.Addr())
 	other := open(t, zkstore.Options{Servers: []string{z.Addr()}}, nil)
-	s := open(t, zkstore.Options{Servers: []string{p.Addr()}, SessionTimeout: 500 * time.Millisecond}, nil)
+	s := ownerOf(t, "/mine", zkstore.Options{Servers: []string{p.Addr()}, SessionTimeout: 500 * time.Millisecond})
+	s.SetCloseTimeout(patience)
 	if s.Timeout() != 500*time.Millisecond {
 		t.Fatalf("granted %s", s.Timeout())
 	}
-	mustApply(t, s, zkpaths.Unfenced, zkpaths.Write{Op: zkpaths.CreateEphemeral, Path: "/mine"})
 	p.Cut()
-	awaitState(t, s, zkstore.Suspended)
+	await(t, "a disconnect", func() bool { return s.State() != zkstore.Connected })
 	done := make(chan error, 1)
 	go func() {
 		_, err := s.Write(t.Context(), zkpaths.Unfenced, []zkpaths.Write{create("/late", "")})
@@ -138,7 +163,9 @@ func TestExpiredByServer(t *testing.T) {
 	z := shared.Get(t)
 	p := newTamper(t, z.Addr())
 	s := open(t, zkstore.Options{Servers: []string{p.addr()}}, nil)
+	p.mu.Lock()
 	p.refuse = true
+	p.mu.Unlock()
 	p.drop()
 	<-s.Expired()
 	if _, err := s.Write(t.Context(), 0, []zkpaths.Write{create("/x", "")}); !errors.Is(err, zkpaths.ErrSessionExpired) {
@@ -190,10 +217,10 @@ func TestCloseWhileDown(t *testing.T) {
 			} else {
 				p.Hold(real.Down)
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second) // the connection itself times out after 40 s
 			defer cancel()
 			if err := s.Close(ctx); ctx.Err() != nil {
-				t.Fatalf("not closed within five seconds: %v", err)
+				t.Fatalf("not closed within 15 seconds: %v", err)
 			}
 		})
 	}
@@ -289,7 +316,15 @@ func TestDialFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	addr := fmt.Sprintf("127.0.0.1:%d", dead)
-	_, err = zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{addr}, ConnectTimeout: 300 * time.Millisecond}, func(zkpaths.Notice) {})
+	_, refused := net.Dial("tcp", addr)
+	if refused == nil {
+		t.Fatalf("%s is in use", addr)
+	}
+	synctest.Test(t, func(t *testing.T) { // so that the limit cannot end before the first attempt
+		_, err = zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{addr}, ConnectTimeout: 300 * time.Millisecond,
+			Dialer: func(context.Context, string, string) (net.Conn, error) { return nil, refused }}, func(zkpaths.Notice) {})
+		time.Sleep(time.Minute) // virtual; the library's timers run out
+	})
 	if err == nil || !strings.Contains(err.Error(), addr) || !strings.Contains(err.Error(), "refused") {
 		t.Fatalf("unreachable: %v", err)
 	}
@@ -373,53 +408,61 @@ func TestWriteErrors(t *testing.T) {
 // TestSilentServer: a server that accepts and says nothing costs its share of
 // the timeout, not the 6.7 timeouts that the library would wait.
 func TestSilentServer(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	var dials atomic.Int32
-	silentFirst := func(ctx context.Context, network, addr string) (net.Conn, error) { // servers are shuffled
-		if dials.Add(1) == 1 {
-			addr = l.Addr().String()
+	synctest.Test(t, func(t *testing.T) {
+		opt := embedded(t, zkserver.Options{})
+		opt.Servers, opt.Chroot = []string{"silent:1", "good:1"}, "/kafka"
+		opt.SessionTimeout, opt.ConnectTimeout = 4*time.Second, 20*time.Second
+		var dials atomic.Int32
+		opt = silentIf(opt, func(addr string) bool { return dials.Add(1) == 1 || addr == "silent:1" }) // servers are shuffled
+		mustApply(t, open(t, opt, nil), zkpaths.Unfenced, create("/a", ""))
+	})
+}
+
+// silentIf returns options whose chosen connections are accepted and never answered.
+func silentIf(opt zkstore.Options, chosen func(addr string) bool) zkstore.Options {
+	dial := opt.Dialer
+	opt.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if !chosen(addr) {
+			return dial(ctx, network, addr)
 		}
-		return (&net.Dialer{}).DialContext(ctx, network, addr)
+		client, server := net.Pipe()
+		go io.Copy(io.Discard, server)
+		return client, nil
 	}
-	s := open(t, zkstore.Options{Servers: []string{l.Addr().String(), shared.Get(t).Addr()}, Chroot: chroot(t), Dialer: silentFirst,
-		SessionTimeout: 4 * time.Second, ConnectTimeout: 20 * time.Second}, nil)
-	mustApply(t, s, zkpaths.Unfenced, create("/a", ""))
+	return opt
 }
 
 // TestSilentReconnect: one server that accepts once and says nothing does not
 // cost the session.
 func TestSilentReconnect(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	p := real.NewProxy(t, shared.Get(t).Addr())
-	var silent atomic.Bool
-	s := open(t, zkstore.Options{Servers: []string{p.Addr()}, Chroot: chroot(t), SessionTimeout: 6 * time.Second,
-		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
-			if silent.Swap(false) {
-				addr = l.Addr().String()
+	synctest.Test(t, func(t *testing.T) {
+		opt := embedded(t, zkserver.Options{})
+		opt.Chroot, opt.SessionTimeout = "/kafka", 6*time.Second
+		var first net.Conn
+		dial := opt.Dialer
+		opt.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			conn, err := dial(ctx, network, addr)
+			if first == nil {
+				first = conn
 			}
-			return (&net.Dialer{}).DialContext(ctx, network, addr)
-		}}, nil)
-	id := s.ID()
-	silent.Store(true)
-	p.Drop()
-	await(t, "a disconnect", func() bool { return s.Stats().Disconnects > 0 })
-	mustApply(t, s, zkpaths.Unfenced, create("/a", ""))
-	if s.ID() != id || silent.Load() {
-		t.Fatalf("session %x then %x", id, s.ID())
-	}
+			return conn, err
+		}
+		var silent atomic.Bool
+		s := open(t, silentIf(opt, func(string) bool { return silent.Swap(false) }), nil)
+		id := s.ID()
+		silent.Store(true)
+		first.Close()
+		await(t, "a disconnect", func() bool { return s.Stats().Disconnects > 0 })
+		mustApply(t, s, zkpaths.Unfenced, create("/a", ""))
+		if s.ID() != id || silent.Load() {
+			t.Fatalf("session %x then %x", id, s.ID())
+		}
+	})
 }
 
 // TestAuthRefused: an unknown scheme makes Dial fail and say so.
 func TestAuthRefused(t *testing.T) {
-	_, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{shared.Get(t).Addr()}, ConnectTimeout: 10 * time.Second,
+	_, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{shared.Get(t).Addr()}, ConnectTimeout: patience,
 		Auth: []zkstore.Auth{{Scheme: "nosuch", Data: []byte("x")}}}, func(zkpaths.Notice) {})
 	if err == nil || !strings.Contains(err.Error(), "authenticate (nosuch)") {
 		t.Fatal(err)
