@@ -18,7 +18,7 @@ func ExampleNewZooKeeper() {
 	}
 	defer z.Close()
 
-	conn, _, err := zk.Connect([]string{z.Connect()}, 4*time.Second, zk.WithLogInfo(false))
+	conn, _, err := zk.Connect([]string{z.Connect()}, 30*time.Second, zk.WithLogInfo(false))
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -37,7 +37,7 @@ func ExampleZooKeeper_Expire() {
 		log.Fatal(err)
 	}
 	defer z.Close()
-	conn, _, err := zk.Connect([]string{z.Connect()}, 4*time.Second, zk.WithDialer(z.DialTimeout), zk.WithLogInfo(false))
+	conn, _, err := zk.Connect([]string{z.Connect()}, 30*time.Second, zk.WithDialer(z.DialTimeout), zk.WithLogInfo(false))
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -60,7 +60,7 @@ func mustServe(t testing.TB, c *zktest.Cluster, topic string, partitions int) {
 // Every broker knows a topic as soon as the cluster is there, or the topic was created.
 func TestTopicsAreKnownAtOnce(t *testing.T) {
 	for range 10 {
-		c, err := zktest.NewCluster(t.Context(), zktest.InMemory(), zktest.Topic("cargo", 2, 2))
+		c, err := zktest.NewCluster(t.Context(), zktest.InMemory(), zktest.Topic("cargo", 2, 2), zktest.SessionTimeout(longSession))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -135,6 +135,7 @@ func controllerIsABroker(t *testing.T) {
 	if _, err := c.AwaitLeader(ctx, "t", 0, 1); err != nil {
 		t.Fatal(err)
 	}
+	synctest.Wait() // if broker 1 did not lead t-0, the controller may not have seen it leave yet
 	if err := c.CreateTopic(ctx, "later", 2, 2); err != nil {
 		t.Fatal(err)
 	}
@@ -160,7 +161,7 @@ func controllerIsABroker(t *testing.T) {
 
 // The id 1000 stands for the controller in Cut, whichever broker has the role.
 func TestCutFromTheController(t *testing.T) {
-	c := zktest.StartCluster(t, zktest.Topic("t", 1, 1))
+	c := zktest.StartCluster(t, zktest.Topic("t", 1, 1), zktest.SessionTimeout(longSession))
 	ctx := t.Context()
 	if err := c.Cut(ctx, 2, 1000); err != nil {
 		t.Fatal(err)

@@ -25,6 +25,9 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
+// longSession is a session timeout that a busy machine does not reach.
+const longSession = 18 * time.Second
+
 // connect returns a client whose session is there.
 func connect(t *testing.T, z *zktest.ZooKeeper, timeout time.Duration, dial zk.Dialer) (*zk.Conn, <-chan zk.Event) {
 	t.Helper()
@@ -61,7 +64,7 @@ func create(t *testing.T, conn *zk.Conn, path, data string, flags int32) {
 // What clients did can be looked at without one, past access lists.
 func TestInspect(t *testing.T) {
 	z := zktest.StartZooKeeper(t)
-	conn, _ := connect(t, z, 4*time.Second, net.DialTimeout)
+	conn, _ := connect(t, z, longSession, net.DialTimeout)
 	create(t, conn, "/a", "1", 0)
 	create(t, conn, "/a/b", "x y", zk.FlagEphemeral)
 	create(t, conn, "/ab", "", 0)
@@ -101,7 +104,7 @@ func TestInspect(t *testing.T) {
 // A session that expired, a connection that was cut, a server that hangs.
 func TestSessionFaults(t *testing.T) {
 	z := zktest.StartZooKeeper(t)
-	conn, events := connect(t, z, 4*time.Second, net.DialTimeout)
+	conn, events := connect(t, z, longSession, net.DialTimeout)
 	create(t, conn, "/e", "", zk.FlagEphemeral)
 	id := conn.SessionID()
 	if s := z.Sessions(); len(s) != 1 || s[0].ID != id || !slices.Equal(s[0].Ephemerals, []string{"/e"}) {
@@ -119,7 +122,8 @@ func TestSessionFaults(t *testing.T) {
 	}
 	awaitState(t, events, zk.StateExpired)
 
-	awaitState(t, events, zk.StateHasSession)
+	// The client drops events when its small buffer is full.
+	check(t, z.Await(t.Context(), func() bool { return conn.State() == zk.StateHasSession }))
 	z.Pause()
 	answer := make(chan error, 1)
 	go func() { _, _, err := conn.Exists("/e"); answer <- err }()
@@ -143,8 +147,9 @@ func TestManualClock(t *testing.T) {
 	if !z.Exists("/e") {
 		t.Error("expired before its time")
 	}
+	id := conn.SessionID() // the client opens another session after the expiry
 	z.Advance(time.Hour)
-	if z.Exists("/e") || len(z.Sessions()) != 0 {
+	if z.Exists("/e") || slices.ContainsFunc(z.Sessions(), func(s zktest.Session) bool { return s.ID == id }) {
 		t.Error("not expired in an hour")
 	}
 }
@@ -201,7 +206,7 @@ func TestDataDir(t *testing.T) {
 		if got := len(z.Paths("/")); got != run {
 			t.Errorf("run %d found %d nodes", run, got)
 		}
-		conn, _ := connect(t, z, 4*time.Second, net.DialTimeout)
+		conn, _ := connect(t, z, longSession, net.DialTimeout)
 		create(t, conn, "/n"+strings.Repeat("x", run), "", 0)
 		conn.Close()
 		if err := z.Close(); err != nil {
@@ -258,7 +263,7 @@ func TestServersOwnLog(t *testing.T) {
 func TestFailover(t *testing.T) {
 	for _, release := range []string{"2.3", "2.6", "3.9"} {
 		t.Run(release, func(t *testing.T) {
-			c := zktest.StartCluster(t, zktest.Topic("orders", 3, 3), zktest.Release(release))
+			c := zktest.StartCluster(t, zktest.Topic("orders", 3, 3), zktest.Release(release), zktest.SessionTimeout(longSession))
 			ctx := t.Context()
 			first := c.Leader("orders", 0)
 			if first == kafka.NoLeader {
@@ -274,11 +279,12 @@ func TestFailover(t *testing.T) {
 			if err := c.Restart(ctx, first); err != nil {
 				t.Fatal(err)
 			}
-			if err := c.Await(ctx, func() bool { p, _ := c.Partition("orders", 0); return len(p.ISR) == 3 }); err != nil {
+			var p zktest.Partition // a later read may see the automatic preferred leader election
+			if err := c.Await(ctx, func() bool { p, _ = c.Partition("orders", 0); return len(p.ISR) == 3 }); err != nil {
 				t.Fatal(err)
 			}
-			if got := c.Leader("orders", 0); got != second {
-				t.Errorf("led by %d, want %d", got, second)
+			if p.Leader != second {
+				t.Errorf("led by %d, want %d", p.Leader, second)
 			}
 		})
 	}
@@ -286,7 +292,7 @@ func TestFailover(t *testing.T) {
 
 // Sessions of broker and controller expire; both come back.
 func TestExpiries(t *testing.T) {
-	c := zktest.StartCluster(t, zktest.Brokers(2), zktest.Topic("t", 1, 2))
+	c := zktest.StartCluster(t, zktest.Brokers(2), zktest.Topic("t", 1, 2), zktest.SessionTimeout(longSession))
 	leader := c.Leader("t", 0)
 	before := c.ZooKeeper.SessionOf("/brokers/ids/1")
 	if !c.ExpireBroker(1) {
@@ -384,7 +390,7 @@ func TestClusterKeepsItsTopics(t *testing.T) {
 	ctx := t.Context()
 	kept := ""
 	for run := range 4 {
-		c, err := zktest.NewCluster(ctx, zktest.DataDir(dir), zktest.Topic("orders", 6, 2))
+		c, err := zktest.NewCluster(ctx, zktest.DataDir(dir), zktest.Topic("orders", 6, 2), zktest.SessionTimeout(longSession))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -33,7 +34,7 @@ func startBeside(t *testing.T, n int, settings brokerport.Settings) beside {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { server.Close() })
-	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, SessionTimeout: clusterSessionTimeout, Dialer: server.Dial}
+	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, SessionTimeout: longSession, Dialer: server.Dial}
 	v := version(t, "3.9")
 	plain := kafka.Plaintext.String()
 	c, err := NewController(t.Context(), ControllerOptions{Rules: Defaults(900, v), ZooKeeper: store,
@@ -61,7 +62,22 @@ func startBeside(t *testing.T, n int, settings brokerport.Settings) beside {
 	for id, endpoints := range b.Advertised() {
 		out.brokers = append(out.brokers, anynode.Node{Name: "broker " + strconv.Itoa(int(id)+1), Addr: addressOf(endpoints[0])})
 	}
+	for _, e := range b.running {
+		eventually(t, "every broker knows all nodes", func() bool { return len(e.node.Metadata().Brokers()) == n+1 })
+	}
 	return out
+}
+
+// eventually waits until done returns true.
+func eventually(t *testing.T, what string, done func() bool) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	for !done() {
+		if pause(ctx, time.Millisecond); ctx.Err() != nil {
+			t.Fatalf("timed out waiting until %s", what)
+		}
+	}
 }
 
 func addressOf(e kafka.Endpoint) string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
@@ -90,6 +106,12 @@ func TestEveryNodeAnswersAlike(t *testing.T) {
 	quota := kadm.AlterClientQuotaEntry{Entity: kadm.ClientQuotaEntity{{Type: "user", Name: &alice}}, Ops: []kadm.AlterClientQuotaOp{{Key: "request_percentage", Value: 50}}}
 	if got, err := admin.AlterClientQuotas(t.Context(), []kadm.AlterClientQuotaEntry{quota}); err != nil || got[0].Err != nil {
 		t.Fatalf("a quota: %v, %v", err, got)
+	}
+	// The first FindCoordinator creates a topic, and the brokers learn of it at different times.
+	for _, b := range nodes.brokers {
+		eventually(t, b.Name+" knows the group coordinator", func() bool {
+			return askNode[*kmsg.FindCoordinatorResponse](t, b, &kmsg.FindCoordinatorRequest{CoordinatorKey: "g"}).ErrorCode == 0
+		})
 	}
 	for _, other := range append(nodes.brokers[1:], nodes.controller) {
 		diffs, err := anynode.Compare(t.Context(), nodes.brokers[0], other, anynode.Questions("orders"))

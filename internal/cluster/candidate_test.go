@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -18,7 +19,10 @@ import (
 // (spec/broker.md §1.8; run 0.10.2.2, 2.8.2), and with everything else it did.
 func TestCandidateLeavesInOrder(t *testing.T) {
 	for _, text := range []string{"0.10.2", "3.9"} {
-		t.Run(text, func(t *testing.T) { candidateLeavesInOrder(t, version(t, text)) })
+		t.Run(text, func(t *testing.T) {
+			// In real time, closing a session may exceed closeTimeout.
+			synctest.Test(t, func(t *testing.T) { candidateLeavesInOrder(t, version(t, text)) })
+		})
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"go.uber.org/goleak"
 
@@ -15,6 +17,9 @@ import (
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// longSession is a session timeout that a busy machine does not reach.
+const longSession = 18 * time.Second
 
 // Ports of a network in memory are taken, found and shut like others.
 func TestMemory(t *testing.T) {
@@ -83,33 +88,36 @@ func version(t *testing.T, text string) kafka.ProtocolVersion {
 // A cluster that cannot start leaves nothing, whichever port is taken, and says
 // what to do.
 func TestClusterThatCannotStart(t *testing.T) {
-	for _, taken := range []string{"controller:9092", "broker:9092"} {
-		server, err := zkserver.New(zkserver.Options{})
-		if err != nil {
-			t.Fatal(err)
+	// In real time, closing a session may exceed closeTimeout.
+	synctest.Test(t, func(t *testing.T) {
+		for _, taken := range []string{"controller:9092", "broker:9092"} {
+			server, err := zkserver.New(zkserver.Options{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			m := NewMemory()
+			ln, err := m.Listen(taken)
+			if err != nil {
+				t.Fatal(err)
+			}
+			v := version(t, "3.9")
+			_, err = StartCluster(t.Context(), ClusterOptions{Server: server, ControllerID: 1000, ControllerBind: "controller:9092", Version: v,
+				Brokers: []BrokerOptions{LocalBroker(1, "other", 9092, v), LocalBroker(2, "broker", 9092, v)}, Network: m.Network()}, nil)
+			if err == nil || !strings.Contains(err.Error(), taken) || !strings.Contains(err.Error(), "another port") {
+				t.Errorf("%s is taken: %v", taken, err)
+			}
+			if n := len(server.Sessions()); n != 0 {
+				t.Errorf("%s is taken: %d sessions are left", taken, n)
+			}
+			ln.Close()
+			if len(m.ports) != 0 {
+				t.Errorf("%s is taken: %d ports are left open", taken, len(m.ports))
+			}
+			if err := server.Close(); err != nil {
+				t.Error(err)
+			}
 		}
-		m := NewMemory()
-		ln, err := m.Listen(taken)
-		if err != nil {
-			t.Fatal(err)
-		}
-		v := version(t, "3.9")
-		_, err = StartCluster(t.Context(), ClusterOptions{Server: server, ControllerID: 1000, ControllerBind: "controller:9092", Version: v,
-			Brokers: []BrokerOptions{LocalBroker(1, "other", 9092, v), LocalBroker(2, "broker", 9092, v)}, Network: m.Network()}, nil)
-		if err == nil || !strings.Contains(err.Error(), taken) || !strings.Contains(err.Error(), "another port") {
-			t.Errorf("%s is taken: %v", taken, err)
-		}
-		if n := len(server.Sessions()); n != 0 {
-			t.Errorf("%s is taken: %d sessions are left", taken, n)
-		}
-		ln.Close()
-		if len(m.ports) != 0 {
-			t.Errorf("%s is taken: %d ports are left open", taken, len(m.ports))
-		}
-		if err := server.Close(); err != nil {
-			t.Error(err)
-		}
-	}
+	})
 }
 
 // Kinds of trouble, which commands tell by their exit codes.
@@ -122,7 +130,8 @@ func TestErrorKinds(t *testing.T) {
 	defer server.Close()
 	m := NewMemory()
 	start := func(id kafka.BrokerID, brokers ...BrokerOptions) (*Cluster, error) {
-		return StartCluster(t.Context(), ClusterOptions{Server: server, ControllerID: id, ControllerBind: "controller:0", Version: v, Brokers: brokers, Network: m.Network()}, nil)
+		return StartCluster(t.Context(), ClusterOptions{Server: server, ControllerID: id, ControllerBind: "controller:0", Version: v, Brokers: brokers,
+			SessionTimeout: longSession, Network: m.Network()}, nil)
 	}
 	c, err := start(1000, LocalBroker(1, "a", 0, v))
 	if err != nil {

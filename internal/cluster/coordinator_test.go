@@ -21,7 +21,8 @@ func TestCoordinatorByController(t *testing.T) {
 	}
 	defer server.Close()
 	network := NewMemory().Network()
-	o := ClusterOptions{Server: server, ControllerID: 1000, ControllerBind: "controller:0", Version: version(t, "3.9"), Network: network}
+	o := ClusterOptions{Server: server, ControllerID: 1000, ControllerBind: "controller:0", Version: version(t, "3.9"), Network: network,
+		SessionTimeout: longSession}
 	for id := range kafka.BrokerID(2) {
 		p := LocalBroker(id+1, fmt.Sprintf("broker-%d", id+1), 0, o.Version)
 		p.KeepRecords()

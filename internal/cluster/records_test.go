@@ -55,7 +55,7 @@ func overTheWire(t *testing.T, v kafka.ProtocolVersion, n int, tune func(*Broker
 	t.Cleanup(func() { server.Close() })
 	w := &wireCluster{t: t, net: NewMemory().Network(), record: filepath.Join(t.TempDir(), "events")}
 	t.Cleanup(func() { replays(t, w.record) }) // after the controller has stopped
-	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, SessionTimeout: 6 * time.Second, Dialer: server.Dial}
+	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, SessionTimeout: longSession, Dialer: server.Dial}
 	c, err := NewController(t.Context(), ControllerOptions{Rules: Defaults(1000, v), ZooKeeper: store, Network: w.net, Record: w.record,
 		Listeners: []Listener{{Name: "PLAINTEXT", Bind: "controller:0", Advertise: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "controller"}}}}}, nil)
 	if err != nil {
@@ -85,6 +85,9 @@ func overTheWire(t *testing.T, v kafka.ProtocolVersion, n int, tune func(*Broker
 	}
 	if err := createTopic(t.Context(), wire.DialOptions{Dialer: w.net.Dial}, address(c.Advertised()[0]), Topic{Name: "t", Partitions: 1, Replication: n}, elected); err != nil {
 		t.Fatal(err)
+	}
+	for _, p := range w.processes { // CreateTopics waits only briefly for the brokers
+		eventually(t, "every broker knows the topic", func() bool { return p.running[0].node.Metadata().Topic("t") != nil })
 	}
 	return w
 }

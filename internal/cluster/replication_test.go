@@ -29,11 +29,11 @@ func recordsInACluster(t *testing.T, v kafka.ProtocolVersion) {
 	for id, host := range []string{"a", "b", "c"} {
 		p := LocalBroker(kafka.BrokerID(id+1), host, 0, v)
 		p.Broker.Logs = &brokers.LogOptions{}
-		p.Broker.ReplicaLagTimeMax = 2 * time.Second
+		p.Broker.ReplicaLagTimeMax = time.Minute
 		plans = append(plans, p)
 	}
 	c, err := StartCluster(t.Context(), ClusterOptions{Server: server, ControllerID: 1000, ControllerBind: "controller:0", Version: v, Brokers: plans,
-		Network: NewMemory().Network()}, nil)
+		SessionTimeout: longSession, Network: NewMemory().Network()}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func recordsInACluster(t *testing.T, v kafka.ProtocolVersion) {
 			var r brokers.ProduceResult
 			for _, n := range c.brokers.host.Nodes() {
 				answer := make(chan []brokers.ProduceResult, 1)
-				n.Produce(&brokers.ProduceRequest{Acks: brokers.AcksAll, Timeout: 10 * time.Second, Rows: []brokers.ProduceRow{{Partition: tp,
+				n.Produce(&brokers.ProduceRequest{Acks: brokers.AcksAll, Timeout: time.Minute, Rows: []brokers.ProduceRow{{Partition: tp,
 					Records: commitlog.Encode(commitlog.Record{Timestamp: time.Now().UnixMilli(), Value: []byte(value)})}}}, func(r []brokers.ProduceResult) { answer <- r })
 				select {
 				case rs := <-answer:

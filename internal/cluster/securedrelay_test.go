@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -71,14 +72,17 @@ func TestRelayLendsNoRights(t *testing.T) {
 }
 
 func TestControllerWithoutTheBrokersAuthorizerDoesNotRelay(t *testing.T) {
-	r := newSecuredRig(t)
-	r.broker(1, r.settings("node", nil))
-	at := r.controller(900, r.settings("node", noAuthorizer), 1)
-	r.until("the controller names the missing key", func() bool {
-		if r.ask(at, "alice", setPassword("admin", "pw")).(*kmsg.AlterUserSCRAMCredentialsResponse).Results[0].ErrorCode == 0 {
-			t.Fatal("alice has set a super user's password")
-		}
-		return len(r.lines("authorizer.class.name")) > 0
+	// In real time the relay may give up on a slow broker.
+	synctest.Test(t, func(t *testing.T) {
+		r := newSecuredRig(t)
+		r.broker(1, r.settings("node", nil))
+		at := r.controller(900, r.settings("node", noAuthorizer), 1)
+		r.until("the controller names the missing key", func() bool {
+			if r.ask(at, "alice", setPassword("admin", "pw")).(*kmsg.AlterUserSCRAMCredentialsResponse).Results[0].ErrorCode == 0 {
+				t.Fatal("alice has set a super user's password")
+			}
+			return len(r.lines("does not pass requests on", "authorizer.class.name")) > 0
+		})
 	})
 }
 

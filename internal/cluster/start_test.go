@@ -33,22 +33,25 @@ func twoBrokersOn(t *testing.T, m *Memory) ClusterOptions {
 
 // Each port that a start opens fails once, the admin port last; nothing stays open.
 func TestEachStepOfAStartFails(t *testing.T) {
-	planted := errors.New("planted")
-	for failing := 1; failing <= 4; failing++ {
-		m, step := NewMemory(), 0
-		o := twoBrokersOn(t, m)
-		o.Admin = "admin:0"
-		o.Network.Listen = func(address string) (net.Listener, error) {
-			if step++; step == failing {
-				return nil, planted
+	// In real time, closing a session may exceed closeTimeout.
+	synctest.Test(t, func(t *testing.T) {
+		planted := errors.New("planted")
+		for failing := 1; failing <= 4; failing++ {
+			m, step := NewMemory(), 0
+			o := twoBrokersOn(t, m)
+			o.Admin = "admin:0"
+			o.Network.Listen = func(address string) (net.Listener, error) {
+				if step++; step == failing {
+					return nil, planted
+				}
+				return m.Listen(address)
 			}
-			return m.Listen(address)
+			_, err := StartCluster(t.Context(), o, func(string, Shown, logrus.FieldLogger) (net.Addr, func(), error) { return nil, nil, planted })
+			if !errors.Is(err, planted) || len(m.ports) > 0 || len(o.Server.Sessions()) > 0 {
+				t.Errorf("step %d: %v; %d ports and %d sessions are left", failing, err, len(m.ports), len(o.Server.Sessions()))
+			}
 		}
-		_, err := StartCluster(t.Context(), o, func(string, Shown, logrus.FieldLogger) (net.Addr, func(), error) { return nil, nil, planted })
-		if !errors.Is(err, planted) || len(m.ports) > 0 || len(o.Server.Sessions()) > 0 {
-			t.Errorf("step %d: %v; %d ports and %d sessions are left", failing, err, len(m.ports), len(o.Server.Sessions()))
-		}
-	}
+	})
 }
 
 // No controller is elected while a broker is still starting, however long that

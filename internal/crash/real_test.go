@@ -47,6 +47,9 @@ var programDir string // "" until it was made
 
 var zooKeeper = real.SharedZooKeeper{Options: []real.ZKOption{real.WithTick(400 * time.Millisecond)}}
 
+// sites numbers the chroots. With -count, a reused one would still have the last run's registrations.
+var sites int
+
 func TestMain(m *testing.M) {
 	code := m.Run()
 	zooKeeper.Stop()
@@ -156,7 +159,11 @@ func (s *site) controller() *office {
 		s.t.Fatal(err)
 	}
 	o := &office{id: 100 + kafka.BrokerID(s.started), tap: newTap(s.t, s.zk.Addr())}
-	o.c = launch(s.t, fmt.Sprintf("controller %d", o.id), []string{"ZKC_ZOOKEEPER_SESSION_TIMEOUT_MS=" + controllerTime},
+	timeout := controllerTime
+	if s.zk.Embedded != nil { // expire does not wait for the timeout there
+		timeout = brokerTime
+	}
+	o.c = launch(s.t, fmt.Sprintf("controller %d", o.id), []string{"ZKC_ZOOKEEPER_SESSION_TIMEOUT_MS=" + timeout},
 		"run", "--zookeeper", o.tap.l.Addr().String()+s.chroot, "--broker-id", fmt.Sprint(o.id), "--zk-batch", "1",
 		"--listener", fmt.Sprintf("PLAINTEXT://127.0.0.1:%d", port))
 	o.tap.kill = o.c.kill
@@ -446,9 +453,10 @@ func TestRealProcesses(t *testing.T) {
 		scenarios = scenarios[:1]
 	}
 	points, kills := 0, 0
-	for i, scenario := range scenarios {
+	for _, scenario := range scenarios {
 		t.Run(scenario.name, func(t *testing.T) {
-			s := newSite(t, fmt.Sprintf("/crash%d", i))
+			sites++
+			s := newSite(t, fmt.Sprintf("/crash%d", sites))
 			p, k := s.everyWrite(scenario)
 			points, kills = points+p, kills+k
 		})

@@ -215,9 +215,13 @@ func (tc loss) play(t *testing.T, release string) {
 	log.SetLevel(logrus.WarnLevel)
 	s := &stage{t: t, dir: t.TempDir()}
 	s.c = startInProcess(t, 2, release, func(o *assembly.ClusterOptions) {
-		o.Log = log
+		// Only the script may change leaders and ISRs.
+		rules := assembly.Defaults(controllerID, o.Version)
+		rules.AutoRebalance = false
+		o.Log, o.Rules, o.SessionTimeout = log, &rules, longTimeout
 		for i := range o.Brokers {
 			b := &o.Brokers[i].Broker
+			b.ReplicaLagTimeMax = longTimeout
 			b.Announcements = isrnotify.Options{CheckPeriod: 50 * time.Millisecond, Linger: 50 * time.Millisecond}
 			// Brokers tell of what they know to be committed: as of the last checkpoint.
 			b.Logs.Checkpoint = 50 * time.Millisecond

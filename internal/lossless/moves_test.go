@@ -19,7 +19,7 @@ func TestReplacedMovesLoseNothing(t *testing.T) {
 	for _, release := range []string{"2.6", "3.9"} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
-			c := startInProcess(t, 4, release, func(*assembly.ClusterOptions) {})
+			c := startInProcess(t, 4, release, func(o *assembly.ClusterOptions) { o.SessionTimeout = longTimeout })
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 			defer cancel()
 			report, err := lossless.Run(ctx, c, lossless.Options{Partitions: 1, Replicas: 2, Producers: 1, Log: t.Logf,
@@ -41,7 +41,7 @@ func TestReplacedMovesLoseNothing(t *testing.T) {
 }
 
 func TestRecoveryWaitsForMoves(t *testing.T) {
-	c := startInProcess(t, 2, "3.9", func(*assembly.ClusterOptions) {})
+	c := startInProcess(t, 2, "3.9", func(o *assembly.ClusterOptions) { o.SessionTimeout = longTimeout })
 	script := func(ctx context.Context, scene lossless.Scene) error {
 		s := &stage{t: t, c: c, Scene: scene}
 		if err := s.awaitMore(ctx, 1); err != nil {

@@ -37,6 +37,9 @@ type inProcess struct {
 
 const controllerID = 1000
 
+// longTimeout is for sessions and replica lag in tests that do not wait for either to run out.
+const longTimeout = 15 * time.Second
+
 // startInProcess starts n brokers that emulate a release, as tune has them.
 func startInProcess(t *testing.T, n int, release string, tune func(*assembly.ClusterOptions)) *inProcess {
 	t.Helper()
