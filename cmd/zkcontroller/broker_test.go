@@ -31,7 +31,7 @@ func brokerUntil(t *testing.T, text, settings string, flags ...string) {
 	}
 }
 
-// awaitedLog calls seen when a line has the text.
+// awaitedLog is a buffer for concurrent writers. It calls seen, if set, when a line has the text.
 type awaitedLog struct {
 	text string
 	seen func()
@@ -42,7 +42,7 @@ type awaitedLog struct {
 func (l *awaitedLog) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if strings.Contains(string(line), l.text) {
+	if l.seen != nil && strings.Contains(string(line), l.text) {
 		l.seen()
 	}
 	return l.all.Write(line)

@@ -95,9 +95,9 @@ func TestOvertakenWritesLoseNothing(t *testing.T) {
 	if err := c.command(ctx, "topics create --topic t --replica-assignment 1 --config "+throttle+"=0:1"); err != nil {
 		t.Fatal(err)
 	}
-	c.await("the topic", func() bool {
-		return c.get(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: "t"})).Code == zkpaths.OK
-	})
+	if err := awaitMetadata(ctx, c.Addr().String()); err != nil {
+		t.Fatal(err)
+	}
 	plan := filepath.Join(t.TempDir(), "plan.json")
 	if err := os.WriteFile(plan, []byte(`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1]}]}`), 0o600); err != nil {
 		t.Fatal(err)

@@ -145,7 +145,7 @@ func TestDevSecureRunsACommand(t *testing.T) {
 		zkcontroller timeline show --admin "$ZKC_ADMIN"`)
 	cmd.Env, cmd.WaitDelay = append(os.Environ(), "GORACE=atexit_sleep_ms=0"), time.Minute
 	out, err := cmd.CombinedOutput()
-	if cmd.ProcessState.ExitCode() != 4 || !bytes.Contains(out, []byte("\npay\npassed\n")) || bytes.Contains(out, []byte("ZKC_")) {
+	if cmd.ProcessState.ExitCode() != 4 || !strings.Contains(withoutProgress(string(out)), "\npay\npassed\n") || bytes.Contains(out, []byte("ZKC_")) {
 		t.Errorf("%v, want only the tool with an address of its own to fail:\n%s", err, out)
 	}
 }

@@ -257,7 +257,7 @@ func TestDevPrintsISRChanges(t *testing.T) {
 	fault("resume")
 	in := next("ISR of orders-0 grows from .*")
 	follower := strconv.Itoa(int(leader%3 + 1))
-	if !regexp.MustCompile(`^ISR of orders-0 shrinks from \[\d \d \d\] to \[\d \d\]: broker ` + follower + ` last caught up \d\.\d s ago, LEO 1 of 2$`).MatchString(out) {
+	if !regexp.MustCompile(`^ISR of orders-0 shrinks from \[\d \d \d\] to \[\d \d\]: broker ` + follower + ` last caught up \d+\.\d s ago, LEO 1 of 2$`).MatchString(out) {
 		t.Error(out)
 	}
 	if !regexp.MustCompile(`^ISR of orders-0 grows from \[\d \d\] to \[\d \d \d\]: broker ` + follower + ` reached LEO 2 of 2, high watermark 2$`).MatchString(in) {
@@ -379,7 +379,7 @@ func TestDevCommand(t *testing.T) {
 		{"no such program", []string{"/does/not/exist"}, 127, "^$"},
 		{"no program", []string{os.TempDir()}, 126, "^$"},
 		{"signals are passed on", []string{"sh", "-c", "trap 'echo caught; exit 9' TERM; kill -TERM $PPID; while :; do sleep 0.01; done"}, 9, "^caught\n$"},
-		{"and the second one, too", []string{"sh", "-c", "trap 'n=x$n; kill -INT $PPID; [ $n = xx ] && exit 9' INT; kill -INT $PPID; while :; do sleep 0.01; done"}, 9, "^$"},
+		{"and the second one, too", []string{"sh", "-c", "trap 'n=x$n; [ $n = xx ] && exit 9; kill -INT $PPID' INT; kill -INT $PPID; while :; do sleep 0.01; done"}, 9, "^$"},
 		{"hangup", []string{"sh", "-c", "trap 'exit 5' HUP; kill -HUP $PPID; while :; do sleep 0.01; done"}, 5, "^$"},
 	} {
 		t.Run(tc.what, func(t *testing.T) {

@@ -31,7 +31,7 @@ type patient struct {
 }
 
 func admitPatient(t *testing.T) *patient {
-	c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.BrokerIDs(11, 12, 13, 14))
+	c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.BrokerIDs(11, 12, 13, 14), longSessions)
 	session, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{c.ZooKeeper.Connect()}}, func(zkpaths.Notice) {})
 	if err != nil {
 		t.Fatal(err)

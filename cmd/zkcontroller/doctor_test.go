@@ -170,7 +170,7 @@ func TestDoctorAddresses(t *testing.T) {
 		}
 	})
 	t.Run("D-064", func(t *testing.T) {
-		c := zktest.StartCluster(t, zktest.BrokerIDs(11, 12, 13), zktest.Topic("pay", 3, 3))
+		c := zktest.StartCluster(t, zktest.BrokerIDs(11, 12, 13), zktest.Topic("pay", 3, 3), longSessions)
 		wantDiagnosis(t, "ok", c.ZooKeeper.Connect(), "--probe")
 		if _, err := c.Fault(t.Context(), zktest.FaultRequest{Broker: 12, Op: "refuse"}); err != nil {
 			t.Fatal(err)
@@ -223,7 +223,7 @@ func TestDoctorWhenZooKeeperFallsSilent(t *testing.T) {
 	server := surveytest.Serve(t, g.Tree)
 	t.Run("D-069", func(t *testing.T) {
 		var r doctor.Report
-		for limit := time.Second; r.PartitionsRead == 0 && limit < time.Minute; limit *= 2 { // a crowded machine needs longer to get halfway
+		for limit := time.Second; r.PartitionsRead < 4000 && limit < time.Minute; limit *= 2 { // a crowded machine needs longer to get halfway
 			out, err := callDoctor(t.Context(), "-o", "json", "--timeout", limit.String(), "--zookeeper", silentAt(t, server, halfway, func() {}))
 			if json.Unmarshal([]byte(out), &r) != nil || exitCode(err) != 3 || !errors.Is(err, timeLimit(limit)) {
 				t.Fatalf("%v\n%s", err, out)

@@ -68,8 +68,7 @@ func startFaulty(t *testing.T) *faulty {
 	if _, err := f.admin.CreateTopic(t.Context(), 1, 3, map[string]*string{"message.timestamp.type": &stamped}, "t"); err != nil {
 		t.Fatal(err)
 	}
-	f.healthy()
-	f.leader = f.partition().leader
+	f.leader = f.healthy().leader
 	f.follower = f.leader%3 + 1
 	return f
 }
@@ -108,9 +107,11 @@ func (f *faulty) await(what string, ok func() bool) {
 	}
 }
 
-func (f *faulty) healthy() {
+// healthy waits for a full ISR and returns that answer. The next might come from a broker without metadata.
+func (f *faulty) healthy() (p leadership) {
 	f.Helper()
-	f.await("all in sync", func() bool { return len(f.partition().isr) == 3 })
+	f.await("all in sync", func() bool { p = f.partition(); return len(p.isr) == 3 })
+	return p
 }
 
 // out waits until a broker has left the ISR, for there is a record that it lacks.
@@ -252,9 +253,8 @@ func TestFaultsByCommandAndAPI(t *testing.T) {
 			f.await("its end", func() bool { return f.status(follower).Phase == "down" })
 			f.out(follower)
 			do(follower, "restart")
-			f.healthy()
+			leader := f.healthy().leader
 
-			leader := f.partition().leader
 			do(leader, "fail-log-dir", func(r *brokers.FaultRequest) { r.Partitions = []string{"t-0"} })
 			f.await("another leader", func() bool {
 				p := f.partition()

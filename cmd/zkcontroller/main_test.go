@@ -63,8 +63,9 @@ func TestScriptsOnZooKeeper(t *testing.T) {
 var scriptChroots atomic.Int64
 
 var commands = map[string]func(ts *testscript.TestScript, neg bool, args []string){
-	"code":  exits,
-	"until": until,
+	"code":     exits,
+	"until":    until,
+	"informed": informed,
 }
 
 // exits runs zkcontroller and checks its exit code: code 2 topics bogus.
@@ -86,6 +87,14 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	if got != want {
 		ts.Fatalf("exit code %d, want %d", got, want)
 	}
+}
+
+// informed waits until all brokers have the current metadata: informed $ZK.
+func informed(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: informed ZOOKEEPER")
+	}
+	ts.Check(awaitMetadata(context.Background(), args[0]))
 }
 
 // until runs zkcontroller again and again until its output matches.

@@ -151,9 +151,7 @@ func TestCancel(t *testing.T) {
 
 func TestElectPreferred(t *testing.T) {
 	eachWay(t, func(_ *testing.T, c *toolCluster) {
-		// Broker 2 stays below an imbalance of 10 %, so the controller does not elect by itself.
-		c.want("topics create --topic more --replica-assignment 2"+strings.Repeat(",2", 11), 0, "created")
-		c.settle("topics describe", `(more +\d+ +2 .*\n){12}`)
+		c.preventBalancing()
 		c.stdin = movePay("2,1")
 		c.want(executeStdin, 0, "started")
 		c.settle(verifyStdin, "complete")

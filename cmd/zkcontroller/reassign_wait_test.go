@@ -52,7 +52,7 @@ func eachStalledRollout(t *testing.T, planFlags string, test func(*testing.T, *s
 			t.Parallel()
 			plan := t.TempDir()
 			printedBy(t, strings.Fields(retire24+" --out "+plan+" "+planFlags+unevenSnapshot(t))...)
-			cluster := zktest.StartCluster(t, zktest.Release("3.9"), zktest.BrokerIDs(21, 22, 23, 24, 25))
+			cluster := zktest.StartCluster(t, zktest.Release("3.9"), zktest.BrokerIDs(21, 22, 23, 24, 25), longSessions)
 			c := &stalledRollout{plan: plan, toolCluster: &toolCluster{Cluster: cluster, t: t, way: way}}
 			c.want("topics create --topic pay --replica-assignment 21:22,22:23,23:24,24:22,21:23,21:22 --config retention.ms=7000000", 0, "")
 			c.settle("topics describe", `(pay +\d +2\d .*\n){6}`)
@@ -74,7 +74,7 @@ func eachStalledRollout(t *testing.T, planFlags string, test func(*testing.T, *s
 
 func (c *stalledRollout) ends(code int, pattern string) {
 	c.t.Helper()
-	if err := c.process.Wait(); c.process.ProcessState.ExitCode() != code || !regexp.MustCompile("(?s)"+pattern).MatchString(c.output.String()) {
+	if err := c.process.Wait(); c.process.ProcessState.ExitCode() != code || !regexp.MustCompile("(?s)"+pattern).MatchString(withoutProgress(c.output.String())) {
 		c.t.Fatalf("%v, want exit code %d and %q:\n%s", err, code, pattern, &c.output)
 	}
 }
@@ -115,12 +115,11 @@ func TestExecuteAndWait(t *testing.T) {
 	t.Run("P-017", func(t *testing.T) {
 		eachStalledRollout(t, "--batch 1", func(t *testing.T, c *stalledRollout) {
 			c.fault("kill", 25)
-			for tick := time.Tick(10 * time.Millisecond); slices.Contains(c.ZooKeeper.Children(zkpaths.BrokerIDs), "25"); {
-				<-tick
-			}
+			c.settle("zk ls /brokers/ids", `^24\n\z`)
 			c.fault("resume", 21)
 			c.ends(5, "pay-2  complete\npay-3  not started.*before batch 2 of 2: not registered: broker 25")
 			c.wantNoThrottles()
+			c.settle("topics describe", "")
 			printed := regexp.MustCompile(`\n  zkcontroller (.*)`).FindAllStringSubmatch(c.output.String(), 2)
 			printedBy(t, strings.Fields(printed[0][1])...)
 			c.settle("reassign verify --reassignment-json-file "+c.plan, "pay-2  complete\npay-3  complete")

@@ -87,7 +87,7 @@ func (c lockedTools) words(line string) []string {
 
 // call returns all that a command says. Its input is a plan that needs broker 2.
 func (c lockedTools) call(t *testing.T, line string) (string, int) {
-	var out, notes strings.Builder
+	var out, notes awaitedLog
 	root := rootCommand()
 	root.SetArgs(c.words(line))
 	root.SetIn(strings.NewReader(`{"version":1,"partitions":[{"topic":"open","partition":0,"replicas":[1,2]}]}`))
@@ -95,9 +95,9 @@ func (c lockedTools) call(t *testing.T, line string) (string, int) {
 	root.SetErr(&notes)
 	err := root.ExecuteContext(t.Context())
 	if err != nil {
-		notes.WriteString(err.Error())
+		fmt.Fprint(&notes, err)
 	}
-	return out.String() + notes.String(), exitCode(err)
+	return out.String() + withoutProgress(notes.String()), exitCode(err)
 }
 
 func (c lockedTools) want(t *testing.T, line string, code int, pattern string) {

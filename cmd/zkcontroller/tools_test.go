@@ -32,6 +32,14 @@ type toolCluster struct {
 
 var bothWays = []string{"--zookeeper", "--bootstrap-server"}
 
+// longSessions keeps sessions from expiring on a busy machine.
+var longSessions = zktest.SessionTimeout(30 * time.Second)
+
+var progressLine = regexp.MustCompile(`(?m)^still .* \(\w+s\)\n`)
+
+// withoutProgress removes the lines that a command prints only if it is slow.
+func withoutProgress(text string) string { return progressLine.ReplaceAllString(text, "") }
+
 // eachWay runs a test by znodes and by requests, with the same expectations.
 func eachWay(t *testing.T, test func(*testing.T, *toolCluster)) {
 	for _, way := range bothWays {
@@ -41,7 +49,7 @@ func eachWay(t *testing.T, test func(*testing.T, *toolCluster)) {
 
 // startToolCluster has the topic pay, with the replicas 1,2 and 2,1.
 func startToolCluster(t testing.TB, way string) *toolCluster {
-	c := &toolCluster{Cluster: zktest.StartCluster(t, zktest.Release("3.9")), t: t, way: way}
+	c := &toolCluster{Cluster: zktest.StartCluster(t, zktest.Release("3.9"), longSessions), t: t, way: way}
 	c.want("topics create --topic pay --replica-assignment 1:2,2:1 --config retention.ms=7000000", 0, "^pay  created$")
 	c.settle("topics describe", `pay +0 +1 .*\npay +1 +2 `)
 	return c
@@ -53,7 +61,7 @@ func (c *toolCluster) call(line string, more ...*cobra.Command) (stdout, stderr 
 	if c.way != "--zookeeper" {
 		address = c.BootstrapServers()
 	}
-	var out, notes strings.Builder
+	var out, notes awaitedLog
 	root := rootCommand()
 	root.AddCommand(more...)
 	root.SetArgs(append(strings.Fields(line), c.way, address))
@@ -62,9 +70,9 @@ func (c *toolCluster) call(line string, more ...*cobra.Command) (stdout, stderr 
 	root.SetErr(&notes)
 	err := root.ExecuteContext(c.t.Context())
 	if err != nil && !errors.Is(err, errSilent) {
-		notes.WriteString(err.Error())
+		fmt.Fprint(&notes, err)
 	}
-	return out.String(), notes.String(), exitCode(err)
+	return out.String(), withoutProgress(notes.String()), exitCode(err)
 }
 
 // want checks the exit code and all that is printed, and returns standard output.
@@ -103,7 +111,7 @@ func (c *toolCluster) brokersAgree() bool {
 	for _, name := range live {
 		id, _ := strconv.Atoi(name)
 		resp, err := ask[*kmsg.MetadataResponse](c.t.Context(), client.Broker(id), kmsg.NewPtrMetadataRequest())
-		if err != nil || resp.ControllerID < 0 || len(resp.Topics) != len(c.ZooKeeper.Children(zkpaths.BrokerTopics)) {
+		if err != nil || resp.ControllerID < 0 || len(resp.Brokers) != len(live) || len(resp.Topics) != len(c.ZooKeeper.Children(zkpaths.BrokerTopics)) {
 			return false
 		}
 		for _, t := range resp.Topics {
@@ -127,6 +135,13 @@ func (c *toolCluster) fault(op string, broker kafka.BrokerID) {
 	if _, err := c.Fault(c.t.Context(), zktest.FaultRequest{Broker: broker, Op: op}); err != nil {
 		c.t.Fatal(err)
 	}
+}
+
+// preventBalancing keeps broker 2 below an imbalance of 10 %, so that the controller does not elect by itself.
+func (c *toolCluster) preventBalancing() {
+	c.t.Helper()
+	c.want("topics create --topic more --replica-assignment 2"+strings.Repeat(",2", 11), 0, "created")
+	c.settle("topics describe", `(more +\d+ +2 .*\n){12}`)
 }
 
 func (c *toolCluster) tree() string {
@@ -303,7 +318,7 @@ func TestProgress(t *testing.T) {
 		stop := showProgress(&out, "deleting big")
 		time.Sleep(15 * time.Second)
 		stop()
-		if out.String() != "still deleting big (2s)\nstill deleting big (12s)\n" {
+		if out.String() != "still deleting big (2s)\nstill deleting big (12s)\n" || withoutProgress(out.String()) != "" {
 			t.Error(out.String())
 		}
 	})

@@ -42,6 +42,7 @@ func TestZKTriggersTheController(t *testing.T) {
 	})
 	t.Run("Z-002", func(t *testing.T) {
 		c := startToolCluster(t, "--zookeeper")
+		c.preventBalancing()
 		c.want(`zk create /admin/reassign_partitions {"version":1,"partitions":[{"topic":"pay","partition":0,"replicas":[2,1]}]}`, 0, "move pay-0 to 2,1")
 		c.settle("zk ls /admin", `\Adelete_topics\n\z`)
 		c.want(state, 0, "^leader 1,")

@@ -65,7 +65,7 @@ func expectZooKeeperExit(t *testing.T, words string, code int, want string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	var out strings.Builder
+	var out awaitedLog
 	root := rootCommand()
 	root.SetOut(&out)
 	root.SetErr(&out)

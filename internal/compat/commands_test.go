@@ -111,11 +111,20 @@ func TestWithoutCluster(t *testing.T) {
 func firstBroker(t *testing.T, zk string) string {
 	t.Helper()
 	awaitOutput(t, "status --health --broker 1 --zookeeper "+zk, "")
+	return brokerAddresses(t, zk)[0]
+}
+
+// brokerAddresses returns the addresses of the registered brokers.
+func brokerAddresses(t *testing.T, zk string) (addresses []string) {
+	t.Helper()
 	var status struct {
 		Brokers []struct{ Endpoints []string }
 	}
 	must(t, json.Unmarshal([]byte(awaitOutput(t, "status -o json --zookeeper "+zk, "")), &status))
-	return strings.TrimPrefix(status.Brokers[0].Endpoints[0], "PLAINTEXT://")
+	for _, b := range status.Brokers {
+		addresses = append(addresses, strings.TrimPrefix(b.Endpoints[0], "PLAINTEXT://"))
+	}
+	return addresses
 }
 
 // TestTools checks exit codes and JSON fields of the tools, by znode and by request.
@@ -136,6 +145,9 @@ func TestTools(t *testing.T) {
 			}
 			observe(target, "topics create --topic a --replica-assignment 1:2 --config retention.ms=-1")
 			awaitOutput(t, "topics describe --topic a"+target, `"leader": 1`)
+			for _, broker := range brokerAddresses(t, zk) { // a tool may ask any of them
+				awaitOutput(t, "topics describe --topic a -o json --bootstrap-server "+broker, `"leader": 1`)
+			}
 			observe(target, "topics list", "topics describe --topic a", "topics describe --topic missing", "topics delete --topic missing",
 				"topics create --topic a", "topics create --topic a --if-not-exists", "topics create --topic c --dry-run",
 				"topics create --topic c --replication-factor 9", "elect preferred --topic a --partition 0", "elect unclean --topic a --partition 0",
@@ -176,6 +188,9 @@ func adminFacts(t *testing.T, admin string) (facts []string) {
 			status, text, err := request("GET", "http://"+admin+route, "")
 			if page = text; err == nil && status != http.StatusOK {
 				err = fmt.Errorf("GET %s: status %d: %s", route, status, text)
+			}
+			if err == nil && strings.Contains(text, "zkc_event_seconds") && !strings.Contains(text, "zkc_snapshot_age_seconds") {
+				err = fmt.Errorf("GET %s: no gauges of the controller", route) // left out while its loop is slow
 			}
 			return err
 		})
