@@ -46,7 +46,7 @@ func (s *realSite) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpa
 
 func dial(t *testing.T, addr string) *zkstore.Session {
 	t.Helper()
-	s, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{addr}, SessionTimeout: 6 * time.Second}, func(zkpaths.Notice) {})
+	s, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{addr}, SessionTimeout: 30 * time.Second}, func(zkpaths.Notice) {})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,13 +20,13 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/sirupsen/logrus/hooks/test"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"go.uber.org/goleak"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/leaks"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaks.Exit(m.Run()) }
 
 func offer(key, lo, hi int16) APIVersion {
 	return APIVersion{Key: key, VersionRange: kafka.VersionRange{Min: lo, Max: hi}}

@@ -12,6 +12,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"go.uber.org/goleak"
 
+	"github.com/zkcontroller/zkcontroller/internal/leaks"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -31,12 +32,7 @@ func serverFor(t *testing.T, o Options) *Server {
 		if err := s.Close(); err != nil {
 			t.Errorf("Close: %v", err)
 		}
-		// Find itself waits less than half a second for goroutines that are ending.
-		err := goleak.Find(ignore)
-		for start := time.Now(); err != nil && time.Since(start) < patience; {
-			err = goleak.Find(ignore)
-		}
-		if err != nil {
+		if err := leaks.Find(ignore); err != nil {
 			t.Error(err)
 		}
 	})

@@ -1,13 +1,12 @@
 package zkstore_test
 
 import (
-	"os"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/leaks"
 	"github.com/zkcontroller/zkcontroller/internal/real"
 	"github.com/zkcontroller/zkcontroller/zkstore"
-	"go.uber.org/goleak"
 )
 
 var _ controller.Store = (*zkstore.Session)(nil)
@@ -21,11 +20,5 @@ var longSessions = real.WithKey("maxSessionTimeout", "60000")
 func TestMain(m *testing.M) {
 	code := m.Run()
 	shared.Stop()
-	if code == 0 {
-		if err := goleak.Find(goleak.IgnoreCurrent()); err != nil {
-			os.Stderr.WriteString(err.Error() + "\n")
-			code = 1
-		}
-	}
-	os.Exit(code)
+	leaks.Exit(code)
 }

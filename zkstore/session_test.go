@@ -11,11 +11,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/sirupsen/logrus"
+	"go.uber.org/goleak"
+
+	"github.com/zkcontroller/zkcontroller/internal/leaks"
 	"github.com/zkcontroller/zkcontroller/internal/real"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zkwire"
-	"go.uber.org/goleak"
 )
 
 // inbox collects notices and lets a test wait for them.
@@ -224,12 +226,8 @@ func TestClose(t *testing.T) {
 	if _, err := s.Read(t.Context(), []zkpaths.Read{get("/")}); err != zkpaths.ErrSessionExpired {
 		t.Fatalf("read after Close: %v", err)
 	}
-	// Find waits less than a second. This limit stays below the session's timers.
-	leak := goleak.Find(ignore)
-	for deadline := time.Now().Add(15 * time.Second); leak != nil; leak = goleak.Find(ignore) {
-		if time.Now().After(deadline) {
-			t.Fatal(leak)
-		}
+	if err := leaks.Find(ignore); err != nil {
+		t.Fatal(err)
 	}
 	dump, err := real.FourLetterWord(z.Addr(), "dump")
 	if err != nil || strings.Contains(dump, "mine-") {

@@ -161,6 +161,9 @@ func replay(t *testing.T, addr, file string) {
 		t.Errorf("answers (-the file, +Kafka):\n%s", diff)
 	}
 	gotLog := logLines(t, addr)[len(before):]
+	for len(gotLog) < len(wantLog) && ctx.Err() == nil { // Kafka writes some records after it has answered
+		gotLog = logLines(t, addr)[len(before):]
+	}
 	if diff := cmp.Diff(normal(bySubject(wantLog)), normal(bySubject(gotLog))); diff != "" {
 		t.Errorf("records (-the file, +Kafka):\n%s", diff)
 	}
