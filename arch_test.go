@@ -41,7 +41,7 @@ var mayImport = []importRule{
 	{"dispatch", []string{"control", "events", "kafka", "wire", "internal/cause", "internal/secure"}, false},
 	{"wire", []string{"kafka", "control", "internal/principal", "internal/sasl", "internal/secure", "internal/x509name"}, false},
 	{"zkstore", []string{"zkpaths", "zkwire", "kafka", "internal/digestmd5", "internal/secure", "internal/x509name"}, false},
-	{"zkserver", []string{"zkwire", "internal/digestmd5", "internal/jaas", "internal/propfile", "internal/secure/stores", "internal/x509name"}, false},
+	{"zkserver", []string{"zkwire", "internal/digestmd5", "internal/jaas", "internal/propfile", "internal/secure", "internal/secure/stores", "internal/x509name"}, false},
 	{"internal/sasl", nil, false},
 	{"internal/principal", nil, true},
 	{"endpoint", []string{"kafka", "control", "events", "wire", "internal/refusal", "internal/access", "internal/authorizer"}, false},
