@@ -29,6 +29,8 @@ type Shown struct {
 	Controller *Vitals       // nil if the process has no controller
 	Brokers    *brokers.Host // nil if the process has no brokers
 	Events     *timeline.Ring
+	Cluster    *Cluster                      // nil outside a Cluster; it may not be running yet
+	ZooKeeper  zkstore.Options               // how the process reaches ZooKeeper
 	Logins     map[string]*wire.AuthCounters // by the name of a secured listener
 	Authorizer *authorizer.Authorizer        // may be nil
 	// Security, if not nil, makes the port require certificates and ask Authorizer.
@@ -68,6 +70,14 @@ func (v *Vitals) present() *process {
 		}
 	}
 	return v.all[0]
+}
+
+// IDs returns the ids under which the process takes part in elections.
+func (v *Vitals) IDs() (ids []kafka.BrokerID) {
+	for _, p := range v.all {
+		ids = append(ids, p.o.Rules.ID)
+	}
+	return ids
 }
 
 // Observe registers f to be called after every event. Call it before the controller runs.

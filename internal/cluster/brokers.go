@@ -53,6 +53,7 @@ type BrokersOptions struct {
 	candidates func(kafka.BrokerID) ControllerOptions
 	handover   *handover                                    // of those candidates
 	kraft      func(ctx context.Context, step string) error // nil outside a Cluster
+	cluster    *Cluster                                     // nil outside a Cluster
 	// LogMemory is the memory limit in bytes for all logs, divided equally among the brokers. 0 means
 	// brokers.DefaultMemoryBytes, -1 no limit.
 	LogMemory int64
@@ -122,7 +123,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	if o.access.authorizer == nil && o.handover == nil && len(b.running) > 0 { // a Cluster may run on a copy of any tree
 		reportIgnoredACLs(ctx, b.running[0], o.Log)
 	}
-	shown := Shown{Brokers: b.host, Fault: b.Fault, Events: o.ring, KRaft: o.kraft}
+	shown := Shown{Brokers: b.host, Fault: b.Fault, Events: o.ring, KRaft: o.kraft, Cluster: o.cluster, ZooKeeper: o.ZooKeeper}
 	if all := b.processes(); len(all) > 0 {
 		shown.Controller = &Vitals{all}
 	}

@@ -234,7 +234,7 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 		return fmt.Errorf("start the controller: %w", err)
 	}
 	c.brokers, err = NewBrokers(ctx, BrokersOptions{Brokers: plans, ZooKeeper: store, candidates: candidate, handover: c.handover, ring: reserve.ring,
-		Security: o.Security, access: access, Record: o.Record, RecordMax: o.RecordMax, kraft: c.KRaft,
+		Security: o.Security, access: access, Record: o.Record, RecordMax: o.RecordMax, kraft: c.KRaft, cluster: c,
 		Patience: clusterStopTimeout, LogMemory: o.LogMemory, Admin: o.Admin, Network: o.Network, Log: o.Log}, admin)
 	if err != nil {
 		c.handover.reserve.stop()

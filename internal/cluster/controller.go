@@ -99,7 +99,8 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 		c.ends = append(c.ends, e.Close)
 		c.log.WithFields(logrus.Fields{"listener": l.name, "address": e.Addr().String()}).Info("listening")
 	}
-	_, stopAdmin, err := admin.open(o.Admin, c.o.access.show(Shown{Controller: &Vitals{[]*process{&c.process}}, Events: o.ring}), c.log)
+	_, stopAdmin, err := admin.open(o.Admin, c.o.access.show(Shown{Controller: &Vitals{[]*process{&c.process}}, Events: o.ring,
+		ZooKeeper: c.o.ZooKeeper}), c.log)
 	if err != nil {
 		c.Close()
 		return nil, err
@@ -142,7 +143,7 @@ type process struct {
 	timers     timers
 	producers  *brokerport.ProducerIDs
 	observed   func(event string, waited, took time.Duration) // called after every event; set before control runs
-	decisions  controller.DecisionObserver                    // optional; set by assemble
+	decisions  *timeline.Observer                             // optional; set by assemble
 	inCharge   atomic.Bool                                    // after the last event
 	waiters    waiters
 	leadership leadershipWatch
@@ -235,7 +236,7 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 	p.dispatcher = dispatch.New(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
 		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial})
 	ends = append(ends, p.timers.stopAll, checks.close, p.dispatcher.Close)
-	p.controller = recorder.newController(rules, p.leadership.wrap(session), checkedChannels{p.dispatcher, checks}, &p.timers, p.queue, p.decisions, p.log)
+	p.controller = recorder.newController(rules, p.store(session), checkedChannels{p.dispatcher, checks}, &p.timers, p.queue, p.decisions, p.log)
 	p.controller.SetObserver(func(name string, waited, took time.Duration) {
 		if p.inCharge.Load() && !p.controller.Active() {
 			p.resigned.Store(new(p.controller.Gauges()))
@@ -338,7 +339,7 @@ func (p *process) redial(ctx context.Context) bool {
 	for ctx.Err() == nil {
 		session, err := p.dial(ctx)
 		if err == nil {
-			return p.onLoop(ctx, func() { p.controller.SetStore(p.leadership.wrap(session)) })
+			return p.onLoop(ctx, func() { p.controller.SetStore(p.store(session)) })
 		}
 		p.log.WithError(err).Warn("no new ZooKeeper session yet")
 		pause(ctx, time.Second)

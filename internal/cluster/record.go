@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/replay"
+	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -54,7 +55,7 @@ func endsMidLine(f *os.File) bool {
 
 // newController is controller.New for a controller whose events go to the file and to decisions. Both are optional.
 func (r *recordFile) newController(o controller.Options, store controller.Store, ch controller.Channels, timers controller.Timers,
-	queue *controller.Queue, decisions controller.DecisionObserver, log logrus.FieldLogger) *controller.Controller {
+	queue *controller.Queue, decisions *timeline.Observer, log logrus.FieldLogger) *controller.Controller {
 	if r.file == nil && decisions == nil {
 		return controller.New(o, store, ch, timers, queue, log)
 	}

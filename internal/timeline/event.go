@@ -18,6 +18,7 @@ const (
 	FromForm1  = "record-form-1"
 	FromImport = "import"
 	FromAdmin  = "admin"
+	FromWatch  = "watch" // inferred from watched znodes
 )
 
 // ISRChangeEvent names the event of a leader that changed its ISR.
@@ -54,10 +55,13 @@ type Event struct {
 	Cause      *controller.Cause `json:"cause,omitempty"`
 	Because    string            `json:"because"`
 	Brokers    []kafka.BrokerID  `json:"brokers,omitempty"` // that joined, left, asked or answered
-	Writes     []Write           `json:"writes,omitempty"`  // other than Changes
+	Reads      []Read            `json:"reads,omitempty"`   // the first few
+	MoreReads  int               `json:"omitted_reads,omitempty"`
+	Writes     []Write           `json:"writes,omitempty"` // other than Changes
 	Requests   []Request         `json:"requests,omitempty"`
 	Failures   []Failure         `json:"failures,omitempty"`
 	Error      string            `json:"error,omitempty"`
+	Resigned   bool              `json:"resigned,omitempty"` // the controller gave up its role in this event
 	Omitted    int               `json:"omitted_changes,omitempty"`
 	Changes    []Change          `json:"changes,omitempty"`
 }
@@ -83,10 +87,22 @@ type State struct {
 	Version int32            `json:"version"`
 }
 
+// Read is a read of a znode.
+type Read struct {
+	Path     string `json:"path"`
+	Children bool   `json:"children,omitempty"` // they were listed
+	Missing  bool   `json:"missing,omitempty"`
+	Version  int32  `json:"version"`
+}
+
+// listedReads is how many reads an event lists.
+const listedReads = 8
+
 // Write is a successful write of a znode.
 type Write struct {
-	Op   string `json:"op"`
-	Path string `json:"path"`
+	Op      string `json:"op"`
+	Path    string `json:"path"`
+	Version int32  `json:"version,omitempty"` // after a set
 }
 
 // Request is a control request.

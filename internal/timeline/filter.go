@@ -41,7 +41,7 @@ func (s Scope) narrow(e *Event) bool {
 	e.Failures = only(e.Failures, func(f Failure) bool { return s.hasName(f.Partition) })
 	e.Writes = only(e.Writes, func(w Write) bool {
 		if s.Partition != nil {
-			return w == Write{"delete", zkpaths.TopicPath(s.Topic)}
+			return w.Op == "delete" && w.Path == zkpaths.TopicPath(s.Topic)
 		}
 		return w.Path == zkpaths.TopicPath(s.Topic) || w.Path == zkpaths.TopicConfigPath(s.Topic) || w.Path == zkpaths.DeleteTopicPath(s.Topic)
 	})

@@ -22,7 +22,7 @@ func TestHistory(t *testing.T) {
 	created, elected := change(FromRecord, causeNew, nil, first), change(FromRecord, "offline", &first, second)
 	retried := elected
 	retried.Cause = &controller.Cause{Timer: "1s", SetBy: 1}
-	deleted := Event{Writes: []Write{{"delete", "/brokers/topics/orders"}}}
+	deleted := Event{Writes: []Write{{Op: "delete", Path: "/brokers/topics/orders"}}}
 	refused := Event{Cause: &controller.Cause{Answer: "LeaderAndIsr", From: 3.0, ToSeq: 1}}
 	addAbout(&refused, map[string]any{"Errors": map[string]any{"orders-2": float64(kafka.KafkaStorageError)}})
 	deleting := change(FromRecord, causeOffline, &first, State{-1, 1, ids{2}, 1})

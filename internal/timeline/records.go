@@ -18,6 +18,7 @@ import (
 // converter turns the entries of record files into events. It remembers what later entries only imply.
 type converter struct {
 	ids      map[string]kafka.BrokerID // of controllers, by run
+	active   map[string]bool           // after the latest event of each run
 	roster   roster
 	states   map[kafka.TopicPartition]State
 	replicas map[kafka.TopicPartition][]kafka.BrokerID // only for form 1
@@ -26,7 +27,8 @@ type converter struct {
 }
 
 func newConverter() *converter {
-	return &converter{ids: map[string]kafka.BrokerID{}, states: map[kafka.TopicPartition]State{}, replicas: map[kafka.TopicPartition][]kafka.BrokerID{}}
+	return &converter{ids: map[string]kafka.BrokerID{}, active: map[string]bool{},
+		states: map[kafka.TopicPartition]State{}, replicas: map[kafka.TopicPartition][]kafka.BrokerID{}}
 }
 
 func (c *converter) convert(file string, entry *replay.Entry, to Sink) {
@@ -52,7 +54,9 @@ func (c *converter) event(rec *replay.Event) Event {
 		e.Controller = id
 	}
 	c.addChanges(&e, rec)
+	addReads(&e, rec.Reads)
 	addWrites(&e, rec.Writes)
+	e.Resigned, c.active[e.Run] = c.active[e.Run] && !rec.Active, rec.Active
 	if t := rec.Txn; t != nil {
 		e.Source, e.Zxid, e.Controller, e.Because, e.Brokers = FromImport, t.Zxid, t.Controller, t.Because, t.Brokers
 		if e.Cause != nil && e.Cause.Inferred {
@@ -125,11 +129,22 @@ func seenState(path string, data *string, version int32) (Change, bool) {
 // addWrites leaves out the znodes below a topic, which Changes or the topic's deletion stand for.
 func addWrites(e *Event, writes []controller.RecordedWrite) {
 	for _, w := range writes {
-		rest, inTopics := strings.CutPrefix(w.Path, zkpaths.BrokerTopics+"/")
-		if w.Code == zkpaths.OK.String() && w.Op != "check" && !(inTopics && strings.Contains(rest, "/")) {
-			e.Writes = append(e.Writes, Write{w.Op, w.Path})
+		if w.Code == zkpaths.OK.String() && w.Op != "check" && !belowTopic(w.Path) {
+			e.Writes = append(e.Writes, Write{w.Op, w.Path, w.Version})
 		}
 	}
+}
+
+func belowTopic(path string) bool {
+	rest, inTopics := strings.CutPrefix(path, zkpaths.BrokerTopics+"/")
+	return inTopics && strings.Contains(rest, "/")
+}
+
+func addReads(e *Event, reads []controller.RecordedRead) {
+	for _, r := range reads[:min(len(reads), listedReads)] {
+		e.Reads = append(e.Reads, Read{r.Path, r.Op == "getChildren", r.Code == zkpaths.NoNode.String(), r.Version})
+	}
+	e.MoreReads = len(reads) - len(e.Reads)
 }
 
 // listedBrokers returns the brokers that an event found, or nil if it did not look.

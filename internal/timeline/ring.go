@@ -8,10 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/replay"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 const (
@@ -31,6 +28,7 @@ type Ring struct {
 	elections, others queue
 	last              uint64
 	roster            roster
+	grown             chan struct{} // nil unless somebody waits
 }
 
 type queue struct {
@@ -43,6 +41,7 @@ type Kept struct {
 	event   Event // without Changes and the text of its cause
 	changes packed
 	bytes   int
+	worded  bool // the event has the text of its cause after all
 }
 
 // NewRing returns a ring for 100 000 events or 64 MB, whichever is less.
@@ -51,10 +50,19 @@ func NewRing() *Ring { return &Ring{started: time.Now(), maxEvents: ringEvents, 
 // Started returns when the ring was made. Its events are numbered from then on.
 func (r *Ring) Started() time.Time { return r.started }
 
-func (r *Ring) put(k *Kept, election bool) {
-	const fixed, perRequest = 640, 56 // a Kept with its Cause; a Request
+func (r *Ring) put(k *Kept, election bool) (seq uint64) {
+	const fixed, perRow = 640, 56 // a Kept with its Cause; a Request, Read, Write or Failure
 	e := &k.event
-	k.bytes = fixed + k.changes.bytes + perRequest*len(e.Requests) + 8*len(e.Brokers) + len(e.Because) + len(e.Error)
+	k.bytes = fixed + k.changes.bytes + perRow*len(e.Requests) + 8*len(e.Brokers) + len(e.Because) + len(e.Error)
+	for _, read := range e.Reads {
+		k.bytes += perRow + len(read.Path)
+	}
+	for _, w := range e.Writes {
+		k.bytes += perRow + len(w.Path)
+	}
+	for _, f := range e.Failures {
+		k.bytes += perRow + len(f.Partition) + len(f.Error)
+	}
 	if e.Cause != nil {
 		k.bytes += len(e.Cause.Path)
 	}
@@ -73,6 +81,28 @@ func (r *Ring) put(k *Kept, election bool) {
 	if len(r.elections.items)+len(r.others.items) > r.maxEvents {
 		r.drop(len(r.elections.items) > len(r.others.items))
 	}
+	if r.grown != nil {
+		close(r.grown)
+		r.grown = nil
+	}
+	return r.last
+}
+
+// Grown returns a channel that is closed when the next event is added.
+func (r *Ring) Grown() <-chan struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.grown == nil {
+		r.grown = make(chan struct{})
+	}
+	return r.grown
+}
+
+// Extent returns the highest RingSeq so far, and how many events have been dropped.
+func (r *Ring) Extent() (last, dropped uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.last, r.last - uint64(len(r.elections.items)+len(r.others.items))
 }
 
 func (r *Ring) drop(election bool) {
@@ -97,16 +127,50 @@ func (r *Ring) After(seq uint64, limit int) (page []*Kept, last uint64) {
 	return page[:min(limit, len(page))], last
 }
 
+// Back yields the events whose RingSeq is at most seq, newest first. It locks the ring only for a page at a time.
+func (r *Ring) Back(seq uint64) iter.Seq[*Kept] {
+	return func(yield func(*Kept) bool) {
+		for page := r.upTo(seq); len(page) > 0; page = r.upTo(page[len(page)-1].Seq() - 1) {
+			for _, k := range page {
+				if !yield(k) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (r *Ring) upTo(seq uint64) []*Kept {
+	const limit = 256
+	page := make([]*Kept, 0, 2*limit)
+	r.mu.Lock()
+	for _, items := range [][]*Kept{r.elections.items, r.others.items} {
+		end := sort.Search(len(items), func(i int) bool { return items[i].Seq() > seq })
+		page = append(page, items[max(0, end-limit):end]...)
+	}
+	r.mu.Unlock()
+	slices.SortFunc(page, func(a, b *Kept) int { return cmp.Compare(b.Seq(), a.Seq()) })
+	return page[:min(limit, len(page))]
+}
+
+// Seq returns the event's RingSeq.
+func (k *Kept) Seq() uint64 { return k.event.RingSeq }
+
 // Event returns the event without its changes.
 func (k *Kept) Event() Event {
 	e := k.event
-	e.addCause()
+	if !k.worded {
+		e.addCause()
+	}
 	return e
 }
 
 // Changes yields the event's changes within a scope. Each is valid only until the next.
 func (k *Kept) Changes(s Scope) iter.Seq[*Change] {
 	return func(yield func(*Change) bool) {
+		if s.Topic != "" && !slices.Contains(k.changes.words, s.Topic) {
+			return
+		}
 		for c := range k.changes.all {
 			if s.has(c.name()) && !yield(c) {
 				return
@@ -116,65 +180,36 @@ func (k *Kept) Changes(s Scope) iter.Seq[*Change] {
 }
 
 // ISRChanged adds a leader's report.
-func (r *Ring) ISRChanged(c replay.ISRChange) {
-	e := isrEvent(&c, FromAdmin)
+func (r *Ring) ISRChanged(c replay.ISRChange) { r.Add(isrEvent(&c, FromAdmin)) }
+
+// listedRows is how many writes and failures of an event a ring keeps.
+const listedRows = 1000
+
+// Add adds a complete event and returns its RingSeq. Its requests then only count their partitions.
+func (r *Ring) Add(e Event) uint64 {
 	var p packer
-	p.add(&e.Changes[0])
-	e.Changes = nil
-	r.put(&Kept{event: e, changes: p.take()}, false)
-}
-
-// Observer returns the observer of one controller. It calls brokers, on the event loop, for the registered brokers.
-func (r *Ring) Observer(run string, id kafka.BrokerID, brokers func() []kafka.Broker) controller.DecisionObserver {
-	return &observer{ring: r, run: run, id: id, brokers: brokers}
-}
-
-type observer struct {
-	ring    *Ring
-	run     string
-	id      kafka.BrokerID
-	brokers func() []kafka.Broker
-	epoch   int32 // in which it was last active
-
-	// Of the current event.
-	packer   packer
-	omitted  int
-	election bool
-}
-
-func (o *observer) Decided(d controller.Decision) {
-	if o.packer.bytes > o.ring.maxBytes*2/5 { // an event must fit its queue's half
-		o.omitted++
-		return
-	}
-	c := changeOf(&d)
-	o.election = o.election || c.movesLeader()
-	o.packer.add(&c)
-}
-
-func (o *observer) Handled(rec controller.Record) {
-	changes := o.packer.take()
-	switch rec.Event {
-	case events.Inspect{}.Name(), events.Describe{}.Name(), events.ListReassignments{}.Name():
-		if changes.bytes == 0 && len(rec.Requests) == 0 {
-			return // polling must not fill the ring
+	election := false
+	for i := range e.Changes {
+		if r.tooLarge(&p) {
+			e.Omitted += len(e.Changes) - i
+			break
 		}
+		election = election || e.Changes[i].movesLeader()
+		p.add(&e.Changes[i])
 	}
-	k := &Kept{event: eventOf(&rec, FromAdmin, o.run, o.id), changes: changes}
-	for i, r := range k.event.Requests {
-		k.event.Requests[i] = Request{Kind: r.Kind, To: r.To, Omitted: r.Omitted + len(r.Partitions)}
+	e.Changes, e.Requests = nil, counted(e.Requests)
+	e.Writes, e.Failures = slices.Clone(e.Writes[:min(len(e.Writes), listedRows)]), slices.Clone(e.Failures[:min(len(e.Failures), listedRows)])
+	return r.put(&Kept{event: e, changes: p.take(), worded: true}, election)
+}
+
+// tooLarge reports whether an event has to end here to fit its queue's half.
+func (r *Ring) tooLarge(p *packer) bool { return p.bytes > r.maxBytes*2/5 }
+
+// counted returns the requests without the names of their partitions.
+func counted(requests []Request) []Request {
+	requests = slices.Clone(requests)
+	for i, r := range requests {
+		requests[i] = Request{Kind: r.Kind, To: r.To, Omitted: r.Omitted + len(r.Partitions)}
 	}
-	if listsBrokers(&rec, o.epoch) {
-		o.epoch = rec.Epoch
-		now := map[kafka.BrokerID]int64{}
-		for _, b := range o.brokers() {
-			now[b.ID] = int64(b.Epoch)
-		}
-		o.ring.mu.Lock()
-		o.ring.roster.update(&k.event, now)
-		o.ring.mu.Unlock()
-	}
-	k.event.Omitted = o.omitted
-	o.ring.put(k, o.election)
-	o.omitted, o.election = 0, false
+	return requests
 }

@@ -1,0 +1,91 @@
+package timeline
+
+import (
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Observer adds the events of one controller to a Ring. Its methods run on the event loop.
+type Observer struct {
+	ring    *Ring
+	run     string
+	id      kafka.BrokerID
+	brokers func() []kafka.Broker
+	epoch   int32 // in which it was last active
+	active  bool
+
+	// Of the current event.
+	packer    packer
+	omitted   int
+	election  bool
+	reads     []Read
+	moreReads int
+	writes    []Write
+}
+
+// Observer returns the observer of one controller. It calls brokers, on the event loop, for the registered brokers.
+func (r *Ring) Observer(run string, id kafka.BrokerID, brokers func() []kafka.Broker) *Observer {
+	return &Observer{ring: r, run: run, id: id, brokers: brokers}
+}
+
+// Read notes answered reads of the current event.
+func (o *Observer) Read(reads []zkpaths.Read, nodes []zkpaths.Node) {
+	listed := min(len(nodes), listedReads-len(o.reads))
+	for i, n := range nodes[:listed] {
+		o.reads = append(o.reads, Read{reads[i].Path, reads[i].Op == zkpaths.GetChildren, n.Code == zkpaths.NoNode, n.Stat.Version})
+	}
+	o.moreReads += len(nodes) - listed
+}
+
+// writeNames are those of record files.
+var writeNames = map[zkpaths.WriteOp]string{zkpaths.Create: "create", zkpaths.CreateEphemeral: "create-ephemeral",
+	zkpaths.CreateSequential: "create-sequential", zkpaths.Set: "set", zkpaths.Delete: "delete"}
+
+// Wrote notes the successful writes of the current event, except those that its decisions stand for.
+func (o *Observer) Wrote(writes []zkpaths.Write, outcomes []zkpaths.Outcome) {
+	for i, out := range outcomes {
+		if w := &writes[i]; len(o.writes) < listedRows && out.OK() && w.Op != zkpaths.Check && !belowTopic(w.Path) {
+			o.writes = append(o.writes, Write{writeNames[w.Op], w.Path, out.Version})
+		}
+	}
+}
+
+// Decided implements controller.DecisionObserver.
+func (o *Observer) Decided(d controller.Decision) {
+	if o.ring.tooLarge(&o.packer) {
+		o.omitted++
+		return
+	}
+	c := changeOf(&d)
+	o.election = o.election || c.movesLeader()
+	o.packer.add(&c)
+}
+
+// Handled implements controller.DecisionObserver.
+func (o *Observer) Handled(rec controller.Record) {
+	defer func() { o.omitted, o.election, o.reads, o.moreReads, o.writes = 0, false, nil, 0, nil }()
+	changes := o.packer.take()
+	switch rec.Event {
+	case events.Inspect{}.Name(), events.Describe{}.Name(), events.ListReassignments{}.Name():
+		if changes.bytes == 0 && len(rec.Requests) == 0 {
+			return // polling must not fill the ring
+		}
+	}
+	k := &Kept{event: eventOf(&rec, FromAdmin, o.run, o.id), changes: changes}
+	e := &k.event
+	e.Requests, e.Reads, e.MoreReads, e.Writes, e.Omitted = counted(e.Requests), o.reads, o.moreReads, o.writes, o.omitted
+	e.Resigned, o.active = o.active && !rec.Active, rec.Active
+	if listsBrokers(&rec, o.epoch) {
+		o.epoch = rec.Epoch
+		now := map[kafka.BrokerID]int64{}
+		for _, b := range o.brokers() {
+			now[b.ID] = int64(b.Epoch)
+		}
+		o.ring.mu.Lock()
+		o.ring.roster.update(e, now)
+		o.ring.mu.Unlock()
+	}
+	o.ring.put(k, o.election)
+}
