@@ -31,6 +31,13 @@ type file struct {
 	yield func(*replay.Entry) bool
 }
 
+// EntrySink is a Sink that also wants what the files say, such as the contents of znodes.
+type EntrySink interface {
+	Sink
+	// Entry is called for each entry, before the Add or Warn that it leads to. A header leads to neither.
+	Entry(*replay.Entry)
+}
+
 // OpenFiles opens record files. With follow, they may still grow, be truncated, or be replaced by --record-max.
 func OpenFiles(names []string, follow bool) (*Files, error) {
 	files := &Files{converter: newConverter()}
@@ -71,9 +78,10 @@ func (files *Files) Close() {
 	}
 }
 
-// Read passes on the events that the files have gained since the last call.
+// Read passes on the events that the files have gained since the last call. See also EntrySink.
 func (files *Files) Read(ctx context.Context, to Sink) error {
 	const maxLeadingDamage = 100 // lines
+	raw, _ := to.(EntrySink)
 	for _, f := range files.all {
 		var held []*replay.Entry // until the file proves to be a record
 		for entry, _ := f.next(); entry != nil && len(held) < maxLeadingDamage; entry, _ = f.next() {
@@ -83,6 +91,9 @@ func (files *Files) Read(ctx context.Context, to Sink) error {
 			held = append(held, entry)
 			if f.valid = f.valid || entry.Warning == ""; f.valid {
 				for _, entry := range held {
+					if raw != nil {
+						raw.Entry(entry)
+					}
 					files.converter.convert(f.Name(), entry, to)
 				}
 				held = held[:0]
