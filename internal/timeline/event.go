@@ -55,7 +55,9 @@ type Event struct {
 	Cause      *controller.Cause `json:"cause,omitempty"`
 	Because    string            `json:"because"`
 	Brokers    []kafka.BrokerID  `json:"brokers,omitempty"` // that joined, left, asked or answered
-	Reads      []Read            `json:"reads,omitempty"`   // the first few
+	Left       []kafka.BrokerID  `json:"left,omitempty"`
+	Joined     []kafka.BrokerID  `json:"joined,omitempty"`
+	Reads      []Read            `json:"reads,omitempty"` // the first few
 	MoreReads  int               `json:"omitted_reads,omitempty"`
 	Writes     []Write           `json:"writes,omitempty"` // other than Changes
 	Requests   []Request         `json:"requests,omitempty"`
@@ -128,11 +130,13 @@ type Sink interface {
 
 func stateOf(l kafka.Leadership) State { return State{l.Leader, l.LeaderEpoch, l.ISR, l.ZKVersion} }
 
-func (c *Change) name() kafka.TopicPartition {
+// Name returns the partition.
+func (c *Change) Name() kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: c.Topic, Partition: c.Partition}
 }
 
-func (c *Change) movesLeader() bool {
+// MovesLeader reports whether the partition got its first leader, another one or none.
+func (c *Change) MovesLeader() bool {
 	return c.Cause == causeNew || c.From != nil && c.From.Leader != c.To.Leader
 }
 
@@ -161,13 +165,14 @@ func isrEvent(c *replay.ISRChange, source string) Event {
 			From: &State{c.Broker, unknown, c.From, unknown}, To: State{c.Broker, unknown, c.To, unknown}}}}
 }
 
-func (e *Event) isAnswer() bool { return strings.HasSuffix(e.Name, "ResponseReceived") }
+// IsAnswer reports whether the event handled the answer of a broker.
+func (e *Event) IsAnswer() bool { return strings.HasSuffix(e.Name, "ResponseReceived") }
 
 func (e *Event) isPeriodic() bool { return e.Name == events.AutoPreferredElection{}.Name() }
 
 // idle reports whether the event had no effect and no error.
 func (e *Event) idle() bool {
-	return len(e.Changes)+len(e.Writes)+len(e.Requests)+len(e.Failures) == 0 && e.Error == "" && (len(e.Brokers) == 0 || e.isAnswer())
+	return len(e.Changes)+len(e.Writes)+len(e.Requests)+len(e.Failures) == 0 && e.Error == "" && (len(e.Brokers) == 0 || e.IsAnswer())
 }
 
 // inOrder sorts events by time, and drops those that were read twice.

@@ -24,7 +24,8 @@ func (s Scope) has(tp kafka.TopicPartition) bool {
 	return s.Topic == "" || s.Topic == tp.Topic && (s.Partition == nil || *s.Partition == tp.Partition)
 }
 
-func (s Scope) hasName(partition string) bool {
+// HasName reports whether a partition such as "orders-0" is in the scope.
+func (s Scope) HasName(partition string) bool {
 	if !strings.HasPrefix(partition, s.Topic) {
 		return false
 	}
@@ -37,8 +38,8 @@ func (s Scope) narrow(e *Event) bool {
 	if s.Topic == "" {
 		return true
 	}
-	e.Changes = only(e.Changes, func(c Change) bool { return s.has(c.name()) })
-	e.Failures = only(e.Failures, func(f Failure) bool { return s.hasName(f.Partition) })
+	e.Changes = only(e.Changes, func(c Change) bool { return s.has(c.Name()) })
+	e.Failures = only(e.Failures, func(f Failure) bool { return s.HasName(f.Partition) })
 	e.Writes = only(e.Writes, func(w Write) bool {
 		if s.Partition != nil {
 			return w.Op == "delete" && w.Path == zkpaths.TopicPath(s.Topic)
@@ -47,7 +48,7 @@ func (s Scope) narrow(e *Event) bool {
 	})
 	var requests []Request
 	for _, r := range e.Requests {
-		if r.Partitions = only(r.Partitions, s.hasName); len(r.Partitions) > 0 || r.Omitted > 0 && slices.ContainsFunc(e.Changes, r.implies) {
+		if r.Partitions = only(r.Partitions, s.HasName); len(r.Partitions) > 0 || r.Omitted > 0 && slices.ContainsFunc(e.Changes, r.implies) {
 			requests = append(requests, r)
 		}
 	}

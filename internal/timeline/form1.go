@@ -35,7 +35,7 @@ func (c *converter) oldChanges(rec *replay.Event, read []Change) (changes []Chan
 	}
 	states, strategies := map[version]State{}, map[version]string{}
 	for _, r := range read {
-		states[version{r.name().String(), r.To.Version}] = r.To
+		states[version{r.Name().String(), r.To.Version}] = r.To
 	}
 	for _, t := range rec.Transitions {
 		if t.Leadership != nil {
@@ -54,10 +54,10 @@ func (c *converter) oldChanges(rec *replay.Event, read []Change) (changes []Chan
 		if !ok {
 			continue
 		}
-		name := change.name().String()
+		name := change.Name().String()
 		from, known := states[version{name, w.Version - 1}]
 		if !known {
-			from, known = c.states[change.name()]
+			from, known = c.states[change.Name()]
 		}
 		if w.Op == "create" {
 			change.Cause = causeNew
@@ -65,7 +65,7 @@ func (c *converter) oldChanges(rec *replay.Event, read []Change) (changes []Chan
 			change.From, change.Cause = &from, oldCause(from, change.To, strategies[version{name, w.Version}])
 			change.Unclean = change.To.Leader >= 0 && !slices.Contains(from.ISR, change.To.Leader)
 		}
-		change.Replicas, states[version{name, w.Version}] = c.replicas[change.name()], change.To
+		change.Replicas, states[version{name, w.Version}] = c.replicas[change.Name()], change.To
 		changes = append(changes, change)
 	}
 	return changes

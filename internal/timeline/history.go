@@ -136,7 +136,7 @@ func (s *story) apply(e *Event) {
 			s.see(e, c.To)
 		default:
 			s.change(e, &c)
-			if c.To.Leader >= 0 && c.movesLeader() {
+			if c.To.Leader >= 0 && c.MovesLeader() {
 				failed = ""
 			}
 		}
@@ -202,7 +202,7 @@ func (s *story) change(e *Event, c *Change) {
 	if c.From != nil && (s.now == nil || s.now.Leader != c.From.Leader || s.now.Epoch != c.From.Epoch) {
 		s.see(e, *c.From)
 	}
-	if s.now != nil && !c.movesLeader() {
+	if s.now != nil && !c.MovesLeader() {
 		s.now.Epoch, s.now.Failed = c.To.Epoch, ""
 		s.setISR(e, c.To.ISR, s.history.because(e))
 		return
@@ -220,11 +220,11 @@ func (s *story) change(e *Event, c *Change) {
 		s.brief = "unclean election; " + s.brief
 	}
 	x.Earlier, x.Inferred, x.Event = false, e.Source == FromImport, fmt.Sprintf("%s:%d", e.Run, e.Seq)
-	x.Rule, x.Unclean, x.Told = c.ruleText(), c.Unclean, recipients(e.Requests)
+	x.Rule, x.Unclean, x.Told = c.RuleText(), c.Unclean, recipients(e.Requests)
 	if x.Leader < 0 && e.Name == (events.TopicDeletion{}).Name() {
 		x.Rule = c.Cause + ": all replicas are taken offline when their topic is deleted"
 	}
-	x.Written = &Written{zkpaths.PartitionStatePath(c.name()), c.To.Version}
+	x.Written = &Written{zkpaths.PartitionStatePath(c.Name()), c.To.Version}
 	x.Answered = s.history.answer(e, x.Leader)
 	if slices.ContainsFunc(e.Requests, func(r Request) bool { return len(r.Partitions) == 0 }) {
 		s.limit("who was told is inferred from the recipients of the event's requests")

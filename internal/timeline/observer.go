@@ -59,7 +59,7 @@ func (o *Observer) Decided(d controller.Decision) {
 		return
 	}
 	c := changeOf(&d)
-	o.election = o.election || c.movesLeader()
+	o.election = o.election || c.MovesLeader()
 	o.packer.add(&c)
 }
 

@@ -91,18 +91,18 @@ func (c *converter) addChanges(e *Event, rec *replay.Event) {
 	}
 	first := map[kafka.TopicPartition]int32{} // the first version that the event wrote
 	for _, w := range slices.Backward(written) {
-		first[w.name()] = w.To.Version
+		first[w.Name()] = w.To.Version
 	}
 	for _, r := range read {
-		if version, ok := first[r.name()]; ok && r.To.Version >= version-1 {
+		if version, ok := first[r.Name()]; ok && r.To.Version >= version-1 {
 			continue // the event's own changes show it
 		}
-		if known, ok := c.states[r.name()]; !ok || known.Version != r.To.Version || known.Leader != r.To.Leader {
-			e.Changes, c.states[r.name()] = append(e.Changes, r), r.To
+		if known, ok := c.states[r.Name()]; !ok || known.Version != r.To.Version || known.Leader != r.To.Leader {
+			e.Changes, c.states[r.Name()] = append(e.Changes, r), r.To
 		}
 	}
 	for _, w := range written {
-		c.states[w.name()] = w.To
+		c.states[w.Name()] = w.To
 	}
 	e.Changes = append(e.Changes, written...)
 }

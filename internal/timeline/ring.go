@@ -172,7 +172,7 @@ func (k *Kept) Changes(s Scope) iter.Seq[*Change] {
 			return
 		}
 		for c := range k.changes.all {
-			if s.has(c.name()) && !yield(c) {
+			if s.has(c.Name()) && !yield(c) {
 				return
 			}
 		}
@@ -194,7 +194,7 @@ func (r *Ring) Add(e Event) uint64 {
 			e.Omitted += len(e.Changes) - i
 			break
 		}
-		election = election || e.Changes[i].movesLeader()
+		election = election || e.Changes[i].MovesLeader()
 		p.add(&e.Changes[i])
 	}
 	e.Changes, e.Requests = nil, counted(e.Requests)

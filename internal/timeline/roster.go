@@ -26,15 +26,17 @@ func listsBrokers(rec *controller.Record, epoch int32) bool {
 // update notes in e how the brokers and the controller have changed.
 func (r *roster) update(e *Event, now map[kafka.BrokerID]int64) {
 	var notes []string
-	note := func(what string, among map[kafka.BrokerID]int64, is func(kafka.BrokerID) bool) {
+	note := func(what string, among map[kafka.BrokerID]int64, is func(kafka.BrokerID) bool) []kafka.BrokerID {
 		ids := slices.DeleteFunc(slices.Sorted(maps.Keys(among)), func(id kafka.BrokerID) bool { return !is(id) })
 		if len(ids) > 0 {
 			e.Brokers, notes = append(e.Brokers, ids...), append(notes, brokersText(ids)+" "+what)
+			return ids
 		}
+		return nil
 	}
 	if r.brokers != nil && !e.Time.Before(r.at) && (e.Epoch == r.epoch || e.Epoch == r.epoch+1) {
-		note("left", r.brokers, func(id kafka.BrokerID) bool { _, ok := now[id]; return !ok })
-		note("joined", now, func(id kafka.BrokerID) bool { _, ok := r.brokers[id]; return !ok })
+		e.Left = note("left", r.brokers, func(id kafka.BrokerID) bool { _, ok := now[id]; return !ok })
+		e.Joined = note("joined", now, func(id kafka.BrokerID) bool { _, ok := r.brokers[id]; return !ok })
 		note("restarted", now, func(id kafka.BrokerID) bool { return r.brokers[id] > 0 && now[id] > r.brokers[id] })
 	}
 	if e.Name != (events.BrokerChange{}).Name() {

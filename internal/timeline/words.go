@@ -97,6 +97,12 @@ func (e *Event) addCause() {
 	}
 }
 
+// Trigger returns the notice, request, answer or timer that queued the event, in words.
+func (e *Event) Trigger() string { return causeText(e.Cause) }
+
+// Told returns who was sent which requests, in words, or "".
+func (e *Event) Told() string { return toldText(recipients(e.Requests)) }
+
 // title identifies an event within a sentence.
 func (e *Event) title() string {
 	switch {
@@ -123,11 +129,11 @@ func (c *Change) text() string {
 	if c.Unclean {
 		cause = "unclean"
 	}
-	return fmt.Sprintf("%s: leader %s, ISR %s (%s)", c.name(), leader, isr, cause)
+	return fmt.Sprintf("%s: leader %s, ISR %s (%s)", c.Name(), leader, isr, cause)
 }
 
-// ruleText describes the rule that chose the leader.
-func (c *Change) ruleText() string {
+// RuleText describes the rule that chose the leader.
+func (c *Change) RuleText() string {
 	replicas, isr := "the replica list", "the ISR"
 	if len(c.Replicas) > 0 {
 		replicas = listText(c.Replicas)

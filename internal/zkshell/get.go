@@ -58,7 +58,7 @@ func (n *Node) String() string {
 	if n.Children > 0 {
 		stat += ", " + children(n.Children)
 	}
-	return n.layout() + n.words("") + stat + "\n"
+	return n.Layout() + n.words("") + stat + "\n"
 }
 
 func children(n int32) string {

@@ -59,8 +59,8 @@ func (v *Payload) secret() bool { return slices.Contains(v.LeftOut, survey.Whole
 // numberList matches a list of numbers in indented JSON, where no string has a line break.
 var numberList = regexp.MustCompile(`\[\n[-\d,\s]+\]`)
 
-// layout returns the data as lines. JSON is indented, with each replica list on one line.
-func (v *Payload) layout() string {
+// Layout returns the data as lines. JSON is indented, with each replica list on one line.
+func (v *Payload) Layout() string {
 	switch {
 	case v == nil:
 		return ""
@@ -116,7 +116,7 @@ func wrap(label, text string) string {
 // difference returns the changed lines with some context. Nil is a missing node.
 func difference(before, after *Payload) string {
 	const headerLines = 4
-	lines := slices.Collect(strings.Lines(string(diff.Diff("", []byte(before.layout()), "", []byte(after.layout())))))
+	lines := slices.Collect(strings.Lines(string(diff.Diff("", []byte(before.Layout()), "", []byte(after.Layout())))))
 	var b strings.Builder
 	for _, line := range lines[min(headerLines, len(lines)):] {
 		if line[0] == '@' {
