@@ -42,27 +42,27 @@ func open(t testing.TB, names ...string) *Record {
 
 // mapOf returns what the map shows: a line for controller and brokers, and one for each partition.
 func mapOf(c *survey.Cluster) string {
-	text := "no controller"
+	who := "no controller"
 	if c.Controller.Status == survey.Present {
-		text = fmt.Sprint("controller ", c.Controller.Payload.Broker)
+		who = fmt.Sprint("controller ", c.Controller.Payload.Broker)
 	}
-	text += fmt.Sprintf(" epoch %d brokers", c.ControllerEpoch.Payload)
+	text := fmt.Appendf(nil, "%s epoch %d brokers", who, c.ControllerEpoch.Payload)
 	for _, b := range c.Brokers {
-		text += fmt.Sprint(" ", b.ID)
+		text = fmt.Append(text, " ", b.ID)
 	}
 	for _, topic := range c.Topics {
 		for _, p := range topic.Partitions {
-			text += fmt.Sprintf("\n%s-%d %v", topic.Name, p.Partition, p.Replicas)
+			text = fmt.Appendf(text, "\n%s-%d %v", topic.Name, p.Partition, p.Replicas)
 			if p.Reassigning() {
-				text += fmt.Sprintf("+%v-%v", p.Adding, p.Removing)
+				text = fmt.Appendf(text, "+%v-%v", p.Adding, p.Removing)
 			}
-			text += fmt.Sprintf(" leader %d isr %v v%d", p.Leader(), slices.Sorted(slices.Values(p.State.Payload.ISR)), p.State.Stat.Version)
+			text = fmt.Appendf(text, " leader %d isr %v v%d", p.Leader(), slices.Sorted(slices.Values(p.State.Payload.ISR)), p.State.Stat.Version)
 		}
 	}
 	for _, p := range c.Problems {
-		text += fmt.Sprint("\nproblem: ", p.Err)
+		text = fmt.Append(text, "\nproblem: ", p.Err)
 	}
-	return text
+	return string(text)
 }
 
 func mapAt(t testing.TB, r *Record, seq uint64) (text string) {
