@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/replay"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/timeline/infer"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -54,7 +55,7 @@ type importer struct {
 	out     *bufio.Writer
 	run     string
 	seq     uint64
-	cluster *cluster
+	cluster *infer.Cluster
 }
 
 // roots are the top-level znodes that a controller deals with.
@@ -67,33 +68,21 @@ func (m *importer) relative(path string) (string, bool) {
 	return path, ok && slices.ContainsFunc(roots, func(root string) bool { return path == root || strings.HasPrefix(path, root+"/") })
 }
 
-// write is one part of a transaction.
-type write struct {
-	op, path string
-	data     []byte
-	version  int32
-	expired  bool // deleted with its session
-	at       stamp
-}
-
-// stamp is when something happened, or zero if that is unknown.
-type stamp struct{ zxid, millis int64 }
-
-func writesOf(tree *zkserver.Tree, session int64, record zkwire.TxnRecord) (all []write) {
+func writesOf(tree *zkserver.Tree, session int64, record zkwire.TxnRecord) (all []infer.Write) {
 	switch r := record.(type) {
 	case *zkwire.TxnCreate:
-		return []write{{op: "create", path: r.Path, data: r.Data}}
+		return []infer.Write{{Op: infer.Create, Path: r.Path, Data: r.Data}}
 	case *zkwire.TxnSetData:
-		return []write{{op: "set", path: r.Path, data: r.Data, version: r.Version}}
+		return []infer.Write{{Op: infer.Set, Path: r.Path, Data: r.Data, Version: r.Version}}
 	case *zkwire.TxnDelete:
-		return []write{{op: "delete", path: r.Path}}
+		return []infer.Write{{Op: infer.Delete, Path: r.Path}}
 	case *zkwire.TxnCloseSession:
 		paths := r.Paths
 		if !r.Known {
 			paths = tree.Ephemerals(session)
 		}
 		for _, path := range paths {
-			all = append(all, write{op: "delete", path: path, expired: true})
+			all = append(all, infer.Write{Op: infer.Delete, Path: path, Expired: true})
 		}
 	case *zkwire.TxnMulti:
 		for _, part := range r.Parts {
@@ -105,10 +94,10 @@ func writesOf(tree *zkserver.Tree, session int64, record zkwire.TxnRecord) (all 
 
 // begin loads the snapshot that the log continues, and writes the header.
 func (m *importer) begin(tree *zkserver.Tree, first *zkwire.Txn) error {
-	m.cluster, m.run = newCluster(), fmt.Sprintf("log-%x", first.Zxid)
+	m.cluster, m.run = infer.New(), fmt.Sprintf("log-%x", first.Zxid)
 	tree.Walk(func(n zkserver.Saved) {
 		if path, ok := m.relative(n.Path); ok {
-			m.cluster.apply(write{op: "create", path: path, data: n.Data, version: n.Stat.Version, at: stamp{n.Stat.Mzxid, n.Stat.Mtime}})
+			m.cluster.Apply(infer.Write{Op: infer.Create, Path: path, Data: n.Data, Version: n.Stat.Version, At: infer.Stamp{Zxid: n.Stat.Mzxid, Millis: n.Stat.Mtime}})
 		}
 	})
 	return json.NewEncoder(m.out).Encode(map[string]any{"record": replay.Form, "run": m.run, "at": time.UnixMilli(first.Time).UTC(), "imported": true})
@@ -124,8 +113,8 @@ func (m *importer) transaction(tree *zkserver.Tree, txn *zkwire.Txn) error {
 	parts := []part{{}}
 	for _, w := range writesOf(tree, txn.Session, txn.Record) {
 		var ok bool
-		if w.path, ok = m.relative(w.path); ok {
-			w.at = stamp{txn.Zxid, txn.Time}
+		if w.Path, ok = m.relative(w.Path); ok {
+			w.At = infer.Stamp{Zxid: txn.Zxid, Millis: txn.Time}
 			parts = m.add(parts, w)
 		}
 	}
@@ -147,13 +136,13 @@ func (m *importer) transaction(tree *zkserver.Tree, txn *zkwire.Txn) error {
 // part is the writes of a transaction that have the same cause.
 type part struct {
 	replay.Event
-	why     trigger
+	why     infer.Trigger
 	brokers []kafka.BrokerID
 }
 
-func (m *importer) add(parts []part, w write) []part {
+func (m *importer) add(parts []part, w infer.Write) []part {
 	p := &parts[0]
-	if d, why, ok := m.cluster.decision(w); ok {
+	if d, why, ok := m.cluster.Decide(w); ok {
 		i := slices.IndexFunc(parts, func(p part) bool { return p.why == why || len(p.Decisions) == 0 })
 		if i < 0 {
 			i, parts = len(parts), append(parts, part{})
@@ -161,12 +150,12 @@ func (m *importer) add(parts []part, w write) []part {
 		p = &parts[i]
 		p.why, p.Decisions = why, append(p.Decisions, d)
 	}
-	m.cluster.apply(w)
-	if id, ok := zkpaths.ParseBrokerPath(w.path); ok {
+	m.cluster.Apply(w)
+	if id, ok := zkpaths.ParseBrokerPath(w.Path); ok {
 		p.brokers = append(p.brokers, id)
 	}
-	row := controller.RecordedWrite{Op: w.op, Path: w.path, Expect: zkpaths.AnyVersion, Code: zkpaths.OK.String(), Version: w.version}
-	if data, _ := survey.Redact(w.path, w.data); data != nil {
+	row := controller.RecordedWrite{Op: w.Op, Path: w.Path, Expect: zkpaths.AnyVersion, Code: zkpaths.OK.String(), Version: w.Version}
+	if data, _ := survey.Redact(w.Path, w.Data); data != nil {
 		row.Data = new(string(data))
 	}
 	p.Writes = append(p.Writes, row)
@@ -175,17 +164,17 @@ func (m *importer) add(parts []part, w write) []part {
 
 func (m *importer) emit(p *part, txn *zkwire.Txn) error {
 	m.seq++
-	p.Run, p.Seq, p.Time, p.Epoch, p.Record.Event = m.run, m.seq, m.Last, m.cluster.epoch, cmp.Or(p.why.event, "Write")
-	p.Txn = &replay.Txn{Zxid: fmt.Sprintf("%#x", txn.Zxid), Session: fmt.Sprintf("%#x", uint64(txn.Session)), Controller: m.cluster.controller, Brokers: p.brokers}
+	p.Run, p.Seq, p.Time, p.Epoch, p.Record.Event = m.run, m.seq, m.Last, m.cluster.Epoch, cmp.Or(p.why.Event, "Write")
+	p.Txn = &replay.Txn{Zxid: fmt.Sprintf("%#x", txn.Zxid), Session: fmt.Sprintf("%#x", uint64(txn.Session)), Controller: m.cluster.Controller, Brokers: p.brokers}
 	p.Txn.Because = "session " + p.Txn.Session
 	if txn.Record.Type() == zkwire.OpCloseSession {
 		p.Record.Event = "SessionEnd"
 	}
-	if p.why.text != "" {
-		p.Cause, p.Txn.Because = &controller.Cause{Notice: p.why.notice, Path: p.why.path, Inferred: true}, p.why.text
+	if p.why.Text != "" {
+		p.Cause, p.Txn.Because = &controller.Cause{Notice: p.why.Notice, Path: p.why.Path, Inferred: true}, p.why.Text
 	}
-	if p.why.at.millis > 0 {
-		p.Txn.Because += fmt.Sprintf(" %v earlier", time.Duration(max(txn.Time-p.why.at.millis, 0))*time.Millisecond)
+	if p.why.At.Millis > 0 {
+		p.Txn.Because += fmt.Sprintf(" %v earlier", time.Duration(max(txn.Time-p.why.At.Millis, 0))*time.Millisecond)
 	}
 	return p.Encode(func(line []byte) error {
 		m.out.Write(line)
