@@ -104,7 +104,10 @@ func (l *look) wrongChroot(says string) {
 		return
 	}
 	if len(l.chroots) == 0 {
-		l.add(here, "%s, and no cluster was found up to two levels deep", says).
+		if !l.noReads {
+			says += ", and no cluster was found up to two levels deep"
+		}
+		l.add(here, "%s", says).
 			remedy("", "compare the address with zookeeper.connect of a broker; a new cluster has no znodes until its first start")
 		return
 	}

@@ -20,6 +20,7 @@ type look struct {
 	root, src survey.Source // without and with the chroot
 	chroot    string
 	hasStats  bool  // versions, zxids and owners are known
+	noReads   bool  // nothing is known beyond the survey; see Judge
 	err       error // the first failure of the source
 
 	// What rules need beyond the survey; see inquire.
@@ -59,7 +60,9 @@ func newLook(root survey.Source, o Options) *look {
 // judge applies all rules to c, whose reading ended with readErr.
 func (l *look) judge(ctx context.Context, c *survey.Cluster, readErr error) *Report {
 	l.facts, l.err = gather(c), readErr
-	l.inquire(ctx)
+	if !l.noReads {
+		l.inquire(ctx)
+	}
 	for _, section := range sections {
 		for i := range section.rules {
 			if l.rule = &section.rules[i]; l.rule.find != nil {

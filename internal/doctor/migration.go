@@ -16,9 +16,14 @@ func (l *look) watchMigration(ctx context.Context) {
 	}
 }
 
+// mayBeDualWrite allows for a single read, which cannot tell dual write from silence.
+func (l *look) mayBeDualWrite() bool {
+	return l.migration.Phase == phase.DualWrite || l.noReads && l.migration.Phase == phase.Silent
+}
+
 func findKRaftController(l *look) {
 	m, node := l.migration, l.migration.Controller
-	if !m.KRaft() || m.Phase == phase.DualWrite || !l.holdsAt(zkpaths.Controller) {
+	if !m.KRaft() || l.mayBeDualWrite() || !l.holdsAt(zkpaths.Controller) {
 		return
 	}
 	d := l.add(zkpaths.Controller, "KRaft controller %d is in charge; the phase is %s", node.Payload.Broker, m.Describe()).
@@ -37,7 +42,7 @@ func findKRaftController(l *look) {
 
 func findMigration(l *look) {
 	m := l.migration
-	if m.Migration.Status != survey.Present || m.Phase == phase.DualWrite || !l.holdsAt(zkpaths.Migration) {
+	if m.Migration.Status != survey.Present || l.mayBeDualWrite() || !l.holdsAt(zkpaths.Migration) {
 		return
 	}
 	d := l.add(zkpaths.Migration, "a migration to KRaft was begun; the phase is %s", m.Describe()).

@@ -113,6 +113,8 @@ func findRequestIgnored(l *look) {
 	case errors.As(err, &bad) && bad.Kind() == "unknown-field":
 		d.Says += "; Kafka 2.4 and later reject the whole request: " + bad.Reason
 		d.remedy("", "write it without unknown fields and elect a new controller", l.withdraw(nil)...)
+	case l.noReads: // only the payload tells the two other reasons apart
+		d.remedy("", "find out why", l.command("doctor"))
 	default:
 		d.Says += "; Kafka reads the node only when it is created and at a failover"
 		l.wakeController(d)

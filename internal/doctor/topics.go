@@ -44,6 +44,10 @@ func (l *look) findGaps(atZero bool) {
 			d.remedy("", `correct the numbers with "zk set"`, l.command("zk", "get", "--raw", d.About))
 			continue
 		}
+		if l.noReads && len(t.Strays) > 0 { // a guessed assignment could leave out the brokers with the records
+			d.remedy("", "get the repair, which depends on the states of the missing partitions", l.command("doctor"))
+			continue
+		}
 		payload, factor := t.Payload, usualFactor(t)
 		payload.Partitions = slices.Concat(payload.Partitions, each(missing, func(n int32) zkpaths.PartitionAssignment {
 			tp := kafka.TopicPartition{Topic: t.Name, Partition: n}
