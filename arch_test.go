@@ -83,7 +83,7 @@ var mayImport = []importRule{
 	{"internal/kraft/readiness", []string{"kafka", "zkpaths", "zkwire", "internal/doctor", "internal/kraft/password", "internal/kraft/phase", "internal/metaproperties", "internal/propfile", "internal/report", "internal/survey"}, false},
 	{"internal/timeline/txnlog", anythingButCmd, false},
 	{"internal/timeline/infer", []string{"kafka", "zkpaths", "events", "statemachine", "listeners", "controller", "internal/timeline"}, false},
-	{"internal/mirror", []string{"kafka", "zkpaths", "zkstore", "internal/survey", "internal/timeline", "internal/timeline/infer", "internal/report"}, false},
+	{"internal/mirror", []string{"kafka", "zkpaths", "zkstore", "controller", "events", "internal/survey", "internal/timeline", "internal/timeline/infer", "internal/report"}, false},
 	{"internal/dashboard", []string{"kafka", "zkpaths", "internal/doctor", "internal/lab", "internal/mirror", "internal/playback", "internal/report", "internal/survey", "internal/timeline", "internal/timeline/feed", "internal/zkshell"}, false},
 	{"internal/configchanges", []string{"zkpaths", "internal/znodes"}, false},
 	{"internal/survey", []string{"kafka", "zkpaths", "zkwire"}, false},

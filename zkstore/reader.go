@@ -57,6 +57,9 @@ func (r *Reader) Sync(ctx context.Context) error { return r.s.Sync(ctx) }
 // Zxid returns the server's last zxid as of the latest Sync, or a later one.
 func (r *Reader) Zxid() int64 { return r.s.link.zxid.Load() }
 
+// State is [Session.State].
+func (r *Reader) State() State { return r.s.State() }
+
 // Expired is [Session.Expired].
 func (r *Reader) Expired() <-chan struct{} { return r.s.Expired() }
 

@@ -18,8 +18,11 @@ var (
 // Read decodes the cluster in src. If src fails, Read returns the error together
 // with what it has read until then; the rest is Unread. The result has no secrets.
 func Read(ctx context.Context, src Source) (*Cluster, error) {
-	r := newReader(ctx, src)
-	return r.run(r.readRoots, func() { r.readBrokers(); r.readListedTopics() }, func() { r.readStates(); r.findStrays() })
+	return newReader(ctx, src).readAll()
+}
+
+func (r reader) readAll() (*Cluster, error) {
+	return r.run(r.readRoots, func() { r.readBrokers(); r.readBrokerConfigs(); r.readListedTopics() }, func() { r.readStates(); r.findStrays() })
 }
 
 // Selection is the part of a cluster that ReadTopics reads.
@@ -46,20 +49,27 @@ func ReadTopics(ctx context.Context, src Source, s Selection) (*Cluster, error) 
 type reader struct {
 	*batch
 	c *Cluster
+	// watched makes it list the directories that it would only count: no other read watches for new children.
+	watched bool
 }
 
 func newReader(ctx context.Context, src Source) reader {
 	c := &Cluster{Children: map[string][]string{}, NumChildren: map[string]int{}, BrokerConfigs: map[string]*Value[map[string]string]{}}
-	return reader{newBatch(ctx, src), c}
+	return reader{batch: newBatch(ctx, src), c: c}
 }
 
-// run calls each function when the reads queued by the one before are answered.
-func (r reader) run(levels ...func()) (*Cluster, error) {
-	c := r.c
+// inTurn calls each function when the reads queued by the one before are answered.
+func (r reader) inTurn(levels ...func()) {
 	for _, level := range levels {
 		level()
 		r.flush()
 	}
+}
+
+// run reads the levels in turn, and leaves out what vanished meanwhile.
+func (r reader) run(levels ...func()) (*Cluster, error) {
+	c := r.c
+	r.inTurn(levels...)
 	c.Brokers = slices.DeleteFunc(c.Brokers, func(b Broker) bool { return b.Status == Missing })
 	c.Topics = slices.DeleteFunc(c.Topics, func(t Topic) bool { return t.Status == Missing })
 	slices.SortFunc(c.Problems, func(a, b Problem) int { return cmp.Compare(a.Path, b.Path) })
@@ -82,7 +92,7 @@ func (r reader) classify(path string, n zkpaths.Node) Status {
 // get queues the read of one node into v. decode may use v.Stat.
 func get[T any](r reader, path string, v *Value[T], decode func([]byte) (T, error)) {
 	r.add(zkpaths.GetData, path, func(n zkpaths.Node) {
-		v.Stat, v.Size, v.Status = n.Stat, int32(len(n.Data)), r.classify(path, n)
+		*v = Value[T]{Stat: n.Stat, Size: int32(len(n.Data)), Status: r.classify(path, n)}
 		if v.Status != Present {
 			return
 		}
@@ -105,9 +115,23 @@ func (r reader) getConfig(path string, v *Value[map[string]string]) {
 }
 
 func (r reader) readRoots() {
+	r.readSingles()
+	r.readEpoch()
+	r.list(listed...)
+	r.count(counted...)
+}
+
+func (r reader) readEpoch() {
+	get(r, zkpaths.ControllerEpoch, &r.c.ControllerEpoch, zkpaths.DecodeEpoch)
+}
+
+// singles are the nodes of readSingles and readEpoch.
+var singles = []string{zkpaths.Controller, zkpaths.ControllerEpoch, zkpaths.ClusterID, zkpaths.Feature, zkpaths.Migration,
+	zkpaths.PreferredElection, zkpaths.ReassignPartitions}
+
+func (r reader) readSingles() {
 	c := r.c
 	get(r, zkpaths.Controller, &c.Controller, zkpaths.DecodeController)
-	get(r, zkpaths.ControllerEpoch, &c.ControllerEpoch, zkpaths.DecodeEpoch)
 	get(r, zkpaths.ClusterID, &c.ClusterID, zkpaths.DecodeClusterID)
 	get(r, zkpaths.Feature, &c.Features, zkpaths.DecodeFeatures)
 	get(r, zkpaths.Migration, &c.Migration, zkpaths.DecodeMigration)
@@ -115,11 +139,18 @@ func (r reader) readRoots() {
 	get(r, zkpaths.ReassignPartitions, &c.Reassignments, func(data []byte) ([]zkpaths.Reassignment, error) {
 		return zkpaths.DecodeReassignments(data, false)
 	})
-	r.list(listed...)
-	for _, path := range counted {
-		r.add(zkpaths.GetData, path, func(n zkpaths.Node) {
+}
+
+func (r reader) count(paths ...string) {
+	op := zkpaths.GetData
+	if r.watched {
+		op = zkpaths.GetChildren
+	}
+	for _, path := range paths {
+		r.add(op, path, func(n zkpaths.Node) {
+			delete(r.c.NumChildren, path)
 			if r.classify(path, n) == Present {
-				c.NumChildren[path] = int(n.Stat.NumChildren)
+				r.c.NumChildren[path] = int(n.Stat.NumChildren)
 			}
 		})
 	}
@@ -128,6 +159,7 @@ func (r reader) readRoots() {
 func (r reader) list(paths ...string) {
 	for _, path := range paths {
 		r.add(zkpaths.GetChildren, path, func(n zkpaths.Node) {
+			delete(r.c.Children, path)
 			if r.classify(path, n) == Present {
 				r.c.Children[path] = n.Children
 			}
@@ -137,6 +169,7 @@ func (r reader) list(paths ...string) {
 
 func (r reader) readBrokers() {
 	c := r.c
+	c.Brokers = nil
 	for _, name := range c.Children[zkpaths.BrokerIDs] {
 		if id, ok := zkpaths.ParseBrokerID(name); ok {
 			c.Brokers = append(c.Brokers, Broker{ID: id})
@@ -151,6 +184,11 @@ func (r reader) readBrokers() {
 			return registration, err
 		})
 	}
+}
+
+func (r reader) readBrokerConfigs() {
+	c := r.c
+	c.BrokerConfigs = map[string]*Value[map[string]string]{}
 	for _, name := range c.Children[zkpaths.ConfigBrokers] {
 		c.BrokerConfigs[name] = new(Value[map[string]string])
 		r.getConfig(zkpaths.ConfigBrokers+"/"+name, c.BrokerConfigs[name])
@@ -170,32 +208,44 @@ func (r reader) readNamedTopics(names []string) {
 func (r reader) readTopics(names []string) {
 	r.c.Topics = make([]Topic, len(names))
 	for i, name := range names {
-		t := &r.c.Topics[i]
-		t.Name = name
-		_, t.Deleting = slices.BinarySearch(r.c.Children[zkpaths.DeleteTopics], name)
-		get(r, zkpaths.TopicPath(name), &t.Value, func(data []byte) (zkpaths.Topic, error) {
-			topic, err := zkpaths.DecodeTopic(name, data)
-			t.Partitions = make([]Partition, len(topic.Partitions))
-			for j := range t.Partitions {
-				t.Partitions[j].PartitionAssignment = &topic.Partitions[j]
-			}
-			return topic, err
-		})
-		r.getConfig(zkpaths.TopicConfigPath(name), &t.Config)
+		r.readTopic(&r.c.Topics[i], name)
 	}
+}
+
+// readTopic replaces t with a topic whose states are Unread.
+func (r reader) readTopic(t *Topic, name string) {
+	*t = Topic{Name: name, Deleting: r.c.marked(name)}
+	get(r, zkpaths.TopicPath(name), &t.Value, func(data []byte) (zkpaths.Topic, error) {
+		topic, err := zkpaths.DecodeTopic(name, data)
+		t.Partitions = make([]Partition, len(topic.Partitions))
+		for j := range t.Partitions {
+			t.Partitions[j].PartitionAssignment = &topic.Partitions[j]
+		}
+		return topic, err
+	})
+	r.getConfig(zkpaths.TopicConfigPath(name), &t.Config)
+}
+
+// marked reports whether a topic is marked for deletion.
+func (c *Cluster) marked(topic string) bool {
+	_, ok := slices.BinarySearch(c.Children[zkpaths.DeleteTopics], topic)
+	return ok
 }
 
 func (r reader) readStates() {
 	for i := range r.c.Topics {
 		t := &r.c.Topics[i]
 		for j := range t.Partitions {
-			p := &t.Partitions[j]
-			tp := kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}
-			get(r, zkpaths.PartitionStatePath(tp), &p.State, func(data []byte) (kafka.Leadership, error) {
-				return zkpaths.DecodePartitionState(tp, data, p.State.Stat.Version)
-			})
+			r.readState(t.Name, &t.Partitions[j])
 		}
 	}
+}
+
+func (r reader) readState(topic string, p *Partition) {
+	tp := kafka.TopicPartition{Topic: topic, Partition: p.Partition}
+	get(r, zkpaths.PartitionStatePath(tp), &p.State, func(data []byte) (kafka.Leadership, error) {
+		return zkpaths.DecodePartitionState(tp, data, p.State.Stat.Version)
+	})
 }
 
 // fewTopics is the number up to which counting first costs more requests than it saves.
@@ -207,7 +257,7 @@ func (r reader) findStrays() {
 	var suspects []*Topic
 	for i := range r.c.Topics {
 		t := &r.c.Topics[i]
-		if len(r.c.Topics) <= fewTopics {
+		if r.watched || len(r.c.Topics) <= fewTopics {
 			r.listStrays(t)
 			continue
 		}
