@@ -236,6 +236,7 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 		return unlessInterrupted(ctx, zk.cause(err))
 	}
 	defer cluster.Close()
+	d.setConnectFlags(cluster, zk)
 	out := cmd.OutOrStdout()
 	if len(command) > 0 {
 		out = cmd.ErrOrStderr() // stdout is the command's

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -144,7 +145,10 @@ type Cluster struct {
 	port      *controllerPort
 	handover  *handover
 	migration *migration // nil without ClusterOptions.KRaft
+	connect   atomic.Pointer[ConnectFlags]
 
+	running     chan struct{} // closed when everything is assembled and started
+	closing     chan struct{} // closed when Close begins
 	stopBrokers context.CancelFunc
 	brokersDone chan struct{}
 	brokersErr  error // valid once brokersDone is closed
@@ -169,7 +173,7 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 	if o.ControllerBind == "" {
 		o.ControllerBind = "127.0.0.1:0"
 	}
-	c := &Cluster{o: o, brokersDone: make(chan struct{})}
+	c := &Cluster{o: o, running: make(chan struct{}), closing: make(chan struct{}), brokersDone: make(chan struct{})}
 	c.endOldSessions()
 	// Any name will do as address: every connection goes to the server.
 	store := o.ZooKeeper
@@ -257,6 +261,7 @@ func (c *Cluster) run(ctx context.Context) {
 		defer close(c.brokersDone)
 		c.brokersErr = c.brokers.Run(ctx)
 	}()
+	close(c.running)
 }
 
 // mayEnter reports whether a broker may join the controller election yet. The election waits for
@@ -365,6 +370,7 @@ func (c *Cluster) Err() error {
 // leaders and ISRs stay as they are for the next run on the same data.
 func (c *Cluster) Close() error {
 	c.once.Do(func() {
+		close(c.closing)
 		<-c.brokers.begun // a candidate must start before it can halt
 		var halting sync.WaitGroup
 		for _, cand := range c.handover.all() {
