@@ -22,7 +22,7 @@ func Read(ctx context.Context, src Source) (*Cluster, error) {
 }
 
 func (r reader) readAll() (*Cluster, error) {
-	return r.run(r.readRoots, func() { r.readBrokers(); r.readBrokerConfigs(); r.readListedTopics() }, func() { r.readStates(); r.findStrays() })
+	return r.run(r.readRoots, func() { r.readBrokers(); r.readBrokerConfigs(); r.readListedTopics() }, func() { r.readStates(); r.findStrays() }, r.recount)
 }
 
 // Selection is the part of a cluster that ReadTopics reads.
@@ -50,12 +50,13 @@ type reader struct {
 	*batch
 	c *Cluster
 	// watched makes it list the directories that it would only count: no other read watches for new children.
-	watched bool
+	watched    bool
+	miscounted *[]*Topic // see recount
 }
 
 func newReader(ctx context.Context, src Source) reader {
 	c := &Cluster{Children: map[string][]string{}, NumChildren: map[string]int{}, BrokerConfigs: map[string]*Value[map[string]string]{}}
-	return reader{batch: newBatch(ctx, src), c: c}
+	return reader{batch: newBatch(ctx, src), c: c, miscounted: new([]*Topic)}
 }
 
 // inTurn calls each function when the reads queued by the one before are answered.
@@ -283,11 +284,21 @@ func (r reader) findStrays() {
 func (r reader) listStrays(t *Topic) {
 	path := zkpaths.PartitionsPath(t.Name)
 	r.add(zkpaths.GetChildren, path, func(n zkpaths.Node) {
-		r.classify(path, n)
+		if exists := r.classify(path, n) != Missing; r.watched && t.Stat.Czxid != 0 && exists != (t.Stat.NumChildren > 0) {
+			*r.miscounted = append(*r.miscounted, t)
+		}
 		for _, name := range n.Children {
 			if number, err := strconv.ParseInt(name, 10, 32); err != nil || strconv.FormatInt(number, 10) != name || t.partition(int32(number)) == nil {
 				t.Strays = append(t.Strays, name)
 			}
 		}
 	})
+}
+
+// recount corrects the number of children of the topics whose directory of partitions
+// came or went between the read of the topic and its listing. No watch tells of that.
+func (r reader) recount() {
+	for _, t := range *r.miscounted {
+		r.add(zkpaths.Exists, zkpaths.TopicPath(t.Name), func(n zkpaths.Node) { t.Stat.NumChildren = n.Stat.NumChildren })
+	}
 }

@@ -34,7 +34,7 @@ func Reread(ctx context.Context, src Source, old *Cluster, paths []string) (*Clu
 		return old, nil
 	}
 	u := newUpdate(ctx, src, old, s)
-	u.inTurn(u.rereadStates, u.rereadRoots, func() { u.rereadBrokers(); u.rereadTopics() }, u.completeTopics)
+	u.inTurn(u.rereadStates, u.rereadRoots, func() { u.rereadBrokers(); u.rereadTopics() }, u.completeTopics, u.recount)
 	if u.err != nil {
 		return nil, u.err
 	}
@@ -90,7 +90,7 @@ type update struct {
 func newUpdate(ctx context.Context, src Source, old *Cluster, s stale) *update {
 	c := *old
 	c.Children, c.NumChildren, c.Problems = maps.Clone(old.Children), maps.Clone(old.NumChildren), slices.Clone(old.Problems)
-	u := &update{reader: reader{batch: newBatch(ctx, src), c: &c, watched: true}, stale: s, old: old,
+	u := &update{reader: reader{batch: newBatch(ctx, src), c: &c, watched: true, miscounted: new([]*Topic)}, stale: s, old: old,
 		problems: map[string]Problem{}, former: map[*Topic]Topic{}}
 	read := u.read
 	u.read = func(reads []zkpaths.Read) ([]zkpaths.Node, error) { // only a node's last read says whether it has a problem

@@ -1,0 +1,38 @@
+package survey_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Package mirror compares Reread with Read after random histories.
+
+// lateDirectory creates a topic's directory of partitions just before it is listed.
+type lateDirectory struct{ *survey.Tree }
+
+func (s lateDirectory) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+	for _, r := range reads {
+		if r.Path == zkpaths.PartitionsPath("pay") {
+			s.Put(survey.Znode{Path: r.Path})
+		}
+	}
+	return s.Tree.Read(ctx, reads)
+}
+
+func TestDirectoryCreatedBeforeItsWatch(t *testing.T) {
+	src := lateDirectory{surveytest.Healthy().Tree}
+	src.Delete(zkpaths.PartitionsPath("pay"))
+	c, err := survey.Load(t.Context(), src)
+	if err != nil || c.Topic("pay").Stat.NumChildren != 1 {
+		t.Fatalf("Load: %+v, %v", c.Topic("pay").Stat, err)
+	}
+	src.Delete(zkpaths.PartitionsPath("pay"))
+	c, err = survey.Reread(t.Context(), src, c, []string{zkpaths.PartitionsPath("pay")})
+	if err != nil || c.Topic("pay").Stat.NumChildren != 1 {
+		t.Fatalf("Reread: %+v, %v", c.Topic("pay").Stat, err)
+	}
+}
