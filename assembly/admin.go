@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/pprof"
@@ -22,8 +23,8 @@ type probes struct {
 	live, ready func(ctx context.Context) error
 }
 
-// serveHTTP serves metrics, probes, profiles and the handlers in more on a loopback address
-// until stop is called. It does nothing if address is empty.
+// serveHTTP serves metrics, probes, profiles, the handlers in more and the dashboard on a loopback
+// address until stop is called. It does nothing if address is empty.
 func serveHTTP(address string, shown cluster.Shown, log logrus.FieldLogger, metrics prometheus.Collector, p probes, more map[string]http.HandlerFunc) (at net.Addr, stop func(), err error) {
 	if address == "" {
 		return nil, func() {}, nil
@@ -34,23 +35,23 @@ func serveHTTP(address string, shown cluster.Shown, log logrus.FieldLogger, metr
 			return nil, nil, fmt.Errorf("register metrics: %w", err)
 		}
 	}
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
-	mux.HandleFunc("GET /livez", probe(p.live))
-	mux.HandleFunc("GET /readyz", probe(p.ready))
-	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
-	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
-	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
-	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
-	mux.HandleFunc("GET /debug/pprof/cmdline", pprof.Cmdline)
-	for pattern, h := range more {
-		mux.HandleFunc(pattern, h)
-	}
 	ln, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, nil, fmt.Errorf("open --admin %s: %w; give another port", address, err)
 	}
-	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
+	pages, stopPages := newDashboard(address, shown)
+	routes := map[string]http.HandlerFunc{
+		"GET /metrics":             promhttp.HandlerFor(registry, promhttp.HandlerOpts{}).ServeHTTP,
+		"GET /livez":               probe(p.live),
+		"GET /readyz":              probe(p.ready),
+		"GET /debug/pprof/":        pprof.Index,
+		"GET /debug/pprof/profile": pprof.Profile,
+		"GET /debug/pprof/trace":   pprof.Trace,
+		"GET /debug/pprof/symbol":  pprof.Symbol,
+		"GET /debug/pprof/cmdline": pprof.Cmdline,
+	}
+	maps.Copy(routes, more)
+	server := &http.Server{Handler: pages.Beside(routes), ReadHeaderTimeout: 10 * time.Second}
 	ln = secureAdmin(server, ln, shown, log)
 	done := make(chan struct{})
 	go func() {
@@ -59,10 +60,11 @@ func serveHTTP(address string, shown cluster.Shown, log logrus.FieldLogger, metr
 			log.WithError(err).Error("the admin port ended")
 		}
 	}()
-	log.WithField("address", ln.Addr().String()).Info("metrics, probes and profiles")
+	log.WithField("address", ln.Addr().String()).Info("dashboard, metrics, probes and profiles")
 	return ln.Addr(), func() {
 		server.Close()
 		<-done
+		stopPages()
 	}, nil
 }
 

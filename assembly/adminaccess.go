@@ -26,7 +26,7 @@ func secureAdmin(server *http.Server, ln net.Listener, shown cluster.Shown, log 
 	if shown.Security == nil {
 		if shown.SecuredNode {
 			log.WithField("address", ln.Addr().String()).Warn("the admin port of this secured node asks for no credentials, so every local user " +
-				"can read events and profiles, and stop emulated brokers; name an SSL listener in zkc.admin.listener, or remove --admin")
+				"can read events, znodes and profiles, and stop emulated brokers; name an SSL listener in zkc.admin.listener, or remove --admin")
 		}
 		return ln
 	}

@@ -15,10 +15,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/cluster"
-	"github.com/zkcontroller/zkcontroller/internal/timeline/feed"
 )
 
-// adminPort serves the metrics, probes and events of this process and, if it has brokers, POST /fault.
+// adminPort serves the metrics, probes and dashboard of this process and, if it has brokers, POST /fault.
 func adminPort(address string, shown cluster.Shown, log logrus.FieldLogger) (net.Addr, func(), error) {
 	all := multiCollector{securityMetrics{shown}}
 	p := probes{live: func(context.Context) error { return nil }}
@@ -27,7 +26,7 @@ func adminPort(address string, shown cluster.Shown, log logrus.FieldLogger) (net
 		m = newControllerMetrics(shown.Controller)
 		all, p.live, p.ready = append(all, m), m.live, m.ready
 	}
-	routes := map[string]http.HandlerFunc{"GET " + feed.Path: feed.Handler(shown.Events, address)}
+	routes := map[string]http.HandlerFunc{}
 	host := shown.Brokers
 	if host == nil {
 		return serveHTTP(address, shown, log, all, p, routes)

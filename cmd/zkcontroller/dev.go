@@ -38,7 +38,8 @@ process. All listen on loopback, on free ports unless ports are given. "Ready"
 means that every broker knows every topic and all followers have caught up.
 
 dev runs until SIGINT or SIGTERM, and prints every change of a leader or an ISR
-with its cause. A second signal ends it at once.
+with its cause. A second signal ends it at once. The dashboard shows the same in
+a browser, injects faults, and has guided stories on how Kafka works.
 
 A command after -- is run with the addresses in ZKC_ZOOKEEPER,
 ZKC_BOOTSTRAP_SERVERS and ZKC_ADMIN, and with zkcontroller in its PATH. dev
@@ -79,8 +80,9 @@ Kafka's keys for brokers and controller are read from the file of --config.`,
 	f.DurationVar(&d.secureValid, "secure-valid", devsecurity.DefaultValidity, "lifetime of the certificates of --secure; each start issues new ones")
 	f.BoolVar(&d.kraft, "kraft-migration", false, "allow a migration to KRaft with dev kraft; requires --kafka")
 	f.StringVar(&d.kafka, "kafka", "", "`DIR` of an unpacked Apache Kafka 3.9, for --kraft-migration")
+	d.open = openFlag(cmd)
 	d.record.add(f, "append controller events and ISR changes to this file as JSON Lines")
-	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for faults, /metrics and probes; defaults to a free port")
+	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for dashboard, faults and /metrics; defaults to a free port")
 	keyFlag(f, "lag-time-ms", "replica.lag.time.max.ms", "how long a follower may be behind before it leaves the ISR, in ms; the default depends on the release")
 	cmd.RunE = d.start
 	cmd.AddCommand(devKRaftCommand())
@@ -132,6 +134,7 @@ type dev struct {
 	dataDir, listen, profile, admin string
 	load, kafka                     string
 	records, kraft                  bool
+	open                            *bool
 	record                          recordFlags
 	config                          *config.Config
 	security                        *nodesecurity.Settings
@@ -249,6 +252,9 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 		return unlessInterrupted(ctx, err)
 	}
 	fmt.Fprintf(out, "Ready in %d ms.\n", time.Since(d.began).Milliseconds())
+	if *d.open {
+		openBrowser(d.dashboard(cluster), d.log)
+	}
 	if len(command) > 0 {
 		return runChild(cmd, command, append(d.secureVariables(), "ZKC_ZOOKEEPER="+zk.address(), "ZKC_BOOTSTRAP_SERVERS="+strings.Join(cluster.Bootstrap(), ","),
 			adminVariable+"="+cluster.Admin(), devAdminVariable+"="+cluster.Admin()))

@@ -22,6 +22,7 @@ import (
 func (d *dev) printAddresses(w io.Writer, server *zookeeper, c *assembly.Cluster, brief bool) {
 	zk, bootstrap := server.address(), c.Bootstrap()
 	fmt.Fprintf(w, "ZooKeeper   %s\nBrokers     %s\nController  %s\nFaults      %s (also /metrics)\n", zk, strings.Join(bootstrap, ","), c.Controller(), c.Admin())
+	fmt.Fprintf(w, "Dashboard   %s\n", d.dashboard(c))
 	if d.secure {
 		for _, name := range []string{devsecurity.SSL, devsecurity.SASLPlaintext, devsecurity.Internal} {
 			fmt.Fprintf(w, "Listener    %s %s (controller %s)\n", name, strings.Join(c.BootstrapOn(name), ","), c.ControllerOn(name))
@@ -52,6 +53,14 @@ func (d *dev) printAddresses(w io.Writer, server *zookeeper, c *assembly.Cluster
 		kept = "everything stays in " + d.dataDir
 	}
 	fmt.Fprintf(w, "Ctrl-C stops the cluster; %s.\n\n", kept)
+}
+
+// dashboard returns the address of the dashboard.
+func (d *dev) dashboard(c *assembly.Cluster) string {
+	if d.security != nil && d.security.Admin != nil {
+		return "https://" + c.Admin() + "/"
+	}
+	return "http://" + c.Admin() + "/"
 }
 
 // fileFlag returns a space and a flag that names a file of --secure, or "" without --secure.

@@ -42,7 +42,7 @@ func rootCommand() *cobra.Command {
 	addRehearsalDryRuns(root)
 	root.AddCommand(snapshotCommand())
 	root.AddCommand(kraftCommand())
-	root.AddCommand(timelineCommand())
+	root.AddCommand(timelineCommand(), dashboardCommand())
 	root.AddCommand(zkCommand())
 	completeFlagValues(root)
 	return root

@@ -24,6 +24,18 @@ type ConnectFlags struct {
 // SetConnectFlags stores the flags for Inside.ConnectFlags.
 func SetConnectFlags(c *Cluster, flags ConnectFlags) { c.connect.Store(&flags) }
 
+// ZooKeeperFlags returns the flags that lead a tool to the ZooKeeper of c, if they are known.
+func ZooKeeperFlags(c *Cluster) (words []string) {
+	flags := Inside{c}.ConnectFlags()
+	if flags.ZooKeeper != "" {
+		words = append(words, "--zookeeper", flags.ZooKeeper)
+	}
+	if flags.ZooKeeperTLSFile != "" {
+		words = append(words, "--zk-tls-config-file", flags.ZooKeeperTLSFile)
+	}
+	return words
+}
+
 // Inside is a running Cluster as this module's own packages may use it. It is a type of its
 // own because the methods of Cluster are public API.
 type Inside struct{ *Cluster }

@@ -55,7 +55,7 @@ func failOverTwice(t testing.TB, partitions int, ring *timeline.Ring) (cpu, allo
 
 // checkRing checks that the ring has both elections of every partition, and explains some over HTTP.
 func checkRing(t testing.TB, partitions int, ring *timeline.Ring) {
-	server := httptest.NewServer(feed.Handler(ring, ""))
+	server := httptest.NewServer(feed.Handler(ring))
 	defer server.Close()
 	address := server.Listener.Addr().String()
 	for _, n := range []int{0, partitions / 2, partitions - 1} {

@@ -23,7 +23,7 @@ func ringOf(events int) *timeline.Ring {
 
 func TestClientPagesAndResumes(t *testing.T) {
 	var ring atomic.Pointer[timeline.Ring]
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { Handler(ring.Load(), "")(w, r) }))
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { Handler(ring.Load())(w, r) }))
 	defer server.Close()
 	c := Client{Address: server.Listener.Addr().String()}
 	read := func(events, warnings int) {
@@ -55,13 +55,12 @@ func TestClientAtAnotherServer(t *testing.T) {
 }
 
 func TestHandler(t *testing.T) {
-	h := Handler(ringOf(100_001), "own.test:1")
+	h := Handler(ringOf(100_001))
 	for target, want := range map[string]string{
 		"localhost/?limit=1":                       `^200 .*"last":100001,"dropped":[1-9]`,
 		"own.test:1/?after=100000":                 `^200 .*"partition":100000.*"next":100001,"last":100001,"dropped":0`,
 		"[::1]:1/?after=100000&partition=orders-1": `^200 .*"changes":\[\]`,
 		"127.0.0.1/?after=999999":                  `^200 {"events":\[\]`,
-		"other.test/":                              `^403 `,
 		"localhost/?after=-1":                      `^400 after`,
 		"localhost/?limit=0":                       `^400 limit`,
 		"localhost/?partition=orders":              `^400 partition`,

@@ -6,11 +6,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
@@ -33,15 +31,9 @@ type position struct {
 	Dropped uint64    `json:"dropped"` // events up to Next that were asked for but are gone
 }
 
-// Handler serves the events of a ring. address is the HOST:PORT that the server was told to listen on.
-func Handler(ring *timeline.Ring, address string) http.HandlerFunc {
-	own := hostOf(address)
+// Handler serves the events of a ring. The caller checks the Host header.
+func Handler(ring *timeline.Ring) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		// A web page could otherwise read the events by making its own name resolve to this host.
-		if host := hostOf(r.Host); host != own && host != "localhost" && net.ParseIP(host) == nil {
-			http.Error(w, "unknown name in the Host header; use localhost or an IP address", http.StatusForbidden)
-			return
-		}
 		q, err := parseQuery(r.URL.Query())
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
@@ -53,8 +45,6 @@ func Handler(ring *timeline.Ring, address string) http.HandlerFunc {
 		_ = writePage(bufio.NewWriter(w), ring, q) // the client is gone if this fails
 	}
 }
-
-func hostOf(address string) string { return strings.ToLower((&url.URL{Host: address}).Hostname()) }
 
 type query struct {
 	after uint64

@@ -1,0 +1,111 @@
+package assembly
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
+	"github.com/zkcontroller/zkcontroller/internal/lab"
+	"github.com/zkcontroller/zkcontroller/internal/mirror"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// newDashboard returns the dashboard of a process whose admin port is at address. Until somebody looks, it has
+// neither a session nor a goroutine.
+func newDashboard(address string, shown cluster.Shown) (server *dashboard.Server, stop func()) {
+	host, _, _ := net.SplitHostPort(address)                                            // listening reports a bad address
+	tree := mirror.New(mirror.Options{ZooKeeper: shown.ZooKeeper, Linger: time.Second}) // the dashboard lingers itself
+	zookeeper := strings.Join(shown.ZooKeeper.Servers, ",") + shown.ZooKeeper.Chroot
+	o := dashboard.Options{Source: dashboard.Live(tree), Events: shown.Events, Names: []string{host}}
+	if shown.Brokers != nil {
+		o.Brokers = func(ctx context.Context) dashboard.Sample { return sample(ctx, shown.Brokers) }
+	}
+	switch {
+	case shown.Cluster != nil:
+		o.Title, o.Connect = "dev cluster", func() []string { return cluster.ZooKeeperFlags(shown.Cluster) }
+		// Writing znodes would pass by the ACLs of a secured cluster, unless the port asks for credentials too.
+		if onLoopback(host) && (!shown.SecuredNode || shown.Security != nil) {
+			o.Lab = lab.New(shown.Cluster)
+		}
+	case shown.Controller != nil:
+		o.Title, o.Connect, o.Candidates = "ZooKeeper "+zookeeper, func() []string { return []string{"--zookeeper", zookeeper} }, shown.Controller.IDs()
+	default:
+		o.Title, o.Connect = "ZooKeeper "+zookeeper, func() []string { return []string{"--zookeeper", zookeeper} }
+		o.Notes = func() []string {
+			return []string{"this process has no controller, so its timeline has only the ISR changes of its brokers"}
+		}
+	}
+	server = dashboard.New(o)
+	return server, func() {
+		server.Close()
+		tree.Close()
+	}
+}
+
+func onLoopback(host string) bool {
+	ip, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && ip.IsLoopback()
+}
+
+// sample asks each broker for its state. It leaves out those that do not answer.
+func sample(ctx context.Context, host *brokers.Host) dashboard.Sample {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	s := dashboard.Sample{Brokers: map[kafka.BrokerID]dashboard.BrokerState{}, Logs: map[kafka.TopicPartition]overview.Logs{}}
+	var led []brokers.PartitionSnapshot
+	for _, n := range host.Nodes() {
+		state, err := cluster.Snapshot(ctx, host, n.ID())
+		if err != nil {
+			continue
+		}
+		s.Brokers[n.ID()] = dashboard.BrokerState{Phase: state.Phase, Impaired: impairment(ctx, n)}
+		for _, p := range state.Partitions {
+			if p.Log == nil || p.Offline || state.Phase == "down" {
+				continue
+			}
+			if s.Logs[p.Partition] == nil {
+				s.Logs[p.Partition] = overview.Logs{}
+			}
+			if s.Logs[p.Partition][n.ID()] = (overview.Log{End: p.Log.End, HighWatermark: p.Log.HighWatermark}); p.Leader == n.ID() {
+				led = append(led, p)
+			}
+		}
+	}
+	for _, p := range led {
+		addFollowers(s, p)
+	}
+	return s
+}
+
+// addFollowers takes the followers' offsets from their leader. The brokers answer one after the other, so under
+// load their own figures would show a lag that is only the time between two answers.
+func addFollowers(s dashboard.Sample, p brokers.PartitionSnapshot) {
+	logs := s.Logs[p.Partition]
+	for _, f := range p.Log.Followers {
+		if f.End >= 0 {
+			logs[f.Broker] = overview.Log{End: f.End, HighWatermark: min(f.End, p.Log.HighWatermark)}
+		}
+	}
+	for id, log := range logs {
+		if state, ok := s.Brokers[id]; ok {
+			state.Lag += max(p.Log.End-log.End, 0)
+			s.Brokers[id] = state
+		}
+	}
+}
+
+func impairment(ctx context.Context, n *brokers.Node) string {
+	switch impaired, _ := n.Impaired(ctx); { // a broker that has ended has no faults
+	case impaired.Control:
+		return "ignores the controller"
+	case impaired.Replication:
+		return "replication held back"
+	}
+	return ""
+}

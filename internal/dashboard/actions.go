@@ -1,0 +1,98 @@
+package dashboard
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
+	"github.com/zkcontroller/zkcontroller/internal/lab"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// actionTimeout exceeds the session timeout, which the restart of a crashed broker waits for.
+const actionTimeout = 45 * time.Second
+
+type actionsView struct {
+	Groups     []actionGroup
+	Brokers    []kafka.BrokerID
+	Topics     []string // the first few, as suggestions
+	Partitions []kafka.TopicPartition
+	Loads      []lab.Load
+}
+
+type actionGroup struct {
+	Name  string
+	Forms []actionForm
+}
+
+type actionForm struct {
+	lab.Action
+	Brokers []kafka.BrokerID
+}
+
+func (s *Server) actionsPage(q *request) (*page, error) {
+	if s.o.Lab == nil {
+		return nil, errReadOnly
+	}
+	v := actionsView{Loads: s.o.Lab.Loads()}
+	err := s.look(q, func(now sight) error {
+		for _, b := range now.Brokers {
+			v.Brokers = append(v.Brokers, b.ID)
+		}
+		for _, t := range now.cluster.Topics[:min(now.Topics, pageRows)] {
+			v.Topics = append(v.Topics, t.Name)
+		}
+		for _, r := range now.Rows(now.cluster, overview.Query{Limit: pageRows}).Rows {
+			v.Partitions = append(v.Partitions, r.Name())
+		}
+		return nil
+	})
+	for _, a := range lab.Actions() {
+		i := slices.IndexFunc(v.Groups, func(g actionGroup) bool { return g.Name == a.Group })
+		if i < 0 {
+			i, v.Groups = len(v.Groups), append(v.Groups, actionGroup{Name: a.Group})
+		}
+		v.Groups[i].Forms = append(v.Groups[i].Forms, actionForm{a, v.Brokers})
+	}
+	return &page{Title: "Actions", Section: "actions", template: "actions", view: v}, err
+}
+
+// actionPage shows what an action would do, and does it if a POST confirms that.
+func (s *Server) actionPage(q *request) (*page, error) {
+	name := q.PathValue("action")
+	if s.o.Lab == nil {
+		return nil, errReadOnly
+	} else if !slices.ContainsFunc(lab.Actions(), func(a lab.Action) bool { return a.Name == name }) {
+		return nil, notFound("there is no action %q; the page of actions lists them", name)
+	}
+	values := q.query
+	if q.Method == http.MethodPost {
+		values = q.PostForm
+	}
+	confirmed := q.PostForm.Has("confirm")
+	values.Del("token")
+	values.Del("confirm")
+	// A closed tab must not leave an action half done.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(q.Context()), actionTimeout)
+	defer cancel()
+	plan, err := s.o.Lab.Plan(ctx, name, values)
+	if err != nil {
+		return nil, failure{http.StatusUnprocessableEntity, err}
+	}
+	view := struct {
+		*lab.Plan
+		Path, Token, Done string
+		Values            url.Values
+	}{Plan: plan, Path: q.URL.Path, Token: s.token, Values: values}
+	answer := &page{Title: plan.Title, Section: "actions", template: "preview", view: &view, still: true}
+	if confirmed {
+		if view.Done, err = plan.Run(ctx); err != nil {
+			return nil, failure{http.StatusConflict, err}
+		}
+		answer.template = "done"
+	}
+	return answer, nil
+}

@@ -1,0 +1,13 @@
+// Package dashboard serves the pages and the JSON interface that show a cluster and the decisions of its controller
+// (docs/dashboard.md, spec/dashboard.md).
+//
+// A [Source] has the znodes, decoded, and a timeline.Ring has the events. Package overview turns the one into the
+// health line and the partition map, and package chronicle the other into sentences. This package adds HTTP.
+//
+// Every page is rendered here and is complete without a script. The script in web/static listens to the stream,
+// fetches its own page again when something has changed, and patches the differences in. There is thus one way to
+// draw everything, and a broken stream can leave neither a gap nor a repeated row.
+//
+// Nothing runs and nothing is read while nobody looks: see audience. Text from a cluster reaches a page only through
+// html/template, and a path only through link.
+package dashboard

@@ -1,0 +1,120 @@
+package dashboard
+
+import (
+	"context"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/doctor"
+	"github.com/zkcontroller/zkcontroller/internal/mirror"
+	"github.com/zkcontroller/zkcontroller/internal/report"
+)
+
+// confirmation is how long a finding must last to be shown. Every election passes through states that would be
+// faults if they stayed.
+const confirmation = time.Second
+
+// findings are the doctor's latest.
+type findings struct {
+	mu    sync.Mutex
+	shown []report.Finding
+	known bool // the cluster has been examined since the audience came
+}
+
+func (f *findings) get() ([]report.Finding, bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.shown, f.known
+}
+
+// set reports whether anything has changed.
+func (f *findings) set(shown []report.Finding, known bool) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	changed := known != f.known || !reflect.DeepEqual(shown, f.shown)
+	f.shown, f.known = shown, known
+	return changed
+}
+
+// examine applies the doctor's rules after every change, in at most a tenth of the time.
+func (s *Server) examine(ctx context.Context) {
+	if s.o.Source.Steps() != nil {
+		s.findings.set(nil, true) // a record has only the znodes that its controller read; the rest would seem to be missing
+		s.derived.raise()
+		return
+	}
+	defer s.findings.set(nil, false)
+	var since map[[2]string]time.Time // nil at the first look, which has nothing to wait for
+	for {
+		changed := s.o.Source.Changed()
+		var again <-chan time.Time
+		all, took, ok := s.judge(ctx)
+		if ok {
+			var shown []report.Finding
+			if shown, since = confirmed(all, since, time.Now()); len(shown) < len(all) {
+				again = time.After(confirmation)
+			}
+			if s.findings.set(shown, true) {
+				s.derived.raise()
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-changed:
+		case <-again:
+		}
+		// The rest comes after the change, which pages can thus show before the next examination holds up the source.
+		if !rest(ctx, max(9*took, 20*time.Millisecond)) {
+			return
+		}
+	}
+}
+
+func (s *Server) judge(ctx context.Context) (all []report.Finding, took time.Duration, ok bool) {
+	var options doctor.Options
+	if s.o.Connect != nil {
+		options.Connect = s.o.Connect()
+	}
+	err := s.o.Source.Look(ctx, 0, func(v mirror.View) {
+		if ok = v.Cluster != nil; ok {
+			began := time.Now()
+			all = doctor.Judge(ctx, v.Cluster, options).Findings
+			took = time.Since(began)
+		}
+	})
+	return slices.DeleteFunc(all, func(f report.Finding) bool { return f.Severity == report.Info }), took, ok && err == nil
+}
+
+// confirmed returns the findings that have lasted, and since when each of all has been seen.
+func confirmed(all []report.Finding, earlier map[[2]string]time.Time, now time.Time) (shown []report.Finding, since map[[2]string]time.Time) {
+	since = map[[2]string]time.Time{}
+	for _, f := range all {
+		key := [2]string{f.Name, f.About}
+		first, seen := earlier[key]
+		if !seen && earlier != nil {
+			first = now
+		}
+		if since[key] = first; now.Sub(first) >= confirmation {
+			shown = append(shown, f)
+		}
+	}
+	return shown, since
+}
+
+// awaitFindings returns the findings, and waits a little if the cluster has not been examined yet.
+func (s *Server) awaitFindings(ctx context.Context, patience time.Duration) []report.Finding {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for {
+		changed := s.derived.wait()
+		if shown, known := s.findings.get(); known || ctx.Err() != nil {
+			return shown
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+}

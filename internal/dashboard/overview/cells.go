@@ -1,0 +1,108 @@
+package overview
+
+import (
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Role is what a broker is to a partition, under the name that the style sheet uses. "" means no replica.
+type Role string
+
+// The roles.
+const (
+	Leader    Role = "leader"
+	InSync    Role = "isr"
+	OutOfSync Role = "out"
+	Down      Role = "down"
+	Unknown   Role = "unknown"
+)
+
+var roleWords = map[Role]string{Leader: "leader", InSync: "in sync", OutOfSync: "out of sync", Down: "down", Unknown: "unknown"}
+
+// Words returns the role for people.
+func (r Role) Words() string { return roleWords[r] }
+
+// RoleOf returns the role of a replica on a broker that may be down.
+func RoleOf(id, leader kafka.BrokerID, isr []kafka.BrokerID, down bool) Role {
+	switch {
+	case down:
+		return Down
+	case id == leader:
+		return Leader
+	case slices.Contains(isr, id):
+		return InSync
+	}
+	return OutOfSync
+}
+
+// Cell is one broker's part in one partition.
+type Cell struct {
+	Broker kafka.BrokerID
+	Role   Role
+	Move   string // adding, removing or ""
+	Bar    *Bar   // nil without records
+}
+
+// Log is the extent of one replica's log.
+type Log struct {
+	End           int64 `json:"end"`
+	HighWatermark int64 `json:"high_watermark"`
+}
+
+// Logs has the replicas of one partition whose brokers are in this process.
+type Logs map[kafka.BrokerID]Log
+
+// Bar compares a replica's log with the leader's.
+type Bar struct {
+	End, Lag, HighWatermark int64
+	Fill, Mark              int // End and HighWatermark, in percent of the bar
+}
+
+// Cells returns a cell for each of the given brokers.
+func (s *Summary) Cells(r Row, brokers []kafka.BrokerID, logs Logs) []Cell {
+	cells := make([]Cell, len(brokers))
+	lead, led := logs[r.Leader]
+	for i, id := range brokers {
+		c := &cells[i]
+		if c.Broker = id; !slices.Contains(r.Replicas, id) {
+			continue
+		}
+		if c.Role = RoleOf(id, r.Leader, r.ISR, s.down(id)); r.Condition == Unreadable && c.Role != Down {
+			c.Role = Unknown
+		}
+		if slices.Contains(r.Adding, id) {
+			c.Move = "adding"
+		} else if slices.Contains(r.Removing, id) {
+			c.Move = "removing"
+		}
+		if own, ok := logs[id]; ok && led && lead.End > 0 && c.Role != Down {
+			c.Bar = &Bar{own.End, max(lead.End-own.End, 0), lead.HighWatermark, percent(own.End, lead.End), percent(lead.HighWatermark, lead.End)}
+		}
+	}
+	return cells
+}
+
+// percent places an offset on a bar that ends at end. In a long log, any lag would vanish in a linear
+// scale, so the bar is at most half full 500 records behind, and keeps shrinking from there.
+func percent(offset, end int64) int {
+	const half = 500
+	offset = min(max(offset, 0), end)
+	return int(100 * min(float64(offset)/float64(end), half/float64(half+end-offset)))
+}
+
+// Columns returns the brokers that a map of rows shows: all while they are few, else those with a replica in it.
+func (s *Summary) Columns(rows []Row) (ids []kafka.BrokerID) {
+	const few = 12
+	if len(s.Brokers) <= few {
+		for _, b := range s.Brokers {
+			ids = append(ids, b.ID)
+		}
+		return ids
+	}
+	for _, r := range rows {
+		ids = append(ids, r.Replicas...)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}

@@ -1,0 +1,101 @@
+package overview
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Condition says how a partition is doing. A higher one is worse.
+type Condition uint8
+
+// The conditions.
+const (
+	Well Condition = iota
+	Deleting
+	Moving
+	UnderReplicated
+	UnderMinISR
+	Unreadable
+	Leaderless
+	conditions
+)
+
+var conditionNames = [conditions]struct{ key, words string }{
+	{"well", "in sync"}, {"deleting", "being deleted"}, {"moving", "being moved"}, {"under-replicated", "under-replicated"},
+	{"under-min-isr", "below min ISR"}, {"unreadable", "state unreadable"}, {"leaderless", "no leader"},
+}
+
+// String returns the name that the JSON interface and the style sheet use.
+func (c Condition) String() string { return conditionNames[c].key }
+
+// MarshalText implements encoding.TextMarshaler.
+func (c Condition) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
+
+// Words returns the condition for people.
+func (c Condition) Words() string { return conditionNames[c].words }
+
+// conditionOf judges one partition, whose topic has the given min.insync.replicas.
+func (s *Summary) conditionOf(t *survey.Topic, p *survey.Partition, minISR int) Condition {
+	a := s.assignment(t, p)
+	switch {
+	case p.State.Status == survey.Unusable, p.State.Status == survey.Unread:
+		return Unreadable
+	case t.Deleting && !a.Reassigning(): // a deletion waits for the move
+		return Deleting
+	case p.Leader() < 0 || s.down(p.Leader()):
+		return Leaderless
+	}
+	inSync, lagging := 0, false
+	for _, id := range p.Replicas {
+		if slices.Contains(p.State.Payload.ISR, id) && !s.down(id) {
+			inSync++
+		} else if !slices.Contains(a.Adding, id) {
+			lagging = true
+		}
+	}
+	switch {
+	case lagging && inSync < minISR:
+		return UnderMinISR
+	case lagging:
+		return UnderReplicated
+	case a.Reassigning():
+		return Moving
+	}
+	return Well
+}
+
+// assignment returns a partition's replicas. Before Kafka 2.4 a topic's znode does not mark those that are being
+// added or removed, so they are deduced from the request that the controller works on.
+func (s *Summary) assignment(t *survey.Topic, p *survey.Partition) kafka.ReplicaAssignment {
+	a := p.ReplicaAssignment
+	if t.Payload.Version != 1 || len(s.targets) == 0 {
+		return a
+	}
+	if target := s.targets[kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}]; target != nil && len(kafka.Without(target, a.Replicas)) == 0 {
+		a.Adding, a.Removing = kafka.Without(target, p.State.Payload.ISR), kafka.Without(a.Replicas, target)
+	}
+	return a
+}
+
+// minISR returns min.insync.replicas as far as ZooKeeper knows it; the brokers' own files may say more.
+func minISR(c *survey.Cluster, t *survey.Topic) int {
+	const key = "min.insync.replicas"
+	value, ok := t.Config.Payload[key]
+	if defaults := c.BrokerConfigs[zkpaths.DefaultEntity]; !ok && defaults != nil {
+		value = defaults.Payload[key]
+	}
+	if value == "" {
+		return 1
+	}
+	n, _ := strconv.Atoi(value) // brokers ignore a value that is not a number
+	return n
+}
+
+func (s *Summary) down(id kafka.BrokerID) bool {
+	b := s.broker(id)
+	return s.knowsBrokers && (b == nil || !b.Registered)
+}

@@ -1,0 +1,49 @@
+package overview
+
+import (
+	"image"
+	"image/color"
+	"math"
+)
+
+// DenseSide is the width and height of a partition in the dense map, in pixels.
+const DenseSide = 4
+
+// denseColours suit light and dark pages.
+var denseColours = color.Palette{color.Transparent, color.NRGBA{0x3f, 0xa0, 0x83, 0x78}, color.NRGBA{0x4c, 0x8d, 0xe8, 0xff},
+	color.NRGBA{0xe0, 0x8a, 0x00, 0xff}, color.NRGBA{0xe5, 0x48, 0x4d, 0xff}}
+
+// denseShapes draw each condition in three rows of three pixels: a dot, a plus, a frame or a block.
+var denseShapes = [conditions]struct {
+	colour uint8
+	rows   [3]uint8
+}{
+	Well:            {1, [3]uint8{0b110, 0b110, 0b000}},
+	Deleting:        {2, [3]uint8{0b010, 0b111, 0b010}},
+	Moving:          {2, [3]uint8{0b010, 0b111, 0b010}},
+	UnderReplicated: {3, [3]uint8{0b111, 0b101, 0b111}},
+	UnderMinISR:     {4, [3]uint8{0b111, 0b111, 0b111}},
+	Unreadable:      {4, [3]uint8{0b111, 0b111, 0b111}},
+	Leaderless:      {4, [3]uint8{0b111, 0b111, 0b111}},
+}
+
+// DenseSize returns the columns and rows of the dense map of n partitions.
+func DenseSize(n int) (columns, rows int) {
+	columns = min(max(int(math.Sqrt(8*float64(n))), 120), 300)
+	return columns, max((n+columns-1)/columns, 1)
+}
+
+// Dense draws one small square for each partition, in the order of Summary.Each.
+func (s *Summary) Dense() image.Image {
+	columns, rows := DenseSize(len(s.each))
+	picture := image.NewPaletted(image.Rect(0, 0, columns*DenseSide, rows*DenseSide), denseColours)
+	for i, c := range s.each {
+		shape, corner := denseShapes[c], picture.PixOffset(i%columns*DenseSide, i/columns*DenseSide)
+		for y, bits := range shape.rows {
+			for x := range 3 {
+				picture.Pix[corner+y*picture.Stride+x] = shape.colour * (bits >> (2 - x) & 1)
+			}
+		}
+	}
+	return picture
+}

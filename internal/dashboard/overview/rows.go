@@ -1,0 +1,180 @@
+package overview
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Row is one partition. Its JSON has the names of "topics describe -o json".
+type Row struct {
+	Topic     string           `json:"topic"`
+	Partition int32            `json:"partition"`
+	Leader    kafka.BrokerID   `json:"leader"`
+	Replicas  []kafka.BrokerID `json:"replicas"`
+	ISR       []kafka.BrokerID `json:"isr"`
+	Adding    []kafka.BrokerID `json:"adding,omitempty"`
+	Removing  []kafka.BrokerID `json:"removing,omitempty"`
+	Epoch     int32            `json:"leader_epoch"`
+	MinISR    int              `json:"min_isr"`
+	Condition Condition        `json:"condition"`
+	Error     string           `json:"error,omitempty"`
+	Mtime     int64            `json:"-"` // of the state znode, in milliseconds; 0 if unknown
+}
+
+// Name returns the row's partition.
+func (r Row) Name() kafka.TopicPartition {
+	return kafka.TopicPartition{Topic: r.Topic, Partition: r.Partition}
+}
+
+// Query selects a page of rows. Zero fields select everything.
+type Query struct {
+	Filter      string // part of the name, such as "ders-1"; case is ignored
+	Topic       string
+	Broker      *kafka.BrokerID // it has a replica
+	UnwellFirst bool
+	After       Cursor
+	Limit       int
+}
+
+// Cursor is a place in the order of rows. It stays valid when partitions come and go.
+type Cursor struct {
+	condition Condition
+	partition kafka.TopicPartition
+}
+
+// ParseCursor reads Page.Next, a partition's name, or "" for the beginning.
+func ParseCursor(text string) (c Cursor, err error) {
+	if text == "" {
+		return c, nil
+	}
+	if name, rest, ok := strings.Cut(text, "/"); ok { // no topic has a slash in its name
+		for c.condition < conditions && c.condition.String() != name {
+			c.condition++
+		}
+		text = rest
+	}
+	dash := strings.LastIndexByte(text, '-') // not ParseTopicPartition: a tree may have illegal names
+	number, err := strconv.ParseInt(text[dash+1:], 10, 32)
+	if dash < 1 || err != nil || c.condition == conditions {
+		return Cursor{}, errors.New(`give "next" of the previous page, or a name such as orders-0`)
+	}
+	c.partition = kafka.TopicPartition{Topic: text[:dash], Partition: int32(number)}
+	return c, nil
+}
+
+// ParseName reads a partition's name, even if Kafka does not allow that of its topic.
+func ParseName(text string) (kafka.TopicPartition, bool) {
+	c, err := ParseCursor(text)
+	return c.partition, err == nil && text == c.partition.String()
+}
+
+// precedes reports whether the cursor comes before a partition of the given rank.
+func (c Cursor) precedes(rank Condition, tp kafka.TopicPartition) bool {
+	return c.partition.Topic == "" || cmp.Or(cmp.Compare(rank, c.condition), c.partition.Compare(tp)) < 0
+}
+
+// Page is the answer to a Query.
+type Page struct {
+	Rows     []Row  `json:"partitions"`
+	Matching int    `json:"matching"`       // on all pages
+	Skipped  int    `json:"skipped"`        // on earlier pages
+	Next     string `json:"next,omitempty"` // the value of "after" for the next page, if there is one
+}
+
+// place is a partition of the cluster.
+type place struct {
+	topic     *survey.Topic
+	partition *survey.Partition
+	condition Condition
+}
+
+// Rows answers a query about the cluster that s was made from.
+func (s *Summary) Rows(c *survey.Cluster, q Query) Page {
+	page := Page{Rows: []Row{}}
+	var ranks [conditions][]place
+	s.matching(c, q, func(p place) {
+		rank := Well
+		if q.UnwellFirst {
+			rank = p.condition
+		}
+		page.Matching++
+		if !q.After.precedes(rank, kafka.TopicPartition{Topic: p.topic.Name, Partition: p.partition.Partition}) {
+			page.Skipped++
+		} else if len(ranks[rank]) < q.Limit {
+			ranks[rank] = append(ranks[rank], p)
+		}
+	})
+	for _, places := range slices.Backward(ranks[:]) {
+		for _, p := range places[:min(len(places), q.Limit-len(page.Rows))] {
+			page.Rows = append(page.Rows, s.rowOf(c, p))
+		}
+	}
+	if n := len(page.Rows); n > 0 && page.Skipped+n < page.Matching {
+		if page.Next = page.Rows[n-1].Name().String(); q.UnwellFirst {
+			page.Next = page.Rows[n-1].Condition.String() + "/" + page.Next
+		}
+	}
+	return page
+}
+
+func (s *Summary) matching(c *survey.Cluster, q Query, found func(place)) {
+	filter, each := []byte(strings.ToLower(q.Filter)), s.each
+	var name []byte
+	for i := range c.Topics {
+		t := &c.Topics[i]
+		own := each[:len(t.Partitions)]
+		if each = each[len(own):]; q.Topic != "" && q.Topic != t.Name {
+			continue
+		}
+		name = slices.Grow(append(append(name[:0], strings.ToLower(t.Name)...), '-'), 11) // with room for any number
+		whole := bytes.Contains(name, filter)
+		for j := range t.Partitions {
+			p := &t.Partitions[j]
+			named := whole || bytes.Contains(strconv.AppendInt(name, int64(p.Partition), 10), filter)
+			if named && (q.Broker == nil || slices.Contains(p.Replicas, *q.Broker)) {
+				found(place{t, p, own[j]})
+			}
+		}
+	}
+}
+
+// Row returns one partition of the cluster that s was made from.
+func (s *Summary) Row(c *survey.Cluster, tp kafka.TopicPartition) (Row, bool) {
+	p := c.Partition(tp)
+	if p == nil {
+		return Row{}, false
+	}
+	t := c.Topic(tp.Topic)
+	return s.rowOf(c, place{t, p, s.conditionOf(t, p, minISR(c, t))}), true
+}
+
+// Nth returns the partition that has the given index in Summary.Each.
+func Nth(c *survey.Cluster, n int) (kafka.TopicPartition, bool) {
+	for i := 0; i < len(c.Topics) && n >= 0; i++ {
+		if t := &c.Topics[i]; n < len(t.Partitions) {
+			return kafka.TopicPartition{Topic: t.Name, Partition: t.Partitions[n].Partition}, true
+		}
+		n -= len(c.Topics[i].Partitions)
+	}
+	return kafka.TopicPartition{}, false
+}
+
+func (s *Summary) rowOf(c *survey.Cluster, at place) Row {
+	p, a := at.partition, s.assignment(at.topic, at.partition)
+	r := Row{Topic: at.topic.Name, Partition: p.Partition, Leader: p.Leader(), Replicas: p.Replicas, ISR: []kafka.BrokerID{},
+		Adding: a.Adding, Removing: a.Removing, Epoch: -1, MinISR: minISR(c, at.topic), Condition: at.condition}
+	if p.State.Status == survey.Present {
+		r.ISR, r.Epoch, r.Mtime = p.State.Payload.ISR, p.State.Payload.LeaderEpoch, p.State.Stat.Mtime
+	} else if problem := c.Problem(zkpaths.PartitionStatePath(r.Name())); problem != nil {
+		r.Error = problem.Err.Error()
+	}
+	return r
+}

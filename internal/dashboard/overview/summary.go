@@ -1,0 +1,207 @@
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Summary is a cluster in figures. Its JSON has the names of "status -o json".
+type Summary struct {
+	Controller *Controller    `json:"controller"` // nil if there is none
+	Epoch      *int32         `json:"controller_epoch"`
+	Brokers    []Broker       `json:"brokers"` // registered ones, and those that only have replicas
+	Topics     int            `json:"topics"`
+	Partitions int            `json:"partitions"`
+	Conditions map[string]int `json:"conditions"` // the number of partitions in each
+
+	counts       [conditions]int
+	each         []Condition // in the order of the cluster's topics and partitions
+	index        map[kafka.BrokerID]int
+	targets      map[kafka.TopicPartition][]kafka.BrokerID // of /admin/reassign_partitions
+	knowsBrokers bool
+	noController bool // as opposed to one that cannot be read
+	problems     int
+}
+
+// Controller is the holder of /controller.
+type Controller struct {
+	ID    kafka.BrokerID `json:"id"`
+	Since time.Time      `json:"since,omitzero"`
+	KRaft bool           `json:"kraft,omitempty"`
+}
+
+// Broker is one broker with its share of the partitions.
+type Broker struct {
+	ID         kafka.BrokerID `json:"id"`
+	Registered bool           `json:"registered"`
+	Epoch      int64          `json:"epoch"`
+	Rack       string         `json:"rack,omitempty"`
+	Endpoints  []string       `json:"endpoints"`
+	Leads      int            `json:"leads"`
+	Replicas   int            `json:"replicas"`
+	OutOfSync  int            `json:"out_of_sync"` // replicas that are not in their ISR
+	Session    int64          `json:"-"`
+}
+
+// Summarize counts what a cluster has.
+func Summarize(c *survey.Cluster) *Summary {
+	s := &Summary{Topics: len(c.Topics), Brokers: []Broker{}, index: map[kafka.BrokerID]int{}, Conditions: map[string]int{},
+		noController: c.Controller.Status == survey.Missing, problems: len(c.Problems)}
+	_, s.knowsBrokers = c.Children[zkpaths.BrokerIDs]
+	s.targets = map[kafka.TopicPartition][]kafka.BrokerID{}
+	for _, move := range c.Reassignments.Payload {
+		s.targets[move.Partition] = move.Replicas
+	}
+	if node := c.Controller.Payload; c.Controller.Status == survey.Present {
+		s.Controller = &Controller{ID: node.Broker, KRaft: node.KRaftEpoch >= 0}
+		if node.Timestamp > 0 {
+			s.Controller.Since = time.UnixMilli(node.Timestamp).UTC()
+		}
+	}
+	if c.ControllerEpoch.Status == survey.Present {
+		s.Epoch = new(c.ControllerEpoch.Payload)
+	}
+	for _, b := range c.Brokers {
+		own := s.add(b.ID)
+		own.Registered, own.Epoch, own.Rack, own.Session = true, b.Stat.Czxid, b.Payload.Rack, b.Stat.EphemeralOwner
+		for _, e := range b.Payload.Endpoints {
+			own.Endpoints = append(own.Endpoints, zkpaths.FormatEndpoint(e))
+		}
+	}
+	for i := range c.Topics {
+		s.count(c, &c.Topics[i])
+	}
+	slices.SortFunc(s.Brokers, func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })
+	for i, b := range s.Brokers {
+		s.index[b.ID] = i
+	}
+	s.Partitions = len(s.each)
+	for c, n := range s.counts {
+		s.Conditions[Condition(c).String()] = n
+	}
+	return s
+}
+
+func (s *Summary) broker(id kafka.BrokerID) *Broker {
+	if i, ok := s.index[id]; ok {
+		return &s.Brokers[i]
+	}
+	return nil
+}
+
+func (s *Summary) add(id kafka.BrokerID) *Broker {
+	if b := s.broker(id); b != nil {
+		return b
+	}
+	s.index[id], s.Brokers = len(s.Brokers), append(s.Brokers, Broker{ID: id, Epoch: -1, Endpoints: []string{}})
+	return &s.Brokers[len(s.Brokers)-1]
+}
+
+func (s *Summary) count(c *survey.Cluster, t *survey.Topic) {
+	least := minISR(c, t)
+	for i := range t.Partitions {
+		p := &t.Partitions[i]
+		for _, id := range p.Replicas {
+			b := s.add(id)
+			b.Replicas++
+			if p.Leader() == id {
+				b.Leads++
+			} else if p.State.Status == survey.Present && !t.Deleting && !slices.Contains(p.State.Payload.ISR, id) {
+				b.OutOfSync++
+			}
+		}
+		condition := s.conditionOf(t, p, least)
+		s.each = append(s.each, condition)
+		s.counts[condition]++
+	}
+}
+
+// Down reports whether a broker is known not to be registered.
+func (s *Summary) Down(id kafka.BrokerID) bool { return s.down(id) }
+
+// Each returns the condition of every partition, by topic and number. The caller must not change it.
+func (s *Summary) Each() []Condition { return s.each }
+
+// Health is the state of a cluster in one line.
+type Health struct {
+	Level string `json:"level"` // well, warning or error
+	Says  string `json:"says"`  // the worst comes first
+}
+
+// Health puts the summary into words. findings are the doctor's, of which it counts those that the figures do not show.
+func (s *Summary) Health(findings []report.Finding) Health {
+	h, parts := Health{Level: "well"}, []string{}
+	say := func(level string, n int, one, many string) {
+		if n == 0 {
+			return
+		}
+		if parts = append(parts, plural(n, one, many)); h.Level == "well" {
+			h.Level = level
+		}
+	}
+	if s.noController {
+		h.Level, parts = "error", append(parts, "there is no controller")
+	}
+	say("error", s.counts[Leaderless], "partition has no leader", "partitions have no leader")
+	say("error", s.counts[UnderMinISR], "partition refuses writes with acks=all", "partitions refuse writes with acks=all")
+	say("error", s.problems, "znode cannot be read", "znodes cannot be read")
+	if down := s.downText(); down != "" {
+		if parts = append(parts, down); h.Level == "well" {
+			h.Level = "warning"
+		}
+	}
+	say("warning", s.counts[UnderReplicated], "partition is under-replicated", "partitions are under-replicated")
+	if len(parts) == 0 {
+		parts = append(parts, s.wellText())
+		errors := slices.DeleteFunc(slices.Clone(findings), func(f report.Finding) bool { return f.Severity != report.Error })
+		say("warning", len(errors), "finding needs attention", "findings need attention")
+	}
+	say("well", s.counts[Moving], "partition is being moved", "partitions are being moved")
+	say("well", s.counts[Deleting], "partition is being deleted", "partitions are being deleted")
+	h.Says = strings.Join(parts, "; ")
+	return h
+}
+
+func (s *Summary) downText() string {
+	var down []string
+	for _, b := range s.Brokers {
+		if s.down(b.ID) {
+			down = append(down, fmt.Sprint(b.ID))
+		}
+	}
+	switch len(down) {
+	case 0:
+		return ""
+	case 1:
+		return "broker " + down[0] + " is down"
+	}
+	return "brokers " + report.Names(down) + " are down"
+}
+
+func (s *Summary) wellText() string {
+	n := s.Partitions - s.counts[Deleting]
+	switch {
+	case n == 0 && s.Partitions > 0:
+		return "only a deletion is left"
+	case n == 0:
+		return "there are no partitions yet"
+	case n == 1:
+		return "the only partition is led and in sync"
+	}
+	return fmt.Sprintf("all %d partitions are led and in sync", n)
+}
+
+func plural(n int, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprintf("%d %s", n, many)
+}

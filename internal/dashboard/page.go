@@ -1,0 +1,179 @@
+package dashboard
+
+import (
+	"bytes"
+	"embed"
+	"errors"
+	"fmt"
+	"html/template"
+	"net/http"
+	"sort"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/zkcontroller/zkcontroller/internal/lab"
+	"github.com/zkcontroller/zkcontroller/internal/playback"
+	"github.com/zkcontroller/zkcontroller/internal/report"
+)
+
+//go:embed web/*.html web/static
+var web embed.FS
+
+// templates are parsed for the first page, so that no other command starts more slowly.
+var templates = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("").Funcs(template.FuncMap{
+		"clock": clock, "span": span, "sentence": sentence, "counted": report.Counted, "ids": report.BrokerIDs, "join": strings.Join,
+		"inc": func(n int) int { return n + 1 },
+	}).ParseFS(web, "web/*.html"))
+})
+
+func serveStatic(w http.ResponseWriter, r *http.Request) {
+	http.ServeFileFS(w, r, web, "web/static/"+r.PathValue("file"))
+}
+
+// page is the answer to a request for HTML.
+type page struct {
+	Title    string
+	Section  string // the entry of the navigation
+	template string
+	view     any
+	status   int
+	still    bool // it does not follow the cluster
+}
+
+// frame is what surrounds every page.
+type frame struct {
+	links
+	*page
+	Body    template.HTML // the result of the page's own template
+	Source  string
+	Live    bool
+	Acts    bool
+	Loading bool
+	Lost    time.Time
+	Why     error
+	Notes   []string
+	Slider  *slider
+	Story   *lab.Progress
+}
+
+// slider chooses a moment of a record.
+type slider struct {
+	Step, Steps    int
+	Time           time.Time
+	Path           string
+	Keep           map[string][]string // the page's other parameters
+	Previous, Next string
+}
+
+// html serves a page. A handler that returns neither page nor error has answered by itself.
+func (s *Server) html(handle func(*request) (*page, error)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		defer s.audience.join()()
+		q, err := s.newRequest(w, r)
+		var p *page
+		if err == nil {
+			p, err = handle(q)
+		}
+		switch {
+		case errors.Is(err, errLoading):
+			p = &page{Title: "Reading the cluster", template: "loading", status: http.StatusOK}
+		case err != nil:
+			p = &page{Title: http.StatusText(statusOf(err)), template: "failure", view: err.Error(), status: statusOf(err), still: r.Method == http.MethodPost}
+		case p == nil:
+			return
+		}
+		if err := s.render(q, p); err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+		}
+	}
+}
+
+func (s *Server) render(q *request, p *page) error {
+	var body, whole bytes.Buffer
+	if err := templates().ExecuteTemplate(&body, p.template, p.view); err != nil {
+		return err
+	}
+	f := s.frame(q, p)
+	f.Body = template.HTML(body.String())
+	if err := templates().ExecuteTemplate(&whole, "frame", f); err != nil {
+		return err
+	}
+	q.w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	q.w.WriteHeader(max(p.status, http.StatusOK))
+	_, _ = whole.WriteTo(q.w) // the client is gone if this fails
+	return nil
+}
+
+func (s *Server) frame(q *request, p *page) frame {
+	f := frame{links: q.links, page: p, Source: s.o.Title, Live: s.o.Source.Changed() != nil && !p.still, Acts: s.o.Lab != nil, Loading: p.template == "loading"}
+	if s.o.Notes != nil {
+		f.Notes = s.o.Notes()
+	}
+	if steps := s.o.Source.Steps(); steps != nil {
+		f.Slider = newSlider(q, steps)
+		return f
+	}
+	q.patience = 0
+	_ = s.look(q, func(v sight) error { f.Lost, f.Why = v.lost, v.err; return nil }) // the page itself tells if there is no cluster
+	if f.Acts && p.Section != "stories" {
+		if story, ok := s.o.Lab.Progress(); ok && !story.Finished {
+			f.Story = &story
+		}
+	}
+	return f
+}
+
+func newSlider(q *request, steps []playback.Step) *slider {
+	n := max(sort.Search(len(steps), func(i int) bool { return steps[i].Seq > q.at }), 1)
+	s := &slider{Step: n, Steps: len(steps), Time: steps[n-1].Time, Path: links{}.To(q.URL.Path), Keep: q.URL.Query()}
+	delete(s.Keep, "step")
+	delete(s.Keep, "at")
+	if n > 1 {
+		s.Previous = q.same("at", "", "step", n-1)
+	}
+	if n < len(steps) {
+		s.Next = q.same("at", "", "step", n+1)
+	}
+	return s
+}
+
+// clock returns a time in UTC, which the script rewrites in the reader's zone.
+func clock(t time.Time) template.HTML {
+	t = t.UTC()
+	layout := time.DateTime
+	if time.Now().UTC().Format(time.DateOnly) == t.Format(time.DateOnly) {
+		layout = time.TimeOnly
+	}
+	return template.HTML(fmt.Sprintf(`<time datetime="%s" title="%s UTC">%s UTC</time>`,
+		t.Format("2006-01-02T15:04:05.000Z"), t.Format(time.DateTime+".000"), t.Format(layout)))
+}
+
+// span returns the time between two others, such as "3 min 20 s".
+func span(from, to time.Time) string {
+	switch d := max(to.Sub(from), 0); {
+	case d < time.Second:
+		return fmt.Sprintf("%d ms", d.Milliseconds())
+	case d < time.Minute:
+		return fmt.Sprintf("%.1f s", d.Seconds())
+	case d < time.Hour:
+		return fmt.Sprintf("%d min %d s", d/time.Minute, d%time.Minute/time.Second)
+	default:
+		return fmt.Sprintf("%d h %d min", d/time.Hour, d%time.Hour/time.Minute)
+	}
+}
+
+func sentence(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	if !unicode.IsLower(first) {
+		return text
+	}
+	return string(unicode.ToUpper(first)) + text[size:]
+}
+
+func (s *Server) helpPage(q *request) (*page, error) {
+	return &page{Title: "Terms and keys", Section: "help", template: "help", view: s.o.Lab != nil}, nil
+}

@@ -1,0 +1,147 @@
+package dashboard
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/chronicle"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
+	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+const (
+	pagePeriods = 14
+	pageOutages = 10
+)
+
+type partitionView struct {
+	links
+	Name        kafka.TopicPartition
+	Row         *overview.Row // nil if it has been deleted
+	Map         *mapView
+	Election    *chronicle.Period // nil if the timeline does not have it
+	Written     time.Time
+	Outages     []chronicle.Outage // newest first
+	MoreOutages int
+	Strip       strip
+	Periods     []*chronicle.Period // those of the strip, newest first
+	Older       string
+	Newest      string
+	Hours       *hoursChart
+	Logs        *logChart
+	Node        *nodeView
+	Acts        bool
+}
+
+// strip is a partition's history with a lane for each broker and a column for each period.
+type strip struct {
+	Periods []*chronicle.Period
+	Lanes   []lane
+}
+
+type lane struct {
+	Broker kafka.BrokerID
+	Roles  []overview.Role
+}
+
+// partitionOf returns what is known of the partition that the path names, and calls found if the cluster has it.
+func (s *Server) partitionOf(q *request, found func(sight, overview.Row)) (kafka.TopicPartition, *chronicle.History, error) {
+	tp, ok := overview.ParseName(q.PathValue("name"))
+	if !ok {
+		return tp, nil, badRequest("%q is not the name of a partition; give one such as orders-0", q.PathValue("name"))
+	}
+	var summary *overview.Summary
+	var row overview.Row
+	var missing error
+	err := s.look(q, func(now sight) error {
+		summary = now.Summary
+		if row, ok = now.Row(now.cluster, tp); ok {
+			found(now, row)
+		} else {
+			missing = noPartition(now.cluster, tp)
+		}
+		return nil
+	})
+	if err != nil {
+		return tp, nil, err
+	}
+	history := s.chronicle.History(tp, q.at, row.Replicas, summary.Down)
+	if len(history.Periods) == 0 {
+		err = missing
+	}
+	return tp, history, err
+}
+
+func noPartition(c *survey.Cluster, tp kafka.TopicPartition) error {
+	if t := c.Topic(tp.Topic); t != nil {
+		return notFound("there is no partition %s; the topic has %s", tp, report.Counted(len(t.Partitions), "partition"))
+	}
+	return notFound("there is no partition %s, and no topic %s", tp, tp.Topic)
+}
+
+func (s *Server) partitionPage(q *request) (*page, error) {
+	from, err := q.number("from", math.MaxInt, 1, math.MaxInt)
+	if err != nil {
+		return nil, err
+	}
+	v := partitionView{links: q.links, Acts: s.o.Lab != nil}
+	tp, history, err := s.partitionOf(q, func(now sight, row overview.Row) {
+		v.Row, v.Map = &row, &mapView{links: q.links, Page: overview.Page{Rows: []overview.Row{row}}}
+		s.fill(v.Map, now)
+	})
+	if err != nil {
+		return nil, err
+	}
+	v.Name = tp
+	if v.Row != nil {
+		if v.Election = history.Election(v.Row.Leader); v.Row.Mtime > 0 {
+			v.Written = time.UnixMilli(v.Row.Mtime)
+		}
+		v.Node, _ = s.nodeView(q, zkpaths.PartitionStatePath(tp), false) // the rest of the page says why there is none
+	}
+	v.setOutages(history.Outages, q.query.Get("outages") == "all")
+	v.setPeriods(q, history.Periods, uint64(from))
+	end := time.Now()
+	if steps := s.o.Source.Steps(); steps != nil {
+		end = newSlider(q, steps).Time
+	}
+	v.Hours, v.Logs = newHoursChart(history.ISRChanges, end), newLogChart(s.samples.trace(tp), s.samples.get().Logs[tp], end)
+	return &page{Title: tp.String(), Section: "partitions", template: "partition", view: v}, nil
+}
+
+func (v *partitionView) setOutages(outages []chronicle.Outage, all bool) {
+	slices.Reverse(outages)
+	if v.Outages = outages; !all && len(outages) > pageOutages {
+		v.Outages, v.MoreOutages = outages[:pageOutages], len(outages)-pageOutages
+	}
+}
+
+// setPeriods shows the periods that began with the event from or earlier.
+func (v *partitionView) setPeriods(q *request, periods []*chronicle.Period, from uint64) {
+	if end := slices.IndexFunc(periods, func(p *chronicle.Period) bool { return p.Seq > from }); end >= 0 {
+		periods, v.Newest = periods[:end], q.same("from", "")
+	}
+	if older := len(periods) - pagePeriods; older > 0 {
+		periods, v.Older = periods[older:], q.same("from", periods[older-1].Seq)
+	}
+	v.Strip.Periods, v.Periods = periods, slices.Clone(periods)
+	slices.Reverse(v.Periods)
+	var brokers []kafka.BrokerID
+	for _, p := range periods {
+		brokers = append(append(brokers, p.Replicas...), p.State.ISR...)
+	}
+	slices.Sort(brokers)
+	for _, id := range slices.Compact(brokers) {
+		l := lane{id, make([]overview.Role, len(periods))}
+		for i, p := range periods {
+			if !p.Deleted && (slices.Contains(p.Replicas, id) || slices.Contains(p.State.ISR, id)) {
+				l.Roles[i] = overview.RoleOf(id, p.State.Leader, p.State.ISR, slices.Contains(p.Down, id))
+			}
+		}
+		v.Strip.Lanes = append(v.Strip.Lanes, l)
+	}
+}

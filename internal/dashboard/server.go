@@ -1,0 +1,100 @@
+package dashboard
+
+import (
+	"context"
+	"crypto/rand"
+	"net/http"
+	"sync/atomic"
+
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/chronicle"
+	"github.com/zkcontroller/zkcontroller/internal/lab"
+	"github.com/zkcontroller/zkcontroller/internal/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/timeline/feed"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Options configures a Server. Source, Events and Title are required.
+type Options struct {
+	Source Source
+	Events *timeline.Ring
+	Title  string   // says what is shown, such as the address of ZooKeeper
+	Names  []string // host names that requests may use, besides localhost and addresses
+
+	Connect    func() []string  // the flags that lead a printed command to the cluster
+	Notes      func() []string  // what a reader must know about the source
+	Candidates []kafka.BrokerID // the controllers whose events are in Events, unless those are all there are
+	Brokers    Brokers          // the emulated brokers of this process
+	Lab        *lab.Lab         // without it, nothing can be changed
+}
+
+// Server is the dashboard of one cluster.
+type Server struct {
+	o         Options
+	token     string // comes with every page, and must come back with what changes something
+	mux       *http.ServeMux
+	chronicle *chronicle.Chronicle
+	audience  audience
+	summaries summaries
+	findings  findings
+	samples   samples
+	derived   signal // findings or samples have changed
+
+	storyBegan atomic.Uint64 // the RingSeq before the latest story
+}
+
+// New returns a server that does nothing until its first request. Close it after the last.
+func New(o Options) *Server {
+	s := &Server{o: o, token: rand.Text(), mux: http.NewServeMux(), chronicle: chronicle.New(o.Events)}
+	s.audience.work = []func(context.Context){o.Source.Follow, s.examine}
+	if o.Brokers != nil {
+		s.audience.work = append(s.audience.work, s.sample)
+	}
+	for pattern, handle := range map[string]func(*request) (*page, error){
+		"GET /{$}":               s.clusterPage,
+		"GET /partitions":        s.partitionsPage,
+		"GET /partition/{name}":  s.partitionPage,
+		"GET /timeline":          s.timelinePage,
+		"GET /timeline/{seq}":    s.eventPage,
+		"GET /znodes/{path...}":  s.znodePage,
+		"GET /help":              s.helpPage,
+		"GET /actions":           s.actionsPage,
+		"GET /actions/{action}":  s.actionPage,
+		"POST /actions/{action}": s.actionPage,
+		"GET /stories":           s.storiesPage,
+		"POST /stories/{verb}":   s.storyStep,
+		"GET /dense.png":         s.densePicture,
+		"GET /dense/{index}":     s.denseChoice,
+	} {
+		s.mux.Handle(pattern, s.html(handle))
+	}
+	for pattern, handle := range map[string]func(*request) (any, error){
+		"GET /api/v1/cluster":           s.clusterJSON,
+		"GET /api/v1/partitions":        s.partitionsJSON,
+		"GET /api/v1/partitions/{name}": s.partitionJSON,
+		"GET /api/v1/znodes/{path...}":  s.znodeJSON,
+	} {
+		s.mux.Handle(pattern, s.json(handle))
+	}
+	s.mux.HandleFunc("GET "+feed.Path, feed.Handler(o.Events))
+	s.mux.HandleFunc("GET /api/v1/stream", s.stream)
+	s.mux.HandleFunc("GET /static/{file}", serveStatic)
+	return s
+}
+
+// ServeHTTP serves the dashboard's routes to the requests that pass its guard.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	protect(w.Header())
+	if err := s.admit(w, r); err != nil {
+		http.Error(w, err.Error(), statusOf(err))
+		return
+	}
+	s.mux.ServeHTTP(w, r)
+}
+
+// Close ends the server's goroutines, and those of its lab.
+func (s *Server) Close() {
+	s.audience.close()
+	if s.o.Lab != nil {
+		s.o.Lab.Close()
+	}
+}

@@ -1,0 +1,80 @@
+package dashboard
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/chronicle"
+	"github.com/zkcontroller/zkcontroller/internal/lab"
+	"github.com/zkcontroller/zkcontroller/internal/timeline"
+)
+
+type storyView struct {
+	lab.Progress
+	Now      lab.Step
+	Last     bool
+	Token    string
+	Cards    cardsView
+	Map      *mapView
+	Timeline *timelineView
+	Loads    []lab.Load
+}
+
+// storiesPage shows the running story, or else the list of all.
+func (s *Server) storiesPage(q *request) (*page, error) {
+	if s.o.Lab == nil {
+		return nil, errReadOnly
+	}
+	progress, begun := s.o.Lab.Progress()
+	if !begun || progress.Finished {
+		return &page{Title: "Stories", Section: "stories", template: "stories", view: struct {
+			Stories []lab.Story
+			Ended   lab.Progress
+			Token   string
+		}{lab.Stories(), progress, s.token}}, nil
+	}
+	steps := progress.Story.Steps
+	v := storyView{Progress: progress, Now: steps[min(progress.Step, len(steps)-1)], Last: progress.Step >= len(steps)-1, Token: s.token}
+	err := s.look(q, func(now sight) (err error) {
+		v.Cards = s.cardsView(q, now)
+		v.Cards.Acts = false // other faults would spoil the story
+		v.Map, err = s.mapView(q, now, progress.Topic, homeRows)
+		return err
+	})
+	for _, load := range s.o.Lab.Loads() {
+		if load.Topic == progress.Topic {
+			v.Loads = append(v.Loads, load)
+		}
+	}
+	v.Timeline = s.recent(q, chronicle.Filter{Scope: timeline.Scope{Topic: progress.Topic}, Since: s.storyBegan.Load(), Surroundings: true}, homeLines)
+	return &page{Title: progress.Story.Title, Section: "stories", template: "story", view: v}, err
+}
+
+func (s *Server) storyStep(q *request) (*page, error) {
+	var err error
+	switch verb := q.PathValue("verb"); verb {
+	case "begin":
+		last, _ := s.o.Events.Extent()
+		if err = s.o.Lab.Begin(q.PostForm.Get("story")); err == nil {
+			s.storyBegan.Store(last)
+		}
+	case "next":
+		step, bad := strconv.Atoi(q.PostForm.Get("from"))
+		if bad != nil {
+			return nil, badRequest("from: give the number of the current step, from 0")
+		}
+		err = s.o.Lab.Next(step)
+	case "leave":
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(q.Context()), actionTimeout)
+		defer cancel()
+		err = s.o.Lab.Leave(ctx)
+	default:
+		return nil, notFound("a story has no %q; use begin, next or leave", verb)
+	}
+	if err != nil {
+		return nil, failure{http.StatusConflict, err}
+	}
+	http.Redirect(q.w, q.Request, "/stories", http.StatusSeeOther)
+	return nil, nil
+}

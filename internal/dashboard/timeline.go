@@ -1,0 +1,142 @@
+package dashboard
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/chronicle"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
+	"github.com/zkcontroller/zkcontroller/internal/timeline"
+)
+
+const (
+	pageLines   = 40
+	pageChanges = 200
+)
+
+type timelineView struct {
+	Lines   []lineView
+	Older   string // addresses of other pages
+	Newest  string
+	Dropped uint64
+	Empty   string // why there are no lines
+}
+
+type lineView struct {
+	links
+	*chronicle.Line
+	Rewind string // in a record, the address of the cluster after this event
+}
+
+func (s *Server) lineView(q *request, l *chronicle.Line) lineView {
+	v := lineView{links: q.links, Line: l}
+	if s.o.Source.Steps() != nil {
+		v.Rewind = q.To("/", "at", l.RingSeq)
+	}
+	return v
+}
+
+// lines returns the timeline from the event upTo backwards, and where its next page begins.
+func (s *Server) lines(q *request, f chronicle.Filter, upTo uint64, limit int) (*timelineView, uint64) {
+	lines, next := s.chronicle.Lines(f, min(upTo, q.at), limit)
+	last, dropped := s.o.Events.Extent()
+	v := &timelineView{Empty: "No event matches.", Dropped: dropped}
+	switch {
+	case last == 0 && s.o.Source.Changed() == nil:
+		v.Empty = "A snapshot has no events. For causes, open a record, or make one from ZooKeeper's logs with “zkcontroller timeline import”."
+	case f == chronicle.Filter{}:
+		v.Empty = "Nothing has happened yet."
+	}
+	for _, l := range lines {
+		v.Lines = append(v.Lines, s.lineView(q, l))
+	}
+	return v, next
+}
+
+// recent returns the latest lines, for a page about something else.
+func (s *Server) recent(q *request, f chronicle.Filter, limit int) *timelineView {
+	v, next := s.lines(q, f, math.MaxUint64, limit)
+	if next > 0 {
+		v.Older = q.To("/timeline", "topic", f.Topic, "from", next)
+	}
+	return v
+}
+
+func (s *Server) timelinePage(q *request) (*page, error) {
+	f, err := q.eventFilter()
+	from, badFrom := q.number("from", math.MaxInt, 1, math.MaxInt)
+	if err := cmp.Or(err, badFrom); err != nil {
+		return nil, err
+	}
+	v, next := s.lines(q, f, uint64(from), pageLines)
+	if next > 0 {
+		v.Older = q.same("from", next)
+	}
+	if from != math.MaxInt {
+		v.Newest = q.same("from", "")
+	}
+	return &page{Title: "Timeline", Section: "timeline", template: "timeline", view: struct {
+		links
+		*timelineView
+		Get   func(string) string
+		Kinds []chronicle.Kind
+	}{q.links, v, q.query.Get, chronicle.Kinds()}}, nil
+}
+
+// eventFilter reads the parameters of the timeline.
+func (q *request) eventFilter() (f chronicle.Filter, err error) {
+	f.Topic, f.Kind = strings.TrimSpace(q.query.Get("topic")), q.query.Get("kind")
+	if !slices.ContainsFunc(chronicle.Kinds(), func(k chronicle.Kind) bool { return k.Name == f.Kind }) {
+		return f, badRequest("kind: choose one from the list on the timeline")
+	}
+	if name := strings.TrimSpace(q.query.Get("partition")); name != "" {
+		tp, ok := overview.ParseName(name)
+		if !ok {
+			tp, ok = overview.ParseName(f.Topic + "-" + name)
+		}
+		if !ok {
+			return f, badRequest("partition: give a name such as orders-0, or a topic and a number")
+		}
+		f.Scope = timeline.ScopeOf(tp)
+	}
+	if f.Broker, err = q.broker(); err != nil || q.query.Get("until") == "" {
+		return f, err
+	}
+	east, err := q.number("zone", 0, -24*60, 24*60) // in minutes; the script adds the reader's
+	if err != nil {
+		return f, err
+	}
+	minute, err := time.ParseInLocation("2006-01-02T15:04", q.query.Get("until"), time.FixedZone("", 60*east))
+	if err != nil {
+		return f, badRequest("until: give a time such as 2026-01-05T03:12")
+	}
+	f.Until = minute.Add(time.Minute - 1)
+	return f, nil
+}
+
+func (s *Server) eventPage(q *request) (*page, error) {
+	skip, err := q.number("skip", 0, 0, math.MaxInt32)
+	if err != nil {
+		return nil, err
+	}
+	last, dropped := s.o.Events.Extent()
+	seq, _ := strconv.ParseUint(q.PathValue("seq"), 10, 64) // no event has the number 0
+	l, ok := s.chronicle.Line(seq)
+	if !ok {
+		return nil, notFound("there is no such event: of the events 1 to %d, the timeline has dropped %d", last, dropped)
+	}
+	changes, more := s.chronicle.Changes(seq, skip, pageChanges)
+	view := struct {
+		Line    lineView
+		Changes []chronicle.Change
+		More    string
+	}{Line: s.lineView(q, l), Changes: changes}
+	if more {
+		view.More = q.same("skip", skip+pageChanges)
+	}
+	return &page{Title: sentence(l.Reason()), Section: "timeline", template: "event", view: view}, nil
+}

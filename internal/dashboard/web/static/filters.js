@@ -1,0 +1,46 @@
+// Applies filters and the slider of a record as they change, and leads from the dense map to a partition.
+import { load, toast } from "./live.js";
+
+/** @param {HTMLFormElement} form */
+function apply(form) {
+  const address = new URL(form.action);
+  for (const [name, value] of new FormData(form)) {
+    if (value !== "") address.searchParams.set(name, String(value));
+  }
+  const until = address.searchParams.get("until");
+  if (until) address.searchParams.set("zone", String(-new Date(until).getTimezoneOffset()));
+  toast("");
+  load(address.href);
+}
+
+/** @param {Event} event */
+function onInput({ target }) {
+  if (!(target instanceof HTMLInputElement || target instanceof HTMLSelectElement) || !target.form?.matches("[data-instant]")) return;
+  const halfTyped = target.name === "partition" && !/^$|\d$/.test(target.value);
+  if (!halfTyped) apply(target.form);
+}
+
+/** @param {MouseEvent} event */
+function onClick(event) {
+  const { target } = event;
+  if (target instanceof HTMLAnchorElement && target.matches("[data-stay][href]")) {
+    event.preventDefault();
+    load(target.href);
+  } else if (target instanceof HTMLImageElement && target.dataset.columns) {
+    const [columns, rows] = [Number(target.dataset.columns), Number(target.dataset.rows)];
+    const index = Math.floor((event.offsetY / target.height) * rows) * columns + Math.floor((event.offsetX / target.width) * columns);
+    const at = new URL(target.src).searchParams.get("at");
+    if (index < Number(target.dataset.count)) location.assign(`/dense/${index}${at ? `?at=${at}` : ""}`);
+  }
+}
+
+export function startFilters() {
+  document.addEventListener("input", onInput);
+  document.addEventListener("click", onClick);
+  document.addEventListener("submit", (event) => {
+    if (event.target instanceof HTMLFormElement && event.target.matches("[data-instant]")) {
+      event.preventDefault();
+      apply(event.target);
+    }
+  });
+}

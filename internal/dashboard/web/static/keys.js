@@ -1,0 +1,32 @@
+// The keys that /help lists.
+import { openDialog } from "./dialog.js";
+
+/** @param {number} step */
+function moveRow(step) {
+  const rows = /** @type {HTMLElement[]} */ ([...document.querySelectorAll("[data-row]")]);
+  const at = rows.findIndex((row) => row === document.activeElement);
+  rows[Math.min(Math.max(at + step, 0), rows.length - 1)]?.focus();
+}
+
+/** @type {Record<string, (() => void) | undefined>} */
+const keys = {
+  "/": () => document.getElementById("filter")?.focus(),
+  j: () => moveRow(1),
+  k: () => moveRow(-1),
+  p: () => document.getElementById("pause")?.click(),
+  "?": () => openDialog("/help"),
+};
+
+export function startKeys() {
+  document.addEventListener("keydown", (event) => {
+    const { target } = event;
+    if (!(target instanceof HTMLElement) || event.ctrlKey || event.metaKey || event.altKey || target.closest("dialog")) return;
+    const action = keys[event.key];
+    if (target.matches("input:not([type=range]), textarea, select")) {
+      if (event.key === "Escape") target.blur();
+    } else if (action) {
+      event.preventDefault();
+      action();
+    }
+  });
+}

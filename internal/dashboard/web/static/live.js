@@ -1,0 +1,136 @@
+// Follows the server: the stream says that something has changed, and the page fetches itself again.
+import { patch } from "./patch.js";
+import { local, localize } from "./times.js";
+
+const button = document.getElementById("pause");
+const banner = /** @type {HTMLElement} */ (document.getElementById("connection"));
+const parser = new DOMParser();
+
+/** @type {EventSource | undefined} */
+let stream;
+/** @type {AbortController | undefined} */
+let fetching;
+let stale = false;
+let paused = false;
+let shown = "";
+let retry = 0;
+
+/** @param {string} html */
+export function parse(html) {
+  const page = parser.parseFromString(html, "text/html");
+  localize(page);
+  return page;
+}
+
+/**
+ * @param {Document} page
+ * @param {boolean} marking
+ */
+function show(page, marking) {
+  const focused = document.activeElement;
+  for (const id of ["views", "content"]) {
+    const [old, fresh] = [document.getElementById(id), page.getElementById(id)];
+    if (old && fresh) patch(old, fresh, marking);
+  }
+  document.title = page.title;
+  if (focused instanceof HTMLElement && focused.isConnected && focused !== document.activeElement) focused.focus({ preventScroll: true }); // its row has moved
+}
+
+/**
+ * Shows an address in place. An earlier request is given up.
+ * @param {string} [address] by default the present one, whose changes are then marked
+ */
+export async function load(address) {
+  fetching?.abort();
+  const mine = (fetching = new AbortController());
+  const began = performance.now();
+  stale = false;
+  try {
+    const response = await fetch(address ?? location.href, { signal: mine.signal });
+    const html = await response.text();
+    if (address && response.status === 400) return complain(parse(html));
+    if (address) history.replaceState(null, "", address);
+    if (html !== shown) show(parse((shown = html)), !address);
+    // A page that is slow to make is made less often.
+    await new Promise((done) => setTimeout(done, Math.min(performance.now() - began, 1000)));
+  } catch {
+    if (!mine.signal.aborted && stream) broken();
+  } finally {
+    if (fetching === mine) {
+      fetching = undefined;
+      if (stale) load();
+    }
+  }
+}
+
+/**
+ * Tells why a filter cannot be used, and keeps the page with its form.
+ * @param {Document} page
+ */
+function complain(page) {
+  toast(page.getElementById("failure")?.textContent ?? "");
+}
+
+let toastEnds = 0;
+
+/** @param {string} text */
+export function toast(text) {
+  const place = /** @type {HTMLElement} */ (document.getElementById("toast"));
+  place.textContent = text;
+  clearTimeout(toastEnds);
+  toastEnds = setTimeout(() => (place.textContent = ""), 5000);
+}
+
+function changed() {
+  banner.hidden = true;
+  label();
+  if (fetching) stale = true;
+  else load();
+}
+
+function label() {
+  if (!button) return;
+  button.textContent = paused ? "Paused" : banner.hidden ? "Live" : "Offline";
+  button.classList.toggle("broken", !banner.hidden);
+  button.setAttribute("aria-pressed", String(paused));
+}
+
+function broken() {
+  if (banner.hidden) {
+    banner.textContent = `The connection to zkcontroller was lost at ${local(new Date())}. What you see is the last known state; the page keeps trying.`;
+    banner.hidden = false;
+  }
+  label();
+  disconnect();
+  retry = setTimeout(connect, 1000); // the browser itself gives up after some kinds of error
+}
+
+function disconnect() {
+  clearTimeout(retry);
+  stream?.close();
+  stream = undefined;
+}
+
+// A hidden tab has no stream: it would cost the server, and a browser has only six connections to a host.
+function connect() {
+  disconnect();
+  if (paused || document.hidden) return;
+  stream = new EventSource("/api/v1/stream?events=false");
+  stream.addEventListener("state", changed);
+  stream.addEventListener("error", broken);
+}
+
+export function startStream() {
+  if (button) button.hidden = false;
+  button?.addEventListener("click", () => {
+    paused = !paused;
+    stale = false;
+    fetching?.abort();
+    label();
+    connect();
+  });
+  document.addEventListener("visibilitychange", connect);
+  addEventListener("beforeunload", disconnect); // leaving is not a broken connection
+  addEventListener("pageshow", (event) => event.persisted && connect());
+  connect();
+}

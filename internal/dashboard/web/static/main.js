@@ -1,0 +1,13 @@
+// Makes the page live. Everything also works without this, one reload at a time.
+import { startDialogs } from "./dialog.js";
+import { startFilters } from "./filters.js";
+import { startKeys } from "./keys.js";
+import { startStream } from "./live.js";
+import { localize } from "./times.js";
+
+document.documentElement.classList.add("scripted");
+localize(document);
+startDialogs();
+startFilters();
+startKeys();
+if (document.body.hasAttribute("data-live")) startStream();

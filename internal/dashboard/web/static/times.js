@@ -1,0 +1,16 @@
+// Shows times in the reader's zone. The server writes UTC, which stays in the title.
+const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
+const day = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
+const date = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });
+
+/** @param {Date} at */
+export function local(at) {
+  const now = new Date();
+  if (at.toDateString() === now.toDateString()) return clock.format(at);
+  return `${(at.getFullYear() === now.getFullYear() ? day : date).format(at)} ${clock.format(at)}`;
+}
+
+/** @param {ParentNode} root */
+export function localize(root) {
+  for (const time of root.querySelectorAll("time")) time.textContent = local(new Date(time.dateTime));
+}
