@@ -9,14 +9,15 @@ import (
 // linger is how long the work goes on after the last request, so that the next page need not start it again.
 const linger = time.Minute
 
-// audience runs work only while somebody looks.
+// audience attends a source and runs work only while somebody looks.
 type audience struct {
-	work []func(context.Context)
+	source Source
+	work   []func(context.Context)
 
 	mu      sync.Mutex
 	present int
-	visits  uint64             // tells a timer whether somebody has come since it was set
-	stop    context.CancelFunc // nil while nothing runs
+	visits  uint64 // tells a timer whether somebody has come since it was set
+	stop    func() // nil while nothing runs
 	timer   *time.Timer
 	closed  bool
 	running sync.WaitGroup
@@ -29,8 +30,13 @@ func (a *audience) join() (leave func()) {
 	a.present++
 	a.visits++
 	if a.stop == nil && !a.closed {
-		var ctx context.Context
-		ctx, a.stop = context.WithCancel(context.Background())
+		ctx, cancel := context.WithCancel(context.Background())
+		leave := a.source.Attend()
+		a.stop = func() {
+			cancel()
+			a.running.Wait()
+			leave()
+		}
 		for _, work := range a.work {
 			a.running.Go(func() { work(ctx) })
 		}
@@ -62,7 +68,6 @@ func (a *audience) end() {
 	if a.stop != nil {
 		a.stop()
 		a.stop = nil
-		a.running.Wait()
 	}
 }
 
@@ -97,6 +102,18 @@ func (s *signal) raise() {
 	if s.next != nil {
 		close(s.next)
 		s.next = nil
+	}
+}
+
+// await waits until ready says so after a raise, but no longer than patience.
+func (s *signal) await(ctx context.Context, patience time.Duration, ready func() bool) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for raised := s.wait(); !ready() && ctx.Err() == nil; raised = s.wait() {
+		select {
+		case <-raised:
+		case <-ctx.Done():
+		}
 	}
 }
 

@@ -52,8 +52,9 @@ type card struct {
 func (s *Server) clusterPage(q *request) (*page, error) {
 	q.patience = homePatience
 	v := clusterView{links: q.links, Acts: s.o.Lab != nil}
-	findings := s.awaitFindings(q.Context(), homePatience/4)
+	var findings []report.Finding
 	err := s.look(q, func(now sight) (err error) {
+		findings = s.awaitFindings(q.Context(), homePatience/4)
 		v.Summary, v.Health, v.Standby, v.Cards = now.Summary, now.Health(findings), s.standby(now), s.cardsView(q, now)
 		v.Map, err = s.mapView(q, now, "", homeRows)
 		return err

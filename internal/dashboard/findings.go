@@ -65,7 +65,7 @@ func (s *Server) examine(ctx context.Context) {
 		case <-changed:
 		case <-again:
 		}
-		// The rest comes after the change, which pages can thus show before the next examination holds up the source.
+		// Pages get the processor first, to show the change.
 		if !rest(ctx, max(9*took, 20*time.Millisecond)) {
 			return
 		}
@@ -103,18 +103,8 @@ func confirmed(all []report.Finding, earlier map[[2]string]time.Time, now time.T
 	return shown, since
 }
 
-// awaitFindings returns the findings, and waits a little if the cluster has not been examined yet.
-func (s *Server) awaitFindings(ctx context.Context, patience time.Duration) []report.Finding {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	for {
-		changed := s.derived.wait()
-		if shown, known := s.findings.get(); known || ctx.Err() != nil {
-			return shown
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-		}
-	}
+// awaitFindings returns the findings, and waits if the cluster has not been examined yet.
+func (s *Server) awaitFindings(ctx context.Context, patience time.Duration) (shown []report.Finding) {
+	s.derived.await(ctx, patience, func() (known bool) { shown, known = s.findings.get(); return known })
+	return shown
 }

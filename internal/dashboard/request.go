@@ -133,6 +133,7 @@ type sight struct {
 func (s *Server) look(q *request, f func(sight) error) (err error) {
 	ctx, cancel := context.WithTimeout(q.Context(), q.patience)
 	defer cancel()
+	s.awaitSample(ctx)
 	failed := s.o.Source.Look(ctx, q.at, func(v mirror.View) {
 		if v.Cluster == nil {
 			err = cmp.Or(v.Err, errLoading)

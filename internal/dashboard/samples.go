@@ -103,3 +103,11 @@ func (s *Server) sample(ctx context.Context) {
 		}
 	}
 }
+
+// awaitSample waits for the first sample, so that a first page has its bars and buttons.
+func (s *Server) awaitSample(ctx context.Context) {
+	const patience = 30 * time.Millisecond
+	if s.o.Brokers != nil {
+		s.derived.await(ctx, patience, func() bool { return s.samples.get().Brokers != nil })
+	}
+}

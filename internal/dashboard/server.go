@@ -45,7 +45,7 @@ type Server struct {
 // New returns a server that does nothing until its first request. Close it after the last.
 func New(o Options) *Server {
 	s := &Server{o: o, token: rand.Text(), mux: http.NewServeMux(), chronicle: chronicle.New(o.Events)}
-	s.audience.work = []func(context.Context){o.Source.Follow, s.examine}
+	s.audience.source, s.audience.work = o.Source, []func(context.Context){s.examine}
 	if o.Brokers != nil {
 		s.audience.work = append(s.audience.work, s.sample)
 	}

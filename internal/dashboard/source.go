@@ -12,8 +12,8 @@ import (
 
 // Source has the znodes of a cluster. at is the RingSeq of an event; only a record has other moments than the latest.
 type Source interface {
-	// Follow keeps the source up to date until ctx ends.
-	Follow(ctx context.Context)
+	// Attend keeps the source up to date until leave is called.
+	Attend() (leave func())
 	// Look calls f with the decoded cluster. If that is still being read when ctx ends, f gets none.
 	Look(ctx context.Context, at uint64, f func(mirror.View)) error
 	// Browse calls f with the znodes.
@@ -28,11 +28,6 @@ type Source interface {
 func Live(m *mirror.Mirror) Source { return live{m} }
 
 type live struct{ *mirror.Mirror }
-
-func (l live) Follow(ctx context.Context) {
-	defer l.Attend()()
-	<-ctx.Done()
-}
 
 func (l live) Look(ctx context.Context, _ uint64, f func(mirror.View)) error {
 	l.Mirror.Look(ctx, f)
@@ -53,7 +48,7 @@ func (live) Steps() []playback.Step { return nil }
 // past has the methods of sources that never change.
 type past struct{}
 
-func (past) Follow(context.Context)   {}
+func (past) Attend() (leave func())   { return func() {} }
 func (past) Changed() <-chan struct{} { return nil }
 
 // Recorded returns the source of a record.

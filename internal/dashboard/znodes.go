@@ -3,7 +3,6 @@ package dashboard
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/http"
 	"path"
 	"slices"
@@ -17,7 +16,6 @@ import (
 
 const (
 	pageChildren = 100
-	maxLines     = 2000 // of a payload; the JSON interface has it whole
 	readTimeout  = 5 * time.Second
 )
 
@@ -102,94 +100,4 @@ func (q *request) znodePath() (string, error) {
 		return "", badRequest("%v", err)
 	}
 	return p, nil
-}
-
-// nodeView shows one znode.
-type nodeView struct {
-	*znode
-	Link      string
-	Holder    string // of an ephemeral node
-	Lines     []string
-	MoreLines int
-	Below     []childView
-}
-
-type childView struct {
-	Name, Link, Holder string
-	zkpaths.Stat
-}
-
-func (s *Server) nodeView(q *request, p string, children bool) (*nodeView, error) {
-	z, err := s.readZnode(q, p, children)
-	if err != nil {
-		return nil, err
-	}
-	holders := map[string]string{}
-	_ = s.look(q, func(now sight) error { // without a cluster, sessions just have no names
-		for _, b := range now.Brokers {
-			holders[fmt.Sprintf("%#x", uint64(b.Session))] = fmt.Sprintf(" of broker %d", b.ID)
-		}
-		return nil
-	})
-	holder := func(session string) string {
-		if session == "0x0" {
-			return ""
-		}
-		return "session " + session + holders[session]
-	}
-	v := &nodeView{znode: z, Link: q.Znode(p), Holder: holder(z.Owner), Lines: strings.Split(strings.TrimSuffix(z.Layout(), "\n"), "\n")}
-	if len(v.Lines) > maxLines {
-		v.Lines, v.MoreLines = v.Lines[:maxLines], len(v.Lines)-maxLines
-	}
-	for i, name := range z.Children {
-		stat := z.stats[i].Stat
-		v.Below = append(v.Below, childView{name, q.Znode(path.Join(p, name)), holder(fmt.Sprintf("%#x", uint64(stat.EphemeralOwner))), stat})
-	}
-	return v, nil
-}
-
-type znodeView struct {
-	links
-	Path, Name string
-	Ancestors  []childView
-	Node       *nodeView // nil if it cannot be shown
-	Why        string
-	More       string
-	Acts       bool
-	Missing    bool
-	Example    string // a payload to start from
-	Requests   []string
-	Token      string
-}
-
-// requestExamples are payloads for the znodes by which tools ask the controller for something.
-var requestExamples = map[string]string{
-	zkpaths.ReassignPartitions: `{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[2,3]}]}`,
-	zkpaths.PreferredElection:  `{"version":1,"partitions":[{"topic":"orders","partition":0}]}`,
-}
-
-func (s *Server) znodePage(q *request) (*page, error) {
-	p, err := q.znodePath()
-	if err != nil {
-		return nil, err
-	}
-	v := znodeView{links: q.links, Path: p, Name: path.Base(p), Acts: s.o.Lab != nil, Token: s.token, Example: requestExamples[p]}
-	for dir := p; dir != "/"; {
-		dir = path.Dir(dir)
-		v.Ancestors = slices.Insert(v.Ancestors, 0, childView{Name: path.Base(dir), Link: q.Znode(dir)})
-	}
-	answer := &page{Title: p, Section: "znodes", template: "znode"}
-	if v.Node, err = s.nodeView(q, p, true); err != nil {
-		v.Why, v.Missing, answer.status = err.Error(), statusOf(err) == http.StatusNotFound, statusOf(err)
-		if v.Missing && (v.Acts || q.links.at != "") {
-			answer.status = http.StatusOK // it can be created here, or exists at another step
-		}
-	} else if v.Node.Next != "" {
-		v.More = q.same("after", v.Node.Next)
-	}
-	if v.Acts && p == zkpaths.Admin {
-		v.Requests = []string{zkpaths.ReassignPartitions, zkpaths.PreferredElection}
-	}
-	answer.view = v
-	return answer, nil
 }

@@ -85,9 +85,9 @@ func (c Change) Says() string {
 	case firstLeader, stateRead:
 		return "leader " + leaderText(c.To.Leader) + ", " + isr
 	case isrShrank:
-		return brokersText(kafka.Without(c.From.ISR, c.To.ISR)) + " left, " + isr
+		return brokersText(kafka.Without(c.From.ISR, c.To.ISR)) + " left the " + isr
 	case isrGrew:
-		return brokersText(kafka.Without(c.To.ISR, c.From.ISR)) + " joined, " + isr
+		return brokersText(kafka.Without(c.To.ISR, c.From.ISR)) + " joined the " + isr
 	case epochRaised:
 		return fmt.Sprintf("leader epoch %d → %d", c.From.Epoch, c.To.Epoch)
 	case leaderLost, uncleanLeader, leaderMoved, effects:

@@ -29,11 +29,13 @@ const listedChanges = 6
 type tally struct {
 	counts   [effects]int
 	Examples []Change
+	latest   kafka.TopicPartition
 }
 
 func (t *tally) add(c *timeline.Change) {
 	e := effectOf(c)
 	t.counts[e]++
+	t.latest = c.Name()
 	if len(t.Examples) < listedChanges || e < t.Examples[listedChanges-1].effect {
 		t.keep(NewChange(c))
 	}
@@ -76,6 +78,8 @@ func (l *Line) Reason() string {
 func (l *Line) Report() string {
 	if l.Name != timeline.ISRChangeEvent || deduced(&l.Event) {
 		return ""
+	} else if l.Events > 1 {
+		return l.Because + " (" + l.latest.String() + ")"
 	}
 	return l.Because
 }
