@@ -12,9 +12,10 @@ import (
 
 // The parts that REQUIRE_REAL can name.
 const (
-	Docker = "docker"
-	Java   = "java"
-	Kafka  = "kafka"
+	Browser = "browser"
+	Docker  = "docker"
+	Java    = "java"
+	Kafka   = "kafka"
 )
 
 // Required reports whether REQUIRE_REAL, a comma-separated list, names the part.
