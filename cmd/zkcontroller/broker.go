@@ -47,7 +47,7 @@ SIGINT or SIGTERM starts a controlled shutdown. A second signal ends it at once.
 	f.IntVar(&b.portBase, "port-base", 0, "broker N listens on 127.0.0.1, port base + N; 0 takes any free port")
 	f.StringVar(&b.profile, "profile", "2.6", "Kafka release to emulate, or A (2.3), B (2.6), C (3.9)")
 	keyFlag(f, "rack", "broker.rack", "rack of all brokers")
-	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for faults, /metrics and probes")
+	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for the dashboard, faults, /metrics and probes")
 	f.BoolVar(&b.records, "records", true, "keep records: in log.dirs or, with --ids or without log.dirs, in memory")
 	f.BoolVar(&b.controller, "controller", false, "also take part in the controller election (with --config)")
 	b.record.add(f, "append ISR changes and their causes to this file as JSON Lines; with --controller, also controller events")

@@ -45,7 +45,7 @@ On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 	keyFlag(f, "advertised-listener", "advertised.listeners", "address published to brokers and clients; defaults to the listener")
 	keyFlag(f, "rack", "broker.rack", "rack published with the listener")
 	keyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version, such as 2.4, 2.7-IV2, 0.10.2.2")
-	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for /metrics, /livez, /readyz and pprof")
+	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for the dashboard, /metrics, /livez, /readyz and pprof")
 	keyFlag(f, "zk-batch", "zkc.zk.batch", "writes per ZooKeeper transaction; 1 writes in the same order as Kafka")
 	var record recordFlags
 	record.add(f, "append every event to this file as JSON Lines")

@@ -21,6 +21,7 @@ type numberedPage struct {
 var numberedPages = []numberedPage{
 	{"spec/operator.md", "DSHTPZ", []string{"*/*_test.go", "*/*/*_test.go", "cmd/zkcontroller/testdata/*/*.txt*"}},
 	{"spec/kraft-migration.md", "KM", []string{"*/*_test.go", "*/*/*_test.go", "internal/*/*/*_test.go", "testdata/scenarios/migration"}},
+	{"spec/dashboard.md", "W", []string{"*/*_test.go", "*/*/*_test.go"}},
 	{"spec/security.md", "L", []string{"*/*_test.go", "*/*/*_test.go", "internal/*/*/*_test.go"}},
 }
 

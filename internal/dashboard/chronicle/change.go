@@ -89,7 +89,7 @@ func (c Change) Says() string {
 	case isrGrew:
 		return brokersText(kafka.Without(c.To.ISR, c.From.ISR)) + " joined the " + isr
 	case epochRaised:
-		return fmt.Sprintf("leader epoch %d → %d", c.From.Epoch, c.To.Epoch)
+		return fmt.Sprintf("replicas %s, leader epoch %d → %d", list(c.Replicas), c.From.Epoch, c.To.Epoch)
 	case leaderLost, uncleanLeader, leaderMoved, effects:
 	}
 	return "leader " + leaderText(c.From.Leader) + " → " + leaderText(c.To.Leader) + ", " + isr

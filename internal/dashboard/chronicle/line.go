@@ -2,12 +2,10 @@ package chronicle
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -54,112 +52,17 @@ func (t *tally) total() (n int) {
 	return n
 }
 
-// More returns how many changes are not among the examples.
-func (l *Line) More() int { return l.total() + l.Omitted - len(l.Examples) }
+// More returns how many changes are not Listed.
+func (l *Line) More() int {
+	if l.beginsDeletion() {
+		return l.counts[leaderLost] - len(l.Listed())
+	}
+	return l.total() + l.Omitted - len(l.Examples)
+}
 
 // onlyISR reports whether the line is about a leader that changed ISRs.
 func (l *Line) onlyISR() bool {
 	return causes[l.Name].kind == "isr" && l.Error == "" && l.total() > 0 && l.total() == l.counts[isrShrank]+l.counts[isrGrew]
-}
-
-// Reason returns the first half of the sentence.
-func (l *Line) Reason() string {
-	if !l.onlyISR() || l.Name != timeline.ISRChangeEvent {
-		return causeOf(&l.Event)
-	}
-	c := l.Examples[0]
-	if c.effect == isrShrank {
-		return brokersText(kafka.Without(c.From.ISR, c.To.ISR)) + " fell behind"
-	}
-	return brokersText(kafka.Without(c.To.ISR, c.From.ISR)) + " caught up"
-}
-
-// Report returns the leader's own words about the newest ISR change, which say how far and how long a follower was behind.
-func (l *Line) Report() string {
-	if l.Name != timeline.ISRChangeEvent || deduced(&l.Event) {
-		return ""
-	} else if l.Events > 1 {
-		return l.Because + " (" + l.latest.String() + ")"
-	}
-	return l.Because
-}
-
-// Effects returns the second half of the sentence, or "".
-func (l *Line) Effects() string {
-	var parts []string
-	if refused(&l.Event) {
-		parts = append(parts, "ZooKeeper refused the writes of "+controllerText(&l.Event)+", because a newer one was elected")
-	} else if l.Error != "" {
-		parts = append(parts, "error: "+l.Error)
-	}
-	if l.Resigned {
-		parts = append(parts, controllerText(&l.Event)+" resigned")
-	}
-	for e, n := range l.counts {
-		if n > 0 {
-			parts = append(parts, effect(e).words(n))
-		}
-	}
-	if len(l.Failures) > 0 {
-		parts = append(parts, report.Counted(len(l.Failures), "change")+" failed")
-	}
-	if deleted := l.deletedTopics(); len(deleted) > 0 && !deduced(&l.Event) {
-		parts = append(parts, "deleted "+report.Names(deleted))
-	}
-	switch {
-	case len(parts) > 0:
-	case len(l.Writes) > 0 && l.Source != timeline.FromWatch && len(l.Requests) == 0:
-		parts = append(parts, l.Writes[0].Op+" "+l.Writes[0].Path)
-	case len(l.Requests) > 0:
-		parts = append(parts, "told "+brokersText(l.recipients()))
-	}
-	return strings.Join(parts, ", ")
-}
-
-func (l *Line) recipients() (ids []kafka.BrokerID) {
-	for _, r := range l.Requests {
-		ids = append(ids, r.To)
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
-}
-
-func (l *Line) deletedTopics() (names []string) {
-	for _, w := range l.Writes {
-		if name, ok := zkpaths.ParseTopicPath(w.Path); ok && w.Op == "delete" {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
-// Took returns how long the controller needed, or "" if that is unknown.
-func (l *Line) Took() string {
-	switch ms := float64(l.Micros) / 1000; {
-	case ms == 0:
-		return ""
-	case ms < 10:
-		return fmt.Sprintf("%.1f ms", ms)
-	default:
-		return fmt.Sprintf("%.0f ms", ms)
-	}
-}
-
-// Inferred reports whether the cause was deduced from znodes.
-func (l *Line) Inferred() bool { return l.Cause != nil && l.Cause.Inferred }
-
-// Tone returns bad, warn, good or plain, for the style sheet.
-func (l *Line) Tone() string {
-	left, joined := brokerChanges(&l.Event)
-	switch {
-	case l.Error != "" || len(l.Failures)+l.counts[leaderLost]+l.counts[uncleanLeader] > 0:
-		return "bad"
-	case len(left)+l.counts[isrShrank] > 0 || l.Resigned:
-		return "warn"
-	case len(joined)+l.counts[isrGrew]+l.counts[firstLeader] > 0:
-		return "good"
-	}
-	return "plain"
 }
 
 // is reports whether the line is of a Kind.
@@ -178,7 +81,7 @@ func (l *Line) is(kind string) bool {
 		return l.Error != "" || len(l.Failures) > 0
 	}
 	return !l.idle() && (causes[l.Name].kind == kind || kind == "broker" && len(left)+len(joined) > 0 ||
-		kind == "controller" && l.Resigned || kind == "topic" && len(l.deletedTopics()) > 0)
+		kind == "controller" && l.Resigned || kind == "topic" && len(l.topics("delete")) > 0)
 }
 
 // idle reports whether the event changed nothing that people would look for.
