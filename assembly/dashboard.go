@@ -83,14 +83,22 @@ func sample(ctx context.Context, host *brokers.Host) dashboard.Sample {
 	return s
 }
 
+// stalledAfter is well above the time for which the fetch of a healthy follower waits.
+const stalledAfter = 2 * time.Second
+
 // addFollowers takes the followers' offsets from their leader. The brokers answer one after the other, so under
 // load their own figures would show a lag that is only the time between two answers.
 func addFollowers(s dashboard.Sample, p brokers.PartitionSnapshot) {
 	logs := s.Logs[p.Partition]
 	for _, f := range p.Log.Followers {
-		if f.End >= 0 {
-			logs[f.Broker] = overview.Log{End: f.End, HighWatermark: min(f.End, p.Log.HighWatermark)}
+		if f.End < 0 {
+			continue // it has not fetched from this leader yet
 		}
+		log := overview.Log{End: f.End, HighWatermark: min(f.End, p.Log.HighWatermark)}
+		if since := time.Since(time.UnixMilli(f.CaughtUp)); f.CaughtUp > 0 && f.End < p.Log.End && since >= stalledAfter {
+			log.Stalled = int64(since.Seconds())
+		}
+		logs[f.Broker] = log
 	}
 	for id, log := range logs {
 		if state, ok := s.Brokers[id]; ok {

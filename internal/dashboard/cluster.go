@@ -16,6 +16,7 @@ const (
 	homeLines    = 10
 	homeBrokers  = 24
 	homeFindings = 8
+	homeLosses   = 3
 	// homePatience keeps the first paint early. A large cluster appears when it has been read.
 	homePatience = 60 * time.Millisecond
 )
@@ -30,8 +31,10 @@ type clusterView struct {
 	Cards        cardsView
 	Map          *mapView
 	Timeline     *timelineView
+	Losses       []lineView // the latest, first
 	Loads        []lab.Load
 	Acts         bool
+	Token        string
 }
 
 // cardsView shows brokers.
@@ -51,7 +54,7 @@ type card struct {
 
 func (s *Server) clusterPage(q *request) (*page, error) {
 	q.patience = homePatience
-	v := clusterView{links: q.links, Acts: s.o.Lab != nil}
+	v := clusterView{links: q.links, Acts: s.o.Lab != nil, Token: s.token}
 	var findings []report.Finding
 	err := s.look(q, func(now sight) (err error) {
 		findings = s.awaitFindings(q.Context(), homePatience/4)
@@ -65,6 +68,11 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 	v.Findings = findings[:min(len(findings), homeFindings)]
 	v.MoreFindings = len(findings) - len(v.Findings)
 	v.Timeline = s.recent(q, chronicle.Filter{}, homeLines)
+	for _, l := range slices.Backward(s.chronicle.Losses()) {
+		if l.RingSeq <= q.at && len(v.Losses) < homeLosses {
+			v.Losses = append(v.Losses, lineView{q.links, l})
+		}
+	}
 	if v.Acts {
 		v.Loads = s.o.Lab.Loads()
 	}

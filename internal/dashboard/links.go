@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/url"
@@ -8,7 +9,10 @@ import (
 )
 
 // links makes the addresses of pages. In a record they stay at the same moment.
-type links struct{ at string }
+type links struct {
+	at     string
+	record bool
+}
 
 // To returns a path with pairs of parameter and value. Those with an empty value are left out.
 func (l links) To(path string, pairs ...any) string { return l.with(path, url.Values{}, pairs...) }
@@ -30,8 +34,20 @@ func (l links) At() string { return l.at }
 // Partition returns the page of a partition such as orders-0.
 func (l links) Partition(name any) string { return l.To("/partition/" + fmt.Sprint(name)) }
 
-// EventPage returns the page of an event.
-func (l links) EventPage(seq uint64) string { return l.To(fmt.Sprint("/timeline/", seq)) }
+// EventPage returns the page of an event. In a record, that goes to its moment.
+func (l links) EventPage(seq uint64) string {
+	return cmp.Or(l.rewind(fmt.Sprint("/timeline/", seq), seq), fmt.Sprint("/timeline/", seq))
+}
+
+// Rewind returns the page of the cluster after an event of a record, or "".
+func (l links) Rewind(seq uint64) string { return l.rewind("/", seq) }
+
+func (l links) rewind(path string, seq uint64) string {
+	if !l.record {
+		return ""
+	}
+	return l.To(path, "at", seq)
+}
 
 // Znode returns the page of a znode.
 func (l links) Znode(path string) string { return l.To("/znodes/" + strings.TrimPrefix(path, "/")) }

@@ -25,7 +25,7 @@ var web embed.FS
 // templates are parsed for the first page, so that no other command starts more slowly.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"clock": clock, "span": span, "sentence": sentence, "counted": report.Counted, "ids": report.BrokerIDs, "join": strings.Join,
+		"clock": clock, "span": span, "sentence": sentence, "counted": report.Counted, "ids": report.BrokerIDs, "join": strings.Join, "split": strings.Split,
 		"inc": func(n int) int { return n + 1 },
 	}).ParseFS(web, "web/*.html"))
 })
@@ -67,6 +67,7 @@ type slider struct {
 	Path           string
 	Keep           map[string][]string // the page's other parameters
 	Previous, Next string
+	Marks          []int // the steps at which partitions lost their leader
 }
 
 // html serves a page. A handler that returns neither page nor error has answered by itself.
@@ -115,6 +116,9 @@ func (s *Server) frame(q *request, p *page) frame {
 	}
 	if steps := s.o.Source.Steps(); steps != nil {
 		f.Slider = newSlider(q, steps)
+		for _, l := range s.chronicle.Losses() {
+			f.Slider.Marks = append(f.Slider.Marks, stepAt(steps, l.RingSeq))
+		}
 		return f
 	}
 	q.patience = 0
@@ -127,8 +131,13 @@ func (s *Server) frame(q *request, p *page) frame {
 	return f
 }
 
+// stepAt returns the number, from 1, of the step that an event belongs to.
+func stepAt(steps []playback.Step, seq uint64) int {
+	return max(sort.Search(len(steps), func(i int) bool { return steps[i].Seq > seq }), 1)
+}
+
 func newSlider(q *request, steps []playback.Step) *slider {
-	n := max(sort.Search(len(steps), func(i int) bool { return steps[i].Seq > q.at }), 1)
+	n := stepAt(steps, q.at)
 	s := &slider{Step: n, Steps: len(steps), Time: steps[n-1].Time, Path: links{}.To(q.URL.Path), Keep: q.URL.Query()}
 	delete(s.Keep, "step")
 	delete(s.Keep, "at")

@@ -90,7 +90,7 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 	}
 	v := partitionView{links: q.links, Acts: s.o.Lab != nil}
 	tp, history, err := s.partitionOf(q, func(now sight, row overview.Row) {
-		v.Row, v.Map = &row, &mapView{links: q.links, Page: overview.Page{Rows: []overview.Row{row}}}
+		v.Row, v.Map = &row, &mapView{links: q.links, Detailed: true, Page: overview.Page{Rows: []overview.Row{row}}}
 		s.fill(v.Map, now)
 	})
 	if err != nil {

@@ -15,7 +15,7 @@ const (
 	pageRows  = 100
 	maxRows   = 1000 // of the JSON interface
 	denseFrom = 500  // partitions above which the dense map is shown
-	wideUpTo  = 6    // brokers whose cells have room for words
+	wideUpTo  = 8    // brokers whose cells have room for words
 )
 
 type mapView struct {
@@ -26,6 +26,7 @@ type mapView struct {
 	Lines       []mapRow
 	Compact     bool
 	HasBars     bool
+	Detailed    bool // rows name their ISR and high watermark
 	Paged       bool // there are more partitions than rows
 	Form        string
 	First, Last int
@@ -42,6 +43,7 @@ type mapRow struct {
 	overview.Row
 	Link  string
 	Cells []overview.Cell
+	Bar   *overview.Bar // any of the cells'
 }
 
 type denseView struct {
@@ -69,7 +71,7 @@ func (q *request) rowQuery(limit int, order string) (query overview.Query, err e
 
 // mapView returns a page of the partition map, of one topic unless that is "".
 func (s *Server) mapView(q *request, now sight, topic string, limit int) (*mapView, error) {
-	v := &mapView{links: q.links, Paged: topic == "" && now.Partitions > limit}
+	v := &mapView{links: q.links, Detailed: topic != "", Paged: topic == "" && now.Partitions > limit}
 	if few := 10; topic == "" && (now.Partitions > few || q.URL.Path != "/") {
 		v.Form = q.URL.Path
 	}
@@ -106,10 +108,11 @@ func (s *Server) fill(v *mapView, now sight) {
 	}
 	v.Compact = len(brokers) > wideUpTo
 	for _, r := range v.Rows {
-		row := mapRow{r, v.Partition(r.Name()), now.Cells(r, brokers, logs[r.Name()])}
+		row := mapRow{r, v.Partition(r.Name()), now.Cells(r, brokers, logs[r.Name()]), nil}
 		for _, c := range row.Cells {
-			v.HasBars = v.HasBars || c.Bar != nil
+			row.Bar = cmp.Or(row.Bar, c.Bar)
 		}
+		v.HasBars = v.HasBars || row.Bar != nil
 		v.Lines = append(v.Lines, row)
 	}
 }

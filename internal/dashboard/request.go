@@ -56,7 +56,7 @@ func (s *Server) newRequest(w http.ResponseWriter, r *http.Request) (*request, e
 	const patience = 30 * time.Second
 	q := &request{Request: r, w: w, query: r.URL.Query(), at: math.MaxUint64, patience: patience}
 	steps := s.o.Source.Steps()
-	switch {
+	switch q.record = steps != nil; {
 	case steps == nil:
 	case q.query.Has("step"):
 		n, err := q.number("step", 1, 1, len(steps))

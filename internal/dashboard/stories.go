@@ -3,7 +3,9 @@ package dashboard
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/chronicle"
 	"github.com/zkcontroller/zkcontroller/internal/lab"
@@ -13,7 +15,8 @@ import (
 type storyView struct {
 	lab.Progress
 	Now      lab.Step
-	Last     bool
+	Then     string // the title of the next step; "" at the last
+	Seconds  int    // since the step began
 	Token    string
 	Cards    cardsView
 	Map      *mapView
@@ -28,14 +31,20 @@ func (s *Server) storiesPage(q *request) (*page, error) {
 	}
 	progress, begun := s.o.Lab.Progress()
 	if !begun || progress.Finished {
+		stories := lab.Stories()
+		next := 1 + slices.IndexFunc(stories, func(s lab.Story) bool { return s.Name == progress.Story.Name })
 		return &page{Title: "Stories", Section: "stories", template: "stories", view: struct {
 			Stories []lab.Story
 			Ended   lab.Progress
+			Next    int // the one to suggest
 			Token   string
-		}{lab.Stories(), progress, s.token}}, nil
+		}{stories, progress, next, s.token}}, nil
 	}
 	steps := progress.Story.Steps
-	v := storyView{Progress: progress, Now: steps[min(progress.Step, len(steps)-1)], Last: progress.Step >= len(steps)-1, Token: s.token}
+	v := storyView{Progress: progress, Now: steps[min(progress.Step, len(steps)-1)], Seconds: int(time.Since(progress.Began).Seconds()), Token: s.token}
+	if progress.Step+1 < len(steps) {
+		v.Then = steps[progress.Step+1].Title
+	}
 	err := s.look(q, func(now sight) (err error) {
 		v.Cards = s.cardsView(q, now)
 		v.Cards.Acts = false // other faults would spoil the story

@@ -29,15 +29,6 @@ type timelineView struct {
 type lineView struct {
 	links
 	*chronicle.Line
-	Rewind string // in a record, the address of the cluster after this event
-}
-
-func (s *Server) lineView(q *request, l *chronicle.Line) lineView {
-	v := lineView{links: q.links, Line: l}
-	if s.o.Source.Steps() != nil {
-		v.Rewind = q.To("/", "at", l.RingSeq)
-	}
-	return v
 }
 
 // lines returns the timeline from the event upTo backwards, and where its next page begins.
@@ -52,7 +43,7 @@ func (s *Server) lines(q *request, f chronicle.Filter, upTo uint64, limit int) (
 		v.Empty = "Nothing has happened yet."
 	}
 	for _, l := range lines {
-		v.Lines = append(v.Lines, s.lineView(q, l))
+		v.Lines = append(v.Lines, lineView{q.links, l})
 	}
 	return v, next
 }
@@ -98,10 +89,13 @@ func (q *request) eventFilter() (f chronicle.Filter, err error) {
 		if !ok {
 			tp, ok = overview.ParseName(f.Topic + "-" + name)
 		}
-		if !ok {
+		if ok {
+			f.Scope = timeline.ScopeOf(tp)
+		} else if f.Topic != "" {
 			return f, badRequest("partition: give a name such as orders-0, or a topic and a number")
+		} else {
+			f.Topic = name // a partition's name begins with that of its topic
 		}
-		f.Scope = timeline.ScopeOf(tp)
 	}
 	if f.Broker, err = q.broker(); err != nil || q.query.Get("until") == "" {
 		return f, err
@@ -134,7 +128,7 @@ func (s *Server) eventPage(q *request) (*page, error) {
 		Line    lineView
 		Changes []chronicle.Change
 		More    string
-	}{Line: s.lineView(q, l), Changes: changes}
+	}{Line: lineView{q.links, l}, Changes: changes}
 	if more {
 		view.More = q.same("skip", skip+pageChanges)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -14,12 +15,13 @@ import (
 )
 
 // script is a story before it has brokers and a topic. In its texts {topic} stands for the topic,
-// {a}, {b} and {c} for the brokers, and {lag} for how long it takes to leave an ISR.
+// {a}, {b} and {c} for the brokers, {lag} for how long it takes to leave an ISR, and {lag time}
+// for replica.lag.time.max.ms. A line break begins a paragraph.
 type script struct {
-	name, title, teaches string
-	topic                string // the topic's name without "story-"
-	moves                bool   // it needs /admin/reassign_partitions
-	steps                []scriptStep
+	name, title, teaches, recap string
+	topic                       string // the topic's name without "story-"
+	moves                       bool   // it needs /admin/reassign_partitions
+	steps                       []scriptStep
 }
 
 type scriptStep struct {
@@ -29,12 +31,12 @@ type scriptStep struct {
 	sight func(view) (string, error)
 }
 
-func placeholders(topic, a, b, c, lag string) *strings.Replacer {
-	return strings.NewReplacer("{topic}", topic, "{a}", a, "{b}", b, "{c}", c, "{lag}", lag)
+func placeholders(topic, a, b, c string, lag time.Duration) *strings.Replacer {
+	return strings.NewReplacer("{topic}", topic, "{a}", a, "{b}", b, "{c}", c, "{lag}", lagRule(lag), "{lag time}", fmt.Sprintf("%g s", lag.Seconds()))
 }
 
 func (s script) story(words *strings.Replacer) Story {
-	story := Story{Name: s.name, Title: s.title, Teaches: s.teaches}
+	story := Story{Name: s.name, Title: s.title, Teaches: s.teaches, Recap: s.recap}
 	for _, step := range s.steps {
 		story.Steps = append(story.Steps, Step{Title: words.Replace(step.title), Text: words.Replace(step.text), Look: words.Replace(step.look)})
 	}
@@ -78,7 +80,7 @@ func (v *visit) newScene(ctx context.Context, script script) (*scene, error) {
 		return nil, err
 	}
 	s := &scene{Inside: v.Inside, script: script, tp: kafka.TopicPartition{Topic: topic}, a: cast[0], b: cast[1], c: cast[2], answer: make(chan kafka.ErrorCode, 1)}
-	words := placeholders(topic, list(cast[:1]), list(cast[1:2]), list(cast[2:]), lagRule(v.LagTime()))
+	words := placeholders(topic, list(cast[:1]), list(cast[1:2]), list(cast[2:]), v.LagTime())
 	s.story = script.story(words)
 	for i, step := range script.steps {
 		deeds := step.deeds(stage{s, v})

@@ -18,33 +18,31 @@ func when(there bool, format string, args ...any) (string, error) {
 
 func seeCreated(w view) (string, error) {
 	return when(w.inSync(w.assigned.Replicas...) && len(w.hosted) == len(w.assigned.Replicas),
-		"Broker %d leads %s in leader epoch %d. The ISR is %s.", w.state.Leader, w.tp, w.state.LeaderEpoch, list(w.state.ISR))
+		"Broker %d leads %s, and the ISR is %s.", w.state.Leader, w.tp, w.isr())
 }
 
 func seeWritten(w view) (string, error) {
 	log := w.leaderLog()
 	return when(w.inSync(w.assigned.Replicas...) && w.flows() && log.HighWatermark > 0,
-		"Broker %d leads, and the ISR is %s. The leader's log ends at %d and the high watermark is at %d.", w.state.Leader, list(w.state.ISR), log.End, log.HighWatermark)
+		"Records reach broker %d and all of its ISR, %s.", w.state.Leader, w.isr())
 }
 
 func seeDropped(w view) (string, error) {
 	behind := w.log(w.b).End
 	return when(w.inSync(w.a, w.c) && w.leaderLog().HighWatermark > behind,
-		"The ISR is %s. The log of broker %d ends at %d, the leader's at %d. The high watermark has moved on to %d.",
-		list(w.state.ISR), w.b, behind, w.leaderLog().End, w.leaderLog().HighWatermark)
+		"The ISR is %s. Broker %d was dropped with %d of %d records, and readers get new ones again.", w.isr(), w.b, behind, w.leaderLog().End)
 }
 
 func seeAllBack(w view) (string, error) {
 	return when(w.inSync(w.a, w.b, w.c) && w.flows(),
-		"The ISR is %s again, and broker %d leads. The high watermark is at %d. %d records were acknowledged and %d failed.",
-		list(w.state.ISR), w.state.Leader, w.leaderLog().HighWatermark, w.load.Acked, w.load.Failed)
+		"The ISR is %s again, and broker %d leads. Until then, %d records were written and %d refused.", w.isr(), w.state.Leader, w.load.Acked, w.load.Failed)
 }
 
 func seeNewLeader(w view) (string, error) {
 	log := w.leaderLog()
 	return when(!w.alive[w.a] && w.inSync(w.b, w.c) && log.HighWatermark > log.EpochStart,
 		"Broker %d leads in leader epoch %d, which began at offset %d. The ISR is %s, and the producer writes again.",
-		w.state.Leader, w.state.LeaderEpoch, log.EpochStart, list(w.state.ISR))
+		w.state.Leader, w.state.LeaderEpoch, log.EpochStart, w.isr())
 }
 
 func seeRefusals(w view) (string, error) {
@@ -56,7 +54,7 @@ func seeAdding(w view) (string, error) {
 	_, hasReplica := w.hosted[w.c]
 	return when(w.moving && len(w.assigned.Replicas) == castSize && hasReplica && w.inSync(w.a, w.b),
 		"The replicas are %s, but the ISR is only %s: the log of broker %d ends at %d, the leader's at %d.",
-		list(w.assigned.Replicas), list(w.state.ISR), w.c, w.log(w.c).End, w.leaderLog().End)
+		list(w.assigned.Replicas), w.isr(), w.c, w.log(w.c).End, w.leaderLog().End)
 }
 
 func seeMoved(w view) (string, error) {
@@ -67,7 +65,7 @@ func seeMoved(w view) (string, error) {
 }
 
 func seeFollowerDown(w view) (string, error) {
-	return when(!w.alive[w.b] && w.inSync(w.a, w.c), "Broker %d is down. The ISR is %s, and broker %d still leads.", w.b, list(w.state.ISR), w.state.Leader)
+	return when(!w.alive[w.b] && w.inSync(w.a, w.c), "Broker %d is down. The ISR is %s, and broker %d still leads.", w.b, w.isr(), w.state.Leader)
 }
 
 func seeDeletionWaits(w view) (string, error) {

@@ -10,8 +10,8 @@ import (
 
 // Story is a guided run on a topic of its own.
 type Story struct {
-	Name, Title, Teaches string
-	Steps                []Step
+	Name, Title, Teaches, Recap string
+	Steps                       []Step
 }
 
 // Step is one thing that a story does. Text tells what is done and why, Look what to look at.
@@ -25,17 +25,19 @@ type Progress struct {
 	Story    Story // with the real brokers, topic and addresses
 	Topic    string
 	Step     int
-	Seen     bool   // what the step promises is there
-	Waiting  string // what it waits for, until Seen
-	Saw      string // what really happened, with figures
-	Failed   string // why the story cannot go on; Leave still cleans up
-	Finished bool   // it has cleaned up after its last step
+	Seen     bool      // what the step promises is there
+	Waiting  string    // what it waits for, until Seen
+	Saw      string    // what really happened, with figures
+	Failed   string    // why the story cannot go on; Leave still cleans up
+	Began    time.Time // of the step
+	Cleaning bool      // the last step is over
+	Finished bool      // it has cleaned up after its last step
 }
 
 // Stories returns all stories. Their texts call the brokers A, B and C, and they have no commands.
 func Stories() (all []Story) {
 	for _, s := range scripts() {
-		all = append(all, s.story(placeholders("story-"+s.topic, "A", "B", "C", "")))
+		all = append(all, s.story(placeholders("story-"+s.topic, "A", "B", "C", 30*time.Second)))
 	}
 	return all
 }
@@ -94,7 +96,7 @@ func (l *Lab) start(s *scene) error {
 	}
 	ctx, leave := context.WithCancel(l.ctx)
 	t := &telling{next: make(chan struct{}, 1), leave: leave, done: make(chan struct{}), waits: s.waits,
-		progress: Progress{Story: s.story, Topic: s.tp.Topic, Waiting: s.waits[0]}}
+		progress: Progress{Story: s.story, Topic: s.tp.Topic, Waiting: s.waits[0], Began: time.Now()}}
 	l.story = t
 	l.tasks.Go(func() {
 		defer close(t.done)
@@ -127,8 +129,8 @@ func (l *Lab) Next(from int) error {
 	if p.Step != from || !p.Seen || p.Finished {
 		return nil
 	}
-	p.Seen, p.Saw, p.Waiting = false, "", cleaningUp
-	if p.Step+1 < len(t.waits) {
+	p.Seen, p.Saw, p.Waiting, p.Began = false, "", cleaningUp, time.Now()
+	if p.Cleaning = p.Step+1 == len(t.waits); !p.Cleaning {
 		p.Step++
 		p.Waiting = t.waits[p.Step]
 	}

@@ -86,6 +86,9 @@ func (w view) inSync(ids ...kafka.BrokerID) bool {
 	return w.led() && slices.Equal(slices.Sorted(slices.Values(w.state.ISR)), slices.Sorted(slices.Values(ids)))
 }
 
+// isr returns the ISR in words, sorted, since its order means nothing.
+func (w view) isr() string { return list(slices.Sorted(slices.Values(w.state.ISR))) }
+
 // log returns a broker's log of the partition, which is empty if it has none.
 func (w view) log(id kafka.BrokerID) brokers.LogSnapshot {
 	if l := w.hosted[id].Log; l != nil {

@@ -123,8 +123,8 @@ func (b *builder) finish(to *notes) {
 		if b.complete != never {
 			until = "Until " + b.midway.until.UTC().Format("2006-01-02 15:04:05.000 UTC")
 		}
-		to.add("The record begins midway. " + until + ", it shows only the brokers and partitions that it mentions. " +
-			"Before its first change, a partition is shown as that change found it. Where its version is -1, its epochs are unknown too.")
+		to.add("The record begins midway. " + until + ", it shows only the brokers and partitions that it mentions, " +
+			"and takes their earlier state and epochs from their first change, as far as that has them.")
 		if ids := b.assumeBrokers(); len(ids) > 0 {
 			to.add("Brokers that are taken as registered until the record shows otherwise: " + some(ids) + ". Their addresses are placeholders.")
 		}

@@ -38,10 +38,11 @@ type queue struct {
 
 // Kept is an event in a Ring. It never changes.
 type Kept struct {
-	event   Event // without Changes and the text of its cause
-	changes packed
-	bytes   int
-	worded  bool // the event has the text of its cause after all
+	event    Event // without Changes and the text of its cause
+	changes  packed
+	bytes    int
+	election bool
+	worded   bool // the event has the text of its cause after all
 }
 
 // NewRing returns a ring for 100 000 events or 64 MB, whichever is less.
@@ -53,6 +54,7 @@ func (r *Ring) Started() time.Time { return r.started }
 func (r *Ring) put(k *Kept, election bool) (seq uint64) {
 	const fixed, perRow = 640, 56 // a Kept with its Cause; a Request, Read, Write or Failure
 	e := &k.event
+	k.election = election
 	k.bytes = fixed + k.changes.bytes + perRow*len(e.Requests) + 8*len(e.Brokers) + len(e.Because) + len(e.Error)
 	for _, read := range e.Reads {
 		k.bytes += perRow + len(read.Path)
@@ -155,6 +157,9 @@ func (r *Ring) upTo(seq uint64) []*Kept {
 
 // Seq returns the event's RingSeq.
 func (k *Kept) Seq() uint64 { return k.event.RingSeq }
+
+// Election reports whether the event changed a leader.
+func (k *Kept) Election() bool { return k.election }
 
 // Event returns the event without its changes.
 func (k *Kept) Event() Event {

@@ -3,6 +3,7 @@ package chronicle
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -17,7 +18,7 @@ type Kind struct{ Name, Title string }
 
 // Kinds returns the values of Filter.Kind.
 func Kinds() []Kind {
-	return []Kind{{"", "All with an effect"}, {"leader", "Leader changes"}, {"isr", "ISR changes"}, {"broker", "Brokers"}, {"topic", "Topics"},
+	return []Kind{{"", "All changes"}, {"outage", "No leader"}, {"leader", "Leader changes"}, {"isr", "ISR changes"}, {"broker", "Brokers"}, {"topic", "Topics"},
 		{"reassignment", "Reassignments"}, {"controller", "Controller"}, {"error", "Errors"}, {"all", "Everything"}}
 }
 
@@ -62,12 +63,22 @@ func deduced(e *timeline.Event) bool {
 
 // causeOf says why an event happened, without the machinery of watches and queues.
 func causeOf(e *timeline.Event) string {
+	// A broker leaves and joins ISRs, too.
+	return comingAndGoing.ReplaceAllString(plainCause(e), "$1 the cluster$2")
+}
+
+var (
+	comingAndGoing = regexp.MustCompile(`(\d (?:left|joined))([,:]|$)`)
+	inferenceNote  = regexp.MustCompile(`( \S+ earlier)?( \(inferred\))?$`)
+)
+
+func plainCause(e *timeline.Event) string {
 	trigger := e.Trigger()
 	switch own := strings.TrimSuffix(strings.TrimSuffix(e.Because, trigger), ": "); {
 	case e.Source == timeline.FromImport && strings.HasPrefix(e.Because, "session "):
 		return importedWrite(e)
 	case deduced(e):
-		return strings.TrimSuffix(e.Because, " (inferred)")
+		return strings.Replace(inferenceNote.ReplaceAllString(e.Because, ""), "its registration ended with its session", "its ZooKeeper session ended", 1)
 	case own != "":
 		return own
 	case e.IsAnswer() && len(e.Brokers) > 0:

@@ -16,6 +16,7 @@ type effect uint8
 const (
 	leaderLost effect = iota
 	uncleanLeader
+	leaderBack
 	leaderMoved
 	firstLeader
 	isrShrank
@@ -27,6 +28,7 @@ const (
 
 var effectWords = [effects][2]string{
 	{"partition has no leader", "partitions have no leader"}, {"leader was elected from outside the ISR", "leaders were elected from outside the ISR"},
+	{"partition has a leader again", "partitions have a leader again"},
 	{"leader moved", "leaders moved"}, {"partition got its first leader", "partitions got their first leader"},
 	{"ISR shrank", "ISRs shrank"}, {"ISR grew", "ISRs grew"}, {"leader epoch was raised", "leader epochs were raised"}, {"state was read", "states were read"},
 }
@@ -45,6 +47,8 @@ func effectOf(c *timeline.Change) effect {
 		return leaderLost
 	case c.Unclean:
 		return uncleanLeader
+	case c.MovesLeader() && c.From.Leader < 0:
+		return leaderBack
 	case c.MovesLeader():
 		return leaderMoved
 	case slices.ContainsFunc(c.From.ISR, func(id kafka.BrokerID) bool { return !slices.Contains(c.To.ISR, id) }):
@@ -85,12 +89,12 @@ func (c Change) Says() string {
 	case firstLeader, stateRead:
 		return "leader " + leaderText(c.To.Leader) + ", " + isr
 	case isrShrank:
-		return brokersText(kafka.Without(c.From.ISR, c.To.ISR)) + " left the " + isr
+		return brokersText(followers(&c.Change)) + " left the " + isr
 	case isrGrew:
-		return brokersText(kafka.Without(c.To.ISR, c.From.ISR)) + " joined the " + isr
+		return brokersText(followers(&c.Change)) + " joined the " + isr
 	case epochRaised:
 		return fmt.Sprintf("replicas %s, leader epoch %d → %d", list(c.Replicas), c.From.Epoch, c.To.Epoch)
-	case leaderLost, uncleanLeader, leaderMoved, effects:
+	case leaderLost, uncleanLeader, leaderBack, leaderMoved, effects:
 	}
 	return "leader " + leaderText(c.From.Leader) + " → " + leaderText(c.To.Leader) + ", " + isr
 }
@@ -125,6 +129,14 @@ func (c Change) Versions() string {
 		return fmt.Sprintf("version %d", c.To.Version)
 	}
 	return fmt.Sprintf("version %d → %d", c.From.Version, c.To.Version)
+}
+
+// followers returns those that left the ISR or, if none did, those that joined it.
+func followers(c *timeline.Change) []kafka.BrokerID {
+	if left := kafka.Without(c.From.ISR, c.To.ISR); len(left) > 0 {
+		return left
+	}
+	return kafka.Without(c.To.ISR, c.From.ISR)
 }
 
 func list(ids []kafka.BrokerID) string { return "[" + report.BrokerIDs(ids) + "]" }

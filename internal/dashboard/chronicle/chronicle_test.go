@@ -60,11 +60,11 @@ func sentences(c *Chronicle, f Filter, limit int) (all []string) {
 func TestSentencesAndFilters(t *testing.T) {
 	all := []string{
 		"a client asked for more partitions → ZooKeeper refused the writes of controller 3, because a newer one was elected; controller 3 resigned",
-		"broker 1 joined → 1 leader moved",
-		"broker 7 left",
-		"broker 1 left → 1 partition has no leader",
+		"broker 1 joined the cluster → 1 partition has a leader again",
+		"broker 7 left the cluster",
+		"broker 1 left the cluster → 1 partition has no leader",
 		"broker 2 fell behind → 1 ISR shrank",
-		"a leader asked the controller to change an ISR → 1 ISR shrank",
+		"broker 2 fell behind → 1 ISR shrank", // the controller's account of the same
 		"broker 1 answered LeaderAndIsr",
 		"a topic was created → 1 partition got its first leader",
 	}
@@ -72,14 +72,15 @@ func TestSentencesAndFilters(t *testing.T) {
 		filter Filter
 		want   []int
 	}{
-		{Filter{}, []int{0, 1, 2, 3, 4, 5, 7}},
+		{Filter{}, []int{0, 1, 2, 3, 4, 7}},
 		{Filter{Kind: "all"}, []int{0, 1, 2, 3, 4, 5, 6, 7}},
 		{Filter{Kind: "leader"}, []int{1, 3, 7}},
-		{Filter{Kind: "isr"}, []int{4, 5}},
+		{Filter{Kind: "isr"}, []int{4}},
+		{Filter{Kind: "outage"}, []int{1, 3}},
 		{Filter{Kind: "broker"}, []int{1, 2, 3}},
 		{Filter{Kind: "controller"}, []int{0}},
-		{Filter{Kind: "error"}, []int{0}},
-		{Filter{Scope: timeline.ScopeOf(orders0), Until: at(20)}, []int{3, 4, 5, 7}},
+		{Filter{Kind: "error"}, []int{0, 3}},
+		{Filter{Scope: timeline.ScopeOf(orders0), Until: at(20)}, []int{3, 4, 7}},
 		{Filter{Scope: timeline.Scope{Topic: "other"}}, nil},
 		{Filter{Scope: timeline.Scope{Topic: "other"}, Surroundings: true, Since: 7}, []int{0}},
 		{Filter{Scope: timeline.Scope{Topic: "other"}, Surroundings: true, Since: 5, Until: at(25)}, []int{2}},
@@ -125,8 +126,8 @@ func TestHistoryExplainsAnOutage(t *testing.T) {
 	want := []string{
 		"0: leader 1, ISR [1 2], down [], new epoch true: a topic was created ",
 		"10: leader 1, ISR [1], down [], new epoch false: broker 2 fell behind broker 2 last caught up 3.0 s ago",
-		"20: leader -1, ISR [1], down [1], new epoch true: broker 1 left ",
-		"80: leader 1, ISR [1], down [], new epoch true: broker 1 joined ",
+		"20: leader -1, ISR [1], down [1], new epoch true: broker 1 left the cluster ",
+		"80: leader 1, ISR [1], down [], new epoch true: broker 1 joined the cluster ",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Fatal(diff)
@@ -140,6 +141,37 @@ func TestHistoryExplainsAnOutage(t *testing.T) {
 	during := night().History(orders0, 6, ids{1, 2}, func(id kafka.BrokerID) bool { return id == 1 })
 	if o := during.Outages; len(o) != 1 || o[0].Ended != nil || len(during.Periods[0].Down) != 0 {
 		t.Errorf("during the outage: %+v, first down: %v", o, during.Periods[0].Down)
+	}
+}
+
+func TestADeadLeaderIsAnOutageUnlessItIsReplacedAtOnce(t *testing.T) {
+	ring := timeline.NewRing()
+	first, second := timeline.State{Leader: 1, ISR: ids{1, 2}}, timeline.State{Leader: 2, Epoch: 1, ISR: ids{2}}
+	ring.Add(timeline.Event{Seq: 1, Time: at(0), Changes: change("new", nil, first)})
+	ring.Add(timeline.Event{Seq: 2, Time: at(5), Writes: []timeline.Write{{Op: "delete", Path: zkpaths.BrokerPath(1)}}})
+	ring.Add(timeline.Event{Seq: 3, Time: at(5), Changes: change("offline", &first, second)})
+	ring.Add(timeline.Event{Seq: 4, Time: at(9), Writes: []timeline.Write{{Op: "delete", Path: zkpaths.BrokerPath(2)}}})
+	h := New(ring).History(orders0, math.MaxUint64, ids{1, 2}, func(kafka.BrokerID) bool { return true })
+	if o := h.Outages; len(o) != 1 || o[0].Began.Seq != 4 || o[0].Ended != nil {
+		t.Errorf("outages: %+v", o)
+	}
+}
+
+func TestLossesAreFoundOnce(t *testing.T) {
+	c := night()
+	for range 2 {
+		if losses := c.Losses(); len(losses) != 1 || losses[0].Examples[0].Of() != "orders-0" || !losses[0].Time.Equal(at(20)) {
+			t.Errorf("losses: %+v", losses)
+		}
+	}
+}
+
+func TestNoFollowerIsBlamedForTheChangesOfOthers(t *testing.T) {
+	ring, all := timeline.NewRing(), timeline.State{Leader: 1, ISR: ids{1, 2, 3}}
+	ring.Add(timeline.Event{Seq: 1, Name: "AlterPartitionReceived", Changes: append(
+		change("alter-partition", &all, timeline.State{Leader: 1, ISR: ids{1, 2}}), change("alter-partition", &all, timeline.State{Leader: 1, ISR: ids{1, 3}})...)})
+	if diff := cmp.Diff([]string{"a leader asked the controller to change an ISR → 2 ISRs shrank"}, sentences(New(ring), Filter{}, 1)); diff != "" {
+		t.Error(diff)
 	}
 }
 

@@ -26,6 +26,16 @@ type Period struct {
 	Inferred bool
 }
 
+// Leaderless reports whether the partition has no leader, or one whose broker is down.
+func (p *Period) Leaderless() bool {
+	return !p.Deleted && (p.State.Leader < 0 || slices.Contains(p.Down, p.State.Leader))
+}
+
+// awaitsElection reports whether the period is only the moment between a leader's death and the controller's answer.
+func (p *Period) awaitsElection() bool {
+	return p.State.Leader >= 0 && !p.Until.IsZero() && p.Until.Sub(p.Time) < time.Second
+}
+
 // Outage is a time without a leader.
 type Outage struct {
 	Began, Ended *Period   // Ended is nil while it lasts
@@ -45,13 +55,14 @@ func (c *Chronicle) History(tp kafka.TopicPartition, upTo uint64, replicas []kaf
 	var lines []*Line
 	scope := timeline.ScopeOf(tp)
 	for k := range c.ring.Back(upTo) {
-		l := Line{Event: k.Event()}
+		var t tally
 		for change := range k.Changes(scope) {
-			l.counts[effectOf(change)]++
-			l.Examples = append(l.Examples, NewChange(change))
+			t.counts[effectOf(change)]++
+			t.Examples = append(t.Examples, NewChange(change)) // all, and in their order
 		}
-		if left, joined := brokerChanges(&l.Event); len(l.Examples)+len(left)+len(joined) > 0 || l.deletes(tp.Topic) {
-			lines = append(lines, new(l))
+		e := k.Event()
+		if left, joined := brokerChanges(&e); len(t.Examples)+len(left)+len(joined) > 0 || deletes(&e, tp.Topic) {
+			lines = append(lines, newLine(e, t))
 		}
 	}
 	slices.Reverse(lines)
@@ -63,8 +74,8 @@ func (c *Chronicle) History(tp kafka.TopicPartition, upTo uint64, replicas []kaf
 	return b.History
 }
 
-func (l *Line) deletes(topic string) bool {
-	return slices.ContainsFunc(l.Writes, func(w timeline.Write) bool { return w.Op == "delete" && w.Path == zkpaths.TopicPath(topic) })
+func deletes(e *timeline.Event, topic string) bool {
+	return slices.ContainsFunc(e.Writes, func(w timeline.Write) bool { return w.Op == "delete" && w.Path == zkpaths.TopicPath(topic) })
 }
 
 // downAtFirst works backwards from the present: a broker was down if it next joined.
@@ -100,7 +111,7 @@ func (b *builder) apply(l *Line) {
 	}
 	switch {
 	case !b.known:
-	case l.deletes(b.topic):
+	case deletes(&l.Event, b.topic):
 		b.begin(l, nil).Deleted, b.known = true, false
 	case !slices.Equal(b.now.Down, b.downAmong(b.now.Replicas)):
 		b.begin(l, nil)
@@ -159,9 +170,9 @@ func (h *History) findOutages() {
 	for _, p := range h.Periods {
 		lasts := len(h.Outages) > 0 && h.Outages[len(h.Outages)-1].Ended == nil
 		switch {
-		case lasts && (p.State.Leader >= 0 || p.Deleted):
+		case lasts && !p.Leaderless():
 			h.Outages[len(h.Outages)-1].Ended = p
-		case !lasts && p.State.Leader < 0 && !p.Deleted:
+		case !lasts && p.Leaderless() && !p.awaitsElection():
 			o := Outage{Began: p}
 			for _, id := range kafka.Without(p.Replicas, p.State.ISR) {
 				if earlier := leftISR[id]; earlier != nil && !slices.Contains(o.Missing, earlier) {

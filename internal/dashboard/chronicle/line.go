@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
-	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -15,9 +14,12 @@ import (
 type Line struct {
 	timeline.Event // the newest; without its changes
 	tally
-	Oldest uint64 // the RingSeq of the first event
-	Events int
-	began  time.Time
+	Oldest           uint64 // the RingSeq of the first event
+	Events           int
+	began            time.Time
+	report, reportOf string // see Report; its partition
+	// Since Kafka 2.7 the leader and the controller both tell of an ISR change. A burst counts each side for itself.
+	sides [2][effects]int
 }
 
 // listedChanges is how many changes a line names.
@@ -27,13 +29,16 @@ const listedChanges = 6
 type tally struct {
 	counts   [effects]int
 	Examples []Change
-	latest   kafka.TopicPartition
+	mixed    bool // the ISR changes are not all of the same followers in the same direction
 }
 
 func (t *tally) add(c *timeline.Change) {
 	e := effectOf(c)
 	t.counts[e]++
-	t.latest = c.Name()
+	if (e == isrShrank || e == isrGrew) && !t.mixed && len(t.Examples) > 0 {
+		first := &t.Examples[0]
+		t.mixed = first.effect != e || !slices.Equal(followers(&first.Change), followers(c))
+	}
 	if len(t.Examples) < listedChanges || e < t.Examples[listedChanges-1].effect {
 		t.keep(NewChange(c))
 	}
@@ -42,6 +47,7 @@ func (t *tally) add(c *timeline.Change) {
 func (t *tally) keep(changes ...Change) {
 	t.Examples = slices.Concat(t.Examples, changes) // a cached tally shares the old slice
 	slices.SortStableFunc(t.Examples, func(a, b Change) int { return cmp.Or(cmp.Compare(a.effect, b.effect), a.Name().Compare(b.Name())) })
+	t.Examples = slices.CompactFunc(t.Examples, func(a, b Change) bool { return a.Of() == b.Of() && a.Says() == b.Says() })
 	t.Examples = t.Examples[:min(len(t.Examples), listedChanges)]
 }
 
@@ -55,9 +61,9 @@ func (t *tally) total() (n int) {
 // More returns how many changes are not Listed.
 func (l *Line) More() int {
 	if l.beginsDeletion() {
-		return l.counts[leaderLost] - len(l.Listed())
+		return max(l.Lost()-len(l.Listed()), 0)
 	}
-	return l.total() + l.Omitted - len(l.Examples)
+	return l.total() + l.Omitted - len(l.Listed())
 }
 
 // onlyISR reports whether the line is about a leader that changed ISRs.
@@ -75,10 +81,12 @@ func (l *Line) is(kind string) bool {
 		return !l.idle()
 	case "leader":
 		return len(l.Examples) > 0 && l.Examples[0].MovesLeader()
+	case "outage":
+		return l.counts[leaderLost]+l.counts[leaderBack] > 0 && !l.beginsDeletion()
 	case "isr":
 		return l.counts[isrShrank]+l.counts[isrGrew] > 0
 	case "error":
-		return l.Error != "" || len(l.Failures) > 0
+		return l.Tone() == "bad"
 	}
 	return !l.idle() && (causes[l.Name].kind == kind || kind == "broker" && len(left)+len(joined) > 0 ||
 		kind == "controller" && l.Resigned || kind == "topic" && len(l.topics("delete")) > 0)
@@ -101,32 +109,45 @@ func (l *Line) idle() bool {
 func (l *Line) burst() string {
 	switch {
 	case l.onlyISR():
-		return l.Name + l.Reason()
-	case l.Source == timeline.FromImport && l.Inferred():
-		return l.Name + withoutAge(l.Reason())
-	case l.Source == timeline.FromWatch:
-		return l.Name + l.Because
+		return l.Reason()
+	case l.Source == timeline.FromWatch, l.Inferred():
+		return l.Name + causeOf(&l.Event)
 	}
 	return ""
 }
 
-// withoutAge cuts "5ms earlier" from the cause of an imported event.
-func withoutAge(cause string) string {
-	if rest, ok := strings.CutSuffix(cause, " earlier"); ok {
-		return rest[:max(strings.LastIndexByte(rest, ' '), 0)]
-	}
-	return cause
-}
-
 // absorb adds an earlier event of the same burst.
 func (l *Line) absorb(earlier *Line) {
-	for e, n := range earlier.counts {
-		l.counts[e] += n
+	if l.Events == 1 {
+		l.sides[l.side()] = l.counts
 	}
-	l.keep(earlier.Examples...)
+	for e, n := range earlier.counts {
+		l.sides[earlier.side()][e] += n
+		l.counts[e] = max(l.sides[0][e], l.sides[1][e])
+	}
 	if room := listedChanges - len(l.Writes); room > 0 {
 		l.Writes = slices.Concat(earlier.Writes[:min(room, len(earlier.Writes))], l.Writes)
 	}
-	l.Omitted, l.Micros = l.Omitted+earlier.Omitted, l.Micros+earlier.Micros
+	if l.Seq == 0 && earlier.Seq > 0 { // the controller's account has the details
+		l.Event, l.Examples = earlier.Event, slices.Concat(earlier.Examples, l.Examples)
+		l.keep()
+	} else {
+		l.Micros, l.Omitted = l.Micros+earlier.Micros, l.Omitted+earlier.Omitted
+		l.keep(earlier.Examples...)
+	}
+	if l.report == "" {
+		l.report, l.reportOf = earlier.report, earlier.reportOf
+	}
 	l.Oldest, l.began, l.Events = earlier.Oldest, earlier.began, l.Events+1
+}
+
+// side is 0 for a leader's report, else 1.
+func (l *Line) side() int { return int(min(l.Seq, 1)) }
+
+func newLine(e timeline.Event, t tally) *Line {
+	l := &Line{Event: e, tally: t, Oldest: e.RingSeq, Events: 1, began: e.Time}
+	if e.Name == timeline.ISRChangeEvent && !deduced(&e) && len(t.Examples) > 0 {
+		l.report, l.reportOf = e.Because, t.Examples[0].Of()
+	}
+	return l
 }

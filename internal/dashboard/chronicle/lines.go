@@ -1,6 +1,7 @@
 package chronicle
 
 import (
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -13,6 +14,10 @@ import (
 // Chronicle reads a ring. It is safe for concurrent use.
 type Chronicle struct {
 	ring *timeline.Ring
+
+	scan    sync.Mutex
+	scanned uint64 // the last event that Losses has looked at
+	losses  []*Line
 
 	mu    sync.Mutex
 	large map[uint64]tally // of events with so many changes that counting them for every page would show
@@ -69,6 +74,24 @@ func (c *Chronicle) Lines(f Filter, upTo uint64, limit int) (lines []*Line, next
 	return lines, 0
 }
 
+// Losses returns the latest events in which partitions lost their leader, oldest first. The caller must not change them.
+func (c *Chronicle) Losses() []*Line {
+	const kept = 200
+	c.scan.Lock()
+	defer c.scan.Unlock()
+	news, last := c.ring.After(c.scanned, math.MaxInt)
+	for _, k := range news {
+		if !k.Election() {
+			continue
+		}
+		if l, ok := c.line(k, Filter{Kind: "outage"}); ok && l.Lost() > 0 {
+			c.losses = append(c.losses[max(len(c.losses)+1-kept, 0):], l)
+		}
+	}
+	c.scanned = last
+	return c.losses
+}
+
 // Line returns one event, or false if the ring does not have it.
 func (c *Chronicle) Line(seq uint64) (*Line, bool) {
 	kept, _ := c.ring.After(seq-1, 1)
@@ -113,7 +136,7 @@ func (c *Chronicle) line(k *timeline.Kept, f Filter) (*Line, bool) {
 	if len(t.Examples) == 0 && !(ofBroker && inScope) {
 		return nil, false
 	}
-	l := &Line{Event: e, tally: t, Oldest: e.RingSeq, Events: 1, began: e.Time}
+	l := newLine(e, t)
 	return l, l.is(f.Kind)
 }
 

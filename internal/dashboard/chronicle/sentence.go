@@ -15,25 +15,27 @@ import (
 func (l *Line) Reason() string {
 	if l.Name == "TopicChange" && l.counts[firstLeader] > 0 && !deduced(&l.Event) {
 		return "a topic was created"
-	} else if !l.onlyISR() || l.Name != timeline.ISRChangeEvent {
+	} else if !l.onlyISR() || l.mixed {
 		return causeOf(&l.Event)
 	}
-	c := l.Examples[0]
+	c := &l.Examples[0]
 	if c.effect == isrShrank {
-		return brokersText(kafka.Without(c.From.ISR, c.To.ISR)) + " fell behind"
+		return brokersText(followers(&c.Change)) + " fell behind"
 	}
-	return brokersText(kafka.Without(c.To.ISR, c.From.ISR)) + " caught up"
+	return brokersText(followers(&c.Change)) + " caught up"
 }
 
 // Report returns the leader's own words about the newest ISR change, which say how far and how long a follower was behind.
 func (l *Line) Report() string {
-	if l.Name != timeline.ISRChangeEvent || deduced(&l.Event) {
-		return ""
-	} else if l.Events > 1 {
-		return l.Because + " (" + l.latest.String() + ")"
+	report := strings.ReplaceAll(l.report, "LEO", "log end offset")
+	if report != "" && l.total() > 1 {
+		return report + " (" + l.reportOf + ")"
 	}
-	return l.Because
+	return report
 }
+
+// Lost returns how many partitions lost their leader.
+func (l *Line) Lost() int { return l.counts[leaderLost] }
 
 // Effects returns the second half of the sentence, or "".
 func (l *Line) Effects() string {
@@ -43,7 +45,7 @@ func (l *Line) Effects() string {
 	} else if changed := l.changesText(); changed != "" {
 		parts = append(parts, changed)
 	}
-	if len(l.Failures) > 0 {
+	if len(l.Failures) > l.Lost() { // an election without a candidate counts as a failure
 		parts = append(parts, report.Counted(len(l.Failures), "change")+" failed")
 	}
 	if deleted := l.topics("delete"); len(deleted) > 0 && l.Source != timeline.FromWatch {
@@ -86,7 +88,15 @@ func (l *Line) beginsDeletion() bool {
 
 // Listed returns the changes that stand below the sentence.
 func (l *Line) Listed() []Change {
-	return slices.DeleteFunc(slices.Clone(l.Examples), func(c Change) bool { return l.beginsDeletion() && c.effect != leaderLost })
+	const few = 3 // or all that moved a leader
+	n := slices.IndexFunc(l.Examples, func(c Change) bool { return c.effect > leaderMoved })
+	switch {
+	case n < 0:
+		return l.Examples
+	case l.beginsDeletion():
+		return l.Examples[:min(n, l.Lost())]
+	}
+	return l.Examples[:min(max(n, few), len(l.Examples))]
 }
 
 func (l *Line) recipients() (ids []kafka.BrokerID) {
@@ -134,7 +144,7 @@ func (l *Line) Tone() string {
 		return "bad"
 	case len(left)+l.counts[isrShrank] > 0 || l.Resigned:
 		return "warn"
-	case len(joined)+l.counts[isrGrew]+l.counts[firstLeader] > 0:
+	case len(joined)+l.counts[isrGrew]+l.counts[firstLeader]+l.counts[leaderBack] > 0:
 		return "good"
 	}
 	return "plain"

@@ -48,6 +48,7 @@ type Cell struct {
 type Log struct {
 	End           int64 `json:"end"`
 	HighWatermark int64 `json:"high_watermark"`
+	Stalled       int64 `json:"stalled_seconds,omitempty"` // since a follower last caught up, if that is long
 }
 
 // Logs has the replicas of one partition whose brokers are in this process.
@@ -55,8 +56,8 @@ type Logs map[kafka.BrokerID]Log
 
 // Bar compares a replica's log with the leader's.
 type Bar struct {
-	End, Lag, HighWatermark int64
-	Fill, Mark              int // End and HighWatermark, in percent of the bar
+	End, Lag, HighWatermark, Stalled int64
+	Fill, Mark                       int // End and HighWatermark, in percent of the bar
 }
 
 // Cells returns a cell for each of the given brokers.
@@ -77,7 +78,7 @@ func (s *Summary) Cells(r Row, brokers []kafka.BrokerID, logs Logs) []Cell {
 			c.Move = "removing"
 		}
 		if own, ok := logs[id]; ok && led && lead.End > 0 && c.Role != Down {
-			c.Bar = &Bar{own.End, max(lead.End-own.End, 0), lead.HighWatermark, percent(own.End, lead.End), percent(lead.HighWatermark, lead.End)}
+			c.Bar = &Bar{own.End, max(lead.End-own.End, 0), lead.HighWatermark, own.Stalled, percent(own.End, lead.End), percent(lead.HighWatermark, lead.End)}
 		}
 	}
 	return cells

@@ -145,7 +145,7 @@ func TestLagStaysVisibleInALongLog(t *testing.T) {
 	c, s := read(t, nil)
 	row, _ := s.Row(c, kafka.TopicPartition{Topic: "t"})
 	cells := s.Cells(row, []kafka.BrokerID{1, 2}, Logs{1: {End: 1e9, HighWatermark: 1e9 - 500}, 2: {End: 1e9 - 500}})
-	want := []Bar{{1e9, 0, 1e9 - 500, 100, 50}, {1e9 - 500, 500, 1e9 - 500, 50, 50}}
+	want := []Bar{{1e9, 0, 1e9 - 500, 0, 100, 50}, {1e9 - 500, 500, 1e9 - 500, 0, 50, 50}}
 	if diff := cmp.Diff(want, []Bar{*cells[0].Bar, *cells[1].Bar}); diff != "" {
 		t.Error(diff)
 	}

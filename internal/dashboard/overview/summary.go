@@ -112,9 +112,9 @@ func (s *Summary) count(c *survey.Cluster, t *survey.Topic) {
 		for _, id := range p.Replicas {
 			b := s.add(id)
 			b.Replicas++
-			if p.Leader() == id {
+			if p.Leader() == id && !s.down(id) {
 				b.Leads++
-			} else if p.State.Status == survey.Present && !t.Deleting && !slices.Contains(p.State.Payload.ISR, id) {
+			} else if p.State.Status == survey.Present && !t.Deleting && (s.down(id) || !slices.Contains(p.State.Payload.ISR, id)) {
 				b.OutOfSync++
 			}
 		}

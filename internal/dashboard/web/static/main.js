@@ -5,7 +5,6 @@ import { startKeys } from "./keys.js";
 import { startStream } from "./live.js";
 import { localize } from "./times.js";
 
-document.documentElement.classList.add("scripted");
 localize(document);
 startDialogs();
 startFilters();

@@ -2,6 +2,7 @@
 const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 const day = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
 const date = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });
+const full = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "long", hourCycle: "h23" });
 
 /** @param {Date} at */
 export function local(at) {
@@ -12,5 +13,8 @@ export function local(at) {
 
 /** @param {ParentNode} root */
 export function localize(root) {
-  for (const time of root.querySelectorAll("time")) time.textContent = local(new Date(time.dateTime));
+  for (const time of root.querySelectorAll("time")) {
+    const at = new Date(time.dateTime);
+    time.textContent = time.closest("[data-dated]") ? full.format(at) : local(at);
+  }
 }
