@@ -11,6 +11,7 @@ import (
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 )
 
@@ -138,12 +139,14 @@ func (p *tab) scheme(name string) {
 // screenshot keeps what the window shows, under the test's name and a suffix.
 func (p *tab) screenshot(suffix string) {
 	p.t.Helper()
-	picture, err := try(p, chromedp.CaptureScreenshot())
+	picture, err := try(p, func(ctx context.Context, _ *chromedp.Target) (page.CaptureScreenshotResult, error) {
+		return chromedp.Call(ctx, page.CaptureScreenshot, page.CaptureScreenshotParams{OptimizeForSpeed: new(true)})
+	})
 	if err != nil {
 		p.t.Errorf("screenshot: %v", err)
 		return
 	}
-	keepPicture(p.t, suffix, picture)
+	keepPicture(p.t, suffix, picture.Data)
 }
 
 func keepPicture(t testing.TB, suffix string, picture []byte) {

@@ -44,3 +44,10 @@ func (z *tree) setISR(topic string, partition int32, isr ...kafka.BrokerID) {
 func replicasOf(n, brokers int32) []kafka.BrokerID {
 	return []kafka.BrokerID{kafka.BrokerID(n%brokers + 1), kafka.BrokerID((n+1)%brokers + 1), kafka.BrokerID((n+2)%brokers + 1)}
 }
+
+func (z *tree) create(path, data string) {
+	z.t.Helper()
+	if _, err := z.conn.Create(path, []byte(data), 0, zk.WorldACL(zk.PermAll)); err != nil {
+		z.t.Fatal(err)
+	}
+}

@@ -2,9 +2,12 @@ package browsertests
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
+	"testing"
 
 	"github.com/chromedp/cdproto/log"
 	"github.com/chromedp/cdproto/network"
@@ -66,4 +69,24 @@ func (w *watch) documents() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.loads
+}
+
+func TestWatchNotesWhatNoPageMayDo(t *testing.T) {
+	t.Parallel()
+	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer other.Close()
+	p := open(t, startDev(t).host, "/help")
+	for _, c := range []struct{ deed, complaint string }{
+		{`console.error("wrong")`, "console.error"},
+		{`setTimeout(() => { throw new Error("wrong") })`, "exception"},
+		{`document.body.setAttribute("style", "color: red")`, "Content Security Policy"},
+		{script(`location.assign(%s)`, other.URL), other.URL},
+	} {
+		eval[any](p, "void ("+c.deed+")")
+		if !eventually(func() bool { return strings.Contains(strings.Join(p.watch.complaints(), "\n"), c.complaint) }) {
+			t.Fatalf("%s was not noted: %q", c.deed, p.watch.complaints())
+		}
+		p.watch.excuse(c.complaint)
+	}
+	p.until(`location.origin === %s`, other.URL)
 }
