@@ -46,8 +46,12 @@ kraft: ## all scenarios of the migration, against a real KRaft controller; needs
 	scripts/jars.sh "$${ZKC_JARS:-.cache/jars}" 3.9.1
 	REQUIRE_REAL=java,kafka TEST_KRAFT=full $(GO) test -count=1 -v -timeout 45m ./internal/realtests/migration
 
+.PHONY: browser
+browser: ## the dashboard in Chromium; screenshots go to .cache/test/screenshots
+	cd internal/browsertests && REQUIRE_REAL=browser $(GO) test -count=1 -v -parallel 4 ./...
+
 .PHONY: lint
-lint: ## vet, staticcheck, formatting, shell scripts
+lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts
 	scripts/lint.sh
 
 .PHONY: sim

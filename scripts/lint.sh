@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
-# Formatting, vet, staticcheck, shellcheck. Prints findings; exit code 1 if any.
+# Formatting, vet, staticcheck, shellcheck, types of the dashboard's scripts.
+# Prints findings; exit code 1 if any.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 go=${GO:-go}
 staticcheck=v0.8.2 # honnef.co/go/tools, 2026.2.2
+typescript=7.1.2
 code=0
 bin=$PWD/.cache/bin
 mkdir -p "$bin"
@@ -20,7 +22,7 @@ if [ ! -x "$bin/staticcheck-$staticcheck" ]; then
   fi
   mv "$bin/staticcheck" "$bin/staticcheck-$staticcheck"
 fi
-for module in . conformance internal/containertests; do
+for module in . conformance internal/containertests internal/browsertests; do
   (cd $module && $go vet ./...) || code=1
   (cd $module && "$bin/staticcheck-$staticcheck" ./...) || code=1
 done
@@ -28,6 +30,15 @@ if command -v shellcheck >/dev/null; then
   shellcheck scripts/*.sh bench/*.sh conformance/*/*.sh conformance/zkdiff/suites/*.sh .ci/run || code=1
 else
   echo "lint: shellcheck is not installed, scripts not checked"
+fi
+tsc_dir=$PWD/.cache/typescript-$typescript
+if [ -x "$tsc_dir/node_modules/.bin/tsc" ] ||
+  npm install --prefix "$tsc_dir" --no-audit --no-fund --ignore-scripts --loglevel=error "typescript@$typescript" >/dev/null; then
+  "$tsc_dir/node_modules/.bin/tsc" --noEmit --allowJs --checkJs --strict --target es2022 --module es2022 --lib es2022,dom,dom.iterable \
+    internal/dashboard/web/static/*.js || code=1
+else
+  echo "lint: TypeScript $typescript cannot be installed; it needs Node.js and npm (Debian: nodejs npm)"
+  code=1
 fi
 [ $code = 0 ] && echo "lint: clean"
 exit $code

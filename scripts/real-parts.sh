@@ -2,7 +2,7 @@
 # Installs or fetches the real servers that the tests run against, and prints
 # what the tests are to be told, for eval:
 #
-#   vars=$(scripts/real-parts.sh docker java kafka python) && eval "$vars"
+#   vars=$(scripts/real-parts.sh docker java kafka python browser) && eval "$vars"
 #
 # A part that cannot be had is named on stderr with the reason; the exit code is
 # 3 if it is one that REQUIRE_REAL names, else 0 (its tests then say why they skip).
@@ -22,7 +22,7 @@ apt_install() {
   { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 \
     install -y -q --no-install-recommends "$@"; } >>.cache/apt.log 2>&1 || echo "real parts: cannot install $*, see .cache/apt.log" >&2
 }
-parts="${*:-docker java kafka python}"
+parts="${*:-docker java kafka python browser}"
 
 echo "export ZKC_JARS='$jars'"
 if wants java || wants kafka; then
@@ -38,6 +38,14 @@ if wants java || wants kafka; then
 fi
 if wants kafka && ! command -v kcat >/dev/null; then apt_install kcat; fi
 if wants lint && ! command -v shellcheck >/dev/null; then apt_install shellcheck; fi
+if wants lint && ! command -v npm >/dev/null; then apt_install nodejs npm; fi
+if wants browser; then
+  has_browser() { type -P "${TEST_BROWSER:-chromium}" >/dev/null || type -P chromium-browser >/dev/null || type -P google-chrome >/dev/null; }
+  has_browser || apt_install chromium
+  has_browser || lacks browser "chromium is missing; install it, or name it in TEST_BROWSER"
+  # Without a font, pages have no text to click on or to look at.
+  [ -n "$(fc-list 2>/dev/null)" ] || apt_install fontconfig fonts-dejavu-core
+fi
 if wants docker && ! docker compose version >/dev/null 2>&1 && ! command -v docker-compose >/dev/null; then apt_install docker-compose; fi
 # Debian's own ZooKeeper is of another release than the jars.
 if wants java && [ ! -e /usr/share/java/zookeeper.jar ]; then apt_install zookeeper; fi

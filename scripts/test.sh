@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # The whole test run, CI's too. Steps that mostly wait are paired with steps that
 # only compute, which run in the background at a low priority.
-# REQUIRE_REAL=docker,java,kafka,python makes a test that would skip for want of one
-# of these fail. The last lines say what ran and what did not.
+# REQUIRE_REAL=docker,java,kafka,python,browser makes a test that would skip for want
+# of one of these fail. The last lines say what ran and what did not.
 # shellcheck disable=SC2317 # functions are called by name, through step
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
@@ -11,7 +11,7 @@ go=${GO:-go}
 export CGO_ENABLED=0 GOFLAGS="${GOFLAGS:-$($go env GOFLAGS)} -trimpath"
 out=$PWD/.cache/test
 mkdir -p "$out"
-rm -f "$out"/*.log
+rm -f "$out"/*.log "$out"/screenshots/*.png
 touch "$out/began"
 failed=()
 began=$SECONDS
@@ -60,7 +60,7 @@ leftovers() {
 
 realparts() {
   local vars
-  vars=$(scripts/real-parts.sh docker java kafka python lint)
+  vars=$(scripts/real-parts.sh docker java kafka python browser lint)
   local code=$?
   eval "$vars"
   return "$code"
@@ -131,8 +131,9 @@ main() {
   cat <<TEXT
 This takes about 40 minutes on two cores; "make quick" is the short form. It fetches
 Kafka, ZooKeeper and client libraries into .cache/. As root on Debian it also installs
-what is missing of Java, Maven, Python, ZooKeeper, kcat, shellcheck and Docker, and starts
-Docker's daemon, which goes on running. Elsewhere, tests that lack one of these are skipped.
+what is missing of Java, Maven, Python, ZooKeeper, kcat, shellcheck, Node.js, Chromium and
+Docker, and starts Docker's daemon, which goes on running. Elsewhere, tests that lack one of
+these are skipped.
 TEXT
   step "real parts" realparts
   step build make -s build
@@ -152,6 +153,8 @@ TEXT
   step "secured clusters" gotest locked.log -vet=off -count=1 -timeout 15m -p 1 ./internal/realtests/locked...
   step "container tests" inmodule internal/containertests containers.log -vet=off -count=1 -timeout 10m
   step compose composed
+  # Not beside Kafka: as root, Chromium raises its own priority. It shares the cores only with what computes.
+  step "dashboard in a browser" inmodule internal/browsertests browser.log -vet=off -count=1 -parallel 4 -timeout 15m
   step "simulated crash points" collect simulated
   step lint collect lint
   step "fuzz targets built" collect fuzz-build
