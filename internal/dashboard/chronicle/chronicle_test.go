@@ -151,6 +151,7 @@ func TestADeadLeaderIsAnOutageUnlessItIsReplacedAtOnce(t *testing.T) {
 	ring.Add(timeline.Event{Seq: 2, Time: at(5), Writes: []timeline.Write{{Op: "delete", Path: zkpaths.BrokerPath(1)}}})
 	ring.Add(timeline.Event{Seq: 3, Time: at(5), Changes: change("offline", &first, second)})
 	ring.Add(timeline.Event{Seq: 4, Time: at(9), Writes: []timeline.Write{{Op: "delete", Path: zkpaths.BrokerPath(2)}}})
+	ring.Add(timeline.Event{Seq: 5, Time: at(9), Writes: []timeline.Write{{Op: "create", Path: zkpaths.BrokerPath(1)}}})
 	h := New(ring).History(orders0, math.MaxUint64, ids{1, 2}, func(kafka.BrokerID) bool { return true })
 	if o := h.Outages; len(o) != 1 || o[0].Began.Seq != 4 || o[0].Ended != nil {
 		t.Errorf("outages: %+v", o)

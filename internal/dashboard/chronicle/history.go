@@ -32,8 +32,9 @@ func (p *Period) Leaderless() bool {
 }
 
 // awaitsElection reports whether the period is only the moment between a leader's death and the controller's answer.
-func (p *Period) awaitsElection() bool {
-	return p.State.Leader >= 0 && !p.Until.IsZero() && p.Until.Sub(p.Time) < time.Second
+func (p *Period) awaitsElection(later []*Period) bool {
+	i := slices.IndexFunc(later, func(next *Period) bool { return next.State.Leader != p.State.Leader || !next.Leaderless() })
+	return p.State.Leader >= 0 && i >= 0 && later[i].Time.Sub(p.Time) < time.Second
 }
 
 // Outage is a time without a leader.
@@ -167,12 +168,12 @@ func (b *builder) begin(l *Line, c *Change) *Period {
 
 func (h *History) findOutages() {
 	leftISR := map[kafka.BrokerID]*Period{}
-	for _, p := range h.Periods {
+	for i, p := range h.Periods {
 		lasts := len(h.Outages) > 0 && h.Outages[len(h.Outages)-1].Ended == nil
 		switch {
 		case lasts && !p.Leaderless():
 			h.Outages[len(h.Outages)-1].Ended = p
-		case !lasts && p.Leaderless() && !p.awaitsElection():
+		case !lasts && p.Leaderless() && !p.awaitsElection(h.Periods[i+1:]):
 			o := Outage{Began: p}
 			for _, id := range kafka.Without(p.Replicas, p.State.ISR) {
 				if earlier := leftISR[id]; earlier != nil && !slices.Contains(o.Missing, earlier) {

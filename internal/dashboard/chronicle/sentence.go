@@ -88,15 +88,13 @@ func (l *Line) beginsDeletion() bool {
 
 // Listed returns the changes that stand below the sentence.
 func (l *Line) Listed() []Change {
-	const few = 3 // or all that moved a leader
-	n := slices.IndexFunc(l.Examples, func(c Change) bool { return c.effect > leaderMoved })
-	switch {
-	case n < 0:
-		return l.Examples
-	case l.beginsDeletion():
-		return l.Examples[:min(n, l.Lost())]
+	n, leaders := 3, l.Lost()+l.counts[uncleanLeader]+l.counts[leaderBack]+l.counts[leaderMoved]
+	if l.beginsDeletion() {
+		n = min(n, l.Lost())
+	} else if leaders <= listedChanges { // then each is named
+		n = max(n, leaders)
 	}
-	return l.Examples[:min(max(n, few), len(l.Examples))]
+	return l.Examples[:min(n, len(l.Examples))]
 }
 
 func (l *Line) recipients() (ids []kafka.BrokerID) {
