@@ -295,12 +295,12 @@ func kafkaControls(t *testing.T, ibp string) {
 		seeds = append(seeds, all[id-1].addr)
 	}
 	awaitBrokers(t, zk, 1, 2, 3, 100)
-	conn := dialZooKeeper(t, zk)
 	cl := kafkaClient(t, seeds...)
 	admin := kadm.NewClient(cl)
 	createOn(ctx, t, cl, "orders", nil, []int32{1, 2, 3}, []int32{2, 3, 1}, []int32{3, 1, 2}, []int32{1, 3, 2})
 	awaitHealthy(t, zk, 4)
 	roundTrip(t, "orders", 200, 200, seeds...)
+	page := startDashboard(t, zk)
 
 	// A follower that stands still is left out, and comes back, by the controller's word.
 	if err := all[2].fault(map[string]any{"op": "pause"}); err != nil {
@@ -311,14 +311,17 @@ func kafkaControls(t *testing.T, ibp string) {
 		s, ok := statusOf(t, zk)
 		return ok && len(s.UnderReplicated) == 3
 	})
+	t.Run("W-016 ISR", page.showsThatBroker3FellBehind)
 	if err := all[2].fault(map[string]any{"op": "resume"}); err != nil {
 		t.Fatal(err)
 	}
 	awaitHealthy(t, zk, 4)
 
 	reassign(ctx, t, admin, "orders", map[int32][]int32{0: {3, 2}, 1: {1, 2}})
+	page.awaitRow(t, "orders-1", 2, 1, 2)
 	all[1].kill()
 	await(t, "broker 2 is gone", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 3, 100) && len(s.Leaderless) == 0 })
+	t.Run("W-016 leaders", page.showsThatBroker2Died)
 	t.Run("T-014", func(t *testing.T) {
 		checkImportedElection(t, server, 1, 1, "offline", "broker 2 left: its registration ended with its session")
 		checkImportedElection(t, server, 0, 3, "reassign", "a reassignment was requested")
@@ -334,30 +337,39 @@ func kafkaControls(t *testing.T, ibp string) {
 	all[0].again(t)
 	awaitHealthy(t, zk, 4)
 
-	// A bounce that the controller sees as such alone, by the broker's epoch, and a
-	// session that is lost.
-	for _, op := range []string{"bounce", "expire-session"} {
-		before := czxidOf(t, conn, 3)
-		if err := all[2].fault(map[string]any{"op": op}); err != nil {
-			t.Fatal(err)
-		}
-		await(t, "broker 3 is registered anew after "+op, func() bool { now := czxidOf(t, conn, 3); return now != 0 && now != before })
-		produceSome(ctx, t, cl, "orders")
-		awaitHealthy(t, zk, 4)
-	}
+	renewSessions(ctx, t, zk, cl, all[2])
 
 	if _, err := admin.DeleteTopic(ctx, "orders"); err != nil {
 		t.Fatalf("delete: %v", err)
 	}
 	await(t, "the topic is gone", func() bool { s, ok := statusOf(t, zk); return ok && s.Topics == 0 && len(s.Deletions) == 0 })
+	wantNoLogsOfOrders(t, all)
+	if out := kafka.out.String(); strings.Contains(out, "ERROR") {
+		t.Logf("Kafka complained:\n%s", grep(out, "ERROR"))
+	}
+}
+
+func wantNoLogsOfOrders(t *testing.T, all []*ourBroker) {
 	for _, b := range all {
 		left, err := filepath.Glob(filepath.Join(filepath.Dir(b.argv[3]), "logs", "orders-*"))
 		if err != nil || len(left) > 0 && !onlyDeleted(left) {
 			t.Errorf("broker %d keeps %v, %v", b.id, left, err)
 		}
 	}
-	if out := kafka.out.String(); strings.Contains(out, "ERROR") {
-		t.Logf("Kafka complained:\n%s", grep(out, "ERROR"))
+}
+
+// renewSessions applies a bounce that the controller sees as such alone, by the broker's epoch, and
+// a session that is lost.
+func renewSessions(ctx context.Context, t *testing.T, zk string, cl *kgo.Client, b *ourBroker) {
+	conn := dialZooKeeper(t, zk)
+	for _, op := range []string{"bounce", "expire-session"} {
+		before := czxidOf(t, conn, b.id)
+		if err := b.fault(map[string]any{"op": op}); err != nil {
+			t.Fatal(err)
+		}
+		await(t, "the broker is registered anew after "+op, func() bool { now := czxidOf(t, conn, b.id); return now != 0 && now != before })
+		produceSome(ctx, t, cl, "orders")
+		awaitHealthy(t, zk, 4)
 	}
 }
 

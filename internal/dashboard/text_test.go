@@ -1,0 +1,117 @@
+package dashboard_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+const (
+	markup       = `<img src=x onerror=alert(1)>`
+	hostileName  = `"'>` + markup + `?a=1#%2e&amp;` // it also tries to leave attributes and addresses
+	hostileValue = `</script></textarea></pre><script>alert(1)</script>`
+)
+
+// setter is a tree that is being built, or a running ZooKeeper.
+type setter interface{ Set(string, []byte) }
+
+func addHostileZnodes(tree setter) {
+	tree.Set("/"+hostileName, []byte(hostileValue))
+	tree.Set(zkpaths.TopicConfigPath("orders"), zkpaths.EncodeConfig(map[string]string{"min.insync.replicas": hostileValue, markup: hostileValue}))
+	tree.Set(zkpaths.TopicPath(hostileName), []byte(`{"version":2,"partitions":{"0":[1]}}`))
+}
+
+// addHostileBrokers is only for clusters without a controller, which would dial them.
+func addHostileBrokers(tree setter) {
+	for id, host := range map[kafka.BrokerID]string{1: "localhost", 2: "host" + markup} { // the second is damaged, and errors quote it
+		broker := kafka.Broker{ID: id, Rack: markup, HasRack: true, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: host, Port: 9092}}}
+		tree.Set(zkpaths.BrokerPath(id), zkpaths.EncodeBroker(zkpaths.Registration{Broker: broker, JMXPort: -1}))
+	}
+	tree.Set(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: hostileName}),
+		zkpaths.EncodePartitionState(kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 1, ISR: []kafka.BrokerID{1}}}))
+}
+
+func wantOnlyText(t testing.TB, address string, r reply) {
+	t.Helper()
+	if strings.Contains(r.body, markup) && r.header.Get("Content-Type") != "text/plain; charset=utf-8" || strings.Contains(r.body, "<script>") {
+		t.Errorf("%s has the markup as it was written", address)
+	}
+	switch kind := r.header.Get("Content-Type"); {
+	case r.header.Get("X-Content-Type-Options") != "nosniff":
+		t.Errorf("%s lets a browser guess its type", address)
+	case strings.HasPrefix(kind, "text/html"):
+		wantInert(t, address, parse(t, r.body))
+	case kind == "application/json" && !json.Valid([]byte(r.body)):
+		t.Errorf("%s is not JSON: %s", address, r.body)
+	}
+}
+
+// wantHostileText visits everything, and checks that the hostile text is shown, and only as text.
+func (s site) wantHostileText(more map[string]string) {
+	s.t.Helper()
+	all := s.withAPI(s.crawl())
+	quoted := url.QueryEscape(hostileName + hostileValue)
+	for _, p := range []string{"/?filter=", "/partitions?topic=", "/partitions?after=", "/timeline?topic=", "/timeline?partition=", "/timeline?until=",
+		"/partition/", "/timeline/", "/znodes/", "/znodes/?after=", "/dense/", "/actions/", "/actions/create-topic?topic=", "/actions/kill?broker=2&",
+		"/static/", "/api/v1/partitions/", "/api/v1/znodes/", "/api/v1/events?after="} {
+		all[p+quoted] = s.do("GET "+p+quoted, "")
+	}
+	for address, r := range all {
+		wantOnlyText(s.t, address, r)
+	}
+	more["/partitions"], more["/znodes/"], more["/znodes/brokers/topics"] = hostileName+"-0", hostileName, hostileName
+	more[escapedPath("/znodes/"+hostileName)], more[escapedPath("/partition/"+hostileName+"-0")] = hostileValue, hostileName+"-0"
+	more["/znodes/config/topics/orders"] = "alert(1)"
+	for address, text := range more {
+		if !strings.Contains(s.page(address).text(), text) {
+			s.t.Errorf("%s does not show %s", address, text)
+		}
+	}
+	if got := fetch[struct{ Data string }](s, escapedPath("/api/v1/znodes/"+hostileName)).Data; got != hostileValue {
+		s.t.Errorf("the JSON of the znode has %q", got)
+	}
+}
+
+func TestW010TextOfASnapshot(t *testing.T) {
+	b := surveytest.New()
+	addHostileZnodes(b)
+	addHostileBrokers(b)
+	s := saved(t, b.Tree, timeline.NewRing())
+	s.wantHostileText(map[string]string{"/": "rack " + markup, "/znodes/brokers/ids/2": "onerror=alert(1)"})
+	if got := s.cluster().Brokers[0]; got.Rack != markup {
+		t.Errorf("broker 1 is %+v", got)
+	}
+}
+
+func TestW010TextOfAWatchedCluster(t *testing.T) {
+	zk := zkstore.Options{Servers: []string{surveytest.Serve(t, surveytest.New().Tree)}}
+	s, w := watch(t, zk), newWriter(t, zk)
+	addHostileZnodes(w)
+	addHostileBrokers(w)
+	s.awaitMap(hostileName + "-0 1 [1]")
+	s.wantHostileText(map[string]string{"/": "rack " + markup, "/znodes/brokers/ids/2": "onerror=alert(1)", "/timeline": hostileName})
+}
+
+func TestW010TextOfDev(t *testing.T) {
+	d := startDev(t)
+	addHostileZnodes(d.zk)
+	await(t, "the topic", func() bool { return d.cluster().Partitions == 3 })
+	d.wantHostileText(map[string]string{})
+
+	form := url.Values{"token": {d.token()}, "path": {"/new" + hostileName}, "data": {hostileValue}}
+	for _, confirm := range []string{"", "&confirm=yes"} {
+		r := d.want(http.StatusOK, "alert(1)", "POST /actions/write-znode", form.Encode()+confirm, "Origin: "+d.url)
+		wantOnlyText(t, "the action", r)
+	}
+	if got := d.z.Data("/new" + hostileName); got != hostileValue {
+		t.Errorf("the action wrote %q", got)
+	}
+}
