@@ -82,8 +82,8 @@ func (in Inside) LagTime() time.Duration {
 
 // BrokerIDs returns the ids of all brokers, dead or alive, in the order of the options.
 func (in Inside) BrokerIDs() (ids []kafka.BrokerID) {
-	for _, e := range in.brokers.running {
-		ids = append(ids, e.node.ID())
+	for _, b := range in.o.Brokers {
+		ids = append(ids, b.Broker.ID)
 	}
 	return ids
 }

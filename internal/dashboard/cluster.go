@@ -31,9 +31,10 @@ type clusterView struct {
 	Cards        cardsView
 	Map          *mapView
 	Timeline     *timelineView
-	Losses       []lineView // the latest, first
+	Losses       []loss // the latest, first
 	Loads        []lab.Load
 	Acts         bool
+	Stories      bool // the cluster can play them
 	Token        string
 }
 
@@ -59,6 +60,7 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 	err := s.look(q, func(now sight) (err error) {
 		findings = s.awaitFindings(q.Context(), homePatience/4)
 		v.Summary, v.Health, v.Standby, v.Cards = now.Summary, now.Health(findings), s.standby(now), s.cardsView(q, now)
+		v.Losses = s.losses(q, now)
 		v.Map, err = s.mapView(q, now, "", homeRows)
 		return err
 	})
@@ -68,15 +70,26 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 	v.Findings = findings[:min(len(findings), homeFindings)]
 	v.MoreFindings = len(findings) - len(v.Findings)
 	v.Timeline = s.recent(q, chronicle.Filter{}, homeLines)
-	for _, l := range slices.Backward(s.chronicle.Losses()) {
-		if l.RingSeq <= q.at && len(v.Losses) < homeLosses {
-			v.Losses = append(v.Losses, lineView{q.links, l})
-		}
-	}
 	if v.Acts {
-		v.Loads = s.o.Lab.Loads()
+		v.Loads, v.Stories = s.o.Lab.Loads(), s.o.Lab.HasStories()
 	}
 	return &page{Title: sentence(v.Health.Says), Section: "cluster", template: "cluster", view: v}, nil
+}
+
+// loss is an event in which partitions lost their leader.
+type loss struct {
+	lineView
+	Over bool // the first of them has a leader again
+}
+
+func (s *Server) losses(q *request, now sight) (latest []loss) {
+	for _, l := range slices.Backward(s.chronicle.Losses()) {
+		if l.RingSeq <= q.at && len(latest) < homeLosses {
+			row, ok := now.Row(now.cluster, l.Examples[0].Name())
+			latest = append(latest, loss{lineView{q.links, l}, ok && row.Leader >= 0 && !now.Down(row.Leader)})
+		}
+	}
+	return latest
 }
 
 func (s *Server) standby(now sight) []kafka.BrokerID {

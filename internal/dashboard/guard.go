@@ -52,7 +52,7 @@ func (s *Server) Beside(routes map[string]http.HandlerFunc) http.Handler {
 		others.Handle(pattern, s.guard(h))
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if _, route := s.mux.Handler(r); route != "" {
+		if _, route := s.mux.Handler(r); route != "" || strings.HasPrefix(r.URL.Path, "/api/") {
 			s.ServeHTTP(w, r)
 		} else {
 			others.ServeHTTP(w, r) // it also answers 404 and 405
@@ -89,7 +89,7 @@ func (s *Server) checkHost(r *http.Request) error {
 	if _, err := netip.ParseAddr(host); err == nil || is("localhost") || host != "" && slices.ContainsFunc(s.o.Names, is) {
 		return nil
 	}
-	return failure{http.StatusForbidden, errors.New("unknown name in the Host header; use localhost, an IP address, or a name given to dashboard --allow-host")}
+	return failure{http.StatusForbidden, errors.New("unknown name in the Host header; use localhost or an IP address (the dashboard command also takes --allow-host)")}
 }
 
 func checkOrigin(r *http.Request) error {

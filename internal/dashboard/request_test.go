@@ -19,7 +19,8 @@ func TestBadRequestsSayWhatIsWrong(t *testing.T) {
 			"/partition/pay": "orders-0", "/partition/pay-00": "orders-0", "/partition/pay-0?from=0": "from:",
 			"/timeline?kind=x": "kind:", "/timeline?topic=orders&partition=x": "partition:", "/timeline?from=x": "from:", "/timeline?until=x": "until:",
 			"/timeline?until=2026-01-05T03:12&zone=9999": "zone:", "/timeline/1?skip=-1": "skip:", "/znodes/a%00b": "",
-			"/api/v1/partitions?limit=x": "limit:", "/api/v1/partitions?after=-": "after:", "/api/v1/partitions/pay": "orders-0",
+			"/znodes/" + strings.Repeat("a/", 100) + "a": "levels",
+			"/api/v1/partitions?limit=x":                 "limit:", "/api/v1/partitions?after=-": "after:", "/api/v1/partitions/pay": "orders-0",
 			"/api/v1/events?after=-1": "after:", "/api/v1/events?limit=0": "limit:", "/api/v1/stream?after=x": "after:",
 		},
 		http.StatusNotFound: {

@@ -16,6 +16,8 @@ import (
 
 const (
 	pageChildren = 100
+	maxPath      = 4096
+	maxDepth     = 64
 	readTimeout  = 5 * time.Second
 )
 
@@ -42,6 +44,9 @@ func (s *Server) readZnode(q *request, p string, children bool) (z *znode, err e
 	})
 	if err := cmp.Or(failed, err); err != nil {
 		return nil, err
+	}
+	if z.Data != nil && *z.Data == survey.Placeholder { // a record or snapshot was written without it
+		z.Payload = zkshell.Payload{LeftOut: []string{survey.WholePayload}}
 	}
 	switch {
 	case slices.Contains(z.LeftOut, survey.WholePayload):
@@ -98,6 +103,8 @@ func (q *request) znodePath() (string, error) {
 	p, err := zkshell.CleanPath("/" + q.PathValue("path"))
 	if err != nil {
 		return "", badRequest("%v", err)
+	} else if len(p) > maxPath || strings.Count(p, "/") > maxDepth { // a page links to every ancestor
+		return "", badRequest("the path has over %d bytes or %d levels; use zkcontroller zk", maxPath, maxDepth)
 	}
 	return p, nil
 }

@@ -92,7 +92,8 @@ func (v *visit) newScene(ctx context.Context, script script) (*scene, error) {
 	return s, nil
 }
 
-func (v *visit) checkScript(ctx context.Context, script script) error {
+// checkCluster looks only at the options, so the cluster need not run yet.
+func checkCluster(v cluster.Inside) error {
 	switch {
 	case len(v.BrokerIDs()) < castSize:
 		return fmt.Errorf("a story needs %d brokers; start dev with --brokers %[1]d", castSize)
@@ -100,6 +101,13 @@ func (v *visit) checkScript(ctx context.Context, script script) error {
 		return errNoRecords
 	case !v.DeletesTopics():
 		return fmt.Errorf("a story deletes its topic at the end, but %w", errNoDeletion)
+	}
+	return nil
+}
+
+func (v *visit) checkScript(ctx context.Context, script script) error {
+	if err := checkCluster(v.Inside); err != nil {
+		return err
 	}
 	if err := v.guarded().Check(ctx); err != nil {
 		return fmt.Errorf("a story needs a controller in ZooKeeper mode: %w", err)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/cluster"
 )
 
 // Story is a guided run on a topic of its own.
@@ -41,6 +43,9 @@ func Stories() (all []Story) {
 	}
 	return all
 }
+
+// HasStories reports whether the cluster was started with all that stories need.
+func (l *Lab) HasStories() bool { return checkCluster(cluster.Inside{Cluster: l.cluster}) == nil }
 
 // telling is a story that was begun.
 type telling struct {

@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/replay"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Record is the story that record files tell. It is safe for concurrent use.
@@ -97,6 +98,8 @@ func (r *Record) Look(ctx context.Context, seq uint64, f func(c *survey.Cluster,
 			return err
 		}
 		tree.markUnread(c, seq >= r.complete)
+		// A controller reads a configuration only now and then, so one that was damaged may long have been mended.
+		c.Problems = slices.DeleteFunc(c.Problems, func(p survey.Problem) bool { return strings.HasPrefix(p.Path, zkpaths.Config+"/") })
 		r.cached, r.cachedAt = c, at
 	}
 	f(r.cached, tree)

@@ -23,6 +23,9 @@ const otherText = "(other text)"
 // WholePayload is what Redact reports in place of keys if it kept nothing of a payload.
 const WholePayload = "*"
 
+// Placeholder is what Redact returns for a damaged configuration that may have secrets.
+const Placeholder = "(left out)"
+
 // SecretPath reports whether the payload at path must never be shown (spec/operator.md §2.2).
 func SecretPath(path string) bool {
 	return strings.HasPrefix(path, zkpaths.ConfigUsers+"/") || strings.HasPrefix(path, "/delegation_token/") || strings.HasPrefix(path, zkpaths.ACLs)
@@ -48,7 +51,7 @@ func Redact(path string, data []byte) (clean []byte, leftOut []string) {
 	}
 	d := json.NewDecoder(bytes.NewReader(data))
 	if !utf8.Valid(data) || d.Decode(new(json.RawMessage)) != nil {
-		return []byte("(left out)"), []string{WholePayload}
+		return []byte(Placeholder), []string{WholePayload}
 	}
 	if end := d.InputOffset(); len(bytes.TrimSpace(data[end:])) > 0 { // Kafka ignores the rest
 		data, leftOut = data[:end], []string{otherText}

@@ -74,12 +74,27 @@ func (v *Payload) Layout() string {
 		return "(empty data)\n"
 	}
 	var indented bytes.Buffer
-	if json.Indent(&indented, []byte(*v.Data), "", "  ") != nil {
+	if nestsDeeply(*v.Data) || json.Indent(&indented, []byte(*v.Data), "", "  ") != nil {
 		return PrintableLines(*v.Data)
 	}
 	return PrintableLines(numberList.ReplaceAllStringFunc(strings.TrimSpace(indented.String()), func(list string) string {
 		return strings.Join(strings.Fields(list), "")
 	}))
+}
+
+// nestsDeeply reports whether indenting would make a text many times longer. Brackets in strings count too.
+func nestsDeeply(text string) bool {
+	const most = 16
+	depth := 0
+	for i := 0; i < len(text) && depth <= most; i++ {
+		switch text[i] {
+		case '[', '{':
+			depth++
+		case ']', '}':
+			depth = max(depth-1, 0)
+		}
+	}
+	return depth > most
 }
 
 // PrintableLines escapes all control characters but line breaks, and ends the last line.

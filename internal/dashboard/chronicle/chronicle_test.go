@@ -103,7 +103,7 @@ func TestABurstIsOneLineAndLosesNothing(t *testing.T) {
 	report := func(second, partition int, from, to ids) {
 		ring.ISRChanged(replay.ISRChange{Time: at(second), Broker: 1, Topic: "orders", Partition: int32(partition), From: from, To: to})
 	}
-	for i := range burstEvents + 10 {
+	for i := range 9001 {
 		report(0, i, ids{1, 2}, ids{1})
 	}
 	for i := range 300 { // two followers at once
@@ -111,9 +111,14 @@ func TestABurstIsOneLineAndLosesNothing(t *testing.T) {
 	}
 	report(20, 0, ids{1}, ids{1, 3})
 	want := []string{"broker 3 caught up → 1 ISR grew", "broker 3 caught up → 150 ISRs grew", "broker 2 caught up → 150 ISRs grew",
-		"broker 2 fell behind → 4703 ISRs shrank", "broker 2 fell behind → 307 ISRs shrank"}
-	if diff := cmp.Diff(want, sentences(New(ring), Filter{}, 10)); diff != "" {
-		t.Error(diff)
+		"broker 2 fell behind → 9001 ISRs shrank"}
+	c := New(ring)
+	for _, f := range []Filter{{}, {}, {Kind: "isr"}} { // the second time from kept blocks, the third without any
+		for _, limit := range []int{3, 10} {
+			if diff := cmp.Diff(want, sentences(c, f, limit)); diff != "" {
+				t.Errorf("%+v in pages of %d: %s", f, limit, diff)
+			}
+		}
 	}
 }
 
@@ -155,6 +160,21 @@ func TestADeadLeaderIsAnOutageUnlessItIsReplacedAtOnce(t *testing.T) {
 	h := New(ring).History(orders0, math.MaxUint64, ids{1, 2}, func(kafka.BrokerID) bool { return true })
 	if o := h.Outages; len(o) != 1 || o[0].Began.Seq != 4 || o[0].Ended != nil {
 		t.Errorf("outages: %+v", o)
+	}
+}
+
+func TestADeletionIsNoOutage(t *testing.T) {
+	ring := timeline.NewRing()
+	first, none := timeline.State{Leader: 1, ISR: ids{1, 2}}, timeline.State{Leader: -1, Epoch: 1, ISR: ids{2}}
+	ring.Add(timeline.Event{Seq: 1, Time: at(0), Name: "TopicChange", Changes: change("new", nil, first)})
+	ring.Add(timeline.Event{Seq: 2, Time: at(5), Name: "TopicDeletion", Changes: change("replica-offline", &first, none)})
+	ring.Add(timeline.Event{Seq: 3, Time: at(7), Name: "BrokerChange", Left: ids{2}})
+	ring.Add(timeline.Event{Seq: 4, Time: at(9), Writes: []timeline.Write{{Op: "delete", Path: zkpaths.TopicPath("orders")}}})
+	ring.Add(timeline.Event{Seq: 5, Time: at(12), Name: "TopicChange", Changes: change("new", nil, first)})
+	c := New(ring)
+	h := c.History(orders0, math.MaxUint64, ids{1, 2}, func(id kafka.BrokerID) bool { return id == 2 })
+	if len(h.Outages)+len(h.ISRChanges)+len(c.Losses()) > 0 || len(h.Periods) != 5 || h.Periods[4].Deleting {
+		t.Errorf("history %+v, losses %v", h, c.Losses())
 	}
 }
 

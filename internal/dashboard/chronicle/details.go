@@ -32,6 +32,14 @@ func (l *Line) Written() (all []Write) {
 	return all
 }
 
+// Why gives the rule behind a change of the line.
+func (l *Line) Why(c Change) string {
+	if l.beginsDeletion() {
+		return "all replicas are taken offline when their topic is deleted"
+	}
+	return c.Why()
+}
+
 // Failed returns the first failures of a line.
 func (l *Line) Failed() []timeline.Failure { return l.Failures[:min(len(l.Failures), listedRows)] }
 

@@ -18,6 +18,7 @@ type Period struct {
 	Replicas []kafka.BrokerID
 	Down     []kafka.BrokerID
 	NewEpoch bool
+	Deleting bool // its topic is being taken apart
 	Deleted  bool
 
 	Change   *Change // nil if only a broker came or went
@@ -28,7 +29,7 @@ type Period struct {
 
 // Leaderless reports whether the partition has no leader, or one whose broker is down.
 func (p *Period) Leaderless() bool {
-	return !p.Deleted && (p.State.Leader < 0 || slices.Contains(p.Down, p.State.Leader))
+	return !p.Deleted && !p.Deleting && (p.State.Leader < 0 || slices.Contains(p.Down, p.State.Leader))
 }
 
 // awaitsElection reports whether the period is only the moment between a leader's death and the controller's answer.
@@ -146,7 +147,8 @@ func (b *builder) change(l *Line, c Change) {
 	if !sameReplicas {
 		b.now.Replicas = c.Replicas
 	}
-	if c.From != nil && !sameMembers(c.From.ISR, c.To.ISR) {
+	b.now.Deleting = l.beginsDeletion() || b.now.Deleting && b.known
+	if c.From != nil && !sameMembers(c.From.ISR, c.To.ISR) && !b.now.Deleting {
 		b.ISRChanges = append(b.ISRChanges, l.Time)
 	}
 	b.known = true
@@ -155,7 +157,7 @@ func (b *builder) change(l *Line, c Change) {
 
 func (b *builder) begin(l *Line, c *Change) *Period {
 	p := &Period{Seq: l.RingSeq, Time: l.Time, State: b.now.State, Replicas: b.now.Replicas, Down: b.downAmong(b.now.Replicas),
-		NewEpoch: b.now.State.Epoch >= 0, Change: c, Cause: l.Reason(), Report: l.Report(), Inferred: l.Inferred()}
+		NewEpoch: b.now.State.Epoch >= 0, Deleting: b.now.Deleting, Change: c, Cause: l.Reason(), Report: l.Report(), Inferred: l.Inferred()}
 	if c != nil && c.Cause == timeline.Seen {
 		p.Cause = "it had changed earlier, and was first read when " + p.Cause
 	}

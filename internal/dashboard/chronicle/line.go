@@ -92,6 +92,19 @@ func (l *Line) is(kind string) bool {
 		kind == "controller" && l.Resigned || kind == "topic" && len(l.topics("delete")) > 0)
 }
 
+// mayBe rules most events out of a Kind before their changes are unpacked.
+func mayBe(kind string, e *timeline.Event, election bool) bool {
+	switch kind {
+	case "", "all", "isr":
+		return true
+	case "leader", "outage":
+		return election
+	case "error":
+		return election || e.Error != "" || len(e.Failures) > 0
+	}
+	return e.Name != timeline.ISRChangeEvent
+}
+
 // idle reports whether the event changed nothing that people would look for.
 func (l *Line) idle() bool {
 	switch {
@@ -105,47 +118,9 @@ func (l *Line) idle() bool {
 	})
 }
 
-// burst identifies lines that may become one, or is "".
-func (l *Line) burst() string {
-	switch {
-	case l.onlyISR():
-		return l.Reason()
-	case l.Source == timeline.FromWatch, l.Inferred():
-		return l.Name + causeOf(&l.Event)
-	}
-	return ""
-}
-
-// absorb adds an earlier event of the same burst.
-func (l *Line) absorb(earlier *Line) {
-	if l.Events == 1 {
-		l.sides[l.side()] = l.counts
-	}
-	for e, n := range earlier.counts {
-		l.sides[earlier.side()][e] += n
-		l.counts[e] = max(l.sides[0][e], l.sides[1][e])
-	}
-	if room := listedChanges - len(l.Writes); room > 0 {
-		l.Writes = slices.Concat(earlier.Writes[:min(room, len(earlier.Writes))], l.Writes)
-	}
-	if l.Seq == 0 && earlier.Seq > 0 { // the controller's account has the details
-		l.Event, l.Examples = earlier.Event, slices.Concat(earlier.Examples, l.Examples)
-		l.keep()
-	} else {
-		l.Micros, l.Omitted = l.Micros+earlier.Micros, l.Omitted+earlier.Omitted
-		l.keep(earlier.Examples...)
-	}
-	if l.report == "" {
-		l.report, l.reportOf = earlier.report, earlier.reportOf
-	}
-	l.Oldest, l.began, l.Events = earlier.Oldest, earlier.began, l.Events+1
-}
-
-// side is 0 for a leader's report, else 1.
-func (l *Line) side() int { return int(min(l.Seq, 1)) }
-
 func newLine(e timeline.Event, t tally) *Line {
 	l := &Line{Event: e, tally: t, Oldest: e.RingSeq, Events: 1, began: e.Time}
+	l.sides[min(e.Seq, 1)] = t.counts // only a leader's report has no Seq
 	if e.Name == timeline.ISRChangeEvent && !deduced(&e) && len(t.Examples) > 0 {
 		l.report, l.reportOf = e.Because, t.Examples[0].Of()
 	}

@@ -19,12 +19,35 @@ type Chronicle struct {
 	scanned uint64 // the last event that Losses has looked at
 	losses  []*Line
 
-	mu    sync.Mutex
-	large map[uint64]tally // of events with so many changes that counting them for every page would show
+	large  cache[tally] // of events with so many changes that counting them for every page would show
+	blocks cache[block] // by their last event
 }
 
 // New returns the chronicle of a ring.
-func New(ring *timeline.Ring) *Chronicle { return &Chronicle{ring: ring, large: map[uint64]tally{}} }
+func New(ring *timeline.Ring) *Chronicle { return &Chronicle{ring: ring} }
+
+// cache keeps values by RingSeq. It starts over when it is full.
+type cache[T any] struct {
+	mu     sync.Mutex
+	values map[uint64]T
+}
+
+func (c *cache[T]) get(seq uint64) (T, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	value, ok := c.values[seq]
+	return value, ok
+}
+
+func (c *cache[T]) put(seq uint64, value T) {
+	const size = 2000
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.values == nil || len(c.values) == size {
+		c.values = map[uint64]T{}
+	}
+	c.values[seq] = value
+}
 
 // Filter selects lines. Zero fields select all that had an effect.
 type Filter struct {
@@ -37,41 +60,59 @@ type Filter struct {
 	Surroundings bool
 }
 
-const (
-	burstGap    = 2 * time.Second // between the events of one line
-	burstEvents = 5000            // a longer burst continues on the next page
-)
-
 // Lines returns up to limit lines from the event upTo backwards, and where the next page begins, or 0.
 func (c *Chronicle) Lines(f Filter, upTo uint64, limit int) (lines []*Line, next uint64) {
-	open, merged := map[string]*Line{}, 0
-	for k := range c.ring.Back(upTo) {
-		if k.Seq() <= f.Since {
+	p := newPager(limit, f.Kind != "all")
+	for upTo > 0 {
+		from := upTo
+		upTo = 0
+		for k := range c.ring.Back(from) {
+			if k.Seq() <= f.Since {
+				break
+			}
+			if f == (Filter{}) && k.Seq()%blockEvents == 0 && p.addBlock(c.block(k.Seq())) {
+				upTo = k.Seq() - blockEvents
+				break
+			}
+			if l, ok := c.line(k, f); ok && !p.add(l) {
+				return p.lines, k.Seq()
+			}
+		}
+	}
+	return p.lines, 0
+}
+
+// A returning broker causes an event for each of its replicas. So that such a burst is not counted again for every
+// page, the lines of a block of events are kept if they are few.
+const (
+	blockEvents = 250
+	blockLines  = 4
+)
+
+// block is the lines of consecutive events, unless they are too many.
+type block struct {
+	lines []*Line
+	few   bool
+}
+
+// block returns the unfiltered lines of the events that end with last.
+func (c *Chronicle) block(last uint64) block {
+	if b, ok := c.blocks.get(last); ok {
+		return b
+	}
+	p, b := newPager(blockLines, true), block{few: true}
+	for k := range c.ring.Back(last) {
+		if k.Seq() <= last-blockEvents || !b.few {
 			break
 		}
-		l, ok := c.line(k, f)
-		if !ok {
-			continue
-		}
-		burst := l.burst()
-		if f.Kind == "all" {
-			burst = ""
-		}
-		switch later := open[burst]; {
-		case merged == burstEvents:
-			return lines, k.Seq()
-		case burst != "" && later != nil && later.began.Sub(l.Time) < burstGap:
-			later.absorb(l)
-			merged++
-			continue
-		case len(lines) == limit:
-			return lines, k.Seq()
-		case causes[l.Name].kind != "isr" || len(lines) > 0 && causes[lines[len(lines)-1].Name].kind != "isr":
-			clear(open) // only the ISR changes of different leaders may interleave
-		}
-		open[burst], lines = l, append(lines, l)
+		l, ok := c.line(k, Filter{})
+		b.few = !ok || p.add(l)
 	}
-	return lines, 0
+	if b.few {
+		b.lines = p.lines
+	}
+	c.blocks.put(last, b)
+	return b
 }
 
 // Losses returns the latest events in which partitions lost their leader, oldest first. The caller must not change them.
@@ -122,7 +163,7 @@ func (c *Chronicle) Changes(seq uint64, skip, limit int) (changes []Change, more
 // line narrows an event to the filter, and reports whether anything is left.
 func (c *Chronicle) line(k *timeline.Kept, f Filter) (*Line, bool) {
 	e := k.Event()
-	if !f.Until.IsZero() && e.Time.After(f.Until) {
+	if !f.Until.IsZero() && e.Time.After(f.Until) || !mayBe(f.Kind, &e, k.Election()) {
 		return nil, false
 	}
 	ofBroker := f.Broker == nil || slices.Contains(e.Brokers, *f.Broker) || e.Controller == *f.Broker && causes[e.Name].kind == "controller"
@@ -142,27 +183,19 @@ func (c *Chronicle) line(k *timeline.Kept, f Filter) (*Line, bool) {
 
 // tally counts the changes of an event within a scope and, unless broker is nil, of that broker's partitions.
 func (c *Chronicle) tally(k *timeline.Kept, scope timeline.Scope, broker *kafka.BrokerID) tally {
-	const large, cached = 200, 2000
+	const large = 200
 	whole := scope.Topic == "" && broker == nil
-	c.mu.Lock()
-	t, ok := c.large[k.Seq()]
-	c.mu.Unlock()
-	if ok && whole {
+	if t, ok := c.large.get(k.Seq()); ok && whole {
 		return t
 	}
-	t = tally{}
+	var t tally
 	for change := range k.Changes(scope) {
 		if broker == nil || involves(change, *broker) {
 			t.add(change)
 		}
 	}
 	if whole && t.total() > large {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if len(c.large) == cached {
-			clear(c.large)
-		}
-		c.large[k.Seq()] = t
+		c.large.put(k.Seq(), t)
 	}
 	return t
 }

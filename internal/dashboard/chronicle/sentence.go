@@ -29,7 +29,7 @@ func (l *Line) Reason() string {
 func (l *Line) Report() string {
 	report := strings.ReplaceAll(l.report, "LEO", "log end offset")
 	if report != "" && l.total() > 1 {
-		return report + " (" + l.reportOf + ")"
+		return "in " + l.reportOf + ", " + report
 	}
 	return report
 }
@@ -65,7 +65,7 @@ func (l *Line) Effects() string {
 		return "saved the replicas of " + report.Names(saved)
 	case len(l.Requests) > 0:
 		return "told " + brokersText(l.recipients())
-	case len(l.Writes) > 0:
+	case len(l.Writes) > 0 && causes[l.Name].kind != "controller": // an election's writes are routine
 		return l.Writes[0].Op + " " + l.Writes[0].Path
 	}
 	return strings.Join(parts, "; ")

@@ -15,10 +15,11 @@ const (
 	InSync    Role = "isr"
 	OutOfSync Role = "out"
 	Down      Role = "down"
+	Offline   Role = "offline"
 	Unknown   Role = "unknown"
 )
 
-var roleWords = map[Role]string{Leader: "leader", InSync: "in sync", OutOfSync: "out of sync", Down: "down", Unknown: "unknown"}
+var roleWords = map[Role]string{Leader: "leader", InSync: "in sync", OutOfSync: "out of sync", Down: "down", Offline: "being deleted", Unknown: "unknown"}
 
 // Words returns the role for people.
 func (r Role) Words() string { return roleWords[r] }
@@ -71,6 +72,8 @@ func (s *Summary) Cells(r Row, brokers []kafka.BrokerID, logs Logs) []Cell {
 		}
 		if c.Role = RoleOf(id, r.Leader, r.ISR, s.down(id)); r.Condition == Unreadable && c.Role != Down {
 			c.Role = Unknown
+		} else if r.Condition == Deleting && r.Leader < 0 && c.Role != Down {
+			c.Role = Offline
 		}
 		if slices.Contains(r.Adding, id) {
 			c.Move = "adding"

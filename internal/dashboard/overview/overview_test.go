@@ -72,7 +72,7 @@ func TestHealthAndCells(t *testing.T) {
 		{map[string]string{state0: gone}, "error: 1 partition has no leader", "out|out|"},
 		{map[string]string{state0: "{"}, "error: 1 znode cannot be read", "unknown|unknown|"},
 		{map[string]string{zkpaths.BrokerIDs: locked}, "error: 1 znode cannot be read", "leader|isr|"},
-		{map[string]string{"/admin/delete_topics/t": "", state0: state(-1, "1")}, "well: only a deletion is left; 2 partitions are being deleted", "isr|out|"},
+		{map[string]string{"/admin/delete_topics/t": "", state0: state(-1, "1")}, "well: only a deletion is left; 2 partitions are being deleted", "offline|offline|"},
 		{map[string]string{"/brokers/topics/t": `{"version":2,"partitions":{"0":[2,3,1],"1":[2,3]},"adding_replicas":{"0":[3]},"removing_replicas":{"0":[1]}}`},
 			"well: all 2 partitions are led and in sync; 1 partition is being moved", "leader removing|isr|out adding"},
 		{map[string]string{"/brokers/topics/t": `{"version":1,"partitions":{"0":[2,3,1],"1":[2,3]}}`,

@@ -172,7 +172,7 @@ func (s *Summary) rowOf(c *survey.Cluster, at place) Row {
 	r := Row{Topic: at.topic.Name, Partition: p.Partition, Leader: p.Leader(), Replicas: p.Replicas, ISR: []kafka.BrokerID{},
 		Adding: a.Adding, Removing: a.Removing, Epoch: -1, MinISR: minISR(c, at.topic), Condition: at.condition}
 	if p.State.Status == survey.Present {
-		r.ISR, r.Epoch, r.Mtime = p.State.Payload.ISR, p.State.Payload.LeaderEpoch, p.State.Stat.Mtime
+		r.ISR, r.Epoch, r.Mtime = append(r.ISR, p.State.Payload.ISR...), p.State.Payload.LeaderEpoch, p.State.Stat.Mtime
 	} else if problem := c.Problem(zkpaths.PartitionStatePath(r.Name())); problem != nil {
 		r.Error = problem.Err.Error()
 	}

@@ -1,5 +1,5 @@
 // Shows previews of actions, and the terms, above the page, so that the cluster stays in sight.
-import { parse, toast } from "./live.js";
+import { load, parse, toast } from "./live.js";
 
 const dialog = /** @type {HTMLDialogElement} */ (document.getElementById("dialog"));
 
@@ -16,10 +16,11 @@ export async function openDialog(address, request) {
   }
   const page = parse(text);
   const [sheet, done] = [page.getElementById("sheet"), page.getElementById("done")];
-  if (done || !sheet) {
-    if (done) for (const form of document.querySelectorAll("form.editor")) /** @type {HTMLFormElement} */ (form).reset();
-    return toast(done?.textContent ?? text); // a refusal of the request itself is plain text
+  if (done) {
+    for (const form of document.querySelectorAll("form.editor")) /** @type {HTMLFormElement} */ (form).reset();
+    load(); // an edited form was left out of the updates
   }
+  if (done || !sheet) return toast(done?.textContent ?? text); // a refusal of the request itself is plain text
   sheet.querySelector("h1")?.setAttribute("id", "dialog-title");
   for (const link of sheet.querySelectorAll("[data-close]")) if (link.textContent !== "Cancel") link.textContent = "Close";
   dialog.replaceChildren(sheet);

@@ -12,8 +12,8 @@ let stream;
 let fetching;
 let stale = false;
 let paused = false;
-let shown = "";
 let retry = 0;
+let restless = 0; // ms
 
 /** @param {string} html */
 export function parse(html) {
@@ -50,9 +50,10 @@ export async function load(address) {
     const html = await response.text();
     if (address && response.status === 400) return complain(parse(html));
     if (address) history.replaceState(null, "", address);
-    if (html !== shown) show(parse((shown = html)), !address);
-    // A page that is slow to make is made less often.
-    await new Promise((done) => setTimeout(done, Math.min(performance.now() - began, 1000)));
+    show(parse(html), !address);
+    // A page is made less often if that is slow, or if the changes do not stop.
+    await new Promise((done) => setTimeout(done, Math.max(Math.min(performance.now() - began, 1000), restless)));
+    restless = stale ? Math.min(restless + 20, 120) : 0;
   } catch {
     if (!mine.signal.aborted && stream) broken();
   } finally {
