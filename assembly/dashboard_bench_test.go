@@ -79,8 +79,11 @@ func (c *busyCluster) drive(d time.Duration, sum *loopTime) {
 }
 
 // get returns nil when ctx has ended.
-func (c *busyCluster) get(ctx context.Context, path string) io.ReadCloser {
+func (c *busyCluster) get(ctx context.Context, path string, headers ...string) io.ReadCloser {
 	r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+c.Admin()+path, nil)
+	for _, name := range headers {
+		r.Header.Set(name, "1")
+	}
 	resp, err := c.client.Do(r)
 	if err != nil {
 		if ctx.Err() == nil {
@@ -94,7 +97,7 @@ func (c *busyCluster) get(ctx context.Context, path string) io.ReadCloser {
 	return resp.Body
 }
 
-// keepOpen does what live.js does: it fetches the page whenever the stream tells of a change, and rests as long as that took.
+// keepOpen does what live.js does: it fetches the page whenever the stream tells of a change, and then rests.
 func (c *busyCluster) keepOpen(ctx context.Context, running *sync.WaitGroup, loads *atomic.Int64) {
 	stream, stale := c.get(ctx, "/api/v1/stream?events=false"), make(chan struct{}, 1)
 	if stream == nil {
@@ -112,7 +115,7 @@ func (c *busyCluster) keepOpen(ctx context.Context, running *sync.WaitGroup, loa
 	running.Go(func() {
 		for range stale {
 			began := time.Now()
-			if page := c.get(ctx, "/"); page != nil {
+			if page := c.get(ctx, "/", "X-Dashboard-Refresh"); page != nil {
 				_, _ = io.Copy(io.Discard, page)
 				page.Close()
 				loads.Add(1)

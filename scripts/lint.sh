@@ -32,12 +32,14 @@ else
   echo "lint: shellcheck is not installed, scripts not checked"
 fi
 tsc_dir=$PWD/.cache/typescript-$typescript
-if [ -x "$tsc_dir/node_modules/.bin/tsc" ] ||
+if ! command -v npm >/dev/null; then
+  echo "--- types: skipped, the scripts for the browser are checked with Node.js and npm (Debian: nodejs npm)"
+elif [ -x "$tsc_dir/node_modules/.bin/tsc" ] ||
   npm install --prefix "$tsc_dir" --no-audit --no-fund --ignore-scripts --loglevel=error "typescript@$typescript" >/dev/null; then
   "$tsc_dir/node_modules/.bin/tsc" --noEmit --allowJs --checkJs --strict --target es2022 --module es2022 --lib es2022,dom,dom.iterable \
     internal/dashboard/web/static/*.js || code=1
 else
-  echo "lint: TypeScript $typescript cannot be installed; it needs Node.js and npm (Debian: nodejs npm)"
+  echo "lint: TypeScript $typescript cannot be installed"
   code=1
 fi
 [ $code = 0 ] && echo "lint: clean"

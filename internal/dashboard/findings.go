@@ -38,7 +38,7 @@ func (f *findings) set(shown []report.Finding, known bool) bool {
 	return changed
 }
 
-// examine applies the doctor's rules after every change, in at most a tenth of the time.
+// examine applies the doctor's rules after every change, in at most a twentieth of the time.
 func (s *Server) examine(ctx context.Context) {
 	if s.o.Source.Steps() != nil {
 		s.findings.set(nil, true) // a record has only the znodes that its controller read; the rest would seem to be missing
@@ -66,7 +66,7 @@ func (s *Server) examine(ctx context.Context) {
 		case <-again:
 		}
 		// Pages get the processor first, to show the change.
-		if !rest(ctx, max(9*took, 20*time.Millisecond)) {
+		if !rest(ctx, max(19*took, 200*time.Millisecond)) {
 			return
 		}
 	}

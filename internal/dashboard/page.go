@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"bytes"
+	"context"
 	"embed"
 	"errors"
 	"fmt"
@@ -70,43 +71,58 @@ type slider struct {
 	Marks          []int // the steps at which partitions lost their leader
 }
 
+// rendering is a page as it is sent.
+type rendering struct {
+	status int
+	html   []byte
+	err    error
+}
+
 // html serves a page. A handler that returns neither page nor error has answered by itself.
 func (s *Server) html(handle func(*request) (*page, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		defer s.audience.join()()
-		q, err := s.newRequest(w, r)
-		var p *page
-		if err == nil {
-			p, err = handle(q)
+		var out *rendering
+		if r.Method == http.MethodGet && r.Header.Get(refreshHeader) != "" {
+			r = r.WithContext(context.WithoutCancel(r.Context())) // others may wait for this page
+			out = s.beats.shared(r.URL.RequestURI(), func() *rendering { return s.render(w, r, handle) })
+		} else {
+			out = s.render(w, r, handle)
 		}
 		switch {
-		case errors.Is(err, errLoading):
-			p = &page{Title: "Reading the cluster", template: "loading", status: http.StatusOK}
-		case err != nil:
-			p = &page{Title: http.StatusText(statusOf(err)), template: "failure", view: err.Error(), status: statusOf(err), still: r.Method == http.MethodPost}
-		case p == nil:
-			return
-		}
-		if err := s.render(q, p); err != nil {
-			http.Error(w, err.Error(), http.StatusInternalServerError)
+		case out == nil:
+		case out.err != nil:
+			http.Error(w, out.err.Error(), http.StatusInternalServerError)
+		default:
+			w.Header().Set("Content-Type", "text/html; charset=utf-8")
+			w.WriteHeader(out.status)
+			_, _ = w.Write(out.html) // the client is gone if this fails
 		}
 	}
 }
 
-func (s *Server) render(q *request, p *page) error {
+func (s *Server) render(w http.ResponseWriter, r *http.Request, handle func(*request) (*page, error)) *rendering {
+	q, err := s.newRequest(w, r)
+	var p *page
+	if err == nil {
+		p, err = handle(q)
+	}
+	switch {
+	case errors.Is(err, errLoading):
+		p = &page{Title: "Reading the cluster", template: "loading"}
+	case err != nil:
+		p = &page{Title: http.StatusText(statusOf(err)), template: "failure", view: err.Error(), status: statusOf(err), still: r.Method == http.MethodPost}
+	case p == nil:
+		return nil
+	}
+	f, began := s.frame(q, p), time.Now()
 	var body, whole bytes.Buffer
-	if err := templates().ExecuteTemplate(&body, p.template, p.view); err != nil {
-		return err
+	if err = templates().ExecuteTemplate(&body, p.template, p.view); err == nil {
+		f.Body = template.HTML(body.String())
+		err = templates().ExecuteTemplate(&whole, "frame", f)
 	}
-	f := s.frame(q, p)
-	f.Body = template.HTML(body.String())
-	if err := templates().ExecuteTemplate(&whole, "frame", f); err != nil {
-		return err
-	}
-	q.w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	q.w.WriteHeader(max(p.status, http.StatusOK))
-	_, _ = whole.WriteTo(q.w) // the client is gone if this fails
-	return nil
+	s.beats.rendered(time.Since(began))
+	return &rendering{max(p.status, http.StatusOK), whole.Bytes(), err}
 }
 
 func (s *Server) frame(q *request, p *page) frame {

@@ -37,6 +37,7 @@ type Server struct {
 	summaries summaries
 	findings  findings
 	samples   samples
+	beats     beats
 	derived   signal // findings or samples have changed
 
 	storyBegan atomic.Uint64 // the RingSeq before the latest story
@@ -45,7 +46,7 @@ type Server struct {
 // New returns a server that does nothing until its first request. Close it after the last.
 func New(o Options) *Server {
 	s := &Server{o: o, token: rand.Text(), mux: http.NewServeMux(), chronicle: chronicle.New(o.Events)}
-	s.audience.source, s.audience.work = o.Source, []func(context.Context){s.examine}
+	s.audience.source, s.audience.work = o.Source, []func(context.Context){s.beat, s.examine}
 	if o.Brokers != nil {
 		s.audience.work = append(s.audience.work, s.sample)
 	}

@@ -3,7 +3,6 @@ package dashboard
 import (
 	"bufio"
 	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -17,7 +16,6 @@ import (
 const (
 	streamBacklog = 1000 // events that a reader may be behind before it is told to fetch them
 	streamChanges = 1000 // of one event; the others are counted
-	streamPause   = 40 * time.Millisecond
 	heartbeat     = 15 * time.Second
 )
 
@@ -45,7 +43,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(out.out, "retry: 1000\n\n")
 	withEvents := r.URL.Query().Get("events") != "false"
 	for {
-		changed := s.nextChange()
+		beat := s.beats.wait()
 		if withEvents {
 			out.events()
 		}
@@ -54,30 +52,15 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request) {
 			Started time.Time `json:"started"`
 			Last    uint64    `json:"last"`
 		}{s.o.Events.Started(), last})
-		// The pause lets a burst of changes wake each reader once, not the controller wake it for each.
-		if out.out.Flush() != nil || http.NewResponseController(w).Flush() != nil || !rest(r.Context(), streamPause) || !changed(r.Context()) {
+		if out.out.Flush() != nil || http.NewResponseController(w).Flush() != nil {
 			return
 		}
-	}
-}
-
-// nextChange returns a function that waits for any change after now, or for the heartbeat. It returns false if ctx ends.
-func (s *Server) nextChange() func(context.Context) bool {
-	source, events, derived := s.o.Source.Changed(), s.o.Events.Grown(), s.derived.wait()
-	var lab <-chan struct{}
-	if s.o.Lab != nil {
-		lab = s.o.Lab.Changed()
-	}
-	return func(ctx context.Context) bool {
 		select {
-		case <-source:
-		case <-events:
-		case <-derived:
-		case <-lab:
+		case <-beat:
 		case <-time.After(heartbeat):
-		case <-ctx.Done():
+		case <-r.Context().Done():
+			return
 		}
-		return ctx.Err() == nil
 	}
 }
 

@@ -13,7 +13,8 @@ import (
 
 const (
 	// rest is the pause after a round. It gathers a stream of notices into few rounds, and delays no lone one.
-	rest = 5 * time.Millisecond
+	// Without events to tell, the states in between are of no use, so it is longer.
+	rest, restWithoutEvents = 5 * time.Millisecond, 50 * time.Millisecond
 	// pulse is how often the session's own idea of its state is looked at, which sends nothing.
 	pulse = 50 * time.Millisecond
 
@@ -95,7 +96,11 @@ func (f *follower) follow(attended context.Context, s *session) error {
 		if s.awaiting() > limit {
 			return errWorn
 		}
-		pause(ctx, rest)
+		if f.teller != nil {
+			pause(ctx, rest)
+		} else {
+			pause(ctx, restWithoutEvents)
+		}
 		select {
 		case <-s.wake:
 			c, err = survey.Reread(ctx, s, c, withRefused(s.take(), c))

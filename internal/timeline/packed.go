@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"strings"
+	"sync"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -91,10 +92,19 @@ func (p *packer) take() packed {
 	return all
 }
 
+// scratch is the memory of an unpacked change. A search of a full ring would otherwise allocate it 100 000 times.
+type scratch struct {
+	change Change
+	from   State
+}
+
+var scratches = sync.Pool{New: func() any { return new(scratch) }}
+
 // all yields each change in the same memory.
 func (p *packed) all(yield func(*Change) bool) {
-	var c Change
-	var from State
+	m := scratches.Get().(*scratch)
+	defer scratches.Put(m)
+	c, from := &m.change, &m.from
 	for _, block := range p.blocks {
 		for u := unpacker(block); len(u) > 0; {
 			c.Topic, c.Cause, c.Chosen, c.Rule = p.words[u.number()], p.words[u.number()], p.words[u.number()], p.words[u.number()]
@@ -102,10 +112,10 @@ func (p *packed) all(yield func(*Change) bool) {
 			u.state(&c.To)
 			c.Unclean, c.From = u.number() == 1, nil
 			if u.number() == 1 {
-				c.From = &from
+				c.From = from
 				u.state(c.From)
 			}
-			if !yield(&c) {
+			if !yield(c) {
 				return
 			}
 		}

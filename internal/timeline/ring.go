@@ -170,7 +170,7 @@ func (k *Kept) Event() Event {
 	return e
 }
 
-// Changes yields the event's changes within a scope. Each is valid only until the next.
+// Changes yields the event's changes within a scope. Each is valid only until yield returns.
 func (k *Kept) Changes(s Scope) iter.Seq[*Change] {
 	return func(yield func(*Change) bool) {
 		if s.Topic != "" && !slices.Contains(k.changes.words, s.Topic) {

@@ -71,7 +71,11 @@ func TestRingKeepsElectionsThroughISRChanges(t *testing.T) {
 	if len(kept) != 100 || last != 401 {
 		t.Fatalf("%d of %d events are kept", len(kept), last)
 	}
-	if got := slices.Collect(kept[0].Changes(Scope{d.Topic, &d.Partition})); len(got) != 1 || !reflect.DeepEqual(*got[0], changeOf(&d)) {
+	var got []bool // a change is valid only within the loop
+	for c := range kept[0].Changes(Scope{d.Topic, &d.Partition}) {
+		got = append(got, reflect.DeepEqual(*c, changeOf(&d)))
+	}
+	if !slices.Equal(got, []bool{true}) {
 		t.Errorf("got %+v, want %+v", got, d)
 	}
 }

@@ -57,11 +57,7 @@ func (c *Chronicle) History(tp kafka.TopicPartition, upTo uint64, replicas []kaf
 	var lines []*Line
 	scope := timeline.ScopeOf(tp)
 	for k := range c.ring.Back(upTo) {
-		var t tally
-		for change := range k.Changes(scope) {
-			t.counts[effectOf(change)]++
-			t.Examples = append(t.Examples, NewChange(change)) // all, and in their order
-		}
+		t := allChanges(k, scope)
 		e := k.Event()
 		if left, joined := brokerChanges(&e); len(t.Examples)+len(left)+len(joined) > 0 || deletes(&e, tp.Topic) {
 			lines = append(lines, newLine(e, t))
@@ -74,6 +70,15 @@ func (c *Chronicle) History(tp kafka.TopicPartition, upTo uint64, replicas []kaf
 	}
 	b.findOutages()
 	return b.History
+}
+
+// allChanges returns a tally whose examples are all changes, in their order.
+func allChanges(k *timeline.Kept, scope timeline.Scope) (t tally) {
+	for change := range k.Changes(scope) {
+		t.counts[effectOf(change)]++
+		t.Examples = append(t.Examples, NewChange(change))
+	}
+	return t
 }
 
 func deletes(e *timeline.Event, topic string) bool {
@@ -132,7 +137,7 @@ func (b *builder) change(l *Line, c Change) {
 		}
 		c.To.Epoch = was.Epoch
 	}
-	sameReplicas := c.Replicas == nil || slices.Equal(c.Replicas, b.now.Replicas)
+	sameReplicas := len(c.Replicas) == 0 || slices.Equal(c.Replicas, b.now.Replicas)
 	if b.now.State = c.To; b.known && c.To.Leader == was.Leader && sameMembers(c.To.ISR, was.ISR) && sameReplicas {
 		// The leader and the controller both tell of an ISR change, and only the leader knows why.
 		if last := b.Periods[len(b.Periods)-1]; reported && last.Change != nil && !last.Change.MovesLeader() {

@@ -13,7 +13,6 @@ let fetching;
 let stale = false;
 let paused = false;
 let retry = 0;
-let restless = 0; // ms
 
 /** @param {string} html */
 export function parse(html) {
@@ -39,27 +38,27 @@ function show(page, marking) {
 /**
  * Shows an address in place. An earlier request is given up.
  * @param {string} [address] by default the present one, whose changes are then marked
+ * @param {boolean} [shared] whether it may be a page that was made for another reader after the latest change
  */
-export async function load(address) {
+export async function load(address, shared) {
   fetching?.abort();
   const mine = (fetching = new AbortController());
   const began = performance.now();
   stale = false;
   try {
-    const response = await fetch(address ?? location.href, { signal: mine.signal });
+    const response = await fetch(address ?? location.href, { signal: mine.signal, headers: shared ? { "X-Dashboard-Refresh": "1" } : {} });
     const html = await response.text();
     if (address && response.status === 400) return complain(parse(html));
     if (address) history.replaceState(null, "", address);
     show(parse(html), !address);
-    // A page is made less often if that is slow, or if the changes do not stop.
-    await new Promise((done) => setTimeout(done, Math.max(Math.min(performance.now() - began, 1000), restless)));
-    restless = stale ? Math.min(restless + 20, 120) : 0;
+    // A page that is slow to make is made less often.
+    await new Promise((done) => setTimeout(done, Math.min(performance.now() - began, 1000)));
   } catch {
     if (!mine.signal.aborted && stream) broken();
   } finally {
     if (fetching === mine) {
       fetching = undefined;
-      if (stale) load();
+      if (stale) load(undefined, true);
     }
   }
 }
@@ -82,11 +81,12 @@ export function toast(text) {
   toastEnds = setTimeout(() => (place.textContent = ""), 5000);
 }
 
-function changed() {
+/** @param {boolean} shared */
+function changed(shared) {
   banner.hidden = true;
   label();
   if (fetching) stale = true;
-  else load();
+  else load(undefined, shared);
 }
 
 function label() {
@@ -117,7 +117,8 @@ function connect() {
   disconnect();
   if (paused || document.hidden) return;
   stream = new EventSource("/api/v1/stream?events=false");
-  stream.addEventListener("state", changed);
+  let beats = 0; // the first is only the greeting, and a shared page could then be older than the one that is shown
+  stream.addEventListener("state", () => changed(beats++ > 0));
   stream.addEventListener("error", broken);
 }
 
