@@ -14,7 +14,7 @@ import (
 const (
 	homeRows     = 50
 	homeLines    = 10
-	homeBrokers  = 24
+	homeBrokers  = 10
 	homeFindings = 8
 	homeLosses   = 3
 	// homePatience keeps the first paint early. A large cluster appears when it has been read.

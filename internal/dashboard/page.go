@@ -3,11 +3,11 @@ package dashboard
 import (
 	"bytes"
 	"context"
-	"embed"
 	"errors"
 	"fmt"
 	"html/template"
 	"net/http"
+	"slices"
 	"sort"
 	"strings"
 	"sync"
@@ -18,22 +18,17 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/lab"
 	"github.com/zkcontroller/zkcontroller/internal/playback"
 	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
-
-//go:embed web/*.html web/static
-var web embed.FS
 
 // templates are parsed for the first page, so that no other command starts more slowly.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"clock": clock, "span": span, "sentence": sentence, "counted": report.Counted, "ids": report.BrokerIDs, "join": strings.Join, "split": strings.Split,
-		"inc": func(n int) int { return n + 1 },
+		"sorted": func(ids []kafka.BrokerID) []kafka.BrokerID { return slices.Sorted(slices.Values(ids)) },
+		"static": staticPath, "inc": func(n int) int { return n + 1 },
 	}).ParseFS(web, "web/*.html"))
 })
-
-func serveStatic(w http.ResponseWriter, r *http.Request) {
-	http.ServeFileFS(w, r, web, "web/static/"+r.PathValue("file"))
-}
 
 // page is the answer to a request for HTML.
 type page struct {

@@ -25,7 +25,7 @@ func TestBadRequestsSayWhatIsWrong(t *testing.T) {
 		},
 		http.StatusNotFound: {
 			"/partition/pay-2": "2 partitions", "/partition/none-0": "no topic none", "/timeline/7": "no such event", "/timeline/x": "no such event",
-			"/dense/4": "it has 4", "/dense/-1": "it has 4", "/znodes/none": "/none", "/static/none.js": "", "/none": "",
+			"/dense/4": "it has 4", "/dense/-1": "it has 4", "/znodes/none": "/none", "/static/any/none.js": "", "/none": "",
 			"/api/v1/partitions/pay-2": "2 partitions", "/api/v1/znodes/none": "/none",
 		},
 		http.StatusForbidden: {"/actions": "read-only", "/actions/kill?broker=11": "read-only", "/stories": "read-only"},

@@ -78,7 +78,8 @@ func New(o Options) *Server {
 	}
 	s.mux.HandleFunc("GET "+feed.Path, feed.Handler(o.Events))
 	s.mux.HandleFunc("GET /api/v1/stream", s.stream)
-	s.mux.HandleFunc("GET /static/{file}", serveStatic)
+	s.mux.HandleFunc("GET /static/{version}/{file}", serveStatic)
+	s.mux.HandleFunc("GET /favicon.ico", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, web, "web/static/icon.svg") })
 	return s
 }
 

@@ -81,10 +81,10 @@ func (v *visit) isDown(ctx context.Context, id kafka.BrokerID) (bool, error) {
 
 // lagRule tells how long it takes until a follower leaves the ISR.
 func lagRule(lag time.Duration) string {
-	rule := fmt.Sprintf("the leader allows %g s (replica.lag.time.max.ms) and checks every %g s, so this takes up to %g s",
+	rule := fmt.Sprintf("the leader allows %g s and checks every %g s, so this takes up to %g s",
 		lag.Seconds(), (lag / 2).Seconds(), (lag * 3 / 2).Seconds())
 	if lag > 5*time.Second {
-		rule += "; dev --lag-time-ms 5000 shortens it"
+		rule += ". Just watch; next time you can start dev with --lag-time-ms 5000"
 	}
 	return rule
 }

@@ -8,7 +8,7 @@ const (
 	aboutOffsets    = "\nThe high watermark is how many records every member of the ISR has. Readers get only those, so whoever takes over has all that they have seen."
 	aboutController = "One broker is also the controller: it decides who leads, and keeps its decisions in ZooKeeper, in small files called znodes."
 
-	onThree      = "\nWe create the topic {topic}, with one partition on three brokers."
+	onThree      = "\nWe create a topic (a named set of partitions), {topic}, with one partition on three brokers."
 	lookLeader   = "In the table, broker {a} is the Leader ★, and brokers {b} and {c} are In sync."
 	lookBars     = "The numbers count each replica's records, and rise together. A full bar has as many as the leader, and the tick on it is the high watermark."
 	awaitLeader  = "the controller elects a leader and tells the brokers"

@@ -32,6 +32,11 @@ func (p *Period) Leaderless() bool {
 	return !p.Deleted && !p.Deleting && (p.State.Leader < 0 || slices.Contains(p.Down, p.State.Leader))
 }
 
+// Bystanders returns the replicas that are up but not in the ISR.
+func (p *Period) Bystanders() []kafka.BrokerID {
+	return kafka.Without(kafka.Without(p.Replicas, p.State.ISR), p.Down)
+}
+
 // awaitsElection reports whether the period is only the moment between a leader's death and the controller's answer.
 func (p *Period) awaitsElection(later []*Period) bool {
 	i := slices.IndexFunc(later, func(next *Period) bool { return next.State.Leader != p.State.Leader || !next.Leaderless() })
