@@ -133,7 +133,7 @@ func TestAssetsAreSmallAndServed(t *testing.T) {
 			return err
 		}
 		data, err := os.ReadFile("web/" + name)
-		if size += len(data); strings.HasPrefix(name, "static/") && s.get("/"+name) != string(data) {
+		if size += len(data); strings.HasPrefix(name, "static/") && s.get("/static/any/"+entry.Name()) != string(data) {
 			t.Errorf("%s is not served as it is", name)
 		}
 		if text := strings.ReplaceAll(string(data), "http://www.w3.org/2000/svg", ""); strings.Contains(text, "http://") || strings.Contains(text, "https://") {

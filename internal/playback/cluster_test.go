@@ -75,13 +75,15 @@ func (s *story) until(pattern string) {
 	poll, giveUp := time.NewTicker(10*time.Millisecond), time.After(30*time.Second)
 	defer poll.Stop()
 	for {
-		before, at, recorded := mapOf(s.live()), time.Now(), ""
+		before, recorded := mapOf(s.live()), ""
 		if regexp.MustCompile(pattern).MatchString(before) {
 			if r, err := Open(s.Context(), []string{s.record}); err == nil {
 				recorded = mapAt(s, r, never)
 			}
+			// A leader reports a change only after ZooKeeper has it, so the moment begins when the record has it too.
 			// The log has its times in milliseconds, so the moment must last beyond one.
-			if <-poll.C; recorded == before && mapOf(s.live()) == before && time.Since(at) > 2*time.Millisecond {
+			at := time.Now()
+			if <-time.After(3 * time.Millisecond); recorded == before && mapOf(s.live()) == before {
 				s.moments = append(s.moments, sight{at, before})
 				return
 			}

@@ -73,8 +73,19 @@ func (r reader) run(levels ...func()) (*Cluster, error) {
 	r.inTurn(levels...)
 	c.Brokers = slices.DeleteFunc(c.Brokers, func(b Broker) bool { return b.Status == Missing })
 	c.Topics = slices.DeleteFunc(c.Topics, func(t Topic) bool { return t.Status == Missing })
-	slices.SortFunc(c.Problems, func(a, b Problem) int { return cmp.Compare(a.Path, b.Path) })
+	c.settleProblems()
 	return c, r.err
+}
+
+// settleProblems sorts the problems. That of a topic's znode takes over its number of children, which recount may have corrected.
+func (c *Cluster) settleProblems() {
+	slices.SortFunc(c.Problems, func(a, b Problem) int { return cmp.Compare(a.Path, b.Path) })
+	for i := range c.Problems {
+		p := &c.Problems[i]
+		if name, ok := zkpaths.ParseTopicPath(p.Path); ok && p.Code == zkpaths.OK && c.Topic(name) != nil {
+			p.Stat.NumChildren = c.Topic(name).Stat.NumChildren
+		}
+	}
 }
 
 // classify records a failed read as a problem.

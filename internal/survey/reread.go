@@ -1,7 +1,6 @@
 package survey
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"path"
@@ -236,7 +235,7 @@ func (u *update) finish() {
 			c.Problems = append(c.Problems, p)
 		}
 	}
-	slices.SortFunc(c.Problems, func(a, b Problem) int { return cmp.Compare(a.Path, b.Path) })
+	c.settleProblems()
 }
 
 // has reports whether a node that was once read still belongs to the cluster.

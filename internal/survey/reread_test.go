@@ -36,3 +36,14 @@ func TestDirectoryCreatedBeforeItsWatch(t *testing.T) {
 		t.Fatalf("Reread: %+v, %v", c.Topic("pay").Stat, err)
 	}
 }
+
+// The doctor offers to delete a damaged topic only if it has no children.
+func TestProblemOfATopicHasItsCorrectedCount(t *testing.T) {
+	src, path := lateDirectory{surveytest.Healthy().Tree}, zkpaths.TopicPath("pay")
+	src.Delete(zkpaths.PartitionsPath("pay"))
+	src.Put(survey.Znode{Path: path, Stat: zkpaths.Stat{Czxid: 1}})
+	c, err := survey.Load(t.Context(), src)
+	if err != nil || c.Problem(path).Stat.NumChildren != 1 {
+		t.Fatalf("%+v, %v", c.Problem(path), err)
+	}
+}
