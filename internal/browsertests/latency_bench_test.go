@@ -75,8 +75,8 @@ func BenchmarkLargeCluster(b *testing.B) {
 	}
 }
 
-// benchmarkFirstPaint loads the page with an empty cache, once the server has read the cluster. The bound applies
-// to what it takes beyond a file of plain text, for which Chromium needs 100 ms on two cores without a GPU.
+// benchmarkFirstPaint loads the page with an empty cache, once the server has read the cluster. It also reports
+// the time for a file of plain text, which is what the browser needs for any page.
 func benchmarkFirstPaint(b *testing.B, p *tab, bound time.Duration) {
 	p.untilText("#health", "in sync")
 	call(p, network.SetCacheDisabled, network.SetCacheDisabledParams{CacheDisabled: true})
@@ -98,11 +98,11 @@ func benchmarkFirstPaint(b *testing.B, p *tab, bound time.Duration) {
 			b.Error("the first paint was a page without the map")
 		}
 	}
-	for unit, times := range map[string][]time.Duration{"plain-text-ms": plain, "whole-ms": whole} {
+	for unit, times := range map[string][]time.Duration{"plain-text-ms": plain, "beyond-text-ms": own} {
 		slices.Sort(times)
 		b.ReportMetric(times[len(times)/2].Seconds()*1e3, unit)
 	}
-	judge(b, own, bound)
+	judge(b, whole, bound)
 }
 
 // W-002: from the click that confirms the kill to the dead column, the new leaders and the line.
