@@ -72,6 +72,7 @@ type Broker struct {
 	standing   standing
 	shutdown   shutdownState
 	counters   Counters
+	throttles  throttles
 	out        []Effect
 
 	now           time.Time // of this step
@@ -156,6 +157,7 @@ func (b *Broker) forget() {
 	b.aliveSince = map[kafka.BrokerID]time.Time{}
 	b.shutdown = shutdownState{}
 	b.faults.forget()
+	b.throttles.forget()
 	b.cache.clear()
 	b.repl = b.newReplication()
 	b.releaseLogs()

@@ -21,16 +21,16 @@
 // The fetch of a follower in the leader's process is prolonged: it waits for as long
 // as nothing changes, and the leader acts as if it had been repeated every
 // replica.fetch.wait.max.ms (remote.renew). Whatever makes that untrue, such as a
-// fault, a backoff or an ISR to join, must end the wait.
+// fault, a backoff, a throttle or an ISR to join, must end the wait.
 //
 // The package opens no sockets. A program that serves a Node:
 //   - provides a World;
 //   - passes each connection's requests, in order, to Node.HandleControl and the
 //     methods in calls.go, after validating records (commitlog.Check with
 //     TopicConfig.Check), and answers Metadata from Node.Metadata, as brokerport does;
-//   - posts SessionExpired, SessionEstablished and TopicConfigsChanged;
+//   - posts SessionExpired, SessionEstablished, TopicConfigsChanged and ThrottlesChanged;
 //   - calls Node.Fault for the admin port and Node.Stop at SIGTERM.
 //
-// Not implemented: replication quotas (spec/broker.md §8.7), moves between log
+// Not implemented: moves between log
 // directories, transactions and preferred read replicas.
 package brokers

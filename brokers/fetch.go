@@ -46,6 +46,9 @@ type reading struct {
 	results []FetchResult
 	atOnce  bool // a row has an error, a diverging epoch or a high watermark that cannot wait
 	bytes   int
+
+	withheld bool // the leader's throttle kept a row's records back
+	counted  int  // bytes that count against that throttle
 }
 
 func (e Fetch) apply(b *Broker, now time.Time) {
@@ -61,10 +64,11 @@ func (e Fetch) apply(b *Broker, now time.Time) {
 	parts := make([]*partition, len(r.Rows))
 	pass.run(parts)
 	if r.MaxWait <= 0 || len(r.Rows) == 0 || pass.bytes >= r.MinBytes || pass.atOnce {
+		b.throttles.leader.Record(now, pass.counted)
 		e.Reply(pass.results)
 		return
 	}
-	b.delay(now, e, parts)
+	b.delay(now, e, parts, pass.withheld)
 }
 
 // run reads all rows and stores their partitions in parts. A follower in this process gets
@@ -204,6 +208,10 @@ func (s *reading) read(p *partition, row *FetchRow, res *FetchResult) kafka.Erro
 	if row.Offset >= limit {
 		return kafka.NoError
 	}
+	if s.b.leaderWithholds(p, s.r.Replica) {
+		s.withheld = true
+		return kafka.NoError
+	}
 	records, err := log.Read(row.Offset, min(row.MaxBytes, s.left), limit, s.minOne)
 	if err != nil {
 		code := commitlog.Code(err)
@@ -227,6 +235,8 @@ func (s *reading) read(p *partition, row *FetchRow, res *FetchResult) kafka.Erro
 		s.left = max(0, s.left-n)
 		if s.r.Replica < 0 {
 			s.b.counters.BytesOut += int64(n)
+		} else if s.b.leaderCounts(p) {
+			s.counted += n
 		}
 	}
 	return kafka.NoError
@@ -274,7 +284,7 @@ func (b *Broker) followerFetched(now time.Time, p *partition, f *remote, row *Fe
 }
 
 // delay parks a fetch until there is data or MaxWait has passed.
-func (b *Broker) delay(now time.Time, e Fetch, parts []*partition) {
+func (b *Broker) delay(now time.Time, e Fetch, parts []*partition, withheld bool) {
 	f := &delayedFetch{Fetch: e, parts: parts, since: now}
 	mustAnswer := false
 	for i, p := range parts {
@@ -294,8 +304,8 @@ func (b *Broker) delay(now time.Time, e Fetch, parts []*partition) {
 		b.local[e.Request] = f
 	}
 	// Do not prolong if every fetch may move the high watermark, or if the follower has
-	// partitions in backoff.
-	if f.prolonged = e.Request.prolong && !e.Request.inBackoff && e.Request.MinBytes <= 1 && !b.does.everyFetchRaises && b.faults.followers[e.Request.Replica].behind == 0; !f.prolonged || mustAnswer {
+	// partitions in backoff. Nor if records were withheld: a prolonged fetch counts as caught up.
+	if f.prolonged = e.Request.prolong && !e.Request.inBackoff && !withheld && e.Request.MinBytes <= 1 && !b.does.everyFetchRaises && b.faults.followers[e.Request.Replica].behind == 0; !f.prolonged || mustAnswer {
 		b.alarms.set(f, now.Add(e.Request.MaxWait))
 	}
 }
@@ -366,12 +376,14 @@ func (b *Broker) enough(f *delayedFetch, p *partition, row int) bool {
 		return true
 	case requested.Offset >= limit:
 		return false
+	case !f.prolonged && b.leaderWithholds(p, r.Replica):
+		return false
 	case r.MinBytes <= 1:
 		return true
 	}
 	sum := 0
 	for i, p := range f.parts {
-		if p == nil || p.log == nil || r.Rows[i].Offset >= r.limit(p) {
+		if p == nil || p.log == nil || r.Rows[i].Offset >= r.limit(p) || b.leaderWithholds(p, r.Replica) {
 			continue
 		}
 		records, err := p.log.Read(r.Rows[i].Offset, r.Rows[i].MaxBytes, r.limit(p), true)
@@ -393,6 +405,7 @@ func (b *Broker) complete(now time.Time, f *delayedFetch) {
 	b.forgetFetch(now, f)
 	pass := reading{b: b, now: now, r: f.Request, again: true}
 	pass.run(f.parts)
+	b.throttles.leader.Record(now, pass.counted)
 	f.Reply(pass.results)
 }
 

@@ -47,6 +47,7 @@ type following struct {
 	truncating bool  // must ask for the epoch's end offset first
 	outOfRange bool  // must ask for the leader's offsets first
 	failed     bool  // stopped until the next LeaderAndIsr
+	begun      bool  // has been part of a fetch, so lag means something
 	initial    int64 // truncation offset if the leader knows no epoch
 	asked      int64 // offset of the request in flight
 	askedEpoch int32 // its leader epoch
@@ -180,6 +181,7 @@ func (b *Broker) runFetcher(now time.Time, f *fetcher) {
 		b.alarms.set(f, now.Add(b.logOpts.FetchBackoff))
 		return
 	}
+	b.pauseThrottled(now, f)
 	rows := 0
 	var epochs []EpochQuery
 	var lost []kafka.TopicPartition
@@ -255,6 +257,7 @@ func (b *Broker) fillRow(p *partition, row *FetchRow) {
 		*row = FetchRow{Partition: p.tp, LastFetchedEpoch: kafka.NoEpoch, MaxBytes: b.logOpts.FetchPartitionBytes}
 	}
 	row.TopicID, row.Offset, row.LogStartOffset, row.LeaderEpoch, row.highWatermark = p.topicID, p.follow.asked, p.log.LogStartOffset(), b.requestEpoch(p), p.log.HighWatermark()
+	p.follow.begun = true
 	if b.does.fetchTruncates {
 		row.LastFetchedEpoch = p.log.LatestEpoch()
 	}
@@ -400,6 +403,7 @@ func (b *Broker) appendFetched(now time.Time, p *partition, res *FetchResult) {
 			return
 		}
 		b.counters.ReplicationBytesIn += int64(len(records))
+		b.followerReceived(now, p, len(records))
 	}
 	b.takeWatermark(p, res.HighWatermark)
 	if res.LogStartOffset > p.log.LogStartOffset() && res.LogStartOffset <= p.log.HighWatermark() {

@@ -151,18 +151,23 @@ func (c *MetadataCache) Broker(id kafka.BrokerID) (kafka.Broker, bool) {
 }
 
 // Knows reports whether the cache contains the partition.
-func (c *MetadataCache) Knows(tp kafka.TopicPartition) bool {
+func (c *MetadataCache) Knows(tp kafka.TopicPartition) bool { return c.partition(tp) != nil }
+
+// partition returns a partition's state, or nil.
+func (c *MetadataCache) partition(tp kafka.TopicPartition) *control.PartitionState {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	t := c.topics[tp.Topic]
 	if t == nil {
-		return false
+		return nil
 	}
 	if n := int(tp.Partition); n >= 0 && n < len(t.Partitions) && t.Partitions[n].Partition == tp.Partition {
-		return true
+		return t.Partitions[n]
 	}
-	_, ok := slices.BinarySearchFunc(t.Partitions, tp.Partition, func(p *control.PartitionState, n int32) int { return cmp.Compare(p.Partition, n) })
-	return ok
+	if n, ok := slices.BinarySearchFunc(t.Partitions, tp.Partition, func(p *control.PartitionState, n int32) int { return cmp.Compare(p.Partition, n) }); ok {
+		return t.Partitions[n]
+	}
+	return nil
 }
 
 // Controller returns the controller's id, or kafka.NoController, and its

@@ -158,6 +158,8 @@ type topicState struct {
 	config *TopicConfig      // never changed in place
 	known  bool              // config has been read
 	logs   map[int32]*stored // by partition
+
+	throttled throttledReplicas
 }
 
 // topicConfigs has the configurations that were read, for the port, which reads
@@ -277,6 +279,7 @@ func (e topicConfigsRead) apply(b *Broker, now time.Time) {
 		if t := b.topics[name]; t != nil {
 			b.configure(t, b.configs.base().inherited(b.opts.Release).With(e.sets[i]))
 			b.configs.put(name, *t.config, len(e.sets[i]) > 0)
+			b.listThrottled(t, e.sets[i])
 		}
 	}
 	waiting := b.unconfigured

@@ -1,0 +1,98 @@
+package brokers
+
+import (
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/quota"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Replication throttles (spec/broker.md §8.7). All bytes of listed replicas count, but only those
+// that are not in sync have to wait, so a throttle never shrinks an ISR.
+
+// throttlePause is how long a follower leaves a throttled partition out before it checks again.
+const throttlePause = 100 * time.Millisecond
+
+// throttles are the limits of a broker's copying.
+type throttles struct{ leader, follower, logDirs quota.Throttle }
+
+func (t *throttles) forget() {
+	t.leader.Forget()
+	t.follower.Forget()
+	t.logDirs.Forget()
+}
+
+// ThrottlesChanged carries leader.replication.throttled.rate, follower.replication.throttled.rate
+// and replica.alter.log.dirs.io.max.bytes.per.second. Until the first one, nothing is throttled.
+// The limits outlast a restart.
+type ThrottlesChanged struct{ Leader, Follower, LogDirs quota.Limit }
+
+func (e ThrottlesChanged) apply(b *Broker, _ time.Time) {
+	b.throttles.leader.Set(e.Leader)
+	b.throttles.follower.Set(e.Follower)
+	b.throttles.logDirs.Set(e.LogDirs)
+}
+
+// throttledReplicas are the partitions of a topic that are throttled on this broker, in each role.
+type throttledReplicas struct{ asLeader, asFollower quota.Replicas }
+
+// listThrottled takes the throttled replicas from a topic's configuration.
+func (b *Broker) listThrottled(t *topicState, set map[string]string) {
+	parse := func(key string) quota.Replicas {
+		replicas, err := quota.ParseReplicas(set[key], b.opts.ID)
+		if err != nil {
+			b.log.WithField("topic", t.name).WithField("key", key).WithError(err).Warn("ignoring a part of a list of throttled replicas")
+		}
+		return replicas
+	}
+	t.throttled = throttledReplicas{parse("leader.replication.throttled.replicas"), parse("follower.replication.throttled.replicas")}
+}
+
+// leaderWithholds reports whether a fetch of p by replica gets no records now. While the topic's
+// list is being read it is taken to name p, since a few milliseconds suffice to copy megabytes.
+func (b *Broker) leaderWithholds(p *partition, replica kafka.BrokerID) bool {
+	t := &b.throttles.leader
+	if !t.Limited() || replica < 0 || slices.Contains(p.isr.isr, replica) {
+		return false
+	}
+	return !p.topic.known || p.topic.throttled.asLeader.Has(p.tp.Partition) && t.Exceeded(b.now)
+}
+
+// leaderCounts reports whether the records of p that followers get count against the leader's rate.
+func (b *Broker) leaderCounts(p *partition) bool {
+	return b.throttles.leader.Limited() && p.topic.throttled.asLeader.Has(p.tp.Partition)
+}
+
+// followerReceived counts records from the leader against the follower's rate.
+func (b *Broker) followerReceived(now time.Time, p *partition, bytes int) {
+	if b.throttles.follower.Limited() && p.topic.throttled.asFollower.Has(p.tp.Partition) {
+		b.throttles.follower.Record(now, bytes)
+	}
+}
+
+// pauseThrottled puts the partitions that f may not fetch now into a backoff, which also keeps the
+// fetch of the others from being prolonged.
+func (b *Broker) pauseThrottled(now time.Time, f *fetcher) {
+	if !b.throttles.follower.Limited() || !b.keepsRecords() {
+		return
+	}
+	exceeded := b.throttles.follower.Exceeded(now)
+	for _, p := range f.parts {
+		listed := exceeded && p.topic.throttled.asFollower.Has(p.tp.Partition)
+		if (listed || !p.topic.known) && !p.follow.retryAt.After(now) && !b.followsInSync(p) {
+			p.follow.retryAt = now.Add(throttlePause)
+		}
+	}
+}
+
+// followsInSync reports whether a follower has all that its leader is known to have committed.
+// Before its first fetch from a leader, the ISR in the metadata decides. Kafka throttles such a
+// follower, which a change of leader can then cost its place in the ISR.
+func (b *Broker) followsInSync(p *partition) bool {
+	if p.follow.begun {
+		return p.follow.lag == 0
+	}
+	s := b.cache.partition(p.tp)
+	return s != nil && slices.Contains(s.ISR, b.opts.ID)
+}
