@@ -256,7 +256,7 @@ func fillSample(v reflect.Value, topics []string) {
 			for _, topic := range topics {
 				addRow(topic)
 			}
-		case slices.Contains([]string{"Partitions", "Groups", "Creations", "Filters", "Entries", "Deletions"}, name):
+		case slices.Contains([]string{"Partitions", "Groups", "Creations", "Filters", "Entries", "Deletions", "Markers"}, name):
 			addRow(topics...)
 		}
 	}

@@ -39,6 +39,7 @@ var needs = map[kmsg.Key][]string{
 	kmsg.AddPartitionsToTxn:           {"Write TransactionalId tx", "Write Topic orders"},
 	kmsg.AddOffsetsToTxn:              {"Write TransactionalId tx", "Read Group g"},
 	kmsg.EndTxn:                       {"Write TransactionalId tx"},
+	kmsg.WriteTxnMarkers:              {"ClusterAction Cluster|Alter Cluster"},
 	kmsg.TxnOffsetCommit:              {"Write TransactionalId tx", "Read Group g", "Read Topic orders"},
 	kmsg.DescribeACLs:                 {"Describe Cluster"},
 	kmsg.CreateACLs:                   {"Alter Cluster"},

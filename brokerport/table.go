@@ -31,6 +31,7 @@ const (
 	logs      need = 1 << iota // a broker that keeps records
 	zookeeper                  // Options.Store
 	coordinates
+	markers // a transactionalNode
 )
 
 // allAPIs returns the requests that a broker answers itself, with the versions of
@@ -49,6 +50,7 @@ func allAPIs() []api {
 		{kmsg.DeleteRecords, 0, 2, logs, called((*Listener).deleteRecords)},
 		{kmsg.InitProducerID, 0, 5, logs | zookeeper, slow((*Listener).initProducerID)},
 		{kmsg.OffsetForLeaderEpoch, 0, 4, nothing, called((*Listener).epochEnds)},
+		{kmsg.WriteTxnMarkers, 0, 1, logs | markers, called((*Listener).writeTxnMarkers)},
 		{kmsg.DescribeACLs, 0, 3, nothing, slow((*Listener).answerACLs)},
 		{kmsg.CreateACLs, 0, 3, nothing, slow((*Listener).answerACLs)},
 		{kmsg.DeleteACLs, 0, 3, nothing, slow((*Listener).answerACLs)},
@@ -64,6 +66,7 @@ func allAPIs() []api {
 		{kmsg.AlterClientQuotas, 0, 1, zookeeper, slow((*Listener).alterQuotas)},
 		{kmsg.DescribeUserSCRAMCredentials, 0, 0, zookeeper, slow((*Listener).describeSCRAM)},
 		{kmsg.DescribeCluster, 0, 1, nothing, quick((*Listener).describeCluster)},
+		{kmsg.DescribeProducers, 0, 0, logs | markers, called((*Listener).describeProducers)},
 		{kmsg.ListTransactions, 0, 1, logs, called((*Listener).listTransactions)},
 	}
 	for _, v := range groups.Served() {
@@ -86,6 +89,9 @@ func (p *Port) serves() map[int16]api {
 	}
 	if o.Logs != nil && o.Groups != nil {
 		have |= coordinates
+	}
+	if _, ok := p.node.(transactionalNode); ok {
+		have |= markers
 	}
 	if p.store != nil {
 		have |= zookeeper

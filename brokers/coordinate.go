@@ -94,7 +94,7 @@ func (b *Broker) groupAppend(now time.Time, a groups.Append) (code kafka.ErrorCo
 	if most := p.topic.config.MaxMessageBytes; most > 0 && len(a.Batch) > most {
 		return kafka.MessageTooLarge, false
 	}
-	info, code := b.appendTo(now, p, a.Acks, a.Batch)
+	info, code := b.appendAsCoordinator(now, p, a.Acks, a.Batch)
 	switch {
 	case code != kafka.NoError || a.Acks != AcksAll:
 		return code, false

@@ -138,25 +138,30 @@ func (b *Broker) appendTo(now time.Time, p *partition, acks int16, records []byt
 		return commitlog.AppendInfo{}, kafka.NotEnoughReplicas
 	}
 	info, err := p.log.Append(records, p.leaderEpoch, b.wall(now))
+	return info, b.appended(now, p, info, len(records), err)
+}
+
+// appended acts on the result of an append of size bytes, and returns its code.
+func (b *Broker) appended(now time.Time, p *partition, info commitlog.AppendInfo, size int, err error) kafka.ErrorCode {
 	if err != nil {
 		code := commitlog.Code(err)
 		b.about(p.tp).WithError(err).Debug("records refused")
 		if code == kafka.KafkaStorageError {
 			b.storageFailed(now, p, err)
 		}
-		return info, code
+		return code
 	}
 	if info.Duplicate {
-		return info, kafka.NoError
+		return kafka.NoError
 	}
 	b.counters.MessagesIn += info.LastOffset - info.BaseOffset + 1
-	b.counters.BytesIn += int64(len(records))
+	b.counters.BytesIn += int64(size)
 	b.suspect(p)
 	if !b.advanceWatermark(now, p) {
 		b.wake(p, wakeFetches) // followers wait for data
 	}
 	b.trim(now, p)
-	return info, kafka.NoError
+	return kafka.NoError
 }
 
 // trim keeps a log in memory near its bound, between two runs of retention.

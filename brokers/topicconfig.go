@@ -144,7 +144,7 @@ func bound(n int64) time.Duration {
 // Check returns the options for validating the topic's records.
 func (c TopicConfig) Check(now time.Time) commitlog.CheckOptions {
 	return commitlog.CheckOptions{MaxMessageBytes: c.MaxMessageBytes, Compacted: c.Compact, LogAppendTime: c.LogAppendTime,
-		Now: now, TimestampBefore: c.TimestampBefore, TimestampAfter: c.TimestampAfter}
+		Now: now, TimestampBefore: c.TimestampBefore, TimestampAfter: c.TimestampAfter, Transactional: true}
 }
 
 func (c TopicConfig) log() commitlog.Options {

@@ -48,6 +48,7 @@ const (
 	OutOfOrderSequenceNumber     ErrorCode = 45
 	InvalidProducerEpoch         ErrorCode = 47
 	InvalidTxnState              ErrorCode = 48
+	TransactionCoordinatorFenced ErrorCode = 52
 	OperationNotAttempted        ErrorCode = 55
 	KafkaStorageError            ErrorCode = 56
 	ReassignmentInProgress       ErrorCode = 60

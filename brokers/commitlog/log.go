@@ -41,10 +41,11 @@ type Log struct {
 	epochs    epochCache
 	producers producers
 	txns      transactions
-	cleaned   int64 // offsets below it are compacted
-	ended     bool  // the next append starts a new segment
-	now       int64 // time of the last Append, in ms
-	failed    error // first failed disk write
+	verifying map[int64]*verification // by producer id
+	cleaned   int64                   // offsets below it are compacted
+	ended     bool                    // the next append starts a new segment
+	now       int64                   // time of the last Append, in ms
+	failed    error                   // first failed disk write
 }
 
 // AppendInfo is the result of Append. If Duplicate is set, it describes the original append.
@@ -103,15 +104,26 @@ func (l *Log) SetHighWatermark(x int64) int64 {
 // Append appends batches as the leader, all or none. They must have passed Check or come from
 // Encode. It writes the offsets, the epoch and, for LogAppendTime, the timestamp into batches
 // before copying them. It returns an *Error for OUT_OF_ORDER_SEQUENCE_NUMBER,
-// INVALID_PRODUCER_EPOCH and malformed batches.
+// INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE and malformed batches.
 func (l *Log) Append(batches []byte, leaderEpoch int32, now time.Time) (AppendInfo, error) {
+	return l.appendFrom(fromClient, batches, leaderEpoch, now)
+}
+
+// AppendAsCoordinator is like Append for the batches that brokers write themselves: markers and the
+// offsets of a transaction. Their sequence numbers mean nothing. A marker from a former coordinator
+// is an *Error with TRANSACTION_COORDINATOR_FENCED.
+func (l *Log) AppendAsCoordinator(batches []byte, leaderEpoch int32, now time.Time) (AppendInfo, error) {
+	return l.appendFrom(fromCoordinator, batches, leaderEpoch, now)
+}
+
+func (l *Log) appendFrom(from origin, batches []byte, leaderEpoch int32, now time.Time) (AppendInfo, error) {
 	if l.failed != nil {
 		return AppendInfo{}, l.failed
 	}
 	if len(batches) == 0 {
 		return AppendInfo{}, refuse(kafka.InvalidRecord, "there is no record batch")
 	}
-	dup, err := l.producers.admit(batches)
+	dup, err := l.admit(batches, from)
 	if err != nil {
 		return AppendInfo{}, err
 	}
@@ -207,7 +219,10 @@ func (l *Log) add(batches []byte) error {
 func (l *Log) noteBatch(b Batch) bool {
 	l.end = b.LastOffset() + 1
 	l.producers.note(b)
-	l.txns.note(b)
+	if b.Transactional() {
+		l.txns.note(b)
+		delete(l.verifying, b.ProducerID())
+	}
 	return l.epochs.assign(b.LeaderEpoch(), b.BaseOffset())
 }
 
@@ -319,16 +334,3 @@ func (l *Log) EpochAt(offset int64) int32 { return l.epochs.at(offset) }
 
 // Epochs returns a copy of the leader epochs and their first offsets.
 func (l *Log) Epochs() []EpochEntry { return slices.Clone(l.epochs) }
-
-// ExpireProducers removes the producers idle for producer.id.expiration.ms and returns their
-// number.
-func (l *Log) ExpireProducers(now time.Time) int {
-	idle := l.opts.ProducerIDExpiration
-	if idle <= 0 {
-		idle = DefaultProducerIDExpiration
-	}
-	return l.producers.expire(now, idle)
-}
-
-// Producers returns the number of known idempotent producers.
-func (l *Log) Producers() int { return len(l.producers) }

@@ -112,7 +112,7 @@ func TestAppendRead(t *testing.T) {
 
 // TestEmptyLogIsSmall: a broker holds very many partitions that hold nothing.
 func TestEmptyLogIsSmall(t *testing.T) {
-	if n := unsafe.Sizeof(Log{}); n > 300 {
+	if n := unsafe.Sizeof(Log{}); n > 320 {
 		t.Errorf("an empty log takes %d bytes", n)
 	}
 	if n := testing.AllocsPerRun(10, func() { New(Options{}) }); n > 1 {

@@ -1,7 +1,9 @@
 package commitlog
 
 import (
+	"maps"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -15,12 +17,21 @@ const DefaultProducerIDExpiration = 24 * time.Hour
 
 // producer is the state of one idempotent producer.
 type producer struct {
-	epoch    int16
-	n        uint8
-	lastTime int64                   // of its newest batch, ms
-	since    int64                   // offset of its first known batch
-	recent   [recentBatches]sequence // n of them, oldest first
+	epoch            int16
+	n                uint8
+	coordinatorEpoch int32                   // of its last marker, or -1
+	lastTime         int64                   // of its newest batch, ms
+	since, until     int64                   // its known batches, markers included, lie between these offsets
+	recent           [recentBatches]sequence // n of them, oldest first
 }
+
+// origin says who wrote a batch, which decides what a leader checks (Kafka's AppendOrigin).
+type origin uint8
+
+const (
+	fromClient origin = iota
+	fromCoordinator
+)
 
 // sequence is one batch of a producer.
 type sequence struct {
@@ -58,22 +69,23 @@ func (p *producer) duplicate(b Batch) (sequence, bool) {
 
 // check returns an error if the epoch or sequence of b cannot follow the producer's last batch. As
 // in Kafka since 2.5, unknown producers are not checked, because their state may have expired.
-func (p *producer) check(b Batch) error {
+func (p *producer) check(b Batch, from origin) error {
 	id := b.ProducerID()
 	switch {
 	case b.ProducerEpoch() < p.epoch:
 		return refuse(kafka.InvalidProducerEpoch, "epoch %d of producer id %d is fenced: the current epoch is %d", b.ProducerEpoch(), id, p.epoch)
+	case from == fromCoordinator:
+		if m, ok := b.Marker(); ok && m.CoordinatorEpoch < p.coordinatorEpoch {
+			return refuse(kafka.TransactionCoordinatorFenced, "coordinator epoch %d for producer id %d: the current one is %d", m.CoordinatorEpoch, id, p.coordinatorEpoch)
+		}
+		return nil
 	case b.ProducerEpoch() > p.epoch:
 		if b.BaseSequence() != 0 {
 			return refuse(kafka.OutOfOrderSequenceNumber, "sequence %d begins epoch %d of producer id %d: expected 0", b.BaseSequence(), b.ProducerEpoch(), id)
 		}
 		return nil
 	}
-	last := int32(-1)
-	if p.n > 0 {
-		last = p.recent[p.n-1].last
-	}
-	if !follows(last, b.BaseSequence()) {
+	if last := p.newest().last; !follows(last, b.BaseSequence()) {
 		return refuse(kafka.OutOfOrderSequenceNumber, "sequence %d of producer id %d follows %d", b.BaseSequence(), id, last)
 	}
 	return nil
@@ -84,8 +96,11 @@ func (p *producer) add(b Batch) {
 	if p.epoch != b.ProducerEpoch() {
 		p.epoch, p.n = b.ProducerEpoch(), 0
 	}
-	p.lastTime = b.MaxTimestamp()
-	if b.Control() || b.BaseSequence() < 0 { // transaction markers have no sequence
+	p.lastTime, p.until = b.MaxTimestamp(), b.LastOffset()
+	if b.Control() { // markers have no sequence
+		if m, ok := b.Marker(); ok {
+			p.coordinatorEpoch = m.CoordinatorEpoch
+		}
 		return
 	}
 	if p.n == recentBatches {
@@ -96,13 +111,16 @@ func (p *producer) add(b Batch) {
 	p.n++
 }
 
-// lastOffset returns the last offset of the producer's latest batch, or -1.
-func (p *producer) lastOffset() int64 {
+// newest returns the producer's latest data batch. Without one, its sequence and offset are -1.
+func (p *producer) newest() sequence {
 	if p.n == 0 {
-		return -1
+		return sequence{last: -1, lastOffset: -1}
 	}
-	return p.recent[p.n-1].lastOffset
+	return p.recent[p.n-1]
 }
+
+// lastOffset returns the last offset of the producer's latest data batch, or -1.
+func (p *producer) lastOffset() int64 { return p.newest().lastOffset }
 
 // producers maps producer ids to their state.
 type producers map[int64]*producer
@@ -118,7 +136,7 @@ func (ps *producers) note(b Batch) {
 		if *ps == nil {
 			*ps = producers{}
 		}
-		p = &producer{epoch: b.ProducerEpoch(), since: b.BaseOffset()}
+		p = &producer{epoch: b.ProducerEpoch(), coordinatorEpoch: -1, since: b.BaseOffset()}
 		(*ps)[id] = p
 	}
 	p.add(b)
@@ -126,7 +144,7 @@ func (ps *producers) note(b Batch) {
 
 // admit validates the epochs and sequences of one append. If any batch repeats a recent one, admit
 // returns the original, and the whole append counts as a duplicate.
-func (ps producers) admit(batches []byte) (dup *sequence, err error) {
+func (l *Log) admit(batches []byte, from origin) (dup *sequence, err error) {
 	var staged producers // state after the earlier batches of this append
 	for rest := batches; len(rest) > 0; {
 		var b Batch
@@ -134,20 +152,29 @@ func (ps producers) admit(batches []byte) (dup *sequence, err error) {
 			return nil, err
 		}
 		id := b.ProducerID()
+		if b.Control() && (from == fromClient || id < 0 || b.ProducerEpoch() < 0) {
+			return nil, refuse(kafka.InvalidRecord, "a control batch needs a coordinator, a producer id and an epoch")
+		}
 		if id < 0 {
 			continue
 		}
 		p, ok := staged[id]
 		if !ok {
-			p = ps[id]
+			p = l.producers[id]
 		}
 		if p != nil {
-			if s, ok := p.duplicate(b); ok {
-				return &s, nil
+			if s, ok := p.duplicate(b); ok && from == fromClient {
+				return new(s), nil
 			}
-			if err := p.check(b); err != nil {
+			if err := p.check(b, from); err != nil {
 				return nil, err
 			}
+		}
+		if _, open := l.txns.open[id]; open && !b.Transactional() {
+			return nil, refuse(kafka.InvalidTxnState, "producer id %d has an open transaction, and this batch is not part of it", id)
+		}
+		if v := l.verifying[id]; v != nil && from == fromClient && !ok && b.BaseSequence() > v.lowest {
+			return nil, refuse(kafka.OutOfOrderSequenceNumber, "sequence %d of producer id %d comes before %d is written", b.BaseSequence(), id, v.lowest)
 		}
 		if len(rest) > 0 {
 			if staged == nil {
@@ -163,14 +190,45 @@ func (ps producers) admit(batches []byte) (dup *sequence, err error) {
 	return nil, nil
 }
 
-// expire removes the producers that were idle for the given time and returns their number.
-func (ps producers) expire(now time.Time, idle time.Duration) int {
-	n := 0
-	for id, p := range ps {
-		if now.UnixMilli()-p.lastTime >= idle.Milliseconds() {
-			delete(ps, id)
-			n++
-		}
+// ExpireProducers removes the producers idle for producer.id.expiration.ms and returns their
+// number. A producer with an open transaction stays.
+func (l *Log) ExpireProducers(now time.Time) int {
+	idle := l.opts.ProducerIDExpiration
+	if idle <= 0 {
+		idle = DefaultProducerIDExpiration
 	}
-	return n
+	before, due := len(l.producers), now.UnixMilli()-idle.Milliseconds()
+	maps.DeleteFunc(l.producers, func(id int64, p *producer) bool {
+		_, open := l.txns.open[id]
+		return !open && p.lastTime <= due
+	})
+	maps.DeleteFunc(l.verifying, func(_ int64, v *verification) bool { return v.since <= due })
+	return before - len(l.producers)
+}
+
+// Producers returns the number of known idempotent producers.
+func (l *Log) Producers() int { return len(l.producers) }
+
+// ProducerState is what a log knows of a producer, as DescribeProducers reports it.
+type ProducerState struct {
+	ProducerID            int64
+	ProducerEpoch         int16
+	LastSequence          int32 // -1 if it has written no records under this epoch
+	LastTimestamp         int64 // ms
+	CoordinatorEpoch      int32 // of its last marker, or -1
+	CurrentTxnStartOffset int64 // -1 without an open transaction
+}
+
+// ActiveProducers returns the known producers, sorted by id.
+func (l *Log) ActiveProducers() []ProducerState {
+	var out []ProducerState
+	for _, id := range slices.Sorted(maps.Keys(l.producers)) {
+		p := l.producers[id]
+		first, open := l.txns.open[id]
+		if !open {
+			first = -1
+		}
+		out = append(out, ProducerState{id, p.epoch, p.newest().last, p.lastTime, p.coordinatorEpoch, first})
+	}
+	return out
 }

@@ -49,7 +49,7 @@ func (ts *transactions) note(b Batch) {
 		}
 		return
 	}
-	committed, ok := b.endsTransaction()
+	m, ok := b.Marker()
 	if !ok || !open {
 		return
 	}
@@ -59,21 +59,9 @@ func (ts *transactions) note(b Batch) {
 		t.stable = min(t.stable, o)
 	}
 	ts.ended = append(ts.ended, t)
-	if !committed {
+	if !m.Committed {
 		ts.aborted = append(ts.aborted, t)
 	}
-}
-
-// endsTransaction decodes the marker of a control batch; ok is false if there is none.
-func (b Batch) endsTransaction() (committed, ok bool) {
-	_ = b.each(func(r *raw) error {
-		if len(r.key) >= 4 { // version, kind
-			kind := binary.BigEndian.Uint16(r.key[2:])
-			committed, ok = kind == 1, kind <= 1
-		}
-		return nil
-	})
-	return committed, ok
 }
 
 // commit forgets the ended transactions whose markers lie below the high watermark.

@@ -108,3 +108,10 @@ func initProducerID(c *check, req *kmsg.InitProducerIDRequest) {
 		c.require(idempotentWrite, cluster)
 	}
 }
+
+// writeTxnMarkers admits brokers, and administrators who abort a hanging transaction.
+func writeTxnMarkers(c *check) {
+	if !c.may(alter, cluster) {
+		c.require(clusterAction, cluster)
+	}
+}

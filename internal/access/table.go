@@ -44,6 +44,7 @@ var rules = map[kmsg.Key]rule{
 	kmsg.AddOffsetsToTxn:      on(addOffsetsToTxn),
 	kmsg.TxnOffsetCommit:      on(txnOffsetCommit),
 	kmsg.EndTxn:               on(func(c *check, r *kmsg.EndTxnRequest) { c.require(write, transactionalID(r.TransactionalID)) }),
+	kmsg.WriteTxnMarkers:      writeTxnMarkers,
 	kmsg.DescribeTransactions: on(describeTransactions),
 	kmsg.ListTransactions:     listTransactions,
 

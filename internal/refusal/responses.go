@@ -51,6 +51,11 @@ func Rows(req kmsg.Request, why events.RowError) kmsg.Response {
 		for _, id := range req.(*kmsg.DescribeTransactionsRequest).TransactionalIDs {
 			out.TransactionStates = append(out.TransactionStates, failed(kmsg.DescribeTransactionsResponseTransactionState{TransactionalID: id}, why))
 		}
+	case *kmsg.WriteTxnMarkersResponse:
+		mirror(reflect.ValueOf(req).Elem(), reflect.ValueOf(out).Elem(), why)
+		for i, m := range req.(*kmsg.WriteTxnMarkersRequest).Markers {
+			out.Markers[i].ProducerID = m.ProducerID
+		}
 	case *kmsg.FindCoordinatorResponse:
 		*out = failed(*out, why) // sent below version 4
 		for _, key := range req.(*kmsg.FindCoordinatorRequest).CoordinatorKeys {
@@ -93,7 +98,7 @@ func alteredUsers(req *kmsg.AlterUserSCRAMCredentialsRequest) []string {
 
 // Names of fields in kmsg. Those of rows and keys are the same in requests and responses.
 var (
-	rowFields = []string{"Topics", "Partitions", "Groups", "Resources"}
+	rowFields = []string{"Topics", "Partitions", "Groups", "Resources", "Markers"}
 	// keyFields are the fields by which a client matches the rows of a response.
 	keyFields = []string{"Topic", "TopicID", "Partition", "Group", "MemberID", "TransactionalID", "ResourceType", "ResourceName"}
 	// unknownFields are -1 next to an error.

@@ -1,0 +1,106 @@
+package brokers
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// markerTimeout is the default of request.timeout.ms, for which Kafka lets markers wait.
+const markerTimeout = 30 * time.Second
+
+// TxnMarker ends one producer's transaction in some partitions.
+type TxnMarker struct {
+	commitlog.Marker
+	Partitions []kafka.TopicPartition
+}
+
+// WriteTxnMarkers is the event for Node.WriteTxnMarkers.
+type WriteTxnMarkers struct {
+	Markers []TxnMarker
+	Timeout time.Duration // 0 means 30 s
+	Reply   func([][]kafka.ErrorCode)
+}
+
+// WriteTxnMarkers appends markers with acks=all. The reply has a code for each partition of each
+// marker, in their order. See Produce for reply.
+func (n *Node) WriteTxnMarkers(markers []TxnMarker, timeout time.Duration, reply func([][]kafka.ErrorCode)) {
+	n.Post(WriteTxnMarkers{Markers: markers, Timeout: timeout, Reply: reply})
+}
+
+func (e WriteTxnMarkers) partitions(yield func(kafka.TopicPartition) bool) {
+	for _, m := range e.Markers {
+		for _, tp := range m.Partitions {
+			if !yield(tp) {
+				return
+			}
+		}
+	}
+}
+
+func (e WriteTxnMarkers) apply(b *Broker, now time.Time) {
+	if !b.keepsRecords() || !b.ready(e) || !b.configsLoaded(e, e.partitions) {
+		return
+	}
+	deadline := now.Add(cmp.Or(e.Timeout, markerTimeout))
+	codes := make([][]kafka.ErrorCode, len(e.Markers))
+	open := 1 // until all are appended
+	settle := func() {
+		if open--; open == 0 {
+			e.Reply(codes)
+		}
+	}
+	for i, m := range e.Markers {
+		codes[i] = make([]kafka.ErrorCode, len(m.Partitions))
+		batch := m.Encode(b.wall(now))
+		for j, tp := range m.Partitions {
+			open++
+			b.writeMarker(now, deadline, tp, m.Marker, batch, func(code kafka.ErrorCode) {
+				codes[i][j] = code
+				settle()
+			})
+		}
+	}
+	settle()
+}
+
+// writeMarker appends a copy of batch, which encodes m, and calls done once it is committed or has
+// failed.
+func (b *Broker) writeMarker(now, deadline time.Time, tp kafka.TopicPartition, m commitlog.Marker, batch commitlog.Batch, done func(kafka.ErrorCode)) {
+	p, code := b.hosted(tp)
+	switch {
+	case code != kafka.NoError: // Kafka gives this code whatever the reason, and coordinators try again
+		done(kafka.UnknownTopicOrPartition)
+		return
+	case p.role != leader:
+		done(kafka.NotLeaderOrFollower)
+		return
+	}
+	info, code := b.appendAsCoordinator(now, p, AcksAll, append([]byte(nil), batch...))
+	if code != kafka.NoError {
+		done(code)
+		return
+	}
+	b.groupsMarked(p, m.ProducerID, m.Committed)
+	if info.LastOffset < p.log.HighWatermark() {
+		done(b.committedCode(p))
+		return
+	}
+	d := &delayedProduce{open: 1, results: []ProduceResult{{Partition: tp, Error: kafka.RequestTimedOut}}}
+	d.reply = func(r []ProduceResult) { done(r[0].Error) }
+	p.await(produceWait{d, 0, info.LastOffset + 1})
+	b.alarms.set(d, deadline)
+}
+
+// appendAsCoordinator is appendTo for one batch of a coordinator, which has no sequence numbers. A
+// marker is taken even if memory is full, because nothing behind an open transaction is compacted.
+func (b *Broker) appendAsCoordinator(now time.Time, p *partition, acks int16, batch []byte) (commitlog.AppendInfo, kafka.ErrorCode) {
+	marker := len(batch) >= commitlog.HeaderSize && commitlog.Batch(batch).Control()
+	if acks == AcksAll && len(p.isr.isr) < b.minISR(p) || !marker && b.full(now, p) {
+		return commitlog.AppendInfo{}, kafka.NotEnoughReplicas
+	}
+	info, err := p.log.AppendAsCoordinator(batch, p.leaderEpoch, b.wall(now))
+	return info, b.appended(now, p, info, len(batch), err)
+}
