@@ -40,7 +40,7 @@ var sights = map[string][]sight{
 			c := s.Rows[0].Cells[cast[2]]
 			return c.Behind > 0 && c.Fill == 0
 		}},
-		{roles: "- leader isr", growing: true, says: []string{"leader {a} → {b}"}}},
+		{roles: "- isr leader", growing: true, says: []string{"leader {a} → {c}"}}},
 	"deletion": {created, {roles: "leader down isr"},
 		{roles: "* down *", says: []string{"marked for deletion"},
 			also: func(s screen, _ []int) bool { return s.Rows[0].Condition == "deleting" && !s.says("deleted story-") }},

@@ -122,14 +122,15 @@ func reassignment() script {
 			look: lookBars, waiting: awaitRecords, deeds: startLoad("all"), sight: seeWritten,
 		}, {
 			title: "First the new replica is added",
-			text: aboutController + " We ask it to move the partition to brokers {b} and {c}. It adds broker {c} and keeps broker {a} for now, so that there are never fewer copies. " +
+			text: aboutController + " We ask it to move the partition to brokers {c} and {b}. It adds broker {c} and keeps broker {a} for now, so that there are never fewer copies. " +
 				"Copying a large log takes hours; we pause broker {c} to hold that moment.",
 			look: "Broker {c} is Adding, with an empty bar. Broker {a} is Removing, but still leads.", waiting: "the controller adds the replica",
-			deeds: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.c), s.move(s.b, s.c)} }, sight: seeAdding,
+			// The paused broker comes first: the periodic election would make any other first replica the leader at once.
+			deeds: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.c), s.move(s.c, s.b)} }, sight: seeAdding,
 		}, {
 			title: "Then the old one is removed",
-			text:  "Broker {c} copies the log and joins the ISR. Only then does the controller make broker {b} the leader and tell broker {a} to delete its copy.",
-			look:  "The ★ is at broker {b}, broker {c} is In sync, and the cell of broker {a} is empty. The events below have the steps in order.", waiting: "broker {c} copies the log",
+			text:  "Broker {c} copies the log and joins the ISR. Only then does the controller make it the leader, as the first of the new list, and tell broker {a} to delete its copy.",
+			look:  "The ★ is at broker {c}, broker {b} is In sync, and the cell of broker {a} is empty. The events below have the steps in order.", waiting: "broker {c} copies the log",
 			deeds: func(s stage) []*Plan { return []*Plan{s.fault("resume", s.c)} }, sight: seeMoved,
 		}}}
 }

@@ -116,6 +116,38 @@ func TestStories(t *testing.T) {
 	}
 }
 
+// The controller's periodic election may come at any step. It must not take away the leader that the step points at.
+func TestStoriesUnderPeriodicElections(t *testing.T) {
+	often := func(o *cluster.ClusterOptions) {
+		rules := cluster.Defaults(o.ControllerID, o.Version)
+		rules.ImbalanceCheck = time.Second
+		o.Rules = &rules
+	}
+	for _, story := range lab.Stories() {
+		t.Run(story.Name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := inMemory(t, "3.9", time.Second, often)
+				r.check(r.Begin(story.Name))
+				for i := range len(story.Steps) - 1 { // at its end, leader-dies itself announces that election
+					topic := r.await(seen).Topic
+					first := r.leader(topic)
+					time.Sleep(7 * time.Second) // a new controller's first check comes after 5 s
+					if later := r.leader(topic); later != first || story.Name == "reassignment" && later != 8 {
+						t.Errorf("step %d: broker %d leads, then broker %d", i, first, later)
+					}
+					r.check(r.Next(i))
+				}
+			})
+		})
+	}
+}
+
+func (r *rig) leader(topic string) kafka.BrokerID {
+	tp := kafka.TopicPartition{Topic: topic}
+	data, _ := r.znode(zkpaths.PartitionStatePath(tp))
+	return must(zkpaths.DecodePartitionState(tp, []byte(data), 0)).Leader
+}
+
 // The request that waits when the ISR shrinks must not hide the refusal while records pile up.
 func TestRefusalComesBeforeManyRecordsWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
