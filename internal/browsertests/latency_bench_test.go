@@ -2,8 +2,6 @@ package browsertests
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -107,11 +105,7 @@ func benchmarkFirstPaint(b *testing.B, p *tab, bound time.Duration) {
 
 // W-002: from the click that confirms the kill to the dead column, the new leaders and the line.
 func BenchmarkKillToScreen(b *testing.B) {
-	config := filepath.Join(b.TempDir(), "server.properties")
-	if err := os.WriteFile(config, []byte("auto.leader.rebalance.enable=false\n"), 0o600); err != nil { // only kills move leaders
-		b.Fatal(err)
-	}
-	dev := startDev(b, "--config", config)
+	dev := startDev(b)
 	dev.createTopic("orders", "2:3,3:2,2:3") // not on the controller, whose death is another scenario
 	p := open(b, dev.host, "/")
 	var times []time.Duration

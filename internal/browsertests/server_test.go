@@ -24,10 +24,15 @@ type server struct {
 	zooKeeper, brokers string // of dev
 }
 
-// startDev runs "dev" until the test ends.
+// startDev runs "dev" until the test ends. Only the test moves leaders: the controller's periodic election,
+// whose first comes after five seconds, would hit another moment of each run.
 func startDev(t testing.TB, args ...string) *server {
 	t.Helper()
-	s := start(t, append([]string{"dev"}, args...))
+	config := filepath.Join(t.TempDir(), "server.properties")
+	if err := os.WriteFile(config, []byte("auto.leader.rebalance.enable=false\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := start(t, append([]string{"dev", "--config", config}, args...))
 	s.printed(`(Ready) in`)
 	s.zooKeeper, s.brokers = s.printed(`ZooKeeper +(\S+)\s`), s.printed(`Brokers +(\S+)\s`)
 	return s
