@@ -29,6 +29,8 @@ var needs = map[kmsg.Key][]string{
 	kmsg.LeaveGroup:                   {"Read Group g"},
 	kmsg.SyncGroup:                    {"Read Group g"},
 	kmsg.DescribeGroups:               {"Describe Group g"},
+	kmsg.ConsumerGroupHeartbeat:       nil,
+	kmsg.ConsumerGroupDescribe:        nil,
 	kmsg.ListGroups:                   nil,
 	kmsg.ApiVersions:                  nil,
 	kmsg.CreateTopics:                 {"Create Topic orders|Create Cluster"},

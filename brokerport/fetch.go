@@ -33,6 +33,9 @@ func (l *Listener) fetch(r *wire.Request, req *kmsg.FetchRequest) {
 	if req.Version >= 15 {
 		ask.Replica, ask.ReplicaEpoch = kafka.BrokerID(req.ReplicaState.ID), req.ReplicaState.Epoch
 	}
+	if l.byRack && ask.Replica < 0 {
+		ask.Rack, ask.Listener = req.Rack, l.name
+	}
 	ask.MaxBytes = min(int(max(req.MaxBytes, 0)), l.fetchMaxBytes)
 	ask.MinBytes = min(int(req.MinBytes), ask.MaxBytes)
 	all := l.resolve(req.Version, fc.rows, ask, access.NewFetcher(l.authorizer, r))

@@ -133,8 +133,10 @@ func (r *fetchResponse) appendRow(dst []byte, inserts []wire.Insert, a *fetchedR
 	default:
 		dst = appendLen(dst, -1, flexible) // no list of aborted transactions
 	}
-	if r.version >= 11 {
-		dst = kbin.AppendInt32(dst, -1) // preferred read replica
+	if res.Redirected {
+		dst = kbin.AppendInt32(dst, int32(res.ReadReplica))
+	} else if r.version >= 11 {
+		dst = kbin.AppendInt32(dst, -1) // no preferred read replica
 	}
 	size := 0
 	for _, b := range res.Records {

@@ -101,7 +101,8 @@ type Port struct {
 	interBroker          *wire.ClientSecurity
 	warnedOfTransactions atomic.Bool
 
-	fetchMaxBytes int // fetch.max.bytes, which only the first batch may exceed
+	fetchMaxBytes int  // fetch.max.bytes, which only the first batch may exceed
+	byRack        bool // consumers are sent to followers in their rack
 
 	mu      sync.Mutex // guards closed, and work against Close
 	closed  bool
@@ -123,6 +124,7 @@ func New(o Options) (*Port, error) {
 		quiet.SetOutput(io.Discard)
 		p.log = quiet
 	}
+	p.byRack = p.selectsByRack()
 	if p.clusterID == nil {
 		p.clusterID = func(context.Context) string { return "" }
 	}

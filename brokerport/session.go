@@ -273,7 +273,7 @@ func (f *session) settle(epoch int32, rows []fetchedRow) ([]fetchedRow, bool) {
 
 // note updates a cached row from the result and reports whether it must be sent.
 func (a *fetchedRow) note(have *cachedRow) bool {
-	changed := len(a.result.Records) > 0 || a.result.Diverging
+	changed := len(a.result.Records) > 0 || a.result.Diverging || a.result.Redirected
 	if have.high != a.result.HighWatermark {
 		have.high, changed = a.result.HighWatermark, true
 	}

@@ -68,6 +68,8 @@ func allAPIs() []api {
 		{kmsg.DescribeCluster, 0, 1, nothing, quick((*Listener).describeCluster)},
 		{kmsg.DescribeProducers, 0, 0, logs | markers, called((*Listener).describeProducers)},
 		{kmsg.ListTransactions, 0, 1, logs, called((*Listener).listTransactions)},
+		{kmsg.ConsumerGroupHeartbeat, 0, 0, coordinates, called((*Listener).consumerGroupHeartbeat)},
+		{kmsg.ConsumerGroupDescribe, 0, 0, coordinates, called((*Listener).consumerGroupDescribe)},
 	}
 	for _, v := range groups.Served() {
 		all = append(all, api{v.Key, v.Min, v.Max, coordinates, (*Listener).groupRequest})

@@ -61,6 +61,9 @@ type FetchRequest struct {
 	FromFollower bool // a consumer that a follower may answer, too (Fetch v11 and later)
 	Rows         []FetchRow
 
+	// Rack, if set, lets a leader send the consumer to a follower in that rack that has the Listener.
+	Rack, Listener string
+
 	// Fetcher is the index of the follower's fetcher for this leader. Anew is set if the last
 	// response was not fully applied, so the fetch session must start over.
 	Fetcher int
@@ -97,6 +100,8 @@ type FetchResult struct {
 	DivergingEnd     int64
 	Records          [][]byte
 	Aborted          []commitlog.AbortedTransaction // that have records there, for read_committed
+	Redirected       bool                           // the consumer should ask ReadReplica, and there are no records
+	ReadReplica      kafka.BrokerID
 }
 
 // Special values of OffsetQuery.Timestamp.

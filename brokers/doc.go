@@ -32,5 +32,5 @@
 //   - calls Node.Fault for the admin port and Node.Stop at SIGTERM.
 //
 // Not implemented: moves between log
-// directories, transactions and preferred read replicas.
+// directories, transactions.
 package brokers

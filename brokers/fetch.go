@@ -103,10 +103,13 @@ func (row *FetchRow) idle(p *partition) bool {
 }
 
 // row reads one row and updates the follower's state (spec/broker.md §2.4). It returns nil
-// after an error or divergence.
+// after an error, a divergence or a redirection.
 func (s *reading) row(row *FetchRow, res *FetchResult) *partition {
 	*res = FetchResult{Partition: row.Partition, HighWatermark: -1, LastStableOffset: -1, LogStartOffset: -1, DivergingEpoch: -1, DivergingEnd: -1}
 	p, f, code := s.admit(row)
+	if code == kafka.NoError && s.r.Rack != "" && s.redirects(p, row, res) {
+		return nil
+	}
 	if code == kafka.NoError {
 		code = s.read(p, row, res)
 	}

@@ -39,6 +39,10 @@ var rules = map[kmsg.Key]rule{
 	kmsg.DeleteGroups:    on(deleteGroups),
 	kmsg.ListGroups:      listGroups,
 
+	// Groups of KIP-848. In ZooKeeper mode they are refused before any right is checked.
+	kmsg.ConsumerGroupHeartbeat: anyone,
+	kmsg.ConsumerGroupDescribe:  anyone,
+
 	// Transactions
 	kmsg.AddPartitionsToTxn:   on(addPartitionsToTxn),
 	kmsg.AddOffsetsToTxn:      on(addOffsetsToTxn),
