@@ -148,6 +148,13 @@ func (b *Broker) resignGroups(now time.Time, p *partition, epoch int32) {
 	}
 }
 
+// groupsMarked tells the group coordinator of a transaction's marker that was just appended to p.
+func (b *Broker) groupsMarked(p *partition, producer int64, commit bool) {
+	if b.groups != nil && p.tp.Topic == groups.Topic {
+		b.groups.Marked(p.tp.Partition, producer, commit)
+	}
+}
+
 // lastOffset returns the last offset in records, or -1 if there is no batch.
 func lastOffset(records []byte) int64 {
 	last := int64(-1)

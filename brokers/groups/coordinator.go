@@ -125,7 +125,8 @@ func Served() []Versions {
 	return []Versions{
 		{kmsg.OffsetCommit, 0, 9}, {kmsg.OffsetFetch, 0, 9},
 		{kmsg.JoinGroup, 0, 9}, {kmsg.Heartbeat, 0, 4}, {kmsg.LeaveGroup, 0, 5}, {kmsg.SyncGroup, 0, 5},
-		{kmsg.DescribeGroups, 0, 5}, {kmsg.ListGroups, 0, 5}, {kmsg.DeleteGroups, 0, 2}, {kmsg.OffsetDelete, 0, 0},
+		{kmsg.DescribeGroups, 0, 5}, {kmsg.ListGroups, 0, 5}, {kmsg.TxnOffsetCommit, 0, 4},
+		{kmsg.DeleteGroups, 0, 2}, {kmsg.OffsetDelete, 0, 0},
 	}
 }
 
@@ -147,6 +148,7 @@ type partition struct {
 	epoch  int32
 	loader *loader // while loading
 	groups map[string]*group
+	open   map[int64]map[*group]bool // by producer: the groups that its open transaction has written to
 }
 
 // inFlight is an append that has not completed.
@@ -186,7 +188,7 @@ func (c *Coordinator) Lead(now time.Time, n, epoch int32) (load bool) {
 	if len(c.partitions) == 0 {
 		c.nextCheck = now.Add(c.o.RetentionCheck)
 	}
-	c.partitions[n] = &partition{n: n, epoch: epoch, loader: newLoader(), groups: map[string]*group{}}
+	c.partitions[n] = &partition{n: n, epoch: epoch, loader: newLoader(), groups: map[string]*group{}, open: map[int64]map[*group]bool{}}
 	return true
 }
 
@@ -314,9 +316,13 @@ func (c *Coordinator) take() []Append {
 
 // append queues records for the broker to append. If done is not nil, it receives the result.
 func (c *Coordinator) append(now time.Time, p *partition, acks int16, records []record, done func(now time.Time, code kafka.ErrorCode)) Token {
+	return c.appendBatch(p, acks, encodeBatch(records, now), done)
+}
+
+func (c *Coordinator) appendBatch(p *partition, acks int16, batch []byte, done func(now time.Time, code kafka.ErrorCode)) Token {
 	c.last++
 	c.inFlight[c.last] = &inFlight{partition: p, done: done}
-	c.out = append(c.out, Append{Token: c.last, Partition: p.n, Epoch: p.epoch, Acks: acks, Timeout: c.o.CommitTimeout, Batch: encodeBatch(records, now)})
+	c.out = append(c.out, Append{Token: c.last, Partition: p.n, Epoch: p.epoch, Acks: acks, Timeout: c.o.CommitTimeout, Batch: batch})
 	return c.last
 }
 
@@ -333,6 +339,8 @@ func (c *Coordinator) Handle(now time.Time, r Request) []Append {
 		c.handleLeave(now, r, req)
 	case *kmsg.OffsetCommitRequest:
 		c.handleOffsetCommit(now, r, req)
+	case *kmsg.TxnOffsetCommitRequest:
+		c.handleTxnOffsetCommit(now, r, req)
 	case *kmsg.OffsetFetchRequest:
 		c.handleOffsetFetch(r, req)
 	case *kmsg.OffsetDeleteRequest:

@@ -34,6 +34,8 @@ func (w *world) directive(d *datadriven.TestData) {
 		w.epoch++
 		w.c.Lead(w.now, 0, w.epoch)
 		w.load(false)
+	case "marker":
+		w.marker(a)
 	case "hold":
 		w.hold = true
 	case "committed":
@@ -124,6 +126,8 @@ func (w *world) request(a args) {
 		w.leave(a, who, group)
 	case "commit":
 		w.offsetCommit(a, who, group)
+	case "txn-commit":
+		w.txnOffsetCommit(a, who, group)
 	case "fetch":
 		w.offsetFetch(a, who, group)
 	case "offset-delete":
@@ -222,7 +226,7 @@ func (w *world) leave(a args, who *client, group string) {
 	})
 }
 
-func (w *world) offsetCommit(a args, who *client, group string) {
+func commitRequest(a args, who *client, group string) kmsg.OffsetCommitRequest {
 	req := kmsg.NewOffsetCommitRequest()
 	req.Version = int16(a.num("v", 9))
 	req.Group, req.MemberID, req.InstanceID, req.Generation = group, who.member, who.instance, who.generation
@@ -249,6 +253,11 @@ func (w *world) offsetCommit(a args, who *client, group string) {
 		}
 		req.Topics = append(req.Topics, kmsg.OffsetCommitRequestTopic{Topic: tp.Topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{row}})
 	}
+	return req
+}
+
+func (w *world) offsetCommit(a args, who *client, group string) {
+	req := commitRequest(a, who, group)
 	w.send(who, &req, func(r kmsg.Response) {
 		line := who.name + " <- OffsetCommit"
 		for _, t := range r.(*kmsg.OffsetCommitResponse).Topics {

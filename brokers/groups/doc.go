@@ -8,7 +8,8 @@
 //     the whole log to Load, including records above the high watermark, and then calls Loaded;
 //   - calls Resign when it loses leadership or deletes the partition;
 //   - passes client requests to Handle, and calls Tick at Deadline;
-//   - writes every Append that a method returns, in order, and reports each result to Appended.
+//   - writes every Append that a method returns, in order, and reports each result to Appended;
+//   - calls Marked when it has appended a transaction's marker to an offsets partition.
 //
 // Offset commits and assignments are acknowledged only after their records are committed. Every
 // request is answered exactly once. Only the leader of a generation provides its assignment.
@@ -16,6 +17,7 @@
 // An append may complete after its group has changed or the broker has resigned, so completion
 // callbacks check the current state first.
 //
-// TxnOffsetCommit is not supported, but committed transactional offsets written by a real broker
-// are loaded.
+// Offsets of TxnOffsetCommit are pending until their producer's marker. Of two committed offsets,
+// the one later in the log counts, whenever its transaction ended. A tombstone deletes pending
+// offsets too, so that a coordinator agrees with one that loads its log.
 package groups

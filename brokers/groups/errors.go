@@ -4,23 +4,25 @@ import "github.com/zkcontroller/zkcontroller/kafka"
 
 // The codes of the group protocol, under Kafka's numbers.
 const (
-	invalidFetchSize        kafka.ErrorCode = 4
-	offsetMetadataTooLarge  kafka.ErrorCode = 12
-	recordListTooLarge      kafka.ErrorCode = 18
-	illegalGeneration       kafka.ErrorCode = 22
-	inconsistentProtocol    kafka.ErrorCode = 23
-	invalidGroupID          kafka.ErrorCode = 24
-	unknownMemberID         kafka.ErrorCode = 25
-	invalidSessionTimeout   kafka.ErrorCode = 26
-	rebalanceInProgress     kafka.ErrorCode = 27
-	invalidCommitOffsetSize kafka.ErrorCode = 28
-	nonEmptyGroup           kafka.ErrorCode = 68
-	groupIDNotFound         kafka.ErrorCode = 69
-	memberIDRequired        kafka.ErrorCode = 79
-	groupMaxSizeReached     kafka.ErrorCode = 81
-	fencedInstanceID        kafka.ErrorCode = 82
-	groupSubscribedToTopic  kafka.ErrorCode = 86
-	unstableOffsetCommit    kafka.ErrorCode = 88
+	invalidFetchSize         kafka.ErrorCode = 4
+	offsetMetadataTooLarge   kafka.ErrorCode = 12
+	recordListTooLarge       kafka.ErrorCode = 18
+	illegalGeneration        kafka.ErrorCode = 22
+	inconsistentProtocol     kafka.ErrorCode = 23
+	invalidGroupID           kafka.ErrorCode = 24
+	unknownMemberID          kafka.ErrorCode = 25
+	invalidSessionTimeout    kafka.ErrorCode = 26
+	rebalanceInProgress      kafka.ErrorCode = 27
+	invalidCommitOffsetSize  kafka.ErrorCode = 28
+	invalidProducerEpoch     kafka.ErrorCode = 47
+	invalidProducerIDMapping kafka.ErrorCode = 49
+	nonEmptyGroup            kafka.ErrorCode = 68
+	groupIDNotFound          kafka.ErrorCode = 69
+	memberIDRequired         kafka.ErrorCode = 79
+	groupMaxSizeReached      kafka.ErrorCode = 81
+	fencedInstanceID         kafka.ErrorCode = 82
+	groupSubscribedToTopic   kafka.ErrorCode = 86
+	unstableOffsetCommit     kafka.ErrorCode = 88
 )
 
 // groupError maps the result of appending a group record to the client's error code.

@@ -95,6 +95,12 @@ type offset struct {
 	committed   int64 // ms
 	expires     int64 // ms; with noExpiry the broker's retention applies
 	token       Token // of the append; zero if loaded from the log
+	at          int64 // the offset of its record, if loaded from the log
+}
+
+// precedes reports whether o was written to the log before other.
+func (o offset) precedes(other offset) bool {
+	return o.token < other.token || o.token == other.token && o.at < other.at
 }
 
 const noExpiry int64 = -1
@@ -131,7 +137,8 @@ type group struct {
 	syncDeadline time.Time
 
 	offsets     map[kafka.TopicPartition]offset
-	uncommitted map[kafka.TopicPartition]Token // latest append in flight for each partition
+	uncommitted map[kafka.TopicPartition]Token       // latest append in flight for each partition
+	txnOffsets  map[kafka.TopicPartition][]txnOffset // of open transactions
 
 	next time.Time // not later than the earliest deadline; zero if there is none
 	heap int       // 1 + index in dueGroups; 0 if not scheduled
@@ -367,7 +374,13 @@ func subscription(metadata []byte) (topics []string, ok bool) {
 func (g *group) mayConsume(topic string) bool { return !g.subscribedKnown || g.subscribed[topic] }
 
 // hasOffsets reports whether the group has committed or pending offsets.
-func (g *group) hasOffsets() bool { return len(g.offsets) > 0 || len(g.uncommitted) > 0 }
+func (g *group) hasOffsets() bool { return len(g.offsets)+len(g.uncommitted)+len(g.txnOffsets) > 0 }
+
+// unstable reports whether an append in flight or an open transaction may change the offset of tp.
+func (g *group) unstable(tp kafka.TopicPartition) bool {
+	_, coming := g.uncommitted[tp]
+	return coming || len(g.txnOffsets[tp]) > 0
+}
 
 // commit applies an offset whose append succeeded.
 func (g *group) commit(tp kafka.TopicPartition, o offset) {
@@ -395,9 +408,10 @@ func (g *group) removeOffsets(tps []kafka.TopicPartition) []kafka.TopicPartition
 	var had []kafka.TopicPartition
 	for _, tp := range tps {
 		_, stored := g.offsets[tp]
-		_, coming := g.uncommitted[tp]
+		coming := g.unstable(tp)
 		delete(g.offsets, tp)
 		delete(g.uncommitted, tp)
+		delete(g.txnOffsets, tp)
 		if stored || coming {
 			had = append(had, tp)
 		}
@@ -427,7 +441,7 @@ func (g *group) removeExpired(now time.Time, retention time.Duration) []kafka.To
 		if o.expires != noExpiry { // set by the client, with OffsetCommit v2 to v4
 			over = ms >= o.expires
 		}
-		if _, pending := g.uncommitted[tp]; over && !pending && !g.subscribed[tp.Topic] {
+		if over && !g.unstable(tp) && !g.subscribed[tp.Topic] {
 			gone = append(gone, tp)
 		}
 	}
@@ -444,12 +458,7 @@ func (g *group) partitions() []kafka.TopicPartition {
 
 // allPartitions returns the partitions with committed or pending offsets, sorted.
 func (g *group) allPartitions() []kafka.TopicPartition {
-	tps := g.partitions()
-	for tp := range g.uncommitted {
-		if _, ok := g.offsets[tp]; !ok {
-			tps = append(tps, tp)
-		}
-	}
+	tps := slices.AppendSeq(slices.AppendSeq(g.partitions(), maps.Keys(g.uncommitted)), maps.Keys(g.txnOffsets))
 	kafka.SortPartitions(tps)
-	return tps
+	return slices.Compact(tps)
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,8 +18,8 @@ import (
 // loader rebuilds groups and offsets from the log of a partition.
 type loader struct {
 	groups  map[string]*group
-	offsets map[groupPartition]loaded
-	open    map[int64]map[groupPartition]loaded // transactions neither committed nor aborted, by producer
+	offsets map[groupPartition]offset
+	open    map[int64]map[groupPartition]offset // transactions neither committed nor aborted, by producer
 }
 
 type groupPartition struct {
@@ -26,14 +27,8 @@ type groupPartition struct {
 	tp    kafka.TopicPartition
 }
 
-// loaded is a committed offset, or nil for a tombstone, and the log offset of its record.
-type loaded struct {
-	offset *offset
-	at     int64
-}
-
 func newLoader() *loader {
-	return &loader{groups: map[string]*group{}, offsets: map[groupPartition]loaded{}, open: map[int64]map[groupPartition]loaded{}}
+	return &loader{groups: map[string]*group{}, offsets: map[groupPartition]offset{}, open: map[int64]map[groupPartition]offset{}}
 }
 
 // maxErrors limits the errors that one Load reports.
@@ -70,7 +65,7 @@ func (l *loader) batch(b commitlog.Batch, failed func(error)) {
 	offsets := l.offsets
 	if b.Transactional() {
 		if offsets = l.open[b.ProducerID()]; offsets == nil {
-			offsets = map[groupPartition]loaded{}
+			offsets = map[groupPartition]offset{}
 			l.open[b.ProducerID()] = offsets
 		}
 	}
@@ -95,7 +90,7 @@ func (l *loader) marker(producer int64, key []byte) error {
 	if binary.BigEndian.Uint16(key[2:]) == commit {
 		for at, o := range l.open[producer] {
 			// The commit that comes later in the log wins.
-			if have, ok := l.offsets[at]; !ok || have.at < o.at {
+			if have, ok := l.offsets[at]; !ok || have.precedes(o) {
 				l.offsets[at] = o
 			}
 		}
@@ -104,7 +99,7 @@ func (l *loader) marker(producer int64, key []byte) error {
 	return nil
 }
 
-func (l *loader) record(r commitlog.Record, offsets map[groupPartition]loaded) error {
+func (l *loader) record(r commitlog.Record, offsets map[groupPartition]offset) error {
 	if len(r.Key) < 2 {
 		return errors.New("it has no key")
 	}
@@ -116,14 +111,18 @@ func (l *loader) record(r commitlog.Record, offsets map[groupPartition]loaded) e
 		}
 		at := groupPartition{k.Group, kafka.TopicPartition{Topic: k.Topic, Partition: k.Partition}}
 		if r.Value == nil {
-			offsets[at] = loaded{at: r.Offset}
+			for _, pending := range l.open { // they are deleted too, whatever their transactions come to
+				delete(pending, at)
+			}
+			delete(offsets, at)
 			return nil
 		}
 		o, err := readOffset(r.Value)
 		if err != nil {
 			return fmt.Errorf("the offset of group %q in %s: %w", at.group, at.tp, err)
 		}
-		offsets[at] = loaded{&o, r.Offset}
+		o.at = r.Offset
+		offsets[at] = o
 	case groupKeyVersion:
 		var k kmsg.GroupMetadataKey
 		if err := k.ReadFrom(r.Key); err != nil {
@@ -146,22 +145,24 @@ func (l *loader) record(r commitlog.Record, offsets map[groupPartition]loaded) e
 // finish returns the loaded groups, sorted by id. Offsets without a group record come from
 // standalone consumers and yield an Empty group.
 func (l *loader) finish(p *partition, now time.Time) []*group {
-	for at, o := range l.offsets {
-		if o.offset == nil {
-			continue
+	named := func(id string) *group {
+		if l.groups[id] == nil {
+			l.groups[id] = newGroup(p, id, now)
 		}
-		g := l.groups[at.group]
-		if g == nil {
-			g = newGroup(p, at.group, now)
-			l.groups[at.group] = g
-		}
-		g.offsets[at.tp] = *o.offset
+		return l.groups[id]
 	}
-	groups := make([]*group, 0, len(l.groups))
 	for _, g := range l.groups {
 		g.partition = p
-		groups = append(groups, g)
 	}
+	for at, o := range l.offsets {
+		named(at.group).offsets[at.tp] = o
+	}
+	for producer, offsets := range l.open {
+		for at, o := range offsets {
+			named(at.group).addTxnOffset(at.tp, txnOffset{producer, o})
+		}
+	}
+	groups := slices.Collect(maps.Values(l.groups))
 	slices.SortFunc(groups, func(a, b *group) int { return strings.Compare(a.id, b.id) })
 	return groups
 }

@@ -146,13 +146,17 @@ func (c *Coordinator) groupForCommit(now time.Time, req *kmsg.OffsetCommitReques
 	return g, kafka.NoError
 }
 
-func (c *Coordinator) storeOffsets(now time.Time, g *group, cm commit, reply func(kafka.ErrorCode)) {
+func (c *Coordinator) offsetRecords(g *group, cm commit) []record {
 	records := make([]record, 0, len(cm.order))
 	for _, tp := range cm.order {
 		records = append(records, record{key: offsetKey(g.id, tp), value: offsetValue(cm.offsets[tp], c.o.Version)})
 	}
+	return records
+}
+
+func (c *Coordinator) storeOffsets(now time.Time, g *group, cm commit, reply func(kafka.ErrorCode)) {
 	var token Token
-	token = c.append(now, g.partition, acksAll, records, func(now time.Time, code kafka.ErrorCode) {
+	token = c.append(now, g.partition, acksAll, c.offsetRecords(g, cm), func(now time.Time, code kafka.ErrorCode) {
 		if g.state != Dead {
 			for _, tp := range cm.order {
 				if code == kafka.NoError {
@@ -212,7 +216,7 @@ func (c *Coordinator) handleOffsetFetch(r Request, req *kmsg.OffsetFetchRequest)
 func noOffset() offset { return offset{offset: -1, leaderEpoch: -1} }
 
 // fetch returns a group's offsets, all of them if want.Topics is nil. If stable is set, partitions
-// with a pending commit get UNSTABLE_OFFSET_COMMIT.
+// with a commit in flight or in an open transaction get UNSTABLE_OFFSET_COMMIT.
 func (c *Coordinator) fetch(want kmsg.OffsetFetchRequestGroup, stable bool) kmsg.OffsetFetchResponseGroup {
 	resp := kmsg.OffsetFetchResponseGroup{Group: want.Group}
 	p, code := c.find(want.Group, true)
@@ -237,7 +241,7 @@ func (c *Coordinator) fetch(want kmsg.OffsetFetchRequestGroup, stable bool) kmsg
 				return noOffset(), kafka.NoError
 			}
 			tp := kafka.TopicPartition{Topic: t.Topic, Partition: n}
-			if _, coming := g.uncommitted[tp]; coming && stable {
+			if stable && g.unstable(tp) {
 				return noOffset(), unstableOffsetCommit
 			}
 			if o, ok := g.offsets[tp]; ok {

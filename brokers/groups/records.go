@@ -99,11 +99,17 @@ func groupValue(g *group, assignment map[string][]byte, v kafka.ProtocolVersion)
 
 // encodeBatch returns a batch of the records with timestamp now.
 func encodeBatch(records []record, now time.Time) []byte {
+	return encodeBatchAs(commitlog.NoProducerSpec(), records, now)
+}
+
+// encodeBatchAs is like encodeBatch, with the header of an uncompressed spec.
+func encodeBatchAs(spec commitlog.BatchSpec, records []record, now time.Time) []byte {
 	rs := make([]commitlog.Record, len(records))
 	for i, r := range records {
 		rs[i] = commitlog.Record{Timestamp: now.UnixMilli(), Key: r.key, Value: r.value}
 	}
-	return commitlog.Encode(rs...)
+	batch, _ := spec.Encode(rs...) // only compression can fail
+	return batch
 }
 
 // maxValueVersion is the newest known version of offset and group values.

@@ -64,9 +64,7 @@ func rewrite(t *testing.T, r commitlog.Record, seen map[string]int) record {
 	what := "group"
 	for at, o := range l.offsets {
 		got.key, what = offsetKey(at.group, at.tp), "offset"
-		if o.offset != nil {
-			got.value = offsetValue(*o.offset, kafka.ProtocolVersion{})
-		}
+		got.value = offsetValue(o, kafka.ProtocolVersion{})
 	}
 	for id, g := range l.groups {
 		got = record{groupKey(id), groupValue(g, assignments(g), kafka.V3_9IV0)}

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -105,6 +106,9 @@ func (w *world) do(appends []groups.Append) {
 		for _, line := range describeBatch(w.t, a.Batch) {
 			if a.Acks == 0 {
 				line += " acks=0"
+			}
+			if b := commitlog.Batch(a.Batch); b.Transactional() {
+				line += fmt.Sprintf(" producer=%d epoch=%d sequence=%d", b.ProducerID(), b.ProducerEpoch(), b.BaseSequence())
 			}
 			w.printf("log %s", line)
 		}
