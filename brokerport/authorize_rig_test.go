@@ -252,6 +252,8 @@ func fillSample(v reflect.Value, topics []string) {
 		switch at := slices.IndexFunc(values[name], func(x any) bool { return reflect.TypeOf(x) == f.Type() }); {
 		case at >= 0:
 			f.Set(reflect.ValueOf(values[name][at]))
+		case name == "Dirs":
+			addRow(topics...)
 		case name == "Topics" || name == "Resources":
 			for _, topic := range topics {
 				addRow(topic)

@@ -48,6 +48,7 @@ var needs = map[kmsg.Key][]string{
 	kmsg.DeleteACLs:                   {"Alter Cluster"},
 	kmsg.DescribeConfigs:              {"DescribeConfigs Topic orders"},
 	kmsg.AlterConfigs:                 {"AlterConfigs Topic orders"},
+	kmsg.AlterReplicaLogDirs:          {"Alter Cluster"},
 	kmsg.DescribeLogDirs:              {"Describe Cluster"},
 	kmsg.CreatePartitions:             {"Alter Topic orders"},
 	kmsg.CreateDelegationToken:        nil,

@@ -61,46 +61,6 @@ func (l *Listener) deleteRecords(r *wire.Request, req *kmsg.DeleteRecordsRequest
 	l.node.DeleteRecords(ask, time.Duration(max(req.TimeoutMillis, 0))*time.Millisecond, answer)
 }
 
-// describeLogDirs describes the logs of the named partitions, or of all.
-func (l *Listener) describeLogDirs(r *wire.Request, req *kmsg.DescribeLogDirsRequest) {
-	l.node.LogDirs(func(dirs []brokers.LogDir) {
-		replyLater(r, func() kmsg.Response { return logDirsAnswer(req, dirs) })
-	})
-}
-
-func logDirsAnswer(req *kmsg.DescribeLogDirsRequest, dirs []brokers.LogDir) kmsg.Response {
-	var wanted map[kafka.TopicPartition]bool // nil means all
-	if req.Topics != nil {
-		wanted = map[kafka.TopicPartition]bool{}
-		for _, t := range req.Topics {
-			for _, p := range t.Partitions {
-				wanted[kafka.TopicPartition{Topic: t.Topic, Partition: p}] = true
-			}
-		}
-	}
-	resp := req.ResponseKind().(*kmsg.DescribeLogDirsResponse)
-	for _, d := range dirs {
-		dir := kmsg.NewDescribeLogDirsResponseDir()
-		dir.Dir, dir.ErrorCode, dir.TotalBytes, dir.UsableBytes = d.Path, int16(d.Error), -1, -1
-		for _, log := range d.Logs {
-			if wanted != nil && !wanted[log.Partition] {
-				continue
-			}
-			if n := len(dir.Topics); n == 0 || dir.Topics[n-1].Topic != log.Partition.Topic {
-				t := kmsg.NewDescribeLogDirsResponseDirTopic()
-				t.Topic = log.Partition.Topic
-				dir.Topics = append(dir.Topics, t)
-			}
-			row := kmsg.NewDescribeLogDirsResponseDirTopicPartition()
-			row.Partition, row.Size, row.OffsetLag = log.Partition.Partition, log.Size, log.Lag
-			t := &dir.Topics[len(dir.Topics)-1]
-			t.Partitions = append(t.Partitions, row)
-		}
-		resp.Dirs = append(resp.Dirs, dir)
-	}
-	return resp
-}
-
 // listTransactions always answers with an empty list.
 func (l *Listener) listTransactions(r *wire.Request, req *kmsg.ListTransactionsRequest) {
 	states := []string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead", "PrepareEpochFence"}

@@ -56,6 +56,7 @@ func allAPIs() []api {
 		{kmsg.DeleteACLs, 0, 3, nothing, slow((*Listener).answerACLs)},
 		{kmsg.DescribeConfigs, 0, 4, zookeeper, slow((*Listener).describeConfigs)},
 		{kmsg.AlterConfigs, 0, 2, zookeeper, slow((*Listener).alterConfigs)},
+		{kmsg.AlterReplicaLogDirs, 0, 2, logs, called((*Listener).alterReplicaLogDirs)},
 		{kmsg.DescribeLogDirs, 0, 4, logs, called((*Listener).describeLogDirs)},
 		{kmsg.CreateDelegationToken, 0, 3, nothing, called((*Listener).refuseToken)},
 		{kmsg.RenewDelegationToken, 0, 2, nothing, called((*Listener).refuseToken)},

@@ -103,8 +103,9 @@ type Broker struct {
 	reported      bool              // repeats has something to flush
 	checkpoints   *checkpointWriter
 	deadDirs      []bool
-	fatal         error                           // why the process ends with this step
-	copies        map[kafka.TopicPartition]string // future replica folders left by a real broker
+	unusable      []error // why directories could not be loaded
+	fatal         error   // why the process ends with this step
+	moves         *mover  // between log directories
 
 	// A broker without records gives all its partitions the same log and topic.
 	emptyLog   *commitlog.Log

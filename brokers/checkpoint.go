@@ -70,6 +70,14 @@ func (b *Broker) checkpointOf(dir int, last bool) WriteCheckpoint {
 			w.RecoveryPoints[tp] = st.log.RecoveryPoint()
 		}
 	}
+	for tp, f := range b.moves.futures {
+		if st := b.disk[tp]; f.dir == dir && st != nil && st.log != nil { // they hold once the copy has taken over
+			w.HighWatermarks[tp] = st.checkpoint
+			if start := st.log.LogStartOffset(); start > 0 {
+				w.Starts[tp] = start
+			}
+		}
+	}
 	return w
 }
 

@@ -36,13 +36,14 @@ func (b *Broker) retainLog(now time.Time, tp kafka.TopicPartition, st *stored, c
 	}
 }
 
-// clean compacts the dirtiest eligible log and reports whether it compacted one.
+// clean compacts the dirtiest eligible log and reports whether it compacted one. As in Kafka, a log
+// that moves to another directory waits until it has arrived.
 func (b *Broker) clean(now time.Time) bool {
 	var who kafka.TopicPartition
 	most := 0.0
 	for tp, st := range b.disk {
 		t := b.topics[tp.Topic]
-		if t == nil || !t.known || !t.config.Compact || st.log == nil || !st.opened || st.log.Size() == 0 {
+		if t == nil || !t.known || !t.config.Compact || st.log == nil || !st.opened || st.log.Size() == 0 || b.moves.futures[tp] != nil {
 			continue
 		}
 		dirty, total := st.log.DirtyAt(b.wall(now))

@@ -154,11 +154,14 @@ type LogDir struct {
 	Path  string // "memory" without log.dirs
 	Error kafka.ErrorCode
 	Logs  []LogDirRow // sorted
+	// TotalBytes and UsableBytes describe the memory limit. They are -1 without one, and on disk.
+	TotalBytes, UsableBytes int64
 }
 
 // LogDirRow describes one log of a LogDir.
 type LogDirRow struct {
 	Partition kafka.TopicPartition
 	Size      int64 // bytes
-	Lag       int64 // how far the log's end is behind the high watermark; never negative
+	Lag       int64 // offsets that a future log has yet to copy, -1 if the current log is offline; else 0
+	Future    bool  // it is the copy that a move to this directory is making
 }

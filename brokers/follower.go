@@ -477,6 +477,7 @@ func (b *Broker) truncate(p *partition, to int64) bool {
 		b.appendFailed(b.now, p, err)
 		return false
 	}
+	b.truncateFuture(p)
 	end := p.log.LogEndOffset()
 	if end == before {
 		return true
@@ -587,6 +588,7 @@ func (b *Broker) reachRange(now time.Time, p *partition, latest, earliest int64)
 			b.appendFailed(now, p, err)
 			return
 		}
+		b.truncateFuture(p)
 		b.markDirty(p)
 	default: // avoid a busy loop if the leader repeats the error
 		b.backOff(now, p)

@@ -1,7 +1,6 @@
 package brokers
 
 import (
-	"os"
 	"slices"
 	"time"
 
@@ -89,6 +88,9 @@ func (b *Broker) committed(now time.Time, p *partition, change *proposal) {
 
 // deleteLog deletes a partition's log. p is nil if the partition is not hosted.
 func (b *Broker) deleteLog(tp kafka.TopicPartition, p *partition) {
+	if f := b.moves.futures[tp]; f != nil {
+		b.dropFuture(f)
+	}
 	st := b.disk[tp]
 	if st != nil && st.log != nil {
 		if len(b.logDirs()) > 0 && st.log.LogStartOffset() > 0 {
@@ -99,10 +101,6 @@ func (b *Broker) deleteLog(tp kafka.TopicPartition, p *partition) {
 		}
 		if len(b.perDir) > 0 {
 			b.perDir[st.dir]--
-		}
-		if path, ok := b.copies[tp]; ok {
-			delete(b.copies, tp)
-			_ = os.RemoveAll(path) // leftovers are harmless
 		}
 	}
 	if p == nil {

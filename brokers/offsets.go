@@ -1,7 +1,6 @@
 package brokers
 
 import (
-	"slices"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
@@ -225,34 +224,4 @@ func (b *Broker) completeDeletes(p *partition) {
 func (d *delayedDelete) ring(*Broker, time.Time) {
 	clear(d.wanted)
 	d.reply(d.results)
-}
-
-// LogDirs is the event for Node.LogDirs.
-type LogDirs struct{ Reply func([]LogDir) }
-
-func (e LogDirs) apply(b *Broker, _ time.Time) {
-	if !b.ready(e) {
-		return
-	}
-	paths := b.logDirs()
-	if len(paths) == 0 {
-		paths = []string{"memory"}
-	}
-	dirs := make([]LogDir, len(paths))
-	for i, path := range paths {
-		dirs[i].Path = path
-		if len(b.logDirs()) > 0 && b.deadDirs[i] {
-			dirs[i].Error = kafka.KafkaStorageError
-		}
-	}
-	for tp, st := range b.disk {
-		if p := b.partitions[tp]; st.log != nil && dirs[st.dir].Error == kafka.NoError && (p == nil || !p.offline) {
-			row := LogDirRow{Partition: tp, Size: st.log.Size(), Lag: max(0, st.log.HighWatermark()-st.log.LogEndOffset())}
-			dirs[st.dir].Logs = append(dirs[st.dir].Logs, row)
-		}
-	}
-	for i := range dirs {
-		slices.SortFunc(dirs[i].Logs, func(a, b LogDirRow) int { return a.Partition.Compare(b.Partition) })
-	}
-	e.Reply(dirs)
 }

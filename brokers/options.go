@@ -79,6 +79,9 @@ type Options struct {
 	// broker that is at the time; a cut from that broker then stops replication alone.
 	// Nil: the controller's own id.
 	ControllerPeer *kafka.BrokerID
+	// Restartable leaves a broker that has lost its last log directory down, as the fault crash
+	// does, instead of ending Node.Run with an error.
+	Restartable bool
 
 	// Logs makes the broker store and replicate records. If nil, it accepts none, and followers
 	// stay in the ISR for as long as they keep fetching.

@@ -109,6 +109,7 @@ func (b *Broker) openStored(p *partition) error {
 		st.log.SetHighWatermark(st.checkpoint)
 	}
 	p.log = st.log
+	b.wakeMover()
 	return nil
 }
 
@@ -120,10 +121,11 @@ func (b *Broker) makeLog(p *partition, st *stored) error {
 		st.log = commitlog.New(o)
 		return nil
 	}
-	st.dir = b.leastUsedDir()
-	if st.dir < 0 {
-		return errors.New("every log directory has failed")
+	dir := b.dirForNewLog(p.tp)
+	if dir < 0 {
+		return errors.New("its log directory has failed")
 	}
+	st.dir = dir
 	path := filepath.Join(dirs[st.dir], p.tp.String())
 	log, err := commitlog.Open(path, o)
 	if err != nil {
@@ -131,6 +133,7 @@ func (b *Broker) makeLog(p *partition, st *stored) error {
 	}
 	st.log = log
 	b.perDir[st.dir]++
+	b.adoptOrphan(p.tp, st)
 	return b.saveTopicID(p, st, st.id)
 }
 
@@ -205,22 +208,31 @@ func (b *Broker) loadLogs() error {
 	b.disk = map[kafka.TopicPartition]*stored{}
 	b.perDir, b.deadDirs = make([]int, len(dirs)), make([]bool, len(dirs))
 	b.checkpoints = &checkpointWriter{}
-	var failed []error
+	b.unusable = nil
+	var unfinished []foundLog
 	for i, dir := range dirs {
-		if err := b.loadDir(i, dir); err != nil {
-			if twice, ok := errors.AsType[*TwiceError](err); ok {
-				return twice
-			}
-			b.deadDirs[i] = true
-			maps.DeleteFunc(b.disk, func(_ kafka.TopicPartition, st *stored) bool { return st.dir == i })
-			failed = append(failed, fmt.Errorf("log directory %s: %w", dir, err))
-			b.log.WithField("dir", dir).WithError(err).Error("log directory cannot be used")
+		found, err := b.loadDir(i, dir)
+		if twice, ok := errors.AsType[*TwiceError](err); ok {
+			return twice
+		} else if err != nil {
+			b.unusableDir(i, err)
 		}
+		unfinished = append(unfinished, found...)
 	}
-	if len(failed) == len(dirs) {
-		return errors.Join(failed...)
+	b.resumeMoves(unfinished)
+	if len(b.unusable) == len(dirs) {
+		return errors.Join(b.unusable...)
 	}
 	return nil
+}
+
+// unusableDir takes a directory offline at startup.
+func (b *Broker) unusableDir(i int, err error) {
+	b.deadDirs[i] = true
+	maps.DeleteFunc(b.disk, func(_ kafka.TopicPartition, st *stored) bool { return st.dir == i })
+	b.stopMovesTo(i)
+	b.unusable = append(b.unusable, fmt.Errorf("log directory %s: %w", b.logDirs()[i], err))
+	b.log.WithField("dir", b.logDirs()[i]).WithError(err).Error("log directory cannot be used")
 }
 
 // canWrite detects a read-only directory at startup by opening the file that real brokers lock.
@@ -232,26 +244,46 @@ func canWrite(dir string) error {
 	return f.Close()
 }
 
-func (b *Broker) loadDir(i int, dir string) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
+// checkpoints holds the checkpoint files of one log directory.
+type checkpoints struct {
+	highWatermarks, recoveryPoints, starts map[kafka.TopicPartition]int64
+}
+
+func readCheckpoints(dir string) (c checkpoints, err error) {
+	if c.highWatermarks, err = commitlog.ReadOffsets(filepath.Join(dir, commitlog.HighWatermarkFile)); err != nil {
+		return c, err
 	}
-	var points [3]map[kafka.TopicPartition]int64
-	for n, file := range []string{commitlog.HighWatermarkFile, commitlog.RecoveryPointFile, commitlog.LogStartOffsetFile} {
-		var err error
-		if points[n], err = commitlog.ReadOffsets(filepath.Join(dir, file)); err != nil {
-			return err
-		}
+	if c.recoveryPoints, err = commitlog.ReadOffsets(filepath.Join(dir, commitlog.RecoveryPointFile)); err != nil {
+		return c, err
+	}
+	c.starts, err = commitlog.ReadOffsets(filepath.Join(dir, commitlog.LogStartOffsetFile))
+	return c, err
+}
+
+// options returns o with what is needed to open tp's log.
+func (c checkpoints) options(tp kafka.TopicPartition, o commitlog.Options) commitlog.Options {
+	o.RecoveryPoint, o.LogStartOffset = c.recoveryPoints[tp], c.starts[tp]
+	return o
+}
+
+// loadDir opens the logs of a directory, except those of unfinished moves, which it returns.
+func (b *Broker) loadDir(i int, dir string) (unfinished []foundLog, _ error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	points, err := readCheckpoints(dir)
+	if err != nil {
+		return nil, err
 	}
 	if err := canWrite(dir); err != nil {
-		return err
+		return nil, err
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := dropMarks(dir, cleanShutdownFile, cleanerFile); err != nil { // before any log is touched
-		return err
+		return nil, err
 	}
 	for _, e := range entries {
 		if !e.IsDir() || e.Name() == metadataLogFolder {
@@ -259,39 +291,47 @@ func (b *Broker) loadDir(i int, dir string) error {
 		}
 		if deleted, err := finishDeletion(dir, e.Name()); deleted {
 			if err != nil {
-				return err
+				return nil, err
 			}
 			continue
 		}
-		tp, err := kafka.ParseTopicPartition(e.Name())
-		if err != nil || kafka.ValidTopicName(tp.Topic) != "" {
-			b.noteCopy(dir, e.Name())
+		tp, future, ok := parseFolder(e.Name())
+		if !ok {
 			continue
 		}
-		if other := b.disk[tp]; other != nil {
-			return &TwiceError{Partition: tp, Dirs: [2]string{b.logOpts.Dirs[other.dir], dir}}
-		}
-		o := b.configs.base().log()
-		o.RecoveryPoint, o.LogStartOffset = points[1][tp], points[2][tp]
 		path := filepath.Join(dir, e.Name())
-		st := &stored{dir: i, checkpoint: points[0][tp]}
-		if st.log, err = commitlog.Open(path, o); err == nil {
-			st.id, err = readTopicID(path)
+		if _, err := os.Stat(filepath.Join(path, replacedFile)); future || err == nil {
+			unfinished = append(unfinished, foundLog{tp: tp, dir: i, path: path, replaced: !future, points: points})
+		} else if err := b.loadLog(i, tp, points); err != nil {
+			return nil, err
 		}
-		if err != nil {
-			return err
-		}
-		b.disk[tp] = st
-		b.perDir[i]++
 	}
 	// The recovery points become stale once logs are truncated or recreated, so after a crash
 	// every batch must be checked.
-	return dropMarks(dir, commitlog.RecoveryPointFile)
+	return unfinished, dropMarks(dir, commitlog.RecoveryPointFile)
+}
+
+func (b *Broker) loadLog(dir int, tp kafka.TopicPartition, points checkpoints) (err error) {
+	if other := b.disk[tp]; other != nil {
+		return &TwiceError{Partition: tp, Dirs: [2]string{b.logDirs()[other.dir], b.logDirs()[dir]}}
+	}
+	path := filepath.Join(b.logDirs()[dir], tp.String())
+	st := &stored{dir: dir, checkpoint: points.highWatermarks[tp]}
+	if st.log, err = commitlog.Open(path, points.options(tp, b.configs.base().log())); err == nil {
+		st.id, err = readTopicID(path)
+	}
+	if err != nil {
+		return err
+	}
+	b.disk[tp] = st
+	b.perDir[dir]++
+	return nil
 }
 
 // releaseLogs lets go of the logs when the process ends. Those in memory stay;
 // those on disk are closed, and a new process reads them again.
 func (b *Broker) releaseLogs() {
+	b.releaseFutures()
 	for _, st := range b.disk {
 		st.opened, st.dirty = false, false
 		if len(b.logDirs()) > 0 && st.log != nil {
@@ -311,9 +351,12 @@ func (b *Broker) exitIfFailed(now time.Time) {
 		return
 	}
 	b.log.WithError(err).Error("the broker exits")
+	leaves := b.phase == leaving // the caller of Stop waits for the end
 	b.die(now)
 	b.emit(AbandonSession{})
-	b.emit(Exit{Err: err})
+	if leaves || !b.opts.Restartable {
+		b.emit(Exit{Err: err})
+	}
 }
 
 func (b *Broker) logDirs() []string {
@@ -345,6 +388,7 @@ func (b *Broker) failDir(now time.Time, dir int, err error) {
 		b.fatal = fmt.Errorf("%w: %s: %w", errLogDirInMigration, b.logOpts.Dirs[dir], err)
 	}
 	b.log.WithField("dir", b.logOpts.Dirs[dir]).WithError(err).Error("log directory failed")
+	b.stopMovesTo(dir)
 	var tps []kafka.TopicPartition
 	for tp, p := range b.partitions {
 		if p.stored != nil && p.stored.dir == dir {

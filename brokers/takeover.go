@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -20,13 +19,6 @@ const (
 
 // metadataLogFolder holds the KRaft log of a broker in migration. It is not a replica.
 const metadataLogFolder = "__cluster_metadata-0"
-
-// Folders of partitions that are deleted, or copied from another log directory:
-// TOPIC-N.ID-delete and TOPIC-N.ID-future.
-var (
-	deletedFolder = regexp.MustCompile(`\.[0-9a-f]{32}-delete$`)
-	futureFolder  = regexp.MustCompile(`^(.+)\.[0-9a-f]{32}-future$`)
-)
 
 // dropMarks durably removes the named marker files.
 func dropMarks(dir string, names ...string) error {
@@ -43,12 +35,7 @@ func dropMarks(dir string, names ...string) error {
 		return nil
 	}
 	// A power cut must not bring a mark back beside a torn batch.
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer d.Close()
-	return d.Sync()
+	return syncPath(dir)
 }
 
 // finishDeletion reports whether name is the folder of a deleted partition, and removes it if so.
@@ -61,20 +48,6 @@ func finishDeletion(dir, name string) (bool, error) {
 		return true, &commitlog.StorageError{Op: "remove", Path: path, Err: err}
 	}
 	return true, nil
-}
-
-// noteCopy remembers a future replica's folder, to delete it with its partition.
-func (b *Broker) noteCopy(dir, name string) {
-	m := futureFolder.FindStringSubmatch(name)
-	if m == nil {
-		return
-	}
-	if tp, err := kafka.ParseTopicPartition(m[1]); err == nil {
-		if b.copies == nil {
-			b.copies = map[kafka.TopicPartition]string{}
-		}
-		b.copies[tp] = filepath.Join(dir, name)
-	}
 }
 
 // TwiceError reports that two log directories contain the same partition.

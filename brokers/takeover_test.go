@@ -16,7 +16,7 @@ import (
 
 // A log directory as a real broker of 3.9.1 leaves it: files of 0 bytes in its first
 // minute and for partitions without records, marks that it trusts when it comes back,
-// a deletion that was not finished, a copy from another directory.
+// a deletion that was not finished, a copy that is of no use beside its original.
 func TestTakeOverFromARealBroker(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "1")
 	const id = "0123456789abcdef0123456789abcdef"
@@ -49,7 +49,7 @@ func TestTakeOverFromARealBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{Dirs: []string{filepath.Dir(dir)}}, nil)
 		if got := list(); slices.Contains(got, ".kafka_cleanshutdown") || slices.Contains(got, "cleaner-offset-checkpoint") ||
-			slices.Contains(got, "recovery-point-offset-checkpoint") || slices.Contains(got, "gone-7."+id+"-delete") || !slices.Contains(got, "t-0."+id+"-future") {
+			slices.Contains(got, "recovery-point-offset-checkpoint") || slices.Contains(got, "gone-7."+id+"-delete") || slices.Contains(got, "t-0."+id+"-future") {
 			t.Errorf("while a broker of ours writes there: %v", got)
 		}
 		mustProduce(t, c, 1, "a", "b")

@@ -295,6 +295,7 @@ func (b *Broker) configure(t *topicState, c TopicConfig) {
 		return
 	}
 	t.known = true
+	b.wakeMover()
 	if t.config = &c; c == *b.configs.base() {
 		t.config = b.configs.base()
 	}

@@ -76,6 +76,8 @@ func (w World) Perform(ctx context.Context, e Effect) Event {
 		return topicConfigsRead{run: e.run, topics: e.Topics, sets: sets, err: err}
 	case WriteCheckpoint:
 		return checkpointWritten{run: e.run, dir: e.Dir, err: e.write()}
+	case diskWork:
+		return diskWorkDone{e, e.do()}
 	case FetchFrom, AskEpochEnds, AskOffsets:
 		return w.askLeader(ctx, e)
 	}

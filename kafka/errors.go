@@ -51,6 +51,7 @@ const (
 	TransactionCoordinatorFenced ErrorCode = 52
 	OperationNotAttempted        ErrorCode = 55
 	KafkaStorageError            ErrorCode = 56
+	LogDirNotFound               ErrorCode = 57
 	ReassignmentInProgress       ErrorCode = 60
 	ListenerNotFound             ErrorCode = 72
 	TopicDeletionDisabled        ErrorCode = 73

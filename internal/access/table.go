@@ -54,6 +54,7 @@ var rules = map[kmsg.Key]rule{
 
 	// Administration of the cluster
 	kmsg.DescribeCluster:              on(describeCluster),
+	kmsg.AlterReplicaLogDirs:          onCluster(alter),
 	kmsg.DescribeLogDirs:              onCluster(describe),
 	kmsg.ElectLeaders:                 onCluster(alter),
 	kmsg.AlterPartitionAssignments:    onCluster(alter),

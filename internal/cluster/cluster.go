@@ -207,6 +207,7 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 	plans := capOffsetsReplication(o.Brokers)
 	for i := range plans {
 		plans[i].Broker.ISRChanged, plans[i].Broker.ControllerPeer = o.ISRChanged, &c.o.ControllerID
+		plans[i].Broker.Restartable = true
 	}
 	rules := Defaults(o.ControllerID, o.Version)
 	if o.Rules != nil {

@@ -66,6 +66,10 @@ func Rows(req kmsg.Request, why events.RowError) kmsg.Response {
 		for _, name := range req.(*kmsg.DeleteTopicsRequest).TopicNames { // below version 6
 			out.Topics = append(out.Topics, failed(kmsg.DeleteTopicsResponseTopic{Topic: &name}, why))
 		}
+	case *kmsg.AlterReplicaLogDirsResponse: // the response does not name the directories
+		for _, dir := range req.(*kmsg.AlterReplicaLogDirsRequest).Dirs {
+			mirror(reflect.ValueOf(dir), reflect.ValueOf(out).Elem(), why)
+		}
 	case *kmsg.AlterClientQuotasResponse:
 		for _, e := range req.(*kmsg.AlterClientQuotasRequest).Entries {
 			var row kmsg.AlterClientQuotasResponseEntry
