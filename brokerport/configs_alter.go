@@ -86,8 +86,7 @@ func (p *Port) topicKeys() endpoint.ConfigKeys {
 }
 
 // brokerKeys returns the keys accepted for one broker or all. Keys unknown to Kafka are stored,
-// since they may belong to a plug-in. Dynamic keys without effect here are refused, except
-// throttles: tools set them around a reassignment, which runs at full speed here.
+// since they may belong to a plug-in. Dynamic keys without effect here are refused.
 func (p *Port) brokerKeys() endpoint.ConfigKeys {
 	return brokerConfigKeys(p.settings.text, checkBrokerKey)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/access"
+	"github.com/zkcontroller/zkcontroller/internal/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -25,7 +26,7 @@ func (l *Listener) fetch(r *wire.Request, req *kmsg.FetchRequest) {
 	rows, forgotten := fetchRows(req)
 	fc := l.sessions.open(req, rows, forgotten)
 	if fc.err != kafka.NoError {
-		r.Reply(&fetchResponse{err: fc.err})
+		r.Reply(&fetchResponse{err: fc.err, build: func(resp *fetchResponse) { chargeFetch(r.Bill, resp, fc, nil) }})
 		return
 	}
 	ask := &brokers.FetchRequest{Replica: kafka.BrokerID(req.ReplicaID), ReplicaEpoch: kafka.NoBrokerEpoch,
@@ -36,11 +37,11 @@ func (l *Listener) fetch(r *wire.Request, req *kmsg.FetchRequest) {
 	if l.byRack && ask.Replica < 0 {
 		ask.Rack, ask.Listener = req.Rack, l.name
 	}
-	ask.MaxBytes = min(int(max(req.MaxBytes, 0)), l.fetchMaxBytes)
+	ask.MaxBytes = r.Bill.FetchBytes(min(int(max(req.MaxBytes, 0)), l.fetchMaxBytes))
 	ask.MinBytes = min(int(req.MinBytes), ask.MaxBytes)
 	all := l.resolve(req.Version, fc.rows, ask, access.NewFetcher(l.authorizer, r))
 	answer := func(results []brokers.FetchResult) {
-		r.Reply(&fetchResponse{build: func(resp *fetchResponse) { l.fetchAnswer(resp, req, ask, fc, all, results) }})
+		r.Reply(&fetchResponse{build: func(resp *fetchResponse) { l.fetchAnswer(resp, r.Bill, req, ask, fc, all, results) }})
 	}
 	if len(ask.Rows) == 0 {
 		answer(nil)
@@ -145,7 +146,7 @@ func refusedRow(code kafka.ErrorCode) brokers.FetchResult {
 
 // fetchAnswer puts the Node's results into the rows and omits those that the session has already
 // sent. It runs on the connection's goroutine.
-func (l *Listener) fetchAnswer(resp *fetchResponse, req *kmsg.FetchRequest, ask *brokers.FetchRequest, fc fetchContext, all []fetchedRow, results []brokers.FetchResult) {
+func (l *Listener) fetchAnswer(resp *fetchResponse, bill *throttling.Bill, req *kmsg.FetchRequest, ask *brokers.FetchRequest, fc fetchContext, all []fetchedRow, results []brokers.FetchResult) {
 	next := 0
 	for i := range all {
 		a := &all[i]
@@ -166,6 +167,10 @@ func (l *Listener) fetchAnswer(resp *fetchResponse, req *kmsg.FetchRequest, ask 
 		}
 	}
 	follower := ask.Replica >= 0
+	resp.committed = ask.Committed && !follower
+	if chargeFetch(bill, resp, fc, all) {
+		all, fc.begin = nil, false
+	}
 	switch {
 	case fc.session != nil:
 		var ok bool
@@ -179,7 +184,6 @@ func (l *Listener) fetchAnswer(resp *fetchResponse, req *kmsg.FetchRequest, ask 
 		}
 		resp.session = l.sessions.register(follower, req.Version >= 13, fc.rows)
 	}
-	resp.committed = ask.Committed && !follower
 	resp.rows = all
 	if resp.version < 4 {
 		for i := range resp.rows {

@@ -17,6 +17,7 @@ type fetchResponse struct {
 	version   int16
 	err       kafka.ErrorCode
 	session   int32
+	throttle  int32 // ms
 	rows      []fetchedRow
 	committed bool // include the list of aborted transactions
 	leaders   map[*cachedRow]leaderHint
@@ -64,7 +65,7 @@ func (r *fetchResponse) AppendScattered(dst []byte) ([]byte, []wire.Insert) {
 	}
 	flexible := r.IsFlexible()
 	if r.version >= 1 {
-		dst = kbin.AppendInt32(dst, 0) // throttle time
+		dst = kbin.AppendInt32(dst, r.throttle)
 	}
 	if r.version >= 7 {
 		dst = kbin.AppendInt16(dst, int16(r.err))

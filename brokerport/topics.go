@@ -61,6 +61,9 @@ func (p *Port) createTopic(ctx context.Context, name string, client *wire.Reques
 	code := refusal.RowOf(err).Error
 	switch code {
 	case kafka.NoError:
+		if client != nil {
+			client.Bill.MutateUnasked(int(t.Partitions))
+		}
 		p.log.WithFields(logrus.Fields{"topic": name, "partitions": t.Partitions, "replication_factor": t.ReplicationFactor}).Info("topic created for a client")
 		return kafka.LeaderNotAvailable
 	case kafka.TopicAlreadyExists:

@@ -18,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/authorizer"
 	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -90,6 +91,8 @@ type Options struct {
 	Security *wire.ServerSecurity
 	// EnvelopePrincipals lets brokers forward the requests of authenticated clients to Serve's port.
 	EnvelopePrincipals bool
+	// Quotas holds the client quotas of Serve's port. It may be nil.
+	Quotas *throttling.Meters
 
 	MaxConnections int // 0 is no limit
 	// MaxClientEvents and MaxBrokerEvents limit this endpoint's events in the queue; further
@@ -148,7 +151,7 @@ type Endpoint struct {
 func Serve(ln net.Listener, o Options) *Endpoint {
 	e := newEndpoint(o)
 	e.server = wire.Serve(ln, e, wire.ServerOptions{Table: e.Table(), MaxFrame: maxFrame, Room: wire.NewRoom(maxRecords),
-		Security: o.Security.OrPlaintext(), OpenEnvelopes: true, EnvelopePrincipals: o.EnvelopePrincipals, MaxConnections: o.MaxConnections, IdleTimeout: idleTimeout, Log: o.Log})
+		Security: o.Security.OrPlaintext(), OpenEnvelopes: true, EnvelopePrincipals: o.EnvelopePrincipals, Quotas: o.Quotas, MaxConnections: o.MaxConnections, IdleTimeout: idleTimeout, Log: o.Log})
 	return e
 }
 

@@ -94,6 +94,9 @@ func (e *Endpoint) createMissing(ctx context.Context, refs []events.TopicRef, to
 	})
 	for i := range rows[:min(len(rows), len(wanted))] {
 		t := missing[wanted[i].Name]
+		if rows[i].Error == kafka.NoError {
+			billOf(ctx).MutateUnasked(int(rows[i].Partitions))
+		}
 		if t.Error = rows[i].Error; t.Error == kafka.NoError || t.Error == kafka.TopicAlreadyExists {
 			t.Error = kafka.LeaderNotAvailable
 		}

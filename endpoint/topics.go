@@ -26,11 +26,10 @@ func (e *Endpoint) createTopics(ctx context.Context, req *kmsg.CreateTopicsReque
 	if err := e.settleRefused(ctx, early, late, func(i int) string { return req.Topics[i].Topic }); err != nil {
 		return nil, err
 	}
-	results, err := askOthers(ctx, e, req.TimeoutMillis, early, req.Topics, newTopic,
-		func(r *events.NewTopicResult) *events.RowError { return &r.RowError },
-		func(wanted []events.NewTopic, reply func([]events.NewTopicResult)) events.Event {
-			return events.CreateTopics{Topics: wanted, ValidateOnly: req.ValidateOnly, Reply: reply}
-		})
+	if err := e.admitTopics(ctx, req, early); err != nil {
+		return nil, err
+	}
+	results, err := e.askCreateTopics(ctx, req, early, req.ValidateOnly)
 	if err != nil {
 		return nil, err
 	}
@@ -47,6 +46,14 @@ func (e *Endpoint) createTopics(ctx context.Context, req *kmsg.CreateTopicsReque
 	resp := createTopicsAnswer(req, results)
 	e.addConfigs(ctx, req, results, resp)
 	return resp, nil
+}
+
+func (e *Endpoint) askCreateTopics(ctx context.Context, req *kmsg.CreateTopicsRequest, refused map[int]events.RowError, validateOnly bool) ([]events.NewTopicResult, error) {
+	return askOthers(ctx, e, req.TimeoutMillis, refused, req.Topics, newTopic,
+		func(r *events.NewTopicResult) *events.RowError { return &r.RowError },
+		func(wanted []events.NewTopic, reply func([]events.NewTopicResult)) events.Event {
+			return events.CreateTopics{Topics: wanted, ValidateOnly: validateOnly, Reply: reply}
+		})
 }
 
 // checkNewTopics returns the rows that are invalid in any cluster. Errors in early take
@@ -148,11 +155,10 @@ func (e *Endpoint) createPartitions(ctx context.Context, req *kmsg.CreatePartiti
 	if err := e.settleRefused(ctx, refused, nil, nil); err != nil {
 		return nil, err
 	}
-	results, err := askOthers(ctx, e, req.TimeoutMillis, refused, topics, morePartitions,
-		func(r *events.MorePartitionsResult) *events.RowError { return &r.RowError },
-		func(wanted []events.MorePartitions, reply func([]events.MorePartitionsResult)) events.Event {
-			return events.CreatePartitions{Topics: wanted, ValidateOnly: req.ValidateOnly, Reply: reply}
-		})
+	if err := e.admitPartitions(ctx, req, topics, refused); err != nil {
+		return nil, err
+	}
+	results, err := e.askCreatePartitions(ctx, req, topics, refused, req.ValidateOnly)
 	if err != nil {
 		return nil, err
 	}
@@ -173,6 +179,15 @@ func (e *Endpoint) createPartitions(ctx context.Context, req *kmsg.CreatePartiti
 		resp.Topics = append(resp.Topics, row)
 	}
 	return resp, nil
+}
+
+func (e *Endpoint) askCreatePartitions(ctx context.Context, req *kmsg.CreatePartitionsRequest, topics []kmsg.CreatePartitionsRequestTopic,
+	refused map[int]events.RowError, validateOnly bool) ([]events.MorePartitionsResult, error) {
+	return askOthers(ctx, e, req.TimeoutMillis, refused, topics, morePartitions,
+		func(r *events.MorePartitionsResult) *events.RowError { return &r.RowError },
+		func(wanted []events.MorePartitions, reply func([]events.MorePartitionsResult)) events.Event {
+			return events.CreatePartitions{Topics: wanted, ValidateOnly: validateOnly, Reply: reply}
+		})
 }
 
 // checkMorePartitions returns the topics without duplicates, and the rows that are invalid in any cluster.
@@ -213,6 +228,10 @@ func (e *Endpoint) deleteTopics(ctx context.Context, req *kmsg.DeleteTopicsReque
 	if err := e.settleRefused(ctx, refused, nil, nil); err != nil {
 		return nil, err
 	}
+	counted, err := e.admitDeletions(ctx, req, refs, refused)
+	if err != nil {
+		return nil, err
+	}
 	// A topic that is asked for twice is deleted once and answered twice.
 	var wanted []events.TopicRef
 	at := map[events.TopicRef]int{}
@@ -232,6 +251,9 @@ func (e *Endpoint) deleteTopics(ctx context.Context, req *kmsg.DeleteTopicsReque
 		})
 	if err != nil {
 		return nil, err
+	}
+	if len(rows) > 0 && rows[0].Error == kafka.TopicDeletionDisabled {
+		billOf(ctx).MutateUnasked(-counted)
 	}
 	var waits []wait
 	for i := range rows {

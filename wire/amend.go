@@ -30,14 +30,20 @@ func (r *Request) amended(a answer) answer {
 	case a.kafka.Key() != r.Key: // the Envelope was refused
 		return a
 	}
+	a = r.plain(a)
+	for m := r.amendments; m != nil && a.kafka != nil; m = m.next {
+		m.edit(a.kafka)
+	}
+	return a
+}
+
+// plain returns a with the type that kmsg has for the response, or the zero answer if that fails.
+func (r *Request) plain(a answer) answer {
 	if plain := r.Kafka.ResponseKind(); reflect.TypeOf(plain) != reflect.TypeOf(a.kafka) {
 		if readInto(plain, a.kafka.AppendTo(nil)) != nil {
 			return answer{}
 		}
 		a.kafka = plain
-	}
-	for m := r.amendments; m != nil; m = m.next {
-		m.edit(a.kafka)
 	}
 	return a
 }

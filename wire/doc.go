@@ -12,6 +12,9 @@
 // the handler, which finds the result in Request.Principal. With [ClientSecurity], [Dial]
 // does the client's part (spec/security.md §3, §4).
 //
+// With ServerOptions.Quotas, a response names the delay that its client has earned, and the
+// connection is then muted for that time (package throttling).
+//
 // The UpdateMetadata requests of a batch differ only in their header, so the rest is
 // encoded once ([AppendMetadata]). With [Shared], the brokers of one process also decode
 // it once and receive the same object, which none of them may modify.

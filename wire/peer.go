@@ -28,6 +28,8 @@ type peer struct {
 	taken    *Room
 	readBy   time.Time  // deadline for the rest of the current request
 	watch    chan error // set while a goroutine waits for the client's next byte
+
+	mutedUntil time.Time // zero unless the last request went beyond a quota
 }
 
 type header struct {
@@ -60,7 +62,9 @@ func (p *peer) serve(server context.Context) {
 	defer cancel()
 	err := p.authenticate(ctx)
 	for err == nil {
-		err = p.serveOne(ctx, server)
+		if err = p.serveOne(ctx, server); err == nil {
+			err = p.mute(ctx)
+		}
 	}
 	if p.watch != nil {
 		p.nc.Close()
@@ -93,13 +97,14 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 	if err != nil {
 		return err
 	}
-	r := &Request{Remote: p.nc.RemoteAddr(), Local: p.nc.LocalAddr(), Principal: p.principal, answer: make(chan answer, 1)}
+	r := &Request{Remote: p.nc.RemoteAddr(), Local: p.nc.LocalAddr(), Principal: p.principal, Bill: p.s.o.Quotas.Open(), answer: make(chan answer, 1)}
 	h, err := p.s.parse(frame, r)
 	if err != nil {
 		return &clientError{"a request cannot be read", h.key, h.version, err}
 	}
 	if h.key == keyAPIVersions {
-		return p.write(h, answer{kafka: p.s.apiVersions(h.version, r.Kafka)})
+		r.addressBill()
+		return p.respond(ctx, h, r, r.charged(answer{kafka: p.s.apiVersions(h.version, r.Kafka)}, len(frame)))
 	}
 	if (h.key == keySASLHandshake || h.key == keySASLAuthenticate) && p.s.o.Security != nil {
 		return p.lateSASL(ctx, h, r.Kafka)
@@ -114,17 +119,20 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	r.addressBill()
 	p.s.handler.Handle(ctx, r)
+	r.Bill.Pause()
 	a, err := p.await(ctx, cancel, r)
 	if err != nil {
 		p.releaseLater(server, r)
 		return err
 	}
-	a = r.amended(a)
+	r.Bill.Resume()
+	a = r.charged(r.amended(a), len(frame))
 	if enveloped && a.kafka != nil {
 		a.kafka = wrap(forwarded, a.kafka)
 	}
-	return p.write(h, a)
+	return p.respond(ctx, h, r, a)
 }
 
 // await waits for the handler's answer. It cancels the request if the client disconnects.
@@ -134,19 +142,13 @@ func (p *peer) await(ctx context.Context, cancel context.CancelFunc, r *Request)
 		return a, nil
 	default:
 	}
-	p.nc.SetReadDeadline(time.Time{})
-	watch := make(chan error, 1)
-	go func() {
-		_, err := p.br.Peek(1)
-		watch <- err
-	}()
-	p.watch = watch
+	p.watchClient()
 	for {
 		select {
 		case a := <-r.answer:
 			return a, nil
-		case err := <-watch:
-			p.watch, watch = nil, nil // nil error: the next request came before this one's answer
+		case err := <-p.watch:
+			p.watch = nil // nil error: the next request came before this one's answer
 			if err != nil {
 				cancel()
 				return answer{}, err
@@ -155,6 +157,17 @@ func (p *peer) await(ctx context.Context, cancel context.CancelFunc, r *Request)
 			return answer{}, ctx.Err()
 		}
 	}
+}
+
+// watchClient makes p.watch yield nil when the client's next byte arrives, or why none will.
+func (p *peer) watchClient() {
+	p.nc.SetReadDeadline(time.Time{})
+	watch := make(chan error, 1)
+	go func() {
+		_, err := p.br.Peek(1)
+		watch <- err
+	}()
+	p.watch = watch
 }
 
 // read returns the next request's frame. It checks size, key and version before it reads the body.
@@ -340,6 +353,15 @@ func (s *Server) parse(frame []byte, r *Request) (header, error) {
 
 // write sends one answer.
 func (p *peer) write(h header, a answer) error {
+	bufs, err := p.encode(h, a)
+	if err != nil {
+		return err
+	}
+	return p.sendAnswer(bufs)
+}
+
+// encode returns the frame of an answer in pieces, or none if there is nothing to send.
+func (p *peer) encode(h header, a answer) (net.Buffers, error) {
 	if cap(p.out) > keepBuffer {
 		p.out = nil
 	}
@@ -348,7 +370,7 @@ func (p *peer) write(h header, a answer) error {
 	var inserts []Insert
 	switch {
 	case a.nothing:
-		return nil
+		return nil, nil
 	case a.control != nil:
 		out = endStruct(out, h.version >= flexibleFrom(a.control.Kind))
 		out = AppendResponse(out, a.control, h.version)
@@ -360,14 +382,21 @@ func (p *peer) write(h header, a answer) error {
 			out = a.kafka.AppendTo(out)
 		}
 	default:
-		return errHangup
+		return nil, errHangup
 	}
 	p.out = out
 	bufs, size := gather(out, inserts)
 	if size-4 > math.MaxInt32 {
-		return fmt.Errorf("an answer of %d bytes does not fit into a frame", size)
+		return nil, fmt.Errorf("an answer of %d bytes does not fit into a frame", size)
 	}
 	binary.BigEndian.PutUint32(out, uint32(size-4))
+	return bufs, nil
+}
+
+func (p *peer) sendAnswer(bufs net.Buffers) error {
+	if len(bufs) == 0 {
+		return nil
+	}
 	p.nc.SetWriteDeadline(time.Now().Add(p.s.o.WriteTimeout))
 	if err := p.sendPieces(bufs); err != nil {
 		return fmt.Errorf("answer: %w", err)

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/throttling"
 )
 
 // Request is one request as a Handler gets it: Control is set for LeaderAndIsr,
@@ -32,6 +33,8 @@ type Request struct {
 	// trust only if the sender has ClusterAction.
 	Forwarder     string
 	ForwarderAddr net.Addr
+	// Bill counts the request against its client's quotas. It is nil if none can apply.
+	Bill *throttling.Bill
 
 	body     *[]byte // what Kafka was decoded from; a pointer keeps Request comparable
 	answered atomic.Bool

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -58,6 +59,8 @@ type ServerOptions struct {
 	Large *Room
 	// Shared, if not nil, lets several servers decode identical UpdateMetadata requests once.
 	Shared *Shared
+	// Quotas, if not nil, delays the requests and connections of clients beyond their quotas.
+	Quotas *throttling.Meters
 
 	MaxConnections int           // more are closed at once; default unlimited
 	IdleTimeout    time.Duration // between requests; default none
@@ -190,8 +193,13 @@ func (s *Server) accept(ctx context.Context) {
 			nc.Close()
 			continue
 		}
+		hold := s.o.Quotas.Connect(nc.RemoteAddr())
 		s.wg.Go(func() {
 			defer s.leave(nc)
+			if hold > 0 {
+				holdRefused(ctx, hold)
+				return
+			}
 			s.newPeer(nc).serve(ctx)
 		})
 	}

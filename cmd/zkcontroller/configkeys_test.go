@@ -18,7 +18,8 @@ import (
 func TestTableSaysWhoActsOnAKey(t *testing.T) {
 	notInOptions := []string{
 		"fetch.max.bytes", "max.incremental.fetch.session.cache.slots", "max.connections", // read by the port
-		"replica.selector.class",                                                                  // the same
+		"replica.selector.class",                                                                                               // the same
+		"quota.window.num", "quota.window.size.seconds", "controller.quota.window.num", "controller.quota.window.size.seconds", // likewise
 		"broker.id.generation.enable", "reserved.broker.max.id", "listener.security.protocol.map", // decide whether it starts
 		migrationKey, votersKey, bootstrapKey, heartbeatKey, "controller.listener.names", // only together; see TestMigrationOptions
 	}
@@ -79,7 +80,8 @@ func optionsWith(t *testing.T, key, value string) map[keys.Parts]string {
 	broker := func(p assembly.BrokerOptions) string {
 		plain := p.Broker
 		p.KeepRecords()
-		return fmt.Sprint(plain, p.Bind, p.Broker.Logs, p.Broker.Groups, p.Settings.AutoTopic(), p.Settings.OffsetsTopic(), p.Settings.ProduceBytes())
+		return fmt.Sprint(plain, p.Bind, p.Broker.Logs, p.Broker.Groups, p.Settings.AutoTopic(), p.Settings.OffsetsTopic(), p.Settings.ProduceBytes(),
+			p.Settings.Throttles(nil, p.Settings))
 	}
 	return map[keys.Parts]string{
 		keys.Run | keys.Controller | keys.ZooKeeperClient: fmt.Sprint(controller, listeners),

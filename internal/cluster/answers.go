@@ -40,7 +40,7 @@ func (p *process) endpointOptions(listener string) endpoint.Options {
 		Accounts: syncedAccounts{accounts.New(current{&p.session}), p.o.access}, Authorizer: p.o.access.authorizer,
 		Security: p.o.access.listeners[listener], EnvelopePrincipals: trustsEnvelopes(p.o.Security, listener),
 		Hooks:          &endpoint.Hooks{Shown: p.shown().Answer, TopicDefaults: p.shown().TopicDefaults, Told: p.dispatcher.Told},
-		MaxConnections: p.o.Settings.MaxConnections(), Log: p.log}
+		MaxConnections: p.o.Settings.MaxConnections(), Quotas: p.quotas, Log: p.log}
 }
 
 // shown returns the configuration that a standalone controller reports in DescribeConfigs.

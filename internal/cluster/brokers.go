@@ -208,6 +208,7 @@ func (b *Brokers) add(ctx context.Context, p BrokerOptions) error {
 		b.o.handover.add(e.candidate)
 	}
 	if err == nil {
+		e.startQuotas(ctx)
 		err = e.serve()
 	}
 	return err

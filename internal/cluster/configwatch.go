@@ -18,7 +18,7 @@ import (
 const configRetry = time.Second
 
 // configWatch follows /config/changes for one broker, like Kafka's
-// ZkNodeChangeNotificationListener. It passes on topic and broker changes and purges old
+// ZkNodeChangeNotificationListener. It passes on topic, broker and quota changes and purges old
 // notifications.
 type configWatch struct {
 	fired chan struct{} // has one token when the children may have changed
@@ -43,13 +43,14 @@ func (e *emulated) watchConfigs() {
 	if e.configs == nil {
 		return
 	}
+	e.node.Post(e.throttles)
 	e.tasks.Go(func() {
 		for e.ctx.Err() == nil {
 			s, err := e.current(e.ctx)
 			if err != nil {
 				return
 			}
-			err = e.configs.feed.Poll(e.ctx, s.Session, time.Now(), func(changes []zkpaths.ConfigChange) error { return e.applyChanges(e.ctx, s, changes) })
+			err = e.quotas.poll(e.ctx, e.configs, s.Session, func(changes []zkpaths.ConfigChange) error { return e.applyChanges(e.ctx, s, changes) })
 			if err == nil {
 				e.configs.wait(e.ctx, s)
 			} else if e.ctx.Err() == nil { // the session may have expired without a replacement yet
@@ -88,6 +89,7 @@ func (e *emulated) applyChanges(ctx context.Context, s *zkSession, changes []zkp
 			return err
 		}
 		e.node.Post(d)
+		e.node.Post(e.throttles)
 	}
 	if len(topics) > 0 {
 		e.node.Post(brokers.TopicConfigsChanged{Topics: topics})
@@ -105,6 +107,7 @@ func (e *emulated) loadDynamicConfig(ctx context.Context) {
 		logs.Topic = brokers.DefaultTopicConfig()
 	}
 	e.static = brokers.DefaultsChanged{Topic: logs.Topic, Fetchers: max(1, logs.Fetchers)}
+	e.throttles = e.plan.Settings.Throttles(nil, nil)
 	d, err := e.readDefaults(ctx, e)
 	if err != nil {
 		e.log.WithError(err).Warn("cannot read the dynamic broker configuration; starting without it")
@@ -115,7 +118,7 @@ func (e *emulated) loadDynamicConfig(ctx context.Context) {
 }
 
 // readDefaults returns the static configuration merged with the cluster-wide and per-broker dynamic
-// configurations (spec/admin-api.md §7.1).
+// configurations (spec/admin-api.md §7.1). It leaves their throttles in e.throttles.
 func (e *emulated) readDefaults(ctx context.Context, z znodes.Reader) (brokers.DefaultsChanged, error) {
 	paths := []string{znodes.AllBrokers, zkpaths.BrokerConfigPath(e.plan.Broker.ID)}
 	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: paths[0]}, {Op: zkpaths.GetData, Path: paths[1]}})
@@ -131,6 +134,7 @@ func (e *emulated) readDefaults(ctx context.Context, z znodes.Reader) (brokers.D
 	if names := e.unappliedSecurity(sets[1]); len(names) > 0 {
 		e.log.WithField("keys", names).Warn("listener and security keys in ZooKeeper are not applied; set them in the broker's file and restart it")
 	}
+	e.throttles = e.plan.Settings.Throttles(sets[0], sets[1])
 	if len(sets[0])+len(sets[1]) == 0 {
 		return e.static, nil
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/throttling"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -82,6 +83,7 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 		return nil, err
 	}
 	c.ends = append(c.ends, c.o.access.close)
+	c.changes = newConfigWatch()
 	end, err := c.assemble(ctx, bound.advertised)
 	c.ends = append(c.ends, end)
 	if err != nil {
@@ -90,6 +92,9 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 	}
 	if len(o.Listeners) > 0 && c.o.access.authorizer == nil {
 		c.ends = append(c.ends, c.watchIgnoredACLs(ctx))
+	}
+	if len(o.Listeners) > 0 {
+		c.ends = append(c.ends, c.watchQuotas(ctx))
 	}
 	c.advertised = bound.advertised
 	for _, l := range bound.take() {
@@ -142,6 +147,8 @@ type process struct {
 	session    atomic.Pointer[zkstore.Session]
 	timers     timers
 	producers  *brokerport.ProducerIDs
+	quotas     *throttling.Meters                             // of its listeners, or of its broker; may be nil
+	changes    *configWatch                                   // nil in a broker, which follows the quotas itself
 	observed   func(event string, waited, took time.Duration) // called after every event; set before control runs
 	decisions  *timeline.Observer                             // optional; set by assemble
 	inCharge   atomic.Bool                                    // after the last event
@@ -349,6 +356,7 @@ func (p *process) redial(ctx context.Context) bool {
 
 func (p *process) dial(ctx context.Context) (*zkstore.Session, error) {
 	s, err := zkstore.Dial(ctx, p.o.ZooKeeper, func(n zkpaths.Notice) {
+		p.changes.notice(n)
 		if ev, ok := listeners.Event(n); ok {
 			p.putNotice(ev, n)
 		}

@@ -66,7 +66,9 @@ func (p *controllerPort) serve(h *handover, access *accessControl, forwarder fun
 				broker.Handle(ctx, r)
 				return
 			}
-			mounted[cmp.Or(h.inCharge(), h.members[0])].Handle(ctx, r)
+			c := cmp.Or(h.inCharge(), h.members[0])
+			r.ChargeTo(c.quotas) // the address stands for that broker's
+			mounted[c].Handle(ctx, r)
 		}
 		server := wire.Serve(l.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: h.members[0].mounted.Table(), Security: access.listeners[l.name].OrPlaintext(),
 			MaxFrame: controllerFrame, Room: room, IdleTimeout: controllerIdle, Log: p.log})
