@@ -14,66 +14,8 @@
 # in the end with each page that they share counted once.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-jars=${ZKC_JARS:-$PWD/.cache/jars}
-ours=${ZKC:-$PWD/bin/zkcontroller}
-port=${PORT:-32100}
-work=$(mktemp -d "${DIR:-/tmp}/brokers-bench-XXXXXX")
-pids=()
-stop() {
-  [ ${#pids[@]} = 0 ] || kill -9 "${pids[@]}" 2>/dev/null || true
-  wait 2>/dev/null || true
-  pids=()
-}
-trap 'stop; rm -rf "$work"' EXIT
-${GO:-go} build -o "$work/load" ./bench/load
-
-await() { # SECONDS COMMAND...
-  local n=$(($1 * 10))
-  shift
-  while ! "$@" 2>/dev/null; do
-    ((n--)) || { echo "not within the time: $*" >&2 && return 1; }
-    sleep 0.1
-  done
-}
-open() { (exec 3<>"/dev/tcp/127.0.0.1/$1"); }
-
-zookeeper() {
-  printf 'tickTime=2000\ndataDir=%s\nclientPort=%s\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\nmaxClientCnxns=0\n4lw.commands.whitelist=*\n' "$1/zk" "$port" >"$1/zoo.cfg"
-  if [ "${ZOOKEEPER:-apache}" = ours ]; then
-    "$ours" zookeeper "$1/zoo.cfg" >"$1/zk.log" 2>&1 &
-  else
-    java -Xmx256m -XX:+UseSerialGC -cp "$jars/zk-3.9.5/*" org.apache.zookeeper.server.ZooKeeperServerMain "$1/zoo.cfg" >"$1/zk.log" 2>&1 &
-  fi
-  pids+=($!)
-  await 30 open "$port"
-}
-
-broker() { # KIND ID FOLDER
-  local props=$3/b$2.properties protocol=PLAINTEXT
-  [[ $1 != *+tls ]] || protocol=SSL
-  cat >"$props" <<PROPS
-broker.id=$2
-listeners=$protocol://127.0.0.1:$((port + $2))
-zookeeper.connect=127.0.0.1:$port
-log.dirs=$3/data$2
-offsets.topic.replication.factor=3
-auto.leader.rebalance.enable=false
-PROPS
-  [ $protocol = PLAINTEXT ] || cat "$3/tls.properties" >>"$props"
-  case ${1%+tls} in
-    kafka)
-      printf 'log4j.rootLogger=WARN, stderr\nlog4j.appender.stderr=org.apache.log4j.ConsoleAppender\nlog4j.appender.stderr.target=System.err\nlog4j.appender.stderr.layout=org.apache.log4j.PatternLayout\n' >"$3/log4j.properties"
-      java "-Xms${HEAP:-512m}" "-Xmx${HEAP:-512m}" -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent \
-        "-Dlog4j.configuration=file:$3/log4j.properties" -cp "$jars/3.9.1/*" kafka.Kafka "$props" >"$3/b$2.log" 2>&1 &
-      ;;
-    disk) "$ours" broker --config "$props" --controller >"$3/b$2.log" 2>&1 & ;;
-    memory)
-      sed -i '/^log.dirs/d' "$props"
-      "$ours" broker --config "$props" --controller >"$3/b$2.log" 2>&1 &
-      ;;
-  esac
-  pids+=($!)
-}
+# shellcheck source=bench/cluster.sh
+source bench/cluster.sh
 
 cluster() { # KIND ROUND
   local dir=$work/$1-$2 id memory=0 share=0 flags=(-warm "${WARM:-5s}")
@@ -82,20 +24,14 @@ cluster() { # KIND ROUND
     bench/certificate.sh "$dir" >"$dir/tls.properties"
     flags+=(-tls "$dir/key.pem")
   fi
-  zookeeper "$dir"
-  for id in 1 2 3; do broker "$1" "$id" "$dir"; done
-  for id in 1 2 3; do await 60 open $((port + id)); done
-  sleep 3
-  "$work/load" -brokers "127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2)),127.0.0.1:$((port + 3))" -time "${TIME:-15s}" -size "${SIZE:-1024}" \
-    "${flags[@]}" -rate "${RATE:-2000}" -compression "${COMPRESSION:-none}" >"$dir/load.json" || { tail -n 5 "$dir"/b*.log >&2; stop; return 1; }
+  start "$1" "$dir"
+  load "$dir" -time "${TIME:-15s}" "${flags[@]}" -rate "${RATE:-2000}" -compression "${COMPRESSION:-none}"
   for id in 1 2 3; do
     memory=$((memory + $(awk '/VmHWM/ {print $2}' "/proc/${pids[id]}/status")))
     share=$((share + $(awk '/^Pss:/ {print $2}' "/proc/${pids[id]}/smaps_rollup")))
   done
-  local cpu=0
-  for id in 1 2 3; do
-    cpu=$((cpu + $(awk '{print $14 + $15}' "/proc/${pids[id]}/stat")))
-  done
+  local cpu
+  cpu=$(ticks)
   stop
   python3 - "$1" "$2" "$((memory / 1024))" "$((share / 1024))" "$((cpu / 100))" "$dir/load.json" <<'PYTHON'
 import json, sys

@@ -1,8 +1,9 @@
 // Command load measures the throughput and latency of any Kafka cluster.
 //
 // It produces at full speed, then produces to a second topic at a fixed rate, and finally consumes
-// the first topic. Only acknowledged records count. The generator shares the machine with the
-// cluster, so compare only figures from the same run.
+// the first topic. With -transaction it commits transactions at full speed and reads them. Only
+// acknowledged records count. The generator shares the machine with the cluster, so compare only
+// figures from the same run.
 package main
 
 import (
@@ -40,6 +41,9 @@ type options struct {
 	rate       int // records a second in the second phase
 	minISR     int
 	tls        *tls.Config // nil for PLAINTEXT
+
+	transaction int // records in each; 0: no transactions
+	skipRead    bool
 }
 
 func (o *options) loadTLS(file string) error {
@@ -84,7 +88,9 @@ func main() {
 	flag.StringVar(&o.codec, "compression", "none", "none, gzip, snappy, lz4 or zstd")
 	flag.DurationVar(&o.seconds, "time", 20*time.Second, "duration of each phase")
 	flag.DurationVar(&o.warm, "warm", 5*time.Second, "warm-up before the first phase")
-	flag.IntVar(&o.rate, "rate", 2000, "records a second in the second phase")
+	flag.IntVar(&o.rate, "rate", 2000, "records a second in the second phase; 0 leaves it out")
+	flag.IntVar(&o.transaction, "transaction", 0, "produce in transactions of so many records")
+	flag.BoolVar(&o.skipRead, "skip-read", false, "do not read transactions back, for brokers that drop old records")
 	flag.Func("tls", "PEM `file` with the key and self-signed certificate that brokers and clients share", o.loadTLS)
 	flag.Parse()
 	o.seeds = strings.Split(*seeds, ",")
@@ -117,11 +123,16 @@ func run(ctx context.Context, o options) (r result, err error) {
 	if err := awaitLeaders(ctx, admin, o, full, paced); err != nil {
 		return r, err
 	}
+	if o.transaction > 0 {
+		return r, transact(ctx, o, full, &r)
+	}
 	if err := fullSpeed(ctx, o, full, &r); err != nil {
 		return r, err
 	}
-	if err := atRate(ctx, o, paced, &r); err != nil {
-		return r, err
+	if o.rate > 0 {
+		if err := atRate(ctx, o, paced, &r); err != nil {
+			return r, err
+		}
 	}
 	return r, readBack(ctx, o, admin, full, &r)
 }
@@ -325,7 +336,14 @@ func readBack(ctx context.Context, o options, admin *kadm.Client, topic string, 
 		s, _ := starts.Lookup(topic, e.Partition)
 		total += e.Offset - s.Offset
 	})
-	cl, err := kgo.NewClient(kgo.SeedBrokers(o.seeds...), kgo.DialTLSConfig(o.tls), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	return read(ctx, o, topic, total, r)
+}
+
+// read consumes a topic from its beginning until it has total records.
+func read(ctx context.Context, o options, topic string, total int64, r *result, more ...kgo.Opt) error {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
+	defer cancel()
+	cl, err := kgo.NewClient(append(more, kgo.SeedBrokers(o.seeds...), kgo.DialTLSConfig(o.tls), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))...)
 	if err != nil {
 		return err
 	}
@@ -335,7 +353,7 @@ func readBack(ctx context.Context, o options, admin *kadm.Client, topic string, 
 	for r.ReadRecords < total {
 		f := cl.PollFetches(ctx)
 		if err := ctx.Err(); err != nil {
-			return err
+			return fmt.Errorf("read %d of %d records: %w", r.ReadRecords, total, err)
 		}
 		f.EachRecord(func(rec *kgo.Record) {
 			r.ReadRecords++
