@@ -44,6 +44,7 @@ type Config struct {
 	LogMemory              int64              // zkc.log.memory.bytes: limit of this process's in-memory logs; -1 is unlimited, 0 the built-in limit
 	ZKDigest               string             // zkc.zk.digest: USER:PASSWORD for ZooKeeper's digest scheme; "" is no credentials
 	ZKBatch                int                // zkc.zk.batch: writes per ZooKeeper transaction; 0 is the built-in limit, 1 Kafka's order
+	DeletionLinger         time.Duration      // zkc.delete.topic.linger.ms: how long a topic stays queued after its replicas are deleted
 	settings               map[string]Setting // every known key, and the other keys of the file
 	unknown                []string           // see Unknown
 	unresolved             map[string]error   // see Unresolved

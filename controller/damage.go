@@ -115,6 +115,7 @@ func (c *Controller) forgetTopic(name string) {
 	delete(c.dirty.topics, name)
 	c.unconfirmed.forgetTopic(name)
 	delete(c.undeletable, name)
+	delete(c.lingering, name)
 	for _, path := range []string{zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name), zkpaths.DeleteTopicPath(name)} {
 		c.forgetReports(path)
 	}

@@ -104,10 +104,10 @@ func (c *Controller) resumeDeletions(ctx context.Context) error {
 
 // completeAcknowledged completes the deletion of those topics that every broker knows to be deleted.
 func (c *Controller) completeAcknowledged(ctx context.Context, names []string) error {
-	return c.completeDeletions(ctx, slices.DeleteFunc(names, func(name string) bool {
+	return c.completeDeletions(ctx, c.withoutLingering(slices.DeleteFunc(names, func(name string) bool {
 		_, pending := c.unconfirmed.topics[name]
 		return pending || c.undeletable[name]
-	}))
+	})))
 }
 
 // deletionRetry is the timer event that retries undeletable topics.

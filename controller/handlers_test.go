@@ -16,7 +16,7 @@ import (
 var notRetried = []string{
 	"Expire", "Shutdown", "Inspect", // cannot fail
 	"LeaderAndISRResponse", "UpdateMetadataResponse", "StopReplicaResponse", // would be out of date
-	"AutoPreferredElection", "confirmTimeout", "deletionRetry", "fenceTimeout", "flushTopics", // timers that renew no watch
+	"AutoPreferredElection", "confirmTimeout", "deletionRetry", "fenceTimeout", "flushTopics", "lingerOver", // timers that renew no watch
 }
 
 // notDetailed lists the events whose fields are deliberately left out of the record.

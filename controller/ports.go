@@ -62,6 +62,9 @@ type Options struct {
 
 	// KafkaOrder carries out every write and request on its own, in Kafka's order, for comparison (adr/0009).
 	KafkaOrder bool
+	// DeletionLinger keeps a topic queued, with its znodes, for this long after its replicas are deleted. Kafka
+	// answers DeleteTopics before it has finished, and this lets a test meet that window.
+	DeletionLinger time.Duration
 
 	// ControlListener is control.plane.listener.name, or inter.broker.listener.name:
 	// the listener a broker is addressed at. "" takes PLAINTEXT, else its first.

@@ -47,7 +47,7 @@ missing() { # JUDGE
   local need needs=()
   case $1 in
     traces | bench | perf | kafka) needs=(javac:java mvn:java) ;;
-    peers | zkpeers) needs=(javac:java mvn:java python3:python) ;;
+    peers | visible | zkpeers) needs=(javac:java mvn:java python3:python) ;;
     gozk | kazoo | kafkapython) needs=(python3:python) ;;
     *) return ;;
   esac
@@ -124,6 +124,12 @@ peersuite() { # SUITE
 
 peers() {
   PEER_CONTROLLER="cmd:$ours run --zookeeper {zk} --broker-id {id} --inter-broker-protocol-version 2.4" peersuite controller-2.4.1
+}
+
+# Two of these tests act on a topic right after its deletion was answered, and need it to be still queued.
+visible() {
+  ZKC_DELETE_TOPIC_LINGER_MS=1000 PEER_CONTROLLER="cmd:$ours run --zookeeper {zk} --broker-id {id} --listener PLAINTEXT://127.0.0.1:{port}" \
+    peersuite controller-3.9.1
 }
 
 zkpeers() {
@@ -245,12 +251,12 @@ main() {
   if [ $# = 0 ]; then
     case $form in
       short) set -- cases traces+zktraces peers bench zkpeers kgo beside ;;
-      full) set -- cases traces+zktraces+gozk+kazoo+zkdiff+isr lin peers zkpeers kafka kgo kafkapython bench perf ;;
+      full) set -- cases traces+zktraces+gozk+kazoo+zkdiff+isr lin peers visible zkpeers kafka kgo kafkapython bench perf ;;
     esac
   fi
   for name in $(tr + ' ' <<<"$*"); do
     case $name in
-      traces | cases | peers | bench | zkdiff | zktraces | zkpeers | gozk | kazoo | kafka | lin | perf | beside | isr | kgo | kafkapython) ;;
+      traces | cases | peers | visible | bench | zkdiff | zktraces | zkpeers | gozk | kazoo | kafka | lin | perf | beside | isr | kgo | kafkapython) ;;
       *)
         echo "judges: no judge is called $name; conformance/README.md lists them" >&2
         exit 2

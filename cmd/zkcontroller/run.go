@@ -112,7 +112,7 @@ func controllerRules(c *config.Config, v kafka.ProtocolVersion) controller.Optio
 	tiered, _ := kafka.ParseBool(c.Lookup(tieredStorage).Value)
 	return controller.Options{
 		ID: kafka.BrokerID(c.BrokerID), Version: v,
-		UncleanElection: c.UncleanElection, DeleteTopics: c.DeleteTopics,
+		UncleanElection: c.UncleanElection, DeleteTopics: c.DeleteTopics, DeletionLinger: c.DeletionLinger,
 		AutoRebalance: c.AutoRebalance, ImbalancePercent: c.ImbalancePercent, ImbalanceCheck: c.ImbalanceCheck,
 		DefaultPartitions: c.NumPartitions, DefaultReplication: c.DefaultReplication, TieredStorage: tiered,
 	}

@@ -33,6 +33,7 @@ var table = []Key{
 	{"bootstrap.servers", list, "", noMin, Tools, "", Own | Harmless},
 	{"zkc.admin", text, "", noMin, Run | Brokers, "", Own | Harmless},
 	{"zkc.admin.listener", text, "", noMin, Run | Brokers, "", Own | Harmless},
+	{"zkc.delete.topic.linger.ms", long, "0", 0, Controller, "", Own | Harmless},
 	{"zkc.jaas.config", text, "", noMin, Everything, "", Own | Harmless},
 	{"zkc.log.format", text, "text", noMin, Everything, "", Own | Harmless},
 	{"zkc.log.level", text, "info", noMin, Everything, "", Own | Harmless},

@@ -37,6 +37,7 @@ type Options struct {
 	DefaultReplication int16          `json:"default_replication"`
 	TieredStorage      bool           `json:"tiered_storage,omitempty"`
 	KafkaOrder         bool           `json:"kafka_order,omitempty"`
+	DeletionLinger     time.Duration  `json:"deletion_linger_nanos,omitempty"`
 	ControlListener    string         `json:"control_listener,omitempty"`
 	Principal          string         `json:"principal,omitempty"`
 	Self               *kafka.Broker  `json:"self,omitempty"`

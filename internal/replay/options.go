@@ -15,7 +15,7 @@ func NewHeader(run string, o controller.Options) Header {
 		ID: o.ID, Version: o.Version.String(), Unclean: o.UncleanElection, DeleteTopics: o.DeleteTopics, AutoRebalance: o.AutoRebalance,
 		ImbalancePercent: o.ImbalancePercent, ImbalanceCheck: o.ImbalanceCheck, DefaultPartitions: o.DefaultPartitions,
 		DefaultReplication: o.DefaultReplication, TieredStorage: o.TieredStorage, KafkaOrder: o.KafkaOrder,
-		ControlListener: o.ControlListener, Principal: o.Principal, Self: o.Self}}
+		DeletionLinger: o.DeletionLinger, ControlListener: o.ControlListener, Principal: o.Principal, Self: o.Self}}
 }
 
 // controllerOptions returns the recorded options. Their clock and random numbers are constant, for a tap to replace.
@@ -26,7 +26,7 @@ func (h Header) controllerOptions() (controller.Options, error) {
 		ID: o.ID, Version: version, UncleanElection: o.Unclean, DeleteTopics: o.DeleteTopics, AutoRebalance: o.AutoRebalance,
 		ImbalancePercent: o.ImbalancePercent, ImbalanceCheck: o.ImbalanceCheck, DefaultPartitions: o.DefaultPartitions,
 		DefaultReplication: o.DefaultReplication, TieredStorage: o.TieredStorage, KafkaOrder: o.KafkaOrder,
-		ControlListener: o.ControlListener, Principal: o.Principal, Self: o.Self,
+		DeletionLinger: o.DeletionLinger, ControlListener: o.ControlListener, Principal: o.Principal, Self: o.Self,
 		Now: func() time.Time { return h.At }, Rand: func(int) int { return 0 }, UUID: func() kafka.TopicID { return kafka.TopicID{} }}, err
 }
 

@@ -75,7 +75,7 @@ type Scenario struct {
 }
 
 // NewScenario returns a scenario. Options are words: "version=2.4", "controller=3", "brokers=1,2",
-// "empty" (no topic), "nobody" (no candidate yet), "unclean", "no-deletion", "rebalance",
+// "empty" (no topic), "nobody" (no candidate yet), "unclean", "no-deletion", "rebalance", "deletion-linger=1s",
 // "kafka-order" (no step shares a batch with another, as in Kafka).
 func NewScenario(options []string) (*Scenario, error) {
 	opts := controller.Options{Version: kafka.V3_9IV0, DeleteTopics: true, ImbalancePercent: 10, ImbalanceCheck: 300 * time.Second,
@@ -101,6 +101,8 @@ func NewScenario(options []string) (*Scenario, error) {
 			opts.DeleteTopics = false
 		case "rebalance":
 			opts.AutoRebalance = true
+		case "deletion-linger":
+			opts.DeletionLinger, err = time.ParseDuration(value)
 		case "kafka-order":
 			opts.KafkaOrder = true
 		default:

@@ -39,6 +39,7 @@ var causes = map[string]struct{ kind, words string }{
 	"CreatePartitions":                   {"topic", "a client asked for more partitions"},
 	"TopicDeletion":                      {"topic", "a topic is marked for deletion"},
 	"DeleteTopics":                       {"topic", "a client asked to delete a topic"},
+	"DeletionLingerOver":                 {"topic", "a deleted topic had lingered long enough"},
 	"DeletionRetry":                      {"topic", "a deletion was tried again"},
 	"ConfigChange":                       {"topic", "a configuration changed"},
 	"FlushTopics":                        {"reassignment", "changed assignments were due to be saved"},
