@@ -6,7 +6,6 @@ import (
 
 // Error codes that only a broker returns.
 const (
-	// transactionalIDAuthorizationFailed is the only InitProducerId error that no client retries.
 	transactionalIDAuthorizationFailed kafka.ErrorCode = 53
 	fetchSessionIDNotFound             kafka.ErrorCode = 70
 	invalidFetchSessionEpoch           kafka.ErrorCode = 71

@@ -1,10 +1,8 @@
 package brokerport
 
 import (
-	"cmp"
 	"context"
 	"net"
-	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -31,11 +29,8 @@ type coordinator struct {
 // findCoordinator answers FindCoordinator (spec/admin-api.md §8).
 func (l *Listener) findCoordinator(ctx context.Context, req *kmsg.FindCoordinatorRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
-	elsewhere := sync.OnceValue(func() bool { // one key is enough to get the topic created
-		return l.transactionsElsewhere(ctx, cmp.Or(req.CoordinatorKey, cmp.Or(req.CoordinatorKeys...)))
-	})
 	if req.Version < 4 {
-		c := l.coordinatorOf(ctx, req.CoordinatorType, req.CoordinatorKey, elsewhere)
+		c := l.coordinatorOf(ctx, req.CoordinatorType, req.CoordinatorKey)
 		resp.ErrorCode, resp.NodeID, resp.Host, resp.Port = int16(c.code), int32(c.node), c.Host, c.Port
 		if c.code != kafka.NoError {
 			resp.ErrorMessage = new(c.message)
@@ -43,7 +38,7 @@ func (l *Listener) findCoordinator(ctx context.Context, req *kmsg.FindCoordinato
 		return resp, ctx.Err()
 	}
 	for _, key := range req.CoordinatorKeys {
-		c := l.coordinatorOf(ctx, req.CoordinatorType, key, elsewhere)
+		c := l.coordinatorOf(ctx, req.CoordinatorType, key)
 		row := kmsg.NewFindCoordinatorResponseCoordinator()
 		row.Key, row.ErrorCode, row.NodeID, row.Host, row.Port = key, int16(c.code), int32(c.node), c.Host, c.Port
 		if c.code != kafka.NoError {
@@ -57,7 +52,7 @@ func (l *Listener) findCoordinator(ctx context.Context, req *kmsg.FindCoordinato
 	return resp, nil
 }
 
-func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string, elsewhere func() bool) coordinator {
+func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string) coordinator {
 	refuse := func(code kafka.ErrorCode, message string) coordinator {
 		return coordinator{code: code, message: message, node: -1, Endpoint: kafka.Endpoint{Port: -1}}
 	}
@@ -65,10 +60,7 @@ func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string, els
 	switch kind {
 	case groupCoordinator:
 	case transactionCoordinator:
-		if topic = transactionTopic; cache.Topic(topic) == nil && !elsewhere() {
-			// This is the only code that librdkafka treats as fatal and whose message the Java client shows.
-			return refuse(kafka.ClusterAuthorizationFailed, noTransactions)
-		}
+		topic = kafka.TransactionTopic
 	case shareCoordinator:
 		return refuse(kafka.CoordinatorNotAvailable, "share groups are not offered here")
 	default:

@@ -14,8 +14,8 @@
 // request is answered once, or its connection is closed. Records are sent from the
 // log's memory without copying.
 //
-// Transactions are not implemented. A transactional id is directed to the real broker
-// that coordinates it, or refused with a message if the cluster has none.
+// Requests about transactions go to the Node's coordinator (transactions.go). Leaders
+// also carries its markers and verifications to other processes (txnclient.go).
 //
 // # How to add a request
 //

@@ -8,7 +8,6 @@ import (
 	"net"
 	"runtime/debug"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -60,9 +59,8 @@ type Options struct {
 	ToController Controller
 	// Quorum receives forwarded requests while a KRaft controller is in charge. It may be nil.
 	Quorum Quorum
-	// Dialer, if set, replaces TCP for connections to other brokers.
-	Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
-	// InterBroker holds the credentials for the inter-broker listener; nil means PLAINTEXT.
+	// Dialer and InterBroker are ignored: the port opens no connections. See LeadersOptions.
+	Dialer      func(ctx context.Context, network, addr string) (net.Conn, error)
 	InterBroker *wire.ClientSecurity
 	// ClusterID returns /cluster/id, or "" while it is unknown.
 	ClusterID func(context.Context) string
@@ -97,9 +95,7 @@ type Port struct {
 	reads        chan struct{} // semaphore of maxZooKeeperRequests
 	unpacking    *Unpacking
 
-	dialer               func(ctx context.Context, network, addr string) (net.Conn, error)
-	interBroker          *wire.ClientSecurity
-	warnedOfTransactions atomic.Bool
+	coordinator transactionNode // nil if the broker coordinates no transactions
 
 	fetchMaxBytes int  // fetch.max.bytes, which only the first batch may exceed
 	byRack        bool // consumers are sent to followers in their rack
@@ -138,7 +134,7 @@ func New(o Options) (*Port, error) {
 	if p.unpacking = o.Unpacking; p.unpacking == nil {
 		p.unpacking = NewUnpacking()
 	}
-	p.accounts, p.dialer, p.interBroker = accounts.New(o.Store), o.Dialer, o.InterBroker
+	p.accounts, p.coordinator = accounts.New(o.Store), p.transactions()
 	p.toController, p.producers = o.ToController, NewProducerIDs(p.producerBlock)
 	p.quorum = o.Quorum
 	p.served = p.serves()
@@ -285,7 +281,6 @@ func (l *Listener) handleControl(ctx context.Context, r *wire.Request) error {
 	if err != nil {
 		return err
 	}
-	l.warnOfTransactions()
 	r.ReplyControl(answer)
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/access"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -25,7 +26,8 @@ type producedRow struct {
 
 // produce runs the stateless checks of spec/broker.md §7.6 and leaves the rest to the Node.
 func (l *Listener) produce(r *wire.Request, req *kmsg.ProduceRequest) {
-	ask := &brokers.ProduceRequest{Acks: req.Acks, Timeout: time.Duration(max(req.TimeoutMillis, 0)) * time.Millisecond}
+	ask := &brokers.ProduceRequest{Acks: req.Acks, Timeout: time.Duration(max(req.TimeoutMillis, 0)) * time.Millisecond,
+		TransactionalID: req.TransactionID, KnowsAbortable: req.Version >= 11}
 	rows := l.producedRows(req, r.ClientID, ask)
 	answer := func(results []brokers.ProduceResult) {
 		if req.Acks == brokers.AcksNone {
@@ -50,13 +52,15 @@ func (l *Listener) produce(r *wire.Request, req *kmsg.ProduceRequest) {
 func (l *Listener) producedRows(req *kmsg.ProduceRequest, clientID string, ask *brokers.ProduceRequest) []producedRow {
 	var rows []producedRow
 	seen := map[kafka.TopicPartition]bool{}
-	now := time.Now()
+	now, nameless := time.Now(), req.TransactionID == nil && access.HasTransactionalBatch(req)
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		for j := range t.Partitions {
 			row := producedRow{topic: i, at: j, partition: kafka.TopicPartition{Topic: t.Topic, Partition: t.Partitions[j].Partition}}
 			records := t.Partitions[j].Records
 			switch {
+			case nameless:
+				row.refuse(transactionalIDAuthorizationFailed, "transactional records need a transactional id")
 			case ask.Acks != brokers.AcksNone && ask.Acks != brokers.AcksLeader && ask.Acks != brokers.AcksAll:
 				row.refuse(kafka.InvalidRequiredAcks, "acks must be 0, 1 or -1")
 			case seen[row.partition]:
@@ -82,7 +86,7 @@ func (l *Listener) producedRows(req *kmsg.ProduceRequest, clientID string, ask *
 const adminClientID = "__admin_client"
 
 func internalTopic(name string) bool {
-	return name == kafka.OffsetsTopic || name == "__transaction_state"
+	return name == kafka.OffsetsTopic || name == kafka.TransactionTopic
 }
 
 // leaderRefuses reports whether Kafka finds a fault only in the leader's log, and so

@@ -11,25 +11,36 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// initProducerID assigns an id to an idempotent producer. It refuses a transactional id.
+// initProducerID assigns an id to an idempotent producer, and leaves a transactional one to its coordinator.
 func (l *Listener) initProducerID(ctx context.Context, req *kmsg.InitProducerIDRequest) (kmsg.Response, error) {
-	resp := req.ResponseKind().(*kmsg.InitProducerIDResponse)
-	resp.ProducerID, resp.ProducerEpoch = -1, -1
 	if req.TransactionalID != nil {
-		resp.ErrorCode = int16(l.refuseTransactionalID(ctx, *req.TransactionalID))
-		return resp, nil
+		return l.initTransactions(ctx, req)
 	}
-	id, err := l.producers.NextID(ctx)
-	switch {
-	case ctx.Err() != nil:
-		return nil, ctx.Err()
-	case err != nil: // producers retry after this code
-		l.log.WithField("error", err).Warn("cannot allocate a producer id; the producer will retry")
-		resp.ErrorCode = int16(kafka.CoordinatorLoadInProgress)
-	default:
-		resp.ProducerID, resp.ProducerEpoch = id, 0
+	id, code := l.nextProducerID(ctx)
+	if code != kafka.NoError {
+		return refusedInit(req, code), ctx.Err()
 	}
+	resp := req.ResponseKind().(*kmsg.InitProducerIDResponse)
+	resp.ProducerID, resp.ProducerEpoch = id, 0
 	return resp, nil
+}
+
+// nextProducerID returns an unused id, or a code after which producers retry.
+func (p *Port) nextProducerID(ctx context.Context) (int64, kafka.ErrorCode) {
+	id, err := p.producers.NextID(ctx)
+	if err == nil {
+		return id, kafka.NoError
+	}
+	if ctx.Err() == nil {
+		p.log.WithField("error", err).Warn("cannot allocate a producer id; the producer will retry")
+	}
+	return -1, kafka.CoordinatorLoadInProgress
+}
+
+func refusedInit(req *kmsg.InitProducerIDRequest, code kafka.ErrorCode) kmsg.Response {
+	resp := req.ResponseKind().(*kmsg.InitProducerIDResponse)
+	resp.ProducerID, resp.ProducerEpoch, resp.ErrorCode = -1, -1, int16(code)
+	return resp
 }
 
 // ProducerIDs assigns ids to idempotent producers from reserved blocks (spec/controller.md §7.17).

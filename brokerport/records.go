@@ -1,7 +1,6 @@
 package brokerport
 
 import (
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -59,16 +58,4 @@ func (l *Listener) deleteRecords(r *wire.Request, req *kmsg.DeleteRecordsRequest
 		return
 	}
 	l.node.DeleteRecords(ask, time.Duration(max(req.TimeoutMillis, 0))*time.Millisecond, answer)
-}
-
-// listTransactions always answers with an empty list.
-func (l *Listener) listTransactions(r *wire.Request, req *kmsg.ListTransactionsRequest) {
-	states := []string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead", "PrepareEpochFence"}
-	resp := req.ResponseKind().(*kmsg.ListTransactionsResponse)
-	for _, state := range slices.Compact(slices.Sorted(slices.Values(req.StateFilters))) {
-		if !slices.Contains(states, state) {
-			resp.UnknownStateFilters = append(resp.UnknownStateFilters, state)
-		}
-	}
-	r.Reply(resp)
 }

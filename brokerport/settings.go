@@ -78,6 +78,14 @@ func (s Settings) Groups() groups.Options {
 	return o
 }
 
+// Transactions returns the options of the transaction coordinator.
+func (s Settings) Transactions() brokers.TransactionOptions {
+	return brokers.TransactionOptions{MaxTimeout: s.milliseconds("transaction.max.timeout.ms"), IDExpiration: s.milliseconds("transactional.id.expiration.ms"),
+		AbortCheck:     s.milliseconds("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
+		ExpiryCheck:    s.milliseconds("transaction.remove.expired.transaction.cleanup.interval.ms"),
+		NoVerification: !s.bool("transaction.partition.verification.enable")}
+}
+
 // Logs returns the options for storing and replicating records.
 func (s Settings) Logs() brokers.LogOptions {
 	o := brokers.LogOptions{

@@ -31,7 +31,8 @@ const (
 	logs      need = 1 << iota // a broker that keeps records
 	zookeeper                  // Options.Store
 	coordinates
-	markers // a transactionalNode
+	markers   // a transactionalNode
+	transacts // a transaction coordinator
 )
 
 // allAPIs returns the requests that a broker answers itself, with the versions of
@@ -68,9 +69,13 @@ func allAPIs() []api {
 		{kmsg.DescribeUserSCRAMCredentials, 0, 0, zookeeper, slow((*Listener).describeSCRAM)},
 		{kmsg.DescribeCluster, 0, 1, nothing, quick((*Listener).describeCluster)},
 		{kmsg.DescribeProducers, 0, 0, logs | markers, called((*Listener).describeProducers)},
-		{kmsg.ListTransactions, 0, 1, logs, called((*Listener).listTransactions)},
 		{kmsg.ConsumerGroupHeartbeat, 0, 0, coordinates, called((*Listener).consumerGroupHeartbeat)},
 		{kmsg.ConsumerGroupDescribe, 0, 0, coordinates, called((*Listener).consumerGroupDescribe)},
+		{kmsg.AddPartitionsToTxn, 0, 5, transacts, (*Listener).coordinateTransaction},
+		{kmsg.AddOffsetsToTxn, 0, 4, transacts, (*Listener).coordinateTransaction},
+		{kmsg.EndTxn, 0, 4, transacts, (*Listener).coordinateTransaction},
+		{kmsg.DescribeTransactions, 0, 0, transacts, (*Listener).coordinateTransaction},
+		{kmsg.ListTransactions, 0, 1, logs, (*Listener).listTransactions},
 	}
 	for _, v := range groups.Served() {
 		all = append(all, api{v.Key, v.Min, v.Max, coordinates, (*Listener).groupRequest})
@@ -95,6 +100,9 @@ func (p *Port) serves() map[int16]api {
 	}
 	if _, ok := p.node.(transactionalNode); ok {
 		have |= markers
+	}
+	if p.coordinator != nil {
+		have |= transacts
 	}
 	if p.store != nil {
 		have |= zookeeper

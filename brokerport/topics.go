@@ -3,6 +3,7 @@ package brokerport
 import (
 	"context"
 	"errors"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"strconv"
@@ -22,8 +23,11 @@ import (
 
 // topicToCreate returns the topic that is created when a client asks for name.
 func (s Settings) topicToCreate(name string) events.NewTopic {
-	if name == groups.Topic {
+	switch name {
+	case groups.Topic:
 		return s.OffsetsTopic()
+	case kafka.TransactionTopic:
+		return s.TransactionTopic()
 	}
 	factor := min(s.number("default.replication.factor"), math.MaxInt16)
 	return events.NewTopic{Name: name, Partitions: int32(s.number("num.partitions")), ReplicationFactor: int16(factor)}
@@ -46,12 +50,32 @@ func (s Settings) OffsetsTopic() events.NewTopic {
 			"segment.bytes": strconv.FormatInt(s.number("offsets.topic.segment.bytes"), 10)}}
 }
 
+// TransactionTopic returns the template for __transaction_state.
+func (s Settings) TransactionTopic() events.NewTopic {
+	return events.NewTopic{Name: kafka.TransactionTopic, Partitions: int32(s.number("transaction.state.log.num.partitions")),
+		ReplicationFactor: int16(s.number("transaction.state.log.replication.factor")),
+		Configs: map[string]string{"cleanup.policy": "compact", "compression.type": "uncompressed", "unclean.leader.election.enable": "false",
+			"min.insync.replicas": strconv.FormatInt(s.number("transaction.state.log.min.isr"), 10),
+			"segment.bytes":       strconv.FormatInt(s.number("transaction.state.log.segment.bytes"), 10)}}
+}
+
+// ForBrokers returns the settings with defaults under which n brokers can create the internal topics,
+// and go on with transactions after losing one of two.
+func (s Settings) ForBrokers(n int) Settings {
+	out := Settings{}
+	if n < 3 {
+		out["offsets.topic.replication.factor"], out["transaction.state.log.replication.factor"] = strconv.Itoa(n), strconv.Itoa(n)
+	}
+	maps.Copy(out, s)
+	if _, given := s["transaction.state.log.min.isr"]; !given && out.number("transaction.state.log.replication.factor") < 3 {
+		out["transaction.state.log.min.isr"] = "1"
+	}
+	return out
+}
+
 // createTopic creates a topic and returns the code for the client: LEADER_NOT_AVAILABLE if it
 // now exists but is not yet in the cache. client is nil for a topic that the broker itself needs.
 func (p *Port) createTopic(ctx context.Context, name string, client *wire.Request) kafka.ErrorCode {
-	if name == transactionTopic { // left to real brokers, which have its settings
-		return kafka.UnknownTopicOrPartition
-	}
 	t := p.settings.topicToCreate(name)
 	if p.underKRaft() {
 		p.createInKRaft(ctx, t, client)

@@ -1,90 +1,67 @@
 package brokerport
 
 import (
-	"cmp"
 	"context"
-	"net"
-	"strconv"
-	"sync/atomic"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"golang.org/x/sync/errgroup"
 
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/transactions"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// An emulated broker has no transactions, but real brokers of its cluster may. So a
-// producer gets a final refusal only where no broker has them.
+// transactionNode is a Node that can coordinate transactions.
+type transactionNode interface {
+	CoordinateTransaction(brokers.TransactionRequest)
+}
 
-const (
-	transactionTopic = "__transaction_state"
-	noTransactions   = "transactions are not offered here: leave transactional.id out"
-	peerTimeout      = 5 * time.Second // for all brokers together
-)
+// transactions returns the broker's transaction coordinator, or nil if it has none.
+func (p *Port) transactions() transactionNode {
+	if o := p.node.Options(); o.Logs == nil || o.Groups == nil {
+		return nil
+	}
+	node, _ := p.node.(transactionNode)
+	return node
+}
 
-// transactionsElsewhere reports whether another live broker coordinates transactions; one that
-// does not answer might. Asking such a broker for the coordinator of id makes it create the
-// topic with its own settings.
-func (l *Listener) transactionsElsewhere(ctx context.Context, id string) bool {
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
-	defer cancel()
-	live := l.node.Metadata().Brokers()
-	var possible atomic.Bool
-	var asking errgroup.Group
-	asking.SetLimit(8)
-	for _, b := range live {
-		ep, ok := b.Endpoint(cmp.Or(l.node.Options().InterBrokerListener, l.name))
-		if !ok || b.ID == l.node.ID() {
-			continue
-		}
-		asking.Go(func() error {
-			has, err := l.askForTransactions(ctx, ep, id)
-			if has {
-				possible.Store(true)
-				cancel()
+// coordinateTransaction passes a request to the transaction coordinator.
+func (l *Listener) coordinateTransaction(_ context.Context, r *wire.Request) error {
+	l.coordinator.CoordinateTransaction(brokers.TransactionRequest{Request: r.Kafka, Reply: r.Reply})
+	return nil
+}
+
+// listTransactions is served without a coordinator too, because tools ask every broker.
+func (l *Listener) listTransactions(ctx context.Context, r *wire.Request) error {
+	if l.coordinator != nil {
+		return l.coordinateTransaction(ctx, r)
+	}
+	r.Reply(transactions.NoTransactions(r.Kafka.(*kmsg.ListTransactionsRequest)))
+	return nil
+}
+
+// initTransactions answers an InitProducerId with a transactional id. It gets a producer id only if
+// the coordinator asks for one, since that may take the controller.
+func (l *Listener) initTransactions(ctx context.Context, req *kmsg.InitProducerIDRequest) (kmsg.Response, error) {
+	if l.coordinator == nil {
+		return refusedInit(req, kafka.NotCoordinator), nil
+	}
+	answers := make(chan kmsg.Response, 1)
+	r := brokers.TransactionRequest{Request: req, Reply: func(resp kmsg.Response) { answers <- resp }, NeedID: func() { answers <- nil }}
+	for {
+		l.coordinator.CoordinateTransaction(r)
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case resp := <-answers:
+			if resp != nil {
+				return resp, nil
 			}
-			return err
-		})
-	}
-	// An empty broker list means that no UpdateMetadata has arrived yet.
-	return asking.Wait() != nil || possible.Load() || len(live) == 0
-}
-
-// askForTransactions reports whether the broker at ep has transactions.
-func (p *Port) askForTransactions(ctx context.Context, ep kafka.Endpoint, id string) (bool, error) {
-	conn, err := wire.Dial(ctx, net.JoinHostPort(ep.Host, strconv.Itoa(int(ep.Port))),
-		wire.DialOptions{ClientID: strconv.Itoa(int(p.node.ID())), Dialer: p.dialer, Security: p.interBroker})
-	if err != nil {
-		return false, err
-	}
-	defer conn.Close()
-	versions, err := conn.APIVersions(ctx)
-	if _, ok := versions[int16(kmsg.WriteTxnMarkers)]; !ok {
-		return false, err
-	}
-	req := kmsg.NewPtrFindCoordinatorRequest()
-	req.Version, req.CoordinatorType, req.CoordinatorKey = 1, transactionCoordinator, id
-	_, err = conn.Request(ctx, req)
-	return err == nil, err
-}
-
-// refuseTransactionalID returns the code for an InitProducerId with a transactional id.
-func (l *Listener) refuseTransactionalID(ctx context.Context, id string) kafka.ErrorCode {
-	switch {
-	case id == "":
-		return kafka.InvalidRequest
-	case l.transactionsElsewhere(ctx, id): // the producer continues once a real broker leads its partition
-		return kafka.NotCoordinator
-	}
-	return transactionalIDAuthorizationFailed
-}
-
-// warnOfTransactions warns once if the cluster uses transactions.
-func (p *Port) warnOfTransactions() {
-	if p.node.Metadata().Topic(transactionTopic) != nil && !p.warnedOfTransactions.Swap(true) {
-		p.log.Warn("the cluster uses transactions, which an emulated broker does not offer: let real brokers lead " +
-			transactionTopic + ", " + kafka.OffsetsTopic + " and the topics that transactions write to (reassign, elect)")
+		}
+		id, code := l.nextProducerID(ctx)
+		if code != kafka.NoError {
+			return refusedInit(req, code), ctx.Err()
+		}
+		r.NewID = &id
 	}
 }

@@ -91,6 +91,7 @@ type Broker struct {
 	shares        int                             // number of fetchers created for local leaders
 	local         map[*FetchRequest]*delayedFetch // waiting fetches of followers in this process
 	groups        *groups.Coordinator             // nil: none
+	transactions  *transactionManager             // nil: none
 	dirty         []dirtyLog
 	checkpointAt  time.Time // zero before the first LeaderAndIsr
 	retainAt      time.Time
@@ -125,7 +126,7 @@ func New(opts Options, board *Board, logs logrus.FieldLogger) (*Broker, error) {
 	}
 	b := &Broker{opts: opts, logOpts: opts.logOptions(), does: behaviourOf(opts), log: logs.WithField("broker_id", opts.ID), debugEnabled: debugEnabled(logs),
 		board: board, cache: newMetadataCache(board), disk: map[kafka.TopicPartition]*stored{}}
-	b.configs = &topicConfigs{defaults: b.logOpts.Topic}
+	b.configs = &topicConfigs{defaults: b.logOpts.Topic, noVerification: opts.Transactions.NoVerification}
 	if len(b.logOpts.Dirs) == 0 {
 		b.memory = commitlog.NewMemory(b.logOpts.MemoryBytes)
 	}
@@ -170,6 +171,7 @@ func (b *Broker) forget() {
 	b.local = map[*FetchRequest]*delayedFetch{}
 	b.dirty, b.checkpointAt, b.retainAt, b.cleanAt = nil, time.Time{}, time.Time{}, time.Time{}
 	_ = b.newCoordinator() // New has checked the options
+	b.newTransactions()
 }
 
 // ID returns the broker's id.
@@ -200,6 +202,7 @@ func (b *Broker) StepAll(now time.Time, evs []Event) []Effect {
 	}
 	b.due(now)
 	b.wakeAll(now)
+	b.runTransactions(now)
 	b.enforceMemoryLimit(now)
 	b.runFetchers(now)
 	b.flushConfigs()
@@ -298,6 +301,7 @@ func (b *Broker) Deadline() (time.Time, bool) {
 			sooner(at)
 		}
 	}
+	sooner(b.transactions.deadline(b.now))
 	sooner(b.retainAt)
 	sooner(b.cleanAt)
 	return first, !first.IsZero()
@@ -696,6 +700,9 @@ func (b *Broker) updateMetadata(now time.Time, r *control.UpdateMetadataRequest)
 		b.forgetDeleted(now, r)
 	}
 	b.cache.update(r)
+	if b.transactions != nil {
+		b.transactions.LeadersChanged(now)
+	}
 	b.refreshViews(now)
 	return control.Response{Kind: r.Kind(), Request: r}
 }

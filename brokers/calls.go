@@ -78,6 +78,8 @@ func failRequests(evs ...Event) {
 			fail = e.fail
 		case ListOffsets:
 			fail = e.fail
+		case *peerRequest:
+			fail = e.fail
 		}
 		if fail != nil {
 			fail(ErrDown)

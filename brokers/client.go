@@ -26,6 +26,11 @@ type ProduceRequest struct {
 	Acks    int16
 	Timeout time.Duration // for acks=all
 	Rows    []ProduceRow
+	// TransactionalID, if not nil, has transactional records verified with its coordinator.
+	TransactionalID *string
+	KnowsAbortable  bool // the producer understands TRANSACTION_ABORTABLE
+
+	verified bool // verification has been started
 }
 
 // ProduceRow is one partition's records: whole batches of format v2, checked
@@ -37,6 +42,10 @@ type ProduceRow struct {
 	// Refused is what the port found wrong with the records. Nothing is appended
 	// then: a leader answers this code with its log start offset.
 	Refused kafka.ErrorCode
+
+	reason  string // why verification refused it
+	guarded bool   // guard is to be checked
+	guard   commitlog.VerificationGuard
 }
 
 // ProduceResult answers one row.

@@ -5,25 +5,25 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
-)
-
-const (
-	// loadBytes limits one read of the offsets topic, so that loading does not block the loop.
-	loadBytes = 1 << 20
-	loadPause = time.Millisecond
 )
 
 // Coordinate is the event for a request listed in groups.Served. See Fetch for its Reply.
 type Coordinate struct{ Request groups.Request }
 
 func (e Coordinate) apply(b *Broker, now time.Time) {
-	if b.ready(e) && b.groups != nil {
-		b.groupAppends(now, b.groups.Handle(now, e.Request))
+	if !b.ready(e) || b.groups == nil {
+		return
 	}
+	if req, ok := e.Request.Request.(*kmsg.TxnOffsetCommitRequest); ok {
+		b.verifyOffsets(now, req, e.Request.Reply, func(now time.Time) { b.groupAppends(now, b.groups.Handle(now, e.Request)) })
+		return
+	}
+	b.groupAppends(now, b.groups.Handle(now, e.Request))
 }
 
 // Coordinate answers a request listed in groups.Served. See Produce for its Reply, which is
@@ -84,28 +84,9 @@ func (b *Broker) groupAppends(now time.Time, appends []groups.Append) {
 // groupAppend appends one batch. If waits is true, the coordinator receives the result later.
 func (b *Broker) groupAppend(now time.Time, a groups.Append) (code kafka.ErrorCode, waits bool) {
 	tp := kafka.TopicPartition{Topic: groups.Topic, Partition: a.Partition}
-	p, code := b.led(tp)
-	if code == kafka.NoError && p.leaderEpoch != a.Epoch {
-		code = kafka.NotLeaderOrFollower
-	}
-	if code != kafka.NoError {
-		return code, false
-	}
-	if most := p.topic.config.MaxMessageBytes; most > 0 && len(a.Batch) > most {
-		return kafka.MessageTooLarge, false
-	}
-	info, code := b.appendAsCoordinator(now, p, a.Acks, a.Batch)
-	switch {
-	case code != kafka.NoError || a.Acks != AcksAll:
-		return code, false
-	case info.LastOffset < p.log.HighWatermark():
-		return b.committedCode(p), false
-	}
-	d := &delayedProduce{open: 1, results: []ProduceResult{{Partition: tp, Error: kafka.RequestTimedOut, BaseOffset: info.BaseOffset}}}
-	d.reply = func(r []ProduceResult) { b.groupAppends(b.now, b.groups.Appended(b.now, a.Token, r[0].Error)) }
-	p.await(produceWait{d, 0, info.LastOffset + 1})
-	b.alarms.set(d, now.Add(a.Timeout))
-	return kafka.NoError, true
+	return b.appendInternal(now, internalAppend{tp, a.Epoch, a.Acks, a.Timeout, a.Batch}, func(code kafka.ErrorCode) {
+		b.groupAppends(b.now, b.groups.Appended(b.now, a.Token, code))
+	})
 }
 
 // leadGroups begins to coordinate the groups of a partition of the offsets topic.
@@ -113,31 +94,16 @@ func (b *Broker) leadGroups(now time.Time, p *partition) {
 	if b.groups == nil || p.tp.Topic != groups.Topic || !b.groups.Lead(now, p.tp.Partition, p.leaderEpoch) {
 		return
 	}
-	b.loadGroups(now, p, p.log.LogStartOffset())
-}
-
-// loadGroups reads the groups' records from an offset on, a piece at a time.
-func (b *Broker) loadGroups(now time.Time, p *partition, from int64) {
-	if b.partitions[p.tp] != p || p.role != leader || p.log == nil {
-		return // resigned meanwhile
-	}
-	log := b.about(p.tp)
-	batches, err := p.log.Read(max(from, p.log.LogStartOffset()), loadBytes, p.log.LogEndOffset(), true)
-	if err != nil {
-		log.WithError(err).Error("groups could not be loaded completely")
-		batches = nil
-	}
-	for _, records := range batches {
-		if err := b.groups.Load(p.tp.Partition, records); err != nil {
-			log.WithError(err).Error("some groups could not be loaded")
+	b.load(now, &loading{p: p, read: func(batches []byte) {
+		if err := b.groups.Load(p.tp.Partition, batches); err != nil {
+			b.about(p.tp).WithError(err).Error("some groups could not be loaded")
 		}
-		from = lastOffset(records) + 1
-	}
-	if len(batches) > 0 && from < p.log.LogEndOffset() {
-		b.later(now.Add(loadPause), func(b *Broker, now time.Time) { b.loadGroups(now, p, from) })
-		return
-	}
-	b.groupAppends(now, b.groups.Loaded(now, p.tp.Partition))
+	}, done: func(now time.Time, err error) {
+		if err != nil {
+			b.about(p.tp).WithError(err).Error("groups could not be loaded completely")
+		}
+		b.groupAppends(now, b.groups.Loaded(now, p.tp.Partition))
+	}})
 }
 
 // resignGroups stops coordinating a partition's groups. A negative epoch means that the
@@ -153,15 +119,6 @@ func (b *Broker) groupsMarked(p *partition, producer int64, commit bool) {
 	if b.groups != nil && p.tp.Topic == groups.Topic {
 		b.groups.Marked(p.tp.Partition, producer, commit)
 	}
-}
-
-// lastOffset returns the last offset in records, or -1 if there is no batch.
-func lastOffset(records []byte) int64 {
-	last := int64(-1)
-	for b := range commitlog.Batches(records) {
-		last = b.LastOffset()
-	}
-	return last
 }
 
 // forgetDeleted removes the committed offsets of deleted partitions.

@@ -29,7 +29,7 @@ func (b *Broker) lead(now time.Time, p *partition, newLeader bool) {
 	for _, f := range left {
 		b.complete(now, f)
 	}
-	b.leadGroups(now, p)
+	b.leadCoordinated(now, p)
 }
 
 // followLeader completes the transition to follower (spec/broker.md §2.7). before is the
@@ -45,7 +45,7 @@ func (b *Broker) followLeader(now time.Time, p *partition, before *partition) {
 		b.complete(now, f)
 	}
 	if before.role == leader {
-		b.resignGroups(now, p, p.leaderEpoch)
+		b.resignCoordinated(now, p, p.leaderEpoch)
 	}
 	b.wake(p, wakeFetches|wakeProduces|wakeDeletes)
 	if !p.fetching {
@@ -109,7 +109,7 @@ func (b *Broker) deleteLog(tp kafka.TopicPartition, p *partition) {
 	if p.offline {
 		b.offline--
 	}
-	b.resignGroups(b.now, p, -1)
+	b.resignCoordinated(b.now, p, -1)
 	if t := p.topic; t != nil {
 		if delete(t.logs, tp.Partition); len(t.logs) == 0 {
 			delete(b.topics, t.name)

@@ -88,10 +88,7 @@ func (b *Broker) writeMarker(now, deadline time.Time, tp kafka.TopicPartition, m
 		done(b.committedCode(p))
 		return
 	}
-	d := &delayedProduce{open: 1, results: []ProduceResult{{Partition: tp, Error: kafka.RequestTimedOut}}}
-	d.reply = func(r []ProduceResult) { done(r[0].Error) }
-	p.await(produceWait{d, 0, info.LastOffset + 1})
-	b.alarms.set(d, deadline)
+	b.alarms.set(p.awaitCommit(info.LastOffset+1, done), deadline)
 }
 
 // appendAsCoordinator is appendTo for one batch of a coordinator, which has no sequence numbers. A

@@ -3,6 +3,7 @@ package brokers
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -168,7 +169,8 @@ func (n *Node) hangUp() {
 	for _, f := range n.broker.local {
 		f.fail(ErrDown)
 	}
-	failRequests(n.inbox.take()...)
+	n.broker.transactions.hangUp()
+	failRequests(slices.Concat(n.broker.early, n.inbox.take())...)
 }
 
 // queue holds the effects that wait for one lane's worker.

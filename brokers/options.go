@@ -89,6 +89,8 @@ type Options struct {
 	// Groups, with Logs, makes the broker coordinate consumer groups. A nil MemberID generates
 	// random ids; Partitions is used until the offsets topic is known.
 	Groups *groups.Options
+	// Transactions configures the transaction coordinator, which a broker has if it coordinates groups.
+	Transactions TransactionOptions
 	// Replication, if set and Logs is nil, decides about the ISR in place of the followers'
 	// fetches. Tests use it to script ISR changes.
 	Replication func(view View) Replication

@@ -39,6 +39,7 @@ type partition struct {
 	gone            bool // deleted, or from before a restart
 	fromKRaft       bool // a KRaft controller sent the last LeaderAndIsr entry
 	wake            uint8
+	loads           uint16 // how often a coordinator has begun to load it
 
 	topic      *topicState
 	stored     *stored

@@ -49,19 +49,22 @@ func (e Produce) apply(b *Broker, now time.Time) {
 		return
 	}
 	r := e.Request
-	if r.Acks == AcksAll && !b.configsLoaded(e, r.partitions) {
+	if r.Acks == AcksAll && !b.configsLoaded(e, r.partitions) || e.awaitsVerification(b, now) {
 		return
 	}
 	results := make([]ProduceResult, len(r.Rows))
 	var d *delayedProduce
-	for i, row := range r.Rows {
+	for i := range r.Rows {
+		row := &r.Rows[i]
 		p, info, code := b.appendRow(now, r.Acks, row)
 		results[i] = ProduceResult{Partition: row.Partition, Error: code, BaseOffset: -1, AppendTime: -1, LogStartOffset: -1}
 		if code != kafka.NoError {
 			if p != nil && p.log != nil && code != kafka.KafkaStorageError {
 				results[i].LogStartOffset = p.log.LogStartOffset()
 			}
-			if code == kafka.NotEnoughReplicas && (r.Acks != AcksAll || len(p.isr.isr) >= b.minISR(p)) {
+			if code == row.Refused && row.reason != "" {
+				results[i].Reason = row.reason
+			} else if code == kafka.NotEnoughReplicas && (r.Acks != AcksAll || len(p.isr.isr) >= b.minISR(p)) {
 				results[i].Reason = memoryFull
 			}
 			continue
@@ -109,7 +112,7 @@ func (r *ProduceRequest) partitions(yield func(kafka.TopicPartition) bool) {
 }
 
 // appendRow appends one partition's records (spec/broker.md §7.6, §10.5).
-func (b *Broker) appendRow(now time.Time, acks int16, row ProduceRow) (*partition, commitlog.AppendInfo, kafka.ErrorCode) {
+func (b *Broker) appendRow(now time.Time, acks int16, row *ProduceRow) (*partition, commitlog.AppendInfo, kafka.ErrorCode) {
 	if acks != AcksNone && acks != AcksLeader && acks != AcksAll {
 		return nil, commitlog.AppendInfo{}, kafka.InvalidRequiredAcks
 	}
@@ -120,6 +123,9 @@ func (b *Broker) appendRow(now time.Time, acks int16, row ProduceRow) (*partitio
 	p, code := b.led(row.Partition)
 	if code != kafka.NoError {
 		return nil, commitlog.AppendInfo{}, code
+	}
+	if row.guarded {
+		row.checkGuard(p)
 	}
 	if row.Refused != kafka.NoError {
 		return p, commitlog.AppendInfo{}, row.Refused

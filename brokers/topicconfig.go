@@ -170,6 +170,8 @@ type topicConfigs struct {
 	changed  *TopicConfig // dynamic defaults, or nil; never changed in place
 	fetchers int          // dynamic num.replica.fetchers, or 0; used by the loop only
 	topics   map[string]TopicConfig
+
+	noVerification bool // as in TransactionOptions, but dynamic; used by the loop only
 }
 
 func (c *topicConfigs) get(topic string) TopicConfig {
@@ -234,14 +236,16 @@ func (e TopicConfigsChanged) apply(b *Broker, _ time.Time) {
 	}
 }
 
-// DefaultsChanged carries a dynamic broker configuration: the topic defaults and
-// num.replica.fetchers.
+// DefaultsChanged carries a dynamic broker configuration: the topic defaults,
+// num.replica.fetchers and transaction.partition.verification.enable.
 type DefaultsChanged struct {
-	Topic    TopicConfig
-	Fetchers int
+	Topic          TopicConfig
+	Fetchers       int
+	NoVerification bool
 }
 
 func (e DefaultsChanged) apply(b *Broker, now time.Time) {
+	b.configs.noVerification = e.NoVerification
 	if *b.configs.base() != e.Topic {
 		b.configs.mu.Lock()
 		b.configs.changed = &e.Topic

@@ -34,6 +34,8 @@ type World struct {
 	Process    Process
 	// Leaders reaches leaders in other processes.
 	Leaders LeaderClient
+	// Transactions reaches leaders and coordinators in other processes.
+	Transactions TransactionClient
 	// Now is read when a registration's timestamp is made.
 	Now func() time.Time
 }
@@ -78,6 +80,8 @@ func (w World) Perform(ctx context.Context, e Effect) Event {
 		return checkpointWritten{run: e.run, dir: e.Dir, err: e.write()}
 	case diskWork:
 		return diskWorkDone{e, e.do()}
+	case *peerCall:
+		return e.send(ctx, w.Transactions)
 	case FetchFrom, AskEpochEnds, AskOffsets:
 		return w.askLeader(ctx, e)
 	}

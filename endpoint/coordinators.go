@@ -10,25 +10,26 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-const groupCoordinator = 0 // the only key type of FindCoordinator v0
+// coordinatorTopics has the topic whose leaders coordinate, by the key type of FindCoordinator.
+var coordinatorTopics = map[int8]string{0: kafka.OffsetsTopic, 1: kafka.TransactionTopic}
 
-// findCoordinator returns the broker that coordinates a group. Every listed node must answer
-// this, since a client may never ask another (spec/admin-api.md §8).
+// findCoordinator returns the broker that coordinates a group or a transactional id. Every listed
+// node must answer this, since a client may never ask another (spec/admin-api.md §8).
 func (e *Endpoint) findCoordinator(ctx context.Context, req *kmsg.FindCoordinatorRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
 	find := func(string) (kafka.BrokerID, kafka.Endpoint, events.RowError) {
-		return -1, kafka.Endpoint{Port: -1}, refusal.Row(kafka.CoordinatorNotAvailable, "the controller's port knows the coordinators of groups only; ask a broker")
+		return -1, kafka.Endpoint{Port: -1}, refusal.Row(kafka.CoordinatorNotAvailable, "the controller's port knows the coordinators of groups and transactions only")
 	}
-	if req.CoordinatorType == groupCoordinator {
-		c, err := e.describe(ctx, []events.TopicRef{{Name: kafka.OffsetsTopic}})
+	if topic, ok := coordinatorTopics[req.CoordinatorType]; ok {
+		c, err := e.describe(ctx, []events.TopicRef{{Name: topic}})
 		if err != nil {
 			return nil, err
 		}
-		find = func(group string) (kafka.BrokerID, kafka.Endpoint, events.RowError) {
-			return coordinatorIn(c, e.listener, group)
+		find = func(key string) (kafka.BrokerID, kafka.Endpoint, events.RowError) {
+			return coordinatorIn(c, e.listener, topic, key)
 		}
-		if e.offsets != nil && len(c.Topics) == 1 && c.Topics[0].Error == kafka.UnknownTopicOrPartition {
-			if err := e.createOffsetsTopic(ctx); err != nil {
+		if t := e.internal[topic]; t != nil && len(c.Topics) == 1 && c.Topics[0].Error == kafka.UnknownTopicOrPartition {
+			if err := e.createInternalTopic(ctx, *t); err != nil {
 				return nil, err
 			}
 		}
@@ -49,12 +50,12 @@ func (e *Endpoint) findCoordinator(ctx context.Context, req *kmsg.FindCoordinato
 	return resp, nil
 }
 
-// coordinatorIn finds a group's coordinator in a description of the offsets topic.
-func coordinatorIn(c events.Cluster, listener, group string) (kafka.BrokerID, kafka.Endpoint, events.RowError) {
-	why := refusal.Row(kafka.CoordinatorNotAvailable, "the topic %s is not there yet", kafka.OffsetsTopic)
+// coordinatorIn finds a key's coordinator in a description of its topic.
+func coordinatorIn(c events.Cluster, listener, topic, key string) (kafka.BrokerID, kafka.Endpoint, events.RowError) {
+	why := refusal.Row(kafka.CoordinatorNotAvailable, "the topic %s is not there yet", topic)
 	if len(c.Topics) == 1 && c.Topics[0].Error == kafka.NoError && len(c.Topics[0].Partitions) > 0 {
 		parts := c.Topics[0].Partitions
-		leader, n := kafka.NoLeader, kafka.GroupPartition(group, int32(len(parts)))
+		leader, n := kafka.NoLeader, kafka.GroupPartition(key, int32(len(parts)))
 		for i := range parts {
 			if parts[i].Partition == n {
 				leader = parts[i].Leader
@@ -65,18 +66,18 @@ func coordinatorIn(c events.Cluster, listener, group string) (kafka.BrokerID, ka
 				return b.ID, ep, events.RowError{}
 			}
 		}
-		why = refusal.Row(kafka.CoordinatorNotAvailable, "no broker leads the group's partition of %s", kafka.OffsetsTopic)
+		why = refusal.Row(kafka.CoordinatorNotAvailable, "no broker leads the key's partition of %s", topic)
 	}
 	return -1, kafka.Endpoint{Port: -1}, why
 }
 
-// createOffsetsTopic requests the offsets topic. The client sees the outcome when it retries.
-func (e *Endpoint) createOffsetsTopic(ctx context.Context) error {
+// createInternalTopic requests a coordinators' topic. The client sees the outcome when it retries.
+func (e *Endpoint) createInternalTopic(ctx context.Context, t events.NewTopic) error {
 	rows, err := ask(ctx, e, e.clients, func(reply func([]events.NewTopicResult)) events.Event {
-		return events.CreateTopics{Topics: []events.NewTopic{*e.offsets}, Reply: reply}
+		return events.CreateTopics{Topics: []events.NewTopic{t}, Reply: reply}
 	})
 	if err == nil && len(rows) == 1 && rows[0].Error != kafka.NoError {
-		e.log.WithField("topic", kafka.OffsetsTopic).WithField("error", rows[0].RowError).Debug("the offsets topic was not created")
+		e.log.WithField("topic", t.Name).WithField("error", rows[0].RowError).Debug("an internal topic was not created")
 	}
 	return err
 }

@@ -73,6 +73,8 @@ type Options struct {
 	// OffsetsTopic is the template from which FindCoordinator creates __consumer_offsets. If it is
 	// nil, that is left to brokers.
 	OffsetsTopic *events.NewTopic
+	// TransactionTopic is the same for __transaction_state.
+	TransactionTopic *events.NewTopic
 	// AutoTopic is the template for topics that Metadata creates. If it is nil, none are created.
 	AutoTopic *events.NewTopic
 	// TieredStorage reports whether the brokers have tiered storage.
@@ -125,10 +127,10 @@ type Endpoint struct {
 	loop          Loop
 	configs       Configs
 	producers     Producers
-	offsets       *events.NewTopic // may be nil
-	auto          *events.NewTopic // may be nil
-	tiered        bool             // the brokers have tiered storage
-	relay         *relay           // may be nil
+	internal      map[string]*events.NewTopic // templates by name; they may be nil
+	auto          *events.NewTopic            // may be nil
+	tiered        bool                        // the brokers have tiered storage
+	relay         *relay                      // may be nil
 	accounts      Accounts
 	authorizer    *authorizer.Authorizer // may be nil
 	shown         func(context.Context, *kmsg.DescribeConfigsRequest) (kmsg.Response, error)
@@ -175,8 +177,9 @@ func newEndpoint(o Options) *Endpoint {
 	if o.MaxBrokerEvents <= 0 {
 		o.MaxBrokerEvents = 1024
 	}
-	e := &Endpoint{id: o.ID, listener: o.Listener, loop: o.Loop, configs: o.Configs, producers: o.Producers, offsets: o.OffsetsTopic, auto: o.AutoTopic,
-		tiered: o.TieredStorage, accounts: o.Accounts, shown: hooks.Shown, topicDefaults: hooks.TopicDefaults, awaitAcks: hooks.Told, log: o.Log,
+	e := &Endpoint{id: o.ID, listener: o.Listener, loop: o.Loop, configs: o.Configs, producers: o.Producers, auto: o.AutoTopic,
+		internal: map[string]*events.NewTopic{kafka.OffsetsTopic: o.OffsetsTopic, kafka.TransactionTopic: o.TransactionTopic},
+		tiered:   o.TieredStorage, accounts: o.Accounts, shown: hooks.Shown, topicDefaults: hooks.TopicDefaults, awaitAcks: hooks.Told, log: o.Log,
 		clients: make(limiter, o.MaxClientEvents), brokers: make(limiter, o.MaxBrokerEvents),
 		authorizer: o.Authorizer, whole: make(limiter, 4), reads: make(limiter, 8)}
 	if e.log == nil {

@@ -19,10 +19,7 @@ const (
 )
 
 // internalTopics are those that brokers create for themselves.
-var internalTopics = []string{kafka.OffsetsTopic, transactionTopic}
-
-// transactionTopic is created only by brokers that have transactions.
-const transactionTopic = "__transaction_state"
+var internalTopics = []string{kafka.OffsetsTopic, kafka.TransactionTopic}
 
 // nodes are the brokers that advertise this listener.
 type nodes struct {
@@ -75,13 +72,13 @@ func (e *Endpoint) createMissing(ctx context.Context, refs []events.TopicRef, to
 	var wanted []events.NewTopic
 	for i := range topics {
 		t, name := &topics[i], refs[i].Name
-		if t.Error != kafka.UnknownTopicOrPartition || name == "" || name == transactionTopic || missing[name] != nil || len(wanted) == maxCreated {
+		if t.Error != kafka.UnknownTopicOrPartition || name == "" || name == kafka.TransactionTopic && e.internal[name] == nil || missing[name] != nil || len(wanted) == maxCreated {
 			continue
 		}
 		missing[name] = t
 		topic := *e.auto
-		if name == kafka.OffsetsTopic && e.offsets != nil {
-			topic = *e.offsets
+		if template := e.internal[name]; template != nil {
+			topic = *template
 		}
 		topic.Name = name
 		wanted = append(wanted, topic)

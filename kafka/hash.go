@@ -5,6 +5,10 @@ import "unicode/utf16"
 // OffsetsTopic stores committed offsets. The leader of a group's partition is its coordinator.
 const OffsetsTopic = "__consumer_offsets"
 
+// TransactionTopic stores the state of transactions. The leader of a transactional id's partition, which
+// GroupPartition gives too, is its coordinator.
+const TransactionTopic = "__transaction_state"
+
 // JavaHash returns Java's String.hashCode of s.
 func JavaHash(s string) int32 {
 	var h int32

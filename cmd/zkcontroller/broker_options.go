@@ -66,9 +66,7 @@ func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]
 			Broker:   brokerOptions(c, id, v, []kafka.Endpoint{{Listener: name, Host: "127.0.0.1", Port: int32(port)}}),
 			Settings: sharedSettings(c, keys.ManyBrokers|keys.ZooKeeperClient),
 		}
-		if !c.Given("offsets.topic.replication.factor") {
-			p.Settings["offsets.topic.replication.factor"] = strconv.Itoa(min(3, len(ids)))
-		}
+		p.Settings = p.Settings.ForBrokers(len(ids))
 		if !c.Given("controlled.shutdown.retry.backoff.ms") {
 			p.Broker.ControlledShutdown.RetryBackoff = idsRetryBackoff
 		}

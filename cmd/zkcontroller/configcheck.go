@@ -34,7 +34,8 @@ func checkValues(c *config.Config, parts keys.Parts) error {
 // and so may have to answer for missing topics itself.
 func readWithAuthorizer(c *config.Config, parts keys.Parts, name string) bool {
 	switch name {
-	case "auto.create.topics.enable", "offsets.topic.num.partitions", "offsets.topic.replication.factor", "offsets.topic.segment.bytes":
+	case "auto.create.topics.enable", "offsets.topic.num.partitions", "offsets.topic.replication.factor", "offsets.topic.segment.bytes",
+		"transaction.state.log.num.partitions", "transaction.state.log.replication.factor", "transaction.state.log.min.isr", "transaction.state.log.segment.bytes":
 		return parts&keys.Run != 0 && len(c.Listeners) > 0 && c.Lookup("authorizer.class.name").Value != ""
 	}
 	return false

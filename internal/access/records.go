@@ -14,7 +14,7 @@ import (
 func produce(c *check, req *kmsg.ProduceRequest) {
 	if req.TransactionID != nil {
 		c.require(write, transactionalID(*req.TransactionID))
-	} else if hasTransactionalBatch(req) {
+	} else if HasTransactionalBatch(req) {
 		c.response = refusal.All(req, denials[kmsg.ACLResourceTypeTransactionalId])
 	}
 	filter(c, &req.Topics, func(t *kmsg.ProduceRequestTopic) events.RowError { return c.need(write, topic(t.Topic)) })
@@ -23,8 +23,8 @@ func produce(c *check, req *kmsg.ProduceRequest) {
 	}
 }
 
-// hasTransactionalBatch looks at the first batch of each partition; a second one is invalid.
-func hasTransactionalBatch(req *kmsg.ProduceRequest) bool {
+// HasTransactionalBatch looks at the first batch of each partition; a second one is invalid.
+func HasTransactionalBatch(req *kmsg.ProduceRequest) bool {
 	const magicAt, flagsAt, transactional = 16, 22, 0x10
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {

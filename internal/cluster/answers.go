@@ -36,7 +36,7 @@ func (c current) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpath
 
 func (p *process) endpointOptions(listener string) endpoint.Options {
 	return endpoint.Options{ID: p.o.Rules.ID, Listener: listener, Loop: p.requestLoop(), Configs: topicConfigs{&p.session}, Producers: p.producers,
-		OffsetsTopic: p.o.OffsetsTopic, AutoTopic: p.o.AutoTopic, TieredStorage: p.o.Rules.TieredStorage,
+		OffsetsTopic: p.o.OffsetsTopic, TransactionTopic: p.o.TransactionTopic, AutoTopic: p.o.AutoTopic, TieredStorage: p.o.Rules.TieredStorage,
 		Accounts: syncedAccounts{accounts.New(current{&p.session}), p.o.access}, Authorizer: p.o.access.authorizer,
 		Security: p.o.access.listeners[listener], EnvelopePrincipals: trustsEnvelopes(p.o.Security, listener),
 		Hooks:          &endpoint.Hooks{Shown: p.shown().Answer, TopicDefaults: p.shown().TopicDefaults, Told: p.dispatcher.Told},

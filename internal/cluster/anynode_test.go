@@ -50,7 +50,7 @@ func startBeside(t *testing.T, n int, settings brokerport.Settings) beside {
 		p.KeepRecords()
 		plans = append(plans, p)
 	}
-	b, err := NewBrokers(t.Context(), BrokersOptions{Brokers: capOffsetsReplication(plans), ZooKeeper: store, Patience: clusterStopTimeout}, nil)
+	b, err := NewBrokers(t.Context(), BrokersOptions{Brokers: fitInternalTopics(plans), ZooKeeper: store, Patience: clusterStopTimeout}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

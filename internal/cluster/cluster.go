@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -95,34 +94,25 @@ func (p *BrokerOptions) KeepRecords() {
 	if _, given := p.Settings[rebalanceDelay]; !given && !p.LikeReal {
 		group.InitialRebalanceDelay = 0 // local members join at about the same time
 	}
-	p.Broker.Logs, p.Broker.Groups = &logs, &group
+	p.Broker.Logs, p.Broker.Groups, p.Broker.Transactions = &logs, &group, p.Settings.Transactions()
 }
 
 const rebalanceDelay = "group.initial.rebalance.delay.ms"
 
-// capOffsetsReplication lowers the default replication factor of the offsets topic to the number of
-// brokers.
-func capOffsetsReplication(all []BrokerOptions) []BrokerOptions {
-	const key = "offsets.topic.replication.factor"
+// fitInternalTopics lowers the default replication of the internal topics to the number of brokers.
+func fitInternalTopics(all []BrokerOptions) []BrokerOptions {
 	all = slices.Clone(all)
 	for i := range all {
-		if _, given := all[i].Settings[key]; !given && len(all) < 3 {
-			all[i].Settings = maps.Clone(all[i].Settings)
-			if all[i].Settings == nil {
-				all[i].Settings = brokerport.Settings{}
-			}
-			all[i].Settings[key] = strconv.Itoa(len(all))
-		}
+		all[i].Settings = all[i].Settings.ForBrokers(len(all))
 	}
 	return all
 }
 
-// offsetsTopic returns the template for the offsets topic, or nil if no broker coordinates groups.
-func offsetsTopic(all []BrokerOptions) *events.NewTopic {
+// internalTopic returns the template for a coordinators' topic, or nil if no broker coordinates.
+func internalTopic(all []BrokerOptions, template func(brokerport.Settings) events.NewTopic) *events.NewTopic {
 	for _, p := range all {
 		if p.Broker.Groups != nil {
-			t := p.Settings.OffsetsTopic()
-			return &t
+			return new(template(p.Settings))
 		}
 	}
 	return nil
@@ -204,7 +194,7 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 // assemble creates the brokers and the controller candidates. On error none of them stays open.
 func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin AdminPort) error {
 	o := c.o
-	plans := capOffsetsReplication(o.Brokers)
+	plans := fitInternalTopics(o.Brokers)
 	for i := range plans {
 		plans[i].Broker.ISRChanged, plans[i].Broker.ControllerPeer = o.ISRChanged, &c.o.ControllerID
 		plans[i].Broker.Restartable = true
@@ -216,7 +206,8 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 	candidate := func(id kafka.BrokerID) ControllerOptions {
 		rules := rules
 		rules.ID = id
-		return ControllerOptions{OffsetsTopic: offsetsTopic(plans), AutoTopic: autoTopic(plans), Rules: rules, ZooKeeper: store, Network: o.Network,
+		return ControllerOptions{OffsetsTopic: internalTopic(plans, brokerport.Settings.OffsetsTopic), TransactionTopic: internalTopic(plans, brokerport.Settings.TransactionTopic),
+			AutoTopic: autoTopic(plans), Rules: rules, ZooKeeper: store, Network: o.Network,
 			Record: o.Record, RecordMax: o.RecordMax, Log: o.Log.WithField("controller", int32(id)), leadershipChanged: o.LeadershipChanged}
 	}
 	access, err := startAccessControl(ctx, o.Security, listenerNames(plans...), store, o.Log)

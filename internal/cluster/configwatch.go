@@ -106,7 +106,7 @@ func (e *emulated) loadDynamicConfig(ctx context.Context) {
 	if logs.Topic == (brokers.TopicConfig{}) {
 		logs.Topic = brokers.DefaultTopicConfig()
 	}
-	e.static = brokers.DefaultsChanged{Topic: logs.Topic, Fetchers: max(1, logs.Fetchers)}
+	e.static = brokers.DefaultsChanged{Topic: logs.Topic, Fetchers: max(1, logs.Fetchers), NoVerification: e.plan.Broker.Transactions.NoVerification}
 	e.throttles = e.plan.Settings.Throttles(nil, nil)
 	d, err := e.readDefaults(ctx, e)
 	if err != nil {
@@ -138,8 +138,9 @@ func (e *emulated) readDefaults(ctx context.Context, z znodes.Reader) (brokers.D
 	if len(sets[0])+len(sets[1]) == 0 {
 		return e.static, nil
 	}
-	logs := e.plan.Settings.Over(sets[0], sets[1]).Logs()
-	return brokers.DefaultsChanged{Topic: logs.Topic, Fetchers: logs.Fetchers}, nil
+	settings := e.plan.Settings.Over(sets[0], sets[1])
+	logs := settings.Logs()
+	return brokers.DefaultsChanged{Topic: logs.Topic, Fetchers: logs.Fetchers, NoVerification: settings.Transactions().NoVerification}, nil
 }
 
 // changed returns the topics that changes name, and whether one names this broker or all.

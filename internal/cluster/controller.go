@@ -42,6 +42,8 @@ type ControllerOptions struct {
 	// OffsetsTopic is the template for creating __consumer_offsets on FindCoordinator. If it is nil,
 	// that is left to the brokers.
 	OffsetsTopic *events.NewTopic
+	// TransactionTopic is the same for __transaction_state.
+	TransactionTopic *events.NewTopic
 	// AutoTopic is the template for topics auto-created by Metadata requests. Nil disables that.
 	AutoTopic *events.NewTopic
 	Record    string // file to which the record of every event is appended; optional

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/sirupsen/logrus"
@@ -78,4 +79,22 @@ func (l watchedLeaders) EpochEnds(ctx context.Context, leader kafka.Broker, quer
 	rows, err := l.LeaderClient.EpochEnds(ctx, leader, queries)
 	l.warnings.note(leader.ID, len(rows) > 0 && rows[0].Error == kafka.TopicAuthorizationFailed, err)
 	return rows, err
+}
+
+// watchedTransactions passes the outcomes of markers and verifications to peerWarnings.
+type watchedTransactions struct {
+	client   brokers.TransactionClient
+	warnings *peerWarnings
+}
+
+func (w watchedTransactions) WriteTxnMarkers(ctx context.Context, leader kafka.Broker, markers []brokers.TxnMarker) ([][]kafka.ErrorCode, error) {
+	codes, err := w.client.WriteTxnMarkers(ctx, leader, markers)
+	w.warnings.note(leader.ID, len(codes) > 0 && slices.Contains(codes[0], kafka.ClusterAuthorizationFailed), err)
+	return codes, err
+}
+
+func (w watchedTransactions) Verify(ctx context.Context, coordinator kafka.Broker, req *kmsg.AddPartitionsToTxnRequest) (*kmsg.AddPartitionsToTxnResponse, error) {
+	resp, err := w.client.Verify(ctx, coordinator, req)
+	w.warnings.note(coordinator.ID, resp != nil && kafka.ErrorCode(resp.ErrorCode) == kafka.ClusterAuthorizationFailed, err)
+	return resp, err
 }

@@ -120,7 +120,8 @@ func (p *process) addRelay(o *endpoint.Options) {
 		o.Relay = &endpoint.Relay{Dialer: p.o.Network.Dial, Listener: control, Security: p.o.Security.Control()}
 	default: // brokers would refuse requests that the client is entitled to
 		o.OffsetsTopic = cmp.Or(o.OffsetsTopic, new(p.o.Settings.OffsetsTopic()))
+		o.TransactionTopic = cmp.Or(o.TransactionTopic, new(p.o.Settings.TransactionTopic()))
 		p.log.WithField("listener", o.Listener).Warn(self + " is not in super.users, so this controller cannot ask brokers on behalf of clients: " +
-			"it takes topic defaults from its own configuration and finds no transaction coordinators; add it to super.users on all nodes")
+			"it takes topic defaults from its own configuration; add it to super.users on all nodes")
 	}
 }

@@ -1,0 +1,138 @@
+package brokers
+
+import (
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// The coordinators of groups and of transactions keep their state in partitions that their broker leads.
+
+const (
+	// loadBytes limits one read of such a partition, so that loading does not block the loop.
+	loadBytes = 1 << 20
+	loadPause = time.Millisecond
+)
+
+// leadCoordinated has a coordinator take over a partition, if it is of its topic.
+func (b *Broker) leadCoordinated(now time.Time, p *partition) {
+	b.leadGroups(now, p)
+	b.leadTransactions(now, p)
+}
+
+// resignCoordinated is the reverse of leadCoordinated. A negative epoch means that the partition is gone.
+func (b *Broker) resignCoordinated(now time.Time, p *partition, epoch int32) {
+	b.resignGroups(now, p, epoch)
+	b.resignTransactions(now, p, epoch)
+}
+
+// internalAppend is a coordinator's batch for a partition that it took over in a leader epoch.
+type internalAppend struct {
+	tp      kafka.TopicPartition
+	epoch   int32
+	acks    int16
+	timeout time.Duration
+	batch   []byte
+}
+
+// appendInternal appends a. If waits is true, later receives the result instead.
+func (b *Broker) appendInternal(now time.Time, a internalAppend, later func(kafka.ErrorCode)) (code kafka.ErrorCode, waits bool) {
+	p, code := b.led(a.tp)
+	if code == kafka.NoError && p.leaderEpoch != a.epoch {
+		code = kafka.NotLeaderOrFollower
+	}
+	if code != kafka.NoError {
+		return code, false
+	}
+	if most := p.topic.config.MaxMessageBytes; most > 0 && len(a.batch) > most {
+		return kafka.MessageTooLarge, false
+	}
+	info, code := b.appendAsCoordinator(now, p, a.acks, a.batch)
+	switch {
+	case code != kafka.NoError || a.acks != AcksAll:
+		return code, false
+	case info.LastOffset < p.log.HighWatermark():
+		return b.committedCode(p), false
+	}
+	b.alarms.set(p.awaitCommit(info.LastOffset+1, later), now.Add(a.timeout))
+	return kafka.NoError, true
+}
+
+// awaitCommit calls done when the high watermark reaches end, when p is no longer led here, or when
+// the alarm rings that the caller may set on the result.
+func (p *partition) awaitCommit(end int64, done func(kafka.ErrorCode)) *delayedProduce {
+	d := &delayedProduce{open: 1, results: []ProduceResult{{Partition: p.tp, Error: kafka.RequestTimedOut}}}
+	d.reply = func(r []ProduceResult) { done(r[0].Error) }
+	p.await(produceWait{d, 0, end})
+	return d
+}
+
+// loading is the reading of a partition's whole log by a coordinator, a piece at a time. It ends
+// without a word if the broker resigns.
+type loading struct {
+	p    *partition
+	read func(batches []byte)
+	done func(now time.Time, err error) // err: the rest of the log cannot be read
+	// committed delays done until all that was read is committed and the topic's configuration is
+	// known.
+	committed bool
+
+	number uint16 // p.loads at the start
+	err    error
+}
+
+func (b *Broker) load(now time.Time, l *loading) {
+	l.p.loads++
+	l.number = l.p.loads
+	l.readFrom(b, now, 0)
+}
+
+// current reports whether the broker has led the partition since l began.
+func (l *loading) current(b *Broker) bool {
+	p, _ := b.led(l.p.tp)
+	return p == l.p && p.loads == l.number
+}
+
+func (l *loading) readFrom(b *Broker, now time.Time, from int64) {
+	if !l.current(b) {
+		return
+	}
+	log, next := l.p.log, from
+	var pieces [][]byte
+	if pieces, l.err = log.Read(max(from, log.LogStartOffset()), loadBytes, log.LogEndOffset(), true); l.err != nil {
+		pieces = nil
+	}
+	for _, batches := range pieces {
+		l.read(batches)
+		next = max(next, lastOffset(batches)+1)
+	}
+	switch {
+	case next > from && next < log.LogEndOffset():
+		b.later(now.Add(loadPause), func(b *Broker, now time.Time) { l.readFrom(b, now, next) })
+	case !l.committed:
+		l.done(now, l.err)
+	case log.HighWatermark() < log.LogEndOffset():
+		l.p.awaitCommit(log.LogEndOffset(), func(kafka.ErrorCode) { l.apply(b, b.now) })
+	default:
+		l.apply(b, now)
+	}
+}
+
+// apply ends a loading whose records are committed.
+func (l *loading) apply(b *Broker, now time.Time) {
+	if l.current(b) && b.configsLoaded(l, func(yield func(kafka.TopicPartition) bool) { yield(l.p.tp) }) {
+		l.done(now, l.err)
+	}
+}
+
+// lastOffset returns the last offset in records, or -1 if there is no batch.
+func lastOffset(records []byte) int64 {
+	last := int64(-1)
+	for b, err := range commitlog.Batches(records) {
+		if err == nil {
+			last = b.LastOffset()
+		}
+	}
+	return last
+}

@@ -1,0 +1,145 @@
+package brokers
+
+import (
+	"context"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// TransactionClient sends a broker's requests about transactions to brokers in other processes. Calls
+// block for a limited time; an error means that no response arrived.
+type TransactionClient interface {
+	// WriteTxnMarkers returns a code for each partition of each marker, in their order.
+	WriteTxnMarkers(ctx context.Context, leader kafka.Broker, markers []TxnMarker) ([][]kafka.ErrorCode, error)
+	// Verify sends the brokers' form of AddPartitionsToTxn. Both results are nil if the coordinator is
+	// too old to know it.
+	Verify(ctx context.Context, coordinator kafka.Broker, req *kmsg.AddPartitionsToTxnRequest) (*kmsg.AddPartitionsToTxnResponse, error)
+}
+
+// peerCall is the effect of asking another broker to write markers or to verify partitions.
+type peerCall struct {
+	markers []TxnMarker
+	verify  *kmsg.AddPartitionsToTxnRequest // or nil
+	done    func(time.Time, peerAnswer)     // called once on the sender's loop, unless its process ends
+
+	peer     kafka.BrokerID
+	to       kafka.Broker // from the metadata cache; without endpoints if unknown
+	run      run
+	answered bool
+}
+
+// peerAnswer is the result of a peerCall. Only call and err are set if no response arrived.
+type peerAnswer struct {
+	call     *peerCall
+	marked   [][]kafka.ErrorCode
+	verified *kmsg.AddPartitionsToTxnResponse
+	err      error
+}
+
+// callPeer sends c to a broker, which may be this one. Its done may be called at once.
+func (b *Broker) callPeer(now time.Time, peer kafka.BrokerID, c *peerCall) {
+	c.peer, c.run = peer, b.run
+	switch {
+	case peer == b.opts.ID:
+		b.serveCall(now, c, func(a peerAnswer) { c.done(b.now, a) })
+	case b.faults.cut[peer]:
+		c.done(now, peerAnswer{call: c, err: errCut})
+	default:
+		c.to, _ = b.cache.Broker(peer)
+		b.emit(c)
+	}
+}
+
+// serveCall answers c, at once or later. reply may use the coordinator.
+func (b *Broker) serveCall(now time.Time, c *peerCall, reply func(peerAnswer)) {
+	if c.verify == nil {
+		WriteTxnMarkers{Markers: c.markers, Reply: func(codes [][]kafka.ErrorCode) { reply(peerAnswer{call: c, marked: codes}) }}.apply(b, now)
+		return
+	}
+	answer := peerAnswer{call: c}
+	if b.transactions != nil { // a verification never waits
+		b.transactions.Handle(now, TransactionRequest{Request: c.verify, Reply: func(resp kmsg.Response) {
+			answer.verified = resp.(*kmsg.AddPartitionsToTxnResponse)
+		}})
+	}
+	reply(answer)
+}
+
+func (a peerAnswer) apply(b *Broker, now time.Time) {
+	c := a.call
+	if c.run != b.run || c.answered {
+		return
+	}
+	if c.answered = true; b.faults.cut[c.peer] {
+		a = peerAnswer{call: c, err: errCut}
+	}
+	c.done(now, a)
+}
+
+func (*peerCall) lane() lane               { return toLeader }
+func (c *peerCall) leader() kafka.BrokerID { return c.peer }
+
+func (c *peerCall) local(from kafka.BrokerID, reply func(Event)) Event {
+	return &peerRequest{call: c, from: from, reply: reply}
+}
+
+// send performs c for a broker in another process.
+func (c *peerCall) send(ctx context.Context, client TransactionClient) Event {
+	a := peerAnswer{call: c}
+	switch {
+	case client == nil || len(c.to.Endpoints) == 0:
+		a.err = errNoAddress
+	case c.verify != nil:
+		a.verified, a.err = client.Verify(ctx, c.to, c.verify)
+	default:
+		a.marked, a.err = client.WriteTxnMarkers(ctx, c.to, c.markers)
+	}
+	return a
+}
+
+// peerRequest is a peerCall as it arrives from a broker in this process. Its sender has no timeout,
+// so it is failed wherever a connection would break.
+type peerRequest struct {
+	call  *peerCall
+	from  kafka.BrokerID
+	reply func(Event)
+}
+
+func (r *peerRequest) fail(err error) { r.reply(peerAnswer{call: r.call, err: err}) }
+
+func (r *peerRequest) apply(b *Broker, now time.Time) {
+	m := b.transactions
+	switch {
+	case b.faults.refusing || !b.keepsRecords():
+		r.fail(ErrDown)
+	case b.faults.cut[r.from]:
+		r.fail(errCut)
+	case b.ready(r):
+		if m != nil {
+			m.serving[r] = struct{}{}
+		}
+		b.serveCall(now, r.call, func(a peerAnswer) {
+			if m != nil {
+				delete(m.serving, r)
+			}
+			if b.faults.cut[r.from] {
+				a = peerAnswer{call: r.call, err: errCut}
+			}
+			r.reply(a)
+		})
+	}
+}
+
+// hangUp fails the requests that brokers in this process wait for.
+func (m *transactionManager) hangUp() {
+	if m == nil {
+		return
+	}
+	for r := range m.serving {
+		r.fail(ErrDown)
+	}
+	clear(m.serving)
+}

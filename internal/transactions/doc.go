@@ -1,0 +1,20 @@
+// Package transactions is the transaction coordinator of Kafka 3.9.1. Coordinator corresponds to
+// Kafka's TransactionCoordinator, TransactionStateManager and TransactionMarkerChannelManager, and
+// transaction to TransactionMetadata.
+//
+// A Coordinator is a state machine driven by the broker's event loop. It stores its state in
+// __transaction_state in Kafka's format, so real and emulated brokers can take over from each other.
+// The broker
+//   - calls Lead when it becomes leader of a partition of that topic. If Lead returns true, it passes
+//     the whole log to Load, waits until all of it is committed, and calls Loaded;
+//   - calls Resign when it loses leadership or deletes the partition;
+//   - passes requests to Handle, calls Tick at Deadline and LeadersChanged after UpdateMetadata;
+//   - after any of these, carries out what Take returns, and reports to Appended and Marked.
+//
+// A state counts, and a request is answered, only once its record is committed. So markers are sent
+// only for a decision that every later coordinator will find. Each transactional id has at most one
+// record in flight. Every request is answered exactly once.
+//
+// Where Kafka answers CONCURRENT_TRANSACTIONS at once, a request first waits here for up to holdTime
+// (hold.go). A verification never waits: it could then let a late batch into the next transaction.
+package transactions
