@@ -204,6 +204,7 @@ func (b *Broker) StepAll(now time.Time, evs []Event) []Effect {
 	b.wakeAll(now)
 	b.runTransactions(now)
 	b.enforceMemoryLimit(now)
+	b.wakeAll(now) // dropped records may have moved a last stable offset
 	b.runFetchers(now)
 	b.flushConfigs()
 	b.exitIfFailed(now)

@@ -9,14 +9,16 @@ import (
 )
 
 // retain enforces retention.bytes and retention.ms. Like clean, it waits for the topic's own
-// configuration, because the defaults may keep less.
+// configuration, because the defaults may keep less. Producers expire under any cleanup policy.
 func (b *Broker) retain(now time.Time) {
 	for tp, st := range b.disk {
-		if st.log == nil || !st.opened || st.log.Size() == 0 {
-			continue
-		}
-		if t := b.topics[tp.Topic]; t != nil && t.known && t.config.Delete {
+		t := b.topics[tp.Topic]
+		switch {
+		case st.log == nil || !st.opened || t == nil || !t.known:
+		case t.config.Delete && st.log.Size() > 0:
 			b.retainLog(now, tp, st, t.config)
+		default:
+			st.log.ExpireProducers(b.wall(now))
 		}
 	}
 }

@@ -336,8 +336,12 @@ func (b *Broker) watermarkMoved(now time.Time, p *partition) {
 	}
 }
 
-// logStartMoved does the same for the log start offset.
+// logStartMoved does the same for the log start offset. Consumers may get on too: the last stable
+// offset is never below it.
 func (b *Broker) logStartMoved(now time.Time, p *partition) {
+	if len(p.fetches) > 0 {
+		b.wake(p, wakeFetches)
+	}
 	if p.role == leader {
 		b.watermarkMoved(now, p)
 	}

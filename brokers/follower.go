@@ -392,7 +392,7 @@ func (b *Broker) appendFetched(now time.Time, p *partition, res *FetchResult) {
 	if b.memory.Full() {
 		b.takeWatermark(p, res.HighWatermark) // it may make room
 	}
-	if len(res.Records) > 0 && b.full(now, p) {
+	if len(res.Records) > 0 && b.full(now, p) && !b.awaitsMarker(p) {
 		b.backOffBriefly(now, p)
 		p.follow.f.anew = true
 		return
@@ -411,6 +411,7 @@ func (b *Broker) appendFetched(now time.Time, p *partition, res *FetchResult) {
 			b.appendFailed(now, p, err)
 			return
 		}
+		b.logStartMoved(now, p)
 	}
 	p.follow.lag, p.follow.refused = max(0, res.HighWatermark-p.log.LogEndOffset()), 0
 	if len(res.Records) > 0 {

@@ -61,6 +61,12 @@ func (b *Broker) full(now time.Time, p *partition) bool {
 	return true
 }
 
+// awaitsMarker reports whether a follower goes on although memory is full. Its log cannot be
+// compacted until it has fetched the end of a transaction, for which it may use twice the limit.
+func (b *Broker) awaitsMarker(p *partition) bool {
+	return p.log.LastStableOffset() < p.log.HighWatermark() && b.memory.Held()/2 < b.memory.Limit()
+}
+
 // memoryFull is the error message for producers.
 const memoryFull = "the broker's logs in memory are full, and nothing can be dropped or compacted now (zkc.log.memory.bytes)"
 

@@ -48,9 +48,10 @@ func (l *Log) cleanable(now time.Time) []*segment {
 // Compact keeps only the last record of each key in the cleanable segments (cleanup.policy=compact)
 // and returns the number of bytes freed. Offsets do not change. A tombstone is removed once the
 // duration tombstones (delete.retention.ms) has passed since its first compaction. Records without
-// a key and records of aborted transactions are removed. An emptied batch keeps its header while it
-// is the last of the log or of its producer. After an error the log is intact, unless Err reports
-// otherwise.
+// a key and records of aborted transactions are removed. A marker is treated like a tombstone from
+// the first compaction that finds nothing left of its transaction. An emptied batch keeps its header
+// while it is the last of the log or of its producer. After an error the log is intact, unless Err
+// reports otherwise.
 func (l *Log) Compact(now time.Time, tombstones time.Duration) (freed int64, err error) {
 	if l.failed != nil {
 		return 0, l.failed
@@ -59,7 +60,8 @@ func (l *Log) Compact(now time.Time, tombstones time.Duration) (freed int64, err
 	if len(sources) == 0 {
 		return 0, nil
 	}
-	c := &compaction{l: l, now: now.UnixMilli(), horizon: now.Add(tombstones).UnixMilli(), newest: map[string]int64{}, aborted: l.txns.batches()}
+	c := &compaction{l: l, now: now.UnixMilli(), horizon: now.Add(tombstones).UnixMilli(), newest: map[string]int64{}, aborted: l.txns.batches(),
+		underway: map[int64]bool{}, spent: map[int64]bool{}}
 	for _, s := range sources {
 		if s.next > l.cleaned {
 			if err := c.indexKeys(s); err != nil {
@@ -94,10 +96,8 @@ func (l *Log) Compact(now time.Time, tombstones time.Duration) (freed int64, err
 		l.measure()
 	}
 	l.cleaned = end
-	if len(c.aborted) > 0 {
-		if err := l.rebuildTransactions(); err != nil {
-			return 0, l.fail(err)
-		}
+	if err := l.pruneSnapshots(); err != nil {
+		return 0, err
 	}
 	return before - l.size, nil
 }
@@ -153,6 +153,9 @@ type compaction struct {
 	horizon int64            // delete horizon for tombstones first seen in this run
 	newest  map[string]int64 // offset of the last record of each key, of the dirty part
 	aborted abortedBatches
+
+	underway map[int64]bool // producers that have had a transactional batch since their last marker
+	spent    map[int64]bool // offsets of the markers of empty transactions, in the segment being written
 }
 
 // indexKeys records the latest offset of each key in s.
@@ -200,11 +203,16 @@ func (c *compaction) rewrite(sources []*segment) (*segment, error) {
 		}
 	}
 	if !changed {
+		clear(c.spent)
 		w.abandon()
 		return sources[0], nil
 	}
 	if err := w.replace(sources); err != nil {
 		return nil, c.l.fail(err)
+	}
+	if len(c.spent) > 0 { // listed without its marker, a transaction would hide its producer's later records
+		c.l.txns.aborted = slices.DeleteFunc(c.l.txns.aborted, func(t transaction) bool { return c.spent[t.last] })
+		clear(c.spent)
 	}
 	if err := w.s.index(c.l.txns.aborted, false); err != nil {
 		return nil, c.l.fail(err)
@@ -215,7 +223,10 @@ func (c *compaction) rewrite(sources []*segment) (*segment, error) {
 // keep returns what remains of b: b itself, a rewritten batch, or nil.
 func (c *compaction) keep(b Batch) (Batch, error) {
 	if b.Control() {
-		return b, nil
+		return c.keepMarker(b)
+	}
+	if b.Transactional() {
+		c.underway[b.ProducerID()] = true
 	}
 	due, dated := b.deleteHorizon()
 	hasTombstones := false
@@ -241,11 +252,47 @@ func (c *compaction) keep(b Batch) (Batch, error) {
 	case len(kept) > 0:
 		return c.repack(b, kept, hasTombstones)
 	}
-	p := c.l.producers[b.ProducerID()]
-	if b.LastOffset()+1 == c.l.end || p != nil && p.lastOffset() == b.LastOffset() {
-		return emptied(b), nil
+	return c.discard(b), nil
+}
+
+// keepMarker is keep for a control batch. A marker outlives its transaction's batches by
+// delete.retention.ms, so that whoever has read some of those still learns the outcome.
+func (c *compaction) keepMarker(b Batch) (Batch, error) {
+	if b.Count() == 0 {
+		return c.discard(b), nil
 	}
-	return nil, nil
+	if _, ok := b.Marker(); !ok {
+		return b, nil
+	}
+	if id := b.ProducerID(); c.underway[id] {
+		delete(c.underway, id)
+		return b, nil
+	}
+	if c.aborted[b.ProducerID()] != nil {
+		c.spent[b.LastOffset()] = true
+	}
+	due, dated := b.deleteHorizon()
+	switch {
+	case dated && due <= c.now:
+		return c.discard(b), nil
+	case dated:
+		return b, nil
+	}
+	records, err := b.Records()
+	if err != nil {
+		return nil, err
+	}
+	return c.repack(b, records, true)
+}
+
+// discard returns nil for a batch without records to keep, or its header if that has the log's end,
+// or the last sequence of its producer, or in the absence of one the producer's epoch.
+func (c *compaction) discard(b Batch) Batch {
+	p := c.l.producers[b.ProducerID()]
+	if b.LastOffset()+1 == c.l.end || p != nil && (p.lastOffset() == b.LastOffset() || p.n == 0 && b.Control() && p.epoch == b.ProducerEpoch()) {
+		return emptied(b)
+	}
+	return nil
 }
 
 // repack returns a batch of the kept records at their original offsets. If it has tombstones, its

@@ -28,6 +28,8 @@ type disk struct {
 	flushed int64 // offsets below it are synced
 	cut     int64 // bytes of torn batches that Open cut off
 	unsaved bool  // the file of leader epochs is out of date
+
+	snapshots []int64 // offsets of the producer snapshots, ascending
 }
 
 // Open opens or creates the log in a partition directory with Kafka's layout. It verifies every
@@ -46,17 +48,24 @@ func Open(dir string, o Options) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := l.disk.findSnapshots(); err != nil {
+		return nil, err
+	}
 	var seen epochCache // from the batches
+	state := &replay{disk: l.disk, snapshots: slices.Clone(l.disk.snapshots)}
+	if len(bases) > 0 {
+		state.next = bases[0]
+	}
 	for i, base := range bases {
 		s := newSegment(dir, base)
-		torn, err := l.recover(s, &seen)
+		torn, err := l.recover(s, &seen, state)
 		if err != nil {
 			return nil, err
 		}
 		l.segments = append(l.segments, s)
 		l.size += s.size
 		l.end = max(l.end, s.next)
-		if err := l.trustIndexes(s, indexed[base] && !torn && i < len(bases)-1); err != nil {
+		if err := l.trustIndexes(s, state.txns.aborted, indexed[base] && !torn && i < len(bases)-1); err != nil {
 			return nil, err
 		}
 		if torn {
@@ -73,20 +82,24 @@ func Open(dir string, o Options) (*Log, error) {
 	if err := l.loadEpochs(seen); err != nil {
 		return nil, err
 	}
-	if err := l.dropSnapshots(l.end); err != nil {
+	if err := l.pruneSnapshots(); err != nil {
 		return nil, err
 	}
+	if err := state.reach(l.end); err != nil {
+		return nil, err
+	}
+	l.producers, l.txns = state.producers, state.txns
 	return l, l.startAt(o.LogStartOffset)
 }
 
 // trustIndexes keeps the index files of a segment below the recovery point. It removes any others,
 // because they may be incomplete.
-func (l *Log) trustIndexes(s *segment, whole bool) error {
+func (l *Log) trustIndexes(s *segment, aborted []transaction, whole bool) error {
 	if !whole || s.next > l.opts.RecoveryPoint {
 		return s.unindex()
 	}
-	s.indexedMarks, s.indexedTime, s.indexSynced = len(s.marks)+1, s.maxTimestamp, true
-	return nil
+	s.indexedMarks, s.indexedTime, s.indexedNext, s.indexSynced = len(s.marks)+1, s.maxTimestamp, s.next, true
+	return s.mendTxnIndex(aborted)
 }
 
 // startAt applies the checkpointed log start offset.
@@ -108,6 +121,15 @@ func (l *Log) RecoveredBytes() int64 {
 		return 0
 	}
 	return l.disk.cut
+}
+
+// rollAtEnd begins a new segment at the log's end, with a snapshot of the producers.
+func (l *Log) rollAtEnd() (*segment, error) {
+	s, err := l.roll(l.end)
+	if err != nil {
+		return nil, err
+	}
+	return s, l.takeSnapshot(l, l.opts.FlushMessages > 0)
 }
 
 // roll closes the last segment and begins a new one.
@@ -137,9 +159,10 @@ func (l *Log) roll(base int64) (*segment, error) {
 	return s, nil
 }
 
-// persistEnd creates an empty segment if there is none, so that end offset x survives a restart.
+// persistEnd creates an empty segment unless the last one ends at x, so that end offset x survives a
+// restart.
 func (l *Log) persistEnd(x int64) error {
-	if l.disk == nil || len(l.segments) > 0 || x == 0 {
+	if n := len(l.segments); l.disk == nil || n > 0 && l.segments[n-1].next >= x || x == 0 {
 		return nil
 	}
 	_, err := l.roll(x)
@@ -240,7 +263,7 @@ func (l *Log) RecoveryPoint() int64 {
 func (l *Log) Close() error {
 	err := l.Flush()
 	if err == nil && l.disk != nil && l.failed == nil {
-		err = errors.Join(l.written(false), l.indexAll())
+		err = errors.Join(l.written(false), l.indexAll(), l.takeSnapshot(l, false))
 	}
 	for _, s := range l.segments {
 		s.close()

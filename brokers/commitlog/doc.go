@@ -10,8 +10,12 @@
 // retention.ms. It evicts from the largest topic first; producers are rejected if nothing can be
 // evicted.
 //
+// The state of producers and transactions is derived from the batches (replay.go). On disk, producer
+// snapshots add what retention and compaction have removed; transaction indexes are written for Kafka
+// and checked against the batches. Retention and Memory do not wait for open transactions.
+//
 // Invariants:
-//   - LogStartOffset ≤ HighWatermark ≤ LogEndOffset, and offsets increase from batch to batch.
+//   - LogStartOffset ≤ LastStableOffset ≤ HighWatermark ≤ LogEndOffset, and offsets increase from batch to batch.
 //   - Bytes returned by Read never change, even after truncation.
 //   - A rejected call leaves the Log unchanged. After a failed disk write it must be reopened.
 //

@@ -4,8 +4,6 @@ import (
 	"encoding/binary"
 	"math"
 	"os"
-	"path/filepath"
-	"strconv"
 	"strings"
 )
 
@@ -15,14 +13,13 @@ const (
 	offsetIndexSuffix = ".index"
 	timeIndexSuffix   = ".timeindex"
 	txnIndexSuffix    = ".txnindex"
-	snapshotSuffix    = ".snapshot" // producer state at the offset in its name; only Kafka writes it
 )
 
-var companions = []string{offsetIndexSuffix, timeIndexSuffix, txnIndexSuffix, snapshotSuffix}
+var companions = []string{offsetIndexSuffix, timeIndexSuffix, txnIndexSuffix}
 
-// unindex removes the segment's index and snapshot files.
+// unindex removes the segment's index files.
 func (s *segment) unindex() error {
-	s.indexedMarks, s.indexedTime, s.indexSynced = 0, -1, false
+	s.indexedMarks, s.indexedTime, s.indexedNext, s.indexSynced = 0, -1, 0, false
 	if s.path == "" {
 		return nil
 	}
@@ -38,7 +35,11 @@ func (s *segment) unindex() error {
 // index brings the segment's index files up to date. They must be synced before a recovery point
 // covers them, except those of the last segment, which Kafka always checks.
 func (s *segment) index(aborted []transaction, sync bool) error {
-	if s.path == "" || s.size == 0 && !sync || s.indexSynced || s.indexedMarks == len(s.marks)+1 && s.indexedTime == s.maxTimestamp && !sync {
+	if s.path == "" || s.size == 0 && !sync || s.indexSynced {
+		return nil
+	}
+	ended := txnIndex(aborted, max(s.base, s.indexedNext), s.next)
+	if s.indexedMarks == len(s.marks)+1 && s.indexedTime == s.maxTimestamp && len(ended) == 0 && !sync {
 		return nil
 	}
 	var offsets, times []byte
@@ -59,20 +60,14 @@ func (s *segment) index(aborted []transaction, sync bool) error {
 		at(m.maxBefore, m.maxLast)
 	}
 	at(s.maxTimestamp, s.maxLast)
-	s.indexedMarks = len(s.marks) + 1
+	s.indexedMarks, s.indexedNext = len(s.marks)+1, s.next
 	stem := strings.TrimSuffix(s.path, ".log")
 	err := extend(stem+offsetIndexSuffix, offsets, begin, sync)
 	if err == nil {
 		err = extend(stem+timeIndexSuffix, times, begin, sync)
 	}
-	var ended []byte
-	for _, t := range aborted {
-		if t.last >= s.base && t.last < s.next {
-			ended = t.appendTo(ended)
-		}
-	}
-	if err == nil && len(ended) > 0 {
-		err = extend(stem+txnIndexSuffix, ended, true, sync)
+	if err == nil && (len(ended) > 0 || sync && endingFrom(aborted, s.base) < endingFrom(aborted, s.next)) {
+		err = extend(s.txnIndexPath(), ended, begin, sync)
 	}
 	if err != nil { // Kafka would trust an incomplete index
 		return s.unindex()
@@ -115,28 +110,6 @@ func (l *Log) indexAll() error {
 	for i, s := range l.segments {
 		if err := s.index(l.txns.aborted, i < len(l.segments)-1); err != nil {
 			return err
-		}
-	}
-	return nil
-}
-
-// dropSnapshots removes Kafka's producer snapshots above offset x.
-func (l *Log) dropSnapshots(x int64) error {
-	if l.disk == nil {
-		return nil
-	}
-	entries, err := os.ReadDir(l.disk.dir)
-	if err != nil {
-		return &StorageError{"list", l.disk.dir, err}
-	}
-	for _, e := range entries {
-		stem, ok := strings.CutSuffix(e.Name(), snapshotSuffix)
-		if at, err := strconv.ParseInt(stem, 10, 64); !ok || err == nil && at <= x {
-			continue
-		}
-		path := filepath.Join(l.disk.dir, e.Name())
-		if err := os.Remove(path); err != nil && !os.IsNotExist(err) {
-			return &StorageError{"remove", path, err}
 		}
 	}
 	return nil

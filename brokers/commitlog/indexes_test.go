@@ -131,11 +131,12 @@ func TestFilesOfARealBroker(t *testing.T) {
 	last := segmentName(l.segments[len(l.segments)-1].base)
 	for _, name := range []string{
 		"00000000000000000000.index.swap", "00000000000000000000.txnindex.swap", "00000000000000000000.timeindex.deleted", // of a compaction
-		"00000000000000000007.snapshot", "00000000000000000099.snapshot", // 99: after what is there
+		"00000000000000000008.snapshot", "00000000000000000099.snapshot", // damaged; after what is there
 		strings.Replace(last, ".log", ".index", 1), strings.Replace(last, ".log", ".timeindex", 1), // as if preallocated
 	} {
 		must(t, os.WriteFile(filepath.Join(dir, name), make([]byte, 24), 0o644))
 	}
+	must(t, os.WriteFile(l.disk.snapshotPath(7), l.encodeSnapshot(), 0o644))
 	l, err = Open(dir, Options{SegmentBytes: 300})
 	must(t, err)
 	want := []string{"00000000000000000007.snapshot"}

@@ -238,7 +238,7 @@ func (l *Log) active(batches []byte) (*segment, error) {
 	}
 	l.ended = false
 	if l.disk != nil {
-		return l.roll(l.end)
+		return l.rollAtEnd()
 	}
 	c := newSegment("", l.end)
 	c.created = l.now

@@ -18,6 +18,9 @@ func (l *Log) Inherit(current *Log) error {
 		}
 		l.end = current.end
 	}
+	if err := l.takeSnapshot(current, true); err != nil {
+		return err
+	}
 	l.epochs = slices.Clone(current.epochs)
 	if err := l.saveEpochs(); err != nil {
 		return err

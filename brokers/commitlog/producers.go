@@ -224,11 +224,7 @@ func (l *Log) ActiveProducers() []ProducerState {
 	var out []ProducerState
 	for _, id := range slices.Sorted(maps.Keys(l.producers)) {
 		p := l.producers[id]
-		first, open := l.txns.open[id]
-		if !open {
-			first = -1
-		}
-		out = append(out, ProducerState{id, p.epoch, p.newest().last, p.lastTime, p.coordinatorEpoch, first})
+		out = append(out, ProducerState{id, p.epoch, p.newest().last, p.lastTime, p.coordinatorEpoch, l.txns.firstOffset(id)})
 	}
 	return out
 }

@@ -107,13 +107,15 @@ type pair struct {
 	leader int32
 	seqs   map[int64]int32 // next sequence number of each producer, as it thinks
 	held   []held
+
+	appended map[int64]naiveBatch // by last offset
 }
 
 // held is what a reader got, and a copy of it.
 type held struct{ got, copied []byte }
 
 func newPair(dir string) *pair {
-	p := &pair{dir: dir, o: Options{SegmentBytes: 400}, n: naive{known: map[int64][]naiveBatch{}}, seqs: map[int64]int32{}}
+	p := &pair{dir: dir, o: Options{SegmentBytes: 400}, n: naive{known: map[int64][]naiveBatch{}}, seqs: map[int64]int32{}, appended: map[int64]naiveBatch{}}
 	p.l = New(p.o)
 	return p
 }
@@ -161,7 +163,7 @@ func (p *pair) append(t *rapid.T) {
 func (p *pair) keep(b naiveBatch, encoded []byte) {
 	b.bytes = bytes.Clone(encoded)
 	p.n.batches = append(p.n.batches, b)
-	p.n.end = b.last + 1
+	p.n.end, p.appended[b.last] = b.last+1, b
 	p.n.know(b)
 	if b.id >= 0 {
 		p.seqs[b.id] = addSequence(b.end, 1)
@@ -250,15 +252,9 @@ func (p *pair) reopen(t *rapid.T) {
 	must(t, err)
 	p.l = l
 	p.l.SetHighWatermark(p.n.high)
-	// What was there to see of the end is the last batch.
-	end := p.n.start
-	for _, b := range p.n.batches {
-		end = max(end, b.last+1)
+	if got := l.LogEndOffset(); got != p.n.end {
+		t.Fatalf("opened with end %d, want %d", got, p.n.end)
 	}
-	if got := l.LogEndOffset(); got != end && got != p.n.end {
-		t.Fatalf("opened with end %d, want %d or %d", got, end, p.n.end)
-	}
-	p.n.end = l.LogEndOffset()
 	if start := l.LogStartOffset(); start > p.n.start && !p.n.has(p.n.start, start) {
 		p.n.start = start // nothing lay between
 	}
@@ -268,6 +264,27 @@ func (p *pair) reopen(t *rapid.T) {
 		if b.last >= p.n.start {
 			p.n.know(b)
 		}
+	}
+	p.recall(t)
+}
+
+// recall adds to the naive log what the other still knows of batches below the start, from a
+// snapshot or the rest of a segment. It must be what was appended.
+func (p *pair) recall(t *rapid.T) {
+	for id, producer := range p.l.producers {
+		var known []naiveBatch
+		for _, s := range producer.recent[:producer.n] {
+			b, ok := p.appended[s.lastOffset]
+			if !ok || b.id != id || b.epoch != producer.epoch || b.end != s.last || b.last >= p.n.end {
+				t.Fatalf("producer %d is said to have written %+v", id, s)
+			}
+			known = append(known, b)
+		}
+		if want := p.n.known[id]; len(want) > 0 && known[len(known)-1].last != want[len(want)-1].last ||
+			slices.ContainsFunc(want, func(b naiveBatch) bool { return b.last >= p.n.start && b.last < known[0].last }) {
+			t.Fatalf("of producer %d it knows %+v", id, producer)
+		}
+		p.n.known[id] = known
 	}
 }
 
@@ -343,6 +360,7 @@ func property(t *testing.T, disk bool) {
 					x = p.l.LogEndOffset()
 				}
 				p.n.truncate(x)
+				p.recall(t)
 			},
 			"restart": func(t *rapid.T) {
 				if rapid.IntRange(0, 9).Draw(t, "really") > 0 {

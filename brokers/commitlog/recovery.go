@@ -27,7 +27,7 @@ func (l *Log) finishSwaps() (bases []int64, indexed map[int64]bool, err error) {
 		s.path = path + swapSuffix
 		var seen epochCache
 		probe := &Log{disk: &disk{dir: l.disk.dir}}
-		if torn, err := probe.recover(s, &seen); err != nil || torn {
+		if torn, err := probe.recover(s, &seen, &replay{}); err != nil || torn {
 			return nil, nil, &DamageError{s.path, s.size, "a compacted segment was not written whole"}
 		}
 		s.close()
@@ -115,7 +115,7 @@ func (l *Log) list() (bases, swaps []int64, indexed map[int64]bool, err error) {
 
 // recover rebuilds the state of a segment from its file, verifying batches from the recovery point
 // on. It truncates the file at the first invalid batch and reports whether it did.
-func (l *Log) recover(s *segment, seen *epochCache) (torn bool, err error) {
+func (l *Log) recover(s *segment, seen *epochCache, state *replay) (torn bool, err error) {
 	f, err := os.OpenFile(s.path, os.O_RDWR, 0)
 	if err != nil {
 		return false, &StorageError{"open", s.path, err}
@@ -149,10 +149,9 @@ func (l *Log) recover(s *segment, seen *epochCache) (torn bool, err error) {
 		}
 		s.note(b, pos)
 		next = b.LastOffset() + 1
-		if b.LastOffset() >= l.opts.LogStartOffset {
-			l.producers.note(b)
+		if err := state.note(b); err != nil {
+			return false, err
 		}
-		l.txns.note(b)
 		if b.LeaderEpoch() > seen.latest() {
 			seen.assign(b.LeaderEpoch(), b.BaseOffset())
 		}

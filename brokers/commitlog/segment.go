@@ -46,6 +46,7 @@ type segment struct {
 
 	indexedMarks int   // 1 + the number of marks in the index files; 0 without files
 	indexedTime  int64 // last timestamp in the time index
+	indexedNext  int64 // the transaction index has the markers below this offset
 	indexSynced  bool  // the index files are complete and synced
 }
 

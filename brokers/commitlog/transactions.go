@@ -1,7 +1,7 @@
 package commitlog
 
 import (
-	"encoding/binary"
+	"math"
 	"slices"
 	"sort"
 )
@@ -17,46 +17,72 @@ type transaction struct {
 	stable   int64 // last stable offset after it ended, ignoring the high watermark
 }
 
-// appendTo appends t as an entry of Kafka's .txnindex.
-func (t transaction) appendTo(b []byte) []byte {
-	b = binary.BigEndian.AppendUint16(b, 0) // version
-	for _, v := range []int64{t.producer, t.first, t.last, t.stable} {
-		b = binary.BigEndian.AppendUint64(b, uint64(v))
-	}
-	return b
+// endingFrom returns the index of the first transaction whose marker is at or above an offset.
+func endingFrom(ts []transaction, offset int64) int {
+	return sort.Search(len(ts), func(i int) bool { return ts[i].last >= offset })
 }
 
-// transactions is the transaction state, derived from the batches alone; .txnindex is never read.
+// transactions is the state of a log's transactions. Each open one has an entry in producers.
 type transactions struct {
-	open    map[int64]int64 // first offset by producer id; nil if the log never had a transaction
+	open    map[int64]int64 // first offset by producer id
+	oldest  int64           // the lowest of those, if there are any
 	ended   []transaction   // with a marker at or above the high watermark, in marker order
 	aborted []transaction   // in marker order
 }
 
-// note updates the state for a complete batch.
-func (ts *transactions) note(b Batch) {
-	if !b.Transactional() {
+// firstOffset returns where a producer's open transaction begins, or -1.
+func (ts *transactions) firstOffset(id int64) int64 {
+	if first, open := ts.open[id]; open {
+		return first
+	}
+	return -1
+}
+
+// openAt records that a producer has an open transaction, which begins at first or earlier.
+func (ts *transactions) openAt(id, first int64) {
+	if known, open := ts.open[id]; open && known <= first {
 		return
 	}
+	if len(ts.open) == 0 || first < ts.oldest {
+		ts.oldest = first
+	}
+	if ts.open == nil {
+		ts.open = map[int64]int64{}
+	}
+	ts.open[id] = first
+}
+
+// forget removes a producer's open transaction, if it has one.
+func (ts *transactions) forget(id int64) {
+	first := ts.firstOffset(id)
+	delete(ts.open, id)
+	if first == ts.oldest {
+		ts.oldest = math.MaxInt64
+		for _, o := range ts.open {
+			ts.oldest = min(ts.oldest, o)
+		}
+	}
+}
+
+// note updates the state for a transactional batch.
+func (ts *transactions) note(b Batch) {
 	id := b.ProducerID()
-	first, open := ts.open[id]
+	if id < 0 {
+		return
+	}
 	if !b.Control() {
-		if ts.open == nil {
-			ts.open = map[int64]int64{}
-		}
-		if !open {
-			ts.open[id] = b.BaseOffset()
-		}
+		ts.openAt(id, b.BaseOffset())
 		return
 	}
 	m, ok := b.Marker()
-	if !ok || !open {
+	first := ts.firstOffset(id)
+	if !ok || first < 0 {
 		return
 	}
-	delete(ts.open, id)
+	ts.forget(id)
 	t := transaction{producer: id, first: first, last: b.LastOffset(), stable: b.LastOffset() + 1}
-	for _, o := range ts.open {
-		t.stable = min(t.stable, o)
+	if len(ts.open) > 0 {
+		t.stable = ts.oldest
 	}
 	ts.ended = append(ts.ended, t)
 	if !m.Committed {
@@ -72,22 +98,44 @@ func (ts *transactions) commit(high int64) {
 	}
 	if n > 0 {
 		ts.ended = slices.Delete(ts.ended, 0, n)
+		if len(ts.ended) == 0 && cap(ts.ended) > 1024 { // after Open it held all transactions of the log
+			ts.ended = nil
+		}
 	}
 }
 
 // begin forgets the aborted transactions that lie wholly below the log's start.
 func (ts *transactions) begin(start int64) {
-	if n := sort.Search(len(ts.aborted), func(i int) bool { return ts.aborted[i].last >= start }); n > 0 {
-		ts.aborted = slices.Delete(ts.aborted, 0, n)
+	ts.aborted = slices.Delete(ts.aborted, 0, endingFrom(ts.aborted, start))
+}
+
+// cutEnd forgets the markers at end and above. It returns the first offsets, by producer id, of the
+// transactions that it knows to have been open at end.
+func (ts *transactions) cutEnd(end int64) map[int64]int64 {
+	firsts := map[int64]int64{}
+	for id, first := range ts.open {
+		if first < end {
+			firsts[id] = first
+		}
 	}
+	for _, list := range []*[]transaction{&ts.ended, &ts.aborted} {
+		n := endingFrom(*list, end)
+		for _, t := range (*list)[n:] {
+			if t.first < end {
+				firsts[t.producer] = t.first
+			}
+		}
+		*list = (*list)[:n]
+	}
+	return firsts
 }
 
 // LastStableOffset returns the offset below which all records are replicated and all transactions
 // are decided. It limits read_committed consumers and compaction.
 func (l *Log) LastStableOffset() int64 {
 	stable := l.high
-	for _, first := range l.txns.open {
-		stable = min(stable, first)
+	if len(l.txns.open) > 0 {
+		stable = min(stable, l.txns.oldest)
 	}
 	for _, t := range l.txns.ended {
 		stable = min(stable, t.first)
@@ -98,7 +146,7 @@ func (l *Log) LastStableOffset() int64 {
 // Aborted returns the aborted transactions that overlap read, the result of a Read at offset from,
 // or nil. Consumers with read_committed need them.
 func (l *Log) Aborted(from int64, read [][]byte) []AbortedTransaction {
-	i := sort.Search(len(l.txns.aborted), func(i int) bool { return l.txns.aborted[i].last >= from })
+	i := endingFrom(l.txns.aborted, from)
 	if i == len(l.txns.aborted) || len(read) == 0 {
 		return nil
 	}
@@ -118,25 +166,6 @@ func (l *Log) Aborted(from int64, read [][]byte) []AbortedTransaction {
 	return out
 }
 
-// rebuildTransactions recomputes the transaction state after batches were removed.
-func (l *Log) rebuildTransactions() error {
-	if l.txns.open == nil { // even a committed one counts: a truncation may open it again
-		return nil
-	}
-	l.txns = transactions{}
-	for _, s := range l.segments {
-		if err := s.walk(0, true, func(_ int64, b Batch) bool {
-			l.txns.note(b)
-			return true
-		}); err != nil {
-			return err
-		}
-	}
-	l.txns.commit(l.high)
-	l.txns.begin(l.start)
-	return nil
-}
-
 // abortedBatches identifies the batches of aborted transactions.
 type abortedBatches map[int64][]transaction // by producer id, in marker order
 
@@ -153,6 +182,6 @@ func (a abortedBatches) has(b Batch) bool {
 		return false
 	}
 	of := a[b.ProducerID()]
-	i := sort.Search(len(of), func(i int) bool { return of[i].last > b.LastOffset() })
+	i := endingFrom(of, b.LastOffset()+1)
 	return i < len(of) && of[i].first <= b.BaseOffset()
 }

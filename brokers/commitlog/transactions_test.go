@@ -1,7 +1,6 @@
 package commitlog
 
 import (
-	"encoding/binary"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -35,17 +34,8 @@ func (w *transactor) put(t *testing.T, id int64, key, value string) {
 // end appends a marker as transaction coordinators write it.
 func (w *transactor) end(t *testing.T, id int64, commit bool) {
 	t.Helper()
-	key := make([]byte, 4)
-	if commit {
-		binary.BigEndian.PutUint16(key[2:], 1)
-	}
-	s := NoProducerSpec()
-	s.ProducerID, s.ProducerEpoch, s.Transactional, s.BaseOffset, s.LeaderEpoch = id, 0, true, w.l.LogEndOffset(), 1
-	b, err := s.Encode(Record{Timestamp: at.UnixMilli(), Key: key, Value: make([]byte, 6)})
+	_, err := w.l.AppendAsCoordinator(Marker{ProducerID: id, Committed: commit}.Encode(at), 1, at)
 	must(t, err)
-	b.setAttributes(b.Attributes() | controlBit)
-	b.setCRC()
-	must(t, w.l.AppendAsFollower(b))
 }
 
 // transactional is: 0 a=1 committed by 1, 1 its marker, 2 a=2 aborted by 1, 3 b=1 of

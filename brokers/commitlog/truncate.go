@@ -1,6 +1,7 @@
 package commitlog
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -27,13 +28,10 @@ func (l *Log) TruncateTo(x int64) error {
 	l.high = min(l.high, end)
 	l.cleaned = min(l.cleaned, end)
 	epochsChanged := l.epochs.cutEnd(end)
-	if err := l.rebuildProducers(end); err != nil {
-		return l.fail(err)
+	if err := l.pruneSnapshots(); err != nil {
+		return err
 	}
-	if err := l.rebuildTransactions(); err != nil {
-		return l.fail(err)
-	}
-	if err := l.dropSnapshots(end); err != nil {
+	if err := l.rewindProducers(); err != nil {
 		return l.fail(err)
 	}
 	if l.disk != nil {
@@ -81,57 +79,6 @@ func (l *Log) cut(x int64) (end int64, err error) {
 	return x, l.persistEnd(x)
 }
 
-// rebuildProducers restores, from the remaining batches, the state of each producer that wrote at
-// or above end.
-func (l *Log) rebuildProducers(end int64) error {
-	open := map[int64]*producer{} // previous state of the producers still to rebuild
-	for id, p := range l.producers {
-		if p.lastOffset() < end && (p.n > 0 || p.since < end) {
-			continue
-		}
-		delete(l.producers, id)
-		if p.since < end {
-			open[id] = p
-		}
-	}
-	for i := len(l.segments) - 1; i >= 0 && len(open) > 0; i-- {
-		var here producers
-		err := l.segments[i].walk(0, false, func(_ int64, b Batch) bool {
-			if _, wanted := open[b.ProducerID()]; wanted && b.LastOffset() >= l.start {
-				here.note(b)
-			}
-			return true
-		})
-		if err != nil {
-			return err
-		}
-		for id, older := range here {
-			older.since = open[id].since
-			if l.mergeOlder(id, older) {
-				delete(open, id)
-			}
-		}
-	}
-	return nil
-}
-
-// mergeOlder prepends a producer's batches from an older segment to those already found, and
-// reports whether its state is complete.
-func (l *Log) mergeOlder(id int64, older *producer) (enough bool) {
-	p := l.producers[id]
-	if p == nil {
-		l.producers[id] = older // the map is not nil: it contained this id
-		return older.n == recentBatches
-	}
-	if older.epoch != p.epoch {
-		return true
-	}
-	known := append(slices.Clone(older.recent[:older.n]), p.recent[:p.n]...)
-	known = known[max(0, len(known)-recentBatches):]
-	p.n = uint8(copy(p.recent[:], known))
-	return p.n == recentBatches
-}
-
 // TruncateFullyAndStartAt empties the log and restarts it at x (spec/broker.md §10.4).
 func (l *Log) TruncateFullyAndStartAt(x int64) error {
 	if l.failed != nil {
@@ -145,12 +92,12 @@ func (l *Log) TruncateFullyAndStartAt(x int64) error {
 			return l.fail(err)
 		}
 	}
-	if err := l.dropSnapshots(-1); err != nil {
+	if err := l.disk.dropSnapshots(func(int64) bool { return true }); err != nil {
 		return l.fail(err)
 	}
 	l.segments, l.size, l.txns = nil, 0, transactions{}
 	l.start, l.end, l.high, l.cleaned = x, x, x, x
-	l.producers = nil
+	l.producers, l.verifying = nil, nil
 	epochsChanged := len(l.epochs) > 0
 	l.epochs = nil
 	if l.disk != nil {
@@ -192,6 +139,12 @@ func (l *Log) RaiseStart(x int64) error {
 // dropBelow removes the segments that end at x or below. On disk the last one stays, or an empty
 // one that records the end offset.
 func (l *Log) dropBelow(x int64) error {
+	if n := len(l.segments); l.disk != nil && n > 0 && l.segments[n-1].next <= x && l.segments[n-1].size > 0 {
+		// All batches go, so what they say of producers has to be saved first.
+		if _, err := l.rollAtEnd(); err != nil {
+			return err
+		}
+	}
 	n := 0
 	for ; n < len(l.segments) && l.segments[n].next <= x && (l.segments[n].size > 0 || n < len(l.segments)-1); n++ {
 		l.size -= l.segments[n].size
@@ -200,7 +153,7 @@ func (l *Log) dropBelow(x int64) error {
 		}
 	}
 	l.segments = slices.Delete(l.segments, 0, n)
-	return l.persistEnd(l.end)
+	return cmp.Or(l.persistEnd(l.end), l.pruneSnapshots())
 }
 
 // NoRetention disables a limit of Retain, like -1 in retention.bytes and retention.ms.
