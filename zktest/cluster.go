@@ -295,14 +295,19 @@ func (c *Cluster) Skew(ctx context.Context, id kafka.BrokerID, fast time.Duratio
 	return err
 }
 
-// ExpireBroker expires a broker's ZooKeeper session; a running broker then registers again. It
-// reports whether the broker was registered.
+// ExpireBroker expires a broker's ZooKeeper session; a running broker then registers again. If it
+// is the controller, the role moves first. It reports whether the broker was registered.
 func (c *Cluster) ExpireBroker(id kafka.BrokerID) bool {
-	return c.ZooKeeper.Expire(c.ZooKeeper.SessionOf(zkpaths.BrokerPath(id)))
+	session := c.ZooKeeper.SessionOf(zkpaths.BrokerPath(id))
+	if session != 0 {
+		cluster.BeforeExpiry(c.parts, id)
+	}
+	return c.ZooKeeper.Expire(session)
 }
 
 // ExpireController expires the active controller's session, which starts an election with a
-// new epoch. It reports whether there was a controller.
+// new epoch. As in Kafka, it is also the session of the controller's broker, which registers
+// again. It reports whether there was a controller.
 func (c *Cluster) ExpireController() bool {
 	return c.ZooKeeper.Expire(c.ZooKeeper.SessionOf(zkpaths.Controller))
 }

@@ -25,7 +25,7 @@
 // Restart undoes Kill and Crash, Resume undoes Pause and Slow, and Mend undoes Cut.
 // ExpireBroker and ExpireController expire sessions, and [Cluster.Fault] offers all other
 // operations. A fault has the same effect on every broker, because the controller role moves
-// away before a broker is stopped or made unreachable.
+// away before a broker is stopped, expired or made unreachable.
 //
 // A fault is in effect when its method returns, but the cluster reacts asynchronously. Wait
 // for the result with [Cluster.AwaitLeader] or [Cluster.Await].

@@ -31,7 +31,6 @@ func defaultsOfRelease(c *config.Config, o *assembly.BrokersOptions) {
 	if o.Candidate == nil {
 		return
 	}
-	o.Candidate.ZooKeeper.SessionTimeout = o.ZooKeeper.SessionTimeout
 	if release.Less(kafka.V0_11_0IV0) && !c.Given("unclean.leader.election.enable") {
 		o.Candidate.Rules.UncleanElection = true
 	}

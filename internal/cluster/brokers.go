@@ -44,8 +44,8 @@ type BrokersOptions struct {
 	// candidates. Nil means PLAINTEXT without an authorizer.
 	Security *nodesecurity.Settings
 	access   *accessControl // started by NewBrokers if it is nil
-	// Candidate, if set, makes the only broker a controller candidate under its own id. Its Listeners,
-	// Security and Admin are ignored.
+	// Candidate, if set, makes the only broker a controller candidate under its own id, on the broker's
+	// session. Its ZooKeeper, Listeners, Security and Admin are ignored.
 	Candidate *ControllerOptions
 	// Beside is a controller in the same process: the admin port shows it, too.
 	Beside *Controller
@@ -202,7 +202,7 @@ func (b *Brokers) add(ctx context.Context, p BrokerOptions) error {
 		own := *o
 		own.ring = b.o.ring
 		own.Settings = p.Settings // new topics are described with this broker's defaults
-		e.candidate, err = newCandidate(ctx, own, b.o.access)
+		e.candidate, err = newCandidate(ctx, own, b.o.access, e.session.Session)
 	}
 	if err == nil && b.o.handover != nil {
 		b.o.handover.add(e.candidate)

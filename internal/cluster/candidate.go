@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,40 +10,38 @@ import (
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
 // candidate is the controller inside a broker's process. As in Kafka, it runs for election under
 // the broker's id, answers on the broker's port, and sends control requests to its own broker like
-// to any other. It has a separate ZooKeeper session that ends with the broker's. A broker that
-// cannot become controller has a nil candidate.
+// to any other. It uses the broker's ZooKeeper session (sharedsession.go). A broker that cannot
+// become controller has a nil candidate.
 type candidate struct {
 	process
 	mounted    *endpoint.Endpoint
 	registered func(context.Context) bool // as in Kafka, only a registered broker may be elected
 	handover   *handover                  // nil outside a Cluster
 	entered    atomic.Bool                // it takes part in elections
-	killed     atomic.Bool                // copy of down for other goroutines
+	killed     atomic.Bool                // a fault keeps it out of them
+	loan       atomic.Pointer[loan]       // set while it takes part with its broker's session
 
-	toZooKeeper dialer                    // nil means TCP
-	line        atomic.Pointer[severable] // of the session in use
-	leaving     atomic.Bool               // the process exits when the broker stops
-	end         func()                    // cleanup returned by assemble
-	cancel      context.CancelFunc
-	ended       chan struct{} // closed when control has returned
-	halted      sync.Once
-	stopped     sync.Once
+	leaving atomic.Bool // the process exits when the broker stops
+	end     func()      // cleanup returned by assemble
+	cancel  context.CancelFunc
+	ended   chan struct{} // closed when control has returned
+	halted  sync.Once
+	stopped sync.Once
 }
 
-// newCandidate creates a candidate and its session; run enters it into the election.
-func newCandidate(ctx context.Context, o ControllerOptions, access *accessControl) (*candidate, error) {
+// newCandidate creates a candidate on a broker's session, or on one of its own if that is nil.
+// run enters it into the election.
+func newCandidate(ctx context.Context, o ControllerOptions, access *accessControl, session *zkstore.Session) (*candidate, error) {
 	o.access, o.Security = access, access.security
 	cand := &candidate{process: newProcess(o), ended: make(chan struct{})}
 	cand.isBroker, cand.commands = true, make(chan func(context.Context), 64)
-	cand.toZooKeeper = o.ZooKeeper.Dialer
-	cand.newLine()
-	cand.o.ZooKeeper.Dialer = func(ctx context.Context, network, address string) (net.Conn, error) {
-		return cand.line.Load().dial(ctx, network, address)
-	}
+	cand.borrows = session != nil
+	cand.session.Store(session)
 	end, err := cand.assemble(ctx, nil)
 	if err != nil {
 		end()
@@ -54,8 +51,6 @@ func newCandidate(ctx context.Context, o ControllerOptions, access *accessContro
 	cand.mounted = endpoint.Mount(cand.endpointOptions(cmp.Or(cand.o.Rules.ControlListener, kafka.Plaintext.String())))
 	return cand, nil
 }
-
-func (c *candidate) newLine() { c.line.Store(newSeverable(c.toZooKeeper)) }
 
 // port returns the handler for controller requests, or nil if c is nil.
 func (c *candidate) port() *endpoint.Endpoint {
@@ -67,7 +62,7 @@ func (c *candidate) port() *endpoint.Endpoint {
 
 // run takes part in elections, from the broker's registration on, until stop.
 func (c *candidate) run(ctx context.Context, registered func(context.Context) bool) {
-	c.start(ctx, registered, c.enter)
+	c.start(ctx, registered, c.join)
 }
 
 // start runs the event loop until stop, with first as its first command.
@@ -82,7 +77,7 @@ func (c *candidate) start(ctx context.Context, registered func(context.Context) 
 	}()
 }
 
-// halt stops the event loop, so that nothing more is written. /controller remains until stop.
+// halt stops the event loop, so that nothing more is written. /controller remains with the session.
 func (c *candidate) halt() {
 	if c == nil {
 		return
@@ -95,7 +90,7 @@ func (c *candidate) halt() {
 	})
 }
 
-// stop halts the candidate and closes its session, which releases /controller.
+// stop halts the candidate and releases what it holds.
 func (c *candidate) stop() {
 	if c == nil {
 		return
@@ -115,61 +110,23 @@ func (c *candidate) submit(f func(context.Context)) {
 	}
 }
 
-// enter joins the election once the broker is registered. It gives up if another command arrives.
-func (c *candidate) enter(ctx context.Context) {
+// awaitRegistration reports whether the broker is registered. It waits until another command arrives.
+func (c *candidate) awaitRegistration(ctx context.Context) bool {
 	delay := time.Millisecond // registration takes milliseconds, or seconds if an old one must expire
 	for ; !c.registered(ctx); delay = min(2*delay, 20*time.Millisecond) {
 		pause(ctx, delay)
 		if ctx.Err() != nil || len(c.commands) > 0 {
-			return
+			return false
 		}
 	}
+	return true
+}
+
+// enter begins to take part in elections.
+func (c *candidate) enter() {
 	c.queue.Put(events.Startup{})
 	c.entered.Store(true)
 	c.handover.changed(true)
-}
-
-// restart reconnects a killed candidate and rejoins the election.
-func (c *candidate) restart(ctx context.Context) {
-	if c.down {
-		c.newLine()
-		c.down = !c.redial(ctx)
-		c.killed.Store(c.down)
-	}
-	if !c.down && !c.entered.Load() {
-		c.enter(ctx)
-	}
-}
-
-// kill resigns and closes the session, which releases /controller.
-func (c *candidate) kill(ctx context.Context) {
-	if c.down {
-		return
-	}
-	c.down = true
-	c.dispatcher.Clear()
-	c.queue.ClearAndPut(events.Expire{})
-	if c.onLoop(ctx, func() {}) {
-		closeSession(c.session.Load(), c.log)
-		// A watch that fired before the session was closed may have had it elected again.
-		c.queue.Put(events.Expire{})
-	}
-	c.killed.Store(true)
-	c.entered.Store(false)
-	c.handover.changed(false)
-}
-
-// crash is kill, but the session is left to its timeout.
-func (c *candidate) crash(ctx context.Context) {
-	c.line.Load().sever()
-	c.kill(ctx)
-}
-
-// expire replaces the session as if the server had ended it.
-func (c *candidate) expire(ctx context.Context) {
-	if !c.down {
-		c.renew(ctx)
-	}
 }
 
 // follow applies a change of the broker's session to its candidate. It does nothing if c is nil.

@@ -225,7 +225,7 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 	reserve := candidate(o.ControllerID)
 	reserve.ring = ringFor(o.Admin)
 	reserve.Rules.Self = &kafka.Broker{ID: o.ControllerID, Epoch: kafka.NoBrokerEpoch, Endpoints: c.port.advertised}
-	if c.handover.reserve, err = newCandidate(ctx, reserve, access); err != nil {
+	if c.handover.reserve, err = newCandidate(ctx, reserve, access, nil); err != nil {
 		access.close()
 		return fmt.Errorf("start the controller: %w", err)
 	}

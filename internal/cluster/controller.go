@@ -139,8 +139,9 @@ type process struct {
 	o        ControllerOptions
 	log      logrus.FieldLogger
 	isBroker bool                       // the process also runs the broker with this id
+	borrows  bool                       // the session belongs to that broker, which renews and closes it
 	commands chan func(context.Context) // from that broker; nil for a standalone controller
-	down     bool                       // killed by a command, and without a session
+	down     bool                       // taken out of the election by a command
 
 	advertised []kafka.Endpoint
 	queue      *controller.Queue
@@ -225,11 +226,14 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 	p.feedRing(recorder)
 
 	p.queue = controller.NewQueue(nil)
-	session, err := p.dial(ctx)
-	if err != nil {
-		return end, unreachable(connectString(p.o.ZooKeeper), err)
+	ends = append(ends, p.tasks.Wait)
+	if !p.borrows {
+		if _, err := p.dial(ctx); err != nil {
+			return end, unreachable(connectString(p.o.ZooKeeper), err)
+		}
+		ends = append(ends, func() { closeSession(p.session.Load(), p.log) })
 	}
-	ends = append(ends, func() { closeSession(p.session.Load(), p.log); p.tasks.Wait() })
+	session := p.session.Load()
 	if !p.isBroker {
 		if err := refuseOtherIdentity(ctx, session); err != nil {
 			return end, err
@@ -275,7 +279,7 @@ func (p *process) control(ctx context.Context) error {
 	}
 	for ctx.Err() == nil {
 		var expired <-chan struct{}
-		if !p.down {
+		if !p.down && !p.borrows {
 			expired = p.session.Load().Expired()
 		}
 		select {
@@ -357,22 +361,29 @@ func (p *process) redial(ctx context.Context) bool {
 }
 
 func (p *process) dial(ctx context.Context) (*zkstore.Session, error) {
-	s, err := zkstore.Dial(ctx, p.o.ZooKeeper, func(n zkpaths.Notice) {
-		p.changes.notice(n)
-		if ev, ok := listeners.Event(n); ok {
-			p.putNotice(ev, n)
-		}
-	})
+	s, err := zkstore.Dial(ctx, p.o.ZooKeeper, p.notice)
 	if err != nil {
 		return nil, err
 	}
+	p.useSession(s)
+	return s, nil
+}
+
+func (p *process) notice(n zkpaths.Notice) {
+	p.changes.notice(n)
+	if ev, ok := listeners.Event(n); ok {
+		p.putNotice(ev, n)
+	}
+}
+
+// useSession makes s the session of the ports and the metrics.
+func (p *process) useSession(s *zkstore.Session) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if old := p.session.Load(); old != nil {
 		p.past = sumStats(p.past, old.Stats())
 	}
 	p.session.Store(s)
-	return s, nil
 }
 
 func closeSession(s *zkstore.Session, log logrus.FieldLogger) {

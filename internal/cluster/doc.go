@@ -8,7 +8,8 @@
 // seconds.
 //
 // A broker that is a controller candidate serves both roles on one port (endpoint.Mount) and
-// answers Metadata from its own cache. The two roles talk to each other through the network.
+// answers Metadata from its own cache. The two roles talk to each other through the network, and
+// share the broker's ZooKeeper session (sharedsession.go).
 //
 // A Cluster uses real ZooKeeper sessions over in-memory connections (adr/0013). Its controller is
 // one of the brokers, and moves away before a fault stops that broker; ControllerID takes over only

@@ -55,13 +55,13 @@ type emulated struct {
 	// unpacking limits decompression across all brokers of the process.
 	unpacking *brokerport.Unpacking
 
-	mu             sync.Mutex
-	bound          []net.Listener // opened before the first Listen
-	open           []openPort
-	incarnation    int           // number of times the broker has stopped; a session belongs to one incarnation
-	session        *zkSession    // nil while there is none
-	changed        chan struct{} // closed and replaced when session changes
-	sessionsClosed chan struct{} // closed when an exiting candidate's sessions have ended; nil before
+	mu            sync.Mutex
+	bound         []net.Listener // opened before the first Listen
+	open          []openPort
+	incarnation   int           // number of times the broker has stopped; a session belongs to one incarnation
+	session       *zkSession    // nil while there is none
+	changed       chan struct{} // closed and replaced when session changes
+	sessionClosed chan struct{} // closed when the session of an exiting candidate has ended; nil before
 }
 
 // openPort is a listener and its server.
@@ -182,7 +182,7 @@ func (e *emulated) close() {
 	for _, ln := range e.bound {
 		ln.Close()
 	}
-	s, sessionsClosed := e.session, e.sessionsClosed
+	s, sessionClosed := e.session, e.sessionClosed
 	e.session = nil
 	e.mu.Unlock()
 	_ = e.Listen(false)
@@ -193,10 +193,10 @@ func (e *emulated) close() {
 		e.leaders.Close()
 	}
 	e.tasks.Go(func() {
-		if sessionsClosed != nil {
-			<-sessionsClosed
+		if sessionClosed != nil {
+			<-sessionClosed
 		}
-		e.closeSessions(s)
+		e.leave(s)
 	})
 	if e.link != nil {
 		e.link.close()
@@ -209,7 +209,10 @@ func (e *emulated) dial(ctx context.Context) (*zkSession, error) {
 	line := newSeverable(e.zk.Dialer)
 	opt := e.zk
 	opt.Dialer = line.dial
-	s, err := zkstore.Dial(ctx, opt, e.configs.notice)
+	s, err := zkstore.Dial(ctx, opt, func(n zkpaths.Notice) {
+		e.configs.notice(n)
+		e.candidate.notice(n)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -225,6 +228,9 @@ func (e *emulated) use(s *zkSession) bool {
 		return false
 	}
 	e.session = s
+	if e.candidate != nil { // before the broker can register
+		e.candidate.useSession(s.Session)
+	}
 	close(e.changed)
 	e.changed = make(chan struct{})
 	return true
@@ -235,10 +241,9 @@ func (e *emulated) end(s *zkSession) {
 	e.tasks.Go(func() { closeSession(s.Session, e.log) })
 }
 
-// closeSessions closes s, which may be nil, and the candidate's session. The order imitates a real
-// broker's single session: the controller stops first, and /controller does not disappear before
-// the registration (spec/broker.md §1.8).
-func (e *emulated) closeSessions(s *zkSession) {
+// leave stops the controller and then closes the session, which may be nil. As with a real broker,
+// /controller and the registration go together (spec/broker.md §1.8).
+func (e *emulated) leave(s *zkSession) {
 	e.candidate.halt()
 	if s != nil {
 		closeSession(s.Session, e.log)
@@ -291,9 +296,13 @@ func (e *emulated) watchSession() {
 // restarted in between, because after SessionExpired alone the broker would never register.
 func (e *emulated) replace(expired *zkSession) {
 	e.node.Post(brokers.SessionExpired{})
+	// Any query will do: after it, Standing no longer tells of the old registration.
+	_, _ = e.node.Impaired(e.ctx)
+	e.candidate.expired(e.ctx, expired.Session)
 	e.reopen(expired.incarnation)
 	if e.ctx.Err() == nil {
 		e.node.Post(brokers.SessionEstablished{})
+		e.candidate.follow((*candidate).join)
 	}
 }
 
@@ -315,6 +324,7 @@ func (e *emulated) reopen(incarnation int) {
 				e.end(s)
 				return
 			}
+			e.candidate.follow((*candidate).join)
 			e.watchSession()
 			return
 		}
@@ -367,9 +377,9 @@ func (e *emulated) OpenSession() error {
 	e.mu.Lock()
 	incarnation := e.incarnation
 	e.mu.Unlock()
+	e.candidate.follow((*candidate).restart)
 	e.tasks.Go(func() { e.reopen(incarnation) })
 	e.quorum.restart()
-	e.candidate.follow((*candidate).restart)
 	return nil
 }
 
@@ -381,13 +391,13 @@ func (e *emulated) CloseSession() {
 	case s == nil:
 		e.candidate.follow((*candidate).kill)
 	case e.candidate.isLeaving():
-		sessionsClosed := make(chan struct{})
+		sessionClosed := make(chan struct{})
 		e.mu.Lock()
-		e.sessionsClosed = sessionsClosed
+		e.sessionClosed = sessionClosed
 		e.mu.Unlock()
 		e.tasks.Go(func() {
-			defer close(sessionsClosed)
-			e.closeSessions(s)
+			defer close(sessionClosed)
+			e.leave(s)
 		})
 	default:
 		e.candidate.follow((*candidate).kill)
@@ -402,7 +412,7 @@ func (e *emulated) AbandonSession() {
 		s.line.sever()
 		e.end(s)
 	}
-	e.candidate.follow((*candidate).crash)
+	e.candidate.follow((*candidate).kill)
 }
 
 // ExpireSession simulates an expiry by closing the session and opening another.
@@ -410,9 +420,6 @@ func (e *emulated) ExpireSession() {
 	s := e.take()
 	if s == nil {
 		return
-	}
-	if e.handover == nil { // a Cluster's controller stays, and sees the broker go
-		e.candidate.follow((*candidate).expire)
 	}
 	e.tasks.Go(func() {
 		closeSession(s.Session, e.log)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -66,10 +67,38 @@ func (h *handover) changed(entered bool) {
 func (h *handover) adjustReserve(ctx context.Context) {
 	available := func(c *candidate) bool { return c.entered.Load() || !c.killed.Load() && c.registered(ctx) }
 	if !h.begun.Load() || slices.ContainsFunc(h.members, available) {
-		h.reserve.kill(ctx)
+		h.dismissReserve(ctx)
 	} else {
-		h.reserve.restart(ctx)
+		h.summonReserve(ctx)
 	}
+}
+
+// summonReserve gives the reserve a session, and enters it into the election.
+func (h *handover) summonReserve(ctx context.Context) {
+	c := h.reserve
+	if c.down {
+		c.down = !c.redial(ctx)
+	}
+	if !c.down && !c.entered.Load() {
+		c.enter()
+	}
+}
+
+// dismissReserve makes the reserve resign and closes its session, which releases /controller.
+func (h *handover) dismissReserve(ctx context.Context) {
+	c := h.reserve
+	if c.down {
+		return
+	}
+	c.down = true
+	c.dispatcher.Clear()
+	c.queue.ClearAndPut(events.Expire{})
+	if c.onLoop(ctx, func() {}) {
+		closeSession(c.session.Load(), c.log)
+		// A watch that fired before the session was closed may have had it elected again.
+		c.queue.Put(events.Expire{})
+	}
+	c.entered.Store(false)
 }
 
 // route returns the address at which brokers reach a controller of this cluster. It
@@ -83,8 +112,8 @@ func (h *handover) route(id kafka.BrokerID) (address string, ok bool) {
 
 // fault applies a fault to a broker, and moves the controller out of its way first.
 func (h *handover) fault(ctx context.Context, e *emulated, r brokers.FaultRequest) (brokers.FaultResponse, error) {
-	if slices.Contains([]string{"kill", "crash", "bounce", "refuse"}, r.Op) {
-		h.withdraw(ctx, e.candidate)
+	if slices.Contains([]string{"kill", "crash", "bounce", "refuse", "expire-session"}, r.Op) {
+		h.withdraw(ctx, e.candidate, r.Op != "expire-session")
 	}
 	resp, err := e.node.Fault(ctx, r)
 	if err != nil || resp.Error != "" {
@@ -93,7 +122,7 @@ func (h *handover) fault(ctx context.Context, e *emulated, r brokers.FaultReques
 	if r.Op == "accept" {
 		e.candidate.follow((*candidate).restart)
 	}
-	if slices.Contains([]string{"restart", "bounce", "accept"}, r.Op) && h.reserve.entered.Load() {
+	if slices.Contains([]string{"restart", "bounce", "accept", "expire-session"}, r.Op) && h.reserve.entered.Load() {
 		ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
 		defer cancel()
 		h.awaitSuccessor(ctx, h.reserve)
@@ -101,15 +130,24 @@ func (h *handover) fault(ctx context.Context, e *emulated, r brokers.FaultReques
 	return resp, nil
 }
 
-// withdraw takes a candidate out of the election, and waits until another one is in charge.
-func (h *handover) withdraw(ctx context.Context, c *candidate) {
+// BeforeExpiry moves the controller out of a broker whose session the caller is about to expire.
+func BeforeExpiry(c *Cluster, id kafka.BrokerID) {
+	if active := c.handover.inCharge(); active != nil && active.borrows && active.o.Rules.ID == id {
+		c.handover.withdraw(context.Background(), active, false)
+	}
+}
+
+// withdraw takes a candidate out of the election, and waits until another one is in charge. It
+// returns with its broker's next session, unless it is to stay out until a restart.
+func (h *handover) withdraw(ctx context.Context, c *candidate, staysOut bool) {
 	ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
 	defer cancel()
 	c.onLoop(ctx, func() {}) // it still handles what earlier faults have caused
 	wasInCharge := make(chan bool, 1)
 	c.submit(func(ctx context.Context) {
 		was := c.inCharge.Load()
-		c.kill(ctx)
+		c.down = c.down || staysOut
+		c.stepAside(ctx)
 		wasInCharge <- was
 	})
 	select {

@@ -36,8 +36,8 @@ func findStaleController(l *look) {
 		b.Stat.EphemeralOwner == node.Stat.EphemeralOwner || b.Stat.Czxid <= node.Stat.Czxid {
 		return
 	}
-	// Our own brokers keep a second session for the controller. A state that was
-	// written with the broker in sync since it registered is a sign of life.
+	// Brokers of our earlier releases keep a second session for the controller. A state that
+	// was written with the broker in sync since it registered is a sign of life.
 	if l.broker(b.ID).lastInSync < b.Stat.Czxid && l.holds(zkpaths.Controller, node.Stat.Czxid) {
 		l.add(zkpaths.Controller, "broker %d has registered in a new session since it became controller; the node may belong to a dead process", b.ID).
 			evidence(zkpaths.Controller, node.Stat, "session %#x", uint64(node.Stat.EphemeralOwner)).

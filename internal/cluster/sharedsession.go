@@ -1,0 +1,152 @@
+package cluster
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+// A broker owns its ZooKeeper session, and lends it to its candidate. After an expiry the two
+// recover in Kafka's order: the controller resigns, a new session is opened, the broker
+// registers, and the controller stands for election.
+
+// loan is a broker's session as its controller uses it.
+type loan struct {
+	*zkstore.Session
+	// watchesConfigs is set while the controller has a watch on /config/changes. The broker
+	// always has one, whose notices do not concern a standby.
+	watchesConfigs atomic.Bool
+}
+
+// Read implements controller.Store.
+func (l *loan) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+	for _, r := range reads {
+		if r.Watch && r.Path == zkpaths.ConfigChanges {
+			l.watchesConfigs.Store(true)
+		}
+	}
+	return l.Session.Read(ctx, reads)
+}
+
+// noSession is the store of a candidate that is out of the election. A timer from its last
+// term must not have it elected.
+type noSession struct{}
+
+func (noSession) Read(context.Context, []zkpaths.Read) ([]zkpaths.Node, error) {
+	return nil, zkpaths.ErrSessionExpired
+}
+
+func (noSession) Write(context.Context, int32, []zkpaths.Write) ([]zkpaths.Outcome, error) {
+	return nil, zkpaths.ErrSessionExpired
+}
+
+func (noSession) Transact(context.Context, []zkpaths.Write) ([]zkpaths.Outcome, error) {
+	return nil, zkpaths.ErrSessionExpired
+}
+
+// notice passes on the notices of the broker's session that concern the controller.
+func (c *candidate) notice(n zkpaths.Notice) {
+	if c == nil {
+		return
+	}
+	if l := c.loan.Load(); l != nil && (n.Path != zkpaths.ConfigChanges || l.watchesConfigs.Swap(false)) {
+		c.process.notice(n)
+	}
+}
+
+// expired returns when the controller has resigned because s has expired, or ctx has ended.
+func (c *candidate) expired(ctx context.Context, s *zkstore.Session) {
+	if c == nil {
+		return
+	}
+	resigned := make(chan struct{})
+	c.submit(func(ctx context.Context) {
+		if l := c.loan.Load(); l != nil && l.Session == s { // else the broker has restarted meanwhile
+			c.returnSession(ctx)
+		}
+		close(resigned)
+	})
+	select {
+	case <-resigned:
+	case <-c.ended:
+	case <-ctx.Done():
+	}
+}
+
+// join enters the election once the broker is registered in its present session. It gives up if
+// another command arrives.
+func (c *candidate) join(ctx context.Context) {
+	if c.down || c.entered.Load() {
+		return
+	}
+	c.killed.Store(false)
+	if !c.awaitRegistration(ctx) {
+		return
+	}
+	l := &loan{Session: c.session.Load()}
+	if c.onLoop(ctx, func() { c.controller.SetStore(c.store(l)) }) {
+		c.loan.Store(l)
+		c.enter()
+	}
+}
+
+// returnSession resigns, and leaves the election.
+func (c *candidate) returnSession(ctx context.Context) {
+	if c.loan.Swap(nil) == nil {
+		return
+	}
+	c.dispatcher.Clear()
+	c.queue.ClearAndPut(events.Expire{})
+	c.queue.Put(events.Inspect{Look: func() { c.controller.SetStore(noSession{}) }})
+	c.queue.Put(events.Expire{}) // a watch or a timer may have had it elected again
+	c.onLoop(ctx, func() {})
+	c.entered.Store(false)
+}
+
+// kill leaves the election until restart. /controller goes with the broker's session.
+func (c *candidate) kill(ctx context.Context) {
+	c.down = true
+	c.returnSession(ctx)
+	c.killed.Store(true)
+	c.handover.changed(false)
+}
+
+// restart undoes kill.
+func (c *candidate) restart(ctx context.Context) {
+	c.down = false
+	c.join(ctx)
+}
+
+// stepAside leaves the election until the next session or restart, and gives /controller back
+// although the session goes on.
+func (c *candidate) stepAside(ctx context.Context) {
+	l := c.loan.Load()
+	c.returnSession(ctx)
+	if l != nil {
+		l.releaseRole(ctx)
+	}
+	c.killed.Store(true)
+	c.handover.changed(false)
+}
+
+// releaseRole deletes /controller if this session owns it. The epoch fences the deletion, so that
+// it cannot hit a successor.
+func (l *loan) releaseRole(ctx context.Context) {
+	const attempts = 5 // another is needed only if the epoch was written meanwhile
+	for range attempts {
+		nodes, err := l.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.ControllerEpoch}, {Op: zkpaths.Exists, Path: zkpaths.Controller}})
+		if err != nil || nodes[1].Code != zkpaths.OK || nodes[1].Stat.EphemeralOwner != l.ID() {
+			return
+		}
+		fence := zkpaths.Unfenced
+		if nodes[0].Code == zkpaths.OK {
+			fence = nodes[0].Stat.Version
+		}
+		if _, err := l.Write(ctx, fence, []zkpaths.Write{{Op: zkpaths.Delete, Path: zkpaths.Controller, Version: zkpaths.AnyVersion}}); err == nil {
+			return
+		}
+	}
+}
