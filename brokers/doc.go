@@ -23,6 +23,9 @@
 // replica.fetch.wait.max.ms (remote.renew). Whatever makes that untrue, such as a
 // fault, a backoff, a throttle or an ISR to join, must end the wait.
 //
+// A replica moves to another log directory as a future log, which is copied one piece in a
+// step (move.go) and then takes the current log's place (movefinish.go).
+//
 // The package opens no sockets. A program that serves a Node:
 //   - provides a World;
 //   - passes each connection's requests, in order, to Node.HandleControl and the
@@ -31,6 +34,5 @@
 //   - posts SessionExpired, SessionEstablished, TopicConfigsChanged and ThrottlesChanged;
 //   - calls Node.Fault for the admin port and Node.Stop at SIGTERM.
 //
-// Not implemented: moves between log
-// directories, transactions.
+// Not implemented: transactions.
 package brokers

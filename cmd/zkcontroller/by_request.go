@@ -20,6 +20,7 @@ type byRequest struct {
 	client       brokerClient
 	timeout      time.Duration
 	validateOnly bool
+	dirPlan      dirPlan
 }
 
 // requester is a client, which finds the right broker, or one broker.

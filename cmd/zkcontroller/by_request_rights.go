@@ -17,7 +17,7 @@ import (
 var neededOperation = map[kmsg.Key]string{
 	kmsg.Metadata: "Describe", kmsg.DescribeLogDirs: "Describe", kmsg.ListPartitionReassignments: "Describe",
 	kmsg.CreateTopics: "Create", kmsg.DeleteTopics: "Delete",
-	kmsg.CreatePartitions: "Alter", kmsg.AlterPartitionAssignments: "Alter", kmsg.ElectLeaders: "Alter",
+	kmsg.CreatePartitions: "Alter", kmsg.AlterPartitionAssignments: "Alter", kmsg.ElectLeaders: "Alter", kmsg.AlterReplicaLogDirs: "Alter",
 	kmsg.DescribeConfigs: "DescribeConfigs", kmsg.IncrementalAlterConfigs: "AlterConfigs",
 }
 

@@ -63,9 +63,12 @@ func TestScriptsOnZooKeeper(t *testing.T) {
 var scriptChroots atomic.Int64
 
 var commands = map[string]func(ts *testscript.TestScript, neg bool, args []string){
-	"code":     exits,
-	"until":    until,
-	"informed": informed,
+	"code":       exits,
+	"until":      until,
+	"informed":   informed,
+	"expand":     expand,
+	"fill":       fill,
+	"onesession": oneSession,
 }
 
 // exits runs zkcontroller and checks its exit code: code 2 topics bogus.

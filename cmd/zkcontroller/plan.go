@@ -28,10 +28,6 @@ func parseInput[T any](cmd *cobra.Command, flag string, parse func(string, []byt
 	return parsed, nil
 }
 
-func readPlan(cmd *cobra.Command) ([]zkpaths.Reassignment, error) {
-	return parseInput(cmd, planFlag, planfile.Parse)
-}
-
 // planFolder returns the plan's directory, or "" if the plan is a file.
 func planFolder(cmd *cobra.Command) string {
 	name := flagsOf(cmd).text(planFlag)
@@ -42,10 +38,10 @@ func planFolder(cmd *cobra.Command) string {
 }
 
 // readBatches returns the batches of a folder, or a file as the only batch.
-func readBatches(cmd *cobra.Command) ([][]zkpaths.Reassignment, error) {
+func (t *target) readBatches(cmd *cobra.Command) ([][]zkpaths.Reassignment, error) {
 	dir := planFolder(cmd)
 	if dir == "" {
-		moves, err := readPlan(cmd)
+		moves, err := t.readPlan(cmd)
 		return [][]zkpaths.Reassignment{moves}, err
 	}
 	batches, err := planfile.ReadBatches(dir)
@@ -55,7 +51,7 @@ func readBatches(cmd *cobra.Command) ([][]zkpaths.Reassignment, error) {
 	return batches, nil
 }
 
-// checkPlanFile is like readPlan, but adds the faults of the file to findings.
+// checkPlanFile reads a plan, and adds its faults to findings.
 func checkPlanFile(cmd *cobra.Command, findings *[]report.Finding) ([]zkpaths.Reassignment, error) {
 	return parseInput(cmd, planFlag, func(name string, data []byte) ([]zkpaths.Reassignment, error) {
 		moves, faults := planfile.Check(name, data)

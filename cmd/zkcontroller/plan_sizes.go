@@ -89,10 +89,7 @@ func (a byRequest) logSizes(ctx context.Context) (planfile.Sizes, error) {
 			failure = cmp.Or(failure, shard.Err)
 			continue
 		}
-		if resp.Version < 3 && len(resp.Dirs) == 0 { // these versions have no error code
-			resp.ErrorCode = int16(kafka.ClusterAuthorizationFailed)
-		}
-		if err := answerError(resp, resp.ErrorCode, nil); err != nil {
+		if err := logDirsError(resp); err != nil {
 			failure = err
 			continue
 		}

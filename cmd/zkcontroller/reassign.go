@@ -39,6 +39,9 @@ func reassignExecute() *cobra.Command {
 		Use: "execute --reassignment-json-file F|DIR", Short: "Start the moves of a file or folder", Args: cobra.NoArgs,
 		Long: "Start the moves of a file of this form:\n\n  " + planfile.PlanForm + `
 
+With --bootstrap-server, an entry may have "log_dirs": for each replica the
+absolute path of one of its broker's log directories, or "any".
+
 With --wait, the batches of a folder from "generate --out" run one after the
 other. If a broker is gone or a partition is under its minimum ISR, the next one
 does not start and the exit code is 5. The same command continues from there.`,
@@ -51,14 +54,16 @@ does not start and the exit code is 5. The same command continues from there.`,
 	f.String(planFlag, "", planUsage)
 	additional := f.Bool("additional", false, "start even if other moves are in progress; with --zookeeper only if those were started through brokers")
 	rate := numberFlag[int64](f, "throttle", noThrottle, "limit each broker's copying to `BYTES` a second; -1 is no limit")
+	dirRate := numberFlag[int64](f, dirRateFlag, noThrottle, "limit each broker's copying between its log directories to `BYTES` a second; -1 is no limit")
 	wait := f.Bool("wait", false, "follow the moves to their end, then remove the throttles")
 	m := mutationFlags(cmd)
 	sizesFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if *rate <= 0 && *rate != noThrottle {
-			return usageError("--throttle %d: give at least 1 byte a second, or leave it out", *rate)
+		if err := cmp.Or(checkRate("throttle", *rate), checkRate(dirRateFlag, *dirRate)); err != nil {
+			return err
 		}
-		batches, err := readBatches(cmd)
+		m.at.dirPlan.rate = *dirRate
+		batches, err := m.at.readBatches(cmd)
 		if err != nil {
 			return err
 		}
@@ -84,6 +89,13 @@ does not start and the exit code is 5. The same command continues from there.`,
 		})
 	}
 	return cmd
+}
+
+func checkRate(flag string, rate int64) error {
+	if rate <= 0 && rate != noThrottle {
+		return usageError("--%s %d: give at least 1 byte a second, or leave it out", flag, rate)
+	}
+	return nil
 }
 
 // prepareBatches joins the changes of batches. Only a dry run has more than one.
@@ -150,7 +162,7 @@ func prepareMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reass
 		}
 		return startThrottled(ctx, admin, moves, throttlesFor(moves, topics, live, rate))
 	}
-	return c, nil
+	return addDirMoves(ctx, admin, moves, c)
 }
 
 // describeMoves returns a change with the steps and the rollback of moves.
@@ -234,12 +246,13 @@ func reassignCancel() *cobra.Command {
 	m := mutationFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		only := map[kafka.TopicPartition]bool{}
+		var plan []zkpaths.Reassignment
 		if *file != "" {
-			moves, err := readPlan(cmd)
-			if err != nil {
+			var err error
+			if plan, err = m.at.readPlan(cmd); err != nil {
 				return err
 			}
-			for _, m := range moves {
+			for _, m := range plan {
 				only[m.Partition] = true
 			}
 		}
@@ -249,17 +262,23 @@ func reassignCancel() *cobra.Command {
 				return change{}, err
 			}
 			moves = slices.DeleteFunc(moves, func(o ongoing) bool { return len(only) > 0 && !only[o.tp] })
-			if len(moves) == 0 {
-				return change{}, errors.New("no such move is in progress")
-			}
 			c := change{
-				activity: "canceling " + counted(len(moves), "move"), inDoubt: `the moves may have been canceled: see "reassign list"`,
-				apply: func(ctx context.Context, admin clusterAdmin) ([]result, error) { return admin.cancelMoves(ctx, moves) },
+				inDoubt: `the moves may have been canceled: see "reassign list"`,
+				apply: func(ctx context.Context, admin clusterAdmin) ([]result, error) {
+					if len(moves) == 0 {
+						return nil, nil
+					}
+					return admin.cancelMoves(ctx, moves)
+				},
 			}
 			for _, o := range moves {
 				c.steps = append(c.steps, result{Item: o.Partition, Plan: fmt.Sprintf("cancel %s: back to %s", o.Partition, report.BrokerIDs(kafka.Without(o.Replicas, o.Adding)))})
 			}
-			return c, nil
+			if c, err = cancelDirMoves(ctx, admin, plan, c); err == nil && len(c.steps) == 0 {
+				err = errors.New("no such move is in progress")
+			}
+			c.activity = "canceling " + counted(len(c.steps), "move")
+			return c, err
 		})
 	}
 	return cmd

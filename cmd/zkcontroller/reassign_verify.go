@@ -30,7 +30,7 @@ does; standard error says which.`,
 	wait := f.Bool("wait", false, "wait until the moves have ended, however long they take")
 	format, at := formatFlag(cmd), targetFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		moves, err := readPlan(cmd)
+		moves, err := at.readPlan(cmd)
 		if err != nil {
 			return err
 		}
@@ -127,7 +127,12 @@ func verifyMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassi
 	}
 	markMoves(topics, moving)
 	v.topics = indexTopics(topics)
-	if v.results, v.code = verify(topics, moving, moves); !keep && len(moving) == 0 {
+	v.results, v.code = verify(topics, moving, moves)
+	copying, err := v.addDirs(ctx, admin, moves)
+	if err != nil {
+		return verification{}, err
+	}
+	if !keep && len(moving) == 0 && !copying {
 		v.removed, err = dropThrottles(ctx, admin, topics)
 	}
 	return v, err

@@ -59,6 +59,11 @@ func (r *rollout) run(m *mutation) (err error) {
 	if err == nil { // an earlier run may have left the throttles of a batch that is done
 		err = r.release(all)
 	}
+	if plan := r.conn.dirPlan; plan.rate > 0 && len(plan.dirs) > 0 { // also after a signal
+		err = errors.Join(err, r.conn.step(context.WithoutCancel(r.cmd.Context()), func(ctx context.Context, admin clusterAdmin) error {
+			return admin.(byRequest).throttleDirMoves(ctx, plan.of(all), false)
+		}))
+	}
 	results := make([]result, len(all))
 	for i, move := range all {
 		results[i] = r.results[move.Partition.String()]
@@ -154,7 +159,10 @@ func (r *rollout) runBatch(i int) error {
 	}
 	if err == nil && len(s.running) > 0 {
 		err = r.follow(s.running, func(ctx context.Context, admin clusterAdmin) ([]result, error) {
-			return nil, r.throttle.acquire(ctx, admin, s.running, s, true)
+			if err := r.throttle.acquire(ctx, admin, s.running, s, true); err != nil {
+				return nil, err
+			}
+			return resumeDirMoves(ctx, admin, s.running)
 		})
 	}
 	if err != nil || len(s.pending) == 0 {
@@ -327,7 +335,7 @@ func (r *rollout) nextCommands() string {
 	f := flagsOf(r.cmd)
 	command := func(plan string) string {
 		words := append([]string{"reassign", "execute", "--" + planFlag, plan, "--wait"}, connectFlags(r.cmd)...)
-		for _, name := range []string{"bootstrap-server", commandConfig, "inter-broker-protocol-version", "timeout", "throttle", "sizes"} {
+		for _, name := range []string{"bootstrap-server", commandConfig, "inter-broker-protocol-version", "timeout", "throttle", dirRateFlag, "sizes"} {
 			if f.set.Changed(name) {
 				words = append(words, "--"+name, f.text(name))
 			}

@@ -20,7 +20,8 @@ import (
 type target struct {
 	timeout  time.Duration
 	readOnly bool
-	probes   bool // --command-config also has a use with --zookeeper
+	probes   bool    // --command-config also has a use with --zookeeper
+	dirPlan  dirPlan // set before open
 }
 
 // forReading adds --snapshot, and makes the ZooKeeper session one that cannot write.
@@ -82,6 +83,7 @@ type connection struct {
 	timeout   time.Duration
 	zooKeeper bool
 	readOnly  bool
+	dirPlan   dirPlan
 
 	admin      clusterAdmin // nil while not connected
 	disconnect func()
@@ -116,6 +118,7 @@ func (t *target) open(cmd *cobra.Command) (*connection, error) {
 		c.BootstrapServers = strings.Join(client.Servers, ",")
 	}
 	_, needsBrokers := cmd.Annotations[brokersOnly]
+	needsBrokers = needsBrokers || len(t.dirPlan.dirs) > 0
 	zk, brokers := cmd.Flags().Changed("zookeeper"), cmd.Flags().Changed("bootstrap-server")
 	if !zk && !brokers {
 		zk = c.ZooKeeperConnect != "" && !needsBrokers && (client.File == "" || c.BootstrapServers == "")
@@ -124,6 +127,8 @@ func (t *target) open(cmd *cobra.Command) (*connection, error) {
 	switch {
 	case zk && brokers:
 		return nil, usageError("give --zookeeper or --bootstrap-server, not both")
+	case len(t.dirPlan.dirs) > 0 && !brokers:
+		return nil, usageError("a plan with log_dirs works only through brokers: give --bootstrap-server")
 	case needsBrokers && !brokers:
 		return nil, usageError("this works only through brokers: give --bootstrap-server")
 	case zk && c.ZooKeeperConnect == "", !zk && c.BootstrapServers == "":
@@ -131,7 +136,7 @@ func (t *target) open(cmd *cobra.Command) (*connection, error) {
 	case zk && !t.probes:
 		warnOfUnusedCommandConfig(cmd)
 	}
-	return &connection{config: c, client: client, log: log, timeout: t.timeout, zooKeeper: zk, readOnly: t.readOnly}, nil
+	return &connection{config: c, client: client, log: log, timeout: t.timeout, zooKeeper: zk, readOnly: t.readOnly, dirPlan: t.dirPlan}, nil
 }
 
 // step calls do within --timeout. Each step has a limit of its own, so the time
@@ -157,7 +162,7 @@ func (c *connection) connect(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		c.admin, c.disconnect = byRequest{client: client, timeout: c.timeout}, client.Close
+		c.admin, c.disconnect = byRequest{client: client, timeout: c.timeout, dirPlan: c.dirPlan}, client.Close
 		return nil
 	}
 	version, err := protocolVersion(c.config)

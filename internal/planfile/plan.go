@@ -3,6 +3,7 @@ package planfile
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
@@ -53,13 +54,28 @@ func (p Plan) String() string {
 }
 
 // Parse reads a reassignment file, or the proposal in the output of
-// "reassign generate", and checks every entry as a controller would.
+// "reassign generate", and checks every entry as a controller would. It refuses log
+// directories, because ignoring them would silently drop a part of the plan.
 func Parse(name string, data []byte) ([]zkpaths.Reassignment, error) {
+	moves, dirs, err := ParseWithDirs(name, data)
+	if err == nil && len(dirs) > 0 {
+		return nil, fmt.Errorf(`%s: log_dirs must be lists of "any" here; give "reassign" this file alone`, name)
+	}
+	return moves, err
+}
+
+// LogDirs has the log directories that a plan names for replicas.
+type LogDirs map[kafka.TopicPartition]map[kafka.BrokerID]string
+
+// ParseWithDirs is like Parse, and also returns the log_dirs other than "any".
+func ParseWithDirs(name string, data []byte) ([]zkpaths.Reassignment, LogDirs, error) {
 	f, err := newJSONFile(name, PlanForm, data)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return f.moves(false)
+	dirs := LogDirs{}
+	moves, err := f.moves(false, dirs)
+	return moves, dirs, err
 }
 
 // Check is like Parse, but returns a finding for each faulty entry (spec/operator.md §3.4).
@@ -69,7 +85,7 @@ func Check(name string, data []byte) ([]zkpaths.Reassignment, []report.Finding) 
 	if err != nil {
 		return nil, findingsOf(err)
 	}
-	moves, err := f.moves(true)
+	moves, err := f.moves(true, LogDirs{}) // the controller has no part in them
 	switch {
 	case len(f.errs) > 0:
 		return nil, findingsOf(f.errs...)
@@ -79,7 +95,7 @@ func Check(name string, data []byte) ([]zkpaths.Reassignment, []report.Finding) 
 	return moves, nil
 }
 
-func (f *jsonFile) moves(countLogDirs bool) ([]zkpaths.Reassignment, error) {
+func (f *jsonFile) moves(countLogDirs bool, dirs LogDirs) ([]zkpaths.Reassignment, error) {
 	from := 0
 	if !bytes.HasPrefix(bytes.TrimSpace(f.text), []byte("{")) {
 		for _, heading := range []string{ProposedHeading, CurrentHeading} {
@@ -101,16 +117,17 @@ func (f *jsonFile) moves(countLogDirs bool) ([]zkpaths.Reassignment, error) {
 	}
 	var moves []zkpaths.Reassignment
 	err = eachPartition(f, document, func(e jsonEntry, tp kafka.TopicPartition) error {
-		replicas, err := entryReplicas(e, tp, countLogDirs)
+		replicas, err := entryReplicas(e, tp)
+		if err == nil {
+			err = dirs.add(e, tp, replicas, countLogDirs)
+		}
 		moves = append(moves, zkpaths.Reassignment{Partition: tp, Replicas: replicas})
 		return err
 	})
 	return moves, err
 }
 
-// entryReplicas accepts log_dirs only if it says "any": ignoring another value
-// would silently drop a part of the plan.
-func entryReplicas(e jsonEntry, tp kafka.TopicPartition, countLogDirs bool) ([]kafka.BrokerID, error) {
+func entryReplicas(e jsonEntry, tp kafka.TopicPartition) ([]kafka.BrokerID, error) {
 	var replicas []kafka.BrokerID
 	if err := e.get("replicas", "a list of broker ids such as [1,2]", &replicas); err != nil {
 		return nil, err
@@ -129,19 +146,38 @@ func entryReplicas(e jsonEntry, tp kafka.TopicPartition, countLogDirs bool) ([]k
 			return nil, e.errorf("replicas", "%s: broker %d twice", tp, id).as("duplicate-replica", tp.String())
 		}
 	}
-	if v, ok := e.fields["log_dirs"]; ok {
-		var dirs []string
-		err := json.Unmarshal(v.raw, &dirs)
-		if err == nil && countLogDirs && dirs != nil && len(dirs) != len(replicas) {
-			return nil, e.errorf("log_dirs", "%s: log_dirs has length %d and replicas %d; make them equal, or remove log_dirs",
-				tp, len(dirs), len(replicas)).as("log-dirs-size", tp.String())
-		}
-		if err != nil || slices.ContainsFunc(dirs, func(d string) bool { return d != "any" }) {
-			return nil, e.errorf("log_dirs", `%s: log_dirs must be a list of "any"; kafka-reassign-partitions.sh moves replicas between disks`, tp)
-		}
-	}
 	return replicas, nil
 }
+
+// add takes an entry's log_dirs. Unless countAny is set, a list of nothing but "any" may have any length.
+func (d LogDirs) add(e jsonEntry, tp kafka.TopicPartition, replicas []kafka.BrokerID, countAny bool) error {
+	v, ok := e.fields["log_dirs"]
+	if !ok {
+		return nil
+	}
+	var dirs []string
+	if json.Unmarshal(v.raw, &dirs) != nil || slices.Contains(dirs, "") {
+		return e.errorf("log_dirs", `%s: log_dirs must be a list with an absolute path or "any" for each replica`, tp)
+	}
+	named := slices.ContainsFunc(dirs, func(dir string) bool { return dir != anyDir })
+	if (named || countAny) && dirs != nil && len(dirs) != len(replicas) {
+		return e.errorf("log_dirs", "%s: log_dirs has length %d and replicas %d; make them equal, or remove log_dirs",
+			tp, len(dirs), len(replicas)).as("log-dirs-size", tp.String())
+	}
+	if !named {
+		return nil
+	}
+	d[tp] = map[kafka.BrokerID]string{}
+	for i, dir := range dirs {
+		if dir != anyDir {
+			d[tp][replicas[i]] = dir
+		}
+	}
+	return nil
+}
+
+// anyDir leaves the choice of a log directory to the broker.
+const anyDir = "any"
 
 func entryTopic(e jsonEntry) (name string, err error) {
 	if err := e.get("topic", "a name in quotes", &name); err != nil {

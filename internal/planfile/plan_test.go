@@ -92,6 +92,8 @@ func TestPlanIsRefused(t *testing.T) {
 		{second(`{"topic":"..","partition":0}`), `f:3:10: entry 2: ".."`},
 		{second(`{"topic":"t","partition":0,"replicas":[2]}`), "named twice, first in entry 1"},
 		{second(`{"topic":"t","partition":1,"replicas":[1],"log_dirs":["/d"]}`), "log_dirs"},
+		{second(`{"topic":"t","partition":1,"replicas":[1,2],"log_dirs":["/d"]}`), "log_dirs has length 1 and replicas 2"},
+		{second(`{"topic":"t","partition":1,"replicas":[1],"log_dirs":[null]}`), "an absolute path"},
 		{movePay(""), "no replicas"},
 		{movePay("1,1"), "broker 1 twice"},
 		{movePay("-1"), "ids start at 0"},
