@@ -38,6 +38,15 @@ func (w *configWatch) notice(n zkpaths.Notice) {
 	}
 }
 
+// watchParent makes w fire once /config/changes exists, so that a new cluster's first changes apply at once.
+func (w *configWatch) watchParent(ctx context.Context, z znodes.Reader) error {
+	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.ConfigChanges, Watch: true}})
+	if err == nil && nodes[0].Code != zkpaths.NoNode {
+		w.notice(zkpaths.Notice{Path: zkpaths.ConfigChanges})
+	}
+	return err
+}
+
 // watchConfigs runs until the broker's process ends.
 func (e *emulated) watchConfigs() {
 	if e.configs == nil {

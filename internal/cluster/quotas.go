@@ -2,12 +2,14 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/accounts"
+	"github.com/zkcontroller/zkcontroller/internal/configchanges"
 	"github.com/zkcontroller/zkcontroller/internal/throttling"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -53,7 +55,7 @@ func (q *clientQuotas) poll(ctx context.Context, w *configWatch, s *zkstore.Sess
 	if err := q.load(ctx, s); err != nil {
 		return err
 	}
-	return w.feed.Poll(ctx, s, time.Now(), func(changes []zkpaths.ConfigChange) error {
+	err := w.feed.Poll(ctx, s, time.Now(), func(changes []zkpaths.ConfigChange) error {
 		if others != nil {
 			if err := others(changes); err != nil {
 				return err
@@ -61,6 +63,10 @@ func (q *clientQuotas) poll(ctx context.Context, w *configWatch, s *zkstore.Sess
 		}
 		return q.stored.Update(ctx, s, changes)
 	})
+	if errors.Is(err, configchanges.ErrNoParent) {
+		return w.watchParent(ctx, s)
+	}
+	return err
 }
 
 // startQuotas creates the meters that a broker shares with its candidate, which must be set first.

@@ -115,6 +115,10 @@ func (r *securedRig) broker(id kafka.BrokerID, s *nodesecurity.Settings) string 
 
 // controller is like broker. It waits until the controller knows n brokers or stands by.
 func (r *securedRig) controller(id kafka.BrokerID, s *nodesecurity.Settings, n int) string {
+	return address(r.controllerNode(id, s, n).Advertised()[0])
+}
+
+func (r *securedRig) controllerNode(id kafka.BrokerID, s *nodesecurity.Settings, n int) *Controller {
 	o := ControllerOptions{Rules: Defaults(id, version(r.T, "3.9")), Settings: r.plan(id).Settings, ZooKeeper: r.store, Security: s, Network: r.net, Log: r.log}
 	for _, name := range rigListeners {
 		o.Listeners = append(o.Listeners, Listener{Name: name, Bind: "127.0.0.1:0", Advertise: []kafka.Endpoint{{Listener: name, Host: "127.0.0.1"}}})
@@ -125,7 +129,7 @@ func (r *securedRig) controller(id kafka.BrokerID, s *nodesecurity.Settings, n i
 	r.check(c.Await(r.ctx, func(g controller.Gauges) bool {
 		return g.Ready && g.ActiveBrokers >= n || !g.Active && g.Controller > 0
 	}))
-	return address(c.Advertised()[0])
+	return c
 }
 
 func (r *securedRig) login(mechanism, user, password string) *wire.ClientSecurity {
