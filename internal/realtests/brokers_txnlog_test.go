@@ -103,7 +103,7 @@ func (l *txnLog) fetch(offset int64, isolation int8) kmsg.FetchResponseTopicPart
 
 // view returns all that clients can learn of the partition, and changes nothing.
 func (l *txnLog) view() (lines []string) {
-	note := func(values ...any) { lines = append(lines, fmt.Sprint(values)) }
+	note := func(values ...any) { lines = append(lines, fmt.Sprintln(values...)) }
 	for isolation := range int8(2) {
 		note("offsets", isolation, l.offset(-2, isolation), l.offset(-1, isolation))
 		for offset, end := l.offset(-2, 0), l.offset(-1, 0); offset < end; offset++ {
