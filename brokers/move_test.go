@@ -378,3 +378,25 @@ func TestDirectoryFailsDuringAMove(t *testing.T) {
 		})
 	}
 }
+
+// A copy could keep a record whose tombstone compaction has removed from the current log.
+func TestCompactionWaitsForTheMove(t *testing.T) {
+	withDisks(t, func(d *disks) {
+		d.halfway()
+		d.throttle(1)
+		size := d.state(d.t, 1).Log.Size
+		compacted := brokers.DefaultTopicConfig()
+		compacted.Compact, compacted.SegmentBytes = true, 2000
+		d.host.Node(1).Post(brokers.DefaultsChanged{Topic: compacted})
+		time.Sleep(time.Minute)
+		if now := d.state(d.t, 1).Log.Size; now != size {
+			d.t.Errorf("%d bytes during the move, %d before", now, size)
+		}
+		d.finish()
+		time.Sleep(time.Minute)
+		d.expect("| t-0 |")
+		if now := d.state(d.t, 1).Log.Size; now >= size {
+			d.t.Errorf("%d bytes after the move, %d before", now, size)
+		}
+	})
+}

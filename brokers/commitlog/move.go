@@ -18,6 +18,10 @@ func (l *Log) Inherit(current *Log) error {
 		}
 		l.end = current.end
 	}
+	// A snapshot that the copy has taken here lacks the producers whose batches are gone.
+	if err := l.disk.dropSnapshots(func(at int64) bool { return at == l.end }); err != nil {
+		return err
+	}
 	if err := l.takeSnapshot(current, true); err != nil {
 		return err
 	}
