@@ -4,6 +4,7 @@ SHELL := bash
 GO ?= go
 FUZZTIME ?= 10s
 SEEDS ?= 200
+ROUNDS ?= 200
 export GO FUZZTIME SEEDS
 
 .PHONY: help
@@ -45,6 +46,10 @@ clients: build ## producers and consumers of five languages, and two clients' ow
 kraft: ## all scenarios of the migration, against a real KRaft controller; needs a JDK and Maven
 	scripts/jars.sh "$${ZKC_JARS:-.cache/jars}" 3.9.1
 	REQUIRE_REAL=java,kafka TEST_KRAFT=full $(GO) test -count=1 -v -timeout 45m ./internal/realtests/migration
+
+.PHONY: exactly-once
+exactly-once: ## ROUNDS of transactional copying under faults: one process and several, disk and memory
+	$(GO) test -count=1 -v -timeout 2h -run '^TestExactlyOnce$$' ./internal/lossless ./internal/realtests -copy.rounds $$(($(ROUNDS) / 2))
 
 .PHONY: browser
 browser: ## the dashboard in Chromium; screenshots go to .cache/test/screenshots

@@ -28,6 +28,10 @@ const (
 	Failover Op = "failover" // force a controller election
 	Move     Op = "move"     // reassign a partition
 	Prefer   Op = "prefer"   // elect preferred leaders
+
+	Relocate          Op = "relocate"           // in Copy: move one of its replicas to another log directory
+	ElectTransactions Op = "elect-transactions" // in Copy: hand a transaction coordinator's work to another broker
+	ElectGroup        Op = "elect-group"        // the same for the group's coordinator
 )
 
 // Act is an operation with its arguments.
@@ -41,7 +45,7 @@ type Act struct {
 // String returns the action in short form.
 func (a Act) String() string {
 	s := string(a.Op)
-	if !slices.Contains([]Op{Failover, Move, Prefer}, a.Op) {
+	if !slices.Contains([]Op{Failover, Move, Prefer, ElectTransactions, ElectGroup}, a.Op) {
 		s += fmt.Sprintf(" %d", a.Broker)
 	}
 	if a.Op == Cut {

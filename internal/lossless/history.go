@@ -136,7 +136,7 @@ func (h *History) checkLog(c *complaints, log map[int32][]At) {
 }
 
 // difference describes the first difference between a replica and the leader's log, or returns "".
-func difference(replica, read []At) string {
+func difference[Row comparable](replica, read []Row) string {
 	for i := range max(len(replica), len(read)) {
 		switch {
 		case i >= len(replica):
@@ -144,7 +144,7 @@ func difference(replica, read []At) string {
 		case i >= len(read):
 			return fmt.Sprintf("goes on to %d, clients read to %d", len(replica), len(read))
 		case replica[i] != read[i]:
-			return fmt.Sprintf("has %s at offset %d, clients read %s at %d", replica[i].Record, replica[i].Offset, read[i].Record, read[i].Offset)
+			return fmt.Sprintf("has %v, clients read %v", replica[i], read[i])
 		}
 	}
 	return ""
@@ -152,6 +152,9 @@ func difference(replica, read []At) string {
 
 // String names the record.
 func (r Record) String() string { return fmt.Sprintf("record %d of producer %d", r.N, r.Producer) }
+
+// String names the record and its position.
+func (a At) String() string { return a.Record.String() + " at " + a.Position.String() }
 
 // String names the position as topic tools do.
 func (p Position) String() string {

@@ -41,7 +41,7 @@ func TestCheck(t *testing.T) {
 		{"seen, then gone", func(h *History) { h.Seen = append(h.Seen, At{Position{0, 3}, Record{0, 3}}) }, "unread: a consumer saw record 3"},
 		{"seen, then another", func(h *History) { h.Seen[0].Record.N = 7 }, "unread: a consumer saw record 7 of producer 0 at partition 0 offset 1, where record 1"},
 		{"a shorter replica", func(h *History) { h.Logs[2][0] = rows(0, 1) }, "replica: broker 2, partition 0: ends at 2, clients read on to 3"},
-		{"a replica of its own mind", func(h *History) { h.Logs[2][0] = rows(0, 2, 1) }, "replica: broker 2, partition 0: has record 2 of producer 0 at offset 1"},
+		{"a replica of its own mind", func(h *History) { h.Logs[2][0] = rows(0, 2, 1) }, "replica: broker 2, partition 0: has record 2 of producer 0 at partition 0 offset 1"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			h := &History{Sent: map[int32][]int{0: {3}}, Acked: rows(0, 1, 2), Seen: rows(0, 1)[1:],

@@ -40,3 +40,23 @@ func (r *round) move(ctx context.Context, rng *rand.Rand) error {
 	series := [][][]int32{{first}, {first, draw()}, {first, nil, first}}
 	return Scene{Topic: r.o.Topic, Admin: r.admin}.Reassign(ctx, rng.Int32N(r.o.Partitions), series[rng.IntN(len(series))]...)
 }
+
+// relocate asks a broker to move a random replica of the topic to another of its log directories.
+func (r *round) relocate(ctx context.Context, broker int32, rng *rand.Rand) error {
+	dirs, err := r.admin.DescribeBrokerLogDirs(ctx, broker, nil)
+	if err != nil {
+		return err
+	}
+	replicas := slices.DeleteFunc(dirs.SortedPartitions(), func(p kadm.DescribedLogDirPartition) bool { return p.Topic != r.o.Topic || p.IsFuture })
+	if len(replicas) == 0 {
+		return fmt.Errorf("it has no replica of %s", r.o.Topic)
+	}
+	p := replicas[rng.IntN(len(replicas))]
+	for _, dir := range dirs.Sorted() {
+		if dir.Dir != p.Dir {
+			got, err := r.admin.AlterBrokerReplicaLogDirs(ctx, broker, kadm.AlterReplicaLogDirsReq{dir.Dir: {p.Topic: {p.Partition: {}}}})
+			return errors.Join(err, got[p.Topic][p.Partition].Err)
+		}
+	}
+	return errors.New("it has no other log directory")
+}

@@ -140,7 +140,7 @@ func at(partition int32, offset int64, value []byte) At {
 func (r *round) readReplica(ctx context.Context, broker, partition int32, end int64) ([]At, error) {
 	var out []At
 	for next := int64(0); next < end; {
-		rows, err := r.fetch(ctx, broker, partition, next)
+		rows, _, err := r.fetchAt(ctx, broker, partition, next, kgo.ReadUncommitted(), 8<<20)
 		if err != nil {
 			return nil, fmt.Errorf("read partition %d of broker %d at %d of %d: %w", partition, broker, next, end, err)
 		}
@@ -162,34 +162,37 @@ func (r *round) readReplica(ctx context.Context, broker, partition int32, end in
 	return out, nil
 }
 
-// fetch asks one broker once.
-func (r *round) fetch(ctx context.Context, broker, partition int32, offset int64) ([]*kgo.Record, error) {
+// fetchAt asks one broker once, and returns also the offset to ask for next.
+func (r *round) fetchAt(ctx context.Context, broker, partition int32, offset int64, level kgo.IsolationLevel, bytes int32) ([]*kgo.Record, int64, error) {
 	req := kmsg.NewPtrFetchRequest()
 	req.ReplicaID, req.MaxWaitMillis, req.MinBytes, req.MaxBytes = -1, 100, 1, 8<<20
 	req.SessionEpoch = -1
+	if level == kgo.ReadCommitted() {
+		req.IsolationLevel = 1
+	}
 	t := kmsg.NewFetchRequestTopic()
 	t.Topic = r.o.Topic
 	p := kmsg.NewFetchRequestTopicPartition()
-	p.Partition, p.FetchOffset, p.CurrentLeaderEpoch, p.PartitionMaxBytes = partition, offset, -1, 8<<20
+	p.Partition, p.FetchOffset, p.CurrentLeaderEpoch, p.PartitionMaxBytes = partition, offset, -1, bytes
 	t.Partitions = append(t.Partitions, p)
 	req.Topics = append(req.Topics, t)
 	resp, err := r.replicaClient.Broker(int(broker)).Request(ctx, req)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	got, ok := resp.(*kmsg.FetchResponse)
 	if !ok {
-		return nil, fmt.Errorf("a fetch was answered by a %T", resp)
+		return nil, 0, fmt.Errorf("a fetch was answered by a %T", resp)
 	}
 	if err := kerr.ErrorForCode(got.ErrorCode); err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	if len(got.Topics) != 1 || len(got.Topics[0].Partitions) != 1 {
-		return nil, fmt.Errorf("a Fetch of one partition was answered by %d topics", len(got.Topics))
+		return nil, 0, fmt.Errorf("a Fetch of one partition was answered by %d topics", len(got.Topics))
 	}
 	if err := kerr.ErrorForCode(got.Topics[0].Partitions[0].ErrorCode); err != nil {
-		return nil, fmt.Errorf("fetch version %d: %w", got.Version, err)
+		return nil, 0, fmt.Errorf("fetch version %d: %w", got.Version, err)
 	}
-	fp, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: offset, Topic: r.o.Topic, Partition: partition}, &got.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)
-	return fp.Records, fp.Err
+	fp, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: offset, Topic: r.o.Topic, Partition: partition, IsolationLevel: level}, &got.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)
+	return fp.Records, next, fp.Err
 }

@@ -105,11 +105,7 @@ func Run(ctx context.Context, c Cluster, o Options) (Report, error) {
 	for p := range o.Partitions {
 		r.history.Sent[p] = make([]int, o.Producers)
 	}
-	defer func() {
-		for _, cl := range r.clients {
-			cl.Close()
-		}
-	}()
+	defer r.closeClients()
 	cl, err := r.client()
 	if err != nil {
 		return r.report, err
@@ -160,20 +156,30 @@ func (l batchErrorLogger) Log(_ kgo.LogLevel, msg string, about ...any) {
 	}
 }
 
-// client returns a client that keeps retrying and detects dead brokers quickly.
-func (r *round) client(more ...kgo.Opt) (*kgo.Client, error) {
-	opts := append([]kgo.Opt{
+// clientOptions returns the options of a client that keeps retrying and detects dead brokers quickly.
+func (r *round) clientOptions(more ...kgo.Opt) []kgo.Opt {
+	return append([]kgo.Opt{
 		kgo.WithLogger(batchErrorLogger{r.o.Log}), kgo.SeedBrokers(r.cluster.Seeds()...), kgo.MetadataMinAge(50 * time.Millisecond), kgo.MetadataMaxAge(2 * time.Second),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }), kgo.RequestRetries(1 << 30),
 		// Otherwise kgo takes an EOF before the first response for a SASL requirement.
 		kgo.AlwaysRetryEOF(), kgo.RetryTimeout(r.o.Patience), kgo.DialTimeout(time.Second), kgo.RequestTimeoutOverhead(2 * time.Second),
 	}, more...)
-	cl, err := kgo.NewClient(opts...)
+}
+
+// client returns a client that lasts until closeClients.
+func (r *round) client(more ...kgo.Opt) (*kgo.Client, error) {
+	cl, err := kgo.NewClient(r.clientOptions(more...)...)
 	if err != nil {
 		return nil, fmt.Errorf("create a client: %w", err)
 	}
 	r.clients = append(r.clients, cl)
 	return cl, nil
+}
+
+func (r *round) closeClients() {
+	for _, cl := range r.clients {
+		cl.Close()
+	}
 }
 
 func (r *round) createTopic(ctx context.Context) error {
@@ -294,15 +300,7 @@ func (r *round) injectFaults(ctx context.Context) {
 		case <-time.After(pause):
 		}
 		within, cancel := context.WithTimeout(ctx, 2*time.Second)
-		var err error
-		switch a.Op {
-		case Move:
-			err = r.move(within, f.rng)
-		case Prefer:
-			_, err = r.admin.ElectLeaders(within, kadm.ElectPreferredReplica, nil)
-		default:
-			err = r.cluster.Do(within, a)
-		}
+		err := r.perform(within, a, f.rng)
 		cancel()
 		if err != nil { // a random action often does not apply
 			f.undo(a)
@@ -312,6 +310,17 @@ func (r *round) injectFaults(ctx context.Context) {
 		r.o.Log("%s", a)
 		r.report.Acts = append(r.report.Acts, a)
 	}
+}
+
+func (r *round) perform(ctx context.Context, a Act, rng *rand.Rand) error {
+	switch a.Op {
+	case Move:
+		return r.move(ctx, rng)
+	case Prefer:
+		_, err := r.admin.ElectLeaders(ctx, kadm.ElectPreferredReplica, nil)
+		return err
+	}
+	return r.cluster.Do(ctx, a)
 }
 
 // heal removes all faults and waits until every record is answered, every ISR is full and no
@@ -349,8 +358,7 @@ func (r *round) whyUnhealthy(ctx context.Context) string {
 		all.Add(r.o.Topic, p)
 	}
 	moves, err := r.admin.ListPartitionReassignments(ctx, all)
-	// Before 2.4 there is no reassignment API, so no move was started. kgo does not export this error.
-	if err != nil && !strings.Contains(err.Error(), "broker is too old") {
+	if unlessTooOld(err) != nil { // before 2.4 there is no reassignment API, so no move was started
 		return err.Error()
 	}
 	for _, topic := range moves {
@@ -371,6 +379,14 @@ func (r *round) whyUnhealthy(ctx context.Context) string {
 		}
 	}
 	return ""
+}
+
+// unlessTooOld returns err, or nil if it says that the broker lacks a request. kgo does not export that error.
+func unlessTooOld(err error) error {
+	if err != nil && strings.Contains(err.Error(), "broker is too old") {
+		return nil
+	}
+	return err
 }
 
 // state describes the topic for error messages.
