@@ -117,6 +117,9 @@ func TestEveryServedRequestIsAuthorized(t *testing.T) {
 
 // play sends the oldest and the newest version of a request. want is 0 if it is authorized.
 func (l *locked) play(c caller, api wire.APIVersion, rights string, want int64) {
+	if kmsg.Key(api.Key) == kmsg.AddPartitionsToTxn {
+		api.Max = 3 // later versions are for brokers: see TestTransactionsAreAuthorized
+	}
 	for _, version := range []int16{api.Max, api.Min} {
 		req := sample(kmsg.Key(api.Key), version, "orders")
 		switch r := req.(type) {

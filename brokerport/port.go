@@ -95,7 +95,7 @@ type Port struct {
 	reads        chan struct{} // semaphore of maxZooKeeperRequests
 	unpacking    *Unpacking
 
-	coordinator transactionNode // nil if the broker coordinates no transactions
+	coordinator coordinatingNode // nil if the broker coordinates no transactions
 
 	fetchMaxBytes int  // fetch.max.bytes, which only the first batch may exceed
 	byRack        bool // consumers are sent to followers in their rack

@@ -333,7 +333,8 @@ func TestFetchSession(t *testing.T) {
 // A topic that a client asks for is created as the settings say, and the offsets
 // topic as those of its own.
 func TestTopicsAreCreatedForClients(t *testing.T) {
-	b := start(t, brokerOptions{id: 1, settings: brokerport.Settings{"num.partitions": "4", "offsets.topic.num.partitions": "3", "offsets.topic.replication.factor": "1"}})
+	b := start(t, brokerOptions{id: 1, settings: brokerport.Settings{"num.partitions": "4", "offsets.topic.num.partitions": "3", "offsets.topic.replication.factor": "1",
+		"transaction.state.log.num.partitions": "2", "transaction.state.log.replication.factor": "1"}})
 	b.registered(t)
 	b.lead(t)
 	c := dial(t, b)
@@ -378,8 +379,11 @@ func TestTopicsAreCreatedForClients(t *testing.T) {
 		t.Errorf("%+v", tp)
 	}
 	find.CoordinatorType = 1
-	if got := ask[*kmsg.FindCoordinatorResponse](t, c, find, 6); kafka.ErrorCode(got.Coordinators[0].ErrorCode).String() != "CLUSTER_AUTHORIZATION_FAILED" || got.Coordinators[0].ErrorMessage == nil {
-		t.Errorf("transactions: %+v", got.Coordinators)
+	if got := ask[*kmsg.FindCoordinatorResponse](t, c, find, 6); kafka.ErrorCode(got.Coordinators[0].ErrorCode) != kafka.CoordinatorNotAvailable {
+		t.Errorf("no transaction coordinator yet: %+v", got.Coordinators)
+	}
+	if tp := node(kafka.TransactionTopic); len(tp.Partitions) != 2 {
+		t.Errorf("%+v", tp)
 	}
 }
 

@@ -2,6 +2,8 @@ package brokerport
 
 import (
 	"context"
+	"regexp"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -11,17 +13,18 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// transactionNode is a Node that can coordinate transactions.
-type transactionNode interface {
+// coordinatingNode is a Node that can coordinate transactions.
+type coordinatingNode interface {
 	CoordinateTransaction(brokers.TransactionRequest)
+	FromBroker(id kafka.BrokerID, serve, drop func())
 }
 
 // transactions returns the broker's transaction coordinator, or nil if it has none.
-func (p *Port) transactions() transactionNode {
+func (p *Port) transactions() coordinatingNode {
 	if o := p.node.Options(); o.Logs == nil || o.Groups == nil {
 		return nil
 	}
-	node, _ := p.node.(transactionNode)
+	node, _ := p.node.(coordinatingNode)
 	return node
 }
 
@@ -29,6 +32,24 @@ func (p *Port) transactions() transactionNode {
 func (l *Listener) coordinateTransaction(_ context.Context, r *wire.Request) error {
 	l.coordinator.CoordinateTransaction(brokers.TransactionRequest{Request: r.Kafka, Reply: r.Reply})
 	return nil
+}
+
+// brokerClientID matches the client ids under which emulated and real brokers send markers and
+// verifications. The requests themselves do not name their sender.
+var brokerClientID = regexp.MustCompile(`^(?:broker-|AddPartitionsManager-client-)(\d+)(?:-|$)`)
+
+// unlessCut closes the connection of a broker that the fault cut separates from this one. next must
+// only post the request to the Node.
+func unlessCut(next handler) handler {
+	return func(l *Listener, ctx context.Context, r *wire.Request) error {
+		match := brokerClientID.FindStringSubmatch(r.ClientID)
+		if match == nil || l.coordinator == nil {
+			return next(l, ctx, r)
+		}
+		id, _ := strconv.ParseInt(match[1], 10, 32) // too high a number becomes one that is never cut
+		l.coordinator.FromBroker(kafka.BrokerID(id), func() { l.guard(r, func() error { return next(l, ctx, r) }) }, r.Hangup)
+		return nil
+	}
 }
 
 // listTransactions is served without a coordinator too, because tools ask every broker.

@@ -84,7 +84,7 @@ func (b *Broker) groupAppends(now time.Time, appends []groups.Append) {
 // groupAppend appends one batch. If waits is true, the coordinator receives the result later.
 func (b *Broker) groupAppend(now time.Time, a groups.Append) (code kafka.ErrorCode, waits bool) {
 	tp := kafka.TopicPartition{Topic: groups.Topic, Partition: a.Partition}
-	return b.appendInternal(now, internalAppend{tp, a.Epoch, a.Acks, a.Timeout, a.Batch}, func(code kafka.ErrorCode) {
+	return b.appendInternal(now, internalAppend{tp, a.Epoch, a.Acks, a.Timeout, a.Batch, false}, func(code kafka.ErrorCode) {
 		b.groupAppends(b.now, b.groups.Appended(b.now, a.Token, code))
 	})
 }

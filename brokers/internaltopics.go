@@ -34,6 +34,7 @@ type internalAppend struct {
 	acks    int16
 	timeout time.Duration
 	batch   []byte
+	ends    bool // a transaction
 }
 
 // appendInternal appends a. If waits is true, later receives the result instead.
@@ -48,7 +49,7 @@ func (b *Broker) appendInternal(now time.Time, a internalAppend, later func(kafk
 	if most := p.topic.config.MaxMessageBytes; most > 0 && len(a.batch) > most {
 		return kafka.MessageTooLarge, false
 	}
-	info, code := b.appendAsCoordinator(now, p, a.acks, a.batch)
+	info, code := b.appendAsCoordinator(now, p, a.acks, a.batch, a.ends)
 	switch {
 	case code != kafka.NoError || a.acks != AcksAll:
 		return code, false

@@ -78,7 +78,7 @@ func (b *Broker) writeMarker(now, deadline time.Time, tp kafka.TopicPartition, m
 		done(kafka.NotLeaderOrFollower)
 		return
 	}
-	info, code := b.appendAsCoordinator(now, p, AcksAll, append([]byte(nil), batch...))
+	info, code := b.appendAsCoordinator(now, p, AcksAll, append([]byte(nil), batch...), true)
 	if code != kafka.NoError {
 		done(code)
 		return
@@ -91,11 +91,11 @@ func (b *Broker) writeMarker(now, deadline time.Time, tp kafka.TopicPartition, m
 	b.alarms.set(p.awaitCommit(info.LastOffset+1, done), deadline)
 }
 
-// appendAsCoordinator is appendTo for one batch of a coordinator, which has no sequence numbers. A
-// marker is taken even if memory is full, because nothing behind an open transaction is compacted.
-func (b *Broker) appendAsCoordinator(now time.Time, p *partition, acks int16, batch []byte) (commitlog.AppendInfo, kafka.ErrorCode) {
-	marker := len(batch) >= commitlog.HeaderSize && commitlog.Batch(batch).Control()
-	if acks == AcksAll && len(p.isr.isr) < b.minISR(p) || !marker && b.full(now, p) {
+// appendAsCoordinator is appendTo for one batch of a coordinator, which has no sequence numbers. One
+// that ends a transaction is taken even if memory is full, because nothing behind an open
+// transaction is compacted.
+func (b *Broker) appendAsCoordinator(now time.Time, p *partition, acks int16, batch []byte, ends bool) (commitlog.AppendInfo, kafka.ErrorCode) {
+	if acks == AcksAll && len(p.isr.isr) < b.minISR(p) || !ends && b.full(now, p) {
 		return commitlog.AppendInfo{}, kafka.NotEnoughReplicas
 	}
 	info, err := p.log.AppendAsCoordinator(batch, p.leaderEpoch, b.wall(now))

@@ -143,3 +143,20 @@ func (m *transactionManager) hangUp() {
 	}
 	clear(m.serving)
 }
+
+// FromBroker calls serve for a request about transactions from a broker in another process, or drop
+// if the fault cut separates the two. Both are called on the broker's loop and must not block.
+func (n *Node) FromBroker(id kafka.BrokerID, serve, drop func()) { n.Post(fromBroker{id, serve, drop}) }
+
+type fromBroker struct {
+	id          kafka.BrokerID
+	serve, drop func()
+}
+
+func (e fromBroker) apply(b *Broker, _ time.Time) {
+	if b.faults.cut[e.id] {
+		e.drop()
+	} else {
+		e.serve()
+	}
+}

@@ -74,7 +74,7 @@ func (b *Broker) runTransactions(now time.Time) {
 		for _, a := range appends {
 			done := func(code kafka.ErrorCode) { m.Appended(b.now, a.Token, code) }
 			tp := kafka.TopicPartition{Topic: kafka.TransactionTopic, Partition: a.Partition}
-			if code, waits := b.appendInternal(now, internalAppend{tp, a.Epoch, AcksAll, a.Timeout, a.Batch}, done); !waits {
+			if code, waits := b.appendInternal(now, internalAppend{tp, a.Epoch, AcksAll, a.Timeout, a.Batch, a.Ends}, done); !waits {
 				done(code)
 			}
 		}

@@ -729,12 +729,16 @@ func TestFindCoordinator(t *testing.T) {
 			t.Errorf("without the topic: %s", got)
 		}
 	}
-	e.offsets = &events.NewTopic{Name: "__consumer_offsets", Partitions: 5, ReplicationFactor: 3}
+	e.internal[kafka.OffsetsTopic] = &events.NewTopic{Name: "__consumer_offsets", Partitions: 5, ReplicationFactor: 3}
 	if got := find(t, e, 0, 4); got != none {
 		t.Errorf("while it is created: %s", got)
 	}
 	if got := find(t, e, 0, 4); got == none {
 		t.Errorf("when it is created: %s", got)
+	}
+	e.internal[kafka.TransactionTopic] = &events.NewTopic{Name: kafka.TransactionTopic, Partitions: 5, ReplicationFactor: 3}
+	if first, then := find(t, e, 1, 4), find(t, e, 1, 4); first != none || then == none {
+		t.Errorf("of a transaction: %s, then %s", first, then)
 	}
 }
 

@@ -206,7 +206,6 @@ func (a administered) javaTools(t *testing.T, name string) {
 func (a administered) emulatedJoins(t *testing.T) {
 	b := startBroker(t, a.zk, 2, false)
 	awaitAnswer(t, b.addr, transactionCoordinator(), 3, `"NodeID":1,`)
-	await(t, "it warns", func() bool { return contains(b.child, "the cluster uses transactions") })
 	commitOne(t, b.addr, "asked-for")
 	var questions []anynode.Question
 	for _, q := range anynode.Questions("asked-for") {
@@ -233,17 +232,5 @@ func (a administered) lockedOut(t *testing.T) {
 	awaitAnswer(t, a.controller, req, 2, `"ErrorCode":0`)
 	if err := a.setPassword(t, "alice", "other"); !errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		t.Errorf("a password was set against the ACLs: %v", err)
-	}
-}
-
-// Without a real broker, librdkafka gives up at once and shows the reason.
-func TestTransactionsAreRefusedForGood(t *testing.T) {
-	requireOurs(t)
-	python := programOf(t, "confluent", "python")[0]
-	const script = `import os, confluent_kafka as k
-k.Producer({"bootstrap.servers": os.environ["ZKC_BOOTSTRAP_SERVERS"], "transactional.id": "t"}).init_transactions(60)`
-	out, _ := exec.CommandContext(patiently(t), binary, "dev", "--", python, "-c", script).CombinedOutput() // it has to fail
-	if p := missing(string(out), []string{"KafkaError{FATAL.*transactions are not offered here"}); p != "" {
-		t.Errorf("no %q in\n%s", p, out)
 	}
 }

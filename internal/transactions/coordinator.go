@@ -35,6 +35,9 @@ type Append struct {
 	Epoch     int32
 	Timeout   time.Duration
 	Batch     []byte
+	// Ends means that the record brings a transaction to its end. It must not be refused for lack of
+	// memory, because nothing behind an open transaction is compacted.
+	Ends bool
 }
 
 // Coordinator coordinates the transactional ids of the state partitions that one broker leads. It is
@@ -202,7 +205,7 @@ func (c *Coordinator) write(now time.Time, t *transaction, next stored, done fun
 	next.updated = c.millis(now)
 	t.writing = true
 	record := commitlog.Record{Timestamp: next.updated, Key: encodeKey(t.id), Value: encodeValue(next)}
-	c.append(t.home, next.timeout(), []commitlog.Record{record}, func(now time.Time, code kafka.ErrorCode) {
+	c.append(t.home, Append{Timeout: next.timeout(), Batch: commitlog.Encode(record), Ends: next.state >= prepareCommit}, func(now time.Time, code kafka.ErrorCode) {
 		if t.writing = false; code == kafka.NoError {
 			t.stored = next
 		}
@@ -211,10 +214,11 @@ func (c *Coordinator) write(now time.Time, t *transaction, next stored, done fun
 	})
 }
 
-func (c *Coordinator) append(p *partition, timeout time.Duration, records []commitlog.Record, done func(time.Time, kafka.ErrorCode)) {
+func (c *Coordinator) append(p *partition, a Append, done func(time.Time, kafka.ErrorCode)) {
 	c.last++
 	c.appending[c.last] = appending{p, done}
-	c.appends = append(c.appends, Append{Token: c.last, Partition: p.n, Timeout: timeout, Batch: commitlog.Encode(records...)})
+	a.Token, a.Partition = c.last, p.n
+	c.appends = append(c.appends, a)
 }
 
 // Appended completes an append with the given result. An unknown token is ignored.

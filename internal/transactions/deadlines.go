@@ -96,7 +96,7 @@ func (c *Coordinator) bury(now time.Time, ids []*transaction) {
 		t.writing = true
 		records[i] = commitlog.Record{Timestamp: c.millis(now), Key: encodeKey(t.id)}
 	}
-	c.append(ids[0].home, tombstoneTimeout, records, func(now time.Time, code kafka.ErrorCode) {
+	c.append(ids[0].home, Append{Timeout: tombstoneTimeout, Batch: commitlog.Encode(records...)}, func(now time.Time, code kafka.ErrorCode) {
 		for _, t := range ids {
 			if t.writing = false; code == kafka.NoError {
 				delete(t.home.ids, t.id)

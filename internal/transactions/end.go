@@ -28,7 +28,7 @@ func (c *Coordinator) endTxn(now time.Time, req *kmsg.EndTxnRequest, reply func(
 		switch {
 		case code != kafka.NoError:
 			answer(code)
-		case t.busy():
+		case t.writing || t.state == prepared:
 			return t
 		case t.state == ongoing:
 			c.decide(now, t, prepared, func(_ time.Time, code kafka.ErrorCode) { answer(code) })
