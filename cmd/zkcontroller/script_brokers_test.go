@@ -41,8 +41,8 @@ func oneSession(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: onesession ZOOKEEPER BROKER")
 	}
 	owner := func(path string) string {
-		ts.Check(ts.Exec("zkcontroller", "zk", "stat", path, "--zookeeper", args[0]))
-		return regexp.MustCompile(`(?i)ephemeral.?owner\W+0x[0-9a-f]{2,}`).FindString(ts.ReadFile("stdout"))
+		ts.Check(ts.Exec("zkcontroller", "zk", "get", path, "-o", "json", "--zookeeper", args[0]))
+		return regexp.MustCompile(`owner": ?"0x[0-9a-f]{2,}`).FindString(ts.ReadFile("stdout"))
 	}
 	if a, b := owner("/controller"), owner("/brokers/ids/"+args[1]); a == "" || a != b {
 		ts.Fatalf("/controller has %q, the registration %q", a, b)
