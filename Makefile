@@ -42,6 +42,12 @@ clients: build ## producers and consumers of five languages, and two clients' ow
 	$(GO) test -count=1 -v ./internal/realtests -run 'TestClientPrograms|TestKcat|TestFranzGo'
 	scripts/judges.sh full kgo kafkapython
 
+.PHONY: transactions
+transactions: build ## Kafka's copier, Kafka Streams, mixed clusters and clients' suites; needs a JDK, Maven, npm, g++, RapidJSON
+	scripts/jars.sh "$${ZKC_JARS:-.cache/jars}" 3.9.1 streams-3.9.1
+	REQUIRE_REAL=java,kafka TEST_TRANSACTIONS=full $(GO) test -count=1 -v -timeout 30m ./internal/realtests -run 'TestBesideKafka|TestMessageCopier|TestStreamsWordCount'
+	scripts/judges.sh full kgo sarama librdkafka
+
 .PHONY: kraft
 kraft: ## all scenarios of the migration, against a real KRaft controller; needs a JDK and Maven
 	scripts/jars.sh "$${ZKC_JARS:-.cache/jars}" 3.9.1

@@ -2,7 +2,7 @@
 # Fetches published releases of Kafka and ZooKeeper with Maven: one folder of
 # jars for each, complete when it has the file .ok.
 #
-#   scripts/jars.sh FOLDER RELEASE...      # releases: 2.4.1 2.8.2 3.5.2 3.9.1 ... zk-3.9.5
+#   scripts/jars.sh FOLDER RELEASE...      # releases: 2.4.1 2.8.2 3.5.2 3.9.1 ... zk-3.9.5 streams-3.9.1
 #
 # Exit codes: 0 all there; 2 usage; 3 Maven is missing or could not fetch.
 set -euo pipefail
@@ -41,6 +41,10 @@ artifacts() { # RELEASE
       artifact org.xerial.snappy:snappy-java:1.1.10.5
       artifact org.slf4j:slf4j-simple:2.0.13
       artifact commons-cli:commons-cli:1.5.0
+      ;;
+    streams-*)
+      artifact "org.apache.kafka:kafka-streams:${1#streams-}"
+      artifact org.slf4j:slf4j-reload4j:1.7.36
       ;;
     0.9.* | 0.10.[01].*)
       artifact "org.apache.kafka:kafka_2.11:$1"

@@ -49,6 +49,8 @@ missing() { # JUDGE
     traces | bench | perf | kafka) needs=(javac:java mvn:java) ;;
     peers | visible | zkpeers) needs=(javac:java mvn:java python3:python) ;;
     gozk | kazoo | kafkapython) needs=(python3:python) ;;
+    aiokafka) needs=(python3:python git:python) ;;
+    librdkafka) needs=(javac:java mvn:java python3:python npm:node g++:cc make:cc) ;;
     *) return ;;
   esac
   for need in "${needs[@]}"; do
@@ -65,7 +67,7 @@ runjudge() { # JUDGE
   elif [ "$form" = short ] && [[ ,${REQUIRE_REAL:-}, != *,${need#*:},* ]]; then
     echo "--- $1: skipped, no ${need%:*}"
   else
-    echo "--- $1: FAILED, no ${need%:*}; install it (Debian: default-jdk-headless, maven, python3-venv)"
+    echo "--- $1: FAILED, no ${need%:*}; install it (Debian: default-jdk-headless, maven, python3-venv, npm, g++, git)"
     return 1
   fi
 }
@@ -245,6 +247,9 @@ clients() { # SUITE
 
 kgo() { clients kgo; }
 kafkapython() { clients kafka-python; }
+sarama() { clients sarama; }
+librdkafka() { clients librdkafka; }
+aiokafka() { clients aiokafka; }
 
 main() {
   local name failed=()
@@ -257,6 +262,7 @@ main() {
   for name in $(tr + ' ' <<<"$*"); do
     case $name in
       traces | cases | peers | visible | bench | zkdiff | zktraces | zkpeers | gozk | kazoo | kafka | lin | perf | beside | isr | kgo | kafkapython) ;;
+      sarama | librdkafka | aiokafka) ;;
       *)
         echo "judges: no judge is called $name; conformance/README.md lists them" >&2
         exit 2

@@ -27,7 +27,7 @@ for module in . conformance internal/containertests internal/browsertests; do
   (cd $module && "$bin/staticcheck-$staticcheck" ./...) || code=1
 done
 if command -v shellcheck >/dev/null; then
-  shellcheck scripts/*.sh bench/*.sh conformance/*/*.sh conformance/zkdiff/suites/*.sh .ci/run || code=1
+  shellcheck scripts/*.sh bench/*.sh conformance/*/*.sh conformance/zkdiff/suites/*.sh conformance/peersuite/clients.d/*.sh .ci/run || code=1
 else
   echo "lint: shellcheck is not installed, scripts not checked"
 fi

@@ -97,7 +97,7 @@ func JarSet(name string) string {
 
 // KafkaVersions returns the Kafka versions whose jars are available, oldest first.
 func KafkaVersions() []string {
-	m, _ := filepath.Glob(filepath.Join(JarsDir(), "*", "kafka-clients-*.jar"))
+	m, _ := filepath.Glob(filepath.Join(JarsDir(), "*", "kafka_*.jar"))
 	var out []string
 	for _, p := range m {
 		out = append(out, filepath.Base(filepath.Dir(p)))

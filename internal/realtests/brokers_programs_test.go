@@ -12,7 +12,7 @@ import (
 )
 
 // programSteps is what each program of testdata/clients says it has done.
-var programSteps = []string{"create", "acks=0", "acks=1", "acks=all", "idempotent", "consume", "group", "committed", "configs", "partitions", "groups", "delete"}
+var programSteps = []string{"create", "acks=0", "acks=1", "acks=all", "idempotent", "consume", "group", "committed", "transactions", "configs", "partitions", "groups", "delete"}
 
 // The same scenario through client libraries of four languages: see
 // testdata/clients/README.md.

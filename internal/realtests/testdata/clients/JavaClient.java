@@ -165,6 +165,28 @@ public class JavaClient {
         }
     }
 
+    static void transactions() throws Exception {
+        TopicPartition first = new TopicPartition(TOPIC, 0);
+        try (Producer<String, String> p = new KafkaProducer<>(properties("transactional.id", TOPIC), new StringSerializer(), new StringSerializer());
+                Consumer<String, String> c = new KafkaConsumer<>(properties("isolation.level", "read_committed"), new StringDeserializer(), new StringDeserializer())) {
+            c.assign(List.of(first));
+            c.seek(first, c.endOffsets(List.of(first)).get(first));
+            p.initTransactions();
+            for (String value : List.of("aborted", "committed")) {
+                p.beginTransaction();
+                p.send(new ProducerRecord<>(TOPIC, 0, "k", value)).get(PATIENCE, TimeUnit.SECONDS);
+                if (value.equals("aborted")) p.abortTransaction();
+                else p.commitTransaction();
+            }
+            List<String> read = new ArrayList<>();
+            await("a record is read", () -> {
+                c.poll(Duration.ofMillis(200)).forEach(r -> read.add(r.value()));
+                return read.isEmpty() ? "none" : null;
+            });
+            check(read.equals(List.of("committed")), read);
+        }
+    }
+
     static Config config(ConfigResource of) throws Exception { return get(admin.describeConfigs(List.of(of)).all()).get(of); }
 
     static void configs() throws Exception {
@@ -219,6 +241,7 @@ public class JavaClient {
             step("consume", () -> consume(4 * EACH));
             step("group", () -> group(4 * EACH));
             step("committed", () -> committed(4 * EACH));
+            step("transactions", JavaClient::transactions);
             step("configs", JavaClient::configs);
             step("partitions", JavaClient::partitions);
             step("groups", JavaClient::groups);

@@ -130,6 +130,22 @@ def committed(total):
     check(sum(max(0, o.offset) for o in listed.topic_partitions) == total, "the admin client sees other offsets")
 
 
+def transactions():
+    consumer = Consumer({**bootstrap, "group.id": "nobody", "enable.auto.commit": False, "isolation.level": "read_committed"})
+    _, end = consumer.get_watermark_offsets(TopicPartition(TOPIC, 0), timeout=PATIENCE)
+    producer = Producer({**bootstrap, "transactional.id": TOPIC})
+    producer.init_transactions(PATIENCE)
+    for value, finish in ("aborted", producer.abort_transaction), ("committed", producer.commit_transaction):
+        producer.begin_transaction()
+        producer.produce(TOPIC, value=value, partition=0)
+        check(producer.flush(PATIENCE) == 0, "records were left over")
+        finish(PATIENCE)
+    consumer.assign([TopicPartition(TOPIC, 0, end)])
+    m = consumer.poll(PATIENCE)
+    check(m is not None and (m.value(), m.offset()) == (b"committed", end + 2), m and (m.value(), m.offset()))
+    consumer.close()
+
+
 def configs():
     resource = ConfigResource(ResourceType.TOPIC, TOPIC)
     c = one(admin.describe_configs([resource]))
@@ -173,7 +189,7 @@ FORMS = {"acks=0": {"acks": "0"}, "acks=1": {"acks": "1", "compression.type": "l
          "idempotent": {"enable.idempotence": True, "compression.type": "gzip"}}
 STEPS = [("create", create)] + [(f, lambda f=f, c=c: produce(f, c)) for f, c in FORMS.items()] + [
     ("consume", lambda: consume(len(FORMS))), ("group", lambda: group(len(FORMS) * EACH)), ("committed", lambda: committed(len(FORMS) * EACH)),
-    ("configs", configs), ("partitions", partitions), ("groups", groups), ("delete", delete)]
+    ("transactions", transactions), ("configs", configs), ("partitions", partitions), ("groups", groups), ("delete", delete)]
 for name, step in STEPS:
     began = time.monotonic()
     step()

@@ -110,6 +110,25 @@ async function committed(total) {
   check(counts.c === PARTITIONS, `it read ${counts.c} records, want ${PARTITIONS}`);
 }
 
+async function transactions() {
+  const producer = kafka.producer({ transactionalId: TOPIC, idempotent: true, maxInFlightRequests: 1 });
+  await producer.connect();
+  for (const end of ['abort', 'commit']) {
+    const transaction = await producer.transaction();
+    await transaction.send({ topic: TOPIC, messages: [{ partition: 0, value: end }] });
+    await transaction[end]();
+  }
+  await producer.disconnect();
+  const consumer = kafka.consumer({ groupId: GROUP, readUncommitted: false, maxWaitTimeInMs: 200 });
+  const read = [];
+  await consumer.connect();
+  await consumer.subscribe({ topics: [TOPIC] });
+  await consumer.run({ eachMessage: async ({ message }) => { read.push(message.value.toString()); } });
+  await awaitUntil('the committed record is read', () => read.includes('commit') || read);
+  await consumer.disconnect();
+  check(!read.includes('abort'), read);
+}
+
 async function configs() {
   const of = async () => {
     const { resources: [r] } = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name: TOPIC }] });
@@ -151,7 +170,7 @@ async function remove() {
     ['acks=all', () => produce('acks=all', -1)],
     ['idempotent', () => produce('idempotent', -1, CompressionTypes.GZIP, true)],
     ['consume', () => consume(total)], ['group', () => group(total)], ['committed', () => committed(total)],
-    ['configs', configs], ['partitions', partitions], ['groups', groups], ['delete', remove],
+    ['transactions', transactions], ['configs', configs], ['partitions', partitions], ['groups', groups], ['delete', remove],
   ];
   for (const [name, step] of steps) {
     const began = Date.now();

@@ -68,10 +68,7 @@ func topicConfigs(admin sarama.ClusterAdmin) error {
 }
 
 func transaction(brokers []string) error {
-	c := config()
-	c.Producer.Idempotent, c.Producer.Transaction.ID, c.Producer.RequiredAcks = true, topic, sarama.WaitForAll
-	c.Producer.Return.Successes, c.Net.MaxOpenRequests = true, 1
-	p, err := sarama.NewSyncProducer(brokers, c)
+	p, err := transactional(brokers)
 	if err != nil {
 		return err
 	}

@@ -48,8 +48,8 @@ func main() {
 		{"acks=1", func() error { return p.produce("acks=1", sarama.WaitForLocal, sarama.CompressionLZ4, false) }},
 		{"acks=all", func() error { return p.produce("acks=all", sarama.WaitForAll, sarama.CompressionZSTD, false) }},
 		{"idempotent", func() error { return p.produce("idempotent", sarama.WaitForAll, sarama.CompressionSnappy, true) }},
-		{"consume", p.consume}, {"group", p.group}, {"committed", p.committed}, {"configs", p.configs}, {"partitions", p.partitions},
-		{"groups", p.groups}, {"delete", p.delete},
+		{"consume", p.consume}, {"group", p.group}, {"committed", p.committed}, {"transactions", p.transactions},
+		{"configs", p.configs}, {"partitions", p.partitions}, {"groups", p.groups}, {"delete", p.delete},
 	} {
 		began := time.Now()
 		if err := step.run(); err != nil {
