@@ -193,6 +193,14 @@ func TestMutationQuota(t *testing.T) {
 			mutate(r, at)
 		})
 	})
+	t.Run("at the fixed address", func(t *testing.T) {
+		withQuotas(t, func(r *securedRig) {
+			r.controllerBind = "127.0.0.1:0"
+			at := address(r.cluster().port.advertised[0])
+			r.createTopic(at, "t", 1)
+			mutate(r, at)
+		})
+	})
 }
 
 func TestForwardedMutationsCountForTheClient(t *testing.T) {

@@ -39,6 +39,8 @@ type securedRig struct {
 	net    Network
 	log    *logrus.Logger
 	logged *test.Hook
+
+	controllerBind string // of cluster; optional
 }
 
 var rigListeners = []string{"CLIENT", "INTERNAL"}
@@ -96,7 +98,7 @@ func (r *securedRig) plan(id kafka.BrokerID) BrokerOptions {
 
 // cluster starts two brokers in one process.
 func (r *securedRig) cluster() *Cluster {
-	c, err := StartCluster(r.ctx, ClusterOptions{Server: r.server, ControllerID: 1000, Version: version(r.T, "3.9"), SessionTimeout: time.Minute,
+	c, err := StartCluster(r.ctx, ClusterOptions{Server: r.server, ControllerID: 1000, ControllerBind: r.controllerBind, Version: version(r.T, "3.9"), SessionTimeout: time.Minute,
 		Brokers: []BrokerOptions{r.plan(1), r.plan(2)}, Security: r.settings("node", nil), Network: r.net, Log: r.log}, nil)
 	r.check(err)
 	r.Cleanup(func() { c.Close() })
