@@ -69,6 +69,7 @@ func TestThrottledMove(t *testing.T) {
 				moved, begun := r.startMove(controller, leader), time.Now()
 				for !moved() && time.Since(begun) < time.Minute {
 					// A withheld fetch must not pass for one that has caught up: the high watermark would wait for it.
+					time.Sleep(time.Second) // longer than a fetch waits
 					if _, _, took := producer.send(produceOf(200, "")); took > 0 && time.Since(begun) < 10*time.Second {
 						r.Fatalf("acks=all waited %v for the throttled replica", took)
 					}
