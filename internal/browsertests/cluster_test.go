@@ -138,6 +138,7 @@ func TestW009UnwellComeFirstAndFilterFinds(t *testing.T) {
 		t.Errorf("the server sent %d rows", len(s.Rows))
 	}
 	p.until(`document.querySelector("#dense img").naturalWidth > 0`)
+	p.untilText("#map", unwell[0]) // it is laid out after the first paint
 	p.screenshot("all")
 	p.fill("#filter", "0321-7")
 	p.sees("the one that matches", func(s screen) bool { return len(s.Rows) == 1 && s.Rows[0].Name == "t000321-7" })

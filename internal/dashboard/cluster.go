@@ -73,7 +73,7 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 	if v.Acts {
 		v.Loads, v.Stories = s.o.Lab.Loads(), s.o.Lab.HasStories()
 	}
-	return &page{Title: sentence(v.Health.Says), Section: "cluster", template: "cluster", view: v}, nil
+	return &page{Title: sentence(v.Health.Says), Section: "cluster", Large: v.Map.Dense != nil, template: "cluster", view: v}, nil
 }
 
 // loss is an event in which partitions lost their leader.

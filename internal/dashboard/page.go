@@ -26,7 +26,7 @@ var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"clock": clock, "span": span, "sentence": sentence, "counted": report.Counted, "ids": report.BrokerIDs, "join": strings.Join, "split": strings.Split,
 		"sorted": func(ids []kafka.BrokerID) []kafka.BrokerID { return slices.Sorted(slices.Values(ids)) },
-		"static": staticPath, "inc": func(n int) int { return n + 1 },
+		"static": staticPath, "icon": icon, "inc": func(n int) int { return n + 1 },
 	}).ParseFS(web, "web/*.html"))
 })
 
@@ -34,6 +34,7 @@ var templates = sync.OnceValue(func() *template.Template {
 type page struct {
 	Title    string
 	Section  string // the entry of the navigation
+	Large    bool   // it is painted first; see large.js
 	template string
 	view     any
 	status   int

@@ -4,9 +4,12 @@ import (
 	"embed"
 	"fmt"
 	"hash/fnv"
+	"html/template"
 	"io/fs"
 	"net/http"
+	"strings"
 	"sync"
+	"time"
 )
 
 //go:embed web/*.html web/static
@@ -28,5 +31,17 @@ func serveStatic(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path == staticPath()+r.PathValue("file") {
 		w.Header().Set("Cache-Control", "private, max-age=604800, immutable")
 	}
-	http.ServeFileFS(w, r, web, "web/static/"+r.PathValue("file"))
+	if name := r.PathValue("file"); name == "styles.css" { // one request, since the first paint waits for it
+		http.ServeContent(w, r, name, time.Time{}, strings.NewReader(asset("page.css")+asset("cluster.css")))
+	} else {
+		http.ServeFileFS(w, r, web, "web/static/"+name)
+	}
+}
+
+// icon returns the program's sign as part of a page, which saves a request.
+func icon() template.HTML { return template.HTML(asset("icon.svg")) }
+
+func asset(name string) string {
+	content, _ := web.ReadFile("web/static/" + name) // embedded files can always be read
+	return string(content)
 }

@@ -35,6 +35,8 @@ function onClick(event) {
 }
 
 export function startFilters() {
+  const filter = document.getElementById("filter");
+  if (filter instanceof HTMLInputElement && filter.form && filter.value !== filter.defaultValue) apply(filter.form); // typed before this script came
   document.addEventListener("input", onInput);
   document.addEventListener("click", onClick);
   document.addEventListener("submit", (event) => {

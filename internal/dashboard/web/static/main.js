@@ -10,9 +10,3 @@ startDialogs();
 startFilters();
 startKeys();
 if (document.body.hasAttribute("data-live")) startStream();
-
-// What is far down on the page of a large cluster is laid out after the first paint.
-new Promise((painted) => {
-  new PerformanceObserver(painted).observe({ type: "paint", buffered: true });
-  setTimeout(painted, 200); // a tab in the background does not paint
-}).then(() => document.documentElement.classList.add("painted"));
