@@ -58,6 +58,8 @@ func (c *copying) missing(bursts int) string {
 	switch {
 	case r.Hits < 2*bursts:
 		return "too few faults came while a transaction was open"
+	case !slices.ContainsFunc(r.Acts, func(a Act) bool { return a.Op == Kill || a.Op == Crash }):
+		return "no broker was killed"
 	case r.TransactionCoordinators == 0 || r.GroupCoordinators == 0:
 		return "a coordinator never changed"
 	case r.Aborts == 0 || r.Fenced+r.Orphans == 0:
@@ -68,7 +70,7 @@ func (c *copying) missing(bursts int) string {
 
 // burst injects a few faults and lets them work.
 func (c *copying) burst(ctx context.Context, f *faultPicker) {
-	f.ops = append(f.ops, ElectTransactions, ElectGroup, Move)
+	f.ops = append(f.ops, ElectTransactions, ElectGroup, Move, Crash, Crash)
 	if c.o.Relocate {
 		f.ops = append(f.ops, Relocate, Relocate)
 	}

@@ -34,6 +34,7 @@ type Setup struct {
 }
 
 // Play plays the rounds as subtests, each on a new cluster, and logs the totals on disk and in memory.
+// A round that its cluster skips is played again.
 func (r *CopyRounds) Play(t *testing.T, start func(*testing.T, Setup) Cluster) {
 	first, rounds, bursts := r.seed, r.rounds, 0
 	if first == 0 {
@@ -50,15 +51,18 @@ func (r *CopyRounds) Play(t *testing.T, start func(*testing.T, Setup) Cluster) {
 		seed := first + uint64(i)
 		s := Setup{OnDisk: seed%2 == 0, Brokers: 3 + int(seed/2%2), Release: []string{"3.9", "2.6", "3.9", "3.5", "3.9"}[seed%5]}
 		playing.Go(func() error {
-			t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
-				report := playCopy(t, start(t, s), s, CopyOptions{Seed: seed, MinISR: 1 + int(seed/4%2), Bursts: bursts, Relocate: s.OnDisk})
-				mu.Lock()
-				defer mu.Unlock()
-				if !t.Failed() {
-					totals[s.OnDisk].Add(report)
-					passed[s.OnDisk]++
-				}
-			})
+			for try, skipped := 0, true; skipped && try < 3; try++ {
+				t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
+					defer func() { skipped = t.Skipped() }()
+					report := playCopy(t, start(t, s), s, CopyOptions{Seed: seed, MinISR: 1 + int(seed/4%2), Bursts: bursts, Relocate: s.OnDisk})
+					mu.Lock()
+					defer mu.Unlock()
+					if !t.Failed() {
+						totals[s.OnDisk].Add(report)
+						passed[s.OnDisk]++
+					}
+				})
+			}
 			return nil
 		})
 	}

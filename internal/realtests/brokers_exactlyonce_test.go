@@ -19,6 +19,7 @@ var copyRounds = lossless.CopyFlags()
 // Transactional copiers copy every record exactly once and in order, while brokers that are
 // processes of their own are killed and frozen.
 func TestExactlyOnce(t *testing.T) {
+	t.Setenv("GOMAXPROCS", "1") // for dozens of brokers, whose idle threads would spin
 	copyRounds.Play(t, func(t *testing.T, s lossless.Setup) lossless.Cluster {
 		lines := []string{"zookeeper.session.timeout.ms=2000", "replica.lag.time.max.ms=1500", "replica.fetch.backoff.ms=100",
 			"inter.broker.protocol.version=" + s.Release}
@@ -75,6 +76,9 @@ func (f *forgetful) Do(ctx context.Context, a lossless.Act) error {
 		if err == nil && !slices.ContainsFunc(isrs, func(isr []kafka.BrokerID) bool { return slices.Contains(isr, kafka.BrokerID(a.Broker)) }) {
 			return nil
 		}
+		if slices.ContainsFunc(isrs, func(isr []kafka.BrokerID) bool { return slices.Equal(isr, []kafka.BrokerID{kafka.BrokerID(a.Broker)}) }) {
+			f.t.Skipf("the other replicas fell out of an ISR just when broker %d lost its logs, so nothing is promised", a.Broker)
+		}
 		if time.Since(begin) > patience {
 			f.t.Fatalf("broker %d, whose logs are gone, stays in an ISR: %v, %v", a.Broker, isrs, err)
 		}
@@ -88,7 +92,7 @@ func (f *forgetful) harmless(id int32) error {
 	}
 	isrs, err := f.isrs()
 	for _, isr := range isrs {
-		if len(isr) < 3 && slices.Contains(isr, kafka.BrokerID(id)) {
+		if len(isr) < 2 && slices.Contains(isr, kafka.BrokerID(id)) {
 			return fmt.Errorf("broker %d is needed in the ISR %v", id, isr)
 		}
 	}
