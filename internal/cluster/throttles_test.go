@@ -70,7 +70,8 @@ func TestThrottledMove(t *testing.T) {
 				for !moved() && time.Since(begun) < time.Minute {
 					// A withheld fetch must not pass for one that has caught up: the high watermark would wait for it.
 					time.Sleep(time.Second) // longer than a fetch waits
-					if _, _, took := producer.send(produceOf(200, "")); took > 0 && time.Since(begun) < 10*time.Second {
+					behind := time.Since(begun) < 10*time.Second
+					if _, _, took := producer.send(produceOf(200, "")); took > 0 && behind {
 						r.Fatalf("acks=all waited %v for the throttled replica", took)
 					}
 				}
