@@ -34,5 +34,7 @@
 //   - posts SessionExpired, SessionEstablished, TopicConfigsChanged and ThrottlesChanged;
 //   - calls Node.Fault for the admin port and Node.Stop at SIGTERM.
 //
-// Not implemented: transactions.
+// A broker that coordinates groups also coordinates transactions (transactions.go). Its
+// markers and verifications (verify.go) reach brokers of the same process as events, and
+// others through World.Transactions (peercalls.go).
 package brokers

@@ -91,7 +91,8 @@ func (r *securedRig) plan(id kafka.BrokerID) BrokerOptions {
 	p := LocalBroker(id, "127.0.0.1", 0, version(r.T, "3.9"))
 	p.Broker.Endpoints[0].Listener = "CLIENT"
 	p.AddListener("INTERNAL", "127.0.0.1", 0)
-	p.Settings = map[string]string{"offsets.topic.replication.factor": "1", "offsets.topic.num.partitions": "1"}
+	p.Settings = map[string]string{"offsets.topic.replication.factor": "1", "offsets.topic.num.partitions": "1",
+		"transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1", "transaction.state.log.num.partitions": "2"}
 	p.KeepRecords()
 	return p
 }
@@ -204,9 +205,8 @@ func (r *securedRig) session() *zkstore.Session {
 	return s
 }
 
-// roundTrip produces a record to topic t with acks=all, and consumes it in a group.
-func (r *securedRig) roundTrip(seed, value string) {
-	r.Helper()
+// client returns a client of admin for topic t.
+func (r *securedRig) client(seed string, options ...kgo.Opt) *kgo.Client {
 	dial := func(ctx context.Context, network, at string) (net.Conn, error) {
 		conn, err := r.net.Dial(ctx, network, at)
 		if err != nil {
@@ -214,9 +214,15 @@ func (r *securedRig) roundTrip(seed, value string) {
 		}
 		return secure.Handshake(ctx, conn, r.ca.Config(), at)
 	}
-	client := must(kgo.NewClient(kgo.SeedBrokers(seed), kgo.Dialer(dial), kgo.SASL(r.as("admin").SASL), kgo.DefaultProduceTopic("t"),
-		kgo.ConsumeTopics("t"), kgo.ConsumerGroup(value), kgo.UnknownTopicRetries(-1), kgo.MetadataMinAge(20*time.Millisecond),
-		kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond })))
+	return must(kgo.NewClient(append(options, kgo.SeedBrokers(seed), kgo.Dialer(dial), kgo.SASL(r.as("admin").SASL), kgo.DefaultProduceTopic("t"),
+		kgo.ConsumeTopics("t"), kgo.UnknownTopicRetries(-1), kgo.MetadataMinAge(20*time.Millisecond),
+		kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }))...))
+}
+
+// roundTrip produces a record to topic t with acks=all, and consumes it in a group.
+func (r *securedRig) roundTrip(seed, value string) {
+	r.Helper()
+	client := r.client(seed, kgo.ConsumerGroup(value))
 	defer client.Close()
 	r.check(client.ProduceSync(r.ctx, kgo.StringRecord(value)).FirstErr())
 	r.until("the record is consumed", func() bool {

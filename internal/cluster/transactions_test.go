@@ -1,0 +1,85 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// The coordinator and the leader are in different processes, so verifications and markers go over
+// the wire.
+func TestTransactionsOverTheWire(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := overTheWire(t, version(t, "3.9"), 2, func(p *BrokerOptions) {
+			p.Settings = brokerport.Settings{"transaction.state.log.num.partitions": "2", "transaction.state.log.replication.factor": "1",
+				"transaction.state.log.min.isr": "1", "transaction.max.timeout.ms": "600000"}
+			p.KeepRecords()
+		})
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+		defer cancel()
+		check := func(err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		admin, leader := kadm.NewClient(w.client()), w.leader(ctx)
+		found := admin.FindTxnCoordinators(ctx, "a", "b")
+		for ; found.Error() != nil; found = admin.FindTxnCoordinators(ctx, "a", "b") {
+			check(ctx.Err())
+			time.Sleep(time.Second)
+		}
+		id := "a"
+		if found[id].NodeID == int32(leader) {
+			id = "b"
+		}
+		if _, _, err := w.client(kgo.TransactionalID(id), kgo.TransactionTimeout(11*time.Minute)).ProducerID(ctx); err == nil {
+			t.Error("transaction.max.timeout.ms has no effect")
+		}
+		producer := w.client(kgo.TransactionalID(id), kgo.DefaultProduceTopic("t"))
+		check(producer.BeginTransaction())
+		check(producer.ProduceSync(ctx, kgo.StringRecord("aborted")).FirstErr())
+		check(producer.EndTransaction(ctx, kgo.TryAbort))
+		check(producer.BeginTransaction())
+		check(producer.ProduceSync(ctx, kgo.StringRecord("committed")).FirstErr())
+
+		w.fault(ctx, brokers.FaultRequest{Broker: leader, Op: "cut", Peer: new(kafka.BrokerID(found[id].NodeID))})
+		check(producer.EndTransaction(ctx, kgo.TryCommit))
+		time.Sleep(time.Minute)
+		if d, err := admin.DescribeTransactions(ctx, id); err != nil || d[id].State != "PrepareCommit" {
+			t.Errorf("behind the cut: %+v, %v", d, err)
+		}
+		w.fault(ctx, brokers.FaultRequest{Broker: leader, Op: "mend"})
+		records := w.client(kgo.ConsumeTopics("t"), kgo.FetchIsolationLevel(kgo.ReadCommitted())).PollFetches(ctx).Records()
+		if !slices.EqualFunc(records, []string{"committed"}, func(r *kgo.Record, want string) bool { return string(r.Value) == want }) {
+			t.Errorf("read %v", records)
+		}
+	})
+}
+
+func TestTransactionsBetweenSecuredBrokers(t *testing.T) {
+	r := newSecuredRig(t)
+	s := r.settings("node", nil)
+	r.broker(1, s)
+	seed := r.broker(2, s)
+	r.createTopic(r.controller(900, s, 2), "t", 1, 2)
+	for _, id := range []string{"a", "b"} { // each broker coordinates one
+		client := r.client(seed, kgo.TransactionalID(id), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+		defer client.Close()
+		r.check(client.BeginTransaction())
+		r.check(client.ProduceSync(r.ctx, kgo.StringRecord(id)).FirstErr())
+		r.check(client.EndTransaction(r.ctx, kgo.TryCommit))
+		r.until("the transaction can be read", func() bool {
+			return slices.ContainsFunc(client.PollFetches(r.ctx).Records(), func(r *kgo.Record) bool { return string(r.Value) == id })
+		})
+	}
+}
