@@ -9,6 +9,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+<<<<<<< Updated upstream
+=======
+	"github.com/twmb/franz-go/pkg/kmsg"
+>>>>>>> Stashed changes
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
@@ -83,3 +87,27 @@ func TestTransactionsBetweenSecuredBrokers(t *testing.T) {
 		})
 	}
 }
+<<<<<<< Updated upstream
+=======
+
+// Java producers announce a group's offsets before they look for its coordinator, which is what has
+// the offsets topic created.
+func TestOffsetsAreAnnouncedBeforeTheirTopicExists(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := overTheWire(t, version(t, "3.9"), 1, func(p *BrokerOptions) {
+			p.Settings = brokerport.Settings{"offsets.topic.num.partitions": "2"}.ForBrokers(1)
+			p.KeepRecords()
+		})
+		client := w.client(kgo.TransactionalID("id"))
+		id, epoch, err := client.ProducerID(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		must((&kmsg.AddOffsetsToTxnRequest{TransactionalID: "id", ProducerID: id, ProducerEpoch: epoch, Group: "g"}).RequestWith(t.Context(), client))
+		topics := must(kadm.NewClient(client).DescribeTransactions(t.Context(), "id"))["id"].Topics
+		if !topics.Lookup(kafka.OffsetsTopic, kafka.GroupPartition("g", 2)) {
+			t.Errorf("the transaction has %v", topics)
+		}
+	})
+}
+>>>>>>> Stashed changes
