@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -9,10 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-<<<<<<< Updated upstream
-=======
 	"github.com/twmb/franz-go/pkg/kmsg"
->>>>>>> Stashed changes
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
@@ -87,8 +85,6 @@ func TestTransactionsBetweenSecuredBrokers(t *testing.T) {
 		})
 	}
 }
-<<<<<<< Updated upstream
-=======
 
 // Java producers announce a group's offsets before they look for its coordinator, which is what has
 // the offsets topic created.
@@ -110,4 +106,28 @@ func TestOffsetsAreAnnouncedBeforeTheirTopicExists(t *testing.T) {
 		}
 	})
 }
->>>>>>> Stashed changes
+
+// Nothing behind an open transaction is compacted, so full memory must not keep it from ending.
+func TestATransactionEndsWhenMemoryIsFull(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := overTheWire(t, version(t, "3.9"), 1, func(p *BrokerOptions) {
+			p.Settings = brokerport.Settings{"log.cleanup.policy": "compact"}.ForBrokers(1)
+			p.KeepRecords()
+			p.Broker.Logs.MemoryBytes = 1 << 20
+		})
+		client := w.client(kgo.TransactionalID("id"), kgo.DefaultProduceTopic("t"), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.RecordRetries(1))
+		_, _, err := client.ProducerID(t.Context())
+		if err = errors.Join(err, client.BeginTransaction()); err != nil {
+			t.Fatal(err)
+		}
+		for i := 0; err == nil; i++ {
+			if err = client.ProduceSync(t.Context(), kgo.KeySliceRecord([]byte{byte(i)}, make([]byte, 100<<10))).FirstErr(); i > 100 {
+				t.Fatal("memory does not fill up")
+			}
+		}
+		time.Sleep(2 * time.Minute)
+		if d := must(kadm.NewClient(client).DescribeTransactions(t.Context(), "id"))["id"]; d.State != "CompleteAbort" {
+			t.Errorf("after %v: %+v", err, d)
+		}
+	})
+}
