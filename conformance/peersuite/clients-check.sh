@@ -33,8 +33,9 @@ few_may_fail() {
   echo "$suite:$sum${wrong:+; failed, though not in clients-baseline.txt: $wrong}"
 }
 
-# Each suite gets the brokers that its authors give it.
+# The brokers that each suite takes for granted.
 case $suite in
+  kafka-python) export ZKC_NUM_PARTITIONS=3 ;;
   sarama) brokers=5 && export ZKC_AUTO_CREATE_TOPICS_ENABLE=false ;;
   librdkafka) export ZKC_NUM_PARTITIONS=4 ZKC_DEFAULT_REPLICATION_FACTOR=3 ;;
   aiokafka) brokers=1 && export ZKC_NUM_PARTITIONS=2 ;;

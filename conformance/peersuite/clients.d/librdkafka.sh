@@ -38,6 +38,5 @@ chmod +x "$work/kafka/bin/kafka-run-class.sh"
 printf 'bootstrap.servers=%s\ntest.timeout.multiplier=4\n' "$seeds" >"$work/test.conf"
 cd "$source/tests" || exit
 chmod +x java/run-class.sh
-KAFKA_PATH=$work/kafka make -s -C java TransactionProducerCli.class
 KAFKA_PATH=$work/kafka RDKAFKA_TEST_CONF=$work/test.conf TEST_KAFKA_VERSION=${KAFKA_VERSION:-3.9.1} TESTS=${pattern:-$numbers} \
   ./runner -p1 2>&1 | sed 's/\x1b\[[0-9;]*m//g' | tee "$results" | grep -E '^\| .*(PASSED|FAILED)'

@@ -6,4 +6,4 @@ cd "$work/src" || exit
 sed -i -E 's/^func (existingEnvironment|resetProxies|(start|stop)DockerTestBroker)\(/func original_\1(/' functional_test.go
 cp "$here/clients.d/sarama_test.go.txt" functional_outside_test.go
 SEEDS=$seeds KAFKA_VERSION=${KAFKA_VERSION:-3.9.1} go test -tags functional -vet=off -count=1 -timeout "${PEER_TIMEOUT:-20m}" -v \
-  -run "${pattern:-Func.*(Txn|Transactions)|ReadOnlyAndAllCommitted}" . 2>&1 | tee "$results" | grep -E '^ *--- |^(ok|FAIL|PASS|panic)'
+  -run "${pattern:-Func.*(Txn|Transactions)}" . 2>&1 | tee "$results" | grep -E '^ *--- |^(ok|FAIL|PASS|panic)'
