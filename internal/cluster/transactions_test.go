@@ -121,7 +121,7 @@ func TestATransactionEndsWhenMemoryIsFull(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := 0; err == nil; i++ {
-			if err = client.ProduceSync(t.Context(), kgo.KeySliceRecord([]byte{byte(i)}, make([]byte, 100<<10))).FirstErr(); i > 100 {
+			if err = client.ProduceSync(t.Context(), kgo.KeySliceRecord([]byte{byte(i)}, make([]byte, 600<<10))).FirstErr(); i > 100 {
 				t.Fatal("memory does not fill up")
 			}
 		}
