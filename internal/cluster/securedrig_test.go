@@ -40,7 +40,8 @@ type securedRig struct {
 	log    *logrus.Logger
 	logged *test.Hook
 
-	controllerBind string // of cluster; optional
+	controllerBind string            // of cluster; optional
+	brokerKeys     map[string]string // more settings for plan
 }
 
 var rigListeners = []string{"CLIENT", "INTERNAL"}
@@ -93,6 +94,7 @@ func (r *securedRig) plan(id kafka.BrokerID) BrokerOptions {
 	p.AddListener("INTERNAL", "127.0.0.1", 0)
 	p.Settings = map[string]string{"offsets.topic.replication.factor": "1", "offsets.topic.num.partitions": "1",
 		"transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1", "transaction.state.log.num.partitions": "2"}
+	maps.Copy(p.Settings, r.brokerKeys)
 	p.KeepRecords()
 	return p
 }

@@ -12,13 +12,16 @@ import (
 // A move of 20 batches at a batch a second. The follower fetches one batch at a time.
 const (
 	movedBatches = 20
-	batchBytes   = 600_000
+	batchBytes   = 20_000
 )
+
+var smallFetches = keyValues{"replica.fetch.max.bytes": "1000"}
 
 // eachLayout runs a test with brokers 1 and 2 in one process and in two. Broker 1 leads the topic t.
 func eachLayout(t *testing.T, replicas []int32, test func(r *securedRig, controller, leader string)) {
 	t.Run("one process", func(t *testing.T) {
 		withQuotas(t, func(r *securedRig) {
+			r.brokerKeys = smallFetches
 			c := r.cluster()
 			r.createTopic(r.controllerOf(c), "t", replicas...)
 			synctest.Wait()
@@ -27,6 +30,7 @@ func eachLayout(t *testing.T, replicas []int32, test func(r *securedRig, control
 	})
 	t.Run("two processes", func(t *testing.T) {
 		withQuotas(t, func(r *securedRig) {
+			r.brokerKeys = smallFetches
 			s := r.settings("node", nil)
 			leader := r.broker(1, s)
 			r.broker(2, s)
@@ -101,9 +105,10 @@ func TestLiftedThrottleEndsTheWait(t *testing.T) {
 
 func TestReplicasInSyncAreNotThrottled(t *testing.T) {
 	eachLayout(t, []int32{1, 2}, func(r *securedRig, _, leader string) {
+		producer := r.connect(leader, "admin", "")
+		producer.produce(200, "") // a follower's first fetch may fail and back off
 		r.configure("topics/t", keyValues{"leader.replication.throttled.replicas": "*", "follower.replication.throttled.replicas": "*"})
 		r.configure("brokers/<default>", keyValues{"leader.replication.throttled.rate": "1", "follower.replication.throttled.rate": "1"})
-		producer := r.connect(leader, "admin", "")
 		for range 5 {
 			_, _, took := producer.send(produceOf(10_000, ""))
 			r.same("the wait of acks=all", took, none)
@@ -119,15 +124,15 @@ func TestReplicasInSyncCount(t *testing.T) {
 				r.createTopic(controller, "busy", 1, 2)
 				r.configure("topics/busy", keyValues{side + ".replication.throttled.replicas": "*"})
 				r.throttle(side, batchBytes/10)
-				time.Sleep(time.Second)
+				time.Sleep(2 * time.Second) // beyond a backoff of the first fetch
 				busy := produceOf(batchBytes, "")
 				busy.Topics[0].Topic = "busy"
 				producer := r.connect(leader, "admin", "")
 				producer.send(busy)
 				r.startMove(controller, leader)
-				time.Sleep(9 * time.Second)
+				time.Sleep(6 * time.Second)
 				r.same("bytes moved while the rate is used up", r.sizeOn(controller, 2), int64(0))
-				time.Sleep(2 * time.Second)
+				time.Sleep(7 * time.Second)
 				r.same("the move has begun afterwards", r.sizeOn(controller, 2) > 0, true)
 			})
 		})
