@@ -305,11 +305,12 @@ func (c *Cluster) ExpireBroker(id kafka.BrokerID) bool {
 	return c.ZooKeeper.Expire(session)
 }
 
-// ExpireController expires the active controller's session, which starts an election with a
-// new epoch. As in Kafka, it is also the session of the controller's broker, which registers
-// again. It reports whether there was a controller.
+// ExpireController ends the active controller's term as an expiry does, which starts an election
+// with a new epoch. Its broker stays registered; to hit both, as in Kafka, pass the session of
+// /controller to the server's Expire. It reports whether there was a controller.
 func (c *Cluster) ExpireController() bool {
-	return c.ZooKeeper.Expire(c.ZooKeeper.SessionOf(zkpaths.Controller))
+	session := c.ZooKeeper.SessionOf(zkpaths.Controller)
+	return cluster.ExpireRole(c.parts, session) || c.ZooKeeper.Expire(session)
 }
 
 // ControllerEpoch returns the value of /controller_epoch, or 0 if it is missing or invalid.

@@ -313,6 +313,24 @@ func TestExpiries(t *testing.T) {
 	}
 }
 
+// The controller shares its broker's session, yet ExpireController costs that broker nothing.
+func TestExpireControllerSparesItsBroker(t *testing.T) {
+	for _, n := range []int{1, 3} {
+		synctest.Test(t, func(t *testing.T) {
+			c := zktest.StartCluster(t, zktest.InMemory(), zktest.Brokers(n), zktest.Topic("t", 1, 1))
+			owner, epoch := c.ZooKeeper.SessionOf("/controller"), c.ControllerEpoch()
+			if owner != c.ZooKeeper.SessionOf("/brokers/ids/1") || !c.ExpireController() {
+				t.Fatal("broker 1 was not the controller")
+			}
+			time.Sleep(time.Minute)
+			if c.ControllerEpoch() != epoch+1 || !c.ZooKeeper.Exists("/controller") || c.ZooKeeper.SessionOf("/brokers/ids/1") != owner {
+				t.Errorf("%d brokers: the epoch went from %d to %d, and the broker's session from %x to %x",
+					n, epoch, c.ControllerEpoch(), owner, c.ZooKeeper.SessionOf("/brokers/ids/1"))
+			}
+		})
+	}
+}
+
 // A whole cluster in virtual time: a follower that stands still for the lag's 30
 // seconds while there is a record that it lacks leaves the ISR, in no time.
 func TestClusterInABubble(t *testing.T) {

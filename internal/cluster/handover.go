@@ -137,6 +137,31 @@ func BeforeExpiry(c *Cluster, id kafka.BrokerID) {
 	}
 }
 
+// ExpireRole does to the controller that uses a broker's session what an expiry would, and spares the
+// broker: it resigns, /controller goes, and it stands for election again. The result is false if no
+// broker lends that session to its candidate.
+func ExpireRole(c *Cluster, session int64) bool {
+	for _, member := range c.handover.members {
+		l := member.loan.Load()
+		if l == nil || l.ID() != session {
+			continue
+		}
+		released := make(chan struct{})
+		member.submit(func(ctx context.Context) {
+			member.returnSession(ctx)
+			l.releaseRole(ctx)
+			close(released)
+			member.join(ctx)
+		})
+		select {
+		case <-released:
+		case <-member.ended:
+		}
+		return true
+	}
+	return false
+}
+
 // withdraw takes a candidate out of the election, and waits until another one is in charge. It
 // returns with its broker's next session, unless it is to stay out until a restart.
 func (h *handover) withdraw(ctx context.Context, c *candidate, staysOut bool) {
