@@ -66,7 +66,7 @@ func (s Settings) milliseconds(key string) time.Duration {
 	return time.Duration(min(s.number(key), math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
 }
 
-// Groups returns the options of the group coordinator, without MemberID and Known.
+// Groups returns the options of the group coordinator, without MemberID and the hooks for partitions.
 func (s Settings) Groups() groups.Options {
 	o := groups.DefaultOptions()
 	o.MinSessionTimeout, o.MaxSessionTimeout = s.milliseconds("group.min.session.timeout.ms"), s.milliseconds("group.max.session.timeout.ms")
@@ -74,8 +74,6 @@ func (s Settings) Groups() groups.Options {
 	o.InitialRebalanceDelay = s.milliseconds("group.initial.rebalance.delay.ms")
 	o.OffsetsRetention = time.Duration(s.number("offsets.retention.minutes")) * time.Minute
 	o.RetentionCheck, o.CommitTimeout = s.milliseconds("offsets.retention.check.interval.ms"), s.milliseconds("offsets.commit.timeout.ms")
-	partitions := int32(s.number("offsets.topic.num.partitions"))
-	o.Partitions = func() int32 { return partitions }
 	o.MaxOffsetMetadata = int(s.number("offset.metadata.max.bytes"))
 	return o
 }
@@ -85,7 +83,7 @@ func (s Settings) Transactions() brokers.TransactionOptions {
 	return brokers.TransactionOptions{MaxTimeout: s.milliseconds("transaction.max.timeout.ms"), IDExpiration: s.milliseconds("transactional.id.expiration.ms"),
 		AbortCheck:     s.milliseconds("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
 		ExpiryCheck:    s.milliseconds("transaction.remove.expired.transaction.cleanup.interval.ms"),
-		NoVerification: !s.bool("transaction.partition.verification.enable")}
+		NoVerification: !s.bool("transaction.partition.verification.enable"), OffsetsPartitions: int32(s.number("offsets.topic.num.partitions"))}
 }
 
 // Logs returns the options for storing and replicating records.

@@ -135,7 +135,12 @@ func (v coordinatorView) Leader(tp kafka.TopicPartition) (kafka.BrokerID, bool) 
 	return s.Leader, true
 }
 
-func (v coordinatorView) OffsetsPartition(group string) int32 { return v.b.groups.PartitionFor(group) }
+func (v coordinatorView) OffsetsPartition(group string) int32 {
+	if n := v.b.opts.Transactions.OffsetsPartitions; n > 0 && v.Partitions(kafka.OffsetsTopic) == 0 {
+		return kafka.GroupPartition(group, n)
+	}
+	return v.b.groups.PartitionFor(group)
+}
 
 func (v coordinatorView) MaxBatchBytes() int {
 	return v.b.configs.get(kafka.TransactionTopic).MaxMessageBytes

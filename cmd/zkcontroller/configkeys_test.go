@@ -81,6 +81,7 @@ func optionsWith(t *testing.T, key, value string) map[keys.Parts]string {
 		plain := p.Broker
 		p.KeepRecords()
 		return fmt.Sprint(plain, p.Bind, p.Broker.Logs, p.Broker.Groups, p.Settings.AutoTopic(), p.Settings.OffsetsTopic(), p.Settings.ProduceBytes(),
+			p.Broker.Transactions, p.Settings.TransactionTopic(),
 			p.Settings.Throttles(nil, p.Settings))
 	}
 	return map[keys.Parts]string{

@@ -15,6 +15,9 @@ type Config struct {
 	ExpiryCheck  time.Duration // transaction.remove.expired.transaction.cleanup.interval.ms: 1 h
 	// NoVerification is transaction.partition.verification.enable=false.
 	NoVerification bool
+	// OffsetsPartitions is offsets.topic.num.partitions: 50. Producers announce offsets before that
+	// topic exists.
+	OffsetsPartitions int32
 }
 
 func (c Config) withDefaults() Config {
