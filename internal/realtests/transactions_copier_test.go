@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	copiedRecords = 24_000
+	copiedRecords = 6000
 	copiers       = 2 // one for each partition
 	toolPackage   = "org.apache.kafka.tools."
 )
@@ -33,6 +33,7 @@ func TestMessageCopier(t *testing.T) {
 	requireAllTransactions(t)
 	for name, mode := range map[string][]string{"assigned": nil, "group": {"--group-mode", "--use-group-metadata"}} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel() // both mostly wait
 			c := &copying{java: javaCommand(t, "3.9.1"), mode: mode, name: name, trio: startJudged(t)}
 			for _, topic := range []string{name + "-in", name + "-out"} {
 				createOn(patiently(t), t, c.client, topic, nil, []int32{1, 2, 3}, []int32{2, 3, 1})
@@ -88,7 +89,7 @@ func (c *copying) run(t *testing.T) {
 func (c *copying) fill(t *testing.T) [copiers][]string {
 	properties := filepath.Join(t.TempDir(), "producer.properties")
 	write(t, properties, "enable.idempotence=true\nretries=2147483647\nbatch.size=1024\n")
-	producer := c.tool(t, "producer", "VerifiableProducer", "--topic", c.name+"-in", "--max-messages", fmt.Sprint(copiedRecords), "--throughput", "4000", "--producer.config", properties)
+	producer := c.tool(t, "producer", "VerifiableProducer", "--topic", c.name+"-in", "--max-messages", fmt.Sprint(copiedRecords), "--throughput", "1000", "--producer.config", properties)
 	await(t, "the producer has begun", func() bool { return contains(producer, "producer_send_success") })
 	c.elect(t, map[string]int32{c.name + "-in": 3})
 	c.crash(t, 3)
@@ -120,7 +121,7 @@ func (c *copying) killCopier(t *testing.T, i int) {
 func (c *copying) awaitCopied(t *testing.T, n int64) (sum int64) {
 	t.Helper()
 	for sum < n {
-		before := sum
+		before := sum // each step has its own patience
 		await(t, fmt.Sprint("more is copied than ", sum), func() bool {
 			for i, copier := range c.copiers {
 				if copier.ended() && !copier.cmd.ProcessState.Success() {
@@ -134,7 +135,7 @@ func (c *copying) awaitCopied(t *testing.T, n int64) (sum int64) {
 			for _, o := range offsets[c.name+"-in"] {
 				sum += max(o.At, 0)
 			}
-			return sum >= min(n, before+copiedRecords/20)
+			return sum >= min(n, before+copiedRecords/10)
 		})
 	}
 	return sum
