@@ -45,7 +45,8 @@ clients: build ## producers and consumers of five languages, and two clients' ow
 .PHONY: transactions
 transactions: build ## Kafka's copier, Kafka Streams, mixed clusters and clients' suites; needs a JDK, Maven, npm, g++, RapidJSON
 	scripts/jars.sh "$${ZKC_JARS:-.cache/jars}" 3.9.1 streams-3.9.1
-	REQUIRE_REAL=java,kafka TEST_TRANSACTIONS=full $(GO) test -count=1 -v -timeout 30m ./internal/realtests -run 'TestBesideKafka|TestMessageCopier|TestStreamsWordCount'
+	REQUIRE_REAL=java,kafka TEST_TRANSACTIONS=full $(GO) test -count=1 -v -timeout 30m ./internal/realtests \
+		-run 'TestBesideKafka|TestMessageCopier|TestStreamsWordCount|TestMovesBetweenLogDirsChangeHands'
 	scripts/judges.sh full kgo sarama librdkafka
 
 .PHONY: kraft

@@ -13,6 +13,7 @@ import (
 // Kafka's tools move a replica between two log directories and back. A real broker begins the
 // first move and ours finishes it; with the second it is the other way round.
 func TestMovesBetweenLogDirsChangeHands(t *testing.T) {
+	requireAllTransactions(t)
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*patience)
 	defer cancel()

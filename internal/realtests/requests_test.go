@@ -78,7 +78,7 @@ func compareRequests(t *testing.T, kafka, emulated string) {
 	}
 	t.Logf("%d requests of Kafka's, %d of ours\n%s", len(theirs), len(ours), table)
 	if diff := cmp.Diff(explainedRequests(t), differences); diff != "" {
-		t.Errorf("requests that differ (-docs/where-we-differ.md +seen):\n%s", diff)
+		t.Errorf("requests that differ (-explained in docs/where-we-differ.md, +seen):\n%s", diff)
 	}
 	noTags := cmpopts.IgnoreTypes(kmsg.Tags{})
 	if diff := cmp.Diff(theirFeatures, ourFeatures, noTags); diff != "" {
