@@ -31,10 +31,14 @@ const (
 	dieWithOffsets      // in place of sending EndTxn
 	dieCommitting       // having sent EndTxn, without reading the answer
 	oversleep           // until its successor has fenced it, and then try to commit
+	dawdle              // between offsets and commit, while the other member takes over its partitions
 )
 
-// errAbandoned ends a life on purpose.
-var errAbandoned = errors.New("abandoned")
+// These end a life on purpose, in a transaction and after one.
+var (
+	errAbandoned = errors.New("abandoned")
+	errRetired   = errors.New("retired")
+)
 
 // copier is a static member of the group. It lives one life, with a client of its own, after the other.
 type copier struct {
@@ -47,9 +51,11 @@ type copier struct {
 // life is one client of a copier.
 type life struct {
 	*kgo.GroupTransactSession
-	ctx  context.Context
-	die  context.CancelFunc
-	fate atomic.Int32 // of the current transaction
+	id       string // transactional
+	ambushed atomic.Bool
+	ctx      context.Context
+	die      context.CancelFunc
+	fate     atomic.Int32 // of the current transaction
 }
 
 // run copies until ctx ends. After any error it starts anew, as a supervised process would.
@@ -93,33 +99,38 @@ func (c *copier) run(ctx context.Context) error {
 // afterDeath counts why a life ended and prepares the next.
 func (c *copier) afterDeath(ctx context.Context, err error, mustFence bool) {
 	switch {
-	case ctx.Err() != nil:
+	case ctx.Err() != nil, err == errRetired:
 	case err != errAbandoned:
 		c.failed(c.name, err)
-		sleep(ctx, 50*time.Millisecond)
+		sleep(ctx, 150*time.Millisecond)
 	case !mustFence && c.rng.IntN(3) == 0:
 		c.renamed++ // nobody will end the open transaction
 		c.count(func(r *CopyReport) { r.Orphans++ })
 	default:
 		c.count(func(r *CopyReport) { r.Fenced++ })
-		if c.rng.IntN(3) == 0 { // the other member takes over while the transaction is open
-			ctx, cancel := context.WithTimeout(ctx, time.Second)
-			defer cancel()
-			_, _ = c.admin.LeaveGroup(ctx, kadm.LeaveGroup(c.group).InstanceIDs(c.name)) // a fault may prevent it
+		if c.rng.IntN(3) == 0 {
+			c.expel(ctx)
 		}
 	}
 }
 
+// expel removes the copier from the group, so that the other member takes over.
+func (c *copier) expel(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	_, _ = c.admin.LeaveGroup(ctx, kadm.LeaveGroup(c.group).InstanceIDs(c.name)) // a fault may prevent it
+}
+
 func (c *copier) newLife(ctx context.Context) (*life, error) {
-	l, id := &life{}, c.name+"-"+strconv.Itoa(c.renamed)
+	l := &life{id: c.name + "-" + strconv.Itoa(c.renamed)}
 	l.ctx, l.die = context.WithCancel(ctx)
-	c.coordinators.use(transactionTopic, id)
+	c.coordinators.use(transactionTopic, l.id)
 	var err error
 	l.GroupTransactSession, err = kgo.NewGroupTransactSession(c.in.clientOptions(kgo.WithContext(l.ctx), kgo.Dialer(c.dialer(l)),
-		kgo.TransactionalID(id), kgo.TransactionTimeout(transactionTimeout), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.TransactionalID(l.id), kgo.TransactionTimeout(transactionTimeout), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.UnknownTopicRetries(-1), kgo.ProduceRequestTimeout(time.Second), kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.ConsumerGroup(c.group), kgo.InstanceID(c.name), kgo.Balancers(kgo.RangeBalancer()), kgo.SessionTimeout(6*time.Second),
-		kgo.RebalanceTimeout(3*time.Second), kgo.HeartbeatInterval(500*time.Millisecond),
+		kgo.RebalanceTimeout(3*time.Second), kgo.HeartbeatInterval(300*time.Millisecond),
 		kgo.ConsumeTopics(c.in.o.Topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(500*time.Millisecond))...)
 	if err != nil {
 		l.die()
@@ -139,6 +150,8 @@ func (c *copier) draw() (fate, int) {
 		return abort, size
 	case n < 8:
 		return dieWithRecords + fate(n-4), size
+	case n < 10:
+		return dawdle, size
 	}
 	return commit, size
 }
@@ -181,6 +194,9 @@ func (c *copier) transact(l *life) error {
 	if l.ctx.Err() != nil {
 		return errAbandoned
 	}
+	if err == nil && l.ambushed.Load() {
+		return errRetired // its successor depends on the offsets that the brokers have made of it
+	}
 	return err
 }
 
@@ -202,7 +218,7 @@ func (c *copier) dialer(l *life) func(ctx context.Context, network, address stri
 		if err != nil {
 			return nil, err
 		}
-		return endWatcher{conn, l, c.ending}, nil
+		return endWatcher{conn, l, c}, nil
 	}
 }
 
@@ -210,7 +226,7 @@ func (c *copier) dialer(l *life) func(ctx context.Context, network, address stri
 type endWatcher struct {
 	net.Conn
 	life   *life
-	ending chan<- struct{}
+	copier *copier
 }
 
 // Write implements net.Conn. The client writes each request with one call.
@@ -224,10 +240,23 @@ func (w endWatcher) Write(request []byte) (int, error) {
 		return 0, net.ErrClosed
 	case dieCommitting:
 		defer w.life.die()
+	case dawdle:
+		w.life.fate.Store(int32(commit))
+		w.copier.expel(w.life.ctx)
+		sleep(w.life.ctx, 800*time.Millisecond)
+	case commit:
+		ready := make(chan struct{})
+		select {
+		case w.copier.ambushes <- ready:
+			w.life.ambushed.Store(true)
+			w.copier.coordinators.use(transactionTopic, w.life.id)
+			<-ready
+		default:
+		}
 	}
 	n, err := w.Conn.Write(request)
 	select {
-	case w.ending <- struct{}{}:
+	case w.copier.ending <- struct{}{}:
 	default:
 	}
 	return n, err

@@ -39,10 +39,11 @@ type CopyOptions struct {
 
 // CopyReport is the result of one or more rounds of Copy.
 type CopyReport struct {
-	Acts    []Act
-	Hits    int // faults that came while a transaction was open
-	Records int // of the input
-	Hidden  int // records in the output that read_committed skips
+	Acts     []Act
+	Hits     int // faults that came while a transaction was open
+	Ambushes int // coordinators killed just after a commit whose markers could not be replicated
+	Records  int // of the input
+	Hidden   int // records in the output that read_committed skips
 
 	Commits, Aborts, Unsure int // transactions by Outcome
 	Fenced                  int // transactions abandoned to a successor with the same transactional id
@@ -62,14 +63,15 @@ func (r *CopyReport) Add(o CopyReport) {
 	r.Commits, r.Aborts, r.Unsure = r.Commits+o.Commits, r.Aborts+o.Aborts, r.Unsure+o.Unsure
 	r.Fenced, r.Orphans, r.Zombies, r.Failures = r.Fenced+o.Fenced, r.Orphans+o.Orphans, r.Zombies+o.Zombies, r.Failures+o.Failures
 	r.TransactionCoordinators += o.TransactionCoordinators
+	r.Ambushes += o.Ambushes
 	r.GroupCoordinators += o.GroupCoordinators
 }
 
 // String returns a one-line summary.
 func (r CopyReport) String() string {
 	return fmt.Sprintf("%d records copied, %d hidden; %d commits, %d aborts, %d unconfirmed; abandoned: %d to a successor, %d to the time-out; "+
-		"%d zombies refused, %d restarts after errors; coordinator changes: %d of transactions, %d of the group; %d faults in open transactions; %s",
-		r.Records, r.Hidden, r.Commits, r.Aborts, r.Unsure, r.Fenced, r.Orphans, r.Zombies, r.Failures, r.TransactionCoordinators, r.GroupCoordinators, r.Hits, summary(r.Acts))
+		"%d zombies refused, %d restarts after errors; coordinator changes: %d of transactions, %d of the group; %d faults in open transactions, %d ambushes; %s",
+		r.Records, r.Hidden, r.Commits, r.Aborts, r.Unsure, r.Fenced, r.Orphans, r.Zombies, r.Failures, r.TransactionCoordinators, r.GroupCoordinators, r.Hits, r.Ambushes, summary(r.Acts))
 }
 
 // copying is the state of one Copy.
@@ -82,9 +84,10 @@ type copying struct {
 	feeder       *kgo.Client
 	coordinators *coordinators
 
-	open      atomic.Int32  // transactions that copiers are working on
-	ending    chan struct{} // tells a waiting fault that EndTxn was sent
-	finishing atomic.Bool   // copiers only commit from now on
+	open      atomic.Int32       // transactions that copiers are working on
+	ending    chan struct{}      // tells a waiting fault that EndTxn was sent
+	ambushes  chan chan struct{} // takes a signal for which a copier holds back its commit
+	finishing atomic.Bool        // copiers only commit from now on
 
 	mu      sync.Mutex
 	history CopyHistory
@@ -95,7 +98,7 @@ type copying struct {
 // the output. Violations are in the report; an error means that the copying did not end, that a
 // transaction hangs, or that the faults missed.
 func Copy(ctx context.Context, cluster Cluster, o CopyOptions) (CopyReport, error) {
-	c := &copying{o: o, group: "copiers", ending: make(chan struct{})}
+	c := &copying{o: o, group: "copiers", ending: make(chan struct{}), ambushes: make(chan chan struct{})}
 	for i, topic := range []string{"input", "output", transactionTopic, kafka.OffsetsTopic} {
 		about := Options{Topic: topic, Partitions: []int32{3, 3, statePartitions, statePartitions}[i], MinISR: o.MinISR, Log: o.Log,
 			Patience: 4 * time.Minute}

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	faultsInBurst = 4
+	faultsInBurst = 3
 	// maxBursts ends a round whose faults keep missing.
 	maxBursts = 30
 )
@@ -70,7 +70,7 @@ func (c *copying) missing(bursts int) string {
 
 // burst injects a few faults and lets them work.
 func (c *copying) burst(ctx context.Context, f *faultPicker) {
-	f.ops = append(f.ops, ElectTransactions, ElectGroup, Move, Crash, Crash)
+	f.ops = append(f.ops, ElectTransactions, ElectGroup, Move, Crash)
 	if c.o.Relocate {
 		f.ops = append(f.ops, Relocate, Relocate)
 	}
@@ -78,6 +78,9 @@ func (c *copying) burst(ctx context.Context, f *faultPicker) {
 		if p, ok := c.coordinators.current(topic); ok {
 			f.ids = append(f.ids, p.Leader) // twice as likely as the others
 		}
+	}
+	if f.rng.IntN(3) > 0 {
+		c.ambush(ctx, f)
 	}
 	for faults := 0; faults < faultsInBurst && ctx.Err() == nil; {
 		pause, a := f.next()
@@ -89,24 +92,64 @@ func (c *copying) burst(ctx context.Context, f *faultPicker) {
 		case <-ending:
 		case <-time.After(pause):
 		}
-		open := c.open.Load() > 0
-		harms := !slices.Contains([]Op{Restart, Resume, Mend}, a.Op)
-		if harms {
+		if c.inject(ctx, f, a); !remedy(a.Op) {
 			faults++
 		}
-		if err := c.perform(ctx, a, f.rng); err != nil { // a random action often does not apply
-			f.undo(a)
-			c.o.Log("%s: %v", a, err)
-			continue
-		}
-		c.o.Log("%s", a)
-		c.count(func(r *CopyReport) {
-			if r.Acts = append(r.Acts, a); open && harms && a.Op != Prefer { // which may have nothing to do
-				r.Hits++
-			}
-		})
 	}
 	sleep(ctx, time.Duration(f.rng.IntN(2500))*time.Millisecond)
+}
+
+func remedy(op Op) bool { return op == Restart || op == Resume || op == Mend }
+
+// ambush kills a coordinator when a commit is decided and its markers are not replicated. Left to
+// chance, that state lasts a millisecond.
+func (c *copying) ambush(ctx context.Context, f *faultPicker) {
+	var ready chan struct{}
+	select {
+	case ready = <-c.ambushes:
+	case <-time.After(time.Second):
+		return
+	}
+	var marked string
+	for topic, partitions := range map[string]int32{c.out.o.Topic: c.out.o.Partitions, kafka.OffsetsTopic: statePartitions} {
+		for p := range partitions {
+			marked += fmt.Sprintf(" %s-%d", topic, p)
+		}
+	}
+	all := func(a Act) {
+		for _, a.Broker = range c.in.cluster.Brokers() {
+			if err := c.perform(ctx, a, f.rng); err != nil { // it may still be starting
+				c.o.Log("%s: %v", a, err)
+			}
+		}
+	}
+	all(Act{Op: Pause, Only: marked})
+	close(ready)
+	sleep(ctx, 100*time.Millisecond)
+	if p, ok := c.coordinators.current([]string{transactionTopic, kafka.OffsetsTopic}[f.rng.IntN(2)]); ok {
+		f.down[p.Leader] = true
+		if c.inject(ctx, f, Act{Op: Crash, Broker: p.Leader}) {
+			c.count(func(r *CopyReport) { r.Ambushes++ })
+		}
+	}
+	all(Act{Op: Resume})
+}
+
+// inject performs and counts an action, and reports whether it applied.
+func (c *copying) inject(ctx context.Context, f *faultPicker, a Act) bool {
+	open := c.open.Load() > 0
+	if err := c.perform(ctx, a, f.rng); err != nil {
+		f.undo(a)
+		c.o.Log("%s: %v", a, err)
+		return false
+	}
+	c.o.Log("%s", a)
+	c.count(func(r *CopyReport) {
+		if r.Acts = append(r.Acts, a); open && !remedy(a.Op) && a.Op != Prefer { // which may have nothing to do
+			r.Hits++
+		}
+	})
+	return true
 }
 
 func (c *copying) perform(ctx context.Context, a Act, rng *rand.Rand) error {

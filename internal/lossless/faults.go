@@ -38,8 +38,9 @@ const (
 type Act struct {
 	Op     Op
 	Broker int32
-	Peer   int32 // with Cut
-	Bytes  int64 // with Slow: bytes per second
+	Peer   int32  // with Cut
+	Bytes  int64  // with Slow: bytes per second
+	Only   string // with Pause: partitions such as "t-0 t-1", if not all
 }
 
 // String returns the action in short form.

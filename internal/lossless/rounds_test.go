@@ -109,7 +109,7 @@ func (c *inProcess) Do(ctx context.Context, a lossless.Act) error {
 	if a.Op == lossless.Failover {
 		return c.zk.Delete("/controller", -1)
 	}
-	r := brokers.FaultRequest{Broker: kafka.BrokerID(a.Broker), Op: string(a.Op), BytesPerSecond: a.Bytes}
+	r := brokers.FaultRequest{Broker: kafka.BrokerID(a.Broker), Op: string(a.Op), BytesPerSecond: a.Bytes, Partitions: strings.Fields(a.Only)}
 	switch a.Op {
 	case lossless.Restart:
 		// As whoever watches over real brokers has to: not before the old session is gone.

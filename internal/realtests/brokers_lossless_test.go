@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"regexp"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -83,7 +84,7 @@ func (p *processes) Do(ctx context.Context, a lossless.Act) error {
 		}
 		return ours.fault(map[string]any{"op": "resume"})
 	case lossless.Pause:
-		return ours.fault(map[string]any{"op": "pause"})
+		return ours.fault(map[string]any{"op": "pause", "partitions": strings.Fields(a.Only)})
 	case lossless.Slow:
 		return ours.fault(map[string]any{"op": "slow", "bytes_per_second": a.Bytes})
 	case lossless.Cut:
