@@ -112,10 +112,14 @@ func (h *handover) route(id kafka.BrokerID) (address string, ok bool) {
 
 // fault applies a fault to a broker, and moves the controller out of its way first.
 func (h *handover) fault(ctx context.Context, e *emulated, r brokers.FaultRequest) (brokers.FaultResponse, error) {
+	undo := func() {}
 	if slices.Contains([]string{"kill", "crash", "bounce", "refuse", "expire-session"}, r.Op) {
-		h.withdraw(ctx, e.candidate, r.Op != "expire-session")
+		undo = h.withdraw(ctx, e.candidate, r.Op != "expire-session")
 	}
 	resp, err := e.node.Fault(ctx, r)
+	if s, _ := e.node.Standing(); resp.Error != "" && s != brokers.Down { // no new session will bring it back
+		undo()
+	}
 	if err != nil || resp.Error != "" {
 		return resp, err
 	}
@@ -163,15 +167,17 @@ func ExpireRole(c *Cluster, session int64) bool {
 }
 
 // withdraw takes a candidate out of the election, and waits until another one is in charge. It
-// returns with its broker's next session, unless it is to stay out until a restart.
-func (h *handover) withdraw(ctx context.Context, c *candidate, staysOut bool) {
+// returns with its broker's next session, unless it is to stay out until a restart. undo lets it
+// return at once.
+func (h *handover) withdraw(ctx context.Context, c *candidate, staysOut bool) (undo func()) {
 	ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
 	defer cancel()
 	c.onLoop(ctx, func() {}) // it still handles what earlier faults have caused
 	wasInCharge := make(chan bool, 1)
+	var wasDown bool // used by commands only
 	c.submit(func(ctx context.Context) {
 		was := c.inCharge.Load()
-		c.down = c.down || staysOut
+		wasDown, c.down = c.down, c.down || staysOut
 		c.stepAside(ctx)
 		wasInCharge <- was
 	})
@@ -181,6 +187,12 @@ func (h *handover) withdraw(ctx context.Context, c *candidate, staysOut bool) {
 			h.awaitSuccessor(ctx, c)
 		}
 	case <-ctx.Done():
+	}
+	return func() {
+		c.submit(func(ctx context.Context) {
+			c.down = wasDown
+			c.join(ctx)
+		})
 	}
 }
 

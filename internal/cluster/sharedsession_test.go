@@ -169,3 +169,18 @@ func TestLastLogDirFailsInACluster(t *testing.T) {
 		b.check(b.CreateTopic(b.ctx, Topic{Name: "again", Partitions: 1, Replication: 2}))
 	})
 }
+
+// The controller moves out of a fault's way before the broker has checked the request.
+func TestCandidateReturnsAfterARefusedFault(t *testing.T) {
+	inBubble(t, 1, nil, func(b bubble) {
+		for _, op := range []string{"expire-session", "kill"} {
+			if resp := must(b.Fault(b.ctx, brokers.FaultRequest{Broker: 1, Op: op, DelayMS: -1})); resp.Error == "" {
+				b.t.Fatalf("%s with a negative delay was accepted", op)
+			}
+			time.Sleep(time.Second)
+			if c := b.handover.inCharge(); c != b.handover.members[0] {
+				b.t.Fatalf("after a refused %s, broker 1 is not the controller", op)
+			}
+		}
+	})
+}
