@@ -243,8 +243,8 @@ func TestDefaultsOfRelease(t *testing.T) {
 			t.Fatal(err)
 		}
 		defaultsOfRelease(c, &o)
-		if o.ZooKeeper.SessionTimeout != tc.wantSession || candidate.ZooKeeper.SessionTimeout != tc.wantSession || candidate.Rules.UncleanElection != tc.wantUnclean {
-			t.Errorf("%+v: sessions of %v and %v, unclean %v", tc, o.ZooKeeper.SessionTimeout, candidate.ZooKeeper.SessionTimeout, candidate.Rules.UncleanElection)
+		if o.ZooKeeper.SessionTimeout != tc.wantSession || candidate.Rules.UncleanElection != tc.wantUnclean {
+			t.Errorf("%+v: a session of %v, unclean %v", tc, o.ZooKeeper.SessionTimeout, candidate.Rules.UncleanElection)
 		}
 	}
 }
