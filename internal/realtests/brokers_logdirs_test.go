@@ -24,7 +24,9 @@ func TestMovesBetweenLogDirsChangeHands(t *testing.T) {
 	theirs := real.KafkaBroker(t, zk, "3.9.1", settings...)
 	k := startTools(t, theirs.Addr()).on(t)
 	createOn(ctx, t, kafkaClient(t, theirs.Addr()), "t", nil, []int32{1})
-	produceMixed(ctx, t, []string{theirs.Addr()}, "t", 0, records)
+	for from := 0; from < records; from += 100 { // many batches: the throttle lets one fetch pass every 11 s
+		produceMixed(ctx, t, []string{theirs.Addr()}, "t", from, 100)
+	}
 	want := checksum(ctx, t, []string{theirs.Addr()}, "t", records)
 	if in, _ := filepath.Glob(filepath.Join(b, "t-0")); in != nil {
 		a, b = b, a
@@ -36,7 +38,8 @@ func TestMovesBetweenLogDirsChangeHands(t *testing.T) {
 	}
 	begin := func(to string) {
 		write(t, plan, fmt.Sprintf(`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1],"log_dirs":[%q]}]}`, to))
-		k.want([]string{"Completed updating"}, configTool, "--alter", "--broker", "1", "--add-config", throttle+"=1") // in force before the move begins
+		k.want([]string{"Completed updating"}, configTool, "--alter", "--broker", "1", "--add-config", throttle+"=1")
+		awaitConfigChanges(t, k.bootstrap, filepath.Base(to))
 		k.once([]string{"Successfully started moving log directory to " + regexp.QuoteMeta(to)}, moveTool,
 			"--execute", "--reassignment-json-file", plan, "--replica-alter-log-dirs-throttle", "1")
 		underWay()

@@ -115,6 +115,17 @@ func (p *quotaProbe) limit(clientID *string, key string, bound float64) {
 		Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "client-id", Name: clientID}}, Ops: []kmsg.AlterClientQuotasRequestEntryOp{{Key: key, Value: bound}}}}})
 }
 
+// awaitConfigChanges returns when a broker acts on all changes of configurations made so far. It
+// applies them in order, so a later quota, of a client id that was never used, shows that.
+func awaitConfigChanges(t *testing.T, at, unusedID string) {
+	t.Helper()
+	p := &quotaProbe{t, at, map[string]time.Time{}}
+	p.limit(&unusedID, "request_percentage", 1e-12)
+	await(t, "earlier changes are in force", func() bool {
+		return p.ask(unusedID, &kmsg.MetadataRequest{Version: 8, Topics: []kmsg.MetadataRequestTopic{}}).throttle > 0
+	})
+}
+
 func probeQuotas(t *testing.T, at string) (all []throttled) {
 	p := &quotaProbe{t, at, map[string]time.Time{}}
 	produce := func(version int16, bytes int) kmsg.Request {
