@@ -96,6 +96,8 @@ func TestVerification(t *testing.T) {
 		t.Error("late offsets passed as a duplicate")
 	}
 	produce("two markers came between", fresh, 2, kafka.InvalidTxnState)
+	produce("a late duplicate", l.StartVerification(9, 1, 0, at), 1, 0)
+	produce("the transaction after it", l.StartVerification(9, 2, 0, at), 2, 0)
 }
 
 // outline lists the offsets of a log's batches: m follows a marker, h one with a delete horizon, and

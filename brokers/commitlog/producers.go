@@ -173,7 +173,8 @@ func (l *Log) admit(batches []byte, from origin) (dup *sequence, err error) {
 		if _, open := l.txns.open[id]; open && !b.Transactional() {
 			return nil, refuse(kafka.InvalidTxnState, "producer id %d has an open transaction, and this batch is not part of it", id)
 		}
-		if v := l.verifying[id]; v != nil && from == fromClient && !ok && b.BaseSequence() > v.lowest {
+		// Of a known producer, check has the last word: the lowest sequence may be a late duplicate's.
+		if v := l.verifying[id]; v != nil && from == fromClient && p == nil && b.BaseSequence() > v.lowest {
 			return nil, refuse(kafka.OutOfOrderSequenceNumber, "sequence %d of producer id %d comes before %d is written", b.BaseSequence(), id, v.lowest)
 		}
 		if len(rest) > 0 {
