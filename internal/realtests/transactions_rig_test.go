@@ -151,7 +151,7 @@ func (c *trio) killInTransaction(t *testing.T, client *child, owns func(transact
 		if killed = slices.ContainsFunc(open.TransactionalIDs(), owns); killed {
 			client.kill()
 		} else {
-			noError(t, client.cmd.Process.Signal(syscall.SIGCONT))
+			_ = client.cmd.Process.Signal(syscall.SIGCONT) // it may have been ending when it was frozen
 		}
 		return killed
 	})
