@@ -13,16 +13,25 @@ import (
 // after the warm-up. Then it checks that read_committed finds all records.
 func transact(ctx context.Context, o options, topic string, r *result) error {
 	var counting, all latencies
-	began := time.Now().Add(o.warm)
-	end := began.Add(o.seconds)
-	producers, running := errgroup.WithContext(ctx)
+	vals := values(o.size)
+	var clients []*kgo.Client
 	for i := range o.producers {
 		cl, err := o.producer(topic, kgo.TransactionalID(fmt.Sprint(topic, "-", i)))
 		if err != nil {
 			return err
 		}
 		defer cl.Close()
-		vals := values(o.size)
+		// The first transaction creates the state topic, which can take longer than the warm-up.
+		if err := commitOne(ctx, cl, vals, o.transaction); err != nil {
+			return err
+		}
+		all.add(0, nil)
+		clients = append(clients, cl)
+	}
+	began := time.Now().Add(o.warm)
+	end := began.Add(o.seconds)
+	producers, running := errgroup.WithContext(ctx)
+	for _, cl := range clients {
 		producers.Go(func() error {
 			for start := time.Now(); start.Before(end); start = time.Now() {
 				if err := commitOne(running, cl, vals, o.transaction); err != nil {
