@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -68,6 +69,9 @@ func rewrite(t *testing.T, r commitlog.Record, seen map[string]int) record {
 	}
 	for id, g := range l.groups {
 		got = record{groupKey(id), groupValue(g, assignments(g), kafka.V3_9IV0)}
+	}
+	if k := kmsg.NewOffsetCommitKey(); r.Value == nil && k.ReadFrom(r.Key) == nil && k.Version < groupKeyVersion { // loading keeps nothing of it
+		got.key, what = offsetKey(k.Group, kafka.TopicPartition{Topic: k.Topic, Partition: k.Partition}), "offset"
 	}
 	if r.Value == nil {
 		what += " tombstone"
