@@ -116,8 +116,14 @@ func TestBrokerConfigsAtRunTime(t *testing.T) {
 		}
 	}
 	for _, p := range w.processes {
-		p.running[0].loadDynamicConfig(ctx) // as a process does that starts
-		if logs := p.running[0].plan.Broker.Logs; logs.Topic.MaxMessageBytes != 6000 || logs.Fetchers != 3 {
+		running := p.running[0]
+		session, err := running.current(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		starting := &emulated{plan: running.plan, log: running.log, session: session}
+		starting.loadDynamicConfig(ctx)
+		if logs := starting.plan.Broker.Logs; logs.Topic.MaxMessageBytes != 6000 || logs.Fetchers != 3 {
 			t.Errorf("a broker that starts now begins with %+v", logs)
 		}
 	}
