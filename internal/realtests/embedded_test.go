@@ -171,6 +171,8 @@ var (
 		is   string
 	}{
 		{regexp.MustCompile(`^(.*\(type(?:=\w+|: \w+=)), .* (\([\w.]+\))$`), "$1…) $2"}, // a request with all its fields
+		// Any of a broker's clients may be the one that meets a stopped broker.
+		{regexp.MustCompile(`^\[[^\]]*\] (Connection to node .* could not be established)`), "[…] $1"},
 		{regexp.MustCompile(`/[^ ,)]*/logs\b`), "LOGS"},
 		{regexp.MustCompile(`\b(orders|payments|refunds|__consumer_offsets)\b`), "TOPIC"},
 		{regexp.MustCompile(`\b[A-Za-z0-9_-]{22}\b`), "ID"},
