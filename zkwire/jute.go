@@ -59,6 +59,7 @@ func AppendStrings(b []byte, v []string) []byte {
 // Decoder reads fields in sequence. After an error, all reads return zero values.
 type Decoder struct {
 	b   []byte
+	at  int // b[at:] is unread; moving a number is cheaper than moving a slice
 	err error
 }
 
@@ -69,48 +70,55 @@ func NewDecoder(b []byte) *Decoder { return &Decoder{b: b} }
 func (d *Decoder) Err() error { return d.err }
 
 // Len returns the number of unread bytes.
-func (d *Decoder) Len() int { return len(d.b) }
+func (d *Decoder) Len() int { return len(d.b) - d.at }
 
 // Rest consumes and returns all unread bytes.
-func (d *Decoder) Rest() []byte { return d.take(len(d.b)) }
+func (d *Decoder) Rest() []byte { return d.take(d.Len()) }
 
 func (d *Decoder) fail(err error) {
 	if d.err == nil {
 		d.err = err
 	}
-	d.b = nil
+	d.b, d.at = nil, 0
 }
 
 func (d *Decoder) take(n int) []byte {
-	if d.err != nil || n > len(d.b) {
+	if n > d.Len() {
 		d.fail(ErrShort)
 		return nil
 	}
-	p := d.b[:n:n]
-	d.b = d.b[n:]
-	return p
+	d.at += n
+	return d.b[d.at-n : d.at : d.at]
 }
 
 // Int32 reads an int.
 func (d *Decoder) Int32() int32 {
-	if p := d.take(4); p != nil {
+	if p := d.b[d.at:]; len(p) >= 4 {
+		d.at += 4
 		return int32(binary.BigEndian.Uint32(p))
 	}
+	d.fail(ErrShort)
 	return 0
 }
 
 // Int64 reads a long.
 func (d *Decoder) Int64() int64 {
-	if p := d.take(8); p != nil {
+	if p := d.b[d.at:]; len(p) >= 8 {
+		d.at += 8
 		return int64(binary.BigEndian.Uint64(p))
 	}
+	d.fail(ErrShort)
 	return 0
 }
 
 // Bool reads a boolean.
 func (d *Decoder) Bool() bool {
-	p := d.take(1)
-	return p != nil && p[0] != 0
+	if p := d.b[d.at:]; len(p) >= 1 {
+		d.at++
+		return p[0] != 0
+	}
+	d.fail(ErrShort)
+	return false
 }
 
 // Buffer reads a buffer that aliases the input; nil is null.
@@ -148,7 +156,7 @@ func (d *Decoder) count(size int) int {
 		return -1
 	case n < 0:
 		return 0 // Java reads this as an empty vector
-	case int(n) > len(d.b)/size:
+	case int(n) > d.Len()/size:
 		d.fail(ErrLength)
 		return -1
 	}

@@ -1,5 +1,10 @@
 package zkwire
 
+import (
+	"encoding/binary"
+	"slices"
+)
+
 // ConnectRequest opens or resumes a session. Old clients leave ReadOnly out;
 // the answer has the field only if the request had it.
 type ConnectRequest struct {
@@ -106,17 +111,21 @@ const StatSize = 68
 
 // Append encodes the record.
 func (s *Stat) Append(b []byte) []byte {
-	b = AppendInt64(b, s.Czxid)
-	b = AppendInt64(b, s.Mzxid)
-	b = AppendInt64(b, s.Ctime)
-	b = AppendInt64(b, s.Mtime)
-	b = AppendInt32(b, s.Version)
-	b = AppendInt32(b, s.Cversion)
-	b = AppendInt32(b, s.Aversion)
-	b = AppendInt64(b, s.EphemeralOwner)
-	b = AppendInt32(b, s.DataLength)
-	b = AppendInt32(b, s.NumChildren)
-	return AppendInt64(b, s.Pzxid)
+	// Nearly every answer has one, so room is made once and not for each field.
+	b = slices.Grow(b, StatSize)[:len(b)+StatSize]
+	p, be := (*[StatSize]byte)(b[len(b)-StatSize:]), binary.BigEndian
+	be.PutUint64(p[0:], uint64(s.Czxid))
+	be.PutUint64(p[8:], uint64(s.Mzxid))
+	be.PutUint64(p[16:], uint64(s.Ctime))
+	be.PutUint64(p[24:], uint64(s.Mtime))
+	be.PutUint32(p[32:], uint32(s.Version))
+	be.PutUint32(p[36:], uint32(s.Cversion))
+	be.PutUint32(p[40:], uint32(s.Aversion))
+	be.PutUint64(p[44:], uint64(s.EphemeralOwner))
+	be.PutUint32(p[52:], uint32(s.DataLength))
+	be.PutUint32(p[56:], uint32(s.NumChildren))
+	be.PutUint64(p[60:], uint64(s.Pzxid))
+	return b
 }
 
 // Decode reads the record.

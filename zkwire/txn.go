@@ -232,7 +232,7 @@ func decodeTxnCreate(d *Decoder, typ int32) TxnRecord {
 // decodeTxnClose reads the paths, if present. Twelve bytes that begin with 2 are a digest
 // of that version: two paths would not fit.
 func decodeTxnClose(d *Decoder) TxnRecord {
-	if d.err == nil && (d.Len() == 0 || d.Len() == digestSize && NewDecoder(d.b).Int32() == 2) {
+	if d.err == nil && (d.Len() == 0 || d.Len() == digestSize && NewDecoder(d.b[d.at:]).Int32() == 2) {
 		return &TxnCloseSession{}
 	}
 	return &TxnCloseSession{d.Strings(), true}
