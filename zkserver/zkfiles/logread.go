@@ -111,7 +111,7 @@ func (r *logReader) next() (*zkwire.Txn, error) {
 	switch {
 	case body[n] != endMark:
 		return nil, errTorn{"an entry has no end mark"}
-	case uint64(adler32.Checksum(body[:n])) != sum:
+	case uint64(adler(adlerStart, body[:n])) != sum:
 		return nil, errTorn{"an entry's checksum does not match its bytes"}
 	}
 	t, err := zkwire.DecodeTxn(body[:n])

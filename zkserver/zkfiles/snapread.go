@@ -6,8 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash"
-	"hash/adler32"
 	"io"
 	"os"
 	"strings"
@@ -33,7 +31,7 @@ const (
 type snapReader struct {
 	path string
 	br   *bufio.Reader
-	sum  hash.Hash32
+	sum  uint32
 	off  int64
 	err  error
 	buf  [256]byte
@@ -50,7 +48,7 @@ func openSnapshot(path string) (*snapReader, io.Closer, error) {
 		f.Close()
 		return nil, nil, &CorruptError{Path: path, Reason: "it cannot be uncompressed", Err: err}
 	}
-	return &snapReader{path: path, br: r, sum: adler32.New()}, f, nil
+	return &snapReader{path: path, br: r, sum: adlerStart}, f, nil
 }
 
 func uncompressed(path string, r *bufio.Reader) (*bufio.Reader, error) {
@@ -92,7 +90,7 @@ func (r *snapReader) fill(p []byte) {
 		clear(p)
 		return
 	}
-	r.sum.Write(p)
+	r.sum = adler(r.sum, p)
 	r.off += int64(len(p))
 }
 
@@ -140,7 +138,7 @@ func (r *snapReader) string() string {
 
 // seal verifies the checksum of everything read so far.
 func (r *snapReader) seal() {
-	sum := uint64(r.sum.Sum32())
+	sum := uint64(r.sum)
 	at := r.off
 	if got := uint64(r.int64()); r.err == nil && got != sum {
 		r.off = at

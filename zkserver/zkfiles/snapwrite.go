@@ -4,8 +4,6 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
-	"hash"
-	"hash/adler32"
 	"io"
 	"os"
 	"path/filepath"
@@ -25,7 +23,7 @@ type SnapshotWriter struct {
 	table    []byte
 	nodes    *os.File // a temporary file, since the ACL table must precede the nodes
 	w        *bufio.Writer
-	sum      hash.Hash32
+	sum      uint32
 	size     int64
 	scratch  []byte
 	begun    bool
@@ -49,7 +47,7 @@ func (s *Store) BeginSnapshot(zxid int64) (*SnapshotWriter, error) {
 	case failed:
 		return nil, errors.New("begin a snapshot: the store is closed, or its log cannot be written")
 	}
-	return &SnapshotWriter{s: s, zxid: zxid, keys: map[string]int64{}, sum: adler32.New()}, nil
+	return &SnapshotWriter{s: s, zxid: zxid, keys: map[string]int64{}, sum: adlerStart}, nil
 }
 
 // create creates the temporary file. BeginSnapshot cannot, as it runs under the server's lock.
@@ -128,7 +126,7 @@ func (w *SnapshotWriter) put(b []byte) {
 		w.err = fmt.Errorf("write snapshot 0x%x: %w; make room on the disk", w.zxid, err)
 		return
 	}
-	w.sum.Write(b)
+	w.sum = adler(w.sum, b)
 	w.size += int64(len(b))
 }
 
@@ -217,19 +215,7 @@ func (w *SnapshotWriter) assemble(f *os.File) error {
 	if n, err := io.Copy(f, w.nodes); err != nil || n != w.size {
 		return errors.Join(err, fmt.Errorf("%d of %d bytes of nodes were copied", n, w.size))
 	}
-	sum := combine(adler32.Checksum(head), w.sum.Sum32(), w.size)
+	sum := combine(adler(adlerStart, head), w.sum, w.size)
 	_, err := f.Write(zkwire.AppendString(zkwire.AppendInt64(nil, int64(sum)), "/"))
 	return err
-}
-
-// combine returns the Adler-32 of two concatenated pieces, from that of each and the
-// second one's length.
-func combine(a, b uint32, size int64) uint32 {
-	const mod = 65521
-	n := uint32(size % mod)
-	a1, a2, b1, b2 := a&0xffff, a>>16, b&0xffff, b>>16
-	low := (a1 + b1 + mod - 1) % mod
-	// Each byte of the second piece added what the first had summed up, less the 1 that a sum begins with.
-	high := (uint64(a2) + uint64(b2) + uint64(n)*uint64(a1+mod-1)) % mod
-	return uint32(high)<<16 | low
 }

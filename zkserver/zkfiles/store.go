@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/adler32"
 	"os"
 	"path/filepath"
 	"sync"
@@ -199,7 +198,7 @@ func appendEntry(b []byte, t *zkwire.Txn) []byte {
 func seal(b []byte) {
 	for len(b) > 0 {
 		end := entryHead + int(binary.BigEndian.Uint32(b[8:]))
-		binary.BigEndian.PutUint64(b, uint64(adler32.Checksum(b[entryHead:end])))
+		binary.BigEndian.PutUint64(b, uint64(adler(adlerStart, b[entryHead:end])))
 		b = b[end+1:]
 	}
 }
