@@ -20,6 +20,7 @@ const (
 	lingerTime    = time.Second      // for a client to notice the close before its packets cause a reset
 	batchFrames   = 64               // most requests handled per lock acquisition
 	batchBytes    = 256 << 10        // most bytes of such requests
+	watchPiece    = 1024             // most watches removed or listed per lock acquisition
 	readSmall     = 4 << 10          // an idle connection's read buffer
 	readLarge     = 64 << 10         // a busy one's; only a single longer frame needs more
 	sendKeep      = 256 << 10        // larger send buffers are not reused
@@ -80,6 +81,7 @@ func newConn(s *Server, nc net.Conn) *conn {
 func (c *conn) serve() {
 	defer c.s.wg.Done()
 	defer c.drain()
+	defer c.dropWatches()
 	defer c.end()
 	c.nc.SetReadDeadline(time.Now().Add(handshakeTime)) // an error surfaces at the next read
 	if !c.open() {
@@ -429,9 +431,10 @@ func (c *conn) close() {
 	c.s.wg.Go(func() { c.nc.Close() })
 }
 
-// detach removes a connection's watches and separates it from its session.
+// detach removes a connection's watches and separates it from its session. If it has
+// very many, the rest is left to dropWatches; a closing connection gets no notices.
 func (s *Server) detach(c *conn) {
-	s.tree.DropWatcher(c.id)
+	s.tree.watches.drop(c.id, watchPiece)
 	if c.sess != nil && c.sess.conn == c {
 		c.sess.conn = nil
 	}
@@ -454,6 +457,16 @@ func (c *conn) end() {
 	}
 	c.nc.SetWriteDeadline(time.Now().Add(handshakeTime)) // an error surfaces at the write
 	s.wake(c)
+}
+
+// dropWatches removes the watches that detach has left, and lets others work in between.
+func (c *conn) dropWatches() {
+	s := c.s
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for !s.tree.watches.drop(c.id, watchPiece) {
+		s.yield()
+	}
 }
 
 // drain discards the client's input for a while. Packets to a closed socket are answered

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -311,6 +312,13 @@ func (s *Server) Close() error {
 	s.mu.Unlock()
 	s.wg.Wait()
 	return s.closeFiles()
+}
+
+// yield lets the goroutines that wait for the lock go first. The caller holds it.
+func (s *Server) yield() {
+	s.mu.Unlock()
+	runtime.Gosched()
+	s.mu.Lock()
 }
 
 // Look calls f under the server's lock. f may read the tree, but must not retain it.

@@ -104,7 +104,7 @@ const configPath = "/zookeeper/config"
 // times are 0, and the first write gets zxid 1.
 func NewTree() *Tree {
 	t := &Tree{
-		arena:    arena{pages: make([]page, 1), spare: wasteAllowance},
+		arena:    newArena(),
 		index:    newPathIndex(),
 		acls:     newACLTable(),
 		sessions: map[int64]*treeSession{},
@@ -153,11 +153,16 @@ func (t *Tree) node(path string) *node {
 
 // readable returns the node at a path, or NoNode, or NoAuth if who may not read it.
 func (t *Tree) readable(who *Who, path string) (*node, Code) {
-	n := t.node(path)
-	switch {
-	case n == nil:
+	return t.readableNode(who, t.find(path))
+}
+
+// readableNode is like readable, for the result of a search.
+func (t *Tree) readableNode(who *Who, id uint32) (*node, Code) {
+	if id == 0 {
 		return nil, NoNode
-	case !t.may(who, PermRead, n.acl):
+	}
+	n := t.nodes.at(id)
+	if !t.may(who, PermRead, n.acl) {
 		return nil, NoAuth
 	}
 	return n, OK

@@ -20,15 +20,18 @@ const (
 //
 // Pages are append-only and dropped when all their entries are dead, so a slice of one
 // never changes. Setting a node's data adds a new entry. When too many entries are dead,
-// Tree.compact clears the worst pages.
+// compact clears the worst pages.
 type arena struct {
 	pages []page // number 0 is unused
 	free  []uint32
 	open  uint32 // the page that is being filled
+	hand  int    // where the search for a page to clear goes on
 	size  int64  // bytes of all entries
 	live  int64  // bytes of the entries in use
 	spare int64  // wasteAllowance, except in tests
 }
+
+func newArena() arena { return arena{pages: make([]page, 1), spare: wasteAllowance} }
 
 type page struct {
 	buf  []byte
@@ -103,24 +106,53 @@ func (x *arena) drop(pg uint32) {
 	x.free = append(x.free, pg)
 }
 
-// worst returns the closed page with the most dead bytes, 0 if none has any.
+// wasteSample is how many pages worst compares. Comparing all would make every write to a
+// large tree slower.
+const wasteSample = 128
+
+// worst returns the closed page with the most dead bytes among the next ones, 0 if no page
+// has any. It looks further until it has one with more than the allowed share.
 func (x *arena) worst() uint32 {
 	worst, most := 0, 0
-	for i := range x.pages {
-		if dead := len(x.pages[i].buf) - x.pages[i].live; dead > most && i != int(x.open) {
-			worst, most = i, dead
+	for seen := range x.pages {
+		if seen >= wasteSample && most*waste > x.pages[worst].live {
+			break
+		}
+		if x.hand++; x.hand >= len(x.pages) {
+			x.hand = 0
+		}
+		if dead := len(x.pages[x.hand].buf) - x.pages[x.hand].live; dead > most && x.hand != int(x.open) {
+			worst, most = x.hand, dead
 		}
 	}
 	return uint32(worst)
 }
 
-// name returns a node's name without copying it.
-func (t *Tree) name(n *node) string {
-	if n.nameLen == 0 {
+// compact clears pages until few enough entries are dead. It calls move for each entry of
+// such a page, which must put and release it if its owner still refers to it.
+func (x *arena) compact(move func(id, pg uint32, off uint16)) {
+	for x.size-x.live > x.live/waste+x.spare {
+		pg := x.worst()
+		if pg == 0 {
+			return // all of it in the open page
+		}
+		buf := x.pages[pg].buf
+		for off := 0; off < len(buf); off += entryHead + int(binary.LittleEndian.Uint32(buf[off+4:])) {
+			move(binary.LittleEndian.Uint32(buf[off:]), pg, uint16(off))
+		}
+	}
+}
+
+// text returns the first n bytes of an entry's name and data without copying them.
+func (x *arena) text(pg uint32, off uint16, n int) string {
+	if n == 0 {
 		return ""
 	}
-	return unsafe.String(&t.arena.pages[n.page].buf[int(n.off)+entryHead], int(n.nameLen))
+	return unsafe.String(&x.pages[pg].buf[int(off)+entryHead], n)
 }
+
+// name returns a node's name without copying it.
+func (t *Tree) name(n *node) string { return t.arena.text(n.page, n.off, int(n.nameLen)) }
 
 // data returns a node's data without copying it, or nil if it is null.
 func (t *Tree) data(n *node) []byte {
@@ -142,28 +174,12 @@ func (t *Tree) write(id uint32, n *node, name string, data []byte) {
 	n.nameLen, n.null = uint32(len(name)), data == nil
 }
 
-// compact clears pages until few enough entries are dead. It must not run during a transaction.
+// compact frees the memory of dead entries. It must not run during a transaction.
 func (t *Tree) compact() {
-	x := &t.arena
-	for x.size-x.live > x.live/waste+x.spare {
-		pg := x.worst()
-		if pg == 0 {
-			return // all of it in the open page
-		}
-		t.clearPage(pg)
-	}
-}
-
-// clearPage moves the entries that nodes still refer to into the open page.
-func (t *Tree) clearPage(pg uint32) {
-	buf := t.arena.pages[pg].buf
-	for off := 0; off < len(buf); {
-		id, length := binary.LittleEndian.Uint32(buf[off:]), int(binary.LittleEndian.Uint32(buf[off+4:]))
-		n := t.nodes.at(id)
-		if n.page == pg && int(n.off) == off {
+	t.arena.compact(func(id, pg uint32, off uint16) {
+		if n := t.nodes.at(id); n.page == pg && n.off == off {
 			t.write(id, n, t.name(n), t.data(n))
-			t.arena.release(pg, uint16(off))
+			t.arena.release(pg, off)
 		}
-		off += entryHead + length
-	}
+	})
 }

@@ -2,8 +2,8 @@ package zkserver
 
 import (
 	"maps"
+	"math"
 	"slices"
-	"strings"
 )
 
 // EventType is the kind of a watch notice; the values are the protocol's.
@@ -45,163 +45,63 @@ const (
 	watchKinds
 )
 
-// watchTables indexes all watches by kind and path and by watcher.
-type watchTables struct {
-	kinds    [watchKinds]map[string]*watchList
-	clients  map[Watcher]*client
-	count    int
-	onData   dataWatches
-	eventSeq uint64    // numbers the events, so that no client is notified twice
-	hit      []*client // the clients to notify of the current event
-}
-
-// watchList holds the clients with one kind of watch on one path, oldest first. A removed
-// client leaves a nil until half of the entries are nil.
-type watchList struct {
-	kind WatchKind
-	path string
-	who  []*client
-	left int // entries that are not nil
-	one  [1]*client
-}
-
-// client is a watcher with its position in each of its lists.
-type client struct {
-	id        Watcher
-	armed     map[*watchList]uint32
-	onData    int    // paths on whose data it has a watch
-	lastEvent uint64 // the last event it was notified of
-}
-
-func newWatchTables() watchTables {
-	w := watchTables{clients: map[Watcher]*client{}}
-	for k := range w.kinds {
-		w.kinds[k] = map[string]*watchList{}
-	}
-	return w
-}
-
-func (w *watchTables) add(who Watcher, kind WatchKind, path string) {
-	path = rootName(path)
-	c := w.clients[who]
-	if c == nil {
-		c = &client{id: who, armed: map[*watchList]uint32{}}
-		w.clients[who] = c
-	}
-	l := w.kinds[kind][path]
-	if l == nil {
-		l = &watchList{kind: kind, path: path}
-		l.who = l.one[:0]
-		w.kinds[kind][path] = l
-		w.countPath(l, 1)
-	}
-	if _, ok := c.armed[l]; ok {
-		return
-	}
-	c.armed[l] = uint32(len(l.who))
-	l.who = append(l.who, c)
-	l.left++
-	w.count++
-	w.countWatch(c, l, 1)
-}
-
-// armed returns the client and list of a watch, or nils if it is not set.
-func (w *watchTables) armed(who Watcher, kind WatchKind, path string) (*client, *watchList) {
-	c, l := w.clients[who], w.kinds[kind][rootName(path)]
-	if c == nil || l == nil {
-		return nil, nil
-	}
-	if _, ok := c.armed[l]; !ok {
-		return nil, nil
-	}
-	return c, l
-}
-
-// disarm removes a client from a list that contains it.
-func (w *watchTables) disarm(c *client, l *watchList) {
-	l.who[c.armed[l]] = nil
-	delete(c.armed, l)
-	l.left--
-	w.count--
-	w.countWatch(c, l, -1)
-	switch {
-	case l.left == 0:
-		delete(w.kinds[l.kind], l.path)
-		w.countPath(l, -1)
-	case l.left*2 < len(l.who):
-		l.who = slices.DeleteFunc(l.who, func(o *client) bool { return o == nil })
-		for i, o := range l.who {
-			o.armed[l] = uint32(i)
-		}
-	}
-}
-
-// take triggers and removes a path's one-shot watches of one kind.
-func (w *watchTables) take(kind WatchKind, path string) {
-	l := w.kinds[kind][path]
-	if l == nil {
-		return
-	}
-	w.hitAll(l)
-	for _, c := range l.who {
-		if c != nil {
-			delete(c.armed, l)
-			w.countWatch(c, l, -1)
-		}
-	}
-	w.count -= l.left
-	w.countPath(l, -1)
-	delete(w.kinds[kind], path)
-}
-
-func (w *watchTables) hitAll(l *watchList) {
-	if l == nil {
-		return
-	}
-	for _, c := range l.who {
-		if c != nil && c.lastEvent != w.eventSeq {
-			c.lastEvent = w.eventSeq
-			w.hit = append(w.hit, c)
-		}
-	}
-}
-
-// hitAbove triggers the recursive watches of a path and of all paths above it.
-func (w *watchTables) hitAbove(path string) {
-	table := w.kinds[RecursiveWatch]
-	if len(table) == 0 {
-		return
-	}
-	for ; path != "" && path != "/"; path = path[:strings.LastIndexByte(path, '/')] {
-		w.hitAll(table[path])
-	}
-	w.hitAll(table["/"])
-}
-
 // fire returns the notices for events, in order and at most one per event and watcher. It
 // removes the one-shot watches that fired (spec/zookeeper.md §4.8).
 func (w *watchTables) fire(events []nodeEvent, zxid int64) []Fired {
 	var out []Fired
 	for i := range events {
-		h := &events[i]
+		e := &events[i]
 		w.eventSeq++
-		w.hit = w.hit[:0]
-		if h.kind != EventChildrenChanged {
-			w.take(DataWatch, h.path)
+		notice := Fired{Type: e.kind, Path: e.path, Zxid: zxid, ACL: e.acl}
+		if path := w.findPath(e.path); path != 0 {
+			first := w.paths.at(path).first // a copy, as the path goes with its last watch
+			if e.kind != EventChildrenChanged {
+				out = w.trigger(out, first[DataWatch], &notice)
+			}
+			if e.kind == EventChildrenChanged || e.kind == EventDeleted {
+				out = w.trigger(out, first[ChildWatch], &notice)
+			}
+			out = w.trigger(out, first[PersistentWatch], &notice)
 		}
-		if h.kind == EventChildrenChanged || h.kind == EventDeleted {
-			w.take(ChildWatch, h.path)
-		}
-		w.hitAll(w.kinds[PersistentWatch][h.path])
-		if h.kind != EventChildrenChanged {
-			w.hitAbove(h.path)
-		}
-		for _, c := range w.hit {
-			out = append(out, Fired{Watcher: c.id, Type: h.kind, Path: h.path, Zxid: zxid, ACL: h.acl})
+		if e.kind != EventChildrenChanged && w.recursive > 0 {
+			out = w.triggerAbove(out, &notice)
 		}
 	}
-	clear(w.hit)
 	return out
+}
+
+// trigger appends a notice for each watch in a path's ring whose client has not had one for
+// this event, and removes the one-shot watches.
+func (w *watchTables) trigger(out []Fired, first uint32, notice *Fired) []Fired {
+	if first == 0 {
+		return out
+	}
+	for id, last := first, w.watches.at(first).rings[pathRing].prev; ; {
+		hit := *w.watches.at(id)
+		if c := w.clients.at(hit.client); c.lastEvent != w.eventSeq {
+			c.lastEvent, notice.Watcher = w.eventSeq, c.id
+			out = append(out, *notice)
+		}
+		if kind := WatchKind(hit.kind); kind == DataWatch || kind == ChildWatch {
+			w.remove(id)
+		}
+		if id == last {
+			return out
+		}
+		id = hit.rings[pathRing].next
+	}
+}
+
+// triggerAbove triggers the recursive watches of a notice's path and of all paths above it.
+func (w *watchTables) triggerAbove(out []Fired, notice *Fired) []Fired {
+	for path := notice.Path; ; path, _ = split(path) {
+		if id := w.findPath(rootName(path)); id != 0 {
+			out = w.trigger(out, w.paths.at(id).first[RecursiveWatch], notice)
+		}
+		if rootName(path) == "/" {
+			return out
+		}
+	}
 }
 
 // Watch sets a watch, unless it is already set. The caller must check that the read may
@@ -210,54 +110,34 @@ func (t *Tree) Watch(who Watcher, kind WatchKind, path string) { t.watches.add(w
 
 // Unwatch removes a watch. It returns NoWatcher if there was none.
 func (t *Tree) Unwatch(who Watcher, kind WatchKind, path string) Code {
-	c, l := t.watches.armed(who, kind, path)
-	if c == nil {
+	id := t.watches.armed(who, kind, path)
+	if id == 0 {
 		return NoWatcher
 	}
-	t.watches.disarm(c, l)
+	t.watches.remove(id)
 	return OK
 }
 
 // Watches reports whether a watch is set.
 func (t *Tree) Watches(who Watcher, kind WatchKind, path string) bool {
-	c, _ := t.watches.armed(who, kind, path)
-	return c != nil
+	return t.watches.armed(who, kind, path) != 0
 }
 
 // CountWatches returns the number of watches, watched paths and watchers.
 func (t *Tree) CountWatches() (watches, paths, watchers int) {
 	w := &t.watches
-	for kind, table := range w.kinds {
-		for path := range table {
-			first := true
-			for k := range kind {
-				first = first && w.kinds[k][path] == nil
-			}
-			if first {
-				paths++
-			}
-		}
-	}
-	for _, c := range w.clients {
-		if len(c.armed) > 0 {
+	for _, id := range w.clientOf {
+		if w.clients.at(id).first != 0 {
 			watchers++
 		}
 	}
-	return w.count, paths, watchers
+	return w.count, w.index.used, watchers
 }
 
 // WatchedPaths visits every watched path in order, with its distinct watchers, sorted.
 func (t *Tree) WatchedPaths(visit func(path string, who []Watcher)) {
 	paths := map[string][]Watcher{}
-	for _, table := range t.watches.kinds {
-		for p, l := range table {
-			for _, c := range l.who {
-				if c != nil {
-					paths[p] = append(paths[p], c.id)
-				}
-			}
-		}
-	}
+	t.watches.each(1, math.MaxInt, func(path string, c *client, _ WatchKind) { paths[path] = append(paths[path], c.id) })
 	for _, p := range slices.Sorted(maps.Keys(paths)) {
 		who := paths[p]
 		slices.Sort(who)
@@ -266,16 +146,7 @@ func (t *Tree) WatchedPaths(visit func(path string, who []Watcher)) {
 }
 
 // DropWatcher removes all watches of a watcher.
-func (t *Tree) DropWatcher(who Watcher) {
-	c := t.watches.clients[who]
-	if c == nil {
-		return
-	}
-	for l := range c.armed {
-		t.watches.disarm(c, l)
-	}
-	delete(t.watches.clients, who)
-}
+func (t *Tree) DropWatcher(who Watcher) { t.watches.drop(who, math.MaxInt) }
 
 // noZxid is the zxid of a notice that no transaction triggered.
 const noZxid int64 = -1

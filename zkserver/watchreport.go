@@ -1,7 +1,6 @@
 package zkserver
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,34 +14,28 @@ var dataKinds = [...]WatchKind{DataWatch, PersistentWatch, RecursiveWatch}
 // few seconds. Several kinds of watch by one watcher on one path count once.
 type dataWatches struct{ watches, paths, watchers int }
 
-// countPath updates the totals for a list that was added (1) or removed (-1).
-func (w *watchTables) countPath(l *watchList, delta int) {
-	if l.kind == ChildWatch {
+// tally updates the totals for a watch that is about to be set (1) or was just removed (-1).
+func (w *watchTables) tally(k watchKey, delta int) {
+	w.count += delta
+	switch WatchKind(k.kind) {
+	case ChildWatch:
 		return
+	case RecursiveWatch:
+		w.recursive += delta
 	}
+	p, watched := w.paths.at(k.path), false
 	for _, kind := range dataKinds {
-		if kind != l.kind && w.kinds[kind][l.path] != nil {
+		if p.first[kind] == 0 {
+			continue
+		}
+		if watched = true; uint32(kind) != k.kind && w.find(watchKey{k.path, k.client, uint32(kind)}) != 0 {
 			return
 		}
 	}
-	w.onData.paths += delta
-}
-
-// countWatch updates the totals for a client that joined (1) or left (-1) a list.
-func (w *watchTables) countWatch(c *client, l *watchList, delta int) {
-	if l.kind == ChildWatch {
-		return
+	if !watched {
+		w.onData.paths += delta
 	}
-	for _, kind := range dataKinds {
-		if kind == l.kind {
-			continue
-		}
-		if other := w.kinds[kind][l.path]; other != nil {
-			if _, armed := c.armed[other]; armed {
-				return
-			}
-		}
-	}
+	c := w.clients.at(k.client)
 	if c.onData == 0 || c.onData+delta == 0 {
 		w.onData.watchers += delta
 	}
@@ -61,39 +54,47 @@ type sessionWatch struct {
 	session int64
 }
 
-// copyWatches returns the watches on data, unsorted and with repeats.
-func (s *Server) copyWatches() []sessionWatch {
-	all := make([]sessionWatch, 0, s.tree.watches.onData.watches)
-	for id, watcher := range s.tree.watches.clients {
-		var session int64
-		if c := s.conns[id]; c != nil && c.sess != nil {
-			session = c.sess.id
-		}
-		for l := range watcher.armed {
-			if l.kind != ChildWatch {
-				all = append(all, sessionWatch{l.path, session})
+// copyWatches returns the watches on data in pieces, unsorted and with repeats. Other clients
+// are served between the pieces, so a watch that is set or removed meanwhile may be missing.
+func (s *Server) copyWatches() (pieces [][]sessionWatch) {
+	for next := uint32(1); next != 0; s.yield() {
+		piece := make([]sessionWatch, 0, min(watchPiece, s.tree.watches.count))
+		next = s.tree.watches.each(next, watchPiece, func(path string, watcher *client, kind WatchKind) {
+			if kind == ChildWatch || watcher.leaving {
+				return
 			}
-		}
+			var session int64
+			if c := s.conns[watcher.id]; c != nil && c.sess != nil {
+				session = c.sess.id
+			}
+			piece = append(piece, sessionWatch{path, session})
+		})
+		pieces = append(pieces, piece)
 	}
-	return all
+	return pieces
 }
 
 func (s *Server) wchp() func() string {
-	return listWatches(s.copyWatches(), func(w sessionWatch) [2]string { return [2]string{w.path, hexID(w.session)} })
+	return listWatches(s.copyWatches(), func(path, session string) [2]string { return [2]string{path, session} })
 }
 
 func (s *Server) wchc() func() string {
-	return listWatches(s.copyWatches(), func(w sessionWatch) [2]string { return [2]string{hexID(w.session), w.path} })
+	return listWatches(s.copyWatches(), func(path, session string) [2]string { return [2]string{session, path} })
 }
 
 // listWatches returns a function that lists the second column below the first.
-func listWatches(all []sessionWatch, columns func(sessionWatch) [2]string) func() string {
+func listWatches(pieces [][]sessionWatch, columns func(path, session string) [2]string) func() string {
 	return func() string {
-		rows := make([][2]string, len(all))
-		for i, w := range all {
-			rows[i] = columns(w)
+		rows, names := make([][2]string, 0, len(pieces)*len(pieces[0])), map[int64]string{}
+		for _, piece := range pieces {
+			for _, w := range piece {
+				if names[w.session] == "" {
+					names[w.session] = hexID(w.session)
+				}
+				rows = append(rows, columns(w.path, names[w.session]))
+			}
 		}
-		slices.SortFunc(rows, func(a, b [2]string) int { return cmp.Or(strings.Compare(a[0], b[0]), strings.Compare(a[1], b[1])) })
+		slices.SortFunc(rows, func(a, b [2]string) int { return slices.Compare(a[:], b[:]) })
 		rows = slices.Compact(rows)
 		var b strings.Builder
 		for i, row := range rows {
@@ -102,6 +103,7 @@ func listWatches(all []sessionWatch, columns func(sessionWatch) [2]string) func(
 			}
 			b.WriteString("\t" + row[1] + "\n")
 		}
-		return b.String() + "\n"
+		b.WriteString("\n")
+		return b.String()
 	}
 }
