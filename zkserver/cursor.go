@@ -38,6 +38,9 @@ func (c *Cursor) Next(max int) []Saved {
 		out = append(out, t.saved("/", t.nodes.at(rootID)))
 		c.stack = append(c.stack, frame{})
 	}
+	if len(c.stack) > 0 && max > 0 {
+		out = slices.Grow(out, min(max, t.Len()))
+	}
 	for len(out) < max && len(c.stack) > 0 {
 		top := &c.stack[len(c.stack)-1]
 		c.open(top)
@@ -53,6 +56,9 @@ func (c *Cursor) Next(max int) []Saved {
 		if t.hasChildren(n) {
 			c.stack = append(c.stack, frame{path: path})
 		}
+	}
+	if len(out) == 0 {
+		return nil
 	}
 	return out
 }

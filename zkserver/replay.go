@@ -7,51 +7,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// LogRecord returns the log record for a single op and its result, a TxnError if it failed.
-func LogRecord(op Op, r OpResult) zkwire.TxnRecord {
-	if r.Code != OK {
-		return &zkwire.TxnError{Err: zkwire.Err(r.Code)}
-	}
-	switch op.Kind {
-	case OpCreate:
-		typ := zkwire.OpCreate
-		switch {
-		case op.Mode == Container:
-			typ = zkwire.OpCreateContainer
-		case op.Mode.ttl():
-			typ = zkwire.OpCreateTTL
-		}
-		return &zkwire.TxnCreate{Op: typ, Path: r.Path, Data: op.Data, ACL: r.ACL, Ephemeral: op.Mode.ephemeral(),
-			ParentCreated: r.ParentCreated, TTL: op.TTL}
-	case OpDelete:
-		return &zkwire.TxnDelete{Op: zkwire.OpDelete, Path: op.Path}
-	case OpSweep:
-		return &zkwire.TxnDelete{Op: zkwire.OpDeleteContainer, Path: op.Path}
-	case OpSet:
-		return &zkwire.TxnSetData{Path: op.Path, Data: op.Data, Version: r.Stat.Version}
-	case OpSetACL:
-		return &zkwire.TxnSetACL{Path: op.Path, ACL: r.ACL, Version: r.Stat.Aversion}
-	case OpCheck:
-		return &zkwire.TxnCheck{Path: op.Path, Version: op.Version}
-	}
-	return &zkwire.TxnError{Err: zkwire.ErrUnimplemented}
-}
-
-// Record returns the log record for a multi of these ops. Every part of a failed one is a
-// TxnError.
-func (r Result) Record(ops []Op) zkwire.TxnRecord {
-	failed := r.Code() != OK
-	parts := make([]zkwire.TxnRecord, len(ops))
-	for i, op := range ops {
-		if failed {
-			parts[i] = &zkwire.TxnError{Err: zkwire.Err(r.Ops[i].Code)}
-			continue
-		}
-		parts[i] = LogRecord(op, r.Ops[i])
-	}
-	return &zkwire.TxnMulti{Parts: parts}
-}
-
 // Replay applies a logged transaction to a tree restored from a fuzzy snapshot, which may
 // already contain its effects and later ones (spec/zookeeper.md §7). The tree is
 // consistent once all transactions after the snapshot's zxid are replayed in order.

@@ -1,10 +1,12 @@
 package zkserver
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
+	"unsafe"
 
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
@@ -128,7 +130,7 @@ func (c *conn) reconfig(h zkwire.RequestHeader, d *zkwire.Decoder, now int64) {
 
 // read answers getData, exists, getChildren and getChildren2.
 func (c *conn) read(h zkwire.RequestHeader, d *zkwire.Decoder) {
-	path, ok := d.NullString()
+	path, ok := borrowString(d)
 	watch := d.Bool()
 	if d.Err() != nil || !ok {
 		c.malformed(h)
@@ -222,10 +224,33 @@ func (c *conn) query(h zkwire.RequestHeader, d *zkwire.Decoder) {
 	}
 }
 
-// decodeWrite decodes a single write, whose data aliases the request. named reports
+// borrowString is d.NullString without a copy. The result aliases the request, so it is
+// valid only until the request is answered; the tree and the log copy what they keep.
+func borrowString(d *zkwire.Decoder) (string, bool) {
+	b := d.Buffer()
+	return unsafe.String(unsafe.SliceData(b), len(b)), b != nil
+}
+
+// Nearly every create has the open ACL, which need not be decoded again.
+var (
+	sharedOpenACL  = OpenACL()
+	encodedOpenACL = zkwire.AppendACLs(nil, sharedOpenACL)
+)
+
+// decodeACL is like d.ACLs, but the result must not be modified.
+func decodeACL(d *zkwire.Decoder) []ACL {
+	ahead := *d
+	if rest, ok := bytes.CutPrefix(ahead.Rest(), encodedOpenACL); ok {
+		*d = *zkwire.NewDecoder(rest)
+		return sharedOpenACL
+	}
+	return d.ACLs()
+}
+
+// decodeWrite decodes a single write into o, whose path and data alias the request. named reports
 // whether the path is not null, and whole whether decoding succeeded.
-func decodeWrite(op int32, d *zkwire.Decoder) (o Op, named, whole bool) {
-	o.Path, named = d.NullString()
+func decodeWrite(o *Op, op int32, d *zkwire.Decoder) (named, whole bool) {
+	o.Path, named = borrowString(d)
 	switch op {
 	case zkwire.OpDeleteContainer:
 		o.Kind, o.Version = OpDelete, AnyVersion
@@ -238,7 +263,7 @@ func decodeWrite(op int32, d *zkwire.Decoder) (o Op, named, whole bool) {
 	case zkwire.OpSetACL:
 		o.Kind, o.ACL, o.Version = OpSetACL, d.ACLs(), d.Int32()
 	default:
-		o.Kind, o.Data, o.ACL = OpCreate, d.Buffer(), d.ACLs()
+		o.Kind, o.Data, o.ACL = OpCreate, d.Buffer(), decodeACL(d)
 		flags := d.Int32()
 		if op == zkwire.OpCreateTTL {
 			o.TTL = d.Int64()
@@ -247,7 +272,7 @@ func decodeWrite(op int32, d *zkwire.Decoder) (o Op, named, whole bool) {
 		// A container's flags may ask for a sequence number.
 		o.Sequential = op == zkwire.OpCreateContainer && Mode(flags).sequential()
 	}
-	return o, named, d.Err() == nil
+	return named, d.Err() == nil
 }
 
 // createMode returns the mode for an op code and its flags. The tree rejects invalid ones.
@@ -262,7 +287,8 @@ func createMode(op, flags int32) Mode {
 
 // singleWrite handles a write outside a multi.
 func (c *conn) singleWrite(h zkwire.RequestHeader, d *zkwire.Decoder, now int64) {
-	op, named, whole := decodeWrite(h.Op, d)
+	var op Op
+	named, whole := decodeWrite(&op, h.Op, d)
 	if !whole || !named && h.Op == zkwire.OpDeleteContainer {
 		c.malformed(h)
 		return
@@ -290,12 +316,11 @@ func (c *conn) singleWrite(h zkwire.RequestHeader, d *zkwire.Decoder, now int64)
 		c.refuse(h, now, zkwire.ErrBadVersion)
 		return
 	}
-	clear(s.ops) // release the previous request's memory
-	s.ops = append(s.ops[:0], op)
+	s.ops = append(emptied(s.ops), op)
 	res := s.tree.MultiInto(c.who, now, s.ops, s.results)
 	s.results = res.Ops
 	if s.durable() {
-		s.append(&zkwire.Txn{Session: c.who.Session, Cxid: h.Xid, Zxid: res.Zxid, Time: now, Record: LogRecord(op, res.Ops[0])})
+		s.append(&zkwire.Txn{Session: c.who.Session, Cxid: h.Xid, Zxid: res.Zxid, Time: now, Record: s.records.ofWrite(&op, &res.Ops[0])})
 	}
 	s.deliver(res.Fired)
 	r := &res.Ops[0]
@@ -310,166 +335,6 @@ func (c *conn) singleWrite(h zkwire.RequestHeader, d *zkwire.Decoder, now int64)
 			c.out = r.Stat.Append(c.out)
 		}
 	}
-	c.finish(m)
-}
-
-// multi handles a transaction (spec/zookeeper.md §4.6).
-func (c *conn) multi(h zkwire.RequestHeader, d *zkwire.Decoder, now int64) {
-	s := c.s
-	ops, fault := s.decodeMulti(d)
-	switch fault {
-	case multiUnreadable:
-		c.refuse(h, now, zkwire.ErrMarshalling)
-		return
-	case multiNullACL:
-		c.malformed(h)
-		return
-	}
-	res := s.tree.MultiInto(c.who, now, ops, s.results)
-	s.results = res.Ops
-	if s.durable() {
-		s.append(&zkwire.Txn{Session: c.who.Session, Cxid: h.Xid, Zxid: res.Zxid, Time: now, Record: res.Record(ops)})
-	}
-	s.deliver(res.Fired)
-	m := c.begin(h.Xid, res.Zxid, zkwire.OK)
-	failed := res.Code() != OK
-	for i := range res.Ops {
-		r := &res.Ops[i]
-		w := zkwire.Result{Type: zkwire.OpError, Err: zkwire.Err(r.Code)}
-		if !failed {
-			w = zkwire.Result{Path: r.Path, Stat: r.Stat, Type: resultType(s.opTypes[i], &ops[i])}
-		}
-		c.out = w.Append(c.out)
-	}
-	c.out = zkwire.AppendMultiEnd(c.out)
-	c.finish(m)
-}
-
-// multiFault is the reason why a multi is rejected before it is executed.
-type multiFault uint8
-
-const (
-	multiFine       multiFault = iota
-	multiUnreadable            // still consumes a zxid
-	multiNullACL               // consumes none; not for an empty ACL, nor for createTTL
-)
-
-// decodeMulti reads the operations of a multi, and their op codes, into the server's
-// scratch. It stops at the first fault.
-func (s *Server) decodeMulti(d *zkwire.Decoder) (ops []Op, fault multiFault) {
-	clear(s.ops) // release the previous request's memory
-	ops, s.opTypes = s.ops[:0], s.opTypes[:0]
-	for {
-		typ, done := d.Int32(), d.Bool()
-		d.Int32()
-		if d.Err() != nil {
-			return nil, multiUnreadable
-		}
-		if done {
-			break
-		}
-		if !multiWrite(typ) {
-			return nil, multiUnreadable
-		}
-		op, named, whole := decodeWrite(typ, d)
-		if whole = whole && named; whole && op.Kind == OpCreate {
-			if op.ACL == nil && typ != zkwire.OpCreateTTL && op.Mode >= Persistent && op.Mode <= PersistentSequentialTTL {
-				return nil, multiNullACL
-			}
-			typ, whole = multiCreate(typ, op.Mode)
-		}
-		if !whole {
-			return nil, multiUnreadable
-		}
-		ops, s.opTypes = append(ops, op), append(s.opTypes, typ)
-	}
-	s.ops = ops
-	return ops, multiFine
-}
-
-// multiWrite reports whether an op code is allowed in a multi.
-func multiWrite(typ int32) bool {
-	switch typ {
-	case zkwire.OpCreate, zkwire.OpCreate2, zkwire.OpCreateContainer, zkwire.OpCreateTTL, zkwire.OpDelete, zkwire.OpSetData, zkwire.OpCheck:
-		return true
-	}
-	return false
-}
-
-// multiCreate returns the effective op code of a create in a multi, and whether its flags
-// are acceptable. createTTL accepts any flags, and is a plain create if they ask for no
-// TTL.
-func multiCreate(typ int32, mode Mode) (as int32, ok bool) {
-	switch plain := mode >= Persistent && mode <= Container; {
-	case typ != zkwire.OpCreateTTL:
-		return typ, plain
-	case plain:
-		return zkwire.OpCreate, true
-	}
-	return typ, true
-}
-
-// resultType returns the op code of a result in a multi: creations that are answered with
-// a Stat are all create2.
-func resultType(typ int32, op *Op) int32 {
-	if op.Kind == OpCreate && (typ != zkwire.OpCreate || op.Mode == Container || op.Mode.ttl()) {
-		return zkwire.OpCreate2
-	}
-	return typ
-}
-
-// multiRead answers several reads; one that fails does not stop the others.
-func (c *conn) multiRead(h zkwire.RequestHeader, d *zkwire.Decoder) {
-	t := c.s.tree
-	all := *d
-	m := c.ok(h)
-	for n := 0; ; n++ {
-		typ, done := d.Int32(), d.Bool()
-		d.Int32()
-		if done && d.Err() == nil {
-			break
-		}
-		path, named := "", true
-		readable := typ == zkwire.OpGetData || typ == zkwire.OpGetChildren
-		if readable {
-			path, named = d.NullString()
-			d.Bool()
-		}
-		if !readable || d.Err() != nil {
-			c.out = c.out[:m] // an error has no body, except that a multi of writes gets an empty list
-			if n > 0 || !multiWrite(typ) {
-				c.malformed(h)
-				return
-			}
-			if _, fault := c.s.decodeMulti(&all); fault != multiFine {
-				c.malformed(h)
-				return
-			}
-			m = c.begin(h.Xid, t.Zxid(), zkwire.ErrMarshalling)
-			break
-		}
-		if !named { // the results so far stay
-			zkwire.ReplyHeader{Xid: h.Xid, Zxid: t.Zxid(), Err: zkwire.ErrMarshalling}.Append(c.out[:m+4])
-			break
-		}
-		r := zkwire.Result{Type: typ}
-		var code Code
-		if typ == zkwire.OpGetData {
-			r.Data, r.Stat, code = t.GetData(c.who, path)
-		} else {
-			r.Children, _, code = t.AppendChildren(c.s.names[:0], c.who, path)
-			c.s.names = r.Children
-		}
-		if code != OK {
-			r = zkwire.Result{Type: zkwire.OpError, Err: zkwire.Err(code)}
-		}
-		c.out = r.Append(c.out)
-		if len(c.out) > c.s.sendMax {
-			c.overrun("the reply to a multiRead is too large; the connection is closed")
-			return
-		}
-	}
-	c.out = zkwire.AppendMultiEnd(c.out)
 	c.finish(m)
 }
 

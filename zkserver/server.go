@@ -62,6 +62,8 @@ type scratch struct {
 	ops     []Op
 	opTypes []int32 // of a multi's ops, on the wire
 	results []OpResult
+	records records
+	reads   []lookup // of a multiRead
 	names   []string
 }
 
@@ -71,7 +73,10 @@ const scratchKeep = 4096
 // trim releases the buffers of an unusually large request.
 func (s *scratch) trim() {
 	if cap(s.ops) > scratchKeep || cap(s.results) > scratchKeep {
-		s.ops, s.opTypes, s.results = nil, nil, nil
+		s.ops, s.opTypes, s.results, s.records = nil, nil, nil, records{}
+	}
+	if cap(s.reads) > scratchKeep {
+		s.reads, s.opTypes = nil, nil
 	}
 	if cap(s.names) > scratchKeep {
 		s.names = nil

@@ -98,13 +98,22 @@ func (t *Tree) search(h uint32, path string) uint32 {
 func (t *Tree) isAt(id uint32, path string) bool {
 	for id != rootID {
 		n := t.nodes.at(id)
-		slash := len(path) - int(n.nameLen) - 1
-		if slash < 0 || path[slash] != '/' || path[slash+1:] != t.name(n) {
+		above, ok := t.cutName(n, path)
+		if !ok {
 			return false
 		}
-		path, id = path[:slash], n.parent
+		path, id = above, n.parent
 	}
 	return path == ""
+}
+
+// cutName reports whether a path ends with a node's name, and returns what precedes that.
+func (t *Tree) cutName(n *node, path string) (above string, ok bool) {
+	slash := len(path) - int(n.nameLen) - 1
+	if slash < 0 || path[slash] != '/' || path[slash+1:] != t.name(n) {
+		return "", false
+	}
+	return path[:slash], true
 }
 
 // path returns a node's full path.

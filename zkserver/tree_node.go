@@ -68,11 +68,18 @@ func (t *Tree) hasChildren(n *node) bool {
 	return d != nil && d.live > 0
 }
 
-func (t *Tree) stat(n *node) Stat {
-	s := Stat{Czxid: n.czxid, Mzxid: n.mzxid, Pzxid: n.czxid, Ctime: n.ctime, Mtime: n.mtime, Version: n.version,
-		DataLength: int32(t.dataLen(n))}
+func (t *Tree) stat(n *node) (s Stat) {
+	t.fillStat(&s, n)
+	return s
+}
+
+// fillStat is stat without a copy, for the loops over the operations of a multi.
+func (t *Tree) fillStat(s *Stat, n *node) {
+	*s = Stat{}
+	s.Czxid, s.Mzxid, s.Pzxid, s.Ctime, s.Mtime = n.czxid, n.mzxid, n.czxid, n.ctime, n.mtime
+	s.Version, s.DataLength = n.version, int32(t.dataLen(n))
 	if n.extra == 0 {
-		return s
+		return
 	}
 	e := t.extras.at(n.extra)
 	s.Pzxid, s.Aversion = e.pzxid, e.aversion
@@ -83,7 +90,6 @@ func (t *Tree) stat(n *node) Stat {
 	if n.kind() == Ephemeral {
 		s.EphemeralOwner = e.owner
 	}
-	return s
 }
 
 // insert adds a persistent node without updating its parent's pzxid and creation count.

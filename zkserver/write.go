@@ -55,9 +55,9 @@ type Result struct {
 
 // Code returns the first failure, or OK.
 func (r Result) Code() Code {
-	for _, o := range r.Ops {
-		if o.Code != OK && o.Code != RuntimeInconsistency {
-			return o.Code
+	for i := range r.Ops {
+		if code := r.Ops[i].Code; code != OK && code != RuntimeInconsistency {
+			return code
 		}
 	}
 	return OK
@@ -70,6 +70,9 @@ type change struct {
 	now    int64
 	undo   []undoRecord
 	events []nodeEvent
+	// The nodes of the ops' paths before the transaction. They are right until one is removed.
+	found   []lookup
+	removed bool
 }
 
 // undoRecord holds what is needed to roll back or commit one step.
@@ -107,9 +110,11 @@ const undoKeep = 4096
 
 func (t *Tree) begin(who Who, now int64) *change {
 	c := &t.change
-	if cap(c.undo) > undoKeep {
-		c.undo, c.events = nil, nil
+	if cap(c.undo) > undoKeep || cap(c.found) > undoKeep {
+		c.undo, c.events, c.found = nil, nil, nil
 	}
+	clear(c.found)
+	c.found, c.removed = c.found[:0], false
 	clear(c.undo)
 	clear(c.events)
 	c.t, c.who, c.now, c.undo, c.events = t, who, now, c.undo[:0], c.events[:0]
@@ -139,7 +144,11 @@ func (t *Tree) MultiInto(who Who, now int64, ops []Op, room []OpResult) Result {
 	res := Result{Zxid: t.zxid, Ops: out}
 	alive := t.Alive(who.Session)
 	for i := range ops {
-		if out[i].Code = c.apply(&ops[i], &out[i], alive); out[i].Code == OK {
+		c.found = append(c.found, lookup{path: ops[i].Path})
+	}
+	t.findAll(c.found)
+	for i := range ops {
+		if out[i].Code = c.apply(&ops[i], &c.found[i], &out[i], alive); out[i].Code == OK {
 			continue
 		}
 		c.rollback()
@@ -157,7 +166,7 @@ func (t *Tree) MultiInto(who Who, now int64, ops []Op, room []OpResult) Result {
 }
 
 // apply executes one op. The order of checks is ZooKeeper's (spec/zookeeper.md §4.5).
-func (c *change) apply(op *Op, r *OpResult, alive bool) Code {
+func (c *change) apply(op *Op, l *lookup, r *OpResult, alive bool) Code {
 	switch {
 	case op.Kind == OpSweep:
 		return c.sweepNode(op.Path)
@@ -173,16 +182,24 @@ func (c *change) apply(op *Op, r *OpResult, alive bool) Code {
 	case OpCreate:
 		return c.create(op, r)
 	case OpDelete:
-		return c.delete(op)
+		return c.delete(op, l)
 	case OpSet:
-		return c.set(op, r)
+		return c.set(op, l, r)
 	case OpCheck:
-		_, code := c.target(op, PermRead)
+		_, code := c.target(op, l, PermRead)
 		return code
 	case OpSetACL:
 		return c.setACL(op, r)
 	}
 	return Unimplemented
+}
+
+// current returns the node that is at an op's path after the ops before it, or 0.
+func (c *change) current(l *lookup) uint32 {
+	if l.id == 0 || c.removed {
+		return c.t.search(l.hash, l.path)
+	}
+	return l.id
 }
 
 func (c *change) create(op *Op, r *OpResult) Code {
@@ -289,7 +306,7 @@ func rootName(path string) string {
 	return path
 }
 
-func (c *change) delete(op *Op) Code {
+func (c *change) delete(op *Op, l *lookup) Code {
 	switch op.Path {
 	case "/", "/zookeeper", "/zookeeper/quota", configPath:
 		return BadArguments
@@ -306,8 +323,7 @@ func (c *change) delete(op *Op) Code {
 	case !t.may(&c.who, PermDelete, parent.acl):
 		return NoAuth
 	}
-	h := t.index.hash(op.Path)
-	id := t.search(h, op.Path)
+	id := c.current(l)
 	if id == 0 {
 		return NoNode
 	}
@@ -318,7 +334,7 @@ func (c *change) delete(op *Op) Code {
 	case t.hasChildren(n):
 		return NotEmpty
 	}
-	c.remove(h, id, op.Path)
+	c.remove(l.hash, id, op.Path)
 	return OK
 }
 
@@ -329,6 +345,7 @@ func (c *change) remove(h, id uint32, path string) {
 	parent := t.nodes.at(n.parent)
 	e := t.extras.at(parent.extra)
 	t.unlink(h, id, n, path)
+	c.removed = true
 	c.undo = append(c.undo, undoRecord{what: deleted, id: id, path: path, zxid: e.pzxid})
 	e.pzxid = t.zxid
 	c.addEvent(EventDeleted, path, n.acl)
@@ -336,9 +353,9 @@ func (c *change) remove(h, id uint32, path string) {
 	c.addEvent(EventChildrenChanged, rootName(above), parent.acl)
 }
 
-func (c *change) set(op *Op, r *OpResult) Code {
+func (c *change) set(op *Op, l *lookup, r *OpResult) Code {
 	t := c.t
-	id, code := c.target(op, PermWrite)
+	id, code := c.target(op, l, PermWrite)
 	if code != OK {
 		return code
 	}
@@ -349,14 +366,14 @@ func (c *change) set(op *Op, r *OpResult) Code {
 	n.version++
 	n.mzxid, n.mtime = t.zxid, c.now
 	c.addEvent(EventDataChanged, op.Path, n.acl)
-	r.Stat = t.stat(n)
+	t.fillStat(&r.Stat, n)
 	return OK
 }
 
 // target returns the node of a set or check, if the permission and the version allow the op.
-func (c *change) target(op *Op, perm int32) (uint32, Code) {
+func (c *change) target(op *Op, l *lookup, perm int32) (uint32, Code) {
 	t := c.t
-	id := t.search(t.index.hash(op.Path), op.Path)
+	id := c.current(l)
 	if id == 0 {
 		if pathFault(op.Path) != "" { // the path of an existing node needs no check
 			return 0, BadArguments
