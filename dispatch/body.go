@@ -22,8 +22,8 @@ type body struct {
 	hasDeletion bool     // it announces the deletion of a topic
 
 	encoded [wire.MaxUpdateMetadata + 1]struct {
-		once  sync.Once
-		bytes []byte
+		once   sync.Once
+		pieces []piece
 	}
 }
 
@@ -42,14 +42,14 @@ func (b *body) deletes() bool {
 	return b.hasDeletion
 }
 
-// bytes returns the encoded body; it must not be changed.
-func (b *body) bytes(version int16) []byte {
+// pieces returns the encoded body, divided if it exceeds limit. It must not be changed.
+func (b *body) pieces(version int16, limit int) []piece {
 	e := &b.encoded[version]
 	e.once.Do(func() {
 		m, _ := b.metadata()
-		e.bytes = wire.AppendMetadata(nil, m, version)
+		e.pieces = divide(m, version, limit)
 	})
-	return e.bytes
+	return e.pieces
 }
 
 // bodies caches recent bodies so that brokers share them. Only the queues keep them

@@ -604,7 +604,7 @@ func TestOneBodyForAll(t *testing.T) {
 	var wg sync.WaitGroup
 	var got [8]*byte
 	for i := range got {
-		wg.Go(func() { got[i] = &bs.of(m).bytes(int16(7 + i%2))[0] })
+		wg.Go(func() { got[i] = &bs.of(m).pieces(int16(7+i%2), defaultSizes.max)[0].encoded[0] })
 	}
 	wg.Wait()
 	for i := range got {

@@ -49,6 +49,7 @@ type Options struct {
 type Dispatcher struct {
 	o      Options
 	ours   versions
+	sizes  sizes
 	bodies bodies
 	wg     sync.WaitGroup
 	once   sync.Map // keys of messages that were already logged
@@ -75,7 +76,8 @@ func New(o Options) *Dispatcher {
 		quiet.SetLevel(logrus.PanicLevel)
 		o.Log = quiet
 	}
-	return &Dispatcher{o: o, ours: versionsFor(o.Version), channels: map[kafka.BrokerID]*channel{}, leaving: map[kafka.BrokerID]<-chan struct{}{}}
+	return &Dispatcher{o: o, ours: versionsFor(o.Version), sizes: defaultSizes,
+		channels: map[kafka.BrokerID]*channel{}, leaving: map[kafka.BrokerID]<-chan struct{}{}}
 }
 
 // Add opens a broker's channel and starts connecting. A known id with another epoch

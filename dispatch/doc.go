@@ -11,6 +11,17 @@
 // response was lost. Brokers recognize repeats by their epochs, so a request must not
 // change between attempts.
 //
+// # Large requests
+//
+// A broker closes the connection on a request above socket.request.max.bytes, 100 MiB by
+// default. An UpdateMetadata above that is divided between topics, which a broker applies
+// one by one. A smaller one stays whole, since a new broker would show clients a cluster
+// that lacks topics in between. LeaderAndIsr is never divided: after its first one a broker
+// rewrites its checkpoint of high watermarks, dropping the partitions not named yet
+// (spec/broker.md §7.8). If it is refused, the log has its size and the remedy, and it is
+// repeated only once per request timeout. A request above 1 MiB that times out gets twice
+// the time, up to 32 times the request timeout.
+//
 // # Coalescing
 //
 // When more than ten requests wait for a broker, UpdateMetadata requests may be merged

@@ -9,8 +9,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// securityCause returns the cause if TLS or SASL was refused, and otherwise "".
-func securityCause(err error) string {
+// failureCause returns the cause if TLS or SASL was refused, or perhaps the request's size,
+// and otherwise "".
+func failureCause(err error) string {
+	if _, ok := errors.AsType[*sizeError](err); ok {
+		return "size"
+	}
 	if e, ok := errors.AsType[*wire.AuthError](err); ok {
 		return e.Cause
 	}
@@ -22,7 +26,7 @@ func securityCause(err error) string {
 
 // explain adds the likely cause and its remedy if a broker closed a new connection.
 func (c *channel) explain(err error) error {
-	if !closed(err) || securityCause(err) != "" {
+	if !closed(err) || failureCause(err) != "" {
 		return err
 	}
 	ours := c.d.o.Security.Protocol()

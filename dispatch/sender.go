@@ -22,7 +22,8 @@ type sender struct {
 	skipVersions bool   // the broker closes connections on ApiVersions, so it is not asked
 	answered     bool   // the current connection answered a control request
 	failing      bool   // a failure was logged, and no response came since
-	cause        string // the securityCause of that failure
+	cause        string // the failureCause of that failure
+	doublings    int    // of the timeout, since the last response
 	logged       bool   // the first connection was logged
 }
 
@@ -43,7 +44,9 @@ func (c *channel) run(ctx context.Context) {
 
 // deliver retries one item until it is answered. It returns false if ctx ended.
 func (s *sender) deliver(ctx context.Context, it item) bool {
-	for rest := []control.Request{it.req}; len(rest) > 0; {
+	var rest []part // not answered yet
+	var version int16
+	for {
 		if s.conn == nil {
 			if err := s.connect(ctx); err != nil {
 				if !s.failed(ctx, err) {
@@ -52,13 +55,11 @@ func (s *sender) deliver(ctx context.Context, it item) bool {
 				continue
 			}
 		}
-		version := s.versions.of(rest[0].Kind())
-		if r, ok := rest[0].(*control.StopReplicaRequest); ok && version < 3 {
-			if del, stop := wire.SplitStopReplica(r); del != nil && stop != nil {
-				rest = []control.Request{del, stop}
-			}
+		// The parts depend on the version. Should that change, repeating some does no harm.
+		if v := s.versions.of(it.req.Kind()); rest == nil || v != version {
+			rest, version = s.parts(it, v), v
 		}
-		resp, failuresOnly, err := s.attempt(ctx, rest[0], it.body, version)
+		resp, failuresOnly, err := s.attempt(ctx, rest[0], version)
 		if err != nil {
 			if !s.failed(ctx, err) {
 				return false
@@ -68,30 +69,47 @@ func (s *sender) deliver(ctx context.Context, it item) bool {
 		if resp != nil {
 			s.c.answered(resp, failuresOnly, it)
 		}
-		rest = rest[1:]
+		if rest = rest[1:]; len(rest) == 0 {
+			return true
+		}
 	}
-	return true
+}
+
+// parts returns the requests that carry an item in a version.
+func (s *sender) parts(it item, version int16) []part {
+	switch r := it.req.(type) {
+	case *control.UpdateMetadataRequest:
+		_, invalid := it.body.metadata()
+		s.c.d.reportInvalid(invalid)
+		var parts []part
+		for _, p := range it.body.pieces(version, s.c.d.sizes.max) {
+			parts = append(parts, part{&control.UpdateMetadataRequest{Header: r.Header, Metadata: p.Metadata}, p.encoded})
+		}
+		return parts
+	case *control.StopReplicaRequest:
+		if version >= 3 {
+			break
+		}
+		if del, stop := wire.SplitStopReplica(r); del != nil && stop != nil {
+			return []part{{req: del}, {req: stop}}
+		}
+	}
+	return []part{{req: it.req}}
 }
 
 // attempt sends a request once, without topics that have illegal names. No broker can
 // have their data, so StopReplica succeeds for them. resp is nil if nothing was left to
 // send. failuresOnly reports whether resp omits the successful partitions.
-func (s *sender) attempt(ctx context.Context, asked control.Request, b *body, version int16) (resp *control.Response, failuresOnly bool, err error) {
-	var shared []byte
+func (s *sender) attempt(ctx context.Context, p part, version int16) (resp *control.Response, failuresOnly bool, err error) {
 	var invalid []string
-	req := asked
-	if um, ok := req.(*control.UpdateMetadataRequest); ok {
-		var m *control.Metadata
-		m, invalid = b.metadata()
-		shared = b.bytes(version)
-		req = &control.UpdateMetadataRequest{Header: um.Header, Metadata: m}
-	} else {
-		req, invalid = wire.Sendable(asked)
+	asked := p.req
+	if p.encoded == nil {
+		p.req, invalid = wire.Sendable(asked)
+		s.c.d.reportInvalid(invalid)
 	}
-	s.c.d.reportInvalid(invalid)
-	if len(invalid) == 0 || !empty(req) {
-		if resp, failuresOnly, err = s.exchange(ctx, req, version, shared); err != nil {
-			return nil, false, err
+	if len(invalid) == 0 || !empty(p.req) {
+		if resp, failuresOnly, err = s.exchange(ctx, p.req, version, p.encoded); err != nil {
+			return nil, false, s.weigh(err, p, version)
 		}
 	}
 	if sr, ok := asked.(*control.StopReplicaRequest); ok && len(invalid) > 0 {
@@ -102,7 +120,7 @@ func (s *sender) attempt(ctx context.Context, asked control.Request, b *body, ve
 
 // exchange sends a request and waits for the answer, or the request timeout.
 func (s *sender) exchange(ctx context.Context, req control.Request, version int16, shared []byte) (*control.Response, bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.c.d.o.RequestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.timeout())
 	defer cancel()
 	var resp *control.Response
 	var err error
@@ -118,7 +136,7 @@ func (s *sender) exchange(ctx context.Context, req control.Request, version int1
 	if s.skipVersions && !s.answered {
 		s.connected()
 	}
-	s.answered = true
+	s.answered, s.doublings = true, 0
 	s.c.count(func(n *Counters) { n.Answers++ })
 	if s.failing {
 		s.failing = false
@@ -159,7 +177,7 @@ func (s *sender) connect(ctx context.Context) error {
 		return fmt.Errorf("the broker has no listener %q", o.Listener)
 	}
 	conn, err := wire.Dial(ctx, addr, wire.DialOptions{ClientID: strconv.Itoa(int(o.ControllerID)), ConnectTimeout: o.ConnectTimeout,
-		Security: o.Security, Dialer: o.Dialer})
+		MaxResponse: maxResponse, Security: o.Security, Dialer: o.Dialer})
 	if err != nil {
 		return err
 	}
@@ -202,7 +220,7 @@ func (s *sender) askVersions(ctx context.Context) error {
 	return err
 }
 
-// failed closes the connection, logs the first failure and each new refusal of TLS or SASL,
+// failed closes the connection, logs the first failure and each new failureCause,
 // and pauses. It returns false if ctx ended. A working connection that the broker closed,
 // perhaps as idle, is replaced at once.
 func (s *sender) failed(ctx context.Context, err error) bool {
@@ -218,11 +236,15 @@ func (s *sender) failed(ctx context.Context, err error) bool {
 	if again {
 		return true
 	}
-	if cause := securityCause(err); !s.failing || cause != "" && cause != s.cause {
+	if cause := failureCause(err); !s.failing || cause != "" && cause != s.cause {
 		s.failing, s.cause = true, cause
 		s.c.log.WithField("error", s.c.explain(err)).Warn("broker does not answer; the request is sent again until it does or the broker is gone")
 	}
-	pause := time.NewTimer(s.c.d.o.RetryPause)
+	wait := s.c.d.o.RetryPause
+	if isTooLarge(err) { // each attempt is costly, and only an operator can help
+		wait = max(wait, s.c.d.o.RequestTimeout)
+	}
+	pause := time.NewTimer(wait)
 	defer pause.Stop()
 	select {
 	case <-pause.C:
