@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
@@ -40,8 +41,10 @@ func fitsFutureFolder(tp kafka.TopicPartition) bool {
 
 // parseFolder returns the partition whose current or future log has the given folder.
 func parseFolder(name string) (tp kafka.TopicPartition, future, ok bool) {
-	if m := futureFolder.FindStringSubmatch(name); m != nil {
-		name, future = m[1], true
+	if strings.HasSuffix(name, futureSuffix) { // the expression is slow for thousands of folders
+		if m := futureFolder.FindStringSubmatch(name); m != nil {
+			name, future = m[1], true
+		}
 	}
 	tp, err := kafka.ParseTopicPartition(name)
 	return tp, future, err == nil && kafka.ValidTopicName(tp.Topic) == ""

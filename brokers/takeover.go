@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -40,7 +41,7 @@ func dropMarks(dir string, names ...string) error {
 
 // finishDeletion reports whether name is the folder of a deleted partition, and removes it if so.
 func finishDeletion(dir, name string) (bool, error) {
-	if !deletedFolder.MatchString(name) {
+	if !strings.HasSuffix(name, deleteSuffix) || !deletedFolder.MatchString(name) {
 		return false, nil
 	}
 	path := filepath.Join(dir, name)

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/plainfile"
 )
 
 const (
@@ -29,6 +31,11 @@ type disk struct {
 	cut     int64 // bytes of torn batches that Open cut off
 	unsaved bool  // the file of leader epochs is out of date
 
+	// ahead is what the file of leader epochs holds while it has entries at or above the log's end,
+	// which Open has dropped. They do no harm until the end moves up, and a leader that goes on in
+	// its epoch assigns the same again.
+	ahead epochCache
+
 	snapshots []int64 // offsets of the producer snapshots, ascending
 }
 
@@ -41,16 +48,21 @@ func Open(dir string, o Options) (*Log, error) {
 	if os.Mkdir(dir, 0o755) == nil { // nothing to read, so no file handle is needed
 		return l, l.startAt(o.LogStartOffset)
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, &StorageError{"create", dir, err}
+	found, err := list(dir)
+	if err != nil {
+		if err := os.MkdirAll(dir, 0o755); err != nil {
+			return nil, &StorageError{"create", dir, err}
+		}
+		found, err = list(dir)
 	}
-	bases, indexed, err := l.finishSwaps()
+	if err == nil {
+		err = l.finishSwaps(&found)
+	}
 	if err != nil {
 		return nil, err
 	}
-	if err := l.disk.findSnapshots(); err != nil {
-		return nil, err
-	}
+	bases := found.bases
+	l.disk.snapshots = found.snapshots
 	var seen epochCache // from the batches
 	state := &replay{disk: l.disk, snapshots: slices.Clone(l.disk.snapshots)}
 	if len(bases) > 0 {
@@ -65,7 +77,7 @@ func Open(dir string, o Options) (*Log, error) {
 		l.segments = append(l.segments, s)
 		l.size += s.size
 		l.end = max(l.end, s.next)
-		if err := l.trustIndexes(s, state.txns.aborted, indexed[base] && !torn && i < len(bases)-1); err != nil {
+		if err := l.trustIndexes(s, state.txns.aborted, found.indexes[base], torn, i == len(bases)-1); err != nil {
 			return nil, err
 		}
 		if torn {
@@ -90,16 +102,6 @@ func Open(dir string, o Options) (*Log, error) {
 	}
 	l.producers, l.txns = state.producers, state.txns
 	return l, l.startAt(o.LogStartOffset)
-}
-
-// trustIndexes keeps the index files of a segment below the recovery point. It removes any others,
-// because they may be incomplete.
-func (l *Log) trustIndexes(s *segment, aborted []transaction, whole bool) error {
-	if !whole || s.next > l.opts.RecoveryPoint {
-		return s.unindex()
-	}
-	s.indexedMarks, s.indexedTime, s.indexedNext, s.indexSynced = len(s.marks)+1, s.maxTimestamp, s.next, true
-	return s.mendTxnIndex(aborted)
 }
 
 // startAt applies the checkpointed log start offset.
@@ -325,7 +327,7 @@ func retiredName(dir, suffix string) string {
 // newer epochs seen in the batches.
 func (l *Log) loadEpochs(seen epochCache) error {
 	path := filepath.Join(l.disk.dir, epochFile)
-	data, err := os.ReadFile(path)
+	data, err := plainfile.Read(path)
 	if err != nil && !os.IsNotExist(err) {
 		return &StorageError{"read", path, err}
 	}
@@ -344,13 +346,25 @@ func (l *Log) loadEpochs(seen epochCache) error {
 		}
 	}
 	before := slices.Clone(l.epochs)
-	l.epochs.cutEnd(l.end)
+	if l.epochs.cutEnd(l.end) {
+		l.disk.ahead, l.disk.unsaved = before, true
+	}
+	added := false
 	for _, e := range seen {
 		if e.Epoch > l.epochs.latest() {
-			l.epochs.assign(e.Epoch, e.Start)
+			added = l.epochs.assign(e.Epoch, e.Start) || added
 		}
 	}
-	if slices.Equal(before, l.epochs) {
+	if !added {
+		return nil
+	}
+	return l.saveEpochs()
+}
+
+// settleEpochs must precede a rise of the log's end, or after a crash the entries that Open has
+// dropped would claim the new records.
+func (l *Log) settleEpochs() error {
+	if l.disk == nil || l.disk.ahead == nil {
 		return nil
 	}
 	return l.saveEpochs()
@@ -359,6 +373,11 @@ func (l *Log) loadEpochs(seen epochCache) error {
 // saveEpochs writes the leader epoch checkpoint. In memory it does nothing.
 func (l *Log) saveEpochs() error {
 	if l.disk == nil {
+		return nil
+	}
+	ahead := l.disk.ahead
+	if l.disk.ahead = nil; ahead != nil && slices.Equal(ahead, l.epochs) {
+		l.disk.unsaved = false
 		return nil
 	}
 	var b bytes.Buffer

@@ -197,6 +197,9 @@ func ascending(batches []byte) (first, last int64, err error) {
 
 // add writes batches whose offsets are final and updates the log's state.
 func (l *Log) add(batches []byte) error {
+	if err := l.settleEpochs(); err != nil {
+		return err
+	}
 	s, err := l.active(batches)
 	if err != nil {
 		return err

@@ -12,6 +12,9 @@ func (l *Log) Inherit(current *Log) error {
 	if l.failed != nil {
 		return l.failed
 	}
+	if err := l.settleEpochs(); err != nil {
+		return err
+	}
 	if l.end < current.end { // current ends in a gap, which only an empty segment records
 		if _, err := l.roll(current.end); err != nil {
 			return err

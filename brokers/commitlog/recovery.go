@@ -6,127 +6,69 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
+	"sync"
+
+	"github.com/zkcontroller/zkcontroller/internal/plainfile"
 )
 
-// finishSwaps completes interrupted compactions. It returns the base offsets of all segments, and
-// which of them have indexes.
-func (l *Log) finishSwaps() (bases []int64, indexed map[int64]bool, err error) {
-	bases, swaps, indexed, err := l.list()
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, base := range swaps {
+// finishSwaps completes interrupted compactions, and updates found.
+func (l *Log) finishSwaps(found *listing) error {
+	for _, base := range found.swaps {
 		path := filepath.Join(l.disk.dir, segmentName(base))
 		s := newSegment(l.disk.dir, base)
 		s.path = path + swapSuffix
 		var seen epochCache
 		probe := &Log{disk: &disk{dir: l.disk.dir}}
 		if torn, err := probe.recover(s, &seen, &replay{}); err != nil || torn {
-			return nil, nil, &DamageError{s.path, s.size, "a compacted segment was not written whole"}
+			return &DamageError{s.path, s.size, "a compacted segment was not written whole"}
 		}
 		s.close()
 		// It replaces every segment that begins within it.
-		kept := bases[:0]
-		for _, b := range bases {
+		kept := found.bases[:0]
+		for _, b := range found.bases {
 			if b < base || b >= s.next && b != base {
 				kept = append(kept, b)
 				continue
 			}
 			if err := newSegment(l.disk.dir, b).remove(); err != nil {
-				return nil, nil, err
+				return err
 			}
 		}
 		if err := newSegment(l.disk.dir, base).unindex(); err != nil {
-			return nil, nil, err
+			return err
 		}
-		delete(indexed, base)
+		delete(found.indexes, base)
 		if err := os.Rename(s.path, path); err != nil {
-			return nil, nil, &StorageError{"rename", s.path, err}
+			return &StorageError{"rename", s.path, err}
 		}
-		bases = append(kept, base)
-		slices.Sort(bases)
+		found.bases = append(kept, base)
+		slices.Sort(found.bases)
 	}
-	return bases, indexed, nil
+	return nil
 }
 
-// list returns the sorted base offsets of segments and of swap files, and which segments have
-// indexes. It removes temporary files.
-func (l *Log) list() (bases, swaps []int64, indexed map[int64]bool, err error) {
-	entries, err := os.ReadDir(l.disk.dir)
-	if err != nil {
-		return nil, nil, nil, &StorageError{"list", l.disk.dir, err}
-	}
-	indexes := map[int64]int{}
-	unfinished := int64(math.MaxInt64) // the first segment that was being written
-	for _, e := range entries {
-		name := e.Name()
-		path := filepath.Join(l.disk.dir, name)
-		stem, swap := strings.CutSuffix(name, swapSuffix)
-		kind := filepath.Ext(stem)
-		switch {
-		case strings.HasSuffix(name, tmpSuffix), strings.HasSuffix(name, cleanedSuffix), strings.HasSuffix(name, deletedSuffix), swap && kind != ".log":
-			if base, err := strconv.ParseInt(strings.TrimSuffix(name, ".log"+cleanedSuffix), 10, 64); err == nil {
-				unfinished = min(unfinished, base)
-			}
-			if err := os.Remove(path); err != nil {
-				return nil, nil, nil, &StorageError{"remove", path, err}
-			}
-			continue
-		case kind == offsetIndexSuffix, kind == timeIndexSuffix:
-			if base, err := strconv.ParseInt(strings.TrimSuffix(stem, kind), 10, 64); err == nil {
-				indexes[base]++
-			}
-			continue
-		case kind != ".log":
-			continue
-		}
-		base, err := strconv.ParseInt(strings.TrimSuffix(stem, ".log"), 10, 64)
-		if err != nil || base < 0 || segmentName(base) != stem {
-			return nil, nil, nil, &StorageError{"open", path, fmt.Errorf("not a valid segment name; move it out of the partition's folder")}
-		}
-		if swap {
-			swaps = append(swaps, base)
-		} else {
-			bases = append(bases, base)
-		}
-	}
-	slices.Sort(bases)
-	slices.Sort(swaps)
-	// These are parts of an interrupted segment split by Kafka; the original still exists.
-	for len(swaps) > 0 && swaps[len(swaps)-1] > unfinished {
-		path := filepath.Join(l.disk.dir, segmentName(swaps[len(swaps)-1])+swapSuffix)
-		if err := os.Remove(path); err != nil {
-			return nil, nil, nil, &StorageError{"remove", path, err}
-		}
-		swaps = swaps[:len(swaps)-1]
-	}
-	indexed = map[int64]bool{}
-	for base, n := range indexes {
-		indexed[base] = n == 2
-	}
-	return bases, swaps, indexed, nil
-}
+// scanBuffers holds the readers of recover. A new one for each of many small logs would keep the
+// collector busier than the reading.
+var scanBuffers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, scanWindow) }}
 
 // recover rebuilds the state of a segment from its file, verifying batches from the recovery point
 // on. It truncates the file at the first invalid batch and reports whether it did.
 func (l *Log) recover(s *segment, seen *epochCache, state *replay) (torn bool, err error) {
-	f, err := os.OpenFile(s.path, os.O_RDWR, 0)
+	f, err := plainfile.Open(s.path, os.O_RDWR)
 	if err != nil {
 		return false, &StorageError{"open", s.path, err}
 	}
 	defer f.Close()
-	st, err := f.Stat()
+	size, err := f.Size()
 	if err != nil {
 		return false, &StorageError{"read", s.path, err}
 	}
-	size := st.Size()
-	r := &scanner{r: bufio.NewReaderSize(f, scanWindow), left: size}
+	r := &scanner{r: scanBuffers.Get().(*bufio.Reader), left: size}
+	defer scanBuffers.Put(r.r)
+	r.r.Reset(f)
 	next := max(s.base, l.end)
 	for r.left > 0 {
 		pos := size - r.left
@@ -141,7 +83,7 @@ func (l *Log) recover(s *segment, seen *epochCache, state *replay) (torn bool, e
 			if next < l.opts.RecoveryPoint {
 				return false, &DamageError{s.path, pos, reason}
 			}
-			if err := f.Truncate(pos); err != nil {
+			if err := os.Truncate(s.path, pos); err != nil {
 				return false, &StorageError{"truncate", s.path, err}
 			}
 			l.disk.cut += size - pos
@@ -195,18 +137,30 @@ func (r *scanner) batch(recoveryPoint int64) (b Batch, reason string, err error)
 		r.buf = append(r.buf[:0], head...)
 		return r.buf, "", r.skip(size)
 	}
-	// size was checked against the file size, so a corrupt length cannot exhaust memory.
-	if int64(cap(r.buf)) < size {
-		r.buf = make([]byte, size)
-	}
-	b = r.buf[:size]
-	if _, err := io.ReadFull(r.r, b); err != nil {
+	if b, err = r.next(size); err != nil {
 		return nil, "", err
 	}
 	if !b.CheckCRC() {
 		return nil, "the checksum does not match", nil
 	}
 	return b, "", nil
+}
+
+// next returns the next n bytes, which are valid until the next read.
+func (r *scanner) next(n int64) ([]byte, error) {
+	if n <= scanWindow {
+		b, err := r.r.Peek(int(n))
+		if err != nil {
+			return nil, err
+		}
+		return b, r.skip(n)
+	}
+	// n was checked against the file size, so a corrupt length cannot exhaust memory.
+	if int64(cap(r.buf)) < n {
+		r.buf = make([]byte, n)
+	}
+	_, err := io.ReadFull(r.r, r.buf[:n])
+	return r.buf[:n], err
 }
 
 // oldMessage reports whether a valid v0 or v1 message follows. That is user data and must not be

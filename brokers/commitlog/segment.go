@@ -48,6 +48,7 @@ type segment struct {
 	indexedTime  int64 // last timestamp in the time index
 	indexedNext  int64 // the transaction index has the markers below this offset
 	indexSynced  bool  // the index files are complete and synced
+	indexFound   bool  // the offset and time index are those that Open found, and not yet checked
 }
 
 // mark is an entry of the sparse index.
@@ -254,8 +255,8 @@ func (s *segment) remove() error {
 		s.mem = nil
 		return nil
 	}
-	if err := os.Remove(s.path); err != nil && !os.IsNotExist(err) {
-		return &StorageError{"remove", s.path, err}
+	if err := removeFile(s.path); err != nil {
+		return err
 	}
 	return s.unindex()
 }

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"sort"
-	"strconv"
-	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/plainfile"
 )
 
 // A producer snapshot has the state of all producers after the batches below the offset in its
@@ -79,7 +79,7 @@ func decodeSnapshot(data []byte, at int64) ([]snapshotEntry, bool) {
 // readSnapshot returns the snapshot at an offset. A damaged one is removed, as Kafka does, and an
 // older one or the batches stand in for it.
 func (d *disk) readSnapshot(at int64) (entries []snapshotEntry, ok bool, err error) {
-	data, err := os.ReadFile(d.snapshotPath(at))
+	data, err := plainfile.Read(d.snapshotPath(at))
 	if err != nil && !os.IsNotExist(err) {
 		return nil, false, &StorageError{"read", d.snapshotPath(at), err}
 	}
@@ -104,21 +104,6 @@ func (l *Log) takeSnapshot(of *Log, sync bool) error {
 	}
 	d.snapshots = append(d.snapshots, l.end)
 	return l.pruneSnapshots()
-}
-
-// findSnapshots lists the snapshots of the directory.
-func (d *disk) findSnapshots() error {
-	entries, err := os.ReadDir(d.dir)
-	if err != nil {
-		return &StorageError{"list", d.dir, err}
-	}
-	for _, e := range entries { // sorted by name, and so by offset
-		at, err := strconv.ParseInt(strings.TrimSuffix(e.Name(), snapshotSuffix), 10, 64)
-		if err == nil && at >= 0 && e.Name() == filepath.Base(d.snapshotPath(at)) {
-			d.snapshots = append(d.snapshots, at)
-		}
-	}
-	return nil
 }
 
 // pruneSnapshots keeps the snapshots at the bases of segments, and the newest one within the log.
@@ -150,9 +135,7 @@ func (d *disk) dropSnapshots(unwanted func(at int64) bool) (err error) {
 		if err != nil || !unwanted(at) {
 			return false
 		}
-		if failed := os.Remove(d.snapshotPath(at)); failed != nil && !os.IsNotExist(failed) {
-			err = &StorageError{"remove", d.snapshotPath(at), failed}
-		}
+		err = removeFile(d.snapshotPath(at))
 		return err == nil
 	})
 	return err

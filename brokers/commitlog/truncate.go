@@ -87,6 +87,9 @@ func (l *Log) TruncateFullyAndStartAt(x int64) error {
 	if x < 0 {
 		return &OffsetOutOfRange{x, l.start, l.end}
 	}
+	if err := l.settleEpochs(); err != nil {
+		return err
+	}
 	for _, s := range l.segments {
 		if err := s.remove(); err != nil {
 			return l.fail(err)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"os"
-	"strings"
 )
 
 // A segment's .txnindex lists the aborted transactions whose markers it holds. Kafka relies on the
@@ -28,7 +27,7 @@ func txnIndex(aborted []transaction, from, to int64) (entries []byte) {
 	return entries
 }
 
-func (s *segment) txnIndexPath() string { return strings.TrimSuffix(s.path, ".log") + txnIndexSuffix }
+func (s *segment) txnIndexPath() string { return s.beside(txnIndexSuffix) }
 
 // mendTxnIndex makes the index of a segment that was found complete agree with aborted.
 func (s *segment) mendTxnIndex(aborted []transaction) error {
