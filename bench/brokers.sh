@@ -6,6 +6,7 @@
 #   bench/brokers.sh                       # kafka, ours on disk, ours in memory
 #   ROUNDS=3 TIME=20s bench/brokers.sh kafka disk
 #   bench/brokers.sh disk disk+tls         # without and with mutual TLS, and the ratio
+#   bench/brokers.sh kafka disk floor      # then only write what disk has written
 #
 # Both have Apache ZooKeeper 3.9.5 or, with ZOOKEEPER=ours, ours. Kafka has the
 # JVM flags of its own scripts and a heap of HEAP (512m). DIR (a temporary folder)
@@ -55,10 +56,35 @@ print("%-10s round %s: TLS / plaintext throughput: write %.2f, read %.2f" % (kin
 PYTHON
 }
 
+floor() { # ROUND
+  [ -f "$work/disk-$1.json" ] || { echo "floor must come after disk" >&2 && return 1; }
+  python3 - "$1" "$work" <<'PYTHON'
+import json, os, sys, tempfile, time
+from concurrent.futures import ThreadPoolExecutor
+n, work = sys.argv[1:]
+r = json.load(open("%s/disk-%s.json" % (work, n)))
+records, block = r["records"], os.urandom(256 << 10)
+size = records * r["mb_per_second"] * 1e6 / r["records_per_second"]
+def replica(file):
+    for _ in range(int(size / len(block))):
+        file.write(block)
+files = [tempfile.TemporaryFile(dir=work, buffering=0) for _ in range(3)]
+began, cpu = time.time(), time.process_time()
+with ThreadPoolExecutor(3) as pool:
+    list(pool.map(replica, files))
+wall, cpu = time.time() - began, time.process_time() - cpu
+most = min(records / wall, len(os.sched_getaffinity(0)) * records / (cpu + r["own_cpu_seconds"]))
+print("%-10s round %s: %8.0f records/s at most: bare writes reach %.0f and take %.1f us of CPU a record, the generator %.1f us"
+      % ("floor", n, most, records / wall, 1e6 * cpu / records, 1e6 * r["own_cpu_seconds"] / records))
+PYTHON
+}
+
 kinds=("$@")
 [ $# -gt 0 ] || kinds=(kafka disk memory)
 for round in $(seq "${ROUNDS:-1}"); do
-  for kind in "${kinds[@]}"; do cluster "$kind" "$round"; done
+  for kind in "${kinds[@]}"; do
+    if [ "$kind" = floor ]; then floor "$round"; else cluster "$kind" "$round"; fi
+  done
   for kind in "${kinds[@]}"; do
     [ ! -f "$work/$kind+tls-$round.json" ] || ratio "$kind" "$round"
   done

@@ -61,6 +61,7 @@ type result struct {
 	Records     int64   `json:"records"` // acknowledged in the first phase
 	PerSecond   float64 `json:"records_per_second"`
 	MBPerSecond float64 `json:"mb_per_second"`
+	CPU         float64 `json:"own_cpu_seconds"` // of this process in the first phase; 0 without /proc
 	AtFull      times   `json:"latency_at_full_speed_ms"`
 	Rate        float64 `json:"rate_per_second"` // achieved in the second phase
 	AtRate      times   `json:"latency_at_rate_ms"`
@@ -251,6 +252,7 @@ func fullSpeed(ctx context.Context, o options, topic string, r *result) error {
 	if err := pause(ctx, o.warm); err != nil {
 		return err
 	}
+	cpu := ownCPU()
 	mu.Lock()
 	began = time.Now()
 	mu.Unlock()
@@ -261,6 +263,7 @@ func fullSpeed(ctx context.Context, o options, topic string, r *result) error {
 	r.Records = int64(len(counting.all))
 	counting.mu.Unlock()
 	took := time.Since(began).Seconds()
+	r.CPU = ownCPU() - cpu
 	cancel()
 	wg.Wait()
 	r.PerSecond = float64(r.Records) / took
@@ -269,6 +272,19 @@ func fullSpeed(ctx context.Context, o options, topic string, r *result) error {
 	counting.mu.Lock() // records may still be in flight
 	defer counting.mu.Unlock()
 	return counting.err
+}
+
+// ownCPU returns the CPU seconds that this process has used.
+func ownCPU() float64 {
+	text, _ := os.ReadFile("/proc/self/stat")
+	_, rest, _ := strings.Cut(string(text), ") ")
+	fields := strings.Fields(rest)
+	if len(fields) < 13 {
+		return 0
+	}
+	user, _ := strconv.ParseFloat(fields[11], 64)
+	system, _ := strconv.ParseFloat(fields[12], 64)
+	return (user + system) / 100
 }
 
 func pause(ctx context.Context, d time.Duration) error {
