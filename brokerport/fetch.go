@@ -30,7 +30,7 @@ func (l *Listener) fetch(r *wire.Request, req *kmsg.FetchRequest) {
 		return
 	}
 	ask := &brokers.FetchRequest{Replica: kafka.BrokerID(req.ReplicaID), ReplicaEpoch: kafka.NoBrokerEpoch,
-		MaxWait: time.Duration(max(req.MaxWaitMillis, 0)) * time.Millisecond, Committed: req.IsolationLevel == 1, FromFollower: req.Version >= 11}
+		MaxWait: time.Duration(max(req.MaxWaitMillis, 0)) * time.Millisecond, Committed: req.IsolationLevel == 1, FromFollower: req.Version >= 11, Loan: r.Loan}
 	if req.Version >= 15 {
 		ask.Replica, ask.ReplicaEpoch = kafka.BrokerID(req.ReplicaState.ID), req.ReplicaState.Epoch
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/loan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -135,7 +136,7 @@ func (l *Leaders) ask(ctx context.Context, leader kafka.Broker, wait time.Durati
 	}
 	out := make([]kmsg.Response, len(reqs))
 	for i, req := range reqs {
-		if out[i], err = l.request(ctx, leader, link, newest, req, nil); err != nil {
+		if out[i], err = l.request(ctx, leader, link, newest, req, nil, nil); err != nil {
 			link.Close()
 			return nil, err
 		}
@@ -146,7 +147,7 @@ func (l *Leaders) ask(ctx context.Context, leader kafka.Broker, wait time.Durati
 
 // request sends one request, calling fill, if set, once the version is chosen. After an error
 // the connection is unusable.
-func (l *Leaders) request(ctx context.Context, leader kafka.Broker, link *leaderLink, newest int16, req kmsg.Request, fill func()) (kmsg.Response, error) {
+func (l *Leaders) request(ctx context.Context, leader kafka.Broker, link *leaderLink, newest int16, req kmsg.Request, lent *loan.Loan, fill func()) (kmsg.Response, error) {
 	r, ok := link.offered[req.Key()]
 	version := min(r.Max, newest)
 	if !ok || version < r.Min {
@@ -156,7 +157,7 @@ func (l *Leaders) request(ctx context.Context, leader kafka.Broker, link *leader
 	if fill != nil {
 		fill()
 	}
-	resp, err := link.Request(ctx, req)
+	resp, err := link.RequestLent(ctx, req, lent)
 	if err != nil {
 		return nil, fmt.Errorf("leader %d: %w", leader.ID, err)
 	}
@@ -232,7 +233,7 @@ func (l *Leaders) fetch(ctx context.Context, leader kafka.Broker, s *leaderSessi
 	if err != nil {
 		return nil, err
 	}
-	out, err := l.request(ctx, leader, link, l.fetchVersion(r), req, func() { s.fill(req, r) })
+	out, err := l.request(ctx, leader, link, l.fetchVersion(r), req, r.Loan, func() { s.fill(req, r) })
 	if err != nil {
 		link.Close()
 		return nil, err

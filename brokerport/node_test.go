@@ -95,7 +95,7 @@ func start(t testing.TB, o brokerOptions) *broker {
 		t.Fatal(err)
 	}
 	t.Cleanup(b.port.Close)
-	b.server = wire.Serve(ln, b.port.Listener(listener), wire.ServerOptions{Table: b.port.Table()})
+	b.server = wire.Serve(ln, b.port.Listener(listener), wire.ServerOptions{Table: b.port.Table(), LendRecords: true})
 	t.Cleanup(b.server.Close)
 	return b
 }

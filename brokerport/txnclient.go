@@ -79,7 +79,7 @@ func (l *Leaders) Verify(ctx context.Context, coordinator kafka.Broker, req *kms
 		l.put(coordinator.ID, link)
 		return nil, nil
 	}
-	out, err := l.request(ctx, coordinator, link, 5, req, nil)
+	out, err := l.request(ctx, coordinator, link, 5, req, nil, nil)
 	if resp, ok := out.(*kmsg.AddPartitionsToTxnResponse); ok {
 		l.put(coordinator.ID, link)
 		return resp, nil

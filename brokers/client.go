@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/loan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -77,6 +78,9 @@ type FetchRequest struct {
 	// response was not fully applied, so the fetch session must start over.
 	Fetcher int
 	Anew    bool
+
+	// Loan, if set, lends the memory for the results' records. Who has set it returns it.
+	Loan *loan.Loan
 
 	prolong   bool // from a follower in this process: wait beyond MaxWait while nothing changes
 	inBackoff bool // partitions in backoff were left out, so the wait must end at MaxWait

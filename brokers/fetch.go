@@ -62,12 +62,14 @@ func (e Fetch) apply(b *Broker, now time.Time) {
 	}
 	pass := reading{b: b, now: now, r: r}
 	parts := make([]*partition, len(r.Rows))
+	mark := r.Loan.Mark()
 	pass.run(parts)
 	if r.MaxWait <= 0 || len(r.Rows) == 0 || pass.bytes >= r.MinBytes || pass.atOnce {
 		b.throttles.leader.Record(now, pass.counted)
 		e.Reply(pass.results)
 		return
 	}
+	r.Loan.ReturnSince(mark)
 	b.delay(now, e, parts, pass.withheld)
 }
 
@@ -215,7 +217,7 @@ func (s *reading) read(p *partition, row *FetchRow, res *FetchResult) kafka.Erro
 		s.withheld = true
 		return kafka.NoError
 	}
-	records, err := log.Read(row.Offset, min(row.MaxBytes, s.left), limit, s.minOne)
+	records, err := log.ReadLent(s.r.Loan, row.Offset, min(row.MaxBytes, s.left), limit, s.minOne)
 	if err != nil {
 		code := commitlog.Code(err)
 		if code == kafka.KafkaStorageError {

@@ -360,6 +360,7 @@ func (e fetched) apply(b *Broker, now time.Time) {
 	if !b.answered(now, e.Asking, e.err) {
 		return
 	}
+	defer e.loan.Return() // the logs copy the records
 	f := e.fetcher
 	for i := range e.results {
 		res := &e.results[i]

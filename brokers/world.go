@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/loan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -107,11 +108,13 @@ func (w World) askLeader(ctx context.Context, e Effect) Event {
 		if w.Leaders == nil || len(e.To.Endpoints) == 0 {
 			return e.Answer(nil, errNoAddress)
 		}
-		results, err := w.Leaders.Fetch(ctx, e.To, e.Request.rotated())
+		r := e.Request.rotated()
+		r.Loan = &loan.Loan{}
+		results, err := w.Leaders.Fetch(ctx, e.To, r)
 		for i := range results {
 			checkFetched(&results[i])
 		}
-		return e.Answer(results, err)
+		return fetched{Asking: e.Asking, results: results, err: err, loan: r.Loan}
 	case AskEpochEnds:
 		if w.Leaders == nil || len(e.To.Endpoints) == 0 {
 			return e.Answer(nil, errNoAddress)

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/loan"
 	"github.com/zkcontroller/zkcontroller/internal/secure"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -54,9 +55,10 @@ type Conn struct {
 	clientID string
 	max      int
 	corr     int32
-	head     []byte // frame size, header and what is encoded for this receiver alone
-	in       []byte // an answer's bytes, valid until the next request
-	served   int    // requests answered
+	head     []byte     // frame size, header and what is encoded for this receiver alone
+	in       []byte     // an answer's bytes, valid until the next request
+	lent     *loan.Loan // for the answer to the current request, or nil
+	served   int        // requests answered
 
 	addr    string
 	options DialOptions
@@ -110,12 +112,17 @@ func (c *Conn) Served() int { return c.served }
 // Request sends one kmsg request at the version set in it and waits for the
 // answer. StopReplica, LeaderAndIsr and UpdateMetadata go through Control.
 func (c *Conn) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	return c.RequestLent(ctx, req, nil)
+}
+
+// RequestLent is like Request, but the byte slices in the answer are valid only until lent is returned.
+func (c *Conn) RequestLent(ctx context.Context, req kmsg.Request, lent *loan.Loan) (kmsg.Response, error) {
 	resp := req.ResponseKind()
 	c.start(req.Key(), req.GetVersion(), req.IsFlexible())
 	c.head = req.AppendTo(c.head)
-	c.in = nil // kmsg's answers may point into the frame
+	c.in, c.lent = nil, lent // kmsg's answers may point into the frame
 	body, err := c.roundTrip(ctx, nil, resp.IsFlexible() && req.Key() != keyAPIVersions)
-	c.in = nil
+	c.in, c.lent = nil, nil
 	if err != nil {
 		return nil, fmt.Errorf("%s v%d: %w", kmsg.NameForKey(req.Key()), req.GetVersion(), err)
 	}
@@ -266,6 +273,9 @@ func (c *Conn) exchange(tail []byte, flexibleHeader bool) ([]byte, error) {
 		return nil, fmt.Errorf("received the answer to request %d, expected %d", corr, c.corr)
 	}
 	c.br.Discard(8)
+	if c.lent != nil {
+		c.in = c.lent.Take(min(n-4, loan.Max))
+	}
 	in, err := readBody(c.br, c.in, n-4)
 	if err != nil {
 		return nil, fmt.Errorf("read the answer: %w", err)

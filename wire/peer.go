@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/loan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -22,9 +23,10 @@ type peer struct {
 	stream
 	session
 	s        *Server
-	in       []byte // buffer for a control request's frame
-	out      []byte // buffer for a response
-	reserved int64  // bytes that the current request holds in taken
+	in       []byte    // buffer for a control request's frame
+	out      []byte    // buffer for a response
+	loan     loan.Loan // of the current request
+	reserved int64     // bytes that the current request holds in taken
 	taken    *Room
 	readBy   time.Time  // deadline for the rest of the current request
 	watch    chan error // set while a goroutine waits for the client's next byte
@@ -97,7 +99,7 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 	if err != nil {
 		return err
 	}
-	r := &Request{Remote: p.nc.RemoteAddr(), Local: p.nc.LocalAddr(), Principal: p.principal, Bill: p.s.o.Quotas.Open(), answer: make(chan answer, 1)}
+	r := &Request{Remote: p.nc.RemoteAddr(), Local: p.nc.LocalAddr(), Principal: p.principal, Bill: p.s.o.Quotas.Open(), Loan: &p.loan, answer: make(chan answer, 1)}
 	h, err := p.s.parse(frame, r)
 	if err != nil {
 		return &clientError{"a request cannot be read", h.key, h.version, err}
@@ -132,7 +134,11 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 	if enveloped && a.kafka != nil {
 		a.kafka = wrap(forwarded, a.kafka)
 	}
-	return p.respond(ctx, h, r, a)
+	if err := p.respond(ctx, h, r, a); err != nil {
+		return err // after Hangup the handler may still use the loan
+	}
+	p.loan.Return()
+	return nil
 }
 
 // await waits for the handler's answer. It cancels the request if the client disconnects.
@@ -214,6 +220,9 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 	}
 	if err := p.reserve(ctx, key, size); err != nil {
 		return nil, truncated(err, key, version)
+	}
+	if key == keyProduce && o.LendRecords {
+		buf = p.loan.Take(int(min(size, usualRequest)))
 	}
 	frame, err := readBody(bodyReader{p}, buf, int(size))
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/loan"
 	"github.com/zkcontroller/zkcontroller/internal/throttling"
 )
 
@@ -35,6 +36,8 @@ type Request struct {
 	ForwarderAddr net.Addr
 	// Bill counts the request against its client's quotas. It is nil if none can apply.
 	Bill *throttling.Bill
+	// Loan lends memory for the response. The server returns it when that has been sent.
+	Loan *loan.Loan
 
 	body     *[]byte // what Kafka was decoded from; a pointer keeps Request comparable
 	answered atomic.Bool

@@ -57,6 +57,9 @@ type ServerOptions struct {
 	// Large does the same for all other large requests. If it is nil, the servers with the
 	// same Shared share DefaultLarge bytes.
 	Large *Room
+	// LendRecords declares that the handler is done with the records of a Produce when it calls
+	// Reply or Done, so that their memory can be used again.
+	LendRecords bool
 	// Shared, if not nil, lets several servers decode identical UpdateMetadata requests once.
 	Shared *Shared
 	// Quotas, if not nil, delays the requests and connections of clients beyond their quotas.

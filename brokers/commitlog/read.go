@@ -1,6 +1,10 @@
 package commitlog
 
-import "sort"
+import (
+	"sort"
+
+	"github.com/zkcontroller/zkcontroller/internal/loan"
+)
 
 // Read returns up to maxBytes of complete batches, starting with the one that contains offset. Only
 // batches that end below limit are included: consumers pass the high watermark, followers the end
@@ -10,20 +14,28 @@ import "sort"
 // Each slice holds one or more batches. The slices must not be modified, and stay valid on any
 // goroutine. Each keeps its chunk alive: up to 256 KiB, or one larger append.
 func (l *Log) Read(offset int64, maxBytes int, limit int64, minOne bool) ([][]byte, error) {
+	return l.ReadLent(nil, offset, maxBytes, limit, minOne)
+}
+
+// ReadLent is like Read, but reads files into buffers of lent. The slices are valid until that is
+// returned.
+func (l *Log) ReadLent(lent *loan.Loan, offset int64, maxBytes int, limit int64, minOne bool) ([][]byte, error) {
 	if offset < l.start || offset > l.end {
 		return nil, &OffsetOutOfRange{offset, l.start, l.end}
 	}
 	var out [][]byte
 	left := int64(maxBytes)
 	for i := l.segmentOf(offset); i < len(l.segments); i++ {
-		s := l.segments[i]
-		b, done, err := s.take(offset, left, limit, minOne && len(out) == 0)
+		s, mark := l.segments[i], lent.Mark()
+		b, done, err := s.take(lent, offset, left, limit, minOne && len(out) == 0)
 		if err != nil {
 			return out, err
 		}
 		if len(b) > 0 {
 			out = append(out, b)
 			left -= int64(len(b))
+		} else { // or a fetch would hold a buffer for each partition whose next batch does not fit
+			lent.ReturnSince(mark)
 		}
 		if done {
 			break
@@ -38,13 +50,13 @@ func (l *Log) segmentOf(offset int64) int {
 }
 
 // take implements Read for one segment. If done is set, Read must not go on to the next segment.
-func (s *segment) take(offset, maxBytes, limit int64, minOne bool) (b []byte, done bool, err error) {
+func (s *segment) take(lent *loan.Loan, offset, maxBytes, limit int64, minOne bool) (b []byte, done bool, err error) {
 	pos := s.before(offset)
 	n := s.size - pos
 	if s.path != "" {
 		n = min(n, max(maxBytes, 0)+indexInterval+HeaderSize)
 	}
-	if b, err = s.read(pos, n); err != nil {
+	if b, err = s.read(lent, pos, n); err != nil {
 		return nil, true, err
 	}
 	from, to := int64(0), int64(0)
@@ -63,7 +75,7 @@ func (s *segment) take(offset, maxBytes, limit int64, minOne bool) (b []byte, do
 		case h.LastOffset() >= limit:
 			return b[from:to:to], true, nil
 		case to == from && minOne && (size > maxBytes || to+size > n):
-			b, err = s.whole(b, pos, from, size)
+			b, err = s.whole(lent, b, pos, from, size)
 			return b, true, err
 		case to-from+size > maxBytes:
 			return b[from:to:to], true, nil
@@ -74,11 +86,11 @@ func (s *segment) take(offset, maxBytes, limit int64, minOne bool) (b []byte, do
 }
 
 // whole returns the batch at b[from:], where b was read at pos. It reads again if b ends too early.
-func (s *segment) whole(b []byte, pos, from, size int64) ([]byte, error) {
+func (s *segment) whole(lent *loan.Loan, b []byte, pos, from, size int64) ([]byte, error) {
 	if end := from + size; end <= int64(len(b)) {
 		return b[from:end:end], nil
 	}
-	return s.read(pos+from, size)
+	return s.read(lent, pos+from, size)
 }
 
 // RecordTime is the result of a lookup by timestamp.

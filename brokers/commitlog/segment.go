@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"sort"
+
+	"github.com/zkcontroller/zkcontroller/internal/loan"
 )
 
 const (
@@ -110,11 +112,11 @@ func (s *segment) write(b []byte) error {
 }
 
 // read returns n bytes from pos on.
-func (s *segment) read(pos, n int64) ([]byte, error) {
+func (s *segment) read(lent *loan.Loan, pos, n int64) ([]byte, error) {
 	if s.path == "" {
 		return s.mem[pos : pos+n : pos+n], nil
 	}
-	b := make([]byte, n)
+	b := lent.Take(int(n))
 	return b, s.readInto(b, pos)
 }
 

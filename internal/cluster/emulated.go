@@ -364,7 +364,7 @@ func (e *emulated) Listen(open bool) error {
 	table := append(e.port.Table(), saslVersions(e.node.Options().Release)...)
 	for i, ln := range lns {
 		name := e.plan.Broker.Endpoints[i].Listener
-		e.open = append(e.open, openPort{ln, wire.Serve(ln, e.port.Listener(name), wire.ServerOptions{Table: table, Room: e.room, Quotas: e.quotas.meters, Shared: e.shared,
+		e.open = append(e.open, openPort{ln, wire.Serve(ln, e.port.Listener(name), wire.ServerOptions{Table: table, Room: e.room, LendRecords: true, Quotas: e.quotas.meters, Shared: e.shared,
 			Security: e.access.listeners[name].OrPlaintext(), EnvelopePrincipals: trustsEnvelopes(e.access.security, name),
 			OpenEnvelopes:  e.plan.Migration != nil && e.candidate != nil, // real brokers in migration mode forward to any controller
 			MaxConnections: e.plan.Settings.MaxConnections(), Log: e.log})})

@@ -1,0 +1,30 @@
+package loan
+
+import (
+	"bytes"
+	"testing"
+)
+
+func TestBuffersDoNotOverlap(t *testing.T) {
+	sizes := []int{0, 1, 1 << (smallest - 1), 1<<(smallest-1) + 1, 1 << smallest, 1<<smallest + 1, 100_000}
+	for _, l := range []*Loan{nil, {}} {
+		for range 3 {
+			var taken [][]byte
+			for i := range 2 * len(sizes) {
+				b := l.Take(sizes[i/2])
+				copy(b, bytes.Repeat([]byte{byte(i)}, len(b)))
+				taken = append(taken, b)
+				mark := l.Mark()
+				clear(l.Take(len(b)))
+				l.ReturnSince(mark)
+			}
+			for i, b := range taken {
+				if n := sizes[i/2]; len(b) != n || cap(b) != n || bytes.Count(b, []byte{byte(i)}) != n {
+					t.Errorf("buffer %d of %d bytes has length %d and capacity %d, or was overwritten", i, n, len(b), cap(b))
+				}
+			}
+			l.Return()
+			l.Return()
+		}
+	}
+}
