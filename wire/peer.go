@@ -205,6 +205,10 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 		if looksLikeTLS(b) && p.encrypted == nil {
 			return nil, p.s.unexpectedTLS()
 		}
+		if size > limit && p.s.serves(key, version) {
+			return nil, &clientError{"the request is too large", key, version,
+				fmt.Errorf("it has %d bytes, and this port takes at most %d: send fewer partitions or records in one request", size, limit)}
+		}
 		return nil, &clientError{"not a Kafka request", -1, -1, fmt.Errorf("a size of %d bytes is outside 8 to %d", size, limit)}
 	}
 	if err := p.checkSession(key); err != nil {

@@ -275,6 +275,20 @@ func TestGarbage(t *testing.T) {
 	}
 }
 
+func TestTooLargeRequestIsNamed(t *testing.T) {
+	s, hook := serve(t, ServerOptions{MaxFrame: 1 << 20}, echo)
+	other, nc := dial(t, s), rawDial(t, s)
+	nc.Write([]byte{0, 0x20, 0, 0, 0, 3, 0, 1})
+	io.ReadAll(nc)
+	for clusterID(t, other, 12); s.Connections() > 1; { // the log line is written before the connection is forgotten
+		clusterID(t, other, 12)
+	}
+	line, _ := hook.LastEntry().String()
+	if !strings.Contains(line, "it has 2097152 bytes, and this port takes at most 1048576: send fewer") || !strings.Contains(line, "key=3") {
+		t.Error(line)
+	}
+}
+
 // Answers given late and from elsewhere leave in the order of the requests, and
 // a second request waits for the first one's answer.
 func TestAnswersInOrder(t *testing.T) {
