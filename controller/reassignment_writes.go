@@ -120,12 +120,14 @@ func (c *Controller) dropDoneEntries(ctx context.Context) error {
 	if len(written) == 0 {
 		return nil
 	}
-	err := c.rewriteReassignments(ctx, func(e zkpaths.Reassignment) bool {
+	tooLarge, err := c.dropEntries(ctx, func(e zkpaths.Reassignment) bool {
 		target, ok := written[e.Partition]
 		// The old flow takes the partition's entry out whatever its target is now (C-154).
 		return ok && (c.policy == reassign.TwelveSteps || slices.Equal(target, e.Replicas))
 	})
-	if err == nil {
+	if tooLarge { // they go together with later ones, when the rest fits
+		c.dirty.pause = c.opts.Now().Add(retryDelay)
+	} else if err == nil {
 		c.dirty.done = waiting
 	}
 	return err

@@ -115,34 +115,51 @@ func (c *Controller) readReassignments(ctx context.Context) (entries []zkpaths.R
 // rewriteReassignments removes entries from the admin znode, and deletes it if none remain. An unreadable znode is
 // left unchanged.
 func (c *Controller) rewriteReassignments(ctx context.Context, drop func(zkpaths.Reassignment) bool) error {
+	_, err := c.dropEntries(ctx, drop)
+	return err
+}
+
+// dropEntries is rewriteReassignments, and reports whether the rest was too large to be written. That is logged.
+func (c *Controller) dropEntries(ctx context.Context, drop func(zkpaths.Reassignment) bool) (tooLarge bool, err error) {
+	const path = zkpaths.ReassignPartitions
 	for range maxRetries {
 		entries, version, err := c.readReassignments(ctx)
 		if errors.Is(err, errDenied) {
-			return nil // its entries stay
+			return false, nil // its entries stay
 		}
 		if err != nil {
-			return err
+			return false, err
 		}
 		rest := slices.DeleteFunc(slices.Clone(entries), drop)
 		if len(rest) == len(entries) {
-			return nil
+			return false, nil
 		}
-		w := zkpaths.Write{Op: zkpaths.Set, Path: zkpaths.ReassignPartitions, Data: zkpaths.EncodeReassignments(rest), Version: version}
+		w := zkpaths.Write{Op: zkpaths.Set, Path: path, Data: zkpaths.EncodeReassignments(rest), Version: version}
 		if len(rest) == 0 {
-			w = zkpaths.Write{Op: zkpaths.Delete, Path: zkpaths.ReassignPartitions, Version: version}
+			w = zkpaths.Write{Op: zkpaths.Delete, Path: path, Version: version}
 		}
 		out, err := c.write(ctx, []zkpaths.Write{w})
 		if err != nil {
-			return err
+			return false, err
 		}
-		if out[0].Code != zkpaths.BadVersion {
-			if out[0].OK() && w.Op == zkpaths.Delete {
+		switch out[0].Code {
+		case zkpaths.BadVersion:
+			continue
+		case zkpaths.TooLarge:
+			if c.damage[problemKey(path, "size")] == "" { // once, although the size changes
+				c.reportProblem(path, "size", "entries cannot be taken out: "+out[0].Error(path).Error(),
+					"completed moves are taken out when the rest fits; delete the znode if entries remain after the last move")
+			}
+			return true, nil
+		case zkpaths.OK:
+			c.clearProblem(path, "size")
+			if w.Op == zkpaths.Delete {
 				c.queue.Put(events.ZkPartitionReassignment{}) // a client may have created the next one meanwhile
 			}
-			return nil
 		}
+		return false, nil
 	}
-	return fmt.Errorf("%s: other writers won too often", zkpaths.ReassignPartitions)
+	return false, fmt.Errorf("%s: other writers won too often", path)
 }
 
 // dropDeletedMoves takes the entries of deleted topics out of the admin znode.
