@@ -31,7 +31,8 @@ type bulkRead struct {
 	zxids []int64 // of the answer that each read came with
 	depth int     // of the first path: nodes of one depth are about the same size
 
-	bytes, count int // of the answers so far
+	bytes, count int             // of the answers so far
+	results      []zkwire.Result // reused for each answer
 }
 
 // readBulk fills in nodes, retrying once if the connection breaks. It returns errNoBulk
@@ -195,7 +196,8 @@ func (r *bulkRead) take(c *chunk) error {
 		r.send(c)
 	}
 	d := zkwire.NewDecoder(c.reply.body)
-	results := zkwire.DecodeResults(d, make([]zkwire.Result, 0, c.to-c.from))
+	r.results = zkwire.DecodeResults(d, slices.Grow(r.results[:0], c.to-c.from))
+	results := r.results
 	r.bytes += len(c.reply.body)
 	for i := c.from; i < c.to; i++ {
 		n := opCount(r.reads[i])

@@ -211,11 +211,13 @@ type linkConn struct {
 	addr      string
 	handshake time.Time // deadline until the session is open and authenticated
 	open      atomic.Bool
+	multis    sync.Map // set of the xids of unanswered multis
 
 	// Used only by the reader:
-	br    *bufio.Reader
-	frame []byte // unread rest of the current frame
-	buf   []byte // reused for the next frame
+	br      *bufio.Reader
+	frame   []byte // unread rest of the current frame
+	buf     []byte // reused for the next frame
+	wrapped []byte // the same, for wrapResults
 }
 
 // SetReadDeadline enforces the handshake's deadline: the library allows 6.7 session
@@ -238,13 +240,17 @@ func (w *linkConn) clamp(t time.Time) time.Time {
 // Read, so that the library sees every failure in one place.
 func (w *linkConn) Write(p []byte) (int, error) {
 	n := len(p)
-	p = applyWatchMark(p)
+	p, isMulti := unwrapMulti(p)
+	if !isMulti {
+		p = applyWatchMark(p)
+	}
 	w.link.buffers.onWrite()
 	w.link.packets.Add(1)
 	w.link.written.Add(int64(len(p)))
 	// Signal before writing: a later signal could arrive after the reply and be mistaken for
 	// the next multi's. The library writes on one goroutine, so the order still holds.
-	if len(p) >= 12 && w.open.Load() && int32(binary.BigEndian.Uint32(p[8:])) == zkwire.OpMulti {
+	if isMulti {
+		w.multis.Store(int32(binary.BigEndian.Uint32(p[4:])), nil)
 		select {
 		case w.link.sent <- struct{}{}:
 		default:
@@ -333,6 +339,12 @@ func (w *linkConn) nextFrame() error {
 			return fmt.Errorf("answer: %w", d.Err())
 		}
 		w.note(h.Xid, h.Zxid)
+		if _, isMulti := w.multis.LoadAndDelete(h.Xid); isMulti {
+			var ok bool
+			if w.wrapped, ok = wrapResults(w.wrapped[:0], whole); ok {
+				whole = w.wrapped
+			}
+		}
 	}
 	w.link.lastRead.Store(int64(arrived))
 	w.frame = whole

@@ -24,6 +24,7 @@ type pipe struct {
 
 	mu   sync.Mutex // guards writing and the fields below
 	xid  int32
+	buf  []byte // reused for the next request
 	pend []*reply
 	err  error
 	down chan struct{} // closed with err
@@ -37,6 +38,9 @@ type reply struct {
 	err  error  // the connection's
 	done chan struct{}
 }
+
+// keptBuffer is enough for a multiRead of states.
+const keptBuffer = 64 << 10
 
 var errPipeClosed = errors.New("the bulk connection was closed")
 
@@ -60,12 +64,15 @@ func (p *pipe) send(op int32, body func([]byte) []byte) *reply {
 // write sends a request; p.mu must be held. On failure it closes the connection, so that
 // receive fails all pending requests.
 func (p *pipe) write(h zkwire.RequestHeader, body func([]byte) []byte) {
-	b, mark := zkwire.BeginFrame(make([]byte, 0, 1024))
+	b, mark := zkwire.BeginFrame(p.buf[:0])
 	b = h.Append(b)
 	if body != nil {
 		b = body(b)
 	}
 	b = zkwire.EndFrame(b, mark)
+	if cap(b) <= keptBuffer {
+		p.buf = b
+	}
 	p.b.s.stats.bulkPackets.Add(1)
 	p.b.s.stats.bulkBytes.Add(int64(len(b)))
 	p.conn.SetWriteDeadline(time.Now().Add(p.timeout * 2 / 3))

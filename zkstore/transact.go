@@ -30,9 +30,9 @@ func (s *Session) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpat
 		status, code := classify(err)
 		switch {
 		case err == nil:
-			outs := make([]zkpaths.Outcome, len(ops))
+			outs, zxid := make([]zkpaths.Outcome, len(ops)), multiZxid(answers)
 			for i, o := range ops {
-				outs[i] = s.success(o.w, answers, i, multiZxid(answers))
+				outs[i] = s.success(o.w, answers, i, zxid)
 			}
 			return outs, nil
 		case isFinal(ctx, err):

@@ -30,35 +30,21 @@ const (
 type op struct {
 	i    int // index in the caller's list
 	w    zkpaths.Write
-	req  any // the library's request
 	size int
 
 	lost   bool  // it was in a multi whose answer was lost
 	before int64 // a zxid from before that multi was sent
 }
 
-// newOp encodes a write for the library.
+// newOp returns a pending write with its size in a multi.
 func (s *Session) newOp(i int, w zkpaths.Write) *op {
-	path := s.serverPath(w.Path)
-	o := &op{i: i, w: w, size: multiHeader + 4 + len(path) + 4}
+	o := &op{i: i, w: w, size: multiHeader + 4 + len(s.serverPath(w.Path)) + 4}
 	switch w.Op {
+	case zkpaths.Delete, zkpaths.Check:
 	case zkpaths.Set:
-		o.req = &zk.SetDataRequest{Path: path, Data: w.Data, Version: w.Version}
 		o.size += 4 + len(w.Data)
-	case zkpaths.Delete:
-		o.req = &zk.DeleteRequest{Path: path, Version: w.Version}
-	case zkpaths.Check:
-		o.req = &zk.CheckVersionRequest{Path: path, Version: w.Version}
 	default:
-		var flags int32
-		if w.Op == zkpaths.CreateEphemeral {
-			flags = zk.FlagEphemeral
-		} else if w.Op == zkpaths.CreateSequential {
-			flags = zk.FlagSequence
-		}
-		acl := s.aclFor(w.Path)
-		o.req = &zk.CreateRequest{Path: path, Data: w.Data, Acl: acl, Flags: flags}
-		o.size += 4 + len(w.Data) + aclBytes(acl)
+		o.size += 4 + len(w.Data) + aclBytes(s.aclFor(w.Path))
 	}
 	return o
 }
@@ -121,7 +107,7 @@ func (f *writeCall) launch(writes []zkpaths.Write) {
 	size := 0
 	send := func() {
 		if len(batch) > 0 {
-			f.start(batch)
+			f.start(batch, batch)
 			batch, size = nil, 0
 		}
 	}
@@ -147,17 +133,20 @@ func (f *writeCall) launch(writes []zkpaths.Write) {
 		}
 		batch, size = append(batch, o), size+o.size
 	}
-	send()
+	if len(batch) > 0 {
+		f.start(batch, nil) // no later write can depend on it
+	}
 }
 
-// start runs a batch on a goroutine of its own, InFlight of them at a time.
-func (f *writeCall) start(batch []*op) {
+// start runs a batch on a goroutine of its own, InFlight of them at a time. Until it has
+// ended, writes that depend on those in claimed wait.
+func (f *writeCall) start(batch, claimed []*op) {
 	f.mu.Lock()
 	for f.running >= f.s.opt.InFlight && f.ctx.Err() == nil {
 		f.idle.Wait()
 	}
 	f.running++
-	for _, o := range batch {
+	for _, o := range claimed {
 		f.claims.add(o.w, 1)
 	}
 	f.mu.Unlock()
@@ -168,7 +157,7 @@ func (f *writeCall) start(batch []*op) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.running--
-		for _, o := range batch {
+		for _, o := range claimed {
 			f.claims.add(o.w, -1)
 		}
 		f.idle.Broadcast()
@@ -240,56 +229,44 @@ func (f *writeCall) fail(err error) {
 	f.mu.Unlock()
 }
 
-// fenced returns the requests of ops, after a check of the controller epoch unless Unfenced.
-func (s *Session) fenced(fence int32, ops []*op) []any {
-	reqs := make([]any, 0, len(ops)+1)
-	if fence != zkpaths.Unfenced {
-		reqs = append(reqs, &zk.CheckVersionRequest{Path: s.serverPath(controllerEpoch), Version: fence})
-	}
-	for _, o := range ops {
-		reqs = append(reqs, o.req)
-	}
-	return reqs
-}
-
 // applied settles the writes of a multi that succeeded.
-func (f *writeCall) applied(ops []*op, answers []zk.MultiResponse) {
+func (f *writeCall) applied(ops []*op, answers []answer) {
 	if f.fence != zkpaths.Unfenced {
 		answers = answers[min(1, len(answers)):]
 	}
 	zxid := multiZxid(answers)
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	for j, o := range ops {
-		f.settle(o, f.s.success(o.w, answers, j, zxid))
+		f.outs[o.i], f.settled[o.i] = f.s.success(o.w, answers, j, zxid), true
 	}
 }
 
 // multiZxid returns the zxid of a multi, or 0 if no result has a Stat.
-func multiZxid(answers []zk.MultiResponse) int64 {
+func multiZxid(answers []answer) int64 {
 	for _, a := range answers {
-		if a.Stat != nil {
-			return a.Stat.Mzxid
+		if a.zxid != 0 {
+			return a.zxid
 		}
 	}
 	return 0
 }
 
-func (s *Session) success(w zkpaths.Write, answers []zk.MultiResponse, j int, zxid int64) zkpaths.Outcome {
+func (s *Session) success(w zkpaths.Write, answers []answer, j int, zxid int64) zkpaths.Outcome {
 	out := zkpaths.Outcome{Zxid: zxid}
 	if j >= len(answers) {
 		return out
 	}
-	if st := answers[j].Stat; st != nil {
-		out.Version, out.Zxid = st.Version, st.Mzxid
-	}
+	out.Version = answers[j].version
 	if w.Op == zkpaths.CreateSequential {
-		out.Path = s.clientPath(answers[j].String)
+		out.Path = s.clientPath(string(answers[j].path))
 	}
 	return out
 }
 
 // refuse settles the failed write among the first n. It returns the rest and how many to
 // send next.
-func (f *writeCall) refuse(todo []*op, n int, answers []zk.MultiResponse, err error) ([]*op, int) {
+func (f *writeCall) refuse(todo []*op, n int, answers []answer, err error) ([]*op, int) {
 	k, opErr := failing(answers)
 	if f.fence != zkpaths.Unfenced && k >= 0 {
 		if k == 0 {
@@ -324,10 +301,10 @@ func (f *writeCall) refuse(todo []*op, n int, answers []zk.MultiResponse, err er
 }
 
 // failing returns the index and error of the operation that made a multi fail, or -1.
-func failing(answers []zk.MultiResponse) (int, error) {
+func failing(answers []answer) (int, error) {
 	for i, a := range answers {
-		if a.Error != nil {
-			return i, a.Error
+		if a.err != nil {
+			return i, a.err
 		}
 	}
 	return -1, nil
@@ -343,52 +320,6 @@ func (f *writeCall) fenceFailed(err error) {
 	default:
 		f.fail(fmt.Errorf("check %s: %w", controllerEpoch, err))
 	}
-}
-
-// multi sends one transaction. To keep multis in order, each holds s.multis until its
-// frame is written. sent is called at that point, or when the multi is abandoned.
-func (s *Session) multi(ctx context.Context, fence int32, ops []*op, sent func()) ([]zk.MultiResponse, error) {
-	if sent != nil {
-		defer sent()
-	}
-	reqs, size := s.fenced(fence, ops), s.fenceSize()
-	for _, o := range ops {
-		size += o.size
-	}
-	if err := s.reserve(ctx, size); err != nil {
-		return nil, err
-	}
-	if err := s.enter(ctx); err != nil {
-		return nil, err
-	}
-	select {
-	case s.multis <- struct{}{}:
-	case <-s.over:
-		s.leave()
-		return nil, zkpaths.ErrSessionExpired
-	case <-ctx.Done():
-		s.leave()
-		return nil, ctx.Err()
-	}
-	for len(s.link.sent) > 0 {
-		<-s.link.sent
-	}
-	returned := make(chan struct{})
-	go func() {
-		select {
-		case <-s.link.sent:
-		case <-returned:
-		case <-s.over:
-		}
-		<-s.multis
-		if sent != nil {
-			sent()
-		}
-	}()
-	return runRequest(ctx, s, s.leave, func() ([]zk.MultiResponse, error) {
-		defer close(returned)
-		return s.conn.Multi(reqs...)
-	})
 }
 
 // claims are the paths that batches in flight touch.
