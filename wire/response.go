@@ -122,11 +122,21 @@ type rows struct {
 	n            int // rows, those left out included
 }
 
+// skips counts a row that is left out, which spares the costly lookup, and reports whether this is one.
+func (s *rows) skips(code kafka.ErrorCode) bool {
+	skip := s.failuresOnly && code == kafka.NoError
+	if skip {
+		s.n++
+	}
+	return skip
+}
+
 // add records the row of partition n of a topic's run.
 func (s *rows) add(r run, key func(int) kafka.TopicPartition, n int32, code kafka.ErrorCode) {
-	if s.failuresOnly && code == kafka.NoError {
-		s.n++ // skip the costly lookup
-	} else if tp, ok := r.find(key, n); ok {
+	if s.skips(code) {
+		return
+	}
+	if tp, ok := r.find(key, n); ok {
 		s.n++
 		s.errs[tp] = code
 	}
@@ -214,22 +224,20 @@ func decodeRows(r *reader, asked int, key func(int) kafka.TopicPartition, rs *ro
 // decodeRowsByID reads rows of LeaderAndIsr v5 and later.
 func decodeRowsByID(r *reader, asked *control.LeaderAndISRRequest, rs *rows) {
 	key := func(i int) kafka.TopicPartition { return asked.Partitions[i].TopicPartition }
-	runs := make(map[kafka.TopicID]run)
-	for i := 0; i < len(asked.Partitions); {
-		end := topicEnd(asked.Partitions, i)
-		if id := asked.Partitions[i].TopicID; !id.IsZero() {
-			runs[id] = run{i, end}
-		}
-		i = end
-	}
+	var runs map[kafka.TopicID]run         // made for the first row that must be looked up
 	var idless map[int32][]kafka.ErrorCode // by partition number
 	for range r.array(18) {
 		id := r.topicID()
-		topic, ok := runs[id]
 		for range r.array(7) {
 			n, code := r.int32(), kafka.ErrorCode(r.int16())
 			r.tags()
-			if ok {
+			if !id.IsZero() && rs.skips(code) {
+				continue
+			}
+			if runs == nil {
+				runs = runsByID(asked.Partitions)
+			}
+			if topic, ok := runs[id]; ok {
 				rs.add(topic, key, n, code)
 			} else if id.IsZero() {
 				if idless == nil {
@@ -246,6 +254,18 @@ func decodeRowsByID(r *reader, asked *control.LeaderAndISRRequest, rs *rows) {
 	if len(idless) > 0 {
 		matchWithoutID(asked, idless, rs)
 	}
+}
+
+func runsByID(ps []*control.PartitionState) map[kafka.TopicID]run {
+	runs := make(map[kafka.TopicID]run)
+	for i := 0; i < len(ps); {
+		end := topicEnd(ps, i)
+		if id := ps[i].TopicID; !id.IsZero() {
+			runs[id] = run{i, end}
+		}
+		i = end
+	}
+	return runs
 }
 
 // matchWithoutID assigns rows without a topic id to partitions without one, where that is
