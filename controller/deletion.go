@@ -146,19 +146,14 @@ func (c *Controller) startDeletions(ctx context.Context, names []string) error {
 	err := c.outbox.Hold(func() error {
 		c.addMetadata(c.state.BrokerIDs(), s.All)
 		c.awaitDeletionAcks(s.All)
-		for _, step := range []struct {
-			rs []statemachine.Replica
-			to statemachine.ReplicaState
-		}{
-			{s.Dead, statemachine.ReplicaDeletionIneligible},
-			{s.Live, statemachine.OfflineReplica},
-			{s.Live, statemachine.ReplicaDeletionStarted},
-		} {
-			if err := c.moveReplicas(ctx, step.rs, step.to); err != nil {
-				return err
-			}
+		if err := c.moveReplicas(ctx, s.Dead, statemachine.ReplicaDeletionIneligible); err != nil {
+			return err
 		}
-		return nil
+		live := sortedReplicas(s.Live)
+		if err := c.offlineForDeletion(ctx, s, live); err != nil {
+			return err
+		}
+		return c.moveReplicas(ctx, live, statemachine.ReplicaDeletionStarted)
 	})
 	c.markIneligible("a replica is offline", s.Ineligible...)
 	return err
@@ -208,6 +203,9 @@ func (c *Controller) deletionFailed(ctx context.Context, rs []statemachine.Repli
 	if len(queued) == 0 {
 		return nil
 	}
+	if err := c.writeOwedISRs(ctx, topicsOf(queued)); err != nil {
+		return err
+	}
 	if err := c.moveReplicas(ctx, queued, statemachine.ReplicaDeletionIneligible); err != nil {
 		return err
 	}
@@ -239,10 +237,8 @@ func (c *Controller) completeDeletions(ctx context.Context, names []string) erro
 		if t == nil {
 			continue
 		}
-		for _, p := range t.Partitions() {
-			if err := c.moveReplicas(ctx, replicas(p, p.ReplicasIn(statemachine.ReplicaDeletionSuccessful)), statemachine.NonExistentReplica); err != nil {
-				return err
-			}
+		if err := c.moveReplicas(ctx, replicasIn(t, statemachine.ReplicaDeletionSuccessful), statemachine.NonExistentReplica); err != nil {
+			return err
 		}
 	}
 	deleted, err := c.deleteNodes(ctx, names)
@@ -254,6 +250,9 @@ func (c *Controller) completeDeletions(ctx context.Context, names []string) erro
 		c.forgetTopic(name)
 		c.state.ClearIneligible(name)
 	}
+	if len(c.owedISRs) == 0 {
+		c.scheduled.cancel(isrsDue{})
+	}
 	if len(deleted) == 0 {
 		return nil
 	}
@@ -263,14 +262,7 @@ func (c *Controller) completeDeletions(ctx context.Context, names []string) erro
 // deleteNodes deletes the znodes of topics, their configuration and, last, their markers. A tree is listed only if
 // it differs from memory. It returns the deleted topics; the others keep their markers.
 func (c *Controller) deleteNodes(ctx context.Context, names []string) (deleted []string, err error) {
-	var paths, listed []string
-	for _, name := range names {
-		tree, known := c.knownTree(name)
-		if !known {
-			listed = append(listed, name)
-		}
-		paths = append(paths, tree...)
-	}
+	paths, listed := c.knownTrees(names)
 	left, err := c.deletePaths(ctx, paths)
 	if err != nil {
 		return nil, err
@@ -308,21 +300,24 @@ func (c *Controller) deleteNodes(ctx context.Context, names []string) (deleted [
 	return deleted, err
 }
 
-// knownTree returns a topic's znodes according to memory, children first. It returns false if a state may be
-// missing, because each delete of a missing znode costs a round trip and a listing is then cheaper.
-func (c *Controller) knownTree(name string) ([]string, bool) {
-	t := c.state.Topic(name)
-	if t == nil || len(t.Partitions()) == 0 || c.opts.KafkaOrder {
-		return nil, false
-	}
-	var out []string
-	for _, p := range t.Partitions() {
-		if !p.HasLeadership {
-			return nil, false
+// knownTrees returns the znodes of topics according to memory, level by level from the deepest, so that few
+// batches wait for others. It leaves out, as unknown, the topics of which a state may be missing, because each
+// delete of a missing znode costs a round trip and a listing is then cheaper.
+func (c *Controller) knownTrees(names []string) (paths, unknown []string) {
+	var partitions, tops []string
+	for _, name := range names {
+		t := c.state.Topic(name)
+		if t == nil || len(t.Partitions()) == 0 || c.opts.KafkaOrder ||
+			slices.ContainsFunc(t.Partitions(), func(p *statemachine.Partition) bool { return !p.HasLeadership }) {
+			unknown = append(unknown, name)
+			continue
 		}
-		out = append(out, statePath(p), zkpaths.PartitionPath(p.TopicPartition))
+		for _, p := range t.Partitions() {
+			paths, partitions = append(paths, statePath(p)), append(partitions, zkpaths.PartitionPath(p.TopicPartition))
+		}
+		tops = append(tops, zkpaths.PartitionsPath(name), zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name))
 	}
-	return append(out, zkpaths.PartitionsPath(name), zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name)), true
+	return slices.Concat(paths, partitions, tops), unknown
 }
 
 // leftover is a node that could not be deleted.
@@ -380,6 +375,18 @@ func (c *Controller) descendants(ctx context.Context, roots []string) ([]string,
 	slices.Reverse(all)
 	slices.SortStableFunc(all, func(a, b found) int { return cmp.Compare(a.root, b.root) })
 	return mapped(all, func(f found) string { return f.path }), nil
+}
+
+// replicasIn returns the replicas of a topic that are in a state.
+func replicasIn(t *statemachine.Topic, s statemachine.ReplicaState) (rs []statemachine.Replica) {
+	for _, p := range t.Partitions() {
+		for _, id := range p.Assignment.Replicas {
+			if p.Replica(id) == s {
+				rs = append(rs, statemachine.Replica{Partition: p, Broker: id})
+			}
+		}
+	}
+	return rs
 }
 
 // topicsOf returns the distinct topics of replicas, sorted.

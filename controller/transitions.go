@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -45,7 +46,11 @@ func (c *Controller) movePartitions(ctx context.Context, ps []*statemachine.Part
 		c.state.CommitPartitions(res.Done)
 		c.announce(res.Done)
 		c.reportPartitions(to, electedBy(s), zk, res)
-		all.done = append(all.done, res.Done...)
+		if round == 0 {
+			all.done = res.Done
+		} else {
+			all.done = append(all.done, res.Done...)
+		}
 		all.failures = append(all.failures, res.Failures...)
 		ps = res.Retry
 	}
@@ -75,8 +80,7 @@ func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica
 		return nil
 	}
 	if !slices.IsSortedFunc(rs, compareReplicas) {
-		rs = slices.Clone(rs)
-		slices.SortFunc(rs, compareReplicas)
+		rs = sortedReplicas(rs)
 	}
 	plan := decide.PlanReplicas(rs, to)
 	c.reportFailures(plan.Failures)
@@ -101,14 +105,34 @@ func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica
 	if plan.BrokerList {
 		c.outbox.Metadata(c.state.BrokerIDs())
 	}
-	if err := c.removeFromISRs(ctx, plan.LeaveISR); err != nil {
+	if err := c.removeFromISRs(ctx, plan.LeaveISR, func(r statemachine.Replica) { c.setReplica(r, to) }); err != nil {
 		return fmt.Errorf("move of %d replicas to %s: %w", len(plan.Stop), to, err)
 	}
 	c.outbox.FlushUnlessHeld()
 	return nil
 }
 
-func compareReplicas(a, b statemachine.Replica) int { return a.Name().Compare(b.Name()) }
+func compareReplicas(a, b statemachine.Replica) int {
+	if a.Partition == b.Partition {
+		return cmp.Compare(a.Broker, b.Broker)
+	}
+	return a.Name().Compare(b.Name())
+}
+
+// sortedReplicas returns a sorted copy. Usually only the replicas of each partition are out of order.
+func sortedReplicas(rs []statemachine.Replica) []statemachine.Replica {
+	rs = slices.Clone(rs)
+	for i, j := 0, 0; i < len(rs); i = j {
+		for j < len(rs) && rs[j].Partition == rs[i].Partition {
+			j++
+		}
+		slices.SortFunc(rs[i:j], compareReplicas)
+	}
+	if !slices.IsSortedFunc(rs, compareReplicas) {
+		slices.SortFunc(rs, compareReplicas)
+	}
+	return rs
+}
 
 func (c *Controller) setReplica(r statemachine.Replica, to statemachine.ReplicaState) {
 	c.rec.replica(r, to)
@@ -118,8 +142,8 @@ func (c *Controller) setReplica(r statemachine.Replica, to statemachine.ReplicaS
 	}
 }
 
-// removeFromISRs removes replicas from their ISRs and marks them offline (spec/controller.md §5.4).
-func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Replica) error {
+// removeFromISRs removes replicas from their ISRs and calls left for each (spec/controller.md §5.4).
+func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Replica, left func(statemachine.Replica)) error {
 	zk, err := c.readStates(ctx, partitionsOf(rs), false)
 	if err != nil {
 		return err
@@ -143,10 +167,10 @@ func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Repli
 			if !c.state.Queued(step.TopicPartition.Topic) {
 				c.addLeaderAndISR(step.Partition, step.Leadership, kafka.Without(step.Assignment.Replicas, []kafka.BrokerID{step.Broker}), false)
 			}
-			c.setReplica(step.Replica, statemachine.OfflineReplica)
+			left(step.Replica)
 		}
 		for _, r := range res.Silent {
-			c.setReplica(r, statemachine.OfflineReplica) // or its topic's deletion would wait for the next controller
+			left(r) // or its topic's deletion would wait for the next controller
 		}
 		c.reportReplicas(statemachine.OfflineReplica, res.Done, res.Failures)
 		if len(res.Retry) > 0 {

@@ -2,6 +2,7 @@ package crash
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/events"
@@ -267,6 +268,7 @@ var scenarios = []scenario{
 	{name: "topics deleted by request", before: all(threeParts, topic("u", ids("4,5"))), steps: do{deleteByRequest("t", "u")}},
 	{name: "topics deleted, a replica is dead and returns", before: all(topic("a", rows("1,2", "2,1")...), topic("b", ids("3,1")), topic("c", ids("4,5")), die(3)),
 		steps: do{deletion("a", "b", "c"), back(3)}},
+	{name: "large topic deleted", before: topic("t", slices.Repeat(rows("1,2"), 17)...), steps: do{deletion("t")}},
 	{name: "topic deleted and created again", before: topic("t", ids("1,2")), steps: do{deletion("t"), topic("t", ids("2,3"))}},
 	{name: "topic deleted while it moves", before: all(topic("t", ids("1,2")), lag(3)), steps: do{byZnode("t-0=3,4"), deletion("t"), lag()}},
 

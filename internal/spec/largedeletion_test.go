@@ -1,0 +1,56 @@
+package spec
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// playLargeDeletion marks a topic of 17 partitions, more than show every write, plays on and returns the output.
+func playLargeDeletion(t *testing.T, before, after string, options ...string) string {
+	t.Helper()
+	s, err := NewScenario(append(options, "empty"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	topic := "topic t"
+	for p := range 17 {
+		topic += fmt.Sprintf(" %d=%d,%d,%d", p, p%3+1, (p+1)%3+1, (p+2)%3+1)
+	}
+	script := strings.Join([]string{"hold-deletes", topic, before, "forget", "create /admin/delete_topics/t", after}, "; ")
+	out, err := s.Play(strings.ReplaceAll(script, "; ", "\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+func TestLargeDeletionWritesNoStates(t *testing.T) {
+	out := playLargeDeletion(t, "forget", "answer 1; answer 2; answer 3; advance 1s; writes; children /brokers/topics")
+	if strings.Contains(out, "set t-") || !strings.HasSuffix(out, "/brokers/topics OK []\n") {
+		t.Errorf("want no state written and the topic gone, got\n%s", out)
+	}
+}
+
+func TestStalledLargeDeletionLeavesKafkasStates(t *testing.T) {
+	for name, c := range map[string]struct{ before, after string }{
+		"a broker is slow":       {"forget", "answer 1; advance 300ms"},
+		"a broker fails":         {"forget", "answer 1; answer 3; answer 2 KAFKA_STORAGE_ERROR"},
+		"a broker dies":          {"forget", "answer 1; die 2"},
+		"a broker is dead":       {"die 2", "answer 1"},
+		"a partition is moving":  {"brokers 4; lag 4; reassign t-0=1,2,4", "delete /controller"},
+		"the controller changes": {"forget", "answer 1; delete /controller; advance 300ms"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			after := c.after + "; state; replicas t-0 t-16; queues"
+			got, want := playLargeDeletion(t, c.before, after), playLargeDeletion(t, c.before, after, "kafka-order")
+			if name == "the controller changes" { // Kafka's second controller writes once more
+				if strings.Count(got, "L=-1") != 17 {
+					t.Errorf("want no leaders, got\n%s", got)
+				}
+			} else if got != want {
+				t.Errorf("got\n%s\nin Kafka's order:\n%s", got, want)
+			}
+		})
+	}
+}
