@@ -208,10 +208,9 @@ func mergeStates(in []*PartitionState, stickyNew bool) []*PartitionState {
 }
 
 func mergeStops(in []StopPartition) []StopPartition {
-	sorted := slices.Clone(in)
-	slices.SortStableFunc(sorted, func(a, b StopPartition) int { return a.Compare(b.TopicPartition) })
-	out := sorted[:0]
-	for _, s := range sorted {
+	slices.SortStableFunc(in, func(a, b StopPartition) int { return a.Compare(b.TopicPartition) })
+	out := in[:0]
+	for _, s := range in {
 		if n := len(out); n > 0 && out[n-1].TopicPartition == s.TopicPartition {
 			s.Delete = s.Delete || out[n-1].Delete
 			out[n-1] = s

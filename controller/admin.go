@@ -247,6 +247,7 @@ func (c *Controller) onDeleteTopics(ctx context.Context, e events.DeleteTopics) 
 	rows := make([]events.DeletedTopic, len(e.Topics))
 	var names []string
 	var writes []zkpaths.Write
+	named := map[*statemachine.Topic]bool{}
 	for i, ref := range e.Topics {
 		rows[i] = events.DeletedTopic{Name: ref.Name, ID: ref.ID}
 		t, code := c.refTopic(ref)
@@ -257,7 +258,8 @@ func (c *Controller) onDeleteTopics(ctx context.Context, e events.DeleteTopics) 
 			rows[i].RowError = refusal.Row(code, "there is no such topic")
 		default:
 			rows[i].Name, rows[i].ID = t.Name, t.ID
-			if !slices.Contains(names, t.Name) {
+			if !named[t] {
+				named[t] = true
 				names = append(names, t.Name)
 				writes = append(writes, zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.DeleteTopicPath(t.Name)})
 			}

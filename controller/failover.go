@@ -114,6 +114,7 @@ func (c *Controller) load(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("loading topics: %w", err)
 	}
+	c.state.Topics() // from here on the list is kept sorted, which is free because names is
 	if _, err := c.loadTopics(ctx, names, true); err != nil {
 		return fmt.Errorf("loading topics: %w", err)
 	}
@@ -227,7 +228,9 @@ func (c *Controller) assignTopicIDs(ctx context.Context, topics []*statemachine.
 
 // loadStates reads every state znode into the leadership cache.
 func (c *Controller) loadStates(ctx context.Context) error {
-	var ps []*statemachine.Partition
+	total := 0
+	c.state.EachPartition(func(*statemachine.Partition) { total++ })
+	ps := make([]*statemachine.Partition, 0, total)
 	c.state.EachPartition(func(p *statemachine.Partition) { ps = append(ps, p) })
 	return c.cacheStates(ctx, ps)
 }

@@ -74,8 +74,8 @@ func (c *Controller) dropPreferredElection(ctx context.Context) error {
 // 7). A partition that never had a leader fails alone; Kafka fails the whole request.
 func (c *Controller) electLeaders(ctx context.Context, tps []kafka.TopicPartition, s statemachine.Strategy, failed *error) []events.ElectionResult {
 	out := make([]events.ElectionResult, len(tps))
-	index := map[kafka.TopicPartition][]int{}
-	var ps []*statemachine.Partition
+	named := make(map[*statemachine.Partition]bool, len(tps))
+	ps := make([]*statemachine.Partition, 0, len(tps))
 	for i, tp := range tps {
 		out[i].Partition = tp
 		p := c.state.Partition(tp)
@@ -84,28 +84,28 @@ func (c *Controller) electLeaders(ctx context.Context, tps []kafka.TopicPartitio
 			out[i].RowError = events.RowError{Error: code, Message: message}
 			continue
 		}
-		if len(index[tp]) == 0 {
+		if !named[p] {
+			named[p] = true
 			ps = append(ps, p)
 		}
-		index[tp] = append(index[tp], i)
 	}
 	res, err := c.movePartitions(ctx, ps, statemachine.OnlinePartition, s)
 	if err != nil {
 		*failed = err
-		for _, is := range index {
-			for _, i := range is {
-				out[i].RowError = events.RowError{Error: topLevel(err), Message: err.Error()}
-			}
-		}
-		return out
 	}
+	why := map[kafka.TopicPartition]error{}
 	for _, f := range res.failures {
-		code := kafka.UnknownServerError
-		if errors.Is(f.Err, statemachine.ErrStateChange) {
-			code = decide.NoLeaderCode(s)
-		}
-		for _, i := range index[f.Partition] {
-			out[i].RowError = events.RowError{Error: code, Message: f.Err.Error()}
+		why[f.Partition] = f.Err
+	}
+	for i := range out {
+		switch row, refused := &out[i].RowError, why[tps[i]]; {
+		case row.Error != kafka.NoError:
+		case err != nil:
+			*row = events.RowError{Error: topLevel(err), Message: err.Error()}
+		case errors.Is(refused, statemachine.ErrStateChange):
+			*row = events.RowError{Error: decide.NoLeaderCode(s), Message: refused.Error()}
+		case refused != nil:
+			*row = events.RowError{Error: kafka.UnknownServerError, Message: refused.Error()}
 		}
 	}
 	return out

@@ -37,8 +37,12 @@ func (c *Controller) createTopics(ctx context.Context, planned []plannedTopic, r
 	var whole []draft
 	var large []plannedTopic
 	for _, p := range planned {
+		if c.opts.KafkaOrder || 2*len(p.node.Partitions) > maxTransactionOps { // each has two znodes
+			large = append(large, p)
+			continue
+		}
 		d := c.draftTopic(p)
-		if c.opts.KafkaOrder || len(d.writes) > maxTransactionOps || sizeOf(d.writes) > maxTransactionBytes {
+		if len(d.writes) > maxTransactionOps || sizeOf(d.writes) > maxTransactionBytes {
 			c.state.ForgetTopic(p.name)
 			large = append(large, p)
 			continue

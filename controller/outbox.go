@@ -13,8 +13,26 @@ import (
 type outbox struct {
 	control.Batch
 	send      func(*control.Batch)
-	holds     int  // depth of nested Hold calls
-	neverHold bool // Options.KafkaOrder
+	holds     int              // depth of nested Hold calls
+	neverHold bool             // Options.KafkaOrder
+	everybody []kafka.BrokerID // those whom metadataForAll has made receivers of this batch
+}
+
+// metadataForAll is Metadata for a result of BrokerIDs. It is called once per partition, so it
+// goes through the brokers only if they are not the same as last time.
+func (o *outbox) metadataForAll(ids []kafka.BrokerID, ps ...*control.PartitionState) {
+	if len(ids) > 0 && len(ids) == len(o.everybody) && &ids[0] == &o.everybody[0] {
+		o.Metadata(nil, ps...)
+		return
+	}
+	o.everybody = ids
+	o.Metadata(ids, ps...)
+}
+
+// Clear drops the requests.
+func (o *outbox) Clear() {
+	o.Batch.Clear()
+	o.everybody = nil
 }
 
 // Hold runs steps and merges their requests, so that a broker receives one of each kind, with the last entry for
@@ -35,6 +53,7 @@ func (o *outbox) Hold(steps func() error) error {
 func (o *outbox) FlushUnlessHeld() {
 	if o.holds == 0 && !o.Empty() {
 		o.send(&o.Batch)
+		o.everybody = nil
 	}
 }
 
@@ -68,11 +87,11 @@ func (c *Controller) addLeaderAndISR(p *statemachine.Partition, l kafka.Leadersh
 	meta := entry
 	if !p.HasLeadership || c.state.Queued(p.TopicPartition.Topic) {
 		if meta = c.state.MetadataEntry(p); meta == nil {
-			c.outbox.Metadata(c.state.BrokerIDs())
+			c.outbox.metadataForAll(c.state.BrokerIDs())
 			return
 		}
 	}
-	c.outbox.Metadata(c.state.BrokerIDs(), meta)
+	c.outbox.metadataForAll(c.state.BrokerIDs(), meta)
 }
 
 // addMetadata adds an UpdateMetadata for some brokers. Without partitions it carries only the broker list.

@@ -186,8 +186,8 @@ func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write 
 			c.keepAdminEntry(m.TopicPartition)
 			m.Partition.Assignment = m.Want // U2
 			c.clearProblem(zkpaths.TopicPath(m.TopicPartition.Topic), aboutMove(m.Partition))
-			c.repeats.Log(c.log.WithFields(partitionFields(m.TopicPartition)).WithField("replicas", m.Want.Replicas).WithField("adding", m.Want.Adding).
-				WithField("removing", m.Want.Removing), logrus.InfoLevel, "reassignment stored")
+			c.repeats.Log(c.log.WithFields(logrus.Fields{"topic": m.TopicPartition.Topic, "partition": m.Partition.Partition,
+				"replicas": m.Want.Replicas, "adding": m.Want.Adding, "removing": m.Want.Removing}), logrus.InfoLevel, "reassignment stored")
 		}
 		stored = append(stored, m)
 	}
@@ -287,7 +287,8 @@ func (c *Controller) endTogether(ctx context.Context, ps []*statemachine.Partiti
 		c.endMove(p.TopicPartition, p.Assignment.Replicas) // B6, B7
 		c.state.SetMoving(p.TopicPartition, false)
 		topics = append(topics, p.TopicPartition.Topic)
-		c.repeats.Log(c.log.WithFields(partitionFields(p.TopicPartition)).WithField("replicas", p.Assignment.Replicas), logrus.InfoLevel, "reassignment completed")
+		c.repeats.Log(c.log.WithFields(logrus.Fields{"topic": p.TopicPartition.Topic, "partition": p.Partition, "replicas": p.Assignment.Replicas}),
+			logrus.InfoLevel, "reassignment completed")
 	}
 	if err := c.flushDue(ctx); isFatal(err) {
 		return err // other errors are logged by the next flush

@@ -106,8 +106,11 @@ func (c *Controller) onAlterPartition(ctx context.Context, reqs []events.AlterPa
 func (c *Controller) alterPartitionsTogether(ctx context.Context, reqs []events.AlterPartition) error {
 	answers := make([][]events.AlterPartitionResult, len(reqs))
 	top := make([]kafka.ErrorCode, len(reqs))
-	var changes []isrChange
-	var named []*statemachine.Partition
+	rows := 0
+	for _, r := range reqs {
+		rows += len(r.Partitions)
+	}
+	changes, named := make([]isrChange, 0, rows), make([]*statemachine.Partition, 0, rows)
 	for i, r := range reqs {
 		if b, ok := c.state.Broker(r.Broker); !ok || b.Epoch != r.BrokerEpoch {
 			top[i] = kafka.StaleBrokerEpoch
@@ -179,7 +182,8 @@ func (c *Controller) writeISRs(ctx context.Context, changes []isrChange, answers
 	if err != nil {
 		return nil, err
 	}
-	var written, stale []*statemachine.Partition
+	written := make([]*statemachine.Partition, 0, len(changes))
+	var stale []*statemachine.Partition
 	for i, ch := range changes {
 		answer := &answers[ch.req][ch.row]
 		switch out[i].Code {

@@ -3,6 +3,7 @@ package statemachine
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -66,9 +67,9 @@ type PartitionPlan struct {
 // NeedState returns the partitions whose state znodes must be read before they move to a state.
 func NeedState(ps []*Partition, to PartitionState) []*Partition {
 	var out []*Partition
-	for _, p := range ps {
+	for i, p := range ps {
 		if w, ok := partitionStep(p.State, to); ok && w == elect {
-			out = append(out, p)
+			out = append(slices.Grow(out, len(ps)-i), p)
 		}
 	}
 	return out
@@ -80,8 +81,10 @@ func NeedState(ps []*Partition, to PartitionState) []*Partition {
 func (c *Context) PlanPartitions(ps []*Partition, to PartitionState, s Strategy,
 	zk map[*Partition]ZKState, unclean func(topic string) (bool, error)) *PartitionPlan {
 	plan := &PartitionPlan{}
+	plan.reserve(len(zk), len(zk))
 	var initial []PartitionChange
-	for _, p := range ps {
+	for i, p := range ps {
+		left := len(ps) - i // lists grow once, to what they can come to
 		work, legal := partitionStep(p.State, to)
 		if !legal {
 			plan.fail(p, to, fmt.Errorf("%w: the transition is not legal", ErrStateChange))
@@ -90,10 +93,10 @@ func (c *Context) PlanPartitions(ps []*Partition, to PartitionState, s Strategy,
 		change := PartitionChange{Partition: p, From: p.State, To: to}
 		switch work {
 		case remember:
-			plan.Done = append(plan.Done, change)
+			plan.Done = append(slices.Grow(plan.Done, left), change)
 		case initialise:
 			if change, ok := c.firstLeader(change); ok {
-				initial = append(initial, change)
+				initial = append(slices.Grow(initial, left), change)
 			} else {
 				plan.fail(p, to, fmt.Errorf("%w: none of the replicas %v is alive", ErrStateChange, p.Assignment.Replicas))
 			}
@@ -122,6 +125,10 @@ func (c *Context) firstLeader(change PartitionChange) (PartitionChange, bool) {
 // createStates plans the nodes in Kafka's order: all topics', all partitions',
 // all states' (spec/controller.md §1.6).
 func (p *PartitionPlan) createStates(changes []PartitionChange) {
+	if len(changes) == 0 {
+		return
+	}
+	p.reserve(len(changes), 2*len(changes)+1)
 	topic := ""
 	for _, ch := range changes {
 		if name := ch.TopicPartition.Topic; name != topic {
@@ -179,6 +186,11 @@ func SetState(tp kafka.TopicPartition, l kafka.Leadership, expect int32) zkpaths
 	return zkpaths.Write{Op: zkpaths.Set, Path: zkpaths.PartitionStatePath(tp), Data: zkpaths.EncodePartitionState(l), Version: expect}
 }
 
+// reserve makes room for more changes and writes.
+func (p *PartitionPlan) reserve(changes, writes int) {
+	p.state, p.open, p.Writes = slices.Grow(p.state, changes), slices.Grow(p.open, changes), slices.Grow(p.Writes, writes)
+}
+
 func (p *PartitionPlan) add(change PartitionChange, w zkpaths.Write) {
 	p.state = append(p.state, len(p.Writes))
 	p.Writes = append(p.Writes, w)
@@ -196,6 +208,7 @@ func partitionFailure(p *Partition, to PartitionState, err error) Failure {
 // Settle turns ZooKeeper's answers into what may be committed.
 func (p *PartitionPlan) Settle(out []zkpaths.Outcome) PartitionResult {
 	res := p.PartitionResult
+	res.Done = slices.Grow(res.Done, len(p.open))
 	for i, change := range p.open {
 		o := out[p.state[i]]
 		switch {
@@ -226,6 +239,7 @@ func (c *Context) CommitPartitions(done []PartitionChange) {
 // ISRs (phases A1 and B3 of a reassignment).
 func (c *Context) PlanBumps(ps []*Partition, zk map[*Partition]ZKState) *PartitionPlan {
 	plan := &PartitionPlan{}
+	plan.reserve(len(ps), len(ps))
 	for _, p := range ps {
 		st := zk[p]
 		if err := c.readable(st); err != nil {

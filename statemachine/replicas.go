@@ -55,7 +55,7 @@ type ISRResult struct {
 // PlanRemovals decides how the given replicas, all with cached leadership,
 // leave their ISRs. rs must have a partition's replicas next to each other.
 func (c *Context) PlanRemovals(rs []Replica, zk map[*Partition]ZKState) *ISRPlan {
-	plan := &ISRPlan{}
+	plan := &ISRPlan{Steps: make([]ISRChange, 0, len(rs))}
 	for i := 0; i < len(rs); {
 		j := i + 1
 		for j < len(rs) && rs[j].Partition == rs[i].Partition {
@@ -93,7 +93,7 @@ func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState) {
 			next.LeaderEpoch++
 			next.ControllerEpoch = c.Epoch
 			step.Write = len(plan.Writes)
-			plan.Writes = append(plan.Writes, SetState(p.TopicPartition, next, now.ZKVersion))
+			plan.Writes = append(slices.Grow(plan.Writes, cap(plan.Steps)-len(plan.Steps)), SetState(p.TopicPartition, next, now.ZKVersion))
 			step.Leadership = next
 			plan.Steps = append(plan.Steps, step)
 			plan.Later = append(plan.Later, rs[i+1:]...)
@@ -108,7 +108,7 @@ func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState) {
 // Settle turns ZooKeeper's answers into what may be committed. Replicas that
 // waited for a write continue from what it left, or are read again if it failed.
 func (p *ISRPlan) Settle(out []zkpaths.Outcome) ISRResult {
-	res := ISRResult{Failures: p.Failures, Silent: p.Silent}
+	res := ISRResult{Done: make([]ISRChange, 0, len(p.Steps)), Failures: p.Failures, Silent: p.Silent}
 	later := p.Later
 	for _, step := range p.Steps {
 		if step.Write < 0 {
