@@ -62,11 +62,8 @@ func (res *Result) attempt(step func() error) (ok bool) {
 func (r *Rig) setUp(c Controller, res *Result) (err error) {
 	cfg := r.cfg
 	os.RemoveAll(cfg.Dir)
-	if r.zkProc, r.zkAddr, err = startZooKeeper(cfg.ZKCP, cfg.ZKHeap, filepath.Join(cfg.Dir, "zk"), cfg.PEM, cfg.Port); err != nil {
-		return err
-	}
-	calibrate(r.zkAddr)
-	if r.z, err = DialZK(r.zkAddr, 240*time.Second); err != nil {
+	fresh, err := r.openZooKeeper()
+	if err != nil {
 		return err
 	}
 	t := time.Now()
@@ -74,8 +71,10 @@ func (r *Rig) setUp(c Controller, res *Result) (err error) {
 		return err
 	}
 	res.FillS = time.Since(t).Seconds()
-	if err = r.warmZooKeeper(cfg.ZKWarm); err != nil {
-		return fmt.Errorf("warming ZooKeeper: %w", err)
+	if fresh {
+		if err = r.warmZooKeeper(cfg.ZKWarm); err != nil {
+			return fmt.Errorf("warming ZooKeeper: %w", err)
+		}
 	}
 	r.logf("filled %d partitions in %.1fs", r.w.N(), res.FillS)
 	if r.sinks, err = startSinks(r.w, r.zkAddr, cfg.Port+100, fmt.Sprintf("127.0.0.1:%d", cfg.Port+10), cfg.Profile, c.SinkTLS); err != nil {
