@@ -25,12 +25,6 @@ func tuneCluster() (stop func()) {
 	})
 }
 
-// tuneController is the same for a controller alone. Its events come in bursts, and with the
-// runtime's 4 MiB the collector would run many times during one, beside ZooKeeper's work.
-func tuneController() (stop func()) {
-	return tuneGC(func(live uint64) uint64 { return max(live, 32<<20) })
-}
-
 func tuneGC(room func(live uint64) uint64) (stop func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}

@@ -73,7 +73,6 @@ On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 		}
 		o.Record, o.RecordMax = record.path, int64(record.max)
 		o.Listeners, o.Admin, o.Settings = controllerListeners(c), c.Admin, brokerSettings(c)
-		defer tuneController()()
 		controller, err := assembly.NewController(cmd.Context(), o)
 		if err != nil {
 			return unlessInterrupted(cmd.Context(), err)
