@@ -179,9 +179,10 @@ func (s *Server) snapshot() error {
 	for _, sess := range s.sessions {
 		w.Session(sess.id, int32(sess.timeout/time.Millisecond))
 	}
-	cursor := s.tree.Cursor()
+	cursor := Cursor{t: s.tree, anyOrder: true}
+	var nodes []Saved
 	for {
-		nodes := cursor.Next(snapshotPiece)
+		nodes = cursor.appendNext(nodes[:0], snapshotPiece)
 		ending := s.closed
 		s.mu.Unlock()
 		if len(nodes) == 0 {

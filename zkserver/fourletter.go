@@ -1,6 +1,7 @@
 package zkserver
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"fmt"
@@ -84,8 +85,10 @@ func (c *conn) fourLetter(word string) {
 		s.mu.Unlock()
 		text = finish()
 	}
-	c.nc.SetWriteDeadline(time.Now().Add(handshakeTime)) // an error surfaces at the write
-	if _, err := c.nc.Write([]byte(text)); err != nil {
+	c.nc.SetWriteDeadline(time.Now().Add(handshakeTime))      // an error surfaces at the write
+	w := bufio.NewWriterSize(c.nc, min(len(text), readLarge)) // a long text is not copied whole
+	w.WriteString(text)                                       // an error surfaces at Flush
+	if err := w.Flush(); err != nil {
 		c.logIOError(err)
 	}
 }

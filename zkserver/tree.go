@@ -259,7 +259,7 @@ type Saved struct {
 // Walk visits every node: parents first, the children of each sorted by name.
 func (t *Tree) Walk(visit func(Saved)) {
 	c := t.Cursor()
-	for batch := c.Next(walkBatch); batch != nil; batch = c.Next(walkBatch) {
+	for batch := c.Next(walkBatch); len(batch) > 0; batch = c.appendNext(batch[:0], walkBatch) {
 		for _, s := range batch {
 			visit(s)
 		}

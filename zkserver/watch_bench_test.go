@@ -6,6 +6,8 @@ import (
 	"io"
 	"net"
 	"runtime"
+	"runtime/debug"
+	"slices"
 	"testing"
 	"time"
 
@@ -18,28 +20,47 @@ type watchRig struct {
 	nc       net.Conn
 	nodes    int
 	requests []byte
+	answers  int // bytes
 }
 
-func newWatchRig(b *testing.B, nodes int, o Options) *watchRig {
+func newWatchRig(b *testing.B, nodes int, op int32, o Options) *watchRig {
 	o.FourLetterWords = []string{"*"}
 	s, err := New(o)
 	if err != nil {
 		b.Fatal(err)
 	}
 	r := &watchRig{s: s, nc: benchConn(b, s, true), nodes: nodes}
+	paths := make([]string, nodes)
 	s.Look(func(t *Tree) {
 		t.Restore(Saved{Path: "/brokers"})
 		t.Restore(Saved{Path: "/brokers/topics"})
 		for i := range nodes {
-			path := fmt.Sprint("/brokers/topics/topic-", i)
-			if err := t.Restore(Saved{Path: path, Data: []byte("{}")}); err != nil {
+			paths[i] = fmt.Sprint("/brokers/topics/topic-", i)
+			if err := t.Restore(Saved{Path: paths[i], Data: []byte("{}")}); err != nil {
 				b.Fatal(err)
 			}
-			r.requests = append(r.requests, framed(append(zkwire.RequestHeader{Op: zkwire.OpGetData}.Append(nil), watchBody(path)...))...)
 		}
 	})
+	r.encode(op, paths)
 	runtime.GC()
 	return r
+}
+
+// encode prepares a getData for each path, or a setWatches for each thousand.
+func (r *watchRig) encode(op int32, paths []string) {
+	add := func(body []byte, answer int) {
+		r.requests = append(r.requests, framed(append(zkwire.RequestHeader{Op: op}.Append(nil), body...))...)
+		r.answers += 4 + 16 + answer
+	}
+	if op == zkwire.OpSetWatches {
+		for some := range slices.Chunk(paths, 1000) {
+			add((&zkwire.SetWatches{Data: some}).Append(nil), 0)
+		}
+		return
+	}
+	for _, path := range paths {
+		add(watchBody(path), 4+len("{}")+zkwire.StatSize)
+	}
 }
 
 func (r *watchRig) watches() (n int) {
@@ -51,8 +72,7 @@ func (r *watchRig) watches() (n int) {
 func (r *watchRig) arm(b *testing.B) {
 	go r.nc.Write(r.requests)
 	in := bufio.NewReaderSize(r.nc, 64<<10)
-	const answer = 4 + 16 + 4 + len("{}") + zkwire.StatSize
-	if _, err := in.Discard(r.nodes * answer); err != nil || r.watches() != r.nodes {
+	if _, err := in.Discard(r.answers); err != nil || r.watches() != r.nodes {
 		b.Fatalf("%d of %d watches: %v", r.watches(), r.nodes, err)
 	}
 }
@@ -73,14 +93,22 @@ func (r *watchRig) ask(b *testing.B, word string) {
 // on a new server, and with the garbage collector set as in the command.
 func BenchmarkArmWatches(b *testing.B) {
 	defer TuneGC(nil)()
+	b.Run("getData", func(b *testing.B) { benchmarkArm(b, zkwire.OpGetData) })
+	b.Run("setWatches", func(b *testing.B) { benchmarkArm(b, zkwire.OpSetWatches) })
+}
+
+func benchmarkArm(b *testing.B, op int32) {
 	var heap uint64
 	arm := func(nodes int) time.Duration {
-		r := newWatchRig(b, nodes, Options{})
+		r := newWatchRig(b, nodes, op, Options{})
 		defer r.s.Close()
-		before, start := liveHeap(), time.Now()
+		before := liveHeap()
+		debug.FreeOSMemory() // or the small runs would find memory that the large one has touched
+		start := time.Now()
 		r.arm(b)
 		took := time.Since(start)
 		heap = liveHeap() - before
+		runtime.KeepAlive(r)
 		return took
 	}
 	var small, large time.Duration
@@ -127,7 +155,7 @@ func BenchmarkBesideWatches(b *testing.B) {
 	defer TuneGC(nil)()
 	longest := map[string]time.Duration{}
 	for b.Loop() {
-		r := newWatchRig(b, 1_000_000, Options{DataDir: b.TempDir(), NoForceSync: true})
+		r := newWatchRig(b, 1_000_000, zkwire.OpGetData, Options{DataDir: b.TempDir(), NoForceSync: true})
 		other := benchConn(b, r.s, true)
 		during := func(name string, work func()) { longest[name] = max(longest[name], longestWait(b, other, work)) }
 		during("arm", func() { r.arm(b) })

@@ -96,7 +96,14 @@ func listWatches(pieces [][]sessionWatch, columns func(path, session string) [2]
 		}
 		slices.SortFunc(rows, func(a, b [2]string) int { return slices.Compare(a[:], b[:]) })
 		rows = slices.Compact(rows)
+		// Copying a long text as it grows cannot be interrupted, and would make a garbage
+		// collection stop the whole process for as long.
+		size := len("\n")
+		for _, row := range rows {
+			size += len(row[0]) + len(row[1]) + len("\n\t\n")
+		}
 		var b strings.Builder
+		b.Grow(size)
 		for i, row := range rows {
 			if i == 0 || row[0] != rows[i-1][0] {
 				b.WriteString(row[0] + "\n")
