@@ -163,8 +163,8 @@ func (t *Tree) Rearm(who Watcher, seen int64, data, exist, child, persistent, re
 		}
 		missed = append(missed, Fired{Watcher: who, Type: e, Path: path, Zxid: noZxid, ACL: t.acls.entries(acl)})
 	}
-	for _, p := range data {
-		switch n := t.node(p); {
+	t.eachToWatch(data, func(p string, n *node) {
+		switch {
 		case n == nil:
 			notify(EventDeleted, p, nil)
 		case n.mzxid > seen:
@@ -172,16 +172,16 @@ func (t *Tree) Rearm(who Watcher, seen int64, data, exist, child, persistent, re
 		default:
 			t.Watch(who, DataWatch, p)
 		}
-	}
-	for _, p := range exist {
-		if n := t.node(p); n != nil {
+	})
+	t.eachToWatch(exist, func(p string, n *node) {
+		if n != nil {
 			notify(EventCreated, p, n)
 		} else {
 			t.Watch(who, DataWatch, p)
 		}
-	}
-	for _, p := range child {
-		switch n := t.node(p); {
+	})
+	t.eachToWatch(child, func(p string, n *node) {
+		switch {
 		case n == nil:
 			notify(EventDeleted, p, nil)
 		case t.readExtra(n).pzxid > seen:
@@ -189,7 +189,7 @@ func (t *Tree) Rearm(who Watcher, seen int64, data, exist, child, persistent, re
 		default:
 			t.Watch(who, ChildWatch, p)
 		}
-	}
+	})
 	for _, p := range persistent {
 		t.Watch(who, PersistentWatch, p)
 	}
