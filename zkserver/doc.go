@@ -18,6 +18,8 @@
 // reader takes it once for a batch of requests. It is never held while writing to a socket
 // or waiting for the disk, so a slow client stalls only itself. This means that conn.write,
 // Server.sync and Server.flush release it temporarily, and their callers must expect changes.
+// Long work is done in pieces, with the lock released in between: a snapshot, the copy for
+// wchp and wchc, and removing the watches of a closed connection.
 //
 // # Storage
 //
@@ -34,6 +36,8 @@
 //
 // The tree copies its input into pages that are never overwritten, so the data that it
 // returns stays valid outside the lock. A transaction keeps an undo log until it commits.
+// Paths and data of a request alias the connection's read buffer: whatever outlives the
+// request must copy them. Watches are kept like nodes, with a slab, arena and index of their own.
 //
 // # Memory
 //
@@ -41,5 +45,5 @@
 // the arena, 17 in the index and 4 in its parent's list. With a million such nodes a
 // garbage collection takes about 5 ms. At GOGC=100, 20 and 10 their resident size is 267,
 // 225 and 219 MB, and 473, 294 and 268 MB after two million updates. [TuneGC] uses these
-// cheap collections to keep the heap small.
+// cheap collections to keep the heap small. A watch takes about 80 bytes and its path.
 package zkserver

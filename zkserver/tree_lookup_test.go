@@ -24,3 +24,27 @@ func TestFindAllWithEqualHashes(t *testing.T) {
 		}
 	}
 }
+
+// The nodes of a multi are looked up before it runs, yet each op sees the ops before it.
+func TestMultiSeesItsOwnChanges(t *testing.T) {
+	create, remove := Op{Path: "/a", ACL: OpenACL()}, Op{Kind: OpDelete, Path: "/a", Version: AnyVersion}
+	set := Op{Kind: OpSet, Path: "/a", Data: []byte("new"), Version: AnyVersion}
+	tree, who := NewTree(), Who{Session: 1}
+	tree.OpenSession(1)
+	for i, c := range []struct {
+		ops  []Op
+		want Code
+	}{
+		{[]Op{create, set}, OK},
+		{[]Op{remove, set}, NoNode},
+		{[]Op{remove, remove}, NoNode},
+		{[]Op{remove, create, set}, OK},
+	} {
+		if got := tree.Multi(who, 0, c.ops).Code(); got != c.want {
+			t.Fatalf("multi %d: %v, want %v", i, got, c.want)
+		}
+		if data, stat, _ := tree.GetData(who, "/a"); string(data) != "new" || stat.Version != 1 {
+			t.Fatalf("after multi %d: %q, version %d", i, data, stat.Version)
+		}
+	}
+}
