@@ -25,6 +25,9 @@ type realBroker struct {
 	live   []kafka.Broker
 }
 
+// realLimit is the broker's socket.request.max.bytes.
+const realLimit = 32 << 10
+
 type quiet struct{}
 
 func (quiet) Printf(string, ...any) {}
@@ -46,7 +49,7 @@ func startRealBroker(t *testing.T, version string) *realBroker {
 			t.Fatalf("create %s: %v", n[0], err)
 		}
 	}
-	k := real.KafkaBroker(t, server.Addr(), version, "controlled.shutdown.enable=false")
+	k := real.KafkaBroker(t, server.Addr(), version, "controlled.shutdown.enable=false", fmt.Sprint("socket.request.max.bytes=", realLimit))
 	_, stat, err := z.Get("/brokers/ids/1")
 	if err != nil {
 		t.Fatalf("the broker's registration: %v", err)
@@ -183,6 +186,33 @@ func (b *realBroker) oneRound(t *testing.T, c *wire.Conn, offered wire.Versions,
 	}
 }
 
+// takesLargeMetadata checks that the broker knows all topics after an UpdateMetadata above its limit.
+func (b *realBroker) takesLargeMetadata(t *testing.T) {
+	d, q := newDispatcher(t, Options{})
+	defer d.Close()
+	d.sizes.max = realLimit
+	d.Add(b.broker)
+	var ps []*control.PartitionState
+	for i := range 1000 {
+		ps = append(ps, ledByOne(fmt.Sprintf("many-%03d", i), 0, kafka.TopicID{8, byte(i >> 8), byte(i)}))
+	}
+	d.Send(1, umr(b.broker, &control.Metadata{Partitions: ps, LiveBrokers: b.live}))
+	d.Send(1, lisr(b.broker, ps[0]))
+	for done := false; !done; {
+		_, done = q.take(t).(events.LeaderAndISRResponse)
+	}
+	c := b.dial(t)
+	offered, err := c.APIVersions(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range []*control.PartitionState{ps[0], ps[500], ps[999]} {
+		if a := b.ask(t, c, offered, p.Topic); a.Leader != 1 || offered[int16(kmsg.Metadata)].Max >= 10 && a.ID != p.TopicID {
+			t.Errorf("%s: %+v", p.Topic, a)
+		}
+	}
+}
+
 // A Dispatcher and a real broker: a batch, a deletion, an older incarnation's
 // entry, and the broker's end and return.
 func TestDispatcherWithRealBrokers(t *testing.T) {
@@ -221,6 +251,8 @@ func TestDispatcherWithRealBrokers(t *testing.T) {
 			take(events.LeaderAndISRResponse{Broker: 1, Errors: map[kafka.TopicPartition]kafka.ErrorCode{tp("drop", 0): 0, tp("keep", 0): 0}})
 			take(events.StopReplicaResponse{Broker: 1, Errors: map[kafka.TopicPartition]kafka.ErrorCode{tp("drop", 0): 0}})
 			take(events.UpdateMetadataResponse{Broker: 1})
+
+			b.takesLargeMetadata(t)
 
 			b.Stop() // its session is closed, so that it can register again at once
 			d.Send(1, umr(b.broker, m))
