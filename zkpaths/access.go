@@ -59,7 +59,7 @@ type Outcome struct {
 	Version int32  // Set: the version after it; Create: 0
 	Zxid    int64  // Set: mzxid after it, where known (the registration's czxid is read off this)
 	Path    string // CreateSequential: the path with its number
-	Err     error  // Failed: the reason
+	Err     error  // Failed, and perhaps TooLarge: the reason
 }
 
 // OK reports whether the write was applied.

@@ -211,6 +211,33 @@ func TestBulkReconnect(t *testing.T) {
 	}
 }
 
+// Watches whose paths exceed jute.maxbuffer together are set, and restored after a reconnect.
+func TestWatchesAboveOneRequest(t *testing.T) {
+	z := shared.Get(t)
+	p := newTamper(t, z.Addr())
+	root := chroot(t)
+	box := newInbox()
+	s := open(t, zkstore.Options{Servers: []string{p.addr()}, Chroot: root}, box.notify)
+	other := open(t, zkstore.Options{Servers: []string{z.Addr()}, Chroot: root}, nil)
+	var reads []zkpaths.Read
+	for i := range 120 {
+		reads = append(reads, watched(zkpaths.Exists, fmt.Sprintf("/%010000d", i)))
+	}
+	read(t, s, reads...)
+	if st := s.Stats(); st.Fallbacks != 0 {
+		t.Fatal("the bulk connection failed")
+	}
+	p.drop()
+	var writes []zkpaths.Write
+	for _, r := range reads {
+		writes = append(writes, create(r.Path, ""))
+	}
+	mustApply(t, other, zkpaths.Unfenced, writes...)
+	for _, r := range reads {
+		box.await(t, zkpaths.Notice{Type: zkpaths.NodeCreated, Path: r.Path})
+	}
+}
+
 // TestUnimplemented: a server that answers -6 to multiRead and closes, as those
 // before 3.6 do, is read over the main connection from then on.
 func TestUnimplemented(t *testing.T) {

@@ -67,3 +67,9 @@ func refused(code zkpaths.Code, err error) zkpaths.Outcome {
 	}
 	return o
 }
+
+// tooLarge returns the Outcome of a request of size bytes, which is above maxRequest.
+func tooLarge(size int) zkpaths.Outcome {
+	return zkpaths.Outcome{Code: zkpaths.TooLarge, Err: fmt.Errorf("the request would have %d bytes; at most %d are sent, to stay below what ZooKeeper takes "+
+		"(jute.maxbuffer, 1048575 bytes), so nothing was sent: put less into one znode, such as fewer partitions in a topic or fewer moves at a time", size, maxRequest)}
+}

@@ -23,7 +23,7 @@ func (s *Session) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpat
 		size += ops[i].size
 	}
 	if size > maxRequest {
-		return rolledBack(len(writes), largest(ops), zkpaths.Outcome{Code: zkpaths.TooLarge}), nil
+		return rolledBack(len(writes), largest(ops), tooLarge(size)), nil
 	}
 	for {
 		answers, err := s.multi(ctx, zkpaths.Unfenced, ops, nil)

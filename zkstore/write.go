@@ -116,8 +116,8 @@ func (f *writeCall) launch(writes []zkpaths.Write) {
 			return
 		}
 		o := f.s.newOp(i, w)
-		if o.size+f.s.fenceSize() > maxRequest {
-			f.settle(o, zkpaths.Outcome{Code: zkpaths.TooLarge})
+		if size := o.size + f.s.fenceSize(); size > maxRequest {
+			f.settle(o, tooLarge(size))
 			continue
 		}
 		if err := checkPath(w.Path); err != nil {

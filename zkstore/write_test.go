@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -137,6 +138,9 @@ func TestTooLarge(t *testing.T) {
 		t.Fatal(err)
 	}
 	diff(t, "codes", []zkpaths.Code{zkpaths.OK, zkpaths.TooLarge, zkpaths.OK, zkpaths.OK}, codes(outs))
+	if says := outs[1].Error("/a").Error(); !regexp.MustCompile(`^/a: .* 1000\d{3} bytes; at most 1000000 .*put less`).MatchString(says) {
+		t.Errorf("path, size, limit or remedy is missing: %s", says)
+	}
 	outs, err = s.Transact(t.Context(), []zkpaths.Write{create("/d", ""), {Op: zkpaths.Set, Path: "/a", Data: fits}, {Op: zkpaths.Set, Path: "/b", Data: fits[:9000]}})
 	if err != nil || outs[1].Code != zkpaths.TooLarge || outs[0].Code != zkpaths.Failed {
 		t.Fatalf("%v %v", codes(outs), err)
