@@ -14,7 +14,6 @@ const (
 	invalidSessionTimeout    kafka.ErrorCode = 26
 	rebalanceInProgress      kafka.ErrorCode = 27
 	invalidCommitOffsetSize  kafka.ErrorCode = 28
-	invalidProducerEpoch     kafka.ErrorCode = 47
 	invalidProducerIDMapping kafka.ErrorCode = 49
 	nonEmptyGroup            kafka.ErrorCode = 68
 	groupIDNotFound          kafka.ErrorCode = 69

@@ -60,7 +60,7 @@ func (c *Coordinator) groupForTxnCommit(now time.Time, req *kmsg.TxnOffsetCommit
 	case req.ProducerID < 0:
 		return nil, invalidProducerIDMapping
 	case req.ProducerEpoch < 0:
-		return nil, invalidProducerEpoch
+		return nil, kafka.InvalidProducerEpoch
 	}
 	g := p.groups[req.Group]
 	if g == nil {

@@ -227,7 +227,7 @@ func TestDeletedPartitionsAreSkipped(t *testing.T) {
 
 func TestAFencedCoordinatorWaitsForItsNextEpoch(t *testing.T) {
 	r := newRig(t, record(prepareCommit, 3, tp(0)))
-	r.answer(coordinatorFenced)
+	r.answer(kafka.TransactionCoordinatorFenced)
 	r.pass(time.Hour)
 	r.want(fmt.Sprint(len(r.requests), len(r.warnings)), "0 1")
 	if r.Lead(r.now, 0, 9) {

@@ -9,7 +9,6 @@ const (
 	InvalidProducerIDMapping    kafka.ErrorCode = 49
 	invalidTransactionTimeout   kafka.ErrorCode = 50
 	concurrentTransactions      kafka.ErrorCode = 51
-	coordinatorFenced           kafka.ErrorCode = 52
 	producerFenced              kafka.ErrorCode = 90
 	transactionalIDNotFound     kafka.ErrorCode = 105
 	transactionAbortable        kafka.ErrorCode = 120

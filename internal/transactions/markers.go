@@ -234,7 +234,7 @@ func (c *Coordinator) settle(now time.Time, u unmarked, codes []kafka.ErrorCode)
 		switch code := codes[i]; {
 		case code == kafka.NoError, code == unsupportedForMessageFormat, code == kafka.UnsupportedVersion: // such a log has no transactions
 			written = append(written, tp)
-		case code == kafka.InvalidProducerEpoch, code == coordinatorFenced && u.epoch == u.t.home.epoch:
+		case code == kafka.InvalidProducerEpoch, code == kafka.TransactionCoordinatorFenced && u.epoch == u.t.home.epoch:
 			fenced, why = append(fenced, tp), code
 		default:
 			again = append(again, tp)
