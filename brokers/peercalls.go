@@ -2,6 +2,7 @@ package brokers
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -90,8 +91,10 @@ func (c *peerCall) local(from kafka.BrokerID, reply func(Event)) Event {
 func (c *peerCall) send(ctx context.Context, client TransactionClient) Event {
 	a := peerAnswer{call: c}
 	switch {
-	case client == nil || len(c.to.Endpoints) == 0:
+	case len(c.to.Endpoints) == 0:
 		a.err = errNoAddress
+	case client == nil: // no retry can succeed, and the transaction would stay open for ever
+		return broken{fmt.Errorf("a transaction involves broker %d, which runs in another process: set World.Transactions", c.peer)}
 	case c.verify != nil:
 		a.verified, a.err = client.Verify(ctx, c.to, c.verify)
 	default:

@@ -35,7 +35,8 @@ type World struct {
 	Process    Process
 	// Leaders reaches leaders in other processes.
 	Leaders LeaderClient
-	// Transactions reaches leaders and coordinators in other processes.
+	// Transactions reaches leaders and coordinators in other processes. If it is nil, Leaders is used,
+	// provided that it is a TransactionClient. A broker that needs one and has none ends with an error.
 	Transactions TransactionClient
 	// Now is read when a registration's timestamp is made.
 	Now func() time.Time
@@ -82,11 +83,20 @@ func (w World) Perform(ctx context.Context, e Effect) Event {
 	case diskWork:
 		return diskWorkDone{e, e.do()}
 	case *peerCall:
-		return e.send(ctx, w.Transactions)
+		return e.send(ctx, w.transactionClient())
 	case FetchFrom, AskEpochEnds, AskOffsets:
 		return w.askLeader(ctx, e)
 	}
 	return nil
+}
+
+// transactionClient returns nil if w has none.
+func (w World) transactionClient() TransactionClient {
+	if w.Transactions != nil {
+		return w.Transactions
+	}
+	client, _ := w.Leaders.(TransactionClient)
+	return client
 }
 
 // LeaderClient sends a follower's requests to leaders in other processes. Calls block,
