@@ -23,7 +23,7 @@ type peer struct {
 	stream
 	session
 	s        *Server
-	in       []byte    // buffer for a control request's frame
+	in       controlFrame
 	out      []byte    // buffer for a response
 	loan     loan.Loan // of the current request
 	reserved int64     // bytes that the current request holds in taken
@@ -101,6 +101,7 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 	}
 	r := &Request{Remote: p.nc.RemoteAddr(), Local: p.nc.LocalAddr(), Principal: p.principal, Bill: p.s.o.Quotas.Open(), Loan: &p.loan, answer: make(chan answer, 1)}
 	h, err := p.s.parse(frame, r)
+	p.in.giveBack()
 	if err != nil {
 		return &clientError{"a request cannot be read", h.key, h.version, err}
 	}
@@ -218,30 +219,30 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 		return nil, &clientError{"the request is not served here", key, version, nil}
 	}
 	p.br.Discard(4)
-	var buf []byte
-	if isControl(key) { // its decoding copies
-		buf = p.in
-	}
 	if err := p.reserve(ctx, key, size); err != nil {
 		return nil, truncated(err, key, version)
 	}
+	var buf []byte
 	if key == keyProduce && o.LendRecords {
 		buf = p.loan.Take(int(min(size, usualRequest)))
+	} else if isControl(key) { // its decoding copies
+		p.in = o.Shared.borrow(ctx, size)
+		buf = *p.in.buf
+		p.startReadTimeout()
 	}
 	frame, err := readBody(bodyReader{p}, buf, int(size))
 	if err != nil {
+		p.in.giveBack()
 		return nil, truncated(err, key, version)
 	}
 	if isControl(key) && cap(frame) <= keepBuffer {
-		p.in = frame
-	} else {
-		p.in = nil
+		*p.in.buf = frame
 	}
 	return frame, nil
 }
 
 // reserve waits until a request fits into its Room. Requests up to their unreserved size
-// never wait. That covers the usual control requests, and follower fetches, on which
+// need none. That covers the usual control requests, and follower fetches, on which
 // acks=all depends.
 func (p *peer) reserve(ctx context.Context, key int16, size int64) error {
 	room := p.s.o.Room

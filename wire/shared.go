@@ -17,7 +17,9 @@ type Shared struct {
 	last [sharedRequests]*shared // a ring
 	next int
 
-	large *Room // created on first use
+	// Both are created on first use.
+	large   *Room
+	reading chan struct{} // an element for each turn; see frames.go
 }
 
 // room returns the default for ServerOptions.Large.
