@@ -8,11 +8,12 @@ import (
 )
 
 // Board connects the brokers of one process. It stores the topic metadata that they
-// have in common once. Outside a Host it also carries the fetches of brokers without
-// records. A nil Board connects nothing.
+// have in common once, and knows what they have registered. Outside a Host it also carries
+// the fetches of brokers without records. A nil Board connects nothing.
 type Board struct {
 	notify  func(to kafka.BrokerID, ev FollowerChanged)
 	members sync.Map // set of kafka.BrokerID
+	claims  sync.Map // *claim by kafka.BrokerID
 
 	shared sync.Mutex
 	topics map[string]*TopicMetadata // the latest version that any broker received
@@ -28,6 +29,33 @@ func (bd *Board) join(id kafka.BrokerID) {
 	if bd != nil {
 		bd.members.Store(id, nil)
 	}
+}
+
+// claim is a registration that a broker has made or is making. It ends with its session.
+type claim struct {
+	store     Store
+	session   int64
+	endpoints []kafka.Endpoint
+}
+
+// claim records a broker's registration; nil withdraws it.
+func (bd *Board) claim(id kafka.BrokerID, c *claim) {
+	if bd != nil {
+		bd.claims.Store(id, c)
+	}
+}
+
+// advertised returns the endpoints of a broker whose registration belongs to this process.
+func (bd *Board) advertised(id kafka.BrokerID) ([]kafka.Endpoint, bool) {
+	if bd == nil {
+		return nil, false
+	}
+	v, _ := bd.claims.Load(id)
+	c, _ := v.(*claim)
+	if c == nil || c.session == 0 || c.store.Session() != c.session {
+		return nil, false
+	}
+	return c.endpoints, true
 }
 
 // share returns the stored copy of t if it is equal. Otherwise it stores and returns t,

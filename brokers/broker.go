@@ -151,7 +151,7 @@ func (b *Broker) forget() {
 	b.offline, b.fatal = 0, nil
 	b.controllerEpoch, b.epoch, b.registered = 0, 0, false
 	b.migration.Epoch = kafka.NoBrokerEpoch
-	b.registrar = &registrar{opts: b.opts, does: b.does}
+	b.registrar = &registrar{opts: b.opts, does: b.does, board: b.board}
 	b.attempts, b.registerAt = 0, time.Time{}
 	b.waiting, b.writes = nil, nil
 	b.alter = alterQueue{}

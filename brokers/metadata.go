@@ -18,7 +18,7 @@ type MetadataCache struct {
 	mu         sync.RWMutex
 	controller kafka.BrokerID
 	kraft      atomic.Bool
-	brokers    map[kafka.BrokerID]kafka.Broker
+	brokers    []kafka.Broker // sorted by id; shared with other caches, so never changed
 	topics     map[string]*TopicMetadata
 	names      map[kafka.TopicID]string
 	board      *Board // shares topics between the brokers of a process
@@ -49,13 +49,26 @@ func (c *MetadataCache) update(r *control.UpdateMetadataRequest) {
 		c.brokers = nil
 		return
 	}
-	c.brokers = make(map[kafka.BrokerID]kafka.Broker, len(r.LiveBrokers))
-	for _, b := range r.LiveBrokers {
-		c.brokers[b.ID] = b
-	}
+	c.brokers = sortedBrokers(r.LiveBrokers)
 	for parts := range byTopic(r.Partitions) {
 		c.merge(parts[0].Topic, parts)
 	}
+}
+
+// sortedBrokers returns live sorted by id, with the last entry of each. A sorted list is not copied:
+// a copy for each broker of a process would cost the square of their number.
+func sortedBrokers(live []kafka.Broker) []kafka.Broker {
+	sorted := true
+	for i := 1; i < len(live) && sorted; i++ {
+		sorted = live[i-1].ID < live[i].ID
+	}
+	if sorted {
+		return live
+	}
+	live = slices.Clone(live)
+	slices.Reverse(live)
+	slices.SortStableFunc(live, func(a, b kafka.Broker) int { return cmp.Compare(a.ID, b.ID) })
+	return slices.CompactFunc(live, func(a, b kafka.Broker) bool { return a.ID == b.ID })
 }
 
 // byTopic yields runs of partitions of one topic. If all is not sorted, a topic may occur
@@ -74,11 +87,10 @@ func byTopic(all []*control.PartitionState) iter.Seq[[]*control.PartitionState] 
 
 func (c *MetadataCache) merge(topic string, parts []*control.PartitionState) {
 	old := c.topics[topic]
-	if old == nil { // usually another broker of this process has just built the same new topic
-		if t := c.board.lookup(topic); t != nil && t.ID == parts[len(parts)-1].TopicID && slices.EqualFunc(t.Partitions, parts, sameState) {
-			c.put(t)
-			return
-		}
+	// Usually another broker of this process has just built the same topic.
+	if t := c.board.lookup(topic); t != nil && t.resultsFrom(old, parts) {
+		c.put(t)
+		return
 	}
 	next := &TopicMetadata{Name: topic, Partitions: make([]*control.PartitionState, 0, len(parts))}
 	if old != nil {
@@ -103,6 +115,23 @@ func (c *MetadataCache) merge(topic string, parts []*control.PartitionState) {
 		return
 	}
 	c.put(c.board.share(next))
+}
+
+// resultsFrom reports whether t is what merge would make of old, which may be nil. It recognizes
+// only a new topic, and changes to existing partitions in their order.
+func (t *TopicMetadata) resultsFrom(old *TopicMetadata, parts []*control.PartitionState) bool {
+	if t.ID != parts[len(parts)-1].TopicID {
+		return false
+	}
+	if old == nil {
+		return slices.EqualFunc(t.Partitions, parts, sameState)
+	}
+	return t.ID == old.ID && slices.EqualFunc(t.Partitions, old.Partitions, func(have, want *control.PartitionState) bool {
+		if len(parts) > 0 && parts[0].Partition == want.Partition {
+			want, parts = parts[0], parts[1:]
+		}
+		return sameState(have, want)
+	}) && len(parts) == 0
 }
 
 func (c *MetadataCache) put(t *TopicMetadata) {
@@ -136,9 +165,7 @@ func (c *MetadataCache) KRaft() bool { return c.kraft.Load() }
 
 // Alive reports whether the last UpdateMetadata listed the broker.
 func (c *MetadataCache) Alive(id kafka.BrokerID) bool {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	_, ok := c.brokers[id]
+	_, ok := c.Broker(id)
 	return ok
 }
 
@@ -146,8 +173,16 @@ func (c *MetadataCache) Alive(id kafka.BrokerID) bool {
 func (c *MetadataCache) Broker(id kafka.BrokerID) (kafka.Broker, bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	b, ok := c.brokers[id]
-	return b, ok
+	return c.broker(id)
+}
+
+// broker is Broker for a caller that holds the lock.
+func (c *MetadataCache) broker(id kafka.BrokerID) (kafka.Broker, bool) {
+	i, ok := slices.BinarySearchFunc(c.brokers, id, func(b kafka.Broker, id kafka.BrokerID) int { return cmp.Compare(b.ID, id) })
+	if !ok {
+		return kafka.Broker{}, false
+	}
+	return c.brokers[i], true
 }
 
 // Knows reports whether the cache contains the partition.
@@ -175,7 +210,7 @@ func (c *MetadataCache) partition(tp kafka.TopicPartition) *control.PartitionSta
 func (c *MetadataCache) Controller() (id kafka.BrokerID, b kafka.Broker, listed bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	b, listed = c.brokers[c.controller]
+	b, listed = c.broker(c.controller)
 	return c.controller, b, listed
 }
 
@@ -183,11 +218,7 @@ func (c *MetadataCache) Controller() (id kafka.BrokerID, b kafka.Broker, listed 
 func (c *MetadataCache) Brokers() []kafka.Broker {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	out := make([]kafka.Broker, 0, len(c.brokers))
-	for _, id := range slices.Sorted(maps.Keys(c.brokers)) {
-		out = append(out, c.brokers[id])
-	}
-	return out
+	return append([]kafka.Broker{}, c.brokers...)
 }
 
 // Topic returns one topic, or nil.

@@ -66,6 +66,7 @@ func (e *EndpointTakenError) Error() string {
 type registrar struct {
 	opts    Options
 	does    behaviour
+	board   *Board
 	session int64
 	payload []byte // encoded once and reused after a session expiry
 }
@@ -97,6 +98,12 @@ const maxRegisterRounds = 16
 // register tries once and returns the broker epoch: the czxid, or kafka.NoBrokerEpoch before
 // 2.2. It returns a *ConflictError if another session holds the id.
 func (r *registrar) register(ctx context.Context, store Store, now time.Time) (epoch int64, err error) {
+	r.board.claim(r.opts.ID, &claim{store, store.Session(), r.opts.Endpoints})
+	defer func() {
+		if err != nil {
+			r.board.claim(r.opts.ID, nil)
+		}
+	}()
 	if r.payload == nil {
 		r.payload = zkpaths.EncodeBroker(zkpaths.Registration{
 			Broker:  kafka.Broker{ID: r.opts.ID, Endpoints: r.opts.Endpoints, Rack: r.opts.Rack, HasRack: r.opts.HasRack},
@@ -209,7 +216,8 @@ func makeParents(ctx context.Context, store Store, v kafka.ProtocolVersion) erro
 }
 
 // checkEndpoints fails if another broker advertises one of this broker's addresses.
-// Unreadable registrations are skipped.
+// Unreadable registrations are skipped. Those that this process has made are not read, or its start
+// would cost the square of its brokers, and a bulk connection for each.
 func (r *registrar) checkEndpoints(ctx context.Context, store Store) error {
 	nodes, err := store.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: zkpaths.BrokerIDs}})
 	if err != nil {
@@ -221,10 +229,18 @@ func (r *registrar) checkEndpoints(ctx context.Context, store Store) error {
 	var ids []kafka.BrokerID
 	var reads []zkpaths.Read
 	for _, child := range nodes[0].Children {
-		if id, ok := zkpaths.ParseBrokerID(child); ok && id != r.opts.ID {
-			ids = append(ids, id)
-			reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.BrokerPath(id)})
+		id, ok := zkpaths.ParseBrokerID(child)
+		if !ok || id == r.opts.ID {
+			continue
 		}
+		if theirs, known := r.board.advertised(id); known {
+			if err := r.clash(id, theirs); err != nil {
+				return err
+			}
+			continue
+		}
+		ids = append(ids, id)
+		reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.BrokerPath(id)})
 	}
 	if len(reads) == 0 {
 		return nil
@@ -237,12 +253,20 @@ func (r *registrar) checkEndpoints(ctx context.Context, store Store) error {
 		if node.Code != zkpaths.OK || err != nil {
 			continue
 		}
-		for _, mine := range r.opts.Endpoints {
-			for _, e := range other.Endpoints {
-				if strings.EqualFold(e.Host, mine.Host) && e.Port == mine.Port {
-					address := strings.TrimPrefix(zkpaths.FormatEndpoint(mine), mine.Listener+"://")
-					return &EndpointTakenError{Broker: r.opts.ID, Address: address, Other: ids[i]}
-				}
+		if err := r.clash(ids[i], other.Endpoints); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// clash returns an *EndpointTakenError if one of another broker's endpoints has one of our addresses.
+func (r *registrar) clash(other kafka.BrokerID, theirs []kafka.Endpoint) error {
+	for _, mine := range r.opts.Endpoints {
+		for _, e := range theirs {
+			if e.Port == mine.Port && strings.EqualFold(e.Host, mine.Host) {
+				address := strings.TrimPrefix(zkpaths.FormatEndpoint(mine), mine.Listener+"://")
+				return &EndpointTakenError{Broker: r.opts.ID, Address: address, Other: other}
 			}
 		}
 	}

@@ -95,6 +95,22 @@ func BenchmarkDev(b *testing.B) {
 	b.ReportMetric(leave/float64(b.N), "ms-to-leave")
 }
 
+// BenchmarkManyBrokers measures dev with 900 brokers until it is ready, with a topic that has one
+// or ten leaders on each.
+func BenchmarkManyBrokers(b *testing.B) {
+	path := built(b)
+	for _, partitions := range []string{"900", "9000"} {
+		b.Run(partitions, func(b *testing.B) {
+			var cost startupCost
+			for b.Loop() {
+				cost.add(b, exec.Command(path, "dev", "--brokers", "900", "--topic", "cargo:"+partitions+":3"))
+			}
+			b.ReportMetric(cost.cpu/float64(b.N), "CPU-s")
+			b.ReportMetric(cost.rss*1024/1e6/float64(b.N), "MB-RSS")
+		})
+	}
+}
+
 // BenchmarkZooKeeperStart measures from the start of the process until srvr says Mode.
 func BenchmarkZooKeeperStart(b *testing.B) {
 	path := built(b)
