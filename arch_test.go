@@ -100,6 +100,7 @@ var mayImport = []importRule{
 	{"internal/x509name", nil, true},
 	{"internal/digestmd5", nil, true},
 	{"bench", nil, false},
+	{"bench/scale", anythingButCmd, false},
 	{"cmd", anything, false},
 }
 
