@@ -45,11 +45,11 @@ type disk struct {
 // restores it from its checkpoint.
 func Open(dir string, o Options) (*Log, error) {
 	l := &Log{opts: o, disk: &disk{dir: dir}}
-	if os.Mkdir(dir, 0o755) == nil { // nothing to read, so no file handle is needed
-		return l, l.startAt(o.LogStartOffset)
-	}
 	found, err := list(dir)
 	if err != nil {
+		if os.Mkdir(dir, 0o755) == nil { // nothing to read, so no file handle is needed
+			return l, l.startAt(o.LogStartOffset)
+		}
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return nil, &StorageError{"create", dir, err}
 		}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/plainfile"
 )
 
 // listing is what a partition's folder holds, by the offsets in the names. The slices ascend.
@@ -21,14 +23,14 @@ type indexFiles struct{ offset, time, txn bool }
 
 // list reads a partition's folder. It removes temporary files.
 func list(dir string) (listing, error) {
-	entries, err := os.ReadDir(dir) // sorted by name, and so by offset
+	names, err := plainfile.List(dir)
 	if err != nil {
 		return listing{}, &StorageError{"list", dir, err}
 	}
+	slices.Sort(names) // and so by offset
 	found := listing{indexes: map[int64]indexFiles{}}
 	unfinished := int64(math.MaxInt64) // the first segment that was being written
-	for _, e := range entries {
-		name := e.Name()
+	for _, name := range names {
 		stem, swap := strings.CutSuffix(name, swapSuffix)
 		kind := filepath.Ext(stem)
 		offset, named := offsetInName(strings.TrimSuffix(stem, kind))

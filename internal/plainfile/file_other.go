@@ -1,4 +1,4 @@
-//go:build !unix
+//go:build !linux
 
 package plainfile
 
@@ -11,6 +11,16 @@ type File struct{ *os.File }
 func Open(path string, flag int) (File, error) {
 	f, err := os.OpenFile(path, flag, 0)
 	return File{f}, err
+}
+
+// List returns the names in a folder, in no order.
+func List(dir string) ([]string, error) {
+	f, err := os.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return f.Readdirnames(0)
 }
 
 // Size returns the length of the file in bytes.
