@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -149,6 +150,7 @@ type dev struct {
 	version kafka.ProtocolVersion
 	topics  []assembly.Topic
 	began   time.Time
+	loading atomic.Bool // --data-dir, until the cluster is ready
 	members snapshot.Members
 	saved   *survey.Tree // of --load, until the server has it
 }
@@ -225,7 +227,8 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	defer zk.close()
 	serving, end := zk.whileServing(ctx)
 	defer end()
-	defer tuneCluster()()
+	d.loading.Store(d.dataDir != "")
+	defer tuneCluster(&d.loading)()
 	o := d.cluster(zk.server)
 	if d.kraft {
 		o.KRaft = &assembly.KRaftOptions{Kafka: d.kafka, ZooKeeper: zk.address()}
@@ -338,6 +341,7 @@ func (d *dev) prepare(ctx context.Context, out io.Writer, zk *zookeeper, c *asse
 	if err := c.Ready(ctx); err != nil {
 		return err
 	}
+	d.loading.Store(false)
 	for _, t := range d.topics {
 		err := c.CreateTopic(ctx, t)
 		if errors.Is(err, kafka.TopicAlreadyExists) {

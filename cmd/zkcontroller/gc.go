@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"runtime/metrics"
+	"sync/atomic"
 
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -16,12 +17,20 @@ func tuneBrokers(records bool) (stop func()) {
 	return tuneGC(func(live uint64) uint64 { return max(brokersHeadroom(live), min(2*live, 160<<20)) })
 }
 
-// tuneCluster is the same for a process that has ZooKeeper and the controller too.
-func tuneCluster() (stop func()) {
+const loadingHeadroom = 48 << 20
+
+// tuneCluster is the same for a process that has ZooKeeper and the controller too. While
+// loading is set the heap grows from nothing, and a small headroom would have it scanned again
+// for every few hundred logs.
+func tuneCluster(loading *atomic.Bool) (stop func()) {
 	scannable := []metrics.Sample{{Name: "/gc/scan/heap:bytes"}}
 	return tuneGC(func(live uint64) uint64 {
 		metrics.Read(scannable)
-		return clusterHeadroom(live, scannable[0].Value.Uint64())
+		room := clusterHeadroom(live, scannable[0].Value.Uint64())
+		if loading.Load() {
+			return max(room, loadingHeadroom)
+		}
+		return room
 	})
 }
 
