@@ -176,35 +176,45 @@ func leadersOf(ps []*PartitionState, all map[kafka.BrokerID]LiveLeader) []LiveLe
 	return out
 }
 
-// mergeStates sorts by partition and keeps the last entry of each. Most batches are already sorted.
+// mergeStates sorts by partition and keeps the last entry of each. Each step of an event adds its
+// entries in order, so this merges a few sorted runs, most often only one.
 func mergeStates(in []*PartitionState, stickyNew bool) []*PartitionState {
-	strictly := true
+	var runs [][]*PartitionState
+	start := 0
 	for i := 1; i < len(in); i++ {
 		if in[i-1].Compare(in[i].TopicPartition) >= 0 {
-			strictly = false
-			break
+			runs, start = append(runs, in[start:i]), i
 		}
 	}
-	if strictly {
+	if start == 0 {
 		return in
 	}
-	sorted := slices.Clone(in)
-	slices.SortStableFunc(sorted, func(a, b *PartitionState) int { return a.Compare(b.TopicPartition) })
-	out := sorted[:0]
-	for _, p := range sorted {
-		n := len(out)
-		if n == 0 || out[n-1].TopicPartition != p.TopicPartition {
-			out = append(out, p)
+	return mergeRuns(append(runs, in[start:]), stickyNew)
+}
+
+func mergeRuns(runs [][]*PartitionState, stickyNew bool) []*PartitionState {
+	if len(runs) == 1 {
+		return runs[0]
+	}
+	a, b := mergeRuns(runs[:len(runs)/2], stickyNew), mergeRuns(runs[len(runs)/2:], stickyNew)
+	out := make([]*PartitionState, 0, len(a)+len(b))
+	for len(a) > 0 && len(b) > 0 {
+		order, p := a[0].Compare(b[0].TopicPartition), b[0]
+		if order < 0 {
+			out, a = append(out, a[0]), a[1:]
 			continue
 		}
-		if stickyNew && out[n-1].IsNew && !p.IsNew {
-			again := *p
-			again.IsNew = true
-			p = &again
+		if order == 0 {
+			if stickyNew && a[0].IsNew && !p.IsNew {
+				again := *p
+				again.IsNew = true
+				p = &again
+			}
+			a = a[1:]
 		}
-		out[n-1] = p
+		out, b = append(out, p), b[1:]
 	}
-	return out
+	return append(append(out, a...), b...)
 }
 
 func mergeStops(in []StopPartition) []StopPartition {

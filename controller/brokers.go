@@ -150,7 +150,7 @@ func (c *Controller) takeReplicasOffline(ctx context.Context, rs []statemachine.
 			return err
 		}
 		announced = slices.ContainsFunc(elected.done, func(ch statemachine.PartitionChange) bool { return ch.From != statemachine.NewPartition })
-		return c.moveReplicas(ctx, others, statemachine.OfflineReplica)
+		return c.moveReplicas(ctx, others, statemachine.OfflineReplica, elected.done...)
 	})
 	if err != nil {
 		return err

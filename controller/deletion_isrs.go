@@ -71,7 +71,7 @@ func (c *Controller) writeOwedISRs(ctx context.Context, topics []string) error {
 	for _, name := range topics {
 		rs = append(rs, c.owedISRs[name]...)
 	}
-	if err := c.removeFromISRs(ctx, sortedReplicas(rs), func(statemachine.Replica) {}); err != nil {
+	if err := c.removeFromISRs(ctx, sortedReplicas(rs), nil, func(statemachine.Replica) {}); err != nil {
 		return err
 	}
 	for _, name := range topics {

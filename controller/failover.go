@@ -110,6 +110,9 @@ func (c *Controller) load(ctx context.Context) error {
 		return fmt.Errorf("loading brokers: %w", err)
 	}
 	c.addBrokers(brokers)
+	for _, b := range brokers {
+		c.ch.Add(b) // connects while the topics are read
+	}
 	names, err := c.listRequired(ctx, zkpaths.BrokerTopics)
 	if err != nil {
 		return fmt.Errorf("loading topics: %w", err)
@@ -123,9 +126,6 @@ func (c *Controller) load(ctx context.Context) error {
 	}
 	if err := c.raiseEpochAboveStates(ctx); err != nil {
 		return fmt.Errorf("raising the controller epoch: %w", err)
-	}
-	for _, b := range c.state.Brokers() {
-		c.ch.Add(b)
 	}
 	return nil
 }

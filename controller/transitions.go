@@ -74,8 +74,9 @@ func replicas(p *statemachine.Partition, ids []kafka.BrokerID) []statemachine.Re
 }
 
 // moveReplicas moves replicas to a state: plan, commit, write ISRs, send (spec/controller.md §5.2, §5.3). If a
-// transition is illegal or an ISR cannot be written, that replica keeps its state and is reported.
-func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica, to statemachine.ReplicaState) error {
+// transition is illegal or an ISR cannot be written, that replica keeps its state and is reported. The states in
+// written, which the step before has just stored, are not read back.
+func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica, to statemachine.ReplicaState, written ...statemachine.PartitionChange) error {
 	if len(rs) == 0 {
 		return nil
 	}
@@ -92,7 +93,9 @@ func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica
 		c.setReplica(r, to)
 	}
 	for _, r := range plan.Stop {
-		c.outbox.Stop(r.Broker, c.state.StopEntry(r.Partition, to == statemachine.ReplicaDeletionStarted))
+		if c.state.Registered(r.Broker) { // no other gets a request
+			c.outbox.Stop(r.Broker, c.state.StopEntry(r.Partition, to == statemachine.ReplicaDeletionStarted))
+		}
 	}
 	var brokers []kafka.BrokerID
 	for i, r := range plan.Notify { // the replicas of a partition share one entry
@@ -105,7 +108,7 @@ func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica
 	if plan.BrokerList {
 		c.outbox.Metadata(c.state.BrokerIDs())
 	}
-	if err := c.removeFromISRs(ctx, plan.LeaveISR, func(r statemachine.Replica) { c.setReplica(r, to) }); err != nil {
+	if err := c.removeFromISRs(ctx, plan.LeaveISR, written, func(r statemachine.Replica) { c.setReplica(r, to) }); err != nil {
 		return fmt.Errorf("move of %d replicas to %s: %w", len(plan.Stop), to, err)
 	}
 	c.outbox.FlushUnlessHeld()
@@ -143,8 +146,8 @@ func (c *Controller) setReplica(r statemachine.Replica, to statemachine.ReplicaS
 }
 
 // removeFromISRs removes replicas from their ISRs and calls left for each (spec/controller.md §5.4).
-func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Replica, left func(statemachine.Replica)) error {
-	zk, err := c.readStates(ctx, partitionsOf(rs), false)
+func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Replica, written []statemachine.PartitionChange, left func(statemachine.Replica)) error {
+	zk, err := c.readStatesExcept(ctx, partitionsOf(rs), written)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package controller
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -123,16 +124,35 @@ func (c *Controller) readStates(ctx context.Context, ps []*statemachine.Partitio
 	if len(ps) == 0 {
 		return nil, nil
 	}
+	zk := make(map[*statemachine.Partition]statemachine.ZKState, len(ps))
+	return zk, c.readStatesInto(ctx, zk, ps, watch)
+}
+
+func (c *Controller) readStatesInto(ctx context.Context, zk map[*statemachine.Partition]statemachine.ZKState, ps []*statemachine.Partition, watch bool) error {
 	reads := readsOf(zkpaths.GetData, ps, statePath, watch)
 	nodes, err := c.read(ctx, reads)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	out := make(map[*statemachine.Partition]statemachine.ZKState, len(ps))
 	for i, p := range ps {
-		out[p] = c.decodeState(p.TopicPartition, reads[i].Path, nodes[i])
+		zk[p] = c.decodeState(p.TopicPartition, reads[i].Path, nodes[i])
 	}
-	return out, c.watchDamaged(ctx)
+	return c.watchDamaged(ctx)
+}
+
+// readStatesExcept is readStates, but takes the states in written from there. It reuses ps.
+func (c *Controller) readStatesExcept(ctx context.Context, ps []*statemachine.Partition, written []statemachine.PartitionChange) (map[*statemachine.Partition]statemachine.ZKState, error) {
+	if len(written) == 0 || c.opts.KafkaOrder {
+		return c.readStates(ctx, ps, false)
+	}
+	zk := make(map[*statemachine.Partition]statemachine.ZKState, len(ps))
+	for _, ch := range written {
+		if ch.Leadership != nil {
+			zk[ch.Partition] = statemachine.ZKState{Leadership: *ch.Leadership}
+		}
+	}
+	ps = slices.DeleteFunc(ps, func(p *statemachine.Partition) bool { _, ok := zk[p]; return ok })
+	return zk, c.readStatesInto(ctx, zk, ps, false)
 }
 
 // cacheStates reads the state znodes of ps into the leadership cache, ignoring controller epochs. Missing and

@@ -1,6 +1,8 @@
 package deletion
 
 import (
+	"slices"
+
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
@@ -104,11 +106,11 @@ func Begin(c *statemachine.Context, topics []string) Start {
 
 // Split divides replicas by whether their topic is queued for deletion.
 func Split(c *statemachine.Context, rs []statemachine.Replica) (queued, others []statemachine.Replica) {
-	for _, r := range rs {
+	for i, r := range rs {
 		if c.Queued(r.TopicPartition.Topic) {
-			queued = append(queued, r)
+			queued = append(slices.Grow(queued, len(rs)-i), r) // allocates once
 		} else {
-			others = append(others, r)
+			others = append(slices.Grow(others, len(rs)-i), r)
 		}
 	}
 	return queued, others
