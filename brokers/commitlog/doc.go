@@ -16,7 +16,7 @@
 //
 // Invariants:
 //   - LogStartOffset ≤ LastStableOffset ≤ HighWatermark ≤ LogEndOffset, and offsets increase from batch to batch.
-//   - Bytes returned by Read never change, even after truncation.
+//   - Bytes returned by Read never change, even after truncation; those of ReadLent last as long as the loan.
 //   - A rejected call leaves the Log unchanged. After a failed disk write it must be reopened.
 //
 // Append modifies the batch headers in its argument, so the caller must not share those bytes.
