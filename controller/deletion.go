@@ -300,11 +300,12 @@ func (c *Controller) deleteNodes(ctx context.Context, names []string) (deleted [
 	return deleted, err
 }
 
-// knownTrees returns the znodes of topics according to memory, level by level from the deepest, so that few
-// batches wait for others. It leaves out, as unknown, the topics of which a state may be missing, because each
+// knownTrees returns the znodes of topics according to memory: all partitions, each after its state, and then the
+// rest, so that few batches wait for others.
+// It leaves out, as unknown, the topics of which a state may be missing, because each
 // delete of a missing znode costs a round trip and a listing is then cheaper.
 func (c *Controller) knownTrees(names []string) (paths, unknown []string) {
-	var partitions, tops []string
+	var tops []string
 	for _, name := range names {
 		t := c.state.Topic(name)
 		if t == nil || len(t.Partitions()) == 0 || c.opts.KafkaOrder ||
@@ -313,11 +314,11 @@ func (c *Controller) knownTrees(names []string) (paths, unknown []string) {
 			continue
 		}
 		for _, p := range t.Partitions() {
-			paths, partitions = append(paths, statePath(p)), append(partitions, zkpaths.PartitionPath(p.TopicPartition))
+			paths = append(paths, statePath(p), zkpaths.PartitionPath(p.TopicPartition))
 		}
 		tops = append(tops, zkpaths.PartitionsPath(name), zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name))
 	}
-	return slices.Concat(paths, partitions, tops), unknown
+	return append(paths, tops...), unknown
 }
 
 // leftover is a node that could not be deleted.
