@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Measures this controller against Kafka 3.9.1's with the performance judge:
+# Measures this controller against Kafka 3.9.1's, or the floor, with the performance judge:
 #
 #   bench/pair.sh [WORKLOAD...]
 #
-# SCALE, ROUNDS, PORT, OUT, FLAGS, JUDGE_FLAGS, TLS, ZKC_JARS: see bench/README.md.
+# AGAINST, SCALE, ROUNDS, PORT, OUT, FLAGS, JUDGE_FLAGS, TLS, ZKC_JARS: see bench/README.md.
 # Exit codes: the judge's.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -25,7 +25,12 @@ work=$PWD/.cache/ctlbench-$port
 trap 'rm -rf "$work"' EXIT
 export CTLBENCH_ZK_CLASSPATH="$jars/3.9.1/*" CTLBENCH_KAFKA_CLASSPATH="$jars/3.9.1/*"
 ours="$PWD/bin/zkcontroller run --broker-id {id} ${FLAGS:-}"
-first=(-controller kafka)
+plain="$ours --zookeeper {zk} --listener PLAINTEXT://127.0.0.1:{port}"
+case ${AGAINST:-kafka} in
+  kafka) sides=(-controller kafka -other "$plain") ;;
+  floor) sides=(-controller "$plain" -label zkcontroller -other floor) ;;
+  *) echo "bench: AGAINST=$AGAINST: use kafka or floor" >&2 && exit 2 ;;
+esac
 if [ -n "${TLS:-}" ]; then
   mkdir -p "$work"
   bench/certificate.sh "$work" >"$work/tls.properties"
@@ -37,11 +42,11 @@ if [ -n "${TLS:-}" ]; then
       ;;
     *) echo "bench: TLS=$TLS: use brokers or all" >&2 && exit 2 ;;
   esac
-  first=(-tls "$work/key.pem" -label "tls-$TLS" -other-label plaintext
+  sides=(-tls "$work/key.pem" -label "tls-$TLS" -other "$plain" -other-label plaintext
     -controller "$ours --zookeeper $zk --listener SSL://127.0.0.1:{port} --config $work/tls.properties")
 fi
 # JUDGE_FLAGS are words on purpose.
 # shellcheck disable=SC2086
 "$bin/ctlbench" pair -dir "$work" -port "$port" -o "$out" -rounds "${ROUNDS:-3}" -scale "${SCALE:-0.1}" -zk-warm 200000 ${JUDGE_FLAGS:-} \
-  "${first[@]}" -other "$ours --zookeeper {zk} --listener PLAINTEXT://127.0.0.1:{port}" "$@"
+  "${sides[@]}" "$@"
 echo "bench: results are in $out; '$bin/ctlbench table $out' shows them" >&2

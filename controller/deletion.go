@@ -301,9 +301,8 @@ func (c *Controller) deleteNodes(ctx context.Context, names []string) (deleted [
 }
 
 // knownTrees returns the znodes of topics according to memory: all partitions, each after its state, and then the
-// rest, so that few batches wait for others.
-// It leaves out, as unknown, the topics of which a state may be missing, because each
-// delete of a missing znode costs a round trip and a listing is then cheaper.
+// rest, so that few batches wait for others. It leaves out, as unknown, the topics of which a state may be missing,
+// because each delete of a missing znode costs a round trip and a listing is then cheaper.
 func (c *Controller) knownTrees(names []string) (paths, unknown []string) {
 	var tops []string
 	for _, name := range names {
