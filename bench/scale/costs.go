@@ -12,9 +12,9 @@ type costs struct {
 
 // measured are the costs of docs/scale.md, with Apache ZooKeeper.
 var measured = costs{
-	call:     200 * time.Microsecond,
-	read:     2000 * time.Nanosecond,
-	write:    10000 * time.Nanosecond,
-	request:  40 * time.Microsecond,
-	megabyte: 5 * time.Millisecond,
+	call:     350 * time.Microsecond,
+	read:     3400 * time.Nanosecond,
+	write:    13500 * time.Nanosecond,
+	request:  45 * time.Microsecond,
+	megabyte: 11200 * time.Microsecond,
 }

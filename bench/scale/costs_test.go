@@ -4,7 +4,10 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"path"
 	"runtime"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/control"
@@ -49,6 +52,7 @@ func must(b *testing.B, err error) {
 }
 
 func zooKeeperCosts(b *testing.B, states []*control.PartitionState) {
+	b.Setenv("_JAVA_OPTIONS", "-Xmx4g -XX:TieredStopAtLevel=4") // as under ctlbench; tests prefer a quick start
 	server := real.ZooKeeper(b, real.WithKey("forceSync", "no"), real.WithKey("snapCount", "100000000"))
 	s, err := zkstore.Dial(b.Context(), zkstore.Options{Servers: []string{server.Addr()}}, func(zkpaths.Notice) {})
 	must(b, err)
@@ -60,16 +64,25 @@ func zooKeeperCosts(b *testing.B, states []*control.PartitionState) {
 			must(b, o.Error(writes[i].Path))
 		}
 	}
-	creates := []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.ControllerEpoch}}
+	var creates []zkpaths.Write
+	create := func(paths ...string) {
+		for _, p := range paths {
+			creates = append(creates, zkpaths.Write{Op: zkpaths.Create, Path: p})
+		}
+	}
+	create(zkpaths.ControllerEpoch, path.Dir(zkpaths.BrokerTopics), zkpaths.BrokerTopics)
 	var sets []zkpaths.Write
 	var gets []zkpaths.Read
 	for _, p := range states {
-		path := fmt.Sprintf("/brokers-topics-%s-partitions-%d-state", p.Topic, p.Partition) // as long as the real one
-		data := zkpaths.EncodePartitionState(p.Leadership)
-		creates = append(creates, zkpaths.Write{Op: zkpaths.Create, Path: path, Data: data})
-		sets = append(sets, zkpaths.Write{Op: zkpaths.Set, Path: path, Data: data, Version: zkpaths.AnyVersion})
-		gets = append(gets, zkpaths.Read{Op: zkpaths.GetData, Path: path})
+		state := zkpaths.PartitionStatePath(p.TopicPartition)
+		if p.Partition == 0 {
+			create(zkpaths.TopicPath(p.Topic), path.Dir(path.Dir(state)))
+		}
+		create(path.Dir(state), state)
+		sets = append(sets, zkpaths.Write{Op: zkpaths.Set, Path: state, Data: zkpaths.EncodePartitionState(p.Leadership), Version: zkpaths.AnyVersion})
+		gets = append(gets, zkpaths.Read{Op: zkpaths.GetData, Path: state})
 	}
+	slices.SortStableFunc(creates, func(a, b zkpaths.Write) int { return strings.Count(a.Path, "/") - strings.Count(b.Path, "/") })
 	write(b, zkpaths.Unfenced, creates)
 	measure := func(name string, znodes int, f func(*testing.B)) {
 		b.Run(name, func(b *testing.B) {

@@ -32,7 +32,7 @@ func main() {
 	flag.IntVar(&o.restarts, "restarts", 2, "brokers that the rolling restart covers")
 	flag.Float64Var(&o.gigabits, "gigabits", 10, "speed of the controller's link; 0 puts the brokers on its machine")
 	flag.IntVar(&o.piece, "piece", socketRequestMaxBytes, "bytes above which an UpdateMetadata is divided")
-	flag.DurationVar(&o.timeout, "timeout", requestTimeout, "the controller's request.timeout.ms")
+	flag.DurationVar(&o.timeout, "timeout", requestTimeout, "time for the first attempt at a control request")
 	flag.DurationVar(&o.costs.call, "call", o.costs.call, "cost of one round trip to ZooKeeper")
 	flag.DurationVar(&o.costs.read, "read", o.costs.read, "cost of reading one znode of many")
 	flag.DurationVar(&o.costs.write, "write", o.costs.write, "cost of writing one znode of many")
