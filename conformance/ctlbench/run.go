@@ -176,8 +176,8 @@ func (r *Rig) judge(res *Result) error {
 	if n := r.sinks.alter.Errors.Load(); n > 0 {
 		res.Notes = append(res.Notes, fmt.Sprintf("%d ISR changes were refused", n))
 	}
-	r.logf("wall %.0f ms (sinks %.0f, states %.0f..%.0f, api %.0f, quiet %.0f)  cpu %.2f s  txns %d  packets %d  requests %d  valid %v", run.WallMs, run.SinksMs,
-		run.FirstStateMs, run.LastStateMs, run.APIMs, run.QuietMs, run.CPU, run.ZKTxns, run.ZKPackets, run.ReqTotal, len(res.Why) == 0)
+	r.logf("wall %.0f ms (sinks %.0f, states %.0f..%.0f, api %.0f, quiet %.0f)  cpu %.2f s  peak %.0f MB  txns %d  packets %d  requests %d  valid %v", run.WallMs, run.SinksMs,
+		run.FirstStateMs, run.LastStateMs, run.APIMs, run.QuietMs, run.CPU, run.RSSMB, run.ZKTxns, run.ZKPackets, run.ReqTotal, len(res.Why) == 0)
 	return nil
 }
 
