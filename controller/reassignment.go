@@ -73,6 +73,7 @@ func moveBatches[T any](all []T) [][]T {
 func (c *Controller) tryMoves(ctx context.Context, moves []decide.Move) map[kafka.TopicPartition]error {
 	failed := map[kafka.TopicPartition]error{}
 	slices.SortStableFunc(moves, func(a, b decide.Move) int { return a.TopicPartition.Compare(b.TopicPartition) })
+	c.manyMoves = len(moves) > fewMoves || c.manyMoves && c.state.AnyMoving()
 	for _, some := range moveBatches(moves) {
 		bad, err := c.startMoves(ctx, some)
 		maps.Copy(failed, bad)
@@ -262,8 +263,12 @@ func (c *Controller) beginMoves(ctx context.Context, ps []*statemachine.Partitio
 	})
 }
 
-// endMoves is phase B.
+// endMoves is phase B. The moves of a large reassignment become ready a few at a time, and those share their
+// writes too.
 func (c *Controller) endMoves(ctx context.Context, ps []*statemachine.Partition) error {
+	if c.manyMoves && len(ps) > 0 {
+		return c.endTogether(ctx, ps)
+	}
 	for _, some := range moveBatches(ps) {
 		if err := c.endTogether(ctx, some); err != nil {
 			return err

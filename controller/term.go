@@ -14,6 +14,7 @@ type term struct {
 	state       *statemachine.Context
 	active      bool // elected
 	ready       bool // failover has finished
+	manyMoves   bool // more than fewMoves of the current moves began together
 	features    finalized
 	configs     configWatch
 	watches     topicWatches

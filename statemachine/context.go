@@ -434,6 +434,9 @@ func (c *Context) SetMoving(tp kafka.TopicPartition, moving bool) {
 // Moving reports whether a partition is being reassigned.
 func (c *Context) Moving(tp kafka.TopicPartition) bool { _, ok := c.moving[tp]; return ok }
 
+// AnyMoving reports whether some partition is being reassigned.
+func (c *Context) AnyMoving() bool { return len(c.moving) > 0 }
+
 // MovingPartitions returns the partitions being reassigned, sorted.
 func (c *Context) MovingPartitions() []kafka.TopicPartition {
 	return sortedKeys(c.moving, kafka.TopicPartition.Compare)
