@@ -99,6 +99,7 @@ func (c *Controller) readReassignments(ctx context.Context) (entries []zkpaths.R
 	if n.Code != zkpaths.OK {
 		if n.Code == zkpaths.NoNode {
 			c.repaired(zkpaths.ReassignPartitions)
+			c.clearProblem(zkpaths.ReassignPartitions, "size")
 			return nil, 0, nil
 		}
 		return nil, 0, c.denied(zkpaths.ReassignPartitions, n)
