@@ -116,7 +116,6 @@ func (c *Controller) forgetTopic(name string) {
 	c.unconfirmed.forgetTopic(name)
 	delete(c.undeletable, name)
 	delete(c.lingering, name)
-	delete(c.owedISRs, name)
 	for _, path := range []string{zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name), zkpaths.DeleteTopicPath(name)} {
 		c.forgetReports(path)
 	}

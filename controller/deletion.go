@@ -150,7 +150,7 @@ func (c *Controller) startDeletions(ctx context.Context, names []string) error {
 			return err
 		}
 		live := sortedReplicas(s.Live)
-		if err := c.offlineForDeletion(ctx, s, live); err != nil {
+		if err := c.offlineForDeletion(ctx, live); err != nil {
 			return err
 		}
 		return c.moveReplicas(ctx, live, statemachine.ReplicaDeletionStarted)
@@ -203,9 +203,6 @@ func (c *Controller) deletionFailed(ctx context.Context, rs []statemachine.Repli
 	if len(queued) == 0 {
 		return nil
 	}
-	if err := c.writeOwedISRs(ctx, topicsOf(queued)); err != nil {
-		return err
-	}
 	if err := c.moveReplicas(ctx, queued, statemachine.ReplicaDeletionIneligible); err != nil {
 		return err
 	}
@@ -249,9 +246,6 @@ func (c *Controller) completeDeletions(ctx context.Context, names []string) erro
 		c.repeats.Log(c.log.WithField("topic", name), logrus.InfoLevel, "topic is deleted")
 		c.forgetTopic(name)
 		c.state.ClearIneligible(name)
-	}
-	if len(c.owedISRs) == 0 {
-		c.scheduled.cancel(isrsDue{})
 	}
 	if len(deleted) == 0 {
 		return nil

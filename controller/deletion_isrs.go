@@ -2,80 +2,55 @@ package controller
 
 import (
 	"context"
-	"maps"
-	"slices"
-	"time"
 
-	"github.com/zkcontroller/zkcontroller/deletion"
-	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/decide"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
-
-// Before Kafka deletes a topic's replicas it takes them out of their ISRs, with one write each,
-// although no broker is told the result and the znodes are about to go. Where nothing is in a
-// large deletion's way these writes are owed instead. They are made if the topic is still there after
-// isrGrace, or a broker fails, so a deletion that stalls leaves the same states (adr/0018).
-const isrGrace = 250 * time.Millisecond
-
-// isrsDue is the timer event that ends isrGrace.
-type isrsDue struct{}
-
-func (isrsDue) Kind() events.Kind { return events.TopicDeletionKind }
-func (isrsDue) Name() string      { return "DeletionISRsDue" }
-func (isrsDue) Retryable()        {}
-
-func (c *Controller) onISRsDue(ctx context.Context, e isrsDue) error {
-	c.scheduled.cancel(e)
-	return c.writeOwedISRs(ctx, slices.Sorted(maps.Keys(c.owedISRs)))
-}
 
 // fewDeletions is the largest number of partitions whose deletion shows every write, as in Kafka.
 const fewDeletions = 16
 
-// offlineForDeletion takes rs, the sorted live replicas of a deletion that starts, offline.
-func (c *Controller) offlineForDeletion(ctx context.Context, s deletion.Start, rs []statemachine.Replica) error {
-	if c.opts.KafkaOrder || c.opts.DeletionLinger > 0 || len(s.All) <= fewDeletions {
+// offlineForDeletion takes the sorted live replicas of topics offline whose deletion starts.
+//
+// Kafka reads each state and writes it once per replica, although no broker is told the results. A large deletion
+// writes each state once, from memory and conditional on the cached version. That write must precede the
+// StopReplica: a later controller would otherwise have the old leader serve an empty log (adr/0018).
+func (c *Controller) offlineForDeletion(ctx context.Context, rs []statemachine.Replica) error {
+	// Where leaders write ISRs themselves, memory may be behind, and each conflict costs a round trip.
+	if c.opts.KafkaOrder || c.watchesStates() || len(partitionsOf(rs)) <= fewDeletions {
 		return c.moveReplicas(ctx, rs, statemachine.OfflineReplica)
 	}
-	atOnce := setOf(s.Ineligible)
-	for _, r := range rs {
-		// The next controller tells by the missing leader that it need not wait for a move.
-		if !r.HasLeadership || c.state.Moving(r.TopicPartition) {
-			atOnce[r.TopicPartition.Topic] = true
+	var rest []statemachine.Replica // take Kafka's steps
+	var groups [][]statemachine.Replica
+	var states []kafka.Leadership
+	var writes []zkpaths.Write
+	for group := range byPartition(rs) {
+		next, ok := decide.LeaveISR(c.state, group)
+		if !ok {
+			rest = append(rest, group...)
+			continue
 		}
+		groups, states = append(groups, group), append(states, next)
+		writes = append(writes, statemachine.SetState(group[0].TopicPartition, next, next.ZKVersion))
 	}
-	var now, later []statemachine.Replica
-	for _, r := range rs {
-		if atOnce[r.TopicPartition.Topic] {
-			now = append(now, r)
-		} else {
-			later = append(later, r)
-		}
-	}
-	plan := decide.PlanReplicas(later, statemachine.OfflineReplica)
-	c.reportFailures(plan.Failures)
-	for _, r := range plan.LeaveISR { // each is sent a StopReplica when its deletion starts
-		c.setReplica(r, statemachine.OfflineReplica)
-		c.owedISRs[r.TopicPartition.Topic] = append(c.owedISRs[r.TopicPartition.Topic], r)
-	}
-	if len(plan.LeaveISR) > 0 {
-		c.schedule(isrGrace, isrsDue{})
-	}
-	return c.moveReplicas(ctx, now, statemachine.OfflineReplica)
-}
-
-// writeOwedISRs makes the writes that offlineForDeletion has put off for some topics.
-func (c *Controller) writeOwedISRs(ctx context.Context, topics []string) error {
-	var rs []statemachine.Replica
-	for _, name := range topics {
-		rs = append(rs, c.owedISRs[name]...)
-	}
-	if err := c.removeFromISRs(ctx, sortedReplicas(rs), nil, func(statemachine.Replica) {}); err != nil {
+	out, err := c.write(ctx, writes)
+	if err != nil {
 		return err
 	}
-	for _, name := range topics {
-		delete(c.owedISRs, name)
+	for i, group := range groups {
+		if !out[i].OK() {
+			rest = append(rest, group...)
+			continue
+		}
+		p := group[0].Partition
+		states[i].ZKVersion = out[i].Version
+		c.rec.decided(p, p.Leadership, states[i], replicaOffline, false)
+		p.SetLeadership(states[i])
+		for _, r := range group { // each is sent a StopReplica when its deletion starts
+			c.setReplica(r, statemachine.OfflineReplica)
+		}
 	}
-	return nil
+	return c.moveReplicas(ctx, rest, statemachine.OfflineReplica)
 }

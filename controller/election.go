@@ -426,9 +426,6 @@ func (c *Controller) onShutdown(ctx context.Context, e events.Shutdown) error {
 	if err := c.flushAll(ctx); err != nil {
 		c.failed(ctx, []events.Event{flushTopics{}}, err)
 	}
-	if err := c.onISRsDue(ctx, isrsDue{}); err != nil {
-		c.failed(ctx, []events.Event{isrsDue{}}, err)
-	}
 	c.resign()
 	if !e.KeepRole {
 		c.handBack(ctx)

@@ -54,7 +54,6 @@ var handlers = byEventType(
 	on(whileActive, (*Controller).onConfirmTimeout),
 	on(whileActive, (*Controller).onDeletionRetry),
 	on(whileActive, (*Controller).onFenceTimeout),
-	on(whileActive, (*Controller).onISRsDue),
 	on(whileActive, (*Controller).onLingerOver),
 	on(whileActive, func(*Controller, context.Context, flushTopics) error { return nil }), // a flush follows every event
 )

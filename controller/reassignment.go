@@ -266,7 +266,7 @@ func (c *Controller) beginMoves(ctx context.Context, ps []*statemachine.Partitio
 // endMoves is phase B. The moves of a large reassignment become ready a few at a time, and those share their
 // writes too.
 func (c *Controller) endMoves(ctx context.Context, ps []*statemachine.Partition) error {
-	if c.manyMoves && len(ps) > 0 {
+	if c.manyMoves && !c.opts.KafkaOrder && len(ps) > 0 {
 		return c.endTogether(ctx, ps)
 	}
 	for _, some := range moveBatches(ps) {

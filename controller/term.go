@@ -14,19 +14,18 @@ type term struct {
 	state       *statemachine.Context
 	active      bool // elected
 	ready       bool // failover has finished
-	manyMoves   bool // more than fewMoves of the current moves began together
+	manyMoves   bool // more than fewMoves began together, and some move has been running ever since
 	features    finalized
 	configs     configWatch
 	watches     topicWatches
 	dirty       dirtyTopics
 	unconfirmed unconfirmed
 	removed     map[string]removedTopic
-	undeletable map[string]bool                   // topics whose replicas are deleted, but whose znodes could not be
-	lingering   map[string]time.Time              // until when; see withoutLingering
-	owedISRs    map[string][]statemachine.Replica // by topic; see offlineForDeletion
-	damage      map[string]string                 // reported problems by path, so that each is logged once (adr/0003)
-	damaged     []kafka.TopicPartition            // unreadable states that are not watched yet
-	failures    map[string]string                 // the last error logged, by event name
+	undeletable map[string]bool        // topics whose replicas are deleted, but whose znodes could not be
+	lingering   map[string]time.Time   // until when; see withoutLingering
+	damage      map[string]string      // reported problems by path, so that each is logged once (adr/0003)
+	damaged     []kafka.TopicPartition // unreadable states that are not watched yet
+	failures    map[string]string      // the last error logged, by event name
 
 	scheduled timerSet // see schedule
 	retries   timerSet // see retryLater
@@ -37,7 +36,7 @@ func newTerm(state *statemachine.Context) term {
 	return term{
 		state: state, dirty: dirtyTopics{topics: map[string]bool{}}, unconfirmed: newUnconfirmed(),
 		removed: map[string]removedTopic{}, undeletable: map[string]bool{}, lingering: map[string]time.Time{},
-		owedISRs: map[string][]statemachine.Replica{}, damage: map[string]string{}, failures: map[string]string{},
+		damage: map[string]string{}, failures: map[string]string{},
 		scheduled: timerSet{}, retries: timerSet{}, stopTimer: func() {},
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/sirupsen/logrus"
@@ -108,7 +109,7 @@ func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica
 	if plan.BrokerList {
 		c.outbox.Metadata(c.state.BrokerIDs())
 	}
-	if err := c.removeFromISRs(ctx, plan.LeaveISR, written, func(r statemachine.Replica) { c.setReplica(r, to) }); err != nil {
+	if err := c.removeFromISRs(ctx, plan.LeaveISR, written); err != nil {
 		return fmt.Errorf("move of %d replicas to %s: %w", len(plan.Stop), to, err)
 	}
 	c.outbox.FlushUnlessHeld()
@@ -122,14 +123,25 @@ func compareReplicas(a, b statemachine.Replica) int {
 	return a.Name().Compare(b.Name())
 }
 
+// byPartition yields the runs of replicas that belong to one partition.
+func byPartition(rs []statemachine.Replica) iter.Seq[[]statemachine.Replica] {
+	return func(yield func([]statemachine.Replica) bool) {
+		for i, j := 0, 0; i < len(rs); i = j {
+			for j < len(rs) && rs[j].Partition == rs[i].Partition {
+				j++
+			}
+			if !yield(rs[i:j]) {
+				return
+			}
+		}
+	}
+}
+
 // sortedReplicas returns a sorted copy. Usually only the replicas of each partition are out of order.
 func sortedReplicas(rs []statemachine.Replica) []statemachine.Replica {
 	rs = slices.Clone(rs)
-	for i, j := 0, 0; i < len(rs); i = j {
-		for j < len(rs) && rs[j].Partition == rs[i].Partition {
-			j++
-		}
-		slices.SortFunc(rs[i:j], compareReplicas)
+	for group := range byPartition(rs) {
+		slices.SortFunc(group, compareReplicas)
 	}
 	if !slices.IsSortedFunc(rs, compareReplicas) {
 		slices.SortFunc(rs, compareReplicas)
@@ -145,8 +157,8 @@ func (c *Controller) setReplica(r statemachine.Replica, to statemachine.ReplicaS
 	}
 }
 
-// removeFromISRs removes replicas from their ISRs and calls left for each (spec/controller.md §5.4).
-func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Replica, written []statemachine.PartitionChange, left func(statemachine.Replica)) error {
+// removeFromISRs removes replicas from their ISRs and marks them offline (spec/controller.md §5.4).
+func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Replica, written []statemachine.PartitionChange) error {
 	zk, err := c.readStatesExcept(ctx, partitionsOf(rs), written)
 	if err != nil {
 		return err
@@ -170,10 +182,10 @@ func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Repli
 			if !c.state.Queued(step.TopicPartition.Topic) {
 				c.addLeaderAndISR(step.Partition, step.Leadership, kafka.Without(step.Assignment.Replicas, []kafka.BrokerID{step.Broker}), false)
 			}
-			left(step.Replica)
+			c.setReplica(step.Replica, statemachine.OfflineReplica)
 		}
 		for _, r := range res.Silent {
-			left(r) // or its topic's deletion would wait for the next controller
+			c.setReplica(r, statemachine.OfflineReplica) // or its topic's deletion would wait for the next controller
 		}
 		c.reportReplicas(statemachine.OfflineReplica, res.Done, res.Failures)
 		if len(res.Retry) > 0 {

@@ -83,15 +83,7 @@ func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState) {
 	for i, r := range rs {
 		step := ISRChange{Replica: r, Write: -1}
 		if slices.Contains(now.ISR, r.Broker) {
-			next := now
-			if next.Leader == r.Broker {
-				next.Leader = kafka.NoLeader
-			}
-			if len(next.ISR) > 1 { // the last member is never removed
-				next.ISR = kafka.Without(next.ISR, []kafka.BrokerID{r.Broker})
-			}
-			next.LeaderEpoch++
-			next.ControllerEpoch = c.Epoch
+			next := c.WithoutMember(now, r.Broker)
 			step.Write = len(plan.Writes)
 			plan.Writes = append(slices.Grow(plan.Writes, cap(plan.Steps)-len(plan.Steps)), SetState(p.TopicPartition, next, now.ZKVersion))
 			step.Leadership = next
@@ -103,6 +95,19 @@ func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState) {
 		step.Leadership = now
 		plan.Steps = append(plan.Steps, step)
 	}
+}
+
+// WithoutMember returns a state after a member of its ISR has gone offline.
+func (c *Context) WithoutMember(l kafka.Leadership, id kafka.BrokerID) kafka.Leadership {
+	if l.Leader == id {
+		l.Leader = kafka.NoLeader
+	}
+	if len(l.ISR) > 1 { // the last member is never removed
+		l.ISR = kafka.Without(l.ISR, []kafka.BrokerID{id})
+	}
+	l.LeaderEpoch++
+	l.ControllerEpoch = c.Epoch
+	return l
 }
 
 // Settle turns ZooKeeper's answers into what may be committed. Replicas that

@@ -74,3 +74,21 @@ func PlanReplicas(rs []statemachine.Replica, to statemachine.ReplicaState) Repli
 	}
 	return plan
 }
+
+// LeaveISR returns the cached state of a partition after rs, its sorted replicas, have gone offline in one write
+// (spec/controller.md §5.4); ZKVersion stays. It returns false if that write is not needed or not allowed.
+func LeaveISR(c *statemachine.Context, rs []statemachine.Replica) (next kafka.Leadership, ok bool) {
+	p := rs[0].Partition
+	if _, illegal := statemachine.LegalReplicas(rs, statemachine.OfflineReplica); len(illegal) > 0 || !p.HasLeadership || p.ControllerEpoch > c.Epoch {
+		return next, false
+	}
+	next = p.Leadership
+	for _, r := range rs {
+		if slices.Contains(next.ISR, r.Broker) {
+			next = c.WithoutMember(next, r.Broker)
+		}
+	}
+	changed := next.LeaderEpoch != p.LeaderEpoch
+	next.LeaderEpoch = p.LeaderEpoch + 1 // every write raises it by one
+	return next, changed
+}

@@ -26,30 +26,31 @@ func playLargeDeletion(t *testing.T, before, after string, options ...string) st
 	return out
 }
 
-func TestLargeDeletionWritesNoStates(t *testing.T) {
-	out := playLargeDeletion(t, "forget", "answer 1; answer 2; answer 3; advance 1s; writes; children /brokers/topics")
-	if strings.Contains(out, "set t-") || !strings.HasSuffix(out, "/brokers/topics OK []\n") {
-		t.Errorf("want no state written and the topic gone, got\n%s", out)
+func TestLargeDeletionWritesEachStateOnce(t *testing.T) {
+	out := playLargeDeletion(t, "forget", "answer 1; answer 2; answer 3; writes; children /brokers/topics")
+	if strings.Count(out, "set t-") != 17 || !strings.HasSuffix(out, "/brokers/topics OK []\n") {
+		t.Errorf("want 17 states written and the topic gone, got\n%s", out)
 	}
 }
 
+// Only the epochs, which count the writes, may differ.
 func TestStalledLargeDeletionLeavesKafkasStates(t *testing.T) {
+	const state = "/brokers/topics/t/partitions/3/state"
+	epochs := regexp.MustCompile(` [LP]E=\d+`)
 	for name, c := range map[string]struct{ before, after string }{
-		"a broker is slow":       {"forget", "answer 1; advance 300ms"},
-		"a broker fails":         {"forget", "answer 1; answer 3; answer 2 KAFKA_STORAGE_ERROR"},
-		"a broker dies":          {"forget", "answer 1; die 2"},
-		"a broker is dead":       {"die 2", "answer 1"},
-		"a partition is moving":  {"brokers 4; lag 4; reassign t-0=1,2,4", "delete /controller"},
-		"the controller changes": {"forget", "answer 1; delete /controller; advance 300ms"},
+		"a broker is slow":              {"forget", "answer 1"},
+		"a broker fails":                {"forget", "answer 1; answer 3; answer 2 KAFKA_STORAGE_ERROR"},
+		"a broker dies":                 {"forget", "answer 1; die 2"},
+		"a broker is dead":              {"die 2", "answer 1"},
+		"a partition is moving":         {"brokers 4; lag 4; reassign t-0=1,2,4", "delete /controller"},
+		"controller and broker go":      {"forget", "answer 1; hold die 2; delete /controller"},
+		"a state was removed by hand":   {"delete " + state, "answer 1"},
+		"a state was rewritten by hand": {"set " + state + ` {"version":1,"leader":2,"leader_epoch":7,"controller_epoch":1,"isr":[2]}`, "answer 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			after := c.after + "; state; replicas t-0 t-16; queues"
+			after := c.after + "; state; replicas t-0 t-3; queues"
 			got, want := playLargeDeletion(t, c.before, after), playLargeDeletion(t, c.before, after, "kafka-order")
-			if name == "the controller changes" { // Kafka's second controller writes once more
-				if strings.Count(got, "L=-1") != 17 {
-					t.Errorf("want no leaders, got\n%s", got)
-				}
-			} else if got != want {
+			if epochs.ReplaceAllString(got, "") != epochs.ReplaceAllString(want, "") {
 				t.Errorf("got\n%s\nin Kafka's order:\n%s", got, want)
 			}
 		})

@@ -40,7 +40,6 @@ var causes = map[string]struct{ kind, words string }{
 	"TopicDeletion":                      {"topic", "a topic is marked for deletion"},
 	"DeleteTopics":                       {"topic", "a client asked to delete a topic"},
 	"DeletionLingerOver":                 {"topic", "a deleted topic had lingered long enough"},
-	"DeletionISRsDue":                    {"topic", "a topic's deletion was taking its time, so its replicas left their ISRs"},
 	"DeletionRetry":                      {"topic", "a deletion was tried again"},
 	"ConfigChange":                       {"topic", "a configuration changed"},
 	"FlushTopics":                        {"reassignment", "changed assignments were due to be saved"},
