@@ -26,7 +26,7 @@ func failureCause(err error) string {
 
 // explain adds the likely cause and its remedy if a broker closed a new connection.
 func (c *channel) explain(err error) error {
-	if !closed(err) || failureCause(err) != "" {
+	if cause := failureCause(err); !closed(err) || cause != "" && cause != "size" {
 		return err
 	}
 	ours := c.d.o.Security.Protocol()
@@ -34,7 +34,7 @@ func (c *channel) explain(err error) error {
 		return fmt.Errorf("%w: the broker's listener uses %s, this controller %s: "+
 			"give it the brokers' listener.security.protocol.map and their ssl.* and sasl.* keys", err, e.Protocol, ours)
 	}
-	if ours != kafka.Plaintext {
+	if ours != kafka.Plaintext || isTooLarge(err) {
 		return err
 	}
 	return fmt.Errorf("%w: the broker closed a new connection; unless it is shutting down, its port may expect TLS or SASL: "+

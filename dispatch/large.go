@@ -114,7 +114,7 @@ func (s *sender) weigh(err error, p part, version int16) error {
 		return err
 	case timedOut:
 		s.doublings = min(s.doublings+1, maxDoublings)
-		return fmt.Errorf("%w: the request has %d bytes, and now gets %v instead of request.timeout.ms", err, size, s.timeout())
+		return fmt.Errorf("%w: the request has %d bytes, and now gets %v", err, size, s.timeout())
 	}
 	return &sizeError{err, size, limits.max}
 }
