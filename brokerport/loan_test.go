@@ -47,7 +47,12 @@ func TestLargeBatchesThroughReusedBuffers(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				for b, err := range commitlog.Batches(resp.(*kmsg.FetchResponse).Topics[0].Partitions[0].RecordBatches) {
+				row := resp.(*kmsg.FetchResponse).Topics[0].Partitions[0]
+				if code := kafka.ErrorCode(row.ErrorCode); code != kafka.NoError && code != kafka.OffsetNotAvailable {
+					t.Errorf("fetch of batch %d of partition %d: %s", i, p, code)
+					return
+				}
+				for b, err := range commitlog.Batches(row.RecordBatches) {
 					if err != nil || !b.CheckCRC() || !bytes.Contains(b, []byte(value(p, i))) {
 						t.Errorf("batch %d of partition %d is not what was produced: %v", i, p, err)
 						return

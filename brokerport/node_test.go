@@ -83,7 +83,7 @@ func start(t testing.TB, o brokerOptions) *broker {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.Node = brokers.NewNode(br, brokers.World{Store: sessionStore{b.store}, Process: &bareProcess{}, Leaders: o.leaders})
+	b.Node = brokers.NewNode(br, brokers.World{Store: sessionStore{b.store}, Process: &bareProcess{}, Leaders: o.leaders, LendRecords: true})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() { defer close(ended); _ = b.Run(ctx) }()

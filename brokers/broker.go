@@ -426,7 +426,7 @@ func (e registered) apply(b *Broker, now time.Time) {
 	}
 }
 
-// fail ends a broker that could not start. One that a fault had restarted can be
+// fail ends a broker that could not start, or is wired wrongly. One that a fault had restarted can be
 // restarted again: only its process has ended.
 func (b *Broker) fail(err error, now time.Time) {
 	b.log.WithError(err).Error("cannot start")

@@ -35,8 +35,8 @@ type ProduceRequest struct {
 }
 
 // ProduceRow is one partition's records: whole batches of format v2, checked
-// by the caller as far as that needs no state. The loop owns the bytes from
-// now on and writes offsets and epoch into them.
+// by the caller as far as that needs no state. The loop owns the bytes until
+// it replies, and writes offsets and epoch into them. Nothing may keep them afterwards.
 type ProduceRow struct {
 	Partition kafka.TopicPartition
 	Records   []byte
@@ -79,7 +79,7 @@ type FetchRequest struct {
 	Fetcher int
 	Anew    bool
 
-	// Loan, if set, lends the memory for the results' records. Who has set it returns it.
+	// Loan, if set, lends the memory for the results' records. The broker does not return it.
 	Loan *loan.Loan
 
 	prolong   bool // from a follower in this process: wait beyond MaxWait while nothing changes

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
@@ -109,6 +111,10 @@ func TestWorldWithoutTransactions(t *testing.T) {
 	ev = World{}.Perform(t.Context(), call)
 	if b, ok := ev.(broken); !ok || !strings.Contains(b.err.Error(), "World.Transactions") {
 		t.Errorf("without a client: %+v", ev)
+	}
+	ev = World{}.Perform(t.Context(), &peerCall{peer: 2, to: call.to, verify: kmsg.NewPtrAddPartitionsToTxnRequest()})
+	if a, ok := ev.(peerAnswer); !ok || a.err == nil {
+		t.Errorf("a client's produce must fail alone: %+v", ev)
 	}
 	ev = World{}.Perform(t.Context(), &peerCall{peer: 2})
 	if a, ok := ev.(peerAnswer); !ok || !errors.Is(a.err, errNoAddress) {

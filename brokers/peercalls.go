@@ -91,7 +91,7 @@ func (c *peerCall) local(from kafka.BrokerID, reply func(Event)) Event {
 func (c *peerCall) send(ctx context.Context, client TransactionClient) Event {
 	a := peerAnswer{call: c}
 	switch {
-	case len(c.to.Endpoints) == 0:
+	case len(c.to.Endpoints) == 0, client == nil && c.verify != nil:
 		a.err = errNoAddress
 	case client == nil: // no retry can succeed, and the transaction would stay open for ever
 		return broken{fmt.Errorf("a transaction involves broker %d, which runs in another process: set World.Transactions", c.peer)}

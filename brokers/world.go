@@ -35,8 +35,11 @@ type World struct {
 	Process    Process
 	// Leaders reaches leaders in other processes.
 	Leaders LeaderClient
+	// LendRecords lets Leaders read fetched records into buffers that are used again once the broker
+	// has appended them. Leaders must then not keep them.
+	LendRecords bool
 	// Transactions reaches leaders and coordinators in other processes. If it is nil, Leaders is used,
-	// provided that it is a TransactionClient. A broker that needs one and has none ends with an error.
+	// provided that it is a TransactionClient. A broker that must send markers and has none ends.
 	Transactions TransactionClient
 	// Now is read when a registration's timestamp is made.
 	Now func() time.Time
@@ -119,7 +122,9 @@ func (w World) askLeader(ctx context.Context, e Effect) Event {
 			return e.Answer(nil, errNoAddress)
 		}
 		r := e.Request.rotated()
-		r.Loan = &loan.Loan{}
+		if w.LendRecords {
+			r.Loan = &loan.Loan{}
+		}
 		results, err := w.Leaders.Fetch(ctx, e.To, r)
 		for i := range results {
 			checkFetched(&results[i])

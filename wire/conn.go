@@ -273,8 +273,8 @@ func (c *Conn) exchange(tail []byte, flexibleHeader bool) ([]byte, error) {
 		return nil, fmt.Errorf("received the answer to request %d, expected %d", corr, c.corr)
 	}
 	c.br.Discard(8)
-	if c.lent != nil {
-		c.in = c.lent.Take(min(n-4, loan.Max))
+	if c.lent != nil && n-4 <= loan.Max { // a leader is trusted with that much before it has sent it
+		c.in = c.lent.Take(n - 4)
 	}
 	in, err := readBody(c.br, c.in, n-4)
 	if err != nil {

@@ -223,8 +223,8 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 		return nil, truncated(err, key, version)
 	}
 	var buf []byte
-	if key == keyProduce && o.LendRecords {
-		buf = p.loan.Take(int(min(size, usualRequest)))
+	if key == keyProduce && o.LendRecords && size <= usualRequest {
+		buf = p.loan.Take(int(size))
 	} else if isControl(key) { // its decoding copies
 		p.in = o.Shared.borrow(ctx, size)
 		buf = *p.in.buf

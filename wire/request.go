@@ -36,7 +36,8 @@ type Request struct {
 	ForwarderAddr net.Addr
 	// Bill counts the request against its client's quotas. It is nil if none can apply.
 	Bill *throttling.Bill
-	// Loan lends memory for the response. The server returns it when that has been sent.
+	// Loan lends memory for the response, and with LendRecords holds the frame of a Produce. The
+	// server returns it when the response has been sent.
 	Loan *loan.Loan
 
 	body     *[]byte // what Kafka was decoded from; a pointer keeps Request comparable

@@ -10,7 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// A restart without new records writes and removes nothing, whether it follows a stop or a crash.
+// A restart without new records leaves the files alone, whether it follows a stop or a crash.
+// Only an index that was written in several steps is replaced.
 func TestReopeningWritesNothing(t *testing.T) {
 	for _, recoveryPoint := range []int64{0, 10} {
 		dir := t.TempDir()

@@ -134,7 +134,7 @@ func (e *emulated) join(host *brokers.Host) error {
 	self := principalOn(e.access.security, listener, security)
 	e.link.warnings = &peerWarnings{message: "cannot use the controller", principal: self, log: e.log}
 	leaders := watchedLeaders{e.leaders, &peerWarnings{message: "cannot replicate from a leader", principal: self, log: e.log}}
-	node, err := host.Add(broker, brokers.World{Store: e, Controller: e.link, Process: e, Leaders: leaders,
+	node, err := host.Add(broker, brokers.World{Store: e, Controller: e.link, Process: e, Leaders: leaders, LendRecords: true,
 		Transactions: watchedTransactions{e.leaders, &peerWarnings{message: "cannot reach a broker about transactions", principal: self, log: e.log}}})
 	if err != nil {
 		return misconfigured(err)

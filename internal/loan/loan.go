@@ -10,7 +10,7 @@ import (
 	"sync"
 )
 
-// Buffers have a size of 1<<n bytes within these bounds. Smaller ones are cheap to allocate, and
+// Buffers come in classes within these bounds; see sizeOf. Smaller ones are cheap to allocate, and
 // larger ones are too rare to keep.
 const (
 	smallest = 14
@@ -35,7 +35,7 @@ func (l *Loan) Take(n int) []byte {
 	class := classOf(n)
 	b, ok := free[class].Get().(*[]byte)
 	if !ok {
-		b = new(make([]byte, 1<<class))
+		b = new(make([]byte, sizeOf(class)))
 	}
 	l.taken = append(l.taken, b)
 	return (*b)[:n:n]
@@ -58,9 +58,23 @@ func (l *Loan) ReturnSince(mark int) {
 		return
 	}
 	for _, b := range l.taken[mark:] {
+		if wipe {
+			clear(*b)
+		}
 		free[classOf(len(*b))].Put(b)
 	}
 	l.taken = slices.Delete(l.taken, mark, len(l.taken))
 }
 
-func classOf(n int) int { return bits.Len(uint(n - 1)) }
+// sizeOf returns a sixteenth more than a power of two, because Kafka's limits are such powers, and
+// a request or read at its limit has headers too.
+func sizeOf(class int) int { return 1<<class + 1<<(class-4) }
+
+// classOf returns the smallest class that holds n bytes.
+func classOf(n int) int {
+	class := bits.Len(uint(n - 1))
+	if n <= sizeOf(class-1) {
+		class--
+	}
+	return class
+}

@@ -28,3 +28,11 @@ func TestBuffersDoNotOverlap(t *testing.T) {
 		}
 	}
 }
+
+func TestClassesFitKafkasLimits(t *testing.T) {
+	for n, want := range map[int]int{1 << 20: 20, 1<<20 + 64<<10: 20, 1<<20 + 64<<10 + 1: 21, Max: largest, sizeOf(largest): largest} {
+		if got := classOf(n); got != want {
+			t.Errorf("%d bytes have the class %d, want %d", n, got, want)
+		}
+	}
+}
