@@ -13,6 +13,7 @@
 //   - Steps of a handler may share requests, so brokers may skip leader epochs (adr/0009, Options.KafkaOrder).
 //   - A completed move or a deleted topic stays in ZooKeeper until brokers have responded, for at most a second.
 //     Meanwhile a replica can be both adding and removing (adr/0008).
+//   - A large deletion writes each state once, from memory, instead of once per replica (adr/0018).
 //   - A replaced move transfers leadership and fences the leader before it deletes replicas.
 //   - A topic znode is identified by its czxid, because it may be recreated between two reads.
 //   - Memory may be ahead of the znode of a large topic, which is rewritten at most every 250 ms (adr/0011).

@@ -117,7 +117,7 @@ func (c *Controller) load(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("loading topics: %w", err)
 	}
-	c.state.Topics() // from here on the list is kept sorted, which is free because names is
+	c.state.Topics() // makes AddTopic keep the list sorted; names is sorted, so each topic goes at the end
 	if _, err := c.loadTopics(ctx, names, true); err != nil {
 		return fmt.Errorf("loading topics: %w", err)
 	}
