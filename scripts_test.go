@@ -26,6 +26,8 @@ func TestSummaryCountsSkips(t *testing.T) {
 		{"docker,java", "0", "", "2 passed, 1 failed, 1 skipped\n", true},
 		{"", "1", "", "2 passed, 1 failed, 2 skipped\n", true},
 		{"", "0", "--- FAIL: TestC (0.00s)\n--- lin: FAILED, log lin.log\n", "2 passed, 2 failed, 2 skipped\n", true},
+		{"", "1", "=== RUN   TestC\n    c_test.go:9: got 1\n--- FAIL: TestC (0.00s)\n--- kgo: FAILED, log kgo.log\n    28 of 29\n--- lin: ok, log lin.log\n    10 good\n",
+			"failed: TestC (got 1)\nfailed: kgo: FAILED, log kgo.log\n    28 of 29\n3 passed, 2 failed, 2 skipped\n", true},
 	} {
 		cmd := exec.Command("awk", "-v", "need="+c.need, "-v", "steps="+c.steps, "-f", "scripts/summary.awk")
 		cmd.Stdin = strings.NewReader(log + c.more)
