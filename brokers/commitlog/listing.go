@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/zkcontroller/zkcontroller/internal/plainfile"
 )
 
 // listing is what a partition's folder holds, by the offsets in the names. The slices ascend.
@@ -23,7 +21,7 @@ type indexFiles struct{ offset, time, txn bool }
 
 // list reads a partition's folder. It removes temporary files.
 func list(dir string) (listing, error) {
-	names, err := plainfile.List(dir)
+	names, err := namesIn(dir)
 	if err != nil {
 		return listing{}, &StorageError{"list", dir, err}
 	}
@@ -64,6 +62,16 @@ func list(dir string) (listing, error) {
 		found.swaps = found.swaps[:n-1]
 	}
 	return found, nil
+}
+
+// namesIn returns the names in a folder, in no order.
+func namesIn(dir string) ([]string, error) {
+	f, err := os.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return f.Readdirnames(0)
 }
 
 // offsetInName parses the 20 digits with which the name of a file begins.

@@ -40,24 +40,6 @@ func (f File) Size() (int64, error) {
 // Close closes the file.
 func (f File) Close() error { return syscall.Close(f.fd) }
 
-// List returns the names in a folder, in no order.
-func List(dir string) ([]string, error) {
-	f, err := Open(dir, os.O_RDONLY|syscall.O_DIRECTORY)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	var buf [4 << 10]byte
-	names := make([]string, 0, 8)
-	for {
-		n, err := retry("readdirent", dir, func() (int, error) { return syscall.ReadDirent(f.fd, buf[:]) })
-		if err != nil || n == 0 {
-			return names, err
-		}
-		_, _, names = syscall.ParseDirent(buf[:n], -1, names)
-	}
-}
-
 // retry repeats a call that a signal has interrupted, and words its error as package os does.
 func retry(op, path string, call func() (int, error)) (int, error) {
 	for {

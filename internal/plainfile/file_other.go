@@ -13,16 +13,6 @@ func Open(path string, flag int) (File, error) {
 	return File{f}, err
 }
 
-// List returns the names in a folder, in no order.
-func List(dir string) ([]string, error) {
-	f, err := os.Open(dir)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return f.Readdirnames(0)
-}
-
 // Size returns the length of the file in bytes.
 func (f File) Size() (int64, error) {
 	st, err := f.Stat()

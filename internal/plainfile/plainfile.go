@@ -1,4 +1,4 @@
-// Package plainfile reads regular files and folders with no more system calls than that takes.
+// Package plainfile reads regular files with no more system calls than that takes.
 //
 // Package os offers each file that it opens to the network poller, which costs five calls and is
 // most of the time that a small file takes. A broker reads several for each of its partitions.

@@ -2,32 +2,10 @@ package plainfile
 
 import (
 	"bytes"
-	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 )
-
-func TestList(t *testing.T) {
-	dir := t.TempDir()
-	var want []string
-	for i := range 50 { // more than one call returns
-		want = append(want, fmt.Sprintf("%0100d", i))
-		if err := os.WriteFile(filepath.Join(dir, want[i]), nil, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	got, err := List(dir)
-	if slices.Sort(got); err != nil || !slices.Equal(got, want) {
-		t.Errorf("%d of %d names: %v", len(got), len(want), err)
-	}
-	for _, name := range []string{want[0], "missing"} {
-		if _, err := List(filepath.Join(dir, name)); err == nil {
-			t.Errorf("%s was listed", name)
-		}
-	}
-}
 
 func TestReadIsLikeReadFile(t *testing.T) {
 	dir := t.TempDir()
