@@ -20,7 +20,8 @@
 // rewrites its checkpoint of high watermarks, dropping the partitions not named yet
 // (spec/broker.md §7.8). If it is refused, the log has its size and the remedy, and it is
 // repeated only once per request timeout. A request above 1 MiB that times out gets twice
-// the time, up to 32 times the request timeout.
+// the time, up to 32 times the request timeout. Its remaining pieces keep that time, and the
+// next request starts with the request timeout again.
 //
 // # Coalescing
 //

@@ -157,3 +157,25 @@ func TestLargeRequestGetsMoreTime(t *testing.T) {
 		}
 	})
 }
+
+// Only the first piece has to find out how slow the broker is. The next request does not inherit that.
+func TestPiecesKeepTheLongerTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d, b, _, _ := limitedBroker(t, testSizes.max, func(_ context.Context, r *wire.Request) {
+			if r.Control.Kind() == control.UpdateMetadataKey {
+				time.AfterFunc(100*time.Second, func() { r.ReplyControl(success(r.Control)) })
+			}
+		})
+		ps := topicsOf(30, 30, 30)
+		d.Send(1, umr(b, &control.Metadata{Partitions: ps}))
+		d.Send(1, lisr(b, ps[0])) // never answered
+		time.Sleep((30 + 60 + 3*100 + 1) * time.Second)
+		if n := d.channels[1].snapshot(); n.Answers != 3 || n.Failures != 2 {
+			t.Errorf("%d pieces answered and %d timeouts, want 3 and 2", n.Answers, n.Failures)
+		}
+		time.Sleep(30 * time.Second)
+		if n := d.channels[1].snapshot(); n.Failures != 3 {
+			t.Errorf("%d timeouts, want a third after 30 s for the next request", n.Failures)
+		}
+	})
+}

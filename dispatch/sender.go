@@ -23,7 +23,7 @@ type sender struct {
 	answered     bool   // the current connection answered a control request
 	failing      bool   // a failure was logged, and no response came since
 	cause        string // the failureCause of that failure
-	doublings    int    // of the timeout, since the last response
+	doublings    int    // of the timeout, for the item being delivered
 	logged       bool   // the first connection was logged
 }
 
@@ -44,6 +44,9 @@ func (c *channel) run(ctx context.Context) {
 
 // deliver retries one item until it is answered. It returns false if ctx ended.
 func (s *sender) deliver(ctx context.Context, it item) bool {
+	// The pieces of an item are alike, so they share a timeout that has grown. The next item may be
+	// small or come much later, and must not wait that long on a dead connection.
+	s.doublings = 0
 	var rest []part // not answered yet
 	var version int16
 	for {
@@ -136,7 +139,7 @@ func (s *sender) exchange(ctx context.Context, req control.Request, version int1
 	if s.skipVersions && !s.answered {
 		s.connected()
 	}
-	s.answered, s.doublings = true, 0
+	s.answered = true
 	s.c.count(func(n *Counters) { n.Answers++ })
 	if s.failing {
 		s.failing = false

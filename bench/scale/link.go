@@ -10,7 +10,8 @@ import (
 
 // link is the controller's network link. Each broker has one request in flight, and those that are
 // being sent share the link equally, as TCP connections do. As in package dispatch, a request that
-// is not sent in time starts again and gets twice as long. Waiting requests are not merged.
+// is not sent in time starts again and gets twice as long, as do its remaining pieces. Waiting requests
+// are not merged.
 type link struct {
 	sending  float64 // nanoseconds for a byte
 	decoding float64 // the same at the broker, once the request has arrived
@@ -24,6 +25,7 @@ type link struct {
 type message struct {
 	queued time.Duration
 	bytes  int
+	more   bool         // another piece follows
 	answer events.Event // or nil
 }
 
@@ -32,7 +34,7 @@ type flow struct {
 	queue  []message
 	free   float64 // when the last attempt ended
 	sent   float64 // bytes of the first message
-	failed int     // its attempts so far
+	failed int     // attempts that timed out, at it and at earlier pieces of its request
 }
 
 func newLink(o options) *link {
@@ -54,7 +56,7 @@ func (l *link) put(to kafka.BrokerID, m message, divisible bool) (pieces int) {
 	}
 	m.bytes /= pieces
 	for range pieces - 1 {
-		f.queue = append(f.queue, message{queued: m.queued, bytes: m.bytes})
+		f.queue = append(f.queue, message{queued: m.queued, bytes: m.bytes, more: true})
 	}
 	f.queue = append(f.queue, m)
 	return pieces
@@ -99,7 +101,10 @@ func (l *link) drain(answered func(m message, took time.Duration)) (end time.Dur
 			m, began := f.queue[0], f.start()
 			if f.sent += least; f.sent > float64(m.bytes)-0.5 { // allows for rounding
 				f.queue[0] = message{}
-				*f = flow{queue: f.queue[1:], free: now + float64(m.bytes)*l.decoding}
+				*f = flow{queue: f.queue[1:], free: now + float64(m.bytes)*l.decoding, failed: f.failed}
+				if !m.more {
+					f.failed = 0
+				}
 				end = max(end, time.Duration(f.free))
 				answered(m, time.Duration(f.free-began))
 			} else if now >= l.deadline(f) {

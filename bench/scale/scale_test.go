@@ -41,6 +41,8 @@ func TestBrokersShareTheLink(t *testing.T) {
 		{timeout: 1000, end: 1300, took: []time.Duration{300, 700, 600}},
 		// The first piece starts again at 350.
 		{timeout: 350, end: 1550, took: []time.Duration{300, 600, 600}, timeouts: 1},
+		// It starts again at 250. The second piece also needs 300, and inherits the longer timeout.
+		{timeout: 250, end: 1475, took: []time.Duration{300, 625, 600}, timeouts: 1},
 	} {
 		// A byte takes 1 ns on the link and 1 ns at the broker.
 		l := newLink(options{brokers: 2, gigabits: 8, piece: 400, timeout: c.timeout, costs: costs{megabyte: time.Millisecond}})
