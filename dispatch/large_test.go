@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -179,3 +180,45 @@ func TestPiecesKeepTheLongerTimeout(t *testing.T) {
 		}
 	})
 }
+
+// A new broker's first request is often large, so its size must not hide that the port wants TLS or SASL.
+func TestRefusedSizeKeepsTheHintAtSecurity(t *testing.T) {
+	const guess = "its port may expect TLS or SASL"
+	for name, c := range map[string]struct {
+		partitions int
+		protocol   kafka.SecurityProtocol
+		hint       string
+	}{
+		"large":                       {20, kafka.Plaintext, guess},
+		"large, another protocol":     {20, kafka.SASLSSL, "uses SASL_SSL, this controller PLAINTEXT"},
+		"too large, another protocol": {100, kafka.SASLSSL, "uses SASL_SSL, this controller PLAINTEXT"},
+		"too large":                   {100, kafka.Plaintext, ""}, // the size explains it
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				log, hook := test.NewNullLogger()
+				d, _ := newDispatcher(t, Options{Log: log, Dialer: func(context.Context, string, string) (net.Conn, error) {
+					ours, _ := net.Pipe()
+					return resetConn{ours}, nil
+				}})
+				d.sizes = testSizes
+				b := kafka.Broker{ID: 1, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Protocol: c.protocol}}}
+				d.Add(b)
+				d.Send(1, lisr(b, topicsOf(c.partitions)...))
+				synctest.Wait()
+				var said string
+				for _, e := range hook.AllEntries() {
+					said += fmt.Sprintln(e.Data["error"])
+				}
+				if !strings.Contains(said, "socket.request.max.bytes") || !strings.Contains(said, c.hint) || c.hint != guess && strings.Contains(said, guess) {
+					t.Errorf("want the size and the hint %q, got %s", c.hint, said)
+				}
+			})
+		})
+	}
+}
+
+// resetConn fails to write as a socket does that the other side has closed.
+type resetConn struct{ net.Conn }
+
+func (resetConn) Write([]byte) (int, error) { return 0, syscall.ECONNRESET }
