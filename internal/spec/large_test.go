@@ -75,3 +75,42 @@ func TestLargeReassignmentEndsInSharedRequests(t *testing.T) {
 		t.Errorf("want one StopReplica for the two moves that are ready, got\n%s", out)
 	}
 }
+
+// The report ends with its cause, so that the operator is not misled and hears of the next large znode.
+func TestLargeAdminZnodeIsNoLongerReported(t *testing.T) {
+	const path = "/admin/reassign_partitions"
+	for name, c := range map[string]struct{ cure, znode string }{
+		// The move of u-0 stays, so the znode is rewritten and not deleted.
+		"the rest fits":        {"advance 10s", `"topic":"u"`},
+		"the znode is deleted": {"delete " + path, "NONODE"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, err := NewScenario([]string{"brokers=1,2,3,4"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			play := func(lines ...string) string {
+				t.Helper()
+				out, err := s.Play(strings.Join(lines, "\n"))
+				if err != nil {
+					t.Fatal(err)
+				}
+				return out
+			}
+			reported := func() bool {
+				_, ok := s.w.Candidate(1).Controller().Gauges().Damaged[path+" (size)"]
+				return ok
+			}
+			play("topic u 0=1,2", "lag 4", "fault 1 set "+path+" too-large", "reassign t-0=2,1,3 u-0=1,4")
+			if !reported() {
+				t.Fatal("the size is not reported")
+			}
+			if out := play(c.cure, "znode "+path); !strings.Contains(out, c.znode) || strings.Contains(out, `"topic":"t"`) {
+				t.Fatalf("want %s and no move of t, got %s", c.znode, out)
+			}
+			if reported() {
+				t.Error("the size is still reported")
+			}
+		})
+	}
+}
