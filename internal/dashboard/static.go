@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"hash/fnv"
 	"html/template"
-	"io/fs"
 	"net/http"
 	"strings"
 	"sync"
@@ -19,10 +18,9 @@ var web embed.FS
 // keep them and need not ask for them before it paints a page.
 var staticPath = sync.OnceValue(func() string {
 	hash := fnv.New64a()
-	names, _ := fs.Glob(web, "web/static/*") // embedded files can always be read
-	for _, name := range names {
-		content, _ := web.ReadFile(name)
-		hash.Write(content)
+	files, _ := web.ReadDir("web/static") // embedded files can always be read
+	for _, f := range files {
+		hash.Write([]byte(asset(f.Name())))
 	}
 	return fmt.Sprintf("/static/%x/", hash.Sum64())
 })
