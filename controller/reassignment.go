@@ -204,12 +204,13 @@ func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write 
 	return stored, bad, nil
 }
 
-// removeReplicas stops and deletes replicas without waiting for the answers.
-func (c *Controller) removeReplicas(ctx context.Context, rs []statemachine.Replica) error {
+// removeReplicas stops and deletes replicas without waiting for the answers. written is as for moveReplicas.
+func (c *Controller) removeReplicas(ctx context.Context, rs []statemachine.Replica, written ...statemachine.PartitionChange) error {
+	rs = sortedReplicas(rs)
 	return c.outbox.Hold(func() error {
 		for _, to := range []statemachine.ReplicaState{statemachine.OfflineReplica, statemachine.ReplicaDeletionStarted,
 			statemachine.ReplicaDeletionSuccessful, statemachine.NonExistentReplica} {
-			if err := c.moveReplicas(ctx, rs, to); err != nil {
+			if err := c.moveReplicas(ctx, rs, to, written...); err != nil {
 				return err
 			}
 		}
@@ -229,23 +230,30 @@ func (c *Controller) stepMoves(ctx context.Context, moves []decide.Move, zk map[
 			waiting = append(waiting, m.Partition)
 		}
 	}
-	if err := c.beginMoves(ctx, waiting); err != nil {
+	if !c.sharesSteps() || c.policy == reassign.TwelveSteps { // the old flow may have written since it read
+		zk = nil // Kafka reads them again
+	}
+	if err := c.beginMoves(ctx, waiting, zk); err != nil {
 		return err
 	}
 	return c.endMoves(ctx, ready)
 }
 
+// sharesSteps reports whether a large reassignment is under way. Its moves end together, and a state that one
+// step has read or written is not read again by the next.
+func (c *Controller) sharesSteps() bool { return c.manyMoves && !c.opts.KafkaOrder }
+
 // watchesStates reports whether leaders write ISRs themselves, so that moving partitions must be watched.
 func (c *Controller) watchesStates() bool { return c.opts.Version.Less(kafka.V2_7IV2) }
 
 // beginMoves is phase A: old and new replicas learn of each other under a
-// higher leader epoch.
-func (c *Controller) beginMoves(ctx context.Context, ps []*statemachine.Partition) error {
+// higher leader epoch. zk is as for bumpEpochs.
+func (c *Controller) beginMoves(ctx context.Context, ps []*statemachine.Partition, zk map[*statemachine.Partition]statemachine.ZKState) error {
 	if len(ps) == 0 {
 		return nil
 	}
 	return c.outbox.Hold(func() error {
-		bumped, err := c.bumpEpochs(ctx, ps) // A1
+		bumped, err := c.bumpEpochs(ctx, ps, zk) // A1
 		if err != nil {
 			return err
 		}
@@ -266,7 +274,9 @@ func (c *Controller) beginMoves(ctx context.Context, ps []*statemachine.Partitio
 // endMoves is phase B. The moves of a large reassignment become ready a few at a time, and those share their
 // writes too.
 func (c *Controller) endMoves(ctx context.Context, ps []*statemachine.Partition) error {
-	if c.manyMoves && !c.opts.KafkaOrder && len(ps) > 0 {
+	if c.sharesSteps() && len(ps) > 0 {
+		// They come from several leaders, and every step would otherwise sort its replicas and requests.
+		slices.SortFunc(ps, func(a, b *statemachine.Partition) int { return a.TopicPartition.Compare(b.TopicPartition) })
 		return c.endTogether(ctx, ps)
 	}
 	for _, some := range moveBatches(ps) {
@@ -310,24 +320,29 @@ func (c *Controller) switchToTargets(ctx context.Context, ps []*statemachine.Par
 		added = append(added, replicas(p, p.Assignment.Adding)...)
 		removed = append(removed, replicas(p, p.Assignment.Removing)...)
 	}
-	err := c.outbox.Hold(func() error {
+	var elected []statemachine.PartitionChange
+	err := c.outbox.Hold(func() (err error) {
 		if err := c.moveReplicas(ctx, added, statemachine.OnlineReplica); err != nil { // B1
 			return err
 		}
-		return c.leadTargets(ctx, ps)
+		elected, err = c.leadTargets(ctx, ps)
+		return err
 	})
 	if err != nil {
 		return err
 	}
+	if !c.sharesSteps() {
+		elected = nil // Kafka reads them again
+	}
 	removed = slices.DeleteFunc(removed, func(r statemachine.Replica) bool { return r.Assignment.Reassigning() })
 	return c.outbox.Hold(func() error {
-		c.addMetadata(c.state.BrokerIDs(), ps) // B8
-		return c.removeReplicas(ctx, removed)  // B4, B5
+		c.addMetadata(c.state.BrokerIDs(), ps)            // B8
+		return c.removeReplicas(ctx, removed, elected...) // B4, B5
 	})
 }
 
-// leadTargets is B2 and B3: only target replicas are left, and one leads.
-func (c *Controller) leadTargets(ctx context.Context, ps []*statemachine.Partition) error {
+// leadTargets is B2 and B3: only target replicas are left, and one leads. It returns the elections.
+func (c *Controller) leadTargets(ctx context.Context, ps []*statemachine.Partition) ([]statemachine.PartitionChange, error) {
 	var elect, bump []*statemachine.Partition
 	before := make(map[*statemachine.Partition]kafka.ReplicaAssignment, len(ps))
 	for _, p := range ps {
@@ -341,13 +356,13 @@ func (c *Controller) leadTargets(ctx context.Context, ps []*statemachine.Partiti
 	}
 	elected, err := c.movePartitions(ctx, elect, statemachine.OnlinePartition, statemachine.ReassignElection) // B3
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := c.revertFailedElections(ctx, elected.failures, before); err != nil {
-		return err
+		return nil, err
 	}
 	_, err = c.bumpAndAnnounce(ctx, bump)
-	return err
+	return elected.done, err
 }
 
 // completeMoves completes the moves among ps whose target is in sync. The cached leadership must be current.

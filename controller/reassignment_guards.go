@@ -84,7 +84,7 @@ func (c *Controller) fenceLeaders(ctx context.Context, rs []statemachine.Replica
 	if !c.watchesStates() {
 		return rs, nil
 	}
-	bumped, err := c.bumpEpochs(ctx, partitionsOf(rs))
+	bumped, err := c.bumpEpochs(ctx, partitionsOf(rs), nil)
 	fenced := setOf(bumped)
 	return slices.DeleteFunc(rs, func(r statemachine.Replica) bool { return !fenced[r.Partition] }), err
 }

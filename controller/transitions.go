@@ -224,17 +224,18 @@ func partitionFields(tp kafka.TopicPartition) logrus.Fields {
 }
 
 // bumpEpochs raises leader epochs and takes stale members out of ISRs. It returns
-// the partitions that were written; the others are reported.
-func (c *Controller) bumpEpochs(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
-	var bumped []*statemachine.Partition
+// the partitions that were written; the others are reported. Unless it is nil, zk
+// has their states, which the step before has just read.
+func (c *Controller) bumpEpochs(ctx context.Context, ps []*statemachine.Partition, zk map[*statemachine.Partition]statemachine.ZKState) (bumped []*statemachine.Partition, err error) {
 	for round := 0; len(ps) > 0; round++ {
 		if round == maxRetries {
 			c.reportConflicts(ps, "a higher leader epoch")
 			break
 		}
-		zk, err := c.readStates(ctx, ps, false)
-		if err != nil {
-			return bumped, err
+		if round > 0 || zk == nil {
+			if zk, err = c.readStates(ctx, ps, false); err != nil {
+				return bumped, err
+			}
 		}
 		plan := c.state.PlanBumps(ps, zk)
 		out, err := c.write(ctx, plan.Writes)
@@ -254,7 +255,7 @@ func (c *Controller) bumpEpochs(ctx context.Context, ps []*statemachine.Partitio
 
 // bumpAndAnnounce is bumpEpochs followed by a LeaderAndIsr for all replicas.
 func (c *Controller) bumpAndAnnounce(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
-	bumped, err := c.bumpEpochs(ctx, ps)
+	bumped, err := c.bumpEpochs(ctx, ps, nil)
 	if err != nil {
 		return nil, err
 	}

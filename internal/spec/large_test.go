@@ -3,6 +3,7 @@ package spec
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -73,6 +74,38 @@ func TestLargeReassignmentEndsInSharedRequests(t *testing.T) {
 	}
 	if !regexp.MustCompile(`SR\(1; t-0 [^,]* delete, t-1 [^,]* delete\)`).MatchString(out) {
 		t.Errorf("want one StopReplica for the two moves that are ready, got\n%s", out)
+	}
+}
+
+// The first write is planned from states that the step before has read, so a writer in between must be noticed.
+func TestLargeReassignmentLeavesKafkasStates(t *testing.T) {
+	const state = "/brokers/topics/t/partitions/3/state"
+	rewrite := "before 1 set " + state + " | set " + state + ` {"version":1,"leader":2,"leader_epoch":7,"controller_epoch":1,"isr":[2,1]}`
+	topic, moves := "topic t", "reassign"
+	for p := range 17 {
+		topic += fmt.Sprintf(" %d=1,2", p)
+		moves += fmt.Sprintf(" t-%d=3,4", p)
+	}
+	for name, script := range map[string][]string{
+		"undisturbed":           {moves},
+		"a state was rewritten": {rewrite, moves},
+	} {
+		t.Run(name, func(t *testing.T) {
+			play := func(options ...string) string {
+				s, err := NewScenario(append(options, "empty", "brokers=1,2,3,4"))
+				if err != nil {
+					t.Fatal(err)
+				}
+				out, err := s.Play(strings.Join(slices.Concat([]string{topic}, script, []string{"catchup", "state"}), "\n"))
+				if err != nil {
+					t.Fatal(err)
+				}
+				return out
+			}
+			if got, want := play(), play("kafka-order"); got != want || strings.Count(got, "ISR=[3,4]") != 17 {
+				t.Errorf("got\n%s\nin Kafka's order:\n%s", got, want)
+			}
+		})
 	}
 }
 
