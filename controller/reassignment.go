@@ -239,8 +239,8 @@ func (c *Controller) stepMoves(ctx context.Context, moves []decide.Move, zk map[
 	return c.endMoves(ctx, ready)
 }
 
-// sharesSteps reports whether a large reassignment is under way. Its moves end together, and a state that one
-// step has read or written is not read again by the next.
+// sharesSteps reports whether a large reassignment is under way. Its moves end together, and skip two of
+// Kafka's reads: the second one before phase A, and the one after the election in phase B (adr/0011).
 func (c *Controller) sharesSteps() bool { return c.manyMoves && !c.opts.KafkaOrder }
 
 // watchesStates reports whether leaders write ISRs themselves, so that moving partitions must be watched.
