@@ -26,7 +26,7 @@ package: ## archives, Debian packages and checksums in dist/; TARGETS=linux/amd6
 .PHONY: quick
 quick: ## decisions, scenarios, cases and simulation: under a minute once compiled
 	$(GO) test -short . ./kafka ./zkpaths ./control ./statemachine ./reassign ./deletion ./isrnotify ./listeners \
-		./controller ./config ./brokers ./sim ./internal/spec ./internal/attack \
+		./controller ./config ./brokers ./sim ./internal/spec ./internal/tests/badinput \
 		./internal/decide ./internal/topicplan ./internal/keys ./internal/doctor ./internal/rehearsal
 
 .PHONY: test
@@ -39,28 +39,28 @@ judges: build ## the judges in full
 
 .PHONY: clients
 clients: build ## producers and consumers of five languages, and two clients' own suites, over emulated brokers
-	$(GO) test -count=1 -v ./internal/realtests -run 'TestClientPrograms|TestKcat|TestFranzGo'
+	$(GO) test -count=1 -v ./internal/tests/system/kafka -run 'TestClientPrograms|TestKcat|TestFranzGo'
 	scripts/judges.sh full kgo kafkapython
 
 .PHONY: transactions
 transactions: build ## Kafka's copier, Kafka Streams, mixed clusters and clients' suites; needs a JDK, Maven, npm, g++, RapidJSON
 	scripts/jars.sh "$${ZKC_JARS:-.cache/jars}" 3.9.1 streams-3.9.1
-	REQUIRE_REAL=java,kafka TEST_TRANSACTIONS=full $(GO) test -count=1 -v -timeout 30m ./internal/realtests \
+	REQUIRE_REAL=java,kafka TEST_TRANSACTIONS=full $(GO) test -count=1 -v -timeout 30m ./internal/tests/system/kafka \
 		-run 'TestBesideKafka|TestMessageCopier|TestStreamsWordCount|TestMovesBetweenLogDirsChangeHands'
 	scripts/judges.sh full kgo sarama librdkafka
 
 .PHONY: kraft
 kraft: ## all scenarios of the migration, against a real KRaft controller; needs a JDK and Maven
 	scripts/jars.sh "$${ZKC_JARS:-.cache/jars}" 3.9.1
-	REQUIRE_REAL=java,kafka TEST_KRAFT=full $(GO) test -count=1 -v -timeout 45m ./internal/realtests/migration
+	REQUIRE_REAL=java,kafka TEST_KRAFT=full $(GO) test -count=1 -v -timeout 45m ./internal/tests/system/kraft
 
 .PHONY: exactly-once
 exactly-once: ## ROUNDS of transactional copying under faults: one process and several, disk and memory
-	$(GO) test -count=1 -v -timeout 2h -run '^TestExactlyOnce$$' ./internal/lossless ./internal/realtests -copy.rounds $$(($(ROUNDS) / 2))
+	$(GO) test -count=1 -v -timeout 2h -run '^TestExactlyOnce$$' ./internal/tests/durability ./internal/tests/system/kafka -copy.rounds $$(($(ROUNDS) / 2))
 
 .PHONY: browser
 browser: ## the dashboard in Chromium; screenshots go to .cache/test/screenshots
-	cd internal/browsertests && REQUIRE_REAL=browser $(GO) test -count=1 -v -parallel 4 ./...
+	cd internal/tests/system/browser && REQUIRE_REAL=browser $(GO) test -count=1 -v -parallel 4 ./...
 
 .PHONY: lint
 lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts

@@ -10,7 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -92,7 +92,7 @@ func eventually(t *testing.T, what string, look func() bool) {
 // server: transaction, czxid as broker epoch, conflict, data versions, the name
 // of the first announcement, our own elder session.
 func TestApacheZooKeeper(t *testing.T) {
-	server := real.ZooKeeper(t)
+	server := testenv.ZooKeeper(t)
 	look := dial(t, server.Addr())
 	opts := brokers.Options{ID: 1, Version: kafka.V2_6IV0, ReplicaLagTimeMax: 600 * time.Millisecond, RegisterAttempts: 2, RegisterRetry: time.Millisecond,
 		Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 1}}}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -20,7 +20,7 @@ import (
 // realBroker is a real Kafka broker whose controller is this test: /controller
 // is held by a persistent node, so the broker never elects itself.
 type realBroker struct {
-	*real.KafkaServer
+	*testenv.KafkaServer
 	broker kafka.Broker
 	live   []kafka.Broker
 }
@@ -37,8 +37,8 @@ func startRealBroker(t *testing.T, version string) *realBroker {
 	if testing.Short() {
 		t.Skip("real servers are not for -short")
 	}
-	real.Require(t, real.Kafka)
-	server := real.ZooKeeper(t)
+	testenv.Require(t, testenv.Kafka)
+	server := testenv.ZooKeeper(t)
 	z, _, err := zk.Connect([]string{server.Addr()}, 20*time.Second, zk.WithLogger(quiet{}))
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func startRealBroker(t *testing.T, version string) *realBroker {
 			t.Fatalf("create %s: %v", n[0], err)
 		}
 	}
-	k := real.KafkaBroker(t, server.Addr(), version, "controlled.shutdown.enable=false", fmt.Sprint("socket.request.max.bytes=", realLimit))
+	k := testenv.KafkaBroker(t, server.Addr(), version, "controlled.shutdown.enable=false", fmt.Sprint("socket.request.max.bytes=", realLimit))
 	_, stat, err := z.Get("/brokers/ids/1")
 	if err != nil {
 		t.Fatalf("the broker's registration: %v", err)

@@ -12,13 +12,13 @@ import (
 	"github.com/sirupsen/logrus/hooks/test"
 
 	"github.com/zkcontroller/zkcontroller/internal/sasl"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 func TestSecuredBroker(t *testing.T) {
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -29,7 +29,7 @@ func TestSecuredBroker(t *testing.T) {
 	defer server.Close()
 	s := &sink{broker: kafka.Broker{ID: 1, Endpoints: []kafka.Endpoint{
 		{Listener: "SASL_SSL", Protocol: kafka.SASLSSL, Host: "127.0.0.1", Port: int32(ln.Addr().(*net.TCPAddr).Port)}}}}
-	client := func(ca *securetest.Authority, password string) *wire.ClientSecurity {
+	client := func(ca *certtest.Authority, password string) *wire.ClientSecurity {
 		login, _ := sasl.PasswordLogin(sasl.Plain, "admin", password)
 		return &wire.ClientSecurity{TLS: ca.Config(), SASL: login}
 	}
@@ -40,7 +40,7 @@ func TestSecuredBroker(t *testing.T) {
 	// A refusal is logged once, even if it follows an outage.
 	for want, security := range map[string]*wire.ClientSecurity{
 		`refused the PLAIN login of "admin"`:       client(ca, "wrong"),
-		"unknown authority":                        client(securetest.NewAuthority(t), "right"),
+		"unknown authority":                        client(certtest.NewAuthority(t), "right"),
 		"uses SASL_SSL, this controller PLAINTEXT": nil,
 	} {
 		log, hook := test.NewNullLogger()

@@ -8,14 +8,14 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // kafkaTools runs Kafka's own command-line tools against addr.
 type kafkaTools struct {
 	t    *testing.T
-	jvm  *real.Tools
+	jvm  *testenv.Tools
 	addr string
 }
 
@@ -46,9 +46,9 @@ func TestKafkaTools(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a JVM; left out with -short")
 	}
-	real.Require(t, real.Kafka)
+	testenv.Require(t, testenv.Kafka)
 	addr, l, controller := serveSmall(t, nil)
-	k := kafkaTools{t, real.StartTools(t), addr}
+	k := kafkaTools{t, testenv.StartTools(t), addr}
 	const (
 		topics   = "org.apache.kafka.tools.TopicCommand"
 		reassign = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"

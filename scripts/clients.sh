@@ -7,7 +7,7 @@
 # Exit code 3: what it needs is not there; stderr says what, and the remedy.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-programs=$PWD/internal/realtests/testdata/clients
+programs=$PWD/internal/tests/system/kafka/testdata/clients
 cache=$PWD/.cache/clients
 mkdir -p "$cache"
 needs() { # COMMAND REMEDY

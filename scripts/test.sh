@@ -99,7 +99,7 @@ onapache() {
   local code=0
   TEST_ZOOKEEPER=apache gotest apache.log -count=1 -timeout 10m ./zkstore ./brokers ./cmd/zkcontroller || code=1
   TEST_ZOOKEEPER=apache gotest apache-real.log -count=1 -timeout 10m -run 'RealProcesses|Candidates|Leav|SessionsExpire/behind' \
-    ./internal/crash ./internal/realtests || code=1
+    ./internal/tests/failover ./internal/tests/system/kafka || code=1
   return "$code"
 }
 
@@ -144,17 +144,17 @@ TEXT
   background lint 19 scripts/lint.sh
   # Its simulations have one goroutine and its processes are not built for the detector, which costs them minutes.
   local simulated='^Test(EveryWrite|Shuffled|TwoDeaths)$'
-  step "crash points" gotest crash.log -vet=off -count=1 -timeout 15m -skip "$simulated" ./internal/crash
-  background simulated 19 gotest crash-simulated.log -vet=off -count=1 -timeout 60m -run "$simulated" ./internal/crash
+  step "crash points" gotest crash.log -vet=off -count=1 -timeout 15m -skip "$simulated" ./internal/tests/failover
+  background simulated 19 gotest crash-simulated.log -vet=off -count=1 -timeout 60m -run "$simulated" ./internal/tests/failover
   step "tests on Apache ZooKeeper" onapache
   background fuzz-build 19 scripts/fuzz.sh build
-  step "process tests" gotest real.log -vet=off -count=1 -timeout 20m ./internal/realtests
-  step "migration to KRaft" gotest migration.log -vet=off -count=1 -timeout 20m ./internal/realtests/migration
-  step "secured clusters" gotest locked.log -vet=off -count=1 -timeout 15m -p 1 ./internal/realtests/locked...
-  step "container tests" inmodule internal/containertests containers.log -vet=off -count=1 -timeout 10m
+  step "process tests" gotest real.log -vet=off -count=1 -timeout 20m ./internal/tests/system/kafka
+  step "migration to KRaft" gotest migration.log -vet=off -count=1 -timeout 20m ./internal/tests/system/kraft
+  step "secured clusters" gotest locked.log -vet=off -count=1 -timeout 15m -p 1 ./internal/tests/system/secured...
+  step "container tests" inmodule internal/tests/system/docker containers.log -vet=off -count=1 -timeout 10m
   step compose composed
   # Not beside Kafka: as root, Chromium raises its own priority. It shares the cores only with what computes.
-  step "dashboard in a browser" inmodule internal/browsertests browser.log -vet=off -count=1 -parallel 4 -timeout 15m
+  step "dashboard in a browser" inmodule internal/tests/system/browser browser.log -vet=off -count=1 -parallel 4 -timeout 15m
   step "simulated crash points" collect simulated
   step lint collect lint
   step "fuzz targets built" collect fuzz-build

@@ -18,12 +18,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/principal"
 	"github.com/zkcontroller/zkcontroller/internal/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/secure"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 )
 
 func TestServerCertificates(t *testing.T) {
-	ca := securetest.NewAuthority(t)
-	server := func(options ...securetest.Option) *ServerSecurity {
+	ca := certtest.NewAuthority(t)
+	server := func(options ...certtest.Option) *ServerSecurity {
 		return &ServerSecurity{TLS: ca.Config(ca.Issue(t, "localhost", options...))}
 	}
 	client := func(change func(*tls.Config)) ClientSecurity {
@@ -43,20 +43,20 @@ func TestServerCertificates(t *testing.T) {
 		{"L-030 TLS 1.2", server(), tls12, "as <>", "", ""},
 		{"L-030 TLS 1.3", tls13(), trusting, "as <>", "", ""},
 		{"no common version", tls13(), tls12, "none of the enabled TLS versions", "protocol version", "ssl.enabled.protocols"},
-		{"L-031 other authority", server(), ClientSecurity{TLS: securetest.NewAuthority(t).Config()}, "unknown authority", "", aborted},
-		{"L-032 expired", server(securetest.Expired), trusting, "expired on", "has expired", aborted},
-		{"L-033 other host", server(securetest.Hosts("other")), trusting, "not for the host 127.0.0.1", "any IP SANs", aborted},
-		{"L-033 host not checked", server(securetest.Hosts("other")), client(secure.AcceptAnyHost), "as <>", "", ""},
+		{"L-031 other authority", server(), ClientSecurity{TLS: certtest.NewAuthority(t).Config()}, "unknown authority", "", aborted},
+		{"L-032 expired", server(certtest.Expired), trusting, "expired on", "has expired", aborted},
+		{"L-033 other host", server(certtest.Hosts("other")), trusting, "not for the host 127.0.0.1", "any IP SANs", aborted},
+		{"L-033 host not checked", server(certtest.Hosts("other")), client(secure.AcceptAnyHost), "as <>", "", ""},
 		{"L-038 no TLS", server(), ClientSecurity{}, "error", "", "without TLS connected to a TLS port"},
 		{"L-038 only SASL", server(), ClientSecurity{SASL: token("dan", "600")}, "may expect TLS", "error", "without TLS connected"},
 		{"L-039 PLAINTEXT port", nil, trusting, "port without TLS", "error", "security.protocol to PLAINTEXT"},
 		{"L-040 SASL_PLAINTEXT port", withSASL(0), trusting, "port without TLS", "error", "security.protocol to SASL_PLAINTEXT"},
-		{"L-041 common name", server(securetest.Hosts()), client(func(c *tls.Config) { c.ServerName = "localhost" }), "as <>", "Common Name", ""},
+		{"L-041 common name", server(certtest.Hosts()), client(func(c *tls.Config) { c.ServerName = "localhost" }), "as <>", "Common Name", ""},
 	})
 }
 
 func TestClientCertificates(t *testing.T) {
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	server := func(auth tls.ClientAuthType, rules string) *ServerSecurity {
 		c := ca.Config(ca.Issue(t, "broker"))
 		c.ClientAuth = auth
@@ -72,14 +72,14 @@ func TestClientCertificates(t *testing.T) {
 		c.Subject = pkix.Name{CommonName: "Alice", OrganizationalUnit: []string{"Apps, Inc"}, Organization: []string{"Test Org"}, Country: []string{"CH"}}
 	}))}
 	none, foreign := ClientSecurity{TLS: ca.Config()}, ClientSecurity{TLS: ca.Config()}
-	stranger := securetest.NewAuthority(t).Issue(t, "admin")
+	stranger := certtest.NewAuthority(t).Issue(t, "admin")
 	foreign.TLS.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &stranger.Certificate, nil }
 	bob := password(sasl.Plain, "bob", "bob-pw")
 	const subject, rule = `User:CN=Alice,OU=Apps\, Inc,O=Test Org,C=CH`, "RULE:^CN=([^,]*),.*$/$1/L,DEFAULT"
 	try(t, []attempt{
 		{"L-034 none", required("DEFAULT"), none, "error", "", "sent no certificate"},
 		{"L-034 other authority", required("DEFAULT"), foreign, "error", "", "not trusted"},
-		{"L-035 expired", required("DEFAULT"), ClientSecurity{TLS: ca.Config(ca.Issue(t, "old", securetest.Expired))}, "error", "", "renew it"},
+		{"L-035 expired", required("DEFAULT"), ClientSecurity{TLS: ca.Config(ca.Issue(t, "old", certtest.Expired))}, "error", "", "renew it"},
 		{"L-036 subject", required("DEFAULT"), named, "as <" + subject + ">", "", ""},
 		{"L-037 rule", required(rule), named, "as <User:alice>", "", ""},
 		{"L-037 default", required(rule), ClientSecurity{TLS: ca.Config(ca.Issue(t, "Bob"))}, "as <User:CN=Bob>", "", ""},
@@ -96,7 +96,7 @@ func TestClientCertificates(t *testing.T) {
 		l := lock(t, loopback(), s)
 		contains(t, l.ask(&none), "requires a client certificate")
 		contains(t, l.askWithFranz(&none), "certificate required")
-		contains(t, l.askWithFranz(&ClientSecurity{TLS: ca.Config(ca.Issue(t, "old", securetest.Expired))}), "expired certificate")
+		contains(t, l.askWithFranz(&ClientSecurity{TLS: ca.Config(ca.Issue(t, "old", certtest.Expired))}), "expired certificate")
 	})
 	mapped := &ClientSecurity{TLS: named.TLS, Rules: required(rule).Rules}
 	for s, want := range map[*ClientSecurity]string{nil: anonymous, &none: anonymous, &named: subject, mapped: "User:alice", {SASL: bob}: "User:bob"} {
@@ -116,7 +116,7 @@ func TestL038KafkasAlertIsExplained(t *testing.T) {
 // A silent client delays nobody and is dropped; Close does not wait for clients to read.
 func TestSilentClients(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ca := securetest.NewAuthority(t)
+		ca := certtest.NewAuthority(t)
 		s, config := withSASL(0), ca.Config()
 		s.TLS, config.ServerName = ca.Config(ca.Issue(t, "broker")), "localhost"
 		l, start := lock(t, newPipes(), s), time.Now()
@@ -138,7 +138,7 @@ func TestSilentClients(t *testing.T) {
 }
 
 func TestScatteredAnswerIsOneRecord(t *testing.T) {
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	s, _ := serve(t, ServerOptions{Security: &ServerSecurity{TLS: ca.Config(ca.Issue(t, "broker"))}}, func(_ context.Context, r *Request) {
 		r.Reply(scattered{kmsg.NewPtrMetadataResponse(), slices.Repeat([]string{"x"}, 100)})
 	})
@@ -151,7 +151,7 @@ func TestScatteredAnswerIsOneRecord(t *testing.T) {
 
 // BenchmarkTLS reports the throughput of 1 MiB requests over TLS relative to plaintext.
 func BenchmarkTLS(b *testing.B) {
-	ca := securetest.NewAuthority(b)
+	ca := certtest.NewAuthority(b)
 	req := &kmsg.ProduceRequest{Version: 7, Topics: []kmsg.ProduceRequestTopic{{Partitions: []kmsg.ProduceRequestTopicPartition{{Records: make([]byte, 1<<20)}}}}}
 	var conns [2]*Conn
 	for i, config := range []*tls.Config{nil, ca.Config(ca.Issue(b, "broker"))} {

@@ -22,7 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/leaks"
+	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -29,10 +29,10 @@ type oracle struct {
 // startOracle starts Kafka 3.9.1's codecs, or skips the test.
 func startOracle(t *testing.T) *oracle {
 	t.Helper()
-	real.Require(t, real.Kafka)
-	jars := real.JarSet("3.9.1")
+	testenv.Require(t, testenv.Kafka)
+	jars := testenv.JarSet("3.9.1")
 	if jars == "" {
-		real.Missing(t, real.Kafka, "no jars of 3.9.1 under "+real.JarsDir(), "run scripts/jars.sh DEST 3.9.1 and name DEST in ZKC_JARS")
+		testenv.Missing(t, testenv.Kafka, "no jars of 3.9.1 under "+testenv.JarsDir(), "run scripts/jars.sh DEST 3.9.1 and name DEST in ZKC_JARS")
 	}
 	cmd := exec.CommandContext(t.Context(), "java", "-Xmx200m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
 		"-cp", filepath.Join(jars, "*"), "testdata/KafkaCodec.java")

@@ -12,7 +12,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"go.uber.org/goleak"
 
-	"github.com/zkcontroller/zkcontroller/internal/leaks"
+	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 

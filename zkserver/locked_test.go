@@ -10,7 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/digestmd5"
 	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -60,7 +60,7 @@ func TestSASLUsers(t *testing.T) {
 }
 
 func TestCertificateUsers(t *testing.T) {
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	conf := ca.Config(ca.Issue(t, "zookeeper"))
 	conf.ClientAuth = tls.RequireAndVerifyClientCert
 	l, err := tls.Listen("tcp", "127.0.0.1:0", conf)
@@ -108,11 +108,11 @@ func TestCertificateUsers(t *testing.T) {
 }
 
 func TestJavaStores(t *testing.T) {
-	ca := securetest.NewAuthority(t)
-	for _, format := range []string{securetest.PKCS12, securetest.JKS} {
+	ca := certtest.NewAuthority(t)
+	for _, format := range []string{certtest.PKCS12, certtest.JKS} {
 		wrong := fmt.Sprintf("dataDir=/x\nsecureClientPort=1\nssl.enabledProtocols=TLSv1.2\nssl.keyStore.password=bad-s3cr3t\nssl.keyStore.location=%s\nssl.trustStore.location=%s\n",
 			ca.Issue(t, "zookeeper").KeyStore(t, format), ca.TrustStore(t, format))
-		right := zooCfg(t, wrong+fmt.Sprintf("ssl.keyStore.passwordPath=%s\nssl.trustStore.passwordPath=%[1]s", zooCfg(t, securetest.Password+"\n")))
+		right := zooCfg(t, wrong+fmt.Sprintf("ssl.keyStore.passwordPath=%s\nssl.trustStore.passwordPath=%[1]s", zooCfg(t, certtest.Password+"\n")))
 		cfg, err := ParseZooCfgWith(right, "", javastores.Decoder{})
 		if err != nil || cfg.Warnings != nil || cfg.TLS.MaxVersion != tls.VersionTLS12 || !cfg.TLS.ClientCAs.Equal(ca.Pool()) {
 			t.Errorf("%s: %+v, %v", format, cfg, err)
@@ -155,7 +155,7 @@ func TestLinesThatLockNothingAreReported(t *testing.T) {
 }
 
 func TestExpiredCertificateIsReported(t *testing.T) {
-	store := securetest.NewAuthority(t).Issue(t, "zookeeper", securetest.Expired).KeyStore(t, securetest.PEM)
+	store := certtest.NewAuthority(t).Issue(t, "zookeeper", certtest.Expired).KeyStore(t, certtest.PEM)
 	cfg, err := ParseZooCfg(zooCfg(t, "dataDir="+t.TempDir()+"\nsecureClientPort=2182\nssl.clientAuth=none\nssl.keyStore.location="+store+"\n"), "")
 	if err != nil || len(cfg.Warnings) != 1 || !strings.Contains(cfg.Warnings[0], "expired on") {
 		t.Errorf("%+v, %v", cfg, err)

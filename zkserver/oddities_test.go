@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -183,7 +183,7 @@ func TestIPOfAnAccessList(t *testing.T) {
 // TestEndIsNoReset: whoever goes on sending after the server has closed its
 // connection finds the last answer and an orderly end, not a reset.
 func TestEndIsNoReset(t *testing.T) {
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	t.Run("TCP", func(t *testing.T) { testEndIsNoReset(t, nil) })
 	t.Run("TLS", func(t *testing.T) { testEndIsNoReset(t, ca.Config(ca.Issue(t, "zookeeper"))) })
 }

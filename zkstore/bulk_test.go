@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -45,14 +45,14 @@ func TestBulkRead(t *testing.T) {
 		t.Run(sets[0], func(t *testing.T) {
 			set := sets[0]
 			for _, s := range sets {
-				if real.JarSet(s) != "" {
+				if testenv.JarSet(s) != "" {
 					set = s
 				}
 			}
-			if set != "debian" && real.JarSet(set) == "" {
-				real.Missing(t, real.Java, "no jars of set "+set, "run scripts/jars.sh .cache/jars "+set)
+			if set != "debian" && testenv.JarSet(set) == "" {
+				testenv.Missing(t, testenv.Java, "no jars of set "+set, "run scripts/jars.sh .cache/jars "+set)
 			}
-			z := real.ZooKeeper(t, real.WithJars(set))
+			z := testenv.ZooKeeper(t, testenv.WithJars(set))
 			old := strings.HasPrefix(z.Version, "3.5.") // does not know multiRead
 			p := newTamper(t, z.Addr())
 			box := newInbox()

@@ -13,8 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/real"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -51,16 +51,16 @@ func serveThrough(t *testing.T, access zkserver.Access, wrap func(net.Listener) 
 	return []string{l.Addr().String()}
 }
 
-func mutual(t *testing.T, ca *securetest.Authority, options ...securetest.Option) *tls.Config {
+func mutual(t *testing.T, ca *certtest.Authority, options ...certtest.Option) *tls.Config {
 	conf := ca.Config(ca.Issue(t, "zookeeper", options...))
 	conf.ClientAuth = tls.RequireAndVerifyClientCert
 	return conf
 }
 
 func TestBothConnectionsLogInAgain(t *testing.T) {
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	for scheme, login := range map[string]*zkstore.Login{"x509": nil, "sasl": kafkaUser} {
-		proxy := real.NewProxy(t, serve(t, lockedAccess(scheme), mutual(t, ca))[0])
+		proxy := testenv.NewProxy(t, serve(t, lockedAccess(scheme), mutual(t, ca))[0])
 		box := newInbox()
 		s := open(t, zkstore.Options{Servers: []string{proxy.Addr()}, Chroot: "/kafka", SessionTimeout: time.Minute,
 			SecureACL: true, TLS: ca.Config(ca.Issue(t, "kafka")), SASL: login}, box.notify)
@@ -78,7 +78,7 @@ func TestBothConnectionsLogInAgain(t *testing.T) {
 }
 
 func TestRefusalsEndDial(t *testing.T) {
-	ca, foreign := securetest.NewAuthority(t), securetest.NewAuthority(t)
+	ca, foreign := certtest.NewAuthority(t), certtest.NewAuthority(t)
 	plain, secured := serve(t, lockedAccess(), nil), serve(t, lockedAccess(), mutual(t, ca))
 	enforcing := serve(t, lockedAccess("sasl"), nil)
 	good, wrong := ca.Config(ca.Issue(t, "kafka")), &zkstore.Login{User: "kafka", Password: "bad-s3cr3t"}
@@ -94,13 +94,13 @@ func TestRefusalsEndDial(t *testing.T) {
 	}{
 		{"L-084 no certificate", secured, ca.Config(), nil, "requires a client certificate"},
 		{"L-084 foreign certificate", secured, insistent, nil, "(unknown certificate authority)"},
-		{"L-084 expired certificate", secured, ca.Config(ca.Issue(t, "kafka", securetest.Expired)), nil, "as expired"},
+		{"L-084 expired certificate", secured, ca.Config(ca.Issue(t, "kafka", certtest.Expired)), nil, "as expired"},
 		{"L-087 no login", enforcing, nil, nil, "requires a login"},
 		{"L-088 TLS to the plaintext port", plain, good, nil, "does not speak TLS"},
 		{"L-088 L-090 plaintext to the TLS port", secured, nil, nil, "the port speaks TLS"},
 		{"L-091 foreign server", serve(t, lockedAccess(), mutual(t, foreign)), good, nil, "unknown authority"},
-		{"L-091 another host", serve(t, lockedAccess(), mutual(t, ca, securetest.Hosts("other.test"))), good, nil, "not for the host 127.0.0.1"},
-		{"L-091 expired server", serve(t, lockedAccess(), mutual(t, ca, securetest.Expired)), good, nil, "expired on"},
+		{"L-091 another host", serve(t, lockedAccess(), mutual(t, ca, certtest.Hosts("other.test"))), good, nil, "not for the host 127.0.0.1"},
+		{"L-091 expired server", serve(t, lockedAccess(), mutual(t, ca, certtest.Expired)), good, nil, "expired on"},
 		{"L-092 wrong password", secured, good, wrong, `refused the SASL user "kafka"`},
 		{"L-092 on two servers", []string{plain[0], enforcing[0]}, nil, wrong, `refused the SASL user "kafka"`},
 		{"server without SASL", serve(t, zkserver.Access{}, nil), nil, kafkaUser, "does not offer SASL"},
@@ -157,7 +157,7 @@ func TestSessionThatCannotLogInAgainExpires(t *testing.T) {
 }
 
 func TestCheckIdentityBySASLAndCertificate(t *testing.T) {
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	conf := mutual(t, ca)
 	conf.ClientAuth = tls.VerifyClientCertIfGiven
 	servers := serve(t, lockedAccess(), conf)
@@ -221,7 +221,7 @@ func (l *unifiedListener) Accept() (net.Conn, error) {
 }
 
 func TestRestartOfUnifiedPortIsNoRefusal(t *testing.T) {
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	for name, client := range map[string]*tls.Config{"plaintext": nil, "TLS": ca.Config()} {
 		t.Run(name, func(t *testing.T) {
 			servers := serveThrough(t, zkserver.Access{}, func(l net.Listener) net.Listener {

@@ -13,8 +13,8 @@ import (
 	"github.com/sirupsen/logrus"
 	"go.uber.org/goleak"
 
-	"github.com/zkcontroller/zkcontroller/internal/leaks"
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zkwire"
@@ -229,7 +229,7 @@ func TestClose(t *testing.T) {
 	if err := leaks.Find(ignore); err != nil {
 		t.Fatal(err)
 	}
-	dump, err := real.FourLetterWord(z.Addr(), "dump")
+	dump, err := testenv.FourLetterWord(z.Addr(), "dump")
 	if err != nil || strings.Contains(dump, "mine-") {
 		t.Fatalf("the ephemeral node outlived Close: %v %s", err, dump)
 	}

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -34,7 +34,7 @@ func await(t *testing.T, what string, ok func() bool) {
 // is reported after it, and what did not change is still watched.
 func TestResync(t *testing.T) {
 	z := shared.Get(t)
-	p := real.NewProxy(t, z.Addr())
+	p := testenv.NewProxy(t, z.Addr())
 	root := chroot(t)
 	box := newInbox()
 	other := open(t, zkstore.Options{Servers: []string{z.Addr()}, Chroot: root}, nil)
@@ -77,7 +77,7 @@ func TestResync(t *testing.T) {
 // every last change is notified or read.
 func TestNothingLost(t *testing.T) {
 	z := shared.Get(t)
-	p := real.NewProxy(t, z.Addr())
+	p := testenv.NewProxy(t, z.Addr())
 	root := chroot(t)
 	box := newInbox()
 	other := open(t, zkstore.Options{Servers: []string{z.Addr()}, Chroot: root}, nil)
@@ -126,8 +126,8 @@ func ownerOf(t *testing.T, path string, opt zkstore.Options) (owner *zkstore.Ses
 // TestExpiry: cut off for longer than its timeout, the session is over for its
 // owner before or when it is for the server, and nothing is written any more.
 func TestExpiry(t *testing.T) {
-	z := real.ZooKeeper(t, real.WithTick(50*time.Millisecond), longSessions)
-	p := real.NewProxy(t, z.Addr())
+	z := testenv.ZooKeeper(t, testenv.WithTick(50*time.Millisecond), longSessions)
+	p := testenv.NewProxy(t, z.Addr())
 	other := open(t, zkstore.Options{Servers: []string{z.Addr()}}, nil)
 	s := ownerOf(t, "/mine", zkstore.Options{Servers: []string{p.Addr()}, SessionTimeout: 500 * time.Millisecond})
 	s.SetCloseTimeout(patience)
@@ -181,7 +181,7 @@ func TestExpiredByServer(t *testing.T) {
 
 // TestWaiting: callers wait for the connection, and leave when their context ends.
 func TestWaiting(t *testing.T) {
-	p := real.NewProxy(t, shared.Get(t).Addr())
+	p := testenv.NewProxy(t, shared.Get(t).Addr())
 	s := open(t, zkstore.Options{Servers: []string{p.Addr()}, Chroot: chroot(t)}, nil)
 	p.Cut()
 	awaitState(t, s, zkstore.Suspended)
@@ -208,14 +208,14 @@ func TestWaiting(t *testing.T) {
 func TestCloseWhileDown(t *testing.T) {
 	for _, how := range []string{"cut", "silent"} {
 		t.Run(how, func(t *testing.T) {
-			p := real.NewProxy(t, shared.Get(t).Addr())
+			p := testenv.NewProxy(t, shared.Get(t).Addr())
 			s := open(t, zkstore.Options{Servers: []string{p.Addr()}, Chroot: chroot(t)}, nil)
 			read(t, s, gets(grow(t, s, 40), true)...)
 			if how == "cut" {
 				p.Cut()
 				awaitState(t, s, zkstore.Suspended)
 			} else {
-				p.Hold(real.Down)
+				p.Hold(testenv.Down)
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second) // the connection itself times out after 40 s
 			defer cancel()
@@ -229,8 +229,8 @@ func TestCloseWhileDown(t *testing.T) {
 // TestServers: a dead server in the list does not matter, and the session moves.
 func TestServers(t *testing.T) {
 	z := shared.Get(t)
-	a, b := real.NewProxy(t, z.Addr()), real.NewProxy(t, z.Addr())
-	dead, err := real.FreePort()
+	a, b := testenv.NewProxy(t, z.Addr()), testenv.NewProxy(t, z.Addr())
+	dead, err := testenv.FreePort()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -252,7 +252,7 @@ func TestServers(t *testing.T) {
 
 // TestRestart: the session outlives a restart of the server.
 func TestRestart(t *testing.T) {
-	z := real.ZooKeeper(t, real.WithTick(3*time.Second))
+	z := testenv.ZooKeeper(t, testenv.WithTick(3*time.Second))
 	box := newInbox()
 	s := open(t, zkstore.Options{Servers: []string{z.Addr()}, SessionTimeout: time.Minute}, box.notify)
 	id := s.ID()
@@ -311,7 +311,7 @@ func TestSecure(t *testing.T) {
 
 // TestDialFails says where and why.
 func TestDialFails(t *testing.T) {
-	dead, err := real.FreePort()
+	dead, err := testenv.FreePort()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -383,7 +383,7 @@ func (f failing) Write(p []byte) (int, error) {
 func TestWriteErrors(t *testing.T) {
 	z := shared.Get(t)
 	for n := int64(1); n <= 6; n++ {
-		p := real.NewProxy(t, z.Addr())
+		p := testenv.NewProxy(t, z.Addr())
 		var writes atomic.Int64
 		s := open(t, zkstore.Options{Servers: []string{p.Addr()}, Chroot: chroot(t),
 			Auth: []zkstore.Auth{{Scheme: "digest", Data: []byte("a:b")}, {Scheme: "digest", Data: []byte("c:d")}},

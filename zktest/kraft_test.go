@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
-// The migration itself needs Java and is tested in internal/realtests/migration.
+// The migration itself needs Java and is tested in internal/tests/system/kraft.
 func TestKRaftMigrationErrors(t *testing.T) {
 	for want, option := range map[string]zktest.Option{"InMemory": zktest.InMemory(), "3.6 or later": zktest.Release("3.5"), "no Kafka 3.9": zktest.Brokers(1)} {
 		if _, err := zktest.NewCluster(t.Context(), option, zktest.KRaftMigration(t.TempDir())); !strings.Contains(fmt.Sprint(err), want) {

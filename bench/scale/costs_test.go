@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -53,7 +53,7 @@ func must(b *testing.B, err error) {
 
 func zooKeeperCosts(b *testing.B, states []*control.PartitionState) {
 	b.Setenv("_JAVA_OPTIONS", "-Xmx4g -XX:TieredStopAtLevel=4") // as under ctlbench; tests prefer a quick start
-	server := real.ZooKeeper(b, real.WithKey("forceSync", "no"), real.WithKey("snapCount", "100000000"))
+	server := testenv.ZooKeeper(b, testenv.WithKey("forceSync", "no"), testenv.WithKey("snapCount", "100000000"))
 	s, err := zkstore.Dial(b.Context(), zkstore.Options{Servers: []string{server.Addr()}}, func(zkpaths.Notice) {})
 	must(b, err)
 	defer s.Close(context.Background())

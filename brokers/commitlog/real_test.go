@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -26,9 +26,9 @@ var update = flag.Bool("update", false, "let TestApacheKafka replace the segment
 // TestApacheKafka: the segments that Kafka 3.9.1 writes are read, and Kafka
 // serves a folder that was written here.
 func TestApacheKafka(t *testing.T) {
-	real.Require(t, real.Kafka)
+	testenv.Require(t, testenv.Kafka)
 	logs := t.TempDir()
-	k := real.KafkaBroker(t, real.ZooKeeper(t).Addr(), "3.9.1", "log.dirs="+logs,
+	k := testenv.KafkaBroker(t, testenv.ZooKeeper(t).Addr(), "3.9.1", "log.dirs="+logs,
 		"log.retention.ms=-1", "log.roll.ms=900000000000") // the records are said to be old
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
@@ -129,7 +129,7 @@ func produceAll(ctx context.Context, t *testing.T, addr string) (topics []string
 	for _, c := range codecs {
 		for client, cmd := range map[string]*exec.Cmd{
 			"kcat": exec.CommandContext(ctx, "kcat", "-P", "-b", addr, "-t", "kcat-"+c.String(), "-p", "0", "-z", c.String(), "-X", "linger.ms=500"),
-			"java": exec.CommandContext(ctx, "java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", filepath.Join(real.JarSet("3.9.1"), "*"), "kafka.tools.ConsoleProducer",
+			"java": exec.CommandContext(ctx, "java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", filepath.Join(testenv.JarSet("3.9.1"), "*"), "kafka.tools.ConsoleProducer",
 				"--bootstrap-server", addr, "--topic", "java-"+c.String(), "--compression-codec", c.String(), "--timeout", "500", "--request-timeout-ms", "60000"),
 		} {
 			if cmd.Err != nil {
@@ -217,10 +217,10 @@ var dumped = regexp.MustCompile(`(?m)^baseOffset: (\d+) lastOffset: (\d+) count:
 // TestDumpLogSegments: Kafka's own tool finds in our segments what is in them,
 // also after truncation and compaction.
 func TestDumpLogSegments(t *testing.T) {
-	real.Require(t, real.Kafka)
-	jars := real.JarSet("3.9.1")
+	testenv.Require(t, testenv.Kafka)
+	jars := testenv.JarSet("3.9.1")
 	if jars == "" {
-		real.Missing(t, real.Kafka, "no jars of 3.9.1 under "+real.JarsDir(), "run scripts/jars.sh .cache/jars 3.9.1")
+		testenv.Missing(t, testenv.Kafka, "no jars of 3.9.1 under "+testenv.JarsDir(), "run scripts/jars.sh .cache/jars 3.9.1")
 	}
 	for what, o := range map[string]Options{"plain": {SegmentBytes: 1000}, "append time": {SegmentBytes: 1000, LogAppendTime: true}, "compacted": {SegmentBytes: 1000}} {
 		t.Run(what, func(t *testing.T) {

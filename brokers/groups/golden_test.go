@@ -17,7 +17,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
@@ -96,7 +96,7 @@ func TestRealLog(t *testing.T) {
 			break // the files of testdata have the others
 		}
 		t.Run(name, func(t *testing.T) {
-			k := real.KafkaBroker(t, real.ZooKeeper(t).Addr(), "3.9.1", "offsets.topic.num.partitions=1", fmt.Sprintf("offsets.topic.compression.codec=%d", codec))
+			k := testenv.KafkaBroker(t, testenv.ZooKeeper(t).Addr(), "3.9.1", "offsets.topic.num.partitions=1", fmt.Sprintf("offsets.topic.compression.codec=%d", codec))
 			prepare(t, k.Addr())
 			ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 			defer cancel()
@@ -138,7 +138,7 @@ func TestKafkaLoadsOurs(t *testing.T) {
 	}
 	want := snapshot(w)
 
-	k := real.KafkaBroker(t, real.ZooKeeper(t).Addr(), "3.9.1", "offsets.topic.num.partitions=1")
+	k := testenv.KafkaBroker(t, testenv.ZooKeeper(t).Addr(), "3.9.1", "offsets.topic.num.partitions=1")
 	prepare(t, k.Addr())
 	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
 	defer cancel()

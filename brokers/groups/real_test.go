@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
@@ -83,8 +83,8 @@ func (r *remote) next(t *testing.T) {
 // TestRealStories replays the stories that need no clock against Kafka 3.9.1:
 // it must answer as the files say, and write the same records.
 func TestRealStories(t *testing.T) {
-	zk := real.ZooKeeper(t)
-	k := real.KafkaBroker(t, zk.Addr(), "3.9.1", "offsets.topic.num.partitions=1", "auto.create.topics.enable=false", "group.max.size=4")
+	zk := testenv.ZooKeeper(t)
+	k := testenv.KafkaBroker(t, zk.Addr(), "3.9.1", "offsets.topic.num.partitions=1", "auto.create.topics.enable=false", "group.max.size=4")
 	files, err := filepath.Glob("testdata/stories/real/*")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("stories: %v, %v", files, err)

@@ -13,21 +13,21 @@ import (
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 const envProvider = " config.providers=env config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider "
 
-// saslSSLSettings returns a node's settings in which every password is securetest.Password.
+// saslSSLSettings returns a node's settings in which every password is certtest.Password.
 func saslSSLSettings(t *testing.T) string {
-	ca := securetest.NewAuthority(t)
-	t.Setenv("NODE_PASSWORD", securetest.Password)
+	ca := certtest.NewAuthority(t)
+	t.Setenv("NODE_PASSWORD", certtest.Password)
 	return strings.ReplaceAll(envProvider+"broker.id=1 controlled.shutdown.enable=false listeners=SASL_SSL://127.0.0.1:0 security.inter.broker.protocol=SASL_SSL "+
 		"sasl.enabled.mechanisms=PLAIN sasl.mechanism.inter.broker.protocol=PLAIN super.users=User:node authorizer.class.name="+keys.ACLAuthorizer+
 		` listener.name.sasl_ssl.plain.sasl.jaas.config=PlainLoginModule\trequired\tusername=node\tpassword="?"\tuser_node="?";`+
 		" listener.name.sasl_ssl.ssl.keystore.password=? ssl.key.password=? ssl.truststore.password=? password.encoder.secret=? zkc.zk.digest=node:?", "?", "${env:NODE_PASSWORD}") +
-		" ssl.keystore.location=" + ca.Issue(t, "node").KeyStore(t, securetest.JKS) + " ssl.truststore.location=" + ca.TrustStore(t, securetest.JKS) + " "
+		" ssl.keystore.location=" + ca.Issue(t, "node").KeyStore(t, certtest.JKS) + " ssl.truststore.location=" + ca.TrustStore(t, certtest.JKS) + " "
 }
 
 // logUntilElected runs a node until it is the controller or fails.
@@ -48,12 +48,12 @@ func TestL100SecuredNodesPrintNoSecret(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "record")
 		log, err := logUntilElected(t, settings, append(command, emptyZooKeeper(t), "--record", path)...)
 		record, readErr := os.ReadFile(path)
-		if err != nil || readErr != nil || !strings.Contains(log, "controller_epoch=") || strings.Contains(log+string(record), securetest.Password) {
+		if err != nil || readErr != nil || !strings.Contains(log, "controller_epoch=") || strings.Contains(log+string(record), certtest.Password) {
 			t.Errorf("%s: %v, %v\n%s\n%s", command, err, readErr, log, record)
 		}
 	}
 	said, code := tryConfig(t, "config show --origin", settings)
-	if code != 0 || strings.Contains(said, securetest.Password) || strings.Contains(said, "would not start") || !strings.Contains(said, "sasl_ssl.plain.sasl.jaas.config") {
+	if code != 0 || strings.Contains(said, certtest.Password) || strings.Contains(said, "would not start") || !strings.Contains(said, "sasl_ssl.plain.sasl.jaas.config") {
 		t.Errorf("config show: code %d, %s", code, said)
 	}
 }
@@ -168,18 +168,18 @@ func TestControllerWithAnAuthorizerReadsTopicKeys(t *testing.T) {
 }
 
 func TestNodeWarnsOfItsOwnCertificate(t *testing.T) {
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	for _, tc := range []struct {
-		option     securetest.Option
+		option     certtest.Option
 		host, want string
 	}{
-		{securetest.Hosts("localhost"), "localhost", ""},
-		{securetest.Hosts("wrong.invalid"), "", ""},
-		{securetest.Hosts("wrong.invalid"), "localhost", "wrong.invalid"},
-		{securetest.Expired, "localhost", "expired on"},
+		{certtest.Hosts("localhost"), "localhost", ""},
+		{certtest.Hosts("wrong.invalid"), "", ""},
+		{certtest.Hosts("wrong.invalid"), "localhost", "wrong.invalid"},
+		{certtest.Expired, "localhost", "expired on"},
 	} {
 		settings, err := nodesecurity.Load(nodesecurity.Source{Listeners: []string{"PLAINTEXT", "SSL"},
-			Keys: map[string]string{"ssl.keystore.location": ca.Issue(t, "broker", tc.option).KeyStore(t, securetest.PEM)}})
+			Keys: map[string]string{"ssl.keystore.location": ca.Issue(t, "broker", tc.option).KeyStore(t, certtest.PEM)}})
 		if err != nil {
 			t.Fatal(err)
 		}

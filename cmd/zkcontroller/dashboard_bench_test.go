@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -29,8 +29,8 @@ type watchedTree struct {
 }
 
 func newWatchedTree(b *testing.B, partitions int) *watchedTree {
-	tree := surveytest.Large(6, partitions).Tree
-	w := &watchedTree{b: b, address: surveytest.Serve(b, tree)}
+	tree := treetest.Large(6, partitions).Tree
+	w := &watchedTree{b: b, address: treetest.Serve(b, tree)}
 	var err error
 	if w.cluster, err = survey.Read(b.Context(), tree); err == nil {
 		w.session, err = zkstore.Dial(b.Context(), zkstore.Options{Servers: []string{w.address}, Log: quietLog()}, func(zkpaths.Notice) {})

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
 	"github.com/zkcontroller/zkcontroller/zkwire"
@@ -63,7 +63,7 @@ func TestW023Standby(t *testing.T) {
 }
 
 // holdWrites stops a controller between its decision and its write, as a long pause of its host would.
-func holdWrites(t *testing.T, tap *surveytest.Tap) (held <-chan struct{}, wake func()) {
+func holdWrites(t *testing.T, tap *treetest.Tap) (held <-chan struct{}, wake func()) {
 	holds, woken := make(chan struct{}), make(chan struct{})
 	hold := sync.OnceFunc(func() { close(holds) })
 	tap.Before(func(op int32) {
@@ -93,7 +93,7 @@ func (d dashboardClient) wantTold(patterns ...string) (story string) {
 // ZooKeeper shows a watcher no refused writes, so only the controllers' records add those.
 func TestW025ControllersFight(t *testing.T) {
 	z, dir := zktest.StartZooKeeper(t), t.TempDir()
-	tap, records := surveytest.NewTap(t, z.Connect()), []string{"--record=" + filepath.Join(dir, "7.jsonl"), "--record=" + filepath.Join(dir, "8.jsonl")}
+	tap, records := treetest.NewTap(t, z.Connect()), []string{"--record=" + filepath.Join(dir, "7.jsonl"), "--record=" + filepath.Join(dir, "8.jsonl")}
 	tool := func(line string) {
 		if _, err := outputAndError(t, line, "--zookeeper", z.Connect()); err != nil {
 			t.Fatalf("%s: %v", line, err)

@@ -17,13 +17,13 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 )
 
 const healthyLine = "all 4 partitions are led and in sync"
 
 func TestDashboardOfASnapshot(t *testing.T) {
-	d := startDashboard(t, "--snapshot", savedTree(t, surveytest.Healthy().Tree))
+	d := startDashboard(t, "--snapshot", savedTree(t, treetest.Healthy().Tree))
 	d.want("GET /api/v1/cluster", http.StatusOK, healthyLine)
 	d.want("GET /partition/pay-1", http.StatusOK, "led by broker 12")
 	d.want("GET /znodes/brokers/ids/13", http.StatusOK, "k13.example.net")
@@ -36,7 +36,7 @@ func TestDashboardOfASnapshot(t *testing.T) {
 
 // The test listens on all interfaces, but talks only to 127.0.0.1.
 func TestW013DashboardBeyondLoopback(t *testing.T) {
-	d := startDashboard(t, "--zookeeper", surveytest.Serve(t, surveytest.Healthy().Tree), "--listen", "0.0.0.0:0", "--allow-host", "ops1,ops2")
+	d := startDashboard(t, "--zookeeper", treetest.Serve(t, treetest.Healthy().Tree), "--listen", "0.0.0.0:0", "--allow-host", "ops1,ops2")
 	d.await("/", healthyLine)
 	for _, route := range []string{"POST /actions/delete-topic?topic=pay&confirm=yes", "GET /actions", "POST /stories/begin"} {
 		d.want(route, http.StatusForbidden, "read-only")
@@ -82,8 +82,8 @@ func TestDashboardRefusesBadFlags(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer taken.Close()
-	names := strings.NewReplacer("SNAPSHOT", savedTree(t, surveytest.Healthy().Tree), "TEXT", propertiesFile(t, "a=b c=d"), "TAKEN", taken.Addr().String(),
-		"MISSING", filepath.Join(t.TempDir(), "missing"), "ZK", surveytest.Serve(t, surveytest.Healthy().Tree))
+	names := strings.NewReplacer("SNAPSHOT", savedTree(t, treetest.Healthy().Tree), "TEXT", propertiesFile(t, "a=b c=d"), "TAKEN", taken.Addr().String(),
+		"MISSING", filepath.Join(t.TempDir(), "missing"), "ZK", treetest.Serve(t, treetest.Healthy().Tree))
 	for _, tc := range []struct {
 		args   string
 		code   int
@@ -129,7 +129,7 @@ func fakeOpener(t *testing.T) (file string) {
 
 func TestOnlyOpenOpensABrowser(t *testing.T) {
 	file, want := fakeOpener(t), ""
-	for _, args := range [][]string{{"dashboard", "--snapshot", savedTree(t, surveytest.Healthy().Tree)}, {"dev", "--brokers=1"}} {
+	for _, args := range [][]string{{"dashboard", "--snapshot", savedTree(t, treetest.Healthy().Tree)}, {"dev", "--brokers=1"}} {
 		out, _ := serveInTest(t, args...)
 		printedDashboard(t, out).await("/", `id="health"`)
 		out, _ = serveInTest(t, append(args, "--open")...)
@@ -144,7 +144,7 @@ func TestOnlyOpenOpensABrowser(t *testing.T) {
 
 func TestSIGTERMEndsWithAStreamOpen(t *testing.T) {
 	t.Setenv("GORACE", "atexit_sleep_ms=0")
-	for _, args := range [][]string{{"dashboard", "--zookeeper", surveytest.Serve(t, surveytest.Healthy().Tree)}, {"dev", "--brokers=1"}} {
+	for _, args := range [][]string{{"dashboard", "--zookeeper", treetest.Serve(t, treetest.Healthy().Tree)}, {"dev", "--brokers=1"}} {
 		cmd := exec.Command(installed(t), args...)
 		out := serveAsProcess(t, cmd)
 		d := printedDashboard(t, out)

@@ -20,7 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/secure/certs"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
@@ -189,12 +189,12 @@ func TestDevSecureRestarts(t *testing.T) {
 }
 
 func TestDevSecureTakesKeys(t *testing.T) {
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	d := startSecureDev(t, "--topic=pay", "--config", propertiesFile(t, "super.users=User:nobody sasl.enabled.mechanisms=SCRAM-SHA-512 "+
-		"ssl.keystore.password="+securetest.Password+" ssl.keystore.location="+ca.Issue(t, "own").KeyStore(t, securetest.JKS)))
+		"ssl.keystore.password="+certtest.Password+" ssl.keystore.location="+ca.Issue(t, "own").KeyStore(t, certtest.JKS)))
 	d.tool("topics list --command-config DIR/alice-plain.properties", 4, "PLAIN")
 	d.tool("topics list --command-config DIR/nobody.properties", 4, "unknown authority")
-	d.tool("topics list --command-config "+securedNodes{T: t}.file(string(d.read("nobody.properties")), "ssl.truststore.location="+ca.TrustStore(t, securetest.PEM)), 0, "pay\n")
+	d.tool("topics list --command-config "+securedNodes{T: t}.file(string(d.read("nobody.properties")), "ssl.truststore.location="+ca.TrustStore(t, certtest.PEM)), 0, "pay\n")
 }
 
 func TestDevSecureUsage(t *testing.T) {
@@ -217,10 +217,10 @@ func TestDevSecureUsage(t *testing.T) {
 
 func TestAdminPortOfASecuredNode(t *testing.T) {
 	t.Setenv("GORACE", "atexit_sleep_ms=0")
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	stores := func(name string) string {
 		return fmt.Sprintf("ssl.truststore.type=PEM\nssl.keystore.type=PEM\nssl.truststore.location=%s\nssl.keystore.location=%s",
-			ca.TrustStore(t, securetest.PEM), ca.Issue(t, name).KeyStore(t, securetest.PEM))
+			ca.TrustStore(t, certtest.PEM), ca.Issue(t, name).KeyStore(t, certtest.PEM))
 	}
 	for _, command := range []string{"run", "broker"} {
 		n := securedNodes{t, &awaitedLog{seen: func() {}}}

@@ -21,7 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -453,7 +453,7 @@ func TestDevRefuses(t *testing.T) {
 func TestZooKeeperCommand(t *testing.T) {
 	path := installed(t)
 	dir := t.TempDir()
-	free, err := real.FreePort()
+	free, err := testenv.FreePort()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -30,7 +30,7 @@ func BenchmarkDoctor(b *testing.B) {
 				if err := snapshot.Save(b.Context(), file, tree, snapshot.Header{}); err != nil {
 					b.Fatal(err)
 				}
-				address := surveytest.Serve(b, tree)
+				address := treetest.Serve(b, tree)
 				var status, live, saved toolCost
 				for b.Loop() {
 					status.add(b, "status", "--zookeeper", address)
@@ -52,14 +52,14 @@ func BenchmarkDoctor(b *testing.B) {
 // doctorBenchTree returns a cluster of 20 brokers. Unless it is healthy, the last is in no ISR.
 func doctorBenchTree(b *testing.B, partitions int, state string) *survey.Tree {
 	const last = 20
-	g := surveytest.Large(last, partitions)
+	g := treetest.Large(last, partitions)
 	c, err := survey.Read(b.Context(), g.Tree)
 	if err != nil {
 		b.Fatal(err)
 	}
 	for _, t := range c.Topics {
 		for _, p := range t.Partitions {
-			if isr := kafka.Without(p.Replicas, surveytest.IDs{last}); state != "healthy" && len(isr) < len(p.Replicas) {
+			if isr := kafka.Without(p.Replicas, treetest.IDs{last}); state != "healthy" && len(isr) < len(p.Replicas) {
 				g.State(t.Name, p.Partition, isr[0], isr...)
 			}
 		}

@@ -20,7 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/doctor"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
@@ -70,26 +70,26 @@ func doctorListener(t *testing.T) net.Listener {
 
 func TestDoctorFlags(t *testing.T) {
 	t.Run("D-052", func(t *testing.T) {
-		g := surveytest.Healthy()
+		g := treetest.Healthy()
 		g.Put(survey.Znode{Path: zkpaths.ConfigUsers, Code: zkpaths.NoAuth})
-		if r := wantDiagnosis(t, "incomplete; no-auth /config/users", surveytest.Serve(t, g.Tree)); r.PartitionsRead != 4 || r.Complete {
+		if r := wantDiagnosis(t, "incomplete; no-auth /config/users", treetest.Serve(t, g.Tree)); r.PartitionsRead != 4 || r.Complete {
 			t.Errorf("%+v", r)
 		}
-		wantDiagnosis(t, "ok", surveytest.Serve(t, g.Tree), "--ignore", "no-auth@/config/users")
+		wantDiagnosis(t, "ok", treetest.Serve(t, g.Tree), "--ignore", "no-auth@/config/users")
 	})
 	t.Run("D-053", testDoctorReadOnlyState)
 	t.Run("D-062", func(t *testing.T) {
-		g := surveytest.Healthy()
-		g.Topic("solo", surveytest.IDs{12})
+		g := treetest.Healthy()
+		g.Topic("solo", treetest.IDs{12})
 		for _, all := range []bool{false, true} {
-			out, err := callDoctor(t.Context(), "--zookeeper", surveytest.Serve(t, g.Tree), fmt.Sprint("--all=", all))
+			out, err := callDoctor(t.Context(), "--zookeeper", treetest.Serve(t, g.Tree), fmt.Sprint("--all=", all))
 			if err != nil || strings.Contains(out, "single-replica") != all {
 				t.Errorf("--all=%v: %v\n%s", all, err, out)
 			}
 		}
 	})
 	t.Run("D-066", func(t *testing.T) {
-		g := surveytest.Healthy()
+		g := treetest.Healthy()
 		g.Delete("/brokers/ids/13")
 		g.State("pay", 0, 11, 11, 12)
 		g.State("pay", 1, 12, 12, 11)
@@ -99,15 +99,15 @@ func TestDoctorFlags(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, word := range []string{"broker-down@broker 1*", "@" + file} {
-			if r := wantDiagnosis(t, "ok", surveytest.Serve(t, g.Tree), "--ignore", word); r.Ignored != 1 {
+			if r := wantDiagnosis(t, "ok", treetest.Serve(t, g.Tree), "--ignore", word); r.Ignored != 1 {
 				t.Errorf("%s: %d ignored", word, r.Ignored)
 			}
 		}
 	})
 	t.Run("D-067", func(t *testing.T) {
-		g := surveytest.Healthy()
+		g := treetest.Healthy()
 		g.Set("/config/topics/ghost", zkpaths.EncodeConfig(nil))
-		address := surveytest.Serve(t, g.Tree)
+		address := treetest.Serve(t, g.Tree)
 		wantDiagnosis(t, "ok; config-without-topic /config/topics/ghost", address)
 		wantDiagnosis(t, "findings; config-without-topic /config/topics/ghost", address, "--fail-on", "warning")
 	})
@@ -120,13 +120,13 @@ func TestDoctorFlags(t *testing.T) {
 }
 
 func testDoctorReadOnlyState(t *testing.T) {
-	g := surveytest.Healthy()
+	g := treetest.Healthy()
 	g.Delete("/brokers/ids/11")
 	g.Controller(12)
 	g.State("pay", 0, 12, 12, 13)
 	g.State("pay", 1, 12, 12, 13)
 	g.State("log", 1, 13, 13)
-	address := surveytest.Serve(t, surveytest.Below("/k", g.Tree))
+	address := treetest.Serve(t, treetest.Below("/k", g.Tree))
 	wantDiagnosis(t, "findings; broker-down broker 11; election-overdue log-0", address+"/k")
 	conn, _, err := zk.Connect([]string{address}, time.Minute, zk.WithLogInfo(false))
 	if err != nil {
@@ -162,7 +162,7 @@ func TestDoctorAddresses(t *testing.T) {
 		}
 	})
 	t.Run("D-050 D-071", func(t *testing.T) {
-		address, file := surveytest.Serve(t, surveytest.Below("/k", surveytest.Healthy().Tree)), filepath.Join(t.TempDir(), "g.jsonl")
+		address, file := treetest.Serve(t, treetest.Below("/k", treetest.Healthy().Tree)), filepath.Join(t.TempDir(), "g.jsonl")
 		wantDiagnosis(t, "not-a-cluster; chroot-missing /x", address+"/x")
 		printedBy(t, "snapshot", "save", file, "--zookeeper", address+"/k")
 		if r := doctorReport(t, "--snapshot", file); r.Exit != report.OK || r.PartitionsRead != 4 {
@@ -218,9 +218,9 @@ func silentAt(t *testing.T, server, word string, silent func()) string {
 func TestDoctorWhenZooKeeperFallsSilent(t *testing.T) {
 	t.Parallel()
 	const halfway = "t000400/partitions/"
-	g := surveytest.Large(5, 8000)
+	g := treetest.Large(5, 8000)
 	g.State("t000000", 0, 1, 1, 2)
-	server := surveytest.Serve(t, g.Tree)
+	server := treetest.Serve(t, g.Tree)
 	t.Run("D-069", func(t *testing.T) {
 		var r doctor.Report
 		for limit := time.Second; r.PartitionsRead < 4000 && limit < time.Minute; limit *= 2 { // a crowded machine needs longer to get halfway

@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/kraft/readiness"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
@@ -50,7 +50,7 @@ func saveForCheck(t *testing.T, path, text string) string {
 
 func TestKRaftCheckEnds(t *testing.T) {
 	t.Parallel()
-	tap := surveytest.NewTap(t, surveytest.Serve(t, surveytest.Below("/k", krafttest.Base().Tree)))
+	tap := treetest.NewTap(t, treetest.Serve(t, treetest.Below("/k", krafttest.Base().Tree)))
 	dir := t.TempDir()
 	saveForCheck(t, dir+"/b", krafttest.Edit(krafttest.BrokerFile, "log.dirs=a,b"))
 	saveForCheck(t, dir+"/c", krafttest.Edit(krafttest.ControllerFile, "zookeeper.connect=127.0.0.1:2181/k"))
@@ -99,7 +99,7 @@ func TestKRaftCheckSaysWhatItLacks(t *testing.T) {
 		}
 	}
 	t.Run("M-052 no files", func(t *testing.T) {
-		lacks(t, kraftCheckReport(t, "--zookeeper", surveytest.Serve(t, krafttest.Base().Tree)))
+		lacks(t, kraftCheckReport(t, "--zookeeper", treetest.Serve(t, krafttest.Base().Tree)))
 	})
 	for damage, exit := range map[string]report.Exit{"scram-malformed": report.OK, "left-over-20": report.Findings} {
 		t.Run("M-052 snapshot "+damage, func(t *testing.T) {
@@ -149,9 +149,9 @@ func TestKRaftCheckRemedies(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs each remedy in a shell")
 	}
-	served := func(t *testing.T, g *surveytest.Builder) *patient {
+	served := func(t *testing.T, g *treetest.Builder) *patient {
 		t.Parallel()
-		return &patient{t: t, dir: t.TempDir(), flags: []string{"--zookeeper", surveytest.Serve(t, g.Tree)}}
+		return &patient{t: t, dir: t.TempDir(), flags: []string{"--zookeeper", treetest.Serve(t, g.Tree)}}
 	}
 	for name := range strings.FieldsSeq(`left-over-20 migration-null invalid-broker-id quota-malformed quota-unknown-key scram-malformed acl-malformed
 		acl-unknown-type config-of-no-broker producer-ids-malformed request-left-over value-too-long`) {

@@ -17,10 +17,10 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-var shared real.SharedZooKeeper
+var shared testenv.SharedZooKeeper
 
 func TestMain(m *testing.M) {
 	testscript.Main(stopAfter{m}, map[string]func(){"zkcontroller": main})
@@ -46,7 +46,7 @@ func TestScriptsOnZooKeeper(t *testing.T) {
 		Dir: "testdata/zookeeper", Cmds: commands,
 		Setup: func(e *testscript.Env) error {
 			for _, name := range []string{"PORT", "PORT2", "PORT3"} {
-				port, err := real.FreePort()
+				port, err := testenv.FreePort()
 				if err != nil {
 					return err
 				}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -19,11 +19,11 @@ import (
 func BenchmarkGenerateBounds(b *testing.B) {
 	for _, n := range []int{1_000, 10_000, 100_000} {
 		b.Run(strconv.Itoa(n), func(b *testing.B) {
-			tree := surveytest.Large(100, n)
+			tree := treetest.Large(100, n)
 			for id := range kafka.BrokerID(50) {
 				tree.Broker(101+id, "")
 			}
-			address := surveytest.Serve(b, tree.Tree)
+			address := treetest.Serve(b, tree.Tree)
 			measure := func(line string) (cpu, allocated float64) {
 				args := append(strings.Fields(line), "--zookeeper", address, "--timeout", "5m")
 				child := exec.CommandContext(b.Context(), "zkcontroller", args...)

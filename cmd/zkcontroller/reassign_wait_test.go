@@ -17,7 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/proposal"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
@@ -31,7 +31,7 @@ const (
 // unevenSnapshot saves the cluster K.
 func unevenSnapshot(t *testing.T) (flag string) {
 	file := filepath.Join(t.TempDir(), "k.jsonl")
-	if err := snapshot.Save(t.Context(), file, surveytest.Uneven().Tree, snapshot.Header{}); err != nil {
+	if err := snapshot.Save(t.Context(), file, treetest.Uneven().Tree, snapshot.Header{}); err != nil {
 		t.Fatal(err)
 	}
 	return " --snapshot " + file

@@ -14,7 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rehearsal"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -24,14 +24,14 @@ const rehearsedPlan = `{"version":1,"partitions":[{"topic":"pay","partition":0,"
 // and returns the flag for a ZooKeeper that has the same tree.
 func rehearsalFiles(t *testing.T) (connect string) {
 	t.Chdir(t.TempDir())
-	g := surveytest.Healthy()
+	g := treetest.Healthy()
 	g.Broker(14, "d")
 	g.Set(zkpaths.BrokerConfigPath(11), zkpaths.EncodeConfig(map[string]string{"ssl.key.password": "hunter2"}))
 	if err := snapshot.Save(t.Context(), "g.jsonl", g.Tree, snapshot.Header{}); err != nil {
 		t.Fatal(err)
 	}
 	rehearsalFile(t, "plan.json", rehearsedPlan)
-	return " --zookeeper " + surveytest.Serve(t, g.Tree)
+	return " --zookeeper " + treetest.Serve(t, g.Tree)
 }
 
 func rehearsalFile(t *testing.T, name, text string) {

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/real"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 // securedNodes runs commands that share a log.
@@ -32,7 +32,7 @@ func (n securedNodes) file(lines ...string) string {
 }
 
 func (n securedNodes) freeAddress() string {
-	port, err := real.FreePort()
+	port, err := testenv.FreePort()
 	if err != nil {
 		n.Fatal(err)
 	}
@@ -76,13 +76,13 @@ func (n securedNodes) until(pattern string, args ...string) {
 
 func TestRunAndBrokerWithKafkasSecuredFiles(t *testing.T) {
 	const module = "org.apache.kafka.common.security.plain.PlainLoginModule required "
-	n, zk, ca := securedNodes{t, &awaitedLog{seen: func() {}}}, emptyZooKeeper(t), securetest.NewAuthority(t)
+	n, zk, ca := securedNodes{t, &awaitedLog{seen: func() {}}}, emptyZooKeeper(t), certtest.NewAuthority(t)
 	t.Setenv("KAFKA_OPTS", "-Djava.security.auth.login.config="+
 		n.file("KafkaServer {", module, `username="admin" password="admin-s3cr3t" user_admin="admin-s3cr3t" user_alice="alice-s3cr3t"; };`))
-	trust := "ssl.truststore.location=" + ca.TrustStore(t, securetest.JKS) + "\nssl.truststore.password=" + securetest.Password
+	trust := "ssl.truststore.location=" + ca.TrustStore(t, certtest.JKS) + "\nssl.truststore.password=" + certtest.Password
 	node := func(id, at string) string {
 		return "--config=" + n.file("broker.id="+id, "listeners=SASL_SSL://"+at, "security.inter.broker.protocol=SASL_SSL", trust,
-			"ssl.keystore.location="+ca.Issue(t, "node").KeyStore(t, securetest.JKS), "ssl.keystore.password="+securetest.Password,
+			"ssl.keystore.location="+ca.Issue(t, "node").KeyStore(t, certtest.JKS), "ssl.keystore.password="+certtest.Password,
 			"sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN", "zkc.log.level=debug",
 			"authorizer.class.name=kafka.security.authorizer.AclAuthorizer", "super.users=User:admin")
 	}

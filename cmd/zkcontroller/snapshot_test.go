@@ -16,21 +16,21 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // The scripts get the cluster G with some secrets, at $ZK and in g.jsonl, and a
 // partly unreadable one at $DENIED.
 func TestSnapshotScripts(t *testing.T) {
-	denied := surveytest.Healthy()
+	denied := treetest.Healthy()
 	denied.Put(survey.Znode{Path: zkpaths.TopicPath("log"), Code: zkpaths.NoAuth})
-	deniedAt := surveytest.Serve(t, denied.Tree)
+	deniedAt := treetest.Serve(t, denied.Tree)
 	testscript.Run(t, testscript.Params{Dir: "testdata/snapshot", Cmds: commands, Setup: func(e *testscript.Env) error {
-		g := surveytest.Healthy()
+		g := treetest.Healthy()
 		g.Set("/config/users/alice", zkpaths.EncodeConfig(map[string]string{"SCRAM-SHA-256": "salt=hunter1"}))
 		g.Set("/config/brokers/11", zkpaths.EncodeConfig(map[string]string{"ssl.key.password": "hunter2"}))
-		e.Setenv("ZK", surveytest.Serve(t, surveytest.Below("/kafka", g.Tree))+"/kafka")
+		e.Setenv("ZK", treetest.Serve(t, treetest.Below("/kafka", g.Tree))+"/kafka")
 		e.Setenv("DENIED", deniedAt)
 		e.Setenv("GORACE", "atexit_sleep_ms=0")
 		return snapshot.Save(t.Context(), filepath.Join(e.WorkDir, "g.jsonl"), g.Tree, snapshot.Header{})
@@ -52,13 +52,13 @@ func TestDevLoadDialsNoSavedHost(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer original.Close()
-	g, port := surveytest.New(), original.Addr().(*net.TCPAddr).Port
+	g, port := treetest.New(), original.Addr().(*net.TCPAddr).Port
 	for _, id := range []string{"0", "1000"} { // persistent, so no session takes them away
 		g.Set("/brokers/ids/"+id, fmt.Appendf(nil, `{"version":1,"host":"127.0.0.1","port":%d}`, port))
 		g.Set("/config/brokers/"+id, zkpaths.EncodeConfig(map[string]string{"advertised.listeners": "PLAINTEXT://" + original.Addr().String()}))
 	}
 	g.Controller(1000)
-	g.Topic("pay", surveytest.IDs{0, 1000})
+	g.Topic("pay", treetest.IDs{0, 1000})
 	name := savedTree(t, g.Tree)
 	out, _ := exec.CommandContext(t.Context(), installed(t), "dev", "--load", name, "--profile=3.9", "--", "zkcontroller", "snapshot", "diff", name).CombinedOutput()
 	if !strings.Contains(string(out), "controller  epoch 5 -> 6\n") || strings.Contains(string(out), "pay-0") {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -30,12 +30,12 @@ var readingCommands = []string{
 // S-002: the server receives nothing but reads, also if the chroot is missing.
 func TestReadingCommandsNeverWrite(t *testing.T) {
 	t.Chdir(t.TempDir())
-	b := surveytest.Large(4, 30)
-	b.Topic("moving", surveytest.IDs{1})
+	b := treetest.Large(4, 30)
+	b.Topic("moving", treetest.IDs{1})
 	b.Set("/brokers/topics/moving", []byte(`{"version":2,"partitions":{"0":[1,2,3]},"adding_replicas":{"0":[3]},"removing_replicas":{}}`))
 	b.State("moving", 0, 1, 1, 2)
-	server, addr := surveytest.Server(t, surveytest.Below("/kafka", b.Tree))
-	tap, before := surveytest.NewTap(t, addr), treeOf(server)
+	server, addr := treetest.Server(t, treetest.Below("/kafka", b.Tree))
+	tap, before := treetest.NewTap(t, addr), treeOf(server)
 	for _, line := range readingCommands {
 		if out, err := outputAndError(t, line, "--zookeeper", tap.Addr+"/typo"); err == nil {
 			t.Errorf("%s accepts a missing chroot:\n%s", line, out)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -21,13 +21,13 @@ func outputAndError(t *testing.T, line string, more ...string) (string, error) {
 }
 
 func TestSnapshotReadsLikeTheLiveTree(t *testing.T) {
-	b := surveytest.Healthy()
+	b := treetest.Healthy()
 	b.Broker(14, "\x1b[2J")
 	b.State("pay", 0, 12, 12)
 	b.Set("/admin/delete_topics/log", nil)
 	b.Set("/brokers/topics/bad", []byte("{"))
 	b.Set("/config/topics/pay", zkpaths.EncodeConfig(map[string]string{minISRKey: "2", "a": "\x1b[2J"}))
-	addr, file := surveytest.Serve(t, b.Tree), filepath.Join(t.TempDir(), "cluster.jsonl")
+	addr, file := treetest.Serve(t, b.Tree), filepath.Join(t.TempDir(), "cluster.jsonl")
 	if err := snapshot.Save(t.Context(), file, b.Tree, snapshot.Header{}); err != nil {
 		t.Fatal(err)
 	}
@@ -58,16 +58,16 @@ func TestSnapshotReadsLikeTheLiveTree(t *testing.T) {
 }
 
 func TestStatusReportsOnlyWhatItShows(t *testing.T) {
-	b := surveytest.Healthy()
+	b := treetest.Healthy()
 	b.Set(zkpaths.Feature, []byte("{"))
 	for _, path := range []string{zkpaths.ConfigUsers, zkpaths.ConfigBrokers, "/config/topics/pay"} {
 		b.Put(survey.Znode{Path: path, Code: zkpaths.NoAuth})
 	}
-	if out, err := outputAndError(t, "status --zookeeper", surveytest.Serve(t, b.Tree)); err != nil {
+	if out, err := outputAndError(t, "status --zookeeper", treetest.Serve(t, b.Tree)); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 	b.Put(survey.Znode{Path: zkpaths.BrokerTopics, Code: zkpaths.NoAuth})
-	addr := surveytest.Serve(t, b.Tree)
+	addr := treetest.Serve(t, b.Tree)
 	out, err := outputAndError(t, "status -o json --zookeeper", addr)
 	var s status
 	if json.Unmarshal([]byte(out), &s) != nil || exitCode(err) != 1 || len(s.Brokers) != 3 || !slices.Equal(s.Problems, []string{"/brokers/topics: no-auth"}) {

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zkwire"
@@ -35,10 +35,10 @@ func (p phaseTree) serve(t *testing.T) (addr string) {
 		z.Stat.Mtime = time.Now().Add(-p.claimed).UnixMilli()
 		g.Put(z)
 	}
-	if addr = surveytest.Serve(t, g.Tree); !p.pulse {
+	if addr = treetest.Serve(t, g.Tree); !p.pulse {
 		return addr
 	}
-	writer, tap := sessionAt(t, addr), surveytest.NewTap(t, addr)
+	writer, tap := sessionAt(t, addr), treetest.NewTap(t, addr)
 	tap.Before(func(op int32) {
 		if op != zkwire.OpPing { // a failure shows as the wrong phase
 			_, _ = writer.Transact(t.Context(), []zkpaths.Write{{Op: zkpaths.Set, Path: zkpaths.Migration, Data: p.migration, Version: zkpaths.AnyVersion}})

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -27,8 +27,8 @@ type lockedTools struct {
 }
 
 func startLockedTools(t *testing.T) lockedTools {
-	ca := securetest.NewAuthority(t)
-	trust, key := ca.TrustStore(t, securetest.PEM), ca.Issue(t, "kafka").KeyStore(t, securetest.PEM)
+	ca := certtest.NewAuthority(t)
+	trust, key := ca.TrustStore(t, certtest.PEM), ca.Issue(t, "kafka").KeyStore(t, certtest.PEM)
 	t.Setenv("KAFKA_OPTS", zkJAASFlag(t, `KafkaServer { a.PlainLoginModule required username="admin" password="s3cr3t"
 		user_admin="s3cr3t" user_alice="s3cr3t" user_reader="s3cr3t" user_operator="s3cr3t" user_nobody="s3cr3t" user_wrong="other"; };`))
 	cfg, err := zkserver.ParseZooCfg(propertiesFile(t, "dataDir=x secureClientPort=1 ssl.keyStore.location="+key+" ssl.trustStore.location="+trust), "")
@@ -45,7 +45,7 @@ func startLockedTools(t *testing.T) lockedTools {
 		" sasl.enabled.mechanisms=PLAIN sasl.mechanism.inter.broker.protocol=PLAIN connection.failed.authentication.delay.ms=0" +
 		" authorizer.class.name=kafka.security.authorizer.AclAuthorizer zookeeper.set.acl=true controlled.shutdown.enable=false" +
 		" ssl.keystore.location=" + key + " ssl.truststore.location=" + trust}
-	for name, key := range map[string]string{"owner": key, "guest": ca.Issue(t, "guest").KeyStore(t, securetest.PEM)} {
+	for name, key := range map[string]string{"owner": key, "guest": ca.Issue(t, "guest").KeyStore(t, certtest.PEM)} {
 		c.flags[name] = fmt.Sprintf("--zookeeper %s --zk-tls-config-file %s", z.ports[0].Addr(),
 			propertiesFile(t, zkTLSKey+"=true zookeeper.ssl.keystore.location="+key+" zookeeper.ssl.truststore.location="+trust))
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
@@ -180,7 +180,7 @@ func TestZKListsManyChildren(t *testing.T) {
 			tree.Put(survey.Znode{Path: zkpaths.TopicPath(name)})
 			want.WriteString(name + "\n")
 		}
-		tap := surveytest.NewTap(t, surveytest.Serve(t, tree))
+		tap := treetest.NewTap(t, treetest.Serve(t, tree))
 		if got := printedBy(t, "zk", "ls", "/brokers/topics", "--zookeeper", tap.Addr); got != want.String() {
 			t.Errorf("got %d bytes, want %d", len(got), want.Len())
 		}
@@ -197,7 +197,7 @@ func TestZKListsManyChildren(t *testing.T) {
 }
 
 func TestZKOnASnapshot(t *testing.T) {
-	address := surveytest.Serve(t, surveytest.Below("/kafka", surveytest.Healthy().Tree)) + "/kafka"
+	address := treetest.Serve(t, treetest.Below("/kafka", treetest.Healthy().Tree)) + "/kafka"
 	file := filepath.Join(t.TempDir(), "g.jsonl")
 	printedBy(t, "snapshot", "save", file, "--zookeeper", address)
 	shell := func(script string, flags ...string) (string, int) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -27,7 +27,7 @@ func TestToolsCreateNoChroot(t *testing.T) {
 }
 
 func TestTimeoutKeepsTheCause(t *testing.T) {
-	port, err := real.FreePort()
+	port, err := testenv.FreePort()
 	if err != nil {
 		t.Fatal(err)
 	}

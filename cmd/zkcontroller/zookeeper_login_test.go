@@ -14,7 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -39,10 +39,10 @@ type lockedZooKeeper struct {
 
 // newLockedZooKeeper also puts a valid login into KAFKA_OPTS.
 func newLockedZooKeeper(t *testing.T) lockedZooKeeper {
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	stores := func(name, key, trust string) string {
 		return fmt.Sprintf(" %[1]s.location=%[3]s %[1]s.password=%[5]s %[2]s.location=%[4]s %[2]s.password=%[5]s ",
-			key, trust, ca.Issue(t, name).KeyStore(t, securetest.JKS), ca.TrustStore(t, securetest.JKS), securetest.Password)
+			key, trust, ca.Issue(t, name).KeyStore(t, certtest.JKS), ca.TrustStore(t, certtest.JKS), certtest.Password)
 	}
 	flag := zkJAASFlag(t, zkClientSection+`Server { a.DigestLoginModule required user_kafka="s3cr3t"; };`)
 	t.Setenv("KAFKA_OPTS", flag)
@@ -147,7 +147,7 @@ func TestLockedZooKeeperRefuses(t *testing.T) {
 	z := newLockedZooKeeper(t)
 	login := os.Getenv("KAFKA_OPTS")
 	changed := func(from, to string) string { return zkJAASFlag(t, strings.Replace(zkClientSection, from, to, 1)) }
-	foreign := securetest.NewAuthority(t).TrustStore(t, securetest.JKS)
+	foreign := certtest.NewAuthority(t).TrustStore(t, certtest.JKS)
 	for _, tc := range []struct {
 		name, address, settings, opts string
 		code                          int

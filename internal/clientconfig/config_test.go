@@ -17,7 +17,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -123,17 +123,17 @@ func connect(t *testing.T, security wire.ServerSecurity, text string) string {
 func TestConnect(t *testing.T) {
 	t.Setenv("KAFKA_OPTS", "-Djava.security.auth.login.config="+write(t, `KafkaClient { a.PlainLoginModule required username="bob" password="b"; };`))
 	t.Setenv("TEST_PASSWORD", "s3cr3t")
-	ca := securetest.NewAuthority(t)
-	withTLS := func(options ...securetest.Option) wire.ServerSecurity {
+	ca := certtest.NewAuthority(t)
+	withTLS := func(options ...certtest.Option) wire.ServerSecurity {
 		return wire.ServerSecurity{TLS: &tls.Config{Certificates: []tls.Certificate{ca.Issue(t, "broker", options...).Certificate}, ClientCAs: ca.Pool()}}
 	}
-	open, mutual, elsewhere := wire.ServerSecurity{}, withTLS(), withTLS(securetest.Hosts("other.test"))
+	open, mutual, elsewhere := wire.ServerSecurity{}, withTLS(), withTLS(certtest.Hosts("other.test"))
 	mutual.TLS.ClientAuth = tls.RequireAndVerifyClientCert
 	withSASL := wire.ServerSecurity{Mechanisms: []sasl.Mechanism{{Name: sasl.OAuthBearer},
 		{Name: sasl.Plain, Passwords: sasl.NewPasswords(map[string]string{"alice": "s3cr3t", "bob": "b"})}}}
-	trust, pem := ssl+"ssl.ca.location="+ca.TrustStore(t, securetest.PEM)+"|", ca.Issue(t, "carol").KeyStore(t, securetest.PEM)
-	jks := func(options ...securetest.Option) string {
-		return trust + "ssl.keystore.password=" + securetest.Password + "|ssl.keystore.location=" + ca.Issue(t, "dave", options...).KeyStore(t, securetest.JKS)
+	trust, pem := ssl+"ssl.ca.location="+ca.TrustStore(t, certtest.PEM)+"|", ca.Issue(t, "carol").KeyStore(t, certtest.PEM)
+	jks := func(options ...certtest.Option) string {
+		return trust + "ssl.keystore.password=" + certtest.Password + "|ssl.keystore.location=" + ca.Issue(t, "dave", options...).KeyStore(t, certtest.JKS)
 	}
 	for _, c := range []struct {
 		name       string
@@ -155,10 +155,10 @@ func TestConnect(t *testing.T) {
 		{"TLS missing", withTLS(), "", "requires TLS"},
 		{"TLS unwanted", open, trust, "connect without TLS"},
 		{"wrong host", elsewhere, trust, "not for the host 127.0.0.1"},
-		{"expired server", withTLS(securetest.Expired), trust, "expired on"},
-		{"foreign server", withTLS(), ssl + "ssl.ca.location=" + securetest.NewAuthority(t).TrustStore(t, securetest.PEM), "unknown authority"},
+		{"expired server", withTLS(certtest.Expired), trust, "expired on"},
+		{"foreign server", withTLS(), ssl + "ssl.ca.location=" + certtest.NewAuthority(t).TrustStore(t, certtest.PEM), "unknown authority"},
 		{"no certificate", mutual, trust, "requires a client certificate"},
-		{"expired client", mutual, jks(securetest.Expired), "client certificate as expired"},
+		{"expired client", mutual, jks(certtest.Expired), "client certificate as expired"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := connect(t, c.listener, c.text); !strings.Contains(got, c.want) || strings.Contains(got, "s3cr3t") {

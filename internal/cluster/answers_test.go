@@ -7,12 +7,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
-	"github.com/zkcontroller/zkcontroller/internal/anynode"
+	"github.com/zkcontroller/zkcontroller/internal/tests/samereply"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-func askNode[R kmsg.Response](t *testing.T, n anynode.Node, req kmsg.Request) R {
+func askNode[R kmsg.Response](t *testing.T, n samereply.Node, req kmsg.Request) R {
 	t.Helper()
 	c, err := wire.Dial(t.Context(), n.Addr, wire.DialOptions{})
 	if err != nil {
@@ -26,7 +26,7 @@ func askNode[R kmsg.Response](t *testing.T, n anynode.Node, req kmsg.Request) R 
 	return resp.(R)
 }
 
-func configsOfNode(t *testing.T, n anynode.Node, kind kmsg.ConfigResourceType, name string) map[string]string {
+func configsOfNode(t *testing.T, n samereply.Node, kind kmsg.ConfigResourceType, name string) map[string]string {
 	t.Helper()
 	req := &kmsg.DescribeConfigsRequest{Version: 1, Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kind, ResourceName: name, ConfigNames: []string{}}}}
 	values := map[string]string{}
@@ -94,7 +94,7 @@ func TestCreateTopicsHasKafkasMessages(t *testing.T) {
 
 func TestBrokerLoggers(t *testing.T) {
 	nodes := startBeside(t, 1, nil)
-	for id, node := range map[string]anynode.Node{"900": nodes.controller, "1": nodes.brokers[0]} {
+	for id, node := range map[string]samereply.Node{"900": nodes.controller, "1": nodes.brokers[0]} {
 		for _, c := range []struct {
 			id, logger, level string
 			validateOnly      bool

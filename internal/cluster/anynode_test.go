@@ -14,7 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/internal/anynode"
+	"github.com/zkcontroller/zkcontroller/internal/tests/samereply"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -23,8 +23,8 @@ import (
 
 // beside is a controller with a port of its own next to emulated brokers.
 type beside struct {
-	controller anynode.Node
-	brokers    []anynode.Node
+	controller samereply.Node
+	brokers    []samereply.Node
 }
 
 func startBeside(t *testing.T, n int, settings brokerport.Settings) beside {
@@ -58,9 +58,9 @@ func startBeside(t *testing.T, n int, settings brokerport.Settings) beside {
 	if err := c.Await(t.Context(), func(g controller.Gauges) bool { return g.Ready && g.ActiveBrokers == n }); err != nil {
 		t.Fatal(err)
 	}
-	out := beside{controller: anynode.Node{Name: "controller", Addr: addressOf(c.Advertised()[0])}}
+	out := beside{controller: samereply.Node{Name: "controller", Addr: addressOf(c.Advertised()[0])}}
 	for id, endpoints := range b.Advertised() {
-		out.brokers = append(out.brokers, anynode.Node{Name: "broker " + strconv.Itoa(int(id)+1), Addr: addressOf(endpoints[0])})
+		out.brokers = append(out.brokers, samereply.Node{Name: "broker " + strconv.Itoa(int(id)+1), Addr: addressOf(endpoints[0])})
 	}
 	for _, e := range b.running {
 		eventually(t, "every broker knows all nodes", func() bool { return len(e.node.Metadata().Brokers()) == n+1 })
@@ -114,7 +114,7 @@ func TestEveryNodeAnswersAlike(t *testing.T) {
 		})
 	}
 	for _, other := range append(nodes.brokers[1:], nodes.controller) {
-		diffs, err := anynode.Compare(t.Context(), nodes.brokers[0], other, anynode.Questions("orders"))
+		diffs, err := samereply.Compare(t.Context(), nodes.brokers[0], other, samereply.Questions("orders"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/cause"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -55,7 +55,7 @@ func BenchmarkRecordedFailover(b *testing.B) {
 func failoverCost(b *testing.B, partitions int, dead bool, path string) [3]float64 {
 	scope := &cleanupScope{TB: b}
 	defer scope.end()
-	address := surveytest.Serve(scope, surveytest.Large(6, partitions).Tree)
+	address := treetest.Serve(scope, treetest.Large(6, partitions).Tree)
 	session, err := zkstore.Dial(b.Context(), zkstore.Options{Servers: []string{address}, SessionTimeout: time.Minute, Log: orQuiet(nil)}, func(zkpaths.Notice) {})
 	if err != nil {
 		b.Fatal(err)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/timeline/feed"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -25,13 +25,13 @@ import (
 func failOverTwice(t testing.TB, partitions int, ring *timeline.Ring) (cpu, allocated float64) {
 	scope := &cleanupScope{TB: t}
 	defer scope.end()
-	tree := surveytest.Large(3, 0)
+	tree := treetest.Large(3, 0)
 	tree.Delete(zkpaths.Controller)
 	for i := range partitions / 10 {
-		tree.Topic(fmt.Sprint("t", i), slices.Repeat([]surveytest.IDs{{1, 2, 3}}, 10)...)
+		tree.Topic(fmt.Sprint("t", i), slices.Repeat([]treetest.IDs{{1, 2, 3}}, 10)...)
 	}
 	p := newProcess(ControllerOptions{Rules: Defaults(1000, kafka.V3_9IV0), ring: ring})
-	session, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{surveytest.Serve(scope, tree.Tree)}, SessionTimeout: time.Minute, Log: p.log}, func(zkpaths.Notice) {})
+	session, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{treetest.Serve(scope, tree.Tree)}, SessionTimeout: time.Minute, Log: p.log}, func(zkpaths.Notice) {})
 	if err != nil {
 		t.Fatal(err)
 	}

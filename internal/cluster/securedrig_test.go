@@ -20,7 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/secure"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -33,7 +33,7 @@ import (
 type securedRig struct {
 	*testing.T
 	ctx    context.Context
-	ca     *securetest.Authority
+	ca     *certtest.Authority
 	server *zkserver.Server
 	store  zkstore.Options
 	net    Network
@@ -57,7 +57,7 @@ func must[T any](v T, err error) T {
 func newSecuredRig(t *testing.T) *securedRig {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
-	r := &securedRig{T: t, ctx: ctx, ca: securetest.NewAuthority(t), server: must(zkserver.New(zkserver.Options{})), net: NewMemory().Network()}
+	r := &securedRig{T: t, ctx: ctx, ca: certtest.NewAuthority(t), server: must(zkserver.New(zkserver.Options{})), net: NewMemory().Network()}
 	t.Cleanup(func() { r.server.Close() })
 	r.store = zkstore.Options{Servers: []string{"zookeeper:2181"}, SessionTimeout: time.Minute, Dialer: r.server.Dial}
 	r.log, r.logged = test.NewNullLogger()
@@ -75,8 +75,8 @@ func (r *securedRig) check(err error) {
 func (r *securedRig) settings(name string, more map[string]string) *nodesecurity.Settings {
 	keys := map[string]string{
 		"listener.security.protocol.map": "CLIENT:SASL_SSL,INTERNAL:SSL", "inter.broker.listener.name": "INTERNAL",
-		"ssl.keystore.type": "PEM", "ssl.keystore.location": r.ca.Issue(r, name).KeyStore(r, securetest.PEM),
-		"ssl.truststore.type": "PEM", "ssl.truststore.location": r.ca.TrustStore(r, securetest.PEM),
+		"ssl.keystore.type": "PEM", "ssl.keystore.location": r.ca.Issue(r, name).KeyStore(r, certtest.PEM),
+		"ssl.truststore.type": "PEM", "ssl.truststore.location": r.ca.TrustStore(r, certtest.PEM),
 		"sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256", "connection.failed.authentication.delay.ms": "0",
 		"authorizer.class.name": "kafka.security.authorizer.AclAuthorizer", "super.users": "User:admin;User:CN=node",
 

@@ -19,7 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/accounts"
 	"github.com/zkcontroller/zkcontroller/internal/sasl"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -54,13 +54,13 @@ func TestSecuredCluster(t *testing.T) {
 // checkPorts tries every port without credentials, with bad ones and with those of a user without rights.
 func (r *securedRig) checkPorts(client, internal []string) {
 	r.Helper()
-	certificate := func(ids ...securetest.Identity) *wire.ClientSecurity {
+	certificate := func(ids ...certtest.Identity) *wire.ClientSecurity {
 		return &wire.ClientSecurity{TLS: r.ca.Config(ids...)}
 	}
 	for name, s := range map[string]*wire.ClientSecurity{
 		"plain text": nil, "no credentials": certificate(), "a wrong password": r.login(sasl.Plain, "admin", "wrong"),
-		"an expired certificate": certificate(r.ca.Issue(r, "node", securetest.Expired)),
-		"a foreign certificate":  certificate(securetest.NewAuthority(r).Issue(r, "node")),
+		"an expired certificate": certificate(r.ca.Issue(r, "node", certtest.Expired)),
+		"a foreign certificate":  certificate(certtest.NewAuthority(r).Issue(r, "node")),
 	} {
 		for _, at := range slices.Concat(client, internal) {
 			if r.admits(at, s) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/lab"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -127,7 +127,7 @@ func TestEveryAnswerHasTheSecurityHeaders(t *testing.T) {
 }
 
 func TestAssetsAreSmallAndServed(t *testing.T) {
-	s, size := saved(t, surveytest.New().Tree, timeline.NewRing()), 0
+	s, size := saved(t, treetest.New().Tree, timeline.NewRing()), 0
 	must(t, fs.WalkDir(os.DirFS("web"), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 )
 
 func TestBadRequestsSayWhatIsWrong(t *testing.T) {
-	s := saved(t, surveytest.Healthy().Tree, timeline.NewRing())
+	s := saved(t, treetest.Healthy().Tree, timeline.NewRing())
 	for status, cases := range map[int]map[string]string{
 		http.StatusBadRequest: {
 			"/?limit=0": "limit:", "/partitions?limit=1001": "limit:", "/partitions?order=x": "order:", "/partitions?after=pay": "after:",

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -60,19 +60,19 @@ func (s site) wantNoSecret(more map[string]reply) {
 }
 
 func TestW020SecretsOfASnapshot(t *testing.T) {
-	b := surveytest.New()
+	b := treetest.New()
 	b.Broker(1, "")
-	b.Topic("orders", surveytest.IDs{1})
+	b.Topic("orders", treetest.IDs{1})
 	addSecrets(b)
 	saved(t, b.Tree, timeline.NewRing()).wantNoSecret(nil)
 }
 
 func TestW020SecretsOfAWatchedCluster(t *testing.T) {
 	t.Parallel()
-	b := surveytest.New()
+	b := treetest.New()
 	b.Broker(1, "")
-	b.Topic("orders", surveytest.IDs{1})
-	zk := zkstore.Options{Servers: []string{surveytest.Serve(t, b.Tree)}}
+	b.Topic("orders", treetest.IDs{1})
+	zk := zkstore.Options{Servers: []string{treetest.Serve(t, b.Tree)}}
 	s := watch(t, zk)
 	addSecrets(newWriter(t, zk))
 	s.wantNoSecret(nil)

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/zkcontroller/zkcontroller/assembly"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
@@ -17,7 +17,7 @@ import (
 // W-008 at a size that is quick; the bounds are benchmarks.
 func TestPagingReachesEachPartitionOnce(t *testing.T) {
 	const partitions = 630
-	b := surveytest.Large(6, partitions)
+	b := treetest.Large(6, partitions)
 	var byName, leaderless, lagging, well []string
 	for n := range int32(partitions) {
 		topic := fmt.Sprintf("t%06d", n/10)
@@ -33,7 +33,7 @@ func TestPagingReachesEachPartitionOnce(t *testing.T) {
 			well = append(well, name)
 		}
 	}
-	s := watch(t, zkstore.Options{Servers: []string{surveytest.Serve(t, b.Tree)}})
+	s := watch(t, zkstore.Options{Servers: []string{treetest.Serve(t, b.Tree)}})
 	for order, want := range map[string][]string{"name": byName, "unwell": slices.Concat(leaderless, lagging, well)} {
 		if got := s.pageThroughJSON(order, partitions); !slices.Equal(got, want) {
 			t.Errorf("the JSON by %s has %d rows: %.300s", order, len(got), fmt.Sprint(got))

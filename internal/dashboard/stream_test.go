@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 )
 
@@ -118,7 +118,7 @@ func TestW014ReaderThatStopsReading(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		ring := timeline.NewRing()
-		s := saved(t, surveytest.Healthy().Tree, ring)
+		s := saved(t, treetest.Healthy().Tree, ring)
 		stalled, last := s.stream(""), uint64(0)
 		tick := time.Tick(100 * time.Millisecond)
 		for range 100 { // if adding waited for the reader, the bubble would deadlock
@@ -140,7 +140,7 @@ func TestW015StreamResumesWithoutGapOrRepeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ring := timeline.NewRing()
 		addEvents(ring, 5)
-		r := saved(t, surveytest.Healthy().Tree, ring).stream("?after=2")
+		r := saved(t, treetest.Healthy().Tree, ring).stream("?after=2")
 		r.wantAll(3, 5)
 		for _, meanwhile := range []int{0, 1, 7, 990, 2500} {
 			sent := addEvents(ring, 6)
@@ -161,7 +161,7 @@ func TestStreamBeginsAnewForAnIDOfAnEarlierRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ring := timeline.NewRing()
 		last := addEvents(ring, 3)
-		r := &reader{site: saved(t, surveytest.Healthy().Tree, ring), lastID: "500"}
+		r := &reader{site: saved(t, treetest.Healthy().Tree, ring), lastID: "500"}
 		r.connect("")
 		r.wantAll(1, last)
 	})
@@ -182,7 +182,7 @@ func TestStreamOfDevResumes(t *testing.T) {
 func TestStreamOfAPageTellsOnlyThatSomethingChanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ring := timeline.NewRing()
-		r := saved(t, surveytest.Healthy().Tree, ring).stream("?events=false")
+		r := saved(t, treetest.Healthy().Tree, ring).stream("?events=false")
 		kinds := []string{r.next(), r.next()}
 		for range 3 {
 			began := time.Now()

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -81,7 +81,7 @@ func (s site) wantHostileText(more map[string]string) {
 }
 
 func TestW010TextOfASnapshot(t *testing.T) {
-	b := surveytest.New()
+	b := treetest.New()
 	addHostileZnodes(b)
 	addHostileBrokers(b)
 	s := saved(t, b.Tree, timeline.NewRing())
@@ -92,7 +92,7 @@ func TestW010TextOfASnapshot(t *testing.T) {
 }
 
 func TestW010TextOfAWatchedCluster(t *testing.T) {
-	zk := zkstore.Options{Servers: []string{surveytest.Serve(t, surveytest.New().Tree)}}
+	zk := zkstore.Options{Servers: []string{treetest.Serve(t, treetest.New().Tree)}}
 	s, w := watch(t, zk), newWriter(t, zk)
 	addHostileZnodes(w)
 	addHostileBrokers(w)

@@ -13,13 +13,13 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 func TestChroots(t *testing.T) {
-	root := surveytest.Below("/k", healthy().Tree)
+	root := treetest.Below("/k", healthy().Tree)
 	check := func(t *testing.T, chroot, want string, exit report.Exit) {
 		r := examine(t, root, Options{Source: report.Source{Kind: "zookeeper", Address: "zk", Chroot: chroot}, Connect: []string{"--zookeeper", "zk" + chroot, "--config", "a b"}})
 		expect(t, r, want)
@@ -110,7 +110,7 @@ func (m *metered) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Nod
 }
 
 func TestSecondLookReadsOnlySuspects(t *testing.T) {
-	g := surveytest.Large(5, 200)
+	g := treetest.Large(5, 200)
 	examine(t, g.Tree, Options{Wait: func(context.Context) error { return errors.New("a healthy cluster needs no pause") }})
 	g.State("t000000", 0, 1, 1, 2)
 	for limit, exit := range map[int]report.Exit{210: report.Findings, 209: report.Unreachable} {

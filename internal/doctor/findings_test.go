@@ -11,17 +11,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // tree is the cluster G of spec/operator.md §1.4, to be damaged.
-type tree struct{ *surveytest.Builder }
+type tree struct{ *treetest.Builder }
 
 const (
 	logPath  = "/brokers/topics/log"
@@ -30,7 +30,7 @@ const (
 	someID   = "AAECAwQFBgcICQoLDA0ODw"
 )
 
-func healthy() tree { return tree{surveytest.Healthy()} }
+func healthy() tree { return tree{treetest.Healthy()} }
 
 func (g tree) text(path, data string) { g.Set(path, []byte(data)) }
 

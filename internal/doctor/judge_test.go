@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 )
 
 func surveyed(t testing.TB, src survey.Source) *survey.Cluster {
@@ -51,7 +51,7 @@ func TestJudgeConcludesNothingFromWhatItDidNotRead(t *testing.T) {
 }
 
 func BenchmarkJudge(b *testing.B) {
-	tree := surveytest.Large(6, 100_000)
+	tree := treetest.Large(6, 100_000)
 	for _, name := range []string{"healthy", "a broker is down"} {
 		c := surveyed(b, tree)
 		b.Run(name, func(b *testing.B) {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/lab"
-	"github.com/zkcontroller/zkcontroller/internal/leaks"
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -21,7 +21,7 @@ import (
 // program is the path of a zkcontroller binary.
 var program string
 
-func TestMain(m *testing.M) { leaks.Exit(real.RunWithProgram(m, &program)) }
+func TestMain(m *testing.M) { leaks.Exit(testenv.RunWithProgram(m, &program)) }
 
 // rig is a cluster with its lab.
 type rig struct {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -14,7 +14,7 @@ import (
 )
 
 func large(b *testing.B) Options {
-	address := surveytest.Serve(b, surveytest.Large(6, 100_000).Tree)
+	address := treetest.Serve(b, treetest.Large(6, 100_000).Tree)
 	return Options{ZooKeeper: zkstore.Options{Servers: []string{address}}, Events: timeline.NewRing()}
 }
 

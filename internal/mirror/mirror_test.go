@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zktest"
@@ -148,9 +148,9 @@ func TestLeftoverWatchesEndWithTheSession(t *testing.T) {
 }
 
 func TestProtectedNodeHurtsOnlyItself(t *testing.T) {
-	tree := surveytest.Healthy()
+	tree := treetest.Healthy()
 	tree.Put(survey.Znode{Path: zkpaths.TopicPath("log"), Code: zkpaths.NoAuth})
-	o := zkstore.Options{Servers: []string{surveytest.Serve(t, tree.Tree)}}
+	o := zkstore.Options{Servers: []string{treetest.Serve(t, tree.Tree)}}
 	r := &rig{Mirror: New(Options{ZooKeeper: o}), t: t}
 	defer r.Close()
 	r.Attend()

@@ -11,13 +11,13 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/keys"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 // effect returns as text all that a key can change.
-func effect(s *Settings, ca *securetest.Authority) string {
+func effect(s *Settings, ca *certtest.Authority) string {
 	var b strings.Builder
 	printTLS := func(c *tls.Config) {
 		fmt.Fprintln(&b, c.MinVersion, c.MaxVersion, c.CipherSuites, c.ClientAuth, c.InsecureSkipVerify,
@@ -42,7 +42,7 @@ func effect(s *Settings, ca *securetest.Authority) string {
 }
 
 // unusualValues returns a value that no broker knows, and a valid one other than the default.
-func unusualValues(t *testing.T, ca *securetest.Authority, k keys.Key) []string {
+func unusualValues(t *testing.T, ca *certtest.Authority, k keys.Key) []string {
 	const foreign = "com.example.Foreign"
 	valid := map[string]string{
 		clientAuthKey: "required", rulesKey: "RULE:.*/x/", "ssl.protocol": "TLSv1.2", "ssl.enabled.protocols": "TLSv1.3",
@@ -51,7 +51,7 @@ func unusualValues(t *testing.T, ca *securetest.Authority, k keys.Key) []string 
 	}[k.Name]
 	switch {
 	case k.Name == "ssl.keystore.location":
-		valid = ca.Issue(t, "other").KeyStore(t, securetest.PEM)
+		valid = ca.Issue(t, "other").KeyStore(t, certtest.PEM)
 	case k.Type == kafka.BooleanConfig:
 		valid = "true"
 	case k.Whole():
@@ -71,11 +71,11 @@ func TestEverySecurityKeyHasAnEffectOrIsRefused(t *testing.T) {
 	// These only tune features that are refused, or Java's random numbers. A warning names them.
 	tuning := regexp.MustCompile(`^(sasl\.kerberos|sasl\.login\.(connect|read|refresh|retry)|delegation\.token\.(expiry|max)|ssl\.allow|ssl\.secure\.random)\.`)
 
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	locked := lockedKeys(t, ca) + "control.plane.listener.name=SSL|controller.listener.names=SASL_SSL|sasl.mechanism.controller.protocol=PLAIN|" +
 		ofSASL + "scram-sha-512.sasl.jaas.config=ScramLoginModule required;|"
-	withPasswords := "ssl.keystore.location=" + ca.Issue(t, "broker").KeyStore(t, securetest.JKS) + "|ssl.keystore.password=" + securetest.Password +
-		"|ssl.truststore.location=" + ca.TrustStore(t, securetest.JKS) + "|"
+	withPasswords := "ssl.keystore.location=" + ca.Issue(t, "broker").KeyStore(t, certtest.JKS) + "|ssl.keystore.password=" + certtest.Password +
+		"|ssl.truststore.location=" + ca.TrustStore(t, certtest.JKS) + "|"
 	locked += withPasswords
 	usual, tested := effect(mustLoad(t, locked), ca), 0
 	for k := range keys.All() {

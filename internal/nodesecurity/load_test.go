@@ -14,7 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -25,8 +25,8 @@ const (
 )
 
 // lockedKeys returns the keys of a broker whose peers use SASL_SSL, separated by |.
-func lockedKeys(t *testing.T, ca *securetest.Authority) string {
-	return "ssl.keystore.location=" + ca.Issue(t, "broker").KeyStore(t, securetest.PEM) + "|ssl.truststore.location=" + ca.TrustStore(t, securetest.PEM) +
+func lockedKeys(t *testing.T, ca *certtest.Authority) string {
+	return "ssl.keystore.location=" + ca.Issue(t, "broker").KeyStore(t, certtest.PEM) + "|ssl.truststore.location=" + ca.TrustStore(t, certtest.PEM) +
 		"|security.inter.broker.protocol=SASL_SSL|sasl.enabled.mechanisms=PLAIN|sasl.mechanism.inter.broker.protocol=PLAIN|" +
 		plainJAAS + "=" + plainEntry + "|authorizer.class.name=" + keys.ACLAuthorizer + "|listeners=SASL_SSL,SSL,PLAINTEXT|"
 }
@@ -66,10 +66,10 @@ func jaasFile(t *testing.T, text string) string {
 func TestRefusals(t *testing.T) {
 	const location, password, mechanism = "ssl.keystore.location", "ssl.keystore.password", "sasl.mechanism.inter.broker.protocol"
 	const jks = location + "=../secure/stores/testdata/keytool.jks|"
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	locked := lockedKeys(t, ca)
-	store := func(ca *securetest.Authority, options ...securetest.Option) string {
-		return location + "=" + ca.Issue(t, "broker", options...).KeyStore(t, securetest.PEM) + "|"
+	store := func(ca *certtest.Authority, options ...certtest.Option) string {
+		return location + "=" + ca.Issue(t, "broker", options...).KeyStore(t, certtest.PEM) + "|"
 	}
 	serverOnly := func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }
 	for _, tc := range []struct{ name, text, key, want string }{
@@ -79,8 +79,8 @@ func TestRefusals(t *testing.T) {
 		{"L-046", jks, password, "needs a password"},
 		{"L-047", jks + password + "=store-s3cr3t|" + ofSASL + store(ca), password, "no password (listener SASL_SSL)"},
 		{"L-048", jks + password + "=store-s3cr3t", "ssl.key.password", "another password"},
-		{"L-049 foreign", store(securetest.NewAuthority(t)), location, "unknown authority"},
-		{"L-049 expired", store(ca, securetest.Expired), location, "expired on"},
+		{"L-049 foreign", store(certtest.NewAuthority(t)), location, "unknown authority"},
+		{"L-049 expired", store(ca, certtest.Expired), location, "expired on"},
 		{"L-049 not for clients", store(ca, serverOnly) + ofSASL + "ssl.client.auth=required", location, "clientAuth"},
 		{"L-051", location + "|" + ofSASL + store(ca), location, "needs a key store (listener SSL)"},
 		{"L-052 none", plainJAAS, plainJAAS, "'KafkaServer' or 'sasl_ssl.KafkaServer'"},
@@ -120,16 +120,16 @@ func TestRefusals(t *testing.T) {
 }
 
 func TestL050PKCS12WithTheDefaultType(t *testing.T) {
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	id := ca.Issue(t, "other")
-	s := mustLoad(t, lockedKeys(t, ca)+"ssl.keystore.password="+securetest.Password+"|ssl.keystore.location="+id.KeyStore(t, securetest.PKCS12))
+	s := mustLoad(t, lockedKeys(t, ca)+"ssl.keystore.password="+certtest.Password+"|ssl.keystore.location="+id.KeyStore(t, certtest.PKCS12))
 	if c := s.Server("ssl").TLS; !c.Certificates[0].Leaf.Equal(id.Leaf) || !c.ClientCAs.Equal(ca.Pool()) {
 		t.Error("the listener does not use the stores")
 	}
 }
 
 func TestL042ClientAuthOfSASLListeners(t *testing.T) {
-	locked := lockedKeys(t, securetest.NewAuthority(t)) + "ssl.client.auth=required|"
+	locked := lockedKeys(t, certtest.NewAuthority(t)) + "ssl.client.auth=required|"
 	s := mustLoad(t, locked)
 	if s.Server("SSL").TLS.ClientAuth != tls.RequireAndVerifyClientCert || s.Server("SASL_SSL").TLS.ClientAuth != tls.NoClientCert || len(s.Warnings) != 1 {
 		t.Errorf("the global key must apply to SSL only, with a warning: %q", s.Warnings)
@@ -140,7 +140,7 @@ func TestL042ClientAuthOfSASLListeners(t *testing.T) {
 }
 
 func TestMostSpecificSettingWins(t *testing.T) {
-	text := lockedKeys(t, securetest.NewAuthority(t))
+	text := lockedKeys(t, certtest.NewAuthority(t))
 	entry := func(user string) string { return strings.ReplaceAll(plainEntry, "broker", user) }
 	general := "KafkaServer { ScramLoginModule required; " + entry("u1") + "};"
 	for i, more := range []string{
@@ -159,7 +159,7 @@ func TestMostSpecificSettingWins(t *testing.T) {
 }
 
 func TestEachConnectionHasItsListenersProtocol(t *testing.T) {
-	text := lockedKeys(t, securetest.NewAuthority(t)) + "control.plane.listener.name=ssl|controller.listener.names=SASL_PLAINTEXT,SSL|" +
+	text := lockedKeys(t, certtest.NewAuthority(t)) + "control.plane.listener.name=ssl|controller.listener.names=SASL_PLAINTEXT,SSL|" +
 		`sasl.mechanism.controller.protocol=OAUTHBEARER|listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config=OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="q";`
 	s := mustLoad(t, text)
 	got := []kafka.SecurityProtocol{s.InterBroker().Protocol(), s.Control().Protocol(), s.Quorum().Protocol(), s.Server("PLAINTEXT").Protocol()}
@@ -174,7 +174,7 @@ func TestEachConnectionHasItsListenersProtocol(t *testing.T) {
 }
 
 func TestKeysThatOpenNothingAreAccepted(t *testing.T) {
-	locked := lockedKeys(t, securetest.NewAuthority(t))
+	locked := lockedKeys(t, certtest.NewAuthority(t))
 	for _, text := range []string{
 		locked + "sasl.kerberos.service.name=kafka|" + ofSASL + "gssapi.sasl.jaas.config=Krb5LoginModule required;",
 		locked + "ssl.secure.random.implementation=SHA1PRNG|sasl.oauthbearer.expected.issuer=x",

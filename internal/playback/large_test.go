@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -25,9 +25,9 @@ import (
 func largeRecord(t testing.TB, partitions int) (name string, maps []string) {
 	name = filepath.Join(t.TempDir(), "events.jsonl")
 	log, _ := test.NewNullLogger()
-	tree := surveytest.Large(6, partitions).Tree
+	tree := treetest.Large(6, partitions).Tree
 	tree.Delete(zkpaths.Controller)
-	zk, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{surveytest.Serve(t, tree)}, SessionTimeout: time.Minute, Log: log}, func(zkpaths.Notice) {})
+	zk, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{treetest.Serve(t, tree)}, SessionTimeout: time.Minute, Log: log}, func(zkpaths.Notice) {})
 	must(t, err)
 	defer zk.Close(context.Background())
 	recorder, err := cluster.OpenRecorder(name, log)

@@ -13,14 +13,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/placement"
 	"github.com/zkcontroller/zkcontroller/internal/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // drawCluster returns brokers 1 to 5; broker 6 is down.
 func drawCluster(t *rapid.T) *survey.Tree {
-	b := surveytest.New()
+	b := treetest.New()
 	for id := range kafka.BrokerID(5) {
 		b.Broker(id+1, rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "rack"))
 	}
@@ -122,7 +122,7 @@ func TestBatchesShareTheBrokers(t *testing.T) {
 }
 
 func TestLargePlanIsSplitToFitZnodes(t *testing.T) {
-	b := surveytest.Large(2, 0)
+	b := treetest.Large(2, 0)
 	b.Topic(strings.Repeat("t", 249), slices.Repeat([]ids{{1}}, 3600)...)
 	for _, limit := range []Limit{{}, {Bytes: 1 << 30}} {
 		batches := generate(t, b.Tree, Goals{Decommission: ids{1}, Batch: limit}).Folder.Batches

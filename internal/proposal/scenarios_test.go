@@ -13,12 +13,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rehearsal"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-type ids = surveytest.IDs
+type ids = treetest.IDs
 
 type fataler interface {
 	Helper()
@@ -90,7 +90,7 @@ func paySizes(list ...int64) Conditions {
 }
 
 func TestRequiredMoves(t *testing.T) {
-	k := surveytest.Uneven().Tree
+	k := treetest.Uneven().Tree
 	t.Run("P-001", func(t *testing.T) {
 		r := generate(t, k, Goals{Decommission: ids{24}, Brokers: four[:3]})
 		equal(t, "2 [{pay-2 [23 24]} {pay-3 [24 22]}] [4 4 4 0]", r.Cost.Copies, r.Folder.All.Back, loads(r))
@@ -108,13 +108,13 @@ func TestRequiredMoves(t *testing.T) {
 		found(t, r, "uneven-racks", "broker 22", "all 6")
 	})
 	t.Run("P-008", func(t *testing.T) {
-		b := surveytest.Uneven()
+		b := treetest.Uneven()
 		b.State("pay", 0, 22, 21, 22)
 		r := generate(t, b.Tree, Goals{Factor: 1})
 		equal(t, "0 [{pay-0 [22]} {pay-1 [22]} {pay-2 [23]} {pay-3 [24]} {pay-4 [21]} {pay-5 [21]}]", r.Cost.Copies, r.Folder.All.Moves)
 	})
 	t.Run("P-013", func(t *testing.T) {
-		tree := surveytest.Large(10, 30).Tree
+		tree := treetest.Large(10, 30).Tree
 		r := generate(t, tree, Goals{Decommission: ids{4}})
 		equal(t, "9 3", r.Cost.Copies, r.Cost.Leaders)
 		for name, m := range execute(t, tree, r.Folder.All.Moves).Moves {
@@ -124,20 +124,20 @@ func TestRequiredMoves(t *testing.T) {
 		}
 	})
 	t.Run("racks", func(t *testing.T) {
-		b := surveytest.Uneven()
+		b := treetest.Uneven()
 		b.Topic("one", ids{21, 24})
 		r := generate(t, b.Tree, Goals{Balance: placement.Options{Racks: true}})
 		equal(t, "1 [{one-0 [21 24]}] 1", r.Cost.Copies, r.Folder.All.Back, r.Spread[25].After.Replicas)
 	})
 	t.Run("from scratch", func(t *testing.T) {
-		b := surveytest.Large(3, 0)
+		b := treetest.Large(3, 0)
 		b.Topic("t", ids{3}, ids{1}, ids{2})
 		equal(t, "[{t-0 [1]} {t-1 [2]} {t-2 [3]}]", generate(t, b.Tree, Goals{Balance: placement.Options{FromScratch: true}}).Folder.All.Moves)
 	})
 }
 
 func TestBalance(t *testing.T) {
-	k := surveytest.Uneven().Tree
+	k := treetest.Uneven().Tree
 	even := generate(t, k, Goals{Balance: replicas})
 	t.Run("P-002", func(t *testing.T) {
 		equal(t, "2 2 [2 2 2 3 3]", even.Cost.Copies, even.Spread[25].After.Replicas, sorted(loads(even)))
@@ -170,7 +170,7 @@ func TestBalance(t *testing.T) {
 		equal(t, "0 10 10", r.Cost.ByPartition[kafka.TopicPartition{Topic: "pay"}], r.Spread[21].After.Bytes, r.Spread[22].After.Bytes)
 	})
 	t.Run("the smallest is copied", func(t *testing.T) {
-		b := surveytest.Large(2, 0)
+		b := treetest.Large(2, 0)
 		b.Topic("pay", ids{1}, ids{1}, ids{1})
 		equal(t, "[{pay-1 [2]}]", generate(t, b.Tree, Goals{Balance: replicas, Conditions: paySizes(5, 2, 9)}).Folder.All.Moves)
 	})
@@ -178,25 +178,25 @@ func TestBalance(t *testing.T) {
 
 func TestFindings(t *testing.T) {
 	t.Run("P-009", func(t *testing.T) {
-		r := generate(t, surveytest.Uneven().Tree, Goals{Factor: 6})
+		r := generate(t, treetest.Uneven().Tree, Goals{Factor: 6})
 		found(t, r, "too-few-brokers", "pay", "5")
 		equal(t, "1", r.Exit.Code())
 	})
 	t.Run("P-010", func(t *testing.T) {
-		b := surveytest.Uneven()
+		b := treetest.Uneven()
 		b.Broker(22, "")
 		r, ignoring := generate(t, b.Tree, Goals{Balance: replicas}), generate(t, b.Tree, Goals{Balance: replicas, IgnoreRacks: true})
 		found(t, r, "mixed-racks", "brokers", "22")
 		equal(t, "false true 2", *r.Accepted, *ignoring.Accepted, ignoring.Cost.Copies)
 	})
 	t.Run("P-011", func(t *testing.T) {
-		b := surveytest.Healthy()
+		b := treetest.Healthy()
 		b.Set(zkpaths.DeleteTopics+"/log", nil)
 		r := generate(t, b.Tree, Goals{Balance: replicas})
 		equal(t, "[log] [pay]", r.Skipped, r.Topics)
 	})
 	t.Run("fewer replicas", func(t *testing.T) {
-		b := surveytest.Large(3, 0)
+		b := treetest.Large(3, 0)
 		b.Topic("thin", ids{1})
 		b.Topic("wide", ids{1, 2, 3}, ids{2, 3, 1})
 		r := generate(t, b.Tree, Goals{Factor: 2})
@@ -204,14 +204,14 @@ func TestFindings(t *testing.T) {
 		equal(t, "1 0", len(r.Findings), r.Exit.Code())
 	})
 	t.Run("replicas remain", func(t *testing.T) {
-		b := surveytest.Large(2, 0)
+		b := treetest.Large(2, 0)
 		b.Topic("a", ids{1})
 		b.Topic("b", ids{1}, ids{1})
 		found(t, generate(t, b.Tree, Goals{Decommission: ids{1}, Topics: []string{"a"}}), "replicas-remain", "broker 1", "2 replicas")
 		equal(t, "[]", generate(t, b.Tree, Goals{Decommission: ids{1}}).Findings)
 	})
 	t.Run("names", func(t *testing.T) {
-		b := surveytest.Uneven()
+		b := treetest.Uneven()
 		b.Delete(zkpaths.BrokerPath(24))
 		r := generate(t, b.Tree, Goals{Topics: []string{"p*", "pay", "x*"}, Brokers: ids{21, 22, 24, 99}})
 		found(t, r, "broker-down", "broker 24", "")
@@ -221,7 +221,7 @@ func TestFindings(t *testing.T) {
 		equal(t, "[pay]", r.Topics)
 	})
 	t.Run("half unreadable", func(t *testing.T) {
-		b := surveytest.Healthy()
+		b := treetest.Healthy()
 		b.Set(zkpaths.TopicPath("log"), []byte("{"))
 		r := generate(t, b.Tree, Goals{Factor: 2})
 		equal(t, "incomplete [log] 2", r.Exit, r.Skipped, len(r.Proposed.Partitions))
@@ -229,7 +229,7 @@ func TestFindings(t *testing.T) {
 }
 
 func TestCostEqualsThatOfAFullRehearsal(t *testing.T) {
-	k, on := surveytest.Uneven().Tree, paySizes(1, 1, 3<<20)
+	k, on := treetest.Uneven().Tree, paySizes(1, 1, 3<<20)
 	on.Throttle = 1 << 20
 	r := generate(t, k, Goals{Decommission: ids{24}, Brokers: four[:3], Conditions: on})
 	full, writes, requests := execute(t, k, r.Folder.All.Moves), 0, 0

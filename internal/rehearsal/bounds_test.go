@@ -14,7 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/doctor"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -59,7 +59,7 @@ func BenchmarkBounds(b *testing.B) {
 
 // large returns 20 brokers whose topics have ids, as in a running cluster.
 func large(b *testing.B, partitions int) *survey.Tree {
-	return run(b, surveytest.Large(20, partitions).Tree, Failover{}, Options{After: true}).After
+	return run(b, treetest.Large(20, partitions).Tree, Failover{}, Options{After: true}).After
 }
 
 // benchmarkMove compares moving a tenth of the partitions with loading and taking over the tree.
@@ -94,7 +94,7 @@ func benchmarkMove(b *testing.B, partitions int) {
 func benchmarkStop(b *testing.B, partitions int) {
 	log := logrus.New()
 	log.SetOutput(io.Discard)
-	live, err := zkstore.DialReader(b.Context(), zkstore.Options{Servers: []string{surveytest.Serve(b, large(b, partitions))},
+	live, err := zkstore.DialReader(b.Context(), zkstore.Options{Servers: []string{treetest.Serve(b, large(b, partitions))},
 		SessionTimeout: time.Minute, Log: log}, func(zkpaths.Notice) {})
 	if err != nil {
 		b.Fatal(err)

@@ -4,14 +4,14 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Options.After makes a rehearsal load the whole tree.
 func TestExcerptGivesTheSameReport(t *testing.T) {
-	wide := func(g *surveytest.Builder) { g.Topic("wide", ids{11, 12}, ids{13, 14}, ids{12}, ids{14, 11}, ids{13}) }
+	wide := func(g *treetest.Builder) { g.Topic("wide", ids{11, 12}, ids{13, 14}, ids{12}, ids{14, 11}, ids{13}) }
 	troubles := []edit{moving, solo(19), state(log0, 11, 11), state(log0, -1, 11, 12), state(pay0, 14, 11, 12, 13),
 		without("/brokers/ids/12"), without(zkpaths.PartitionStatePath(log0)), without(zkpaths.ControllerEpoch),
 		set("/admin/delete_topics/log", ""), set(zkpaths.ReassignPartitions, requested),
@@ -22,7 +22,7 @@ func TestExcerptGivesTheSameReport(t *testing.T) {
 		whole := part
 		whole.After = true
 		for _, trouble := range troubles {
-			g := surveytest.New()
+			g := treetest.New()
 			g.Tree = run(t, given(wide), Failover{}, whole).After // gives the topics ids
 			trouble(g)
 			troubles[random.IntN(len(troubles))](g)

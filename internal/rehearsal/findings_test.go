@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -37,7 +37,7 @@ var findingCases = map[string]struct {
 	"deletion and move": {[]edit{moving, set("/admin/delete_topics/pay", "")}, Delete{Topics: pay}, Options{}, "warning queued-for-deletion pay|error deletion-waits pay: pay-0 is moving"},
 	"being deleted":     {[]edit{set("/admin/delete_topics/pay", "")}, plan(pay0, 12, 13, 14), Options{}, "warning queued-for-deletion pay"},
 	"fewer replicas":    {nil, plan(pay0, 12, 13), Options{}, "warning mixed-replication-factor pay: 2 to 3"},
-	"one rack":          {[]edit{func(g *surveytest.Builder) { g.Broker(15, "d") }}, plan(log0, 14, 15), Options{}, `warning one-rack log-0: "d"`},
+	"one rack":          {[]edit{func(g *treetest.Builder) { g.Broker(15, "d") }}, plan(log0, 14, 15), Options{}, `warning one-rack log-0: "d"`},
 	"another move":      {[]edit{moving}, plan(log0, 11, 13), Options{}, "error reassignment-in-progress pay-0"},
 	"beside it":         {[]edit{moving}, plan(log0, 11, 13), byZnode, ""},
 	"additional":        {[]edit{moving}, Reassign{plan(pay0, 11, 13, 14).Moves, true}, Options{}, ""},
@@ -90,7 +90,7 @@ func TestLargeTopic(t *testing.T) {
 	for p := range int32(150) {
 		c.Moves = append(c.Moves, plan(kafka.TopicPartition{Topic: "big", Partition: p}, 13, 14).Moves...)
 	}
-	r := run(t, given(func(g *surveytest.Builder) { g.Topic("big", slices.Repeat([]ids{{11, 12}, {12, 11}}, 75)...) }), c, Options{})
+	r := run(t, given(func(g *treetest.Builder) { g.Topic("big", slices.Repeat([]ids{{11, 12}, {12, 11}}, 75)...) }), c, Options{})
 	found(t, r)
 	equal(t, "150,300", len(r.Moves), r.Copy.Replicas)
 	for _, m := range r.Moves {
@@ -99,7 +99,7 @@ func TestLargeTopic(t *testing.T) {
 }
 
 func TestPrint(t *testing.T) {
-	r := run(t, given(solo(11), func(g *surveytest.Builder) {
+	r := run(t, given(solo(11), func(g *treetest.Builder) {
 		g.Topic(strings.Repeat("a", 80), slices.Repeat([]ids{{11, 12}}, 30)...)
 	}), Lose{ids{11}}, Options{Steps: true})
 	var out strings.Builder

@@ -9,20 +9,20 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-type ids = surveytest.IDs
+type ids = treetest.IDs
 
 var pay0, log0 = kafka.TopicPartition{Topic: "pay"}, kafka.TopicPartition{Topic: "log"}
 
-type edit = func(*surveytest.Builder)
+type edit = func(*treetest.Builder)
 
 // given returns the cluster G with broker 14 beside it.
 func given(edits ...edit) *survey.Tree {
-	g := surveytest.Healthy()
+	g := treetest.Healthy()
 	g.Broker(14, "d")
 	for _, e := range edits {
 		e(g)
@@ -31,15 +31,15 @@ func given(edits ...edit) *survey.Tree {
 }
 
 func state(tp kafka.TopicPartition, leader kafka.BrokerID, isr ...kafka.BrokerID) edit {
-	return func(g *surveytest.Builder) { g.State(tp.Topic, tp.Partition, leader, isr...) }
+	return func(g *treetest.Builder) { g.State(tp.Topic, tp.Partition, leader, isr...) }
 }
 
-func set(path, data string) edit  { return func(g *surveytest.Builder) { g.Set(path, []byte(data)) } }
-func without(path string) edit    { return func(g *surveytest.Builder) { g.Delete(path) } }
-func solo(id kafka.BrokerID) edit { return func(g *surveytest.Builder) { g.Topic("solo", ids{id}) } }
+func set(path, data string) edit  { return func(g *treetest.Builder) { g.Set(path, []byte(data)) } }
+func without(path string) edit    { return func(g *treetest.Builder) { g.Delete(path) } }
+func solo(id kafka.BrokerID) edit { return func(g *treetest.Builder) { g.Topic("solo", ids{id}) } }
 
 func denied(path string) edit {
-	return func(g *surveytest.Builder) { g.Put(survey.Znode{Path: path, Code: zkpaths.NoAuth}) }
+	return func(g *treetest.Builder) { g.Put(survey.Znode{Path: path, Code: zkpaths.NoAuth}) }
 }
 
 func configured(entity, key, value string) edit {

@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 func TestReadTreeMissesNoZnode(t *testing.T) {
 	tree := given(without(zkpaths.PartitionStatePath(pay0)), denied(zkpaths.PartitionStatePath(log0)), without(zkpaths.Consumers),
-		func(g *surveytest.Builder) { g.Topic("partitions", ids{11}) })
+		func(g *treetest.Builder) { g.Topic("partitions", ids{11}) })
 	got, err := ReadTree(t.Context(), tree)
 	if err != nil {
 		t.Fatal(err)

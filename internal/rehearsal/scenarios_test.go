@@ -10,7 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -97,7 +97,7 @@ func TestMoves(t *testing.T) {
 		r := run(t, given(moving, state(pay0, 14, 14)), Cancel{}, Options{})
 		found(t, r, "error would-lose-leader pay-0", "warning differs-from-kafka pay-0")
 		equal(t, "{pay-0:INVALID_REPLICA_ASSIGNMENT}", r.Predicted)
-		dedicated := func(g *surveytest.Builder) { g.Controller(1000) }
+		dedicated := func(g *treetest.Builder) { g.Controller(1000) }
 		found(t, run(t, given(moving, state(pay0, 14, 14), dedicated), Cancel{}, Options{}), "error would-lose-leader pay-0")
 	})
 	t.Run("H-016", func(t *testing.T) {

@@ -5,14 +5,14 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // In these cases the controller of the copy has no trouble, but the cluster would.
 func TestHiddenHarm(t *testing.T) {
-	offsets := []edit{func(g *surveytest.Builder) { g.Topic(kafka.OffsetsTopic, ids{11, 12}) }}
+	offsets := []edit{func(g *treetest.Builder) { g.Topic(kafka.OffsetsTopic, ids{11, 12}) }}
 	short := []edit{configured("topics/pay", minISRKey, "4")}
 	for name, c := range map[string]struct {
 		given  []edit

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/secure"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 )
 
 // connect reads one byte from a server on loopback, which the client takes for host.
@@ -45,15 +45,15 @@ func connect(t *testing.T, client, server *tls.Config, host string) error {
 }
 
 func TestHandshake(t *testing.T) {
-	ca, foreign := securetest.NewAuthority(t), securetest.NewAuthority(t)
-	limited := securetest.NewAuthority(t, func(c *x509.Certificate) { c.PermittedDNSDomains = []string{"other.test"} })
-	server := func(name string, options ...securetest.Option) *tls.Config {
+	ca, foreign := certtest.NewAuthority(t), certtest.NewAuthority(t)
+	limited := certtest.NewAuthority(t, func(c *x509.Certificate) { c.PermittedDNSDomains = []string{"other.test"} })
+	server := func(name string, options ...certtest.Option) *tls.Config {
 		return ca.Config(ca.Issue(t, name, options...))
 	}
 	client, anyHost, mutual, old, modern := ca.Config(), ca.Config(), server("b"), server("b"), ca.Config()
 	secure.AcceptAnyHost(anyHost)
 	mutual.ClientAuth, old.MaxVersion, modern.MinVersion = tls.RequireAndVerifyClientCert, tls.VersionTLS12, tls.VersionTLS13
-	noNames, otherName := securetest.Hosts(), securetest.Hosts("other.test")
+	noNames, otherName := certtest.Hosts(), certtest.Hosts("other.test")
 	const ip, name = "127.0.0.1", "localhost"
 	for _, tc := range []struct {
 		name           string
@@ -65,8 +65,8 @@ func TestHandshake(t *testing.T) {
 		{"L-031 another authority", foreign.Config(), server("b"), ip, `unknown authority "CN=Test CA`},
 		{"L-031 no trust store", &tls.Config{}, server("b"), ip, "trust store"},
 		{"L-031 without the host check", anyHost, ca.Config(foreign.Issue(t, "b")), ip, "unknown authority"},
-		{"L-032 expired", client, server("b", securetest.Expired), ip, `"CN=b" expired on`},
-		{"L-032 without the host check", anyHost, server("b", securetest.Expired), ip, "expired on"},
+		{"L-032 expired", client, server("b", certtest.Expired), ip, `"CN=b" expired on`},
+		{"L-032 without the host check", anyHost, server("b", certtest.Expired), ip, "expired on"},
 		{"L-033 another host", client, server("b", otherName), ip, `for "other.test", not for the host 127.0.0.1`},
 		{"L-033 no host", client, server("b"), "", "not for the host"},
 		{"L-033 without the host check", anyHost, server("b", otherName), ip, ""},
@@ -77,7 +77,7 @@ func TestHandshake(t *testing.T) {
 		{"L-041 name constraints", limited.Config(), ca.Config(limited.Issue(t, name, noNames)), name, "not for the host"},
 		{"client certificate", server("alice"), mutual, ip, ""},
 		{"no client certificate", client, mutual, ip, "requires a client certificate"},
-		{"expired client certificate", server("alice", securetest.Expired), mutual, ip, "client certificate as expired"},
+		{"expired client certificate", server("alice", certtest.Expired), mutual, ip, "client certificate as expired"},
 		{"no common version", modern, old, ip, "TLS versions"},
 		{"plain port", client, nil, ip, "port without TLS"},
 	} {

@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -23,7 +23,7 @@ func diff(t *testing.T, a, b *survey.Tree, all bool) string {
 }
 
 func TestDiffIgnoresTheProgressOfAMigration(t *testing.T) {
-	before, after := surveytest.Healthy(), surveytest.Healthy()
+	before, after := treetest.Healthy(), treetest.Healthy()
 	after.Set(zkpaths.Migration, krafttest.Migration(20))
 	if got := diff(t, before.Tree, after.Tree, false); !strings.HasPrefix(got, "/migration  new") {
 		t.Errorf("a new migration: %q", got)
@@ -36,7 +36,7 @@ func TestDiffIgnoresTheProgressOfAMigration(t *testing.T) {
 }
 
 func TestDiff(t *testing.T) {
-	type builder = *surveytest.Builder
+	type builder = *treetest.Builder
 	set := func(path, data string) func(builder) { return func(g builder) { g.Set(path, []byte(data)) } }
 	for _, c := range []struct {
 		change        func(builder)
@@ -44,7 +44,7 @@ func TestDiff(t *testing.T) {
 	}{
 		{func(g builder) { g.State("pay", 0, 12, 12, 13) }, "pay-0  leader 11 -> 12, ISR 11,12,13 -> 12,13", "0 -> 1"},
 		{func(g builder) { g.State("pay", 0, 11, 11, 12, 13) }, "", "mzxid"},
-		{func(g builder) { g.Topic("load", surveytest.IDs{11}, surveytest.IDs{12}) }, "topic load  new, 2 partitions", ""},
+		{func(g builder) { g.Topic("load", treetest.IDs{11}, treetest.IDs{12}) }, "topic load  new, 2 partitions", ""},
 		{func(g builder) { g.Delete("/brokers/topics/pay") }, "topic pay  gone", ""},
 		{func(g builder) { g.Delete("/brokers/topics/pay/partitions/1") }, "pay-1  leader 12 -> none, ISR 12,13,11 -> none", "leader_epoch"},
 		{func(g builder) { g.Controller(12) }, "controller  broker 11 -> 12", "owner"},
@@ -60,7 +60,7 @@ func TestDiff(t *testing.T) {
 		{set("/config/changes/config_change_0000000000", "{}"), "", "config_change_0000000000  new"},
 		{set("/admin/x", "\x1b[2J"), `/admin/x  new, data \x1b[2J`, ""},
 	} {
-		before, after := surveytest.Healthy(), surveytest.Healthy()
+		before, after := treetest.Healthy(), treetest.Healthy()
 		c.change(after)
 		if got := strings.TrimSpace(diff(t, before.Tree, after.Tree, false)); got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)

@@ -14,7 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 )
 
 const navigatorExport = `[{"h":{"acl":[],"path":"/brokers","data":""},"t":[{"h":{"acl":[],"path":"/brokers/ids","data":""},
@@ -29,7 +29,7 @@ func compressed(s string) string {
 }
 
 func TestOpenEncodings(t *testing.T) {
-	want := text(t, surveytest.Healthy().Tree)
+	want := text(t, treetest.Healthy().Tree)
 	utf16, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(want)
 	check(t, err)
 	for name, content := range map[string]string{
@@ -98,8 +98,8 @@ func TestOpenZooNavigator(t *testing.T) {
 }
 
 func TestOpenFolder(t *testing.T) {
-	tree, dir := surveytest.Below("/a", surveytest.New().Tree), t.TempDir()
-	for z := range surveytest.Below("/b/c", surveytest.Healthy().Tree).Below("/") {
+	tree, dir := treetest.Below("/a", treetest.New().Tree), t.TempDir()
+	for z := range treetest.Below("/b/c", treetest.Healthy().Tree).Below("/") {
 		tree.Put(z)
 	}
 	check(t, snapshot.Load(dir, tree))
@@ -123,7 +123,7 @@ func TestOpenFolder(t *testing.T) {
 
 // Whatever can be read can be compared, and saved without further loss.
 func FuzzRead(f *testing.F) {
-	g := surveytest.Healthy().Tree
+	g := treetest.Healthy().Tree
 	for _, seed := range []string{text(f, g), compressed(text(f, g)), navigatorExport, `{"/a":{"content":"/w==","acls":[]},"/b":{"content":null}}`} {
 		f.Add([]byte(seed))
 	}

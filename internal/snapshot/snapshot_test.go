@@ -18,7 +18,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -78,7 +78,7 @@ func TestRoundTrip(t *testing.T) {
 		tree, name, dir := survey.NewTree(), filepath.Join(t.TempDir(), "a.gz"), t.TempDir()
 		tree.Put(survey.Znode{Path: "/deep", Data: []byte(strings.Repeat("[", 10000) + strings.Repeat("]", 10000))})
 		for seed := range 100 {
-			for z := range surveytest.Below(fmt.Sprint("/", seed), trees.Example(seed)).Below("/") {
+			for z := range treetest.Below(fmt.Sprint("/", seed), trees.Example(seed)).Below("/") {
 				tree.Put(z)
 			}
 		}
@@ -105,7 +105,7 @@ func expectServed(t rapid.TB, tree *survey.Tree, served *zkserver.Tree) {
 }
 
 func TestWriteLeavesSecretsOut(t *testing.T) {
-	g := surveytest.Healthy()
+	g := treetest.Healthy()
 	for _, path := range []string{"/config/users/alice", "/config/brokers/11", "/delegation_token/tokens/a", "/kafka-acl/Topic/pay"} {
 		g.Set(path, zkpaths.EncodeConfig(map[string]string{"ssl.key.password": "hunter2"}))
 	}
@@ -120,7 +120,7 @@ func TestSaveInterrupted(t *testing.T) {
 		cancel() // noticed after the first line is written
 		old := file(t, "old")
 		for _, name := range []string{old, old + ".new"} {
-			if err := snapshot.Save(ctx, name, surveytest.Healthy().Tree, snapshot.Header{}); !errors.Is(err, context.Canceled) {
+			if err := snapshot.Save(ctx, name, treetest.Healthy().Tree, snapshot.Header{}); !errors.Is(err, context.Canceled) {
 				t.Errorf("got %v", err)
 			}
 		}
@@ -151,13 +151,13 @@ func (c changing) Read(ctx context.Context, reads []zkpaths.Read) (nodes []zkpat
 
 func TestSaveDuringChanges(t *testing.T) {
 	t.Run("S-013", func(t *testing.T) {
-		g, payloads := surveytest.Healthy(), [][]byte{[]byte("old"), []byte("a new value")}
+		g, payloads := treetest.Healthy(), [][]byte{[]byte("old"), []byte("a new value")}
 		var writes []zkpaths.Write
 		for i := range 10 {
 			writes = append(writes, zkpaths.Write{Op: zkpaths.Set, Path: fmt.Sprint("/admin/n", i), Data: payloads[1]})
 			g.Set(writes[i].Path, payloads[0])
 		}
-		ctx, options := t.Context(), zkstore.Options{Servers: []string{surveytest.Serve(t, g.Tree)}, SessionTimeout: time.Minute}
+		ctx, options := t.Context(), zkstore.Options{Servers: []string{treetest.Serve(t, g.Tree)}, SessionTimeout: time.Minute}
 		writer, err := zkstore.Dial(ctx, options, func(zkpaths.Notice) {})
 		check(t, err)
 		defer writer.Close(ctx)
@@ -186,7 +186,7 @@ func TestSaveDuringChanges(t *testing.T) {
 }
 
 func TestStopped(t *testing.T) {
-	g := surveytest.Healthy()
+	g := treetest.Healthy()
 	g.Set("/brokers/ids/14", []byte("a persistent registration"))
 	g.Set("/config/changes/config_change_0000000041", nil)
 	g.Put(survey.Znode{Path: "/brokers/topics/log", Code: zkpaths.NoAuth})
@@ -208,7 +208,7 @@ func BenchmarkOpen(b *testing.B) {
 	for _, partitions := range []int{1000, 10_000, 100_000} {
 		b.Run(fmt.Sprint(partitions), func(b *testing.B) {
 			name := filepath.Join(b.TempDir(), "file")
-			check(b, snapshot.Save(b.Context(), name, surveytest.Large(20, partitions).Tree, snapshot.Header{}))
+			check(b, snapshot.Save(b.Context(), name, treetest.Large(20, partitions).Tree, snapshot.Header{}))
 			b.ReportAllocs()
 			for b.Loop() {
 				tree, _ := open(b, name)

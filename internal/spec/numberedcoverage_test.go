@@ -43,9 +43,9 @@ func numbersIn(source string, heading, number *regexp.Regexp) (ids []string) {
 
 // sharedCases has the files of the tables whose entries name the subtests of other packages.
 var sharedCases = map[string]string{
-	"krafttest.Damaged()":   "internal/kraft/krafttest/damaged.go",
-	"krafttest.FileCases()": "internal/kraft/krafttest/files.go",
-	"krafttest.Payloads()":  "internal/kraft/krafttest/payloads.go",
+	"krafttest.Damaged()":   "internal/tests/krafttest/damaged.go",
+	"krafttest.FileCases()": "internal/tests/krafttest/files.go",
+	"krafttest.Payloads()":  "internal/tests/krafttest/payloads.go",
 }
 
 // write writes the page's table of docs/spec/coverage.md. It fails for a row

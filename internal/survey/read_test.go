@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -45,8 +45,8 @@ func equal[T any](t *testing.T, what string, got, want T) {
 
 const deniedState = "/brokers/topics/log/partitions/0/state"
 
-func damaged() *surveytest.Builder {
-	b := surveytest.Healthy()
+func damaged() *treetest.Builder {
+	b := treetest.Healthy()
 	b.Broker(9, "")
 	b.Set("/brokers/ids/13", []byte("{"))
 	b.Set("/brokers/ids/x", nil)
@@ -71,7 +71,7 @@ func TestDamageStaysLocal(t *testing.T) {
 	for _, p := range slices.Concat(c.Topic("log").Partitions, c.Topic("pay").Partitions) {
 		leaders = append(leaders, p.Leader())
 	}
-	equal(t, "leaders", leaders, surveytest.IDs{-1, 13, 11, -1})
+	equal(t, "leaders", leaders, treetest.IDs{-1, 13, 11, -1})
 	equal(t, "strays", [][]string{c.Topic("log").Strays, c.Topic("pay").Strays}, [][]string{nil, {"01"}})
 	equal(t, "deleting", []bool{c.Topic("log").Deleting, c.Topic("pay").Deleting}, []bool{true, false})
 }
@@ -79,7 +79,7 @@ func TestDamageStaysLocal(t *testing.T) {
 func TestStraysAmongManyTopics(t *testing.T) {
 	b := damaged()
 	for i := range 30 {
-		b.Topic(fmt.Sprint("t", i), surveytest.IDs{11})
+		b.Topic(fmt.Sprint("t", i), treetest.IDs{11})
 	}
 	b.State("t7", 3, 11, 11)
 	strays := map[string][]string{}
@@ -93,7 +93,7 @@ func TestStraysAmongManyTopics(t *testing.T) {
 
 func TestAllSourcesAgree(t *testing.T) {
 	tree := damaged().Tree
-	live := survey.Chroot(dial(t, surveytest.Serve(t, surveytest.Below("/a/b", tree))), "/a/b")
+	live := survey.Chroot(dial(t, treetest.Serve(t, treetest.Below("/a/b", tree))), "/a/b")
 	copied, err := survey.Copy(t.Context(), live, survey.KafkaRoots())
 	if err != nil {
 		t.Fatal(err)
@@ -141,7 +141,7 @@ func (s trap) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, e
 }
 
 func TestVanishedNodesAreNoProblem(t *testing.T) {
-	b := surveytest.Healthy()
+	b := treetest.Healthy()
 	c := read(t, trap{b, "/brokers/ids/13", func() error {
 		b.Delete("/brokers/ids/13")
 		b.Delete("/brokers/topics/log")
@@ -151,7 +151,7 @@ func TestVanishedNodesAreNoProblem(t *testing.T) {
 }
 
 func TestFailedReadKeepsWhatItHas(t *testing.T) {
-	c, err := survey.Read(t.Context(), trap{surveytest.Large(3, 5000), "/brokers/topics/t000499/partitions/9/state",
+	c, err := survey.Read(t.Context(), trap{treetest.Large(3, 5000), "/brokers/topics/t000499/partitions/9/state",
 		func() error { return zkpaths.ErrSessionExpired }})
 	if !errors.Is(err, zkpaths.ErrSessionExpired) {
 		t.Fatal(err)
@@ -162,7 +162,7 @@ func TestFailedReadKeepsWhatItHas(t *testing.T) {
 
 // checkRequests checks the bound of spec/operator.md §0.4 for a whole session.
 func checkRequests(t testing.TB, tree *survey.Tree) (requests int) {
-	tap := surveytest.NewTap(t, surveytest.Serve(t, tree))
+	tap := treetest.NewTap(t, treetest.Serve(t, tree))
 	session := dial(t, tap.Addr)
 	synced := session.Sync(t.Context())
 	c := read(t, session)
@@ -183,12 +183,12 @@ func checkRequests(t testing.TB, tree *survey.Tree) (requests int) {
 }
 
 func TestRequestBound(t *testing.T) {
-	checkRequests(t, surveytest.Large(100, 10_000).Tree)
+	checkRequests(t, treetest.Large(100, 10_000).Tree)
 	// A session sends up to 20 reads one by one, so small clusters come closest.
 	for _, size := range [][2]int{{3, 2}, {8, 6}, {10, 5}, {20, 10}, {20, 20}, {1, 9}, {3, 2000}} {
-		b := surveytest.Large(size[0], 0)
+		b := treetest.Large(size[0], 0)
 		for i := range size[1] {
-			b.Topic(fmt.Sprint("t", i), surveytest.IDs{1}, surveytest.IDs{1})
+			b.Topic(fmt.Sprint("t", i), treetest.IDs{1}, treetest.IDs{1})
 			b.State(fmt.Sprint("t", i), 7, 1, 1)
 		}
 		checkRequests(t, b.Tree)
@@ -198,7 +198,7 @@ func TestRequestBound(t *testing.T) {
 func BenchmarkRead(b *testing.B) {
 	for _, partitions := range []int{1000, 10_000, 100_000} {
 		b.Run(fmt.Sprint(partitions), func(b *testing.B) {
-			tree := surveytest.Large(20, partitions).Tree
+			tree := treetest.Large(20, partitions).Tree
 			requests := checkRequests(b, tree)
 			b.ReportAllocs()
 			for b.Loop() {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -24,7 +24,7 @@ func (s lateDirectory) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpath
 }
 
 func TestDirectoryCreatedBeforeItsWatch(t *testing.T) {
-	src := lateDirectory{surveytest.Healthy().Tree}
+	src := lateDirectory{treetest.Healthy().Tree}
 	src.Delete(zkpaths.PartitionsPath("pay"))
 	c, err := survey.Load(t.Context(), src)
 	if err != nil || c.Topic("pay").Stat.NumChildren != 1 {
@@ -39,7 +39,7 @@ func TestDirectoryCreatedBeforeItsWatch(t *testing.T) {
 
 // The doctor offers to delete a damaged topic only if it has no children.
 func TestProblemOfATopicHasItsCorrectedCount(t *testing.T) {
-	src, path := lateDirectory{surveytest.Healthy().Tree}, zkpaths.TopicPath("pay")
+	src, path := lateDirectory{treetest.Healthy().Tree}, zkpaths.TopicPath("pay")
 	src.Delete(zkpaths.PartitionsPath("pay"))
 	src.Put(survey.Znode{Path: path, Stat: zkpaths.Stat{Czxid: 1}})
 	c, err := survey.Load(t.Context(), src)

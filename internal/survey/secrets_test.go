@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -48,7 +48,7 @@ func TestRedact(t *testing.T) {
 			t.Errorf("%s: decoding gives %v, and after Redact %v", data, before, after)
 		}
 
-		b := surveytest.Healthy()
+		b := treetest.Healthy()
 		b.Set(tc.path, data)
 		c := read(t, b)
 		if text := fmt.Sprint(c.BrokerConfigs["11"], c.Problems); strings.Contains(text, "4711") {

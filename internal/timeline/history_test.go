@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -52,13 +52,13 @@ func TestHistory(t *testing.T) {
 
 func TestExplainDamagedTree(t *testing.T) {
 	path := zkpaths.PartitionStatePath(orders2)
-	for want, damage := range map[string]func(*surveytest.Builder){
-		"no leader was elected": func(b *surveytest.Builder) { b.Delete(path) },
-		"run doctor":            func(b *surveytest.Builder) { b.Set(path, []byte("{")) },
-		"ACL":                   func(b *surveytest.Builder) { b.Put(survey.Znode{Path: path, Code: zkpaths.NoAuth}) },
-		"check the chroot":      func(b *surveytest.Builder) { b.Delete(zkpaths.Brokers) },
+	for want, damage := range map[string]func(*treetest.Builder){
+		"no leader was elected": func(b *treetest.Builder) { b.Delete(path) },
+		"run doctor":            func(b *treetest.Builder) { b.Set(path, []byte("{")) },
+		"ACL":                   func(b *treetest.Builder) { b.Put(survey.Znode{Path: path, Code: zkpaths.NoAuth}) },
+		"check the chroot":      func(b *treetest.Builder) { b.Delete(zkpaths.Brokers) },
 	} {
-		b := surveytest.New()
+		b := treetest.New()
 		b.Topic("orders", ids{1}, ids{1}, ids{1})
 		damage(b)
 		if _, err := ExplainTree(t.Context(), b.Tree, report.Source{}, orders2); err == nil || !strings.Contains(err.Error(), want) {

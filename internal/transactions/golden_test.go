@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -71,7 +71,7 @@ func TestRecordKafka(t *testing.T) {
 		t.Skip("it rewrites testdata: give -record")
 	}
 	dir := t.TempDir()
-	k := real.KafkaBroker(t, real.ZooKeeper(t).Addr(), "3.9.1", "log.dirs="+dir, "transaction.state.log.num.partitions=1", "offsets.topic.num.partitions=1")
+	k := testenv.KafkaBroker(t, testenv.ZooKeeper(t).Addr(), "3.9.1", "log.dirs="+dir, "transaction.state.log.num.partitions=1", "offsets.topic.num.partitions=1")
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	client, err := kgo.NewClient(kgo.SeedBrokers(k.Addr()))

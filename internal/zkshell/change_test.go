@@ -7,14 +7,14 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
 func serve(t *testing.T, tree *survey.Tree) *zkstore.Session {
-	s, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{surveytest.Serve(t, tree)}}, func(zkpaths.Notice) {})
+	s, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{treetest.Serve(t, tree)}}, func(zkpaths.Notice) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func write(t *testing.T, store znodes.Store, r Request, refusal string) (done in
 }
 
 func TestRefusals(t *testing.T) {
-	g := surveytest.Healthy()
+	g := treetest.Healthy()
 	g.Put(survey.Znode{Path: "/app/locked", Code: zkpaths.NoAuth})
 	s := serve(t, g.Tree)
 	for refusal, r := range map[string]Request{
@@ -67,10 +67,10 @@ func TestRefusals(t *testing.T) {
 	}
 	write(t, s, create("/big", strings.Repeat("x", maxWrite-4)), "")
 
-	s = serve(t, surveytest.Below("/kafka", surveytest.Healthy().Tree))
+	s = serve(t, treetest.Below("/kafka", treetest.Healthy().Tree))
 	write(t, s, remove("/kafka/brokers/topics"), "topics delete")
 	write(t, s, remove("/kafka"), "without a registration")
-	write(t, serve(t, surveytest.New().Tree), remove("/brokers"), "")
+	write(t, serve(t, treetest.New().Tree), remove("/brokers"), "")
 }
 
 func TestOutdatedRemedies(t *testing.T) {
@@ -78,8 +78,8 @@ func TestOutdatedRemedies(t *testing.T) {
 	assign := func(id, partitions string) Request {
 		return set(topic, `{"version":3,"topic_id":"`+id+`AECAwQFBgcICQoLDA0ODw","partitions":{`+partitions+`}}`)
 	}
-	g := surveytest.Healthy()
-	g.Topic("solo", surveytest.IDs{13}, surveytest.IDs{12})
+	g := treetest.Healthy()
+	g.Topic("solo", treetest.IDs{13}, treetest.IDs{12})
 	g.State("pay", 7, 11, 11)
 	g.Set("/config/topics/ghost", nil)
 	s := serve(t, g.Tree)
@@ -104,7 +104,7 @@ func TestOutdatedRemedies(t *testing.T) {
 }
 
 func TestRollbackOfAMigration(t *testing.T) {
-	g := surveytest.Healthy()
+	g := treetest.Healthy()
 	g.Set(zkpaths.Controller, zkpaths.EncodeController(zkpaths.ControllerNode{Version: 2, Broker: 500, KRaftEpoch: 4}))
 	g.Set(zkpaths.Migration, zkpaths.EncodeMigration(zkpaths.MigrationState{KRaftController: 500}))
 	s, marker := serve(t, g.Tree), create("/admin/delete_topics/pay", "")
@@ -135,7 +135,7 @@ func (r racing) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths
 }
 
 func TestChangeAfterTheLastCheck(t *testing.T) {
-	g := surveytest.Healthy()
+	g := treetest.Healthy()
 	for i := range transactionSize + 5 {
 		g.Set(fmt.Sprint("/app/", i), nil)
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
@@ -30,7 +30,7 @@ func TestGet(t *testing.T) {
 		{"/x", "a\x1b[2J\nb", "a\\x1b[2J\nb\n"},
 		{"/x", "\xff\x1b", `\xff\x1b`},
 	} {
-		g := surveytest.New()
+		g := treetest.New()
 		g.Set(tt.path, []byte(tt.data))
 		n, err := Get(t.Context(), g, tt.path)
 		encoded, _ := json.Marshal(n)
@@ -76,7 +76,7 @@ func TestFromFile(t *testing.T) {
 }
 
 func TestEditor(t *testing.T) {
-	g := surveytest.Healthy()
+	g := treetest.Healthy()
 	g.Set("/two words/x", nil)
 	var screen strings.Builder
 	keys := "g\t/b\tt\tp\t\r" + "y\r" + "\x1b[A\r" + "delete /x\x1b[D\x03" + "ls /t\t\t\r" + "ls /brokers/ids/\t\t\r"

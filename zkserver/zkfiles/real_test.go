@@ -19,7 +19,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
 	"github.com/zkcontroller/zkcontroller/zkwire"
@@ -120,20 +120,20 @@ func serve(t *testing.T, data string) (addr string, stop func()) {
 	return l.Addr().String(), stop
 }
 
-func start(t *testing.T, dir, set, compression string) *real.ZKServer {
+func start(t *testing.T, dir, set, compression string) *testenv.ZKServer {
 	t.Helper()
-	real.Require(t, real.Java)
+	testenv.Require(t, testenv.Java)
 	if _, err := os.Stat("/usr/share/java/zookeeper.jar"); set == "debian" && err != nil {
-		real.Missing(t, real.Java, "there is no Debian ZooKeeper", "apt-get install zookeeper")
+		testenv.Missing(t, testenv.Java, "there is no Debian ZooKeeper", "apt-get install zookeeper")
 	}
-	if set != "debian" && real.JarSet(set) == "" {
-		real.Missing(t, real.Java, "there are no jars "+set, "run scripts/jars.sh .cache/jars "+set)
+	if set != "debian" && testenv.JarSet(set) == "" {
+		testenv.Missing(t, testenv.Java, "there are no jars "+set, "run scripts/jars.sh .cache/jars "+set)
 	}
-	opts := []real.ZKOption{real.WithJars(set), real.WithKey("maxSessionTimeout", "600000"), real.WithProperty("zookeeper.extendedTypesEnabled", "true")}
+	opts := []testenv.ZKOption{testenv.WithJars(set), testenv.WithKey("maxSessionTimeout", "600000"), testenv.WithProperty("zookeeper.extendedTypesEnabled", "true")}
 	if compression != "" {
-		opts = append(opts, real.WithProperty("zookeeper.snapshot.compression.method", compression))
+		opts = append(opts, testenv.WithProperty("zookeeper.snapshot.compression.method", compression))
 	}
-	z, err := real.StartZooKeeper(dir, opts...)
+	z, err := testenv.StartZooKeeper(dir, opts...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,9 +181,9 @@ type quiet struct{}
 func (quiet) Printf(string, ...any) {}
 
 // lastZxid asks the server.
-func lastZxid(t *testing.T, z *real.ZKServer) int64 {
+func lastZxid(t *testing.T, z *testenv.ZKServer) int64 {
 	t.Helper()
-	s, err := real.FourLetterWord(z.Addr(), "srvr")
+	s, err := testenv.FourLetterWord(z.Addr(), "srvr")
 	if err != nil {
 		t.Fatal(err)
 	}

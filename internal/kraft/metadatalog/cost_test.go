@@ -5,8 +5,8 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 )
 
 // largeComparison returns a function that reads and compares a tree and the log of its copy.

@@ -3,12 +3,12 @@ package metadatalog_test
 import (
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/metadatalog/dumptest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/dumptest"
 )
 
 // To record the logs again:
 //
-//	TEST_KRAFT=full go test ./internal/realtests/migration -run TestMetadataLog -rewrite-metadata-logs
+//	TEST_KRAFT=full go test ./internal/tests/system/kraft -run TestMetadataLog -rewrite-metadata-logs
 func TestGolden(t *testing.T) {
 	t.Run("M-066", func(t *testing.T) {
 		seen := map[string]bool{}

@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kbin"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 )
 
 const recorded = "testdata/kafka-3.9.1/migration"

@@ -7,18 +7,18 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-type change func(*surveytest.Builder)
+type change func(*treetest.Builder)
 
 // changing is a tree that changes once, at a given time.
 type changing struct {
-	*surveytest.Builder
+	*treetest.Builder
 	at     time.Time
 	change change
 }
@@ -32,12 +32,12 @@ func (c *changing) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.No
 }
 
 func migration(data []byte) change {
-	return func(b *surveytest.Builder) { b.Set(zkpaths.Migration, data) }
+	return func(b *treetest.Builder) { b.Set(zkpaths.Migration, data) }
 }
 
-func claim(b *surveytest.Builder) { krafttest.Claim(b, 1) }
+func claim(b *treetest.Builder) { krafttest.Claim(b, 1) }
 
-func once(t *testing.T, changes ...change) (*surveytest.Builder, phase.State) {
+func once(t *testing.T, changes ...change) (*treetest.Builder, phase.State) {
 	b := krafttest.Base()
 	for _, change := range changes {
 		change(b)
@@ -52,9 +52,9 @@ func once(t *testing.T, changes ...change) (*surveytest.Builder, phase.State) {
 func TestPhases(t *testing.T) {
 	const later = time.Second
 	unclaimed, claimed, copied := migration(krafttest.Unclaimed()), migration(krafttest.Migration(-1)), migration(krafttest.Migration(20))
-	remove := func(path string) change { return func(b *surveytest.Builder) { b.Delete(path) } }
+	remove := func(path string) change { return func(b *treetest.Builder) { b.Delete(path) } }
 	deny := func(path string) change {
-		return func(b *surveytest.Builder) { b.Put(survey.Znode{Path: path, Code: zkpaths.NoAuth}) }
+		return func(b *treetest.Builder) { b.Put(survey.Znode{Path: path, Code: zkpaths.NoAuth}) }
 	}
 	for i, c := range []struct {
 		given      []change

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/real"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 func must(t *testing.T, err error) {
@@ -49,7 +49,7 @@ func scripted(t *testing.T, script string) Options {
 	home := fakeJava(t, `log() { echo "[2025-01-01 00:00:00,000] $1 Class: $2"; }
 case "$*" in *StorageTool*) mkdir data && : >data/meta.properties; exit;; esac
 `+script)
-	port, err := real.FreePort()
+	port, err := testenv.FreePort()
 	must(t, err)
 	return Options{Kafka: Installation{Java: home + "/bin/java"}, Dir: t.TempDir() + "/kraft", ClusterID: "id", Port: port}
 }

@@ -19,11 +19,11 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/zkcontroller/zkcontroller/internal/doctor"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkwire"
@@ -201,7 +201,7 @@ func TestElectionWaitsForLostIDs(t *testing.T) {
 }
 
 func TestClusterWithoutTopicIDs(t *testing.T) {
-	f := expect(t, surveytest.Healthy().Tree, Options{}, "error topic-without-id").Findings[0]
+	f := expect(t, treetest.Healthy().Tree, Options{}, "error topic-without-id").Findings[0]
 	if f.Count != 2 || !strings.Contains(f.Remedy[1].Do, "2.8") {
 		t.Errorf("%+v", f)
 	}
@@ -213,8 +213,8 @@ func TestSecondLook(t *testing.T) {
 	o.Wait = func(context.Context) error { return nil }
 	expect(t, g.Tree, o, "warning reassignment-running")
 	o.Wait = func(context.Context) error {
-		krafttest.Topic(g, "log", surveytest.IDs{1, 3}, surveytest.IDs{3, 1})
-		g.Topic("without-id-yet", surveytest.IDs{1})
+		krafttest.Topic(g, "log", treetest.IDs{1, 3}, treetest.IDs{3, 1})
+		g.Topic("without-id-yet", treetest.IDs{1})
 		krafttest.Named("left-over-20").Change(g)
 		return nil
 	}

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -64,7 +64,7 @@ func TestFilesTogether(t *testing.T) {
 	t.Run("K-040", func(t *testing.T) {
 		o := withFiles(t, controller(keyVoters+"=3000@a:1,3001@b:1"))
 		o.Source = report.Source{Kind: "zookeeper", Chroot: "/kafka"}
-		expectOmission(t, expect(t, surveytest.Below("/kafka", g), o, "error quorum-not-migrating"), "quorum-not-migrating", "no file of controller 3001")
+		expectOmission(t, expect(t, treetest.Below("/kafka", g), o, "error quorum-not-migrating"), "quorum-not-migrating", "no file of controller 3001")
 		expectOmission(t, expect(t, g, withFiles(t, broker(), controller(keyZooKeeper+"=zk1.example.net")), ""), "quorum-not-migrating", "localhost")
 	})
 }

@@ -5,24 +5,24 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/kraft/metadatalog"
 	"github.com/zkcontroller/zkcontroller/internal/kraft/readiness"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 func TestJudgeRollback(t *testing.T) {
 	moving := krafttest.Named("reassignment-running") // of log-0
 	for name, c := range map[string]struct {
-		change  func(*surveytest.Builder)
+		change  func(*treetest.Builder)
 		finding string
 	}{
-		"a moving partition changed": {func(b *surveytest.Builder) { b.State("log", 0, 2, 2) }, ""},
-		"another partition changed":  {func(b *surveytest.Builder) { b.State("pay", 0, 2, 2) }, differs},
-		"a quota is gone":            {func(b *surveytest.Builder) { b.Delete(krafttest.UserPath) }, differs},
-		"a leader is gone":           {func(b *surveytest.Builder) { b.State("log", 0, kafka.NoLeader, 1) }, "not-led"},
+		"a moving partition changed": {func(b *treetest.Builder) { b.State("log", 0, 2, 2) }, ""},
+		"another partition changed":  {func(b *treetest.Builder) { b.State("pay", 0, 2, 2) }, differs},
+		"a quota is gone":            {func(b *treetest.Builder) { b.Delete(krafttest.UserPath) }, differs},
+		"a leader is gone":           {func(b *treetest.Builder) { b.State("log", 0, kafka.NoLeader, 1) }, "not-led"},
 	} {
 		tree, trial := moving.Tree(), &Trial{report: newReport("")}
 		trial.cluster, _ = survey.Read(t.Context(), tree.Tree)

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
-	"github.com/zkcontroller/zkcontroller/internal/secure/securetest"
 	"github.com/zkcontroller/zkcontroller/internal/secure/stores"
+	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 )
 
 const (
@@ -69,11 +69,11 @@ func TestStoresOfKeytoolAndOpenSSL(t *testing.T) {
 }
 
 func TestGeneratedStoresWithZooKeeperKeys(t *testing.T) {
-	ca := securetest.NewAuthority(t)
+	ca := certtest.NewAuthority(t)
 	id := ca.Issue(t, "alice")
-	for _, format := range []string{securetest.PEM, securetest.PKCS12, securetest.JKS} {
-		c, err := load(stores.ZooKeeper, "keystore.password="+securetest.Password+";keystore.location="+id.KeyStore(t, format)+
-			";truststore.password="+securetest.Password+";truststore.location="+ca.TrustStore(t, format))
+	for _, format := range []string{certtest.PEM, certtest.PKCS12, certtest.JKS} {
+		c, err := load(stores.ZooKeeper, "keystore.password="+certtest.Password+";keystore.location="+id.KeyStore(t, format)+
+			";truststore.password="+certtest.Password+";truststore.location="+ca.TrustStore(t, format))
 		if err != nil || !c.RootCAs.Equal(ca.Pool()) || !c.Certificates[0].Leaf.Equal(id.Leaf) {
 			t.Errorf("%s was not read back: %v", format, err)
 		}

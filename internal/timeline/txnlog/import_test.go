@@ -10,7 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/replay"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey/surveytest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -37,10 +37,10 @@ func assign(replicas string) zkwire.TxnRecord {
 
 // imported returns the record of transactions on a cluster below /kafka in which 2 leads t-0 on [1,2].
 func imported(t *testing.T, records txns) *bytes.Buffer {
-	b := surveytest.Large(3, 0)
+	b := treetest.Large(3, 0)
 	b.Topic("t", ids{1, 2})
 	b.State("t", 0, 2, 1, 2)
-	tree, err := snapshot.ToServer(surveytest.Below("/kafka", b.Tree))
+	tree, err := snapshot.ToServer(treetest.Below("/kafka", b.Tree))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,1 +1,0 @@
-../realtests/controller_rig_test.go

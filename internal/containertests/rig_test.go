@@ -1,1 +1,0 @@
-../realtests/rig_test.go

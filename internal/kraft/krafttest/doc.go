@@ -1,3 +1,0 @@
-// Package krafttest has the ZooKeeper trees that the tests of the migration to
-// KRaft share (spec/kraft-migration.md §5). Serve one with surveytest.Serve.
-package krafttest

@@ -1,8 +1,0 @@
-package real
-
-import "syscall"
-
-// dieWithParent makes a child end when the test process is killed.
-func dieWithParent() *syscall.SysProcAttr {
-	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-}

@@ -1,4 +1,0 @@
-// Package migration tests the migration to KRaft with a real KRaft controller of
-// Kafka 3.9 (spec/kraft-migration.md §5). Most of its tests run only with
-// TEST_KRAFT=full.
-package migration

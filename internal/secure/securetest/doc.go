@@ -1,3 +1,0 @@
-// Package securetest makes certificate authorities, certificates and stores for tests.
-// For a foreign certificate, make a second Authority.
-package securetest

@@ -1,3 +1,0 @@
-// Package surveytest builds ZooKeeper trees for tests and benchmarks of the
-// operator tools.
-package surveytest

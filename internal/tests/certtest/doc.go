@@ -1,0 +1,3 @@
+// Package certtest makes certificate authorities, certificates and stores for tests.
+// For a foreign certificate, make a second Authority.
+package certtest

@@ -1,0 +1,80 @@
+package durability_test
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/tests/durability"
+)
+
+var copyRounds = durability.CopyFlags()
+
+func startForCopying(t *testing.T, s durability.Setup) durability.Cluster {
+	return startInProcess(t, s.Brokers, s.Release, func(o *assembly.ClusterOptions) {
+		for i := range o.Brokers {
+			b := &o.Brokers[i]
+			b.Settings = durability.CopySettings()
+			b.KeepRecords()
+			if b.Broker.Logs.FetchBackoff = 100 * time.Millisecond; s.OnDisk {
+				b.Broker.Logs.Dirs = []string{t.TempDir(), t.TempDir()}
+			}
+		}
+	})
+}
+
+// Transactional copiers copy every record exactly once and in order, whatever the seed does to
+// them and to the brokers of one process.
+func TestExactlyOnce(t *testing.T) {
+	t.Parallel()
+	copyRounds.Play(t, startForCopying)
+}
+
+// The judge objects to a round whose readers are shown aborted records.
+func TestAbortedRecordsAreNoticed(t *testing.T) {
+	t.Parallel()
+	c := startForCopying(t, durability.Setup{Brokers: 3, Release: "3.9"})
+	report, err := durability.Copy(t.Context(), c, durability.ReadingUncommitted(durability.CopyOptions{Seed: 1, Bursts: 1}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, kind := range []string{"aborted: ", "twice: "} {
+		if !slices.ContainsFunc(report.Complaints, func(c string) bool { return strings.HasPrefix(c, kind) }) {
+			t.Errorf("no complaint begins with %q: %q", kind, report.Complaints)
+		}
+	}
+}
+
+func TestHangingTransactionIsNoticed(t *testing.T) {
+	c := startInProcess(t, 3, "3.9", func(o *assembly.ClusterOptions) { o.SessionTimeout = longTimeout })
+	cl, err := kgo.NewClient(kgo.SeedBrokers(c.Seeds()...), kgo.TransactionalID("open"), kgo.TransactionTimeout(10*time.Minute),
+		kgo.UnknownTopicRetries(-1), kgo.MetadataMinAge(50*time.Millisecond))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer cl.Close()
+	admin := kadm.NewClient(cl)
+	if _, err := admin.CreateTopic(t.Context(), 1, 1, nil, "t"); err != nil {
+		t.Fatal(err)
+	}
+	if err := cl.BeginTransaction(); err != nil {
+		t.Fatal(err)
+	}
+	if err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: "t"}).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if err := (&stage{}).await(ctx, "a complaint", func() (bool, error) { // a broker may not know of the topic yet
+		err := durability.Hanging(ctx, admin, "t")
+		return err != nil && strings.Contains(err.Error(), "t-0 is stable up to 0 of 1"), err
+	}); err != nil {
+		t.Error(err)
+	}
+}

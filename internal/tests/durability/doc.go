@@ -1,0 +1,20 @@
+// Package durability tests that a cluster loses no data: every record acknowledged with acks=all must
+// be read back exactly once and in order, whatever faults its brokers suffered.
+//
+// Run drives idempotent producers and consumers while injecting faults. It then removes the faults,
+// waits for full ISRs and reads every replica. History.Check compares the acknowledgements and the
+// consumed records with the final logs. A record whose produce failed may appear once or not at
+// all.
+//
+// Copy does the same for transactions. Two members of a group copy a topic and commit their offsets
+// in the transactions. They abort some, and abandon others: after the records, after the offsets,
+// or with EndTxn under way; a successor fences them, or the coordinator times them out. Some commit
+// only after their partitions went to the other member. Faults come in bursts and prefer the
+// coordinators, which are also killed between a decision and its markers. A round goes on until
+// faults have hit open transactions, a broker was killed and both coordinators have changed. Then
+// no transaction may hang, and CopyHistory.Check demands every record exactly once and in order:
+// from each replica, and from a reader that ran all the time. "make exactly-once" plays 200 rounds.
+//
+// The seed determines the faults but not their exact timing, so it does not always reproduce a
+// failure.
+package durability

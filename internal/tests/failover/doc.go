@@ -1,0 +1,14 @@
+// Package failover tests controller failover at every write, in simulation and with real processes. It
+// contains only tests.
+//
+// A scenario is a sequence of actions by users and brokers. It runs once undisturbed, and then once
+// per crash point: before the controller's first write, and before and after the response to each
+// write. Another controller takes over and clients retry unanswered requests. Requests of the old
+// controller may reach brokers late or never.
+//
+// Without manual repair, every run must end with the same assignments, leaders, ISRs and broker
+// state, and with no pending work. Leader epochs and znode versions may be higher.
+//
+// TestUsersAtEveryStep similarly rewrites, replaces or cancels a reassignment before each read and
+// write of the controller.
+package failover

@@ -1,0 +1,138 @@
+package browser
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/chromedp/kb"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+)
+
+// judge reports the median and the longest of some times, and fails if the median is above a bound of spec/dashboard.md §5.
+func judge(b *testing.B, times []time.Duration, bound time.Duration) {
+	b.Helper()
+	slices.Sort(times)
+	median := times[len(times)/2]
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(median.Seconds()*1e3, "median-ms")
+	b.ReportMetric(times[len(times)-1].Seconds()*1e3, "max-ms")
+	if median > bound {
+		b.Errorf("the median is %v, the bound %v; all: %v", median, bound, times)
+	}
+}
+
+// timeToScreen returns how long after the start of a cause the first frame is drawn in which a script is true.
+func (p *tab) timeToScreen(condition string, cause func()) time.Duration {
+	p.t.Helper()
+	if eval[bool](p, "Boolean("+condition+")") {
+		p.t.Fatalf("true before its cause: %s", condition)
+	}
+	eval[any](p, `void (window.drawn = new Promise((done) => new MutationObserver((_, observer) => {
+		if (!(`+condition+`)) return;
+		observer.disconnect();
+		requestAnimationFrame(() => setTimeout(() => done(Date.now()))); // the timer runs when the frame is made
+	}).observe(document, { subtree: true, childList: true, attributes: true, characterData: true })))`)
+	began := time.Now()
+	cause()
+	return time.UnixMilli(eval[int64](p, "window.drawn")).Sub(began)
+}
+
+// rest lets the page finish what the last round began, so that each round finds it idle.
+func rest() { time.Sleep(300 * time.Millisecond) }
+
+// W-008: the bounds that need a browser.
+func BenchmarkLargeCluster(b *testing.B) {
+	const brokers = 20
+	for _, size := range []struct {
+		partitions int
+		paint      time.Duration
+	}{{10_000, 100 * time.Millisecond}, {100_000, 300 * time.Millisecond}} {
+		b.Run(fmt.Sprint(size.partitions), func(b *testing.B) {
+			z := serveTree(b, treetest.Large(brokers, size.partitions))
+			host := startDashboard(b, "--zookeeper", z.address).host
+			b.Run("first-paint", func(b *testing.B) { benchmarkFirstPaint(b, open(b, host, "/"), size.paint) })
+			b.Run("znode-to-screen", func(b *testing.B) {
+				p := open(b, host, "/")
+				p.seesRoles("t000000-0", "leader isr isr")
+				var times []time.Duration
+				for b.Loop() {
+					for _, inSync := range []int{2, 3} {
+						rest()
+						condition := script(`document.querySelectorAll('tr[data-key="t000000-0"] :is(.leader, .isr)').length === %s`, inSync)
+						times = append(times, p.timeToScreen(condition, func() { z.setISR("t000000", 0, replicasOf(0, brokers)[:inSync]...) }))
+					}
+				}
+				judge(b, times, 200*time.Millisecond)
+			})
+		})
+	}
+}
+
+// benchmarkFirstPaint loads the page with an empty cache, once the server has read the cluster. It also reports
+// the time for a file of plain text, which is what the browser needs for any page.
+func benchmarkFirstPaint(b *testing.B, p *tab, bound time.Duration) {
+	p.untilText("#health", "in sync")
+	call(p, network.SetCacheDisabled, network.SetCacheDisabledParams{CacheDisabled: true})
+	call(p, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
+		Source: `document.addEventListener("readystatechange", () => (window.cameWithMap ??= document.getElementById("map") !== null))`})
+	paint := func(path string) time.Duration {
+		rest()
+		p.visit(path)
+		ms := eval[float64](p, `new Promise((done) => new PerformanceObserver((list) => {
+			for (const entry of list.getEntriesByName("first-contentful-paint")) done(entry.startTime);
+		}).observe({ type: "paint", buffered: true }))`)
+		return time.Duration(ms * float64(time.Millisecond))
+	}
+	var plain, whole, own []time.Duration
+	for b.Loop() {
+		text, page := paint("/static/any/main.js"), paint("/")
+		plain, whole, own = append(plain, text), append(whole, page), append(own, page-text)
+		if !eval[bool](p, "window.cameWithMap") {
+			b.Error("the first paint was a page without the map")
+		}
+	}
+	for unit, times := range map[string][]time.Duration{"plain-text-ms": plain, "beyond-text-ms": own} {
+		slices.Sort(times)
+		b.ReportMetric(times[len(times)/2].Seconds()*1e3, unit)
+	}
+	judge(b, whole, bound)
+}
+
+// W-002: from the click that confirms the kill to the dead column, the new leaders and the line.
+func BenchmarkKillToScreen(b *testing.B) {
+	dev := startDev(b)
+	dev.createTopic("orders", "2:3,3:2,2:3") // not on the controller, whose death is another scenario
+	p := open(b, dev.host, "/")
+	var times []time.Duration
+	for b.Loop() {
+		victim := p.seesWell(3).Rows[0].with("leader")[0]
+		p.click(script("[aria-label=%s]", fmt.Sprint("Kill broker ", victim)))
+		p.until(`document.getElementById("confirm")`)
+		rest()
+		condition := script(`document.querySelector("#map th.down") && document.querySelectorAll("#map .cell.leader").length === 3 &&
+			document.querySelector("#lines > li").textContent.includes(%s)`, fmt.Sprintf("leader %d →", victim))
+		times = append(times, p.timeToScreen(condition, func() { p.click("#confirm") }))
+		dev.fault("restart", victim)
+	}
+	judge(b, times, time.Second)
+}
+
+// W-009: from the last key to the one row.
+func BenchmarkFilter(b *testing.B) {
+	cluster, _ := manyPartitions()
+	p := open(b, startDashboard(b, "--zookeeper", serveTree(b, cluster).address).host, "/")
+	p.fill("#filter", "0321-")
+	var times []time.Duration
+	for b.Loop() {
+		p.sees("one topic", func(s screen) bool { return len(s.Rows) == 10 })
+		rest()
+		times = append(times, p.timeToScreen(`document.querySelectorAll("#map tbody tr").length === 1`, func() { p.press("7") }))
+		p.press(kb.Backspace)
+	}
+	judge(b, times, 100*time.Millisecond)
+}

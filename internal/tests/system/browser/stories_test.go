@@ -1,0 +1,115 @@
+package browser
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// sight is what a step of a story tells its reader to look at.
+type sight struct {
+	roles   string   // of the story's brokers A, B and C; "" if the partition has left the map
+	growing bool     // the bars of all that are in sync grow
+	says    []string // phrases of one line of the timeline, in which {a} is broker A
+	also    func(s screen, cast []int) bool
+}
+
+var (
+	created = sight{roles: "leader isr isr", says: []string{"leader {a}"}}
+	written = sight{roles: "leader isr isr", growing: true}
+)
+
+var sights = map[string][]sight{
+	"lagging-follower": {created, written,
+		{roles: "leader out isr", growing: true, says: []string{"broker {b}", "behind", "ago"},
+			also: func(s screen, cast []int) bool { return s.Rows[0].Cells[cast[1]].Fill < 1 }},
+		{roles: "leader isr isr", growing: true, says: []string{"broker {b}", "grew"}}},
+	"leader-dies": {created, written,
+		{roles: "down leader isr", growing: true, says: []string{"broker {a}", "leader {a} → {b}"}},
+		// The controller's periodic election may let A lead again.
+		{roles: "* * isr", growing: true, also: func(s screen, _ []int) bool {
+			return len(s.Rows[0].with("isr")) == 2 && len(s.Rows[0].with("leader")) == 1
+		}}},
+	"min-isr": {created, written,
+		{roles: "leader out isr", growing: true},
+		{roles: "leader out out", also: func(s screen, _ []int) bool { return strings.Contains(s.Load, "NOT_ENOUGH_REPLICAS") }},
+		written},
+	"reassignment": {{roles: "leader isr -"}, {roles: "leader isr -", growing: true},
+		{roles: "leader+removing isr out+adding", also: func(s screen, cast []int) bool {
+			c := s.Rows[0].Cells[cast[2]]
+			return c.Behind > 0 && c.Fill == 0
+		}},
+		{roles: "- isr leader", growing: true, says: []string{"leader {a} → {c}"}}},
+	"deletion": {created, {roles: "leader down isr"},
+		{roles: "* down *", says: []string{"marked for deletion"},
+			also: func(s screen, _ []int) bool { return s.Rows[0].Condition == "deleting" && !s.says("deleted story-") }},
+		{says: []string{"deleted story-"}}},
+	"controller-failover": {
+		{roles: "leader isr isr", says: []string{"leader {a}"}, also: func(s screen, cast []int) bool { return s.Controller == cast[2] }},
+		{roles: "leader isr isr", also: func(s screen, cast []int) bool { return slices.Contains(cast[:2], s.Controller) }},
+		{roles: "leader isr isr", says: []string{"refused", "controller {c} resigned"}}},
+}
+
+func TestW022StoriesShowWhatTheyPromise(t *testing.T) {
+	t.Parallel()
+	for name, steps := range sights {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dev := startDev(t, "--topic", "orders:1:3", "--lag-time-ms", "2000")
+			p := open(t, dev.host, "/")
+			// Stories spare the controller as far as they can, so it is their broker C.
+			controller := p.seesWell(1).Controller
+			cast := append(slices.DeleteFunc([]int{1, 2, 3}, func(id int) bool { return id == controller }), controller)
+			p.click(`#views a[href="/stories"]`)
+			p.until(`document.querySelectorAll("#stories button").length === %s`, len(sights))
+			p.click(script("#stories button[value=%s]", name))
+			for i, want := range steps {
+				p.untilText("#guide", fmt.Sprintf("step %d of %d", i+1, len(steps)))
+				p.until(`document.querySelector("#sight.good, #sight.bad")`)
+				if p.count("#sight.bad") > 0 {
+					t.Fatalf("step %d: %s", i+1, p.text("#sight"))
+				}
+				want.await(p, cast)
+				p.screenshot(fmt.Sprint(i + 1))
+				p.click("#next")
+			}
+			p.untilText("#ended", "deleted")
+			p.visit("/")
+			p.seesWell(1)
+			if topics := run(t, program, "zk", "ls", "--zookeeper", dev.zooKeeper, "/brokers/topics"); strings.Contains(topics, "story") || !strings.Contains(topics, "orders") {
+				t.Errorf("the topics afterwards: %s", topics)
+			}
+		})
+	}
+}
+
+func (want sight) await(p *tab, cast []int) {
+	p.t.Helper()
+	names := strings.NewReplacer("{a}", fmt.Sprint(cast[0]), "{b}", fmt.Sprint(cast[1]), "{c}", fmt.Sprint(cast[2]))
+	var phrases []string
+	for _, phrase := range want.says {
+		phrases = append(phrases, names.Replace(phrase))
+	}
+	first := p.sees(fmt.Sprintf("brokers %v as %q, and a line with %q", cast, want.roles, phrases), func(s screen) bool {
+		return want.hasRoles(s, cast) && s.says(phrases...) && (want.also == nil || want.also(s, cast))
+	})
+	if !want.growing {
+		return
+	}
+	p.sees("growing bars", func(s screen) bool {
+		return want.hasRoles(s, cast) && !slices.ContainsFunc(slices.Concat(s.Rows[0].with("leader"), s.Rows[0].with("isr")), func(id int) bool {
+			return s.Rows[0].Cells[id].End <= first.Rows[0].Cells[id].End
+		})
+	})
+}
+
+// hasRoles compares the map with the roles, of which "*" is any.
+func (want sight) hasRoles(s screen, cast []int) bool {
+	if want.roles == "" {
+		return len(s.Rows) == 0
+	}
+	return len(s.Rows) == 1 && slices.EqualFunc(strings.Fields(want.roles), cast, func(role string, id int) bool {
+		return role == "*" || role == s.Rows[0].roles(id)
+	})
+}

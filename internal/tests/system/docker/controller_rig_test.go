@@ -1,0 +1,1 @@
+../kafka/controller_rig_test.go

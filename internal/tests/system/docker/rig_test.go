@@ -1,0 +1,1 @@
+../kafka/rig_test.go

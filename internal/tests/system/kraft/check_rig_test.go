@@ -1,0 +1,209 @@
+package kraft
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/kraft/readiness"
+	"github.com/zkcontroller/zkcontroller/internal/kraft/registration"
+	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+)
+
+// checkLab starts Kafka's servers from the very files that kraft check is given,
+// including those that package quorum would not write.
+type checkLab struct {
+	*testing.T
+	dir    string // the working directory of all processes
+	zk     string
+	server *zkserver.Server
+	quorum string // the address of controller 3000
+}
+
+func newCheckLab(t *testing.T, tree *survey.Tree) *checkLab {
+	krafttest.Full(t)
+	testenv.Require(t, testenv.Kafka)
+	if testenv.JarSet("3.9.1") == "" {
+		testenv.Missing(t, testenv.Kafka, "no jars of Kafka 3.9.1", "run scripts/jars.sh .cache/jars 3.9.1")
+	}
+	l := &checkLab{T: t, dir: t.TempDir()}
+	l.server, l.zk = treetest.Server(t, tree)
+	l.quorum = l.address()
+	l.write("log4j.properties", "log4j.rootLogger=INFO, out\nlog4j.logger.kafka.server.KafkaConfig=WARN\n"+
+		"log4j.appender.out=org.apache.log4j.ConsoleAppender\nlog4j.appender.out.layout=org.apache.log4j.SimpleLayout\n")
+	return l
+}
+
+// loopbackBase returns the base tree with brokers at unused loopback ports.
+func loopbackBase(t *testing.T) *survey.Tree {
+	b := krafttest.Base()
+	for id := range kafka.BrokerID(3) {
+		krafttest.Listen(b, id+1, (&checkLab{T: t}).port())
+	}
+	return b.Tree
+}
+
+func (l *checkLab) must(err error) {
+	l.Helper()
+	if err != nil {
+		l.Fatal(err)
+	}
+}
+
+func (l *checkLab) port() int32 {
+	port, err := testenv.FreePort()
+	l.must(err)
+	return int32(port)
+}
+
+func (l *checkLab) address() string { return fmt.Sprint("127.0.0.1:", l.port()) }
+
+func (l *checkLab) write(name, text string) string {
+	l.must(os.WriteFile(filepath.Join(l.dir, name), []byte(text), 0o600))
+	return name
+}
+
+// file writes NAME.properties with this test's addresses.
+func (l *checkLab) file(name, base string, changes ...string) string {
+	base = strings.NewReplacer("127.0.0.1:2181", l.zk, "127.0.0.1:9092", l.address(), "127.0.0.1:9093", l.quorum).Replace(base)
+	base = krafttest.Edit(base, "log.dirs="+name, "log.cleaner.enable=false", "zookeeper.session.timeout.ms=40000", "controlled.shutdown.enable=false")
+	return l.write(name+".properties", krafttest.Edit(base, changes...))
+}
+
+// expect compares the errors and warnings of kraft check on all files with want.
+func (l *checkLab) expect(want string, flags ...string) (r readiness.Report) {
+	l.Helper()
+	cmd := exec.Command(binary, append([]string{"kraft", "check", "--zookeeper", l.zk, "--server-properties", ".", "--confirm=0", "--timeout=2m", "-o", "json"}, flags...)...)
+	cmd.Dir = l.dir
+	out, err := cmd.Output()
+	if json.Unmarshal(out, &r) != nil || strings.Contains(string(out), krafttest.Secret) {
+		l.Fatalf("%v: %s", err, out)
+	}
+	var names []string
+	for _, f := range r.Findings {
+		if f.Severity != report.Info {
+			names = append(names, f.Name)
+		}
+	}
+	if got := strings.Join(names, " "); got != want {
+		l.Fatalf("found %q, want %q:\n%s", got, want, out)
+	}
+	return r
+}
+
+type checkJVM struct {
+	*checkLab
+	cmd  *exec.Cmd
+	log  string
+	done chan struct{}
+}
+
+func (l *checkLab) java(args ...string) *checkJVM {
+	out, err := os.CreateTemp(l.dir, "*.log")
+	l.must(err)
+	defer out.Close()
+	cmd := exec.CommandContext(l.Context(), "java", append([]string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", ".:" + testenv.JarSet("3.9.1") + "/*"}, args...)...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = l.dir, out, out
+	l.must(cmd.Start())
+	p := &checkJVM{l, cmd, out.Name(), make(chan struct{})}
+	go func() { _ = cmd.Wait(); close(p.done) }()
+	l.Cleanup(func() { <-p.done })
+	return p
+}
+
+func (l *checkLab) source(name string) string {
+	if _, err := exec.LookPath("javac"); err != nil {
+		testenv.Missing(l, testenv.Java, "no Java compiler", "install a JDK")
+	}
+	path, err := filepath.Abs("testdata/check/" + name + ".java")
+	l.must(err)
+	return path
+}
+
+func (l *checkLab) startKRaft(file, clusterID string) *checkJVM {
+	l.java("kafka.tools.StorageTool", "format", "--cluster-id="+clusterID, "--config", file).succeeds()
+	return l.java("kafka.Kafka", file)
+}
+
+func (p *checkJVM) output() string {
+	data, err := os.ReadFile(p.log)
+	p.must(err)
+	return string(data)
+}
+
+func (p *checkJVM) ended() bool {
+	select {
+	case <-p.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// await fails if the process ends before ok holds.
+func (p *checkJVM) await(what string, ok func() bool) {
+	p.Helper()
+	for tick, deadline := time.Tick(50*time.Millisecond), time.Now().Add(3*time.Minute); ; <-tick {
+		if ended := p.ended(); ok() {
+			return
+		} else if ended || time.Now().After(deadline) {
+			out := p.output()
+			p.Fatalf("waited in vain for %s:\n%s", what, out[max(0, len(out)-8000):])
+		}
+	}
+}
+
+func (p *checkJVM) logs(text string) *checkJVM {
+	p.Helper()
+	p.await(text, func() bool { return strings.Contains(p.output(), text) })
+	return p
+}
+
+func (p *checkJVM) succeeds() string {
+	p.Helper()
+	p.await("exit code 0", func() bool { return p.ended() && p.cmd.ProcessState.Success() })
+	return p.output()
+}
+
+func (p *checkJVM) diesOf(text string) {
+	p.Helper()
+	p.logs(text).await("a failure", func() bool { return p.ended() && !p.cmd.ProcessState.Success() })
+}
+
+func (p *checkJVM) stop() {
+	p.must(p.cmd.Process.Signal(syscall.SIGTERM))
+	p.await("the end", p.ended)
+}
+
+func (l *checkLab) register(id kafka.BrokerID) error {
+	channel := registration.NewChannel([]string{l.quorum}, wire.DialOptions{})
+	l.Cleanup(channel.Close)
+	life := registration.Start(channel, registration.Options{Broker: registration.Broker{ID: id, ClusterID: krafttest.ClusterID, Level: registration.Level(kafka.V3_9IV0),
+		Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "127.0.0.1", Port: l.port()}}, Directories: [][16]byte{registration.NewID()}}})
+	l.Cleanup(life.Close)
+	return life.Registered(l.Context())
+}
+
+func (l *checkLab) ask(address string, req kmsg.Request) kmsg.Response {
+	conn, err := wire.Dial(l.Context(), address, wire.DialOptions{})
+	l.must(err)
+	defer conn.Close()
+	resp, err := conn.Request(l.Context(), req)
+	l.must(err)
+	return resp
+}
