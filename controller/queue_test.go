@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
+
 	"pgregory.net/rapid"
 
 	"github.com/zkcontroller/zkcontroller/controller"

@@ -7,6 +7,8 @@ import (
 	"sort"
 	"testing"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
+
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 

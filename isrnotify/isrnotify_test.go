@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
+
 	"github.com/cockroachdb/datadriven"
 	"pgregory.net/rapid"
 

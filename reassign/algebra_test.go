@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
+
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
+
 	"pgregory.net/rapid"
 
 	"github.com/zkcontroller/zkcontroller/kafka"

@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
+
 	"pgregory.net/rapid"
 )
 

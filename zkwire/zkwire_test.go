@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
+
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 )

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
+
 	"pgregory.net/rapid"
 
 	"github.com/zkcontroller/zkcontroller/internal/placement"

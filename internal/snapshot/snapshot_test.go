@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
+
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
+
 	"pgregory.net/rapid"
 
 	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"

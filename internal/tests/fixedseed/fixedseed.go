@@ -1,0 +1,16 @@
+// Package fixedseed makes the property tests of package rapid draw the same values on every run.
+// Every package with such tests imports it for this effect. RAPID_SEED or -rapid.seed still
+// chooses another seed, as "make soak" does.
+package fixedseed
+
+import (
+	"flag"
+
+	_ "pgregory.net/rapid" // defines the flag
+)
+
+func init() {
+	if seed := flag.Lookup("rapid.seed").Value; seed.String() == "0" {
+		_ = seed.Set("1") // a valid number
+	}
+}
