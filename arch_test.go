@@ -98,6 +98,7 @@ var mayImport = []importRule{
 	{"internal/jaas", nil, false},
 	{"internal/x509name", nil, true},
 	{"internal/digestmd5", nil, true},
+	{"internal/tests", anythingButCmd, false},
 	{"bench", nil, false},
 	{"bench/scale", anythingButCmd, false},
 	{"cmd", anything, false},
@@ -167,6 +168,8 @@ func within(folder, parent string) bool { return strings.HasPrefix(folder+"/", p
 func allowed(may []string, from, to string) bool {
 	top, _, _ := strings.Cut(to, "/")
 	switch {
+	case within(to, "internal/tests"):
+		return from == "internal/tests" // test support stays out of the product
 	case within(to, from):
 		return true // a folder's own sub-folders
 	case slices.Contains(may, "-"+top):
@@ -276,6 +279,7 @@ func TestCheckerCatches(t *testing.T) {
 		{"the longest row wins", "internal/znodes", ours("internal/cluster"), "internal/znodes may not import internal/cluster"},
 		{"pure below internal", "internal/topicplan", imports("context"), "internal/topicplan is pure"},
 		{"a row matches whole names", "internal/znodesx", ours("internal/cluster"), ""},
+		{"test support in the product", "internal/cluster", ours("internal/tests/testenv"), "internal may not import internal/tests/testenv"},
 		{"own sub-folder", "statemachine/election", ours("statemachine"), ""},
 		{"unknown folder", "helpers", "package x\n", "no row in the table"},
 		{"sockets", "reassign", imports("net"), "may not import net"},

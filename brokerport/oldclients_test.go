@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -162,16 +163,13 @@ func TestListOffsetsV0(t *testing.T) {
 
 // librdkafka, configured for brokers of 0.9, uses the oldest versions of all.
 func TestOldKcat(t *testing.T) {
-	kcat, err := exec.LookPath("kcat")
-	if err != nil {
-		t.Skip("kcat is not installed")
-	}
+	testenv.Require(t, testenv.Kcat)
 	b := start(t, brokerOptions{id: 1})
 	b.lead(t, orders)
 	run := func(stdin string, args ...string) string {
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
-		cmd := exec.CommandContext(ctx, kcat, append([]string{"-b", b.addr(), "-m", "30", "-X", "api.version.request=false", "-X", "broker.version.fallback=0.9.0"}, args...)...)
+		cmd := exec.CommandContext(ctx, "kcat", append([]string{"-b", b.addr(), "-m", "30", "-X", "api.version.request=false", "-X", "broker.version.fallback=0.9.0"}, args...)...)
 		cmd.Stdin = strings.NewReader(stdin)
 		var out, trouble bytes.Buffer
 		cmd.Stdout, cmd.Stderr = &out, &trouble

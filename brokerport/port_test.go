@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -73,16 +74,13 @@ func consume(t *testing.T, cl *kgo.Client, n int) []string {
 
 // kcat, which is librdkafka, produces and consumes.
 func TestKcat(t *testing.T) {
-	kcat, err := exec.LookPath("kcat")
-	if err != nil {
-		t.Skip("kcat is not installed")
-	}
+	testenv.Require(t, testenv.Kcat)
 	b := start(t, brokerOptions{id: 1})
 	b.lead(t, orders)
 	run := func(stdin string, args ...string) string {
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
-		cmd := exec.CommandContext(ctx, kcat, append([]string{"-b", b.addr(), "-m", "30"}, args...)...)
+		cmd := exec.CommandContext(ctx, "kcat", append([]string{"-b", b.addr(), "-m", "30"}, args...)...)
 		cmd.Stdin = strings.NewReader(stdin)
 		var out, trouble bytes.Buffer
 		cmd.Stdout, cmd.Stderr = &out, &trouble

@@ -29,11 +29,7 @@ type oracle struct {
 // startOracle starts Kafka 3.9.1's codecs, or skips the test.
 func startOracle(t *testing.T) *oracle {
 	t.Helper()
-	testenv.Require(t, testenv.Kafka)
-	jars := testenv.JarSet("3.9.1")
-	if jars == "" {
-		testenv.Missing(t, testenv.Kafka, "no jars of 3.9.1 under "+testenv.JarsDir(), "run scripts/jars.sh DEST 3.9.1 and name DEST in ZKC_JARS")
-	}
+	jars := testenv.KafkaJars(t, "3.9.1")
 	cmd := exec.CommandContext(t.Context(), "java", "-Xmx200m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
 		"-cp", filepath.Join(jars, "*"), "testdata/KafkaCodec.java")
 	o := &oracle{}

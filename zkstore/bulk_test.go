@@ -38,21 +38,12 @@ func gets(paths []string, watch bool) []zkpaths.Read {
 	return rs
 }
 
-// TestBulkRead reads and watches thousands of nodes on every server at hand,
+// TestBulkRead reads and watches thousands of nodes on four releases of ZooKeeper,
 // and counts the packets.
 func TestBulkRead(t *testing.T) {
-	for _, sets := range [][]string{{"debian"}, {"zk-3.9.5"}, {"3.9.1"}, {"2.8.2", "2.4.1"}} {
-		t.Run(sets[0], func(t *testing.T) {
-			set := sets[0]
-			for _, s := range sets {
-				if testenv.JarSet(s) != "" {
-					set = s
-				}
-			}
-			if set != "debian" && testenv.JarSet(set) == "" {
-				testenv.Missing(t, testenv.Java, "no jars of set "+set, "run scripts/jars.sh .cache/jars "+set)
-			}
-			z := testenv.ZooKeeper(t, testenv.WithJars(set))
+	for _, tc := range []struct{ name, set string }{{"debian", "debian"}, {"zk-3.9.5", "zk-3.9.5"}, {"3.9.1", "3.9.1"}, {"2.8.2", "2.4.1"}} {
+		t.Run(tc.name, func(t *testing.T) {
+			z := testenv.ZooKeeper(t, testenv.WithJars(tc.set))
 			old := strings.HasPrefix(z.Version, "3.5.") // does not know multiRead
 			p := newTamper(t, z.Addr())
 			box := newInbox()

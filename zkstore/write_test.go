@@ -10,11 +10,14 @@ import (
 	"strings"
 	"testing"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
+
 	"github.com/google/go-cmp/cmp/cmpopts"
+	"pgregory.net/rapid"
+
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zkwire"
-	"pgregory.net/rapid"
 )
 
 // TestOutcomes writes thousands of operations, among them every kind that is

@@ -27,6 +27,7 @@ var update = flag.Bool("update", false, "let TestApacheKafka replace the segment
 // serves a folder that was written here.
 func TestApacheKafka(t *testing.T) {
 	testenv.Require(t, testenv.Kafka)
+	testenv.Require(t, testenv.Kcat)
 	logs := t.TempDir()
 	k := testenv.KafkaBroker(t, testenv.ZooKeeper(t).Addr(), "3.9.1", "log.dirs="+logs,
 		"log.retention.ms=-1", "log.roll.ms=900000000000") // the records are said to be old
@@ -129,13 +130,9 @@ func produceAll(ctx context.Context, t *testing.T, addr string) (topics []string
 	for _, c := range codecs {
 		for client, cmd := range map[string]*exec.Cmd{
 			"kcat": exec.CommandContext(ctx, "kcat", "-P", "-b", addr, "-t", "kcat-"+c.String(), "-p", "0", "-z", c.String(), "-X", "linger.ms=500"),
-			"java": exec.CommandContext(ctx, "java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", filepath.Join(testenv.JarSet("3.9.1"), "*"), "kafka.tools.ConsoleProducer",
+			"java": exec.CommandContext(ctx, "java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", filepath.Join(testenv.KafkaJars(t, "3.9.1"), "*"), "kafka.tools.ConsoleProducer",
 				"--bootstrap-server", addr, "--topic", "java-"+c.String(), "--compression-codec", c.String(), "--timeout", "500", "--request-timeout-ms", "60000"),
 		} {
-			if cmd.Err != nil {
-				t.Logf("left out: %v", cmd.Err)
-				continue
-			}
 			topic := client + "-" + c.String()
 			createTopic(ctx, t, addr, topic)
 			cmd.Stdin = bytes.NewReader(lines.Bytes())
@@ -217,11 +214,7 @@ var dumped = regexp.MustCompile(`(?m)^baseOffset: (\d+) lastOffset: (\d+) count:
 // TestDumpLogSegments: Kafka's own tool finds in our segments what is in them,
 // also after truncation and compaction.
 func TestDumpLogSegments(t *testing.T) {
-	testenv.Require(t, testenv.Kafka)
-	jars := testenv.JarSet("3.9.1")
-	if jars == "" {
-		testenv.Missing(t, testenv.Kafka, "no jars of 3.9.1 under "+testenv.JarsDir(), "run scripts/jars.sh .cache/jars 3.9.1")
-	}
+	jars := testenv.KafkaJars(t, "3.9.1")
 	for what, o := range map[string]Options{"plain": {SegmentBytes: 1000}, "append time": {SegmentBytes: 1000, LogAppendTime: true}, "compacted": {SegmentBytes: 1000}} {
 		t.Run(what, func(t *testing.T) {
 			l, err := Open(t.TempDir(), o)

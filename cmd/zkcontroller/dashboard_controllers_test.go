@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
@@ -23,7 +24,7 @@ func startCandidate(t *testing.T, zookeeper string, id int, more ...string) (d d
 	_, stop = serveInTest(t, append([]string{"run", "--zookeeper", zookeeper, "--broker-id", fmt.Sprint(id), "--admin", admin,
 		"--inter-broker-protocol-version=2.6", "--config", propertiesFile(t, "zookeeper.session.timeout.ms=40000")}, more...)...)
 	d = dashboardClient{t, "http://" + admin}
-	awaitState(t, "a ready controller", func() bool { status, _ := d.do("GET /readyz", ""); return status == http.StatusOK })
+	testenv.Eventually(t, "a ready controller", func() bool { status, _ := d.do("GET /readyz", ""); return status == http.StatusOK })
 	return d, stop
 }
 
@@ -81,7 +82,7 @@ func holdWrites(t *testing.T, tap *treetest.Tap) (held <-chan struct{}, wake fun
 func (d dashboardClient) wantTold(patterns ...string) (story string) {
 	d.t.Helper()
 	defer func() { d.t.Logf("the timeline:\n%s", story) }()
-	awaitState(d.t, strings.Join(patterns, ", "), func() bool {
+	testenv.Eventually(d.t, strings.Join(patterns, ", "), func() bool {
 		lines := textsOf(d.want("GET /timeline", http.StatusOK, ""), "summary", "")
 		slices.Reverse(lines)
 		story = strings.Join(lines, "\n")

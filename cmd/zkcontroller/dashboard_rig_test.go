@@ -11,17 +11,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
-)
 
-func awaitState(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	for tick, began := time.Tick(10*time.Millisecond), time.Now(); !ok(); <-tick {
-		if time.Since(began) > time.Minute {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
-}
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+)
 
 // serveInTest runs a server's command in this process until stop is called or the test ends.
 func serveInTest(t testing.TB, args ...string) (out *awaitedLog, stop func()) {
@@ -60,7 +52,7 @@ var dashboardLine = regexp.MustCompile(`(?m)^Dashboard +(http://127\.0\.0\.1:\d+
 // printedDashboard waits until a command has printed the address.
 func printedDashboard(t testing.TB, out *awaitedLog) dashboardClient {
 	t.Helper()
-	awaitState(t, "the dashboard's address", func() bool { return t.Failed() || dashboardLine.MatchString(out.String()) })
+	testenv.Eventually(t, "the dashboard's address", func() bool { return t.Failed() || dashboardLine.MatchString(out.String()) })
 	m := dashboardLine.FindStringSubmatch(out.String())
 	if m == nil {
 		t.FailNow()
@@ -122,7 +114,7 @@ func (d dashboardClient) await(path, phrase string) (body string) {
 			d.t.Logf("%s is:\n%s", path, body)
 		}
 	}()
-	awaitState(d.t, phrase, func() bool { _, body = d.do("GET "+path, ""); found = strings.Contains(body, phrase); return found })
+	testenv.Eventually(d.t, phrase, func() bool { _, body = d.do("GET "+path, ""); found = strings.Contains(body, phrase); return found })
 	return body
 }
 

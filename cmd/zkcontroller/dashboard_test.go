@@ -17,6 +17,7 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 )
 
@@ -135,7 +136,7 @@ func TestOnlyOpenOpensABrowser(t *testing.T) {
 		out, _ = serveInTest(t, append(args, "--open")...)
 		address := printedDashboard(t, out).url + "/\n"
 		var opened []byte
-		awaitState(t, "the browser", func() bool { opened, _ = os.ReadFile(file); return strings.Contains(string(opened), address) })
+		testenv.Eventually(t, "the browser", func() bool { opened, _ = os.ReadFile(file); return strings.Contains(string(opened), address) })
 		if want += address; string(opened) != want {
 			t.Errorf("%s: opened %q, want %q", args[0], opened, want)
 		}

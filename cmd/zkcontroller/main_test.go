@@ -31,7 +31,7 @@ type stopAfter struct{ m *testing.M }
 
 func (s stopAfter) Run() int {
 	defer shared.Stop()
-	return s.m.Run()
+	return testenv.RunWithUtilities(s.m)
 }
 
 // TestScripts runs the commands as a shell would. Scripts under zookeeper/ get a

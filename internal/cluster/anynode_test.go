@@ -6,7 +6,6 @@ import (
 	"net"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -15,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/tests/samereply"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -63,21 +63,9 @@ func startBeside(t *testing.T, n int, settings brokerport.Settings) beside {
 		out.brokers = append(out.brokers, samereply.Node{Name: "broker " + strconv.Itoa(int(id)+1), Addr: addressOf(endpoints[0])})
 	}
 	for _, e := range b.running {
-		eventually(t, "every broker knows all nodes", func() bool { return len(e.node.Metadata().Brokers()) == n+1 })
+		testenv.Eventually(t, "every broker knows all nodes", func() bool { return len(e.node.Metadata().Brokers()) == n+1 })
 	}
 	return out
-}
-
-// eventually waits until done returns true.
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	for !done() {
-		if pause(ctx, time.Millisecond); ctx.Err() != nil {
-			t.Fatalf("timed out waiting until %s", what)
-		}
-	}
 }
 
 func addressOf(e kafka.Endpoint) string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
@@ -109,7 +97,7 @@ func TestEveryNodeAnswersAlike(t *testing.T) {
 	}
 	// The first FindCoordinator creates a topic, and the brokers learn of it at different times.
 	for _, b := range nodes.brokers {
-		eventually(t, b.Name+" knows the group coordinator", func() bool {
+		testenv.Eventually(t, b.Name+" knows the group coordinator", func() bool {
 			return askNode[*kmsg.FindCoordinatorResponse](t, b, &kmsg.FindCoordinatorRequest{CoordinatorKey: "g"}).ErrorCode == 0
 		})
 	}

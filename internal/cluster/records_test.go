@@ -20,6 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/replay"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -87,7 +88,7 @@ func overTheWire(t *testing.T, v kafka.ProtocolVersion, n int, tune func(*Broker
 		t.Fatal(err)
 	}
 	for _, p := range w.processes { // CreateTopics waits only briefly for the brokers
-		eventually(t, "every broker knows the topic", func() bool { return p.running[0].node.Metadata().Topic("t") != nil })
+		testenv.Eventually(t, "every broker knows the topic", func() bool { return p.running[0].node.Metadata().Topic("t") != nil })
 	}
 	return w
 }

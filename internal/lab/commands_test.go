@@ -19,6 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/devsecurity"
 	"github.com/zkcontroller/zkcontroller/internal/lab"
 	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -117,6 +118,7 @@ var session = []struct{ action, query, entry, text string }{
 const state = "/brokers/topics/orders/partitions/0/state"
 
 func TestCommandsDoTheSame(t *testing.T) {
+	testenv.Require(t, testenv.Bash)
 	for profile, secure := range map[string]bool{"2.6": false, "3.9": true} {
 		t.Run(fmt.Sprintf("%s secure=%t", profile, secure), func(t *testing.T) {
 			clicked, typed := onLoopback(t, profile, secure), onLoopback(t, profile, secure)
@@ -124,7 +126,7 @@ func TestCommandsDoTheSame(t *testing.T) {
 				t.Log(step.action, step.query)
 				clicked.do(step.action, step.query)
 				typed.paste(strings.Join(typed.plan(step.action, step.query).Commands, " && "))
-				clicked.until("both clusters show the effect", func() bool {
+				testenv.Eventually(clicked, "both clusters show the effect", func() bool {
 					effect := clicked.effect()
 					got, ok := effect[step.entry]
 					_, moving := effect[zkpaths.ReassignPartitions]
@@ -140,7 +142,7 @@ func TestCommandsDoTheSame(t *testing.T) {
 }
 
 func (r *rig) awaitLoneReplica() {
-	r.until("the ISR has shrunk", func() bool {
+	testenv.Eventually(r, "the ISR has shrunk", func() bool {
 		data, _ := r.znode(state)
 		return len(must(zkpaths.DecodePartitionState(kafka.TopicPartition{}, []byte(data), 0)).ISR) == 1
 	})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/lab"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -99,16 +100,16 @@ func TestLoad(t *testing.T) {
 		r.check(r.in.Ready(t.Context()))
 		for _, acks := range []string{"0", "1", "all"} { // each replaces the one before
 			r.do("load", "topic=orders&rate=10&acks="+acks)
-			r.until("records are acknowledged", func() bool { return r.Loads()[0].Acked > 0 })
+			testenv.Eventually(r, "records are acknowledged", func() bool { return r.Loads()[0].Acked > 0 })
 		}
 		r.do("kill", "broker=7")
 		before := r.Loads()[0].Acked
-		r.until("the new leader takes records", func() bool { return r.Loads()[0].Acked > before+30 })
+		testenv.Eventually(r, "the new leader takes records", func() bool { return r.Loads()[0].Acked > before+30 })
 		if loads := r.Loads(); len(loads) != 1 || loads[0].Failed > 0 {
 			t.Errorf("after a change of leader: %+v", loads)
 		}
 		r.do("kill", "broker=8")
-		r.until("records are refused", func() bool { return strings.HasPrefix(r.Loads()[0].LastError, "NOT_ENOUGH_REPLICAS") })
+		testenv.Eventually(r, "records are refused", func() bool { return strings.HasPrefix(r.Loads()[0].LastError, "NOT_ENOUGH_REPLICAS") })
 		r.do("stop-load", "topic=orders")
 		if loads := r.Loads(); len(loads) > 0 {
 			t.Errorf("stopped: %+v", loads)

@@ -1,7 +1,6 @@
 package lab_test
 
 import (
-	"context"
 	"net"
 	"net/url"
 	"testing"
@@ -101,16 +100,4 @@ func (r *rig) znode(path string) (data string, exists bool) {
 		data, exists = string(bytes), code == zkserver.OK
 	})
 	return data, exists
-}
-
-func (r *rig) until(what string, done func() bool) {
-	r.Helper()
-	ctx, cancel := context.WithTimeout(r.Context(), 2*time.Minute)
-	defer cancel()
-	for !done() {
-		if ctx.Err() != nil {
-			r.Fatalf("waited in vain until %s", what)
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/lab"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -234,7 +235,7 @@ func TestStoryBesideOtherWork(t *testing.T) {
 			t.Errorf("topic %s; the first story's is %s", p.Topic, r.sight("story-leader"))
 		}
 		r.do("kill", "broker=20")
-		r.until("broker 20 is gone", func() bool { _, ok := r.znode(zkpaths.BrokerPath(20)); return !ok })
+		testenv.Eventually(r, "broker 20 is gone", func() bool { _, ok := r.znode(zkpaths.BrokerPath(20)); return !ok })
 		if err := r.Leave(t.Context()); err == nil || !strings.Contains(err.Error(), "when broker 20 is restarted") {
 			t.Errorf("left with a dead broker: %v", err)
 		}

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 func TestConclude(t *testing.T) {
@@ -50,9 +52,7 @@ func TestPrint(t *testing.T) {
 }
 
 func TestCommandSurvivesAShell(t *testing.T) {
-	if _, err := exec.LookPath("bash"); err != nil {
-		t.Skip("needs bash")
-	}
+	testenv.Require(t, testenv.Bash)
 	args := []string{"", "a b", `{"it's":[1,2]}`, "$HOME", "*", "~", "<default>", "a\n1\x1b'\\ä\xff"}
 	line := Command(args...)
 	got, err := exec.Command("bash", "-c", `zkcontroller() { printf '%s|' "$@"; }; `+line).Output()

@@ -122,13 +122,6 @@ func serve(t *testing.T, data string) (addr string, stop func()) {
 
 func start(t *testing.T, dir, set, compression string) *testenv.ZKServer {
 	t.Helper()
-	testenv.Require(t, testenv.Java)
-	if _, err := os.Stat("/usr/share/java/zookeeper.jar"); set == "debian" && err != nil {
-		testenv.Missing(t, testenv.Java, "there is no Debian ZooKeeper", "apt-get install zookeeper")
-	}
-	if set != "debian" && testenv.JarSet(set) == "" {
-		testenv.Missing(t, testenv.Java, "there are no jars "+set, "run scripts/jars.sh .cache/jars "+set)
-	}
 	opts := []testenv.ZKOption{testenv.WithJars(set), testenv.WithKey("maxSessionTimeout", "600000"), testenv.WithProperty("zookeeper.extendedTypesEnabled", "true")}
 	if compression != "" {
 		opts = append(opts, testenv.WithProperty("zookeeper.snapshot.compression.method", compression))

@@ -8,7 +8,7 @@ import (
 
 // To record the logs again:
 //
-//	TEST_KRAFT=full go test ./internal/tests/system/kraft -run TestMetadataLog -rewrite-metadata-logs
+//	REQUIRE_REAL=java,kafka TEST_KRAFT=full go test -C internal/tests/system ./kraft -run TestMetadataLog -rewrite-metadata-logs
 func TestGolden(t *testing.T) {
 	t.Run("M-066", func(t *testing.T) {
 		seen := map[string]bool{}

@@ -190,7 +190,7 @@ func TestChildDiesWithParent(t *testing.T) {
 		must(t, err)
 		defer r.Close()
 		parent := exec.Command(os.Args[0], "-test.run=^TestChildDiesWithParent$")
-		parent.Env, parent.Stdout = append(os.Environ(), "TEST_QUORUM_PARENT="+name), w
+		parent.Env, parent.Stdout = append(os.Environ(), "TEST_QUORUM_PARENT="+name, "TMPDIR="+t.TempDir()), w
 		must(t, errors.Join(parent.Start(), w.Close()))
 		line, _ := bufio.NewReader(r).ReadString('\n')
 		parent.Process.Kill()

@@ -9,6 +9,8 @@
 // Without manual repair, every run must end with the same assignments, leaders, ISRs and broker
 // state, and with no pending work. Leader epochs and znode versions may be higher.
 //
+// Without TEST_FULL, the tests play a fixed sample of the crash points.
+//
 // TestUsersAtEveryStep similarly rewrites, replaces or cancels a reassignment before each read and
 // write of the controller.
 package failover

@@ -9,11 +9,8 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -27,23 +24,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// program is the built zkcontroller, made once for all tests that run it.
-var program = sync.OnceValues(func() (string, error) {
-	dir, err := os.MkdirTemp("", "crash")
-	if err != nil {
-		return "", err
-	}
-	programDir = dir
-	path := filepath.Join(dir, "zkcontroller")
-	build := exec.Command("go", "build", "-o", path, "../../../cmd/zkcontroller")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build the program: %w\n%s", err, out)
-	}
-	return path, nil
-})
-
-var programDir string // "" until it was made
+var program string // the path of zkcontroller
 
 var zooKeeper = testenv.SharedZooKeeper{Options: []testenv.ZKOption{testenv.WithTick(400 * time.Millisecond)}}
 
@@ -51,56 +32,23 @@ var zooKeeper = testenv.SharedZooKeeper{Options: []testenv.ZKOption{testenv.With
 var sites int
 
 func TestMain(m *testing.M) {
-	code := m.Run()
+	code := testenv.RunWithProgram(m, &program)
 	zooKeeper.Stop()
-	if programDir != "" {
-		os.RemoveAll(programDir)
-	}
 	os.Exit(code)
 }
 
 const (
 	patience       = 60 * time.Second       // for anything, on a busy machine
-	look           = 20 * time.Millisecond  // between two looks
 	quiet          = 400 * time.Millisecond // for which a world that has come to rest is watched
 	controllerTime = "4000"
 	brokerTime     = "8000"
 )
 
-// child is a process that ends with its test; what it printed is shown if the test fails.
-type child struct {
-	cmd  *exec.Cmd
-	out  bytes.Buffer
-	done chan struct{}
-}
-
-func launch(t *testing.T, name string, env []string, args ...string) *child {
+func launch(t *testing.T, name string, env []string, args ...string) *testenv.Process {
 	t.Helper()
-	path, err := program()
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &child{cmd: exec.Command(path, args...), done: make(chan struct{})}
-	c.cmd.Env = append(os.Environ(), env...)
-	c.cmd.Stdout, c.cmd.Stderr = &c.out, &c.out
-	if err := c.cmd.Start(); err != nil {
-		t.Fatalf("start %s: %v", name, err)
-	}
-	go func() { c.cmd.Wait(); close(c.done) }()
-	t.Cleanup(func() {
-		c.kill()
-		if t.Failed() {
-			lines := strings.Split(strings.TrimSpace(c.out.String()), "\n")
-			t.Logf("the last lines of %s:\n%s", name, strings.Join(lines[max(0, len(lines)-30):], "\n"))
-		}
-	})
-	return c
-}
-
-// kill is SIGKILL; the process is gone when it returns.
-func (c *child) kill() {
-	c.cmd.Process.Signal(syscall.SIGKILL)
-	<-c.done
+	cmd := exec.Command(program, args...)
+	cmd.Env = append(os.Environ(), env...)
+	return testenv.Start(t, name, cmd)
 }
 
 // site is a ZooKeeper under a chroot, brokers 1 to 4 that stay alive, and a
@@ -110,7 +58,7 @@ type site struct {
 	zk      *testenv.ZKServer
 	chroot  string
 	session *zkstore.Session
-	brokers *child
+	brokers *testenv.Process
 	admin   string // of the brokers
 	clients map[kafka.BrokerID]*kgo.Client
 	started int
@@ -122,7 +70,7 @@ type site struct {
 type office struct {
 	id  kafka.BrokerID
 	tap *tap
-	c   *child
+	c   *testenv.Process
 }
 
 func newSite(t *testing.T, chroot string) *site {
@@ -166,7 +114,7 @@ func (s *site) controller() *office {
 	o.c = launch(s.t, fmt.Sprintf("controller %d", o.id), []string{"ZKC_ZOOKEEPER_SESSION_TIMEOUT_MS=" + timeout},
 		"run", "--zookeeper", o.tap.l.Addr().String()+s.chroot, "--broker-id", fmt.Sprint(o.id), "--zk-batch", "1",
 		"--listener", fmt.Sprintf("PLAINTEXT://127.0.0.1:%d", port))
-	o.tap.kill = o.c.kill
+	o.tap.kill = o.c.Kill
 	return o
 }
 
@@ -223,19 +171,8 @@ func (s *site) write(ws ...zkpaths.Write) {
 // await looks until there is no objection.
 func (s *site) await(what string, objection func() error) {
 	s.t.Helper()
-	if err := within(patience, objection); err != nil {
+	if err := testenv.Poll(patience, objection); err != nil {
 		s.t.Fatalf("%s: not within %s: %v", what, patience, err)
-	}
-}
-
-func within(d time.Duration, objection func() error) error {
-	tick := time.NewTicker(look)
-	defer tick.Stop()
-	for deadline := time.Now().Add(d); ; <-tick.C {
-		err := objection()
-		if err == nil || time.Now().After(deadline) {
-			return err
-		}
 	}
 }
 
@@ -446,10 +383,10 @@ func expect(w world, facts map[string]string) error {
 // the first scenario is enough to see that it makes no difference.
 func TestRealProcesses(t *testing.T) {
 	if testing.Short() {
-		t.Skip("needs real processes and half a minute; run without -short")
+		t.Skip("starts processes; run without -short")
 	}
 	scenarios := realStories
-	if testenv.Chosen(t) == testenv.Apache {
+	if testenv.Chosen(t) == testenv.Apache || !testenv.Full() {
 		scenarios = scenarios[:1]
 	}
 	points, kills := 0, 0
@@ -474,6 +411,9 @@ func (s *site) everyWrite(scenario realStory) (points, kills int) {
 		for _, answered := range []bool{false, true} {
 			if limit < 0 && answered || limit == 0 && !answered {
 				continue // undisturbed is once; before the first write there is no answer
+			}
+			if limit > 0 && limit < points-1 && limit != points/2 && !testenv.Full() {
+				continue // the sample is the first, the middle and the last write
 			}
 			run++
 			topic := fmt.Sprintf("crash%03d", run)
@@ -547,7 +487,7 @@ func (s *site) killAt(scenario realStory, topic string, end world, limit int, an
 	s.holder = s.standby
 	s.await(what+": the next controller is elected", func() error { return s.inOffice(s.holder.id) })
 	s.standby = s.controller()
-	if err := within(patience, s.is(end, topic)); err != nil {
+	if err := testenv.Poll(patience, s.is(end, topic)); err != nil {
 		s.t.Errorf("%s: another end than undisturbed: %v", what, err)
 		return true
 	}

@@ -1,10 +1,10 @@
 package failover
 
 import (
-	"slices"
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -59,6 +59,19 @@ func cutsOf(n int) []cut {
 	return out
 }
 
+// sample returns all cuts with TEST_FULL, and every nth one without. The six cuts of a write take
+// turns if n has no factor in common with six.
+func sample(cuts []cut, n int) []cut {
+	if testenv.Full() {
+		return cuts
+	}
+	var some []cut
+	for i := (len(cuts) - 1) % n; i < len(cuts); i += n {
+		some = append(some, cuts[i])
+	}
+	return some
+}
+
 // TestEveryWrite kills the controller after each single write of each scenario.
 func TestEveryWrite(t *testing.T) {
 	points, runs := 0, 0
@@ -66,10 +79,7 @@ func TestEveryWrite(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			for _, v := range versionsOf(s) {
 				u := play0(t, s, v)
-				cuts := cutsOf(u.writes)
-				if testing.Short() { // at least where most is lost
-					cuts = slices.DeleteFunc(cuts, func(c cut) bool { return c.requests != lost })
-				}
+				cuts := sample(cutsOf(u.writes), 7)
 				for _, c := range cuts {
 					if _, ok := try(t, s, v, u, 0, c); !ok {
 						break
@@ -86,9 +96,12 @@ func TestEveryWrite(t *testing.T) {
 // TestShuffled: the same with events, requests and answers in other orders.
 func TestShuffled(t *testing.T) {
 	if testing.Short() {
-		t.Skip("needs half a minute; run without -short")
+		t.Skip("plays many runs; left out with -short")
 	}
-	const seeds = 3
+	seeds := int64(1)
+	if testenv.Full() {
+		seeds = 3
+	}
 	points, runs := 0, 0
 	for _, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) {
@@ -100,7 +113,7 @@ func TestShuffled(t *testing.T) {
 						return
 					}
 					points += p.writes[firstController] + 1
-					for _, c := range cutsOf(p.writes[firstController]) {
+					for _, c := range sample(cutsOf(p.writes[firstController]), 31) {
 						if c.requests == delivered {
 							continue // the order says how much was delivered
 						}
@@ -120,7 +133,7 @@ func TestShuffled(t *testing.T) {
 // its election included, for each death of the first.
 func TestTwoDeaths(t *testing.T) {
 	if testing.Short() {
-		t.Skip("needs half a minute; run without -short")
+		t.Skip("plays many runs; left out with -short")
 	}
 	points, runs := 0, 0
 	for _, s := range scenarios {
@@ -130,14 +143,14 @@ func TestTwoDeaths(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			for _, v := range versionsOf(s) {
 				u := play0(t, s, v)
-				for _, first := range cutsOf(u.writes) {
+				for _, first := range sample(cutsOf(u.writes), 19) {
 					p, ok := try(t, s, v, u, 0, first)
 					if !ok {
 						return
 					}
 					n := p.writes[firstController+1]
 					points += n + 1
-					for _, second := range cutsOf(n) {
+					for _, second := range sample(cutsOf(n), 7) {
 						if second.requests != next(first.requests) {
 							continue
 						}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -127,7 +128,7 @@ func played(v kafka.ProtocolVersion, speed pace) bool {
 	switch {
 	case *everyPace:
 		return true
-	case testing.Short() && v != kafka.V2_7IV0:
+	case !testenv.Full() && v != kafka.V2_7IV0:
 		return false
 	case v.Less(kafka.V2_7IV2):
 		return speed == atOnce

@@ -6,17 +6,23 @@ import (
 	"testing"
 )
 
-// ClientProgram installs a client library with scripts/clients.sh below root, the module's
-// directory, and returns the command that runs our program for it. If that fails, it calls
-// Missing for part.
-func ClientProgram(t testing.TB, root, client, part string) []string {
+// clientParts names the part that each client library needs. sarama needs only Go.
+var clientParts = map[string]string{"confluent": Python, "kafka-python": Python, "kafkajs": Node, "java": Kafka}
+
+// ClientProgram installs a client library below .cache with scripts/clients.sh, and returns the
+// command that runs our program for it.
+func ClientProgram(t testing.TB, client string) []string {
 	t.Helper()
-	cmd := Command(t.Context(), filepath.Join(root, "scripts", "clients.sh"), client)
+	Require(t, Bash)
+	if part, ok := clientParts[strings.TrimSuffix(client, "-admin")]; ok {
+		Require(t, part)
+	}
+	cmd := Command(t.Context(), filepath.Join(Root(), "scripts", "clients.sh"), client)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		Missing(t, part, strings.TrimSpace(stderr.String()), "scripts/clients.sh "+client+" says what it lacks")
+		t.Fatalf("%s: %v: %s", cmd, err, &stderr)
 	}
 	return strings.Split(strings.TrimSpace(string(out)), "\n")
 }

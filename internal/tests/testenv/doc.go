@@ -1,11 +1,9 @@
-// Package testenv starts servers for tests: ZooKeeper (embedded or Apache's), Apache Kafka's
-// brokers, and a TCP proxy that can cut and stall connections. Each start is logged as "real:
-// WHAT".
+// Package testenv starts what tests need around them: ZooKeeper (embedded or Apache's), Apache
+// Kafka's brokers, other child processes, and a TCP proxy that can cut and stall connections.
 //
-// Every server listens on 127.0.0.1 and stops with its test; on Linux it also dies with the
-// test process. A test that lacks a prerequisite is skipped with the reason and the remedy, or
-// fails if REQUIRE_REAL names that prerequisite.
+// A test uses a program other than Go only if REQUIRE_REAL names it; see Require. Without that
+// the test is skipped, whatever is installed, so "go test ./..." does the same on every machine.
 //
-// A port is chosen before its server binds it. StartZooKeeper retries if another process takes
-// the port first, but Restart does not.
+// Every server listens on 127.0.0.1, is logged as "real: WHAT" and stops with its test; on Linux
+// it also dies with the test process.
 package testenv

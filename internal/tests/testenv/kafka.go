@@ -32,10 +32,7 @@ type KafkaServer struct {
 // props are lines of server.properties, broker.id=1 unless they say otherwise.
 func KafkaBroker(t testing.TB, zk, version string, props ...string) *KafkaServer {
 	t.Helper()
-	Require(t, Kafka)
-	if JarSet(version) == "" {
-		Missing(t, Kafka, "no jars of Kafka "+version+" under "+JarsDir(), "run scripts/jars.sh .cache/jars "+version+" (another folder is named in ZKC_JARS)")
-	}
+	KafkaJars(t, version)
 	dir, err := os.MkdirTemp("", "kafka") // a test's name may have a comma, which log.dirs would take for the end of a path
 	if err != nil {
 		t.Fatal(err)
@@ -86,7 +83,7 @@ func StartKafka(dir, zk, version string, props ...string) (*KafkaServer, error) 
 func (k *KafkaServer) Start() error {
 	k.out = &tail{}
 	k.cmd = exec.Command("java", "-Xms64m", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-		"-Dlog4j.configuration=file:"+filepath.Join(k.dir, "log4j.properties"), "-cp", filepath.Join(JarSet(k.Version), "*"),
+		"-Dlog4j.configuration=file:"+filepath.Join(k.dir, "log4j.properties"), "-cp", filepath.Join(JarsDir(), k.Version, "*"),
 		"kafka.Kafka", filepath.Join(k.dir, "server.properties"))
 	k.cmd.Stdout, k.cmd.Stderr = k.out, k.out
 	k.cmd.SysProcAttr = dieWithParent()

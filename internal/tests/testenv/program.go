@@ -1,20 +1,12 @@
 package testenv
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 )
-
-// Command is like exec.CommandContext, but on Linux the child dies with the test process.
-func Command(ctx context.Context, name string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.SysProcAttr = dieWithParent()
-	return cmd
-}
 
 // RunWithProgram sets *path to a zkcontroller binary, runs the tests and returns their
 // exit code. It builds the binary unless TEST_BINARY names one.
@@ -29,7 +21,7 @@ func RunWithProgram(m *testing.M, path *string) int {
 	}
 	defer os.RemoveAll(dir)
 	*path = filepath.Join(dir, "zkcontroller")
-	build := exec.Command("go", "build", "-o", *path, "github.com/zkcontroller/zkcontroller/cmd/zkcontroller")
+	build := exec.Command("go", "build", "-C", Root(), "-o", *path, "./cmd/zkcontroller")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "build the program: %v\n%s", err, out)

@@ -2,7 +2,6 @@ package testenv
 
 import (
 	"bufio"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -98,7 +97,7 @@ func TestJars(t *testing.T) {
 		t.Errorf("%s is not under the project's root", d)
 	}
 	t.Setenv("ZKC_JARS", t.TempDir())
-	if _, _, err := zkClasspath("nosuch"); !errors.Is(err, errNoZooKeeper) {
+	if _, err := zkClasspath("nosuch"); err == nil || !strings.Contains(err.Error(), "run scripts/jars.sh") {
 		t.Errorf("a set that is not there: %v", err)
 	}
 }

@@ -12,11 +12,31 @@ import (
 
 // The parts that REQUIRE_REAL can name.
 const (
+	Bash    = "bash"
 	Browser = "browser"
 	Docker  = "docker"
-	Java    = "java"
+	Java    = "java" // a JDK, and Apache ZooKeeper
 	Kafka   = "kafka"
+	Kcat    = "kcat"
+	Node    = "node"
+	Python  = "python"
 )
+
+// parts has the make target that asks for each part, and the programs that the part needs on
+// the PATH. The tests of Browser and Docker look for theirs in other ways.
+var parts = map[string]struct {
+	tier     string
+	programs []string
+}{
+	Bash:    {"test-real", []string{"bash"}},
+	Browser: {"browser", nil},
+	Docker:  {"test-containers", nil},
+	Java:    {"test-real", []string{"java", "javac"}},
+	Kafka:   {"test-real", []string{"java", "javac"}},
+	Kcat:    {"test-real", []string{"kcat"}},
+	Node:    {"test-real", []string{"node", "npm"}},
+	Python:  {"test-real", []string{"python3"}},
+}
 
 // Required reports whether REQUIRE_REAL, a comma-separated list, names the part.
 func Required(part string) bool {
@@ -25,83 +45,62 @@ func Required(part string) bool {
 	})
 }
 
-// Missing skips a test that lacks a part, or fails it if REQUIRE_REAL names the part.
-func Missing(t testing.TB, part, reason, remedy string) {
-	t.Helper()
-	if Required(part) {
-		t.Fatalf("%s is required (REQUIRE_REAL) but %s; %s", part, reason, remedy)
-	}
-	t.Skipf("needs %s: %s; %s", part, reason, remedy)
-}
-
-// Require calls Missing if the part, Java or Kafka, is not available.
+// Require skips the test unless REQUIRE_REAL names the part. If it does, and a program of the
+// part is missing, the test fails.
 func Require(t testing.TB, part string) {
 	t.Helper()
-	switch part {
-	case Java:
-		if err := probeJava(); err != nil {
-			Missing(t, part, err.Error(), "install a Java runtime 11 or later (Debian: default-jre-headless)")
+	p, ok := parts[part]
+	if !ok {
+		t.Fatalf("testenv.Require: unknown part %q", part)
+	}
+	if !Required(part) {
+		t.Skipf("needs %s: run make %s, or set REQUIRE_REAL=%[1]s", part, p.tier)
+	}
+	for _, program := range p.programs {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Fatalf("REQUIRE_REAL names %s, but %s is not on the PATH; install it (on Debian: make deps)", part, program)
 		}
-	case Kafka:
-		Require(t, Java)
-		if len(KafkaVersions()) == 0 {
-			Missing(t, part, "no Kafka jars under "+JarsDir(),
-				"run scripts/jars.sh .cache/jars 3.9.1 (another folder is named in ZKC_JARS)")
-		}
-	default:
-		t.Fatalf("real.Require: unknown part %q", part)
 	}
 }
 
-func probeJava() error {
-	out, err := exec.Command("java", "-version").CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("java -version fails: %w: %s", err, firstLine(string(out)))
-	}
-	return nil
-}
+// Full reports whether TEST_FULL is set. Without it, long enumerations run a fixed sample.
+func Full() bool { return os.Getenv("TEST_FULL") != "" }
 
-func firstLine(s string) string {
-	s, _, _ = strings.Cut(strings.TrimSpace(s), "\n")
-	return s
+// Root returns the directory of the main module, also for tests of a nested one.
+func Root() string {
+	dir, _ := filepath.Abs(".") // on an error, the search ends at once
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "cmd", "zkcontroller", "main.go")); err == nil {
+			return dir
+		}
+	}
+	return "."
 }
 
 // JarsDir returns the directory that holds the sets of jars (3.9.1, zk-3.9.5, …): ZKC_JARS, or
-// else .cache/jars under the module's root.
+// else .cache/jars under Root.
 func JarsDir() string {
 	if d := os.Getenv("ZKC_JARS"); d != "" {
 		return d
 	}
-	dir, err := os.Getwd()
+	return filepath.Join(Root(), ".cache", "jars")
+}
+
+// KafkaJars requires Kafka, and returns the directory of a set of its jars, such as 3.9.1.
+func KafkaJars(t testing.TB, set string) string {
+	t.Helper()
+	Require(t, Kafka)
+	dir, err := jarSet(set)
 	if err != nil {
-		return filepath.Join(".cache", "jars")
+		t.Fatal(err)
 	}
-	for d := dir; ; d = filepath.Dir(d) {
-		if _, err := os.Stat(filepath.Join(d, "go.mod")); err == nil {
-			return filepath.Join(d, ".cache", "jars")
-		}
-		if d == filepath.Dir(d) {
-			return filepath.Join(dir, ".cache", "jars")
-		}
-	}
+	return dir
 }
 
-// JarSet returns the directory of a set of jars, or "" if it has none.
-func JarSet(name string) string {
-	d := filepath.Join(JarsDir(), name)
-	if m, err := filepath.Glob(filepath.Join(d, "*.jar")); err != nil || len(m) == 0 {
-		return ""
+func jarSet(set string) (string, error) {
+	dir := filepath.Join(JarsDir(), set)
+	if jars, err := filepath.Glob(filepath.Join(dir, "*.jar")); err != nil || len(jars) == 0 {
+		return "", fmt.Errorf("%s has no jars; run scripts/jars.sh %s %s", dir, JarsDir(), set)
 	}
-	return d
-}
-
-// KafkaVersions returns the Kafka versions whose jars are available, oldest first.
-func KafkaVersions() []string {
-	m, _ := filepath.Glob(filepath.Join(JarsDir(), "*", "kafka_*.jar"))
-	var out []string
-	for _, p := range m {
-		out = append(out, filepath.Base(filepath.Dir(p)))
-	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return dir, nil
 }

@@ -43,11 +43,7 @@ type Tools struct {
 // StartTools starts the JVM, which ends with the test.
 func StartTools(t testing.TB) *Tools {
 	t.Helper()
-	Require(t, Kafka)
-	jars := JarSet("3.9.1")
-	if jars == "" {
-		Missing(t, Kafka, "the jars of Kafka 3.9.1 are not under "+JarsDir(), "scripts/jars.sh .cache/jars 3.9.1")
-	}
+	jars := KafkaJars(t, "3.9.1")
 	dir := t.TempDir()
 	source, log4j := filepath.Join(dir, "Tools.java"), filepath.Join(dir, "log4j.properties")
 	for path, text := range map[string]string{source: toolsSource, log4j: toolsLog4j} {

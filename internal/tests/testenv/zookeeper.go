@@ -2,15 +2,13 @@ package testenv
 
 import (
 	"bytes"
-	"errors"
+	"cmp"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -27,12 +25,12 @@ type ZKKind string
 
 const (
 	Embedded ZKKind = "embedded" // zkserver in the test's own process
-	Process  ZKKind = "process"  // "zkcontroller zookeeper" as a child process; needs WithProgram
+	Program  ZKKind = "process"  // "zkcontroller zookeeper" as a child process; needs WithProgram
 	Apache   ZKKind = "apache"   // Apache ZooKeeper as a Java child process
 )
 
-// Chosen returns the kind that TEST_ZOOKEEPER names, or Embedded if it is unset. "make test"
-// repeats tests with TEST_ZOOKEEPER=apache; a test that needs one kind uses On.
+// Chosen returns the kind that TEST_ZOOKEEPER names, or Embedded if it is unset.
+// "make test-real" repeats tests with TEST_ZOOKEEPER=apache; a test that needs one kind uses On.
 func Chosen(t testing.TB) ZKKind {
 	t.Helper()
 	switch k := ZKKind(os.Getenv("TEST_ZOOKEEPER")); k {
@@ -51,8 +49,8 @@ type ZKOption func(*zkConfig)
 
 type zkConfig struct {
 	kind    ZKKind
-	program string // path of zkcontroller, for Process
-	jars    string // set of jars; "" selects any
+	program string // path of zkcontroller, for Program
+	jars    string // set of jars; "" selects zk-3.9.5
 	tick    time.Duration
 	keys    map[string]string
 	props   []string
@@ -62,9 +60,9 @@ type zkConfig struct {
 // On selects the kind of server regardless of TEST_ZOOKEEPER.
 func On(k ZKKind) ZKOption { return func(c *zkConfig) { c.kind = k } }
 
-// WithProgram runs the server as a Process of the zkcontroller binary at path.
+// WithProgram runs the server as a process of the zkcontroller binary at path.
 func WithProgram(path string) ZKOption {
-	return func(c *zkConfig) { c.kind, c.program = Process, path }
+	return func(c *zkConfig) { c.kind, c.program = Program, path }
 }
 
 // WithJars runs Apache ZooKeeper from a set of jars: "zk-3.9.5", "3.9.1" (ZooKeeper 3.8.4),
@@ -96,14 +94,14 @@ type ZKServer struct {
 	exited   chan struct{} // closed when it has ended
 }
 
-var errNoZooKeeper = errors.New("no ZooKeeper jars")
-
 // ZooKeeper starts a server for one test and stops it with the test.
 func ZooKeeper(t testing.TB, opts ...ZKOption) *ZKServer {
 	t.Helper()
 	opts = chosen(t, opts)
 	z, err := StartZooKeeper(t.TempDir(), opts...)
-	requireStarted(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(z.Kill)
 	t.Logf("real: %s", z)
 	return z
@@ -122,16 +120,6 @@ func chosen(t testing.TB, opts []ZKOption) []ZKOption {
 		Require(t, Java)
 	}
 	return opts
-}
-
-func requireStarted(t testing.TB, err error) {
-	t.Helper()
-	if errors.Is(err, errNoZooKeeper) {
-		Missing(t, Java, err.Error(), "run scripts/jars.sh .cache/jars zk-3.9.5 (another folder is named in ZKC_JARS), or apt-get install zookeeper")
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // SharedZooKeeper is one server for all tests of a package: started by the
@@ -154,7 +142,9 @@ func (s *SharedZooKeeper) Get(t testing.TB) *ZKServer {
 			s.z, s.err = StartZooKeeper(s.dir, opts...)
 		}
 	})
-	requireStarted(t, s.err)
+	if s.err != nil {
+		t.Fatal(s.err)
+	}
 	t.Logf("real: %s (shared)", s.z)
 	return s.z
 }
@@ -178,81 +168,29 @@ func StartZooKeeper(dir string, opts ...ZKOption) (*ZKServer, error) {
 		o(&cfg)
 	}
 	z := &ZKServer{Kind: cfg.kind, cfg: cfg, dir: dir}
-	var err error
 	if cfg.kind == Apache {
-		if z.Set, _, err = zkClasspath(cfg.jars); err != nil {
-			return nil, err
-		}
+		z.Set = cmp.Or(cfg.jars, "zk-3.9.5")
 	}
-	for range 3 {
-		if z.port, err = FreePort(); err != nil {
-			return nil, err
-		}
-		if err = z.start(); err == nil || !strings.Contains(err.Error(), "in use") {
-			break
-		}
+	var err error
+	if z.port, err = FreePort(); err != nil {
+		return nil, err
 	}
-	if err != nil {
+	if err := z.start(); err != nil {
 		return nil, err
 	}
 	return z, nil
 }
 
-func zkClasspath(set string) (name, classpath string, err error) {
-	debian := "/usr/share/java/zookeeper.jar"
+func zkClasspath(set string) (string, error) {
 	if set != "debian" {
-		for _, s := range []string{set, "zk-3.9.5", "3.9.1"} {
-			if s != "" && JarSet(s) != "" {
-				return s, filepath.Join(JarSet(s), "*"), nil
-			}
-			if set != "" {
-				return "", "", fmt.Errorf("%w: set %s is not under %s", errNoZooKeeper, set, JarsDir())
-			}
-		}
+		dir, err := jarSet(set)
+		return filepath.Join(dir, "*"), err
 	}
-	if _, err := os.Stat(debian); err != nil {
-		return "", "", fmt.Errorf("%w under %s, and no %s", errNoZooKeeper, JarsDir(), debian)
+	const jar = "/usr/share/java/zookeeper.jar"
+	if _, err := os.Stat(jar); err != nil {
+		return "", fmt.Errorf("%w; install Debian's package zookeeper (make deps)", err)
 	}
-	return "debian", debian + ":/usr/share/java/slf4j-simple.jar", nil
-}
-
-// FreePort returns an unused port of 127.0.0.1. It is below the ephemeral range, so that no
-// outgoing connection takes it while a server starts or restarts. A counter in a locked file
-// keeps concurrent tests, also in other processes, from getting the same port.
-func FreePort() (int, error) {
-	// The tests of go-zookeeper, which run beside ours, pick from 10000 to 16010 without looking.
-	const first, ports = 16_100, 2_900
-	path := filepath.Join(os.TempDir(), "zkc-test-ports")
-	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o666)
-	if err != nil {
-		return 0, fmt.Errorf("find a free port: %w", err)
-	}
-	defer file.Close() // and with it the lock
-	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); err != nil {
-		return 0, fmt.Errorf("find a free port: lock %s: %w", path, err)
-	}
-	text, err := io.ReadAll(file)
-	if err != nil {
-		return 0, fmt.Errorf("find a free port: read %s: %w", path, err)
-	}
-	next, err := strconv.Atoi(strings.TrimSpace(string(text)))
-	if err != nil || next < 0 {
-		next = rand.IntN(ports)
-	}
-	for range ports {
-		port := first + next%ports
-		next = (next + 1) % ports
-		l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
-		if err != nil {
-			continue
-		}
-		l.Close()
-		if _, err := file.WriteAt([]byte(fmt.Sprintf("%8d\n", next)), 0); err != nil {
-			return 0, fmt.Errorf("find a free port: write %s: %w", path, err)
-		}
-		return port, nil
-	}
-	return 0, errors.New("find a free port: none from 16100 to 18999")
+	return jar + ":/usr/share/java/slf4j-simple.jar", nil
 }
 
 // start writes zoo.cfg and starts the server.
@@ -271,12 +209,12 @@ func (z *ZKServer) start() error {
 	switch z.Kind {
 	case Embedded:
 		return z.embed(file)
-	case Process:
+	case Program:
 		cmd := exec.Command(z.cfg.program, "zookeeper", file)
 		cmd.Env = append(os.Environ(), "SERVER_JVMFLAGS="+strings.Join(z.cfg.props, " "))
 		return z.run(cmd)
 	}
-	_, classpath, err := zkClasspath(z.Set)
+	classpath, err := zkClasspath(z.Set)
 	if err != nil {
 		return err
 	}
@@ -359,7 +297,7 @@ func (z *ZKServer) String() string {
 	switch z.Kind {
 	case Embedded:
 		return fmt.Sprintf("embedded ZooKeeper, in-process, on %s", z.Addr())
-	case Process:
+	case Program:
 		return fmt.Sprintf("embedded ZooKeeper, a process of its own, on %s", z.Addr())
 	}
 	return fmt.Sprintf("Apache ZooKeeper %s (%s) on %s", z.Version, z.Set, z.Addr())
@@ -448,4 +386,9 @@ func (t *tail) String() string {
 		return "(it printed nothing)"
 	}
 	return strings.TrimSpace(string(t.b))
+}
+
+func firstLine(s string) string {
+	s, _, _ = strings.Cut(strings.TrimSpace(s), "\n")
+	return s
 }

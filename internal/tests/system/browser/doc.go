@@ -1,10 +1,9 @@
 // Package browser opens the dashboard of the zkcontroller binary in Chromium: the
 // scenarios of spec/dashboard.md §6 that need a browser, and the bounds of §5 as benchmarks.
-// It is a module of its own so that users of zkcontroller do not depend on chromedp.
 //
 // Chromium is looked for on PATH unless TEST_BROWSER names it. Every test fails on a
 // console error, a violation of the content security policy or a request to another
-// origin, and leaves screenshots in .cache/test/screenshots.
+// origin, and leaves screenshots in .cache/test/screenshots. With REQUIRE_REAL=browser:
 //
 //	go test                                  the scenarios
 //	go test -run Picture -rewrite            docs/dashboard.png

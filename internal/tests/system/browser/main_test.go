@@ -29,8 +29,8 @@ var browser struct {
 }
 
 func TestMain(m *testing.M) {
-	// The program, Kafka's jars and the pictures all belong to the parent module.
-	if err := os.Chdir("../../../.."); err != nil {
+	// The pictures belong to the main module.
+	if err := os.Chdir(testenv.Root()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -44,6 +44,7 @@ func TestMain(m *testing.M) {
 // findBrowser returns the path of Chromium, or skips or fails the test.
 func findBrowser(t testing.TB) string {
 	t.Helper()
+	testenv.Require(t, testenv.Browser)
 	names := []string{"chromium", "chromium-browser", "google-chrome"}
 	if name := os.Getenv("TEST_BROWSER"); name != "" {
 		names = []string{name}
@@ -53,7 +54,7 @@ func findBrowser(t testing.TB) string {
 			return path
 		}
 	}
-	testenv.Missing(t, testenv.Browser, names[0]+" is not found", "install Chromium (Debian: chromium), or name it in TEST_BROWSER")
+	t.Fatalf("%s is not on the PATH; install Chromium (on Debian: make deps), or name it in TEST_BROWSER", names[0])
 	return ""
 }
 

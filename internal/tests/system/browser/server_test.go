@@ -3,12 +3,11 @@ package browser
 import (
 	"context"
 	"os"
+	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
@@ -16,9 +15,9 @@ import (
 
 // server is a zkcontroller process that serves a dashboard.
 type server struct {
-	t      testing.TB
-	output string // the file with all that it has printed
-	stop   func()
+	*testenv.Process
+	t    testing.TB
+	stop func() // fails the test unless the process ends in order
 
 	host               string // HOST:PORT of the dashboard
 	zooKeeper, brokers string // of dev
@@ -33,8 +32,8 @@ func startDev(t testing.TB, args ...string) *server {
 		t.Fatal(err)
 	}
 	s := start(t, append([]string{"dev", "--config", config}, args...))
-	s.printed(`(Ready) in`)
-	s.zooKeeper, s.brokers = s.printed(`ZooKeeper +(\S+)\s`), s.printed(`Brokers +(\S+)\s`)
+	s.AwaitMatch(`(Ready) in`)
+	s.zooKeeper, s.brokers = s.AwaitMatch(`ZooKeeper +(\S+)\s`), s.AwaitMatch(`Brokers +(\S+)\s`)
 	return s
 }
 
@@ -47,47 +46,11 @@ func startDashboard(t testing.TB, args ...string) *server {
 func start(t testing.TB, args []string) *server {
 	t.Helper()
 	findBrowser(t) // a test that will be skipped need not start anything
-	s := &server{t: t, output: filepath.Join(t.TempDir(), "output")}
-	out, err := os.Create(s.output)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer out.Close()
-	ctx, cancel := context.WithCancel(context.Background())
-	cmd := testenv.Command(ctx, program, args...)
-	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = out, out, patience
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	s.stop = sync.OnceFunc(func() {
-		cancel()
-		if err := cmd.Wait(); cmd.ProcessState == nil || !cmd.ProcessState.Success() {
-			t.Errorf("%s did not end in order: %v", args[0], err)
-		}
-	})
-	t.Cleanup(func() {
-		if s.stop(); t.Failed() {
-			text, _ := os.ReadFile(s.output) // the test has failed already
-			t.Logf("the last that %s printed:\n%s", args[0], text[max(0, len(text)-3000):])
-		}
-	})
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	s.host = s.printed(`Dashboard +http://(\S+)/`)
+	s := &server{Process: testenv.Start(t, args[0], exec.Command(program, args...)), t: t}
+	s.stop = sync.OnceFunc(func() { s.Stop(patience) })
+	t.Cleanup(s.stop)
+	s.host = s.AwaitMatch(`Dashboard +http://(\S+)/`)
 	return s
-}
-
-// printed waits for output that matches a pattern, and returns the pattern's group.
-func (s *server) printed(pattern string) string {
-	s.t.Helper()
-	var match [][]byte
-	if re := regexp.MustCompile(pattern); !eventually(func() bool {
-		text, _ := os.ReadFile(s.output) // without the file nothing matches
-		match = re.FindSubmatch(text)
-		return match != nil
-	}) {
-		s.t.Fatalf("the program did not print %s", pattern)
-	}
-	return string(match[1])
 }
 
 // fault does something to a broker of dev, from outside the page.

@@ -1,9 +1,11 @@
-package kafka
+package docker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
+	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -17,11 +19,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-const zooKeeperImage = "zookeeper:3.9"
+// zooKeeperImage is the official image, unless scripts/images.sh had to make a stand-in.
+var zooKeeperImage = cmp.Or(os.Getenv("ZOOKEEPER_IMAGE"), "zookeeper:3.9")
 
 // requireDocker needs a daemon that testcontainers can use, not just a client.
 func requireDocker(t *testing.T) {
 	t.Helper()
+	testenv.Require(t, testenv.Docker)
 	err := func() (err error) {
 		defer func() { // the provider panics where it finds no socket
 			if r := recover(); r != nil {
@@ -36,7 +40,7 @@ func requireDocker(t *testing.T) {
 		return p.Health(t.Context())
 	}()
 	if err != nil {
-		testenv.Missing(t, testenv.Docker, fmt.Sprintf("no Docker daemon answers: %v", err), "start Docker, or as root scripts/docker-up.sh")
+		t.Fatalf("no Docker daemon answers: %v; start Docker (as root on Debian: make deps, then scripts/docker-up.sh)", err)
 	}
 }
 
@@ -93,7 +97,7 @@ func startStandalone(t *testing.T, env map[string]string) zooKeeperContainer {
 // accept a connection and never answer it, and BusyBox's nc would wait for ever.
 func (z zooKeeperContainer) awaitServing(t *testing.T) {
 	t.Helper()
-	await(t, "ZooKeeper serves", func() bool { return strings.Contains(z.srvr(), "Mode: ") })
+	testenv.Eventually(t, "ZooKeeper serves", func() bool { return strings.Contains(z.srvr(), "Mode: ") })
 }
 
 // startEnsemble starts three servers and waits until all serve.

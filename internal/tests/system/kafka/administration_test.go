@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/samereply"
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -55,8 +56,8 @@ func clientWith(t *testing.T, seed string, opts ...kgo.Opt) *kgo.Client {
 func startAdministered(t *testing.T) administered {
 	testenv.Require(t, testenv.Kafka)
 	a := administered{zk: testenv.ZooKeeper(t, testenv.On(testenv.Embedded)).Addr(), controller: freeAddress(t), broker: freeAddress(t), sasl: freeAddress(t)}
-	c := start(t, "controller", binary, "run", "--zookeeper", a.zk, "--broker-id", "900", "--listener", "PLAINTEXT://"+a.controller)
-	await(t, "controller elected", func() bool { return contains(c, "msg=ready") })
+	c := program.Start(t, "controller", "run", "--zookeeper", a.zk, "--broker-id", "900", "--listener", "PLAINTEXT://"+a.controller)
+	testenv.Eventually(t, "controller elected", func() bool { return c.Printed("msg=ready") })
 	b := startKafka(t, "3.9.1", a.zk, 1, map[string]string{
 		"listeners": "PLAINTEXT://" + a.broker + ",SASL_PLAINTEXT://" + a.sasl, "sasl.enabled.mechanisms": "SCRAM-SHA-512",
 		"listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required;",
@@ -65,7 +66,7 @@ func startAdministered(t *testing.T) administered {
 		"transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1", "transaction.state.log.num.partitions": "2",
 		"num.partitions": "3", "message.max.bytes": "777777", "zookeeper.session.timeout.ms": "30000",
 	})
-	await(t, "broker started", func() bool { return contains(b.child, "[KafkaServer id=1] started") })
+	testenv.Eventually(t, "broker started", func() bool { return b.Printed("[KafkaServer id=1] started") })
 	awaitAnswer(t, a.broker, kmsg.NewPtrMetadataRequest(), 8, `"ControllerID":900`)
 	a.admin = kadm.NewClient(kafkaClient(t, a.controller))
 	return a
@@ -74,7 +75,7 @@ func startAdministered(t *testing.T) administered {
 // awaitAnswer asks one node until its answer contains want.
 func awaitAnswer(t *testing.T, addr string, req kmsg.Request, version int16, want string) {
 	t.Helper()
-	await(t, kmsg.NameForKey(req.Key())+" has "+want, func() bool {
+	testenv.Eventually(t, kmsg.NameForKey(req.Key())+" has "+want, func() bool {
 		got, err := samereply.Ask(patiently(t), addr, req, version)
 		return err == nil && strings.Contains(got, want)
 	})
@@ -95,10 +96,10 @@ func TestAdministrationBesideKafka(t *testing.T) {
 	})
 	a.client(t, "franz-go", a.franz)
 	a.client(t, "java", a.javaTools)
-	a.client(t, "confluent", a.program("python", "users acls configs transaction"))
-	a.client(t, "kafka-python", a.program("python", "users acls configs transaction"))
-	a.client(t, "sarama", a.program("go", "users acls quotas configs transaction"))
-	a.client(t, "kafkajs", a.program("node", "acls configs transaction"))
+	a.client(t, "confluent", a.library("users acls configs transaction"))
+	a.client(t, "kafka-python", a.library("users acls configs transaction"))
+	a.client(t, "sarama", a.library("users acls quotas configs transaction"))
+	a.client(t, "kafkajs", a.library("acls configs transaction"))
 	t.Run("both nodes answer alike", func(t *testing.T) {
 		diffs, err := samereply.Compare(patiently(t), samereply.Node{Name: "Kafka", Addr: a.broker}, samereply.Node{Name: "ours", Addr: a.controller}, samereply.Questions("asked-for"))
 		noError(t, err)
@@ -127,9 +128,9 @@ func (a administered) client(t *testing.T, name string, run func(t *testing.T, n
 	})
 }
 
-func (a administered) program(needs, steps string) func(*testing.T, string) {
+func (a administered) library(steps string) func(*testing.T, string) {
 	return func(t *testing.T, name string) {
-		argv := append(programOf(t, name+"-admin", needs), a.controller)
+		argv := append(testenv.ClientProgram(t, name+"-admin"), a.controller)
 		out, err := exec.CommandContext(patiently(t), argv[0], argv[1:]...).CombinedOutput()
 		for _, step := range strings.Fields(steps) {
 			if err != nil || !strings.Contains(string(out), "ok "+step+"\n") {
@@ -157,7 +158,7 @@ func (a administered) franz(t *testing.T, name string) {
 	ctx := patiently(t)
 	for _, password := range []string{"old", "new"} {
 		noError(t, a.setPassword(t, "alice", password))
-		await(t, "the broker takes the "+password+" password", func() bool { return a.logsIn(t, "alice", password) })
+		testenv.Eventually(t, "the broker takes the "+password+" password", func() bool { return a.logsIn(t, "alice", password) })
 	}
 	if a.logsIn(t, "alice", "old") {
 		t.Error("the old password still works")
@@ -194,7 +195,7 @@ func (a administered) javaTools(t *testing.T, name string) {
 		k.once([]string{"Completed updating"}, configTool, "--alter", "--entity-type", c.kind, "--entity-name", c.name, "--add-config", c.config)
 		k.once([]string{c.shown}, configTool, "--describe", "--entity-type", c.kind, "--entity-name", c.name)
 	}
-	await(t, "the broker takes the password", func() bool { return a.logsIn(t, name, "secret") })
+	testenv.Eventually(t, "the broker takes the password", func() bool { return a.logsIn(t, name, "secret") })
 	k.once([]string{"Adding ACLs"}, aclTool, "--add", "--allow-principal", "User:java", "--operation", "Read", "--topic", "locked")
 	k.once([]string{"principal=User:java"}, aclTool, "--list")
 	k.once([]string{"1 records sent"}, loadTool, "--topic", name, "--num-records", "1", "--record-size", "4", "--throughput", "-1",
@@ -218,7 +219,7 @@ func (a administered) emulatedJoins(t *testing.T) {
 	for _, d := range diffs {
 		t.Error(d)
 	}
-	b.leave(patience)
+	b.Stop(patience)
 	awaitBrokers(t, a.zk, 1)
 }
 

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 var (
@@ -64,12 +67,12 @@ func startClusterOfPage(t *testing.T, page string) string {
 	}
 	argv := []string{"env"}
 	for word := range strings.FieldsSeq(command[1]) {
-		argv = append(argv, strings.NewReplacer("zkcontroller", binary, "2181", "0", "19090", "0", "9097", "0").Replace(word))
+		argv = append(argv, strings.NewReplacer("zkcontroller", program.Path, "2181", "0", "19090", "0", "9097", "0").Replace(word))
 	}
 	dev := start(t, "dev", argv...)
-	await(t, "dev is ready", func() bool { return strings.Contains(dev.out.String(), "Ready in") })
+	testenv.Eventually(t, "dev is ready", func() bool { return strings.Contains(dev.Output(), "Ready in") })
 	address := func(label string) string {
-		return regexp.MustCompile(`(?m)^` + label + ` +(\S+)`).FindStringSubmatch(dev.out.String())[1]
+		return regexp.MustCompile(`(?m)^` + label + ` +(\S+)`).FindStringSubmatch(dev.Output())[1]
 	}
 	pairs := []string{"127.0.0.1:2181", address("ZooKeeper"), "127.0.0.1:9097", address("Faults")}
 	for i, broker := range strings.Split(address("Brokers"), ",") {

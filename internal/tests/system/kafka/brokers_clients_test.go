@@ -38,9 +38,7 @@ func kcat(t *testing.T, stdin string, args ...string) string {
 // kcat 1.7.1 (librdkafka): metadata, produce with every codec and every acks,
 // consume by offset and as a group, offsets by time.
 func TestKcat(t *testing.T) {
-	if _, err := exec.LookPath("kcat"); err != nil {
-		testenv.Missing(t, "kcat", err.Error(), "apt-get install kcat")
-	}
+	testenv.Require(t, testenv.Kcat)
 	c := startTarget(t)
 	admin := kadm.NewClient(kafkaClient(t, c.seeds...))
 	if _, err := admin.CreateTopic(t.Context(), 2, 3, nil, "cats"); err != nil {
@@ -60,7 +58,7 @@ func TestKcat(t *testing.T) {
 			} `json:"partitions"`
 		} `json:"topics"`
 	}
-	await(t, "kcat sees 3 brokers and a topic in sync", func() bool {
+	testenv.Eventually(t, "kcat sees 3 brokers and a topic in sync", func() bool {
 		if err := json.Unmarshal([]byte(kcat(t, "", "-b", c.bootstrap(), "-L", "-J", "-t", "cats", "-m", "10")), &meta); err != nil {
 			t.Fatal(err)
 		}
@@ -83,7 +81,7 @@ func TestKcat(t *testing.T) {
 		n++
 	}
 	kcat(t, lines.String(), "-b", c.bootstrap(), "-P", "-t", "cats", "-K:", "-X", "enable.idempotence=true", "-H", "origin=cat")
-	await(t, fmt.Sprintf("%d records are there", n), func() bool { // acks=0 is answered before they are
+	testenv.Eventually(t, fmt.Sprintf("%d records are there", n), func() bool { // acks=0 is answered before they are
 		out := kcat(t, "", "-b", c.bootstrap(), "-C", "-t", "cats", "-o", "beginning", "-e", "-q", "-f", `%k=%s\n`)
 		return len(strings.Fields(out)) == n
 	})
@@ -195,7 +193,7 @@ func franzGroups(ctx context.Context, t *testing.T, c target, admin *kadm.Client
 			}
 		}()
 	}
-	await(t, "two members share four partitions", func() bool {
+	testenv.Eventually(t, "two members share four partitions", func() bool {
 		d, err := admin.DescribeGroups(ctx, "shoppers")
 		if err != nil {
 			return false
@@ -211,13 +209,13 @@ func franzGroups(ctx context.Context, t *testing.T, c target, admin *kadm.Client
 		}
 		return true
 	})
-	await(t, "all is read and committed", func() bool {
+	testenv.Eventually(t, "all is read and committed", func() bool {
 		lags, err := admin.Lag(ctx, "shoppers")
 		lag := lags["shoppers"]
 		return err == nil && lag.Error() == nil && len(lag.Lag["orders"]) == 4 && lag.Lag.Total() == 0
 	})
 	b.Close() // says goodbye
-	await(t, "the other has all four", func() bool {
+	testenv.Eventually(t, "the other has all four", func() bool {
 		d, err := admin.DescribeGroups(ctx, "shoppers")
 		g := d["shoppers"]
 		return err == nil && g.State == "Stable" && len(g.Members) == 1 && len(g.AssignedPartitions()["orders"]) == 4
@@ -231,7 +229,7 @@ func franzGroups(ctx context.Context, t *testing.T, c target, admin *kadm.Client
 	if err != nil || !slices.Contains(groups.Groups(), "shoppers") {
 		t.Errorf("groups %v, %v", groups.Groups(), err)
 	}
-	await(t, "the group is deleted", func() bool {
+	testenv.Eventually(t, "the group is deleted", func() bool {
 		got, err := admin.DeleteGroups(ctx, "shoppers")
 		return err == nil && got.Error() == nil
 	})
@@ -254,7 +252,7 @@ func franzAdmin(ctx context.Context, t *testing.T, c target, admin *kadm.Client)
 	if got, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "retention.ms", Value: kadm.StringPtr("3600000")}}, "orders"); err != nil || got[0].Err != nil {
 		t.Errorf("alter: %v, %v", err, got)
 	}
-	await(t, "retention.ms is told", func() bool {
+	testenv.Eventually(t, "retention.ms is told", func() bool {
 		configs, err := admin.DescribeTopicConfigs(ctx, "orders")
 		return err == nil && configs[0].Err == nil && slices.ContainsFunc(configs[0].Configs, func(cf kadm.Config) bool { return cf.Key == "retention.ms" && cf.MaybeValue() == "3600000" })
 	})
@@ -282,7 +280,7 @@ func franzAdmin(ctx context.Context, t *testing.T, c target, admin *kadm.Client)
 	if _, err := admin.DeleteTopic(ctx, "orders"); err != nil {
 		t.Errorf("delete: %v", err)
 	}
-	await(t, "the topic is gone", func() bool {
+	testenv.Eventually(t, "the topic is gone", func() bool {
 		topics, err := admin.ListTopics(ctx)
 		return err == nil && !topics.Has("orders")
 	})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -28,7 +29,7 @@ func (c corner) String() string {
 
 // member is a broker of either kind.
 type member interface {
-	kill()
+	Kill()
 	again(t *testing.T)
 }
 
@@ -69,8 +70,8 @@ func playCorner(t *testing.T, c corner) {
 	var ids []int
 	switch {
 	case c.controller:
-		runController(t, zk, 1000)
-		await(t, "our controller elected", func() bool { s, ok := statusOf(t, zk); return ok && s.controlledBy(1000) })
+		program.RunController(t, zk, 1000)
+		testenv.Eventually(t, "our controller elected", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.ControlledBy(1000) })
 	case c.brokers: // Kafka's controller is a broker, too; it gets no replicas
 		startKafka(t, "3.9.1", zk, 100, nil)
 		awaitBrokers(t, zk, 100)
@@ -96,9 +97,9 @@ func playCorner(t *testing.T, c corner) {
 	if !c.controller && !c.brokers { // the first is the controller
 		members[0], members[1] = members[1], members[0]
 	}
-	members[0].kill()
-	await(t, "the other leads all", func() bool {
-		s, ok := statusOf(t, zk)
+	members[0].Kill()
+	testenv.Eventually(t, "the other leads all", func() bool {
+		s, ok := program.StatusOf(t, zk)
 		return ok && len(s.Brokers) == 1+len(ids) && len(s.Leaderless) == 0
 	})
 	roundTrip(t, "cube", 300, 600, seeds...)
@@ -108,5 +109,5 @@ func playCorner(t *testing.T, c corner) {
 	if _, err := kadm.NewClient(cl).DeleteTopic(ctx, "cube"); err != nil {
 		t.Fatalf("delete: %v", err)
 	}
-	await(t, "the topic is gone", func() bool { s, ok := statusOf(t, zk); return ok && s.Topics == 0 && len(s.Deletions) == 0 })
+	testenv.Eventually(t, "the topic is gone", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Topics == 0 && len(s.Deletions) == 0 })
 }

@@ -36,7 +36,7 @@ func TestExactlyOnce(t *testing.T) {
 			b := startBroker(t, zk, id, true, append(lines, dirs)...)
 			p.members[int32(id)], p.ours[int32(id)] = b.kafkaBroker, b
 		}
-		await(t, "all brokers registered", func() bool {
+		testenv.Eventually(t, "all brokers registered", func() bool {
 			ids, _, _ := p.zk.Children("/brokers/ids")
 			return len(ids) == s.Brokers
 		})
@@ -69,7 +69,7 @@ func (f *forgetful) Do(ctx context.Context, a durability.Act) error {
 	if err := f.harmless(a.Broker); err != nil {
 		return err
 	}
-	f.members[a.Broker].kill()
+	f.members[a.Broker].Kill()
 	_ = f.zk.Delete(zkpaths.BrokerPath(kafka.BrokerID(a.Broker)), -1) // or its session ends soon
 	for begin := time.Now(); ; time.Sleep(100 * time.Millisecond) {
 		isrs, err := f.isrs()

@@ -64,7 +64,7 @@ func TestMovesBetweenLogDirsChangeHands(t *testing.T) {
 	finish(a)
 
 	begin(a)
-	ours.leave(patience)
+	ours.Stop(patience)
 	if err := theirs.Start(); err != nil {
 		t.Fatal(err)
 	}

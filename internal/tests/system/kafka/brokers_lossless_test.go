@@ -73,13 +73,13 @@ func (p *processes) Do(ctx context.Context, a durability.Act) error {
 	}
 	switch a.Op {
 	case durability.Crash:
-		m.kill()
+		m.Kill()
 	case durability.Restart:
 		return p.restart(ctx, m)
 	case durability.Freeze:
-		return m.cmd.Process.Signal(syscall.SIGSTOP)
+		return m.Cmd.Process.Signal(syscall.SIGSTOP)
 	case durability.Resume:
-		if err := m.cmd.Process.Signal(syscall.SIGCONT); err != nil || ours == nil {
+		if err := m.Cmd.Process.Signal(syscall.SIGCONT); err != nil || ours == nil {
 			return err
 		}
 		return ours.fault(map[string]any{"op": "resume"})
@@ -127,14 +127,14 @@ func (p *processes) Heal(ctx context.Context) error {
 	for _, id := range p.Brokers() {
 		m := p.members[id]
 		select {
-		case <-m.done:
+		case <-m.Exited:
 			if err := p.restart(ctx, m); err != nil {
 				return err
 			}
 			continue // faults ended with the process
 		default:
 		}
-		if err := m.cmd.Process.Signal(syscall.SIGCONT); err != nil {
+		if err := m.Cmd.Process.Signal(syscall.SIGCONT); err != nil {
 			return err
 		}
 		if ours := p.ours[id]; ours != nil {
@@ -160,7 +160,7 @@ func (p *processes) untilDone(ctx context.Context, m *kafkaBroker, do func() err
 		select {
 		case <-ctx.Done():
 			return err
-		case <-m.done:
+		case <-m.Exited:
 			return err
 		case <-poll.C:
 		}

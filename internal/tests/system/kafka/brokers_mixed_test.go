@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -26,7 +27,7 @@ import (
 // choose them.
 func createOn(ctx context.Context, t *testing.T, cl *kgo.Client, topic string, configs map[string]string, replicas ...[]int32) {
 	t.Helper()
-	await(t, "topic "+topic+" is made", func() bool {
+	testenv.Eventually(t, "topic "+topic+" is made", func() bool {
 		req := kmsg.NewPtrCreateTopicsRequest()
 		req.TimeoutMillis = 30_000
 		row := kmsg.NewCreateTopicsRequestTopic()
@@ -63,7 +64,7 @@ func reassign(ctx context.Context, t *testing.T, admin *kadm.Client, topic strin
 	if got, err := admin.AlterPartitionAssignments(ctx, want); err != nil || got.Error() != nil {
 		t.Fatalf("move %s to %v: %v, %v", topic, replicas, err, got)
 	}
-	await(t, fmt.Sprintf("%s moved to %v", topic, replicas), func() bool {
+	testenv.Eventually(t, fmt.Sprintf("%s moved to %v", topic, replicas), func() bool {
 		topics, err := admin.ListTopics(ctx, topic)
 		if err != nil || topics.Error() != nil {
 			return false
@@ -82,7 +83,7 @@ func reassign(ctx context.Context, t *testing.T, admin *kadm.Client, topic strin
 // lead makes the preferred replica the leader.
 func lead(ctx context.Context, t *testing.T, admin *kadm.Client, topic string, leader int32) {
 	t.Helper()
-	await(t, fmt.Sprintf("%s led by %d", topic, leader), func() bool {
+	testenv.Eventually(t, fmt.Sprintf("%s led by %d", topic, leader), func() bool {
 		topics, err := admin.ListTopics(ctx, topic)
 		if err == nil && topics.Error() == nil && topics[topic].Partitions[0].Leader == leader {
 			return true
@@ -161,8 +162,8 @@ func mixedCluster(t *testing.T, release, ibp string, ours bool) {
 	defer cancel()
 	zk := testenv.ZooKeeper(t).Addr()
 	if ours {
-		runController(t, zk, 1000)
-		await(t, "controller elected", func() bool { s, ok := statusOf(t, zk); return ok && s.controlledBy(1000) })
+		program.RunController(t, zk, 1000)
+		testenv.Eventually(t, "controller elected", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.ControlledBy(1000) })
 	}
 	theirs := startKafka(t, release, zk, 1, map[string]string{"replica.lag.time.max.ms": "3000", "inter.broker.protocol.version": ibp})
 	awaitBrokers(t, zk, 1)
@@ -187,15 +188,15 @@ func mixedCluster(t *testing.T, release, ibp string, ours bool) {
 	lead(ctx, t, admin, "mix", 2)
 	produceMixed(ctx, t, seeds, "mix", 1000, 1000)
 
-	two.kill()
-	await(t, "broker 2 is gone", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 3) && len(s.Leaderless) == 0 })
+	two.Kill()
+	testenv.Eventually(t, "broker 2 is gone", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(1, 3) && len(s.Leaderless) == 0 })
 	produceMixed(ctx, t, seeds, "mix", 2000, 1000)
 	two.again(t)
 	awaitHealthy(t, zk, 1)
-	theirs.kill()
-	await(t, "Kafka's broker is gone", func() bool {
-		s, ok := statusOf(t, zk)
-		return ok && s.has(2, 3) && len(s.Leaderless) == 0 && (s.Controller != nil || !ours)
+	theirs.Kill()
+	testenv.Eventually(t, "Kafka's broker is gone", func() bool {
+		s, ok := program.StatusOf(t, zk)
+		return ok && s.Has(2, 3) && len(s.Leaderless) == 0 && (s.Controller != nil || !ours)
 	})
 	if ours { // otherwise no election happens
 		produceMixed(ctx, t, seeds, "mix", 3000, 1000)
@@ -228,7 +229,7 @@ func configsOf(ctx context.Context, t *testing.T, cl *kgo.Client, broker int, ki
 	r.ResourceType, r.ResourceName = kind, name
 	req.Resources = append(req.Resources, r)
 	var resp kmsg.Response
-	await(t, fmt.Sprintf("broker %d tells of %s %s", broker, kind, name), func() bool {
+	testenv.Eventually(t, fmt.Sprintf("broker %d tells of %s %s", broker, kind, name), func() bool {
 		var err error
 		resp, err = cl.Broker(broker).RetriableRequest(ctx, req)
 		return err == nil && resp.(*kmsg.DescribeConfigsResponse).Resources[0].ErrorCode == 0
@@ -306,9 +307,9 @@ func kafkaControls(t *testing.T, ibp string) {
 	if err := all[2].fault(map[string]any{"op": "pause"}); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "broker 3 left the ISRs that it follows", func() bool {
+	testenv.Eventually(t, "broker 3 left the ISRs that it follows", func() bool {
 		produceSome(ctx, t, cl, "orders")
-		s, ok := statusOf(t, zk)
+		s, ok := program.StatusOf(t, zk)
 		return ok && len(s.UnderReplicated) == 3
 	})
 	t.Run("W-016 ISR", page.showsThatBroker3FellBehind)
@@ -319,8 +320,8 @@ func kafkaControls(t *testing.T, ibp string) {
 
 	reassign(ctx, t, admin, "orders", map[int32][]int32{0: {3, 2}, 1: {1, 2}})
 	page.awaitRow(t, "orders-1", 2, 1, 2)
-	all[1].kill()
-	await(t, "broker 2 is gone", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 3, 100) && len(s.Leaderless) == 0 })
+	all[1].Kill()
+	testenv.Eventually(t, "broker 2 is gone", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(1, 3, 100) && len(s.Leaderless) == 0 })
 	t.Run("W-016 leaders", page.showsThatBroker2Died)
 	t.Run("T-014", func(t *testing.T) {
 		checkImportedElection(t, server, 1, 1, "offline", "broker 2 left: its registration ended with its session")
@@ -331,8 +332,8 @@ func kafkaControls(t *testing.T, ibp string) {
 	awaitHealthy(t, zk, 4)
 
 	// A goodbye: the controller takes its leaderships first.
-	all[0].leave(20 * time.Second)
-	await(t, "broker 1 left, others lead", func() bool { s, ok := statusOf(t, zk); return ok && s.has(2, 3, 100) && len(s.Leaderless) == 0 })
+	all[0].Stop(20 * time.Second)
+	testenv.Eventually(t, "broker 1 left, others lead", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(2, 3, 100) && len(s.Leaderless) == 0 })
 	checkImportedElection(t, server, 1, 2, "controlled-shutdown", "broker 1 was still registered")
 	all[0].again(t)
 	awaitHealthy(t, zk, 4)
@@ -342,9 +343,9 @@ func kafkaControls(t *testing.T, ibp string) {
 	if _, err := admin.DeleteTopic(ctx, "orders"); err != nil {
 		t.Fatalf("delete: %v", err)
 	}
-	await(t, "the topic is gone", func() bool { s, ok := statusOf(t, zk); return ok && s.Topics == 0 && len(s.Deletions) == 0 })
+	testenv.Eventually(t, "the topic is gone", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Topics == 0 && len(s.Deletions) == 0 })
 	wantNoLogsOfOrders(t, all)
-	if out := kafka.out.String(); strings.Contains(out, "ERROR") {
+	if out := kafka.Output(); strings.Contains(out, "ERROR") {
 		t.Logf("Kafka complained:\n%s", grep(out, "ERROR"))
 	}
 }
@@ -367,7 +368,7 @@ func renewSessions(ctx context.Context, t *testing.T, zk string, cl *kgo.Client,
 		if err := b.fault(map[string]any{"op": op}); err != nil {
 			t.Fatal(err)
 		}
-		await(t, "the broker is registered anew after "+op, func() bool { now := czxidOf(t, conn, b.id); return now != 0 && now != before })
+		testenv.Eventually(t, "the broker is registered anew after "+op, func() bool { now := czxidOf(t, conn, b.id); return now != 0 && now != before })
 		produceSome(ctx, t, cl, "orders")
 		awaitHealthy(t, zk, 4)
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -18,16 +19,16 @@ var programSteps = []string{"create", "acks=0", "acks=1", "acks=all", "idempoten
 // testdata/clients/README.md.
 func TestClientPrograms(t *testing.T) {
 	requireOurs(t)
-	for _, client := range []struct{ name, needs string }{{"sarama", "go"}, {"confluent", "python"}, {"kafkajs", "node"}, {"java", testenv.Java}} {
-		t.Run(client.name, func(t *testing.T) {
+	for _, client := range []string{"sarama", "confluent", "kafkajs", "java"} {
+		t.Run(client, func(t *testing.T) {
 			t.Parallel()
-			argv := programOf(t, client.name, client.needs)
+			argv := testenv.ClientProgram(t, client)
 			ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 			defer cancel()
-			cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", `exec "$@" "$ZKC_BOOTSTRAP_SERVERS"`, client.name}, argv...)...)
+			cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", `exec "$@" "$ZKC_BOOTSTRAP_SERVERS"`, client}, argv...)...)
 			if *brokersOf == "ours" {
-				cmd.Args = append([]string{binary, "dev", "--profile", "3.9", "--"}, cmd.Args...)
-				cmd.Path = binary
+				cmd.Args = append([]string{program.Path, "dev", "--profile", "3.9", "--"}, cmd.Args...)
+				cmd.Path = program.Path
 			} else {
 				cmd.Env = append(os.Environ(), "ZKC_BOOTSTRAP_SERVERS="+startTarget(t).bootstrap())
 			}
@@ -45,14 +46,7 @@ func TestClientPrograms(t *testing.T) {
 				lines := strings.Split(stderr.String(), "\n")
 				t.Fatalf("%v; it did %v of %v\n%s", err, done, programSteps, strings.Join(lines[max(0, len(lines)-30):], "\n"))
 			}
-			t.Logf("real: client %s\n%s", client.name, out)
+			t.Logf("real: client %s\n%s", client, out)
 		})
 	}
-}
-
-// programOf installs a client library and returns the command that runs our
-// program for it.
-func programOf(t *testing.T, client, needs string) []string {
-	t.Helper()
-	return testenv.ClientProgram(t, "../../../..", client, needs)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -46,11 +47,11 @@ func startBroker(t *testing.T, zk string, id int, candidate bool, more ...string
 	if err := os.WriteFile(config, []byte(strings.Join(lines, "\n")+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	b.argv = []string{binary, "broker", "--config", config, "--records"}
+	b.argv = []string{program.Path, "broker", "--config", config, "--records"}
 	if candidate {
 		b.argv = append(b.argv, "--controller")
 	}
-	b.child = start(t, fmt.Sprintf("our broker %d", id), b.argv...)
+	b.Process = start(t, fmt.Sprintf("our broker %d", id), b.argv...)
 	return b
 }
 
@@ -93,9 +94,9 @@ func (silent) Printf(string, ...any) {}
 // awaitBrokers waits until exactly these brokers are registered and a controller is active.
 func awaitBrokers(t *testing.T, zk string, ids ...int) {
 	t.Helper()
-	await(t, fmt.Sprintf("brokers %v registered", ids), func() bool {
-		s, ok := statusOf(t, zk)
-		return ok && s.has(ids...) && s.Controller != nil
+	testenv.Eventually(t, fmt.Sprintf("brokers %v registered", ids), func() bool {
+		s, ok := program.StatusOf(t, zk)
+		return ok && s.Has(ids...) && s.Controller != nil
 	})
 }
 
@@ -103,7 +104,7 @@ func awaitBrokers(t *testing.T, zk string, ids ...int) {
 func awaitMetadata(t *testing.T, addrs []string) {
 	t.Helper()
 	for _, broker := range kafkaClient(t, addrs...).SeedBrokers() {
-		await(t, "a broker knows all brokers", func() bool {
+		testenv.Eventually(t, "a broker knows all brokers", func() bool {
 			known, err := kmsg.NewPtrMetadataRequest().RequestWith(patiently(t), broker)
 			return err == nil && len(known.Brokers) == len(addrs)
 		})
@@ -113,9 +114,9 @@ func awaitMetadata(t *testing.T, addrs []string) {
 // awaitHealthy waits until every partition has a leader and a full ISR.
 func awaitHealthy(t *testing.T, zk string, partitions int) {
 	t.Helper()
-	await(t, fmt.Sprintf("%d partitions led and in sync", partitions), func() bool {
-		s, ok := statusOf(t, zk)
-		return ok && s.Partitions == partitions && s.healthy()
+	testenv.Eventually(t, fmt.Sprintf("%d partitions led and in sync", partitions), func() bool {
+		s, ok := program.StatusOf(t, zk)
+		return ok && s.Partitions == partitions && s.Healthy()
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -17,7 +18,7 @@ import (
 func logFetchSessions(ctx context.Context, t *testing.T, cl *kgo.Client, broker int32) {
 	t.Helper()
 	const brokerLogger = 8
-	await(t, "Kafka tells of fetch sessions", func() bool {
+	testenv.Eventually(t, "Kafka tells of fetch sessions", func() bool {
 		req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 		r := kmsg.NewIncrementalAlterConfigsRequestResource()
 		r.ResourceType, r.ResourceName = brokerLogger, "1"
@@ -63,13 +64,13 @@ func fetchSessions(t *testing.T, release, ibp string) {
 		t.Helper()
 		logFetchSessions(ctx, t, cl, 1)
 		produceSome(ctx, t, cl, "orders") // acks=all: the follower has them
-		await(t, "incremental fetches", func() bool {
-			return strings.Contains(theirs.out.String(), "incremental FetchContext for session id")
+		testenv.Eventually(t, "incremental fetches", func() bool {
+			return strings.Contains(theirs.Output(), "incremental FetchContext for session id")
 		})
 	}
 	sessions()
-	theirs.kill()
-	await(t, "Kafka's broker is gone", func() bool { s, ok := statusOf(t, zk); return ok && s.has(2) })
+	theirs.Kill()
+	testenv.Eventually(t, "Kafka's broker is gone", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(2) })
 	theirs.again(t)
 	awaitHealthy(t, zk, 4)
 	sessions()
@@ -77,7 +78,7 @@ func fetchSessions(t *testing.T, release, ibp string) {
 	lead(ctx, t, kadm.NewClient(cl), "orders", 2)
 	// A new leader answers OFFSET_NOT_AVAILABLE until its high watermark has reached its epoch.
 	var ends kadm.ListedOffsets
-	await(t, "end offsets from the new leader", func() bool {
+	testenv.Eventually(t, "end offsets from the new leader", func() bool {
 		var err error
 		ends, err = kadm.NewClient(cl).ListEndOffsets(ctx, "orders")
 		return err == nil && ends.Error() == nil

@@ -127,12 +127,12 @@ func TestLogDirectoryThereAndBack(t *testing.T) {
 	if diff := cmp.Diff(answers, oddAnswers(ctx, t, l.addr)); diff != "" {
 		t.Errorf("answers (-Kafka +ours):\n%s", diff)
 	}
-	await(t, "compaction", func() bool {
+	testenv.Eventually(t, "compaction", func() bool {
 		now, err := os.Stat(first)
 		return err == nil && now.Size() < before.Size()
 	})
 	l.verify(ctx, "compacted")
-	ours.leave(time.Minute)
+	ours.Stop(time.Minute)
 
 	active := slices.Max(segments())
 	data, err := os.ReadFile(active)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -36,10 +37,10 @@ func TestStockTools(t *testing.T) { runTools(t, startTarget(t).bootstrap()) }
 // any node, and some ask all of them.
 func TestStockToolsOnDev(t *testing.T) {
 	testenv.Require(t, testenv.Kafka)
-	dev := start(t, "dev", binary, "dev", "--profile", "3.9", "--", "sh", "-c", "echo bootstrap $ZKC_BOOTSTRAP_SERVERS .; while kill -0 $PPID 2>/dev/null; do sleep 0.2; done")
+	dev := program.Start(t, "dev", "dev", "--profile", "3.9", "--", "sh", "-c", "echo bootstrap $ZKC_BOOTSTRAP_SERVERS .; while kill -0 $PPID 2>/dev/null; do sleep 0.2; done")
 	var said []string
-	await(t, "dev has told where it is", func() bool {
-		said = regexp.MustCompile(`bootstrap (\S+) \.`).FindStringSubmatch(dev.out.String())
+	testenv.Eventually(t, "dev has told where it is", func() bool {
+		said = regexp.MustCompile(`bootstrap (\S+) \.`).FindStringSubmatch(dev.Output())
 		return said != nil
 	})
 	runTools(t, said[1])
@@ -221,7 +222,9 @@ func reassignTools(k tool) {
 
 // verifyOurThrottles has Kafka's tool read our plan and clear our throttles. It then restores a plan.
 func verifyOurThrottles(k tool, restore string) {
-	ours := func(args ...string) string { return must(k.t, append(args, "--bootstrap-server", k.bootstrap)...) }
+	ours := func(args ...string) string {
+		return program.Must(k.t, append(args, "--bootstrap-server", k.bootstrap)...)
+	}
 	dir := filepath.Join(k.t.TempDir(), "plan")
 	ours("reassign", "generate", "--topics", "tools", "--decommission", "3", "--out", dir)
 	ours("reassign", "execute", "--reassignment-json-file", dir, "--throttle", "1000000")
@@ -231,7 +234,7 @@ func verifyOurThrottles(k tool, restore string) {
 	k.want([]string{`leader.replication.throttled.rate=1000000`, `follower.replication.throttled.rate=1000000`}, configTool, broker...)
 	k.want([]string{`tools-0 is completed`, `tools-1 is completed`, `Clearing topic-level throttles`},
 		moveTool, "--verify", "--reassignment-json-file", filepath.Join(dir, "all.json"))
-	await(k.t, "only the throttles are gone", func() bool {
+	testenv.Eventually(k.t, "only the throttles are gone", func() bool {
 		out := k.run("", configTool, topic...) + k.run("", configTool, broker...)
 		return !strings.Contains(out, "throttled") && strings.Contains(out, "retention.ms=86400000")
 	})

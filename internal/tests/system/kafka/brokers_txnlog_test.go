@@ -52,7 +52,7 @@ func (l *txnLog) connect(addr string) {
 	l.must(err)
 	l.t.Cleanup(func() { conn.Close() })
 	l.addr, l.conn = addr, conn
-	await(l.t, "a leader", func() bool { return l.fetch(0, 0).ErrorCode <= int16(kafka.OffsetOutOfRange) && l.offset(-1, 0) >= 0 })
+	testenv.Eventually(l.t, "a leader", func() bool { return l.fetch(0, 0).ErrorCode <= int16(kafka.OffsetOutOfRange) && l.offset(-1, 0) >= 0 })
 }
 
 // write adds three batches to the transaction of each producer. A segment holds about five.
@@ -213,7 +213,7 @@ func TestTransactionsThereAndBack(t *testing.T) {
 	l.write(7, 8)
 	rounds(1)
 	before = l.view()
-	ours.leave(time.Minute)
+	ours.Stop(time.Minute)
 	l.wantDumped(filepath.Join(dir, "txns-0"), fmt.Sprintf("producerId: 5 firstOffset: %d ", aborted),
 		"producerId: 1 producerEpoch: 3 coordinatorEpoch: 8 currentTxnFirstOffset: OptionalLong.empty .* lastSequence: 2 ",
 		fmt.Sprintf(`producerId: 7 producerEpoch: 3 coordinatorEpoch: -1 currentTxnFirstOffset: OptionalLong.%d. `, l.open[7][0]))

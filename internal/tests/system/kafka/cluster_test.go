@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -12,7 +13,7 @@ import (
 func TestSessionsExpire(t *testing.T) {
 	z := testenv.ZooKeeper(t)
 	p := testenv.NewProxy(t, z.Addr())
-	sessionsExpire(t, p.Addr(), z.Addr(), func() (heal func()) { p.Cut(); return p.Restore })
+	program.SessionsExpire(t, p.Addr(), z.Addr(), func() (heal func()) { p.Cut(); return p.Restore })
 }
 
 // The embedded server expires sessions on demand: the
@@ -20,17 +21,17 @@ func TestSessionsExpire(t *testing.T) {
 func TestSessionsEnded(t *testing.T) {
 	z := testenv.ZooKeeper(t, testenv.On(testenv.Embedded))
 	zk := z.Addr() + "/kafka"
-	a := startController(t, zk, 1000)
-	brokers := startEmulated(t, zk)
-	all := func() (status, bool) {
-		s, ok := statusOf(t, zk)
-		return s, ok && s.controlledBy(1000) && s.has(1, 2, 3) && s.healthy()
+	a := program.StartController(t, zk, 1000)
+	brokers := program.StartEmulated(t, zk)
+	all := func() (program.Status, bool) {
+		s, ok := program.StatusOf(t, zk)
+		return s, ok && s.ControlledBy(1000) && s.Has(1, 2, 3) && s.Healthy()
 	}
-	await(t, "controller elected, brokers registered", func() bool { _, ok := all(); return ok })
-	must(t, "topics", "create", "--zookeeper", zk, "--topic", "t", "--partitions", "6", "--replication-factor", "2")
-	await(t, "all led", func() bool { s, ok := all(); return ok && s.Partitions == 6 })
+	testenv.Eventually(t, "controller elected, brokers registered", func() bool { _, ok := all(); return ok })
+	program.Must(t, "topics", "create", "--zookeeper", zk, "--topic", "t", "--partitions", "6", "--replication-factor", "2")
+	testenv.Eventually(t, "all led", func() bool { s, ok := all(); return ok && s.Partitions == 6 })
 	for i := range 10 {
-		before, _ := statusOf(t, zk)
+		before, _ := program.StatusOf(t, zk)
 		for _, s := range z.Embedded.Sessions() {
 			if i%2 == 0 || len(s.Ephemerals) == 1 { // all, or one at a time
 				z.Embedded.Expire(s.ID)
@@ -39,7 +40,7 @@ func TestSessionsEnded(t *testing.T) {
 				break
 			}
 		}
-		await(t, "all are there again, with later epochs", func() bool {
+		testenv.Eventually(t, "all are there again, with later epochs", func() bool {
 			s, ok := all()
 			if !ok || len(s.Brokers) != 3 {
 				return false
@@ -53,15 +54,15 @@ func TestSessionsEnded(t *testing.T) {
 			return later >= 1 && (i%2 == 1 || later >= 4)
 		})
 	}
-	brokers.leave(10 * time.Second)
-	a.leave(5 * time.Second)
+	brokers.Stop(10 * time.Second)
+	a.Stop(5 * time.Second)
 }
 
 // ZooKeeper goes away for good: the controller still leaves within its time.
 func TestLeaveWithoutZooKeeper(t *testing.T) {
 	z := testenv.ZooKeeper(t)
-	a := startController(t, z.Addr(), 1000)
-	await(t, "controller elected", func() bool { s, ok := statusOf(t, z.Addr()); return ok && s.controlledBy(1000) })
+	a := program.StartController(t, z.Addr(), 1000)
+	testenv.Eventually(t, "controller elected", func() bool { s, ok := program.StatusOf(t, z.Addr()); return ok && s.ControlledBy(1000) })
 	z.Kill()
-	a.leave(5 * time.Second)
+	a.Stop(5 * time.Second)
 }

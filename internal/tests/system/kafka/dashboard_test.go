@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -19,9 +21,9 @@ type dashboardURL string
 
 // startDashboard returns when the dashboard has read the cluster.
 func startDashboard(t *testing.T, zk string) (d dashboardURL) {
-	c, printed := start(t, "dashboard", binary, "dashboard", "--zookeeper", zk), regexp.MustCompile(`Dashboard (\S+)/\n`)
-	await(t, "the dashboard's address", func() bool { return printed.MatchString(c.out.String()) })
-	d = dashboardURL(printed.FindStringSubmatch(c.out.String())[1])
+	c, printed := program.Start(t, "dashboard", "dashboard", "--zookeeper", zk), regexp.MustCompile(`Dashboard (\S+)/\n`)
+	testenv.Eventually(t, "the dashboard's address", func() bool { return printed.MatchString(c.Output()) })
+	d = dashboardURL(printed.FindStringSubmatch(c.Output())[1])
 	d.get(t, "/api/v1/cluster", nil)
 	return d
 }
@@ -46,7 +48,7 @@ func (d dashboardURL) get(t *testing.T, path string, into any) string {
 
 func (d dashboardURL) awaitRow(t *testing.T, partition string, leader int, isr ...int) {
 	t.Helper()
-	await(t, fmt.Sprintf("the map has %s led by %d with %v", partition, leader, isr), func() bool {
+	testenv.Eventually(t, fmt.Sprintf("the map has %s led by %d with %v", partition, leader, isr), func() bool {
 		var row struct {
 			Leader int
 			ISR    []int
@@ -59,7 +61,7 @@ func (d dashboardURL) awaitRow(t *testing.T, partition string, leader int, isr .
 // awaitChange returns the event with a change of a partition, and checks that it names Kafka's broker 100 as the controller.
 func (d dashboardURL) awaitChange(t *testing.T, partition string, is func(from, to timeline.State) bool) (found timeline.Event) {
 	t.Helper()
-	await(t, "the timeline has the change of "+partition, func() bool {
+	testenv.Eventually(t, "the timeline has the change of "+partition, func() bool {
 		var page struct{ Events []timeline.Event }
 		d.get(t, "/api/v1/events?partition="+partition, &page)
 		for _, found = range slices.Backward(page.Events) {

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -27,7 +28,7 @@ func TestDoctorsRemediesUnderKafka(t *testing.T) {
 		p.brokers = append(p.brokers, startBroker(t, p.zk, id, false, "inter.broker.protocol.version=3.9"))
 	}
 	awaitBrokers(t, p.zk, 1, 2, 3, 100)
-	await(t, "Kafka has started", func() bool { return strings.Contains(kafka.out.String(), "] started (kafka.server.KafkaServer)") })
+	testenv.Eventually(t, "Kafka has started", func() bool { return strings.Contains(kafka.Output(), "] started (kafka.server.KafkaServer)") })
 	client := kafkaClient(t, kafka.addr)
 	for topic, replicas := range map[string][]int32{"stuck": {1}, "ignored": {1}, "ahead": {2, 1}, "unclean": {3, 2}, "lost": {3}, "doomed": {3, 100}, "plain": {3, 1}} {
 		createOn(t.Context(), t, client, topic, nil, replicas)
@@ -121,7 +122,7 @@ func (p *patient) loseBroker3() {
 
 func (p *patient) run(args ...string) string {
 	p.t.Helper()
-	return must(p.t, append(args, "--zookeeper", p.zk)...)
+	return program.Must(p.t, append(args, "--zookeeper", p.zk)...)
 }
 
 func (p *patient) edit(path, pattern, replacement string) {
@@ -131,7 +132,7 @@ func (p *patient) edit(path, pattern, replacement string) {
 
 func (p *patient) fault(broker int, op string) {
 	p.t.Helper()
-	must(p.t, "broker", "fault", "--admin", p.brokers[broker-1].admin, "--broker", strconv.Itoa(broker), "--op", op)
+	program.Must(p.t, "broker", "fault", "--admin", p.brokers[broker-1].admin, "--broker", strconv.Itoa(broker), "--op", op)
 }
 
 func firstState(topic string) string { return "/brokers/topics/" + topic + "/partitions/0/state" }
@@ -143,8 +144,8 @@ func (p *patient) awaitState(topic, pattern string) {
 
 func (p *patient) awaitNode(path, pattern string) {
 	p.t.Helper()
-	await(p.t, path+": "+pattern, func() bool {
-		out, _ := zkc(p.t, "zk", "get", path, "--zookeeper", p.zk)
+	testenv.Eventually(p.t, path+": "+pattern, func() bool {
+		out, _ := program.Run(p.t, "zk", "get", path, "--zookeeper", p.zk)
 		return regexp.MustCompile(pattern).MatchString(out)
 	})
 }
@@ -152,8 +153,8 @@ func (p *patient) awaitNode(path, pattern string) {
 func (p *patient) wantHealthy() {
 	p.t.Helper()
 	// The probed brokers learn of a change after ZooKeeper has it.
-	await(p.t, "doctor finds nothing", func() bool {
-		out, code := zkc(p.t, "doctor", "--probe", "--fail-on", "warning", "--confirm", "0", "--zookeeper", p.zk)
+	testenv.Eventually(p.t, "doctor finds nothing", func() bool {
+		out, code := program.Run(p.t, "doctor", "--probe", "--fail-on", "warning", "--confirm", "0", "--zookeeper", p.zk)
 		if code != 0 {
 			p.t.Log(out)
 		}
@@ -180,7 +181,7 @@ func (p *patient) find(name, about string) (*report.Finding, bool) {
 func (p *patient) cure(name, about string) {
 	p.t.Helper()
 	var f *report.Finding
-	await(p.t, name+" is found", func() (elected bool) { f, elected = p.find(name, about); return elected && f != nil })
+	testenv.Eventually(p.t, name+" is found", func() (elected bool) { f, elected = p.find(name, about); return elected && f != nil })
 	dir, ran := p.t.TempDir(), false
 	for _, remedy := range f.Remedy {
 		if ran && remedy.If != "" {
@@ -197,10 +198,10 @@ func (p *patient) cure(name, about string) {
 	if !ran {
 		p.t.Fatalf("no command in %+v", f)
 	}
-	await(p.t, name+" is gone", func() bool { f, elected := p.find(name, about); return elected && f == nil })
+	testenv.Eventually(p.t, name+" is gone", func() bool { f, elected := p.find(name, about); return elected && f == nil })
 	// Kafka answers this from its event queue, so only after a failover is complete.
-	await(p.t, "the controller is idle", func() bool {
-		_, code := zkc(p.t, "reassign", "list", "--bootstrap-server", p.brokers[0].addr)
+	testenv.Eventually(p.t, "the controller is idle", func() bool {
+		_, code := program.Run(p.t, "reassign", "list", "--bootstrap-server", p.brokers[0].addr)
 		return code == 0
 	})
 }
@@ -212,7 +213,7 @@ func runInShell(t *testing.T, dir, script string) (string, int) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "sh", "-c", script)
 	cmd.Dir, cmd.WaitDelay = dir, patience
-	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(binary)+string(os.PathListSeparator)+os.Getenv("PATH"))
+	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(program.Path)+string(os.PathListSeparator)+os.Getenv("PATH"))
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
 		t.Fatal(err)

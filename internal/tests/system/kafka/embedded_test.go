@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -33,7 +34,7 @@ func TestKafkaOnEmbedded(t *testing.T) {
 		t.Fatal(err)
 	}
 	known := strings.Split(strings.TrimSpace(string(recorded)), "\n")
-	options := []testenv.ZKOption{testenv.WithProgram(binary)}
+	options := []testenv.ZKOption{testenv.WithProgram(program.Path)}
 	if testenv.Chosen(t) == testenv.Apache { // is what was recorded what it does today?
 		options = []testenv.ZKOption{testenv.WithJars("zk-3.9.5")}
 	}
@@ -77,50 +78,50 @@ func liveOn(t *testing.T, z *testenv.ZKServer) map[string]string {
 			"offsets.topic.replication.factor": "2", "min.insync.replicas": "1", "default.replication.factor": "2"}))
 	}
 	seeds := []string{brokers[0].addr, brokers[1].addr}
-	both := func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 2) && s.healthy() }
+	both := func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(1, 2) && s.Healthy() }
 	only := func(id int) func() bool {
 		return func() bool {
-			s, ok := statusOf(t, zk)
-			return ok && s.has(id) && s.controlledBy(id) && len(s.Leaderless) == 0
+			s, ok := program.StatusOf(t, zk)
+			return ok && s.Has(id) && s.ControlledBy(id) && len(s.Leaderless) == 0
 		}
 	}
-	await(t, "brokers registered, one of them controller", both)
+	testenv.Eventually(t, "brokers registered, one of them controller", both)
 	admin := kadm.NewClient(kafkaClient(t, seeds...))
 	made := 0
 	create := func(topic string) {
 		t.Helper()
 		// Right after a controller has moved, a broker may still name the one before.
-		await(t, topic+" is created", func() bool {
+		testenv.Eventually(t, topic+" is created", func() bool {
 			_, err := admin.CreateTopic(t.Context(), 4, 2, nil, topic)
 			return err == nil || strings.Contains(err.Error(), "TOPIC_ALREADY_EXISTS")
 		})
 		made += 4
-		await(t, topic+" is led", func() bool { s, ok := statusOf(t, zk); return ok && s.Partitions >= made && s.healthy() })
+		testenv.Eventually(t, topic+" is led", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Partitions >= made && s.Healthy() })
 	}
 	create("orders")
 	roundTrip(t, "orders", 100, 100, seeds...)
 
-	brokers[1].kill()
-	await(t, "broker 2 is gone", only(1))
+	brokers[1].Kill()
+	testenv.Eventually(t, "broker 2 is gone", only(1))
 	roundTrip(t, "orders", 100, 200, seeds[0])
 	brokers[1].again(t)
-	await(t, "broker 2 is back and in sync", both)
+	testenv.Eventually(t, "broker 2 is back and in sync", both)
 
-	brokers[0].leaveKafka()
-	if !contains(brokers[0].child, "Controlled shutdown request returned successfully") {
+	brokers[0].leaveKafka(t)
+	if !brokers[0].Printed("Controlled shutdown request returned successfully") {
 		t.Error("broker 1 left without a controlled shutdown")
 	}
-	await(t, "broker 1 has left, broker 2 is controller", only(2))
+	testenv.Eventually(t, "broker 1 has left, broker 2 is controller", only(2))
 	brokers[0].again(t)
-	await(t, "broker 1 is back and in sync", both)
+	testenv.Eventually(t, "broker 1 is back and in sync", both)
 
-	before, _ := statusOf(t, zk)
+	before, _ := program.StatusOf(t, zk)
 	proxies[1].Cut() // the controller's session
-	await(t, "broker 2's session has expired, broker 1 is controller", only(1))
+	testenv.Eventually(t, "broker 2's session has expired, broker 1 is controller", only(1))
 	proxies[1].Restore()
-	await(t, "broker 2 is registered anew and in sync", both)
-	after, _ := statusOf(t, zk)
-	if before.epochOf(1) != after.epochOf(1) || before.epochOf(2) == after.epochOf(2) {
+	testenv.Eventually(t, "broker 2 is registered anew and in sync", both)
+	after, _ := program.StatusOf(t, zk)
+	if before.EpochOf(1) != after.EpochOf(1) || before.EpochOf(2) == after.EpochOf(2) {
 		t.Errorf("broker epochs %+v before the expiry of 2, %+v after it", before.Brokers, after.Brokers)
 	}
 	create("payments")
@@ -129,38 +130,29 @@ func liveOn(t *testing.T, z *testenv.ZKServer) map[string]string {
 	if err := z.Restart(); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "both live on after the server's kill", both)
+	testenv.Eventually(t, "both live on after the server's kill", both)
 	create("refunds") // through sessions that go on
 	roundTrip(t, "refunds", 100, 100, seeds...)
 	roundTrip(t, "orders", 100, 300, seeds...)
-	if again, _ := statusOf(t, zk); again.epochOf(1) != after.epochOf(1) || again.epochOf(2) != after.epochOf(2) {
+	if again, _ := program.StatusOf(t, zk); again.EpochOf(1) != after.EpochOf(1) || again.EpochOf(2) != after.EpochOf(2) {
 		t.Errorf("broker epochs %+v before the restart, %+v after it: a session was lost", after.Brokers, again.Brokers)
 	}
 	if _, err := admin.DeleteTopics(t.Context(), "orders", "payments", "refunds"); err != nil {
 		t.Errorf("delete topics: %v", err)
 	}
-	await(t, "the topics are gone", func() bool { s, ok := statusOf(t, zk); return ok && s.Topics <= 1 && len(s.Deletions) == 0 })
-	brokers[1].leaveKafka()
-	await(t, "broker 2 has left", only(1))
-	brokers[0].leaveKafka()
+	testenv.Eventually(t, "the topics are gone", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Topics <= 1 && len(s.Deletions) == 0 })
+	brokers[1].leaveKafka(t)
+	testenv.Eventually(t, "broker 2 has left", only(1))
+	brokers[0].leaveKafka(t)
 	seen := map[string]string{}
 	for _, b := range brokers {
-		for _, earlier := range append(b.earlier, b.child) {
-			for kind, line := range warnings(earlier.out.String()) {
+		for _, earlier := range append(b.earlier, b.Process) {
+			for kind, line := range warnings(earlier.Output()) {
 				seen[kind] = line
 			}
 		}
 	}
 	return seen
-}
-
-func (s status) epochOf(id int) int64 {
-	for _, b := range s.Brokers {
-		if b.ID == id {
-			return b.Epoch
-		}
-	}
-	return -1
 }
 
 // What differs between two lives that are alike.

@@ -13,27 +13,24 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 // kafkaBroker is one of Kafka's own brokers.
 type kafkaBroker struct {
-	*child
+	*testenv.Process
 	id      int
 	addr    string
 	argv    []string
-	earlier []*child // its processes before this one
+	earlier []*testenv.Process // its processes before this one
 }
 
 // startKafka starts a broker of a release whose jars are there. Its own
 // candidacy is lost as long as our controller was elected first.
 func startKafka(t *testing.T, release, zk string, id int, more map[string]string) *kafkaBroker {
 	t.Helper()
-	testenv.Require(t, testenv.Kafka)
-	jars := testenv.JarSet(release)
-	if jars == "" {
-		testenv.Missing(t, testenv.Kafka, "the jars of Kafka "+release+" are not under "+testenv.JarsDir(), "scripts/jars.sh .cache/jars "+release)
-	}
+	jars := testenv.KafkaJars(t, release)
 	port, err := testenv.FreePort()
 	if err != nil {
 		t.Fatal(err)
@@ -62,15 +59,15 @@ func startKafka(t *testing.T, release, zk string, id int, more map[string]string
 	}
 	b.argv = []string{"java", "-Xms64m", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", jars + "/*",
 		"-Dlog4j.configuration=file:" + log4j, "kafka.Kafka", config}
-	b.child = start(t, fmt.Sprintf("kafka %s broker %d", release, id), b.argv...)
+	b.Process = start(t, fmt.Sprintf("kafka %s broker %d", release, id), b.argv...)
 	t.Logf("real: Kafka %s broker %d", release, id)
 	return b
 }
 
 // again starts the broker anew, with its logs.
 func (b *kafkaBroker) again(t *testing.T) {
-	b.earlier = append(b.earlier, b.child)
-	b.child = start(t, b.name, b.argv...)
+	b.earlier = append(b.earlier, b.Process)
+	b.Process = start(t, b.Name, b.argv...)
 }
 
 func kafkaClient(t *testing.T, seeds ...string) *kgo.Client {
@@ -122,27 +119,27 @@ func TestKafka391(t *testing.T) {
 	testenv.Require(t, testenv.Kafka)
 	z := testenv.ZooKeeper(t)
 	zk := z.Addr() + "/kafka"
-	c := startController(t, zk, 1000)
-	await(t, "controller elected", func() bool { s, ok := statusOf(t, zk); return ok && s.controlledBy(1000) })
+	c := program.StartController(t, zk, 1000)
+	testenv.Eventually(t, "controller elected", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.ControlledBy(1000) })
 	brokers := []*kafkaBroker{startKafka(t, "3.9.1", zk, 1, nil), startKafka(t, "3.9.1", zk, 2, nil), startKafka(t, "3.9.1", zk, 3, nil)}
 	seeds := []string{brokers[0].addr, brokers[1].addr, brokers[2].addr}
-	await(t, "brokers registered", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 2, 3) })
+	testenv.Eventually(t, "brokers registered", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(1, 2, 3) })
 	admin := kadm.NewClient(kafkaClient(t, seeds...))
-	await(t, "clients see the controller", func() bool {
+	testenv.Eventually(t, "clients see the controller", func() bool {
 		m, err := admin.BrokerMetadata(t.Context())
 		return err == nil && m.Controller == 1000
 	})
 	if _, err := admin.CreateTopic(t.Context(), 4, 2, nil, "orders"); err != nil {
 		t.Fatalf("create: %v", err)
 	}
-	await(t, "4 partitions led", func() bool { s, ok := statusOf(t, zk); return ok && s.Partitions == 4 && s.healthy() })
+	testenv.Eventually(t, "4 partitions led", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Partitions == 4 && s.Healthy() })
 	roundTrip(t, "orders", 100, 100, seeds...)
 
-	brokers[0].kill()
-	await(t, "broker 1 is gone", func() bool { s, ok := statusOf(t, zk); return ok && s.has(2, 3) && len(s.Leaderless) == 0 })
+	brokers[0].Kill()
+	testenv.Eventually(t, "broker 1 is gone", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(2, 3) && len(s.Leaderless) == 0 })
 	roundTrip(t, "orders", 100, 200, seeds[1:]...)
 	brokers[0].again(t)
-	await(t, "broker 1 is back and in sync", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 2, 3) && s.healthy() })
+	testenv.Eventually(t, "broker 1 is back and in sync", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(1, 2, 3) && s.Healthy() })
 
 	plan := filepath.Join(t.TempDir(), "plan.json")
 	moves := `{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[2,3]},{"topic":"orders","partition":1,"replicas":[3,2]},` +
@@ -150,37 +147,37 @@ func TestKafka391(t *testing.T) {
 	if err := os.WriteFile(plan, []byte(moves), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	must(t, "reassign", "execute", "--bootstrap-server", seeds[1], "--reassignment-json-file", plan)
-	await(t, "moves complete", func() bool {
-		_, code := zkc(t, "reassign", "verify", "--zookeeper", zk, "--reassignment-json-file", plan)
+	program.Must(t, "reassign", "execute", "--bootstrap-server", seeds[1], "--reassignment-json-file", plan)
+	testenv.Eventually(t, "moves complete", func() bool {
+		_, code := program.Run(t, "reassign", "verify", "--zookeeper", zk, "--reassignment-json-file", plan)
 		return code == 0
 	})
 	roundTrip(t, "orders", 100, 300, seeds[1:]...)
 
-	brokers[1].leaveKafka()
-	await(t, "broker 2 left cleanly", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 3) && len(s.Leaderless) == 0 })
-	if !contains(brokers[1].child, "Controlled shutdown request returned successfully") {
+	brokers[1].leaveKafka(t)
+	testenv.Eventually(t, "broker 2 left cleanly", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(1, 3) && len(s.Leaderless) == 0 })
+	if !brokers[1].Printed("Controlled shutdown request returned successfully") {
 		t.Error("broker 2 did not get leave from the controller")
 	}
 	brokers[1].again(t)
-	await(t, "broker 2 is back and in sync", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 2, 3) && s.healthy() })
+	testenv.Eventually(t, "broker 2 is back and in sync", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(1, 2, 3) && s.Healthy() })
 	if _, err := admin.DeleteTopic(t.Context(), "orders"); err != nil {
 		t.Fatalf("delete: %v", err)
 	}
-	await(t, "the topic is gone", func() bool { s, ok := statusOf(t, zk); return ok && s.Topics == 0 && len(s.Deletions) == 0 })
-	c.leave(5 * time.Second)
+	testenv.Eventually(t, "the topic is gone", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Topics == 0 && len(s.Deletions) == 0 })
+	c.Stop(5 * time.Second)
 }
 
 // leaveKafka asks a broker of Kafka to stop and waits for it; a JVM ends with 143.
-func (b *kafkaBroker) leaveKafka() {
-	b.t.Helper()
-	if err := b.cmd.Process.Signal(os.Interrupt); err != nil {
-		b.t.Fatalf("%s had ended: %v", b.name, err)
+func (b *kafkaBroker) leaveKafka(t *testing.T) {
+	t.Helper()
+	if err := b.Cmd.Process.Signal(os.Interrupt); err != nil {
+		t.Fatalf("%s had ended: %v", b.Name, err)
 	}
 	select {
-	case <-b.done:
+	case <-b.Exited:
 	case <-time.After(patience):
-		b.t.Fatalf("%s does not stop", b.name)
+		t.Fatalf("%s does not stop", b.Name)
 	}
 }
 
@@ -189,23 +186,23 @@ func TestKafka241(t *testing.T) {
 	testenv.Require(t, testenv.Kafka)
 	z := testenv.ZooKeeper(t)
 	zk := z.Addr()
-	c := start(t, "controller 1000", binary, "run", "--zookeeper", zk, "--broker-id", "1000", "--inter-broker-protocol-version", "2.4")
-	await(t, "controller elected", func() bool { s, ok := statusOf(t, zk); return ok && s.controlledBy(1000) })
+	c := program.Start(t, "controller 1000", "run", "--zookeeper", zk, "--broker-id", "1000", "--inter-broker-protocol-version", "2.4")
+	testenv.Eventually(t, "controller elected", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.ControlledBy(1000) })
 	brokers := []*kafkaBroker{startKafka(t, "2.4.1", zk, 1, nil), startKafka(t, "2.4.1", zk, 2, nil)}
-	await(t, "brokers registered", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 2) })
-	must(t, "topics", "create", "--zookeeper", zk, "--topic", "t", "--replica-assignment", "1:2,2:1", "--inter-broker-protocol-version", "2.4")
-	await(t, "2 partitions led", func() bool { s, ok := statusOf(t, zk); return ok && s.Partitions == 2 && s.healthy() })
+	testenv.Eventually(t, "brokers registered", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(1, 2) })
+	program.Must(t, "topics", "create", "--zookeeper", zk, "--topic", "t", "--replica-assignment", "1:2,2:1", "--inter-broker-protocol-version", "2.4")
+	testenv.Eventually(t, "2 partitions led", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Partitions == 2 && s.Healthy() })
 	roundTrip(t, "t", 50, 50, brokers[0].addr, brokers[1].addr)
-	brokers[1].kill()
-	await(t, "broker 2 is gone", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1) && len(s.Leaderless) == 0 })
+	brokers[1].Kill()
+	testenv.Eventually(t, "broker 2 is gone", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(1) && len(s.Leaderless) == 0 })
 	roundTrip(t, "t", 50, 100, brokers[0].addr)
 	brokers[1].again(t)
-	await(t, "broker 2 is back and in sync", func() bool { s, ok := statusOf(t, zk); return ok && s.has(1, 2) && s.healthy() })
-	must(t, "elect", "preferred", "--zookeeper", zk, "--all-topic-partitions")
-	await(t, "preferred leaders lead", func() bool {
-		return strings.Contains(must(t, "status", "--zookeeper", zk), "not led by preferred  0")
+	testenv.Eventually(t, "broker 2 is back and in sync", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(1, 2) && s.Healthy() })
+	program.Must(t, "elect", "preferred", "--zookeeper", zk, "--all-topic-partitions")
+	testenv.Eventually(t, "preferred leaders lead", func() bool {
+		return strings.Contains(program.Must(t, "status", "--zookeeper", zk), "not led by preferred  0")
 	})
-	must(t, "topics", "delete", "--zookeeper", zk, "--topic", "t")
-	await(t, "the topic is gone", func() bool { s, ok := statusOf(t, zk); return ok && s.Topics == 0 && len(s.Deletions) == 0 })
-	c.leave(5 * time.Second)
+	program.Must(t, "topics", "delete", "--zookeeper", zk, "--topic", "t")
+	testenv.Eventually(t, "the topic is gone", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Topics == 0 && len(s.Deletions) == 0 })
+	c.Stop(5 * time.Second)
 }

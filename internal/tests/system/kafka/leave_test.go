@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -16,25 +17,25 @@ import (
 func TestLeavingAPausedZooKeeper(t *testing.T) {
 	z := testenv.ZooKeeper(t)
 	t.Setenv("ZKC_ZOOKEEPER_SESSION_TIMEOUT_MS", "3000") // so that it is over soon
-	run := func() *child {
-		return start(t, "controller", binary, "run", "--zookeeper", z.Addr(), "--broker-id", "1000", "--inter-broker-protocol-version", "2.4")
+	run := func() *testenv.Process {
+		return program.Start(t, "controller", "run", "--zookeeper", z.Addr(), "--broker-id", "1000", "--inter-broker-protocol-version", "2.4")
 	}
 	signal := func(sig syscall.Signal) {
 		if err := z.Signal(sig); err != nil {
 			t.Fatal(err)
 		}
 	}
-	said := func(c *child, text string) func() bool {
-		return func() bool { return strings.Contains(c.out.String(), text) }
+	said := func(c *testenv.Process, text string) func() bool {
+		return func() bool { return strings.Contains(c.Output(), text) }
 	}
 	for _, symptom := range []string{"", "connection to ZooKeeper lost", "ZooKeeper session expired"} {
 		c := run()
-		await(t, "in charge", said(c, "msg=ready"))
+		testenv.Eventually(t, "in charge", said(c, "msg=ready"))
 		signal(syscall.SIGSTOP)
 		if symptom != "" {
-			await(t, symptom, said(c, symptom))
+			testenv.Eventually(t, symptom, said(c, symptom))
 		}
-		c.leave(5 * time.Second)
+		c.Stop(5 * time.Second)
 		signal(syscall.SIGCONT)
 	}
 }
@@ -46,11 +47,11 @@ func TestLeavingBeforeTheSession(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	c := start(t, "controller", binary, "run", "--zookeeper", l.Addr().String(), "--broker-id", "1000")
+	c := program.Start(t, "controller", "run", "--zookeeper", l.Addr().String(), "--broker-id", "1000")
 	conn, err := l.Accept()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	c.leave(5 * time.Second)
+	c.Stop(5 * time.Second)
 }

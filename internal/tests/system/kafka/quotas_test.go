@@ -121,7 +121,7 @@ func awaitConfigChanges(t *testing.T, at, unusedID string) {
 	t.Helper()
 	p := &quotaProbe{t, at, map[string]time.Time{}}
 	p.limit(&unusedID, "request_percentage", 1e-12)
-	await(t, "earlier changes are in force", func() bool {
+	testenv.Eventually(t, "earlier changes are in force", func() bool {
 		return p.ask(unusedID, &kmsg.MetadataRequest{Version: 8, Topics: []kmsg.MetadataRequestTopic{}}).throttle > 0
 	})
 }
@@ -143,14 +143,14 @@ func probeQuotas(t *testing.T, at string) (all []throttled) {
 		return &kmsg.CreateTopicsRequest{Version: version, TimeoutMillis: 60_000, Topics: []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: partitions, ReplicationFactor: 1}}}
 	}
 	metadata := &kmsg.MetadataRequest{Version: 8, Topics: []kmsg.MetadataRequestTopic{}}
-	await(t, "the broker is the controller", func() bool { return p.ask("", create(7, "t", 1)).outcome == "[36]" })
-	await(t, "the topic has a leader", func() bool { return p.ask("", produce(7, 50_000)).outcome == "[0]" })
+	testenv.Eventually(t, "the broker is the controller", func() bool { return p.ask("", create(7, "t", 1)).outcome == "[36]" })
+	testenv.Eventually(t, "the topic has a leader", func() bool { return p.ask("", produce(7, 50_000)).outcome == "[0]" })
 	p.limit(nil, "producer_byte_rate", 1)
 	p.limit(nil, "consumer_byte_rate", 1)
 	p.limit(nil, "controller_mutation_rate", 0.001)
 	p.limit(new("zero"), "producer_byte_rate", 0)
 	p.limit(new("busy"), "request_percentage", 1e-12)
-	await(t, "the last quota is in force", func() bool { return p.ask("busy", metadata).throttle > 0 })
+	testenv.Eventually(t, "the last quota is in force", func() bool { return p.ask("busy", metadata).throttle > 0 })
 	for _, step := range []struct {
 		what, clientID string
 		req            kmsg.Request

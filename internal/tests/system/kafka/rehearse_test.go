@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -42,7 +43,7 @@ func (s *stage) changeTopics() {
 	elect := []string{"elect", "preferred", "--all-topic-partitions"}
 	s.change("elect preferred leaders", elect, s.byRequest(elect...))
 	plan := s.plan("pay", 1, "11,14")
-	s.change("move by znode", []string{"reassign", plan, "--by-znode"}, func() { must(s.t, "reassign", "execute", plan, "--zookeeper", s.zk) })
+	s.change("move by znode", []string{"reassign", plan, "--by-znode"}, func() { program.Must(s.t, "reassign", "execute", plan, "--zookeeper", s.zk) })
 	s.change("add partitions", []string{"grow", "--topic=pay", "--partitions=4"}, s.byRequest("topics", "alter", "--topic=pay", "--partitions=4"))
 	s.change("delete a topic", []string{"delete", "--topic=old"}, s.byRequest("topics", "delete", "--topic=old"))
 
@@ -60,16 +61,16 @@ func (s *stage) changeTopics() {
 
 func (s *stage) changeBrokers() {
 	s.change("restart a broker", []string{"restart", "13"}, func() {
-		s.brokers[13].leave(patience)
+		s.brokers[13].Stop(patience)
 		s.awaitKnown(3)
 		s.brokers[13].again(s.t)
 	})
-	s.change("stop a broker", []string{"stop", "12"}, func() { s.brokers[12].leave(patience) })
+	s.change("stop a broker", []string{"stop", "12"}, func() { s.brokers[12].Stop(patience) })
 	s.change("lose the last in-sync replica", []string{"lose", "14"}, func() { s.fault(14, "kill") })
 
 	s.awaitKnown(2)
 	s.brokers[12].again(s.t)
-	await(s.t, "only risk-0 lacks broker 12", func() bool {
+	testenv.Eventually(s.t, "only risk-0 lacks broker 12", func() bool {
 		topics, err := kmsg.NewPtrMetadataRequest().RequestWith(s.t.Context(), s.client.SeedBrokers()[0])
 		return err == nil && !slices.ContainsFunc(topics.Topics, func(topic kmsg.MetadataResponseTopic) bool {
 			return *topic.Topic != "risk" && slices.ContainsFunc(topic.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool {
@@ -79,7 +80,7 @@ func (s *stage) changeBrokers() {
 	})
 	elect := []string{"elect", "unclean", "--topic=risk", "--partition=0"}
 	s.change("elect an unclean leader", elect, s.byRequest(elect...))
-	s.change("delete while a broker is down", []string{"delete", "--topic=risk", "--by-znode"}, func() { must(s.t, "topics", "delete", "--topic=risk", "--zookeeper", s.zk) })
+	s.change("delete while a broker is down", []string{"delete", "--topic=risk", "--by-znode"}, func() { program.Must(s.t, "topics", "delete", "--topic=risk", "--zookeeper", s.zk) })
 }
 
 // stage is a cluster of the brokers 11 to 14.
@@ -122,7 +123,7 @@ func startStage(t *testing.T, ours bool) *stage {
 }
 
 func (s *stage) awaitKnown(brokers int) {
-	await(s.t, fmt.Sprintf("the controller knows %d brokers", brokers), func() bool {
+	testenv.Eventually(s.t, fmt.Sprintf("the controller knows %d brokers", brokers), func() bool {
 		known, err := kmsg.NewPtrMetadataRequest().RequestWith(s.t.Context(), s.client.SeedBrokers()[0])
 		return err == nil && len(known.Brokers) == brokers
 	})
@@ -142,7 +143,7 @@ func (s *stage) plan(topic string, partition int, replicas string) string {
 }
 
 func (s *stage) byRequest(args ...string) func() {
-	return func() { must(s.t, append(args, "--bootstrap-server", s.bootstrap)...) }
+	return func() { program.Must(s.t, append(args, "--bootstrap-server", s.bootstrap)...) }
 }
 
 func (s *stage) reassign(name, topic string, partition int, replicas string) {
@@ -160,7 +161,7 @@ func (s *stage) drain() {
 // change rehearses, calls carryOut, and waits for the predicted tree.
 func (s *stage) change(name string, rehearse []string, carryOut func()) {
 	t, file, before := s.t, filepath.Join(s.t.TempDir(), "after.jsonl"), s.live()
-	out, code := zkc(t, slices.Concat([]string{"rehearse"}, rehearse, []string{"--zookeeper", s.zk, "--inter-broker-protocol-version=3.9", "--after", file})...)
+	out, code := program.Run(t, slices.Concat([]string{"rehearse"}, rehearse, []string{"--zookeeper", s.zk, "--inter-broker-protocol-version=3.9", "--after", file})...)
 	after, _, err := snapshot.Open(file)
 	if code > 1 || err != nil {
 		t.Fatalf("%s: exit code %d, %v\n%s", name, code, err, out)
@@ -182,7 +183,7 @@ func (s *stage) change(name string, rehearse []string, carryOut func()) {
 			t.Errorf("%s (-predicted +live):\n%s", name, diff)
 		}
 	}()
-	await(t, "as predicted: "+name, func() bool {
+	testenv.Eventually(t, "as predicted: "+name, func() bool {
 		diff = cmp.Diff(want, s.live())
 		return diff == ""
 	})

@@ -14,6 +14,7 @@ import (
 	zkclient "github.com/go-zookeeper/zk"
 
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 )
@@ -34,12 +35,12 @@ func TestSnapshotAndApacheFolders(t *testing.T) {
 	if err := os.RemoveAll(server.DataDir()); err != nil {
 		t.Fatal(err)
 	}
-	must(t, "snapshot", "load", saved, "--data-dir", server.DataDir())
+	program.Must(t, "snapshot", "load", saved, "--data-dir", server.DataDir())
 	if err := server.Restart(); err != nil {
 		t.Fatal(err)
 	}
 	t.Run("S-007", func(t *testing.T) {
-		got, _ := zkc(t, "snapshot", "diff", saved, "--all", "--zookeeper", server.Addr())
+		got, _ := program.Run(t, "snapshot", "diff", saved, "--all", "--zookeeper", server.Addr())
 		if got != "controller  gone\nbroker 11  gone\nbroker 12  gone\nbroker 13  gone\n" || !strings.HasPrefix(server.Version, "3.8") {
 			t.Errorf("ZooKeeper %s serves these differences:\n%s", server.Version, got)
 		}
@@ -72,7 +73,7 @@ func doctorFindings(t *testing.T, source ...string) string {
 			All               []string
 		}
 	}
-	out := must(t, append([]string{"doctor", "--fail-on", "never", "-o", "json"}, source...)...)
+	out := program.Must(t, append([]string{"doctor", "--fail-on", "never", "-o", "json"}, source...)...)
 	if err := json.Unmarshal([]byte(out), &r); err != nil {
 		t.Fatal(err)
 	}
@@ -102,10 +103,10 @@ func listFiles(t *testing.T, dir string) string {
 func TestDevLoad(t *testing.T) {
 	t.Parallel()
 	t.Run("S-008", func(t *testing.T) {
-		dev := start(t, "dev", binary, "dev", "--load", healthySnapshot(t))
+		dev := program.Start(t, "dev", "dev", "--load", healthySnapshot(t))
 		var addresses []string
-		await(t, "dev is ready", func() bool {
-			addresses = regexp.MustCompile(`(?s)ZooKeeper +(\S+)\nBrokers +(\S+).*Ready in`).FindStringSubmatch(dev.out.String())
+		testenv.Eventually(t, "dev is ready", func() bool {
+			addresses = regexp.MustCompile(`(?s)ZooKeeper +(\S+)\nBrokers +(\S+).*Ready in`).FindStringSubmatch(dev.Output())
 			return addresses != nil
 		})
 		expect := func(text string, patterns ...string) {
@@ -115,7 +116,7 @@ func TestDevLoad(t *testing.T) {
 				}
 			}
 		}
-		expect(must(t, "snapshot", "save", "-", "--zookeeper", addresses[1]), `"/controller_epoch".*"text":"6"`,
+		expect(program.Must(t, "snapshot", "save", "-", "--zookeeper", addresses[1]), `"/controller_epoch".*"text":"6"`,
 			`ids/11".*//127.0.0.1:.*"rack":"a"`, `ids/12".*//127.0.0.1:.*"rack":"b"`, `ids/13".*//127.0.0.1:.*"rack":"c"`)
 		expect(startTools(t, addresses[2]).on(t).run("", topicTool, "--describe"), `pay\s+Partition: 0\s+Leader: 11`,
 			`pay\s+Partition: 1\s+Leader: 12`, `log\s+Partition: 0\s+Leader: 11`, `log\s+Partition: 1\s+Leader: 13`)

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -22,7 +23,7 @@ func TestVerifyRemovesThrottles(t *testing.T) {
 	if err := os.WriteFile(plan, []byte(`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1]}]}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	must(t, "topics", "create", "--bootstrap-server", k.Addr(), "--topic", "t", "--partitions", "1", "--replication-factor", "1", "--config", "retention.ms=86400000")
+	program.Must(t, "topics", "create", "--bootstrap-server", k.Addr(), "--topic", "t", "--partitions", "1", "--replication-factor", "1", "--config", "retention.ms=86400000")
 	client, err := kadm.NewOptClient(kgo.SeedBrokers(k.Addr()))
 	if err != nil {
 		t.Fatal(err)
@@ -37,30 +38,30 @@ func TestVerifyRemovesThrottles(t *testing.T) {
 	}
 	for _, at := range [][]string{{"--bootstrap-server", k.Addr()}, {"--zookeeper", z.Addr()}} {
 		throttle := append([]string{"reassign", "execute", "--reassignment-json-file", plan, "--throttle", "1000000"}, at...)
-		must(t, throttle...)
-		await(t, "the broker has taken up the rate", hasRate)
+		program.Must(t, throttle...)
+		testenv.Eventually(t, "the broker has taken up the rate", hasRate)
 		verify := append([]string{"reassign", "verify", "--wait", "--reassignment-json-file", plan}, at...)
-		must(t, append(verify, "--preserve-throttles")...)
+		program.Must(t, append(verify, "--preserve-throttles")...)
 		has := func() bool {
-			return strings.Contains(must(t, "topics", "describe", "--zookeeper", z.Addr(), "--topic", "t", "-o", "json"), "throttled")
+			return strings.Contains(program.Must(t, "topics", "describe", "--zookeeper", z.Addr(), "--topic", "t", "-o", "json"), "throttled")
 		}
 		if !has() {
 			t.Errorf("%s: the throttle is gone although it was to stay", at)
 		}
-		if out := must(t, verify...); !strings.Contains(out, "complete") {
+		if out := program.Must(t, verify...); !strings.Contains(out, "complete") {
 			t.Errorf("%s: %s", at, out)
 		}
 		if has() {
 			t.Errorf("%s: the throttle is still there", at)
 		}
-		await(t, "the broker has dropped the rate", func() bool { return !hasRate() })
-		must(t, append([]string{"status"}, at...)...)
-		must(t, append([]string{"topics", "create", "--topic", "dry", "--dry-run"}, at...)...)
-		if out := must(t, append([]string{"topics", "describe"}, at...)...); !strings.Contains(out, "retention.ms=86400000") || strings.Contains(out, "dry") {
+		testenv.Eventually(t, "the broker has dropped the rate", func() bool { return !hasRate() })
+		program.Must(t, append([]string{"status"}, at...)...)
+		program.Must(t, append([]string{"topics", "create", "--topic", "dry", "--dry-run"}, at...)...)
+		if out := program.Must(t, append([]string{"topics", "describe"}, at...)...); !strings.Contains(out, "retention.ms=86400000") || strings.Contains(out, "dry") {
 			t.Errorf("%s: %s", at, out)
 		}
 	}
-	if out := must(t, "topics", "describe", "--zookeeper", z.Addr(), "--topic", "t", "-o", "json"); !strings.Contains(out, "86400000") {
+	if out := program.Must(t, "topics", "describe", "--zookeeper", z.Addr(), "--topic", "t", "-o", "json"); !strings.Contains(out, "86400000") {
 		t.Errorf("another setting went too: %s", out)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -21,7 +22,7 @@ func checkImportedElection(t *testing.T, z *testenv.ZKServer, partition int32, l
 	tp, conn := kafka.TopicPartition{Topic: "orders", Partition: partition}, dialZooKeeper(t, z.Addr())
 	var state kafka.Leadership
 	var mtime int64
-	await(t, fmt.Sprintf("%d leads %s", leader, tp), func() bool {
+	testenv.Eventually(t, fmt.Sprintf("%d leads %s", leader, tp), func() bool {
 		data, stat, err := conn.Get(zkpaths.PartitionStatePath(tp))
 		if err == nil {
 			mtime = stat.Mtime
@@ -30,8 +31,8 @@ func checkImportedElection(t *testing.T, z *testenv.ZKServer, partition int32, l
 		return err == nil && state.Leader == leader
 	})
 	file := filepath.Join(t.TempDir(), "log.jsonl")
-	must(t, "timeline", "import", z.DataDir(), "-o", file)
-	out := must(t, "timeline", "explain", tp.String(), file, "-o", "json")
+	program.Must(t, "timeline", "import", z.DataDir(), "-o", file)
+	out := program.Must(t, "timeline", "explain", tp.String(), file, "-o", "json")
 	var x timeline.Explanation
 	if err := json.Unmarshal([]byte(out), &x); err != nil || x.Written == nil {
 		t.Fatalf("%v: %s", err, out)

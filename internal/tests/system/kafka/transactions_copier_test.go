@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 const (
@@ -23,7 +25,7 @@ type copying struct {
 	*trio
 	java, mode []string
 	name       string // of the group; topics and transactional ids begin with it
-	copiers    [copiers]*child
+	copiers    [copiers]*testenv.Process
 }
 
 // VerifiableProducer fills a topic, TransactionalMessageCopier copies it and aborts transactions at
@@ -43,7 +45,7 @@ func TestMessageCopier(t *testing.T) {
 	}
 }
 
-func (c *copying) tool(t *testing.T, name, class string, args ...string) *child {
+func (c *copying) tool(t *testing.T, name, class string, args ...string) *testenv.Process {
 	return start(t, name, slices.Concat(c.java, []string{toolPackage + class, "--broker-list", strings.Join(c.seeds, ",")}, args)...)
 }
 
@@ -70,7 +72,7 @@ func (c *copying) run(t *testing.T) {
 	}
 	c.awaitCopied(t, copiedRecords)
 	for _, copier := range c.copiers {
-		copier.kill()
+		copier.Kill()
 	}
 	// Whatever was copied twice would be read before these.
 	for p := range int32(copiers) {
@@ -78,8 +80,8 @@ func (c *copying) run(t *testing.T) {
 		noError(t, c.connect(t, kgo.RecordPartitioner(kgo.ManualPartitioner())).ProduceSync(patiently(t), end).FirstErr())
 		acknowledged[p] = append(acknowledged[p], "end")
 	}
-	await(t, "the consumer has read to the end", func() bool { return strings.Count(consumer.out.String(), `"value":"end"`) >= copiers })
-	consumer.kill()
+	testenv.Eventually(t, "the consumer has read to the end", func() bool { return strings.Count(consumer.Output(), `"value":"end"`) >= copiers })
+	consumer.Kill()
 	if diff := cmp.Diff(acknowledged, reported(t, consumer, "record_data")); diff != "" {
 		t.Errorf("values by partition (-acknowledged +consumed):\n%s", diff)
 	}
@@ -90,10 +92,10 @@ func (c *copying) fill(t *testing.T) [copiers][]string {
 	properties := filepath.Join(t.TempDir(), "producer.properties")
 	write(t, properties, "enable.idempotence=true\nretries=2147483647\nbatch.size=1024\n")
 	producer := c.tool(t, "producer", "VerifiableProducer", "--topic", c.name+"-in", "--max-messages", fmt.Sprint(copiedRecords), "--throughput", "1000", "--producer.config", properties)
-	await(t, "the producer has begun", func() bool { return contains(producer, "producer_send_success") })
+	testenv.Eventually(t, "the producer has begun", func() bool { return producer.Printed("producer_send_success") })
 	c.elect(t, map[string]int32{c.name + "-in": 3})
 	c.crash(t, 3)
-	await(t, "the producer has ended", producer.ended)
+	testenv.Eventually(t, "the producer has ended", producer.Ended)
 	acknowledged := reported(t, producer, "producer_send_success")
 	if n := len(slices.Concat(acknowledged[:]...)); n != copiedRecords {
 		t.Fatalf("%d of %d records were acknowledged", n, copiedRecords)
@@ -122,11 +124,11 @@ func (c *copying) awaitCopied(t *testing.T, n int64) (sum int64) {
 	t.Helper()
 	for sum < n {
 		before := sum // each step has its own patience
-		await(t, fmt.Sprint("more is copied than ", sum), func() bool {
+		testenv.Eventually(t, fmt.Sprint("more is copied than ", sum), func() bool {
 			for i, copier := range c.copiers {
-				if copier.ended() && !copier.cmd.ProcessState.Success() {
-					t.Fatalf("%s gave up", copier.name)
-				} else if !slices.ContainsFunc(c.copiers[:], func(c *child) bool { return !c.ended() }) && c.mode != nil {
+				if copier.Ended() && !copier.Cmd.ProcessState.Success() {
+					t.Fatalf("%s gave up", copier.Name)
+				} else if !slices.ContainsFunc(c.copiers[:], func(c *testenv.Process) bool { return !c.Ended() }) && c.mode != nil {
 					c.startCopier(t, i) // each had copied its own share when the other's was left over
 				}
 			}
@@ -143,11 +145,11 @@ func (c *copying) awaitCopied(t *testing.T, n int64) (sum int64) {
 
 // reported returns the values of a tool's events of one name, by partition in the order of their
 // offsets. A consumer may read an offset again after a rebalance, but it must find the same value.
-func reported(t *testing.T, tool *child, name string) (values [copiers][]string) {
+func reported(t *testing.T, tool *testenv.Process, name string) (values [copiers][]string) {
 	t.Helper()
 	seen := map[[2]int64]string{}
 	var last [copiers]int64
-	for line := range strings.Lines(tool.out.String()) {
+	for line := range strings.Lines(tool.Output()) {
 		var e struct {
 			Name, Value       string
 			Partition, Offset int64
@@ -158,9 +160,9 @@ func reported(t *testing.T, tool *child, name string) (values [copiers][]string)
 		at := [2]int64{e.Partition, e.Offset}
 		switch earlier, again := seen[at]; {
 		case again && earlier != e.Value:
-			t.Fatalf("%s: %q at %v, where %q was", tool.name, e.Value, at, earlier)
+			t.Fatalf("%s: %q at %v, where %q was", tool.Name, e.Value, at, earlier)
 		case !again && e.Offset < last[e.Partition]:
-			t.Fatalf("%s: %v came after offset %d", tool.name, at, last[e.Partition])
+			t.Fatalf("%s: %v came after offset %d", tool.Name, at, last[e.Partition])
 		case !again:
 			seen[at], last[e.Partition] = e.Value, e.Offset
 			values[e.Partition] = append(values[e.Partition], e.Value)

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 // Broker 1 is Kafka's, 2 and 3 are ours.
@@ -33,11 +35,11 @@ func (c *trio) readReplicas(t *testing.T) {
 				Rack: fmt.Sprint("rack", follower), Topics: []kmsg.FetchRequestTopic{{Topic: "racks", Partitions: []kmsg.FetchRequestTopicPartition{
 					{CurrentLeaderEpoch: -1, PartitionMaxBytes: 1000}}}}}).Topics[0].Partitions[0]
 		}
-		await(t, "the leader names the follower", func() bool {
+		testenv.Eventually(t, "the leader names the follower", func() bool {
 			row := fetch(leader)
 			return row.PreferredReadReplica == follower && row.HighWatermark == 1 && len(row.RecordBatches) == 0
 		})
-		await(t, "the follower serves", func() bool {
+		testenv.Eventually(t, "the follower serves", func() bool {
 			row := fetch(follower)
 			return row.PreferredReadReplica == -1 && len(row.RecordBatches) > 0
 		})
@@ -94,7 +96,7 @@ func (c *trio) handOverTransactions(t *testing.T) {
 	for _, name := range []string{"commits", "aborts", "fenced"} {
 		b.writers[name] = &writer{name: name, cl: b.producer(t, name, 10*time.Minute), offset: -1}
 	}
-	await(t, "the offsets topic exists", func() bool { return c.admin.FindGroupCoordinators(patiently(t), "commits").Ok() })
+	testenv.Eventually(t, "the offsets topic exists", func() bool { return c.admin.FindGroupCoordinators(patiently(t), "commits").Ok() })
 	walk := handOvers()
 	c.elect(t, walk[0].leaders())
 	for _, next := range walk[1:] {
@@ -117,7 +119,7 @@ func (c *trio) handOverTransactions(t *testing.T) {
 
 func (b *books) producer(t *testing.T, id string, timeout time.Duration) *kgo.Client {
 	cl := b.connect(t, kgo.TransactionalID(id), kgo.TransactionTimeout(timeout), kgo.DefaultProduceTopic("data"))
-	await(t, id+" has a producer id", func() bool { _, _, err := cl.ProducerID(patiently(t)); return err == nil })
+	testenv.Eventually(t, id+" has a producer id", func() bool { _, _, err := cl.ProducerID(patiently(t)); return err == nil })
 	return cl
 }
 
@@ -180,7 +182,7 @@ func (w *writer) sendOffset(t *testing.T, offset int64) {
 	add := &kmsg.AddOffsetsToTxnRequest{TransactionalID: w.name, ProducerID: id, ProducerEpoch: epoch, Group: w.name}
 	commit := &kmsg.TxnOffsetCommitRequest{TransactionalID: w.name, ProducerID: id, ProducerEpoch: epoch, Group: w.name, Generation: -1,
 		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: "data", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset, LeaderEpoch: -1}}}}}
-	await(t, w.name+" sent an offset", func() bool {
+	testenv.Eventually(t, w.name+" sent an offset", func() bool {
 		added, err := add.RequestWith(patiently(t), w.cl)
 		noError(t, err)
 		if err = kerr.ErrorForCode(added.ErrorCode); err == nil {
@@ -198,7 +200,7 @@ func (w *writer) sendOffset(t *testing.T, offset int64) {
 // describe returns what the coordinator and the leaders tell of the open transactions.
 func (b *books) describe(t *testing.T) (lines []string) {
 	t.Helper()
-	await(t, "the open transactions are described", func() bool {
+	testenv.Eventually(t, "the open transactions are described", func() bool {
 		lines = nil
 		open, err := b.admin.DescribeTransactions(patiently(t), "commits", "aborts", "fenced")
 		errs := []error{err}
@@ -231,7 +233,7 @@ func (b *books) describe(t *testing.T) (lines []string) {
 func (b *books) stableOffset(t *testing.T, group string) (offset int64, err error) {
 	t.Helper()
 	req := &kmsg.OffsetFetchRequest{Version: 7, Group: group, RequireStable: true, Topics: []kmsg.OffsetFetchRequestTopic{{Topic: "data", Partitions: []int32{0}}}}
-	await(t, "the coordinator of "+group+" answers", func() bool {
+	testenv.Eventually(t, "the coordinator of "+group+" answers", func() bool {
 		return slices.ContainsFunc(b.seeds, func(addr string) bool {
 			resp := askNode[*kmsg.OffsetFetchResponse](t, addr, req)
 			if resp.ErrorCode == 0 {
@@ -257,7 +259,7 @@ func (b *books) audit(t *testing.T) {
 	}
 	for _, w := range b.writers {
 		var offset int64
-		await(t, "the offset of "+w.name+" is stable", func() bool {
+		testenv.Eventually(t, "the offset of "+w.name+" is stable", func() bool {
 			var err error
 			offset, err = b.stableOffset(t, w.name)
 			return err == nil

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -95,15 +96,15 @@ func (c *trio) connect(t *testing.T, opts ...kgo.Opt) *kgo.Client {
 
 func (c *trio) awaitHealthy(t *testing.T) {
 	t.Helper()
-	await(t, "all brokers are there and in sync", func() bool { s, ok := statusOf(t, c.zk); return ok && s.has(1, 2, 3) && s.healthy() })
+	testenv.Eventually(t, "all brokers are there and in sync", func() bool { s, ok := program.StatusOf(t, c.zk); return ok && s.Has(1, 2, 3) && s.Healthy() })
 }
 
 // crash kills a broker, and starts it again once others have taken its place.
 func (c *trio) crash(t *testing.T, id int32) {
 	t.Helper()
-	c.members[id].kill()
-	await(t, fmt.Sprintf("broker %d was killed and is replaced", id), func() bool {
-		s, ok := statusOf(t, c.zk)
+	c.members[id].Kill()
+	testenv.Eventually(t, fmt.Sprintf("broker %d was killed and is replaced", id), func() bool {
+		s, ok := program.StatusOf(t, c.zk)
 		return ok && len(s.Brokers) == 2 && s.Controller != nil && len(s.Leaderless) == 0
 	})
 	c.members[id].again(t)
@@ -113,7 +114,7 @@ func (c *trio) crash(t *testing.T, id int32) {
 // elect makes the given brokers the leaders of all partitions of the topics.
 func (c *trio) elect(t *testing.T, leaders map[string]int32) {
 	t.Helper()
-	await(t, fmt.Sprint("leaders ", leaders), func() bool {
+	testenv.Eventually(t, fmt.Sprint("leaders ", leaders), func() bool {
 		topics, err := c.admin.ListTopicsWithInternal(kadm.WithAuthorizedOps(patiently(t))) // which bypasses the client's cache
 		if err != nil {
 			return false
@@ -141,17 +142,17 @@ func (c *trio) elect(t *testing.T, leaders map[string]int32) {
 
 // killInTransaction kills a client while a transaction of its is open. A frozen client cannot end
 // one between the look and the kill. It returns false if the client ended by itself first.
-func (c *trio) killInTransaction(t *testing.T, client *child, owns func(transactionalID string) bool) (killed bool) {
+func (c *trio) killInTransaction(t *testing.T, client *testenv.Process, owns func(transactionalID string) bool) (killed bool) {
 	t.Helper()
-	await(t, client.name+" is killed in a transaction", func() bool {
-		if client.cmd.Process.Signal(syscall.SIGSTOP) != nil {
+	testenv.Eventually(t, client.Name+" is killed in a transaction", func() bool {
+		if client.Cmd.Process.Signal(syscall.SIGSTOP) != nil {
 			return true
 		}
 		open, _ := c.admin.ListTransactions(patiently(t), nil, []string{"Ongoing"}) // a broker may be away
 		if killed = slices.ContainsFunc(open.TransactionalIDs(), owns); killed {
-			client.kill()
+			client.Kill()
 		} else {
-			_ = client.cmd.Process.Signal(syscall.SIGCONT) // it may have been ending when it was frozen
+			_ = client.Cmd.Process.Signal(syscall.SIGCONT) // it may have been ending when it was frozen
 		}
 		return killed
 	})
@@ -180,22 +181,9 @@ func (c *trio) readCommitted(t *testing.T, topic string, last func(*kgo.Record) 
 // javaCommand returns the start of a command line for a JVM with a set of jars, which logs errors.
 func javaCommand(t *testing.T, set string) []string {
 	t.Helper()
-	testenv.Require(t, testenv.Kafka)
-	jars := testenv.JarSet(set)
-	if jars == "" {
-		testenv.Missing(t, testenv.Kafka, "the jars of "+set+" are not under "+testenv.JarsDir(), "scripts/jars.sh .cache/jars "+set)
-	}
+	jars := testenv.KafkaJars(t, set)
 	log4j := filepath.Join(t.TempDir(), "log4j.properties")
 	write(t, log4j, "log4j.rootLogger=ERROR, out\nlog4j.appender.out=org.apache.log4j.ConsoleAppender\n"+
 		"log4j.appender.out.layout=org.apache.log4j.PatternLayout\nlog4j.appender.out.layout.ConversionPattern=[%d] %p %m (%c)%n\n")
 	return []string{"java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j.configuration=file:" + log4j, "-cp", jars + "/*"}
-}
-
-func (c *child) ended() bool {
-	select {
-	case <-c.done:
-		return true
-	default:
-		return false
-	}
 }

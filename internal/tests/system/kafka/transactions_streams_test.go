@@ -8,6 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 // wordCount feeds testdata/clients/WordCount.java and knows what it must count.
@@ -28,7 +30,7 @@ func TestStreamsWordCount(t *testing.T) {
 	for _, topic := range []string{"lines", "counts"} {
 		createOn(patiently(t), t, w.client, topic, nil, []int32{1, 2, 3}, []int32{2, 3, 1}, []int32{3, 1, 2})
 	}
-	run := func(state string) *child {
+	run := func(state string) *testenv.Process {
 		return start(t, "word count", append(java, "testdata/clients/WordCount.java", state, strings.Join(w.seeds, ","))...)
 	}
 	kept := t.TempDir()

@@ -16,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/internal/kraft/quorum"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -29,19 +30,13 @@ type eitherBroker struct {
 	kind      string // "real" or "emulated"
 	id, port  int
 	addr, dir string
-	cmd       *exec.Cmd
+	process   *testenv.Process
 }
 
 func newEitherBroker(r *clientRig, kind string, id int) *eitherBroker {
 	b := &eitherBroker{clientRig: r, kind: kind, id: id, port: r.freePort(), dir: r.t.TempDir()}
 	b.addr = fmt.Sprint("127.0.0.1:", b.port)
 	r.seeds = append(r.seeds, b.addr)
-	r.t.Cleanup(func() {
-		b.end(syscall.SIGKILL)
-		if out := b.output(); r.t.Failed() {
-			r.t.Logf("the %s broker's last output:\n%s", kind, out[max(0, len(out)-3000):])
-		}
-	})
 	return b
 }
 
@@ -71,13 +66,9 @@ func (b *eitherBroker) launch(keys string) {
 	if b.kind == "real" {
 		args = []string{"java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j.configuration=file:log4j.properties", "-cp", filepath.Join(kafka39(b.t), "*"), "kafka.Kafka"}
 	}
-	out, err := os.Create(filepath.Join(b.dir, "output"))
-	b.must(err)
-	defer out.Close()
 	cmd := exec.CommandContext(b.ctx, args[0], append(args[1:], "server.properties")...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = b.dir, out, out
-	b.must(cmd.Start())
-	b.cmd = cmd
+	cmd.Dir = b.dir
+	b.process = testenv.Start(b.t, "the "+b.kind+" broker", cmd)
 }
 
 // start is like launch, and waits until a controller has told the broker of the live brokers.
@@ -95,13 +86,15 @@ func (b *eitherBroker) start(keys string) {
 }
 
 func (b *eitherBroker) end(signal syscall.Signal) {
-	if b.cmd != nil {
-		b.cmd.Process.Signal(signal)
-		b.cmd.Wait()
-	}
+	_ = b.process.Cmd.Process.Signal(signal) // it may have ended
+	<-b.process.Exited
 }
 
-func (b *eitherBroker) output() string { return b.files("output") }
+// exitCode waits until the broker ends by itself.
+func (b *eitherBroker) exitCode() int {
+	<-b.process.Exited
+	return b.process.Cmd.ProcessState.ExitCode()
+}
 
 // files returns the contents of the files that match a pattern.
 func (b *eitherBroker) files(pattern string) (all string) {
@@ -182,7 +175,7 @@ func TestBrokersMigrateAlike(t *testing.T) {
 			}
 			first := max(offset(), 0)
 			b.await("/migration grows", func() bool { return offset() > first })
-			b.await("the old controller resigns", func() bool { return strings.Contains(strings.ToLower(b.output()), "resigned") })
+			b.await("the old controller resigns", func() bool { return strings.Contains(strings.ToLower(b.process.Output()), "resigned") })
 		})
 		b.row("controlled shutdown", func() {
 			meta := strings.SplitAfter(b.files("logs/meta.properties"), "directory.id=")[1][:22]
@@ -279,7 +272,7 @@ func TestBrokersRefuseToStartAlike(t *testing.T) {
 		} {
 			b.row(c.row, func() {
 				b.launch(migrationKeys(b.freePort()) + " " + c.keys)
-				b.expect(b.cmd.Wait() != nil && strings.Contains(b.output(), c.text), "with %s, want %q in:\n%s", c.keys, c.text, b.output())
+				b.expect(b.exitCode() != 0 && strings.Contains(b.process.Output(), c.text), "with %s, want %q in:\n%s", c.keys, c.text, b.process.Output())
 			})
 		}
 	})
@@ -322,7 +315,7 @@ func TestFailedLogDirStopsBrokersAlike(t *testing.T) {
 		b.must(os.WriteFile(empty, nil, 0o600))
 		// The broker may exit before it answers.
 		conn.Request(b.ctx, &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{{Topic: "log", NumPartitions: 1, ReplicationFactor: 1}}})
-		err = b.cmd.Wait()
-		b.expect(b.cmd.ProcessState.ExitCode() == 1 && regexp.MustCompile("log directory has failed (in|during) migration mode").MatchString(b.output()), "the broker ended with %v", err)
+		code := b.exitCode()
+		b.expect(code == 1 && regexp.MustCompile("log directory has failed (in|during) migration mode").MatchString(b.process.Output()), "the broker ended with exit code %d", code)
 	})
 }

@@ -25,11 +25,7 @@ func kafka39(t *testing.T) string {
 	if testing.Short() {
 		t.Skip("starts a JVM")
 	}
-	testenv.Require(t, testenv.Kafka)
-	if testenv.JarSet("3.9.1") == "" {
-		testenv.Missing(t, testenv.Kafka, "no jars of Kafka 3.9.1", "run scripts/jars.sh .cache/jars 3.9.1")
-	}
-	return testenv.JarSet("3.9.1")
+	return testenv.KafkaJars(t, "3.9.1")
 }
 
 // clientRig looks at brokers, real or emulated, from outside.

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -16,9 +17,7 @@ func TestRunServesAMigratingBroker(t *testing.T) {
 	own := fmt.Sprint("127.0.0.1:", r.freePort())
 	run := exec.CommandContext(r.ctx, binary, "run", "--zookeeper", r.zk.Connect(), "--broker-id", "900",
 		"--listener", "PLAINTEXT://"+own, "--inter-broker-protocol-version", "3.9", "--log-level", "warn")
-	run.Stderr = t.Output()
-	r.must(run.Start())
-	defer func() { run.Process.Kill(); run.Wait() }()
+	testenv.Start(t, "run", run)
 	r.await("run is the controller", func() bool { return r.holder().Broker == 900 })
 	b, port := newEitherBroker(r, "real", 1), r.freePort()
 	b.start(migrationKeys(port))

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -37,10 +36,7 @@ type checkLab struct {
 
 func newCheckLab(t *testing.T, tree *survey.Tree) *checkLab {
 	krafttest.Full(t)
-	testenv.Require(t, testenv.Kafka)
-	if testenv.JarSet("3.9.1") == "" {
-		testenv.Missing(t, testenv.Kafka, "no jars of Kafka 3.9.1", "run scripts/jars.sh .cache/jars 3.9.1")
-	}
+	testenv.KafkaJars(t, "3.9.1")
 	l := &checkLab{T: t, dir: t.TempDir()}
 	l.server, l.zk = treetest.Server(t, tree)
 	l.quorum = l.address()
@@ -106,30 +102,19 @@ func (l *checkLab) expect(want string, flags ...string) (r readiness.Report) {
 	return r
 }
 
+// checkJVM is a Java program of Kafka.
 type checkJVM struct {
 	*checkLab
-	cmd  *exec.Cmd
-	log  string
-	done chan struct{}
+	process *testenv.Process
 }
 
 func (l *checkLab) java(args ...string) *checkJVM {
-	out, err := os.CreateTemp(l.dir, "*.log")
-	l.must(err)
-	defer out.Close()
-	cmd := exec.CommandContext(l.Context(), "java", append([]string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", ".:" + testenv.JarSet("3.9.1") + "/*"}, args...)...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = l.dir, out, out
-	l.must(cmd.Start())
-	p := &checkJVM{l, cmd, out.Name(), make(chan struct{})}
-	go func() { _ = cmd.Wait(); close(p.done) }()
-	l.Cleanup(func() { <-p.done })
-	return p
+	cmd := exec.CommandContext(l.Context(), "java", append([]string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", ".:" + testenv.KafkaJars(l, "3.9.1") + "/*"}, args...)...)
+	cmd.Dir = l.dir
+	return &checkJVM{l, testenv.Start(l, strings.Join(args, " "), cmd)}
 }
 
 func (l *checkLab) source(name string) string {
-	if _, err := exec.LookPath("javac"); err != nil {
-		testenv.Missing(l, testenv.Java, "no Java compiler", "install a JDK")
-	}
 	path, err := filepath.Abs("testdata/check/" + name + ".java")
 	l.must(err)
 	return path
@@ -140,54 +125,26 @@ func (l *checkLab) startKRaft(file, clusterID string) *checkJVM {
 	return l.java("kafka.Kafka", file)
 }
 
-func (p *checkJVM) output() string {
-	data, err := os.ReadFile(p.log)
-	p.must(err)
-	return string(data)
-}
-
-func (p *checkJVM) ended() bool {
-	select {
-	case <-p.done:
-		return true
-	default:
-		return false
-	}
-}
-
-// await fails if the process ends before ok holds.
-func (p *checkJVM) await(what string, ok func() bool) {
-	p.Helper()
-	for tick, deadline := time.Tick(50*time.Millisecond), time.Now().Add(3*time.Minute); ; <-tick {
-		if ended := p.ended(); ok() {
-			return
-		} else if ended || time.Now().After(deadline) {
-			out := p.output()
-			p.Fatalf("waited in vain for %s:\n%s", what, out[max(0, len(out)-8000):])
-		}
-	}
-}
-
 func (p *checkJVM) logs(text string) *checkJVM {
 	p.Helper()
-	p.await(text, func() bool { return strings.Contains(p.output(), text) })
+	p.process.Await(text, func() bool { return strings.Contains(p.process.Output(), text) })
 	return p
 }
 
 func (p *checkJVM) succeeds() string {
 	p.Helper()
-	p.await("exit code 0", func() bool { return p.ended() && p.cmd.ProcessState.Success() })
-	return p.output()
+	p.process.Await("exit code 0", func() bool { return p.process.Ended() && p.process.Cmd.ProcessState.Success() })
+	return p.process.Output()
 }
 
 func (p *checkJVM) diesOf(text string) {
 	p.Helper()
-	p.logs(text).await("a failure", func() bool { return p.ended() && !p.cmd.ProcessState.Success() })
+	p.logs(text).process.Await("a failure", func() bool { return p.process.Ended() && !p.process.Cmd.ProcessState.Success() })
 }
 
 func (p *checkJVM) stop() {
-	p.must(p.cmd.Process.Signal(syscall.SIGTERM))
-	p.await("the end", p.ended)
+	p.must(p.process.Cmd.Process.Signal(syscall.SIGTERM))
+	p.process.Await("the end", p.process.Ended)
 }
 
 func (l *checkLab) register(id kafka.BrokerID) error {

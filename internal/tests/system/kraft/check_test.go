@@ -80,7 +80,7 @@ var checkStarts = map[string]func(*checkLab){
 			l.must(l.register(id + 1))
 		}
 		c.logs("to SYNC_KRAFT_TO_ZK state").logs("NoAuth")
-		c.await("retries", func() bool { return strings.Count(c.output(), "Performing a full metadata sync") > 2 })
+		c.process.Await("retries", func() bool { return strings.Count(c.process.Output(), "Performing a full metadata sync") > 2 })
 	},
 	"K-030 below 3.6": func(l *checkLab) {
 		file := l.file("c", krafttest.ControllerFile, "inter.broker.protocol.version=3.6-IV0")
@@ -200,7 +200,7 @@ func TestCheckRealTree(t *testing.T) {
 	l.must(os.Remove(filepath.Join(l.dir, metadata)))
 	l.expect("log-without-topic-id alter-config-policy")
 	b.stop()
-	l.java("kafka.Kafka", broker).await(metadata, func() bool { return l.glob(metadata) != nil })
+	l.java("kafka.Kafka", broker).process.Await(metadata, func() bool { return l.glob(metadata) != nil })
 }
 
 // TestCheckRealBrokers has the consequences that only migrating brokers show.
@@ -234,7 +234,7 @@ func TestCheckRealBrokers(t *testing.T) {
 	b.logs("does not have a topic ID")
 
 	t.Log("K-021: the deleted topic's log is set aside")
-	a.await("a stray log", func() bool { return l.glob("a/log-0.*-stray/*.log") != nil })
+	a.process.Await("a stray log", func() bool { return l.glob("a/log-0.*-stray/*.log") != nil })
 
 	t.Log("K-042: a controller's policy sees the resulting value")
 	l.expectPolicy(l.quorum, "delete,compact")

@@ -23,7 +23,7 @@ func TestInterferenceWithDualWrite(t *testing.T) {
 	s.step("M-032", s.claimBeforeWrite)
 	s.step("M-022", func() {
 		ours := s.candidate(s.zk)
-		defer ours.kill()
+		defer ours.Kill()
 		s.awaitOutput(ours, "Standing by")
 		s.write(zkpaths.Delete, zkpaths.Controller, nil)
 		s.awaitOutput(ours, "phase=split")
@@ -78,8 +78,9 @@ func (s *stage) claimBeforeWrite() {
 	s.awaitDualWrite()
 	before := s.tree()
 	release()
-	s.equal("the tool", tool.Wait(), "exit status 4")
-	s.equal("it names the KRaft controller", strings.Contains(tool.output(), kraftRefusal), true)
+	<-tool.Exited
+	s.equal("the tool", tool.Cmd.ProcessState, "exit status 4")
+	s.equal("it names the KRaft controller", strings.Contains(tool.Output(), kraftRefusal), true)
 	s.equal("changes", s.changesSince(before, true), "[]")
 }
 

@@ -5,9 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -49,10 +47,7 @@ func newStage(t testing.TB, g *treetest.Builder) *stage {
 	if testing.Short() {
 		t.Skip("starts a real KRaft controller")
 	}
-	testenv.Require(t, testenv.Java)
-	if testenv.JarSet("3.9.1") == "" {
-		testenv.Missing(t, testenv.Kafka, "there are no jars of 3.9.1", "run scripts/jars.sh .cache/jars 3.9.1")
-	}
+	jars := testenv.KafkaJars(t, "3.9.1")
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	t.Cleanup(cancel)
 	s := &stage{TB: t, whole: t, ctx: ctx}
@@ -68,7 +63,7 @@ func newStage(t testing.TB, g *treetest.Builder) *stage {
 	s.session, err = zkstore.Dial(ctx, zkstore.Options{Servers: []string{s.zk}, SessionTimeout: 40 * time.Second}, func(zkpaths.Notice) {})
 	s.check(err)
 	t.Cleanup(func() { _ = s.session.Close(context.Background()) })
-	s.kafka, err = quorum.Find(ctx, testenv.JarSet("3.9.1"))
+	s.kafka, err = quorum.Find(ctx, jars)
 	s.check(err)
 	return s
 }
@@ -236,41 +231,14 @@ func (s *stage) command(zk, words string) *exec.Cmd {
 	return cmd
 }
 
-// stageProcess is a command of ours in the background.
-type stageProcess struct {
-	*exec.Cmd
-	file string
+// spawn starts a command of ours in the background.
+func (s *stage) spawn(zk, words string) *testenv.Process {
+	return testenv.Start(s.whole, words, s.command(zk, words))
 }
 
-func (s *stage) spawn(zk, words string) stageProcess {
+func (s *stage) awaitOutput(p *testenv.Process, text string) {
 	s.Helper()
-	p := stageProcess{s.command(zk, words), filepath.Join(s.whole.TempDir(), "output")}
-	f, err := os.Create(p.file)
-	s.check(err)
-	defer f.Close()
-	p.Stdout, p.Stderr = f, f
-	s.check(p.Start())
-	s.whole.Cleanup(func() {
-		if p.kill(); s.whole.Failed() {
-			s.whole.Logf("%s:\n%s", words, p.output())
-		}
-	})
-	return p
-}
-
-func (p stageProcess) kill() {
-	_ = p.Process.Kill() // it may have ended
-	_ = p.Wait()
-}
-
-func (p stageProcess) output() string {
-	data, _ := os.ReadFile(p.file) // created by spawn
-	return string(data)
-}
-
-func (s *stage) awaitOutput(p stageProcess, text string) {
-	s.Helper()
-	s.await(text, func() bool { return strings.Contains(p.output(), text) })
+	s.await(text, func() bool { return strings.Contains(p.Output(), text) })
 }
 
 // tool runs a command to its end and returns all that it prints.

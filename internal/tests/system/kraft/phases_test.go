@@ -32,7 +32,7 @@ const (
 )
 
 // candidate starts our controller.
-func (s *stage) candidate(zk string) stageProcess {
+func (s *stage) candidate(zk string) *testenv.Process {
 	port, err := testenv.FreePort()
 	s.check(err)
 	return s.spawn(zk, fmt.Sprintf("run --broker-id %d --inter-broker-protocol-version 3.9 --listener PLAINTEXT://127.0.0.1:%d", candidateID, port))
@@ -78,8 +78,8 @@ func TestThereAndBack(t *testing.T) {
 	s.step("M-005", s.failover)
 	s.step("M-021", func() {
 		s.awaitOutput(ours, "a KRaft controller (3000, epoch 2) is in charge")
-		s.equal("resignations", strings.Count(ours.output(), "msg=resigned"), 1)
-		s.equal("lines about the claim", strings.Count(ours.output(), "(3000, epoch 1) is in charge: this cluster is migrating. Standing by"), 1)
+		s.equal("resignations", strings.Count(ours.Output(), "msg=resigned"), 1)
+		s.equal("lines about the claim", strings.Count(ours.Output(), "(3000, epoch 1) is in charge: this cluster is migrating. Standing by"), 1)
 		sent := tap.Take()
 		s.equal("our writes", sent[zkwire.OpMulti]+sent[zkwire.OpSetData]+sent[zkwire.OpCreate]+sent[zkwire.OpDelete], 0)
 	})
@@ -94,7 +94,7 @@ func TestThereAndBack(t *testing.T) {
 	})
 	s.step("M-026", func() {
 		s.await("the move", func() bool { return fmt.Sprint(s.cluster().Topic("pay").Partitions[0].Replicas) == "[1 3 2]" })
-		s.equal("warnings", strings.Count(ours.output(), "s ago, perhaps while a KRaft controller was in charge"), 1)
+		s.equal("warnings", strings.Count(ours.Output(), "s ago, perhaps while a KRaft controller was in charge"), 1)
 	})
 }
 

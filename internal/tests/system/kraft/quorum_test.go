@@ -32,11 +32,7 @@ func childOptions(t *testing.T) quorum.Options {
 	if testing.Short() {
 		t.Skip("starts a JVM")
 	}
-	testenv.Require(t, testenv.Java)
-	jars := testenv.JarSet("3.9.1")
-	if jars == "" {
-		testenv.Missing(t, testenv.Kafka, "no jars of Kafka 3.9.1", "run scripts/jars.sh .cache/jars 3.9.1")
-	}
+	jars := testenv.KafkaJars(t, "3.9.1")
 	kafka, err := quorum.Find(childContext(t), jars)
 	if err != nil {
 		t.Fatal(err)

@@ -39,11 +39,7 @@ type rehearsal struct {
 // newRehearsal prepares the command. A last argument --keep gets a folder.
 func newRehearsal(t testing.TB, args ...string) *rehearsal {
 	t.Helper()
-	testenv.Require(t, testenv.Kafka)
-	jars := testenv.JarSet("3.9.1")
-	if jars == "" {
-		testenv.Missing(t, testenv.Kafka, "there are no jars of Kafka 3.9.1", "run scripts/jars.sh .cache/jars 3.9.1")
-	}
+	jars := testenv.KafkaJars(t, "3.9.1")
 	r := &rehearsal{t: t, tmp: t.TempDir()}
 	if args[len(args)-1] == "--keep" {
 		r.kept = filepath.Join(t.TempDir(), "kept")

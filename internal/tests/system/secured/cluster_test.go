@@ -41,12 +41,8 @@ func newCluster(t *testing.T, s setup) *cluster {
 	if testing.Short() {
 		t.Skip("starts Kafka's brokers")
 	}
-	testenv.Require(t, testenv.Java)
-	if testenv.JarSet("3.9.1") == "" {
-		testenv.Missing(t, testenv.Kafka, "there are no jars of 3.9.1", "run scripts/jars.sh .cache/jars 3.9.1")
-	}
 	c := &cluster{T: t, whole: t, setup: s, dir: t.TempDir(), authority: certtest.NewAuthority(t), nodes: map[int]*node{}, addrs: map[int]string{}}
-	jars, err := filepath.Abs(testenv.JarSet("3.9.1"))
+	jars, err := filepath.Abs(testenv.KafkaJars(t, "3.9.1"))
 	c.check(err)
 	c.jars, c.jaas = jars, c.writeJAAS("kafka")
 	c.writeToolFiles()
@@ -91,21 +87,14 @@ func (c *cluster) limit() context.Context {
 // await calls f until it succeeds. It gives up at once if a node exits.
 func (c *cluster) await(f func() error) {
 	c.Helper()
-	ctx := c.limit()
-	for err := f(); err != nil; err = f() {
-		for id, n := range c.nodes {
-			select {
-			case <-n.exited:
-				c.Fatalf("node %d exited: %v", id, n.cmd.ProcessState)
-			default:
+	c.check(testenv.Poll(patience, func() error {
+		for _, n := range c.nodes {
+			if n.Ended() {
+				c.Fatalf("%s exited: %v", n.Name, n.Cmd.ProcessState)
 			}
 		}
-		select {
-		case <-ctx.Done():
-			c.Fatalf("after %v: %v", patience, err)
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
+		return f()
+	}))
 }
 
 func (c *cluster) freePort() string {

@@ -3,7 +3,6 @@ package secured
 import (
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -21,14 +20,8 @@ const (
 
 // node is the process of a broker or controller.
 type node struct {
-	kind, addr, log string
-	cmd             *exec.Cmd
-	exited          chan struct{}
-}
-
-func (n *node) output() string {
-	data, _ := os.ReadFile(n.log) // created by start
-	return string(data)
+	*testenv.Process
+	kind, addr string
 }
 
 func isJava(words string) bool { return strings.HasPrefix(words, "kafka.") }
@@ -53,21 +46,12 @@ func (c *cluster) start(kind string, id int, jaas string) *node {
 	if c.addrs[id] == "" {
 		c.addrs[id] = "127.0.0.1:" + c.freePort()
 	}
-	log, err := os.CreateTemp(c.dir, "*.log")
-	c.check(err)
-	defer log.Close()
-	n := &node{kind: kind, addr: c.addrs[id], log: log.Name(), exited: make(chan struct{})}
-	n.cmd = c.command(c.whole.Context(), jaas, kind)
-	n.cmd.Args = append(n.cmd.Args, c.writeServer(id, n.addr))
-	n.cmd.Stdout, n.cmd.Stderr = log, log
-	c.check(n.cmd.Start())
-	go func() { _ = n.cmd.Wait(); close(n.exited) }()
+	cmd := c.command(c.whole.Context(), jaas, kind)
+	cmd.Args = append(cmd.Args, c.writeServer(id, c.addrs[id]))
+	n := &node{testenv.Start(c.whole, fmt.Sprintf("node %d (%s)", id, kind), cmd), kind, c.addrs[id]}
 	c.whole.Cleanup(func() {
-		<-n.exited
-		out := n.output()
-		if c.checkNoSecret(fmt.Sprint("node ", id), out); c.Failed() {
-			c.Logf("node %d (%s):\n%s", id, kind, out[max(0, len(out)-8000):])
-		}
+		n.Kill()
+		c.checkNoSecret(n.Name, n.Output())
 	})
 	if kind == kafkaBroker {
 		c.Logf("real: Kafka 3.9.1 broker %d with SASL_SSL", id)
@@ -80,14 +64,14 @@ func (c *cluster) start(kind string, id int, jaas string) *node {
 func (c *cluster) stop(id int) *node {
 	n := c.nodes[id]
 	delete(c.nodes, id)
-	c.check(n.cmd.Process.Signal(syscall.SIGTERM))
+	c.check(n.Cmd.Process.Signal(syscall.SIGTERM))
 	select {
-	case <-n.exited:
+	case <-n.Exited:
 	case <-c.limit().Done():
 		c.Fatalf("node %d does not stop", id)
 	}
-	if n.kind != kafkaBroker && !n.cmd.ProcessState.Success() {
-		c.Fatalf("node %d: %v", id, n.cmd.ProcessState)
+	if n.kind != kafkaBroker && !n.Cmd.ProcessState.Success() {
+		c.Fatalf("node %d: %v", id, n.Cmd.ProcessState)
 	}
 	return n
 }
@@ -98,10 +82,10 @@ func (c *cluster) failOver(from, to int) {
 	c.awaitLog(c.nodes[to], "listening")
 	for _, n := range c.nodes {
 		if n.kind == kafkaBroker {
-			c.check(n.cmd.Process.Signal(syscall.SIGSTOP))
-			_, err := syscall.Wait4(n.cmd.Process.Pid, nil, syscall.WUNTRACED, nil)
+			c.check(n.Cmd.Process.Signal(syscall.SIGSTOP))
+			_, err := syscall.Wait4(n.Cmd.Process.Pid, nil, syscall.WUNTRACED, nil)
 			c.check(err)
-			defer func() { c.check(n.cmd.Process.Signal(syscall.SIGCONT)) }()
+			defer func() { c.check(n.Cmd.Process.Signal(syscall.SIGCONT)) }()
 		}
 	}
 	c.stop(from)
@@ -111,7 +95,7 @@ func (c *cluster) failOver(from, to int) {
 func (c *cluster) awaitLog(n *node, text string) {
 	c.Helper()
 	c.await(func() error {
-		return errorUnless(strings.Contains(n.output(), text), "%s has not logged %q", n.addr, text)
+		return errorUnless(strings.Contains(n.Output(), text), "%s has not logged %q", n.addr, text)
 	})
 }
 

@@ -117,7 +117,7 @@ func (c client) play(t *testing.T, b *broker, steps []step, run, tools driver) {
 			break
 		}
 	}
-	if regexp.MustCompile(`(admin|alice|bob|carol|dave|wrong)-pw`).MatchString(b.output()) {
+	if regexp.MustCompile(`(admin|alice|bob|carol|dave|wrong)-pw`).MatchString(b.Output()) {
 		t.Error("the broker has logged a password")
 	}
 }

@@ -2,7 +2,6 @@ package securedclients
 
 import (
 	"context"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -15,7 +14,7 @@ func tryDevFiles(t *testing.T, java driver) {
 	data := t.TempDir()
 	dev := start(t, testenv.Command(t.Context(), binary, "dev", "--secure", "--data-dir", data, "--topic", "t1:1:3"))
 	check(t, dev.await(func() error { return dev.logged("Ready in ") }))
-	_, rest, _ := strings.Cut(dev.output(), "ZooKeeper   ")
+	_, rest, _ := strings.Cut(dev.Output(), "ZooKeeper   ")
 	zookeeper, dir := strings.Fields(rest)[0], filepath.Join(data, "secure")
 	for _, c := range []struct{ file, do, want string }{
 		{"admin", "ALLOW User:bob * READ TOPIC LITERAL t1", "ok"},
@@ -50,9 +49,7 @@ func tryDevFiles(t *testing.T, java driver) {
 }
 
 func kcat(t *testing.T, input string, args ...string) string {
-	if _, err := exec.LookPath("kcat"); err != nil {
-		testenv.Missing(t, "kcat", err.Error(), "apt-get install kcat")
-	}
+	testenv.Require(t, testenv.Kcat)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	cmd := testenv.Command(ctx, "kcat", args...)

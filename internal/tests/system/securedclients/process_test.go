@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
-	"os"
 	"os/exec"
 	"strings"
 	"sync"
@@ -23,35 +22,9 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// process is a child that ends with its test.
-type process struct {
-	log    string
-	exited chan struct{}
-}
+type process struct{ *testenv.Process }
 
-func start(t *testing.T, cmd *exec.Cmd) *process {
-	log, err := os.CreateTemp(t.TempDir(), "log")
-	check(t, err)
-	defer log.Close()
-	if cmd.Stderr = log; cmd.Stdout == nil {
-		cmd.Stdout = log
-	}
-	check(t, cmd.Start())
-	p := &process{log.Name(), make(chan struct{})}
-	go func() { _ = cmd.Wait(); close(p.exited) }()
-	t.Cleanup(func() {
-		<-p.exited
-		if out := p.output(); t.Failed() {
-			t.Logf("%s:\n%s", cmd.Path, out[max(0, len(out)-3000):])
-		}
-	})
-	return p
-}
-
-func (p *process) output() string {
-	data, _ := os.ReadFile(p.log) // created by start
-	return string(data)
-}
+func start(t *testing.T, cmd *exec.Cmd) *process { return &process{testenv.Start(t, cmd.Path, cmd)} }
 
 // await calls try until it succeeds, the process exits or patience runs out.
 func (p *process) await(try func() error) error {
@@ -61,7 +34,7 @@ func (p *process) await(try func() error) error {
 			return err
 		}
 		select {
-		case <-p.exited:
+		case <-p.Exited:
 			return fmt.Errorf("the process has exited: %w", err)
 		case <-time.After(50 * time.Millisecond):
 		}
@@ -69,7 +42,7 @@ func (p *process) await(try func() error) error {
 }
 
 func (p *process) logged(text string) error {
-	if !strings.Contains(p.output(), text) {
+	if !strings.Contains(p.Output(), text) {
 		return fmt.Errorf("the log lacks %q", text)
 	}
 	return nil
@@ -112,7 +85,7 @@ func startDriver(t *testing.T, config func(login) map[string]string, name string
 		select {
 		case outcome := <-answer:
 			return outcome
-		case <-p.exited:
+		case <-p.Exited:
 			return name + " has exited"
 		case <-time.After(3 * patience): // includes the start of the JVM
 			return name + " does not answer"
@@ -121,11 +94,7 @@ func startDriver(t *testing.T, config func(login) map[string]string, name string
 }
 
 func startJava(t *testing.T) driver {
-	testenv.Require(t, testenv.Java)
-	jars := testenv.JarSet("3.9.1")
-	if jars == "" {
-		testenv.Missing(t, testenv.Kafka, "the jars of Kafka 3.9.1 are missing", "run scripts/jars.sh "+testenv.JarsDir()+" 3.9.1")
-	}
+	jars := testenv.KafkaJars(t, "3.9.1")
 	t.Log("real: client java")
 	java := startDriver(t, login.java, "java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", jars+"/*", "testdata/Cases.java")
 	check(t, compare(java(login{}, patience, []string{"ready"}), "ok"))
@@ -133,7 +102,7 @@ func startJava(t *testing.T) driver {
 }
 
 func startLibrdkafka(t *testing.T) driver {
-	python := testenv.ClientProgram(t, "../../../..", "confluent", "python")[0]
+	python := testenv.ClientProgram(t, "confluent")[0]
 	t.Log("real: client confluent")
 	return startDriver(t, login.librdkafka, python, "-X", "faulthandler", "testdata/cases.py")
 }

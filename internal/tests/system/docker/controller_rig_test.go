@@ -1,1 +1,0 @@
-../kafka/controller_rig_test.go

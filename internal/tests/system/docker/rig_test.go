@@ -1,1 +1,0 @@
-../kafka/rig_test.go

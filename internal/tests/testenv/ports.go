@@ -1,0 +1,56 @@
+package testenv
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"sync"
+	"syscall"
+)
+
+// The ports are below the ephemeral range, so that no outgoing connection takes one while its
+// server starts or restarts. The tests of go-zookeeper pick from 10000 to 16010 without looking.
+const firstPort, portCount = 16_100, 2_900
+
+var reserved struct {
+	sync.Mutex
+	tried   int
+	sockets []net.PacketConn // kept open until the process ends
+}
+
+// FreePort returns an unused TCP port of 127.0.0.1 that no other test gets while this process
+// lives. It reserves the number by binding the UDP port of the same number, which works across
+// processes, checkouts and users, and leaves nothing behind.
+func FreePort() (int, error) {
+	reserved.Lock()
+	defer reserved.Unlock()
+	for range portCount {
+		// Processes start in different places only so that the search is short.
+		port := firstPort + (os.Getpid()*101+reserved.tried)%portCount
+		reserved.tried++
+		socket, err := net.ListenPacket("udp", fmt.Sprintf("127.0.0.1:%d", port))
+		if err != nil {
+			continue
+		}
+		if !canBind(port) {
+			socket.Close()
+			continue
+		}
+		reserved.sockets = append(reserved.sockets, socket)
+		return port, nil
+	}
+	return 0, fmt.Errorf("find a free port: none from %d to %d", firstPort, firstPort+portCount-1)
+}
+
+// canBind does not listen. A child that another test is just starting would inherit the listener
+// until its exec, and the port would still be taken when the caller binds it.
+func canBind(port int) bool {
+	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
+	if err != nil {
+		return false
+	}
+	defer syscall.Close(fd)
+	syscall.CloseOnExec(fd)
+	return syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1) == nil &&
+		syscall.Bind(fd, &syscall.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}) == nil
+}
