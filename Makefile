@@ -1,77 +1,112 @@
-# Everything that people and CI run. The work is done by scripts/.
+# Everything that people and CI run; CONTRIBUTING.md explains the tiers of tests.
+# "make build", "make quick" and "make test" need only Go. The rest calls scripts/.
 .DEFAULT_GOAL := help
-SHELL := bash
 GO ?= go
 FUZZTIME ?= 10s
 SEEDS ?= 200
 ROUNDS ?= 200
-export GO FUZZTIME SEEDS
+# The same flags everywhere, so that each package is compiled once.
+CGO_ENABLED := 0
+GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
+export GO GOFLAGS CGO_ENABLED FUZZTIME SEEDS ROUNDS
+
+# "go test" with a count of what was skipped and why. The tests share one build of the program.
+# Vet is part of "make lint".
+TEST = TEST_BINARY="$(CURDIR)/bin/zkcontroller" $(GO) run ./internal/tests/tally
+FLAGS = -vet=off -count=1
+SYSTEM = -C internal/tests/system $(FLAGS)
+JARS = scripts/jars.sh "$${ZKC_JARS:-.cache/jars}"
+CRASH_POINTS = ./internal/tests/failover
 
 .PHONY: help
 help: ## this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: build
 build: ## the static binary, bin/zkcontroller
-	CGO_ENABLED=0 $(GO) build -trimpath -o bin/zkcontroller ./cmd/zkcontroller
+	$(GO) build -o bin/zkcontroller ./cmd/zkcontroller
 
 .PHONY: image-binary
 image-binary: ## the same for the container image: Linux, whatever this system is
-	CGO_ENABLED=0 GOOS=linux $(GO) build -trimpath -o bin/linux/zkcontroller ./cmd/zkcontroller
+	GOOS=linux $(GO) build -o bin/linux/zkcontroller ./cmd/zkcontroller
 
 .PHONY: package
 package: ## archives, Debian packages and checksums in dist/; TARGETS=linux/amd64 builds one platform
 	scripts/package.sh
 
-.PHONY: quick
-quick: ## decisions, scenarios, cases and simulation: under a minute once compiled
-	$(GO) test -short . ./kafka ./zkpaths ./control ./statemachine ./reassign ./deletion ./isrnotify ./listeners \
-		./controller ./config ./brokers ./sim ./internal/spec ./internal/tests/badinput \
-		./internal/decide ./internal/topicplan ./internal/keys ./internal/doctor ./internal/rehearsal
-
 .PHONY: test
-test: ## everything CI runs: real servers, race, fuzz, lint, the judges in short form
-	scripts/test.sh
+test: build ## all tests that need only Go
+	$(TEST) $(FLAGS) ./...
+
+.PHONY: quick
+quick: build ## the same without the slower tests, and only in packages that have changed
+	$(TEST) -vet=off -short ./...
+
+.PHONY: deps
+deps: ## list the system packages that the targets below lack, and install them (root on Debian)
+	scripts/deps.sh
+
+.PHONY: test-real
+test-real: build ## Apache ZooKeeper, Kafka, client libraries, the conformance tests in short form
+	scripts/test-real.sh
+
+.PHONY: test-containers
+test-containers: build ## ZooKeeper in containers, and docker-compose.yml; needs a Docker daemon
+	REQUIRE_REAL=docker scripts/test-containers.sh env $(TEST) $(SYSTEM) ./docker
+
+.PHONY: browser
+browser: build ## the dashboard in Chromium; screenshots go to .cache/test/screenshots
+	REQUIRE_REAL=browser $(TEST) $(SYSTEM) -parallel 4 -timeout 15m ./browser
+
+.PHONY: race
+race: build ## the tests of "make test" in full, with the race detector; needs a C compiler
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 TEST_FULL=1 $(TEST) $(FLAGS) -race -timeout 15m $$($(GO) list ./... | grep -v '$(CRASH_POINTS:./%=%)$$')
+	CGO_ENABLED=1 $(TEST) -C conformance $(FLAGS) -race ./...
+
+.PHONY: crash-points
+crash-points: build ## every simulated crash point; one goroutine each, so "make race" leaves them out
+	TEST_FULL=1 $(TEST) $(FLAGS) -timeout 60m -run '^Test(EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep)$$' $(CRASH_POINTS)
+
+.PHONY: lint
+lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts
+	scripts/lint.sh
+
+.PHONY: soak
+soak: ## random seeds and fuzzing, for hours; SEED, ROUNDS and FUZZTIME change it
+	scripts/soak.sh
 
 .PHONY: judges
-judges: build ## the judges in full
+judges: build ## the conformance tests in full
 	scripts/judges.sh full
 
 .PHONY: clients
 clients: build ## producers and consumers of five languages, and two clients' own suites, over emulated brokers
-	$(GO) test -count=1 -v ./internal/tests/system/kafka -run 'TestClientPrograms|TestKcat|TestFranzGo'
+	REQUIRE_REAL=bash,kafka,kcat,node,python $(TEST) $(SYSTEM) -run 'TestClientPrograms|TestKcat|TestFranzGo' ./kafka
 	scripts/judges.sh full kgo kafkapython
 
 .PHONY: transactions
 transactions: build ## Kafka's copier, Kafka Streams, mixed clusters and clients' suites; needs a JDK, Maven, npm, g++, RapidJSON
-	scripts/jars.sh "$${ZKC_JARS:-.cache/jars}" 3.9.1 streams-3.9.1
-	REQUIRE_REAL=java,kafka TEST_TRANSACTIONS=full $(GO) test -count=1 -v -timeout 30m ./internal/tests/system/kafka \
+	$(JARS) 3.9.1 streams-3.9.1
+	REQUIRE_REAL=java,kafka TEST_TRANSACTIONS=full $(GO) test $(SYSTEM) -v -timeout 30m ./kafka \
 		-run 'TestBesideKafka|TestMessageCopier|TestStreamsWordCount|TestMovesBetweenLogDirsChangeHands'
 	scripts/judges.sh full kgo sarama librdkafka
 
 .PHONY: kraft
 kraft: ## all scenarios of the migration, against a real KRaft controller; needs a JDK and Maven
-	scripts/jars.sh "$${ZKC_JARS:-.cache/jars}" 3.9.1
-	REQUIRE_REAL=java,kafka TEST_KRAFT=full $(GO) test -count=1 -v -timeout 45m ./internal/tests/system/kraft
+	$(JARS) 3.9.1 zk-3.9.5
+	REQUIRE_REAL=java,kafka TEST_KRAFT=full $(GO) test $(SYSTEM) -v -timeout 45m ./kraft
 
 .PHONY: exactly-once
 exactly-once: ## ROUNDS of transactional copying under faults: one process and several, disk and memory
-	$(GO) test -count=1 -v -timeout 2h -run '^TestExactlyOnce$$' ./internal/tests/durability ./internal/tests/system/kafka -copy.rounds $$(($(ROUNDS) / 2))
-
-.PHONY: browser
-browser: ## the dashboard in Chromium; screenshots go to .cache/test/screenshots
-	cd internal/tests/system/browser && REQUIRE_REAL=browser $(GO) test -count=1 -v -parallel 4 ./...
-
-.PHONY: lint
-lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts
-	scripts/lint.sh
+	$(GO) test $(FLAGS) -v -timeout 2h -run '^TestExactlyOnce$$' ./internal/tests/durability -copy.rounds $$(($(ROUNDS) / 2))
+	$(GO) test $(SYSTEM) -v -timeout 2h -run '^TestExactlyOnce$$' ./kafka -copy.rounds $$(($(ROUNDS) / 2))
 
 .PHONY: sim
 sim: ## SEEDS runs of the simulation
 	$(GO) test -count=1 ./sim -seeds $(SEEDS)
 
 .PHONY: up down
-up: build ## ZooKeeper, controller and three brokers; as root on Debian it installs and starts Docker
+up: build ## Apache ZooKeeper, controller and three brokers: in Docker if it runs, else with Java
 	scripts/up.sh
-down: ## stop what "make up" started, except Docker's daemon
+down: ## stop what "make up" started
 	scripts/down.sh

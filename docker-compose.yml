@@ -33,7 +33,7 @@ x-broker: &broker
 
 services:
   zookeeper:
-    image: zookeeper:3.9
+    image: ${ZOOKEEPER_IMAGE:-zookeeper:3.9}
     environment:
       ZOO_4LW_COMMANDS_WHITELIST: "srvr,ruok,mntr"
       ZOO_ADMINSERVER_ENABLED: "false"

@@ -1,9 +1,6 @@
 #!/usr/bin/env bash
-# Makes sure that a Docker daemon answers. Where one does, nothing is done; else,
-# as root on Debian, it is installed and started. Prints, for eval, the variables
-# that testcontainers needs here:
-#
-#   vars=$(scripts/docker-up.sh) && eval "$vars"
+# Starts a Docker daemon as root, unless one answers. It goes on running; the
+# script prints its process id.
 #
 # Exit codes: 0 a daemon answers; 3 none does and none can be started.
 set -euo pipefail
@@ -30,17 +27,12 @@ forget_killed() {
 
 start() {
   [ "$(id -u)" = 0 ] || fail "no daemon answers, and only root may start one; start Docker (or join group docker)"
-  if ! command -v dockerd >/dev/null; then
-    command -v apt-get >/dev/null || fail "dockerd is missing; install Docker"
-    echo "docker: installing docker.io" >&2
-    { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 \
-      install -y -q --no-install-recommends docker.io iptables docker-compose; } >"$log" 2>&1 || fail "apt-get failed, see $log"
-  fi
+  command -v dockerd >/dev/null || fail "dockerd is missing; install Docker (on Debian: make deps)"
   forget_killed
   setsid nohup dockerd >"$log" 2>&1 </dev/null &
   local pid=$! i
   for ((i = 0; i < 300; i++)); do
-    answers && return
+    answers && echo "$pid" && return
     kill -0 "$pid" 2>/dev/null || break
     sleep 0.1
   done
@@ -48,13 +40,3 @@ start() {
 }
 
 answers || start
-# Ryuk removes what a killed test leaves; it is an image of its own.
-if ! docker image inspect testcontainers/ryuk:0.14.0 >/dev/null 2>&1 &&
-  ! timeout 60 docker pull -q testcontainers/ryuk:0.14.0 >/dev/null 2>&1; then
-  echo "export TESTCONTAINERS_RYUK_DISABLED=true"
-fi
-# Inside a machine made from an image, testcontainers would look for published
-# ports at the bridge's gateway; ours are on loopback alone.
-if [ -e /.dockerenv ]; then
-  echo "export TESTCONTAINERS_HOST_OVERRIDE=127.0.0.1"
-fi

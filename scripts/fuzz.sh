@@ -1,23 +1,20 @@
 #!/usr/bin/env bash
 # Runs every fuzz target for FUZZTIME (10s), two packages at a time. Inputs that
 # fail are saved under the package's testdata/fuzz. Exit code 1 if there is one.
-# With the argument "build" it only compiles them.
 # shellcheck disable=SC2317 # the functions are called by xargs
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
-export mode=${1:-run} go=${GO:-go} out=$PWD/.cache/fuzz
+export go=${GO:-go} out=$PWD/.cache/fuzz
 
 fuzz_target() { # DIR TARGET
   local log=$out/$1/$2.log
-  for _ in 1 2 3; do
-    if (cd "$1" && "$out/$1/test" -test.run '^$' -test.fuzz "^$2\$" -test.fuzztime "${FUZZTIME:-10s}" \
-      -test.parallel 1 -test.fuzzcachedir "$out/$1/corpus") >"$log" 2>&1; then
-      echo "fuzz $1 $2: ok, $(grep -o 'execs: [0-9]*' "$log" | tail -1)"
-      return 0
-    fi
-    # The fuzzer itself sometimes fails when its time is up, without a failing input.
-    if grep -q 'Failing input' "$log" || ! grep -q 'context deadline exceeded' "$log"; then break; fi
-  done
+  # The fuzzer itself sometimes fails when its time is up, without a failing input.
+  if (cd "$1" && "$out/$1/test" -test.run '^$' -test.fuzz "^$2\$" -test.fuzztime "${FUZZTIME:-10s}" \
+    -test.parallel 1 -test.fuzzcachedir "$out/$1/corpus") >"$log" 2>&1 ||
+    { grep -q 'context deadline exceeded' "$log" && ! grep -q 'Failing input' "$log"; }; then
+    echo "fuzz $1 $2: ok, $(grep -o 'execs: [0-9]*' "$log" | tail -1)"
+    return 0
+  fi
   echo "fuzz $1 $2: FAILED"
   tail -30 "$log"
   return 1
@@ -28,7 +25,6 @@ fuzz_package() { # DIR
   local target code=0
   mkdir -p "$out/$1"
   $go test -c -vet=off -fuzz . -o "$out/$1/test" "./$1" || return 1
-  [ "$mode" != build ] || return 0
   while read -r target; do
     fuzz_target "$1" "$target" </dev/null || code=1
   done < <(sed -nE 's/^func (Fuzz[A-Za-z0-9_]*).*/\1/p' "$1"/*_test.go)

@@ -1,39 +1,36 @@
 #!/usr/bin/env bash
-# Makes sure that the container image zookeeper:3.9 is there: present, pulled, or,
-# where no registry answers, a stand-in made from the jars of scripts/jars.sh
-# with the same variables, paths and commands as far as they are used here.
+# Prints the name of a container image of Apache ZooKeeper: zookeeper:3.9 if it is
+# here or can be pulled. Where no registry answers, it makes a stand-in under a name
+# of its own from the jars of scripts/jars.sh, with the same variables, paths and
+# commands as far as they are used here.
 #
-#   scripts/images.sh JARS
-#
-# Exit codes: 0 there; 2 usage; 3 it cannot be had (the reason is printed).
+# Exit codes: 0 there; 3 it cannot be had (the reason is printed).
 set -euo pipefail
-if [ $# -ne 1 ] || [ ! -d "$1" ]; then
-  echo "usage: $0 JARS" >&2
-  exit 2
-fi
-jars=$(cd "$1" && pwd)
-image=zookeeper:3.9
+cd "$(dirname "$0")/.."
+jars=${ZKC_JARS:-$PWD/.cache/jars}
+official=zookeeper:3.9
+image=zkcontroller-zookeeper-stand-in:3.9
 fail() {
-  echo "images: $image is neither here nor to be pulled, and cannot be made: $*" >&2
+  echo "images: $official is neither here nor to be pulled, and a stand-in cannot be made: $*" >&2
   exit 3
 }
+have() { docker image inspect "$1" >/dev/null 2>&1; }
 
-if docker image inspect $image >/dev/null 2>&1; then
-  exit 0
+if [ "$(docker image inspect -f '{{.Config.Entrypoint}}' $official 2>/dev/null)" = '[/entrypoint.sh]' ]; then
+  echo "images: your $official is a stand-in that an earlier release of this script made; remove it with: docker rmi $official" >&2
 fi
-if timeout 300 docker pull -q $image >/dev/null 2>&1; then
-  exit 0
+if have $official || docker pull -q $official >/dev/null 2>&1; then
+  echo $official
+  exit
+elif have $image; then
+  echo $image
+  exit
 fi
 
-lib=$(find "$jars" -maxdepth 1 -name 'zk-3.9.*' | sort -V | tail -1)
-[ -n "$lib" ] || fail "no zk-3.9.* in $jars (scripts/jars.sh $jars zk-3.9.5)"
+scripts/jars.sh "$jars" zk-3.9.5 || fail "the jars of ZooKeeper are missing"
+lib=$jars/zk-3.9.5
 command -v jlink >/dev/null || fail "jlink is missing (Debian: openjdk-17-jdk-headless)"
-if [ ! -x /bin/busybox ]; then
-  if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-    apt-get -o DPkg::Lock::Timeout=300 install -y -q --no-install-recommends busybox-static >/dev/null 2>&1 || true
-  fi
-fi
-[ -x /bin/busybox ] || fail "/bin/busybox is missing (Debian: busybox-static)"
+[ -x /bin/busybox ] || fail "/bin/busybox is missing (on Debian: make deps)"
 ldd /bin/busybox >/dev/null 2>&1 && fail "/bin/busybox is not static (Debian: busybox-static)"
 
 root=$(mktemp -d)
@@ -42,7 +39,7 @@ runtime=$jars/.runtime
 if [ ! -e "$runtime/.ok" ]; then
   rm -rf "$runtime"
   jlink --add-modules java.base,java.logging,java.management,java.naming,java.security.jgss,java.security.sasl,java.xml,jdk.crypto.ec,jdk.management,jdk.unsupported \
-    --strip-java-debug-attributes --no-header-files --no-man-pages --output "$runtime"
+    --strip-java-debug-attributes --no-header-files --no-man-pages --output "$runtime" >&2
   touch "$runtime/.ok"
 fi
 mkdir -p "$root"/{bin,etc,tmp,conf,data,datalog,opt/java,opt/zookeeper/bin,opt/zookeeper/lib}
@@ -95,3 +92,4 @@ tar -C "$root" -c . | docker import \
   -c 'ENTRYPOINT ["/entrypoint.sh"]' -c 'CMD ["zkServer.sh","start-foreground"]' \
   -c 'EXPOSE 2181 2888 3888' -c 'VOLUME ["/data","/datalog"]' - $image >/dev/null
 echo "images: $image made from $(basename "$lib"), no registry answered" >&2
+echo $image

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # Runs the judges of conformance/ against bin/zkcontroller.
 #
-#   scripts/judges.sh short            # a few minutes: part of make test
+#   scripts/judges.sh short            # a few minutes: part of make test-real
 #   scripts/judges.sh full             # all traces, all listed tests, both speed comparisons
 #   scripts/judges.sh short lin kazoo  # these alone
 #
 # conformance/README.md lists the judges. Names joined by + run at the same time;
 # "beside" stands for those that mostly wait and need no JVM.
 #
-# A judge that lacks Java, Maven or Python is skipped by name in short form, unless
-# REQUIRE_REAL demands that part; in full form it fails.
+# A judge that lacks Java, Maven or Python fails. If TEST_RESULTS names a file, each
+# verdict is added to it for internal/tests/tally.
 #
 # Programs are built into .cache/bin, what judges download goes to .cache/zk and
 # .cache/peersuite, logs are under .cache/judges. Ports from ZKC_JUDGE_PORT
@@ -38,23 +38,23 @@ build() {
 verdict() { # NAME CODE LAST-LINES LOG
   echo "--- $1: $([ "$2" = 0 ] && echo ok || echo FAILED), $((SECONDS - began)) s, log $4"
   tail -n "$3" "$4" | sed 's/^/    /'
+  printf '%s\tconformance\t%s\t%s\n' "$([ "$2" = 0 ] && echo pass || echo fail)" "$1" "$(tail -n 1 "$4")" >>"${TEST_RESULTS:-/dev/null}"
   return "$2"
 }
 
-# missing prints the first program that a judge needs and this machine lacks,
-# and the word of REQUIRE_REAL that demands it.
+# missing prints the first program that a judge needs and this machine lacks.
 missing() { # JUDGE
   local need needs=()
   case $1 in
-    traces | bench | perf | kafka) needs=(javac:java mvn:java) ;;
-    peers | visible | zkpeers) needs=(javac:java mvn:java python3:python) ;;
-    gozk | kazoo | kafkapython) needs=(python3:python) ;;
-    aiokafka) needs=(python3:python git:python) ;;
-    librdkafka) needs=(javac:java mvn:java python3:python npm:node g++:cc make:cc) ;;
+    traces | bench | perf | kafka) needs=(javac mvn) ;;
+    peers | visible | zkpeers) needs=(javac mvn python3) ;;
+    gozk | kazoo | kafkapython) needs=(python3) ;;
+    aiokafka) needs=(python3 git) ;;
+    librdkafka) needs=(javac mvn python3 npm g++ make) ;;
     *) return ;;
   esac
   for need in "${needs[@]}"; do
-    "${need%:*}" --version >/dev/null 2>&1 || { echo "$need" && return; }
+    "$need" --version >/dev/null 2>&1 || { echo "$need" && return; }
   done
 }
 
@@ -64,10 +64,8 @@ runjudge() { # JUDGE
   if [ -z "$need" ]; then
     build
     "$1"
-  elif [ "$form" = short ] && [[ ,${REQUIRE_REAL:-}, != *,${need#*:},* ]]; then
-    echo "--- $1: skipped, no ${need%:*}"
   else
-    echo "--- $1: FAILED, no ${need%:*}; install it (Debian: default-jdk-headless, maven, python3-venv, npm, g++, git)"
+    echo "--- $1: FAILED, no $need; install it (Debian: default-jdk-headless, maven, python3-venv, npm, g++, git)"
     return 1
   fi
 }

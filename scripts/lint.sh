@@ -22,18 +22,20 @@ if [ ! -x "$bin/staticcheck-$staticcheck" ]; then
   fi
   mv "$bin/staticcheck" "$bin/staticcheck-$staticcheck"
 fi
-for module in . conformance internal/tests/system/docker internal/tests/system/browser; do
+for module in . conformance internal/tests/system; do
   (cd $module && $go vet ./...) || code=1
   (cd $module && "$bin/staticcheck-$staticcheck" ./...) || code=1
 done
 if command -v shellcheck >/dev/null; then
   shellcheck scripts/*.sh bench/*.sh conformance/*/*.sh conformance/zkdiff/suites/*.sh conformance/peersuite/clients.d/*.sh .ci/run || code=1
 else
-  echo "lint: shellcheck is not installed, scripts not checked"
+  echo "lint: shellcheck is missing; install it (on Debian: make deps)"
+  code=1
 fi
 tsc_dir=$PWD/.cache/typescript-$typescript
 if ! command -v npm >/dev/null; then
-  echo "--- types: skipped, the scripts for the browser are checked with Node.js and npm (Debian: nodejs npm)"
+  echo "lint: npm is missing; install Node.js (on Debian: make deps)"
+  code=1
 elif [ -x "$tsc_dir/node_modules/.bin/tsc" ] ||
   npm install --prefix "$tsc_dir" --no-audit --no-fund --ignore-scripts --loglevel=error "typescript@$typescript" >/dev/null; then
   "$tsc_dir/node_modules/.bin/tsc" --noEmit --allowJs --checkJs --strict --target es2022 --module es2022 --lib es2022,dom,dom.iterable \

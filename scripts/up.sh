@@ -3,11 +3,11 @@
 # prints where they are. With Docker and compose: docker-compose.yml. Without: a Java
 # child process and bin/zkcontroller, until scripts/down.sh.
 #
-#   scripts/up.sh            # prefers Docker
+#   scripts/up.sh            # prefers Docker, if its daemon answers
 #   UP=java scripts/up.sh    # child processes even where Docker is
+#   UP=docker scripts/up.sh  # Docker or nothing
 #
-# As root on Debian, Docker is installed and its daemon started if none answers;
-# scripts/down.sh leaves the daemon running, since others may use it by then.
+# It installs no package and starts no daemon.
 #
 # Exit codes: 0 up; 3 neither Docker nor Java can be used.
 set -euo pipefail
@@ -46,18 +46,16 @@ registered() { # all three brokers
 }
 
 with_docker() {
-  local vars
-  vars=$(scripts/docker-up.sh) || return 1
-  eval "$vars"
+  docker info >/dev/null 2>&1 || {
+    echo "up: no Docker daemon answers" >&2
+    return 1
+  }
   if ! docker compose version >/dev/null 2>&1 && ! command -v docker-compose >/dev/null; then
     echo "up: Docker is there, compose is not (Debian: apt-get install docker-compose)" >&2
     return 1
   fi
-  if ! docker image inspect zookeeper:3.9 >/dev/null 2>&1; then
-    scripts/jars.sh "${ZKC_JARS:-.cache/jars}" zk-3.9.5 || true # only needed where no registry answers
-    mkdir -p "${ZKC_JARS:-.cache/jars}"
-    scripts/images.sh "${ZKC_JARS:-.cache/jars}" || return 1
-  fi
+  ZOOKEEPER_IMAGE=${ZOOKEEPER_IMAGE:-$(scripts/images.sh)} || return 1
+  export ZOOKEEPER_IMAGE
   make image-binary >&2 || return 1
   compose up --build --detach >&2
 }
@@ -96,7 +94,9 @@ CFG
 }
 
 how=Docker
-if [ "${UP:-docker}" = java ] || ! with_docker; then
+if [ "${UP:-}" = docker ]; then
+  with_docker || exit 3
+elif [ "${UP:-}" = java ] || ! with_docker; then
   how="child processes"
   with_java || exit 3
 fi

@@ -1,0 +1,48 @@
+#!/usr/bin/env bash
+# Installs the Debian packages that the tiers above "make test" need, and lists them first.
+# Nothing else in this project installs system packages.
+#
+# Exit codes: 0 nothing is missing any more; 3 this is not root on Debian, or apt-get failed.
+set -euo pipefail
+missing=()
+need() { # PACKAGES CHECK...: the packages are missing if the check fails
+  local packages
+  read -ra packages <<<"$1"
+  "${@:2}" >/dev/null 2>&1 || missing+=("${packages[@]}")
+}
+has() { command -v "$1"; }
+has_browser() { has "${TEST_BROWSER:-chromium}" || has chromium-browser || has google-chrome; }
+has_fonts() { [ -n "$(fc-list)" ]; }
+has_docker() { docker info || has dockerd; }
+has_compose() { docker compose version || has docker-compose; }
+
+# make test-real
+need default-jdk-headless javac -version
+need maven has mvn
+need "python3 python3-venv" python3 -c 'import ensurepip, venv'
+need "nodejs npm" has npm
+need kcat has kcat
+need zookeeper test -e /usr/share/java/zookeeper.jar # of another release than the jars
+# make test-containers; BusyBox goes into the stand-in image of scripts/images.sh
+need "docker.io iptables" has_docker
+need docker-compose has_compose
+need busybox-static test -x /bin/busybox
+# make browser; without a font, pages have no text to click on
+need chromium has_browser
+need "fontconfig fonts-dejavu-core" has_fonts
+# make race, make lint
+need "gcc libc6-dev" has gcc
+need shellcheck has shellcheck
+
+if [ ${#missing[@]} = 0 ]; then
+  echo "deps: nothing is missing"
+  exit
+fi
+echo "deps: these Debian packages are missing: ${missing[*]}"
+if [ "$(id -u)" != 0 ] || ! has apt-get >/dev/null; then
+  echo "deps: only root on Debian can install them; run \"sudo make deps\" there, or install what your system calls them" >&2
+  exit 3
+fi
+{ apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 \
+  install -y -qq --no-install-recommends "${missing[@]}" >/dev/null; } || exit 3
+echo "deps: installed"

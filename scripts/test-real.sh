@@ -1,0 +1,45 @@
+#!/usr/bin/env bash
+# The tests with Apache ZooKeeper, Kafka and client libraries; "make test-real" builds the program
+# and calls this. Jars and libraries go to .cache/ and Maven's repository. It goes on after a
+# failure, and then exits with 1. With RACE=-race, the main module's tests use the race detector.
+set -uo pipefail
+cd "$(dirname "$0")/.." || exit
+go=${GO:-go}
+export REQUIRE_REAL=bash,java,kafka,kcat,node,python TEST_BINARY=$PWD/bin/zkcontroller
+code=0
+try() { "$@" || code=1; }
+gotest() { try "$go" run ./internal/tests/tally "$@" -vet=off -count=1 -timeout 20m; }
+
+for program in java javac mvn python3 node npm kcat; do
+  command -v $program >/dev/null || {
+    echo "test-real: $program is not on the PATH; install it (on Debian: make deps)" >&2
+    exit 3
+  }
+done
+scripts/jars.sh "${ZKC_JARS:-.cache/jars}" zk-3.9.5 3.9.1 2.4.1 || exit
+
+# These mostly wait and start no JVM. All that follows runs one JVM suite at a time.
+set -m # a process group of its own, which the trap can stop
+scripts/judges.sh short beside </dev/null >.cache/beside.log 2>&1 &
+beside=$!
+set +m
+trap 'kill -- "-$beside" 2>/dev/null' EXIT
+
+echo "=== packages with tests that need other programs"
+CGO_ENABLED=$([ -n "${RACE:-}" ] && echo 1 || echo 0) GORACE=atexit_sleep_ms=0 gotest ${RACE:+"$RACE"} . ./brokerport ./brokers/commitlog ./brokers/groups \
+  ./dispatch ./endpoint ./internal/lab ./internal/report ./internal/tests/testenv ./internal/transactions ./zkpaths ./zkserver/zkfiles ./zkstore
+
+echo "=== on Apache ZooKeeper, what asks the most of a ZooKeeper"
+TEST_ZOOKEEPER=apache gotest ./zkstore ./brokers ./cmd/zkcontroller
+TEST_ZOOKEEPER=apache TEST_FULL=1 gotest -run RealProcesses ./internal/tests/failover
+TEST_ZOOKEEPER=apache gotest -C internal/tests/system -run 'Candidates|Leav|SessionsExpire/behind' ./kafka
+
+echo "=== processes, Kafka's brokers and tools, KRaft, secured clusters"
+TEST_FULL=1 gotest -run RealProcesses ./internal/tests/failover
+TEST_FULL=1 gotest -C internal/tests/system -p 1 ./kafka ./kraft ./secured ./securedclients
+
+echo "=== conformance tests, short form"
+try wait "$beside"
+cat .cache/beside.log
+try scripts/judges.sh short cases traces+zktraces peers bench zkpeers kgo
+exit $code
