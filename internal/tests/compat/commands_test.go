@@ -3,9 +3,6 @@ package compat
 import (
 	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -29,9 +26,23 @@ func TestCommandsAndFlags(t *testing.T) {
 		}
 		return words
 	}
+	// Each query starts a process, so only a recording asks every command for subcommands.
+	isGroup := map[string]bool{}
+	if *record == "" {
+		for _, file := range recordings(t, "commands.txt") {
+			for _, line := range readLines(t, file) {
+				if last := strings.LastIndex(line, " "); line[last+1] != '-' {
+					isGroup[line[:last]] = true
+				}
+			}
+		}
+	}
 	var visit func(path string)
 	visit = func(path string) {
 		complete(path, "-")
+		if *record == "" && !isGroup["zkcontroller"+path] {
+			return
+		}
 		for _, sub := range complete(path, "") {
 			if !strings.HasPrefix(sub, "-") {
 				visit(path + " " + sub)
@@ -55,41 +66,6 @@ func TestKeysAndDefaults(t *testing.T) {
 		facts = append(facts, fmt.Sprintf("%s %q", r.Key, r.Value))
 	}
 	checkFacts(t, "keys", facts)
-}
-
-// fields returns the path and type of every value in a JSON text; a null has no type.
-// It returns nil if the text is not JSON.
-func fields(prefix, text string) (facts []string) {
-	var walk func(path string, v any)
-	walk = func(path string, v any) {
-		switch v := v.(type) {
-		case map[string]any:
-			for name, field := range v {
-				walk(path+"."+name, field)
-			}
-			path += " object"
-		case []any:
-			for _, element := range v {
-				walk(path+"[]", element)
-			}
-			path += " array"
-		case string, bool, float64:
-			path += fmt.Sprintf(" %T", v)
-		}
-		facts = append(facts, path)
-	}
-	var v any
-	if json.Unmarshal([]byte(text), &v) == nil {
-		walk(prefix+": $", v)
-	}
-	return facts
-}
-
-// outcome runs a command with hidden appended, and returns its exit code and JSON fields.
-func outcome(t *testing.T, args, hidden string) []string {
-	t.Helper()
-	out, code := run(t, args+" "+hidden)
-	return append(fields(args, out), fmt.Sprintf("%s: exit %d", args, code))
 }
 
 func TestWithoutCluster(t *testing.T) {
@@ -164,74 +140,15 @@ func TestTools(t *testing.T) {
 	}
 }
 
-func request(method, url, body string) (status int, text string, err error) {
-	req, err := http.NewRequest(method, url, strings.NewReader(body))
-	if err != nil {
-		return 0, "", err
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return 0, "", err
-	}
-	defer resp.Body.Close()
-	b, err := io.ReadAll(resp.Body)
-	return resp.StatusCode, string(b), err
-}
-
-// adminFacts checks the routes of an admin port, and returns the names, types and labels of its metrics.
-func adminFacts(t *testing.T, admin string) (facts []string) {
-	t.Helper()
-	var page string
-	for _, route := range []string{"/readyz", "/livez", "/debug/pprof/", "/debug/pprof/cmdline", "/debug/pprof/symbol",
-		"/debug/pprof/trace?seconds=0.01", "/debug/pprof/profile?seconds=1", "/metrics"} {
-		eventually(t, func() error {
-			status, text, err := request("GET", "http://"+admin+route, "")
-			if page = text; err == nil && status != http.StatusOK {
-				err = fmt.Errorf("GET %s: status %d: %s", route, status, text)
-			}
-			if err == nil && strings.Contains(text, "zkc_event_seconds") && !strings.Contains(text, "zkc_snapshot_age_seconds") {
-				err = fmt.Errorf("GET %s: no gauges of the controller", route) // left out while its loop is slow
-			}
-			return err
-		})
-	}
-	label := regexp.MustCompile(`(\w+)="`)
-	for line := range strings.Lines(page) {
-		line, isType := strings.CutPrefix(strings.TrimSpace(line), "# TYPE ")
-		switch name, labels, _ := strings.Cut(line, "{"); {
-		case strings.HasPrefix(line, "#"), strings.HasPrefix(line, "go_"), strings.HasPrefix(line, "process_"):
-		case isType:
-			facts = append(facts, line)
-		default:
-			for _, m := range label.FindAllStringSubmatch(labels, -1) {
-				facts = append(facts, name+" label "+m[1])
-			}
-		}
-	}
-	return facts
-}
-
-func TestAdminPortOfDev(t *testing.T) {
+// TestZnodeTools checks exit codes and JSON fields of the zk commands that need a server.
+func TestZnodeTools(t *testing.T) {
 	t.Parallel()
-	zk, admin := freeAddress(t), freeAddress(t)
-	start(t, "dev --listen "+zk+" --admin "+admin)
-	fill(t, zk, "1:2")
-	facts := adminFacts(t, admin)
-	for _, body := range []string{`{"broker":1,"op":"status"}`, `{"broker":1,"op":"unknown"}`, `{"unknown":1}`} {
-		status, text, err := request("POST", "http://"+admin+"/fault", body)
-		must(t, err)
-		facts = append(append(facts, fields(body, text)...), fmt.Sprintf("%s: status %d", body, status))
-	}
-	checkFacts(t, "admin-dev", facts)
-}
-
-func TestAdminPortsOfRunAndBroker(t *testing.T) {
-	t.Parallel()
-	zk, controller, brokers := freeAddress(t), freeAddress(t), freeAddress(t)
+	zk := freeAddress(t)
 	start(t, "zookeeper --listen "+zk)
-	start(t, "run --broker-id 100 --listener PLAINTEXT://"+freeAddress(t)+" --zookeeper "+zk+" --admin "+controller)
-	start(t, "broker --ids 1-3 --zookeeper "+zk+" --admin "+brokers)
-	fill(t, zk, "1")
-	checkFacts(t, "admin-run", adminFacts(t, controller))
-	checkFacts(t, "admin-broker", adminFacts(t, brokers))
+	awaitOutput(t, "zk ls / --zookeeper "+zk, "")
+	var facts []string
+	for _, args := range []string{"zk create /a one", "zk set /a two --if-version 7", "zk set /a two", "zk acl /a -o json", "zk delete /a"} {
+		facts = append(facts, outcome(t, args, "--zookeeper "+zk)...)
+	}
+	checkFacts(t, "tools-znodes", facts)
 }

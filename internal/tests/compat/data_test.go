@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -31,10 +32,10 @@ func describe(r *kgo.Record) string {
 	return fmt.Sprintf("%d@%d %d %s=%s %s", r.Partition, r.Offset, r.Timestamp.UnixMilli(), r.Key, r.Value, r.Headers)
 }
 
-func connect(t *testing.T, zk string) (context.Context, *kgo.Client) {
+func connect(t *testing.T, zk string, more ...kgo.Opt) (context.Context, *kgo.Client) {
 	t.Helper()
-	client, err := kgo.NewClient(kgo.SeedBrokers(firstBroker(t, zk)), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.MetadataMinAge(50*time.Millisecond), kgo.UnknownTopicRetries(-1), kgo.ProducerLinger(0), kgo.FetchMaxWait(100*time.Millisecond))
+	client, err := kgo.NewClient(append(more, kgo.SeedBrokers(firstBroker(t, zk)), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.MetadataMinAge(50*time.Millisecond), kgo.UnknownTopicRetries(-1), kgo.ProducerLinger(0), kgo.FetchMaxWait(100*time.Millisecond))...)
 	must(t, err)
 	t.Cleanup(client.Close)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -87,47 +88,88 @@ func brokerConfig(t *testing.T, more string) string {
 }
 
 func TestDataOfDev(t *testing.T) {
-	testData(t, "dev", "1:2", func(t *testing.T, dir, zk string) {
+	testData(t, "dev", func(t *testing.T, zk string) { fill(t, zk, "1:2") }, readBack, func(t *testing.T, dir, zk string) {
 		start(t, "dev --brokers 2 --data-dir "+dir+" --listen "+zk+" --config "+brokerConfig(t, ""))
 	})
 }
 
 func TestDataOfBrokerAndZooKeeper(t *testing.T) {
-	testData(t, "broker", "1", func(t *testing.T, dir, zk string) {
+	testData(t, "broker", func(t *testing.T, zk string) { fill(t, zk, "1") }, readBack, func(t *testing.T, dir, zk string) {
 		start(t, "zookeeper --data-dir "+dir+"/zookeeper --listen "+zk)
 		start(t, "broker --controller --zookeeper "+zk+" --config "+
 			brokerConfig(t, "broker.id=1\ninter.broker.protocol.version=3.9\nlisteners=PLAINTEXT://"+freeAddress(t)+"\nlog.dirs="+dir+"/a,"+dir+"/b\n"))
 	})
 }
 
+// transact writes one record in a transaction of its own.
+func transact(ctx context.Context, t *testing.T, client *kgo.Client, value string, commit kgo.TransactionEndTry) {
+	t.Helper()
+	must(t, client.BeginTransaction())
+	must(t, client.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr())
+	must(t, client.EndTransaction(ctx, commit))
+}
+
+func TestDataOfTransactions(t *testing.T) {
+	store := func(t *testing.T, zk string) {
+		ctx, client := connect(t, zk, kgo.TransactionalID("writer"))
+		awaitOutput(t, "topics create --replica-assignment 1 --config retention.ms=-1 --topic "+topic+" --zookeeper "+zk, "")
+		transact(ctx, t, client, "first", kgo.TryCommit)
+		transact(ctx, t, client, "aborted", kgo.TryAbort)
+		transact(ctx, t, client, "second", kgo.TryCommit)
+	}
+	check := func(t *testing.T, zk string) {
+		ctx, client := connect(t, zk, kgo.TransactionalID("writer"), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+		transact(ctx, t, client, "new", kgo.TryCommit)
+		client.AddConsumeTopics(topic)
+		var values []string
+		for !slices.Contains(values, "new") {
+			fetches := client.PollFetches(ctx)
+			must(t, fetches.Err())
+			for _, r := range fetches.Records() {
+				values = append(values, string(r.Value))
+			}
+		}
+		if want := []string{"first", "second", "new"}; !slices.Equal(values, want) {
+			t.Errorf("the committed records are %q, want %q", values, want)
+		}
+	}
+	testData(t, "transactions", store, check, func(t *testing.T, dir, zk string) {
+		start(t, "dev --brokers 1 --profile 3.9 --data-dir "+dir+" --listen "+zk+" --config "+brokerConfig(t,
+			"transaction.state.log.num.partitions=1\ntransaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\n"))
+	})
+}
+
 // testData starts servers on a copy of each release's folder. The folders are kept
 // as archives, because ZooKeeper pads its log with zeros.
-func testData(t *testing.T, name, replicas string, serve func(t *testing.T, dir, zk string)) {
+func testData(t *testing.T, name string, store, check func(t *testing.T, zk string), serve func(t *testing.T, dir, zk string)) {
 	t.Parallel()
-	if *record != "" {
+	recordFile(t, name+".zip", func() []byte {
 		dir, zk := t.TempDir(), freeAddress(t)
 		t.Run("record", func(t *testing.T) {
 			serve(t, dir, zk)
-			fill(t, zk, replicas)
+			store(t, zk)
 		})
 		var archive bytes.Buffer
 		w := zip.NewWriter(&archive)
 		must(t, errors.Join(w.AddFS(os.DirFS(dir)), w.Close()))
-		must(t, os.WriteFile("testdata/"+name+"-"+*record+".zip", archive.Bytes(), 0o644))
-	}
-	archives, _ := filepath.Glob("testdata/" + name + "-*.zip")
-	if len(archives) == 0 {
-		t.Fatalf("testdata has no archive for %s", name)
-	}
-	for _, path := range archives {
-		t.Run(filepath.Base(path), func(t *testing.T) {
-			archive, err := zip.OpenReader(path)
-			must(t, err)
-			defer archive.Close()
-			dir, zk := t.TempDir(), freeAddress(t)
-			must(t, os.CopyFS(dir, archive))
+		return archive.Bytes()
+	})
+	for _, path := range recordings(t, name+".zip") {
+		t.Run(name+"-"+releaseOf(path)+".zip", func(t *testing.T) {
+			dir, zk := unpack(t, path), freeAddress(t)
 			serve(t, dir, zk)
-			readBack(t, zk)
+			check(t, zk)
 		})
 	}
+}
+
+// unpack returns a temporary folder with the files of an archive.
+func unpack(t *testing.T, path string) string {
+	t.Helper()
+	archive, err := zip.OpenReader(path)
+	must(t, err)
+	defer archive.Close()
+	dir := t.TempDir()
+	must(t, os.CopyFS(dir, archive))
+	return dir
 }

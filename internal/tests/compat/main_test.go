@@ -1,13 +1,17 @@
 package compat
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"flag"
 	"fmt"
+	"io/fs"
 	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -20,37 +24,93 @@ import (
 
 var (
 	record = flag.String("record", "", "record -tree as the release of this name")
-	tree   = flag.String("tree", "../../..", "checkout from which to build zkcontroller")
+	tree   = flag.String("tree", "", "checkout to test in place of this one")
+	update = flag.Bool("update", false, "write testdata/exported.txt")
 )
 
-// binary returns the path of zkcontroller, which it builds on first use.
-var binary func() (string, error)
+// scratch is a temporary folder for the program and the stand-ins. It is the PATH of child processes.
+var scratch string
+
+// standIns replace the programs that the tests give to "dev --". The test binary acts as one when it is called by its name.
+var standIns = map[string]func() (exitCode int){
+	"true":  func() int { return 0 },
+	"false": func() int { return 1 },
+	"printenv": func() int {
+		if slices.ContainsFunc(os.Args[1:], func(name string) bool { return os.Getenv(name) == "" }) {
+			return 1
+		}
+		return 0
+	},
+}
 
 func TestMain(m *testing.M) {
-	flag.Parse()
-	if *record != "" {
-		if err := recordAPI(); err != nil {
-			log.Fatal(err)
-		}
+	if standIn := standIns[filepath.Base(os.Args[0])]; standIn != nil {
+		os.Exit(standIn())
 	}
-	dir, err := os.MkdirTemp("", "compat")
+	flag.Parse()
+	if *record != "" && *tree == "" {
+		log.Fatal("-record needs -tree, a checkout of that release")
+	}
+	self, err := os.Executable()
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer os.RemoveAll(dir)
-	binary = sync.OnceValues(func() (string, error) {
-		path := filepath.Join(dir, "zkcontroller")
-		build := exec.Command("go", "build", "-C", *tree, "-ldflags=-s -w", "-o", path, "./cmd/zkcontroller")
-		build.Env = append(os.Environ(), "CGO_ENABLED=0") // as in make build
-		if out, err := build.CombinedOutput(); err != nil {
-			return "", fmt.Errorf("go build: %w\n%s", err, out)
+	scratch, err = os.MkdirTemp("", "compat")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(scratch)
+	for name := range standIns {
+		if err := os.Symlink(self, filepath.Join(scratch, name)); err != nil {
+			log.Panic(err)
 		}
-		// The test cache knows only of files that this process opens.
-		_, err := os.ReadDir(filepath.Join(*tree, "cmd", "zkcontroller"))
-		return path, err
-	})
+	}
 	m.Run()
 }
+
+// root returns the checkout under test. It lists its folders, because the test cache knows only
+// of files that this process opens, and would otherwise repeat a result after the product has changed.
+var root = sync.OnceValues(func() (string, error) {
+	dir := cmp.Or(*tree, "../../..")
+	return dir, fs.WalkDir(os.DirFS(dir), ".", func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() && path != "." && (d.Name()[0] == '.' || d.Name() == "node_modules") {
+			return fs.SkipDir // what cannot be read is not compiled either
+		}
+		return nil
+	})
+})
+
+// goCommand runs the go command in the checkout, and returns its output.
+func goCommand(verb string, args ...string) (string, error) {
+	dir, err := root()
+	if err != nil {
+		return "", err
+	}
+	// With other flags than those of this binary, everything would be compiled again.
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-trimpath", Value: "true"}) {
+		args = append([]string{"-trimpath"}, args...)
+	}
+	var stderr strings.Builder
+	cmd := exec.Command("go", append([]string{verb, "-buildvcs=false"}, args...)...)
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0") // as in make build
+	out, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("go %s: %w\n%s", verb, err, &stderr)
+	}
+	return string(out), nil
+}
+
+// binary returns the path of zkcontroller, which it builds unless TEST_BINARY names that of this checkout.
+var binary = sync.OnceValues(func() (string, error) {
+	if path := os.Getenv("TEST_BINARY"); path != "" && *tree == "" {
+		_, err := root()
+		return path, err
+	}
+	path := filepath.Join(scratch, "zkcontroller")
+	_, err := goCommand("build", "-ldflags=-s -w", "-o", path, "./cmd/zkcontroller")
+	return path, err
+})
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -67,8 +127,8 @@ func command(t *testing.T, args string) *exec.Cmd {
 	}
 	path, err := binary()
 	must(t, err)
-	cmd := exec.Command(path, strings.Fields(args)...)
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH")}
+	cmd := testenv.Command(context.Background(), path, strings.Fields(args)...)
+	cmd.Env = []string{"PATH=" + scratch}
 	return cmd
 }
 
@@ -128,24 +188,4 @@ func awaitOutput(t *testing.T, args, want string) (out string) {
 		return nil
 	})
 	return out
-}
-
-// checkFacts fails for each line of testdata/NAME.txt that is not among the facts.
-// A fact may have further words. With -record the facts are added to the file.
-func checkFacts(t *testing.T, name string, facts []string) {
-	t.Helper()
-	path := filepath.Join("testdata", name+".txt")
-	text, err := os.ReadFile(path)
-	released := strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' })
-	if *record != "" {
-		all := slices.Concat(released, facts)
-		slices.Sort(all)
-		err = os.WriteFile(path, []byte(strings.Join(slices.Compact(all), "\n")+"\n"), 0o644)
-	}
-	must(t, err)
-	for _, want := range released {
-		if !slices.ContainsFunc(facts, func(f string) bool { return f == want || strings.HasPrefix(f, want+" ") }) {
-			t.Errorf("%s: no longer true: %s", path, want)
-		}
-	}
 }

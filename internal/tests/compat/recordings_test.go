@@ -1,0 +1,115 @@
+package compat
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// recordFile writes testdata/RELEASE/name under -record. It never replaces a file, so recording cannot remove a check.
+func recordFile(t *testing.T, name string, content func() []byte) {
+	t.Helper()
+	path := filepath.Join("testdata", *record, name)
+	if _, err := os.Stat(path); *record == "" || err == nil {
+		return
+	}
+	if data := content(); !t.Failed() {
+		must(t, os.MkdirAll(filepath.Dir(path), 0o755))
+		must(t, os.WriteFile(path, data, 0o644))
+	}
+}
+
+// recordings returns the files of this name of all releases. Under -record it returns only that
+// release's, because the tree may be older than the others.
+func recordings(t *testing.T, name string) []string {
+	t.Helper()
+	release := "*"
+	if *record != "" {
+		release = *record
+	}
+	paths, err := filepath.Glob(filepath.Join("testdata", release, name))
+	must(t, err)
+	if len(paths) == 0 {
+		t.Fatalf("no release in testdata has %s", name)
+	}
+	return paths
+}
+
+func releaseOf(path string) string { return filepath.Base(filepath.Dir(path)) }
+
+func lines(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
+}
+
+func readLines(t *testing.T, path string) []string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	must(t, err)
+	return lines(string(text))
+}
+
+// joinLines returns a file with the distinct lines in order.
+func joinLines(lines []string) []byte {
+	return []byte(strings.Join(slices.Compact(slices.Sorted(slices.Values(lines))), "\n") + "\n")
+}
+
+// missing returns the elements of want that got lacks.
+func missing(want, got []string) []string {
+	has := map[string]bool{}
+	for _, s := range got {
+		has[s] = true
+	}
+	return slices.DeleteFunc(slices.Clone(want), func(s string) bool { return has[s] })
+}
+
+// checkFacts fails for each line of a release's NAME.txt that is not among the facts. A fact may have further words.
+func checkFacts(t *testing.T, name string, facts []string) {
+	t.Helper()
+	recordFile(t, name+".txt", func() []byte { return joinLines(facts) })
+	for _, path := range recordings(t, name+".txt") {
+		for _, want := range missing(readLines(t, path), facts) {
+			if !slices.ContainsFunc(facts, func(f string) bool { return strings.HasPrefix(f, want+" ") }) {
+				t.Errorf("%s: no longer true: %s", path, want)
+			}
+		}
+	}
+}
+
+// fields returns the path and type of every value in a JSON text; a null has no type.
+// It returns nil if the text is not JSON.
+func fields(prefix, text string) (facts []string) {
+	var walk func(path string, v any)
+	walk = func(path string, v any) {
+		switch v := v.(type) {
+		case map[string]any:
+			for name, field := range v {
+				walk(path+"."+name, field)
+			}
+			path += " object"
+		case []any:
+			for _, element := range v {
+				walk(path+"[]", element)
+			}
+			path += " array"
+		case string, bool, float64:
+			path += fmt.Sprintf(" %T", v)
+		}
+		facts = append(facts, path)
+	}
+	var v any
+	if json.Unmarshal([]byte(text), &v) == nil {
+		walk(prefix+": $", v)
+	}
+	return facts
+}
+
+// outcome runs a command with hidden appended, and returns its exit code and JSON fields.
+func outcome(t *testing.T, args, hidden string) []string {
+	t.Helper()
+	out, code := run(t, args+" "+hidden)
+	return append(fields(args, out), fmt.Sprintf("%s: exit %d", args, code))
+}
