@@ -38,7 +38,7 @@ func (s *Session) multi(ctx context.Context, fence int32, ops []*op, sent func()
 	if err := s.reserve(ctx, len(body)+wrapping); err != nil {
 		return nil, err
 	}
-	if err := s.enter(ctx); err != nil {
+	if _, err := s.enter(ctx); err != nil {
 		return nil, err
 	}
 	select {

@@ -25,12 +25,7 @@ func (s *Session) resync(generation int, watches []suspended) bool {
 	for _, n := range watches {
 		g.Go(func() error { return s.reexamine(ctx, n) })
 	}
-	if g.Wait() != nil {
-		return false
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.generation == generation
+	return g.Wait() == nil && s.isCurrent(generation)
 }
 
 // reexamine reads and watches one node, and queues notices if it changed.

@@ -316,27 +316,28 @@ func (s *Session) wait(ctx context.Context) error {
 }
 
 // enter waits until the session is connected and takes a request slot, which leave releases.
-func (s *Session) enter(ctx context.Context) error {
+// It returns the generation of that connection.
+func (s *Session) enter(ctx context.Context) (generation int, err error) {
 	for {
 		if err := s.wait(ctx); err != nil {
-			return err
+			return 0, err
 		}
 		select {
 		case s.slots <- struct{}{}:
 		case <-s.over:
-			return zkpaths.ErrSessionExpired
+			return 0, zkpaths.ErrSessionExpired
 		case <-ctx.Done():
-			return ctx.Err()
+			return 0, ctx.Err()
 		}
 		// The connection may have been lost while waiting for the slot.
 		s.mu.Lock()
-		open := s.state == Connected
+		open, generation := s.state == Connected, s.generation
 		if open {
 			s.wg.Add(1)
 		}
 		s.mu.Unlock()
 		if open {
-			return nil
+			return generation, nil
 		}
 		<-s.slots
 	}
@@ -347,17 +348,36 @@ func (s *Session) leave() {
 	s.wg.Done()
 }
 
-// call runs one request of the library, which takes no context. A caller that gives up
-// abandons the request: its effect is then unknown.
+// isCurrent reports whether the connection of a generation is still up.
+func (s *Session) isCurrent(generation int) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.generation == generation
+}
+
+var errReconnected = errors.New("the connection was lost during the request")
+
+// call runs one idempotent request of the library, which takes no context. A caller that
+// gives up abandons the request: its effect is then unknown.
+//
+// A request that the library had not written when the connection broke goes out on the next
+// one, ahead of the resync. That server may still lag, so call discards the answer.
 func call[T any](ctx context.Context, s *Session, f func() (T, error)) (T, error) {
 	var none T
 	if err := ctx.Err(); err != nil {
 		return none, err
 	}
-	if err := s.enter(ctx); err != nil {
+	generation, err := s.enter(ctx)
+	if err != nil {
 		return none, err
 	}
-	return runRequest(ctx, s, s.leave, f)
+	return runRequest(ctx, s, s.leave, func() (T, error) {
+		v, err := f()
+		if status, _ := classify(err); status == answered && !s.isCurrent(generation) {
+			return none, errReconnected
+		}
+		return v, err
+	})
 }
 
 // direct is like call, but waits for neither the Connected state nor a slot.
