@@ -13,7 +13,8 @@
 //     whole timeout counts as expired, since another controller may have been elected by
 //     then.
 //   - Callers wait while the connection is down, and until every watched node has been
-//     read again after a reconnect.
+//     read again after a reconnect. Only requests that the library already holds go out
+//     earlier: reads, which are then repeated, and at most one multi.
 //   - On either connection, a read is never older than the session's last acknowledged
 //     write, nor than the notice that prompted it.
 //   - If the reply to a Write is lost, the node is read to determine the outcome.

@@ -38,17 +38,17 @@ func (s *Session) multi(ctx context.Context, fence int32, ops []*op, sent func()
 	if err := s.reserve(ctx, len(body)+wrapping); err != nil {
 		return nil, err
 	}
-	if _, err := s.enter(ctx); err != nil {
-		return nil, err
-	}
 	select {
 	case s.multis <- struct{}{}:
 	case <-s.over:
-		s.leave()
 		return nil, zkpaths.ErrSessionExpired
 	case <-ctx.Done():
-		s.leave()
 		return nil, ctx.Err()
+	}
+	// This wait comes last, because the connection may be lost during any other.
+	if _, err := s.enter(ctx); err != nil {
+		<-s.multis
+		return nil, err
 	}
 	for len(s.link.sent) > 0 {
 		<-s.link.sent
