@@ -7,4 +7,8 @@
 // not see, and sets the authorized operations. So a handler, or a broker to which the request
 // is relayed, needs no knowledge of ACLs. The exception is Fetch, whose session may hold
 // partitions that the request does not name; see Fetcher.
+//
+// Most tests of this package are in brokerport (authorize*_test.go), which sends every served
+// request through a real port with and without rights. internal/cluster tests ACLs in
+// a whole cluster. Run them too after a change here.
 package access

@@ -16,4 +16,7 @@
 // This is a minimum-cost flow, solved by successive shortest paths. The graph
 // has one node per broker and none per partition, so it stays small: an edge
 // from a to b says that some partition could move a replica from a to b.
+//
+// The tests here cover only part of these goals. Those of internal/proposal check whole plans, on
+// scenarios and on random clusters. Run them too after a change here.
 package placement
