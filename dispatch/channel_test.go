@@ -252,10 +252,11 @@ func TestNoCommonVersion(t *testing.T) {
 	d.Send(2, numbered(s.broker, 0))
 	d.Send(1, numbered(old.broker, 0))
 	q.take(t)
-	for d.Stats().Brokers[2].Failures < 3 {
+	await(t, "three failures of broker 2", func() bool {
 		d.Send(1, numbered(old.broker, 0))
 		q.take(t)
-	}
+		return d.Stats().Brokers[2].Failures >= 3
+	})
 	if len(s.wait(0)) > 0 {
 		t.Error("the request was sent")
 	}
@@ -303,9 +304,10 @@ func TestEvents(t *testing.T) {
 		code.Store(int32(c.code))
 		answers := d.Stats().Brokers[1].Answers
 		d.Send(1, c.req)
-		for st := d.Stats().Brokers[1]; st.Answers == answers || st.InFlight || st.QueueSize > 0; st = d.Stats().Brokers[1] {
-			s.wait(0)
-		}
+		await(t, "the answer to "+c.name, func() bool {
+			st := d.Stats().Brokers[1]
+			return st.Answers > answers && !st.InFlight && st.QueueSize == 0
+		})
 		var got events.Event
 		select {
 		case got = <-q:
@@ -420,7 +422,7 @@ func TestSilentBroker(t *testing.T) {
 	}
 	d.Remove(1)
 	d.Send(1, numbered(silent.broker, 9)) // dropped
-	d.Close()                             // waits for the goroutine that awaits the answer
+	mustClose(t, d)                       // waits for the goroutine that awaits the answer
 	if got := numbers(silent.wait(1)); len(got) != 1 {
 		t.Errorf("the silent broker was sent %v", got)
 	}
@@ -432,11 +434,12 @@ func TestSilentBroker(t *testing.T) {
 // A broker that registered again gets a new queue; what waited for its older
 // self is gone, and the two never mix.
 func TestBounce(t *testing.T) {
-	release := make(chan struct{})
+	held, release := context.WithCancel(t.Context())
+	defer release()
 	var first atomic.Bool
 	s := newSink(t, 1, table(7, 8, 4), func(r *wire.Request) bool {
 		if first.CompareAndSwap(false, true) {
-			go func() { <-release; r.ReplyControl(control.Response{}) }()
+			context.AfterFunc(held, func() { r.ReplyControl(control.Response{}) })
 			return true
 		}
 		return false
@@ -452,7 +455,7 @@ func TestBounce(t *testing.T) {
 	d.Add(again)
 	d.Send(1, numbered(again, 7))
 	q.take(t)
-	close(release)
+	release()
 	got := s.wait(2)
 	if diff := cmp.Diff([]int32{0, 7}, numbers(got)); diff != "" || got[1].req.Epoch() != again.Epoch {
 		t.Errorf("requests (-want +got):\n%s", diff)
@@ -460,7 +463,7 @@ func TestBounce(t *testing.T) {
 	d.Add(again) // nothing new: the queue stays
 	d.Send(1, numbered(again, 8))
 	q.take(t)
-	d.Close()
+	mustClose(t, d)
 	if len(q) != 0 {
 		t.Errorf("an event of the older incarnation came: %+v", <-q)
 	}
@@ -540,7 +543,7 @@ func TestUnreachable(t *testing.T) {
 		synctest.Wait()
 		before := time.Now()
 		d.Clear()
-		d.Close()
+		mustClose(t, d)
 		if time.Since(before) > 0 {
 			t.Errorf("removing took %v", time.Since(before))
 		}
@@ -568,12 +571,16 @@ func TestRequestTimeout(t *testing.T) {
 			conns <- b
 			return a, nil
 		}})
-		defer d.Close()
+		defer mustClose(t, d)
 		b := kafka.Broker{ID: 1, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT"}}}
 		d.Add(b)
 		start := time.Now()
 		d.Send(1, numbered(b, 0))
-		<-q
+		select {
+		case <-q:
+		case <-time.After(time.Hour):
+			t.Fatal("no answer in an hour")
+		}
 		if got := time.Since(start); got != 60*time.Second+200*time.Millisecond {
 			t.Errorf("answered after %v, want two timeouts and two pauses", got)
 		}

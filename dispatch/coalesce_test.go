@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -236,8 +237,9 @@ func TestCoalesceShortens(t *testing.T) {
 // that were silent together share the merged body.
 func TestLongQueue(t *testing.T) {
 	const batches = 500
-	release := make(chan struct{})
-	hold := func(r *wire.Request) bool { <-release; return false }
+	held, release := context.WithCancel(t.Context())
+	defer release()
+	hold := func(r *wire.Request) bool { <-held.Done(); return false }
 	sinks := []*sink{newSink(t, 1, table(7, 8, 4), hold), newSink(t, 2, table(7, 8, 4), hold)}
 	d, q := newDispatcher(t, Options{})
 	want := newModel()
@@ -263,7 +265,7 @@ func TestLongQueue(t *testing.T) {
 	if st := d.Stats(); st.TotalQueueSize != 4*batches {
 		t.Errorf("%d wait, want %d", st.TotalQueueSize, 4*batches)
 	}
-	close(release)
+	release()
 	for range 2 * (batches + 2) {
 		q.take(t)
 	}

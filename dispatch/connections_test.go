@@ -91,7 +91,7 @@ func TestConnectionBreaksAtEachStep(t *testing.T) {
 			if open, steps := dialer.open.Load(), dialer.steps.Load(); open != 1 || steps <= step {
 				t.Errorf("%d connections are open after %d steps", open, steps)
 			}
-			d.Close()
+			mustClose(t, d)
 			if open := dialer.open.Load(); open != 0 {
 				t.Errorf("%d connections are open after Close", open)
 			}
@@ -108,8 +108,8 @@ func TestConnectionIsAbandonedAtEachStep(t *testing.T) {
 			return net.ErrClosed
 		}}
 		d, _ := sendTwo(t, s, Options{Dialer: dialer.dial})
-		<-hangs
-		d.Close()
+		receive(t, "the step that hangs", hangs)
+		mustClose(t, d)
 		if open := dialer.open.Load(); open != 0 {
 			t.Errorf("%d connections are open after Close", open)
 		}
@@ -138,8 +138,8 @@ func TestRefusingPorts(t *testing.T) {
 				}
 			}}
 			d, _ := sendTwo(t, s, Options{Dialer: dialer.dial, Log: log})
-			<-often
-			d.Close()
+			receive(t, "the sixth connection", often)
+			mustClose(t, d)
 			var said string
 			for _, e := range hook.AllEntries() {
 				said += fmt.Sprintln(e.Message, e.Data["error"])

@@ -102,6 +102,6 @@ func TestAddedAgain(t *testing.T) {
 		if n := dials.Load(); n != 2 {
 			t.Errorf("%d connections, want another one", n)
 		}
-		d.Close()
+		mustClose(t, d)
 	})
 }

@@ -189,7 +189,7 @@ func (b *realBroker) oneRound(t *testing.T, c *wire.Conn, offered wire.Versions,
 // takesLargeMetadata checks that the broker knows all topics after an UpdateMetadata above its limit.
 func (b *realBroker) takesLargeMetadata(t *testing.T) {
 	d, q := newDispatcher(t, Options{})
-	defer d.Close()
+	defer mustClose(t, d)
 	d.sizes.max = realLimit
 	d.Add(b.broker)
 	var ps []*control.PartitionState

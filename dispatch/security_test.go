@@ -7,7 +7,6 @@ import (
 	"net"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/sirupsen/logrus/hooks/test"
 
@@ -53,11 +52,8 @@ func TestSecuredBroker(t *testing.T) {
 			}
 			return new(net.Dialer).DialContext(ctx, network, addr)
 		}})
-		select {
-		case <-often:
-		case <-time.After(time.Minute):
-		}
-		d.Close()
+		receive(t, "the sixth connection", often)
+		mustClose(t, d)
 		var said string
 		for _, e := range hook.AllEntries() {
 			said += fmt.Sprintln(e.Message, e.Data["error"])

@@ -2,7 +2,9 @@ package dispatch
 
 import (
 	"context"
+	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -24,7 +26,6 @@ type sink struct {
 	answer func(r *wire.Request) bool // true: it saw to the answer
 
 	mu   sync.Mutex
-	cond *sync.Cond
 	seen []seen
 }
 
@@ -41,7 +42,6 @@ func table(lisr, umr, sr int16) []wire.APIVersion {
 func newSink(t *testing.T, id kafka.BrokerID, tab []wire.APIVersion, answer func(*wire.Request) bool) *sink {
 	t.Helper()
 	s := &sink{t: t, table: tab, answer: answer}
-	s.cond = sync.NewCond(&s.mu)
 	s.start("127.0.0.1:0")
 	host, port, _ := net.SplitHostPort(s.addr)
 	n, err := net.LookupPort("tcp", port)
@@ -67,7 +67,6 @@ func (s *sink) start(addr string) {
 func (s *sink) handle(_ context.Context, r *wire.Request) {
 	s.mu.Lock()
 	s.seen = append(s.seen, seen{r.Version, r.Control})
-	s.cond.Broadcast()
 	s.mu.Unlock()
 	if s.answer != nil && s.answer(r) {
 		return
@@ -93,14 +92,14 @@ func success(r control.Request) control.Response {
 // wait blocks until n requests were seen and returns them.
 func (s *sink) wait(n int) []seen {
 	s.t.Helper()
-	stop := context.AfterFunc(s.t.Context(), s.cond.Broadcast)
-	defer stop()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for len(s.seen) < n && s.t.Context().Err() == nil {
-		s.cond.Wait()
-	}
-	return append([]seen(nil), s.seen...)
+	var got []seen
+	await(s.t, fmt.Sprintf("%d requests at broker %d", n, s.broker.ID), func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		got = slices.Clone(s.seen)
+		return len(got) >= n
+	})
+	return got
 }
 
 // eventQueue collects events.
@@ -108,13 +107,7 @@ type eventQueue chan events.Event
 
 func (q eventQueue) take(t *testing.T) events.Event {
 	t.Helper()
-	select {
-	case ev := <-q:
-		return ev
-	case <-t.Context().Done():
-		t.Fatal("no event")
-		return nil
-	}
+	return receive(t, "an event", q)
 }
 
 func newDispatcher(t *testing.T, o Options) (*Dispatcher, eventQueue) {
@@ -129,6 +122,6 @@ func newDispatcher(t *testing.T, o Options) (*Dispatcher, eventQueue) {
 		o.RetryPause = time.Millisecond
 	}
 	d := New(o)
-	t.Cleanup(d.Close)
+	t.Cleanup(func() { mustClose(t, d) })
 	return d, q
 }
