@@ -86,6 +86,7 @@ type faults struct {
 	cut  map[kafka.BrokerID]bool            // unreachable peers
 	held []Event                            // requests of paused followers and unreachable controllers
 	late []*lateAnswer                      // responses delayed by slow
+	busy time.Time                          // until when those use up the rate of all
 	lost []lostRequest                      // of brokers behind a cut in other processes
 	skew time.Duration                      // of our clock
 }

@@ -45,7 +45,7 @@ func (b *Broker) setFetcherFault(now time.Time, tps []kafka.TopicPartition, chan
 		b.faults.some[tp] = c
 	}
 	late := b.faults.late
-	b.faults.late = nil
+	b.faults.late, b.faults.busy = nil, time.Time{}
 	for _, a := range late {
 		b.alarms.stop(a.due)
 		a.held = false
@@ -230,7 +230,10 @@ func (b *Broker) heldAnswer(now time.Time, e fetched) bool {
 		e.apply(b, now)
 		return true
 	}
-	var wait time.Duration
+	if e.held {
+		return false
+	}
+	var wait, shared time.Duration
 	for i := range e.results {
 		c := b.faults.condition(e.results[i].Partition)
 		if len(e.results[i].Records) == 0 || c == (condition{since: c.since}) {
@@ -242,10 +245,20 @@ func (b *Broker) heldAnswer(now time.Time, e fetched) bool {
 			for _, r := range e.results[i].Records {
 				n += len(r)
 			}
-			wait += time.Duration(float64(n) / float64(c.rate) * float64(time.Second))
+			transfer := time.Duration(float64(n) / float64(c.rate) * float64(time.Second))
+			if _, own := b.faults.some[e.results[i].Partition]; own {
+				wait += transfer
+			} else {
+				shared += transfer
+			}
 		}
 	}
-	if wait == 0 || e.held {
+	if shared > 0 { // the broker's limit is for all its fetchers together, so their responses take turns
+		shared += max(0, b.faults.busy.Sub(now))
+		b.faults.busy = now.Add(shared)
+		wait += shared
+	}
+	if wait == 0 {
 		return false
 	}
 	e.held = true
