@@ -87,6 +87,15 @@ func newZooKeeper(s settings, credentials *devsecurity.Credentials) (*ZooKeeper,
 			_ = z.server.Serve(l)
 		})
 	}
+	if s.server.DataDir != "" || s.server.Tree != nil {
+		// The server starts its timers at the first Serve or Dial. Sessions and TTL nodes that it
+		// has loaded must time out even if no client ever comes.
+		conn, err := z.server.Dial(context.Background(), "", "")
+		if err != nil {
+			return nil, errors.Join(fmt.Errorf("zktest: %w", err), z.Close())
+		}
+		conn.Close()
+	}
 	return z, nil
 }
 
