@@ -24,6 +24,9 @@ const controllerID kafka.BrokerID = 1000
 // startTimeout limits the start of a cluster. It is generous for the sake of busy machines.
 const startTimeout = time.Minute
 
+// sessionCloseTimeout limits how long Kill waits for ZooKeeper.
+const sessionCloseTimeout = 2 * time.Second
+
 // Cluster is a ZooKeeper server and a set of emulated brokers in this process. One of the
 // brokers is the controller. A Cluster is safe for concurrent use.
 type Cluster struct {
@@ -222,6 +225,11 @@ func (c *Cluster) Fault(ctx context.Context, r FaultRequest) (*brokers.Snapshot,
 	if err != nil {
 		return nil, fmt.Errorf("zktest: %s: %w", r.Op, err)
 	}
+	if r.Op != "status" {
+		// A broker replies first, and then closes or opens its port. It has done so when it
+		// answers the next request, whatever that answer is.
+		_, _ = c.parts.Fault(ctx, FaultRequest{Broker: r.Broker, Op: "status"})
+	}
 	return resp.State, nil
 }
 
@@ -231,7 +239,18 @@ func (c *Cluster) fault(ctx context.Context, id kafka.BrokerID, op string) error
 }
 
 // Kill stops a broker and closes its port and its ZooKeeper session at once.
-func (c *Cluster) Kill(ctx context.Context, id kafka.BrokerID) error { return c.fault(ctx, id, "kill") }
+func (c *Cluster) Kill(ctx context.Context, id kafka.BrokerID) error {
+	registration := zkpaths.BrokerPath(id)
+	session := c.ZooKeeper.SessionOf(registration)
+	if err := c.fault(ctx, id, "kill"); err != nil || session == 0 {
+		return err
+	}
+	// The session closes in the background. A ZooKeeper that is paused delays that, which is no error.
+	ctx, cancel := context.WithTimeout(ctx, sessionCloseTimeout)
+	defer cancel()
+	_ = c.Await(ctx, func() bool { return c.ZooKeeper.SessionOf(registration) != session })
+	return nil
+}
 
 // Crash stops a broker without closing its session, so it stays registered until the session expires.
 func (c *Cluster) Crash(ctx context.Context, id kafka.BrokerID) error {
