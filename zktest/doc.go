@@ -27,6 +27,9 @@
 // operations. A fault has the same effect on every broker, because the controller role moves
 // away before a broker is stopped, expired or made unreachable.
 //
+// Faults outlast a change of controller and the expiry of a session. Restart and Bounce end
+// all faults of their broker except Skew.
+//
 // A fault is in effect when its method returns, but the cluster reacts asynchronously. Wait
 // for the result with [Cluster.AwaitLeader] or [Cluster.Await].
 //
