@@ -244,24 +244,29 @@ func TestCutWhileWritesWaitForTheSocket(t *testing.T) {
 	})
 }
 
-// Writes that depend on each other keep their order, wherever in the queue the connection breaks.
+// Writes that depend on each other keep their order. With two nodes the batches wait for each
+// other, and with six for the limit.
 func TestCutWhileBatchesWaitKeepsTheirOrder(t *testing.T) {
-	for _, stalled := range []bool{false, true} {
+	for _, nodes := range []int{2, 6} {
 		synctest.Test(t, func(t *testing.T) {
 			s, z := queuedSession(t, 4)
-			if z.Pause(); stalled {
-				z.stall()
-			}
 			var writes []zkpaths.Write
 			for version := range int32(3) {
-				for n := range 6 {
+				for n := range nodes {
 					writes = append(writes, set(ownPath(n), fmt.Sprint(version), version))
 				}
 			}
-			time.AfterFunc(time.Second, func() { z.cut(); z.Resume() })
-			for i, out := range mustApply(t, s, zkpaths.Unfenced, writes...) {
-				if out.Version != writes[i].Version+1 {
-					t.Errorf("stalled %t: write %d has the outcome %+v", stalled, i, out)
+			z.stall()
+			time.AfterFunc(time.Second, z.cut)
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+			defer cancel()
+			outs, err := s.Write(ctx, zkpaths.Unfenced, writes)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for i, out := range outs {
+				if out.Code != zkpaths.OK || out.Version != writes[i].Version+1 {
+					t.Errorf("%d nodes: write %d has the outcome %+v", nodes, i, out)
 				}
 			}
 		})
