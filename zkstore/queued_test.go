@@ -238,7 +238,14 @@ func TestCutWhileWritesWaitForTheSocket(t *testing.T) {
 			t.Error(err)
 		}
 		got := z.take()
-		if end := slices.Index(got, resyncRequests[1]); end < 1 || end > 2 {
+		end := slices.Index(got, resyncRequests[1])
+		multis := 0
+		for _, a := range got[:max(0, end)] { // there may also be a read, which is repeated
+			if a.op == zkwire.OpMulti {
+				multis++
+			}
+		}
+		if end < 0 || multis > 1 {
 			t.Errorf("the next connection has %v, want at most one multi before the end of %v", got, resyncRequests)
 		}
 	})
