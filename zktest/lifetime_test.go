@@ -82,7 +82,9 @@ func TestTheEndOfATestClosesEverything(t *testing.T) {
 				t.Errorf("%s still accepts connections", address)
 			}
 		}
-		if err := produceTo(t.Context(), client); !errors.Is(err, kgo.ErrClientClosed) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if err := produceTo(ctx, client); !errors.Is(err, kgo.ErrClientClosed) {
 			t.Errorf("the client produces with the result %v", err)
 		}
 		hook.Reset()
