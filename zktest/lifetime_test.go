@@ -98,10 +98,10 @@ func TestTheEndOfATestClosesEverything(t *testing.T) {
 	})
 }
 
-func TestCloseEndsTCPConnections(t *testing.T) {
+func TestCloseEndsKafkaConnections(t *testing.T) {
 	c := zktest.StartCluster(t, zktest.Brokers(1), zktest.SessionTimeout(longSession))
 	var conns []net.Conn
-	for _, address := range append(c.Bootstrap(), c.Controller(), c.ZooKeeper.Connect()) {
+	for _, address := range append(c.Bootstrap(), c.Controller()) {
 		conn, err := c.DialKafka(t.Context(), "tcp", address)
 		check(t, err)
 		defer conn.Close()

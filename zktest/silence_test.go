@@ -154,7 +154,7 @@ func TestRestartEndsTheFaultsOfABroker(t *testing.T) {
 	}, zktest.Topic("t", 3, 3))
 }
 
-// The next cluster on a directory inherits the session of a crashed broker, and has to wait for its end.
+// The next cluster on a directory inherits the session of a crashed broker, which must not keep that broker out.
 func TestCrashedBrokerInTheDataDir(t *testing.T) {
 	options := []zktest.Option{zktest.InMemory(), zktest.DataDir(t.TempDir()), zktest.Topic("t", 3, 3)}
 	synctest.Test(t, func(t *testing.T) {
