@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -235,6 +236,11 @@ func (f *facts) established(p partition) ids {
 // lagging returns the replicas that a working partition lacks in its ISR.
 func (f *facts) lagging(p partition) ids {
 	if !p.consistent() || f.leaderless(p) {
+		return nil
+	}
+	// Once the target is in sync, the controller takes the old replicas out of the
+	// ISR, and only then out of the assignment.
+	if p.Reassigning() && reassign.Complete(p.ReplicaAssignment, p.isr()) {
 		return nil
 	}
 	return kafka.Without(f.established(p), p.isr())
