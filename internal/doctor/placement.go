@@ -127,7 +127,10 @@ func findUnbalancedLeaders(l *look) {
 		return
 	}
 	for _, t := range l.topics {
-		for p := range l.settled(t) {
+		for p := range partitionsOf(t) {
+			if !p.validReplicas() {
+				continue
+			}
 			if ps, ok := preferring[p.Replicas[0]]; ok {
 				preferring[p.Replicas[0]] = append(ps, p)
 			}
@@ -149,12 +152,13 @@ func findUnbalancedLeaders(l *look) {
 }
 
 // imbalances applies the controller's rule to the partitions that prefer one broker.
+// One that moves belongs to the broker's share, but its leader is not final yet.
 func (f *facts) imbalances(id kafka.BrokerID, ps []partition) []decide.Imbalance {
 	state := statemachine.NewContext(false, true)
 	state.SetBroker(kafka.Broker{ID: id})
 	for _, p := range ps {
 		known := state.SetAssignment(state.AddTopic(p.topic.Name), p.id().Partition, p.ReplicaAssignment)
-		if p.consistent() && !f.leaderless(p) {
+		if p.consistent() && !f.leaderless(p) && !f.moving(p) {
 			known.SetLeadership(p.State.Payload)
 		}
 	}
