@@ -29,6 +29,12 @@ func (f *facts) separated(a, b kafka.BrokerID) bool {
 	return x != y && (x.isolated || y.isolated)
 }
 
+// startedSince reports whether a registered broker has started since a partition's state was
+// written. The leader has then not dropped it; it has yet to catch up.
+func (f *facts) startedSince(id kafka.BrokerID, p partition) bool {
+	return f.c.Broker(id).Stat.Czxid > p.State.Stat.Mzxid
+}
+
 // findIsolatedBroker looks for groups whose leaders have lost their followers in
 // another group. Groups that share no partition are not cut off from each other.
 func findIsolatedBroker(l *look) {
@@ -36,7 +42,7 @@ func findIsolatedBroker(l *look) {
 	broken, suspects := map[link]bool{}, []string{}
 	for _, p := range l.notable {
 		for _, id := range filter(l.lagging(p), l.eligible.Registered) {
-			if k := (link{l.broker(p.Leader()).group(), l.broker(id).group()}); l.whole && k.leaders != k.followers {
+			if k := (link{l.broker(p.Leader()).group(), l.broker(id).group()}); l.whole && k.leaders != k.followers && !l.startedSince(id, p) {
 				broken[k], suspects = true, append(suspects, p.topic.Name)
 			}
 		}
