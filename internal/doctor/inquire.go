@@ -59,7 +59,9 @@ func (l *look) readPayloads(ctx context.Context) {
 	}
 	l.raw = map[string][]byte{}
 	for i, n := range l.read(ctx, l.src, zkpaths.GetData, paths...) {
-		l.raw[paths[i]] = n.Data
+		if n.Code != zkpaths.NoNode {
+			l.raw[paths[i]] = n.Data
+		}
 	}
 }
 

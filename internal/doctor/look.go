@@ -26,7 +26,7 @@ type look struct {
 	// What rules need beyond the survey; see inquire.
 	chrootMissing bool
 	chroots       []string          // that hold a cluster
-	raw           map[string][]byte // payloads, by path
+	raw           map[string][]byte // payloads, by path; nil if unreadable
 	readOnly      map[string]bool   // by path
 	logins        map[kafka.BrokerID]error
 	unreachable   map[kafka.BrokerID]error

@@ -44,6 +44,10 @@ func (l *look) findGaps(atZero bool) {
 			d.remedy("", `correct the numbers with "zk set"`, l.command("zk", "get", "--raw", d.About))
 			continue
 		}
+		if path := l.hiddenState(t, missing); path != "" {
+			l.refuseToGuess(d, path)
+			continue
+		}
 		if l.noReads && len(t.Strays) > 0 { // a guessed assignment could leave out the brokers with the records
 			d.remedy("", "get the repair, which depends on the states of the missing partitions", l.command("doctor"))
 			continue
@@ -56,6 +60,28 @@ func (l *look) findGaps(atZero bool) {
 		}))
 		d.remedy("", "add what is missing and elect a new controller; producers may then map keys to other partitions", l.setTopic(t, payload), l.newElection())
 	}
+}
+
+// hiddenState returns a znode that may tell where a missing partition's records
+// are, but cannot be read or decoded. It returns "" if there is none.
+func (l *look) hiddenState(t *survey.Topic, missing []int32) string {
+	if path := zkpaths.PartitionsPath(t.Name); l.c.Problem(path) != nil {
+		return path
+	}
+	for _, n := range missing {
+		tp := kafka.TopicPartition{Topic: t.Name, Partition: n}
+		if data, exists := l.raw[zkpaths.PartitionStatePath(tp)]; exists {
+			if _, err := zkpaths.DecodePartitionState(tp, data, 0); err != nil {
+				return zkpaths.PartitionStatePath(tp)
+			}
+		}
+	}
+	return ""
+}
+
+// refuseToGuess replaces a remedy whose replica list could leave out every broker with the records.
+func (l *look) refuseToGuess(d draft, path string) {
+	d.remedy("", "it is unknown which brokers have the records: make "+path+" usable, then run doctor again", l.command("zk", "get", "--raw", path))
 }
 
 // usualFactor returns a topic's most common replication factor, the larger in a tie.
@@ -161,6 +187,10 @@ func (l *look) repairReplicas(d draft, ps []partition) {
 	d.example(ps[0])
 	if l.liveBrokers() == 0 {
 		d.remedy("", "start the brokers, then run doctor again for the command that repairs the list")
+		return
+	}
+	if unknown := filter(ps, func(p partition) bool { return p.State.Status == survey.Unusable }); unknown != nil {
+		l.refuseToGuess(d, unknown[0].statePath())
 		return
 	}
 	factor := usualFactor(ps[0].topic)
