@@ -39,11 +39,11 @@ func (f *facts) startedSince(id kafka.BrokerID, p partition) bool {
 // another group. Groups that share no partition are not cut off from each other.
 func findIsolatedBroker(l *look) {
 	type link struct{ leaders, followers *brokerFacts }
-	broken, suspects := map[link]bool{}, []string{}
+	broken := map[link]bool{}
 	for _, p := range l.notable {
 		for _, id := range filter(l.lagging(p), l.eligible.Registered) {
 			if k := (link{l.broker(p.Leader()).group(), l.broker(id).group()}); l.whole && k.leaders != k.followers && !l.startedSince(id, p) {
-				broken[k], suspects = true, append(suspects, p.topic.Name)
+				broken[k] = true
 			}
 		}
 	}
@@ -60,7 +60,11 @@ func findIsolatedBroker(l *look) {
 			equal[k.leaders] = true
 		}
 	}
-	var halves []string
+	// Every ISR shapes the groups, so the next look must not mix old ones with new ones.
+	var halves, suspects []string
+	if len(smaller)+len(equal) > 0 {
+		suspects = each(l.topics, topicName)
+	}
 	for _, members := range all {
 		g := groupOf(members[0])
 		g.isolated = smaller[g] || equal[g]
