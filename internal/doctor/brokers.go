@@ -71,7 +71,8 @@ func (l *look) replaceBroker(d draft, condition string, id kafka.BrokerID, ps []
 	if idle := l.idleBrokers(); idle != nil {
 		d.remedy("it came back under a new id (no replicas are on "+brokerNames(idle)+")", fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id))
 	}
-	offline, movable := split(ps, l.leaderless)
+	// An unusable state may have only this broker in its ISR.
+	offline, movable := split(ps, func(p partition) bool { return !p.hasState() || l.leaderless(p) })
 	do := "move its replicas to other brokers"
 	if offline != nil {
 		do += "; partitions without a leader need one first"

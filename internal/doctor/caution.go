@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
 	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -47,25 +48,62 @@ func withhold(f *report.Finding, note string) {
 }
 
 // doubt returns why the tree is no basis for a finding's commands, or "".
-func (l *look) doubt(finding string) string {
+func (l *look) doubt(f *report.Finding) string {
 	if l.Source.Kind == "snapshot" { // it may be old, and the environment may name another cluster
 		return "for the commands, run doctor on the live cluster"
 	}
-	if (l.kraft() || l.migration.Phase == phase.Split) && finding != "kraft-controller" && finding != "migration-left-over" {
+	if (l.kraft() || l.migration.Phase == phase.Split) && f.Name != "kraft-controller" && f.Name != "migration-left-over" {
 		return "not through ZooKeeper while a KRaft controller is in charge"
 	}
-	for _, path := range []string{zkpaths.Controller, zkpaths.BrokerIDs, zkpaths.DeleteTopics, zkpaths.ReassignPartitions} {
+	for _, path := range []string{zkpaths.Controller, zkpaths.Migration, zkpaths.BrokerIDs, zkpaths.DeleteTopics, zkpaths.ReassignPartitions} {
 		if p := l.c.Problem(path); p != nil && p.Code != zkpaths.OK {
-			return "no commands, because " + path + " could not be read"
+			return unusable(p)
 		}
+	}
+	if p := l.c.Problem(zkpaths.Controller); p != nil && f.About != p.Path { // it may be a KRaft controller's
+		return unusable(p)
+	}
+	if p := l.c.Problem(zkpaths.ReassignPartitions); p != nil && needsRequest(f) {
+		return unusable(p)
+	}
+	if l.hidden != nil && needsAllPartitions(f) {
+		return unusable(l.hidden)
 	}
 	return ""
 }
 
+func unusable(p *survey.Problem) string {
+	if p.Code != zkpaths.OK {
+		return "no commands, because " + p.Path + " could not be read"
+	}
+	return "no commands until " + p.Path + " is repaired"
+}
+
+// needsRequest reports whether a finding may be a move in disguise. Before Kafka 2.4,
+// only the request shows that a partition moves.
+func needsRequest(f *report.Finding) bool {
+	return slices.Contains([]string{"under-replicated", "mixed-replication-factor", "one-rack", "min-isr-unreachable"}, f.Name)
+}
+
+// needsAllPartitions reports whether any other topic or state could change a finding's remedy.
+func needsAllPartitions(f *report.Finding) bool {
+	switch f.Name {
+	case "broker-down", // too few brokers may be left for its replicas
+		"under-replicated",        // the cause may be an isolated leader
+		"election-overdue",        // the cause may be a duplicate topic id
+		"stale-controller",        // a state may show that the controller is alive
+		"controller-epoch-behind": // there may be a higher epoch
+		return true
+	}
+	return f.About == zkpaths.ControllerEpoch
+}
+
 // harmsFailover reports whether a finding is damage that a running Kafka controller
 // survives, but that the next one fails on or makes worse.
-func harmsFailover(f report.Finding) bool {
+func (l *look) harmsFailover(f report.Finding) bool {
 	switch f.Name {
+	case "no-auth": // what cannot be read may hide any of the others
+		return f.Severity == report.Error && l.c.Problem(f.About) != nil
 	case "topic-id-lost", "duplicate-topic-id", "invalid-broker-id", "controller-epoch-missing":
 		return true
 	case "invalid-json", "wrong-type", "missing-field", "unsupported-version", "topic-without-data", "listener-without-protocol":
@@ -76,14 +114,14 @@ func harmsFailover(f report.Finding) bool {
 
 // reviewRemedies adjusts the remedies to what the rules have found as a whole.
 func (l *look) reviewRemedies() {
-	hazards, election := filter(l.findings, harmsFailover), l.newElection()
+	hazards, election := filter(l.findings, l.harmsFailover), l.newElection()
 	kinds := strings.Join(sortedSet(each(hazards, func(f report.Finding) string { return f.Name })), " and ")
 	for i := range l.findings {
 		f := &l.findings[i]
-		if note := l.doubt(f.Name); note != "" {
+		if note := l.doubt(f); note != "" {
 			withhold(f, note)
 		}
-		if election == "" || len(hazards) == 0 || len(hazards) == 1 && harmsFailover(*f) {
+		if election == "" || len(hazards) == 0 || len(hazards) == 1 && l.harmsFailover(*f) {
 			continue
 		}
 		for course := range courses(f.Remedy) {

@@ -83,6 +83,7 @@ type facts struct {
 	hasBrokers bool                         // all running brokers are known
 	hasTopics  bool                         // /brokers/topics could be listed, or is missing
 	whole      bool                         // every assignment and state is known
+	hidden     *survey.Problem              // the first unusable znode of the topics and their states
 
 	topicsRead, partitionsRead int
 }
@@ -103,8 +104,11 @@ func gather(c *survey.Cluster) *facts {
 		return c.Controller.Status != survey.Unread && !slices.ContainsFunc(c.Problems, func(p survey.Problem) bool { return p.Path == dir })
 	}
 	// A broker that has been restarted in KRaft mode runs without a registration.
-	f.hasBrokers, f.hasTopics = listed(zkpaths.BrokerIDs) && !f.kraft(), listed(zkpaths.BrokerTopics)
+	f.hasBrokers, f.hasTopics = listed(zkpaths.BrokerIDs) && !f.mayBeKRaft(), listed(zkpaths.BrokerTopics)
 	f.whole = f.hasTopics
+	if i := slices.IndexFunc(c.Problems, func(p survey.Problem) bool { return strings.HasPrefix(p.Path, zkpaths.BrokerTopics) }); i >= 0 {
+		f.hidden = &c.Problems[i]
+	}
 	for _, b := range c.Brokers {
 		if f.incompatibility(b) == "" {
 			f.eligible.SetBroker(kafka.Broker{ID: b.ID})
@@ -198,6 +202,11 @@ func (f *facts) fromLaterEpoch(p partition) bool {
 }
 
 func (f *facts) kraft() bool { return f.migration.KRaft() }
+
+// mayBeKRaft also covers a migration in which it is unknown who holds /controller.
+func (f *facts) mayBeKRaft() bool {
+	return f.kraft() || f.c.Controller.Status == survey.Unusable && f.c.Migration.Status != survey.Missing
+}
 
 func (f *facts) leaderless(p partition) bool {
 	return p.State.Status == survey.Missing || p.hasState() && (p.Leader() == kafka.NoLeader || f.absent(p.Leader()))

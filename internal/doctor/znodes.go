@@ -66,6 +66,8 @@ func findBadPayload(l *look) {
 			d.Says += "; the node blocks every later request of its kind"
 			d.remedy("", "print the request, delete it, and elect a new controller, which watches for the next one",
 				l.command("zk", "get", "--raw", p.Path), l.delete(p.Path, p.Stat), l.newElection())
+		case p.Path == zkpaths.Controller && l.mayBeKRaft():
+			d.remedy("no KRaft controller is running", "elect a new controller", l.newElection())
 		case p.Path == zkpaths.Controller:
 			d.remedy("", "elect a new controller", l.newElection())
 		case p.Path == zkpaths.Migration && l.c.Migration.Size == 0 && !l.kraft():
