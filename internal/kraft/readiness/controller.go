@@ -23,6 +23,10 @@ func findMigrationLeftOver(l *look) {
 	if m.Payload.MetadataOffset <= 0 || l.kraftInCharge() || slices.Contains(l.unreadable, zkpaths.Controller) {
 		return
 	}
+	if l.garbled(zkpaths.Controller) {
+		l.omit("%s is unusable, so the migration may be running", zkpaths.Controller)
+		return
+	}
 	has := fmt.Sprintf("offset %d of KRaft controller %d", m.Payload.MetadataOffset, m.Payload.KRaftController)
 	if l.phase == phase.Split {
 		l.addNode(zkpaths.Migration, m.Stat, has, "that controller is running but has lost /controller, so its changes do not reach ZooKeeper").

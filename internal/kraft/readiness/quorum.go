@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -13,7 +14,7 @@ func findNodeIDTaken(l *look) {
 	l.needs(zkpaths.BrokerIDs)
 	files := append(l.files(Controller, keyNodeID, keyBrokerID), where(l.Files, func(f *File) bool { return f.Role() != Controller })...)
 	remedy := "give the controller an unused node.id, also in " + keyVoters + "; " + formatsAnew
-	if l.kraftInCharge() {
+	if l.kraftInCharge() || l.c.Controller.Status == survey.Unusable && l.c.Migration.Status != survey.Missing {
 		remedy = "roll the migration back first; then " + remedy
 	}
 	isBroker := func(f *File) bool { return f.Role() == Broker || f.get(keyRoles) == "broker" }

@@ -143,6 +143,16 @@ func (f *facts) garbled(path string) bool {
 	return p != nil && p.Code == zkpaths.OK
 }
 
+// hiddenTopic returns a znode of the topics that cannot be read or decoded, or "".
+func (f *facts) hiddenTopic() string {
+	for _, p := range f.c.Problems {
+		if within(p.Path, zkpaths.BrokerTopics) {
+			return p.Path
+		}
+	}
+	return ""
+}
+
 func (f *facts) kraftInCharge() bool {
 	return phase.Of(f.c).KRaft()
 }

@@ -30,12 +30,20 @@ func (d draft) repair(condition, do string, commands ...string) draft {
 	switch l := d.l; {
 	case l.Source.Kind == "snapshot": // it may be old, and the environment may name another cluster
 		return d.advise(condition, do+" (for the commands, check the live cluster)")
-	case slices.Contains(l.unreadable, zkpaths.Controller), slices.Contains(l.unreadable, zkpaths.Migration):
+	case l.c.Controller.Status == survey.Unusable, slices.Contains(l.unreadable, zkpaths.Migration),
+		l.kraftInCharge() && l.garbled(zkpaths.Migration) && d.About != zkpaths.Migration && d.About != zkpaths.Controller:
 		return d.advise(condition, do+" (no commands, because it is unknown whether a migration is running)")
+	case slices.Contains(l.unreadable, d.About):
+		return d.advise(condition, do+" (no commands, because the node could not be read)")
+	case d.About == zkpaths.ControllerEpoch && l.hiddenTopic() != "": // a state may have a higher epoch
+		return d.advise(condition, do+" (no commands, because "+l.hiddenTopic()+" is unusable)")
 	case l.copied() && d.About != zkpaths.Controller:
 		return d.advise(condition, do+" (no commands, because a KRaft controller has copied the tree already)")
-	case l.rule.name != "topic-without-id" && l.newElection() != "" && slices.Contains(commands, l.newElection()) && l.idsLost():
+	case l.rule.name == "topic-without-id" || l.newElection() == "" || !slices.Contains(commands, l.newElection()):
+	case l.idsLost():
 		do += "; BEFORE the election, repair every topic-without-id, or Kafka makes up a new id"
+	case slices.ContainsFunc(l.c.Topics, func(t survey.Topic) bool { return t.Status == survey.Unusable }):
+		do += "; BEFORE the election, make every topic's znode usable and check again, since a topic id may be missing"
 	}
 	return d.advise(condition, do, commands...)
 }
