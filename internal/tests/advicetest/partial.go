@@ -1,0 +1,141 @@
+package advicetest
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Adviser returns the findings of a tool for a source.
+type Adviser func(*testing.T, survey.Source) []report.Finding
+
+// CheckPartialKnowledge makes each znode that advise reads unreadable, and then damages it, one
+// znode at a time. It fails the test if that leads to a destructive step that the intact tree does
+// not get, other than the repair of the damaged znode.
+func CheckPartialKnowledge(t *testing.T, tree *survey.Tree, advise Adviser) {
+	t.Helper()
+	for z := range tree.Below("/") { // so that the version 0 of a failed read is never right
+		z.Stat.Version++
+		tree.Put(z)
+	}
+	seen := recorder{tree, map[string]bool{}}
+	// Tools take a source other than a Tree for a live one, and may watch it for some seconds.
+	synctest.Test(t, func(t *testing.T) { advise(t, seen) })
+	known := destructiveSteps(advise(t, tree))
+	for _, path := range slices.Sorted(maps.Keys(seen.paths)) {
+		intact, ok := tree.Get(path)
+		if !ok || intact.Code != zkpaths.OK {
+			continue
+		}
+		for _, v := range variants(intact) {
+			tree.Put(v.Znode)
+			for _, s := range destructiveSteps(advise(t, tree)) {
+				if !slices.ContainsFunc(known, s.noWorseThan) && !(v.Code == zkpaths.OK && s.repairs(path)) {
+					t.Errorf("only if %s is %s: %s", path, v.how, s)
+				}
+			}
+		}
+		tree.Put(intact)
+	}
+}
+
+// recorder notes the paths that are read.
+type recorder struct {
+	*survey.Tree
+	paths map[string]bool
+}
+
+func (r recorder) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+	for _, read := range reads {
+		r.paths[read.Path] = true
+	}
+	return r.Tree.Read(ctx, reads)
+}
+
+// variant is a znode that tells less than the original.
+type variant struct {
+	survey.Znode
+	how string
+}
+
+func variants(z survey.Znode) []variant {
+	denied, cut, empty := variant{z, "unreadable"}, variant{z, "cut off"}, variant{z, "empty"}
+	denied.Code, cut.Data, empty.Data = zkpaths.NoAuth, []byte(`{"version":`), nil
+	switch {
+	case len(z.Data) == 0:
+		return []variant{denied}
+	case !Full(), strings.HasPrefix(z.Path, zkpaths.Config+"/"): // an empty configuration is a valid one
+		return []variant{denied, cut}
+	}
+	return []variant{denied, cut, empty}
+}
+
+// step is a command that writes, or an instruction to destroy something by hand.
+type step struct {
+	finding   report.Finding
+	condition string
+	action    string
+	warned    bool // the remedy says what to repair first
+}
+
+func (s step) String() string {
+	return fmt.Sprintf("%s: if %q, warned %v: %.300s", s.finding.Name, s.condition, s.warned, s.action)
+}
+
+var (
+	readsOnly = regexp.MustCompile(`^zkcontroller (doctor|rehearse|timeline|reassign generate|zk (acl|get|ls))\b[^|]*$`)
+	destroys  = regexp.MustCompile(`(?i)\b(are lost|lose|delete|discard\w*|drop|empty|remove|lower|roll back|move the directory|start a new one|format)\b`)
+	withheld  = regexp.MustCompile(`\((no commands|not through ZooKeeper)`)
+	// Neither the way to a broker nor the name of a plan's directory changes what a command does.
+	incidental = regexp.MustCompile(` --bootstrap-server \S+|(plan-\S+)-[[:xdigit:]]+\b`)
+)
+
+func destructiveSteps(findings []report.Finding) (steps []step) {
+	for _, f := range findings {
+		var course report.Remedy
+		for _, r := range f.Remedy {
+			if r.Do != "" {
+				course = r
+			}
+			s := step{finding: f, condition: course.If, warned: strings.Contains(course.Do, "BEFORE")}
+			switch {
+			case r.Run != "" && !readsOnly.MatchString(r.Run):
+				s.action = incidental.ReplaceAllString(r.Run, "$1")
+				steps = append(steps, s)
+			case r.Run == "" && destroys.MatchString(r.Do) && !withheld.MatchString(r.Do):
+				do, _, _ := strings.Cut(r.Do, " (")
+				for _, about := range f.All { // unlike a command, the text does not name what it destroys
+					s.action = about + ": " + do
+					steps = append(steps, s)
+				}
+			}
+		}
+	}
+	return steps
+}
+
+// noWorseThan reports whether s does the same as other, and has lost neither its condition nor its warning.
+func (s step) noWorseThan(other step) bool {
+	if other.finding.Name == "election-overdue" && other.finding.About == s.finding.About && strings.Contains(s.action, " elect unclean ") {
+		return true // the configuration allows that election, and the new controller would hold it
+	}
+	return s.action == other.action && (s.condition == other.condition || other.condition == "") && (s.warned || !other.warned)
+}
+
+// repairs reports whether s belongs to a finding about a damaged znode, and changes only that one.
+func (s step) repairs(path string) bool {
+	if !slices.ContainsFunc(s.finding.Evidence, func(e report.Evidence) bool { return e.Path == path }) {
+		return false
+	}
+	return !strings.Contains(s.action, "zkcontroller ") || strings.Contains(s.action, " "+path+" ") ||
+		strings.Contains(s.action, " '"+path+"' ") || s.action == report.Command("zk", "delete", zkpaths.Controller)
+}
