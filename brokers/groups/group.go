@@ -137,7 +137,7 @@ type group struct {
 	syncDeadline time.Time
 
 	offsets     map[kafka.TopicPartition]offset
-	uncommitted map[kafka.TopicPartition]Token       // latest append in flight for each partition
+	uncommitted map[kafka.TopicPartition][]Token     // appends in flight that may still change the offset
 	txnOffsets  map[kafka.TopicPartition][]txnOffset // of open transactions
 
 	next time.Time // not later than the earliest deadline; zero if there is none
@@ -147,7 +147,7 @@ type group struct {
 func newGroup(p *partition, id string, now time.Time) *group {
 	return &group{id: id, partition: p, since: now.UnixMilli(), members: map[string]*member{}, static: map[string]string{},
 		pending: map[string]time.Time{}, supported: map[string]int{}, pendingSync: map[string]bool{},
-		offsets: map[kafka.TopicPartition]offset{}, uncommitted: map[kafka.TopicPartition]Token{}}
+		offsets: map[kafka.TopicPartition]offset{}, uncommitted: map[kafka.TopicPartition][]Token{}}
 }
 
 // each calls f once per protocol name.
@@ -384,21 +384,24 @@ func (g *group) unstable(tp kafka.TopicPartition) bool {
 
 // commit applies an offset whose append succeeded.
 func (g *group) commit(tp kafka.TopicPartition, o offset) {
-	latest, ok := g.uncommitted[tp]
-	if !ok {
-		return // the partition was deleted meanwhile
+	if !slices.Contains(g.uncommitted[tp], o.token) {
+		return // a later append has deleted or replaced it
 	}
 	if g.offsets[tp].token <= o.token {
 		g.offsets[tp] = o
 	}
-	if latest == o.token {
-		delete(g.uncommitted, tp)
-	}
+	g.dropUncommitted(tp, func(t Token) bool { return t <= o.token })
 }
 
-// failed discards a pending offset whose append failed.
-func (g *group) failed(tp kafka.TopicPartition, t Token) {
-	if g.uncommitted[tp] == t {
+// failed discards a pending offset whose append failed. Earlier appends may still succeed.
+func (g *group) failed(tp kafka.TopicPartition, failed Token) {
+	g.dropUncommitted(tp, func(t Token) bool { return t == failed })
+}
+
+func (g *group) dropUncommitted(tp kafka.TopicPartition, drop func(Token) bool) {
+	if left := slices.DeleteFunc(g.uncommitted[tp], drop); len(left) > 0 {
+		g.uncommitted[tp] = left
+	} else {
 		delete(g.uncommitted, tp)
 	}
 }

@@ -171,7 +171,7 @@ func (c *Coordinator) storeOffsets(now time.Time, g *group, cm commit, reply fun
 		reply(commitError(code))
 	})
 	for _, tp := range cm.order {
-		g.uncommitted[tp] = token
+		g.uncommitted[tp] = append(g.uncommitted[tp], token)
 	}
 }
 
