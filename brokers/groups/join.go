@@ -252,8 +252,9 @@ func (c *Coordinator) replaceStatic(now time.Time, g *group, m *member, id strin
 		c.maybePrepareRebalance(now, g, why+"; the protocol changes")
 		return
 	}
+	generation := g.generation
 	c.store(now, g, assignments(g), func(now time.Time, code kafka.ErrorCode) {
-		if g.state != Stable || g.members[id] != m {
+		if g.state != Stable || g.generation != generation || g.members[id] != m {
 			return // the rebalance or the member's removal answers the join
 		}
 		if code != kafka.NoError {
