@@ -16,9 +16,14 @@ import (
 // offsetsTopic lets a broker lead the one partition of the offsets topic.
 func (c *cluster) offsetsTopic(t *testing.T, leader kafka.BrokerID, epoch int32) {
 	t.Helper()
+	c.internalTopic(t, groups.Topic, leader, epoch)
+}
+
+func (c *cluster) internalTopic(t *testing.T, topic string, leader kafka.BrokerID, epoch int32) {
+	t.Helper()
 	live := []kafka.Broker{{ID: 1}, {ID: 2}, {ID: 3}}
 	h := control.Header{ControllerID: 9, ControllerEpoch: 4, BrokerEpoch: kafka.NoBrokerEpoch}
-	s := &control.PartitionState{TopicPartition: kafka.TopicPartition{Topic: groups.Topic}, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: []kafka.BrokerID{1, 2, 3}},
+	s := &control.PartitionState{TopicPartition: kafka.TopicPartition{Topic: topic}, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: []kafka.BrokerID{1, 2, 3}},
 		Leadership: kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: leader, LeaderEpoch: epoch, ISR: []kafka.BrokerID{1, 2, 3}, ZKVersion: epoch}, ControllerEpoch: 4}}
 	for _, n := range c.host.Nodes() {
 		for _, r := range []control.Request{&control.UpdateMetadataRequest{Header: h, Metadata: &control.Metadata{LiveBrokers: live, Partitions: []*control.PartitionState{s}}},
