@@ -229,3 +229,29 @@ func TestGroupRecordsInFlightEndInAnyOrder(t *testing.T) {
 		})
 	}
 }
+
+// A rebalance has begun since the last record, in the same generation. No record in flight may have
+// any effect.
+func TestGroupRecordsInFlightDuringARebalance(t *testing.T) {
+	for _, story := range [][]string{
+		{"join A restart", "join A restart", "join A restart"},
+		{"join A", "join B", "sync A assign=A:1", "sync A assign=A:2", "sync A assign=A:3"},
+	} {
+		for path := range choices.All() {
+			f := newFlight(t, path, "join A instance=a", "join B v=3", "join A", "sync A assign=A:0,B:0")
+			for _, line := range append(story, "join C v=3") {
+				f.begin(line)
+			}
+			before := f.run("describe S")
+			if len(f.open) != 3 || !strings.Contains(before, "PreparingRebalance") {
+				f.fatalf("%d appends are in flight for %s", len(f.open), before)
+			}
+			for len(f.open) > 0 {
+				f.settle()
+				if printed, after := f.out.String(), f.run("describe S"); printed != "" || after != before {
+					f.fatalf("an outdated record had an effect:\n%sbefore: %safter: %s", printed, before, after)
+				}
+			}
+		}
+	}
+}
