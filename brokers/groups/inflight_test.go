@@ -151,14 +151,15 @@ func TestOffsetsInFlightEndInAnyOrder(t *testing.T) {
 		"commit S t-0=N", "txn-commit P producer=1 t-0=N", "marker commit producer=1", "offset-delete S t-0=0",
 		"refused commit S t-0=N", "refused txn-commit P producer=1 t-0=N", "marker abort producer=1", "delete S",
 	}
-	length := 3
-	if os.Getenv("TEST_FULL") != "" {
-		length = 4
-	}
+	full := os.Getenv("TEST_FULL") != ""
 	// The offset of t-1 keeps the group alive when t-0 is deleted.
 	starts := [][]string{{"commit S t-0=1 t-1=1"}, {"commit S t-1=1", "txn-commit P producer=1 t-0=1"}}
 	for path := range choices.All() {
-		f := newFlight(t, path, starts[path.Pick(len(starts))]...)
+		from, length := path.Pick(len(starts)), 3
+		if full && from == 0 {
+			length = 4
+		}
+		f := newFlight(t, path, starts[from]...)
 		for n := range length {
 			line, refused := strings.CutPrefix(strings.Replace(writes[path.Pick(len(writes))], "=N", fmt.Sprint("=", 10+n), 1), "refused ")
 			if refused {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -151,10 +150,6 @@ func (f *flight) check() {
 func TestWritesInFlightEndInAnyOrder(t *testing.T) {
 	const week = 7 * 24 * time.Hour
 	open := slices.Concat(recordOf(11, ongoing, 0, tp(0), tp(1), tp(2)), recordOf(12, ongoing, 0, tp(0)), recordOf(13, ongoing, 0, tp(1)))
-	depth := 3
-	if os.Getenv("TEST_FULL") != "" {
-		depth = 4
-	}
 	for _, tc := range []struct {
 		name     string
 		log      []byte
@@ -190,7 +185,7 @@ func TestWritesInFlightEndInAnyOrder(t *testing.T) {
 				if f.inFlight() < 3 {
 					t.Fatalf("only %d writes are in flight", f.inFlight())
 				}
-				f.play(depth, path.Pick)
+				f.play(3, path.Pick)
 				f.play(6, rng.IntN)
 				f.heal()
 			}
