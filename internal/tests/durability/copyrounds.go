@@ -3,7 +3,6 @@ package durability
 import (
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"testing"
 	"time"
@@ -22,7 +21,7 @@ func CopyFlags() *CopyRounds {
 	r := &CopyRounds{}
 	flag.IntVar(&r.rounds, "copy.rounds", 0, "rounds of transactional copying, every other one on disk; 0 plays two short ones")
 	flag.IntVar(&r.together, "copy.together", 8, "how many of them run side by side")
-	flag.Uint64Var(&r.seed, "copy.seed", 0, "seed of the first of them; 0 draws one, which is logged")
+	flag.Uint64Var(&r.seed, "copy.seed", 1, "seed of the first of them")
 	return r
 }
 
@@ -34,12 +33,8 @@ type Setup struct {
 }
 
 // Play plays the rounds as subtests, each on a new cluster, and logs the totals on disk and in memory.
-// A round that its cluster skips is played again.
 func (r *CopyRounds) Play(t *testing.T, start func(*testing.T, Setup) Cluster) {
-	first, rounds, bursts := r.seed, r.rounds, 0
-	if first == 0 {
-		first = rand.Uint64N(1 << 32)
-	}
+	rounds, bursts := r.rounds, 0
 	if rounds == 0 {
 		rounds, bursts = 2, 1
 	}
@@ -48,21 +43,18 @@ func (r *CopyRounds) Play(t *testing.T, start func(*testing.T, Setup) Cluster) {
 	var playing errgroup.Group
 	playing.SetLimit(max(r.together, 1)) // a round mostly waits, so -parallel is the wrong measure
 	for i := range rounds {
-		seed := first + uint64(i)
+		seed := r.seed + uint64(i)
 		s := Setup{OnDisk: seed%2 == 0, Brokers: 3 + int(seed/2%2), Release: []string{"3.9", "2.6", "3.9", "3.5", "3.9"}[seed%5]}
 		playing.Go(func() error {
-			for try, skipped := 0, true; skipped && try < 3; try++ {
-				t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
-					defer func() { skipped = t.Skipped() }()
-					report := playCopy(t, start(t, s), s, CopyOptions{Seed: seed, MinISR: 1 + int(seed/4%2), Bursts: bursts, Relocate: s.OnDisk})
-					mu.Lock()
-					defer mu.Unlock()
-					if !t.Failed() {
-						totals[s.OnDisk].Add(report)
-						passed[s.OnDisk]++
-					}
-				})
-			}
+			t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
+				report := playCopy(t, start(t, s), s, CopyOptions{Seed: seed, MinISR: 1 + int(seed/4%2), Bursts: bursts, Relocate: s.OnDisk})
+				mu.Lock()
+				defer mu.Unlock()
+				if !t.Failed() {
+					totals[s.OnDisk].Add(report)
+					passed[s.OnDisk]++
+				}
+			})
 			return nil
 		})
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -48,7 +49,7 @@ func TestExactlyOnce(t *testing.T) {
 }
 
 // forgetful are processes with logs in memory. To kill one is to destroy its disk, which loses
-// nothing only if it has left every ISR before it returns.
+// nothing only if it has left every ISR. So it is frozen first, and killed once it has left them.
 type forgetful struct {
 	*processes
 	hurt bool // since the last Heal, by a fault that ends a session
@@ -69,20 +70,41 @@ func (f *forgetful) Do(ctx context.Context, a durability.Act) error {
 	if err := f.harmless(a.Broker); err != nil {
 		return err
 	}
-	f.members[a.Broker].Kill()
+	m := f.members[a.Broker]
+	if err := m.Cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+		return err
+	}
 	_ = f.zk.Delete(zkpaths.BrokerPath(kafka.BrokerID(a.Broker)), -1) // or its session ends soon
 	for begin := time.Now(); ; time.Sleep(100 * time.Millisecond) {
 		isrs, err := f.isrs()
 		if err == nil && !slices.ContainsFunc(isrs, func(isr []kafka.BrokerID) bool { return slices.Contains(isr, kafka.BrokerID(a.Broker)) }) {
+			m.Kill()
 			return nil
 		}
 		if slices.ContainsFunc(isrs, func(isr []kafka.BrokerID) bool { return slices.Equal(isr, []kafka.BrokerID{kafka.BrokerID(a.Broker)}) }) {
-			f.t.Skipf("the other replicas fell out of an ISR just when broker %d lost its logs, so nothing is promised", a.Broker)
+			return f.spare(a.Broker)
 		}
 		if time.Since(begin) > patience {
-			f.t.Fatalf("broker %d, whose logs are gone, stays in an ISR: %v, %v", a.Broker, isrs, err)
+			f.t.Fatalf("broker %d, which is frozen and not registered, stays in an ISR: %v, %v", a.Broker, isrs, err)
 		}
 	}
+}
+
+// spare lets a frozen broker go on with its logs, because it has become the last member of an ISR.
+// It returns the error that tells the round that there was no crash.
+func (f *forgetful) spare(id int32) error {
+	f.hurt = true
+	m := f.members[id]
+	if err := m.Cmd.Process.Signal(syscall.SIGCONT); err != nil {
+		f.t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(f.t.Context(), patience)
+	defer cancel()
+	// Its registration was deleted, and it registers again only in a new session.
+	if err := f.untilDone(ctx, m, func() error { return f.ours[id].fault(map[string]any{"op": "expire-session"}) }); err != nil {
+		f.t.Fatalf("expire the session of broker %d: %v", id, err)
+	}
+	return fmt.Errorf("the other replicas have just left an ISR of broker %d", id)
 }
 
 // harmless returns an error unless the partitions can do without a broker's logs.

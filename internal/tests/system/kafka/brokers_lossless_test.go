@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"regexp"
 	"strings"
@@ -22,7 +21,7 @@ import (
 
 var (
 	losslessRounds = flag.Int("lossless.rounds", 1, "rounds of TestLossless, each with three brokers as processes that are killed and frozen")
-	losslessSeed   = flag.Uint64("lossless.seed", 0, "seed of the first round; 0 draws one, which is told")
+	losslessSeed   = flag.Uint64("lossless.seed", 1, "seed of the first round; giving it also runs the rounds with Kafka's brokers")
 )
 
 // processes are brokers in processes of their own: killed by SIGKILL, frozen by
@@ -209,19 +208,17 @@ func losslessRound(t *testing.T, c durability.Cluster, o durability.Options) {
 	}
 }
 
-func firstSeed() uint64 {
-	if *losslessSeed != 0 {
-		return *losslessSeed
-	}
-	return rand.Uint64N(1 << 32)
+// losslessSeedGiven reports whether -lossless.seed is on the command line.
+func losslessSeedGiven() (given bool) {
+	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "lossless.seed" })
+	return given
 }
 
 // Three brokers, each a process that is killed and frozen, with its logs on disk:
 // what was acknowledged is read back once, in order.
 func TestLossless(t *testing.T) {
-	first := firstSeed()
 	for i := range *losslessRounds {
-		seed := first + uint64(i)
+		seed := *losslessSeed + uint64(i)
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			ibp := []string{"3.9", "2.6", "3.5"}[seed%3]
 			f := startFleet(t, 3, "zookeeper.session.timeout.ms=2000", "replica.lag.time.max.ms=1500", "inter.broker.protocol.version="+ibp)
@@ -236,7 +233,7 @@ func TestLossless(t *testing.T) {
 
 // The judge judges Kafka's own brokers: it must find nothing.
 func TestLosslessOfKafka(t *testing.T) {
-	if *losslessSeed == 0 {
+	if !losslessSeedGiven() {
 		t.Skip("asked for by -lossless.seed: then the judge is itself judged, by the original brokers")
 	}
 	zk := testenv.ZooKeeper(t).Addr()
@@ -252,7 +249,7 @@ func TestLosslessOfKafka(t *testing.T) {
 // One broker of Kafka's among three of ours, each side following the other: what
 // either acknowledged is read back from both.
 func TestLosslessMixed(t *testing.T) {
-	if *losslessSeed == 0 {
+	if !losslessSeedGiven() {
 		t.Skip("asked for by -lossless.seed: one original broker and three of ours under faults")
 	}
 	for i := range max(1, *losslessRounds) {
