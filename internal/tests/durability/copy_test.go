@@ -2,6 +2,7 @@ package durability_test
 
 import (
 	"context"
+	"flag"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,18 @@ import (
 )
 
 var copyRounds = durability.CopyFlags()
+
+// skipUnlessCopying skips a round of Copy unless TEST_FULL or one of the -copy flags asks for it.
+// Such a round needs the real clock: kgo holds mutexes while it waits for a coordinator, and a
+// goroutine that waits for a mutex stops the clock of testing/synctest.
+func skipUnlessCopying(t *testing.T) {
+	t.Helper()
+	asked := full() && !testing.Short()
+	flag.Visit(func(f *flag.Flag) { asked = asked || strings.HasPrefix(f.Name, "copy.") })
+	if !asked {
+		t.Skip("a round of copying takes 10 s or more; set TEST_FULL to run it")
+	}
+}
 
 func startForCopying(t *testing.T, s durability.Setup) durability.Cluster {
 	return startInProcess(t, s.Brokers, s.Release, func(o *assembly.ClusterOptions) {
@@ -32,12 +45,14 @@ func startForCopying(t *testing.T, s durability.Setup) durability.Cluster {
 // Transactional copiers copy every record exactly once and in order, whatever the seed does to
 // them and to the brokers of one process.
 func TestExactlyOnce(t *testing.T) {
+	skipUnlessCopying(t)
 	t.Parallel()
 	copyRounds.Play(t, startForCopying)
 }
 
 // The judge objects to a round whose readers are shown aborted records.
 func TestAbortedRecordsAreNoticed(t *testing.T) {
+	skipUnlessCopying(t)
 	t.Parallel()
 	c := startForCopying(t, durability.Setup{Brokers: 3, Release: "3.9"})
 	report, err := durability.Copy(t.Context(), c, durability.ReadingUncommitted(durability.CopyOptions{Seed: 1, Bursts: 1}))

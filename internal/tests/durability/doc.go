@@ -15,6 +15,9 @@
 // no transaction may hang, and CopyHistory.Check demands every record exactly once and in order:
 // from each replica, and from a reader that ran all the time. "make exactly-once" plays 200 rounds.
 //
-// The seed determines the faults but not their exact timing, so it does not always reproduce a
-// failure.
+// Seeds are constants unless -lossless.seed or -copy.seed is given. The tests of Run use virtual time
+// and an in-memory network, so the load of the machine makes no timeout expire; -lossless.realtime
+// selects the real clock and TCP. Rounds of Copy use the real clock, wait for states, and run only
+// with TEST_FULL or a -copy flag. A seed determines the faults but not the order in which goroutines
+// run, so it may take several runs to reproduce a failure.
 package durability

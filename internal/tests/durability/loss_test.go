@@ -202,9 +202,15 @@ func losses() []loss {
 // sees it, and it is said. Where it is not allowed, the partition waits for the
 // broker that has them, and they are all there again.
 func TestLossIsAllowedSeenAndSaid(t *testing.T) {
+	releases := []string{"2.6", "3.9"}
+	if testing.Short() {
+		releases = releases[1:]
+	}
 	for _, tc := range losses() {
-		for _, release := range []string{"2.6", "3.9"} {
-			t.Run(tc.name+", "+release, func(t *testing.T) { tc.play(t, release) })
+		for _, release := range releases {
+			t.Run(tc.name+", "+release, func(t *testing.T) {
+				onClock(t, func(t *testing.T) { tc.play(t, release) })
+			})
 		}
 	}
 }
@@ -214,7 +220,7 @@ func (tc loss) play(t *testing.T, release string) {
 	log, said := test.NewNullLogger()
 	log.SetLevel(logrus.WarnLevel)
 	s := &stage{t: t, dir: t.TempDir()}
-	s.c = startInProcess(t, 2, release, func(o *assembly.ClusterOptions) {
+	s.c = startInProcess(t, 2, release, inMemory, func(o *assembly.ClusterOptions) {
 		// Only the script may change leaders and ISRs.
 		rules := assembly.Defaults(controllerID, o.Version)
 		rules.AutoRebalance = false
@@ -230,7 +236,7 @@ func (tc loss) play(t *testing.T, release string) {
 			}
 		}
 	})
-	o := durability.Options{Seed: 1, Partitions: 1, Replicas: 2, Unclean: tc.allowed, Forgiving: tc.lost, Patience: 30 * time.Second, Log: t.Logf}
+	o := durability.Options{Seed: 1, Partitions: 1, Replicas: 2, Unclean: tc.allowed, Forgiving: tc.lost, Patience: 30 * time.Second, Dial: s.c.net.Dial, Log: t.Logf}
 	o.Script = func(ctx context.Context, scene durability.Scene) error {
 		ctx, cancel := context.WithTimeout(ctx, o.Patience)
 		defer cancel()

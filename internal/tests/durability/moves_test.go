@@ -19,29 +19,35 @@ func TestReplacedMovesLoseNothing(t *testing.T) {
 	for _, release := range []string{"2.6", "3.9"} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
-			c := startInProcess(t, 4, release, func(o *assembly.ClusterOptions) { o.SessionTimeout = longTimeout })
-			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-			defer cancel()
-			report, err := durability.Run(ctx, c, durability.Options{Partitions: 1, Replicas: 2, Producers: 1, Log: t.Logf,
-				Script: func(ctx context.Context, scene durability.Scene) error {
-					return (&stage{t: t, c: c, Scene: scene}).replaceMoves(ctx)
-				}})
-			t.Log(report)
-			if err != nil {
-				t.Error(err)
-			}
-			for _, broken := range report.Complaints {
-				t.Error(broken)
-			}
-			for why, n := range report.Refused {
-				t.Errorf("the producer gave up %d records: %s", n, why)
-			}
+			onClock(t, func(t *testing.T) { playReplacedMoves(t, release) })
 		})
 	}
 }
 
-func TestRecoveryWaitsForMoves(t *testing.T) {
-	c := startInProcess(t, 2, "3.9", func(o *assembly.ClusterOptions) { o.SessionTimeout = longTimeout })
+func playReplacedMoves(t *testing.T, release string) {
+	c := startInProcess(t, 4, release, inMemory, func(o *assembly.ClusterOptions) { o.SessionTimeout = longTimeout })
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	report, err := durability.Run(ctx, c, durability.Options{Partitions: 1, Replicas: 2, Producers: 1, Dial: c.net.Dial, Log: t.Logf,
+		Script: func(ctx context.Context, scene durability.Scene) error {
+			return (&stage{t: t, c: c, Scene: scene}).replaceMoves(ctx)
+		}})
+	t.Log(report)
+	if err != nil {
+		t.Error(err)
+	}
+	for _, broken := range report.Complaints {
+		t.Error(broken)
+	}
+	for why, n := range report.Refused {
+		t.Errorf("the producer gave up %d records: %s", n, why)
+	}
+}
+
+func TestRecoveryWaitsForMoves(t *testing.T) { onClock(t, recoveryWaitsForMoves) }
+
+func recoveryWaitsForMoves(t *testing.T) {
+	c := startInProcess(t, 2, "3.9", inMemory, func(o *assembly.ClusterOptions) { o.SessionTimeout = longTimeout })
 	script := func(ctx context.Context, scene durability.Scene) error {
 		s := &stage{t: t, c: c, Scene: scene}
 		if err := s.awaitMore(ctx, 1); err != nil {
@@ -61,7 +67,7 @@ func TestRecoveryWaitsForMoves(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	if _, err := durability.Run(ctx, c, durability.Options{Partitions: 1, Replicas: 1, Producers: 1, Script: script}); err != nil {
+	if _, err := durability.Run(ctx, c, durability.Options{Partitions: 1, Replicas: 1, Producers: 1, Dial: c.net.Dial, Script: script}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -71,7 +77,7 @@ func (s *stage) replaceMoves(ctx context.Context) error {
 		return err
 	}
 	series := [][][]int32{{{1, 2, 3}, {4}}, {{4, 2, 1}, {3}}, {{3, 1, 4}, {2}}, {{2, 4, 3}, {1}}, {{2}, nil, {2}}}
-	for i := range *rounds * len(series) {
+	for i := range roundCount() * len(series) {
 		targets := series[i%len(series)]
 		if err := s.Reassign(ctx, 0, targets...); err != nil {
 			return err

@@ -1,14 +1,16 @@
 package durability_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"net"
+	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -22,10 +24,45 @@ import (
 )
 
 var (
-	rounds    = flag.Int("lossless.rounds", 10, "how many rounds are played")
-	seed      = flag.Uint64("lossless.seed", 0, "seed of the first round; 0 draws one, which is logged")
+	rounds    = flag.Int("lossless.rounds", 0, "how many rounds are played; 0 means 2, or 10 with TEST_FULL and 1 with -short")
+	seed      = flag.Uint64("lossless.seed", 12, "seed of the first round")
 	faultTime = flag.Duration("lossless.time", 2*time.Second, "how long there are faults in a round")
+	realTime  = flag.Bool("lossless.realtime", false, "play on the real clock and over TCP, where faults also hit requests in progress")
 )
+
+func full() bool { return os.Getenv("TEST_FULL") != "" }
+
+// roundCount returns -lossless.rounds or its default.
+func roundCount() int {
+	switch {
+	case testing.Short():
+		return cmp.Or(*rounds, 1)
+	case full():
+		return cmp.Or(*rounds, 10)
+	}
+	return cmp.Or(*rounds, 2)
+}
+
+// onClock runs a test on virtual time, where a busy machine cannot make a timeout expire. The test
+// must start its cluster with inMemory.
+func onClock(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	if *realTime {
+		test(t)
+		return
+	}
+	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(time.Minute) }) // closed clients leave goroutines that wait for timers
+		test(t)
+	})
+}
+
+// inMemory replaces TCP, unless -lossless.realtime is set.
+func inMemory(o *assembly.ClusterOptions) {
+	if !*realTime {
+		o.Network = assembly.NewMemory().Network()
+	}
+}
 
 // inProcess is a whole cluster in this process. Brokers die without warning, but
 // what they had written stays, as it does when a process is killed.
@@ -33,15 +70,16 @@ type inProcess struct {
 	*assembly.Cluster
 	zk  *zk.Conn
 	ids []int32
+	net assembly.Network
 }
 
 const controllerID = 1000
 
 // longTimeout is for sessions and replica lag in tests that do not wait for either to run out.
-const longTimeout = 15 * time.Second
+const longTimeout = time.Minute
 
-// startInProcess starts n brokers that emulate a release, as tune has them.
-func startInProcess(t *testing.T, n int, release string, tune func(*assembly.ClusterOptions)) *inProcess {
+// startInProcess starts n brokers that emulate a release, with the options as tunes change them.
+func startInProcess(t *testing.T, n int, release string, tunes ...func(*assembly.ClusterOptions)) *inProcess {
 	t.Helper()
 	v, err := kafka.ParseProtocolVersion(release)
 	if err != nil {
@@ -62,7 +100,10 @@ func startInProcess(t *testing.T, n int, release string, tune func(*assembly.Clu
 		o.Brokers = append(o.Brokers, p)
 		c.ids = append(c.ids, int32(id))
 	}
-	tune(&o)
+	for _, tune := range tunes {
+		tune(&o)
+	}
+	c.net = o.Network
 	if c.Cluster, err = assembly.StartCluster(t.Context(), o); err != nil {
 		t.Fatal(err)
 	}
@@ -174,47 +215,47 @@ func (c *inProcess) Uncleanly(ctx context.Context) (unclean bool, err error) {
 // unclean elections, that holds as long as there was none; and whatever came of one,
 // all replicas have the same in the end.
 func TestNothingAcknowledgedIsLost(t *testing.T) {
-	first := *seed
-	if first == 0 {
-		first = rand.Uint64N(1 << 32)
-	}
-	releases := []string{"2.6", "3.9", "2.3", "3.5"}
-	for i := range *rounds {
-		seed := first + uint64(i)
+	for i := range roundCount() {
+		seed := *seed + uint64(i)
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
-			t.Parallel() // a round mostly waits
-			onDisk, unclean := seed%3 == 0, seed%5 == 0
-			c := startInProcess(t, 3+int(seed/8%2), releases[seed%4], func(o *assembly.ClusterOptions) {
-				for i := range o.Brokers {
-					if onDisk {
-						o.Brokers[i].Broker.Logs.Dirs = []string{t.TempDir()}
-					}
-				}
-			})
-			o := durability.Options{Seed: seed, MinISR: 1 + int(seed/4%2), Faults: *faultTime, Log: t.Logf, Unclean: unclean, Forgiving: unclean}
-			report, err := durability.Run(t.Context(), c, o)
-			t.Logf("seed %d, %s, %d brokers, min.insync.replicas %d, on disk %v, unclean allowed %v: %s", seed, releases[seed%4], len(c.ids), o.MinISR, onDisk, unclean, report)
-			if err != nil {
-				t.Errorf("seed %d: %v", seed, err)
-			}
-			for _, broken := range report.Complaints {
-				if report.Unclean && unclean && !strings.HasPrefix(broken, "replica: ") && !strings.HasPrefix(broken, "gap: ") && !strings.HasPrefix(broken, "unsent: ") {
-					t.Logf("after an unclean election, which was allowed: %s", broken)
-					continue
-				}
-				t.Errorf("seed %d: %s", seed, broken)
-			}
-			for why, n := range report.Refused {
-				if !report.Unclean {
-					t.Errorf("seed %d: a producer that never gives up gave up %d records: %s", seed, n, why)
-				}
-			}
-			if report.Unclean && !unclean {
-				t.Errorf("seed %d: a leader from outside an ISR, which was not allowed", seed)
-			}
-			if err == nil && report.Acked == 0 {
-				t.Errorf("seed %d: nothing was acknowledged, so nothing was judged", seed)
-			}
+			t.Parallel()
+			onClock(t, func(t *testing.T) { playRound(t, seed) })
 		})
+	}
+}
+
+func playRound(t *testing.T, seed uint64) {
+	releases := []string{"2.6", "3.9", "2.3", "3.5"}
+	onDisk, unclean := seed%3 == 0, seed%5 == 0
+	c := startInProcess(t, 3+int(seed/8%2), releases[seed%4], inMemory, func(o *assembly.ClusterOptions) {
+		for i := range o.Brokers {
+			if onDisk {
+				o.Brokers[i].Broker.Logs.Dirs = []string{t.TempDir()}
+			}
+		}
+	})
+	o := durability.Options{Seed: seed, MinISR: 1 + int(seed/4%2), Faults: *faultTime, Dial: c.net.Dial, Log: t.Logf, Unclean: unclean, Forgiving: unclean}
+	report, err := durability.Run(t.Context(), c, o)
+	t.Logf("seed %d, %s, %d brokers, min.insync.replicas %d, on disk %v, unclean allowed %v: %s", seed, releases[seed%4], len(c.ids), o.MinISR, onDisk, unclean, report)
+	if err != nil {
+		t.Errorf("seed %d: %v", seed, err)
+	}
+	for _, broken := range report.Complaints {
+		if report.Unclean && unclean && !strings.HasPrefix(broken, "replica: ") && !strings.HasPrefix(broken, "gap: ") && !strings.HasPrefix(broken, "unsent: ") {
+			t.Logf("after an unclean election, which was allowed: %s", broken)
+			continue
+		}
+		t.Errorf("seed %d: %s", seed, broken)
+	}
+	for why, n := range report.Refused {
+		if !report.Unclean {
+			t.Errorf("seed %d: a producer that never gives up gave up %d records: %s", seed, n, why)
+		}
+	}
+	if report.Unclean && !unclean {
+		t.Errorf("seed %d: a leader from outside an ISR, which was not allowed", seed)
+	}
+	if err == nil && report.Acked == 0 {
+		t.Errorf("seed %d: nothing was acknowledged, so nothing was judged", seed)
 	}
 }

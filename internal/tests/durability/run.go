@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net"
 	"strconv"
 	"strings"
 	"sync"
@@ -33,7 +34,9 @@ type Options struct {
 	Script func(ctx context.Context, s Scene) error
 	// Forgiving lets producers continue after they detect data loss, instead of failing their records.
 	Forgiving bool
-	Log       func(format string, args ...any)
+	// Dial, if set, replaces TCP for the clients.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	Log  func(format string, args ...any)
 }
 
 func (o Options) withDefaults() Options {
@@ -158,11 +161,15 @@ func (l batchErrorLogger) Log(_ kgo.LogLevel, msg string, about ...any) {
 
 // clientOptions returns the options of a client that keeps retrying and detects dead brokers quickly.
 func (r *round) clientOptions(more ...kgo.Opt) []kgo.Opt {
+	dial := kgo.DialTimeout(time.Second)
+	if r.o.Dial != nil {
+		dial = kgo.Dialer(r.o.Dial)
+	}
 	return append([]kgo.Opt{
 		kgo.WithLogger(batchErrorLogger{r.o.Log}), kgo.SeedBrokers(r.cluster.Seeds()...), kgo.MetadataMinAge(50 * time.Millisecond), kgo.MetadataMaxAge(2 * time.Second),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }), kgo.RequestRetries(1 << 30),
 		// Otherwise kgo takes an EOF before the first response for a SASL requirement.
-		kgo.AlwaysRetryEOF(), kgo.RetryTimeout(r.o.Patience), kgo.DialTimeout(time.Second), kgo.RequestTimeoutOverhead(2 * time.Second),
+		kgo.AlwaysRetryEOF(), kgo.RetryTimeout(r.o.Patience), dial, kgo.RequestTimeoutOverhead(2 * time.Second),
 	}, more...)
 }
 
@@ -210,6 +217,11 @@ func (r *round) play(ctx context.Context) error {
 			kgo.UnknownTopicRetries(-1), kgo.RecordRetries(1<<30), kgo.ProducerLinger(time.Millisecond), kgo.ProduceRequestTimeout(3*time.Second), kgo.MaxBufferedRecords(1<<20))...)
 		if err != nil {
 			return err
+		}
+		// kgo holds a mutex while it waits for its id. If a fault delayed that, a second goroutine
+		// would block on the mutex, which stops the clock of testing/synctest for good.
+		if _, _, err := cl.ProducerID(ctx); err != nil {
+			return fmt.Errorf("get a producer id: %w", err)
 		}
 		all = append(all, cl)
 		producers.Go(func() { r.produce(producing, ctx, i, cl) })
