@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/sirupsen/logrus/hooks/test"
@@ -166,24 +167,29 @@ func TestEachStepIsWhatZooKeeperHad(t *testing.T) {
 	for _, profile := range []string{"2.6", "3.9"} {
 		t.Run(profile, func(t *testing.T) {
 			t.Parallel()
-			s := startStory(t, profile)
-			s.tell()
-			must(t, s.Close())
-			r := open(t, s.record)
-			s.check("record", r, s.moments)
-			if got := mapAt(t, r, 0); strings.Contains(got, "a-0") {
-				t.Errorf("the topic is there before it was made: %s", got)
-			}
-
-			var imported bytes.Buffer
-			_, err := txnlog.Import(t.Context(), s.data, &imported)
-			must(t, err)
-			r = open(t, fileOf(t, imported.String()))
-			s.check("import", r, s.moments)
-			for _, content := range []string{contentOf(t, s.record), imported.String()} {
-				s.checkMidway(content)
-			}
+			// On virtual time, no follower leaves an ISR because the machine is busy.
+			synctest.Test(t, func(t *testing.T) { checkStory(t, profile) })
 		})
+	}
+}
+
+func checkStory(t *testing.T, profile string) {
+	s := startStory(t, profile)
+	s.tell()
+	must(t, s.Close())
+	r := open(t, s.record)
+	s.check("record", r, s.moments)
+	if got := mapAt(t, r, 0); strings.Contains(got, "a-0") {
+		t.Errorf("the topic is there before it was made: %s", got)
+	}
+
+	var imported bytes.Buffer
+	_, err := txnlog.Import(t.Context(), s.data, &imported)
+	must(t, err)
+	r = open(t, fileOf(t, imported.String()))
+	s.check("import", r, s.moments)
+	for _, content := range []string{contentOf(t, s.record), imported.String()} {
+		s.checkMidway(content)
 	}
 }
 
