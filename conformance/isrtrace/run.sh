@@ -3,17 +3,18 @@
 # bin/zkcontroller, each a process and a candidate for the controller, on its own
 # ZooKeeper, and compares every change of every znode, from the transaction log.
 #
-#   run.sh short               # one or two oracles of each release, about 100 seconds
 #   run.sh full                # all, about 15 minutes
 #   run.sh 2.8.2/isr-basic     # these
+#   run.sh short               # all, in one process on virtual time: TestTimelines
 #
-# ISR_PARALLEL (3) are played at once, ports from ISR_PORT (32000) on, 10 for
-# each; recordings and the brokers' output go to OUT (.cache/judges/isr). Windows
-# are for an idle machine: ISR_SLACK (0) milliseconds are added to their ends. A
-# play that differs is tried once more, and both are reported. Differences that
-# artefacts.txt names are those of a recording, not ours: they are
-# counted only.
-# Exit code 1 if an oracle differs twice.
+# The short form opens no port and does not depend on the load of the machine.
+# The others use the real clock. ISR_PARALLEL (3) are played at once, ports from
+# ISR_PORT (32000) on, 10 for each; recordings and the brokers' output go to OUT
+# (.cache/judges/isr). Windows are for an idle machine: ISR_SLACK (0) milliseconds
+# are added to their ends.
+#
+# Differences that artefacts.txt names are those of a recording, not ours: they
+# are counted only. Exit code 1 if an oracle differs.
 # shellcheck disable=SC2016,SC2317 # play is called by xargs, which fills in the slot
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit
@@ -22,13 +23,6 @@ mkdir -p .cache/bin "${OUT:=$PWD/.cache/judges/isr}"
 isrtrace=$PWD/.cache/bin/isrtrace
 ours=${ZKC:-$PWD/bin/zkcontroller}
 export oracles isrtrace ours artefacts=$PWD/conformance/isrtrace/artefacts.txt OUT ISR_PORT=${ISR_PORT:-32000} ISR_SLACK=${ISR_SLACK:-0}
-
-# Of each release one or two, the longest first: shrink, expand and announcements
-# in every profile, admin znodes in both flows, a controller that leaves. Not for a
-# busy machine are those where something is asked for right after a broker was
-# frozen (a process that waits for a processor is stopped a little later) and
-# those where two brokers announce within one check period.
-short="0.10.1.1/isr-basic 2.8.2/isr-basic 3.9.1/isr-basic 3.9.1/leave 0.10.2.2/admin 3.5.2/admin"
 
 # protocol is the inter.broker.protocol.version that the folder's brokers had.
 protocol() {
@@ -63,26 +57,27 @@ differs() { # NAME COMPARE-LOG
 }
 
 play() { # SLOT NAME
-  local port=$((ISR_PORT + $1 * 10)) oracle=$oracles/$2.json dir=$OUT/$2 try
-  for try in 1 2; do
-    rm -rf "$dir" && mkdir -p "$dir"
-    cluster "$port" "$(protocol "${2%/*}")" >"$dir/cluster.json"
-    if ! "$isrtrace" play -scenario "$oracle" -cluster "$dir/cluster.json" -dir "$dir/work" -out "$dir/run.json" >"$dir/play.log" 2>&1; then
-      tail -5 "$dir/play.log" >"$dir/differs.log"
-    elif "$isrtrace" compare -slack "$ISR_SLACK" "$oracle" "$dir/run.json" >"$dir/compare.log" 2>&1 || ! differs "$2" "$dir/compare.log" >"$dir/differs.log"; then
-      echo "ok      $2$([ "$try" = 1 ] || echo ', at the second try')$(grep -c '^DIFF' "$dir/compare.log" | sed '/^0$/d; s/.*/, but for & differences with a name/')"
-      return 0
-    fi
-    echo "DIFFERS $2, try $try:"
-    head -30 "$dir/differs.log" | sed 's/^/        /'
-  done
+  local port=$((ISR_PORT + $1 * 10)) oracle=$oracles/$2.json dir=$OUT/$2
+  rm -rf "$dir" && mkdir -p "$dir"
+  cluster "$port" "$(protocol "${2%/*}")" >"$dir/cluster.json"
+  if ! "$isrtrace" play -scenario "$oracle" -cluster "$dir/cluster.json" -dir "$dir/work" -out "$dir/run.json" >"$dir/play.log" 2>&1; then
+    tail -5 "$dir/play.log" >"$dir/differs.log"
+  elif "$isrtrace" compare -slack "$ISR_SLACK" "$oracle" "$dir/run.json" >"$dir/compare.log" 2>&1 || ! differs "$2" "$dir/compare.log" >"$dir/differs.log"; then
+    echo "ok      $2$(grep -c '^DIFF' "$dir/compare.log" | sed '/^0$/d; s/.*/, but for & differences with a name/')"
+    return 0
+  fi
   echo "FAILED  $2: $dir"
+  head -30 "$dir/differs.log" | sed 's/^/        /'
   return 1
 }
 export -f play differs cluster protocol
 
 case ${1:-} in
-  short) mapfile -t names < <(tr ' ' '\n' <<<"$short") ;;
+  short)
+    (cd conformance/isrtrace && ${GO:-go} test -vet=off -count=1 -run '^TestTimelines$' .) || { echo "isr: on virtual time, some oracles differ" && exit 1; }
+    echo "isr: on virtual time, all oracles as recorded"
+    exit 0
+    ;;
   full) mapfile -t names < <(cd "$oracles" && printf '%s\n' */*.json | sed 's/\.json$//') ;;
   "") echo "usage: $0 short|full|RELEASE/NAME..." >&2 && exit 2 ;;
   *) names=("$@") ;;
