@@ -15,6 +15,8 @@ type machine interface {
 	// start runs a command in dir and appends its output to dir/name.log.
 	start(dir, name string, args []string) (process, error)
 	dial(ctx context.Context, network, address string) (net.Conn, error)
+	// settle waits, if it can tell, until the processes have done all that is due at this instant.
+	settle()
 }
 
 type process interface {
@@ -43,6 +45,8 @@ func (realMachine) start(dir, name string, args []string) (process, error) {
 func (realMachine) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	return (&net.Dialer{Timeout: 2 * time.Second}).DialContext(ctx, network, address)
 }
+
+func (realMachine) settle() {}
 
 func openLog(dir, name string) (*os.File, error) {
 	return os.OpenFile(filepath.Join(dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"testing/synctest"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -51,6 +52,10 @@ func (m *virtualMachine) dial(ctx context.Context, network, address string) (net
 	}
 	return m.network.Dial(ctx, network, address)
 }
+
+// settle decides ties in favor of the brokers. Steps and timers often fall on the same instant: a
+// sleep of 1500 ms ends with the third wait of a fetch.
+func (*virtualMachine) settle() { synctest.Wait() }
 
 func (m *virtualMachine) start(dir, name string, args []string) (_ process, err error) {
 	if args[0] == "zookeeper" {
