@@ -18,11 +18,13 @@ type numberedPage struct {
 	tests   []string // patterns of files
 }
 
+const systemTests = "internal/tests/system/*/*_test.go"
+
 var numberedPages = []numberedPage{
-	{"spec/operator.md", "DSHTPZ", []string{"*/*_test.go", "*/*/*_test.go", "cmd/zkcontroller/testdata/*/*.txt*"}},
-	{"spec/kraft-migration.md", "KM", []string{"*/*_test.go", "*/*/*_test.go", "internal/*/*/*_test.go", "testdata/scenarios/migration"}},
-	{"spec/dashboard.md", "W", []string{"*/*_test.go", "*/*/*_test.go"}},
-	{"spec/security.md", "L", []string{"*/*_test.go", "*/*/*_test.go", "internal/*/*/*_test.go"}},
+	{"spec/operator.md", "DSHTPZ", []string{"*/*_test.go", "*/*/*_test.go", systemTests, "cmd/zkcontroller/testdata/*/*.txt*"}},
+	{"spec/kraft-migration.md", "KM", []string{"*/*_test.go", "*/*/*_test.go", systemTests, "internal/*/*/*_test.go", "testdata/scenarios/migration"}},
+	{"spec/dashboard.md", "W", []string{"*/*_test.go", "*/*/*_test.go", systemTests}},
+	{"spec/security.md", "L", []string{"*/*_test.go", "*/*/*_test.go", systemTests, "internal/*/*/*_test.go"}},
 }
 
 var numberInName = regexp.MustCompile(`([A-Z])(\d{3})`)
