@@ -122,6 +122,7 @@ func serve(t *testing.T, data string) (addr string, stop func()) {
 
 func start(t *testing.T, dir, set, compression string) *testenv.ZKServer {
 	t.Helper()
+	testenv.Require(t, testenv.Java)
 	opts := []testenv.ZKOption{testenv.WithJars(set), testenv.WithKey("maxSessionTimeout", "600000"), testenv.WithProperty("zookeeper.extendedTypesEnabled", "true")}
 	if compression != "" {
 		opts = append(opts, testenv.WithProperty("zookeeper.snapshot.compression.method", compression))

@@ -11,6 +11,7 @@ import (
 // RunWithProgram sets *path to a zkcontroller binary, runs the tests and returns their
 // exit code. It builds the binary unless TEST_BINARY names one.
 func RunWithProgram(m *testing.M, path *string) int {
+	restoreSignalsForChildren()
 	if *path = os.Getenv("TEST_BINARY"); *path != "" {
 		return m.Run()
 	}

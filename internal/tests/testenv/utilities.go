@@ -9,11 +9,12 @@ import (
 
 // utilities are the POSIX programs that tests of shell commands may use. Like the /bin/sh that
 // make itself needs, they count as part of the operating system.
-var utilities = []string{"cat", "find", "grep", "head", "ls", "mkdir", "sed", "sh", "sleep", "tr", "true"}
+var utilities = []string{"cat", "env", "find", "grep", "head", "ls", "mkdir", "sed", "sh", "sleep", "tr", "true"}
 
 // RunWithUtilities runs the tests with the utilities of /bin and /usr/bin at the end of the PATH,
 // and nothing else from there. It returns their exit code.
 func RunWithUtilities(m *testing.M) int {
+	restoreSignalsForChildren()
 	dir, err := os.MkdirTemp("", "utilities")
 	if err == nil {
 		defer os.RemoveAll(dir)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -167,9 +166,6 @@ func TestRehearseFaults(t *testing.T) {
 	})
 	for _, s := range []os.Signal{syscall.SIGTERM, syscall.SIGHUP} {
 		t.Run(s.String(), func(t *testing.T) {
-			if signal.Ignored(s) {
-				t.Skip("the program would inherit that the signal is ignored")
-			}
 			r := newRehearsal(t, "--zookeeper", zk).start().after("copy")
 			_ = r.cmd.Process.Signal(s)
 			r.finish(130).says("interrupted", "no verdict")
