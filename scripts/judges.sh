@@ -230,7 +230,7 @@ together() { # JUDGE[+JUDGE...]
 
 beside() { together gozk+kazoo+lin+zkdiff+isr; }
 
-# isr's windows are for an idle machine; beside other judges they end two seconds later.
+# In full form, isr plays on the real clock and needs an idle machine.
 isr() {
   OUT=$out/isr ISR_PORT=$((port + 600)) ISR_SLACK=${ISR_SLACK:-2000} "$judges/isrtrace/run.sh" "$form" >"$out/isr.log" 2>&1
   local code=$?
@@ -254,7 +254,7 @@ main() {
   if [ $# = 0 ]; then
     case $form in
       short) set -- cases traces+zktraces peers bench zkpeers kgo beside ;;
-      full) set -- cases traces+zktraces+gozk+kazoo+zkdiff+isr lin peers visible zkpeers kafka kgo kafkapython bench perf ;;
+      full) set -- cases traces+zktraces+gozk+kazoo+zkdiff isr lin peers visible zkpeers kafka kgo kafkapython bench perf ;;
     esac
   fi
   for name in $(tr + ' ' <<<"$*"); do

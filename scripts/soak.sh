@@ -17,7 +17,7 @@ read -ra with_rapid < <($go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestIm
 RAPID_SEED=$seed RAPID_CHECKS=$((rounds * 5)) try "${with_rapid[@]}"
 try ./sim -first-seed "$seed" -seeds $((rounds * 5))
 try ./internal/tests/badinput -attack-first "$seed" -attack-seeds $((rounds * 5))
-try ./internal/tests/durability -lossless.seed "$seed" -lossless.rounds "$rounds" -copy.seed "$seed" -copy.rounds "$rounds"
+try ./internal/tests/durability -lossless.realtime -lossless.seed "$seed" -lossless.rounds "$rounds" -copy.seed "$seed" -copy.rounds "$rounds"
 try -C internal/tests/system ./kafka -run '^Test(Lossless|ExactlyOnce)$' \
   -lossless.seed "$seed" -lossless.rounds $(((rounds + 9) / 10)) -copy.seed "$seed" -copy.rounds $(((rounds + 9) / 10))
 scripts/fuzz.sh || code=1

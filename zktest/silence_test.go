@@ -2,7 +2,6 @@ package zktest_test
 
 import (
 	"context"
-	"os"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -11,6 +10,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
@@ -80,7 +80,7 @@ func TestFaultsOutlastInterruptions(t *testing.T) {
 	for i, f := range brokerFaults {
 		for j, in := range interruptions {
 			for k, release := range []string{"2.6", "3.9"} {
-				if (i+j+2*k)%4 != 0 && os.Getenv("TEST_FULL") == "" {
+				if (i+j+2*k)%4 != 0 && !testenv.Full() {
 					continue
 				}
 				t.Run(f.name+"/"+in.name+"/"+release, func(t *testing.T) {

@@ -3,7 +3,6 @@ package groups_test
 import (
 	"encoding/binary"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -151,7 +151,7 @@ func TestOffsetsInFlightEndInAnyOrder(t *testing.T) {
 		"commit S t-0=N", "txn-commit P producer=1 t-0=N", "marker commit producer=1", "offset-delete S t-0=0",
 		"refused commit S t-0=N", "refused txn-commit P producer=1 t-0=N", "marker abort producer=1", "delete S",
 	}
-	full := os.Getenv("TEST_FULL") != ""
+	full := testenv.Full()
 	// The offset of t-1 keeps the group alive when t-0 is deleted.
 	starts := [][]string{{"commit S t-0=1 t-1=1"}, {"commit S t-1=1", "txn-commit P producer=1 t-0=1"}}
 	for path := range choices.All() {

@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/tests/advicetest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -81,7 +82,7 @@ func TestKnowingLessIsNeverMoreDestructive(t *testing.T) {
 			background.add(g)
 			advise := func(t *testing.T, src survey.Source) []report.Finding { return examine(t, src, o).Findings }
 			isNew := func(f report.Finding) bool { return !found[f.Name] }
-			if advicetest.Full() || slices.Contains(sampledPairs, pair) || i == 0 && (always || slices.ContainsFunc(advise(t, g.Tree), isNew)) {
+			if testenv.Full() || slices.Contains(sampledPairs, pair) || i == 0 && (always || slices.ContainsFunc(advise(t, g.Tree), isNew)) {
 				for _, f := range advise(t, g.Tree) {
 					found[f.Name] = true
 				}

@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/tests/advicetest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -106,11 +107,11 @@ func TestKnowingLessIsNeverMoreDestructive(t *testing.T) {
 		cross(c.name, c.tree(), c.options, true)
 	}
 	for i, c := range variations {
-		cross(c.name, c.tree(), c.options, advicetest.Full() && i%3 == 0)
+		cross(c.name, c.tree(), c.options, testenv.Full() && i%3 == 0)
 	}
 	// Both backgrounds make remedies more careful, as long as the check knows of them.
 	for _, d := range krafttest.Damaged() {
-		if !isSlow(d) && (advicetest.Full() || d.Name == "state-cut-off") {
+		if !isSlow(d) && (testenv.Full() || d.Name == "state-cut-off") {
 			cross(d.Name+" under KRaft", underKRaft(d.Tree()), Options{}, true)
 			cross(d.Name+" with a lost topic id", withLostID(d.Tree()), Options{}, true)
 		}

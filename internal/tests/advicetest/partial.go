@@ -12,6 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -73,7 +74,7 @@ func variants(z survey.Znode) []variant {
 	switch {
 	case len(z.Data) == 0:
 		return []variant{denied}
-	case !Full(), strings.HasPrefix(z.Path, zkpaths.Config+"/"): // an empty configuration is a valid one
+	case !testenv.Full(), strings.HasPrefix(z.Path, zkpaths.Config+"/"): // an empty configuration is a valid one
 		return []variant{denied, cut}
 	}
 	return []variant{denied, cut, empty}

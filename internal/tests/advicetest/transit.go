@@ -3,21 +3,18 @@ package advicetest
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
-
-// Full reports whether to run whole enumerations instead of samples.
-func Full() bool { return os.Getenv("TEST_FULL") != "" }
 
 // Seeds returns the sample, and in a full run also the seeds below n.
 func Seeds(n int64, sample ...int64) []int64 {
 	for seed := range n {
-		if Full() && !slices.Contains(sample, seed) {
+		if testenv.Full() && !slices.Contains(sample, seed) {
 			sample = append(sample, seed)
 		}
 	}

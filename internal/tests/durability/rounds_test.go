@@ -7,7 +7,6 @@ import (
 	"flag"
 	"fmt"
 	"net"
-	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -19,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/tests/durability"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -30,14 +30,12 @@ var (
 	realTime  = flag.Bool("lossless.realtime", false, "play on the real clock and over TCP, where faults also hit requests in progress")
 )
 
-func full() bool { return os.Getenv("TEST_FULL") != "" }
-
 // roundCount returns -lossless.rounds or its default.
 func roundCount() int {
 	switch {
 	case testing.Short():
 		return cmp.Or(*rounds, 1)
-	case full():
+	case testenv.Full():
 		return cmp.Or(*rounds, 10)
 	}
 	return cmp.Or(*rounds, 2)
