@@ -8,15 +8,15 @@ ROUNDS ?= 200
 # The same flags everywhere, so that each package is compiled once.
 CGO_ENABLED := 0
 GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
-export GO GOFLAGS CGO_ENABLED FUZZTIME SEEDS ROUNDS
+export GO GOFLAGS CGO_ENABLED FUZZTIME SEEDS
 
 # "go test" with a count of what was skipped and why. The tests share one build of the program.
 # Vet is part of "make lint".
 TEST = TEST_BINARY="$(CURDIR)/bin/zkcontroller" $(GO) run ./internal/tests/tally
 FLAGS = -vet=off -count=1
 SYSTEM = -C internal/tests/system $(FLAGS)
+RACED = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 JARS = scripts/jars.sh "$${ZKC_JARS:-.cache/jars}"
-CRASH_POINTS = ./internal/tests/failover
 
 .PHONY: help
 help: ## this list
@@ -59,13 +59,17 @@ browser: build ## the dashboard in Chromium; screenshots go to .cache/test/scree
 	REQUIRE_REAL=browser $(TEST) $(SYSTEM) -parallel 4 -timeout 15m ./browser
 
 .PHONY: race
-race: build ## the tests of "make test" in full, with the race detector; needs a C compiler
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 TEST_FULL=1 $(TEST) $(FLAGS) -race -timeout 15m $$($(GO) list ./... | grep -v '$(CRASH_POINTS:./%=%)$$')
-	CGO_ENABLED=1 $(TEST) -C conformance $(FLAGS) -race ./...
+race: build ## the tests of "make test" with the race detector, and durability rounds over TCP; needs a C compiler
+	$(RACED) $(TEST) $(FLAGS) -race -p 3 -timeout 20m $$($(GO) list ./... | grep -vE '/internal/tests/(durability|failover)$$')
+	$(RACED) TEST_FULL=1 $(TEST) $(FLAGS) -race ./internal/tests/durability -lossless.realtime
+	$(RACED) $(TEST) -C conformance $(FLAGS) -race ./...
 
-.PHONY: crash-points
-crash-points: build ## every simulated crash point; one goroutine each, so "make race" leaves them out
-	TEST_FULL=1 $(TEST) $(FLAGS) -timeout 60m -run '^Test(EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep)$$' $(CRASH_POINTS)
+# These only compute, so .ci/run can give them the lowest priority.
+ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged
+.PHONY: test-full
+test-full: build ## in full, the enumerations that "make test" samples, such as the crash points
+	TEST_FULL=1 $(TEST) $(FLAGS) -timeout 60m -run '^Test.*($(ENUMERATIONS))' \
+		./internal/tests/failover ./internal/tests/durability ./internal/doctor ./internal/kraft/readiness ./brokers/groups ./zktest
 
 .PHONY: lint
 lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts

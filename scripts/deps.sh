@@ -14,6 +14,8 @@ has() { command -v "$1"; }
 has_browser() { has "${TEST_BROWSER:-chromium}" || has chromium-browser || has google-chrome; }
 has_fonts() { [ -n "$(fc-list)" ]; }
 has_docker() { docker info || has dockerd; }
+has_static_busybox() { [ -x /bin/busybox ] && ! ldd /bin/busybox; }
+has_cc() { echo '#include <stdlib.h>' | cc -E -; }
 has_compose() { docker compose version || has docker-compose; }
 
 # make test-real
@@ -26,12 +28,13 @@ need zookeeper test -e /usr/share/java/zookeeper.jar # of another release than t
 # make test-containers; BusyBox goes into the stand-in image of scripts/images.sh
 need "docker.io iptables" has_docker
 need docker-compose has_compose
-need busybox-static test -x /bin/busybox
+need busybox-static has_static_busybox
 # make browser; without a font, pages have no text to click on
 need chromium has_browser
 need "fontconfig fonts-dejavu-core" has_fonts
 # make race, make lint
-need "gcc libc6-dev" has gcc
+need "gcc libc6-dev" has_cc
+need git has git
 need shellcheck has shellcheck
 
 if [ ${#missing[@]} = 0 ]; then

@@ -10,7 +10,7 @@ code=0
 bin=$PWD/.cache/bin
 mkdir -p "$bin"
 
-unformatted=$(git ls-files -co --exclude-standard '*.go' | xargs -r gofmt -l)
+unformatted=$(git ls-files -co --exclude-standard '*.go' | xargs -r gofmt -l) || code=1
 if [ -n "$unformatted" ]; then
   printf 'not formatted, run gofmt -w on:\n%s\n' "$unformatted"
   code=1

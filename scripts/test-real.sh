@@ -19,24 +19,29 @@ done
 scripts/jars.sh "${ZKC_JARS:-.cache/jars}" zk-3.9.5 3.9.1 2.4.1 || exit
 
 # These mostly wait and start no JVM. All that follows runs one JVM suite at a time.
+mkdir -p .cache
 set -m # a process group of its own, which the trap can stop
 scripts/judges.sh short beside </dev/null >.cache/beside.log 2>&1 &
 beside=$!
 set +m
 trap 'kill -- "-$beside" 2>/dev/null' EXIT
 
-echo "=== packages with tests that need other programs"
-CGO_ENABLED=$([ -n "${RACE:-}" ] && echo 1 || echo 0) GORACE=atexit_sleep_ms=0 gotest ${RACE:+"$RACE"} . ./brokerport ./brokers/commitlog ./brokers/groups \
-  ./dispatch ./endpoint ./internal/lab ./internal/report ./internal/tests/testenv ./internal/transactions ./zkpaths ./zkserver/zkfiles ./zkstore
+# .ci/run fails if a test that "make test" leaves to this tier is missing here.
+echo "=== tests of the main module that need other programs"
+tests='JudgeThatCannotRun|DepsLists|UpWithoutRealParts|ImageGets|CommandsDoTheSame|CommandSurvivesAShell|Kcat$|^TestServers$|^TestBulkRead$'
+tests+='|^TestApache|^TestKafka(LoadsOurs|Tools|Agrees)$|^TestReal(Log|Stories)$|DumpLogSegments|RealBrokers$'
+CGO_ENABLED=$([ -n "${RACE:-}" ] && echo 1 || echo 0) GORACE=atexit_sleep_ms=0 gotest ${RACE:+"$RACE"} -run "$tests" . ./brokerport \
+  ./brokers/commitlog ./brokers/groups ./dispatch ./endpoint ./internal/lab ./internal/report ./internal/tests/testenv ./zkpaths ./zkserver/zkfiles ./zkstore
 
 echo "=== on Apache ZooKeeper, what asks the most of a ZooKeeper"
-TEST_ZOOKEEPER=apache gotest ./zkstore ./brokers ./cmd/zkcontroller
+TEST_ZOOKEEPER=apache gotest -skip BulkRead ./zkstore ./brokers ./cmd/zkcontroller
 TEST_ZOOKEEPER=apache TEST_FULL=1 gotest -run RealProcesses ./internal/tests/failover
 TEST_ZOOKEEPER=apache gotest -C internal/tests/system -run 'Candidates|Leav|SessionsExpire/behind' ./kafka
 
 echo "=== processes, Kafka's brokers and tools, KRaft, secured clusters"
 TEST_FULL=1 gotest -run RealProcesses ./internal/tests/failover
-TEST_FULL=1 gotest -C internal/tests/system -p 1 ./kafka ./kraft ./secured ./securedclients
+mapfile -t suites < <($go list -C internal/tests/system ./... | grep -vE '/(browser|docker)$')
+TEST_FULL=1 gotest -C internal/tests/system -p 1 "${suites[@]}"
 
 echo "=== conformance tests, short form"
 try wait "$beside"

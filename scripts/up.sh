@@ -82,7 +82,9 @@ CFG
   start() { # NAME COMMAND...
     local name=$1
     shift
-    setsid "$@" >"$state/$name.log" 2>&1 </dev/null &
+    set -m # a process group of its own, out of the reach of Ctrl-C
+    nohup "$@" >"$state/$name.log" 2>&1 </dev/null &
+    set +m
     echo $! >"$state/$name.pid"
   }
   start zookeeper java -Xmx256m -XX:+UseSerialGC -cp "$jars/zk-3.9.5/*" org.apache.zookeeper.server.ZooKeeperServerMain "$state/zoo.cfg"

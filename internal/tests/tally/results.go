@@ -38,8 +38,8 @@ func parseResults(text string) []result {
 	return results
 }
 
-// leftToATier matches the reason that testenv.Require gives.
-var leftToATier = regexp.MustCompile(`^needs \w+: run make `)
+// leftToATier matches the reason that testenv.Require gives, and that of a test which waits for TEST_FULL.
+var leftToATier = regexp.MustCompile(`^needs \w+: run make |set TEST_FULL`)
 
 // merge keeps one result for each test of all tiers: a failure if there is one, else a pass, else
 // a skip. A test that every tier left to another one has failed.
