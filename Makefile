@@ -5,9 +5,11 @@ GO ?= go
 FUZZTIME ?= 10s
 SEEDS ?= 200
 ROUNDS ?= 200
-# The same flags everywhere, so that each package is compiled once.
+# The same flags everywhere, so that each package is compiled once. Debug information would
+# add a third to that time; stack traces and profiles do not need it.
 CGO_ENABLED := 0
-GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
+BUILD_FLAGS = -trimpath -gcflags=all=-dwarf=false
+GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS))
 export GO GOFLAGS CGO_ENABLED FUZZTIME SEEDS
 
 # "go test" with a count of what was skipped and why. The tests share one build of the program.
@@ -60,9 +62,14 @@ browser: build ## the dashboard in Chromium; screenshots go to .cache/test/scree
 
 .PHONY: race
 race: build ## the tests of "make test" with the race detector, and durability rounds over TCP; needs a C compiler
-	$(RACED) $(TEST) $(FLAGS) -race -p 3 -timeout 20m $$($(GO) list ./... | grep -vE '/internal/tests/(durability|failover)$$')
+	$(RACED) $(TEST) $(FLAGS) -race -timeout 20m $$($(GO) list ./... | grep -vE '/internal/tests/(durability|failover)$$')
 	$(RACED) TEST_FULL=1 $(TEST) $(FLAGS) -race ./internal/tests/durability -lossless.realtime
 	$(RACED) $(TEST) -C conformance $(FLAGS) -race ./...
+
+# Compiles what "race" needs, so that .ci/run can do that while other tests wait.
+.PHONY: race-compile
+race-compile:
+	$(RACED) $(GO) list -race -export -deps -test ./... >/dev/null
 
 # These only compute, so .ci/run can give them the lowest priority.
 ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged

@@ -15,6 +15,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"runtime"
 )
 
 func main() {
@@ -48,6 +49,8 @@ func run(args []string) (ok bool, err error) {
 
 func goTest(w io.Writer, args []string) ([]result, error) {
 	cmd := exec.Command("go", append(append([]string{"test"}, args...), "-json")...)
+	// Many tests wait, so one more package than there are cores keeps them busy. Arguments override this.
+	cmd.Env = append(os.Environ(), fmt.Sprintf("GOFLAGS=-p=%d %s", runtime.GOMAXPROCS(0)+1, os.Getenv("GOFLAGS")))
 	cmd.Stderr = os.Stderr
 	events, err := cmd.StdoutPipe()
 	if err != nil {
