@@ -9,11 +9,10 @@ import (
 	"testing"
 	"time"
 
-	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )

@@ -9,9 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
-
 	"pgregory.net/rapid"
+
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
 )
 
 // TestPipeCarriesBytes: whatever the pieces, what goes in comes out, in order.

@@ -10,11 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
-
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zkwire"

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
-
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
 )
 
 // record is what every type here can do.

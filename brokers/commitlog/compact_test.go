@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
-
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
 )
 
 // state replays all records below the limit: the offset and value of each key.

@@ -13,13 +13,12 @@ import (
 	"testing"
 	"time"
 
-	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
-
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"

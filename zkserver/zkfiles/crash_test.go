@@ -10,10 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
-
 	"pgregory.net/rapid"
 
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
 	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )

@@ -8,13 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
-
 	"pgregory.net/rapid"
 
 	"github.com/zkcontroller/zkcontroller/internal/kraft/password"
 	"github.com/zkcontroller/zkcontroller/internal/kraft/readiness"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
+	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
