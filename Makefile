@@ -58,7 +58,7 @@ test-containers: build ## ZooKeeper in containers, and docker-compose.yml; needs
 
 .PHONY: browser
 browser: build ## the dashboard in Chromium; screenshots go to .cache/test/screenshots
-	REQUIRE_REAL=browser $(TEST) $(SYSTEM) -parallel 4 -timeout 15m ./browser
+	REQUIRE_REAL=browser,$(REQUIRE_REAL) $(TEST) $(SYSTEM) -parallel 4 -timeout 15m ./browser
 
 .PHONY: race
 race: build ## the tests of "make test" with the race detector, and durability rounds over TCP; needs a C compiler
