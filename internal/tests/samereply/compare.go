@@ -41,7 +41,7 @@ func Compare(ctx context.Context, right, other Node, questions []Question) ([]st
 			if err != nil {
 				return nil, fmt.Errorf("%s: %s v%d: %w", q.Name, right.Name, version, err)
 			}
-			got, err := Ask(ctx, other.Addr, q.Build(), version)
+			got, err := settled(ctx, other.Addr, q.Build, version)
 			if err != nil {
 				got = err.Error()
 			}
@@ -53,8 +53,11 @@ func Compare(ctx context.Context, right, other Node, questions []Question) ([]st
 	return diffs, nil
 }
 
-// settled is like Ask, but retries on COORDINATOR_NOT_AVAILABLE.
+// settled is like Ask, but waits while the answer is COORDINATOR_NOT_AVAILABLE: the first
+// FindCoordinator creates a topic, and each node learns of it at another time.
 func settled(ctx context.Context, addr string, build func() kmsg.Request, version int16) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
 	for {
 		answer, err := Ask(ctx, addr, build(), version)
 		if err != nil || !strings.Contains(answer, `"ErrorCode":15,`) {
@@ -62,7 +65,7 @@ func settled(ctx context.Context, addr string, build func() kmsg.Request, versio
 		}
 		select {
 		case <-ctx.Done():
-			return answer, ctx.Err()
+			return answer, fmt.Errorf("%w; the last answer was %s", ctx.Err(), answer)
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
