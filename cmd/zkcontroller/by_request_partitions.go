@@ -110,19 +110,7 @@ func (a byRequest) elect(ctx context.Context, e election) ([]result, error) {
 	if a.validateOnly { // the request has no such field
 		return e.expected, nil
 	}
-	req := kmsg.NewPtrElectLeadersRequest()
-	req.TimeoutMillis = a.millis()
-	if e.unclean {
-		req.ElectionType = 1
-	}
-	byTopic := map[string][]int32{}
-	for _, tp := range e.named {
-		byTopic[tp.Topic] = append(byTopic[tp.Topic], tp.Partition)
-	}
-	for _, name := range topicsOf(e.named) {
-		req.Topics = append(req.Topics, kmsg.ElectLeadersRequestTopic{Topic: name, Partitions: byTopic[name]})
-	}
-	resp, err := ask[*kmsg.ElectLeadersResponse](ctx, a.client, req)
+	resp, err := ask[*kmsg.ElectLeadersResponse](ctx, a.client, a.electionRequest(e))
 	if err != nil {
 		return nil, err
 	}
@@ -137,4 +125,22 @@ func (a byRequest) elect(ctx context.Context, e election) ([]result, error) {
 		}
 	}
 	return results, nil
+}
+
+func (a byRequest) electionRequest(e election) *kmsg.ElectLeadersRequest {
+	req := kmsg.NewPtrElectLeadersRequest()
+	// Kafka can miss that the leaders have changed, and then reports success only when this time
+	// is up. So it must end while we still wait.
+	req.TimeoutMillis = a.millis() - a.millis()/10
+	if e.unclean {
+		req.ElectionType = 1
+	}
+	byTopic := map[string][]int32{}
+	for _, tp := range e.named {
+		byTopic[tp.Topic] = append(byTopic[tp.Topic], tp.Partition)
+	}
+	for _, name := range topicsOf(e.named) {
+		req.Topics = append(req.Topics, kmsg.ElectLeadersRequestTopic{Topic: name, Partitions: byTopic[name]})
+	}
+	return req
 }
