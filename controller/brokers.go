@@ -92,7 +92,7 @@ func (c *Controller) brokersStarted(ctx context.Context, ids []kafka.BrokerID) e
 	c.addMetadata(ids, led)
 	c.outbox.FlushUnlessHeld()
 	rs := c.state.ReplicasOn(ids)
-	if err := c.moveReplicas(ctx, rs, statemachine.OnlineReplica); err != nil {
+	if err := c.moveReplicas(ctx, ableTo(rs, statemachine.OnlineReplica), statemachine.OnlineReplica); err != nil {
 		return err
 	}
 	if _, err := c.triggerOnline(ctx, ""); err != nil {
@@ -210,7 +210,7 @@ func (c *Controller) onLogDirEvent(ctx context.Context, _ events.LogDirEvent) er
 			ids = append(ids, ev.Broker)
 		}
 	}
-	probe := c.moveReplicas(ctx, c.state.ReplicasOn(ids), statemachine.OnlineReplica)
+	probe := c.moveReplicas(ctx, ableTo(c.state.ReplicasOn(ids), statemachine.OnlineReplica), statemachine.OnlineReplica)
 	if err := c.deleteAll(ctx, zkpaths.LogDirNotifications, list); err != nil {
 		return err
 	}

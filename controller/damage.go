@@ -113,7 +113,7 @@ func (c *Controller) forgetUnlistedReports(dir string, listed []string) (some bo
 func (c *Controller) forgetTopic(name string) {
 	c.state.ForgetTopic(name)
 	delete(c.dirty.topics, name)
-	c.unconfirmed.forgetTopic(name)
+	delete(c.unconfirmed, name)
 	delete(c.undeletable, name)
 	delete(c.lingering, name)
 	for _, path := range []string{zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name), zkpaths.DeleteTopicPath(name)} {

@@ -55,24 +55,22 @@ func (c *Controller) onTopicDeletion(ctx context.Context, _ events.TopicDeletion
 // queueDeletions queues topics for deletion and starts the eligible ones.
 func (c *Controller) queueDeletions(ctx context.Context, names []string) error {
 	for _, name := range names {
-		if slices.ContainsFunc(c.state.Topic(name).Partitions(), func(p *statemachine.Partition) bool { return c.state.Moving(p.TopicPartition) }) {
-			c.awaitMove(name)
-		}
-	}
-	for _, name := range names {
 		if !c.state.Queued(name) {
-			c.state.Queue(name)
+			c.queueDeletion(name)
 			c.repeats.Log(c.log.WithField("topic", name), logrus.InfoLevel, "topic is queued for deletion")
 		}
 	}
 	return c.resumeDeletions(ctx)
 }
 
-// awaitMove lets a topic's deletion wait for a reassignment, unless it has begun: the
-// partitions have no leaders then, so the reassignment would never end.
-func (c *Controller) awaitMove(name string) {
-	if !c.state.DeletionStarted(name) {
-		c.markIneligible("a reassignment is in progress", name)
+// queueDeletion queues a topic and ends its reassignments, leaving the assignments as they are. They could not
+// complete: brokers no longer serve a queued topic to followers.
+func (c *Controller) queueDeletion(name string) {
+	c.state.Queue(name)
+	if t := c.state.Topic(name); t != nil {
+		for _, p := range t.Partitions() {
+			c.state.SetMoving(p.TopicPartition, false)
+		}
 	}
 }
 
@@ -105,7 +103,7 @@ func (c *Controller) resumeDeletions(ctx context.Context) error {
 // completeAcknowledged completes the deletion of those topics that every broker knows to be deleted.
 func (c *Controller) completeAcknowledged(ctx context.Context, names []string) error {
 	return c.completeDeletions(ctx, c.withoutLingering(slices.DeleteFunc(names, func(name string) bool {
-		_, pending := c.unconfirmed.topics[name]
+		_, pending := c.unconfirmed[name]
 		return pending || c.undeletable[name]
 	})))
 }
@@ -142,18 +140,19 @@ func (c *Controller) startDeletions(ctx context.Context, names []string) error {
 	}
 	for _, name := range s.Topics {
 		c.state.SetDeletionStarted(name)
+		c.deleteLeftReplicas(name)
 	}
 	err := c.outbox.Hold(func() error {
 		c.addMetadata(c.state.BrokerIDs(), s.All)
 		c.awaitDeletionAcks(s.All)
-		if err := c.moveReplicas(ctx, s.Dead, statemachine.ReplicaDeletionIneligible); err != nil {
+		if err := c.moveReplicas(ctx, ableTo(s.Dead, statemachine.ReplicaDeletionIneligible), statemachine.ReplicaDeletionIneligible); err != nil {
 			return err
 		}
 		live := sortedReplicas(s.Live)
 		if err := c.offlineForDeletion(ctx, live); err != nil {
 			return err
 		}
-		return c.moveReplicas(ctx, live, statemachine.ReplicaDeletionStarted)
+		return c.moveReplicas(ctx, ableTo(live, statemachine.ReplicaDeletionStarted), statemachine.ReplicaDeletionStarted)
 	})
 	c.markIneligible("a replica is offline", s.Ineligible...)
 	return err
@@ -162,15 +161,14 @@ func (c *Controller) startDeletions(ctx context.Context, names []string) error {
 // onStopReplicaResponse learns which replicas are deleted. After an error of the
 // whole request they wait for their broker's next registration, as in Kafka (spec/controller.md §6.6).
 func (c *Controller) onStopReplicaResponse(ctx context.Context, e events.StopReplicaResponse) error {
-	c.confirmDeletes(e)
 	if e.Error != kafka.NoError {
 		c.refused(e.Broker, "a StopReplica", e.Error, nil)
 	}
 	var failed, deleted []statemachine.Replica
 	for _, s := range e.Request.Partitions {
 		p := c.state.Partition(s.TopicPartition)
-		if !s.Delete || p == nil || !c.state.DeletionStarted(s.TopicPartition.Topic) {
-			continue
+		if !s.Delete || s.LeaderEpoch != kafka.EpochDuringDelete || p == nil || !c.state.DeletionStarted(s.TopicPartition.Topic) {
+			continue // also a late answer about a replica that a reassignment removed
 		}
 		r := statemachine.Replica{Partition: p, Broker: e.Broker}
 		code, answered := e.Errors[s.TopicPartition]
@@ -191,7 +189,7 @@ func (c *Controller) onStopReplicaResponse(ctx context.Context, e events.StopRep
 		return nil
 	}
 	queued, _ := deletion.Split(c.state, deleted)
-	if err := c.moveReplicas(ctx, queued, statemachine.ReplicaDeletionSuccessful); err != nil {
+	if err := c.moveReplicas(ctx, ableTo(queued, statemachine.ReplicaDeletionSuccessful), statemachine.ReplicaDeletionSuccessful); err != nil {
 		return err
 	}
 	return c.resumeDeletions(ctx)
@@ -203,7 +201,7 @@ func (c *Controller) deletionFailed(ctx context.Context, rs []statemachine.Repli
 	if len(queued) == 0 {
 		return nil
 	}
-	if err := c.moveReplicas(ctx, queued, statemachine.ReplicaDeletionIneligible); err != nil {
+	if err := c.moveReplicas(ctx, ableTo(queued, statemachine.ReplicaDeletionIneligible), statemachine.ReplicaDeletionIneligible); err != nil {
 		return err
 	}
 	c.markIneligible("a replica could not be deleted", topicsOf(queued)...)

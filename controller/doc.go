@@ -11,11 +11,11 @@
 //   - A standby runs the same loop; the table says which events it handles. Shutdown is an event too.
 //   - A failure of one partition, topic or broker does not end an event. A failed read is retried after a second.
 //   - Steps of a handler may share requests, so brokers may skip leader epochs (adr/0009, Options.KafkaOrder).
-//   - A completed move or a deleted topic stays in ZooKeeper until brokers have responded, for at most a second.
-//     Meanwhile a replica can be both adding and removing (adr/0008).
+//   - A deleted topic stays in ZooKeeper until brokers have responded, for at most a second (adr/0008).
+//   - A reassignment deletes a replica only after the topic znode has dropped it. One whose addition is canceled
+//     is briefly both adding and removing (adr/0011).
 //   - A large deletion writes each state once, from memory, instead of once per replica (adr/0018).
 //   - A replaced move transfers leadership and fences the leader before it deletes replicas.
 //   - A topic znode is identified by its czxid, because it may be recreated between two reads.
-//   - Memory may be ahead of the znode of a large topic, which is rewritten at most every 250 ms (adr/0011).
-//     Topics created by request are watched 100 ms later (adr/0010).
+//   - Topics created by request are watched 100 ms later (adr/0010).
 package controller

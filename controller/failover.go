@@ -341,7 +341,7 @@ func (c *Controller) loadDeletions(ctx context.Context) error {
 		if c.damage[zkpaths.TopicPath(name)] != "" && c.state.Topic(name) == nil {
 			continue // its replicas are not known: nothing is deleted by a guess
 		}
-		c.state.Queue(name)
+		c.queueDeletion(name)
 	}
 	for _, name := range deletion.IneligibleAtFailover(c.state) {
 		c.state.SetIneligible(name)

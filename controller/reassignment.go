@@ -8,7 +8,6 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -30,9 +29,6 @@ func (c *Controller) resumeReassignments(ctx context.Context) error {
 		if p == nil || started[tp] || !p.Assignment.Reassigning() {
 			continue
 		}
-		if c.state.Queued(tp.Topic) && !c.state.Ineligible(tp.Topic) {
-			continue // it does not hold the topic's deletion up
-		}
 		if decide.WhyNotResumable(p) != "" {
 			c.setAside(p)
 			continue
@@ -53,17 +49,14 @@ func (c *Controller) setAside(p *statemachine.Partition) {
 	c.reportProblem(zkpaths.TopicPath(p.TopicPartition.Topic), aboutMove(p), fmt.Sprintf("the move of partition %d stored here cannot continue: %s", p.Partition, decide.WhyNotResumable(p)),
 		"cancel it or set another target; the partition is left as it is")
 	c.state.SetMoving(p.TopicPartition, false)
-	if name := p.TopicPartition.Topic; c.state.Queued(name) && !deletion.Waits(c.state, name) {
-		c.state.ClearIneligible(name) // a move that never ends is nothing to wait for
-	}
 }
 
 // fewMoves is the largest number of moves that run one by one, as in Kafka. More share their writes.
 const fewMoves = 16
 
 // moveBatches splits a list into the groups that share their writes.
-func moveBatches[T any](all []T) [][]T {
-	if len(all) > fewMoves {
+func moveBatches[T any](c *Controller, all []T) [][]T {
+	if len(all) > fewMoves && !c.opts.KafkaOrder {
 		return [][]T{all}
 	}
 	return slices.Collect(slices.Chunk(all, 1))
@@ -73,8 +66,7 @@ func moveBatches[T any](all []T) [][]T {
 func (c *Controller) tryMoves(ctx context.Context, moves []decide.Move) map[kafka.TopicPartition]error {
 	failed := map[kafka.TopicPartition]error{}
 	slices.SortStableFunc(moves, func(a, b decide.Move) int { return a.TopicPartition.Compare(b.TopicPartition) })
-	c.manyMoves = len(moves) > fewMoves || c.manyMoves && c.state.AnyMoving()
-	for _, some := range moveBatches(moves) {
+	for _, some := range moveBatches(c, moves) {
 		bad, err := c.startMoves(ctx, some)
 		maps.Copy(failed, bad)
 		if err == nil {
@@ -142,7 +134,7 @@ func (c *Controller) mayEnd(p *statemachine.Partition, a kafka.ReplicaAssignment
 }
 
 // storeMoves is phase U: it writes the new assignments for which write returns true, once per topic, updates
-// memory, and deletes the replicas that are no longer needed.
+// memory, and removes the replicas that are no longer needed.
 func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write func(decide.Move) bool) (stored []decide.Move, bad map[kafka.TopicPartition]error, err error) {
 	bad = map[kafka.TopicPartition]error{}
 	if err := c.dropStaleMembers(ctx, moves, bad); err != nil {
@@ -155,7 +147,6 @@ func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write 
 	var topics []*statemachine.Topic
 	listed := map[*statemachine.Topic]bool{}
 	for _, m := range moves {
-		c.awaitMove(m.TopicPartition.Topic)
 		if !write(m) {
 			continue
 		}
@@ -167,8 +158,8 @@ func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write 
 	}
 	failed, err := c.writeTopics(ctx, topics, func(p *statemachine.Partition) kafka.ReplicaAssignment { // U1
 		if a, ok := want[p]; ok {
-			// Replicas that go at once stay in the znode until their brokers have
-			// confirmed it: after a crash in between they are still known.
+			// Replicas that go at once stay in the znode until they have left the ISR, so
+			// that the next controller can finish that.
 			return decide.Abandon(a, kafka.Without(p.Assignment.Replicas, a.Replicas))
 		}
 		return p.Assignment
@@ -184,7 +175,6 @@ func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write 
 		}
 		if !m.Want.Equal(m.Assignment) {
 			unneeded = append(unneeded, replicas(m.Partition, kafka.Without(m.Assignment.Replicas, m.Want.Replicas))...)
-			c.keepAdminEntry(m.TopicPartition)
 			m.Partition.Assignment = m.Want // U2
 			c.clearProblem(zkpaths.TopicPath(m.TopicPartition.Topic), aboutMove(m.Partition))
 			c.repeats.Log(c.log.WithFields(logrus.Fields{"topic": m.TopicPartition.Topic, "partition": m.Partition.Partition,
@@ -192,30 +182,32 @@ func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write 
 		}
 		stored = append(stored, m)
 	}
+	for _, r := range unneeded {
+		c.dirty.mark(r.TopicPartition.Topic)
+	}
 	if unneeded, err = c.fenceLeaders(ctx, unneeded); err != nil {
 		return stored, bad, err
 	}
-	if err := c.removeReplicas(ctx, unneeded); err != nil { // U3
-		return stored, bad, err
-	}
-	for _, p := range partitionsOf(unneeded) {
-		c.endMove(p.TopicPartition, nil)
-	}
-	return stored, bad, nil
+	return stored, bad, c.removeReplicas(ctx, unneeded) // U3
 }
 
-// removeReplicas stops and deletes replicas without waiting for the answers. written is as for moveReplicas.
+// removeReplicas stops replicas and takes them out of their ISRs. flushAll deletes them, without waiting for the
+// answers. written is as for moveReplicas.
 func (c *Controller) removeReplicas(ctx context.Context, rs []statemachine.Replica, written ...statemachine.PartitionChange) error {
 	rs = sortedReplicas(rs)
-	return c.outbox.Hold(func() error {
-		for _, to := range []statemachine.ReplicaState{statemachine.OfflineReplica, statemachine.ReplicaDeletionStarted,
-			statemachine.ReplicaDeletionSuccessful, statemachine.NonExistentReplica} {
-			if err := c.moveReplicas(ctx, rs, to, written...); err != nil {
-				return err
-			}
+	if err := c.moveReplicas(ctx, rs, statemachine.OfflineReplica, written...); err != nil {
+		return err
+	}
+	rs = ableTo(rs, statemachine.ReplicaDeletionStarted) // the others could not leave the ISR, which is reported
+	for _, r := range rs {
+		c.dirty.mark(r.TopicPartition.Topic, leftReplica{r.Broker, c.state.StopEntry(r.Partition, true)})
+	}
+	for _, to := range []statemachine.ReplicaState{statemachine.ReplicaDeletionStarted, statemachine.ReplicaDeletionSuccessful, statemachine.NonExistentReplica} {
+		for _, r := range rs {
+			c.setReplica(r, to)
 		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // stepMoves runs phase B for stored moves whose target is in sync, and phase A for the others
@@ -230,7 +222,7 @@ func (c *Controller) stepMoves(ctx context.Context, moves []decide.Move, zk map[
 			waiting = append(waiting, m.Partition)
 		}
 	}
-	if !c.sharesSteps() || c.policy == reassign.TwelveSteps { // the old flow may have written since it read
+	if c.opts.KafkaOrder || c.policy == reassign.TwelveSteps { // the old flow may have written since it read
 		zk = nil // Kafka reads them again
 	}
 	if err := c.beginMoves(ctx, waiting, zk); err != nil {
@@ -238,10 +230,6 @@ func (c *Controller) stepMoves(ctx context.Context, moves []decide.Move, zk map[
 	}
 	return c.endMoves(ctx, ready)
 }
-
-// sharesSteps reports whether a large reassignment is under way. Its moves end together, and skip two of
-// Kafka's reads: the second one before phase A, and the one after the election in phase B (adr/0011).
-func (c *Controller) sharesSteps() bool { return c.manyMoves && !c.opts.KafkaOrder }
 
 // watchesStates reports whether leaders write ISRs themselves, so that moving partitions must be watched.
 func (c *Controller) watchesStates() bool { return c.opts.Version.Less(kafka.V2_7IV2) }
@@ -271,15 +259,12 @@ func (c *Controller) beginMoves(ctx context.Context, ps []*statemachine.Partitio
 	})
 }
 
-// endMoves is phase B. The moves of a large reassignment become ready a few at a time, and those share their
-// writes too.
+// endMoves is phase B.
 func (c *Controller) endMoves(ctx context.Context, ps []*statemachine.Partition) error {
-	if c.sharesSteps() && len(ps) > 0 {
-		// They come from several leaders, and every step would otherwise sort its replicas and requests.
+	if len(ps) > fewMoves { // they come from several leaders, and every step would otherwise sort its replicas and requests
 		slices.SortFunc(ps, func(a, b *statemachine.Partition) int { return a.TopicPartition.Compare(b.TopicPartition) })
-		return c.endTogether(ctx, ps)
 	}
-	for _, some := range moveBatches(ps) {
+	for _, some := range moveBatches(c, ps) {
 		if err := c.endTogether(ctx, some); err != nil {
 			return err
 		}
@@ -287,32 +272,29 @@ func (c *Controller) endMoves(ctx context.Context, ps []*statemachine.Partition)
 	return nil
 }
 
-// endTogether is phase B of moves that share their writes. B6 and B7, the writes
-// of the topic and admin znodes, are delayed where the topic is large: until
-// then a new controller would do B again.
+// endTogether is phase B of moves that share their writes. Until the topic znode is written (B6), a new
+// controller would do B again.
 func (c *Controller) endTogether(ctx context.Context, ps []*statemachine.Partition) error {
 	if err := c.switchToTargets(ctx, ps); err != nil {
 		return err
 	}
-	var topics []string
 	for _, p := range ps {
 		if p.Assignment.Reassigning() {
 			continue // taken back
 		}
-		c.endMove(p.TopicPartition, p.Assignment.Replicas) // B6, B7
+		c.dirty.mark(p.TopicPartition.Topic)
+		c.dirty.done = append(c.dirty.done, zkpaths.Reassignment{Partition: p.TopicPartition, Replicas: p.Assignment.Replicas})
 		c.state.SetMoving(p.TopicPartition, false)
-		topics = append(topics, p.TopicPartition.Topic)
 		c.repeats.Log(c.log.WithFields(logrus.Fields{"topic": p.TopicPartition.Topic, "partition": p.Partition, "replicas": p.Assignment.Replicas}),
 			logrus.InfoLevel, "reassignment completed")
 	}
 	if err := c.flushDue(ctx); isFatal(err) {
 		return err // other errors are logged by the next flush
 	}
-	slices.Sort(topics)
-	return c.resumeDeletionFor(ctx, slices.Compact(topics))
+	return nil
 }
 
-// switchToTargets is B1 to B5 and B8. Followers learn of the new leader (B3)
+// switchToTargets is B1 to B4 and B8. Followers learn of the new leader (B3)
 // before the others are taken away.
 func (c *Controller) switchToTargets(ctx context.Context, ps []*statemachine.Partition) error {
 	var added, removed []statemachine.Replica
@@ -331,13 +313,10 @@ func (c *Controller) switchToTargets(ctx context.Context, ps []*statemachine.Par
 	if err != nil {
 		return err
 	}
-	if !c.sharesSteps() {
-		elected = nil // Kafka reads them again
-	}
 	removed = slices.DeleteFunc(removed, func(r statemachine.Replica) bool { return r.Assignment.Reassigning() })
 	return c.outbox.Hold(func() error {
 		c.addMetadata(c.state.BrokerIDs(), ps)            // B8
-		return c.removeReplicas(ctx, removed, elected...) // B4, B5
+		return c.removeReplicas(ctx, removed, elected...) // B4
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -13,67 +14,78 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// dirtyTopics holds completed reassignments that the topic znodes and the admin znode do not show yet. Delaying
-// those writes keeps 10,000 moves in one topic from rewriting its znode 10,000 times (adr/0011).
+// dirtyTopics holds what remains to be done after replicas have left their partitions in memory: the writes of
+// the topic znodes and of the admin znode, and the deletion of those replicas. It outlasts an event only if a
+// write fails.
+//
+// A replica is deleted only after the topic znode has dropped it. Otherwise the next controller would have it
+// created again, empty, and an unclean election could choose it (adr/0011).
 type dirtyTopics struct {
-	topics  map[string]bool
-	done    []zkpaths.Reassignment
-	written time.Time
-	pause   time.Time // earliest retry after a failure
+	topics map[string][]leftReplica // the znodes to write, each with the replicas that wait for it
+	done   []zkpaths.Reassignment
+	pause  time.Time // earliest retry after a failure
 }
 
-// flushTopics is the timer event for delayed writes.
+// leftReplica is a replica that has been stopped and has left the ISR, with the request that deletes it.
+type leftReplica struct {
+	broker kafka.BrokerID
+	stop   control.StopPartition
+}
+
+// flushTopics is the timer event that retries the writes.
 type flushTopics struct{}
 
 func (flushTopics) Kind() events.Kind { return events.AlterPartitionReassignmentKind }
 func (flushTopics) Name() string      { return "FlushTopics" }
 
-const (
-	// largeTopic is the number of partitions from which a topic's znode is
-	// rewritten at most once per rewriteGap.
-	largeTopic = 100
-	rewriteGap = 250 * time.Millisecond
-)
-
-func (d *dirtyTopics) add(tp kafka.TopicPartition, target []kafka.BrokerID) {
-	d.topics[tp.Topic] = true
-	if target != nil {
-		d.done = append(d.done, zkpaths.Reassignment{Partition: tp, Replicas: target})
-	}
+// mark notes that a topic's znode must be written, and that replicas are to be deleted afterwards.
+func (d *dirtyTopics) mark(topic string, left ...leftReplica) {
+	d.topics[topic] = append(d.topics[topic], left...)
 }
 
-// flushDue performs the delayed writes that are due. Small topics are written at once.
+func (d *dirtyTopics) marked(topic string) bool {
+	_, ok := d.topics[topic]
+	return ok
+}
+
+// completed reports whether an entry of the admin znode is complete except for its final writes.
+func (d *dirtyTopics) completed(e zkpaths.Reassignment) bool {
+	return slices.ContainsFunc(d.done, func(done zkpaths.Reassignment) bool {
+		return done.Partition == e.Partition && slices.Equal(done.Replicas, e.Replicas)
+	})
+}
+
+// deleteLeftReplicas sends the deletions that waited for a topic's znode, and removes the topic's mark.
+func (c *Controller) deleteLeftReplicas(topic string) {
+	for _, r := range c.dirty.topics[topic] {
+		p := c.state.Partition(r.stop.TopicPartition)
+		if p != nil && c.state.Registered(r.broker) && !slices.Contains(p.Assignment.Replicas, r.broker) { // a later move may have added it again
+			c.outbox.Stop(r.broker, r.stop)
+		}
+	}
+	delete(c.dirty.topics, topic)
+}
+
+// flushDue is flushAll, unless a write has just failed.
 func (c *Controller) flushDue(ctx context.Context) error {
 	if len(c.dirty.topics) == 0 && len(c.dirty.done) == 0 {
 		return nil
 	}
-	size := 0
-	for name := range c.dirty.topics {
-		if t := c.state.Topic(name); t != nil && !t.Damaged {
-			size = max(size, len(t.Partitions()))
-		}
-	}
 	now := c.opts.Now()
-	wait := c.dirty.pause.Sub(now)
-	if max(size, len(c.dirty.done)) >= largeTopic {
-		wait = max(wait, c.dirty.written.Add(rewriteGap).Sub(now))
-	}
 	var err error
-	if wait <= 0 {
-		c.dirty.written = now
+	if !c.dirty.pause.After(now) {
 		err = c.flushAll(ctx)
-		wait = c.dirty.pause.Sub(now)
 	}
-	if wait > 0 {
+	if wait := c.dirty.pause.Sub(now); wait > 0 {
 		c.schedule(wait, flushTopics{})
 	}
 	return err
 }
 
-// endOfMoves is the aspect under which a failed delayed write is reported.
+// endOfMoves is the aspect under which a failed write is reported.
 const endOfMoves = "end of moves"
 
-// flushAll performs steps B6 and B7 for all moves completed since the last call.
+// flushAll performs steps B6, B5 and B7, in this order, for all moves completed since the last call.
 func (c *Controller) flushAll(ctx context.Context) error {
 	c.scheduled.cancel(flushTopics{})
 	var topics []*statemachine.Topic
@@ -95,8 +107,9 @@ func (c *Controller) flushAll(ctx context.Context) error {
 				continue
 			}
 			c.clearProblem(zkpaths.TopicPath(t.Name), endOfMoves)
-			delete(c.dirty.topics, t.Name)
+			c.deleteLeftReplicas(t.Name)
 		}
+		c.outbox.FlushUnlessHeld()
 		err = c.dropDoneEntries(ctx)
 	}
 	if err != nil {
@@ -111,7 +124,7 @@ func (c *Controller) dropDoneEntries(ctx context.Context) error {
 	written := map[kafka.TopicPartition][]kafka.BrokerID{}
 	var waiting []zkpaths.Reassignment
 	for _, e := range c.dirty.done {
-		if c.dirty.topics[e.Partition.Topic] {
+		if c.dirty.marked(e.Partition.Topic) {
 			waiting = append(waiting, e)
 		} else {
 			written[e.Partition] = e.Replicas

@@ -20,8 +20,12 @@ import (
 // that the next one is noticed at once.
 func (c *Controller) onZkPartitionReassignment(ctx context.Context, e events.ZkPartitionReassignment) error {
 	if e.Changed && c.policy == reassign.KIP455 {
-		_, err := c.readOne(ctx, zkpaths.Exists, zkpaths.ReassignPartitions, true)
-		return err
+		// As in Kafka, a change in place is ignored. But no watch was set between that change and
+		// this read, so the znode may have been replaced meanwhile.
+		n, err := c.readOne(ctx, zkpaths.Exists, zkpaths.ReassignPartitions, true)
+		if err != nil || n.Code == zkpaths.NoNode || n.Stat.Czxid == c.planCzxid {
+			return err
+		}
 	}
 	_, err := c.startZnodeMoves(ctx)
 	return err
@@ -31,16 +35,17 @@ func (c *Controller) onZkPartitionReassignment(ctx context.Context, e events.ZkP
 // failed entries are removed one by one before 2.4, and together at the end from 2.4.
 func (c *Controller) startZnodeMoves(ctx context.Context) (map[kafka.TopicPartition]bool, error) {
 	started := map[kafka.TopicPartition]bool{}
-	entries, _, err := c.readReassignments(ctx)
+	entries, stat, err := c.readReassignments(ctx)
 	if err != nil {
 		return nil, err
 	}
+	c.planCzxid = stat.Czxid
 	if c.policy == reassign.KIP455 { // Kafka uses hash map order here, and the znode's order before 2.4
 		slices.SortStableFunc(entries, func(a, b zkpaths.Reassignment) int { return a.Partition.Compare(b.Partition) })
 	}
 	drop := map[kafka.TopicPartition]bool{}
 	dropped := func(e zkpaths.Reassignment) bool { return drop[e.Partition] }
-	for _, some := range moveBatches(entries) {
+	for _, some := range moveBatches(c, entries) {
 		if err := c.startEntries(ctx, some, started, drop); err != nil {
 			return started, err
 		}
@@ -61,7 +66,7 @@ func (c *Controller) startZnodeMoves(ctx context.Context) (map[kafka.TopicPartit
 func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassignment, started, drop map[kafka.TopicPartition]bool) error {
 	var moves []decide.Move
 	for _, e := range entries {
-		if reassign.CheckTarget(e.Replicas) == nil && c.endDelayed(e) {
+		if reassign.CheckTarget(e.Replicas) == nil && c.dirty.completed(e) {
 			continue // completed; the entry is removed with the last write of the topic znode
 		}
 		m, refusal := decide.ZnodeMove(c.state, c.policy, e)
@@ -87,30 +92,30 @@ func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassig
 }
 
 // readReassignments reads and watches the admin znode. An unreadable one is reported and counts as empty.
-func (c *Controller) readReassignments(ctx context.Context) (entries []zkpaths.Reassignment, version int32, err error) {
+func (c *Controller) readReassignments(ctx context.Context) (entries []zkpaths.Reassignment, stat zkpaths.Stat, err error) {
 	nodes, err := c.read(ctx, []zkpaths.Read{
 		{Op: zkpaths.Exists, Path: zkpaths.ReassignPartitions, Watch: true},
 		{Op: zkpaths.GetData, Path: zkpaths.ReassignPartitions},
 	})
 	if err != nil {
-		return nil, 0, err
+		return nil, stat, err
 	}
 	n := nodes[1]
 	if n.Code != zkpaths.OK {
 		if n.Code == zkpaths.NoNode {
 			c.repaired(zkpaths.ReassignPartitions)
 			c.clearProblem(zkpaths.ReassignPartitions, "size")
-			return nil, 0, nil
+			return nil, stat, nil
 		}
-		return nil, 0, c.denied(zkpaths.ReassignPartitions, n)
+		return nil, stat, c.denied(zkpaths.ReassignPartitions, n)
 	}
 	entries, err = zkpaths.DecodeReassignments(n.Data, c.policy.Strict())
 	if err != nil {
 		c.report(err)
-		return nil, 0, nil
+		return nil, n.Stat, nil
 	}
 	c.repaired(zkpaths.ReassignPartitions)
-	return entries, n.Stat.Version, nil
+	return entries, n.Stat, nil
 }
 
 // rewriteReassignments removes entries from the admin znode, and deletes it if none remain. An unreadable znode is
@@ -124,7 +129,7 @@ func (c *Controller) rewriteReassignments(ctx context.Context, drop func(zkpaths
 func (c *Controller) dropEntries(ctx context.Context, drop func(zkpaths.Reassignment) bool) (tooLarge bool, err error) {
 	const path = zkpaths.ReassignPartitions
 	for range maxRetries {
-		entries, version, err := c.readReassignments(ctx)
+		entries, stat, err := c.readReassignments(ctx)
 		if errors.Is(err, errDenied) {
 			return false, nil // its entries stay
 		}
@@ -135,9 +140,9 @@ func (c *Controller) dropEntries(ctx context.Context, drop func(zkpaths.Reassign
 		if len(rest) == len(entries) {
 			return false, nil
 		}
-		w := zkpaths.Write{Op: zkpaths.Set, Path: path, Data: zkpaths.EncodeReassignments(rest), Version: version}
+		w := zkpaths.Write{Op: zkpaths.Set, Path: path, Data: zkpaths.EncodeReassignments(rest), Version: stat.Version}
 		if len(rest) == 0 {
-			w = zkpaths.Write{Op: zkpaths.Delete, Path: path, Version: version}
+			w = zkpaths.Write{Op: zkpaths.Delete, Path: path, Version: stat.Version}
 		}
 		out, err := c.write(ctx, []zkpaths.Write{w})
 		if err != nil {

@@ -14,7 +14,6 @@ type term struct {
 	state       *statemachine.Context
 	active      bool // elected
 	ready       bool // failover has finished
-	manyMoves   bool // more than fewMoves began together, and some move has been running ever since
 	features    finalized
 	configs     configWatch
 	watches     topicWatches
@@ -27,6 +26,9 @@ type term struct {
 	damaged     []kafka.TopicPartition // unreadable states that are not watched yet
 	failures    map[string]string      // the last error logged, by event name
 
+	// The czxids of /admin/reassign_partitions and /admin/preferred_replica_election when they were last carried out.
+	planCzxid, electionCzxid int64
+
 	scheduled timerSet // see schedule
 	retries   timerSet // see retryLater
 	stopTimer func()   // see scheduleElection
@@ -34,7 +36,7 @@ type term struct {
 
 func newTerm(state *statemachine.Context) term {
 	return term{
-		state: state, dirty: dirtyTopics{topics: map[string]bool{}}, unconfirmed: newUnconfirmed(),
+		state: state, dirty: dirtyTopics{topics: map[string][]leftReplica{}}, unconfirmed: unconfirmed{},
 		removed: map[string]removedTopic{}, undeletable: map[string]bool{}, lingering: map[string]time.Time{},
 		damage: map[string]string{}, failures: map[string]string{},
 		scheduled: timerSet{}, retries: timerSet{}, stopTimer: func() {},

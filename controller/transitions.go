@@ -116,6 +116,13 @@ func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica
 	return nil
 }
 
+// ableTo returns the replicas that may move to a state. It is for steps that expect the others, such as a broker
+// that leaves after it has deleted its replica; moveReplicas would report them as errors.
+func ableTo(rs []statemachine.Replica, to statemachine.ReplicaState) []statemachine.Replica {
+	legal, _ := statemachine.LegalReplicas(rs, to)
+	return legal
+}
+
 func compareReplicas(a, b statemachine.Replica) int {
 	if a.Partition == b.Partition {
 		return cmp.Compare(a.Broker, b.Broker)

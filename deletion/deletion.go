@@ -127,17 +127,14 @@ func IneligibleAtFailover(c *statemachine.Context) []string {
 	return out
 }
 
-// Waits reports whether a topic's deletion must wait for an offline replica or a reassignment. A reassignment
-// without a live leader does not count: an earlier controller began the deletion, so it would never complete.
+// Waits reports whether a topic's deletion must wait for an offline replica. Unlike in Kafka, it does not wait
+// for a reassignment, which could never complete: leaders do not serve a queued topic to their followers.
 func Waits(c *statemachine.Context, name string) bool {
 	t := c.Topic(name)
 	if t == nil {
 		return false
 	}
 	for _, p := range t.Partitions() {
-		if c.Moving(p.TopicPartition) && p.HasLeadership && c.Online(p, p.Leader) {
-			return true
-		}
 		for _, id := range p.Assignment.Replicas {
 			if !c.Online(p, id) {
 				return true

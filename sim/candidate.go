@@ -66,7 +66,9 @@ func (c *Candidate) handle(batch []events.Event) {
 		c.configQueued = false
 	}
 	was := c.Active()
+	c.world.check.leaving = nil // left by a handler that a test ended with a panic
 	c.ctrl.HandleTogether(context.Background(), batch)
+	c.world.check.handled(c)
 	switch is := c.Active(); {
 	case was && !is:
 		c.world.note(Milestone{"resign", c.ID})
@@ -92,6 +94,7 @@ func (ch channels) Send(id kafka.BrokerID, r control.Request) {
 		return
 	}
 	ch.world.note(Sent{ch.ID, id, r})
+	ch.world.check.sent(id, r)
 	l.Queue = append(l.Queue, r)
 }
 
@@ -117,7 +120,6 @@ func (t timers) After(d time.Duration, ev events.Event) (stop func()) {
 // Advance moves virtual time on and queues the events of the timers that
 // came due on the way, in order.
 func (w *World) Advance(d time.Duration) {
-	w.check.timePassed()
 	end := w.ZK.Now + d
 	for {
 		w.timers = slices.DeleteFunc(w.timers, func(t *timer) bool { return t.done })

@@ -25,11 +25,13 @@ type checker struct {
 	// leaders records the leader of each epoch until the topic is deleted (I-04).
 	leaders  map[kafka.TopicPartition]map[int32]kafka.BrokerID
 	replicas map[kafka.TopicPartition]map[kafka.BrokerID]*replicaHistory
-	owner    int64 // the session that created /controller
+	produced map[kafka.TopicPartition]int
+	leaving  []*replicaHistory // taken out of a topic znode in the present event
+	owner    int64             // the session that created /controller
 }
 
 func newChecker(w *World) *checker {
-	return &checker{w: w, replicas: map[kafka.TopicPartition]map[kafka.BrokerID]*replicaHistory{},
+	return &checker{w: w, replicas: map[kafka.TopicPartition]map[kafka.BrokerID]*replicaHistory{}, produced: map[kafka.TopicPartition]int{},
 		topics: map[string]map[int32]kafka.ReplicaAssignment{}, states: map[kafka.TopicPartition]kafka.Leadership{}, leaders: map[kafka.TopicPartition]map[int32]kafka.BrokerID{}}
 }
 
@@ -46,7 +48,7 @@ func (c *checker) wrote(session int64, op zkserver.Op, res zkserver.OpResult) {
 	}
 	by := c.candidate(session)
 	if tp, ok := zkpaths.ParsePartitionStatePath(op.Path); ok {
-		c.state(by, tp, op, res)
+		c.state(session, by, tp, op, res)
 		return
 	}
 	if op.Path == zkpaths.Controller {
@@ -92,19 +94,18 @@ func (c *checker) epochRises(data []byte) {
 }
 
 // state checks I-03 to I-08 on one state znode.
-func (c *checker) state(by *Candidate, tp kafka.TopicPartition, op zkserver.Op, res zkserver.OpResult) {
+func (c *checker) state(session int64, by *Candidate, tp kafka.TopicPartition, op zkserver.Op, res zkserver.OpResult) {
 	if op.Kind == zkserver.OpDelete {
 		delete(c.states, tp)
 		delete(c.leaders, tp)
 		return
 	}
 	now, err := zkpaths.DecodePartitionState(tp, op.Data, res.Stat.Version)
-	if was, known := c.states[tp]; known {
-		if by == nil || now.Leader == was.Leader { // changed by the leader or an operator
-			c.caughtUp(tp, kafka.Without(now.ISR, was.ISR))
-		}
-	} else {
-		c.caughtUp(tp, ids(c.replicas[tp])) // there are no records yet
+	if op.Kind == zkserver.OpCreate {
+		delete(c.produced, tp)
+		c.declaredInSync(tp, ids(c.replicas[tp])) // there are no records yet
+	} else if session == c.w.Admin {
+		c.declaredInSync(tp, now.ISR)
 	}
 	if by == nil {
 		if err == nil {
@@ -152,7 +153,7 @@ func (c *checker) follows(by *Candidate, tp kafka.TopicPartition, was, now kafka
 		c.fail("I-05: %s: version went from %d to %d", tp, was.ZKVersion, now.ZKVersion)
 	}
 	if now.Leader >= 0 && !slices.Contains(was.ISR, now.Leader) && now.LeaderEpoch > was.LeaderEpoch {
-		c.replica(now.Leader, tp).unclean = true
+		c.electedUnclean(tp, now.Leader)
 		if e, _ := by.handling.(events.ElectLeaders); !e.Unclean && !c.w.uncleanAllowed(tp.Topic) && !by.configQueued {
 			c.fail("I-08: %s: leader %d from outside ISR %v, though unclean election is disabled", tp, now.Leader, was.ISR)
 		}
@@ -189,7 +190,12 @@ func (c *checker) assignment(by *Candidate, topic string, op zkserver.Op) {
 	c.topics[topic] = map[int32]kafka.ReplicaAssignment{}
 	for _, p := range t.Partitions {
 		c.topics[topic][p.Partition] = p.ReplicaAssignment
-		if old, ok := before[p.Partition]; by == nil || before == nil || ok && old.Equal(p.ReplicaAssignment) {
+		old, ok := before[p.Partition]
+		if ok && old.Equal(p.ReplicaAssignment) {
+			continue
+		}
+		c.reassigned(by, kafka.TopicPartition{Topic: topic, Partition: p.Partition}, old.Replicas, p.Replicas)
+		if by == nil || before == nil {
 			continue
 		}
 		if keeps, ok := withoutAbandoned(p.ReplicaAssignment); ok {
@@ -208,7 +214,7 @@ func (c *checker) assignment(by *Candidate, topic string, op zkserver.Op) {
 }
 
 // withoutAbandoned removes the replicas whose addition was canceled and reports whether there were
-// any. They come last, and are both adding and removing until their brokers have deleted them.
+// any. They come last, and are both adding and removing until they have left the ISR.
 func withoutAbandoned(a kafka.ReplicaAssignment) (kafka.ReplicaAssignment, bool) {
 	kept := kafka.Without(a.Adding, a.Removing)
 	given := kafka.Without(a.Adding, kept)

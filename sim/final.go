@@ -93,7 +93,7 @@ func (w *World) checkPartition(tp kafka.TopicPartition, a kafka.ReplicaAssignmen
 		switch h := w.Brokers[id].Hosted[tp]; {
 		case !hasState || !w.up(l.Leader):
 			// As in Kafka, starting a reassignment does not elect one of the new, empty replicas.
-			if !hasState || slices.Contains(l.ISR, id) || w.uncleanAllowed(tp.Topic) && !slices.Contains(a.Adding, id) {
+			if !hasState || slices.Contains(l.ISR, id) || w.uncleanAllowed(tp.Topic) && !w.adding(tp, a, id) {
 				bad = append(bad, fmt.Sprintf("%s has no leader, though %d may lead (ISR %v)", tp, id, l.ISR))
 			}
 		case h == nil:
@@ -103,6 +103,14 @@ func (w *World) checkPartition(tp kafka.TopicPartition, a kafka.ReplicaAssignmen
 		}
 	}
 	return bad
+}
+
+// adding reports whether a reassignment adds a replica. Before 2.4 only the controller knows that.
+func (w *World) adding(tp kafka.TopicPartition, a kafka.ReplicaAssignment, id kafka.BrokerID) bool {
+	if p := w.Active().ctrl.State().Partition(tp); p != nil && w.Options.Version.Less(kafka.V2_4IV0) {
+		a = p.Assignment
+	}
+	return slices.Contains(a.Adding, id)
 }
 
 // checkBroker looks for stray replicas, and compares the broker's list of brokers with
@@ -153,6 +161,11 @@ func (w *World) uncleanAllowed(topic string) bool {
 }
 
 func (w *World) up(id kafka.BrokerID) bool { return w.Brokers[id] != nil && w.Brokers[id].Session != 0 }
+
+func (w *World) epochVersion() int32 {
+	stat, _ := w.ZK.Tree.Exists(zkserver.Who{}, zkpaths.ControllerEpoch)
+	return stat.Version
+}
 
 func (w *World) data(path string) []byte {
 	data, _, _ := w.ZK.Tree.GetData(zkserver.Who{}, path)

@@ -40,9 +40,11 @@ func askKey(tp kafka.TopicPartition, epoch int32, isr []kafka.BrokerID) string {
 	return fmt.Sprint(tp, epoch, isr)
 }
 
+// follows reports whether a broker fetches from a leader. A leader serves only the partitions in
+// its metadata.
 func (w *World) follows(id, leader kafka.BrokerID, tp kafka.TopicPartition, epoch int32) bool {
 	b := w.Brokers[id]
-	if b == nil || b.Session == 0 || w.Lagging[id] || b.Offline[tp] {
+	if b == nil || b.Session == 0 || w.Lagging[id] || b.Offline[tp] || w.check.replica(id, tp).stopped || w.Brokers[leader].Metadata[tp] == nil {
 		return false
 	}
 	h := b.Hosted[tp]
@@ -57,6 +59,10 @@ func (w *World) ChangeISR(b *Broker, tp kafka.TopicPartition, isr []kafka.Broker
 	if h == nil {
 		return false
 	}
+	joining := kafka.Without(isr, h.ISR)
+	w.check.fetched(tp, b.ID, joining)
+	history := w.check.replica(b.ID, tp)
+	history.proposed = append(history.proposed, kafka.Without(joining, history.proposed)...)
 	if w.Options.Version.Less(kafka.V2_7IV2) {
 		return w.writeISR(b, h, tp, isr)
 	}
@@ -71,6 +77,7 @@ func (w *World) ChangeISR(b *Broker, tp kafka.TopicPartition, isr []kafka.Broker
 		Reply: func(top kafka.ErrorCode, rows []events.AlterPartitionResult) {
 			if top == kafka.NoError && len(rows) == 1 && rows[0].Error == kafka.NoError && h.LeaderEpoch == asked {
 				h.ISR, h.ZKVersion = slices.Clone(rows[0].ISR), rows[0].ZKVersion
+				history.proposed = nil
 			} else if w.refused != nil {
 				w.refused[askKey(tp, asked, isr)] = true
 			}
@@ -88,6 +95,7 @@ func (w *World) writeISR(b *Broker, h *Hosted, tp kafka.TopicPartition, isr []ka
 		return false
 	}
 	h.ISR, h.ZKVersion = isr, res.Stat.Version
+	w.check.replica(b.ID, tp).proposed = nil
 	w.ZK.Write(b.Session, zkserver.Op{Kind: zkserver.OpCreate, Mode: zkserver.PersistentSequential, ACL: zkserver.OpenACL(),
 		Path: zkpaths.ISRNotificationPrefix, Data: zkpaths.EncodeISRNotification([]kafka.TopicPartition{tp})})
 	return true

@@ -1,35 +1,133 @@
 package sim
 
 import (
+	"slices"
+
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// replicaHistory is what the checker remembers about one replica. Simulated brokers
-// keep no records, so this is how a loss of records shows.
+// replicaHistory is what the checker remembers about one replica.
 type replicaHistory struct {
-	emptied bool // its log was deleted, and it has not caught up since
-	unclean bool // an unclean election chose it: it may lead without the records
-	cutOff  bool // its broker lost the session and has received no state for the partition since
-	overdue bool // time passed while the request to delete it was in flight
+	// lacks counts the acknowledged records that it does not have. A count is enough, because
+	// each log is a prefix of the acknowledged records.
+	lacks int
+	// proposed has the followers that it has asked to add to the ISR. Like Kafka's leader, it waits
+	// for them before it knows the answer.
+	proposed []kafka.BrokerID
+	stopped  bool // a StopReplica has stopped its fetcher
+	deleted  bool // a controller has deleted it, and no reassignment has added it since
+
+	// As in Kafka, a broker keeps a replica that has left its partition if it misses the StopReplica.
+	cutOff      bool // its broker lost the session and has received no state for the partition since
+	undelivered bool // the request to delete it was sent and has not arrived
+	unsent      bool // the controller lost its role before it could send that request
 }
 
-// mayStray reports whether the broker may have missed the replica's deletion. As in Kafka, a
-// reassignment does not wait for a broker that is down or slow.
-func (h *replicaHistory) mayStray() bool { return h.cutOff || h.overdue }
+func (h *replicaHistory) mayStray() bool { return h.cutOff || h.undelivered || h.unsent }
 
 func (c *checker) replica(id kafka.BrokerID, tp kafka.TopicPartition) *replicaHistory {
 	if c.replicas[tp] == nil {
 		c.replicas[tp] = map[kafka.BrokerID]*replicaHistory{}
 	}
 	if c.replicas[tp][id] == nil {
-		c.replicas[tp][id] = &replicaHistory{}
+		c.replicas[tp][id] = &replicaHistory{lacks: c.produced[tp]}
 	}
 	return c.replicas[tp][id]
 }
 
-// answered records a broker's response, and reports a leader whose log was deleted.
+// acknowledged returns the number of a partition's records. Each starts with one, so that a deleted
+// log shows in tests that produce nothing.
+func (c *checker) acknowledged(tp kafka.TopicPartition) int { return 1 + c.produced[tp] }
+
+// acknowledge adds a record that the given replicas have.
+func (c *checker) acknowledge(tp kafka.TopicPartition, leader kafka.BrokerID, followers []kafka.BrokerID) {
+	c.fetched(tp, leader, followers)
+	for id, h := range c.replicas[tp] {
+		if id != leader && !slices.Contains(followers, id) {
+			h.lacks++
+		}
+	}
+	c.produced[tp]++
+}
+
+// fetched records that followers have caught up with a leader.
+func (c *checker) fetched(tp kafka.TopicPartition, leader kafka.BrokerID, followers []kafka.BrokerID) {
+	from := c.replica(leader, tp)
+	for _, id := range followers {
+		to := c.replica(id, tp)
+		to.lacks, to.deleted = from.lacks, false
+	}
+}
+
+// declaredInSync believes a state that is new or written by hand: its ISR has all records.
+func (c *checker) declaredInSync(tp kafka.TopicPartition, ids []kafka.BrokerID) {
+	for _, id := range ids {
+		h := c.replica(id, tp)
+		h.lacks, h.deleted = 0, false
+	}
+}
+
+// electedUnclean gives up the records that the new leader lacks. It must not lack them because a
+// controller has deleted its log.
+func (c *checker) electedUnclean(tp kafka.TopicPartition, leader kafka.BrokerID) {
+	lost := c.replica(leader, tp).lacks
+	if c.replica(leader, tp).deleted {
+		c.fail("%s loses its records: an unclean election chose %d, which a controller has deleted", tp, leader)
+	}
+	for _, h := range c.replicas[tp] {
+		h.lacks = max(0, h.lacks-lost)
+	}
+	c.produced[tp] = max(0, c.produced[tp]-lost)
+}
+
+// reassigned records a change of a partition's replicas in the topic znode.
+func (c *checker) reassigned(by *Candidate, tp kafka.TopicPartition, was, now []kafka.BrokerID) {
+	for _, id := range kafka.Without(now, was) {
+		c.replica(id, tp).deleted = false
+	}
+	if by == nil {
+		return
+	}
+	for _, id := range kafka.Without(was, now) {
+		h := c.replica(id, tp)
+		h.unsent = true
+		c.leaving = append(c.leaving, h)
+	}
+}
+
+// handled is called after each event. A controller that still has its role has had the time to
+// delete the replicas that it took out of topic znodes.
+func (c *checker) handled(by *Candidate) {
+	if by.Active() && c.w.ZK.Tree.Alive(by.Store.Session()) && c.w.epochVersion() == by.ctrl.State().EpochVersion {
+		for _, h := range c.leaving {
+			h.unsent = false
+		}
+	}
+	c.leaving = nil
+}
+
+// sent records a request. A replica must leave the topic znode before it is deleted: any later
+// controller, Kafka's too, may elect a replica that the znode lists.
+func (c *checker) sent(id kafka.BrokerID, r control.Request) {
+	stop, ok := r.(*control.StopReplicaRequest)
+	if !ok {
+		return
+	}
+	for _, p := range stop.Partitions {
+		if !p.Delete || p.LeaderEpoch == kafka.EpochDuringDelete {
+			continue
+		}
+		h := c.replica(id, p.TopicPartition)
+		h.deleted, h.undelivered = true, true
+		if slices.Contains(c.topics[p.Topic][p.Partition].Replicas, id) && !c.w.exists(zkpaths.DeleteTopicPath(p.Topic)) {
+			c.fail("%s: replica %d is deleted while the topic znode lists it", p.TopicPartition, id)
+		}
+	}
+}
+
+// answered records a broker's response, and reports a leader that lacks acknowledged records.
 func (c *checker) answered(id kafka.BrokerID, resp control.Response) {
 	if resp.Error != kafka.NoError {
 		return
@@ -37,51 +135,40 @@ func (c *checker) answered(id kafka.BrokerID, resp control.Response) {
 	switch r := resp.Request.(type) {
 	case *control.StopReplicaRequest:
 		for _, p := range r.Partitions {
-			if p.Delete && resp.Errors[p.TopicPartition] == kafka.NoError {
-				h := c.replica(id, p.TopicPartition)
-				h.emptied, h.overdue = p.LeaderEpoch != kafka.EpochDuringDelete, false
+			if resp.Errors[p.TopicPartition] != kafka.NoError {
+				continue
+			}
+			h := c.replica(id, p.TopicPartition)
+			h.stopped = true
+			if p.Delete {
+				h.lacks, h.undelivered = c.acknowledged(p.TopicPartition), false
 			}
 		}
 	case *control.LeaderAndISRRequest:
 		for _, p := range r.Partitions {
 			h := c.replica(id, p.TopicPartition)
 			h.cutOff = false
-			if p.Leader != id || resp.Errors[p.TopicPartition] != kafka.NoError {
+			if resp.Errors[p.TopicPartition] != kafka.NoError {
 				continue
 			}
-			if h.emptied && !h.unclean && !c.w.exists(zkpaths.DeleteTopicPath(p.Topic)) {
-				c.fail("%s loses its records: %d leads in epoch %d, though its log was deleted and has not caught up", p.TopicPartition, id, p.LeaderEpoch)
+			h.stopped, h.proposed = false, nil
+			if c.leadsNow(id, p) && h.lacks > 0 {
+				c.fail("%s loses its records: %d leads in epoch %d, though it lacks %d of %d", p.TopicPartition, id, p.LeaderEpoch, h.lacks, c.acknowledged(p.TopicPartition))
+				h.lacks = 0 // reported once
 			}
-			h.emptied, h.unclean = false, false
 		}
 	}
 }
 
-// caughtUp marks replicas that have all records of a partition.
-func (c *checker) caughtUp(tp kafka.TopicPartition, ids []kafka.BrokerID) {
-	for _, id := range ids {
-		c.replica(id, tp).emptied = false
-	}
+// leadsNow reports whether a LeaderAndIsr makes a broker the leader that ZooKeeper names, of a topic
+// that is to stay.
+func (c *checker) leadsNow(id kafka.BrokerID, p *control.PartitionState) bool {
+	l, known := c.states[p.TopicPartition]
+	return p.Leader == id && (!known || l.Leader == id && l.LeaderEpoch == p.LeaderEpoch) && !c.w.exists(zkpaths.DeleteTopicPath(p.Topic))
 }
 
 func (c *checker) sessionLost(b *Broker) {
 	for tp := range b.Hosted {
 		c.replica(b.ID, tp).cutOff = true
-	}
-}
-
-// timePassed marks the deletions that a controller may stop waiting for.
-func (c *checker) timePassed() {
-	for _, cand := range c.w.Candidates {
-		for id, l := range cand.Links {
-			for _, r := range l.Queue {
-				if stop, ok := r.(*control.StopReplicaRequest); ok {
-					for _, p := range stop.Partitions {
-						h := c.replica(id, p.TopicPartition)
-						h.overdue = h.overdue || p.Delete
-					}
-				}
-			}
-		}
 	}
 }

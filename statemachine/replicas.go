@@ -84,6 +84,9 @@ func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState) {
 		step := ISRChange{Replica: r, Write: -1}
 		if slices.Contains(now.ISR, r.Broker) {
 			next := c.WithoutMember(now, r.Broker)
+			if p.lastAssignedMember(now.ISR, r.Broker) { // no other could ever be elected
+				next.ISR = filter(now.ISR, func(id kafka.BrokerID) bool { return id == r.Broker || id == next.Leader })
+			}
 			step.Write = len(plan.Writes)
 			plan.Writes = append(slices.Grow(plan.Writes, cap(plan.Steps)-len(plan.Steps)), SetState(p.TopicPartition, next, now.ZKVersion))
 			step.Leadership = next
@@ -95,6 +98,13 @@ func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState) {
 		step.Leadership = now
 		plan.Steps = append(plan.Steps, step)
 	}
+}
+
+// lastAssignedMember reports whether id is the only member of an ISR that is a replica of the partition. Kafka's
+// controller can leave others in it after a reassignment.
+func (p *Partition) lastAssignedMember(isr []kafka.BrokerID, id kafka.BrokerID) bool {
+	assigned := func(id kafka.BrokerID) bool { return slices.Contains(p.Assignment.Replicas, id) }
+	return assigned(id) && !slices.ContainsFunc(isr, func(other kafka.BrokerID) bool { return other != id && assigned(other) })
 }
 
 // WithoutMember returns a state after a member of its ISR has gone offline.

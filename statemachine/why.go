@@ -14,11 +14,12 @@ const (
 	notLive fitness = iota
 	shuttingDown
 	inOfflineDir
+	abandoned
 	liveOutOfSync
 	liveInSync
 )
 
-var fitnessNames = [...]string{"not live", "shutting down", "in an offline log directory", "live, not in sync", "live, in sync"}
+var fitnessNames = [...]string{"not live", "shutting down", "in an offline log directory", "its addition was canceled", "live, not in sync", "live, in sync"}
 
 func (c *Context) fitness(p *Partition, id kafka.BrokerID, isr []kafka.BrokerID) fitness {
 	switch {
@@ -28,10 +29,12 @@ func (c *Context) fitness(p *Partition, id kafka.BrokerID, isr []kafka.BrokerID)
 		return shuttingDown
 	case c.dirOffline(p, id):
 		return inOfflineDir
-	case !slices.Contains(isr, id):
-		return liveOutOfSync
+	case slices.Contains(isr, id):
+		return liveInSync
+	case slices.Contains(p.Assignment.Adding, id) && slices.Contains(p.Assignment.Removing, id):
+		return abandoned // it is about to be deleted, or has been
 	}
-	return liveInSync
+	return liveOutOfSync
 }
 
 // choose returns the first of the fittest candidates under a strategy. If seen is not nil, it is called for each

@@ -34,7 +34,9 @@ func ZnodeMove(c *statemachine.Context, policy reassign.Policy, e zkpaths.Reassi
 		if c.Moving(e.Partition) {
 			return Move{}, nil // a running move is not replaced in the old flow
 		}
-		if slices.Equal(p.Assignment.Replicas, e.Replicas) && !p.Assignment.Reassigning() {
+		// A replica outside the ISR may have been added by a controller that died before it notified the
+		// leader. The entry is carried out then, which raises the leader epoch.
+		if slices.Equal(p.Assignment.Replicas, e.Replicas) && !p.Assignment.Reassigning() && len(kafka.Without(e.Replicas, p.ISR)) == 0 {
 			return Move{}, &reassign.Refusal{Code: kafka.InvalidRequest, Reason: "the partition has exactly these replicas already"}
 		}
 	}

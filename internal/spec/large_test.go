@@ -66,14 +66,14 @@ func TestLargeReassignmentEndsInSharedRequests(t *testing.T) {
 	topic, moves := "topic t 0=1 1=1", "reassign t-0=2 t-1=2"
 	for p := 2; p < 17; p++ {
 		topic += fmt.Sprintf(" %d=1", p)
-		moves += fmt.Sprintf(" t-%d=3", p)
+		moves += fmt.Sprintf(" t-%d=2", p)
 	}
-	out, err := s.Play(strings.Join([]string{"lag 2,3", topic, moves, "forget", "unlag 2", "catchup", "sent"}, "\n"))
+	out, err := s.Play(strings.Join([]string{"lag 2", topic, moves, "forget", "unlag 2", "catchup", "sent"}, "\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !regexp.MustCompile(`SR\(1; t-0 [^,]* delete, t-1 [^,]* delete\)`).MatchString(out) {
-		t.Errorf("want one StopReplica for the two moves that are ready, got\n%s", out)
+	if !regexp.MustCompile(`SR\(1; t-0 [^,]* delete, t-1 [^,]* delete, `).MatchString(out) {
+		t.Errorf("want one StopReplica for the moves that are ready, got\n%s", out)
 	}
 }
 

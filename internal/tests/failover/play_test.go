@@ -2,6 +2,7 @@ package failover
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -262,8 +263,26 @@ func (p *play) verdict(want world) string {
 	for _, v := range p.w.Violations() {
 		bad = append(bad, "invariant broken: "+v)
 	}
-	bad = append(bad, want.diff(snapshot(p.w))...)
+	// As in Kafka, a broker keeps a replica that has left its partition if the request to delete it is
+	// lost with the controller. CheckAtRest knows which requests were.
+	strays := slices.ContainsFunc(p.w.CheckAtRest(), func(v string) bool { return strings.Contains(v, "still hosts") })
+	for _, d := range want.diff(snapshot(p.w)) {
+		if strays || !p.isStray(d) {
+			bad = append(bad, d)
+		}
+	}
 	return strings.Join(bad, "\n  ")
+}
+
+// isStray reports whether a difference is about a replica that is not assigned to its broker.
+func (p *play) isStray(difference string) bool {
+	var id kafka.BrokerID
+	var name string
+	if _, err := fmt.Sscanf(difference, "broker %d hosts %s", &id, &name); err != nil || p.w.Active() == nil {
+		return false
+	}
+	part := p.w.Active().Controller().State().Partition(partition(strings.TrimSuffix(name, ":")))
+	return part == nil || !slices.Contains(part.Assignment.Replicas, id)
 }
 
 func (p *play) fail(t *testing.T, what string, v kafka.ProtocolVersion, problem string) {

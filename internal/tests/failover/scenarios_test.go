@@ -231,7 +231,7 @@ type do = []func(*play)
 
 var threeParts = topic("t", rows("1,2,3", "2,3,1", "3,1,2")...)
 
-// big is a topic whose znode is rewritten at most every so often.
+// big is a topic of which only a few partitions move.
 func big(p *play) {
 	var parts [][]kafka.BrokerID
 	for range 120 {
@@ -257,7 +257,7 @@ var scenarios = []scenario{
 		steps: do{byRequest("t-0=3,4"), byRequest("t-0=cancel"), back(2)}},
 	{name: "reassignment with a new target", before: all(topic("t", ids("1,2")), lag(4)), steps: do{byRequest("t-0=3,4"), byRequest("t-0=5,1")}},
 	{name: "reassignment by znode replaced by request", before: all(topic("t", ids("1,2")), lag(4)), steps: do{byZnode("t-0=3,4"), byRequest("t-0=3,5")}},
-	{name: "reassignment of a large topic", before: big, steps: do{byRequest("big-0=3,4 big-119=4,3"), byRequest("big-5=3,4"), wait}},
+	{name: "reassignment of a large topic", before: big, steps: do{byRequest("big-0=3,4 big-119=4,3"), byRequest("big-5=3,4")}},
 
 	{name: "topic created by znode", small: true, steps: do{threeParts}},
 	{name: "topic created by request", small: true, steps: do{create("t", assigned("1,2", "2,3"))}},

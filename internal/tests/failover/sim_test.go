@@ -2,14 +2,10 @@ package failover
 
 import (
 	"testing"
-	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
-
-// wait lets what was put off be written.
-func wait(p *play) { p.w.Advance(time.Second) }
 
 var v2_2 = kafka.V2_2IV0
 
