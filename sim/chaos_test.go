@@ -24,7 +24,9 @@ type chaos struct {
 	story     []string
 	leaving   map[kafka.BrokerID]bool // brokers that asked for a controlled shutdown
 	rewritten bool                    // /admin/reassign_partitions was changed in place
+	withdrawn bool                    // a plan was taken away, so no controller may know what was begun of it
 	started   func(*Candidate)        // if set, it is called for each new controller
+	huge      bool                    // one topic or burst of topics above the largest thresholds is still to come
 }
 
 func newChaos(t *testing.T, seed int64, opts controller.Options) *chaos {
@@ -32,7 +34,8 @@ func newChaos(t *testing.T, seed int64, opts controller.Options) *chaos {
 	w, err := NewWorld(seed, opts)
 	c := &chaos{t: t, w: w, rng: rand.New(rand.NewSource(seed)), leaving: map[kafka.BrokerID]bool{}}
 	c.must(err)
-	c.tell("version %s", opts.Version)
+	c.huge = seed%25 == 5
+	c.tell("version %s, unclean elections %t, Kafka's order %t", opts.Version, opts.UncleanElection, opts.KafkaOrder)
 	return c
 }
 
@@ -62,6 +65,7 @@ func (c *chaos) replicas() []kafka.BrokerID {
 
 func (c *chaos) anyPartition() (tp kafka.TopicPartition, ok bool) {
 	names, _, _ := c.w.ZK.Tree.GetChildren(zkserver.Who{}, zkpaths.BrokerTopics)
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return strings.HasPrefix(name, burstPrefix) })
 	if len(names) == 0 {
 		return tp, false
 	}
@@ -88,6 +92,12 @@ func (c *chaos) start(id kafka.BrokerID) {
 		c.started(c.w.Candidate(id))
 	}
 	c.w.Candidate(id).Put(events.Startup{})
+}
+
+func (c *chaos) startAll() {
+	for id := kafka.BrokerID(1); id <= simBrokers; id++ {
+		c.start(id)
+	}
 }
 
 func (c *chaos) expire(id kafka.BrokerID) {
@@ -138,16 +148,21 @@ func (c *chaos) disturb(id kafka.BrokerID) {
 
 // actions returns all that can happen; what is listed twice happens twice as often.
 func (c *chaos) actions() []func() {
-	out := []func(){c.depose, c.writeEpoch, c.catchUp, c.catchUp, c.catchUp, c.createTopic, c.createTopic, c.interleave, c.interleave}
-	for _, f := range []func(kafka.BrokerID){c.die, c.start, c.start, c.start, c.start, c.bounce, c.expire,
-		c.shutdown, c.leave, c.disturb, c.lag, c.changeRegistration} {
+	return append(c.wholeActions(), c.interleave, c.interleave, c.interleave, c.catchUp, c.catchUp, c.catchUp,
+		func() { c.expire(c.broker()) }, func() { c.disturb(c.broker()) })
+}
+
+// wholeActions returns the actions that do not depend on how many steps a controller takes.
+func (c *chaos) wholeActions() []func() {
+	out := []func(){c.depose, c.writeEpoch, c.createTopic, c.createTopic, c.produce, c.produce, c.produce, c.shrink, c.shrink}
+	for _, f := range []func(kafka.BrokerID){c.die, c.start, c.start, c.start, c.start, c.bounce, c.shutdown, c.leave, c.lag, c.changeRegistration} {
 		out = append(out, func() { f(c.broker()) })
 	}
 	for _, f := range []func(kafka.TopicPartition){c.reassignByZnode, c.reassignByZnode, c.reassignByRequest, c.reassignByRequest,
-		c.reassignByRequest, c.elect, c.elect, c.deleteTopic, c.addPartition, c.configure, c.configure} {
+		c.reassignByRequest, c.cancelAll, c.elect, c.elect, c.deleteTopic, c.addPartition, c.configure, c.configure} {
 		out = append(out, func() { c.withPartition(f) })
 	}
-	return append(out, c.shrink, c.shrink)
+	return out
 }
 
 func (c *chaos) withPartition(f func(kafka.TopicPartition)) {
@@ -219,12 +234,25 @@ func (c *chaos) changeRegistration(id kafka.BrokerID) {
 	c.w.ZK.Write(c.w.Brokers[id].Session, zkserver.Op{Kind: zkserver.OpSet, Path: zkpaths.BrokerPath(id), Data: zkpaths.EncodeBroker(r), Version: zkserver.AnyVersion})
 }
 
-// interleave lets leaders or a user act between two operations of a handler to come.
+// interleave lets leaders or a user act, or the controller die, between two operations of a
+// handler to come. A handler makes up to six operations per partition.
 func (c *chaos) interleave() {
-	if a := c.w.Active(); a != nil {
-		acts := []func(){c.shrink, c.catchUp, c.writeEpoch, func() { c.withPartition(c.reassignByZnode) }}
-		c.beforeStep(a, c.rng.Intn(30), acts[c.rng.Intn(len(acts))])
+	a := c.w.Active()
+	if a == nil {
+		return
 	}
+	crash := func() { c.crash(a) }
+	acts := []func(){c.shrink, c.catchUp, c.produce, c.writeEpoch, func() { c.withPartition(c.reassignByZnode) }, crash, crash}
+	c.beforeStep(a, c.rng.Intn([]int{30, 6 * largeTopic}[c.rng.Intn(2)]), acts[c.rng.Intn(len(acts))])
+}
+
+// crash ends a controller and its broker, after some brokers have received what it had sent.
+func (c *chaos) crash(cand *Candidate) {
+	for _, id := range ids(cand.Links) {
+		for all := c.rng.Intn(3) > 0; all && c.w.Deliver(cand.ID, id); {
+		}
+	}
+	c.die(cand.ID)
 }
 
 // beforeStep calls act once, when a candidate has done n more operations on ZooKeeper.

@@ -4,14 +4,17 @@
 // ZooKeeper wraps zkserver.Tree with virtual time. Store implements controller.Store with one
 // session on it. World interleaves events, requests and responses in an order chosen by the seed.
 //
-// After every step, World checks the invariants of spec/controller.md §9. It also reports unclean
-// elections that were not allowed, leaders whose log was deleted, and writes to a /controller that
-// the session does not own. CheckAtRest compares the brokers with ZooKeeper, and Final checks that
-// no work is pending.
+// After every step, World checks the invariants of spec/controller.md §9. It counts the acknowledged
+// records that each replica lacks, and reports a leader that lacks any. An unclean election gives up
+// what the chosen replica lacks; it must be allowed, and must not choose a replica that a controller
+// has deleted. CheckAtRest compares the brokers with ZooKeeper, and Final checks that no work is
+// pending.
 //
 // As in ZooKeeper, a watch notification arrives before the write that triggered it returns, so a
 // handler's writes may add events to its own queue.
 //
 // TestSimulation runs two rounds of faults and admin operations per seed and then removes the
-// faults without restarting anything. A failing seed prints its transcript when run alone.
+// faults without restarting anything. Its topics and plans lie on both sides of the controller's
+// size thresholds. A failing seed prints its transcript when run alone. TestBothPathsAgree plays
+// each seed with shared writes and in Kafka's order, and compares the results.
 package sim

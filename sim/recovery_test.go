@@ -232,3 +232,56 @@ func TestBegunDeletionDoesNotWaitForAMove(t *testing.T) {
 	c.rest()
 	c.demand(c.w.Violations(), c.w.Final(), c.w.CheckAtRest())
 }
+
+// A deletion that a new controller finds during a move goes through, as it does without a failover.
+func TestDeletionDuringAMoveAfterAFailover(t *testing.T) {
+	for _, v := range versions[:2] {
+		c := soleCluster(t, v)
+		c.w.Lagging[3] = true
+		c.moveAway()
+		c.stabilize()
+		c.w.Crash(soleController)
+		c.put(zkpaths.DeleteTopicPath("t"), nil)
+		c.w.Candidate(soleController).Put(events.Startup{})
+		c.stabilize()
+		clear(c.w.Lagging)
+		c.rest()
+		c.demand(c.w.Violations(), c.w.Final(), c.w.CheckAtRest())
+	}
+}
+
+// No watch is set between a change of an admin znode and the handling of that event. A request that
+// replaces the znode then is carried out all the same.
+func TestAdminZnodeReplacedUnwatched(t *testing.T) {
+	other := kafka.TopicPartition{Topic: "u"}
+	replace := func(c *chaos, path string, data []byte) {
+		c.put(path, c.w.data(path)) // fires the watch, as the controller's own rewrite does
+		c.write(zkserver.Op{Kind: zkserver.OpDelete, Path: path})
+		c.put(path, data)
+		c.rest()
+		if c.w.exists(path) {
+			c.t.Errorf("%s is ignored", path)
+		}
+	}
+	t.Run("reassignment", func(t *testing.T) {
+		c := soleCluster(t, kafka.V3_9IV0)
+		c.writeTopic("u", []kafka.BrokerID{1})
+		c.writeMove(moved, 99)
+		c.stabilize()
+		replace(c, zkpaths.ReassignPartitions, zkpaths.EncodeReassignments([]zkpaths.Reassignment{{Partition: other, Replicas: []kafka.BrokerID{3}}}))
+		if l, _ := c.w.Leadership(other); l.Leader != 3 {
+			t.Errorf("%s has not moved: %+v", other, l)
+		}
+	})
+	t.Run("preferred election", func(t *testing.T) {
+		c := soleCluster(t, kafka.V3_9IV0)
+		c.inject(Fault{Op: "delete", Path: zkpaths.PreferredElection, Code: zkpaths.NoAuth})
+		c.put(zkpaths.PreferredElection, zkpaths.EncodePreferredElection([]kafka.TopicPartition{other}))
+		c.must(c.w.Bounce(1))
+		c.stabilize()
+		replace(c, zkpaths.PreferredElection, zkpaths.EncodePreferredElection([]kafka.TopicPartition{moved}))
+		if l, _ := c.w.Leadership(moved); l.Leader != 1 {
+			t.Errorf("the preferred replica does not lead: %+v", l)
+		}
+	})
+}

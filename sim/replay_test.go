@@ -6,10 +6,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/replay"
 	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // TestReplay records all controllers of a run with faults in one file, and replays it.
@@ -20,7 +18,7 @@ func TestReplay(t *testing.T) {
 	}
 	for seed := *firstSeed; seed < *firstSeed+n; seed++ {
 		t.Run(fmt.Sprint("T-006/", seed), func(t *testing.T) {
-			c := newChaos(t, seed, controller.Options{Version: versions[int(seed)%len(versions)], AutoRebalance: seed%2 == 0, UncleanElection: seed%7 == 0, KafkaOrder: seed%5 == 0})
+			c := newChaos(t, seed, optionsOf(seed))
 			var file bytes.Buffer
 			runs, events := 0, 0
 			c.started = func(cand *Candidate) {
@@ -33,9 +31,7 @@ func TestReplay(t *testing.T) {
 					c.must(e.Encode(func(line []byte) error { file.Write(line); return file.WriteByte('\n') }))
 				})
 			}
-			for id := kafka.BrokerID(1); id <= simBrokers; id++ {
-				c.start(id)
-			}
+			c.startAll()
 			c.storm()
 			c.heal()
 			var r replay.Replayer

@@ -17,13 +17,19 @@ import (
 )
 
 var (
-	seeds     = flag.Int64("seeds", 40, "how many seeds TestSimulation runs")
+	seeds     = flag.Int64("seeds", 40, "how many seeds TestSimulation and TestBothPathsAgree run")
 	firstSeed = flag.Int64("first-seed", 1, "the first of them")
 )
 
-// versions the simulation goes through: both ways of changing an ISR, with and
-// without topic ids.
-var versions = []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_7IV0, kafka.V2_8IV1, kafka.V2_4IV1}
+// versions the simulation goes through: both ways of changing an ISR, both ways of reassigning,
+// with and without topic ids. Their number has no factor in common with the other choices by seed.
+var versions = []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_7IV0, kafka.V2_8IV1, kafka.V2_4IV1, kafka.V2_3IV0,
+	kafka.V3_9IV0, kafka.V2_2IV0, kafka.V3_9IV0, kafka.V2_7IV0, kafka.V1_0IV0, kafka.V3_9IV0}
+
+// optionsOf returns the controllers' settings for a seed.
+func optionsOf(seed int64) controller.Options {
+	return controller.Options{Version: versions[seed%int64(len(versions))], AutoRebalance: seed%3 == 0, UncleanElection: seed%2 == 0, KafkaOrder: seed%7 == 0}
+}
 
 // rest lets everything happen that will happen without help, timers included.
 func (c *chaos) rest() {
@@ -52,16 +58,14 @@ func (c *chaos) heal() []string {
 	if bad := slices.Concat(c.w.Violations(), c.w.CheckAtRest()); len(bad) > 0 {
 		return bad
 	}
-	for id := kafka.BrokerID(1); id <= simBrokers; id++ {
-		c.start(id)
-	}
+	c.startAll()
 	c.rest()
 	if c.rewritten && c.w.exists(zkpaths.ReassignPartitions) {
 		c.depose() // as in Kafka, only the next controller reads a request that was changed in place
 		c.rest()
 	}
 	c.rewritten = false
-	return slices.Concat(c.w.Violations(), c.w.Final(), c.w.CheckAtRest(), leftovers(c.w))
+	return slices.Concat(c.w.Violations(), c.w.Final(), c.w.CheckAtRest(), leftovers(c.w), c.unhealed(), c.falseAlarms())
 }
 
 // storm does things at random and returns the first violations.
@@ -84,10 +88,8 @@ func (c *chaos) storm() []string {
 }
 
 func runSeed(t *testing.T, seed int64) (*World, *chaos, []string) {
-	c := newChaos(t, seed, controller.Options{Version: versions[int(seed)%len(versions)], AutoRebalance: seed%3 == 0, UncleanElection: seed%7 == 0})
-	for id := kafka.BrokerID(1); id <= simBrokers; id++ {
-		c.start(id)
-	}
+	c := newChaos(t, seed, optionsOf(seed))
+	c.startAll()
 	// Twice, because flags and timers that are not reset show only the second time.
 	for _, phase := range []func() []string{c.storm, c.heal, c.storm, c.heal} {
 		if bad := phase(); len(bad) > 0 {
@@ -123,30 +125,36 @@ func transcript(w *World) string {
 	return b.String()
 }
 
-// TestSimulation: safety under faults, then heal and demand progress.
-func TestSimulation(t *testing.T) {
+// eachSeed runs a subtest for each seed that the flags name.
+func eachSeed(t *testing.T, f func(t *testing.T, seed int64)) {
 	n := *seeds
 	if testing.Short() {
 		n = min(n, 10)
 	}
 	for seed := *firstSeed; seed < *firstSeed+n; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			var c *chaos
 			defer func() {
 				if r := recover(); r != nil {
 					t.Fatalf("seed %d panics: %v\n%s", seed, r, debug.Stack())
 				}
 			}()
-			_, c, bad := runSeed(t, seed)
-			if len(bad) > 0 && n == 1 {
-				t.Log(transcript(c.w))
-			}
-			if len(bad) > 0 {
-				t.Errorf("seed %d (go test ./sim -run TestSimulation -first-seed %d -seeds 1):\n  %s\nstory:\n  %s",
-					seed, seed, strings.Join(bad, "\n  "), strings.Join(c.story, "\n  "))
-			}
+			f(t, seed)
 		})
 	}
+}
+
+// TestSimulation: safety under faults, then heal and demand progress.
+func TestSimulation(t *testing.T) {
+	eachSeed(t, func(t *testing.T, seed int64) {
+		_, c, bad := runSeed(t, seed)
+		if len(bad) > 0 && *seeds == 1 {
+			t.Log(transcript(c.w))
+		}
+		if len(bad) > 0 {
+			t.Errorf("seed %d (go test ./sim -run TestSimulation -first-seed %d -seeds 1):\n  %s\nstory:\n  %s",
+				seed, seed, strings.Join(bad, "\n  "), strings.Join(c.story, "\n  "))
+		}
+	})
 }
 
 // TestSameSeedSameRun: a run can be repeated to the last note.

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -44,17 +45,51 @@ func (c *chaos) writeEpoch() {
 	}
 }
 
+// The sizes lie above the controller's thresholds.
+const (
+	largeTopic  = 20  // partitions: reassignments and deletions share their writes
+	hugeTopic   = 260 // partitions: too many for one transaction, and for one batch of events
+	burstTopics = 210 // topics: more than one transaction, and listings are postponed
+	burstPrefix = "burst"
+)
+
 func (c *chaos) createTopic() {
 	c.topics++
-	name, first, second := fmt.Sprint("t", c.topics), c.replicas(), c.replicas()
-	c.tell("topic %s %v %v", name, first, second)
+	name, size := fmt.Sprint("t", c.topics), []int{2, 2, largeTopic}[c.rng.Intn(3)]
+	if c.huge && c.w.Active() != nil {
+		c.huge, size = false, hugeTopic
+		if c.rng.Intn(2) == 0 {
+			c.createBurst()
+			return
+		}
+	}
+	first, second := c.replicas(), c.replicas()
+	c.tell("topic %s of %d partitions %v %v", name, size, first, second)
+	partitions := slices.Repeat([][]kafka.BrokerID{first, second}, size/2)
 	if !c.byRequest() {
-		c.writeTopic(name, first, second)
+		c.writeTopic(name, partitions...)
 		return
 	}
-	t := events.NewTopic{Name: name, Partitions: -1, ReplicationFactor: -1, Assignment: map[int32][]kafka.BrokerID{0: first, 1: second},
-		Configs: map[string]string{uncleanKey: fmt.Sprint(c.rng.Intn(2) == 0)}}
+	t := newTopic(name, partitions...)
+	t.Configs = map[string]string{uncleanKey: fmt.Sprint(c.rng.Intn(2) == 0)}
 	c.ask(events.CreateTopics{Topics: []events.NewTopic{t}, Reply: func([]events.NewTopicResult) {}})
+}
+
+func (c *chaos) createBurst() {
+	c.tell("%d topics", burstTopics)
+	e := events.CreateTopics{Reply: func([]events.NewTopicResult) {}}
+	for i := range burstTopics {
+		e.Topics = append(e.Topics, newTopic(fmt.Sprint(burstPrefix, i), c.replicas()))
+	}
+	c.ask(e)
+}
+
+func newTopic(name string, partitions ...[]kafka.BrokerID) events.NewTopic {
+	t := events.NewTopic{Name: name, Partitions: -1, ReplicationFactor: -1, Assignment: map[int32][]kafka.BrokerID{}}
+	for n, ids := range partitions {
+		t.Assignment[int32(n)] = ids
+	}
+	return t
 }
 
 func (c *chaos) writeTopic(name string, partitions ...[]kafka.BrokerID) {
@@ -87,24 +122,93 @@ func (c *chaos) deleteTopic(tp kafka.TopicPartition) {
 	c.put(zkpaths.DeleteTopicPath(tp.Topic), nil)
 }
 
-func (c *chaos) reassignByZnode(tp kafka.TopicPartition) { c.writeMove(tp, c.replicas()...) }
+// plan moves a partition or its whole topic, to one target or to two.
+func (c *chaos) plan(tp kafka.TopicPartition) []zkpaths.Reassignment {
+	targets := [][]kafka.BrokerID{c.replicas(), c.replicas()}[:1+c.rng.Intn(2)]
+	if c.rng.Intn(3) == 0 {
+		c.tell("reassign %s %v", tp, targets[0])
+		return []zkpaths.Reassignment{{Partition: tp, Replicas: targets[0]}}
+	}
+	c.tell("reassign all of %s %v", tp.Topic, targets)
+	return c.planTopic(tp.Topic, targets...)
+}
+
+// planTopic gives the targets to the partitions of a topic in turn.
+func (c *chaos) planTopic(name string, targets ...[]kafka.BrokerID) (plan []zkpaths.Reassignment) {
+	t, err := zkpaths.DecodeTopic(name, c.w.data(zkpaths.TopicPath(name)))
+	c.must(err)
+	for i, p := range t.Partitions {
+		plan = append(plan, zkpaths.Reassignment{Partition: kafka.TopicPartition{Topic: name, Partition: p.Partition}, Replicas: targets[i%len(targets)]})
+	}
+	return plan
+}
+
+// reassignByZnode usually replaces a plan that is there, and sometimes changes it in place.
+func (c *chaos) reassignByZnode(tp kafka.TopicPartition) {
+	plan := c.plan(tp)
+	c.withdrawn = c.withdrawn || c.w.exists(zkpaths.ReassignPartitions)
+	if c.rng.Intn(4) > 0 {
+		c.write(zkserver.Op{Kind: zkserver.OpDelete, Path: zkpaths.ReassignPartitions})
+	}
+	c.writePlan(plan)
+}
 
 func (c *chaos) writeMove(tp kafka.TopicPartition, target ...kafka.BrokerID) {
-	c.tell("reassign by znode %s %v", tp, target)
+	c.tell("reassign %s %v", tp, target)
+	c.writePlan([]zkpaths.Reassignment{{Partition: tp, Replicas: target}})
+}
+
+func (c *chaos) writePlan(plan []zkpaths.Reassignment) {
 	c.rewritten = c.w.exists(zkpaths.ReassignPartitions)
-	c.put(zkpaths.ReassignPartitions, zkpaths.EncodeReassignments([]zkpaths.Reassignment{{Partition: tp, Replicas: target}}))
+	c.tell("  by znode, in place: %t", c.rewritten)
+	c.put(zkpaths.ReassignPartitions, zkpaths.EncodeReassignments(plan))
+}
+
+func (c *chaos) moving() []kafka.TopicPartition {
+	if a := c.w.Active(); a != nil {
+		return a.ctrl.State().MovingPartitions()
+	}
+	return nil
 }
 
 // reassignByRequest prefers a partition that moves already.
 func (c *chaos) reassignByRequest(tp kafka.TopicPartition) {
-	row := events.ReassignmentRow{Partition: tp, Target: c.replicas()}
-	if a := c.w.Active(); a != nil {
-		if moving := a.ctrl.State().MovingPartitions(); len(moving) > 0 && c.rng.Intn(3) > 0 {
-			row.Partition, row.Cancel = moving[c.rng.Intn(len(moving))], c.rng.Intn(3) == 0
+	cancel := false
+	if moving := c.moving(); len(moving) > 0 && c.rng.Intn(3) > 0 && c.w.exists(zkpaths.TopicPath(moving[0].Topic)) {
+		tp, cancel = moving[0], c.rng.Intn(3) == 0
+	}
+	c.requestPlan(c.plan(tp), cancel)
+}
+
+func (c *chaos) cancelAll(tp kafka.TopicPartition) { c.requestPlan(c.planTopic(tp.Topic, nil), true) }
+
+func (c *chaos) requestPlan(plan []zkpaths.Reassignment, cancel bool) {
+	e := events.AlterReassignments{Reply: func(kafka.ErrorCode, []events.RowError) {}}
+	for _, r := range plan {
+		e.Partitions = append(e.Partitions, events.ReassignmentRow{Partition: r.Partition, Target: r.Replicas, Cancel: cancel})
+	}
+	if cancel {
+		c.tell("  cancel %d of %s", len(plan), plan[0].Partition.Topic)
+	}
+	c.ask(e)
+}
+
+// produce writes a record with acks=all to every leader, stale ones too.
+func (c *chaos) produce() {
+	c.tell("produce")
+	for _, id := range ids(c.w.Brokers) {
+		b := c.w.Brokers[id]
+		for _, tp := range b.Leads() {
+			h, history := b.Hosted[tp], c.w.check.replica(id, tp)
+			followers := slices.DeleteFunc(slices.Clone(h.Replicas), func(f kafka.BrokerID) bool { return f == id || !c.w.follows(f, id, tp, h.LeaderEpoch) })
+			waitsFor := kafka.Without(slices.Concat(h.ISR, history.proposed), append(followers, id))
+			// A leader that does not know of its successor is Kafka's risk, not the controller's.
+			l, _ := c.w.Leadership(tp)
+			if c.w.up(id) && len(waitsFor) == 0 && (l.Leader == id || slices.Contains(followers, l.Leader)) {
+				c.w.check.acknowledge(tp, id, followers)
+			}
 		}
 	}
-	c.tell("reassign %s %v cancel=%v", row.Partition, row.Target, row.Cancel)
-	c.ask(events.AlterReassignments{Partitions: []events.ReassignmentRow{row}, Reply: func(kafka.ErrorCode, []events.RowError) {}})
 }
 
 func (c *chaos) elect(tp kafka.TopicPartition) {

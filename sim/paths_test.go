@@ -1,0 +1,192 @@
+package sim
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Large operations share their writes and requests. With Options.KafkaOrder they take Kafka's
+// steps, one partition at a time, as small ones do. These tests compare the two paths.
+
+// outcome describes a settled cluster without its epochs, which count the steps.
+func outcome(w *World) []string {
+	out := []string{"admin znode: " + string(w.data(zkpaths.ReassignPartitions))}
+	assigned := w.assignments()
+	for _, tp := range slices.SortedFunc(maps.Keys(assigned), kafka.TopicPartition.Compare) {
+		l, _ := w.Leadership(tp)
+		line := fmt.Sprintf("%s %v leader %d ISR %v records %d", tp, assigned[tp], l.Leader, slices.Sorted(slices.Values(l.ISR)), w.check.acknowledged(tp))
+		for _, id := range ids(w.Brokers) {
+			if w.Brokers[id].Hosted[tp] != nil {
+				line += fmt.Sprintf("; on %d, lacks %d", id, w.check.replica(id, tp).lacks)
+			}
+		}
+		out = append(out, line)
+	}
+	return out
+}
+
+func firstDifference(a, b []string) []string {
+	for i := range max(len(a), len(b)) {
+		if i >= min(len(a), len(b)) || a[i] != b[i] {
+			return []string{fmt.Sprintf("the outcomes differ:\n%q\n%q", a[i:min(i+1, len(a))], b[i:min(i+1, len(b))])}
+		}
+	}
+	return nil
+}
+
+// TestBothPathsAgree plays each seed's actions through both paths. The cluster settles after each
+// action, since a step in the middle of a handler has no counterpart in the other path.
+func TestBothPathsAgree(t *testing.T) {
+	eachSeed(t, func(t *testing.T, seed int64) {
+		var paths [2]*chaos
+		for i := range paths {
+			opts := optionsOf(seed)
+			opts.KafkaOrder = i == 1
+			paths[i] = newChaos(t, seed, opts)
+			paths[i].startAll()
+		}
+		for range 60 {
+			for _, c := range paths {
+				actions := c.wholeActions()
+				actions[c.rng.Intn(len(actions))]()
+				c.stabilize()
+				c.w.Advance(20 * time.Second)
+				c.stabilize()
+				c.demand(c.w.Violations())
+			}
+			paths[0].demand(firstDifference(outcome(paths[0].w), outcome(paths[1].w)))
+		}
+	})
+}
+
+// largeOperation changes all partitions of the topic t, which begin on broker 1.
+type largeOperation struct {
+	name           string
+	before, change func(*chaos)
+	old            bool // it exists before 2.4 too
+}
+
+func moveAll(target ...kafka.BrokerID) func(*chaos) {
+	return func(c *chaos) { c.writePlan(c.planTopic("t", target)) }
+}
+
+func requestAll(cancel bool, target ...kafka.BrokerID) func(*chaos) {
+	return func(c *chaos) { c.requestPlan(c.planTopic("t", target), cancel) }
+}
+
+// halfMoved leaves a reassignment to 2 and 3 running, with 2 in sync.
+func halfMoved(c *chaos) {
+	c.w.Lagging[3] = true
+	requestAll(false, 2, 3)(c)
+}
+
+var largeOperations = []largeOperation{
+	{name: "move by znode", old: true, change: moveAll(2)},
+	{name: "more replicas", old: true, change: moveAll(1, 2)},
+	{name: "move by request", change: requestAll(false, 2, 3)},
+	{name: "cancellation", before: halfMoved, change: requestAll(true)},
+	{name: "new target", before: halfMoved, change: requestAll(false, 4)},
+	{name: "deletion during a move", before: halfMoved, change: func(c *chaos) { c.put(zkpaths.DeleteTopicPath("t"), nil) }},
+}
+
+// play carries the operation out, and kills the controller before its nth operation on ZooKeeper
+// together with the leader of that moment. If n is too large, they die when all is done.
+func (op largeOperation) play(t *testing.T, opts controller.Options, size, n int) (end []string, steps int) {
+	opts.UncleanElection = true
+	c := newChaos(t, 1, opts)
+	for id := kafka.BrokerID(1); id <= simBrokers; id++ {
+		c.must(c.w.Start(id, nil))
+	}
+	c.writeTopic("t", slices.Repeat([][]kafka.BrokerID{{1}}, size)...)
+	first := c.w.Candidate(soleController)
+	first.Put(events.Startup{})
+	c.stabilize()
+	if op.before != nil {
+		op.before(c)
+		c.stabilize()
+	}
+	c.produce()
+	var dead kafka.BrokerID
+	crash := func() {
+		c.tell("the controller dies after %d operations", steps)
+		for _, id := range ids(first.Links) {
+			for c.w.Deliver(first.ID, id) {
+			}
+		}
+		c.w.Crash(first.ID)
+		first.Store.Before = nil
+		l, _ := c.w.Leadership(moved)
+		dead = max(l.Leader, 1)
+		c.die(dead)
+	}
+	first.Store.Before = func(Step) {
+		if steps == n {
+			crash()
+		}
+		steps++
+	}
+	op.change(c)
+	c.stabilize()
+	if dead == 0 {
+		crash()
+	}
+	c.w.Candidate(soleController + 1).Put(events.Startup{})
+	c.rest()
+	c.must(c.w.Start(dead, nil))
+	c.rest()
+	if op.before != nil || !op.old {
+		op.change(c) // a client repeats a request that got no answer
+	}
+	c.rest()
+	clear(c.w.Lagging)
+	c.rest()
+	c.demand(c.w.Violations(), c.w.Final(), c.w.CheckAtRest(), c.unhealed(), c.falseAlarms())
+	for tp, a := range c.w.assignments() {
+		end = append(end, fmt.Sprint(tp, a))
+	}
+	slices.Sort(end)
+	return end, steps
+}
+
+// TestLargeOperationsSurviveACrash demands the same assignments wherever the controller dies in either
+// path. Unclean elections are on: as in Kafka they may choose a replica that is still copying, but never
+// one that was deleted.
+func TestLargeOperationsSurviveACrash(t *testing.T) {
+	stride := 23
+	if testenv.Full() {
+		stride = 1
+	}
+	const never = 1 << 30
+	for _, op := range largeOperations {
+		for _, v := range []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_6IV0, kafka.V2_3IV0} {
+			if v.Less(kafka.V2_4IV0) && !op.old {
+				continue
+			}
+			t.Run(strings.Join([]string{op.name, v.String()}, "/"), func(t *testing.T) {
+				op.play(t, controller.Options{Version: v}, 120, never)
+				want, _ := op.play(t, controller.Options{Version: v, KafkaOrder: true}, largeTopic, never)
+				for _, opts := range []controller.Options{{Version: v}, {Version: v, KafkaOrder: true}} {
+					for n, steps := 0, never; n < steps+stride; n += stride {
+						got, reached := op.play(t, opts, largeTopic, n)
+						if reached <= n {
+							steps = reached
+						}
+						if diff := firstDifference(got, want); diff != nil {
+							t.Fatalf("Kafka's order %t, crash after %d operations: %s", opts.KafkaOrder, n, diff[0])
+						}
+					}
+				}
+			})
+		}
+	}
+}
