@@ -184,10 +184,9 @@ func TestResignation(t *testing.T) {
 
 func TestMarkersFollowTheLeader(t *testing.T) {
 	for name, fail := range map[string]func(*rig){
-		"it refuses":      func(r *rig) { r.answer(kafka.NotLeaderOrFollower) },
-		"it has no log":   func(r *rig) { r.answer(kafka.UnknownTopicOrPartition) },
-		"it hangs up":     func(r *rig) { r.Marked(r.now, r.requests[0].Token, nil); r.requests = nil },
-		"it says nothing": func(r *rig) { r.requests = nil },
+		"it refuses":    func(r *rig) { r.answer(kafka.NotLeaderOrFollower) },
+		"it has no log": func(r *rig) { r.answer(kafka.UnknownTopicOrPartition) },
+		"it hangs up":   func(r *rig) { r.Marked(r.now, r.requests[0].Token, nil); r.requests = nil },
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t, record(prepareCommit, 3, tp(0)))

@@ -248,25 +248,11 @@ func (c *Coordinator) settle(now time.Time, u unmarked, codes []kafka.ErrorCode)
 	c.marked(now, u.t, written)
 }
 
-// LeadersChanged sends at once the markers that wait for a leader, and again those whose leader has
-// lost all its partitions of the request: a dead one may take long to fail it.
+// LeadersChanged sends at once the markers that wait for a leader. Those in flight are left to their
+// answer or timeout, as in Kafka, even if their broker leads no more: it may lead again by the time they
+// arrive, and had the transaction been completed meanwhile, they would end the producer's next one.
 func (c *Coordinator) LeadersChanged(now time.Time) {
 	m := &c.markers
 	m.retry(now.Add(lastRetry))
 	m.ready, m.queued = append(m.ready, m.queued...), nil
-	for _, token := range slices.Sorted(maps.Keys(m.sent)) {
-		s := m.sent[token]
-		stillLeads := func(tp kafka.TopicPartition) bool {
-			leader, _ := c.broker.Leader(tp)
-			return leader == s.leader
-		}
-		if slices.ContainsFunc(s.rows, func(u unmarked) bool { return slices.ContainsFunc(u.tps, stillLeads) }) {
-			continue
-		}
-		for _, u := range m.finish(token) {
-			if !u.t.home.gone {
-				m.ready = append(m.ready, u)
-			}
-		}
-	}
 }
