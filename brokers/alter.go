@@ -95,7 +95,7 @@ func (q *alterQueue) remove(item *alterItem) {
 }
 
 // build returns a request with all queued proposals. It stays unchanged until it is
-// answered, even if it goes to another controller.
+// answered or one of its partitions is deleted, even if it goes to another controller.
 func (q *alterQueue) build(self kafka.BrokerID, epoch int64, idsKnown bool) *AlterPartitionRequest {
 	r := &AlterPartitionRequest{Broker: self, BrokerEpoch: epoch, ByID: idsKnown, items: slices.Collect(maps.Values(q.unsent))}
 	slices.SortFunc(r.items, func(a, b *alterItem) int { return cmp.Compare(a.order, b.order) })
@@ -118,6 +118,11 @@ func (b *Broker) propagate(now time.Time) {
 
 // ask hands the request in flight to the controller, if one is known.
 func (b *Broker) ask(now time.Time) {
+	if slices.ContainsFunc(b.alter.inFlight.items, func(i *alterItem) bool { return i.proposal.of.gone }) {
+		b.alter.inFlight, b.alter.lookupAt = nil, time.Time{} // its row could match a new topic of that name
+		b.propagate(now)
+		return
+	}
 	controller, ok := b.controller()
 	if !ok || b.cutFromController(controller.ID) {
 		b.alter.lookupAt = now.Add(controllerLookup)

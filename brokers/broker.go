@@ -66,6 +66,7 @@ type Broker struct {
 	shrinkAt   time.Time
 	alter      alterQueue
 	writes     []ISRWrite // of this step
+	deletions  deletions
 	aliveSince map[kafka.BrokerID]time.Time
 	faults     faults
 	restart    *restart // the last restart by a fault, or nil
@@ -103,6 +104,7 @@ type Broker struct {
 	repeats       brief.Repeats     // of the messages logged for each partition in one step
 	reported      bool              // repeats has something to flush
 	checkpoints   *checkpointWriter
+	staleStarts   bool // a checkpoint may have the start offset of a deleted log
 	deadDirs      []bool
 	unusable      []error // why directories could not be loaded
 	fatal         error   // why the process ends with this step
@@ -125,7 +127,8 @@ func New(opts Options, board *Board, logs logrus.FieldLogger) (*Broker, error) {
 		logs = quiet
 	}
 	b := &Broker{opts: opts, logOpts: opts.logOptions(), does: behaviourOf(opts), log: logs.WithField("broker_id", opts.ID), debugEnabled: debugEnabled(logs),
-		board: board, cache: newMetadataCache(board), disk: map[kafka.TopicPartition]*stored{}}
+		board: board, cache: newMetadataCache(board), disk: map[kafka.TopicPartition]*stored{},
+		checkpoints: &checkpointWriter{written: map[string]uint64{}}}
 	b.configs = &topicConfigs{defaults: b.logOpts.Topic, noVerification: opts.Transactions.NoVerification}
 	if len(b.logOpts.Dirs) == 0 {
 		b.memory = commitlog.NewMemory(b.logOpts.MemoryBytes)
@@ -154,6 +157,7 @@ func (b *Broker) forget() {
 	b.registrar = &registrar{opts: b.opts, does: b.does, board: b.board}
 	b.attempts, b.registerAt = 0, time.Time{}
 	b.waiting, b.writes = nil, nil
+	b.deletions, b.staleStarts = deletions{}, false
 	b.alter = alterQueue{}
 	b.announcing = false
 	b.aliveSince = map[kafka.BrokerID]time.Time{}
@@ -342,9 +346,11 @@ func (b *Broker) logsDue(now time.Time) {
 	}
 }
 
-// flushWrites sends the direct writes of one step together.
+// flushWrites sends the direct writes of one step together, except those of partitions deleted in it.
 func (b *Broker) flushWrites() {
+	b.writes = slices.DeleteFunc(b.writes, func(w ISRWrite) bool { return w.proposal.of.gone })
 	if len(b.writes) > 0 {
+		b.deletions.sent(b.writes)
 		b.emit(WriteISRs{Rows: b.writes, run: b.run})
 		b.writes = nil
 	}
@@ -491,7 +497,9 @@ func (e Control) apply(b *Broker, now time.Time) {
 		b.faults.held = append(b.faults.held, e)
 		return
 	}
-	e.Reply(b.handle(now, e.Request))
+	response := b.handle(now, e.Request)
+	b.dropStaleStarts(now)
+	b.deletions.answer(e, response)
 }
 
 func (b *Broker) serveWaiting(now time.Time) {
@@ -740,6 +748,7 @@ func (b *Broker) stop(p *partition, s control.StopPartition) {
 	if s.Delete {
 		b.repl.Unlead(s.TopicPartition)
 		b.deleteLog(s.TopicPartition, p)
+		delete(b.alter.unsent, s.TopicPartition)
 		delete(b.partitions, s.TopicPartition)
 		delete(b.disk, s.TopicPartition)
 	}

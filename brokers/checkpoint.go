@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -51,10 +52,27 @@ func (b *Broker) checkpoint(now time.Time) {
 	}
 }
 
+// dropStaleStarts rewrites the checkpoints after logs with a start offset were deleted: after a crash,
+// that offset would cut a new log of the same name. As in Kafka, the controller's answer waits for it.
+func (b *Broker) dropStaleStarts(now time.Time) {
+	if !b.staleStarts {
+		return
+	}
+	b.staleStarts = false
+	for i := range b.logDirs() {
+		if b.deadDirs[i] {
+			continue
+		}
+		if err := b.checkpointOf(i, false).write(); err != nil {
+			b.failDir(now, i, err)
+		}
+	}
+}
+
 // checkpointOf returns the effect that writes one directory's checkpoint files.
 func (b *Broker) checkpointOf(dir int, last bool) WriteCheckpoint {
 	w := WriteCheckpoint{Dir: b.logOpts.Dirs[dir], HighWatermarks: map[kafka.TopicPartition]int64{}, Starts: map[kafka.TopicPartition]int64{},
-		last: last, run: b.run, writer: b.checkpoints}
+		last: last, run: b.run, writer: b.checkpoints, serial: b.checkpoints.serial.Add(1)}
 	if last {
 		w.RecoveryPoints = map[kafka.TopicPartition]int64{}
 	}
@@ -102,21 +120,22 @@ func (b *Broker) closeLogs() {
 	}
 }
 
-// checkpointWriter keeps a periodic checkpoint from overwriting the final one, which is
-// written on another goroutine.
+// checkpointWriter keeps a periodic checkpoint, which is written on another goroutine, from
+// overwriting a later one.
 type checkpointWriter struct {
-	mu     sync.Mutex
-	closed bool
+	serial  atomic.Uint64
+	mu      sync.Mutex
+	written map[string]uint64 // the highest serial, by directory
 }
 
 func (w WriteCheckpoint) write() error {
 	if c := w.writer; c != nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.closed && !w.last {
+		if w.serial < c.written[w.Dir] {
 			return nil
 		}
-		c.closed = w.last
+		c.written[w.Dir] = w.serial
 	}
 	for file, offsets := range map[string]map[kafka.TopicPartition]int64{commitlog.HighWatermarkFile: w.HighWatermarks,
 		commitlog.LogStartOffsetFile: w.Starts, commitlog.RecoveryPointFile: w.RecoveryPoints} {

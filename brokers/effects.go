@@ -85,6 +85,7 @@ type (
 	// ReadTopicConfigs reads the nodes of topics below /config/topics.
 	ReadTopicConfigs struct {
 		Topics []string
+		of     []*topicState // nil for a topic that is not hosted
 		run    run
 	}
 	// WriteCheckpoint writes a log directory's checkpoint files, except those whose map is nil.
@@ -94,6 +95,7 @@ type (
 		last                                   bool // the process ends
 		run                                    run
 		writer                                 *checkpointWriter
+		serial                                 uint64
 	}
 	// Asking is common to the requests that a follower sends to a leader.
 	Asking struct {
@@ -272,6 +274,7 @@ type (
 	topicConfigsRead struct {
 		run    run
 		topics []string
+		of     []*topicState
 		sets   []map[string]string // in the order of topics
 		err    error
 	}

@@ -174,6 +174,7 @@ func (e isrsWritten) apply(b *Broker, now time.Time) {
 	if e.run != b.run {
 		return
 	}
+	b.deletions.settled(e.rows)
 	broken := false
 	for _, row := range e.rows {
 		failed := row.err != nil && row.proposal.kind == shrink

@@ -94,7 +94,7 @@ func (b *Broker) deleteLog(tp kafka.TopicPartition, p *partition) {
 	st := b.disk[tp]
 	if st != nil && st.log != nil {
 		if len(b.logDirs()) > 0 && st.log.LogStartOffset() > 0 {
-			b.checkpointAt = b.now // after a crash, the old start would cut a new log of this name
+			b.staleStarts = true
 		}
 		if err := st.log.Delete(); err != nil {
 			b.report(b.about(tp).WithError(err), logrus.ErrorLevel, "log could not be deleted")

@@ -109,7 +109,7 @@ func (b *Broker) setStraysAside(r *control.LeaderAndISRRequest) kafka.ErrorCode 
 				b.fatal = errors.Join(errLogDirInMigration, err)
 				return kafka.KafkaStorageError
 			}
-			st.log, b.checkpointAt = commitlog.New(commitlog.Options{}), b.now // stop deletes this empty one
+			st.log, b.staleStarts = commitlog.New(commitlog.Options{}), true // stop deletes this empty one
 		}
 		b.stop(b.partitions[tp], control.StopPartition{TopicPartition: tp, Delete: true})
 		b.report(b.about(tp), logrus.WarnLevel, "stray replica: the KRaft controller does not assign it to this broker")

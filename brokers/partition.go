@@ -83,6 +83,7 @@ func (k proposalKind) String() string {
 // answer still belongs to the present state is decided by equality, as in
 // spec/broker.md §5.5.
 type proposal struct {
+	of             *partition // a topic that is created again has other ones
 	kind           proposalKind
 	who            []kafka.BrokerID // who joins, or who is taken out
 	isr            []kafka.BrokerID // the wanted ISR
@@ -93,7 +94,7 @@ type proposal struct {
 }
 
 func (p *proposal) equal(o *proposal) bool {
-	return p != nil && o != nil && p.kind == o.kind && slices.Equal(p.who, o.who) && slices.Equal(p.isr, o.isr) &&
+	return p != nil && o != nil && p.of == o.of && p.kind == o.kind && slices.Equal(p.who, o.who) && slices.Equal(p.isr, o.isr) &&
 		slices.Equal(p.committed, o.committed) && p.leaderEpoch == o.leaderEpoch && p.partitionEpoch == o.partitionEpoch
 }
 
@@ -117,13 +118,13 @@ func (p *partition) leading(isr []kafka.BrokerID) kafka.Leadership {
 
 // proposeShrink takes out all of gone at once; the order of the others stays.
 func (p *partition) proposeShrink(gone []kafka.BrokerID) *proposal {
-	return &proposal{kind: shrink, who: gone, isr: kafka.Without(p.isr.isr, gone), committed: p.isr.isr,
+	return &proposal{of: p, kind: shrink, who: gone, isr: kafka.Without(p.isr.isr, gone), committed: p.isr.isr,
 		leaderEpoch: p.leaderEpoch, partitionEpoch: p.partitionEpoch}
 }
 
 // proposeExpand lets one follower in, at the end.
 func (p *partition) proposeExpand(joiner kafka.BrokerID) *proposal {
-	return &proposal{kind: expand, who: []kafka.BrokerID{joiner}, isr: append(slices.Clone(p.isr.isr), joiner), committed: p.isr.isr,
+	return &proposal{of: p, kind: expand, who: []kafka.BrokerID{joiner}, isr: append(slices.Clone(p.isr.isr), joiner), committed: p.isr.isr,
 		leaderEpoch: p.leaderEpoch, partitionEpoch: p.partitionEpoch}
 }
 

@@ -208,7 +208,6 @@ func (b *Broker) loadLogs() error {
 	}
 	b.disk = map[kafka.TopicPartition]*stored{}
 	b.perDir, b.deadDirs = make([]int, len(dirs)), make([]bool, len(dirs))
-	b.checkpoints = &checkpointWriter{}
 	b.unusable = nil
 	var unfinished []foundLog
 	for i, dir := range dirs {

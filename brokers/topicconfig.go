@@ -265,7 +265,11 @@ func (e DefaultsChanged) apply(b *Broker, now time.Time) {
 // flushConfigs asks for all configurations that are wanted, in one effect.
 func (b *Broker) flushConfigs() {
 	if len(b.wantConfigs) > 0 {
-		b.emit(ReadTopicConfigs{Topics: b.wantConfigs, run: b.run})
+		read := ReadTopicConfigs{Topics: b.wantConfigs, run: b.run}
+		for _, name := range read.Topics {
+			read.of = append(read.of, b.topics[name])
+		}
+		b.emit(read)
 		b.wantConfigs = nil
 	}
 }
@@ -280,7 +284,7 @@ func (e topicConfigsRead) apply(b *Broker, now time.Time) {
 		return
 	}
 	for i, name := range e.topics {
-		if t := b.topics[name]; t != nil {
+		if t := b.topics[name]; t != nil && t == e.of[i] { // a topic that was created again has its own read
 			b.configure(t, b.configs.base().inherited(b.opts.Release).With(e.sets[i]))
 			b.configs.put(name, *t.config, len(e.sets[i]) > 0)
 			b.listThrottled(t, e.sets[i])

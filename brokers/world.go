@@ -80,7 +80,7 @@ func (w World) Perform(ctx context.Context, e Effect) Event {
 		return w.controlledShutdown(ctx, e)
 	case ReadTopicConfigs:
 		sets, err := w.topicConfigs(ctx, e.Topics)
-		return topicConfigsRead{run: e.run, topics: e.Topics, sets: sets, err: err}
+		return topicConfigsRead{run: e.run, topics: e.Topics, of: e.of, sets: sets, err: err}
 	case WriteCheckpoint:
 		return checkpointWritten{run: e.run, dir: e.Dir, err: e.write()}
 	case diskWork:

@@ -1,0 +1,59 @@
+package brokers
+
+import (
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// The answer to a deleting StopReplica lets the controller create the topic again, with versions,
+// epochs and offsets that start at 0. Kafka's deletion waits for the partition's lock, which a leader
+// holds while it writes the ISR. Here that write is asynchronous, so the answer has to wait for it.
+
+// deletions holds the answers that wait for ISR writes.
+type deletions struct {
+	writing map[kafka.TopicPartition]int // by name, so that a repeated request waits too
+	held    []stopAnswer
+}
+
+type stopAnswer struct {
+	Control
+	response control.Response
+}
+
+// answer replies to c once no partition that it deletes has an ISR write in flight.
+func (d *deletions) answer(c Control, response control.Response) {
+	if r, ok := c.Request.(*control.StopReplicaRequest); ok && len(d.writing) > 0 &&
+		slices.ContainsFunc(r.Partitions, func(s control.StopPartition) bool { return s.Delete && d.writing[s.TopicPartition] > 0 }) {
+		d.held = append(d.held, stopAnswer{c, response})
+		return
+	}
+	c.Reply(response)
+}
+
+// sent notes ISR writes that leave the broker.
+func (d *deletions) sent(rows []ISRWrite) {
+	if d.writing == nil {
+		d.writing = map[kafka.TopicPartition]int{}
+	}
+	for _, row := range rows {
+		d.writing[row.Partition]++
+	}
+}
+
+// settled notes ISR writes that have ended. One that failed cannot land later either: the Store gives
+// up only with its session.
+func (d *deletions) settled(rows []isrWritten) {
+	for _, row := range rows {
+		d.writing[row.Partition]--
+		if d.writing[row.Partition] <= 0 {
+			delete(d.writing, row.Partition)
+		}
+	}
+	held := d.held
+	d.held = nil
+	for _, h := range held {
+		d.answer(h.Control, h.response)
+	}
+}
