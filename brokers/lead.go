@@ -130,33 +130,56 @@ type ISRChange struct {
 // flaps remembers the last change of a partition's ISR, and who left it and came
 // back (spec/broker.md §11.4).
 type flaps struct {
-	last    ISRChange
-	returns []time.Time // the last ones
-	hinted  time.Time
+	last      ISRChange
+	followers map[kafka.BrokerID]*flapper // those that this leader has dropped
+	hinted    time.Time
+}
+
+type flapper struct {
+	droppedIn int32       // the leader epoch, or kafka.NoEpoch once it is back
+	returns   []time.Time // the last ones
+}
+
+func (f *flaps) dropped(followers []kafka.BrokerID, leaderEpoch int32) {
+	if f.followers == nil {
+		f.followers = map[kafka.BrokerID]*flapper{}
+	}
+	for _, id := range followers {
+		if f.followers[id] == nil {
+			f.followers[id] = &flapper{}
+		}
+		f.followers[id].droppedIn = leaderEpoch
+	}
 }
 
 const (
-	// More than flapReturns expansions within flapLags times the lag time count as flapping.
+	// More than flapReturns returns of one follower within flapLags times the lag time count as flapping.
 	flapReturns  = 2
 	flapLags     = 10
 	hintInterval = time.Minute
 )
 
-// watchFlapping records an ISR change and warns if the ISR keeps shrinking and expanding.
+// watchFlapping records an ISR change and warns if this leader keeps dropping and readmitting one follower.
 func (b *Broker) watchFlapping(now time.Time, p *partition, change *proposal) {
 	if p.flaps == nil {
 		p.flaps = &flaps{}
 	}
 	p.flaps.last = ISRChange{At: b.wall(now).UnixMilli(), From: change.committed, To: p.isr.isr, Cause: change.cause}
-	if change.kind != expand {
+	if change.kind == shrink {
+		p.flaps.dropped(change.who, p.leaderEpoch)
 		return
 	}
-	f, since := p.flaps, now.Add(-flapLags*b.opts.ReplicaLagTimeMax)
+	f := p.flaps.followers[change.who[0]]
+	if f == nil || f.droppedIn != p.leaderEpoch { // it is new, or the controller or another leader took it out
+		return
+	}
+	since := now.Add(-flapLags * b.opts.ReplicaLagTimeMax)
+	f.droppedIn = kafka.NoEpoch
 	f.returns = append(slices.DeleteFunc(f.returns, func(at time.Time) bool { return !at.After(since) }), now)
-	if len(f.returns) <= flapReturns || now.Sub(f.hinted) < hintInterval && !f.hinted.IsZero() {
+	if hinted := p.flaps.hinted; len(f.returns) <= flapReturns || now.Sub(hinted) < hintInterval && !hinted.IsZero() {
 		return
 	}
-	f.hinted = now
+	p.flaps.hinted = now
 	b.counters.FlappingHints++
 	b.report(b.about(p.tp).WithField("returns", len(f.returns)).
 		WithField("within", now.Sub(f.returns[0]).String()).WithField("follower", change.who), logrus.WarnLevel, "ISR flaps: a follower falls behind and returns again and again; raise replica.lag.time.max.ms, give followers more fetchers, or smooth bursts of produce (min.insync.replicas does not help)")
