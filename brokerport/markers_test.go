@@ -1,11 +1,16 @@
 package brokerport_test
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -59,4 +64,21 @@ func TestMarkersOverTheWire(t *testing.T) {
 	if !commitlog.OldFormat(set) || commitlog.Batch(set).BaseOffset() != 1 || commitlog.Batch(set).Size() != len(set) {
 		t.Errorf("Fetch v3: %x", set)
 	}
+}
+
+// A marker is given up only after the leader's own timeout, whatever the timeout of other requests.
+func TestMarkersOutwaitTheLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		leaders := brokerport.NewLeaders(brokerport.LeadersOptions{Listener: listener, Timeout: time.Second,
+			Dialer: func(ctx context.Context, _, _ string) (net.Conn, error) {
+				<-ctx.Done()
+				return nil, ctx.Err()
+			}})
+		defer leaders.Close()
+		begin := time.Now()
+		_, err := leaders.WriteTxnMarkers(t.Context(), kafka.Broker{ID: 1, Endpoints: []kafka.Endpoint{{Listener: listener, Host: "127.0.0.1", Port: 1}}}, nil)
+		if waited := time.Since(begin); err == nil || waited <= 30*time.Second {
+			t.Errorf("after %s: %v", waited, err)
+		}
+	})
 }

@@ -15,9 +15,9 @@ import (
 
 var _ brokers.TransactionClient = (*Leaders)(nil)
 
-// markerSlack lets a leader's own timeout come first. A marker that is sent again while the first
-// still waits could end the producer's next transaction.
-const markerSlack = 5 * time.Second
+// markerWait lets a leader's own timeout of 30 s come first, however short LeadersOptions.Timeout is. A
+// marker that is sent again while the first still waits could end the producer's next transaction.
+const markerWait = 35 * time.Second
 
 // WriteTxnMarkers implements brokers.TransactionClient.
 func (l *Leaders) WriteTxnMarkers(ctx context.Context, leader kafka.Broker, markers []brokers.TxnMarker) ([][]kafka.ErrorCode, error) {
@@ -29,7 +29,7 @@ func (l *Leaders) WriteTxnMarkers(ctx context.Context, leader kafka.Broker, mark
 		}
 		req.Markers = append(req.Markers, row)
 	}
-	out, err := l.ask(ctx, leader, markerSlack, l.pick(0, since(2, 8, 0, 1)), req)
+	out, err := l.ask(ctx, leader, max(markerWait-l.o.Timeout, 0), l.pick(0, since(2, 8, 0, 1)), req)
 	if err != nil {
 		return nil, err
 	}

@@ -54,7 +54,8 @@ func TestLateISRWriteMissesARecreatedTopic(t *testing.T) {
 				if len(next) == 0 {
 					break
 				}
-				switch history = append(history, choices.Take(path, &next)); history[len(history)-1] {
+				history = append(history, choices.Take(path, &next))
+				switch history[len(history)-1] {
 				case "StopReplica":
 					sent++
 					s.step(deletion(&answered))

@@ -2,6 +2,7 @@ package brokers
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
@@ -41,10 +42,37 @@ func (e WriteTxnMarkers) partitions(yield func(kafka.TopicPartition) bool) {
 }
 
 func (e WriteTxnMarkers) apply(b *Broker, now time.Time) {
-	if !b.keepsRecords() || !b.ready(e) || !b.configsLoaded(e, e.partitions) {
+	if b.keepsRecords() && b.phase != down {
+		(&waitingMarkers{WriteTxnMarkers: e, deadline: now.Add(cmp.Or(e.Timeout, markerTimeout))}).apply(b, now)
+	}
+}
+
+// waitingMarkers is a request until the broker has registered and read the topics' configurations.
+// Nothing is written after its deadline: by then the sender may have completed the transaction through
+// another leader, and the markers would end the producer's next one.
+type waitingMarkers struct {
+	alarm
+	WriteTxnMarkers
+	deadline time.Time
+}
+
+func (e *waitingMarkers) ring(*Broker, time.Time) {
+	codes := make([][]kafka.ErrorCode, len(e.Markers))
+	for i, m := range e.Markers {
+		codes[i] = slices.Repeat([]kafka.ErrorCode{kafka.RequestTimedOut}, len(m.Partitions))
+	}
+	e.Reply(codes)
+}
+
+func (e *waitingMarkers) apply(b *Broker, now time.Time) {
+	if !e.at.IsZero() && reached(e.deadline, now) {
+		return // the alarm answers
+	}
+	if !b.ready(e) || !b.configsLoaded(e, e.partitions) {
+		b.alarms.set(e, e.deadline)
 		return
 	}
-	deadline := now.Add(cmp.Or(e.Timeout, markerTimeout))
+	b.alarms.stop(e)
 	codes := make([][]kafka.ErrorCode, len(e.Markers))
 	open := 1 // until all are appended
 	settle := func() {
@@ -57,7 +85,7 @@ func (e WriteTxnMarkers) apply(b *Broker, now time.Time) {
 		batch := m.Encode(b.wall(now))
 		for j, tp := range m.Partitions {
 			open++
-			b.writeMarker(now, deadline, tp, m.Marker, batch, func(code kafka.ErrorCode) {
+			b.writeMarker(now, e.deadline, tp, m.Marker, batch, func(code kafka.ErrorCode) {
 				codes[i][j] = code
 				settle()
 			})

@@ -143,3 +143,26 @@ func TestMarkerWhenMemoryIsFull(t *testing.T) {
 		c.end(t)
 	})
 }
+
+// A marker waits for its topic's configuration no longer than its sender waits for the answer. After
+// that the transaction may have been completed elsewhere, and the marker would end the next one.
+func TestMarkerThatHasTimedOutIsNotWritten(t *testing.T) {
+	for _, frozen := range []bool{false, true} {
+		s := newStepper[brokers.ReadTopicConfigs](t, brokers.Options{Version: kafka.V3_9IV0})
+		s.lead(1)
+		answers := ""
+		s.step(brokers.WriteTxnMarkers{Markers: []brokers.TxnMarker{{Marker: commitlog.Marker{ProducerID: 7}, Partitions: []kafka.TopicPartition{t0}}},
+			Reply: func(codes [][]kafka.ErrorCode) { answers += fmt.Sprint(codes) }})
+		s.now = s.now.Add(30 * time.Second)
+		if !frozen {
+			s.step()
+			if answers == "" {
+				t.Error("the marker has not timed out")
+			}
+		}
+		s.step(s.performHeld())
+		if end := s.partition().Log.End; answers != "[[REQUEST_TIMED_OUT]]" || end != 0 {
+			t.Errorf("frozen=%t: the answers are %s, and the log ends at %d", frozen, answers, end)
+		}
+	}
+}

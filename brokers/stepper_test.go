@@ -37,7 +37,8 @@ func newStepper[E brokers.Effect](t *testing.T, o brokers.Options) *stepper {
 		return ok
 	}}
 	s.store, s.admin = sim.NewStore(s.zk, func(zkpaths.Notice) {}), s.zk.NewSession()
-	if o.ID, o.Endpoints = 1, []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 1}}; o.Logs == nil {
+	o.ID, o.Endpoints = 1, []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 1}}
+	if o.Logs == nil {
 		o.Logs = &brokers.LogOptions{}
 	}
 	var err error
