@@ -99,21 +99,16 @@ func keyOf(version int16, topic string, id kafka.TopicID, partition int32) rowKe
 	return rowKey{topic: topic, partition: partition}
 }
 
-// resolve adds the partitions that are authorized and in the metadata cache to ask, and sets an error on the others.
+// resolve adds the partitions that are authorized and have a name to ask, and sets an error on the others.
+// All other checks are the Node's, so that they hold for followers in its process too.
 func (l *Listener) resolve(version int16, rows []*cachedRow, ask *brokers.FetchRequest, fetcher *access.Fetcher) []fetchedRow {
 	all := make([]fetchedRow, 0, len(rows))
 	ask.Rows = make([]brokers.FetchRow, 0, len(rows))
 	cache := l.node.Metadata()
-	var last *brokers.TopicMetadata // rows of one topic are adjacent
+	var t *brokers.TopicMetadata // rows of one topic are adjacent
 	for _, row := range rows {
-		t := last
-		if t == nil || version >= 13 && t.ID != row.id || version < 13 && t.Name != row.topic {
-			if version >= 13 {
-				t = cache.TopicByID(row.id)
-			} else {
-				t = cache.Topic(row.topic)
-			}
-			last = t
+		if version >= 13 && (t == nil || t.ID != row.id) {
+			t = cache.TopicByID(row.id)
 		}
 		a := fetchedRow{row: row, topic: row.topic}
 		if t != nil {
@@ -124,15 +119,9 @@ func (l *Listener) resolve(version int16, rows []*cachedRow, ask *brokers.FetchR
 			a.result = refusedRow(kafka.TopicAuthorizationFailed)
 		case t == nil && version >= 13:
 			a.result = refusedRow(kafka.UnknownTopicID)
-		case t == nil:
-			a.result = refusedRow(kafka.UnknownTopicOrPartition)
 		default:
-			if findPartition(t, row.partition) == nil {
-				a.result = refusedRow(kafka.UnknownTopicOrPartition)
-				break
-			}
 			q := row.ask
-			q.Partition = kafka.TopicPartition{Topic: t.Name, Partition: row.partition}
+			q.Partition = kafka.TopicPartition{Topic: a.topic, Partition: row.partition}
 			ask.Rows = append(ask.Rows, q)
 		}
 		all = append(all, a)

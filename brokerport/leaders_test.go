@@ -213,3 +213,32 @@ func TestFollowersWithoutSessions(t *testing.T) {
 		}
 	}
 }
+
+// A follower over TCP passes the Node's checks and no others: only Fetch needs the metadata cache, and
+// a row that it refuses does not end the wait of the others.
+func TestFollowerOfAPartitionThatIsNotInTheMetadata(t *testing.T) {
+	f := follow(t, "2.6")
+	gone, kept := kafka.TopicPartition{Topic: orders.name}, kafka.TopicPartition{Topic: orders.name, Partition: 1}
+	f.leader.control(t, &control.UpdateMetadataRequest{Header: control.Header{ControllerID: 1, ControllerEpoch: 1, BrokerEpoch: -1},
+		Metadata: &control.Metadata{LiveBrokers: []kafka.Broker{f.leader.asBroker(), {ID: 2}}, Partitions: []*control.PartitionState{
+			{TopicPartition: gone, Leadership: kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: kafka.LeaderDuringDelete}}}}}})
+	leader := f.leader.asBroker()
+	epochs, err := f.EpochEnds(t.Context(), leader, []brokers.EpochQuery{{Partition: gone}})
+	if err != nil || epochs[0].Error != kafka.NoError {
+		t.Errorf("OffsetForLeaderEpoch: %+v, %v", epochs, err)
+	}
+	offsets, err := f.ListOffsets(t.Context(), leader, []brokers.OffsetQuery{{Partition: gone, Timestamp: brokers.LatestOffset}})
+	if err != nil || offsets[0].Error != kafka.NoError {
+		t.Errorf("ListOffsets: %+v, %v", offsets, err)
+	}
+	rows := []brokers.FetchRow{{Partition: gone, LastFetchedEpoch: -1}, {Partition: kept, LastFetchedEpoch: -1}}
+	for n, wait := range []time.Duration{time.Hour, time.Millisecond} { // alone, the refused row is answered at once
+		results, err := f.Fetch(t.Context(), leader, &brokers.FetchRequest{Replica: 2, Anew: true, MaxWait: wait, MinBytes: 1, MaxBytes: 1, Rows: rows[:n+1]})
+		if err != nil || len(results) != n+1 || results[0].Error != kafka.UnknownTopicOrPartition {
+			t.Fatalf("Fetch: %+v, %v", results, err)
+		}
+		if g, err := f.leader.Gauges(t.Context(), false); err != nil || g.Counters.FollowerFetchExpires != n {
+			t.Errorf("of %d rows: %d fetches have waited, %v", n+1, g.Counters.FollowerFetchExpires, err)
+		}
+	}
+}

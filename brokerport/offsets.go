@@ -45,7 +45,7 @@ func (l *Listener) listOffsets(r *wire.Request, req *kmsg.ListOffsetsRequest) {
 				none.Error = kafka.InvalidRequest
 			case p.Timestamp < 0 && (!special || req.Version < since):
 				none.Error = kafka.UnsupportedVersion
-			case l.partitionOf(q.Partition) == nil:
+			case p.Timestamp == latestTiered && l.partitionOf(q.Partition) == nil:
 				none.Error = kafka.UnknownTopicOrPartition
 			case p.Timestamp == latestTiered:
 			default:
@@ -109,7 +109,6 @@ func (l *Listener) epochEnds(r *wire.Request, req *kmsg.OffsetForLeaderEpochRequ
 	if req.Version >= 3 {
 		replica = kafka.BrokerID(req.ReplicaID)
 	}
-	here := map[kafka.TopicPartition]brokers.EpochAnswer{}
 	var ask []brokers.EpochQuery
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
@@ -117,15 +116,11 @@ func (l *Listener) epochEnds(r *wire.Request, req *kmsg.OffsetForLeaderEpochRequ
 			if req.Version >= 2 {
 				q.LeaderEpoch = p.CurrentLeaderEpoch
 			}
-			if l.partitionOf(q.Partition) == nil {
-				here[q.Partition] = brokers.EpochAnswer{Partition: q.Partition, Error: kafka.UnknownTopicOrPartition, Epoch: -1, EndOffset: -1}
-			} else {
-				ask = append(ask, q)
-			}
+			ask = append(ask, q)
 		}
 	}
 	answer := func(answers []brokers.EpochAnswer) {
-		replyLater(r, func() kmsg.Response { return epochEndsAnswer(req, here, answers) })
+		replyLater(r, func() kmsg.Response { return epochEndsAnswer(req, answers) })
 	}
 	if len(ask) == 0 {
 		answer(nil)
@@ -134,7 +129,8 @@ func (l *Listener) epochEnds(r *wire.Request, req *kmsg.OffsetForLeaderEpochRequ
 	l.node.EpochEnds(ask, replica, answer)
 }
 
-func epochEndsAnswer(req *kmsg.OffsetForLeaderEpochRequest, rows map[kafka.TopicPartition]brokers.EpochAnswer, answers []brokers.EpochAnswer) kmsg.Response {
+func epochEndsAnswer(req *kmsg.OffsetForLeaderEpochRequest, answers []brokers.EpochAnswer) kmsg.Response {
+	rows := make(map[kafka.TopicPartition]brokers.EpochAnswer, len(answers))
 	for _, a := range answers {
 		rows[a.Partition] = a
 	}

@@ -22,9 +22,6 @@ func (l *Listener) listOffsetsV0(r *wire.Request, req *kmsg.ListOffsetsRequest) 
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
 			tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
-			if l.partitionOf(tp) == nil {
-				continue
-			}
 			for _, at := range v0Queries {
 				ask = append(ask, brokers.OffsetQuery{Partition: tp, LeaderEpoch: -1, Timestamp: at})
 			}

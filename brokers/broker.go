@@ -91,6 +91,7 @@ type Broker struct {
 	openFetcher   map[kafka.BrokerID]*fetcher     // per local leader, the fetcher that takes the next partition
 	shares        int                             // number of fetchers created for local leaders
 	local         map[*FetchRequest]*delayedFetch // waiting fetches of followers in this process
+	serving       map[*peerRequest]struct{}       // unanswered requests about transactions from this process
 	groups        *groups.Coordinator             // nil: none
 	transactions  *transactionManager             // nil: none
 	dirty         []dirtyLog
@@ -176,6 +177,7 @@ func (b *Broker) forget() {
 	b.dirty, b.checkpointAt, b.retainAt, b.cleanAt = nil, time.Time{}, time.Time{}, time.Time{}
 	_ = b.newCoordinator() // New has checked the options
 	b.newTransactions()
+	b.failPeerRequests()
 }
 
 // ID returns the broker's id.
@@ -709,6 +711,7 @@ func (b *Broker) updateMetadata(now time.Time, r *control.UpdateMetadataRequest)
 		b.forgetDeleted(now, r)
 	}
 	b.cache.update(r)
+	b.endWaitsFor(now, r)
 	if b.transactions != nil {
 		b.transactions.LeadersChanged(now)
 	}

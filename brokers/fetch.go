@@ -7,6 +7,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -46,6 +47,7 @@ type reading struct {
 	results []FetchResult
 	atOnce  bool // a row has an error, a diverging epoch or a high watermark that cannot wait
 	bytes   int
+	unknown int // rows that the metadata cache refuses
 
 	withheld bool // the leader's throttle kept a row's records back
 	counted  int  // bytes that count against that throttle
@@ -64,7 +66,7 @@ func (e Fetch) apply(b *Broker, now time.Time) {
 	parts := make([]*partition, len(r.Rows))
 	mark := r.Loan.Mark()
 	pass.run(parts)
-	if r.MaxWait <= 0 || len(r.Rows) == 0 || pass.bytes >= r.MinBytes || pass.atOnce {
+	if r.MaxWait <= 0 || len(r.Rows) == pass.unknown || pass.bytes >= r.MinBytes || pass.atOnce {
 		b.throttles.leader.Record(now, pass.counted)
 		e.Reply(pass.results)
 		return
@@ -108,6 +110,13 @@ func (row *FetchRow) idle(p *partition) bool {
 // after an error, a divergence or a redirection.
 func (s *reading) row(row *FetchRow, res *FetchResult) *partition {
 	*res = FetchResult{Partition: row.Partition, HighWatermark: -1, LastStableOffset: -1, LogStartOffset: -1, DivergingEpoch: -1, DivergingEnd: -1}
+	if code := s.b.cache.checkFetch(row); code != kafka.NoError {
+		*res = refusedFetch(row, code)
+		// As in Kafka, the other rows wait as usual. A follower in this process might wait for ever.
+		s.unknown++
+		s.atOnce = s.atOnce || s.r.prolong
+		return nil
+	}
 	p, f, code := s.admit(row)
 	if code == kafka.NoError && s.r.Rack != "" && s.redirects(p, row, res) {
 		return nil
@@ -116,7 +125,7 @@ func (s *reading) row(row *FetchRow, res *FetchResult) *partition {
 		code = s.read(p, row, res)
 	}
 	if code != kafka.NoError {
-		*res = FetchResult{Partition: row.Partition, Error: code, HighWatermark: -1, LastStableOffset: -1, LogStartOffset: -1}
+		*res = refusedFetch(row, code)
 		s.atOnce = true
 		if f != nil && s.b.does.failuresTouch && !s.again {
 			f.failed()
@@ -140,12 +149,13 @@ func (s *reading) row(row *FetchRow, res *FetchResult) *partition {
 	return p
 }
 
+func refusedFetch(row *FetchRow, code kafka.ErrorCode) FetchResult {
+	return FetchResult{Partition: row.Partition, Error: code, HighWatermark: -1, LastStableOffset: -1, LogStartOffset: -1}
+}
+
 // admit runs the checks of spec/broker.md §8.6 that precede the offset range.
 func (s *reading) admit(row *FetchRow) (*partition, *remote, kafka.ErrorCode) {
 	b := s.b
-	if s.r.Replica < 0 && !b.cache.Knows(row.Partition) {
-		return nil, nil, kafka.UnknownTopicOrPartition
-	}
 	p, code := row.part, kafka.NoError
 	if p == nil || p.gone || p.offline || p.log == nil || p.tp != row.Partition || !s.r.prolong {
 		p, code = b.hosted(row.Partition)
@@ -328,9 +338,25 @@ func (b *Broker) endWaitAtTimeout(now time.Time, f *delayedFetch) {
 	}
 }
 
-// watermarkMoved ensures that waiting followers learn the new high watermark at their next
-// timeout (spec/broker.md §7.5).
-func (b *Broker) watermarkMoved(now time.Time, p *partition) {
+// endWaitsFor ends the prolonged fetches of the partitions that r removes from the metadata cache, so
+// that they are refused like those that come through the port.
+func (b *Broker) endWaitsFor(now time.Time, r *control.UpdateMetadataRequest) {
+	if r.Metadata == nil || len(b.local) == 0 {
+		return
+	}
+	for _, s := range r.Partitions {
+		if s.Leader != kafka.LeaderDuringDelete {
+			continue
+		}
+		if p := b.partitions[s.TopicPartition]; p != nil {
+			b.endProlongedWaits(now, p)
+		}
+	}
+}
+
+// endProlongedWaits ensures that waiting followers learn of a change, such as a new high watermark, at
+// their next timeout (spec/broker.md §7.5).
+func (b *Broker) endProlongedWaits(now time.Time, p *partition) {
 	for i := range p.remotes {
 		if f := p.remotes[i].waits; f != nil && f.prolonged {
 			b.endWaitAtTimeout(now, f)
@@ -345,7 +371,7 @@ func (b *Broker) logStartMoved(now time.Time, p *partition) {
 		b.wake(p, wakeFetches)
 	}
 	if p.role == leader {
-		b.watermarkMoved(now, p)
+		b.endProlongedWaits(now, p)
 	}
 }
 

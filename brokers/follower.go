@@ -252,11 +252,17 @@ func (w *following) ready(now time.Time) bool {
 	return !w.failed && !w.truncating && !w.outOfRange && !w.retryAt.After(now)
 }
 
+// fetchByID is the first protocol version whose fetches name topics by id.
+var fetchByID = kafka.ProtocolVersion{Major: 3, Minor: 1}
+
 func (b *Broker) fillRow(p *partition, row *FetchRow) {
 	if row.Partition != p.tp {
 		*row = FetchRow{Partition: p.tp, LastFetchedEpoch: kafka.NoEpoch, MaxBytes: b.logOpts.FetchPartitionBytes}
 	}
-	row.TopicID, row.Offset, row.LogStartOffset, row.LeaderEpoch, row.highWatermark = p.topicID, p.follow.asked, p.log.LogStartOffset(), b.requestEpoch(p), p.log.HighWatermark()
+	if b.opts.Version.AtLeast(fetchByID) {
+		row.TopicID = p.topicID
+	}
+	row.Offset, row.LogStartOffset, row.LeaderEpoch, row.highWatermark = p.follow.asked, p.log.LogStartOffset(), b.requestEpoch(p), p.log.HighWatermark()
 	p.follow.begun = true
 	if b.does.fetchTruncates {
 		row.LastFetchedEpoch = p.log.LatestEpoch()
@@ -465,7 +471,7 @@ func (b *Broker) fetchFailed(now time.Time, p *partition, code kafka.ErrorCode) 
 		p.follow.failed = true
 	case kafka.OffsetOutOfRange:
 		p.follow.outOfRange = true
-	case kafka.UnknownLeaderEpoch, kafka.NotLeaderOrFollower, kafka.UnknownTopicOrPartition:
+	case kafka.UnknownLeaderEpoch, kafka.NotLeaderOrFollower, kafka.UnknownTopicOrPartition, kafka.UnknownTopicID:
 		b.backOffBriefly(now, p)
 	default:
 		b.backOff(now, p)

@@ -188,18 +188,37 @@ func (c *MetadataCache) broker(id kafka.BrokerID) (kafka.Broker, bool) {
 // Knows reports whether the cache contains the partition.
 func (c *MetadataCache) Knows(tp kafka.TopicPartition) bool { return c.partition(tp) != nil }
 
+// checkFetch refuses a row whose topic id or partition the cache lacks, whoever asks and however the
+// request arrives (spec/broker.md §8.6).
+func (c *MetadataCache) checkFetch(row *FetchRow) kafka.ErrorCode {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	t := c.topics[row.Partition.Topic]
+	switch {
+	case !row.TopicID.IsZero() && (t == nil || t.ID != row.TopicID):
+		return kafka.UnknownTopicID
+	case t.partition(row.Partition.Partition) == nil:
+		return kafka.UnknownTopicOrPartition
+	}
+	return kafka.NoError
+}
+
 // partition returns a partition's state, or nil.
 func (c *MetadataCache) partition(tp kafka.TopicPartition) *control.PartitionState {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	t := c.topics[tp.Topic]
+	return c.topics[tp.Topic].partition(tp.Partition)
+}
+
+// partition returns the state of the partition with a number, or nil. t may be nil.
+func (t *TopicMetadata) partition(number int32) *control.PartitionState {
 	if t == nil {
 		return nil
 	}
-	if n := int(tp.Partition); n >= 0 && n < len(t.Partitions) && t.Partitions[n].Partition == tp.Partition {
+	if n := int(number); n >= 0 && n < len(t.Partitions) && t.Partitions[n].Partition == number {
 		return t.Partitions[n]
 	}
-	if n, ok := slices.BinarySearchFunc(t.Partitions, tp.Partition, func(p *control.PartitionState, n int32) int { return cmp.Compare(p.Partition, n) }); ok {
+	if n, ok := slices.BinarySearchFunc(t.Partitions, number, func(p *control.PartitionState, n int32) int { return cmp.Compare(p.Partition, n) }); ok {
 		return t.Partitions[n]
 	}
 	return nil

@@ -169,7 +169,7 @@ func (n *Node) hangUp() {
 	for _, f := range n.broker.local {
 		f.fail(ErrDown)
 	}
-	n.broker.transactions.hangUp()
+	n.broker.failPeerRequests()
 	failRequests(slices.Concat(n.broker.early, n.inbox.take())...)
 }
 

@@ -114,20 +114,15 @@ type peerRequest struct {
 func (r *peerRequest) fail(err error) { r.reply(peerAnswer{call: r.call, err: err}) }
 
 func (r *peerRequest) apply(b *Broker, now time.Time) {
-	m := b.transactions
 	switch {
 	case b.faults.refusing || !b.keepsRecords():
 		r.fail(ErrDown)
 	case b.faults.cut[r.from]:
 		r.fail(errCut)
-	case b.ready(r):
-		if m != nil {
-			m.serving[r] = struct{}{}
-		}
+	case r.call.verify == nil && b.phase == starting, b.ready(r): // markers wait by themselves, with a timeout
+		b.serving[r] = struct{}{}
 		b.serveCall(now, r.call, func(a peerAnswer) {
-			if m != nil {
-				delete(m.serving, r)
-			}
+			delete(b.serving, r)
 			if b.faults.cut[r.from] {
 				a = peerAnswer{call: r.call, err: errCut}
 			}
@@ -136,15 +131,12 @@ func (r *peerRequest) apply(b *Broker, now time.Time) {
 	}
 }
 
-// hangUp fails the requests that brokers in this process wait for.
-func (m *transactionManager) hangUp() {
-	if m == nil {
-		return
-	}
-	for r := range m.serving {
+// failPeerRequests fails the requests that brokers in this process wait for.
+func (b *Broker) failPeerRequests() {
+	for r := range b.serving {
 		r.fail(ErrDown)
 	}
-	clear(m.serving)
+	b.serving = map[*peerRequest]struct{}{}
 }
 
 // FromBroker calls serve for a request about transactions from a broker in another process, or drop

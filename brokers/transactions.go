@@ -19,15 +19,13 @@ type transactionManager struct {
 	*transactions.Coordinator
 	verifiers map[kafka.BrokerID]*verifier // by coordinator
 	toVerify  bool                         // one of them may have something to send
-	serving   map[*peerRequest]struct{}    // of brokers in this process, not answered yet
 }
 
 // newTransactions creates an empty transaction coordinator wherever there is one for groups.
 func (b *Broker) newTransactions() {
-	b.transactions.hangUp()
 	if b.groups != nil {
 		b.transactions = &transactionManager{Coordinator: transactions.New(b.opts.Transactions, coordinatorView{b}),
-			verifiers: map[kafka.BrokerID]*verifier{}, serving: map[*peerRequest]struct{}{}}
+			verifiers: map[kafka.BrokerID]*verifier{}}
 	}
 }
 

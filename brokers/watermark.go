@@ -36,7 +36,7 @@ func (b *Broker) advanceWatermark(now time.Time, p *partition) bool {
 	}
 	b.markDirty(p)
 	b.wake(p, wakeFetches|wakeProduces|wakeDeletes)
-	b.watermarkMoved(now, p)
+	b.endProlongedWaits(now, p)
 	return true
 }
 
