@@ -148,9 +148,8 @@ func (e *emulated) join(host *brokers.Host) error {
 
 // serve creates the broker's request handler. Its candidate, if any, must be set first.
 func (e *emulated) serve() error {
-	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link, Dialer: e.net.Dial,
-		InterBroker: e.link.security, Authorizer: e.access.authorizer,
-		Quorum: &e.quorum, ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
+	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link,
+		Authorizer: e.access.authorizer, Quorum: &e.quorum, ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
 	if err != nil {
 		return misconfigured(err)
 	}
