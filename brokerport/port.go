@@ -59,8 +59,13 @@ type Options struct {
 	ToController Controller
 	// Quorum receives forwarded requests while a KRaft controller is in charge. It may be nil.
 	Quorum Quorum
-	// Dialer and InterBroker are ignored: the port opens no connections. See LeadersOptions.
-	Dialer      func(ctx context.Context, network, addr string) (net.Conn, error)
+	// Dialer has no effect, since the port opens no connections.
+	//
+	// Deprecated: Set LeadersOptions.Dialer, which all requests to other brokers use.
+	Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
+	// InterBroker has no effect either.
+	//
+	// Deprecated: Set LeadersOptions.Security.
 	InterBroker *wire.ClientSecurity
 	// ClusterID returns /cluster/id, or "" while it is unknown.
 	ClusterID func(context.Context) string
