@@ -101,6 +101,7 @@ type Broker struct {
 	memory        *commitlog.Memory // accounts for logs in memory; nil if they are on disk
 	warnedDropped time.Time         // last warning that records were dropped
 	warnedRefused time.Time         // last warning that records were refused
+	warnedFinal   time.Time         // last error that a coordinator's records were refused for good
 	perDir        []int             // logs
 	repeats       brief.Repeats     // of the messages logged for each partition in one step
 	reported      bool              // repeats has something to flush

@@ -1,6 +1,7 @@
 package brokers
 
 import (
+	"math"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
@@ -59,6 +60,37 @@ func (b *Broker) full(now time.Time, p *partition) bool {
 			Warn("logs in memory are full, and nothing can be dropped: records are refused; raise zkc.log.memory.bytes or set log.dirs")
 	}
 	return true
+}
+
+// refuseCoordinator returns the code for a coordinator's record that finds the memory full. Clients
+// retry NOT_ENOUGH_REPLICAS without end and their responses have no room for a reason, so they get it
+// only while replication or the end of a transaction may still make room.
+func (b *Broker) refuseCoordinator(now time.Time, p *partition) kafka.ErrorCode {
+	if b.mayFreeMemory() {
+		return kafka.NotEnoughReplicas
+	}
+	if b.warnedFinal.IsZero() || now.Sub(b.warnedFinal) >= memoryWarningInterval {
+		b.warnedFinal = now
+		b.log.WithField("limit", b.memory.Limit()).WithField("topic", p.tp.Topic).
+			Error("commits of offsets and new transactions fail with UNKNOWN_SERVER_ERROR: the logs in memory are full of what compaction must keep, " +
+				"such as transaction markers, which stay for delete.retention.ms; restart with a higher zkc.log.memory.bytes, a lower log.cleaner.delete.retention.ms, or log.dirs")
+	}
+	return kafka.UnknownServerError
+}
+
+// mayFreeMemory reports whether a sixteenth of the limit is uncommitted or behind open transactions.
+func (b *Broker) mayFreeMemory() bool {
+	undecided := int64(0)
+	for _, st := range b.disk {
+		if st.log == nil {
+			continue
+		}
+		pieces, _ := st.log.Read(st.log.LastStableOffset(), math.MaxInt32, st.log.LogEndOffset(), true) // in memory it neither fails nor copies
+		for _, piece := range pieces {
+			undecided += int64(len(piece))
+		}
+	}
+	return undecided >= b.memory.Limit()/16
 }
 
 // awaitsMarker reports whether a follower goes on although memory is full. Its log cannot be

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	logtest "github.com/sirupsen/logrus/hooks/test"
+
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -25,6 +27,7 @@ type stepper struct {
 	now   time.Time
 	holds func(brokers.Effect) bool
 	held  []brokers.Effect
+	log   *logtest.Hook
 	lost  bool // AlterPartition gets no answer
 }
 
@@ -41,8 +44,10 @@ func newStepper[E brokers.Effect](t *testing.T, o brokers.Options) *stepper {
 	if o.Logs == nil {
 		o.Logs = &brokers.LogOptions{}
 	}
+	logger, hook := logtest.NewNullLogger()
+	s.log = hook
 	var err error
-	if s.b, err = brokers.New(o, nil, nil); err != nil {
+	if s.b, err = brokers.New(o, nil, logger); err != nil {
 		t.Fatal(err)
 	}
 	s.step(brokers.Start{})
@@ -111,10 +116,13 @@ func (s *stepper) put(path string, data []byte) {
 }
 
 // lead makes the first replica leader of t-0 in epoch 0, alone in the ISR.
-func (s *stepper) lead(replicas ...kafka.BrokerID) {
-	state := &control.PartitionState{TopicPartition: t0, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: replicas},
+func (s *stepper) lead(replicas ...kafka.BrokerID) { s.create(t0, replicas...) }
+
+// create is lead for any partition.
+func (s *stepper) create(tp kafka.TopicPartition, replicas ...kafka.BrokerID) {
+	state := &control.PartitionState{TopicPartition: tp, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: replicas},
 		Leadership: kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: replicas[0], ISR: replicas[:1]}, ControllerEpoch: 4}}
-	s.put(zkpaths.PartitionStatePath(t0), zkpaths.EncodePartitionState(state.Leadership))
+	s.put(zkpaths.PartitionStatePath(tp), zkpaths.EncodePartitionState(state.Leadership))
 	m := &control.Metadata{Partitions: []*control.PartitionState{state}}
 	for _, id := range append(slices.Clone(replicas), 9) {
 		m.LiveBrokers = append(m.LiveBrokers, kafka.Broker{ID: id, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: int32(id)}}})

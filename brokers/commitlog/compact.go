@@ -95,7 +95,7 @@ func (l *Log) Compact(now time.Time, tombstones time.Duration) (freed int64, err
 		l.segments = slices.Concat(done, sources, rest) // let the replaced segments be collected now
 		l.measure()
 	}
-	l.cleaned = end
+	l.cleaned, l.expiry = end, c.expiry
 	if err := l.pruneSnapshots(); err != nil {
 		return 0, err
 	}
@@ -151,6 +151,7 @@ type compaction struct {
 	l       *Log
 	now     int64
 	horizon int64            // delete horizon for tombstones first seen in this run
+	expiry  int64            // the latest delete horizon of what is kept
 	newest  map[string]int64 // offset of the last record of each key, of the dirty part
 	aborted abortedBatches
 
@@ -246,6 +247,9 @@ func (c *compaction) keep(b Batch) (Batch, error) {
 	if err != nil {
 		return nil, err
 	}
+	if hasTombstones {
+		c.keepUntil(due, dated)
+	}
 	switch {
 	case len(kept) == int(b.Count()) && (dated || !hasTombstones) && len(kept) > 0:
 		return b, nil
@@ -272,10 +276,11 @@ func (c *compaction) keepMarker(b Batch) (Batch, error) {
 		c.spent[b.LastOffset()] = true
 	}
 	due, dated := b.deleteHorizon()
-	switch {
-	case dated && due <= c.now:
+	if dated && due <= c.now {
 		return c.discard(b), nil
-	case dated:
+	}
+	c.keepUntil(due, dated)
+	if dated {
 		return b, nil
 	}
 	records, err := b.Records()
@@ -283,6 +288,14 @@ func (c *compaction) keepMarker(b Batch) (Batch, error) {
 		return nil, err
 	}
 	return c.repack(b, records, true)
+}
+
+// keepUntil notes a batch that stays until its delete horizon, or this run's if it has none yet.
+func (c *compaction) keepUntil(due int64, dated bool) {
+	if !dated {
+		due = c.horizon
+	}
+	c.expiry = max(c.expiry, due)
 }
 
 // discard returns nil for a batch without records to keep, or its header if that has the log's end,

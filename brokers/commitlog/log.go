@@ -43,6 +43,7 @@ type Log struct {
 	txns      transactions
 	verifying map[int64]*verification // by producer id
 	cleaned   int64                   // offsets below it are compacted
+	expiry    int64                   // ms; when the last tombstone or marker that compaction kept may go, or 0
 	ended     bool                    // the next append starts a new segment
 	now       int64                   // time of the last Append, in ms
 	failed    error                   // first failed disk write

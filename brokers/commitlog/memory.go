@@ -193,7 +193,8 @@ func (m *Memory) reduce(t *share, level, target int64, starts map[*Log]int64) {
 }
 
 // compactEarly rolls the active segment and compacts the log. It requires that an eighth of the log
-// is new, which keeps the work proportional to the bytes appended.
+// is new, which keeps the work proportional to the bytes appended, or that its tombstones and markers
+// have expired: a log that they fill takes nothing new.
 func (l *Log) compactEarly(now time.Time) {
 	stable, fresh := l.LastStableOffset(), int64(0)
 	for _, s := range l.segments {
@@ -201,7 +202,8 @@ func (l *Log) compactEarly(now time.Time) {
 			fresh += s.size
 		}
 	}
-	if fresh == 0 || fresh < l.size/8 {
+	expired := l.expiry > 0 && l.expiry <= now.UnixMilli()
+	if !expired && (fresh == 0 || fresh < l.size/8) {
 		return
 	}
 	l.rollAt(stable)
