@@ -23,13 +23,17 @@ func (c *Coordinator) endTxn(now time.Time, req *kmsg.EndTxnRequest, reply func(
 	if req.Commit {
 		prepared, complete = prepareCommit, completeCommit
 	}
+	waited := false
 	c.serve(now, func(now time.Time) *transaction {
 		t, code := c.owned(producer{req.TransactionalID, req.ProducerID, req.ProducerEpoch})
 		switch {
 		case code != kafka.NoError:
 			answer(code)
 		case t.writing || t.state == prepared:
+			waited = true
 			return t
+		case t.state == ongoing && waited: // it may be a late copy, and this the producer's next transaction
+			answer(concurrentTransactions)
 		case t.state == ongoing:
 			c.decide(now, t, prepared, func(_ time.Time, code kafka.ErrorCode) { answer(code) })
 		case t.state == complete: // it has missed the answer

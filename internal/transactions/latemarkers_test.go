@@ -39,9 +39,14 @@ func TestNoTransactionBeginsWhileAMarkerIsUnanswered(t *testing.T) {
 				i := pick - len(leaders)
 				r.requests[0], r.requests[i] = r.requests[i], r.requests[0]
 				history = append(history, fmt.Sprintf("request %d arrives at %d", r.requests[0].Token, r.requests[0].Leader))
-				if r.requests[0].Leader == r.leaders[tp(0)] {
+				switch {
+				case path.Pick(2) == 0:
+					history = append(history, "its answer is lost")
+					r.Marked(r.now, r.requests[0].Token, nil)
+					r.requests = r.requests[1:]
+				case r.requests[0].Leader == r.leaders[tp(0)]:
 					r.answer(kafka.NoError)
-				} else {
+				default:
 					r.answer(kafka.NotLeaderOrFollower)
 				}
 			}
@@ -99,6 +104,39 @@ func TestACommitSurvivesACrashAtEveryWrite(t *testing.T) {
 		case len(again) == 0 && committed == (before == 2):
 		case !committed || begun || !slices.Equal(again, want):
 			t.Fatalf("the state is %s after the markers %q, of which the first coordinator wrote %d", state, r.marks, before)
+		}
+	}
+}
+
+// A copy of an EndTxn arrives at any step between its answer and the start of the next transaction.
+// Kafka refuses it or finds it complete. Waiting must not carry it into the next transaction.
+func TestALateEndTxnDoesNotWaitForTheNextTransaction(t *testing.T) {
+	for path := range choices.All() {
+		r := newRig(t, record(ongoing, 3, tp(0)))
+		r.send(end(5, 3, true))
+		r.appended(kafka.NoError)
+		var next, late *string
+		var history []string
+		for left := []string{"AddPartitionsToTxn", "EndTxn"}; len(left) > 0 && (next == nil || *next == "waits"); {
+			switch {
+			case len(r.appends)+len(r.requests) == 0 || path.Pick(2) == 0:
+				history = append(history, choices.Take(path, &left))
+				if history[len(history)-1] == "EndTxn" {
+					late = r.send(end(5, 3, true))
+				} else {
+					next = r.send(add(5, 3, 1))
+				}
+			case len(r.requests) > 0:
+				history = append(history, "the marker")
+				r.answer(kafka.NoError)
+			default:
+				history = append(history, "an append")
+				r.appended(kafka.NoError)
+			}
+		}
+		r.finish()
+		if state := *r.send(describe("id")); state != "Ongoing 5/3 [t-1]" || late != nil && *late != ok && *late != concurrent {
+			t.Fatalf("after %q the state is %s", history, state)
 		}
 	}
 }
