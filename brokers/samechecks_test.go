@@ -99,24 +99,9 @@ func TestMarkerInTheProcessIsAlwaysAnswered(t *testing.T) {
 			c.lead(t, 1, 6, 1, 2, 3)
 			c.internalTopic(t, kafka.TransactionTopic, 2, 1)
 			time.Sleep(5 * time.Second)
-			resp := coordinateTransaction(c.host.Node(2), &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{"id"}})
-			if state := resp.(*kmsg.DescribeTransactionsResponse).TransactionStates[0].State; state != "CompleteCommit" {
+			if state := transactionState(c.host.Node(2)); state != "CompleteCommit" {
 				t.Errorf("the leader has a coordinator: %t; the transaction is %q", ownCoordinator, state)
 			}
 		})
 	}
-}
-
-func coordinateTransaction(n *brokers.Node, req kmsg.Request) kmsg.Response {
-	answer := make(chan kmsg.Response, 1)
-	n.CoordinateTransaction(brokers.TransactionRequest{Request: req, NewID: new(int64(7)), Reply: func(r kmsg.Response) { answer <- r }})
-	return <-answer
-}
-
-// beginTransaction has producer 7 open a transaction in t-0.
-func (c *cluster) beginTransaction(coordinator kafka.BrokerID) {
-	n := c.host.Node(coordinator)
-	coordinateTransaction(n, &kmsg.InitProducerIDRequest{TransactionalID: new("id"), TransactionTimeoutMillis: 60000})
-	coordinateTransaction(n, &kmsg.AddPartitionsToTxnRequest{TransactionalID: "id", ProducerID: 7,
-		Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "t", Partitions: []int32{0}}}})
 }
