@@ -8,8 +8,8 @@ import (
 )
 
 // The answer to a deleting StopReplica lets the controller create the topic again, with versions,
-// epochs and offsets that start at 0. Kafka's deletion waits for the partition's lock, which a leader
-// holds while it writes the ISR. Here that write is asynchronous, so the answer has to wait for it.
+// epochs and offsets that start at 0. In Kafka 2.x the deletion waits for the partition's lock, which
+// a leader holds while it writes the ISR. Here that write is asynchronous, so the answer waits for it.
 
 // deletions holds the answers that wait for ISR writes.
 type deletions struct {

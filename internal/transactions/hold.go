@@ -9,7 +9,8 @@ import (
 
 // A producer begins its next transaction while the markers of the last are being written. Kafka
 // refuses it, and the producer sleeps. Here the request waits until the id is free. To the protocol
-// that is a delay in the network, so it is as safe.
+// that is a delay in the network, so it is as safe. Even so, an EndTxn that has waited ends no transaction:
+// the one that is open by then may be the next.
 
 const (
 	// holdTime is far below any client's request timeout.
