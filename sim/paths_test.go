@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -99,9 +100,15 @@ var largeOperations = []largeOperation{
 	{name: "deletion during a move", before: halfMoved, change: func(c *chaos) { c.put(zkpaths.DeleteTopicPath("t"), nil) }},
 }
 
-// play carries the operation out, and kills the controller before its nth operation on ZooKeeper
-// together with the leader of that moment. If n is too large, they die when all is done.
-func (op largeOperation) play(t *testing.T, opts controller.Options, size, n int) (end []string, steps int) {
+// crashPoint says before which of its operations on ZooKeeper the controller dies. If there are
+// fewer, it dies when all is done.
+type crashPoint struct {
+	step       int
+	withLeader bool // the leader of that moment dies too, and returns later
+}
+
+// play carries the operation out, and returns the assignments and the first controller's operations.
+func (op largeOperation) play(t *testing.T, opts controller.Options, size int, at crashPoint) (end []string, steps []Step) {
 	opts.UncleanElection = true
 	c := newChaos(t, 1, opts)
 	for id := kafka.BrokerID(1); id <= simBrokers; id++ {
@@ -116,33 +123,32 @@ func (op largeOperation) play(t *testing.T, opts controller.Options, size, n int
 		c.stabilize()
 	}
 	c.produce()
-	var dead kafka.BrokerID
 	crash := func() {
-		c.tell("the controller dies after %d operations", steps)
+		c.tell("the controller dies at %+v", at)
 		for _, id := range ids(first.Links) {
 			for c.w.Deliver(first.ID, id) {
 			}
 		}
 		c.w.Crash(first.ID)
 		first.Store.Before = nil
-		l, _ := c.w.Leadership(moved)
-		dead = max(l.Leader, 1)
-		c.die(dead)
+		if l, _ := c.w.Leadership(moved); at.withLeader {
+			c.die(l.Leader)
+		}
 	}
-	first.Store.Before = func(Step) {
-		if steps == n {
+	first.Store.Before = func(st Step) {
+		if len(steps) == at.step {
 			crash()
 		}
-		steps++
+		steps = append(steps, st)
 	}
 	op.change(c)
 	c.stabilize()
-	if dead == 0 {
+	if len(steps) <= at.step {
 		crash()
 	}
 	c.w.Candidate(soleController + 1).Put(events.Startup{})
 	c.rest()
-	c.must(c.w.Start(dead, nil))
+	c.startAll()
 	c.rest()
 	if op.before != nil || !op.old {
 		op.change(c) // a client repeats a request that got no answer
@@ -162,31 +168,37 @@ func (op largeOperation) play(t *testing.T, opts controller.Options, size, n int
 // path. Unclean elections are on: as in Kafka they may choose a replica that is still copying, but never
 // one that was deleted.
 func TestLargeOperationsSurviveACrash(t *testing.T) {
-	stride := 23
-	if testenv.Full() {
-		stride = 1
-	}
-	const never = 1 << 30
+	atEnd := crashPoint{step: math.MaxInt, withLeader: true}
 	for _, op := range largeOperations {
 		for _, v := range []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_6IV0, kafka.V2_3IV0} {
 			if v.Less(kafka.V2_4IV0) && !op.old {
 				continue
 			}
 			t.Run(strings.Join([]string{op.name, v.String()}, "/"), func(t *testing.T) {
-				op.play(t, controller.Options{Version: v}, 120, never)
-				want, _ := op.play(t, controller.Options{Version: v, KafkaOrder: true}, largeTopic, never)
+				op.play(t, controller.Options{Version: v}, 120, atEnd)
+				want, _ := op.play(t, controller.Options{Version: v, KafkaOrder: true}, largeTopic, atEnd)
 				for _, opts := range []controller.Options{{Version: v}, {Version: v, KafkaOrder: true}} {
-					for n, steps := 0, never; n < steps+stride; n += stride {
-						got, reached := op.play(t, opts, largeTopic, n)
-						if reached <= n {
-							steps = reached
-						}
+					_, steps := op.play(t, opts, largeTopic, atEnd)
+					for _, at := range crashPoints(steps, opts.KafkaOrder) {
+						got, _ := op.play(t, opts, largeTopic, at)
 						if diff := firstDifference(got, want); diff != nil {
-							t.Fatalf("Kafka's order %t, crash after %d operations: %s", opts.KafkaOrder, n, diff[0])
+							t.Fatalf("Kafka's order %t, crash at %+v: %s", opts.KafkaOrder, at, diff[0])
 						}
 					}
 				}
 			})
 		}
 	}
+}
+
+// crashPoints returns all points with TEST_FULL. Otherwise it takes a sample, and in the large path
+// both sides of each write of the topic znode.
+func crashPoints(steps []Step, kafkaOrder bool) (points []crashPoint) {
+	topicWrite := Step{"set", zkpaths.TopicPath("t")}
+	for n := range steps {
+		if testenv.Full() || n%97 == 5 || !kafkaOrder && slices.Contains(steps[max(0, n-1):n+1], topicWrite) {
+			points = append(points, crashPoint{n, false}, crashPoint{n, true})
+		}
+	}
+	return points
 }
