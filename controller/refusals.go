@@ -22,15 +22,19 @@ func (c *Controller) refused(broker kafka.BrokerID, request string, code kafka.E
 	log.Error("broker refused " + request)
 }
 
+// remedyOf advises nothing that destroys records: one broker's answer says nothing about the other replicas.
 func (c *Controller) remedyOf(code kafka.ErrorCode, ofPartitions bool) string {
 	switch {
 	case code == kafka.ClusterAuthorizationFailed:
 		return fmt.Sprintf("this controller is %[1]s there: run kafka-acls --add --allow-principal '%[1]s' --operation ClusterAction --cluster, "+
 			"or add it to the broker's super.users, and then restart this controller; until then that broker serves no partition given to it", cmp.Or(c.opts.Principal, "User:ANONYMOUS"))
 	case code == kafka.InconsistentTopicID:
-		return "the broker has replicas of an earlier topic of this name, or the topic_id was changed: to keep their records, put the old id back and delete /controller; otherwise delete the topic with topics delete and create it again"
+		return "the broker has these partitions under another topic id. If other replicas serve them, its folders are left from an earlier topic: " +
+			"stop it, move those folders out of its log directories, and start it. " +
+			"If no replica does and the znode's topic_id was changed, put back the id from their partition.metadata and delete /controller"
 	case code == kafka.StaleControllerEpoch && ofPartitions:
-		return "the broker still has replicas of an earlier topic of this name, whose znodes were removed by hand: delete the topic with topics delete, then create it again"
+		return "the broker knew these new partitions already. None if it leads or follows them; otherwise it may have replicas of an earlier topic of this name: " +
+			"stop it, move those folders out of its log directories, and start it"
 	case code == kafka.StaleControllerEpoch:
 		return "the broker has seen a newer controller; if there is none, restart the broker"
 	case code == kafka.StaleBrokerEpoch:
@@ -41,7 +45,8 @@ func (c *Controller) remedyOf(code kafka.ErrorCode, ofPartitions bool) string {
 
 // reportRefusedPartitions reports the rows of an answer to LeaderAndIsr that nothing
 // else handles, one line for each code. Brokers answer STALE_CONTROLLER_EPOCH to every
-// leader epoch that they know already, so that code counts only for a first epoch.
+// leader epoch that they know already, so that code counts only for a first epoch. Package
+// dispatch takes it out of the answer to a repeated request.
 func (c *Controller) reportRefusedPartitions(e events.LeaderAndISRResponse) {
 	refused := map[kafka.ErrorCode][]kafka.TopicPartition{}
 	for tp, code := range e.Errors {

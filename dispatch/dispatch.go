@@ -190,7 +190,7 @@ func (d *Dispatcher) reportInvalid(topics []string) {
 	for _, t := range topics {
 		if _, known := d.once.LoadOrStore("topic "+t, nil); !known {
 			d.o.Log.WithFields(logrus.Fields{"topic": t, "error": kafka.ValidTopicName(t)}).
-				Error("topic is withheld from brokers: its name could stop them; delete its znode under /brokers/topics")
+				Error("topic is withheld from brokers: its name could stop them; zkcontroller doctor says how to get rid of it")
 		}
 	}
 }

@@ -49,6 +49,7 @@ func (s *sender) deliver(ctx context.Context, it item) bool {
 	s.doublings = 0
 	var rest []part // not answered yet
 	var version int16
+	repeated := false // the broker may have applied an earlier attempt
 	for {
 		if s.conn == nil {
 			if err := s.connect(ctx); err != nil {
@@ -64,16 +65,39 @@ func (s *sender) deliver(ctx context.Context, it item) bool {
 		}
 		resp, failuresOnly, err := s.attempt(ctx, rest[0], version)
 		if err != nil {
+			repeated = true
 			if !s.failed(ctx, err) {
 				return false
 			}
 			continue
 		}
 		if resp != nil {
+			if repeated {
+				acceptKnown(resp, failuresOnly)
+			}
 			s.c.answered(resp, failuresOnly, it)
 		}
 		if rest = rest[1:]; len(rest) == 0 {
 			return true
+		}
+	}
+}
+
+// acceptKnown turns STALE_CONTROLLER_EPOCH into success for the new replicas of a repeated LeaderAndIsr. A
+// broker gives that code for every leader epoch that it knows, so also for one from the first attempt. The
+// controller would take it for the refusal of a replica that the broker had before.
+func acceptKnown(resp *control.Response, failuresOnly bool) {
+	r, ok := resp.Request.(*control.LeaderAndISRRequest)
+	if !ok || resp.Error != kafka.NoError {
+		return
+	}
+	for _, p := range r.Partitions {
+		switch {
+		case !p.IsNew || resp.Errors[p.TopicPartition] != kafka.StaleControllerEpoch:
+		case failuresOnly:
+			delete(resp.Errors, p.TopicPartition)
+		default:
+			resp.Errors[p.TopicPartition] = kafka.NoError
 		}
 	}
 }
