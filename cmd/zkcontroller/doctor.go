@@ -171,6 +171,7 @@ func (e *examination) examine(cmd *cobra.Command, o doctor.Options, judge judgeF
 	ctx, cancel := context.WithCancelCause(cmd.Context())
 	defer cancel(nil)
 	if r.live() {
+		o.Now = time.Now
 		limit := time.AfterFunc(time.Until(deadline), func() { cancel(timeLimit(e.from.timeout)) })
 		defer limit.Stop()
 		if e.confirm > 0 {

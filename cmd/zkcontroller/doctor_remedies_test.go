@@ -185,6 +185,11 @@ var ailments = []struct {
 	{"D-016", "nothing-to-do", func(p *patient) { p.hang(); p.ask(`[11,12]},{"topic":"gone","partition":4,"replicas":[11]`) }},
 	{"D-017", "invalid-json", func(p *patient) { p.ask("[") }},
 	{"D-018", "deletion-waits", func(p *patient) { p.kill(13); p.put("/admin/delete_topics/log", "") }},
+	{"a marker", "deletion-during-move", func(p *patient) {
+		p.hang()
+		p.replace(patientLog, `"0":.11,12.(.*)"adding_replicas":{}`, `"0":[11,12,14]${1}"adding_replicas":{"0":[14]}`)
+		p.put("/admin/delete_topics/log", "")
+	}},
 	{"D-019", "deletion-without-topic", func(p *patient) { p.hang(); p.put("/admin/delete_topics/ghost", "") }},
 	{"D-020", "config-without-topic", func(p *patient) { p.put("/config/topics/it's gone", "{}") }},
 	{"D-021", "partition-gap", func(p *patient) { p.hang(); p.replace(patientLog, `"1":`, `"2":`) }},

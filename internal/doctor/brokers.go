@@ -96,8 +96,9 @@ func findUnderReplicated(l *look) {
 			return !l.separated(id, p.Leader()) && l.holds(p.String(), int64(id), p.topic.Name)
 		})
 		if ps != nil {
-			l.addAll(names(ps), "broker %d is missing from the ISR of %s", id, report.Counted(len(ps), "partition")).example(ps[0]).becauseOf(ids{id}).
-				remedy("it has just started", "wait until it has caught up").
+			d := l.addAll(names(ps), "broker %d is missing from the ISR of %s", id, report.Counted(len(ps), "partition")).example(ps[0]).becauseOf(ids{id})
+			l.suspectListener(d)
+			d.remedy("the broker has just started", "wait until it has caught up").
 				remedy("it does not catch up", "look for fetcher and disk errors in its log").
 				remedy("a leader logs that its ISR changes are refused", "elect a new controller, which sends it the current versions", l.newElection())
 		}

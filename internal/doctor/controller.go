@@ -21,6 +21,26 @@ func (l *look) wakeController(d draft) {
 	d.remedy("", "elect a new controller, which reads everything again", l.newElection())
 }
 
+// usesAlterPartition reports whether leaders ask the controller to change ISRs, as they do from protocol
+// version 2.7-IV2. A controller of an older version disables /feature, but topic ids (2.8) stay.
+func (f *facts) usesAlterPartition() bool {
+	return f.c.Features.Status == survey.Present && f.c.Features.Payload.Status == zkpaths.FeaturesEnabled ||
+		slices.ContainsFunc(f.topics, func(t *survey.Topic) bool { return !t.Payload.ID.IsZero() })
+}
+
+// suspectListener adds to a finding about ISRs that leaders may be unable to reach the controller. That is no
+// finding of its own, because the znodes do not show whether a dedicated controller has a listener.
+func (l *look) suspectListener(d draft) {
+	node := l.c.Controller
+	if node.Status != survey.Present || !l.absent(node.Payload.Broker) || !l.usesAlterPartition() {
+		return
+	}
+	name := "controller " + number(node.Payload.Broker)
+	d.Says += "; " + name + " is no registered broker, and no ISR can grow unless leaders can send it AlterPartition"
+	d.evidence(zkpaths.Controller, node.Stat, "brokerid %d", node.Payload.Broker).
+		remedy(name+" has no listener that brokers reach", `restart its "zkcontroller run" with --listener, or stop it so that a broker takes the role`)
+}
+
 func findNoController(l *look) {
 	if l.c.Controller.Status == survey.Missing && len(l.c.Brokers) > 0 && l.holdsAt(zkpaths.Controller) {
 		l.add(zkpaths.Controller, "there is no controller for %s, so no leader is elected and no topic changes", report.Counted(len(l.c.Brokers), "registered broker")).

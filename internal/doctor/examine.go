@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
@@ -24,6 +25,8 @@ type Options struct {
 
 	// Wait pauses before each further look. If it is nil, there is only one look.
 	Wait func(context.Context) error
+	// Now is the local clock, by which znodes age in an idle cluster. It is nil for a snapshot.
+	Now func() time.Time
 	// Probe connects to a broker's endpoint. It may be nil, and is called concurrently.
 	Probe func(ctx context.Context, address string) error
 	// Client is named in printed commands, and logs in to brokers if Probe is set. It may be nil.

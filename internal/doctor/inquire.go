@@ -23,7 +23,7 @@ const (
 // inquire fetches what the survey lacks, so that rules do no I/O. It reads
 // nothing from a healthy cluster at rest.
 func (l *look) inquire(ctx context.Context) {
-	for _, step := range []func(context.Context){l.searchChroots, l.watchMigration, l.readPayloads, l.readACLs, l.probe, l.logIn} {
+	for _, step := range []func(context.Context){l.searchChroots, l.watchMigration, l.readPayloads, l.readMarkers, l.readACLs, l.probe, l.logIn} {
 		if l.err == nil {
 			step(ctx)
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 // Judge is one look at a cluster that has been read already. It does no I/O, so it leaves out what Examine learns
-// from further reads: ACLs, other chroots, whether a migration is alive, and repairs derived from raw payloads.
+// from further reads: ACLs, other chroots, whether a migration is alive, the age of markers, and repairs derived from raw payloads.
 // It ignores o.Wait and o.Probe, and thus also reports what a controller is about to put right.
 //
 // The findings are sorted worst first. Judge does not change c, and the report shares no mutable memory with it.

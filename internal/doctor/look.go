@@ -25,9 +25,10 @@ type look struct {
 
 	// What rules need beyond the survey; see inquire.
 	chrootMissing bool
-	chroots       []string          // that hold a cluster
-	raw           map[string][]byte // payloads, by path; nil if unreadable
-	readOnly      map[string]bool   // by path
+	chroots       []string                // that hold a cluster
+	raw           map[string][]byte       // payloads, by path; nil if unreadable
+	readOnly      map[string]bool         // by path
+	markers       map[string]zkpaths.Stat // of deletions, by topic
 	logins        map[kafka.BrokerID]error
 	unreachable   map[kafka.BrokerID]error
 

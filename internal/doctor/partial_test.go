@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
@@ -31,6 +32,8 @@ var partialCases = map[string]func(tree, *Options){
 		g.lose13()
 	},
 	"a payload near the limit": func(g tree, _ *Options) { g.text("/config/topics/log", strings.Repeat("x", 900_000)) },
+	"a deletion during a move": func(g tree, _ *Options) { g.Broker(14, "d"); g.moveTo14(); g.mark(0) },
+	"an old deletion":          func(g tree, _ *Options) { g.mark(time.Hour) },
 	"no broker is left": func(g tree, _ *Options) {
 		g.Delete(zkpaths.Brokers)
 		g.Topic("pay", ids{11, 12})
