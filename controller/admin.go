@@ -123,35 +123,44 @@ func (c *Controller) checkAbsent(ctx context.Context, planned []plannedTopic, ro
 	return out, nil
 }
 
-// writeNewTopics writes the configuration and then the assignment of topics that are too large
-// for one transaction (spec/controller.md §7.18). It returns those it created.
+// writeNewTopics writes topics that are too large for one transaction, and returns those it created.
 func (c *Controller) writeNewTopics(ctx context.Context, planned []plannedTopic, rows []events.NewTopicResult) ([]plannedTopic, error) {
-	var writes []zkpaths.Write
-	for _, p := range planned {
-		writes = append(writes, zkpaths.CreateTopic(p.name, p.node, p.config, false)...)
-	}
-	out, err := c.write(ctx, writes)
-	if err != nil {
-		return planned, err
-	}
 	var done []plannedTopic
-	var configs []zkpaths.Write
-	for i, p := range planned {
-		cfg, topic := out[2*i], out[2*i+1]
-		switch {
-		case topic.OK():
+	for _, p := range planned {
+		refused, err := c.writeNewTopic(ctx, p)
+		if err != nil {
+			return planned, err
+		}
+		if rows[p.row].RowError = refusal.RowOf(refused); refused == nil {
 			done = append(done, p)
-			if cfg.Code == zkpaths.NodeExists { // left over from an earlier topic of that name
-				configs = append(configs, zkpaths.Write{Op: zkpaths.Set, Path: writes[2*i].Path, Data: writes[2*i].Data, Version: zkpaths.AnyVersion})
-			}
-		case topic.Code == zkpaths.NodeExists:
-			rows[p.row].RowError = refusal.RowOf(topicplan.Exists(p.name))
-		default:
-			rows[p.row].RowError = refusal.Row(kafka.UnknownServerError, "%v", topic.Error(writes[2*i+1].Path))
 		}
 	}
-	_, err = c.write(ctx, configs)
-	return done, err
+	return done, nil
+}
+
+// writeNewTopic writes the configuration and then the assignment (spec/controller.md §7.18). The topic must never
+// exist with a configuration left by an earlier one, and one that exists already must keep its own.
+func (c *Controller) writeNewTopic(ctx context.Context, p plannedTopic) (refused, err error) {
+	found, err := c.read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(p.name)}, {Op: zkpaths.Exists, Path: zkpaths.TopicPath(p.name)}})
+	if err != nil {
+		return nil, err
+	}
+	if found[1].Code == zkpaths.OK {
+		return topicplan.Exists(p.name), nil
+	}
+	for i, w := range zkpaths.CreateTopic(p.name, p.node, p.config, found[0].Code == zkpaths.OK) {
+		out, err := c.write(ctx, []zkpaths.Write{w})
+		switch {
+		case err != nil:
+			return nil, err
+		case out[0].Code == zkpaths.NodeExists && i == 0: // ours, if a response was lost, or that of a competing client
+		case out[0].Code == zkpaths.NodeExists:
+			return topicplan.Exists(p.name), nil
+		case !out[0].OK():
+			return refusal.New(kafka.UnknownServerError, "%v", out[0].Error(w.Path)), nil
+		}
+	}
+	return nil, nil
 }
 
 // leadNewTopics sets the topics' watches and elects their first leaders.
