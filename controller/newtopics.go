@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -113,7 +114,6 @@ func (c *Controller) writeDrafts(ctx context.Context, drafts []draft, rows []eve
 		}
 	}
 	c.outbox.FlushUnlessHeld()
-	c.armLater(created)
 	return created, nil
 }
 
@@ -129,6 +129,7 @@ func (c *Controller) transact(ctx context.Context, group []draft) (out []zkpaths
 		if !errors.Is(err, zkpaths.ErrUnknownOutcome) {
 			break
 		}
+		c.doubt(group)
 		applied, err := c.draftsApplied(ctx, group)
 		if err != nil {
 			return nil, 0, err
@@ -155,14 +156,32 @@ func (c *Controller) transact(ctx context.Context, group []draft) (out []zkpaths
 	return out, failed, nil
 }
 
-// draftsApplied reports whether a transaction whose response was lost was applied.
+// doubt notes that the topics may exist, whatever the controller concludes: a transaction whose response was lost
+// can still be applied later. If a listing finds them, they have states that no broker has been sent.
+func (c *Controller) doubt(group []draft) {
+	if c.watches.inDoubt == nil {
+		c.watches.inDoubt = map[string]bool{}
+	}
+	for _, d := range group {
+		c.watches.inDoubt[d.name] = true
+	}
+}
+
+// draftsApplied reports whether a transaction whose response was lost is known to have been applied. Without
+// topic ids, another client may have written the same payload, but not in one transaction with the configuration.
 func (c *Controller) draftsApplied(ctx context.Context, group []draft) (bool, error) {
-	path := zkpaths.TopicPath(group[0].name)
-	n, err := c.readOne(ctx, zkpaths.GetData, path, false)
+	reads := readsOf(zkpaths.GetData, group, func(d draft) string { return zkpaths.TopicPath(d.name) }, false)
+	nodes, err := c.read(ctx, append(reads, zkpaths.Read{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(group[0].name)}))
 	if err != nil {
 		return false, err
 	}
-	return n.Code == zkpaths.OK && string(n.Data) == string(group[0].writes[1].Data), nil
+	config := nodes[len(group)]
+	for i, d := range group {
+		if n := nodes[i]; n.Code != zkpaths.OK || n.Stat.Czxid != config.Stat.Mzxid || !bytes.Equal(n.Data, d.writes[1].Data) {
+			return false, nil
+		}
+	}
+	return true, nil
 }
 
 // withoutFailed removes the topic that failed from a group. If the cause was a configuration left by an earlier
@@ -198,6 +217,8 @@ func (c *Controller) commitDrafts(group []draft, out []zkpaths.Outcome) {
 		res := d.plan.Settle(out[2:len(d.writes)])
 		out = out[len(d.writes):]
 		c.state.CommitPartitions(res.Done)
+		delete(c.watches.inDoubt, d.name)
+		c.armLater(d)
 		c.announce(res.Done)
 		c.reportPartitions(statemachine.OnlinePartition, firstLeader, nil, res)
 		for _, p := range d.Partitions() {

@@ -25,8 +25,10 @@ func (c *Controller) listTopics(ctx context.Context) error {
 	}
 	var added, damaged []string
 	for _, name := range names {
-		switch {
-		case c.state.Topic(name) != nil:
+		switch t := c.state.Topic(name); {
+		case t != nil && t.Czxid == 0 && len(t.Partitions()) == 0 && !c.state.Queued(name): // gone when it was read, so it has no watch
+			added = append(added, name)
+		case t != nil:
 		case c.damage[zkpaths.TopicPath(name)] != "":
 			damaged = append(damaged, name)
 		default:
@@ -171,7 +173,9 @@ func (c *Controller) createTopicsFound(ctx context.Context, topics []*statemachi
 	}
 	var ps []*statemachine.Partition
 	for _, t := range topics {
-		if c.resumeRemoved(t) { // it may have been restored with its states
+		ours := c.watches.inDoubt[t.Name]
+		delete(c.watches.inDoubt, t.Name)
+		if c.resumeRemoved(t) || ours { // it may have been restored or created with its states
 			if err := c.createOrAdopt(ctx, t.Partitions()); err != nil {
 				return err
 			}

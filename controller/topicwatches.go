@@ -1,12 +1,14 @@
 package controller
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -16,11 +18,23 @@ const armDelay = 100 * time.Millisecond
 
 // topicWatches tracks the postponed watches.
 type topicWatches struct {
-	unarmed []string
-	list    bool      // the listing of /brokers/topics waits, too
-	listed  time.Time // when it was last listed
-	known   int       // topics in memory at the last listing or count
-	unknown int       // children of /brokers/topics that were not known topics at the last listing
+	unarmed []unarmedTopic
+	inDoubt map[string]bool // topics that a transaction of unknown outcome may have created, with their states
+	list    bool            // the listing of /brokers/topics waits, too
+	listed  time.Time       // when it was last listed
+	known   int             // topics in memory at the last listing or count
+	unknown int             // children of /brokers/topics that were not known topics at the last listing
+}
+
+// unarmedTopic is a topic that the controller created and does not watch yet.
+type unarmedTopic struct {
+	*statemachine.Topic
+	created []byte // the payload of its znode
+}
+
+// replacedBy is replaced for a znode whose czxid is not known yet. A new one begins at version 0 again.
+func (u unarmedTopic) replacedBy(n zkpaths.Node) bool {
+	return replaced(u.Topic, n) || n.Code == zkpaths.OK && n.Stat.Version == 0 && !bytes.Equal(n.Data, u.created)
 }
 
 // armTopics is the timer event that sets the postponed watches.
@@ -30,40 +44,62 @@ func (armTopics) Kind() events.Kind { return events.TopicChangeKind }
 func (armTopics) Name() string      { return "ArmTopics" }
 func (armTopics) Retryable()        {}
 
-func (c *Controller) armLater(created []plannedTopic) {
-	for _, p := range created {
-		c.watches.unarmed = append(c.watches.unarmed, p.name)
-	}
-	if len(c.watches.unarmed) > 0 || c.watches.list {
-		c.schedule(armDelay, armTopics{})
-	}
+// armLater postpones the watch on a topic that was just created.
+func (c *Controller) armLater(d draft) {
+	c.watches.unarmed = append(c.watches.unarmed, unarmedTopic{d.Topic, d.writes[1].Data})
+	c.schedule(armDelay, armTopics{})
 }
 
-// onArmTopics reads and watches the topics created since the last call, and handles changes made meanwhile.
 func (c *Controller) onArmTopics(ctx context.Context, e armTopics) error {
 	c.scheduled.cancel(e)
-	names := slices.DeleteFunc(c.watches.unarmed, func(name string) bool { return c.state.Topic(name) == nil })
-	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, names, zkpaths.TopicPath, true))
+	if err := c.arm(ctx); err != nil || !c.watches.list {
+		return err
+	}
+	return c.listUnlessBurst(ctx)
+}
+
+// arm reads and watches the topics created since the last call, and handles changes made meanwhile.
+func (c *Controller) arm(ctx context.Context) error {
+	w := &c.watches
+	w.unarmed = slices.DeleteFunc(w.unarmed, func(u unarmedTopic) bool { return c.state.Topic(u.Name) != u.Topic })
+	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, w.unarmed, func(u unarmedTopic) string { return zkpaths.TopicPath(u.Name) }, true))
 	if err != nil {
 		return err
 	}
-	for i, n := range nodes {
-		c.watches.unarmed = names[i+1:] // should this one fail, the others are retried
-		t := c.state.Topic(names[i])
-		if t == nil {
-			continue
-		}
-		if n.Code == zkpaths.OK && n.Stat.Version == t.ZKVersion && !replaced(t, n) {
-			t.Czxid = n.Stat.Czxid
-		} else if err := c.topicRead(ctx, names[i], n); err != nil {
-			return fmt.Errorf("topic %s: %w", names[i], err)
+	for _, n := range nodes {
+		u := w.unarmed[0]
+		w.unarmed = w.unarmed[1:]
+		switch {
+		case u.replacedBy(n):
+			c.topicRemoved(u.Topic)
+			w.list = true // the last listing may have shown the same names
+		case n.Code == zkpaths.OK && n.Stat.Version == u.ZKVersion:
+			u.Czxid = n.Stat.Czxid
+		default:
+			if err := c.topicRead(ctx, u.Name, n); err != nil {
+				c.retryLater(events.PartitionModifications{Topic: u.Name}) // no notification will come for this change
+				return fmt.Errorf("topic %s: %w", u.Name, err)
+			}
 		}
 	}
-	c.watches.unarmed = nil
-	if c.watches.list {
-		return c.listUnlessBurst(ctx)
-	}
+	w.unarmed = nil
 	return nil
+}
+
+// caughtUp returns a handler that first does what was postponed. It is for events that name topics or
+// partitions, which another client may have created just before; Kafka's controller would know them.
+func caughtUp[E events.Event](handle func(*Controller, context.Context, E) error) func(*Controller, context.Context, E) error {
+	return func(c *Controller, ctx context.Context, e E) error {
+		err := c.arm(ctx)
+		if err == nil && c.watches.list {
+			err = c.listTopics(ctx)
+		}
+		if err != nil {
+			Preempt(e)
+			return err
+		}
+		return handle(c, ctx, e)
+	}
 }
 
 // onTopicChange handles created and deleted topics. During a burst of creations it postpones the listing.
