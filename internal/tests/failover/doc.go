@@ -9,6 +9,9 @@
 // Without manual repair, every run must end with the same assignments, leaders, ISRs and broker
 // state, and with no pending work. Leader epochs and znode versions may be higher.
 //
+// TestEveryAnswer keeps the controller alive, and loses or delays the answer to each write and each
+// request instead. TestLargeOperations does both above the controller's size thresholds.
+//
 // Without TEST_FULL, the tests play a fixed sample of the crash points.
 //
 // TestUsersAtEveryStep similarly rewrites, replaces or cancels a reassignment before each read and

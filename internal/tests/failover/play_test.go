@@ -55,6 +55,8 @@ type play struct {
 	log       []string
 	rewritten bool // a user changed /admin/reassign_partitions in place
 	shuffled  bool // steps come in an order that the world's seed picks
+
+	beforeRequest func(to kafka.BrokerID) // if set, it is called before a request is delivered
 }
 
 type delivery struct {
@@ -196,6 +198,9 @@ func (p *play) untilDeath() (dead *sim.Candidate, err error) {
 	if p.shuffled {
 		for p.w.Shuffle() {
 		}
+	}
+	if p.beforeRequest != nil {
+		p.deliverSingly()
 	}
 	return nil, p.w.Stabilize()
 }

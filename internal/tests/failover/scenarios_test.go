@@ -198,6 +198,30 @@ func lag(list ...kafka.BrokerID) func(*play) {
 	}
 }
 
+// configure sets a topic's unclean.leader.election.enable, or removes it.
+func configure(name, unclean string) func(*play) {
+	return func(p *play) {
+		config := map[string]string{}
+		if unclean != "" {
+			config["unclean.leader.election.enable"] = unclean
+		}
+		p.write(zkserver.Op{Kind: zkserver.OpSet, Path: zkpaths.TopicConfigPath(name), Data: zkpaths.EncodeConfig(config), Version: zkpaths.AnyVersion})
+		p.write(zkserver.Op{Path: zkpaths.ConfigChanges + "/config_change_", Mode: zkserver.PersistentSequential,
+			Data: []byte(`{"version":2,"entity_path":"topics/` + name + `"}`)})
+	}
+}
+
+// failDirectory takes replicas of a broker offline, and tells the controller.
+func failDirectory(id kafka.BrokerID, names ...string) func(*play) {
+	return func(p *play) {
+		for _, name := range names {
+			p.w.Brokers[id].Offline[partition(name)] = true
+		}
+		p.write(zkserver.Op{Path: zkpaths.LogDirNotifications + "/log_dir_event_", Mode: zkserver.PersistentSequential,
+			Data: fmt.Appendf(nil, `{"version":1,"broker":%d,"event":1}`, id)})
+	}
+}
+
 func shutdown(id kafka.BrokerID) func(*play) {
 	return func(p *play) {
 		p.ask(fmt.Sprintf("shutdown of %d", id), func(done func(kafka.ErrorCode)) events.Event {
@@ -261,6 +285,7 @@ var scenarios = []scenario{
 
 	{name: "topic created by znode", small: true, steps: do{threeParts}},
 	{name: "topic created by request", small: true, steps: do{create("t", assigned("1,2", "2,3"))}},
+	{name: "topic created over a leftover configuration", before: leftOverConfig("t"), steps: do{create("t", assigned("1,2")), wait, extend("t", "2,3")}},
 	{name: "topics created, one without live replicas", before: die(5), steps: do{all(topic("a", ids("1,2")), topic("b", ids("5")), topic("c", ids("5,3"))), back(5)}},
 	{name: "partitions added by request", before: threeParts, steps: do{grow("t", 5, rows("4,5,1", "5,1,2")...)}},
 
@@ -279,6 +304,9 @@ var scenarios = []scenario{
 	{name: "all replicas die, the last returns last", before: topic("t", ids("1,2")), steps: do{die(1), die(2), back(1), back(2)}},
 	{name: "unclean election by configuration", unclean: true, before: all(topic("t", ids("1,2")), lag(2)), steps: do{die(2), back(2), die(1), back(1)}},
 	{name: "unclean election by request", before: all(topic("t", ids("1,2")), lag(2)), steps: do{die(2), back(2), die(1), elect(true), back(1)}},
+	{name: "ban on unclean elections removed", unclean: true, before: all(topic("t", ids("1,2")), lag(2), configure("t", "false")),
+		steps: do{die(2), back(2), die(1), configure("t", "")}},
+	{name: "log directory fails", before: threeParts, steps: do{failDirectory(1, "t-0", "t-1")}},
 	{name: "broker bounces", before: threeParts, steps: do{all(die(1), back(1)), elect(false)}},
 
 	{name: "preferred election by znode", small: true, before: threeParts, steps: do{all(die(1), die(2)), back(1, 2), preferredByZnode("t-0", "t-1", "nosuch-0")}},

@@ -2,10 +2,25 @@ package failover
 
 import (
 	"testing"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
+
+// wait lets the timers of a second run out.
+func wait(p *play) { p.w.Advance(time.Second) }
+
+// tick lets postponed watches be set.
+func tick(p *play) { p.w.Advance(100 * time.Millisecond) }
+
+// every returns the distance between the cases of a sample, which is 1 with TEST_FULL.
+func every(n int) int {
+	if testenv.Full() {
+		return 1
+	}
+	return n
+}
 
 var v2_2 = kafka.V2_2IV0
 
