@@ -194,6 +194,9 @@ func TestTransactionInDoubt(t *testing.T) {
 				p, err := run(scenario{steps: do{arm, createAll(assigned("1"), "a", "b"), wait, extend("b", "2")}}, v, 0)
 				must(t, err)
 				p.served(t, v, map[string]string{"a": c.a, "b": "[1][2]"})
+				if got := p.pending[0].answer; c.before != nil && got != kafka.TopicAlreadyExists {
+					t.Errorf("%s: the answer is %s, but the topic is not ours", v, got)
+				}
 			}
 		})
 	}
