@@ -24,12 +24,15 @@ nothing. It needs every event since the controller started: after --record-max
 has begun a new file, give both, oldest first.
 
 The exit code is 0 if all events go the same way, 1 at the first difference,
-2 if nothing can be replayed, and 5 if only a part can.`,
+2 if nothing can be replayed, and 5 if only a part can. A log from another
+revision of the controller is replayed as far as both act alike; the rest
+counts as not replayable, unless --any-revision is given.`,
 		Example: `  zkcontroller timeline replay events.jsonl
   zkcontroller timeline replay events.jsonl.1 events.jsonl --until 20 --show`,
 	}
 	until := cmd.Flags().String("until", "", "last event to replay: SEQ in every run, or RUN:SEQ for that run alone")
 	show := cmd.Flags().Bool("show", false, "print every event with all its writes and requests")
+	anyRevision := cmd.Flags().Bool("any-revision", false, "report a difference even if another revision of the controller wrote the log")
 	format := formatFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		r, err := replayerUntil(*until)
@@ -39,6 +42,7 @@ The exit code is 0 if all events go the same way, 1 at the first difference,
 		if *show && *format != "table" {
 			return usageError("--show prints text; leave it out, or -o %s", *format)
 		}
+		r.AnyRevision = *anyRevision
 		out := bufio.NewWriter(cmd.OutOrStdout())
 		if *show {
 			r.Show = func(s replay.Step) { s.Print(out) }

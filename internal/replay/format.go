@@ -12,6 +12,10 @@ import (
 // Form is the version of the format. Files of form 1 have no header.
 const Form = 2
 
+// Revision numbers the behavior of the controller: what it reads, writes and sends, and in which order. Only the
+// same revision is sure to repeat a log. TestRevisionIsCurrent says when to raise it.
+const Revision = 1
+
 // Header begins a controller's run, and is repeated when the run continues in a new file.
 type Header struct {
 	Form    int       `json:"record"`
@@ -21,6 +25,7 @@ type Header struct {
 	Options Options   `json:"options"`
 	Program string    `json:"program,omitempty"`
 
+	Revision int  `json:"revision,omitempty"` // 0 in logs from before the first revision
 	Imported bool `json:"imported,omitempty"` // from ZooKeeper's log; there are no Options
 }
 

@@ -11,7 +11,7 @@ import (
 
 // NewHeader returns the header of a run that starts now in this process.
 func NewHeader(run string, o controller.Options) Header {
-	return Header{Form: Form, Run: run, At: o.Now(), PID: os.Getpid(), Program: program(), Options: Options{
+	return Header{Form: Form, Run: run, At: o.Now(), PID: os.Getpid(), Program: program(), Revision: Revision, Options: Options{
 		ID: o.ID, Version: o.Version.String(), Unclean: o.UncleanElection, DeleteTopics: o.DeleteTopics, AutoRebalance: o.AutoRebalance,
 		ImbalancePercent: o.ImbalancePercent, ImbalanceCheck: o.ImbalanceCheck, DefaultPartitions: o.DefaultPartitions,
 		DefaultReplication: o.DefaultReplication, TieredStorage: o.TieredStorage, KafkaOrder: o.KafkaOrder,

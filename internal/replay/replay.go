@@ -17,6 +17,8 @@ type Replayer struct {
 	Only  string     // if set, the one run to replay
 	Until uint64     // if set, the last event to replay of each run
 	Show  func(Step) // if set, it is called for each event that went the same way
+	// AnyRevision reports a difference also in a run of another Revision. Otherwise such a run only stops there.
+	AnyRevision bool
 
 	result Result
 	runs   map[string]*Run
@@ -52,7 +54,8 @@ type Run struct {
 	Events     uint64         `json:"events"`
 	Missing    string         `json:"missing,omitempty"` // why the rest cannot be replayed
 
-	player *player // nil once the run has stopped
+	revision int
+	player   *player // nil once the run has stopped
 }
 
 // Difference is the first point at which the controller did not do what was recorded.
@@ -108,6 +111,7 @@ func (r *Replayer) run(e Entry) *Run {
 		var err error
 		run.player, err = newPlayer(e.Header)
 		run.Controller, run.Program, run.Missing = e.Header.Options.ID, e.Header.Program, errorText(err)
+		run.revision = e.Header.Revision
 	case e.Run == "":
 		run.Missing = "a record of form 1 lacks the options, brokers' answers, the czxid of reads, the clock and random numbers; " +
 			"read it with timeline show, or record again with this program"
@@ -143,6 +147,11 @@ func (r *Replayer) play(ctx context.Context, run *Run, e *Event) *Difference {
 	}
 	if err := p.play(ctx, e); err != nil {
 		run.stop(fmt.Sprintf("event %d: %v", e.Seq, err))
+		return nil
+	}
+	if p.difference != nil && run.revision != Revision && !r.AnyRevision {
+		run.stop(fmt.Sprintf("the controller has changed (the log is of revision %d, this program of %d) and cannot repeat event %d, %s; "+
+			"replay with the program that wrote the log, or see the change with --any-revision", run.revision, Revision, e.Seq, e.Event))
 		return nil
 	}
 	if p.difference != nil {

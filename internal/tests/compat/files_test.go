@@ -146,11 +146,23 @@ func TestEventLogs(t *testing.T) {
 				t.Errorf("timeline show lacks the change to %s", state)
 			}
 
-			// Only a log with a header can be replayed. A later controller may act differently, which is exit code 1.
-			if slices.ContainsFunc(logged, func(line string) bool { return strings.HasPrefix(line, `{"record":`) }) {
-				if out, code := run(t, "timeline replay "+path); code != 0 && code != 1 {
-					t.Errorf("timeline replay: exit code %d:\n%s", code, out)
-				}
+			address := freeAddress(t)
+			start(t, "dashboard --listen "+address+" --record "+path)
+			awaitPage(t, address, "/api/v1/events", "BrokerChange")
+			awaitPage(t, address, "/api/v1/partitions", topic)
+
+			// What a later controller cannot repeat is no difference, and replay says why it stops.
+			var replayed struct {
+				Runs       []struct{ Missing string }
+				Difference any
+			}
+			out, code = run(t, "timeline replay -o json "+path)
+			must(t, json.Unmarshal([]byte(out), &replayed))
+			explained := slices.ContainsFunc(replayed.Runs, func(r struct{ Missing string }) bool {
+				return strings.Contains(r.Missing, "the controller has changed") || strings.Contains(r.Missing, "form 1")
+			})
+			if replayed.Difference != nil || code != 0 && (!explained || code != 2 && code != 5) {
+				t.Errorf("timeline replay: exit code %d:\n%s", code, out)
 			}
 		})
 	}
