@@ -153,7 +153,7 @@ func (c *Controller) writeNewTopic(ctx context.Context, p plannedTopic) (refused
 		switch {
 		case err != nil:
 			return nil, err
-		case out[0].Code == zkpaths.NodeExists && i == 0: // ours, if a response was lost, or that of a competing client
+		case out[0].Code == zkpaths.NodeExists && i == 0: // a competing client has just written it
 		case out[0].Code == zkpaths.NodeExists:
 			return topicplan.Exists(p.name), nil
 		case !out[0].OK():
