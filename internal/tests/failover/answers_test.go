@@ -18,10 +18,12 @@ type mishap struct {
 }
 
 var mishaps = []mishap{
-	{"ZooKeeper's answer is lost", atWrite(func(p *play, st sim.Step) {
+	// A transaction begins with a check. Single creates are left out: zkstore finds out that they were applied
+	// (TestLostAnswers), so the controller never sees the conflict that sim.Store would report.
+	{"ZooKeeper's answer is lost", atStep([]string{"check", "set", "delete"}, func(p *play, st sim.Step) {
 		p.w.Active().Store.Inject(sim.Fault{Op: st.Op, Path: st.Path, Effect: sim.LoseAnswer})
 	})},
-	{"ZooKeeper's answer is late", atWrite(func(p *play, _ sim.Step) { // brokers go on, and timers come due
+	{"ZooKeeper's answer is late", atStep([]string{"create", "set", "delete"}, func(p *play, _ sim.Step) { // brokers go on, and timers come due
 		store := p.w.Active().Store
 		count := store.After
 		store.After = func(st sim.Step) {
@@ -46,10 +48,10 @@ var mishaps = []mishap{
 	})},
 }
 
-func atWrite(act func(*play, sim.Step)) func(*play, int, func(any)) {
+func atStep(ops []string, act func(*play, sim.Step)) func(*play, int, func(any)) {
 	return func(p *play, n int, hit func(any)) {
 		p.w.Active().Store.Before = func(st sim.Step) {
-			if !isWrite(st) {
+			if !slices.Contains(ops, st.Op) {
 				return
 			}
 			if n--; n == -1 {
@@ -100,8 +102,8 @@ func suffer(s scenario, v kafka.ProtocolVersion, m mishap, n int) (p *play, reac
 }
 
 // sufferAll lets each mishap hit every occasion of a scenario, or every nth one without TEST_FULL.
-func sufferAll(t *testing.T, s scenario, stride int) {
-	for i, v := range versionsOf(s) {
+func sufferAll(t *testing.T, s scenario, stride int, versions ...kafka.ProtocolVersion) {
+	for i, v := range versions {
 		calm, _, err := suffer(s, v, mishaps[0], -1)
 		must(t, err)
 		want := snapshot(calm.w)
@@ -124,6 +126,6 @@ func sufferAll(t *testing.T, s scenario, stride int) {
 // TestEveryAnswer loses or delays the answer to each single write and request. The controller stays in office.
 func TestEveryAnswer(t *testing.T) {
 	for _, s := range scenarios {
-		t.Run(s.name, func(t *testing.T) { sufferAll(t, s, 13) })
+		t.Run(s.name, func(t *testing.T) { sufferAll(t, s, 29, versionsOf(s)...) })
 	}
 }

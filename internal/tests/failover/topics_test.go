@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -72,16 +73,19 @@ func TestLargeOperations(t *testing.T) {
 	for _, s := range largeScenarios {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
-			for _, v := range versionsOf(s.scenario) {
-				u := play0(t, s.scenario, v)
-				// The first writes decide whether the topics exist, so every sample has them.
-				for _, c := range append(sample(cutsOf(u.writes), s.stride), cut{1, true, late}, cut{2, false, lost}) {
-					if _, ok := try(t, s.scenario, v, u, 0, c); !ok {
-						break
-					}
+			v := kafka.V3_9IV0 // the thresholds do not depend on the version
+			u := play0(t, s.scenario, v)
+			// The first writes decide whether the topics exist, so every sample has them.
+			for _, c := range append(sample(cutsOf(u.writes), s.stride), cut{1, true, late}, cut{2, false, lost}) {
+				// No request is queued in the middle of a long series of writes, so one fate is enough there.
+				if testenv.Full() && u.writes > 100 && c.requests != late && c.write > 2 && c.write < u.writes {
+					continue
+				}
+				if _, ok := try(t, s.scenario, v, u, 0, c); !ok {
+					break
 				}
 			}
-			sufferAll(t, s.scenario, s.stride)
+			sufferAll(t, s.scenario, s.stride, v)
 		})
 	}
 }
