@@ -68,6 +68,9 @@ func (s Shown) Answer(ctx context.Context, req *kmsg.DescribeConfigsRequest) (km
 		if err != nil {
 			row.ErrorCode, row.ErrorMessage = refusal.Fields(err)
 		}
+		if len(r.ConfigNames) == 0 {
+			row.Configs = slices.Grow(row.Configs, len(configs)) // tools ask for all topics at once
+		}
 		for _, c := range configs {
 			if !req.IncludeSynonyms {
 				c.ConfigSynonyms = nil

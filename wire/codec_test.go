@@ -261,7 +261,7 @@ func FuzzFrame(f *testing.F) {
 			return
 		}
 		r := &Request{}
-		h, err := s.parse(frame, r)
+		h, err := s.parse(frame, r, nil)
 		if err == nil && (h.key != key || r.Version != version || (r.Kafka == nil) == (r.Control == nil)) {
 			t.Errorf("key %d version %d became %+v", key, version, r)
 		}

@@ -54,11 +54,11 @@ func decodeHeader(r *reader, kraft, brokerEpoch bool) (h control.Header, isKRaft
 	return h, h.KRaft
 }
 
-// decodeStates reads a partition list, flat or by topic.
-func decodeStates(r *reader, flat, ids bool, one func(*control.PartitionState)) []*control.PartitionState {
+// decodeStates reads a partition list, flat or by topic. array reads a number of partitions.
+func decodeStates(r *reader, flat, ids bool, array func(size int) int, one func(*control.PartitionState)) []*control.PartitionState {
 	const least = 28 // bytes of a partition with empty lists
 	if flat {
-		n := r.array(least)
+		n := array(least)
 		states, out := make([]control.PartitionState, n), make([]*control.PartitionState, n)
 		for i := range states {
 			states[i].Topic = r.string()
@@ -74,7 +74,7 @@ func decodeStates(r *reader, flat, ids bool, one func(*control.PartitionState)) 
 		if ids {
 			id = r.topicID()
 		}
-		n := r.array(least - 6)
+		n := array(least - 6)
 		states := make([]control.PartitionState, n)
 		for i := range states {
 			states[i].Topic, states[i].TopicID = topic, id
@@ -102,7 +102,7 @@ func decodeLeadership(r *reader, p *control.PartitionState) {
 func decodeLeaderAndISR(r *reader, version int16) (*control.LeaderAndISRRequest, bool) {
 	h, kraft := decodeHeader(r, version >= 7, version >= 2)
 	req := &control.LeaderAndISRRequest{Header: h, Full: version >= 5 && r.int8() == typeFull}
-	req.Partitions = decodeStates(r, version < 2, version >= 5, func(p *control.PartitionState) {
+	req.Partitions = decodeStates(r, version < 2, version >= 5, r.rowArray, func(p *control.PartitionState) {
 		decodeLeadership(r, p)
 		if version >= 3 {
 			p.Adding, p.Removing = r.idList(), r.idList()
@@ -115,7 +115,7 @@ func decodeLeaderAndISR(r *reader, version int16) (*control.LeaderAndISRRequest,
 		}
 		r.tags()
 	})
-	for range r.array(10) {
+	for range r.rowArray(10) {
 		l := control.LiveLeader{ID: kafka.BrokerID(r.int32()), Host: r.string(), Port: r.int32()}
 		r.tags()
 		if r.err != nil {
@@ -135,14 +135,15 @@ func decodeUpdateMetadata(r *reader, version int16, common *Shared) (*control.Up
 // decodeMetadata reads the rest of an UpdateMetadata request. It returns nil if r fails.
 func decodeMetadata(r *reader, version int16) *control.Metadata {
 	m := &control.Metadata{}
-	m.Partitions = decodeStates(r, version < 5, version >= 7, func(p *control.PartitionState) {
+	// Only bytes limit these partitions: they are those of the whole cluster, and get no answer.
+	m.Partitions = decodeStates(r, version < 5, version >= 7, r.array, func(p *control.PartitionState) {
 		decodeLeadership(r, p)
 		if version >= 4 {
 			p.Offline = r.idList()
 		}
 		r.tags()
 	})
-	for range r.array(5) {
+	for range r.rowArray(5) {
 		b := decodeLiveBroker(r, version)
 		if r.err != nil {
 			break
@@ -184,7 +185,7 @@ func decodeLiveBroker(r *reader, version int16) kafka.Broker {
 		}
 		return b
 	}
-	for range r.array(7) {
+	for range r.rowArray(7) {
 		e := kafka.Endpoint{Port: r.int32(), Host: r.string()}
 		if version >= 3 {
 			e.Listener = r.string()
@@ -211,13 +212,13 @@ func decodeStopReplica(r *reader, version int16) (*control.StopReplicaRequest, b
 	h, kraft := decodeHeader(r, version >= 4, version >= 1)
 	req := &control.StopReplicaRequest{Header: h}
 	all := version <= 2 && r.bool()
-	for range r.array(2) {
+	for range r.rowArray(2) {
 		topic := r.string()
 		if version == 0 {
 			req.Partitions = append(req.Partitions, stopPartition(topic, r.int32(), all))
 			continue
 		}
-		for range r.array(4) {
+		for range r.rowArray(4) {
 			p := stopPartition(topic, r.int32(), all)
 			if version >= 3 {
 				p.LeaderEpoch, p.Delete = r.int32(), r.bool()

@@ -6,7 +6,8 @@
 // are large and because kmsg v1.15.1 swaps two fields of StopReplica v4.
 //
 // A connection's requests are handled one at a time and answered in order. Malformed
-// input affects only its own connection.
+// input affects only its own connection. Requests are limited by bytes before they are read, and by
+// rows before they are decoded.
 //
 // With [ServerSecurity], a connection passes TLS and SASL before any of its requests reaches
 // the handler, which finds the result in Request.Principal. With [ClientSecurity], [Dial]

@@ -80,7 +80,7 @@ func Forwardable(key int16) bool {
 }
 
 // unwrap replaces the Envelope in r by the request that it contains, and returns that one's header.
-func (s *Server) unwrap(r *Request) (header, kafka.ErrorCode) {
+func (s *Server) unwrap(r *Request, admit func(rows int) error) (header, kafka.ErrorCode) {
 	e := r.Kafka.(*kmsg.EnvelopeRequest)
 	principal, ok := forwardedPrincipal(e.RequestPrincipal)
 	if !ok {
@@ -105,7 +105,7 @@ func (s *Server) unwrap(r *Request) (header, kafka.ErrorCode) {
 	if served, ok := s.table[key]; !ok || version < served.Min || version > served.Max {
 		return header{}, kafka.UnsupportedVersion
 	}
-	h, err := s.parse(frame, r)
+	h, err := s.parse(frame, r, admit)
 	if err != nil {
 		return header{}, kafka.InvalidRequest
 	}

@@ -27,6 +27,7 @@ type peer struct {
 	out      []byte    // buffer for a response
 	loan     loan.Loan // of the current request
 	reserved int64     // bytes that the current request holds in taken
+	rows     int64     // that it holds in taken.rows
 	taken    *Room
 	readBy   time.Time  // deadline for the rest of the current request
 	watch    chan error // set while a goroutine waits for the client's next byte
@@ -100,9 +101,12 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 		return err
 	}
 	r := &Request{Remote: p.nc.RemoteAddr(), Local: p.nc.LocalAddr(), Principal: p.principal, Bill: p.s.o.Quotas.Open(), Loan: &p.loan, answer: make(chan answer, 1)}
-	h, err := p.s.parse(frame, r)
+	admit := func(rows int) error { return p.reserveRows(ctx, rows) }
+	h, err := p.s.parse(frame, r, admit)
 	p.in.giveBack()
-	if err != nil {
+	if errors.Is(err, errTooManyRows) || errors.Is(err, errRepeats) {
+		return &clientError{"the request is too large", h.key, h.version, err}
+	} else if err != nil {
 		return &clientError{"a request cannot be read", h.key, h.version, err}
 	}
 	if h.key == keyAPIVersions {
@@ -116,7 +120,7 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 	enveloped := h.key == keyEnvelope && p.s.o.OpenEnvelopes
 	if enveloped {
 		var code kafka.ErrorCode
-		if forwarded, code = p.s.unwrap(r); code != kafka.NoError {
+		if forwarded, code = p.s.unwrap(r, admit); code != kafka.NoError {
 			return p.write(h, answer{kafka: &kmsg.EnvelopeResponse{ErrorCode: int16(code)}})
 		}
 	}
@@ -270,6 +274,23 @@ func (p *peer) reserve(ctx context.Context, key int16, size int64) error {
 	return nil
 }
 
+// reserveRows waits until the rows of a request that has reserved its bytes fit as well. Whoever
+// holds rows never waits for bytes, so the two waits cannot deadlock.
+func (p *peer) reserveRows(ctx context.Context, rows int) error {
+	if p.reserved == 0 || rows <= fewRows {
+		return nil
+	}
+	p.taken.rows.release(p.rows) // those of an Envelope around this request
+	p.rows = 0
+	ctx, cancel := context.WithTimeout(ctx, p.s.o.ReadTimeout)
+	defer cancel()
+	if _, err := p.taken.rows.take(ctx, int64(rows)); err != nil {
+		return fmt.Errorf("no room for a request of %d rows: %w", rows, err)
+	}
+	p.rows = int64(rows)
+	return nil
+}
+
 // Size limits. A request without records takes about 25 times its size once decoded.
 const (
 	maxOtherRequest = 16 << 20 // for requests other than Produce and control requests
@@ -303,21 +324,25 @@ func (p *peer) releaseLater(server context.Context, r *Request) {
 	if p.reserved == 0 {
 		return
 	}
-	room, size := p.taken, p.reserved
-	p.reserved, p.taken = 0, nil
+	room, size, rows := p.taken, p.reserved, p.rows
+	p.reserved, p.rows, p.taken = 0, 0, nil
 	p.s.wg.Go(func() {
 		select {
 		case <-r.answer:
 		case <-server.Done():
 		}
+		room.rows.release(rows)
 		room.release(size)
 	})
 }
 
 func (p *peer) release() {
 	if p.reserved > 0 {
+		if p.rows > 0 {
+			p.taken.rows.release(p.rows)
+		}
 		p.taken.release(p.reserved)
-		p.reserved, p.taken = 0, nil
+		p.reserved, p.rows, p.taken = 0, 0, nil
 	}
 }
 
@@ -332,8 +357,9 @@ func truncated(err error, key, version int16) error {
 
 func isControl(key int16) bool { return MaxVersion(control.Kind(key)) >= 0 }
 
-// parse decodes a request that the server offers into r.
-func (s *Server) parse(frame []byte, r *Request) (header, error) {
+// parse decodes a request that the server offers into r. Before that it passes the number of rows to
+// admit, which may be nil.
+func (s *Server) parse(frame []byte, r *Request, admit func(rows int) error) (header, error) {
 	d := &reader{b: frame}
 	h := header{key: d.int16(), version: d.int16(), corr: d.int32()}
 	r.Key, r.Version = h.key, h.version
@@ -358,11 +384,20 @@ func (s *Server) parse(frame []byte, r *Request) (header, error) {
 	var err error
 	if isControl(h.key) {
 		r.Control, r.KRaft, err = decodeRequest(control.Kind(h.key), h.version, d.b, s.o.Shared)
-	} else {
-		r.body = new(d.b)
-		err = readInto(r.Kafka, d.b)
+		return h, err
 	}
-	return h, err
+	rows, err := countRows(r.Kafka, d.b)
+	if err == nil && admit != nil {
+		err = admit(rows)
+	}
+	if err != nil {
+		return h, err
+	}
+	r.body = new(d.b)
+	if err := readInto(r.Kafka, d.b); err != nil {
+		return h, err
+	}
+	return h, checkRepeats(r.Kafka)
 }
 
 // write sends one answer.

@@ -176,7 +176,7 @@ func (p *peer) readExpected(keys ...int16) (header, kmsg.Request, error) {
 		return h, nil, &clientError{"the request is not served here", h.key, h.version, nil}
 	}
 	var r Request
-	if _, err := p.s.parse(frame, &r); err != nil {
+	if _, err := p.s.parse(frame, &r, nil); err != nil {
 		return h, nil, &clientError{"a request cannot be read", h.key, h.version, err}
 	}
 	return h, r.Kafka, nil

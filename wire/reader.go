@@ -16,6 +16,7 @@ type reader struct {
 	flexible bool
 	err      error
 	ids      []kafka.BrokerID // backing array for id lists
+	rows     int              // counted so far
 }
 
 func (r *reader) fail(err error) {

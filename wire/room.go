@@ -29,6 +29,8 @@ type Room struct {
 	mu      sync.Mutex
 	used    int64
 	waiting *[]*claim // in order of arrival; a pointer keeps Room comparable
+
+	rows *Room // bounds the rows of the same requests; it has no rows of its own
 }
 
 // claim is a request's wait for room.
@@ -39,7 +41,9 @@ type claim struct {
 }
 
 // NewRoom returns a Room of the given size.
-func NewRoom(bytes int64) *Room { return &Room{limit: bytes, waiting: new([]*claim)} }
+func NewRoom(bytes int64) *Room {
+	return &Room{limit: bytes, waiting: new([]*claim), rows: &Room{limit: maxRows, waiting: new([]*claim)}}
+}
 
 // Used returns the number of bytes currently reserved.
 func (r *Room) Used() int64 {

@@ -121,8 +121,10 @@ func mirror(asked, answer reflect.Value, why events.RowError) {
 			to.Set(from)
 		case slices.Contains(rowFields, name):
 			inner = true
+			to.Grow(from.Len())
 			for k := range from.Len() {
-				row := reflect.New(to.Type().Elem())
+				to.SetLen(to.Len() + 1)
+				row := to.Index(to.Len() - 1).Addr()
 				if d, ok := row.Interface().(interface{ Default() }); ok {
 					d.Default()
 				}
@@ -131,7 +133,6 @@ func mirror(asked, answer reflect.Value, why events.RowError) {
 				} else {
 					named(from.Index(k), row.Elem(), why)
 				}
-				to.Set(reflect.Append(to, row.Elem()))
 			}
 		}
 	}
