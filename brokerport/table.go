@@ -88,8 +88,8 @@ func allAPIs() []api {
 func (p *Port) serves() map[int16]api {
 	table := map[int16]api{}
 	o := p.node.Options()
-	if o.Release.Less(kafka.ProtocolVersion{Minor: 1000}) { // ApiVersions came with 0.10
-		return table
+	if o.LaterRequests && o.Version.AtLeast(kafka.V2_4IV0) {
+		o.Release = kafka.V3_9IV0
 	}
 	have := nothing
 	if o.Logs != nil {
@@ -153,14 +153,18 @@ func limitToProfile(rows []api, o brokers.Options) []api {
 
 // newestVersion returns the newest version of a request that a release served, and
 // whether it served any. Before 0.11 the requests about records are those of 0.11,
-// whose format the logs use.
+// whose format the logs use. ApiVersions came with 0.10, but brokers and tools need it.
 func newestVersion(release kafka.ProtocolVersion) func(key int16) (int16, bool) {
 	served := apiversions.Of(release)
 	return func(key int16) (int16, bool) {
 		if release.Less(kafka.V0_11_0IV0) && slices.Contains([]kmsg.Key{kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.InitProducerID}, kmsg.Key(key)) {
 			return kversion.V0_11_0().LookupMaxKeyVersion(key)
 		}
-		return served.LookupMaxKeyVersion(key)
+		newest, ok := served.LookupMaxKeyVersion(key)
+		if !ok && key == int16(kmsg.ApiVersions) {
+			return 0, true
+		}
+		return newest, ok
 	}
 }
 

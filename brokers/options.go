@@ -64,6 +64,9 @@ type Options struct {
 	// Version below 2.4, and 3.9 from there on: profile B is what late releases
 	// do under an old protocol version. See also ReleaseOf.
 	Release kafka.ProtocolVersion
+	// LaterRequests makes the broker's port also offer the requests that Release lacked altogether,
+	// and the controller's requests in all versions, as 3.9 does. It has no effect below Version 2.4.
+	LaterRequests bool
 
 	// InterBrokerListener is where the controller is asked; "" is the first endpoint's.
 	InterBrokerListener string

@@ -65,6 +65,7 @@ func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]
 			Broker:   brokerOptions(c, id, v, []kafka.Endpoint{{Listener: name, Host: "127.0.0.1", Port: int32(port)}}),
 			Settings: sharedSettings(c, keys.ManyBrokers|keys.ZooKeeperClient),
 		}
+		p.Broker.Release, p.Broker.LaterRequests = v, true
 		p.Settings = p.Settings.ForBrokers(len(ids))
 		if !c.Given("controlled.shutdown.retry.backoff.ms") {
 			p.Broker.ControlledShutdown.RetryBackoff = idsRetryBackoff
@@ -74,12 +75,14 @@ func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]
 	return all, nil
 }
 
+// releaseOfProfile returns the release that a letter stands for, and any other profile as it is.
+func releaseOfProfile(profile string) string {
+	return cmp.Or(map[string]string{"A": "2.3", "B": "2.6", "C": "3.9"}[strings.ToUpper(profile)], profile)
+}
+
 // parseProfile parses a release or the letter of a profile.
 func parseProfile(profile string) (kafka.ProtocolVersion, error) {
-	if release, ok := map[string]string{"A": "2.3", "B": "2.6", "C": "3.9"}[strings.ToUpper(profile)]; ok {
-		profile = release
-	}
-	v, err := kafka.ParseProtocolVersion(profile)
+	v, err := kafka.ParseProtocolVersion(releaseOfProfile(profile))
 	if err != nil {
 		return v, usageError("--profile: %w, or A, B, C", err)
 	}

@@ -22,7 +22,7 @@ import (
 func (d *dev) printAddresses(w io.Writer, server *zookeeper, c *assembly.Cluster, brief bool) {
 	zk, bootstrap := server.address(), c.Bootstrap()
 	fmt.Fprintf(w, "ZooKeeper   %s\nBrokers     %s\nController  %s\nFaults      %s (also /metrics)\n", zk, strings.Join(bootstrap, ","), c.Controller(), c.Admin())
-	fmt.Fprintf(w, "Dashboard   %s\n", d.dashboard(c))
+	fmt.Fprintf(w, "Dashboard   %s\nEmulating   Kafka %s (--profile)\n", d.dashboard(c), releaseOfProfile(d.profile))
 	if d.secure {
 		for _, name := range []string{devsecurity.SSL, devsecurity.SASLPlaintext, devsecurity.Internal} {
 			fmt.Fprintf(w, "Listener    %s %s (controller %s)\n", name, strings.Join(c.BootstrapOn(name), ","), c.ControllerOn(name))

@@ -154,17 +154,17 @@ func TestControllerListeners(t *testing.T) {
 }
 
 // A configuration names only the protocol version; what the broker does besides is
-// what the release does that most likely has it. Many brokers at once are of 3.9.
+// what the release does that most likely has it. A profile names the release itself.
 func TestReleaseOfBrokers(t *testing.T) {
 	for _, tc := range []struct{ version, config, ids string }{
 		{"0.10.1", "0.10.1-IV2", "0.10.1-IV2"}, // 0.10.1.1
 		{"0.10.2.2", "0.10.2-IV0", "0.10.2-IV0"},
 		{"2.3", "2.3-IV1", "2.3-IV1"},
-		{"2.4-IV0", "2.8-IV0", "3.9-IV0"},
-		{"2.6", "2.8-IV0", "3.9-IV0"},
-		{"2.7-IV2", "2.8-IV0", "3.9-IV0"},
-		{"2.8", "2.8-IV1", "3.9-IV0"},
-		{"3.5", "3.5-IV2", "3.9-IV0"},
+		{"2.4-IV0", "2.8-IV0", "2.4-IV0"},
+		{"2.6", "2.8-IV0", "2.6-IV0"},
+		{"2.7-IV2", "2.8-IV0", "2.7-IV2"},
+		{"2.8", "2.8-IV1", "2.8-IV1"},
+		{"3.5", "3.5-IV2", "3.5-IV2"},
 		{"3.9", "3.9-IV0", "3.9-IV0"},
 		{"", "3.9-IV0", "3.9-IV0"},
 	} {
