@@ -67,11 +67,11 @@ type ClusterOptions struct {
 }
 
 // LocalBroker returns the options of a broker at host and port that emulates the given
-// inter.broker.protocol.version. Port 0 picks a free port.
+// release, with its own inter.broker.protocol.version. Port 0 picks a free port.
 func LocalBroker(id kafka.BrokerID, host string, port int, version kafka.ProtocolVersion) BrokerOptions {
 	return BrokerOptions{
 		Bind: []string{net.JoinHostPort(host, strconv.Itoa(port))},
-		Broker: brokers.Options{ID: id, Version: version,
+		Broker: brokers.Options{ID: id, Version: version, Release: version, LaterRequests: true,
 			Endpoints: []kafka.Endpoint{{Listener: kafka.Plaintext.String(), Host: host, Port: int32(port)}},
 			// All brokers stop together, so none could take over leadership.
 			ControlledShutdown: brokers.ControlledShutdownOptions{Disabled: true}},
