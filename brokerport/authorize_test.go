@@ -158,10 +158,18 @@ func TestForbiddenRowsHaveNoEffect(t *testing.T) {
 		c.expect(sample(kmsg.Metadata, 0, "secret"), "29 secret") // not all topics
 	})
 	l.runAtBoth(t, "transactions", []string{"All Topic orders", "All Group g"}, func(c caller) {
-		c.expect(with(sample(kmsg.Produce, 9, "orders"), func(r *kmsg.ProduceRequest) { r.TransactionID = new("tx") }), "orders 53")
+		c.expect(with(sample(kmsg.Produce, 9, "orders"), func(r *kmsg.ProduceRequest) {
+			r.TransactionID = new("tx")
+			r.Topics[0].Partitions[0].Records[22] |= 0x10
+		}), "orders 53")
 		c.expect(with(sample(kmsg.Produce, 9, "orders"), func(r *kmsg.ProduceRequest) { r.Topics[0].Partitions[0].Records[22] |= 0x10 }), "orders 53")
 		c.expect(&kmsg.InitProducerIDRequest{TransactionalID: new("tx")}, "53")
 		c.expect(&kmsg.FindCoordinatorRequest{Version: 3, CoordinatorType: 1, CoordinatorKey: "g"}, "53")
+	})
+	l.run(t, "a transactional id without transactional records", []string{"All Topic orders"}, func(c caller) {
+		for _, id := range []string{"", "tx"} {
+			c.expect(with(sample(kmsg.Produce, 7, "orders"), func(r *kmsg.ProduceRequest) { r.TransactionID = &id }), "orders")
+		}
 	})
 	for _, topics := range [][]string{{"secret"}, {"secret", "orders"}} {
 		l.run(t, "acks=0", []string{"All Topic orders"}, func(c caller) {
@@ -174,7 +182,7 @@ func TestForbiddenRowsHaveNoEffect(t *testing.T) {
 			}
 		})
 	}
-	l.doors["broker"].as(t, "admin").expect(sample(kmsg.ListOffsets, 7, "orders", "secret"), "orders 2 secret 0", "Offset")
+	l.doors["broker"].as(t, "admin").expect(sample(kmsg.ListOffsets, 7, "orders", "secret"), "orders 4 secret 0", "Offset")
 
 	byID := &kmsg.DeleteTopicsRequest{Version: 6, TimeoutMillis: 60000, Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: l.orders.id}, {TopicID: l.secret.id}}}
 	l.runAtBoth(t, "no deletion by id", []string{"Describe Topic orders"}, func(c caller) { c.expect(byID, "orders 29 29") })

@@ -12,10 +12,12 @@ import (
 )
 
 func produce(c *check, req *kmsg.ProduceRequest) {
-	if req.TransactionID != nil {
-		c.require(write, transactionalID(*req.TransactionID))
-	} else if HasTransactionalBatch(req) {
+	switch {
+	case !HasTransactionalBatch(req): // the id has no effect, and some clients send "" for null
+	case req.TransactionID == nil:
 		c.response = refusal.All(req, denials[kmsg.ACLResourceTypeTransactionalId])
+	default:
+		c.require(write, transactionalID(*req.TransactionID))
 	}
 	filter(c, &req.Topics, func(t *kmsg.ProduceRequestTopic) events.RowError { return c.need(write, topic(t.Topic)) })
 	if req.Acks == 0 && c.response != nil {
