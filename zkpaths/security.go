@@ -35,6 +35,13 @@ func DecodeACLs(path string, data []byte) ([]ACLEntry, error) {
 	if err != nil {
 		return nil, aclError(path, err)
 	}
+	version, err := o.int32("version")
+	if err == nil && version != 1 {
+		err = fmt.Errorf(`"version" is %d, and Kafka reads only 1`, version)
+	}
+	if err != nil {
+		return nil, aclError(path, err)
+	}
 	list, err := o.list("acls")
 	if err != nil {
 		return nil, aclError(path, err)

@@ -203,6 +203,26 @@ func TestRunFollowsChanges(t *testing.T) {
 	await("unannounced", false)
 }
 
+// Kafka takes no ACLs from these znodes, and kraft check calls them malformed.
+func TestZnodesThatKafkaCannotReadGrantNothing(t *testing.T) {
+	n := newNode(t)
+	const entry = `"acls":[{"principal":"User:alice","permissionType":"%s","operation":"%s","host":"*"}]}`
+	for topic, payload := range map[string]string{
+		"valid":      fmt.Sprintf(`{"version":1,`+entry, "ALLOW", "read"),
+		"none":       fmt.Sprintf(`{`+entry, "Allow", "Read"),
+		"two":        fmt.Sprintf(`{"version":2,`+entry, "Allow", "Read"),
+		"quoted":     fmt.Sprintf(`{"version":"1",`+entry, "Allow", "Read"),
+		"operation":  fmt.Sprintf(`{"version":1,`+entry, "Allow", "Re_ad"),
+		"permission": fmt.Sprintf(`{"version":1,`+entry, " Allow", "Read"),
+	} {
+		n.write(zkpaths.Create, "/kafka-acl/Topic/"+topic, payload)
+		n.want(n.Load(t.Context()), "<nil>")
+		if n.reads(topic) != (topic == "valid") {
+			t.Errorf("%s lets alice read: %t", payload, n.reads(topic))
+		}
+	}
+}
+
 func TestUnreadableZnode(t *testing.T) {
 	n := newNode(t)
 	n.create("t")

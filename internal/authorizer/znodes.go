@@ -89,13 +89,17 @@ func decodeEntries(path string, n zkpaths.Node) ([]acls.Entry, error) {
 	for i, e := range stored {
 		op, _ := kmsg.ParseACLOperation(e.Operation)
 		permission, _ := kmsg.ParseACLPermissionType(e.PermissionType)
-		if operationNames[op] == "" || permissionNames[permission] == "" || !strings.Contains(e.Principal, ":") {
+		// kmsg also takes underscores and spaces, with which Kafka would not recognize the name.
+		if !isNamed(operationNames[op], e.Operation) || !isNamed(permissionNames[permission], e.PermissionType) || !strings.Contains(e.Principal, ":") {
 			return nil, &zkpaths.PayloadError{Path: path, Reason: fmt.Sprintf("entry %d has an invalid principal, operation or permission type", i), Remedy: remedy}
 		}
 		entries = append(entries, acls.Entry{Principal: e.Principal, Host: e.Host, Operation: op, Deny: permission == kmsg.ACLPermissionTypeDeny})
 	}
 	return entries, err
 }
+
+// isNamed reports whether stored spells a known name, in any case.
+func isNamed(name, stored string) bool { return name != "" && strings.EqualFold(name, stored) }
 
 // explain adds the remedy to an error of ZooKeeper's access control.
 func explain(code zkpaths.Code, err error) error {
