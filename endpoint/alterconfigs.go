@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -13,9 +14,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Tools may ask any node to change a configuration (spec/admin-api.md §7.2). Changes for the
-// controller's own id are accepted and ignored: they are throttles, which tools set on every
-// listed node, and the controller replicates nothing (spec/control-plane.md §5.2).
+// Tools may ask any node to change a configuration (spec/admin-api.md §7.2). Throttles for the
+// controller's own id are accepted and ignored: tools set them on every listed node, and the
+// controller replicates nothing (spec/control-plane.md §5.2).
 
 // ConfigResource identifies a configurable resource.
 type ConfigResource struct {
@@ -197,7 +198,7 @@ func (e *Endpoint) alterOne(ctx context.Context, c ConfigChange, validateOnly bo
 	case c.Type == kmsg.ConfigResourceTypeBroker && c.Name == "" && e.configs != nil:
 		return e.change(ctx, c, e.configs.BrokerKeys(), validateOnly, e.configs.BrokerDefaults, e.configs.AlterBrokerDefaults)
 	case c.Type == kmsg.ConfigResourceTypeBroker:
-		return e.ownBroker(c.Name)
+		return cmp.Or(e.ownBroker(c.Name), onlyThrottles(c))
 	case c.Type == kmsg.ConfigResourceTypeBrokerLogger:
 		if err := e.ownBroker(c.Name); err != nil {
 			return err
@@ -215,6 +216,19 @@ func (e *Endpoint) alterOne(ctx context.Context, c ConfigChange, validateOnly bo
 	}
 	return e.change(ctx, c, keys, validateOnly, func(ctx context.Context) (map[string]string, error) { return e.configs.Topic(ctx, c.Name) },
 		func(ctx context.Context, apply alteration) error { return e.configs.AlterTopic(ctx, c.Name, apply) })
+}
+
+var throttleKeys = []string{"leader.replication.throttled.rate", "follower.replication.throttled.rate", "replica.alter.log.dirs.io.max.bytes.per.second"}
+
+// onlyThrottles refuses a change that would have to take effect on the controller. A deletion
+// needs none, since nothing is stored for the controller's id.
+func onlyThrottles(c ConfigChange) error {
+	for _, op := range c.ops {
+		if op.Op != kmsg.IncrementalAlterConfigOpDelete && !slices.Contains(throttleKeys, op.Name) {
+			return refusal.New(kafka.InvalidRequest, "configuration %s is read when the controller starts; change the controller's file and restart it", op.Name)
+		}
+	}
+	return nil
 }
 
 // alteration returns a changed configuration.

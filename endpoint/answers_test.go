@@ -592,6 +592,10 @@ func TestAlterConfigs(t *testing.T) {
 		after string
 	}{
 		{"our own throttle is taken and ignored", kmsg.ConfigResourceTypeBroker, "9999", []op{o("leader.replication.throttled.rate", set, "1")}, kafka.NoError, before},
+		{"our own key store", kmsg.ConfigResourceTypeBroker, "9999", []op{o("listener.name.ssl.ssl.key.password", set, "x")}, kafka.InvalidRequest, before},
+		{"our own throttle and another key", kmsg.ConfigResourceTypeBroker, "9999",
+			[]op{o("follower.replication.throttled.rate", set, "1"), o("log.cleanup.policy", add, "compact")}, kafka.InvalidRequest, before},
+		{"deleting our own keys", kmsg.ConfigResourceTypeBroker, "9999", []op{{Name: "log.retention.ms", Op: del}}, kafka.NoError, before},
 		{"another broker", kmsg.ConfigResourceTypeBroker, "1", nil, kafka.InvalidRequest, before},
 		{"all brokers", kmsg.ConfigResourceTypeBroker, "", []op{o("retention.ms", set, "7")}, kafka.NoError, before},
 		{"all brokers, a bad value", kmsg.ConfigResourceTypeBroker, "", []op{o("retention.ms", set, "1d")}, kafka.InvalidConfig, before},
