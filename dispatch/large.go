@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
@@ -105,7 +104,7 @@ func (e *sizeError) Error() string {
 // attempt gets twice the time: it would otherwise start over for ever on a slow network or broker.
 func (s *sender) weigh(err error, p part, version int16) error {
 	timedOut := errors.Is(err, context.DeadlineExceeded)
-	if !timedOut && !closed(err) && !errors.Is(err, io.ErrClosedPipe) { // the last within one process
+	if !timedOut && !closed(err) {
 		return err
 	}
 	size, limits := p.size(version), s.c.d.sizes

@@ -21,11 +21,15 @@ type sender struct {
 	versions     versions
 	skipVersions bool   // the broker closes connections on ApiVersions, so it is not asked
 	answered     bool   // the current connection answered a control request
+	rested       bool   // it has waited for work since its last answer, so the broker may have closed it as idle
 	failing      bool   // a failure was logged, and no response came since
 	cause        string // the failureCause of that failure
 	doublings    int    // of the timeout, for the item being delivered
 	logged       bool   // the first connection was logged
 }
+
+// shortestIdle is the least connections.max.idle.ms at which closing a connection counts as no failure.
+const shortestIdle = 500 * time.Millisecond
 
 var errVersionsRefused = errors.New("the broker closed the connection on ApiVersions")
 
@@ -35,7 +39,9 @@ func (c *channel) run(ctx context.Context) {
 	defer s.hangup()
 	_ = s.connect(ctx) // the first request tries again and reports
 	for {
+		waiting := time.Now()
 		it, ok := c.next(ctx)
+		s.rested = s.conn != nil && time.Since(waiting) >= shortestIdle
 		if !ok || !s.deliver(ctx, it) {
 			return
 		}
@@ -163,7 +169,7 @@ func (s *sender) exchange(ctx context.Context, req control.Request, version int1
 	if s.skipVersions && !s.answered {
 		s.connected()
 	}
-	s.answered = true
+	s.answered, s.rested = true, false
 	s.c.count(func(n *Counters) { n.Answers++ })
 	if s.failing {
 		s.failing = false
@@ -248,9 +254,13 @@ func (s *sender) askVersions(ctx context.Context) error {
 }
 
 // failed closes the connection, logs the first failure and each new failureCause,
-// and pauses. It returns false if ctx ended. A working connection that the broker closed,
-// perhaps as idle, is replaced at once.
+// and pauses. It returns false if ctx ended. A working connection that the broker closed
+// is replaced at once, and is no failure if it was idle.
 func (s *sender) failed(ctx context.Context, err error) bool {
+	if s.rested && closed(err) {
+		s.hangup()
+		return ctx.Err() == nil
+	}
 	again := s.answered && closed(err) || errors.Is(err, errVersionsRefused)
 	if s.conn != nil && s.skipVersions && !s.answered {
 		s.skipVersions = false
@@ -284,12 +294,13 @@ func (s *sender) failed(ctx context.Context, err error) bool {
 func (s *sender) hangup() {
 	if s.conn != nil {
 		s.conn.Close()
-		s.conn, s.answered = nil, false
+		s.conn, s.answered, s.rested = nil, false, false
 		s.c.setConnected(false)
 	}
 }
 
 // closed reports whether the other side closed the connection.
 func closed(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) ||
+		errors.Is(err, io.ErrClosedPipe)
 }
