@@ -51,7 +51,13 @@ type leaderLink struct {
 	*wire.Conn
 	address string
 	offered wire.Versions
+	used    time.Time // when it was last put back
 }
+
+// recheckAfter is how long a connection may be unused before it is tried with ApiVersions. The
+// leader may have closed it as idle, and after a failure of the request itself nobody would
+// know whether that had an effect.
+const recheckAfter = 500 * time.Millisecond
 
 // NewLeaders returns a Leaders without connections.
 func NewLeaders(o LeadersOptions) *Leaders {
@@ -83,8 +89,21 @@ func (l *Leaders) take(ctx context.Context, leader kafka.Broker) (*leaderLink, e
 		return nil, fmt.Errorf("leader %d has no listener %s; give all brokers one of that name, or set inter.broker.listener.name", leader.ID, l.o.Listener)
 	}
 	address := net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
-	if link, err := l.reuse(leader.ID, address); link != nil || err != nil {
-		return link, err
+	for {
+		link, err := l.reuse(leader.ID, address)
+		if err != nil {
+			return nil, err
+		}
+		if link == nil {
+			break
+		}
+		if time.Since(link.used) < recheckAfter {
+			return link, nil
+		}
+		if _, err := link.APIVersions(ctx); err == nil {
+			return link, nil
+		}
+		link.Close()
 	}
 	conn, err := wire.Dial(ctx, address, wire.DialOptions{ClientID: "broker-" + strconv.Itoa(int(l.o.Self)) + "-fetcher", Dialer: l.o.Dialer, Security: l.o.Security})
 	if err != nil {
@@ -123,6 +142,7 @@ func (l *Leaders) put(id kafka.BrokerID, link *leaderLink) {
 		link.Close()
 		return
 	}
+	link.used = time.Now()
 	l.idle[id] = append(l.idle[id], link)
 }
 

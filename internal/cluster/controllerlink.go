@@ -32,9 +32,15 @@ type controllerLink struct {
 	conn    *wire.Conn
 	address string
 	offered wire.Versions
+	used    time.Time // when conn last brought an answer
 }
 
-const controllerTimeout = 30 * time.Second // request.timeout.ms
+const (
+	controllerTimeout = 30 * time.Second // request.timeout.ms
+	// After recheckAfter without use, the controller may have closed the connection as idle.
+	// ApiVersions finds that out without leaving the outcome of a change in doubt.
+	recheckAfter = 500 * time.Millisecond
+)
 
 func (l *controllerLink) close() {
 	l.mu.Lock()
@@ -67,6 +73,11 @@ func (l *controllerLink) Ask(ctx context.Context, controller kafka.Broker, req k
 	defer cancel()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.conn != nil && l.address == address && time.Since(l.used) >= recheckAfter {
+		if _, err := l.conn.APIVersions(ctx); err != nil {
+			l.drop()
+		}
+	}
 	if l.conn == nil || l.address != address {
 		l.drop()
 		conn, err := wire.Dial(ctx, address, wire.DialOptions{ClientID: strconv.Itoa(int(l.self)), Dialer: l.dialer, Security: l.security})
@@ -90,6 +101,7 @@ func (l *controllerLink) Ask(ctx context.Context, controller kafka.Broker, req k
 		l.drop()
 		return nil, fmt.Errorf("%s to controller %d: %w", kmsg.NameForKey(req.Key()), controller.ID, err)
 	}
+	l.used = time.Now()
 	return resp, nil
 }
 
