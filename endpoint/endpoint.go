@@ -96,6 +96,9 @@ type Options struct {
 	// Quotas holds the client quotas of Serve's port. It may be nil.
 	Quotas *throttling.Meters
 
+	// Limits holds the connection limits of Serve's port. If it is nil, connections may be idle for 10 minutes.
+	Limits *throttling.ConnectionLimits
+
 	MaxConnections int // 0 is no limit
 	// MaxClientEvents and MaxBrokerEvents limit this endpoint's events in the queue; further
 	// requests wait. The defaults are 256 and 1024.
@@ -153,7 +156,8 @@ type Endpoint struct {
 func Serve(ln net.Listener, o Options) *Endpoint {
 	e := newEndpoint(o)
 	e.server = wire.Serve(ln, e, wire.ServerOptions{Table: e.Table(), MaxFrame: maxFrame, Room: wire.NewRoom(maxRecords),
-		Security: o.Security.OrPlaintext(), OpenEnvelopes: true, EnvelopePrincipals: o.EnvelopePrincipals, Quotas: o.Quotas, MaxConnections: o.MaxConnections, IdleTimeout: idleTimeout, Log: o.Log})
+		Security: o.Security.OrPlaintext(), OpenEnvelopes: true, EnvelopePrincipals: o.EnvelopePrincipals, Quotas: o.Quotas, MaxConnections: o.MaxConnections, IdleTimeout: idleTimeout,
+		Limits: o.Limits, Log: o.Log})
 	return e
 }
 

@@ -75,22 +75,27 @@ func (p *peer) serve(server context.Context) {
 	}
 	var c *clientError
 	if errors.As(err, &c) && ctx.Err() == nil {
-		more, report := p.s.faults.note(p.nc.RemoteAddr(), c, time.Now())
-		if !report {
-			return
-		}
-		fields := logrus.Fields{"listener": p.nc.LocalAddr().String(), "remote": p.nc.RemoteAddr().String()}
-		if c.key >= 0 {
-			fields["key"], fields["version"] = c.key, c.version
-		}
-		if c.err != nil {
-			fields["error"] = c.err
-		}
-		if more > 0 {
-			fields["repeated"] = more
-		}
-		p.s.o.Log.WithFields(fields).Warn("connection closed: " + c.reason)
+		p.s.report(p.nc, c)
 	}
+}
+
+// report logs why a connection is closed, unless the same was logged shortly before.
+func (s *Server) report(nc net.Conn, c *clientError) {
+	more, report := s.faults.note(nc.RemoteAddr(), c, time.Now())
+	if !report {
+		return
+	}
+	fields := logrus.Fields{"listener": nc.LocalAddr().String(), "remote": nc.RemoteAddr().String()}
+	if c.key >= 0 {
+		fields["key"], fields["version"] = c.key, c.version
+	}
+	if c.err != nil {
+		fields["error"] = c.err
+	}
+	if more > 0 {
+		fields["repeated"] = more
+	}
+	s.o.Log.WithFields(fields).Warn("connection closed: " + c.reason)
 }
 
 // serveOne reads, handles and answers one request.

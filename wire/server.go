@@ -1,8 +1,10 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"net"
 	"sync"
@@ -65,6 +67,10 @@ type ServerOptions struct {
 	// Quotas, if not nil, delays the requests and connections of clients beyond their quotas.
 	Quotas *throttling.Meters
 
+	// Limits, if not nil, replaces IdleTimeout, lowers MaxFrame, and limits the connections of each
+	// address. The servers of one node share it.
+	Limits *throttling.ConnectionLimits
+
 	MaxConnections int           // more are closed at once; default unlimited
 	IdleTimeout    time.Duration // between requests; default none
 	ReadTimeout    time.Duration // for the rest of a request whose size was read, and for authentication; default 30 s
@@ -81,6 +87,9 @@ func (o ServerOptions) withDefaults() ServerOptions {
 	}
 	def(&o.ReadTimeout)
 	def(&o.WriteTimeout)
+	if l := o.Limits; l != nil {
+		o.IdleTimeout, o.MaxFrame = l.Idle, min(cmp.Or(o.MaxFrame, l.MaxRequest), l.MaxRequest)
+	}
 	if o.MaxFrame <= 0 {
 		o.MaxFrame = defaultMaxFrame
 	}
@@ -222,6 +231,11 @@ func (s *Server) admit(nc net.Conn) bool {
 		s.full = true
 		return false
 	}
+	if limit, ok := s.o.Limits.Enter(nc.RemoteAddr()); !ok {
+		s.report(nc, &clientError{"its address has too many connections", -1, -1,
+			fmt.Errorf("the limit is %d: raise max.connections.per.ip or max.connections.per.ip.overrides", limit)})
+		return false
+	}
 	// Warn again only after the count has fallen by a tenth, not for every freed slot.
 	s.full = s.full && len(s.conns) > s.o.MaxConnections-1-(s.o.MaxConnections-1)/10
 	s.conns[nc] = struct{}{}
@@ -229,6 +243,7 @@ func (s *Server) admit(nc net.Conn) bool {
 }
 
 func (s *Server) leave(nc net.Conn) {
+	s.o.Limits.Leave(nc.RemoteAddr()) // first, so that a client that sees the end may connect again
 	nc.Close()
 	s.mu.Lock()
 	delete(s.conns, nc)
