@@ -64,8 +64,8 @@ func TestConfigurationsThatStopTheStart(t *testing.T) {
 		{visible, "create.topic.policy.class.name=X", "create.topic.policy.class.name="},
 		{"broker", "alter.config.policy.class.name=X", "alter.config.policy.class.name="},
 		{visible, "max.connections=0", "max.connections="},
-		{"broker", "max.connections.per.ip=0", "max.connections.per.ip="},
-		{"broker", "max.connections.per.ip.overrides=a:5,b:0", "max.connections.per.ip.overrides="},
+		{"broker", "max.connections.per.ip=-1", "max.connections.per.ip="},
+		{"broker", "max.connections.per.ip=0 max.connections.per.ip.overrides=127.0.0.1:5,127.0.0.2:0", accepted},
 		{"broker", "listeners=SSL://127.0.0.1:0 inter.broker.listener.name=SSL", "ssl.keystore.location="},
 		{dev, "listeners=SASL_SSL://127.0.0.1:0", "listeners="},
 		{dev, "zookeeper.set.acl=true", "zookeeper.set.acl="},
@@ -108,8 +108,8 @@ func TestConfigurationsThatStopTheStart(t *testing.T) {
 
 func TestWarningNamesKeysWithoutEffect(t *testing.T) {
 	for _, tc := range []struct{ command, silent, named string }{
-		{"broker", "num.io.threads=8 log.roll.ms=9 log.cleaner.min.compaction.lag.ms=9 min.insync.replicas=2 authorizer.class.name=",
-			"socket.request.max.bytes=9 log.flush.interval.ms=9 log.index.interval.bytes=9 log.segment.delete.delay.ms=9 log.preallocate=true " +
+		{"broker", "socket.request.max.bytes=9 num.io.threads=8 log.roll.ms=9 log.cleaner.min.compaction.lag.ms=9 min.insync.replicas=2 authorizer.class.name=",
+			"replica.socket.timeout.ms=9 log.flush.interval.ms=9 log.index.interval.bytes=9 log.segment.delete.delay.ms=9 log.preallocate=true " +
 				"log.local.retention.ms=9 compression.gzip.level=9 log.message.format.version=2.8 delete.topic.enable=false ssl.keystore.type=PEM"},
 		{"broker --controller", "delete.topic.enable=false", "my.plug.in=1"},
 		{"run", "num.partitions=2", "min.insync.replicas=2 auto.create.topics.enable=false offsets.topic.num.partitions=1 offsets.topic.replication.factor=1"},

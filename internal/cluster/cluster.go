@@ -180,7 +180,7 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 		o.Log.Warn("a KRaft controller holds /controller, so no broker can be elected; " +
 			"to roll back an interrupted migration, start once with dev --kraft-migration or zktest.KRaftMigration")
 	}
-	if c.port, err = openControllerPort(o); err != nil {
+	if c.port, err = openControllerPort(ctx, o); err != nil {
 		return nil, fmt.Errorf("start the controller: %w", err)
 	}
 	if err := c.assemble(ctx, store, admin); err != nil {

@@ -76,6 +76,10 @@ type Controller struct {
 func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*Controller, error) {
 	o.ring = ringFor(o.Admin)
 	c := &Controller{process: newProcess(o)}
+	limits, err := connectionLimits(ctx, o.Settings)
+	if err != nil {
+		return nil, err
+	}
 	bound, err := bindListeners(o.Network, o.Listeners, o.Security)
 	if err != nil {
 		return nil, err
@@ -101,6 +105,7 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 	c.advertised = bound.advertised
 	for _, l := range bound.take() {
 		options := c.endpointOptions(l.name)
+		options.Limits = limits
 		c.addRelay(&options)
 		e := endpoint.Serve(l.Listener, options)
 		c.ends = append(c.ends, e.Close)

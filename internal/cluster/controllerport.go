@@ -5,11 +5,11 @@ import (
 	"context"
 	"net"
 	"slices"
-	"time"
 
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/endpoint"
+	"github.com/zkcontroller/zkcontroller/internal/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -18,12 +18,17 @@ import (
 // each listener. Kafka clients do not need them: they find the controller through Metadata.
 type controllerPort struct {
 	*boundListeners
-	log  logrus.FieldLogger
-	ends []func() // of serve
+	log    logrus.FieldLogger
+	limits *throttling.ConnectionLimits // with the first broker's settings
+	ends   []func()                     // of serve
 }
 
 // openControllerPort binds the ports; serve starts accepting requests.
-func openControllerPort(o ClusterOptions) (*controllerPort, error) {
+func openControllerPort(ctx context.Context, o ClusterOptions) (*controllerPort, error) {
+	limits, err := connectionLimits(ctx, o.Brokers[0].Settings)
+	if err != nil {
+		return nil, err
+	}
 	bind := o.ControllerBind
 	host, _, err := net.SplitHostPort(bind)
 	if err != nil {
@@ -39,13 +44,12 @@ func openControllerPort(o ClusterOptions) (*controllerPort, error) {
 		bind = net.JoinHostPort(host, "0")
 	}
 	bound, err := bindListeners(o.Network, listeners, o.Security)
-	return &controllerPort{boundListeners: bound, log: o.Log}, err
+	return &controllerPort{boundListeners: bound, log: o.Log, limits: limits}, err
 }
 
 const (
 	controllerFrame   = 16 << 20 // maximum request size, enough to reassign about 500 000 partitions
 	controllerRecords = 32 << 20 // memory for Produce requests, which are read only to be rejected
-	controllerIdle    = 10 * time.Minute
 )
 
 // serve passes every request to the active candidate, or to a standby if none is active. Under a
@@ -71,7 +75,7 @@ func (p *controllerPort) serve(h *handover, access *accessControl, forwarder fun
 			mounted[c].Handle(ctx, r)
 		}
 		server := wire.Serve(l.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: h.members[0].mounted.Table(), Security: access.listeners[l.name].OrPlaintext(),
-			MaxFrame: controllerFrame, Room: room, IdleTimeout: controllerIdle, Log: p.log})
+			MaxFrame: controllerFrame, Room: room, Limits: p.limits, Log: p.log})
 		p.ends = append(p.ends, server.Close)
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/throttling"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -32,6 +33,8 @@ type emulated struct {
 	port *brokerport.Port // nil until serve
 	// access is shared by the process.
 	access *accessControl
+	// limits is shared by the listeners.
+	limits *throttling.ConnectionLimits
 	// quorum is idle outside migration mode.
 	quorum quorumLink
 	// leaders connects to the leaders in other processes.
@@ -90,6 +93,9 @@ func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emula
 	e.ctx, e.stop = context.WithCancel(context.WithoutCancel(ctx))
 	err := e.plan.secure(o.Security)
 	if err != nil {
+		return e, err
+	}
+	if e.limits, err = connectionLimits(ctx, p.Settings); err != nil {
 		return e, err
 	}
 	if logs := p.Broker.Logs; logs != nil {
@@ -366,7 +372,7 @@ func (e *emulated) Listen(open bool) error {
 		e.open = append(e.open, openPort{ln, wire.Serve(ln, e.port.Listener(name), wire.ServerOptions{Table: table, Room: e.room, LendRecords: true, Quotas: e.quotas.meters, Shared: e.shared,
 			Security: e.access.listeners[name].OrPlaintext(), EnvelopePrincipals: trustsEnvelopes(e.access.security, name),
 			OpenEnvelopes:  e.plan.Migration != nil && e.candidate != nil, // real brokers in migration mode forward to any controller
-			MaxConnections: e.plan.Settings.MaxConnections(), Log: e.log})})
+			MaxConnections: e.plan.Settings.MaxConnections(), Limits: e.limits, Log: e.log})})
 	}
 	return nil
 }

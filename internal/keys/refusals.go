@@ -13,11 +13,9 @@ type Refusal struct {
 const realBrokers = "remove the key to accept that, or use Kafka's brokers"
 
 var refusals = map[string]Refusal{
-	"create.topic.policy.class.name":   {Port, "Java classes cannot be loaded, so every topic would be accepted", realBrokers, nil},
-	"alter.config.policy.class.name":   {Port, "Java classes cannot be loaded, so every change would be accepted", realBrokers, nil},
-	"max.connections.per.ip":           {Port, "a limit of 0 shuts addresses out, but here all could connect", realBrokers, hasZeroLimit},
-	"max.connections.per.ip.overrides": {Port, "a limit of 0 shuts addresses out, but here all could connect", realBrokers, hasZeroLimit},
-	"security.inter.broker.protocol":   {ManyBrokers | Dev, "the command chooses the listeners of these brokers", "use broker --config without --ids, or dev --secure", nil},
+	"create.topic.policy.class.name": {Port, "Java classes cannot be loaded, so every topic would be accepted", realBrokers, nil},
+	"alter.config.policy.class.name": {Port, "Java classes cannot be loaded, so every change would be accepted", realBrokers, nil},
+	"security.inter.broker.protocol": {ManyBrokers | Dev, "the command chooses the listeners of these brokers", "use broker --config without --ids, or dev --secure", nil},
 	"zookeeper.ssl.client.enable": {Dev, "dev reaches its own ZooKeeper in memory",
 		"remove the key, or use the commands zookeeper and broker", nil},
 	"zookeeper.set.acl": {Dev, "dev sets no ACLs on its znodes", "remove the key; with dev --secure only admin can reach ZooKeeper", nil},
@@ -26,16 +24,6 @@ var refusals = map[string]Refusal{
 	"zookeeper.metadata.migration.enable": {ManyBrokers | Dev, "these brokers would not take part in the migration to KRaft",
 		"use broker --config without --ids, or dev --kraft-migration", nil},
 	"remote.log.storage.system.enable": {Brokers, "emulated brokers would neither read nor write tiered storage", realBrokers, nil},
-}
-
-// hasZeroLimit reports whether a limit, or one in a list of HOST:LIMIT, is zero.
-func hasZeroLimit(value string) bool {
-	for item := range strings.SplitSeq(value, ",") {
-		if integer.Understood(item[strings.LastIndex(item, ":")+1:]) == "0" {
-			return true
-		}
-	}
-	return false
 }
 
 // Refused reports whether one of the parts must not start with this value, and why.
