@@ -69,10 +69,14 @@ func (c brokerClient) Request(ctx context.Context, req kmsg.Request) (kmsg.Respo
 
 func (c brokerClient) Broker(id int) requester { return oneBroker{c, id} }
 
-// explain gives err the exit code 4 if either side refused the other, and otherwise 3.
+// explain gives err the exit code 4 if either side refused the other, 1 if the brokers lack the
+// request, and otherwise 3.
 func (c brokerClient) explain(ctx context.Context, req kmsg.Request, err error) error {
 	if err == nil {
 		return nil
+	}
+	if strings.Contains(err.Error(), "broker is too old") { // kgo has sent nothing, and does not export this error
+		return fmt.Errorf("the brokers are too old for %s; use --zookeeper", kmsg.NameForKey(req.Key()))
 	}
 	switch e := c.settings.Diagnose(ctx, c.seed, err); {
 	case e == nil:
