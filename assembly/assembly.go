@@ -79,7 +79,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 func NewMemory() *Memory { return cluster.NewMemory() }
 
 // LocalBroker returns the options of a broker on loopback that emulates the given
-// inter.broker.protocol.version. Port 0 selects a free port.
+// release, with its own inter.broker.protocol.version. Port 0 selects a free port.
 func LocalBroker(id kafka.BrokerID, host string, port int, version kafka.ProtocolVersion) BrokerOptions {
 	return cluster.LocalBroker(id, host, port, version)
 }
