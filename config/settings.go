@@ -15,11 +15,14 @@ const (
 
 // Refuse returns a *ValueError about the setting. It does not contain a secret value.
 func (s Setting) Refuse(reason, remedy string) error {
+	if r, joined := keys.JoinedSecret(s.Key, s.Value); joined {
+		reason, remedy = r.Reason, r.Remedy // the given reason may quote the value
+	}
 	return &ValueError{Key: s.Key, Value: s.redacted().Value, Origin: s.Origin, Reason: reason, Remedy: remedy}
 }
 
 func (s Setting) redacted() Setting {
-	if s.Value != "" && keys.Secret(s.Key) {
+	if _, joined := keys.JoinedSecret(s.Key, s.Value); joined || s.Value != "" && keys.Secret(s.Key) {
 		s.Value = hidden
 	}
 	return s

@@ -43,6 +43,9 @@ func readWithAuthorizer(c *config.Config, parts keys.Parts, name string) bool {
 
 // checkHonoured rejects storage and security settings that the parts would otherwise ignore.
 func checkHonoured(c *config.Config, parts keys.Parts) error {
+	if err := checkNearMisses(c, parts); err != nil {
+		return err
+	}
 	for _, name := range c.GivenKeys() {
 		s := c.Lookup(name)
 		if r, refused := keys.Refused(name, s.Value, parts); refused {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/jaas"
@@ -32,6 +33,25 @@ func nodeSecurity(c *config.Config, parts keys.Parts) (*nodesecurity.Settings, e
 		settings.Warnings = append(settings.Warnings, certificateWarnings(settings, c.AdvertisedListeners)...)
 	}
 	return settings, err
+}
+
+// checkNearMisses refuses the lines and variables that were meant to protect the parts, but do not.
+func checkNearMisses(c *config.Config, parts keys.Parts) error {
+	node := keys.Node{Parts: parts, Authorizer: c.Lookup("authorizer.class.name").Value != "",
+		Secured: slices.ContainsFunc(c.Listeners, func(l config.Endpoint) bool { return l.Protocol != kafka.Plaintext.String() })}
+	var given []config.Setting
+	for _, name := range c.GivenKeys() {
+		given = append(given, c.Lookup(name))
+	}
+	for _, name := range unknownVariables() {
+		given = append(given, config.Setting{Key: name, Value: os.Getenv(name), Origin: "environment"})
+	}
+	for _, s := range given {
+		if r, missed := keys.NearMiss(s.Key, s.Value, node); missed {
+			return s.Refuse(r.Reason, r.Remedy)
+		}
+	}
+	return nil
 }
 
 // certificateWarnings names the listeners whose certificates clients would refuse. As in Kafka

@@ -17,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/secure/stores"
+	"github.com/zkcontroller/zkcontroller/internal/spelling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -133,7 +134,9 @@ var (
 // unused returns the keys without effect, or an error if ignoring one could weaken security.
 func (p properties) unused(c Config) (ignored []string, _ error) {
 	for _, key := range slices.Sorted(maps.Keys(p.values)) {
-		switch family, _, _ := strings.Cut(key, "."); {
+		switch family, _, _ := strings.Cut(spelling.ASCII(key), "."); {
+		case spelling.Assigns(p.values[key], "security.protocol"):
+			return nil, refuse("security.protocol", "it "+spelling.Joined, spelling.Separate)
 		case p.used[key]:
 			continue
 		case family != "ssl" && family != "sasl" && family != "security":

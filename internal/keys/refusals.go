@@ -29,11 +29,6 @@ var refusals = map[string]Refusal{
 // Refused reports whether one of the parts must not start with this value, and why.
 // A key for one listener, listener.name.NAME[.MECHANISM].KEY, is treated like KEY.
 func Refused(name, value string, parts Parts) (Refusal, bool) {
-	if parts&ZooKeeperClient != 0 && strings.EqualFold(value, "true") {
-		if meant := suggest(name); meant == "zookeeper.set.acl" || meant == "zookeeper.ssl.client.enable" {
-			return misspelling(ZooKeeperClient, meant), true
-		}
-	}
 	_, key := Split(name)
 	return refusals[key], refusals[key].applies(key, value, parts)
 }

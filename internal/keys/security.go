@@ -3,6 +3,8 @@ package keys
 import (
 	"slices"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/spelling"
 )
 
 // ListenerPrefix begins the name of a key for one listener.
@@ -102,23 +104,28 @@ func securityRefusal(key string) (Refusal, bool) {
 // Unsupported reports whether a node that needs a key cannot honour it. Unlike Refused it covers
 // security features and misspelled names. key is the name as it was meant, without a prefix.
 func Unsupported(name, value string) (key string, r Refusal, ok bool) {
-	if key, spelling := misspelled(name); byName()[key].Security() {
-		return key, misspelling(Port, spelling), true
+	if key, correct := misspelled(name); byName()[key].Security() {
+		return key, misspelling(Port, correct), true
 	}
 	_, key = Split(name)
 	r, _ = refusalOf(key)
 	return key, r, r.applies(key, value, Port)
 }
 
-func misspelling(by Parts, spelling string) Refusal {
-	return Refusal{by, "this looks like a misspelled security key", "write " + spelling + ", or remove the key", nil}
+func misspelling(by Parts, correct string) Refusal {
+	return Refusal{by, "this looks like a misspelled security key", "write " + correct + ", or remove the key", nil}
 }
 
 // misspelled returns the key that an unknown name probably means, or "", and how to write it.
-func misspelled(name string) (meant, spelling string) {
+func misspelled(name string) (meant, correct string) {
 	prefix, key := Split(name)
 	if _, known := Find(key); known {
 		return "", ""
+	}
+	name = spelling.ASCII(name)
+	prefix, key = Split(name)
+	if _, known := Find(key); known {
+		return key, name + " without invisible characters"
 	}
 	meant = suggest(key)
 	if _, afterMechanism, _ := strings.Cut(key, "."); meant == "" && prefix != "" {

@@ -3,6 +3,8 @@ package keys
 import (
 	"fmt"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/spelling"
 )
 
 // Ignored reports whether to warn that the parts do not act on a key. Tools are often given a
@@ -36,15 +38,16 @@ func Warning(names []string) string {
 	return fmt.Sprintf("%d keys are not used here and have no effect: %s", len(names), strings.Join(words, " "))
 }
 
+var separators = strings.NewReplacer("_", ".", "-", ".")
+
 // suggest returns the key or variable that an unknown name most likely misspells, or "".
 func suggest(name string) string {
 	if _, known := Find(name); known {
 		return ""
 	}
-	separators := strings.NewReplacer("_", ".", "-", ".")
 	plain := func(s string) string { return separators.Replace(strings.ToLower(s)) }
-	typed := plain(name)
-	best, least := "", 3 // three edits away is another word
+	typed := plain(spelling.ASCII(name))
+	best, least := "", spelling.MaxEdits+1
 	for _, k := range table {
 		candidates := []string{k.Name}
 		if strings.HasPrefix(name, "ZKC_") {
@@ -59,29 +62,10 @@ func suggest(name string) string {
 			if max(len(typed)-len(candidate), len(candidate)-len(typed)) >= least {
 				continue
 			}
-			if d := editDistance(typed, plain(candidate)); d < least {
+			if d := spelling.Distance(typed, plain(candidate)); d < least {
 				best, least = candidate, d
 			}
 		}
 	}
 	return best
-}
-
-// editDistance returns the Levenshtein distance in bytes.
-func editDistance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			if a[i] != b[j] {
-				diagonal++
-			}
-			diagonal, row[j+1] = row[j+1], min(diagonal, row[j]+1, row[j+1]+1)
-		}
-	}
-	return row[len(b)]
 }
