@@ -140,8 +140,7 @@ func TestZooCfgFromWindowsStaysLocked(t *testing.T) {
 // Apache's server also starts with these lines, and accepts anonymous plaintext clients.
 func TestLinesThatLockNothingAreReported(t *testing.T) {
 	for _, line := range []string{
-		"sessionRequireClientSASLAuth=yes", "enforce.auth.enabled=true # locked", "enforce.auth.schemes=digest",
-		"ssl.clientAuth=need", "ssl.keyStore.password=s3cr3t", "client.portUnification=true", "requireClientAuthScheme=sasl",
+		"enforce.auth.schemes=digest", "ssl.clientAuth=need", "ssl.keyStore.password=s3cr3t", "client.portUnification=true", "requireClientAuthScheme=sasl",
 	} {
 		cfg, err := ParseZooCfg(zooCfg(t, "dataDir=/x\nclientPort=1\n"+line), "")
 		if err != nil {

@@ -71,7 +71,9 @@ func (s *settings) clientAuth(values map[string]string) error {
 // certificateChecks rejects keys that ask for certificate checks that this server lacks.
 func (s *settings) certificateChecks() error {
 	for _, key := range []string{"ssl.crl", "ssl.ocsp", "ssl.clientHostnameVerification"} {
-		if s.enabled(key) {
+		if on, err := s.enabled(key); err != nil {
+			return err
+		} else if on {
 			return fmt.Errorf("%s=true asks for a check of certificates that this server does not make: remove the key, or use Apache ZooKeeper", key)
 		}
 	}

@@ -1,10 +1,13 @@
 package zkserver
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/spelling"
 )
 
 // access reads the keys for authentication and authorization. One that cannot be honoured
@@ -33,13 +36,52 @@ func (s *settings) access(o *Options) error {
 	return s.enforced(a)
 }
 
+// The keys without which clients need not authenticate.
+const (
+	requireSASLKey = "sessionRequireClientSASLAuth"
+	enforceKey     = "enforce.auth.enabled"
+)
+
+// nearMisses refuses the lines and flags that were meant to set one of those keys, but do not.
+func (s *settings) nearMisses() error {
+	for _, key := range []string{requireSASLKey, enforceKey} {
+		misspelled := func(name, value string) bool {
+			letters, meant := spelling.Letters(name), spelling.Letters(key)
+			return spelling.Letters(value) != "false" && (strings.HasSuffix(letters, meant) || spelling.Distance(letters, meant) <= spelling.MaxEdits)
+		}
+		for _, name := range slices.Sorted(maps.Keys(s.file)) {
+			if spelling.Assigns(s.file[name], key) {
+				return fmt.Errorf("%s %s: %s", key, spelling.Joined, spelling.Separate)
+			}
+			if name != key && !s.has(key) && misspelled(name, s.file[name]) {
+				return fmt.Errorf("%q looks like a misspelled key, and clients would not have to log in: write %s, or remove the line", name, key)
+			}
+		}
+		flags := maps.Clone(s.java)
+		for name, value := range s.flags {
+			flags["zookeeper."+name] = value
+		}
+		for _, name := range slices.Sorted(maps.Keys(flags)) {
+			if name != "zookeeper."+key && !s.has(key) && misspelled(strings.TrimPrefix(name, "zookeeper."), flags[name]) {
+				return fmt.Errorf("-D%s looks like a misspelled flag, and clients would not have to log in: write -Dzookeeper.%s, or remove it", name, key)
+			}
+		}
+	}
+	return nil
+}
+
 // enforced reads the schemes with which clients must authenticate.
 func (s *settings) enforced(a *Access) error {
-	sasl, enabled, schemes := s.enabled("sessionRequireClientSASLAuth"), s.enabled("enforce.auth.enabled"), s.take("enforce.auth.schemes")
+	sasl, saslErr := s.enabled(requireSASLKey)
+	enabled, err := s.enabled(enforceKey)
+	if err := cmp.Or(saslErr, err); err != nil {
+		return fmt.Errorf("%s: %w", s.path, err)
+	}
 	key := "enforce.auth.schemes"
+	schemes := s.take(key)
 	switch {
 	case sasl:
-		key, a.Enforce = "sessionRequireClientSASLAuth", []string{"sasl"}
+		key, a.Enforce = requireSASLKey, []string{"sasl"}
 	case !enabled:
 		if schemes != "" {
 			s.warnings = append(s.warnings, s.path+": enforce.auth.schemes has no effect without enforce.auth.enabled=true")

@@ -86,6 +86,9 @@ func readProperties(path string) (map[string]string, error) {
 
 // config turns settings into options.
 func (s *settings) config() (*ZooCfg, error) {
+	if err := s.nearMisses(); err != nil {
+		return nil, fmt.Errorf("%s: %w", s.path, err)
+	}
 	cfg := &ZooCfg{}
 	o := &cfg.Options
 	s.options(o)
@@ -251,13 +254,14 @@ func (s *settings) millis(key string) time.Duration {
 	return time.Duration(s.number(key, 0)) * time.Millisecond
 }
 
-// enabled reports whether a key is true. Apache takes any other value for false, which deserves a warning.
-func (s *settings) enabled(key string) bool {
-	v := strings.ToLower(s.take(key))
-	if v != "" && v != "true" && v != "false" {
-		s.warnings = append(s.warnings, fmt.Sprintf("%s: %s is %q, which counts as false: write true or false", s.path, key, v))
+// enabled reports whether a key that switches a protection on is true. Apache takes a value
+// such as yes for false, and so leaves the protection off; here that is an error.
+func (s *settings) enabled(key string) (bool, error) {
+	v := s.take(key)
+	if v != "" && !strings.EqualFold(v, "true") && !strings.EqualFold(v, "false") {
+		return false, fmt.Errorf("%s is %q, which Apache ZooKeeper takes for false: write true or false, without quotes or a comment", key, v)
 	}
-	return v == "true"
+	return strings.EqualFold(v, "true"), nil
 }
 
 func (s *settings) boolean(key string, def bool) bool {
