@@ -54,8 +54,8 @@ func notYAML(err error) error {
 }
 
 func readYAML(data []byte) (map[string]string, error) {
-	if json.Valid(data) { // the YAML library lacks this escape of JSON
-		data = []byte(strings.NewReplacer(`\\`, `\\`, `\/`, `/`).Replace(string(data)))
+	if json.Valid(data) { // the YAML library lacks these escapes of JSON, and refuses half a pair
+		data, _ = propfile.JoinSurrogates([]byte(strings.NewReplacer(`\\`, `\\`, `\/`, `/`).Replace(string(data))))
 	}
 	values := map[string]string{}
 	for decoder := yaml.NewDecoder(bytes.NewReader(data)); ; {

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/magiconair/properties"
+	"github.com/zkcontroller/zkcontroller/internal/propfile"
 )
 
 // FileName is the file's name in each of log.dirs.
@@ -22,12 +22,11 @@ type Properties struct {
 
 // Parse parses data, the content of the file at path.
 func Parse(path string, data []byte) (Properties, error) {
-	loader := properties.Loader{Encoding: properties.ISO_8859_1, DisableExpansion: true}
-	p, err := loader.LoadBytes(data)
+	keys, err := propfile.Parse(data)
 	if err != nil {
 		return Properties{}, fmt.Errorf("%s cannot be read: %w; repair it, or give log.dirs that are not used otherwise", path, err)
 	}
-	return Of(path, p.Map())
+	return Of(path, keys)
 }
 
 // Of interprets the keys of the file at path and ignores unused ones such as directory.id. It

@@ -3,6 +3,9 @@ package propfile
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
+	"regexp"
+	"strconv"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -10,44 +13,91 @@ import (
 	"github.com/magiconair/properties"
 )
 
-// Parse returns the keys and values of a file as they are written.
+// Parse returns the keys and values of a file as they are written. Without a byte order mark
+// the file is Latin-1, as Kafka reads it.
 func Parse(data []byte) (map[string]string, error) {
-	data, encoding := decodeMarked(data)
-	loader := properties.Loader{Encoding: encoding, DisableExpansion: true} // Java expands nothing
-	p, err := loader.LoadBytes(normalize(data))
-	if err != nil {
-		return nil, err
+	if text, marked := decodeMarked(data); marked {
+		return parse(string(text))
 	}
-	p.Delete(emptyKey)
-	return p.Map(), nil
+	var text strings.Builder
+	for _, b := range data {
+		text.WriteRune(rune(b))
+	}
+	return parse(text.String())
 }
 
 // ParseUTF8 is like Parse, but reads valid UTF-8 as such even without a byte order mark.
 func ParseUTF8(data []byte) (map[string]string, error) {
 	if text := Text(data); utf8.Valid(text) {
-		data = append([]byte("\uFEFF"), text...)
+		return parse(string(text))
 	}
 	return Parse(data)
 }
 
-// emptyKey stands in for the missing key of a line such as "=======".
-const emptyKey = "\x00"
-
-// normalize rewrites what Java accepts and the library does not: a backslash before
-// CRLF or the end of the file, and a line without a key.
-func normalize(data []byte) []byte {
-	var out []byte
-	continued := false
-	for line := range strings.SplitSeq(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(data)), "\n") {
-		start := strings.TrimLeft(line, " \t\f")
-		if !continued && strings.IndexAny(start, "=:") == 0 {
-			out = append(out, emptyKey...)
-		}
-		comment := !continued && strings.IndexAny(start, "#!") == 0
-		continued = !comment && (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1
-		out = append(append(out, line...), '\n')
+func parse(text string) (map[string]string, error) {
+	data, err := normalize(text)
+	if err != nil {
+		return nil, err
 	}
-	return out
+	loader := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true} // Java expands nothing
+	p, err := loader.LoadBytes(data)
+	if err != nil {
+		return nil, err
+	}
+	return p.Map(), nil
+}
+
+// normalize rewrites what the library reads differently from Java: continued lines, lines
+// without a key, and surrogate pairs. Each entry stays on the line where it begins.
+//
+// It refuses what is not a character. The library would read that as U+FFFD, which makes
+// different passwords equal.
+func normalize(text string) (out []byte, _ error) {
+	var entry []byte
+	number, first := 0, 1
+	// The added line ends an entry whose last line is continued.
+	for line := range strings.SplitSeq(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text+"\n\n"), "\n") {
+		number++
+		if line = strings.TrimLeft(line, " \t\f"); len(entry) == 0 && strings.IndexAny(line, "#!") == 0 {
+			line = ""
+		}
+		entry = append(entry, line...)
+		if (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1 {
+			entry = entry[:len(entry)-1]
+			continue
+		}
+		if bytes.IndexAny(entry, "=:") != 0 { // a line such as "=======" has no key
+			joined, whole := JoinSurrogates(entry)
+			if !utf8.Valid(joined) {
+				return nil, fmt.Errorf("line %d is not UTF-8, despite the byte order mark", first)
+			} else if !whole {
+				return nil, fmt.Errorf(`line %d has one half of a surrogate pair (\ud800 to \udfff)`, first)
+			}
+			out = append(out, joined...)
+		}
+		out = append(out, strings.Repeat("\n", number+1-first)...)
+		entry, first = entry[:0], number+1
+	}
+	return out, nil
+}
+
+// surrogates matches an escaped pair, an escaped half, or an escaped backslash, which begins neither.
+var surrogates = regexp.MustCompile(`\\u[dD][89abAB][[:xdigit:]]{2}\\u[dD][c-fC-F][[:xdigit:]]{2}|\\u[dD][89a-fA-F][[:xdigit:]]{2}|\\\\`)
+
+// JoinSurrogates replaces each pair of escapes such as \ud83d\ude00, as Java and JSON write a
+// character above U+FFFF, by that character. whole is false if an escape lacks its other half.
+func JoinSurrogates(text []byte) (joined []byte, whole bool) {
+	whole = true
+	joined = surrogates.ReplaceAllFunc(text, func(escape []byte) []byte {
+		if len(escape) < len(`\ud83d\ude00`) {
+			whole = whole && string(escape) == `\\`
+			return escape
+		}
+		high, _ := strconv.ParseUint(string(escape[2:6]), 16, 16)
+		low, _ := strconv.ParseUint(string(escape[8:]), 16, 16)
+		return utf8.AppendRune(nil, utf16.DecodeRune(rune(high), rune(low)))
+	})
+	return joined, whole
 }
 
 // Text returns data as UTF-8 without a byte order mark if it has one, else unchanged.
@@ -56,11 +106,10 @@ func Text(data []byte) []byte {
 	return text
 }
 
-// decodeMarked converts text that has a byte order mark to UTF-8 without one. Other
-// text is unchanged: as a properties file it is Latin-1, as Kafka reads it.
-func decodeMarked(data []byte) ([]byte, properties.Encoding) {
+// decodeMarked converts text that has a byte order mark to UTF-8 without one. Other text is unchanged.
+func decodeMarked(data []byte) (text []byte, marked bool) {
 	if rest, ok := bytes.CutPrefix(data, []byte("\uFEFF")); ok {
-		return rest, properties.UTF8
+		return rest, true
 	}
 	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
 		if len(data) < 2 || order.Uint16(data) != 0xFEFF {
@@ -70,7 +119,7 @@ func decodeMarked(data []byte) ([]byte, properties.Encoding) {
 		for rest := data[2:]; len(rest) >= 2; rest = rest[2:] {
 			units = append(units, order.Uint16(rest))
 		}
-		return []byte(string(utf16.Decode(units))), properties.UTF8
+		return []byte(string(utf16.Decode(units))), true
 	}
-	return data, properties.ISO_8859_1
+	return data, false
 }
