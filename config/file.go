@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -14,11 +13,12 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/zkcontroller/zkcontroller/internal/propfile"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
 // readFile returns the file's keys and values as they are written.
 func readFile(path string) (map[string]string, error) {
-	raw, err := os.ReadFile(path)
+	raw, err := userfile.Read(path, userfile.Settings)
 	if err != nil {
 		return nil, fmt.Errorf("read the configuration: %w; give --config a readable YAML file or server.properties", err)
 	}

@@ -2,11 +2,11 @@ package config
 
 import (
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/internal/propfile"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
 // mergeZooKeeperTLS puts the zookeeper.ssl.* keys of a properties file over all other sources.
@@ -16,7 +16,7 @@ func (c *Config) mergeZooKeeperTLS(path string) error {
 		return nil
 	}
 	var values map[string]string
-	raw, err := os.ReadFile(path)
+	raw, err := userfile.Read(path, userfile.Settings)
 	if err == nil {
 		values, err = propfile.Parse(raw)
 	}

@@ -5,10 +5,10 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/secure/stores"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
 // StoreDecoder reads PKCS12 and JKS stores and encrypted PEM keys. This package has
@@ -42,7 +42,7 @@ func (s *settings) passwordFile(values map[string]string, store string) error {
 	if path == "" {
 		return nil
 	}
-	text, err := os.ReadFile(path)
+	text, err := userfile.Read(path, userfile.Settings)
 	if err != nil {
 		return fmt.Errorf("read %s: %w", key, err)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/secure"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
 // ZooCfg is a zoo.cfg together with the settings of Java's flags.
@@ -70,7 +71,7 @@ func ParseZooCfgWith(path, jvmflags string, decoder StoreDecoder) (*ZooCfg, erro
 // readProperties reads a file as Java does, with nothing expanded. Valid UTF-8
 // is read as such: taken for Latin-1, dataDir would name another, empty folder.
 func readProperties(path string) (map[string]string, error) {
-	text, err := os.ReadFile(path)
+	text, err := userfile.Read(path, userfile.Settings)
 	if err != nil {
 		return nil, err
 	}

@@ -2,13 +2,12 @@ package main
 
 import (
 	"context"
-	"io"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/planfile"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
 // readInput reads the file that a flag names; "-" is standard input. The name it
@@ -18,12 +17,13 @@ func readInput(cmd *cobra.Command, flag string) (name string, data []byte, err e
 	if flag == planFlag && planFolder(cmd) != "" {
 		path = filepath.Join(path, planfile.AllFile)
 	}
-	name, read := path, func() ([]byte, error) { return os.ReadFile(path) }
+	name, read := path, func() ([]byte, error) { return userfile.Read(path, userfile.Plan) }
 	switch path {
 	case "":
 		return "", nil, usageError("no file: give --%s FILE, or - for standard input", flag)
 	case "-":
-		name, read = "standard input", func() ([]byte, error) { return io.ReadAll(cmd.InOrStdin()) }
+		name = "standard input"
+		read = func() ([]byte, error) { return userfile.ReadAll(cmd.InOrStdin(), name, userfile.Plan) }
 	}
 	if data, err = readUntilDone(cmd.Context(), read); err != nil {
 		return "", nil, usageError("--%s: %w", flag, err)

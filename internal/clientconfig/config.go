@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -18,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/secure/stores"
 	"github.com/zkcontroller/zkcontroller/internal/spelling"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -37,7 +37,7 @@ type Config struct {
 // Read reads a properties file and the stores that it names. With a nil decoder the
 // stores must be unencrypted PEM. Errors begin with the path.
 func Read(path string, decoder stores.Decoder) (Config, error) {
-	data, err := os.ReadFile(path)
+	data, err := userfile.Read(path, userfile.Settings)
 	if err != nil {
 		return Config{}, fmt.Errorf("%s: %w; give a readable file of client properties", path, cmp.Or(errors.Unwrap(err), err))
 	}

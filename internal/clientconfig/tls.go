@@ -3,10 +3,10 @@ package clientconfig
 import (
 	"crypto/tls"
 	"errors"
-	"os"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/secure/stores"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
 // pemKeys maps librdkafka's keys to Java's keys for PEM text.
@@ -30,7 +30,7 @@ func (p properties) tlsConfig(decoder stores.Decoder) (*tls.Config, error) {
 			return nil, refuse(k.librdkafka, "another key gives the same PEM text", "keep one of them")
 		}
 		if strings.HasSuffix(k.librdkafka, ".location") {
-			data, err := os.ReadFile(text)
+			data, err := userfile.Read(text, userfile.Store)
 			if err != nil { // without the value, which may be the private key itself
 				return nil, refuse(k.librdkafka, errors.Unwrap(err).Error(), "give the path of a readable PEM file")
 			}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/propfile"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
 // Key lists the providers. The keys of each begin with Key, a dot and its name.
@@ -125,6 +126,6 @@ func (p provider) read(path string) (string, error) {
 	if allowed := split(p.option(option)); len(allowed) > 0 && !slices.ContainsFunc(allowed, contains) {
 		return "", errors.New("the path is outside " + p.prefix + option)
 	}
-	data, err := os.ReadFile(filepath.Clean(path))
+	data, err := userfile.Read(filepath.Clean(path), userfile.Settings)
 	return string(data), err
 }

@@ -9,12 +9,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/secure/certs"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
 // The users.
@@ -92,7 +92,7 @@ func usage(u x509.ExtKeyUsage) certs.Option {
 // read loads the authority and the passwords, if dir has them.
 func (c *Credentials) read(dir string) error {
 	path := filepath.Join(dir, PasswordsFile)
-	data, err := os.ReadFile(path)
+	data, err := userfile.Read(path, userfile.Settings)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
@@ -102,7 +102,7 @@ func (c *Credentials) read(dir string) error {
 		return fmt.Errorf("%s is damaged", path)
 	}
 	path = filepath.Join(dir, authorityFile)
-	if data, err = os.ReadFile(path); err != nil {
+	if data, err = userfile.Read(path, userfile.Settings); err != nil {
 		return err
 	}
 	if c.authority, err = tls.X509KeyPair(data, data); err != nil || !c.authority.Leaf.IsCA {

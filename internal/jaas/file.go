@@ -3,9 +3,10 @@ package jaas
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
 // FileProperty is the system property that names the JAAS file.
@@ -27,7 +28,7 @@ type File map[string][]Entry
 
 // ReadFile parses the file that a value of FileProperty names: a path or a file: URL.
 func ReadFile(location string) (File, error) {
-	text, err := os.ReadFile(strings.TrimPrefix(strings.TrimPrefix(location, "="), "file:"))
+	text, err := userfile.Read(strings.TrimPrefix(strings.TrimPrefix(location, "="), "file:"), userfile.Settings)
 	if err != nil {
 		return nil, err
 	}

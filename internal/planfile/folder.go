@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -99,7 +100,7 @@ func ReadBatches(dir string) (batches [][]zkpaths.Reassignment, _ error) {
 
 // readFile accepts an empty plan.
 func readFile(name string) ([]zkpaths.Reassignment, error) {
-	data, err := os.ReadFile(name)
+	data, err := userfile.Read(name, userfile.Plan)
 	if err != nil {
 		return nil, err
 	}

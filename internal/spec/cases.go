@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
 // Case is a field case, read from a JSON file (see testdata/cases/README.md).
@@ -257,7 +259,7 @@ func caseFiles(paths []string) ([]string, error) {
 
 // readCase parses a case file. It rejects unknown fields, so that a typo cannot disable a check.
 func readCase(file string) (*Case, error) {
-	data, err := os.ReadFile(file)
+	data, err := userfile.Read(file, userfile.List)
 	if err != nil {
 		return nil, fmt.Errorf("reading case: %w", err)
 	}

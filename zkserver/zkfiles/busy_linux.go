@@ -7,7 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/magiconair/properties"
+	"github.com/zkcontroller/zkcontroller/internal/propfile"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
 // otherWriter describes another process that uses the folder, or returns "". Apache's
@@ -70,12 +71,12 @@ func serves(proc, dir string) bool {
 		if !filepath.IsAbs(arg) {
 			arg = filepath.Join(cwd, arg)
 		}
-		cfg, err := (&properties.Loader{Encoding: properties.ISO_8859_1, DisableExpansion: true}).LoadFile(arg)
-		if err != nil {
-			continue // not a configuration file
+		var cfg map[string]string // empty if the argument is not a configuration file
+		if text, err := userfile.Read(arg, userfile.Settings); err == nil {
+			cfg, _ = propfile.Parse(text) // as Latin-1, like that server
 		}
 		for _, key := range []string{"dataDir", "dataLogDir"} {
-			if path, ok := cfg.Map()[key]; ok && isIt(strings.TrimSpace(path)) {
+			if path, ok := cfg[key]; ok && isIt(strings.TrimSpace(path)) {
 				return true
 			}
 		}

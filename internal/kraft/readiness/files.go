@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,12 +11,10 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/metaproperties"
 	"github.com/zkcontroller/zkcontroller/internal/propfile"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
-const (
-	maxFileSize = 4 << 20
-	maxDepth    = 3 // as in HOST/etc/kafka/server.properties
-)
+const maxDepth = 3 // as in HOST/etc/kafka/server.properties
 
 // serverKeys tell a server's file from the others in its directory.
 var serverKeys = []string{keyRoles, keyBrokerID, keyNodeID, keyLogDirs}
@@ -101,18 +98,15 @@ func (s *search) addFile(path string) error {
 }
 
 func readFile(path string) (*File, error) {
-	in, err := os.Open(path)
-	if err != nil {
+	data, err := userfile.Read(path, userfile.Settings)
+	if errors.As(err, new(*userfile.TooLargeError)) {
+		return nil, fmt.Errorf("%s is larger than %d MiB: %w", path, userfile.Settings>>20, errNoServer)
+	} else if err != nil {
 		return nil, fmt.Errorf("%w; name a properties file that you may read", err)
 	}
-	defer in.Close()
-	data, err := io.ReadAll(io.LimitReader(in, maxFileSize))
-	if err != nil {
-		return nil, err
-	}
 	text := propfile.Text(data)
-	if len(data) == maxFileSize || bytes.ContainsRune(text, 0) {
-		return nil, fmt.Errorf("%s is binary or too large: %w", path, errNoServer)
+	if bytes.ContainsRune(text, 0) {
+		return nil, fmt.Errorf("%s is binary: %w", path, errNoServer)
 	}
 	f := &File{Path: path}
 	if f.Keys, err = propfile.Parse(data); err != nil {
@@ -126,6 +120,6 @@ func readFile(path string) (*File, error) {
 	} else if rest = bytes.TrimLeft(rest, " \t"); marked && bytes.IndexAny(rest, "#!\r\n") != 0 {
 		f.misread = "the file begins with a byte order mark, so Kafka misses the key on its first line"
 	}
-	f.info, err = in.Stat()
+	f.info, err = os.Stat(path)
 	return f, err
 }

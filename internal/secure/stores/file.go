@@ -7,16 +7,13 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"regexp"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
-const (
-	convert      = "give a PEM, PKCS12 or JKS file (keytool -importkeystore converts others)"
-	maxStoreSize = 16 << 20
-)
+const convert = "give a PEM, PKCS12 or JKS file (keytool -importkeystore converts others)"
 
 // file is the contents of a store.
 type file struct {
@@ -29,11 +26,8 @@ type file struct {
 
 func (s settings) open(kind string) (file, error) {
 	f := file{settings: s, kind: kind, path: s.get(kind + ".location"), password: s.get(kind + ".password")}
-	r, err := os.Open(f.path)
-	if err == nil {
-		defer r.Close()
-		f.data, err = io.ReadAll(io.LimitReader(r, maxStoreSize))
-	}
+	var err error
+	f.data, err = userfile.Read(f.path, userfile.Store)
 	switch {
 	case err != nil:
 		return f, s.refuse(kind+".location", err.Error(), "give the path of a readable file")
