@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/report"
 	"github.com/zkcontroller/zkcontroller/internal/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
 const defaultConfirm = 2 * time.Second
@@ -132,7 +132,7 @@ func ignorePatterns(ctx context.Context, word string, more []string) ([]doctor.P
 		p, err := doctor.ParsePattern(word, more...)
 		return []doctor.Pattern{p}, err
 	}
-	data, err := readUntilDone(ctx, func() ([]byte, error) { return os.ReadFile(file) })
+	data, err := readUntilDone(ctx, func() ([]byte, error) { return userfile.Read(file, userfile.List) })
 	if err != nil {
 		return nil, err
 	}

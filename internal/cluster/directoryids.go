@@ -7,9 +7,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/magiconair/properties"
-
 	"github.com/zkcontroller/zkcontroller/internal/metaproperties"
+	"github.com/zkcontroller/zkcontroller/internal/propfile"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -35,19 +35,19 @@ func directoryIDs(p BrokerOptions) ([][16]byte, error) {
 // ensureDirectoryID returns the directory.id in a meta.properties, and adds one if it is missing.
 // It has the form of a topic id.
 func ensureDirectoryID(path string) (id kafka.TopicID, err error) {
-	data, err := os.ReadFile(path)
+	data, err := userfile.Read(path, userfile.Settings)
 	if err != nil {
 		return id, err
 	}
-	keys, err := (&properties.Loader{Encoding: properties.ISO_8859_1, DisableExpansion: true}).LoadBytes(data)
+	keys, err := propfile.Parse(data)
 	if err != nil {
 		return id, err
 	}
-	if text, ok := keys.Get("directory.id"); ok {
+	if text, ok := keys["directory.id"]; ok {
 		return kafka.ParseTopicID(text)
 	}
 	id = RandomTopicID()
-	if err := os.WriteFile(path+".tmp", fmt.Appendf(bytes.TrimSpace(data), "\ndirectory.id=%s\n", id), 0o644); err != nil {
+	if err := os.WriteFile(path+".tmp", fmt.Appendf(bytes.TrimSpace(propfile.Text(data)), "\ndirectory.id=%s\n", id), 0o644); err != nil {
 		return id, err
 	}
 	return id, os.Rename(path+".tmp", path)

@@ -11,6 +11,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/metaproperties"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -98,7 +99,7 @@ func refusedUnlessIO(err error) error {
 
 func readMetaProperties(dir string) (path string, m metaproperties.Properties, ok bool, err error) {
 	path = filepath.Join(dir, metaproperties.FileName)
-	data, err := os.ReadFile(path)
+	data, err := userfile.Read(path, userfile.Settings)
 	if errors.Is(err, os.ErrNotExist) {
 		return path, m, false, nil
 	}
