@@ -16,6 +16,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
+// maxKeys is some thirty times the number of Kafka's keys. It bounds the search for misspellings,
+// and the YAML library's check for repeated keys, which compares all pairs.
+const maxKeys = 10_000
+
+var errTooManyKeys = fmt.Errorf("it has more than %d keys; give --config a YAML file or server.properties", maxKeys)
+
 // readFile returns the file's keys and values as they are written.
 func readFile(path string) (map[string]string, error) {
 	raw, err := userfile.Read(path, userfile.Settings)
@@ -38,6 +44,9 @@ func readFile(path string) (map[string]string, error) {
 	values, err := propfile.Parse(raw)
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a valid server.properties: %w; correct the line named", path, err)
+	}
+	if len(values) > maxKeys {
+		return nil, fmt.Errorf("%s: %w", path, errTooManyKeys)
 	}
 	// The lines of a private key would be taken for unknown keys, and be printed in a warning.
 	if _, split := values["-----END"]; split {
@@ -64,6 +73,9 @@ func readYAML(data []byte) (map[string]string, error) {
 		if errors.Is(err, io.EOF) {
 			return values, nil
 		}
+		if len(values)+countKeys(&document) > maxKeys {
+			return nil, errTooManyKeys
+		}
 		if err == nil {
 			// A full decoding refuses aliases that contain themselves, which flatten would follow forever.
 			err = document.Decode(new(map[string]any))
@@ -75,6 +87,16 @@ func readYAML(data []byte) (map[string]string, error) {
 			return nil, err
 		}
 	}
+}
+
+func countKeys(node *yaml.Node) (n int) {
+	if node.Kind == yaml.MappingNode {
+		n = len(node.Content) / 2
+	}
+	for _, child := range node.Content {
+		n += countKeys(child)
+	}
+	return n
 }
 
 // flatten joins nested names with dots, so that broker: {id: 1} and "broker.id": 1 say the same.

@@ -88,5 +88,5 @@ func (c *Config) Warning() string {
 	if len(c.unknown) == 0 {
 		return ""
 	}
-	return c.file + ": " + keys.Warning(c.unknown)
+	return c.file + ": " + keys.Warning(c.unknown, func(key string) string { return c.Lookup(key).Value })
 }

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/spelling"
 )
 
 // harmless lists the keys that are ignored without a warning, because they concern
@@ -48,5 +50,10 @@ func (s *settings) withoutEffect() string {
 	if len(left) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s: these keys have no effect here: %s", s.path, strings.Join(left, ", "))
+	return fmt.Sprintf("%s: these keys have no effect here: %s", s.path, spelling.List(left, ", ", func(key string) string {
+		if value, inFile := s.file[key]; inFile && spelling.MayBeSecret(key, value) {
+			return spelling.NoKey
+		}
+		return key
+	}))
 }

@@ -49,19 +49,19 @@ func loadConfigWith(cmd *cobra.Command, parts keys.Parts, securityOf func(*confi
 		}
 		ignored = append(slices.DeleteFunc(ignored, func(name string) bool { return slices.Contains(security.Unused, name) }), security.Unused...)
 	}
-	warnOfIgnored(cmd, log, ignored)
+	warnOfIgnored(cmd, c, log, ignored)
 	if parts&keys.ZooKeeperClient != 0 && !cmd.Flags().Changed(zkTLSFlag) {
 		warnOfZooKeeperTLS(c, log)
 	}
 	return c, log, nil
 }
 
-func warnOfIgnored(cmd *cobra.Command, log logrus.FieldLogger, names []string) {
+func warnOfIgnored(cmd *cobra.Command, c *config.Config, log logrus.FieldLogger, names []string) {
 	if file := configFile(cmd); file != "" {
 		log = log.WithField("config", file)
 	}
 	if len(names) > 0 {
-		log.Warn(keys.Warning(names))
+		log.Warn(keys.Warning(names, func(name string) string { return c.Lookup(name).Value }))
 	}
 }
 
@@ -128,7 +128,7 @@ that would keep a broker from starting.`,
 		if err := checkValues(c, keys.Everything); err != nil {
 			return err
 		}
-		warnOfIgnored(cmd, log, ignoredKeys(c, keys.Everything))
+		warnOfIgnored(cmd, c, log, ignoredKeys(c, keys.Everything))
 		if err := checkBrokerStart(c); err != nil && configFile(cmd) != "" {
 			log.WithError(err).Warn("a broker would not start with this configuration")
 		}

@@ -141,7 +141,7 @@ func (p properties) unused(c Config) (ignored []string, _ error) {
 			continue
 		case family != "ssl" && family != "sasl" && family != "security":
 			if !keyName.MatchString(key) || p.get(key) == "" {
-				key = "(a line that is not KEY=VALUE)"
+				key = spelling.NoKey
 			}
 		case harmless.MatchString(key), p.get(key) == "":
 		case family == "ssl" && c.tls == nil, family == "sasl" && c.login == nil:

@@ -21,21 +21,28 @@ func Ignored(name, value string, parts Parts) bool {
 }
 
 // Warning returns one line about keys and variables without effect, or "" if there are none.
-func Warning(names []string) string {
-	words := make([]string, len(names))
-	for i, name := range names {
-		words[i] = name
+// It needs their values only to hide the names that may be passwords.
+func Warning(names []string, valueOf func(name string) string) string {
+	list := spelling.List(names, " ", func(name string) string {
 		if meant := suggest(name); meant != "" {
-			words[i] += " (did you mean " + meant + "?)"
+			return name + " (did you mean " + meant + "?)"
 		}
-	}
+		_, key := Split(name)
+		if _, known := Find(key); known || strings.HasPrefix(name, "ZKC_") {
+			return name
+		}
+		if !strings.Contains(name, ".") || spelling.MayBeSecret(name, valueOf(name)) {
+			return spelling.NoKey
+		}
+		return name
+	})
 	switch len(names) {
 	case 0:
 		return ""
 	case 1:
-		return "1 key is not used here and has no effect: " + words[0]
+		return "1 key is not used here and has no effect: " + list
 	}
-	return fmt.Sprintf("%d keys are not used here and have no effect: %s", len(names), strings.Join(words, " "))
+	return fmt.Sprintf("%d keys are not used here and have no effect: %s", len(names), list)
 }
 
 var separators = strings.NewReplacer("_", ".", "-", ".")
