@@ -47,19 +47,21 @@ func Warning(names []string, valueOf func(name string) string) string {
 
 var separators = strings.NewReplacer("_", ".", "-", ".")
 
+func dotted(name string) string { return separators.Replace(strings.ToLower(name)) }
+
 // suggest returns the key or variable that an unknown name most likely misspells, or "".
 func suggest(name string) string {
 	if _, known := Find(name); known {
 		return ""
 	}
-	plain := func(s string) string { return separators.Replace(strings.ToLower(s)) }
-	typed := plain(spelling.ASCII(name))
+	typed := dotted(spelling.ASCII(name))
+	own, unprefixed := "zkc."+typed, strings.TrimPrefix(typed, "kafka.")
 	best, least := "", spelling.MaxEdits+1
 	for _, k := range table {
 		candidates := []string{k.Name}
 		if strings.HasPrefix(name, "ZKC_") {
 			candidates = k.Variables()
-		} else if typed != "" && (k.Topic == typed || k.Name == "zkc."+typed || "kafka."+k.Name == typed) {
+		} else if typed != "" && (k.Topic == typed || k.Name == own || k.Name == unprefixed && unprefixed != typed) {
 			return k.Name
 		}
 		for _, candidate := range candidates {
@@ -69,7 +71,7 @@ func suggest(name string) string {
 			if max(len(typed)-len(candidate), len(candidate)-len(typed)) >= least {
 				continue
 			}
-			if d := spelling.Distance(typed, plain(candidate)); d < least {
+			if d := spelling.Distance(typed, dotted(candidate)); d < least {
 				best, least = candidate, d
 			}
 		}

@@ -55,27 +55,21 @@ const (
 
 // Distance returns the Levenshtein distance in bytes, or MaxEdits+1 if it is larger than MaxEdits.
 func Distance(a, b string) int {
-	const far = MaxEdits + 1
-	if max(len(a)-len(b), len(b)-len(a)) >= far {
-		return far
+	edits := 0
+	for edits <= MaxEdits && !within(a, b, edits) {
+		edits++
 	}
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
+	return edits
+}
+
+// within reports whether the given number of edits turns a into b. With so few edits,
+// trying each at the first difference is much quicker than the usual table.
+func within(a, b string, edits int) bool {
+	for a != "" && b != "" && a[0] == b[0] {
+		a, b = a[1:], b[1:]
 	}
-	for i := range len(a) {
-		diagonal, least := row[0], i+1
-		row[0] = i + 1
-		for j := range len(b) {
-			if a[i] != b[j] {
-				diagonal++
-			}
-			diagonal, row[j+1] = row[j+1], min(diagonal, row[j]+1, row[j+1]+1)
-			least = min(least, row[j+1])
-		}
-		if least >= far {
-			return far
-		}
+	if a == "" || b == "" {
+		return len(a)+len(b) <= edits
 	}
-	return min(row[len(b)], far)
+	return edits > 0 && (within(a[1:], b[1:], edits-1) || within(a[1:], b, edits-1) || within(a, b[1:], edits-1))
 }
