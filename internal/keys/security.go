@@ -10,8 +10,12 @@ import (
 // ListenerPrefix begins the name of a key for one listener.
 const ListenerPrefix = "listener.name."
 
-// ACLAuthorizer is the only supported value of authorizer.class.name.
-const ACLAuthorizer = "kafka.security.authorizer.AclAuthorizer"
+// The supported values of authorizer.class.name. The second is the authorizer of Kafka 0.9 to 2.3.
+// It has the same keys, znodes and rules, and from 2.4 to 2.8 it delegates to the first.
+const (
+	ACLAuthorizer       = "kafka.security.authorizer.AclAuthorizer"
+	simpleACLAuthorizer = "kafka.security.auth.SimpleAclAuthorizer"
+)
 
 // Split splits listener.name.PREFIX.KEY, where PREFIX is LISTENER or LISTENER.MECHANISM.
 // If no known key ends the name, PREFIX is one word. Other names have an empty prefix.
@@ -57,8 +61,8 @@ func Secret(name string) bool {
 // They stop the start only of a node that would use them.
 // A name that ends in * stands for all other keys that begin like it.
 var securityRefusals = map[string]Refusal{
-	"authorizer.class.name": {Port, "only " + ACLAuthorizer + " is supported, and without an authorizer everybody may do everything",
-		"give that class, or use Kafka's brokers", except(ACLAuthorizer)},
+	"authorizer.class.name": {Port, "only " + ACLAuthorizer + " and " + simpleACLAuthorizer + " are supported, and without an authorizer everybody may do everything",
+		"give one of them, or use Kafka's brokers", except(ACLAuthorizer, simpleACLAuthorizer)},
 	"principal.builder.class": {Port, noJava, "remove the key; ssl.principal.mapping.rules can rename certificates", nil},
 	"authorizer.zookeeper.*":  {Port, "ACLs are read through the session of zookeeper.connect", realBrokers, nil},
 	"sasl.server.callback.handler.class": {Port, noJava, "remove the key, and list the users in the JAAS entry or use SCRAM", except(
