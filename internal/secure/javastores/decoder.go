@@ -35,9 +35,12 @@ func (Decoder) TrustStore(data []byte, password string) ([]*x509.Certificate, er
 
 // EncryptedKey decrypts a PKCS#8 key.
 func (Decoder) EncryptedKey(der []byte, password string) (key any, err error) {
+	if old, ok := parsePBE(der); ok {
+		return old.privateKey(password)
+	}
 	defer func() {
 		if recover() != nil { // the library panics if the ciphertext or its IV has a wrong length
-			err = errors.New("damaged key")
+			err = errDamagedKey
 		}
 	}()
 	key, err = pkcs8.ParsePKCS8PrivateKey(der, []byte(password))

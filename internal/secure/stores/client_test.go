@@ -46,6 +46,7 @@ func TestStoresOfKeytoolAndOpenSSL(t *testing.T) {
 		"PEM":                 pemStore + "plain.pem;truststore.location=testdata/ca.pem",
 		"PKCS1":               pemStore + "pkcs1.pem;" + trustStore + "trust.p12",
 		"encrypted PEM":       pemStore + "encrypted.pem;key.password=key-s3cr3t;" + trustStore + "trust.p12",
+		"PEM with 3DES":       pemStore + "pbes1.pem;key.password=key-s3cr3t;" + trustStore + "trust.p12",
 		"text": "keystore.key=" + oneLine(t, "plain.pem") + ";keystore.certificate.chain=" + oneLine(t, "plain.pem") +
 			";truststore.certificates=" + oneLine(t, "ca.pem"),
 	} {
@@ -91,7 +92,6 @@ func TestRefusals(t *testing.T) {
 		{"L-047", keyStore + "plain.pem", "keystore.password", "has no password"},
 		{"L-048 JKS", keyStore + "keytool.jks", "key.password", "another password"},
 		{"L-048 PEM", pemStore + "encrypted.pem;key.password=bad-s3cr3t", "key.password", "incorrect"},
-		{"PBES1", pemStore + "pbes1.pem;key.password=key-s3cr3t", "keystore.location", "PBES2"},
 		{"two keys", keyStore + "two.p12", "keystore.location", "-srcalias"},
 		{"DSA", keyStore + "dsa.jks", "keystore.location", "DSA"},
 		{"no key", keyStore + "trust.p12", "keystore.location", "no private key"},

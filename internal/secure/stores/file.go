@@ -85,11 +85,23 @@ func pemBlocks(text, suffix string) []pem.Block {
 	return blocks
 }
 
+// hasEscapedLineBreaks reports whether PEM text was copied from a JSON string or the like.
+func hasEscapedLineBreaks(text string) bool {
+	return strings.Contains(text, `-----\n`) || strings.Contains(text, `-----\r\n`)
+}
+
+func (s settings) refuseEscapedLineBreaks(name string) error {
+	return s.refuse(name, `the PEM text has the two characters \n in place of line breaks`, "replace each by a line break")
+}
+
 // pemCertificates returns at least one certificate from the text that the named key gives.
 func (s settings) pemCertificates(name, text string) ([]*x509.Certificate, error) {
 	const remedy = "give certificates from BEGIN CERTIFICATE to END CERTIFICATE"
 	var certificates []*x509.Certificate
 	for i, block := range pemBlocks(text, "CERTIFICATE") {
+		if block.Bytes == nil && hasEscapedLineBreaks(text) {
+			return nil, s.refuseEscapedLineBreaks(name)
+		}
 		c, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
 			return nil, s.refuse(name, fmt.Sprintf("certificate %d cannot be read (%v)", i+1, err), remedy)

@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"slices"
+	"strings"
 )
 
 // identity is a private key and the certificates stored with it, in any order.
@@ -91,13 +92,20 @@ func (s settings) keyPassword() string {
 
 // pemIdentity reads two texts. The names are the keys that gave them.
 func (s settings) pemIdentity(keyName, keyText, chainName, chainText string) (id identity, err error) {
-	const reencode = "convert an RSA or EC key with openssl pkcs8 -topk8 -v2 aes-256-cbc"
+	// Kafka may share the file, and does not read OpenSSL's default scheme.
+	const reencode = "convert a copy of an RSA or EC key with openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES, which Kafka reads too"
 	if s.prefix == Kafka && s.get("keystore.password") != "" {
 		return id, s.refuse("keystore.password", "a PEM key store has no password", "remove the key; an encrypted private key needs ssl.key.password")
 	}
 	blocks := pemBlocks(keyText, "PRIVATE KEY")
 	if len(blocks) != 1 {
 		return id, s.refuse(keyName, "there is no PEM private key, or more than one", "give one private key and its certificates")
+	}
+	if blocks[0].Bytes == nil && hasEscapedLineBreaks(keyText) {
+		return id, s.refuseEscapedLineBreaks(keyName)
+	}
+	if blocks[0].Bytes == nil && strings.Contains(keyText, "Proc-Type:") {
+		return id, s.refuse(keyName, "the private key is encrypted in OpenSSL's traditional format", reencode)
 	}
 	switch der := blocks[0].Bytes; blocks[0].Type {
 	case "RSA PRIVATE KEY":
@@ -106,7 +114,7 @@ func (s settings) pemIdentity(keyName, keyText, chainName, chainText string) (id
 		id.key, err = x509.ParseECPrivateKey(der)
 	case "ENCRYPTED PRIVATE KEY":
 		if s.decoder == nil {
-			return id, s.refuse(keyName, "the private key is encrypted, which only the zkcontroller command reads", "decrypt it with openssl pkey")
+			return id, s.refuse(keyName, "the private key is encrypted, which only the zkcontroller command reads", "decrypt a copy with openssl pkey")
 		}
 		if id.key, err = s.decoder.EncryptedKey(der, s.get(s.keyPassword())); errors.Is(err, ErrKeyPassword) {
 			return id, s.refuse(s.keyPassword(), "the password of the encrypted private key is missing or incorrect", "set this key to its password")
@@ -115,7 +123,7 @@ func (s settings) pemIdentity(keyName, keyText, chainName, chainText string) (id
 		id.key, err = x509.ParsePKCS8PrivateKey(der)
 	}
 	if err != nil {
-		return id, s.refuse(keyName, "the private key is damaged, a DSA key, or encrypted with a scheme older than PBES2", reencode)
+		return id, s.refuse(keyName, "the private key is damaged, a DSA key, or encrypted with an unsupported cipher such as RC2", reencode)
 	}
 	id.certificates, err = s.pemCertificates(chainName, chainText)
 	return id, err

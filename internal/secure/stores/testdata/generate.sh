@@ -15,6 +15,12 @@ cat alice.key chain.crt >plain.pem
 openssl rsa -in alice.key -traditional | cat - chain.crt >pkcs1.pem
 openssl pkcs8 -topk8 -in alice.key -passout pass:key-s3cr3t | cat - chain.crt >encrypted.pem
 openssl pkcs8 -topk8 -in alice.key -v1 PBE-SHA1-3DES -passout pass:key-s3cr3t | cat - chain.crt >pbes1.pem
+# The key of small.pem in the schemes before PBES2.
+openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out small.key
+openssl req -x509 -days 36500 -subj /CN=small -key small.key -out small.pem
+for scheme in MD5-DES SHA1-DES SHA1-3DES SHA1-2DES SHA1-RC4-128 SHA1-RC4-40 SHA1-RC2-40; do
+	openssl pkcs8 -topk8 -in small.key -v1 PBE-$scheme -provider legacy -provider default -passout pass:key-s3cr3t -out PBE-$scheme.pem
+done
 openssl pkcs12 -export -in plain.pem -name alice -passout pass:$pw -out openssl.p12
 openssl pkcs12 -export -in plain.pem -legacy -passout pass:$pw -out legacy.p12
 openssl pkcs12 -export -in ca.pem -nokeys -passout pass:$pw -out unmarked.p12
