@@ -8,10 +8,12 @@ import (
 	"io"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/internal/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
@@ -107,6 +109,9 @@ func flatten(out map[string]string, prefix string, mapping *yaml.Node) error {
 	}
 	for name, entry := range entries {
 		key, node := prefix+name, resolved(&entry)
+		if losesText(key, node) {
+			return fmt.Errorf("line %d: the value of %s begins with a character that has a meaning in YAML; put it in single quotes", entry.Line, key)
+		}
 		if node.Kind == yaml.MappingNode {
 			if err := flatten(out, key+".", node); err != nil {
 				return err
@@ -123,6 +128,17 @@ func flatten(out map[string]string, prefix string, mapping *yaml.Node) error {
 		out[key] = text
 	}
 	return nil
+}
+
+// losesText reports whether YAML has taken a value, or its beginning, for syntax: a tag
+// that nothing here defines, an anchor without a value, or brackets around a secret.
+func losesText(key string, node *yaml.Node) bool {
+	standard := []string{"!!str", "!!int", "!!float", "!!bool", "!!null", "!!timestamp", "!!binary", "!!seq", "!!map"}
+	_, name := keys.Split(key)
+	k, _ := keys.Find(name)
+	return node.Style&yaml.TaggedStyle != 0 && !slices.Contains(standard, node.Tag) ||
+		node.Anchor != "" && node.ShortTag() == "!!null" && node.Value == "" ||
+		k.Secret() && (node.Kind == yaml.MappingNode || node.Style&yaml.FlowStyle != 0)
 }
 
 // textOf returns a scalar as written, since 2.10 and 0012 are not numbers to
