@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
@@ -263,6 +264,7 @@ func readCase(file string) (*Case, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading case: %w", err)
 	}
+	data = propfile.Text(data)
 	bad := func(err error) error {
 		var syntax *json.SyntaxError
 		var typ *json.UnmarshalTypeError
