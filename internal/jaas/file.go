@@ -1,11 +1,13 @@
 package jaas
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/userfile"
 )
 
@@ -37,6 +39,9 @@ func ReadFile(location string) (File, error) {
 
 // ParseFile parses sections of the form NAME { ENTRY… };
 func ParseFile(text string) (File, error) {
+	if text = string(propfile.Text([]byte(text))); strings.ContainsRune(text, 0) {
+		return nil, errors.New("the file is binary, or UTF-16 without a byte order mark; save it as UTF-8")
+	}
 	tokens, err := split(text, `"`)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // The kinds of tokens, besides the characters {, }, = and ;.
@@ -41,7 +42,7 @@ func split(text, quotes string) ([]token, error) {
 		default:
 			rest = strings.TrimLeftFunc(text, inWord)
 			if t.kind, t.text = word, text[:len(text)-len(rest)]; t.text == "" {
-				return nil, t.fail("unexpected character; put values in double quotes")
+				return nil, t.fail(unexpected(text))
 			}
 		}
 		if !closed {
@@ -54,6 +55,24 @@ func split(text, quotes string) ([]token, error) {
 		text = rest
 	}
 	return append(all, token{line: line}), nil
+}
+
+// unexpected says why no token begins like text. It names no visible character but # and
+// quotes, since that may be part of a password.
+func unexpected(text string) string {
+	r, size := utf8.DecodeRuneInString(text)
+	if size == 1 {
+		r = rune(text[0]) // Latin-1, if it is not UTF-8
+	}
+	switch {
+	case r == '#':
+		return "# does not begin a comment in JAAS; write // for a comment, and put values in double quotes"
+	case !unicode.IsPrint(r):
+		return fmt.Sprintf("an invisible character (%U), such as a no-break space; remove it, or type a plain space", r)
+	case unicode.In(r, unicode.Pi, unicode.Pf) || r == '„':
+		return `typographic quotes; put values in plain double quotes (")`
+	}
+	return "unexpected character; put values in double quotes"
 }
 
 func inWord(r rune) bool {
