@@ -12,7 +12,7 @@ import (
 
 // lock locks the file until it is closed or the process ends. Its text only names the holder.
 func lock(path string) (*os.File, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, fileMode)
 	if err != nil {
 		return nil, fmt.Errorf("lock ZooKeeper's data: %w", err)
 	}

@@ -34,7 +34,7 @@ type logFile struct {
 // makeLog creates the file of the log whose first transaction is zxid.
 func makeLog(dir string, zxid int64) (*os.File, error) {
 	path := filepath.Join(dir, fileName(logPrefix, zxid))
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
 		return nil, fmt.Errorf("begin a log: %w", err)
 	}

@@ -11,6 +11,12 @@ import (
 	"strings"
 )
 
+// Only the owner may read the data, which include SCRAM keys and the digests of passwords.
+const (
+	folderMode = 0o700
+	fileMode   = 0o600
+)
+
 const (
 	logPrefix  = "log"
 	snapPrefix = "snapshot"

@@ -52,7 +52,7 @@ func (s *Store) BeginSnapshot(zxid int64) (*SnapshotWriter, error) {
 
 // create creates the temporary file. BeginSnapshot cannot, as it runs under the server's lock.
 func (w *SnapshotWriter) create() (err error) {
-	if w.nodes, err = os.Create(w.temporary("nodes")); err != nil {
+	if w.nodes, err = os.OpenFile(w.temporary("nodes"), os.O_RDWR|os.O_CREATE|os.O_TRUNC, fileMode); err != nil {
 		return fmt.Errorf("begin snapshot 0x%x: %w", w.zxid, err)
 	}
 	w.w = bufio.NewWriterSize(w.nodes, 256<<10)
@@ -166,7 +166,7 @@ func (w *SnapshotWriter) done() {
 func (w *SnapshotWriter) commit() error {
 	tmp := w.temporary("snapshot")
 	defer os.Remove(tmp) // no effect after the rename
-	f, err := os.Create(tmp)
+	f, err := os.OpenFile(tmp, os.O_RDWR|os.O_CREATE|os.O_TRUNC, fileMode)
 	if err != nil {
 		return fmt.Errorf("write a snapshot: %w", err)
 	}

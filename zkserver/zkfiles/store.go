@@ -1,6 +1,7 @@
 package zkfiles
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -88,7 +89,7 @@ func (s *Store) open() error {
 			s.logDir = s.snapDir // one folder, perhaps under two names
 			break
 		}
-		if err := os.MkdirAll(dir, 0o755); err != nil {
+		if err := cmp.Or(os.MkdirAll(filepath.Dir(dir), 0o755), os.MkdirAll(dir, folderMode)); err != nil {
 			return fmt.Errorf("create ZooKeeper's folder: %w; name one that can be written", err)
 		}
 		l, err := lock(filepath.Join(dir, lockName))
