@@ -33,7 +33,7 @@ func main() {
 	go router.run(signals)
 	err := run(context.WithValue(ctx, routerKey{}, router), os.Args[1:], os.Stdout)
 	if err != nil && !errors.Is(err, errSilent) {
-		fmt.Fprintln(os.Stderr, "zkcontroller:", err)
+		fmt.Fprintln(os.Stderr, "zkcontroller:", errorText(err))
 	}
 	os.Exit(exitCode(err))
 }

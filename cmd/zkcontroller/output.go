@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -15,39 +16,56 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/zkcontroller/zkcontroller/internal/report"
 )
 
 // printData writes data as JSON or YAML, or the rows as a table.
 func printData(w io.Writer, format string, data any, head []string, rows [][]string) error {
 	switch format {
 	case "json":
-		e := json.NewEncoder(w)
+		e := json.NewEncoder(escapedJSON{w})
 		e.SetEscapeHTML(false)
 		e.SetIndent("", "  ")
 		return e.Encode(data)
 	case "yaml":
-		// Converting from JSON keeps the field names the same.
-		raw, err := json.Marshal(data)
-		if err != nil {
-			return err
-		}
-		var tree any
-		if err := yaml.Unmarshal(raw, &tree); err != nil {
-			return err
-		}
-		e := yaml.NewEncoder(w)
-		e.SetIndent(2)
-		if err := e.Encode(tree); err != nil {
-			return err
-		}
-		return e.Close()
+		return printYAML(w, data)
 	case "table":
 		return printTable(w, head, rows)
 	}
 	return usageError("-o %s: give table, json or yaml", format)
 }
 
-// printTable aligns the columns; no line ends with a blank.
+// printYAML converts from JSON, which keeps the field names the same.
+func printYAML(w io.Writer, data any) error {
+	raw, err := json.Marshal(data)
+	if err != nil {
+		return err
+	}
+	var tree any
+	escaped := escapeRunes(raw, yamlEscape)
+	if err := yaml.Unmarshal(escaped, &tree); err != nil {
+		return err
+	}
+	if len(escaped) != len(raw) {
+		node := new(yaml.Node)
+		if err := node.Encode(tree); err != nil {
+			return err
+		}
+		quoteForEscapes(node)
+		tree = node
+	}
+	var text bytes.Buffer
+	e := yaml.NewEncoder(&text)
+	e.SetIndent(2)
+	if err := cmp.Or(e.Encode(tree), e.Close()); err != nil {
+		return err
+	}
+	_, err = w.Write(escapeRunes(text.Bytes(), yamlEscape))
+	return err
+}
+
+// printTable escapes the cells and aligns the columns; no line ends with a blank.
 func printTable(w io.Writer, head []string, rows [][]string) error {
 	var padded bytes.Buffer
 	t := tabwriter.NewWriter(&padded, 0, 0, 2, ' ', 0)
@@ -55,7 +73,11 @@ func printTable(w io.Writer, head []string, rows [][]string) error {
 		fmt.Fprintln(t, strings.Join(head, "\t"))
 	}
 	for _, r := range rows {
-		fmt.Fprintln(t, strings.Join(r, "\t"))
+		cells := make([]string, len(r))
+		for i, cell := range r {
+			cells[i] = report.Printable(cell)
+		}
+		fmt.Fprintln(t, strings.Join(cells, "\t"))
 	}
 	if err := t.Flush(); err != nil {
 		return err

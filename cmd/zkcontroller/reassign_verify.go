@@ -44,7 +44,7 @@ does; standard error says which.`,
 			err := conn.step(cmd.Context(), func(ctx context.Context, admin clusterAdmin) (err error) {
 				v, err = verifyMoves(ctx, admin, moves, *keep)
 				for _, line := range v.removed {
-					fmt.Fprintln(cmd.ErrOrStderr(), line)
+					printLine(cmd.ErrOrStderr(), line)
 				}
 				return err
 			})
@@ -93,7 +93,7 @@ func awaitMoves(ctx context.Context, notes io.Writer, poll func() ([]result, err
 			return nil
 		}
 		if note != lastNote {
-			fmt.Fprintln(notes, note)
+			printLine(notes, note)
 			lastNote = note
 		}
 		select {

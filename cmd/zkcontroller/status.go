@@ -143,7 +143,7 @@ func watchStatus(cmd *cobra.Command, at *target, format string, interval time.Du
 			if code := exitCode(err); code == 2 || code == 4 && last == "" {
 				return err
 			}
-			fmt.Fprintln(cmd.ErrOrStderr(), "zkcontroller:", err)
+			fmt.Fprintln(cmd.ErrOrStderr(), "zkcontroller:", errorText(err))
 		}
 		select {
 		case <-ctx.Done():
@@ -225,7 +225,7 @@ func (s *status) print(w io.Writer, format string) error {
 	}
 	var brokers [][]string
 	for _, b := range s.Brokers {
-		row := []string{strconv.Itoa(int(b.ID)), "-", report.Printable(b.Rack), strconv.Itoa(b.Leads), strconv.Itoa(b.Replicas)}
+		row := []string{strconv.Itoa(int(b.ID)), "-", b.Rack, strconv.Itoa(b.Leads), strconv.Itoa(b.Replicas)}
 		if b.Epoch >= 0 {
 			row[1] = strconv.FormatInt(b.Epoch, 10)
 		}
@@ -233,7 +233,7 @@ func (s *status) print(w io.Writer, format string) error {
 			brokers = append(brokers, append(row, ""))
 		}
 		for _, endpoint := range b.Endpoints { // one per line
-			brokers, row = append(brokers, append(row, report.Printable(endpoint))), make([]string, len(row))
+			brokers, row = append(brokers, append(row, endpoint)), make([]string, len(row))
 		}
 	}
 	fmt.Fprintln(w)
@@ -241,7 +241,7 @@ func (s *status) print(w io.Writer, format string) error {
 		return err
 	}
 	for _, line := range s.NotAuthorized {
-		fmt.Fprintln(w, line)
+		printLine(w, line)
 	}
 	for _, p := range s.Problems {
 		if _, err := fmt.Fprintln(w, "problem:", report.Printable(p)); err != nil {
@@ -253,7 +253,7 @@ func (s *status) print(w io.Writer, format string) error {
 
 // overview returns a row for each available field.
 func (s *status) overview() (rows [][]string) {
-	add := func(name string, value any) { rows = append(rows, []string{name, report.Printable(fmt.Sprint(value))}) }
+	add := func(name string, value any) { rows = append(rows, []string{name, fmt.Sprint(value)}) }
 	fromZnodes := s.Notifications != nil
 	switch {
 	case s.Controller == nil:

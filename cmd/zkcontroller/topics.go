@@ -185,7 +185,7 @@ func (m *mutation) eachTopic(cmd *cobra.Command, names []string, t topicChange) 
 		words := append([]string{cmd.Name(), "topic", name}, t.details...)
 		c.steps = append(c.steps, result{Item: name, Plan: strings.Join(words, " ")})
 		if t.harm != "" && (topicView{Name: name}).internal() {
-			c.notes = append(c.notes, "note: "+name+" is one of Kafka's internal topics:\n  "+t.harm)
+			c.notes = append(c.notes, "note: "+name+" is one of Kafka's internal topics:", "  "+t.harm)
 		}
 	}
 	c.apply = func(ctx context.Context, admin clusterAdmin) (results []result, _ error) {

@@ -34,7 +34,7 @@ func topicsList() *cobra.Command {
 			names := namesOf(topics)
 			var rows [][]string
 			for _, t := range internalLast(topics) {
-				row := report.Printable(t.Name)
+				row := t.Name
 				if t.Deleting {
 					row += " - marked for deletion"
 				}
@@ -75,7 +75,7 @@ func topicsDescribe() *cobra.Command {
 			}
 			explainNoTopics(ctx, admin, topics, cmd.ErrOrStderr())
 			if err := admin.addDetails(ctx, topics); err != nil { // leaders matter most when the cluster is in trouble
-				fmt.Fprintln(cmd.ErrOrStderr(), "configurations or moves may be missing:", err)
+				printLine(cmd.ErrOrStderr(), "configurations or moves may be missing:", err)
 			}
 			if filtered {
 				if topics, err = only.apply(ctx, admin, topics, cmd.ErrOrStderr()); err != nil {
@@ -103,7 +103,7 @@ func explainNoTopics(ctx context.Context, admin clusterReader, topics []topicVie
 		return
 	}
 	if err := hiddenTopicsOf(ctx, admin); notAuthorized(err) {
-		fmt.Fprintln(notes, "warning:", err)
+		printLine(notes, "warning:", err)
 	}
 }
 
@@ -137,7 +137,7 @@ func (s *topicSelection) describe(ctx context.Context, admin clusterReader, note
 	all := len(s.words) == 0 || slices.ContainsFunc(s.words, isPattern)
 	topics, err := admin.describe(ctx, distinct(slices.Clone(s.words)), all)
 	if notAuthorized(err) {
-		fmt.Fprintln(notes, "warning:", err)
+		printLine(notes, "warning:", err)
 	} else if err != nil {
 		return nil, err
 	}
@@ -202,7 +202,7 @@ func (f partitionFilter) apply(ctx context.Context, admin clusterReader, topics 
 		})
 	}
 	if unknown != nil {
-		fmt.Fprintf(notes, "assuming %s=1 for %s: only --bootstrap-server sees what server.properties sets\n", minISRKey, brief.List(unknown))
+		fmt.Fprintf(notes, "assuming %s=1 for %s: only --bootstrap-server sees what server.properties sets\n", minISRKey, report.Printable(brief.List(unknown)))
 	}
 	return slices.DeleteFunc(topics, func(t topicView) bool { return len(t.Partitions) == 0 }), nil
 }

@@ -19,7 +19,7 @@ func printTopicTable(w io.Writer, topics []topicView, details bool) error {
 	var rows [][]string
 	for _, t := range topics {
 		for _, row := range partitionRows(t) {
-			rows = append(rows, append([]string{report.Printable(t.Name)}, row...))
+			rows = append(rows, append([]string{t.Name}, row...))
 		}
 	}
 	if err := printTable(w, append([]string{"TOPIC"}, partitionHead...), rows); err != nil || !details {
@@ -75,10 +75,10 @@ func topicHeading(t topicView, details bool) string {
 func partitionRows(t topicView) [][]string {
 	var rows [][]string
 	if t.Error != "" || len(t.Partitions) == 0 {
-		rows = append(rows, []string{"-", "-", "-", "-", "-", "-", "-", cmp.Or(report.Printable(t.Error), "no partitions")})
+		rows = append(rows, []string{"-", "-", "-", "-", "-", "-", "-", cmp.Or(t.Error, "no partitions")})
 	}
 	for _, p := range t.Partitions {
-		note := report.Printable(p.Error)
+		note := p.Error
 		switch {
 		case note != "":
 		case t.Deleting:
@@ -127,7 +127,7 @@ func printSummaries(w io.Writer, format string, topics []topicView) error {
 		s := summarize(t)
 		summaries = append(summaries, s)
 		rows = append(rows, []string{strconv.Itoa(s.Partitions), strconv.Itoa(s.Factor), strconv.Itoa(s.UnderReplicated), strconv.Itoa(s.Leaderless),
-			report.Printable(s.Name), report.Printable(s.Error)})
+			s.Name, s.Error})
 	}
 	return printData(w, format, summaries, []string{"PARTITIONS", "RF", "UNDER-REPL", "OFFLINE", "TOPIC"}, rows)
 }

@@ -129,7 +129,7 @@ func (z *zkTool) interact(cmd *cobra.Command, in *os.File) error {
 			fmt.Fprintln(w)
 		}
 		if err != nil {
-			fmt.Fprint(w, "error: ", zkshell.PrintableLines(err.Error()))
+			fmt.Fprintln(w, "error:", errorText(err))
 		}
 	}
 }
