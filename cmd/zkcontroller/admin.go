@@ -18,6 +18,7 @@ type clusterAdmin interface {
 	topicAdmin
 	partitionAdmin
 
+	identity(ctx context.Context) (clusterIdentity, error)
 	// checkWritable returns an error if this implementation cannot change the cluster now.
 	checkWritable(ctx context.Context) error
 	// validating returns an admin that checks changes without making them.

@@ -86,7 +86,7 @@ func (m *mutation) run(cmd *cobra.Command, prepare func(context.Context, cluster
 		}
 		return err
 	}
-	if err := m.confirm(cmd, c); err != nil {
+	if err := m.confirm(cmd, conn, c); err != nil {
 		return err
 	}
 	var results []result
@@ -116,21 +116,39 @@ func outcomeUnknown(ctx context.Context, err error) bool {
 }
 
 // confirm prints the notes and, on a terminal, asks whether to go on.
-func (m *mutation) confirm(cmd *cobra.Command, c change) error {
+func (m *mutation) confirm(cmd *cobra.Command, conn *connection, c change) error {
 	w := cmd.ErrOrStderr()
 	if m.dryRun && *m.format == "table" {
 		w = cmd.OutOrStdout()
 	}
+	var text strings.Builder
 	for _, note := range c.notes {
-		fmt.Fprintln(w, note)
+		printLine(&text, note)
 	}
 	if m.dryRun || m.yes || len(c.steps)+len(c.notes) == 0 || !onTerminal(cmd.InOrStdin()) {
+		fmt.Fprint(w, &text)
 		return nil
 	}
 	for _, step := range c.steps {
-		fmt.Fprintln(w, step.Plan)
+		printLine(&text, step.Plan)
 	}
+	var cluster clusterIdentity
+	_ = conn.step(cmd.Context(), func(ctx context.Context, admin clusterAdmin) error {
+		cluster, _ = admin.identity(ctx) // the address will do
+		return nil
+	})
+	printChangeOn(w, cluster.at(conn.address), text.String())
 	return promptToContinue(cmd.Context(), cmd.InOrStdin(), w)
+}
+
+// printChangeOn begins a prompt: the cluster, what will happen to it, and the cluster again
+// if the first line may have scrolled away.
+func printChangeOn(w io.Writer, cluster, change string) {
+	printLine(w, "on", cluster+":")
+	fmt.Fprint(w, change)
+	if strings.Count(change, "\n")+len(change)/80 > 10 {
+		printLine(w, "all this on", cluster)
+	}
 }
 
 // promptToContinue returns nil if the user answers yes.

@@ -83,7 +83,7 @@ func readForPlan(cmd *cobra.Command, at *target, goals *proposal.Goals) (c *surv
 		defer conn.close()
 		if !conn.zooKeeper {
 			c, err = readThroughBrokers(cmd, conn, &goals.Conditions)
-			return c, report.Source{Kind: "brokers", Address: conn.config.BootstrapServers, Taken: time.Now().UTC().Truncate(time.Second)}, err
+			return c, report.Source{Kind: "brokers", Address: conn.servers, Taken: time.Now().UTC().Truncate(time.Second)}, err
 		}
 	}
 	if goals.Sizes, err = readSizes(cmd); err != nil {
@@ -127,7 +127,7 @@ func readThroughBrokers(cmd *cobra.Command, conn *connection, on *proposal.Condi
 		if f := cmd.Flags(); !f.Changed("topics") && !f.Changed(topicsFileFlag) { // a broker would only seem to be emptied
 			return nil, fmt.Errorf("cannot plan for all topics: %w; --topics plans for some", hidden)
 		}
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", hidden)
+		printLine(cmd.ErrOrStderr(), "warning:", hidden)
 		if errors.Is(hidden, kafka.ClusterAuthorizationFailed) {
 			fmt.Fprintln(cmd.ErrOrStderr(), "warning: without that right, the plan assumes that no move is in progress")
 		}

@@ -48,7 +48,7 @@ func (r *rollout) run(m *mutation) (err error) {
 		return err
 	})
 	if err == nil {
-		err = m.confirm(r.cmd, c)
+		err = m.confirm(r.cmd, r.conn, c)
 	}
 	if err != nil {
 		return err

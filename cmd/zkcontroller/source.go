@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,7 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/clientconfig"
 	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -85,10 +88,31 @@ func (s *source) open(cmd *cobra.Command) (*reading, error) {
 	if err := needZooKeeper(c); err != nil {
 		return nil, err
 	}
+	if err := s.checkBrokers(cmd, c); err != nil {
+		return nil, err
+	}
 	defer showProgress(cmd.ErrOrStderr(), "connecting to ZooKeeper")()
 	ctx, cancel := context.WithTimeoutCause(cmd.Context(), s.timeout, timeLimit(s.timeout))
 	defer cancel()
 	return r, timedOut(ctx, r.dial(ctx, s.anyChroot))
+}
+
+// checkBrokers compares ZooKeeper's cluster with that of the bootstrap servers, if the
+// command reads sizes from those, or rehearses a change that it could make through them.
+func (s *source) checkBrokers(cmd *cobra.Command, c *config.Config) error {
+	named := cmd.Flags().Changed("bootstrap-server")
+	if !named && cmd.Flag("dry-run") == nil {
+		return nil
+	}
+	var client clientconfig.Config
+	if file := flagsOf(cmd).text(commandConfig); file != "" {
+		client, _ = clientconfig.Read(file, javastores.Decoder{}) // those who need the file report its faults
+	}
+	used, all := zooKeeperAddress(c), addresses(c, client)
+	if named {
+		return compareClusters(cmd, c, s.timeout, used, all[slices.IndexFunc(all, func(a address) bool { return !a.zooKeeper })])
+	}
+	return checkOneCluster(cmd, c, s.timeout, used, all)
 }
 
 func (r *reading) openSnapshot(cmd *cobra.Command) error {

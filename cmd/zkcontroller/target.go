@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/clientconfig"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 )
 
@@ -77,13 +77,12 @@ func (t *target) act(cmd *cobra.Command, do func(context.Context, clusterAdmin) 
 
 // connection is a connection to a cluster. The first call of step establishes it.
 type connection struct {
-	config    *config.Config
-	client    clientconfig.Config
-	log       logrus.FieldLogger
-	timeout   time.Duration
-	zooKeeper bool
-	readOnly  bool
-	dirPlan   dirPlan
+	address
+	config   *config.Config
+	log      logrus.FieldLogger
+	timeout  time.Duration
+	readOnly bool
+	dirPlan  dirPlan
 
 	admin      clusterAdmin // nil while not connected
 	disconnect func()
@@ -92,8 +91,7 @@ type connection struct {
 // brokersOnly annotates a command that does not work with --zookeeper.
 const brokersOnly = "brokers-only"
 
-// open loads the configuration and chooses between ZooKeeper and brokers. If both are
-// configured and neither flag is set, it chooses ZooKeeper, unless --command-config is given.
+// open loads the configuration and chooses the address with the highest rank that the command can use.
 func (t *target) open(cmd *cobra.Command) (*connection, error) {
 	c, log, err := loadConfig(cmd)
 	if err != nil {
@@ -114,29 +112,30 @@ func (t *target) open(cmd *cobra.Command) (*connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !cmd.Flags().Changed("bootstrap-server") && len(client.Servers) > 0 {
-		c.BootstrapServers = strings.Join(client.Servers, ",")
-	}
 	_, needsBrokers := cmd.Annotations[brokersOnly]
 	needsBrokers = needsBrokers || len(t.dirPlan.dirs) > 0
-	zk, brokers := cmd.Flags().Changed("zookeeper"), cmd.Flags().Changed("bootstrap-server")
-	if !zk && !brokers {
-		zk = c.ZooKeeperConnect != "" && !needsBrokers && (client.File == "" || c.BootstrapServers == "")
-		brokers = c.BootstrapServers != "" && !zk
+	var used address
+	all := addresses(c, client)
+	if i := slices.IndexFunc(all, func(a address) bool { return !a.zooKeeper || !needsBrokers || a.rank == rankFlag }); i >= 0 {
+		used = all[i]
 	}
-	switch {
-	case zk && brokers:
+	switch brokers := used.rank != rankNone && !used.zooKeeper; {
+	case cmd.Flags().Changed("zookeeper") && cmd.Flags().Changed("bootstrap-server"):
 		return nil, usageError("give --zookeeper or --bootstrap-server, not both")
 	case len(t.dirPlan.dirs) > 0 && !brokers:
 		return nil, usageError("a plan with log_dirs works only through brokers: give --bootstrap-server")
 	case needsBrokers && !brokers:
 		return nil, usageError("this works only through brokers: give --bootstrap-server")
-	case zk && c.ZooKeeperConnect == "", !zk && c.BootstrapServers == "":
+	case used.servers == "":
 		return nil, usageError("no cluster: give --zookeeper or --bootstrap-server")
-	case zk && !t.probes:
+	case used.zooKeeper && !t.probes:
 		warnOfUnusedCommandConfig(cmd)
 	}
-	return &connection{config: c, client: client, log: log, timeout: t.timeout, zooKeeper: zk, readOnly: t.readOnly, dirPlan: t.dirPlan}, nil
+	if err := checkOneCluster(cmd, c, t.timeout, used, all); err != nil {
+		return nil, err
+	}
+	used.client = client // status also probes brokers that it finds in ZooKeeper
+	return &connection{address: used, config: c, log: log, timeout: t.timeout, readOnly: t.readOnly, dirPlan: t.dirPlan}, nil
 }
 
 // step calls do within --timeout. Each step has a limit of its own, so the time
@@ -158,7 +157,7 @@ func (c *connection) step(ctx context.Context, do func(context.Context, clusterA
 
 func (c *connection) connect(ctx context.Context) error {
 	if !c.zooKeeper {
-		client, err := kafkaClient(c.config.BootstrapServers, c.timeout, c.client)
+		client, err := kafkaClient(c.servers, c.timeout, c.client)
 		if err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/zkshell"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -92,22 +93,23 @@ func (z *zkTool) readTree(cmd *cobra.Command, do func(context.Context, survey.So
 	})
 }
 
-// liveOptions returns the client options for a verb that does not work on a snapshot.
-func (z *zkTool) liveOptions(cmd *cobra.Command) (zkstore.Options, error) {
-	if z.shell != nil && !z.shell.live() {
-		return zkstore.Options{}, usageError(`%s does not work on a snapshot; "zkcontroller dev --load" starts a cluster from one`, cmd.Name())
+// liveOptions returns the configuration and the client options for a verb that does not work on a snapshot.
+func (z *zkTool) liveOptions(cmd *cobra.Command) (*config.Config, zkstore.Options, error) {
+	r := z.shell
+	if r == nil {
+		c, log, err := loadConfig(cmd)
+		if err == nil {
+			err = needZooKeeper(c)
+		}
+		if err != nil {
+			return nil, zkstore.Options{}, err
+		}
+		r = &reading{config: c, log: log}
+	} else if !r.live() {
+		return nil, zkstore.Options{}, usageError(`%s does not work on a snapshot; "zkcontroller dev --load" starts a cluster from one`, cmd.Name())
 	}
-	if z.shell != nil {
-		return storeOptions(z.shell.config, z.shell.log)
-	}
-	c, log, err := loadConfig(cmd)
-	if err == nil {
-		err = needZooKeeper(c)
-	}
-	if err != nil {
-		return zkstore.Options{}, err
-	}
-	return storeOptions(c, log)
+	opt, err := storeOptions(r.config, r.log)
+	return r.config, opt, err
 }
 
 // complete returns the paths that start with prefix. It gives up before progress would be shown.

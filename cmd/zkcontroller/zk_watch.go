@@ -37,7 +37,7 @@ func (z *zkTool) watchCommand() *cobra.Command {
 }
 
 func (z *zkTool) watch(cmd *cobra.Command, paths []string, format string, limit time.Duration) error {
-	opt, err := z.liveOptions(cmd)
+	_, opt, err := z.liveOptions(cmd)
 	if err != nil {
 		return err
 	}

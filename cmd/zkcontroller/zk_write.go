@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/clientconfig"
 	"github.com/zkcontroller/zkcontroller/internal/zkshell"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -122,8 +122,12 @@ func (w *zkWrite) run(cmd *cobra.Command, args []string) error {
 	if err := w.parse(cmd, args); err != nil {
 		return err
 	}
-	opt, err := w.liveOptions(cmd)
+	settings, opt, err := w.liveOptions(cmd)
 	if err != nil {
+		return err
+	}
+	at := zooKeeperAddress(settings)
+	if err := checkOneCluster(cmd, settings, w.timeout, at, addresses(settings, clientconfig.Config{})); err != nil {
 		return err
 	}
 	opt.ExistingChroot = true
@@ -152,7 +156,7 @@ func (w *zkWrite) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := w.confirm(cmd, c); err != nil {
+	if err := w.confirm(cmd, session, at, c); err != nil {
 		return err
 	}
 	last := "dry run: nothing was changed"
@@ -160,20 +164,25 @@ func (w *zkWrite) run(cmd *cobra.Command, args []string) error {
 		if err := w.apply(cmd, c); err != nil {
 			return err
 		}
-		last = report.Printable(c.Path) + "  " + c.Result
+		last = c.Path + "  " + c.Result
 	}
 	return printData(cmd.OutOrStdout(), *w.format, c, nil, [][]string{{last}})
 }
 
 // confirm shows the change and, on a terminal, asks whether to go on.
-func (w *zkWrite) confirm(cmd *cobra.Command, c *zkshell.Change) error {
+func (w *zkWrite) confirm(cmd *cobra.Command, session *zkstore.Session, at address, c *zkshell.Change) error {
 	if w.dryRun || w.yes || w.ask == nil && !onTerminal(cmd.InOrStdin()) {
 		if *w.format != "table" {
 			return nil
 		}
 		return printDocument(cmd.OutOrStdout(), *w.format, c)
 	}
-	fmt.Fprint(cmd.ErrOrStderr(), c)
+	var cluster clusterIdentity
+	_ = w.step(cmd, "reading", func(ctx context.Context) (err error) { // after an error, the address will do
+		cluster, err = identityInZooKeeper(ctx, session)
+		return err
+	})
+	printChangeOn(cmd.ErrOrStderr(), cluster.at(at), c.String())
 	if w.ask != nil {
 		return w.ask(cmd.Context())
 	}
