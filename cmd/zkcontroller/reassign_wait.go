@@ -33,6 +33,8 @@ type rollout struct {
 	throttle throttleLease
 	progress *moveProgress
 	results  map[string]result // the latest, by partition
+	batch    int               // the index of the latest one
+	moving   bool              // the call ends although moves may be in progress
 }
 
 func (r *rollout) run(m *mutation) (err error) {
@@ -54,12 +56,15 @@ func (r *rollout) run(m *mutation) (err error) {
 		return err
 	}
 	for i := 0; i < len(r.batches) && err == nil; i++ {
+		r.batch = i
 		err = r.runBatch(i)
 	}
 	if err == nil { // an earlier run may have left the throttles of a batch that is done
 		err = r.release(all)
 	}
-	if plan := r.conn.dirPlan; plan.rate > 0 && len(plan.dirs) > 0 { // also after a signal
+	plan := r.conn.dirPlan
+	dirsThrottled := plan.rate > 0 && len(plan.dirs) > 0
+	if dirsThrottled && !r.moving {
 		err = errors.Join(err, r.conn.step(context.WithoutCancel(r.cmd.Context()), func(ctx context.Context, admin clusterAdmin) error {
 			return admin.(byRequest).throttleDirMoves(ctx, plan.of(all), false)
 		}))
@@ -71,7 +76,11 @@ func (r *rollout) run(m *mutation) (err error) {
 	if printErr := printResults(r.cmd.OutOrStdout(), *m.format, results); err == nil {
 		return printErr
 	}
-	return fmt.Errorf("%w%s", err, r.nextCommands())
+	throttlesStay := r.moving && (r.throttle.held || dirsThrottled)
+	if throttlesStay {
+		err = fmt.Errorf("%w; the throttles stay, so that moves in progress do not run at full speed", err)
+	}
+	return withLines(err, r.nextCommands(throttlesStay)...)
 }
 
 func (r *rollout) step(do func(context.Context, clusterAdmin) error) error {
@@ -126,7 +135,7 @@ func (r *rollout) prepare(ctx context.Context, admin clusterAdmin, all []zkpaths
 	w, rest := r.cmd.ErrOrStderr(), slices.Concat(s.running, s.pending)
 	if len(r.batches) > 1 {
 		if err := hiddenTopicsOf(ctx, admin); err != nil {
-			fmt.Fprintln(w, "warning: the check between batches is incomplete:", err)
+			printLine(w, "warning: the check between batches is incomplete:", err)
 		}
 	}
 	if len(s.pending) < len(all) {
@@ -157,6 +166,7 @@ func (r *rollout) runBatch(i int) error {
 	if len(r.batches) > 1 {
 		r.progress.prefix = fmt.Sprintf("batch %d of %d: ", i+1, len(r.batches))
 	}
+	r.moving = err != nil || len(s.running) > 0
 	if err == nil && len(s.running) > 0 {
 		err = r.follow(s.running, func(ctx context.Context, admin clusterAdmin) ([]result, error) {
 			if err := r.throttle.acquire(ctx, admin, s.running, s, true); err != nil {
@@ -171,7 +181,7 @@ func (r *rollout) runBatch(i int) error {
 	return r.follow(s.pending, func(ctx context.Context, admin clusterAdmin) ([]result, error) {
 		if i > 0 {
 			if err := r.checkHealth(ctx, admin, slices.Concat(r.batches[i:]...)); err != nil {
-				return nil, fmt.Errorf("stopped before batch %d of %d: %w\nrun doctor, or execute that batch's file to skip this check", i+1, len(r.batches), err)
+				return nil, withLines(fmt.Errorf("stopped before batch %d of %d: %w", i+1, len(r.batches), err), "run doctor, or execute that batch's file to skip this check")
 			}
 		}
 		c, err := prepareMoves(ctx, admin, s.pending, r.additional, noThrottle)
@@ -189,13 +199,15 @@ func (r *rollout) runBatch(i int) error {
 	})
 }
 
-// follow calls start, waits for the moves to end, and removes their throttles.
+// follow calls start, waits for the moves to end, and removes their throttles. It leaves
+// them if it cannot be sure that the moves have ended.
 func (r *rollout) follow(moves []zkpaths.Reassignment, start func(context.Context, clusterAdmin) ([]result, error)) error {
 	var started []result
 	err := r.step(func(ctx context.Context, admin clusterAdmin) (err error) {
 		started, err = start(ctx, admin)
 		return err
 	})
+	r.moving = r.moving || outcomeUnknown(r.cmd.Context(), err) || failures(started) < len(started)
 	if err == nil {
 		err = r.await(moves)
 	}
@@ -204,13 +216,10 @@ func (r *rollout) follow(moves []zkpaths.Reassignment, start func(context.Contex
 			r.results[res.Item] = res
 		}
 	}
-	if !r.throttle.held {
+	if !r.throttle.held || r.moving {
 		return err
 	}
-	if releaseErr := r.release(moves); releaseErr != nil || err == nil {
-		return errors.Join(err, releaseErr)
-	}
-	return fmt.Errorf("%w; the throttles are removed, so moves in progress run at full speed", err)
+	return errors.Join(err, r.release(moves))
 }
 
 func (r *rollout) await(moves []zkpaths.Reassignment) error {
@@ -239,6 +248,7 @@ func (r *rollout) await(moves []zkpaths.Reassignment) error {
 		}
 		return results, err
 	})
+	r.moving = err != nil
 	for _, res := range results {
 		r.results[res.Item] = res
 	}
@@ -330,24 +340,32 @@ func partitionSet(moves []zkpaths.Reassignment) map[kafka.TopicPartition]bool {
 	return set
 }
 
-// nextCommands returns the lines that say how to continue and how to roll back.
-func (r *rollout) nextCommands() string {
+// nextCommands returns the lines that say how to continue, remove the throttles, and roll back.
+func (r *rollout) nextCommands(throttlesStay bool) []string {
 	f := flagsOf(r.cmd)
-	command := func(plan string) string {
-		words := append([]string{"reassign", "execute", "--" + planFlag, plan, "--wait"}, connectFlags(r.cmd)...)
-		for _, name := range []string{"bootstrap-server", commandConfig, "inter-broker-protocol-version", "timeout", "throttle", dirRateFlag, "sizes"} {
+	command := func(verb, plan string, flags ...string) string {
+		words := append([]string{"reassign", verb, "--" + planFlag, plan, "--wait"}, connectFlags(r.cmd)...)
+		for _, name := range append([]string{"bootstrap-server", commandConfig, "inter-broker-protocol-version", "timeout"}, flags...) {
 			if f.set.Changed(name) {
 				words = append(words, "--"+name, f.text(name))
 			}
 		}
-		if r.additional {
+		if r.additional && verb == "execute" {
 			words = append(words, "--additional")
 		}
-		return report.Command(words...)
+		return "  " + report.Command(words...)
 	}
-	text := "\nto continue:\n  " + command(f.text(planFlag))
-	if dir := planFolder(r.cmd); dir != "" {
-		text += "\nto roll back, when no move is in progress:\n  " + command(filepath.Join(dir, planfile.BackFile))
+	execute := func(plan string) string { return command("execute", plan, "throttle", dirRateFlag, "sizes") }
+	plan, dir := f.text(planFlag), planFolder(r.cmd)
+	lines := []string{"to continue:", execute(plan)}
+	if throttlesStay {
+		if len(r.batches) > 1 { // verify would count the later batches as failed
+			plan = filepath.Join(dir, fmt.Sprintf("%03d.json", r.batch+1))
+		}
+		lines = append(lines, "to remove the throttles when the moves in progress have ended:", command("verify", plan))
 	}
-	return text
+	if dir != "" {
+		lines = append(lines, "to roll back, when no move is in progress:", execute(filepath.Join(dir, planfile.BackFile)))
+	}
+	return lines
 }

@@ -96,7 +96,7 @@ func (c *toolCluster) wantSettings(entity, want string) {
 
 func TestExecuteAndWait(t *testing.T) {
 	if testing.Short() {
-		t.Skip("starts eight clusters and child processes; left out with -short")
+		t.Skip("starts ten clusters and child processes; left out with -short")
 	}
 	t.Run("P-016", func(t *testing.T) { // Kafka's own tool is in TestStockTools
 		eachStalledRollout(t, "", func(t *testing.T, c *stalledRollout) {
@@ -140,8 +140,8 @@ func TestExecuteAndWait(t *testing.T) {
 	t.Run("interrupted and resumed", func(t *testing.T) {
 		eachStalledRollout(t, "--batch 1", func(t *testing.T, c *stalledRollout) {
 			_ = c.process.Process.Signal(os.Interrupt)
-			c.ends(130, "the throttles are removed, so moves in progress run at full speed\nto continue")
-			c.wantNoThrottles()
+			c.ends(130, "the throttles stay, .*\nto continue")
+			c.wantSettings("brokers/21", followerRateKey+"=1000000 "+leaderRateKey+"=1000000")
 			var wg sync.WaitGroup
 			wg.Go(func() {
 				if out, notes, code := c.call(executeWait + c.plan); code != 0 || !strings.Contains(notes, "1 in progress") {
@@ -151,6 +151,16 @@ func TestExecuteAndWait(t *testing.T) {
 			c.settle("topics describe -o json", "2:21")
 			c.fault("resume", 21)
 			wg.Wait()
+			c.wantNoThrottles()
+		})
+	})
+	t.Run("interrupted and verified", func(t *testing.T) {
+		eachStalledRollout(t, "--batch 1", func(t *testing.T, c *stalledRollout) {
+			_ = c.process.Process.Signal(os.Interrupt)
+			c.ends(130, "to remove the throttles .*:\n  zkcontroller reassign verify ")
+			c.wantSettings("topics/pay", followerReplicasKey+"=2:21 "+leaderReplicasKey+"=2:23,2:24 retention.ms=7000000")
+			c.fault("resume", 21)
+			printedBy(t, strings.Fields(regexp.MustCompile(`reassign verify .*`).FindString(c.output.String()))...)
 			c.wantNoThrottles()
 		})
 	})
