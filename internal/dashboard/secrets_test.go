@@ -20,6 +20,7 @@ var secretZnodes = map[string]string{
 	"/config/brokers/1":              `{"version":1,"config":{"listener.name.ssl.ssl.keystore.password":"s3cr3t","log.retention.ms":"424242"}}`,
 	"/config/brokers/2":              `{"version":1,"config":{"ssl.key.password":s3cr3t}}`,
 	"/config/brokers/<default>":      `{"version":1,"config":{"listener.name.a.plain.sasl.jaas.config":"M required password=\"s3cr3t\";"}}`,
+	"/config/brokers/3":              `{"version":1,"config":{"metrics.url":"https://kafka:s3cr3t@metrics.example"}}`,
 	"/config/topics/orders":          `{"version":1,"config":{"remote.api.key":["s3cr3t"]}}`,
 	"/delegation_token/tokens/first": `{"version":2,"hmac":"s3cr3t"}`,
 }

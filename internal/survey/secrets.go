@@ -3,6 +3,7 @@ package survey
 import (
 	"bytes"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -16,6 +17,10 @@ var secretSuffixes = []string{
 	// Keys of plugins, such as tiered storage and metrics reporters.
 	"access.key", "account.key", "api.key", "private.key", "passphrase", "token", "credentials", "credentials.json", "user.info", "connection.string",
 }
+
+// urlPassword matches scheme://user:password@. People do not always escape a password, so
+// a URL with a port and a later @ matches too. In JSON, a slash may be escaped.
+var urlPassword = regexp.MustCompile(`:\\*/\\*/[^\s/:]*:\S*@`)
 
 // otherText is what Redact reports for a secret that is not the value of a key.
 const otherText = "(other text)"
@@ -74,12 +79,20 @@ func isConfig(path string, data []byte) bool {
 
 func mayHaveSecret(data []byte) bool {
 	text := strings.ToLower(strings.ReplaceAll(string(data), "\x00", "")) // UTF-16 has zeros between the letters
-	return strings.Contains(text, `\u`) || slices.ContainsFunc(secretSuffixes, func(suffix string) bool { return strings.Contains(text, suffix) })
+	return strings.Contains(text, `\u`) || hasURLPassword(text) ||
+		slices.ContainsFunc(secretSuffixes, func(suffix string) bool { return strings.Contains(text, suffix) })
+}
+
+func hasURLPassword(text string) bool {
+	return strings.Contains(text, "@") && urlPassword.MatchString(text)
 }
 
 // assignsSecret reports whether text has a part such as "password=", as JAAS
-// entries, URLs and the values that Kafka has encrypted do.
+// entries, URLs and the values that Kafka has encrypted do, or a URL with a password.
 func assignsSecret(text string) bool {
+	if hasURLPassword(text) {
+		return true
+	}
 	for {
 		i := strings.IndexAny(text, "=:")
 		if i < 0 {
