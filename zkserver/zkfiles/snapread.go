@@ -12,6 +12,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/inflate"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -37,30 +38,32 @@ type snapReader struct {
 	buf  [256]byte
 }
 
-// openSnapshot opens a snapshot and decompresses it according to its suffix.
-func openSnapshot(path string) (*snapReader, io.Closer, error) {
+// openSnapshot opens a snapshot and decompresses it according to its suffix. A server must
+// read whatever it wrote, so only other readers ask for a limit on that.
+func openSnapshot(path string, limited bool) (*snapReader, io.Closer, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, nil, fmt.Errorf("read a snapshot: %w", err)
 	}
-	r, err := uncompressed(path, bufio.NewReaderSize(f, 256<<10))
+	var r io.Reader = bufio.NewReaderSize(f, 256<<10)
+	if limited {
+		r, err = inflate.Limit(r, func(r io.Reader) (io.Reader, error) { return uncompressed(path, r) })
+	} else {
+		r, err = uncompressed(path, r)
+	}
 	if err != nil {
 		f.Close()
 		return nil, nil, &CorruptError{Path: path, Reason: "it cannot be uncompressed", Err: err}
 	}
-	return &snapReader{path: path, br: r, sum: adlerStart}, f, nil
+	return &snapReader{path: path, br: bufio.NewReaderSize(r, 64<<10), sum: adlerStart}, f, nil
 }
 
-func uncompressed(path string, r *bufio.Reader) (*bufio.Reader, error) {
+func uncompressed(path string, r io.Reader) (io.Reader, error) {
 	switch {
 	case strings.HasSuffix(path, ".gz"):
-		z, err := gzip.NewReader(r)
-		if err != nil {
-			return nil, err
-		}
-		return bufio.NewReaderSize(z, 64<<10), nil
+		return gzip.NewReader(r)
 	case strings.HasSuffix(path, ".snappy"):
-		return bufio.NewReaderSize(&snappyReader{r: r}, 64<<10), nil
+		return &snappyReader{r: r}, nil
 	}
 	return r, nil
 }
@@ -152,7 +155,7 @@ func (r *snapReader) seal() {
 // readSnapshot passes a snapshot to r.to. fuzzyTo is the last zxid that it may reflect,
 // or 0 if unknown.
 func (r *recovery) readSnapshot(path string) (fuzzyTo int64, err error) {
-	in, c, err := openSnapshot(path)
+	in, c, err := openSnapshot(path, r.readOnly)
 	if err != nil {
 		return 0, err
 	}
