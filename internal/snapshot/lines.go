@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"path"
 	"strings"
 	"unicode"
@@ -14,11 +15,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
-)
-
-const (
-	maxLine  = 256 << 20
-	maxDepth = 1000 // of a path
 )
 
 // line is a znode in a snapshot file (spec/operator.md §2.1).
@@ -121,7 +117,7 @@ func explainJSON(err error) error {
 		}
 		return fmt.Errorf("the field %q cannot be a JSON %s", e.Field, e.Value)
 	}
-	if _, ok := errors.AsType[*json.SyntaxError](err); ok {
+	if _, ok := err.(*json.SyntaxError); ok { // if it is wrapped, it has been explained
 		return fmt.Errorf("not valid JSON: %w", err)
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
@@ -130,16 +126,23 @@ func explainJSON(err error) error {
 	return err
 }
 
+// isEventLog recognizes the header, the events and the ISR changes of --record.
+func isEventLog(line []byte) bool {
+	var fields struct{ Record, Event json.RawMessage }
+	return json.Unmarshal(line, &fields) == nil && (fields.Record != nil || fields.Event != nil)
+}
+
 // readLines reads what Write wrote.
 func readLines(name string, r io.Reader) (*survey.Tree, Header, error) {
-	in := bufio.NewScanner(r)
-	in.Buffer(make([]byte, 64<<10), maxLine)
+	l := newLoader(r)
+	in := bufio.NewScanner(l)
+	in.Buffer(make([]byte, 64<<10), math.MaxInt) // the loader has the limit
 	number := 1
 	fail := func(err error) (*survey.Tree, Header, error) {
 		if in.Err() != nil {
-			err = explainJSON(in.Err())
+			err = in.Err()
 		}
-		return nil, Header{}, fmt.Errorf("%s:%d: %w; copy or save the snapshot again", name, number, err)
+		return nil, Header{}, fmt.Errorf("%s:%d: %w", name, number, withRemedy(err, "copy or save the snapshot again"))
 	}
 	var h Header
 	in.Scan()
@@ -147,11 +150,13 @@ func readLines(name string, r io.Reader) (*survey.Tree, Header, error) {
 	case h.Version > formatVersion:
 		return nil, Header{}, fmt.Errorf("%s:1: snapshot format %d is newer than format %d; use a newer zkcontroller", name, h.Version, formatVersion)
 	case err != nil:
-		return fail(explainJSON(err))
+		return fail(err)
+	case h.Version < 1 && isEventLog(in.Bytes()):
+		return nil, Header{}, fmt.Errorf("%s:1: this is an event log, not a snapshot; give it to `timeline show` or `dashboard --record`, or use a file from `snapshot save`", name)
 	case h.Version < 1:
 		return nil, Header{}, fmt.Errorf("%s:1: the first line has no format version; use a file from `snapshot save`", name)
 	}
-	t, seen := survey.NewTree(), make(map[string]int, min(max(h.Nodes, 0), 1<<18))
+	t, seen := l.tree, make(map[string]int, min(max(h.Nodes, 0), 1<<18))
 	t.NoStats = h.NoStats
 	for in.Scan() {
 		if number++; len(bytes.TrimSpace(in.Bytes())) == 0 {
@@ -168,7 +173,9 @@ func readLines(name string, r io.Reader) (*survey.Tree, Header, error) {
 			return fail(fmt.Errorf("%s is already on line %d", z.Path, first))
 		}
 		seen[z.Path] = number
-		t.Put(z)
+		if err := l.put(z); err != nil {
+			return fail(err)
+		}
 	}
 	if in.Err() != nil || len(seen) < h.Nodes {
 		return fail(fmt.Errorf(`the file ends after %d znodes, but line 1 says "nodes":%d`, len(seen), h.Nodes))

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"github.com/zkcontroller/zkcontroller/internal/inflate"
 	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -116,23 +117,34 @@ var (
 	beginsZooNavigator = regexp.MustCompile(`^\s*\[\s*\{`)
 )
 
-// read recognizes the format of a file by its contents, and reads it.
-func read(name string, r io.Reader) (*survey.Tree, Header, error) {
+func beginsWith(in *bufio.Reader, prefix string) bool {
+	head, _ := in.Peek(len(prefix))
+	return string(head) == prefix
+}
+
+// plainText unpacks gzip, and converts text with a byte order mark to UTF-8.
+func plainText(r io.Reader) (*bufio.Reader, error) {
 	in := bufio.NewReader(r)
-	begins := func(prefix string) bool {
-		head, _ := in.Peek(len(prefix))
-		return string(head) == prefix
-	}
-	if begins("\x1f\x8b") {
-		z, err := gzip.NewReader(in)
+	if beginsWith(in, "\x1f\x8b") {
+		z, err := inflate.Limit(in, func(r io.Reader) (io.Reader, error) { return gzip.NewReader(r) })
 		if err != nil {
-			return nil, Header{}, fmt.Errorf("%s:1: %w; copy the file again", name, explainJSON(err))
+			return nil, err
 		}
 		in = bufio.NewReader(z)
 	}
-	if begins("\xef\xbb\xbf") || begins("\xff\xfe") || begins("\xfe\xff") {
+	if beginsWith(in, "\xef\xbb\xbf") || beginsWith(in, "\xff\xfe") || beginsWith(in, "\xfe\xff") {
 		in = bufio.NewReader(transform.NewReader(in, unicode.BOMOverride(transform.Nop)))
 	}
+	return in, nil
+}
+
+// read recognizes the format of a file by its contents, and reads it.
+func read(name string, r io.Reader) (*survey.Tree, Header, error) {
+	in, err := plainText(r)
+	if err != nil {
+		return nil, Header{}, fmt.Errorf("%s:1: %w; copy the file again", name, explainJSON(err))
+	}
+	begins := func(prefix string) bool { return beginsWith(in, prefix) }
 	head, err := in.Peek(1024)
 	reason := "unknown format; use a file from `snapshot save`, ZooKeeper's data folder, a zk-shell copy or a ZooNavigator export"
 	switch {

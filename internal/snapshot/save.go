@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -20,9 +18,13 @@ import (
 
 // Save writes t without its secrets to a file that only its owner can read,
 // compressed if the name ends in .gz. The file is replaced completely or not at
-// all. Of h, only Taken and Zxid are used.
+// all, and only if CheckSave allows it. Of h, only Taken and Zxid are used.
 func Save(ctx context.Context, path string, t *survey.Tree, h Header) error {
-	err := replaceFile(path, func(w io.Writer) error {
+	earlier, err := CheckSave(path)
+	if err != nil {
+		return err
+	}
+	err = replaceFile(path, earlier, func(w io.Writer) error {
 		if !strings.HasSuffix(path, ".gz") {
 			return Write(ctx, w, t, h)
 		}
@@ -39,27 +41,6 @@ func Save(ctx context.Context, path string, t *survey.Tree, h Header) error {
 		return fmt.Errorf("save %s: %w", path, err)
 	}
 	return nil
-}
-
-func replaceFile(path string, write func(io.Writer) error) error {
-	if target, err := filepath.EvalSymlinks(path); err == nil {
-		path = target
-	}
-	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
-		return errors.New("it exists and is not a regular file; name a file")
-	}
-	f, err := os.CreateTemp(filepath.Dir(path), ".snapshot-*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name())
-	if err = write(f); err == nil {
-		err = f.Sync()
-	}
-	if err := errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
 }
 
 // Write is like Save, but writes to w and does not compress.

@@ -119,14 +119,15 @@ func TestSaveInterrupted(t *testing.T) {
 	t.Run("S-012", func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel() // noticed after the first line is written
-		old := file(t, "old")
+		const earlier = `{"snapshot":1}`
+		old := file(t, earlier)
 		for _, name := range []string{old, old + ".new"} {
 			if err := snapshot.Save(ctx, name, treetest.Healthy().Tree, snapshot.Header{}); !errors.Is(err, context.Canceled) {
 				t.Errorf("got %v", err)
 			}
 		}
 		left, _ := os.ReadDir(filepath.Dir(old))
-		if kept, _ := os.ReadFile(old); len(left) != 1 || string(kept) != "old" {
+		if kept, _ := os.ReadFile(old); len(left) != 1 || string(kept) != earlier {
 			t.Errorf("the folder has %v, the old file %q", left, kept)
 		}
 	})

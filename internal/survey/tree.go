@@ -52,6 +52,9 @@ func (t *Tree) ensure(p string) *treeNode {
 	return n
 }
 
+// Len returns the number of nodes, including the root.
+func (t *Tree) Len() int { return len(t.nodes) }
+
 // Get returns the node at a path, if there is one.
 func (t *Tree) Get(p string) (Znode, bool) {
 	n := t.nodes[p]
