@@ -23,36 +23,34 @@ type Entry struct {
 	Warning string // why a line or an event was skipped
 }
 
-// maxReadLine allows for form 1, which puts a whole failover on one line.
-const maxReadLine = 512 << 20
+// maxEvent limits the lines of one event together, and its packed rows once they are unpacked.
+const maxEvent int64 = 4 << 30
 
 // Reader reads record files of either form, and joins the parts of events.
 type Reader struct {
-	in    *bufio.Scanner
+	in    *bufio.Reader
+	err   error // of in, after the last line
 	line  int
 	torn  int              // the last line that was not a record
 	open  map[string]Entry // events that await another part, by run
+	sizes map[string]int64 // of their lines so far
 	ready []Entry
 }
 
 // NewReader returns a Reader of in. To follow a growing file, pass a reader that waits at its end.
 func NewReader(in io.Reader) *Reader {
-	s := bufio.NewScanner(in)
-	s.Buffer(nil, maxReadLine)
-	return &Reader{in: s, open: map[string]Entry{}}
+	return &Reader{in: bufio.NewReaderSize(in, 64<<10), open: map[string]Entry{}, sizes: map[string]int64{}}
 }
 
 // Next returns the next entry, or io.EOF. Damaged lines yield warnings, not errors.
 func (r *Reader) Next() (Entry, error) {
 	for len(r.ready) == 0 {
-		if r.in.Scan() {
+		line, err := r.readLine()
+		if err == nil {
 			r.line++
-			line := bytes.TrimPrefix(r.in.Bytes(), []byte("\ufeff"))
-			if r.line == 1 && (bytes.HasPrefix(line, []byte("\xff\xfe")) || bytes.HasPrefix(line, []byte("\xfe\xff"))) {
-				return Entry{}, errors.New("the file is in UTF-16; save it as UTF-8")
-			}
-			if r.line == 1 && bytes.HasPrefix(line, []byte("\x1f\x8b")) {
-				return Entry{}, errors.New("the file is compressed; unpack it with gunzip")
+			line = bytes.TrimPrefix(line, byteOrderMark)
+			if err := checkFirstLine(line); r.line == 1 && err != nil {
+				return Entry{}, err
 			}
 			if err := r.parse(bytes.TrimSpace(line)); err != nil {
 				r.torn = r.line
@@ -60,7 +58,7 @@ func (r *Reader) Next() (Entry, error) {
 			}
 			continue
 		}
-		if err := r.in.Err(); err != nil {
+		if err != io.EOF {
 			return Entry{}, err
 		}
 		if len(r.open) == 0 {
@@ -79,6 +77,9 @@ func (r *Reader) parse(line []byte) error {
 	if len(line) == 0 {
 		return nil
 	}
+	if len(line) > blockSize && bytes.Count(line, []byte("{")) > len(line)/8 {
+		return errors.New("it consists of empty rows") // which take 50 times their size
+	}
 	var l struct {
 		Event
 		Form int `json:"record"`
@@ -96,7 +97,7 @@ func (r *Reader) parse(line []byte) error {
 		e.Gap = l.Gap
 	case l.Seq > 0:
 		e.Event = &l.Event
-		return r.join(e)
+		return r.join(e, int64(len(line)))
 	default:
 		err = errors.New(`it has none of the fields "record", "seq" and "gap"`)
 	}
@@ -107,7 +108,7 @@ func (r *Reader) parse(line []byte) error {
 }
 
 // join adds a part to its event, which is ready after the last part.
-func (r *Reader) join(e Entry) error {
+func (r *Reader) join(e Entry, size int64) error {
 	if part := e.Event; part.Part == 0 {
 		r.abandon(e.Run)
 		part.Part = 1
@@ -116,13 +117,18 @@ func (r *Reader) join(e Entry) error {
 		if e.Event == nil || e.Event.Seq != part.Seq || e.Event.Part+1 != part.Part {
 			return fmt.Errorf("part %d of event %d lacks the part before it", part.Part, part.Seq)
 		}
+		size += r.sizes[e.Run]
+		if size > maxEvent {
+			r.forget(e.Run)
+			return fmt.Errorf("event %d is larger than %d GiB", part.Seq, maxEvent>>30)
+		}
 		e.Event.extend(part)
 	}
 	if e.Event.More {
-		r.open[e.Run] = e
+		r.open[e.Run], r.sizes[e.Run] = e, size
 		return nil
 	}
-	delete(r.open, e.Run)
+	r.forget(e.Run)
 	e.Event.Part = 0
 	if err := e.Event.unpack(); err != nil {
 		return fmt.Errorf("the packed rows of event %d: %w", e.Event.Seq, err)
@@ -136,7 +142,12 @@ func (r *Reader) abandon(run string) {
 	if e, ok := r.open[run]; ok && r.torn < e.Line {
 		r.ready = append(r.ready, Entry{Line: e.Line, Run: run, Warning: fmt.Sprintf("event %d is cut off after part %d", e.Event.Seq, e.Event.Part)})
 	}
+	r.forget(run)
+}
+
+func (r *Reader) forget(run string) {
 	delete(r.open, run)
+	delete(r.sizes, run)
 }
 
 func (e *Event) extend(part *Event) {

@@ -3,6 +3,7 @@ package replay
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 
 	"github.com/klauspost/compress/s2"
 
@@ -13,17 +14,31 @@ import (
 
 var errMalformed = errors.New("malformed data")
 
+// Packed rows may unpack to unpackAllowance plus maxPackRatio times their size.
+const (
+	unpackAllowance = 16 << 20
+	maxPackRatio    = 100
+)
+
 // unpack appends the packed rows to their lists.
 func (e *Event) unpack() error {
 	if len(e.Packed) == 0 {
 		return nil
 	}
-	var d decoder
-	scratch := make([]byte, blockSize)
+	size, limit := int64(0), int64(unpackAllowance)
 	for _, block := range e.Packed {
-		if n, err := s2.DecodedLen(block); err != nil || n > blockSize {
+		n, err := s2.DecodedLen(block)
+		if err != nil || n > blockSize {
 			return errMalformed
 		}
+		size, limit = size+int64(n), min(limit+maxPackRatio*int64(len(block)), maxEvent)
+	}
+	if size > limit {
+		return fmt.Errorf("they unpack to more than %d MiB", limit>>20)
+	}
+	d := decoder{rest: make([]byte, 0, size)}
+	scratch := make([]byte, blockSize)
+	for _, block := range e.Packed {
 		plain, err := s2.Decode(scratch, block)
 		if err != nil {
 			return err
