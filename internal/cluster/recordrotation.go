@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+
+	"github.com/zkcontroller/zkcontroller/internal/replay"
 )
 
 // rotatingFile appends to a file. If max is set, it renames the file to FILE.1 at that size and begins it anew.
@@ -16,6 +18,9 @@ type rotatingFile struct {
 func openRotating(path string, maxSize int64) (*rotatingFile, error) {
 	if info, err := os.Lstat(path); maxSize > 0 && err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s: --record-max renames the file, so it must be a regular one; give another path", path)
+	}
+	if err := replay.CheckAppend(path); err != nil {
+		return nil, err
 	}
 	f, err := os.OpenFile(path, appendFlags, 0o644)
 	return &rotatingFile{f, maxSize}, err
