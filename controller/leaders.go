@@ -18,11 +18,11 @@ import (
 // onPreferredElectionZnode runs the elections in /admin/preferred_replica_election and deletes the znode, whatever
 // their outcome (spec/controller.md §7.8).
 func (c *Controller) onPreferredElectionZnode(ctx context.Context, e events.PreferredElectionZnode) error {
-	tps, czxid, err := c.readPreferredElection(ctx)
-	if err != nil || czxid == 0 || e.Changed && czxid == c.electionCzxid { // as in Kafka, a change in place is ignored
+	tps, stat, err := c.readPreferredElection(ctx)
+	if err != nil || stat == nil || e.Changed && stat.Czxid == c.electionCzxid { // as in Kafka, a change in place is ignored
 		return err
 	}
-	c.electionCzxid = czxid
+	c.electionCzxid = stat.Czxid
 	for _, r := range c.electLeaders(ctx, tps, statemachine.PreferredElection, &err) {
 		if r.Error != kafka.NoError && r.Error != kafka.ElectionNotNeeded {
 			c.repeats.Log(c.log.WithFields(partitionFields(r.Partition)).WithField("error", r.Error.String()).WithField("reason", r.Message), logrus.WarnLevel,
@@ -36,17 +36,17 @@ func (c *Controller) onPreferredElectionZnode(ctx context.Context, e events.Pref
 }
 
 // readPreferredElection reads the znode with a watch. Unreadable data count as
-// an empty list, as in Kafka, but are reported. czxid is 0 if there is no znode.
-func (c *Controller) readPreferredElection(ctx context.Context) (tps []kafka.TopicPartition, czxid int64, err error) {
+// an empty list, as in Kafka, but are reported. stat is nil if there is no znode.
+func (c *Controller) readPreferredElection(ctx context.Context) (tps []kafka.TopicPartition, stat *zkpaths.Stat, err error) {
 	nodes, err := c.read(ctx, []zkpaths.Read{
 		{Op: zkpaths.Exists, Path: zkpaths.PreferredElection, Watch: true},
 		{Op: zkpaths.GetData, Path: zkpaths.PreferredElection},
 	})
 	if err != nil || nodes[1].Code == zkpaths.NoNode {
-		return nil, 0, err
+		return nil, nil, err
 	}
 	if nodes[1].Code != zkpaths.OK {
-		return nil, 0, c.denied(zkpaths.PreferredElection, nodes[1])
+		return nil, nil, c.denied(zkpaths.PreferredElection, nodes[1])
 	}
 	tps, err = zkpaths.DecodePreferredElection(nodes[1].Data)
 	if err != nil {
@@ -54,9 +54,9 @@ func (c *Controller) readPreferredElection(ctx context.Context) (tps []kafka.Top
 			err = &zkpaths.PayloadError{Path: bad.Path, Reason: bad.Reason, Remedy: "nothing in it is carried out, and the node is removed; ask again"}
 		}
 		c.report(err)
-		return nil, nodes[1].Stat.Czxid, nil
+		return nil, &nodes[1].Stat, nil
 	}
-	return tps, nodes[1].Stat.Czxid, nil
+	return tps, &nodes[1].Stat, nil
 }
 
 func (c *Controller) dropPreferredElection(ctx context.Context) error {

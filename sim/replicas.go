@@ -18,6 +18,8 @@ type replicaHistory struct {
 	proposed []kafka.BrokerID
 	stopped  bool // a StopReplica has stopped its fetcher
 	deleted  bool // a controller has deleted it, and no reassignment has added it since
+	// An unclean election chose it as a new replica, while the deletion of its old log was on its way.
+	electedEmpty bool
 
 	// As in Kafka, a broker keeps a replica that has left its partition if it misses the StopReplica.
 	cutOff      bool // its broker lost the session and has received no state for the partition since
@@ -72,8 +74,13 @@ func (c *checker) declaredInSync(tp kafka.TopicPartition, ids []kafka.BrokerID) 
 // electedUnclean gives up the records that the new leader lacks. It must not lack them because a
 // controller has deleted its log.
 func (c *checker) electedUnclean(tp kafka.TopicPartition, leader kafka.BrokerID) {
-	lost := c.replica(leader, tp).lacks
-	if c.replica(leader, tp).deleted {
+	chosen := c.replica(leader, tp)
+	lost := chosen.lacks
+	chosen.electedEmpty = chosen.undelivered
+	if chosen.electedEmpty {
+		lost = c.acknowledged(tp)
+	}
+	if chosen.deleted {
 		c.fail("%s loses its records: an unclean election chose %d, which a controller has deleted", tp, leader)
 	}
 	for _, h := range c.replicas[tp] {
@@ -120,7 +127,7 @@ func (c *checker) sent(id kafka.BrokerID, r control.Request) {
 			continue
 		}
 		h := c.replica(id, p.TopicPartition)
-		h.deleted, h.undelivered = true, true
+		h.deleted, h.undelivered, h.electedEmpty = true, true, false
 		if slices.Contains(c.topics[p.Topic][p.Partition].Replicas, id) && !c.w.exists(zkpaths.DeleteTopicPath(p.Topic)) {
 			c.fail("%s: replica %d is deleted while the topic znode lists it", p.TopicPartition, id)
 		}
@@ -140,9 +147,13 @@ func (c *checker) answered(id kafka.BrokerID, resp control.Response) {
 			}
 			h := c.replica(id, p.TopicPartition)
 			h.stopped = true
-			if p.Delete {
-				h.lacks, h.undelivered = c.acknowledged(p.TopicPartition), false
+			if !p.Delete {
+				continue
 			}
+			if !h.electedEmpty {
+				h.lacks = c.acknowledged(p.TopicPartition)
+			}
+			h.undelivered = false
 		}
 	case *control.LeaderAndISRRequest:
 		for _, p := range r.Partitions {

@@ -2,10 +2,12 @@ package rehearsal
 
 import (
 	"maps"
+	"fmt"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/survey"
 	"github.com/zkcontroller/zkcontroller/internal/topicplan"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -51,6 +53,10 @@ func (r *rehearsal) deleteTopic(name string) (answer events.RowError) {
 	switch {
 	case r.deleting(name):
 		r.warn("queued-for-deletion", name, "the topic is marked for deletion already", "")
+		moving := slices.ContainsFunc(r.cluster.Topic(name).Partitions, func(p survey.Partition) bool { return p.Reassigning() })
+		if c := r.report.Controller; moving && c != nil && c.Registered {
+			r.fail("deletion-waits", name, fmt.Sprintf("the topic is moving; if broker %d runs Kafka's controller, neither ends after a failover", c.ID), "run doctor")
+		}
 	case !r.opts.ByZnode:
 		r.request("DeleteTopics", events.DeleteTopics{Topics: []events.TopicRef{{Name: name}},
 			Reply: func(rows []events.DeletedTopic) { answer = rows[0].RowError }})

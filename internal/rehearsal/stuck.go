@@ -62,10 +62,6 @@ func (r *rehearsal) stuckDeletion(name string) Stuck {
 	var down []kafka.BrokerID
 	if t := r.state().Topic(name); t != nil {
 		for _, p := range t.Partitions() {
-			if r.state().Moving(p.TopicPartition) {
-				s := r.stuckMove(p)
-				return Stuck{About: name, WaitsFor: s.WaitsFor, Why: s.About + " is moving, and " + s.Why}
-			}
 			down = append(down, slices.DeleteFunc(slices.Clone(p.Assignment.Replicas), r.running)...)
 		}
 	}

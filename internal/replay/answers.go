@@ -54,7 +54,7 @@ func answerOf(ev events.Event) (a answer, ok bool) {
 		a.Broker, a.Error, g.errors = e.Broker, e.Error, e.Errors
 		if e.Request != nil {
 			for _, p := range e.Request.Partitions {
-				if p.Delete {
+				if p.Delete && p.LeaderEpoch == kafka.EpochDuringDelete {
 					g.add(p.TopicPartition)
 				}
 			}
@@ -89,7 +89,7 @@ func (a answer) event(like events.Event) events.Event {
 	}
 	r := &control.StopReplicaRequest{}
 	for _, tp := range asked {
-		r.Partitions = append(r.Partitions, control.StopPartition{TopicPartition: tp, Delete: true})
+		r.Partitions = append(r.Partitions, control.StopPartition{TopicPartition: tp, LeaderEpoch: kafka.EpochDuringDelete, Delete: true})
 	}
 	return events.StopReplicaResponse{Broker: a.Broker, Error: a.Error, Errors: errs, Request: r}
 }

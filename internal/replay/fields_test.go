@@ -82,7 +82,7 @@ func TestInputsKeepEveryField(t *testing.T) {
 	errs := errorRows{tp(0): kafka.NoError, tp(1): kafka.KafkaStorageError, tp(9): kafka.StaleControllerEpoch}
 	stop, lead := &control.StopReplicaRequest{}, &control.LeaderAndISRRequest{}
 	for n := range int32(6) {
-		stop.Partitions = append(stop.Partitions, control.StopPartition{TopicPartition: tp(n), Delete: true})
+		stop.Partitions = append(stop.Partitions, control.StopPartition{TopicPartition: tp(n), LeaderEpoch: kafka.EpochDuringDelete, Delete: true})
 		lead.Partitions = append(lead.Partitions, &control.PartitionState{TopicPartition: tp(n)})
 		lead.Partitions[n].Leader = kafka.NoLeader
 	}
