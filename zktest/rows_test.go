@@ -2,39 +2,15 @@ package zktest_test
 
 import (
 	"encoding/binary"
-	"os"
-	"os/exec"
-	"runtime/debug"
 	"slices"
-	"syscall"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/memorycap"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
-
-// underMemoryCap reports whether the test should go on, with its process limited to that many
-// bytes. If not, it has run the test in such a process.
-func underMemoryCap(t *testing.T, bytes uint64) bool {
-	const variable = "ZKTEST_UNDER_MEMORY_CAP"
-	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		t.Skip("the race detector maps more memory than any useful cap allows")
-	}
-	if os.Getenv(variable) != "" {
-		if err := syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: bytes, Max: bytes}); err != nil {
-			t.Fatal(err)
-		}
-		return true
-	}
-	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.timeout=5m")
-	child.Env = append(os.Environ(), variable+"=1", "GOMAXPROCS=2")
-	if out, err := child.CombinedOutput(); err != nil {
-		t.Fatalf("%v:\n%s", err, out[:min(len(out), 2000)])
-	}
-	return false
-}
 
 // repeatedRows is a request whose body has an array of equal rows between other fields.
 type repeatedRows struct {
@@ -55,9 +31,10 @@ func (r repeatedRows) AppendTo(dst []byte) []byte {
 }
 
 func TestTooManyRowsAreRefusedUnderMemoryCap(t *testing.T) {
-	if !underMemoryCap(t, 512<<20) {
-		return
-	}
+	memorycap.Run(t, 512<<20, func() { askWithTooManyRows(t) })
+}
+
+func askWithTooManyRows(t *testing.T) {
 	c := zktest.StartCluster(t, zktest.Brokers(1), zktest.Release("3.9"), zktest.Topic("t", 1, 1), zktest.SessionTimeout(longSession))
 	for _, address := range []string{c.Bootstrap()[0], c.Controller()} {
 		ask := func(req kmsg.Request) error {

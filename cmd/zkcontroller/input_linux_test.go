@@ -1,54 +1,19 @@
 package main
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime/debug"
-	"slices"
 	"strings"
-	"syscall"
 	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/memorycap"
 )
 
-// underMemoryCap runs the calling test again in a process that can grow by at most room bytes.
-// It returns true in that process.
-func underMemoryCap(t *testing.T, room uint64) bool {
-	const variable = "ZKC_TEST_MEMORY_CAP"
-	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		t.Skip("the race detector needs more address space than the cap leaves")
-	}
-	if os.Getenv(variable) == "" {
-		child := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.v", "-test.run=^"+t.Name()+"$")
-		// Each thread takes address space, so their number must not depend on the machine.
-		child.Env = append(os.Environ(), variable+"=1", "GOMAXPROCS=2", "MALLOC_ARENA_MAX=1")
-		out, err := child.CombinedOutput()
-		if strings.Contains(string(out), "--- SKIP") {
-			t.Skipf("%s", out)
-		} else if err != nil || !strings.Contains(string(out), "--- PASS") {
-			t.Errorf("%v\n%.4000s", err, out)
-		}
-		return false
-	}
-	var pages uint64
-	statm, err := os.ReadFile("/proc/self/statm")
-	if err == nil {
-		_, err = fmt.Sscan(string(statm), &pages)
-	}
-	if limit := pages*uint64(os.Getpagesize()) + room; err == nil {
-		err = syscall.Setrlimit(syscall.RLIMIT_AS, &syscall.Rlimit{Cur: limit, Max: limit})
-	}
-	if err != nil {
-		t.Skipf("cannot cap the memory: %v", err)
-	}
-	return true
+func TestOversizedInputIsRefusedUnderAMemoryCap(t *testing.T) {
+	memorycap.Run(t, 1<<30, func() { giveOversizedInput(t) })
 }
 
-func TestOversizedInputIsRefusedUnderAMemoryCap(t *testing.T) {
-	if !underMemoryCap(t, 1<<30) {
-		return
-	}
+func giveOversizedInput(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const zoo = "dataDir=data\nsecureClientPort=1\nsecureClientPortAddress=127.0.0.1\n"
 	for name, text := range map[string]string{

@@ -142,15 +142,10 @@ func TestExecuteAndWait(t *testing.T) {
 			_ = c.process.Process.Signal(os.Interrupt)
 			c.ends(130, "the throttles stay, .*\nto continue")
 			c.wantSettings("brokers/21", followerRateKey+"=1000000 "+leaderRateKey+"=1000000")
-			var wg sync.WaitGroup
-			wg.Go(func() {
-				if out, notes, code := c.call(executeWait + c.plan); code != 0 || !strings.Contains(notes, "1 in progress") {
-					t.Error(code, out, notes)
-				}
-			})
-			c.settle("topics describe -o json", "2:21")
-			c.fault("resume", 21)
-			wg.Wait()
+			notes := &awaitedLog{text: "1 in progress", seen: sync.OnceFunc(func() { c.fault("resume", 21) })}
+			if out, _, code := c.callWith(notes, executeWait+c.plan); code != 0 {
+				t.Error(code, out, notes)
+			}
 			c.wantNoThrottles()
 		})
 	})

@@ -57,20 +57,25 @@ func startToolCluster(t testing.TB, way string) *toolCluster {
 
 // call returns standard output, and standard error with the error's text.
 func (c *toolCluster) call(line string, more ...*cobra.Command) (stdout, stderr string, code int) {
+	return c.callWith(&awaitedLog{}, line, more...)
+}
+
+// callWith is call with a standard error of the test's own.
+func (c *toolCluster) callWith(notes *awaitedLog, line string, more ...*cobra.Command) (stdout, stderr string, code int) {
 	address := c.ZooKeeper.Connect()
 	if c.way != "--zookeeper" {
 		address = c.BootstrapServers()
 	}
-	var out, notes awaitedLog
+	var out awaitedLog
 	root := rootCommand()
 	root.AddCommand(more...)
 	root.SetArgs(append(strings.Fields(line), c.way, address))
 	root.SetIn(strings.NewReader(c.stdin))
 	root.SetOut(&out)
-	root.SetErr(&notes)
+	root.SetErr(notes)
 	err := root.ExecuteContext(c.t.Context())
 	if err != nil && !errors.Is(err, errSilent) {
-		fmt.Fprint(&notes, err)
+		fmt.Fprint(notes, err)
 	}
 	return out.String(), withoutProgress(notes.String()), exitCode(err)
 }

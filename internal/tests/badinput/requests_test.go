@@ -77,7 +77,7 @@ func TestRefusedPartitionsAreReported(t *testing.T) {
 		a.w.Active().Put(events.LeaderAndISRResponse{Broker: 2, Request: &control.LeaderAndISRRequest{Partitions: []*control.PartitionState{p}},
 			Errors: map[kafka.TopicPartition]kafka.ErrorCode{p.TopicPartition: c.code}})
 		a.pass("a refusal")
-		if n := a.lines("replicas of an earlier topic"); n != c.lines {
+		if n := a.lines("an earlier topic"); n != c.lines {
 			t.Errorf("%+v: reported %d times", c, n)
 		}
 	}
