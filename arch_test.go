@@ -85,7 +85,7 @@ var mayImport = []importRule{
 	{"internal/authorizer", []string{"kafka", "zkpaths", "internal/acls", "internal/configchanges", "internal/refusal", "internal/znodes"}, false},
 	{"internal/access", []string{"kafka", "control", "events", "wire", "internal/acls", "internal/authorizer", "internal/refusal"}, false},
 	{"internal/inflate", nil, false},
-	{"internal/snapshot", []string{"kafka", "zkpaths", "zkserver", "zkwire", "internal/inflate", "internal/survey", "internal/report"}, false},
+	{"internal/snapshot", []string{"kafka", "zkpaths", "zkserver", "zkwire", "internal/inflate", "internal/survey", "internal/report", "internal/userfile"}, false},
 	{"internal/doctor", []string{"internal/kraft/phase", "kafka", "zkpaths", "zkwire", "statemachine", "reassign", "internal/decide", "internal/topicplan", "internal/survey", "internal/report"}, false},
 	{"internal/timeline", []string{"kafka", "zkpaths", "control", "events", "statemachine", "controller", "internal/replay", "internal/survey", "internal/report"}, false},
 	{"internal/kraft/readiness", []string{"kafka", "zkpaths", "zkwire", "internal/doctor", "internal/kraft/password", "internal/kraft/phase", "internal/metaproperties", "internal/propfile", "internal/report", "internal/survey", "internal/userfile"}, false},

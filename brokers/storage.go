@@ -196,7 +196,7 @@ func readTopicID(dir string) (kafka.TopicID, error) {
 			return kafka.ParseTopicID(strings.TrimSpace(word))
 		}
 	}
-	return kafka.TopicID{}, fmt.Errorf("%s names no topic_id; remove it, and the controller sends it again", path)
+	return kafka.TopicID{}, fmt.Errorf("%s names no topic_id; remove this file, and the controller sends the id again", path)
 }
 
 // loadLogs opens what the log directories hold. A directory with a log that cannot

@@ -88,7 +88,7 @@ func (c *Controller) planTopic(planner *topicplan.Planner, t events.NewTopic) (n
 		return node, topicplan.Exists(t.Name)
 	}
 	if _, ok := c.removed[t.Name]; ok {
-		return node, refusal.New(kafka.TopicAlreadyExists, "%s was removed by hand, and brokers still have the replicas of topic %q: create that znode again, then delete the topic with topics delete", zkpaths.TopicPath(t.Name), t.Name)
+		return node, refusal.New(kafka.TopicAlreadyExists, "%s was removed by hand, and brokers still have the replicas of topic %q: create that znode again to get the topic back with its records; topics delete can remove it then", zkpaths.TopicPath(t.Name), t.Name)
 	}
 	node.Version = c.policy.TopicVersion()
 	node.Partitions, err = planner.Topic(t)

@@ -182,7 +182,7 @@ func (c *Controller) addTopic(name string, node zkpaths.Topic, failover bool) *s
 	t.Damaged = false
 	if other := c.state.TopicByID(node.ID); other != nil && other != t {
 		c.reportProblem(zkpaths.TopicPath(name), "topic_id", fmt.Sprintf("topic id %s is that of topic %q already", node.ID, other.Name),
-			"give one of the two topics another topic_id, or remove the field")
+			"remove the field from the topic whose partition.metadata files do not have this id")
 	} else {
 		c.state.SetTopicID(t, node.ID)
 	}

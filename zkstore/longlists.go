@@ -39,7 +39,7 @@ func (s *Session) warnOfLongLists(reads []zkpaths.Read, nodes []zkpaths.Node) {
 			}
 			if _, warned := s.warned.LoadOrStore(longList{reads[i].Path, limit.bytes}, true); !warned {
 				s.log.WithFields(logrus.Fields{"path": reads[i].Path, "children": len(nodes[i].Children), "bytes": size,
-					"remedy": "delete some of them, or raise -Djute.maxbuffer of every Java client"}).Warn(limit.warning)
+					"remedy": "raise -Djute.maxbuffer of every Java client, or delete those that are no longer needed"}).Warn(limit.warning)
 			}
 			break
 		}

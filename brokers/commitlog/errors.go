@@ -112,7 +112,7 @@ type DamageError struct {
 
 // Error returns the position, the reason and the remedy.
 func (e *DamageError) Error() string {
-	return fmt.Sprintf("%s is damaged at byte %d: %s; remove the partition's folder, so that it is copied again from its leader", e.Path, e.At, e.Reason)
+	return fmt.Sprintf("%s is damaged at byte %d: %s; if another replica is in sync, move the partition's folder out of the log directory, and it is copied again; otherwise keep it, since it may be the only copy", e.Path, e.At, e.Reason)
 }
 
 // Code returns the Kafka error code for an error of this package, and NoError for nil.

@@ -122,7 +122,7 @@ func (r *scanner) batch(recoveryPoint int64) (b Batch, reason string, err error)
 	size := int64(h.Size())
 	if magic := h.Magic(); (magic == 0 || magic == 1) && size >= msgOverhead+msgMinSize && size <= r.left {
 		if r.oldMessage(size) {
-			return nil, "", fmt.Errorf("records of format v%d, as releases before 0.11 keep them, are not read here; give the broker log.dirs of its own, and it copies them from their leaders", magic)
+			return nil, "", fmt.Errorf("records of format v%d, as releases before 0.11 keep them, are not read here; give the broker log.dirs of its own, and it copies what other brokers have", magic)
 		}
 		return nil, "a message of an old format whose checksum does not match", nil
 	}

@@ -74,7 +74,7 @@ func encodeEntries(entries []acls.Entry) []byte {
 
 // decodeEntries returns the ACLs in a znode. A missing or empty one has none.
 func decodeEntries(path string, n zkpaths.Node) ([]acls.Entry, error) {
-	const remedy = "delete the znode and create its ACLs again"
+	const remedy = "delete the znode and create its ACLs again; in between, allow.everyone.if.no.acl.found applies"
 	switch {
 	case n.Code == zkpaths.NoNode:
 		return nil, nil

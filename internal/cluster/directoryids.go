@@ -25,7 +25,7 @@ func directoryIDs(p BrokerOptions) ([][16]byte, error) {
 		path := filepath.Join(dir, metaproperties.FileName)
 		id, err := ensureDirectoryID(path)
 		if err != nil {
-			return nil, fmt.Errorf("%s: directory.id: %w; repair the file, or remove its folder from log.dirs", path, err)
+			return nil, fmt.Errorf("%s: directory.id: %w; repair the file; taking its folder out of log.dirs would drop the replicas in it", path, err)
 		}
 		ids = append(ids, id)
 	}

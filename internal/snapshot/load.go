@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/userfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -47,7 +48,7 @@ func Load(dataDir string, t *survey.Tree) (err error) {
 		return err
 	}
 	inner := filepath.Join(dataDir, "version-2")
-	if err := os.Mkdir(inner, 0o755); errors.Is(err, fs.ErrExist) {
+	if err := os.Mkdir(inner, 0o700); errors.Is(err, fs.ErrExist) {
 		return ErrHasData
 	} else if err != nil {
 		return err
@@ -64,7 +65,7 @@ func Load(dataDir string, t *survey.Tree) (err error) {
 
 // Loaded reports whether Load made dataDir from a snapshot of t's cluster.
 func Loaded(dataDir string, t *survey.Tree) bool {
-	origin, err := os.ReadFile(filepath.Join(dataDir, originFile))
+	origin, err := userfile.Read(filepath.Join(dataDir, originFile), userfile.Settings)
 	id, _ := t.Get(zkpaths.ClusterID)
 	return err == nil && bytes.Equal(origin, id.Data)
 }
