@@ -94,7 +94,7 @@ var mayImport = []importRule{
 	{"internal/mirror", []string{"kafka", "zkpaths", "zkstore", "controller", "events", "internal/survey", "internal/timeline", "internal/timeline/infer", "internal/report"}, false},
 	{"internal/dashboard", []string{"kafka", "zkpaths", "internal/doctor", "internal/lab", "internal/mirror", "internal/playback", "internal/report", "internal/survey", "internal/timeline", "internal/timeline/feed", "internal/zkshell"}, false},
 	{"internal/configchanges", []string{"zkpaths", "internal/znodes"}, false},
-	{"internal/survey", []string{"kafka", "zkpaths", "zkwire"}, false},
+	{"internal/survey", []string{"kafka", "zkpaths", "zkwire", "internal/znodes"}, false},
 	{"internal/kraft/phase", []string{"zkpaths", "internal/survey"}, false},
 	{"internal/zkshell", []string{"internal/kraft/phase", "kafka", "zkpaths", "zkwire", "internal/survey", "internal/report", "internal/znodes"}, false},
 	{"internal/report", []string{"kafka", "zkpaths", "internal/survey"}, true},
