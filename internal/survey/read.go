@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -191,6 +192,9 @@ func (r reader) readBrokers() {
 	for i := range c.Brokers {
 		b := &c.Brokers[i]
 		get(r, zkpaths.BrokerPath(b.ID), &b.Value, func(data []byte) (zkpaths.Registration, error) {
+			if znodes.IsControllerRegistration(data) {
+				b.Status = Missing // it is no broker
+			}
 			registration, err := zkpaths.DecodeBroker(b.ID, data)
 			registration.Epoch = b.Stat.Czxid
 			return registration, err

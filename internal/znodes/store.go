@@ -75,6 +75,15 @@ func getAll[T any](ctx context.Context, z Reader, items []T, path func(T) string
 // Brokers returns the registered brokers sorted by id, and a problem for each
 // registration that cannot be read.
 func Brokers(ctx context.Context, z Reader) (brokers []kafka.Broker, problems []string, err error) {
+	registrations, problems, err := Registrations(ctx, z)
+	for _, r := range registrations {
+		brokers = append(brokers, r.Broker)
+	}
+	return brokers, problems, err
+}
+
+// Registrations is like Brokers, but returns the whole registrations.
+func Registrations(ctx context.Context, z Reader) (brokers []zkpaths.Registration, problems []string, err error) {
 	names, err := Children(ctx, z, zkpaths.BrokerIDs)
 	if err != nil {
 		return nil, nil, err
@@ -96,13 +105,16 @@ func Brokers(ctx context.Context, z Reader) (brokers []kafka.Broker, problems []
 		if n.Code == zkpaths.NoNode {
 			continue // it left between the two reads
 		}
+		if IsControllerRegistration(n.Data) {
+			continue
+		}
 		r, err := zkpaths.DecodeBroker(ids[i], n.Data)
 		if err := cmp.Or(n.Error(zkpaths.BrokerPath(ids[i])), err); err != nil {
 			problems = append(problems, err.Error())
 			continue
 		}
 		r.Epoch = n.Stat.Czxid
-		brokers = append(brokers, r.Broker)
+		brokers = append(brokers, r)
 	}
 	return brokers, problems, nil
 }
