@@ -322,6 +322,9 @@ func (c *Controller) topicRead(ctx context.Context, topic string, n zkpaths.Node
 	if repaired {
 		return c.createOrAdopt(ctx, ps)
 	}
+	if err := c.unassignSelf(ctx, []*statemachine.Topic{t}); err != nil {
+		return err
+	}
 	return c.createPartitions(ctx, ps) // a leftover state stays for the next failover (spec/controller.md §10.2, C-032)
 }
 
