@@ -53,6 +53,7 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 		term:  newTerm(statemachine.NewContext(opts.Version.AtLeast(kafka.V3_2IV0), opts.DeleteTopics)),
 		known: kafka.NoController, wallClock: opts.Now, stopwatch: opts.Now,
 	}
+	c.candidacy.takeOver = opts.TakeOver
 	c.rec = &recorder{c: c, limit: math.MaxInt}
 	c.outbox = outbox{send: c.sendBatch, neverHold: opts.KafkaOrder}
 	return c

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -28,6 +29,9 @@ type candidacy struct {
 	notUntil time.Time // no candidacy before
 	giveUps  int       // how often the role was given up since the last successful failover
 	why      string    // the last reason logged for that
+
+	takeOver     bool   // Options.TakeOver has not been carried out yet
+	registration []byte // payload of our own /brokers/ids/ID; nil without one
 
 	holder     int64 // the czxid of the /controller that standBy logged last
 	afterKRaft bool  // that znode belonged to a KRaft controller
@@ -133,7 +137,10 @@ func (c *Controller) maybeResign(ctx context.Context) error {
 		c.known = id
 	}
 	c.standBy(node)
-	return nil
+	if c.active {
+		return nil
+	}
+	return c.unregister(ctx)
 }
 
 // resign ends the term. It writes nothing.
@@ -147,7 +154,10 @@ func (c *Controller) resign() {
 }
 
 // elect stands for election and, if it wins, takes over (spec/controller.md §3.2).
-func (c *Controller) elect(ctx context.Context) error {
+func (c *Controller) elect(ctx context.Context) error { return c.electIf(ctx, c.opts.Preflight == nil) }
+
+// electIf is elect. Unless cleared is set, it stops short of the claim and asks for a Clearance.
+func (c *Controller) electIf(ctx context.Context, cleared bool) error {
 	if c.active {
 		return nil
 	}
@@ -160,22 +170,30 @@ func (c *Controller) elect(ctx context.Context) error {
 		return err
 	}
 	c.known = id
-	if node.Code == zkpaths.OK {
+	if node.Code == zkpaths.OK && !c.mayDepose(node) {
 		c.standBy(node)
 		return nil // the role is taken; the watch fires when it is free
 	}
 	if free, err := c.kraftIsGone(ctx); err != nil || !free {
 		return err
 	}
+	if !cleared {
+		c.opts.Preflight()
+		return nil
+	}
 	epoch, version, err := c.claim(ctx)
 	switch {
 	case errors.Is(err, zkpaths.ErrControllerMoved):
 		c.log.Debug("another candidate was elected")
+		if c.candidacy.takeOver {
+			c.scheduleElection(pauseAfterGivingUp, events.Reelect{})
+		}
 		return nil
 	case err != nil:
 		return fmt.Errorf("election: %w", err)
 	}
 	c.active, c.known = true, c.opts.ID
+	c.candidacy.takeOver = false // only once, or two such candidates would depose each other forever
 	c.state.Epoch, c.state.EpochVersion = epoch, version
 	c.lastEpoch = max(c.lastEpoch, epoch)
 	c.logRoleChange("elected controller", logrus.Fields{"controller_epoch": epoch})
@@ -186,7 +204,10 @@ func (c *Controller) elect(ctx context.Context) error {
 // takeOver runs the failover. An error other than a lost session makes us give
 // the role up: a controller that knows half its cluster is worse than none.
 func (c *Controller) takeOver(ctx context.Context) error {
-	err := c.failover(ctx)
+	err := c.register(ctx)
+	if err == nil {
+		err = c.failover(ctx)
+	}
 	switch {
 	case err == nil:
 		c.candidacy.giveUps, c.candidacy.why = 0, ""
@@ -214,11 +235,15 @@ func (c *Controller) logRoleChange(message string, facts logrus.Fields) {
 	log.Info(message)
 }
 
-// claim creates /controller and raises /controller_epoch in one transaction.
+// claim creates /controller and raises /controller_epoch in one transaction, which in a takeover first deletes it.
 // Where there is no epoch yet, a controller before 2.1 creates it with the
 // first value; later ones have created it with 0 (spec/controller.md §1.3, §3.2).
 func (c *Controller) claim(ctx context.Context) (epoch, version int32, err error) {
 	value, at, err := c.currentEpoch(ctx)
+	if err != nil {
+		return 0, 0, err
+	}
+	deposal, err := c.deposal(ctx)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -233,16 +258,17 @@ func (c *Controller) claim(ctx context.Context) (epoch, version int32, err error
 	if at == noEpoch {
 		raise = zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.ControllerEpoch, Data: raise.Data}
 	}
-	writes := []zkpaths.Write{{Op: zkpaths.CreateEphemeral, Path: zkpaths.Controller, Data: c.candidacy.claim}, raise}
+	writes := append(deposal, zkpaths.Write{Op: zkpaths.CreateEphemeral, Path: zkpaths.Controller, Data: c.candidacy.claim}, raise)
 	out, err := c.store.Transact(ctx, writes)
 	if err != nil && !errors.Is(err, zkpaths.ErrUnknownOutcome) {
 		return 0, 0, err
 	}
-	if err == nil && out[0].OK() && out[1].OK() {
+	if err == nil && !slices.ContainsFunc(out, func(o zkpaths.Outcome) bool { return !o.OK() }) {
 		c.rec.writes(writes, out)
-		return epoch, out[1].Version, nil
+		return epoch, out[len(out)-1].Version, nil
 	}
-	if err == nil && out[0].Code != zkpaths.NodeExists && out[1].Code != zkpaths.BadVersion && out[1].Code != zkpaths.NodeExists {
+	conflict := func(o zkpaths.Outcome) bool { return o.Code == zkpaths.NodeExists || o.Code == zkpaths.BadVersion }
+	if err == nil && !slices.ContainsFunc(out, conflict) && (deposal == nil || out[0].Code != zkpaths.NoNode) {
 		for i, o := range out {
 			if o.Code != zkpaths.Failed || o.Err != nil {
 				err = errors.Join(err, o.Error(writes[i].Path))
@@ -383,6 +409,9 @@ func (c *Controller) giveUp(ctx context.Context) {
 // handBack deletes /controller if it is still the znode that we created. The current version of /controller_epoch
 // fences the delete: it may differ from ours, but any election in between changes it.
 func (c *Controller) handBack(ctx context.Context) {
+	if err := c.unregister(ctx); err != nil { // first, so that a successor does not see it
+		c.log.WithError(err).Warn("could not delete this controller's registration; it is deleted when the session ends")
+	}
 	for range maxRetries {
 		if fenced := c.tryHandBack(ctx); !fenced {
 			return
@@ -420,18 +449,24 @@ func (c *Controller) tryHandBack(ctx context.Context) (fenced bool) {
 // onShutdown performs the delayed writes, resigns and releases the role. As an event it runs after the handler in
 // progress, so nothing is left half-written.
 func (c *Controller) onShutdown(ctx context.Context, e events.Shutdown) error {
-	if !c.active {
+	if c.active {
+		c.stepDown(ctx, e.KeepRole)
+	} else if c.opts.Preflight == nil {
 		return nil
 	}
+	c.candidacy.notUntil = c.opts.Now().Add(time.Hour) // the process is exiting, but a Clearance may still come
+	return nil
+}
+
+// stepDown ends the term in good order.
+func (c *Controller) stepDown(ctx context.Context, keepRole bool) {
 	if err := c.flushAll(ctx); err != nil {
 		c.failed(ctx, []events.Event{flushTopics{}}, err)
 	}
 	c.resign()
-	if !e.KeepRole {
+	if !keepRole {
 		c.handBack(ctx)
 	}
-	c.candidacy.notUntil = c.opts.Now().Add(time.Hour) // the process is exiting
-	return nil
 }
 
 // fenceWait is how long a fenced controller waits for a successor. Kafka waits forever.

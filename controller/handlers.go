@@ -14,6 +14,7 @@ var handlers = byEventType(
 	on(always, (*Controller).onStartup),
 	on(always, (*Controller).onControllerChange),
 	on(always, (*Controller).onReelect),
+	on(always, (*Controller).onClearance),
 	on(always, (*Controller).onShutdown),
 	on(always, (*Controller).onDescribe),
 	on(always, func(c *Controller, _ context.Context, _ events.Expire) error { c.resign(); return nil }),

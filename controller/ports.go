@@ -72,6 +72,14 @@ type Options struct {
 	// Principal is who the controller is on that listener, for messages. "" is User:ANONYMOUS.
 	Principal string
 
+	// TakeOver makes the first election depose the present controller, unless that is a KRaft controller.
+	TakeOver bool
+	// Register lists Self below /brokers/ids during each term, for the controlled shutdown of brokers up to 2.8.
+	Register bool
+	// Preflight, if set, is called in place of each attempt to take the role. It must not block, and must cause a
+	// Clearance to be queued, whose handler makes the attempt.
+	Preflight func()
+
 	Now  func() time.Time
 	Rand func(n int) int      // in [0,n)
 	UUID func() kafka.TopicID // random topic ids

@@ -46,6 +46,9 @@ type Options struct {
 	ControlListener    string         `json:"control_listener,omitempty"`
 	Principal          string         `json:"principal,omitempty"`
 	Self               *kafka.Broker  `json:"self,omitempty"`
+	TakeOver           bool           `json:"take_over,omitempty"`
+	Register           bool           `json:"register,omitempty"`
+	Preflight          bool           `json:"preflight,omitempty"`
 }
 
 // Event is one event of a controller. As returned by a Reader, it has all its reads, writes and decisions,

@@ -15,18 +15,24 @@ func NewHeader(run string, o controller.Options) Header {
 		ID: o.ID, Version: o.Version.String(), Unclean: o.UncleanElection, DeleteTopics: o.DeleteTopics, AutoRebalance: o.AutoRebalance,
 		ImbalancePercent: o.ImbalancePercent, ImbalanceCheck: o.ImbalanceCheck, DefaultPartitions: o.DefaultPartitions,
 		DefaultReplication: o.DefaultReplication, TieredStorage: o.TieredStorage, KafkaOrder: o.KafkaOrder,
-		DeletionLinger: o.DeletionLinger, ControlListener: o.ControlListener, Principal: o.Principal, Self: o.Self}}
+		DeletionLinger: o.DeletionLinger, ControlListener: o.ControlListener, Principal: o.Principal, Self: o.Self,
+		TakeOver: o.TakeOver, Register: o.Register, Preflight: o.Preflight != nil}}
 }
 
 // controllerOptions returns the recorded options. Their clock and random numbers are constant, for a tap to replace.
 func (h Header) controllerOptions() (controller.Options, error) {
 	o := h.Options
 	version, err := kafka.ParseProtocolVersion(o.Version)
+	var preflight func()
+	if o.Preflight {
+		preflight = func() {} // its answer is an event in the record
+	}
 	return controller.Options{
 		ID: o.ID, Version: version, UncleanElection: o.Unclean, DeleteTopics: o.DeleteTopics, AutoRebalance: o.AutoRebalance,
 		ImbalancePercent: o.ImbalancePercent, ImbalanceCheck: o.ImbalanceCheck, DefaultPartitions: o.DefaultPartitions,
 		DefaultReplication: o.DefaultReplication, TieredStorage: o.TieredStorage, KafkaOrder: o.KafkaOrder,
 		DeletionLinger: o.DeletionLinger, ControlListener: o.ControlListener, Principal: o.Principal, Self: o.Self,
+		TakeOver: o.TakeOver, Register: o.Register, Preflight: preflight,
 		Now: func() time.Time { return h.At }, Rand: func(int) int { return 0 }, UUID: func() kafka.TopicID { return kafka.TopicID{} }}, err
 }
 

@@ -1,0 +1,90 @@
+package controller
+
+import (
+	"context"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+)
+
+// Clearance is the event that answers Options.Preflight: whether the controller may have the role, and with which
+// settings. It may also come unasked, when either has changed. Asking brokers takes time, so it happens outside
+// the loop; as an event the result is recorded, and a replay needs no brokers.
+type Clearance struct {
+	Refused bool // stay on standby, or give the role up
+
+	// These replace the fields of Options. The version changes only between terms.
+	Version            kafka.ProtocolVersion
+	UncleanElection    bool
+	DeleteTopics       bool
+	AutoRebalance      bool
+	ImbalancePercent   int
+	ImbalanceCheck     time.Duration
+	DefaultPartitions  int32
+	DefaultReplication int16
+	TieredStorage      bool
+
+	// Applied is called on the loop with the version in force, before any election. It may be nil.
+	Applied func(kafka.ProtocolVersion) `json:"-"`
+}
+
+// Kind implements events.Event.
+func (Clearance) Kind() events.Kind { return events.ControllerChangeKind }
+
+// Name implements events.Event.
+func (Clearance) Name() string { return "Clearance" }
+
+// Details implements events.Detailed.
+func (e Clearance) Details() any { return e }
+
+// onClearance applies the settings, and then stands for election or leaves the role as the event says.
+func (c *Controller) onClearance(ctx context.Context, e Clearance) error {
+	if e.Refused {
+		c.candidacy.takeOver = false // it would come as a surprise, hours later
+		if c.active {
+			c.stepDown(ctx, false)
+		}
+	}
+	c.applySettings(e)
+	if e.Applied != nil {
+		e.Applied(c.opts.Version)
+	}
+	if e.Refused {
+		return nil
+	}
+	err := c.electIf(ctx, true)
+	if err != nil && !isFatal(err) {
+		c.retryLater(events.Reelect{}) // not e, which would be out of date
+	}
+	return err
+}
+
+func (c *Controller) applySettings(e Clearance) {
+	o := &c.opts
+	wasUnclean, wasRebalancing := c.uncleanDefault(), o.AutoRebalance
+	o.UncleanElection, o.DeleteTopics, o.TieredStorage = e.UncleanElection, e.DeleteTopics, e.TieredStorage
+	o.AutoRebalance, o.ImbalancePercent, o.ImbalanceCheck = e.AutoRebalance, e.ImbalancePercent, e.ImbalanceCheck
+	o.DefaultPartitions, o.DefaultReplication = e.DefaultPartitions, e.DefaultReplication
+	if !c.active {
+		o.Version, c.policy = e.Version, reassign.PolicyOf(e.Version)
+		c.state.RecoveryState, c.state.Deletion = e.Version.AtLeast(kafka.V3_2IV0), e.DeleteTopics
+		return
+	}
+	c.state.Deletion = c.state.Deletion || e.DeleteTopics // deletions that have begun must be finished
+	if !wasUnclean && c.uncleanDefault() {
+		c.queue.Put(events.UncleanElectionEnabled{})
+	}
+	if !o.AutoRebalance {
+		c.stopTimer()
+	} else if !wasRebalancing {
+		c.scheduleElection(firstBalance, events.AutoPreferredElection{})
+	}
+	if e.Version != o.Version {
+		c.log.WithFields(logrus.Fields{"in_force": o.Version.String(), "brokers": e.Version.String(), "remedy": "restart this controller"}).
+			Warn("the brokers have another inter.broker.protocol.version, which applies from the next election on")
+	}
+}
