@@ -211,7 +211,7 @@ func (e *Endpoint) alterOne(ctx context.Context, c ConfigChange, validateOnly bo
 		return err
 	}
 	keys := TopicKeys()
-	if e.tiered {
+	if e.tiered() {
 		keys = TieredTopicKeys()
 	}
 	return e.change(ctx, c, keys, validateOnly, func(ctx context.Context) (map[string]string, error) { return e.configs.Topic(ctx, c.Name) },

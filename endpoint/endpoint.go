@@ -3,6 +3,7 @@ package endpoint
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -115,6 +116,10 @@ type Hooks struct {
 	// Told waits until live brokers have answered all control requests sent so far, or ctx ends.
 	// Without it, clients may be answered before brokers know of a change.
 	Told func(ctx context.Context)
+	// Suspended reports whether the endpoint must close every connection that sends a request.
+	Suspended func() bool
+	// TieredStorage replaces Options.TieredStorage in a process that learns it from the brokers.
+	TieredStorage func() bool
 }
 
 const (
@@ -132,7 +137,8 @@ type Endpoint struct {
 	producers     Producers
 	internal      map[string]*events.NewTopic // templates by name; they may be nil
 	auto          *events.NewTopic            // may be nil
-	tiered        bool                        // the brokers have tiered storage
+	suspended     func() bool                 // may be nil
+	tiered        func() bool                 // the brokers have tiered storage
 	relay         *relay                      // may be nil
 	accounts      Accounts
 	authorizer    *authorizer.Authorizer // may be nil
@@ -183,9 +189,12 @@ func newEndpoint(o Options) *Endpoint {
 	}
 	e := &Endpoint{id: o.ID, listener: o.Listener, loop: o.Loop, configs: o.Configs, producers: o.Producers, auto: o.AutoTopic,
 		internal: map[string]*events.NewTopic{kafka.OffsetsTopic: o.OffsetsTopic, kafka.TransactionTopic: o.TransactionTopic},
-		tiered:   o.TieredStorage, accounts: o.Accounts, shown: hooks.Shown, topicDefaults: hooks.TopicDefaults, awaitAcks: hooks.Told, log: o.Log,
+		tiered:   hooks.TieredStorage, suspended: hooks.Suspended, accounts: o.Accounts, shown: hooks.Shown, topicDefaults: hooks.TopicDefaults, awaitAcks: hooks.Told, log: o.Log,
 		clients: make(limiter, o.MaxClientEvents), brokers: make(limiter, o.MaxBrokerEvents),
 		authorizer: o.Authorizer, whole: make(limiter, 4), reads: make(limiter, 8)}
+	if e.tiered == nil {
+		e.tiered = func() bool { return o.TieredStorage }
+	}
 	if e.log == nil {
 		quiet := logrus.New()
 		quiet.SetOutput(io.Discard)
@@ -246,6 +255,9 @@ func (e *Endpoint) Handle(ctx context.Context, r *wire.Request) {
 // answerRequest returns the response to a request. It fails if the key or version is not served,
 // ctx ends, or a handler fails or panics. The connection must then be closed.
 func (e *Endpoint) answerRequest(ctx context.Context, r *wire.Request) (resp kmsg.Response, err error) {
+	if e.suspended != nil && e.suspended() {
+		return nil, errors.New("the endpoint is suspended")
+	}
 	ctx = context.WithValue(ctx, originKey{}, r)
 	req := r.Kafka
 	a, ok := e.api(kmsg.Key(req.Key()))
