@@ -151,6 +151,7 @@ func (m *controllerMetrics) Collect(ch chan<- prometheus.Metric) {
 	if g, age, ok := m.gauges(ctx); ok {
 		c.controller(g, age)
 	}
+	c.gauge("zkc_role_refused", "1 while this process stays on standby because it would harm the cluster; the log says why.", oneIf(m.of.Refused()))
 	c.loop(m.of)
 	m.times.took.Collect(ch)
 	m.times.waited.Collect(ch)

@@ -23,13 +23,17 @@ func runCommand() *cobra.Command {
 elected. Without --listener it is hidden: it accepts no requests from brokers
 or clients, which is enough for brokers before 2.7-IV2.
 
+Before it takes the role, it asks the brokers for the settings that a
+controller applies, and adopts those that you did not set. It stays on standby,
+and logs why, if it would harm the cluster. See docs/running.md.
+
 For a cluster with TLS, SASL or ACLs, put the brokers' security keys into the
 file of --config.
 
 On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
-		Example: `  # For brokers of 3.9, which must be able to reach the listener.
+		Example: `  # Take the role from Kafka's controller. Brokers must reach the listener.
   zkcontroller run --zookeeper 127.0.0.1:2181 --broker-id 1000 \
-    --listener PLAINTEXT://127.0.0.1:9090
+    --listener PLAINTEXT://127.0.0.1:9090 --take-over
 
   # Hidden, for brokers of 2.4.
   zkcontroller run --zookeeper 127.0.0.1:2181 --broker-id 1000 \
@@ -44,9 +48,12 @@ On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 	keyFlag(f, "listener", "listeners", "NAME://HOST:PORT, comma-separated")
 	keyFlag(f, "advertised-listener", "advertised.listeners", "address published to brokers and clients; defaults to the listener")
 	keyFlag(f, "rack", "broker.rack", "rack published with the listener")
-	keyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version, such as 2.4, 2.7-IV2, 0.10.2.2")
+	keyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "such as 2.4, 2.7-IV2, 0.10.2.2; defaults to the brokers', or else 3.9")
 	keyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for the dashboard, /metrics, /livez, /readyz and pprof")
 	keyFlag(f, "zk-batch", "zkc.zk.batch", "writes per ZooKeeper transaction; 1 writes in the same order as Kafka")
+	takeOver := f.Bool("take-over", false, "take the role from the present controller, once; never from a KRaft controller")
+	register := f.Bool("register", false, "appear below /brokers/ids while elected, which brokers up to 2.8 need for a controlled shutdown")
+	allowUnsafe := f.Bool("allow-unsafe", false, "take the role even if that would harm the cluster, and only warn")
 	var record recordFlags
 	record.add(f, "append every event to this file as JSON Lines")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -64,10 +71,15 @@ On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 		if c.BrokerID < 0 {
 			return usageError("no id: give --broker-id or broker.id, one that no broker has")
 		}
+		if *register && len(c.Listeners) == 0 {
+			return usageError("--register needs an address to register: give --listener")
+		}
 		o, err := controllerOptions(c, log)
 		if err != nil {
 			return err
 		}
+		o.Rules.TakeOver, o.Rules.Register = *takeOver, *register
+		o.Preflight, o.AllowUnsafe = true, *allowUnsafe
 		if o.Security, err = nodeSecurity(c, parts); err != nil {
 			return err
 		}

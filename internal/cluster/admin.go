@@ -134,6 +134,12 @@ func (v *Vitals) Events() controller.Stats {
 	return sum
 }
 
+// Refused reports whether the controller stays on standby because it would harm the cluster.
+func (v *Vitals) Refused() bool {
+	f := v.present().preflight
+	return f != nil && f.refused.Load()
+}
+
 // Channels returns the statistics of the controller's channels to brokers.
 func (v *Vitals) Channels() dispatch.Stats { return v.present().dispatcher.Stats() }
 

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"sync/atomic"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/accounts"
@@ -34,13 +36,36 @@ func (c current) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpath
 	return c.session.Load().Transact(ctx, writes)
 }
 
+// portStore returns the store through which requests write. A KRaft controller does not see such writes, and would
+// give out the same producer ids again. A broker forwards these requests to it; a dedicated controller refuses them.
+func (p *process) portStore() znodes.Store {
+	if p.isBroker {
+		return current{&p.session}
+	}
+	return znodes.Guard{Store: current{&p.session}}
+}
+
 func (p *process) endpointOptions(listener string) endpoint.Options {
-	return endpoint.Options{ID: p.o.Rules.ID, Listener: listener, Loop: p.requestLoop(), Configs: topicConfigs{&p.session}, Producers: p.producers,
+	return endpoint.Options{ID: p.o.Rules.ID, Listener: listener, Loop: p.requestLoop(), Configs: topicConfigs{p.portStore()}, Producers: p.producers,
 		OffsetsTopic: p.o.OffsetsTopic, TransactionTopic: p.o.TransactionTopic, AutoTopic: p.o.AutoTopic, TieredStorage: p.o.Rules.TieredStorage,
-		Accounts: syncedAccounts{accounts.New(current{&p.session}), p.o.access}, Authorizer: p.o.access.authorizer,
+		Accounts: syncedAccounts{accounts.New(p.portStore()), p.o.access}, Authorizer: p.o.access.authorizer,
 		Security: p.o.access.listeners[listener], EnvelopePrincipals: trustsEnvelopes(p.o.Security, listener),
-		Hooks:          &endpoint.Hooks{Shown: p.shown().Answer, TopicDefaults: p.shown().TopicDefaults, Told: p.dispatcher.Told},
-		MaxConnections: p.o.Settings.MaxConnections(), Quotas: p.quotas, Log: p.log}
+		Hooks: p.hooks(), MaxConnections: p.o.Settings.MaxConnections(), Quotas: p.quotas, Log: p.log}
+}
+
+func (p *process) hooks() *endpoint.Hooks {
+	f := p.preflight
+	if f == nil {
+		return &endpoint.Hooks{Shown: p.shown().Answer, TopicDefaults: p.shown().TopicDefaults, Told: p.dispatcher.Told}
+	}
+	return &endpoint.Hooks{Told: p.dispatcher.Told, Suspended: f.refused.Load,
+		TieredStorage: func() bool { return f.inForce.Load().tiered },
+		Shown: func(ctx context.Context, req *kmsg.DescribeConfigsRequest) (kmsg.Response, error) {
+			return f.inForce.Load().shown.Answer(ctx, req)
+		},
+		TopicDefaults: func(ctx context.Context) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
+			return f.inForce.Load().shown.TopicDefaults(ctx)
+		}}
 }
 
 // shown returns the configuration that a standalone controller reports in DescribeConfigs.

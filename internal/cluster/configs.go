@@ -3,23 +3,21 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"sync/atomic"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
-	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// topicConfigs implements endpoint.Configs on the current session (spec/admin-api.md §7).
+// topicConfigs implements endpoint.Configs on ZooKeeper (spec/admin-api.md §7).
 type topicConfigs struct {
-	session *atomic.Pointer[zkstore.Session]
+	store znodes.Store
 }
 
 func (r topicConfigs) Topic(ctx context.Context, topic string) (map[string]string, error) {
-	nodes, err := r.session.Load().Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.TopicPath(topic)},
+	nodes, err := r.store.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.TopicPath(topic)},
 		{Op: zkpaths.GetData, Path: zkpaths.TopicConfigPath(topic)}})
 	if err != nil {
 		return nil, fmt.Errorf("read the configuration of topic %s: %w", topic, err)
@@ -31,11 +29,11 @@ func (r topicConfigs) Topic(ctx context.Context, topic string) (map[string]strin
 }
 
 func (r topicConfigs) AlterTopic(ctx context.Context, topic string, change func(map[string]string) (map[string]string, error)) error {
-	return znodes.AlterConfigs(ctx, r.session.Load(), znodes.TopicEdit(topic, change))
+	return znodes.AlterConfigs(ctx, r.store, znodes.TopicEdit(topic, change))
 }
 
 func (r topicConfigs) BrokerDefaults(ctx context.Context) (map[string]string, error) {
-	sets, err := znodes.Configs(ctx, r.session.Load(), znodes.AllBrokers)
+	sets, err := znodes.Configs(ctx, r.store, znodes.AllBrokers)
 	if err != nil {
 		return nil, err
 	}
@@ -45,5 +43,5 @@ func (r topicConfigs) BrokerDefaults(ctx context.Context) (map[string]string, er
 func (topicConfigs) BrokerKeys() endpoint.ConfigKeys { return brokerport.KeysOfAllBrokers() }
 
 func (r topicConfigs) AlterBrokerDefaults(ctx context.Context, change func(map[string]string) (map[string]string, error)) error {
-	return znodes.AlterConfigs(ctx, r.session.Load(), znodes.Edit{Path: znodes.AllBrokers, Change: change})
+	return znodes.AlterConfigs(ctx, r.store, znodes.Edit{Path: znodes.AllBrokers, Change: change})
 }

@@ -22,7 +22,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/listeners"
-	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -51,6 +50,11 @@ type ControllerOptions struct {
 	Admin     string // loopback HOST:PORT of metrics, probes and profiles; optional
 	Network   Network
 	Log       logrus.FieldLogger // nil discards the log
+	// Preflight makes NewController's controller ask the brokers before it takes the role. It adopts their
+	// settings in place of the Rules whose keys are not in Settings, and stays on standby if it would do harm.
+	Preflight bool
+	// AllowUnsafe turns the reasons to stay on standby into warnings.
+	AllowUnsafe bool
 
 	access            *accessControl         // of the process
 	leadershipChanged func(LeadershipChange) // see ClusterOptions
@@ -90,19 +94,25 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 	}
 	c.ends = append(c.ends, c.o.access.close)
 	c.changes = newConfigWatch()
+	c.advertised = bound.advertised
+	if o.Preflight {
+		c.preflight = newPreflight(&c.process)
+		c.o.Rules.Preflight = c.preflight.request
+	}
 	end, err := c.assemble(ctx, bound.advertised)
 	c.ends = append(c.ends, end)
 	if err != nil {
 		c.Close()
 		return nil, err
 	}
-	if len(o.Listeners) > 0 && c.o.access.authorizer == nil {
+	if o.Preflight {
+		c.ends = append(c.ends, c.preflight.start(ctx))
+	} else if len(o.Listeners) > 0 && c.o.access.authorizer == nil {
 		c.ends = append(c.ends, c.watchIgnoredACLs(ctx))
 	}
 	if len(o.Listeners) > 0 {
 		c.ends = append(c.ends, c.watchQuotas(ctx))
 	}
-	c.advertised = bound.advertised
 	for _, l := range bound.take() {
 		options := c.endpointOptions(l.name)
 		options.Limits = limits
@@ -151,7 +161,8 @@ type process struct {
 	advertised []kafka.Endpoint
 	queue      *controller.Queue
 	controller *controller.Controller
-	dispatcher *dispatch.Dispatcher
+	dispatcher *brokerChannels
+	preflight  *preflight // nil unless ControllerOptions asks for it
 	session    atomic.Pointer[zkstore.Session]
 	timers     timers
 	producers  *brokerport.ProducerIDs
@@ -250,11 +261,10 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 
 	p.timers.queue = p.queue
 	rules := p.rules(advertised)
-	checks := newVersionChecks(rules.Version, rules.ControlListener, wire.DialOptions{Dialer: p.o.Network.Dial, Security: p.o.Security.Control()}, p.log)
-	p.dispatcher = dispatch.New(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
-		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial})
-	ends = append(ends, p.timers.stopAll, checks.close, p.dispatcher.Close)
-	p.controller = recorder.newController(rules, p.store(session), checkedChannels{p.dispatcher, checks}, &p.timers, p.queue, p.decisions, p.log)
+	p.dispatcher = newBrokerChannels(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
+		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial}, p.preflight.wake)
+	ends = append(ends, p.timers.stopAll, p.dispatcher.close)
+	p.controller = recorder.newController(rules, p.store(session), p.dispatcher, &p.timers, p.queue, p.decisions, p.log)
 	p.controller.SetObserver(func(name string, waited, took time.Duration) {
 		if p.inCharge.Load() && !p.controller.Active() {
 			p.resigned.Store(new(p.controller.Gauges()))
@@ -267,7 +277,7 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 		p.waiters.notify(p.controller)
 	})
 	p.producers = brokerport.NewProducerIDs(func(ctx context.Context) (zkpaths.ProducerBlock, error) {
-		return znodes.TakeProducerIDs(ctx, p.session.Load(), rules.ID)
+		return znodes.TakeProducerIDs(ctx, p.portStore(), rules.ID)
 	})
 	return end, nil
 }
@@ -281,6 +291,11 @@ func (p *process) control(ctx context.Context) error {
 	loop.Go(func() { p.controller.Run(loopCtx, p.queue) })
 	if p.commands == nil {
 		p.queue.Put(events.Startup{})
+	}
+	if p.preflight != nil {
+		var checks sync.WaitGroup
+		defer checks.Wait()
+		checks.Go(func() { p.preflight.run(ctx) })
 	}
 	for ctx.Err() == nil {
 		var expired <-chan struct{}
@@ -405,11 +420,11 @@ func closeSession(s *zkstore.Session, log logrus.FieldLogger) {
 // refuseTakenID returns an error if a live broker has the controller's id.
 func (p *process) refuseTakenID(ctx context.Context, s znodes.Store) error {
 	path := zkpaths.BrokerPath(p.o.Rules.ID)
-	_, ok, err := znodes.Get(ctx, s, path)
+	n, ok, err := znodes.Get(ctx, s, path)
 	if err != nil {
 		return err
 	}
-	if ok {
+	if ok && !znodes.IsControllerRegistration(n.Data) {
 		return refused("a live broker has the id %d (%s); give the controller another --broker-id", p.o.Rules.ID, path)
 	}
 	return nil

@@ -9,7 +9,6 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/dispatch"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -99,16 +98,4 @@ func (c *versionChecks) check(b kafka.Broker) {
 				Warn("this broker is older than --inter-broker-protocol-version says; it may not understand topic ids or moves")
 		}
 	})
-}
-
-// checkedChannels checks the version of every broker that gets a channel.
-type checkedChannels struct {
-	*dispatch.Dispatcher
-	checks *versionChecks
-}
-
-// Add opens the broker's channel.
-func (c checkedChannels) Add(b kafka.Broker) {
-	c.Dispatcher.Add(b)
-	c.checks.check(b)
 }

@@ -1,0 +1,57 @@
+package cluster
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/dispatch"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
+)
+
+// brokerChannels implements controller.Channels with a dispatcher for the protocol version in force. Only Stats
+// and Told may be called off the controller's loop.
+type brokerChannels struct {
+	o       dispatch.Options
+	added   func() // called for every broker that gets a channel
+	checks  *versionChecks
+	current atomic.Pointer[dispatch.Dispatcher]
+}
+
+func newBrokerChannels(o dispatch.Options, added func()) *brokerChannels {
+	c := &brokerChannels{o: o, added: added}
+	c.open()
+	return c
+}
+
+func (c *brokerChannels) open() {
+	c.checks = newVersionChecks(c.o.Version, c.o.Listener, wire.DialOptions{Dialer: c.o.Dialer, Security: c.o.Security}, c.o.Log)
+	c.current.Store(dispatch.New(c.o))
+}
+
+func (c *brokerChannels) close() {
+	c.current.Load().Close()
+	c.checks.close()
+}
+
+// setVersion replaces the dispatcher if the version is new, which happens only between terms.
+func (c *brokerChannels) setVersion(v kafka.ProtocolVersion) {
+	if v != c.o.Version {
+		c.close()
+		c.o.Version = v
+		c.open()
+	}
+}
+
+func (c *brokerChannels) Add(b kafka.Broker) {
+	c.current.Load().Add(b)
+	c.checks.check(b)
+	c.added()
+}
+
+func (c *brokerChannels) Remove(id kafka.BrokerID)                  { c.current.Load().Remove(id) }
+func (c *brokerChannels) Send(id kafka.BrokerID, r control.Request) { c.current.Load().Send(id, r) }
+func (c *brokerChannels) Clear()                                    { c.current.Load().Clear() }
+func (c *brokerChannels) Stats() dispatch.Stats                     { return c.current.Load().Stats() }
+func (c *brokerChannels) Told(ctx context.Context)                  { c.current.Load().Told(ctx) }
