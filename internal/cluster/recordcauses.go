@@ -82,6 +82,8 @@ func processCause(event string) *cause.Cause {
 		return &cause.Cause{Process: "session started"}
 	case events.Expire{}.Name():
 		return &cause.Cause{Process: "session ended"}
+	case controller.Clearance{}.Name():
+		return &cause.Cause{Process: "cluster checked"}
 	case events.Shutdown{}.Name():
 		return &cause.Cause{Process: "shutdown"}
 	}

@@ -27,6 +27,7 @@ var causes = map[string]struct{ kind, words string }{
 	"Startup":                            {"controller", "a candidate for controller started"},
 	"ControllerChange":                   {"controller", "/controller changed"},
 	"Reelect":                            {"controller", "/controller was deleted"},
+	"Clearance":                          {"controller", "a candidate for controller checked the brokers' settings"},
 	"Expire":                             {"controller", "a controller's session ended"},
 	"ShutdownEventThread":                {"controller", "a controller is shutting down"},
 	"BrokerChange":                       {"broker", "the registered brokers changed"},
