@@ -21,6 +21,7 @@ func (w *World) CatchUp() bool {
 			continue
 		}
 		for _, tp := range b.Leads() {
+			asked = w.repeatProposals(b, tp) || asked
 			h := b.Hosted[tp]
 			isr := slices.Clone(h.ISR)
 			for _, f := range h.Replicas {
@@ -31,6 +32,22 @@ func (w *World) CatchUp() bool {
 			if len(isr) > len(h.ISR) && !w.refused[askKey(tp, h.LeaderEpoch, isr)] {
 				asked = w.ChangeISR(b, tp, isr) || asked
 			}
+		}
+	}
+	return asked
+}
+
+// repeatProposals sends the proposals again that got no answer, as Kafka's leaders do. One of them may
+// have been stored, and only its answer has the new version.
+func (w *World) repeatProposals(b *Broker, tp kafka.TopicPartition) (asked bool) {
+	history := w.check.replica(b.ID, tp)
+	all := history.unanswered
+	history.unanswered = nil
+	for _, isr := range all {
+		if !w.refused[askKey(tp, b.Hosted[tp].LeaderEpoch, isr)] && w.propose(b, b.Hosted[tp], tp, isr) {
+			asked = true
+		} else {
+			history.unanswered = append(history.unanswered, isr)
 		}
 	}
 	return asked
@@ -66,18 +83,27 @@ func (w *World) ChangeISR(b *Broker, tp kafka.TopicPartition, isr []kafka.Broker
 	if w.Options.Version.Less(kafka.V2_7IV2) {
 		return w.writeISR(b, h, tp, isr)
 	}
+	return w.propose(b, h, tp, isr)
+}
+
+// propose sends an AlterPartition, if there is a controller.
+func (w *World) propose(b *Broker, h *Hosted, tp kafka.TopicPartition, isr []kafka.BrokerID) bool {
 	c := w.Active()
 	if c == nil {
 		return false
 	}
-	asked := h.LeaderEpoch
+	asked, history := h.LeaderEpoch, w.check.replica(b.ID, tp)
 	c.Put(events.AlterPartition{
 		Broker: b.ID, BrokerEpoch: b.Epoch, Version: 1,
 		Partitions: []events.AlterPartitionRow{{Topic: tp.Topic, Partition: tp.Partition, LeaderEpoch: h.LeaderEpoch, ISR: isr, ZKVersion: h.ZKVersion}},
 		Reply: func(top kafka.ErrorCode, rows []events.AlterPartitionResult) {
+			if top == kafka.NotController && h.LeaderEpoch == asked &&
+				!slices.ContainsFunc(history.unanswered, func(o []kafka.BrokerID) bool { return slices.Equal(o, isr) }) {
+				history.unanswered = append(history.unanswered, isr)
+			}
 			if top == kafka.NoError && len(rows) == 1 && rows[0].Error == kafka.NoError && h.LeaderEpoch == asked {
 				h.ISR, h.ZKVersion = slices.Clone(rows[0].ISR), rows[0].ZKVersion
-				history.proposed = nil
+				history.proposed, history.unanswered = nil, nil
 			} else if w.refused != nil {
 				w.refused[askKey(tp, asked, isr)] = true
 			}

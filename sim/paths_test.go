@@ -104,7 +104,7 @@ var largeOperations = []largeOperation{
 // fewer, it dies when all is done.
 type crashPoint struct {
 	step       int
-	withLeader bool // the leader of that moment dies too, and returns later
+	withLeader bool // brokers receive its requests, and the leader dies too; otherwise the requests are lost
 }
 
 // play carries the operation out, and returns the assignments and the first controller's operations.
@@ -126,7 +126,7 @@ func (op largeOperation) play(t *testing.T, opts controller.Options, size int, a
 	crash := func() {
 		c.tell("the controller dies at %+v", at)
 		for _, id := range ids(first.Links) {
-			for c.w.Deliver(first.ID, id) {
+			for at.withLeader && c.w.Deliver(first.ID, id) {
 			}
 		}
 		c.w.Crash(first.ID)

@@ -16,8 +16,10 @@ type replicaHistory struct {
 	// proposed has the followers that it has asked to add to the ISR. Like Kafka's leader, it waits
 	// for them before it knows the answer.
 	proposed []kafka.BrokerID
-	stopped  bool // a StopReplica has stopped its fetcher
-	deleted  bool // a controller has deleted it, and no reassignment has added it since
+	// unanswered has the ISRs that it proposed to a controller that lost its role before it answered.
+	unanswered [][]kafka.BrokerID
+	stopped    bool // a StopReplica has stopped its fetcher
+	deleted    bool // a controller has deleted it, and no reassignment has added it since
 	// An unclean election chose it as a new replica, while the deletion of its old log was on its way.
 	electedEmpty bool
 
@@ -162,7 +164,7 @@ func (c *checker) answered(id kafka.BrokerID, resp control.Response) {
 			if resp.Errors[p.TopicPartition] != kafka.NoError {
 				continue
 			}
-			h.stopped, h.proposed = false, nil
+			h.stopped, h.proposed, h.unanswered = false, nil, nil
 			if c.leadsNow(id, p) && h.lacks > 0 {
 				c.fail("%s loses its records: %d leads in epoch %d, though it lacks %d of %d", p.TopicPartition, id, p.LeaderEpoch, h.lacks, c.acknowledged(p.TopicPartition))
 				h.lacks = 0 // reported once

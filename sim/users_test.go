@@ -159,6 +159,9 @@ func (c *chaos) writeMove(tp kafka.TopicPartition, target ...kafka.BrokerID) {
 }
 
 func (c *chaos) writePlan(plan []zkpaths.Reassignment) {
+	if len(plan) == 0 { // as in Kafka, no controller would remove it
+		return
+	}
 	c.rewritten = c.w.exists(zkpaths.ReassignPartitions)
 	c.tell("  by znode, in place: %t", c.rewritten)
 	c.put(zkpaths.ReassignPartitions, zkpaths.EncodeReassignments(plan))
@@ -188,7 +191,7 @@ func (c *chaos) requestPlan(plan []zkpaths.Reassignment, cancel bool) {
 		e.Partitions = append(e.Partitions, events.ReassignmentRow{Partition: r.Partition, Target: r.Replicas, Cancel: cancel})
 	}
 	if cancel {
-		c.tell("  cancel %d of %s", len(plan), plan[0].Partition.Topic)
+		c.tell("  cancel %v", plan[:min(len(plan), 1)])
 	}
 	c.ask(e)
 }
