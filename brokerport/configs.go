@@ -122,7 +122,11 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 		if err != nil {
 			return nil, err
 		}
-		return brokerConfigs(s.layers(sets[0], sets[1])), nil
+		configs := brokerConfigs(s.layers(sets[0], sets[1]))
+		if value, ok := s.Settings[keys.NoCandidate]; ok && slices.Contains(r.ConfigNames, keys.NoCandidate) {
+			configs = append(configs, kmsg.DescribeConfigsResponseResourceConfig{Name: keys.NoCandidate, Value: &value, ReadOnly: true, Source: kmsg.ConfigSourceStaticBrokerConfig})
+		}
+		return configs, nil
 	}
 	return nil, refusal.New(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)
 }

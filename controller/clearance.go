@@ -16,6 +16,9 @@ import (
 // the loop; as an event the result is recorded, and a replay needs no brokers.
 type Clearance struct {
 	Refused bool // stay on standby, or give the role up
+	// HoldDeletions leaves the markers in /admin/delete_topics alone, since no broker has said yet whether it
+	// allows deletions.
+	HoldDeletions bool `json:",omitempty"`
 
 	// These replace the fields of Options. The version changes only between terms.
 	Version            kafka.ProtocolVersion
@@ -69,12 +72,17 @@ func (c *Controller) applySettings(e Clearance) {
 	o.UncleanElection, o.DeleteTopics, o.TieredStorage = e.UncleanElection, e.DeleteTopics, e.TieredStorage
 	o.AutoRebalance, o.ImbalancePercent, o.ImbalanceCheck = e.AutoRebalance, e.ImbalancePercent, e.ImbalanceCheck
 	o.DefaultPartitions, o.DefaultReplication = e.DefaultPartitions, e.DefaultReplication
+	released := c.candidacy.holdDeletions && !e.HoldDeletions
+	c.candidacy.holdDeletions = e.HoldDeletions
 	if !c.active {
 		o.Version, c.policy = e.Version, reassign.PolicyOf(e.Version)
 		c.state.RecoveryState, c.state.Deletion = e.Version.AtLeast(kafka.V3_2IV0), e.DeleteTopics
 		return
 	}
 	c.state.Deletion = c.state.Deletion || e.DeleteTopics // deletions that have begun must be finished
+	if released {
+		c.queue.Put(events.TopicDeletion{})
+	}
 	if !wasUnclean && c.uncleanDefault() {
 		c.queue.Put(events.UncleanElectionEnabled{})
 	}

@@ -19,7 +19,7 @@ import (
 // onTopicDeletion handles the markers in /admin/delete_topics (spec/controller.md §7.6).
 func (c *Controller) onTopicDeletion(ctx context.Context, _ events.TopicDeletion) error {
 	names, exists, err := c.listChildren(ctx, zkpaths.DeleteTopics)
-	if err != nil || !exists {
+	if err != nil || !exists || c.candidacy.holdDeletions {
 		return err
 	}
 	if c.watches.list && slices.ContainsFunc(names, func(name string) bool { return c.state.Topic(name) == nil }) {

@@ -30,8 +30,9 @@ type candidacy struct {
 	giveUps  int       // how often the role was given up since the last successful failover
 	why      string    // the last reason logged for that
 
-	takeOver     bool   // Options.TakeOver has not been carried out yet
-	registration []byte // payload of our own /brokers/ids/ID; nil without one
+	takeOver      bool   // Options.TakeOver has not been carried out yet
+	holdDeletions bool   // see Clearance
+	registration  []byte // payload of our own /brokers/ids/ID; nil without one
 
 	holder     int64 // the czxid of the /controller that standBy logged last
 	afterKRaft bool  // that znode belonged to a KRaft controller
@@ -131,7 +132,9 @@ func (c *Controller) maybeResign(ctx context.Context) error {
 		return err
 	}
 	c.known = id
-	if c.active && (id != c.opts.ID || heldByKRaft(node)) {
+	// Another process with our id may have taken over, as when a new version starts before this one stops.
+	twin := node.Stat.EphemeralOwner != 0 && node.Stat.Version == 0 && !bytes.Equal(node.Data, c.candidacy.claim)
+	if c.active && (id != c.opts.ID || twin || heldByKRaft(node)) {
 		c.log.WithField("controller", id).Info("/controller names another broker now; resigning")
 		c.resign()
 		c.known = id
@@ -446,7 +449,7 @@ func (c *Controller) tryHandBack(ctx context.Context) (fenced bool) {
 	return false
 }
 
-// onShutdown performs the delayed writes, resigns and releases the role. As an event it runs after the handler in
+// onShutdown retries the writes that failed, resigns and releases the role. As an event it runs after the handler in
 // progress, so nothing is left half-written.
 func (c *Controller) onShutdown(ctx context.Context, e events.Shutdown) error {
 	if c.active {

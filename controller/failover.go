@@ -45,6 +45,11 @@ func (c *Controller) failover(ctx context.Context) error {
 	if err := c.load(ctx); err != nil {
 		return err
 	}
+	if len(c.state.BrokerIDs()) > 0 { // topics may have been assigned to us while no controller was there to see it
+		if err := c.unassignSelf(ctx, c.state.Topics()); err != nil {
+			return err
+		}
+	}
 	if err := c.retryIfDenied(events.TopicDeletion{}, c.loadDeletions(ctx)); err != nil {
 		return err
 	}
@@ -331,7 +336,7 @@ func (c *Controller) electable(ctx context.Context, ps []*statemachine.Partition
 // loadDeletions reads the deletion markers (spec/controller.md §3.3 steps 6 and 7).
 func (c *Controller) loadDeletions(ctx context.Context) error {
 	names, exists, err := c.listChildren(ctx, zkpaths.DeleteTopics)
-	if err != nil || !exists {
+	if err != nil || !exists || c.candidacy.holdDeletions {
 		return err
 	}
 	if !c.opts.DeleteTopics {

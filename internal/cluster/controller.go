@@ -220,9 +220,10 @@ func sumStats(past, now zkstore.Stats) zkstore.Stats {
 
 // Shutdown timeouts. Together they stay below the five seconds allowed for exiting.
 const (
-	resignTimeout    = 2000 * time.Millisecond
-	lastEventTimeout = 300 * time.Millisecond
-	closeTimeout     = 1000 * time.Millisecond
+	resignTimeout       = 2000 * time.Millisecond
+	lastRequestsTimeout = time.Second
+	lastEventTimeout    = 300 * time.Millisecond
+	closeTimeout        = 1000 * time.Millisecond
 )
 
 // assemble creates the session and all components except the listeners. The caller must call end
@@ -327,6 +328,13 @@ func (p *process) control(ctx context.Context) error {
 // leave resigns. A standalone controller deletes /controller if ZooKeeper answers in time;
 // otherwise the znode disappears with the session.
 func (p *process) leave() {
+	if p.preflight != nil && p.inCharge.Load() {
+		// No successor repeats the request that deletes a moved replica (adr/0011).
+		sent, cancel := context.WithTimeout(context.Background(), lastRequestsTimeout)
+		defer cancel()
+		p.queue.ClearAndPut(events.Inspect{Look: func() { p.dispatcher.Told(sent) }})
+		p.onLoop(sent, func() {})
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), resignTimeout)
 	defer cancel()
 	p.queue.ClearAndPut(events.Shutdown{KeepRole: p.isBroker})

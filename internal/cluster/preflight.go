@@ -37,6 +37,7 @@ type preflight struct {
 	// These belong to start, and then to run.
 	brokers  *inquiries
 	lastSeen []brokerFacts // brokers that are all down will come back as they were
+	deposing bool          // --take-over is given, and no check has found a broker that it can connect to, or none at all
 	settings adoption
 	said     map[string]string // the last message about each subject
 }
@@ -49,6 +50,7 @@ type portSettings struct {
 
 func newPreflight(p *process) *preflight {
 	f := &preflight{p: p, requested: make(chan struct{}, 1), woken: make(chan struct{}, 1), said: map[string]string{}}
+	f.deposing = p.o.Rules.TakeOver
 	f.settings = newAdoption(p.o.Rules, p.o.Settings, f.say)
 	f.inForce.Store(&portSettings{p.shown(), p.o.Rules.TieredStorage})
 	f.refused.Store(!p.o.AllowUnsafe) // until a check has succeeded
@@ -150,6 +152,8 @@ func (f *preflight) check(ctx context.Context, beforeElection bool) error {
 		switch {
 		case h == (harm{}):
 			delete(f.said, subject)
+		case h.lesser:
+			f.say(subject, logrus.WarnLevel, h.why, h.remedy)
 		case f.p.o.AllowUnsafe:
 			f.say(subject, logrus.WarnLevel, "going on because of --allow-unsafe, although "+h.why, h.remedy)
 		default:

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -31,10 +32,12 @@ var errNoDescribeConfigs = errors.New("it does not serve DescribeConfigs, which 
 // brokerFacts is what is known about a registered broker.
 type brokerFacts struct {
 	zkpaths.Registration
-	settings map[string]string // static ones; nil until it has answered
-	before3  bool              // its release is older than 3.0
-	err      error             // of the last attempt
-	silent   bool              // it is unlikely to answer
+	settings    map[string]string // static ones; nil until it has answered
+	before3     bool              // its release is older than 3.0
+	noCandidate bool              // it is emulated, and does not stand for election
+	connected   bool              // the last attempt got a connection
+	err         error             // of the last attempt
+	silent      bool              // it is unlikely to answer
 }
 
 // inquiries asks each broker for its static settings, once per registration: they cannot change without a restart.
@@ -157,6 +160,7 @@ func (q *inquiries) ask(ctx context.Context, b *brokerFacts) error {
 	ctx, cancel := context.WithTimeout(ctx, inquiryTimeout)
 	defer cancel()
 	conn, err := wire.Dial(ctx, address(e), q.dial)
+	b.connected = err == nil
 	if err != nil {
 		return err
 	}
@@ -171,20 +175,31 @@ func (q *inquiries) ask(ctx context.Context, b *brokerFacts) error {
 	if !ok {
 		return errNoDescribeConfigs
 	}
-	resp, err := conn.Request(ctx, &kmsg.DescribeConfigsRequest{Version: min(versions.Max, 2), IncludeSynonyms: true,
-		Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(b.ID))}}})
+	version := min(versions.Max, 2)
+	settings, err := describeBroker(ctx, conn, version, b.ID)
 	if err != nil {
 		return err
 	}
+	own, err := describeBroker(ctx, conn, version, b.ID, keys.NoCandidate)
+	b.settings, b.noCandidate = settings, err == nil && own[keys.NoCandidate] == "true"
+	return nil
+}
+
+// describeBroker returns the named static settings of a broker, or all that it lists.
+func describeBroker(ctx context.Context, conn *wire.Conn, version int16, id kafka.BrokerID, names ...string) (map[string]string, error) {
+	resp, err := conn.Request(ctx, &kmsg.DescribeConfigsRequest{Version: version, IncludeSynonyms: true,
+		Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id)), ConfigNames: names}}})
+	if err != nil {
+		return nil, err
+	}
 	described, ok := resp.(*kmsg.DescribeConfigsResponse)
 	if !ok || len(described.Resources) != 1 {
-		return errors.New("its answer to DescribeConfigs is malformed")
+		return nil, errors.New("its answer to DescribeConfigs is malformed")
 	}
 	if code := kafka.ErrorCode(described.Resources[0].ErrorCode); code != kafka.NoError {
-		return fmt.Errorf("DescribeConfigs: %w", code)
+		return nil, fmt.Errorf("DescribeConfigs: %w", code)
 	}
-	b.settings = staticSettings(described.Resources[0].Configs)
-	return nil
+	return staticSettings(described.Resources[0].Configs), nil
 }
 
 // staticSettings returns the values without their dynamic overrides. The controller follows those in ZooKeeper,

@@ -13,6 +13,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/keys"
 	"github.com/zkcontroller/zkcontroller/internal/znodes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -50,7 +51,8 @@ func (r runRig) background(f func(context.Context) error) (stop func()) {
 // startBroker returns once the broker is registered.
 func (r runRig) startBroker(id kafka.BrokerID, release string, settings brokerport.Settings, edits ...func(*BrokersOptions)) (stop func()) {
 	p := LocalBroker(id, "127.0.0.1", 0, version(r.T, release))
-	p.Broker.Release, p.Settings = p.Broker.Version, maps.Clone(settings)
+	p.Broker.Release, p.Settings = p.Broker.Version, brokerport.Settings{keys.NoCandidate: "false"} // it stands for one of Kafka's
+	maps.Copy(p.Settings, settings)
 	p.KeepRecords()
 	o := BrokersOptions{Brokers: []BrokerOptions{p}, ZooKeeper: r.store, Network: r.net, Log: r.log, Patience: clusterStopTimeout}
 	for _, edit := range edits {

@@ -14,7 +14,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-const versionKey = "inter.broker.protocol.version"
+const (
+	versionKey  = "inter.broker.protocol.version"
+	deletionKey = "delete.topic.enable"
+)
 
 // adoption chooses the settings that a controller applies: the user's, or else the brokers', or else the defaults.
 type adoption struct {
@@ -23,6 +26,7 @@ type adoption struct {
 
 	chosen   controller.Clearance // keeps its values while no broker answers
 	adopted  map[string]string    // what chosen has from the brokers
+	heard    bool                 // whether topics may be deleted is known, or no broker will say
 	defaults []string             // KEY=VALUE for what it has from neither them nor the user
 }
 
@@ -42,7 +46,12 @@ func (a *adoption) update(brokers []brokerFacts) {
 	c := &a.chosen
 	off := func(v, other bool) bool { return !v && other }
 	choose(a, brokers, versionKey, &c.Version, kafka.ParseProtocolVersion, kafka.ProtocolVersion.Less)
-	choose(a, brokers, "delete.topic.enable", &c.DeleteTopics, parseSwitch, off)
+	choose(a, brokers, deletionKey, &c.DeleteTopics, parseSwitch, off)
+	// Without a broker nothing can be deleted, so waiting for the first one's answer costs little.
+	_, given := a.given[deletionKey]
+	a.heard = a.heard || given || slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.settings != nil }) ||
+		len(brokers) > 0 && !slices.ContainsFunc(brokers, func(b brokerFacts) bool { return !b.silent })
+	c.HoldDeletions = !a.heard
 	choose(a, brokers, "unclean.leader.election.enable", &c.UncleanElection, parseSwitch, off)
 	choose(a, brokers, "default.replication.factor", &c.DefaultReplication, parseWhole, greater)
 	choose(a, brokers, "num.partitions", &c.DefaultPartitions, parseWhole, greater)

@@ -34,6 +34,9 @@ func (e *emulated) settingsInForce() brokerport.Settings {
 		values["auto.leader.rebalance.enable"] = rules.AutoRebalance
 	}
 	settings := e.plan.shown()
+	if e.candidate == nil && settings[keys.NoCandidate] == "" {
+		settings[keys.NoCandidate] = "true"
+	}
 	for name, value := range values {
 		k, _ := keys.Find(name)
 		text := fmt.Sprint(value)

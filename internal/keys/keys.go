@@ -11,6 +11,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
+// NoCandidate is no setting. An emulated broker that does not stand for election reports it as true, to a
+// DescribeConfigs that names it.
+const NoCandidate = "zkc.no.candidate"
+
 // Parts is a set of commands and of components that commands contain.
 type Parts uint8
 
