@@ -99,21 +99,33 @@ func checkRepeats(req kmsg.Request) error {
 	type row struct {
 		name   string
 		number int32
+		group  string
 	}
 	var rows []row
 	switch req := req.(type) {
 	case *kmsg.DescribeConfigsRequest:
 		for _, r := range req.Resources {
-			rows = append(rows, row{canonicalName(r), int32(r.ResourceType)})
+			rows = append(rows, row{name: canonicalName(r), number: int32(r.ResourceType)})
 		}
 	case *kmsg.DescribeGroupsRequest:
 		for _, group := range req.Groups {
 			rows = append(rows, row{name: group})
 		}
 	case *kmsg.OffsetFetchRequest:
+		// Each offset may have 4 KiB of metadata.
+		for _, t := range req.Topics {
+			for _, p := range t.Partitions {
+				rows = append(rows, row{name: t.Topic, number: p})
+			}
+		}
 		for _, g := range req.Groups {
 			if g.Topics == nil { // all offsets of the group
-				rows = append(rows, row{name: g.Group})
+				rows = append(rows, row{group: g.Group})
+			}
+			for _, t := range g.Topics {
+				for _, p := range t.Partitions {
+					rows = append(rows, row{t.Topic, p, g.Group})
+				}
 			}
 		}
 	case *kmsg.DescribeTransactionsRequest:
@@ -123,7 +135,7 @@ func checkRepeats(req kmsg.Request) error {
 	case *kmsg.DescribeProducersRequest:
 		for _, t := range req.Topics {
 			for _, p := range t.Partitions {
-				rows = append(rows, row{t.Topic, p})
+				rows = append(rows, row{name: t.Topic, number: p})
 			}
 		}
 	}

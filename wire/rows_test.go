@@ -119,6 +119,13 @@ func TestRepeatedRows(t *testing.T) {
 		"offsets": func(n int) kmsg.Request {
 			return &kmsg.OffsetFetchRequest{Groups: make([]kmsg.OffsetFetchRequestGroup, n)}
 		},
+		"one offset": func(n int) kmsg.Request {
+			return &kmsg.OffsetFetchRequest{Topics: []kmsg.OffsetFetchRequestTopic{{Partitions: make([]int32, n)}}}
+		},
+		"one offset of a repeated group": func(n int) kmsg.Request {
+			one := []kmsg.OffsetFetchRequestGroupTopic{{Partitions: []int32{0}}}
+			return &kmsg.OffsetFetchRequest{Groups: slices.Repeat([]kmsg.OffsetFetchRequestGroup{{Topics: one}}, n)}
+		},
 		"transaction": func(n int) kmsg.Request {
 			return &kmsg.DescribeTransactionsRequest{TransactionalIDs: make([]string, n)}
 		},
