@@ -29,7 +29,8 @@ func (Stop) apply(b *Broker, now time.Time) {
 func (b *Broker) requestShutdown(now time.Time) {
 	b.shutdown.attempts++
 	controller, known := b.controller()
-	if !known && !b.does.controllerFromZK {
+	fromZK := b.does.controllerFromZK && (!b.opts.LaterRequests || b.opts.Version.Less(kafka.V2_4IV0))
+	if !known && !fromZK {
 		b.log.Warn("controlled shutdown: no controller in the metadata cache")
 		b.shutdownFailed(now)
 		return
@@ -38,7 +39,7 @@ func (b *Broker) requestShutdown(now time.Time) {
 		b.shutdownFailed(now)
 		return
 	}
-	b.emit(AskControlledShutdown{Controller: controller, FromZooKeeper: b.does.controllerFromZK, Broker: b.opts.ID, BrokerEpoch: b.epoch, run: b.run})
+	b.emit(AskControlledShutdown{Controller: controller, FromZooKeeper: fromZK, Broker: b.opts.ID, BrokerEpoch: b.epoch, run: b.run})
 }
 
 func (e controlledShutdownAnswered) apply(b *Broker, now time.Time) {

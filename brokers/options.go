@@ -65,7 +65,8 @@ type Options struct {
 	// do under an old protocol version. See also ReleaseOf.
 	Release kafka.ProtocolVersion
 	// LaterRequests makes the broker's port also offer the requests that Release lacked altogether,
-	// and the controller's requests in all versions, as 3.9 does. It has no effect below Version 2.4.
+	// and the controller's requests in all versions, as 3.9 does. The broker then also finds a
+	// controller that is not registered, for its controlled shutdown. It has no effect below Version 2.4.
 	LaterRequests bool
 
 	// InterBrokerListener is where the controller is asked; "" is the first endpoint's.

@@ -170,7 +170,8 @@ func (q *inquiries) ask(ctx context.Context, b *brokerFacts) error {
 		return err
 	}
 	offsets, ok := offered[int16(kmsg.ListOffsets)]
-	b.before3 = ok && offsets.Max < 7
+	_, later := offered[int16(kmsg.DescribeTransactions)] // see brokers.Options.LaterRequests
+	b.before3 = ok && offsets.Max < 7 && !later
 	versions, ok := offered[int16(kmsg.DescribeConfigs)]
 	if !ok {
 		return errNoDescribeConfigs

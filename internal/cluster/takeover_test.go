@@ -2,8 +2,8 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"slices"
-	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -140,16 +140,20 @@ func TestStandbyLeavesAMigrationAlone(t *testing.T) {
 }
 
 func TestRegistrationGivesOldBrokersAControlledShutdown(t *testing.T) {
-	for _, register := range []bool{false, true} {
-		t.Run(strconv.FormatBool(register), func(t *testing.T) {
+	// The brokers of --profile need no registration.
+	for _, row := range [][2]bool{{false, false}, {true, false}, {false, true}} {
+		register, profile := row[0], row[1]
+		t.Run(fmt.Sprintf("register=%t,profile=%t", register, profile), func(t *testing.T) {
 			withRunRig(t, func(r runRig) {
-				stop := r.startBroker(1, "2.8", nil, func(o *BrokersOptions) { o.Brokers[0].Broker.ControlledShutdown.Disabled = false })
+				stop := r.startBroker(1, "2.8", nil, func(o *BrokersOptions) {
+					o.Brokers[0].Broker.ControlledShutdown.Disabled, o.Brokers[0].Broker.LaterRequests = false, profile
+				})
 				c := r.startController(900, func(o *ControllerOptions) { o.Rules.Register = register })
 				r.untilReady(c, 1)
 				stop()
 				synctest.Wait()
 				asked, warned := c.controller.Stats().Events["ControlledShutdown"].Count > 0, len(r.lines("give --register")) > 0
-				if asked != register || warned == register {
+				if works := register || profile; asked != works || warned == works {
 					t.Errorf("the broker asked for a controlled shutdown: %t; the controller warned: %t; the log: %q", asked, warned, r.lines())
 				}
 			})
