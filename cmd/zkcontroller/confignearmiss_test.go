@@ -60,6 +60,7 @@ func TestLinesThatOnlyResembleSecurityKeysAreAccepted(t *testing.T) {
 		{"broker", "authorizer.class.name=" + keys.ACLAuthorizer + " plug.in.delegate=" + keys.ACLAuthorizer},
 		{"broker", `listener.name.gone.oauthbearer.sasl.jaas.config=Module\trequired\tssl.truststore.location="x";`},
 		{"broker", "log.dirs=/data/AclAuthorizer"},
+		{"broker", "log4j.logger.kafka.security.authorizer.AclAuthorizer=DEBUG"},
 		{"broker", "confluent.metadata.server.listeners=https://h:1 kafka.rest.ssl.client.authentication=REQUIRED"},
 		{"broker", "client.auth=required export\tssl.client.auth=required"}, // no listener uses TLS
 		{"run", "authorizer.class=" + keys.ACLAuthorizer},                   // no listener at all

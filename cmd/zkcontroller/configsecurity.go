@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/jaas"
@@ -38,7 +39,8 @@ func nodeSecurity(c *config.Config, parts keys.Parts) (*nodesecurity.Settings, e
 // checkNearMisses refuses the lines and variables that were meant to protect the parts, but do not.
 func checkNearMisses(c *config.Config, parts keys.Parts) error {
 	node := keys.Node{Parts: parts, Authorizer: c.Lookup("authorizer.class.name").Value != "",
-		Secured: slices.ContainsFunc(c.Listeners, func(l config.Endpoint) bool { return l.Protocol != kafka.Plaintext.String() })}
+		ClientAuth: strings.EqualFold(c.Lookup("ssl.client.auth").Value, "required"),
+		Secured:    slices.ContainsFunc(c.Listeners, func(l config.Endpoint) bool { return l.Protocol != kafka.Plaintext.String() })}
 	var given []config.Setting
 	for _, name := range c.GivenKeys() {
 		given = append(given, c.Lookup(name))

@@ -22,9 +22,15 @@ func TestWarningHidesAPasswordOnItsOwnLine(t *testing.T) {
 	for _, password := range []string{"Hunter2secret", "hunter2.secret", "Hunter2==", "Hunter2:secret", "hunter2\tsecret"} {
 		for _, command := range []string{"config show", "broker", "status"} {
 			said, _ := tryConfig(t, command, "my.plug.in=1 ssl.keystore.password=\n"+password)
-			if strings.Contains(said, "unter2") || !strings.Contains(said, "my.plug.in") || !strings.Contains(said, "not KEY=VALUE") {
+			if strings.Contains(said, "unter2") || !strings.Contains(said, "my.plug.in") || !strings.Contains(said, "may be a password") {
 				t.Errorf("%s with %q: %.400s", command, password, said)
 			}
 		}
+	}
+}
+
+func TestWarningNamesKafkasKeysWithoutADot(t *testing.T) {
+	if said, _ := tryConfig(t, "broker", "listeners=PLAINTEXT://127.0.0.1:0 port=9092 KAFKA_HEAP_OPTS=-Xmx1g"); !strings.Contains(said, "KAFKA_HEAP_OPTS port") {
+		t.Error(said)
 	}
 }

@@ -76,7 +76,7 @@ func TestBadFiles(t *testing.T) {
 
 func TestOtherKeys(t *testing.T) {
 	c, err := Read(write(t, alice+"acks=all|ssl.ca.location=x|s3cr3t|my.s3cr3t|request.timeout.ms=7000|client.id=me"), nil)
-	if err != nil || fmt.Sprint(c.Ignored) != "[(a line that is not KEY=VALUE) acks ssl.ca.location]" {
+	if err != nil || fmt.Sprint(c.Ignored) != "[(a name that may be a password) acks ssl.ca.location]" {
 		t.Fatalf("ignored %q, %v", c.Ignored, err)
 	}
 	client, err := kgo.NewClient(c.Options(time.Minute)...)

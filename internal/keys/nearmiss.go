@@ -12,6 +12,7 @@ type Node struct {
 	Parts      Parts
 	Secured    bool // one of its listeners uses TLS or SASL
 	Authorizer bool // it has an authorizer
+	ClientAuth bool // it requires client certificates
 }
 
 // NearMiss reports whether a line was probably meant to protect the node, but does not set
@@ -65,6 +66,9 @@ var (
 func meantBy(name, value string, n Node) string {
 	_, key := Split(name)
 	_, known := Find(key)
+	if strings.HasPrefix(name, "log4j.") {
+		return ""
+	}
 	if !n.Authorizer && strings.Contains(name+value, "AclAuthorizer") && (!known || strings.Contains(value, "kafka.security.")) {
 		return "authorizer.class.name"
 	}
@@ -72,7 +76,7 @@ func meantBy(name, value string, n Node) string {
 		return ""
 	}
 	letters := spelling.Letters(value)
-	if clientAuth.MatchString(spelling.Letters(name) + letters) {
+	if !n.ClientAuth && clientAuth.MatchString(spelling.Letters(name)+letters) {
 		return "ssl.client.auth"
 	}
 	if !protective.MatchString(letters) {

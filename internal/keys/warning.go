@@ -28,7 +28,7 @@ func Warning(names []string, valueOf func(name string) string) string {
 			return name + " (did you mean " + meant + "?)"
 		}
 		_, key := Split(name)
-		if _, known := Find(key); known || strings.HasPrefix(name, "ZKC_") {
+		if _, known := Find(key); known || name == "port" || strings.HasPrefix(name, "ZKC_") || strings.HasPrefix(name, "KAFKA_") {
 			return name
 		}
 		if !strings.Contains(name, ".") || spelling.MayBeSecret(name, valueOf(name)) {

@@ -8,7 +8,7 @@ import (
 )
 
 // NoKey stands for a name that may be a secret.
-const NoKey = "(a line that is not KEY=VALUE)"
+const NoKey = "(a name that may be a password)"
 
 var keyName = regexp.MustCompile(`^([A-Za-z]+|[A-Za-z0-9]+(\.[\w-]+)+)$`)
 
