@@ -56,7 +56,8 @@ func clientWith(t *testing.T, seed string, opts ...kgo.Opt) *kgo.Client {
 func startAdministered(t *testing.T) administered {
 	testenv.Require(t, testenv.Kafka)
 	a := administered{zk: testenv.ZooKeeper(t, testenv.On(testenv.Embedded)).Addr(), controller: freeAddress(t), broker: freeAddress(t), sasl: freeAddress(t)}
-	c := program.Start(t, "controller", "run", "--zookeeper", a.zk, "--broker-id", "900", "--listener", "PLAINTEXT://"+a.controller)
+	// The controller has no authorizer, so that it forwards requests for the broker to check.
+	c := program.Start(t, "controller", "run", "--zookeeper", a.zk, "--broker-id", "900", "--listener", "PLAINTEXT://"+a.controller, "--allow-unsafe")
 	testenv.Eventually(t, "controller elected", func() bool { return c.Printed("msg=ready") })
 	b := startKafka(t, "3.9.1", a.zk, 1, map[string]string{
 		"listeners": "PLAINTEXT://" + a.broker + ",SASL_PLAINTEXT://" + a.sasl, "sasl.enabled.mechanisms": "SCRAM-SHA-512",
