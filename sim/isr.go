@@ -61,11 +61,11 @@ func askKey(tp kafka.TopicPartition, epoch int32, isr []kafka.BrokerID) string {
 // its metadata.
 func (w *World) follows(id, leader kafka.BrokerID, tp kafka.TopicPartition, epoch int32) bool {
 	b := w.Brokers[id]
-	if b == nil || b.Session == 0 || w.Lagging[id] || b.Offline[tp] || w.check.replica(id, tp).stopped || w.Brokers[leader].Metadata[tp] == nil {
+	if b == nil || b.Session == 0 || w.Lagging[id] || b.Offline[tp] || w.Brokers[leader].Metadata[tp] == nil {
 		return false
 	}
-	h := b.Hosted[tp]
-	return h != nil && h.Leader == leader && h.LeaderEpoch == epoch
+	h, history := b.Hosted[tp], w.check.replica(id, tp)
+	return h != nil && h.Leader == leader && h.LeaderEpoch == epoch && (history.stopped != h || history.stoppedIn != epoch)
 }
 
 // ChangeISR makes leader b propose an ISR and reports whether it could. From Options.Version

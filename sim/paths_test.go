@@ -176,13 +176,13 @@ func TestLargeOperationsSurviveACrash(t *testing.T) {
 			}
 			t.Run(strings.Join([]string{op.name, v.String()}, "/"), func(t *testing.T) {
 				op.play(t, controller.Options{Version: v}, 120, atEnd)
-				want, _ := op.play(t, controller.Options{Version: v, KafkaOrder: true}, largeTopic, atEnd)
-				for _, opts := range []controller.Options{{Version: v}, {Version: v, KafkaOrder: true}} {
-					_, steps := op.play(t, opts, largeTopic, atEnd)
-					for _, at := range crashPoints(steps, opts.KafkaOrder) {
-						got, _ := op.play(t, opts, largeTopic, at)
+				for _, size := range []int{3, largeTopic} {
+					want, _ := op.play(t, controller.Options{Version: v, KafkaOrder: true}, size, atEnd)
+					_, steps := op.play(t, controller.Options{Version: v}, size, atEnd)
+					for _, at := range crashPoints(steps) {
+						got, _ := op.play(t, controller.Options{Version: v}, size, at)
 						if diff := firstDifference(got, want); diff != nil {
-							t.Fatalf("Kafka's order %t, crash at %+v: %s", opts.KafkaOrder, at, diff[0])
+							t.Fatalf("%d partitions, crash at %+v: %s", size, at, diff[0])
 						}
 					}
 				}
@@ -191,12 +191,12 @@ func TestLargeOperationsSurviveACrash(t *testing.T) {
 	}
 }
 
-// crashPoints returns all points with TEST_FULL. Otherwise it takes a sample, and in the large path
-// both sides of each write of the topic znode.
-func crashPoints(steps []Step, kafkaOrder bool) (points []crashPoint) {
+// crashPoints returns all points with TEST_FULL. Otherwise it takes a sample, and both sides
+// of each write of the topic znode.
+func crashPoints(steps []Step) (points []crashPoint) {
 	topicWrite := Step{"set", zkpaths.TopicPath("t")}
 	for n := range steps {
-		if testenv.Full() || n%97 == 5 || !kafkaOrder && slices.Contains(steps[max(0, n-1):n+1], topicWrite) {
+		if testenv.Full() || n%97 == 5 || slices.Contains(steps[max(0, n-1):n+1], topicWrite) {
 			points = append(points, crashPoint{n, false}, crashPoint{n, true})
 		}
 	}

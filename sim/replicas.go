@@ -18,8 +18,10 @@ type replicaHistory struct {
 	proposed []kafka.BrokerID
 	// unanswered has the ISRs that it proposed to a controller that lost its role before it answered.
 	unanswered [][]kafka.BrokerID
-	stopped    bool // a StopReplica has stopped its fetcher
-	deleted    bool // a controller has deleted it, and no reassignment has added it since
+	// A StopReplica has stopped the fetcher of this replica, for this leader epoch.
+	stopped   *Hosted
+	stoppedIn int32
+	deleted   bool // a controller has deleted it, and no reassignment has added it since
 	// An unclean election chose it as a new replica, while the deletion of its old log was on its way.
 	electedEmpty bool
 
@@ -148,7 +150,9 @@ func (c *checker) answered(id kafka.BrokerID, resp control.Response) {
 				continue
 			}
 			h := c.replica(id, p.TopicPartition)
-			h.stopped = true
+			if hosted := c.w.Brokers[id].Hosted[p.TopicPartition]; hosted != nil {
+				h.stopped, h.stoppedIn = hosted, hosted.LeaderEpoch
+			}
 			if !p.Delete {
 				continue
 			}
@@ -164,7 +168,7 @@ func (c *checker) answered(id kafka.BrokerID, resp control.Response) {
 			if resp.Errors[p.TopicPartition] != kafka.NoError {
 				continue
 			}
-			h.stopped, h.proposed, h.unanswered = false, nil, nil
+			h.proposed, h.unanswered = nil, nil
 			if c.leadsNow(id, p) && h.lacks > 0 {
 				c.fail("%s loses its records: %d leads in epoch %d, though it lacks %d of %d", p.TopicPartition, id, p.LeaderEpoch, h.lacks, c.acknowledged(p.TopicPartition))
 				h.lacks = 0 // reported once
