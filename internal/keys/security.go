@@ -122,12 +122,12 @@ func misspelling(by Parts, correct string) Refusal {
 
 // misspelled returns the key that an unknown name probably means, or "", and how to write it.
 func misspelled(name string) (meant, correct string) {
-	prefix, key := Split(name)
+	_, key := Split(name)
 	if _, known := Find(key); known {
 		return "", ""
 	}
 	name = spelling.ASCII(name)
-	prefix, key = Split(name)
+	prefix, key := Split(name)
 	if _, known := Find(key); known {
 		return key, name + " without invisible characters"
 	}

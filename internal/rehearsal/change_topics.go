@@ -1,8 +1,8 @@
 package rehearsal
 
 import (
-	"maps"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
