@@ -70,7 +70,10 @@ func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassig
 			continue // completed; the entry is removed with the last write of the topic znode
 		}
 		m, refusal := decide.ZnodeMove(c.state, c.policy, e)
-		switch {
+		switch p := c.state.Partition(e.Partition); {
+		case refusal != nil && p != nil && p.Assignment.Reassigning() && c.state.Queued(e.Partition.Topic):
+			c.repeats.Log(c.log.WithFields(partitionFields(e.Partition)), logrus.InfoLevel, "reassignment ends, because its topic is being deleted")
+			drop[e.Partition] = true
 		case refusal != nil:
 			line := c.log.WithFields(partitionFields(e.Partition)).WithField("path", zkpaths.ReassignPartitions).WithField("error", refusal.Code.String()).
 				WithField("reason", refusal.Reason).WithField("remedy", "the entry is taken out of the znode; correct it and ask again")

@@ -247,6 +247,9 @@ func TestDeletionDuringAMoveAfterAFailover(t *testing.T) {
 		clear(c.w.Lagging)
 		c.rest()
 		c.demand(c.w.Violations(), c.w.Final(), c.w.CheckAtRest())
+		if strings.Contains(transcript(c.w), "reassignment refused") {
+			t.Error("the log calls the move refused")
+		}
 	}
 }
 

@@ -58,6 +58,7 @@ func TestNoTakeOverWithoutAConnectionToABroker(t *testing.T) {
 		time.Sleep(4 * refusedInterval)
 		r.untilHolder(901)
 		r.loggedOnce("staying on standby", "cannot connect to any broker")
+		r.loggedOnce("not taking over", "restart with --take-over")
 	})
 }
 
