@@ -196,6 +196,11 @@ func (s *Server) Serve(l net.Listener) error {
 		l.Close()
 		return ErrServerClosed
 	}
+	if err := s.disk.failed; err != nil { // since begin; fail has closed only the listeners that it knew
+		s.mu.Unlock()
+		l.Close()
+		return err
+	}
 	s.listeners[l] = struct{}{}
 	s.wg.Add(1)
 	s.mu.Unlock()
