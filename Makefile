@@ -76,7 +76,7 @@ ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|Ordina
 .PHONY: test-full
 test-full: build ## in full, the enumerations that "make test" samples, such as the crash points
 	TEST_FULL=1 $(TEST) $(FLAGS) -timeout 60m -run '^Test.*($(ENUMERATIONS))' \
-		./internal/tests/failover ./internal/tests/durability ./internal/doctor ./internal/kraft/readiness ./brokers/groups ./sim ./zktest
+		./internal/tests/failover ./internal/tests/durability ./internal/tools/doctor ./internal/tools/kraft/readiness ./brokers/groups ./sim ./zktest
 
 .PHONY: lint
 lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts

@@ -4,12 +4,12 @@ import (
 	"context"
 
 	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/internal/cluster"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// These types live in internal/cluster, so that zktest does not depend on Prometheus.
+// These types live in internal/node/cluster, so that zktest does not depend on Prometheus.
 type (
 	// BrokerOptions configures one emulated broker.
 	BrokerOptions = cluster.BrokerOptions
@@ -44,7 +44,7 @@ type (
 	// Topic describes a topic to create.
 	Topic = cluster.Topic
 	// Znodes reads and writes znodes.
-	Znodes = znodes.Store
+	Znodes = adminzk.Store
 )
 
 // Kinds of errors.
@@ -91,12 +91,12 @@ func Defaults(id kafka.BrokerID, version kafka.ProtocolVersion) controller.Optio
 
 // AlterTopicConfig replaces a topic's overrides with the result of change and notifies all brokers.
 func AlterTopicConfig(ctx context.Context, z Znodes, topic string, change func(set map[string]string) (map[string]string, error)) error {
-	return znodes.AlterConfigs(ctx, z, znodes.TopicEdit(topic, change))
+	return adminzk.AlterConfigs(ctx, z, adminzk.TopicEdit(topic, change))
 }
 
 // AnnounceConfig notifies all brokers that an entity's configuration has changed.
 func AnnounceConfig(ctx context.Context, z Znodes, entity string) error {
-	return znodes.Announce(ctx, z, entity)
+	return adminzk.Announce(ctx, z, entity)
 }
 
 // RandomTopicID returns a random topic id of the kind that Kafka generates.

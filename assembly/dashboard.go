@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
-	"github.com/zkcontroller/zkcontroller/internal/lab"
-	"github.com/zkcontroller/zkcontroller/internal/mirror"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/mirror"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -31,7 +31,7 @@ func newDashboard(address string, shown cluster.Shown) (server *dashboard.Server
 		o.Title, o.Connect = "dev cluster", func() []string { return cluster.ZooKeeperFlags(shown.Cluster) }
 		// Writing znodes would pass by the ACLs of a secured cluster, unless the port asks for credentials too.
 		if onLoopback(host) && (!shown.SecuredNode || shown.Security != nil) {
-			o.Lab = lab.New(shown.Cluster)
+			o.Lab = actions.New(shown.Cluster)
 		}
 	case shown.Controller != nil:
 		o.Title, o.Connect, o.Candidates = "ZooKeeper "+zookeeper, func() []string { return []string{"--zookeeper", zookeeper} }, shown.Controller.IDs()

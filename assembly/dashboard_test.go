@@ -14,7 +14,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/internal/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -73,7 +73,7 @@ func requestFor(path string) *http.Request {
 func dashboardRuns() bool {
 	stacks := make([]byte, 8<<20)
 	text := string(stacks[:runtime.Stack(stacks, true)])
-	return strings.Contains(text, "/internal/dashboard.") || strings.Contains(text, "/internal/mirror.") || strings.Contains(text, "/internal/lab.")
+	return strings.Contains(text, "/internal/dashboard.") || strings.Contains(text, "/internal/inspect/mirror.") || strings.Contains(text, "/internal/dashboard/actions.")
 }
 
 func TestDashboardCostsNothingWhileNobodyLooks(t *testing.T) {

@@ -3,7 +3,7 @@ package assembly
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/zkcontroller/zkcontroller/internal/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
 // securityMetrics collects the authentications and denials of a process. It has no series

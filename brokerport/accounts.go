@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
@@ -24,7 +24,7 @@ func (l *Listener) describeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRA
 }
 
 func (l *Listener) refuseToken(r *wire.Request, req kmsg.Request) {
-	r.Reply(refusal.Token(req, r.Principal))
+	r.Reply(apierror.Token(req, r.Principal))
 }
 
 func (l *Listener) answerACLs(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {

@@ -91,7 +91,7 @@ func TestEveryServedRequestIsAuthorized(t *testing.T) {
 		for _, api := range door.table {
 			rights, ok := needs[kmsg.Key(api.Key)]
 			if !ok {
-				t.Errorf("the %s serves %s: add it to needs and to the table in internal/access", name, kmsg.NameForKey(api.Key))
+				t.Errorf("the %s serves %s: add it to needs and to the table in internal/admin/access", name, kmsg.NameForKey(api.Key))
 			}
 			denials := map[string]int64{user(): 0}
 			for i, right := range slices.Backward(rights) {

@@ -16,8 +16,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/acls"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -204,7 +204,7 @@ func TestAutomaticCreationNeedsCreate(t *testing.T) {
 		c.expect(sample(kmsg.Metadata, 3, "c", "d"), "5 c 29 d")
 	})
 	l.doors["controller"].as(t, "admin").expect(sample(kmsg.Metadata, 12), "a c orders secret")
-	if created := must(znodes.Children(t.Context(), l.store, zkpaths.BrokerTopics)); len(created) != 2 {
+	if created := must(adminzk.Children(t.Context(), l.store, zkpaths.BrokerTopics)); len(created) != 2 {
 		t.Errorf("the broker created %v, want a and c", created)
 	}
 }
@@ -319,7 +319,7 @@ func relayOnlyWhatIsAllowed(t *testing.T) {
 			c.expect(sample(kmsg.DescribeACLs, 3), "42") // from this node's authorizer; the broker's port has none
 		}
 	}
-	if created := must(znodes.Children(t.Context(), l.store, zkpaths.BrokerTopics)); len(created) != 1 {
+	if created := must(adminzk.Children(t.Context(), l.store, zkpaths.BrokerTopics)); len(created) != 1 {
 		t.Errorf("the broker created %v, want only ok", created)
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/endpoint"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -66,7 +66,7 @@ func (s Shown) Answer(ctx context.Context, req *kmsg.DescribeConfigsRequest) (km
 			return nil, ctx.Err()
 		}
 		if err != nil {
-			row.ErrorCode, row.ErrorMessage = refusal.Fields(err)
+			row.ErrorCode, row.ErrorMessage = apierror.Fields(err)
 		}
 		if len(r.ConfigNames) == 0 {
 			row.Configs = slices.Grow(row.Configs, len(configs)) // tools ask for all topics at once
@@ -89,15 +89,15 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 	switch r.ResourceType {
 	case kmsg.ConfigResourceTypeTopic:
 		if why := kafka.ValidTopicName(r.ResourceName); why != "" {
-			return nil, refusal.New(kafka.InvalidTopicException, "%s", why)
+			return nil, apierror.New(kafka.InvalidTopicException, "%s", why)
 		}
 		switch there, err := s.HasTopic(ctx, r.ResourceName); {
 		case err != nil:
 			return nil, err
 		case !there:
-			return nil, refusal.New(kafka.UnknownTopicOrPartition, "there is no topic %q", r.ResourceName)
+			return nil, apierror.New(kafka.UnknownTopicOrPartition, "there is no topic %q", r.ResourceName)
 		}
-		sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), znodes.AllBrokers, zkpaths.TopicConfigPath(r.ResourceName))
+		sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), adminzk.AllBrokers, zkpaths.TopicConfigPath(r.ResourceName))
 		if err != nil {
 			return nil, err
 		}
@@ -109,7 +109,7 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 		return endpoint.DescribeLoggers(s.Log), nil
 	case kmsg.ConfigResourceTypeBroker:
 		if r.ResourceName == "" {
-			sets, err := s.Read(ctx, znodes.AllBrokers)
+			sets, err := s.Read(ctx, adminzk.AllBrokers)
 			if err != nil {
 				return nil, err
 			}
@@ -118,22 +118,22 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 		if err := checkBrokerName(s.ID, r.ResourceName); err != nil {
 			return nil, err
 		}
-		sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), znodes.AllBrokers)
+		sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), adminzk.AllBrokers)
 		if err != nil {
 			return nil, err
 		}
 		configs := brokerConfigs(s.layers(sets[0], sets[1]))
-		if value, ok := s.Settings[keys.NoCandidate]; ok && slices.Contains(r.ConfigNames, keys.NoCandidate) {
-			configs = append(configs, kmsg.DescribeConfigsResponseResourceConfig{Name: keys.NoCandidate, Value: &value, ReadOnly: true, Source: kmsg.ConfigSourceStaticBrokerConfig})
+		if value, ok := s.Settings[configkeys.NoCandidate]; ok && slices.Contains(r.ConfigNames, configkeys.NoCandidate) {
+			configs = append(configs, kmsg.DescribeConfigsResponseResourceConfig{Name: configkeys.NoCandidate, Value: &value, ReadOnly: true, Source: kmsg.ConfigSourceStaticBrokerConfig})
 		}
 		return configs, nil
 	}
-	return nil, refusal.New(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)
+	return nil, apierror.New(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)
 }
 
 // TopicDefaults returns the configuration of a topic without overrides.
 func (s Shown) TopicDefaults(ctx context.Context) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
-	sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), znodes.AllBrokers)
+	sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), adminzk.AllBrokers)
 	if err != nil {
 		return nil, err
 	}
@@ -144,17 +144,17 @@ func (s Shown) TopicDefaults(ctx context.Context) ([]kmsg.DescribeConfigsRespons
 func checkBrokerName(self kafka.BrokerID, name string) error {
 	id, err := strconv.ParseInt(name, 10, 32)
 	if err != nil {
-		return refusal.New(kafka.InvalidRequest, "%q is not a broker id", name)
+		return apierror.New(kafka.InvalidRequest, "%q is not a broker id", name)
 	}
 	if kafka.BrokerID(id) != self {
-		return refusal.New(kafka.InvalidRequest, "this is broker %d, which does not serve the configuration of broker %d; ask that broker", self, id)
+		return apierror.New(kafka.InvalidRequest, "this is broker %d, which does not serve the configuration of broker %d; ask that broker", self, id)
 	}
 	return nil
 }
 
 func (p *Port) readConfigs(ctx context.Context, paths ...string) (sets []map[string]string, err error) {
 	err = p.withZooKeeper(ctx, func() error {
-		sets, err = znodes.Configs(ctx, p.store, paths...)
+		sets, err = adminzk.Configs(ctx, p.store, paths...)
 		return err
 	})
 	return sets, err
@@ -163,7 +163,7 @@ func (p *Port) readConfigs(ctx context.Context, paths ...string) (sets []map[str
 // topic returns the entries of a topic with the overrides in set.
 func (s Shown) topic(set map[string]string, layers []configLayer) []kmsg.DescribeConfigsResponseResourceConfig {
 	var out []kmsg.DescribeConfigsResponseResourceConfig
-	for _, name := range keys.OfTopics(s.Release) {
+	for _, name := range configkeys.OfTopics(s.Release) {
 		known, _ := kafka.TopicConfigFor(name)
 		c := kmsg.NewDescribeConfigsResponseResourceConfig()
 		c.Name, c.ConfigType, c.Source, c.IsDefault = name, kmsg.ConfigType(known.Type), kmsg.ConfigSourceDefaultConfig, true
@@ -171,7 +171,7 @@ func (s Shown) topic(set map[string]string, layers []configLayer) []kmsg.Describ
 		if name == "message.format.version" && s.Version.Less(kafka.ProtocolVersion{Major: 3, IV: 1}) {
 			value = s.Version.String()
 		}
-		if key, ok := keys.InheritedBy(name); ok {
+		if key, ok := configkeys.InheritedBy(name); ok {
 			c.ConfigSynonyms = synonyms(key.Name, layers)
 			if len(c.ConfigSynonyms) > 0 && c.ConfigSynonyms[0].Source != kmsg.ConfigSourceDefaultConfig {
 				value = *c.ConfigSynonyms[0].Value
@@ -206,10 +206,10 @@ func synonymOf(name, value string, source kmsg.ConfigSource) synonym {
 // larger unit is listed only after one in milliseconds.
 func synonyms(key string, layers []configLayer) []synonym {
 	names := []string{key}
-	if prefix, general := keys.Split(key); prefix != "" {
+	if prefix, general := configkeys.Split(key); prefix != "" {
 		names = append(names, general)
 	}
-	for _, c := range keys.Coarser(key) {
+	for _, c := range configkeys.Coarser(key) {
 		names = append(names, c.Name)
 	}
 	var out []synonym
@@ -224,7 +224,7 @@ func synonyms(key string, layers []configLayer) []synonym {
 		}
 	}
 	for _, name := range names {
-		if known, ok := keys.OfKafka(name); ok && !known.Is(keys.NoDefault) && !known.Is(keys.Throttle) {
+		if known, ok := configkeys.OfKafka(name); ok && !known.Is(configkeys.NoDefault) && !known.Is(configkeys.Throttle) {
 			add(name, known.Default, kmsg.ConfigSourceDefaultConfig)
 		}
 	}
@@ -239,8 +239,8 @@ func synonyms(key string, layers []configLayer) []synonym {
 // keys are treated as sensitive.
 func brokerConfigs(layers []configLayer) []kmsg.DescribeConfigsResponseResourceConfig {
 	names := map[string]bool{}
-	for k := range keys.All() {
-		names[k.Name] = k.Is(keys.Listed) && !k.Is(keys.Throttle)
+	for k := range configkeys.All() {
+		names[k.Name] = k.Is(configkeys.Listed) && !k.Is(configkeys.Throttle)
 	}
 	for _, layer := range layers {
 		for name := range layer.set {
@@ -257,10 +257,10 @@ func brokerConfigs(layers []configLayer) []kmsg.DescribeConfigsResponseResourceC
 }
 
 func brokerConfig(name string, layers []configLayer) kmsg.DescribeConfigsResponseResourceConfig {
-	prefix, key := keys.Split(name)
-	known, ok := keys.OfKafka(key)
+	prefix, key := configkeys.Split(name)
+	known, ok := configkeys.OfKafka(key)
 	c := kmsg.NewDescribeConfigsResponseResourceConfig()
-	c.Name, c.ConfigType, c.ReadOnly = name, kmsg.ConfigType(known.Type), prefix != "" || !known.Is(keys.Listed|keys.Dynamic) && !known.Is(keys.Fixed)
+	c.Name, c.ConfigType, c.ReadOnly = name, kmsg.ConfigType(known.Type), prefix != "" || !known.Is(configkeys.Listed|configkeys.Dynamic) && !known.Is(configkeys.Fixed)
 	c.IsSensitive = !ok || known.Type == 0 || known.Secret()
 	c.Source, c.IsDefault = kmsg.ConfigSourceDefaultConfig, true
 	c.ConfigSynonyms = synonyms(name, layers)

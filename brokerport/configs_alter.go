@@ -11,9 +11,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -30,7 +30,7 @@ func (l *Listener) alterConfigs(ctx context.Context, req *kmsg.AlterConfigsReque
 
 // alterConfig changes one resource. An error wraps the code to answer.
 func (p *Port) alterConfig(ctx context.Context, c endpoint.ConfigChange, validateOnly bool) error {
-	var edit znodes.Edit
+	var edit adminzk.Edit
 	known := p.brokerKeys()
 	switch {
 	case c.Type == kmsg.ConfigResourceTypeTopic:
@@ -38,11 +38,11 @@ func (p *Port) alterConfig(ctx context.Context, c endpoint.ConfigChange, validat
 			return err
 		}
 		if p.node.Metadata().Topic(c.Name) == nil {
-			return refusal.New(kafka.UnknownTopicOrPartition, "there is no topic %q", c.Name)
+			return apierror.New(kafka.UnknownTopicOrPartition, "there is no topic %q", c.Name)
 		}
 		edit.Path, edit.Topic, known = zkpaths.TopicConfigPath(c.Name), c.Name, p.topicKeys()
 	case c.Type == kmsg.ConfigResourceTypeBroker && c.Name == "":
-		edit.Path = znodes.AllBrokers
+		edit.Path = adminzk.AllBrokers
 	case c.Type == kmsg.ConfigResourceTypeBroker:
 		if err := checkBrokerName(p.node.ID(), c.Name); err != nil {
 			return err
@@ -54,21 +54,21 @@ func (p *Port) alterConfig(ctx context.Context, c endpoint.ConfigChange, validat
 		}
 		return c.ApplyToLogger(p.log, validateOnly)
 	default:
-		return refusal.New(kafka.InvalidRequest, "resources of type %d have no configuration that can be changed here", c.Type)
+		return apierror.New(kafka.InvalidRequest, "resources of type %d have no configuration that can be changed here", c.Type)
 	}
 	edit.Change = func(before map[string]string) (map[string]string, error) {
 		set, err := c.Apply(before, known)
 		if err == nil && validateOnly {
-			err = znodes.ErrSkip
+			err = adminzk.ErrSkip
 		}
 		return set, err
 	}
-	return p.withZooKeeper(ctx, func() error { return znodes.AlterConfigs(ctx, p.store, edit) })
+	return p.withZooKeeper(ctx, func() error { return adminzk.AlterConfigs(ctx, p.store, edit) })
 }
 
 // topicKeys returns the topic keys of the broker's release.
 func (p *Port) topicKeys() endpoint.ConfigKeys {
-	all, names := endpoint.TopicKeys(), keys.OfTopics(p.node.Options().Release)
+	all, names := endpoint.TopicKeys(), configkeys.OfTopics(p.node.Options().Release)
 	find, check := all.Find, all.Check
 	all.Find = func(name string) (string, bool, bool) {
 		def, list, known := find(name)
@@ -96,11 +96,11 @@ func (p *Port) brokerKeys() endpoint.ConfigKeys {
 // Security keys are not: Kafka changes them for one broker only.
 func KeysOfAllBrokers() endpoint.ConfigKeys {
 	defaultOf := func(name string) string {
-		known, _ := keys.OfKafka(name)
+		known, _ := configkeys.OfKafka(name)
 		return known.Default
 	}
 	return brokerConfigKeys(defaultOf, func(name, value string) string {
-		if known, _ := keys.OfKafka(name); known.Is(keys.Dynamic) && !known.Is(keys.Listed) && !known.Security() {
+		if known, _ := configkeys.OfKafka(name); known.Is(configkeys.Dynamic) && !known.Is(configkeys.Listed) && !known.Security() {
 			return ""
 		}
 		return checkBrokerKey(name, value)
@@ -110,7 +110,7 @@ func KeysOfAllBrokers() endpoint.ConfigKeys {
 func brokerConfigKeys(defaultOf func(name string) string, check func(name, value string) string) endpoint.ConfigKeys {
 	return endpoint.ConfigKeys{
 		Find: func(name string) (string, bool, bool) {
-			known, ok := keys.OfKafka(name)
+			known, ok := configkeys.OfKafka(name)
 			return defaultOf(name), known.Type == kafka.ListConfig, ok
 		},
 		Check: func(set map[string]string) events.RowError {
@@ -127,15 +127,15 @@ func brokerConfigKeys(defaultOf func(name string) string, check func(name, value
 
 // checkBrokerKey returns why a key cannot be set to value at run time, or "".
 func checkBrokerKey(name, value string) string {
-	known, ok := keys.OfKafka(name)
+	known, ok := configkeys.OfKafka(name)
 	switch {
-	case keys.ReadAtStart(name):
+	case configkeys.ReadAtStart(name):
 		return fmt.Sprintf("configuration %s is read when the broker starts; change the broker's file and restart it", name)
-	case known.By == 0 && known.Is(keys.Dynamic) && !known.Is(keys.Listed), strings.HasPrefix(name, keys.ListenerPrefix):
+	case known.By == 0 && known.Is(configkeys.Dynamic) && !known.Is(configkeys.Listed), strings.HasPrefix(name, configkeys.ListenerPrefix):
 		return fmt.Sprintf("configuration %s has no effect on an emulated broker, so it cannot be changed", name)
 	case !ok:
 		return ""
-	case !known.Is(keys.Listed | keys.Dynamic):
+	case !known.Is(configkeys.Listed | configkeys.Dynamic):
 		return fmt.Sprintf("configuration %s cannot be changed at run time", name)
 	}
 	if why := known.Check(value); why != "" {

@@ -1,8 +1,8 @@
 package brokerport
 
 import (
-	"github.com/zkcontroller/zkcontroller/internal/quota"
-	"github.com/zkcontroller/zkcontroller/internal/throttling"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 )
 
 // chargeFetch counts a consumer's response against its quotas, and reports whether rows must be

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/endpoint"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -36,7 +36,7 @@ func (p *Port) preprocess(remaining remainingConfigs) func(context.Context, endp
 			return p.alterConfig(ctx, c, validateOnly)
 		}
 		remaining[c.ConfigResource] = true
-		return refusal.New(kafka.UnknownServerError, "the KRaft controller returned no result") // until merge replaces it
+		return apierror.New(kafka.UnknownServerError, "the KRaft controller returned no result") // until merge replaces it
 	}
 }
 

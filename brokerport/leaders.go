@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/loan"
+	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -167,7 +167,7 @@ func (l *Leaders) ask(ctx context.Context, leader kafka.Broker, wait time.Durati
 
 // request sends one request, calling fill, if set, once the version is chosen. After an error
 // the connection is unusable.
-func (l *Leaders) request(ctx context.Context, leader kafka.Broker, link *leaderLink, newest int16, req kmsg.Request, lent *loan.Loan, fill func()) (kmsg.Response, error) {
+func (l *Leaders) request(ctx context.Context, leader kafka.Broker, link *leaderLink, newest int16, req kmsg.Request, lent *bufpool.Loan, fill func()) (kmsg.Response, error) {
 	r, ok := link.offered[req.Key()]
 	version := min(r.Max, newest)
 	if !ok || version < r.Min {

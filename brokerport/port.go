@@ -17,8 +17,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/endpoint"
-	"github.com/zkcontroller/zkcontroller/internal/accounts"
-	"github.com/zkcontroller/zkcontroller/internal/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/admin/accounts"
+	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -79,7 +79,7 @@ func TakeProducerIDs(ctx context.Context, z interface {
 	Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error)
 	Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
 }, self kafka.BrokerID) (zkpaths.ProducerBlock, error) {
-	return znodes.TakeProducerIDs(ctx, z, self)
+	return adminzk.TakeProducerIDs(ctx, z, self)
 }
 
 // producerBlock reserves a block: through the controller from 3.0-IV0 on, otherwise in ZooKeeper.
@@ -88,7 +88,7 @@ func (p *Port) producerBlock(ctx context.Context) (block zkpaths.ProducerBlock, 
 		return p.allocatedBlock(ctx)
 	}
 	err = p.withZooKeeper(ctx, func() error {
-		block, err = znodes.TakeProducerIDs(ctx, p.store, p.node.ID())
+		block, err = adminzk.TakeProducerIDs(ctx, p.store, p.node.ID())
 		return err
 	})
 	return block, err

@@ -11,7 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
 // Settings is a broker's static configuration, as in server.properties. Missing keys have Kafka's defaults.
@@ -19,7 +19,7 @@ type Settings map[string]string
 
 // Known reports whether a broker, or the controller in it, acts on a configuration.
 func Known(key string) bool {
-	k, _ := keys.OfKafka(key)
+	k, _ := configkeys.OfKafka(key)
 	return k.By != 0
 }
 
@@ -27,7 +27,7 @@ func Known(key string) bool {
 // used nor described here are not checked.
 func (s Settings) Check() error {
 	for _, key := range slices.Sorted(maps.Keys(s)) {
-		if k, _ := keys.OfKafka(key); k.By != 0 || k.Is(keys.Listed) {
+		if k, _ := configkeys.OfKafka(key); k.By != 0 || k.Is(configkeys.Listed) {
 			if why := k.Check(s[key]); why != "" {
 				return fmt.Errorf("%s: %s; correct it in the broker's configuration", key, why)
 			}
@@ -41,7 +41,7 @@ func (s Settings) text(key string) string {
 	if v, ok := s[key]; ok {
 		return strings.TrimSpace(v)
 	}
-	k, _ := keys.OfKafka(key)
+	k, _ := configkeys.OfKafka(key)
 	return k.Default
 }
 
@@ -121,7 +121,7 @@ func (s Settings) Over(all, own map[string]string) Settings {
 	}
 	for _, set := range []map[string]string{all, own} {
 		for key, value := range set {
-			if k, _ := keys.OfKafka(key); k.Is(keys.Listed|keys.Dynamic) && k.Check(value) == "" {
+			if k, _ := configkeys.OfKafka(key); k.Is(configkeys.Listed|configkeys.Dynamic) && k.Check(value) == "" {
 				out[key] = value
 			}
 		}
@@ -132,7 +132,7 @@ func (s Settings) Over(all, own map[string]string) Settings {
 // TopicDefaults returns the topic defaults that are set explicitly, under their topic keys.
 func (s Settings) TopicDefaults() map[string]string {
 	out := map[string]string{}
-	for k := range keys.All() {
+	for k := range configkeys.All() {
 		if v, ok := s.inMilliseconds(k.Name); ok && k.Topic != "" {
 			out[k.Topic] = v
 		}
@@ -145,7 +145,7 @@ func (s Settings) inMilliseconds(key string) (string, bool) {
 	if v, ok := s[key]; ok {
 		return strings.TrimSpace(v), true
 	}
-	for _, c := range keys.Coarser(key) {
+	for _, c := range configkeys.Coarser(key) {
 		if v, ok := s[c.Name]; ok {
 			n, err := strconv.ParseInt(strings.TrimSpace(v), 10, 64)
 			if err != nil {

@@ -2,8 +2,8 @@ package brokerport
 
 import (
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/quota"
-	"github.com/zkcontroller/zkcontroller/internal/throttling"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 )
 
 func window(samples, seconds int64) quota.Window {

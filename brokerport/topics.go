@@ -12,8 +12,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -82,7 +82,7 @@ func (p *Port) createTopic(ctx context.Context, name string, client *wire.Reques
 		return kafka.UnknownTopicOrPartition
 	}
 	err := p.withZooKeeper(ctx, func() error { return p.writeTopic(ctx, t) })
-	code := refusal.RowOf(err).Error
+	code := apierror.RowOf(err).Error
 	switch code {
 	case kafka.NoError:
 		if client != nil {
@@ -103,7 +103,7 @@ func (p *Port) createTopic(ctx context.Context, name string, client *wire.Reques
 func (p *Port) writeTopic(ctx context.Context, t events.NewTopic) error {
 	// Existence is checked first: a broker that has just started knows no topics and no
 	// brokers, and clients give up on a topic after INVALID_REPLICATION_FACTOR.
-	planner, err := znodes.TopicPlanner(ctx, p.store, t.Name, p.node.Metadata().Brokers(), rand.IntN)
+	planner, err := adminzk.TopicPlanner(ctx, p.store, t.Name, p.node.Metadata().Brokers(), rand.IntN)
 	if err != nil {
 		return err
 	}
@@ -118,9 +118,9 @@ func (p *Port) writeTopic(ctx context.Context, t events.NewTopic) error {
 	if o.Version.AtLeast(kafka.V2_8IV0) {
 		topic.ID = p.topicID()
 	}
-	err = znodes.CreateTopic(ctx, znodes.Guard{Store: p.store}, t.Name, topic, t.Configs, p.topicID())
-	if _, kraft := errors.AsType[*znodes.KRaftError](err); kraft { // the client retries, perhaps at a broker that can create it
-		return refusal.New(kafka.UnknownTopicOrPartition, "%v", err)
+	err = adminzk.CreateTopic(ctx, adminzk.Guard{Store: p.store}, t.Name, topic, t.Configs, p.topicID())
+	if _, kraft := errors.AsType[*adminzk.KRaftError](err); kraft { // the client retries, perhaps at a broker that can create it
+		return apierror.New(kafka.UnknownTopicOrPartition, "%v", err)
 	}
 	return err
 }

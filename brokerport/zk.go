@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 )
 
 // Store reads and writes znodes. A brokers.Store implements it.
-type Store = znodes.Store
+type Store = adminzk.Store
 
 // maxZooKeeperRequests limits concurrent ZooKeeper work for clients, so that it does not delay the broker's own.
 const maxZooKeeperRequests = 16

@@ -10,7 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -103,7 +103,7 @@ type Broker struct {
 	warnedRefused time.Time         // last warning that records were refused
 	warnedFinal   time.Time         // last error that a coordinator's records were refused for good
 	perDir        []int             // logs
-	repeats       brief.Repeats     // of the messages logged for each partition in one step
+	repeats       humanize.Repeats  // of the messages logged for each partition in one step
 	reported      bool              // repeats has something to flush
 	checkpoints   *checkpointWriter
 	staleStarts   bool // a checkpoint may have the start offset of a deleted log

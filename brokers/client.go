@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
-	"github.com/zkcontroller/zkcontroller/internal/loan"
+	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -80,7 +80,7 @@ type FetchRequest struct {
 	Anew    bool
 
 	// Loan, if set, lends the memory for the results' records. The broker does not return it.
-	Loan *loan.Loan
+	Loan *bufpool.Loan
 
 	prolong   bool // from a follower in this process: wait beyond MaxWait while nothing changes
 	inBackoff bool // partitions in backoff were left out, so the wait must end at MaxWait

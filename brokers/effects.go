@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/loan"
+	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -287,8 +287,8 @@ type (
 		Asking
 		results []FetchResult
 		err     error
-		held    bool       // already delayed by a fault
-		loan    *loan.Loan // of the records; nil from a leader in this process
+		held    bool          // already delayed by a fault
+		loan    *bufpool.Loan // of the records; nil from a leader in this process
 	}
 	epochEndsAnswered struct {
 		Asking

@@ -13,7 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/quota"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 

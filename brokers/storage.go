@@ -13,7 +13,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
-	"github.com/zkcontroller/zkcontroller/internal/plainfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/rawfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -184,7 +184,7 @@ func writeTopicID(dir string, id kafka.TopicID) error {
 
 func readTopicID(dir string) (kafka.TopicID, error) {
 	path := filepath.Join(dir, idFile)
-	data, err := plainfile.Read(path)
+	data, err := rawfile.Read(path)
 	if errors.Is(err, os.ErrNotExist) || err == nil && len(data) == 0 { // a crash may leave it empty
 		return kafka.TopicID{}, nil
 	}

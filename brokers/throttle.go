@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/quota"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 

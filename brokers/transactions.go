@@ -3,7 +3,7 @@ package brokers
 import (
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/transactions"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transactions"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 

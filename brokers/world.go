@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
-	"github.com/zkcontroller/zkcontroller/internal/loan"
+	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -123,7 +123,7 @@ func (w World) askLeader(ctx context.Context, e Effect) Event {
 		}
 		r := e.Request.rotated()
 		if w.LendRecords {
-			r.Loan = &loan.Loan{}
+			r.Loan = &bufpool.Loan{}
 		}
 		results, err := w.Leaders.Fetch(ctx, e.To, r)
 		for i := range results {

@@ -2,7 +2,7 @@
 //
 // Flags override ZKC_* variables, which override the file (YAML, JSON or Kafka's
 // server.properties), which overrides the defaults. Every value records its origin, and no
-// error contains a secret. Names, defaults and minimums come from internal/keys, which also
+// error contains a secret. Names, defaults and minimums come from internal/rules/configkeys, which also
 // explains how to add a key. The commands call Load and pass each package only its own
 // options.
 //

@@ -13,9 +13,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/zkcontroller/zkcontroller/internal/keys"
-	"github.com/zkcontroller/zkcontroller/internal/propfile"
-	"github.com/zkcontroller/zkcontroller/internal/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
 // maxKeys is some thirty times the number of Kafka's keys. It bounds the search for misspellings,
@@ -134,8 +134,8 @@ func flatten(out map[string]string, prefix string, mapping *yaml.Node) error {
 // that nothing here defines, an anchor without a value, or brackets around a secret.
 func losesText(key string, node *yaml.Node) bool {
 	standard := []string{"!!str", "!!int", "!!float", "!!bool", "!!null", "!!timestamp", "!!binary", "!!seq", "!!map"}
-	_, name := keys.Split(key)
-	k, _ := keys.Find(name)
+	_, name := configkeys.Split(key)
+	k, _ := configkeys.Find(name)
 	return node.Style&yaml.TaggedStyle != 0 && !slices.Contains(standard, node.Tag) ||
 		node.Anchor != "" && node.ShortTag() == "!!null" && node.Value == "" ||
 		k.Secret() && (node.Kind == yaml.MappingNode || node.Style&yaml.FlowStyle != 0)

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/viper"
 
-	"github.com/zkcontroller/zkcontroller/internal/configproviders"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/base/configproviders"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
 // delimiter never occurs in a key, so viper does not split any.
@@ -57,12 +57,12 @@ func Load(src Source) (*Config, error) {
 func (c *Config) merge(flags map[string]Flag) error {
 	v := viper.NewWithOptions(viper.KeyDelimiter(delimiter))
 	for key, f := range flags {
-		if _, ok := keys.Find(key); !ok {
+		if _, ok := configkeys.Find(key); !ok {
 			return fmt.Errorf("flag --%s sets %s, which is no key of the configuration", f.Name, key)
 		}
 		v.Set(key, f.Value)
 	}
-	for k := range keys.All() {
+	for k := range configkeys.All() {
 		s, inFile := c.settings[k.Name]
 		if !inFile {
 			s = Setting{Key: k.Name, Value: defaultOf(k), Origin: byDefault}
@@ -84,7 +84,7 @@ func (c *Config) merge(flags map[string]Flag) error {
 }
 
 // defaultOf returns Kafka's default, unless a key that is not given means something else here.
-func defaultOf(k keys.Key) string {
+func defaultOf(k configkeys.Key) string {
 	switch k.Name {
 	case "listeners", "log.dir": // a hidden controller; records in memory
 		return ""
@@ -107,7 +107,7 @@ func (c *Config) computeDefaults() {
 		c.settings[node.Key] = Setting{node.Key, broker.Value, byDefault}
 	}
 	if !c.Given("listeners") && c.Lookup("advertised.listeners").Value != "" {
-		k, _ := keys.Find("listeners")
+		k, _ := configkeys.Find("listeners")
 		c.settings[k.Name] = Setting{k.Name, k.Default, byDefault}
 	}
 }
@@ -120,7 +120,7 @@ func (s Setting) strength() int {
 
 // store checks a value against the key's minimum, and puts it into its field.
 func (r row) store(c *Config, value string) error {
-	if k, _ := keys.Find(r.key); k.Whole() {
+	if k, _ := configkeys.Find(r.key); k.Whole() {
 		if _, err := number(value, k.Min, math.MaxInt64); err != nil {
 			return err
 		}

@@ -1,6 +1,6 @@
 package config
 
-import "github.com/zkcontroller/zkcontroller/internal/metaproperties"
+import "github.com/zkcontroller/zkcontroller/internal/base/metaproperties"
 
 // MetaPropertiesFile is the name of the file that identifies the owner of a log directory.
 const MetaPropertiesFile = metaproperties.FileName

@@ -1,6 +1,6 @@
 package config
 
-import "github.com/zkcontroller/zkcontroller/internal/configproviders"
+import "github.com/zkcontroller/zkcontroller/internal/base/configproviders"
 
 // resolveReferences replaces references such as ${env:NAME} by the providers of the file.
 func (c *Config) resolveReferences(file map[string]string) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
 const (
@@ -15,14 +15,14 @@ const (
 
 // Refuse returns a *ValueError about the setting. It does not contain a secret value.
 func (s Setting) Refuse(reason, remedy string) error {
-	if r, joined := keys.JoinedSecret(s.Key, s.Value); joined {
+	if r, joined := configkeys.JoinedSecret(s.Key, s.Value); joined {
 		reason, remedy = r.Reason, r.Remedy // the given reason may quote the value
 	}
 	return &ValueError{Key: s.Key, Value: s.redacted().Value, Origin: s.Origin, Reason: reason, Remedy: remedy}
 }
 
 func (s Setting) redacted() Setting {
-	if _, joined := keys.JoinedSecret(s.Key, s.Value); joined || s.Value != "" && keys.Secret(s.Key) {
+	if _, joined := configkeys.JoinedSecret(s.Key, s.Value); joined || s.Value != "" && configkeys.Secret(s.Key) {
 		s.Value = hidden
 	}
 	return s
@@ -47,13 +47,13 @@ func (c *Config) Settings() []Setting {
 		}
 		out = append(out, s)
 	}
-	for k := range keys.All() {
+	for k := range configkeys.All() {
 		if k.By != 0 && !hasField(k.Name) {
 			out = append(out, c.Lookup(k.Name).redacted())
 		}
 	}
 	for _, name := range c.GivenKeys() {
-		if strings.HasPrefix(name, keys.ListenerPrefix) && !keys.Ignored(name, c.Lookup(name).Value, keys.Everything) {
+		if strings.HasPrefix(name, configkeys.ListenerPrefix) && !configkeys.Ignored(name, c.Lookup(name).Value, configkeys.Everything) {
 			out = append(out, c.Lookup(name).redacted())
 		}
 	}
@@ -88,5 +88,5 @@ func (c *Config) Warning() string {
 	if len(c.unknown) == 0 {
 		return ""
 	}
-	return c.file + ": " + keys.Warning(c.unknown, func(key string) string { return c.Lookup(key).Value })
+	return c.file + ": " + configkeys.Warning(c.unknown, func(key string) string { return c.Lookup(key).Value })
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // row is a key that has a field in Config: what a good value looks like, and how it
-// is stored. Its default and minimum are in internal/keys.
+// is stored. Its default and minimum are in internal/rules/configkeys.
 type row struct {
 	key, want string
 	set       func(c *Config, value string) error

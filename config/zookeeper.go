@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/keys"
-	"github.com/zkcontroller/zkcontroller/internal/propfile"
-	"github.com/zkcontroller/zkcontroller/internal/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
 // mergeZooKeeperTLS puts the zookeeper.ssl.* keys of a properties file over all other sources.
@@ -24,7 +24,7 @@ func (c *Config) mergeZooKeeperTLS(path string) error {
 		return fmt.Errorf("--zk-tls-config-file: %w; give a readable properties file with zookeeper.ssl.* keys", err)
 	}
 	for key, value := range values {
-		if _, known := keys.Find(key); known && strings.HasPrefix(key, "zookeeper.ssl.") {
+		if _, known := configkeys.Find(key); known && strings.HasPrefix(key, "zookeeper.ssl.") {
 			c.settings[key] = Setting{Key: key, Value: strings.TrimSpace(value), Origin: "file " + path}
 		}
 	}

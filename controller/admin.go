@@ -6,9 +6,9 @@ import (
 	"sort"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/decide"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
-	"github.com/zkcontroller/zkcontroller/internal/topicplan"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -33,7 +33,7 @@ func (c *Controller) onCreateTopics(ctx context.Context, e events.CreateTopics) 
 		rows[i] = events.NewTopicResult{Partitions: -1, ReplicationFactor: -1}
 		node, err := c.planTopic(planner, t)
 		if err != nil {
-			rows[i].RowError = refusal.RowOf(err)
+			rows[i].RowError = apierror.RowOf(err)
 			continue
 		}
 		planned = append(planned, plannedTopic{row: i, name: t.Name, node: node, config: kafka.UnderstoodTopicConfigs(t.Configs)})
@@ -45,7 +45,7 @@ func (c *Controller) onCreateTopics(ctx context.Context, e events.CreateTopics) 
 	for _, p := range planned {
 		row := &rows[p.row]
 		if err != nil {
-			row.RowError = refusal.Row(topLevel(err), "%v", err)
+			row.RowError = apierror.Row(topLevel(err), "%v", err)
 			continue
 		}
 		row.Partitions, row.ReplicationFactor = int32(len(p.node.Partitions)), 0
@@ -88,7 +88,7 @@ func (c *Controller) planTopic(planner *topicplan.Planner, t events.NewTopic) (n
 		return node, topicplan.Exists(t.Name)
 	}
 	if _, ok := c.removed[t.Name]; ok {
-		return node, refusal.New(kafka.TopicAlreadyExists, "%s was removed by hand, and brokers still have the replicas of topic %q: create that znode again to get the topic back with its records; topics delete can remove it then", zkpaths.TopicPath(t.Name), t.Name)
+		return node, apierror.New(kafka.TopicAlreadyExists, "%s was removed by hand, and brokers still have the replicas of topic %q: create that znode again to get the topic back with its records; topics delete can remove it then", zkpaths.TopicPath(t.Name), t.Name)
 	}
 	node.Version = c.policy.TopicVersion()
 	node.Partitions, err = planner.Topic(t)
@@ -113,9 +113,9 @@ func (c *Controller) checkAbsent(ctx context.Context, planned []plannedTopic, ro
 	for i, p := range planned {
 		switch {
 		case nodes[i].Code == zkpaths.OK:
-			rows[p.row].RowError = refusal.RowOf(topicplan.Deleting(p.name))
+			rows[p.row].RowError = apierror.RowOf(topicplan.Deleting(p.name))
 		case validate && nodes[len(planned)+i].Code == zkpaths.OK:
-			rows[p.row].RowError = refusal.RowOf(topicplan.Exists(p.name))
+			rows[p.row].RowError = apierror.RowOf(topicplan.Exists(p.name))
 		default:
 			out = append(out, p)
 		}
@@ -131,7 +131,7 @@ func (c *Controller) writeNewTopics(ctx context.Context, planned []plannedTopic,
 		if err != nil {
 			return planned, err
 		}
-		if rows[p.row].RowError = refusal.RowOf(refused); refused == nil {
+		if rows[p.row].RowError = apierror.RowOf(refused); refused == nil {
 			done = append(done, p)
 		}
 	}
@@ -157,7 +157,7 @@ func (c *Controller) writeNewTopic(ctx context.Context, p plannedTopic) (refused
 		case out[0].Code == zkpaths.NodeExists:
 			return topicplan.Exists(p.name), nil
 		case !out[0].OK():
-			return refusal.New(kafka.UnknownServerError, "%v", out[0].Error(w.Path)), nil
+			return apierror.New(kafka.UnknownServerError, "%v", out[0].Error(w.Path)), nil
 		}
 	}
 	return nil, nil
@@ -192,19 +192,19 @@ func (c *Controller) onCreatePartitions(ctx context.Context, e events.CreatePart
 	for i, req := range e.Topics {
 		t := c.state.Topic(req.Topic)
 		more, err := c.planPartitions(planner, t, req)
-		if rows[i].RowError = refusal.RowOf(err); err != nil || e.ValidateOnly {
+		if rows[i].RowError = apierror.RowOf(err); err != nil || e.ValidateOnly {
 			continue
 		}
 		extra[t], row[t] = more, i
 		topics = append(topics, t)
 	}
 	err := c.addPartitions(ctx, topics, extra, func(t *statemachine.Topic, why error) {
-		rows[row[t]].RowError = refusal.Row(kafka.UnknownServerError, "%v", why)
+		rows[row[t]].RowError = apierror.Row(kafka.UnknownServerError, "%v", why)
 	})
 	for _, t := range topics {
 		r := &rows[row[t]]
 		if err != nil {
-			r.RowError = refusal.Row(topLevel(err), "%v", err)
+			r.RowError = apierror.Row(topLevel(err), "%v", err)
 		} else if r.Error == kafka.NoError {
 			r.Pending = c.leaderless(t.Name)
 		}
@@ -217,9 +217,9 @@ func (c *Controller) onCreatePartitions(ctx context.Context, e events.CreatePart
 func (c *Controller) planPartitions(planner *topicplan.Planner, t *statemachine.Topic, req events.MorePartitions) ([]zkpaths.PartitionAssignment, error) {
 	switch {
 	case c.state.Queued(req.Topic):
-		return nil, refusal.New(kafka.InvalidTopicException, "The topic is queued for deletion.")
+		return nil, apierror.New(kafka.InvalidTopicException, "The topic is queued for deletion.")
 	case t == nil:
-		return nil, refusal.New(kafka.UnknownTopicOrPartition, "The topic '%s' does not exist.", req.Topic)
+		return nil, apierror.New(kafka.UnknownTopicOrPartition, "The topic '%s' does not exist.", req.Topic)
 	case t.Damaged:
 		return nil, decide.ErrTopicUnreadable
 	}
@@ -262,9 +262,9 @@ func (c *Controller) onDeleteTopics(ctx context.Context, e events.DeleteTopics) 
 		t, code := c.refTopic(ref)
 		switch {
 		case !c.opts.DeleteTopics:
-			rows[i].RowError = refusal.Row(kafka.TopicDeletionDisabled, "deletion of topics is switched off (delete.topic.enable)")
+			rows[i].RowError = apierror.Row(kafka.TopicDeletionDisabled, "deletion of topics is switched off (delete.topic.enable)")
 		case t == nil:
-			rows[i].RowError = refusal.Row(code, "there is no such topic")
+			rows[i].RowError = apierror.Row(code, "there is no such topic")
 		default:
 			rows[i].Name, rows[i].ID = t.Name, t.ID
 			if !named[t] {
@@ -288,9 +288,9 @@ func (c *Controller) onDeleteTopics(ctx context.Context, e events.DeleteTopics) 
 		switch {
 		case rows[i].Error != kafka.NoError:
 		case err != nil:
-			rows[i].RowError = refusal.Row(topLevel(err), "%v", err)
+			rows[i].RowError = apierror.Row(topLevel(err), "%v", err)
 		case failed[rows[i].Name] != nil:
-			rows[i].RowError = refusal.Row(kafka.UnknownServerError, "%v", failed[rows[i].Name])
+			rows[i].RowError = apierror.Row(kafka.UnknownServerError, "%v", failed[rows[i].Name])
 		default:
 			rows[i].Pending = c.state.Topic(rows[i].Name) != nil && !c.state.DeletionStarted(rows[i].Name)
 		}

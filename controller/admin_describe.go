@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -15,7 +15,7 @@ func (c *Controller) onDescribe(ctx context.Context, e events.Describe) error {
 	err := c.learnClusterID(ctx)
 	out := events.Cluster{ID: c.clusterID, Controller: c.known}
 	if err == nil && !c.active {
-		out.Brokers, _, err = znodes.Brokers(ctx, recordingStore{c}) // a standby watches only /controller
+		out.Brokers, _, err = adminzk.Brokers(ctx, recordingStore{c}) // a standby watches only /controller
 	}
 	if c.active {
 		out.Brokers = c.announced()

@@ -10,7 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -41,7 +41,7 @@ func (c *Controller) onTopicDeletion(ctx context.Context, _ events.TopicDeletion
 	// A marker that has waited, or cannot be removed, has been reported.
 	stuck := func(name string) bool { return c.damage[problemKey(zkpaths.DeleteTopicPath(name), "deletion")] != "" }
 	if fresh := slices.DeleteFunc(slices.Clone(unknown), stuck); len(fresh) > 0 {
-		c.reportCorrection(zkpaths.DeleteTopicPath(fresh[0]), "deletion was asked for topics that do not exist; removing the markers of "+brief.List(fresh), "check the names with topics list")
+		c.reportCorrection(zkpaths.DeleteTopicPath(fresh[0]), "deletion was asked for topics that do not exist; removing the markers of "+humanize.List(fresh), "check the names with topics list")
 	}
 	if !c.opts.DeleteTopics {
 		return c.deleteAll(ctx, zkpaths.DeleteTopics, append(unknown, known...))

@@ -3,7 +3,7 @@ package controller
 import (
 	"context"
 
-	"github.com/zkcontroller/zkcontroller/internal/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"

@@ -2,7 +2,7 @@
 // event. Start reading at the table in handlers.go; package events explains how to add an event.
 //
 // A handler reads ZooKeeper, which also renews the watch, lets a pure package decide (statemachine, reassign,
-// deletion, internal/decide), writes the result and then sends requests through the outbox. It reaches ZooKeeper
+// deletion, internal/rules/decide), writes the result and then sends requests through the outbox. It reaches ZooKeeper
 // and the brokers only through [Store] and [Channels], and finishes before the next handler starts.
 //
 // Some behavior is easy to miss:

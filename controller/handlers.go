@@ -6,7 +6,7 @@ import (
 	"reflect"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/cause"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 )
 
 // handlers has one row for each event type, which is the type of the function's last parameter.

@@ -9,8 +9,8 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
-	"github.com/zkcontroller/zkcontroller/internal/topicplan"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -200,9 +200,9 @@ func (c *Controller) withoutFailed(group []draft, failed int, out []zkpaths.Outc
 			w.Op, w.Version = zkpaths.Set, zkpaths.AnyVersion
 			return group
 		case code == zkpaths.NodeExists:
-			rows[d.row].RowError = refusal.RowOf(topicplan.Exists(d.name))
+			rows[d.row].RowError = apierror.RowOf(topicplan.Exists(d.name))
 		default:
-			rows[d.row].RowError = refusal.Row(kafka.UnknownServerError, "%v", out[failed].Error(w.Path))
+			rows[d.row].RowError = apierror.Row(kafka.UnknownServerError, "%v", out[failed].Error(w.Path))
 		}
 		c.state.ForgetTopic(d.name)
 		return slices.Delete(group, i, i+1)

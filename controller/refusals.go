@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -16,7 +16,7 @@ import (
 func (c *Controller) refused(broker kafka.BrokerID, request string, code kafka.ErrorCode, tps []kafka.TopicPartition) {
 	log := c.log.WithField("broker", broker).WithField("error", code.String()).WithField("remedy", c.remedyOf(code, len(tps) > 0))
 	if len(tps) > 0 {
-		log = log.WithField("partitions", brief.List(tps)).WithField("path", zkpaths.TopicPath(tps[0].Topic)).
+		log = log.WithField("partitions", humanize.List(tps)).WithField("path", zkpaths.TopicPath(tps[0].Topic)).
 			WithField("reason", fmt.Sprintf("broker %d answers %s", broker, code))
 	}
 	log.Error("broker refused " + request)

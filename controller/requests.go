@@ -8,8 +8,8 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/decide"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -277,7 +277,7 @@ func (c *Controller) onAllocateProducerIDs(ctx context.Context, e events.Allocat
 		e.Reply(kafka.StaleBrokerEpoch, 0, 0)
 		return nil
 	}
-	block, err := znodes.TakeProducerIDs(ctx, recordingStore{c}, e.Broker)
+	block, err := adminzk.TakeProducerIDs(ctx, recordingStore{c}, e.Broker)
 	if err != nil {
 		e.Reply(topLevel(err), 0, 0)
 		if c.report(err) {

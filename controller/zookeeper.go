@@ -192,7 +192,7 @@ func (c *Controller) decodeState(tp kafka.TopicPartition, path string, n zkpaths
 	return statemachine.ZKState{Leadership: l}
 }
 
-// recordingStore is the controller's store for package znodes. It adds what is read
+// recordingStore is the controller's store for package adminzk. It adds what is read
 // and written to the record of the current event.
 type recordingStore struct{ c *Controller }
 

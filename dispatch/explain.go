@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/zkcontroller/zkcontroller/internal/secure"
+	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -18,7 +18,7 @@ func failureCause(err error) string {
 	if e, ok := errors.AsType[*wire.AuthError](err); ok {
 		return e.Cause
 	}
-	if e, ok := errors.AsType[*secure.Error](err); ok {
+	if e, ok := errors.AsType[*tlsconn.Error](err); ok {
 		return e.Cause
 	}
 	return ""

@@ -10,7 +10,7 @@ import (
 
 	"github.com/sirupsen/logrus/hooks/test"
 
-	"github.com/zkcontroller/zkcontroller/internal/sasl"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"

@@ -5,14 +5,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 func (e *Endpoint) refuseToken(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	if r, ok := ctx.Value(originKey{}).(*wire.Request); ok && r.Principal != "" {
-		return refusal.Token(req, r.Principal), nil
+		return apierror.Token(req, r.Principal), nil
 	}
 	return e.accounts.RefuseToken(req), nil
 }
@@ -45,5 +45,5 @@ func (e *Endpoint) alterSCRAM(ctx context.Context, req *kmsg.AlterUserSCRAMCrede
 	if why.Error == kafka.NoError {
 		return e.accounts.AlterSCRAM(ctx, req)
 	}
-	return refusal.All(req, why), nil
+	return apierror.All(req, why), nil
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -28,15 +28,15 @@ func (e *Endpoint) answerACLs(ctx context.Context, req kmsg.Request) (kmsg.Respo
 	if e.authorizer != nil || e.relay == nil {
 		return e.authorizer.Answer(ctx, req)
 	}
-	return refusal.ACLs(req, e.noBroker()), nil
+	return apierror.ACLs(req, e.noBroker()), nil
 }
 
 // noBroker returns an error after which clients retry.
 func (e *Endpoint) noBroker() events.RowError {
 	if e.relay.unchecked {
-		return refusal.Row(kafka.RequestTimedOut, "no broker answers, or the controller lacks the brokers' authorizer.class.name")
+		return apierror.Row(kafka.RequestTimedOut, "no broker answers, or the controller lacks the brokers' authorizer.class.name")
 	}
-	return refusal.Row(kafka.RequestTimedOut, "ACLs are kept by brokers, and none answers on a PLAINTEXT listener named %s", e.listener)
+	return apierror.Row(kafka.RequestTimedOut, "ACLs are kept by brokers, and none answers on a PLAINTEXT listener named %s", e.listener)
 }
 
 // mayAlterCluster returns a refusal unless a broker allows this listener's anonymous clients to
@@ -53,7 +53,7 @@ func (e *Endpoint) mayAlterCluster(ctx context.Context) (events.RowError, error)
 	case !ok:
 		return e.noBroker(), err
 	case resp.AuthorizedOperations&(1<<kmsg.ACLOperationAlter) == 0:
-		return refusal.Row(kafka.ClusterAuthorizationFailed, "the brokers' ACLs do not allow User:ANONYMOUS to alter the cluster"), nil
+		return apierror.Row(kafka.ClusterAuthorizationFailed, "the brokers' ACLs do not allow User:ANONYMOUS to alter the cluster"), nil
 	}
 	return events.RowError{}, nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -159,9 +159,9 @@ func (k *keyCheck) add(name string, null bool) {
 	switch {
 	case k.err != nil:
 	case k.seen[name]:
-		k.err = refusal.New(kafka.InvalidRequest, "Error due to duplicate config keys: %s", name)
+		k.err = apierror.New(kafka.InvalidRequest, "Error due to duplicate config keys: %s", name)
 	case null:
-		k.err = refusal.New(kafka.InvalidRequest, "Null value not supported for : %s", name)
+		k.err = apierror.New(kafka.InvalidRequest, "Null value not supported for : %s", name)
 	}
 	if k.seen == nil {
 		k.seen = map[string]bool{}
@@ -178,7 +178,7 @@ func alterAll(ctx context.Context, changes []ConfigChange, validateOnly bool, al
 	rows := make([]events.RowError, len(changes))
 	for i, c := range changes {
 		if count[c.ConfigResource] > 1 {
-			rows[i] = refusal.Row(kafka.InvalidRequest, "the resource %q is in the request %d times", c.Name, count[c.ConfigResource])
+			rows[i] = apierror.Row(kafka.InvalidRequest, "the resource %q is in the request %d times", c.Name, count[c.ConfigResource])
 			continue
 		}
 		err := c.Refused
@@ -188,7 +188,7 @@ func alterAll(ctx context.Context, changes []ConfigChange, validateOnly bool, al
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		rows[i] = refusal.RowOf(err)
+		rows[i] = apierror.RowOf(err)
 	}
 	return rows, nil
 }
@@ -205,7 +205,7 @@ func (e *Endpoint) alterOne(ctx context.Context, c ConfigChange, validateOnly bo
 		}
 		return c.ApplyToLogger(e.log, validateOnly)
 	case c.Type != kmsg.ConfigResourceTypeTopic || e.configs == nil:
-		return refusal.New(kafka.InvalidRequest, "the controller's port does not change the configuration of resources of type %d; ask a broker", c.Type)
+		return apierror.New(kafka.InvalidRequest, "the controller's port does not change the configuration of resources of type %d; ask a broker", c.Type)
 	}
 	if err := CheckTopicResource(c.Name); err != nil {
 		return err
@@ -225,7 +225,7 @@ var throttleKeys = []string{"leader.replication.throttled.rate", "follower.repli
 func onlyThrottles(c ConfigChange) error {
 	for _, op := range c.ops {
 		if op.Op != kmsg.IncrementalAlterConfigOpDelete && !slices.Contains(throttleKeys, op.Name) {
-			return refusal.New(kafka.InvalidRequest, "configuration %s is read when the controller starts; change the controller's file and restart it", op.Name)
+			return apierror.New(kafka.InvalidRequest, "configuration %s is read when the controller starts; change the controller's file and restart it", op.Name)
 		}
 	}
 	return nil
@@ -255,10 +255,10 @@ func (e *Endpoint) change(ctx context.Context, c ConfigChange, keys ConfigKeys, 
 // CheckTopicResource returns a *Refusal if name is not a valid topic name.
 func CheckTopicResource(name string) error {
 	if name == "" {
-		return refusal.New(kafka.InvalidRequest, "the topic name is empty")
+		return apierror.New(kafka.InvalidRequest, "the topic name is empty")
 	}
 	if why := kafka.ValidTopicName(name); why != "" {
-		return refusal.New(kafka.UnknownTopicOrPartition, "%s", why)
+		return apierror.New(kafka.UnknownTopicOrPartition, "%s", why)
 	}
 	return nil
 }
@@ -309,14 +309,14 @@ func applyOp(set map[string]string, op kmsg.IncrementalAlterConfigsRequestResour
 		return events.RowError{}
 	case kmsg.IncrementalAlterConfigOpAppend, kmsg.IncrementalAlterConfigOpSubtract:
 	default:
-		return refusal.Row(keys.BadOperation, "unknown operation %d on configuration %q", op.Op, op.Name)
+		return apierror.Row(keys.BadOperation, "unknown operation %d on configuration %q", op.Op, op.Name)
 	}
 	def, list, known := keys.Find(op.Name)
 	switch {
 	case !known:
-		return refusal.Row(kafka.UnknownServerError, "there is no configuration %q here", op.Name)
+		return apierror.Row(kafka.UnknownServerError, "there is no configuration %q here", op.Name)
 	case !list:
-		return refusal.Row(kafka.InvalidConfig, "configuration %s is not a list, so nothing can be appended or subtracted", op.Name)
+		return apierror.Row(kafka.InvalidConfig, "configuration %s is not a list, so nothing can be appended or subtracted", op.Name)
 	}
 	present, ok := set[op.Name]
 	if !ok {

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -789,7 +789,7 @@ func TestMetadataCreates(t *testing.T) {
 }
 
 func TestFailedElectionHasKafkasMessage(t *testing.T) {
-	rows := electionRows([]kafka.TopicPartition{{Topic: "t"}}, refusal.Row(kafka.PreferredLeaderNotAvailable, "not in sync"))
+	rows := electionRows([]kafka.TopicPartition{{Topic: "t"}}, apierror.Row(kafka.PreferredLeaderNotAvailable, "not in sync"))
 	resp := electionAnswer(kmsg.NewPtrElectLeadersRequest(), kafka.NoError, rows).(*kmsg.ElectLeadersResponse)
 	const want = "Failed to elect leader for partition t-0 under strategy PreferredReplicaPartitionLeaderElectionStrategy: not in sync"
 	if got := *resp.Topics[0].Partitions[0].ErrorMessage; got != want {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -26,7 +26,7 @@ func (e *Endpoint) describeConfigs(ctx context.Context, req *kmsg.DescribeConfig
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		out.ErrorCode, out.ErrorMessage = refusal.Fields(err)
+		out.ErrorCode, out.ErrorMessage = apierror.Fields(err)
 		for _, name := range slices.Sorted(maps.Keys(set)) {
 			if wantsConfig(r, name) {
 				out.Configs = append(out.Configs, configEntry(req, name, set[name], source))
@@ -52,7 +52,7 @@ func (e *Endpoint) resourceConfigs(ctx context.Context, r kmsg.DescribeConfigsRe
 	switch r.ResourceType {
 	case kmsg.ConfigResourceTypeTopic:
 		if why := kafka.ValidTopicName(r.ResourceName); why != "" {
-			return nil, 0, refusal.New(kafka.InvalidTopicException, "%s", why)
+			return nil, 0, apierror.New(kafka.InvalidTopicException, "%s", why)
 		}
 		if err := e.reads.enter(ctx); err != nil {
 			return nil, 0, err
@@ -71,15 +71,15 @@ func (e *Endpoint) resourceConfigs(ctx context.Context, r kmsg.DescribeConfigsRe
 		}
 		return nil, 0, e.ownBroker(r.ResourceName)
 	}
-	return nil, 0, refusal.New(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)
+	return nil, 0, apierror.New(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)
 }
 
 // Refusal is an error that embeds an events.RowError. It prints the message and wraps the code.
-type Refusal = refusal.Error
+type Refusal = apierror.Error
 
 // Refuse returns a *Refusal with a formatted message.
 func Refuse(code kafka.ErrorCode, format string, args ...any) error {
-	return refusal.New(code, format, args...)
+	return apierror.New(code, format, args...)
 }
 
 // ownBroker returns an error unless name is this node's id.
@@ -87,7 +87,7 @@ func (e *Endpoint) ownBroker(name string) error {
 	if name == strconv.Itoa(int(e.id)) {
 		return nil
 	}
-	return refusal.New(kafka.InvalidRequest, "this is node %d, which does not serve the configuration of broker %q; ask that broker", e.id, name)
+	return apierror.New(kafka.InvalidRequest, "this is node %d, which does not serve the configuration of broker %q; ask that broker", e.id, name)
 }
 
 func configEntry(req *kmsg.DescribeConfigsRequest, name, value string, source kmsg.ConfigSource) kmsg.DescribeConfigsResponseResourceConfig {

@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -18,7 +18,7 @@ var coordinatorTopics = map[int8]string{0: kafka.OffsetsTopic, 1: kafka.Transact
 func (e *Endpoint) findCoordinator(ctx context.Context, req *kmsg.FindCoordinatorRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
 	find := func(string) (kafka.BrokerID, kafka.Endpoint, events.RowError) {
-		return -1, kafka.Endpoint{Port: -1}, refusal.Row(kafka.CoordinatorNotAvailable, "the controller's port knows the coordinators of groups and transactions only")
+		return -1, kafka.Endpoint{Port: -1}, apierror.Row(kafka.CoordinatorNotAvailable, "the controller's port knows the coordinators of groups and transactions only")
 	}
 	if topic, ok := coordinatorTopics[req.CoordinatorType]; ok {
 		c, err := e.describe(ctx, []events.TopicRef{{Name: topic}})
@@ -52,7 +52,7 @@ func (e *Endpoint) findCoordinator(ctx context.Context, req *kmsg.FindCoordinato
 
 // coordinatorIn finds a key's coordinator in a description of its topic.
 func coordinatorIn(c events.Cluster, listener, topic, key string) (kafka.BrokerID, kafka.Endpoint, events.RowError) {
-	why := refusal.Row(kafka.CoordinatorNotAvailable, "the topic %s is not there yet", topic)
+	why := apierror.Row(kafka.CoordinatorNotAvailable, "the topic %s is not there yet", topic)
 	if len(c.Topics) == 1 && c.Topics[0].Error == kafka.NoError && len(c.Topics[0].Partitions) > 0 {
 		parts := c.Topics[0].Partitions
 		leader, n := kafka.NoLeader, kafka.GroupPartition(key, int32(len(parts)))
@@ -66,7 +66,7 @@ func coordinatorIn(c events.Cluster, listener, topic, key string) (kafka.BrokerI
 				return b.ID, ep, events.RowError{}
 			}
 		}
-		why = refusal.Row(kafka.CoordinatorNotAvailable, "no broker leads the key's partition of %s", topic)
+		why = apierror.Row(kafka.CoordinatorNotAvailable, "no broker leads the key's partition of %s", topic)
 	}
 	return -1, kafka.Endpoint{Port: -1}, why
 }

@@ -17,9 +17,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/authorizer"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
-	"github.com/zkcontroller/zkcontroller/internal/throttling"
+	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -387,7 +387,7 @@ func message(r events.RowError) *string {
 }
 
 // notController answers a request that only the active controller serves.
-var notController = refusal.NotController
+var notController = apierror.NotController
 
 // checkRowCount returns err, or an error if the loop replied with the wrong number of rows.
 func checkRowCount(err error, asked, answered int) error {

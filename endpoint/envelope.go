@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -31,7 +31,7 @@ func (e *Endpoint) answerForwarded(ctx context.Context, a api, req kmsg.Request)
 			Warn("refused a forwarded request: anonymous clients may not alter the cluster; give the controller the brokers' authorizer.class.name")
 		return &kmsg.EnvelopeResponse{ErrorCode: int16(denied.Error)}, nil
 	case e.authorizer == nil && (a.key == kmsg.CreateACLs || a.key == kmsg.DeleteACLs):
-		return refusal.ACLs(req, refusal.Row(refusal.NoAuthorizer.Error,
+		return apierror.ACLs(req, apierror.Row(apierror.NoAuthorizer.Error,
 			"brokers in migration mode leave ACLs to the controller, which has no authorizer; give the controller the brokers' authorizer.class.name")), nil
 	}
 	return a.handle(e, ctx, req)

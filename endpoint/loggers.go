@@ -7,7 +7,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -31,18 +31,18 @@ func DescribeLoggers(log logrus.FieldLogger) []kmsg.DescribeConfigsResponseResou
 // ApplyToLogger applies the change of a BROKER_LOGGER resource. An error is a *Refusal.
 func (c ConfigChange) ApplyToLogger(log logrus.FieldLogger, validateOnly bool) error {
 	if c.whole {
-		return refusal.New(kafka.InvalidRequest, "loggers are changed by IncrementalAlterConfigs only")
+		return apierror.New(kafka.InvalidRequest, "loggers are changed by IncrementalAlterConfigs only")
 	}
 	level := -1
 	for _, op := range c.ops {
 		if op.Name != rootLogger {
-			return refusal.New(kafka.InvalidConfig, "there is no logger %q; the only one is %s", op.Name, rootLogger)
+			return apierror.New(kafka.InvalidConfig, "there is no logger %q; the only one is %s", op.Name, rootLogger)
 		}
 		if op.Op != kmsg.IncrementalAlterConfigOpSet {
-			return refusal.New(kafka.InvalidRequest, "the level of the logger %s can only be set", rootLogger)
+			return apierror.New(kafka.InvalidRequest, "the level of the logger %s can only be set", rootLogger)
 		}
 		if level = slices.Index(levelNames, *op.Value); level < 0 {
-			return refusal.New(kafka.InvalidConfig, "%q is not a log level; use one of %s", *op.Value, strings.Join(levelNames, ", "))
+			return apierror.New(kafka.InvalidConfig, "%q is not a log level; use one of %s", *op.Value, strings.Join(levelNames, ", "))
 		}
 	}
 	if level >= 0 && !validateOnly {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -179,9 +179,9 @@ func metadataRefs(req *kmsg.MetadataRequest) (refs []events.TopicRef, all bool, 
 		ref := events.TopicRef{ID: t.TopicID}
 		switch {
 		case req.Version < 12 && !ref.ID.IsZero():
-			return nil, false, refusal.Row(kafka.InvalidRequest, "topic ids need Metadata version 12")
+			return nil, false, apierror.Row(kafka.InvalidRequest, "topic ids need Metadata version 12")
 		case req.Version < 12 && t.Topic == nil:
-			return nil, false, refusal.Row(kafka.InvalidRequest, "a topic without a name needs Metadata version 12")
+			return nil, false, apierror.Row(kafka.InvalidRequest, "a topic without a name needs Metadata version 12")
 		case ref.ID.IsZero() && t.Topic != nil:
 			ref.Name = *t.Topic
 		}

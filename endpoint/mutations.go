@@ -6,9 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/quota"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
-	"github.com/zkcontroller/zkcontroller/internal/throttling"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -25,7 +25,7 @@ const (
 
 const throttlingQuotaExceeded kafka.ErrorCode = 89
 
-var overQuota = refusal.Row(throttlingQuotaExceeded, "the client has used up its controller_mutation_rate; try again after the throttle time")
+var overQuota = apierror.Row(throttlingQuotaExceeded, "the client has used up its controller_mutation_rate; try again after the throttle time")
 
 // billOf returns the Bill of the request in ctx, or nil.
 func billOf(ctx context.Context) *throttling.Bill {

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -41,7 +41,7 @@ func (e *Endpoint) addConfigs(ctx context.Context, req *kmsg.CreateTopicsRequest
 		}
 		configs := withOverrides(inherited, results[rows[0]].Configs)
 		for _, i := range rows {
-			resp.Topics[i].Configs, resp.Topics[i].ConfigErrorCode = configs, int16(refusal.RowOf(err).Error)
+			resp.Topics[i].Configs, resp.Topics[i].ConfigErrorCode = configs, int16(apierror.RowOf(err).Error)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -43,5 +43,5 @@ func refuseAll(req kmsg.Request, code kafka.ErrorCode) (kmsg.Response, error) {
 	if produce, ok := req.(*kmsg.ProduceRequest); ok && produce.Acks == 0 {
 		return nil, errUnanswered // the client learns of it from the closed connection
 	}
-	return refusal.All(req, events.RowError{Error: code}), nil
+	return apierror.All(req, events.RowError{Error: code}), nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -71,7 +71,7 @@ func reassignmentRows(req *kmsg.AlterPartitionAssignmentsRequest) ([]events.Reas
 				at[row.Partition] = len(rows)
 				rows = append(rows, row)
 			} else if rows[i].Cancel != row.Cancel || !slices.Equal(rows[i].Target, row.Target) {
-				refused[row.Partition] = refusal.Row(kafka.InvalidReplicaAssignment, "partition %v is in the request with two different targets", row.Partition)
+				refused[row.Partition] = apierror.Row(kafka.InvalidReplicaAssignment, "partition %v is in the request with two different targets", row.Partition)
 			}
 		}
 	}
@@ -150,7 +150,7 @@ func (e *Endpoint) electLeaders(ctx context.Context, req *kmsg.ElectLeadersReque
 	}
 	if req.ElectionType != preferredElection && req.ElectionType != uncleanElection {
 		return electionAnswer(req, kafka.UnknownServerError,
-			electionRows(ev.Partitions, refusal.Row(kafka.UnknownServerError, "unknown election type %d", req.ElectionType))), nil
+			electionRows(ev.Partitions, apierror.Row(kafka.UnknownServerError, "unknown election type %d", req.ElectionType))), nil
 	}
 	deadline := deadlineOf(req.TimeoutMillis)
 	bounded, cancel := timeoutContext(ctx, req.TimeoutMillis)

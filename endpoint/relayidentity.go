@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -21,7 +21,7 @@ var errUnchecked = errors.New("the brokers have an authorizer and this controlle
 func (r *relay) requireNoAuthorizer(ctx context.Context, conn *wire.Conn) error {
 	resp, err := conn.Request(ctx, &kmsg.DescribeACLsRequest{ResourceType: kmsg.ACLResourceTypeCluster,
 		Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny})
-	if err != nil || resp.(*kmsg.DescribeACLsResponse).ErrorCode == int16(refusal.NoAuthorizer.Error) {
+	if err != nil || resp.(*kmsg.DescribeACLsResponse).ErrorCode == int16(apierror.NoAuthorizer.Error) {
 		return err
 	}
 	r.warned.Do(func() { r.log.Error(errUnchecked) })
@@ -35,7 +35,7 @@ func refuseUnchecked(req kmsg.Request) kmsg.Response {
 	case *kmsg.MetadataRequest, *kmsg.DescribeClusterRequest, *kmsg.FindCoordinatorRequest:
 		return nil
 	}
-	return refusal.All(req, refusal.Row(kafka.ClusterAuthorizationFailed, "the controller cannot check ACLs; give it the brokers' authorizer.class.name"))
+	return apierror.All(req, apierror.Row(kafka.ClusterAuthorizationFailed, "the controller cannot check ACLs; give it the brokers' authorizer.class.name"))
 }
 
 // readdress replaces the addresses in a broker's response by those of the client's listener. It

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -68,16 +68,16 @@ func checkNewTopics(req *kmsg.CreateTopicsRequest) (early, late map[int]events.R
 	for i, t := range req.Topics {
 		switch {
 		case t.Topic == metadataTopic:
-			early[i] = refusal.Row(kafka.InvalidRequest, "the name %s is reserved", metadataTopic)
+			early[i] = apierror.Row(kafka.InvalidRequest, "the name %s is reserved", metadataTopic)
 			continue
 		case count[t.Topic] > 1:
-			early[i] = refusal.Row(kafka.InvalidRequest, "topic %q is in the request %d times", t.Topic, count[t.Topic])
+			early[i] = apierror.Row(kafka.InvalidRequest, "topic %q is in the request %d times", t.Topic, count[t.Topic])
 			continue
 		}
 		if why := checkNewTopic(t); why.Error != kafka.NoError {
 			late[i] = why
 		} else if partitions += max(int64(t.NumPartitions), int64(len(t.ReplicaAssignment)), 0); partitions > maxNewPartitions {
-			late[i] = refusal.Row(kafka.InvalidPartitions, "the request asks for more than %d new partitions", maxNewPartitions)
+			late[i] = apierror.Row(kafka.InvalidPartitions, "the request asks for more than %d new partitions", maxNewPartitions)
 		}
 	}
 	return early, late
@@ -91,13 +91,13 @@ func checkNewTopic(t kmsg.CreateTopicsRequestTopic) events.RowError {
 		}
 	}
 	if len(null) > 0 {
-		return refusal.Row(kafka.InvalidConfig, "Null value not supported for topic configs: %s", strings.Join(null, ","))
+		return apierror.Row(kafka.InvalidConfig, "Null value not supported for topic configs: %s", strings.Join(null, ","))
 	}
 	if len(t.ReplicaAssignment) == 0 {
 		return events.RowError{}
 	}
 	if t.NumPartitions != -1 || t.ReplicationFactor != -1 {
-		return refusal.Row(kafka.InvalidRequest, "an assignment was given together with a number of partitions or a replication factor; give one or the other (-1 leaves a number out)")
+		return apierror.Row(kafka.InvalidRequest, "an assignment was given together with a number of partitions or a replication factor; give one or the other (-1 leaves a number out)")
 	}
 	if why := kafka.ValidTopicName(t.Topic); why != "" {
 		return events.RowError{Error: kafka.InvalidTopicException, Message: why}
@@ -105,7 +105,7 @@ func checkNewTopic(t kmsg.CreateTopicsRequestTopic) events.RowError {
 	seen := map[int32]bool{}
 	for _, a := range t.ReplicaAssignment {
 		if seen[a.Partition] {
-			return refusal.Row(kafka.InvalidReplicaAssignment, "the assignment has partition %d twice", a.Partition)
+			return apierror.Row(kafka.InvalidReplicaAssignment, "the assignment has partition %d twice", a.Partition)
 		}
 		seen[a.Partition] = true
 	}
@@ -198,12 +198,12 @@ func checkMorePartitions(req *kmsg.CreatePartitionsRequest) ([]kmsg.CreatePartit
 	partitions := int64(0)
 	for _, t := range req.Topics {
 		if i, twice := at[t.Topic]; twice {
-			refused[i] = refusal.Row(kafka.InvalidRequest, "topic %q is in the request more than once", t.Topic)
+			refused[i] = apierror.Row(kafka.InvalidRequest, "topic %q is in the request more than once", t.Topic)
 			continue
 		}
 		at[t.Topic] = len(topics)
 		if partitions += max(int64(t.Count), 0); partitions > maxNewPartitions {
-			refused[len(topics)] = refusal.Row(kafka.InvalidPartitions, "the request asks for more than %d partitions", maxNewPartitions)
+			refused[len(topics)] = apierror.Row(kafka.InvalidPartitions, "the request asks for more than %d partitions", maxNewPartitions)
 		}
 		topics = append(topics, t)
 	}
@@ -288,9 +288,9 @@ func deletedRefs(req *kmsg.DeleteTopicsRequest) ([]events.TopicRef, map[int]even
 		case name != nil && *name != "":
 			ref.Name = *name
 		case name != nil: // the loop would take the empty name for "by id"
-			refused[len(refs)] = refusal.Row(kafka.UnknownTopicOrPartition, "there is no topic with an empty name")
+			refused[len(refs)] = apierror.Row(kafka.UnknownTopicOrPartition, "there is no topic with an empty name")
 		case id.IsZero():
-			refused[len(refs)] = refusal.Row(kafka.UnknownTopicID, "a topic was given neither by name nor by id")
+			refused[len(refs)] = apierror.Row(kafka.UnknownTopicID, "a topic was given neither by name nor by id")
 		}
 		refs = append(refs, ref)
 	}
@@ -307,7 +307,7 @@ func deletedRefs(req *kmsg.DeleteTopicsRequest) ([]events.TopicRef, map[int]even
 	}
 	if both {
 		for i := range refs {
-			refused[i] = refusal.Row(kafka.InvalidRequest, "a topic of the request has a name and an id; give one of them")
+			refused[i] = apierror.Row(kafka.InvalidRequest, "a topic of the request has a name and an id; give one of them")
 		}
 	}
 	return refs, refused
@@ -410,7 +410,7 @@ func (e *Endpoint) settleRefused(ctx context.Context, early, late map[int]events
 	}
 	for k, t := range cluster.Topics {
 		if t.Error == kafka.NoError {
-			early[at[k]] = refusal.Row(kafka.TopicAlreadyExists, "Topic '%s' already exists.", t.Name)
+			early[at[k]] = apierror.Row(kafka.TopicAlreadyExists, "Topic '%s' already exists.", t.Name)
 		}
 	}
 	if cluster.Controller != e.id {

@@ -1,5 +1,5 @@
 // Package listeners turns ZooKeeper watch notifications into controller events. The table [Paths] corresponds to
-// Kafka's watch handlers (spec/controller.md §2.4). Package internal/cluster calls [Event] for each notification of
+// Kafka's watch handlers (spec/controller.md §2.4). Package internal/node/cluster calls [Event] for each notification of
 // the session and queues the result; controller/handlers.go names its handler.
 //
 // An event only names what changed. Its handler reads ZooKeeper again and thereby renews the watch, so a late or

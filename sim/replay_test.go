@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/replay"
-	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
 // TestReplay records all controllers of a run with faults in one file, and replays it.
@@ -25,8 +25,8 @@ func TestReplay(t *testing.T) {
 				runs++
 				o, run := c.w.Options, fmt.Sprint(runs)
 				o.ID, o.Now = cand.ID, c.w.ZK.Time
-				c.must(json.NewEncoder(&file).Encode(replay.NewHeader(run, o)))
-				replay.Capture(cand.Controller(), run, []int{replay.PlainRows, 2, 0}[seed%3], func(e *replay.Event) {
+				c.must(json.NewEncoder(&file).Encode(eventlog.NewHeader(run, o)))
+				eventlog.Capture(cand.Controller(), run, []int{eventlog.PlainRows, 2, 0}[seed%3], func(e *eventlog.Event) {
 					events++
 					c.must(e.Encode(func(line []byte) error { file.Write(line); return file.WriteByte('\n') }))
 				})
@@ -34,7 +34,7 @@ func TestReplay(t *testing.T) {
 			c.startAll()
 			c.storm()
 			c.heal()
-			var r replay.Replayer
+			var r eventlog.Replayer
 			c.must(r.Read(t.Context(), "record", &file))
 			if res := r.Result(); res.Exit != report.OK || res.Events != events || res.Writes == 0 || res.Requests == 0 {
 				t.Errorf("%d of %d events were replayed", res.Events, events)

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/loan"
-	"github.com/zkcontroller/zkcontroller/internal/secure"
+	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
+	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -55,10 +55,10 @@ type Conn struct {
 	clientID string
 	max      int
 	corr     int32
-	head     []byte     // frame size, header and what is encoded for this receiver alone
-	in       []byte     // an answer's bytes, valid until the next request
-	lent     *loan.Loan // for the answer to the current request, or nil
-	served   int        // requests answered
+	head     []byte        // frame size, header and what is encoded for this receiver alone
+	in       []byte        // an answer's bytes, valid until the next request
+	lent     *bufpool.Loan // for the answer to the current request, or nil
+	served   int           // requests answered
 
 	addr    string
 	options DialOptions
@@ -116,7 +116,7 @@ func (c *Conn) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, er
 }
 
 // RequestLent is like Request, but the byte slices in the answer are valid only until lent is returned.
-func (c *Conn) RequestLent(ctx context.Context, req kmsg.Request, lent *loan.Loan) (kmsg.Response, error) {
+func (c *Conn) RequestLent(ctx context.Context, req kmsg.Request, lent *bufpool.Loan) (kmsg.Response, error) {
 	resp := req.ResponseKind()
 	c.start(req.Key(), req.GetVersion(), req.IsFlexible())
 	c.head = req.AppendTo(c.head)
@@ -260,7 +260,7 @@ func (c *Conn) exchange(tail []byte, flexibleHeader bool) ([]byte, error) {
 	}
 	h, err := c.br.Peek(8)
 	if c.served == 0 && c.encrypted == nil && len(h) >= 2 && h[0] == 0x15 && h[1] == 3 { // a TLS alert
-		return nil, &secure.Error{Cause: "the server expects TLS on this port", Remedy: "use the security protocol SSL or SASL_SSL"}
+		return nil, &tlsconn.Error{Cause: "the server expects TLS on this port", Remedy: "use the security protocol SSL or SASL_SSL"}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("await the answer: %w", err)
@@ -273,7 +273,7 @@ func (c *Conn) exchange(tail []byte, flexibleHeader bool) ([]byte, error) {
 		return nil, fmt.Errorf("received the answer to request %d, expected %d", corr, c.corr)
 	}
 	c.br.Discard(8)
-	if c.lent != nil && n-4 <= loan.Max { // a leader is trusted with that much before it has sent it
+	if c.lent != nil && n-4 <= bufpool.Max { // a leader is trusted with that much before it has sent it
 		c.in = c.lent.Take(n - 4)
 	}
 	in, err := readBody(c.br, c.in, n-4)

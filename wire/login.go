@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/secure"
+	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -20,7 +20,7 @@ func (c *Conn) authenticate(ctx context.Context) error {
 		return nil
 	}
 	if security.TLS != nil {
-		conn, err := secure.Handshake(ctx, c.nc, security.TLS, c.addr)
+		conn, err := tlsconn.Handshake(ctx, c.nc, security.TLS, c.addr)
 		if err != nil {
 			return err
 		}
@@ -174,5 +174,5 @@ func (c *Conn) explainTLS(err error) error {
 			err = alert
 		}
 	}
-	return secure.Explain(err)
+	return tlsconn.Explain(err)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/loan"
+	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -24,10 +24,10 @@ type peer struct {
 	session
 	s        *Server
 	in       controlFrame
-	out      []byte    // buffer for a response
-	loan     loan.Loan // of the current request
-	reserved int64     // bytes that the current request holds in taken
-	rows     int64     // that it holds in taken.rows
+	out      []byte       // buffer for a response
+	loan     bufpool.Loan // of the current request
+	reserved int64        // bytes that the current request holds in taken
+	rows     int64        // that it holds in taken.rows
 	taken    *Room
 	readBy   time.Time  // deadline for the rest of the current request
 	watch    chan error // set while a goroutine waits for the client's next byte

@@ -13,7 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/sasl"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/principal"
-	"github.com/zkcontroller/zkcontroller/internal/x509name"
+	"github.com/zkcontroller/zkcontroller/internal/security/principal"
+	"github.com/zkcontroller/zkcontroller/internal/security/x509name"
 )
 
 // startTLS performs the handshake. Without SASL it also determines the principal.

@@ -15,9 +15,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/principal"
-	"github.com/zkcontroller/zkcontroller/internal/sasl"
-	"github.com/zkcontroller/zkcontroller/internal/secure"
+	"github.com/zkcontroller/zkcontroller/internal/security/principal"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
+	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 )
 
@@ -46,7 +46,7 @@ func TestServerCertificates(t *testing.T) {
 		{"L-031 other authority", server(), ClientSecurity{TLS: certtest.NewAuthority(t).Config()}, "unknown authority", "", aborted},
 		{"L-032 expired", server(certtest.Expired), trusting, "expired on", "has expired", aborted},
 		{"L-033 other host", server(certtest.Hosts("other")), trusting, "not for the host 127.0.0.1", "any IP SANs", aborted},
-		{"L-033 host not checked", server(certtest.Hosts("other")), client(secure.AcceptAnyHost), "as <>", "", ""},
+		{"L-033 host not checked", server(certtest.Hosts("other")), client(tlsconn.AcceptAnyHost), "as <>", "", ""},
 		{"L-038 no TLS", server(), ClientSecurity{}, "error", "", "without TLS connected to a TLS port"},
 		{"L-038 only SASL", server(), ClientSecurity{SASL: token("dan", "600")}, "may expect TLS", "error", "without TLS connected"},
 		{"L-039 PLAINTEXT port", nil, trusting, "port without TLS", "error", "security.protocol to PLAINTEXT"},

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/throttling"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 )
 
 // maxMute is Kafka's connections.max.idle.ms, which also ends a connection that is muted for longer.

@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/loan"
-	"github.com/zkcontroller/zkcontroller/internal/throttling"
+	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 )
 
 // Request is one request as a Handler gets it: Control is set for LeaderAndIsr,
@@ -38,7 +38,7 @@ type Request struct {
 	Bill *throttling.Bill
 	// Loan lends memory for the response, and with LendRecords holds the frame of a Produce. The
 	// server returns it when the response has been sent.
-	Loan *loan.Loan
+	Loan *bufpool.Loan
 
 	body     *[]byte // what Kafka was decoded from; a pointer keeps Request comparable
 	answered atomic.Bool

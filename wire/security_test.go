@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/sasl"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 )
 
 // carol is what Kafka 3.9.1 stored for the password carol-pw.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/x509name"
+	"github.com/zkcontroller/zkcontroller/internal/security/x509name"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"github.com/zkcontroller/zkcontroller/internal/x509name"
+	"github.com/zkcontroller/zkcontroller/internal/security/x509name"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 

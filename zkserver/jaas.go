@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/jaas"
+	"github.com/zkcontroller/zkcontroller/internal/security/jaas"
 )
 
 // saslUsers reads the users of SASL from the JAAS file that Java's flags name.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/digestmd5"
-	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
+	"github.com/zkcontroller/zkcontroller/internal/security/digestmd5"
+	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
@@ -113,11 +113,11 @@ func TestJavaStores(t *testing.T) {
 		wrong := fmt.Sprintf("dataDir=/x\nsecureClientPort=1\nssl.enabledProtocols=TLSv1.2\nssl.keyStore.password=bad-s3cr3t\nssl.keyStore.location=%s\nssl.trustStore.location=%s\n",
 			ca.Issue(t, "zookeeper").KeyStore(t, format), ca.TrustStore(t, format))
 		right := zooCfg(t, wrong+fmt.Sprintf("ssl.keyStore.passwordPath=%s\nssl.trustStore.passwordPath=%[1]s", zooCfg(t, certtest.Password+"\n")))
-		cfg, err := ParseZooCfgWith(right, "", javastores.Decoder{})
+		cfg, err := ParseZooCfgWith(right, "", java.Decoder{})
 		if err != nil || cfg.Warnings != nil || cfg.TLS.MaxVersion != tls.VersionTLS12 || !cfg.TLS.ClientCAs.Equal(ca.Pool()) {
 			t.Errorf("%s: %+v, %v", format, cfg, err)
 		}
-		_, err = ParseZooCfgWith(zooCfg(t, wrong), "", javastores.Decoder{})
+		_, err = ParseZooCfgWith(zooCfg(t, wrong), "", java.Decoder{})
 		if err == nil || !strings.Contains(err.Error(), "ssl.keyStore.password: ") || strings.Contains(err.Error(), "s3cr3t") {
 			t.Errorf("%s with a wrong password: %v", format, err)
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/digestmd5"
+	"github.com/zkcontroller/zkcontroller/internal/security/digestmd5"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 

@@ -7,30 +7,30 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/secure/stores"
-	"github.com/zkcontroller/zkcontroller/internal/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/security/keystore"
 )
 
 // StoreDecoder reads PKCS12 and JKS stores and encrypted PEM keys. This package has
 // none of its own, because that would add third-party modules to every importer.
-type StoreDecoder = stores.Decoder
+type StoreDecoder = keystore.Decoder
 
 // tls reads the ssl.* keys.
 func (s *settings) tls() (*tls.Config, error) {
 	unsupported := s.certificateChecks()
-	names, values := stores.ZooKeeperNames(), map[string]string{}
+	names, values := keystore.ZooKeeperNames(), map[string]string{}
 	for key, name := range names {
 		values[key] = s.take(name)
 	}
 	if err := cmp.Or(unsupported, s.passwordFile(values, "keyStore"), s.passwordFile(values, "trustStore"), s.clientAuth(values)); err != nil {
 		return nil, err
 	}
-	conf, err := stores.Server(stores.ZooKeeper, func(key string) (string, bool) {
-		value := values[strings.TrimPrefix(key, stores.ZooKeeper)]
+	conf, err := keystore.Server(keystore.ZooKeeper, func(key string) (string, bool) {
+		value := values[strings.TrimPrefix(key, keystore.ZooKeeper)]
 		return value, value != ""
 	}, s.decoder)
-	if e, ok := errors.AsType[*stores.Error](err); ok {
-		e.Key = cmp.Or(names[strings.TrimPrefix(e.Key, stores.ZooKeeper)], e.Key)
+	if e, ok := errors.AsType[*keystore.Error](err); ok {
+		e.Key = cmp.Or(names[strings.TrimPrefix(e.Key, keystore.ZooKeeper)], e.Key)
 	}
 	return conf, err
 }

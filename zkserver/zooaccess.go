@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/spelling"
+	"github.com/zkcontroller/zkcontroller/internal/base/spelling"
 )
 
 // access reads the keys for authentication and authorization. One that cannot be honoured

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/propfile"
-	"github.com/zkcontroller/zkcontroller/internal/secure"
-	"github.com/zkcontroller/zkcontroller/internal/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 )
 
 // ZooCfg is a zoo.cfg together with the settings of Java's flags.
@@ -120,7 +120,7 @@ func (s *settings) config() (*ZooCfg, error) {
 		} else {
 			o.SecureClientPort = securePort
 			cfg.SecureAddr, cfg.TLS = net.JoinHostPort(secureHost, strconv.Itoa(securePort)), conf
-			if err := secure.CheckServer(conf, ""); err != nil {
+			if err := tlsconn.CheckServer(conf, ""); err != nil {
 				cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("clients will refuse the certificate in ssl.keyStore.location: %v", err))
 			}
 		}

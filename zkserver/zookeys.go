@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/spelling"
+	"github.com/zkcontroller/zkcontroller/internal/base/spelling"
 )
 
 // harmless lists the keys that are ignored without a warning, because they concern

@@ -13,7 +13,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/zkcontroller/zkcontroller/internal/x509name"
+	"github.com/zkcontroller/zkcontroller/internal/security/x509name"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/zkcontroller/zkcontroller/internal/digestmd5"
+	"github.com/zkcontroller/zkcontroller/internal/security/digestmd5"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 

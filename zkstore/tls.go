@@ -9,7 +9,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/secure"
+	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 )
 
 // dial connects to one server, with TLS if that is configured.
@@ -18,7 +18,7 @@ func (o *Options) dial(ctx context.Context, addr string) (net.Conn, error) {
 	if err != nil || o.TLS == nil {
 		return conn, err
 	}
-	secured, err := secure.Handshake(ctx, conn, o.TLS, addr)
+	secured, err := tlsconn.Handshake(ctx, conn, o.TLS, addr)
 	if isTimeout(err) {
 		return nil, &abandonedError{why: err, cause: addr + " accepts connections but does not answer the TLS handshake"}
 	}
@@ -38,7 +38,7 @@ func (l *link) asRefusal(addr string, err error) error {
 	if errors.Is(err, ErrRefused) {
 		return err
 	}
-	e, ok := errors.AsType[*secure.Error](secure.Explain(err))
+	e, ok := errors.AsType[*tlsconn.Error](tlsconn.Explain(err))
 	switch {
 	case ok && !e.Closed:
 		return refusal{e}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/zkcontroller/zkcontroller/internal/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
 // KRaftMigration allows [Cluster.Migrate]. The cluster still starts in ZooKeeper mode. dir is an

@@ -12,11 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/zkcontroller/zkcontroller/internal/clientconfig"
-	"github.com/zkcontroller/zkcontroller/internal/cluster"
-	"github.com/zkcontroller/zkcontroller/internal/devsecurity"
-	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
-	"github.com/zkcontroller/zkcontroller/internal/secure"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
+	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 )
 
 // Secure gives a Cluster TLS, SASL and ACLs, with a new authority and new passwords for three
@@ -87,7 +87,7 @@ func (c *Cluster) dialTLS(ctx context.Context, network, address string) (net.Con
 	defer cancel()
 	conn, err := c.DialKafka(ctx, network, address)
 	if err == nil {
-		conn, err = secure.Handshake(ctx, conn, c.TLS(), address)
+		conn, err = tlsconn.Handshake(ctx, conn, c.TLS(), address)
 	}
 	if err != nil {
 		return nil, err

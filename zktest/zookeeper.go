@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/devsecurity"
+	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 

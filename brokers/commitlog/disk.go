@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/plainfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/rawfile"
 )
 
 const (
@@ -327,7 +327,7 @@ func retiredName(dir, suffix string) string {
 // newer epochs seen in the batches.
 func (l *Log) loadEpochs(seen epochCache) error {
 	path := filepath.Join(l.disk.dir, epochFile)
-	data, err := plainfile.Read(path)
+	data, err := rawfile.Read(path)
 	if err != nil && !os.IsNotExist(err) {
 		return &StorageError{"read", path, err}
 	}

@@ -7,7 +7,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/plainfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/rawfile"
 )
 
 // Suffixes of the files that accompany a segment's .log. Kafka trusts existing ones and rebuilds
@@ -52,7 +52,7 @@ func (s *segment) indexTooLong() bool {
 // not, the caller must remove them.
 func (s *segment) adoptIndexes() bool {
 	holds := func(suffix string, want []byte) bool {
-		got, err := plainfile.Read(s.beside(suffix))
+		got, err := rawfile.Read(s.beside(suffix))
 		return err == nil && bytes.Equal(got, want)
 	}
 	s.indexFound = false

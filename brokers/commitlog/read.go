@@ -3,7 +3,7 @@ package commitlog
 import (
 	"sort"
 
-	"github.com/zkcontroller/zkcontroller/internal/loan"
+	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
 )
 
 // Read returns up to maxBytes of complete batches, starting with the one that contains offset. Only
@@ -19,7 +19,7 @@ func (l *Log) Read(offset int64, maxBytes int, limit int64, minOne bool) ([][]by
 
 // ReadLent is like Read, but reads files into buffers of lent. The slices are valid until that is
 // returned.
-func (l *Log) ReadLent(lent *loan.Loan, offset int64, maxBytes int, limit int64, minOne bool) ([][]byte, error) {
+func (l *Log) ReadLent(lent *bufpool.Loan, offset int64, maxBytes int, limit int64, minOne bool) ([][]byte, error) {
 	if offset < l.start || offset > l.end {
 		return nil, &OffsetOutOfRange{offset, l.start, l.end}
 	}
@@ -50,7 +50,7 @@ func (l *Log) segmentOf(offset int64) int {
 }
 
 // take implements Read for one segment. If done is set, Read must not go on to the next segment.
-func (s *segment) take(lent *loan.Loan, offset, maxBytes, limit int64, minOne bool) (b []byte, done bool, err error) {
+func (s *segment) take(lent *bufpool.Loan, offset, maxBytes, limit int64, minOne bool) (b []byte, done bool, err error) {
 	pos := s.before(offset)
 	n := s.size - pos
 	if s.path != "" {
@@ -86,7 +86,7 @@ func (s *segment) take(lent *loan.Loan, offset, maxBytes, limit int64, minOne bo
 }
 
 // whole returns the batch at b[from:], where b was read at pos. It reads again if b ends too early.
-func (s *segment) whole(lent *loan.Loan, b []byte, pos, from, size int64) ([]byte, error) {
+func (s *segment) whole(lent *bufpool.Loan, b []byte, pos, from, size int64) ([]byte, error) {
 	if end := from + size; end <= int64(len(b)) {
 		return b[from:end:end], nil
 	}

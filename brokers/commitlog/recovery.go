@@ -11,7 +11,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/zkcontroller/zkcontroller/internal/plainfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/rawfile"
 )
 
 // finishSwaps completes interrupted compactions, and updates found.
@@ -57,7 +57,7 @@ var scanBuffers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, sc
 // recover rebuilds the state of a segment from its file, verifying batches from the recovery point
 // on. It truncates the file at the first invalid batch and reports whether it did.
 func (l *Log) recover(s *segment, seen *epochCache, state *replay) (torn bool, err error) {
-	f, err := plainfile.Open(s.path, os.O_RDWR)
+	f, err := rawfile.Open(s.path, os.O_RDWR)
 	if err != nil {
 		return false, &StorageError{"open", s.path, err}
 	}

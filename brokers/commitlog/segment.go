@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"sort"
 
-	"github.com/zkcontroller/zkcontroller/internal/loan"
+	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
 )
 
 const (
@@ -112,7 +112,7 @@ func (s *segment) write(b []byte) error {
 }
 
 // read returns n bytes from pos on.
-func (s *segment) read(lent *loan.Loan, pos, n int64) ([]byte, error) {
+func (s *segment) read(lent *bufpool.Loan, pos, n int64) ([]byte, error) {
 	if s.path == "" {
 		return s.mem[pos : pos+n : pos+n], nil
 	}

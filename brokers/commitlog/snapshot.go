@@ -10,7 +10,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/zkcontroller/zkcontroller/internal/plainfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/rawfile"
 )
 
 // A producer snapshot has the state of all producers after the batches below the offset in its
@@ -79,7 +79,7 @@ func decodeSnapshot(data []byte, at int64) ([]snapshotEntry, bool) {
 // readSnapshot returns the snapshot at an offset. A damaged one is removed, as Kafka does, and an
 // older one or the batches stand in for it.
 func (d *disk) readSnapshot(at int64) (entries []snapshotEntry, ok bool, err error) {
-	data, err := plainfile.Read(d.snapshotPath(at))
+	data, err := rawfile.Read(d.snapshotPath(at))
 	if err != nil && !os.IsNotExist(err) {
 		return nil, false, &StorageError{"read", d.snapshotPath(at), err}
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/cluster"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
 func brokerCommand() *cobra.Command {
@@ -64,14 +64,14 @@ type brokerFlags struct {
 	records, controller bool
 }
 
-func (b *brokerFlags) parts() keys.Parts {
+func (b *brokerFlags) parts() configkeys.Parts {
 	switch {
 	case b.idList != "":
-		return keys.ZooKeeperClient | keys.ManyBrokers
+		return configkeys.ZooKeeperClient | configkeys.ManyBrokers
 	case b.controller:
-		return keys.ZooKeeperClient | keys.OneBroker | keys.Controller
+		return configkeys.ZooKeeperClient | configkeys.OneBroker | configkeys.Controller
 	}
-	return keys.ZooKeeperClient | keys.OneBroker
+	return configkeys.ZooKeeperClient | configkeys.OneBroker
 }
 
 func (b *brokerFlags) run(cmd *cobra.Command, _ []string) error {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/registration"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -46,7 +46,7 @@ func checkMigration(c *config.Config) error {
 	switch security := c.ListenerProtocols[listener]; {
 	case listener == "":
 		return names.Refuse("must not be empty when running in ZooKeeper migration mode", "give the name of the KRaft controllers' listener")
-	case registration.Level(version) == 0:
+	case kraftregistration.Level(version) == 0:
 		return protocol.Refuse("cannot enable ZooKeeper migration", "set it to 3.4 or higher, and equal to the quorum's metadata.version")
 	case len(brokerSettings(c).Logs().Dirs) > 1 && version.Less(kafka.ProtocolVersion{Major: 3, Minor: 7, IV: 2}):
 		return protocol.Refuse("cannot enable ZooKeeper migration with multiple log directories", "set it to 3.7-IV2 or higher")

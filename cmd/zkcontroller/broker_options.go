@@ -14,7 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -63,7 +63,7 @@ func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]
 		p := assembly.BrokerOptions{
 			Bind:     []string{net.JoinHostPort("127.0.0.1", strconv.Itoa(port))},
 			Broker:   brokerOptions(c, id, v, []kafka.Endpoint{{Listener: name, Host: "127.0.0.1", Port: int32(port)}}),
-			Settings: sharedSettings(c, keys.ManyBrokers|keys.ZooKeeperClient),
+			Settings: sharedSettings(c, configkeys.ManyBrokers|configkeys.ZooKeeperClient),
 		}
 		p.Broker.Release, p.Broker.LaterRequests = v, true
 		p.Settings = p.Settings.ForBrokers(len(ids))
@@ -151,7 +151,7 @@ func setReplicaTimes(c *config.Config, o *brokers.Options) {
 func brokerSettings(c *config.Config) brokerport.Settings {
 	all := brokerport.Settings{}
 	for _, name := range c.GivenKeys() {
-		if k, _ := keys.Find(name); !k.Is(keys.Own) {
+		if k, _ := configkeys.Find(name); !k.Is(configkeys.Own) {
 			all[name] = c.Lookup(name).Value
 		}
 	}
@@ -160,11 +160,11 @@ func brokerSettings(c *config.Config) brokerport.Settings {
 
 // sharedSettings is like brokerSettings for brokers whose ids, ports, directories and release
 // the command chooses. It omits the file's values for those.
-func sharedSettings(c *config.Config, parts keys.Parts) brokerport.Settings {
+func sharedSettings(c *config.Config, parts configkeys.Parts) brokerport.Settings {
 	all := brokerSettings(c)
 	maps.DeleteFunc(all, func(name, _ string) bool {
-		k, _ := keys.Find(name)
-		return k.By != 0 && k.By&(parts|keys.Controller|keys.Port) == 0
+		k, _ := configkeys.Find(name)
+		return k.By != 0 && k.By&(parts|configkeys.Controller|configkeys.Port) == 0
 	})
 	return all
 }

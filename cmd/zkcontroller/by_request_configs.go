@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -54,7 +54,7 @@ func describeConfigs(ctx context.Context, node requester, entities []entity, key
 		}
 		resp, err := ask[*kmsg.DescribeConfigsResponse](ctx, node, req)
 		if err != nil {
-			return settings, fmt.Errorf("configuration of %s: %w", brief.List(chunk), err)
+			return settings, fmt.Errorf("configuration of %s: %w", humanize.List(chunk), err)
 		}
 		for _, r := range resp.Resources {
 			e := byName[r.ResourceName]
@@ -153,7 +153,7 @@ func (a byRequest) editThrottlesAt(ctx context.Context, node requester, entities
 	}
 	refusals, err := a.alterConfigs(ctx, node, resources)
 	if err != nil {
-		return nil, fmt.Errorf("throttles of %s: %w", brief.List(entities), err)
+		return nil, fmt.Errorf("throttles of %s: %w", humanize.List(entities), err)
 	}
 	for i, c := range edits {
 		if err := refusals[resources[i].ResourceName]; err != nil {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -55,7 +55,7 @@ func (a byRequest) checkMoves(ctx context.Context, _ []zkpaths.Reassignment, _ t
 	for i, o := range moving {
 		names[i] = o.Partition
 	}
-	return refused("%s: moves are in progress; --additional starts more beside them", brief.List(names))
+	return refused("%s: moves are in progress; --additional starts more beside them", humanize.List(names))
 }
 
 func (a byRequest) startMoves(ctx context.Context, moves []zkpaths.Reassignment) ([]result, error) {

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/doctor"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/topicplan"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -16,7 +16,7 @@ import (
 
 // byZnode is the clusterAdmin that reads and writes znodes (spec/controller.md §7.18).
 type byZnode struct {
-	z        znodes.Store
+	z        adminzk.Store
 	snapshot bool // z is a saved tree
 	version  kafka.ProtocolVersion
 	random   func(n int) int
@@ -28,25 +28,25 @@ type byZnode struct {
 }
 
 func (a byZnode) checkWritable(ctx context.Context) error {
-	return znodes.Guard{Store: a.z}.Check(ctx)
+	return adminzk.Guard{Store: a.z}.Check(ctx)
 }
 
 func (a byZnode) validating() clusterAdmin {
-	a.z = znodes.DryRun{Store: a.z}
+	a.z = adminzk.DryRun{Store: a.z}
 	return a
 }
 
 func (a byZnode) brokers(ctx context.Context) ([]reassign.BrokerRack, error) {
-	brokers, _, err := znodes.Brokers(ctx, a.z)
+	brokers, _, err := adminzk.Brokers(ctx, a.z)
 	return topicplan.Racks(brokers), err
 }
 
 func (a byZnode) list(ctx context.Context) ([]topicView, error) {
-	names, err := znodes.Children(ctx, a.z, zkpaths.BrokerTopics)
+	names, err := adminzk.Children(ctx, a.z, zkpaths.BrokerTopics)
 	if err != nil {
 		return nil, err
 	}
-	marks, err := znodes.Children(ctx, a.z, zkpaths.DeleteTopics)
+	marks, err := adminzk.Children(ctx, a.z, zkpaths.DeleteTopics)
 	if err != nil {
 		return nil, err
 	}
@@ -60,14 +60,14 @@ func (a byZnode) list(ctx context.Context) ([]topicView, error) {
 }
 
 func (a byZnode) describe(ctx context.Context, names []string, all bool) ([]topicView, error) {
-	return readTopics(ctx, a.z, survey.Selection{Names: names, All: all, States: true})
+	return readTopics(ctx, a.z, zkmeta.Selection{Names: names, All: all, States: true})
 }
 
 // addDetails has nothing to add: describe reads them with the topics.
 func (byZnode) addDetails(context.Context, []topicView) error { return nil }
 
 // createOnly creates a znode and reports whether it already existed.
-func createOnly(ctx context.Context, z znodes.Store, path string, data []byte) (existed bool, err error) {
+func createOnly(ctx context.Context, z adminzk.Store, path string, data []byte) (existed bool, err error) {
 	out, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: path, Data: data}})
 	switch {
 	case err != nil:
@@ -85,8 +85,8 @@ func createOnly(ctx context.Context, z znodes.Store, path string, data []byte) (
 
 // readTopics returns the selected topics, named ones in the given order. Missing topics
 // are omitted, and unreadable ones have Error set.
-func readTopics(ctx context.Context, src survey.Source, s survey.Selection) ([]topicView, error) {
-	c, err := survey.ReadTopics(ctx, src, s)
+func readTopics(ctx context.Context, src zkmeta.Source, s zkmeta.Selection) ([]topicView, error) {
+	c, err := zkmeta.ReadTopics(ctx, src, s)
 	if err != nil {
 		return nil, fmt.Errorf("read the topics: %w", err)
 	}
@@ -99,7 +99,7 @@ func readTopics(ctx context.Context, src survey.Source, s survey.Selection) ([]t
 	return topicViews(c, s.Names), nil
 }
 
-func topicViews(c *survey.Cluster, names []string) (views []topicView) {
+func topicViews(c *zkmeta.Cluster, names []string) (views []topicView) {
 	for _, name := range names {
 		if t := c.Topic(name); t != nil {
 			views = append(views, topicViewOf(c, t))
@@ -108,7 +108,7 @@ func topicViews(c *survey.Cluster, names []string) (views []topicView) {
 	return views
 }
 
-func topicViewOf(c *survey.Cluster, t *survey.Topic) topicView {
+func topicViewOf(c *zkmeta.Cluster, t *zkmeta.Topic) topicView {
 	v := topicView{Name: t.Name, Deleting: t.Deleting, Partitions: make([]partitionView, len(t.Partitions)), payload: t.Payload, version: t.Stat.Version}
 	if p := c.Problem(zkpaths.TopicPath(t.Name)); p != nil {
 		v.Error = p.Err.Error()
@@ -126,9 +126,9 @@ func topicViewOf(c *survey.Cluster, t *survey.Topic) topicView {
 		view := partitionView{Partition: p.Partition, Leader: p.Leader(), Replicas: p.Replicas,
 			Adding: p.Adding, Removing: p.Removing, ISR: []kafka.BrokerID{}, Epoch: kafka.NoEpoch}
 		switch p.State.Status {
-		case survey.Present:
+		case zkmeta.Present:
 			view.Epoch, view.ISR = p.State.Payload.LeaderEpoch, p.State.Payload.ISR
-		case survey.Unusable:
+		case zkmeta.Unusable:
 			view.Error = c.Problem(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})).Err.Error()
 		}
 		v.Partitions[i] = view

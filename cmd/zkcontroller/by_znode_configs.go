@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -21,7 +21,7 @@ func (e entity) path() string {
 
 // configuredBrokers includes brokers that are down.
 func (a byZnode) configuredBrokers(ctx context.Context) (entities []entity, _ error) {
-	names, err := znodes.Children(ctx, a.z, zkpaths.ConfigBrokers)
+	names, err := adminzk.Children(ctx, a.z, zkpaths.ConfigBrokers)
 	for _, name := range names {
 		if id, ok := zkpaths.ParseBrokerID(name); ok { // reassignments do not throttle <default>
 			entities = append(entities, entity{broker: id})
@@ -31,26 +31,26 @@ func (a byZnode) configuredBrokers(ctx context.Context) (entities []entity, _ er
 }
 
 func (a byZnode) editThrottles(ctx context.Context, entities []entity, edit editFunc) (done []configEdit, _ error) {
-	edits := make([]znodes.Edit, len(entities))
+	edits := make([]adminzk.Edit, len(entities))
 	for i, e := range entities {
 		var latest configEdit
 		path := zkpaths.EntityConfigPath(e.path())
 		change := func(before map[string]string) (map[string]string, error) {
 			var changed bool
 			if latest, changed = edit.try(e, path, before); !changed {
-				return nil, znodes.ErrSkip
+				return nil, adminzk.ErrSkip
 			}
 			return latest.after, nil
 		}
-		edits[i] = znodes.Edit{Path: path, Change: change, Written: func() { done = append(done, latest) }}
+		edits[i] = adminzk.Edit{Path: path, Change: change, Written: func() { done = append(done, latest) }}
 	}
-	err := znodes.AlterConfigs(ctx, a.z, edits...)
+	err := adminzk.AlterConfigs(ctx, a.z, edits...)
 	return done, err
 }
 
 // minISR returns each topic's own value, or else a leader's dynamic value, or else that of all brokers.
 func (a byZnode) minISR(ctx context.Context, topics []topicView) (map[string]int, error) {
-	names, err := znodes.Children(ctx, a.z, zkpaths.ConfigBrokers)
+	names, err := adminzk.Children(ctx, a.z, zkpaths.ConfigBrokers)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (a byZnode) minISR(ctx context.Context, topics []topicView) (map[string]int
 	for i, name := range names {
 		paths[i] = zkpaths.ConfigBrokers + "/" + name
 	}
-	sets, err := znodes.Configs(ctx, a.z, paths...)
+	sets, err := adminzk.Configs(ctx, a.z, paths...)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func (a byZnode) minISR(ctx context.Context, topics []topicView) (map[string]int
 	}
 	least := map[string]int{}
 	for _, t := range topics {
-		value := cmp.Or(t.Config[minISRKey], byPath[zkpaths.BrokerConfigPath(t.anyLeader())], byPath[znodes.AllBrokers])
+		value := cmp.Or(t.Config[minISRKey], byPath[zkpaths.BrokerConfigPath(t.anyLeader())], byPath[adminzk.AllBrokers])
 		if n, err := strconv.Atoi(strings.TrimSpace(value)); err == nil {
 			least[t.Name] = n
 		}

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/brief"
-	"github.com/zkcontroller/zkcontroller/internal/planfile"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -20,7 +20,7 @@ func (a byZnode) ongoing(ctx context.Context) ([]ongoing, error) {
 	if err != nil {
 		return nil, err
 	}
-	topics, err := readTopics(ctx, a.z, survey.Selection{All: true})
+	topics, err := readTopics(ctx, a.z, zkmeta.Selection{All: true})
 	if err != nil {
 		return nil, err
 	}
@@ -49,8 +49,8 @@ func joinOngoing(topics []topicView, wanted []zkpaths.Reassignment) []ongoing {
 }
 
 // wantedMoves reads /admin/reassign_partitions. It returns nil if the znode is missing.
-func wantedMoves(ctx context.Context, z znodes.Store) ([]zkpaths.Reassignment, error) {
-	n, ok, err := znodes.Get(ctx, z, zkpaths.ReassignPartitions)
+func wantedMoves(ctx context.Context, z adminzk.Store) ([]zkpaths.Reassignment, error) {
+	n, ok, err := adminzk.Get(ctx, z, zkpaths.ReassignPartitions)
 	if err != nil || !ok {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (a byZnode) checkMoves(ctx context.Context, moves []zkpaths.Reassignment, t
 	if err := fitsZnode(moves); err != nil {
 		return err
 	}
-	node, exists, err := znodes.Get(ctx, a.z, zkpaths.ReassignPartitions)
+	node, exists, err := adminzk.Get(ctx, a.z, zkpaths.ReassignPartitions)
 	if err != nil {
 		return err
 	}
@@ -87,14 +87,14 @@ func (a byZnode) checkMoves(ctx context.Context, moves []zkpaths.Reassignment, t
 		if err != nil {
 			return refused("%s exists and cannot be read (%w); inspect it, and remove it if it is not needed", zkpaths.ReassignPartitions, err)
 		}
-		return refused("%s exists: a reassignment of %s is in progress; verify it, and try again when it is done", zkpaths.ReassignPartitions, brief.List(partitionsOf(wanted)))
+		return refused("%s exists: a reassignment of %s is in progress; verify it, and try again when it is done", zkpaths.ReassignPartitions, humanize.List(partitionsOf(wanted)))
 	}
 	moving := slices.DeleteFunc(partitionsOf(moves), func(tp kafka.TopicPartition) bool {
 		p, _ := topics.partition(tp)
 		return !p.assignment().Reassigning()
 	})
 	if len(moving) > 0 && !additional {
-		return refused("%s: another move is in progress; --additional replaces it", brief.List(moving))
+		return refused("%s: another move is in progress; --additional replaces it", humanize.List(moving))
 	}
 	return nil
 }
@@ -119,7 +119,7 @@ func (a byZnode) cancelMoves(ctx context.Context, moves []ongoing) ([]result, er
 	for _, o := range moves {
 		back = append(back, zkpaths.Reassignment{Partition: o.tp, Replicas: kafka.Without(o.Replicas, o.Adding)})
 	}
-	node, ok, err := znodes.Get(ctx, a.z, zkpaths.ReassignPartitions)
+	node, ok, err := adminzk.Get(ctx, a.z, zkpaths.ReassignPartitions)
 	if err != nil {
 		return nil, err
 	}
@@ -156,13 +156,13 @@ func (a byZnode) elect(ctx context.Context, e election) ([]result, error) {
 	data := zkpaths.EncodePreferredElection(e.needed)
 	switch {
 	case len(e.missing) > 0:
-		return nil, fmt.Errorf("there is no partition %s", brief.List(e.missing))
+		return nil, fmt.Errorf("there is no partition %s", humanize.List(e.missing))
 	case len(e.needed) == 0:
 		return e.expected, nil
 	case len(data) > planfile.ZnodeRoom:
 		return nil, refused("%d partitions do not fit into %s: name fewer with --path-to-json-file, or use --bootstrap-server", len(e.needed), zkpaths.PreferredElection)
 	}
-	_, busy, err := znodes.Get(ctx, a.z, zkpaths.PreferredElection) // a dry run learns nothing from its write
+	_, busy, err := adminzk.Get(ctx, a.z, zkpaths.PreferredElection) // a dry run learns nothing from its write
 	if err == nil && !busy {
 		busy, err = createOnly(ctx, a.z, zkpaths.PreferredElection, data)
 	}

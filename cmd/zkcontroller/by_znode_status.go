@@ -9,14 +9,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 func (a byZnode) checkHealth(ctx context.Context, broker kafka.BrokerID) error {
-	if _, ok, err := znodes.Get(ctx, a.z, zkpaths.Controller); !ok {
+	if _, ok, err := adminzk.Get(ctx, a.z, zkpaths.Controller); !ok {
 		return cmp.Or(err, errNoController)
 	}
 	return checkRegistered(ctx, a, broker)
@@ -24,7 +24,7 @@ func (a byZnode) checkHealth(ctx context.Context, broker kafka.BrokerID) error {
 
 // status reads the cluster once. Unreadable znodes are listed in Problems.
 func (a byZnode) status(ctx context.Context) (*status, error) {
-	c, err := survey.Read(ctx, a.z)
+	c, err := zkmeta.Read(ctx, a.z)
 	if err != nil {
 		return nil, fmt.Errorf("read the cluster: %w", err)
 	}
@@ -50,7 +50,7 @@ func (a byZnode) status(ctx context.Context) (*status, error) {
 
 // addProblems adds those of the given znodes. Problems of znodes that status does
 // not show must not change its exit code.
-func (s *status) addProblems(c *survey.Cluster, paths ...string) {
+func (s *status) addProblems(c *zkmeta.Cluster, paths ...string) {
 	for _, path := range paths {
 		if p := c.Problem(path); p != nil {
 			s.Problems = append(s.Problems, p.Err.Error())
@@ -58,20 +58,20 @@ func (s *status) addProblems(c *survey.Cluster, paths ...string) {
 	}
 }
 
-func (s *status) addController(c *survey.Cluster) {
+func (s *status) addController(c *zkmeta.Cluster) {
 	s.addProblems(c, zkpaths.Controller, zkpaths.ControllerEpoch)
-	if c.Controller.Status == survey.Present {
+	if c.Controller.Status == zkmeta.Present {
 		s.Controller = &statusController{ID: c.Controller.Payload.Broker}
 		if mtime := c.Controller.Stat.Mtime; mtime != 0 { // some snapshot formats have no times
 			s.Controller.Since = time.UnixMilli(mtime).UTC()
 		}
 	}
-	if c.ControllerEpoch.Status == survey.Present {
+	if c.ControllerEpoch.Status == zkmeta.Present {
 		s.Epoch = new(c.ControllerEpoch.Payload)
 	}
 }
 
-func (s *status) addBrokers(c *survey.Cluster) {
+func (s *status) addBrokers(c *zkmeta.Cluster) {
 	s.addProblems(c, zkpaths.BrokerIDs)
 	for _, name := range c.Children[zkpaths.BrokerIDs] {
 		if _, ok := zkpaths.ParseBrokerID(name); !ok {
@@ -79,7 +79,7 @@ func (s *status) addBrokers(c *survey.Cluster) {
 		}
 	}
 	for _, b := range c.Brokers {
-		if b.Status != survey.Present {
+		if b.Status != zkmeta.Present {
 			s.addProblems(c, zkpaths.BrokerPath(b.ID))
 			continue
 		}
@@ -91,7 +91,7 @@ func (s *status) addBrokers(c *survey.Cluster) {
 	}
 }
 
-func (s *status) addPending(c *survey.Cluster, topics []topicView) {
+func (s *status) addPending(c *zkmeta.Cluster, topics []topicView) {
 	s.addProblems(c, zkpaths.ReassignPartitions, zkpaths.DeleteTopics, zkpaths.PreferredElection)
 	s.Reassignments = append([]ongoing{}, joinOngoing(topics, c.Reassignments.Payload)...)
 	s.Deletions = append([]string{}, c.Children[zkpaths.DeleteTopics]...)

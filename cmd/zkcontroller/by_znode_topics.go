@@ -9,17 +9,17 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/refusal"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/topicplan"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // one returns a topic. It fails if the topic is missing, unreadable or being deleted.
 func (a byZnode) one(ctx context.Context, name string) (topicView, error) {
-	topics, err := readTopics(ctx, a.z, survey.Selection{Names: []string{name}})
+	topics, err := readTopics(ctx, a.z, zkmeta.Selection{Names: []string{name}})
 	switch {
 	case err != nil:
 		return topicView{}, err
@@ -38,7 +38,7 @@ func (a byZnode) create(ctx context.Context, t newTopic) error {
 	if err != nil {
 		return err
 	}
-	planner, err := znodes.TopicPlanner(ctx, a.z, t.name, brokers, a.random)
+	planner, err := adminzk.TopicPlanner(ctx, a.z, t.name, brokers, a.random)
 	if err != nil {
 		return topicError(err)
 	}
@@ -53,12 +53,12 @@ func (a byZnode) create(ctx context.Context, t newTopic) error {
 	}
 	payload := zkpaths.Topic{Version: zkpaths.TopicVersion(a.version)}
 	if payload.Partitions, err = planner.Topic(req); err != nil {
-		return responseError(refusal.Fields(err))
+		return responseError(apierror.Fields(err))
 	}
 	if err := a.checkConfig(ctx, nil, t.config); err != nil {
 		return err
 	}
-	return topicError(znodes.CreateTopic(ctx, a.z, t.name, payload, kafka.UnderstoodTopicConfigs(t.config), assembly.RandomTopicID()))
+	return topicError(adminzk.CreateTopic(ctx, a.z, t.name, payload, kafka.UnderstoodTopicConfigs(t.config), assembly.RandomTopicID()))
 }
 
 // candidates returns the brokers for automatic placement, or nil if the user gave an assignment.
@@ -66,7 +66,7 @@ func (a byZnode) candidates(ctx context.Context, assignment [][]kafka.BrokerID) 
 	if assignment != nil {
 		return nil, nil
 	}
-	brokers, _, err := znodes.Brokers(ctx, a.z)
+	brokers, _, err := adminzk.Brokers(ctx, a.z)
 	if err == nil && len(brokers) == 0 {
 		err = errors.New("no broker is registered; start brokers, or give --replica-assignment")
 	}
@@ -89,7 +89,7 @@ func (a byZnode) addPartitions(ctx context.Context, name string, count int, rows
 			return refused("%w; wait for it, or cancel", err)
 		}
 		if err != nil {
-			return cmp.Or(brokersErr, responseError(refusal.Fields(err)))
+			return cmp.Or(brokersErr, responseError(apierror.Fields(err)))
 		}
 		payload.Partitions = append(payload.Partitions, more...)
 		path := zkpaths.TopicPath(name)
@@ -109,7 +109,7 @@ func (a byZnode) alterConfig(ctx context.Context, name string, set map[string]st
 	if _, err := a.one(ctx, name); err != nil {
 		return err
 	}
-	return znodes.AlterConfigs(ctx, a.z, znodes.TopicEdit(name, func(have map[string]string) (map[string]string, error) {
+	return adminzk.AlterConfigs(ctx, a.z, adminzk.TopicEdit(name, func(have map[string]string) (map[string]string, error) {
 		config := map[string]string{}
 		maps.Copy(config, have)
 		maps.Copy(config, kafka.UnderstoodTopicConfigs(set))
@@ -128,7 +128,7 @@ func (a byZnode) alterConfig(ctx context.Context, name string, set map[string]st
 func (a byZnode) checkConfig(ctx context.Context, old, config map[string]string) error {
 	wasOn, _ := kafka.ParseBool(old[kafka.RemoteStorage])
 	if on, _ := kafka.ParseBool(config[kafka.RemoteStorage]); on && !wasOn {
-		if _, tiered, err := znodes.Get(ctx, a.z, zkpaths.TopicPath("__remote_log_metadata")); err != nil {
+		if _, tiered, err := adminzk.Get(ctx, a.z, zkpaths.TopicPath("__remote_log_metadata")); err != nil {
 			return err
 		} else if !tiered {
 			return fmt.Errorf("configuration %s: ZooKeeper does not show whether the brokers have tiered storage; use --bootstrap-server", kafka.RemoteStorage)
@@ -145,7 +145,7 @@ func (a byZnode) remove(ctx context.Context, name string) error {
 	if why := kafka.ValidTopicName(name); why != "" {
 		return errors.New(why)
 	}
-	_, ok, err := znodes.Get(ctx, a.z, zkpaths.TopicPath(name))
+	_, ok, err := adminzk.Get(ctx, a.z, zkpaths.TopicPath(name))
 	if err != nil {
 		return err
 	}

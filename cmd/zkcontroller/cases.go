@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/internal/planfile"
-	"github.com/zkcontroller/zkcontroller/internal/spec"
+	"github.com/zkcontroller/zkcontroller/internal/tools/cases"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -29,7 +29,7 @@ process and need no running cluster. The repository has many in testdata/cases.`
 					return usageError("%w", err)
 				}
 			}
-			passed, failed, skipped, err := spec.RunWith(cmd.Context(), caseTools, paths, cmd.OutOrStdout())
+			passed, failed, skipped, err := cases.RunWith(cmd.Context(), caseTools, paths, cmd.OutOrStdout())
 			if err != nil {
 				return err
 			}
@@ -43,33 +43,33 @@ process and need no running cluster. The repository has many in testdata/cases.`
 }
 
 // caseTools are the znode commands that cases may run, without prompts and output.
-var caseTools = map[string]spec.Tool{
-	"execute-via-znode": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
+var caseTools = map[string]cases.Tool{
+	"execute-via-znode": func(ctx context.Context, zk controller.Store, call cases.ToolCall) cases.ToolAnswer {
 		err := executeCasePlan(ctx, byZnode{z: zk}, call)
 		answer := map[string]any{"accepted": err == nil}
 		if large, ok := errors.AsType[*planTooLargeError](err); ok {
 			answer["suggested_pieces"] = large.pieces
 		}
-		return spec.ToolAnswer{Result: answer, Err: err}
+		return cases.ToolAnswer{Result: answer, Err: err}
 	},
-	"throttle": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
-		return spec.ToolAnswer{Err: executeCasePlan(ctx, throttleOnly{byZnode{z: zk}}, call)}
+	"throttle": func(ctx context.Context, zk controller.Store, call cases.ToolCall) cases.ToolAnswer {
+		return cases.ToolAnswer{Err: executeCasePlan(ctx, throttleOnly{byZnode{z: zk}}, call)}
 	},
-	"verify": func(ctx context.Context, zk controller.Store, call spec.ToolCall) spec.ToolAnswer {
+	"verify": func(ctx context.Context, zk controller.Store, call cases.ToolCall) cases.ToolAnswer {
 		moves, err := planfile.Parse("plan", []byte(call.Plan))
 		if err != nil {
-			return spec.ToolAnswer{Err: err}
+			return cases.ToolAnswer{Err: err}
 		}
 		v, err := verifyMoves(ctx, byZnode{z: zk}, moves, false)
 		found := map[string]string{}
 		for _, r := range v.results {
 			found[r.Item] = r.Result
 		}
-		return spec.ToolAnswer{Result: found, Findings: v.removed, Err: err}
+		return cases.ToolAnswer{Result: found, Findings: v.removed, Err: err}
 	},
 }
 
-func executeCasePlan(ctx context.Context, admin clusterAdmin, call spec.ToolCall) error {
+func executeCasePlan(ctx context.Context, admin clusterAdmin, call cases.ToolCall) error {
 	moves, err := planfile.Parse("plan", []byte(call.Plan))
 	if err != nil {
 		return err

@@ -11,10 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/brief"
-	"github.com/zkcontroller/zkcontroller/internal/clientconfig"
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
+	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
 )
 
 const commandConfig = "command-config"
@@ -28,11 +28,11 @@ func readCommandConfig(cmd *cobra.Command) (c clientconfig.Config, err error) {
 	if !cmd.Flags().Changed(commandConfig) {
 		return c, nil
 	}
-	if c, err = clientconfig.Read(flagsOf(cmd).text(commandConfig), javastores.Decoder{}); err != nil {
+	if c, err = clientconfig.Read(flagsOf(cmd).text(commandConfig), java.Decoder{}); err != nil {
 		return c, usageError("--command-config %w", err)
 	}
 	if len(c.Ignored) > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s: ignoring %s\n", c.File, report.Printable(brief.List(c.Ignored)))
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s: ignoring %s\n", c.File, report.Printable(humanize.List(c.Ignored)))
 	}
 	return c, nil
 }

@@ -11,35 +11,35 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
-	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
 // loadConfig is loadConfigFor a command that is neither broker nor controller.
 func loadConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
-	return loadConfigFor(cmd, keys.Tools)
+	return loadConfigFor(cmd, configkeys.Tools)
 }
 
 // loadConfigFor reads the configuration of a command made of the given parts. It refuses
 // the keys that they must not ignore, and warns once about those that they do ignore.
-func loadConfigFor(cmd *cobra.Command, parts keys.Parts) (*config.Config, *logrus.Logger, error) {
+func loadConfigFor(cmd *cobra.Command, parts configkeys.Parts) (*config.Config, *logrus.Logger, error) {
 	return loadConfigWith(cmd, parts, nodeSecurity)
 }
 
 // loadConfigWith is loadConfigFor a command that has its own way to a node's security settings.
-func loadConfigWith(cmd *cobra.Command, parts keys.Parts, securityOf func(*config.Config, keys.Parts) (*nodesecurity.Settings, error)) (*config.Config, *logrus.Logger, error) {
+func loadConfigWith(cmd *cobra.Command, parts configkeys.Parts, securityOf func(*config.Config, configkeys.Parts) (*nodesecurity.Settings, error)) (*config.Config, *logrus.Logger, error) {
 	c, log, err := readConfig(cmd)
 	if err != nil {
 		return nil, nil, err
 	}
-	if parts&keys.Brokers != 0 || parts&keys.Run != 0 && len(c.Listeners) > 0 {
-		parts |= keys.Port
+	if parts&configkeys.Brokers != 0 || parts&configkeys.Run != 0 && len(c.Listeners) > 0 {
+		parts |= configkeys.Port
 	}
 	if err := cmp.Or(checkValues(c, parts), checkHonoured(c, parts)); err != nil {
 		return nil, nil, err
 	}
 	ignored := ignoredKeys(c, parts)
-	if parts&(keys.Run|keys.Brokers) != 0 {
+	if parts&(configkeys.Run|configkeys.Brokers) != 0 {
 		security, err := securityOf(c, parts)
 		if err != nil {
 			return nil, nil, err
@@ -50,7 +50,7 @@ func loadConfigWith(cmd *cobra.Command, parts keys.Parts, securityOf func(*confi
 		ignored = append(slices.DeleteFunc(ignored, func(name string) bool { return slices.Contains(security.Unused, name) }), security.Unused...)
 	}
 	warnOfIgnored(cmd, c, log, ignored)
-	if parts&keys.ZooKeeperClient != 0 && !cmd.Flags().Changed(zkTLSFlag) {
+	if parts&configkeys.ZooKeeperClient != 0 && !cmd.Flags().Changed(zkTLSFlag) {
 		warnOfZooKeeperTLS(c, log)
 	}
 	return c, log, nil
@@ -61,7 +61,7 @@ func warnOfIgnored(cmd *cobra.Command, c *config.Config, log logrus.FieldLogger,
 		log = log.WithField("config", file)
 	}
 	if len(names) > 0 {
-		log.Warn(keys.Warning(names, func(name string) string { return c.Lookup(name).Value }))
+		log.Warn(configkeys.Warning(names, func(name string) string { return c.Lookup(name).Value }))
 	}
 }
 
@@ -125,10 +125,10 @@ that would keep a broker from starting.`,
 		if err != nil {
 			return err
 		}
-		if err := checkValues(c, keys.Everything); err != nil {
+		if err := checkValues(c, configkeys.Everything); err != nil {
 			return err
 		}
-		warnOfIgnored(cmd, c, log, ignoredKeys(c, keys.Everything))
+		warnOfIgnored(cmd, c, log, ignoredKeys(c, configkeys.Everything))
 		if err := checkBrokerStart(c); err != nil && configFile(cmd) != "" {
 			log.WithError(err).Warn("a broker would not start with this configuration")
 		}

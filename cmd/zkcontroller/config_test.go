@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
 // propertiesFile writes settings that are separated by blanks.
@@ -133,7 +133,7 @@ func TestWarningNamesKeysWithoutEffect(t *testing.T) {
 func TestNoOutputHasASecret(t *testing.T) {
 	for _, value := range []string{"tr0ub4dor", "me:tr0ub4dor", "me:${tr0ub4dor}"} {
 		settings := "plug.in.passwd=" + value + " config.providers=x listener.name.a.plain.sasl.jaas.config=" + value
-		for k := range keys.All() {
+		for k := range configkeys.All() {
 			if k.Secret() {
 				settings += " " + k.Name + "=" + value
 			}

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
 func TestSimpleAclAuthorizerIsTheSameAuthorizer(t *testing.T) {
@@ -14,8 +14,8 @@ func TestSimpleAclAuthorizerIsTheSameAuthorizer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, parts := range []keys.Parts{keys.OneBroker, keys.Run} {
-		if err := checkHonoured(c, parts|keys.Port); err != nil {
+	for _, parts := range []configkeys.Parts{configkeys.OneBroker, configkeys.Run} {
+		if err := checkHonoured(c, parts|configkeys.Port); err != nil {
 			t.Error(err)
 		}
 		security, err := nodeSecurity(c, parts)

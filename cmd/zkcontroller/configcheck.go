@@ -8,14 +8,14 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // checkValues returns an error for the first invalid value among the keys that the parts use.
-func checkValues(c *config.Config, parts keys.Parts) error {
+func checkValues(c *config.Config, parts configkeys.Parts) error {
 	for _, name := range c.GivenKeys() {
-		k, _ := keys.Find(name)
+		k, _ := configkeys.Find(name)
 		if k.By&parts == 0 && !readWithAuthorizer(c, parts, name) || isUnusedZooKeeperTLS(c, name) || k.Security() { // loadSecurity checks those that a node needs
 			continue
 		}
@@ -32,40 +32,40 @@ func checkValues(c *config.Config, parts keys.Parts) error {
 
 // readWithAuthorizer reports whether run reads a key of brokers because it has an authorizer,
 // and so may have to answer for missing topics itself.
-func readWithAuthorizer(c *config.Config, parts keys.Parts, name string) bool {
+func readWithAuthorizer(c *config.Config, parts configkeys.Parts, name string) bool {
 	switch name {
 	case "auto.create.topics.enable", "offsets.topic.num.partitions", "offsets.topic.replication.factor", "offsets.topic.segment.bytes",
 		"transaction.state.log.num.partitions", "transaction.state.log.replication.factor", "transaction.state.log.min.isr", "transaction.state.log.segment.bytes":
-		return parts&keys.Run != 0 && len(c.Listeners) > 0 && c.Lookup("authorizer.class.name").Value != ""
+		return parts&configkeys.Run != 0 && len(c.Listeners) > 0 && c.Lookup("authorizer.class.name").Value != ""
 	}
 	return false
 }
 
 // checkHonoured rejects storage and security settings that the parts would otherwise ignore.
-func checkHonoured(c *config.Config, parts keys.Parts) error {
+func checkHonoured(c *config.Config, parts configkeys.Parts) error {
 	if err := checkNearMisses(c, parts); err != nil {
 		return err
 	}
 	for _, name := range c.GivenKeys() {
 		s := c.Lookup(name)
-		if r, refused := keys.Refused(name, s.Value, parts); refused {
+		if r, refused := configkeys.Refused(name, s.Value, parts); refused {
 			return s.Refuse(r.Reason, r.Remedy)
 		}
 	}
 	for _, l := range c.Listeners {
-		if parts&(keys.ManyBrokers|keys.Dev) != 0 && l.Protocol != kafka.Plaintext.String() {
+		if parts&(configkeys.ManyBrokers|configkeys.Dev) != 0 && l.Protocol != kafka.Plaintext.String() {
 			return refuseProtocol(c.Lookup("listeners"), l.Protocol)
 		}
 	}
 	plaintext := kafka.Plaintext.String()
 	switch protocol := cmp.Or(c.ListenerProtocols[plaintext], plaintext); {
-	case parts&(keys.ManyBrokers|keys.Dev) != 0 && protocol != plaintext:
+	case parts&(configkeys.ManyBrokers|configkeys.Dev) != 0 && protocol != plaintext:
 		return refuseProtocol(c.Lookup("listener.security.protocol.map"), protocol)
-	case parts&keys.OneBroker != 0:
+	case parts&configkeys.OneBroker != 0:
 		return cmp.Or(checkBrokerID(c), checkBrokerListeners(c), checkRetention(c), checkMigration(c))
-	case parts&keys.Brokers != 0:
+	case parts&configkeys.Brokers != 0:
 		return checkRetention(c)
-	case parts&keys.Run != 0:
+	case parts&configkeys.Run != 0:
 		return checkControllerListeners(c)
 	}
 	return nil
@@ -152,14 +152,14 @@ func checkControllerListeners(c *config.Config) error {
 }
 
 // ignoredKeys returns the given keys and variables that have no effect on the parts.
-func ignoredKeys(c *config.Config, parts keys.Parts) []string {
+func ignoredKeys(c *config.Config, parts configkeys.Parts) []string {
 	names := slices.DeleteFunc(c.GivenKeys(), func(name string) bool {
 		s := c.Lookup(name)
-		if parts&keys.ZooKeeperClient != 0 && name != zkTLSKey && isUnusedZooKeeperTLS(c, name) {
+		if parts&configkeys.ZooKeeperClient != 0 && name != zkTLSKey && isUnusedZooKeeperTLS(c, name) {
 			return false
 		}
 		// ZKC_ZOOKEEPER is exported for the tools, also in the shell that starts dev.
-		return !keys.Ignored(name, s.Value, parts) || readWithAuthorizer(c, parts, name) || s.Origin == "environment ZKC_ZOOKEEPER"
+		return !configkeys.Ignored(name, s.Value, parts) || readWithAuthorizer(c, parts, name) || s.Origin == "environment ZKC_ZOOKEEPER"
 	})
 	return append(names, unknownVariables()...)
 }
@@ -167,7 +167,7 @@ func ignoredKeys(c *config.Config, parts keys.Parts) []string {
 // unknownVariables returns the ZKC_ variables that are set and that nothing reads.
 func unknownVariables() []string {
 	known := map[string]bool{"ZKC_CONFIG": true, devAdminVariable: true, secureDirVariable: true, propertiesVariable: true}
-	for k := range keys.All() {
+	for k := range configkeys.All() {
 		for _, name := range k.Variables() {
 			known[name] = true
 		}

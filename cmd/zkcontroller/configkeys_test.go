@@ -9,7 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -24,11 +24,11 @@ func TestTableSaysWhoActsOnAKey(t *testing.T) {
 		migrationKey, votersKey, bootstrapKey, heartbeatKey, "controller.listener.names", // only together; see TestMigrationOptions
 	}
 	base := optionsWith(t, "broker.rack", "")
-	for k := range keys.All() {
+	for k := range configkeys.All() {
 		if strings.HasPrefix(k.Name, "zookeeper.ssl.") {
 			continue // only together; see TestClusterOnLockedZooKeeper
 		}
-		if k.Is(keys.Own) || k.Security() || slices.Contains(notInOptions, k.Name) || k.By == 0 && !k.Is(keys.Listed) {
+		if k.Is(configkeys.Own) || k.Security() || slices.Contains(notInOptions, k.Name) || k.By == 0 && !k.Is(configkeys.Listed) {
 			continue
 		}
 		for parts, got := range optionsWith(t, k.Name, unusualValue(k)) {
@@ -39,7 +39,7 @@ func TestTableSaysWhoActsOnAKey(t *testing.T) {
 	}
 }
 
-func unusualValue(k keys.Key) string {
+func unusualValue(k configkeys.Key) string {
 	value, ok := map[string]string{
 		"listeners": "PLAINTEXT://127.0.0.1:2", "advertised.listeners": "PLAINTEXT://127.0.0.1:3", "inter.broker.listener.name": "SECOND",
 		"inter.broker.protocol.version": "2.8", "compression.type": "gzip", "log.cleanup.policy": "compact",
@@ -55,7 +55,7 @@ func unusualValue(k keys.Key) string {
 }
 
 // optionsWith returns, as text, the options that each command builds if one key is set.
-func optionsWith(t *testing.T, key, value string) map[keys.Parts]string {
+func optionsWith(t *testing.T, key, value string) map[configkeys.Parts]string {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()
@@ -84,10 +84,10 @@ func optionsWith(t *testing.T, key, value string) map[keys.Parts]string {
 			p.Broker.Transactions, p.Settings.TransactionTopic(),
 			p.Settings.Throttles(nil, p.Settings))
 	}
-	return map[keys.Parts]string{
-		keys.Run | keys.Controller | keys.ZooKeeperClient: fmt.Sprint(controller, listeners),
-		(&brokerFlags{controller: true}).parts():          fmt.Sprint(controller, broker(one[0])),
-		(&brokerFlags{idList: "1"}).parts():               fmt.Sprint(controller.ZooKeeper, broker(many[0])),
-		keys.Dev | keys.Controller:                        fmt.Sprint(d.Rules, d.SessionTimeout, broker(d.Brokers[0])),
+	return map[configkeys.Parts]string{
+		configkeys.Run | configkeys.Controller | configkeys.ZooKeeperClient: fmt.Sprint(controller, listeners),
+		(&brokerFlags{controller: true}).parts():                            fmt.Sprint(controller, broker(one[0])),
+		(&brokerFlags{idList: "1"}).parts():                                 fmt.Sprint(controller.ZooKeeper, broker(many[0])),
+		configkeys.Dev | configkeys.Controller:                              fmt.Sprint(d.Rules, d.SessionTimeout, broker(d.Brokers[0])),
 	}
 }

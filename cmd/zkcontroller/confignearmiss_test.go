@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
 // brokenLines returns what editors, shells and web pages make of the line key=value.
@@ -27,10 +27,10 @@ func TestNearMissesOfSecurityKeysStopTheStart(t *testing.T) {
 		command, base, key, value string
 		more                      []string
 	}{
-		{"broker", "", "authorizer.class.name", keys.ACLAuthorizer, []string{"authorizer.class=" + keys.ACLAuthorizer,
-			"authorizer.class.name=\n" + keys.ACLAuthorizer, "authorizer.class.name\u00a0" + keys.ACLAuthorizer, "broker.rack=a\\\nauthorizer.class.name:" + keys.ACLAuthorizer}},
-		{"run --listener PLAINTEXT://127.0.0.1:0", "", "authorizer.class.name", keys.ACLAuthorizer, nil},
-		{"dev --brokers 0", "", "authorizer.class.name", keys.ACLAuthorizer, nil},
+		{"broker", "", "authorizer.class.name", configkeys.ACLAuthorizer, []string{"authorizer.class=" + configkeys.ACLAuthorizer,
+			"authorizer.class.name=\n" + configkeys.ACLAuthorizer, "authorizer.class.name\u00a0" + configkeys.ACLAuthorizer, "broker.rack=a\\\nauthorizer.class.name:" + configkeys.ACLAuthorizer}},
+		{"run --listener PLAINTEXT://127.0.0.1:0", "", "authorizer.class.name", configkeys.ACLAuthorizer, nil},
+		{"dev --brokers 0", "", "authorizer.class.name", configkeys.ACLAuthorizer, nil},
 		{"broker", tls, "ssl.client.auth", "required", []string{"client.auth=required", "ssl.client.authentication=REQUIRED",
 			"KAFKA_LISTENER_NAME_SSL_SSL_CLIENT_AUTH=required", "ssl.client.auth=\nrequired", "\uFEFFlistener.name.ssl.ssl.client.auth=required"}},
 		{"broker", "", "listeners", "SSL://127.0.0.1:0", []string{"listener=SASL_PLAINTEXT://127.0.0.1:0"}},
@@ -49,7 +49,7 @@ func TestNearMissesOfSecurityKeysStopTheStart(t *testing.T) {
 }
 
 func TestNearMissInAVariableStopsTheStart(t *testing.T) {
-	t.Setenv("ZKC_AUTHORIZER_CLASS", keys.ACLAuthorizer)
+	t.Setenv("ZKC_AUTHORIZER_CLASS", configkeys.ACLAuthorizer)
 	if said, code := tryConfig(t, "broker", ""); code != 2 || !strings.Contains(said, "error: ZKC_AUTHORIZER_CLASS=") {
 		t.Errorf("code %d, %s", code, said)
 	}
@@ -57,13 +57,13 @@ func TestNearMissInAVariableStopsTheStart(t *testing.T) {
 
 func TestLinesThatOnlyResembleSecurityKeysAreAccepted(t *testing.T) {
 	for _, tc := range [][2]string{
-		{"broker", "authorizer.class.name=" + keys.ACLAuthorizer + " plug.in.delegate=" + keys.ACLAuthorizer},
+		{"broker", "authorizer.class.name=" + configkeys.ACLAuthorizer + " plug.in.delegate=" + configkeys.ACLAuthorizer},
 		{"broker", `listener.name.gone.oauthbearer.sasl.jaas.config=Module\trequired\tssl.truststore.location="x";`},
 		{"broker", "log.dirs=/data/AclAuthorizer"},
 		{"broker", "log4j.logger.kafka.security.authorizer.AclAuthorizer=DEBUG"},
 		{"broker", "confluent.metadata.server.listeners=https://h:1 kafka.rest.ssl.client.authentication=REQUIRED"},
 		{"broker", "client.auth=required export\tssl.client.auth=required"}, // no listener uses TLS
-		{"run", "authorizer.class=" + keys.ACLAuthorizer},                   // no listener at all
+		{"run", "authorizer.class=" + configkeys.ACLAuthorizer},             // no listener at all
 	} {
 		if said, _ := tryConfig(t, tc[0], tc[1]); !strings.Contains(said, "no ZooKeeper") {
 			t.Errorf("%s with %q: %s", tc[0], tc[1], said)

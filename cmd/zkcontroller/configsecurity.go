@@ -9,19 +9,19 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/jaas"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
-	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
-	"github.com/zkcontroller/zkcontroller/internal/secure"
-	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/security/jaas"
+	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
+	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // nodeSecurity returns the security settings of the controller or brokers that the parts
 // contain. loadConfigFor has already logged their warnings.
-func nodeSecurity(c *config.Config, parts keys.Parts) (*nodesecurity.Settings, error) {
-	src := nodesecurity.Source{Keys: sharedSettings(c, parts), ControllerOnly: parts&keys.Brokers == 0}
-	if parts&(keys.Run|keys.OneBroker) != 0 {
+func nodeSecurity(c *config.Config, parts configkeys.Parts) (*nodesecurity.Settings, error) {
+	src := nodesecurity.Source{Keys: sharedSettings(c, parts), ControllerOnly: parts&configkeys.Brokers == 0}
+	if parts&(configkeys.Run|configkeys.OneBroker) != 0 {
 		for _, l := range c.Listeners {
 			src.Listeners = append(src.Listeners, l.Name)
 		}
@@ -37,8 +37,8 @@ func nodeSecurity(c *config.Config, parts keys.Parts) (*nodesecurity.Settings, e
 }
 
 // checkNearMisses refuses the lines and variables that were meant to protect the parts, but do not.
-func checkNearMisses(c *config.Config, parts keys.Parts) error {
-	node := keys.Node{Parts: parts, Authorizer: c.Lookup("authorizer.class.name").Value != "",
+func checkNearMisses(c *config.Config, parts configkeys.Parts) error {
+	node := configkeys.Node{Parts: parts, Authorizer: c.Lookup("authorizer.class.name").Value != "",
 		ClientAuth: strings.EqualFold(c.Lookup("ssl.client.auth").Value, "required"),
 		Secured:    slices.ContainsFunc(c.Listeners, func(l config.Endpoint) bool { return l.Protocol != kafka.Plaintext.String() })}
 	var given []config.Setting
@@ -49,7 +49,7 @@ func checkNearMisses(c *config.Config, parts keys.Parts) error {
 		given = append(given, config.Setting{Key: name, Value: os.Getenv(name), Origin: "environment"})
 	}
 	for _, s := range given {
-		if r, missed := keys.NearMiss(s.Key, s.Value, node); missed {
+		if r, missed := configkeys.NearMiss(s.Key, s.Value, node); missed {
 			return s.Refuse(r.Reason, r.Remedy)
 		}
 	}
@@ -61,7 +61,7 @@ func checkNearMisses(c *config.Config, parts keys.Parts) error {
 func certificateWarnings(settings *nodesecurity.Settings, advertised []config.Endpoint) (warnings []string) {
 	for _, e := range advertised {
 		if server := settings.Server(e.Name); server != nil && server.TLS != nil {
-			if err := secure.CheckServer(server.TLS, e.Host); err != nil {
+			if err := tlsconn.CheckServer(server.TLS, e.Host); err != nil {
 				warnings = append(warnings, fmt.Sprintf("clients may refuse the listener %s: %v", e.Name, err))
 			}
 		}
@@ -82,7 +82,7 @@ func jaasFile(c *config.Config) config.Setting {
 // and errors that say where a key was set.
 func loadSecurity(c *config.Config, src nodesecurity.Source) (*nodesecurity.Settings, error) {
 	file := jaasFile(c)
-	src.JAASFile, src.Decoder = file.Value, javastores.Decoder{}
+	src.JAASFile, src.Decoder = file.Value, java.Decoder{}
 	settings, err := nodesecurity.Load(src)
 	switch e, ok := errors.AsType[*nodesecurity.Error](err); {
 	case ok && e.Key == nodesecurity.JAASFileKey:
@@ -102,7 +102,7 @@ func loadSecurity(c *config.Config, src nodesecurity.Source) (*nodesecurity.Sett
 
 // checkBrokerStart returns the reason why broker --config would not start, or nil.
 func checkBrokerStart(c *config.Config) error {
-	const parts = keys.OneBroker | keys.Port | keys.ZooKeeperClient
+	const parts = configkeys.OneBroker | configkeys.Port | configkeys.ZooKeeperClient
 	_, err := nodeSecurity(c, parts)
 	return cmp.Or(checkHonoured(c, parts), err)
 }

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
-	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -24,7 +24,7 @@ func saslSSLSettings(t *testing.T) string {
 	ca := certtest.NewAuthority(t)
 	t.Setenv("NODE_PASSWORD", certtest.Password)
 	return strings.ReplaceAll(envProvider+"broker.id=1 controlled.shutdown.enable=false listeners=SASL_SSL://127.0.0.1:0 security.inter.broker.protocol=SASL_SSL "+
-		"sasl.enabled.mechanisms=PLAIN sasl.mechanism.inter.broker.protocol=PLAIN super.users=User:node authorizer.class.name="+keys.ACLAuthorizer+
+		"sasl.enabled.mechanisms=PLAIN sasl.mechanism.inter.broker.protocol=PLAIN super.users=User:node authorizer.class.name="+configkeys.ACLAuthorizer+
 		` listener.name.sasl_ssl.plain.sasl.jaas.config=PlainLoginModule\trequired\tusername=node\tpassword="?"\tuser_node="?";`+
 		" listener.name.sasl_ssl.ssl.keystore.password=? ssl.key.password=? ssl.truststore.password=? password.encoder.secret=? zkc.zk.digest=node:?", "?", "${env:NODE_PASSWORD}") +
 		" ssl.keystore.location=" + ca.Issue(t, "node").KeyStore(t, certtest.JKS) + " ssl.truststore.location=" + ca.TrustStore(t, certtest.JKS) + " "
@@ -60,7 +60,7 @@ func TestL100SecuredNodesPrintNoSecret(t *testing.T) {
 
 func TestL100ErrorsHaveNoSecret(t *testing.T) {
 	settings := saslSSLSettings(t)
-	for k := range keys.All() {
+	for k := range configkeys.All() {
 		if !k.Secret() || !k.Security() {
 			continue
 		}
@@ -83,8 +83,8 @@ func TestSecurityKeysThatStopTheStart(t *testing.T) {
 		{"broker", noJAAS, `"gone.conf" (environment KAFKA_OPTS)`},
 		{"broker", noJAAS + "zkc.jaas.config=other.conf", `zkc.jaas.config="other.conf"`},
 		{"broker", noJAAS + unsetPassword, "${env:NOT_SET}: the variable is not set"},
-		{"broker", "authorizer.class.nam=" + keys.ACLAuthorizer, "write authorizer.class.name"},
-		{"dev --brokers 0", "authorizer.class.nam=" + keys.ACLAuthorizer, "write authorizer.class.name"},
+		{"broker", "authorizer.class.nam=" + configkeys.ACLAuthorizer, "write authorizer.class.name"},
+		{"dev --brokers 0", "authorizer.class.nam=" + configkeys.ACLAuthorizer, "write authorizer.class.name"},
 		{"run", "zookeeper.set.acls=true", "write zookeeper.set.acl"},
 		{"run", "zookeeper.ssl.client.enabled=true", "write " + zkTLSKey},
 		{"run", unsetPassword, "no ZooKeeper"}, // it does not need the key
@@ -139,7 +139,7 @@ func TestLeftoverSecurityKeysOnlyWarn(t *testing.T) {
 
 func TestL100EverySecretKeyIsHidden(t *testing.T) {
 	secret, settings := regexp.MustCompile(`(password|secret|\.key|chain|certificates|sasl\.jaas\.config|digest)$`), ""
-	for k := range keys.All() {
+	for k := range configkeys.All() {
 		if secret.MatchString(k.Name) {
 			settings += " " + k.Name + "=a:s3cr3t listener.name.ssl." + k.Name + "=a:s3cr3t"
 		}
@@ -155,7 +155,7 @@ func TestL100EverySecretKeyIsHidden(t *testing.T) {
 
 func TestControllerWithAnAuthorizerReadsTopicKeys(t *testing.T) {
 	const plain = "broker.id=1 listeners=PLAINTEXT://127.0.0.1:0 auto.create.topics.enable=false "
-	const authorizing = plain + "authorizer.class.name=" + keys.ACLAuthorizer
+	const authorizing = plain + "authorizer.class.name=" + configkeys.ACLAuthorizer
 	for settings, ignored := range map[string]bool{plain: true, authorizing: false} {
 		log, err := logUntilElected(t, settings+" offsets.topic.num.partitions=3", "run", emptyZooKeeper(t))
 		if err != nil || strings.Contains(log, "no effect") != ignored {

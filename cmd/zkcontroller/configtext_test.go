@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
 func TestEscapedPasswordAdmitsOnlyItself(t *testing.T) {
@@ -13,7 +13,7 @@ func TestEscapedPasswordAdmitsOnlyItself(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	security, err := nodeSecurity(c, keys.OneBroker)
+	security, err := nodeSecurity(c, configkeys.OneBroker)
 	if err != nil {
 		t.Fatal(err)
 	}

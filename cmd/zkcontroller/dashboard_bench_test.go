@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -24,7 +24,7 @@ import (
 type watchedTree struct {
 	b       *testing.B
 	address string
-	cluster *survey.Cluster // as it was at first
+	cluster *zkmeta.Cluster // as it was at first
 	session *zkstore.Session
 }
 
@@ -32,7 +32,7 @@ func newWatchedTree(b *testing.B, partitions int) *watchedTree {
 	tree := treetest.Large(6, partitions).Tree
 	w := &watchedTree{b: b, address: treetest.Serve(b, tree)}
 	var err error
-	if w.cluster, err = survey.Read(b.Context(), tree); err == nil {
+	if w.cluster, err = zkmeta.Read(b.Context(), tree); err == nil {
 		w.session, err = zkstore.Dial(b.Context(), zkstore.Options{Servers: []string{w.address}, Log: quietLog()}, func(zkpaths.Notice) {})
 	}
 	if err != nil {

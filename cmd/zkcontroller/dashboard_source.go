@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/dashboard"
-	"github.com/zkcontroller/zkcontroller/internal/mirror"
-	"github.com/zkcontroller/zkcontroller/internal/playback"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/mirror"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/playback"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 )
 
 // shownSource is what the dashboard command shows.
@@ -85,7 +85,7 @@ func openRecorded(cmd *cobra.Command, records []string) (*shownSource, error) {
 		return nil, withCode(2, err)
 	}
 	// The first page would otherwise wait while the end of a large record is decoded.
-	if err := record.Look(cmd.Context(), math.MaxUint64, func(*survey.Cluster, survey.Source) {}); err != nil {
+	if err := record.Look(cmd.Context(), math.MaxUint64, func(*zkmeta.Cluster, zkmeta.Source) {}); err != nil {
 		return nil, err
 	}
 	return &shownSource{log: log, close: func() {}, Options: dashboard.Options{

@@ -19,11 +19,11 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/devsecurity"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
-	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -99,7 +99,7 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 		return usageError("%s: a command to run must follow --", args[0])
 	}
 	d.began = time.Now()
-	c, log, err := loadConfigWith(cmd, keys.Dev|keys.Controller, d.loadSecurity)
+	c, log, err := loadConfigWith(cmd, configkeys.Dev|configkeys.Controller, d.loadSecurity)
 	if err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ type dev struct {
 	began   time.Time
 	loading atomic.Bool // --data-dir, until the cluster is ready
 	members snapshot.Members
-	saved   *survey.Tree // of --load, until the server has it
+	saved   *zkmeta.Tree // of --load, until the server has it
 }
 
 // check validates and parses the flags.
@@ -309,7 +309,7 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 		b := d.broker(n)
 		p := assembly.LocalBroker(b.ID, "127.0.0.1", port(n), d.version)
 		p.Broker.Rack, p.Broker.HasRack = b.Rack, b.HasRack
-		p.Settings = sharedSettings(d.config, keys.Dev)
+		p.Settings = sharedSettings(d.config, configkeys.Dev)
 		maps.Copy(p.Settings, d.secureKeys)
 		setReplicaTimes(d.config, &p.Broker)
 		if d.records {

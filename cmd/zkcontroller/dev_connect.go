@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 
 	"github.com/zkcontroller/zkcontroller/assembly"
-	"github.com/zkcontroller/zkcontroller/internal/cluster"
-	"github.com/zkcontroller/zkcontroller/internal/devsecurity"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
 )
 
 // setConnectFlags tells the cluster how tools reach it, for the commands that the dashboard shows.

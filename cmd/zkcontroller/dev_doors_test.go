@@ -15,11 +15,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/adminclient"
-	"github.com/zkcontroller/zkcontroller/internal/devsecurity"
-	"github.com/zkcontroller/zkcontroller/internal/sasl"
-	"github.com/zkcontroller/zkcontroller/internal/secure/certs"
-	"github.com/zkcontroller/zkcontroller/internal/timeline/feed"
+	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/feed"
+	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
+	"github.com/zkcontroller/zkcontroller/internal/security/certs"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"

@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/adminclient"
-	"github.com/zkcontroller/zkcontroller/internal/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
 // kraftResults describes the cluster after each step.

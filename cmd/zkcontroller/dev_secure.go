@@ -16,9 +16,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/devsecurity"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
-	"github.com/zkcontroller/zkcontroller/internal/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
@@ -50,7 +50,7 @@ func (d *dev) checkSecure(cmd *cobra.Command) error {
 }
 
 // loadSecurity sets and returns the nodes' security settings. With --secure it makes the credentials.
-func (d *dev) loadSecurity(c *config.Config, parts keys.Parts) (_ *nodesecurity.Settings, err error) {
+func (d *dev) loadSecurity(c *config.Config, parts configkeys.Parts) (_ *nodesecurity.Settings, err error) {
 	if !d.secure {
 		d.security, err = nodeSecurity(c, parts)
 		return d.security, err
@@ -65,7 +65,7 @@ func (d *dev) loadSecurity(c *config.Config, parts keys.Parts) (_ *nodesecurity.
 	if d.credentials, err = devsecurity.New(devsecurity.Options{Dir: d.secureDir, Valid: d.secureValid, Hosts: hostsOf(d.listen, c.Admin)}); err != nil {
 		return nil, withCode(2, err)
 	}
-	src := d.credentials.Source(sharedSettings(c, keys.Dev))
+	src := d.credentials.Source(sharedSettings(c, configkeys.Dev))
 	s, err := loadSecurity(c, src)
 	if err != nil {
 		return nil, err

@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/doctor"
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 )
 
 const defaultConfirm = 2 * time.Second
@@ -122,7 +122,7 @@ func (e *examination) options(cmd *cobra.Command, more ...string) (doctor.Option
 	for _, warning := range h.Warnings {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", report.Printable(warning))
 	}
-	o.Since, err = survey.Read(cmd.Context(), tree)
+	o.Since, err = zkmeta.Read(cmd.Context(), tree)
 	return o, err
 }
 

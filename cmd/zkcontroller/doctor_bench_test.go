@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -50,10 +50,10 @@ func BenchmarkDoctor(b *testing.B) {
 }
 
 // doctorBenchTree returns a cluster of 20 brokers. Unless it is healthy, the last is in no ISR.
-func doctorBenchTree(b *testing.B, partitions int, state string) *survey.Tree {
+func doctorBenchTree(b *testing.B, partitions int, state string) *zkmeta.Tree {
 	const last = 20
 	g := treetest.Large(last, partitions)
-	c, err := survey.Read(b.Context(), g.Tree)
+	c, err := zkmeta.Read(b.Context(), g.Tree)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -17,10 +17,10 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/zkcontroller/zkcontroller/internal/doctor"
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
@@ -71,7 +71,7 @@ func doctorListener(t *testing.T) net.Listener {
 func TestDoctorFlags(t *testing.T) {
 	t.Run("D-052", func(t *testing.T) {
 		g := treetest.Healthy()
-		g.Put(survey.Znode{Path: zkpaths.ConfigUsers, Code: zkpaths.NoAuth})
+		g.Put(zkmeta.Znode{Path: zkpaths.ConfigUsers, Code: zkpaths.NoAuth})
 		if r := wantDiagnosis(t, "incomplete; no-auth /config/users", treetest.Serve(t, g.Tree)); r.PartitionsRead != 4 || r.Complete {
 			t.Errorf("%+v", r)
 		}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/brief"
-	"github.com/zkcontroller/zkcontroller/internal/planfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 )
@@ -55,7 +55,7 @@ func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
 				c.steps = append(c.steps, result{Item: tp.String(), Plan: cmd.Name() + " election of " + tp.String()})
 			}
 			if e.unlikely != nil {
-				c.notes = []string{"the preferred replica cannot lead now, so expect no change for " + brief.List(e.unlikely)}
+				c.notes = []string{"the preferred replica cannot lead now, so expect no change for " + humanize.List(e.unlikely)}
 			}
 			if unclean { // always confirmed: the controller may find more to do than was predicted
 				c.notes = []string{"an unclean election loses the records that only dead replicas have"}

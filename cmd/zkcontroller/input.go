@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/planfile"
-	"github.com/zkcontroller/zkcontroller/internal/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 )
 
 // readInput reads the file that a flag names; "-" is standard input. The name it

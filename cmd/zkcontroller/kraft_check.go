@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/doctor"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/readiness"
-	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/readiness"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 

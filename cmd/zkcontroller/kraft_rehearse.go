@@ -16,16 +16,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/doctor"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/readiness"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/trial"
-	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/readiness"
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/rehearsal"
 )
 
 // kraftRehearsal holds the flags of kraft rehearse.
 type kraftRehearsal struct {
 	kraftCheck
-	trial       trial.Options
+	trial       rehearsal.Options
 	until, heap string
 }
 
@@ -91,8 +91,8 @@ func (k *kraftRehearsal) run(cmd *cobra.Command, _ []string) (err error) {
 	defer holdSignals(cmd)()
 	ctx, cancel := context.WithDeadline(cmd.Context(), deadline)
 	defer cancel()
-	k.trial.Progress = func(step string) func(trial.Step) { return k.progress(cmd, step, cancel) }
-	t, err := trial.Prepare(ctx, k.trial)
+	k.trial.Progress = func(step string) func(rehearsal.Step) { return k.progress(cmd, step, cancel) }
+	t, err := rehearsal.Prepare(ctx, k.trial)
 	if ctx.Err() != nil && err != nil {
 		return withCode(exitWord(cmd, err).Code(), fmt.Errorf("ask Java for its version within --timeout: %w", err))
 	} else if err != nil {
@@ -110,7 +110,7 @@ func (k *kraftRehearsal) run(cmd *cobra.Command, _ []string) (err error) {
 }
 
 // read lets t read the cluster, and closes the session. If that fails, it prints the report.
-func (k *kraftRehearsal) read(cmd *cobra.Command, t *trial.Trial, o readiness.Options) error {
+func (k *kraftRehearsal) read(cmd *cobra.Command, t *rehearsal.Trial, o readiness.Options) error {
 	unread, err := k.examine(cmd, o.Options, func(ctx context.Context, from *reading, common doctor.Options) (*doctor.Report, error) {
 		o.Options, o.Redacted = common, from.redacted
 		if err := t.Read(ctx, from.root, from.tree, o); err != nil {
@@ -157,7 +157,7 @@ func (k *kraftRehearsal) checkFlags(cmd *cobra.Command) error {
 
 // progress prints the line of each step when it ends. With -o json or yaml, that goes to standard error.
 // It calls cancel if standard output fails, because nobody would see the verdict.
-func (k *kraftRehearsal) progress(cmd *cobra.Command, step string, cancel func()) func(trial.Step) {
+func (k *kraftRehearsal) progress(cmd *cobra.Command, step string, cancel func()) func(rehearsal.Step) {
 	w := cmd.OutOrStdout()
 	if *k.format != "table" {
 		w = cmd.ErrOrStderr()
@@ -166,7 +166,7 @@ func (k *kraftRehearsal) progress(cmd *cobra.Command, step string, cancel func()
 	if onTerminal(cmd.ErrOrStderr()) {
 		stop = showProgress(cmd.ErrOrStderr(), "in the step "+step)
 	}
-	return func(s trial.Step) {
+	return func(s rehearsal.Step) {
 		stop()
 		if _, err := fmt.Fprint(w, s); err != nil && *k.format == "table" {
 			cancel()

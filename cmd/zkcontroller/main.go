@@ -17,7 +17,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
@@ -111,7 +111,7 @@ func exitCode(err error) int {
 	}
 	var bad *config.ValueError
 	var locked *zkfiles.LockedError
-	var kraft *znodes.KRaftError
+	var kraft *adminzk.KRaftError
 	var network net.Error
 	var answer kafka.ErrorCode
 	switch {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/clientconfig"
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 )
 
 // awaitMetadata waits until every registered broker reports the leaders and replicas

@@ -14,16 +14,16 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/proposal"
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // readConditions returns what the flags and the configuration say about the cost of a plan.
-func readConditions(cmd *cobra.Command, rate int64) (on proposal.Conditions, _ error) {
+func readConditions(cmd *cobra.Command, rate int64) (on reassignplan.Conditions, _ error) {
 	c, _, err := readConfig(cmd)
 	if err != nil {
 		return on, err
@@ -37,7 +37,7 @@ func readConditions(cmd *cobra.Command, rate int64) (on proposal.Conditions, _ e
 }
 
 // askSizes fills in missing sizes if admin can ask brokers. A failure is only a warning.
-func askSizes(ctx context.Context, admin clusterAdmin, on *proposal.Conditions, notes io.Writer) {
+func askSizes(ctx context.Context, admin clusterAdmin, on *reassignplan.Conditions, notes io.Writer) {
 	a, ok := admin.(byRequest)
 	if !ok || on.Sizes != nil {
 		return
@@ -51,21 +51,21 @@ func askSizes(ctx context.Context, admin clusterAdmin, on *proposal.Conditions, 
 }
 
 // printCost prints and returns the cost of moves. If it is unknown, the moves can still start.
-func printCost(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassignment, on proposal.Conditions, w io.Writer) proposal.Cost {
+func printCost(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassignment, on reassignplan.Conditions, w io.Writer) reassignplan.Cost {
 	c, err := surveyOf(ctx, admin, topicsOf(partitionsOf(moves)))
 	if err != nil {
 		fmt.Fprint(w, report.Wrap("the cost is unknown: ", "  ", err.Error()))
-		return proposal.Cost{}
+		return reassignplan.Cost{}
 	}
 	_, on.ByZnode = admin.(byZnode)
 	askSizes(ctx, admin, &on, w)
-	cost := proposal.Estimate(ctx, c, moves, on)
+	cost := reassignplan.Estimate(ctx, c, moves, on)
 	writeCost(w, cost)
 	return cost
 }
 
 // writeCost breaks lines only between clauses, so a number stays with its unit.
-func writeCost(w io.Writer, cost proposal.Cost) {
+func writeCost(w io.Writer, cost reassignplan.Cost) {
 	line := ""
 	for clause := range strings.SplitAfterSeq(cost.String(), "; ") {
 		if len(line)+len(clause) > report.Width {
@@ -79,7 +79,7 @@ func writeCost(w io.Writer, cost proposal.Cost) {
 
 // surveyOf returns the brokers and the named topics, or all topics if names is nil.
 // It omits moves in progress if the brokers cannot list them or the user may not.
-func surveyOf(ctx context.Context, admin clusterAdmin, names []string) (*survey.Cluster, error) {
+func surveyOf(ctx context.Context, admin clusterAdmin, names []string) (*zkmeta.Cluster, error) {
 	live, err := liveBrokers(ctx, admin)
 	if err != nil {
 		return nil, err
@@ -98,21 +98,21 @@ func surveyOf(ctx context.Context, admin clusterAdmin, names []string) (*survey.
 			return nil, err
 		}
 	}
-	c := new(survey.Cluster)
+	c := new(zkmeta.Cluster)
 	for _, id := range slices.Sorted(maps.Keys(live)) {
-		b := survey.Broker{ID: id}
-		b.Status, b.Payload.Broker = survey.Present, kafka.Broker{ID: id, Rack: live[id].Rack, HasRack: live[id].HasRack}
+		b := zkmeta.Broker{ID: id}
+		b.Status, b.Payload.Broker = zkmeta.Present, kafka.Broker{ID: id, Rack: live[id].Rack, HasRack: live[id].HasRack}
 		c.Brokers = append(c.Brokers, b)
 	}
 	slices.SortFunc(topics, func(a, b topicView) int { return cmp.Compare(a.Name, b.Name) })
 	for _, view := range topics {
-		t := survey.Topic{Name: view.Name, Deleting: view.Deleting}
-		if t.Status = survey.Present; view.Error != "" {
-			t.Status, c.Problems = survey.Unusable, append(c.Problems, survey.Problem{Path: zkpaths.TopicPath(t.Name), Err: errors.New(view.Error)})
+		t := zkmeta.Topic{Name: view.Name, Deleting: view.Deleting}
+		if t.Status = zkmeta.Present; view.Error != "" {
+			t.Status, c.Problems = zkmeta.Unusable, append(c.Problems, zkmeta.Problem{Path: zkpaths.TopicPath(t.Name), Err: errors.New(view.Error)})
 		}
 		for _, v := range view.Partitions {
-			p := survey.Partition{PartitionAssignment: &zkpaths.PartitionAssignment{Partition: v.Partition, ReplicaAssignment: v.assignment()}}
-			p.State.Status, p.State.Payload.LeaderAndISR = survey.Present, kafka.LeaderAndISR{Leader: v.Leader, LeaderEpoch: max(0, v.Epoch), ISR: v.ISR}
+			p := zkmeta.Partition{PartitionAssignment: &zkpaths.PartitionAssignment{Partition: v.Partition, ReplicaAssignment: v.assignment()}}
+			p.State.Status, p.State.Payload.LeaderAndISR = zkmeta.Present, kafka.LeaderAndISR{Leader: v.Leader, LeaderEpoch: max(0, v.Epoch), ISR: v.ISR}
 			t.Partitions = append(t.Partitions, p)
 		}
 		c.Topics = append(c.Topics, t)

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/brief"
-	"github.com/zkcontroller/zkcontroller/internal/planfile"
-	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -201,7 +201,7 @@ func checkPlan(moves []zkpaths.Reassignment, topics topicIndex, live map[kafka.B
 		}
 	}
 	if missing != nil {
-		return fmt.Errorf("there is no such partition: %s", brief.List(missing))
+		return fmt.Errorf("there is no such partition: %s", humanize.List(missing))
 	}
 	return nil
 }

@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/planfile"
-	"github.com/zkcontroller/zkcontroller/internal/proposal"
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
+	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -56,7 +56,7 @@ other goals apply to all topics unless some are named. A file of topics is:
 			return usageError("--balance bytes, --max-bytes and --batch-bytes need partition sizes: give --sizes or --bootstrap-server")
 		}
 		stop := showProgress(cmd.ErrOrStderr(), "planning")
-		r, err := proposal.Generate(cmd.Context(), c, goals)
+		r, err := reassignplan.Generate(cmd.Context(), c, goals)
 		if stop(); err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ other goals apply to all topics unless some are named. A file of topics is:
 
 // readForPlan reads the cluster and fills in the conditions of goals. Beside
 // --zookeeper or --snapshot, --bootstrap-server only provides sizes.
-func readForPlan(cmd *cobra.Command, at *target, goals *proposal.Goals) (c *survey.Cluster, from report.Source, err error) {
+func readForPlan(cmd *cobra.Command, at *target, goals *reassignplan.Goals) (c *zkmeta.Cluster, from report.Source, err error) {
 	if f := cmd.Flags(); !f.Changed("zookeeper") && !f.Changed("snapshot") {
 		conn, err := at.open(cmd)
 		if err != nil {
@@ -94,7 +94,7 @@ func readForPlan(cmd *cobra.Command, at *target, goals *proposal.Goals) (c *surv
 		if goals.Settings, err = rehearsalSettings(r.config); err != nil {
 			return err
 		}
-		if c, err = survey.Read(ctx, r.tree); err != nil {
+		if c, err = zkmeta.Read(ctx, r.tree); err != nil {
 			return withCode(3, fmt.Errorf("read the cluster: %w", err))
 		}
 		if _, ok := c.Children[zkpaths.BrokerIDs]; !ok && len(c.Problems) == 0 && !goals.OnlyBrokers() {
@@ -105,7 +105,7 @@ func readForPlan(cmd *cobra.Command, at *target, goals *proposal.Goals) (c *surv
 	return c, from, err
 }
 
-func readThroughBrokers(cmd *cobra.Command, conn *connection, on *proposal.Conditions) (c *survey.Cluster, err error) {
+func readThroughBrokers(cmd *cobra.Command, conn *connection, on *reassignplan.Conditions) (c *zkmeta.Cluster, err error) {
 	if on.Sizes, err = readSizesFile(cmd); err != nil {
 		return nil, err
 	}
@@ -138,7 +138,7 @@ func readThroughBrokers(cmd *cobra.Command, conn *connection, on *proposal.Condi
 
 // printProposal prints both plans as Kafka's tool does or, if they are in a
 // folder, what they mean for each broker.
-func printProposal(w io.Writer, r *proposal.Report, dir string) error {
+func printProposal(w io.Writer, r *reassignplan.Report, dir string) error {
 	if !*r.Accepted {
 		return nil
 	}
@@ -174,7 +174,7 @@ func printProposal(w io.Writer, r *proposal.Report, dir string) error {
 }
 
 // explainProposal prints the findings and the cost.
-func explainProposal(w io.Writer, r *proposal.Report) {
+func explainProposal(w io.Writer, r *reassignplan.Report) {
 	_ = report.PrintFindings(w, r.Findings, report.Style{All: true, Color: wantsColor(onTerminal(w))}) // w is standard error
 	if len(r.Folder.All.Moves) > 0 {
 		writeCost(w, r.Cost)

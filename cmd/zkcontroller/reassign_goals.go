@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/placement"
-	"github.com/zkcontroller/zkcontroller/internal/proposal"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
+	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 )
 
 // goalFlags adds the flags that readGoals reads.
@@ -30,7 +30,7 @@ func goalFlags(cmd *cobra.Command) {
 	numberFlag[int64](f, "throttle", 0, "estimate the time at `BYTES` a second for each broker")
 }
 
-func readGoals(cmd *cobra.Command) (g proposal.Goals, err error) {
+func readGoals(cmd *cobra.Command) (g reassignplan.Goals, err error) {
 	f := flagsOf(cmd)
 	for _, name := range []string{"replication-factor", "max-moves", "max-bytes", "batch", "batch-bytes", "throttle"} {
 		if f.set.Changed(name) && f.number(name) < 1 {
@@ -38,9 +38,9 @@ func readGoals(cmd *cobra.Command) (g proposal.Goals, err error) {
 		}
 	}
 	g.Factor, g.IgnoreRacks, g.Throttle = int(f.number("replication-factor")), f.on("disable-rack-aware"), f.number("throttle")
-	g.Max = proposal.Limit{Moves: int(f.number("max-moves")), Bytes: f.number("max-bytes")}
-	g.Batch = proposal.Limit{Moves: int(f.number("batch")), Bytes: f.number("batch-bytes")}
-	if g.Batch != (proposal.Limit{}) && f.text("out") == "" {
+	g.Max = reassignplan.Limit{Moves: int(f.number("max-moves")), Bytes: f.number("max-bytes")}
+	g.Batch = reassignplan.Limit{Moves: int(f.number("batch")), Bytes: f.number("batch-bytes")}
+	if g.Batch != (reassignplan.Limit{}) && f.text("out") == "" {
 		return g, usageError("batches are files in a directory: give --out DIR")
 	}
 	if g.Balance, err = readBalance(f); err != nil {

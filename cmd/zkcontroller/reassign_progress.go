@@ -5,8 +5,8 @@ import (
 	"io"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/proposal"
-	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -26,7 +26,7 @@ type moveProgress struct {
 	unfinished     string // the latest line, unless it was printed with its line break
 }
 
-func newMoveProgress(w io.Writer, moves []zkpaths.Reassignment, cost proposal.Cost) *moveProgress {
+func newMoveProgress(w io.Writer, moves []zkpaths.Reassignment, cost reassignplan.Cost) *moveProgress {
 	p := &moveProgress{w: w, terminal: onTerminal(w), left: map[string]int64{}, moves: len(moves), estimate: cost.Seconds}
 	for _, m := range moves {
 		p.left[m.Partition.String()] = cost.ByPartition[m.Partition]

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/planfile"
-	"github.com/zkcontroller/zkcontroller/internal/proposal"
-	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
+	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -26,7 +26,7 @@ type rollout struct {
 	cmd        *cobra.Command
 	batches    [][]zkpaths.Reassignment
 	additional bool
-	conditions proposal.Conditions
+	conditions reassignplan.Conditions
 
 	conn     *connection
 	brokers  []kafka.BrokerID // registered at the start

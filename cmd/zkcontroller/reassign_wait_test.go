@@ -14,10 +14,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/planfile"
-	"github.com/zkcontroller/zkcontroller/internal/proposal"
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
+	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
@@ -239,7 +239,7 @@ func TestMoveProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
 		a, b := kafka.TopicPartition{Topic: "a"}, kafka.TopicPartition{Topic: "b"}
-		p := newMoveProgress(&out, []zkpaths.Reassignment{{Partition: a}, {Partition: b}}, proposal.Cost{ByPartition: planfile.Sizes{a: 1, b: 3}, Seconds: new(50.0)})
+		p := newMoveProgress(&out, []zkpaths.Reassignment{{Partition: a}, {Partition: b}}, reassignplan.Cost{ByPartition: planfile.Sizes{a: 1, b: 3}, Seconds: new(50.0)})
 		for _, results := range [][]result{nil, nil, {{Item: "a-0", Result: resultComplete}}} {
 			p.update(results, "")
 			time.Sleep(5 * time.Second)

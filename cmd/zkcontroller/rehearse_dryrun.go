@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/zkcontroller/zkcontroller/internal/rehearsal"
+	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
 )
 
 // addRehearsalDryRuns makes --dry-run=rehearse work on the commands that can be rehearsed.

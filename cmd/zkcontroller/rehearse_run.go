@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/cluster"
-	"github.com/zkcontroller/zkcontroller/internal/rehearsal"
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -89,7 +89,7 @@ var errNoCluster = errors.New("no Kafka cluster")
 
 // copyTree reads the cluster and closes the session. If connecting or reading
 // fails, from still describes the source.
-func (run *rehearsalRun) copyTree(cmd *cobra.Command) (tree *survey.Tree, from *reading, err error) {
+func (run *rehearsalRun) copyTree(cmd *cobra.Command) (tree *zkmeta.Tree, from *reading, err error) {
 	ctx, cancel := context.WithTimeoutCause(cmd.Context(), run.from.timeout, timeLimit(run.from.timeout))
 	defer cancel()
 	if from, err = run.from.open(cmd); err != nil {
@@ -97,10 +97,10 @@ func (run *rehearsalRun) copyTree(cmd *cobra.Command) (tree *survey.Tree, from *
 	}
 	defer from.close()
 	defer showProgress(cmd.ErrOrStderr(), "reading the cluster")()
-	switch tree, _ = from.tree.(*survey.Tree); {
+	switch tree, _ = from.tree.(*zkmeta.Tree); {
 	case tree != nil:
 	case run.after != "":
-		tree, err = survey.Copy(ctx, from.tree, survey.KafkaRoots())
+		tree, err = zkmeta.Copy(ctx, from.tree, zkmeta.KafkaRoots())
 	default:
 		tree, err = rehearsal.ReadTree(ctx, from.tree)
 	}
@@ -129,7 +129,7 @@ func reportUnread(cmd *cobra.Command, from *reading, err error) error {
 }
 
 // rehearse runs the rehearsal and writes the files of --record and --after.
-func (run *rehearsalRun) rehearse(cmd *cobra.Command, tree *survey.Tree, change rehearsal.Change, from *reading) (*rehearsal.Report, error) {
+func (run *rehearsalRun) rehearse(cmd *cobra.Command, tree *zkmeta.Tree, change rehearsal.Change, from *reading) (*rehearsal.Report, error) {
 	defer showProgress(cmd.ErrOrStderr(), "rehearsing")()
 	if run.record != "" {
 		_, absent := os.Lstat(run.record)

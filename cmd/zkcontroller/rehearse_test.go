@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/rehearsal"
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 

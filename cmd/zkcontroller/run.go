@@ -12,7 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -60,7 +60,7 @@ On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 		if err := record.check(); err != nil {
 			return err
 		}
-		const parts = keys.Run | keys.Controller | keys.ZooKeeperClient
+		const parts = configkeys.Run | configkeys.Controller | configkeys.ZooKeeperClient
 		c, log, err := loadConfigFor(cmd, parts)
 		if err != nil {
 			return err

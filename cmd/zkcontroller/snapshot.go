@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
@@ -51,7 +51,7 @@ func isSourceFile(output, source string) bool {
 }
 
 // openSnapshotFile is snapshot.Open with progress, warnings and an exit code.
-func openSnapshotFile(cmd *cobra.Command, name string) (*survey.Tree, snapshot.Header, error) {
+func openSnapshotFile(cmd *cobra.Command, name string) (*zkmeta.Tree, snapshot.Header, error) {
 	stop := showProgress(cmd.ErrOrStderr(), "loading "+name)
 	t, h, err := snapshot.Open(name)
 	stop()
@@ -65,7 +65,7 @@ func openSnapshotFile(cmd *cobra.Command, name string) (*survey.Tree, snapshot.H
 }
 
 // takeFromFile returns Kafka's part of the tree in a file, without secrets.
-func takeFromFile(cmd *cobra.Command, name string, consumers bool) (*survey.Tree, snapshot.Header, error) {
+func takeFromFile(cmd *cobra.Command, name string, consumers bool) (*zkmeta.Tree, snapshot.Header, error) {
 	t, h, err := openSnapshotFile(cmd, name)
 	if err != nil {
 		return nil, h, err
@@ -77,7 +77,7 @@ func takeFromFile(cmd *cobra.Command, name string, consumers bool) (*survey.Tree
 }
 
 // take is like takeFromFile for the source that the flags name.
-func (s *source) take(cmd *cobra.Command, consumers bool) (t *survey.Tree, h snapshot.Header, err error) {
+func (s *source) take(cmd *cobra.Command, consumers bool) (t *zkmeta.Tree, h snapshot.Header, err error) {
 	if file := cmd.Flag("snapshot").Value.String(); file != "" && !cmd.Flags().Changed("zookeeper") {
 		return takeFromFile(cmd, file, consumers)
 	}

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -41,7 +41,7 @@ is 1 if they differ. Secrets are not compared.`,
 		if err != nil {
 			return err
 		}
-		var b *survey.Tree
+		var b *zkmeta.Tree
 		if _, consumers := a.Get(zkpaths.Consumers); len(args) == 2 {
 			b, _, err = takeFromFile(cmd, args[1], consumers)
 		} else {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -24,7 +24,7 @@ import (
 // partly unreadable one at $DENIED.
 func TestSnapshotScripts(t *testing.T) {
 	denied := treetest.Healthy()
-	denied.Put(survey.Znode{Path: zkpaths.TopicPath("log"), Code: zkpaths.NoAuth})
+	denied.Put(zkmeta.Znode{Path: zkpaths.TopicPath("log"), Code: zkpaths.NoAuth})
 	deniedAt := treetest.Serve(t, denied.Tree)
 	testscript.Run(t, testscript.Params{Dir: "testdata/snapshot", Cmds: commands, Setup: func(e *testscript.Env) error {
 		g := treetest.Healthy()
@@ -37,7 +37,7 @@ func TestSnapshotScripts(t *testing.T) {
 	}})
 }
 
-func savedTree(t testing.TB, tree *survey.Tree) string {
+func savedTree(t testing.TB, tree *zkmeta.Tree) string {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "tree.jsonl")
 	if err := snapshot.Save(t.Context(), name, tree, snapshot.Header{}); err != nil {

@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/clientconfig"
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
+	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -43,8 +43,8 @@ func snapshotFlag(cmd *cobra.Command) {
 
 // reading is an open source.
 type reading struct {
-	tree    survey.Source // a survey.ACLSource if live, else a *survey.Tree
-	root    survey.Source // the same without the chroot
+	tree    zkmeta.Source // a zkmeta.ACLSource if live, else a *zkmeta.Tree
+	root    zkmeta.Source // the same without the chroot
 	info    report.Source
 	connect []string // the flags that lead a printed command to the same cluster
 	config  *config.Config
@@ -106,7 +106,7 @@ func (s *source) checkBrokers(cmd *cobra.Command, c *config.Config) error {
 	}
 	var client clientconfig.Config
 	if file := flagsOf(cmd).text(commandConfig); file != "" {
-		client, _ = clientconfig.Read(file, javastores.Decoder{}) // those who need the file report its faults
+		client, _ = clientconfig.Read(file, java.Decoder{}) // those who need the file report its faults
 	}
 	used, all := zooKeeperAddress(c), addresses(c, client)
 	if named {
@@ -153,7 +153,7 @@ func (r *reading) dial(ctx context.Context, anyChroot bool) error {
 			return withCode(3, err)
 		}
 	}
-	r.root, r.tree, r.close = session, survey.Chroot(session, r.info.Chroot), disconnect
+	r.root, r.tree, r.close = session, zkmeta.Chroot(session, r.info.Chroot), disconnect
 	return nil
 }
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -61,12 +61,12 @@ func TestStatusReportsOnlyWhatItShows(t *testing.T) {
 	b := treetest.Healthy()
 	b.Set(zkpaths.Feature, []byte("{"))
 	for _, path := range []string{zkpaths.ConfigUsers, zkpaths.ConfigBrokers, "/config/topics/pay"} {
-		b.Put(survey.Znode{Path: path, Code: zkpaths.NoAuth})
+		b.Put(zkmeta.Znode{Path: path, Code: zkpaths.NoAuth})
 	}
 	if out, err := outputAndError(t, "status --zookeeper", treetest.Serve(t, b.Tree)); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
-	b.Put(survey.Znode{Path: zkpaths.BrokerTopics, Code: zkpaths.NoAuth})
+	b.Put(zkmeta.Znode{Path: zkpaths.BrokerTopics, Code: zkpaths.NoAuth})
 	addr := treetest.Serve(t, b.Tree)
 	out, err := outputAndError(t, "status -o json --zookeeper", addr)
 	var s status

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -26,7 +26,7 @@ type statusMigration struct {
 }
 
 // addMigration adds the phase of a migration, and a problem if it needs attention.
-func (a byZnode) addMigration(ctx context.Context, s *status, c *survey.Cluster) (err error) {
+func (a byZnode) addMigration(ctx context.Context, s *status, c *zkmeta.Cluster) (err error) {
 	state, now := phase.Of(c), time.UnixMilli(c.Mtime)
 	if !a.snapshot {
 		if state, err = state.Watch(ctx, a.z); err != nil {
@@ -35,7 +35,7 @@ func (a byZnode) addMigration(ctx context.Context, s *status, c *survey.Cluster)
 		now = time.Now()
 	}
 	m := &statusMigration{Phase: state.Phase, KRaftController: -1, KRaftEpoch: -1, Offset: -1, name: state.Name()}
-	if node := state.Migration; node.Status == survey.Present {
+	if node := state.Migration; node.Status == zkmeta.Present {
 		m.KRaftController, m.KRaftEpoch, m.Offset = node.Payload.KRaftController, node.Payload.KRaftEpoch, node.Payload.MetadataOffset
 		if !a.snapshot {
 			m.written = formatAge(now.Sub(time.UnixMilli(node.Stat.Mtime)))

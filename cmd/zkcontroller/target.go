@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 )
 
 // target is where a tool acts: on ZooKeeper, or through brokers.
@@ -106,7 +106,7 @@ func (t *target) open(cmd *cobra.Command) (*connection, error) {
 		if err := r.openSnapshot(cmd); err != nil {
 			return nil, err
 		}
-		return &connection{timeout: t.timeout, admin: byZnode{z: znodes.ReadOnly{Reader: r.tree}, snapshot: true}, disconnect: func() {}}, nil
+		return &connection{timeout: t.timeout, admin: byZnode{z: adminzk.ReadOnly{Reader: r.tree}, snapshot: true}, disconnect: func() {}}, nil
 	}
 	client, err := readCommandConfig(cmd)
 	if err != nil {

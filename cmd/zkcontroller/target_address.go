@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/clientconfig"
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 )
 
 // address is one way to a cluster: ZooKeeper, or bootstrap servers.

@@ -19,7 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -30,15 +30,15 @@ type clusterIdentity struct {
 	endpoints []string // HOST:PORT
 }
 
-func identityInZooKeeper(ctx context.Context, z znodes.Reader) (c clusterIdentity, _ error) {
-	n, ok, err := znodes.Get(ctx, z, zkpaths.ClusterID)
+func identityInZooKeeper(ctx context.Context, z adminzk.Reader) (c clusterIdentity, _ error) {
+	n, ok, err := adminzk.Get(ctx, z, zkpaths.ClusterID)
 	if ok {
 		c.id, err = zkpaths.DecodeClusterID(n.Data)
 	}
 	if err != nil {
 		return c, err
 	}
-	brokers, _, err := znodes.Brokers(ctx, z)
+	brokers, _, err := adminzk.Brokers(ctx, z)
 	if err != nil {
 		return clusterIdentity{}, err
 	}

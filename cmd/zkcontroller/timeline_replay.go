@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/replay"
-	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
 func timelineReplayCommand() *cobra.Command {
@@ -45,7 +45,7 @@ counts as not replayable, unless --any-revision is given.`,
 		r.AnyRevision = *anyRevision
 		out := bufio.NewWriter(cmd.OutOrStdout())
 		if *show {
-			r.Show = func(s replay.Step) { s.Print(out) }
+			r.Show = func(s eventlog.Step) { s.Print(out) }
 		}
 		stop := showProgress(cmd.ErrOrStderr(), "replaying")
 		err = replayFiles(cmd.Context(), r, files)
@@ -61,7 +61,7 @@ counts as not replayable, unless --any-revision is given.`,
 			return usageError("%w", err)
 		case len(res.Runs) == 0 && r.Only != "":
 			return usageError("%s: no run is named %s; replay without --until lists the runs", names, r.Only)
-		case res.Exit == report.Usage && !slices.ContainsFunc(res.Runs, func(run *replay.Run) bool { return run.Missing != "" }):
+		case res.Exit == report.Usage && !slices.ContainsFunc(res.Runs, func(run *eventlog.Run) bool { return run.Missing != "" }):
 			return usageError("%s: no events of a controller; give a file written with --record", names)
 		}
 		return printReport(cmd, *format, res, res.Exit, func(w io.Writer, _ report.Style) error { return res.Print(w) })
@@ -69,8 +69,8 @@ counts as not replayable, unless --any-revision is given.`,
 	return cmd
 }
 
-func replayerUntil(until string) (r *replay.Replayer, err error) {
-	r = &replay.Replayer{}
+func replayerUntil(until string) (r *eventlog.Replayer, err error) {
+	r = &eventlog.Replayer{}
 	if until == "" {
 		return r, nil
 	}
@@ -84,7 +84,7 @@ func replayerUntil(until string) (r *replay.Replayer, err error) {
 	return r, nil
 }
 
-func replayFiles(ctx context.Context, r *replay.Replayer, names []string) error {
+func replayFiles(ctx context.Context, r *eventlog.Replayer, names []string) error {
 	for _, name := range names {
 		f, err := os.Open(name)
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/zkcontroller/zkcontroller/internal/brief"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -180,7 +180,7 @@ func (m *mutation) eachTopic(cmd *cobra.Command, names []string, t topicChange) 
 	if len(names) == 0 {
 		return usageError("no topic: give --topic NAME")
 	}
-	c := change{activity: t.activity + " " + brief.List(names), inDoubt: `the change may have been made: see "topics describe"`}
+	c := change{activity: t.activity + " " + humanize.List(names), inDoubt: `the change may have been made: see "topics describe"`}
 	for _, name := range names {
 		words := append([]string{cmd.Name(), "topic", name}, t.details...)
 		c.steps = append(c.steps, result{Item: name, Plan: strings.Join(words, " ")})

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/zkcontroller/zkcontroller/internal/brief"
-	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -202,7 +202,7 @@ func (f partitionFilter) apply(ctx context.Context, admin clusterReader, topics 
 		})
 	}
 	if unknown != nil {
-		fmt.Fprintf(notes, "assuming %s=1 for %s: only --bootstrap-server sees what server.properties sets\n", minISRKey, report.Printable(brief.List(unknown)))
+		fmt.Fprintf(notes, "assuming %s=1 for %s: only --bootstrap-server sees what server.properties sets\n", minISRKey, report.Printable(humanize.List(unknown)))
 	}
 	return slices.DeleteFunc(topics, func(t topicView) bool { return len(t.Partitions) == 0 }), nil
 }

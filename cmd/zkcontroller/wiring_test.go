@@ -17,7 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -311,12 +311,12 @@ func TestAllKeysOfABroker(t *testing.T) {
 		t.Errorf("%d keys, want 254", len(plans[0].Settings))
 	}
 	for _, name := range c.GivenKeys() {
-		if _, ok := keys.OfKafka(name); !ok {
+		if _, ok := configkeys.OfKafka(name); !ok {
 			t.Errorf("%s is not in the table", name)
 		}
 	}
-	for _, check := range []func(*config.Config, keys.Parts) error{checkValues, checkHonoured} {
-		if err := check(c, keys.Everything); err != nil {
+	for _, check := range []func(*config.Config, configkeys.Parts) error{checkValues, checkHonoured} {
+		if err := check(c, configkeys.Everything); err != nil {
 			t.Error(err)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/zkshell"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/zkshell"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
@@ -77,7 +77,7 @@ func (z *zkTool) step(cmd *cobra.Command, activity string, do func(context.Conte
 }
 
 // readTree calls do with the snapshot, or with a session that cannot write.
-func (z *zkTool) readTree(cmd *cobra.Command, do func(context.Context, survey.Source) error) error {
+func (z *zkTool) readTree(cmd *cobra.Command, do func(context.Context, zkmeta.Source) error) error {
 	if z.shell == nil {
 		return z.read(cmd, func(ctx context.Context, r *reading) error { return do(ctx, r.tree) })
 	}
@@ -116,7 +116,7 @@ func (z *zkTool) liveOptions(cmd *cobra.Command) (*config.Config, zkstore.Option
 func (z *zkTool) complete(cmd *cobra.Command, prefix string) (paths []string) {
 	quick := *z
 	quick.timeout = min(z.timeout, 1500*time.Millisecond)
-	_ = quick.readTree(cmd, func(ctx context.Context, src survey.Source) error { // an error means no completion
+	_ = quick.readTree(cmd, func(ctx context.Context, src zkmeta.Source) error { // an error means no completion
 		paths = zkshell.Complete(ctx, src, prefix)
 		return nil
 	})

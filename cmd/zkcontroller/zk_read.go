@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/zkshell"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/zkshell"
 )
 
 func (z *zkTool) lsCommand() *cobra.Command {
@@ -32,7 +32,7 @@ func (z *zkTool) treeCommand() *cobra.Command {
 		if *depth < 1 {
 			return usageError("--depth must be at least 1")
 		}
-		return showNodes(z, cmd, orRoot(args), *format, func(ctx context.Context, src survey.Source, path string) (*zkshell.Branch, error) {
+		return showNodes(z, cmd, orRoot(args), *format, func(ctx context.Context, src zkmeta.Source, path string) (*zkshell.Branch, error) {
 			return zkshell.Tree(ctx, src, path, int(*depth))
 		})
 	}
@@ -66,7 +66,7 @@ func (z *zkTool) getCommand() *cobra.Command {
 		if len(args) > 1 || *format != "table" {
 			return usageError("--raw takes one path and no -o")
 		}
-		return showNodes(z, cmd, args, *format, func(ctx context.Context, src survey.Source, path string) (string, error) {
+		return showNodes(z, cmd, args, *format, func(ctx context.Context, src zkmeta.Source, path string) (string, error) {
 			data, err := zkshell.Raw(ctx, src, path)
 			if onTerminal(cmd.OutOrStdout()) {
 				return zkshell.PrintableLines(string(data)), err
@@ -85,13 +85,13 @@ func orRoot(args []string) []string {
 }
 
 // showNodes prints what get returns for each path, and goes on after a path that cannot be read.
-func showNodes[T any](z *zkTool, cmd *cobra.Command, args []string, format string, get func(context.Context, survey.Source, string) (T, error)) error {
+func showNodes[T any](z *zkTool, cmd *cobra.Command, args []string, format string, get func(context.Context, zkmeta.Source, string) (T, error)) error {
 	paths, err := zkPaths(cmd, args)
 	if err != nil {
 		return err
 	}
 	var views []any
-	err = z.readTree(cmd, func(ctx context.Context, src survey.Source) (failed error) {
+	err = z.readTree(cmd, func(ctx context.Context, src zkmeta.Source) (failed error) {
 		for _, path := range paths {
 			switch view, err := get(ctx, src, path); {
 			case err != nil && ctx.Err() != nil:

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkwire"
@@ -174,10 +174,10 @@ func TestZKListsManyChildren(t *testing.T) {
 		if testing.Short() {
 			t.Skip("builds a tree of 100,000 nodes")
 		}
-		tree, want := survey.NewTree(), new(strings.Builder)
+		tree, want := zkmeta.NewTree(), new(strings.Builder)
 		for i := range 100_000 {
 			name := fmt.Sprintf("topic-%06d", i)
-			tree.Put(survey.Znode{Path: zkpaths.TopicPath(name)})
+			tree.Put(zkmeta.Znode{Path: zkpaths.TopicPath(name)})
 			want.WriteString(name + "\n")
 		}
 		tap := treetest.NewTap(t, treetest.Serve(t, tree))

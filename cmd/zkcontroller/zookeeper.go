@@ -11,15 +11,15 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
-	"github.com/zkcontroller/zkcontroller/internal/znodes"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
 // storeOptions returns the options of the ZooKeeper client, or a usage error.
 func storeOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, error) {
-	if err := cmp.Or(checkValues(c, keys.ZooKeeperClient), checkHonoured(c, keys.ZooKeeperClient)); err != nil {
+	if err := cmp.Or(checkValues(c, configkeys.ZooKeeperClient), checkHonoured(c, configkeys.ZooKeeperClient)); err != nil {
 		return zkstore.Options{}, err
 	}
 	servers, chroot, err := zkstore.ParseConnect(c.ZooKeeperConnect)
@@ -44,7 +44,7 @@ func dialError(err error) error {
 
 // dialZooKeeper opens a session for a tool and returns a function that closes it. Writes fail
 // while a KRaft controller is active.
-func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger) (znodes.Store, func(), error) {
+func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger) (adminzk.Store, func(), error) {
 	opt, err := storeOptions(c, log)
 	if err != nil {
 		return nil, nil, err
@@ -61,11 +61,11 @@ func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger
 		closeSession(ctx, s.Close, log)
 		return nil, nil, dialError(err)
 	}
-	return znodes.Guard{Store: s}, func() { closeSession(ctx, s.Close, log) }, nil
+	return adminzk.Guard{Store: s}, func() { closeSession(ctx, s.Close, log) }, nil
 }
 
 // dialReadOnly is like dialZooKeeper, with the same exit codes, but the session cannot write.
-func dialReadOnly(ctx context.Context, c *config.Config, log logrus.FieldLogger) (znodes.Store, func(), error) {
+func dialReadOnly(ctx context.Context, c *config.Config, log logrus.FieldLogger) (adminzk.Store, func(), error) {
 	opt, err := storeOptions(c, log)
 	if err != nil {
 		return nil, nil, err
@@ -74,7 +74,7 @@ func dialReadOnly(ctx context.Context, c *config.Config, log logrus.FieldLogger)
 	if missing, ok := errors.AsType[noChrootError](err); ok {
 		return nil, nil, missing
 	}
-	return znodes.ReadOnly{Reader: session}, disconnect, err
+	return adminzk.ReadOnly{Reader: session}, disconnect, err
 }
 
 // closeSession ends a tool's session. A server that does not answer ends it by itself.

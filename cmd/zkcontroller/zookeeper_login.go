@@ -10,9 +10,9 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/jaas"
-	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
-	"github.com/zkcontroller/zkcontroller/internal/secure/stores"
+	"github.com/zkcontroller/zkcontroller/internal/security/jaas"
+	"github.com/zkcontroller/zkcontroller/internal/security/keystore"
+	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -49,7 +49,7 @@ func zooKeeperProperty(name string) string {
 // As in Kafka, ZooKeeper's own system property stands in for a missing key.
 func zooKeeperTLSSetting(c *config.Config, key string) (config.Setting, bool) {
 	const hostCheck = "endpoint.identification.algorithm"
-	names, short := stores.ZooKeeperNames(), strings.TrimPrefix(key, stores.ZooKeeper)
+	names, short := keystore.ZooKeeperNames(), strings.TrimPrefix(key, keystore.ZooKeeper)
 	names["client.enable"], names[hostCheck] = "client.secure", "ssl.hostnameVerification"
 	value := zooKeeperProperty(names[short])
 	switch {
@@ -65,7 +65,7 @@ func zooKeeperTLSSetting(c *config.Config, key string) (config.Setting, bool) {
 
 // isUnusedZooKeeperTLS reports whether name is a zookeeper.ssl.* key while TLS is turned off.
 func isUnusedZooKeeperTLS(c *config.Config, name string) bool {
-	if !strings.HasPrefix(name, stores.ZooKeeper) {
+	if !strings.HasPrefix(name, keystore.ZooKeeper) {
 		return false
 	}
 	enable, _ := zooKeeperTLSSetting(c, zkTLSKey)
@@ -80,11 +80,11 @@ func zooKeeperTLS(c *config.Config) (*tls.Config, error) {
 	} else if !on {
 		return nil, nil
 	}
-	conf, err := stores.Client(stores.ZooKeeper, func(key string) (string, bool) {
+	conf, err := keystore.Client(keystore.ZooKeeper, func(key string) (string, bool) {
 		s, given := zooKeeperTLSSetting(c, key)
 		return s.Value, given
-	}, javastores.Decoder{})
-	if e, ok := errors.AsType[*stores.Error](err); ok {
+	}, java.Decoder{})
+	if e, ok := errors.AsType[*keystore.Error](err); ok {
 		s, _ := zooKeeperTLSSetting(c, e.Key)
 		return nil, cmp.Or(c.Unresolved(e.Key), s.Refuse(e.Reason, e.Remedy))
 	}
@@ -96,7 +96,7 @@ func warnOfZooKeeperTLS(c *config.Config, log logrus.FieldLogger) {
 	const socket, netty = "zookeeper.clientCnxnSocket", "org.apache.zookeeper.ClientCnxnSocketNetty"
 	enable, given := zooKeeperTLSSetting(c, zkTLSKey)
 	switch on, _ := kafka.ParseBool(enable.Value); {
-	case !given && (c.Given(stores.ZooKeeper+"keystore.location") || c.Given(stores.ZooKeeper+"truststore.location")):
+	case !given && (c.Given(keystore.ZooKeeper+"keystore.location") || c.Given(keystore.ZooKeeper+"truststore.location")):
 		log.Warn("the connection to ZooKeeper is not encrypted: its stores are unused without " + zkTLSKey + "=true")
 	case on && cmp.Or(c.Lookup(socket).Value, zooKeeperProperty("clientCnxnSocket")) != netty:
 		log.Warn("a Kafka broker would not reach ZooKeeper with this configuration; it needs " + socket + "=" + netty)

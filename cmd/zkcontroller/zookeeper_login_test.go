@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/keys"
-	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -47,7 +47,7 @@ func newLockedZooKeeper(t *testing.T) lockedZooKeeper {
 	flag := zkJAASFlag(t, zkClientSection+`Server { a.DigestLoginModule required user_kafka="s3cr3t"; };`)
 	t.Setenv("KAFKA_OPTS", flag)
 	cfg, err := zkserver.ParseZooCfgWith(propertiesFile(t, "dataDir=x secureClientPort=1 sessionRequireClientSASLAuth=true authProvider.1=a.SASLAuthenticationProvider"+
-		stores("zookeeper", "ssl.keyStore", "ssl.trustStore")), flag, javastores.Decoder{})
+		stores("zookeeper", "ssl.keyStore", "ssl.trustStore")), flag, java.Decoder{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,7 +203,7 @@ func TestEveryZooKeeperSecurityKeyHasAnEffectOrIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for k := range keys.All() {
+	for k := range configkeys.All() {
 		if strings.HasPrefix(k.Name, "zookeeper.ssl.") || k.Name == "zookeeper.set.acl" {
 			if _, err := effect(k.Name + "=foreign"); err == nil || !strings.HasPrefix(err.Error(), k.Name) {
 				t.Errorf("%s=foreign: %v", k.Name, err)

@@ -16,7 +16,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
+	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
@@ -59,7 +59,7 @@ SIGINT or SIGTERM stops the server. A second signal ends it at once.`,
 		case len(args) == 1 && *dataDir != "":
 			return usageError("--data-dir requires --listen; in a zoo.cfg, set dataDir")
 		case len(args) == 1:
-			if cfg, err = zkserver.ParseZooCfgWith(args[0], javaFlags(), javastores.Decoder{}); err != nil {
+			if cfg, err = zkserver.ParseZooCfgWith(args[0], javaFlags(), java.Decoder{}); err != nil {
 				return withCode(2, err)
 			}
 		default:

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
-	"github.com/zkcontroller/zkcontroller/internal/lab"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -20,7 +20,7 @@ type actionsView struct {
 	Brokers    []kafka.BrokerID
 	Topics     []string // the first few, as suggestions
 	Partitions []kafka.TopicPartition
-	Loads      []lab.Load
+	Loads      []actions.Load
 }
 
 type actionGroup struct {
@@ -29,7 +29,7 @@ type actionGroup struct {
 }
 
 type actionForm struct {
-	lab.Action
+	actions.Action
 	Brokers []kafka.BrokerID
 }
 
@@ -50,7 +50,7 @@ func (s *Server) actionsPage(q *request) (*page, error) {
 		}
 		return nil
 	})
-	for _, a := range lab.Actions() {
+	for _, a := range actions.Actions() {
 		i := slices.IndexFunc(v.Groups, func(g actionGroup) bool { return g.Name == a.Group })
 		if i < 0 {
 			i, v.Groups = len(v.Groups), append(v.Groups, actionGroup{Name: a.Group})
@@ -65,7 +65,7 @@ func (s *Server) actionPage(q *request) (*page, error) {
 	name := q.PathValue("action")
 	if s.o.Lab == nil {
 		return nil, errReadOnly
-	} else if !slices.ContainsFunc(lab.Actions(), func(a lab.Action) bool { return a.Name == name }) {
+	} else if !slices.ContainsFunc(actions.Actions(), func(a actions.Action) bool { return a.Name == name }) {
 		return nil, notFound("there is no action %q; the page of actions lists them", name)
 	}
 	values := q.query
@@ -83,7 +83,7 @@ func (s *Server) actionPage(q *request) (*page, error) {
 		return nil, failure{http.StatusUnprocessableEntity, err}
 	}
 	view := struct {
-		*lab.Plan
+		*actions.Plan
 		Path, Token, Done string
 		Values            url.Values
 	}{Plan: plan, Path: q.URL.Path, Token: s.token, Values: values}

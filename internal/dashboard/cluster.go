@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/dashboard/chronicle"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
-	"github.com/zkcontroller/zkcontroller/internal/lab"
-	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -32,7 +32,7 @@ type clusterView struct {
 	Map          *mapView
 	Timeline     *timelineView
 	Losses       []loss // the latest, first
-	Loads        []lab.Load
+	Loads        []actions.Load
 	Acts         bool
 	Stories      bool // the cluster can play them
 	Token        string
@@ -69,7 +69,7 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 	}
 	v.Findings = findings[:min(len(findings), homeFindings)]
 	v.MoreFindings = len(findings) - len(v.Findings)
-	v.Timeline = s.recent(q, chronicle.Filter{}, homeLines)
+	v.Timeline = s.recent(q, history.Filter{}, homeLines)
 	if v.Acts {
 		v.Loads, v.Stories = s.o.Lab.Loads(), s.o.Lab.HasStories()
 	}

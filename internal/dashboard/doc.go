@@ -2,7 +2,7 @@
 // (docs/dashboard.md, spec/dashboard.md).
 //
 // A [Source] has the znodes, decoded, and a timeline.Ring has the events. Package overview turns the one into the
-// health line and the partition map, and package chronicle the other into sentences. This package adds HTTP.
+// health line and the partition map, and package history the other into sentences. This package adds HTTP.
 //
 // Every page is rendered here and is complete without a script. The script in web/static listens to the stream,
 // fetches its own page again when something has changed, and patches the differences in. There is thus one way to

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/doctor"
-	"github.com/zkcontroller/zkcontroller/internal/mirror"
-	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/mirror"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 )
 
 // confirmation is how long a finding must last to be shown. Every election passes through states that would be

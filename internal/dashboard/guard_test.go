@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/lab"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
-	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -27,8 +27,8 @@ const (
 // changingRoutes returns the POST routes of the dashboard, each with a form that it would act on.
 func changingRoutes() map[string]string {
 	const form = killForm + "&topic=new&partition=orders-0&replicas=2,3&path=/new&from=0"
-	routes := map[string]string{"POST /stories/begin": "story=" + lab.Stories()[0].Name, "POST /stories/next": form, "POST /stories/leave": form}
-	for _, a := range lab.Actions() {
+	routes := map[string]string{"POST /stories/begin": "story=" + actions.Stories()[0].Name, "POST /stories/next": form, "POST /stories/leave": form}
+	for _, a := range actions.Actions() {
 		routes["POST /actions/"+a.Name] = form
 	}
 	return routes

@@ -15,9 +15,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/zkcontroller/zkcontroller/internal/lab"
-	"github.com/zkcontroller/zkcontroller/internal/playback"
-	"github.com/zkcontroller/zkcontroller/internal/report"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/playback"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -54,7 +54,7 @@ type frame struct {
 	Why     error
 	Notes   []string
 	Slider  *slider
-	Story   *lab.Progress
+	Story   *actions.Progress
 }
 
 // slider chooses a moment of a record.

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/dashboard/chronicle"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -23,12 +23,12 @@ type partitionView struct {
 	Name        kafka.TopicPartition
 	Row         *overview.Row // nil if it has been deleted
 	Map         *mapView
-	Election    *chronicle.Period // nil if the timeline does not have it
+	Election    *history.Period // nil if the timeline does not have it
 	Written     time.Time
-	Outages     []chronicle.Outage // newest first
+	Outages     []history.Outage // newest first
 	MoreOutages int
 	Strip       strip
-	Periods     []*chronicle.Period // those of the strip, newest first
+	Periods     []*history.Period // those of the strip, newest first
 	Older       string
 	Newest      string
 	Hours       *hoursChart
@@ -39,7 +39,7 @@ type partitionView struct {
 
 // strip is a partition's history with a lane for each broker and a column for each period.
 type strip struct {
-	Periods []*chronicle.Period
+	Periods []*history.Period
 	Lanes   []lane
 }
 
@@ -49,7 +49,7 @@ type lane struct {
 }
 
 // partitionOf returns what is known of the partition that the path names, and calls found if the cluster has it.
-func (s *Server) partitionOf(q *request, found func(sight, overview.Row)) (kafka.TopicPartition, *chronicle.History, error) {
+func (s *Server) partitionOf(q *request, found func(sight, overview.Row)) (kafka.TopicPartition, *history.History, error) {
 	tp, ok := overview.ParseName(q.PathValue("name"))
 	if !ok {
 		return tp, nil, badRequest("%q is not the name of a partition; give one such as orders-0", q.PathValue("name"))
@@ -76,7 +76,7 @@ func (s *Server) partitionOf(q *request, found func(sight, overview.Row)) (kafka
 	return tp, history, err
 }
 
-func noPartition(c *survey.Cluster, tp kafka.TopicPartition) error {
+func noPartition(c *zkmeta.Cluster, tp kafka.TopicPartition) error {
 	if t := c.Topic(tp.Topic); t != nil {
 		return notFound("there is no partition %s; the topic has %s", tp, report.Counted(len(t.Partitions), "partition"))
 	}
@@ -113,7 +113,7 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 	return &page{Title: tp.String(), Section: "partitions", template: "partition", view: v}, nil
 }
 
-func (v *partitionView) setOutages(outages []chronicle.Outage, all bool) {
+func (v *partitionView) setOutages(outages []history.Outage, all bool) {
 	slices.Reverse(outages)
 	if v.Outages = outages; !all && len(outages) > pageOutages {
 		v.Outages, v.MoreOutages = outages[:pageOutages], len(outages)-pageOutages
@@ -121,8 +121,8 @@ func (v *partitionView) setOutages(outages []chronicle.Outage, all bool) {
 }
 
 // setPeriods shows the periods that began with the event from or earlier.
-func (v *partitionView) setPeriods(q *request, periods []*chronicle.Period, from uint64) {
-	if end := slices.IndexFunc(periods, func(p *chronicle.Period) bool { return p.Seq > from }); end >= 0 {
+func (v *partitionView) setPeriods(q *request, periods []*history.Period, from uint64) {
+	if end := slices.IndexFunc(periods, func(p *history.Period) bool { return p.Seq > from }); end >= 0 {
 		periods, v.Newest = periods[:end], q.same("from", "")
 	}
 	if older := len(periods) - pagePeriods; older > 0 {

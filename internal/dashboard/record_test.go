@@ -11,7 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard"
-	"github.com/zkcontroller/zkcontroller/internal/playback"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/playback"
 )
 
 // recordStory runs a cluster through some faults. It returns the record, and the maps that the live dashboard showed.

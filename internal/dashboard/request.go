@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
-	"github.com/zkcontroller/zkcontroller/internal/mirror"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/mirror"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -122,7 +122,7 @@ func (s *summaries) of(v mirror.View) *overview.Summary {
 
 // sight is the cluster as a request sees it. Only cluster ends with the look.
 type sight struct {
-	cluster *survey.Cluster
+	cluster *zkmeta.Cluster
 	*overview.Summary
 	version uint64
 	lost    time.Time

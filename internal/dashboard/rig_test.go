@@ -13,10 +13,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard"
-	"github.com/zkcontroller/zkcontroller/internal/mirror"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/mirror"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
-	"github.com/zkcontroller/zkcontroller/internal/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -85,7 +85,7 @@ func serve(t testing.TB, o dashboard.Options) site {
 }
 
 // saved starts the dashboard of a snapshot, with the events of ring.
-func saved(t testing.TB, tree *survey.Tree, ring *timeline.Ring) site {
+func saved(t testing.TB, tree *zkmeta.Tree, ring *timeline.Ring) site {
 	source, err := dashboard.Saved(t.Context(), tree)
 	must(t, err)
 	return serve(t, dashboard.Options{Source: source, Events: ring})

@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"sync/atomic"
 
-	"github.com/zkcontroller/zkcontroller/internal/dashboard/chronicle"
-	"github.com/zkcontroller/zkcontroller/internal/lab"
-	"github.com/zkcontroller/zkcontroller/internal/timeline"
-	"github.com/zkcontroller/zkcontroller/internal/timeline/feed"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/feed"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -24,7 +24,7 @@ type Options struct {
 	Notes      func() []string  // what a reader must know about the source
 	Candidates []kafka.BrokerID // the controllers whose events are in Events, unless those are all there are
 	Brokers    Brokers          // the emulated brokers of this process
-	Lab        *lab.Lab         // without it, nothing can be changed
+	Lab        *actions.Lab     // without it, nothing can be changed
 }
 
 // Server is the dashboard of one cluster.
@@ -32,7 +32,7 @@ type Server struct {
 	o         Options
 	token     string // comes with every page, and must come back with what changes something
 	mux       *http.ServeMux
-	chronicle *chronicle.Chronicle
+	chronicle *history.Chronicle
 	audience  audience
 	summaries summaries
 	findings  findings
@@ -45,7 +45,7 @@ type Server struct {
 
 // New returns a server that does nothing until its first request. Close it after the last.
 func New(o Options) *Server {
-	s := &Server{o: o, token: rand.Text(), mux: http.NewServeMux(), chronicle: chronicle.New(o.Events)}
+	s := &Server{o: o, token: rand.Text(), mux: http.NewServeMux(), chronicle: history.New(o.Events)}
 	s.audience.source, s.audience.work = o.Source, []func(context.Context){s.beat, s.examine}
 	if o.Brokers != nil {
 		s.audience.work = append(s.audience.work, s.sample)

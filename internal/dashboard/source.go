@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/mirror"
-	"github.com/zkcontroller/zkcontroller/internal/playback"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/mirror"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/playback"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 )
 
 // Source has the znodes of a cluster. at is the RingSeq of an event; only a record has other moments than the latest.
@@ -17,7 +17,7 @@ type Source interface {
 	// Look calls f with the decoded cluster. If that is still being read when ctx ends, f gets none.
 	Look(ctx context.Context, at uint64, f func(mirror.View)) error
 	// Browse calls f with the znodes.
-	Browse(ctx context.Context, at uint64, f func(survey.Source)) error
+	Browse(ctx context.Context, at uint64, f func(zkmeta.Source)) error
 	// Changed returns a channel that is closed at the next change, or nil if there will be none.
 	Changed() <-chan struct{}
 	// Steps returns the moments of a record, or nil.
@@ -34,7 +34,7 @@ func (l live) Look(ctx context.Context, _ uint64, f func(mirror.View)) error {
 	return nil
 }
 
-func (l live) Browse(ctx context.Context, _ uint64, f func(survey.Source)) error {
+func (l live) Browse(ctx context.Context, _ uint64, f func(zkmeta.Source)) error {
 	const patience = 3 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -60,26 +60,26 @@ type recorded struct {
 }
 
 func (r recorded) Look(ctx context.Context, at uint64, f func(mirror.View)) error {
-	return r.record.Look(context.WithoutCancel(ctx), at, func(c *survey.Cluster, _ survey.Source) { f(mirror.View{Cluster: c, Version: at}) })
+	return r.record.Look(context.WithoutCancel(ctx), at, func(c *zkmeta.Cluster, _ zkmeta.Source) { f(mirror.View{Cluster: c, Version: at}) })
 }
 
-func (r recorded) Browse(ctx context.Context, at uint64, f func(survey.Source)) error {
-	return r.record.Look(ctx, at, func(_ *survey.Cluster, tree survey.Source) { f(tree) })
+func (r recorded) Browse(ctx context.Context, at uint64, f func(zkmeta.Source)) error {
+	return r.record.Look(ctx, at, func(_ *zkmeta.Cluster, tree zkmeta.Source) { f(tree) })
 }
 
 func (r recorded) Steps() []playback.Step { return r.record.Steps() }
 
 // Saved returns the source of a snapshot.
-func Saved(ctx context.Context, tree survey.Source) (Source, error) {
-	c, err := survey.Read(ctx, tree)
+func Saved(ctx context.Context, tree zkmeta.Source) (Source, error) {
+	c, err := zkmeta.Read(ctx, tree)
 	return &saved{cluster: c, tree: tree}, err
 }
 
 type saved struct {
 	past
-	cluster *survey.Cluster
-	tree    survey.Source
-	mu      sync.Mutex // a survey.Tree sorts children while it is read
+	cluster *zkmeta.Cluster
+	tree    zkmeta.Source
+	mu      sync.Mutex // a zkmeta.Tree sorts children while it is read
 }
 
 func (s *saved) Look(_ context.Context, _ uint64, f func(mirror.View)) error {
@@ -87,7 +87,7 @@ func (s *saved) Look(_ context.Context, _ uint64, f func(mirror.View)) error {
 	return nil
 }
 
-func (s *saved) Browse(_ context.Context, _ uint64, f func(survey.Source)) error {
+func (s *saved) Browse(_ context.Context, _ uint64, f func(zkmeta.Source)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f(s.tree)

@@ -7,21 +7,21 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/dashboard/chronicle"
-	"github.com/zkcontroller/zkcontroller/internal/lab"
-	"github.com/zkcontroller/zkcontroller/internal/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 )
 
 type storyView struct {
-	lab.Progress
-	Now      lab.Step
+	actions.Progress
+	Now      actions.Step
 	Then     string // the title of the next step; "" at the last
 	Seconds  int    // since the step began
 	Token    string
 	Cards    cardsView
 	Map      *mapView
 	Timeline *timelineView
-	Loads    []lab.Load
+	Loads    []actions.Load
 }
 
 // storiesPage shows the running story, or else the list of all.
@@ -31,11 +31,11 @@ func (s *Server) storiesPage(q *request) (*page, error) {
 	}
 	progress, begun := s.o.Lab.Progress()
 	if !begun || progress.Finished {
-		stories := lab.Stories()
-		next := 1 + slices.IndexFunc(stories, func(s lab.Story) bool { return s.Name == progress.Story.Name })
+		stories := actions.Stories()
+		next := 1 + slices.IndexFunc(stories, func(s actions.Story) bool { return s.Name == progress.Story.Name })
 		return &page{Title: "Stories", Section: "stories", template: "stories", view: struct {
-			Stories []lab.Story
-			Ended   lab.Progress
+			Stories []actions.Story
+			Ended   actions.Progress
 			Next    int // the one to suggest
 			Token   string
 		}{stories, progress, next, s.token}}, nil
@@ -56,7 +56,7 @@ func (s *Server) storiesPage(q *request) (*page, error) {
 			v.Loads = append(v.Loads, load)
 		}
 	}
-	v.Timeline = s.recent(q, chronicle.Filter{Scope: timeline.Scope{Topic: progress.Topic}, Since: s.storyBegan.Load(), Surroundings: true}, homeLines)
+	v.Timeline = s.recent(q, history.Filter{Scope: timeline.Scope{Topic: progress.Topic}, Since: s.storyBegan.Load(), Surroundings: true}, homeLines)
 	return &page{Title: progress.Story.Title, Section: "stories", template: "story", view: v}, err
 }
 

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/dashboard/chronicle"
-	"github.com/zkcontroller/zkcontroller/internal/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 )
 
 const (
@@ -78,7 +78,7 @@ func (s *streamer) events() {
 		e := k.Event()
 		for c := range k.Changes(timeline.Scope{}) {
 			if len(e.Changes) < streamChanges {
-				e.Changes = append(e.Changes, chronicle.NewChange(c).Change)
+				e.Changes = append(e.Changes, history.NewChange(c).Change)
 			} else {
 				e.Omitted++
 			}

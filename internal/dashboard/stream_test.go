@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
-	"github.com/zkcontroller/zkcontroller/internal/timeline"
 )
 
 // reader reads server-sent events, and notes the events that it has, in their order.

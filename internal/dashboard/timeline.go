@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/dashboard/chronicle"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
-	"github.com/zkcontroller/zkcontroller/internal/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 )
 
 const (
@@ -28,18 +28,18 @@ type timelineView struct {
 
 type lineView struct {
 	links
-	*chronicle.Line
+	*history.Line
 }
 
 // lines returns the timeline from the event upTo backwards, and where its next page begins.
-func (s *Server) lines(q *request, f chronicle.Filter, upTo uint64, limit int) (*timelineView, uint64) {
+func (s *Server) lines(q *request, f history.Filter, upTo uint64, limit int) (*timelineView, uint64) {
 	lines, next := s.chronicle.Lines(f, min(upTo, q.at), limit)
 	last, dropped := s.o.Events.Extent()
 	v := &timelineView{Empty: "No event matches.", Dropped: dropped}
 	switch {
 	case last == 0 && s.o.Source.Changed() == nil:
 		v.Empty = "A snapshot has no events. For causes, open a record, or make one from ZooKeeper's logs with “zkcontroller timeline import”."
-	case f == chronicle.Filter{}:
+	case f == history.Filter{}:
 		v.Empty = "Nothing has happened yet."
 	}
 	for _, l := range lines {
@@ -49,7 +49,7 @@ func (s *Server) lines(q *request, f chronicle.Filter, upTo uint64, limit int) (
 }
 
 // recent returns the latest lines, for a page about something else.
-func (s *Server) recent(q *request, f chronicle.Filter, limit int) *timelineView {
+func (s *Server) recent(q *request, f history.Filter, limit int) *timelineView {
 	v, next := s.lines(q, f, math.MaxUint64, limit)
 	if next > 0 {
 		v.Older = q.To("/timeline", "topic", f.Topic, "from", next)
@@ -74,14 +74,14 @@ func (s *Server) timelinePage(q *request) (*page, error) {
 		links
 		*timelineView
 		Get   func(string) string
-		Kinds []chronicle.Kind
-	}{q.links, v, q.query.Get, chronicle.Kinds()}}, nil
+		Kinds []history.Kind
+	}{q.links, v, q.query.Get, history.Kinds()}}, nil
 }
 
 // eventFilter reads the parameters of the timeline.
-func (q *request) eventFilter() (f chronicle.Filter, err error) {
+func (q *request) eventFilter() (f history.Filter, err error) {
 	f.Topic, f.Kind = strings.TrimSpace(q.query.Get("topic")), q.query.Get("kind")
-	if !slices.ContainsFunc(chronicle.Kinds(), func(k chronicle.Kind) bool { return k.Name == f.Kind }) {
+	if !slices.ContainsFunc(history.Kinds(), func(k history.Kind) bool { return k.Name == f.Kind }) {
 		return f, badRequest("kind: choose one from the list on the timeline")
 	}
 	if name := strings.TrimSpace(q.query.Get("partition")); name != "" {
@@ -126,7 +126,7 @@ func (s *Server) eventPage(q *request) (*page, error) {
 	changes, more := s.chronicle.Changes(seq, skip, pageChanges)
 	view := struct {
 		Line    lineView
-		Changes []chronicle.Change
+		Changes []history.Change
 		More    string
 	}{Line: lineView{q.links, l}, Changes: changes}
 	if more {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -121,7 +121,7 @@ func (s *Server) levels(q *request, p string) []level {
 	}
 	ctx, cancel := context.WithTimeout(q.Context(), readTimeout)
 	defer cancel()
-	_ = s.o.Source.Browse(ctx, q.at, func(tree survey.Source) {
+	_ = s.o.Source.Browse(ctx, q.at, func(tree zkmeta.Source) {
 		for i := 1; i < min(len(levels), maxLevels); i++ {
 			l, parent := &levels[i], levels[i-1].Path
 			for _, name := range fewChildren(ctx, tree, parent) {
@@ -137,7 +137,7 @@ func (s *Server) levels(q *request, p string) []level {
 	return levels
 }
 
-func fewChildren(ctx context.Context, tree survey.Source, p string) []string {
+func fewChildren(ctx context.Context, tree zkmeta.Source, p string) []string {
 	nodes, err := tree.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: p}})
 	if err != nil || nodes[0].Stat.NumChildren > maxSiblings {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey"
-	"github.com/zkcontroller/zkcontroller/internal/zkshell"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/zkshell"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -34,7 +34,7 @@ type znode struct {
 func (s *Server) readZnode(q *request, p string, children bool) (z *znode, err error) {
 	ctx, cancel := context.WithTimeout(q.Context(), readTimeout)
 	defer cancel()
-	failed := s.o.Source.Browse(ctx, q.at, func(tree survey.Source) {
+	failed := s.o.Source.Browse(ctx, q.at, func(tree zkmeta.Source) {
 		z = &znode{Children: []string{}}
 		if z.Node, err = zkshell.Get(ctx, tree, p); err != nil {
 			err = classify(ctx, tree, p, err)
@@ -45,11 +45,11 @@ func (s *Server) readZnode(q *request, p string, children bool) (z *znode, err e
 	if err := cmp.Or(failed, err); err != nil {
 		return nil, err
 	}
-	if z.Data != nil && *z.Data == survey.Placeholder { // a record or snapshot was written without it
-		z.Payload = zkshell.Payload{LeftOut: []string{survey.WholePayload}}
+	if z.Data != nil && *z.Data == zkmeta.Placeholder { // a record or snapshot was written without it
+		z.Payload = zkshell.Payload{LeftOut: []string{zkmeta.WholePayload}}
 	}
 	switch {
-	case slices.Contains(z.LeftOut, survey.WholePayload):
+	case slices.Contains(z.LeftOut, zkmeta.WholePayload):
 		z.Hidden = "The payload is hidden, because it may hold credentials or other secrets."
 	case z.LeftOut != nil:
 		z.Hidden = "These values are hidden, because they are secrets: " + strings.Join(z.LeftOut, ", ") + "."
@@ -58,7 +58,7 @@ func (s *Server) readZnode(q *request, p string, children bool) (z *znode, err e
 }
 
 // classify gives the error of reading a node its status.
-func classify(ctx context.Context, tree survey.Source, p string, err error) error {
+func classify(ctx context.Context, tree zkmeta.Source, p string, err error) error {
 	switch nodes, failed := tree.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: p}}); {
 	case failed != nil:
 	case nodes[0].Code == zkpaths.NoNode:
@@ -69,7 +69,7 @@ func classify(ctx context.Context, tree survey.Source, p string, err error) erro
 	return err
 }
 
-func (z *znode) list(ctx context.Context, tree survey.Source, after string) error {
+func (z *znode) list(ctx context.Context, tree zkmeta.Source, after string) error {
 	nodes, err := tree.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: z.Path}})
 	if err != nil {
 		return err

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/propfile"
-	"github.com/zkcontroller/zkcontroller/internal/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 )
 
 // otherWriter describes another process that uses the folder, or returns "". Apache's

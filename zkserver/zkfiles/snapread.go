@@ -12,7 +12,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/internal/inflate"
+	"github.com/zkcontroller/zkcontroller/internal/base/inflate"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -39,10 +39,10 @@ func (c Condition) MarshalText() ([]byte, error) { return []byte(c.String()), ni
 func (c Condition) Words() string { return conditionNames[c].words }
 
 // conditionOf judges one partition, whose topic has the given min.insync.replicas.
-func (s *Summary) conditionOf(t *survey.Topic, p *survey.Partition, minISR int) Condition {
+func (s *Summary) conditionOf(t *zkmeta.Topic, p *zkmeta.Partition, minISR int) Condition {
 	a := s.assignment(t, p)
 	switch {
-	case p.State.Status == survey.Unusable, p.State.Status == survey.Unread:
+	case p.State.Status == zkmeta.Unusable, p.State.Status == zkmeta.Unread:
 		return Unreadable
 	case t.Deleting && !a.Reassigning(): // a deletion waits for the move
 		return Deleting
@@ -70,7 +70,7 @@ func (s *Summary) conditionOf(t *survey.Topic, p *survey.Partition, minISR int) 
 
 // assignment returns a partition's replicas. Before Kafka 2.4 a topic's znode does not mark those that are being
 // added or removed, so they are deduced from the request that the controller works on.
-func (s *Summary) assignment(t *survey.Topic, p *survey.Partition) kafka.ReplicaAssignment {
+func (s *Summary) assignment(t *zkmeta.Topic, p *zkmeta.Partition) kafka.ReplicaAssignment {
 	a := p.ReplicaAssignment
 	if t.Payload.Version != 1 || len(s.targets) == 0 {
 		return a
@@ -82,7 +82,7 @@ func (s *Summary) assignment(t *survey.Topic, p *survey.Partition) kafka.Replica
 }
 
 // minISR returns min.insync.replicas as far as ZooKeeper knows it; the brokers' own files may say more.
-func minISR(c *survey.Cluster, t *survey.Topic) int {
+func minISR(c *zkmeta.Cluster, t *zkmeta.Topic) int {
 	const key = "min.insync.replicas"
 	value, ok := t.Config.Payload[key]
 	if defaults := c.BrokerConfigs[zkpaths.DefaultEntity]; !ok && defaults != nil {

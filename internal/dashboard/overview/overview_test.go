@@ -8,8 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -25,7 +25,7 @@ func state(leader int, isr string) string {
 }
 
 // read returns a healthy cluster of three brokers with the partitions t-0 and t-1, after some znodes were replaced.
-func read(t *testing.T, changes map[string]string) (*survey.Cluster, *Summary) {
+func read(t *testing.T, changes map[string]string) (*zkmeta.Cluster, *Summary) {
 	t.Helper()
 	nodes := map[string]string{
 		zkpaths.Controller: `{"version":1,"brokerid":1,"timestamp":"1000"}`, zkpaths.ControllerEpoch: "1",
@@ -35,21 +35,21 @@ func read(t *testing.T, changes map[string]string) (*survey.Cluster, *Summary) {
 	for id := range kafka.BrokerID(3) {
 		nodes[zkpaths.BrokerPath(id+1)] = `{"version":1,"host":"b","port":9092}`
 	}
-	tree := survey.NewTree()
+	tree := zkmeta.NewTree()
 	for path, data := range nodes {
-		tree.Put(survey.Znode{Path: path, Data: []byte(data)})
+		tree.Put(zkmeta.Znode{Path: path, Data: []byte(data)})
 	}
 	for path, data := range changes {
 		switch data {
 		case gone:
 			tree.Delete(path)
 		case locked:
-			tree.Put(survey.Znode{Path: path, Code: zkpaths.NoAuth})
+			tree.Put(zkmeta.Znode{Path: path, Code: zkpaths.NoAuth})
 		default:
-			tree.Put(survey.Znode{Path: path, Data: []byte(data)})
+			tree.Put(zkmeta.Znode{Path: path, Data: []byte(data)})
 		}
 	}
-	c, err := survey.Read(t.Context(), tree)
+	c, err := zkmeta.Read(t.Context(), tree)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -91,13 +91,13 @@ type Page struct {
 
 // place is a partition of the cluster.
 type place struct {
-	topic     *survey.Topic
-	partition *survey.Partition
+	topic     *zkmeta.Topic
+	partition *zkmeta.Partition
 	condition Condition
 }
 
 // Rows answers a query about the cluster that s was made from.
-func (s *Summary) Rows(c *survey.Cluster, q Query) Page {
+func (s *Summary) Rows(c *zkmeta.Cluster, q Query) Page {
 	page := Page{Rows: []Row{}}
 	var ranks [conditions][]place
 	s.matching(c, q, func(p place) {
@@ -125,7 +125,7 @@ func (s *Summary) Rows(c *survey.Cluster, q Query) Page {
 	return page
 }
 
-func (s *Summary) matching(c *survey.Cluster, q Query, found func(place)) {
+func (s *Summary) matching(c *zkmeta.Cluster, q Query, found func(place)) {
 	filter, each := []byte(strings.ToLower(q.Filter)), s.each
 	var name []byte
 	for i := range c.Topics {
@@ -147,7 +147,7 @@ func (s *Summary) matching(c *survey.Cluster, q Query, found func(place)) {
 }
 
 // Row returns one partition of the cluster that s was made from.
-func (s *Summary) Row(c *survey.Cluster, tp kafka.TopicPartition) (Row, bool) {
+func (s *Summary) Row(c *zkmeta.Cluster, tp kafka.TopicPartition) (Row, bool) {
 	p := c.Partition(tp)
 	if p == nil {
 		return Row{}, false
@@ -157,7 +157,7 @@ func (s *Summary) Row(c *survey.Cluster, tp kafka.TopicPartition) (Row, bool) {
 }
 
 // Nth returns the partition that has the given index in Summary.Each.
-func Nth(c *survey.Cluster, n int) (kafka.TopicPartition, bool) {
+func Nth(c *zkmeta.Cluster, n int) (kafka.TopicPartition, bool) {
 	for i := 0; i < len(c.Topics) && n >= 0; i++ {
 		if t := &c.Topics[i]; n < len(t.Partitions) {
 			return kafka.TopicPartition{Topic: t.Name, Partition: t.Partitions[n].Partition}, true
@@ -167,11 +167,11 @@ func Nth(c *survey.Cluster, n int) (kafka.TopicPartition, bool) {
 	return kafka.TopicPartition{}, false
 }
 
-func (s *Summary) rowOf(c *survey.Cluster, at place) Row {
+func (s *Summary) rowOf(c *zkmeta.Cluster, at place) Row {
 	p, a := at.partition, s.assignment(at.topic, at.partition)
 	r := Row{Topic: at.topic.Name, Partition: p.Partition, Leader: p.Leader(), Replicas: p.Replicas, ISR: []kafka.BrokerID{},
 		Adding: a.Adding, Removing: a.Removing, Epoch: -1, MinISR: minISR(c, at.topic), Condition: at.condition}
-	if p.State.Status == survey.Present {
+	if p.State.Status == zkmeta.Present {
 		r.ISR, r.Epoch, r.Mtime = append(r.ISR, p.State.Payload.ISR...), p.State.Payload.LeaderEpoch, p.State.Stat.Mtime
 	} else if problem := c.Problem(zkpaths.PartitionStatePath(r.Name())); problem != nil {
 		r.Error = problem.Err.Error()

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -52,21 +52,21 @@ type Broker struct {
 }
 
 // Summarize counts what a cluster has.
-func Summarize(c *survey.Cluster) *Summary {
+func Summarize(c *zkmeta.Cluster) *Summary {
 	s := &Summary{Topics: len(c.Topics), Brokers: []Broker{}, index: map[kafka.BrokerID]int{}, Conditions: map[string]int{},
-		noController: c.Controller.Status == survey.Missing, problems: len(c.Problems)}
+		noController: c.Controller.Status == zkmeta.Missing, problems: len(c.Problems)}
 	_, s.knowsBrokers = c.Children[zkpaths.BrokerIDs]
 	s.targets = map[kafka.TopicPartition][]kafka.BrokerID{}
 	for _, move := range c.Reassignments.Payload {
 		s.targets[move.Partition] = move.Replicas
 	}
-	if node := c.Controller.Payload; c.Controller.Status == survey.Present {
+	if node := c.Controller.Payload; c.Controller.Status == zkmeta.Present {
 		s.Controller = &Controller{ID: node.Broker, KRaft: node.KRaftEpoch >= 0}
 		if node.Timestamp > 0 {
 			s.Controller.Since = time.UnixMilli(node.Timestamp).UTC()
 		}
 	}
-	if c.ControllerEpoch.Status == survey.Present {
+	if c.ControllerEpoch.Status == zkmeta.Present {
 		s.Epoch = new(c.ControllerEpoch.Payload)
 	}
 	for _, b := range c.Brokers {
@@ -105,7 +105,7 @@ func (s *Summary) add(id kafka.BrokerID) *Broker {
 	return &s.Brokers[len(s.Brokers)-1]
 }
 
-func (s *Summary) count(c *survey.Cluster, t *survey.Topic) {
+func (s *Summary) count(c *zkmeta.Cluster, t *zkmeta.Topic) {
 	least := minISR(c, t)
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
@@ -114,7 +114,7 @@ func (s *Summary) count(c *survey.Cluster, t *survey.Topic) {
 			b.Replicas++
 			if p.Leader() == id && !s.down(id) {
 				b.Leads++
-			} else if p.State.Status == survey.Present && !t.Deleting && (s.down(id) || !slices.Contains(p.State.Payload.ISR, id)) {
+			} else if p.State.Status == zkmeta.Present && !t.Deleting && (s.down(id) || !slices.Contains(p.State.Payload.ISR, id)) {
 				b.OutOfSync++
 			}
 		}

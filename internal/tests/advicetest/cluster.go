@@ -8,7 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -34,7 +34,7 @@ type cluster struct {
 
 // state is the znodes at one moment.
 type state struct {
-	*survey.Tree
+	*zkmeta.Tree
 	lasting bool // the controller is idle, so this may stay for any length of time
 	atRest  bool // an operation has ended, and the next one may begin
 	away    kafka.BrokerID
@@ -84,7 +84,7 @@ func (c *cluster) must(err error) {
 
 func (c *cluster) record() {
 	if c.recording {
-		tree, err := survey.Copy(c.t.Context(), c.reader, survey.KafkaRoots())
+		tree, err := zkmeta.Copy(c.t.Context(), c.reader, zkmeta.KafkaRoots())
 		c.must(err)
 		c.states = append(c.states, state{Tree: tree, away: c.away})
 	}

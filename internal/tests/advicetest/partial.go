@@ -10,19 +10,19 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Adviser returns the findings of a tool for a source.
-type Adviser func(*testing.T, survey.Source) []report.Finding
+type Adviser func(*testing.T, zkmeta.Source) []report.Finding
 
 // CheckPartialKnowledge makes each znode that advise reads unreadable, and then damages it, one
 // znode at a time. It fails the test if that leads to a destructive step that the intact tree does
 // not get, other than the repair of the damaged znode.
-func CheckPartialKnowledge(t *testing.T, tree *survey.Tree, advise Adviser) {
+func CheckPartialKnowledge(t *testing.T, tree *zkmeta.Tree, advise Adviser) {
 	t.Helper()
 	for z := range tree.Below("/") { // so that the version 0 of a failed read is never right
 		z.Stat.Version++
@@ -51,7 +51,7 @@ func CheckPartialKnowledge(t *testing.T, tree *survey.Tree, advise Adviser) {
 
 // recorder notes the paths that are read.
 type recorder struct {
-	*survey.Tree
+	*zkmeta.Tree
 	paths map[string]bool
 }
 
@@ -64,11 +64,11 @@ func (r recorder) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Nod
 
 // variant is a znode that tells less than the original.
 type variant struct {
-	survey.Znode
+	zkmeta.Znode
 	how string
 }
 
-func variants(z survey.Znode) []variant {
+func variants(z zkmeta.Znode) []variant {
 	denied, cut, empty := variant{z, "unreadable"}, variant{z, "cut off"}, variant{z, "empty"}
 	denied.Code, cut.Data, empty.Data = zkpaths.NoAuth, []byte(`{"version":`), nil
 	switch {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -30,7 +30,7 @@ type Moment struct {
 // Transit is a tool to be run during ordinary operations.
 type Transit struct {
 	// Advise examines src, and calls wait before it checks again.
-	Advise func(t *testing.T, src survey.Source, wait func(context.Context) error) []report.Finding
+	Advise func(t *testing.T, src zkmeta.Source, wait func(context.Context) error) []report.Finding
 	// Describes reports whether a finding only states that the operation is under way.
 	Describes func(Moment, report.Finding) bool
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/secure/certs"
+	"github.com/zkcontroller/zkcontroller/internal/security/certs"
 )
 
 // Authority issues certificates.

@@ -10,7 +10,7 @@ import (
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"software.sslmate.com/src/go-pkcs12"
 
-	"github.com/zkcontroller/zkcontroller/internal/secure/certs"
+	"github.com/zkcontroller/zkcontroller/internal/security/certs"
 )
 
 // The formats of stores, as in ssl.keystore.type.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/metadatalog"
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/metadatalog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 

@@ -3,7 +3,7 @@ package krafttest
 import (
 	"bytes"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/password"
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/password"
 )
 
 const (

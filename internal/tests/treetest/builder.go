@@ -3,7 +3,7 @@ package treetest
 import (
 	"fmt"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -20,13 +20,13 @@ type IDs = []kafka.BrokerID
 
 // Builder writes Kafka's znodes into a tree.
 type Builder struct {
-	*survey.Tree
+	*zkmeta.Tree
 	zxid int64
 }
 
 // New returns a cluster without brokers, controller and topics.
 func New() *Builder {
-	b := &Builder{Tree: survey.NewTree()}
+	b := &Builder{Tree: zkmeta.NewTree()}
 	for _, path := range zkpaths.PersistentPaths(kafka.V3_9IV0) {
 		b.Set(path, nil)
 	}
@@ -86,7 +86,7 @@ func (b *Builder) write(path string, data []byte, owner int64) {
 	if ok {
 		z.Stat.Version++
 	} else {
-		z = survey.Znode{Path: path, Stat: zkpaths.Stat{Czxid: b.zxid, EphemeralOwner: owner}}
+		z = zkmeta.Znode{Path: path, Stat: zkpaths.Stat{Czxid: b.zxid, EphemeralOwner: owner}}
 	}
 	z.Data, z.Stat.Mzxid, z.Stat.Mtime = data, b.zxid, Mtime
 	b.Put(z)

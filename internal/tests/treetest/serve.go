@@ -5,21 +5,21 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
 // Serve starts a ZooKeeper that has the tree and returns its address. Ephemeral
 // nodes stay until they are deleted; those with the code NoAuth cannot be read.
-func Serve(t testing.TB, tree *survey.Tree) string {
+func Serve(t testing.TB, tree *zkmeta.Tree) string {
 	t.Helper()
 	_, addr := Server(t, tree)
 	return addr
 }
 
 // Server is like Serve, and also returns the server.
-func Server(t testing.TB, tree *survey.Tree) (*zkserver.Server, string) {
+func Server(t testing.TB, tree *zkmeta.Tree) (*zkserver.Server, string) {
 	t.Helper()
 	s, err := zkserver.New(zkserver.Options{FourLetterWords: []string{"*"}})
 	if err != nil {
@@ -42,7 +42,7 @@ func Server(t testing.TB, tree *survey.Tree) (*zkserver.Server, string) {
 	return s, l.Addr().String()
 }
 
-func restore(into *zkserver.Tree, tree *survey.Tree) error {
+func restore(into *zkserver.Tree, tree *zkmeta.Tree) error {
 	for z := range tree.Below("/") {
 		st := z.Stat
 		saved := zkserver.Saved{Path: z.Path, Data: z.Data, ACL: zkserver.OpenACL(), Created: st.NumChildren, Stat: zkserver.Stat{
@@ -62,8 +62,8 @@ func restore(into *zkserver.Tree, tree *survey.Tree) error {
 }
 
 // Below returns a copy of the tree that lies below a chroot.
-func Below(chroot string, tree *survey.Tree) *survey.Tree {
-	moved := survey.NewTree()
+func Below(chroot string, tree *zkmeta.Tree) *zkmeta.Tree {
+	moved := zkmeta.NewTree()
 	for z := range tree.Below("/") {
 		z.Path = chroot + z.Path
 		moved.Put(z)

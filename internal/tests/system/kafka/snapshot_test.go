@@ -13,7 +13,7 @@ import (
 
 	zkclient "github.com/go-zookeeper/zk"
 
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/quorum"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -144,8 +144,8 @@ func (b *eitherBroker) control(r control.Request, want kafka.ErrorCode) {
 }
 
 // awaitKRaft waits until the broker has handled the KRaft controller's requests so far.
-func (b *eitherBroker) awaitKRaft(kc *quorum.Controller, marker string) {
-	b.must(kc.AwaitState(b.ctx, quorum.DualWrite))
+func (b *eitherBroker) awaitKRaft(kc *kraftprocess.Controller, marker string) {
+	b.must(kc.AwaitState(b.ctx, kraftprocess.DualWrite))
 	b.await("the KRaft controller creates a topic", func() bool {
 		_, codes := b.send(kc.Addr(), "CreateTopics", 7, `{"Topics":[{"Topic":%q,"NumPartitions":1,"ReplicationFactor":%d}]}`, marker, len(b.seeds))
 		return codes == ""

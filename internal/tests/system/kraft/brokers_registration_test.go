@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/quorum"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/registration"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -21,7 +21,7 @@ import (
 )
 
 // countingBroker returns a broker whose port counts control requests.
-func countingBroker(r *clientRig, id kafka.BrokerID) (registration.Broker, *atomic.Int32) {
+func countingBroker(r *clientRig, id kafka.BrokerID) (kraftregistration.Broker, *atomic.Int32) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	r.must(err)
 	var requests atomic.Int32
@@ -30,7 +30,7 @@ func countingBroker(r *clientRig, id kafka.BrokerID) (registration.Broker, *atom
 		requests.Add(1)
 		req.ReplyControl(control.Response{})
 	}), wire.ServerOptions{Table: []wire.APIVersion{{Key: 4, VersionRange: all}, {Key: 6, VersionRange: all}, {Key: 18, VersionRange: all}}}).Close)
-	return registration.Broker{ID: id, ClusterID: r.clusterID(), Level: 21, Directories: [][16]byte{registration.NewID()},
+	return kraftregistration.Broker{ID: id, ClusterID: r.clusterID(), Level: 21, Directories: [][16]byte{kraftregistration.NewID()},
 		Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "127.0.0.1", Port: int32(ln.Addr().(*net.TCPAddr).Port)}}}, &requests
 }
 
@@ -39,31 +39,31 @@ func TestQuorumTreatsRegistrationsAsSpecified(t *testing.T) {
 	krafttest.Full(t)
 	r := newClientRig(t, zktest.StartCluster(t, zktest.Release("3.9"), zktest.Brokers(1), zktest.Topic("pay", 1, 1)).ZooKeeper)
 	kc := r.startQuorum(0, nil)
-	r.must(kc.AwaitState(r.ctx, quorum.WaitForBrokers))
-	channel := registration.NewChannel([]string{kc.Addr()}, wire.DialOptions{})
+	r.must(kc.AwaitState(r.ctx, kraftprocess.WaitForBrokers))
+	channel := kraftregistration.NewChannel([]string{kc.Addr()}, wire.DialOptions{})
 	defer channel.Close()
 	one, toOne := countingBroker(r, 1)
-	first := registration.Start(channel, registration.Options{Broker: one})
+	first := kraftregistration.Start(channel, kraftregistration.Options{Broker: one})
 	defer first.Close()
 	r.must(first.Unfenced(r.ctx))
 	two, toTwo := countingBroker(r, 2)
 	for name, c := range map[string]struct {
-		change func(*registration.Broker)
+		change func(*kraftregistration.Broker)
 		want   kafka.ErrorCode
 	}{
-		"other cluster":     {func(b *registration.Broker) { b.ClusterID = krafttest.ClusterID }, registration.InconsistentClusterID},
-		"id with a session": {func(b *registration.Broker) { b.ID = 1 }, registration.DuplicateBrokerRegistration},
-		"directory twice":   {func(b *registration.Broker) { b.Directories = append(b.Directories, b.Directories...) }, registration.InvalidRegistration},
-		"directory taken":   {func(b *registration.Broker) { b.Directories = one.Directories }, registration.InvalidRegistration},
+		"other cluster":     {func(b *kraftregistration.Broker) { b.ClusterID = krafttest.ClusterID }, kraftregistration.InconsistentClusterID},
+		"id with a session": {func(b *kraftregistration.Broker) { b.ID = 1 }, kraftregistration.DuplicateBrokerRegistration},
+		"directory twice":   {func(b *kraftregistration.Broker) { b.Directories = append(b.Directories, b.Directories...) }, kraftregistration.InvalidRegistration},
+		"directory taken":   {func(b *kraftregistration.Broker) { b.Directories = one.Directories }, kraftregistration.InvalidRegistration},
 	} {
 		b := two
 		c.change(&b)
-		l := registration.Start(channel, registration.Options{Broker: b})
+		l := kraftregistration.Start(channel, kraftregistration.Options{Broker: b})
 		r.await(name+" is refused with "+c.want.String(), func() bool { return errors.Is(l.Status().Err, c.want) })
 		l.Close()
 	}
 
-	r.must(kc.AwaitState(r.ctx, quorum.DualWrite))
+	r.must(kc.AwaitState(r.ctx, kraftprocess.DualWrite))
 	epoch := r.ask(kc.Addr(), "BrokerRegistration", 4, `{"BrokerID":2,"ClusterID":%q,"IncarnationID":[2],"IsMigratingZkBroker":true,"LogDirs":[[2]],
 		"Listeners":[{"Name":"PLAINTEXT","Host":"127.0.0.1","Port":%d}],"Features":[{"Name":"metadata.version","MinSupportedVersion":21,"MaxSupportedVersion":21}]}`,
 		two.ClusterID, two.Endpoints[0].Port).(*kmsg.BrokerRegistrationResponse).BrokerEpoch
@@ -89,9 +89,9 @@ func TestVoterWithoutMajorityAnswersNotController(t *testing.T) {
 	port := r.freePort()
 	broker, _ := countingBroker(r, 1) // its port also stands for a voter that never votes
 	kc := r.startQuorum(port, map[string]string{"controller.quorum.voters": fmt.Sprintf("3000@127.0.0.1:%d,3001@127.0.0.1:%d", port, broker.Endpoints[0].Port)})
-	channel := registration.NewChannel([]string{kc.Addr()}, wire.DialOptions{})
+	channel := kraftregistration.NewChannel([]string{kc.Addr()}, wire.DialOptions{})
 	defer channel.Close()
-	l := registration.Start(channel, registration.Options{Broker: broker})
+	l := kraftregistration.Start(channel, kraftregistration.Options{Broker: broker})
 	defer l.Close()
 	r.await("the voter answers NOT_CONTROLLER", func() bool { return errors.Is(l.Status().Err, kafka.NotController) })
 }

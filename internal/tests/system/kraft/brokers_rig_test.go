@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/quorum"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -94,10 +94,10 @@ func (r *clientRig) freePort() int {
 	return port
 }
 
-func (r *clientRig) startQuorum(port int, keys map[string]string) *quorum.Controller {
-	in, err := quorum.Find(r.ctx, kafka39(r.t))
+func (r *clientRig) startQuorum(port int, keys map[string]string) *kraftprocess.Controller {
+	in, err := kraftprocess.Find(r.ctx, kafka39(r.t))
 	r.must(err)
-	kc, err := quorum.Start(r.ctx, quorum.Options{Kafka: in, Dir: r.t.TempDir(), ClusterID: r.clusterID(), ZooKeeper: r.zk.Connect(), Port: port, Properties: keys,
+	kc, err := kraftprocess.Start(r.ctx, kraftprocess.Options{Kafka: in, Dir: r.t.TempDir(), ClusterID: r.clusterID(), ZooKeeper: r.zk.Connect(), Port: port, Properties: keys,
 		Loggers: map[string]string{"org.apache.kafka.controller": "INFO"}})
 	r.must(err)
 	r.t.Cleanup(kc.Kill)

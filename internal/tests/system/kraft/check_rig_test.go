@@ -12,20 +12,20 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/readiness"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/registration"
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/readiness"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
 // checkLab starts Kafka's servers from the very files that kraft check is given,
-// including those that package quorum would not write.
+// including those that package kraftprocess would not write.
 type checkLab struct {
 	*testing.T
 	dir    string // the working directory of all processes
@@ -34,7 +34,7 @@ type checkLab struct {
 	quorum string // the address of controller 3000
 }
 
-func newCheckLab(t *testing.T, tree *survey.Tree) *checkLab {
+func newCheckLab(t *testing.T, tree *zkmeta.Tree) *checkLab {
 	krafttest.Full(t)
 	testenv.KafkaJars(t, "3.9.1")
 	l := &checkLab{T: t, dir: t.TempDir()}
@@ -46,7 +46,7 @@ func newCheckLab(t *testing.T, tree *survey.Tree) *checkLab {
 }
 
 // loopbackBase returns the base tree with brokers at unused loopback ports.
-func loopbackBase(t *testing.T) *survey.Tree {
+func loopbackBase(t *testing.T) *zkmeta.Tree {
 	b := krafttest.Base()
 	for id := range kafka.BrokerID(3) {
 		krafttest.Listen(b, id+1, (&checkLab{T: t}).port())
@@ -148,10 +148,10 @@ func (p *checkJVM) stop() {
 }
 
 func (l *checkLab) register(id kafka.BrokerID) error {
-	channel := registration.NewChannel([]string{l.quorum}, wire.DialOptions{})
+	channel := kraftregistration.NewChannel([]string{l.quorum}, wire.DialOptions{})
 	l.Cleanup(channel.Close)
-	life := registration.Start(channel, registration.Options{Broker: registration.Broker{ID: id, ClusterID: krafttest.ClusterID, Level: registration.Level(kafka.V3_9IV0),
-		Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "127.0.0.1", Port: l.port()}}, Directories: [][16]byte{registration.NewID()}}})
+	life := kraftregistration.Start(channel, kraftregistration.Options{Broker: kraftregistration.Broker{ID: id, ClusterID: krafttest.ClusterID, Level: kraftregistration.Level(kafka.V3_9IV0),
+		Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "127.0.0.1", Port: l.port()}}, Directories: [][16]byte{kraftregistration.NewID()}}})
 	l.Cleanup(life.Close)
 	return life.Registered(l.Context())
 }

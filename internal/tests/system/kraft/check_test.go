@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/registration"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -37,7 +37,7 @@ func (l *checkLab) verdicts(n int, args []string) (verdicts []string) {
 }
 
 func TestCheckFilesAgainstKafka(t *testing.T) {
-	l, cases, args := newCheckLab(t, survey.NewTree()), krafttest.FileCases(), []string{"files"}
+	l, cases, args := newCheckLab(t, zkmeta.NewTree()), krafttest.FileCases(), []string{"files"}
 	for i, c := range cases {
 		args = append(args, l.write(fmt.Sprint(i), c.Text))
 	}
@@ -51,7 +51,7 @@ func TestCheckFilesAgainstKafka(t *testing.T) {
 }
 
 func TestCheckPayloadsAgainstKafka(t *testing.T) {
-	l, cases, args := newCheckLab(t, survey.NewTree()), krafttest.Payloads(), []string{"trees", krafttest.EncoderSecret}
+	l, cases, args := newCheckLab(t, zkmeta.NewTree()), krafttest.Payloads(), []string{"trees", krafttest.EncoderSecret}
 	for _, p := range cases {
 		args = append(args, treetest.Serve(t, p.Tree().Tree))
 	}
@@ -117,7 +117,7 @@ var checkStarts = map[string]func(*checkLab){
 	"K-041 other id and K-038 no authorizer": func(l *checkLab) {
 		file := l.file("c", krafttest.ControllerFile)
 		c := l.startKRaft(file, "AAAAAAAAAAAAAAAAAAAAAg").logs(kafkaStarted)
-		if err := l.register(1); !errors.Is(err, registration.InconsistentClusterID) {
+		if err := l.register(1); !errors.Is(err, kraftregistration.InconsistentClusterID) {
 			l.Errorf("registration: %v", err)
 		}
 		acl := kmsg.CreateACLsRequestCreation{ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: "pay", ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
@@ -180,7 +180,7 @@ func (l *checkLab) compilePolicy() {
 // TestCheckRealTree checks the znodes that a secured broker has written: quotas, SCRAM
 // credentials, ACLs, a token and an encrypted password.
 func TestCheckRealTree(t *testing.T) {
-	l := newCheckLab(t, survey.NewTree())
+	l := newCheckLab(t, zkmeta.NewTree())
 	l.compilePolicy()
 	plain, sasl := l.address(), l.address()
 	common := []string{"password.encoder.secret=\\u00e9" + krafttest.Secret, "delegation.token.secret.key=" + krafttest.Secret, "super.users=User:admin;User:ANONYMOUS"}

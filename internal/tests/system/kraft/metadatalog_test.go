@@ -18,20 +18,20 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/metadatalog"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/quorum"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/registration"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
 	"github.com/zkcontroller/zkcontroller/internal/tests/dumptest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/metadatalog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-var rewriteMetadataLogs = flag.Bool("rewrite-metadata-logs", false, "replace the testdata of internal/kraft/metadatalog")
+var rewriteMetadataLogs = flag.Bool("rewrite-metadata-logs", false, "replace the testdata of internal/tools/kraft/metadatalog")
 
 func TestMetadataLog(t *testing.T) {
 	krafttest.Full(t)
@@ -49,16 +49,16 @@ func TestMetadataLog(t *testing.T) {
 type logRecorder struct {
 	*testing.T
 	out  string
-	opts quorum.Options
+	opts kraftprocess.Options
 	port int32 // of all brokers; nobody answers
 	zk   *zkstore.Session
-	kc   *quorum.Controller
+	kc   *kraftprocess.Controller
 }
 
 func newLogRecorder(t *testing.T, name string) *logRecorder {
 	r := &logRecorder{T: t, out: t.TempDir(), opts: childOptions(t)}
 	if *rewriteMetadataLogs {
-		r.out = filepath.Join("../../../kraft/metadatalog/testdata/kafka-3.9.1", name)
+		r.out = filepath.Join("../../../tools/kraft/metadatalog/testdata/kafka-3.9.1", name)
 		r.must(errors.Join(os.RemoveAll(r.out), os.MkdirAll(r.out, 0o755)))
 	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -91,7 +91,7 @@ func (r *logRecorder) eventually(try func() error) {
 func (r *logRecorder) try(req kmsg.Request, body string, args ...any) (kmsg.Response, error) {
 	r.Helper()
 	r.must(json.Unmarshal(fmt.Appendf(nil, body, args...), req))
-	channel := registration.NewChannel([]string{r.kc.Addr()}, wire.DialOptions{ClientID: "test"})
+	channel := kraftregistration.NewChannel([]string{r.kc.Addr()}, wire.DialOptions{ClientID: "test"})
 	defer channel.Close()
 	resp, err := channel.Ask(childContext(r.T), req, 0, req.MaxVersion())
 	if text, _ := json.Marshal(resp); regexp.MustCompile(`"ErrorCode":[^0]`).Match(text) {
@@ -134,7 +134,7 @@ func (r *logRecorder) createTopic(name string) {
 }
 
 // tree returns the base tree with every kind of metadata, and a quota that ends the first copy.
-func (r *logRecorder) tree() *survey.Tree {
+func (r *logRecorder) tree() *zkmeta.Tree {
 	const (
 		scram = "salt=c2FsdA==,stored_key=c3RvcmVk,server_key=c2VydmVy,iterations=4096"
 		token = `{"version":%d,"owner":"User%%3Aalice",%s"renewers":["User%%3Ac%%40x","User%%3Ab"],"issueTimestamp":1000,` +
@@ -194,8 +194,8 @@ func (r *logRecorder) recordMigration() (dir string) {
 	r.heartbeat(1, epoch, false)
 	r.heartbeat(2, r.register(2, true, 21, 21), false)
 	r.register(3, true, 21, 21)
-	err = r.kc.AwaitState(childContext(r.T), quorum.DualWrite)
-	if exit, ok := errors.AsType[*quorum.ExitError](err); !ok || !strings.Contains(exit.Error(), "fast") {
+	err = r.kc.AwaitState(childContext(r.T), kraftprocess.DualWrite)
+	if exit, ok := errors.AsType[*kraftprocess.ExitError](err); !ok || !strings.Contains(exit.Error(), "fast") {
 		r.Fatalf("a malformed quota: %v", err)
 	}
 	_, err = r.zk.Write(r.Context(), zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Set, Path: zkpaths.ConfigClients + "/app",
@@ -220,7 +220,7 @@ func (r *logRecorder) recordMigration() (dir string) {
 
 func (r *logRecorder) restart(changes map[string]string) {
 	r.must(r.kc.Restart(childContext(r.T), changes))
-	r.must(r.kc.AwaitState(childContext(r.T), quorum.DualWrite))
+	r.must(r.kc.AwaitState(childContext(r.T), kraftprocess.DualWrite))
 }
 
 func (r *logRecorder) change(epochOf1 int64) {
@@ -244,7 +244,7 @@ func (r *logRecorder) change(epochOf1 int64) {
 func (r *logRecorder) awaitEqual(recordType string) (log *metadatalog.Log) {
 	r.Helper()
 	r.eventually(func() error {
-		cluster, err := survey.Read(r.Context(), r.zk)
+		cluster, err := zkmeta.Read(r.Context(), r.zk)
 		r.must(err)
 		log, err = metadatalog.Read(r.Context(), r.kc.MetadataDir(), cluster.Migration.Payload.MetadataOffset)
 		r.must(err)
@@ -282,7 +282,7 @@ func (r *logRecorder) recordVersions() (dir string) {
 
 // saveTree saves the payloads of the tree by path, and returns its image.
 func (r *logRecorder) saveTree(name string) *metadatalog.Image {
-	tree, err := survey.Copy(r.Context(), r.zk, append(survey.KafkaRoots(), zkpaths.DelegationTokens, zkpaths.ACLs, zkpaths.ExtendedACLs))
+	tree, err := zkmeta.Copy(r.Context(), r.zk, append(zkmeta.KafkaRoots(), zkpaths.DelegationTokens, zkpaths.ACLs, zkpaths.ExtendedACLs))
 	r.must(err)
 	payloads := map[string]string{}
 	for z := range tree.Below("/") {

@@ -7,9 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/quorum"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -31,7 +31,7 @@ func TestInterferenceWithDualWrite(t *testing.T) {
 		s.createTopic("early")
 		s.await("a write without /controller", func() bool { return s.cluster().Topic("early") != nil })
 		s.awaitPulse()
-		s.equal("/controller", s.cluster().Controller.Status, survey.Missing)
+		s.equal("/controller", s.cluster().Controller.Status, zkmeta.Missing)
 		s.equal("/controller_epoch", s.cluster().ControllerEpoch.Payload, 6)
 	})
 	s.step("M-023", func() {
@@ -88,7 +88,7 @@ func (s *stage) claimBeforeWrite() {
 func (s *stage) stickOnTopicWithoutID() (repair func()) {
 	s.write(zkpaths.Create, zkpaths.TopicPath("plain"), []byte(`{"version":2,"partitions":{"0":[1]}}`))
 	s.restartKRaft(nil)
-	s.awaitStuck(quorum.SyncKRaftToZK, "Error in topic consumer")
+	s.awaitStuck(kraftprocess.SyncKRaftToZK, "Error in topic consumer")
 	return func() {
 		s.write(zkpaths.Delete, zkpaths.TopicPath("plain"), nil)
 		s.awaitDualWrite()
@@ -113,7 +113,7 @@ func TestRestartsAfterDamage(t *testing.T) {
 	s.step("M-034", func() {
 		s.configure(kmsg.ConfigResourceTypeClientMetrics, "all", "interval.ms", "60000")
 		s.restartKRaft(nil)
-		s.awaitStuck(quorum.SyncKRaftToZK, "Unknown config resource type")
+		s.awaitStuck(kraftprocess.SyncKRaftToZK, "Unknown config resource type")
 		s.awaitPhase(phase.Silent, 0)
 	})
 }
@@ -150,9 +150,9 @@ func TestSecondAttempt(t *testing.T) {
 		s.createTopic("lost")
 		s.awaitPhase(phase.HalfCleared, 1)
 		s.restartKRaft(nil)
-		_, err := s.kc.Await(s.ctx, func(st quorum.Status) bool {
+		_, err := s.kc.Await(s.ctx, func(st kraftprocess.Status) bool {
 			_, gaveUp := st.Find("indicates an active migration, but the ZK state does not")
-			return gaveUp && st.State == quorum.Inactive
+			return gaveUp && st.State == kraftprocess.Inactive
 		})
 		s.check(err)
 		s.awaitPhase(phase.HalfCleared, 1)
@@ -197,7 +197,7 @@ func TestEarlierClaimBlocksANewQuorum(t *testing.T) {
 	s.startKRaft()
 	s.register()
 	s.step("M-054", func() {
-		s.awaitStuck(quorum.BecomeController, "Cannot register KRaft controller")
+		s.awaitStuck(kraftprocess.BecomeController, "Cannot register KRaft controller")
 		s.equal("/controller", s.cluster().Controller, before.Controller)
 	})
 }

@@ -12,11 +12,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/quorum"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/registration"
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
@@ -31,14 +31,14 @@ type stage struct {
 	testing.TB            // the current step
 	whole      testing.TB // owns the processes
 	ctx        context.Context
-	kafka      quorum.Installation
+	kafka      kraftprocess.Installation
 	zk         string
 	session    *zkstore.Session
 	mute       int32 // a port that accepts connections and never answers
 
-	kc      *quorum.Controller
-	channel *registration.Channel
-	brokers []*registration.Lifecycle
+	kc      *kraftprocess.Controller
+	channel *kraftregistration.Channel
+	brokers []*kraftregistration.Lifecycle
 }
 
 // newStage serves g, whose brokers get the mute port.
@@ -63,7 +63,7 @@ func newStage(t testing.TB, g *treetest.Builder) *stage {
 	s.session, err = zkstore.Dial(ctx, zkstore.Options{Servers: []string{s.zk}, SessionTimeout: 40 * time.Second}, func(zkpaths.Notice) {})
 	s.check(err)
 	t.Cleanup(func() { _ = s.session.Close(context.Background()) })
-	s.kafka, err = quorum.Find(ctx, jars)
+	s.kafka, err = kraftprocess.Find(ctx, jars)
 	s.check(err)
 	return s
 }
@@ -113,7 +113,7 @@ func (s *stage) startKRaft(properties ...string) {
 		key, value, _ := strings.Cut(p, "=")
 		keys[key] = value
 	}
-	kc, err := quorum.Start(s.ctx, quorum.Options{Kafka: s.kafka, Dir: s.whole.TempDir(), ClusterID: krafttest.ClusterID, ZooKeeper: s.zk,
+	kc, err := kraftprocess.Start(s.ctx, kraftprocess.Options{Kafka: s.kafka, Dir: s.whole.TempDir(), ClusterID: krafttest.ClusterID, ZooKeeper: s.zk,
 		Loggers:    map[string]string{"kafka.zookeeper.ZooKeeperClient": "INFO", "org.apache.kafka.controller.FeatureControlManager": "INFO"},
 		Properties: keys})
 	s.check(err)
@@ -124,9 +124,9 @@ func (s *stage) startKRaft(properties ...string) {
 			s.whole.Logf("the KRaft controller was in %s; its last error: %s", status.State, last)
 		}
 	})
-	s.kc, s.channel, s.brokers = kc, registration.NewChannel([]string{kc.Addr()}, wire.DialOptions{}), nil
+	s.kc, s.channel, s.brokers = kc, kraftregistration.NewChannel([]string{kc.Addr()}, wire.DialOptions{}), nil
 	s.whole.Cleanup(s.channel.Close)
-	s.check(kc.AwaitState(s.ctx, quorum.WaitForBrokers))
+	s.check(kc.AwaitState(s.ctx, kraftprocess.WaitForBrokers))
 }
 
 func (s *stage) restartKRaft(changes map[string]string) {
@@ -136,8 +136,8 @@ func (s *stage) restartKRaft(changes map[string]string) {
 	s.check(s.kc.Restart(s.ctx, changes))
 }
 
-func (s *stage) broker(id kafka.BrokerID) registration.Broker {
-	return registration.Broker{ID: id, ClusterID: krafttest.ClusterID, Level: 21, Directories: [][16]byte{registration.NewID()},
+func (s *stage) broker(id kafka.BrokerID) kraftregistration.Broker {
+	return kraftregistration.Broker{ID: id, ClusterID: krafttest.ClusterID, Level: 21, Directories: [][16]byte{kraftregistration.NewID()},
 		Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "127.0.0.1", Port: s.mute}}}
 }
 
@@ -148,22 +148,22 @@ func (s *stage) register() {
 	}
 }
 
-func (s *stage) join(b registration.Broker) *registration.Lifecycle {
-	l := registration.Start(s.channel, registration.Options{Broker: b, Interval: 500 * time.Millisecond})
+func (s *stage) join(b kraftregistration.Broker) *kraftregistration.Lifecycle {
+	l := kraftregistration.Start(s.channel, kraftregistration.Options{Broker: b, Interval: 500 * time.Millisecond})
 	s.whole.Cleanup(l.Close)
 	return l
 }
 
 func (s *stage) awaitDualWrite() {
 	s.Helper()
-	s.check(s.kc.AwaitState(s.ctx, quorum.DualWrite))
+	s.check(s.kc.AwaitState(s.ctx, kraftprocess.DualWrite))
 	for _, l := range s.brokers {
 		s.check(l.Unfenced(s.ctx))
 	}
 }
 
 // awaitStuck waits until the driver repeats a message, and checks its state.
-func (s *stage) awaitStuck(state quorum.State, text string) {
+func (s *stage) awaitStuck(state kraftprocess.State, text string) {
 	s.Helper()
 	_, err := s.kc.AwaitEntry(s.ctx, text, 3)
 	s.check(err)
@@ -173,7 +173,7 @@ func (s *stage) awaitStuck(state quorum.State, text string) {
 // ask sends a request to the KRaft controller over a new connection.
 func (s *stage) ask(req kmsg.Request, version int16) kmsg.Response {
 	s.Helper()
-	channel := registration.NewChannel([]string{s.kc.Addr()}, wire.DialOptions{})
+	channel := kraftregistration.NewChannel([]string{s.kc.Addr()}, wire.DialOptions{})
 	defer channel.Close()
 	resp, err := channel.Ask(s.ctx, req, version, version)
 	s.check(err)
@@ -195,22 +195,22 @@ func (s *stage) configure(kind kmsg.ConfigResourceType, name, key, value string)
 	s.equal("IncrementalAlterConfigs", resp.Resources[0].ErrorCode, 0)
 }
 
-func (s *stage) cluster() *survey.Cluster {
+func (s *stage) cluster() *zkmeta.Cluster {
 	s.Helper()
-	c, err := survey.Read(s.whole.Context(), s.session)
+	c, err := zkmeta.Read(s.whole.Context(), s.session)
 	s.check(err)
 	return c
 }
 
-func (s *stage) tree() *survey.Tree {
+func (s *stage) tree() *zkmeta.Tree {
 	s.Helper()
-	tree, err := survey.Copy(s.ctx, s.session, survey.KafkaRoots())
+	tree, err := zkmeta.Copy(s.ctx, s.session, zkmeta.KafkaRoots())
 	s.check(err)
 	return tree
 }
 
 // changesSince lists the differences from an earlier tree; with all, also those of versions.
-func (s *stage) changesSince(before *survey.Tree, all bool) (changes []string) {
+func (s *stage) changesSince(before *zkmeta.Tree, all bool) (changes []string) {
 	for _, d := range snapshot.Diff(before, s.tree(), all) {
 		changes = append(changes, d.About+" "+d.Field)
 	}

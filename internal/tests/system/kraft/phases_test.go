@@ -13,10 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/phase"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/quorum"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/registration"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
@@ -62,7 +62,7 @@ func TestThereAndBack(t *testing.T) {
 		s.equal("/controller", s.cluster().Controller, before.Controller)
 		s.equal("/migration", s.cluster().Migration.Payload, "{-1 -1 -1 -1}")
 		s.awaitPhase(phase.Prepared, 0)
-		s.equal("the driver's state", s.kc.Status().State, quorum.WaitForBrokers)
+		s.equal("the driver's state", s.kc.Status().State, kraftprocess.WaitForBrokers)
 	})
 	tap.Take()
 	s.join(s.broker(4))
@@ -110,7 +110,7 @@ func (s *stage) produce(topic string) {
 func (s *stage) refusedRegistrations() {
 	old, internal, diskless := s.broker(1), s.broker(2), s.broker(3)
 	old.Level, internal.Endpoints[0].Listener, diskless.Directories = 14, "INTERNAL", nil
-	for i, b := range []registration.Broker{old, internal, diskless} {
+	for i, b := range []kraftregistration.Broker{old, internal, diskless} {
 		l := s.join(b)
 		if err, want := l.Registered(s.ctx), []kafka.ErrorCode{35, 119, 119}[i]; !errors.Is(err, want) {
 			s.Errorf("broker %d: got %v, want error code %d", b.ID, err, want)
@@ -119,7 +119,7 @@ func (s *stage) refusedRegistrations() {
 	}
 }
 
-func (s *stage) migrated(before *survey.Cluster) {
+func (s *stage) migrated(before *zkmeta.Cluster) {
 	s.awaitDualWrite()
 	c := s.cluster()
 	s.equal("the owner of /controller", c.Controller.Stat.EphemeralOwner, 0)
@@ -176,7 +176,7 @@ func (s *stage) refusedWrites() {
 
 // changes returns functions that each ask the KRaft controller for a change and wait for it in ZooKeeper.
 func (s *stage) changes() []func() {
-	made := func(what string, done func(*survey.Topic) bool) {
+	made := func(what string, done func(*zkmeta.Topic) bool) {
 		s.await(what, func() bool {
 			t := s.cluster().Topic("made")
 			return t != nil && len(t.Partitions) == 1 && done(t)
@@ -184,15 +184,15 @@ func (s *stage) changes() []func() {
 	}
 	return []func(){func() {
 		id := s.createTopic("made")
-		made("the topic", func(t *survey.Topic) bool { return t.Payload.ID == id && t.Partitions[0].Leader() == 1 })
+		made("the topic", func(t *zkmeta.Topic) bool { return t.Payload.ID == id && t.Partitions[0].Leader() == 1 })
 		s.equal("the controller epoch of its state", s.cluster().Topic("made").Partitions[0].State.Payload.ControllerEpoch, 1)
 	}, func() {
 		s.configure(kmsg.ConfigResourceTypeTopic, "made", "retention.ms", "3600000")
-		made("the configuration", func(t *survey.Topic) bool { return t.Config.Payload["retention.ms"] == "3600000" })
+		made("the configuration", func(t *zkmeta.Topic) bool { return t.Config.Payload["retention.ms"] == "3600000" })
 	}, func() {
 		s.ask(&kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: 60000, Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: "made",
 			Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: []int32{2, 3}}}}}}, 0)
-		made("the move", func(t *survey.Topic) bool {
+		made("the move", func(t *zkmeta.Topic) bool {
 			return slices.Equal(t.Partitions[0].Replicas, treetest.IDs{2, 3}) && t.Partitions[0].Leader() == 2
 		})
 	}, func() {

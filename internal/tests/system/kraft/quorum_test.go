@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/metadatalog"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/quorum"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/metadatalog"
 )
 
 // childContext limits one wait for a KRaft controller.
@@ -27,13 +27,13 @@ func childContext(t *testing.T) context.Context {
 }
 
 // childOptions returns the options of a KRaft controller, without ZooKeeper.
-func childOptions(t *testing.T) quorum.Options {
+func childOptions(t *testing.T) kraftprocess.Options {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("starts a JVM")
 	}
 	jars := testenv.KafkaJars(t, "3.9.1")
-	kafka, err := quorum.Find(childContext(t), jars)
+	kafka, err := kraftprocess.Find(childContext(t), jars)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,12 +41,12 @@ func childOptions(t *testing.T) quorum.Options {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return quorum.Options{Kafka: kafka, Dir: t.TempDir(), ClusterID: krafttest.ClusterID, Port: port}
+	return kraftprocess.Options{Kafka: kafka, Dir: t.TempDir(), ClusterID: krafttest.ClusterID, Port: port}
 }
 
-func startChild(t *testing.T, o quorum.Options) *quorum.Controller {
+func startChild(t *testing.T, o kraftprocess.Options) *kraftprocess.Controller {
 	t.Helper()
-	kc, err := quorum.Start(childContext(t), o)
+	kc, err := kraftprocess.Start(childContext(t), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,20 +63,20 @@ func TestQuorumChild(t *testing.T) {
 	o.Dir, o.ClusterID, o.MetadataVersion = filepath.Join(o.Dir, "a b,c"), "-AAAAAAAAAAAAAAAAAAAAQ", "3.7"
 	o.Properties = map[string]string{"inter.broker.listener.name": "controller"}
 	kc := startChild(t, o)
-	if err := kc.AwaitState(childContext(t), quorum.WaitForBrokers); err != nil {
+	if err := kc.AwaitState(childContext(t), kraftprocess.WaitForBrokers); err != nil {
 		t.Fatal(err)
 	}
 	log, err := metadatalog.Read(t.Context(), kc.MetadataDir(), metadatalog.End)
 	if err != nil || log.State != metadatalog.PreMigration || log.MetadataVersion != 19 {
 		t.Errorf("log: %+v, %v", log, err)
 	}
-	if peak := kc.HeapPeak(); peak < 1<<20 || peak > quorum.DefaultHeap {
+	if peak := kc.HeapPeak(); peak < 1<<20 || peak > kraftprocess.DefaultHeap {
 		t.Errorf("peak heap: %d", peak)
 	}
 	if err := syscall.Kill(kc.PID(), syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	if err := kc.AwaitState(childContext(t), quorum.DualWrite); !errors.Is(err, quorum.ErrKilled) {
+	if err := kc.AwaitState(childContext(t), kraftprocess.DualWrite); !errors.Is(err, kraftprocess.ErrKilled) {
 		t.Errorf("got %v, want ErrKilled", err)
 	}
 }
@@ -89,13 +89,15 @@ func TestQuorumChildFails(t *testing.T) {
 	for _, tc := range []struct {
 		want   string
 		reason error
-		change func(*testing.T, *quorum.Options)
+		change func(*testing.T, *kraftprocess.Options)
 	}{
-		{"out of heap (8 MB)", quorum.ErrOutOfHeap, func(_ *testing.T, o *quorum.Options) { o.Heap = 8 << 20 }},
-		{"out of heap (1 MB)", quorum.ErrOutOfHeap, func(_ *testing.T, o *quorum.Options) { o.Heap = 1 << 20 }},
-		{"num.io.threads", nil, func(_ *testing.T, o *quorum.Options) { o.Properties = map[string]string{"num.io.threads": "many"} }},
-		{"lacks a jar", quorum.ErrKafka, func(t *testing.T, o *quorum.Options) { o.Kafka.Libs = t.TempDir() }},
-		{"port in use", quorum.ErrPortInUse, func(t *testing.T, o *quorum.Options) {
+		{"out of heap (8 MB)", kraftprocess.ErrOutOfHeap, func(_ *testing.T, o *kraftprocess.Options) { o.Heap = 8 << 20 }},
+		{"out of heap (1 MB)", kraftprocess.ErrOutOfHeap, func(_ *testing.T, o *kraftprocess.Options) { o.Heap = 1 << 20 }},
+		{"num.io.threads", nil, func(_ *testing.T, o *kraftprocess.Options) {
+			o.Properties = map[string]string{"num.io.threads": "many"}
+		}},
+		{"lacks a jar", kraftprocess.ErrKafka, func(t *testing.T, o *kraftprocess.Options) { o.Kafka.Libs = t.TempDir() }},
+		{"port in use", kraftprocess.ErrPortInUse, func(t *testing.T, o *kraftprocess.Options) {
 			l, err := net.Listen("tcp", "127.0.0.1:0")
 			if err != nil {
 				t.Fatal(err)
@@ -103,7 +105,7 @@ func TestQuorumChildFails(t *testing.T) {
 			t.Cleanup(func() { l.Close() })
 			o.Properties = map[string]string{"listeners": fmt.Sprint("CONTROLLER://", l.Addr())}
 		}},
-		{"no room on disk", quorum.ErrNoSpace, func(t *testing.T, o *quorum.Options) {
+		{"no room on disk", kraftprocess.ErrNoSpace, func(t *testing.T, o *kraftprocess.Options) {
 			if _, err := os.Stat("/dev/full"); err != nil {
 				t.Skip("this system has no /dev/full")
 			}
@@ -117,7 +119,7 @@ func TestQuorumChildFails(t *testing.T) {
 			o := base
 			o.Dir = t.TempDir()
 			tc.change(t, &o)
-			kc, err := quorum.Start(childContext(t), o)
+			kc, err := kraftprocess.Start(childContext(t), o)
 			if err == nil {
 				kc.Kill()
 			}

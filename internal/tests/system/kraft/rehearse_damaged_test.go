@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/metadatalog"
-	"github.com/zkcontroller/zkcontroller/internal/kraft/quorum"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/metadatalog"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -19,32 +19,32 @@ import (
 var rehearsedDamage = []struct {
 	name   string
 	always bool // not only with TEST_KRAFT=full
-	state  quorum.State
+	state  kraftprocess.State
 	shows  string // in the controller's error, or in the differences
 }{
-	{"left-over-20", false, quorum.DualWrite, "pay: topic was"},
-	{"left-over-5000", true, quorum.DualWrite, "pay: topic was"},
-	{"migration-null", false, quorum.Uninitialized, "NullPointerException"},
-	{"topic-without-id", true, quorum.WaitForBrokers, "None.get"},
-	{"topic-null", false, quorum.WaitForBrokers, "IllegalArgumentException"},
-	{"invalid-broker-id", false, quorum.WaitForBrokers, "NumberFormatException"},
-	{"controller-epoch-missing", false, quorum.BecomeController, "IllegalStateException"},
-	{"replica-on-missing-broker", false, quorum.WaitForBrokers, "Still waiting for ZK brokers [9]"},
-	{"quota-malformed", true, quorum.ZKMigration, "Unexpected client quota configuration value"},
-	{"scram-malformed", false, quorum.ZKMigration, "Credentials not valid"},
-	{"acl-malformed", false, quorum.ZKMigration, "principalType:principalName"},
-	{"config-of-no-broker", false, quorum.ZKMigration, "NumberFormatException"},
-	{"producer-ids-malformed", false, quorum.ZKMigration, "block_start"},
-	{"empty-replicas", false, quorum.ZKMigration, "IndexOutOfBoundsException"},
-	{"password-wrong-secret", true, quorum.ZKMigration, "BadPaddingException"},
-	{"value-too-long", false, quorum.ZKMigration, "'value' field is too long"},
-	{"quota-unknown-key", false, quorum.SyncKRaftToZK, "Will retry"},
-	{"duplicate-topic-id", false, quorum.DualWrite, "log: topic was"},
-	{"copied-topic-znode", false, quorum.SyncKRaftToZK, "Will retry"},
-	{"state-missing", true, quorum.DualWrite, madeUpState},
-	{"state-cut-off", false, quorum.DualWrite, madeUpState},
-	{"password-no-secret", false, quorum.DualWrite, "encoded text used as the password"},
-	{"no-auth", false, quorum.WaitForBrokers, "NoAuth"},
+	{"left-over-20", false, kraftprocess.DualWrite, "pay: topic was"},
+	{"left-over-5000", true, kraftprocess.DualWrite, "pay: topic was"},
+	{"migration-null", false, kraftprocess.Uninitialized, "NullPointerException"},
+	{"topic-without-id", true, kraftprocess.WaitForBrokers, "None.get"},
+	{"topic-null", false, kraftprocess.WaitForBrokers, "IllegalArgumentException"},
+	{"invalid-broker-id", false, kraftprocess.WaitForBrokers, "NumberFormatException"},
+	{"controller-epoch-missing", false, kraftprocess.BecomeController, "IllegalStateException"},
+	{"replica-on-missing-broker", false, kraftprocess.WaitForBrokers, "Still waiting for ZK brokers [9]"},
+	{"quota-malformed", true, kraftprocess.ZKMigration, "Unexpected client quota configuration value"},
+	{"scram-malformed", false, kraftprocess.ZKMigration, "Credentials not valid"},
+	{"acl-malformed", false, kraftprocess.ZKMigration, "principalType:principalName"},
+	{"config-of-no-broker", false, kraftprocess.ZKMigration, "NumberFormatException"},
+	{"producer-ids-malformed", false, kraftprocess.ZKMigration, "block_start"},
+	{"empty-replicas", false, kraftprocess.ZKMigration, "IndexOutOfBoundsException"},
+	{"password-wrong-secret", true, kraftprocess.ZKMigration, "BadPaddingException"},
+	{"value-too-long", false, kraftprocess.ZKMigration, "'value' field is too long"},
+	{"quota-unknown-key", false, kraftprocess.SyncKRaftToZK, "Will retry"},
+	{"duplicate-topic-id", false, kraftprocess.DualWrite, "log: topic was"},
+	{"copied-topic-znode", false, kraftprocess.SyncKRaftToZK, "Will retry"},
+	{"state-missing", true, kraftprocess.DualWrite, madeUpState},
+	{"state-cut-off", false, kraftprocess.DualWrite, madeUpState},
+	{"password-no-secret", false, kraftprocess.DualWrite, "encoded text used as the password"},
+	{"no-auth", false, kraftprocess.WaitForBrokers, "NoAuth"},
 }
 
 const madeUpState = "pay-1: leader was missing, is 2 pay-1: leader_epoch was missing, is 0 pay-1: isr was missing, is [2 3 1]"
@@ -76,9 +76,9 @@ func TestRehearseDamagedTrees(t *testing.T) {
 	}
 }
 
-func (r *rehearsal) checkAftermath(d krafttest.Damage) {
+func (r *rehearsalRig) checkAftermath(d krafttest.Damage) {
 	t := r.t
-	after, err := survey.Read(t.Context(), r.copy("after"))
+	after, err := zkmeta.Read(t.Context(), r.copy("after"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +126,7 @@ func TestRehearseWarnings(t *testing.T) {
 			for _, d := range damages {
 				r.finds(d.Finding)
 			}
-			if len(r.Steps) != 6 || r.States[len(r.States)-1].State != quorum.DualWrite || r.Records["ACCESS_CONTROL_ENTRY_RECORD"] != 0 {
+			if len(r.Steps) != 6 || r.States[len(r.States)-1].State != kraftprocess.DualWrite || r.Records["ACCESS_CONTROL_ENTRY_RECORD"] != 0 {
 				t.Errorf("report: %s", &r.stdout)
 			}
 			after := r.copy("after")

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -49,13 +49,13 @@ func TestRehearseRefusesEarly(t *testing.T) {
 
 func TestRehearseEndsAtTheCheck(t *testing.T) {
 	secured := krafttest.Base()
-	secured.Put(survey.Znode{Path: krafttest.UserPath, Code: zkpaths.NoAuth})
+	secured.Put(zkmeta.Znode{Path: krafttest.UserPath, Code: zkpaths.NoAuth})
 	for says, c := range map[string]struct {
-		tree *survey.Tree
+		tree *zkmeta.Tree
 		code int
 	}{
 		"not ready: 1 error":        {krafttest.Named("quota-malformed").Tree().Tree, 1},
-		"there is no Kafka cluster": {survey.NewTree(), 3},
+		"there is no Kafka cluster": {zkmeta.NewTree(), 3},
 		"cannot be copied":          {secured.Tree, 5},
 	} {
 		r := newRehearsal(t, "--zookeeper", treetest.Serve(t, c.tree), "--keep").start().finish(c.code)
@@ -134,7 +134,7 @@ func TestRehearseWithZooKeeperACLs(t *testing.T) {
 	})
 	t.Run("hidden_from_us_only", func(t *testing.T) {
 		tree := krafttest.Base()
-		tree.Put(survey.Znode{Path: krafttest.UserPath, Code: zkpaths.NoAuth})
+		tree.Put(zkmeta.Znode{Path: krafttest.UserPath, Code: zkpaths.NoAuth})
 		newRehearsal(t, "--zookeeper", treetest.Serve(t, tree.Tree), "--anyway").start().finish(5).says("the copy is incomplete", "no verdict")
 	})
 }

@@ -16,16 +16,16 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/trial"
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
-	"github.com/zkcontroller/zkcontroller/internal/survey"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/rehearsal"
 )
 
-// rehearsal is a run of the program's kraft rehearse.
-type rehearsal struct {
-	trial.Report // after finish, with -o json
+// rehearsalRig is a run of the program's kraft rehearse.
+type rehearsalRig struct {
+	rehearsal.Report // after finish, with -o json
 
 	t      testing.TB
 	cmd    *exec.Cmd
@@ -37,10 +37,10 @@ type rehearsal struct {
 }
 
 // newRehearsal prepares the command. A last argument --keep gets a folder.
-func newRehearsal(t testing.TB, args ...string) *rehearsal {
+func newRehearsal(t testing.TB, args ...string) *rehearsalRig {
 	t.Helper()
 	jars := testenv.KafkaJars(t, "3.9.1")
-	r := &rehearsal{t: t, tmp: t.TempDir()}
+	r := &rehearsalRig{t: t, tmp: t.TempDir()}
 	if args[len(args)-1] == "--keep" {
 		r.kept = filepath.Join(t.TempDir(), "kept")
 		args = append(args, r.kept)
@@ -52,7 +52,7 @@ func newRehearsal(t testing.TB, args ...string) *rehearsal {
 	return r
 }
 
-func (r *rehearsal) start() *rehearsal {
+func (r *rehearsalRig) start() *rehearsalRig {
 	r.t.Helper()
 	pipe, err := r.cmd.StderrPipe()
 	if err != nil {
@@ -69,7 +69,7 @@ func (r *rehearsal) start() *rehearsal {
 }
 
 // after waits for a line that begins with the given words, such as the name of a step.
-func (r *rehearsal) after(words string) *rehearsal {
+func (r *rehearsalRig) after(words string) *rehearsalRig {
 	r.t.Helper()
 	for r.lines.Scan() {
 		if r.text += r.lines.Text() + "\n"; strings.HasPrefix(r.lines.Text(), words+" ") {
@@ -81,7 +81,7 @@ func (r *rehearsal) after(words string) *rehearsal {
 }
 
 // jvm returns the process of the step start, or nil.
-func (r *rehearsal) jvm() *os.Process {
+func (r *rehearsalRig) jvm() *os.Process {
 	m := regexp.MustCompile(`of heap, process (\d+)`).FindStringSubmatch(r.text)
 	if m == nil {
 		return nil
@@ -92,7 +92,7 @@ func (r *rehearsal) jvm() *os.Process {
 }
 
 // finish waits for the exit code, and checks that no file and no JVM is left.
-func (r *rehearsal) finish(code int) *rehearsal {
+func (r *rehearsalRig) finish(code int) *rehearsalRig {
 	r.t.Helper()
 	for r.lines.Scan() {
 		r.text += r.lines.Text() + "\n"
@@ -117,7 +117,7 @@ func (r *rehearsal) finish(code int) *rehearsal {
 }
 
 // says checks the text for phrases, however it is wrapped.
-func (r *rehearsal) says(phrases ...string) {
+func (r *rehearsalRig) says(phrases ...string) {
 	r.t.Helper()
 	for _, phrase := range phrases {
 		if !strings.Contains(strings.Join(strings.Fields(r.text), " "), phrase) {
@@ -126,7 +126,7 @@ func (r *rehearsal) says(phrases ...string) {
 	}
 }
 
-func (r *rehearsal) finds(name string) {
+func (r *rehearsalRig) finds(name string) {
 	r.t.Helper()
 	if !slices.ContainsFunc(r.Findings, func(f report.Finding) bool { return f.Name == name }) {
 		r.t.Errorf("no finding %s in %+v", name, r.Findings)
@@ -134,7 +134,7 @@ func (r *rehearsal) finds(name string) {
 }
 
 // copy returns the kept copy "before" or "after".
-func (r *rehearsal) copy(name string) *survey.Tree {
+func (r *rehearsalRig) copy(name string) *zkmeta.Tree {
 	r.t.Helper()
 	tree, _, err := snapshot.Open(filepath.Join(r.kept, name))
 	if err != nil {
@@ -144,7 +144,7 @@ func (r *rehearsal) copy(name string) *survey.Tree {
 }
 
 // files returns the contents of the kept folder.
-func (r *rehearsal) files() map[string][]byte {
+func (r *rehearsalRig) files() map[string][]byte {
 	r.t.Helper()
 	all, folder := map[string][]byte{}, os.DirFS(r.kept)
 	if err := fs.WalkDir(folder, ".", func(name string, d fs.DirEntry, err error) error {

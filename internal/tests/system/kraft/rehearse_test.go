@@ -13,9 +13,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/kraft/quorum"
-	"github.com/zkcontroller/zkcontroller/internal/report"
-	"github.com/zkcontroller/zkcontroller/internal/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -86,7 +86,7 @@ func TestRehearseBaseTree(t *testing.T) {
 }
 
 // hides checks that the kept folder is private and has none of the texts, and no address but loopback.
-func (r *rehearsal) hides(texts ...string) {
+func (r *rehearsalRig) hides(texts ...string) {
 	r.t.Helper()
 	if info, err := os.Stat(r.kept); err != nil || info.Mode().Perm() != 0o700 {
 		r.t.Errorf("the kept folder: %v, %v", info, err)
@@ -153,7 +153,7 @@ func TestRehearseSecuredCluster(t *testing.T) {
 			t.Errorf("records: %v, want %v", r.Records, want)
 		}
 		if r.Header.Report != "kraft-rehearsal" || r.Schema != 1 || r.Exit != report.OK || !r.Complete || !*r.Accepted || r.Kafka != "3.9.1" ||
-			r.Source.Chroot != "/kafka" || len(r.Steps) != 9 || r.States[len(r.States)-1].State != quorum.DualWrite || r.ZKWrites["UpdateClientQuota"] == 0 ||
+			r.Source.Chroot != "/kafka" || len(r.Steps) != 9 || r.States[len(r.States)-1].State != kraftprocess.DualWrite || r.ZKWrites["UpdateClientQuota"] == 0 ||
 			len(r.Differences) != 0 || r.Requests[3]["LeaderAndIsr"].Bytes == 0 || r.HeapPeak == 0 || r.Log != filepath.Join(r.kept, "controller.log") {
 			t.Errorf("report: %s", &r.stdout)
 		}

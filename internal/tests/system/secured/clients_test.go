@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/clientconfig"
-	"github.com/zkcontroller/zkcontroller/internal/secure/javastores"
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
+	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
 )
 
 // The topic of all tests.
@@ -24,7 +24,7 @@ const (
 )
 
 func (c *cluster) client(user string, seed int, options ...kgo.Opt) *kgo.Client {
-	config, err := clientconfig.Read(filepath.Join(c.dir, user+".properties"), javastores.Decoder{})
+	config, err := clientconfig.Read(filepath.Join(c.dir, user+".properties"), java.Decoder{})
 	c.check(err)
 	options = append(options, kgo.SeedBrokers(c.addrs[seed]), kgo.MetadataMinAge(50*time.Millisecond), kgo.RequestTimeoutOverhead(time.Minute),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 100 * time.Millisecond }), kgo.RequestRetries(1000), kgo.RetryTimeout(patience))

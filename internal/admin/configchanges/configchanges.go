@@ -1,0 +1,131 @@
+// Package configchanges follows the notifications of configuration or ACL changes for
+// one broker, and removes the old ones (Kafka's ZkNodeChangeNotificationListener).
+// It has no clock and no goroutine, so a simulation can step it.
+package configchanges
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// retention is how long a notification stays, so that every broker has seen it.
+const retention = 15 * time.Minute
+
+// ErrNoParent reports that the notifications' parent does not exist yet, so no watch is set.
+var ErrNoParent = errors.New("does not exist")
+
+// Feed is one broker's position in the notifications. The zero value is ready.
+type Feed struct {
+	parent  int64         // the zxid that created the parent
+	next    int64         // the lowest sequence number not handled yet
+	handled []handledNode // not removed yet, oldest first
+}
+
+type handledNode struct {
+	path    string
+	written time.Time
+}
+
+// Poll sets the watch on /config/changes, passes new notifications to handle, and
+// removes all that are older than 15 minutes. If handle fails, the next Poll
+// passes them again. A notification that cannot be decoded is left out.
+func (f *Feed) Poll(ctx context.Context, z adminzk.ReadWriter, now time.Time, handle func([]zkpaths.ConfigChange) error) error {
+	return f.PollPrefix(ctx, z, zkpaths.ConfigChangePrefix, now, func(notifications []Notification) error {
+		var changes []zkpaths.ConfigChange
+		for _, n := range notifications {
+			if c, err := zkpaths.DecodeConfigChange(n.Path, n.Data); err == nil {
+				changes = append(changes, c)
+			}
+		}
+		return handle(changes)
+	})
+}
+
+// Notification is a znode that announces a change. Data is nil if it could not be read.
+type Notification struct {
+	Path string
+	Data []byte
+}
+
+// PollPrefix is like Poll for the sequential znodes whose paths begin with prefix.
+func (f *Feed) PollPrefix(ctx context.Context, z adminzk.ReadWriter, prefix string, now time.Time, handle func([]Notification) error) error {
+	reads, next, err := f.list(ctx, z, prefix)
+	if err != nil {
+		return err
+	}
+	if len(reads) == 0 {
+		return f.purge(ctx, z, now)
+	}
+	nodes, err := z.Read(ctx, reads)
+	if err != nil {
+		return fmt.Errorf("read below %s: %w", path.Dir(prefix), err)
+	}
+	var changes []Notification
+	handled := f.handled
+	for i, n := range nodes {
+		changes = append(changes, Notification{reads[i].Path, n.Data})
+		if n.Code == zkpaths.OK {
+			handled = append(handled, handledNode{reads[i].Path, time.UnixMilli(n.Stat.Mtime)})
+		}
+	}
+	if err := handle(changes); err != nil {
+		return err
+	}
+	f.next, f.handled = next, handled
+	return f.purge(ctx, z, now)
+}
+
+// list returns the reads of the new notifications, in order, and the position after them.
+func (f *Feed) list(ctx context.Context, z adminzk.ReadWriter, prefix string) (reads []zkpaths.Read, next int64, err error) {
+	parent := path.Dir(prefix)
+	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: parent, Watch: true}})
+	if err != nil {
+		return nil, 0, fmt.Errorf("list %s: %w", parent, err)
+	}
+	if nodes[0].Code == zkpaths.NoNode {
+		*f = Feed{}
+		return nil, 0, fmt.Errorf("%s %w", parent, ErrNoParent)
+	}
+	if created := nodes[0].Stat.Czxid; nodes[0].Code == zkpaths.OK && created != f.parent {
+		*f = Feed{parent: created} // a new parent counts from 0 again
+	}
+	next = f.next
+	var paths []string
+	for _, name := range nodes[0].Children {
+		path := parent + "/" + name
+		if n, ok := zkpaths.SequenceNumber(path, prefix); ok && int64(n) >= f.next {
+			paths, next = append(paths, path), max(next, int64(n)+1)
+		}
+	}
+	slices.Sort(paths)
+	for _, path := range paths {
+		reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: path})
+	}
+	return reads, next, nodes[0].Error(parent)
+}
+
+func (f *Feed) purge(ctx context.Context, z adminzk.ReadWriter, now time.Time) error {
+	var writes []zkpaths.Write
+	for _, n := range f.handled {
+		if now.Sub(n.written) <= retention {
+			break
+		}
+		writes = append(writes, zkpaths.Write{Op: zkpaths.Delete, Path: n.path, Version: zkpaths.AnyVersion})
+	}
+	if len(writes) == 0 {
+		return nil
+	}
+	// The outcomes do not matter: another broker may have been first.
+	if _, err := z.Write(ctx, zkpaths.Unfenced, writes); err != nil {
+		return fmt.Errorf("remove old notifications below %s: %w", path.Dir(writes[0].Path), err)
+	}
+	f.handled = f.handled[len(writes):]
+	return nil
+}

@@ -1,0 +1,87 @@
+package actions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+const (
+	deletionTimeout = 30 * time.Second
+	lastWordTimeout = 500 * time.Millisecond // while the cluster stops
+)
+
+// cleanUp undoes whatever the deeds have done so far.
+func (s *scene) cleanUp(l *Lab) error {
+	if s.frozen != nil {
+		s.frozen.Thaw()
+	}
+	l.stopLoad(s.tp.Topic)
+	err := l.visit(l.ctx, callTimeout, func(ctx context.Context, v *visit) error {
+		if err := errors.Join(s.undoFaults(ctx, v), s.markTopic(ctx, v)); err != nil || !s.created {
+			return err
+		}
+		return s.awaitDeletion(ctx, v)
+	})
+	if err != nil && l.ctx.Err() != nil {
+		// Faults end with the process, but with --data-dir the topic would stay. The next run deletes it.
+		ctx, cancel := context.WithTimeout(context.Background(), lastWordTimeout)
+		defer cancel()
+		return errors.Join(errClosed, l.withSession(ctx, s.Inside, s.markTopic))
+	}
+	return err
+}
+
+func (s *scene) undoFaults(ctx context.Context, v *visit) error {
+	var errs []error
+	for _, id := range s.killed {
+		errs = append(errs, v.revive(ctx, id))
+	}
+	for _, id := range s.paused {
+		// A broker refuses this only if it is down, and then it has forgotten its faults.
+		_, err := v.Fault(ctx, brokers.FaultRequest{Broker: id, Op: "resume", Partitions: []string{s.tp.String()}})
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}
+
+// markTopic asks for the deletion of the story's topic, unless that is gone or marked.
+func (s *scene) markTopic(ctx context.Context, v *visit) error {
+	if !s.created {
+		return nil
+	}
+	// In this order, a deletion that ends between the two reads is not asked for again.
+	if marked, err := v.exists(ctx, zkpaths.DeleteTopicPath(s.tp.Topic)); marked || err != nil {
+		return err
+	}
+	if there, err := v.exists(ctx, zkpaths.TopicPath(s.tp.Topic)); !there || err != nil {
+		return err
+	}
+	return v.deletePlan(s.tp.Topic).write(ctx, v)
+}
+
+// awaitDeletion does not wait for a broker that somebody else has stopped.
+func (s *scene) awaitDeletion(ctx context.Context, v *visit) error {
+	ctx, cancel := context.WithTimeout(ctx, deletionTimeout)
+	defer cancel()
+	err := poll(ctx, func() (bool, error) {
+		w, err := s.look(ctx, v)
+		if err != nil || !w.remains {
+			return err == nil, err
+		}
+		for _, id := range w.assigned.Replicas {
+			if !w.alive[id] {
+				return false, fmt.Errorf("the topic %s is marked for deletion, and goes when broker %d is restarted", s.tp.Topic, id)
+			}
+		}
+		return false, nil
+	})
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("the topic %s is marked for deletion, and goes when no fault hinders its brokers", s.tp.Topic)
+	}
+	return err
+}

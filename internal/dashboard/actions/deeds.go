@@ -1,0 +1,115 @@
+package actions
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/tools/zkshell"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// stage makes the deeds of a scene, from the same plans as the actions.
+type stage struct {
+	*scene
+	v *visit
+}
+
+// The load of a story is slow enough to follow with the eye.
+const (
+	storyRate = 20
+	storySize = 100
+)
+
+// create always sets min.insync.replicas, so that the brokers' default cannot change the plot.
+func (s stage) create(minISR int, replicas ...kafka.BrokerID) *Plan {
+	p := s.v.createPlan(s.tp.Topic, []zkpaths.PartitionAssignment{{ReplicaAssignment: kafka.ReplicaAssignment{Replicas: replicas}}}, minISR)
+	return &Plan{Commands: p.Commands, act: func(ctx context.Context, v *visit) error {
+		err := p.carryOut(ctx, v)
+		s.created = err == nil
+		return err
+	}}
+}
+
+// load starts when the brokers know the topic, so that no record is refused for that.
+func (s stage) load(acks string) *Plan {
+	// A refusal then shows soon after the ISR has shrunk, and the retries still outlast the wait for that.
+	ackTimeout := s.LagTime() / 4
+	p := s.v.loadPlan(Load{Topic: s.tp.Topic, Acks: acks, Rate: storyRate, Size: storySize}, ackTimeout)
+	return &Plan{Commands: p.Commands, act: func(ctx context.Context, v *visit) error {
+		err := poll(ctx, func() (bool, error) {
+			w, err := s.look(ctx, v)
+			return err == nil && w.led(), err
+		})
+		if err != nil {
+			return err
+		}
+		return p.carryOut(ctx, v)
+	}}
+}
+
+// fault limits pause and resume to the story's partition.
+func (s stage) fault(op string, id kafka.BrokerID) *Plan {
+	r := brokers.FaultRequest{Broker: id, Op: op}
+	if op == "pause" || op == "resume" {
+		r.Partitions = []string{s.tp.String()}
+	}
+	return &Plan{Commands: s.v.faultPlan(r).Commands, act: func(ctx context.Context, v *visit) error {
+		switch op {
+		case "pause":
+			s.paused = append(s.paused, id)
+		case "kill":
+			s.killed = append(s.killed, id)
+		case "restart":
+			s.killed = kafka.Without(s.killed, []kafka.BrokerID{id})
+			return v.revive(ctx, id)
+		}
+		s.before, _ = v.lab.loadOn(s.tp.Topic)
+		return v.fault(ctx, r)
+	}}
+}
+
+// revive restarts a broker, unless somebody else has done so.
+func (v *visit) revive(ctx context.Context, id kafka.BrokerID) error {
+	if down, err := v.isDown(ctx, id); err != nil || !down {
+		return err
+	}
+	return v.fault(ctx, brokers.FaultRequest{Broker: id, Op: "restart"})
+}
+
+func (s stage) move(target ...kafka.BrokerID) *Plan { return s.v.movePlan(s.tp, target) }
+
+func (s stage) remove() *Plan { return s.v.deletePlan(s.tp.Topic) }
+
+// freeze stops the controller and hands it a request. Work that a watch announces would not do:
+// the successor would finish it, and the old controller would find nothing left to write.
+func (s stage) freeze() *Plan {
+	return &Plan{act: func(ctx context.Context, v *visit) (err error) {
+		if _, s.frozenEpoch, err = v.controller(ctx); err != nil {
+			return err
+		}
+		if s.frozen, err = v.Freeze(ctx); err != nil {
+			return fmt.Errorf("freeze the controller: %w", err)
+		}
+		grow := events.MorePartitions{Topic: s.tp.Topic, Count: 2, Assignment: [][]kafka.BrokerID{{s.b, s.c, s.a}}}
+		s.frozen.Put(events.CreatePartitions{Topics: []events.MorePartitions{grow},
+			Reply: func(rows []events.MorePartitionsResult) { s.answer <- rows[0].Error }})
+		return nil
+	}}
+}
+
+func (s stage) depose() *Plan {
+	return s.v.znodePlan(zkshell.Request{Op: zkpaths.Delete, Path: zkpaths.Controller})
+}
+
+func (s stage) thaw() *Plan {
+	return &Plan{act: func(ctx context.Context, _ *visit) error {
+		s.frozen.Thaw()
+		if !s.frozen.Resigned(ctx) {
+			return fmt.Errorf("broker %d is still or again the controller; leave the story and begin it again", s.frozen.ID)
+		}
+		return nil
+	}}
+}

@@ -1,0 +1,90 @@
+package actions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+const maxDelayMS = 3_600_000
+
+// faultsDone says what has happened to a broker after each fault.
+var faultsDone = map[string]string{"kill": "was killed", "crash": "has crashed", "restart": "is up again",
+	"pause": "has stopped copying", "resume": "copies at full speed", "slow": "copies with a delay"}
+
+func (v *visit) planFault(ctx context.Context, f *form) (*Plan, error) {
+	ids := f.brokers("broker", v.BrokerIDs())
+	if len(ids) > 1 {
+		f.fail("broker", "name one broker")
+	}
+	r := brokers.FaultRequest{Op: f.action.Name}
+	if r.Op == "slow" {
+		r.DelayMS = int64(f.number("delay_ms", 1, maxDelayMS))
+	}
+	if f.err != nil {
+		return nil, f.err
+	}
+	r.Broker = ids[0]
+	down, err := v.isDown(ctx, r.Broker)
+	switch {
+	case err != nil:
+		return nil, err
+	case down && r.Op != "restart":
+		return nil, fmt.Errorf("broker %d is down; restart it first", r.Broker)
+	case !down && r.Op == "restart":
+		return nil, fmt.Errorf("broker %d is up; kill or crash it first", r.Broker)
+	}
+	p := v.faultPlan(r)
+	p.Title, p.Says = strings.Replace(f.action.Title, "a broker", fmt.Sprintf("broker %d", r.Broker), 1), f.action.Explains
+	switch r.Op {
+	case "pause", "slow":
+		p.Note = "A follower leaves the ISR only if it lacks records, so write some: " + lagRule(v.LagTime()) + "."
+	case "kill", "crash":
+		// A damaged /controller must not prevent a fault; it costs only the note.
+		if id, _, _ := v.controller(ctx); id == r.Broker {
+			p.Note = fmt.Sprintf("Broker %d is the controller. Another one is elected first.", id)
+		}
+	}
+	return p, nil
+}
+
+func (v *visit) faultPlan(r brokers.FaultRequest) *Plan {
+	args := []string{"--broker", strconv.Itoa(int(r.Broker)), "--op", r.Op}
+	if r.DelayMS != 0 {
+		args = append(args, "--delay", (time.Duration(r.DelayMS) * time.Millisecond).String())
+	}
+	return &Plan{
+		Commands: v.viaAdmin("broker fault", append(args, optional("--partitions", strings.Join(r.Partitions, ","))...)...),
+		done:     fmt.Sprintf("Broker %d %s.", r.Broker, faultsDone[r.Op]),
+		act:      func(ctx context.Context, v *visit) error { return v.fault(ctx, r) },
+	}
+}
+
+func (v *visit) fault(ctx context.Context, r brokers.FaultRequest) error {
+	resp, err := v.Fault(ctx, r)
+	if err == nil && resp.Error != "" {
+		return errors.New(resp.Error)
+	}
+	return err
+}
+
+func (v *visit) isDown(ctx context.Context, id kafka.BrokerID) (bool, error) {
+	s, err := v.Snapshot(ctx, id)
+	return err == nil && s.Phase == "down", err
+}
+
+// lagRule tells how long it takes until a follower leaves the ISR.
+func lagRule(lag time.Duration) string {
+	rule := fmt.Sprintf("the leader allows %g s and checks every %g s, so this takes up to %g s",
+		lag.Seconds(), (lag / 2).Seconds(), (lag * 3 / 2).Seconds())
+	if lag > 5*time.Second {
+		rule += ". Just watch; next time you can start dev with --lag-time-ms 5000"
+	}
+	return rule
+}

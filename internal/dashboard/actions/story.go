@@ -1,0 +1,238 @@
+package actions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+)
+
+// Story is a guided run on a topic of its own.
+type Story struct {
+	Name, Title, Teaches, Recap string
+	Steps                       []Step
+}
+
+// Step is one thing that a story does. Text tells what is done and why, Look what to look at.
+type Step struct {
+	Title, Text, Look string
+	Commands          []string
+}
+
+// Progress is where a story stands.
+type Progress struct {
+	Story    Story // with the real brokers, topic and addresses
+	Topic    string
+	Step     int
+	Seen     bool      // what the step promises is there
+	Waiting  string    // what it waits for, until Seen
+	Saw      string    // what really happened, with figures
+	Failed   string    // why the story cannot go on; Leave still cleans up
+	Began    time.Time // of the step
+	Cleaning bool      // the last step is over
+	Finished bool      // it has cleaned up after its last step
+}
+
+// Stories returns all stories. Their texts call the brokers A, B and C, and they have no commands.
+func Stories() (all []Story) {
+	for _, s := range scripts() {
+		all = append(all, s.story(placeholders("story-"+s.topic, "A", "B", "C", 30*time.Second)))
+	}
+	return all
+}
+
+// HasStories reports whether the cluster was started with all that stories need.
+func (l *Lab) HasStories() bool { return checkCluster(cluster.Inside{Cluster: l.cluster}) == nil }
+
+// telling is a story that was begun.
+type telling struct {
+	next     chan struct{}
+	leave    context.CancelFunc
+	done     chan struct{} // closed when it has cleaned up
+	leftover error         // what it could not clean up; valid after done
+
+	// Under Lab.mu.
+	progress Progress
+	waits    []string // Progress.Waiting of each step
+	left     bool
+}
+
+const cleaningUp = "the story undoes its faults and deletes its topic"
+
+// Progress returns where the story stands, or false if none was begun or it was left.
+func (l *Lab) Progress() (Progress, bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.story == nil || l.story.left {
+		return Progress{}, false
+	}
+	return l.story.progress, true
+}
+
+// Begin leaves the running story, if there is one, and starts the first step of the named one in
+// the background.
+func (l *Lab) Begin(name string) error {
+	all := scripts()
+	i := slices.IndexFunc(all, func(s script) bool { return s.name == name })
+	if i < 0 {
+		return fmt.Errorf("there is no story %q; choose one from the list", name)
+	}
+	l.turn <- struct{}{}
+	defer func() { <-l.turn }()
+	// A topic that the last story could not delete does not hinder this one, which takes another name.
+	_ = l.Leave(l.ctx)
+	return l.visit(l.ctx, callTimeout, func(ctx context.Context, v *visit) error {
+		s, err := v.newScene(ctx, all[i])
+		if err != nil {
+			return err
+		}
+		return l.start(s)
+	})
+}
+
+func (l *Lab) start(s *scene) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.ctx.Err() != nil {
+		return errClosed
+	}
+	ctx, leave := context.WithCancel(l.ctx)
+	t := &telling{next: make(chan struct{}, 1), leave: leave, done: make(chan struct{}), waits: s.waits,
+		progress: Progress{Story: s.story, Topic: s.tp.Topic, Waiting: s.waits[0], Began: time.Now()}}
+	l.story = t
+	l.tasks.Go(func() {
+		defer close(t.done)
+		defer leave()
+		l.tell(ctx, t, s)
+		t.leftover = s.cleanUp(l)
+		l.change(func() {
+			p := &t.progress
+			if p.Waiting = ""; t.leftover != nil {
+				p.Failed = t.leftover.Error()
+			} else {
+				p.Finished, p.Seen, p.Saw = true, true, "The faults are undone and the topic "+p.Topic+" is gone."
+			}
+		})
+	})
+	l.announce()
+	return nil
+}
+
+// Next starts the step after from, or the cleaning up after the last one. It does nothing unless
+// from is the current step and Seen, so a double click does no harm.
+func (l *Lab) Next(from int) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	t := l.story
+	if t == nil || t.left {
+		return errors.New("no story is running; begin one first")
+	}
+	p := &t.progress
+	if p.Step != from || !p.Seen || p.Finished {
+		return nil
+	}
+	p.Seen, p.Saw, p.Waiting, p.Began = false, "", cleaningUp, time.Now()
+	if p.Cleaning = p.Step+1 == len(t.waits); !p.Cleaning {
+		p.Step++
+		p.Waiting = t.waits[p.Step]
+	}
+	t.next <- struct{}{} // has room: Seen is set only after the last one was taken
+	l.announce()
+	return nil
+}
+
+// Leave ends the story at once, undoes its faults, stops its load and waits until its topic is
+// gone. If ctx ends first, that goes on in the background. Without a story it does nothing.
+func (l *Lab) Leave(ctx context.Context) error {
+	var t *telling
+	l.change(func() {
+		if t = l.story; t != nil {
+			t.left = true
+		}
+	})
+	if t == nil {
+		return nil
+	}
+	t.leave()
+	select {
+	case <-t.done:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.story == t {
+		l.story = nil
+	}
+	return t.leftover
+}
+
+// tell plays the steps. It returns after the last, or when the story is left.
+func (l *Lab) tell(ctx context.Context, t *telling, s *scene) {
+	for i := range s.script.steps {
+		saw, err := l.play(ctx, s, i)
+		if ctx.Err() != nil {
+			return
+		}
+		l.change(func() {
+			p := &t.progress
+			if p.Waiting = ""; err != nil {
+				p.Failed = err.Error()
+			} else {
+				p.Seen, p.Saw = true, saw
+			}
+		})
+		select {
+		case <-t.next:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// play does a step and waits for its sight.
+func (l *Lab) play(ctx context.Context, s *scene, i int) (saw string, err error) {
+	// Leaving does not interrupt the deeds: the cleaning up must know which were done.
+	err = l.visit(l.ctx, callTimeout, func(ctx context.Context, v *visit) error {
+		for _, deed := range s.deeds[i] {
+			if err := deed.carryOut(ctx, v); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return "", err
+	}
+	limit := 2*s.LagTime() + callTimeout
+	err = l.visit(ctx, limit, func(ctx context.Context, v *visit) error {
+		return poll(ctx, func() (bool, error) {
+			view, err := s.look(ctx, v)
+			if err == nil {
+				saw, err = s.script.steps[i].sight(view)
+			}
+			return saw != "", err
+		})
+	})
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = fmt.Errorf("this step did not come about within %g s, perhaps because of another fault; leave the story and begin it again", limit.Seconds())
+	}
+	return saw, err
+}
+
+// poll calls done, ever less often, until it returns true or an error, or ctx ends.
+func poll(ctx context.Context, done func() (bool, error)) error {
+	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 200*time.Millisecond) {
+		if ok, err := done(); ok || err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(pause):
+		}
+	}
+}

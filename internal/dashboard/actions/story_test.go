@@ -1,0 +1,272 @@
+package actions_test
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// await follows Changed, so it also proves that every change is announced.
+func (r *rig) await(enough func(actions.Progress) bool) actions.Progress {
+	r.Helper()
+	for {
+		changed := r.Changed()
+		p, ok := r.Progress()
+		if !ok || p.Failed != "" {
+			r.Fatalf("running: %t; step %d: %s", ok, p.Step, p.Failed)
+		}
+		if enough(p) {
+			return p
+		}
+		<-changed
+	}
+}
+
+func seen(p actions.Progress) bool { return p.Seen }
+
+// reach begins a story and starts its steps up to the given one.
+func (r *rig) reach(name string, step int) {
+	r.Helper()
+	r.check(r.Begin(name))
+	for i := range step {
+		r.await(seen)
+		r.check(r.Next(i))
+	}
+}
+
+// sight describes the story's partition from ZooKeeper alone.
+func (r *rig) sight(topic string) string {
+	data, ok := r.znode(zkpaths.TopicPath(topic))
+	if !ok {
+		return "gone"
+	}
+	tp, t := kafka.TopicPartition{Topic: topic}, must(zkpaths.DecodeTopic(topic, []byte(data)))
+	data, _ = r.znode(zkpaths.PartitionStatePath(tp))
+	state := must(zkpaths.DecodePartitionState(tp, []byte(data), 0))
+	if _, marked := r.znode(zkpaths.DeleteTopicPath(topic)); marked {
+		return "marked"
+	}
+	return fmt.Sprintf("%d of %v", slices.Sorted(slices.Values(state.ISR)), slices.Sorted(slices.Values(t.Partitions[0].Replicas)))
+}
+
+func (r *rig) expectClean(topic string) {
+	r.Helper()
+	for _, path := range []string{zkpaths.TopicPath(topic), zkpaths.DeleteTopicPath(topic), zkpaths.TopicConfigPath(topic), zkpaths.ReassignPartitions} {
+		if _, ok := r.znode(path); ok {
+			r.Errorf("%s is left", path)
+		}
+	}
+	if healthy := must(r.in.Healthy(r.Context())); len(healthy) != 3 || len(r.Loads()) > 0 {
+		r.Errorf("healthy brokers %v, loads %v", healthy, r.Loads())
+	}
+}
+
+// Broker 7 is the first controller, so the stories' brokers are 8, 20 and 7.
+const whole = "[7 8 20] of [7 8 20]"
+
+var sights = map[string][]string{
+	"lagging-follower":    {whole, whole, "[7 8] of [7 8 20]", whole},
+	"leader-dies":         {whole, whole, "[7 20] of [7 8 20]", whole},
+	"min-isr":             {whole, whole, "[7 8] of [7 8 20]", "[8] of [7 8 20]", whole},
+	"reassignment":        {"[8 20] of [8 20]", "[8 20] of [8 20]", "[8 20] of [7 8 20]", "[7 20] of [7 20]"},
+	"deletion":            {whole, "[7 8] of [7 8 20]", "marked", "gone"},
+	"controller-failover": {whole, whole, whole},
+}
+
+func (r *rig) playToTheEnd(name string, linger time.Duration) {
+	r.check(r.Begin(name))
+	for i, want := range sights[name] {
+		p := r.await(seen)
+		step := p.Story.Steps[i]
+		r.Logf("%s: %s %q", step.Title, p.Saw, step.Commands)
+		if text := step.Title + step.Text + step.Look + p.Saw; p.Step != i || p.Saw == "" || strings.ContainsAny(text, "{}%") {
+			r.Errorf("step %d: %+v", i, p)
+		}
+		for range 2 {
+			if got := r.sight(p.Topic); got != want {
+				r.Errorf("step %d shows %s, want %s", i, got, want)
+			}
+			time.Sleep(linger)
+		}
+		r.check(r.Next(i))
+		r.check(r.Next(i)) // a double click
+	}
+	r.expectClean(r.await(func(p actions.Progress) bool { return p.Finished }).Topic)
+}
+
+func TestStories(t *testing.T) {
+	for _, story := range actions.Stories() {
+		if len(story.Steps) != len(sights[story.Name]) {
+			t.Fatalf("%s has %d steps", story.Name, len(story.Steps))
+		}
+		for _, profile := range []string{"2.3", "2.6", "3.9"} {
+			t.Run(story.Name+"/"+profile, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) { inMemory(t, profile, time.Second).playToTheEnd(story.Name, 2*time.Second) })
+			})
+		}
+	}
+}
+
+// The controller's periodic election may come at any step. It must not take away the leader that the step points at.
+func TestStoriesUnderPeriodicElections(t *testing.T) {
+	often := func(o *cluster.ClusterOptions) {
+		rules := cluster.Defaults(o.ControllerID, o.Version)
+		rules.ImbalanceCheck = time.Second
+		o.Rules = &rules
+	}
+	for _, story := range actions.Stories() {
+		t.Run(story.Name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := inMemory(t, "3.9", time.Second, often)
+				r.check(r.Begin(story.Name))
+				for i := range len(story.Steps) - 1 { // at its end, leader-dies itself announces that election
+					topic := r.await(seen).Topic
+					first := r.leader(topic)
+					time.Sleep(7 * time.Second) // a new controller's first check comes after 5 s
+					if later := r.leader(topic); later != first || story.Name == "reassignment" && later != 8 {
+						t.Errorf("step %d: broker %d leads, then broker %d", i, first, later)
+					}
+					r.check(r.Next(i))
+				}
+			})
+		})
+	}
+}
+
+func (r *rig) leader(topic string) kafka.BrokerID {
+	tp := kafka.TopicPartition{Topic: topic}
+	data, _ := r.znode(zkpaths.PartitionStatePath(tp))
+	return must(zkpaths.DecodePartitionState(tp, []byte(data), 0)).Leader
+}
+
+// The request that waits when the ISR shrinks must not hide the refusal while records pile up.
+func TestRefusalComesBeforeManyRecordsWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "3.9", time.Second)
+		r.reach("min-isr", 3)
+		r.await(seen)
+		if load := r.Loads()[0]; load.Failed == 0 || load.Failed > int64(10*load.Rate) {
+			t.Errorf("%+v", load)
+		}
+	})
+}
+
+func TestStoryWithDefaultLagTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "2.6", 0)
+		r.playToTheEnd("min-isr", 0)
+		r.reach("lagging-follower", 2)
+		if p, _ := r.Progress(); !strings.Contains(p.Waiting, "allows 30 s") || !strings.Contains(p.Waiting, "--lag-time-ms 5000") {
+			t.Errorf("waits for: %s", p.Waiting)
+		}
+	})
+}
+
+func TestLeavingAtEveryStep(t *testing.T) {
+	for _, story := range actions.Stories() {
+		t.Run(story.Name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := inMemory(t, "2.6", time.Second)
+				for i := range 2 * len(story.Steps) {
+					r.reach(story.Name, i/2)
+					p := r.await(func(p actions.Progress) bool { return p.Seen || i%2 == 0 })
+					r.check(r.Leave(t.Context()))
+					if _, ok := r.Progress(); ok {
+						t.Error("the story goes on")
+					}
+					r.expectClean(p.Topic)
+				}
+			})
+		})
+	}
+}
+
+func TestFencingIsInTheTimeline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "3.9", time.Second)
+		r.reach("controller-failover", 1)
+		r.await(seen)
+		// The successor serves while the old one stands still.
+		r.check(r.in.CreateTopic(t.Context(), cluster.Topic{Name: "meanwhile", Partitions: 1, Replication: 3}))
+		r.check(r.Next(1))
+		r.await(seen)
+		for kept := range r.ring.Back(math.MaxUint64) {
+			if e := kept.Event(); e.Controller == 7 && e.Resigned && strings.Contains(e.Error, zkpaths.ErrControllerMoved.Error()) {
+				return
+			}
+		}
+		t.Error("no event tells of the refused write")
+	})
+}
+
+func TestClusterStopsWhileItsControllerIsFrozen(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "2.6", time.Second)
+		r.reach("controller-failover", 1)
+		p := r.await(seen)
+		r.check(r.in.Close())
+		if got := r.sight(p.Topic); got != "marked" {
+			t.Errorf("the next run would find the topic as %s", got)
+		}
+		if err := r.Begin("deletion"); err == nil {
+			t.Error("a story began in a stopped cluster")
+		}
+	})
+}
+
+func TestStoryBesideOtherWork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "2.6", time.Second)
+		r.do("create-topic", "topic=story-isr")
+		r.reach("leader-dies", 2)
+		r.await(seen)
+		r.check(r.Begin("lagging-follower")) // needs the broker that the first story has killed
+		if p := r.await(seen); p.Topic != "story-isr2" || r.sight("story-leader") != "gone" {
+			t.Errorf("topic %s; the first story's is %s", p.Topic, r.sight("story-leader"))
+		}
+		r.do("kill", "broker=20")
+		testenv.Eventually(r, "broker 20 is gone", func() bool { _, ok := r.znode(zkpaths.BrokerPath(20)); return !ok })
+		if err := r.Leave(t.Context()); err == nil || !strings.Contains(err.Error(), "when broker 20 is restarted") {
+			t.Errorf("left with a dead broker: %v", err)
+		}
+		if err := r.Begin("deletion"); err == nil || !strings.Contains(err.Error(), "restart or resume broker 20") {
+			t.Errorf("began with a dead broker: %v", err)
+		}
+		if got := r.sight("story-isr"); got == "gone" || got == "marked" {
+			t.Errorf("the user's topic is %s", got)
+		}
+	})
+}
+
+func TestStoriesNameTheRemedy(t *testing.T) {
+	for remedy, adjust := range map[string]func(*cluster.ClusterOptions){
+		"--brokers 3": func(o *cluster.ClusterOptions) { o.Brokers = o.Brokers[:2] },
+		"--records=false": func(o *cluster.ClusterOptions) {
+			for i := range o.Brokers {
+				o.Brokers[i].Broker.Logs, o.Brokers[i].Broker.Groups = nil, nil
+			}
+		},
+		"delete.topic.enable": func(o *cluster.ClusterOptions) {
+			o.Rules = new(cluster.Defaults(o.ControllerID, o.Version))
+			o.Rules.DeleteTopics = false
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := inMemory(t, "2.6", time.Second, adjust)
+			err := r.Begin("min-isr")
+			if _, begun := r.Progress(); begun || err == nil || !strings.Contains(err.Error(), remedy) {
+				t.Errorf("want %s: %v", remedy, err)
+			}
+		})
+	}
+}

@@ -1,0 +1,173 @@
+package actions
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"strconv"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// These keep a topic within one znode, and its assignment within one argument of a command.
+const (
+	maxPartitions = 10_000
+	maxReplicas   = 30_000
+)
+
+const minISRKey = "min.insync.replicas"
+
+var errNoDeletion = errors.New("this cluster deletes no topics; start dev without delete.topic.enable=false")
+
+func (v *visit) planCreate(ctx context.Context, f *form) (*Plan, error) {
+	live, _, err := adminzk.Brokers(ctx, v.z)
+	if err != nil {
+		return nil, err
+	}
+	if len(live) == 0 {
+		return nil, errors.New("all brokers are down; restart one first")
+	}
+	name, partitions := f.topic(), f.number("partitions", 1, maxPartitions)
+	replication := f.numberOr("replication", 1, len(v.BrokerIDs()), min(3, len(live)))
+	minISR := f.numberOr("min_isr", 1, replication, 0)
+	if replication > len(live) {
+		f.fail("replication", "%d replicas need as many live brokers; restart one, or give at most %d", replication, len(live))
+	}
+	if partitions*replication > maxReplicas {
+		f.fail("partitions", "give at most %d with %d replicas each", maxReplicas/replication, replication)
+	}
+	if f.err != nil {
+		return nil, f.err
+	}
+	// The name picks the first broker: topics still spread, and two plans are the same.
+	byName := func(n int) int { return int(crc32.ChecksumIEEE([]byte(name))>>1) % n }
+	planner, err := adminzk.TopicPlanner(ctx, v.z, name, live, byName)
+	if errors.Is(err, kafka.TopicAlreadyExists) {
+		return nil, fmt.Errorf("the topic %s exists; choose another name", name)
+	} else if err != nil {
+		return nil, err
+	}
+	placed, err := planner.Topic(events.NewTopic{Name: name, Partitions: int32(partitions), ReplicationFactor: int16(replication)})
+	if err != nil {
+		return nil, err
+	}
+	p := v.createPlan(name, placed, minISR)
+	p.Title = "Create the topic " + name
+	p.Says = fmt.Sprintf("It gets %s with %s each. The controller sees the new znode and makes the first replica of each the leader.",
+		report.Counted(partitions, "partition"), report.Counted(replication, "replica"))
+	p.Note = "With --partitions and --replication-factor instead of --replica-assignment, the tool places the replicas itself."
+	return p, nil
+}
+
+// createPlan leaves min.insync.replicas to the brokers if minISR is 0.
+func (v *visit) createPlan(name string, partitions []zkpaths.PartitionAssignment, minISR int) *Plan {
+	rows := make([]string, len(partitions))
+	for i, p := range partitions {
+		rows[i] = join(p.Replicas, ":")
+	}
+	args, config := []string{"--topic", name, "--replica-assignment", strings.Join(rows, ",")}, map[string]string{}
+	if minISR > 0 {
+		config[minISRKey] = strconv.Itoa(minISR)
+		args = append(args, "--config", minISRKey+"="+config[minISRKey])
+	}
+	args = append(args, "--inter-broker-protocol-version", v.Version().String())
+	payload, id := zkpaths.Topic{Version: zkpaths.TopicVersion(v.Version()), Partitions: partitions}, v.lab.topicID(name)
+	return &Plan{
+		Commands: v.viaZooKeeper("topics create", args...),
+		done:     fmt.Sprintf("The topic %s was created.", name),
+		write: func(ctx context.Context, v *visit) error {
+			return adminzk.CreateTopic(ctx, v.guarded(), name, payload, config, id)
+		},
+		act: func(_ context.Context, v *visit) error { v.lab.created.Add(1); return nil },
+	}
+}
+
+// topicID returns the id for the next topic that the lab creates.
+func (l *Lab) topicID(name string) (id kafka.TopicID) {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %s", l.salt, l.created.Load(), name))
+	copy(id[:], sum[:])
+	id[0] &= 0x7f // Kafka avoids ids whose text begins with a dash
+	return id
+}
+
+func (v *visit) planGrow(ctx context.Context, f *form) (*Plan, error) {
+	name := f.topic()
+	if f.err != nil {
+		return nil, f.err
+	}
+	t, version, err := v.usableTopic(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	had, count := len(t.Partitions), f.number("partitions", 1, maxPartitions)
+	if count <= had {
+		f.fail("partitions", "%s has %d already, and partitions cannot be removed; give more", name, had)
+	}
+	if f.err != nil {
+		return nil, f.err
+	}
+	live, _, err := adminzk.Brokers(ctx, v.z)
+	if err != nil {
+		return nil, err
+	}
+	planner := topicplan.Planner{Brokers: live}
+	more, err := planner.MorePartitions(events.MorePartitions{Topic: name, Count: int32(count)}, t.Partitions)
+	if err != nil {
+		return nil, err
+	}
+	t.Partitions = append(t.Partitions, more...)
+	set := zkpaths.Write{Op: zkpaths.Set, Path: zkpaths.TopicPath(name), Data: zkpaths.EncodeTopic(t), Version: version}
+	return &Plan{
+		Title:    fmt.Sprintf("Grow %s from %d to %d partitions", name, had, count),
+		Says:     "The controller watches the topic's znode, and elects leaders for the new partitions.",
+		Commands: v.viaZooKeeper("topics alter", "--topic", name, "--partitions", strconv.Itoa(count)),
+		Note:     "Records stay where they are, but a key may belong to another partition from now on.",
+		done:     fmt.Sprintf("The topic %s has %d partitions.", name, count),
+		write: func(ctx context.Context, v *visit) error {
+			out, err := v.guarded().Write(ctx, zkpaths.Unfenced, []zkpaths.Write{set})
+			if err != nil {
+				return err
+			}
+			if out[0].Code == zkpaths.BadVersion {
+				return fmt.Errorf("the topic %s has changed in the meantime; try again", name)
+			}
+			return out[0].Error(set.Path)
+		},
+	}, nil
+}
+
+func (v *visit) planDelete(ctx context.Context, f *form) (*Plan, error) {
+	name := f.topic()
+	if f.err != nil {
+		return nil, f.err
+	}
+	if !v.DeletesTopics() {
+		return nil, errNoDeletion
+	}
+	if _, _, err := v.usableTopic(ctx, name); err != nil {
+		return nil, err
+	}
+	p := v.deletePlan(name)
+	p.Title, p.Says = "Delete the topic "+name, f.action.Explains
+	p.Note = "Its records are lost. While a broker with one of its replicas is down, the deletion waits."
+	return p, nil
+}
+
+func (v *visit) deletePlan(name string) *Plan {
+	return &Plan{
+		Commands: v.viaZooKeeper("topics delete", "--topic", name),
+		done:     fmt.Sprintf("The topic %s is marked for deletion.", name),
+		write: func(ctx context.Context, v *visit) error {
+			return v.request(ctx, zkpaths.DeleteTopicPath(name), nil, "the topic "+name+" is being deleted already")
+		},
+		act: func(_ context.Context, v *visit) error { v.lab.stopLoad(name); return nil },
+	}
+}

@@ -1,0 +1,103 @@
+package actions
+
+import (
+	"context"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// view is the real state of a story's partition, as ZooKeeper, the brokers and the producer have it.
+type view struct {
+	*scene
+	remains, marked bool // the topic or its mark exists; the mark does
+	partitions      int
+	assigned        kafka.ReplicaAssignment
+	state           kafka.Leadership
+	moving          bool // /admin/reassign_partitions exists
+	controller      kafka.BrokerID
+	controllerEpoch int32
+	alive           map[kafka.BrokerID]bool
+	hosted          map[kafka.BrokerID]brokers.PartitionSnapshot // by live brokers
+	known           map[kafka.BrokerID]int32                     // the controller epoch that each has heard of
+	load            Load
+}
+
+func (s *scene) look(ctx context.Context, v *visit) (w view, err error) {
+	w = view{scene: s, alive: map[kafka.BrokerID]bool{}, hosted: map[kafka.BrokerID]brokers.PartitionSnapshot{}, known: map[kafka.BrokerID]int32{}}
+	w.load, _ = v.lab.loadOn(s.tp.Topic)
+	if err := w.readZnodes(ctx, v); err != nil {
+		return w, err
+	}
+	for _, id := range []kafka.BrokerID{s.a, s.b, s.c} {
+		if w.alive[id], err = v.exists(ctx, zkpaths.BrokerPath(id)); err != nil {
+			return w, err
+		}
+		if !w.alive[id] {
+			continue
+		}
+		b, err := v.Snapshot(ctx, id)
+		if err != nil {
+			return w, err
+		}
+		w.known[id] = b.ControllerEpoch
+		if i := slices.IndexFunc(b.Partitions, func(p brokers.PartitionSnapshot) bool { return p.Partition == s.tp }); i >= 0 {
+			w.hosted[id] = b.Partitions[i]
+		}
+	}
+	return w, nil
+}
+
+func (w *view) readZnodes(ctx context.Context, v *visit) (err error) {
+	if w.moving, err = v.exists(ctx, zkpaths.ReassignPartitions); err != nil {
+		return err
+	}
+	if w.marked, err = v.exists(ctx, zkpaths.DeleteTopicPath(w.tp.Topic)); err != nil {
+		return err
+	}
+	if w.controller, w.controllerEpoch, err = v.controller(ctx); err != nil {
+		return err
+	}
+	if w.state, err = v.leadership(ctx, w.tp); err != nil {
+		return err
+	}
+	n, there, err := adminzk.Get(ctx, v.z, zkpaths.TopicPath(w.tp.Topic))
+	if w.remains = there || w.marked; err != nil || !there {
+		return err
+	}
+	t, err := zkpaths.DecodeTopic(w.tp.Topic, n.Data)
+	if w.partitions = len(t.Partitions); w.partitions > 0 {
+		w.assigned = t.Partitions[0].ReplicaAssignment
+	}
+	return err
+}
+
+// led reports whether the partition has a leader that knows it.
+func (w view) led() bool {
+	p, ok := w.hosted[w.state.Leader]
+	return ok && p.Leader == w.state.Leader && p.LeaderEpoch == w.state.LeaderEpoch
+}
+
+// inSync reports whether the partition is led and has exactly this ISR, in any order.
+func (w view) inSync(ids ...kafka.BrokerID) bool {
+	return w.led() && slices.Equal(slices.Sorted(slices.Values(w.state.ISR)), slices.Sorted(slices.Values(ids)))
+}
+
+// isr returns the ISR in words, sorted, since its order means nothing.
+func (w view) isr() string { return list(slices.Sorted(slices.Values(w.state.ISR))) }
+
+// log returns a broker's log of the partition, which is empty if it has none.
+func (w view) log(id kafka.BrokerID) brokers.LogSnapshot {
+	if l := w.hosted[id].Log; l != nil {
+		return *l
+	}
+	return brokers.LogSnapshot{}
+}
+
+func (w view) leaderLog() brokers.LogSnapshot { return w.log(w.state.Leader) }
+
+// flows reports whether records have been acknowledged since the last fault.
+func (w view) flows() bool { return w.load.Acked > w.before.Acked }

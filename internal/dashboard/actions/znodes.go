@@ -1,0 +1,123 @@
+package actions
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"path"
+	"strconv"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/tools/zkshell"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+func (v *visit) planWriteZnode(ctx context.Context, f *form) (*Plan, error) {
+	r := znodeRequest(f, zkpaths.Set)
+	if r.IfVersion == nil {
+		r.Op = zkpaths.Create
+	}
+	// A browser sends every line break of a textarea as CRLF.
+	data := strings.ReplaceAll(f.values.Get("data"), "\r\n", "\n")
+	if data != "" || r.Op == zkpaths.Set {
+		r.Data = zkshell.FromFile(r.Path, []byte(data))
+	}
+	if string(r.Data) == "-" || strings.ContainsRune(data, 0) {
+		f.fail("data", `a command line cannot carry this; pipe it into "zkcontroller zk"`)
+	}
+	if f.err != nil {
+		return nil, f.err
+	}
+	return v.planZnode(ctx, r)
+}
+
+func (v *visit) planDeleteZnode(ctx context.Context, f *form) (*Plan, error) {
+	r := znodeRequest(f, zkpaths.Delete)
+	if f.err != nil {
+		return nil, f.err
+	}
+	return v.planZnode(ctx, r)
+}
+
+func znodeRequest(f *form, op zkpaths.WriteOp) zkshell.Request {
+	clean, err := zkshell.CleanPath(f.text("path"))
+	if err != nil {
+		f.fail("path", "%v", err)
+	}
+	r := zkshell.Request{Op: op, Path: clean}
+	if version := f.numberOr("version", 0, math.MaxInt32, -1); version >= 0 {
+		r.IfVersion = new(int32(version))
+	}
+	return r
+}
+
+func (v *visit) planZnode(ctx context.Context, r zkshell.Request) (*Plan, error) {
+	r.Connect = v.zooKeeperFlags()
+	c, err := v.prepare(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	r.IfVersion = c.Version
+	p := v.znodePlan(r)
+	p.Note = c.Note
+	switch r.Op {
+	case zkpaths.Create:
+		p.Title, p.Says, p.done = "Create "+r.Path, "The znode is created, unless it exists by then.", r.Path+" was created."
+	case zkpaths.Set:
+		p.Title, p.done = "Change "+r.Path, r.Path+" was changed."
+		p.Says = fmt.Sprintf("The data is replaced if the znode still has version %d.", *c.Version)
+	default:
+		p.Title, p.done = "Delete "+r.Path, r.Path+" was deleted."
+		p.Says = fmt.Sprintf("The znode is deleted if it still has version %d.", *c.Version)
+	}
+	if c.After != nil && c.After.Means != "" {
+		p.Says += " To Kafka it means: " + c.After.Means
+	}
+	return p, nil
+}
+
+func (v *visit) znodePlan(r zkshell.Request) *Plan {
+	var args []string
+	if r.IfVersion != nil {
+		args = append(args, "--if-version", strconv.Itoa(int(*r.IfVersion)))
+	}
+	if strings.HasPrefix(string(r.Data), "-") {
+		args = append(args, "--") // or it would be read as a flag
+	}
+	args = append(args, r.Path)
+	if r.Data != nil || r.Op == zkpaths.Set {
+		args = append(args, string(r.Data))
+	}
+	return &Plan{
+		Commands: v.viaZooKeeper("zk "+writeNames[r.Op], args...),
+		write: func(ctx context.Context, v *visit) error {
+			if err := v.session.ProtectLike(ctx, path.Dir(r.Path)); err != nil {
+				return err
+			}
+			c, err := v.prepare(ctx, r)
+			if err == nil {
+				_, err = c.Apply(ctx)
+			}
+			return err
+		},
+	}
+}
+
+// prepare adds to the checks of the zk command. A page shows a payload without its secrets or
+// binary data, so writing back what it shows would destroy them.
+func (v *visit) prepare(ctx context.Context, r zkshell.Request) (*zkshell.Change, error) {
+	c, err := zkshell.Prepare(ctx, v.z, r)
+	if c == nil {
+		return nil, err
+	}
+	for _, payload := range []*zkshell.Payload{c.Before, c.After} {
+		switch {
+		case payload == nil:
+		case len(payload.LeftOut) > 0:
+			return nil, fmt.Errorf(`%s holds or would hold secrets, which the dashboard neither shows nor changes; use "zkcontroller zk" in a terminal`, r.Path)
+		case payload.Binary != nil && r.Op != zkpaths.Delete:
+			return nil, fmt.Errorf(`%s holds or would hold data that is not text; use "zkcontroller zk" in a terminal`, r.Path)
+		}
+	}
+	return c, err
+}

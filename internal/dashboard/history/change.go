@@ -1,0 +1,153 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// effect is what a change did to its partition. The more notable come first.
+type effect uint8
+
+const (
+	leaderLost effect = iota
+	uncleanLeader
+	leaderBack
+	leaderMoved
+	firstLeader
+	isrShrank
+	isrGrew
+	epochRaised
+	stateRead
+	effects
+)
+
+var effectWords = [effects][2]string{
+	{"partition has no leader", "partitions have no leader"}, {"leader was elected from outside the ISR", "leaders were elected from outside the ISR"},
+	{"partition has a leader again", "partitions have a leader again"},
+	{"leader moved", "leaders moved"}, {"partition got its first leader", "partitions got their first leader"},
+	{"ISR shrank", "ISRs shrank"}, {"ISR grew", "ISRs grew"}, {"leader epoch was raised", "leader epochs were raised"}, {"state was read", "states were read"},
+}
+
+func (e effect) words(n int) string {
+	return fmt.Sprintf("%d %s", n, effectWords[e][min(n, 2)-1])
+}
+
+func effectOf(c *timeline.Change) effect {
+	switch {
+	case c.From == nil && c.MovesLeader():
+		return firstLeader
+	case c.From == nil:
+		return stateRead
+	case c.MovesLeader() && c.To.Leader < 0:
+		return leaderLost
+	case c.Unclean:
+		return uncleanLeader
+	case c.MovesLeader() && c.From.Leader < 0:
+		return leaderBack
+	case c.MovesLeader():
+		return leaderMoved
+	case slices.ContainsFunc(c.From.ISR, func(id kafka.BrokerID) bool { return !slices.Contains(c.To.ISR, id) }):
+		return isrShrank
+	case len(c.To.ISR) > len(c.From.ISR):
+		return isrGrew
+	}
+	return epochRaised
+}
+
+// Change is a change of one partition, with words for it.
+type Change struct {
+	timeline.Change
+	effect effect
+}
+
+// NewChange copies a change, since a ring reuses the memory of those that it yields.
+func NewChange(c *timeline.Change) Change {
+	own := Change{*c, effectOf(c)}
+	own.Replicas, own.To.ISR = slices.Clone(c.Replicas), slices.Clone(c.To.ISR)
+	if c.From != nil {
+		own.From = new(*c.From)
+		own.From.ISR = slices.Clone(c.From.ISR)
+	}
+	return own
+}
+
+// Of returns the name of the partition.
+func (c Change) Of() string { return c.Name().String() }
+
+// Says tells what changed.
+func (c Change) Says() string {
+	isr := "ISR " + list(c.To.ISR)
+	if c.From != nil && !sameMembers(c.From.ISR, c.To.ISR) {
+		isr = "ISR " + list(c.From.ISR) + " → " + list(c.To.ISR)
+	}
+	switch c.effect {
+	case firstLeader, stateRead:
+		return "leader " + leaderText(c.To.Leader) + ", " + isr
+	case isrShrank:
+		return brokersText(followers(&c.Change)) + " left the " + isr
+	case isrGrew:
+		return brokersText(followers(&c.Change)) + " joined the " + isr
+	case epochRaised:
+		return fmt.Sprintf("replicas %s, leader epoch %d → %d", list(c.Replicas), c.From.Epoch, c.To.Epoch)
+	case leaderLost, uncleanLeader, leaderBack, leaderMoved, effects:
+	}
+	return "leader " + leaderText(c.From.Leader) + " → " + leaderText(c.To.Leader) + ", " + isr
+}
+
+// Why gives the rule behind the change, or "" for a state that was only read.
+func (c Change) Why() string {
+	switch {
+	case c.MovesLeader():
+		_, rule, _ := strings.Cut(c.RuleText(), ": ") // without the strategy's name
+		if c.effect == leaderLost || c.effect == uncleanLeader || rule == "" {
+			return rule
+		}
+		return "the leader is " + rule
+	case c.Cause == "replica-offline":
+		return "a replica that is offline or being removed leaves the ISR"
+	case c.Cause == "epoch-bump":
+		return "a new leader epoch makes the brokers act on a changed assignment"
+	case c.Cause == "alter-partition", c.Cause == timeline.ByLeader:
+		return "the leader decides which followers are in sync"
+	}
+	return ""
+}
+
+// Versions tells which version of the state znode was read and which was written, or "" if that is unknown.
+func (c Change) Versions() string {
+	switch {
+	case c.To.Version < 0:
+		return ""
+	case c.effect == firstLeader:
+		return "created"
+	case c.From == nil:
+		return fmt.Sprintf("version %d", c.To.Version)
+	}
+	return fmt.Sprintf("version %d → %d", c.From.Version, c.To.Version)
+}
+
+// followers returns those that left the ISR or, if none did, those that joined it.
+func followers(c *timeline.Change) []kafka.BrokerID {
+	if left := kafka.Without(c.From.ISR, c.To.ISR); len(left) > 0 {
+		return left
+	}
+	return kafka.Without(c.To.ISR, c.From.ISR)
+}
+
+func list(ids []kafka.BrokerID) string { return "[" + report.BrokerIDs(ids) + "]" }
+
+func leaderText(id kafka.BrokerID) string {
+	if id < 0 {
+		return "none"
+	}
+	return fmt.Sprint(id)
+}
+
+func sameMembers(a, b []kafka.BrokerID) bool {
+	return len(a) == len(b) && len(kafka.Without(a, b)) == 0
+}

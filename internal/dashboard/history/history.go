@@ -1,0 +1,230 @@
+package history
+
+import (
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Period is a time in which a partition's leader, its ISR and the brokers of its replicas stayed as they were.
+type Period struct {
+	Seq      uint64 // of the event that began it
+	Time     time.Time
+	Until    time.Time // zero for the last
+	State    timeline.State
+	Replicas []kafka.BrokerID
+	Down     []kafka.BrokerID
+	NewEpoch bool
+	Deleting bool // its topic is being taken apart
+	Deleted  bool
+
+	Change   *Change // nil if only a broker came or went
+	Cause    string
+	Report   string // see Line.Report
+	Inferred bool
+}
+
+// Leaderless reports whether the partition has no leader, or one whose broker is down.
+func (p *Period) Leaderless() bool {
+	return !p.Deleted && !p.Deleting && (p.State.Leader < 0 || slices.Contains(p.Down, p.State.Leader))
+}
+
+// Bystanders returns the replicas that are up but not in the ISR.
+func (p *Period) Bystanders() []kafka.BrokerID {
+	return kafka.Without(kafka.Without(p.Replicas, p.State.ISR), p.Down)
+}
+
+// awaitsElection reports whether the period is only the moment between a leader's death and the controller's answer.
+func (p *Period) awaitsElection(later []*Period) bool {
+	i := slices.IndexFunc(later, func(next *Period) bool { return next.State.Leader != p.State.Leader || !next.Leaderless() })
+	return p.State.Leader >= 0 && i >= 0 && later[i].Time.Sub(p.Time) < time.Second
+}
+
+// Outage is a time without a leader.
+type Outage struct {
+	Began, Ended *Period   // Ended is nil while it lasts
+	Missing      []*Period // in which the replicas that could have taken over had left the ISR
+}
+
+// History is what a ring knows of one partition, oldest first.
+type History struct {
+	Periods    []*Period
+	Outages    []Outage
+	ISRChanges []time.Time
+}
+
+// History returns the history of a partition up to an event. replicas are its replicas then, and down tells which
+// brokers were down then.
+func (c *Chronicle) History(tp kafka.TopicPartition, upTo uint64, replicas []kafka.BrokerID, down func(kafka.BrokerID) bool) *History {
+	var lines []*Line
+	scope := timeline.ScopeOf(tp)
+	for k := range c.ring.Back(upTo) {
+		t := allChanges(k, scope)
+		e := k.Event()
+		if left, joined := brokerChanges(&e); len(t.Examples)+len(left)+len(joined) > 0 || deletes(&e, tp.Topic) {
+			lines = append(lines, newLine(e, t))
+		}
+	}
+	slices.Reverse(lines)
+	b := builder{History: &History{}, topic: tp.Topic, down: downAtFirst(lines, replicas, down), now: Period{Replicas: replicas}}
+	for _, l := range lines {
+		b.apply(l)
+	}
+	b.findOutages()
+	return b.History
+}
+
+// allChanges returns a tally whose examples are all changes, in their order.
+func allChanges(k *timeline.Kept, scope timeline.Scope) (t tally) {
+	for change := range k.Changes(scope) {
+		t.counts[effectOf(change)]++
+		t.Examples = append(t.Examples, NewChange(change))
+	}
+	return t
+}
+
+func deletes(e *timeline.Event, topic string) bool {
+	return slices.ContainsFunc(e.Writes, func(w timeline.Write) bool { return w.Op == "delete" && w.Path == zkpaths.TopicPath(topic) })
+}
+
+// downAtFirst works backwards from the present: a broker was down if it next joined.
+func downAtFirst(lines []*Line, replicas []kafka.BrokerID, downNow func(kafka.BrokerID) bool) map[kafka.BrokerID]bool {
+	down := map[kafka.BrokerID]bool{}
+	for _, id := range replicas {
+		down[id] = downNow(id)
+	}
+	for _, l := range slices.Backward(lines) {
+		left, joined := brokerChanges(&l.Event)
+		for _, id := range slices.Concat(joined, left) {
+			down[id] = !slices.Contains(left, id)
+		}
+	}
+	return down
+}
+
+type builder struct {
+	*History
+	topic string
+	down  map[kafka.BrokerID]bool
+	now   Period // the latest, with the newest epoch
+	known bool   // now has a state
+}
+
+func (b *builder) apply(l *Line) {
+	left, joined := brokerChanges(&l.Event)
+	for _, id := range slices.Concat(left, joined) {
+		b.down[id] = !slices.Contains(joined, id)
+	}
+	for _, c := range l.Examples {
+		b.change(l, c)
+	}
+	switch {
+	case !b.known:
+	case deletes(&l.Event, b.topic):
+		b.begin(l, nil).Deleted, b.known = true, false
+	case !slices.Equal(b.now.Down, b.downAmong(b.now.Replicas)):
+		b.begin(l, nil)
+	}
+}
+
+func (b *builder) downAmong(replicas []kafka.BrokerID) []kafka.BrokerID {
+	return slices.DeleteFunc(slices.Clone(replicas), func(id kafka.BrokerID) bool { return !b.down[id] })
+}
+
+func (b *builder) change(l *Line, c Change) {
+	was, reported := b.now.State, c.To.Epoch < 0
+	if reported && b.known {
+		if c.To.Leader != was.Leader {
+			return // a leader's report that an election has overtaken
+		}
+		c.To.Epoch = was.Epoch
+	}
+	sameReplicas := len(c.Replicas) == 0 || slices.Equal(c.Replicas, b.now.Replicas)
+	if b.now.State = c.To; b.known && c.To.Leader == was.Leader && sameMembers(c.To.ISR, was.ISR) && sameReplicas {
+		// The leader and the controller both tell of an ISR change, and only the leader knows why.
+		if last := b.Periods[len(b.Periods)-1]; reported && last.Change != nil && !last.Change.MovesLeader() {
+			last.Cause, last.Report = l.Reason(), l.Report()
+		}
+		return
+	}
+	if c.From == nil && b.known && c.Cause == timeline.Seen {
+		c.From = &was
+		c.effect = effectOf(&c.Change)
+	}
+	if !sameReplicas {
+		b.now.Replicas = c.Replicas
+	}
+	b.now.Deleting = l.beginsDeletion() || b.now.Deleting && b.known
+	if c.From != nil && !sameMembers(c.From.ISR, c.To.ISR) && !b.now.Deleting {
+		b.ISRChanges = append(b.ISRChanges, l.Time)
+	}
+	b.known = true
+	b.begin(l, &c)
+}
+
+func (b *builder) begin(l *Line, c *Change) *Period {
+	p := &Period{Seq: l.RingSeq, Time: l.Time, State: b.now.State, Replicas: b.now.Replicas, Down: b.downAmong(b.now.Replicas),
+		NewEpoch: b.now.State.Epoch >= 0, Deleting: b.now.Deleting, Change: c, Cause: l.Reason(), Report: l.Report(), Inferred: l.Inferred()}
+	if c != nil && c.Cause == timeline.Seen {
+		p.Cause = "it had changed earlier, and was first read when " + p.Cause
+	}
+	if n := len(b.Periods); n > 0 {
+		b.Periods[n-1].Until, p.NewEpoch = p.Time, p.State.Epoch != b.Periods[n-1].State.Epoch
+	}
+	b.now, b.Periods = *p, append(b.Periods, p)
+	return p
+}
+
+func (h *History) findOutages() {
+	leftISR := map[kafka.BrokerID]*Period{}
+	for i, p := range h.Periods {
+		lasts := len(h.Outages) > 0 && h.Outages[len(h.Outages)-1].Ended == nil
+		switch {
+		case lasts && !p.Leaderless():
+			h.Outages[len(h.Outages)-1].Ended = p
+		case !lasts && p.Leaderless() && !p.awaitsElection(h.Periods[i+1:]):
+			o := Outage{Began: p}
+			for _, id := range kafka.Without(p.Replicas, p.State.ISR) {
+				if earlier := leftISR[id]; earlier != nil && !slices.Contains(o.Missing, earlier) {
+					o.Missing = append(o.Missing, earlier)
+				}
+			}
+			h.Outages = append(h.Outages, o)
+		}
+		if p.Change != nil && p.Change.From != nil {
+			for _, id := range kafka.Without(p.Change.From.ISR, p.State.ISR) {
+				leftISR[id] = p
+			}
+		}
+	}
+}
+
+// Election returns the period that began the term of the given leader, if that is the latest, or nil.
+func (h *History) Election(leader kafka.BrokerID) *Period {
+	for _, p := range slices.Backward(h.Periods) {
+		if p.State.Leader != leader || p.Deleted {
+			break
+		}
+		if p.Change != nil && p.Change.MovesLeader() {
+			return p
+		}
+	}
+	return nil
+}
+
+// Explain returns what "timeline explain" says of a partition after an event, or nil.
+func (c *Chronicle) Explain(tp kafka.TopicPartition, upTo uint64, address string) *timeline.Explanation {
+	history := timeline.NewHistory(tp)
+	for _, k := range slices.Backward(slices.Collect(c.ring.Back(upTo))) {
+		e := k.Event()
+		for change := range k.Changes(timeline.ScopeOf(tp)) {
+			e.Changes = append(e.Changes, NewChange(change).Change)
+		}
+		history.Add(e)
+	}
+	x, _ := history.Explain(address)
+	return x
+}

@@ -1,0 +1,128 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Line is one line of the timeline: an event, or a burst of events that have the same cause.
+type Line struct {
+	timeline.Event // the newest; without its changes
+	tally
+	Oldest           uint64 // the RingSeq of the first event
+	Events           int
+	began            time.Time
+	report, reportOf string // see Report; its partition
+	// Since Kafka 2.7 the leader and the controller both tell of an ISR change. A burst counts each side for itself.
+	sides [2][effects]int
+}
+
+// listedChanges is how many changes a line names.
+const listedChanges = 6
+
+// tally counts changes and keeps the most notable.
+type tally struct {
+	counts   [effects]int
+	Examples []Change
+	mixed    bool // the ISR changes are not all of the same followers in the same direction
+}
+
+func (t *tally) add(c *timeline.Change) {
+	e := effectOf(c)
+	t.counts[e]++
+	if (e == isrShrank || e == isrGrew) && !t.mixed && len(t.Examples) > 0 {
+		first := &t.Examples[0]
+		t.mixed = first.effect != e || !slices.Equal(followers(&first.Change), followers(c))
+	}
+	if len(t.Examples) < listedChanges || e < t.Examples[listedChanges-1].effect {
+		t.keep(NewChange(c))
+	}
+}
+
+func (t *tally) keep(changes ...Change) {
+	t.Examples = slices.Concat(t.Examples, changes) // a cached tally shares the old slice
+	slices.SortStableFunc(t.Examples, func(a, b Change) int { return cmp.Or(cmp.Compare(a.effect, b.effect), a.Name().Compare(b.Name())) })
+	t.Examples = slices.CompactFunc(t.Examples, func(a, b Change) bool { return a.Of() == b.Of() && a.Says() == b.Says() })
+	t.Examples = t.Examples[:min(len(t.Examples), listedChanges)]
+}
+
+func (t *tally) total() (n int) {
+	for _, count := range t.counts {
+		n += count
+	}
+	return n
+}
+
+// More returns how many changes are not Listed.
+func (l *Line) More() int {
+	if l.beginsDeletion() {
+		return max(l.Lost()-len(l.Listed()), 0)
+	}
+	return l.total() + l.Omitted - len(l.Listed())
+}
+
+// onlyISR reports whether the line is about a leader that changed ISRs.
+func (l *Line) onlyISR() bool {
+	return causes[l.Name].kind == "isr" && l.Error == "" && l.total() > 0 && l.total() == l.counts[isrShrank]+l.counts[isrGrew]
+}
+
+// is reports whether the line is of a Kind.
+func (l *Line) is(kind string) bool {
+	left, joined := brokerChanges(&l.Event)
+	switch kind {
+	case "all":
+		return true
+	case "":
+		return !l.idle()
+	case "leader":
+		return len(l.Examples) > 0 && l.Examples[0].MovesLeader()
+	case "outage":
+		return l.counts[leaderLost]+l.counts[leaderBack] > 0 && !l.beginsDeletion()
+	case "isr":
+		return l.counts[isrShrank]+l.counts[isrGrew] > 0
+	case "error":
+		return l.Tone() == "bad"
+	}
+	return !l.idle() && (causes[l.Name].kind == kind || kind == "broker" && len(left)+len(joined) > 0 ||
+		kind == "controller" && l.Resigned || kind == "topic" && len(l.topics("delete")) > 0)
+}
+
+// mayBe rules most events out of a Kind before their changes are unpacked.
+func mayBe(kind string, e *timeline.Event, election bool) bool {
+	switch kind {
+	case "", "all", "isr":
+		return true
+	case "leader", "outage":
+		return election
+	case "error":
+		return election || e.Error != "" || len(e.Failures) > 0
+	}
+	return e.Name != timeline.ISRChangeEvent
+}
+
+// idle reports whether the event changed nothing that people would look for.
+func (l *Line) idle() bool {
+	switch {
+	case l.total()+len(l.Requests)+len(l.Failures) > 0, l.Error != "", l.Resigned, l.Source == timeline.FromWatch:
+		return false
+	case len(l.Brokers) > 0 && !l.IsAnswer():
+		return false
+	}
+	return !slices.ContainsFunc(l.Writes, func(w timeline.Write) bool {
+		return !strings.HasPrefix(w.Path, zkpaths.ISRNotifications) && !strings.HasPrefix(w.Path, zkpaths.ConfigChanges)
+	})
+}
+
+func newLine(e timeline.Event, t tally) *Line {
+	l := &Line{Event: e, tally: t, Oldest: e.RingSeq, Events: 1, began: e.Time}
+	l.sides[min(e.Seq, 1)] = t.counts // only a leader's report has no Seq
+	if e.Name == timeline.ISRChangeEvent && !deduced(&e) && len(t.Examples) > 0 {
+		l.report, l.reportOf = e.Because, t.Examples[0].Of()
+	}
+	return l
+}

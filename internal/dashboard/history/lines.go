@@ -1,0 +1,212 @@
+package history
+
+import (
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Chronicle reads a ring. It is safe for concurrent use.
+type Chronicle struct {
+	ring *timeline.Ring
+
+	scan    sync.Mutex
+	scanned uint64 // the last event that Losses has looked at
+	losses  []*Line
+
+	large  cache[tally] // of events with so many changes that counting them for every page would show
+	blocks cache[block] // by their last event
+}
+
+// New returns the chronicle of a ring.
+func New(ring *timeline.Ring) *Chronicle { return &Chronicle{ring: ring} }
+
+// cache keeps values by RingSeq. It starts over when it is full.
+type cache[T any] struct {
+	mu     sync.Mutex
+	values map[uint64]T
+}
+
+func (c *cache[T]) get(seq uint64) (T, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	value, ok := c.values[seq]
+	return value, ok
+}
+
+func (c *cache[T]) put(seq uint64, value T) {
+	const size = 2000
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.values == nil || len(c.values) == size {
+		c.values = map[uint64]T{}
+	}
+	c.values[seq] = value
+}
+
+// Filter selects lines. Zero fields select all that had an effect.
+type Filter struct {
+	timeline.Scope
+	Broker *kafka.BrokerID
+	Kind   string    // see Kinds
+	Until  time.Time // the latest time
+	Since  uint64    // the RingSeq before the first event
+	// Surroundings adds the events of brokers and controllers to those of the scope.
+	Surroundings bool
+}
+
+// Lines returns up to limit lines from the event upTo backwards, and where the next page begins, or 0.
+func (c *Chronicle) Lines(f Filter, upTo uint64, limit int) (lines []*Line, next uint64) {
+	p := newPager(limit, f.Kind != "all")
+	for upTo > 0 {
+		from := upTo
+		upTo = 0
+		for k := range c.ring.Back(from) {
+			if k.Seq() <= f.Since {
+				break
+			}
+			if f == (Filter{}) && k.Seq()%blockEvents == 0 && p.addBlock(c.block(k.Seq())) {
+				upTo = k.Seq() - blockEvents
+				break
+			}
+			if l, ok := c.line(k, f); ok && !p.add(l) {
+				return p.lines, k.Seq()
+			}
+		}
+	}
+	return p.lines, 0
+}
+
+// A returning broker causes an event for each of its replicas. So that such a burst is not counted again for every
+// page, the lines of a block of events are kept if they are few.
+const (
+	blockEvents = 250
+	blockLines  = 4
+)
+
+// block is the lines of consecutive events, unless they are too many.
+type block struct {
+	lines []*Line
+	few   bool
+}
+
+// block returns the unfiltered lines of the events that end with last.
+func (c *Chronicle) block(last uint64) block {
+	if b, ok := c.blocks.get(last); ok {
+		return b
+	}
+	p, b := newPager(blockLines, true), block{few: true}
+	for k := range c.ring.Back(last) {
+		if k.Seq() <= last-blockEvents || !b.few {
+			break
+		}
+		l, ok := c.line(k, Filter{})
+		b.few = !ok || p.add(l)
+	}
+	if b.few {
+		b.lines = p.lines
+	}
+	c.blocks.put(last, b)
+	return b
+}
+
+// Losses returns the latest events in which partitions lost their leader, oldest first. The caller must not change them.
+func (c *Chronicle) Losses() []*Line {
+	const kept = 200
+	c.scan.Lock()
+	defer c.scan.Unlock()
+	news, last := c.ring.After(c.scanned, math.MaxInt)
+	for _, k := range news {
+		if !k.Election() {
+			continue
+		}
+		if l, ok := c.line(k, Filter{Kind: "outage"}); ok && l.Lost() > 0 {
+			c.losses = append(c.losses[max(len(c.losses)+1-kept, 0):], l)
+		}
+	}
+	c.scanned = last
+	return c.losses
+}
+
+// Line returns one event, or false if the ring does not have it.
+func (c *Chronicle) Line(seq uint64) (*Line, bool) {
+	kept, _ := c.ring.After(seq-1, 1)
+	if len(kept) == 0 || kept[0].Seq() != seq {
+		return nil, false
+	}
+	return c.line(kept[0], Filter{Kind: "all"})
+}
+
+// Changes returns up to limit changes of an event after skipping some.
+func (c *Chronicle) Changes(seq uint64, skip, limit int) (changes []Change, more bool) {
+	kept, _ := c.ring.After(seq-1, 1)
+	if len(kept) == 0 || kept[0].Seq() != seq {
+		return nil, false
+	}
+	for change := range kept[0].Changes(timeline.Scope{}) {
+		if skip--; skip >= 0 {
+			continue
+		}
+		if len(changes) == limit {
+			return changes, true
+		}
+		changes = append(changes, NewChange(change))
+	}
+	return changes, false
+}
+
+// line narrows an event to the filter, and reports whether anything is left.
+func (c *Chronicle) line(k *timeline.Kept, f Filter) (*Line, bool) {
+	e := k.Event()
+	if !f.Until.IsZero() && e.Time.After(f.Until) || !mayBe(f.Kind, &e, k.Election()) {
+		return nil, false
+	}
+	ofBroker := f.Broker == nil || slices.Contains(e.Brokers, *f.Broker) || e.Controller == *f.Broker && causes[e.Name].kind == "controller"
+	only := f.Broker
+	if ofBroker {
+		only = nil
+	}
+	t := c.tally(k, f.Scope, only)
+	kind := causes[e.Name].kind
+	inScope := f.Topic == "" || touches(&e, f.Scope) || f.Surroundings && (kind == "broker" || kind == "controller" || e.Resigned)
+	if len(t.Examples) == 0 && !(ofBroker && inScope) {
+		return nil, false
+	}
+	l := newLine(e, t)
+	return l, l.is(f.Kind)
+}
+
+// tally counts the changes of an event within a scope and, unless broker is nil, of that broker's partitions.
+func (c *Chronicle) tally(k *timeline.Kept, scope timeline.Scope, broker *kafka.BrokerID) tally {
+	const large = 200
+	whole := scope.Topic == "" && broker == nil
+	if t, ok := c.large.get(k.Seq()); ok && whole {
+		return t
+	}
+	var t tally
+	for change := range k.Changes(scope) {
+		if broker == nil || involves(change, *broker) {
+			t.add(change)
+		}
+	}
+	if whole && t.total() > large {
+		c.large.put(k.Seq(), t)
+	}
+	return t
+}
+
+func involves(c *timeline.Change, id kafka.BrokerID) bool {
+	return slices.Contains(c.Replicas, id) || slices.Contains(c.To.ISR, id) || c.From != nil && slices.Contains(c.From.ISR, id)
+}
+
+// touches reports whether an event without changes in a scope still concerns it.
+func touches(e *timeline.Event, s timeline.Scope) bool {
+	paths := []string{zkpaths.TopicPath(s.Topic), zkpaths.TopicConfigPath(s.Topic), zkpaths.DeleteTopicPath(s.Topic)}
+	return slices.ContainsFunc(e.Writes, func(w timeline.Write) bool { return slices.Contains(paths, w.Path) }) ||
+		slices.ContainsFunc(e.Failures, func(f timeline.Failure) bool { return s.HasName(f.Partition) })
+}

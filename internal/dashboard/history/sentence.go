@@ -1,0 +1,149 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Reason returns the first half of the sentence.
+func (l *Line) Reason() string {
+	if l.Name == "TopicChange" && l.counts[firstLeader] > 0 && !deduced(&l.Event) {
+		return "a topic was created"
+	} else if !l.onlyISR() || l.mixed {
+		return causeOf(&l.Event)
+	}
+	c := &l.Examples[0]
+	if c.effect == isrShrank {
+		return brokersText(followers(&c.Change)) + " fell behind"
+	}
+	return brokersText(followers(&c.Change)) + " caught up"
+}
+
+// Report returns the leader's own words about the newest ISR change, which say how far and how long a follower was behind.
+func (l *Line) Report() string {
+	report := strings.ReplaceAll(l.report, "LEO", "log end offset")
+	if report != "" && l.total() > 1 {
+		return "in " + l.reportOf + ", " + report
+	}
+	return report
+}
+
+// Lost returns how many partitions lost their leader.
+func (l *Line) Lost() int { return l.counts[leaderLost] }
+
+// Effects returns the second half of the sentence, or "".
+func (l *Line) Effects() string {
+	var parts []string
+	if l.beginsDeletion() {
+		parts = append(parts, "its replicas were taken offline")
+	} else if changed := l.changesText(); changed != "" {
+		parts = append(parts, changed)
+	}
+	if len(l.Failures) > l.Lost() { // an election without a candidate counts as a failure
+		parts = append(parts, report.Counted(len(l.Failures), "change")+" failed")
+	}
+	if deleted := l.topics("delete"); len(deleted) > 0 && l.Source != timeline.FromWatch {
+		parts = append(parts, "deleted "+report.Names(deleted))
+	}
+	if refused(&l.Event) {
+		parts = append(parts, "ZooKeeper refused the writes of "+controllerText(&l.Event)+", because a newer one was elected")
+	} else if l.Error != "" {
+		parts = append(parts, "error: "+l.Error)
+	}
+	if l.Resigned {
+		parts = append(parts, controllerText(&l.Event)+" resigned")
+	}
+	switch saved := l.topics("set"); {
+	case len(parts) > 0, l.Source == timeline.FromWatch:
+	case len(saved) > 0:
+		return "saved the replicas of " + report.Names(saved)
+	case len(l.Requests) > 0:
+		return "told " + brokersText(l.recipients())
+	case len(l.Writes) > 0 && causes[l.Name].kind != "controller": // an election's writes are routine
+		return l.Writes[0].Op + " " + l.Writes[0].Path
+	}
+	return strings.Join(parts, "; ")
+}
+
+func (l *Line) changesText() string {
+	var parts []string
+	for e, n := range l.counts {
+		if n > 0 {
+			parts = append(parts, effect(e).words(n))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// beginsDeletion reports whether the line's changes are the steps by which a topic is taken apart, and so no harm.
+func (l *Line) beginsDeletion() bool {
+	return (l.Name == "TopicDeletion" || l.Name == "DeleteTopics") && l.total() > l.counts[stateRead]
+}
+
+// Listed returns the changes that stand below the sentence.
+func (l *Line) Listed() []Change {
+	n, leaders := 3, l.Lost()+l.counts[uncleanLeader]+l.counts[leaderBack]+l.counts[leaderMoved]
+	if l.beginsDeletion() {
+		n = min(n, l.Lost())
+	} else if leaders <= listedChanges { // then each is named
+		n = max(n, leaders)
+	}
+	return l.Examples[:min(n, len(l.Examples))]
+}
+
+func (l *Line) recipients() (ids []kafka.BrokerID) {
+	for _, r := range l.Requests {
+		ids = append(ids, r.To)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// topics returns those whose znode the line has set or deleted.
+func (l *Line) topics(op string) (names []string) {
+	for _, w := range l.Writes {
+		if name, ok := zkpaths.ParseTopicPath(w.Path); ok && w.Op == op {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Took returns how long the controller needed, or "" if that is unknown.
+func (l *Line) Took() string {
+	switch ms := float64(l.Micros) / 1000; {
+	case ms == 0:
+		return ""
+	case ms < 10:
+		return fmt.Sprintf("%.1f ms", ms)
+	default:
+		return fmt.Sprintf("%.0f ms", ms)
+	}
+}
+
+// Inferred reports whether the cause was deduced from znodes.
+func (l *Line) Inferred() bool { return l.Cause != nil && l.Cause.Inferred }
+
+// Tone returns bad, warn, good or plain, for the style sheet.
+func (l *Line) Tone() string {
+	left, joined := brokerChanges(&l.Event)
+	switch {
+	case l.Error != "" || len(l.Failures) > 0:
+		return "bad"
+	case l.beginsDeletion():
+		return "plain"
+	case l.counts[leaderLost]+l.counts[uncleanLeader] > 0:
+		return "bad"
+	case len(left)+l.counts[isrShrank] > 0 || l.Resigned:
+		return "warn"
+	case len(joined)+l.counts[isrGrew]+l.counts[firstLeader]+l.counts[leaderBack] > 0:
+		return "good"
+	}
+	return "plain"
+}

@@ -1,0 +1,6 @@
+// Package eventlog captures everything that a controller sees and does, encodes it as a record file, reads such
+// files, and runs a new controller on the recorded inputs (docs/record.md).
+//
+// A controller is deterministic given its options, its events, ZooKeeper's answers, the clock and random numbers.
+// A handler that uses anything else, such as the order of a map, fails the replay of simulated runs in package sim.
+package eventlog

@@ -1,0 +1,111 @@
+package eventlog
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Form is the version of the format. Files of form 1 have no header.
+const Form = 2
+
+// Revision numbers the behavior of the controller: what it reads, writes and sends, and in which order. Only the
+// same revision is sure to repeat a log. TestRevisionIsCurrent says when to raise it.
+const Revision = 1
+
+// Header begins a controller's run, and is repeated when the run continues in a new file.
+type Header struct {
+	Form    int       `json:"record"`
+	Run     string    `json:"run"`
+	At      time.Time `json:"at"`
+	PID     int       `json:"pid"`
+	Options Options   `json:"options"`
+	Program string    `json:"program,omitempty"`
+
+	Revision int  `json:"revision,omitempty"` // 0 in logs from before the first revision
+	Imported bool `json:"imported,omitempty"` // from ZooKeeper's log; there are no Options
+}
+
+// Options is the stored form of controller.Options.
+type Options struct {
+	ID                 kafka.BrokerID `json:"id"`
+	Version            string         `json:"version"`
+	Unclean            bool           `json:"unclean"`
+	DeleteTopics       bool           `json:"delete_topics"`
+	AutoRebalance      bool           `json:"auto_rebalance"`
+	ImbalancePercent   int            `json:"imbalance_percent"`
+	ImbalanceCheck     time.Duration  `json:"imbalance_check_nanos"`
+	DefaultPartitions  int32          `json:"default_partitions"`
+	DefaultReplication int16          `json:"default_replication"`
+	TieredStorage      bool           `json:"tiered_storage,omitempty"`
+	KafkaOrder         bool           `json:"kafka_order,omitempty"`
+	DeletionLinger     time.Duration  `json:"deletion_linger_nanos,omitempty"`
+	ControlListener    string         `json:"control_listener,omitempty"`
+	Principal          string         `json:"principal,omitempty"`
+	Self               *kafka.Broker  `json:"self,omitempty"`
+	TakeOver           bool           `json:"take_over,omitempty"`
+	Register           bool           `json:"register,omitempty"`
+	Preflight          bool           `json:"preflight,omitempty"`
+}
+
+// Event is one event of a controller. As returned by a Reader, it has all its reads, writes and decisions,
+// while transitions and the partitions of requests may be cut short. Form 1 has only the Record.
+type Event struct {
+	controller.Record
+	Run       string                `json:"run"`
+	Decisions []controller.Decision `json:"decisions,omitempty"`
+	Txn       *Txn                  `json:"txn,omitempty"` // only in an imported run
+
+	Type   string            `json:"type,omitempty"`   // a key of controller.EventTypes
+	Inputs []json.RawMessage `json:"inputs,omitempty"` // the fields of each event in the batch
+	Calls  []Call            `json:"calls,omitempty"`
+	Clock  []int64           `json:"clock,omitempty"` // nanoseconds after Time
+	Rand   []int             `json:"rand,omitempty"`
+	UUIDs  []string          `json:"uuids,omitempty"`
+
+	// Rows that continue the lists above; see packer. A Reader expands them.
+	OmittedWrites int      `json:"omitted_writes,omitempty"`
+	Packed        [][]byte `json:"packed,omitempty"`
+
+	Part int  `json:"part,omitempty"` // from 2 on
+	More bool `json:"more,omitempty"`
+
+	// Set by Capture.
+	sent      []control.Request // one for each row of Requests
+	aboutSize int
+	err       error // why the event cannot be encoded
+}
+
+// Txn is the ZooKeeper transaction behind an imported event.
+type Txn struct {
+	Zxid       string           `json:"zxid"`
+	Session    string           `json:"session"`
+	Controller kafka.BrokerID   `json:"controller"` // the holder of /controller, or -1
+	Because    string           `json:"because"`
+	Brokers    []kafka.BrokerID `json:"brokers,omitempty"` // whose registrations it changed
+}
+
+// Call is one call of the controller's store. It accounts for the next Rows reads or writes of its event.
+type Call struct {
+	Op    string   `json:"op"` // read, write or transact
+	Rows  int      `json:"rows"`
+	Fence int32    `json:"fence,omitempty"`
+	Error string   `json:"error,omitempty"` // if set, the rows have the code "unknown"
+	Is    []string `json:"is,omitempty"`    // the kinds of Error
+}
+
+// ISRChange is a confirmed change of an ISR as its leader saw it.
+type ISRChange struct {
+	Time      time.Time        `json:"time"`
+	Event     string           `json:"event"` // IsrChange
+	Broker    kafka.BrokerID   `json:"broker"`
+	Topic     string           `json:"topic"`
+	Partition int32            `json:"partition"`
+	From      []kafka.BrokerID `json:"from"`
+	To        []kafka.BrokerID `json:"to"`
+	Cause     string           `json:"cause"`
+	Run       string           `json:"run"`
+}

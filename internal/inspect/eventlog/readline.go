@@ -1,0 +1,86 @@
+package eventlog
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+)
+
+const (
+	// maxReadLine allows for form 1, which puts a whole failover on one line.
+	maxReadLine = 512 << 20
+	// maxOtherLine applies to a line that does not begin like an event.
+	maxOtherLine = 4 * maxRecordLine
+)
+
+var (
+	byteOrderMark  = []byte("\ufeff")
+	gzipMagic      = []byte("\x1f\x8b")
+	beginsEvent    = []byte(`{"seq":`)
+	beginsSnapshot = []byte(`{"snapshot":`)
+)
+
+// readLine returns the next line, which is valid until the next call. Of a line that is too
+// long to be of use it returns only the beginning, so that the lines after it can be read.
+func (r *Reader) readLine() ([]byte, error) {
+	if r.err != nil {
+		return nil, r.err
+	}
+	var pieces [][]byte
+	for size := 0; ; {
+		piece, err := r.in.ReadSlice('\n')
+		size += len(piece)
+		if size > maxReadLine {
+			r.err = fmt.Errorf("line %d is longer than %d MiB; give a file written with --record", r.line+1, maxReadLine>>20)
+			return nil, r.err
+		}
+		if err != bufio.ErrBufferFull {
+			r.err = err
+			if size == 0 {
+				return nil, err
+			}
+			if pieces == nil {
+				return piece, nil
+			}
+		}
+		if size <= maxOtherLine || bytes.HasPrefix(bytes.TrimPrefix(pieces[0], byteOrderMark), beginsEvent) {
+			pieces = append(pieces, bytes.Clone(piece))
+		}
+		if err != bufio.ErrBufferFull {
+			return bytes.Join(pieces, nil), nil
+		}
+	}
+}
+
+// checkFirstLine recognizes the files that are given by mistake.
+func checkFirstLine(line []byte) error {
+	switch {
+	case bytes.HasPrefix(line, []byte("\xff\xfe")), bytes.HasPrefix(line, []byte("\xfe\xff")):
+		return errors.New("the file is in UTF-16; save it as UTF-8")
+	case bytes.HasPrefix(line, gzipMagic):
+		return errors.New("the file is compressed; unpack it with gunzip")
+	case bytes.HasPrefix(line, beginsSnapshot):
+		return errors.New("this is a snapshot, not an event log; give it to --snapshot, or give a file written by --record or by timeline import")
+	}
+	return nil
+}
+
+// CheckAppend fails if events appended to the file at path would ruin a snapshot or an archive.
+func CheckAppend(path string) error {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil // appending needs no right to read
+	}
+	defer f.Close()
+	head, _ := io.ReadAll(io.LimitReader(f, 64))
+	if bytes.HasPrefix(head, gzipMagic) || bytes.HasPrefix(bytes.TrimPrefix(head, byteOrderMark), beginsSnapshot) {
+		return fmt.Errorf("%s is a snapshot or a compressed file, which events would ruin; name another file", path)
+	}
+	return nil
+}

@@ -1,0 +1,11 @@
+// Package mirror keeps a live copy of a cluster's znodes for the dashboard (spec/dashboard.md), whoever is its
+// controller, and tells the changes as events with their likely causes.
+//
+// The copy is a [zkmeta.Cluster]. It is loaded once with a watch on every node. Notices are then collected into
+// rounds; a round reads the nodes that they name and yields a new Cluster, which shares all else with the one
+// before. The events are the differences between the two. Nothing polls ZooKeeper, nothing is written to it,
+// and while nobody attends there is neither a session nor a goroutine.
+//
+// A watch says that a node changed, not how often. What came and went between two rounds leaves no trace, and
+// several writes of a state appear as one change. A change of an ACL fires no watch at all.
+package mirror

@@ -1,0 +1,52 @@
+package snapshot
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
+	"github.com/zkcontroller/zkcontroller/zkwire"
+)
+
+// readDataDir reads ZooKeeper's own files. Taken is the time of the last change.
+func readDataDir(path, logDir string) (*zkmeta.Tree, Header, error) {
+	var warnings warningHook
+	log := logrus.New()
+	log.SetOutput(io.Discard)
+	log.AddHook(&warnings)
+	var newest int64
+	from, err := zkserver.ReadTree(zkfiles.ReadOptions{Path: path, LogDir: logDir, Log: log}, func(_ *zkserver.Tree, txn *zkwire.Txn) error {
+		newest = txn.Time
+		return nil
+	})
+	if err != nil {
+		return nil, Header{}, fmt.Errorf("read %s: %w", path, err)
+	}
+	if newest == 0 {
+		from.Walk(func(n zkserver.Saved) { newest = max(newest, n.Stat.Mtime) })
+	} else if info, err := os.Stat(path); err == nil && !info.IsDir() {
+		warnings = append(warnings, path+": later transactions from the logs were applied; to read this file alone, copy it to an empty folder")
+	}
+	zxid := Hex(from.Zxid())
+	return FromServer(from), Header{Taken: time.UnixMilli(newest).UTC(), Zxid: [2]Hex{zxid, zxid}, Warnings: warnings}, nil
+}
+
+// warningHook collects the warnings of a logger.
+type warningHook []string
+
+func (*warningHook) Levels() []logrus.Level { return []logrus.Level{logrus.WarnLevel} }
+
+func (w *warningHook) Fire(e *logrus.Entry) error {
+	text := e.Message
+	if path, ok := e.Data["path"]; ok {
+		text = fmt.Sprintf("%s: %s", path, text)
+	}
+	*w = append(*w, text)
+	return nil
+}

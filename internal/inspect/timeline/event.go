@@ -1,0 +1,182 @@
+package timeline
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Kinds of sources.
+const (
+	FromRecord = "record"
+	FromForm1  = "record-form-1"
+	FromImport = "import"
+	FromAdmin  = "admin"
+	FromWatch  = "watch" // inferred from watched znodes
+)
+
+// ISRChangeEvent names the event of a leader that changed its ISR.
+const ISRChangeEvent = "IsrChange"
+
+// Causes of a Change, besides those of controller.Decision.
+const (
+	Seen     = "seen"   // the state was read; the source does not have its write
+	ByLeader = "leader" // the leader changed the ISR
+)
+
+const (
+	causeNew     = "new"
+	causeOffline = "replica-offline"
+	causeAsked   = "alter-partition"
+	causeBump    = "epoch-bump"
+)
+
+// unknown stands for an id, an epoch or a version that the source does not have.
+const unknown = -1
+
+// Event is an event of a controller, an ISR change of a leader, or a transaction of ZooKeeper.
+type Event struct {
+	RingSeq    uint64            `json:"ring_seq,omitempty"` // counts the events of a Ring, over all its runs
+	Source     string            `json:"source"`
+	Run        string            `json:"run,omitempty"`
+	Seq        uint64            `json:"seq,omitempty"` // 0 in a leader's own report
+	Zxid       string            `json:"zxid,omitempty"`
+	Time       time.Time         `json:"time"`
+	Micros     int64             `json:"micros,omitempty"`
+	Name       string            `json:"event"`
+	Controller kafka.BrokerID    `json:"controller"` // -1 if unknown
+	Epoch      int32             `json:"controller_epoch,omitempty"`
+	Cause      *controller.Cause `json:"cause,omitempty"`
+	Because    string            `json:"because"`
+	Brokers    []kafka.BrokerID  `json:"brokers,omitempty"` // that joined, left, asked or answered
+	Left       []kafka.BrokerID  `json:"left,omitempty"`
+	Joined     []kafka.BrokerID  `json:"joined,omitempty"`
+	Reads      []Read            `json:"reads,omitempty"` // the first few
+	MoreReads  int               `json:"omitted_reads,omitempty"`
+	Writes     []Write           `json:"writes,omitempty"` // other than Changes
+	Requests   []Request         `json:"requests,omitempty"`
+	Failures   []Failure         `json:"failures,omitempty"`
+	Error      string            `json:"error,omitempty"`
+	Resigned   bool              `json:"resigned,omitempty"` // the controller gave up its role in this event
+	Omitted    int               `json:"omitted_changes,omitempty"`
+	Changes    []Change          `json:"changes,omitempty"`
+}
+
+// Change is a new content of a partition's state znode. See controller.Decision for the reason's fields.
+type Change struct {
+	Topic     string           `json:"topic"`
+	Partition int32            `json:"partition"`
+	Replicas  []kafka.BrokerID `json:"replicas,omitempty"`
+	From      *State           `json:"from,omitempty"` // nil if new or unknown
+	To        State            `json:"to"`
+	Cause     string           `json:"cause"`
+	Chosen    string           `json:"chosen,omitempty"`
+	Rule      string           `json:"rule,omitempty"`
+	Unclean   bool             `json:"unclean,omitempty"`
+}
+
+// State is a partition's leadership. In a leader's own report, Epoch and Version are -1.
+type State struct {
+	Leader  kafka.BrokerID   `json:"leader"`
+	Epoch   int32            `json:"leader_epoch"`
+	ISR     []kafka.BrokerID `json:"isr"`
+	Version int32            `json:"version"`
+}
+
+// Read is a read of a znode.
+type Read struct {
+	Path     string `json:"path"`
+	Children bool   `json:"children,omitempty"` // they were listed
+	Missing  bool   `json:"missing,omitempty"`
+	Version  int32  `json:"version"`
+}
+
+// listedReads is how many reads an event lists.
+const listedReads = 8
+
+// Write is a successful write of a znode.
+type Write struct {
+	Op      string `json:"op"`
+	Path    string `json:"path"`
+	Version int32  `json:"version,omitempty"` // after a set
+}
+
+// Request is a control request.
+type Request struct {
+	Kind       string         `json:"kind"`
+	To         kafka.BrokerID `json:"to"`
+	Partitions []string       `json:"partitions,omitempty"`
+	Omitted    int            `json:"omitted_partitions,omitempty"`
+}
+
+// Failure is a failed state change, or an error in a broker's answer.
+type Failure struct {
+	Partition string `json:"partition"`
+	Error     string `json:"error"`
+}
+
+// Sink receives events, not necessarily in order.
+type Sink interface {
+	Add(Event)
+	// Warn reports a damaged or missing part of the source.
+	Warn(text string)
+}
+
+func stateOf(l kafka.Leadership) State { return State{l.Leader, l.LeaderEpoch, l.ISR, l.ZKVersion} }
+
+// Name returns the partition.
+func (c *Change) Name() kafka.TopicPartition {
+	return kafka.TopicPartition{Topic: c.Topic, Partition: c.Partition}
+}
+
+// MovesLeader reports whether the partition got its first leader, another one or none.
+func (c *Change) MovesLeader() bool {
+	return c.Cause == causeNew || c.From != nil && c.From.Leader != c.To.Leader
+}
+
+// changeOf shares the slices of d.
+func changeOf(d *controller.Decision) Change {
+	c := Change{Topic: d.Topic, Partition: d.Partition, Replicas: d.Replicas, To: stateOf(d.After),
+		Cause: d.Cause, Chosen: d.Chosen, Rule: d.Rule, Unclean: d.Unclean}
+	if d.Cause != causeNew && d.Cause != Seen {
+		c.From = new(stateOf(d.Before))
+	}
+	return c
+}
+
+func eventOf(rec *controller.Record, source, run string, id kafka.BrokerID) Event {
+	e := Event{Source: source, Run: run, Seq: rec.Seq, Time: rec.Time, Micros: rec.Micros, Name: rec.Event,
+		Controller: id, Epoch: rec.Epoch, Cause: rec.Cause, Error: rec.Error, Requests: make([]Request, len(rec.Requests))}
+	for i, r := range rec.Requests {
+		e.Requests[i] = Request{r.Kind, kafka.BrokerID(r.To), r.Partitions, r.Omitted}
+	}
+	return e
+}
+
+func isrEvent(c *eventlog.ISRChange, source string) Event {
+	return Event{Source: source, Run: c.Run, Time: c.Time, Name: ISRChangeEvent, Controller: unknown, Because: c.Cause,
+		Brokers: []kafka.BrokerID{c.Broker}, Changes: []Change{{Topic: c.Topic, Partition: c.Partition, Cause: ByLeader,
+			From: &State{c.Broker, unknown, c.From, unknown}, To: State{c.Broker, unknown, c.To, unknown}}}}
+}
+
+// IsAnswer reports whether the event handled the answer of a broker.
+func (e *Event) IsAnswer() bool { return strings.HasSuffix(e.Name, "ResponseReceived") }
+
+func (e *Event) isPeriodic() bool { return e.Name == events.AutoPreferredElection{}.Name() }
+
+// idle reports whether the event had no effect and no error.
+func (e *Event) idle() bool {
+	return len(e.Changes)+len(e.Writes)+len(e.Requests)+len(e.Failures) == 0 && e.Error == "" && (len(e.Brokers) == 0 || e.IsAnswer())
+}
+
+// inOrder sorts events by time, and drops those that were read twice.
+func inOrder(all []Event) []Event {
+	slices.SortStableFunc(all, func(a, b Event) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.Seq, b.Seq)) })
+	return slices.CompactFunc(all, func(a, b Event) bool { return a.Seq > 0 && a.Seq == b.Seq && a.Run == b.Run && a.Time.Equal(b.Time) })
+}

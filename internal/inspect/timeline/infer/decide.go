@@ -1,0 +1,140 @@
+package infer
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Decide infers the reason for a write that has not been applied yet. It returns false unless w is a valid partition state.
+func (c *Cluster) Decide(w Write) (d controller.Decision, why Trigger, ok bool) {
+	tp, ok := zkpaths.ParsePartitionStatePath(w.Path)
+	if !ok {
+		return d, why, false
+	}
+	after, err := zkpaths.DecodePartitionState(tp, w.Data, w.Version)
+	if err != nil {
+		return d, why, false
+	}
+	if p := c.partition(tp); w.Op != Create && p.state != nil && p.state.ZKVersion != w.Version-1 { // a snapshot may be ahead of the log's start
+		return controller.Decision{Topic: tp.Topic, Partition: tp.Partition, Replicas: p.Replicas, After: after, Cause: timeline.Seen}, why, true
+	}
+	d, why = c.DecideState(tp, after, w.Op == Create)
+	return d, why, true
+}
+
+// DecideState is Decide for a decoded state, which may be several versions ahead of the last one.
+func (c *Cluster) DecideState(tp kafka.TopicPartition, after kafka.Leadership, created bool) (d controller.Decision, why Trigger) {
+	p := c.partition(tp)
+	d = controller.Decision{Topic: tp.Topic, Partition: tp.Partition, Replicas: p.Replicas, After: after}
+	switch {
+	case created:
+		d.Cause = "new"
+		return d, p.created
+	case p.state == nil:
+		d.Cause = timeline.Seen
+		return d, why
+	}
+	d.Before = *p.state
+	d.Unclean = unclean(d.Before, after)
+	if after.LeaderEpoch == d.Before.LeaderEpoch && after.Leader == d.Before.Leader {
+		d.Cause = timeline.ByLeader
+		return d, Trigger{Event: timeline.ISRChangeEvent, Text: "the leader changed the ISR"}
+	}
+	why, strategy := c.infer(tp, p, &d)
+	switch {
+	case why.Text == "":
+		d.Cause = "unknown"
+	case after.Leader >= 0 && after.Leader != d.Before.Leader:
+		d.Cause = strategy.String()
+	case len(removed(&d)) > 0:
+		d.Cause = "replica-offline"
+	default:
+		d.Cause = "epoch-bump"
+	}
+	return d, why
+}
+
+// unclean reports whether the leader came from outside the ISR. If a version was
+// skipped that kept the leader epoch, it may have joined the ISR in that one.
+func unclean(before, after kafka.Leadership) bool {
+	writes := after.ZKVersion - before.ZKVersion
+	certain := writes == 1 || writes <= after.LeaderEpoch-before.LeaderEpoch || after.Recovery != kafka.Recovered
+	return certain && after.Leader >= 0 && !slices.Contains(before.ISR, after.Leader)
+}
+
+// removed returns the replicas that a decision took out of service, or just the leader if it is one of them.
+func removed(d *controller.Decision) []kafka.BrokerID {
+	ids := kafka.Without(d.Before.ISR, d.After.ISR)
+	if old := d.Before.Leader; old >= 0 && (d.After.Leader < 0 || slices.Contains(ids, old)) {
+		return []kafka.BrokerID{old} // the last member of an ISR stays in it
+	}
+	return ids
+}
+
+// infer returns the likely cause of a new leader epoch, or a zero trigger.
+func (c *Cluster) infer(tp kafka.TopicPartition, p *partition, d *controller.Decision) (Trigger, statemachine.Strategy) {
+	if why, ok := c.deleting[tp.Topic]; ok && !p.Reassigning() {
+		return why, statemachine.OfflineElection
+	}
+	if d.Before.Leader < 0 && d.After.Leader >= 0 {
+		return c.revival(p, d), statemachine.OfflineElection
+	}
+	gone, target := removed(d), p.Target()
+	for _, id := range gone {
+		if why, ok := c.failure(id, p); ok {
+			return why, statemachine.OfflineElection
+		}
+	}
+	move, listed := c.moving[tp]
+	moving := listed || p.Reassigning() || p.reassigned.Zxid > p.written.Zxid
+	move = cmp.Or(move, Trigger{Event: events.AlterReassignments{}.Name(), Text: "a reassignment was requested", At: p.reassigned})
+	elected := d.After.Leader != d.Before.Leader
+	switch {
+	case len(target) == 0:
+	case len(gone) > 0 && slices.Contains(target, gone[0]) && (!listed || p.Reassigning()): // before 2.4, only the request has the target
+		return Trigger{Event: events.ControlledShutdown{}.Name(),
+			Text: fmt.Sprintf("broker %d was still registered, so it probably asked for a controlled shutdown", gone[0])}, statemachine.ControlledShutdownElection
+	case listed, len(gone) > 0, elected && !slices.Contains(target, d.Before.Leader), moving && !elected:
+		return move, statemachine.ReassignElection
+	case elected && d.After.Leader == p.Replicas[0]:
+		return cmp.Or(c.preferring[tp], Trigger{Event: events.ElectLeaders{}.Name(), Text: "a request or the automatic leader rebalance"}), statemachine.PreferredElection
+	}
+	return Trigger{}, statemachine.OfflineElection
+}
+
+// failure returns how a broker has failed since a partition's state was written, if it has.
+func (c *Cluster) failure(id kafka.BrokerID, p *partition) (Trigger, bool) {
+	switch b := c.brokers[id]; {
+	case !b.registered:
+		return cmp.Or(b.left, Trigger{Event: events.BrokerChange{}.Name(), Text: fmt.Sprintf("broker %d was not registered", id)}), true
+	case b.left.At.Zxid > p.written.Zxid: // it was back before the controller acted
+		return b.left, true
+	case b.dirFailed.At.Zxid > max(p.written.Zxid, b.joined.At.Zxid):
+		return b.dirFailed, true
+	}
+	return Trigger{}, false
+}
+
+// revival returns why a partition without a leader got one.
+func (c *Cluster) revival(p *partition, d *controller.Decision) Trigger {
+	why := c.brokers[d.After.Leader].joined
+	if !d.Unclean {
+		return why
+	}
+	if configured := c.configured[d.Topic]; configured.At.Zxid > why.At.Zxid {
+		why = configured
+	}
+	if why.At.Zxid < p.written.Zxid {
+		return Trigger{Event: events.ElectLeaders{}.Name(), Text: "an unclean election was requested or enabled"}
+	}
+	why.Text = "an unclean election was allowed or requested, and " + why.Text
+	return why
+}

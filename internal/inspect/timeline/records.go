@@ -1,0 +1,187 @@
+package timeline
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// converter turns the entries of record files into events. It remembers what later entries only imply.
+type converter struct {
+	ids      map[string]kafka.BrokerID // of controllers, by run
+	active   map[string]bool           // after the latest event of each run
+	roster   roster
+	states   map[kafka.TopicPartition]State
+	replicas map[kafka.TopicPartition][]kafka.BrokerID // only for form 1
+	oldRuns  int                                       // runs of form 1 so far
+	oldSeq   uint64
+}
+
+func newConverter() *converter {
+	return &converter{ids: map[string]kafka.BrokerID{}, active: map[string]bool{},
+		states: map[kafka.TopicPartition]State{}, replicas: map[kafka.TopicPartition][]kafka.BrokerID{}}
+}
+
+func (c *converter) convert(file string, entry *eventlog.Entry, to Sink) {
+	switch {
+	case entry.Header != nil:
+		c.ids[entry.Run] = entry.Header.Options.ID
+	case entry.ISR != nil:
+		to.Add(isrEvent(entry.ISR, FromRecord))
+	case entry.Event != nil:
+		to.Add(c.event(entry.Event))
+	default:
+		c.roster.brokers = nil
+		to.Warn(fmt.Sprintf("%s:%d: %s", file, entry.Line, cmp.Or(entry.Warning, "a gap of "+report.Counted(entry.Gap, "event"))))
+	}
+}
+
+func (c *converter) event(rec *eventlog.Event) Event {
+	e := eventOf(&rec.Record, FromRecord, rec.Run, unknown)
+	if rec.Run == "" {
+		e.Source, e.Run = FromForm1, c.oldRun(rec)
+	}
+	if id, ok := c.ids[e.Run]; ok {
+		e.Controller = id
+	}
+	c.addChanges(&e, rec)
+	addReads(&e, rec.Reads)
+	addWrites(&e, rec.Writes)
+	e.Resigned, c.active[e.Run] = c.active[e.Run] && !rec.Active, rec.Active
+	if t := rec.Txn; t != nil {
+		e.Source, e.Zxid, e.Controller, e.Because, e.Brokers = FromImport, t.Zxid, t.Controller, t.Because, t.Brokers
+		if e.Cause != nil && e.Cause.Inferred {
+			e.Because += " (inferred)"
+		}
+		return e
+	}
+	if listsBrokers(&rec.Record, c.roster.epoch) {
+		if brokers := listedBrokers(rec.Reads); brokers != nil {
+			c.roster.update(&e, brokers)
+		}
+	}
+	for _, t := range rec.Transitions {
+		if t.Error != "" {
+			partition, _, _ := strings.Cut(t.Who, "/")
+			e.Failures = append(e.Failures, Failure{partition, t.Error})
+		}
+	}
+	addAbout(&e, rec.About)
+	e.addCause()
+	return e
+}
+
+func (c *converter) addChanges(e *Event, rec *eventlog.Event) {
+	var written []Change
+	for i := range rec.Decisions {
+		written = append(written, changeOf(&rec.Decisions[i]))
+	}
+	read := readStates(rec.Reads)
+	if e.Source == FromForm1 {
+		written = c.oldChanges(rec, read)
+	}
+	first := map[kafka.TopicPartition]int32{} // the first version that the event wrote
+	for _, w := range slices.Backward(written) {
+		first[w.Name()] = w.To.Version
+	}
+	for _, r := range read {
+		if version, ok := first[r.Name()]; ok && r.To.Version >= version-1 {
+			continue // the event's own changes show it
+		}
+		if known, ok := c.states[r.Name()]; !ok || known.Version != r.To.Version || known.Leader != r.To.Leader {
+			e.Changes, c.states[r.Name()] = append(e.Changes, r), r.To
+		}
+	}
+	for _, w := range written {
+		c.states[w.Name()] = w.To
+	}
+	e.Changes = append(e.Changes, written...)
+}
+
+func readStates(reads []controller.RecordedRead) (seen []Change) {
+	for _, r := range reads {
+		if change, ok := seenState(r.Path, r.Data, r.Version); ok {
+			seen = append(seen, change)
+		}
+	}
+	return seen
+}
+
+// seenState decodes a znode, and reports whether it is a valid partition state.
+func seenState(path string, data *string, version int32) (Change, bool) {
+	tp, ok := zkpaths.ParsePartitionStatePath(path)
+	if !ok || data == nil {
+		return Change{}, false
+	}
+	l, err := zkpaths.DecodePartitionState(tp, []byte(*data), version)
+	return Change{Topic: tp.Topic, Partition: tp.Partition, To: stateOf(l), Cause: Seen}, err == nil
+}
+
+// addWrites leaves out the znodes below a topic, which Changes or the topic's deletion stand for.
+func addWrites(e *Event, writes []controller.RecordedWrite) {
+	for _, w := range writes {
+		if w.Code == zkpaths.OK.String() && w.Op != "check" && !belowTopic(w.Path) {
+			e.Writes = append(e.Writes, Write{w.Op, w.Path, w.Version})
+		}
+	}
+}
+
+func belowTopic(path string) bool {
+	rest, inTopics := strings.CutPrefix(path, zkpaths.BrokerTopics+"/")
+	return inTopics && strings.Contains(rest, "/")
+}
+
+func addReads(e *Event, reads []controller.RecordedRead) {
+	for _, r := range reads[:min(len(reads), listedReads)] {
+		e.Reads = append(e.Reads, Read{r.Path, r.Op == "getChildren", r.Code == zkpaths.NoNode.String(), r.Version})
+	}
+	e.MoreReads = len(reads) - len(e.Reads)
+}
+
+// listedBrokers returns the brokers that an event found, or nil if it did not look.
+func listedBrokers(reads []controller.RecordedRead) (brokers map[kafka.BrokerID]int64) {
+	for _, r := range reads {
+		if r.Code != zkpaths.OK.String() {
+			continue
+		}
+		if r.Path == zkpaths.BrokerIDs && r.Op == "getChildren" {
+			brokers = map[kafka.BrokerID]int64{}
+		} else if id, ok := zkpaths.ParseBrokerPath(r.Path); ok && brokers != nil {
+			brokers[id] = r.Czxid
+		}
+	}
+	return brokers
+}
+
+// addAbout adds the sender of a request or an answer, and the errors of an answer.
+func addAbout(e *Event, about any) {
+	fields, _ := about.(map[string]any)
+	if id := brokerIn(fields["Broker"]); id != unknown {
+		e.Brokers = append(e.Brokers, id)
+		if e.Name == (events.ControlledShutdown{}).Name() {
+			e.Because = fmt.Sprintf("broker %d is shutting down", id)
+		}
+	}
+	if code, _ := fields["Error"].(float64); code != 0 {
+		e.Error = join("; ", e.Error, kafka.ErrorCode(code).String())
+	}
+	if n, _ := fields["Failed"].(float64); n > 0 {
+		e.Error = join("; ", e.Error, report.Counted(int(n), "partition")+" refused or already up to date")
+	}
+	errs, _ := fields["Errors"].(map[string]any)
+	for _, partition := range slices.Sorted(maps.Keys(errs)) {
+		// For a partition, STALE_CONTROLLER_EPOCH only means that the broker already has that leader epoch.
+		if code, _ := errs[partition].(float64); code != 0 && kafka.ErrorCode(code) != kafka.StaleControllerEpoch {
+			e.Failures = append(e.Failures, Failure{partition, kafka.ErrorCode(code).String()})
+		}
+	}
+}

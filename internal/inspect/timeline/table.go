@@ -1,0 +1,71 @@
+package timeline
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"strconv"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+)
+
+// Table prints events for people, in the local time zone.
+type Table struct {
+	Full     bool // list all changes of an event, not only the first few
+	day, run string
+}
+
+const (
+	tableRows   = 8
+	tableIndent = "                      "
+)
+
+// Print writes events. It may be called again with later ones.
+func (t *Table) Print(w io.Writer, all []Event) error {
+	out := bufio.NewWriter(w)
+	for _, e := range all {
+		t.heading(out, &e)
+		seq := "-"
+		if e.Seq > 0 {
+			seq = strconv.FormatUint(e.Seq, 10)
+		}
+		out.WriteString(report.Wrap(fmt.Sprintf("%s %5s  ", e.Time.Local().Format(clockLayout), seq), tableIndent+"  ", join(": ", e.Name, e.Because)))
+		line := func(text string) { out.WriteString(report.Wrap(tableIndent, tableIndent+"  ", text)) }
+		list := func(n int, noun string, text func(int) string) {
+			for i := range n {
+				if i == tableRows && !t.Full {
+					line(fmt.Sprintf("and %s (--all lists them)", report.Counted(n-i, "more "+noun)))
+					return
+				}
+				line(text(i))
+			}
+		}
+		list(len(e.Changes), "change", func(i int) string { return e.Changes[i].text() })
+		list(len(e.Failures), "failure", func(i int) string { return e.Failures[i].Partition + " failed: " + e.Failures[i].Error })
+		list(len(e.Writes), "write", func(i int) string { return e.Writes[i].Op + " " + e.Writes[i].Path })
+		if len(e.Requests) > 0 {
+			line(e.Told())
+		}
+		if e.Error != "" {
+			line("error: " + e.Error)
+		}
+	}
+	return out.Flush()
+}
+
+// heading names the day and the run when either changes.
+func (t *Table) heading(w io.Writer, e *Event) {
+	day, run := e.Time.Local().Format("2006-01-02 MST"), t.run
+	if e.Source == FromImport {
+		run = "ZooKeeper's log"
+	} else if e.Seq > 0 {
+		run = "run " + e.Run
+		if e.Controller != unknown && e.Source != FromForm1 {
+			run += " of " + controllerText(e.Controller)
+		}
+	}
+	if day != t.day || run != t.run {
+		fmt.Fprint(w, report.Wrap("== ", "   ", join(", ", day, run)))
+	}
+	t.day, t.run = day, run
+}

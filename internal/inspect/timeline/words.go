@@ -1,0 +1,186 @@
+package timeline
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+const clockLayout = "15:04:05.000"
+
+// join joins the parts that are not empty.
+func join(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
+}
+
+func idWords(ids []kafka.BrokerID) []string {
+	words := make([]string, len(ids))
+	for i, id := range ids {
+		words[i] = strconv.Itoa(int(id))
+	}
+	return words
+}
+
+func listText(ids []kafka.BrokerID) string { return "[" + strings.Join(idWords(ids), ",") + "]" }
+
+func brokersText(ids []kafka.BrokerID) string {
+	if len(ids) == 1 {
+		return fmt.Sprintf("broker %d", ids[0])
+	}
+	return "brokers " + report.Names(idWords(ids))
+}
+
+func leaderText(id kafka.BrokerID) string {
+	if id < 0 {
+		return "none"
+	}
+	return strconv.Itoa(int(id))
+}
+
+func controllerText(id kafka.BrokerID) string {
+	if id == unknown {
+		return "the controller"
+	}
+	return fmt.Sprintf("controller %d", id)
+}
+
+func causeText(c *controller.Cause) string {
+	switch {
+	case c == nil:
+		return ""
+	case c.Notice == "children":
+		return "children of " + c.Path + " changed"
+	case c.Notice == "data":
+		return c.Path + " changed"
+	case c.Notice != "":
+		return c.Path + " was " + c.Notice
+	case c.Request != "":
+		return fmt.Sprintf("request %s from %v", c.Request, c.From)
+	case c.Answer != "":
+		return fmt.Sprintf("broker %d answered the %s of event %d", brokerIn(c.From), c.Answer, c.ToSeq)
+	case c.Timer != "":
+		return fmt.Sprintf("a timer of %s set by event %d", c.Timer, c.SetBy)
+	case c.Own:
+		return fmt.Sprintf("queued by event %d", c.SetBy)
+	}
+	return c.Process
+}
+
+// brokerIn returns the id in a value that may have been decoded from JSON, or unknown.
+func brokerIn(v any) kafka.BrokerID {
+	switch id := v.(type) {
+	case kafka.BrokerID:
+		return id
+	case int32:
+		return kafka.BrokerID(id)
+	case float64:
+		return kafka.BrokerID(id)
+	}
+	return unknown
+}
+
+// addCause completes Because and Brokers from the event's cause.
+func (e *Event) addCause() {
+	if e.isPeriodic() {
+		e.Because = "the automatic leader rebalance"
+	}
+	e.Because = join(": ", e.Because, causeText(e.Cause))
+	if e.Cause != nil && e.Cause.Answer != "" {
+		e.Brokers = []kafka.BrokerID{brokerIn(e.Cause.From)}
+	}
+}
+
+// Trigger returns the notice, request, answer or timer that queued the event, in words.
+func (e *Event) Trigger() string { return causeText(e.Cause) }
+
+// Told returns who was sent which requests, in words, or "".
+func (e *Event) Told() string { return toldText(recipients(e.Requests)) }
+
+// title identifies an event within a sentence.
+func (e *Event) title() string {
+	switch {
+	case e.Zxid != "":
+		return fmt.Sprintf("transaction %s, %s", e.Zxid, e.Name)
+	case e.Seq == 0:
+		return "reported by " + brokersText(e.Brokers)
+	}
+	return fmt.Sprintf("event %d, %s", e.Seq, e.Name)
+}
+
+func (c *Change) text() string {
+	leader, isr := leaderText(c.To.Leader), listText(c.To.ISR)
+	if c.From != nil && c.From.Leader != c.To.Leader {
+		leader = leaderText(c.From.Leader) + " -> " + leader
+	}
+	if c.From != nil && !slices.Equal(c.From.ISR, c.To.ISR) {
+		isr = listText(c.From.ISR) + " -> " + isr
+	}
+	if c.To.Epoch != unknown {
+		leader += fmt.Sprintf(", epoch %d", c.To.Epoch)
+	}
+	cause := c.Cause
+	if c.Unclean {
+		cause = "unclean"
+	}
+	return fmt.Sprintf("%s: leader %s, ISR %s (%s)", c.Name(), leader, isr, cause)
+}
+
+// RuleText describes the rule that chose the leader.
+func (c *Change) RuleText() string {
+	replicas, isr := "the replica list", "the ISR"
+	if len(c.Replicas) > 0 {
+		replicas = listText(c.Replicas)
+	}
+	if c.From != nil {
+		isr += " " + listText(c.From.ISR)
+	}
+	name, text := c.Cause, ""
+	switch {
+	case c.Unclean:
+		name, text = "unclean", isr+" had no live member and was passed over, so records may be lost"
+	case c.To.Leader < 0:
+		text = "the leader went offline, and no other member of " + isr + " could take over"
+	case name == causeNew:
+		text = "the first in " + replicas + " that is live"
+	case name == statemachine.PreferredElection.String():
+		text = "the first in " + replicas + ", if it is live and in " + isr
+	case name == statemachine.ReassignElection.String():
+		text = "the first target replica that is live and in " + isr
+	case name == statemachine.ControlledShutdownElection.String():
+		text = "the first in " + replicas + " that is in " + isr + " and not shutting down"
+	case strings.HasPrefix(name, statemachine.OfflineElection.String()):
+		text = "the first in " + replicas + " that is live and in " + isr
+	}
+	return join(": ", name, text, c.Chosen)
+}
+
+// recipients groups requests by kind.
+func recipients(requests []Request) map[string][]kafka.BrokerID {
+	to := map[string][]kafka.BrokerID{}
+	for _, r := range requests {
+		to[r.Kind] = append(to[r.Kind], r.To)
+	}
+	for kind, ids := range to {
+		slices.Sort(ids)
+		to[kind] = slices.Compact(ids)
+	}
+	return to
+}
+
+func toldText(to map[string][]kafka.BrokerID) string {
+	if len(to) == 0 {
+		return ""
+	}
+	var parts []string
+	for _, kind := range slices.Sorted(maps.Keys(to)) {
+		parts = append(parts, fmt.Sprintf("%s (%s)", report.Names(idWords(to[kind])), kind))
+	}
+	return "told " + strings.Join(parts, ", ")
+}

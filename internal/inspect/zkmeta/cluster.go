@@ -1,0 +1,127 @@
+package zkmeta
+
+import (
+	"cmp"
+	"sort"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Cluster is what a tree says about a Kafka cluster. All lists are sorted.
+type Cluster struct {
+	Controller      Value[zkpaths.ControllerNode]
+	ControllerEpoch Value[int32]
+	ClusterID       Value[string]
+	Features        Value[zkpaths.Features]
+	Migration       Value[zkpaths.MigrationState]
+	Reassignments   Value[[]zkpaths.Reassignment]
+	Elections       Value[[]kafka.TopicPartition]
+
+	Brokers       []Broker // registered, also those whose payload is unusable
+	Topics        []Topic
+	BrokerConfigs map[string]*Value[map[string]string] // by child of /config/brokers
+
+	// Children has the names below the directories that were listed, and
+	// NumChildren the size of those that were only counted. A directory that
+	// is missing or unreadable has no entry.
+	Children    map[string][]string
+	NumChildren map[string]int
+
+	Problems []Problem // one for each node that is Unusable
+	Zxid     int64     // the newest change among the nodes read
+	Mtime    int64     // its time, in milliseconds
+}
+
+// Status says how much is known about a znode.
+type Status uint8
+
+const (
+	Unread   Status = iota // the read ended before it, or its parent is unusable
+	Missing                // there is no such node
+	Unusable               // it cannot be read or decoded; see Cluster.Problems
+	Present
+)
+
+// Value is a znode with its decoded payload, which is valid if it is Present.
+type Value[T any] struct {
+	Payload T
+	Stat    zkpaths.Stat
+	Size    int32 // of the payload, in bytes
+	Status  Status
+}
+
+// Broker is a child of /brokers/ids. The epoch in its payload is set.
+type Broker struct {
+	ID kafka.BrokerID
+	Value[zkpaths.Registration]
+}
+
+// Topic is a child of /brokers/topics.
+type Topic struct {
+	Name string
+	Value[zkpaths.Topic]
+	Config     Value[map[string]string]
+	Deleting   bool
+	Partitions []Partition
+	Strays     []string // partition directories that the assignment does not list
+}
+
+// Partition is an assigned partition with its state znode.
+type Partition struct {
+	*zkpaths.PartitionAssignment
+	State Value[kafka.Leadership]
+}
+
+// Problem is a znode that could not be read or decoded.
+type Problem struct {
+	Path string
+	Code zkpaths.Code // OK if only the payload is at fault
+	Stat zkpaths.Stat
+	Err  error
+}
+
+// Broker returns the registered broker with the given id, or nil.
+func (c *Cluster) Broker(id kafka.BrokerID) *Broker {
+	return find(c.Brokers, id, func(b *Broker) kafka.BrokerID { return b.ID })
+}
+
+// Problem returns the problem of the node at path, or nil.
+func (c *Cluster) Problem(path string) *Problem {
+	return find(c.Problems, path, func(p *Problem) string { return p.Path })
+}
+
+// Topic returns the topic with the given name, or nil.
+func (c *Cluster) Topic(name string) *Topic {
+	return find(c.Topics, name, func(t *Topic) string { return t.Name })
+}
+
+// Partition returns an assigned partition, or nil.
+func (c *Cluster) Partition(tp kafka.TopicPartition) *Partition {
+	t := c.Topic(tp.Topic)
+	if t == nil {
+		return nil
+	}
+	return t.partition(tp.Partition)
+}
+
+func (t *Topic) partition(n int32) *Partition {
+	return find(t.Partitions, n, func(p *Partition) int32 { return p.Partition })
+}
+
+// Leader returns the leader that the state znode names, or kafka.NoLeader if
+// there is no usable state.
+func (p *Partition) Leader() kafka.BrokerID {
+	if p.State.Status != Present {
+		return kafka.NoLeader
+	}
+	return p.State.Payload.Leader
+}
+
+func find[T any, K cmp.Ordered](sorted []T, want K, key func(*T) K) *T {
+	i, ok := sort.Find(len(sorted), func(i int) int { return cmp.Compare(want, key(&sorted[i])) })
+	if !ok {
+		return nil
+	}
+	return &sorted[i]
+}

@@ -1,0 +1,148 @@
+package zkmeta
+
+import (
+	"bytes"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+var secretSuffixes = []string{
+	"password", "secret", "jaas.config", "keystore.key", "secret.key", "master.key", "scram-sha-256", "scram-sha-512",
+	"passwd", "keystore.certificate.chain", "truststore.certificates",
+	// Keys of plugins, such as tiered storage and metrics reporters.
+	"access.key", "account.key", "api.key", "private.key", "passphrase", "token", "credentials", "credentials.json", "user.info", "connection.string",
+}
+
+// urlPassword matches scheme://user:password@. People do not always escape a password, so
+// a URL with a port and a later @ matches too. In JSON, a slash may be escaped.
+var urlPassword = regexp.MustCompile(`:\\*/\\*/[^\s/:]*:\S*@`)
+
+// otherText is what Redact reports for a secret that is not the value of a key.
+const otherText = "(other text)"
+
+// WholePayload is what Redact reports in place of keys if it kept nothing of a payload.
+const WholePayload = "*"
+
+// Placeholder is what Redact returns for a damaged configuration that may have secrets.
+const Placeholder = "(left out)"
+
+// SecretPath reports whether the payload at path must never be shown (spec/operator.md §2.2).
+func SecretPath(path string) bool {
+	return strings.HasPrefix(path, zkpaths.ConfigUsers+"/") || strings.HasPrefix(path, "/delegation_token/") || strings.HasPrefix(path, zkpaths.ACLs)
+}
+
+// SecretKey reports whether the value of a configuration key must never be shown.
+func SecretKey(key string) bool {
+	key = strings.ToLower(strings.TrimSpace(key))
+	return slices.ContainsFunc(secretSuffixes, func(suffix string) bool { return strings.HasSuffix(key, suffix) })
+}
+
+// Redact returns a payload without its secrets, and the sorted keys whose values
+// it left out. It does not modify data. The payload of a SecretPath becomes null.
+// A configuration can be decoded afterwards if and only if it could be before.
+func Redact(path string, data []byte) (clean []byte, leftOut []string) {
+	switch {
+	case len(data) == 0:
+		return data, nil
+	case SecretPath(path):
+		return nil, []string{WholePayload}
+	case !isConfig(path, data) || !mayHaveSecret(data):
+		return data, nil
+	}
+	d := json.NewDecoder(bytes.NewReader(data))
+	if !utf8.Valid(data) || d.Decode(new(json.RawMessage)) != nil {
+		return []byte(Placeholder), []string{WholePayload}
+	}
+	if end := d.InputOffset(); len(bytes.TrimSpace(data[end:])) > 0 { // Kafka ignores the rest
+		data, leftOut = data[:end], []string{otherText}
+	}
+	// In a payload of another shape, the keys do not tell which values are secret.
+	config, _ := zkpaths.DecodeConfig(path, data)
+	misshapen := len(config) == 0 && !strings.HasPrefix(path, zkpaths.ConfigChanges+"/")
+	clean, keys := blankSecrets(data, misshapen)
+	leftOut = append(leftOut, keys...)
+	slices.Sort(leftOut)
+	return clean, slices.Compact(leftOut)
+}
+
+// isConfig also recognizes a configuration that was copied elsewhere, or is read with a wrong chroot.
+func isConfig(path string, data []byte) bool {
+	return strings.HasPrefix(path, zkpaths.Config+"/") || bytes.HasPrefix(data, []byte(`{"version":1,"config":`)) ||
+		bytes.HasPrefix(data, []byte(`"{\"`)) || // encoded twice
+		strings.Contains(path, zkpaths.ConfigBrokers+"/") || strings.Contains(path, zkpaths.ConfigUsers+"/")
+}
+
+func mayHaveSecret(data []byte) bool {
+	text := strings.ToLower(strings.ReplaceAll(string(data), "\x00", "")) // UTF-16 has zeros between the letters
+	return strings.Contains(text, `\u`) || hasURLPassword(text) ||
+		slices.ContainsFunc(secretSuffixes, func(suffix string) bool { return strings.Contains(text, suffix) })
+}
+
+func hasURLPassword(text string) bool {
+	return strings.Contains(text, "@") && urlPassword.MatchString(text)
+}
+
+// assignsSecret reports whether text has a part such as "password=", as JAAS
+// entries, URLs and the values that Kafka has encrypted do, or a URL with a password.
+func assignsSecret(text string) bool {
+	if hasURLPassword(text) {
+		return true
+	}
+	for {
+		i := strings.IndexAny(text, "=:")
+		if i < 0 {
+			return false
+		}
+		name := strings.TrimRight(text[:i], `\"' `)
+		listener := text[i] == ':' && len(name) == i && !strings.HasSuffix(name, "encryptedPassword") // as in TOKEN://host
+		if SecretKey(name) && !listener {
+			return true
+		}
+		text = text[i+1:]
+	}
+}
+
+// blankSecrets replaces the secrets at any depth of valid JSON: strings with "",
+// other values with 0. With all, every string or number but the version is one.
+func blankSecrets(data []byte, all bool) (clean []byte, keys []string) {
+	d, copied, key := json.NewDecoder(bytes.NewReader(data)), 0, otherText
+	d.UseNumber()
+	// blank replaces what d has read since the offset from.
+	blank := func(from int64) {
+		end := int(d.InputOffset())
+		value, with := bytes.TrimLeft(data[from:end], ",: \t\r\n"), "0"
+		if value[0] == '"' {
+			with = `""`
+		}
+		clean = append(append(clean, data[copied:end-len(value)]...), with...)
+		copied, keys = end, append(keys, key)
+	}
+	for {
+		start := d.InputOffset()
+		token, err := d.Token()
+		if err != nil {
+			return append(clean, data[copied:]...), keys
+		}
+		text, isText := token.(string)
+		_, isNumber := token.(json.Number)
+		end := d.InputOffset()
+		if isKey := bytes.HasPrefix(bytes.TrimLeft(data[end:], " \t\r\n"), []byte(":")); !isKey {
+			if assignsSecret(text) || all && (isText || isNumber) && key != "version" {
+				blank(start)
+			}
+			continue
+		}
+		if key = text; assignsSecret(text) {
+			key = otherText
+			blank(start)
+		}
+		if SecretKey(text) && d.Decode(new(json.RawMessage)) == nil {
+			blank(end)
+		}
+	}
+}

@@ -1,5 +1,0 @@
-//go:build !race
-
-package loan
-
-const wipe = false

@@ -1,6 +1,0 @@
-//go:build race
-
-package loan
-
-// wipe makes every test under the race detector notice records that are used after their return.
-const wipe = true

@@ -1,0 +1,168 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/dispatch"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+// AdminPort serves metrics, probes and fault injection at a loopback HOST:PORT. Callers pass it in
+// so that this package does not depend on Prometheus.
+type AdminPort func(address string, shown Shown, log logrus.FieldLogger) (at net.Addr, stop func(), err error)
+
+// Shown is what an admin port exposes.
+type Shown struct {
+	Controller *Vitals       // nil if the process has no controller
+	Brokers    *brokers.Host // nil if the process has no brokers
+	Events     *timeline.Ring
+	Cluster    *Cluster                      // nil outside a Cluster; it may not be running yet
+	ZooKeeper  zkstore.Options               // how the process reaches ZooKeeper
+	Logins     map[string]*wire.AuthCounters // by the name of a secured listener
+	Authorizer *authorizer.Authorizer        // may be nil
+	// Security, if not nil, makes the port require certificates and ask Authorizer.
+	Security *wire.ServerSecurity
+	// SecuredNode means that the node's other ports or connections are secured.
+	SecuredNode bool
+	// Fault applies a fault to one of Brokers.
+	Fault func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)
+	// KRaft is Cluster.KRaft, or nil outside a Cluster.
+	KRaft func(ctx context.Context, step string) error
+}
+
+// open starts the admin port unless address is empty. The returned stop is never nil.
+func (a AdminPort) open(address string, shown Shown, log logrus.FieldLogger) (at net.Addr, stop func(), err error) {
+	if address == "" {
+		return nil, func() {}, nil
+	}
+	if a == nil {
+		return nil, func() {}, misconfigured(errors.New("an admin address is set, but no admin server was provided"))
+	}
+	at, stop, err = a(address, shown, log)
+	if stop == nil {
+		stop = func() {}
+	}
+	return at, stop, err
+}
+
+// Vitals provides the metrics of the active controller in this process. Counters are summed over
+// all candidates, so that a failover does not reset them.
+type Vitals struct{ all []*process }
+
+// present returns the active candidate, or the first if none is active.
+func (v *Vitals) present() *process {
+	for _, p := range v.all {
+		if p.inCharge.Load() {
+			return p
+		}
+	}
+	return v.all[0]
+}
+
+// IDs returns the ids under which the process takes part in elections.
+func (v *Vitals) IDs() (ids []kafka.BrokerID) {
+	for _, p := range v.all {
+		ids = append(ids, p.o.Rules.ID)
+	}
+	return ids
+}
+
+// Observe registers f to be called after every event. Call it before the controller runs.
+func (v *Vitals) Observe(f func(event string, waited, took time.Duration)) {
+	for _, p := range v.all {
+		p.observed = f
+	}
+}
+
+// Gauges returns the controller's gauges, or false if its event loop stays busy until ctx ends.
+func (v *Vitals) Gauges(ctx context.Context) (g controller.Gauges, ok bool) {
+	answer := make(chan controller.Gauges, 1)
+	p := v.present()
+	p.queue.Put(events.Inspect{Look: func() { answer <- p.controller.Gauges() }})
+	select {
+	case g = <-answer:
+		return p.withEarlierTerms(g, v.all), true
+	case <-ctx.Done():
+		return g, false
+	}
+}
+
+// withEarlierTerms adds what the other candidates counted while they were active, so that a
+// cluster's counters do not fall at a failover.
+func (p *process) withEarlierTerms(g controller.Gauges, all []*process) controller.Gauges {
+	for _, other := range all {
+		if past := other.resigned.Load(); other != p && past != nil {
+			g.UncleanElections += past.UncleanElections
+			g.Failures += past.Failures
+		}
+	}
+	return g
+}
+
+// Waiting returns the length of the event queue and the age of its oldest event.
+func (v *Vitals) Waiting() (events int, oldest time.Duration) {
+	q := v.present().queue
+	return q.Len(), q.Oldest()
+}
+
+// Events returns the event statistics, summed over all candidates.
+func (v *Vitals) Events() controller.Stats {
+	sum := controller.Stats{State: v.present().controller.Stats().State, Events: map[string]controller.EventStats{}}
+	for _, p := range v.all {
+		s := p.controller.Stats()
+		sum.QueueTime += s.QueueTime
+		sum.QueueCount += s.QueueCount
+		for name, e := range s.Events {
+			past := sum.Events[name]
+			e.Count, e.Total, e.Max = e.Count+past.Count, e.Total+past.Total, max(e.Max, past.Max)
+			sum.Events[name] = e
+		}
+	}
+	return sum
+}
+
+// Refused reports whether the controller stays on standby because it would harm the cluster.
+func (v *Vitals) Refused() bool {
+	f := v.present().preflight
+	return f != nil && f.refused.Load()
+}
+
+// Channels returns the statistics of the controller's channels to brokers.
+func (v *Vitals) Channels() dispatch.Stats { return v.present().dispatcher.Stats() }
+
+// ZooKeeper returns the statistics of all sessions so far, and the state of the current one.
+func (v *Vitals) ZooKeeper() (zkstore.Stats, zkstore.State) {
+	p := v.present()
+	sum := p.zkStats()
+	for _, other := range v.all {
+		if other != p {
+			sum = sumStats(other.zkStats(), sum)
+		}
+	}
+	return sum, p.session.Load().State()
+}
+
+// Snapshot returns the state of a broker. It fails if the host does not have that broker.
+func Snapshot(ctx context.Context, host *brokers.Host, id kafka.BrokerID) (*brokers.Snapshot, error) {
+	resp, err := host.Fault(ctx, brokers.FaultRequest{Broker: id, Op: "status"})
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("broker %d: %w", id, err)
+	case resp.State == nil:
+		return nil, fmt.Errorf("broker %d: %s", id, resp.Error)
+	}
+	return resp.State, nil
+}

@@ -1,0 +1,57 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"math"
+
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+// AssignBrokerID returns the id of a broker that was given none: the one in its log
+// directories, or else a new one above reserved (spec/controller.md §1.7). NewBrokers
+// then stores it there, and refuses directories that disagree.
+func AssignBrokerID(ctx context.Context, zk zkstore.Options, dirs []string, reserved int32) (kafka.BrokerID, error) {
+	var unreadable error
+	for _, dir := range dirs {
+		_, m, _, err := readMetaProperties(dir)
+		if err != nil {
+			unreadable = refusedUnlessIO(err)
+		} else if m.BrokerID != nil {
+			return kafka.BrokerID(*m.BrokerID), nil
+		}
+	}
+	if unreadable != nil {
+		return 0, unreadable // the id may be in there
+	}
+	session, err := zkstore.Dial(ctx, zk, func(zkpaths.Notice) {})
+	if err != nil {
+		return 0, unreachable(connectString(zk), err)
+	}
+	defer closeSession(session, orQuiet(zk.Log))
+	return generateBrokerID(ctx, session, reserved)
+}
+
+func generateBrokerID(ctx context.Context, z adminzk.Store, reserved int32) (kafka.BrokerID, error) {
+	// These nodes usually exist. If they cannot be created, the second write fails too.
+	var out []zkpaths.Outcome
+	_, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Brokers}, {Op: zkpaths.Create, Path: zkpaths.BrokerSeqID}})
+	if err == nil {
+		// A transaction is not repeated or read back after a lost answer, when the
+		// version could be that of another broker's write.
+		out, err = z.Transact(ctx, []zkpaths.Write{{Op: zkpaths.Set, Path: zkpaths.BrokerSeqID, Data: []byte{}, Version: zkpaths.AnyVersion}})
+	}
+	if err == nil {
+		err = out[0].Error(zkpaths.BrokerSeqID)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("generate a broker id: %w; start again, or give broker.id", err)
+	}
+	if out[0].Version > math.MaxInt32-reserved {
+		return 0, misconfigured(fmt.Errorf("reserved.broker.max.id=%d leaves no id to generate; lower it, or give broker.id", reserved))
+	}
+	return zkpaths.GeneratedBrokerID(out[0].Version, reserved), nil
+}

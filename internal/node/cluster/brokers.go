@@ -1,0 +1,324 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+// BrokerOptions is one emulated broker: where it listens, and how it behaves.
+type BrokerOptions struct {
+	// Bind holds the HOST:PORT to listen on for each of Broker.Endpoints. An endpoint with port 0 gets
+	// the port that was bound.
+	Bind   []string
+	Broker brokers.Options
+	// Settings holds the keys of server.properties. Missing keys have Kafka's defaults.
+	Settings brokerport.Settings
+	// LikeReal makes the broker create /cluster/id if it is missing, and claim LogDirs.
+	LikeReal bool
+	LogDirs  []string
+	// Migration, if set, starts the broker in migration mode.
+	Migration *MigrationOptions
+}
+
+// BrokersOptions configures the emulated brokers of one process.
+type BrokersOptions struct {
+	Brokers   []BrokerOptions
+	ZooKeeper zkstore.Options // each broker opens its own session; Log defaults to the Log below
+	// Security holds the TLS, SASL and authorizer settings of all brokers and their
+	// candidates. Nil means PLAINTEXT without an authorizer.
+	Security *nodesecurity.Settings
+	access   *accessControl // started by NewBrokers if it is nil
+	// Candidate, if set, makes the only broker a controller candidate under its own id, on the broker's
+	// session. Its ZooKeeper, Listeners, Security and Admin are ignored.
+	Candidate *ControllerOptions
+	// Beside is a controller in the same process: the admin port shows it, too.
+	Beside *Controller
+	// candidates, if set, replaces Candidate and makes every broker a candidate.
+	candidates func(kafka.BrokerID) ControllerOptions
+	handover   *handover                                    // of those candidates
+	kraft      func(ctx context.Context, step string) error // nil outside a Cluster
+	cluster    *Cluster                                     // nil outside a Cluster
+	// LogMemory is the memory limit in bytes for all logs, divided equally among the brokers. 0 means
+	// brokers.DefaultMemoryBytes, -1 no limit.
+	LogMemory int64
+	shared    *wire.Shared   // UpdateMetadata contents shared by all brokers
+	ring      *timeline.Ring // of the process; nil without an admin port
+	unpacking *brokerport.Unpacking
+	Patience  time.Duration // timeout for controlled shutdown; 0 means none
+	Admin     string        // loopback HOST:PORT of faults, metrics and probes; optional
+	Network   Network
+	// Record, if set, is a file that receives one JSON line per confirmed ISR change. Candidate has
+	// its own Record.
+	Record    string
+	RecordMax int64              // see ControllerOptions
+	Log       logrus.FieldLogger // nil discards the log
+}
+
+// Brokers are emulated brokers with their ports and ZooKeeper sessions.
+type Brokers struct {
+	o         BrokersOptions
+	host      *brokers.Host
+	running   []*emulated
+	stopAdmin func()
+	admin     net.Addr
+	recorder  *recordFile
+	begun     chan struct{} // closed when Run has started all candidates
+	once      sync.Once
+}
+
+// NewBrokers opens the brokers' ports and sessions; Run starts them. On error nothing stays open.
+func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Brokers, error) {
+	o.Log = orQuiet(o.Log)
+	if o.ZooKeeper.Log == nil {
+		o.ZooKeeper.Log = o.Log
+	}
+	if o.Candidate != nil && len(o.Brokers) != 1 {
+		return nil, misconfigured(fmt.Errorf("%d brokers would be one candidate: give one broker", len(o.Brokers)))
+	}
+	for _, p := range o.Brokers {
+		if err := checkLogDirs(p.LogDirs, int32(p.Broker.ID), o.Log); err != nil {
+			return nil, err
+		}
+		if err := p.Settings.Check(); err != nil {
+			return nil, misconfigured(fmt.Errorf("broker %d: %w", p.Broker.ID, err))
+		}
+	}
+	o.Brokers, o.shared = shareMemory(o.Brokers, o.LogMemory), &wire.Shared{}
+	o.unpacking = brokerport.NewUnpacking()
+	o.ring = brokersRing(o)
+	recorder, err := openRecorder(o.Record, o.RecordMax, o.Log)
+	if err != nil {
+		return nil, err
+	}
+	if o.access == nil {
+		if o.access, err = startAccessControl(ctx, o.Security, listenerNames(o.Brokers...), o.ZooKeeper, o.Log); err != nil {
+			recorder.close()
+			return nil, err
+		}
+	}
+	b := &Brokers{o: o, host: brokers.NewHost(o.Log), stopAdmin: func() {}, recorder: recorder, begun: make(chan struct{})}
+	for _, p := range o.Brokers {
+		p.Broker.ISRChanged = recorder.isrChanged(p.Broker.ID, isrChangesTo(o.ring, p.Broker.ID, p.Broker.ISRChanged))
+		if err := b.add(ctx, p); err != nil {
+			b.Close()
+			return nil, fmt.Errorf("broker %d: %w", p.Broker.ID, err)
+		}
+	}
+	if o.access.authorizer == nil && o.handover == nil && len(b.running) > 0 { // a Cluster may run on a copy of any tree
+		reportIgnoredACLs(ctx, b.running[0], o.Log)
+	}
+	shown := Shown{Brokers: b.host, Fault: b.Fault, Events: o.ring, KRaft: o.kraft, Cluster: o.cluster, ZooKeeper: o.ZooKeeper}
+	if all := b.processes(); len(all) > 0 {
+		shown.Controller = &Vitals{all}
+	}
+	at, stop, err := admin.open(o.Admin, o.access.show(shown), o.Log)
+	if err != nil {
+		b.Close()
+		return nil, err
+	}
+	b.admin, b.stopAdmin = at, stop
+	return b, nil
+}
+
+// processes returns the controllers of this process.
+func (b *Brokers) processes() []*process {
+	if b.o.Beside != nil {
+		return []*process{&b.o.Beside.process}
+	}
+	if b.o.handover != nil {
+		return processesOf(b.o.handover.all())
+	}
+	return processesOf(b.candidates())
+}
+
+// candidates returns the controller candidates of the brokers.
+func (b *Brokers) candidates() []*candidate {
+	var all []*candidate
+	for _, e := range b.running {
+		if e.candidate != nil {
+			all = append(all, e.candidate)
+		}
+	}
+	return all
+}
+
+// shareMemory divides total equally among the brokers with in-memory logs and no limit of their
+// own.
+func shareMemory(all []BrokerOptions, total int64) []BrokerOptions {
+	if total == 0 {
+		total = brokers.DefaultMemoryBytes
+	}
+	inMemory := func(p BrokerOptions) bool {
+		return p.Broker.Logs != nil && len(p.Broker.Logs.Dirs) == 0 && p.Broker.Logs.MemoryBytes == 0
+	}
+	n := int64(0)
+	for _, p := range all {
+		if inMemory(p) {
+			n++
+		}
+	}
+	all = slices.Clone(all)
+	for i, p := range all {
+		if inMemory(p) {
+			logs := *p.Broker.Logs
+			if logs.MemoryBytes = -1; total > 0 {
+				logs.MemoryBytes = max(total/n, 1)
+			}
+			all[i].Broker.Logs = &logs
+		}
+	}
+	return all
+}
+
+func (b *Brokers) add(ctx context.Context, p BrokerOptions) error {
+	e, err := newEmulated(ctx, b.o, p)
+	if e != nil {
+		b.running = append(b.running, e)
+	}
+	if err == nil {
+		err = e.join(b.host)
+	}
+	o := b.o.Candidate
+	if b.o.candidates != nil {
+		o = new(b.o.candidates(p.Broker.ID))
+	}
+	if err == nil && o != nil {
+		own := *o
+		own.ring = b.o.ring
+		own.Settings = p.Settings // new topics are described with this broker's defaults
+		e.candidate, err = newCandidate(ctx, own, b.o.access, e.session.Session)
+	}
+	if err == nil && b.o.handover != nil {
+		b.o.handover.add(e.candidate)
+	}
+	if err == nil {
+		e.startQuotas(ctx)
+		err = e.serve()
+	}
+	return err
+}
+
+// Run runs the brokers until all have stopped, and then closes b. One broker's failure does not
+// stop the others. When ctx ends, they begin a controlled shutdown and are killed after Patience.
+func (b *Brokers) Run(ctx context.Context) error {
+	defer b.Close()
+	for _, e := range b.running {
+		e.watchSession()
+		e.watchConfigs()
+	}
+	for _, e := range b.running {
+		if e.candidate != nil {
+			e.candidate.run(ctx, func(context.Context) bool {
+				s, _ := e.node.Standing()
+				return s == brokers.Registered && (b.o.handover == nil || b.o.handover.mayEnter(e.node.ID()))
+			})
+		}
+	}
+	close(b.begun)
+	// The brokers outlive ctx to complete their controlled shutdown.
+	running, end := context.WithCancel(context.WithoutCancel(ctx))
+	defer end()
+	stop := context.AfterFunc(ctx, func() {
+		for _, c := range b.candidates() {
+			c.leave()
+		}
+		b.host.Stop()
+		if b.o.Patience > 0 {
+			time.AfterFunc(b.o.Patience, end)
+		}
+	})
+	defer stop()
+	var monitor sync.WaitGroup
+	monitor.Go(func() { b.monitorController(ctx, running) })
+	err := b.host.Run(running)
+	end()
+	monitor.Wait()
+	var taken *brokers.ConflictError
+	var address *brokers.EndpointTakenError
+	if errors.As(err, &taken) || errors.As(err, &address) {
+		return &Error{Refused, err}
+	}
+	return err
+}
+
+// Close releases the ports and sessions of brokers that are not running. Run calls it on return.
+func (b *Brokers) Close() {
+	b.once.Do(func() {
+		b.stopAdmin()
+		for _, e := range b.running {
+			e.close()
+		}
+		b.o.access.close()
+		b.recorder.close()
+	})
+}
+
+// Fault injects a fault into the broker that r names, or returns its status.
+func (b *Brokers) Fault(ctx context.Context, r brokers.FaultRequest) (brokers.FaultResponse, error) {
+	for _, e := range b.running {
+		if e.handover != nil && e.node.ID() == r.Broker {
+			return e.handover.fault(ctx, e, r)
+		}
+	}
+	return b.host.Fault(ctx, r)
+}
+
+// Advertised returns each broker's advertised endpoints, in the order of BrokersOptions.
+func (b *Brokers) Advertised() [][]kafka.Endpoint {
+	all := make([][]kafka.Endpoint, len(b.running))
+	for i, e := range b.running {
+		all[i] = slices.Clone(e.plan.Broker.Endpoints)
+	}
+	return all
+}
+
+// Admin returns the address of the admin port, or "" if there is none.
+func (b *Brokers) Admin() string {
+	if b.admin == nil {
+		return ""
+	}
+	return b.admin.String()
+}
+
+// bindPorts opens a broker's listeners and stores the chosen port numbers in p.
+func bindPorts(n Network, p *BrokerOptions, s *nodesecurity.Settings) ([]net.Listener, error) {
+	if len(p.Bind) != len(p.Broker.Endpoints) {
+		return nil, misconfigured(fmt.Errorf("%d ports to bind for %d endpoints: give one for each", len(p.Bind), len(p.Broker.Endpoints)))
+	}
+	var open []net.Listener
+	for i, address := range p.Bind {
+		e := &p.Broker.Endpoints[i]
+		ln, port, err := n.open(e.Listener, address, s)
+		if err != nil {
+			for _, o := range open {
+				o.Close()
+			}
+			return nil, err
+		}
+		open = append(open, ln)
+		// Reuse this port when the listener is reopened.
+		if host, _, err := net.SplitHostPort(address); err == nil {
+			p.Bind[i] = net.JoinHostPort(host, strconv.Itoa(int(port)))
+		}
+		if e.Port == 0 {
+			e.Port = port
+		}
+	}
+	return open, nil
+}

@@ -1,0 +1,379 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+// ClusterOptions configures an in-process cluster. Server, ControllerID, Version and Brokers are
+// required.
+type ClusterOptions struct {
+	// Server is the ZooKeeper server, reached over in-memory connections. Close does not stop it.
+	Server *zkserver.Server
+	// ZooKeeper holds the nodes' credentials and SecureACL. Servers, Dialer, SessionTimeout and Log
+	// are replaced, and Chroot must be empty.
+	ZooKeeper zkstore.Options
+	// Security holds the TLS, SASL and authorizer settings of all nodes, for the listeners
+	// in Brokers. Nil means PLAINTEXT without an authorizer.
+	Security *nodesecurity.Settings
+
+	// ControllerID is an id that no broker uses. It denotes the controller in faults
+	// (FaultRequest.Peer), and is the controller's id while all brokers are down. Otherwise the
+	// controller runs in a broker and has that broker's id.
+	ControllerID kafka.BrokerID
+	// ControllerBind is an additional HOST:PORT that always reaches the active controller. The default
+	// is a free port on 127.0.0.1. With Security it serves the brokers' first listener, and each
+	// other listener gets a free port on the same host.
+	ControllerBind string
+	// Rules configures the controller, except for its id. Nil means Defaults.
+	Rules   *controller.Options
+	Version kafka.ProtocolVersion
+	Brokers []BrokerOptions
+
+	SessionTimeout time.Duration // of controller and brokers; 0 means 6 s
+	Admin          string        // loopback HOST:PORT of faults, metrics and probes; optional
+	LogMemory      int64         // see BrokersOptions
+	Record         string        // file for the events of all controllers and the brokers' ISR changes; optional
+	RecordMax      int64         // see ControllerOptions
+	Network        Network
+	Log            logrus.FieldLogger // nil discards the log
+	// KRaft, if set, allows a migration to KRaft. It requires TCP and a Version of 3.6 or later.
+	KRaft *KRaftOptions
+	// ISRChanged, if set, is called for each confirmed ISR change made by a leader. It runs on that
+	// broker's goroutine and blocks it.
+	ISRChanged func(kafka.TopicPartition, brokers.ISRChange)
+	// LeadershipChanged receives the changes that the controller makes. It is called on
+	// the controller's loop and must not block; it may be nil.
+	LeadershipChanged func(LeadershipChange)
+}
+
+// LocalBroker returns the options of a broker at host and port that emulates the given
+// release, with its own inter.broker.protocol.version. Port 0 picks a free port.
+func LocalBroker(id kafka.BrokerID, host string, port int, version kafka.ProtocolVersion) BrokerOptions {
+	return BrokerOptions{
+		Bind: []string{net.JoinHostPort(host, strconv.Itoa(port))},
+		Broker: brokers.Options{ID: id, Version: version, Release: version, LaterRequests: true,
+			Endpoints: []kafka.Endpoint{{Listener: kafka.Plaintext.String(), Host: host, Port: int32(port)}},
+			// All brokers stop together, so none could take over leadership.
+			ControlledShutdown: brokers.ControlledShutdownOptions{Disabled: true}},
+	}
+}
+
+// AddListener gives a broker one more listener. Port 0 picks a free port.
+func (p *BrokerOptions) AddListener(name, host string, port int) {
+	p.Bind = append(p.Bind, net.JoinHostPort(host, strconv.Itoa(port)))
+	p.Broker.Endpoints = append(p.Broker.Endpoints, kafka.Endpoint{Listener: name, Host: host, Port: int32(port)})
+}
+
+// KeepRecords makes an emulated broker keep records in memory, and coordinate
+// consumer groups.
+func (p *BrokerOptions) KeepRecords() {
+	logs, group := p.Settings.Logs(), p.Settings.Groups()
+	if logs.Dirs = nil; p.LikeReal {
+		logs.Dirs = p.LogDirs
+	}
+	if _, given := p.Settings[rebalanceDelay]; !given && !p.LikeReal {
+		group.InitialRebalanceDelay = 0 // local members join at about the same time
+	}
+	p.Broker.Logs, p.Broker.Groups, p.Broker.Transactions = &logs, &group, p.Settings.Transactions()
+}
+
+const rebalanceDelay = "group.initial.rebalance.delay.ms"
+
+// fitInternalTopics lowers the default replication of the internal topics to the number of brokers.
+func fitInternalTopics(all []BrokerOptions) []BrokerOptions {
+	all = slices.Clone(all)
+	for i := range all {
+		all[i].Settings = all[i].Settings.ForBrokers(len(all))
+	}
+	return all
+}
+
+// internalTopic returns the template for a coordinators' topic, or nil if no broker coordinates.
+func internalTopic(all []BrokerOptions, template func(brokerport.Settings) events.NewTopic) *events.NewTopic {
+	for _, p := range all {
+		if p.Broker.Groups != nil {
+			return new(template(p.Settings))
+		}
+	}
+	return nil
+}
+
+// autoTopic returns the template for auto-created topics, or nil if none are created.
+func autoTopic(all []BrokerOptions) *events.NewTopic {
+	for _, p := range all {
+		if p.Broker.Logs != nil {
+			return p.Settings.AutoTopic()
+		}
+	}
+	return nil
+}
+
+// Cluster is a set of emulated brokers, each a controller candidate, on an in-process ZooKeeper.
+type Cluster struct {
+	o         ClusterOptions
+	brokers   *Brokers
+	port      *controllerPort
+	handover  *handover
+	migration *migration // nil without ClusterOptions.KRaft
+	connect   atomic.Pointer[ConnectFlags]
+
+	running     chan struct{} // closed when everything is assembled and started
+	closing     chan struct{} // closed when Close begins
+	stopBrokers context.CancelFunc
+	brokersDone chan struct{}
+	brokersErr  error // valid once brokersDone is closed
+	once        sync.Once
+}
+
+const clusterSessionTimeout = 6 * time.Second
+
+// StartCluster opens all ports and starts the cluster; Ready waits until it is usable. The admin
+// function may be nil if o.Admin is empty.
+func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Cluster, error) {
+	if len(o.Brokers) == 0 {
+		return nil, misconfigured(errors.New("a cluster without brokers: give at least one"))
+	}
+	if err := o.checkSecurity(); err != nil {
+		return nil, misconfigured(err)
+	}
+	o.Log = orQuiet(o.Log)
+	if o.SessionTimeout == 0 {
+		o.SessionTimeout = clusterSessionTimeout
+	}
+	if o.ControllerBind == "" {
+		o.ControllerBind = "127.0.0.1:0"
+	}
+	c := &Cluster{o: o, running: make(chan struct{}), closing: make(chan struct{}), brokersDone: make(chan struct{})}
+	c.endOldSessions()
+	// Any name will do as address: every connection goes to the server.
+	store := o.ZooKeeper
+	store.Servers, store.SessionTimeout, store.Dialer, store.Log = []string{"zookeeper:2181"}, o.SessionTimeout, o.Server.Dial, o.Log
+	if c.exists(zkpaths.BrokerPath(o.ControllerID)) {
+		return nil, refused("a live broker has the id %d, which is to stand for the controller; give another one", o.ControllerID)
+	}
+	var err error
+	if o.KRaft != nil {
+		if c.migration, err = newMigration(ctx, c, store); err != nil {
+			return nil, err
+		}
+	} else if c.claimedByKRaft() {
+		o.Log.Warn("a KRaft controller holds /controller, so no broker can be elected; " +
+			"to roll back an interrupted migration, start once with dev --kraft-migration or zktest.KRaftMigration")
+	}
+	if c.port, err = openControllerPort(ctx, o); err != nil {
+		return nil, fmt.Errorf("start the controller: %w", err)
+	}
+	if err := c.assemble(ctx, store, admin); err != nil {
+		c.port.close()
+		return nil, err
+	}
+	c.run(ctx)
+	return c, nil
+}
+
+// assemble creates the brokers and the controller candidates. On error none of them stays open.
+func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin AdminPort) error {
+	o := c.o
+	plans := fitInternalTopics(o.Brokers)
+	for i := range plans {
+		plans[i].Broker.ISRChanged, plans[i].Broker.ControllerPeer = o.ISRChanged, &c.o.ControllerID
+		plans[i].Broker.Restartable = true
+	}
+	rules := Defaults(o.ControllerID, o.Version)
+	if o.Rules != nil {
+		rules = *o.Rules
+	}
+	candidate := func(id kafka.BrokerID) ControllerOptions {
+		rules := rules
+		rules.ID = id
+		return ControllerOptions{OffsetsTopic: internalTopic(plans, brokerport.Settings.OffsetsTopic), TransactionTopic: internalTopic(plans, brokerport.Settings.TransactionTopic),
+			AutoTopic: autoTopic(plans), Rules: rules, ZooKeeper: store, Network: o.Network,
+			Record: o.Record, RecordMax: o.RecordMax, Log: o.Log.WithField("controller", int32(id)), leadershipChanged: o.LeadershipChanged}
+	}
+	access, err := startAccessControl(ctx, o.Security, listenerNames(plans...), store, o.Log)
+	if err != nil {
+		return err
+	}
+	if err := access.requireClusterAction(); err != nil {
+		access.close()
+		return err
+	}
+	c.handover = &handover{address: c.Controller(), mayEnter: c.mayEnter}
+	if o.Security != nil {
+		c.handover.address = c.ControllerOn(o.Security.InterBrokerListener)
+	}
+	reserve := candidate(o.ControllerID)
+	reserve.ring = ringFor(o.Admin)
+	reserve.Rules.Self = &kafka.Broker{ID: o.ControllerID, Epoch: kafka.NoBrokerEpoch, Endpoints: c.port.advertised}
+	if c.handover.reserve, err = newCandidate(ctx, reserve, access, nil); err != nil {
+		access.close()
+		return fmt.Errorf("start the controller: %w", err)
+	}
+	c.brokers, err = NewBrokers(ctx, BrokersOptions{Brokers: plans, ZooKeeper: store, candidates: candidate, handover: c.handover, ring: reserve.ring,
+		Security: o.Security, access: access, Record: o.Record, RecordMax: o.RecordMax, kraft: c.KRaft, cluster: c,
+		Patience: clusterStopTimeout, LogMemory: o.LogMemory, Admin: o.Admin, Network: o.Network, Log: o.Log}, admin)
+	if err != nil {
+		c.handover.reserve.stop()
+		access.close()
+		return fmt.Errorf("start the brokers: %w", err)
+	}
+	return nil
+}
+
+// clusterStopTimeout limits the wait for the brokers when the whole cluster stops.
+const clusterStopTimeout = 2 * time.Second
+
+// run starts everything; it outlives ctx until Close.
+func (c *Cluster) run(ctx context.Context) {
+	ctx, c.stopBrokers = context.WithCancel(context.WithoutCancel(ctx))
+	c.handover.reserve.start(ctx, func(context.Context) bool { return true }, c.handover.adjustReserve)
+	c.port.serve(c.handover, c.brokers.o.access, c.forwarder)
+	c.migration.open()
+	go func() {
+		defer close(c.brokersDone)
+		c.brokersErr = c.brokers.Run(ctx)
+	}()
+	close(c.running)
+}
+
+// mayEnter reports whether a broker may join the controller election yet. The election waits for
+// all brokers to register, because an earlier controller would treat persisted leaders as dead and
+// shrink their ISRs. Then the first broker is elected, and the others stand by.
+func (c *Cluster) mayEnter(id kafka.BrokerID) bool {
+	if c.handover.begun.Load() {
+		first := c.handover.members[0]
+		return !first.entered.Load() || c.exists(zkpaths.Controller)
+	}
+	var first *emulated
+	for _, e := range c.brokers.running {
+		switch s, _ := e.node.Standing(); {
+		case s == brokers.Coming:
+			return false
+		case s == brokers.Registered && first == nil:
+			first = e
+		}
+	}
+	return first != nil && first.node.ID() == id
+}
+
+// exists reports whether a znode exists.
+func (c *Cluster) exists(path string) (is bool) {
+	c.o.Server.Look(func(t *zkserver.Tree) {
+		_, code := t.Exists(zkserver.Who{}, path)
+		is = code == zkserver.OK
+	})
+	return is
+}
+
+// endOldSessions expires the sessions that a previous run left in a persistent server. No other
+// process uses these broker ids, and waiting for the timeout would take seconds.
+func (c *Cluster) endOldSessions() {
+	paths := []string{zkpaths.Controller}
+	for _, b := range c.o.Brokers {
+		paths = append(paths, zkpaths.BrokerPath(b.Broker.ID))
+	}
+	for _, s := range c.o.Server.Sessions() {
+		if s.Client == "" && slices.ContainsFunc(s.Ephemerals, func(p string) bool { return slices.Contains(paths, p) }) {
+			c.o.Server.Expire(s.ID)
+		}
+	}
+}
+
+// Topic describes a topic to create.
+type Topic struct {
+	Name        string
+	Partitions  int // -1 means num.partitions
+	Replication int // -1 means default.replication.factor
+}
+
+// Fault injects a fault into a broker, or returns its status.
+func (c *Cluster) Fault(ctx context.Context, r brokers.FaultRequest) (brokers.FaultResponse, error) {
+	return c.brokers.Fault(ctx, r)
+}
+
+// Controller returns a HOST:PORT that always reaches the active controller.
+func (c *Cluster) Controller() string { return address(c.port.advertised[0]) }
+
+// ControllerOn is like Controller for the named listener. It returns "" if there is no such listener.
+func (c *Cluster) ControllerOn(listener string) string { return addressOn(c.port.advertised, listener) }
+
+// BootstrapOn is like Bootstrap for the named listener. It omits brokers that do not have it.
+func (c *Cluster) BootstrapOn(listener string) []string {
+	var all []string
+	for _, endpoints := range c.brokers.Advertised() {
+		if at := addressOn(endpoints, listener); at != "" {
+			all = append(all, at)
+		}
+	}
+	return all
+}
+
+func addressOn(endpoints []kafka.Endpoint, listener string) string {
+	if e, ok := (kafka.Broker{Endpoints: endpoints}).Endpoint(listener); ok {
+		return address(e)
+	}
+	return ""
+}
+
+// Bootstrap returns the HOST:PORT of every broker, in the order of the options.
+func (c *Cluster) Bootstrap() []string {
+	var all []string
+	for _, endpoints := range c.brokers.Advertised() {
+		all = append(all, address(endpoints[0]))
+	}
+	return all
+}
+
+func address(e kafka.Endpoint) string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
+
+// Admin returns the address of the admin port, or "" if there is none.
+func (c *Cluster) Admin() string { return c.brokers.Admin() }
+
+// Done returns a channel that is closed when all brokers have stopped, after Close or a failure.
+func (c *Cluster) Done() <-chan struct{} { return c.brokersDone }
+
+// Err waits for Done and returns the error that stopped the brokers, if any.
+func (c *Cluster) Err() error {
+	<-c.brokersDone
+	return c.brokersErr
+}
+
+// Close stops the cluster and waits until it has stopped. The controller stops first, so that
+// leaders and ISRs stay as they are for the next run on the same data.
+func (c *Cluster) Close() error {
+	c.once.Do(func() {
+		close(c.closing)
+		<-c.brokers.begun // a candidate must start before it can halt
+		var halting sync.WaitGroup
+		for _, cand := range c.handover.all() {
+			halting.Go(cand.halt)
+		}
+		halting.Wait()
+		c.migration.close()
+		c.port.close()
+		c.handover.reserve.stop()
+		c.stopBrokers()
+		<-c.brokersDone
+	})
+	return c.brokersErr
+}

@@ -1,0 +1,462 @@
+package cluster
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/dispatch"
+	"github.com/zkcontroller/zkcontroller/endpoint"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/listeners"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+// ControllerOptions configures a controller and its listeners.
+type ControllerOptions struct {
+	// Rules holds the controller's settings; see Defaults. Self, Now, Rand and UUID are optional.
+	Rules     controller.Options
+	ZooKeeper zkstore.Options // Log defaults to the Log below
+	Listeners []Listener      // without any, the controller is hidden and serves no requests
+	Rack      string          // advertised with the listeners
+	// Security holds the TLS, SASL and authorizer settings. Nil means PLAINTEXT without an authorizer.
+	Security *nodesecurity.Settings
+	// Settings is what DescribeConfigs reports for the controller, and as topic defaults while no
+	// broker is up. The key broker.id is set automatically.
+	Settings brokerport.Settings
+	// OffsetsTopic is the template for creating __consumer_offsets on FindCoordinator. If it is nil,
+	// that is left to the brokers.
+	OffsetsTopic *events.NewTopic
+	// TransactionTopic is the same for __transaction_state.
+	TransactionTopic *events.NewTopic
+	// AutoTopic is the template for topics auto-created by Metadata requests. Nil disables that.
+	AutoTopic *events.NewTopic
+	Record    string // file to which the record of every event is appended; optional
+	RecordMax int64  // size in bytes at which that file is renamed to FILE.1 and begun anew; 0 means never
+	Admin     string // loopback HOST:PORT of metrics, probes and profiles; optional
+	Network   Network
+	Log       logrus.FieldLogger // nil discards the log
+	// Preflight makes NewController's controller ask the brokers before it takes the role. It adopts their
+	// settings in place of the Rules whose keys are not in Settings, and stays on standby if it would do harm.
+	Preflight bool
+	// AllowUnsafe turns the reasons to stay on standby into warnings.
+	AllowUnsafe bool
+
+	access            *accessControl         // of the process
+	leadershipChanged func(LeadershipChange) // see ClusterOptions
+	ring              *timeline.Ring         // of the process; nil without an admin port
+}
+
+// Defaults returns Kafka's default controller settings for an id and inter.broker.protocol.version.
+func Defaults(id kafka.BrokerID, version kafka.ProtocolVersion) controller.Options {
+	return controller.Options{ID: id, Version: version, DeleteTopics: true, AutoRebalance: true, ImbalancePercent: 10,
+		ImbalanceCheck: 5 * time.Minute, DefaultPartitions: 1, DefaultReplication: 1}
+}
+
+// Controller is one controller with its ports and its ZooKeeper session.
+type Controller struct {
+	process
+	ends []func()
+	once sync.Once
+}
+
+// NewController opens the listeners and a ZooKeeper session, waiting at most
+// ZooKeeper.ConnectTimeout; Run joins the election. On error nothing stays open. The admin function
+// may be nil if o.Admin is empty.
+func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*Controller, error) {
+	o.ring = ringFor(o.Admin)
+	c := &Controller{process: newProcess(o)}
+	limits, err := connectionLimits(ctx, o.Settings)
+	if err != nil {
+		return nil, err
+	}
+	bound, err := bindListeners(o.Network, o.Listeners, o.Security)
+	if err != nil {
+		return nil, err
+	}
+	defer bound.closeUnserved()
+	if c.o.access, err = startAccessControl(ctx, o.Security, bound.names(), c.o.ZooKeeper, c.log); err != nil {
+		return nil, err
+	}
+	c.ends = append(c.ends, c.o.access.close)
+	c.changes = newConfigWatch()
+	c.advertised = bound.advertised
+	if o.Preflight {
+		c.preflight = newPreflight(&c.process)
+		c.o.Rules.Preflight = c.preflight.request
+	}
+	end, err := c.assemble(ctx, bound.advertised)
+	c.ends = append(c.ends, end)
+	if err != nil {
+		c.Close()
+		return nil, err
+	}
+	if o.Preflight {
+		c.ends = append(c.ends, c.preflight.start(ctx))
+	} else if len(o.Listeners) > 0 && c.o.access.authorizer == nil {
+		c.ends = append(c.ends, c.watchIgnoredACLs(ctx))
+	}
+	if len(o.Listeners) > 0 {
+		c.ends = append(c.ends, c.watchQuotas(ctx))
+	}
+	for _, l := range bound.take() {
+		options := c.endpointOptions(l.name)
+		options.Limits = limits
+		c.addRelay(&options)
+		e := endpoint.Serve(l.Listener, options)
+		c.ends = append(c.ends, e.Close)
+		c.log.WithFields(logrus.Fields{"listener": l.name, "address": e.Addr().String()}).Info("listening")
+	}
+	_, stopAdmin, err := admin.open(o.Admin, c.o.access.show(Shown{Controller: &Vitals{[]*process{&c.process}}, Events: o.ring,
+		ZooKeeper: c.o.ZooKeeper}), c.log)
+	if err != nil {
+		c.Close()
+		return nil, err
+	}
+	c.ends = append(c.ends, stopAdmin)
+	return c, nil
+}
+
+// Run takes part in elections until ctx ends, then resigns and closes c. Call it at most once.
+func (c *Controller) Run(ctx context.Context) error {
+	defer c.Close()
+	return c.control(ctx)
+}
+
+// Close releases the ports and session of a Controller that is not running. Run calls it on return.
+func (c *Controller) Close() {
+	c.once.Do(func() {
+		for _, f := range slices.Backward(c.ends) {
+			f()
+		}
+	})
+}
+
+// Advertised returns the endpoints published to brokers and clients.
+func (c *Controller) Advertised() []kafka.Endpoint { return slices.Clone(c.advertised) }
+
+// process is one running controller without its ports.
+type process struct {
+	o        ControllerOptions
+	log      logrus.FieldLogger
+	isBroker bool                       // the process also runs the broker with this id
+	borrows  bool                       // the session belongs to that broker, which renews and closes it
+	commands chan func(context.Context) // from that broker; nil for a standalone controller
+	down     bool                       // taken out of the election by a command
+
+	advertised []kafka.Endpoint
+	queue      *controller.Queue
+	controller *controller.Controller
+	dispatcher *brokerChannels
+	preflight  *preflight // nil unless ControllerOptions asks for it
+	session    atomic.Pointer[zkstore.Session]
+	timers     timers
+	producers  *brokerport.ProducerIDs
+	quotas     *throttling.Meters                             // of its listeners, or of its broker; may be nil
+	changes    *configWatch                                   // nil in a broker, which follows the quotas itself
+	observed   func(event string, waited, took time.Duration) // called after every event; set before control runs
+	decisions  *timeline.Observer                             // optional; set by assemble
+	inCharge   atomic.Bool                                    // after the last event
+	waiters    waiters
+	leadership leadershipWatch
+	resigned   atomic.Pointer[controller.Gauges] // as of the end of its last term; nil before
+	tasks      sync.WaitGroup                    // background goroutines
+
+	mu   sync.Mutex
+	past zkstore.Stats // totals of previous sessions
+}
+
+func newProcess(o ControllerOptions) process {
+	o.Log = orQuiet(o.Log)
+	if o.ZooKeeper.Log == nil {
+		o.ZooKeeper.Log = o.Log
+	}
+	if s := o.Security; s != nil && o.Rules.ControlListener == "" && s.ControlListener != kafka.Plaintext.String() {
+		o.Rules.ControlListener = s.ControlListener
+	}
+	return process{o: o, log: o.Log, leadership: leadershipWatch{report: o.leadershipChanged}}
+}
+
+// zkStats returns the counters of all sessions and the gauges of the current one.
+func (p *process) zkStats() zkstore.Stats {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return sumStats(p.past, p.session.Load().Stats())
+}
+
+// sumStats returns now with the counters of past added.
+func sumStats(past, now zkstore.Stats) zkstore.Stats {
+	now.Requests += past.Requests
+	now.Packets += past.Packets
+	now.Bytes += past.Bytes
+	now.BulkPackets += past.BulkPackets
+	now.BulkBytes += past.BulkBytes
+	now.Fallbacks += past.Fallbacks
+	now.LostAnswers += past.LostAnswers
+	now.Connects += past.Connects
+	now.Disconnects += past.Disconnects
+	now.Expiries += past.Expiries
+	now.Notices += past.Notices
+	now.LatencySpan += past.LatencySpan
+	for i, n := range past.Latency {
+		now.Latency[i] += n
+	}
+	return now
+}
+
+// Shutdown timeouts. Together they stay below the five seconds allowed for exiting.
+const (
+	resignTimeout       = 2000 * time.Millisecond
+	lastRequestsTimeout = time.Second
+	lastEventTimeout    = 300 * time.Millisecond
+	closeTimeout        = 1000 * time.Millisecond
+)
+
+// assemble creates the session and all components except the listeners. The caller must call end
+// after control returns, and also on error.
+func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (end func(), err error) {
+	var ends []func()
+	end = func() {
+		for _, f := range slices.Backward(ends) {
+			f()
+		}
+	}
+	recorder, err := openRecorder(p.o.Record, p.o.RecordMax, p.log)
+	if err != nil {
+		return end, err
+	}
+	ends = append(ends, recorder.close)
+	p.feedRing(recorder)
+
+	p.queue = controller.NewQueue(nil)
+	ends = append(ends, p.tasks.Wait)
+	if !p.borrows {
+		if _, err := p.dial(ctx); err != nil {
+			return end, unreachable(connectString(p.o.ZooKeeper), err)
+		}
+		ends = append(ends, func() { closeSession(p.session.Load(), p.log) })
+	}
+	session := p.session.Load()
+	if !p.isBroker {
+		if err := refuseOtherIdentity(ctx, session); err != nil {
+			return end, err
+		}
+		if err := p.refuseTakenID(ctx, session); err != nil {
+			return end, err
+		}
+	}
+
+	p.timers.queue = p.queue
+	rules := p.rules(advertised)
+	p.dispatcher = newBrokerChannels(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
+		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial}, p.preflight.wake)
+	ends = append(ends, p.timers.stopAll, p.dispatcher.close)
+	p.controller = recorder.newController(rules, p.store(session), p.dispatcher, &p.timers, p.queue, p.decisions, p.log)
+	p.controller.SetObserver(func(name string, waited, took time.Duration) {
+		if p.inCharge.Load() && !p.controller.Active() {
+			p.resigned.Store(new(p.controller.Gauges()))
+		}
+		p.inCharge.Store(p.controller.Active())
+		p.leadership.flush(name, p.controller.State())
+		if p.observed != nil {
+			p.observed(name, waited, took)
+		}
+		p.waiters.notify(p.controller)
+	})
+	p.producers = brokerport.NewProducerIDs(func(ctx context.Context) (zkpaths.ProducerBlock, error) {
+		return adminzk.TakeProducerIDs(ctx, p.portStore(), rules.ID)
+	})
+	return end, nil
+}
+
+// control runs the loop and renews the session until ctx ends; then it resigns.
+func (p *process) control(ctx context.Context) error {
+	// The loop outlives ctx: shutdown is an event like any other.
+	loopCtx, stopLoop := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopLoop()
+	var loop sync.WaitGroup
+	loop.Go(func() { p.controller.Run(loopCtx, p.queue) })
+	if p.commands == nil {
+		p.queue.Put(events.Startup{})
+	}
+	if p.preflight != nil {
+		var checks sync.WaitGroup
+		defer checks.Wait()
+		checks.Go(func() { p.preflight.run(ctx) })
+	}
+	for ctx.Err() == nil {
+		var expired <-chan struct{}
+		if !p.down && !p.borrows {
+			expired = p.session.Load().Expired()
+		}
+		select {
+		case <-ctx.Done():
+		case command := <-p.commands:
+			command(ctx)
+		case <-expired:
+			p.renew(ctx)
+		}
+	}
+	p.log.WithField("why", context.Cause(ctx)).Info("leaving")
+	p.leave()
+	p.queue.Close() // the loop ends after its current event
+	ended := make(chan struct{})
+	go func() { loop.Wait(); close(ended) }()
+	select {
+	case <-ended:
+	case <-time.After(lastEventTimeout):
+		stopLoop()
+		<-ended
+	}
+	return nil
+}
+
+// leave resigns. A standalone controller deletes /controller if ZooKeeper answers in time;
+// otherwise the znode disappears with the session.
+func (p *process) leave() {
+	if p.preflight != nil && p.inCharge.Load() {
+		// No successor repeats the request that deletes a moved replica (adr/0011).
+		sent, cancel := context.WithTimeout(context.Background(), lastRequestsTimeout)
+		defer cancel()
+		p.queue.ClearAndPut(events.Inspect{Look: func() { p.dispatcher.Told(sent) }})
+		p.onLoop(sent, func() {})
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), resignTimeout)
+	defer cancel()
+	p.queue.ClearAndPut(events.Shutdown{KeepRole: p.isBroker})
+	if !p.onLoop(ctx, func() {}) {
+		p.log.Warn("ZooKeeper does not answer; /controller goes with the session")
+	}
+}
+
+// onLoop runs f on the event loop after all queued events, and reports whether it ran before ctx
+// ended.
+func (p *process) onLoop(ctx context.Context, f func()) bool {
+	done := make(chan struct{})
+	p.queue.Put(events.Inspect{Look: func() { f(); close(done) }})
+	select {
+	case <-done:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// renew resigns, replaces the expired session and rejoins the election (spec/controller.md §2.6).
+func (p *process) renew(ctx context.Context) {
+	p.log.Warn("ZooKeeper session expired")
+	p.queue.ClearAndPut(events.Expire{})
+	if !p.onLoop(ctx, func() {}) {
+		return
+	}
+	old := p.session.Load()
+	if old.State() == zkstore.Expired {
+		// Nothing is sent on it any more, but the library takes a second to end.
+		p.tasks.Go(func() { closeSession(old, p.log) })
+	} else {
+		closeSession(old, p.log)
+	}
+	if p.redial(ctx) {
+		p.queue.Put(events.Startup{})
+	}
+}
+
+// redial retries until the loop has a new session. It returns false if ctx ends first.
+func (p *process) redial(ctx context.Context) bool {
+	for ctx.Err() == nil {
+		session, err := p.dial(ctx)
+		if err == nil {
+			return p.onLoop(ctx, func() { p.controller.SetStore(p.store(session)) })
+		}
+		p.log.WithError(err).Warn("no new ZooKeeper session yet")
+		pause(ctx, time.Second)
+	}
+	return false
+}
+
+func (p *process) dial(ctx context.Context) (*zkstore.Session, error) {
+	s, err := zkstore.Dial(ctx, p.o.ZooKeeper, p.notice)
+	if err != nil {
+		return nil, err
+	}
+	p.useSession(s)
+	return s, nil
+}
+
+func (p *process) notice(n zkpaths.Notice) {
+	p.changes.notice(n)
+	if ev, ok := listeners.Event(n); ok {
+		p.putNotice(ev, n)
+	}
+}
+
+// useSession makes s the session of the ports and the metrics.
+func (p *process) useSession(s *zkstore.Session) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if old := p.session.Load(); old != nil {
+		p.past = sumStats(p.past, old.Stats())
+	}
+	p.session.Store(s)
+}
+
+func closeSession(s *zkstore.Session, log logrus.FieldLogger) {
+	if s == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	if err := s.Close(ctx); err != nil {
+		log.WithError(err).Debug("closing the ZooKeeper session")
+	}
+}
+
+// refuseTakenID returns an error if a live broker has the controller's id.
+func (p *process) refuseTakenID(ctx context.Context, s adminzk.Store) error {
+	path := zkpaths.BrokerPath(p.o.Rules.ID)
+	n, ok, err := adminzk.Get(ctx, s, path)
+	if err != nil {
+		return err
+	}
+	if ok && !adminzk.IsControllerRegistration(n.Data) {
+		return refused("a live broker has the id %d (%s); give the controller another --broker-id", p.o.Rules.ID, path)
+	}
+	return nil
+}
+
+// connectString returns o in the form of zookeeper.connect.
+func connectString(o zkstore.Options) string { return strings.Join(o.Servers, ",") + o.Chroot }
+
+func (p *process) rules(advertised []kafka.Endpoint) controller.Options {
+	o := p.o.Rules
+	if credentials := p.o.Security.Control(); credentials != nil {
+		o.Principal = principalOn(p.o.Security, o.ControlListener, credentials)
+	}
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	if o.Rand == nil {
+		o.Rand = rand.IntN
+	}
+	if o.UUID == nil {
+		o.UUID = RandomTopicID
+	}
+	if len(advertised) > 0 && o.Self == nil {
+		o.Self = &kafka.Broker{ID: o.ID, Epoch: kafka.NoBrokerEpoch, Endpoints: advertised, Rack: p.o.Rack, HasRack: p.o.Rack != ""}
+	}
+	return o
+}

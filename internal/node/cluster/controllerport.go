@@ -1,0 +1,88 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"slices"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/endpoint"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
+)
+
+// controllerPort holds fixed addresses of the active controller, whichever broker that is, one for
+// each listener. Kafka clients do not need them: they find the controller through Metadata.
+type controllerPort struct {
+	*boundListeners
+	log    logrus.FieldLogger
+	limits *throttling.ConnectionLimits // with the first broker's settings
+	ends   []func()                     // of serve
+}
+
+// openControllerPort binds the ports; serve starts accepting requests.
+func openControllerPort(ctx context.Context, o ClusterOptions) (*controllerPort, error) {
+	limits, err := connectionLimits(ctx, o.Brokers[0].Settings)
+	if err != nil {
+		return nil, err
+	}
+	bind := o.ControllerBind
+	host, _, err := net.SplitHostPort(bind)
+	if err != nil {
+		return nil, misconfigured(err)
+	}
+	names := []string{kafka.Plaintext.String()}
+	if o.Security != nil {
+		names = listenerNames(o.Brokers...)
+	}
+	var listeners []Listener
+	for _, name := range names {
+		listeners = append(listeners, Listener{Name: name, Bind: bind, Advertise: []kafka.Endpoint{{Listener: name, Host: host}}})
+		bind = net.JoinHostPort(host, "0")
+	}
+	bound, err := bindListeners(o.Network, listeners, o.Security)
+	return &controllerPort{boundListeners: bound, log: o.Log, limits: limits}, err
+}
+
+const (
+	controllerFrame   = 16 << 20 // maximum request size, enough to reassign about 500 000 partitions
+	controllerRecords = 32 << 20 // memory for Produce requests, which are read only to be rejected
+)
+
+// serve passes every request to the active candidate, or to a standby if none is active. Under a
+// KRaft controller it uses the broker that forwarder returns.
+func (p *controllerPort) serve(h *handover, access *accessControl, forwarder func() wire.Handler) {
+	room := wire.NewRoom(controllerRecords)
+	for _, l := range p.take() {
+		mounted := map[*candidate]*endpoint.Endpoint{}
+		for _, c := range h.all() {
+			mounted[c] = c.mounted
+			if access.security != nil { // clients must be given the brokers' addresses on this listener
+				mounted[c] = endpoint.Mount(c.endpointOptions(l.name))
+				p.ends = append(p.ends, mounted[c].Close)
+			}
+		}
+		pass := func(ctx context.Context, r *wire.Request) {
+			if broker := forwarder(); broker != nil {
+				broker.Handle(ctx, r)
+				return
+			}
+			c := cmp.Or(h.inCharge(), h.members[0])
+			r.ChargeTo(c.quotas) // the address stands for that broker's
+			mounted[c].Handle(ctx, r)
+		}
+		server := wire.Serve(l.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: h.members[0].mounted.Table(), Security: access.listeners[l.name].OrPlaintext(),
+			MaxFrame: controllerFrame, Room: room, Limits: p.limits, Log: p.log})
+		p.ends = append(p.ends, server.Close)
+	}
+}
+
+func (p *controllerPort) close() {
+	p.closeUnserved()
+	for _, end := range slices.Backward(p.ends) {
+		end()
+	}
+}

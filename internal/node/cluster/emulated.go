@@ -1,0 +1,514 @@
+package cluster
+
+import (
+	"context"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
+	"github.com/zkcontroller/zkcontroller/wire"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+// emulated owns the ports, ZooKeeper session and controller connection of one emulated broker.
+type emulated struct {
+	plan BrokerOptions
+	zk   zkstore.Options
+	net  Network
+	log  logrus.FieldLogger
+	node *brokers.Node
+	link *controllerLink
+	port *brokerport.Port // nil until serve
+	// access is shared by the process.
+	access *accessControl
+	// limits is shared by the listeners.
+	limits *throttling.ConnectionLimits
+	// quorum is idle outside migration mode.
+	quorum quorumLink
+	// leaders connects to the leaders in other processes.
+	leaders *brokerport.Leaders
+	// candidate is nil if the broker cannot become controller.
+	candidate *candidate
+	handover  *handover       // nil outside a Cluster
+	ctx       context.Context // ends with close; sessions are opened under it
+	stop      context.CancelFunc
+	tasks     sync.WaitGroup
+
+	cluster atomic.Pointer[string]  // /cluster/id, once it was read
+	configs *configWatch            // nil if the broker does not follow configuration changes
+	static  brokers.DefaultsChanged // configuration without dynamic overrides
+	room    *wire.Room              // Produce memory shared by all listeners
+	unlock  func()                  // unlocks the log directories
+	shared  *wire.Shared            // UpdateMetadata contents shared within the process
+	// quotas are those of clients, and throttles those of replication as last read.
+	quotas    *clientQuotas
+	throttles brokers.ThrottlesChanged
+	// unpacking limits decompression across all brokers of the process.
+	unpacking *brokerport.Unpacking
+
+	mu            sync.Mutex
+	bound         []net.Listener // opened before the first Listen
+	open          []openPort
+	incarnation   int           // number of times the broker has stopped; a session belongs to one incarnation
+	session       *zkSession    // nil while there is none
+	changed       chan struct{} // closed and replaced when session changes
+	sessionClosed chan struct{} // closed when the session of an exiting candidate has ended; nil before
+}
+
+// openPort is a listener and its server.
+type openPort struct {
+	net.Listener
+	server *wire.Server
+}
+
+// zkSession is a session that can be cut off without closing it, to simulate a crash.
+type zkSession struct {
+	*zkstore.Session
+	incarnation int // see emulated.incarnation
+	line        *severable
+	left        chan struct{} // closed when the session is ended on purpose
+}
+
+// newEmulated opens a broker's ports and session. The caller must close the result even on error.
+func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emulated, error) {
+	p.Bind, p.Broker.Endpoints = slices.Clone(p.Bind), slices.Clone(p.Broker.Endpoints) // bindPorts modifies them
+	e := &emulated{plan: p, zk: o.ZooKeeper, net: o.Network, log: o.Log.WithField("broker", int32(p.Broker.ID)), changed: make(chan struct{}),
+		unlock: func() {}, room: wire.NewRoom(p.Settings.ProduceBytes()), access: o.access, handover: o.handover, shared: o.shared, unpacking: o.unpacking}
+	if p.Broker.Logs != nil {
+		e.configs = newConfigWatch()
+	}
+	e.quorum.e = e
+	e.ctx, e.stop = context.WithCancel(context.WithoutCancel(ctx))
+	err := e.plan.secure(o.Security)
+	if err != nil {
+		return e, err
+	}
+	if e.limits, err = connectionLimits(ctx, p.Settings); err != nil {
+		return e, err
+	}
+	if logs := p.Broker.Logs; logs != nil {
+		unlock, err := lockLogDirs(logs.Dirs)
+		if err != nil {
+			return e, err
+		}
+		e.unlock = unlock
+	}
+	if e.bound, err = bindPorts(e.net, &e.plan, e.access.security); err != nil {
+		return e, err
+	}
+	s, err := e.dial(ctx)
+	if err != nil {
+		return e, unreachable(connectString(o.ZooKeeper), err)
+	}
+	e.session = s
+	if err := refuseOtherIdentity(ctx, s.Session); err != nil {
+		return e, err
+	}
+	if err := e.refuseStoredSecurity(ctx); err != nil {
+		return e, err
+	}
+	e.loadDynamicConfig(ctx)
+	cluster, err := ensureClusterID(ctx, e)
+	if err != nil || !p.LikeReal {
+		return e, err
+	}
+	return e, claimLogDirs(p.LogDirs, int32(p.Broker.ID), cluster, e.log)
+}
+
+// join adds the broker to the others of this process.
+func (e *emulated) join(host *brokers.Host) error {
+	broker := e.plan.Broker
+	listener := broker.InterBrokerListener
+	if listener == "" && len(broker.Endpoints) > 0 {
+		listener = broker.Endpoints[0].Listener
+	}
+	security := e.access.security.InterBroker()
+	e.link = &controllerLink{self: broker.ID, listener: listener, protocol: broker.Version, dialer: e.net.Dial, security: security, handover: e.handover, quorum: &e.quorum}
+	e.leaders = brokerport.NewLeaders(brokerport.LeadersOptions{Self: broker.ID, Version: broker.Version, Listener: listener, Dialer: e.net.Dial, Security: security})
+	self := principalOn(e.access.security, listener, security)
+	e.link.warnings = &peerWarnings{message: "cannot use the controller", principal: self, log: e.log}
+	leaders := watchedLeaders{e.leaders, &peerWarnings{message: "cannot replicate from a leader", principal: self, log: e.log}}
+	node, err := host.Add(broker, brokers.World{Store: e, Controller: e.link, Process: e, Leaders: leaders, LendRecords: true,
+		Transactions: watchedTransactions{e.leaders, &peerWarnings{message: "cannot reach a broker about transactions", principal: self, log: e.log}}})
+	if err != nil {
+		return misconfigured(err)
+	}
+	e.node = node
+	if e.plan.Migration != nil {
+		return e.quorum.enable(*e.plan.Migration)
+	}
+	return nil
+}
+
+// serve creates the broker's request handler. Its candidate, if any, must be set first.
+func (e *emulated) serve() error {
+	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link,
+		Authorizer: e.access.authorizer, Quorum: &e.quorum, ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
+	if err != nil {
+		return misconfigured(err)
+	}
+	e.port = port
+	return nil
+}
+
+// shown returns the settings plus the broker's id, listeners and rack, for DescribeConfigs.
+func (p BrokerOptions) shown() brokerport.Settings {
+	out := brokerport.Settings{"broker.id": strconv.Itoa(int(p.Broker.ID))}
+	var ports []string
+	for _, ep := range p.Broker.Endpoints {
+		ports = append(ports, ep.Listener+"://"+net.JoinHostPort(ep.Host, strconv.Itoa(int(ep.Port))))
+	}
+	if len(ports) > 0 {
+		out["listeners"] = strings.Join(ports, ",")
+	}
+	if p.Broker.HasRack {
+		out["broker.rack"] = p.Broker.Rack
+	}
+	maps.Copy(out, p.Settings)
+	return out
+}
+
+func (e *emulated) close() {
+	e.stop()
+	e.quorum.stop(false)
+	e.mu.Lock()
+	for _, ln := range e.bound {
+		ln.Close()
+	}
+	s, sessionClosed := e.session, e.sessionClosed
+	e.session = nil
+	e.mu.Unlock()
+	_ = e.Listen(false)
+	if e.port != nil {
+		e.port.Close()
+	}
+	if e.leaders != nil {
+		e.leaders.Close()
+	}
+	e.tasks.Go(func() {
+		if sessionClosed != nil {
+			<-sessionClosed
+		}
+		e.leave(s)
+	})
+	if e.link != nil {
+		e.link.close()
+	}
+	e.tasks.Wait()
+	e.unlock()
+}
+
+func (e *emulated) dial(ctx context.Context) (*zkSession, error) {
+	line := newSeverable(e.zk.Dialer)
+	opt := e.zk
+	opt.Dialer = line.dial
+	s, err := zkstore.Dial(ctx, opt, func(n zkpaths.Notice) {
+		e.configs.notice(n)
+		e.candidate.notice(n)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &zkSession{Session: s, line: line, left: make(chan struct{})}, nil
+}
+
+// use makes s the current session and wakes its waiters. It returns false after close, or if the
+// broker has stopped since s was requested.
+func (e *emulated) use(s *zkSession) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.ctx.Err() != nil || s.incarnation != e.incarnation {
+		return false
+	}
+	e.session = s
+	if e.candidate != nil { // before the broker can register
+		e.candidate.useSession(s.Session)
+	}
+	close(e.changed)
+	e.changed = make(chan struct{})
+	return true
+}
+
+// end closes a session in the background.
+func (e *emulated) end(s *zkSession) {
+	e.tasks.Go(func() { closeSession(s.Session, e.log) })
+}
+
+// leave stops the controller and then closes the session, which may be nil. As with a real broker,
+// /controller and the registration go together (spec/broker.md §1.8).
+func (e *emulated) leave(s *zkSession) {
+	e.candidate.halt()
+	if s != nil {
+		closeSession(s.Session, e.log)
+	}
+	e.candidate.stop()
+}
+
+// take removes and returns the current session, or nil.
+func (e *emulated) take() *zkSession {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	s := e.session
+	e.session = nil
+	if s != nil {
+		close(s.left)
+	}
+	return s
+}
+
+// watchSession replaces the current session in the background when it expires.
+func (e *emulated) watchSession() {
+	e.mu.Lock()
+	s := e.session
+	e.mu.Unlock()
+	if s == nil {
+		return
+	}
+	e.tasks.Go(func() {
+		select {
+		case <-e.ctx.Done():
+			return
+		case <-s.left:
+			return
+		case <-s.Expired():
+		}
+		e.mu.Lock()
+		ours := e.session == s
+		if ours {
+			e.session = nil
+		}
+		e.mu.Unlock()
+		e.end(s)
+		if ours {
+			e.replace(s)
+		}
+	})
+}
+
+// replace opens the successor of an expired session. It posts both events even if the broker
+// restarted in between, because after SessionExpired alone the broker would never register.
+func (e *emulated) replace(expired *zkSession) {
+	e.node.Post(brokers.SessionExpired{})
+	// Any query will do: after it, Standing no longer tells of the old registration.
+	_, _ = e.node.Impaired(e.ctx)
+	e.candidate.expired(e.ctx, expired.Session)
+	e.reopen(expired.incarnation)
+	if e.ctx.Err() == nil {
+		e.node.Post(brokers.SessionEstablished{})
+		e.candidate.follow((*candidate).join)
+	}
+}
+
+// endIncarnation is like take, but also invalidates sessions that are still being opened.
+func (e *emulated) endIncarnation() *zkSession {
+	e.mu.Lock()
+	e.incarnation++
+	e.mu.Unlock()
+	return e.take()
+}
+
+// reopen tries until there is a session or the process ends.
+func (e *emulated) reopen(incarnation int) {
+	for e.ctx.Err() == nil {
+		s, err := e.dial(e.ctx)
+		if err == nil {
+			s.incarnation = incarnation
+			if !e.use(s) {
+				e.end(s)
+				return
+			}
+			e.candidate.follow((*candidate).join)
+			e.watchSession()
+			return
+		}
+		if e.ctx.Err() != nil {
+			return
+		}
+		e.log.WithError(err).Warn("no ZooKeeper session yet")
+		pause(e.ctx, time.Second)
+	}
+}
+
+// Listen opens or closes the broker's ports, dropping its connections.
+func (e *emulated) Listen(open bool) error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if !open {
+		for _, p := range e.open {
+			p.Listener.Close()
+			// Closing the server waits for handlers, which may wait for the broker that calls here.
+			p.server.DropConnections()
+			e.tasks.Go(p.server.Close)
+		}
+		e.open = nil
+		return nil
+	}
+	if e.open != nil {
+		return nil
+	}
+	lns := e.bound
+	e.bound = nil
+	if lns == nil {
+		var err error
+		if lns, err = bindPorts(e.net, &e.plan, e.access.security); err != nil {
+			return err
+		}
+	}
+	table := append(e.port.Table(), saslVersions(e.node.Options().Release)...)
+	for i, ln := range lns {
+		name := e.plan.Broker.Endpoints[i].Listener
+		e.open = append(e.open, openPort{ln, wire.Serve(ln, e.port.Listener(name), wire.ServerOptions{Table: table, Room: e.room, LendRecords: true, Quotas: e.quotas.meters, Shared: e.shared,
+			Security: e.access.listeners[name].OrPlaintext(), EnvelopePrincipals: trustsEnvelopes(e.access.security, name),
+			OpenEnvelopes:  e.plan.Migration != nil && e.candidate != nil, // real brokers in migration mode forward to any controller
+			MaxConnections: e.plan.Settings.MaxConnections(), Limits: e.limits, Log: e.log})})
+	}
+	return nil
+}
+
+// OpenSession begins a session in the background; the store waits for it.
+func (e *emulated) OpenSession() error {
+	e.mu.Lock()
+	incarnation := e.incarnation
+	e.mu.Unlock()
+	e.candidate.follow((*candidate).restart)
+	e.tasks.Go(func() { e.reopen(incarnation) })
+	e.quorum.restart()
+	return nil
+}
+
+// CloseSession closes the session, which removes the registration immediately.
+func (e *emulated) CloseSession() {
+	e.quorum.stop(true)
+	s := e.endIncarnation()
+	switch {
+	case s == nil:
+		e.candidate.follow((*candidate).kill)
+	case e.candidate.isLeaving():
+		sessionClosed := make(chan struct{})
+		e.mu.Lock()
+		e.sessionClosed = sessionClosed
+		e.mu.Unlock()
+		e.tasks.Go(func() {
+			defer close(sessionClosed)
+			e.leave(s)
+		})
+	default:
+		e.candidate.follow((*candidate).kill)
+		e.end(s)
+	}
+}
+
+// AbandonSession cuts the connection, so that the session lasts until its timeout.
+func (e *emulated) AbandonSession() {
+	e.quorum.stop(false)
+	if s := e.endIncarnation(); s != nil {
+		s.line.sever()
+		e.end(s)
+	}
+	e.candidate.follow((*candidate).kill)
+}
+
+// ExpireSession simulates an expiry by closing the session and opening another.
+func (e *emulated) ExpireSession() {
+	s := e.take()
+	if s == nil {
+		return
+	}
+	e.tasks.Go(func() {
+		closeSession(s.Session, e.log)
+		e.replace(s)
+	})
+}
+
+// current waits for the session in use.
+func (e *emulated) current(ctx context.Context) (*zkSession, error) {
+	for {
+		e.mu.Lock()
+		s, changed := e.session, e.changed
+		e.mu.Unlock()
+		if s != nil {
+			return s, nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-e.ctx.Done():
+			return nil, zkpaths.ErrSessionExpired
+		}
+	}
+}
+
+// Read implements brokers.Store.
+func (e *emulated) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+	s, err := e.current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.Session.Read(ctx, reads)
+}
+
+// Write implements brokers.Store.
+func (e *emulated) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
+	s, err := e.current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.Session.Write(ctx, fence, writes)
+}
+
+// Transact implements brokers.Store.
+func (e *emulated) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
+	s, err := e.current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.Session.Transact(ctx, writes)
+}
+
+// Session returns the id of the current session, or 0 if there is none.
+func (e *emulated) Session() int64 {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.session == nil {
+		return 0
+	}
+	return e.session.ID()
+}
+
+// clusterID returns the id in /cluster/id, or "" if it is missing or cannot be read.
+func (e *emulated) clusterID(ctx context.Context) string {
+	if id := e.cluster.Load(); id != nil {
+		return *id
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	n, ok, err := adminzk.Get(ctx, e, zkpaths.ClusterID)
+	if err != nil || !ok {
+		return ""
+	}
+	id, err := zkpaths.DecodeClusterID(n.Data)
+	if err != nil {
+		e.log.WithError(err).Debug("cannot decode the cluster id")
+		return ""
+	}
+	e.cluster.Store(&id)
+	return id
+}
+
+var (
+	_ brokers.Store   = (*emulated)(nil)
+	_ brokers.Process = (*emulated)(nil)
+)

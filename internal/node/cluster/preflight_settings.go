@@ -1,0 +1,138 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+const (
+	versionKey  = "inter.broker.protocol.version"
+	deletionKey = "delete.topic.enable"
+)
+
+// adoption chooses the settings that a controller applies: the user's, or else the brokers', or else the defaults.
+type adoption struct {
+	given map[string]string
+	say   func(subject string, level logrus.Level, message, remedy string)
+
+	chosen   controller.Clearance // keeps its values while no broker answers
+	adopted  map[string]string    // what chosen has from the brokers
+	heard    bool                 // whether topics may be deleted is known, or no broker will say
+	defaults []string             // KEY=VALUE for what it has from neither them nor the user
+}
+
+func newAdoption(o controller.Options, given map[string]string, say func(string, logrus.Level, string, string)) adoption {
+	return adoption{given: given, say: say, chosen: clearanceOf(o), adopted: map[string]string{}}
+}
+
+func clearanceOf(o controller.Options) controller.Clearance {
+	return controller.Clearance{Version: o.Version, UncleanElection: o.UncleanElection, DeleteTopics: o.DeleteTopics,
+		AutoRebalance: o.AutoRebalance, ImbalancePercent: o.ImbalancePercent, ImbalanceCheck: o.ImbalanceCheck,
+		DefaultPartitions: o.DefaultPartitions, DefaultReplication: o.DefaultReplication, TieredStorage: o.TieredStorage}
+}
+
+// update chooses again. Where brokers disagree, as during a rolling restart, the more cautious value wins.
+func (a *adoption) update(brokers []brokerFacts) {
+	a.defaults = nil
+	c := &a.chosen
+	off := func(v, other bool) bool { return !v && other }
+	choose(a, brokers, versionKey, &c.Version, kafka.ParseProtocolVersion, kafka.ProtocolVersion.Less)
+	choose(a, brokers, deletionKey, &c.DeleteTopics, parseSwitch, off)
+	// Without a broker nothing can be deleted, so waiting for the first one's answer costs little.
+	_, given := a.given[deletionKey]
+	a.heard = a.heard || given || slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.settings != nil }) ||
+		len(brokers) > 0 && !slices.ContainsFunc(brokers, func(b brokerFacts) bool { return !b.silent })
+	c.HoldDeletions = !a.heard
+	choose(a, brokers, "unclean.leader.election.enable", &c.UncleanElection, parseSwitch, off)
+	choose(a, brokers, "default.replication.factor", &c.DefaultReplication, parseWhole, greater)
+	choose(a, brokers, "num.partitions", &c.DefaultPartitions, parseWhole, greater)
+	choose(a, brokers, "auto.leader.rebalance.enable", &c.AutoRebalance, parseSwitch, off)
+	choose(a, brokers, "leader.imbalance.per.broker.percentage", &c.ImbalancePercent, parseWhole, greater)
+	seconds := int32(min(c.ImbalanceCheck/time.Second, 1<<31-1))
+	if choose(a, brokers, "leader.imbalance.check.interval.seconds", &seconds, parseWhole, greater) {
+		c.ImbalanceCheck = time.Duration(seconds) * time.Second
+	}
+	choose(a, brokers, "remote.log.storage.system.enable", &c.TieredStorage, parseSwitch, off)
+}
+
+// choose sets *own to the brokers' value of a key unless the user gave one, and reports whether that changed it.
+func choose[T comparable](a *adoption, brokers []brokerFacts, key string, own *T, parse func(string) (T, error), safer func(v, other T) bool) bool {
+	var best T
+	var from *brokerFacts
+	disagree := false
+	k, _ := configkeys.Find(key)
+	for i, b := range brokers {
+		v, err := parse(b.settings[key])
+		if err != nil || k.Check(b.settings[key]) != "" {
+			continue // it has not answered, or its release lacks the key
+		}
+		disagree = disagree || from != nil && v != best
+		if from == nil || safer(v, best) {
+			best, from = v, &brokers[i]
+		}
+	}
+	_, given := a.given[key]
+	switch {
+	case from == nil:
+		if !given && a.adopted[key] == "" {
+			a.defaults = append(a.defaults, fmt.Sprintf("%s=%v", key, *own))
+		}
+		return false
+	case given:
+		if best != *own {
+			a.say(key, logrus.WarnLevel, fmt.Sprintf("%s is %v here, but %v on the brokers; using %[2]v", key, *own, best),
+				"remove it from this controller's configuration to adopt the brokers' value")
+		}
+		return false
+	case disagree:
+		a.say(key, logrus.WarnLevel, fmt.Sprintf("the brokers disagree on %s; adopting %v from broker %d", key, best, from.ID),
+			"give all brokers the same value, or set it for this controller")
+	case best != *own:
+		a.say(key, logrus.InfoLevel, fmt.Sprintf("adopting %s=%v from the brokers, in place of %v", key, best, *own), "")
+	}
+	changed := best != *own
+	*own, a.adopted[key] = best, fmt.Sprint(best)
+	return changed
+}
+
+func parseSwitch(s string) (bool, error) { return strconv.ParseBool(strings.ToLower(s)) }
+
+func parseWhole[T int | int16 | int32](s string) (T, error) {
+	n, err := strconv.ParseInt(s, 10, 64)
+	if int64(T(n)) != n {
+		return 0, strconv.ErrRange
+	}
+	return T(n), err
+}
+
+func greater[T int | int16 | int32](v, other T) bool { return v > other }
+
+// reportSilence names the defaults in use if no broker has ever answered.
+func (a *adoption) reportSilence(brokers []brokerFacts, beforeElection, hasTopics bool) {
+	if len(a.adopted) > 0 || len(a.defaults) == 0 || slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.settings != nil }) {
+		return
+	}
+	defaults := "; until one answers, using the defaults " + strings.Join(a.defaults, " ")
+	remedy := "put the brokers' values of these keys into the file of --config"
+	switch {
+	case len(brokers) == 0 && beforeElection && hasTopics:
+		a.say("silence", logrus.WarnLevel, "no broker is registered"+defaults, remedy)
+	case len(brokers) == 0 && beforeElection: // a new cluster
+		a.say("silence", logrus.InfoLevel, "no broker is registered"+defaults, "")
+	case len(brokers) > 0 && (beforeElection || brokers[0].silent):
+		b := brokers[0]
+		if _, given := a.given[versionKey]; !given && b.Version < featureRegistration {
+			remedy += "; their registrations show that " + versionKey + " is below 2.7"
+		}
+		a.say("silence", logrus.WarnLevel, fmt.Sprintf("cannot ask any broker for its settings (broker %d: %v)%s", b.ID, b.err, defaults), remedy)
+	}
+}

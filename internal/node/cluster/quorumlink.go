@@ -1,0 +1,210 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
+)
+
+// MigrationOptions configures a broker in migration mode (spec/kraft-migration.md §2.3).
+type MigrationOptions struct {
+	Controllers []string      // HOST:PORT of the KRaft controllers' listeners
+	Heartbeat   time.Duration // broker.heartbeat.interval.ms; 0 means 2 s
+}
+
+// quorumLink keeps an emulated broker registered with the KRaft quorum while the broker is up
+// and in migration mode. It implements brokerport.Quorum.
+type quorumLink struct {
+	e    *emulated
+	held atomic.Bool // a rollback has begun: only heartbeats are sent
+
+	mu          sync.Mutex
+	o           *MigrationOptions // nil outside migration mode
+	directories [][16]byte
+	down        bool
+	cancel      context.CancelCauseFunc      // ends the current incarnation; may be nil
+	channel     *kraftregistration.Channel   // nil until the incarnation is registered in ZooKeeper
+	lifecycle   *kraftregistration.Lifecycle // likewise
+}
+
+const fenceTimeout = 2 * time.Second
+
+var (
+	errNoQuorum = errors.New("the broker is not registered with a KRaft quorum")
+	errFence    = errors.New("the broker has closed its session")
+)
+
+// enable turns migration mode on, unless it is on already.
+func (q *quorumLink) enable(o MigrationOptions) (err error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.o != nil {
+		return nil
+	}
+	if q.directories, err = directoryIDs(q.e.plan); err != nil {
+		return err
+	}
+	q.o = &o
+	q.held.Store(false)
+	q.begin()
+	return nil
+}
+
+// disable turns migration mode off.
+func (q *quorumLink) disable() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.o = nil
+	q.end(nil)
+	q.e.node.Post(brokers.MigrationChanged{Epoch: kafka.NoBrokerEpoch})
+}
+
+// restart is called when the broker starts again.
+func (q *quorumLink) restart() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.down = false
+	q.begin()
+}
+
+// stop is called when the broker stops. With fence the quorum learns of it at once, as a
+// ZooKeeper controller does from a closed session.
+func (q *quorumLink) stop(fence bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.down = true
+	if fence {
+		q.end(errFence)
+	} else {
+		q.end(nil)
+	}
+}
+
+// begin starts an incarnation if one is needed. The caller holds q.mu, as for end.
+func (q *quorumLink) begin() {
+	if q.o == nil {
+		return
+	}
+	q.e.node.Post(brokers.MigrationChanged{Enabled: true, Epoch: kafka.NoBrokerEpoch})
+	if !q.down {
+		ctx, cancel := context.WithCancelCause(q.e.ctx)
+		q.cancel = cancel
+		q.e.tasks.Go(func() { q.run(ctx) })
+	}
+}
+
+func (q *quorumLink) end(cause error) {
+	if q.cancel != nil {
+		q.cancel(cause)
+	}
+	q.cancel, q.channel, q.lifecycle = nil, nil, nil
+}
+
+// run registers one incarnation with the quorum. It first waits for the registration in
+// ZooKeeper, which proves that no other broker has this id.
+func (q *quorumLink) run(ctx context.Context) {
+	o := q.e.node.Options()
+	self := kraftregistration.Broker{ID: o.ID, Endpoints: o.Endpoints, Level: kraftregistration.Level(o.Version)}
+	if o.HasRack {
+		self.Rack = &o.Rack
+	}
+	for delay := time.Millisecond; self.ClusterID == "" && ctx.Err() == nil; delay = min(2*delay, 100*time.Millisecond) {
+		pause(ctx, delay)
+		if s, _ := q.e.node.Standing(); s == brokers.Registered {
+			self.ClusterID = q.e.clusterID(ctx)
+		}
+	}
+	q.mu.Lock()
+	if ctx.Err() != nil {
+		q.mu.Unlock()
+		return
+	}
+	self.Directories = q.directories
+	channel := kraftregistration.NewChannel(q.o.Controllers, wire.DialOptions{ClientID: strconv.Itoa(int(o.ID)), Dialer: q.e.net.Dial, Security: q.e.access.security.Quorum()})
+	defer channel.Close()
+	lifecycle := kraftregistration.Start(channel, kraftregistration.Options{Broker: self, Interval: q.o.Heartbeat, Changed: q.reporter(ctx)})
+	defer lifecycle.Close()
+	q.channel, q.lifecycle = channel, lifecycle
+	q.mu.Unlock()
+
+	<-ctx.Done()
+	if errors.Is(context.Cause(ctx), errFence) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), fenceTimeout)
+		defer cancel()
+		if err := lifecycle.Fence(ctx); err != nil {
+			q.e.log.WithError(err).Debug("the KRaft quorum will fence the broker when its session expires")
+		}
+	}
+}
+
+// reporter returns a function that passes changes to the broker and logs them, until ctx ends.
+func (q *quorumLink) reporter(ctx context.Context) func(kraftregistration.Status) {
+	failing := false
+	return func(s kraftregistration.Status) {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		if ctx.Err() != nil {
+			return
+		}
+		q.e.node.Post(brokers.MigrationChanged{Enabled: true, Epoch: s.Epoch})
+		_, refused := errors.AsType[*kraftregistration.RefusedError](s.Err)
+		switch {
+		case refused || s.Err != nil && !failing:
+			q.e.log.WithError(s.Err).Warn("no session with the KRaft quorum; retrying")
+		case s.Err == nil && !s.Fenced:
+			q.e.log.WithField("broker_epoch", s.Epoch).Info("registered with the KRaft quorum")
+		}
+		failing = s.Err != nil
+	}
+}
+
+// inCharge reports whether the broker follows a KRaft controller.
+func (q *quorumLink) inCharge() bool { return q != nil && q.e.node.Metadata().KRaft() }
+
+func (q *quorumLink) current() (*kraftregistration.Channel, *kraftregistration.Lifecycle) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.channel, q.lifecycle
+}
+
+// Ask implements brokerport.Quorum.
+func (q *quorumLink) Ask(ctx context.Context, req kmsg.Request, lo, hi int16) (kmsg.Response, error) {
+	channel, _ := q.current()
+	if channel == nil || q.held.Load() {
+		return nil, errNoQuorum
+	}
+	ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
+	defer cancel()
+	return channel.Ask(ctx, req, lo, hi)
+}
+
+// Epoch implements brokerport.Quorum.
+func (q *quorumLink) Epoch() int64 { return q.status().Epoch }
+
+func (q *quorumLink) status() kraftregistration.Status {
+	if _, lifecycle := q.current(); lifecycle != nil {
+		return lifecycle.Status()
+	}
+	return kraftregistration.Status{Epoch: kafka.NoBrokerEpoch, Fenced: true, Err: errNoQuorum}
+}
+
+// shutDown makes one attempt at a controlled shutdown by heartbeat.
+func (q *quorumLink) shutDown(ctx context.Context) error {
+	_, lifecycle := q.current()
+	if lifecycle == nil {
+		return errNoQuorum
+	}
+	ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
+	defer cancel()
+	return lifecycle.ShutDown(ctx)
+}

@@ -1,0 +1,110 @@
+package cluster
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// recordFile records every event as JSON lines (docs/record.md).
+type recordFile struct {
+	file *recordWriter // nil: nothing is recorded
+	run  string        // distinguishes this run's lines from those of other writers
+}
+
+// openRecorder appends to a file; "" records nothing.
+func openRecorder(path string, maxSize int64, log logrus.FieldLogger) (*recordFile, error) {
+	if path == "" {
+		return &recordFile{}, nil
+	}
+	f, err := openRotating(path, maxSize)
+	if err != nil {
+		return nil, misconfigured(fmt.Errorf("--record: %w", err))
+	}
+	run := newRunID()
+	return &recordFile{file: newRecordWriter(f, endsMidLine(f.File), run, log.WithField("path", path)), run: run}, nil
+}
+
+func newRunID() string { return fmt.Sprintf("%012x", rand.Uint64()>>16) }
+
+// endsMidLine reports whether an earlier writer left half a line in f.
+func endsMidLine(f *os.File) bool {
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
+		return false
+	}
+	in, err := os.Open(f.Name())
+	if err != nil {
+		return false
+	}
+	defer in.Close()
+	var last [1]byte
+	_, err = in.ReadAt(last[:], info.Size()-1)
+	return err == nil && last[0] != '\n'
+}
+
+// newController is controller.New for a controller whose events go to the file and to decisions. Both are optional.
+func (r *recordFile) newController(o controller.Options, store controller.Store, ch controller.Channels, timers controller.Timers,
+	queue *controller.Queue, decisions *timeline.Observer, log logrus.FieldLogger) *controller.Controller {
+	if r.file == nil && decisions == nil {
+		return controller.New(o, store, ch, timers, queue, log)
+	}
+	ports := &causingPorts{Channels: ch, timers: timers, queue: queue, seq: 1}
+	c := controller.New(o, store, ports, ports, ports, log)
+	c.AddDecisionObserver(ports)
+	if decisions != nil {
+		c.AddDecisionObserver(withCauses{decisions})
+	}
+	if r.file == nil {
+		return c
+	}
+	r.file.begin(eventlog.NewHeader(r.run, o))
+	eventlog.Capture(c, r.run, eventlog.PlainRows, func(e *eventlog.Event) {
+		if e.Cause == nil {
+			e.Cause = processCause(e.Event)
+		}
+		r.file.put(e.Weight(), e.Encode)
+	})
+	return c
+}
+
+// putLine queues v, which is small, as one line.
+func (r *recordFile) putLine(v any) {
+	line, err := json.Marshal(v)
+	r.file.put(2*len(line), func(emit func([]byte) error) error {
+		if err != nil {
+			return err
+		}
+		return emit(line)
+	})
+}
+
+// isrChanged returns a callback that records ISR changes and then calls next, which may be nil.
+func (r *recordFile) isrChanged(self kafka.BrokerID, next func(kafka.TopicPartition, brokers.ISRChange)) func(kafka.TopicPartition, brokers.ISRChange) {
+	if r.file == nil {
+		return next
+	}
+	return func(tp kafka.TopicPartition, c brokers.ISRChange) {
+		r.putLine(eventlog.ISRChange{Time: time.UnixMilli(c.At), Event: "IsrChange", Broker: self, Topic: tp.Topic, Partition: tp.Partition,
+			From: c.From, To: c.To, Cause: c.Cause, Run: r.run})
+		if next != nil {
+			next(tp, c)
+		}
+	}
+}
+
+func (r *recordFile) close() {
+	if r.file != nil {
+		r.file.close(closeTimeout)
+	}
+}

@@ -1,0 +1,91 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/endpoint"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// causingPorts are the channels, timers and queue of a recorded controller. They
+// mark what passes through them with the current event. Only the loop uses them.
+type causingPorts struct {
+	controller.Channels
+	timers controller.Timers
+	queue  *controller.Queue
+	seq    uint64 // of the event being handled
+}
+
+func (p *causingPorts) Send(id kafka.BrokerID, r control.Request) {
+	p.Channels.Send(id, cause.WrapRequest(r, p.seq))
+}
+
+func (p *causingPorts) After(d time.Duration, ev events.Event) func() {
+	return p.timers.After(d, cause.Wrap(ev, cause.Cause{Timer: d.String(), SetBy: p.seq}))
+}
+
+func (p *causingPorts) Put(ev events.Event) {
+	p.queue.Put(cause.Wrap(ev, cause.Cause{Own: true, SetBy: p.seq}))
+}
+
+func (*causingPorts) Decided(controller.Decision) {}
+
+func (p *causingPorts) Handled(rec controller.Record) { p.seq = rec.Seq + 1 }
+
+// withCauses gives an observer a cause for every event.
+type withCauses struct{ controller.DecisionObserver }
+
+func (o withCauses) Handled(rec controller.Record) {
+	if rec.Cause == nil {
+		rec.Cause = processCause(rec.Event)
+	}
+	o.DecisionObserver.Handled(rec)
+}
+
+func (p *process) tracksCauses() bool { return p.o.Record != "" || p.decisions != nil }
+
+var noticeNames = map[zkpaths.NoticeType]string{zkpaths.NodeCreated: "created", zkpaths.NodeDeleted: "deleted",
+	zkpaths.NodeDataChanged: "data", zkpaths.NodeChildrenChanged: "children"}
+
+// putNotice queues the event that a watch notification became.
+func (p *process) putNotice(ev events.Event, n zkpaths.Notice) {
+	if p.tracksCauses() {
+		ev = cause.Wrap(ev, cause.Cause{Notice: noticeNames[n.Type], Path: n.Path})
+	}
+	p.queue.Put(ev)
+}
+
+// requestLoop returns the queue as the ports see it.
+func (p *process) requestLoop() endpoint.Loop {
+	if !p.tracksCauses() {
+		return p.queue
+	}
+	return requestQueue{p.queue}
+}
+
+type requestQueue struct{ *controller.Queue }
+
+// PutRequest is called by package endpoint in place of Put.
+func (q requestQueue) PutRequest(ev events.Event, request, from string) {
+	q.Put(cause.Wrap(ev, cause.Cause{Request: request, From: from}))
+}
+
+// processCause explains an event that came unwrapped: the process itself queued it.
+func processCause(event string) *cause.Cause {
+	switch event {
+	case events.Startup{}.Name():
+		return &cause.Cause{Process: "session started"}
+	case events.Expire{}.Name():
+		return &cause.Cause{Process: "session ended"}
+	case controller.Clearance{}.Name():
+		return &cause.Cause{Process: "cluster checked"}
+	case events.Shutdown{}.Name():
+		return &cause.Cause{Process: "shutdown"}
+	}
+	return &cause.Cause{Process: "internal"}
+}

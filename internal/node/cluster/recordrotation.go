@@ -1,0 +1,59 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+)
+
+// rotatingFile appends to a file. If max is set, it renames the file to FILE.1 at that size and begins it anew.
+// Other writers, also in other processes, may do the same with the same file.
+type rotatingFile struct {
+	*os.File
+	max int64
+}
+
+func openRotating(path string, maxSize int64) (*rotatingFile, error) {
+	if info, err := os.Lstat(path); maxSize > 0 && err == nil && !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s: --record-max renames the file, so it must be a regular one; give another path", path)
+	}
+	if err := eventlog.CheckAppend(path); err != nil {
+		return nil, err
+	}
+	f, err := os.OpenFile(path, appendFlags, 0o644)
+	return &rotatingFile{f, maxSize}, err
+}
+
+const appendFlags = os.O_CREATE | os.O_APPEND | os.O_WRONLY
+
+// rotate moves on to a new file if this one is full or was renamed, and reports whether it did.
+func (f *rotatingFile) rotate() (bool, error) {
+	if f.max <= 0 {
+		return false, nil
+	}
+	open, err := f.Stat()
+	if err != nil {
+		return false, err
+	}
+	current := func() bool {
+		named, err := os.Stat(f.Name())
+		return err == nil && os.SameFile(open, named)
+	}
+	// The lock keeps a second writer from renaming the new file over the full one. Close releases it.
+	if current() && (open.Size() < f.max || errors.Is(lockOpen(f.File), errHeld)) {
+		return false, nil
+	}
+	if current() {
+		if err := os.Rename(f.Name(), f.Name()+".1"); err != nil {
+			return false, err
+		}
+	}
+	next, err := os.OpenFile(f.Name(), appendFlags, open.Mode().Perm())
+	if err != nil {
+		return false, err
+	}
+	err, f.File = f.Close(), next
+	return true, err
+}

@@ -1,0 +1,164 @@
+package cluster
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+)
+
+// maxRecordBacklog is how many bytes may wait for the disk before events are dropped.
+const maxRecordBacklog = 64 << 20
+
+// recordWriter encodes and writes on its own goroutine, so that no loop waits for the disk.
+type recordWriter struct {
+	out  io.WriteCloser
+	run  string
+	log  logrus.FieldLogger
+	done chan struct{}
+
+	mu      sync.Mutex
+	wake    sync.Cond
+	jobs    []recordJob
+	backlog int // weight of jobs
+	closed  bool
+
+	// Owned by the goroutine.
+	torn    bool // the file ends in the middle of a line
+	lost    int  // events that no gap line has reported yet
+	failing bool
+	header  *eventlog.Header // the first line of this run in every file; nil for brokers
+	headed  bool             // the current file has it
+}
+
+// recordJob is one waiting event.
+type recordJob struct {
+	encode  func(emit func(line []byte) error) error
+	weight  int
+	dropped int // events that found no room after this one
+}
+
+func newRecordWriter(out io.WriteCloser, torn bool, run string, log logrus.FieldLogger) *recordWriter {
+	w := &recordWriter{out: out, torn: torn, run: run, log: log, done: make(chan struct{})}
+	w.wake.L = &w.mu
+	go w.drain()
+	return w
+}
+
+// begin sets the header, which is written with the first event. Call it before put.
+func (w *recordWriter) begin(h eventlog.Header) { w.header = &h }
+
+// put queues an event that holds about weight bytes, or drops it. It never blocks.
+func (w *recordWriter) put(weight int, encode func(emit func([]byte) error) error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	switch {
+	case w.closed:
+	case w.backlog >= maxRecordBacklog:
+		w.jobs[len(w.jobs)-1].dropped++
+	default:
+		w.jobs = append(w.jobs, recordJob{encode: encode, weight: weight})
+		w.backlog += weight
+		w.wake.Signal()
+	}
+}
+
+func (w *recordWriter) next() (job recordJob, ok bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for len(w.jobs) == 0 {
+		if w.closed {
+			return job, false
+		}
+		w.wake.Wait()
+	}
+	job, w.jobs[0] = w.jobs[0], recordJob{}
+	w.jobs = w.jobs[1:]
+	w.backlog -= job.weight
+	return job, true
+}
+
+func (w *recordWriter) drain() {
+	defer close(w.done)
+	for job, ok := w.next(); ok; job, ok = w.next() {
+		err := w.prepare()
+		if err == nil {
+			w.reportGap()
+			err = job.encode(w.writeLine)
+		}
+		if err != nil {
+			w.lost++
+			if !w.failing {
+				w.log.WithError(err).Error("events are not recorded until the file can be written again; check its disk")
+			}
+		}
+		w.failing = err != nil
+		w.lost += job.dropped
+		if !w.failing {
+			w.reportGap()
+		}
+	}
+	w.reportGap()
+	if err := w.out.Close(); err != nil {
+		w.log.WithError(err).Error("the last records may be lost")
+	}
+}
+
+// prepare begins a new file if that is due, and writes the header if the file lacks it.
+func (w *recordWriter) prepare() error {
+	if f, ok := w.out.(*rotatingFile); ok {
+		fresh, err := f.rotate()
+		if fresh {
+			w.torn, w.headed = false, false
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if w.headed || w.header == nil {
+		return nil
+	}
+	line, err := json.Marshal(w.header)
+	if err == nil {
+		err = w.writeLine(line)
+	}
+	w.headed = err == nil
+	return err
+}
+
+func (w *recordWriter) reportGap() {
+	if w.lost > 0 && w.writeLine(fmt.Appendf(nil, `{"gap":%d,"run":%q}`, w.lost, w.run)) == nil {
+		w.lost = 0
+	}
+}
+
+// writeLine uses a single write, so that the lines of several processes do not mix.
+func (w *recordWriter) writeLine(line []byte) error {
+	if w.torn {
+		line = append([]byte{'\n'}, line...)
+	}
+	line = append(line, '\n')
+	n, err := w.out.Write(line)
+	if n > 0 {
+		w.torn = line[n-1] != '\n'
+	}
+	return err
+}
+
+// close waits for the backlog, but a hanging disk must not keep the process from ending.
+func (w *recordWriter) close(patience time.Duration) {
+	w.mu.Lock()
+	w.closed = true
+	w.mu.Unlock()
+	w.wake.Signal()
+	select {
+	case <-w.done:
+	case <-time.After(patience):
+		w.log.Error("the last records may be lost: the disk is too slow")
+	}
+}

@@ -1,0 +1,18 @@
+// Package configkeys is the table of configuration keys: their types, their defaults, and which
+// parts of the program act on them. Package config takes defaults and bounds from it,
+// brokerport answers DescribeConfigs from it, and the commands use it to warn about or
+// refuse keys without effect.
+//
+// # Adding a key
+//
+//  1. Add a row to table.go, or find it there if it is one of Kafka's keys. Name the parts
+//     that act on it; until then users are warned that it has no effect.
+//  2. Read the value. A broker's key needs the trait Listed and is read from
+//     brokerport.Settings. Any other key gets a field in config.Config and a row in
+//     config/table.go, and its command passes the field on.
+//  3. Run "go test ./internal/rules/configkeys -rewrite" to update docs/configuration.md.
+//
+// TestKeysThatBrokersReadHaveParts, or TestTableSaysWhoActsOnAKey in cmd/zkcontroller, fails
+// if steps 1 and 2 disagree. The latter compares options, so add a key that only the port
+// reads to its list notInOptions.
+package configkeys

@@ -1,0 +1,80 @@
+package configkeys
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/spelling"
+)
+
+// Ignored reports whether to warn that the parts do not act on a key. Tools are often given a
+// server's file, so they warn only about unknown keys.
+func Ignored(name, value string, parts Parts) bool {
+	if _, key := Split(name); byName()[key].Security() {
+		name = key
+	}
+	k, known := Find(name)
+	if !known {
+		return !strings.HasPrefix(name, "config.providers")
+	}
+	return parts != Tools && k.By&parts == 0 && !k.Is(Harmless) && !isNeutral(name, value)
+}
+
+// Warning returns one line about keys and variables without effect, or "" if there are none.
+// It needs their values only to hide the names that may be passwords.
+func Warning(names []string, valueOf func(name string) string) string {
+	list := spelling.List(names, " ", func(name string) string {
+		if meant := suggest(name); meant != "" {
+			return name + " (did you mean " + meant + "?)"
+		}
+		_, key := Split(name)
+		if _, known := Find(key); known || name == "port" || strings.HasPrefix(name, "ZKC_") || strings.HasPrefix(name, "KAFKA_") {
+			return name
+		}
+		if !strings.Contains(name, ".") || spelling.MayBeSecret(name, valueOf(name)) {
+			return spelling.NoKey
+		}
+		return name
+	})
+	switch len(names) {
+	case 0:
+		return ""
+	case 1:
+		return "1 key is not used here and has no effect: " + list
+	}
+	return fmt.Sprintf("%d keys are not used here and have no effect: %s", len(names), list)
+}
+
+var separators = strings.NewReplacer("_", ".", "-", ".")
+
+func dotted(name string) string { return separators.Replace(strings.ToLower(name)) }
+
+// suggest returns the key or variable that an unknown name most likely misspells, or "".
+func suggest(name string) string {
+	if _, known := Find(name); known {
+		return ""
+	}
+	typed := dotted(spelling.ASCII(name))
+	own, unprefixed := "zkc."+typed, strings.TrimPrefix(typed, "kafka.")
+	best, least := "", spelling.MaxEdits+1
+	for _, k := range table {
+		candidates := []string{k.Name}
+		if strings.HasPrefix(name, "ZKC_") {
+			candidates = k.Variables()
+		} else if typed != "" && (k.Topic == typed || k.Name == own || k.Name == unprefixed && unprefixed != typed) {
+			return k.Name
+		}
+		for _, candidate := range candidates {
+			if candidate == name {
+				return k.Name // a variable's name in a file
+			}
+			if max(len(typed)-len(candidate), len(candidate)-len(typed)) >= least {
+				continue
+			}
+			if d := spelling.Distance(typed, dotted(candidate)); d < least {
+				best, least = candidate, d
+			}
+		}
+	}
+	return best
+}

@@ -1,6 +1,0 @@
-// Package secure connects to TLS servers, verifies them as Java clients do, and explains
-// failed handshakes (spec/security.md §3).
-//
-// It uses only the standard library, so zktest may depend on it. Package stores reads
-// key and trust stores into a *tls.Config.
-package secure

@@ -1,0 +1,87 @@
+package clientconfig
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
+)
+
+// saslMissing is in the error of franz-go if a broker answered ApiVersions and then hung up.
+const saslMissing = "is SASL missing"
+
+// Explain returns the cause and remedy of an error of a client with c's options, or nil
+// if the error has nothing to do with TLS or SASL. Closed is set in the result if the
+// server hung up without giving a reason, or because the client used no TLS.
+func (c Config) Explain(err error) *tlsconn.Error {
+	if err == nil {
+		return nil
+	}
+	if e, ok := errors.AsType[*tlsconn.Error](tlsconn.Explain(err)); ok {
+		return e
+	}
+	e, file := &tlsconn.Error{Err: err}, c.fileName()
+	_, e.Closed = errors.AsType[*kgo.ErrFirstReadEOF](err)
+	says := func(text string) bool { return strings.Contains(err.Error(), text) } // franz-go has no types for these
+	switch {
+	case says("speaking to a tls endpoint"):
+		return c.requiresTLS(err)
+	case e.Closed && c.login == nil && says(saslMissing):
+		e.Cause = "the broker closed the connection at the first request, as a listener with SASL does"
+		e.Remedy = "set security.protocol to SASL_SSL or SASL_PLAINTEXT, with credentials, in " + file
+	case e.Closed:
+		e.Cause = fmt.Sprintf("the server closed the connection, so it is not a Kafka broker with a %s listener", c.Protocol)
+		e.Remedy = "if the port is ZooKeeper's, use --zookeeper"
+		if c.tls == nil {
+			e.Remedy += "; if it requires TLS, set security.protocol in " + file
+		}
+	case c.login == nil:
+		return nil
+	case errors.Is(err, kerr.SaslAuthenticationFailed):
+		reason := strings.Trim(strings.Replace(err.Error(), kerr.SaslAuthenticationFailed.Error(), "", 1), ": ")
+		e.Cause, e.Remedy = fmt.Sprintf("the broker refused the user %q (%s)", c.login.User(), reason), "check the credentials in "+file
+	case errors.Is(err, kerr.UnsupportedSaslMechanism):
+		e.Cause = "the listener does not offer the SASL mechanism " + c.login.Name()
+		e.Remedy = "set sasl.mechanism in " + file + " to one of its sasl.enabled.mechanisms"
+	case errors.Is(err, kerr.IllegalSaslState):
+		e.Cause, e.Remedy = "the listener does not use SASL", "give the port of one that does, or change security.protocol in "+file
+	default:
+		return nil
+	}
+	return e
+}
+
+// Diagnose is like Explain, but if a server hung up on a client without TLS, it tries a
+// handshake with address to find out whether that was the reason. It sends no credentials.
+func (c Config) Diagnose(ctx context.Context, address string, err error) *tlsconn.Error {
+	_, closed := errors.AsType[*kgo.ErrFirstReadEOF](err)
+	if closed && c.tls == nil && !strings.Contains(err.Error(), saslMissing) && speaksTLS(ctx, address) {
+		return c.requiresTLS(err)
+	}
+	return c.Explain(err)
+}
+
+func speaksTLS(ctx context.Context, address string) bool {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	conn, err := new(tls.Dialer).DialContext(ctx, "tcp", address)
+	if err == nil {
+		_ = conn.Close() // nothing was sent
+	}
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	return err == nil || untrusted
+}
+
+func (c Config) requiresTLS(err error) *tlsconn.Error {
+	return &tlsconn.Error{Cause: "the listener requires TLS", Remedy: "set security.protocol to SSL or SASL_SSL in " + c.fileName(), Closed: true, Err: err}
+}
+
+func (c Config) fileName() string { return cmp.Or(c.File, "a file for --command-config") }

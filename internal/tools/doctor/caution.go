@@ -1,0 +1,133 @@
+package doctor
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// courses yields each course of action: a remedy with the commands that continue it.
+func courses(remedies []report.Remedy) iter.Seq[[]report.Remedy] {
+	return func(yield func([]report.Remedy) bool) {
+		start := 0
+		for end := 1; end <= len(remedies); end++ {
+			if end < len(remedies) && remedies[end].Do == "" {
+				continue
+			}
+			if !yield(remedies[start:end]) {
+				return
+			}
+			start = end
+		}
+	}
+}
+
+// writes reports whether a step may change the cluster.
+func writes(step report.Remedy) bool {
+	return step.Run != "" && !slices.ContainsFunc([]string{"doctor", "rehearse", "timeline explain", "zk acl", "zk get"}, func(verb string) bool {
+		return strings.HasPrefix(step.Run, report.Command()+" "+verb+" ")
+	})
+}
+
+// withhold replaces the commands of each course of action that writes with a note.
+func withhold(f *report.Finding, note string) {
+	var kept []report.Remedy
+	for course := range courses(f.Remedy) {
+		if slices.ContainsFunc(course, writes) {
+			course = []report.Remedy{{If: course[0].If, Do: course[0].Do + " (" + note + ")"}}
+		}
+		kept = append(kept, course...)
+	}
+	f.Remedy = kept
+}
+
+// doubt returns why the tree is no basis for a finding's commands, or "".
+func (l *look) doubt(f *report.Finding) string {
+	if l.Source.Kind == "snapshot" { // it may be old, and the environment may name another cluster
+		return "for the commands, run doctor on the live cluster"
+	}
+	if (l.kraft() || l.migration.Phase == phase.Split) && f.Name != "kraft-controller" && f.Name != "migration-left-over" {
+		return "not through ZooKeeper while a KRaft controller is in charge"
+	}
+	for _, path := range []string{zkpaths.Controller, zkpaths.Migration, zkpaths.BrokerIDs, zkpaths.DeleteTopics, zkpaths.ReassignPartitions} {
+		if p := l.c.Problem(path); p != nil && p.Code != zkpaths.OK {
+			return unusable(p)
+		}
+	}
+	if p := l.c.Problem(zkpaths.Controller); p != nil && f.About != p.Path { // it may be a KRaft controller's
+		return unusable(p)
+	}
+	if p := l.c.Problem(zkpaths.ReassignPartitions); p != nil && needsRequest(f) {
+		return unusable(p)
+	}
+	if l.hidden != nil && needsAllPartitions(f) {
+		return unusable(l.hidden)
+	}
+	return ""
+}
+
+func unusable(p *zkmeta.Problem) string {
+	if p.Code != zkpaths.OK {
+		return "no commands, because " + p.Path + " could not be read"
+	}
+	return "no commands until " + p.Path + " is repaired"
+}
+
+// needsRequest reports whether a finding may be a move in disguise. Before Kafka 2.4,
+// only the request shows that a partition moves.
+func needsRequest(f *report.Finding) bool {
+	return slices.Contains([]string{"under-replicated", "mixed-replication-factor", "one-rack", "min-isr-unreachable"}, f.Name)
+}
+
+// needsAllPartitions reports whether any other topic or state could change a finding's remedy.
+func needsAllPartitions(f *report.Finding) bool {
+	switch f.Name {
+	case "broker-down", // too few brokers may be left for its replicas
+		"under-replicated",        // the cause may be an isolated leader
+		"election-overdue",        // the cause may be a duplicate topic id
+		"stale-controller",        // a state may show that the controller is alive
+		"controller-epoch-behind": // there may be a higher epoch
+		return true
+	}
+	return f.About == zkpaths.ControllerEpoch
+}
+
+// harmsFailover reports whether a finding is damage that a running Kafka controller
+// survives, but that the next one fails on or makes worse.
+func (l *look) harmsFailover(f report.Finding) bool {
+	switch f.Name {
+	case "no-auth": // what cannot be read may hide any of the others
+		return f.Severity == report.Error && l.c.Problem(f.About) != nil
+	case "topic-id-lost", "duplicate-topic-id", "invalid-broker-id", "controller-epoch-missing":
+		return true
+	case "invalid-json", "wrong-type", "missing-field", "unsupported-version", "topic-without-data", "listener-without-protocol":
+		return f.Severity == report.Error && f.About != zkpaths.Controller
+	}
+	return false
+}
+
+// reviewRemedies adjusts the remedies to what the rules have found as a whole.
+func (l *look) reviewRemedies() {
+	hazards, election := filter(l.findings, l.harmsFailover), l.newElection()
+	kinds := strings.Join(sortedSet(each(hazards, func(f report.Finding) string { return f.Name })), " and ")
+	for i := range l.findings {
+		f := &l.findings[i]
+		if note := l.doubt(f); note != "" {
+			withhold(f, note)
+		}
+		if election == "" || len(hazards) == 0 || len(hazards) == 1 && l.harmsFailover(*f) {
+			continue
+		}
+		for course := range courses(f.Remedy) {
+			if course[len(course)-1].Run == election {
+				course[0].Do += fmt.Sprintf("; BEFORE the election, repair every %s, which a failover makes worse", kinds)
+			}
+		}
+	}
+}

@@ -1,0 +1,76 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+func (g tree) migrate() {
+	g.Set(zkpaths.Controller, zkpaths.EncodeController(zkpaths.ControllerNode{Broker: 500, KRaftEpoch: 4}))
+}
+
+func TestCommandsThatWriteNeedAReliableTree(t *testing.T) {
+	for note, change := range map[string]func(tree, *Options){
+		"":                  func(tree, *Options) {},
+		"live cluster":      func(_ tree, o *Options) { o.Source.Kind = "snapshot" },
+		"KRaft":             func(g tree, _ *Options) { g.migrate() },
+		"could not be read": func(g tree, _ *Options) { g.deny(zkpaths.Controller) },
+		"incomplete":        func(_ tree, o *Options) { o.Wait = func(context.Context) error { return errors.New("interrupted") } },
+	} {
+		g, o := healthy(), Options{}
+		g.text("/config/topics/pay", "{")
+		change(g, &o)
+		r, _ := Examine(t.Context(), g.Tree, o)
+		remedy := filter(r.Findings, func(f report.Finding) bool { return f.Name == "invalid-json" })[0].Remedy
+		if get, set := remedy[0], remedy[1]; get.Run == "" || (set.Run != "") != (note == "") || !strings.Contains(set.Do, note) {
+			t.Errorf("%q: %+v", note, remedy)
+		}
+	}
+}
+
+func TestBrokersInKRaftModeAreNotDown(t *testing.T) {
+	g := healthy()
+	g.migrate()
+	for _, id := range (ids{13, 12, 11}) {
+		g.Delete(zkpaths.BrokerPath(id))
+		r := examine(t, g.Tree, Options{})
+		expect(t, r, "e kraft-controller|/controller|500")
+		if len(r.Offline) > 0 {
+			t.Errorf("offline: %v", r.Offline)
+		}
+	}
+}
+
+func TestRemediesWarnOfAHarmfulElection(t *testing.T) {
+	g := healthy()
+	warnings := func() int { return strings.Count(printed(t, examine(t, g.Tree, Options{}), true), "BEFORE") }
+	g.ask("[12,13]")
+	harmless := warnings()
+	g.identify("log", someID) // so pay has lost its id
+	if harmless != 0 || warnings() != 2 {
+		t.Errorf("%d warnings, then %d; want 0, then 2", harmless, warnings())
+	}
+}
+
+func TestMixedFactorIsRaisedFirst(t *testing.T) {
+	g := healthy()
+	g.Topic("log", ids{11}, ids{12}, ids{13, 11, 12})
+	if first := examine(t, g.Tree, Options{}).Findings[0].Remedy[0]; !strings.Contains(first.Run, "--replication-factor 3") {
+		t.Errorf("%+v", first)
+	}
+}
+
+func TestRollbackRaisesTheEpochBeforeTheElection(t *testing.T) {
+	g := healthy()
+	g.migrate()
+	g.replace(logState, `"controller_epoch":5`, `"controller_epoch":50`)
+	text := printed(t, examine(t, g.Tree, Options{}), true)
+	if _, rest, _ := strings.Cut(text, "zk set /controller_epoch 50 "); !strings.Contains(rest, "zk delete /controller ") {
+		t.Error(text)
+	}
+}

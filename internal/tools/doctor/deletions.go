@@ -1,0 +1,88 @@
+package doctor
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// deletionPatience is how old a marker may be. It is far above what a deletion takes, also to allow for
+// a difference between the local clock and ZooKeeper's.
+const deletionPatience = 10 * time.Minute
+
+// readMarkers finds out when deletions were asked for.
+func (l *look) readMarkers(ctx context.Context) {
+	names := l.c.Children[zkpaths.DeleteTopics]
+	l.markers = map[string]zkpaths.Stat{}
+	for i, n := range l.read(ctx, l.src, zkpaths.Exists, each(names, zkpaths.DeleteTopicPath)...) {
+		l.markers[names[i]] = n.Stat
+	}
+}
+
+// deletable returns the usable topics that are marked for deletion and whose brokers are all registered.
+// Other findings explain the rest. A KRaft controller does not act on markers.
+func (f *facts) deletable() (topics []*zkmeta.Topic) {
+	lacksBroker := func(p zkmeta.Partition) bool { return slices.ContainsFunc(p.Replicas, f.absent) }
+	for _, name := range f.c.Children[zkpaths.DeleteTopics] {
+		if t := f.c.Topic(name); t != nil && t.Status == zkmeta.Present && !f.kraft() && !slices.ContainsFunc(t.Partitions, lacksBroker) {
+			topics = append(topics, t)
+		}
+	}
+	return topics
+}
+
+func (f *facts) movingPartitions(t *zkmeta.Topic) []partition {
+	return filter(slices.Collect(partitionsOf(t)), f.moving)
+}
+
+func markerPath(t *zkmeta.Topic) string { return zkpaths.DeleteTopicPath(t.Name) }
+
+func findDeletionDuringMove(l *look) {
+	topics := filter(l.deletable(), func(t *zkmeta.Topic) bool { return l.movingPartitions(t) != nil && l.holdsAt(markerPath(t)) })
+	if topics == nil {
+		return
+	}
+	ps := slices.Concat(each(topics, l.movingPartitions)...)
+	d := l.addAll(each(topics, markerPath), "the deletion waits for the move of %s; under Kafka's controller, neither ends after a failover",
+		report.Names(names(ps))).example(ps[0])
+	d.remedy("the new replicas are catching up", "wait; the topic is deleted when the move ends")
+	// Kafka refuses to cancel the move of such a topic. All replicas stay assigned, so that all are deleted.
+	commands := l.assign(filter(ps, func(p partition) bool { return p.Reassigning() }), func(p partition) ids { return p.Replicas })
+	if slices.ContainsFunc(ps, func(p partition) bool { return l.requested[p.id()] != nil }) {
+		commands = append(commands, l.withdraw(each(ps, partition.id))...)
+	} else {
+		commands = append(commands, l.newElection())
+	}
+	d.remedy("not, and the topic is to be deleted", "end the move in the znodes and elect a new controller, which deletes all replicas", commands...)
+	l.offerToKeep(d, topics)
+}
+
+func findDeletionOverdue(l *look) {
+	now := l.c.Mtime
+	if l.Now != nil { // in an idle cluster the marker may be the last write
+		now = max(now, l.Now().UnixMilli())
+	}
+	age := func(t *zkmeta.Topic) time.Duration {
+		return time.Duration(now-l.markers[t.Name].Mtime) * time.Millisecond
+	}
+	topics := filter(l.deletable(), func(t *zkmeta.Topic) bool {
+		return l.markers[t.Name].Mtime != 0 && age(t) > deletionPatience && l.movingPartitions(t) == nil && l.holdsAt(markerPath(t))
+	})
+	if topics == nil {
+		return
+	}
+	d := l.addAll(each(topics, markerPath), "the deletion was asked for at least %v ago, and has not ended", slices.Min(each(topics, age)).Truncate(time.Minute))
+	d.remedy("a broker has a failed log directory", "repair it and restart that broker; the deletion then completes")
+	d.remedy("not, and the topic is to be deleted", "elect a new controller, which begins the deletion again", l.newElection())
+	l.offerToKeep(d, topics)
+}
+
+// offerToKeep adds the remedy for a marker that should not be there.
+func (l *look) offerToKeep(d draft, topics []*zkmeta.Topic) {
+	d.remedy("the topic must stay", "delete the marker and elect a new controller; the records of replicas that were deleted already are lost",
+		append(l.deleteAll(each(topics, markerPath)), l.newElection())...)
+}

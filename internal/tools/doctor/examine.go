@@ -1,0 +1,192 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Options configure Examine. The zero value looks once and fails on errors.
+type Options struct {
+	Source  report.Source // its Chroot selects the cluster
+	Connect []string      // flags such as --zookeeper, for printed commands
+	FailOn  report.Severity
+	Ignore  []Pattern
+	Since   *zkmeta.Cluster // the same cluster at an earlier time, or nil
+
+	// Wait pauses before each further look. If it is nil, there is only one look.
+	Wait func(context.Context) error
+	// Now is the local clock, by which znodes age in an idle cluster. It is nil for a snapshot.
+	Now func() time.Time
+	// Probe connects to a broker's endpoint. It may be nil, and is called concurrently.
+	Probe func(ctx context.Context, address string) error
+	// Client is named in printed commands, and logs in to brokers if Probe is set. It may be nil.
+	Client *Client
+}
+
+// Report is the result of an examination. Its lists are sorted.
+type Report struct {
+	report.Header
+	TopicsRead      int              `json:"topics_read"`
+	PartitionsRead  int              `json:"partitions_read"`
+	BrokersRead     []kafka.BrokerID `json:"brokers_read"`
+	Reassigning     []string         `json:"reassigning"`
+	UnderReplicated []string         `json:"under_replicated"`
+	Offline         []string         `json:"offline"`
+	Deleting        []string         `json:"deleting"`
+	Unreadable      []string         `json:"unreadable"` // paths
+
+	UnderReplicatedBecauseOf map[kafka.BrokerID]int `json:"under_replicated_because_of"`
+}
+
+func newReport(c *zkmeta.Cluster, source report.Source) *Report {
+	r := &Report{Header: report.NewHeader("doctor", c), BrokersRead: []kafka.BrokerID{}, Reassigning: []string{}, UnderReplicated: []string{},
+		Offline: []string{}, Deleting: []string{}, Unreadable: []string{}, UnderReplicatedBecauseOf: map[kafka.BrokerID]int{}}
+	r.Source = source.At(c.Zxid)
+	return r
+}
+
+// Unread returns the report of an examination that ended before anything was read.
+func Unread(source report.Source, exit report.Exit) *Report {
+	r := newReport(new(zkmeta.Cluster), source)
+	r.Exit, r.Complete = exit, false
+	return r
+}
+
+// ErrOtherCluster is returned if Options.Since has a different cluster id.
+var ErrOtherCluster = errors.New("the snapshot is of another cluster")
+
+// Examine judges the cluster below o.Source.Chroot in root. The report is never
+// nil: if the source fails, it has what was found until then.
+func Examine(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) {
+	o.FailOn = cmp.Or(o.FailOn, report.Error)
+	l := newLook(root, o)
+	c, err := zkmeta.Read(ctx, l.src)
+	if id := c.ClusterID.Payload; o.Since != nil && id != "" && cmp.Or(o.Since.ClusterID.Payload, id) != id {
+		return Unread(o.Source, report.Usage), fmt.Errorf("%w: its id is %q, not %q", ErrOtherCluster, o.Since.ClusterID.Payload, id)
+	}
+	r := l.judge(ctx, c, err)
+	err = l.err
+	unsure := r.Has(report.Warning) || r.Has(o.FailOn)
+	for n := 1; n < maxLooks && unsure && err == nil && o.Wait != nil && r.Exit == report.OK; n++ {
+		next := newLook(root, o)
+		var confirmed *Report
+		if confirmed, err = next.confirm(ctx, l); err == nil {
+			l, r = next, confirmed
+			unsure = l.unconfirmed && !r.Has(report.Error)
+		}
+	}
+	if err != nil {
+		r.Exit, r.Complete = report.Unreachable, false
+		for i := range r.Findings {
+			withhold(&r.Findings[i], "no commands, because the examination is incomplete")
+		}
+	}
+	r.Conclude(o.FailOn)
+	if r.Exit == report.Incomplete && !slices.ContainsFunc(r.Unreadable, func(path string) bool { return !l.ignored[symptom{rule: "no-auth", about: path}] }) {
+		r.Exit = report.OK // so that a secured cluster can be monitored without credentials
+	}
+	return r, err
+}
+
+// maxLooks allows a third look for errors that only the second one saw. Otherwise a
+// lagging broker that dies during the pause would leave nothing to report.
+const maxLooks = 3
+
+// confirm pauses and reports what an earlier look has seen too. It uses up previous.
+func (l *look) confirm(ctx context.Context, previous *look) (*Report, error) {
+	if err := l.Wait(ctx); err != nil {
+		return nil, err
+	}
+	l.earlier = previous.seen
+	maps.Copy(l.earlier, previous.earlier)
+	before := previous.c
+	previous.facts = nil
+	before.Topics = slices.DeleteFunc(before.Topics, func(t zkmeta.Topic) bool { return previous.suspects[t.Name] })
+	c, err := refresh(ctx, l.src, before)
+	if err != nil {
+		return nil, err
+	}
+	r := l.judge(ctx, c, nil)
+	return r, l.err
+}
+
+// refresh reads the cluster again, except for the topics that before has. If
+// brokers came or went, any partition may have changed, and it reads them all.
+func refresh(ctx context.Context, src zkmeta.Source, before *zkmeta.Cluster) (*zkmeta.Cluster, error) {
+	view := &withoutTopics{Source: src, known: before}
+	c, err := zkmeta.Read(ctx, view)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.EqualFunc(c.Brokers, before.Brokers, func(a, b zkmeta.Broker) bool { return a.ID == b.ID && a.Stat.Czxid == b.Stat.Czxid }) {
+		return zkmeta.Read(ctx, src)
+	}
+	for _, name := range view.hidden {
+		t := *before.Topic(name)
+		_, t.Deleting = slices.BinarySearch(c.Children[zkpaths.DeleteTopics], name)
+		c.Topics = append(c.Topics, t)
+	}
+	slices.SortFunc(c.Topics, func(a, b zkmeta.Topic) int { return cmp.Compare(a.Name, b.Name) })
+	c.Zxid, c.Mtime = max(c.Zxid, before.Zxid), max(c.Mtime, before.Mtime)
+	return c, nil
+}
+
+// withoutTopics leaves known topics out of the listing of /brokers/topics.
+type withoutTopics struct {
+	zkmeta.Source
+	known  *zkmeta.Cluster
+	hidden []string
+}
+
+func (s *withoutTopics) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+	nodes, err := s.Source.Read(ctx, reads)
+	if err != nil {
+		return nil, err
+	}
+	for i, r := range reads {
+		if r.Op == zkpaths.GetChildren && r.Path == zkpaths.BrokerTopics {
+			s.hidden, nodes[i].Children = split(nodes[i].Children, func(name string) bool { return s.known.Topic(name) != nil })
+		}
+	}
+	return nodes, nil
+}
+
+// fill sets the report's totals and lists.
+func (f *facts) fill(r *Report) {
+	r.TopicsRead, r.PartitionsRead = f.topicsRead, f.partitionsRead
+	for _, b := range f.c.Brokers {
+		r.BrokersRead = append(r.BrokersRead, b.ID)
+	}
+	r.Deleting = append(r.Deleting, f.c.Children[zkpaths.DeleteTopics]...)
+	for _, p := range f.c.Problems {
+		if p.Code != zkpaths.OK {
+			r.Unreadable = append(r.Unreadable, p.Path)
+		}
+	}
+	for _, p := range f.notable {
+		if f.moving(p) {
+			r.Reassigning = append(r.Reassigning, p.String())
+		}
+		if f.leaderless(p) {
+			r.Offline = append(r.Offline, p.String())
+		} else if lagging := f.lagging(p); len(lagging) > 0 {
+			r.UnderReplicated = append(r.UnderReplicated, p.String())
+			for _, id := range lagging {
+				r.UnderReplicatedBecauseOf[id]++
+			}
+		}
+	}
+	slices.Sort(r.Reassigning)
+	slices.Sort(r.Offline)
+	slices.Sort(r.UnderReplicated)
+}

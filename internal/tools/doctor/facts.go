@@ -1,0 +1,278 @@
+package doctor
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// partition is a partition together with its topic.
+type partition struct {
+	topic *zkmeta.Topic
+	*zkmeta.Partition
+}
+
+func partitionsOf(t *zkmeta.Topic) iter.Seq[partition] {
+	return func(yield func(partition) bool) {
+		for i := range t.Partitions {
+			if !yield(partition{t, &t.Partitions[i]}) {
+				return
+			}
+		}
+	}
+}
+
+func (p partition) id() kafka.TopicPartition {
+	return kafka.TopicPartition{Topic: p.topic.Name, Partition: p.PartitionAssignment.Partition}
+}
+
+func (p partition) String() string    { return p.id().String() }
+func (p partition) topicName() string { return p.topic.Name }
+func (p partition) statePath() string { return zkpaths.PartitionStatePath(p.id()) }
+func (p partition) hasState() bool    { return p.State.Status == zkmeta.Present }
+func (p partition) isr() ids          { return p.State.Payload.ISR }
+
+func (p partition) inSync(id kafka.BrokerID) bool { return slices.Contains(p.isr(), id) }
+
+// strangers returns the members of the ISR that are not replicas.
+func (p partition) strangers() ids {
+	return filter(p.isr(), func(id kafka.BrokerID) bool { return !slices.Contains(p.Replicas, id) })
+}
+
+func (p partition) duplicates() (twice ids) {
+	for i, id := range p.Replicas {
+		if slices.Contains(p.Replicas[:i], id) {
+			twice = append(twice, id)
+		}
+	}
+	return twice
+}
+
+func (p partition) validReplicas() bool { return len(p.Replicas) > 0 && p.duplicates() == nil }
+
+func (p partition) leaderOutsideISR() bool {
+	return p.Leader() != kafka.NoLeader && !p.inSync(p.Leader())
+}
+
+// consistent reports whether assignment and state are usable and agree.
+func (p partition) consistent() bool {
+	return p.hasState() && p.validReplicas() && p.strangers() == nil && !p.leaderOutsideISR()
+}
+
+// facts is what several rules need to know. One pass over all partitions gathers
+// it, and allocates nothing for a healthy partition.
+type facts struct {
+	c          *zkmeta.Cluster
+	migration  phase.State
+	topics     []*zkmeta.Topic       // usable and not marked for deletion
+	notable    []partition           // those of their partitions that are not healthy and at rest
+	eligible   *statemachine.Context // has the brokers that a controller would use
+	brokers    map[kafka.BrokerID]*brokerFacts
+	requested  map[kafka.TopicPartition]ids // by /admin/reassign_partitions
+	maxEpoch   int32                        // the highest controller epoch in a state
+	hasBrokers bool                         // all running brokers are known
+	hasTopics  bool                         // /brokers/topics could be listed, or is missing
+	whole      bool                         // every assignment and state is known
+	hidden     *zkmeta.Problem              // the first unusable znode of the topics and their states
+
+	topicsRead, partitionsRead int
+}
+
+// brokerFacts is what the partitions say about a broker id.
+type brokerFacts struct {
+	firstTopic *zkmeta.Topic // that assigns it a replica
+	lived      bool          // it is in an ISR, leads, or has replicas of several topics
+	lastInSync int64         // the zxid of the newest state that has it in the ISR
+	leads      int
+	peer       *brokerFacts // towards the representative of its group; see isolation.go
+	isolated   bool
+}
+
+func gather(c *zkmeta.Cluster) *facts {
+	f := &facts{c: c, migration: phase.Of(c), eligible: statemachine.NewContext(false, true), brokers: map[kafka.BrokerID]*brokerFacts{}, requested: map[kafka.TopicPartition]ids{}}
+	listed := func(dir string) bool {
+		return c.Controller.Status != zkmeta.Unread && !slices.ContainsFunc(c.Problems, func(p zkmeta.Problem) bool { return p.Path == dir })
+	}
+	// A broker that has been restarted in KRaft mode runs without a registration.
+	f.hasBrokers, f.hasTopics = listed(zkpaths.BrokerIDs) && !f.mayBeKRaft(), listed(zkpaths.BrokerTopics)
+	f.whole = f.hasTopics
+	if i := slices.IndexFunc(c.Problems, func(p zkmeta.Problem) bool { return strings.HasPrefix(p.Path, zkpaths.BrokerTopics) }); i >= 0 {
+		f.hidden = &c.Problems[i]
+	}
+	for _, b := range c.Brokers {
+		if f.incompatibility(b) == "" {
+			f.eligible.SetBroker(kafka.Broker{ID: b.ID})
+		}
+	}
+	for _, m := range c.Reassignments.Payload {
+		f.requested[m.Partition] = m.Replicas
+	}
+	for i := range c.Topics {
+		t := &c.Topics[i]
+		if t.Status != zkmeta.Present {
+			f.whole = false
+			continue
+		}
+		f.topicsRead++
+		if !t.Deleting {
+			f.topics = append(f.topics, t)
+		}
+		for p := range partitionsOf(t) {
+			f.count(p)
+			if !t.Deleting && !f.atRest(p) {
+				f.notable = append(f.notable, p)
+			}
+		}
+	}
+	return f
+}
+
+func (f *facts) count(p partition) {
+	if p.hasState() || p.State.Status == zkmeta.Missing {
+		f.partitionsRead++
+	} else {
+		f.whole = false
+	}
+	f.maxEpoch = max(f.maxEpoch, p.State.Payload.ControllerEpoch)
+	for _, id := range p.Replicas {
+		b := f.broker(id)
+		b.firstTopic = cmp.Or(b.firstTopic, p.topic)
+		b.lived = b.lived || b.firstTopic != p.topic
+	}
+	if p.Leader() != kafka.NoLeader {
+		b := f.broker(p.Leader())
+		b.lived = true
+		b.leads++
+	}
+	var first *brokerFacts
+	for _, id := range p.isr() {
+		b := f.broker(id)
+		b.lived, b.lastInSync = true, max(b.lastInSync, p.State.Stat.Mzxid)
+		if !p.topic.Deleting && !f.absent(id) {
+			first = cmp.Or(first, b)
+			first.join(b)
+		}
+	}
+}
+
+func (f *facts) broker(id kafka.BrokerID) *brokerFacts {
+	b := f.brokers[id]
+	if b == nil {
+		b = new(brokerFacts)
+		f.brokers[id] = b
+	}
+	return b
+}
+
+func (f *facts) atRest(p partition) bool {
+	return p.consistent() && p.Leader() == p.Replicas[0] && !p.Reassigning() && f.requested[p.id()] == nil &&
+		p.State.Payload.Recovery == kafka.Recovered && !f.fromLaterEpoch(p) &&
+		!slices.ContainsFunc(p.Replicas, func(id kafka.BrokerID) bool { return f.absent(id) || !p.inSync(id) })
+}
+
+// absent reports whether a broker is known not to be registered.
+func (f *facts) absent(id kafka.BrokerID) bool {
+	return f.hasBrokers && !f.eligible.Registered(id) && f.c.Broker(id) == nil
+}
+
+// incompatibility returns why a controller leaves a broker out, or "".
+func (f *facts) incompatibility(b zkmeta.Broker) string {
+	if b.Status != zkmeta.Present || f.c.Features.Payload.Status != zkpaths.FeaturesEnabled {
+		return ""
+	}
+	levels := map[string]int16{}
+	for name, r := range f.c.Features.Payload.Features {
+		levels[name] = r.Max
+	}
+	return decide.Incompatibility(levels, b.Payload.Broker)
+}
+
+func (f *facts) fromLaterEpoch(p partition) bool {
+	return f.c.ControllerEpoch.Status == zkmeta.Present && p.State.Payload.ControllerEpoch > f.c.ControllerEpoch.Payload && !f.kraft()
+}
+
+func (f *facts) kraft() bool { return f.migration.KRaft() }
+
+// mayBeKRaft also covers a migration in which it is unknown who holds /controller.
+func (f *facts) mayBeKRaft() bool {
+	return f.kraft() || f.c.Controller.Status == zkmeta.Unusable && f.c.Migration.Status != zkmeta.Missing
+}
+
+func (f *facts) leaderless(p partition) bool {
+	return p.State.Status == zkmeta.Missing || p.hasState() && (p.Leader() == kafka.NoLeader || f.absent(p.Leader()))
+}
+
+// successor returns the replica that a controller would make the leader.
+func (f *facts) successor(p partition, s statemachine.Strategy, unclean bool) (kafka.BrokerID, bool) {
+	state := p.State.Payload
+	if !p.hasState() { // any replica may be the first leader
+		state.ISR = p.Replicas
+	}
+	e, ok := f.eligible.Elect(&statemachine.Partition{TopicPartition: p.id(), Assignment: p.ReplicaAssignment}, state, s, unclean)
+	return e.Leadership.Leader, ok
+}
+
+// movingByOldRules reports whether a controller before Kafka 2.4 has begun a
+// requested move. It extends the replica list without marking the new replicas.
+func (f *facts) movingByOldRules(p partition) bool {
+	target := f.requested[p.id()]
+	return p.topic.Payload.Version < 2 && len(kafka.Without(target, p.isr())) > 0 && len(kafka.Without(target, p.Replicas)) == 0
+}
+
+func (f *facts) moving(p partition) bool { return p.Reassigning() || f.movingByOldRules(p) }
+
+// established returns the replicas that no move is adding.
+func (f *facts) established(p partition) ids {
+	switch {
+	case p.Reassigning():
+		return p.Original()
+	case f.movingByOldRules(p):
+		return kafka.Without(p.Replicas, kafka.Without(f.requested[p.id()], p.isr()))
+	}
+	return p.Replicas
+}
+
+// lagging returns the replicas that a working partition lacks in its ISR.
+func (f *facts) lagging(p partition) ids {
+	if !p.consistent() || f.leaderless(p) {
+		return nil
+	}
+	// Once the target is in sync, the controller takes the old replicas out of the
+	// ISR, and only then out of the assignment.
+	if p.Reassigning() && reassign.Complete(p.ReplicaAssignment, p.isr()) {
+		return nil
+	}
+	return kafka.Without(f.established(p), p.isr())
+}
+
+// setting returns a topic's value for a key, else the dynamic one of the given
+// broker, else that of all brokers. ZooKeeper does not have server.properties.
+func (f *facts) setting(t *zkmeta.Topic, broker kafka.BrokerID, key string) string {
+	value := t.Config.Payload[key]
+	if t.Config.Status == zkmeta.Present || t.Config.Status == zkmeta.Missing {
+		for _, name := range []string{number(broker), "<default>"} {
+			if config := f.c.BrokerConfigs[name]; config != nil {
+				value = cmp.Or(value, config.Payload[key])
+			}
+		}
+	}
+	return strings.TrimSpace(value)
+}
+
+// minISR returns min.insync.replicas, or 0 if ZooKeeper does not have it.
+func (f *facts) minISR(p partition) (n int) {
+	if value := f.setting(p.topic, p.Leader(), "min.insync.replicas"); value != "" {
+		n, _ = strconv.Atoi(value)
+	}
+	return n
+}

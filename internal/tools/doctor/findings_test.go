@@ -1,0 +1,293 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// tree is the cluster G of spec/operator.md §1.4, to be damaged.
+type tree struct{ *treetest.Builder }
+
+const (
+	logPath  = "/brokers/topics/log"
+	logState = logPath + "/partitions/0/state"
+	request  = zkpaths.ReassignPartitions
+	someID   = "AAECAwQFBgcICQoLDA0ODw"
+)
+
+func healthy() tree { return tree{treetest.Healthy()} }
+
+func (g tree) text(path, data string) { g.Set(path, []byte(data)) }
+
+func (g tree) replace(path, old, with string) {
+	z, _ := g.Get(path)
+	if !strings.Contains(string(z.Data), old) {
+		panic(fmt.Sprintf("%s has no %s: %s", path, old, z.Data))
+	}
+	g.text(path, strings.ReplaceAll(string(z.Data), old, with))
+}
+
+func (g tree) edit(path string, change func(*zkmeta.Znode)) {
+	z, _ := g.Get(path)
+	change(&z)
+	g.Put(z)
+}
+
+func (g tree) deny(path string) { g.edit(path, func(z *zkmeta.Znode) { z.Code = zkpaths.NoAuth }) }
+
+func (g tree) config(entity, key, value string) {
+	g.Set("/config/"+entity, zkpaths.EncodeConfig(map[string]string{key: value}))
+}
+
+func (g tree) lag13() {
+	g.State("pay", 0, 11, 11, 12)
+	g.State("pay", 1, 12, 12, 11)
+	g.State("log", 1, 11, 11)
+}
+
+func (g tree) lose13() { g.Delete("/brokers/ids/13"); g.lag13() }
+
+func (g tree) moveTo14() {
+	g.text("/brokers/topics/pay", `{"version":2,"partitions":{"0":[14,12,13,11],"1":[12,13,11]},"adding_replicas":{"0":[14]},"removing_replicas":{"0":[11]}}`)
+}
+
+func (g tree) ask(replicas string) {
+	g.text(request, `{"version":1,"partitions":[{"topic":"log","partition":0,"replicas":`+replicas+`}]}`)
+}
+
+func (g tree) stateless(replicas string) {
+	g.text("/brokers/topics/load", `{"partitions":{"0":`+replicas+`}}`)
+}
+func (g tree) throttle() { g.config("brokers/12", "leader.replication.throttled.rate", "1000") }
+
+func (g tree) identify(topic, id string) {
+	g.replace(zkpaths.TopicPath(topic), `"version":2`, `"version":3,"topic_id":"`+id+`"`)
+}
+
+// Each expected finding is "SEVERITY NAME|ABOUT|TEXT", with the severity's first letter.
+var scenarios = []struct {
+	name   string
+	change func(g tree)
+	want   string
+}{
+	{"D-001", func(g tree) {}, ""},
+	{"D-002", func(g tree) { g.lose13() }, "e broker-down|broker 13|3 partitions"},
+	{"D-003", func(g tree) { g.lose13(); g.Topic("solo", ids{13}); g.State("solo", 0, -1, 13) }, "e broker-down|broker 13|4 partitions; e offline-partition|solo-0|13"},
+	{"D-004", func(g tree) {
+		g.lose13()
+		for n := range 25 {
+			g.Topic("t"+number(n+1), ids{12, 13})
+			g.State("t"+number(n+1), 0, 12, 12)
+		}
+	}, "e broker-down|broker 13|28 partitions"},
+	{"D-005", func(g tree) { g.stateless("[14]") }, "e no-leader-yet|load-0|14"},
+	{"D-006", func(g tree) { g.stateless("[12]") }, "e election-overdue|load-0|12"},
+	{"D-007", func(g tree) { g.Topic("log", ids{14, 12}, ids{13, 11}) }, "e broker-down|broker 14|1 partition; e election-overdue|log-0|12"},
+	{"D-008", func(g tree) { g.replace(logPath, "[11,12]", "[11,14]"); g.State("log", 0, 11, 11) }, "e unknown-broker|log-0|14"},
+	{"D-009", func(g tree) {
+		g.State("pay", 0, 11, 11)
+		g.State("log", 0, 11, 11)
+		g.State("pay", 1, 12, 12, 13)
+		g.State("log", 1, 13, 13)
+	}, "e isolated-broker|broker 11|2 partitions"},
+	{"D-010", func(g tree) { g.lag13() }, "e under-replicated|log-1|13"},
+	{"D-011", func(g tree) { g.Broker(14, "d") }, "i broker-without-replicas|/brokers/ids/14|14"},
+	{"D-012", func(g tree) { g.Broker(14, "d"); g.moveTo14() }, ""},
+	{"D-013", func(g tree) { g.moveTo14() }, "e stuck-reassignment|pay-0|14"},
+	{"D-014", func(g tree) { g.ask("[11,19]") }, "e stuck-reassignment|" + request + "|19"},
+	{"D-015", func(g tree) { g.ask("[12,13]") }, "e request-ignored|" + request + "|log-0"},
+	{"D-016", func(g tree) { g.ask(`[11,12]},{"topic":"gone","partition":4,"replicas":[11]`) }, "w nothing-to-do|" + request + "|log-0; w unknown-partition|" + request + "|gone-4"},
+	{"D-017", func(g tree) { g.text(request, `{"version":1,"parti`) }, "w invalid-json|" + request + "|blocks"},
+	{"D-018", func(g tree) { g.lose13(); g.Set("/admin/delete_topics/log", nil) }, "e broker-down|broker 13|2 partitions; e deletion-waits|/admin/delete_topics/log|13"},
+	{"D-019", func(g tree) { g.Set("/admin/delete_topics/ghost", nil) }, "w deletion-without-topic|/admin/delete_topics/ghost|ghost"},
+	{"D-020", func(g tree) { g.config("topics/ghost", "retention.ms", "1") }, "w config-without-topic|/config/topics/ghost|ghost"},
+	{"D-021", func(g tree) { g.replace(logPath, `"1":`, `"2":`); g.State("log", 2, 13, 13, 11) }, "e partition-gap|" + logPath + "|partition 1"},
+	{"D-022", func(g tree) { g.replace(logPath, `"0":[11,12],`, "") }, "e partition-0-missing|" + logPath + "|partition 0"},
+	{"D-023", func(g tree) { g.Set(logPath, nil) }, "e topic-without-data|" + logPath + "|partitions"},
+	{"D-024", func(g tree) { g.text(logPath, "{") }, "e invalid-json|" + logPath + "|JSON"},
+	{"D-025", func(g tree) { g.replace(logState, `,"isr":[11,12]`, "") }, "e missing-field|" + logState + "|isr"},
+	{"D-026", func(g tree) { g.replace("/brokers/ids/13", "PLAINTEXT://", "INT://") }, "e listener-without-protocol|/brokers/ids/13|INT"},
+	{"D-027", func(g tree) { g.Set("/brokers/ids/x1", nil) }, "e invalid-broker-id|/brokers/ids/x1|x1"},
+	{"D-028", func(g tree) { g.Broker(12, "") }, "w rack-missing|/brokers/ids/12|12"},
+	{"D-029", func(g tree) { g.replace("/brokers/ids/13", "k13", "k12") }, "e duplicate-endpoint|/brokers/ids/13|k12.example.net:9092"},
+	{"D-030", func(g tree) { g.State("log", 0, 11, 11, 12, 13) }, "e isr-outside-assignment|" + logState + "|13"},
+	{"D-031", func(g tree) { g.State("log", 0, 12, 11) }, "e leader-outside-isr|" + logState + "|12"},
+	{"D-032", func(g tree) { g.replace(logState, `"controller_epoch":5`, `"controller_epoch":9`) }, "e controller-epoch-behind|" + logState + "|9"},
+	{"D-033", func(g tree) { g.Delete("/controller_epoch") }, "e controller-epoch-missing|/controller_epoch|5"},
+	{"D-034", func(g tree) {
+		g.Delete("/controller")
+		g.Set("/controller", zkpaths.EncodeController(zkpaths.ControllerNode{Broker: 500, KRaftEpoch: 4}))
+		g.Set("/migration", zkpaths.EncodeMigration(zkpaths.MigrationState{}))
+	}, "e kraft-controller|/controller|500; w migration-left-over|/migration|KRaft"},
+	{"a rolled-back migration", func(g tree) { g.Set("/migration", krafttest.Migration(20)) }, "e migration-left-over|/migration|delete every topic"},
+	{"a prepared migration", func(g tree) { g.Set("/migration", krafttest.Unclaimed()) }, "w migration-left-over|/migration|prepared"},
+	{"a half-cleared migration", func(g tree) { g.migrate() }, "e kraft-controller|/controller|half-cleared"},
+	{"D-035", func(g tree) { g.throttle() }, "w throttle-left-over|/config/brokers/12|1000"},
+	{"D-036", func(g tree) { g.throttle(); g.Broker(14, "d"); g.moveTo14() }, ""},
+	{"D-037", func(g tree) { g.Topic("a.b", ids{11, 12}); g.Topic("a_b", ids{11, 12}) }, "w name-collision|a.b|a_b"},
+	{"D-038", func(g tree) { g.Topic("new topic", ids{11, 12}); g.Topic(strings.Repeat("x", 249), ids{11, 12}) }, "e illegal-topic-name|/brokers/topics/new topic|name"},
+	{"D-039", func(g tree) { g.lose13(); g.config("topics/pay", "min.insync.replicas", "3") }, "e broker-down|broker 13|3 partitions; e under-min-isr|pay-0|=3"},
+	{"D-040", func(g tree) { g.config("topics/log", "min.insync.replicas", "3") }, "w min-isr-unreachable|log|is 3"},
+	{"D-041", func(g tree) { g.Topic("log", ids{11, 12}, ids{13, 11, 12}) }, "w mixed-replication-factor|log|3"},
+	{"D-042", func(g tree) { g.replace(logPath, "[11,12]", "[11,11]") }, "e duplicate-replica|log-0|11"},
+	{"D-043", func(g tree) { g.replace(logPath, "[11,12]", "[]") }, "e empty-replicas|log-0|empty; e isr-outside-assignment|" + logState + "|11"},
+	{"D-044", func(g tree) { g.replace(logState, "}", `,"leader_recovery_state":1}`) }, "w leader-recovering|log-0|11"},
+	{"D-045", func(g tree) { g.State("pay", 7, 11, 11) }, "w state-without-partition|/brokers/topics/pay/partitions/7|pay"},
+	{"D-046", func(g tree) {
+		for n := range 1500 {
+			g.Set(fmt.Sprintf("/config/changes/config_change_%010d", n), nil)
+		}
+	}, "w too-many-children|/config/changes|1500"},
+	{"D-047", func(g tree) { g.text(zkpaths.PreferredElection, `{"partitions":[{"topic":"pay","partition":0}]}`) }, "w election-left-over|/admin/preferred_replica_election|pay-0"},
+	{"D-048", func(g tree) { g.State("pay", 1, 11, 12, 13, 11); g.State("log", 1, 11, 13, 11) }, "w leaders-unbalanced|brokers|pay-1"},
+	{"D-052", func(g tree) { g.deny("/config/users") }, "w no-auth|/config/users|read"},
+	{"D-054", func(g tree) { g.Delete("/controller") }, "e no-controller|/controller|3 registered"},
+	{"D-055", func(g tree) { g.edit("/brokers/ids/13", func(z *zkmeta.Znode) { z.Stat.EphemeralOwner = 0 }) }, "e persistent-registration|/brokers/ids/13|ephemeral"},
+	{"D-056", func(g tree) {
+		g.Delete("/brokers/ids/11")
+		g.Broker(11, "a")
+		g.edit("/brokers/ids/11", func(z *zkmeta.Znode) { z.Stat.EphemeralOwner = 77 })
+	}, "w stale-controller|/controller|11"},
+	{"D-057", func(g tree) { g.Delete("/cluster/id") }, "e cluster-id-missing|/cluster/id|missing"},
+	{"D-058", func(g tree) { g.identify("log", someID) }, "w topic-id-lost|/brokers/topics/pay|id"},
+	{"D-059", func(g tree) { g.identify("log", someID); g.identify("pay", someID) }, "e duplicate-topic-id|" + logPath + "|pay was created first"},
+	{"D-060", func(g tree) {
+		g.edit(logPath, func(z *zkmeta.Znode) { z.Data = fmt.Appendf(nil, "%-900000s", z.Data) })
+	}, "w znode-near-limit|" + logPath + "|900000"},
+	{"D-061", func(g tree) { g.Broker(13, "a") }, "w one-rack|log|log-1"},
+	{"D-062", func(g tree) { g.Topic("solo", ids{12}) }, "i single-replica|solo|one replica"},
+	{"D-063", func(g tree) {
+		g.text("/feature", `{"version":2,"status":1,"features":{"metadata.version":{"min_version_level":5,"max_version_level":5}}}`)
+		for id, level := range map[kafka.BrokerID]string{11: "5", 12: "5", 13: "3"} {
+			g.replace(zkpaths.BrokerPath(id), `"features":{}`, `"features":{"metadata.version":{"min_version":1,"max_version":`+level+`}}`)
+		}
+	}, "w incompatible-features|/brokers/ids/13|metadata.version"},
+	{"D-068", func(g tree) { g.lose13(); g.text(logPath, "{") }, "e broker-down|broker 13|2 partitions; e invalid-json|" + logPath + "|JSON"},
+	{"D-072", func(g tree) {
+		g.replace(logState, `"leader":11`, `"leader":"11"`)
+		g.replace("/brokers/ids/13", `"version":5`, `"version":0`)
+		g.State("pay", 0, 11, 11, 13)
+	}, "e under-replicated|pay-0|12; e unsupported-version|/brokers/ids/13|0; e wrong-type|" + logState + "|leader"},
+	{"brokers that share no partition", func(g tree) { g.Broker(14, "d"); g.Topic("solo", ids{14}) }, ""},
+	{"a copied topic", func(g tree) { g.identify("log", someID); g.identify("pay", someID); g.Delete(logState) }, "e duplicate-topic-id|" + logPath + "|pay"},
+	{"two halves", func(g tree) {
+		g.Broker(14, "d")
+		g.Broker(15, "e")
+		g.Topic("far", ids{14, 15})
+		g.Topic("pay", ids{11, 12, 14}, ids{14, 15, 11})
+		g.Topic("log", ids{11, 12}, ids{12, 11})
+		g.State("pay", 0, 11, 11, 12)
+		g.State("pay", 1, 14, 14, 15)
+	}, "e isolated-broker|brokers|14,15"},
+	{"unreadable brokers are not down", func(g tree) { g.deny("/brokers/ids") }, "e no-auth|/brokers/ids|read"},
+	{"unreadable topics leave no orphans", func(g tree) { g.deny("/brokers/topics"); g.ask("[12]"); g.throttle() }, "e no-auth|/brokers/topics|read"},
+	{"a move before Kafka 2.4", func(g tree) {
+		g.text(logPath, `{"version":1,"partitions":{"0":[11,13,12],"1":[13,11]}}`)
+		g.ask("[11,13]")
+	}, ""},
+	{"a request with log_dirs", func(g tree) { g.ask(`[12,13],"log_dirs":["any","any"]`) }, "e request-ignored|" + request + "|log_dirs"},
+	{"an invalid request", func(g tree) { g.ask("[12,12]") }, "e request-ignored|" + request + "|twice"},
+	{"an empty request", func(g tree) { g.text(request, `{"partitions":[]}`) }, "e request-ignored|" + request + "|no partition"},
+	{"the default of all brokers", func(g tree) { g.State("log", 0, 11, 11); g.config("brokers/<default>", "min.insync.replicas", "2") }, "e under-min-isr|log-0|=2; e under-replicated|log-0|12"},
+	{"an unclean election is due", func(g tree) {
+		g.lose13()
+		g.State("log", 1, -1, 13)
+		g.config("topics/log", "unclean.leader.election.enable", "true")
+	}, "e broker-down|broker 13|3; e election-overdue|log-1|11"},
+	{"only a replica can lead", func(g tree) { g.State("log", 0, -1, 13) }, "e isr-outside-assignment|" + logState + "|13; e offline-partition|log-0|13"},
+	{"a huge partition number", func(g tree) { g.replace(logPath, `"1":`, `"2147483647":`); g.State("log", 2147483647, 13, 13, 11) }, "e partition-gap|" + logPath + "|1, 2"},
+	{"the age of a request", func(g tree) { g.ask("[12,13]"); g.edit(request, func(z *zkmeta.Znode) { z.Stat.Mtime -= 90_000 }) }, "e request-ignored|" + request + "|1m30s"},
+}
+
+func examine(t *testing.T, src zkmeta.Source, o Options) *Report {
+	t.Helper()
+	r, err := Examine(t.Context(), src, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func printed(t *testing.T, r *Report, all bool) string {
+	t.Helper()
+	var b strings.Builder
+	if err := r.Print(&b, report.Style{All: all}, 0); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+// expect checks that r has exactly the given findings. Those of severity info count only if one is expected.
+func expect(t *testing.T, r *Report, want string) {
+	t.Helper()
+	got := filter(r.Findings, func(f report.Finding) bool { return f.Severity != report.Info || strings.HasPrefix(want, "i ") })
+	if !slices.EqualFunc(got, strings.FieldsFunc(want, func(r rune) bool { return r == ';' }), func(f report.Finding, want string) bool {
+		text, ok := strings.CutPrefix(strings.TrimSpace(want), fmt.Sprintf("%.1s %s|%s|", f.Severity, f.Name, f.About))
+		return ok && strings.Contains(f.Says, text) && len(f.Remedy) > 0
+	}) {
+		t.Errorf("want %q, got:\n%s", want, printed(t, r, true))
+	}
+}
+
+func noPause(context.Context) error { return nil }
+
+var writingCommand = regexp.MustCompile(`zkcontroller (zk (create|set|delete)|reassign|elect) `)
+
+func TestFindings(t *testing.T) {
+	for _, s := range scenarios {
+		t.Run(s.name, func(t *testing.T) {
+			g := healthy()
+			s.change(g)
+			r := examine(t, g.Tree, Options{Wait: noPause})
+			expect(t, r, s.want)
+			if failed := strings.HasPrefix(s.want, "e "); failed != (r.Exit == report.Findings) {
+				t.Errorf("exit %s", r.Exit)
+			}
+			for line := range strings.SplitSeq(printed(t, r, true), "\n") {
+				if len(line) > report.Width && !strings.Contains(line, "zkcontroller ") {
+					t.Errorf("too wide: %s", line)
+				}
+			}
+			t.Run("D-071", func(t *testing.T) {
+				if again := examine(t, saved(t, g.Tree), Options{}); !reflect.DeepEqual(again.Findings, r.Findings) {
+					t.Errorf("from a snapshot:\n%s\nwant:\n%s", printed(t, again, true), printed(t, r, true))
+				}
+				r := examine(t, g.Tree, Options{Source: report.Source{Kind: "snapshot"}})
+				expect(t, r, s.want)
+				if text := printed(t, r, true); writingCommand.MatchString(text) {
+					t.Errorf("a command that writes:\n%s", text)
+				}
+			})
+		})
+	}
+}
+
+// saved returns a tree after a round trip through a snapshot file.
+func saved(t *testing.T, src zkmeta.Source) *zkmeta.Tree {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "g.zks")
+	copied, err := snapshot.Take(t.Context(), src, false)
+	if err := cmp.Or(err, snapshot.Save(t.Context(), file, copied, snapshot.Header{})); err != nil {
+		t.Fatal(err)
+	}
+	opened, _, err := snapshot.Open(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return opened
+}

@@ -1,0 +1,160 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkwire"
+)
+
+const (
+	parallelCalls = 32
+	probeTimeout  = 3 * time.Second
+)
+
+// inquire fetches what the survey lacks, so that rules do no I/O. It reads
+// nothing from a healthy cluster at rest.
+func (l *look) inquire(ctx context.Context) {
+	for _, step := range []func(context.Context){l.searchChroots, l.watchMigration, l.readPayloads, l.readMarkers, l.readACLs, l.probe, l.logIn} {
+		if l.err == nil {
+			step(ctx)
+		}
+	}
+}
+
+// read returns a node for each path, or nothing once the source has failed.
+func (l *look) read(ctx context.Context, src zkmeta.Source, op zkpaths.ReadOp, paths ...string) (nodes []zkpaths.Node) {
+	if l.err == nil && len(paths) > 0 {
+		nodes, l.err = src.Read(ctx, each(paths, func(p string) zkpaths.Read { return zkpaths.Read{Op: op, Path: p} }))
+	}
+	if l.err != nil {
+		return nil
+	}
+	return nodes
+}
+
+// readPayloads reads the nodes from which repairs are derived.
+func (l *look) readPayloads(ctx context.Context) {
+	var paths []string
+	if l.c.Reassignments.Status == zkmeta.Present {
+		paths = append(paths, zkpaths.ReassignPartitions)
+	}
+	for _, p := range l.c.Problems {
+		if p.Code == zkpaths.OK && strings.HasPrefix(p.Path, zkpaths.BrokerTopics) {
+			paths = append(paths, p.Path)
+		}
+	}
+	for _, t := range l.topics {
+		for _, name := range t.Strays {
+			paths = append(paths, zkpaths.PartitionsPath(t.Name)+"/"+name+"/state")
+		}
+	}
+	l.raw = map[string][]byte{}
+	for i, n := range l.read(ctx, l.src, zkpaths.GetData, paths...) {
+		if n.Code != zkpaths.NoNode {
+			l.raw[paths[i]] = n.Data
+		}
+	}
+}
+
+// readACLs finds the nodes whose ACL keeps a controller from electing a leader.
+// Whoever is controller can write /controller_epoch, so that is the reference.
+func (l *look) readACLs(ctx context.Context) {
+	src, ok := l.src.(zkmeta.ACLSource)
+	overdue := filter(l.notable, l.overdue)
+	if !ok || len(overdue) == 0 && l.c.Controller.Status != zkmeta.Missing {
+		return
+	}
+	paths := append([]string{zkpaths.ControllerEpoch}, sortedSet(each(overdue, partition.guardedPath))...)
+	acls, errs := make([][]zkmeta.ACL, len(paths)), make([]error, len(paths))
+	inParallel(len(paths), func(i int) { acls[i], _, errs[i] = src.ACL(ctx, paths[i]) })
+	l.err, l.readOnly = cmp.Or(errs...), map[string]bool{}
+	controllers := permitted(acls[0], zkwire.PermWrite)
+	for i, path := range paths {
+		needed := zkwire.PermCreate
+		if _, isState := zkpaths.ParsePartitionStatePath(path); isState || i == 0 {
+			needed = zkwire.PermWrite
+		}
+		if len(acls[i]) > 0 && !slices.ContainsFunc(permitted(acls[i], needed), func(who string) bool {
+			return who == "world:anyone" || len(controllers) == 0 || slices.Contains(controllers, who)
+		}) {
+			l.readOnly[path] = true
+		}
+	}
+}
+
+// guardedPath returns the node whose ACL decides whether the state can be written.
+func (p partition) guardedPath() string {
+	switch {
+	case p.hasState():
+		return p.statePath()
+	case p.topic.Stat.NumChildren > 0:
+		return zkpaths.PartitionsPath(p.topic.Name)
+	}
+	return zkpaths.TopicPath(p.topic.Name)
+}
+
+func permitted(acl []zkmeta.ACL, permission int32) (who []string) {
+	for _, entry := range acl {
+		if entry.Scheme == "digest" { // ZooKeeper may mask the hash
+			entry.ID, _, _ = strings.Cut(entry.ID, ":")
+		}
+		if entry.Perms&permission != 0 {
+			who = append(who, entry.Scheme+":"+entry.ID)
+		}
+	}
+	return who
+}
+
+// probe finds the brokers on which no endpoint accepts a connection.
+func (l *look) probe(ctx context.Context) {
+	if l.Probe == nil {
+		return
+	}
+	var owners ids
+	var addresses []string
+	for _, b := range l.registrations() {
+		if l.earlier == nil || l.earlier[symptom{rule: "broker-unreachable", about: brokerName(b.ID)}] {
+			for _, e := range b.Payload.Endpoints {
+				owners, addresses = append(owners, b.ID), append(addresses, address(e))
+			}
+		}
+	}
+	errs := make([]error, len(addresses))
+	inParallel(len(addresses), func(i int) {
+		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+		defer cancel()
+		errs[i] = l.Probe(ctx, addresses[i])
+	})
+	if l.err = ctx.Err(); l.err != nil {
+		return
+	}
+	l.unreachable = map[kafka.BrokerID]error{}
+	for i, id := range owners {
+		if _, ok := l.unreachable[id]; !ok || errs[i] == nil {
+			l.unreachable[id] = errs[i]
+		}
+	}
+}
+
+func address(e kafka.Endpoint) string { return net.JoinHostPort(e.Host, number(e.Port)) }
+
+func inParallel(n int, do func(i int)) {
+	var workers sync.WaitGroup
+	for first := range min(n, parallelCalls) {
+		workers.Go(func() {
+			for i := first; i < n; i += parallelCalls {
+				do(i)
+			}
+		})
+	}
+	workers.Wait()
+}

@@ -1,0 +1,94 @@
+package doctor
+
+import (
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// group returns the representative of the live brokers that are connected with b
+// through shared ISRs.
+func (b *brokerFacts) group() *brokerFacts {
+	if b.peer == nil {
+		return b
+	}
+	b.peer = b.peer.group()
+	return b.peer
+}
+
+func (b *brokerFacts) join(other *brokerFacts) {
+	if ours, theirs := b.group(), other.group(); ours != theirs {
+		theirs.peer = ours
+	}
+}
+
+// separated reports whether findIsolatedBroker has explained why two brokers do not replicate.
+func (f *facts) separated(a, b kafka.BrokerID) bool {
+	x, y := f.broker(a).group(), f.broker(b).group()
+	return x != y && (x.isolated || y.isolated)
+}
+
+// startedSince reports whether a registered broker has started since a partition's state was
+// written. The leader has then not dropped it; it has yet to catch up.
+func (f *facts) startedSince(id kafka.BrokerID, p partition) bool {
+	return f.c.Broker(id).Stat.Czxid > p.State.Stat.Mzxid
+}
+
+// findIsolatedBroker looks for groups whose leaders have lost their followers in
+// another group. Groups that share no partition are not cut off from each other.
+func findIsolatedBroker(l *look) {
+	type link struct{ leaders, followers *brokerFacts }
+	broken := map[link]bool{}
+	for _, p := range l.notable {
+		for _, id := range filter(l.lagging(p), l.eligible.Registered) {
+			if k := (link{l.broker(p.Leader()).group(), l.broker(id).group()}); l.whole && k.leaders != k.followers && !l.startedSince(id, p) {
+				broken[k] = true
+			}
+		}
+	}
+	groupOf := func(id kafka.BrokerID) *brokerFacts { return l.broker(id).group() }
+	all, size := groups(l.eligible.BrokerIDs(), groupOf), map[*brokerFacts]int{}
+	for _, members := range all {
+		size[groupOf(members[0])] = len(members)
+	}
+	smaller, equal := map[*brokerFacts]bool{}, map[*brokerFacts]bool{}
+	for k := range broken {
+		if size[k.leaders] < size[k.followers] {
+			smaller[k.leaders] = true
+		} else if size[k.leaders] == size[k.followers] && broken[link{k.followers, k.leaders}] {
+			equal[k.leaders] = true
+		}
+	}
+	// Every ISR shapes the groups, so the next look must not mix old ones with new ones.
+	var halves, suspects []string
+	if len(smaller)+len(equal) > 0 {
+		suspects = each(l.topics, topicName)
+	}
+	for _, members := range all {
+		g := groupOf(members[0])
+		g.isolated = smaller[g] || equal[g]
+		if smaller[g] {
+			l.blame(filter(members, func(id kafka.BrokerID) bool { return l.holds(brokerName(id), 0, suspects...) }))
+		} else if equal[g] {
+			halves = append(halves, brokerNames(members))
+		}
+	}
+	if halves != nil && l.holds("brokers", 0, suspects...) {
+		l.add("brokers", "the cluster has split into groups that share no ISR: %s", strings.Join(halves, "; ")).
+			remedy("", "check the network between them; stop none of them, since each group has records that the others lack")
+	}
+}
+
+func (l *look) blame(members ids) {
+	if members == nil {
+		return
+	}
+	leads := 0
+	for _, id := range members {
+		leads += l.broker(id).leads
+	}
+	l.addAll(each(members, brokerName), "registered and leading %s, but in no ISR together with the other brokers", report.Counted(leads, "partition")).
+		remedy("", "check the network between "+brokerNames(members)+" and the others").
+		remedy("you consider a restart", "first see which partitions would go offline; the exit code is 1 if there are any", l.command("rehearse", "stop", list(members)))
+}

@@ -1,0 +1,23 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+)
+
+// Judge is one look at a cluster that has been read already. It does no I/O, so it leaves out what Examine learns
+// from further reads: ACLs, other chroots, whether a migration is alive, the age of markers, and repairs derived from raw payloads.
+// It ignores o.Wait and o.Probe, and thus also reports what a controller is about to put right.
+//
+// The findings are sorted worst first. Judge does not change c, and the report shares no mutable memory with it.
+func Judge(ctx context.Context, c *zkmeta.Cluster, o Options) *Report {
+	o.FailOn = cmp.Or(o.FailOn, report.Error)
+	l := newLook(nil, o)
+	l.noReads = true
+	r := l.judge(ctx, c, nil)
+	r.Conclude(o.FailOn)
+	return r
+}

@@ -1,0 +1,191 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// look is one application of the rules to a cluster.
+type look struct {
+	Options
+	*facts
+	root, src zkmeta.Source // without and with the chroot
+	chroot    string
+	hasStats  bool  // versions, zxids and owners are known
+	noReads   bool  // nothing is known beyond the survey; see Judge
+	err       error // the first failure of the source
+
+	// What rules need beyond the survey; see inquire.
+	chrootMissing bool
+	chroots       []string                // that hold a cluster
+	raw           map[string][]byte       // payloads, by path; nil if unreadable
+	readOnly      map[string]bool         // by path
+	markers       map[string]zkpaths.Stat // of deletions, by topic
+	logins        map[kafka.BrokerID]error
+	unreachable   map[kafka.BrokerID]error
+
+	rule     *rule // being applied
+	findings []report.Finding
+	seen     map[symptom]bool // for the first time
+	earlier  map[symptom]bool // seen by earlier looks; nil during the first
+	ignored  map[symptom]bool
+	suspects map[string]bool // topics to read again
+
+	unconfirmed bool // an error was left out because no earlier look saw it
+}
+
+// symptom is what has to be the same at both looks.
+type symptom struct {
+	rule, about string
+	detail      int64 // a broker id, or the zxid that tells one request from the next
+}
+
+func newLook(root zkmeta.Source, o Options) *look {
+	tree, isTree := root.(*zkmeta.Tree)
+	l := &look{Options: o, chroot: o.Source.Chroot, root: root, src: zkmeta.Chroot(root, o.Source.Chroot), hasStats: !isTree || !tree.NoStats,
+		seen: map[symptom]bool{}, ignored: map[symptom]bool{}, suspects: map[string]bool{}}
+	if o.Source.Kind == "snapshot" { // it holds only what was below the chroot
+		l.src, l.chroot = root, ""
+	}
+	return l
+}
+
+// judge applies all rules to c, whose reading ended with readErr.
+func (l *look) judge(ctx context.Context, c *zkmeta.Cluster, readErr error) *Report {
+	l.facts, l.err = gather(c), readErr
+	if !l.noReads {
+		l.inquire(ctx)
+	}
+	for _, section := range sections {
+		for i := range section.rules {
+			if l.rule = &section.rules[i]; l.rule.find != nil {
+				l.rule.find(l)
+			}
+		}
+	}
+	for _, p := range c.Problems {
+		l.suspects[topicOf(p.Path)] = true
+	}
+	for _, p := range l.notable {
+		if l.moving(p) {
+			l.suspects[p.topic.Name] = true
+		}
+	}
+	l.reviewRemedies()
+	r := newReport(c, l.Source)
+	r.Findings, r.Ignored = append(r.Findings, l.findings...), len(l.ignored)
+	l.fill(r)
+	if l.chrootMissing || l.noKafka() {
+		r.Exit = report.NotACluster
+	}
+	return r
+}
+
+// holds records that the current rule applies to an object, and reports whether
+// to report it: it is not ignored, and an earlier look saw it too. The given
+// topics are read again for the next look.
+func (l *look) holds(about string, detail int64, topics ...string) bool {
+	s := symptom{l.rule.name, about, detail}
+	known := l.earlier[s]
+	if !known {
+		l.seen[s] = true
+	}
+	if slices.ContainsFunc(l.Ignore, func(p Pattern) bool { return p.Matches(l.rule.name, about) }) {
+		l.ignored[symptom{rule: l.rule.name, about: about}] = true
+		return false
+	}
+	for _, name := range topics {
+		l.suspects[name] = true
+	}
+	if l.earlier == nil || known {
+		return true
+	}
+	l.unconfirmed = l.unconfirmed || l.rule.severity == report.Error
+	return false
+}
+
+func (l *look) holdsAt(path string) bool { return l.holds(path, 0, topicOf(path)) }
+
+// partitions returns the notable partitions that match and hold under the given name.
+func (l *look) partitions(name func(partition) string, match func(partition) bool) []partition {
+	return filter(l.notable, func(p partition) bool { return match(p) && l.holds(name(p), 0, p.topic.Name) })
+}
+
+// topicOf returns the topic that a path belongs to, or "".
+func topicOf(path string) string {
+	for _, dir := range []string{zkpaths.BrokerTopics + "/", zkpaths.ConfigTopics + "/", zkpaths.DeleteTopics + "/"} {
+		if rest, ok := strings.CutPrefix(path, dir); ok {
+			name, _, _ := strings.Cut(rest, "/")
+			return name
+		}
+	}
+	return ""
+}
+
+// draft is a finding that is being completed. It is valid until the next one is added.
+type draft struct{ *report.Finding }
+
+func (l *look) add(about, format string, args ...any) draft {
+	return l.addAll([]string{about}, format, args...)
+}
+
+func (l *look) addAll(about []string, format string, args ...any) draft {
+	l.findings = append(l.findings, report.NewFinding(l.rule.name, l.rule.severity, fmt.Sprintf(format, args...), about...))
+	return draft{&l.findings[len(l.findings)-1]}
+}
+
+// remedy adds one course of action, whose commands are run in order.
+func (d draft) remedy(condition, do string, commands ...string) draft {
+	d.Remedy = append(d.Remedy, report.Remedy{If: condition, Do: do})
+	for i, command := range filter(commands, func(c string) bool { return c != "" }) {
+		if i > 0 {
+			d.Remedy = append(d.Remedy, report.Remedy{})
+		}
+		d.Remedy[len(d.Remedy)-1].Run = command
+	}
+	return d
+}
+
+func (d draft) evidence(path string, stat zkpaths.Stat, format string, args ...any) draft {
+	d.Evidence = append(d.Evidence, report.Evidence{Path: path, Version: stat.Version, Has: fmt.Sprintf(format, args...)})
+	return d
+}
+
+// example adds the znodes of one partition as evidence.
+func (d draft) example(p partition) draft {
+	has := fmt.Sprintf("partition %d: replicas %s", p.id().Partition, list(p.Replicas))
+	if len(p.Adding) > 0 {
+		has += ", adding_replicas " + list(p.Adding)
+	}
+	d.evidence(zkpaths.TopicPath(p.topic.Name), p.topic.Stat, "%s", has)
+	if p.hasState() {
+		d.evidence(p.statePath(), p.State.Stat, "leader %d, isr %s, controller_epoch %d", p.Leader(), list(p.isr()), p.State.Payload.ControllerEpoch)
+	}
+	return d
+}
+
+// becauseOf names the first of the brokers as the cause.
+func (d draft) becauseOf(brokers ids) draft {
+	if len(brokers) > 0 {
+		d.BecauseOf = brokerName(brokers[0])
+	}
+	return d
+}
+
+// age says how old a node is at least. It uses the tree's own newest time, since
+// the local clock may differ from ZooKeeper's.
+func (l *look) age(stat zkpaths.Stat) string {
+	age := time.Duration(l.c.Mtime-stat.Mtime) * time.Millisecond
+	if stat.Mtime == 0 || age < time.Second {
+		return ""
+	}
+	return fmt.Sprintf(" (written at least %v ago)", age.Truncate(time.Second))
+}

@@ -1,0 +1,166 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+// imbalancePercent is Kafka's default leader.imbalance.per.broker.percentage.
+const imbalancePercent = 10
+
+// settled yields the partitions of a topic whose replica list is valid and final.
+func (f *facts) settled(t *zkmeta.Topic) iter.Seq[partition] {
+	return func(yield func(partition) bool) {
+		for p := range partitionsOf(t) {
+			if p.validReplicas() && !f.moving(p) && !yield(p) {
+				return
+			}
+		}
+	}
+}
+
+// factors returns the smallest and largest replication factor of a topic, or
+// zeros while a partition moves.
+func (f *facts) factors(t *zkmeta.Topic) (least, most int) {
+	for p := range partitionsOf(t) {
+		if f.moving(p) {
+			return 0, 0
+		}
+		if n := len(p.Replicas); p.validReplicas() {
+			least, most = min(cmp.Or(least, n), n), max(most, n)
+		}
+	}
+	return least, most
+}
+
+func (l *look) setFactor(d draft, condition string, factor int) {
+	do := "give every partition " + report.Counted(factor, "replica")
+	if factor > l.liveBrokers() {
+		d.remedy(condition, do+", once that many brokers are running")
+		return
+	}
+	d.remedy(condition, do, l.move(fmt.Sprintf("%.40s-x%d", d.About, factor), d.All, "--replication-factor", number(factor))...)
+}
+
+func findMixedFactor(l *look) {
+	for _, t := range l.topics {
+		if least, most := l.factors(t); least != most && l.holds(t.Name, 0, t.Name) {
+			d := l.add(t.Name, "its partitions have between %d and %d replicas; new ones get as many as partition 0", least, most)
+			if usual := usualFactor(t); usual < most {
+				l.setFactor(d, "the longest replica lists are right", most)
+				l.setFactor(d, "fewer replicas are enough, also for min.insync.replicas", usual)
+			} else {
+				l.setFactor(d, "", most)
+			}
+		}
+	}
+}
+
+func findOneRack(l *look) {
+	racks := sortedSet(each(l.eligible.BrokerIDs(), l.rack))
+	if len(filter(racks, func(rack string) bool { return rack != "" })) < 2 {
+		return
+	}
+	var ps []partition
+	for _, t := range l.topics {
+		for p := range l.settled(t) {
+			rack := l.rack(p.Replicas[0])
+			spread := slices.ContainsFunc(p.Replicas[1:], func(id kafka.BrokerID) bool { return l.rack(id) != rack })
+			if len(p.Replicas) > 1 && rack != "" && !spread && l.holds(t.Name, 0, t.Name) {
+				ps = append(ps, p)
+			}
+		}
+	}
+	if ps != nil {
+		d := l.addAll(each(ps, partition.topicName), "all replicas of %s are in one rack", report.Names(names(ps))).example(ps[0])
+		do := "spread them over the racks"
+		if racks[0] == "" {
+			do = "give every broker a rack, then " + do
+		}
+		d.remedy("", do, l.move("racks", d.All, "--balance", "racks")...)
+	}
+}
+
+func findSingleReplica(l *look) {
+	single := filter(l.topics, func(t *zkmeta.Topic) bool {
+		_, most := l.factors(t)
+		return most == 1 && l.liveBrokers() > 1 && l.holds(t.Name, 0)
+	})
+	if single != nil {
+		d := l.addAll(each(single, topicName), "each partition has one replica and goes offline with its broker")
+		l.setFactor(d, "that is not intended", min(3, l.liveBrokers()))
+	}
+}
+
+func findMinISRUnreachable(l *look) {
+	for _, t := range l.topics {
+		for p := range l.settled(t) {
+			if want := l.minISR(p); want > len(p.Replicas) && l.holds(t.Name, 0, t.Name) {
+				d := l.add(t.Name, "min.insync.replicas is %d, but %s has %s; brokers before Kafka 3.7 refuse every write with acks=all",
+					want, p, report.Counted(len(p.Replicas), "replica"))
+				l.setFactor(d, "the setting is right", max(want, usualFactor(t)))
+				d.remedy("the number of replicas is right", fmt.Sprintf("lower min.insync.replicas to %d or less with kafka-configs.sh", len(p.Replicas)))
+				break
+			}
+		}
+	}
+}
+
+func findUnbalancedLeaders(l *look) {
+	// Only brokers that could take over a partition need a closer look.
+	preferring := map[kafka.BrokerID][]partition{}
+	for _, p := range l.notable {
+		if p.consistent() && p.Leader() != p.Replicas[0] && p.inSync(p.Replicas[0]) && l.eligible.Registered(p.Replicas[0]) {
+			preferring[p.Replicas[0]] = nil
+		}
+	}
+	if len(preferring) == 0 {
+		return
+	}
+	for _, t := range l.topics {
+		for p := range partitionsOf(t) {
+			if !p.validReplicas() {
+				continue
+			}
+			if ps, ok := preferring[p.Replicas[0]]; ok {
+				preferring[p.Replicas[0]] = append(ps, p)
+			}
+		}
+	}
+	var shares, electable []string
+	for _, id := range slices.Sorted(maps.Keys(preferring)) {
+		for _, b := range l.imbalances(id, preferring[id]) {
+			if l.holds("brokers", int64(id), each(b.Electable, func(p *statemachine.Partition) string { return p.Topic.Name })...) {
+				shares = append(shares, fmt.Sprintf("broker %d leads %d of its %d", id, b.Preferred-b.NotLed, b.Preferred))
+				electable = append(electable, each(b.Electable, func(p *statemachine.Partition) string { return p.TopicPartition.String() })...)
+			}
+		}
+	}
+	if shares != nil {
+		l.add("brokers", "the preferred replica could lead %s, but does not: %s", report.Names(electable), report.Names(shares)).
+			remedy("", "elect the preferred leaders; with auto.leader.rebalance.enable the controller does so within minutes", l.command("elect", "preferred", "--all-topic-partitions"))
+	}
+}
+
+// imbalances applies the controller's rule to the partitions that prefer one broker.
+// One that moves belongs to the broker's share, but its leader is not final yet.
+func (f *facts) imbalances(id kafka.BrokerID, ps []partition) []decide.Imbalance {
+	state := statemachine.NewContext(false, true)
+	state.SetBroker(kafka.Broker{ID: id})
+	for _, p := range ps {
+		known := state.SetAssignment(state.AddTopic(p.topic.Name), p.id().Partition, p.ReplicaAssignment)
+		if p.consistent() && !f.leaderless(p) && !f.moving(p) {
+			known.SetLeadership(p.State.Payload)
+		}
+	}
+	return decide.Imbalances(state, imbalancePercent)
+}

@@ -1,0 +1,180 @@
+package doctor
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+const (
+	maxPayload       = 1<<20 - 1 // ZooKeeper's default jute.maxbuffer
+	maxNotifications = 1000
+)
+
+func findNoAuth(l *look) {
+	var denied []string
+	for _, p := range l.c.Problems {
+		if p.Code == zkpaths.NoAuth && l.holdsAt(p.Path) {
+			denied = append(denied, p.Path)
+		}
+	}
+	// A secured Kafka hides the nodes that may hold passwords, and no others.
+	private := func(path string) bool {
+		return strings.HasPrefix(path, zkpaths.ConfigUsers) || strings.HasPrefix(path, zkpaths.ConfigBrokers)
+	}
+	const resetACLs = "reset the ACLs with Kafka's zookeeper-security-migration.sh"
+	for _, paths := range groups(denied, private) {
+		d := l.addAll(paths, "this session may not read it, so it was not examined").
+			remedy("the cluster is secured", "log in with a JAAS file, --zk-tls-config-file or zkc.zk.digest")
+		if !private(paths[0]) {
+			d.Severity = report.Error
+			d.Says += "; a controller needs to read it"
+			d.remedy("the brokers cannot read it either", resetACLs)
+		}
+	}
+	if paths := filter(slices.Sorted(maps.Keys(l.readOnly)), l.holdsAt); paths != nil {
+		l.addAll(paths, "its ACL does not let the controller write, so the election that is due cannot take place").
+			remedy("", "look at the ACL", l.command("zk", "acl", paths[0])).
+			remedy("", resetACLs+", then elect a new controller", l.newElection()).Severity = report.Error
+	}
+}
+
+// findBadPayload serves every rule that is named after a kind of PayloadError.
+func findBadPayload(l *look) {
+	for _, p := range l.c.Problems {
+		var bad *zkpaths.PayloadError
+		if !errors.As(p.Err, &bad) || bad.Kind() != l.rule.name || !l.holdsAt(p.Path) {
+			continue
+		}
+		d := l.add(p.Path, "%s", bad.Reason).evidence(p.Path, p.Stat, "an unusable payload")
+		id, isBroker := zkpaths.ParseBrokerPath(p.Path)
+		switch {
+		case isBroker && bad.Kind() == "listener-without-protocol":
+			d.remedy("", "add the listener to listener.security.protocol.map of "+brokerName(id)+" and restart it")
+		case isBroker:
+			d.remedy("", "look at the registration, then restart "+brokerName(id)+", which writes it again", l.command("zk", "get", "--raw", p.Path))
+		case p.Path == zkpaths.ReassignPartitions, p.Path == zkpaths.PreferredElection:
+			d.Severity = report.Warning
+			d.Says += "; the node blocks every later request of its kind"
+			d.remedy("", "print the request, delete it, and elect a new controller, which watches for the next one",
+				l.command("zk", "get", "--raw", p.Path), l.delete(p.Path, p.Stat), l.newElection())
+		case p.Path == zkpaths.Controller && l.mayBeKRaft():
+			d.remedy("no KRaft controller is running", "elect a new controller", l.newElection())
+		case p.Path == zkpaths.Controller:
+			d.remedy("", "elect a new controller", l.newElection())
+		case p.Path == zkpaths.Migration && l.c.Migration.Size == 0 && !l.kraft():
+			d.Says += "; a KRaft controller would hang when it reads the node"
+			d.remedy("", "delete the empty node", l.delete(p.Path, p.Stat))
+		case p.Path == zkpaths.ControllerEpoch:
+			l.restoreEpoch(d)
+		case strings.HasPrefix(p.Path, zkpaths.Config+"/"):
+			d.Severity = report.Warning
+			l.repairByHand(d, p)
+			d.remedy("its settings are not needed", "empty it; all of them are lost", l.set(p.Path, p.Stat, zkpaths.EncodeConfig(nil)))
+		default:
+			l.repair(d, p)
+		}
+	}
+}
+
+func (l *look) repairByHand(d draft, p zkmeta.Problem) {
+	d.remedy("", `print the payload, correct it, and write it back with "zk set"`, l.command("zk", "get", "--raw", p.Path))
+}
+
+// repair adds the best remedy that the tree and the snapshot allow.
+func (l *look) repair(d draft, p zkmeta.Problem) {
+	if fixed := mended(p.Path, l.raw[p.Path]); fixed != nil {
+		d.remedy("", "write the corrected payload and elect a new controller", l.set(p.Path, p.Stat, fixed), l.newElection())
+		return
+	}
+	name, isTopic := zkpaths.ParseTopicPath(p.Path)
+	if !isTopic {
+		l.repairByHand(d, p)
+		return
+	}
+	t := l.c.Topic(name)
+	if len(t.Strays) > 0 {
+		d.Says += "; there are znodes for partitions " + report.Names(t.Strays)
+	}
+	switch old := l.formerTopic(name); {
+	case old != nil:
+		d.remedy("", "restore the assignment of the snapshot, which lacks any later change, and elect a new controller", l.setTopic(t, old.Payload), l.newElection())
+	case t.Size == 0 && t.Stat.NumChildren == 0:
+		d.Says += "; it has no partitions"
+		d.remedy("", "delete the empty node", l.delete(p.Path, p.Stat))
+	case t.Size > 0:
+		l.repairByHand(d, p)
+		fallthrough
+	default:
+		d.remedy("you have a snapshot or a backup of ZooKeeper's data directory", "pass it to --since to get the command that restores the assignment")
+	}
+}
+
+var quotedNumber = regexp.MustCompile(`"(-?\d+)"(\s*[,\]}])`)
+
+// mended returns a topic's or a state's payload without a byte order mark and
+// without quotes around numbers, if that makes it usable. Otherwise it returns nil.
+func mended(path string, data []byte) []byte {
+	data = quotedNumber.ReplaceAll(bytes.TrimPrefix(data, []byte("\ufeff")), []byte("$1$2"))
+	_, err := zkpaths.DecodeTopic("", data)
+	if tp, ok := zkpaths.ParsePartitionStatePath(path); ok {
+		_, err = zkpaths.DecodePartitionState(tp, data, 0)
+	}
+	var compact bytes.Buffer
+	if err != nil || json.Compact(&compact, data) != nil {
+		return nil
+	}
+	return compact.Bytes()
+}
+
+// formerTopic returns a topic of the snapshot, or nil. A topic that was created
+// again since then is a different one.
+func (l *look) formerTopic(name string) *zkmeta.Topic {
+	if l.Since == nil {
+		return nil
+	}
+	old := l.Since.Topic(name)
+	if old == nil || old.Status != zkmeta.Present || l.hasStats && old.Stat.Czxid != 0 && old.Stat.Czxid != l.c.Topic(name).Stat.Czxid {
+		return nil
+	}
+	return old
+}
+
+func findNearLimit(l *look) {
+	const near = maxPayload * 8 / 10
+	check := func(path string, size int32, advice string) {
+		if size >= near && l.holdsAt(path) {
+			l.add(path, "the payload has %d bytes, %d%% of ZooKeeper's default limit", size, int64(size)*100/maxPayload).
+				remedy("", advice).remedy("it has to grow", "first raise jute.maxbuffer on all ZooKeeper servers and clients")
+		}
+	}
+	check(zkpaths.ReassignPartitions, l.c.Reassignments.Size, "reassign in smaller batches")
+	check(zkpaths.PreferredElection, l.c.Elections.Size, "request elections in smaller batches")
+	for _, t := range l.topics {
+		if max(t.Size, t.Config.Size) >= near {
+			check(zkpaths.TopicPath(t.Name), t.Size, "create a second topic instead of adding partitions, and move few partitions at a time")
+			check(zkpaths.TopicConfigPath(t.Name), t.Config.Size, "shorten its values; * throttles all replicas")
+		}
+	}
+}
+
+func findTooManyChildren(l *look) {
+	for _, dir := range []string{zkpaths.ConfigChanges, zkpaths.ISRNotifications, zkpaths.LogDirNotifications} {
+		if n := l.c.NumChildren[dir]; n > maxNotifications && l.holdsAt(dir) {
+			d := l.add(dir, "%d notifications have piled up", n)
+			if dir == zkpaths.ConfigChanges {
+				d.remedy("", "find the client that keeps changing configurations; brokers delete notifications that are 15 minutes old")
+			} else {
+				l.wakeController(d)
+			}
+		}
+	}
+}

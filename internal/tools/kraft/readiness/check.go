@@ -1,0 +1,125 @@
+package readiness
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Options configure Check. The zero value looks once and fails on errors.
+type Options struct {
+	doctor.Options
+
+	Redacted bool    // the tree is a snapshot without secrets
+	Files    []*File // of brokers and controllers
+	// MetadataVersion is what the quorum is formatted with. The zero value stands
+	// for what kafka-storage.sh chooses without --release-version.
+	MetadataVersion kafka.ProtocolVersion
+}
+
+// Report is the result of Check. The errors that doctor finds come first.
+type Report struct {
+	report.Header
+	Ready      bool        `json:"ready"` // as far as it was checked
+	Phase      phase.Phase `json:"phase,omitempty"`
+	Files      []Server    `json:"files"`
+	NotChecked []Omission  `json:"not_checked"`
+
+	read string // how much, for the summary
+}
+
+// Server says how a file was understood.
+type Server struct {
+	Path string          `json:"path"`
+	Role Role            `json:"role"`
+	ID   *kafka.BrokerID `json:"id"`
+}
+
+// Omission names a finding that could not be ruled out, and why.
+type Omission struct {
+	Finding string `json:"finding"`
+	Because string `json:"because"`
+}
+
+// Unchecked returns the report of a check that got no further than doctor did.
+func Unchecked(health *doctor.Report) *Report {
+	r := &Report{Header: health.Header, Files: []Server{}, read: "nothing checked"}
+	r.Report, r.Complete = "kraft-check", false
+	for _, name := range Names() {
+		r.NotChecked = append(r.NotChecked, Omission{name, "the cluster could not be read"})
+	}
+	return r
+}
+
+// Check judges the cluster below o.Source.Chroot in root; a snapshot holds only that
+// part. The report is never nil.
+func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) {
+	o.FailOn = cmp.Or(o.FailOn, report.Error)
+	src := root
+	if o.Source.Kind != "snapshot" {
+		src = zkmeta.Chroot(root, o.Source.Chroot)
+	}
+	all := o.Options
+	all.Ignore, all.FailOn = nil, report.Error
+	health, err := doctor.Examine(ctx, root, all)
+	if err != nil || health.Exit == report.NotACluster {
+		return Unchecked(health), err
+	}
+	l, err := lookAt(ctx, src, o, health.Findings, nil)
+	if err == nil && l.unsettled && o.Wait != nil {
+		if err = o.Wait(ctx); err == nil {
+			l, err = lookAt(ctx, src, o, health.Findings, l)
+		}
+	}
+	if err != nil {
+		health.Exit = report.Unreachable
+		return Unchecked(health), err
+	}
+	r := l.report()
+	r.read = report.Counted(health.TopicsRead, "topic") + ", " + report.Counted(health.PartitionsRead, "partition") + ", " +
+		report.Counted(len(health.BrokersRead), "broker") + ", " + report.Counted(len(o.Files), "file")
+	return r, nil
+}
+
+func (l *look) report() *Report {
+	r := &Report{Header: report.NewHeader("kraft-check", l.c), Phase: l.phase, Files: []Server{}, NotChecked: append([]Omission{}, l.omissions...)}
+	for _, f := range l.Files {
+		s := Server{Path: f.Path, Role: f.Role()}
+		if id, ok := f.id(); ok {
+			s.ID = &id
+		}
+		r.Files = append(r.Files, s)
+	}
+	illness := l.illness()
+	r.Source, r.Complete, r.Ignored = l.Source.At(l.c.Zxid), len(l.unreadable) == 0, len(l.ignored)
+	r.Findings = append(r.Findings, l.findings...)
+	r.Conclude(l.FailOn)
+	if r.Findings = slices.Insert(r.Findings, 0, illness...); r.Has(l.FailOn) {
+		r.Exit = report.Findings
+	}
+	r.Ready = r.Exit == report.OK && !r.Has(report.Error)
+	return r
+}
+
+// illness returns the errors of doctor that no rule here reports in its own words.
+func (l *look) illness() (found []report.Finding) {
+	for _, f := range l.health {
+		if f.Severity != report.Error || slices.Contains(Names(), f.Name) || f.Name == "kraft-controller" {
+			continue
+		}
+		f.All = slices.DeleteFunc(slices.Clone(f.All), func(about string) bool {
+			return l.explained[symptom{f.Name, about}] || l.ignores(symptom{f.Name, about})
+		})
+		if len(f.All) > 0 {
+			f.About, f.Count, f.Remedy = f.All[0], len(f.All), doctorsRemedies(f)
+			found = append(found, f)
+		}
+	}
+	return found
+}

@@ -1,0 +1,94 @@
+package readiness
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+func findNodeIDTaken(l *look) {
+	l.needs(zkpaths.BrokerIDs)
+	files := append(l.files(Controller, keyNodeID, keyBrokerID), where(l.Files, func(f *File) bool { return f.Role() != Controller })...)
+	remedy := "give the controller an unused node.id, also in " + keyVoters + "; " + formatsAnew
+	if l.kraftInCharge() || l.c.Controller.Status == zkmeta.Unusable && l.c.Migration.Status != zkmeta.Missing {
+		remedy = "roll the migration back first; then " + remedy
+	}
+	isBroker := func(f *File) bool { return f.Role() == Broker || f.get(keyRoles) == "broker" }
+	l.addFaults(files, func(f *File) (string, string) {
+		ids := f.voters()
+		if id, ok := f.id(); ok && f.Role() == Controller {
+			ids = append(ids, id)
+		}
+		for _, id := range ids {
+			if l.c.Broker(id) != nil || slices.ContainsFunc(l.Files, func(b *File) bool { return isBroker(b) && b.is(id) }) {
+				return fmt.Sprintf("%d is the id of a controller and of a broker; that broker cannot start in KRaft mode", id), remedy
+			}
+		}
+		return "", ""
+	})
+}
+
+func findCombinedRoles(l *look) {
+	combined := where(l.files(Controller, keyRoles), func(f *File) bool { return slices.Contains(f.list(keyRoles), "broker") })
+	l.addAll(paths(combined), "%s has both broker and controller; the broker cannot register before the copy, and the server ends when it gives up", keyRoles).
+		advise("", "set "+keyRoles+"=controller, and keep only the controller's listener")
+}
+
+func findQuorumNotMigrating(l *look) {
+	const copyConnect = "copy " + keyZooKeeper + " from the brokers"
+	controllers := l.files(Controller, keyMigration, keyZooKeeper)
+	l.addAll(paths(where(controllers, func(f *File) bool { return !f.enabled(keyMigration) })),
+		"%s is not true; the quorum waits for this controller, or becomes a cluster of its own if this one leads first", keyMigration).
+		advise("", "set "+keyMigration+"=true on every controller").
+		advise("a controller has led without it, and "+beforeTheCopy, "stop every controller, "+formatsAnew)
+	brokers := where(l.files(Broker, keyZooKeeper), func(f *File) bool { return f.get(keyZooKeeper) != "" })
+	l.addFaults(controllers, func(f *File) (string, string) {
+		if f.get(keyZooKeeper) == "" {
+			return keyZooKeeper + " is missing; in migration mode " + failsToStart, copyConnect
+		}
+		servers, chroot := f.ensemble()
+		if l.Source.Kind == "zookeeper" && chroot != l.Source.Chroot {
+			return fmt.Sprintf("%s has the chroot %q, but this cluster is at %q; the controller would look at another tree", keyZooKeeper, shown(chroot), l.Source.Chroot), copyConnect
+		}
+		var theirs []string
+		for _, b := range brokers {
+			more, theirChroot := b.ensemble()
+			if theirs = append(theirs, more...); chroot != theirChroot {
+				return fmt.Sprintf("%s has the chroot %q, but %s has %q; the controller would look at another tree", keyZooKeeper, shown(chroot), b.Path, shown(theirChroot)), copyConnect
+			}
+		}
+		switch {
+		case theirs == nil, slices.ContainsFunc(servers, func(s string) bool { return slices.Contains(theirs, s) }):
+		case slices.ContainsFunc(servers, isLocal) != slices.ContainsFunc(theirs, isLocal):
+			l.omit("%s names localhost in some files; make sure that brokers and controllers use the same ensemble", keyZooKeeper)
+		default:
+			return keyZooKeeper + " names none of the brokers' servers; the controller would look at another tree", copyConnect
+		}
+		return "", ""
+	})
+}
+
+// ensemble returns zookeeper.connect in a form that can be compared.
+func (f *File) ensemble() (servers []string, chroot string) {
+	list, chroot, _ := strings.Cut(f.get(keyZooKeeper), "/")
+	for server := range strings.SplitSeq(strings.ToLower(list), ",") {
+		host, port, err := net.SplitHostPort(strings.TrimSpace(server))
+		if err != nil {
+			host, port = strings.Trim(server, " []"), "2181"
+		}
+		if net.ParseIP(host).IsLoopback() {
+			host = "localhost"
+		}
+		servers = append(servers, net.JoinHostPort(host, port))
+	}
+	if chroot != "" {
+		chroot = "/" + chroot
+	}
+	return servers, chroot
+}
+
+func isLocal(server string) bool { return strings.HasPrefix(server, "localhost:") }

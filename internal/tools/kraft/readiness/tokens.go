@@ -1,0 +1,37 @@
+package readiness
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+func findTokenKey(l *look) {
+	l.needs(zkpaths.DelegationTokens)
+	tokens := len(l.children(zkpaths.DelegationTokens))
+	if tokens == 0 {
+		return
+	}
+	const key, oldKey = "delegation.token.secret.key", "delegation.token.master.key"
+	secret := func(f *File) string { return cmp.Or(f.get(key), f.get(oldKey)) }
+	brokers := l.files(Broker, key, oldKey)
+	wrong := where(l.files(Controller, key, oldKey), func(f *File) bool {
+		return secret(f) == "" || slices.ContainsFunc(brokers, func(b *File) bool { return secret(b) != "" && secret(b) != secret(f) })
+	})
+	if len(wrong) > 0 {
+		l.add(zkpaths.DelegationTokens, "it has %s, but the brokers' %s is not in %s; the tokens are copied, and the controllers fail on them",
+			report.Counted(tokens, "token"), key, report.Names(paths(wrong))).advise("", "copy the brokers' "+key+" into the file of every controller")
+	}
+}
+
+func findTokenMalformed(l *look) {
+	l.needs(zkpaths.DelegationTokens)
+	for _, z := range l.children(zkpaths.DelegationTokens) {
+		if _, err := zkpaths.DecodeDelegationToken(z.Path, z.Data); err != nil && len(z.Data) > 0 {
+			l.addNode(z.Path, z.Stat, "a payload that is not a token", "it is lost, or "+diesInCopy).
+				repair("", `look up its full name, delete it with "zk delete", and create another token`, l.command("zk", "ls", zkpaths.DelegationTokens))
+		}
+	}
+}

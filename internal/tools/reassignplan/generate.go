@@ -1,0 +1,266 @@
+package reassignplan
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Goals says what a plan is to achieve. The zero value of a limit means none.
+type Goals struct {
+	Topics []string // names, or patterns of path.Match; nil is all topics
+
+	// Brokers are the only ones that may have replicas; nil is all. Without
+	// another goal it also balances replicas, and the report lists unchanged
+	// partitions too, as Kafka's tool does.
+	Brokers      []kafka.BrokerID
+	Decommission []kafka.BrokerID
+	Factor       int
+	Balance      placement.Options
+	IgnoreRacks  bool
+
+	Max, Batch Limit // of the whole plan, and of each batch
+	Conditions
+}
+
+// OnlyBrokers reports whether g has no goal other than Brokers.
+func (g Goals) OnlyBrokers() bool {
+	return len(g.Decommission) == 0 && g.Factor == 0 && g.Balance == placement.Options{}
+}
+
+// Report is a plan with its findings (spec/operator.md §5.2).
+type Report struct {
+	report.Header
+	Current  planfile.Plan              `json:"current"`
+	Proposed planfile.Plan              `json:"proposed"`
+	Topics   []string                   `json:"topics"`
+	Skipped  []string                   `json:"skipped"` // topics and partitions
+	Cost     Cost                       `json:"cost"`
+	Spread   map[kafka.BrokerID]*Spread `json:"spread"`
+
+	// Folder has the partitions that change.
+	Folder planfile.Folder `json:"-"`
+}
+
+// Spread is a broker's share of the selected topics.
+type Spread struct {
+	Before Share `json:"before"`
+	After  Share `json:"after"`
+}
+
+// Share is what a broker holds.
+type Share struct {
+	Replicas int   `json:"replicas"`
+	Leaders  int   `json:"leaders"` // first replicas
+	Bytes    int64 `json:"bytes,omitempty"`
+}
+
+// generator is one call of Generate.
+type generator struct {
+	cluster *zkmeta.Cluster
+	goals   Goals
+	sizes   sizer
+	report  *Report
+	notes   map[note][]string // the objects of each finding
+
+	registered, leaving map[kafka.BrokerID]bool
+	brokers             []reassign.BrokerRack // those that may get replicas
+	partitions          []placement.Partition
+	states              []*zkmeta.Partition // of partitions
+}
+
+// note is a finding without its objects.
+type note struct {
+	name     string
+	severity report.Severity
+	says     string
+}
+
+func (g *generator) find(severity report.Severity, name, about, says string) {
+	n := note{name, severity, says}
+	g.notes[n] = append(g.notes[n], about)
+}
+
+// flush moves the notes into the report.
+func (g *generator) flush() {
+	for n, about := range g.notes {
+		g.report.Findings = append(g.report.Findings, report.NewFinding(n.name, n.severity, n.says, about...))
+	}
+	clear(g.notes)
+	slices.SortFunc(g.report.Findings, func(a, b report.Finding) int { return cmp.Compare(a.Says, b.Says) })
+}
+
+// Generate proposes a plan. Goals that cannot be met are not an error but a report
+// that is not accepted. The caller fills in its Source.
+func Generate(ctx context.Context, c *zkmeta.Cluster, goals Goals) (*Report, error) {
+	r := &Report{Header: report.NewHeader("generate", c), Current: planfile.Of(nil), Proposed: planfile.Of(nil),
+		Topics: []string{}, Skipped: []string{}, Spread: map[kafka.BrokerID]*Spread{}}
+	r.Complete = true // unless a node that the plan depends on is unusable
+	listAll := goals.Brokers != nil && goals.OnlyBrokers()
+	if listAll {
+		goals.Balance.Replicas = true
+	}
+	g := &generator{cluster: c, goals: goals, sizes: newSizer(goals.Sizes), report: r, notes: map[note][]string{}}
+	g.selectBrokers()
+	g.selectPartitions()
+	if g.flush(); !r.Has(report.Error) {
+		if err := g.plan(ctx, listAll); err != nil {
+			return nil, err
+		}
+		g.flush()
+	}
+	r.Conclude(report.Error)
+	r.Accepted = new(!r.Has(report.Error))
+	return r, ctx.Err()
+}
+
+func (g *generator) plan(ctx context.Context, listAll bool) error {
+	lists, err := placement.Propose(g.partitions, g.brokers, g.goals.Balance)
+	if err != nil {
+		return err
+	}
+	moves := g.moves(lists)
+	if len(moves) == 0 {
+		g.find(report.Info, "nothing-to-do", "plan", "nothing to do: no partition would change")
+	}
+	moves = g.limit(moves, lists)
+	r := g.report
+	r.Folder.All = g.step(moves, lists)
+	for _, batch := range split(moves, g.batchLimit()) {
+		r.Folder.Batches = append(r.Folder.Batches, g.step(batch, lists))
+	}
+	listed := r.Folder.All
+	if listAll {
+		var all []move
+		for i, p := range g.partitions {
+			if !p.Fixed {
+				all = append(all, move{index: i})
+			}
+		}
+		listed = g.step(all, lists)
+	}
+	r.Current, r.Proposed = planfile.Of(listed.Back), planfile.Of(listed.Moves)
+	g.measureSpread(lists)
+	if len(moves) > 0 {
+		g.explainSkew()
+	}
+	for _, m := range moves {
+		g.checkCompletion(m, lists[m.index])
+	}
+	g.checkShrinking(r.Folder.All)
+	g.checkDecommission(r.Folder.All)
+	r.Cost = Estimate(ctx, g.cluster, r.Folder.All.Moves, g.goals.Conditions)
+	return nil
+}
+
+func (g *generator) name(i int) kafka.TopicPartition {
+	return kafka.TopicPartition{Topic: g.partitions[i].Topic, Partition: g.states[i].Partition}
+}
+
+// step returns moves and their rollback, in the order of the partitions.
+func (g *generator) step(moves []move, lists [][]kafka.BrokerID) planfile.Step {
+	moves = slices.Clone(moves)
+	slices.SortFunc(moves, func(a, b move) int { return a.index - b.index })
+	s := planfile.Step{Moves: make([]zkpaths.Reassignment, len(moves)), Back: make([]zkpaths.Reassignment, len(moves))}
+	for i, m := range moves {
+		s.Moves[i] = zkpaths.Reassignment{Partition: g.name(m.index), Replicas: lists[m.index]}
+		s.Back[i] = zkpaths.Reassignment{Partition: g.name(m.index), Replicas: g.partitions[m.index].Replicas}
+	}
+	return s
+}
+
+// checkShrinking warns of topics that lose replicas: a replication factor that is
+// meant to raise some topics also lowers the others.
+func (g *generator) checkShrinking(all planfile.Step) {
+	last := ""
+	for i, m := range all.Moves {
+		if n := len(m.Replicas); n < len(all.Back[i].Replicas) && m.Partition.Topic != last {
+			last = m.Partition.Topic
+			g.find(report.Warning, "fewer-replicas", last,
+				fmt.Sprintf("the replication factor drops to %d; check min.insync.replicas, or narrow the plan with --topics", n))
+		}
+	}
+}
+
+// checkDecommission warns of brokers that the plan does not empty, counting all topics.
+func (g *generator) checkDecommission(all planfile.Step) {
+	for _, id := range g.goals.Decommission {
+		left := g.replicasOn(id)
+		for _, m := range all.Back {
+			if slices.Contains(m.Replicas, id) {
+				left--
+			}
+		}
+		if left > 0 {
+			g.find(report.Warning, "replicas-remain", brokerName(id),
+				"keeps "+report.Counted(left, "replica")+" that this plan does not move; do not remove the broker yet")
+		}
+	}
+}
+
+// checkCompletion warns of a move that keeps a replica that is not in sync.
+func (g *generator) checkCompletion(m move, target []kafka.BrokerID) {
+	for _, id := range target {
+		if !slices.Contains(m.added, id) && !slices.Contains(g.states[m.index].State.Payload.ISR, id) {
+			g.find(report.Warning, "under-replicated", g.name(m.index).String(), "the move ends only when "+brokerName(id)+" is in sync again")
+		}
+	}
+}
+
+func (g *generator) measureSpread(lists [][]kafka.BrokerID) {
+	of := func(id kafka.BrokerID) *Spread {
+		s := g.report.Spread[id]
+		if s == nil {
+			s = new(Spread)
+			g.report.Spread[id] = s
+		}
+		return s
+	}
+	for _, b := range g.brokers {
+		of(b.ID)
+	}
+	for i, p := range g.partitions {
+		for place, id := range p.Replicas {
+			of(id).Before.add(place, p.Size)
+		}
+		for place, id := range lists[i] {
+			of(id).After.add(place, p.Size)
+		}
+	}
+}
+
+func (s *Share) add(place int, size int64) {
+	s.Replicas++
+	s.Bytes += size
+	if place == 0 {
+		s.Leaders++
+	}
+}
+
+// explainSkew warns of racks that have a replica of every partition on fewer
+// brokers than another rack has.
+func (g *generator) explainSkew() {
+	brokers, replicas, most := map[string]int{}, map[string]int{}, 0
+	for _, b := range g.brokers {
+		brokers[b.Rack]++
+		replicas[b.Rack] += g.report.Spread[b.ID].After.Replicas
+		most = max(most, brokers[b.Rack])
+	}
+	for _, b := range g.brokers {
+		if n := len(g.partitions); brokers[b.Rack] < most && replicas[b.Rack] == n && n/brokers[b.Rack] > n/most+1 {
+			g.find(report.Warning, "uneven-racks", brokerName(b.ID), fmt.Sprintf("with %s, rack %q holds all %d partitions on only %s; add brokers there",
+				report.Counted(len(brokers), "rack"), b.Rack, n, report.Counted(brokers[b.Rack], "broker")))
+		}
+	}
+}
+
+func brokerName(id kafka.BrokerID) string { return fmt.Sprintf("broker %d", id) }

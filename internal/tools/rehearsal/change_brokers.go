@@ -1,0 +1,131 @@
+package rehearsal
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Stop shuts brokers down in a controlled way, one after the other.
+type Stop struct{ Brokers []kafka.BrokerID }
+
+// Lose ends the sessions of brokers at the same moment.
+type Lose struct{ Brokers []kafka.BrokerID }
+
+// Restart stops each broker, starts it, and lets it catch up before the next.
+type Restart struct{ Brokers []kafka.BrokerID }
+
+// Failover elects a new controller.
+type Failover struct{}
+
+const replicateFirst = "give them an in-sync replica on another broker first"
+
+func (c Stop) rehearse(r *rehearsal) {
+	ids := r.checkBrokers(c.Brokers)
+	for _, id := range ids {
+		r.blame(report.Error, "", func() { r.shutDown(id) }, id)
+	}
+	r.checkStalledMoves(ids)
+}
+
+func (c Lose) rehearse(r *rehearsal) {
+	ids := r.checkBrokers(c.Brokers)
+	r.blame(report.Error, "", func() { r.unregister(ids...) }, ids...)
+	r.checkStalledMoves(ids)
+}
+
+func (c Restart) rehearse(r *rehearsal) {
+	for _, id := range r.checkBrokers(c.Brokers) {
+		r.blame(report.Warning, " until the broker is back", func() { r.shutDown(id) }, id)
+		registration, _ := r.tree.Get(zkpaths.BrokerPath(id))
+		r.touchReplicas(id)
+		r.admin.Reconnect() // each broker has its own session
+		create := zkpaths.Write{Op: zkpaths.CreateEphemeral, Path: registration.Path, Data: registration.Data}
+		set := zkpaths.Write{Op: zkpaths.Set, Path: create.Path, Data: create.Data} // a broker learns its epoch from this
+		if r.halted() || !r.write(create, set) {
+			return
+		}
+		r.startBroker(id)
+		r.settle()
+	}
+}
+
+// The takeover was the change.
+func (Failover) rehearse(r *rehearsal) { r.checkRequestZnode() }
+
+// checkBrokers returns ids without repetitions, or nil unless all are registered.
+func (r *rehearsal) checkBrokers(ids []kafka.BrokerID) (distinct []kafka.BrokerID) {
+	for _, id := range ids {
+		if !r.running(id) {
+			r.fail("unknown-broker", brokerName(id), "no such broker is registered", "name only brokers that are running")
+		} else if !slices.Contains(distinct, id) {
+			distinct = append(distinct, id)
+		}
+	}
+	if r.has("unknown-broker", report.Error) {
+		return nil
+	}
+	if c := r.report.Controller; c == nil {
+		r.fail("no-controller", zkpaths.Controller, "no controller is known to be in charge, and without one no leader would move", "run doctor on the same source")
+	} else if slices.Contains(ids, c.ID) {
+		r.checkRequestZnode() // the next controller reads it
+		r.limit("broker %d is the controller: the failover that follows is not included (see rehearse failover)", c.ID)
+	}
+	return distinct
+}
+
+// checkStalledMoves warns of the moves in progress that need a broker that is gone.
+func (r *rehearsal) checkStalledMoves(gone []kafka.BrokerID) {
+	for _, tp := range r.state().MovingPartitions() {
+		p := r.state().Partition(tp)
+		for _, id := range gone {
+			if p != nil && slices.Contains(p.Assignment.Target(), id) {
+				r.warn("never-completes", tp.String(), "the move in progress would not end until "+brokerName(id)+" is back", "wait for the move, or cancel it")
+			}
+		}
+	}
+}
+
+// blame calls remove and reports the partitions that it leaves without a leader.
+func (r *rehearsal) blame(severity report.Severity, until string, remove func(), ids ...kafka.BrokerID) {
+	known := len(r.report.Windows)
+	remove()
+	lost := stillLeaderless(r.report.Windows[known:])
+	if len(lost) == 0 || r.halted() {
+		return
+	}
+	says := fmt.Sprintf("%s would have no leader%s: %s", report.Counted(len(lost), "partition"), until, report.Names(lost))
+	for _, id := range ids {
+		r.add(finding{"would-lose-leader", severity, says, replicateFirst}, brokerName(id))
+	}
+}
+
+// shutDown stops a broker even if it still leads partitions, as Kafka's does
+// once its retries are used up.
+func (r *rehearsal) shutDown(id kafka.BrokerID) {
+	r.request("ControlledShutdown", events.ControlledShutdown{Broker: id, BrokerEpoch: r.brokers[id].Epoch,
+		Reply: func(kafka.ErrorCode, []kafka.TopicPartition) {}})
+	r.unregister(id)
+}
+
+func (r *rehearsal) unregister(ids ...kafka.BrokerID) {
+	if r.halted() {
+		return
+	}
+	r.touchReplicas(ids...)
+	for _, id := range ids {
+		delete(r.brokers, id)
+		r.write(zkpaths.Write{Op: zkpaths.Delete, Path: zkpaths.BrokerPath(id), Version: zkpaths.AnyVersion})
+	}
+	r.settle()
+}
+
+func (r *rehearsal) touchReplicas(ids ...kafka.BrokerID) {
+	for _, replica := range r.state().ReplicasOn(ids) {
+		r.touch(replica.TopicPartition)
+	}
+}

@@ -1,0 +1,146 @@
+package rehearsal
+
+import (
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+)
+
+// Reassign starts the moves of a plan.
+type Reassign struct {
+	Moves      []zkpaths.Reassignment
+	Additional bool // even if other moves are in progress
+}
+
+// Cancel cancels the moves of the given partitions, or all if there are none.
+type Cancel struct{ Partitions []kafka.TopicPartition }
+
+func (c Reassign) rehearse(r *rehearsal) {
+	r.checkInProgress(c)
+	var rows []events.ReassignmentRow
+	for _, m := range c.Moves {
+		if row := (events.ReassignmentRow{Partition: m.Partition, Target: m.Replicas}); r.checkNames(row) {
+			rows = append(rows, row)
+		}
+	}
+	if r.opts.ByZnode {
+		r.checkPlanSize(c.Moves)
+	}
+	if r.failed() {
+		return
+	}
+	for _, row := range rows {
+		for _, id := range kafka.Without(row.Target, r.partition(row.Partition).before.Original()) {
+			delete(r.lagging, kafka.PartitionReplica{TopicPartition: row.Partition, Broker: id})
+		}
+	}
+	started := r.move(rows)
+	r.checkPlacement(started)
+	r.estimateCopy(started)
+}
+
+func (c Cancel) rehearse(r *rehearsal) {
+	tps := c.Partitions
+	if len(tps) == 0 {
+		tps = r.state().MovingPartitions()
+	}
+	var rows []events.ReassignmentRow
+	for _, tp := range tps {
+		if p := r.state().Partition(tp); p != nil && p.Assignment.Reassigning() {
+			rows = append(rows, events.ReassignmentRow{Partition: tp, Target: p.Assignment.Original(), Cancel: true})
+		} else {
+			r.report.Predicted[tp.String()] = kafka.NoReassignmentInProgress.String()
+		}
+	}
+	switch {
+	case len(rows) == 0:
+		r.fail("refused", "plan", "no such move is in progress", "")
+	case r.policy() == reassign.TwelveSteps:
+		r.fail("refused", "plan", "a move cannot be canceled below protocol version 2.4", "")
+	default:
+		r.move(rows)
+	}
+}
+
+func (r *rehearsal) policy() reassign.Policy { return reassign.PolicyOf(r.opts.Settings.Version) }
+
+// move submits rows, reports what becomes of them, and returns those that were accepted.
+func (r *rehearsal) move(rows []events.ReassignmentRow) (started []events.ReassignmentRow) {
+	losesLeader := make([]bool, len(rows))
+	for i, row := range rows {
+		p := r.state().Partition(row.Partition)
+		losesLeader[i] = reassign.CheckTarget(row.Target) == nil && reassign.CheckLeader(r.state(), p, p.Assignment.ReassignTo(row.Target)) != nil
+	}
+	r.checkRequestZnode()
+	submit := r.moveByRequest
+	if r.opts.ByZnode {
+		submit = r.moveByZnode
+	}
+	for i, answer := range submit(rows) {
+		tp := rows[i].Partition
+		if losesLeader[i] && answer.Error == kafka.InvalidReplicaAssignment {
+			r.report.Predicted[tp.String()] = answer.Error.String()
+			r.fail("would-lose-leader", tp.String(), "the controller refuses: "+answer.Message, "wait until a replica that stays is in sync")
+			r.differs(tp.String(), "accepts this and deletes the last in-sync replica")
+		} else if r.answered(tp.String(), answer) {
+			started = append(started, rows[i])
+			if p := r.state().Partition(tp); p != nil && r.state().Moving(tp) {
+				r.fail("never-completes", tp.String(), "the move would not end: "+r.stuckMove(p).Why,
+					"bring those brokers back in sync first; a move needs a leader and all its target replicas")
+			}
+		}
+	}
+	return started
+}
+
+func (r *rehearsal) moveByRequest(rows []events.ReassignmentRow) (answers []events.RowError) {
+	r.request("AlterPartitionReassignments", events.AlterReassignments{Partitions: rows, Reply: func(top kafka.ErrorCode, got []events.RowError) {
+		all := events.RowError{Error: top}
+		if top == kafka.UnsupportedVersion {
+			all.Message = "below protocol version 2.4 a move needs the znode (--by-znode)"
+		}
+		if answers = got; top != kafka.NoError {
+			answers = slices.Repeat([]events.RowError{all}, len(rows))
+		}
+	}})
+	return answers
+}
+
+// moveByZnode creates the request znode, keeping the other entries of one that
+// exists. A znode gets no response, so it returns what the controller's rules say.
+func (r *rehearsal) moveByZnode(rows []events.ReassignmentRow) []events.RowError {
+	answers := make([]events.RowError, len(rows))
+	var entries []zkpaths.Reassignment
+	named := map[kafka.TopicPartition]bool{}
+	for i, row := range rows {
+		entries, named[row.Partition] = append(entries, zkpaths.Reassignment{Partition: row.Partition, Replicas: row.Target}), true
+		a := r.state().Partition(row.Partition).Assignment
+		if _, no := decide.ZnodeMove(r.state(), r.policy(), entries[i]); no != nil && !a.Equal(kafka.ReplicaAssignment{Replicas: row.Target}) {
+			answers[i] = events.RowError{Error: no.Code, Message: no.Reason}
+		}
+	}
+	r.checkEntries(entries)
+	const path = zkpaths.ReassignPartitions
+	var writes []zkpaths.Write
+	if data, stat, code := r.zk.Tree.GetData(zkserver.Who{}, path); code != zkserver.NoNode {
+		old, err := zkpaths.DecodeReassignments(data, false)
+		if err != nil {
+			r.fail("refused", path, "the request znode cannot be read, so it is not replaced", "")
+			return nil
+		}
+		entries = append(entries, slices.DeleteFunc(old, func(e zkpaths.Reassignment) bool { return named[e.Partition] })...)
+		writes = append(writes, zkpaths.Write{Op: zkpaths.Delete, Path: path, Version: stat.Version})
+		r.differs(path, "notices a replaced request znode only at its next failover")
+	}
+	if len(rows) == 0 || !r.checkPlanSize(entries) ||
+		!r.write(append(writes, zkpaths.Write{Op: zkpaths.Create, Path: path, Data: zkpaths.EncodeReassignments(entries)})...) {
+		return nil
+	}
+	r.settle()
+	return answers
+}

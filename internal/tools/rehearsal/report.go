@@ -1,0 +1,150 @@
+package rehearsal
+
+import (
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Report is the result of a rehearsal (spec/operator.md §3.2).
+type Report struct {
+	report.Header
+	Says    string       `json:"says"` // the answer, followed by the limits
+	Assumed []Assumption `json:"assumed"`
+
+	Predicted map[string]string            `json:"predicted"` // error codes, by partition or topic
+	Moves     map[string]*Move             `json:"moves"`
+	Offline   []string                     `json:"offline"`
+	Windows   []*Window                    `json:"windows"`
+	Stuck     []Stuck                      `json:"stuck"`
+	Requests  map[kafka.BrokerID]*Requests `json:"requests"`
+	Writes    map[string]int               `json:"writes"` // by kind of znode
+	Copy      Copy                         `json:"copy"`
+	Steps     int                          `json:"steps"`
+	Takeover  Takeover                     `json:"takeover"`
+
+	StepList  []Step  `json:"step_list,omitempty"`
+	WriteList []Write `json:"write_list,omitempty"`
+
+	// After is the tree at the end. It is nil if no controller ran or the
+	// rehearsal was interrupted.
+	After *zkmeta.Tree `json:"-"`
+
+	// Cluster is the tree before the change, decoded.
+	Cluster *zkmeta.Cluster `json:"-"`
+
+	answer string
+	limits []string
+}
+
+func newReport(c *zkmeta.Cluster, assumed []Assumption) *Report {
+	return &Report{
+		Header: report.NewHeader("rehearse", c), Cluster: c, Assumed: assumed,
+		Predicted: map[string]string{}, Moves: map[string]*Move{}, Offline: []string{}, Windows: []*Window{}, Stuck: []Stuck{},
+		Requests: map[kafka.BrokerID]*Requests{}, Writes: map[string]int{},
+		Takeover: Takeover{Writes: map[string]int{}, Moves: map[string]*Move{}},
+	}
+}
+
+// Unread returns the report for a source that could not be read.
+func Unread(source report.Source, exit report.Exit, why error) *Report {
+	r := newReport(new(zkmeta.Cluster), []Assumption{})
+	r.Source, r.Exit, r.Complete, r.Accepted = source, exit, false, new(false)
+	r.answer = "not rehearsed: " + why.Error()
+	r.Says = r.answer
+	return r
+}
+
+// Assumption is a setting that the result depends on and the tree does not show.
+type Assumption struct {
+	Key   string `json:"key"`
+	Value string `json:"value"`
+	From  string `json:"from"`
+}
+
+// Move is what becomes of a partition. A missing leader or replica is -1.
+type Move struct {
+	Add             []kafka.BrokerID `json:"add"`
+	Remove          []kafka.BrokerID `json:"remove"`
+	Replicas        []kafka.BrokerID `json:"replicas"`
+	PreferredBefore kafka.BrokerID   `json:"preferred_before"`
+	PreferredAfter  kafka.BrokerID   `json:"preferred_after"`
+	LeaderBefore    kafka.BrokerID   `json:"leader_before"`
+	LeaderAfter     kafka.BrokerID   `json:"leader_after"`
+	ISRAfter        []kafka.BrokerID `json:"isr_after"`
+	LeaderEpochs    int32            `json:"leader_epochs"` // how often it was raised
+
+	partition kafka.TopicPartition
+}
+
+// The values of Window.What.
+const (
+	Leaderless  = "leaderless"
+	UnderMinISR = "under-min-isr"
+)
+
+// Window is a range of steps during which a partition refuses writes.
+type Window struct {
+	Partition string  `json:"partition"`
+	What      string  `json:"what"`
+	From      int     `json:"from"`
+	Steps     int     `json:"steps"`
+	Ends      *string `json:"ends"` // the event that ends it; nil if none does
+}
+
+// Stuck is a move, deletion or election that does not end.
+type Stuck struct {
+	About    string           `json:"about"`
+	WaitsFor []kafka.BrokerID `json:"waits_for"`
+	Why      string           `json:"why"`
+}
+
+// Requests counts what the controller sends to one broker.
+type Requests struct {
+	LeaderAndISR   int `json:"LeaderAndIsr"`
+	UpdateMetadata int `json:"UpdateMetadata"`
+	StopReplica    int `json:"StopReplica"`
+	Partitions     int `json:"partitions"` // rows in all of them
+}
+
+// Copy is the data that new replicas fetch from their leaders.
+type Copy struct {
+	Replicas int                      `json:"replicas"`
+	Bytes    *int64                   `json:"bytes,omitempty"`
+	In       map[kafka.BrokerID]int64 `json:"in,omitempty"`
+	Out      map[kafka.BrokerID]int64 `json:"out,omitempty"`
+	Seconds  *float64                 `json:"seconds,omitempty"`
+
+	throttle int64
+}
+
+// Takeover is what the election on the copy changed.
+type Takeover struct {
+	Writes map[string]int   `json:"writes"`
+	Moves  map[string]*Move `json:"moves"`
+}
+
+// Step is one event that the controller handled. Steps are numbered from 1.
+type Step struct {
+	Step     int            `json:"step"`
+	Event    string         `json:"event"`
+	Cause    string         `json:"cause"`
+	Writes   int            `json:"writes"`
+	Requests int            `json:"requests"`
+	Leaders  []LeaderChange `json:"leaders,omitempty"`
+}
+
+// LeaderChange is a change of the leader in a state znode.
+type LeaderChange struct {
+	Partition string         `json:"partition"`
+	From      kafka.BrokerID `json:"from"`
+	To        kafka.BrokerID `json:"to"`
+}
+
+// Write is a successful write during a step, or by a tool or broker after it.
+type Write struct {
+	Step int    `json:"step"`
+	Op   string `json:"op"`
+	Path string `json:"path"`
+	Data string `json:"data,omitempty"` // omitted below /config
+}

@@ -1,0 +1,97 @@
+package rehearsal
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// conclude sets the verdict of the report.
+func (r *rehearsal) conclude() {
+	rep := r.report
+	rep.Findings = append(rep.Findings, r.findings.list()...)
+	if r.ctx.Err() != nil {
+		rep.Exit, rep.Complete, rep.After = report.Interrupted, false, nil
+	}
+	rep.Conclude(report.Error)
+	rep.Accepted = new(!rep.Has(report.Error) && rep.Exit != report.Interrupted)
+	rep.answer = rep.verdict(r.provisos())
+	if r.ctrl != nil {
+		r.limit("no clients and no lag are emulated")
+		r.limit("time is counted in steps, not seconds")
+		r.limit("the controller is zkcontroller's, without automatic leader balancing")
+	}
+	rep.Says = strings.Join(append([]string{rep.answer}, rep.limits...), "; ")
+}
+
+// limit adds a remark on what the rehearsal cannot know.
+func (r *rehearsal) limit(format string, args ...any) {
+	r.report.limits = append(r.report.limits, fmt.Sprintf(format, args...))
+}
+
+// provisos returns what must be true for a favourable answer to hold.
+func (r *rehearsal) provisos() (all []string) {
+	if r.report.Controller == nil {
+		all = append(all, "a controller is elected first")
+	}
+	if r.reliesOnMinISR {
+		all = append(all, minISRKey+" is 1 (see --config)")
+	}
+	return all
+}
+
+// verdict returns the answer in one line. The findings must be sorted.
+func (r *Report) verdict(provisos []string) string {
+	word := "safe"
+	switch {
+	case r.Exit == report.Interrupted:
+		return "interrupted: the rehearsal did not finish"
+	case len(r.Offline) > 0:
+		return "not safe: " + report.Counted(len(r.Offline), "partition") + " would have no leader"
+	case !*r.Accepted:
+		f := r.Findings[0]
+		if f.Count > 1 {
+			f.About += fmt.Sprintf(" and %d more", f.Count-1)
+		}
+		return "not safe: " + f.About + ": " + f.Says
+	case !r.Complete:
+		word = "possible as far as the tree could be read"
+	case r.Has(report.Warning):
+		word = "possible, with warnings"
+	}
+	if len(provisos) > 0 {
+		word += ", if " + strings.Join(provisos, " and ")
+	}
+	return word + ": " + r.effect()
+}
+
+// effect returns the most important consequence of an accepted change.
+func (r *Report) effect() string {
+	leaders, deleted := 0, 0
+	for _, m := range r.Moves {
+		if len(m.Replicas) == 0 {
+			deleted++
+		} else if m.changesLeader() {
+			leaders++
+		}
+	}
+	unavailable := map[string]bool{}
+	for _, w := range r.Windows {
+		unavailable[w.Partition] = true
+	}
+	switch {
+	case len(unavailable) > 0:
+		return report.Counted(len(unavailable), "partition") + " would refuse writes for a time"
+	case len(r.Moves) == 0:
+		return "no partition would change"
+	case deleted > 0:
+		return "all records of " + report.Counted(deleted, "partition") + " would be deleted"
+	}
+	return fmt.Sprintf("%s would change, %s would move", report.Counted(len(r.Moves), "partition"), report.Counted(leaders, "leader"))
+}
+
+func (m *Move) changesLeader() bool {
+	return m.LeaderBefore != m.LeaderAfter && m.PreferredBefore != kafka.NoLeader && len(m.Replicas) > 0
+}

@@ -1,0 +1,130 @@
+package rehearsal
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// observe opens and closes the windows of the partitions that event touched.
+func (r *rehearsal) observe(event string) {
+	for _, p := range r.touched {
+		p.touched = false
+		if len(p.now.ISR) == 1 && len(p.before.ISR) > 1 && !r.reliesOnMinISR && !r.exempt(p) {
+			_, r.reliesOnMinISR = r.minISR(p)
+		}
+		what := r.condition(p)
+		if w := p.window; w != nil && w.What != what {
+			w.Steps, w.Ends, p.window = r.report.Steps-w.From, &event, nil
+		}
+		if p.window == nil && what != "" {
+			p.window = &Window{Partition: p.String(), What: what, From: r.report.Steps}
+			r.report.Windows = append(r.report.Windows, p.window)
+		}
+	}
+	r.touched = r.touched[:0]
+}
+
+// exempt reports whether p is not in service yet or is being deleted.
+func (r *rehearsal) exempt(p *partition) bool {
+	return !p.now.hasState || r.state().Queued(p.Topic) || r.state().Topic(p.Topic) == nil
+}
+
+// condition returns what is wrong with p and is new or worse than before, or "".
+func (r *rehearsal) condition(p *partition) string {
+	led := r.running(p.now.Leader)
+	switch {
+	case r.exempt(p):
+		return ""
+	case !led && !p.wasLeaderless:
+		return Leaderless
+	case led && r.shortfall(p) > p.wasShort:
+		return UnderMinISR
+	}
+	return ""
+}
+
+// shortfall returns how many live replicas the ISR of p is below its minimum.
+func (r *rehearsal) shortfall(p *partition) int {
+	inSync := 0
+	for _, id := range p.now.ISR {
+		if r.running(id) {
+			inSync++
+		}
+	}
+	least, _ := r.minISR(p)
+	return max(0, least-inSync)
+}
+
+// minISR returns the min.insync.replicas that the leader of p applies, and
+// whether that is only the assumed default.
+func (r *rehearsal) minISR(p *partition) (n int, assumed bool) {
+	config, changed := r.configs[p.Topic]
+	if t := r.cluster.Topic(p.Topic); t != nil && !changed {
+		config = t.Config.Payload
+	}
+	value := config[minISRKey]
+	for _, entity := range []string{strconv.Itoa(int(p.now.Leader)), zkpaths.DefaultEntity} {
+		if c := r.cluster.BrokerConfigs[entity]; c != nil && value == "" {
+			value = c.Payload[minISRKey]
+		}
+	}
+	if value != "" {
+		if n, err := strconv.Atoi(strings.TrimSpace(value)); err == nil {
+			return n, false
+		}
+	}
+	s := r.opts.Settings
+	return s.MinISR, s.MinISR == 1 && s.Origins[minISRKey] == ""
+}
+
+// stillLeaderless returns the partitions of the leaderless windows that are open, sorted.
+func stillLeaderless(windows []*Window) []string {
+	names := []string{}
+	for _, w := range windows {
+		if w.What == Leaderless && w.Ends == nil {
+			names = append(names, w.Partition)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// judgeWindows adds the findings that any change can have.
+func (r *rehearsal) judgeWindows() {
+	for _, w := range r.report.Windows {
+		if w.Ends == nil {
+			w.Steps = r.report.Steps - w.From
+		}
+		switch {
+		case w.What != UnderMinISR:
+		case w.Ends != nil:
+			r.warn(UnderMinISR, w.Partition, "the ISR would be below min.insync.replicas for a time; writes with acks=all fail meanwhile", "")
+		case !r.halted():
+			r.fail(UnderMinISR, w.Partition, "the ISR would stay below min.insync.replicas, so writes with acks=all would fail",
+				"let the other replicas catch up first, or add replicas")
+		}
+	}
+	if r.halted() {
+		return
+	}
+	r.report.Offline = stillLeaderless(r.report.Windows)
+	if !r.has("would-lose-leader", report.Error) {
+		for _, name := range r.report.Offline {
+			r.fail("would-lose-leader", name, "no leader would be left", "")
+		}
+	}
+	if r.has("unclean-election", report.Warning) { // it was asked for
+		return
+	}
+	for _, p := range r.partitions {
+		if p.unclean {
+			r.fail("unclean-election", p.String(), uncleanSays, "let the other replicas catch up first")
+		}
+	}
+}
+
+const uncleanSays = "a replica outside the ISR would become leader, and the records that it lacks would be lost"

@@ -1,0 +1,168 @@
+package zkshell
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+func serve(t *testing.T, tree *zkmeta.Tree) *zkstore.Session {
+	s, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{treetest.Serve(t, tree)}}, func(zkpaths.Notice) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = s.Close(context.Background()) })
+	return s
+}
+
+func create(p, data string) Request { return Request{Op: zkpaths.Create, Path: p, Data: []byte(data)} }
+func set(p, data string) Request    { return Request{Op: zkpaths.Set, Path: p, Data: []byte(data)} }
+func remove(p string) Request       { return Request{Op: zkpaths.Delete, Path: p, Recursive: true} }
+func forced(r Request) Request      { r.Force = true; return r }
+
+// write makes a change, which must fail with refusal unless that is "".
+func write(t *testing.T, store adminzk.Store, r Request, refusal string) (done int) {
+	t.Helper()
+	c, err := Prepare(t.Context(), store, r)
+	if err == nil {
+		done, err = c.Apply(t.Context())
+	}
+	if (err == nil) != (refusal == "") || !strings.Contains(fmt.Sprint(err), refusal) {
+		t.Errorf("%s: got %v, want %q", r.Path, err, refusal)
+	}
+	return done
+}
+
+func TestRefusals(t *testing.T) {
+	g := treetest.Healthy()
+	g.Put(zkmeta.Znode{Path: "/app/locked", Code: zkpaths.NoAuth})
+	s := serve(t, g.Tree)
+	for refusal, r := range map[string]Request{
+		"cannot be deleted":       forced(remove("/")),
+		"topics delete":           remove("/brokers/topics/pay"),
+		"stop them first":         remove("/controller_epoch"),
+		"seen epoch 5":            set("/controller_epoch", "4"),
+		"refuse to start":         set("/cluster/id", `{"version":"1","id":"x"}`),
+		"broker 12 would":         remove("/brokers/ids/12"),
+		"nothing was deleted":     remove("/app"),
+		"-R deletes":              {Op: zkpaths.Delete, Path: "/app"},
+		"no permission":           set("/app/locked", ""),
+		"its ACL":                 create("/app/locked/x", ""),
+		"parent: /no: no such":    create("/no/x", ""),
+		"ephemeral":               create("/controller/x", ""),
+		"invalid-broker-id":       create("/brokers/ids/x", ""),
+		"persistent-registration": create("/brokers/ids/9", `{"version":1,"host":"h","port":1}`),
+		"unknown-field":           create("/admin/reassign_partitions", `{"version":1,"partitions":[],"x":1}`),
+		"invalid-json":            set("/config/topics/pay", "{"),
+		"znode-too-large":         forced(create("/big", strings.Repeat("x", maxWrite))),
+	} {
+		write(t, s, r, refusal)
+	}
+	write(t, s, create("/big", strings.Repeat("x", maxWrite-4)), "")
+
+	s = serve(t, treetest.Below("/kafka", treetest.Healthy().Tree))
+	write(t, s, remove("/kafka/brokers/topics"), "topics delete")
+	write(t, s, remove("/kafka"), "without a registration")
+	write(t, serve(t, treetest.New().Tree), remove("/brokers"), "")
+}
+
+func TestOutdatedRemedies(t *testing.T) {
+	const topic = "/brokers/topics/solo"
+	assign := func(id, partitions string) Request {
+		return set(topic, `{"version":3,"topic_id":"`+id+`AECAwQFBgcICQoLDA0ODw","partitions":{`+partitions+`}}`)
+	}
+	g := treetest.Healthy()
+	g.Topic("solo", treetest.IDs{13}, treetest.IDs{12})
+	g.State("pay", 7, 11, 11)
+	g.Set("/config/topics/ghost", nil)
+	s := serve(t, g.Tree)
+	write(t, s, remove("/config/topics/pay"), "the topic exists")
+	write(t, s, remove("/config/topics/ghost"), "")
+	write(t, s, remove("/brokers/topics/pay/partitions/1"), "12 leads pay-1")
+	write(t, s, remove("/brokers/topics/pay/partitions/7"), "")
+
+	write(t, s, forced(set(topic, "{")), "")
+	write(t, s, assign("A", `"0":[13]`), "12 leads solo-1")
+	write(t, s, assign("A", `"0":[13],"1":[12]`), "")
+	write(t, s, assign("B", `"0":[13],"1":[12]`), "an earlier topic")
+
+	startEmpty := []Request{assign("A", `"0":[11],"1":[12]`), remove(topic + "/partitions/0/state")}
+	for _, r := range startEmpty {
+		write(t, s, r, "13 leads solo-0")
+	}
+	write(t, s, forced(remove("/brokers/ids/13")), "")
+	for _, r := range startEmpty {
+		write(t, s, r, "")
+	}
+}
+
+func TestRollbackOfAMigration(t *testing.T) {
+	g := treetest.Healthy()
+	g.Set(zkpaths.Controller, zkpaths.EncodeController(zkpaths.ControllerNode{Version: 2, Broker: 500, KRaftEpoch: 4}))
+	g.Set(zkpaths.Migration, zkpaths.EncodeMigration(zkpaths.MigrationState{KRaftController: 500}))
+	s, marker := serve(t, g.Tree), create("/admin/delete_topics/pay", "")
+	write(t, s, marker, "KRaft")
+	write(t, s, create("/kafka-acl", ""), "KRaft")
+	write(t, s, forced(create("/admin/x", "")), "")
+	write(t, s, create("/administrator", ""), "")
+	for i, r := range []Request{set(zkpaths.ControllerEpoch, "9"), remove(zkpaths.Migration), remove(zkpaths.Controller)} {
+		want := "phase " + []string{"copying", "copying", "half-cleared"}[i]
+		write(t, s, r, want+"; to roll it back, stop all KRaft controllers")
+		if c, err := Prepare(t.Context(), s, forced(r)); err != nil || !strings.Contains(c.String(), want) {
+			t.Errorf("%s: got %v, %v; want %q", r.Path, c, err, want)
+		}
+		write(t, s, forced(r), "")
+	}
+	write(t, s, marker, "")
+}
+
+// racing is a store on which something happens right before each transaction.
+type racing struct {
+	adminzk.Store
+	first func()
+}
+
+func (r racing) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
+	r.first()
+	return r.Store.Transact(ctx, writes)
+}
+
+func TestChangeAfterTheLastCheck(t *testing.T) {
+	g := treetest.Healthy()
+	for i := range transactionSize + 5 {
+		g.Set(fmt.Sprint("/app/", i), nil)
+	}
+	s := serve(t, g.Tree)
+	after := func(r Request) racing { return racing{s, func() { write(t, s, r, "") }} }
+	write(t, after(set(zkpaths.ControllerEpoch, "6")), remove(zkpaths.Controller), "in the meantime")
+	if done := write(t, after(set("/app/0", "x")), remove("/app"), "/app/0: another"); done != transactionSize {
+		t.Errorf("%d nodes were deleted, want %d", done, transactionSize)
+	}
+}
+
+func TestWatcher(t *testing.T) {
+	s, w := serve(t, zkmeta.NewTree()), Watcher{Path: "/a"}
+	step := func(want string, requests ...Request) {
+		t.Helper()
+		for _, r := range requests {
+			write(t, s, r, "")
+		}
+		if e, err := w.Poll(t.Context(), s); err != nil || !strings.HasSuffix(fmt.Sprint(e), want) {
+			t.Errorf("got %q, %v; want %q", e, err, want)
+		}
+	}
+	step("/a missing\n")
+	step("<nil>")
+	step("/a created, version 0\n+ x\n", create("/a", "x"))
+	step("/a recreated, version 0\n", remove("/a"), create("/a", "x"))
+	step("/a changed, version 2 (1 version not seen)\n- x\n+ z\n", set("/a", "y"), set("/a", "z"))
+	step("/a children\n+ child b\n", create("/a/b", ""))
+	step("/a deleted\n- z\n- child b\n", remove("/a"))
+}
