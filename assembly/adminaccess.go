@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/access"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/feed"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
-	"github.com/zkcontroller/zkcontroller/internal/security/x509name"
+	"github.com/zkcontroller/zkcontroller/internal/security/principal"
 )
 
 // secureAdmin applies shown.Security to server, and returns the listener that it must serve.
@@ -55,7 +55,7 @@ func checkRight(shown cluster.Shown, r *http.Request) error {
 	case feed.Path:
 		op = kmsg.ACLOperationDescribe
 	}
-	subject, err := x509name.Format(r.TLS.VerifiedChains[0][0].RawSubject)
+	subject, err := principal.FormatDN(r.TLS.VerifiedChains[0][0].RawSubject)
 	name, mapped := shown.Security.Rules.Name(subject)
 	if err != nil || !mapped {
 		return fmt.Errorf("the certificate %q names no user; add a rule to ssl.principal.mapping.rules", subject)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/viper"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/configproviders"
+	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
@@ -31,7 +31,7 @@ func Load(src Source) (*Config, error) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(file)) {
 		c.settings[key] = Setting{Key: key, Value: strings.TrimSpace(file[key]), Origin: "file " + src.File}
-		if !hasField(key) && !strings.HasPrefix(key, configproviders.Key) && (src.Also == nil || !src.Also(key)) {
+		if !hasField(key) && !strings.HasPrefix(key, propfile.ProvidersKey) && (src.Also == nil || !src.Also(key)) {
 			c.unknown = append(c.unknown, key)
 		}
 	}

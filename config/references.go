@@ -1,15 +1,15 @@
 package config
 
-import "github.com/zkcontroller/zkcontroller/internal/base/configproviders"
+import "github.com/zkcontroller/zkcontroller/internal/base/propfile"
 
 // resolveReferences replaces references such as ${env:NAME} by the providers of the file.
 func (c *Config) resolveReferences(file map[string]string) {
 	c.unresolved = map[string]error{}
 	for _, key := range c.GivenKeys() {
 		s := c.settings[key]
-		value, err := configproviders.Resolve(s.Value, file)
+		value, err := propfile.Resolve(s.Value, file)
 		if err != nil {
-			c.unresolved[key] = s.Refuse(err.Error(), configproviders.Remedy)
+			c.unresolved[key] = s.Refuse(err.Error(), propfile.ReferenceRemedy)
 		}
 		c.settings[key] = Setting{key, value, s.Origin}
 	}

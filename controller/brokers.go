@@ -9,7 +9,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -292,7 +291,7 @@ func (c *Controller) readBrokers(ctx context.Context) (brokers []kafka.Broker, u
 	}
 	unreadable = map[kafka.BrokerID]int64{}
 	for i, id := range ids {
-		if nodes[i].Code == zkpaths.NoNode || adminzk.IsControllerRegistration(nodes[i].Data) {
+		if nodes[i].Code == zkpaths.NoNode || decide.IsControllerRegistration(nodes[i].Data) {
 			continue
 		}
 		if b, ok := c.decodeBroker(id, nodes[i]); ok {

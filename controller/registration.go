@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 
-	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -26,10 +26,10 @@ func (c *Controller) register(ctx context.Context) error {
 		return err
 	}
 	var writes []zkpaths.Write
-	if adminzk.IsControllerRegistration(old.Data) { // of an earlier session, which a takeover has cut short
+	if decide.IsControllerRegistration(old.Data) { // of an earlier session, which a takeover has cut short
 		writes = append(writes, zkpaths.Write{Op: zkpaths.Delete, Path: path, Version: old.Stat.Version})
 	}
-	c.candidacy.registration = adminzk.ControllerRegistration(zkpaths.Registration{Broker: *c.opts.Self, Version: version,
+	c.candidacy.registration = decide.ControllerRegistration(zkpaths.Registration{Broker: *c.opts.Self, Version: version,
 		JMXPort: -1, Timestamp: c.wallClock().UnixMilli()})
 	writes = append(writes, zkpaths.Write{Op: zkpaths.CreateEphemeral, Path: path, Data: c.candidacy.registration})
 	out, err := c.store.Write(ctx, c.state.EpochVersion, writes)

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/security/principal"
-	"github.com/zkcontroller/zkcontroller/internal/security/x509name"
 )
 
 // startTLS performs the handshake. Without SASL it also determines the principal.
@@ -35,7 +34,7 @@ func (p *peer) startTLS() error {
 }
 
 func certificatePrincipal(c *x509.Certificate, rules *principal.Rules) (string, error) {
-	subject, err := x509name.Format(c.RawSubject)
+	subject, err := principal.FormatDN(c.RawSubject)
 	if err != nil {
 		return "", err
 	}

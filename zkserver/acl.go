@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/security/x509name"
+	"github.com/zkcontroller/zkcontroller/internal/security/principal"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -233,7 +233,7 @@ func (t *Tree) validEntry(a ACL) bool {
 	case "sasl":
 		return t.Access.SASL && isPrincipal(a.ID)
 	case "x509":
-		return t.Access.X509 && x509name.Valid(a.ID)
+		return t.Access.X509 && principal.ValidDN(a.ID)
 	}
 	return false
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"github.com/zkcontroller/zkcontroller/internal/security/x509name"
+	"github.com/zkcontroller/zkcontroller/internal/security/principal"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -61,7 +61,7 @@ func (c *conn) certificateIdentities() ([]Identity, error) {
 	if len(chains) == 0 {
 		return nil, nil
 	}
-	name, err := x509name.Format(chains[0][0].RawSubject)
+	name, err := principal.FormatDN(chains[0][0].RawSubject)
 	if err != nil {
 		return nil, err
 	}

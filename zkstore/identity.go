@@ -13,7 +13,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/zkcontroller/zkcontroller/internal/security/x509name"
+	"github.com/zkcontroller/zkcontroller/internal/security/principal"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -133,7 +133,7 @@ func subject(c *tls.Config) (string, bool) {
 	if err != nil {
 		return "", false
 	}
-	name, err := x509name.Format(leaf.RawSubject)
+	name, err := principal.FormatDN(leaf.RawSubject)
 	return name, err == nil
 }
 

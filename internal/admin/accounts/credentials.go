@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/admin/configchanges"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -24,7 +23,7 @@ type Credentials struct {
 	users    atomic.Pointer[map[string]map[string]string] // configurations by user name
 
 	busy   *semaphore.Weighted // held from reading until publishing; guards the fields below
-	feed   configchanges.Feed
+	feed   adminzk.NotificationListener
 	loaded bool // no notification was missed
 }
 
@@ -53,10 +52,10 @@ func (c *Credentials) update(ctx context.Context, all bool) error {
 	}
 	defer c.busy.Release(1)
 	if all = all || !c.loaded; all {
-		c.feed = configchanges.Feed{}
+		c.feed = adminzk.NotificationListener{}
 	}
 	names, err := c.changed(ctx)
-	if errors.Is(err, configchanges.ErrNoParent) { // this is the cluster's first node
+	if errors.Is(err, adminzk.ErrNoParent) { // this is the cluster's first node
 		all = true
 		parents := []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Config}, {Op: zkpaths.Create, Path: zkpaths.ConfigChanges}}
 		if _, err = c.accounts.store.Write(ctx, zkpaths.Unfenced, parents); err == nil {

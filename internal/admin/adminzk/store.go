@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -105,7 +106,7 @@ func Registrations(ctx context.Context, z Reader) (brokers []zkpaths.Registratio
 		if n.Code == zkpaths.NoNode {
 			continue // it left between the two reads
 		}
-		if IsControllerRegistration(n.Data) {
+		if decide.IsControllerRegistration(n.Data) {
 			continue
 		}
 		r, err := zkpaths.DecodeBroker(ids[i], n.Data)

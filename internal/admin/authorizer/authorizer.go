@@ -9,7 +9,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/admin/configchanges"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 )
 
@@ -36,7 +35,7 @@ type Authorizer struct {
 	// busy is held from reading ACLs until publishing them, so that an older state never
 	// replaces a newer one. It guards the fields below.
 	busy     *semaphore.Weighted
-	feeds    [len(changePrefixes)]configchanges.Feed
+	feeds    [len(changePrefixes)]adminzk.NotificationListener
 	reported map[acls.Pattern]bool // unreadable znodes that were logged
 }
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/admin/configchanges"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -100,7 +100,7 @@ func (a *Authorizer) poll(ctx context.Context) (err error) {
 		}
 	}
 	var patterns []acls.Pattern
-	collect := func(notifications []configchanges.Notification) error {
+	collect := func(notifications []adminzk.Notification) error {
 		for _, n := range notifications {
 			if p, ok := decodeNotification(n.Data); ok {
 				patterns = append(patterns, p)

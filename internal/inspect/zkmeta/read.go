@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -192,7 +192,7 @@ func (r reader) readBrokers() {
 	for i := range c.Brokers {
 		b := &c.Brokers[i]
 		get(r, zkpaths.BrokerPath(b.ID), &b.Value, func(data []byte) (zkpaths.Registration, error) {
-			if adminzk.IsControllerRegistration(data) {
+			if decide.IsControllerRegistration(data) {
 				b.Status = Missing // it is no broker
 			}
 			registration, err := zkpaths.DecodeBroker(b.ID, data)

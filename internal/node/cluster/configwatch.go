@@ -9,7 +9,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/admin/configchanges"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -22,7 +21,7 @@ const configRetry = time.Second
 // notifications.
 type configWatch struct {
 	fired chan struct{} // has one token when the children may have changed
-	feed  configchanges.Feed
+	feed  adminzk.NotificationListener
 }
 
 func newConfigWatch() *configWatch { return &configWatch{fired: make(chan struct{}, 1)} }

@@ -19,6 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/listeners"
@@ -432,7 +433,7 @@ func (p *process) refuseTakenID(ctx context.Context, s adminzk.Store) error {
 	if err != nil {
 		return err
 	}
-	if ok && !adminzk.IsControllerRegistration(n.Data) {
+	if ok && !decide.IsControllerRegistration(n.Data) {
 		return refused("a live broker has the id %d (%s); give the controller another --broker-id", p.o.Rules.ID, path)
 	}
 	return nil

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/metaproperties"
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -22,7 +21,7 @@ func directoryIDs(p BrokerOptions) ([][16]byte, error) {
 	}
 	var ids [][16]byte
 	for _, dir := range p.LogDirs {
-		path := filepath.Join(dir, metaproperties.FileName)
+		path := filepath.Join(dir, propfile.MetaFileName)
 		id, err := ensureDirectoryID(path)
 		if err != nil {
 			return nil, fmt.Errorf("%s: directory.id: %w; repair the file; taking its folder out of log.dirs would drop the replicas in it", path, err)

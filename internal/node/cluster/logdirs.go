@@ -11,7 +11,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/base/metaproperties"
+	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -52,7 +52,7 @@ func claimLogDirs(dirs []string, id int32, cluster string, log logrus.FieldLogge
 			return fmt.Errorf("log.dirs: %w; give folders that can be made", err)
 		}
 		next := path + ".tmp"
-		if err := os.WriteFile(next, metaproperties.Properties{BrokerID: &id, ClusterID: cluster}.Encode(), 0o644); err != nil {
+		if err := os.WriteFile(next, propfile.Meta{BrokerID: &id, ClusterID: cluster}.Encode(), 0o644); err != nil {
 			return fmt.Errorf("log.dirs: %w; give folders that can be written", err)
 		}
 		if err := os.Rename(next, path); err != nil {
@@ -97,8 +97,8 @@ func refusedUnlessIO(err error) error {
 	return &Error{Refused, err}
 }
 
-func readMetaProperties(dir string) (path string, m metaproperties.Properties, ok bool, err error) {
-	path = filepath.Join(dir, metaproperties.FileName)
+func readMetaProperties(dir string) (path string, m propfile.Meta, ok bool, err error) {
+	path = filepath.Join(dir, propfile.MetaFileName)
 	data, err := userfile.Read(path, userfile.Settings)
 	if errors.Is(err, os.ErrNotExist) {
 		return path, m, false, nil
@@ -106,7 +106,7 @@ func readMetaProperties(dir string) (path string, m metaproperties.Properties, o
 	if err != nil {
 		return path, m, false, fmt.Errorf("log.dirs: %w; give folders that can be read", err)
 	}
-	m, err = metaproperties.Parse(path, data)
+	m, err = propfile.ParseMeta(path, data)
 	return path, m, err == nil, err
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/accounts"
-	"github.com/zkcontroller/zkcontroller/internal/admin/configchanges"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -63,7 +63,7 @@ func (q *clientQuotas) poll(ctx context.Context, w *configWatch, s *zkstore.Sess
 		}
 		return q.stored.Update(ctx, s, changes)
 	})
-	if errors.Is(err, configchanges.ErrNoParent) {
+	if errors.Is(err, adminzk.ErrNoParent) {
 		return w.watchParent(ctx, s)
 	}
 	return err

@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -194,7 +195,7 @@ func TestRegistrationEndsWithTheTerm(t *testing.T) {
 		}
 		// An earlier process of this controller has crashed, and its session has not ended yet.
 		r.write(zkpaths.Create, zkpaths.Controller, string(zkpaths.EncodeController(zkpaths.ControllerNode{Broker: 900, KRaftEpoch: -1})))
-		r.write(zkpaths.Create, zkpaths.BrokerPath(900), string(adminzk.ControllerRegistration(zkpaths.Registration{})))
+		r.write(zkpaths.Create, zkpaths.BrokerPath(900), string(decide.ControllerRegistration(zkpaths.Registration{})))
 		first := r.startController(900, registering, takingOver)
 		r.untilReady(first, 0)
 		r.startController(902, registering).stop()

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/configproviders"
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/base/spelling"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
@@ -103,10 +102,10 @@ func (p properties) get(key string) string {
 func (p properties) resolve() (err error) {
 	written := maps.Clone(p.values)
 	for _, key := range slices.Sorted(maps.Keys(written)) {
-		if strings.HasPrefix(key, configproviders.Key) {
+		if strings.HasPrefix(key, propfile.ProvidersKey) {
 			p.used[key] = true
-		} else if p.values[key], err = configproviders.Resolve(written[key], written); err != nil {
-			return refuse(key, err.Error(), configproviders.Remedy)
+		} else if p.values[key], err = propfile.Resolve(written[key], written); err != nil {
+			return refuse(key, err.Error(), propfile.ReferenceRemedy)
 		}
 	}
 	return nil

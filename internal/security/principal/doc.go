@@ -1,3 +1,4 @@
-// Package principal maps the subject of a client certificate to a user name, as Kafka's
+// Package principal turns the subject of a client certificate into the name that ACLs use. It writes
+// distinguished names as Java does (RFC 2253), and maps them to user names as Kafka's
 // ssl.principal.mapping.rules do (spec/security.md §5.1).
 package principal

@@ -5,14 +5,14 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/admin/configchanges"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // configFollower follows /config/changes for one broker, with the emulated brokers' code.
 type configFollower struct {
-	feed  configchanges.Feed
+	feed  adminzk.NotificationListener
 	store *sim.Store
 	due   bool // its watch has fired, or is not set
 }
@@ -36,7 +36,7 @@ func (p *player) followConfigChanges() {
 		f.due = false
 		// These brokers keep no logs, so there is nothing to apply a configuration to.
 		err := f.feed.Poll(p.ctx, f.store, p.w.ZK.Time(), func([]zkpaths.ConfigChange) error { return nil })
-		if errors.Is(err, configchanges.ErrNoParent) {
+		if errors.Is(err, adminzk.ErrNoParent) {
 			f.due = true
 		} else if err != nil {
 			p.fail("broker %d: %v", id, err)

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/metaproperties"
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 )
@@ -90,7 +89,7 @@ func (s *search) addFile(path string) error {
 	}
 	// Old clients have zookeeper.connect too.
 	client := f.has("group.id") || f.has("bootstrap.servers")
-	if filepath.Base(path) == metaproperties.FileName || !slices.ContainsFunc(serverKeys, f.has) && (client || !f.has(keyZooKeeper)) {
+	if filepath.Base(path) == propfile.MetaFileName || !slices.ContainsFunc(serverKeys, f.has) && (client || !f.has(keyZooKeeper)) {
 		return fmt.Errorf("%s is %w", path, errNoServer)
 	}
 	s.files = append(s.files, f)

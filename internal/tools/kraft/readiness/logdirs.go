@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/metaproperties"
+	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -39,7 +39,7 @@ func (l *look) localDirs(files []*File) (dirs []logDir) {
 	var elsewhere []string
 	for _, f := range files {
 		for _, path := range append(f.logDirs(), f.list(keyMetadataDir)...) {
-			meta, err := readFile(filepath.Join(path, metaproperties.FileName))
+			meta, err := readFile(filepath.Join(path, propfile.MetaFileName))
 			if id, ok := f.id(); err != nil || !ok || !meta.is(id) {
 				elsewhere = append(elsewhere, f.Path)
 			} else if !slices.ContainsFunc(dirs, func(d logDir) bool { return os.SameFile(d.meta.info, meta.info) }) {

@@ -1,4 +1,4 @@
-package configproviders
+package propfile
 
 import (
 	"cmp"
@@ -10,15 +10,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 )
 
-// Key lists the providers. The keys of each begin with Key, a dot and its name.
-const Key = "config.providers"
+// ProvidersKey lists the providers. The keys of each begin with ProvidersKey, a dot and its name.
+const ProvidersKey = "config.providers"
 
-// Remedy applies to every error of Resolve.
-const Remedy = "correct the reference or " + Key + ", or give the value itself"
+// ReferenceRemedy applies to every error of Resolve.
+const ReferenceRemedy = "correct the reference or " + ProvidersKey + ", or give the value itself"
 
 const classPrefix = "org.apache.kafka.common.config.provider."
 
@@ -28,16 +27,16 @@ var reference = regexp.MustCompile(`\$\{([^}]*?):(?:([^}]*?):)?([^}]*?)\}`)
 // Resolve replaces the references in value, using the providers that config declares.
 // Its errors quote only references to declared providers, since other text may be a password.
 func Resolve(value string, config map[string]string) (resolved string, err error) {
-	declared := split(config[Key])
+	declared := split(config[ProvidersKey])
 	resolved = reference.ReplaceAllStringFunc(value, func(text string) string {
 		m := reference.FindStringSubmatch(text)
 		if !slices.Contains(declared, m[1]) {
 			if len(declared) > 0 || slices.Contains([]string{"env", "file", "dir", "directory"}, m[1]) {
-				err = cmp.Or(err, errors.New("a reference names a provider that is not in "+Key))
+				err = cmp.Or(err, errors.New("a reference names a provider that is not in "+ProvidersKey))
 			}
 			return text
 		}
-		found, failure := provider{Key + "." + m[1] + ".", config}.get(m[2], m[3])
+		found, failure := provider{ProvidersKey + "." + m[1] + ".", config}.get(m[2], m[3])
 		if failure != nil {
 			err = cmp.Or(err, fmt.Errorf("cannot resolve %s: %w", text, failure))
 		}
@@ -106,7 +105,7 @@ func (p provider) property(path, name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	values, err := propfile.ParseUTF8([]byte(text)) // as Kafka reads it
+	values, err := ParseUTF8([]byte(text)) // as Kafka reads it
 	if err != nil {
 		return "", err
 	}

@@ -1,7 +1,4 @@
-// Package configchanges follows the notifications of configuration or ACL changes for
-// one broker, and removes the old ones (Kafka's ZkNodeChangeNotificationListener).
-// It has no clock and no goroutine, so a simulation can step it.
-package configchanges
+package adminzk
 
 import (
 	"context"
@@ -11,18 +8,19 @@ import (
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// retention is how long a notification stays, so that every broker has seen it.
-const retention = 15 * time.Minute
+// notificationRetention is how long a notification stays, so that every broker has seen it.
+const notificationRetention = 15 * time.Minute
 
 // ErrNoParent reports that the notifications' parent does not exist yet, so no watch is set.
 var ErrNoParent = errors.New("does not exist")
 
-// Feed is one broker's position in the notifications. The zero value is ready.
-type Feed struct {
+// NotificationListener follows the notifications of configuration or ACL changes for one broker, and
+// removes the old ones (Kafka's ZkNodeChangeNotificationListener). It has no clock and no goroutine,
+// so a simulation can step it. The zero value is ready.
+type NotificationListener struct {
 	parent  int64         // the zxid that created the parent
 	next    int64         // the lowest sequence number not handled yet
 	handled []handledNode // not removed yet, oldest first
@@ -36,7 +34,7 @@ type handledNode struct {
 // Poll sets the watch on /config/changes, passes new notifications to handle, and
 // removes all that are older than 15 minutes. If handle fails, the next Poll
 // passes them again. A notification that cannot be decoded is left out.
-func (f *Feed) Poll(ctx context.Context, z adminzk.ReadWriter, now time.Time, handle func([]zkpaths.ConfigChange) error) error {
+func (f *NotificationListener) Poll(ctx context.Context, z ReadWriter, now time.Time, handle func([]zkpaths.ConfigChange) error) error {
 	return f.PollPrefix(ctx, z, zkpaths.ConfigChangePrefix, now, func(notifications []Notification) error {
 		var changes []zkpaths.ConfigChange
 		for _, n := range notifications {
@@ -55,7 +53,7 @@ type Notification struct {
 }
 
 // PollPrefix is like Poll for the sequential znodes whose paths begin with prefix.
-func (f *Feed) PollPrefix(ctx context.Context, z adminzk.ReadWriter, prefix string, now time.Time, handle func([]Notification) error) error {
+func (f *NotificationListener) PollPrefix(ctx context.Context, z ReadWriter, prefix string, now time.Time, handle func([]Notification) error) error {
 	reads, next, err := f.list(ctx, z, prefix)
 	if err != nil {
 		return err
@@ -83,18 +81,18 @@ func (f *Feed) PollPrefix(ctx context.Context, z adminzk.ReadWriter, prefix stri
 }
 
 // list returns the reads of the new notifications, in order, and the position after them.
-func (f *Feed) list(ctx context.Context, z adminzk.ReadWriter, prefix string) (reads []zkpaths.Read, next int64, err error) {
+func (f *NotificationListener) list(ctx context.Context, z ReadWriter, prefix string) (reads []zkpaths.Read, next int64, err error) {
 	parent := path.Dir(prefix)
 	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: parent, Watch: true}})
 	if err != nil {
 		return nil, 0, fmt.Errorf("list %s: %w", parent, err)
 	}
 	if nodes[0].Code == zkpaths.NoNode {
-		*f = Feed{}
+		*f = NotificationListener{}
 		return nil, 0, fmt.Errorf("%s %w", parent, ErrNoParent)
 	}
 	if created := nodes[0].Stat.Czxid; nodes[0].Code == zkpaths.OK && created != f.parent {
-		*f = Feed{parent: created} // a new parent counts from 0 again
+		*f = NotificationListener{parent: created} // a new parent counts from 0 again
 	}
 	next = f.next
 	var paths []string
@@ -111,10 +109,10 @@ func (f *Feed) list(ctx context.Context, z adminzk.ReadWriter, prefix string) (r
 	return reads, next, nodes[0].Error(parent)
 }
 
-func (f *Feed) purge(ctx context.Context, z adminzk.ReadWriter, now time.Time) error {
+func (f *NotificationListener) purge(ctx context.Context, z ReadWriter, now time.Time) error {
 	var writes []zkpaths.Write
 	for _, n := range f.handled {
-		if now.Sub(n.written) <= retention {
+		if now.Sub(n.written) <= notificationRetention {
 			break
 		}
 		writes = append(writes, zkpaths.Write{Op: zkpaths.Delete, Path: n.path, Version: zkpaths.AnyVersion})

@@ -1,4 +1,4 @@
-package configproviders
+package propfile
 
 import (
 	"os"
@@ -19,10 +19,10 @@ func TestResolve(t *testing.T) {
 	t.Setenv("APP_A", "$1${env:APP_A}")
 	t.Setenv("NOT_APP_A", "s3cr3t")
 	config := map[string]string{
-		Key:                "env, f,d,vault",
-		Key + ".env.class": classPrefix + "EnvVarConfigProvider", Key + ".env.param.allowlist.pattern": "APP_.*",
-		Key + ".f.class": classPrefix + "FileConfigProvider", Key + ".f.param.allowed.paths": "in",
-		Key + ".d.class": classPrefix + "DirectoryConfigProvider", Key + ".vault.class": "com.example.Vault",
+		ProvidersKey:                "env, f,d,vault",
+		ProvidersKey + ".env.class": classPrefix + "EnvVarConfigProvider", ProvidersKey + ".env.param.allowlist.pattern": "APP_.*",
+		ProvidersKey + ".f.class": classPrefix + "FileConfigProvider", ProvidersKey + ".f.param.allowed.paths": "in",
+		ProvidersKey + ".d.class": classPrefix + "DirectoryConfigProvider", ProvidersKey + ".vault.class": "com.example.Vault",
 	}
 	for value, want := range map[string]string{
 		"${env:APP_A}": "$1${env:APP_A}", "x ${f:in/all:a} ${d:in:one}": "x sécret whole", "${group}": "${group}",

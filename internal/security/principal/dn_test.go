@@ -1,4 +1,4 @@
-package x509name
+package principal
 
 import (
 	"encoding/asn1"
@@ -43,16 +43,16 @@ func TestDistinguishedNames(t *testing.T) {
 		{name([]pair{{serial, text(asn1.TagPrintableString, "12")}}, []pair{{mail, text(asn1.TagIA5String, "x@y")}}, []pair{{cn, text(asn1.TagUTF8String, "Zoë")}, {o, text(asn1.TagUTF8String, "b")}}),
 			"CN=Zoë+O=b,1.2.840.113549.1.9.1=#1603784079,2.5.4.5=#13023132"},
 	} {
-		if got, err := Format(tc.raw); got != tc.want || err != nil {
+		if got, err := FormatDN(tc.raw); got != tc.want || err != nil {
 			t.Errorf("%q, %v, want %q", got, err, tc.want)
 		}
 	}
-	if got, err := Format([]byte{1, 2}); err == nil {
+	if got, err := FormatDN([]byte{1, 2}); err == nil {
 		t.Errorf("two bytes are %q", got)
 	}
 	for s, ok := range map[string]bool{"": true, "CN=a": true, "cn=a\\,b,O=\"x,y\";C=CH": true, "CN=": true, "1.2.3=#0401ff": true, "OID.1.2.3=x": true,
 		"CN=a+OU=b": true, "foo": false, "FOO=x": false, "CN=a,": false, "CN=a,,": false, "=x": false, `foo\`: false, `CN=a\`: false, `CN=a\\`: true} {
-		if Valid(s) != ok {
+		if ValidDN(s) != ok {
 			t.Errorf("%q is taken for a distinguished name: %v", s, !ok)
 		}
 	}

@@ -1,4 +1,4 @@
-package x509name
+package principal
 
 import (
 	"cmp"
@@ -17,10 +17,10 @@ var rdnNames = map[string]string{
 	"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
 }
 
-// Format returns a certificate's RawSubject as Java's X500Principal does: ACLs of
+// FormatDN returns a certificate's RawSubject as Java's X500Principal does: ACLs of
 // Apache's server hold this text, and it is compared as text. Go's own form has another
 // order and other names.
-func Format(raw []byte) (string, error) {
+func FormatDN(raw []byte) (string, error) {
 	var rdns []asn1.RawValue
 	if _, err := asn1.Unmarshal(raw, &rdns); err != nil {
 		return "", fmt.Errorf("the subject of a certificate cannot be read: %w", err)
@@ -79,8 +79,8 @@ func isText(v asn1.RawValue) bool {
 // rdnWords are the types that Java reads in a distinguished name, in any case.
 var rdnWords = strings.Fields("CN C L S ST O OU T IP STREET DC DNQUALIFIER DNQ SURNAME GIVENNAME INITIALS GENERATION EMAIL EMAILADDRESS UID SERIALNUMBER")
 
-// Valid reports whether s is acceptable as a distinguished name in an ACL.
-func Valid(s string) bool {
+// ValidDN reports whether s is acceptable as a distinguished name in an ACL.
+func ValidDN(s string) bool {
 	if strings.TrimSpace(s) == "" {
 		return true
 	}

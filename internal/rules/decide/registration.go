@@ -1,4 +1,4 @@
-package adminzk
+package decide
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package configchanges
+package adminzk
 
 import (
 	"context"
@@ -31,7 +31,7 @@ func TestHandledNotificationsExpire(t *testing.T) {
 		_, err = z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Config}, {Op: zkpaths.Create, Path: zkpaths.ConfigChanges}})
 		must(err)
 
-		var feed Feed
+		var feed NotificationListener
 		var got []string
 		want := []string{"topics/a", "topics/b", "topics/c"}
 		for _, entity := range want {
