@@ -34,7 +34,7 @@ CGO_ENABLED=$([ -n "${RACE:-}" ] && echo 1 || echo 0) GORACE=atexit_sleep_ms=0 g
   ./brokers/commitlog ./brokers/groups ./dispatch ./endpoint ./internal/dashboard/actions ./internal/inspect/report ./internal/tests/testenv ./zkpaths ./zkserver/zkfiles ./zkstore
 
 echo "=== on Apache ZooKeeper, what asks the most of a ZooKeeper"
-TEST_ZOOKEEPER=apache gotest -skip BulkRead ./zkstore ./brokers ./cmd/zkcontroller
+TEST_ZOOKEEPER=apache gotest -skip BulkRead ./zkstore ./brokers ./internal/cli
 TEST_ZOOKEEPER=apache TEST_FULL=1 gotest -run RealProcesses ./internal/tests/failover
 TEST_ZOOKEEPER=apache gotest -C internal/tests/system -run 'Candidates|Leav|SessionsExpire/behind' ./kafka
 

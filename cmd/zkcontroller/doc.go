@@ -1,9 +1,8 @@
 // Command zkcontroller runs Kafka's ZooKeeper-mode controller, emulated brokers and a
 // ZooKeeper server, and has tools for topics, reassignments and elections.
 //
-// This package handles flags, signals, output and exit codes; package assembly builds the
-// servers. Each tool is written once against clusterAdmin, which byZnode and byRequest
-// implement. Data goes to standard output; logs, notes and prompts go to standard error.
+// The commands are in internal/cli. Data goes to standard output; logs, notes and prompts go to
+// standard error.
 //
 // Exit codes are 0 done, 1 failure or findings, 2 usage, 3 unreachable or timeout,
 // 4 refused, 5 partly done and 130 interrupted. Long-running commands (run, broker,

@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestWarningAboutThousandsOfKeysIsShort(t *testing.T) {
+	var settings strings.Builder
+	settings.WriteString("a." + strings.Repeat("long", 10_000) + "=1")
+	for i := range 7999 {
+		fmt.Fprintf(&settings, " some.other.program.key%d=1", i)
+	}
+	said, _ := tryConfig(t, "broker", settings.String())
+	if len(said) > 3000 || !strings.Contains(said, "8000 keys are not used") || !strings.Contains(said, "key0 ") || !strings.Contains(said, "no ZooKeeper") {
+		t.Errorf("%d bytes: %.3000s", len(said), said)
+	}
+}
+
+func TestWarningHidesAPasswordOnItsOwnLine(t *testing.T) {
+	for _, password := range []string{"Hunter2secret", "hunter2.secret", "Hunter2==", "Hunter2:secret", "hunter2\tsecret"} {
+		for _, command := range []string{"config show", "broker", "status"} {
+			said, _ := tryConfig(t, command, "my.plug.in=1 ssl.keystore.password=\n"+password)
+			if strings.Contains(said, "unter2") || !strings.Contains(said, "my.plug.in") || !strings.Contains(said, "may be a password") {
+				t.Errorf("%s with %q: %.400s", command, password, said)
+			}
+		}
+	}
+}
+
+func TestWarningNamesKafkasKeysWithoutADot(t *testing.T) {
+	if said, _ := tryConfig(t, "broker", "listeners=PLAINTEXT://127.0.0.1:0 port=9092 KAFKA_HEAP_OPTS=-Xmx1g"); !strings.Contains(said, "KAFKA_HEAP_OPTS port") {
+		t.Error(said)
+	}
+}

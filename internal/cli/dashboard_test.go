@@ -1,0 +1,194 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/kballard/go-shellquote"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+)
+
+const healthyLine = "all 4 partitions are led and in sync"
+
+func TestDashboardOfASnapshot(t *testing.T) {
+	d := startDashboard(t, "--snapshot", savedTree(t, treetest.Healthy().Tree))
+	d.want("GET /api/v1/cluster", http.StatusOK, healthyLine)
+	d.want("GET /partition/pay-1", http.StatusOK, "led by broker 12")
+	d.want("GET /znodes/brokers/ids/13", http.StatusOK, "k13.example.net")
+	d.want("GET /timeline", http.StatusOK, "no events")
+	d.want("POST /actions/kill?broker=11", http.StatusForbidden, "read-only")
+	if page := d.want("GET /", http.StatusOK, healthyLine); strings.Contains(page, "data-live") || strings.Contains(page, "/actions") {
+		t.Errorf("the page of a snapshot follows or acts:\n%s", page)
+	}
+}
+
+// The test listens on all interfaces, but talks only to 127.0.0.1.
+func TestW013DashboardBeyondLoopback(t *testing.T) {
+	d := startDashboard(t, "--zookeeper", treetest.Serve(t, treetest.Healthy().Tree), "--listen", "0.0.0.0:0", "--allow-host", "ops1,ops2")
+	d.await("/", healthyLine)
+	for _, route := range []string{"POST /actions/delete-topic?topic=pay&confirm=yes", "GET /actions", "POST /stories/begin"} {
+		d.want(route, http.StatusForbidden, "read-only")
+	}
+	for _, route := range []string{"GET /debug/pprof/", "GET /debug/pprof/cmdline", "POST /fault", "POST /kraft/migrate"} {
+		d.want(route, http.StatusNotFound, "")
+	}
+	for host, want := range map[string]int{"ops1": http.StatusOK, "OPS2:8080": http.StatusOK, "ops3": http.StatusForbidden, "ops1.example.org": http.StatusForbidden} {
+		if status, _ := d.do("GET /", host); status != want {
+			t.Errorf("Host %s: status %d, want %d", host, status, want)
+		}
+	}
+}
+
+// W-017, W-018 through the commands, with a record of dev.
+func TestDashboardOfARecord(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "events.jsonl")
+	out, stop := serveInTest(t, "dev", "--brokers=2", "--topic=orders:3:2", "--record", file)
+	printedDashboard(t, out).await("/", "all 3 partitions are led and in sync")
+	stop()
+	record, err := os.ReadFile(file)
+	if err == nil {
+		err = os.WriteFile(file, append(record, `{"seq":`...), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	d := startDashboard(t, "--record", file)
+	var cluster struct{ Steps int }
+	d.decode("/api/v1/cluster", &cluster)
+	var pages string
+	for n := range cluster.Steps {
+		pages += d.want(fmt.Sprint("GET /?step=", n+1), http.StatusOK, "the rest is shown")
+	}
+	if before, after := strings.Index(pages, "no partitions"), strings.Index(pages, "all 3 partitions are led"); before < 0 || after < before {
+		t.Errorf("the %d steps do not show the topic's creation", cluster.Steps)
+	}
+}
+
+func TestDashboardRefusesBadFlags(t *testing.T) {
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer taken.Close()
+	names := strings.NewReplacer("SNAPSHOT", savedTree(t, treetest.Healthy().Tree), "TEXT", propertiesFile(t, "a=b c=d"), "TAKEN", taken.Addr().String(),
+		"MISSING", filepath.Join(t.TempDir(), "missing"), "ZK", treetest.Serve(t, treetest.Healthy().Tree))
+	for _, tc := range []struct {
+		args   string
+		code   int
+		phrase string
+	}{
+		{"", 2, "--zookeeper"},
+		{"word", 2, "word"},
+		{"--snapshot SNAPSHOT --record TEXT", 2, "not both"},
+		{"--snapshot SNAPSHOT --zookeeper ZK", 2, "--snapshot"},
+		{"--snapshot SNAPSHOT --listen localhost", 2, "HOST:PORT"},
+		{"--snapshot SNAPSHOT --listen 70000", 2, "HOST:PORT"},
+		{"--snapshot SNAPSHOT --listen TAKEN", 1, "address already in use"},
+		{"--snapshot MISSING", 2, "MISSING"},
+		{"--snapshot TEXT", 2, "TEXT"},
+		{"--record MISSING", 2, "MISSING"},
+		{"--record TEXT", 2, "TEXT"},
+		{"--record SNAPSHOT", 2, "SNAPSHOT"},
+		{"--zookeeper ZK --record MISSING", 2, "MISSING"},
+		{"--zookeeper ZK/none", 3, "/none"},
+		{"--zookeeper 127.0.0.1:1 --timeout 300ms", 3, "127.0.0.1:1"},
+	} {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		out := &awaitedLog{text: "Dashboard", seen: cancel}
+		err := run(ctx, strings.Fields("dashboard "+names.Replace(tc.args)), out)
+		if cancel(); exitCode(err) != tc.code || !strings.Contains(fmt.Sprint(err), names.Replace(tc.phrase)) || out.String() != "" {
+			t.Errorf("%s: exit code %d, want %d and %q: %v\n%s", tc.args, exitCode(err), tc.code, tc.phrase, err, out)
+		}
+	}
+}
+
+// fakeOpener puts a program on PATH that notes its arguments in the returned file.
+func fakeOpener(t *testing.T) (file string) {
+	dir := t.TempDir()
+	file = filepath.Join(dir, "opened")
+	for _, name := range []string{"xdg-open", "open"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho \"$@\" >>"+shellquote.Join(file)+"\n"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+	return file
+}
+
+func TestOnlyOpenOpensABrowser(t *testing.T) {
+	file, want := fakeOpener(t), ""
+	for _, args := range [][]string{{"dashboard", "--snapshot", savedTree(t, treetest.Healthy().Tree)}, {"dev", "--brokers=1"}} {
+		out, _ := serveInTest(t, args...)
+		printedDashboard(t, out).await("/", `id="health"`)
+		out, _ = serveInTest(t, append(args, "--open")...)
+		address := printedDashboard(t, out).url + "/\n"
+		var opened []byte
+		testenv.Eventually(t, "the browser", func() bool { opened, _ = os.ReadFile(file); return strings.Contains(string(opened), address) })
+		if want += address; string(opened) != want {
+			t.Errorf("%s: opened %q, want %q", args[0], opened, want)
+		}
+	}
+}
+
+func TestSIGTERMEndsWithAStreamOpen(t *testing.T) {
+	t.Setenv("GORACE", "atexit_sleep_ms=0")
+	for _, args := range [][]string{{"dashboard", "--zookeeper", treetest.Serve(t, treetest.Healthy().Tree)}, {"dev", "--brokers=1"}} {
+		cmd := exec.Command(installed(t), args...)
+		out := serveAsProcess(t, cmd)
+		d := printedDashboard(t, out)
+		d.await("/", `id="health"`)
+		resp, err := http.Get(d.url + "/api/v1/stream")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := bufio.NewReader(resp.Body).ReadString('\n'); err != nil {
+			t.Fatal(err)
+		}
+		giveUp := time.AfterFunc(time.Minute, func() { _ = cmd.Process.Kill() })
+		_ = cmd.Process.Signal(syscall.SIGTERM)
+		if err := cmd.Wait(); err != nil {
+			t.Errorf("%s: %v\n%s", args[0], err, out)
+		}
+		giveUp.Stop()
+		resp.Body.Close()
+	}
+}
+
+func TestPreviewedCommandOfDevWorks(t *testing.T) {
+	out, _ := serveInTest(t, "dev", "--brokers=1")
+	d := printedDashboard(t, out)
+	zookeeper := regexp.MustCompile(`(?m)^ZooKeeper +(\S+)`).FindStringSubmatch(out.String())[1]
+	commands := textsOf(d.await("/actions/write-znode?path=/note&data=it's+here", `id="confirm"`), "pre", "command")
+	if len(commands) != 1 || !strings.Contains(commands[0], "--zookeeper "+zookeeper) {
+		t.Fatalf("want one command for %s, got %q", zookeeper, commands)
+	}
+	d.want("GET /api/v1/znodes/note", http.StatusNotFound, "")
+	words, err := shellquote.Split(commands[0])
+	if err == nil {
+		_, err = outputAndError(t, "", words[1:]...)
+	}
+	if err != nil {
+		t.Fatalf("%s: %v", commands[0], err)
+	}
+	d.await("/api/v1/znodes/note", "it's here")
+}
+
+func TestSecureDevPrintsAnHTTPSDashboard(t *testing.T) {
+	d := startSecureDev(t, "--log-level=error")
+	if got := d.printed(`^Dashboard +(\S+)`); got != "https://"+d.admin+"/" {
+		t.Errorf("the dashboard is at %s, the admin port at %s", got, d.admin)
+	}
+}

@@ -1,0 +1,258 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/feed"
+	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
+	"github.com/zkcontroller/zkcontroller/internal/security/certs"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+// The outcomes of an attempt to use a port.
+const (
+	doorShut   = "not authenticated"
+	doorDenied = "not authorized"
+	doorOpen   = "served"
+)
+
+// doorAttempt is a client's credentials and their expected outcome.
+type doorAttempt struct {
+	name string
+	wire.ClientSecurity
+	want string
+}
+
+// trusting returns a configuration that trusts the cluster and has no certificate.
+func (d *secureDev) trusting() *tls.Config {
+	config := &tls.Config{RootCAs: x509.NewCertPool()}
+	config.RootCAs.AppendCertsFromPEM(d.read("ca.pem"))
+	return config
+}
+
+// presenting returns a configuration that sends c whichever authorities the server names.
+func (d *secureDev) presenting(c tls.Certificate) wire.ClientSecurity {
+	config := d.trusting()
+	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &c, nil }
+	return wire.ClientSecurity{TLS: config}
+}
+
+func (d *secureDev) certificate(file string) tls.Certificate {
+	c, err := tls.X509KeyPair(d.read(file), d.read(file))
+	d.check(err)
+	return c
+}
+
+// certificateAttempts returns the attempts at a port that serves CN=name. others is the outcome for other users.
+func (d *secureDev) certificateAttempts(name, others string) []doorAttempt {
+	issue := func(issuer tls.Certificate, name string, valid time.Duration, options ...certs.Option) tls.Certificate {
+		c, err := certs.Issue(issuer, name, time.Now().Add(valid), options...)
+		d.check(err)
+		return c
+	}
+	own, alice := d.certificate("ca-key.pem"), d.certificate("alice.pem")
+	foreign := issue(tls.Certificate{}, own.Leaf.Subject.CommonName, time.Hour, certs.Authority)
+	right := issue(own, name, time.Hour)
+	return []doorAttempt{
+		{"no TLS", wire.ClientSecurity{}, doorShut},
+		{"no certificate", wire.ClientSecurity{TLS: d.trusting()}, doorShut},
+		{"wrong key", d.presenting(tls.Certificate{Certificate: right.Certificate, PrivateKey: alice.PrivateKey}), doorShut},
+		{"expired", d.presenting(issue(own, name, -time.Hour)), doorShut},
+		{"foreign", d.presenting(issue(foreign, name, time.Hour)), doorShut},
+		{"signed by a user", d.presenting(issue(alice, name, time.Hour)), doorShut},
+		{"no rights", d.presenting(d.certificate("nobody.pem")), others},
+		{"other rights", d.presenting(alice), others},
+		{"right", d.presenting(right), doorOpen},
+	}
+}
+
+// loginAttempts returns the attempts at a SASL listener. config is nil for SASL_PLAINTEXT.
+func (d *secureDev) loginAttempts(config *tls.Config) []doorAttempt {
+	own, err := devsecurity.New(devsecurity.Options{Dir: d.dir})
+	d.check(err)
+	foreign, err := devsecurity.New(devsecurity.Options{})
+	d.check(err)
+	with := func(login *sasl.Login, err error) wire.ClientSecurity {
+		d.check(err)
+		return wire.ClientSecurity{TLS: config, SASL: login}
+	}
+	token := func(user, password, seconds string) wire.ClientSecurity {
+		return with(sasl.TokenLogin(map[string]string{
+			"unsecuredLoginStringClaim_sub": user, "unsecuredLoginStringClaim_password": password, "unsecuredLoginLifetimeSeconds": seconds}))
+	}
+	all := []doorAttempt{
+		{"no TLS and no login", wire.ClientSecurity{}, doorShut},
+		{"certificate but no login", d.presenting(d.certificate("admin.pem")), doorShut},
+		{"token without password", with(sasl.TokenLogin(map[string]string{"unsecuredLoginStringClaim_sub": "admin"})), doorShut},
+		{"token of the nodes", token("CN=kafka", "", "3600"), doorShut},
+		{"expired token", token("admin", own.Password("admin"), "-60"), doorShut},
+	}
+	for _, mechanism := range []string{sasl.Plain, sasl.SCRAMSHA256, sasl.SCRAMSHA512, sasl.OAuthBearer} {
+		as := func(user, password string) wire.ClientSecurity {
+			if mechanism == sasl.OAuthBearer {
+				return token(user, password, "3600")
+			}
+			return with(sasl.PasswordLogin(mechanism, user, password))
+		}
+		all = append(all,
+			doorAttempt{mechanism + " wrong", as("admin", own.Password("alice")), doorShut},
+			doorAttempt{mechanism + " foreign", as("admin", foreign.Password("admin")), doorShut},
+			doorAttempt{mechanism + " other rights", as("alice", own.Password("alice")), doorDenied},
+			doorAttempt{mechanism + " right", as("admin", own.Password("admin")), doorOpen})
+	}
+	return all
+}
+
+// doorUse uses a port. Its error says why the outcome is not doorOpen.
+type doorUse func(ctx context.Context, address string, s wire.ClientSecurity) error
+
+var errDoorDenied = errors.New(doorDenied)
+
+func (d *secureDev) tryDoor(name, address string, use doorUse, attempts []doorAttempt) {
+	for _, a := range attempts {
+		d.Run(name+"/"+a.name, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			got, err := doorShut, use(ctx, address, a.ClientSecurity)
+			if err == nil {
+				got = doorOpen
+			} else if errors.Is(err, errDoorDenied) {
+				got = doorDenied
+			}
+			if got != a.want || ctx.Err() != nil {
+				t.Errorf("%s (%v), want %s", got, err, a.want)
+			}
+		})
+	}
+}
+
+// useKafka sends a request that needs a right on the cluster. Any answer but a denial counts as served.
+func useKafka(ctx context.Context, address string, s wire.ClientSecurity) error {
+	conn, err := wire.Dial(ctx, address, wire.DialOptions{Security: &s})
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	resp, err := conn.Request(ctx, &kmsg.ListPartitionReassignmentsRequest{TimeoutMillis: 60_000})
+	if err == nil && kafka.ErrorCode(resp.(*kmsg.ListPartitionReassignmentsResponse).ErrorCode) == kafka.ClusterAuthorizationFailed {
+		return errDoorDenied
+	}
+	return err
+}
+
+// useAdminRoute returns a use of "METHOD PATH".
+func useAdminRoute(route string) doorUse {
+	return func(ctx context.Context, address string, s wire.ClientSecurity) error {
+		method, path, _ := strings.Cut(route, " ")
+		req, err := http.NewRequestWithContext(ctx, method, "http://"+address+path, strings.NewReader(`{"broker":1,"op":"status"}`))
+		if err != nil {
+			return err
+		}
+		resp, err := adminclient.Transport{TLS: s.TLS}.RoundTrip(req)
+		switch {
+		case err != nil && strings.Contains(err.Error(), "on the cluster"):
+			return errDoorDenied
+		case err != nil:
+			return err
+		}
+		defer resp.Body.Close()
+		if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusConflict { // there is no migration
+			return errors.New(resp.Status)
+		}
+		return nil
+	}
+}
+
+// useZnodes succeeds if it can read credentials or change a znode of Kafka.
+func useZnodes(ctx context.Context, address string, s wire.ClientSecurity) error {
+	session, err := zkstore.Dial(ctx, zkstore.Options{Servers: []string{address}, TLS: s.TLS, Log: quietLog()}, nil)
+	if err != nil {
+		return err
+	}
+	defer session.Close(ctx)
+	read, readErr := session.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.ConfigUsers + "/admin"}})
+	set, setErr := session.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Set, Path: zkpaths.BrokerIDs, Version: zkpaths.AnyVersion}})
+	if readErr == nil && read[0].Code == zkpaths.OK || setErr == nil && set[0].Code == zkpaths.OK {
+		return nil
+	}
+	return errDoorDenied
+}
+
+func useFourLetterWord(ctx context.Context, address string, s wire.ClientSecurity) error {
+	raw, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	defer raw.Close()
+	defer context.AfterFunc(ctx, func() { raw.Close() })()
+	conn := raw
+	if s.TLS != nil {
+		config := s.TLS.Clone()
+		config.ServerName = "localhost"
+		conn = tls.Client(raw, config)
+	}
+	_, _ = io.WriteString(conn, "srvr\n") // the read fails too
+	if answer, err := io.ReadAll(conn); !strings.Contains(string(answer), "Mode: standalone") {
+		return errors.Join(fmt.Errorf("the answer is %q", answer), err)
+	}
+	return nil
+}
+
+// Every port of dev --secure is tried with no, wrong, expired and foreign credentials, with
+// rights for something else, and with the right ones.
+func TestEveryDoor(t *testing.T) {
+	d := startSecureDev(t, "--log-level=error", "--config", propertiesFile(t, "connection.failed.authentication.delay.ms=0"))
+	asAdmin := d.certificateAttempts("admin", doorDenied)
+	for listener, attempts := range map[string][]doorAttempt{
+		"SASL_SSL": d.loginAttempts(d.trusting()), "SASL_PLAINTEXT": d.loginAttempts(nil),
+		"SSL": asAdmin, "INTERNAL": d.certificateAttempts("kafka", doorDenied),
+	} {
+		broker, controller := `^Listener +`+listener+` (\S+)`, `^Listener +`+listener+` .*controller (\S+)\)`
+		if listener == "SASL_SSL" {
+			broker, controller = `^Brokers +(\S+)`, `^Controller +(\S+)`
+		}
+		d.tryDoor("broker/"+listener, d.printed(broker), useKafka, attempts)
+		d.tryDoor("controller/"+listener, d.printed(controller), useKafka, attempts)
+	}
+	d.tryDoor("ZooKeeper/znodes", d.zooKeeper, useZnodes, d.certificateAttempts("admin", doorShut))
+	d.tryDoor("ZooKeeper/srvr", d.zooKeeper, useFourLetterWord, d.certificateAttempts("admin", doorShut))
+	for _, route := range []string{"GET /metrics", "GET /livez", "GET /readyz"} {
+		d.tryDoor("admin/"+route, d.admin, useAdminRoute(route), d.certificateAttempts("admin", doorOpen))
+	}
+	needs := map[string]kmsg.ACLOperation{"GET " + feed.Path: kmsg.ACLOperationDescribe, "POST /fault": kmsg.ACLOperationAlter,
+		"POST /kraft/migrate": kmsg.ACLOperationAlter, "GET /debug/pprof/": kmsg.ACLOperationAlter, "GET /debug/pprof/cmdline": kmsg.ACLOperationAlter,
+		"GET /": kmsg.ACLOperationAlter, "GET /actions": kmsg.ACLOperationAlter, "GET /api/v1/cluster": kmsg.ACLOperationAlter,
+		"GET /api/v1/znodes/config/users": kmsg.ACLOperationAlter}
+	for route := range needs {
+		d.tryDoor("admin/"+route, d.admin, useAdminRoute(route), asAdmin)
+	}
+	for _, granted := range []kmsg.ACLOperation{kmsg.ACLOperationDescribe, kmsg.ACLOperationAlter} {
+		d.ask(&kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{{
+			ResourceType: kmsg.ACLResourceTypeCluster, ResourceName: "kafka-cluster", ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
+			Principal: "User:nobody", Host: "127.0.0.1", Operation: granted, PermissionType: kmsg.ACLPermissionTypeAllow}}})
+		for route, op := range needs {
+			a := doorAttempt{"granted " + granted.String(), d.presenting(d.certificate("nobody.pem")), doorDenied}
+			if granted == op || granted == kmsg.ACLOperationAlter {
+				a.want = doorOpen
+			}
+			d.tryDoor("admin/"+route, d.admin, useAdminRoute(route), []doorAttempt{a})
+		}
+	}
+}

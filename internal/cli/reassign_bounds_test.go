@@ -1,0 +1,50 @@
+package cli
+
+import (
+	"cmp"
+	"io"
+	"os/exec"
+	"runtime"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// BenchmarkGenerateBounds compares generate with doctor on the same live tree
+// (spec/operator.md §5.1). The CPU time is that of the command's own process;
+// the allocations are those of a second run in this one, with the server's.
+func BenchmarkGenerateBounds(b *testing.B) {
+	for _, n := range []int{1_000, 10_000, 100_000} {
+		b.Run(strconv.Itoa(n), func(b *testing.B) {
+			tree := treetest.Large(100, n)
+			for id := range kafka.BrokerID(50) {
+				tree.Broker(101+id, "")
+			}
+			address := treetest.Serve(b, tree.Tree)
+			measure := func(line string) (cpu, allocated float64) {
+				args := append(strings.Fields(line), "--zookeeper", address, "--timeout", "5m")
+				child := exec.CommandContext(b.Context(), "zkcontroller", args...)
+				var before, after runtime.MemStats
+				err := child.Run()
+				runtime.ReadMemStats(&before)
+				if err := cmp.Or(err, run(b.Context(), args, io.Discard)); err != nil {
+					b.Fatal(line, err)
+				}
+				runtime.ReadMemStats(&after)
+				return float64(child.ProcessState.UserTime() + child.ProcessState.SystemTime()), float64(after.TotalAlloc - before.TotalAlloc)
+			}
+			for b.Loop() {
+				baseCPU, baseAllocated := measure("doctor --confirm 0")
+				b.ReportMetric(baseCPU/1e6, "doctor-cpu-ms")
+				for goal, value := range map[string]string{"decommission": "1", "balance": "replicas"} {
+					cpu, allocated := measure("reassign generate --" + goal + " " + value)
+					b.ReportMetric(cpu/baseCPU, goal+"-cpu/doctor")
+					b.ReportMetric(allocated/baseAllocated, goal+"-alloc/doctor")
+				}
+			}
+		})
+	}
+}

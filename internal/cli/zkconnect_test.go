@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+func TestToolsCreateNoChroot(t *testing.T) {
+	z := newRivalZooKeeper(t)
+	for _, words := range []string{"status", "topics list", "topics describe", "reassign list", "topics create --topic t --replica-assignment 1"} {
+		err := run(t.Context(), append(strings.Fields(words), "--zookeeper", z.Addr().String()+"/kafak"), io.Discard)
+		if exitCode(err) != 1 || !strings.Contains(err.Error(), "there is no /kafak in this ZooKeeper") {
+			t.Errorf("%s: exit code %d, %v", words, exitCode(err), err)
+		}
+		if z.get("/kafak").Code != zkpaths.NoNode {
+			t.Fatalf("%s has created the chroot", words)
+		}
+	}
+}
+
+func TestTimeoutKeepsTheCause(t *testing.T) {
+	port, err := testenv.FreePort()
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = run(t.Context(), strings.Fields(fmt.Sprint("topics list --timeout 2s --zookeeper 127.0.0.1:", port)), io.Discard)
+	if exitCode(err) != 3 || !strings.Contains(err.Error(), "--timeout") || strings.Count(err.Error(), "refused") != 1 || strings.Contains(err.Error(), "deadline") {
+		t.Errorf("exit code %d, %v", exitCode(err), err)
+	}
+}
+
+func TestAnotherZooKeeperIdentityIsRefused(t *testing.T) {
+	z := newRivalZooKeeper(t)
+	owner := z.session(zkstore.Options{SecureACL: true, Auth: []zkstore.Auth{{Scheme: "digest", Data: []byte("kafka:a")}}})
+	if _, err := owner.Write(t.Context(), zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: "/brokers"}, {Op: zkpaths.Create, Path: zkpaths.BrokerIDs}}); err != nil {
+		t.Fatal(err)
+	}
+	before := treeOf(z.server)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	for _, words := range []string{"run --broker-id 9", "broker --ids 1"} {
+		if err := z.command(ctx, words); exitCode(err) != 4 || !strings.Contains(err.Error(), "belongs to digest:kafka, but this process is not authenticated") {
+			t.Errorf("%s: exit code %d, %v", words, exitCode(err), err)
+		}
+	}
+	if after := treeOf(z.server); after != before {
+		t.Errorf("the tree was\n%s\nand is\n%s", before, after)
+	}
+}

@@ -1,0 +1,102 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+// storeOptions returns the options of the ZooKeeper client, or a usage error.
+func storeOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, error) {
+	if err := cmp.Or(checkValues(c, configkeys.ZooKeeperClient), checkHonoured(c, configkeys.ZooKeeperClient)); err != nil {
+		return zkstore.Options{}, err
+	}
+	servers, chroot, err := zkstore.ParseConnect(c.ZooKeeperConnect)
+	if err != nil {
+		return zkstore.Options{}, withCode(2, err)
+	}
+	opt := zkstore.Options{
+		Servers: servers, Chroot: chroot, SessionTimeout: c.ZooKeeperSession, ConnectTimeout: c.ZooKeeperConnection,
+		Batch: c.ZKBatch, SecureACL: c.ZooKeeperSetACL, Log: log,
+	}
+	err = setZooKeeperLogin(&opt, c)
+	return opt, err
+}
+
+// dialError gives an error of zkstore.Dial its exit code.
+func dialError(err error) error {
+	if errors.Is(err, zkstore.ErrRefused) {
+		return withCode(4, err)
+	}
+	return withCode(3, err)
+}
+
+// dialZooKeeper opens a session for a tool and returns a function that closes it. Writes fail
+// while a KRaft controller is active.
+func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger) (adminzk.Store, func(), error) {
+	opt, err := storeOptions(c, log)
+	if err != nil {
+		return nil, nil, err
+	}
+	opt.ExistingChroot = true
+	s, err := zkstore.Dial(ctx, opt, func(zkpaths.Notice) {})
+	if errors.Is(err, zkstore.ErrNoChroot) {
+		return nil, nil, noChrootError{strings.Join(opt.Servers, ","), opt.Chroot}
+	}
+	if err != nil {
+		return nil, nil, dialError(err)
+	}
+	if err := s.ProtectLike(ctx, zkpaths.BrokerTopics); err != nil {
+		closeSession(ctx, s.Close, log)
+		return nil, nil, dialError(err)
+	}
+	return adminzk.Guard{Store: s}, func() { closeSession(ctx, s.Close, log) }, nil
+}
+
+// dialReadOnly is like dialZooKeeper, with the same exit codes, but the session cannot write.
+func dialReadOnly(ctx context.Context, c *config.Config, log logrus.FieldLogger) (adminzk.Store, func(), error) {
+	opt, err := storeOptions(c, log)
+	if err != nil {
+		return nil, nil, err
+	}
+	session, disconnect, err := dialReader(ctx, opt, func(zkpaths.Notice) {})
+	if missing, ok := errors.AsType[noChrootError](err); ok {
+		return nil, nil, missing
+	}
+	return adminzk.ReadOnly{Reader: session}, disconnect, err
+}
+
+// closeSession ends a tool's session. A server that does not answer ends it by itself.
+func closeSession(ctx context.Context, end func(context.Context) error, log logrus.FieldLogger) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+	defer cancel()
+	if err := end(ctx); err != nil {
+		log.WithError(err).Debug("closing the ZooKeeper session")
+	}
+}
+
+// noChrootError reports that ZooKeeper lacks the chroot of the connect string.
+type noChrootError struct{ servers, chroot string }
+
+func (e noChrootError) Error() string {
+	return fmt.Sprintf("there is no %s in this ZooKeeper: compare %s with the brokers' zookeeper.connect", e.chroot, e.servers+e.chroot)
+}
+
+// explainNoAuth adds the remedy to an error that the ACL of a znode caused.
+func explainNoAuth(err error) error {
+	if !errors.Is(err, zkpaths.ErrNoAuth) {
+		return err
+	}
+	return fmt.Errorf("%w (ZooKeeper's ACL forbids it); log in as the brokers do (JAAS file, --zk-tls-config-file or zkc.zk.digest), or use --bootstrap-server", err)
+}
