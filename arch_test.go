@@ -7,6 +7,7 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
 	"slices"
@@ -17,106 +18,120 @@ import (
 
 const module = "github.com/zkcontroller/zkcontroller"
 
+// The folders below internal/. Any other folder there fails the test.
+const (
+	base      = "internal/base"
+	security  = "internal/security"
+	rules     = "internal/rules"
+	admin     = "internal/admin"
+	inspect   = "internal/inspect"
+	node      = "internal/node"
+	tools     = "internal/tools"
+	dashboard = "internal/dashboard"
+	cli       = "internal/cli"
+	tests     = "internal/tests"
+)
+
 type importRule struct {
 	folder string
-	may    []string
-	pure   bool
+	only   []string // nil allows every earlier row
+	except []string
 }
 
-// mayImport lists the folders that each folder may import. The longest row that
-// contains a package applies to it; a package without a row fails the test.
-var mayImport = []importRule{
-	{"kafka", nil, true},
-	{"zkpaths", []string{"kafka"}, true},
-	{"control", []string{"kafka"}, true},
-	{"events", []string{"kafka", "control"}, true},
-	{"statemachine", []string{"kafka", "zkpaths", "control"}, true},
-	{"reassign", []string{"kafka", "statemachine"}, true},
-	{"deletion", []string{"kafka", "statemachine"}, true},
-	{"isrnotify", []string{"kafka", "zkpaths"}, true},
-	{"internal/rules/decide", []string{"kafka", "zkpaths", "events", "statemachine", "reassign"}, true},
-	{"controller", []string{"kafka", "zkpaths", "control", "events", "statemachine", "reassign", "deletion", "isrnotify", "internal/base/humanize", "internal/rules/cause", "internal/rules/apierror", "internal/rules/topicplan", "internal/admin/adminzk", "internal/rules/decide"}, false},
-	{"brokers", []string{"kafka", "zkpaths", "control", "isrnotify", "internal/rules/quota", "internal/rules/transactions", "internal/rules/apiversions", "internal/base/humanize", "internal/base/rawfile", "internal/base/bufpool"}, false},
-	{"listeners", []string{"events", "zkpaths", "kafka"}, false},
-	{"dispatch", []string{"control", "events", "kafka", "wire", "internal/rules/cause", "internal/security/tlsconn"}, false},
-	{"wire", []string{"kafka", "control", "internal/rules/quota/throttling", "internal/security/principal", "internal/security/sasl", "internal/security/tlsconn", "internal/security/principal", "internal/base/bufpool"}, false},
-	{"zkstore", []string{"zkpaths", "zkwire", "kafka", "internal/security/digestmd5", "internal/security/tlsconn", "internal/security/principal"}, false},
-	{"zkserver", []string{"zkwire", "internal/base/inflate", "internal/security/digestmd5", "internal/security/jaas", "internal/base/propfile", "internal/security/tlsconn", "internal/security/keystore", "internal/base/spelling", "internal/base/userfile", "internal/security/principal"}, false},
-	{"internal/security/sasl", nil, false},
-	{"internal/security/principal", nil, true},
-	{"endpoint", []string{"kafka", "control", "events", "wire", "internal/rules/quota", "internal/rules/quota/throttling", "internal/rules/apierror", "internal/admin/access", "internal/admin/authorizer"}, false},
-	{"brokerport", []string{"kafka", "control", "events", "zkpaths", "brokers", "wire", "endpoint", "internal/rules/apiversions", "internal/rules/configkeys", "internal/admin/accounts", "internal/rules/quota", "internal/rules/transactions", "internal/rules/quota/throttling", "internal/rules/apierror", "internal/admin/adminzk", "internal/admin/access", "internal/admin/authorizer", "internal/base/bufpool"}, false},
-	{"zkwire", nil, false},
-	{"internal/rules/configkeys", []string{"kafka", "internal/base/spelling"}, false}, // pure but for its lazily built tables
-	{"config", []string{"kafka", "internal/base/propfile", "internal/rules/configkeys", "internal/base/propfile", "internal/base/propfile", "internal/base/userfile"}, false},
-	{"internal/base/propfile", []string{"internal/base/propfile", "internal/base/userfile"}, false},
-	{"internal/base/propfile", nil, false},
-	{"internal/base/spelling", nil, true},
-	{"internal/base/userfile", nil, false},
-	{"internal/base/rawfile", nil, false},
-	{"internal/base/bufpool", nil, false},
-	{"sim", anythingButCmd, false},
-	{"assembly", anythingButCmd, false},
-	{"zktest", anythingButCmd, false},
-	{"internal", anythingButCmd, false},
-	{"internal/tools/kraft/rehearsal", anythingButCmd, false},
-	{"internal/tools/rehearsal", anythingButCmd, false},
-	{"internal/tools/reassignplan", []string{"kafka", "zkpaths", "reassign", "internal/rules/placement", "internal/tools/planfile", "internal/tools/rehearsal", "internal/inspect/report", "internal/inspect/zkmeta"}, false},
-	{"internal/security/clientconfig", []string{"kafka", "internal/base/propfile", "internal/security/jaas", "internal/base/propfile", "internal/security/sasl", "internal/security/tlsconn", "internal/security/keystore", "internal/base/spelling", "internal/base/userfile"}, false},
-	{"internal/cli/adminclient", []string{"internal/inspect/report", "internal/security/tlsconn"}, false},
-	{"internal/node/devsecurity", anythingButCmd, false},
-	{"internal/tools/planfile", []string{"kafka", "zkpaths", "internal/inspect/report", "internal/base/userfile"}, false},
-	{"internal/security/tlsconn", []string{"internal/base/userfile"}, false},
-	{"internal/node/nodesecurity", []string{"kafka", "wire", "internal/security/jaas", "internal/rules/configkeys", "internal/security/principal", "internal/security/sasl", "internal/security/tlsconn", "internal/security/keystore"}, false},
-	{"internal/node/kraftprocess", nil, false},
-	{"internal/tools/kraft/metadatalog", []string{"kafka", "zkpaths", "brokers/commitlog", "internal/tools/kraft/password", "internal/inspect/zkmeta"}, false},
-	{"internal/tools/kraft/password", nil, true},
-	{"internal/node/kraftregistration", []string{"kafka", "wire"}, false},
-	{"internal/rules/placement", []string{"kafka", "reassign"}, true},
-	{"internal/rules/apiversions", []string{"kafka"}, true},
-	{"internal/rules/apierror", []string{"kafka", "events"}, true},
-	{"internal/rules/topicplan", []string{"kafka", "zkpaths", "events", "reassign", "internal/rules/apierror"}, true},
-	{"internal/admin/adminzk", []string{"kafka", "zkpaths", "internal/rules/apierror", "internal/rules/topicplan"}, false},
-	{"internal/admin/accounts", []string{"kafka", "zkpaths", "internal/rules/quota", "internal/admin/adminzk", "internal/rules/apierror", "internal/admin/adminzk"}, false},
-	{"internal/rules/transactions", []string{"kafka", "brokers/commitlog"}, true},
-	{"internal/security/acls", nil, true},
-	{"internal/rules/quota/throttling", []string{"kafka", "internal/rules/quota"}, false},
-	{"internal/rules/quota", []string{"kafka"}, true},
-	{"internal/admin/authorizer", []string{"kafka", "zkpaths", "internal/security/acls", "internal/admin/adminzk", "internal/rules/apierror", "internal/admin/adminzk"}, false},
-	{"internal/admin/access", []string{"kafka", "control", "events", "wire", "internal/security/acls", "internal/admin/authorizer", "internal/rules/apierror"}, false},
-	{"internal/base/inflate", nil, false},
-	{"internal/inspect/snapshot", []string{"kafka", "zkpaths", "zkserver", "zkwire", "internal/base/inflate", "internal/inspect/zkmeta", "internal/inspect/report", "internal/base/userfile"}, false},
-	{"internal/tools/doctor", []string{"internal/inspect/phase", "kafka", "zkpaths", "zkwire", "statemachine", "reassign", "internal/rules/decide", "internal/rules/topicplan", "internal/inspect/zkmeta", "internal/inspect/report"}, false},
-	{"internal/inspect/timeline", []string{"kafka", "zkpaths", "control", "events", "statemachine", "controller", "internal/inspect/eventlog", "internal/inspect/zkmeta", "internal/inspect/report"}, false},
-	{"internal/tools/kraft/readiness", []string{"kafka", "zkpaths", "zkwire", "internal/tools/doctor", "internal/tools/kraft/password", "internal/inspect/phase", "internal/base/propfile", "internal/base/propfile", "internal/inspect/report", "internal/inspect/zkmeta", "internal/base/userfile"}, false},
-	{"internal/inspect/timeline/txnlog", anythingButCmd, false},
-	{"internal/inspect/timeline/infer", []string{"kafka", "zkpaths", "events", "statemachine", "listeners", "controller", "internal/inspect/timeline"}, false},
-	{"internal/inspect/mirror", []string{"kafka", "zkpaths", "zkstore", "controller", "events", "internal/inspect/zkmeta", "internal/inspect/timeline", "internal/inspect/timeline/infer", "internal/inspect/report"}, false},
-	{"internal/dashboard/actions", anythingButCmd, false},
-	{"internal/dashboard", []string{"kafka", "zkpaths", "internal/tools/doctor", "internal/dashboard/actions", "internal/inspect/mirror", "internal/inspect/playback", "internal/inspect/report", "internal/inspect/zkmeta", "internal/inspect/timeline", "internal/inspect/timeline/feed", "internal/tools/zkshell"}, false},
-	{"internal/admin/adminzk", []string{"zkpaths", "internal/admin/adminzk"}, false},
-	{"internal/inspect/zkmeta", []string{"kafka", "zkpaths", "zkwire", "internal/admin/adminzk"}, false},
-	{"internal/inspect/phase", []string{"zkpaths", "internal/inspect/zkmeta"}, false},
-	{"internal/tools/zkshell", []string{"internal/inspect/phase", "kafka", "zkpaths", "zkwire", "internal/inspect/zkmeta", "internal/inspect/report", "internal/admin/adminzk"}, false},
-	{"internal/inspect/report", []string{"kafka", "zkpaths", "internal/inspect/zkmeta"}, true},
-	{"internal/security/jaas", []string{"internal/base/propfile", "internal/base/userfile"}, false},
-	{"internal/security/principal", nil, true},
-	{"internal/security/digestmd5", nil, true},
-	{"internal/tests", anythingButCmd, false},
-	{"bench", nil, false},
-	{"bench/scale", anythingButCmd, false},
-	{"cmd", anything, false},
+var nothing = []string{}
+
+// importOrder lists the folders from the lowest to the highest. A package may import its own
+// folder and earlier ones. The longest folder that contains a package applies to it.
+var importOrder = []importRule{
+	{folder: base},
+	{folder: "kafka", only: nothing},
+	{folder: security},
+	{folder: "zkwire", only: nothing},
+	{folder: "zkpaths", only: []string{"kafka"}},
+	{folder: "control", only: []string{"kafka"}},
+	{folder: "events", only: []string{"kafka", "control"}},
+	{folder: "statemachine", only: []string{"kafka", "zkpaths", "control"}},
+	{folder: "reassign", only: []string{"kafka", "statemachine"}},
+	{folder: "deletion", only: []string{"kafka", "statemachine"}},
+	{folder: "isrnotify", only: []string{"kafka", "zkpaths"}},
+	{folder: "brokers/commitlog", only: []string{base, "kafka"}},
+	{folder: "brokers/groups", only: []string{base, "kafka", "brokers/commitlog"}},
+	{folder: rules},
+	{folder: "listeners", only: []string{"kafka", "zkpaths", "events"}},
+	{folder: "zkserver", only: []string{base, security, "zkwire"}},
+	{folder: "zkstore", only: []string{base, security, "kafka", "zkpaths", "zkwire"}},
+	{folder: "config", only: []string{base, rules, "kafka"}},
+	{folder: "wire", only: []string{base, security, rules, "kafka", "control"}},
+	{folder: "dispatch", only: []string{base, security, rules, "kafka", "control", "events", "wire"}},
+	{folder: "brokers", only: []string{base, rules, "kafka", "zkpaths", "control", "isrnotify", "brokers/commitlog", "brokers/groups"}},
+	{folder: admin},
+	{folder: "controller", only: []string{base, rules, admin, "kafka", "zkpaths", "control", "events", "statemachine", "reassign", "deletion", "isrnotify"}},
+	{folder: "endpoint", only: []string{base, rules, admin, "kafka", "control", "events", "wire"}},
+	{folder: inspect, except: []string{admin}}, // admin has the shared writes
+	{folder: "sim"},
+	{folder: "brokerport", only: []string{base, rules, admin, "kafka", "zkpaths", "control", "events", "wire", "endpoint", "brokers", "brokers/commitlog", "brokers/groups"}},
+	{folder: node},
+	{folder: "zktest"},
+	{folder: tools},
+	{folder: dashboard},
+	{folder: "assembly"},
+	{folder: "bench", only: nothing},
+	{folder: "bench/scale"},
+	{folder: tests, except: []string{"bench/scale"}},
+	{folder: cli, except: []string{tests}}, // test support stays out of the product
+	{folder: "cmd", only: []string{cli}},
 }
 
-var (
-	anything       = []string{"*"}
-	anythingButCmd = []string{"*", "-cmd"}
-)
+// libraries says which folders may import the libraries that must not spread.
+var libraries = map[string][]string{
+	"github.com/spf13/":      {cli, "config"},
+	"github.com/prometheus/": {"assembly"},
+}
+
+// pure marks the folders whose code computes results from its arguments alone. The longest
+// folder that contains a package applies to it.
+var pure = map[string]bool{
+	"kafka": true, "zkpaths": true, "control": true, "events": true, "statemachine": true,
+	"reassign": true, "deletion": true, "isrnotify": true,
+
+	rules:                       true,
+	rules + "/cause":            false, // it travels in a context
+	rules + "/configkeys":       false, // its tables are built lazily
+	rules + "/quota/throttling": false, // it has locks
+
+	base + "/spelling": true, inspect + "/report": true, tools + "/kraft/password": true,
+	security + "/acls": true, security + "/digestmd5": true, security + "/principal": true,
+}
+
+// rowOf returns the index in importOrder of a package's folder, or -1.
+func rowOf(pkg string) int {
+	row := -1
+	for i, r := range importOrder {
+		if within(pkg, r.folder) && (row < 0 || len(r.folder) > len(importOrder[row].folder)) {
+			row = i
+		}
+	}
+	return row
+}
+
+func mayImport(from, to int) bool {
+	r, target := importOrder[from], importOrder[to].folder
+	return to == from || to < from && (r.only == nil || slices.Contains(r.only, target)) && !slices.Contains(r.except, target)
+}
+
+func isPure(pkg string) bool {
+	for ; pkg != "."; pkg = path.Dir(pkg) {
+		if is, marked := pure[pkg]; marked {
+			return is
+		}
+	}
+	return false
+}
 
 // impure are the packages that pure folders leave alone, by exact path or, with
 // a trailing slash, by prefix.
 var impure = []string{"os", "os/", "net", "net/", "sync", "sync/", "context", "math/rand", "math/rand/", "crypto/rand", "syscall",
-	"log", "log/", "io/ioutil", "runtime", "unsafe", "github.com/sirupsen/logrus", "github.com/go-zookeeper/", "github.com/spf13/"}
+	"log", "log/", "io/ioutil", "runtime", "unsafe", "github.com/sirupsen/logrus", "github.com/go-zookeeper/"}
 
 // clocks are the names of package time that read a clock or wait for one.
 var clocks = []string{"Now", "Sleep", "Since", "Until", "After", "AfterFunc", "NewTimer", "NewTicker", "Tick", "Timer", "Ticker"}
@@ -128,15 +143,11 @@ func check(folder, name string, src any) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	var rule importRule
-	for _, r := range mayImport {
-		if within(folder, r.folder) && len(r.folder) > len(rule.folder) {
-			rule = r
-		}
+	row := rowOf(folder)
+	if row < 0 {
+		return []string{fmt.Sprintf("%s: the folder %s has no row in importOrder", name, folder)}, nil
 	}
-	if rule.folder == "" {
-		return []string{fmt.Sprintf("%s: the folder %s has no row in the table", name, folder)}, nil
-	}
+	own := importOrder[row].folder
 	var broken []string
 	timeName := ""
 	for _, imp := range f.Imports {
@@ -151,38 +162,28 @@ func check(folder, name string, src any) ([]string, error) {
 			}
 		}
 		if to, ours := strings.CutPrefix(p, module+"/"); ours {
-			if !allowed(rule.may, rule.folder, to) {
-				broken = append(broken, fmt.Sprintf("%s: %s may not import %s", name, rule.folder, to))
+			if target := rowOf(to); target < 0 || !mayImport(row, target) {
+				broken = append(broken, fmt.Sprintf("%s: %s may not import %s", name, own, to))
 			}
-		} else if rule.pure && slices.ContainsFunc(impure, func(bad string) bool {
+		} else if isPure(folder) && slices.ContainsFunc(impure, func(bad string) bool {
 			return p == bad || strings.HasSuffix(bad, "/") && strings.HasPrefix(p, bad)
 		}) {
-			broken = append(broken, fmt.Sprintf("%s: %s is pure and may not import %s", name, rule.folder, p))
+			broken = append(broken, fmt.Sprintf("%s: %s is pure and may not import %s", name, folder, p))
+		}
+		for prefix, users := range libraries {
+			if strings.HasPrefix(p, prefix) && !slices.Contains(users, own) {
+				broken = append(broken, fmt.Sprintf("%s: %s may not import %s", name, own, p))
+			}
 		}
 	}
-	if rule.pure {
-		broken = append(broken, effects(fset, f, name, rule.folder, timeName)...)
+	if isPure(folder) {
+		broken = append(broken, effects(fset, f, name, folder, timeName)...)
 	}
 	return broken, nil
 }
 
 // within reports whether folder is parent or lies below it.
 func within(folder, parent string) bool { return strings.HasPrefix(folder+"/", parent+"/") }
-
-func allowed(may []string, from, to string) bool {
-	top, _, _ := strings.Cut(to, "/")
-	switch {
-	case within(to, "internal/tests"):
-		return from == "internal/tests" // test support stays out of the product
-	case within(to, from):
-		return true // a folder's own sub-folders
-	case slices.Contains(may, "-"+top):
-		return false
-	case slices.Contains(may, "*"):
-		return true
-	}
-	return slices.Contains(may, top) || slices.Contains(may, to)
-}
 
 // effects finds clocks, goroutines, channels and init functions.
 func effects(fset *token.FileSet, f *ast.File, name, top, timeName string) []string {
@@ -261,6 +262,30 @@ func TestImports(t *testing.T) {
 	}
 }
 
+// TestImports looks at Go source only; this one also finds a folder that holds just tests or data.
+func TestInternalHasTenFolders(t *testing.T) {
+	want := []string{admin, base, cli, dashboard, inspect, node, rules, security, tests, tools}
+	got, err := fs.Glob(os.DirFS("."), "internal/[^.]*")
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("internal/ has %v (%v), want %v; docs/ARCHITECTURE.md says what belongs where", got, err, want)
+	}
+	for _, folder := range want {
+		if _, err := os.Stat(folder + "/doc.go"); err != nil {
+			t.Errorf("%s does not say what belongs in it: %v", folder, err)
+		}
+	}
+}
+
+// The ZooKeeper server can be used without any of the Kafka code. Its row alone does not ensure
+// that, since packages of security may import kafka.
+func TestZooKeeperServerDoesNotDependOnKafka(t *testing.T) {
+	out, err := exec.Command("go", "list", "-deps", "./zkserver/...").Output()
+	deps := strings.Fields(string(out))
+	if err != nil || !slices.Contains(deps, module+"/zkwire") || slices.Contains(deps, module+"/kafka") {
+		t.Errorf("zkserver depends on %v (%v)", deps, err)
+	}
+}
+
 // TestCheckerCatches feeds the checker small files that break one rule each.
 func TestCheckerCatches(t *testing.T) {
 	imports := func(p string) string { return "package x\nimport _ \"" + p + "\"\n" }
@@ -276,16 +301,24 @@ func TestCheckerCatches(t *testing.T) {
 		{"zkstore must not dispatch", "zkstore", ours("dispatch"), "zkstore may not import dispatch"},
 		{"sim may have all", "sim", ours("zkserver"), ""},
 		{"sim but cmd", "sim", ours("cmd/zkcontroller"), "sim may not import cmd"},
-		{"internal but cmd", "internal/tools/cases", ours("cmd/zkcontroller"), "internal may not import cmd"},
-		{"cmd may have all", "cmd/zkcontroller", ours("internal/tools/cases"), ""},
-		{"one folder of internal", "brokerport", ours("internal/admin/adminzk"), ""},
-		{"no other of internal", "brokerport", ours("internal/tools/cases"), "brokerport may not import internal/tools/cases"},
-		{"the longest row wins", "internal/admin/adminzk", ours("internal/node/cluster"), "internal/admin/adminzk may not import internal/node/cluster"},
+		{"down between internal folders", "internal/tools/doctor", ours("internal/inspect/zkmeta"), ""},
+		{"up between internal folders", "internal/inspect/zkmeta", ours("internal/tools/doctor"), "internal/inspect may not import internal/tools/doctor"},
+		{"up to a public package", "internal/rules/decide", ours("controller"), "internal/rules may not import controller"},
+		{"the longest folder wins", "internal/rules/transactions", ours("brokers/commitlog"), ""},
+		{"but not its parent", "internal/rules/transactions", ours("brokers"), "internal/rules may not import brokers"},
+		{"base imports nothing", "internal/base/humanize", ours("kafka"), "internal/base may not import kafka"},
+		{"inspect does not write", "internal/inspect/zkmeta", ours("internal/admin/adminzk"), "may not import internal/admin/adminzk"},
+		{"main only starts the command line", "cmd/zkcontroller", ours("assembly"), "cmd may not import assembly"},
+		{"cobra in a tool", "internal/tools/doctor", imports("github.com/spf13/cobra"), "may not import github.com/spf13/cobra"},
+		{"cobra in the command line", "internal/cli/admincmd", imports("github.com/spf13/cobra"), ""},
 		{"pure below internal", "internal/rules/topicplan", imports("context"), "internal/rules/topicplan is pure"},
-		{"a row matches whole names", "internal/znodesx", ours("internal/node/cluster"), ""},
-		{"test support in the product", "internal/node/cluster", ours("internal/tests/testenv"), "internal may not import internal/tests/testenv"},
+		{"an exception to pure", "internal/rules/quota/throttling", imports("sync"), ""},
+		{"an eleventh folder", "internal/extra", "package x\n", "no row in importOrder"},
+		{"a row matches whole names", "internal/toolsx", "package x\n", "no row in importOrder"},
+		{"test support in the product", "internal/node/cluster", ours("internal/tests/testenv"), "internal/node may not import internal/tests/testenv"},
+		{"test support in the command line", "internal/cli", ours("internal/tests/testenv"), "internal/cli may not import internal/tests/testenv"},
 		{"own sub-folder", "statemachine/election", ours("statemachine"), ""},
-		{"unknown folder", "helpers", "package x\n", "no row in the table"},
+		{"unknown folder", "helpers", "package x\n", "no row in importOrder"},
 		{"sockets", "reassign", imports("net"), "may not import net"},
 		{"below a prefix", "reassign", imports("net/netip"), "may not import net/netip"},
 		{"locks", "control", imports("sync/atomic"), "may not import sync/atomic"},

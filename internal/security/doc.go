@@ -1,0 +1,3 @@
+// Package security groups the mechanisms of TLS, SASL and ACLs, and the readers of their files.
+// Where ACLs and users are stored belongs in admin, and how a process is secured in node.
+package security
