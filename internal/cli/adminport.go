@@ -8,6 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -40,7 +41,7 @@ func adminTransport(cmd *cobra.Command) (adminclient.Transport, error) {
 // adminRefusal returns an error with exit code 4 if err is about certificates or rights, or else nil.
 func adminRefusal(address string, err error) error {
 	if e, ok := errors.AsType[adminclient.Refusal](err); ok {
-		return refused("--admin %s: %w", address, e)
+		return errkind.Refused.Errorf("--admin %s: %w", address, e)
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -89,14 +90,14 @@ func postFault(ctx context.Context, out io.Writer, client *http.Client, admin st
 			err = e.Err // without the URL, which the user never typed
 		}
 		if ctx.Err() != nil {
-			return withCode(3, fmt.Errorf("no answer from --admin %s: %w; the fault may have been applied, see --op status", admin, err))
+			return errkind.Unreachable.Errorf("no answer from --admin %s: %w; the fault may have been applied, see --op status", admin, err)
 		}
-		return cmp.Or(adminRefusal(admin, err), withCode(3, noAdminPort(admin, err)))
+		return cmp.Or(adminRefusal(admin, err), errkind.Unreachable.Wrap(noAdminPort(admin, err)))
 	}
 	defer resp.Body.Close()
 	answer, err := io.ReadAll(resp.Body)
 	if err != nil {
-		return withCode(3, fmt.Errorf("read the answer of --admin %s: %w", admin, err))
+		return errkind.Unreachable.Errorf("read the answer of --admin %s: %w", admin, err)
 	}
 	var got brokers.FaultResponse
 	if err := json.Unmarshal(answer, &got); err != nil || got.Op == "" {

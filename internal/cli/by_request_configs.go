@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -177,7 +178,7 @@ func (a byRequest) minISR(ctx context.Context, topics []topicView) (map[string]i
 	inherited := func(entity, configEntry) bool { return true }
 	for leader, entities := range byLeader {
 		settings, err := describeConfigs(ctx, a.client.Broker(int(leader)), entities, []string{minISRKey}, inherited)
-		if exitCode(err) == 3 { // the leader has just died
+		if errkind.Of(err) == errkind.Unreachable { // the leader has just died
 			settings, err = describeConfigs(ctx, a.client, entities, []string{minISRKey}, inherited)
 		}
 		if err != nil {

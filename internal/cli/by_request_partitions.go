@@ -9,12 +9,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // errMovesUnknown means that no node can be asked about reassignments.
-var errMovesUnknown = withCode(3, errors.New("the brokers know of no controller that answers requests about moves (Kafka 2.4 or later, or run --listener); use --zookeeper"))
+var errMovesUnknown = errkind.Unreachable.Wrap(errors.New("the brokers know of no controller that answers requests about moves (Kafka 2.4 or later, or run --listener); use --zookeeper"))
 
 func (a byRequest) ongoing(ctx context.Context) ([]ongoing, error) {
 	nodes, err := a.nodes(ctx)
@@ -55,7 +56,7 @@ func (a byRequest) checkMoves(ctx context.Context, _ []zkpaths.Reassignment, _ t
 	for i, o := range moving {
 		names[i] = o.Partition
 	}
-	return refused("%s: moves are in progress; --additional starts more beside them", humanize.List(names))
+	return errkind.Refused.Errorf("%s: moves are in progress; --additional starts more beside them", humanize.List(names))
 }
 
 func (a byRequest) startMoves(ctx context.Context, moves []zkpaths.Reassignment) ([]result, error) {

@@ -8,6 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -68,7 +69,7 @@ func (e *planTooLargeError) Error() string {
 // fitsZnode returns a *planTooLargeError if the plan has to be split.
 func fitsZnode(moves []zkpaths.Reassignment) error {
 	if size, pieces := planfile.ZnodeSize(moves); pieces > 1 {
-		return withCode(4, &planTooLargeError{size, pieces})
+		return errkind.Refused.Wrap(&planTooLargeError{size, pieces})
 	}
 	return nil
 }
@@ -85,16 +86,16 @@ func (a byZnode) checkMoves(ctx context.Context, moves []zkpaths.Reassignment, t
 	if exists {
 		wanted, err := zkpaths.DecodeReassignments(node.Data, false)
 		if err != nil {
-			return refused("%s exists and cannot be read (%w); inspect it, and remove it if it is not needed", zkpaths.ReassignPartitions, err)
+			return errkind.Refused.Errorf("%s exists and cannot be read (%w); inspect it, and remove it if it is not needed", zkpaths.ReassignPartitions, err)
 		}
-		return refused("%s exists: a reassignment of %s is in progress; verify it, and try again when it is done", zkpaths.ReassignPartitions, humanize.List(partitionsOf(wanted)))
+		return errkind.Refused.Errorf("%s exists: a reassignment of %s is in progress; verify it, and try again when it is done", zkpaths.ReassignPartitions, humanize.List(partitionsOf(wanted)))
 	}
 	moving := slices.DeleteFunc(partitionsOf(moves), func(tp kafka.TopicPartition) bool {
 		p, _ := topics.partition(tp)
 		return !p.assignment().Reassigning()
 	})
 	if len(moving) > 0 && !additional {
-		return refused("%s: another move is in progress; --additional replaces it", humanize.List(moving))
+		return errkind.Refused.Errorf("%s: another move is in progress; --additional replaces it", humanize.List(moving))
 	}
 	return nil
 }
@@ -105,7 +106,7 @@ func (a byZnode) startMoves(ctx context.Context, moves []zkpaths.Reassignment) (
 		return nil, err
 	}
 	if existed {
-		return nil, refused("%s was created by another client just now: a reassignment is in progress; verify it, and try again when it is done", zkpaths.ReassignPartitions)
+		return nil, errkind.Refused.Errorf("%s was created by another client just now: a reassignment is in progress; verify it, and try again when it is done", zkpaths.ReassignPartitions)
 	}
 	return allResults(partitionsOf(moves), "started"), nil
 }
@@ -146,7 +147,7 @@ func (a byZnode) cancelMoves(ctx context.Context, moves []ongoing) ([]result, er
 		return nil, fmt.Errorf("write %s: %w", zkpaths.ReassignPartitions, err)
 	}
 	if !out[0].OK() {
-		return nil, refused("%w: another client changed it meanwhile; try again", out[0].Error(zkpaths.ReassignPartitions))
+		return nil, errkind.Refused.Errorf("%w: another client changed it meanwhile; try again", out[0].Error(zkpaths.ReassignPartitions))
 	}
 	return allResults(partitionsOf(back[:len(moves)]), "cancel asked for"), nil
 }
@@ -160,7 +161,7 @@ func (a byZnode) elect(ctx context.Context, e election) ([]result, error) {
 	case len(e.needed) == 0:
 		return e.expected, nil
 	case len(data) > planfile.ZnodeRoom:
-		return nil, refused("%d partitions do not fit into %s: name fewer with --path-to-json-file, or use --bootstrap-server", len(e.needed), zkpaths.PreferredElection)
+		return nil, errkind.Refused.Errorf("%d partitions do not fit into %s: name fewer with --path-to-json-file, or use --bootstrap-server", len(e.needed), zkpaths.PreferredElection)
 	}
 	_, busy, err := adminzk.Get(ctx, a.z, zkpaths.PreferredElection) // a dry run learns nothing from its write
 	if err == nil && !busy {
@@ -170,7 +171,7 @@ func (a byZnode) elect(ctx context.Context, e election) ([]result, error) {
 		return nil, err
 	}
 	if busy {
-		return nil, refused("%s exists: an election is in progress; try again when it is gone", zkpaths.PreferredElection)
+		return nil, errkind.Refused.Errorf("%s exists: an election is in progress; try again when it is gone", zkpaths.PreferredElection)
 	}
 	return e.expected, nil
 }

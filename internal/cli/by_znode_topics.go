@@ -13,6 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -86,7 +87,7 @@ func (a byZnode) addPartitions(ctx context.Context, name string, count int, rows
 		req := events.MorePartitions{Topic: name, Count: int32(count), Assignment: rows[min(len(t.Partitions), len(rows)):]}
 		more, err := planner.MorePartitions(req, payload.Partitions)
 		if errors.Is(err, kafka.ReassignmentInProgress) {
-			return refused("%w; wait for it, or cancel", err)
+			return errkind.Refused.Errorf("%w; wait for it, or cancel", err)
 		}
 		if err != nil {
 			return cmp.Or(brokersErr, responseError(apierror.Fields(err)))

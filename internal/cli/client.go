@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 const commandConfig = "command-config"
@@ -44,7 +45,7 @@ func warnOfUnusedCommandConfig(cmd *cobra.Command) {
 	}
 }
 
-// brokerClient is a client whose errors have exit codes and explain failures of TLS and SASL.
+// brokerClient is a client whose errors have a kind and explain failures of TLS and SASL.
 type brokerClient struct {
 	*kgo.Client
 	settings clientconfig.Config
@@ -57,7 +58,7 @@ func kafkaClient(servers string, timeout time.Duration, settings clientconfig.Co
 	seeds := strings.Split(servers, ",")
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(seeds...))...)
 	if err != nil {
-		return brokerClient{}, usageError("--bootstrap-server %s: %w", servers, err)
+		return brokerClient{}, errkind.Usage.Errorf("--bootstrap-server %s: %w", servers, err)
 	}
 	return brokerClient{client, settings, seeds[0]}, nil
 }
@@ -69,8 +70,8 @@ func (c brokerClient) Request(ctx context.Context, req kmsg.Request) (kmsg.Respo
 
 func (c brokerClient) Broker(id int) requester { return oneBroker{c, id} }
 
-// explain gives err the exit code 4 if either side refused the other, 1 if the brokers lack the
-// request, and otherwise 3.
+// explain gives err the kind Refused if either side refused the other, none if the brokers lack the
+// request, and otherwise Unreachable.
 func (c brokerClient) explain(ctx context.Context, req kmsg.Request, err error) error {
 	if err == nil {
 		return nil
@@ -80,11 +81,11 @@ func (c brokerClient) explain(ctx context.Context, req kmsg.Request, err error) 
 	}
 	switch e := c.settings.Diagnose(ctx, c.seed, err); {
 	case e == nil:
-		return withCode(3, fmt.Errorf("ask the brokers (%s): %w", kmsg.NameForKey(req.Key()), err))
+		return errkind.Unreachable.Errorf("ask the brokers (%s): %w", kmsg.NameForKey(req.Key()), err)
 	case e.Closed:
-		return withCode(3, fmt.Errorf("--bootstrap-server: %w", e))
+		return errkind.Unreachable.Errorf("--bootstrap-server: %w", e)
 	default:
-		return refused("--bootstrap-server: %w", e)
+		return errkind.Refused.Errorf("--bootstrap-server: %w", e)
 	}
 }
 

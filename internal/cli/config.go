@@ -13,6 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // loadConfig is loadConfigFor a command that is neither broker nor controller.
@@ -87,13 +88,13 @@ func readConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
 	})
 	c, err := config.Load(src)
 	if err != nil {
-		return nil, nil, withCode(2, err)
+		return nil, nil, errkind.Usage.Wrap(err)
 	}
 	log := logrus.New()
 	log.SetOutput(cmd.ErrOrStderr())
 	level, err := logrus.ParseLevel(c.LogLevel)
 	if err != nil {
-		return nil, nil, withCode(2, err)
+		return nil, nil, errkind.Usage.Wrap(err)
 	}
 	log.SetLevel(level)
 	if c.LogFormat == "json" {

@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/playback"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // shownSource is what the dashboard command shows.
@@ -60,7 +61,7 @@ func (s *shownSource) watch(ctx context.Context, r *reading, records []string) e
 	if len(records) > 0 {
 		follower, err := playback.OpenFollower(ctx, records, s.Events)
 		if err != nil {
-			return withCode(2, err)
+			return errkind.Usage.Wrap(err)
 		}
 		o.Events, s.follow, s.Notes = nil, follower.Run, follower.Notes
 		s.Title += fmt.Sprintf(", timeline from %s", strings.Join(records, ", "))
@@ -82,7 +83,7 @@ func openRecorded(cmd *cobra.Command, records []string) (*shownSource, error) {
 	defer showProgress(cmd.ErrOrStderr(), "reading the record")()
 	record, err := playback.Open(cmd.Context(), records)
 	if err != nil {
-		return nil, withCode(2, err)
+		return nil, errkind.Usage.Wrap(err)
 	}
 	// The first page would otherwise wait while the end of a large record is decoded.
 	if err := record.Look(cmd.Context(), math.MaxUint64, func(*zkmeta.Cluster, zkmeta.Source) {}); err != nil {

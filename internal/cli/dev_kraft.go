@@ -15,6 +15,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // kraftResults describes the cluster after each step.
@@ -69,13 +70,13 @@ func postKRaftStep(ctx context.Context, admin, step string) error {
 	}
 	resp, err := adminclient.Transport{}.RoundTrip(post)
 	if adminRefusal(admin, err) != nil {
-		return refused("--admin %s is secured, and such a cluster cannot migrate; start dev with --kraft-migration instead of --secure", admin)
+		return errkind.Refused.Errorf("--admin %s is secured, and such a cluster cannot migrate; start dev with --kraft-migration instead of --secure", admin)
 	}
 	if err != nil && ctx.Err() != nil {
-		return withCode(3, fmt.Errorf("%s has not finished: %w; repeat the step, or roll back", step, ctx.Err()))
+		return errkind.Unreachable.Errorf("%s has not finished: %w; repeat the step, or roll back", step, ctx.Err())
 	}
 	if err != nil {
-		return withCode(3, noDev(err))
+		return errkind.Unreachable.Wrap(noDev(err))
 	}
 	defer resp.Body.Close()
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<16))
@@ -83,7 +84,7 @@ func postKRaftStep(ctx context.Context, admin, step string) error {
 	case http.StatusNoContent:
 		return nil
 	case http.StatusConflict:
-		return refused("%s", text)
+		return errkind.Refused.Errorf("%s", text)
 	case http.StatusServiceUnavailable:
 		return errors.New(text)
 	}

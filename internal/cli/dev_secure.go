@@ -19,6 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
@@ -44,7 +45,7 @@ func (d *dev) checkSecure(cmd *cobra.Command) error {
 	if d.secure {
 		d.secureDir = dir
 	} else if _, err := os.Stat(filepath.Join(dir, devsecurity.PasswordsFile)); err == nil {
-		return refused("%s holds a secured cluster; add --secure, or remove %s to serve it to everybody", d.dataDir, dir)
+		return errkind.Refused.Errorf("%s holds a secured cluster; add --secure, or remove %s to serve it to everybody", d.dataDir, dir)
 	}
 	return err
 }
@@ -63,7 +64,7 @@ func (d *dev) loadSecurity(c *config.Config, parts configkeys.Parts) (_ *nodesec
 		}
 	}
 	if d.credentials, err = devsecurity.New(devsecurity.Options{Dir: d.secureDir, Valid: d.secureValid, Hosts: hostsOf(d.listen, c.Admin)}); err != nil {
-		return nil, withCode(2, err)
+		return nil, errkind.Usage.Wrap(err)
 	}
 	src := d.credentials.Source(sharedSettings(c, configkeys.Dev))
 	s, err := loadSecurity(c, src)

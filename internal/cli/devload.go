@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -57,7 +58,7 @@ func (d *dev) loadTree(cmd *cobra.Command, o *zkserver.Options) (err error) {
 	case !errors.Is(err, snapshot.ErrHasData):
 		return err
 	case !snapshot.Loaded(d.dataDir, saved):
-		return withCode(4, err)
+		return errkind.Refused.Wrap(err)
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "Continuing with the znodes in %s; only the brokers are taken from %s.\n", d.dataDir, d.load)
 	return nil

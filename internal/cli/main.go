@@ -5,21 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"net"
 	"os"
 	"os/signal"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
 )
 
@@ -78,7 +73,7 @@ func (i interruption) Error() string { return "interrupted by " + i.String() }
 // errSilent fails a command that has already printed the reason.
 var errSilent = errors.New("already reported")
 
-// codeError is an error with an exit code.
+// codeError is an error whose exit code does not follow from its kind.
 type codeError struct {
 	code int
 	err  error
@@ -87,10 +82,13 @@ type codeError struct {
 func (e *codeError) Error() string { return e.err.Error() }
 func (e *codeError) Unwrap() error { return e.err }
 
+// withCode makes err end the program with this exit code.
 func withCode(code int, err error) error { return &codeError{code, err} }
 
-func usageError(format string, args ...any) error { return withCode(2, fmt.Errorf(format, args...)) }
-func refused(format string, args ...any) error    { return withCode(4, fmt.Errorf(format, args...)) }
+// usageError returns an error with exit code 2.
+func usageError(format string, args ...any) error { return errkind.Usage.Errorf(format, args...) }
+
+var exitCodes = map[errkind.Kind]int{errkind.Other: 1, errkind.Usage: 2, errkind.Unreachable: 3, errkind.Refused: 4, errkind.Partial: 5}
 
 // exitCode returns the exit code for err, as listed in the help.
 func exitCode(err error) int {
@@ -100,43 +98,29 @@ func exitCode(err error) int {
 	if e, ok := errors.AsType[*codeError](err); ok {
 		return e.code
 	}
+	return exitCodes[kindOf(err)]
+}
+
+// kindOf is like errkind.Of, and also knows the errors of servers and of the configuration.
+func kindOf(err error) errkind.Kind {
+	if e, ok := errors.AsType[*errkind.Error](err); ok {
+		return e.Kind
+	}
 	if e, ok := errors.AsType[*assembly.Error](err); ok {
 		switch e.Kind {
 		case assembly.Misconfigured:
-			return 2
+			return errkind.Usage
 		case assembly.Unreachable:
-			return 3
+			return errkind.Unreachable
 		case assembly.Refused:
-			return 4
+			return errkind.Refused
 		}
 	}
-	var bad *config.ValueError
-	var locked *zkfiles.LockedError
-	var kraft *adminzk.KRaftError
-	var network net.Error
-	var answer kafka.ErrorCode
 	switch {
-	case errors.As(err, &bad):
-		return 2
-	case errors.Is(err, zkpaths.ErrControllerMoved), errors.Is(err, zkpaths.ErrFenceLost), errors.As(err, &locked), errors.As(err, &kraft):
-		return 4
-	case errors.As(err, &answer) && answer == kafka.NotController:
-		return 4
-	case errors.As(err, &answer) && answer == kafka.RequestTimedOut:
-		return 3
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, zkpaths.ErrSessionExpired), errors.Is(err, zkpaths.ErrUnknownOutcome),
-		errors.Is(err, kgo.ErrClientClosed), errors.As(err, &network) && !isLocalError(err), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNREFUSED):
-		return 3
+	case errors.As(err, new(*config.ValueError)):
+		return errkind.Usage
+	case errors.As(err, new(*zkfiles.LockedError)):
+		return errkind.Refused
 	}
-	return 1
-}
-
-// isLocalError reports whether err concerns a local file or listening port. Such errors wrap a
-// syscall.Errno, which also implements net.Error.
-func isLocalError(err error) bool {
-	if _, ok := errors.AsType[*fs.PathError](err); ok {
-		return true
-	}
-	op, ok := errors.AsType[*net.OpError](err)
-	return ok && op.Op == "listen"
+	return errkind.Of(err)
 }

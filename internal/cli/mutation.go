@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -47,12 +48,18 @@ type result struct {
 	Error  string `json:"error,omitempty"`
 }
 
-const resultUnchanged = "unchanged"
+// The values of a result that callers act on.
+const (
+	resultUnchanged  = "unchanged"
+	resultInProgress = "in progress"
+	resultComplete   = "complete"
+	resultFailed     = "failed"
+)
 
 // resultOf returns done, or a failure if there is an error.
 func resultOf(item, done string, err error) result {
 	if err != nil {
-		return result{Item: item, Result: "failed", Error: explainNoAuth(err).Error()}
+		return result{Item: item, Result: resultFailed, Error: explainNoAuth(err).Error()}
 	}
 	return result{Item: item, Result: done}
 }
@@ -112,7 +119,7 @@ func (m *mutation) run(cmd *cobra.Command, prepare func(context.Context, cluster
 
 // outcomeUnknown reports whether a change may have been made despite err.
 func outcomeUnknown(ctx context.Context, err error) bool {
-	return err != nil && (ctx.Err() != nil || exitCode(err) == 3)
+	return err != nil && (ctx.Err() != nil || errkind.Of(err) == errkind.Unreachable)
 }
 
 // confirm prints the notes and, on a terminal, asks whether to go on.
@@ -163,7 +170,7 @@ func promptToContinue(ctx context.Context, in io.Reader, w io.Writer) error {
 	case "y", "yes":
 		return nil
 	}
-	return refused("not confirmed; nothing was changed")
+	return errkind.Refused.Errorf("not confirmed; nothing was changed")
 }
 
 // report prints the results. The exit code is 1 if all failed, 5 if some did.

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -23,7 +24,7 @@ func parseInput[T any](cmd *cobra.Command, flag string, parse func(string, []byt
 		return parsed, err
 	}
 	if parsed, err = parse(name, data); err != nil {
-		return parsed, withCode(2, err)
+		return parsed, errkind.Usage.Wrap(err)
 	}
 	return parsed, nil
 }

@@ -3,12 +3,12 @@ package cli
 import (
 	"cmp"
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -64,15 +64,15 @@ func (a byRequest) sizes(ctx context.Context) (planfile.Sizes, error) {
 	if err == nil {
 		return sizes, nil
 	}
-	code := 3
+	kind := errkind.Unreachable
 	if e := a.client.settings.Diagnose(ctx, a.client.seed, err); e != nil {
 		if err = e; !e.Closed {
-			code = 4
+			kind = errkind.Refused
 		}
 	} else if notAuthorized(err) {
-		code = 1
+		kind = errkind.Other
 	}
-	return nil, withCode(code, fmt.Errorf("ask the brokers for sizes (DescribeLogDirs): %w; --sizes takes them from a file", err))
+	return nil, kind.Errorf("ask the brokers for sizes (DescribeLogDirs): %w; --sizes takes them from a file", err)
 }
 
 // logSizes returns the size of each partition's largest replica. It fails only if no broker answers.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -95,10 +96,10 @@ func readForPlan(cmd *cobra.Command, at *target, goals *reassignplan.Goals) (c *
 			return err
 		}
 		if c, err = zkmeta.Read(ctx, r.tree); err != nil {
-			return withCode(3, fmt.Errorf("read the cluster: %w", err))
+			return errkind.Unreachable.Errorf("read the cluster: %w", err)
 		}
 		if _, ok := c.Children[zkpaths.BrokerIDs]; !ok && len(c.Problems) == 0 && !goals.OnlyBrokers() {
-			return withCode(3, fmt.Errorf("%s%s has no Kafka cluster; check the chroot, or run doctor to find it", from.Address, from.Chroot))
+			return errkind.Unreachable.Errorf("%s%s has no Kafka cluster; check the chroot, or run doctor to find it", from.Address, from.Chroot)
 		}
 		return nil
 	})

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -278,7 +277,7 @@ func (v *verification) addDirs(ctx context.Context, admin clusterAdmin, moves []
 		case r.Error != "", m.future == "" && m.current == m.to:
 			continue
 		case m.future == m.to && m.current != "":
-			r.Result, v.code = resultInProgress, cmp.Or(v.code, 5)
+			r.Result = resultInProgress
 			continue
 		case m.refused != nil:
 			r.Error = m.refused.Error()
@@ -289,7 +288,7 @@ func (v *verification) addDirs(ctx context.Context, admin clusterAdmin, moves []
 		default:
 			r.Error = fmt.Sprintf("no move is in progress and broker %d has the replica in %s", m.broker, m.current)
 		}
-		r.Result, v.code = "failed", 1
+		r.Result = resultFailed
 	}
 	return copying, err
 }

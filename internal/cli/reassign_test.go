@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -111,7 +112,7 @@ func TestFailedStart(t *testing.T) {
 		for _, tc := range []struct {
 			err     error
 			inDoubt bool
-		}{{refused("no"), false}, {kafka.RequestTimedOut, true}} {
+		}{{errkind.Refused.Errorf("no"), false}, {kafka.RequestTimedOut, true}} {
 			cmd := &cobra.Command{Use: "failing"}
 			m := mutationFlags(cmd)
 			cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -58,10 +59,16 @@ does; standard error says which.`,
 		if v.results == nil {
 			return err
 		}
-		if err := cmp.Or(printResults(cmd.OutOrStdout(), *format, v.results), err); err != nil || v.code == 0 {
+		if err := cmp.Or(printResults(cmd.OutOrStdout(), *format, v.results), err); err != nil {
 			return err
 		}
-		return withCode(v.code, errSilent)
+		switch v.outcome() {
+		case resultFailed:
+			return withCode(1, errSilent)
+		case resultInProgress:
+			return withCode(5, errSilent)
+		}
+		return nil
 	}
 	return cmd
 }
@@ -83,7 +90,7 @@ func awaitMoves(ctx context.Context, notes io.Writer, poll func() ([]result, err
 		}
 		note := lastNote
 		switch {
-		case err != nil && (first || ctx.Err() != nil || exitCode(err) < 3):
+		case err != nil && (first || ctx.Err() != nil || !canRetry(err)):
 			return err
 		case err != nil:
 			lastMoving, note = time.Now(), "trying again: "+err.Error()
@@ -108,13 +115,23 @@ func awaitMoves(ctx context.Context, notes io.Writer, poll func() ([]result, err
 // verification is the outcome of verifyMoves.
 type verification struct {
 	results []result
-	code    int
 	topics  topicIndex
 	removed []string // throttles
 }
 
-// verifyMoves also removes throttles when no move is in progress anywhere. An
-// error returned with results concerns the throttles.
+// outcome returns the worst of the results.
+func (v verification) outcome() string {
+	switch {
+	case failures(v.results) > 0:
+		return resultFailed
+	case slices.ContainsFunc(v.results, func(r result) bool { return r.Result == resultInProgress }):
+		return resultInProgress
+	}
+	return resultComplete
+}
+
+// verifyMoves compares moves with the cluster. Unless keep is set, it removes throttles when no move
+// is in progress anywhere. An error returned with results concerns the throttles.
 func verifyMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassignment, keep bool) (v verification, _ error) {
 	// In this order a move that ends between the two reads does not look failed.
 	moving, err := admin.ongoing(ctx)
@@ -127,7 +144,7 @@ func verifyMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassi
 	}
 	markMoves(topics, moving)
 	v.topics = indexTopics(topics)
-	v.results, v.code = verify(topics, moving, moves)
+	v.results = verify(topics, moving, moves)
 	copying, err := v.addDirs(ctx, admin, moves)
 	if err != nil {
 		return verification{}, err
@@ -138,13 +155,8 @@ func verifyMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassi
 	return v, err
 }
 
-const (
-	resultInProgress = "in progress"
-	resultComplete   = "complete"
-)
-
 // verify compares a file with the cluster: complete, in progress, or failed.
-func verify(topics []topicView, moving []ongoing, moves []zkpaths.Reassignment) (results []result, code int) {
+func verify(topics []topicView, moving []ongoing, moves []zkpaths.Reassignment) (results []result) {
 	index, movingTo := indexTopics(topics), indexMoves(moving)
 	for _, m := range moves {
 		r := result{Item: m.Partition.String()}
@@ -152,20 +164,23 @@ func verify(topics []topicView, moving []ongoing, moves []zkpaths.Reassignment) 
 		o, busy := movingTo[m.Partition]
 		switch {
 		case !ok:
-			r.Result, r.Error, code = "failed", "there is no such partition", 1
+			r.Result, r.Error = resultFailed, "there is no such partition"
 		case busy && slices.Equal(o.Target, m.Replicas):
 			r.Result = resultInProgress
-			if code == 0 {
-				code = 5
-			}
 		case busy:
-			r.Result, r.Error, code = "failed", "another move is in progress, to "+report.BrokerIDs(o.Target), 1
+			r.Result, r.Error = resultFailed, "another move is in progress, to "+report.BrokerIDs(o.Target)
 		case slices.Equal(p.Replicas, m.Replicas):
 			r.Result = resultComplete
 		default:
-			r.Result, r.Error, code = "failed", "no move is in progress and the replicas are "+report.BrokerIDs(p.Replicas), 1
+			r.Result, r.Error = resultFailed, "no move is in progress and the replicas are "+report.BrokerIDs(p.Replicas)
 		}
 		results = append(results, r)
 	}
-	return results, code
+	return results
+}
+
+// canRetry reports whether a poll that failed with err may succeed later, such as after a failover.
+func canRetry(err error) bool {
+	kind := errkind.Of(err)
+	return kind == errkind.Unreachable || kind == errkind.Refused
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -239,7 +240,7 @@ func (r *rollout) await(moves []zkpaths.Reassignment) error {
 			}
 			return err
 		})
-		if exitCode(err) >= 3 && r.cmd.Context().Err() == nil { // also at the first poll: the moves have begun
+		if canRetry(err) && r.cmd.Context().Err() == nil { // also at the first poll: the moves have begun
 			r.progress.update(nil, "trying again: "+err.Error())
 			return []result{{Result: resultInProgress}}, nil
 		}
@@ -254,7 +255,7 @@ func (r *rollout) await(moves []zkpaths.Reassignment) error {
 	}
 	if n := failures(results); err == nil && n > 0 {
 		if err = fmt.Errorf("%s failed", counted(n, "move")); n < len(r.results) {
-			return withCode(5, err)
+			return errkind.Partial.Wrap(err)
 		}
 	}
 	return err
@@ -274,7 +275,7 @@ func (r *rollout) release(moves []zkpaths.Reassignment) error {
 	return nil
 }
 
-// checkHealth fails with exit code 5 if a broker is gone or a partition is offline
+// checkHealth fails with the kind Partial if a broker is gone or a partition is offline
 // or under its minimum ISR. Those that are still to move may be under it, since the
 // plan may be what repairs them.
 func (r *rollout) checkHealth(ctx context.Context, admin clusterAdmin, rest []zkpaths.Reassignment) error {
@@ -283,7 +284,7 @@ func (r *rollout) checkHealth(ctx context.Context, admin clusterAdmin, rest []zk
 		return err
 	}
 	if down := missingBrokers(r.brokers, rest, live); down != "" {
-		return withCode(5, errors.New("not registered: "+down))
+		return errkind.Partial.Wrap(errors.New("not registered: " + down))
 	}
 	topics, err := admin.describe(ctx, nil, true)
 	if err != nil {
@@ -310,10 +311,10 @@ func (r *rollout) checkHealth(ctx context.Context, admin clusterAdmin, rest []zk
 		}
 	}
 	if offline != nil {
-		return withCode(5, errors.New("without a leader: "+report.Printable(report.Names(offline))))
+		return errkind.Partial.Wrap(errors.New("without a leader: " + report.Printable(report.Names(offline))))
 	}
 	if under != nil {
-		return withCode(5, errors.New("under min.insync.replicas: "+report.Printable(report.Names(under))))
+		return errkind.Partial.Wrap(errors.New("under min.insync.replicas: " + report.Printable(report.Names(under))))
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -105,12 +105,12 @@ func (run *rehearsalRun) copyTree(cmd *cobra.Command) (tree *zkmeta.Tree, from *
 		tree, err = rehearsal.ReadTree(ctx, from.tree)
 	}
 	if err != nil {
-		return nil, from, timedOut(ctx, withCode(3, fmt.Errorf("read the cluster: %w", err)))
+		return nil, from, timedOut(ctx, errkind.Unreachable.Errorf("read the cluster: %w", err))
 	}
 	parent, _ := tree.Get(zkpaths.Brokers)
 	if _, ok := tree.Get(zkpaths.BrokerTopics); !ok && parent.Code == zkpaths.OK {
-		return nil, from, withCode(3, fmt.Errorf("%s%s has %w: %s is missing; check the chroot, or run doctor to find it",
-			from.info.Address, from.info.Chroot, errNoCluster, zkpaths.BrokerTopics))
+		return nil, from, errkind.Unreachable.Errorf("%s%s has %w: %s is missing; check the chroot, or run doctor to find it",
+			from.info.Address, from.info.Chroot, errNoCluster, zkpaths.BrokerTopics)
 	}
 	return tree, from, nil
 }
@@ -135,7 +135,7 @@ func (run *rehearsalRun) rehearse(cmd *cobra.Command, tree *zkmeta.Tree, change 
 		_, absent := os.Lstat(run.record)
 		recorder, err := cluster.OpenRecorder(run.record, from.log)
 		if err != nil {
-			return nil, withCode(2, err)
+			return nil, errkind.Usage.Wrap(err)
 		}
 		defer func() {
 			if recorder.Close(); absent != nil && cmd.Context().Err() != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -78,7 +79,7 @@ func zookeeperFlag(f *pflag.FlagSet) {
 func protocolVersion(c *config.Config) (kafka.ProtocolVersion, error) {
 	v, err := kafka.ParseProtocolVersion(c.InterBrokerProtocol)
 	if err != nil {
-		return v, withCode(2, err)
+		return v, errkind.Usage.Wrap(err)
 	}
 	return v, nil
 }

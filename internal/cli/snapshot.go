@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
@@ -71,7 +72,7 @@ func takeFromFile(cmd *cobra.Command, name string, consumers bool) (*zkmeta.Tree
 		return nil, h, err
 	}
 	if t, err = snapshot.Take(cmd.Context(), t, consumers); errors.Is(err, snapshot.ErrNoCluster) {
-		err = withCode(3, fmt.Errorf("%s: %w; use a copy of the whole tree", name, err))
+		err = errkind.Unreachable.Errorf("%s: %w; use a copy of the whole tree", name, err)
 	}
 	return t, h, err
 }
@@ -84,7 +85,7 @@ func (s *source) take(cmd *cobra.Command, consumers bool) (t *zkmeta.Tree, h sna
 	err = s.read(cmd, func(ctx context.Context, r *reading) error {
 		t, h, err = snapshot.TakeLive(ctx, r.root.(*zkstore.Reader), r.tree, consumers)
 		if errors.Is(err, snapshot.ErrNoCluster) {
-			return withCode(3, fmt.Errorf("%s%s: %w; check the chroot in the brokers' zookeeper.connect", r.info.Address, r.info.Chroot, err))
+			return errkind.Unreachable.Errorf("%s%s: %w; check the chroot in the brokers' zookeeper.connect", r.info.Address, r.info.Chroot, err)
 		}
 		return err
 	})
@@ -96,6 +97,6 @@ func unreadableError(paths []string, consequence string) error {
 	if len(paths) == 0 {
 		return nil
 	}
-	return withCode(5, fmt.Errorf("could not read %s, so %s; log in as the brokers do (JAAS file, --zk-tls-config-file or zkc.zk.digest), or use ZooKeeper's data folder",
-		report.Printable(report.Names(paths)), consequence))
+	return errkind.Partial.Errorf("could not read %s, so %s; log in as the brokers do (JAAS file, --zk-tls-config-file or zkc.zk.digest), or use ZooKeeper's data folder",
+		report.Printable(report.Names(paths)), consequence)
 }

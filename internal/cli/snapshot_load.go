@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 func snapshotLoadCommand() *cobra.Command {
@@ -30,9 +31,9 @@ A folder that already has ZooKeeper data is refused.`,
 		stop := showProgress(cmd.ErrOrStderr(), "writing "+*dir)
 		err = snapshot.Load(*dir, t)
 		if stop(); errors.Is(err, snapshot.ErrHasData) {
-			return withCode(4, err)
+			return errkind.Refused.Wrap(err)
 		} else if err != nil {
-			return withCode(1, err)
+			return errkind.Other.Wrap(err)
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "Loaded %s. To serve it, alone or with emulated brokers:\n  %s\n  %s\n", *dir,
 			report.Command("zookeeper", "--listen", "2181", "--data-dir", *dir), report.Command("dev", "--load", args[0], "--data-dir", *dir))

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 func snapshotSaveCommand() *cobra.Command {
@@ -31,9 +32,9 @@ something in it is refused.`,
 		if args[0] != "-" {
 			var err error
 			if earlier, err = snapshot.CheckSave(args[0]); errors.Is(err, snapshot.ErrOtherFile) {
-				return withCode(4, err)
+				return errkind.Refused.Wrap(err)
 			} else if err != nil {
-				return withCode(1, err)
+				return errkind.Other.Wrap(err)
 			}
 		}
 		t, h, err := from.take(cmd, *consumers)
@@ -53,7 +54,7 @@ something in it is refused.`,
 			}
 		}
 		if err != nil {
-			return withCode(1, err)
+			return errkind.Other.Wrap(err)
 		}
 		return unreadableError(snapshot.Unreadable(t), "the snapshot is incomplete")
 	}

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -150,7 +150,7 @@ func (r *reading) dial(ctx context.Context, anyChroot bool) error {
 		}
 		if err != nil {
 			disconnect()
-			return withCode(3, err)
+			return errkind.Unreachable.Wrap(err)
 		}
 	}
 	r.root, r.tree, r.close = session, zkmeta.Chroot(session, r.info.Chroot), disconnect
@@ -169,7 +169,7 @@ func dialReader(ctx context.Context, opt zkstore.Options, notify func(zkpaths.No
 	disconnect := func() { closeSession(ctx, session.Close, opt.Log) }
 	if err := session.Sync(ctx); err != nil {
 		disconnect()
-		return nil, nil, withCode(3, fmt.Errorf("sync with ZooKeeper: %w", err))
+		return nil, nil, errkind.Unreachable.Errorf("sync with ZooKeeper: %w", err)
 	}
 	return session, disconnect, nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // target is where a tool acts: on ZooKeeper, or through brokers.
@@ -149,7 +150,7 @@ func (c *connection) step(ctx context.Context, do func(context.Context, clusterA
 		}
 	}
 	err := timedOut(ctx, explainNoAuth(do(ctx, c.admin)))
-	if exitCode(err) == 3 { // the session may be over
+	if errkind.Of(err) == errkind.Unreachable { // the session may be over
 		c.close()
 	}
 	return err
@@ -200,7 +201,7 @@ func (timeLimit) Unwrap() error { return context.DeadlineExceeded }
 // timedOut adds the time limit and exit code 3 to an error that --timeout caused.
 func timedOut(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil && errors.Is(context.Cause(ctx), context.DeadlineExceeded) && exitCode(err) != 2 {
-		return withCode(3, fmt.Errorf("%w: %w", context.Cause(ctx), err))
+		return errkind.Unreachable.Errorf("%w: %w", context.Cause(ctx), err)
 	}
 	return err
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -82,7 +83,7 @@ func explainFromTree(cmd *cobra.Command, tp kafka.TopicPartition, tree *source) 
 		case err == nil, errors.As(err, new(timeline.NotFoundError)):
 			return err
 		case errors.Is(err, timeline.ErrUnreadable):
-			return withCode(report.Incomplete.Code(), err)
+			return errkind.Partial.Wrap(err)
 		}
 		return withCode(exitWord(cmd, err).Code(), err)
 	})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/txnlog"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 func timelineImportCommand() *cobra.Command {
@@ -41,7 +42,7 @@ of several clusters.`,
 		printEventWarnings(cmd, s.Warnings)
 		if err := errors.Join(err, out.Close()); err != nil {
 			os.Remove(*path)
-			return cmp.Or(cmd.Context().Err(), withCode(2, err))
+			return cmp.Or(cmd.Context().Err(), errkind.Usage.Wrap(err))
 		}
 		_, err = fmt.Fprint(cmd.OutOrStdout(), report.Wrap("", "  ", fmt.Sprintf("%s: %s below %s, from %s to %s", *path, counted(s.Transactions, "transaction"),
 			cmp.Or(s.Chroot, "/"), s.First.Local().Format(time.DateTime), s.Last.Local().Format(time.DateTime))))

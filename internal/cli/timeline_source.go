@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/feed"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -65,12 +66,12 @@ func (s *eventSource) close() {
 // read passes on the events that are new since the last call.
 func (s *eventSource) read(cmd *cobra.Command, to timeline.Sink) error {
 	defer showProgress(cmd.ErrOrStderr(), "reading "+s.name)()
-	read, code := s.files.Read, 2
+	read, kind := s.files.Read, errkind.Usage
 	if s.admin != nil {
-		read, code = s.admin.Read, 3
+		read, kind = s.admin.Read, errkind.Unreachable
 	}
 	if err := read(cmd.Context(), to); err != nil {
-		return cmp.Or(cmd.Context().Err(), adminRefusal(s.name, err), withCode(code, err))
+		return cmp.Or(cmd.Context().Err(), adminRefusal(s.name, err), kind.Wrap(err))
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -193,7 +194,7 @@ func (m *mutation) eachTopic(cmd *cobra.Command, names []string, t topicChange) 
 			switch err := t.apply(ctx, admin, name); {
 			case errors.Is(err, errUnchanged):
 				results = append(results, result{Item: name, Result: resultUnchanged})
-			case outcomeUnknown(ctx, err), exitCode(err) == 4:
+			case outcomeUnknown(ctx, err), errkind.Of(err) == errkind.Refused:
 				return results, fmt.Errorf("%s: %w", name, err)
 			default:
 				results = append(results, resultOf(name, t.done, err))

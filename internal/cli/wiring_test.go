@@ -118,7 +118,8 @@ func TestVerify(t *testing.T) {
 		{[]zkpaths.Reassignment{move(1, 3), move(0, 1, 2)}, "in progress complete", 5},
 		{[]zkpaths.Reassignment{move(0, 9), move(1, 3)}, "failed in progress", 1},
 	} {
-		results, code := verify(topics, moving, tc.moves)
+		results := verify(topics, moving, tc.moves)
+		code := map[string]int{resultFailed: 1, resultInProgress: 5}[verification{results: results}.outcome()]
 		var words []string
 		for _, r := range results {
 			words = append(words, r.Result)

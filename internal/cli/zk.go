@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/zkshell"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -71,7 +72,7 @@ func (z *zkTool) step(cmd *cobra.Command, activity string, do func(context.Conte
 	defer cancel()
 	err := timedOut(ctx, do(ctx))
 	if errors.As(err, new(zkshell.RefusedError)) {
-		return withCode(4, err)
+		return errkind.Refused.Wrap(err)
 	}
 	return err
 }
@@ -130,7 +131,7 @@ func zkPaths(cmd *cobra.Command, args []string) (paths []string, err error) {
 	for _, arg := range args {
 		path, err := zkshell.CleanPath(arg)
 		if err != nil {
-			return nil, withCode(2, err)
+			return nil, errkind.Usage.Wrap(err)
 		}
 		paths = append(paths, path)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/zkshell"
 )
 
@@ -46,7 +47,7 @@ func (z *zkTool) aclCommand() *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := showNodes(z, cmd, args, *format, zkshell.ACL)
 		if errors.Is(err, zkshell.ErrNoACLs) {
-			return withCode(2, zkshell.ErrNoACLs)
+			return errkind.Usage.Wrap(zkshell.ErrNoACLs)
 		}
 		return err
 	}

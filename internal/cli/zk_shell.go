@@ -15,6 +15,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/zkshell"
 )
 
@@ -66,7 +67,7 @@ func (z *zkTool) runScript(cmd *cobra.Command) error {
 func (z *zkTool) runLine(ctx context.Context, shell *cobra.Command, line string) error {
 	words, err := zkshell.Split(line)
 	if err != nil {
-		return withCode(2, err)
+		return errkind.Usage.Wrap(err)
 	}
 	for len(words) > 0 && (words[0] == "zkcontroller" || words[0] == "zk") { // as messages spell commands
 		words = words[1:]

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/zkshell"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -112,7 +113,7 @@ func (w *zkWrite) parse(cmd *cobra.Command, args []string) error {
 	case len(r.Data) == 0:
 		return usageError("standard input is empty; for an empty payload, give '' instead of -")
 	case len(r.Data) == limit:
-		return refused("standard input is larger than a znode can be (about 1 MB)")
+		return errkind.Refused.Errorf("standard input is larger than a znode can be (about 1 MB)")
 	}
 	r.Data = zkshell.FromFile(r.Path, r.Data)
 	return nil
@@ -199,7 +200,7 @@ func (w *zkWrite) apply(cmd *cobra.Command, c *zkshell.Change) error {
 	case outcomeUnknown(cmd.Context(), err):
 		return fmt.Errorf(`%w; the change may have been made, so check with "zk get"`, err)
 	case err != nil && done > 0:
-		return withCode(5, fmt.Errorf("deleted %d of %d nodes, then stopped at %w", done, c.Below+1, err))
+		return errkind.Partial.Errorf("deleted %d of %d nodes, then stopped at %w", done, c.Below+1, err)
 	}
 	return err
 }

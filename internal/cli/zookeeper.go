@@ -13,6 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -24,7 +25,7 @@ func storeOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, er
 	}
 	servers, chroot, err := zkstore.ParseConnect(c.ZooKeeperConnect)
 	if err != nil {
-		return zkstore.Options{}, withCode(2, err)
+		return zkstore.Options{}, errkind.Usage.Wrap(err)
 	}
 	opt := zkstore.Options{
 		Servers: servers, Chroot: chroot, SessionTimeout: c.ZooKeeperSession, ConnectTimeout: c.ZooKeeperConnection,
@@ -37,9 +38,9 @@ func storeOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, er
 // dialError gives an error of zkstore.Dial its exit code.
 func dialError(err error) error {
 	if errors.Is(err, zkstore.ErrRefused) {
-		return withCode(4, err)
+		return errkind.Refused.Wrap(err)
 	}
-	return withCode(3, err)
+	return errkind.Unreachable.Wrap(err)
 }
 
 // dialZooKeeper opens a session for a tool and returns a function that closes it. Writes fail

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
@@ -60,7 +60,7 @@ SIGINT or SIGTERM stops the server. A second signal ends it at once.`,
 			return usageError("--data-dir requires --listen; in a zoo.cfg, set dataDir")
 		case len(args) == 1:
 			if cfg, err = zkserver.ParseZooCfgWith(args[0], javaFlags(), java.Decoder{}); err != nil {
-				return withCode(2, err)
+				return errkind.Usage.Wrap(err)
 			}
 		default:
 			if cfg, err = listenConfig(*listen, *dataDir); err != nil {
@@ -128,7 +128,7 @@ func listenZooKeeper(cfg *zkserver.ZooCfg, log *logrus.Logger) ([]net.Listener, 
 			for _, l := range open {
 				l.Close()
 			}
-			return nil, withCode(1, fmt.Errorf("open %s: %w; %s", p.address, err, portRemedy(err)))
+			return nil, errkind.Other.Errorf("open %s: %w; %s", p.address, err, portRemedy(err))
 		}
 		for _, l := range ls {
 			if p.conf != nil {
