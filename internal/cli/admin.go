@@ -71,6 +71,7 @@ type newTopic struct {
 	factor     int
 	rows       [][]kafka.BrokerID // one per partition; nil is automatic
 	config     map[string]string
+	id         kafka.TopicID // only by znode; zero is a random one
 }
 
 var (

@@ -19,7 +19,6 @@ type byZnode struct {
 	z        adminzk.Store
 	snapshot bool // z is a saved tree
 	version  kafka.ProtocolVersion
-	random   func(n int) int
 
 	defaultPartitions  int
 	defaultReplication int

@@ -6,11 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -39,7 +40,7 @@ func (a byZnode) create(ctx context.Context, t newTopic) error {
 	if err != nil {
 		return err
 	}
-	planner, err := adminzk.TopicPlanner(ctx, a.z, t.name, brokers, a.random)
+	planner, err := adminzk.TopicPlanner(ctx, a.z, t.name, brokers, rand.IntN)
 	if err != nil {
 		return topicError(err)
 	}
@@ -59,7 +60,7 @@ func (a byZnode) create(ctx context.Context, t newTopic) error {
 	if err := a.checkConfig(ctx, nil, t.config); err != nil {
 		return err
 	}
-	return topicError(adminzk.CreateTopic(ctx, a.z, t.name, payload, kafka.UnderstoodTopicConfigs(t.config), assembly.RandomTopicID()))
+	return topicError(adminzk.CreateTopic(ctx, a.z, t.name, payload, kafka.UnderstoodTopicConfigs(t.config), cmp.Or(t.id, cluster.RandomTopicID())))
 }
 
 // candidates returns the brokers for automatic placement, or nil if the user gave an assignment.

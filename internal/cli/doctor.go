@@ -56,7 +56,7 @@ some znodes could not be read.
 // sharedFlags adds the flags that kraft check has too.
 func (e *examination) sharedFlags(cmd *cobra.Command) {
 	e.from, e.format = sourceFlags(cmd), formatFlag(cmd)
-	e.from.anyChroot = true
+	e.from.access = anyChroot
 	f := cmd.Flags()
 	f.Var(&e.failOn, "fail-on", "the lowest `SEVERITY` that gives exit code 1: error, warning, info or never")
 	f.BoolVar(&e.all, "all", false, "also print findings of severity info, and long lists of findings and commands")

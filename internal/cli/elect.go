@@ -46,21 +46,7 @@ func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
 			return err
 		}
 		return m.run(cmd, func(ctx context.Context, admin clusterAdmin) (change, error) {
-			e, err := predictElection(ctx, admin, unclean, tps)
-			c := change{
-				activity: "electing leaders", inDoubt: `the elections may have been held: see "topics describe"`,
-				apply: func(ctx context.Context, admin clusterAdmin) ([]result, error) { return admin.elect(ctx, e) },
-			}
-			for _, tp := range e.needed {
-				c.steps = append(c.steps, result{Item: tp.String(), Plan: cmd.Name() + " election of " + tp.String()})
-			}
-			if e.unlikely != nil {
-				c.notes = []string{"the preferred replica cannot lead now, so expect no change for " + humanize.List(e.unlikely)}
-			}
-			if unclean { // always confirmed: the controller may find more to do than was predicted
-				c.notes = []string{"an unclean election loses the records that only dead replicas have"}
-			}
-			return c, err
+			return prepareElection(ctx, admin, unclean, tps)
 		})
 	}
 	return cmd
@@ -100,6 +86,30 @@ type election struct {
 	expected []result
 }
 
+// prepareElection returns the change that elects leaders for tps, or for all partitions if tps is nil.
+func prepareElection(ctx context.Context, admin clusterAdmin, unclean bool, tps []kafka.TopicPartition) (change, error) {
+	kind := "preferred"
+	if unclean {
+		kind = "unclean"
+	}
+	e, err := predictElection(ctx, admin, unclean, tps)
+	c := change{
+		activity: "electing leaders", inDoubt: `the elections may have been held: see "topics describe"`,
+		apply: func(ctx context.Context, admin clusterAdmin) ([]result, error) { return admin.elect(ctx, e) },
+	}
+	for _, tp := range e.needed {
+		c.steps = append(c.steps, result{Item: tp.String(), Plan: kind + " election of " + tp.String()})
+	}
+	if e.unlikely != nil {
+		c.notes = []string{"the preferred replica cannot lead now, so expect no change for " + humanize.List(e.unlikely)}
+	}
+	if unclean { // always confirmed: the controller may find more to do than was predicted
+		c.notes = []string{"an unclean election loses the records that only dead replicas have"}
+	}
+	return c, err
+}
+
+// predictElection finds out which of tps need an election, and how each would end. Nil means all.
 func predictElection(ctx context.Context, admin clusterReader, unclean bool, tps []kafka.TopicPartition) (election, error) {
 	e, all := election{unclean: unclean, named: tps}, tps == nil
 	described, err := admin.describe(ctx, topicsOf(tps), all)

@@ -55,7 +55,7 @@ cluster, 4 if TLS or the login fails, and 5 if some znodes could not be read.`,
   zkcontroller kraft rehearse --kafka /opt/kafka --snapshot zookeeper-data/ \
     --controller-properties controller.properties --anyway --keep trial`,
 	}
-	k.from, k.format = &source{anyChroot: true}, formatFlag(cmd)
+	k.from, k.format = &source{access: anyChroot}, formatFlag(cmd)
 	f := cmd.Flags()
 	zookeeperFlag(f)
 	snapshotFlag(cmd)

@@ -144,7 +144,7 @@ func (m *mutation) confirm(cmd *cobra.Command, conn *connection, c change) error
 		cluster, _ = admin.identity(ctx) // the address will do
 		return nil
 	})
-	printChangeOn(w, cluster.at(conn.address), text.String())
+	printChangeOn(w, conn.describe(cluster), text.String())
 	return promptToContinue(cmd.Context(), cmd.InOrStdin(), w)
 }
 

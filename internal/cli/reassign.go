@@ -76,7 +76,7 @@ does not start and the exit code is 5. The same command continues from there.`,
 			return printResults(cmd.OutOrStdout(), *m.format, nil)
 		case m.dryRun:
 		case *wait:
-			return (&rollout{cmd: cmd, batches: batches, additional: *additional, conditions: conditions}).run(m)
+			return executeAndWait(cmd, m, &rollout{batches: batches, additional: *additional, conditions: conditions})
 		case len(batches) > 1:
 			return usageError("%s has %d batches: give --wait to run them in turn, or name one file", planFolder(cmd), len(batches))
 		}
@@ -245,41 +245,43 @@ func reassignCancel() *cobra.Command {
 	file := cmd.Flags().String(planFlag, "", "only the partitions of this `FILE`; - is standard input")
 	m := mutationFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		only := map[kafka.TopicPartition]bool{}
 		var plan []zkpaths.Reassignment
 		if *file != "" {
 			var err error
 			if plan, err = m.at.readPlan(cmd); err != nil {
 				return err
 			}
-			for _, m := range plan {
-				only[m.Partition] = true
-			}
 		}
 		return m.run(cmd, func(ctx context.Context, admin clusterAdmin) (change, error) {
-			moves, err := admin.ongoing(ctx)
-			if err != nil {
-				return change{}, err
-			}
-			moves = slices.DeleteFunc(moves, func(o ongoing) bool { return len(only) > 0 && !only[o.tp] })
-			c := change{
-				inDoubt: `the moves may have been canceled: see "reassign list"`,
-				apply: func(ctx context.Context, admin clusterAdmin) ([]result, error) {
-					if len(moves) == 0 {
-						return nil, nil
-					}
-					return admin.cancelMoves(ctx, moves)
-				},
-			}
-			for _, o := range moves {
-				c.steps = append(c.steps, result{Item: o.Partition, Plan: fmt.Sprintf("cancel %s: back to %s", o.Partition, report.BrokerIDs(kafka.Without(o.Replicas, o.Adding)))})
-			}
-			if c, err = cancelDirMoves(ctx, admin, plan, c); err == nil && len(c.steps) == 0 {
-				err = errors.New("no such move is in progress")
-			}
-			c.activity = "canceling " + counted(len(c.steps), "move")
-			return c, err
+			return prepareCancel(ctx, admin, plan)
 		})
 	}
 	return cmd
+}
+
+// prepareCancel returns the change that cancels the moves of a plan, or all moves if it is empty.
+func prepareCancel(ctx context.Context, admin clusterAdmin, plan []zkpaths.Reassignment) (change, error) {
+	moves, err := admin.ongoing(ctx)
+	if err != nil {
+		return change{}, err
+	}
+	only := partitionSet(plan)
+	moves = slices.DeleteFunc(moves, func(o ongoing) bool { return len(only) > 0 && !only[o.tp] })
+	c := change{
+		inDoubt: `the moves may have been canceled: see "reassign list"`,
+		apply: func(ctx context.Context, admin clusterAdmin) ([]result, error) {
+			if len(moves) == 0 {
+				return nil, nil
+			}
+			return admin.cancelMoves(ctx, moves)
+		},
+	}
+	for _, o := range moves {
+		c.steps = append(c.steps, result{Item: o.Partition, Plan: fmt.Sprintf("cancel %s: back to %s", o.Partition, report.BrokerIDs(kafka.Without(o.Replicas, o.Adding)))})
+	}
+	if c, err = cancelDirMoves(ctx, admin, plan, c); err == nil && len(c.steps) == 0 {
+		err = errors.New("no such move is in progress")
+	}
+	c.activity = "canceling " + counted(len(c.steps), "move")
+	return c, err
 }

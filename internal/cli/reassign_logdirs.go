@@ -44,6 +44,8 @@ type dirMove struct {
 	refused         error  // why it cannot go there
 }
 
+func (p dirPlan) throttled() bool { return p.rate > 0 && len(p.dirs) > 0 }
+
 func (p dirPlan) of(moves []zkpaths.Reassignment) (out []dirMove) {
 	for _, m := range moves {
 		for _, id := range m.Replicas {

@@ -27,7 +27,7 @@ type moveProgress struct {
 }
 
 func newMoveProgress(w io.Writer, moves []zkpaths.Reassignment, cost reassignplan.Cost) *moveProgress {
-	p := &moveProgress{w: w, terminal: onTerminal(w), left: map[string]int64{}, moves: len(moves), estimate: cost.Seconds}
+	p := &moveProgress{w: w, left: map[string]int64{}, moves: len(moves), estimate: cost.Seconds}
 	for _, m := range moves {
 		p.left[m.Partition.String()] = cost.ByPartition[m.Partition]
 		p.bytes += cost.ByPartition[m.Partition]

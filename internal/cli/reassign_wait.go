@@ -7,96 +7,72 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"path/filepath"
 	"slices"
-
-	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
-	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// rollout is one call of "reassign execute --wait". It keeps no state outside the
-// cluster, so after a crash the same call continues.
+// rollout runs the batches of a plan in turn, follows each to its end, and removes its throttles.
+// It keeps no state outside the cluster, so after a crash an equal rollout continues.
 type rollout struct {
-	cmd        *cobra.Command
 	batches    [][]zkpaths.Reassignment
-	additional bool
+	additional bool // start although other moves are in progress
 	conditions reassignplan.Conditions
+	dirPlan    dirPlan
+	// step calls do within a time limit, and connects again if the connection was lost.
+	step     func(ctx context.Context, do func(context.Context, clusterAdmin) error) error
+	notes    io.Writer // for warnings, the cost and the progress
+	terminal bool      // notes is one
 
-	conn     *connection
 	brokers  []kafka.BrokerID // registered at the start
 	throttle throttleLease
 	progress *moveProgress
 	results  map[string]result // the latest, by partition
 	batch    int               // the index of the latest one
-	moving   bool              // the call ends although moves may be in progress
+	moving   bool              // the rollout ends although moves may be in progress
 }
 
-func (r *rollout) run(m *mutation) (err error) {
-	if r.conn, err = m.at.open(r.cmd); err != nil {
-		return err
-	}
-	defer r.conn.close()
+// run carries out the plan that prepare has checked. It returns a result for each move, also
+// along with an error.
+func (r *rollout) run(ctx context.Context) (results []result, err error) {
 	all := slices.Concat(r.batches...)
-	r.results, r.throttle = map[string]result{}, throttleLease{rate: r.conditions.Throttle}
-	var c change
-	err = r.step(func(ctx context.Context, admin clusterAdmin) (err error) {
-		c, err = r.prepare(ctx, admin, all)
-		return err
-	})
-	if err == nil {
-		err = m.confirm(r.cmd, r.conn, c)
-	}
-	if err != nil {
-		return err
-	}
 	for i := 0; i < len(r.batches) && err == nil; i++ {
 		r.batch = i
-		err = r.runBatch(i)
+		err = r.runBatch(ctx, i)
 	}
 	if err == nil { // an earlier run may have left the throttles of a batch that is done
-		err = r.release(all)
+		err = r.release(ctx, all)
 	}
-	plan := r.conn.dirPlan
-	dirsThrottled := plan.rate > 0 && len(plan.dirs) > 0
-	if dirsThrottled && !r.moving {
-		err = errors.Join(err, r.conn.step(context.WithoutCancel(r.cmd.Context()), func(ctx context.Context, admin clusterAdmin) error {
-			return admin.(byRequest).throttleDirMoves(ctx, plan.of(all), false)
+	if r.dirPlan.throttled() && !r.moving {
+		err = errors.Join(err, r.step(context.WithoutCancel(ctx), func(ctx context.Context, admin clusterAdmin) error {
+			return admin.(byRequest).throttleDirMoves(ctx, r.dirPlan.of(all), false)
 		}))
 	}
-	results := make([]result, len(all))
-	for i, move := range all {
-		results[i] = r.results[move.Partition.String()]
+	for _, move := range all {
+		results = append(results, r.results[move.Partition.String()])
 	}
-	if printErr := printResults(r.cmd.OutOrStdout(), *m.format, results); err == nil {
-		return printErr
-	}
-	throttlesStay := r.moving && (r.throttle.held || dirsThrottled)
-	if throttlesStay {
-		err = fmt.Errorf("%w; the throttles stay, so that moves in progress do not run at full speed", err)
-	}
-	return withLines(err, r.nextCommands(throttlesStay)...)
+	return results, err
 }
 
-func (r *rollout) step(do func(context.Context, clusterAdmin) error) error {
-	return r.conn.step(r.cmd.Context(), do)
+// throttlesLeft reports whether run has left the throttles of a batch, and the index of that batch.
+func (r *rollout) throttlesLeft() (batch int, left bool) {
+	return r.batch, r.moving && (r.throttle.held || r.dirPlan.throttled())
 }
 
-// standing is how far some moves have come.
-type standing struct {
+// moveState is how far some moves have come.
+type moveState struct {
 	running, pending []zkpaths.Reassignment
 	topics           topicIndex
 	live             map[kafka.BrokerID]reassign.BrokerRack
 }
 
-// look compares moves with the cluster and updates their results.
-func (r *rollout) look(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassignment) (s standing, _ error) {
+// refresh compares moves with the cluster and updates their results.
+func (r *rollout) refresh(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassignment) (s moveState, _ error) {
 	v, err := verifyMoves(ctx, admin, moves, true)
 	if err != nil {
 		return s, err
@@ -115,11 +91,13 @@ func (r *rollout) look(ctx context.Context, admin clusterAdmin, moves []zkpaths.
 }
 
 // prepare checks what is left of the whole plan, and prints its cost.
-func (r *rollout) prepare(ctx context.Context, admin clusterAdmin, all []zkpaths.Reassignment) (c change, _ error) {
+func (r *rollout) prepare(ctx context.Context, admin clusterAdmin) (c change, _ error) {
+	all := slices.Concat(r.batches...)
+	r.results, r.throttle = map[string]result{}, throttleLease{rate: r.conditions.Throttle}
 	if err := admin.checkWritable(ctx); err != nil {
 		return c, err
 	}
-	s, err := r.look(ctx, admin, all)
+	s, err := r.refresh(ctx, admin, all)
 	if err != nil {
 		return c, err
 	}
@@ -133,7 +111,7 @@ func (r *rollout) prepare(ctx context.Context, admin clusterAdmin, all []zkpaths
 		}
 	}
 	r.brokers = slices.Collect(maps.Keys(brokers))
-	w, rest := r.cmd.ErrOrStderr(), slices.Concat(s.running, s.pending)
+	w, rest := r.notes, slices.Concat(s.running, s.pending)
 	if len(r.batches) > 1 {
 		if err := hiddenTopicsOf(ctx, admin); err != nil {
 			printLine(w, "warning: the check between batches is incomplete:", err)
@@ -145,23 +123,22 @@ func (r *rollout) prepare(ctx context.Context, admin clusterAdmin, all []zkpaths
 	}
 	if len(rest) > 0 {
 		r.progress = newMoveProgress(w, rest, printCost(ctx, admin, rest, r.conditions, w))
+		r.progress.terminal = r.terminal
 	}
 	if len(s.pending) > 0 {
-		if c = describeMoves(s.pending, s.topics); planFolder(r.cmd) != "" {
-			c.notes = nil // the folder has the rollback
-		}
+		c = describeMoves(s.pending, s.topics)
 	}
 	return c, nil
 }
 
 // runBatch first waits for the moves that an earlier run started.
-func (r *rollout) runBatch(i int) error {
+func (r *rollout) runBatch(ctx context.Context, i int) error {
 	if !slices.ContainsFunc(r.batches[i], func(m zkpaths.Reassignment) bool { return r.results[m.Partition.String()].Result != resultComplete }) {
 		return nil
 	}
-	var s standing
-	err := r.step(func(ctx context.Context, admin clusterAdmin) (err error) {
-		s, err = r.look(ctx, admin, r.batches[i])
+	var s moveState
+	err := r.step(ctx, func(ctx context.Context, admin clusterAdmin) (err error) {
+		s, err = r.refresh(ctx, admin, r.batches[i])
 		return err
 	})
 	if len(r.batches) > 1 {
@@ -169,7 +146,7 @@ func (r *rollout) runBatch(i int) error {
 	}
 	r.moving = err != nil || len(s.running) > 0
 	if err == nil && len(s.running) > 0 {
-		err = r.follow(s.running, func(ctx context.Context, admin clusterAdmin) ([]result, error) {
+		err = r.follow(ctx, s.running, func(ctx context.Context, admin clusterAdmin) ([]result, error) {
 			if err := r.throttle.acquire(ctx, admin, s.running, s, true); err != nil {
 				return nil, err
 			}
@@ -179,7 +156,7 @@ func (r *rollout) runBatch(i int) error {
 	if err != nil || len(s.pending) == 0 {
 		return err
 	}
-	return r.follow(s.pending, func(ctx context.Context, admin clusterAdmin) ([]result, error) {
+	return r.follow(ctx, s.pending, func(ctx context.Context, admin clusterAdmin) ([]result, error) {
 		if i > 0 {
 			if err := r.checkHealth(ctx, admin, slices.Concat(r.batches[i:]...)); err != nil {
 				return nil, withLines(fmt.Errorf("stopped before batch %d of %d: %w", i+1, len(r.batches), err), "run doctor, or execute that batch's file to skip this check")
@@ -202,15 +179,15 @@ func (r *rollout) runBatch(i int) error {
 
 // follow calls start, waits for the moves to end, and removes their throttles. It leaves
 // them if it cannot be sure that the moves have ended.
-func (r *rollout) follow(moves []zkpaths.Reassignment, start func(context.Context, clusterAdmin) ([]result, error)) error {
+func (r *rollout) follow(ctx context.Context, moves []zkpaths.Reassignment, start func(context.Context, clusterAdmin) ([]result, error)) error {
 	var started []result
-	err := r.step(func(ctx context.Context, admin clusterAdmin) (err error) {
+	err := r.step(ctx, func(ctx context.Context, admin clusterAdmin) (err error) {
 		started, err = start(ctx, admin)
 		return err
 	})
-	r.moving = r.moving || outcomeUnknown(r.cmd.Context(), err) || failures(started) < len(started)
+	r.moving = r.moving || outcomeUnknown(ctx, err) || failures(started) < len(started)
 	if err == nil {
-		err = r.await(moves)
+		err = r.await(ctx, moves)
 	}
 	for _, res := range started {
 		if res.Error != "" { // the controller's reason says more than the comparison
@@ -220,15 +197,15 @@ func (r *rollout) follow(moves []zkpaths.Reassignment, start func(context.Contex
 	if !r.throttle.held || r.moving {
 		return err
 	}
-	return errors.Join(err, r.release(moves))
+	return errors.Join(err, r.release(ctx, moves))
 }
 
-func (r *rollout) await(moves []zkpaths.Reassignment) error {
+func (r *rollout) await(ctx context.Context, moves []zkpaths.Reassignment) error {
 	defer r.progress.endLine()
 	results := allResults(partitionsOf(moves), resultInProgress)
-	err := awaitMoves(r.cmd.Context(), io.Discard, func() ([]result, error) {
+	err := awaitMoves(ctx, io.Discard, func() ([]result, error) {
 		var remark string
-		err := r.step(func(ctx context.Context, admin clusterAdmin) error {
+		err := r.step(ctx, func(ctx context.Context, admin clusterAdmin) error {
 			v, err := verifyMoves(ctx, admin, moves, true)
 			if err != nil {
 				return err
@@ -240,7 +217,7 @@ func (r *rollout) await(moves []zkpaths.Reassignment) error {
 			}
 			return err
 		})
-		if canRetry(err) && r.cmd.Context().Err() == nil { // also at the first poll: the moves have begun
+		if canRetry(err) && ctx.Err() == nil { // also at the first poll: the moves have begun
 			r.progress.update(nil, "trying again: "+err.Error())
 			return []result{{Result: resultInProgress}}, nil
 		}
@@ -262,12 +239,12 @@ func (r *rollout) await(moves []zkpaths.Reassignment) error {
 }
 
 // release removes the throttles of moves, also after a signal.
-func (r *rollout) release(moves []zkpaths.Reassignment) error {
+func (r *rollout) release(ctx context.Context, moves []zkpaths.Reassignment) error {
 	if r.throttle.rate == noThrottle {
 		return nil
 	}
-	err := r.conn.step(context.WithoutCancel(r.cmd.Context()), func(ctx context.Context, admin clusterAdmin) error {
-		return r.throttle.release(ctx, admin, moves, r.cmd.ErrOrStderr())
+	err := r.step(context.WithoutCancel(ctx), func(ctx context.Context, admin clusterAdmin) error {
+		return r.throttle.release(ctx, admin, moves, r.notes)
 	})
 	if err != nil {
 		return fmt.Errorf(`throttles are left, which "reassign verify" removes: %w`, err)
@@ -339,34 +316,4 @@ func partitionSet(moves []zkpaths.Reassignment) map[kafka.TopicPartition]bool {
 		set[m.Partition] = true
 	}
 	return set
-}
-
-// nextCommands returns the lines that say how to continue, remove the throttles, and roll back.
-func (r *rollout) nextCommands(throttlesStay bool) []string {
-	f := flagsOf(r.cmd)
-	command := func(verb, plan string, flags ...string) string {
-		words := append([]string{"reassign", verb, "--" + planFlag, plan, "--wait"}, connectFlags(r.cmd)...)
-		for _, name := range append([]string{"bootstrap-server", commandConfig, "inter-broker-protocol-version", "timeout"}, flags...) {
-			if f.set.Changed(name) {
-				words = append(words, "--"+name, f.text(name))
-			}
-		}
-		if r.additional && verb == "execute" {
-			words = append(words, "--additional")
-		}
-		return "  " + report.Command(words...)
-	}
-	execute := func(plan string) string { return command("execute", plan, "throttle", dirRateFlag, "sizes") }
-	plan, dir := f.text(planFlag), planFolder(r.cmd)
-	lines := []string{"to continue:", execute(plan)}
-	if throttlesStay {
-		if len(r.batches) > 1 { // verify would count the later batches as failed
-			plan = filepath.Join(dir, fmt.Sprintf("%03d.json", r.batch+1))
-		}
-		lines = append(lines, "to remove the throttles when the moves in progress have ended:", command("verify", plan))
-	}
-	if dir != "" {
-		lines = append(lines, "to roll back, when no move is in progress:", execute(filepath.Join(dir, planfile.BackFile)))
-	}
-	return lines
 }

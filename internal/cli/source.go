@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
@@ -24,8 +24,7 @@ import (
 // the file of --snapshot. A command with a target uses &source{timeout: at.timeout}.
 type source struct {
 	timeout time.Duration
-	// anyChroot makes a missing chroot read as an empty tree instead of failing.
-	anyChroot bool
+	access  access
 }
 
 // sourceFlags adds --zookeeper, --snapshot and --timeout.
@@ -94,7 +93,7 @@ func (s *source) open(cmd *cobra.Command) (*reading, error) {
 	defer showProgress(cmd.ErrOrStderr(), "connecting to ZooKeeper")()
 	ctx, cancel := context.WithTimeoutCause(cmd.Context(), s.timeout, timeLimit(s.timeout))
 	defer cancel()
-	return r, timedOut(ctx, r.dial(ctx, s.anyChroot))
+	return r, timedOut(ctx, r.dial(ctx, s.access))
 }
 
 // checkBrokers compares ZooKeeper's cluster with that of the bootstrap servers, if the
@@ -132,18 +131,31 @@ func (r *reading) openSnapshot(cmd *cobra.Command) error {
 	return nil
 }
 
-func (r *reading) dial(ctx context.Context, anyChroot bool) error {
+// access is what a ZooKeeper session is opened for.
+type access int
+
+const (
+	readOnly  access = iota
+	anyChroot        // like readOnly, but a missing chroot reads as an empty tree
+	readWrite        // writes still fail while a KRaft controller is active
+)
+
+// dial connects to ZooKeeper. All tools but "zk watch" and the writing verbs of "zk" do so here.
+func (r *reading) dial(ctx context.Context, mode access) error {
 	opt, err := storeOptions(r.config, r.log)
 	if err != nil {
 		return err
 	}
 	r.info = report.Source{Kind: "zookeeper", Address: strings.Join(opt.Servers, ","), Chroot: opt.Chroot, Taken: time.Now().UTC().Truncate(time.Second)}
+	if mode == readWrite {
+		return r.dialWriter(ctx, opt)
+	}
 	opt.Chroot = ""
 	session, disconnect, err := dialReader(ctx, opt, func(zkpaths.Notice) {})
 	if err != nil {
 		return err
 	}
-	if r.info.Chroot != "" && !anyChroot {
+	if r.info.Chroot != "" && mode != anyChroot {
 		nodes, err := session.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: r.info.Chroot}})
 		if err == nil && nodes[0].Code == zkpaths.NoNode {
 			err = noChrootError{r.info.Address, r.info.Chroot}
@@ -157,14 +169,34 @@ func (r *reading) dial(ctx context.Context, anyChroot bool) error {
 	return nil
 }
 
+func (r *reading) dialWriter(ctx context.Context, opt zkstore.Options) error {
+	opt.ExistingChroot = true
+	session, err := zkstore.Dial(ctx, opt, func(zkpaths.Notice) {})
+	if err != nil {
+		return dialError(err, opt)
+	}
+	disconnect := func() { closeSession(ctx, session.Close, r.log) }
+	if err := session.ProtectLike(ctx, zkpaths.BrokerTopics); err != nil {
+		disconnect()
+		return dialError(err, opt)
+	}
+	r.tree, r.close = adminzk.Guard{Store: session}, disconnect
+	return nil
+}
+
+// store returns the tree for code that may write. Its writes fail unless it was opened for them.
+func (r *reading) store() adminzk.Store {
+	if guard, ok := r.tree.(adminzk.Guard); ok {
+		return guard
+	}
+	return adminzk.ReadOnly{Reader: r.tree}
+}
+
 // dialReader opens a session that cannot write, syncs, and returns a function that closes it.
 func dialReader(ctx context.Context, opt zkstore.Options, notify func(zkpaths.Notice)) (*zkstore.Reader, func(), error) {
 	session, err := zkstore.DialReader(ctx, opt, notify)
-	if errors.Is(err, zkstore.ErrNoChroot) {
-		err = noChrootError{strings.Join(opt.Servers, ","), opt.Chroot}
-	}
 	if err != nil {
-		return nil, nil, dialError(err)
+		return nil, nil, dialError(err, opt)
 	}
 	disconnect := func() { closeSession(ctx, session.Close, opt.Log) }
 	if err := session.Sync(ctx); err != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
@@ -13,22 +12,21 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // target is where a tool acts: on ZooKeeper, or through brokers.
 type target struct {
-	timeout  time.Duration
-	readOnly bool
-	probes   bool    // --command-config also has a use with --zookeeper
-	dirPlan  dirPlan // set before open
+	timeout time.Duration
+	access  access
+	probes  bool    // --command-config also has a use with --zookeeper
+	dirPlan dirPlan // set before open
 }
 
 // forReading adds --snapshot, and makes the ZooKeeper session one that cannot write.
 func (t *target) forReading(cmd *cobra.Command) *target {
 	snapshotFlag(cmd)
-	t.readOnly = true
+	t.access = readOnly
 	return t
 }
 
@@ -39,7 +37,7 @@ func targetFlags(cmd *cobra.Command) *target {
 }
 
 func addressFlags(cmd *cobra.Command) *target {
-	t := &target{}
+	t := &target{access: readWrite}
 	zookeeperFlag(cmd.Flags())
 	keyFlag(cmd.Flags(), "bootstrap-server", "bootstrap.servers", "HOST:PORT[,HOST:PORT...] of brokers")
 	commandConfigFlag(cmd.Flags())
@@ -50,7 +48,7 @@ func addressFlags(cmd *cobra.Command) *target {
 // completeTopics offers the cluster's topics to a shell, which cannot wait long.
 func completeTopics(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	var names []string
-	at := target{timeout: 3 * time.Second, readOnly: true}
+	at := target{timeout: 3 * time.Second, access: readOnly}
 	err := at.act(cmd, func(ctx context.Context, admin clusterAdmin) error {
 		topics, err := admin.list(ctx)
 		for _, t := range topics {
@@ -79,11 +77,11 @@ func (t *target) act(cmd *cobra.Command, do func(context.Context, clusterAdmin) 
 // connection is a connection to a cluster. The first call of step establishes it.
 type connection struct {
 	address
-	config   *config.Config
-	log      logrus.FieldLogger
-	timeout  time.Duration
-	readOnly bool
-	dirPlan  dirPlan
+	config  *config.Config
+	log     logrus.FieldLogger
+	timeout time.Duration
+	access  access
+	dirPlan dirPlan
 
 	admin      clusterAdmin // nil while not connected
 	disconnect func()
@@ -98,7 +96,7 @@ func (t *target) open(cmd *cobra.Command) (*connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	if t.readOnly && cmd.Flags().Changed("snapshot") {
+	if t.access == readOnly && cmd.Flags().Changed("snapshot") {
 		if cmd.Flags().Changed("bootstrap-server") {
 			return nil, usageError("give --bootstrap-server or --snapshot, not both")
 		}
@@ -107,7 +105,7 @@ func (t *target) open(cmd *cobra.Command) (*connection, error) {
 		if err := r.openSnapshot(cmd); err != nil {
 			return nil, err
 		}
-		return &connection{timeout: t.timeout, admin: byZnode{z: adminzk.ReadOnly{Reader: r.tree}, snapshot: true}, disconnect: func() {}}, nil
+		return &connection{timeout: t.timeout, admin: byZnode{z: r.store(), snapshot: true}, disconnect: func() {}}, nil
 	}
 	client, err := readCommandConfig(cmd)
 	if err != nil {
@@ -136,7 +134,7 @@ func (t *target) open(cmd *cobra.Command) (*connection, error) {
 		return nil, err
 	}
 	used.client = client // status also probes brokers that it finds in ZooKeeper
-	return &connection{address: used, config: c, log: log, timeout: t.timeout, readOnly: t.readOnly, dirPlan: t.dirPlan}, nil
+	return &connection{address: used, config: c, log: log, timeout: t.timeout, access: t.access, dirPlan: t.dirPlan}, nil
 }
 
 // step calls do within --timeout. Each step has a limit of its own, so the time
@@ -169,16 +167,15 @@ func (c *connection) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	dial := dialZooKeeper
-	if c.readOnly {
-		dial = dialReadOnly
-	}
-	z, disconnect, err := dial(ctx, c.config, c.log)
-	if err != nil {
+	r := reading{config: c.config, log: c.log}
+	if err := r.dial(ctx, c.access); err != nil {
+		if missing, ok := errors.AsType[noChrootError](err); ok {
+			return missing // not Unreachable: trying again would not help
+		}
 		return err
 	}
-	c.admin, c.disconnect = byZnode{z: z, version: version, random: rand.IntN, probe: probingClient(c.client),
-		defaultPartitions: int(c.config.NumPartitions), defaultReplication: int(c.config.DefaultReplication)}, disconnect
+	c.admin, c.disconnect = byZnode{z: r.store(), version: version, probe: probingClient(c.client),
+		defaultPartitions: int(c.config.NumPartitions), defaultReplication: int(c.config.DefaultReplication)}, r.close
 	return nil
 }
 

@@ -30,15 +30,16 @@ type clusterIdentity struct {
 	endpoints []string // HOST:PORT
 }
 
-func identityInZooKeeper(ctx context.Context, z adminzk.Reader) (c clusterIdentity, _ error) {
-	n, ok, err := adminzk.Get(ctx, z, zkpaths.ClusterID)
+// identity reads the cluster id and the registrations.
+func (a byZnode) identity(ctx context.Context) (c clusterIdentity, _ error) {
+	n, ok, err := adminzk.Get(ctx, a.z, zkpaths.ClusterID)
 	if ok {
 		c.id, err = zkpaths.DecodeClusterID(n.Data)
 	}
 	if err != nil {
 		return c, err
 	}
-	brokers, _, err := adminzk.Brokers(ctx, z)
+	brokers, _, err := adminzk.Brokers(ctx, a.z)
 	if err != nil {
 		return clusterIdentity{}, err
 	}
@@ -68,16 +69,12 @@ func identityOfBroker(ctx context.Context, broker requester) (c clusterIdentity,
 	return c, nil
 }
 
-func (a byZnode) identity(ctx context.Context) (clusterIdentity, error) {
-	return identityInZooKeeper(ctx, a.z)
-}
-
 func (a byRequest) identity(ctx context.Context) (clusterIdentity, error) {
 	return identityOfBroker(ctx, a.client)
 }
 
-// at describes the cluster for a prompt. Without an id, the address has to do.
-func (c clusterIdentity) at(a address) string {
+// describe names the cluster at a for a prompt. Without an id, the address has to do.
+func (a address) describe(c clusterIdentity) string {
 	if c.id == "" {
 		return a.String()
 	}
@@ -97,45 +94,26 @@ func difference(a, b address, x, y clusterIdentity) string {
 	return ""
 }
 
-// identify connects to a. Of several bootstrap servers, the first to answer counts.
+// identify connects to a.
 func (a address) identify(ctx context.Context, c *config.Config, timeout time.Duration) (clusterIdentity, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if a.zooKeeper {
 		silent := logrus.New()
 		silent.SetOutput(io.Discard)
-		z, disconnect, err := dialReadOnly(ctx, c, silent)
-		if err != nil {
+		r := reading{config: c, log: silent}
+		if err := r.dial(ctx, readOnly); err != nil {
 			return clusterIdentity{}, err
 		}
-		defer disconnect()
-		return identityInZooKeeper(ctx, z)
+		defer r.close()
+		return byZnode{z: r.store()}.identity(ctx)
 	}
 	client, err := kafkaClient(a.servers, timeout, a.client)
 	if err != nil {
 		return clusterIdentity{}, err
 	}
 	defer client.Close()
-	type answer struct {
-		cluster clusterIdentity
-		err     error
-	}
-	seeds := client.SeedBrokers()
-	answers := make(chan answer, len(seeds))
-	for _, seed := range seeds {
-		go func() {
-			cluster, err := identityOfBroker(ctx, seed)
-			answers <- answer{cluster, err}
-		}()
-	}
-	var last answer
-	for range seeds {
-		last = <-answers
-		if last.err == nil {
-			break
-		}
-	}
-	return last.cluster, last.err
+	return client.firstIdentity(ctx)
 }
 
 // checkOneCluster fails if the address that a command uses and another of all lead to
@@ -186,4 +164,28 @@ func compareClusters(cmd *cobra.Command, c *config.Config, timeout time.Duration
 		return usageError("two addresses lead to different clusters: %v and %v %s; %s", used, other, why, remedy)
 	}
 	return nil
+}
+
+// firstIdentity asks all bootstrap servers at once. The first to answer counts.
+func (c brokerClient) firstIdentity(ctx context.Context) (clusterIdentity, error) {
+	type answer struct {
+		cluster clusterIdentity
+		err     error
+	}
+	seeds := c.SeedBrokers()
+	answers := make(chan answer, len(seeds))
+	for _, seed := range seeds {
+		go func() {
+			cluster, err := identityOfBroker(ctx, seed)
+			answers <- answer{cluster, err}
+		}()
+	}
+	var last answer
+	for range seeds {
+		last = <-answers
+		if last.err == nil {
+			break
+		}
+	}
+	return last.cluster, last.err
 }

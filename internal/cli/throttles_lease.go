@@ -24,7 +24,7 @@ type throttleLease struct {
 
 // acquire throttles moves. If they are running already, the settings it finds are
 // those of an earlier run, and release does not restore them.
-func (l *throttleLease) acquire(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassignment, s standing, running bool) error {
+func (l *throttleLease) acquire(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reassignment, s moveState, running bool) error {
 	if l.rate == noThrottle {
 		return nil
 	}

@@ -62,7 +62,7 @@ func topicsCreate() *cobra.Command {
 			activity: "creating", done: "created",
 			details: append(givenFlags(f, "partitions", "replication-factor", "replica-assignment"), pairs(config)...),
 			apply: func(ctx context.Context, admin clusterAdmin, name string) error {
-				err := admin.create(ctx, newTopic{name, int(*partitions), int(*factor), rows, config})
+				err := admin.create(ctx, newTopic{name: name, partitions: int(*partitions), factor: int(*factor), rows: rows, config: config})
 				if *quiet && errors.Is(err, errTopicExists) {
 					return errUnchanged
 				}

@@ -85,7 +85,7 @@ func (z *zkTool) readTree(cmd *cobra.Command, do func(context.Context, zkmeta.So
 	return z.step(cmd, "reading", func(ctx context.Context) error {
 		r := *z.shell
 		if r.live() {
-			if err := r.dial(ctx, false); err != nil {
+			if err := r.dial(ctx, readOnly); err != nil {
 				return err
 			}
 			defer r.close()

@@ -2,11 +2,9 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"path"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -137,11 +135,8 @@ func (w *zkWrite) run(cmd *cobra.Command, args []string) error {
 		session, err = zkstore.Dial(ctx, opt, func(zkpaths.Notice) {})
 		return err
 	})
-	if errors.Is(err, zkstore.ErrNoChroot) {
-		err = noChrootError{strings.Join(opt.Servers, ","), opt.Chroot}
-	}
 	if err != nil {
-		return dialError(err)
+		return dialError(err, opt)
 	}
 	defer closeSession(cmd.Context(), session.Close, opt.Log)
 	var c *zkshell.Change
@@ -180,10 +175,10 @@ func (w *zkWrite) confirm(cmd *cobra.Command, session *zkstore.Session, at addre
 	}
 	var cluster clusterIdentity
 	_ = w.step(cmd, "reading", func(ctx context.Context) (err error) { // after an error, the address will do
-		cluster, err = identityInZooKeeper(ctx, session)
+		cluster, err = byZnode{z: session}.identity(ctx)
 		return err
 	})
-	printChangeOn(cmd.ErrOrStderr(), cluster.at(at), c.String())
+	printChangeOn(cmd.ErrOrStderr(), at.describe(cluster), c.String())
 	if w.ask != nil {
 		return w.ask(cmd.Context())
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -35,47 +34,15 @@ func storeOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, er
 	return opt, err
 }
 
-// dialError gives an error of zkstore.Dial its exit code.
-func dialError(err error) error {
-	if errors.Is(err, zkstore.ErrRefused) {
+// dialError gives an error of zkstore.Dial its kind.
+func dialError(err error, opt zkstore.Options) error {
+	switch {
+	case errors.Is(err, zkstore.ErrRefused):
 		return errkind.Refused.Wrap(err)
+	case errors.Is(err, zkstore.ErrNoChroot):
+		err = noChrootError{strings.Join(opt.Servers, ","), opt.Chroot}
 	}
 	return errkind.Unreachable.Wrap(err)
-}
-
-// dialZooKeeper opens a session for a tool and returns a function that closes it. Writes fail
-// while a KRaft controller is active.
-func dialZooKeeper(ctx context.Context, c *config.Config, log logrus.FieldLogger) (adminzk.Store, func(), error) {
-	opt, err := storeOptions(c, log)
-	if err != nil {
-		return nil, nil, err
-	}
-	opt.ExistingChroot = true
-	s, err := zkstore.Dial(ctx, opt, func(zkpaths.Notice) {})
-	if errors.Is(err, zkstore.ErrNoChroot) {
-		return nil, nil, noChrootError{strings.Join(opt.Servers, ","), opt.Chroot}
-	}
-	if err != nil {
-		return nil, nil, dialError(err)
-	}
-	if err := s.ProtectLike(ctx, zkpaths.BrokerTopics); err != nil {
-		closeSession(ctx, s.Close, log)
-		return nil, nil, dialError(err)
-	}
-	return adminzk.Guard{Store: s}, func() { closeSession(ctx, s.Close, log) }, nil
-}
-
-// dialReadOnly is like dialZooKeeper, with the same exit codes, but the session cannot write.
-func dialReadOnly(ctx context.Context, c *config.Config, log logrus.FieldLogger) (adminzk.Store, func(), error) {
-	opt, err := storeOptions(c, log)
-	if err != nil {
-		return nil, nil, err
-	}
-	session, disconnect, err := dialReader(ctx, opt, func(zkpaths.Notice) {})
-	if missing, ok := errors.AsType[noChrootError](err); ok {
-		return nil, nil, missing
-	}
-	return adminzk.ReadOnly{Reader: session}, disconnect, err
 }
 
 // closeSession ends a tool's session. A server that does not answer ends it by itself.
