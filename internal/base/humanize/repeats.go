@@ -6,6 +6,12 @@ import (
 	"github.com/sirupsen/logrus"
 )
 
+// MaxRepeats is how often Repeats logs one message at its own level.
+const MaxRepeats = 8
+
+// Most is MaxRepeats.
+const Most = MaxRepeats
+
 // Repeats bounds how often one event logs the same message. The zero value is ready.
 type Repeats struct {
 	seen []repeated
@@ -17,13 +23,13 @@ type repeated struct {
 	count   int
 }
 
-// Log writes a line unless its message has been written Most times since the last Flush.
+// Log writes a line unless its message has been written MaxRepeats times since the last Flush.
 func (r *Repeats) Log(line *logrus.Entry, level logrus.Level, message string) {
 	i := slices.IndexFunc(r.seen, func(s repeated) bool { return s.message == message })
 	if i < 0 {
 		i, r.seen = len(r.seen), append(r.seen, repeated{level: level, message: message})
 	}
-	if r.seen[i].count++; r.seen[i].count > Most {
+	if r.seen[i].count++; r.seen[i].count > MaxRepeats {
 		level = logrus.DebugLevel
 	}
 	line.Log(level, message)
@@ -32,8 +38,8 @@ func (r *Repeats) Log(line *logrus.Entry, level logrus.Level, message string) {
 // Flush ends an event: it writes one line for each message that was held back.
 func (r *Repeats) Flush(log logrus.FieldLogger) {
 	for _, s := range r.seen {
-		if s.count > Most {
-			log.WithField("count", s.count).Logf(s.level, "%s: %d more like this, logged at level debug", s.message, s.count-Most)
+		if s.count > MaxRepeats {
+			log.WithField("count", s.count).Logf(s.level, "%s: %d more like this, logged at level debug", s.message, s.count-MaxRepeats)
 		}
 	}
 	r.seen = r.seen[:0]

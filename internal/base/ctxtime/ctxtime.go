@@ -1,0 +1,16 @@
+// Package ctxtime has a sleep that a context can cut short.
+package ctxtime
+
+import (
+	"context"
+	"time"
+)
+
+// Sleep waits until d has passed or ctx has ended, and returns ctx.Err().
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}

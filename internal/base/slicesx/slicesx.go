@@ -1,0 +1,32 @@
+// Package slicesx has the few functions on slices that package slices lacks. None changes its
+// argument or returns memory that it shares.
+package slicesx
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Map returns the result of convert for each item. It never returns nil.
+func Map[T, U any](items []T, convert func(T) U) []U {
+	out := make([]U, len(items))
+	for i, item := range items {
+		out[i] = convert(item)
+	}
+	return out
+}
+
+// Filter returns the items for which keep is true, or nil if there is none.
+func Filter[T any](items []T, keep func(T) bool) (kept []T) {
+	for _, item := range items {
+		if keep(item) {
+			kept = append(kept, item)
+		}
+	}
+	return kept
+}
+
+// SortedSet returns the distinct items in ascending order, or nil if there is none.
+func SortedSet[T cmp.Ordered](items []T) []T {
+	return slices.Compact(slices.Sorted(slices.Values(items)))
+}
