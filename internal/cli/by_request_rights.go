@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -61,7 +62,7 @@ func (a byRequest) hiddenTopics(ctx context.Context) error {
 	if len(hidden) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%s missing: %w", counted(len(hidden), "topic"), answerError(resp, hidden[0].ErrorCode, nil))
+	return fmt.Errorf("%s missing: %w", humanize.Counted(len(hidden), "topic"), answerError(resp, hidden[0].ErrorCode, nil))
 }
 
 // hiddenTopicsOf is hiddenTopics for any admin. Kafka's ACLs do not apply to znodes.

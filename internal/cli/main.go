@@ -14,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
 )
@@ -29,7 +30,7 @@ func Main() int {
 	go router.run(signals)
 	err := run(context.WithValue(ctx, routerKey{}, router), os.Args[1:], os.Stdout)
 	if err != nil && !errors.Is(err, errSilent) {
-		fmt.Fprintln(os.Stderr, "zkcontroller:", errorText(err))
+		fmt.Fprintln(os.Stderr, "zkcontroller:", report.ErrorText(err))
 	}
 	return exitCode(err)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -130,14 +131,14 @@ func (m *mutation) confirm(cmd *cobra.Command, conn *connection, c change) error
 	}
 	var text strings.Builder
 	for _, note := range c.notes {
-		printLine(&text, note)
+		report.PrintLine(&text, note)
 	}
 	if m.dryRun || m.yes || len(c.steps)+len(c.notes) == 0 || !onTerminal(cmd.InOrStdin()) {
 		fmt.Fprint(w, &text)
 		return nil
 	}
 	for _, step := range c.steps {
-		printLine(&text, step.Plan)
+		report.PrintLine(&text, step.Plan)
 	}
 	var cluster clusterIdentity
 	_ = conn.step(cmd.Context(), func(ctx context.Context, admin clusterAdmin) error {
@@ -151,10 +152,10 @@ func (m *mutation) confirm(cmd *cobra.Command, conn *connection, c change) error
 // printChangeOn begins a prompt: the cluster, what will happen to it, and the cluster again
 // if the first line may have scrolled away.
 func printChangeOn(w io.Writer, cluster, change string) {
-	printLine(w, "on", cluster+":")
+	report.PrintLine(w, "on", cluster+":")
 	fmt.Fprint(w, change)
 	if strings.Count(change, "\n")+len(change)/80 > 10 {
-		printLine(w, "all this on", cluster)
+		report.PrintLine(w, "all this on", cluster)
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"text/tabwriter"
@@ -115,14 +114,6 @@ func showProgress(w io.Writer, activity string) (stop func()) {
 		close(done)
 		wg.Wait()
 	}
-}
-
-// counted returns "1 replica" or "2 replicas".
-func counted(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return strconv.Itoa(n) + " " + noun
 }
 
 // pairs returns KEY=VALUE words, sorted by key.

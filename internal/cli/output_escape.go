@@ -9,58 +9,7 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
-
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
-
-// printLine writes words as one line that cannot control a terminal.
-func printLine(w io.Writer, words ...any) {
-	fmt.Fprintln(w, report.Printable(strings.TrimSuffix(fmt.Sprintln(words...), "\n")))
-}
-
-// errorText is like report.Printable for an error. It keeps only the line breaks of
-// errors.Join and withLines, since any other may come from a znode or a file.
-func errorText(err error) string {
-	var causes []error
-	switch e := err.(type) {
-	case *linesError:
-		text := errorText(e.error)
-		for _, line := range e.lines {
-			text += "\n" + report.Printable(line)
-		}
-		return text
-	case interface{ Unwrap() error }:
-		causes = []error{e.Unwrap()}
-	case interface{ Unwrap() []error }:
-		causes = e.Unwrap()
-	}
-	var text strings.Builder
-	rest := err.Error()
-	for _, cause := range causes {
-		if cause == nil {
-			continue
-		}
-		if before, after, found := strings.Cut(rest, cause.Error()); found {
-			if before != "\n" {
-				before = report.Printable(before)
-			}
-			text.WriteString(before + errorText(cause))
-			rest = after
-		}
-	}
-	return text.String() + report.Printable(rest)
-}
-
-// linesError is an error followed by more lines, such as commands to run.
-type linesError struct {
-	error
-	lines []string
-}
-
-func withLines(err error, lines ...string) error { return &linesError{err, lines} }
-
-func (e *linesError) Error() string { return e.error.Error() + "\n" + strings.Join(e.lines, "\n") }
-func (e *linesError) Unwrap() error { return e.error }
 
 // escapedJSON passes on whole JSON documents, with escapes for the control and format
 // characters that package json leaves as they are.

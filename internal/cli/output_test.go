@@ -14,6 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -49,8 +50,8 @@ func TestEscapedDataKeepsItsValues(t *testing.T) {
 
 func TestErrorTextKeepsOnlyItsOwnLines(t *testing.T) {
 	forged := errors.New("a\nb")
-	err := withCode(1, fmt.Errorf("%w: %w\x1b", forged, withLines(errors.Join(forged, errSilent), "next:", "  c\nd")))
-	if got, want := errorText(err), `a\nb: a\nb`+"\nalready reported\nnext:\n"+`  c\nd\x1b`; got != want {
+	err := withCode(1, fmt.Errorf("%w: %w\x1b", forged, report.WithLines(errors.Join(forged, errSilent), "next:", "  c\nd")))
+	if got, want := report.ErrorText(err), `a\nb: a\nb`+"\nalready reported\nnext:\n"+`  c\nd\x1b`; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

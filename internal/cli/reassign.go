@@ -167,7 +167,7 @@ func prepareMoves(ctx context.Context, admin clusterAdmin, moves []zkpaths.Reass
 
 // describeMoves returns a change with the steps and the rollback of moves.
 func describeMoves(moves []zkpaths.Reassignment, topics topicIndex) change {
-	c := change{activity: "starting " + counted(len(moves), "move"), inDoubt: `the moves may have begun: see "reassign list"`}
+	c := change{activity: "starting " + humanize.Counted(len(moves), "move"), inDoubt: `the moves may have begun: see "reassign list"`}
 	var back []zkpaths.Reassignment
 	for _, m := range moves {
 		p, _ := topics.partition(m.Partition)
@@ -282,6 +282,6 @@ func prepareCancel(ctx context.Context, admin clusterAdmin, plan []zkpaths.Reass
 	if c, err = cancelDirMoves(ctx, admin, plan, c); err == nil && len(c.steps) == 0 {
 		err = errors.New("no such move is in progress")
 	}
-	c.activity = "canceling " + counted(len(c.steps), "move")
+	c.activity = "canceling " + humanize.Counted(len(c.steps), "move")
 	return c, err
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -128,7 +129,7 @@ func readThroughBrokers(cmd *cobra.Command, conn *connection, on *reassignplan.C
 		if f := cmd.Flags(); !f.Changed("topics") && !f.Changed(topicsFileFlag) { // a broker would only seem to be emptied
 			return nil, fmt.Errorf("cannot plan for all topics: %w; --topics plans for some", hidden)
 		}
-		printLine(cmd.ErrOrStderr(), "warning:", hidden)
+		report.PrintLine(cmd.ErrOrStderr(), "warning:", hidden)
 		if errors.Is(hidden, kafka.ClusterAuthorizationFailed) {
 			fmt.Fprintln(cmd.ErrOrStderr(), "warning: without that right, the plan assumes that no move is in progress")
 		}
@@ -166,7 +167,7 @@ func printProposal(w io.Writer, r *reassignplan.Report, dir string) error {
 	if err := printTable(w, head, rows); err != nil {
 		return err
 	}
-	moves := counted(len(r.Folder.All.Moves), "move")
+	moves := humanize.Counted(len(r.Folder.All.Moves), "move")
 	if n := len(r.Folder.Batches); n > 1 {
 		moves += fmt.Sprintf(" in %d batches", n)
 	}

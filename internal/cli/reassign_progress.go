@@ -5,6 +5,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -46,7 +47,7 @@ func (p *moveProgress) update(results []result, remark string) {
 			delete(p.left, r.Item)
 		}
 	}
-	line := fmt.Sprintf("%s%d of %s moved", p.prefix, p.moves-len(p.left), counted(p.moves, "partition"))
+	line := fmt.Sprintf("%s%d of %s moved", p.prefix, p.moves-len(p.left), humanize.Counted(p.moves, "partition"))
 	if p.bytes > 0 {
 		line += ", " + report.Bytes(p.copied) + " of " + report.Bytes(p.bytes)
 	}

@@ -41,7 +41,7 @@ func executeAndWait(cmd *cobra.Command, m *mutation, r *rollout) error {
 	if _, left := r.throttlesLeft(); left {
 		err = fmt.Errorf("%w; the throttles stay, so that moves in progress do not run at full speed", err)
 	}
-	return withLines(err, nextCommands(cmd, r)...)
+	return report.WithLines(err, nextCommands(cmd, r)...)
 }
 
 // nextCommands returns the lines that say how to continue, remove the throttles, and roll back.

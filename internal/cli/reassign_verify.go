@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -45,7 +46,7 @@ does; standard error says which.`,
 			err := conn.step(cmd.Context(), func(ctx context.Context, admin clusterAdmin) (err error) {
 				v, err = verifyMoves(ctx, admin, moves, *keep)
 				for _, line := range v.removed {
-					printLine(cmd.ErrOrStderr(), line)
+					report.PrintLine(cmd.ErrOrStderr(), line)
 				}
 				return err
 			})
@@ -95,12 +96,12 @@ func awaitMoves(ctx context.Context, notes io.Writer, poll func() ([]result, err
 		case err != nil:
 			lastMoving, note = time.Now(), "trying again: "+err.Error()
 		case moving > 0:
-			lastMoving, note = time.Now(), fmt.Sprintf("%d of %s in progress", moving, counted(len(results), "move"))
+			lastMoving, note = time.Now(), fmt.Sprintf("%d of %s in progress", moving, humanize.Counted(len(results), "move"))
 		case failures(results) == 0, time.Since(lastMoving) > metadataLag:
 			return nil
 		}
 		if note != lastNote {
-			printLine(notes, note)
+			report.PrintLine(notes, note)
 			lastNote = note
 		}
 		select {

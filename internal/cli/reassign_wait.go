@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
@@ -114,12 +115,12 @@ func (r *rollout) prepare(ctx context.Context, admin clusterAdmin) (c change, _ 
 	w, rest := r.notes, slices.Concat(s.running, s.pending)
 	if len(r.batches) > 1 {
 		if err := hiddenTopicsOf(ctx, admin); err != nil {
-			printLine(w, "warning: the check between batches is incomplete:", err)
+			report.PrintLine(w, "warning: the check between batches is incomplete:", err)
 		}
 	}
 	if len(s.pending) < len(all) {
 		r.throttle.resumed = true
-		fmt.Fprintf(w, "%d of %s already done, %d in progress\n", len(all)-len(rest), counted(len(all), "move"), len(s.running))
+		fmt.Fprintf(w, "%d of %s already done, %d in progress\n", len(all)-len(rest), humanize.Counted(len(all), "move"), len(s.running))
 	}
 	if len(rest) > 0 {
 		r.progress = newMoveProgress(w, rest, printCost(ctx, admin, rest, r.conditions, w))
@@ -159,7 +160,7 @@ func (r *rollout) runBatch(ctx context.Context, i int) error {
 	return r.follow(ctx, s.pending, func(ctx context.Context, admin clusterAdmin) ([]result, error) {
 		if i > 0 {
 			if err := r.checkHealth(ctx, admin, slices.Concat(r.batches[i:]...)); err != nil {
-				return nil, withLines(fmt.Errorf("stopped before batch %d of %d: %w", i+1, len(r.batches), err), "run doctor, or execute that batch's file to skip this check")
+				return nil, report.WithLines(fmt.Errorf("stopped before batch %d of %d: %w", i+1, len(r.batches), err), "run doctor, or execute that batch's file to skip this check")
 			}
 		}
 		c, err := prepareMoves(ctx, admin, s.pending, r.additional, noThrottle)
@@ -231,7 +232,7 @@ func (r *rollout) await(ctx context.Context, moves []zkpaths.Reassignment) error
 		r.results[res.Item] = res
 	}
 	if n := failures(results); err == nil && n > 0 {
-		if err = fmt.Errorf("%s failed", counted(n, "move")); n < len(r.results) {
+		if err = fmt.Errorf("%s failed", humanize.Counted(n, "move")); n < len(r.results) {
 			return errkind.Partial.Wrap(err)
 		}
 	}

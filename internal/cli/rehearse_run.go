@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -56,7 +57,7 @@ func (run *rehearsalRun) execute(cmd *cobra.Command, read changeReader) error {
 		for _, t := range rep.Cluster.Topics {
 			partitions += len(t.Partitions)
 		}
-		size := counted(len(rep.Cluster.Topics), "topic") + ", " + counted(partitions, "partition") + ", " + counted(len(rep.Cluster.Brokers), "broker")
+		size := humanize.Counted(len(rep.Cluster.Topics), "topic") + ", " + humanize.Counted(partitions, "partition") + ", " + humanize.Counted(len(rep.Cluster.Brokers), "broker")
 		return report.PrintSummary(w, &rep.Header, size, time.Since(began))
 	})
 }

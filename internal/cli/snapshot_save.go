@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
@@ -48,7 +49,7 @@ something in it is refused.`,
 			err = snapshot.Save(cmd.Context(), file, t, h)
 			if stop(); err == nil {
 				if earlier != "" {
-					printLine(cmd.ErrOrStderr(), "the earlier", file, "is now", earlier)
+					report.PrintLine(cmd.ErrOrStderr(), "the earlier", file, "is now", earlier)
 				}
 				_, err = fmt.Fprintf(cmd.OutOrStdout(), "Saved %s to %s.\n", snapshot.Describe(t), file)
 			}

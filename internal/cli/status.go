@@ -143,7 +143,7 @@ func watchStatus(cmd *cobra.Command, at *target, format string, interval time.Du
 			if code := exitCode(err); code == 2 || code == 4 && last == "" {
 				return err
 			}
-			fmt.Fprintln(cmd.ErrOrStderr(), "zkcontroller:", errorText(err))
+			fmt.Fprintln(cmd.ErrOrStderr(), "zkcontroller:", report.ErrorText(err))
 		}
 		select {
 		case <-ctx.Done():
@@ -241,7 +241,7 @@ func (s *status) print(w io.Writer, format string) error {
 		return err
 	}
 	for _, line := range s.NotAuthorized {
-		printLine(w, line)
+		report.PrintLine(w, line)
 	}
 	for _, p := range s.Problems {
 		if _, err := fmt.Fprintln(w, "problem:", report.Printable(p)); err != nil {

@@ -20,6 +20,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -78,7 +80,7 @@ func (a address) describe(c clusterIdentity) string {
 	if c.id == "" {
 		return a.String()
 	}
-	return fmt.Sprintf("%v, cluster %s with %s", a, c.id, counted(c.brokers, "broker"))
+	return fmt.Sprintf("%v, cluster %s with %s", a, c.id, humanize.Counted(c.brokers, "broker"))
 }
 
 // difference says why a and b are not one cluster, or returns "".
@@ -155,7 +157,7 @@ func compareClusters(cmd *cobra.Command, c *config.Config, timeout time.Duration
 		return err
 	}
 	if err := cmp.Or(otherErr, usedErr); err != nil {
-		printLine(cmd.ErrOrStderr(), fmt.Sprintf("warning: using %v; cannot tell whether %v is the same cluster: %v", used, other, err))
+		report.PrintLine(cmd.ErrOrStderr(), fmt.Sprintf("warning: using %v; cannot tell whether %v is the same cluster: %v", used, other, err))
 	} else if why := difference(used, other, x, y); why != "" {
 		remedy := "remove one of them, or choose with a flag"
 		if other.rank == rankFlag {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/txnlog"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -44,7 +45,7 @@ of several clusters.`,
 			os.Remove(*path)
 			return cmp.Or(cmd.Context().Err(), errkind.Usage.Wrap(err))
 		}
-		_, err = fmt.Fprint(cmd.OutOrStdout(), report.Wrap("", "  ", fmt.Sprintf("%s: %s below %s, from %s to %s", *path, counted(s.Transactions, "transaction"),
+		_, err = fmt.Fprint(cmd.OutOrStdout(), report.Wrap("", "  ", fmt.Sprintf("%s: %s below %s, from %s to %s", *path, humanize.Counted(s.Transactions, "transaction"),
 			cmp.Or(s.Chroot, "/"), s.First.Local().Format(time.DateTime), s.Last.Local().Format(time.DateTime))))
 		return err
 	}

@@ -75,7 +75,7 @@ func topicsDescribe() *cobra.Command {
 			}
 			explainNoTopics(ctx, admin, topics, cmd.ErrOrStderr())
 			if err := admin.addDetails(ctx, topics); err != nil { // leaders matter most when the cluster is in trouble
-				printLine(cmd.ErrOrStderr(), "configurations or moves may be missing:", err)
+				report.PrintLine(cmd.ErrOrStderr(), "configurations or moves may be missing:", err)
 			}
 			if filtered {
 				if topics, err = only.apply(ctx, admin, topics, cmd.ErrOrStderr()); err != nil {
@@ -103,7 +103,7 @@ func explainNoTopics(ctx context.Context, admin clusterReader, topics []topicVie
 		return
 	}
 	if err := hiddenTopicsOf(ctx, admin); notAuthorized(err) {
-		printLine(notes, "warning:", err)
+		report.PrintLine(notes, "warning:", err)
 	}
 }
 
@@ -137,7 +137,7 @@ func (s *topicSelection) describe(ctx context.Context, admin clusterReader, note
 	all := len(s.words) == 0 || slices.ContainsFunc(s.words, isPattern)
 	topics, err := admin.describe(ctx, distinct(slices.Clone(s.words)), all)
 	if notAuthorized(err) {
-		printLine(notes, "warning:", err)
+		report.PrintLine(notes, "warning:", err)
 	} else if err != nil {
 		return nil, err
 	}

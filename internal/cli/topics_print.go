@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
@@ -60,7 +61,7 @@ func topicHeading(t topicView, details bool) string {
 	lines := []string{"Topic: " + t.Name}
 	if details {
 		s := summarize(t)
-		facts := fmt.Sprintf("%s, replication factor %d", counted(s.Partitions, "partition"), s.Factor)
+		facts := fmt.Sprintf("%s, replication factor %d", humanize.Counted(s.Partitions, "partition"), s.Factor)
 		if t.ID != "" {
 			facts += ", id " + t.ID
 		}

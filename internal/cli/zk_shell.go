@@ -130,7 +130,7 @@ func (z *zkTool) interact(cmd *cobra.Command, in *os.File) error {
 			fmt.Fprintln(w)
 		}
 		if err != nil {
-			fmt.Fprintln(w, "error:", errorText(err))
+			fmt.Fprintln(w, "error:", report.ErrorText(err))
 		}
 	}
 }
