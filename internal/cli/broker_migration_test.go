@@ -6,13 +6,16 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 const migrationSettings = "broker.id=1 listeners=PLAINTEXT://127.0.0.1:0 zookeeper.metadata.migration.enable=true controller.quorum.voters=3000@127.0.0.1:1 " +
 	"controller.listener.names=c listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT,S:SSL "
 
 func TestMigrationOptions(t *testing.T) {
-	c, err := config.Load(config.Source{File: propertiesFile(t, migrationSettings+"controller.quorum.bootstrap.servers=[::1]:2 broker.heartbeat.interval.ms=70")})
+	c, err := config.Load(config.Source{File: testenv.PropertiesFile(t, "zookeeper.metadata.migration.enable=true broker.id=1 controller.quorum.voters=3000@127.0.0.1:1 "+
+		"controller.listener.names=c listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT "+
+		"controller.quorum.bootstrap.servers=[::1]:2 broker.heartbeat.interval.ms=70")})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,9 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
 // brokerUntil runs a broker until its log has a text, and then stops it.
@@ -18,7 +21,7 @@ func brokerUntil(t *testing.T, text, settings string, flags ...string) {
 	root := rootCommand()
 	root.SetOut(io.Discard)
 	root.SetErr(log)
-	root.SetArgs(append([]string{"broker", "--config", propertiesFile(t, "listeners=PLAINTEXT://127.0.0.1:0 "+settings)}, flags...))
+	root.SetArgs(append([]string{"broker", "--config", testenv.PropertiesFile(t, "listeners=PLAINTEXT://127.0.0.1:0 "+settings)}, flags...))
 	done := make(chan error, 1)
 	go func() { done <- root.ExecuteContext(ctx) }()
 	select {
@@ -54,19 +57,9 @@ func (l *awaitedLog) String() string {
 	return l.all.String()
 }
 
-// emptyZooKeeper returns the flag that leads to a new server.
 func emptyZooKeeper(t *testing.T) string {
 	t.Helper()
-	cfg, err := listenConfig("127.0.0.1:0", "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	zk, err := startZooKeeper(cfg, quietLog())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = zk.close() })
-	return "--zookeeper=" + zk.address() + "/kafka"
+	return "--zookeeper=" + zktest.StartZooKeeper(t).Connect() + "/kafka"
 }
 
 func TestBrokerIDsAreGeneratedAndKept(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -102,7 +103,7 @@ func TestFitsZnode(t *testing.T) {
 	}
 	for n, want := range map[int]int{fits + 1: 2, 2*fits - 1000: 2, 3*fits + 100: 4} {
 		err := fitsZnode(moves(n))
-		if exitCode(err) != 4 || !strings.Contains(err.Error(), "1048575") || !strings.Contains(err.Error(), fmt.Sprintf("at least %d files", want)) {
+		if errkind.Of(err) != errkind.Refused || !strings.Contains(err.Error(), "1048575") || !strings.Contains(err.Error(), fmt.Sprintf("at least %d files", want)) {
 			t.Errorf("%d moves: %v", n, err)
 		}
 	}

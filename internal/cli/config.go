@@ -16,9 +16,18 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
-// loadConfig is loadConfigFor a command that is neither broker nor controller.
+// loadConfig reads the configuration of a command that is neither broker nor controller. It refuses
+// the keys that such a command must not ignore, and warns once about those that it does ignore.
 func loadConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
-	return loadConfigFor(cmd, configkeys.Tools)
+	c, log, err := readConfig(cmd)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := cmp.Or(checkValues(c, configkeys.Tools), checkRefusedKeys(c, configkeys.Tools)); err != nil {
+		return nil, nil, err
+	}
+	warnOfIgnored(cmd, c, log, ignoredKeys(c, configkeys.Tools))
+	return c, log, nil
 }
 
 // loadConfigFor reads the configuration of a command made of the given parts. It refuses

@@ -3,8 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -13,17 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
-
-// propertiesFile writes settings that are separated by blanks.
-func propertiesFile(t *testing.T, settings string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "server.properties")
-	if err := os.WriteFile(path, []byte(strings.ReplaceAll(settings, " ", "\n")), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
 
 // tryConfig returns all that a command says about settings. A server that accepts
 // them gets no further than "no ZooKeeper", or under dev "--brokers 0".
@@ -37,7 +26,7 @@ func tryConfig(t *testing.T, command, settings string) (said string, code int) {
 	root := rootCommand()
 	root.SetOut(&out)
 	root.SetErr(&out)
-	root.SetArgs(append(strings.Fields(command), "--config", propertiesFile(t, settings)))
+	root.SetArgs(append(strings.Fields(command), "--config", testenv.PropertiesFile(t, settings)))
 	err := root.ExecuteContext(ctx)
 	if err != nil {
 		out.WriteString("error: " + err.Error())
@@ -147,7 +136,7 @@ func TestNoOutputHasASecret(t *testing.T) {
 }
 
 func TestDevUsesAndShowsItsConfiguration(t *testing.T) {
-	file := propertiesFile(t, "num.partitions=3 default.replication.factor=2 delete.topic.enable=false broker.id=7 inter.broker.protocol.version=3.0")
+	file := testenv.PropertiesFile(t, "num.partitions=3 default.replication.factor=2 delete.topic.enable=false broker.id=7 inter.broker.protocol.version=3.0")
 	lines, end := runDev(t, "--brokers", "2", "--config", file, "--log-level", "error")
 	defer func() {
 		if err := end(); err != nil {

@@ -6,10 +6,11 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 func TestSimpleAclAuthorizerIsTheSameAuthorizer(t *testing.T) {
-	c, err := config.Load(config.Source{File: propertiesFile(t, "listeners=PLAINTEXT://:1 inter.broker.protocol.version=2.3 "+
+	c, err := config.Load(config.Source{File: testenv.PropertiesFile(t, "listeners=PLAINTEXT://:1 inter.broker.protocol.version=2.3 "+
 		"authorizer.class.name=kafka.security.auth.SimpleAclAuthorizer super.users=User:admin allow.everyone.if.no.acl.found=true")})
 	if err != nil {
 		t.Fatal(err)

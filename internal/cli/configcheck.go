@@ -41,8 +41,8 @@ func readWithAuthorizer(c *config.Config, parts configkeys.Parts, name string) b
 	return false
 }
 
-// checkHonoured rejects storage and security settings that the parts would otherwise ignore.
-func checkHonoured(c *config.Config, parts configkeys.Parts) error {
+// checkRefusedKeys rejects storage and security settings that the parts would otherwise ignore.
+func checkRefusedKeys(c *config.Config, parts configkeys.Parts) error {
 	if err := checkNearMisses(c, parts); err != nil {
 		return err
 	}
@@ -51,6 +51,14 @@ func checkHonoured(c *config.Config, parts configkeys.Parts) error {
 		if r, refused := configkeys.Refused(name, s.Value, parts); refused {
 			return s.Refuse(r.Reason, r.Remedy)
 		}
+	}
+	return nil
+}
+
+// checkHonoured is like checkRefusedKeys, and also checks the listeners, id and retention of a server.
+func checkHonoured(c *config.Config, parts configkeys.Parts) error {
+	if err := checkRefusedKeys(c, parts); err != nil {
+		return err
 	}
 	for _, l := range c.Listeners {
 		if parts&(configkeys.ManyBrokers|configkeys.Dev) != 0 && l.Protocol != kafka.Plaintext.String() {

@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -37,7 +38,7 @@ func logUntilElected(t *testing.T, settings string, args ...string) (string, err
 	log, root := &awaitedLog{text: "controller_epoch=", seen: cancel}, rootCommand()
 	root.SetOut(io.Discard)
 	root.SetErr(log)
-	root.SetArgs(append(args, "--log-level=trace", "--config", propertiesFile(t, settings)))
+	root.SetArgs(append(args, "--log-level=trace", "--config", testenv.PropertiesFile(t, settings)))
 	err := root.ExecuteContext(ctx)
 	return log.String(), err
 }
@@ -86,7 +87,7 @@ func TestSecurityKeysThatStopTheStart(t *testing.T) {
 		{"broker", "authorizer.class.nam=" + configkeys.ACLAuthorizer, "write authorizer.class.name"},
 		{"dev --brokers 0", "authorizer.class.nam=" + configkeys.ACLAuthorizer, "write authorizer.class.name"},
 		{"run", "zookeeper.set.acls=true", "write zookeeper.set.acl"},
-		{"run", "zookeeper.ssl.client.enabled=true", "write " + zkTLSKey},
+		{"run", "zookeeper.ssl.client.enabled=true", "write " + "zookeeper.ssl.client.enable"},
 		{"run", unsetPassword, "no ZooKeeper"}, // it does not need the key
 		{"status " + emptyZooKeeper(t), envProvider + "zkc.zk.digest=a:${env:NOT_SET}", "the variable is not set"},
 		{"broker", "ssl.keystore.key=-----BEGIN\tPRIVATE\tKEY----- s3cr3t -----END\tPRIVATE\tKEY-----", "backslash"},

@@ -5,10 +5,11 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 func TestEscapedPasswordAdmitsOnlyItself(t *testing.T) {
-	c, err := config.Load(config.Source{File: propertiesFile(t, "listeners=PLAINTEXT://:1,SASL_PLAINTEXT://:2 sasl.enabled.mechanisms=PLAIN "+
+	c, err := config.Load(config.Source{File: testenv.PropertiesFile(t, "listeners=PLAINTEXT://:1,SASL_PLAINTEXT://:2 sasl.enabled.mechanisms=PLAIN "+
 		`listener.name.sasl_plaintext.plain.sasl.jaas.config=PlainLoginModule\trequired\tuser_alice="a\ud83d\ude00";`)})
 	if err != nil {
 		t.Fatal(err)

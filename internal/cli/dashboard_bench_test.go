@@ -13,6 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -33,7 +36,7 @@ func newWatchedTree(b *testing.B, partitions int) *watchedTree {
 	w := &watchedTree{b: b, address: treetest.Serve(b, tree)}
 	var err error
 	if w.cluster, err = zkmeta.Read(b.Context(), tree); err == nil {
-		w.session, err = zkstore.Dial(b.Context(), zkstore.Options{Servers: []string{w.address}, Log: quietLog()}, func(zkpaths.Notice) {})
+		w.session, err = zkstore.Dial(b.Context(), zkstore.Options{Servers: []string{w.address}, Log: logging.Discard(logrus.InfoLevel)}, func(zkpaths.Notice) {})
 	}
 	if err != nil {
 		b.Fatal(err)

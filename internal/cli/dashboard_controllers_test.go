@@ -22,7 +22,7 @@ import (
 func startCandidate(t *testing.T, zookeeper string, id int, more ...string) (d dashboardClient, stop func()) {
 	admin := securedNodes{T: t}.freeAddress()
 	_, stop = serveInTest(t, append([]string{"run", "--zookeeper", zookeeper, "--broker-id", fmt.Sprint(id), "--admin", admin,
-		"--inter-broker-protocol-version=2.6", "--config", propertiesFile(t, "zookeeper.session.timeout.ms=40000")}, more...)...)
+		"--inter-broker-protocol-version=2.6", "--config", testenv.PropertiesFile(t, "zookeeper.session.timeout.ms=40000")}, more...)...)
 	d = dashboardClient{t, "http://" + admin}
 	testenv.Eventually(t, "a ready controller", func() bool { status, _ := d.do("GET /readyz", ""); return status == http.StatusOK })
 	return d, stop

@@ -83,7 +83,7 @@ func TestDashboardRefusesBadFlags(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer taken.Close()
-	names := strings.NewReplacer("SNAPSHOT", savedTree(t, treetest.Healthy().Tree), "TEXT", propertiesFile(t, "a=b c=d"), "TAKEN", taken.Addr().String(),
+	names := strings.NewReplacer("SNAPSHOT", savedTree(t, treetest.Healthy().Tree), "TEXT", testenv.PropertiesFile(t, "a=b c=d"), "TAKEN", taken.Addr().String(),
 		"MISSING", filepath.Join(t.TempDir(), "missing"), "ZK", treetest.Serve(t, treetest.Healthy().Tree))
 	for _, tc := range []struct {
 		args   string

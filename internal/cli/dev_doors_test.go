@@ -13,13 +13,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sirupsen/logrus"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/feed"
 	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
 	"github.com/zkcontroller/zkcontroller/internal/security/certs"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -182,7 +185,7 @@ func useAdminRoute(route string) doorUse {
 
 // useZnodes succeeds if it can read credentials or change a znode of Kafka.
 func useZnodes(ctx context.Context, address string, s wire.ClientSecurity) error {
-	session, err := zkstore.Dial(ctx, zkstore.Options{Servers: []string{address}, TLS: s.TLS, Log: quietLog()}, nil)
+	session, err := zkstore.Dial(ctx, zkstore.Options{Servers: []string{address}, TLS: s.TLS, Log: logging.Discard(logrus.InfoLevel)}, nil)
 	if err != nil {
 		return err
 	}
@@ -218,7 +221,7 @@ func useFourLetterWord(ctx context.Context, address string, s wire.ClientSecurit
 // Every port of dev --secure is tried with no, wrong, expired and foreign credentials, with
 // rights for something else, and with the right ones.
 func TestEveryDoor(t *testing.T) {
-	d := startSecureDev(t, "--log-level=error", "--config", propertiesFile(t, "connection.failed.authentication.delay.ms=0"))
+	d := startSecureDev(t, "--log-level=error", "--config", testenv.PropertiesFile(t, "connection.failed.authentication.delay.ms=0"))
 	asAdmin := d.certificateAttempts("admin", doorDenied)
 	for listener, attempts := range map[string][]doorAttempt{
 		"SASL_SSL": d.loginAttempts(d.trusting()), "SASL_PLAINTEXT": d.loginAttempts(nil),

@@ -21,6 +21,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/security/certs"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
@@ -190,7 +191,7 @@ func TestDevSecureRestarts(t *testing.T) {
 
 func TestDevSecureTakesKeys(t *testing.T) {
 	ca := certtest.NewAuthority(t)
-	d := startSecureDev(t, "--topic=pay", "--config", propertiesFile(t, "super.users=User:nobody sasl.enabled.mechanisms=SCRAM-SHA-512 "+
+	d := startSecureDev(t, "--topic=pay", "--config", testenv.PropertiesFile(t, "super.users=User:nobody sasl.enabled.mechanisms=SCRAM-SHA-512 "+
 		"ssl.keystore.password="+certtest.Password+" ssl.keystore.location="+ca.Issue(t, "own").KeyStore(t, certtest.JKS)))
 	d.tool("topics list --command-config DIR/alice-plain.properties", 4, "PLAIN")
 	d.tool("topics list --command-config DIR/nobody.properties", 4, "unknown authority")

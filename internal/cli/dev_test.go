@@ -291,17 +291,16 @@ func TestISRChangesAreNeverWaitedFor(t *testing.T) {
 	for range all {
 		c.add(kafka.TopicPartition{Topic: "t", Partition: 1}, brokers.ISRChange{From: []kafka.BrokerID{1, 2}, To: []kafka.BrokerID{1}, Cause: "why"})
 	}
+	r, w := io.Pipe()
+	end := c.printTo(w)
 	told, missed := 0, 0
-	done := make(chan struct{})
-	out := &watchedWriter{seen: func(text string) {
-		told = strings.Count(text, "ISR of t-1 shrinks from [1 2] to [1]: why\n")
-		if i := strings.Index(text, "and "); i >= 0 && missed == 0 {
-			fmt.Sscanf(text[i:], "and %d more", &missed)
-			close(done)
+	for lines := bufio.NewScanner(r); missed == 0 && lines.Scan(); {
+		if strings.HasSuffix(lines.Text(), "ISR of t-1 shrinks from [1 2] to [1]: why") {
+			told++
+		} else if _, rest, ok := strings.Cut(lines.Text(), "and "); ok {
+			fmt.Sscanf(rest, "%d more", &missed)
 		}
-	}}
-	end := c.printTo(out)
-	<-done
+	}
 	end()
 	if told+missed != all || told == 0 || missed == 0 {
 		t.Errorf("%d told, %d counted", told, missed)

@@ -24,6 +24,11 @@ import (
 )
 
 const (
+	leaderReplicas, followerReplicas = "leader.replication.throttled.replicas", "follower.replication.throttled.replicas"
+	leaderRate, followerRate         = "leader.replication.throttled.rate", "follower.replication.throttled.rate"
+)
+
+const (
 	retire24    = "reassign generate --decommission 24 --broker-list 21,22,23"
 	executeWait = "reassign execute --throttle 1000000 --wait --reassignment-json-file "
 )
@@ -100,9 +105,9 @@ func TestExecuteAndWait(t *testing.T) {
 	}
 	t.Run("P-016", func(t *testing.T) { // Kafka's own tool is in TestStockTools
 		eachStalledRollout(t, "", func(t *testing.T, c *stalledRollout) {
-			c.wantSettings("topics/pay", followerReplicasKey+"=2:21,3:23 "+leaderReplicasKey+"=2:23,2:24,3:24,3:22 retention.ms=7000000")
+			c.wantSettings("topics/pay", followerReplicas+"=2:21,3:23 "+leaderReplicas+"=2:23,2:24,3:24,3:22 retention.ms=7000000")
 			for _, id := range []string{"21", "22", "23", "24"} {
-				c.wantSettings("brokers/"+id, followerRateKey+"=1000000 "+leaderRateKey+"=1000000")
+				c.wantSettings("brokers/"+id, followerRate+"=1000000 "+leaderRate+"=1000000")
 			}
 			if slices.Contains(c.ZooKeeper.Children(zkpaths.ConfigBrokers), "25") {
 				t.Error("broker 25 is throttled")
@@ -141,7 +146,7 @@ func TestExecuteAndWait(t *testing.T) {
 		eachStalledRollout(t, "--batch 1", func(t *testing.T, c *stalledRollout) {
 			_ = c.process.Process.Signal(os.Interrupt)
 			c.ends(130, "the throttles stay, .*\nto continue")
-			c.wantSettings("brokers/21", followerRateKey+"=1000000 "+leaderRateKey+"=1000000")
+			c.wantSettings("brokers/21", followerRate+"=1000000 "+leaderRate+"=1000000")
 			notes := &awaitedLog{text: "1 in progress", seen: sync.OnceFunc(func() { c.fault("resume", 21) })}
 			if out, _, code := c.callWith(notes, executeWait+c.plan); code != 0 {
 				t.Error(code, out, notes)
@@ -153,7 +158,7 @@ func TestExecuteAndWait(t *testing.T) {
 		eachStalledRollout(t, "--batch 1", func(t *testing.T, c *stalledRollout) {
 			_ = c.process.Process.Signal(os.Interrupt)
 			c.ends(130, "to remove the throttles .*:\n  zkcontroller reassign verify ")
-			c.wantSettings("topics/pay", followerReplicasKey+"=2:21 "+leaderReplicasKey+"=2:23,2:24 retention.ms=7000000")
+			c.wantSettings("topics/pay", followerReplicas+"=2:21 "+leaderReplicas+"=2:23,2:24 retention.ms=7000000")
 			c.fault("resume", 21)
 			printedBy(t, strings.Fields(regexp.MustCompile(`reassign verify .*`).FindString(c.output.String()))...)
 			c.wantNoThrottles()
@@ -168,14 +173,14 @@ func TestWaitKeepsOtherThrottles(t *testing.T) {
 	c.want(verifyStdin+" --wait --preserve-throttles", 0, "")
 	c.stdin = movePay("1,3")
 	c.want(executeStdin+" --wait --throttle 9", 0, "complete")
-	c.wantSettings("topics/pay", leaderReplicasKey+"=1:2,1:1 retention.ms=7000000")
-	c.wantSettings("brokers/1", followerRateKey+"=7 "+leaderRateKey+"=7")
+	c.wantSettings("topics/pay", leaderReplicas+"=1:2,1:1 retention.ms=7000000")
+	c.wantSettings("brokers/1", followerRate+"=7 "+leaderRate+"=7")
 	c.wantSettings("brokers/3", "")
 
 	c.stdin = movePay("3,1")
 	c.want(executeStdin+" --wait --throttle 7", 0, "complete") // the rate that is there already
-	c.wantSettings("brokers/1", followerRateKey+"=7 "+leaderRateKey+"=7")
-	c.wantSettings("brokers/2", followerRateKey+"=7 "+leaderRateKey+"=7")
+	c.wantSettings("brokers/1", followerRate+"=7 "+leaderRate+"=7")
+	c.wantSettings("brokers/2", followerRate+"=7 "+leaderRate+"=7")
 	c.wantSettings("brokers/3", "")
 	c.want(verifyStdin, 0, "brokers/1: throttle removed: ")
 }

@@ -77,8 +77,8 @@ func takeFromFile(cmd *cobra.Command, name string, consumers bool) (*zkmeta.Tree
 	return t, h, err
 }
 
-// take is like takeFromFile for the source that the flags name.
-func (s *source) take(cmd *cobra.Command, consumers bool) (t *zkmeta.Tree, h snapshot.Header, err error) {
+// takeFromSource is like takeFromFile for the source that the flags name.
+func takeFromSource(cmd *cobra.Command, s *source, consumers bool) (t *zkmeta.Tree, h snapshot.Header, err error) {
 	if file := cmd.Flag("snapshot").Value.String(); file != "" && !cmd.Flags().Changed("zookeeper") {
 		return takeFromFile(cmd, file, consumers)
 	}

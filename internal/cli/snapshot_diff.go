@@ -45,7 +45,7 @@ is 1 if they differ. Secrets are not compared.`,
 		if _, consumers := a.Get(zkpaths.Consumers); len(args) == 2 {
 			b, _, err = takeFromFile(cmd, args[1], consumers)
 		} else {
-			b, _, err = from.take(cmd, consumers)
+			b, _, err = takeFromSource(cmd, from, consumers)
 		}
 		if err != nil {
 			return err

@@ -38,7 +38,7 @@ something in it is refused.`,
 				return errkind.Other.Wrap(err)
 			}
 		}
-		t, h, err := from.take(cmd, *consumers)
+		t, h, err := takeFromSource(cmd, from, *consumers)
 		if err != nil {
 			return err
 		}

@@ -91,7 +91,7 @@ reports those that fail or are refusing the controller.`,
 			if err != nil {
 				return err
 			}
-			switch err := s.print(cmd.OutOrStdout(), *format); {
+			switch err := printStatus(cmd.OutOrStdout(), s, *format); {
 			case err != nil:
 				return err
 			case s.unhealthy():
@@ -159,17 +159,17 @@ func printChange(ctx context.Context, w io.Writer, admin clusterReader, format, 
 		return last, err
 	}
 	var b strings.Builder
-	if err := s.steady().print(&b, format); err != nil {
+	if err := printStatus(&b, s.steady(), format); err != nil {
 		return last, err
 	}
 	if b.String() == last {
 		return last, nil
 	}
 	if format != "table" {
-		return b.String(), s.print(w, format)
+		return b.String(), printStatus(w, s, format)
 	}
 	var table strings.Builder
-	if err = s.print(&table, format); err == nil {
+	if err = printStatus(&table, s, format); err == nil {
 		_, err = fmt.Fprintf(w, "%s\n%s\n", time.Now().Format(time.DateTime), &table)
 	}
 	return b.String(), err
@@ -216,11 +216,11 @@ func (s *status) unhealthy() bool {
 	return s.Controller == nil || len(s.Leaderless) > 0 || len(s.UnderReplicated) > 0 || len(s.Problems) > 0
 }
 
-func (s *status) print(w io.Writer, format string) error {
+func printStatus(w io.Writer, s *status, format string) error {
 	if format != "table" {
 		return printData(w, format, s, nil, nil)
 	}
-	if err := printTable(w, nil, s.overview()); err != nil {
+	if err := printTable(w, nil, statusOverview(s)); err != nil {
 		return err
 	}
 	var brokers [][]string
@@ -251,8 +251,8 @@ func (s *status) print(w io.Writer, format string) error {
 	return nil
 }
 
-// overview returns a row for each available field.
-func (s *status) overview() (rows [][]string) {
+// statusOverview returns a row for each available field.
+func statusOverview(s *status) (rows [][]string) {
 	add := func(name string, value any) { rows = append(rows, []string{name, fmt.Sprint(value)}) }
 	fromZnodes := s.Notifications != nil
 	switch {

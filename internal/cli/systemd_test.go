@@ -29,7 +29,9 @@ func TestRunNotifiesSystemd(t *testing.T) {
 	}
 	expectNothing := func() {
 		t.Helper()
-		notifySystemd("marker", quietLog())
+		if _, err := systemd.WriteTo([]byte("marker"), systemd.LocalAddr()); err != nil {
+			t.Fatal(err)
+		}
 		expect("marker")
 	}
 	withController := "--zookeeper=" + zktest.StartCluster(t).ZooKeeper.Connect()

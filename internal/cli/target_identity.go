@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -21,6 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -101,9 +101,7 @@ func (a address) identify(ctx context.Context, c *config.Config, timeout time.Du
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if a.zooKeeper {
-		silent := logrus.New()
-		silent.SetOutput(io.Discard)
-		r := reading{config: c, log: silent}
+		r := reading{config: c, log: logging.Discard(logrus.PanicLevel)}
 		if err := r.dial(ctx, readOnly); err != nil {
 			return clusterIdentity{}, err
 		}

@@ -10,7 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -31,12 +35,12 @@ func startLockedTools(t *testing.T) lockedTools {
 	trust, key := ca.TrustStore(t, certtest.PEM), ca.Issue(t, "kafka").KeyStore(t, certtest.PEM)
 	t.Setenv("KAFKA_OPTS", zkJAASFlag(t, `KafkaServer { a.PlainLoginModule required username="admin" password="s3cr3t"
 		user_admin="s3cr3t" user_alice="s3cr3t" user_reader="s3cr3t" user_operator="s3cr3t" user_nobody="s3cr3t" user_wrong="other"; };`))
-	cfg, err := zkserver.ParseZooCfg(propertiesFile(t, "dataDir=x secureClientPort=1 ssl.keyStore.location="+key+" ssl.trustStore.location="+trust), "")
+	cfg, err := zkserver.ParseZooCfg(testenv.PropertiesFile(t, "dataDir=x secureClientPort=1 ssl.keyStore.location="+key+" ssl.trustStore.location="+trust), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	cfg.SecureAddr, cfg.Options.DataDir = "127.0.0.1:0", ""
-	z, err := startZooKeeper(cfg, quietLog())
+	z, err := startZooKeeper(cfg, logging.Discard(logrus.InfoLevel))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,10 +51,10 @@ func startLockedTools(t *testing.T) lockedTools {
 		" ssl.keystore.location=" + key + " ssl.truststore.location=" + trust}
 	for name, key := range map[string]string{"owner": key, "guest": ca.Issue(t, "guest").KeyStore(t, certtest.PEM)} {
 		c.flags[name] = fmt.Sprintf("--zookeeper %s --zk-tls-config-file %s", z.ports[0].Addr(),
-			propertiesFile(t, zkTLSKey+"=true zookeeper.ssl.keystore.location="+key+" zookeeper.ssl.truststore.location="+trust))
+			testenv.PropertiesFile(t, "zookeeper.ssl.client.enable=true zookeeper.ssl.keystore.location="+key+" zookeeper.ssl.truststore.location="+trust))
 	}
 	for _, user := range []string{"admin", "alice", "reader", "operator", "nobody", "wrong"} {
-		c.flags[user] = "--command-config " + propertiesFile(t, "security.protocol=SASL_SSL sasl.mechanism=PLAIN sasl.password=s3cr3t sasl.username="+user+" ssl.ca.location="+trust)
+		c.flags[user] = "--command-config " + testenv.PropertiesFile(t, "security.protocol=SASL_SSL sasl.mechanism=PLAIN sasl.password=s3cr3t sasl.username="+user+" ssl.ca.location="+trust)
 	}
 	aliceAnd := func(user, operation string) string {
 		return string(zkpaths.EncodeACLs([]zkpaths.ACLEntry{
@@ -69,7 +73,7 @@ func startLockedTools(t *testing.T) lockedTools {
 
 // startBroker returns the flag that leads to the new broker.
 func (c lockedTools) startBroker(t *testing.T, id int, superUser, flags string) string {
-	words := c.words("broker $owner --log-level error " + flags + " --config " + propertiesFile(t, fmt.Sprintf("%s broker.id=%d super.users=%s", c.broker, id, superUser)))
+	words := c.words("broker $owner --log-level error " + flags + " --config " + testenv.PropertiesFile(t, fmt.Sprintf("%s broker.id=%d super.users=%s", c.broker, id, superUser)))
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -115,7 +114,7 @@ func (c *toolCluster) brokersAgree() bool {
 	live := c.ZooKeeper.Children(zkpaths.BrokerIDs)
 	for _, name := range live {
 		id, _ := strconv.Atoi(name)
-		resp, err := ask[*kmsg.MetadataResponse](c.t.Context(), client.Broker(id), kmsg.NewPtrMetadataRequest())
+		resp, err := kmsg.NewPtrMetadataRequest().RequestWith(c.t.Context(), client.Broker(id))
 		if err != nil || resp.ControllerID < 0 || len(resp.Brokers) != len(live) || len(resp.Topics) != len(c.ZooKeeper.Children(zkpaths.BrokerTopics)) {
 			return false
 		}
@@ -126,7 +125,7 @@ func (c *toolCluster) brokersAgree() bool {
 			}
 			for _, p := range t.Partitions {
 				want, _ := c.Partition(*t.Topic, p.Partition)
-				if want.Leader != kafka.BrokerID(p.Leader) || !slices.Equal(want.ISR, ids(p.ISR)) || !slices.Equal(znode.Partitions[p.Partition].Replicas, ids(p.Replicas)) {
+				if want.Leader != kafka.BrokerID(p.Leader) || fmt.Sprint(want.ISR, znode.Partitions[p.Partition].Replicas) != fmt.Sprint(p.ISR, p.Replicas) {
 					return false
 				}
 			}
@@ -277,6 +276,9 @@ func TestToolMessages(t *testing.T) {
 	if got, err := parsePairs([]string{"retention.ms = 5"}); got["retention.ms"] != "5" {
 		t.Errorf("%q, %v", got, err)
 	}
+}
+
+func TestByZnodeChecksValues(t *testing.T) {
 	if err := (byZnode{}).checkConfig(t.Context(), nil, map[string]string{"retention.ms": "7d"}); !strings.Contains(fmt.Sprint(err), "whole number") {
 		t.Error(err)
 	}
@@ -294,13 +296,23 @@ func TestToolsFitEightyColumns(t *testing.T) {
 	for n := range int32(20) {
 		topic.Partitions = append(topic.Partitions, partitionView{Partition: n, Leader: 1001, Replicas: []kafka.BrokerID{1001, 1002, 1003}, ISR: []kafka.BrokerID{1001, 1002}})
 	}
-	s := newStatus()
-	s.Brokers = []statusBroker{{ID: 1001, Epoch: 1 << 58, Endpoints: []string{"PLAINTEXT://127.0.0.1:19091", "SSL://127.0.0.1:19092"}}}
-	s.add(topic)
+	s := &status{Brokers: []statusBroker{{ID: 1001, Epoch: 1 << 58, Leads: 20, Replicas: 20, Endpoints: []string{"PLAINTEXT://127.0.0.1:19091", "SSL://127.0.0.1:19092"}}}}
+	for _, p := range topic.Partitions {
+		s.UnderReplicated = append(s.UnderReplicated, fmt.Sprintf("%s-%d", topic.Name, p.Partition))
+	}
 	var out strings.Builder
-	if err := errors.Join(printTopicBlocks(&out, []topicView{topic}, true), printSummaries(&out, "table", []topicView{topic}), s.print(&out, "table")); err != nil {
+	if err := errors.Join(printTopicBlocks(&out, []topicView{topic}, true), printSummaries(&out, "table", []topicView{topic}), printStatus(&out, s, "table")); err != nil {
 		t.Fatal(err)
 	}
+	for line := range strings.SplitSeq(out.String(), "\n") {
+		if len(line) > 80 {
+			t.Errorf("%d columns: %s", len(line), line)
+		}
+	}
+}
+
+func TestToolsHelpFitsEightyColumns(t *testing.T) {
+	var out strings.Builder
 	for _, group := range []*cobra.Command{topicsCommand(), reassignCommand(), electCommand(), statusCommand()} {
 		eachCommand(group, func(cmd *cobra.Command) {
 			if cmd.Example == "" && !cmd.HasSubCommands() {

@@ -58,7 +58,7 @@ func topicsCreate() *cobra.Command {
 				return usageError("--topic %q: %s", name, why)
 			}
 		}
-		return m.eachTopic(cmd, *names, topicChange{
+		return eachTopic(cmd, m, *names, topicChange{
 			activity: "creating", done: "created",
 			details: append(givenFlags(f, "partitions", "replication-factor", "replica-assignment"), pairs(config)...),
 			apply: func(ctx context.Context, admin clusterAdmin, name string) error {
@@ -110,7 +110,7 @@ func topicsAlter() *cobra.Command {
 		if count != 0 {
 			harm = "with more partitions, restarted brokers look for offsets or transactions in the wrong ones"
 		}
-		return m.eachTopic(cmd, *names, topicChange{
+		return eachTopic(cmd, m, *names, topicChange{
 			activity: "altering", done: "altered", details: details, harm: harm,
 			apply: func(ctx context.Context, admin clusterAdmin, name string) (err error) {
 				if configures && count != 0 { // a refusal must not leave half of the change
@@ -138,7 +138,7 @@ func topicsDelete() *cobra.Command {
 	quiet := cmd.Flags().Bool("if-exists", false, "do not fail if a topic does not exist")
 	m := mutationFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return m.eachTopic(cmd, *names, topicChange{
+		return eachTopic(cmd, m, *names, topicChange{
 			activity: "deleting", done: "marked for deletion", details: []string{"and all its data"},
 			harm: "the committed offsets or transaction states in it will be lost",
 			apply: func(ctx context.Context, admin clusterAdmin, name string) error {
@@ -177,7 +177,7 @@ var errUnchanged = errors.New(resultUnchanged)
 
 // eachTopic applies t to every topic. Only an error about ZooKeeper or the
 // cluster as a whole stops it.
-func (m *mutation) eachTopic(cmd *cobra.Command, names []string, t topicChange) error {
+func eachTopic(cmd *cobra.Command, m *mutation, names []string, t topicChange) error {
 	if len(names) == 0 {
 		return usageError("no topic: give --topic NAME")
 	}

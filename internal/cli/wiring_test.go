@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/json"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,16 +16,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
-
-func quietLog() *logrus.Logger {
-	log := logrus.New()
-	log.SetOutput(io.Discard)
-	return log
-}
 
 // What cannot work is refused before anything is tried.
 func TestStoreOptions(t *testing.T) {
@@ -42,7 +36,7 @@ func TestStoreOptions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := storeOptions(c, quietLog()); exitCode(err) != 2 || !strings.Contains(err.Error(), tc.want) {
+		if _, err := storeOptions(c, logging.Discard(logrus.InfoLevel)); exitCode(err) != 2 || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s=%s: %v", tc.key, tc.value, err)
 		}
 	}
@@ -55,7 +49,7 @@ func TestStoreCredentials(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	opt, err := storeOptions(c, quietLog())
+	opt, err := storeOptions(c, logging.Discard(logrus.InfoLevel))
 	if err != nil || !opt.SecureACL || len(opt.Auth) != 1 || opt.Auth[0].Scheme != "digest" || string(opt.Auth[0].Data) != "kafka:se:cret" {
 		t.Errorf("%+v, %v", opt, err)
 	}
@@ -232,7 +226,7 @@ func TestDefaultsOfRelease(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		candidate, err := controllerOptions(c, quietLog())
+		candidate, err := controllerOptions(c, logging.Discard(logrus.InfoLevel))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -240,7 +234,7 @@ func TestDefaultsOfRelease(t *testing.T) {
 		if o.Brokers, err = planOfConfig(c); err != nil {
 			t.Fatal(err)
 		}
-		if o.ZooKeeper, err = storeOptions(c, quietLog()); err != nil {
+		if o.ZooKeeper, err = storeOptions(c, logging.Discard(logrus.InfoLevel)); err != nil {
 			t.Fatal(err)
 		}
 		defaultsOfRelease(c, &o)

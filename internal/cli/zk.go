@@ -30,7 +30,7 @@ Without a command, zk reads commands from standard input, one on each line. On a
 	z := &zkTool{}
 	z.connectFlags(cmd, true)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return z.runShell(cmd) }
-	cmd.AddCommand(z.verbs()...)
+	cmd.AddCommand(zkVerbs(nil)...)
 	return cmd
 }
 
@@ -140,4 +140,10 @@ func zkPaths(cmd *cobra.Command, args []string) (paths []string, err error) {
 
 func zkUsage(cmd *cobra.Command, problem string) error {
 	return usageError("%s; the form is: %s", problem, strings.TrimSuffix(cmd.UseLine(), " [flags]"))
+}
+
+// zkVerbs returns the subcommands of zk that also work in its shell. If confirm is not nil, it
+// replaces the prompt before a write.
+func zkVerbs(confirm func(context.Context) error) []*cobra.Command {
+	return (&zkTool{ask: confirm}).verbs()
 }

@@ -22,9 +22,8 @@ import (
 // overtake runs a verb of zk, calls meanwhile while it asks, answers yes, and expects a refusal.
 func (c *toolCluster) overtake(line string, meanwhile func()) {
 	c.t.Helper()
-	z := &zkTool{ask: func(context.Context) error { meanwhile(); return nil }}
 	asking := &cobra.Command{Use: "asking"}
-	asking.AddCommand(z.verbs()...)
+	asking.AddCommand(zkVerbs(func(context.Context) error { meanwhile(); return nil })...)
 	if _, stderr, code := c.call("asking "+line, asking); code != 4 || !strings.Contains(stderr, "in the meantime") {
 		c.t.Fatalf("%s: exit code %d, want 4:\n%s", line, code, stderr)
 	}

@@ -19,7 +19,7 @@ import (
 
 // storeOptions returns the options of the ZooKeeper client, or a usage error.
 func storeOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, error) {
-	if err := cmp.Or(checkValues(c, configkeys.ZooKeeperClient), checkHonoured(c, configkeys.ZooKeeperClient)); err != nil {
+	if err := cmp.Or(checkValues(c, configkeys.ZooKeeperClient), checkRefusedKeys(c, configkeys.ZooKeeperClient)); err != nil {
 		return zkstore.Options{}, err
 	}
 	servers, chroot, err := zkstore.ParseConnect(c.ZooKeeperConnect)

@@ -11,10 +11,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -46,18 +50,18 @@ func newLockedZooKeeper(t *testing.T) lockedZooKeeper {
 	}
 	flag := zkJAASFlag(t, zkClientSection+`Server { a.DigestLoginModule required user_kafka="s3cr3t"; };`)
 	t.Setenv("KAFKA_OPTS", flag)
-	cfg, err := zkserver.ParseZooCfgWith(propertiesFile(t, "dataDir=x secureClientPort=1 sessionRequireClientSASLAuth=true authProvider.1=a.SASLAuthenticationProvider"+
+	cfg, err := zkserver.ParseZooCfgWith(testenv.PropertiesFile(t, "dataDir=x secureClientPort=1 sessionRequireClientSASLAuth=true authProvider.1=a.SASLAuthenticationProvider"+
 		stores("zookeeper", "ssl.keyStore", "ssl.trustStore")), flag, java.Decoder{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	cfg.ClientAddr, cfg.SecureAddr, cfg.Options.DataDir = "127.0.0.1:0", "127.0.0.1:0", ""
-	z, err := startZooKeeper(cfg, quietLog())
+	z, err := startZooKeeper(cfg, logging.Discard(logrus.InfoLevel))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { z.close() })
-	return lockedZooKeeper{z.address(), z.ports[1].Addr().String(), zkTLSKey + "=true" + stores("kafka", "zookeeper.ssl.keystore", "zookeeper.ssl.truststore")}
+	return lockedZooKeeper{z.address(), z.ports[1].Addr().String(), "zookeeper.ssl.client.enable=true" + stores("kafka", "zookeeper.ssl.keystore", "zookeeper.ssl.truststore")}
 }
 
 // expectZooKeeperExit runs a command and checks its exit code and error, and that it prints no secret.
@@ -79,12 +83,12 @@ func expectZooKeeperExit(t *testing.T, words string, code int, want string) {
 func TestClusterOnLockedZooKeeper(t *testing.T) {
 	z := newLockedZooKeeper(t)
 	at := " --zookeeper " + z.secure + "/kafka"
-	words := strings.Fields("broker --controller --log-level error --config " + propertiesFile(t, z.tls+"zookeeper.set.acl=true broker.id=1 listeners=PLAINTEXT://127.0.0.1:0") + at)
+	words := strings.Fields("broker --controller --log-level error --config " + testenv.PropertiesFile(t, z.tls+"zookeeper.set.acl=true broker.id=1 listeners=PLAINTEXT://127.0.0.1:0") + at)
 	ended := make(chan error, 1)
 	go func() { ended <- run(t.Context(), words, io.Discard); close(ended) }()
 	t.Cleanup(func() { <-ended })
 	changed := make(chan struct{}, 16)
-	r, disconnect, err := dialReader(t.Context(), zkstore.Options{Servers: []string{z.plain}, Log: quietLog(),
+	r, disconnect, err := dialReader(t.Context(), zkstore.Options{Servers: []string{z.plain}, Log: logging.Discard(logrus.InfoLevel),
 		SASL: &zkstore.Login{User: "kafka", Password: "s3cr3t"}}, func(zkpaths.Notice) { changed <- struct{}{} })
 	if err != nil {
 		t.Fatal(err)
@@ -131,7 +135,7 @@ func TestClusterOnLockedZooKeeper(t *testing.T) {
 		}
 	})
 	t.Run("L-098 tools", func(t *testing.T) {
-		flags := at + " --zk-tls-config-file " + propertiesFile(t, z.tls+"foreign=1 broker.id=x zookeeper.connect=127.0.0.1:1")
+		flags := at + " --zk-tls-config-file " + testenv.PropertiesFile(t, z.tls+"foreign=1 broker.id=x zookeeper.connect=127.0.0.1:1")
 		for _, words := range []string{"topics create --topic t --replica-assignment 1", "topics list", "zk ls /config/users", "config show"} {
 			expectZooKeeperExit(t, words+flags, 0, "")
 		}
@@ -161,7 +165,7 @@ func TestLockedZooKeeperRefuses(t *testing.T) {
 		{"L-091 password", z.secure, z.tls + "zookeeper.ssl.truststore.password=bad-s3cr3t", login, 2, "is incorrect"},
 		{"L-092", z.secure, z.tls, changed("s3cr3t", "bad-s3cr3t"), 4, `refused the SASL user "kafka"`},
 		{"revocation", z.secure, z.tls + "zookeeper.ssl.crl.enable=true", login, 2, "zookeeper.ssl.crl.enable"},
-		{"no boolean", z.plain, zkTLSKey + "=yes", login, 2, zkTLSKey},
+		{"no boolean", z.plain, "zookeeper.ssl.client.enable=yes", login, 2, "zookeeper.ssl.client.enable"},
 		{"Kerberos", z.plain, "", changed("Digest", "Krb5"), 2, "Krb5LoginModule in section Client"},
 		{"no password", z.plain, "", changed("password", "passwd"), 2, "has no login"},
 		{"no section", z.plain, "", login + " -Dzookeeper.sasl.clientconfig=Other", 2, "section Other"},
@@ -169,7 +173,7 @@ func TestLockedZooKeeperRefuses(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Setenv("KAFKA_OPTS", tc.opts)
-			t.Setenv("ZKC_CONFIG", propertiesFile(t, tc.settings))
+			t.Setenv("ZKC_CONFIG", testenv.PropertiesFile(t, tc.settings))
 			commands := []string{"broker --ids 1", "doctor"}
 			if tc.name == "L-092" { // each way of dialing has its own exit codes
 				commands = append(commands, "run --broker-id 9", "status", "kraft check", "zk create /a", "topics create --topic t --replica-assignment 1")
@@ -179,21 +183,21 @@ func TestLockedZooKeeperRefuses(t *testing.T) {
 			}
 		})
 	}
-	expectZooKeeperExit(t, "run --broker-id 9 --zookeeper "+z.plain+" --config "+propertiesFile(t, z.tls), 4, "ClientCnxnSocketNetty")
-	tool := "zk ls / --zookeeper " + z.plain + " --zk-tls-config-file " + propertiesFile(t, "ssl.truststore.location=x")
+	expectZooKeeperExit(t, "run --broker-id 9 --zookeeper "+z.plain+" --config "+testenv.PropertiesFile(t, z.tls), 4, "ClientCnxnSocketNetty")
+	tool := "zk ls / --zookeeper " + z.plain + " --zk-tls-config-file " + testenv.PropertiesFile(t, "ssl.truststore.location=x")
 	expectZooKeeperExit(t, tool, 2, "would not be encrypted")
-	expectZooKeeperExit(t, tool+" --config "+propertiesFile(t, zkTLSKey+"=false"), 2, "would not be encrypted")
+	expectZooKeeperExit(t, tool+" --config "+testenv.PropertiesFile(t, "zookeeper.ssl.client.enable=false"), 2, "would not be encrypted")
 	expectZooKeeperExit(t, tool+".gone", 2, "no such file")
 }
 
 func TestEveryZooKeeperSecurityKeyHasAnEffectOrIsRefused(t *testing.T) {
 	z := newLockedZooKeeper(t)
 	effect := func(setting string) (string, error) {
-		c, err := config.Load(config.Source{File: propertiesFile(t, z.tls+"zookeeper.connect="+z.secure+" "+setting)})
+		c, err := config.Load(config.Source{File: testenv.PropertiesFile(t, z.tls+"zookeeper.connect="+z.secure+" "+setting)})
 		if err != nil {
 			return "", err
 		}
-		o, err := storeOptions(c, quietLog())
+		o, err := storeOptions(c, logging.Discard(logrus.InfoLevel))
 		if err != nil || o.TLS == nil {
 			return "plaintext", err
 		}
@@ -221,7 +225,7 @@ func TestEveryZooKeeperSecurityKeyHasAnEffectOrIsRefused(t *testing.T) {
 // Kafka's zookeeper-server-start.sh takes its flags from KAFKA_OPTS.
 func TestZooKeeperIsLockedByKafkaOpts(t *testing.T) {
 	t.Setenv("KAFKA_OPTS", zkJAASFlag(t, `Server { a.DigestLoginModule required user_kafka="s3cr3t"; };`)+" -Dzookeeper.sessionRequireClientSASLAuth=true")
-	cfg, err := zkserver.ParseZooCfg(propertiesFile(t, "dataDir=x clientPort=1 authProvider.sasl=a.SASLAuthenticationProvider"), javaFlags())
+	cfg, err := zkserver.ParseZooCfg(testenv.PropertiesFile(t, "dataDir=x clientPort=1 authProvider.sasl=a.SASLAuthenticationProvider"), os.Getenv("KAFKA_OPTS"))
 	if err != nil || !slices.Equal(cfg.Options.Access.Enforce, []string{"sasl"}) {
 		t.Errorf("%+v, %v", cfg, err)
 	}
