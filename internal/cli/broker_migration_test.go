@@ -1,32 +1,14 @@
 package cli
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 )
 
 const migrationSettings = "broker.id=1 listeners=PLAINTEXT://127.0.0.1:0 zookeeper.metadata.migration.enable=true controller.quorum.voters=3000@127.0.0.1:1 " +
 	"controller.listener.names=c listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT,S:SSL "
-
-func TestMigrationOptions(t *testing.T) {
-	c, err := config.Load(config.Source{File: testenv.PropertiesFile(t, "zookeeper.metadata.migration.enable=true broker.id=1 controller.quorum.voters=3000@127.0.0.1:1 "+
-		"controller.listener.names=c listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT "+
-		"controller.quorum.bootstrap.servers=[::1]:2 broker.heartbeat.interval.ms=70")})
-	if err != nil {
-		t.Fatal(err)
-	}
-	plans, err := planOfConfig(c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, want := fmt.Sprint(plans[0].Migration), "&{[127.0.0.1:1 [::1]:2] 70ms}"; got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
-}
 
 // B-1
 func TestMigrationStartChecks(t *testing.T) {
@@ -50,7 +32,7 @@ func TestMigrationStartChecks(t *testing.T) {
 }
 
 func TestDevKRaftUsage(t *testing.T) {
-	t.Setenv(adminVariable, "")
+	t.Setenv(cmdutil.AdminVariable, "")
 	for command, want := range map[string]string{
 		"dev --kraft-migration": "requires --kafka",
 		"dev --kafka .":         "requires --kraft-migration",

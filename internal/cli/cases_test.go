@@ -8,10 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
-	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
-	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 )
 
 // Every field case passes, and nothing in it is skipped.
@@ -74,37 +71,9 @@ func TestCasesThrottle(t *testing.T) {
 // A signal ends the run at once, as it ends every one-shot command.
 func TestCasesInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
-	cancel(interruption{os.Interrupt})
+	cancel(cmdutil.Interruption{Signal: os.Interrupt})
 	var out strings.Builder
-	if err := run(ctx, []string{"cases", "run", "../../testdata/cases"}, &out); exitCode(err) != 130 || strings.Contains(out.String(), "passed") {
-		t.Errorf("exit code %d, %v:\n%s", exitCode(err), err, out.String())
-	}
-}
-
-// A plan is refused as soon as it does not fit, with as many pieces as it needs.
-func TestFitsZnode(t *testing.T) {
-	moves := func(n int) []zkpaths.Reassignment {
-		out := make([]zkpaths.Reassignment, n)
-		for i := range out {
-			out[i] = zkpaths.Reassignment{Partition: kafka.TopicPartition{Topic: "a.topic.with.a.long.name", Partition: int32(i)}, Replicas: []kafka.BrokerID{1, 2, 3}}
-		}
-		return out
-	}
-	fits := 0
-	for low, high := 0, 100_000; low < high; { // the largest plan that fits
-		if n := (low + high + 1) / 2; fitsZnode(moves(n)) == nil {
-			low, fits = n, n
-		} else {
-			high = n - 1
-		}
-	}
-	if size := len(zkpaths.EncodeReassignments(moves(fits))); size > planfile.ZnodeRoom || size < planfile.ZnodeRoom-200 {
-		t.Errorf("%d moves of %d bytes fit", fits, size)
-	}
-	for n, want := range map[int]int{fits + 1: 2, 2*fits - 1000: 2, 3*fits + 100: 4} {
-		err := fitsZnode(moves(n))
-		if errkind.Of(err) != errkind.Refused || !strings.Contains(err.Error(), "1048575") || !strings.Contains(err.Error(), fmt.Sprintf("at least %d files", want)) {
-			t.Errorf("%d moves: %v", n, err)
-		}
+	if err := run(ctx, []string{"cases", "run", "../../testdata/cases"}, &out); cmdutil.ExitCode(err) != 130 || strings.Contains(out.String(), "passed") {
+		t.Errorf("exit code %d, %v:\n%s", cmdutil.ExitCode(err), err, out.String())
 	}
 }

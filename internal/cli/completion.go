@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 )
 
 // completeFlagValues lets shells complete the flags that have a fixed set of values, in
@@ -18,7 +19,7 @@ func completeFlagValues(cmd *cobra.Command) {
 		"log-format": {"text", "json"},
 		"log-level":  {"error", "warn", "info", "debug", "trace"},
 		"op":         ops,
-		"output":     formats,
+		"output":     cmdutil.Formats,
 		"profile":    {"A\tKafka 2.3", "B\tKafka 2.6", "C\tKafka 3.9"},
 	}
 	eachCommand(cmd, func(c *cobra.Command) {

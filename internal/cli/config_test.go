@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
@@ -31,7 +32,7 @@ func tryConfig(t *testing.T, command, settings string) (said string, code int) {
 	if err != nil {
 		out.WriteString("error: " + err.Error())
 	}
-	return out.String(), exitCode(err)
+	return out.String(), cmdutil.ExitCode(err)
 }
 
 func TestConfigurationsThatStopTheStart(t *testing.T) {

@@ -10,8 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
@@ -112,7 +111,7 @@ func TestSecurityKeysInZooKeeperAreNotIgnored(t *testing.T) {
 		return logUntilElected(t, settings, "broker", "--controller", zk)
 	}
 	settings := saslSSLSettings(t)
-	if _, err := start(settings + "ssl.client.auth=required"); exitCode(err) != 2 || !strings.Contains(err.Error(), "/config/brokers/1 sets "+key) {
+	if _, err := start(settings + "ssl.client.auth=required"); cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), "/config/brokers/1 sets "+key) {
 		t.Errorf("a secured broker: %v", err)
 	}
 	if log, err := start(settings + key + "=required"); err != nil || strings.Contains(log, key) {
@@ -163,30 +162,7 @@ func TestControllerWithAnAuthorizerReadsTopicKeys(t *testing.T) {
 			t.Errorf("%s: %v\n%s", settings, err, log)
 		}
 	}
-	if _, err := logUntilElected(t, authorizing+" offsets.topic.num.partitions=many", "run", emptyZooKeeper(t)); exitCode(err) != 2 {
+	if _, err := logUntilElected(t, authorizing+" offsets.topic.num.partitions=many", "run", emptyZooKeeper(t)); cmdutil.ExitCode(err) != 2 {
 		t.Errorf("an invalid value: %v", err)
-	}
-}
-
-func TestNodeWarnsOfItsOwnCertificate(t *testing.T) {
-	ca := certtest.NewAuthority(t)
-	for _, tc := range []struct {
-		option     certtest.Option
-		host, want string
-	}{
-		{certtest.Hosts("localhost"), "localhost", ""},
-		{certtest.Hosts("wrong.invalid"), "", ""},
-		{certtest.Hosts("wrong.invalid"), "localhost", "wrong.invalid"},
-		{certtest.Expired, "localhost", "expired on"},
-	} {
-		settings, err := nodesecurity.Load(nodesecurity.Source{Listeners: []string{"PLAINTEXT", "SSL"},
-			Keys: map[string]string{"ssl.keystore.location": ca.Issue(t, "broker", tc.option).KeyStore(t, certtest.PEM)}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := strings.Join(certificateWarnings(settings, []config.Endpoint{{Name: "PLAINTEXT"}, {Name: "SSL", Host: tc.host}}), "\n")
-		if !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
-			t.Errorf("host %q: got %q, want %q", tc.host, got, tc.want)
-		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 )
@@ -109,8 +110,8 @@ func TestDashboardRefusesBadFlags(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		out := &awaitedLog{text: "Dashboard", seen: cancel}
 		err := run(ctx, strings.Fields("dashboard "+names.Replace(tc.args)), out)
-		if cancel(); exitCode(err) != tc.code || !strings.Contains(fmt.Sprint(err), names.Replace(tc.phrase)) || out.String() != "" {
-			t.Errorf("%s: exit code %d, want %d and %q: %v\n%s", tc.args, exitCode(err), tc.code, tc.phrase, err, out)
+		if cancel(); cmdutil.ExitCode(err) != tc.code || !strings.Contains(fmt.Sprint(err), names.Replace(tc.phrase)) || out.String() != "" {
+			t.Errorf("%s: exit code %d, want %d and %q: %v\n%s", tc.args, cmdutil.ExitCode(err), tc.code, tc.phrase, err, out)
 		}
 	}
 }

@@ -20,26 +20,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
-	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
-
-func TestParseTopic(t *testing.T) {
-	for text, want := range map[string]string{
-		"orders": "", "orders:6": "", "orders:6:3": "", "a.b_c-d:1:1": "",
-		"": "empty", "a/b": "character", "orders:x": "invalid syntax", "orders:0": "out of range", "orders:1:-1": "out of range",
-		"orders:1:1:1": "too many", "..": "cannot be named", "orders:": "invalid syntax",
-	} {
-		got, err := parseTopic(text)
-		if want == "" && (err != nil || got.Name != strings.Split(text, ":")[0]) || want != "" && (err == nil || !strings.Contains(err.Error(), want) || exitCode(err) != 2) {
-			t.Errorf("%q: %+v, %v", text, got, err)
-		}
-	}
-}
 
 // installed is this test's own binary under the command's name (testscript.Main
 // has put it into the PATH).
@@ -165,7 +151,7 @@ func runDev(t *testing.T, args ...string) (lines *bufio.Scanner, end func() erro
 		w.Close()
 	}()
 	return bufio.NewScanner(r), func() error {
-		cancel(interruption{syscall.SIGINT})
+		cancel(cmdutil.Interruption{syscall.SIGINT})
 		go io.Copy(io.Discard, r)
 		return <-done
 	}
@@ -195,7 +181,7 @@ func printedCommandsWork(t *testing.T, brokers string) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		out := &watchedWriter{seen: func(text string) {
 			if strings.Contains(line, "--watch") && strings.Contains(text, "BROKER") {
-				cancel(interruption{syscall.SIGINT})
+				cancel(cmdutil.Interruption{syscall.SIGINT})
 			}
 		}}
 		if err := run(ctx, strings.Fields(line), out); err != nil {
@@ -281,29 +267,6 @@ func TestDevPrintsISRChanges(t *testing.T) {
 	}
 	if err := end(); err != nil {
 		t.Error(err)
-	}
-}
-
-// Changes that come faster than they can be written are counted; they never block.
-func TestISRChangesAreNeverWaitedFor(t *testing.T) {
-	c := newISRChanges()
-	const all = 250
-	for range all {
-		c.add(kafka.TopicPartition{Topic: "t", Partition: 1}, brokers.ISRChange{From: []kafka.BrokerID{1, 2}, To: []kafka.BrokerID{1}, Cause: "why"})
-	}
-	r, w := io.Pipe()
-	end := c.printTo(w)
-	told, missed := 0, 0
-	for lines := bufio.NewScanner(r); missed == 0 && lines.Scan(); {
-		if strings.HasSuffix(lines.Text(), "ISR of t-1 shrinks from [1 2] to [1]: why") {
-			told++
-		} else if _, rest, ok := strings.Cut(lines.Text(), "and "); ok {
-			fmt.Sscanf(rest, "%d more", &missed)
-		}
-	}
-	end()
-	if told+missed != all || told == 0 || missed == 0 {
-		t.Errorf("%d told, %d counted", told, missed)
 	}
 }
 
@@ -441,8 +404,8 @@ func TestDevRefuses(t *testing.T) {
 	} {
 		var out strings.Builder
 		err := run(t.Context(), append([]string{"dev"}, strings.Fields(tc.args)...), &out)
-		if err == nil || exitCode(err) != tc.code || !strings.Contains(err.Error(), tc.want) || out.Len() != 0 {
-			t.Errorf("%s: %v (exit code %d), stdout %q; want %q and %d", tc.args, err, exitCode(err), out.String(), tc.want, tc.code)
+		if err == nil || cmdutil.ExitCode(err) != tc.code || !strings.Contains(err.Error(), tc.want) || out.Len() != 0 {
+			t.Errorf("%s: %v (exit code %d), stdout %q; want %q and %d", tc.args, err, cmdutil.ExitCode(err), out.String(), tc.want, tc.code)
 		}
 	}
 }
@@ -527,8 +490,8 @@ func TestZooKeeperRefuses(t *testing.T) {
 		{"--listen a:b:c", "HOST:PORT", 2},
 	} {
 		err := run(t.Context(), append([]string{"zookeeper"}, strings.Fields(tc.args)...), io.Discard)
-		if err == nil || exitCode(err) != tc.code || !strings.Contains(err.Error(), tc.want) {
-			t.Errorf("%s: %v (exit code %d); want %q and %d", tc.args, err, exitCode(err), tc.want, tc.code)
+		if err == nil || cmdutil.ExitCode(err) != tc.code || !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("%s: %v (exit code %d); want %q and %d", tc.args, err, cmdutil.ExitCode(err), tc.want, tc.code)
 		}
 	}
 }

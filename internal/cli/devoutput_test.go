@@ -7,13 +7,14 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
-	"runtime/debug"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/servecmd"
 )
 
 // nextMatch reads up to a line that matches, and returns the pattern's last group.
@@ -136,27 +137,10 @@ func TestDevIsReadyAfterSIGKILL(t *testing.T) {
 
 // The example of the help page works where the program is not installed.
 func TestDevExampleWithoutInstalling(t *testing.T) {
-	examples := strings.Split(devCommand().Example, "\n")
+	examples := strings.Split(servecmd.DevCommand().Example, "\n")
 	cmd := exec.Command(installed(t), strings.Fields(examples[len(examples)-1])[1:]...)
 	cmd.Env = append(os.Environ(), "PATH="+t.TempDir())
 	if out, err := cmd.Output(); err != nil || string(out) != "orders\n" {
 		t.Errorf("%q, %v", out, err)
-	}
-}
-
-func TestInvocation(t *testing.T) {
-	t.Chdir("../..")
-	cached := "/cache/ab/" + strings.Repeat("ab", 32) + "-d/zkcontroller"
-	for _, tc := range []struct{ path, sum, want string }{
-		{"/tmp/go-build123/b001/exe/zkcontroller", "", "go run ./cmd/zkcontroller"},
-		{cached, "", "go run ./cmd/zkcontroller"},
-		{cached, "h1:x", "go run example.com/cmd@v1.0.0"},
-		{"/opt/go-builds/zkcontroller", "", "/opt/go-builds/zkcontroller"},
-		{"/my tools/zkcontroller", "", "'/my tools/zkcontroller'"},
-	} {
-		info := &debug.BuildInfo{Path: "example.com/cmd", Main: debug.Module{Version: "v1.0.0", Sum: tc.sum}}
-		if got := invocationOf(tc.path, info); got != tc.want {
-			t.Errorf("%s: %s, want %s", tc.path, got, tc.want)
-		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
@@ -39,8 +40,8 @@ func callDoctor(ctx context.Context, args ...string) (string, error) {
 func doctorReport(t *testing.T, args ...string) (r doctor.Report) {
 	t.Helper()
 	out, err := callDoctor(t.Context(), append(args, "-o", "json")...)
-	if json.Unmarshal([]byte(out), &r) != nil || r.Exit.Code() != exitCode(err) {
-		t.Fatalf("exit code %d, %v:\n%s", exitCode(err), err, out)
+	if json.Unmarshal([]byte(out), &r) != nil || r.Exit.Code() != cmdutil.ExitCode(err) {
+		t.Fatalf("exit code %d, %v:\n%s", cmdutil.ExitCode(err), err, out)
 	}
 	return r
 }
@@ -113,7 +114,7 @@ func TestDoctorFlags(t *testing.T) {
 	})
 	for _, flags := range []string{"--confirm -1s", "--ignore typo", "--ignore @missing", "--since missing", "--probe --snapshot x"} {
 		words := strings.Fields(flags)
-		if out, err := callDoctor(t.Context(), words...); exitCode(err) != 2 || out != "" || !strings.Contains(fmt.Sprint(err), words[0]) {
+		if out, err := callDoctor(t.Context(), words...); cmdutil.ExitCode(err) != 2 || out != "" || !strings.Contains(fmt.Sprint(err), words[0]) {
 			t.Errorf("%s: %v\n%s", flags, err, out)
 		}
 	}
@@ -225,7 +226,7 @@ func TestDoctorWhenZooKeeperFallsSilent(t *testing.T) {
 		var r doctor.Report
 		for limit := time.Second; r.PartitionsRead < 4000 && limit < time.Minute; limit *= 2 { // a crowded machine needs longer to get halfway
 			out, err := callDoctor(t.Context(), "-o", "json", "--timeout", limit.String(), "--zookeeper", silentAt(t, server, halfway, func() {}))
-			if json.Unmarshal([]byte(out), &r) != nil || exitCode(err) != 3 || !errors.Is(err, timeLimit(limit)) {
+			if json.Unmarshal([]byte(out), &r) != nil || cmdutil.ExitCode(err) != 3 || !errors.Is(err, cmdutil.TimeLimit(limit)) {
 				t.Fatalf("%v\n%s", err, out)
 			}
 		}
@@ -236,7 +237,7 @@ func TestDoctorWhenZooKeeperFallsSilent(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	out, err := callDoctor(ctx, "--zookeeper", silentAt(t, server, halfway, interrupt))
-	if exitCode(err) != 130 || !strings.Contains(out, "under-replicated") || !strings.HasSuffix(out, "interrupted\n") {
+	if cmdutil.ExitCode(err) != 130 || !strings.Contains(out, "under-replicated") || !strings.HasSuffix(out, "interrupted\n") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
@@ -35,8 +36,8 @@ func callKRaftCheck(t *testing.T, args ...string) (string, error) {
 func kraftCheckReport(t *testing.T, args ...string) (r readiness.Report) {
 	t.Helper()
 	out, err := callKRaftCheck(t, append(args, "-o", "json")...)
-	if json.Unmarshal([]byte(out), &r) != nil || r.Exit.Code() != exitCode(err) || r.Report != "kraft-check" {
-		t.Fatalf("exit code %d, %v:\n%s", exitCode(err), err, out)
+	if json.Unmarshal([]byte(out), &r) != nil || r.Exit.Code() != cmdutil.ExitCode(err) || r.Report != "kraft-check" {
+		t.Fatalf("exit code %d, %v:\n%s", cmdutil.ExitCode(err), err, out)
 	}
 	return r
 }
@@ -76,8 +77,8 @@ func TestKRaftCheckEnds(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			out, err := callKRaftCheck(t, strings.Fields(fill("--zookeeper $ZK/k "+c.flags))...)
 			last := out[strings.LastIndex(strings.TrimSpace(out), "\n")+1:]
-			if exitCode(err) != c.code || !strings.Contains(fmt.Sprint(last, err), fill(c.want)) {
-				t.Errorf("exit code %d, %v:\n%s", exitCode(err), err, out)
+			if cmdutil.ExitCode(err) != c.code || !strings.Contains(fmt.Sprint(last, err), fill(c.want)) {
+				t.Errorf("exit code %d, %v:\n%s", cmdutil.ExitCode(err), err, out)
 			}
 		})
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -47,8 +48,8 @@ func TestNoZnodeIsWrittenDuringAMigration(t *testing.T) {
 	} {
 		var out strings.Builder
 		err := run(context.Background(), append(strings.Fields(words), "--zookeeper", ln.Addr().String()), &out)
-		if exitCode(err) != 4 || !strings.Contains(err.Error(), "a KRaft controller (3000) is in charge") || !strings.Contains(err.Error(), "--bootstrap-server") {
-			t.Errorf("%s: exit code %d, %v", words, exitCode(err), err)
+		if cmdutil.ExitCode(err) != 4 || !strings.Contains(err.Error(), "a KRaft controller (3000) is in charge") || !strings.Contains(err.Error(), "--bootstrap-server") {
+			t.Errorf("%s: exit code %d, %v", words, cmdutil.ExitCode(err), err)
 		}
 		if out.Len() > 0 {
 			t.Errorf("%s: it prints %q", words, out.String())

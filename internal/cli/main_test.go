@@ -17,6 +17,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -201,7 +202,7 @@ func TestExitCodes(t *testing.T) {
 		t.Run(tc.args, func(t *testing.T) {
 			var out strings.Builder
 			err := run(context.Background(), strings.Fields(tc.args), &out)
-			if got := exitCode(err); got != tc.want {
+			if got := cmdutil.ExitCode(err); got != tc.want {
 				t.Errorf("exit code %d, want %d: %v", got, tc.want, err)
 			}
 			if tc.want != 0 && out.Len() != 0 {
@@ -225,7 +226,7 @@ func TestExitCodeOfLocalErrors(t *testing.T) {
 		err  error
 		want int
 	}{{file, 1}, {taken, 1}, {unreachable, 3}} {
-		if got := exitCode(fmt.Errorf("broker 1: %w", tc.err)); got != tc.want {
+		if got := cmdutil.ExitCode(fmt.Errorf("broker 1: %w", tc.err)); got != tc.want {
 			t.Errorf("%v: exit code %d, want %d", tc.err, got, tc.want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 )
 
 // awaitMetadata waits until every registered broker reports the leaders and replicas
@@ -23,8 +24,8 @@ func awaitMetadata(ctx context.Context, zk string) error {
 }
 
 func checkMetadata(ctx context.Context, zk string) error {
-	var s status
-	var want []topicView
+	var s clusteradmin.Status
+	var want []clusteradmin.Topic
 	for line, into := range map[string]any{"status": &s, "topics describe": &want} {
 		var out strings.Builder
 		if err := run(ctx, strings.Fields(line+" -o json --zookeeper "+zk), &out); err != nil {
@@ -35,11 +36,11 @@ func checkMetadata(ctx context.Context, zk string) error {
 		}
 	}
 	for _, b := range s.Brokers {
-		client, err := kafkaClient(strings.TrimPrefix(b.Endpoints[0], "PLAINTEXT://"), time.Minute, clientconfig.Config{})
+		client, err := clusteradmin.NewClient(strings.TrimPrefix(b.Endpoints[0], "PLAINTEXT://"), time.Minute, clientconfig.Config{})
 		if err != nil {
 			return err
 		}
-		got, err := byRequest{client: client}.list(ctx) // the first request goes to the bootstrap server
+		got, err := clusteradmin.ByRequest{Client: client}.ListTopics(ctx) // the first request goes to the bootstrap server
 		client.Close()
 		if err != nil {
 			return err
@@ -51,8 +52,8 @@ func checkMetadata(ctx context.Context, zk string) error {
 	return nil
 }
 
-func sameLeadersAndReplicas(a, b topicView) bool {
-	return a.Name == b.Name && slices.EqualFunc(a.Partitions, b.Partitions, func(p, q partitionView) bool {
+func sameLeadersAndReplicas(a, b clusteradmin.Topic) bool {
+	return a.Name == b.Name && slices.EqualFunc(a.Partitions, b.Partitions, func(p, q clusteradmin.Partition) bool {
 		return p.Leader == q.Leader && slices.Equal(p.Replicas, q.Replicas)
 	})
 }

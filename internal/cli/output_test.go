@@ -14,6 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -41,7 +42,7 @@ func TestEscapedDataKeepsItsValues(t *testing.T) {
 	for format, decode := range map[string]func([]byte, any) error{"json": json.Unmarshal, "yaml": yaml.Unmarshal} {
 		var out bytes.Buffer
 		var got map[string]any
-		err := errors.Join(printData(&out, format, want, nil, nil), decode(out.Bytes(), &got))
+		err := errors.Join(cmdutil.PrintData(&out, format, want, nil, nil), decode(out.Bytes(), &got))
 		if err != nil || hasEscapes(out.String()) || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %v: %q", format, err, &out)
 		}
@@ -50,7 +51,7 @@ func TestEscapedDataKeepsItsValues(t *testing.T) {
 
 func TestErrorTextKeepsOnlyItsOwnLines(t *testing.T) {
 	forged := errors.New("a\nb")
-	err := withCode(1, fmt.Errorf("%w: %w\x1b", forged, report.WithLines(errors.Join(forged, errSilent), "next:", "  c\nd")))
+	err := cmdutil.WithCode(1, fmt.Errorf("%w: %w\x1b", forged, report.WithLines(errors.Join(forged, cmdutil.ErrSilent), "next:", "  c\nd")))
 	if got, want := report.ErrorText(err), `a\nb: a\nb`+"\nalready reported\nnext:\n"+`  c\nd\x1b`; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -28,8 +29,8 @@ func TestPortsInUse(t *testing.T) {
 	} {
 		var out strings.Builder
 		err := run(t.Context(), args, &out)
-		if err == nil || !strings.Contains(err.Error(), "address already in use") || !strings.Contains(err.Error(), taken) || exitCode(err) != 1 {
-			t.Errorf("%s: exit code %d, %v\n%s", args, exitCode(err), err, out.String())
+		if err == nil || !strings.Contains(err.Error(), "address already in use") || !strings.Contains(err.Error(), taken) || cmdutil.ExitCode(err) != 1 {
+			t.Errorf("%s: exit code %d, %v\n%s", args, cmdutil.ExitCode(err), err, out.String())
 		}
 	}
 }

@@ -3,21 +3,16 @@ package cli
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
-	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -41,9 +36,9 @@ func TestExecuteDryRun(t *testing.T) {
 		}[c.way])
 		c.stdin = movePay("1,3")
 		c.want(executeStdin+" --dry-run --throttle 5", 0, "^move pay-0 from 1,2 to 1,3$")
-		var got []result
+		var got []clusteradmin.Result
 		err := json.Unmarshal([]byte(c.want(executeStdin+" --dry-run -o json", 0, "to go back")), &got)
-		if !slices.Equal(got, []result{{Item: "pay-0", Result: "planned", Plan: "move pay-0 from 1,2 to 1,3"}}) {
+		if !slices.Equal(got, []clusteradmin.Result{{Item: "pay-0", Result: "planned", Plan: "move pay-0 from 1,2 to 1,3"}}) {
 			t.Errorf("%v, %v", got, err)
 		}
 		if after := c.tree(); after != before {
@@ -82,7 +77,7 @@ func TestThrottledMove(t *testing.T) {
 			"topics/pay": "follower.replication.throttled.replicas=0:3 leader.replication.throttled.replicas=1:2,0:1,0:2 retention.ms=7000000",
 		} {
 			got, err := zkpaths.DecodeConfig(path, []byte(c.ZooKeeper.Data("/config/"+path)))
-			if strings.Join(pairs(got), " ") != want || !strings.Contains(c.ZooKeeper.Dump(zkpaths.ConfigChanges), path) {
+			if strings.Join(cmdutil.Pairs(got), " ") != want || !strings.Contains(c.ZooKeeper.Dump(zkpaths.ConfigChanges), path) {
 				t.Errorf("%s has %v (%v), want %s and an announcement", path, got, err, want)
 			}
 		}
@@ -96,11 +91,11 @@ func TestThrottledMove(t *testing.T) {
 
 // failingStart is a cluster that does not start moves.
 type failingStart struct {
-	clusterAdmin
+	clusteradmin.Admin
 	err error
 }
 
-func (f failingStart) startMoves(context.Context, []zkpaths.Reassignment) ([]result, error) {
+func (f failingStart) StartMoves(context.Context, []zkpaths.Reassignment) ([]clusteradmin.Result, error) {
 	return nil, f.err
 }
 
@@ -114,12 +109,12 @@ func TestFailedStart(t *testing.T) {
 			inDoubt bool
 		}{{errkind.Refused.Errorf("no"), false}, {kafka.RequestTimedOut, true}} {
 			cmd := &cobra.Command{Use: "failing"}
-			m := mutationFlags(cmd)
+			m := cmdutil.MutationFlags(cmd)
 			cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-				return m.run(cmd, func(ctx context.Context, admin clusterAdmin) (change, error) {
-					prepared, err := prepareMoves(ctx, admin, moves, false, 5)
-					apply := prepared.apply
-					prepared.apply = func(ctx context.Context, admin clusterAdmin) ([]result, error) {
+				return m.Run(cmd, func(ctx context.Context, admin clusteradmin.Admin) (clusteradmin.Change, error) {
+					prepared, err := clusteradmin.PrepareMoves(ctx, admin, moves, false, 5)
+					apply := prepared.Apply
+					prepared.Apply = func(ctx context.Context, admin clusteradmin.Admin) ([]clusteradmin.Result, error) {
 						return apply(ctx, failingStart{admin, tc.err})
 					}
 					return prepared, err
@@ -174,57 +169,14 @@ func TestTopicMarkedForDeletionIsNotMoved(t *testing.T) {
 	c.want(executeStdin+" --dry-run", 1, "topic pay is marked for deletion")
 }
 
-func TestWaitOutlastsFailoverAndStaleMetadata(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		polls := []string{resultInProgress, "unreachable", resultInProgress, "failed", "complete"}
-		err := awaitMoves(t.Context(), io.Discard, func() ([]result, error) {
-			r := result{Result: polls[0]}
-			switch polls = polls[1:]; r.Result {
-			case "unreachable":
-				return nil, io.EOF
-			case "failed":
-				r.Error = "old replicas"
-			}
-			return []result{r}, nil
-		})
-		if err != nil || len(polls) > 0 {
-			t.Errorf("it ended before %v: %v", polls, err)
-		}
-	})
-}
-
-// Ten times the entries should take about ten times as long.
-func BenchmarkLargePlan(b *testing.B) {
-	for _, n := range []int{10_000, 100_000} {
-		b.Run(strconv.Itoa(n), func(b *testing.B) {
-			var topics []topicView
-			var moves []zkpaths.Reassignment
-			for i := range n {
-				name := fmt.Sprint("t", i)
-				topics = append(topics, topicView{Name: name, Partitions: []partitionView{{Replicas: []kafka.BrokerID{1}}}})
-				moves = append(moves, zkpaths.Reassignment{Partition: kafka.TopicPartition{Topic: name}, Replicas: []kafka.BrokerID{2}})
-			}
-			file := []byte(planfile.Of(moves).String())
-			for b.Loop() {
-				moves, err := planfile.Parse("plan", file)
-				index := indexTopics(topics)
-				if err := errors.Join(err, checkPlan(moves, index, map[kafka.BrokerID]reassign.BrokerRack{2: {}})); err != nil {
-					b.Fatal(err)
-				}
-				verify(topics, joinOngoing(topics, moves), moves)
-			}
-		})
-	}
-}
-
 const oneBadMove = `{"partitions":[{"topic":"pay","partition":0,"replicas":[1,3]},{"topic":"pay","partition":1,"replicas":[1,9]}]}`
 
 func TestRefusedPlanHasResults(t *testing.T) {
 	c := startToolCluster(t, "--zookeeper")
 	c.stdin = oneBadMove
-	var got []result
+	var got []clusteradmin.Result
 	err := json.Unmarshal([]byte(c.want(executeStdin+" -o json", 1, "broker 9")), &got)
-	if !slices.Equal(got, []result{
+	if !slices.Equal(got, []clusteradmin.Result{
 		{Item: "pay-0", Result: "failed", Error: "not started, because another move of the plan is refused"},
 		{Item: "pay-1", Result: "failed", Error: "pay-1: broker 9 is not registered; start it, or change the file"},
 	}) {

@@ -11,14 +11,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
-	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
-	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
-	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
@@ -94,7 +91,7 @@ func (c *toolCluster) wantNoThrottles() {
 func (c *toolCluster) wantSettings(entity, want string) {
 	c.t.Helper()
 	got, err := zkpaths.DecodeConfig(entity, []byte(c.ZooKeeper.Data("/config/"+entity)))
-	if strings.Join(pairs(got), " ") != want {
+	if strings.Join(cmdutil.Pairs(got), " ") != want {
 		c.t.Errorf("%s has %v (%v), want %s", entity, got, err, want)
 	}
 }
@@ -234,23 +231,8 @@ func TestGenerateCommand(t *testing.T) {
 		"reassign generate --all-topics":                 "no goal",
 		"reassign execute --reassignment-json-file plan": "give --wait",
 	} {
-		if err := run(t.Context(), strings.Fields(line), io.Discard); exitCode(err) != 2 || !strings.Contains(err.Error(), want) {
+		if err := run(t.Context(), strings.Fields(line), io.Discard); cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", line, err, want)
 		}
 	}
-}
-
-func TestMoveProgress(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var out strings.Builder
-		a, b := kafka.TopicPartition{Topic: "a"}, kafka.TopicPartition{Topic: "b"}
-		p := newMoveProgress(&out, []zkpaths.Reassignment{{Partition: a}, {Partition: b}}, reassignplan.Cost{ByPartition: planfile.Sizes{a: 1, b: 3}, Seconds: new(50.0)})
-		for _, results := range [][]result{nil, nil, {{Item: "a-0", Result: resultComplete}}} {
-			p.update(results, "")
-			time.Sleep(5 * time.Second)
-		}
-		if out.String() != "0 of 2 partitions moved, 0 B of 4 B, about 50 s left\n1 of 2 partitions moved, 1 B of 4 B, about 30 s left\n" {
-			t.Error(&out)
-		}
-	})
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
@@ -46,8 +47,8 @@ func rehearsed(t *testing.T, line string, code int, want ...string) string {
 	var out strings.Builder
 	err := run(t.Context(), strings.Fields(line), &out)
 	all := strings.Join(strings.Fields(fmt.Sprint(&out, err)), " ")
-	if exitCode(err) != code || slices.ContainsFunc(want, func(w string) bool { return !strings.Contains(all, w) }) {
-		t.Errorf("%s: exit code %d, want %d and %q:\n%s%v", line, exitCode(err), code, want, &out, err)
+	if cmdutil.ExitCode(err) != code || slices.ContainsFunc(want, func(w string) bool { return !strings.Contains(all, w) }) {
+		t.Errorf("%s: exit code %d, want %d and %q:\n%s%v", line, cmdutil.ExitCode(err), code, want, &out, err)
 	}
 	return out.String()
 }
@@ -89,8 +90,8 @@ func TestRehearse(t *testing.T) {
 		var out strings.Builder
 		before, _ := filepath.Glob("*")
 		err := run(&endsWhileRecording{Context: t.Context()}, strings.Fields("rehearse restart 11-13 --record cut.jsonl --after cut.snapshot"+file), &out)
-		if after, _ := filepath.Glob("*"); exitCode(err) != 130 || !strings.HasPrefix(out.String(), "interrupted") || !slices.Equal(before, after) {
-			t.Errorf("exit code %d, files %v\n%s", exitCode(err), after, &out)
+		if after, _ := filepath.Glob("*"); cmdutil.ExitCode(err) != 130 || !strings.HasPrefix(out.String(), "interrupted") || !slices.Equal(before, after) {
+			t.Errorf("exit code %d, files %v\n%s", cmdutil.ExitCode(err), after, &out)
 		}
 	})
 	t.Run("files", func(t *testing.T) {

@@ -1,15 +1,12 @@
 package cli
 
 import (
-	"os"
-	"strings"
-
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
-	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
-	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/internal/cli/admincmd"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/cli/inspectcmd"
+	"github.com/zkcontroller/zkcontroller/internal/cli/servecmd"
 )
 
 func rootCommand() *cobra.Command {
@@ -31,78 +28,20 @@ func rootCommand() *cobra.Command {
 		if *version {
 			return printVersion(cmd.OutOrStdout(), "table")
 		}
-		return requireSubcommand(cmd, args)
+		return cmdutil.RequireSubcommand(cmd, args)
 	}
-	root.SetHelpFunc(printHelp)
+	root.SetHelpFunc(cmdutil.PrintHelp)
 	f := root.PersistentFlags()
 	f.String("config", "", "YAML file or Kafka server.properties (ZKC_CONFIG)")
-	keyFlag(f, "log-level", "zkc.log.level", "error, warn, info, debug or trace")
-	keyFlag(f, "log-format", "zkc.log.format", "text or json")
-	root.AddCommand(devCommand(), zookeeperCommand(), runCommand(), brokerCommand(), topicsCommand(), reassignCommand(), electCommand(), statusCommand(), casesCommand(), configCommand(), versionCommand())
-	root.AddCommand(doctorCommand(), rehearseCommand())
-	addRehearsalDryRuns(root)
-	root.AddCommand(snapshotCommand())
-	root.AddCommand(kraftCommand())
-	root.AddCommand(timelineCommand(), dashboardCommand())
-	root.AddCommand(zkCommand())
+	cmdutil.KeyFlag(f, "log-level", "zkc.log.level", "error, warn, info, debug or trace")
+	cmdutil.KeyFlag(f, "log-format", "zkc.log.format", "text or json")
+	root.AddCommand(servecmd.DevCommand(), servecmd.ZooKeeperCommand(), servecmd.RunCommand(), servecmd.BrokerCommand(), admincmd.TopicsCommand(), admincmd.ReassignCommand(), admincmd.ElectCommand(), admincmd.StatusCommand(), admincmd.CasesCommand(), servecmd.ConfigCommand(), versionCommand())
+	root.AddCommand(inspectcmd.DoctorCommand(), inspectcmd.RehearseCommand())
+	inspectcmd.AddRehearsalDryRuns(root)
+	root.AddCommand(inspectcmd.SnapshotCommand())
+	root.AddCommand(inspectcmd.KRaftCommand())
+	root.AddCommand(inspectcmd.TimelineCommand(), inspectcmd.DashboardCommand())
+	root.AddCommand(inspectcmd.ZKCommand())
 	completeFlagValues(root)
 	return root
-}
-
-// requireSubcommand returns a usage error that lists the subcommands of cmd.
-func requireSubcommand(cmd *cobra.Command, _ []string) error {
-	var names []string
-	for _, c := range cmd.Commands() {
-		if c.IsAvailableCommand() {
-			names = append(names, c.Name())
-		}
-	}
-	return usageError("missing subcommand; use one of: %s; see %s --help", strings.Join(names, ", "), cmd.CommandPath())
-}
-
-// keyAnnotation links a flag to the configuration key that it sets.
-const keyAnnotation = "configuration-key"
-
-// keyFlag adds a flag that sets a configuration key.
-func keyFlag(f *pflag.FlagSet, name, key, usage string) {
-	f.String(name, "", usage+" ("+key+")")
-	if err := f.SetAnnotation(name, keyAnnotation, []string{key}); err != nil {
-		panic(err) // the flag was added one line above
-	}
-}
-
-func zookeeperFlag(f *pflag.FlagSet) {
-	keyFlag(f, "zookeeper", "zookeeper.connect", "HOST:PORT[,...][/chroot]")
-	f.String(zkTLSFlag, "", "properties `file` with the zookeeper.ssl.* keys")
-}
-
-func protocolVersion(c *config.Config) (kafka.ProtocolVersion, error) {
-	v, err := kafka.ParseProtocolVersion(c.InterBrokerProtocol)
-	if err != nil {
-		return v, errkind.Usage.Wrap(err)
-	}
-	return v, nil
-}
-
-// needZooKeeper returns a usage error if no ZooKeeper address is configured.
-func needZooKeeper(c *config.Config) error {
-	if c.ZooKeeperConnect == "" {
-		return usageError("no ZooKeeper: give --zookeeper, ZKC_ZOOKEEPER or zookeeper.connect")
-	}
-	return nil
-}
-
-// wantsColor reports whether output may have colours (no-color.org).
-func wantsColor(terminal bool) bool {
-	return terminal && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
-}
-
-// isTerminal reports whether f is a character device other than the null device.
-func isTerminal(f *os.File) bool {
-	info, err := f.Stat()
-	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
-		return false
-	}
-	null, err := os.Stat(os.DevNull)
-	return err != nil || !os.SameFile(info, null)
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
@@ -66,7 +67,7 @@ func (n securedNodes) until(pattern string, args ...string) {
 		root.SetErr(io.Discard)
 		root.SetArgs(args)
 		err := root.ExecuteContext(n.Context())
-		if said := fmt.Sprintf("%sexit %d: %v", &out, exitCode(err), err); regexp.MustCompile(pattern).MatchString(said) {
+		if said := fmt.Sprintf("%sexit %d: %v", &out, cmdutil.ExitCode(err), err); regexp.MustCompile(pattern).MatchString(said) {
 			return
 		} else if time.Since(began) > time.Minute {
 			n.Fatalf("%v: want %q, got %s\n%s", args, pattern, said, n.log)

@@ -8,9 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -26,7 +28,7 @@ func TestSnapshotReadsLikeTheLiveTree(t *testing.T) {
 	b.State("pay", 0, 12, 12)
 	b.Set("/admin/delete_topics/log", nil)
 	b.Set("/brokers/topics/bad", []byte("{"))
-	b.Set("/config/topics/pay", zkpaths.EncodeConfig(map[string]string{minISRKey: "2", "a": "\x1b[2J"}))
+	b.Set("/config/topics/pay", zkpaths.EncodeConfig(map[string]string{clusteradmin.MinISRKey: "2", "a": "\x1b[2J"}))
 	addr, file := treetest.Serve(t, b.Tree), filepath.Join(t.TempDir(), "cluster.jsonl")
 	if err := snapshot.Save(t.Context(), file, b.Tree, snapshot.Header{}); err != nil {
 		t.Fatal(err)
@@ -45,13 +47,13 @@ func TestSnapshotReadsLikeTheLiveTree(t *testing.T) {
 	} {
 		live, liveErr := outputAndError(t, tc.line, "--zookeeper", addr)
 		saved, savedErr := outputAndError(t, tc.line, "--snapshot", file)
-		if live != saved || !strings.Contains(live, tc.has) || strings.Contains(live, "\x1b") || exitCode(liveErr) != tc.code || exitCode(savedErr) != tc.code {
+		if live != saved || !strings.Contains(live, tc.has) || strings.Contains(live, "\x1b") || cmdutil.ExitCode(liveErr) != tc.code || cmdutil.ExitCode(savedErr) != tc.code {
 			t.Errorf("%s: live %v\n%s\nsnapshot %v\n%s", tc.line, liveErr, live, savedErr, saved)
 		}
 	}
 	for flag, want := range map[string]string{"--zookeeper=" + addr: "not both", "--bootstrap-server=" + addr: "not both",
 		"--watch": "live cluster", "--snapshot=": "name of a file", "--snapshot=" + file + "x": file + "x"} {
-		if out, err := outputAndError(t, "status --snapshot", file, flag); exitCode(err) != 2 || out != "" || !strings.Contains(fmt.Sprint(err), want) {
+		if out, err := outputAndError(t, "status --snapshot", file, flag); cmdutil.ExitCode(err) != 2 || out != "" || !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v\n%s", flag, err, out)
 		}
 	}
@@ -69,11 +71,11 @@ func TestStatusReportsOnlyWhatItShows(t *testing.T) {
 	b.Put(zkmeta.Znode{Path: zkpaths.BrokerTopics, Code: zkpaths.NoAuth})
 	addr := treetest.Serve(t, b.Tree)
 	out, err := outputAndError(t, "status -o json --zookeeper", addr)
-	var s status
-	if json.Unmarshal([]byte(out), &s) != nil || exitCode(err) != 1 || len(s.Brokers) != 3 || !slices.Equal(s.Problems, []string{"/brokers/topics: no-auth"}) {
+	var s clusteradmin.Status
+	if json.Unmarshal([]byte(out), &s) != nil || cmdutil.ExitCode(err) != 1 || len(s.Brokers) != 3 || !slices.Equal(s.Problems, []string{"/brokers/topics: no-auth"}) {
 		t.Errorf("%v\n%s", err, out)
 	}
-	if out, err := outputAndError(t, "topics describe --zookeeper", addr); exitCode(err) != 1 {
+	if out, err := outputAndError(t, "topics describe --zookeeper", addr); cmdutil.ExitCode(err) != 1 {
 		t.Errorf("hidden topics are described as none: %v\n%s", err, out)
 	}
 }

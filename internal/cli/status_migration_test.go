@@ -10,8 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/admincmd"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zkwire"
@@ -61,8 +64,8 @@ func expectTool(t *testing.T, words string, exit int, pattern string) string {
 	t.Helper()
 	var out strings.Builder
 	err := run(t.Context(), strings.Fields(words), &out)
-	if exitCode(err) != exit || !regexp.MustCompile(pattern).MatchString(out.String()) {
-		t.Errorf("%s: exit code %d (%v), want %d and %q in:\n%s", words, exitCode(err), err, exit, pattern, &out)
+	if cmdutil.ExitCode(err) != exit || !regexp.MustCompile(pattern).MatchString(out.String()) {
+		t.Errorf("%s: exit code %d (%v), want %d and %q in:\n%s", words, cmdutil.ExitCode(err), err, exit, pattern, &out)
 	}
 	return out.String()
 }
@@ -125,9 +128,9 @@ func TestStatusWatchIgnoresTheOffset(t *testing.T) {
 	var out strings.Builder
 	last := ""
 	for offset := range int64(2) {
-		admin := byZnode{z: sessionAt(t, phaseTree{krafttest.Migration(57 + offset), 0, true}.serve(t))}
+		admin := clusteradmin.ByZnode{Store: sessionAt(t, phaseTree{krafttest.Migration(57 + offset), 0, true}.serve(t))}
 		var err error
-		if last, err = printChange(t.Context(), &out, admin, "table", last); err != nil {
+		if last, err = admincmd.PrintChangedStatus(t.Context(), &out, admin, "table", last); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -36,7 +37,7 @@ func TestRunNotifiesSystemd(t *testing.T) {
 	}
 	withController := "--zookeeper=" + zktest.StartCluster(t).ZooKeeper.Connect()
 
-	if err := run(t.Context(), []string{"run", withController, "--broker-id=1"}, io.Discard); exitCode(err) != 4 {
+	if err := run(t.Context(), []string{"run", withController, "--broker-id=1"}, io.Discard); cmdutil.ExitCode(err) != 4 {
 		t.Fatalf("start with the id of a broker: %v", err)
 	}
 	expectNothing()

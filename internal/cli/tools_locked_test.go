@@ -13,6 +13,8 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/cli/servecmd"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -40,17 +42,17 @@ func startLockedTools(t *testing.T) lockedTools {
 		t.Fatal(err)
 	}
 	cfg.SecureAddr, cfg.Options.DataDir = "127.0.0.1:0", ""
-	z, err := startZooKeeper(cfg, logging.Discard(logrus.InfoLevel))
+	z, err := servecmd.StartZooKeeper(cfg, logging.Discard(logrus.InfoLevel))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { z.close() })
+	t.Cleanup(func() { z.Close() })
 	c := lockedTools{flags: map[string]string{"dir": t.TempDir()}, broker: "listeners=SASL_SSL://127.0.0.1:0 security.inter.broker.protocol=SASL_SSL" +
 		" sasl.enabled.mechanisms=PLAIN sasl.mechanism.inter.broker.protocol=PLAIN connection.failed.authentication.delay.ms=0" +
 		" authorizer.class.name=kafka.security.authorizer.AclAuthorizer zookeeper.set.acl=true controlled.shutdown.enable=false" +
 		" ssl.keystore.location=" + key + " ssl.truststore.location=" + trust}
 	for name, key := range map[string]string{"owner": key, "guest": ca.Issue(t, "guest").KeyStore(t, certtest.PEM)} {
-		c.flags[name] = fmt.Sprintf("--zookeeper %s --zk-tls-config-file %s", z.ports[0].Addr(),
+		c.flags[name] = fmt.Sprintf("--zookeeper %s --zk-tls-config-file %s", z.Ports[0].Addr(),
 			testenv.PropertiesFile(t, "zookeeper.ssl.client.enable=true zookeeper.ssl.keystore.location="+key+" zookeeper.ssl.truststore.location="+trust))
 	}
 	for _, user := range []string{"admin", "alice", "reader", "operator", "nobody", "wrong"} {
@@ -101,7 +103,7 @@ func (c lockedTools) call(t *testing.T, line string) (string, int) {
 	if err != nil {
 		fmt.Fprint(&notes, err)
 	}
-	return out.String() + withoutProgress(notes.String()), exitCode(err)
+	return out.String() + withoutProgress(notes.String()), cmdutil.ExitCode(err)
 }
 
 func (c lockedTools) want(t *testing.T, line string, code int, pattern string) {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -15,7 +14,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/admincmd"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
@@ -73,10 +75,10 @@ func (c *toolCluster) callWith(notes *awaitedLog, line string, more ...*cobra.Co
 	root.SetOut(&out)
 	root.SetErr(notes)
 	err := root.ExecuteContext(c.t.Context())
-	if err != nil && !errors.Is(err, errSilent) {
+	if err != nil && !errors.Is(err, cmdutil.ErrSilent) {
 		fmt.Fprint(notes, err)
 	}
-	return out.String(), withoutProgress(notes.String()), exitCode(err)
+	return out.String(), withoutProgress(notes.String()), cmdutil.ExitCode(err)
 }
 
 // want checks the exit code and all that is printed, and returns standard output.
@@ -106,7 +108,7 @@ func (c *toolCluster) settle(line, pattern string) {
 }
 
 func (c *toolCluster) brokersAgree() bool {
-	client, err := kafkaClient(c.BootstrapServers(), time.Minute, clientconfig.Config{})
+	client, err := clusteradmin.NewClient(c.BootstrapServers(), time.Minute, clientconfig.Config{})
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -269,51 +271,25 @@ func TestToolMessages(t *testing.T) {
 		"topics delete --topic t -o xml":                     "give table, json or yaml",
 		"elect preferred --topic t":                          "needs --partition",
 	} {
-		if err := run(t.Context(), strings.Fields(line), io.Discard); exitCode(err) != 2 || !strings.Contains(err.Error(), want) {
+		if err := run(t.Context(), strings.Fields(line), io.Discard); cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want %s", line, err, want)
 		}
 	}
-	if got, err := parsePairs([]string{"retention.ms = 5"}); got["retention.ms"] != "5" {
+	if got, err := cmdutil.ParsePairs([]string{"retention.ms = 5"}); got["retention.ms"] != "5" {
 		t.Errorf("%q, %v", got, err)
-	}
-}
-
-func TestByZnodeChecksValues(t *testing.T) {
-	if err := (byZnode{}).checkConfig(t.Context(), nil, map[string]string{"retention.ms": "7d"}); !strings.Contains(fmt.Sprint(err), "whole number") {
-		t.Error(err)
 	}
 }
 
 func TestZooKeeperAsBootstrapServer(t *testing.T) {
 	err := run(t.Context(), []string{"topics", "list", "--bootstrap-server", zktest.StartZooKeeper(t).Connect()}, io.Discard)
-	if exitCode(err) != 3 || !strings.Contains(err.Error(), "not a Kafka broker") || !strings.Contains(err.Error(), "--zookeeper") {
+	if cmdutil.ExitCode(err) != 3 || !strings.Contains(err.Error(), "not a Kafka broker") || !strings.Contains(err.Error(), "--zookeeper") {
 		t.Error(err)
-	}
-}
-
-func TestToolsFitEightyColumns(t *testing.T) {
-	topic := topicView{Name: "payments.settlement.events.eu-central.v2", ID: kafka.TopicID{1}.String()}
-	for n := range int32(20) {
-		topic.Partitions = append(topic.Partitions, partitionView{Partition: n, Leader: 1001, Replicas: []kafka.BrokerID{1001, 1002, 1003}, ISR: []kafka.BrokerID{1001, 1002}})
-	}
-	s := &status{Brokers: []statusBroker{{ID: 1001, Epoch: 1 << 58, Leads: 20, Replicas: 20, Endpoints: []string{"PLAINTEXT://127.0.0.1:19091", "SSL://127.0.0.1:19092"}}}}
-	for _, p := range topic.Partitions {
-		s.UnderReplicated = append(s.UnderReplicated, fmt.Sprintf("%s-%d", topic.Name, p.Partition))
-	}
-	var out strings.Builder
-	if err := errors.Join(printTopicBlocks(&out, []topicView{topic}, true), printSummaries(&out, "table", []topicView{topic}), printStatus(&out, s, "table")); err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.SplitSeq(out.String(), "\n") {
-		if len(line) > 80 {
-			t.Errorf("%d columns: %s", len(line), line)
-		}
 	}
 }
 
 func TestToolsHelpFitsEightyColumns(t *testing.T) {
 	var out strings.Builder
-	for _, group := range []*cobra.Command{topicsCommand(), reassignCommand(), electCommand(), statusCommand()} {
+	for _, group := range []*cobra.Command{admincmd.TopicsCommand(), admincmd.ReassignCommand(), admincmd.ElectCommand(), admincmd.StatusCommand()} {
 		eachCommand(group, func(cmd *cobra.Command) {
 			if cmd.Example == "" && !cmd.HasSubCommands() {
 				t.Errorf("%s has no example", cmd.CommandPath())
@@ -331,29 +307,12 @@ func TestToolsHelpFitsEightyColumns(t *testing.T) {
 func TestProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
-		showProgress(&out, "quick")()
-		stop := showProgress(&out, "deleting big")
+		cmdutil.ShowProgress(&out, "quick")()
+		stop := cmdutil.ShowProgress(&out, "deleting big")
 		time.Sleep(15 * time.Second)
 		stop()
 		if out.String() != "still deleting big (2s)\nstill deleting big (12s)\n" || withoutProgress(out.String()) != "" {
 			t.Error(out.String())
-		}
-	})
-}
-
-func TestQuestionEndsAtTheFirstSignal(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		silent, keyboard := io.Pipe()
-		defer keyboard.Close()
-		ctx, cancel := context.WithCancel(t.Context())
-		time.AfterFunc(time.Second, cancel)
-		if err := promptToContinue(ctx, silent, io.Discard); !errors.Is(err, context.Canceled) {
-			t.Error(err)
-		}
-		for answer, code := range map[string]int{"y\n": 0, "n\n": 4, "": 4} {
-			if err := promptToContinue(t.Context(), strings.NewReader(answer), io.Discard); exitCode(err) != code {
-				t.Errorf("%q: %v", answer, err)
-			}
 		}
 	})
 }

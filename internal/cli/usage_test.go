@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -35,7 +36,7 @@ func TestSuggestions(t *testing.T) {
 		"dev --frobnicate":            "--frobnicate; see zkcontroller dev --help",
 	} {
 		err := run(t.Context(), strings.Fields(args), io.Discard)
-		if exitCode(err) != 2 || !strings.Contains(err.Error(), want) {
+		if cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want %s", args, err, want)
 		}
 	}
@@ -87,7 +88,7 @@ func TestWantsColor(t *testing.T) {
 	}{{"", "xterm", true, true}, {"1", "xterm", true, false}, {"", "dumb", true, false}, {"", "xterm", false, false}} {
 		t.Setenv("NO_COLOR", tc.noColor)
 		t.Setenv("TERM", tc.term)
-		if wantsColor(tc.terminal) != tc.want {
+		if cmdutil.WantsColor(tc.terminal) != tc.want {
 			t.Errorf("%+v", tc)
 		}
 	}
@@ -110,8 +111,8 @@ func TestFaultAtAWrongPort(t *testing.T) {
 	defer web.Close()
 	for address, code := range map[string]int{c.Bootstrap()[0]: 3, c.ZooKeeper.Connect(): 3, web.Listener.Addr().String(): 1} {
 		err := run(t.Context(), strings.Fields("broker fault --broker 1 --op status --admin "+address), io.Discard)
-		if exitCode(err) != code || !strings.Contains(err.Error(), "no --admin port of emulated brokers listens at "+address) {
-			t.Errorf("exit code %d: %v", exitCode(err), err)
+		if cmdutil.ExitCode(err) != code || !strings.Contains(err.Error(), "no --admin port of emulated brokers listens at "+address) {
+			t.Errorf("exit code %d: %v", cmdutil.ExitCode(err), err)
 		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 )
 
 func versionCommand() *cobra.Command {
@@ -18,7 +20,7 @@ func versionCommand() *cobra.Command {
 		Use: "version", Short: "Print version, commit and Go release", Args: cobra.NoArgs,
 		Example: "  zkcontroller version -o json",
 	}
-	format := formatFlag(cmd)
+	format := cmdutil.FormatFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return printVersion(cmd.OutOrStdout(), *format) }
 	return cmd
 }
@@ -69,5 +71,5 @@ func printVersion(w io.Writer, format string) error {
 	if v.Modified {
 		commit += " (modified)"
 	}
-	return printData(w, format, v, nil, [][]string{{fmt.Sprintf("zkcontroller %s %s %s", v.Version, commit, v.Go)}})
+	return cmdutil.PrintData(w, format, v, nil, [][]string{{fmt.Sprintf("zkcontroller %s %s %s", v.Version, commit, v.Go)}})
 }

@@ -13,6 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/cli/inspectcmd"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -23,7 +25,7 @@ import (
 func (c *toolCluster) overtake(line string, meanwhile func()) {
 	c.t.Helper()
 	asking := &cobra.Command{Use: "asking"}
-	asking.AddCommand(zkVerbs(func(context.Context) error { meanwhile(); return nil })...)
+	asking.AddCommand(inspectcmd.ZKVerbs(func(context.Context) error { meanwhile(); return nil })...)
 	if _, stderr, code := c.call("asking "+line, asking); code != 4 || !strings.Contains(stderr, "in the meantime") {
 		c.t.Fatalf("%s: exit code %d, want 4:\n%s", line, code, stderr)
 	}
@@ -95,7 +97,7 @@ func testZKWatch(t *testing.T) {
 	await(`+     "0": [3]`, `+     "0": [1]`, "reassigning pay-0 (adding 3, removing 1)")
 	c.fault("resume", 3)
 	await(`+   "adding_replicas": {}`, `+   "removing_replicas": {}`)
-	interrupt(interruption{os.Interrupt})
+	interrupt(cmdutil.Interruption{Signal: os.Interrupt})
 	if _, err := io.Copy(io.Discard, r); err != nil {
 		t.Errorf("after SIGINT: %v", err)
 	}
@@ -205,7 +207,7 @@ func TestZKOnASnapshot(t *testing.T) {
 		root.SetIn(strings.NewReader(script))
 		root.SetOut(out)
 		err := root.ExecuteContext(t.Context())
-		return out.String(), exitCode(err)
+		return out.String(), cmdutil.ExitCode(err)
 	}
 	for _, line := range []string{"ls /brokers/ids", "tree /brokers", "get /controller /brokers/topics/pay"} {
 		live, _ := shell(line, "--zookeeper", address)

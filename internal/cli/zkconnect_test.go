@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -17,8 +18,8 @@ func TestToolsCreateNoChroot(t *testing.T) {
 	z := newRivalZooKeeper(t)
 	for _, words := range []string{"status", "topics list", "topics describe", "reassign list", "topics create --topic t --replica-assignment 1"} {
 		err := run(t.Context(), append(strings.Fields(words), "--zookeeper", z.Addr().String()+"/kafak"), io.Discard)
-		if exitCode(err) != 1 || !strings.Contains(err.Error(), "there is no /kafak in this ZooKeeper") {
-			t.Errorf("%s: exit code %d, %v", words, exitCode(err), err)
+		if cmdutil.ExitCode(err) != 1 || !strings.Contains(err.Error(), "there is no /kafak in this ZooKeeper") {
+			t.Errorf("%s: exit code %d, %v", words, cmdutil.ExitCode(err), err)
 		}
 		if z.get("/kafak").Code != zkpaths.NoNode {
 			t.Fatalf("%s has created the chroot", words)
@@ -32,8 +33,8 @@ func TestTimeoutKeepsTheCause(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = run(t.Context(), strings.Fields(fmt.Sprint("topics list --timeout 2s --zookeeper 127.0.0.1:", port)), io.Discard)
-	if exitCode(err) != 3 || !strings.Contains(err.Error(), "--timeout") || strings.Count(err.Error(), "refused") != 1 || strings.Contains(err.Error(), "deadline") {
-		t.Errorf("exit code %d, %v", exitCode(err), err)
+	if cmdutil.ExitCode(err) != 3 || !strings.Contains(err.Error(), "--timeout") || strings.Count(err.Error(), "refused") != 1 || strings.Contains(err.Error(), "deadline") {
+		t.Errorf("exit code %d, %v", cmdutil.ExitCode(err), err)
 	}
 }
 
@@ -47,8 +48,8 @@ func TestAnotherZooKeeperIdentityIsRefused(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	for _, words := range []string{"run --broker-id 9", "broker --ids 1"} {
-		if err := z.command(ctx, words); exitCode(err) != 4 || !strings.Contains(err.Error(), "belongs to digest:kafka, but this process is not authenticated") {
-			t.Errorf("%s: exit code %d, %v", words, exitCode(err), err)
+		if err := z.command(ctx, words); cmdutil.ExitCode(err) != 4 || !strings.Contains(err.Error(), "belongs to digest:kafka, but this process is not authenticated") {
+			t.Errorf("%s: exit code %d, %v", words, cmdutil.ExitCode(err), err)
 		}
 	}
 	if after := treeOf(z.server); after != before {

@@ -15,6 +15,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/cli/servecmd"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
@@ -56,12 +58,12 @@ func newLockedZooKeeper(t *testing.T) lockedZooKeeper {
 		t.Fatal(err)
 	}
 	cfg.ClientAddr, cfg.SecureAddr, cfg.Options.DataDir = "127.0.0.1:0", "127.0.0.1:0", ""
-	z, err := startZooKeeper(cfg, logging.Discard(logrus.InfoLevel))
+	z, err := servecmd.StartZooKeeper(cfg, logging.Discard(logrus.InfoLevel))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { z.close() })
-	return lockedZooKeeper{z.address(), z.ports[1].Addr().String(), "zookeeper.ssl.client.enable=true" + stores("kafka", "zookeeper.ssl.keystore", "zookeeper.ssl.truststore")}
+	t.Cleanup(func() { z.Close() })
+	return lockedZooKeeper{z.Address(), z.Ports[1].Addr().String(), "zookeeper.ssl.client.enable=true" + stores("kafka", "zookeeper.ssl.keystore", "zookeeper.ssl.truststore")}
 }
 
 // expectZooKeeperExit runs a command and checks its exit code and error, and that it prints no secret.
@@ -75,8 +77,8 @@ func expectZooKeeperExit(t *testing.T, words string, code int, want string) {
 	root.SetErr(&out)
 	root.SetArgs(strings.Fields(words))
 	err := root.ExecuteContext(ctx)
-	if said := fmt.Sprint(&out, err); exitCode(err) != code || !strings.Contains(said, want) || strings.Contains(said, "s3cr3t") {
-		t.Errorf("%s: exit code %d, want %d and %q:\n%s", words, exitCode(err), code, want, said)
+	if said := fmt.Sprint(&out, err); cmdutil.ExitCode(err) != code || !strings.Contains(said, want) || strings.Contains(said, "s3cr3t") {
+		t.Errorf("%s: exit code %d, want %d and %q:\n%s", words, cmdutil.ExitCode(err), code, want, said)
 	}
 }
 
@@ -88,7 +90,7 @@ func TestClusterOnLockedZooKeeper(t *testing.T) {
 	go func() { ended <- run(t.Context(), words, io.Discard); close(ended) }()
 	t.Cleanup(func() { <-ended })
 	changed := make(chan struct{}, 16)
-	r, disconnect, err := dialReader(t.Context(), zkstore.Options{Servers: []string{z.plain}, Log: logging.Discard(logrus.InfoLevel),
+	r, disconnect, err := cmdutil.DialReader(t.Context(), zkstore.Options{Servers: []string{z.plain}, Log: logging.Discard(logrus.InfoLevel),
 		SASL: &zkstore.Login{User: "kafka", Password: "s3cr3t"}}, func(zkpaths.Notice) { changed <- struct{}{} })
 	if err != nil {
 		t.Fatal(err)
@@ -197,7 +199,7 @@ func TestEveryZooKeeperSecurityKeyHasAnEffectOrIsRefused(t *testing.T) {
 		if err != nil {
 			return "", err
 		}
-		o, err := storeOptions(c, logging.Discard(logrus.InfoLevel))
+		o, err := cmdutil.StoreOptions(c, logging.Discard(logrus.InfoLevel))
 		if err != nil || o.TLS == nil {
 			return "plaintext", err
 		}

@@ -1,0 +1,49 @@
+package admincmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
+)
+
+func ElectCommand() *cobra.Command {
+	group := &cobra.Command{Use: "elect", Short: "Request leader elections", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand}
+	preferred := electOne(false, &cobra.Command{
+		Use: "preferred", Short: "Make the first replica the leader where it is in sync",
+		Example: "  zkcontroller elect preferred --zookeeper localhost:2181 --all-topic-partitions",
+	})
+	unclean := electOne(true, &cobra.Command{
+		Use: "unclean", Short: "Elect any live replica if there is no leader; may lose records",
+		Example: `  zkcontroller elect unclean --bootstrap-server localhost:9092 \
+    --topic orders --partition 0`,
+		Annotations: map[string]string{cmdutil.BrokersOnly: ""},
+	})
+	group.Example = preferred.Example + "\n" + unclean.Example
+	group.AddCommand(preferred, unclean)
+	return group
+}
+
+func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
+	cmd.Args = cobra.NoArgs
+	cmd.Long = cmd.Short + ".\nA file of partitions has this form:\n\n  " + planfile.ElectionForm
+	f := cmd.Flags()
+	topic := f.String("topic", "", "topic name, with --partition")
+	partition := cmdutil.NumberFlag[int32](f, "partition", -1, "partition number, with --topic")
+	file := f.String("path-to-json-file", "", "`FILE` that names the partitions; - is standard input")
+	all := f.Bool("all-topic-partitions", false, "every partition that needs an election")
+	m := cmdutil.MutationFlags(cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		tps, err := cmdutil.ElectionPartitions(cmd, *topic, *partition, *file, *all)
+		if err != nil {
+			return err
+		}
+		return m.Run(cmd, func(ctx context.Context, admin clusteradmin.Admin) (clusteradmin.Change, error) {
+			return clusteradmin.PrepareElection(ctx, admin, unclean, tps)
+		})
+	}
+	return cmd
+}

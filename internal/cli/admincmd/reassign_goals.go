@@ -1,0 +1,118 @@
+package admincmd
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
+	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
+)
+
+// goalFlags adds the flags that readGoals reads.
+func goalFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.String(cmdutil.TopicsFileFlag, "", "`FILE` that names the topics; - is standard input")
+	f.StringArray("topics", nil, "topic `NAMES` or patterns, such as 'orders,log*'")
+	f.Bool("all-topics", false, "plan for all topics")
+	f.String("broker-list", "", "the only brokers that may have replicas, such as 1,2,3")
+	f.StringArray("decommission", nil, "move all replicas off these `BROKERS`, such as 4,5")
+	cmdutil.NumberFlag[int16](f, "replication-factor", 0, "give every partition `N` replicas")
+	f.StringArray("balance", nil, "`WHAT` to spread evenly: replicas, leaders, bytes or racks; may be repeated")
+	f.Bool("disable-rack-aware", false, "place replicas as if brokers had no racks")
+	f.Bool("from-scratch", false, "place all replicas anew, as Kafka's tool does")
+	cmdutil.NumberFlag[int32](f, "max-moves", 0, "change at most `N` partitions")
+	cmdutil.NumberFlag[int64](f, "max-bytes", 0, "copy at most `BYTES`")
+	cmdutil.NumberFlag[int32](f, "batch", 0, "split --out into batches of at most `N` partitions")
+	cmdutil.NumberFlag[int64](f, "batch-bytes", 0, "split --out into batches that copy at most `BYTES`")
+	cmdutil.NumberFlag[int64](f, "throttle", 0, "estimate the time at `BYTES` a second for each broker")
+}
+
+func readGoals(cmd *cobra.Command) (g reassignplan.Goals, err error) {
+	f := cmdutil.FlagsOf(cmd)
+	for _, name := range []string{"replication-factor", "max-moves", "max-bytes", "batch", "batch-bytes", "throttle"} {
+		if f.Set.Changed(name) && f.Number(name) < 1 {
+			return g, cmdutil.UsageError("--%s %d: give at least 1, or leave it out", name, f.Number(name))
+		}
+	}
+	g.Factor, g.IgnoreRacks, g.Throttle = int(f.Number("replication-factor")), f.On("disable-rack-aware"), f.Number("throttle")
+	g.Max = reassignplan.Limit{Moves: int(f.Number("max-moves")), Bytes: f.Number("max-bytes")}
+	g.Batch = reassignplan.Limit{Moves: int(f.Number("batch")), Bytes: f.Number("batch-bytes")}
+	if g.Batch != (reassignplan.Limit{}) && f.Text("out") == "" {
+		return g, cmdutil.UsageError("batches are files in a directory: give --out DIR")
+	}
+	if g.Balance, err = readBalance(f); err != nil {
+		return g, err
+	}
+	if list := strings.Join(f.List("decommission"), ","); f.Set.Changed("decommission") {
+		if g.Decommission, err = cmdutil.ParseIDs(list); err != nil {
+			return g, cmdutil.UsageError("--decommission %q: give ids and ranges such as 1-3,7, each broker once", list)
+		}
+	}
+	if g.Topics, err = readTopicSelection(cmd, g.OnlyBrokers() || g.Balance.FromScratch); err != nil {
+		return g, err
+	}
+	if f.Set.Changed("broker-list") {
+		g.Brokers, err = cmdutil.ParseBrokers(f.Text("broker-list"))
+	} else if g.OnlyBrokers() {
+		err = cmdutil.UsageError("no goal: give --broker-list, --decommission, --replication-factor or --balance")
+	}
+	for _, id := range g.Decommission {
+		if slices.Contains(g.Brokers, id) {
+			return g, cmdutil.UsageError("broker %d is in both --decommission and --broker-list; remove it from one", id)
+		}
+	}
+	return g, err
+}
+
+// commaList returns the words of a repeatable flag, or nil if it is not set.
+func commaList(f cmdutil.ParsedFlags, name string) (words []string) {
+	if f.Set.Changed(name) {
+		for word := range strings.SplitSeq(strings.Join(f.List(name), ","), ",") {
+			words = append(words, strings.TrimSpace(word))
+		}
+	}
+	return words
+}
+
+func readBalance(f cmdutil.ParsedFlags) (o placement.Options, err error) {
+	options := map[string]*bool{"replicas": &o.Replicas, "leaders": &o.Leaders, "bytes": &o.Bytes, "racks": &o.Racks}
+	for _, word := range commaList(f, "balance") {
+		if options[word] == nil {
+			return o, cmdutil.UsageError("--balance %q: give replicas, leaders, bytes or racks", word)
+		}
+		*options[word] = true
+	}
+	switch o.FromScratch = f.On("from-scratch"); {
+	case o.Replicas && o.Bytes:
+		err = cmdutil.UsageError("give --balance replicas or --balance bytes, not both: each undoes the other")
+	case o.Racks && f.On("disable-rack-aware"):
+		err = cmdutil.UsageError("give --balance racks or --disable-rack-aware, not both")
+	case o.FromScratch && f.Set.Changed("balance"):
+		err = cmdutil.UsageError("give --balance or --from-scratch, not both")
+	}
+	return o, err
+}
+
+// readTopicSelection returns names and patterns, or nil for all topics.
+func readTopicSelection(cmd *cobra.Command, required bool) ([]string, error) {
+	f := cmdutil.FlagsOf(cmd)
+	patterns, file, all := commaList(f, "topics"), f.Set.Changed(cmdutil.TopicsFileFlag), f.On("all-topics")
+	switch named := patterns != nil; {
+	case file && named, file && all, named && all:
+		return nil, cmdutil.UsageError("give only one of --%s, --topics and --all-topics", cmdutil.TopicsFileFlag)
+	case file:
+		return cmdutil.ReadTopicsToMove(cmd)
+	case required && !named && !all:
+		return nil, cmdutil.UsageError("no topics: give --%s FILE, --topics or --all-topics", cmdutil.TopicsFileFlag)
+	}
+	for _, pattern := range patterns {
+		if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
+			return nil, cmdutil.UsageError("--topics %q: give names or patterns such as 'orders,log*'", pattern)
+		}
+	}
+	return patterns, nil
+}

@@ -1,0 +1,70 @@
+package admincmd
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+)
+
+func reassignVerify() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "verify --reassignment-json-file F", Short: "Show which moves of a file are done, and remove throttles", Args: cobra.NoArgs,
+		Long: `Compare the moves of a file with the cluster. The exit code is 5 if some are in
+progress and 1 if some failed. When no move at all is in progress, replication
+throttles of the file's topics and of all brokers are removed, as Kafka's tool
+does; standard error says which.`,
+		Example: `  zkcontroller reassign verify --bootstrap-server localhost:9092 \
+    --reassignment-json-file plan.json --wait`,
+	}
+	f := cmd.Flags()
+	f.String(cmdutil.PlanFlag, "", cmdutil.PlanUsage)
+	keep := f.Bool("preserve-throttles", false, "leave replication throttles as they are")
+	wait := f.Bool("wait", false, "wait until the moves have ended, however long they take")
+	format, at := cmdutil.FormatFlag(cmd), cmdutil.TargetFlags(cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		moves, err := at.ReadPlan(cmd)
+		if err != nil {
+			return err
+		}
+		conn, err := at.Open(cmd)
+		if err != nil {
+			return err
+		}
+		defer conn.Close()
+		var v clusteradmin.Verification
+		poll := func() ([]clusteradmin.Result, error) {
+			err := conn.Step(cmd.Context(), func(ctx context.Context, admin clusteradmin.Admin) (err error) {
+				v, err = clusteradmin.VerifyMoves(ctx, admin, moves, *keep)
+				for _, line := range v.Removed {
+					report.PrintLine(cmd.ErrOrStderr(), line)
+				}
+				return err
+			})
+			return v.Results, err
+		}
+		if *wait {
+			err = clusteradmin.AwaitMoves(cmd.Context(), cmd.ErrOrStderr(), poll)
+		} else {
+			_, err = poll()
+		}
+		if v.Results == nil {
+			return err
+		}
+		if err := cmp.Or(cmdutil.PrintResults(cmd.OutOrStdout(), *format, v.Results), err); err != nil {
+			return err
+		}
+		switch v.Outcome() {
+		case clusteradmin.ResultFailed:
+			return cmdutil.WithCode(1, cmdutil.ErrSilent)
+		case clusteradmin.ResultInProgress:
+			return cmdutil.WithCode(5, cmdutil.ErrSilent)
+		}
+		return nil
+	}
+	return cmd
+}

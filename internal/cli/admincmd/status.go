@@ -1,0 +1,217 @@
+package admincmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+func StatusCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "status", Short: "Show brokers, controller, pending operations and problems", Args: cobra.NoArgs,
+		Long: `Show brokers, controller, pending operations and problems. The exit code is 1
+if there is no controller, a partition lacks a leader or a replica, a znode
+cannot be read, or a migration to KRaft has gone wrong. Epochs, pending znodes
+and the migration are not available through brokers. If nothing is wrong but
+the brokers' ACLs hide something, the exit code is 4.
+
+With --command-config, also beside --zookeeper, it logs in to each broker and
+reports those that fail or are refusing the controller.`,
+		Example: `  zkcontroller status --zookeeper localhost:2181 --watch
+  zkcontroller status --bootstrap-server localhost:9092 -o json
+  zkcontroller status --snapshot cluster.jsonl`,
+	}
+	f := cmd.Flags()
+	watch := f.Bool("watch", false, "print again whenever something changed")
+	interval := f.Duration("interval", 2*time.Second, "polling interval of --watch")
+	health := f.Bool("health", false, "print no status; exit with 0 if there is a controller and --broker, if set, is registered")
+	broker := cmdutil.NumberFlag[int32](f, "broker", -1, "with --health: this broker must be registered")
+	format, at := cmdutil.FormatFlag(cmd), cmdutil.AddressFlags(cmd).ForReading(cmd)
+	at.Probes = true
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if *watch {
+			return watchStatus(cmd, at, *format, *interval)
+		}
+		return at.Act(cmd, func(ctx context.Context, admin clusteradmin.Admin) error {
+			if *health { // for containers, whose image has no shell
+				return admin.CheckHealth(ctx, kafka.BrokerID(*broker))
+			}
+			stop := cmdutil.ShowProgress(cmd.ErrOrStderr(), "reading the cluster")
+			s, err := admin.Status(ctx)
+			stop()
+			if err != nil {
+				return err
+			}
+			switch err := printStatus(cmd.OutOrStdout(), s, *format); {
+			case err != nil:
+				return err
+			case s.Unhealthy():
+				return cmdutil.WithCode(1, cmdutil.ErrSilent)
+			case len(s.NotAuthorized) > 0:
+				return cmdutil.WithCode(4, cmdutil.ErrSilent)
+			}
+			return nil
+		})
+	}
+	return cmd
+}
+
+// watchStatus prints the status at every change and returns nil on a signal. While the cluster
+// is unreachable, it prints the error and retries.
+func watchStatus(cmd *cobra.Command, at *cmdutil.Target, format string, interval time.Duration) error {
+	if cmd.Flags().Changed("snapshot") {
+		return cmdutil.UsageError("--watch needs a live cluster; a snapshot does not change")
+	}
+	if interval <= 0 {
+		return cmdutil.UsageError("--interval %v: give a positive time such as 2s", interval)
+	}
+	conn, err := at.Open(cmd)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	ctx, last := cmd.Context(), ""
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	for {
+		err := conn.Step(ctx, func(ctx context.Context, admin clusteradmin.Admin) (err error) {
+			last, err = PrintChangedStatus(ctx, cmd.OutOrStdout(), admin, format, last)
+			return err
+		})
+		if err != nil && ctx.Err() == nil {
+			if code := cmdutil.ExitCode(err); code == 2 || code == 4 && last == "" {
+				return err
+			}
+			fmt.Fprintln(cmd.ErrOrStderr(), "zkcontroller:", report.ErrorText(err))
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tick.C:
+		}
+	}
+}
+
+func PrintChangedStatus(ctx context.Context, w io.Writer, admin clusteradmin.Reader, format, last string) (string, error) {
+	s, err := admin.Status(ctx)
+	if err != nil {
+		return last, err
+	}
+	var b strings.Builder
+	if err := printStatus(&b, s.Steady(), format); err != nil {
+		return last, err
+	}
+	if b.String() == last {
+		return last, nil
+	}
+	if format != "table" {
+		return b.String(), printStatus(w, s, format)
+	}
+	var table strings.Builder
+	if err = printStatus(&table, s, format); err == nil {
+		_, err = fmt.Fprintf(w, "%s\n%s\n", time.Now().Format(time.DateTime), &table)
+	}
+	return b.String(), err
+}
+
+func printStatus(w io.Writer, s *clusteradmin.Status, format string) error {
+	if format != "table" {
+		return cmdutil.PrintData(w, format, s, nil, nil)
+	}
+	if err := cmdutil.PrintTable(w, nil, statusOverview(s)); err != nil {
+		return err
+	}
+	var brokers [][]string
+	for _, b := range s.Brokers {
+		row := []string{strconv.Itoa(int(b.ID)), "-", b.Rack, strconv.Itoa(b.Leads), strconv.Itoa(b.Replicas)}
+		if b.Epoch >= 0 {
+			row[1] = strconv.FormatInt(b.Epoch, 10)
+		}
+		if len(b.Endpoints) == 0 {
+			brokers = append(brokers, append(row, ""))
+		}
+		for _, endpoint := range b.Endpoints { // one per line
+			brokers, row = append(brokers, append(row, endpoint)), make([]string, len(row))
+		}
+	}
+	fmt.Fprintln(w)
+	if err := cmdutil.PrintTable(w, []string{"BROKER", "EPOCH", "RACK", "LEADS", "REPLICAS", "ENDPOINTS"}, brokers); err != nil {
+		return err
+	}
+	for _, line := range s.NotAuthorized {
+		report.PrintLine(w, line)
+	}
+	for _, p := range s.Problems {
+		if _, err := fmt.Fprintln(w, "problem:", report.Printable(p)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// statusOverview returns a row for each available field.
+func statusOverview(s *clusteradmin.Status) (rows [][]string) {
+	add := func(name string, value any) { rows = append(rows, []string{name, fmt.Sprint(value)}) }
+	fromZnodes := s.Notifications != nil
+	switch {
+	case s.Controller == nil:
+		add("controller", "none")
+	case !s.Controller.Since.IsZero():
+		add("controller", fmt.Sprintf("%d since %s", s.Controller.ID, s.Controller.Since.Format(time.RFC3339)))
+	default:
+		add("controller", s.Controller.ID)
+	}
+	if s.Epoch != nil {
+		add("controller epoch", *s.Epoch)
+	} else if fromZnodes {
+		add("controller epoch", "none")
+	}
+	if s.Migration != nil && s.Migration.Phase != phase.None {
+		add("migration", s.Migration)
+	}
+	add("topics", s.Topics)
+	add("partitions", s.Partitions)
+	add("not led by preferred", s.NotPreferred)
+	add("leaderless", countAndNames(s.Leaderless))
+	add("under-replicated", countAndNames(s.UnderReplicated))
+	if fromZnodes {
+		add("deletions", countAndNames(s.Deletions))
+		add("elections", countAndNames(s.Elections))
+		add("notifications", fmt.Sprintf("%d isr, %d log-dir", s.Notifications["isr_change_notification"], s.Notifications["log_dir_event_notification"]))
+	}
+	if s.Reassignments != nil {
+		var moves []string
+		for _, o := range s.Reassignments {
+			moves = append(moves, o.Partition+" to "+report.BrokerIDs(o.Target))
+		}
+		add("reassignments", countAndNames(moves))
+	}
+	return rows
+}
+
+// countAndNames returns a count and as many names as fit into 80 columns, at least one.
+func countAndNames(names []string) string {
+	const room = 80 - len("not led by preferred  ") - len(" ...")
+	if len(names) == 0 {
+		return "0"
+	}
+	text := fmt.Sprintf("%d: %s", len(names), names[0])
+	for _, name := range names[1:] {
+		if len(text)+1+len(name) > room {
+			return text + " ..."
+		}
+		text += " " + name
+	}
+	return text
+}

@@ -1,0 +1,31 @@
+package cmdutil
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+)
+
+func AdminConfigFlag(cmd *cobra.Command) {
+	cmd.Flags().String(CommandConfig, "", "`FILE` of client properties with the stores for a secured admin port")
+}
+
+// AdminTransport returns the way to an admin port: with TLS if --command-config is given.
+func AdminTransport(cmd *cobra.Command) (adminclient.Transport, error) {
+	c, err := ReadCommandConfig(cmd)
+	if err == nil && c.File != "" && c.TLS() == nil {
+		err = UsageError("--command-config %s: an admin port accepts only certificates; give a file with security.protocol=SSL and a key store", c.File)
+	}
+	return adminclient.Transport{TLS: c.TLS()}, err
+}
+
+// AdminRefusal returns an error with exit code 4 if err is about certificates or rights, or else nil.
+func AdminRefusal(address string, err error) error {
+	if e, ok := errors.AsType[adminclient.Refusal](err); ok {
+		return errkind.Refused.Errorf("--admin %s: %w", address, e)
+	}
+	return nil
+}

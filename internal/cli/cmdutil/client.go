@@ -1,0 +1,40 @@
+package cmdutil
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
+	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
+)
+
+const CommandConfig = "command-config"
+
+func CommandConfigFlag(f *pflag.FlagSet) {
+	f.String(CommandConfig, "", "`FILE` of client properties for brokers with TLS or SASL")
+}
+
+// ReadCommandConfig returns the settings of --command-config, or those for PLAINTEXT.
+func ReadCommandConfig(cmd *cobra.Command) (c clientconfig.Config, err error) {
+	if !cmd.Flags().Changed(CommandConfig) {
+		return c, nil
+	}
+	if c, err = clientconfig.Read(FlagsOf(cmd).Text(CommandConfig), java.Decoder{}); err != nil {
+		return c, UsageError("--command-config %w", err)
+	}
+	if len(c.Ignored) > 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s: ignoring %s\n", c.File, report.Printable(humanize.List(c.Ignored)))
+	}
+	return c, nil
+}
+
+// warnOfUnusedCommandConfig is for a call that connects to no broker.
+func warnOfUnusedCommandConfig(cmd *cobra.Command) {
+	if cmd.Flags().Changed(CommandConfig) {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: --command-config is ignored, because this call connects to no broker")
+	}
+}

@@ -1,0 +1,94 @@
+package cmdutil
+
+import (
+	"cmp"
+	"os"
+	"time"
+
+	"github.com/sirupsen/logrus"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// LoadConfig reads the configuration of a command that is neither broker nor controller. It refuses
+// the keys that such a command must not ignore, and warns once about those that it does ignore.
+func LoadConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
+	c, log, err := ReadConfig(cmd)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := cmp.Or(CheckValues(c, configkeys.Tools), CheckRefusedKeys(c, configkeys.Tools)); err != nil {
+		return nil, nil, err
+	}
+	WarnOfIgnored(cmd, c, log, IgnoredKeys(c, configkeys.Tools))
+	return c, log, nil
+}
+
+func WarnOfIgnored(cmd *cobra.Command, c *config.Config, log logrus.FieldLogger, names []string) {
+	if file := ConfigFile(cmd); file != "" {
+		log = log.WithField("config", file)
+	}
+	if len(names) > 0 {
+		log.Warn(configkeys.Warning(names, func(name string) string { return c.Lookup(name).Value }))
+	}
+}
+
+// ConfigFile returns the path of the command's configuration, or "".
+func ConfigFile(cmd *cobra.Command) string {
+	// Under topics, --config is Kafka's KEY=VALUE of a topic; there only the variable names a file.
+	if f := cmd.Flags().Lookup("config"); f.Value.Type() == "string" && f.Value.String() != "" {
+		return f.Value.String()
+	}
+	return os.Getenv("ZKC_CONFIG")
+}
+
+// ReadConfig reads all sources of a command, and returns the logger that they describe.
+func ReadConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
+	src := config.Source{File: ConfigFile(cmd), Flags: map[string]config.Flag{}}
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if f.Name == ZKTLSFlag {
+			src.ZooKeeperTLSFile = f.Value.String()
+		}
+		if key := f.Annotations[keyAnnotation]; len(key) == 1 {
+			src.Flags[key[0]] = config.Flag{Name: f.Name, Value: f.Value.String()}
+		}
+	})
+	c, err := config.Load(src)
+	if err != nil {
+		return nil, nil, errkind.Usage.Wrap(err)
+	}
+	log := logrus.New()
+	log.SetOutput(cmd.ErrOrStderr())
+	level, err := logrus.ParseLevel(c.LogLevel)
+	if err != nil {
+		return nil, nil, errkind.Usage.Wrap(err)
+	}
+	log.SetLevel(level)
+	if c.LogFormat == "json" {
+		log.SetFormatter(&logrus.JSONFormatter{TimestampFormat: time.RFC3339Nano})
+	} else {
+		log.SetFormatter(&logrus.TextFormatter{FullTimestamp: true, TimestampFormat: "2006-01-02T15:04:05.000Z07:00", DisableColors: !WantsColor(IsTerminal(os.Stderr))})
+	}
+	return c, log, nil
+}
+
+func ProtocolVersion(c *config.Config) (kafka.ProtocolVersion, error) {
+	v, err := kafka.ParseProtocolVersion(c.InterBrokerProtocol)
+	if err != nil {
+		return v, errkind.Usage.Wrap(err)
+	}
+	return v, nil
+}
+
+// NeedZooKeeper returns a usage error if no ZooKeeper address is configured.
+func NeedZooKeeper(c *config.Config) error {
+	if c.ZooKeeperConnect == "" {
+		return UsageError("no ZooKeeper: give --zookeeper, ZKC_ZOOKEEPER or zookeeper.connect")
+	}
+	return nil
+}

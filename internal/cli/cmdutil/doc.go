@@ -1,0 +1,12 @@
+// Package cmdutil has what the commands share: flags, configuration, opening a cluster, output,
+// prompts and exit codes.
+//
+// A command reaches a cluster in one of three ways:
+//
+//   - [SourceFlags] if it only reads znodes, from ZooKeeper or a snapshot, as doctor does;
+//   - [TargetFlags] if it also works through brokers, as "topics list" does;
+//   - [MutationFlags] if it changes the cluster. That adds --dry-run, --yes and the prompt.
+//
+// Data goes to standard output through [PrintData], which honors [FormatFlag]. Logs, notes and prompts
+// go to standard error. A command returns an error, whose kind (package errkind) selects the exit code.
+package cmdutil

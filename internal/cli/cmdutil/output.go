@@ -1,0 +1,148 @@
+package cmdutil
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"text/tabwriter"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+)
+
+// PrintData writes data as JSON or YAML, or the rows as a table.
+func PrintData(w io.Writer, format string, data any, head []string, rows [][]string) error {
+	switch format {
+	case "json":
+		e := json.NewEncoder(EscapedJSON{w})
+		e.SetEscapeHTML(false)
+		e.SetIndent("", "  ")
+		return e.Encode(data)
+	case "yaml":
+		return printYAML(w, data)
+	case "table":
+		return PrintTable(w, head, rows)
+	}
+	return UsageError("-o %s: give table, json or yaml", format)
+}
+
+// printYAML converts from JSON, which keeps the field names the same.
+func printYAML(w io.Writer, data any) error {
+	raw, err := json.Marshal(data)
+	if err != nil {
+		return err
+	}
+	var tree any
+	escaped := escapeRunes(raw, yamlEscape)
+	if err := yaml.Unmarshal(escaped, &tree); err != nil {
+		return err
+	}
+	if len(escaped) != len(raw) {
+		node := new(yaml.Node)
+		if err := node.Encode(tree); err != nil {
+			return err
+		}
+		quoteForEscapes(node)
+		tree = node
+	}
+	var text bytes.Buffer
+	e := yaml.NewEncoder(&text)
+	e.SetIndent(2)
+	if err := cmp.Or(e.Encode(tree), e.Close()); err != nil {
+		return err
+	}
+	_, err = w.Write(escapeRunes(text.Bytes(), yamlEscape))
+	return err
+}
+
+// PrintTable escapes the cells and aligns the columns; no line ends with a blank.
+func PrintTable(w io.Writer, head []string, rows [][]string) error {
+	var padded bytes.Buffer
+	t := tabwriter.NewWriter(&padded, 0, 0, 2, ' ', 0)
+	if len(head) > 0 {
+		fmt.Fprintln(t, strings.Join(head, "\t"))
+	}
+	for _, r := range rows {
+		cells := make([]string, len(r))
+		for i, cell := range r {
+			cells[i] = report.Printable(cell)
+		}
+		fmt.Fprintln(t, strings.Join(cells, "\t"))
+	}
+	if err := t.Flush(); err != nil {
+		return err
+	}
+	var text []byte
+	for line := range bytes.Lines(padded.Bytes()) {
+		text = append(append(text, bytes.TrimRight(line, " \n")...), '\n')
+	}
+	_, err := w.Write(text)
+	return err
+}
+
+// OnTerminal reports whether a command's input or output is a terminal.
+func OnTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
+	return ok && IsTerminal(f)
+}
+
+// ShowProgress prints a line after two seconds and then every ten, until stop
+// is called.
+func ShowProgress(w io.Writer, activity string) (stop func()) {
+	begin, done := time.Now(), make(chan struct{})
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for pause := 2 * time.Second; ; pause = 10 * time.Second {
+			select {
+			case <-done:
+				return
+			case <-time.After(pause):
+				fmt.Fprintf(w, "still %s (%v)\n", activity, time.Since(begin).Round(time.Second))
+			}
+		}
+	})
+	return func() {
+		close(done)
+		wg.Wait()
+	}
+}
+
+// Pairs returns KEY=VALUE words, sorted by key.
+func Pairs(settings map[string]string) []string {
+	var words []string
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
+		words = append(words, key+"="+settings[key])
+	}
+	return words
+}
+
+func EmptyNotNull[T any](s []T) any {
+	if s == nil {
+		return json.RawMessage("[]")
+	}
+	return s
+}
+
+// WantsColor reports whether output may have colours (no-color.org).
+func WantsColor(terminal bool) bool {
+	return terminal && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
+}
+
+// IsTerminal reports whether f is a character device other than the null device.
+func IsTerminal(f *os.File) bool {
+	info, err := f.Stat()
+	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
+		return false
+	}
+	null, err := os.Stat(os.DevNull)
+	return err != nil || !os.SameFile(info, null)
+}

@@ -1,0 +1,117 @@
+package cmdutil
+
+import (
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
+	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+const (
+	PlanFlag       = "reassignment-json-file"
+	TopicsFileFlag = "topics-to-move-json-file"
+)
+
+// parseInput parses the file that a flag names. A faulty file is a usage error.
+func parseInput[T any](cmd *cobra.Command, flag string, parse func(string, []byte) (T, error)) (parsed T, _ error) {
+	name, data, err := readInput(cmd, flag)
+	if err != nil {
+		return parsed, err
+	}
+	if parsed, err = parse(name, data); err != nil {
+		return parsed, errkind.Usage.Wrap(err)
+	}
+	return parsed, nil
+}
+
+// PlanFolder returns the plan's directory, or "" if the plan is a file.
+func PlanFolder(cmd *cobra.Command) string {
+	name := FlagsOf(cmd).Text(PlanFlag)
+	if info, err := os.Stat(name); name == "-" || err != nil || !info.IsDir() {
+		return ""
+	}
+	return name
+}
+
+// ReadBatches returns the batches of a folder, or a file as the only batch.
+func (t *Target) ReadBatches(cmd *cobra.Command) ([][]zkpaths.Reassignment, error) {
+	dir := PlanFolder(cmd)
+	if dir == "" {
+		moves, err := t.ReadPlan(cmd)
+		return [][]zkpaths.Reassignment{moves}, err
+	}
+	batches, err := planfile.ReadBatches(dir)
+	if err != nil {
+		return nil, UsageError("--%s: %w", PlanFlag, err)
+	}
+	return batches, nil
+}
+
+// CheckPlanFile reads a plan, and adds its faults to findings.
+func CheckPlanFile(cmd *cobra.Command, findings *[]report.Finding) ([]zkpaths.Reassignment, error) {
+	return parseInput(cmd, PlanFlag, func(name string, data []byte) ([]zkpaths.Reassignment, error) {
+		moves, faults := planfile.Check(name, data)
+		*findings = append(*findings, faults...)
+		return moves, nil
+	})
+}
+
+func ReadTopicsToMove(cmd *cobra.Command) ([]string, error) {
+	names, err := parseInput(cmd, TopicsFileFlag, planfile.ParseTopics)
+	return clusteradmin.Distinct(names), err
+}
+
+func readElectionFile(cmd *cobra.Command) ([]kafka.TopicPartition, error) {
+	return parseInput(cmd, "path-to-json-file", planfile.ParseElection)
+}
+
+// ReadPlan reads a plan, and makes t act on its log_dirs.
+func (t *Target) ReadPlan(cmd *cobra.Command) ([]zkpaths.Reassignment, error) {
+	return parseInput(cmd, PlanFlag, func(name string, data []byte) (moves []zkpaths.Reassignment, err error) {
+		moves, t.DirPlan.Dirs, err = planfile.ParseWithDirs(name, data)
+		return moves, err
+	})
+}
+
+func RehearsalSettings(c *config.Config) (rehearsal.Settings, error) {
+	version, err := ProtocolVersion(c)
+	s := rehearsal.Settings{Version: version, UncleanElection: c.UncleanElection, MinISR: c.MinInsyncReplicas, DeleteTopics: c.DeleteTopics,
+		Origins: map[string]string{}}
+	for _, key := range c.GivenKeys() {
+		s.Origins[key] = c.Lookup(key).Origin
+	}
+	return s, err
+}
+
+const PlanUsage = "Kafka's reassignment `FILE`, or the output or folder of generate; - is standard input"
+
+// ElectionPartitions returns the partitions that the flags name; nil means all.
+func ElectionPartitions(cmd *cobra.Command, topic string, partition int32, file string, all bool) ([]kafka.TopicPartition, error) {
+	ways := 0
+	for _, given := range []bool{topic != "", file != "", all} {
+		if given {
+			ways++
+		}
+	}
+	switch {
+	case ways != 1:
+		return nil, UsageError("give one of --topic with --partition, --path-to-json-file, --all-topic-partitions")
+	case all:
+		return nil, nil
+	case file != "":
+		return readElectionFile(cmd)
+	case kafka.ValidTopicName(topic) != "":
+		return nil, UsageError("--topic %q: %s", topic, kafka.ValidTopicName(topic))
+	case partition < 0:
+		return nil, UsageError("--topic needs --partition with a number from 0")
+	}
+	return []kafka.TopicPartition{{Topic: topic, Partition: partition}}, nil
+}

@@ -1,0 +1,205 @@
+package cmdutil
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sirupsen/logrus"
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+)
+
+// Target is where a tool acts: on ZooKeeper, or through brokers.
+type Target struct {
+	Timeout time.Duration
+	access  access
+	Probes  bool                 // --command-config also has a use with --zookeeper
+	DirPlan clusteradmin.DirPlan // set before open
+}
+
+// ForReading adds --snapshot, and makes the ZooKeeper session one that cannot write.
+func (t *Target) ForReading(cmd *cobra.Command) *Target {
+	SnapshotFlag(cmd)
+	t.access = ReadOnly
+	return t
+}
+
+func TargetFlags(cmd *cobra.Command) *Target {
+	KeyFlag(cmd.Flags(), "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version, which selects the znode format")
+	_ = cmd.RegisterFlagCompletionFunc("topic", completeTopics) // fails for commands without the flag
+	return AddressFlags(cmd)
+}
+
+func AddressFlags(cmd *cobra.Command) *Target {
+	t := &Target{access: readWrite}
+	ZooKeeperFlag(cmd.Flags())
+	KeyFlag(cmd.Flags(), "bootstrap-server", "bootstrap.servers", "HOST:PORT[,HOST:PORT...] of brokers")
+	CommandConfigFlag(cmd.Flags())
+	cmd.Flags().DurationVar(&t.Timeout, "timeout", 30*time.Second, "how long to wait for the cluster")
+	return t
+}
+
+// completeTopics offers the cluster's topics to a shell, which cannot wait long.
+func completeTopics(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	var names []string
+	at := Target{Timeout: 3 * time.Second, access: ReadOnly}
+	err := at.Act(cmd, func(ctx context.Context, admin clusteradmin.Admin) error {
+		topics, err := admin.ListTopics(ctx)
+		for _, t := range topics {
+			if strings.HasPrefix(t.Name, prefix) {
+				names = append(names, t.Name)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		cobra.CompDebugln(err.Error(), false)
+	}
+	return names, cobra.ShellCompDirectiveNoFileComp
+}
+
+// Act connects, calls do within --timeout, and disconnects.
+func (t *Target) Act(cmd *cobra.Command, do func(context.Context, clusteradmin.Admin) error) error {
+	conn, err := t.Open(cmd)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	return conn.Step(cmd.Context(), do)
+}
+
+// Connection is a connection to a cluster. The first call of step establishes it.
+type Connection struct {
+	Address
+	Config  *config.Config
+	log     logrus.FieldLogger
+	timeout time.Duration
+	access  access
+	dirPlan clusteradmin.DirPlan
+
+	Admin      clusteradmin.Admin // nil while not connected
+	disconnect func()
+}
+
+// BrokersOnly annotates a command that does not work with --zookeeper.
+const BrokersOnly = "brokers-only"
+
+// Open loads the configuration and chooses the address with the highest rank that the command can use.
+func (t *Target) Open(cmd *cobra.Command) (*Connection, error) {
+	c, log, err := LoadConfig(cmd)
+	if err != nil {
+		return nil, err
+	}
+	if t.access == ReadOnly && cmd.Flags().Changed("snapshot") {
+		if cmd.Flags().Changed("bootstrap-server") {
+			return nil, UsageError("give --bootstrap-server or --snapshot, not both")
+		}
+		warnOfUnusedCommandConfig(cmd)
+		var r OpenSource
+		if err := r.openSnapshot(cmd); err != nil {
+			return nil, err
+		}
+		return &Connection{timeout: t.Timeout, Admin: clusteradmin.ByZnode{Store: r.store(), FromSnapshot: true}, disconnect: func() {}}, nil
+	}
+	client, err := ReadCommandConfig(cmd)
+	if err != nil {
+		return nil, err
+	}
+	_, needsBrokers := cmd.Annotations[BrokersOnly]
+	needsBrokers = needsBrokers || len(t.DirPlan.Dirs) > 0
+	var used Address
+	all := Addresses(c, client)
+	if i := slices.IndexFunc(all, func(a Address) bool { return !a.ZooKeeper || !needsBrokers || a.rank == rankFlag }); i >= 0 {
+		used = all[i]
+	}
+	switch brokers := used.rank != rankNone && !used.ZooKeeper; {
+	case cmd.Flags().Changed("zookeeper") && cmd.Flags().Changed("bootstrap-server"):
+		return nil, UsageError("give --zookeeper or --bootstrap-server, not both")
+	case len(t.DirPlan.Dirs) > 0 && !brokers:
+		return nil, UsageError("a plan with log_dirs works only through brokers: give --bootstrap-server")
+	case needsBrokers && !brokers:
+		return nil, UsageError("this works only through brokers: give --bootstrap-server")
+	case used.Servers == "":
+		return nil, UsageError("no cluster: give --zookeeper or --bootstrap-server")
+	case used.ZooKeeper && !t.Probes:
+		warnOfUnusedCommandConfig(cmd)
+	}
+	if err := CheckOneCluster(cmd, c, t.Timeout, used, all); err != nil {
+		return nil, err
+	}
+	used.client = client // status also probes brokers that it finds in ZooKeeper
+	return &Connection{Address: used, Config: c, log: log, timeout: t.Timeout, access: t.access, dirPlan: t.DirPlan}, nil
+}
+
+// Step calls do within --timeout. Each step has a limit of its own, so the time
+// that a user takes to answer, or a move to finish, does not count.
+func (c *Connection) Step(ctx context.Context, do func(context.Context, clusteradmin.Admin) error) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout, TimeLimit(c.timeout))
+	defer cancel()
+	if c.Admin == nil {
+		if err := c.connect(ctx); err != nil {
+			return TimedOut(ctx, err)
+		}
+	}
+	err := TimedOut(ctx, clusteradmin.ExplainNoAuth(do(ctx, c.Admin)))
+	if errkind.Of(err) == errkind.Unreachable { // the session may be over
+		c.Close()
+	}
+	return err
+}
+
+func (c *Connection) connect(ctx context.Context) error {
+	if !c.ZooKeeper {
+		client, err := clusteradmin.NewClient(c.Servers, c.timeout, c.client)
+		if err != nil {
+			return err
+		}
+		c.Admin, c.disconnect = clusteradmin.ByRequest{Client: client, Timeout: c.timeout, DirPlan: c.dirPlan}, client.Close
+		return nil
+	}
+	version, err := ProtocolVersion(c.Config)
+	if err != nil {
+		return err
+	}
+	r := OpenSource{Config: c.Config, Log: c.log}
+	if err := r.Dial(ctx, c.access); err != nil {
+		if missing, ok := errors.AsType[noChrootError](err); ok {
+			return missing // not Unreachable: trying again would not help
+		}
+		return err
+	}
+	c.Admin, c.disconnect = clusteradmin.ByZnode{Store: r.store(), Version: version, Probe: clusteradmin.ProbingClient(c.client),
+		DefaultPartitions: int(c.Config.NumPartitions), DefaultReplication: int(c.Config.DefaultReplication)}, r.Close
+	return nil
+}
+
+func (c *Connection) Close() {
+	if c.Admin != nil {
+		c.disconnect()
+		c.Admin = nil
+	}
+}
+
+// TimeLimit is the cause of a context that --timeout ended.
+type TimeLimit time.Duration
+
+func (d TimeLimit) Error() string {
+	return fmt.Sprintf("no answer within %v (--timeout)", time.Duration(d))
+}
+
+func (TimeLimit) Unwrap() error { return context.DeadlineExceeded }
+
+// TimedOut adds the time limit and exit code 3 to an error that --timeout caused.
+func TimedOut(ctx context.Context, err error) error {
+	if err != nil && ctx.Err() != nil && errors.Is(context.Cause(ctx), context.DeadlineExceeded) && ExitCode(err) != 2 {
+		return errkind.Unreachable.Errorf("%w: %w", context.Cause(ctx), err)
+	}
+	return err
+}

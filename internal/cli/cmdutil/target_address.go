@@ -1,0 +1,66 @@
+package cmdutil
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
+)
+
+// Address is one way to a cluster: ZooKeeper, or bootstrap servers.
+type Address struct {
+	ZooKeeper bool
+	Servers   string
+	rank      addressRank
+	origin    string              // the name of the flag, variable or file
+	client    clientconfig.Config // for bootstrap servers
+}
+
+// addressRank orders the sources of an address; the highest is used.
+type addressRank int
+
+const (
+	rankNone addressRank = iota
+	rankFile
+	rankVariable
+	rankCommandConfig
+	rankFlag
+)
+
+func (a Address) String() string {
+	kind := "bootstrap server "
+	if a.ZooKeeper {
+		kind = "ZooKeeper "
+	}
+	return kind + a.Servers + " (from " + a.origin + ")"
+}
+
+func addressOf(s config.Setting) Address {
+	source, origin, _ := strings.Cut(s.Origin, " ")
+	if s.Value == "" && source != "flag" {
+		return Address{}
+	}
+	return Address{Servers: s.Value, origin: origin, rank: map[string]addressRank{"file": rankFile, "environment": rankVariable, "flag": rankFlag}[source]}
+}
+
+func ZooKeeperAddress(c *config.Config) Address {
+	a := addressOf(c.Lookup("zookeeper.connect"))
+	a.ZooKeeper = true
+	return a
+}
+
+// Addresses returns those that are configured, by rank. Among equals, ZooKeeper is first.
+func Addresses(c *config.Config, client clientconfig.Config) []Address {
+	brokers, ofClient := addressOf(c.Lookup("bootstrap.servers")), Address{}
+	if len(client.Servers) > 0 && brokers.rank != rankFlag {
+		// The credentials are meant for these servers, so the other ones do not get them.
+		ofClient = Address{Servers: strings.Join(client.Servers, ","), rank: rankCommandConfig, origin: client.File, client: client}
+	} else if client.File != "" && brokers.rank != rankNone {
+		brokers.client, brokers.rank = client, max(brokers.rank, rankCommandConfig)
+	}
+	all := slices.DeleteFunc([]Address{ZooKeeperAddress(c), brokers, ofClient}, func(a Address) bool { return a.rank == rankNone })
+	slices.SortStableFunc(all, func(a, b Address) int { return cmp.Compare(b.rank, a.rank) })
+	return all
+}

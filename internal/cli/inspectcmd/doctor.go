@@ -1,0 +1,209 @@
+package inspectcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
+)
+
+const defaultConfirm = 2 * time.Second
+
+// doctorFlags holds the flags of doctor.
+type doctorFlags struct {
+	from       *cmdutil.Source
+	format     *string
+	failOn     report.Severity
+	ignore     []string
+	confirm    time.Duration
+	since      string
+	all, probe bool
+}
+
+func DoctorCommand() *cobra.Command {
+	e := &doctorFlags{failOn: report.Error}
+	cmd := &cobra.Command{
+		Use: "doctor", Short: "Say what is wrong with a cluster, why, and what to type", Args: cobra.NoArgs, RunE: e.run,
+		Long: `Say what is wrong with a cluster, why, and what to type. It never writes.
+The exit code is 1 for findings at or above --fail-on, 3 if ZooKeeper does not
+answer or has no cluster, 4 if TLS or the login to ZooKeeper fails, and 5 if
+some znodes could not be read.
+
+` + doctor.Help(),
+		Example: `  zkcontroller doctor --zookeeper localhost:2181
+  zkcontroller doctor --zookeeper localhost:2181 --fail-on warning \
+    --ignore 'one-rack@test-*' -o json`,
+	}
+	e.sharedFlags(cmd)
+	f := cmd.Flags()
+	f.BoolVar(&e.probe, "probe", false, "connect to the endpoints of all registered brokers; with --command-config, also log in")
+	cmdutil.CommandConfigFlag(f)
+	f.StringVar(&e.since, "since", "", "take lost ids, assignments and brokers from this earlier snapshot `FILE`")
+	return cmd
+}
+
+// sharedFlags adds the flags that kraft check has too.
+func (e *doctorFlags) sharedFlags(cmd *cobra.Command) {
+	e.from, e.format = cmdutil.SourceFlags(cmd), cmdutil.FormatFlag(cmd)
+	e.from.Access = cmdutil.AnyChroot
+	f := cmd.Flags()
+	f.Var(&e.failOn, "fail-on", "the lowest `SEVERITY` that gives exit code 1: error, warning, info or never")
+	f.BoolVar(&e.all, "all", false, "also print findings of severity info, and long lists of findings and commands")
+	f.StringArrayVar(&e.ignore, "ignore", nil, "hide `NAME[@ABOUT]`, with * and ? as wildcards, or each line of @FILE; may be repeated")
+	f.DurationVar(&e.confirm, "confirm", defaultConfirm, "look again after this time and report only what still holds; 0 looks once")
+}
+
+func (e *doctorFlags) run(cmd *cobra.Command, _ []string) error {
+	began := time.Now()
+	o, err := e.options(cmd)
+	if err != nil {
+		return err
+	}
+	r, err := e.check(cmd, o, func(ctx context.Context, r *cmdutil.OpenSource, o doctor.Options) (*doctor.Report, error) {
+		return doctor.Examine(ctx, r.Root, o)
+	})
+	if r == nil {
+		return err
+	}
+	if err != nil {
+		r.Exit = cmdutil.ExitStatus(cmd, err)
+		err = cmdutil.WithCode(r.Exit.Code(), err)
+	}
+	return cmp.Or(err, cmdutil.PrintReport(cmd, *e.format, r, r.Exit, func(w io.Writer, style report.Style) error {
+		style.All = e.all || e.failOn == report.Info
+		return r.Print(w, style, time.Since(began))
+	}))
+}
+
+// options checks the flags and reads the files that they name. --ignore also
+// accepts the names in more.
+func (e *doctorFlags) options(cmd *cobra.Command, more ...string) (doctor.Options, error) {
+	o := doctor.Options{FailOn: e.failOn}
+	switch {
+	case e.confirm < 0:
+		return o, cmdutil.UsageError("--confirm %v: give a time such as 2s, or 0 to look once", e.confirm)
+	case e.probe && cmd.Flags().Changed("snapshot"):
+		return o, cmdutil.UsageError("--probe needs a live cluster; it does not work with --snapshot")
+	case e.probe:
+		o.Probe = clusteradmin.ProbeEndpoint
+	}
+	settings, err := cmdutil.ReadCommandConfig(cmd)
+	if err != nil {
+		return o, err
+	}
+	o.Client = clusteradmin.ProbingClient(settings)
+	for _, word := range e.ignore {
+		patterns, err := ignorePatterns(cmd.Context(), word, more)
+		if err != nil {
+			return o, cmdutil.UsageError("--ignore %s: %w", word, err)
+		}
+		o.Ignore = append(o.Ignore, patterns...)
+	}
+	if !cmd.Flags().Changed("since") {
+		return o, nil
+	}
+	stop := cmdutil.ShowProgress(cmd.ErrOrStderr(), "loading "+e.since)
+	tree, h, err := snapshot.Open(e.since)
+	stop()
+	if err != nil {
+		return o, cmdutil.UsageError("--since: %w", err)
+	}
+	for _, warning := range h.Warnings {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", report.Printable(warning))
+	}
+	o.Since, err = zkmeta.Read(cmd.Context(), tree)
+	return o, err
+}
+
+func ignorePatterns(ctx context.Context, word string, more []string) ([]doctor.Pattern, error) {
+	file, ok := strings.CutPrefix(word, "@")
+	if !ok {
+		p, err := doctor.ParsePattern(word, more...)
+		return []doctor.Pattern{p}, err
+	}
+	data, err := cmdutil.ReadUntilDone(ctx, func() ([]byte, error) { return userfile.Read(file, userfile.List) })
+	if err != nil {
+		return nil, err
+	}
+	return doctor.ParsePatterns(data, more...)
+}
+
+// checkFunc examines an open source.
+type checkFunc func(context.Context, *cmdutil.OpenSource, doctor.Options) (*doctor.Report, error)
+
+// check opens the source and calls judge within --timeout. If it does not get that
+// far, it returns a report of its own, or none for a usage error.
+func (e *doctorFlags) check(cmd *cobra.Command, o doctor.Options, judge checkFunc) (_ *doctor.Report, err error) {
+	deadline := time.Now().Add(e.from.Timeout)
+	r, err := e.from.Open(cmd)
+	if r == nil {
+		return nil, err
+	}
+	defer func() {
+		if errors.As(err, new(cmdutil.TimeLimit)) {
+			go r.Close() // waiting for a silent server would exceed --timeout, and the session owns no nodes
+		} else {
+			r.Close()
+		}
+	}()
+	if misplaced := doctor.CheckConnect(r.Config.ZooKeeperConnect, r.Connect); misplaced != nil && !cmd.Flags().Changed("snapshot") {
+		return misplaced, nil
+	}
+	if cmdutil.ExitStatus(cmd, err) == report.Usage {
+		return nil, err
+	} else if err != nil {
+		return doctor.Unread(r.Info, report.Unreachable), err
+	}
+	stopProgress := cmdutil.ShowProgress(cmd.ErrOrStderr(), "examining the cluster")
+	defer func() { stopProgress() }()
+	o.Source, o.Connect = r.Info, r.Connect
+	ctx, cancel := context.WithCancelCause(cmd.Context())
+	defer cancel(nil)
+	if r.Live() {
+		o.Now = time.Now
+		limit := time.AfterFunc(time.Until(deadline), func() { cancel(cmdutil.TimeLimit(e.from.Timeout)) })
+		defer limit.Stop()
+		if e.confirm > 0 {
+			o.Wait = func(ctx context.Context) error {
+				deadline = deadline.Add(e.confirm) // the pause does not count towards --timeout
+				limit.Reset(time.Until(deadline))
+				stopProgress()
+				e.pause(ctx, cmd.ErrOrStderr())
+				stopProgress = cmdutil.ShowProgress(cmd.ErrOrStderr(), "looking again")
+				return ctx.Err()
+			}
+		}
+	}
+	found, err := judge(ctx, r, o)
+	switch {
+	case errors.Is(err, doctor.ErrOtherCluster):
+		return nil, cmdutil.UsageError("--since %s: %w", e.since, err)
+	case err != nil:
+		err = fmt.Errorf("the examination is incomplete: %w", cmp.Or(context.Cause(ctx), err))
+	}
+	return found, err
+}
+
+// pause waits for the next look. By default it is silent unless a person is watching.
+func (e *doctorFlags) pause(ctx context.Context, notes io.Writer) {
+	if e.confirm > defaultConfirm || cmdutil.OnTerminal(notes) {
+		fmt.Fprintf(notes, "looking again in %v\n", e.confirm)
+	}
+	select {
+	case <-time.After(e.confirm):
+	case <-ctx.Done():
+	}
+}

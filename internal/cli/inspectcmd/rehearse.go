@@ -1,0 +1,129 @@
+package inspectcmd
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+func RehearseCommand() *cobra.Command {
+	group := &cobra.Command{
+		Use: "rehearse", Short: "Try a change on a copy of the cluster; write nothing", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,
+		Long: `Carry out a change on a copy of the cluster's metadata, with this program's
+controller, and report who leads afterwards, what gets stuck and what it costs.
+Nothing is written to the cluster. The exit code is 1 if the change is not safe.
+Warnings, such as a partition that is offline during a restart, leave it at 0.
+
+ZooKeeper does not show the brokers' static settings. Give their
+server.properties with --config; the report lists the values that it assumed.`,
+		Example: `  zkcontroller rehearse stop 3 --zookeeper localhost:2181
+  zkcontroller rehearse restart 1-20 --snapshot prod.jsonl \
+    --config server.properties`,
+	}
+	elect := &cobra.Command{Use: "elect", Short: "Rehearse leader elections", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand}
+	preferred := rehearseElect("preferred", "Rehearse making the first replica the leader")
+	byZnodeFlag(preferred)
+	elect.Example = preferred.Example
+	elect.AddCommand(preferred, rehearseElect("unclean", "Rehearse electing any live replica where there is no leader"))
+	group.AddCommand(rehearseReassign(), rehearseCancel(), elect, rehearseDelete(), rehearseGrow(),
+		rehearseBrokers("stop", "Rehearse a controlled shutdown of brokers, one after the other", "3",
+			func(ids []kafka.BrokerID) rehearsal.Change { return rehearsal.Stop{Brokers: ids} }),
+		rehearseBrokers("lose", "Rehearse the failure of brokers at the same moment", "3,4",
+			func(ids []kafka.BrokerID) rehearsal.Change { return rehearsal.Lose{Brokers: ids} }),
+		rehearseBrokers("restart", "Rehearse a rolling restart", "1-20",
+			func(ids []kafka.BrokerID) rehearsal.Change { return rehearsal.Restart{Brokers: ids} }),
+		rehearseAction("failover", "Rehearse the election of a new controller", "failover --writes",
+			func(*cobra.Command, *rehearsal.Options) (rehearsal.Change, error) { return rehearsal.Failover{}, nil }))
+	return group
+}
+
+// rehearseAction returns a subcommand with the flags that all of them have.
+func rehearseAction(use, short, example string, read changeReader) *cobra.Command {
+	cmd := &cobra.Command{Use: use, Short: short, Args: cobra.NoArgs,
+		Example: "  zkcontroller rehearse " + example + " \\\n    --zookeeper localhost:2181"}
+	f, run := cmd.Flags(), &rehearsalRun{from: cmdutil.SourceFlags(cmd)}
+	cmdutil.FormatFlag(cmd)
+	cmdutil.KeyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version")
+	catchUp := f.String("catch-up", string(rehearsal.CatchUpAdded), "which replicas join ISRs: those added or brought back by the change (added), all or none")
+	f.BoolVar(&run.options.Steps, "steps", false, "list the controller's events")
+	f.BoolVar(&run.options.Writes, "writes", false, "list every znode write")
+	f.StringVar(&run.record, "record", "", "append the events to this `FILE`, for timeline")
+	f.StringVar(&run.after, "after", "", "save the resulting tree to this snapshot `FILE`")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		switch run.options.CatchUp = rehearsal.CatchUp(*catchUp); run.options.CatchUp {
+		case rehearsal.CatchUpAdded, rehearsal.CatchUpAll, rehearsal.CatchUpNone:
+		default:
+			return cmdutil.UsageError("--catch-up %q: give added, all or none", *catchUp)
+		}
+		run.options.ByZnode = cmdutil.FlagsOf(cmd).On("by-znode")
+		return run.execute(cmd, read)
+	}
+	return cmd
+}
+
+func byZnodeFlag(cmd *cobra.Command) {
+	cmd.Flags().Bool("by-znode", false, "make the change with a znode, as the live command does with --zookeeper")
+}
+
+func rehearseBrokers(name, short, example string, change func([]kafka.BrokerID) rehearsal.Change) *cobra.Command {
+	cmd := rehearseAction(name+" BROKERS", short, name+" "+example, func(cmd *cobra.Command, _ *rehearsal.Options) (rehearsal.Change, error) {
+		list := strings.Join(cmd.Flags().Args(), ",")
+		ids, err := cmdutil.ParseIDs(list)
+		if err != nil {
+			return nil, cmdutil.UsageError("brokers %q: give ids and ranges such as 1-3,7, each broker once", list)
+		}
+		return change(ids), nil
+	})
+	cmd.Args = cobra.ArbitraryArgs
+	return cmd
+}
+
+func rehearseReassign() *cobra.Command {
+	cmd := rehearseAction("reassign --reassignment-json-file F", "Rehearse the moves of a file", "reassign --reassignment-json-file plan.json", readReassign)
+	f := cmd.Flags()
+	f.String(cmdutil.PlanFlag, "", cmdutil.PlanUsage)
+	f.Bool("additional", false, "start even if other moves are in progress")
+	cmdutil.NumberFlag[int64](f, "throttle", clusteradmin.NoThrottle, "estimate the time at `BYTES` a second for each broker; needs sizes")
+	cmdutil.SizesFlags(cmd)
+	byZnodeFlag(cmd)
+	return cmd
+}
+
+func rehearseCancel() *cobra.Command {
+	cmd := rehearseAction("cancel [--reassignment-json-file F]", "Rehearse canceling the moves of a file, or all", "cancel", readCancel)
+	cmd.Flags().String(cmdutil.PlanFlag, "", "only the partitions of this `FILE`; - is standard input")
+	byZnodeFlag(cmd)
+	return cmd
+}
+
+func rehearseElect(name, short string) *cobra.Command {
+	cmd := rehearseAction(name, short, "elect "+name+" --all-topic-partitions", readElect)
+	f := cmd.Flags()
+	f.String("topic", "", "topic name, with --partition")
+	cmdutil.NumberFlag[int32](f, "partition", -1, "partition number, with --topic")
+	f.String("path-to-json-file", "", "`FILE` that names the partitions; - is standard input")
+	f.Bool("all-topic-partitions", false, "every partition that needs an election")
+	return cmd
+}
+
+func rehearseDelete() *cobra.Command {
+	cmd := rehearseAction("delete --topic T", "Rehearse deleting topics", "delete --topic orders", readDelete)
+	cmd.Flags().StringArray("topic", nil, "topic name; may be repeated")
+	byZnodeFlag(cmd)
+	return cmd
+}
+
+func rehearseGrow() *cobra.Command {
+	cmd := rehearseAction("grow --topic T --partitions N", "Rehearse adding partitions", "grow --topic orders --partitions 12", readAlter)
+	f := cmd.Flags()
+	f.StringArray("topic", nil, "topic name; may be repeated")
+	cmdutil.NumberFlag[int32](f, "partitions", 0, "new number of partitions")
+	f.String("replica-assignment", "", "broker ids of all partitions, old and new, such as 1:2,2:1")
+	byZnodeFlag(cmd)
+	return cmd
+}

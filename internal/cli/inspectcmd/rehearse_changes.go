@@ -1,0 +1,73 @@
+package inspectcmd
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
+)
+
+// A changeReader returns the change that the flags of cmd describe, and sets the
+// options that belong to it. cmd is a subcommand of rehearse or the live command,
+// whose flags have the same names.
+type changeReader func(cmd *cobra.Command, o *rehearsal.Options) (rehearsal.Change, error)
+
+func readReassign(cmd *cobra.Command, o *rehearsal.Options) (rehearsal.Change, error) {
+	f := cmdutil.FlagsOf(cmd)
+	if o.Throttle = f.Number("throttle"); o.Throttle <= 0 && o.Throttle != clusteradmin.NoThrottle {
+		return nil, cmdutil.UsageError("--throttle %d: give at least 1 byte a second, or leave it out", o.Throttle)
+	}
+	moves, err := cmdutil.CheckPlanFile(cmd, &o.Findings)
+	if err == nil {
+		o.Sizes, err = cmdutil.ReadSizes(cmd)
+	}
+	return rehearsal.Reassign{Moves: moves, Additional: f.On("additional")}, err
+}
+
+func readCancel(cmd *cobra.Command, o *rehearsal.Options) (rehearsal.Change, error) {
+	if cmdutil.FlagsOf(cmd).Text(cmdutil.PlanFlag) == "" {
+		return rehearsal.Cancel{}, nil
+	}
+	moves, err := cmdutil.CheckPlanFile(cmd, &o.Findings)
+	if err == nil && len(moves)+len(o.Findings) == 0 {
+		return nil, cmdutil.UsageError("--%s names no partition; leave it out to cancel all moves", cmdutil.PlanFlag)
+	}
+	return rehearsal.Cancel{Partitions: clusteradmin.PartitionsOf(moves)}, err
+}
+
+func readElect(cmd *cobra.Command, _ *rehearsal.Options) (rehearsal.Change, error) {
+	f := cmdutil.FlagsOf(cmd)
+	tps, err := cmdutil.ElectionPartitions(cmd, f.Text("topic"), int32(f.Number("partition")), f.Text("path-to-json-file"), f.On("all-topic-partitions"))
+	return rehearsal.Elect{Partitions: tps, Unclean: cmd.Name() == "unclean"}, err
+}
+
+func readDelete(cmd *cobra.Command, _ *rehearsal.Options) (rehearsal.Change, error) {
+	names, err := cmdutil.FlagsOf(cmd).Topics()
+	return rehearsal.Delete{Topics: names, IfExists: cmdutil.FlagsOf(cmd).On("if-exists")}, err
+}
+
+func readAlter(cmd *cobra.Command, _ *rehearsal.Options) (_ rehearsal.Change, err error) {
+	f := cmdutil.FlagsOf(cmd)
+	c := rehearsal.Alter{Partitions: int32(f.Number("partitions"))}
+	for _, key := range f.List("delete-config") {
+		c.DeleteConfig = append(c.DeleteConfig, strings.TrimSpace(key))
+	}
+	if c.Topics, err = f.Topics(); err != nil {
+		return nil, err
+	}
+	if c.SetConfig, err = cmdutil.ParsePairs(f.List("config")); err != nil { // a list only in topics alter
+		return nil, err
+	}
+	switch c.Assignment, err = cmdutil.ParseRows(f.Text("replica-assignment")); {
+	case err != nil:
+		return nil, err
+	case c.Partitions == 0 && len(c.SetConfig)+len(c.DeleteConfig) == 0:
+		return nil, cmdutil.UsageError("nothing to change: give --partitions")
+	case c.Assignment != nil && len(c.Assignment) != int(c.Partitions):
+		return nil, cmdutil.UsageError("--replica-assignment has %d partitions, --partitions says %d", len(c.Assignment), c.Partitions)
+	}
+	return c, nil
+}

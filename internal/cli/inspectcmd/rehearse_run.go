@@ -1,0 +1,163 @@
+package inspectcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// rehearsalRun is one call of rehearse or of --dry-run=rehearse.
+type rehearsalRun struct {
+	from          *cmdutil.Source
+	options       rehearsal.Options
+	record, after string // file names
+}
+
+func (run *rehearsalRun) execute(cmd *cobra.Command, read changeReader) error {
+	began := time.Now()
+	if err := run.checkOutputs(cmd); err != nil {
+		return err
+	}
+	change, err := read(cmd, &run.options)
+	if err != nil {
+		return err
+	}
+	tree, from, err := run.copyTree(cmd)
+	if err != nil {
+		return reportUnread(cmd, from, err)
+	}
+	if run.options.Settings, err = cmdutil.RehearsalSettings(from.Config); err != nil {
+		return err
+	}
+	rep, err := run.rehearse(cmd, tree, change, from)
+	if err != nil {
+		return err
+	}
+	return cmdutil.PrintReport(cmd, cmdutil.FlagsOf(cmd).Text("output"), rep, rep.Exit, func(w io.Writer, style report.Style) error {
+		if err := rep.Print(w, style); err != nil {
+			return err
+		}
+		partitions := 0
+		for _, t := range rep.Cluster.Topics {
+			partitions += len(t.Partitions)
+		}
+		size := humanize.Counted(len(rep.Cluster.Topics), "topic") + ", " + humanize.Counted(partitions, "partition") + ", " + humanize.Counted(len(rep.Cluster.Brokers), "broker")
+		return report.PrintSummary(w, &rep.Header, size, time.Since(began))
+	})
+}
+
+// checkOutputs refuses to write to a file that another flag names.
+func (run *rehearsalRun) checkOutputs(cmd *cobra.Command) error {
+	f, flags := cmdutil.FlagsOf(cmd), []string{"after", "record", "snapshot", cmdutil.PlanFlag, "path-to-json-file", "sizes", "config"}
+	for i, output := range flags[:2] {
+		name := f.Text(output)
+		if name == "" {
+			continue
+		}
+		if dir, err := os.Stat(filepath.Dir(name)); name == "-" || err != nil || !dir.IsDir() {
+			return cmdutil.UsageError("--%s %s: name a file in a directory that exists", output, name)
+		}
+		a, err := os.Stat(name)
+		if err == nil && a.IsDir() {
+			return cmdutil.UsageError("--%s %s is a directory; name a file", output, name)
+		}
+		for _, other := range flags[i+1:] {
+			if b, _ := os.Stat(f.Text(other)); os.SameFile(a, b) || filepath.Clean(name) == filepath.Clean(f.Text(other)) {
+				return cmdutil.UsageError("--%s and --%s both name %s; choose another file", output, other, name)
+			}
+		}
+	}
+	return nil
+}
+
+var errNoCluster = errors.New("no Kafka cluster")
+
+// copyTree reads the cluster and closes the session. If connecting or reading
+// fails, from still describes the source.
+func (run *rehearsalRun) copyTree(cmd *cobra.Command) (tree *zkmeta.Tree, from *cmdutil.OpenSource, err error) {
+	ctx, cancel := context.WithTimeoutCause(cmd.Context(), run.from.Timeout, cmdutil.TimeLimit(run.from.Timeout))
+	defer cancel()
+	if from, err = run.from.Open(cmd); err != nil {
+		return nil, from, err
+	}
+	defer from.Close()
+	defer cmdutil.ShowProgress(cmd.ErrOrStderr(), "reading the cluster")()
+	switch tree, _ = from.Tree.(*zkmeta.Tree); {
+	case tree != nil:
+	case run.after != "":
+		tree, err = zkmeta.Copy(ctx, from.Tree, zkmeta.KafkaRoots())
+	default:
+		tree, err = rehearsal.ReadTree(ctx, from.Tree)
+	}
+	if err != nil {
+		return nil, from, cmdutil.TimedOut(ctx, errkind.Unreachable.Errorf("read the cluster: %w", err))
+	}
+	parent, _ := tree.Get(zkpaths.Brokers)
+	if _, ok := tree.Get(zkpaths.BrokerTopics); !ok && parent.Code == zkpaths.OK {
+		return nil, from, errkind.Unreachable.Errorf("%s%s has %w: %s is missing; check the chroot, or run doctor to find it",
+			from.Info.Address, from.Info.Chroot, errNoCluster, zkpaths.BrokerTopics)
+	}
+	return tree, from, nil
+}
+
+// reportUnread prints the JSON or YAML report for a source that could not be
+// read, and returns err. For people, the error says it all.
+func reportUnread(cmd *cobra.Command, from *cmdutil.OpenSource, err error) error {
+	exit, format := cmdutil.ExitStatus(cmd, err), cmdutil.FlagsOf(cmd).Text("output")
+	if errors.Is(err, errNoCluster) {
+		exit = report.NotACluster
+	}
+	if from == nil || exit == report.Usage || format == "table" {
+		return err
+	}
+	return cmp.Or(cmdutil.PrintData(cmd.OutOrStdout(), format, rehearsal.Unread(from.Info, exit, err), nil, nil), cmdutil.WithCode(exit.Code(), err))
+}
+
+// rehearse runs the rehearsal and writes the files of --record and --after.
+func (run *rehearsalRun) rehearse(cmd *cobra.Command, tree *zkmeta.Tree, change rehearsal.Change, from *cmdutil.OpenSource) (*rehearsal.Report, error) {
+	defer cmdutil.ShowProgress(cmd.ErrOrStderr(), "rehearsing")()
+	if run.record != "" {
+		_, absent := os.Lstat(run.record)
+		recorder, err := cluster.OpenRecorder(run.record, from.Log)
+		if err != nil {
+			return nil, errkind.Usage.Wrap(err)
+		}
+		defer func() {
+			if recorder.Close(); absent != nil && cmd.Context().Err() != nil {
+				_ = os.Remove(run.record) // the interruption is the error to report
+			}
+		}()
+		run.options.NewController = recorder.NewController
+	}
+	run.options.After, run.options.Connect, run.options.InferVersion = run.after != "", from.Connect, true
+	rep, err := rehearsal.Run(cmd.Context(), tree, change, run.options)
+	if err != nil {
+		return nil, err
+	}
+	rep.Source = from.Info.At(rep.Cluster.Zxid)
+	if rep.After != nil {
+		// A data folder also has the znodes of other applications.
+		if rep.After, err = snapshot.Take(cmd.Context(), rep.After, false); err == nil {
+			err = snapshot.Save(cmd.Context(), run.after, rep.After, snapshot.Header{Taken: from.Info.Taken})
+		}
+	} else if run.after != "" {
+		from.Log.WithField("path", run.after).Warn("--after is not written, because the rehearsal has no result")
+	}
+	return rep, err
+}

@@ -1,0 +1,64 @@
+package inspectcmd
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+)
+
+func snapshotSaveCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "save FILE", Short: "Write a cluster's metadata to a file", Args: fileArgs(1),
+		Long: `Writes one JSON line for each znode, sorted by path. FILE.gz is compressed, and
+- is standard output. The file has host names and topic names, but no
+credentials, passwords, ACLs or delegation tokens, so it is not a backup.
+
+If FILE is a snapshot already, that one is kept as FILE.old. Any other file with
+something in it is refused.`,
+		Example: `  zkcontroller snapshot save prod.jsonl.gz --zookeeper 127.0.0.1:2181/kafka
+  zkcontroller snapshot save prod.jsonl --snapshot /var/lib/zookeeper`,
+	}
+	from := cmdutil.SourceFlags(cmd)
+	consumers := cmd.Flags().Bool("consumers", false, "also save /consumers, the offsets of old consumers")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if cmdutil.IsSourceFile(args[0], cmdutil.FlagsOf(cmd).Text("snapshot")) {
+			return cmdutil.UsageError("%s is also the source, and a snapshot keeps only a part of it; choose another file", args[0])
+		}
+		var earlier string
+		if args[0] != "-" {
+			var err error
+			if earlier, err = snapshot.CheckSave(args[0]); errors.Is(err, snapshot.ErrOtherFile) {
+				return errkind.Refused.Wrap(err)
+			} else if err != nil {
+				return errkind.Other.Wrap(err)
+			}
+		}
+		t, h, err := takeFromSource(cmd, from, *consumers)
+		if err != nil {
+			return err
+		}
+		if file := args[0]; file == "-" {
+			err = snapshot.Write(cmd.Context(), cmd.OutOrStdout(), t, h)
+		} else {
+			stop := cmdutil.ShowProgress(cmd.ErrOrStderr(), "writing "+file)
+			err = snapshot.Save(cmd.Context(), file, t, h)
+			if stop(); err == nil {
+				if earlier != "" {
+					report.PrintLine(cmd.ErrOrStderr(), "the earlier", file, "is now", earlier)
+				}
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), "Saved %s to %s.\n", snapshot.Describe(t), file)
+			}
+		}
+		if err != nil {
+			return errkind.Other.Wrap(err)
+		}
+		return cmdutil.UnreadableError(snapshot.Unreadable(t), "the snapshot is incomplete")
+	}
+	return cmd
+}

@@ -1,0 +1,167 @@
+package servecmd
+
+import (
+	"context"
+
+	"github.com/sirupsen/logrus"
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+)
+
+func BrokerCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "broker", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run one or more emulated brokers", Args: cobra.NoArgs,
+		Long: `Emulated brokers register in ZooKeeper, follow a controller and report ISR
+changes as brokers of the chosen release do. They store and replicate records,
+and serve producers, consumers and groups. With --records=false they accept no
+records, but followers still leave and join the ISR.
+
+With --ids, several brokers run in one process on loopback. By default their
+leaders write ISR changes to ZooKeeper, as under protocols 2.4 to 2.7-IV1.
+
+With --config, a single broker emulates the release that
+inter.broker.protocol.version names (default 3.9; 2.4 to 2.7: like 2.8 under
+that version). Without broker.id it takes the id in log.dirs, or generates one.
+Kafka's keys for TLS, SASL and ACLs apply, and so does its JAAS file.
+With zookeeper.metadata.migration.enable=true it also registers with the KRaft
+quorum, and follows its controller once that takes over.
+
+Brokers need a controller. Add --controller to --config to make the broker a
+candidate, as Kafka's brokers are, or start "zkcontroller run" beside them.
+
+SIGINT or SIGTERM starts a controlled shutdown. A second signal ends it at once.`,
+		Example: `  # In place of kafka-server-start.sh.
+  zkcontroller broker --config server.properties --controller
+
+  # Three brokers on ports 9091 to 9093, for a controller that runs elsewhere.
+  zkcontroller broker --zookeeper 127.0.0.1:2181 --ids 1-3 --port-base 9090`,
+	}
+	var b brokerFlags
+	f := cmd.Flags()
+	cmdutil.ZooKeeperFlag(f)
+	f.StringVar(&b.idList, "ids", "", "broker ids and ranges, such as 1-3,7")
+	f.IntVar(&b.portBase, "port-base", 0, "broker N listens on 127.0.0.1, port base + N; 0 takes any free port")
+	f.StringVar(&b.profile, "profile", "2.6", "Kafka release to emulate, or A (2.3), B (2.6), C (3.9)")
+	cmdutil.KeyFlag(f, "rack", "broker.rack", "rack of all brokers")
+	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for the dashboard, faults, /metrics and probes")
+	f.BoolVar(&b.records, "records", true, "keep records: in log.dirs or, with --ids or without log.dirs, in memory")
+	f.BoolVar(&b.controller, "controller", false, "also take part in the controller election (with --config)")
+	b.record.add(f, "append ISR changes and their causes to this file as JSON Lines; with --controller, also controller events")
+	cmd.RunE = b.run
+	cmd.AddCommand(brokerFaultCommand())
+	return cmd
+}
+
+// brokerFlags are the flags of broker that set no key.
+type brokerFlags struct {
+	idList, profile     string
+	record              recordFlags
+	portBase            int
+	records, controller bool
+}
+
+func (b *brokerFlags) parts() configkeys.Parts {
+	switch {
+	case b.idList != "":
+		return configkeys.ZooKeeperClient | configkeys.ManyBrokers
+	case b.controller:
+		return configkeys.ZooKeeperClient | configkeys.OneBroker | configkeys.Controller
+	}
+	return configkeys.ZooKeeperClient | configkeys.OneBroker
+}
+
+func (b *brokerFlags) run(cmd *cobra.Command, _ []string) error {
+	if err := b.record.check(); err != nil {
+		return err
+	}
+	ctx := cmd.Context()
+	c, log, err := loadConfigFor(cmd, b.parts())
+	if err != nil {
+		return err
+	}
+	if err := cmdutil.NeedZooKeeper(c); err != nil {
+		return err
+	}
+	o, err := b.options(cmd, c, log)
+	if err != nil {
+		return err
+	}
+	if o.Brokers[0].Broker.ID < 0 {
+		if err := assignID(ctx, &o, reservedIDs(c)); err != nil {
+			return cmdutil.UnlessInterrupted(ctx, err)
+		}
+	}
+	defer tuneBrokers(o.Brokers[0].Broker.Logs != nil)()
+	all, err := assembly.NewBrokers(ctx, o)
+	if err != nil {
+		return cmdutil.UnlessInterrupted(ctx, err)
+	}
+	return all.Run(ctx)
+}
+
+func (b *brokerFlags) options(cmd *cobra.Command, c *config.Config, log logrus.FieldLogger) (assembly.BrokersOptions, error) {
+	var err error
+	o := assembly.BrokersOptions{Log: log, Admin: c.Admin, Record: b.record.path, RecordMax: int64(b.record.max)}
+	switch {
+	case b.idList != "" && c.BrokerID >= 0:
+		return o, cmdutil.UsageError("--ids and broker.id: give one")
+	case b.idList != "" && b.controller:
+		return o, cmdutil.UsageError("--controller requires --config; with --ids, start the controller separately (zkcontroller run)")
+	case b.idList != "":
+		o.Brokers, err = plansOfIDs(b.idList, b.portBase, b.profile, c)
+		o.Patience = idsShutdownTimeout // the default waits for controlled shutdown
+	case cmd.Flags().Changed("profile") || cmd.Flags().Changed("port-base"):
+		return o, cmdutil.UsageError("--profile and --port-base require --ids; with --config, set inter.broker.protocol.version and listeners")
+	case c.BrokerID < 0 && cmdutil.ConfigFile(cmd) == "" && len(c.Listeners) == 0:
+		return o, cmdutil.UsageError("no broker: give --ids, or --config with a server.properties")
+	default:
+		o.Brokers, err = planOfConfig(c)
+	}
+	if err != nil {
+		return o, err
+	}
+	if o.Security, err = nodeSecurity(c, b.parts()); err != nil {
+		return o, err
+	}
+	if b.records {
+		keepRecords(o.Brokers)
+	}
+	if o.ZooKeeper, err = cmdutil.StoreOptions(c, log); err != nil {
+		return o, err
+	}
+	if b.controller {
+		candidate, err := controllerOptions(c, log)
+		if err != nil {
+			return o, err
+		}
+		candidate.Record, candidate.RecordMax = o.Record, o.RecordMax
+		o.Candidate = &candidate
+	}
+	defaultsOfRelease(c, &o)
+	o.LogMemory = c.LogMemory
+	return o, nil
+}
+
+// assignID reads from log.dirs, or generates, the id of a broker without broker.id.
+func assignID(ctx context.Context, o *assembly.BrokersOptions, reserved int32) error {
+	p := &o.Brokers[0]
+	id, err := cluster.AssignBrokerID(ctx, o.ZooKeeper, p.LogDirs, reserved)
+	if err != nil {
+		return err
+	}
+	if len(p.LogDirs) == 0 {
+		o.Log.WithField("broker", int32(id)).Warn("the generated id will change at each restart; give broker.id or log.dirs to keep it")
+	}
+	p.Broker.ID = id
+	delete(p.Settings, "broker.id") // -1 would hide the assigned id
+	delete(p.Settings, "node.id")
+	if o.Candidate != nil {
+		o.Candidate.Rules.ID = id
+	}
+	return nil
+}

@@ -1,0 +1,357 @@
+package servecmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/sirupsen/logrus"
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+)
+
+// devController stands for the controller in faults, whichever broker has the role.
+const devController = 1000
+
+func DevCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "dev [flags] [-- CMD ARGS...]", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run a whole cluster in one process: ZooKeeper, controller, brokers", Args: cobra.ArbitraryArgs,
+		Long: `Runs ZooKeeper and emulated brokers, one of which is the controller, in one
+process. All listen on loopback, on free ports unless ports are given. "Ready"
+means that every broker knows every topic and all followers have caught up.
+
+dev runs until SIGINT or SIGTERM, and prints every change of a leader or an ISR
+with its cause. A second signal ends it at once. The dashboard shows the same in
+a browser, injects faults, and has guided stories on how Kafka works.
+
+A command after -- is run with the addresses in ZKC_ZOOKEEPER,
+ZKC_BOOTSTRAP_SERVERS and ZKC_ADMIN, and with zkcontroller in its PATH. dev
+passes signals on to it and ends with its status.
+
+--load starts from a snapshot, with emulated brokers of the same ids and racks
+and empty logs. The hosts in it are never contacted. --port-base then counts the
+brokers in the order of their ids, and the profile is 3.9 if topics have ids.
+
+--secure adds TLS, SASL and ACLs, and every port asks for credentials. Files
+for the users admin, alice and nobody are in the folder that dev prints. A
+command gets it in ZKC_SECURE_DIR, and admin's file in ZKC_CLIENT_PROPERTIES.
+The listeners SASL_SSL, SSL, SASL_PLAINTEXT and INTERNAL of a broker are 1000
+ports apart with --port-base.
+
+--kraft-migration starts in ZooKeeper mode too, with profile 3.9. "dev kraft"
+then migrates to a real KRaft controller from --kafka, and back. It needs Java.
+
+Kafka's keys for brokers and controller are read from the file of --config.`,
+		Example: `  zkcontroller dev --topic orders:6:3
+  zkcontroller dev --data-dir ./cluster --listen 2181 --port-base 19090
+  zkcontroller dev --secure --topic orders
+  zkcontroller dev --load prod.jsonl.gz
+  zkcontroller dev --kraft-migration --kafka /opt/kafka
+  zkcontroller dev --brokers 5 --topic orders -- zkcontroller topics list`,
+	}
+	d := dev{}
+	f := cmd.Flags()
+	f.IntVar(&d.brokers, "brokers", 3, "number of brokers; ids start at 1")
+	f.StringArrayVar(&d.topicTexts, "topic", nil, "NAME:PARTITIONS:RF of a topic to create; may be repeated")
+	f.StringVar(&d.dataDir, "data-dir", "", "directory that keeps znodes and records across runs (default: in memory)")
+	f.StringVar(&d.load, "load", "", "start with the brokers, topics and leaders of this snapshot `FILE`")
+	f.StringVar(&d.listen, "listen", "127.0.0.1:0", "HOST:PORT of ZooKeeper, or a port on loopback; port 0 takes any free one")
+	f.IntVar(&d.portBase, "port-base", 0, "broker N listens on 127.0.0.1, port base + N, the controller on the base; 0 takes any free ports")
+	f.BoolVar(&d.records, "records", true, "brokers keep records, and serve producers and consumers; in memory without --data-dir")
+	f.StringVar(&d.profile, "profile", "2.6", "Kafka release to emulate, or A (2.3), B (2.6), C (3.9)")
+	f.BoolVar(&d.secure, "secure", false, "require credentials on every port, and write files for clients")
+	f.DurationVar(&d.secureValid, "secure-valid", devsecurity.DefaultValidity, "lifetime of the certificates of --secure; each start issues new ones")
+	f.BoolVar(&d.kraft, "kraft-migration", false, "allow a migration to KRaft with dev kraft; requires --kafka")
+	f.StringVar(&d.kafka, "kafka", "", "`DIR` of an unpacked Apache Kafka 3.9, for --kraft-migration")
+	d.open = cmdutil.OpenFlag(cmd)
+	d.record.add(f, "append controller events and ISR changes to this file as JSON Lines")
+	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for dashboard, faults and /metrics; defaults to a free port")
+	cmdutil.KeyFlag(f, "lag-time-ms", "replica.lag.time.max.ms", "how long a follower may be behind before it leaves the ISR, in ms; the default depends on the release")
+	cmd.RunE = d.start
+	cmd.AddCommand(devKRaftCommand())
+	return cmd
+}
+
+// start reads the flags and the configuration, and runs the cluster.
+func (d *dev) start(cmd *cobra.Command, args []string) error {
+	if err := cmp.Or(d.record.check(), d.checkSecure(cmd), d.checkKRaft(cmd)); err != nil {
+		return err
+	}
+	if dash := cmd.ArgsLenAtDash(); len(args) > 0 && dash != 0 {
+		return cmdutil.UsageError("%s: a command to run must follow --", args[0])
+	}
+	d.began = time.Now()
+	c, log, err := loadConfigWith(cmd, configkeys.Dev|configkeys.Controller, d.loadSecurity)
+	if err != nil {
+		return err
+	}
+	if !c.Given("zkc.log.level") {
+		log.SetLevel(logrus.WarnLevel) // dev prints its own progress
+	}
+	d.config, d.admin, d.log = c, c.Admin, log
+	if d.admin == "" {
+		d.admin = "127.0.0.1:0"
+	}
+	if cmd.Flags().Changed("load") {
+		if err := d.readSnapshot(cmd); err != nil {
+			return err
+		}
+	}
+	if err := d.check(); err != nil {
+		return err
+	}
+	if d.secure {
+		remove, err := d.makeSecureDir()
+		if err != nil {
+			return unwritableSecureDir(err)
+		}
+		defer remove()
+	}
+	return d.run(cmd, args)
+}
+
+// dev is one run of the command.
+type dev struct {
+	brokers, portBase               int
+	topicTexts                      []string
+	dataDir, listen, profile, admin string
+	load, kafka                     string
+	records, kraft                  bool
+	open                            *bool
+	record                          recordFlags
+	config                          *config.Config
+	security                        *nodesecurity.Settings
+	log                             *logrus.Logger
+
+	secure      bool
+	secureValid time.Duration
+	secureKeys  map[string]string
+	secureDir   string                   // absolute
+	credentials *devsecurity.Credentials // nil without --secure
+
+	version kafka.ProtocolVersion
+	topics  []assembly.Topic
+	began   time.Time
+	loading atomic.Bool // --data-dir, until the cluster is ready
+	members snapshot.Members
+	saved   *zkmeta.Tree // of --load, until the server has it
+}
+
+// check validates and parses the flags.
+func (d *dev) check() (err error) {
+	if d.brokers < 1 || d.brokers >= devController {
+		return cmdutil.UsageError("--brokers %d: give 1 to %d", d.brokers, devController-1)
+	}
+	last := d.portBase + d.brokers
+	if d.secure {
+		last += devsecurity.PortSpan
+	}
+	if d.portBase < 0 || last > 65535 {
+		return cmdutil.UsageError("--port-base %d: broker %d would have port %d", d.portBase, d.brokers, last)
+	}
+	if d.version, err = parseProfile(d.profile); err != nil {
+		return err
+	}
+	for _, text := range d.topicTexts {
+		t, err := parseTopic(text)
+		if err != nil {
+			return err
+		}
+		if t.Replication > d.brokers {
+			return cmdutil.UsageError("--topic %s: %d replicas need as many brokers, there are %d", text, t.Replication, d.brokers)
+		}
+		d.topics = append(d.topics, t)
+	}
+	return nil
+}
+
+// parseTopic parses NAME[:PARTITIONS[:RF]]. Both numbers default to 1.
+func parseTopic(text string) (assembly.Topic, error) {
+	parts := strings.Split(text, ":")
+	t := assembly.Topic{Name: parts[0], Partitions: 1, Replication: 1}
+	var err error
+	if why := kafka.ValidTopicName(t.Name); why != "" {
+		err = errors.New(why)
+	} else if len(parts) > 3 {
+		err = errors.New("too many parts")
+	}
+	for i, n := range []*int{&t.Partitions, &t.Replication} {
+		if i+1 < len(parts) && err == nil {
+			*n, err = strconv.Atoi(parts[i+1])
+			if err == nil && (*n < 1 || *n > 100_000) {
+				err = fmt.Errorf("%d is out of range", *n)
+			}
+		}
+	}
+	if err != nil {
+		return t, cmdutil.UsageError("--topic %s: %w; give NAME:PARTITIONS:RF such as orders:6:3", text, err)
+	}
+	return t, nil
+}
+
+// run starts the cluster and stops it on a signal or, if there is a command, when that exits.
+func (d *dev) run(cmd *cobra.Command, command []string) error {
+	ctx := cmd.Context()
+	cfg, err := listenConfig(d.listen, d.dataDir)
+	if err == nil && d.load != "" {
+		err = d.loadTree(cmd, &cfg.Options)
+	}
+	if err != nil {
+		return err
+	}
+	if d.secure {
+		cfg.ClientAddr, cfg.SecureAddr, cfg.TLS = "", cfg.ClientAddr, d.credentials.SecureZooKeeper(&cfg.Options)
+	}
+	zk, err := StartZooKeeper(cfg, d.log)
+	if err != nil {
+		return err
+	}
+	defer zk.Close()
+	serving, end := zk.whileServing(ctx)
+	defer end()
+	d.loading.Store(d.dataDir != "")
+	defer tuneCluster(&d.loading)()
+	o := d.cluster(zk.server)
+	if d.kraft {
+		o.KRaft = &assembly.KRaftOptions{Kafka: d.kafka, ZooKeeper: zk.Address()}
+	}
+	changes := newISRChanges()
+	if len(command) == 0 {
+		o.ISRChanged, o.LeadershipChanged = changes.add, changes.addLeadership
+	}
+	cluster, err := d.startCluster(serving, o)
+	if err != nil {
+		return cmdutil.UnlessInterrupted(ctx, zk.cause(err))
+	}
+	defer cluster.Close()
+	d.setConnectFlags(cluster, zk)
+	out := cmd.OutOrStdout()
+	if len(command) > 0 {
+		out = cmd.ErrOrStderr() // stdout is the command's
+	}
+	d.printAddresses(out, zk, cluster, len(command) > 0)
+	if err := d.prepare(serving, out, zk, cluster); err != nil {
+		if err = zk.cause(err); len(command) > 0 {
+			return err
+		}
+		return cmdutil.UnlessInterrupted(ctx, err)
+	}
+	fmt.Fprintf(out, "Ready in %d ms.\n", time.Since(d.began).Milliseconds())
+	if *d.open {
+		cmdutil.OpenBrowser(d.dashboard(cluster), d.log)
+	}
+	if len(command) > 0 {
+		return runChild(cmd, command, append(d.secureVariables(), "ZKC_ZOOKEEPER="+zk.Address(), "ZKC_BOOTSTRAP_SERVERS="+strings.Join(cluster.Bootstrap(), ","),
+			cmdutil.AdminVariable+"="+cluster.Admin(), cmdutil.DevAdminVariable+"="+cluster.Admin()))
+	}
+	defer changes.printTo(out)()
+	select {
+	case <-ctx.Done():
+	case <-zk.failed.Done():
+		return context.Cause(zk.failed)
+	case <-cluster.Done():
+		return errors.Join(errors.New("all brokers have stopped"), cluster.Err())
+	}
+	return errors.Join(cluster.Close(), zk.Close())
+}
+
+// startCluster starts the brokers and, with --secure, writes the files that name their ports.
+func (d *dev) startCluster(ctx context.Context, o assembly.ClusterOptions) (*assembly.Cluster, error) {
+	if !d.secure {
+		return assembly.StartCluster(ctx, o)
+	}
+	if err := d.credentials.Prepare(ctx, &o); err != nil {
+		return nil, err
+	}
+	c, err := assembly.StartCluster(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.writeClientFiles(c); err != nil {
+		return nil, errors.Join(unwritableSecureDir(err), c.Close())
+	}
+	return c, nil
+}
+
+func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
+	o := assembly.ClusterOptions{Server: server, ControllerID: devController, Version: d.version, LogMemory: d.config.LogMemory, Admin: d.admin, Log: d.log}
+	o.Record, o.RecordMax = d.record.path, int64(d.record.max)
+	o.Rules, o.Security = new(controllerRules(d.config, d.version)), d.security
+	if d.config.Given("zookeeper.session.timeout.ms") {
+		o.SessionTimeout = d.config.ZooKeeperSession
+	}
+	port := func(n int) int {
+		if d.portBase == 0 {
+			return 0
+		}
+		return d.portBase + n
+	}
+	o.ControllerBind = net.JoinHostPort("127.0.0.1", strconv.Itoa(port(0)))
+	for n := 1; n <= d.brokers; n++ {
+		b := d.broker(n)
+		p := assembly.LocalBroker(b.ID, "127.0.0.1", port(n), d.version)
+		p.Broker.Rack, p.Broker.HasRack = b.Rack, b.HasRack
+		p.Settings = sharedSettings(d.config, configkeys.Dev)
+		maps.Copy(p.Settings, d.secureKeys)
+		setReplicaTimes(d.config, &p.Broker)
+		if d.records {
+			p.KeepRecords()
+		}
+		if d.records && d.dataDir != "" {
+			p.LikeReal = true // writes and checks meta.properties
+			p.LogDirs = []string{filepath.Join(d.dataDir, fmt.Sprintf("broker-%d", b.ID))}
+			p.Broker.Logs.Dirs = p.LogDirs
+		}
+		o.Brokers = append(o.Brokers, p)
+	}
+	if d.load != "" {
+		d.matchSnapshot(&o)
+	}
+	return o
+}
+
+// broker returns the id and rack of the nth broker, counting from 1.
+func (d *dev) broker(n int) kafka.Broker {
+	if d.load != "" {
+		return d.members.Up[n-1]
+	}
+	return kafka.Broker{ID: kafka.BrokerID(n)}
+}
+
+// prepare waits for the cluster, and creates the topics that are not there yet.
+func (d *dev) prepare(ctx context.Context, out io.Writer, zk *ZooKeeper, c *assembly.Cluster) error {
+	if err := c.Ready(ctx); err != nil {
+		return err
+	}
+	d.loading.Store(false)
+	for _, t := range d.topics {
+		err := c.CreateTopic(ctx, t)
+		if errors.Is(err, kafka.TopicAlreadyExists) {
+			if why := d.printTopicMismatch(out, zk, t); why != nil {
+				d.log.WithError(why).WithField("topic", t.Name).Warn("the topic exists, but cannot be compared with --topic")
+			}
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}

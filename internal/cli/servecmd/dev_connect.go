@@ -1,0 +1,19 @@
+package servecmd
+
+import (
+	"path/filepath"
+
+	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
+)
+
+// setConnectFlags tells the cluster how tools reach it, for the commands that the dashboard shows.
+func (d *dev) setConnectFlags(c *assembly.Cluster, zk *ZooKeeper) {
+	flags := cluster.ConnectFlags{ZooKeeper: zk.Address()}
+	if d.secure {
+		flags.ZooKeeperTLSFile = filepath.Join(d.secureDir, devsecurity.ZooKeeperFile)
+		flags.ClientFile = filepath.Join(d.secureDir, devsecurity.AdminFile)
+	}
+	cluster.SetConnectFlags(c, flags)
+}

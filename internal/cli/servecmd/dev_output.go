@@ -1,0 +1,140 @@
+package servecmd
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+)
+
+// printAddresses prints the cluster's addresses and, unless brief, commands to try.
+func (d *dev) printAddresses(w io.Writer, server *ZooKeeper, c *assembly.Cluster, brief bool) {
+	zk, bootstrap := server.Address(), c.Bootstrap()
+	fmt.Fprintf(w, "ZooKeeper   %s\nBrokers     %s\nController  %s\nFaults      %s (also /metrics)\n", zk, strings.Join(bootstrap, ","), c.Controller(), c.Admin())
+	fmt.Fprintf(w, "Dashboard   %s\nEmulating   Kafka %s (--profile)\n", d.dashboard(c), releaseOfProfile(d.profile))
+	if d.secure {
+		for _, name := range []string{devsecurity.SSL, devsecurity.SASLPlaintext, devsecurity.Internal} {
+			fmt.Fprintf(w, "Listener    %s %s (controller %s)\n", name, strings.Join(c.BootstrapOn(name), ","), c.ControllerOn(name))
+		}
+		fmt.Fprintf(w, "Credentials %s (certificates expire %s)\n", d.secureDir, d.credentials.Expiry().Format(time.RFC3339))
+	}
+	if brief {
+		return
+	}
+	login := d.fileFlag(cmdutil.CommandConfig, devsecurity.AdminFile)
+	zk += d.fileFlag(cmdutil.ZKTLSFlag, devsecurity.ZooKeeperFile)
+	me, victim := invocation(), d.broker(min(2, d.brokers)).ID
+	fmt.Fprintf(w, "\nTry in another terminal:\n")
+	if d.kraft {
+		fmt.Fprintf(w, "  %[1]s dev kraft migrate --admin %[2]s\n  %[1]s dev kraft rollback --admin %[2]s\n", me, c.Admin())
+	}
+	for _, line := range []string{
+		"topics create --bootstrap-server " + bootstrap[0] + login + fmt.Sprintf(" --topic %s --partitions 3 --replication-factor %d", d.freeName(server.server), min(2, d.brokers)),
+		"topics describe --zookeeper " + zk,
+		fmt.Sprintf("broker fault --admin %s --broker %d --op kill", c.Admin()+login, victim),
+		fmt.Sprintf("broker fault --admin %s --broker %d --op restart", c.Admin()+login, victim),
+		"status --watch --zookeeper " + zk, // last: it does not end
+	} {
+		fmt.Fprintf(w, "  %s %s\n", me, line)
+	}
+	kept := "nothing is kept"
+	if d.dataDir != "" {
+		kept = "everything stays in " + d.dataDir
+	}
+	fmt.Fprintf(w, "Ctrl-C stops the cluster; %s.\n\n", kept)
+}
+
+// dashboard returns the address of the dashboard.
+func (d *dev) dashboard(c *assembly.Cluster) string {
+	if d.security != nil && d.security.Admin != nil {
+		return "https://" + c.Admin() + "/"
+	}
+	return "http://" + c.Admin() + "/"
+}
+
+// fileFlag returns a space and a flag that names a file of --secure, or "" without --secure.
+func (d *dev) fileFlag(flag, file string) string {
+	if !d.secure {
+		return ""
+	}
+	return " --" + flag + " " + quotePath(filepath.Join(d.secureDir, file))
+}
+
+// freeName returns a topic name that neither exists nor appears in --topic.
+func (d *dev) freeName(server *zkserver.Server) string {
+	for n := 1; ; n++ {
+		name := "orders"
+		if n > 1 {
+			name += strconv.Itoa(n)
+		}
+		code := zkserver.OK
+		server.Look(func(t *zkserver.Tree) { _, code = t.Exists(zkserver.Who{}, zkpaths.TopicPath(name)) })
+		if code != zkserver.OK && !slices.ContainsFunc(d.topics, func(t assembly.Topic) bool { return t.Name == name }) {
+			return name
+		}
+	}
+}
+
+// printTopicMismatch prints how an existing topic differs from its --topic flag.
+func (d *dev) printTopicMismatch(w io.Writer, zk *ZooKeeper, want assembly.Topic) error {
+	var data []byte
+	zk.server.Look(func(t *zkserver.Tree) { data, _, _ = t.GetData(zkserver.Who{}, zkpaths.TopicPath(want.Name)) })
+	kept, err := zkpaths.DecodeTopic(want.Name, data)
+	if err != nil {
+		return err
+	}
+	n := len(kept.Partitions)
+	switch {
+	case n < want.Partitions:
+		fmt.Fprintf(w, "Topic %s exists with a partition count of %d, not %d. To add partitions:\n  %s topics alter --zookeeper %s --topic %s --partitions %d\n",
+			want.Name, n, want.Partitions, invocation(), zk.Address()+d.fileFlag(cmdutil.ZKTLSFlag, devsecurity.ZooKeeperFile), want.Name, want.Partitions)
+	case n > want.Partitions:
+		fmt.Fprintf(w, "Topic %s exists with a partition count of %d, not %d. Partitions cannot be removed.\n", want.Name, n, want.Partitions)
+	}
+	if n > 0 && len(kept.Partitions[0].Replicas) != want.Replication {
+		fmt.Fprintf(w, "Topic %s exists with a replication factor of %d, not %d. To change it, see:\n  %s reassign execute --help\n",
+			want.Name, len(kept.Partitions[0].Replicas), want.Replication, invocation())
+	}
+	return nil
+}
+
+// invocation returns the shell command that starts this program.
+func invocation() string {
+	info, _ := debug.ReadBuildInfo()
+	return invocationOf(os.Args[0], info)
+}
+
+func invocationOf(path string, info *debug.BuildInfo) string {
+	// go run starts the program in a temporary folder first, later in the build cache.
+	goRun := regexp.MustCompile(`/(go-build\d+/b\d+/exe|[0-9a-f]{64}-d)/[^/]+$`)
+	switch {
+	case info == nil || !goRun.MatchString(filepath.ToSlash(path)):
+		return quotePath(path)
+	case info.Main.Sum != "": // a downloaded module, not a clone
+		return "go run " + info.Path + "@" + info.Main.Version
+	}
+	if _, err := os.Stat("cmd/zkcontroller"); err != nil {
+		return "go run " + info.Path // works in every folder of the clone
+	}
+	return "go run ./cmd/zkcontroller"
+}
+
+// quotePath returns path as one word for a shell.
+func quotePath(path string) string {
+	if strings.ContainsAny(path, " '\"$&();") {
+		return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+	}
+	return path
+}

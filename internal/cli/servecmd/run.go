@@ -1,0 +1,149 @@
+package servecmd
+
+import (
+	"cmp"
+	"net"
+	"strconv"
+
+	"github.com/sirupsen/logrus"
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+func RunCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "run", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run a controller, active or standby", Args: cobra.NoArgs,
+		Long: `Takes part in the election for /controller and controls the cluster while
+elected. Without --listener it is hidden: it accepts no requests from brokers
+or clients, which is enough for brokers before 2.7-IV2.
+
+Before it takes the role, it asks the brokers for the settings that a
+controller applies, and adopts those that you did not set. It stays on standby,
+and logs why, if it would harm the cluster. See docs/running.md.
+
+For a cluster with TLS, SASL or ACLs, put the brokers' security keys into the
+file of --config.
+
+On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
+		Example: `  # Take the role from Kafka's controller. Brokers must reach the listener.
+  zkcontroller run --zookeeper 127.0.0.1:2181 --broker-id 1000 \
+    --listener PLAINTEXT://127.0.0.1:9090 --take-over
+
+  # Hidden, for brokers of 2.4.
+  zkcontroller run --zookeeper 127.0.0.1:2181 --broker-id 1000 \
+    --inter-broker-protocol-version 2.4
+
+  # With Kafka's keys in a file, and with metrics.
+  zkcontroller run --config controller.properties --admin 127.0.0.1:9097`,
+	}
+	f := cmd.Flags()
+	cmdutil.ZooKeeperFlag(f)
+	cmdutil.KeyFlag(f, "broker-id", "broker.id", "the controller's id; no broker may have it")
+	cmdutil.KeyFlag(f, "listener", "listeners", "NAME://HOST:PORT, comma-separated")
+	cmdutil.KeyFlag(f, "advertised-listener", "advertised.listeners", "address published to brokers and clients; defaults to the listener")
+	cmdutil.KeyFlag(f, "rack", "broker.rack", "rack published with the listener")
+	cmdutil.KeyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "such as 2.4, 2.7-IV2, 0.10.2.2; defaults to the brokers', or else 3.9")
+	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for the dashboard, /metrics, /livez, /readyz and pprof")
+	cmdutil.KeyFlag(f, "zk-batch", "zkc.zk.batch", "writes per ZooKeeper transaction; 1 writes in the same order as Kafka")
+	takeOver := f.Bool("take-over", false, "take the role from the present controller, once; never from a KRaft controller")
+	register := f.Bool("register", false, "appear below /brokers/ids while elected, which brokers up to 2.8 need for a controlled shutdown")
+	allowUnsafe := f.Bool("allow-unsafe", false, "take the role even if that would harm the cluster, and only warn")
+	var record recordFlags
+	record.add(f, "append every event to this file as JSON Lines")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if err := record.check(); err != nil {
+			return err
+		}
+		const parts = configkeys.Run | configkeys.Controller | configkeys.ZooKeeperClient
+		c, log, err := loadConfigFor(cmd, parts)
+		if err != nil {
+			return err
+		}
+		if err := cmdutil.NeedZooKeeper(c); err != nil {
+			return err
+		}
+		if c.BrokerID < 0 {
+			return cmdutil.UsageError("no id: give --broker-id or broker.id, one that no broker has")
+		}
+		if *register && len(c.Listeners) == 0 {
+			return cmdutil.UsageError("--register needs an address to register: give --listener")
+		}
+		o, err := controllerOptions(c, log)
+		if err != nil {
+			return err
+		}
+		o.Rules.TakeOver, o.Rules.Register = *takeOver, *register
+		o.Preflight, o.AllowUnsafe = true, *allowUnsafe
+		if o.Security, err = nodeSecurity(c, parts); err != nil {
+			return err
+		}
+		o.Record, o.RecordMax = record.path, int64(record.max)
+		o.Listeners, o.Admin, o.Settings = controllerListeners(c), c.Admin, brokerSettings(c)
+		controller, err := assembly.NewController(cmd.Context(), o)
+		if err != nil {
+			return cmdutil.UnlessInterrupted(cmd.Context(), err)
+		}
+		return runAsService(cmd.Context(), log, controller.Run)
+	}
+	return cmd
+}
+
+// controllerOptions returns a controller's options without listeners, since a controller
+// inside a broker has none of its own.
+func controllerOptions(c *config.Config, log logrus.FieldLogger) (assembly.ControllerOptions, error) {
+	v, err := cmdutil.ProtocolVersion(c)
+	if err != nil {
+		return assembly.ControllerOptions{}, err
+	}
+	store, err := cmdutil.StoreOptions(c, log)
+	if err != nil {
+		return assembly.ControllerOptions{}, err
+	}
+	rules := controllerRules(c, v)
+	rules.ControlListener = cmp.Or(c.ControlPlaneListener, c.InterBrokerListener) // where brokers are addressed
+	rules.KafkaOrder = c.ZKBatch == 1
+	return assembly.ControllerOptions{Rules: rules, ZooKeeper: store, Rack: c.Rack, Log: log}, nil
+}
+
+// controllerRules returns the controller settings that run, broker and dev share.
+func controllerRules(c *config.Config, v kafka.ProtocolVersion) controller.Options {
+	tiered, _ := kafka.ParseBool(c.Lookup(tieredStorage).Value)
+	return controller.Options{
+		ID: kafka.BrokerID(c.BrokerID), Version: v,
+		UncleanElection: c.UncleanElection, DeleteTopics: c.DeleteTopics, DeletionLinger: c.DeletionLinger,
+		AutoRebalance: c.AutoRebalance, ImbalancePercent: c.ImbalancePercent, ImbalanceCheck: c.ImbalanceCheck,
+		DefaultPartitions: c.NumPartitions, DefaultReplication: c.DefaultReplication, TieredStorage: tiered,
+	}
+}
+
+// tieredStorage is the key that enables tiered storage on Kafka's brokers. Without it they
+// fail to start once a topic uses tiered storage.
+const tieredStorage = "remote.log.storage.system.enable"
+
+// controllerListeners returns the listeners with their advertised addresses.
+func controllerListeners(c *config.Config) []assembly.Listener {
+	var served []assembly.Listener
+	for _, l := range c.Listeners {
+		s := assembly.Listener{Name: l.Name, Bind: hostPort(l)}
+		for _, a := range c.AdvertisedListeners {
+			if a.Name == l.Name {
+				s.Advertise = append(s.Advertise, endpointOf(a))
+			}
+		}
+		served = append(served, s)
+	}
+	return served
+}
+
+func endpointOf(e config.Endpoint) kafka.Endpoint {
+	protocol, _ := kafka.ParseSecurityProtocol(e.Protocol) // config.Load has checked it
+	return kafka.Endpoint{Listener: e.Name, Protocol: protocol, Host: e.Host, Port: int32(e.Port)}
+}
+
+func hostPort(e config.Endpoint) string { return net.JoinHostPort(e.Host, strconv.Itoa(e.Port)) }

@@ -1,0 +1,82 @@
+package clusteradmin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Admin is a cluster as the tools see it. Every command is written once
+// on top of it; ByZnode (--zookeeper) and ByRequest (--bootstrap-server)
+// implement it.
+type Admin interface {
+	Reader
+	topicAdmin
+	partitionAdmin
+
+	Identity(ctx context.Context) (Identity, error)
+	// CheckWritable returns an error if this implementation cannot change the cluster now.
+	CheckWritable(ctx context.Context) error
+	// DryRun returns an admin that checks changes without making them.
+	DryRun() Admin
+}
+
+type Reader interface {
+	Brokers(ctx context.Context) ([]reassign.BrokerRack, error)
+	// ListTopics returns all topics by name; only Name and Deleting are sure to be set.
+	ListTopics(ctx context.Context) ([]Topic, error)
+	// DescribeTopics returns those of the named topics that exist, or all topics. If ACLs hide a
+	// named topic, it returns the topics together with an error that satisfies NotAuthorized.
+	DescribeTopics(ctx context.Context, names []string, all bool) ([]Topic, error)
+	// AddDetails adds configurations and moves, where describe left them out.
+	AddDetails(ctx context.Context, topics []Topic) error
+	// MinISR returns min.insync.replicas for the topics whose value can be seen.
+	MinISR(ctx context.Context, topics []Topic) (map[string]int, error)
+	ListMoves(ctx context.Context) ([]Move, error)
+	Status(ctx context.Context) (*Status, error)
+	// CheckHealth fails if there is no controller, or if broker is not negative and not
+	// registered.
+	CheckHealth(ctx context.Context, broker kafka.BrokerID) error
+}
+
+type topicAdmin interface {
+	CreateTopic(ctx context.Context, t NewTopic) error
+	AddPartitions(ctx context.Context, topic string, count int, rows [][]kafka.BrokerID) error
+	AlterConfig(ctx context.Context, topic string, set map[string]string, drop []string) error
+	DeleteTopic(ctx context.Context, topic string) error
+}
+
+type partitionAdmin interface {
+	// CheckMoves applies the checks that are specific to this implementation.
+	CheckMoves(ctx context.Context, moves []zkpaths.Reassignment, topics TopicIndex, additional bool) error
+	StartMoves(ctx context.Context, moves []zkpaths.Reassignment) ([]Result, error)
+	CancelMoves(ctx context.Context, moves []Move) ([]Result, error)
+	Elect(ctx context.Context, e Election) ([]Result, error)
+
+	// configuredBrokers returns the brokers that may have throttles to remove.
+	configuredBrokers(ctx context.Context) ([]entity, error)
+	// editThrottles applies edit to each entity. One that fails does not stop the
+	// others, and the edits that were made are returned along with the error.
+	editThrottles(ctx context.Context, entities []entity, edit editFunc) ([]configEdit, error)
+}
+
+// NewTopic is a topic to create. A count of -1 selects the default.
+type NewTopic struct {
+	Name              string
+	Partitions        int
+	ReplicationFactor int
+	Assignment        [][]kafka.BrokerID // one per partition; nil is automatic
+	Config            map[string]string
+	ID                kafka.TopicID // only by znode; zero is a random one
+}
+
+var (
+	ErrTopicExists   = errors.New("the topic exists already")
+	errTopicDeleting = fmt.Errorf("%w and is marked for deletion; wait until it is gone", ErrTopicExists)
+	ErrTopicMissing  = errors.New("there is no such topic")
+	errNoController  = errors.New("there is no controller")
+)

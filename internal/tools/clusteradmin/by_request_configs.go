@@ -1,0 +1,194 @@
+package clusteradmin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// resource returns the entity as requests name it.
+func (e entity) resource() (kmsg.ConfigResourceType, string) {
+	if e.topic != "" {
+		return kmsg.ConfigResourceTypeTopic, e.topic
+	}
+	return kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(e.broker))
+}
+
+// hiddenValue stands for a value that is set but not shown. Brokers on ZooKeeper
+// hide their throttle rates like passwords.
+const hiddenValue = "(hidden)"
+
+type configEntry = kmsg.DescribeConfigsResponseResourceConfig
+
+// isOverride reports whether a key is set on the entity itself, not inherited.
+func isOverride(e entity, c configEntry) bool {
+	switch {
+	case c.Source < 0: // version 0 has no source
+		return !c.IsDefault
+	case e.topic != "":
+		return c.Source == kmsg.ConfigSourceDynamicTopicConfig
+	}
+	return c.Source == kmsg.ConfigSourceDynamicBrokerConfig
+}
+
+// describeConfigs returns the entries that keep selects among keys (nil is all),
+// for entities of one kind. Those that it returns are good even along with an error.
+func describeConfigs(ctx context.Context, node requester, entities []entity, keys []string, keep func(entity, configEntry) bool) (_ map[entity]map[string]string, failed error) {
+	settings := map[entity]map[string]string{}
+	for chunk := range slices.Chunk(entities, 1000) { // the response has kilobytes for each topic
+		req, byName := kmsg.NewPtrDescribeConfigsRequest(), map[string]entity{}
+		for _, e := range chunk {
+			kind, name := e.resource()
+			byName[name] = e
+			req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kind, ResourceName: name, ConfigNames: keys})
+		}
+		resp, err := ask[*kmsg.DescribeConfigsResponse](ctx, node, req)
+		if err != nil {
+			return settings, fmt.Errorf("configuration of %s: %w", humanize.List(chunk), err)
+		}
+		for _, r := range resp.Resources {
+			e := byName[r.ResourceName]
+			if err := answerError(resp, r.ErrorCode, r.ErrorMessage); err != nil {
+				failed = cmp.Or(failed, fmt.Errorf("configuration of %s: %w", e, err))
+				continue
+			}
+			settings[e] = map[string]string{}
+			for _, c := range r.Configs {
+				if keep(e, c) {
+					settings[e][c.Name] = *cmp.Or(c.Value, new(hiddenValue))
+				}
+			}
+		}
+	}
+	return settings, failed
+}
+
+func alteration(e entity, set map[string]string, drop []string) (r kmsg.IncrementalAlterConfigsRequestResource) {
+	r.ResourceType, r.ResourceName = e.resource()
+	for key, value := range set {
+		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpSet, Value: &value})
+	}
+	for _, key := range drop {
+		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpDelete})
+	}
+	return r
+}
+
+// alterConfigs returns the answer for each resource, by its name.
+func (a ByRequest) alterConfigs(ctx context.Context, node requester, resources []kmsg.IncrementalAlterConfigsRequestResource) (map[string]error, error) {
+	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	req.Resources, req.ValidateOnly = resources, a.validateOnly
+	resp, err := ask[*kmsg.IncrementalAlterConfigsResponse](ctx, node, req)
+	if err != nil {
+		return nil, err
+	}
+	if len(resp.Resources) != len(resources) {
+		return nil, fmt.Errorf("the response has %d resources, the request %d", len(resp.Resources), len(resources))
+	}
+	refusals := map[string]error{}
+	for _, r := range resp.Resources {
+		refusals[r.ResourceName] = answerError(resp, r.ErrorCode, r.ErrorMessage)
+	}
+	return refusals, nil
+}
+
+// configuredBrokers leaves out brokers that are too old to be configured by request.
+func (a ByRequest) configuredBrokers(ctx context.Context) (entities []entity, _ error) {
+	brokers, err := a.Brokers(ctx)
+	for _, b := range brokers {
+		// editThrottles reports a broker that does not answer, and goes on.
+		if ok, err := offers(ctx, a.Client.Broker(int(b.ID)), kmsg.IncrementalAlterConfigs); ok || err != nil {
+			entities = append(entities, entity{broker: b.ID})
+		}
+	}
+	return entities, err
+}
+
+// editThrottles asks each broker about itself, and one node about all topics.
+func (a ByRequest) editThrottles(ctx context.Context, entities []entity, edit editFunc) (done []configEdit, failed error) {
+	controller, err := a.controller(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var topics []entity
+	for _, e := range entities {
+		if e.topic != "" {
+			topics = append(topics, e)
+			continue
+		}
+		edits, err := a.editThrottlesAt(ctx, a.Client.Broker(int(e.broker)), []entity{e}, edit)
+		done, failed = append(done, edits...), errors.Join(failed, err)
+	}
+	edits, err := a.editThrottlesAt(ctx, controller, topics, edit)
+	return append(done, edits...), errors.Join(failed, err)
+}
+
+func (a ByRequest) editThrottlesAt(ctx context.Context, node requester, entities []entity, edit editFunc) (done []configEdit, _ error) {
+	settings, failed := describeConfigs(ctx, node, entities, throttleKeys, isOverride)
+	var edits []configEdit
+	var resources []kmsg.IncrementalAlterConfigsRequestResource
+	for _, e := range entities {
+		before, read := settings[e]
+		c, changed := edit.try(e, e.String(), before)
+		if !read || !changed {
+			continue
+		}
+		set := maps.Clone(c.after)
+		maps.DeleteFunc(set, func(key, value string) bool { return before[key] == value })
+		drop := slices.DeleteFunc(slices.Sorted(maps.Keys(before)), func(key string) bool { _, stays := c.after[key]; return stays })
+		edits, resources = append(edits, c), append(resources, alteration(e, set, drop))
+	}
+	if edits == nil {
+		return nil, failed
+	}
+	refusals, err := a.alterConfigs(ctx, node, resources)
+	if err != nil {
+		return nil, fmt.Errorf("throttles of %s: %w", humanize.List(entities), err)
+	}
+	for i, c := range edits {
+		if err := refusals[resources[i].ResourceName]; err != nil {
+			failed = cmp.Or(failed, fmt.Errorf("throttles of %s: %w", c.entity, err))
+		} else {
+			done = append(done, c)
+		}
+	}
+	return done, failed
+}
+
+// MinISR asks a leader of each topic, since the default comes from its own file.
+func (a ByRequest) MinISR(ctx context.Context, topics []Topic) (map[string]int, error) {
+	byLeader := map[kafka.BrokerID][]entity{}
+	for _, t := range topics {
+		if leader := t.AnyLeader(); leader >= 0 {
+			byLeader[leader] = append(byLeader[leader], entity{topic: t.Name})
+		}
+	}
+	least := map[string]int{}
+	inherited := func(entity, configEntry) bool { return true }
+	for leader, entities := range byLeader {
+		settings, err := describeConfigs(ctx, a.Client.Broker(int(leader)), entities, []string{MinISRKey}, inherited)
+		if errkind.Of(err) == errkind.Unreachable { // the leader has just died
+			settings, err = describeConfigs(ctx, a.Client, entities, []string{MinISRKey}, inherited)
+		}
+		if err != nil {
+			return nil, err
+		}
+		for e, values := range settings {
+			if n, err := strconv.Atoi(strings.TrimSpace(values[MinISRKey])); err == nil {
+				least[e.topic] = n
+			}
+		}
+	}
+	return least, nil
+}

@@ -1,0 +1,147 @@
+package clusteradmin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// errMovesUnknown means that no node can be asked about reassignments.
+var errMovesUnknown = errkind.Unreachable.Wrap(errors.New("the brokers know of no controller that answers requests about moves (Kafka 2.4 or later, or run --listener); use --zookeeper"))
+
+func (a ByRequest) ListMoves(ctx context.Context) ([]Move, error) {
+	nodes, err := a.nodes(ctx)
+	if err != nil || nodes.ControllerID < 0 {
+		return nil, cmp.Or(err, errMovesUnknown)
+	}
+	// An error is left to the request below, which follows a controller that moved.
+	if ok, err := offers(ctx, a.Client.Broker(int(nodes.ControllerID)), kmsg.ListPartitionReassignments); err == nil && !ok {
+		return nil, errMovesUnknown
+	}
+	req := kmsg.NewPtrListPartitionReassignmentsRequest()
+	req.TimeoutMillis = a.millis()
+	resp, err := ask[*kmsg.ListPartitionReassignmentsResponse](ctx, a.Client, req)
+	if err != nil {
+		return nil, err
+	}
+	var out []Move
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			out = append(out, moveOf(kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition},
+				kafka.ReplicaAssignment{Replicas: ids(p.Replicas), Adding: ids(p.AddingReplicas), Removing: ids(p.RemovingReplicas)}))
+		}
+	}
+	slices.SortFunc(out, func(a, b Move) int { return a.topicPartition.Compare(b.topicPartition) })
+	return out, answerError(resp, resp.ErrorCode, resp.ErrorMessage)
+}
+
+// CheckMoves requires --additional while any move is in progress, as Kafka's tool does.
+func (a ByRequest) CheckMoves(ctx context.Context, _ []zkpaths.Reassignment, _ TopicIndex, additional bool) error {
+	if additional {
+		return nil
+	}
+	moving, err := a.ListMoves(ctx)
+	if err != nil || len(moving) == 0 {
+		return err
+	}
+	names := make([]string, len(moving))
+	for i, o := range moving {
+		names[i] = o.Partition
+	}
+	return errkind.Refused.Errorf("%s: moves are in progress; --additional starts more beside them", humanize.List(names))
+}
+
+func (a ByRequest) StartMoves(ctx context.Context, moves []zkpaths.Reassignment) ([]Result, error) {
+	return a.alterReassignments(ctx, moves, "started")
+}
+
+func (a ByRequest) CancelMoves(ctx context.Context, moves []Move) ([]Result, error) {
+	cancels := make([]zkpaths.Reassignment, len(moves))
+	for i, o := range moves {
+		cancels[i].Partition = o.topicPartition
+	}
+	return a.alterReassignments(ctx, cancels, "canceled")
+}
+
+// alterReassignments asks the controller; a move without replicas is a cancel.
+func (a ByRequest) alterReassignments(ctx context.Context, moves []zkpaths.Reassignment, done string) ([]Result, error) {
+	if a.validateOnly { // the request has no such field
+		return allResults(PartitionsOf(moves), done), nil
+	}
+	byTopic := map[string][]kmsg.AlterPartitionAssignmentsRequestTopicPartition{}
+	for _, m := range moves {
+		p := kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: m.Partition.Partition}
+		if m.Replicas != nil {
+			p.Replicas = numbers(m.Replicas)
+		}
+		byTopic[m.Partition.Topic] = append(byTopic[m.Partition.Topic], p)
+	}
+	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	req.TimeoutMillis = a.millis()
+	for _, name := range TopicsOf(PartitionsOf(moves)) {
+		req.Topics = append(req.Topics, kmsg.AlterPartitionAssignmentsRequestTopic{Topic: name, Partitions: byTopic[name]})
+	}
+	resp, err := ask[*kmsg.AlterPartitionAssignmentsResponse](ctx, a.Client, req)
+	if err != nil {
+		return nil, err
+	}
+	if err := answerError(resp, resp.ErrorCode, resp.ErrorMessage); err != nil {
+		return nil, err
+	}
+	var results []Result
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
+			results = append(results, ResultOf(tp.String(), done, answerError(resp, p.ErrorCode, p.ErrorMessage)))
+		}
+	}
+	return results, nil
+}
+
+// Elect leaves the decision to the controller, since the metadata behind e may be stale.
+func (a ByRequest) Elect(ctx context.Context, e Election) ([]Result, error) {
+	if a.validateOnly { // the request has no such field
+		return e.expected, nil
+	}
+	resp, err := ask[*kmsg.ElectLeadersResponse](ctx, a.Client, a.electionRequest(e))
+	if err != nil {
+		return nil, err
+	}
+	if err := answerError(resp, resp.ErrorCode, nil); err != nil {
+		return nil, err
+	}
+	var results []Result
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
+			results = append(results, electionResult(tp, "elected", answerError(resp, p.ErrorCode, p.ErrorMessage)))
+		}
+	}
+	return results, nil
+}
+
+func (a ByRequest) electionRequest(e Election) *kmsg.ElectLeadersRequest {
+	req := kmsg.NewPtrElectLeadersRequest()
+	// Kafka can miss that the leaders have changed, and then reports success only when this time
+	// is up. So it must end while we still wait.
+	req.TimeoutMillis = a.millis() - a.millis()/10
+	if e.unclean {
+		req.ElectionType = 1
+	}
+	byTopic := map[string][]int32{}
+	for _, tp := range e.named {
+		byTopic[tp.Topic] = append(byTopic[tp.Topic], tp.Partition)
+	}
+	for _, name := range TopicsOf(e.named) {
+		req.Topics = append(req.Topics, kmsg.ElectLeadersRequestTopic{Topic: name, Partitions: byTopic[name]})
+	}
+	return req
+}

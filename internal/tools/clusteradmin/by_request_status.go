@@ -1,0 +1,72 @@
+package clusteradmin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"strconv"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+func (a ByRequest) CheckHealth(ctx context.Context, broker kafka.BrokerID) error {
+	if resp, err := a.nodes(ctx); err != nil || resp.ControllerID < 0 {
+		return cmp.Or(err, errNoController)
+	}
+	return checkRegistered(ctx, a, broker)
+}
+
+// Status leaves out what only ZooKeeper has: epochs and pending znodes.
+func (a ByRequest) Status(ctx context.Context) (*Status, error) {
+	resp, err := a.nodes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s := newStatus()
+	if resp.ControllerID >= 0 {
+		s.Controller = &statusController{ID: kafka.BrokerID(resp.ControllerID)}
+	}
+	if len(resp.Brokers) == 0 {
+		s.addRefusing("the bootstrap server")
+		return s, nil
+	}
+	var brokers []kafka.Broker
+	for _, b := range resp.Brokers {
+		brokers = append(brokers, kafka.Broker{ID: kafka.BrokerID(b.NodeID), Endpoints: []kafka.Endpoint{{Protocol: a.Client.settings.Protocol, Host: b.Host, Port: b.Port}}})
+		s.Brokers = append(s.Brokers, StatusBroker{ID: kafka.BrokerID(b.NodeID), Epoch: -1, Rack: rackOf(b).Rack,
+			Endpoints: []string{net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))}})
+	}
+	slices.SortFunc(s.Brokers, func(a, b StatusBroker) int { return cmp.Compare(a.ID, b.ID) })
+	topics, err := a.DescribeTopics(ctx, nil, true)
+	if err != nil {
+		return nil, err
+	}
+	limited, cancel := context.WithTimeout(ctx, a.Timeout/2) // a dead controller is a finding, not a timeout
+	defer cancel()
+	switch moves, err := a.ListMoves(limited); {
+	case err == nil:
+		s.Reassignments = append([]Move{}, moves...)
+		markMoves(topics, moves)
+	case !errors.Is(err, errMovesUnknown):
+		s.addError("reassignments are missing: ", err)
+	}
+	for _, t := range topics {
+		s.add(t)
+	}
+	if a.Client.settings.File != "" || len(topics) == 0 || len(s.NotAuthorized) > 0 { // open clusters are spared the requests
+		s.addError("", a.hiddenTopics(ctx))
+	}
+	s.addProbes(ctx, ProbingClient(a.Client.settings), brokers)
+	return s, nil
+}
+
+// addError lists a missing right, after the prefix, or else a problem.
+func (s *Status) addError(prefix string, err error) {
+	if NotAuthorized(err) {
+		s.NotAuthorized = append(s.NotAuthorized, prefix+err.Error())
+	} else if err != nil {
+		s.Problems = append(s.Problems, err.Error())
+	}
+}

@@ -1,0 +1,136 @@
+package clusteradmin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// ByZnode is the Admin that reads and writes znodes (spec/controller.md §7.18).
+type ByZnode struct {
+	Store        adminzk.Store
+	FromSnapshot bool // z is a saved tree
+	Version      kafka.ProtocolVersion
+
+	DefaultPartitions  int
+	DefaultReplication int
+
+	Probe *doctor.Client // for status; may be nil
+}
+
+func (a ByZnode) CheckWritable(ctx context.Context) error {
+	return adminzk.Guard{Store: a.Store}.Check(ctx)
+}
+
+func (a ByZnode) DryRun() Admin {
+	a.Store = adminzk.DryRun{Store: a.Store}
+	return a
+}
+
+func (a ByZnode) Brokers(ctx context.Context) ([]reassign.BrokerRack, error) {
+	brokers, _, err := adminzk.Brokers(ctx, a.Store)
+	return topicplan.Racks(brokers), err
+}
+
+func (a ByZnode) ListTopics(ctx context.Context) ([]Topic, error) {
+	names, err := adminzk.Children(ctx, a.Store, zkpaths.BrokerTopics)
+	if err != nil {
+		return nil, err
+	}
+	marks, err := adminzk.Children(ctx, a.Store, zkpaths.DeleteTopics)
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(marks)
+	var topics []Topic
+	for _, name := range names {
+		_, marked := slices.BinarySearch(marks, name)
+		topics = append(topics, Topic{Name: name, Deleting: marked})
+	}
+	return topics, nil
+}
+
+func (a ByZnode) DescribeTopics(ctx context.Context, names []string, all bool) ([]Topic, error) {
+	return readTopics(ctx, a.Store, zkmeta.Selection{Names: names, All: all, States: true})
+}
+
+// AddDetails has nothing to add: describe reads them with the topics.
+func (ByZnode) AddDetails(context.Context, []Topic) error { return nil }
+
+// createOnly creates a znode and reports whether it already existed.
+func createOnly(ctx context.Context, z adminzk.Store, path string, data []byte) (existed bool, err error) {
+	out, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: path, Data: data}})
+	switch {
+	case err != nil:
+		return false, fmt.Errorf("create %s: %w", path, err)
+	case out[0].Code == zkpaths.NodeExists:
+		return true, nil
+	case out[0].Code == zkpaths.NoNode:
+		return false, fmt.Errorf("create %s: its parent is missing; no broker or controller has prepared this ZooKeeper yet, start one", path)
+	}
+	if err := out[0].Error(path); err != nil {
+		return false, fmt.Errorf("create: %w", err)
+	}
+	return false, nil
+}
+
+// readTopics returns the selected topics, named ones in the given order. Missing topics
+// are omitted, and unreadable ones have Error set.
+func readTopics(ctx context.Context, src zkmeta.Source, s zkmeta.Selection) ([]Topic, error) {
+	c, err := zkmeta.ReadTopics(ctx, src, s)
+	if err != nil {
+		return nil, fmt.Errorf("read the topics: %w", err)
+	}
+	if p := c.Problem(zkpaths.BrokerTopics); p != nil {
+		return nil, p.Err
+	}
+	if s.All {
+		s.Names = c.Children[zkpaths.BrokerTopics]
+	}
+	return topicViews(c, s.Names), nil
+}
+
+func topicViews(c *zkmeta.Cluster, names []string) (views []Topic) {
+	for _, name := range names {
+		if t := c.Topic(name); t != nil {
+			views = append(views, topicViewOf(c, t))
+		}
+	}
+	return views
+}
+
+func topicViewOf(c *zkmeta.Cluster, t *zkmeta.Topic) Topic {
+	v := Topic{Name: t.Name, Deleting: t.Deleting, Partitions: make([]Partition, len(t.Partitions)), payload: t.Payload, version: t.Stat.Version}
+	if p := c.Problem(zkpaths.TopicPath(t.Name)); p != nil {
+		v.Error = p.Err.Error()
+		return v
+	}
+	v.Config = t.Config.Payload
+	// A configuration that an ACL hides does not make the topic unusable.
+	if p := c.Problem(zkpaths.TopicConfigPath(t.Name)); p != nil && p.Code == zkpaths.OK {
+		v.Error = p.Err.Error()
+	}
+	if !t.Payload.ID.IsZero() {
+		v.ID = t.Payload.ID.String()
+	}
+	for i, p := range t.Partitions {
+		view := Partition{Partition: p.Partition, Leader: p.Leader(), Replicas: p.Replicas,
+			Adding: p.Adding, Removing: p.Removing, ISR: []kafka.BrokerID{}, Epoch: kafka.NoEpoch}
+		switch p.State.Status {
+		case zkmeta.Present:
+			view.Epoch, view.ISR = p.State.Payload.LeaderEpoch, p.State.Payload.ISR
+		case zkmeta.Unusable:
+			view.Error = c.Problem(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})).Err.Error()
+		}
+		v.Partitions[i] = view
+	}
+	return v
+}

@@ -1,0 +1,177 @@
+package clusteradmin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// ListMoves returns the moves in the request znode and in the topic znodes. It reads them in that
+// order, because a move passes from the first to the second.
+func (a ByZnode) ListMoves(ctx context.Context) ([]Move, error) {
+	wanted, err := wantedMoves(ctx, a.Store)
+	if err != nil {
+		return nil, err
+	}
+	topics, err := readTopics(ctx, a.Store, zkmeta.Selection{All: true})
+	if err != nil {
+		return nil, err
+	}
+	return joinOngoing(topics, wanted), nil
+}
+
+func joinOngoing(topics []Topic, wanted []zkpaths.Reassignment) []Move {
+	var out []Move
+	for _, t := range topics {
+		for _, p := range t.Partitions {
+			if p.Assignment().Reassigning() {
+				out = append(out, moveOf(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}, p.Assignment()))
+			}
+		}
+	}
+	index, begun := IndexTopics(topics), indexMoves(out)
+	for _, m := range wanted {
+		if _, ok := begun[m.Partition]; !ok {
+			p, _ := index.partition(m.Partition)
+			o := moveOf(m.Partition, p.Assignment())
+			o.Target, o.Source = m.Replicas, "znode"
+			out = append(out, o)
+		}
+	}
+	return out
+}
+
+// wantedMoves reads /admin/reassign_partitions. It returns nil if the znode is missing.
+func wantedMoves(ctx context.Context, z adminzk.Store) ([]zkpaths.Reassignment, error) {
+	n, ok, err := adminzk.Get(ctx, z, zkpaths.ReassignPartitions)
+	if err != nil || !ok {
+		return nil, err
+	}
+	return zkpaths.DecodeReassignments(n.Data, false)
+}
+
+// PlanTooLargeError reports that a plan does not fit into one znode.
+type PlanTooLargeError struct{ size, Pieces int }
+
+func (e *PlanTooLargeError) Error() string {
+	return fmt.Sprintf("the plan has %d bytes as a znode, which is more than ZooKeeper takes in one request (jute.maxbuffer, 1048575 bytes): "+
+		"split it into at least %d files and execute each when the one before is done, or go through brokers (--bootstrap-server)", e.size, e.Pieces)
+}
+
+// fitsZnode returns a *PlanTooLargeError if the plan has to be split.
+func fitsZnode(moves []zkpaths.Reassignment) error {
+	if size, pieces := planfile.ZnodeSize(moves); pieces > 1 {
+		return errkind.Refused.Wrap(&PlanTooLargeError{size, pieces})
+	}
+	return nil
+}
+
+// CheckMoves enforces that the request znode holds one plan, and a partition one move.
+func (a ByZnode) CheckMoves(ctx context.Context, moves []zkpaths.Reassignment, topics TopicIndex, additional bool) error {
+	if err := fitsZnode(moves); err != nil {
+		return err
+	}
+	node, exists, err := adminzk.Get(ctx, a.Store, zkpaths.ReassignPartitions)
+	if err != nil {
+		return err
+	}
+	if exists {
+		wanted, err := zkpaths.DecodeReassignments(node.Data, false)
+		if err != nil {
+			return errkind.Refused.Errorf("%s exists and cannot be read (%w); inspect it, and remove it if it is not needed", zkpaths.ReassignPartitions, err)
+		}
+		return errkind.Refused.Errorf("%s exists: a reassignment of %s is in progress; verify it, and try again when it is done", zkpaths.ReassignPartitions, humanize.List(PartitionsOf(wanted)))
+	}
+	moving := slices.DeleteFunc(PartitionsOf(moves), func(tp kafka.TopicPartition) bool {
+		p, _ := topics.partition(tp)
+		return !p.Assignment().Reassigning()
+	})
+	if len(moving) > 0 && !additional {
+		return errkind.Refused.Errorf("%s: another move is in progress; --additional replaces it", humanize.List(moving))
+	}
+	return nil
+}
+
+func (a ByZnode) StartMoves(ctx context.Context, moves []zkpaths.Reassignment) ([]Result, error) {
+	existed, err := createOnly(ctx, a.Store, zkpaths.ReassignPartitions, zkpaths.EncodeReassignments(moves))
+	if err != nil {
+		return nil, err
+	}
+	if existed {
+		return nil, errkind.Refused.Errorf("%s was created by another client just now: a reassignment is in progress; verify it, and try again when it is done", zkpaths.ReassignPartitions)
+	}
+	return allResults(PartitionsOf(moves), "started"), nil
+}
+
+// CancelMoves reassigns to the original replicas, since the znode cannot express a cancellation.
+// An existing znode is recreated with its other entries, because controllers ignore data
+// changes. Kafka's controller notices even that only at its next failover
+// (spec/controller.md §2.4).
+func (a ByZnode) CancelMoves(ctx context.Context, moves []Move) ([]Result, error) {
+	var back []zkpaths.Reassignment
+	for _, o := range moves {
+		back = append(back, zkpaths.Reassignment{Partition: o.topicPartition, Replicas: kafka.Without(o.Replicas, o.Adding)})
+	}
+	node, ok, err := adminzk.Get(ctx, a.Store, zkpaths.ReassignPartitions)
+	if err != nil {
+		return nil, err
+	}
+	var writes []zkpaths.Write
+	if ok {
+		wanted, err := zkpaths.DecodeReassignments(node.Data, false)
+		if err != nil {
+			return nil, err
+		}
+		canceled := indexMoves(moves)
+		for _, w := range wanted {
+			if _, ok := canceled[w.Partition]; !ok {
+				back = append(back, w)
+			}
+		}
+		writes = append(writes, zkpaths.Write{Op: zkpaths.Delete, Path: zkpaths.ReassignPartitions, Version: node.Stat.Version})
+	}
+	if err := fitsZnode(back); err != nil {
+		return nil, err
+	}
+	writes = append(writes, zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.ReassignPartitions, Data: zkpaths.EncodeReassignments(back)})
+	out, err := a.Store.Transact(ctx, writes)
+	if err != nil {
+		return nil, fmt.Errorf("write %s: %w", zkpaths.ReassignPartitions, err)
+	}
+	if !out[0].OK() {
+		return nil, errkind.Refused.Errorf("%w: another client changed it meanwhile; try again", out[0].Error(zkpaths.ReassignPartitions))
+	}
+	return allResults(PartitionsOf(back[:len(moves)]), "cancel asked for"), nil
+}
+
+// Elect requests the preferred leader elections that are needed and possible.
+func (a ByZnode) Elect(ctx context.Context, e Election) ([]Result, error) {
+	data := zkpaths.EncodePreferredElection(e.Needed)
+	switch {
+	case len(e.missing) > 0:
+		return nil, fmt.Errorf("there is no partition %s", humanize.List(e.missing))
+	case len(e.Needed) == 0:
+		return e.expected, nil
+	case len(data) > planfile.ZnodeRoom:
+		return nil, errkind.Refused.Errorf("%d partitions do not fit into %s: name fewer with --path-to-json-file, or use --bootstrap-server", len(e.Needed), zkpaths.PreferredElection)
+	}
+	_, busy, err := adminzk.Get(ctx, a.Store, zkpaths.PreferredElection) // a dry run learns nothing from its write
+	if err == nil && !busy {
+		busy, err = createOnly(ctx, a.Store, zkpaths.PreferredElection, data)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if busy {
+		return nil, errkind.Refused.Errorf("%s exists: an election is in progress; try again when it is gone", zkpaths.PreferredElection)
+	}
+	return e.expected, nil
+}

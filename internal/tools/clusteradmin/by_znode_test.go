@@ -1,0 +1,13 @@
+package clusteradmin
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestByZnodeChecksValues(t *testing.T) {
+	if err := (ByZnode{}).checkConfig(t.Context(), nil, map[string]string{"retention.ms": "7d"}); !strings.Contains(fmt.Sprint(err), "whole number") {
+		t.Error(err)
+	}
+}

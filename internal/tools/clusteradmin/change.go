@@ -1,0 +1,77 @@
+package clusteradmin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Change is what a command is about to do.
+type Change struct {
+	Steps    []Result // Item and Plan of each
+	Notes    []string // about the change as a whole
+	Activity string   // completes "still ..."
+	InDoubt  string   // added to the error if the outcome is unknown
+	Refusals []Result // the reason for each item if preparing fails, for scripts
+
+	// Apply may return the results it has so far along with an error.
+	Apply func(context.Context, Admin) ([]Result, error)
+}
+
+// Result is the outcome for one topic or partition.
+type Result struct {
+	Item   string `json:"item"`
+	Result string `json:"result"`
+	Plan   string `json:"plan,omitempty"` // in a dry run
+	Error  string `json:"error,omitempty"`
+}
+
+// The values of a result that callers act on.
+const (
+	ResultUnchanged  = "unchanged"
+	ResultInProgress = "in progress"
+	resultComplete   = "complete"
+	ResultFailed     = "failed"
+)
+
+// ResultOf returns done, or a failure if there is an error.
+func ResultOf(item, done string, err error) Result {
+	if err != nil {
+		return Result{Item: item, Result: ResultFailed, Error: ExplainNoAuth(err).Error()}
+	}
+	return Result{Item: item, Result: done}
+}
+
+func allResults(tps []kafka.TopicPartition, done string) []Result {
+	results := make([]Result, len(tps))
+	for i, tp := range tps {
+		results[i] = Result{Item: tp.String(), Result: done}
+	}
+	return results
+}
+
+func Failures(results []Result) (n int) {
+	for _, r := range results {
+		if r.Error != "" {
+			n++
+		}
+	}
+	return n
+}
+
+// OutcomeUnknown reports whether a change may have been made despite err.
+func OutcomeUnknown(ctx context.Context, err error) bool {
+	return err != nil && (ctx.Err() != nil || errkind.Of(err) == errkind.Unreachable)
+}
+
+// ExplainNoAuth adds the remedy to an error that the ACL of a znode caused.
+func ExplainNoAuth(err error) error {
+	if !errors.Is(err, zkpaths.ErrNoAuth) {
+		return err
+	}
+	return fmt.Errorf("%w (ZooKeeper's ACL forbids it); log in as the brokers do (JAAS file, --zk-tls-config-file or zkc.zk.digest), or use --bootstrap-server", err)
+}

@@ -1,0 +1,68 @@
+package clusteradmin
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+)
+
+// Client is a client whose errors have a kind and explain failures of TLS and SASL.
+type Client struct {
+	*kgo.Client
+	settings clientconfig.Config
+	seed     string // the first bootstrap server
+}
+
+// NewClient returns a client that finds the controller and retries when it moves.
+func NewClient(servers string, timeout time.Duration, settings clientconfig.Config) (Client, error) {
+	options := append([]kgo.Opt{kgo.ClientID("zkcontroller"), kgo.RetryTimeout(timeout)}, settings.Options(min(timeout, 5*time.Second))...)
+	seeds := strings.Split(servers, ",")
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(seeds...))...)
+	if err != nil {
+		return Client{}, errkind.Usage.Errorf("--bootstrap-server %s: %w", servers, err)
+	}
+	return Client{client, settings, seeds[0]}, nil
+}
+
+func (c Client) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	resp, err := c.Client.Request(ctx, req)
+	return resp, c.explain(ctx, req, err)
+}
+
+func (c Client) Broker(id int) requester { return oneBroker{c, id} }
+
+// explain gives err the kind Refused if either side refused the other, none if the brokers lack the
+// request, and otherwise Unreachable.
+func (c Client) explain(ctx context.Context, req kmsg.Request, err error) error {
+	if err == nil {
+		return nil
+	}
+	if strings.Contains(err.Error(), "broker is too old") { // kgo has sent nothing, and does not export this error
+		return fmt.Errorf("the brokers are too old for %s; use --zookeeper", kmsg.NameForKey(req.Key()))
+	}
+	switch e := c.settings.Diagnose(ctx, c.seed, err); {
+	case e == nil:
+		return errkind.Unreachable.Errorf("ask the brokers (%s): %w", kmsg.NameForKey(req.Key()), err)
+	case e.Closed:
+		return errkind.Unreachable.Errorf("--bootstrap-server: %w", e)
+	default:
+		return errkind.Refused.Errorf("--bootstrap-server: %w", e)
+	}
+}
+
+type oneBroker struct {
+	client Client
+	id     int
+}
+
+func (b oneBroker) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	resp, err := b.client.Client.Broker(b.id).Request(ctx, req)
+	return resp, b.client.explain(ctx, req, err)
+}

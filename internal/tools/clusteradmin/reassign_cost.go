@@ -1,0 +1,126 @@
+package clusteradmin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// AskSizes fills in missing sizes if admin can ask brokers. A failure is only a warning.
+func AskSizes(ctx context.Context, admin Admin, on *reassignplan.Conditions, notes io.Writer) {
+	a, ok := admin.(ByRequest)
+	if !ok || on.Sizes != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(a.Timeout/4, 3*time.Second))
+	defer cancel()
+	var err error
+	if on.Sizes, err = a.Sizes(ctx); err != nil {
+		fmt.Fprint(notes, report.Wrap("warning: ", "  ", err.Error()))
+	}
+}
+
+// PrintCost prints and returns the cost of moves. If it is unknown, the moves can still start.
+func PrintCost(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, on reassignplan.Conditions, w io.Writer) reassignplan.Cost {
+	c, err := ReadCluster(ctx, admin, TopicsOf(PartitionsOf(moves)))
+	if err != nil {
+		fmt.Fprint(w, report.Wrap("the cost is unknown: ", "  ", err.Error()))
+		return reassignplan.Cost{}
+	}
+	_, on.ByZnode = admin.(ByZnode)
+	AskSizes(ctx, admin, &on, w)
+	cost := reassignplan.Estimate(ctx, c, moves, on)
+	WriteCost(w, cost)
+	return cost
+}
+
+// WriteCost breaks lines only between clauses, so a number stays with its unit.
+func WriteCost(w io.Writer, cost reassignplan.Cost) {
+	line := ""
+	for clause := range strings.SplitAfterSeq(cost.String(), "; ") {
+		if len(line)+len(clause) > report.Width {
+			fmt.Fprintln(w, strings.TrimSpace(line))
+			line = ""
+		}
+		line += clause
+	}
+	fmt.Fprintln(w, line)
+}
+
+// ReadCluster returns the brokers and the named topics, or all topics if names is nil.
+// It omits moves in progress if the brokers cannot list them or the user may not.
+func ReadCluster(ctx context.Context, admin Admin, names []string) (*zkmeta.Cluster, error) {
+	live, err := LiveBrokers(ctx, admin)
+	if err != nil {
+		return nil, err
+	}
+	topics, err := admin.DescribeTopics(ctx, names, names == nil)
+	if err != nil {
+		return nil, err
+	}
+	if a, ok := admin.(ByRequest); ok {
+		moving, err := a.ListMoves(ctx)
+		if err != nil && !errors.Is(err, errMovesUnknown) && !NotAuthorized(err) {
+			return nil, err
+		}
+		markMoves(topics, moving)
+		if err := a.dropStandaloneController(ctx, live); err != nil {
+			return nil, err
+		}
+	}
+	c := new(zkmeta.Cluster)
+	for _, id := range slices.Sorted(maps.Keys(live)) {
+		b := zkmeta.Broker{ID: id}
+		b.Status, b.Payload.Broker = zkmeta.Present, kafka.Broker{ID: id, Rack: live[id].Rack, HasRack: live[id].HasRack}
+		c.Brokers = append(c.Brokers, b)
+	}
+	slices.SortFunc(topics, func(a, b Topic) int { return cmp.Compare(a.Name, b.Name) })
+	for _, view := range topics {
+		t := zkmeta.Topic{Name: view.Name, Deleting: view.Deleting}
+		if t.Status = zkmeta.Present; view.Error != "" {
+			t.Status, c.Problems = zkmeta.Unusable, append(c.Problems, zkmeta.Problem{Path: zkpaths.TopicPath(t.Name), Err: errors.New(view.Error)})
+		}
+		for _, v := range view.Partitions {
+			p := zkmeta.Partition{PartitionAssignment: &zkpaths.PartitionAssignment{Partition: v.Partition, ReplicaAssignment: v.Assignment()}}
+			p.State.Status, p.State.Payload.LeaderAndISR = zkmeta.Present, kafka.LeaderAndISR{Leader: v.Leader, LeaderEpoch: max(0, v.Epoch), ISR: v.ISR}
+			t.Partitions = append(t.Partitions, p)
+		}
+		c.Topics = append(c.Topics, t)
+	}
+	return c, nil
+}
+
+// dropStandaloneController removes the controller of "run --listener", which
+// metadata lists as a broker although it has no logs.
+func (a ByRequest) dropStandaloneController(ctx context.Context, live map[kafka.BrokerID]reassign.BrokerRack) error {
+	nodes, err := a.nodes(ctx)
+	if err != nil || nodes.ControllerID < 0 {
+		return err
+	}
+	node := a.Client.Broker(int(nodes.ControllerID))
+	if ok, err := offers(ctx, node, kmsg.DescribeLogDirs); !ok {
+		return err
+	}
+	req := kmsg.NewPtrDescribeLogDirsRequest()
+	req.Topics = []kmsg.DescribeLogDirsRequestTopic{}
+	resp, err := ask[*kmsg.DescribeLogDirsResponse](ctx, node, req)
+	if err == nil && len(resp.Dirs) == 1 && resp.Dirs[0].Dir == "controller-without-logs" { // as package endpoint names it
+		delete(live, kafka.BrokerID(nodes.ControllerID))
+	}
+	return err
+}

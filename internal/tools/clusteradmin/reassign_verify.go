@@ -1,0 +1,126 @@
+package clusteradmin
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Verification is the outcome of VerifyMoves.
+type Verification struct {
+	Results []Result
+	topics  TopicIndex
+	Removed []string // throttles
+}
+
+// Outcome returns the worst of the results.
+func (v Verification) Outcome() string {
+	switch {
+	case Failures(v.Results) > 0:
+		return ResultFailed
+	case slices.ContainsFunc(v.Results, func(r Result) bool { return r.Result == ResultInProgress }):
+		return ResultInProgress
+	}
+	return resultComplete
+}
+
+// VerifyMoves compares moves with the cluster. Unless keep is set, it removes throttles when no move
+// is in progress anywhere. An error returned with results concerns the throttles.
+func VerifyMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, keep bool) (v Verification, _ error) {
+	// In this order a move that ends between the two reads does not look failed.
+	moving, err := admin.ListMoves(ctx)
+	if err != nil {
+		return v, err
+	}
+	topics, err := admin.DescribeTopics(ctx, TopicsOf(PartitionsOf(moves)), false)
+	if err != nil {
+		return v, err
+	}
+	markMoves(topics, moving)
+	v.topics = IndexTopics(topics)
+	v.Results = verify(topics, moving, moves)
+	copying, err := v.addDirs(ctx, admin, moves)
+	if err != nil {
+		return Verification{}, err
+	}
+	if !keep && len(moving) == 0 && !copying {
+		v.Removed, err = dropThrottles(ctx, admin, topics)
+	}
+	return v, err
+}
+
+// verify compares a file with the cluster: complete, in progress, or failed.
+func verify(topics []Topic, moving []Move, moves []zkpaths.Reassignment) (results []Result) {
+	index, movingTo := IndexTopics(topics), indexMoves(moving)
+	for _, m := range moves {
+		r := Result{Item: m.Partition.String()}
+		p, ok := index.partition(m.Partition)
+		o, busy := movingTo[m.Partition]
+		switch {
+		case !ok:
+			r.Result, r.Error = ResultFailed, "there is no such partition"
+		case busy && slices.Equal(o.Target, m.Replicas):
+			r.Result = ResultInProgress
+		case busy:
+			r.Result, r.Error = ResultFailed, "another move is in progress, to "+report.BrokerIDs(o.Target)
+		case slices.Equal(p.Replicas, m.Replicas):
+			r.Result = resultComplete
+		default:
+			r.Result, r.Error = ResultFailed, "no move is in progress and the replicas are "+report.BrokerIDs(p.Replicas)
+		}
+		results = append(results, r)
+	}
+	return results
+}
+
+// AwaitMoves polls until no move is in progress. Moves survive failovers, so only the first
+// poll has to reach the cluster.
+func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, error)) error {
+	// Brokers learn of a finished move after the controller, so for a moment it
+	// can look like a failed one.
+	const metadataLag = 3 * time.Second
+	lastMoving, lastNote, pause := time.Now(), "", 50*time.Millisecond
+	for first := true; ; first = false {
+		results, err := poll()
+		moving := 0
+		for _, r := range results {
+			if r.Result == ResultInProgress {
+				moving++
+			}
+		}
+		note := lastNote
+		switch {
+		case err != nil && (first || ctx.Err() != nil || !canRetry(err)):
+			return err
+		case err != nil:
+			lastMoving, note = time.Now(), "trying again: "+err.Error()
+		case moving > 0:
+			lastMoving, note = time.Now(), fmt.Sprintf("%d of %s in progress", moving, humanize.Counted(len(results), "move"))
+		case Failures(results) == 0, time.Since(lastMoving) > metadataLag:
+			return nil
+		}
+		if note != lastNote {
+			report.PrintLine(notes, note)
+			lastNote = note
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("the moves continue: %w", ctx.Err())
+		case <-time.After(pause):
+			pause = min(2*pause, 2*time.Second)
+		}
+	}
+}
+
+// canRetry reports whether a poll that failed with err may succeed later, such as after a failover.
+func canRetry(err error) bool {
+	kind := errkind.Of(err)
+	return kind == errkind.Unreachable || kind == errkind.Refused
+}
