@@ -113,3 +113,15 @@ func decodeTopic(topic string, data []byte) (any, error) {
 	}
 	return out, nil
 }
+
+func parsePartitions(words []string) ([]kafka.TopicPartition, error) {
+	var out []kafka.TopicPartition
+	for _, w := range words {
+		tp, err := kafka.ParseTopicPartition(w)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, tp)
+	}
+	return out, nil
+}

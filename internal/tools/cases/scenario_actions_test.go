@@ -234,18 +234,6 @@ func (s *Scenario) reassign(words []string) error {
 	return s.write(zkserver.Op{Path: zkpaths.ReassignPartitions, Data: zkpaths.EncodeReassignments(moves), ACL: zkserver.OpenACL()})
 }
 
-func parsePartitions(words []string) ([]kafka.TopicPartition, error) {
-	var out []kafka.TopicPartition
-	for _, w := range words {
-		tp, err := kafka.ParseTopicPartition(w)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, tp)
-	}
-	return out, nil
-}
-
 func (s *Scenario) preferred(words []string) error {
 	tps, err := parsePartitions(words)
 	if err != nil {
