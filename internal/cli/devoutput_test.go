@@ -137,7 +137,7 @@ func TestDevIsReadyAfterSIGKILL(t *testing.T) {
 
 // The example of the help page works where the program is not installed.
 func TestDevExampleWithoutInstalling(t *testing.T) {
-	examples := strings.Split(servecmd.DevCommand().Example, "\n")
+	examples := strings.Split(servecmd.Commands()[0].Example, "\n")
 	cmd := exec.Command(installed(t), strings.Fields(examples[len(examples)-1])[1:]...)
 	cmd.Env = append(os.Environ(), "PATH="+t.TempDir())
 	if out, err := cmd.Output(); err != nil || string(out) != "orders\n" {

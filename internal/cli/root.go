@@ -35,13 +35,11 @@ func rootCommand() *cobra.Command {
 	f.String("config", "", "YAML file or Kafka server.properties (ZKC_CONFIG)")
 	cmdutil.KeyFlag(f, "log-level", "zkc.log.level", "error, warn, info, debug or trace")
 	cmdutil.KeyFlag(f, "log-format", "zkc.log.format", "text or json")
-	root.AddCommand(servecmd.DevCommand(), servecmd.ZooKeeperCommand(), servecmd.RunCommand(), servecmd.BrokerCommand(), admincmd.TopicsCommand(), admincmd.ReassignCommand(), admincmd.ElectCommand(), admincmd.StatusCommand(), admincmd.CasesCommand(), servecmd.ConfigCommand(), versionCommand())
-	root.AddCommand(inspectcmd.DoctorCommand(), inspectcmd.RehearseCommand())
+	root.AddCommand(servecmd.Commands()...)
+	root.AddCommand(admincmd.Commands()...)
+	root.AddCommand(inspectcmd.Commands()...)
+	root.AddCommand(versionCommand())
 	inspectcmd.AddRehearsalDryRuns(root)
-	root.AddCommand(inspectcmd.SnapshotCommand())
-	root.AddCommand(inspectcmd.KRaftCommand())
-	root.AddCommand(inspectcmd.TimelineCommand(), inspectcmd.DashboardCommand())
-	root.AddCommand(inspectcmd.ZKCommand())
 	completeFlagValues(root)
 	return root
 }

@@ -289,7 +289,7 @@ func TestZooKeeperAsBootstrapServer(t *testing.T) {
 
 func TestToolsHelpFitsEightyColumns(t *testing.T) {
 	var out strings.Builder
-	for _, group := range []*cobra.Command{admincmd.TopicsCommand(), admincmd.ReassignCommand(), admincmd.ElectCommand(), admincmd.StatusCommand()} {
+	for _, group := range admincmd.Commands() {
 		eachCommand(group, func(cmd *cobra.Command) {
 			if cmd.Example == "" && !cmd.HasSubCommands() {
 				t.Errorf("%s has no example", cmd.CommandPath())

@@ -10,7 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 )
 
-func ElectCommand() *cobra.Command {
+func electCommand() *cobra.Command {
 	group := &cobra.Command{Use: "elect", Short: "Request leader elections", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand}
 	preferred := electOne(false, &cobra.Command{
 		Use: "preferred", Short: "Make the first replica the leader where it is in sync",

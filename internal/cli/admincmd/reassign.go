@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-func ReassignCommand() *cobra.Command {
+func reassignCommand() *cobra.Command {
 	group := &cobra.Command{
 		Use: "reassign", Short: "Move replicas between brokers, with Kafka's JSON files",
 		Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,

@@ -17,7 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-func StatusCommand() *cobra.Command {
+func statusCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show brokers, controller, pending operations and problems", Args: cobra.NoArgs,
 		Long: `Show brokers, controller, pending operations and problems. The exit code is 1

@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-func TopicsCommand() *cobra.Command {
+func topicsCommand() *cobra.Command {
 	group := &cobra.Command{
 		Use: "topics", Short: "Create, alter, delete, describe and list topics",
 		Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,

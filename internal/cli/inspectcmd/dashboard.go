@@ -17,7 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/dashboard"
 )
 
-func DashboardCommand() *cobra.Command {
+func dashboardCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "dashboard", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Show a live cluster, a record or a snapshot in a browser", Args: cobra.NoArgs,
 		Long: `Serves a page with the brokers, every partition and its ISR, the znodes, and

@@ -33,7 +33,7 @@ type doctorFlags struct {
 	all, probe bool
 }
 
-func DoctorCommand() *cobra.Command {
+func doctorCommand() *cobra.Command {
 	e := &doctorFlags{failOn: report.Error}
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Say what is wrong with a cluster, why, and what to type", Args: cobra.NoArgs, RunE: e.run,

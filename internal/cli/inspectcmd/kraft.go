@@ -6,7 +6,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 )
 
-func KRaftCommand() *cobra.Command {
+func kraftCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "kraft", Short: "Check and rehearse the migration to KRaft", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,
 		Long: `Find out beforehand whether Kafka 3.9 would migrate a cluster from ZooKeeper to

@@ -11,7 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-func RehearseCommand() *cobra.Command {
+func rehearseCommand() *cobra.Command {
 	group := &cobra.Command{
 		Use: "rehearse", Short: "Try a change on a copy of the cluster; write nothing", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,
 		Long: `Carry out a change on a copy of the cluster's metadata, with this program's

@@ -13,7 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-func SnapshotCommand() *cobra.Command {
+func snapshotCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "snapshot", Short: "Save, load and compare a cluster's metadata", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,
 		Long: `A snapshot is Kafka's part of a ZooKeeper tree, without secrets, in one file.

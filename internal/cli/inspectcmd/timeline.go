@@ -6,7 +6,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 )
 
-func TimelineCommand() *cobra.Command {
+func timelineCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "timeline", Short: "Find out what the controller did, and why", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,
 		Example: `  zkcontroller timeline explain orders-2 --admin 127.0.0.1:9097

@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-func ZKCommand() *cobra.Command {
+func zkCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "zk", Short: "Read, watch and write znodes", Args: cobra.NoArgs,
 		Long: `Shows znodes with their meaning to Kafka, and checks changes before making them.

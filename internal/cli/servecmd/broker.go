@@ -13,7 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
-func BrokerCommand() *cobra.Command {
+func brokerCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "broker", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run one or more emulated brokers", Args: cobra.NoArgs,
 		Long: `Emulated brokers register in ZooKeeper, follow a controller and report ISR

@@ -13,7 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
-func ConfigCommand() *cobra.Command {
+func configCommand() *cobra.Command {
 	const example = `  zkcontroller config show --config server.properties --origin
   ZKC_BROKER_RACK=east zkcontroller config show -o json`
 	group := &cobra.Command{Use: "config", Short: "Inspect the configuration", Args: cobra.NoArgs, Example: example, RunE: cmdutil.RequireSubcommand}

@@ -32,7 +32,7 @@ import (
 // devController stands for the controller in faults, whichever broker has the role.
 const devController = 1000
 
-func DevCommand() *cobra.Command {
+func devCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "dev [flags] [-- CMD ARGS...]", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run a whole cluster in one process: ZooKeeper, controller, brokers", Args: cobra.ArbitraryArgs,
 		Long: `Runs ZooKeeper and emulated brokers, one of which is the controller, in one

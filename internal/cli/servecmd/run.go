@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-func RunCommand() *cobra.Command {
+func runCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "run", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run a controller, active or standby", Args: cobra.NoArgs,
 		Long: `Takes part in the election for /controller and controls the cluster while

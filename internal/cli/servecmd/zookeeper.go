@@ -28,7 +28,7 @@ const (
 	embeddedMaxSession = time.Minute
 )
 
-func ZooKeeperCommand() *cobra.Command {
+func zookeeperCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "zookeeper [ZOO.CFG]", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run a ZooKeeper server", Args: cobra.MaximumNArgs(1),
 		Example: `  zkcontroller zookeeper --listen 2181 --data-dir ./zookeeper

@@ -192,13 +192,6 @@ type announced struct {
 // out. A malformed file counts as a failed case. Run returns an error if a path is missing or has
 // no cases, or if ctx ends.
 func Run(ctx context.Context, paths []string, out io.Writer) (passed, failed, skipped int, err error) {
-	return RunWith(ctx, nil, paths, out)
-}
-
-// RunWith is like Run, with implementations of admin commands by name. Without one, create-topic,
-// add-partitions and execute become requests to the controller, doctor, rehearse and generate
-// run as always, and other commands are skipped.
-func RunWith(ctx context.Context, tools map[string]Tool, paths []string, out io.Writer) (passed, failed, skipped int, err error) {
 	files, err := caseFiles(paths)
 	if err != nil {
 		return 0, 0, 0, err
@@ -210,7 +203,7 @@ func RunWith(ctx context.Context, tools map[string]Tool, paths []string, out io.
 			fmt.Fprintf(out, "FAIL %v\n", err)
 			continue
 		}
-		r := play(ctx, c, tools)
+		r := play(ctx, c)
 		if ctx.Err() != nil {
 			return passed, failed, skipped, fmt.Errorf("playing %s: %w", f, context.Cause(ctx))
 		}

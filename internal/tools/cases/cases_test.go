@@ -25,7 +25,7 @@ func TestFieldCases(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Run(c.ID, func(t *testing.T) {
-			out := play(t.Context(), c, nil)
+			out := play(t.Context(), c)
 			for _, why := range out.fails {
 				t.Errorf("%s: %s", c.Title, why)
 			}
@@ -40,14 +40,19 @@ func TestFieldCases(t *testing.T) {
 // TestRunReport: one line a case and the totals last.
 func TestRunReport(t *testing.T) {
 	var out strings.Builder
-	passed, failed, skipped, err := Run(t.Context(), []string{filepath.Join(caseDir, "R-001.json"), filepath.Join(caseDir, "R-142.json")}, &out)
+	unplayable := filepath.Join(t.TempDir(), "R-000.json")
+	data := `{"id":"R-000","given":{"brokers":[{"id":1,"epoch":5}]},"when":[{"do":"broker-config","broker":1,"config":{"a":"b"}}],"then":{"znodes":{"/nothing":"here"}}}`
+	if err := os.WriteFile(unplayable, []byte(data), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	passed, failed, skipped, err := Run(t.Context(), []string{filepath.Join(caseDir, "R-001.json"), unplayable}, &out)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if passed != 1 || failed != 0 || skipped != 1 {
 		t.Errorf("passed %d, failed %d, skipped %d", passed, failed, skipped)
 	}
-	want := regexp.MustCompile(`^pass R-001 .*\nskip R-142 .*execute-via-znode.*\n1 passed, 0 failed, 1 skipped\n$`)
+	want := regexp.MustCompile(`^pass R-001 .*\nskip R-000 .*broker-config.*\n1 passed, 0 failed, 1 skipped\n$`)
 	if !want.MatchString(out.String()) {
 		t.Errorf("report:\n%s", out.String())
 	}
@@ -77,7 +82,7 @@ func TestExpectationsCanFail(t *testing.T) {
 		{"R-011.json", `"about": "clicks2"`, `"about": "clicks2", "says": "seven"`, "nothing reported"},
 	} {
 		c := changedCase(t, row.file, row.from, row.to)
-		if got := strings.Join(play(t.Context(), c, nil).fails, "\n"); !strings.Contains(got, row.says) {
+		if got := strings.Join(play(t.Context(), c).fails, "\n"); !strings.Contains(got, row.says) {
 			t.Errorf("%s with %s: expected a failure that says %q, got %q", row.file, row.to, row.says, got)
 		}
 	}
@@ -173,7 +178,7 @@ func TestExpectationsAfterASkippedStep(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if out := play(t.Context(), c, nil); len(out.fails) != row.fails || len(out.skips) != row.skipped {
+		if out := play(t.Context(), c); len(out.fails) != row.fails || len(out.skips) != row.skipped {
 			t.Errorf("%s: %+v", row.step, out)
 		}
 	}
@@ -196,7 +201,7 @@ func TestGeneratedTopicsAndPlans(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if out := play(t.Context(), c, nil); len(out.fails)+len(out.skips) > 0 {
+	if out := play(t.Context(), c); len(out.fails)+len(out.skips) > 0 {
 		t.Errorf("%+v", out)
 	}
 }
@@ -214,7 +219,7 @@ func TestBrokersRefuse(t *testing.T) {
 		if err := decodeStrict([]byte(data), &c); err != nil {
 			t.Fatal(err)
 		}
-		if out := play(t.Context(), &c, nil); len(out.fails)+len(out.skips) > 0 {
+		if out := play(t.Context(), &c); len(out.fails)+len(out.skips) > 0 {
 			t.Errorf("%+v", out)
 		}
 	}

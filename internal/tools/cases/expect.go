@@ -363,10 +363,6 @@ func (p *player) expectResult(want any) {
 
 // expectPart compares the fields that want has.
 func (p *player) expectPart(what string, want, got any) {
-	if got == skippedResult {
-		p.skip("%s was not checked", what)
-		return
-	}
 	m, ok := want.(map[string]any)
 	if !ok {
 		if !reflect.DeepEqual(want, got) {

@@ -13,26 +13,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
-// findings lists, by command, the kinds of findings that only that command reports. If it is
-// skipped, only expectations of these kinds are skipped with it.
-var findings = map[string]string{
-	"execute-via-znode": "reassignment-in-progress plan-too-large",
-	"verify":            "throttle-left-over",
-}
-
-// unreportable reports whether only a skipped command could have reported e.
-func (p *player) unreportable(e expectedError) bool {
-	if slices.Contains(p.toolTopics, e.About) {
-		return false
-	}
-	for command := range p.toolSkips {
-		if slices.Contains(strings.Fields(findings[command]), e.Kind) {
-			return true
-		}
-	}
-	return false
-}
-
 // bookkeeping lists the log fields that are left out of matching, because their numbers could match
 // by accident.
 var bookkeeping = []string{"controller_id", "controller_epoch", "event", "seq", "zk_version"}
@@ -75,8 +55,6 @@ func (p *player) expectErrors(want []expectedError) {
 		case slices.ContainsFunc(p.findings, e.concerns):
 			p.fail("%s about %s: expected severity %s and the text %q; tools reported %s", e.Kind, e.About, cmp.Or(e.Severity, "error"), e.Says, p.toolTexts())
 		case found:
-		case p.unreportable(e):
-			p.skip("finding %s about %s was not looked for", e.Kind, e.About)
 		default:
 			p.fail("nothing reported names %q and says %q (%s); tools reported %s", e.About, e.Says, e.Kind, p.toolTexts())
 		}

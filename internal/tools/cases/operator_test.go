@@ -39,7 +39,7 @@ func TestToolSteps(t *testing.T) {
 		if err := decodeStrict([]byte(data), &c); err != nil {
 			t.Fatal(err)
 		}
-		out := play(t.Context(), &c, nil)
+		out := play(t.Context(), &c)
 		if why := append(out.fails, out.skips...); len(why) > 0 {
 			t.Errorf("%s:\n%s", row.when, strings.Join(why, "\n"))
 		}

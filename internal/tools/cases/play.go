@@ -29,10 +29,6 @@ type player struct {
 	step  int // position in "when", for messages
 	fails []string
 	skips []string
-	tools map[string]Tool
-	// toolSkips are the commands that were skipped, toolTopics the topics of those that ran.
-	toolSkips  map[string]bool
-	toolTopics []string
 	// skippedChange describes a skipped step that would have changed the state.
 	skippedChange string
 	began         time.Duration // time of the first step other than "clock"; -1 before it
@@ -67,9 +63,9 @@ type outcome struct {
 }
 
 // play runs a case and returns its failures and skips.
-func play(ctx context.Context, c *Case, tools map[string]Tool) (out outcome) {
-	p := &player{ctx: ctx, c: c, tools: tools, epochs: map[int64]int64{}, clients: map[string]*client{}, first: -1, began: -1, brokers: map[string]*brokerProcess{},
-		followers: map[int64]*configFollower{}, toolSkips: map[string]bool{}, byTool: map[string]any{}, denied: map[string]int32{}}
+func play(ctx context.Context, c *Case) (out outcome) {
+	p := &player{ctx: ctx, c: c, epochs: map[int64]int64{}, clients: map[string]*client{}, first: -1, began: -1, brokers: map[string]*brokerProcess{},
+		followers: map[int64]*configFollower{}, byTool: map[string]any{}, denied: map[string]int32{}}
 	defer func() {
 		if r := recover(); r != nil {
 			p.fail("panic: %v at %s", r, panicSite(debug.Stack()))

@@ -142,9 +142,6 @@ func NewScenario(options []string) (*Scenario, error) {
 	return s, err
 }
 
-// World returns the simulated cluster.
-func (s *Scenario) World() *sim.World { return s.w }
-
 // Play runs a script and returns the output of its queries. It stops at the first error.
 func (s *Scenario) Play(script string) (string, error) {
 	s.out.Reset()

@@ -1,7 +1,6 @@
 package cases
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -11,19 +10,16 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// skippedResult is the placeholder result of a skipped command.
-const skippedResult = "\x00skipped"
-
-// ToolCall is an admin command in a case, with its arguments.
-type ToolCall struct {
+// toolCall is an admin command in a case, with its arguments.
+type toolCall struct {
 	Cmd, Topic, Plan, Connect string
 	Assignment                map[int32][]kafka.BrokerID
 	Cancel                    []kafka.TopicPartition
@@ -36,30 +32,21 @@ type ToolCall struct {
 	IgnoreRacks bool
 }
 
-// ToolAnswer is the outcome of a command. Findings and Err are matched like log lines,
+// toolAnswer is the outcome of a command. Findings and Err are matched like log lines,
 // Reported by name, severity and object.
-type ToolAnswer struct {
+type toolAnswer struct {
 	Result   any
 	Findings []string
 	Reported []report.Finding
 	Err      error
 }
 
-// Tool runs a command on a ZooKeeper session.
-type Tool func(ctx context.Context, zk controller.Store, call ToolCall) ToolAnswer
-
 // toolStep runs an operator's command.
 func toolStep(p *player, s *Step) error {
-	if t := p.tools[s.Cmd]; t != nil {
-		p.toolTopics = append(p.toolTopics, s.Topic)
-		return p.runTool(s, func(call ToolCall) (ToolAnswer, error) { return t(p.ctx, p.toolSession(), call), nil })
-	}
 	switch s.Cmd {
 	case "create-topic":
-		p.toolTopics = append(p.toolTopics, s.Topic)
 		return createTopic(p, s)
 	case "add-partitions":
-		p.toolTopics = append(p.toolTopics, s.Topic)
 		return addPartitions(p, s)
 	case "execute":
 		return executePlan(p, s)
@@ -69,18 +56,16 @@ func toolStep(p *player, s *Step) error {
 		return p.runTool(s, p.rehearse)
 	case "generate":
 		return p.runTool(s, p.generate)
-	case "execute-via-znode", "verify":
-		p.toolSkips[s.Cmd] = true
-		p.results = append(p.results, skippedResult)
-		p.leaveOut("the runner was not given the command " + s.Cmd)
-	default:
-		return fmt.Errorf("unknown command %q", s.Cmd)
+	case "execute-via-znode":
+		return p.runTool(s, p.executeByZnode)
+	case "verify":
+		return p.runTool(s, p.verifyPlan)
 	}
-	return nil
+	return fmt.Errorf("unknown command %q", s.Cmd)
 }
 
-func (p *player) runTool(s *Step, tool func(ToolCall) (ToolAnswer, error)) error {
-	call := ToolCall{Cmd: s.Cmd, Topic: s.Topic, Plan: s.Plan, Connect: s.Connect, Assignment: s.assignment()}
+func (p *player) runTool(s *Step, tool func(toolCall) (toolAnswer, error)) error {
+	call := toolCall{Cmd: s.Cmd, Topic: s.Topic, Plan: s.Plan, Connect: s.Connect, Assignment: s.assignment()}
 	call.Topics, call.Brokers, call.IgnoreRacks = s.Topics, brokerIDs(s.Brokers), s.RackAware != nil && !*s.RackAware
 	call.StopBroker, call.Throttle = (*kafka.BrokerID)(s.StopBroker), s.Throttle
 	if g := s.GeneratePlan; g != nil {
@@ -176,13 +161,12 @@ func createTopic(p *player, s *Step) error {
 	}
 	t := events.NewTopic{Name: s.Topic, Partitions: -1, ReplicationFactor: -1, Assignment: s.assignment()}
 	p.active().Put(events.CreateTopics{Topics: []events.NewTopic{t}, Reply: func(rows []events.NewTopicResult) {
-		p.toolAnswer(s.Topic, rows[0].RowError)
+		p.addAnswer(s.Topic, rows[0].RowError)
 	}})
 	return nil
 }
 
-// executePlan asks the controller for the moves of a plan. A throttle is set before
-// that, by the command "throttle".
+// executePlan asks the controller for the moves of a plan. A throttle is set before that.
 func executePlan(p *player, s *Step) error {
 	if err := p.ensureController(); err != nil {
 		return err
@@ -200,10 +184,9 @@ func executePlan(p *player, s *Step) error {
 		p.problems = append(p.problems, problem{logrus.ErrorLevel, "plan: " + err.Error()})
 		return nil
 	}
-	if throttle := p.tools["throttle"]; s.Throttle > 0 && throttle == nil {
-		p.leaveOut("the runner was not given the command throttle")
-	} else if s.Throttle > 0 {
-		if err := throttle(p.ctx, p.toolSession(), ToolCall{Plan: plan, Throttle: s.Throttle}).Err; err != nil {
+	if s.Throttle > 0 {
+		admin := throttleOnly{clusteradmin.ByZnode{Store: p.toolSession()}}
+		if err := startPlan(p.ctx, admin, toolCall{Plan: plan, Throttle: s.Throttle}); err != nil {
 			p.problems = append(p.problems, problem{logrus.ErrorLevel, err.Error()})
 		}
 	}
@@ -228,8 +211,8 @@ func executePlan(p *player, s *Step) error {
 	return nil
 }
 
-// toolAnswer adds what a command printed.
-func (p *player) toolAnswer(about string, e events.RowError) {
+// addAnswer adds what a command printed.
+func (p *player) addAnswer(about string, e events.RowError) {
 	p.results = append(p.results, map[string]any{"error": e.Error.String()})
 	if e.Error != kafka.NoError {
 		p.problems = append(p.problems, problem{logrus.ErrorLevel, fmt.Sprintf("%s: %s: %s", about, e.Error, e.Message)})
@@ -255,7 +238,7 @@ func addPartitions(p *player, s *Step) error {
 		}
 	}
 	p.active().Put(events.CreatePartitions{Topics: []events.MorePartitions{more}, Reply: func(rows []events.MorePartitionsResult) {
-		p.toolAnswer(s.Topic, rows[0].RowError)
+		p.addAnswer(s.Topic, rows[0].RowError)
 	}})
 	return nil
 }
