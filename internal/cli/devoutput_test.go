@@ -13,8 +13,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"github.com/zkcontroller/zkcontroller/internal/cli/servecmd"
 )
 
 // nextMatch reads up to a line that matches, and returns the pattern's last group.
@@ -137,7 +135,11 @@ func TestDevIsReadyAfterSIGKILL(t *testing.T) {
 
 // The example of the help page works where the program is not installed.
 func TestDevExampleWithoutInstalling(t *testing.T) {
-	examples := strings.Split(servecmd.Commands()[0].Example, "\n")
+	dev, _, err := rootCommand().Find([]string{"dev"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	examples := strings.Split(dev.Example, "\n")
 	cmd := exec.Command(installed(t), strings.Fields(examples[len(examples)-1])[1:]...)
 	cmd.Env = append(os.Environ(), "PATH="+t.TempDir())
 	if out, err := cmd.Output(); err != nil || string(out) != "orders\n" {

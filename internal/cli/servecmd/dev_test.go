@@ -50,7 +50,7 @@ func TestISRChangesAreNeverWaitedFor(t *testing.T) {
 }
 
 func TestInvocation(t *testing.T) {
-	t.Chdir("../..")
+	t.Chdir("../../..")
 	cached := "/cache/ab/" + strings.Repeat("ab", 32) + "-d/zkcontroller"
 	for _, tc := range []struct{ path, sum, want string }{
 		{"/tmp/go-build123/b001/exe/zkcontroller", "", "go run ./cmd/zkcontroller"},
