@@ -64,7 +64,7 @@ func (v *visit) planLoad(ctx context.Context, f *form) (*Plan, error) {
 	if f.err != nil {
 		return nil, f.err
 	}
-	if _, _, err := v.usableTopic(ctx, want.Topic); err != nil {
+	if _, err := v.usableTopic(ctx, want.Topic); err != nil {
 		return nil, err
 	}
 	p := v.loadPlan(want, v.LagTime()) // long enough for any follower that stays in the ISR

@@ -109,7 +109,7 @@ func (v *visit) checkScript(ctx context.Context, script script) error {
 	if err := checkCluster(v.Inside); err != nil {
 		return err
 	}
-	if err := v.guarded().Check(ctx); err != nil {
+	if err := v.admin().CheckWritable(ctx); err != nil {
 		return fmt.Errorf("a story needs a controller in ZooKeeper mode: %w", err)
 	}
 	busy, err := v.exists(ctx, zkpaths.ReassignPartitions)

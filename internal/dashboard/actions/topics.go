@@ -12,7 +12,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
-	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -22,8 +23,6 @@ const (
 	maxPartitions = 10_000
 	maxReplicas   = 30_000
 )
-
-const minISRKey = "min.insync.replicas"
 
 var errNoDeletion = errors.New("this cluster deletes no topics; start dev without delete.topic.enable=false")
 
@@ -69,24 +68,22 @@ func (v *visit) planCreate(ctx context.Context, f *form) (*Plan, error) {
 
 // createPlan leaves min.insync.replicas to the brokers if minISR is 0.
 func (v *visit) createPlan(name string, partitions []zkpaths.PartitionAssignment, minISR int) *Plan {
-	rows := make([]string, len(partitions))
-	for i, p := range partitions {
-		rows[i] = join(p.Replicas, ":")
+	t := clusteradmin.NewTopic{Name: name, Partitions: -1, ReplicationFactor: -1, Config: map[string]string{}, ID: v.lab.topicID(name)}
+	var rows []string
+	for _, p := range partitions {
+		t.Assignment, rows = append(t.Assignment, p.Replicas), append(rows, join(p.Replicas, ":"))
 	}
-	args, config := []string{"--topic", name, "--replica-assignment", strings.Join(rows, ",")}, map[string]string{}
+	args := []string{"--topic", name, "--replica-assignment", strings.Join(rows, ",")}
 	if minISR > 0 {
-		config[minISRKey] = strconv.Itoa(minISR)
-		args = append(args, "--config", minISRKey+"="+config[minISRKey])
+		t.Config[clusteradmin.MinISRKey] = strconv.Itoa(minISR)
+		args = append(args, "--config", clusteradmin.MinISRKey+"="+t.Config[clusteradmin.MinISRKey])
 	}
 	args = append(args, "--inter-broker-protocol-version", v.Version().String())
-	payload, id := zkpaths.Topic{Version: zkpaths.TopicVersion(v.Version()), Partitions: partitions}, v.lab.topicID(name)
 	return &Plan{
 		Commands: v.viaZooKeeper("topics create", args...),
 		done:     fmt.Sprintf("The topic %s was created.", name),
-		write: func(ctx context.Context, v *visit) error {
-			return adminzk.CreateTopic(ctx, v.guarded(), name, payload, config, id)
-		},
-		act: func(_ context.Context, v *visit) error { v.lab.created.Add(1); return nil },
+		write:    func(ctx context.Context, v *visit) error { return v.admin().CreateTopic(ctx, t) },
+		act:      func(_ context.Context, v *visit) error { v.lab.created.Add(1); return nil },
 	}
 }
 
@@ -103,7 +100,7 @@ func (v *visit) planGrow(ctx context.Context, f *form) (*Plan, error) {
 	if f.err != nil {
 		return nil, f.err
 	}
-	t, version, err := v.usableTopic(ctx, name)
+	t, err := v.usableTopic(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -114,17 +111,6 @@ func (v *visit) planGrow(ctx context.Context, f *form) (*Plan, error) {
 	if f.err != nil {
 		return nil, f.err
 	}
-	live, _, err := adminzk.Brokers(ctx, v.z)
-	if err != nil {
-		return nil, err
-	}
-	planner := topicplan.Planner{Brokers: live}
-	more, err := planner.MorePartitions(events.MorePartitions{Topic: name, Count: int32(count)}, t.Partitions)
-	if err != nil {
-		return nil, err
-	}
-	t.Partitions = append(t.Partitions, more...)
-	set := zkpaths.Write{Op: zkpaths.Set, Path: zkpaths.TopicPath(name), Data: zkpaths.EncodeTopic(t), Version: version}
 	return &Plan{
 		Title:    fmt.Sprintf("Grow %s from %d to %d partitions", name, had, count),
 		Says:     "The controller watches the topic's znode, and elects leaders for the new partitions.",
@@ -132,14 +118,11 @@ func (v *visit) planGrow(ctx context.Context, f *form) (*Plan, error) {
 		Note:     "Records stay where they are, but a key may belong to another partition from now on.",
 		done:     fmt.Sprintf("The topic %s has %d partitions.", name, count),
 		write: func(ctx context.Context, v *visit) error {
-			out, err := v.guarded().Write(ctx, zkpaths.Unfenced, []zkpaths.Write{set})
-			if err != nil {
-				return err
+			err := v.admin().AddPartitions(ctx, name, count, nil)
+			if refusal, ok := errors.AsType[*apierror.Error](err); ok {
+				return refusal // without the error code
 			}
-			if out[0].Code == zkpaths.BadVersion {
-				return fmt.Errorf("the topic %s has changed in the meantime; try again", name)
-			}
-			return out[0].Error(set.Path)
+			return err
 		},
 	}, nil
 }
@@ -152,7 +135,7 @@ func (v *visit) planDelete(ctx context.Context, f *form) (*Plan, error) {
 	if !v.DeletesTopics() {
 		return nil, errNoDeletion
 	}
-	if _, _, err := v.usableTopic(ctx, name); err != nil {
+	if _, err := v.usableTopic(ctx, name); err != nil {
 		return nil, err
 	}
 	p := v.deletePlan(name)
@@ -165,9 +148,7 @@ func (v *visit) deletePlan(name string) *Plan {
 	return &Plan{
 		Commands: v.viaZooKeeper("topics delete", "--topic", name),
 		done:     fmt.Sprintf("The topic %s is marked for deletion.", name),
-		write: func(ctx context.Context, v *visit) error {
-			return v.request(ctx, zkpaths.DeleteTopicPath(name), nil, "the topic "+name+" is being deleted already")
-		},
-		act: func(_ context.Context, v *visit) error { v.lab.stopLoad(name); return nil },
+		write:    func(ctx context.Context, v *visit) error { return v.admin().DeleteTopic(ctx, name) },
+		act:      func(_ context.Context, v *visit) error { v.lab.stopLoad(name); return nil },
 	}
 }

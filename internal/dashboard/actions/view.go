@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -61,18 +61,19 @@ func (w *view) readZnodes(ctx context.Context, v *visit) (err error) {
 	if w.controller, w.controllerEpoch, err = v.controller(ctx); err != nil {
 		return err
 	}
-	if w.state, err = v.leadership(ctx, w.tp); err != nil {
+	c, err := zkmeta.ReadTopics(ctx, v.z, zkmeta.Selection{Names: []string{w.tp.Topic}, States: true})
+	if err != nil {
 		return err
 	}
-	n, there, err := adminzk.Get(ctx, v.z, zkpaths.TopicPath(w.tp.Topic))
-	if w.remains = there || w.marked; err != nil || !there {
-		return err
+	t := c.Topic(w.tp.Topic)
+	w.remains, w.state.Leader = t != nil || w.marked, kafka.NoLeader
+	if p := c.Partition(w.tp); p != nil {
+		w.partitions, w.assigned = len(t.Partitions), p.ReplicaAssignment
+		if p.State.Status == zkmeta.Present {
+			w.state = p.State.Payload
+		}
 	}
-	t, err := zkpaths.DecodeTopic(w.tp.Topic, n.Data)
-	if w.partitions = len(t.Partitions); w.partitions > 0 {
-		w.assigned = t.Partitions[0].ReplicaAssignment
-	}
-	return err
+	return nil
 }
 
 // led reports whether the partition has a leader that knows it.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -48,76 +49,43 @@ func (l *Lab) withSession(ctx context.Context, in cluster.Inside, f func(context
 	return f(ctx, &visit{Inside: in, lab: l, session: session, z: session})
 }
 
-// guarded returns the store for requests to the controller, which a KRaft controller would ignore.
-func (v *visit) guarded() adminzk.Guard { return adminzk.Guard{Store: v.z} }
+// admin returns what the command line uses with --zookeeper. Its writes fail under a KRaft controller.
+func (v *visit) admin() clusteradmin.ByZnode {
+	return clusteradmin.ByZnode{Store: adminzk.Guard{Store: v.z}, Version: v.Version()}
+}
 
 func (v *visit) exists(ctx context.Context, path string) (bool, error) {
 	_, ok, err := adminzk.Stat(ctx, v.z, path)
 	return ok, err
 }
 
-// request creates a znode that asks the controller for something. If it exists, the error is busy.
-func (v *visit) request(ctx context.Context, path string, data []byte, busy string) error {
-	if there, err := v.exists(ctx, path); err != nil {
-		return err
-	} else if there { // a preview learns nothing from its write
-		return errors.New(busy)
-	}
-	out, err := v.guarded().Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: path, Data: data}})
+// usableTopic returns a topic that exists and is not being deleted.
+func (v *visit) usableTopic(ctx context.Context, name string) (clusteradmin.Topic, error) {
+	topics, err := v.admin().DescribeTopics(ctx, []string{name}, false)
 	switch {
 	case err != nil:
-		return err
-	case out[0].Code == zkpaths.NodeExists:
-		return errors.New(busy)
+		return clusteradmin.Topic{}, err
+	case len(topics) == 0:
+		return clusteradmin.Topic{}, fmt.Errorf("there is no topic %s; create it first, or choose another", name)
+	case topics[0].Deleting:
+		return clusteradmin.Topic{}, fmt.Errorf("the topic %s is being deleted, which ends when all its brokers are up; choose another", name)
+	case len(topics[0].Partitions) == 0 && topics[0].Error != "":
+		return clusteradmin.Topic{}, errors.New(topics[0].Error)
 	}
-	return out[0].Error(path)
-}
-
-// topic reads the znode of a topic that exists, and returns its version too.
-func (v *visit) topic(ctx context.Context, name string) (zkpaths.Topic, int32, error) {
-	n, ok, err := adminzk.Get(ctx, v.z, zkpaths.TopicPath(name))
-	if err != nil {
-		return zkpaths.Topic{}, 0, err
-	}
-	if !ok {
-		return zkpaths.Topic{}, 0, fmt.Errorf("there is no topic %s; create it first, or choose another", name)
-	}
-	t, err := zkpaths.DecodeTopic(name, n.Data)
-	return t, n.Stat.Version, err
-}
-
-// usableTopic is like topic, but refuses one that is being deleted.
-func (v *visit) usableTopic(ctx context.Context, name string) (zkpaths.Topic, int32, error) {
-	if marked, err := v.exists(ctx, zkpaths.DeleteTopicPath(name)); err != nil {
-		return zkpaths.Topic{}, 0, err
-	} else if marked {
-		return zkpaths.Topic{}, 0, fmt.Errorf("the topic %s is being deleted, which ends when all its brokers are up; choose another", name)
-	}
-	return v.topic(ctx, name)
+	return topics[0], nil
 }
 
 // replicas returns the assignment of a partition of a usable topic.
 func (v *visit) replicas(ctx context.Context, tp kafka.TopicPartition) (kafka.ReplicaAssignment, error) {
-	t, _, err := v.usableTopic(ctx, tp.Topic)
+	t, err := v.usableTopic(ctx, tp.Topic)
 	if err != nil {
 		return kafka.ReplicaAssignment{}, err
 	}
-	for _, p := range t.Partitions {
-		if p.Partition == tp.Partition {
-			return p.ReplicaAssignment, nil
-		}
+	p, ok := t.Find(tp.Partition)
+	if !ok {
+		return kafka.ReplicaAssignment{}, fmt.Errorf("there is no partition %s; give a number from 0 to %d", tp, len(t.Partitions)-1)
 	}
-	return kafka.ReplicaAssignment{}, fmt.Errorf("there is no partition %s; give a number from 0 to %d", tp, len(t.Partitions)-1)
-}
-
-// leadership reads the state znode of a partition. Without one, it has no leader.
-func (v *visit) leadership(ctx context.Context, tp kafka.TopicPartition) (l kafka.Leadership, err error) {
-	l.Leader = kafka.NoLeader
-	n, ok, err := adminzk.Get(ctx, v.z, zkpaths.PartitionStatePath(tp))
-	if err != nil || !ok {
-		return l, err
-	}
-	return zkpaths.DecodePartitionState(tp, n.Data, n.Stat.Version)
+	return p.Assignment(), nil
 }
 
 // controller returns who holds /controller, or kafka.NoController, and the controller epoch.

@@ -55,13 +55,16 @@ func (a ByZnode) CreateTopic(ctx context.Context, t NewTopic) error {
 	}
 	payload := zkpaths.Topic{Version: zkpaths.TopicVersion(a.Version)}
 	if payload.Partitions, err = planner.Topic(req); err != nil {
-		return responseError(apierror.Fields(err))
+		return planningError(err)
 	}
 	if err := a.checkConfig(ctx, nil, t.Config); err != nil {
 		return err
 	}
 	return topicError(adminzk.CreateTopic(ctx, a.Store, t.Name, payload, kafka.UnderstoodTopicConfigs(t.Config), cmp.Or(t.ID, cluster.RandomTopicID())))
 }
+
+// planningError words an error of package topicplan like a broker's answer, which begins with the code.
+func planningError(err error) error { return fmt.Errorf("%v: %w", apierror.RowOf(err).Error, err) }
 
 // candidates returns the brokers for automatic placement, or nil if the user gave an assignment.
 func (a ByZnode) candidates(ctx context.Context, assignment [][]kafka.BrokerID) ([]kafka.Broker, error) {
@@ -91,7 +94,7 @@ func (a ByZnode) AddPartitions(ctx context.Context, name string, count int, rows
 			return errkind.Refused.Errorf("%w; wait for it, or cancel", err)
 		}
 		if err != nil {
-			return cmp.Or(brokersErr, responseError(apierror.Fields(err)))
+			return cmp.Or(brokersErr, planningError(err))
 		}
 		payload.Partitions = append(payload.Partitions, more...)
 		path := zkpaths.TopicPath(name)

@@ -43,7 +43,8 @@ func (p Partition) UnderReplicated() bool {
 	return len(kafka.Without(p.Assignment().Original(), p.ISR)) > 0
 }
 
-func (t Topic) find(partition int32) (Partition, bool) {
+// Find returns a partition by its number.
+func (t Topic) Find(partition int32) (Partition, bool) {
 	i, ok := slices.BinarySearchFunc(t.Partitions, partition, func(p Partition, n int32) int { return int(p.Partition - n) })
 	if !ok {
 		return Partition{}, false
@@ -78,7 +79,7 @@ func IndexTopics(topics []Topic) TopicIndex {
 }
 
 func (x TopicIndex) partition(tp kafka.TopicPartition) (Partition, bool) {
-	return x[tp.Topic].find(tp.Partition)
+	return x[tp.Topic].Find(tp.Partition)
 }
 
 // Move is one move in progress.
