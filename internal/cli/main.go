@@ -33,7 +33,7 @@ func Main() int {
 	return cmdutil.ExitCode(err)
 }
 
-// run executes one command line. ExitCode maps its error to an exit code.
+// run executes one command line. cmdutil.ExitCode maps its error to an exit code.
 func run(ctx context.Context, args []string, stdout io.Writer) error {
 	root := rootCommand()
 	root.SetArgs(args)

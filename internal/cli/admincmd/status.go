@@ -103,6 +103,7 @@ func watchStatus(cmd *cobra.Command, at *cmdutil.Target, format string, interval
 	}
 }
 
+// PrintChangedStatus prints the status if it differs from last, and returns the text to compare with next time.
 func PrintChangedStatus(ctx context.Context, w io.Writer, admin clusteradmin.Reader, format, last string) (string, error) {
 	s, err := admin.Status(ctx)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
+// AdminConfigFlag adds --command-config to a command that calls an admin port.
 func AdminConfigFlag(cmd *cobra.Command) {
 	cmd.Flags().String(CommandConfig, "", "`FILE` of client properties with the stores for a secured admin port")
 }

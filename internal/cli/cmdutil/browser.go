@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
+// OpenFlag adds --open, for OpenBrowser.
 func OpenFlag(cmd *cobra.Command) *bool {
 	return cmd.Flags().Bool("open", false, "open the dashboard in a browser")
 }

@@ -12,8 +12,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
 )
 
+// CommandConfig is the name of the flag with a Kafka client's properties.
 const CommandConfig = "command-config"
 
+// CommandConfigFlag adds --command-config to a command that connects to brokers.
 func CommandConfigFlag(f *pflag.FlagSet) {
 	f.String(CommandConfig, "", "`FILE` of client properties for brokers with TLS or SASL")
 }

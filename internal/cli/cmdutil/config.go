@@ -29,6 +29,7 @@ func LoadConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
 	return c, log, nil
 }
 
+// WarnOfIgnored logs one warning about the keys that have no effect, if there are any.
 func WarnOfIgnored(cmd *cobra.Command, c *config.Config, log logrus.FieldLogger, names []string) {
 	if file := ConfigFile(cmd); file != "" {
 		log = log.WithField("config", file)
@@ -77,6 +78,7 @@ func ReadConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
 	return c, log, nil
 }
 
+// ProtocolVersion returns inter.broker.protocol.version, or a usage error.
 func ProtocolVersion(c *config.Config) (kafka.ProtocolVersion, error) {
 	v, err := kafka.ParseProtocolVersion(c.InterBrokerProtocol)
 	if err != nil {

@@ -21,6 +21,7 @@ func FormatFlag(cmd *cobra.Command) *string {
 	return &format
 }
 
+// Formats are the values of --output.
 var Formats = []string{"table", "json", "yaml"}
 
 // formatValue refuses an unknown format before the command changes anything.
@@ -116,6 +117,7 @@ func ParsePairs(words []string) (map[string]string, error) {
 	return m, nil
 }
 
+// ParseBrokers parses --broker-list.
 func ParseBrokers(list string) ([]kafka.BrokerID, error) {
 	var out []kafka.BrokerID
 	for _, word := range strings.Split(list, ",") {
@@ -150,6 +152,7 @@ func KeyFlag(f *pflag.FlagSet, name, key, usage string) {
 	}
 }
 
+// ZooKeeperFlag adds --zookeeper and --zk-tls-config-file.
 func ZooKeeperFlag(f *pflag.FlagSet) {
 	KeyFlag(f, "zookeeper", "zookeeper.connect", "HOST:PORT[,...][/chroot]")
 	f.String(ZKTLSFlag, "", "properties `file` with the zookeeper.ssl.* keys")
@@ -190,6 +193,7 @@ func (f ParsedFlags) Topics() ([]string, error) {
 	return names, nil
 }
 
+// FlagsOf gives access to the flags of cmd by name.
 func FlagsOf(cmd *cobra.Command) ParsedFlags { return ParsedFlags{cmd.Flags()} }
 
 // ParseIDs parses a list such as 1-3,7.

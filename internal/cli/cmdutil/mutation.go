@@ -20,6 +20,7 @@ type Mutation struct {
 	Target      *Target
 }
 
+// MutationFlags adds the flags of TargetFlags and FormatFlag, --dry-run and --yes.
 func MutationFlags(cmd *cobra.Command) *Mutation {
 	m := &Mutation{Format: FormatFlag(cmd), Target: TargetFlags(cmd)}
 	cmd.Flags().BoolVar(&m.DryRun, "dry-run", false, "check and print the plan; change nothing")
@@ -123,6 +124,7 @@ func (m *Mutation) report(w io.Writer, c clusteradmin.Change, results []clustera
 	return WithCode(5, ErrSilent)
 }
 
+// PrintResults prints a line or an entry for each result.
 func PrintResults(w io.Writer, format string, results []clusteradmin.Result) error {
 	var rows [][]string
 	for _, r := range results {

@@ -125,6 +125,7 @@ func Pairs(settings map[string]string) []string {
 	return words
 }
 
+// EmptyNotNull makes a nil slice print as [] instead of null.
 func EmptyNotNull[T any](s []T) any {
 	if s == nil {
 		return json.RawMessage("[]")

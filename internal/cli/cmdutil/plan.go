@@ -64,6 +64,7 @@ func CheckPlanFile(cmd *cobra.Command, findings *[]report.Finding) ([]zkpaths.Re
 	})
 }
 
+// ReadTopicsToMove reads --topics-to-move-json-file, without repeats.
 func ReadTopicsToMove(cmd *cobra.Command) ([]string, error) {
 	names, err := parseInput(cmd, TopicsFileFlag, planfile.ParseTopics)
 	return clusteradmin.Distinct(names), err
@@ -81,6 +82,7 @@ func (t *Target) ReadPlan(cmd *cobra.Command) ([]zkpaths.Reassignment, error) {
 	})
 }
 
+// RehearsalSettings returns the brokers' settings that rehearsals and estimates assume.
 func RehearsalSettings(c *config.Config) (rehearsal.Settings, error) {
 	version, err := ProtocolVersion(c)
 	s := rehearsal.Settings{Version: version, UncleanElection: c.UncleanElection, MinISR: c.MinInsyncReplicas, DeleteTopics: c.DeleteTopics,
@@ -91,6 +93,7 @@ func RehearsalSettings(c *config.Config) (rehearsal.Settings, error) {
 	return s, err
 }
 
+// PlanUsage is the help text of PlanFlag.
 const PlanUsage = "Kafka's reassignment `FILE`, or the output or folder of generate; - is standard input"
 
 // ElectionPartitions returns the partitions that the flags name; nil means all.

@@ -26,6 +26,7 @@ type SignalRouter struct {
 // RouterKey is the context key of the SignalRouter.
 type RouterKey struct{}
 
+// Run routes signals until the process ends.
 func (d *SignalRouter) Run(signals <-chan os.Signal) {
 	var subscriber chan<- os.Signal
 	var first time.Time

@@ -21,7 +21,7 @@ import (
 )
 
 // Source is where a command that never writes finds its tree: in ZooKeeper, or in
-// the file of --snapshot. A command with a target uses &source{timeout: at.timeout}.
+// the file of --snapshot. A command with a Target makes one with the same Timeout.
 type Source struct {
 	Timeout time.Duration
 	Access  access
@@ -36,11 +36,12 @@ func SourceFlags(cmd *cobra.Command) *Source {
 	return s
 }
 
+// SnapshotFlag adds --snapshot.
 func SnapshotFlag(cmd *cobra.Command) {
 	cmd.Flags().String("snapshot", "", "read this `FILE` or ZooKeeper data directory instead of a live cluster")
 }
 
-// OpenSource is an open source.
+// OpenSource is a ZooKeeper session or a loaded snapshot.
 type OpenSource struct {
 	Tree    zkmeta.Source // a zkmeta.ACLSource if live, else a *zkmeta.Tree
 	Root    zkmeta.Source // the same without the chroot
@@ -53,6 +54,7 @@ type OpenSource struct {
 	Redacted bool // a snapshot without secrets
 }
 
+// Live reports whether the source is ZooKeeper rather than a snapshot.
 func (r *OpenSource) Live() bool { return r.Info.Kind == "zookeeper" }
 
 // Read opens the source, calls do, and closes it. It shows progress meanwhile, so

@@ -25,7 +25,7 @@ func PrintReport(cmd *cobra.Command, format string, data any, exit report.Exit, 
 	return WithCode(exit.Code(), ErrSilent)
 }
 
-// ExitStatus returns the exit word for an error of opening or reading a source.
+// ExitStatus returns the "exit" field of a report for an error of opening or reading its source.
 func ExitStatus(cmd *cobra.Command, err error) report.Exit {
 	switch {
 	case err == nil:

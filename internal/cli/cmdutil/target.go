@@ -21,7 +21,7 @@ type Target struct {
 	Timeout time.Duration
 	access  access
 	Probes  bool                 // --command-config also has a use with --zookeeper
-	DirPlan clusteradmin.DirPlan // set before open
+	DirPlan clusteradmin.DirPlan // set before Open
 }
 
 // ForReading adds --snapshot, and makes the ZooKeeper session one that cannot write.
@@ -31,12 +31,14 @@ func (t *Target) ForReading(cmd *cobra.Command) *Target {
 	return t
 }
 
+// TargetFlags is AddressFlags with --inter-broker-protocol-version and the completion of --topic.
 func TargetFlags(cmd *cobra.Command) *Target {
 	KeyFlag(cmd.Flags(), "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version, which selects the znode format")
 	_ = cmd.RegisterFlagCompletionFunc("topic", completeTopics) // fails for commands without the flag
 	return AddressFlags(cmd)
 }
 
+// AddressFlags adds --zookeeper, --bootstrap-server, --command-config and --timeout.
 func AddressFlags(cmd *cobra.Command) *Target {
 	t := &Target{access: readWrite}
 	ZooKeeperFlag(cmd.Flags())
@@ -75,7 +77,7 @@ func (t *Target) Act(cmd *cobra.Command, do func(context.Context, clusteradmin.A
 	return conn.Step(cmd.Context(), do)
 }
 
-// Connection is a connection to a cluster. The first call of step establishes it.
+// Connection is a connection to a cluster. The first call of Step establishes it.
 type Connection struct {
 	Address
 	Config  *config.Config
@@ -180,6 +182,7 @@ func (c *Connection) connect(ctx context.Context) error {
 	return nil
 }
 
+// Close disconnects. A later Step connects again.
 func (c *Connection) Close() {
 	if c.Admin != nil {
 		c.disconnect()

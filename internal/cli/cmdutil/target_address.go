@@ -45,6 +45,7 @@ func addressOf(s config.Setting) Address {
 	return Address{Servers: s.Value, origin: origin, rank: map[string]addressRank{"file": rankFile, "environment": rankVariable, "flag": rankFlag}[source]}
 }
 
+// ZooKeeperAddress returns zookeeper.connect with its origin.
 func ZooKeeperAddress(c *config.Config) Address {
 	a := addressOf(c.Lookup("zookeeper.connect"))
 	a.ZooKeeper = true

@@ -141,12 +141,12 @@ func ignorePatterns(ctx context.Context, word string, more []string) ([]doctor.P
 	return doctor.ParsePatterns(data, more...)
 }
 
-// checkFunc examines an open source.
+// checkFunc runs the rules of doctor, or of kraft check, on a cluster.
 type checkFunc func(context.Context, *cmdutil.OpenSource, doctor.Options) (*doctor.Report, error)
 
-// check opens the source and calls judge within --timeout. If it does not get that
+// check opens the source and calls runChecks within --timeout. If it does not get that
 // far, it returns a report of its own, or none for a usage error.
-func (e *doctorFlags) check(cmd *cobra.Command, o doctor.Options, judge checkFunc) (_ *doctor.Report, err error) {
+func (e *doctorFlags) check(cmd *cobra.Command, o doctor.Options, runChecks checkFunc) (_ *doctor.Report, err error) {
 	deadline := time.Now().Add(e.from.Timeout)
 	r, err := e.from.Open(cmd)
 	if r == nil {
@@ -187,7 +187,7 @@ func (e *doctorFlags) check(cmd *cobra.Command, o doctor.Options, judge checkFun
 			}
 		}
 	}
-	found, err := judge(ctx, r, o)
+	found, err := runChecks(ctx, r, o)
 	switch {
 	case errors.Is(err, doctor.ErrOtherCluster):
 		return nil, cmdutil.UsageError("--since %s: %w", e.since, err)

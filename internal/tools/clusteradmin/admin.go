@@ -10,9 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Admin is a cluster as the tools see it. Every command is written once
-// on top of it; ByZnode (--zookeeper) and ByRequest (--bootstrap-server)
-// implement it.
+// Admin is a cluster as the tools see it. ByZnode and ByRequest implement it.
 type Admin interface {
 	Reader
 	topicAdmin
@@ -25,6 +23,7 @@ type Admin interface {
 	DryRun() Admin
 }
 
+// Reader is the part of Admin that changes nothing.
 type Reader interface {
 	Brokers(ctx context.Context) ([]reassign.BrokerRack, error)
 	// ListTopics returns all topics by name; only Name and Deleting are sure to be set.
@@ -32,7 +31,7 @@ type Reader interface {
 	// DescribeTopics returns those of the named topics that exist, or all topics. If ACLs hide a
 	// named topic, it returns the topics together with an error that satisfies NotAuthorized.
 	DescribeTopics(ctx context.Context, names []string, all bool) ([]Topic, error)
-	// AddDetails adds configurations and moves, where describe left them out.
+	// AddDetails adds configurations and moves, where DescribeTopics left them out.
 	AddDetails(ctx context.Context, topics []Topic) error
 	// MinISR returns min.insync.replicas for the topics whose value can be seen.
 	MinISR(ctx context.Context, topics []Topic) (map[string]int, error)

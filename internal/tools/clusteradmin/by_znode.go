@@ -17,7 +17,7 @@ import (
 // ByZnode is the Admin that reads and writes znodes (spec/controller.md §7.18).
 type ByZnode struct {
 	Store        adminzk.Store
-	FromSnapshot bool // z is a saved tree
+	FromSnapshot bool // Store is a saved tree
 	Version      kafka.ProtocolVersion
 
 	DefaultPartitions  int
@@ -62,7 +62,7 @@ func (a ByZnode) DescribeTopics(ctx context.Context, names []string, all bool) (
 	return readTopics(ctx, a.Store, zkmeta.Selection{Names: names, All: all, States: true})
 }
 
-// AddDetails has nothing to add: describe reads them with the topics.
+// AddDetails has nothing to add: DescribeTopics reads them with the topics.
 func (ByZnode) AddDetails(context.Context, []Topic) error { return nil }
 
 // createOnly creates a znode and reports whether it already existed.

@@ -76,4 +76,5 @@ func (a ByZnode) MinISR(ctx context.Context, topics []Topic) (map[string]int, er
 	return least, nil
 }
 
+// MinISRKey is the key of a topic's minimum ISR.
 const MinISRKey = "min.insync.replicas"

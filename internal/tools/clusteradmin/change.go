@@ -54,6 +54,7 @@ func allResults(tps []kafka.TopicPartition, done string) []Result {
 	return results
 }
 
+// Failures counts the results that have an error.
 func Failures(results []Result) (n int) {
 	for _, r := range results {
 		if r.Error != "" {

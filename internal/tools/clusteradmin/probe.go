@@ -13,6 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
+// ProbeEndpoint checks that address accepts a TCP connection.
 func ProbeEndpoint(ctx context.Context, address string) error {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err == nil {

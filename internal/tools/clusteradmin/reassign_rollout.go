@@ -38,7 +38,7 @@ type Rollout struct {
 	moving   bool              // the rollout ends although moves may be in progress
 }
 
-// Run carries out the plan that prepare has checked. It returns a result for each move, also
+// Run carries out the plan that Prepare has checked. It returns a result for each move, also
 // along with an error.
 func (r *Rollout) Run(ctx context.Context) (results []Result, err error) {
 	all := slices.Concat(r.Batches...)
@@ -60,7 +60,7 @@ func (r *Rollout) Run(ctx context.Context) (results []Result, err error) {
 	return results, err
 }
 
-// ThrottlesLeft reports whether run has left the throttles of a batch, and the index of that batch.
+// ThrottlesLeft reports whether Run has left the throttles of a batch, and the index of that batch.
 func (r *Rollout) ThrottlesLeft() (batch int, left bool) {
 	return r.batch, r.moving && (r.throttle.held || r.DirPlan.throttled())
 }

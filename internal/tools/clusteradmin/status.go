@@ -35,6 +35,7 @@ type statusController struct {
 	Since time.Time      `json:"since,omitzero"`
 }
 
+// StatusBroker is one live broker. Its epoch is -1 if that is unknown.
 type StatusBroker struct {
 	ID        kafka.BrokerID `json:"id"`
 	Epoch     int64          `json:"epoch"`

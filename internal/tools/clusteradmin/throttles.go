@@ -26,6 +26,7 @@ const (
 
 var throttleKeys = []string{leaderReplicasKey, followerReplicasKey, leaderRateKey, followerRateKey, logDirRateKey}
 
+// NoThrottle is the rate of a reassignment without a limit.
 const NoThrottle = -1
 
 // entity is the owner of a dynamic configuration: a topic or, if topic is empty, a broker.

@@ -34,6 +34,7 @@ type Partition struct {
 	Error     string           `json:"error,omitempty"`
 }
 
+// Assignment returns the replicas, with those being added and removed.
 func (p Partition) Assignment() kafka.ReplicaAssignment {
 	return kafka.ReplicaAssignment{Replicas: p.Replicas, Adding: p.Adding, Removing: p.Removing}
 }
@@ -70,6 +71,7 @@ func (t Topic) AnyLeader() kafka.BrokerID {
 // TopicIndex maps names to topics.
 type TopicIndex map[string]Topic
 
+// IndexTopics indexes topics by name.
 func IndexTopics(topics []Topic) TopicIndex {
 	index := make(TopicIndex, len(topics))
 	for _, t := range topics {
@@ -119,6 +121,7 @@ func markMoves(topics []Topic, moves []Move) {
 	}
 }
 
+// PartitionsOf returns the partitions of moves, in order.
 func PartitionsOf(moves []zkpaths.Reassignment) []kafka.TopicPartition {
 	tps := make([]kafka.TopicPartition, len(moves))
 	for i, m := range moves {
@@ -127,6 +130,7 @@ func PartitionsOf(moves []zkpaths.Reassignment) []kafka.TopicPartition {
 	return tps
 }
 
+// TopicsOf returns the topics of tps, each once.
 func TopicsOf(tps []kafka.TopicPartition) []string {
 	names := make([]string, len(tps))
 	for i, tp := range tps {
