@@ -25,7 +25,7 @@ func Actions() (all []Action) {
 
 type action struct {
 	Action
-	plan func(*visit, context.Context, *form) (*Plan, error)
+	plan func(*session, context.Context, *form) (*Plan, error)
 }
 
 func actions() []action { return append(brokerActions(), dataActions()...) }
@@ -33,7 +33,7 @@ func actions() []action { return append(brokerActions(), dataActions()...) }
 func brokerActions() []action {
 	broker := Field{Name: "broker", Label: "Broker", Kind: "broker"}
 	fault := func(op, title, explains string, more ...Field) action {
-		return action{Action{op, "Brokers", title, explains, append([]Field{broker}, more...)}, (*visit).planFault}
+		return action{Action{op, "Brokers", title, explains, append([]Field{broker}, more...)}, (*session).planFault}
 	}
 	return []action{
 		fault("kill", "Kill a broker", "Its ZooKeeper session ends at once, and the controller elects new leaders for the partitions that it led."),
@@ -55,36 +55,36 @@ func dataActions() []action {
 			{Name: "partitions", Label: "Partitions", Kind: "number", Default: "3"},
 			{Name: "replication", Label: "Replicas of each", Kind: "number", Help: "Empty means 3, or as many as there are live brokers."},
 			{Name: "min_isr", Label: "min.insync.replicas", Kind: "number", Help: "With a smaller ISR, writes with acks=all are refused. Empty means the brokers' default."},
-		}}, (*visit).planCreate},
+		}}, (*session).planCreate},
 		{Action{"grow-topic", "Topics", "Add partitions", "Rewrites the topic's znode with more partitions. They cannot be removed again.", []Field{
 			topic, {Name: "partitions", Label: "Partitions in all", Kind: "number", Help: "More than it has now."},
-		}}, (*visit).planGrow},
+		}}, (*session).planGrow},
 		{Action{"delete-topic", "Topics", "Delete a topic", "Marks the topic. The controller removes its znodes when every broker has deleted its replicas.",
-			[]Field{topic}}, (*visit).planDelete},
+			[]Field{topic}}, (*session).planDelete},
 		{Action{"move", "Partitions", "Move a partition", "New replicas copy the log first. The old ones are removed when all new ones are in sync.", []Field{
 			{Name: "partition", Label: "Partition", Kind: "partition"},
 			{Name: "replicas", Label: "New replicas", Kind: "text", Help: "Broker ids such as 2,3. The first is the preferred leader."},
-		}}, (*visit).planMove},
+		}}, (*session).planMove},
 		{Action{"elect", "Partitions", "Elect leaders", "Asks the controller for an election.", []Field{
 			{Name: "partition", Label: "Partition", Kind: "partition", Help: "Empty means all that need one."},
 			{Name: "type", Label: "Type", Kind: "choice", Default: "preferred", Choices: []string{"preferred", "unclean"},
 				Help: "Preferred: the first replica leads, if it is in sync. Unclean: any live replica leads a partition without a leader; records may be lost."},
-		}}, (*visit).planElect},
+		}}, (*session).planElect},
 		{Action{"load", "Records", "Write records", "Runs a producer until it is stopped, so that logs grow and followers have something to copy.", []Field{
 			topic, {Name: "rate", Label: "Records a second", Kind: "number", Default: "100"},
 			{Name: "acks", Label: "acks", Kind: "choice", Default: "all", Choices: []string{"all", "1", "0"},
 				Help: "Who must have a record before it counts as written: the whole ISR, the leader, or nobody."},
 			{Name: "size", Label: "Bytes a record", Kind: "number", Default: "100"},
-		}}, (*visit).planLoad},
+		}}, (*session).planLoad},
 		{Action{"stop-load", "Records", "Stop writing records", "Stops the producer of a topic, or all producers.", []Field{
 			{Name: "topic", Label: "Topic", Kind: "topic", Help: "Empty means all."},
-		}}, (*visit).planStopLoad},
+		}}, (*session).planStopLoad},
 		{Action{"write-znode", "Znodes", "Write a znode", "Creates or changes a znode. A payload that Kafka could not use is refused.", []Field{
 			path, {Name: "data", Label: "Data", Kind: "textarea"},
 			{Name: "version", Label: "Version", Kind: "number", Help: "The version to replace. Empty creates the znode."},
-		}}, (*visit).planWriteZnode},
+		}}, (*session).planWriteZnode},
 		{Action{"delete-znode", "Znodes", "Delete a znode", "Deletes a znode without children. Those that brokers rely on are refused.", []Field{
 			path, {Name: "version", Label: "Version", Kind: "number", Help: "The version to delete. Empty means the present one."},
-		}}, (*visit).planDeleteZnode},
+		}}, (*session).planDeleteZnode},
 	}
 }

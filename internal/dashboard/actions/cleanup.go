@@ -15,13 +15,13 @@ const (
 	lastWordTimeout = 500 * time.Millisecond // while the cluster stops
 )
 
-// cleanUp undoes whatever the deeds have done so far.
+// cleanUp undoes whatever the steps have done so far.
 func (s *scene) cleanUp(l *Lab) error {
 	if s.frozen != nil {
 		s.frozen.Thaw()
 	}
 	l.stopLoad(s.tp.Topic)
-	err := l.visit(l.ctx, callTimeout, func(ctx context.Context, v *visit) error {
+	err := l.withSession(l.ctx, callTimeout, func(ctx context.Context, v *session) error {
 		if err := errors.Join(s.undoFaults(ctx, v), s.markTopic(ctx, v)); err != nil || !s.created {
 			return err
 		}
@@ -31,12 +31,12 @@ func (s *scene) cleanUp(l *Lab) error {
 		// Faults end with the process, but with --data-dir the topic would stay. The next run deletes it.
 		ctx, cancel := context.WithTimeout(context.Background(), lastWordTimeout)
 		defer cancel()
-		return errors.Join(errClosed, l.withSession(ctx, s.Inside, s.markTopic))
+		return errors.Join(errClosed, l.openSession(ctx, s.Inside, s.markTopic))
 	}
 	return err
 }
 
-func (s *scene) undoFaults(ctx context.Context, v *visit) error {
+func (s *scene) undoFaults(ctx context.Context, v *session) error {
 	var errs []error
 	for _, id := range s.killed {
 		errs = append(errs, v.revive(ctx, id))
@@ -50,7 +50,7 @@ func (s *scene) undoFaults(ctx context.Context, v *visit) error {
 }
 
 // markTopic asks for the deletion of the story's topic, unless that is gone or marked.
-func (s *scene) markTopic(ctx context.Context, v *visit) error {
+func (s *scene) markTopic(ctx context.Context, v *session) error {
 	if !s.created {
 		return nil
 	}
@@ -65,7 +65,7 @@ func (s *scene) markTopic(ctx context.Context, v *visit) error {
 }
 
 // awaitDeletion does not wait for a broker that somebody else has stopped.
-func (s *scene) awaitDeletion(ctx context.Context, v *visit) error {
+func (s *scene) awaitDeletion(ctx context.Context, v *session) error {
 	ctx, cancel := context.WithTimeout(ctx, deletionTimeout)
 	defer cancel()
 	err := poll(ctx, func() (bool, error) {

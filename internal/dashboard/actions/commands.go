@@ -9,7 +9,7 @@ import (
 )
 
 // zooKeeperFlags lead a tool to the cluster's ZooKeeper. They are nil if that has no port.
-func (v *visit) zooKeeperFlags() []string {
+func (v *session) zooKeeperFlags() []string {
 	flags := v.ConnectFlags()
 	if flags.ZooKeeper == "" {
 		return nil
@@ -18,22 +18,22 @@ func (v *visit) zooKeeperFlags() []string {
 }
 
 // viaZooKeeper returns the command line of a tool that writes znodes, or none if no tool can.
-func (v *visit) viaZooKeeper(tool string, args ...string) []string {
+func (v *session) viaZooKeeper(tool string, args ...string) []string {
 	return command(tool, v.zooKeeperFlags(), args)
 }
 
-func (v *visit) viaBrokers(tool string, args ...string) []string {
+func (v *session) viaBrokers(tool string, args ...string) []string {
 	return command(tool, append([]string{"--bootstrap-server", strings.Join(v.Bootstrap(), ",")}, v.login()...), args)
 }
 
-func (v *visit) viaAdmin(tool string, args ...string) []string {
+func (v *session) viaAdmin(tool string, args ...string) []string {
 	if v.Admin() == "" {
 		return nil
 	}
 	return command(tool, append([]string{"--admin", v.Admin()}, v.login()...), args)
 }
 
-func (v *visit) login() []string { return optional("--command-config", v.ConnectFlags().ClientFile) }
+func (v *session) login() []string { return optional("--command-config", v.ConnectFlags().ClientFile) }
 
 func command(tool string, connect, args []string) []string {
 	if connect == nil {
@@ -50,7 +50,7 @@ func optional(flag, value string) []string {
 }
 
 // perfTest returns the line of Kafka's own load generator. That needs an end: it gets an hour.
-func (v *visit) perfTest(l Load) []string {
+func (v *session) perfTest(l Load) []string {
 	args := slices.Concat([]string{"--topic", l.Topic, "--throughput", strconv.Itoa(l.Rate), "--record-size", strconv.Itoa(l.Size),
 		"--num-records", strconv.Itoa(3600 * l.Rate)}, optional("--producer.config", v.ConnectFlags().ClientFile),
 		[]string{"--producer-props", "bootstrap.servers=" + strings.Join(v.Bootstrap(), ","), "acks=" + l.Acks})

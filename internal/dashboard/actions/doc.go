@@ -6,8 +6,8 @@
 // come from running the same code on a store that only takes notes.
 //
 // A story is a list of steps on a topic of its own. Each step does something, and then waits until
-// the cluster really shows what the text promises. That sight stays until [Lab.Next].
+// the cluster really shows what the text promises. That state stays until [Lab.Next].
 //
-// The trap: a page calls Plan twice, for the preview and again for the confirmation. Nothing in a
+// A page calls Plan twice, for the preview and again for the confirmation. Nothing in a
 // plan may therefore be drawn at random.
 package actions

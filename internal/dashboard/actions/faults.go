@@ -18,7 +18,7 @@ const maxDelayMS = 3_600_000
 var faultsDone = map[string]string{"kill": "was killed", "crash": "has crashed", "restart": "is up again",
 	"pause": "has stopped copying", "resume": "copies at full speed", "slow": "copies with a delay"}
 
-func (v *visit) planFault(ctx context.Context, f *form) (*Plan, error) {
+func (v *session) planFault(ctx context.Context, f *form) (*Plan, error) {
 	ids := f.brokers("broker", v.BrokerIDs())
 	if len(ids) > 1 {
 		f.fail("broker", "name one broker")
@@ -54,7 +54,7 @@ func (v *visit) planFault(ctx context.Context, f *form) (*Plan, error) {
 	return p, nil
 }
 
-func (v *visit) faultPlan(r brokers.FaultRequest) *Plan {
+func (v *session) faultPlan(r brokers.FaultRequest) *Plan {
 	args := []string{"--broker", strconv.Itoa(int(r.Broker)), "--op", r.Op}
 	if r.DelayMS != 0 {
 		args = append(args, "--delay", (time.Duration(r.DelayMS) * time.Millisecond).String())
@@ -62,11 +62,11 @@ func (v *visit) faultPlan(r brokers.FaultRequest) *Plan {
 	return &Plan{
 		Commands: v.viaAdmin("broker fault", append(args, optional("--partitions", strings.Join(r.Partitions, ","))...)...),
 		done:     fmt.Sprintf("Broker %d %s.", r.Broker, faultsDone[r.Op]),
-		act:      func(ctx context.Context, v *visit) error { return v.fault(ctx, r) },
+		act:      func(ctx context.Context, v *session) error { return v.fault(ctx, r) },
 	}
 }
 
-func (v *visit) fault(ctx context.Context, r brokers.FaultRequest) error {
+func (v *session) fault(ctx context.Context, r brokers.FaultRequest) error {
 	resp, err := v.Fault(ctx, r)
 	if err == nil && resp.Error != "" {
 		return errors.New(resp.Error)
@@ -74,7 +74,7 @@ func (v *visit) fault(ctx context.Context, r brokers.FaultRequest) error {
 	return err
 }
 
-func (v *visit) isDown(ctx context.Context, id kafka.BrokerID) (bool, error) {
+func (v *session) isDown(ctx context.Context, id kafka.BrokerID) (bool, error) {
 	s, err := v.Snapshot(ctx, id)
 	return err == nil && s.Phase == "down", err
 }

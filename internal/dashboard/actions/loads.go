@@ -50,7 +50,7 @@ func (l *Lab) loadOn(topic string) (Load, bool) {
 	return Load{}, false
 }
 
-func (v *visit) planLoad(ctx context.Context, f *form) (*Plan, error) {
+func (v *session) planLoad(ctx context.Context, f *form) (*Plan, error) {
 	if !v.KeepsRecords() {
 		return nil, errNoRecords
 	}
@@ -76,15 +76,15 @@ func (v *visit) planLoad(ctx context.Context, f *form) (*Plan, error) {
 	return p, nil
 }
 
-func (v *visit) loadPlan(want Load, ackTimeout time.Duration) *Plan {
+func (v *session) loadPlan(want Load, ackTimeout time.Duration) *Plan {
 	return &Plan{
 		Commands: v.perfTest(want),
 		done:     fmt.Sprintf("A producer writes %d records a second to %s.", want.Rate, want.Topic),
-		act:      func(_ context.Context, v *visit) error { return v.lab.startLoad(v.ClientAccess(), want, ackTimeout) },
+		act:      func(_ context.Context, v *session) error { return v.lab.startLoad(v.ClientAccess(), want, ackTimeout) },
 	}
 }
 
-func (v *visit) planStopLoad(_ context.Context, f *form) (*Plan, error) {
+func (v *session) planStopLoad(_ context.Context, f *form) (*Plan, error) {
 	var topics []string
 	for _, running := range v.lab.Loads() {
 		if only := f.text("topic"); only == "" || only == running.Topic {
@@ -99,7 +99,7 @@ func (v *visit) planStopLoad(_ context.Context, f *form) (*Plan, error) {
 		Title: "Stop writing to " + names, Says: "The producer stops. What it has written stays.",
 		Note: "In a terminal, Ctrl-C stops kafka-producer-perf-test.sh.",
 		done: "The writing to " + names + " has stopped.",
-		act: func(_ context.Context, v *visit) error {
+		act: func(_ context.Context, v *session) error {
 			for _, topic := range topics {
 				v.lab.stopLoad(topic)
 			}

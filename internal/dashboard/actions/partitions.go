@@ -16,7 +16,7 @@ import (
 
 const moveBusy = zkpaths.ReassignPartitions + " exists: another move is in progress; try again when it is done"
 
-func (v *visit) planMove(ctx context.Context, f *form) (*Plan, error) {
+func (v *session) planMove(ctx context.Context, f *form) (*Plan, error) {
 	tp, target := f.partition(), f.brokers("replicas", v.BrokerIDs())
 	if f.err != nil {
 		return nil, f.err
@@ -41,12 +41,12 @@ func (v *visit) planMove(ctx context.Context, f *form) (*Plan, error) {
 	return p, nil
 }
 
-func (v *visit) movePlan(tp kafka.TopicPartition, target []kafka.BrokerID) *Plan {
+func (v *session) movePlan(tp kafka.TopicPartition, target []kafka.BrokerID) *Plan {
 	moves := []zkpaths.Reassignment{{Partition: tp, Replicas: target}}
 	return &Plan{
 		Commands: v.viaZooKeeper("zk create", zkpaths.ReassignPartitions, string(zkpaths.EncodeReassignments(moves))),
 		done:     fmt.Sprintf("The move of %s to %s was requested.", tp, list(target)),
-		write: func(ctx context.Context, v *visit) error {
+		write: func(ctx context.Context, v *session) error {
 			if busy, err := v.exists(ctx, zkpaths.ReassignPartitions); busy || err != nil { // a preview learns nothing from its write
 				return cmp.Or(err, errors.New(moveBusy))
 			}
@@ -56,7 +56,7 @@ func (v *visit) movePlan(tp kafka.TopicPartition, target []kafka.BrokerID) *Plan
 	}
 }
 
-func (v *visit) planElect(ctx context.Context, f *form) (*Plan, error) {
+func (v *session) planElect(ctx context.Context, f *form) (*Plan, error) {
 	kind, args := f.choice("type"), []string{"--all-topic-partitions"}
 	var only []kafka.TopicPartition
 	if f.text("partition") != "" {
@@ -89,19 +89,19 @@ func (v *visit) planElect(ctx context.Context, f *form) (*Plan, error) {
 		p.Says = "The first live replica becomes the leader, even if it is not in sync. The request goes to the controller, not through a znode."
 		p.Note, p.done = "Records that only dead replicas have are lost.", "Leaders were elected."
 		p.Commands = v.viaBrokers("elect unclean", args...)
-		p.act = func(ctx context.Context, v *visit) error { return v.electUnclean(ctx, e) }
+		p.act = func(ctx context.Context, v *session) error { return v.electUnclean(ctx, e) }
 		return p, nil
 	}
 	p.Says = "The first replica becomes the leader where it is alive and in sync. Elsewhere nothing changes."
 	p.Commands, p.done = v.viaZooKeeper("elect preferred", args...), "The election was requested."
-	p.write = func(ctx context.Context, v *visit) error {
+	p.write = func(ctx context.Context, v *session) error {
 		_, err := v.admin().Elect(ctx, e)
 		return err
 	}
 	return p, nil
 }
 
-func (v *visit) electUnclean(ctx context.Context, e clusteradmin.Election) error {
+func (v *session) electUnclean(ctx context.Context, e clusteradmin.Election) error {
 	client, err := newClient(v.ClientAccess())
 	if err != nil {
 		return err

@@ -18,8 +18,8 @@ type Plan struct {
 	Note        string   // what is not obvious; further lines are commands
 
 	lab   *Lab
-	write func(context.Context, *visit) error // the part that only uses ZooKeeper; optional
-	act   func(context.Context, *visit) error // the rest; optional
+	write func(context.Context, *session) error // the part that only uses ZooKeeper; optional
+	act   func(context.Context, *session) error // the rest; optional
 	done  string
 }
 
@@ -35,8 +35,8 @@ func (l *Lab) Plan(ctx context.Context, name string, values url.Values) (*Plan, 
 		return nil, fmt.Errorf("there is no action %q; choose one from the list", name)
 	}
 	var p *Plan
-	err := l.visit(ctx, callTimeout, func(ctx context.Context, v *visit) (err error) {
-		notes := &notebook{DryRun: adminzk.DryRun{Store: v.session}}
+	err := l.withSession(ctx, callTimeout, func(ctx context.Context, v *session) (err error) {
+		notes := &notebook{DryRun: adminzk.DryRun{Store: v.conn}}
 		v.z = notes
 		if p, err = all[i].plan(v, ctx, &form{action: all[i].Action, values: values}); err != nil {
 			return err
@@ -55,13 +55,13 @@ func (l *Lab) Plan(ctx context.Context, name string, values url.Values) (*Plan, 
 
 // Run carries the plan out, and says in a sentence what was done.
 func (p *Plan) Run(ctx context.Context) (done string, err error) {
-	if err := p.lab.visit(ctx, callTimeout, p.carryOut); err != nil {
+	if err := p.lab.withSession(ctx, callTimeout, p.carryOut); err != nil {
 		return "", err
 	}
 	return p.done, nil
 }
 
-func (p *Plan) carryOut(ctx context.Context, v *visit) error {
+func (p *Plan) carryOut(ctx context.Context, v *session) error {
 	if p.write != nil {
 		if err := p.write(ctx, v); err != nil {
 			return err

@@ -26,9 +26,9 @@ type script struct {
 
 type scriptStep struct {
 	title, text, look, waiting string
-	deeds                      func(stage) []*Plan
-	// sight returns what is seen, or "" while what the step promises is not there.
-	sight func(view) (string, error)
+	plans                      func(stage) []*Plan
+	// condition describes the cluster once it is in the state that the step promises, and returns "" until then.
+	condition func(view) (string, error)
 }
 
 func placeholders(topic, a, b, c string, lag time.Duration) *strings.Replacer {
@@ -51,13 +51,13 @@ type scene struct {
 	cluster.Inside
 	script script
 	story  Story
-	deeds  [][]*Plan // by step
+	plans  [][]*Plan // by step
 	waits  []string  // by step
 	tp     kafka.TopicPartition
 	// If the controller is one of them, it is c, which no story kills: a failover would distract.
 	a, b, c kafka.BrokerID
 
-	// What the deeds have done, for the sights and the cleaning up.
+	// What the steps have done, for the conditions and the cleanup.
 	created        bool
 	paused, killed []kafka.BrokerID
 	before         Load // the producer's figures at the last fault
@@ -67,7 +67,7 @@ type scene struct {
 }
 
 // newScene checks that the cluster can play a script, and changes nothing.
-func (v *visit) newScene(ctx context.Context, script script) (*scene, error) {
+func (v *session) newScene(ctx context.Context, script script) (*scene, error) {
 	if err := v.checkScript(ctx, script); err != nil {
 		return nil, err
 	}
@@ -83,11 +83,11 @@ func (v *visit) newScene(ctx context.Context, script script) (*scene, error) {
 	words := placeholders(topic, list(cast[:1]), list(cast[1:2]), list(cast[2:]), v.LagTime())
 	s.story = script.story(words)
 	for i, step := range script.steps {
-		deeds := step.deeds(stage{s, v})
-		for _, deed := range deeds {
-			s.story.Steps[i].Commands = append(s.story.Steps[i].Commands, deed.Commands...)
+		plans := step.plans(stage{s, v})
+		for _, plan := range plans {
+			s.story.Steps[i].Commands = append(s.story.Steps[i].Commands, plan.Commands...)
 		}
-		s.deeds, s.waits = append(s.deeds, deeds), append(s.waits, words.Replace(step.waiting))
+		s.plans, s.waits = append(s.plans, plans), append(s.waits, words.Replace(step.waiting))
 	}
 	return s, nil
 }
@@ -105,7 +105,7 @@ func checkCluster(v cluster.Inside) error {
 	return nil
 }
 
-func (v *visit) checkScript(ctx context.Context, script script) error {
+func (v *session) checkScript(ctx context.Context, script script) error {
 	if err := checkCluster(v.Inside); err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (v *visit) checkScript(ctx context.Context, script script) error {
 }
 
 // cast returns the brokers of a story in the order a, b, c.
-func (v *visit) cast(ctx context.Context) ([]kafka.BrokerID, error) {
+func (v *session) cast(ctx context.Context) ([]kafka.BrokerID, error) {
 	if err := v.Ready(ctx); err != nil {
 		return nil, err
 	}
@@ -139,7 +139,7 @@ func (v *visit) cast(ctx context.Context) ([]kafka.BrokerID, error) {
 }
 
 // freeTopic returns base, with a number if that is taken.
-func (v *visit) freeTopic(ctx context.Context, base string) (string, error) {
+func (v *session) freeTopic(ctx context.Context, base string) (string, error) {
 	for n, name := 2, base; ; n, name = n+1, base+strconv.Itoa(n) {
 		taken, err := v.topicRemains(ctx, name)
 		if err != nil || !taken {
@@ -149,7 +149,7 @@ func (v *visit) freeTopic(ctx context.Context, base string) (string, error) {
 }
 
 // topicRemains reports whether a topic or its mark for deletion exists.
-func (v *visit) topicRemains(ctx context.Context, name string) (bool, error) {
+func (v *session) topicRemains(ctx context.Context, name string) (bool, error) {
 	if there, err := v.exists(ctx, zkpaths.TopicPath(name)); there || err != nil {
 		return there, err
 	}

@@ -34,21 +34,21 @@ func laggingFollower() script {
 			"A follower that stays behind for too long is dropped, and is taken back when it has caught up.",
 		steps: []scriptStep{{
 			title: "Three copies of one partition", text: aboutReplicas + onThree,
-			look: lookLeader, waiting: awaitLeader, deeds: createOnThree(1), sight: seeCreated,
+			look: lookLeader, waiting: awaitLeader, plans: createOnThree(1), condition: seeCreated,
 		}, {
 			title: "Records arrive", text: "A producer (a program that writes) sends the leader 20 records a second." + aboutOffsets,
-			look: lookBars, waiting: awaitRecords, deeds: startLoad("1"), sight: seeWritten,
+			look: lookBars, waiting: awaitRecords, plans: startLoad("1"), condition: seeWritten,
 		}, {
 			title: "Broker {b} stops copying",
 			text: "We pause broker {b}, for this partition only. While it is in the ISR, the high watermark cannot pass it, so readers get nothing new.\n" +
 				"Time decides, not the number of records: a follower that has not caught up for {lag time} is removed from the ISR.",
 			look:    "The number of broker {b} stands still, and so does the high watermark. Then its cell turns Out of sync and the high watermark jumps ahead.",
-			waiting: "{lag}", deeds: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.b)} }, sight: seeDropped,
+			waiting: "{lag}", plans: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.b)} }, condition: seeDropped,
 		}, {
 			title: "Broker {b} catches up",
 			text:  "We let broker {b} copy again. When its log reaches the high watermark, the leader takes it back into the ISR.",
 			look:  "Its number has caught up, and its cell is In sync again.", waiting: "broker {b} copies what it missed",
-			deeds: func(s stage) []*Plan { return []*Plan{s.fault("resume", s.b)} }, sight: seeAllBack,
+			plans: func(s stage) []*Plan { return []*Plan{s.fault("resume", s.b)} }, condition: seeAllBack,
 		}}}
 }
 
@@ -59,23 +59,23 @@ func leaderDies() script {
 		steps: []scriptStep{{
 			title: "Three copies of one partition",
 			text:  aboutReplicas + onThree + " The leader epoch counts the changes of leadership; it starts at 0.",
-			look:  lookLeader, waiting: awaitLeader, deeds: createOnThree(1), sight: seeCreated,
+			look:  lookLeader, waiting: awaitLeader, plans: createOnThree(1), condition: seeCreated,
 		}, {
 			title: "Records arrive", text: "A producer writes with acks=all: a record is acknowledged only when the whole ISR has it." + aboutOffsets,
-			look: lookBars, waiting: awaitRecords, deeds: startLoad("all"), sight: seeWritten,
+			look: lookBars, waiting: awaitRecords, plans: startLoad("all"), condition: seeWritten,
 		}, {
 			title: "Broker {a} dies",
 			text: "We kill broker {a}; other topics on it lose it too. " + aboutController + " It picks the first replica that is alive and in the ISR, " +
 				"which has every acknowledged record. It also raises the leader epoch, so that brokers can tell the new leader from the old one.",
 			look:    "Broker {a} is Down and the ★ has moved to broker {b}. The numbers rise again. The events below name the cause.",
 			waiting: "the controller elects a leader and the producer finds it",
-			deeds:   func(s stage) []*Plan { return []*Plan{s.fault("kill", s.a)} }, sight: seeNewLeader,
+			plans:   func(s stage) []*Plan { return []*Plan{s.fault("kill", s.a)} }, condition: seeNewLeader,
 		}, {
 			title: "Broker {a} returns",
 			text: "Broker {a} starts as a follower. It drops any records that the new leader never got, copies what it missed and rejoins the ISR. " +
 				"It leads again only after a preferred election, which you can ask for, and which the controller by default holds every few minutes.",
 			look: "The bar of broker {a} has caught up, and no cell is Down or Out of sync.", waiting: "broker {a} starts and catches up",
-			deeds: func(s stage) []*Plan { return []*Plan{s.fault("restart", s.a)} }, sight: seeAllBack,
+			plans: func(s stage) []*Plan { return []*Plan{s.fault("restart", s.a)} }, condition: seeAllBack,
 		}}}
 }
 
@@ -86,26 +86,26 @@ func belowMinISR() script {
 		steps: []scriptStep{{
 			title: "Three copies, at least two in sync",
 			text:  aboutReplicas + onThree + " Its setting min.insync.replicas=2 asks for an ISR of at least two.",
-			look:  lookLeader, waiting: awaitLeader, deeds: createOnThree(2), sight: seeCreated,
+			look:  lookLeader, waiting: awaitLeader, plans: createOnThree(2), condition: seeCreated,
 		}, {
 			title: "Records arrive", text: "A producer writes with acks=all: a record is acknowledged only when the whole ISR has it." + aboutOffsets,
-			look: lookBars, waiting: awaitRecords, deeds: startLoad("all"), sight: seeWritten,
+			look: lookBars, waiting: awaitRecords, plans: startLoad("all"), condition: seeWritten,
 		}, {
 			title: "One follower drops out",
 			text:  "We pause broker {b}, for this partition only. The producer waits for it until the leader removes it from the ISR. Two replicas are left, which is enough.",
 			look:  "The high watermark stands still until broker {b} turns Out of sync. Then it moves on.", waiting: "{lag}",
-			deeds: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.b)} }, sight: seeDropped,
+			plans: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.b)} }, condition: seeDropped,
 		}, {
 			title: "The second drops out",
 			text: "We pause broker {c} too. Once the leader is alone in the ISR, \"all\" would mean a single copy. " +
 				"So it refuses the records with NOT_ENOUGH_REPLICAS. Consumers can still read, and a producer with acks=1 could still write.",
 			look: "Both followers turn Out of sync, and no number rises. The producer's records fail.", waiting: "{lag}; then the producer's waiting request times out",
-			deeds: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.c)} }, sight: seeRefusals,
+			plans: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.c)} }, condition: seeRefusals,
 		}, {
 			title: "The followers return",
 			text:  "Both copy again and rejoin the ISR, and the leader accepts records. An application has to send the refused ones again.",
 			look:  "All cells are in sync and the numbers rise.", waiting: "the followers catch up",
-			deeds: func(s stage) []*Plan { return []*Plan{s.fault("resume", s.b), s.fault("resume", s.c)} }, sight: seeAllBack,
+			plans: func(s stage) []*Plan { return []*Plan{s.fault("resume", s.b), s.fault("resume", s.c)} }, condition: seeAllBack,
 		}}}
 }
 
@@ -116,22 +116,22 @@ func reassignment() script {
 		steps: []scriptStep{{
 			title: "Two copies of one partition", text: aboutReplicas + "\nWe create the topic {topic}, with one partition on brokers {a} and {b}.",
 			look: "In the table, broker {a} is the Leader ★ and broker {b} is In sync. Broker {c} has no replica.", waiting: awaitLeader,
-			deeds: func(s stage) []*Plan { return []*Plan{s.create(1, s.a, s.b)} }, sight: seeCreated,
+			plans: func(s stage) []*Plan { return []*Plan{s.create(1, s.a, s.b)} }, condition: seeCreated,
 		}, {
 			title: "Records arrive", text: "A producer writes 20 records a second during the whole move." + aboutOffsets,
-			look: lookBars, waiting: awaitRecords, deeds: startLoad("all"), sight: seeWritten,
+			look: lookBars, waiting: awaitRecords, plans: startLoad("all"), condition: seeWritten,
 		}, {
 			title: "First the new replica is added",
 			text: aboutController + " We ask it to move the partition to brokers {c} and {b}. It adds broker {c} and keeps broker {a} for now, so that there are never fewer copies. " +
 				"Copying a large log takes hours; we pause broker {c} to hold that moment.",
 			look: "Broker {c} is Adding, with an empty bar. Broker {a} is Removing, but still leads.", waiting: "the controller adds the replica",
 			// The paused broker comes first: the periodic election would make any other first replica the leader at once.
-			deeds: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.c), s.move(s.c, s.b)} }, sight: seeAdding,
+			plans: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.c), s.move(s.c, s.b)} }, condition: seeAdding,
 		}, {
 			title: "Then the old one is removed",
 			text:  "Broker {c} copies the log and joins the ISR. Only then does the controller make it the leader, as the first of the new list, and tell broker {a} to delete its copy.",
 			look:  "The ★ is at broker {c}, broker {b} is In sync, and the cell of broker {a} is empty. The events below have the steps in order.", waiting: "broker {c} copies the log",
-			deeds: func(s stage) []*Plan { return []*Plan{s.fault("resume", s.c)} }, sight: seeMoved,
+			plans: func(s stage) []*Plan { return []*Plan{s.fault("resume", s.c)} }, condition: seeMoved,
 		}}}
 }
 
@@ -141,21 +141,21 @@ func deletion() script {
 		recap:   "A topic is deleted only when every broker that has a replica has confirmed it, so a dead broker holds the deletion up.",
 		steps: []scriptStep{{
 			title: "Three copies of one partition", text: aboutReplicas + onThree,
-			look: lookLeader, waiting: awaitLeader, deeds: createOnThree(1), sight: seeCreated,
+			look: lookLeader, waiting: awaitLeader, plans: createOnThree(1), condition: seeCreated,
 		}, {
 			title: "Broker {b} dies", text: "We kill broker {b}; other topics on it lose it too. Its replica stays with it, where nobody can reach it.",
 			look: "Broker {b} is Down. Broker {a} still leads.", waiting: "broker {b} is taken out of the ISR",
-			deeds: func(s stage) []*Plan { return []*Plan{s.fault("kill", s.b)} }, sight: seeFollowerDown,
+			plans: func(s stage) []*Plan { return []*Plan{s.fault("kill", s.b)} }, condition: seeFollowerDown,
 		}, {
 			title: "The topic is marked for deletion",
 			text: aboutController + " We create the znode /admin/delete_topics/{topic}, and the controller tells the brokers to delete their replicas. " +
 				"Broker {b} cannot answer, so the topic stays. Otherwise that broker could bring old records into a new topic of the same name.",
 			look: "{topic} is still in the table. The events below show the deletion beginning, but not ending.", waiting: "the live brokers delete their replicas",
-			deeds: func(s stage) []*Plan { return []*Plan{s.remove()} }, sight: seeDeletionWaits,
+			plans: func(s stage) []*Plan { return []*Plan{s.remove()} }, condition: seeDeletionWaits,
 		}, {
 			title: "Broker {b} returns", text: "The controller asks broker {b} again. Now every replica is deleted, and it removes the topic's znodes and the mark.",
 			look: "{topic} has left the table.", waiting: "broker {b} starts and deletes its replica",
-			deeds: func(s stage) []*Plan { return []*Plan{s.fault("restart", s.b)} }, sight: seeDeleted,
+			plans: func(s stage) []*Plan { return []*Plan{s.fault("restart", s.b)} }, condition: seeDeleted,
 		}}}
 }
 
@@ -168,18 +168,18 @@ func controllerFailover() script {
 			text: "A topic's records are kept in partitions. Each has copies, called replicas, on several brokers, and one of them, the leader, takes the writes. " + aboutController +
 				" The controller is whoever created the znode /controller first. Each new one raises a counter, the controller epoch." + onThree,
 			look: "One of the brokers is marked as the controller. The events below show it electing the leader ★ of {topic}.", waiting: awaitLeader,
-			deeds: createOnThree(1), sight: seeController,
+			plans: createOnThree(1), condition: seeController,
 		}, {
 			title: "It freezes and is replaced",
 			text: "We freeze the controller, as a long pause for garbage collection would, just as it is asked to add a partition to {topic}. No command does that. " +
 				"Then we delete /controller, as ZooKeeper does when a session times out. The other brokers race to create it again, and the winner raises the epoch. The frozen one knows nothing of this.",
 			look: "The controller's mark has moved to another broker. The leader ★ is where it was: clients notice nothing.", waiting: "another broker wins the election and tells all brokers",
-			deeds: func(s stage) []*Plan { return []*Plan{s.freeze(), s.depose()} }, sight: seeSuccessor,
+			plans: func(s stage) []*Plan { return []*Plan{s.freeze(), s.depose()} }, condition: seeSuccessor,
 		}, {
 			title: "The old controller wakes up",
 			text: "It goes on where it stopped, and tries to write the new partition. But each write of a controller carries a condition: the epoch must still be its own. " +
 				"ZooKeeper refuses the write, and the old controller resigns. This is called fencing.",
 			look: "The events below show the refused write and the resignation. {topic} still has one partition.", waiting: "the old controller tries its write",
-			deeds: func(s stage) []*Plan { return []*Plan{s.thaw()} }, sight: seeFenced,
+			plans: func(s stage) []*Plan { return []*Plan{s.thaw()} }, condition: seeFenced,
 		}}}
 }

@@ -84,7 +84,7 @@ func (l *Lab) Begin(name string) error {
 	defer func() { <-l.turn }()
 	// A topic that the last story could not delete does not hinder this one, which takes another name.
 	_ = l.Leave(l.ctx)
-	return l.visit(l.ctx, callTimeout, func(ctx context.Context, v *visit) error {
+	return l.withSession(l.ctx, callTimeout, func(ctx context.Context, v *session) error {
 		s, err := v.newScene(ctx, all[i])
 		if err != nil {
 			return err
@@ -193,12 +193,12 @@ func (l *Lab) tell(ctx context.Context, t *telling, s *scene) {
 	}
 }
 
-// play does a step and waits for its sight.
+// play does a step and waits for its condition.
 func (l *Lab) play(ctx context.Context, s *scene, i int) (saw string, err error) {
-	// Leaving does not interrupt the deeds: the cleaning up must know which were done.
-	err = l.visit(l.ctx, callTimeout, func(ctx context.Context, v *visit) error {
-		for _, deed := range s.deeds[i] {
-			if err := deed.carryOut(ctx, v); err != nil {
+	// Leaving does not interrupt the plans: the cleanup must know which were done.
+	err = l.withSession(l.ctx, callTimeout, func(ctx context.Context, v *session) error {
+		for _, plan := range s.plans[i] {
+			if err := plan.carryOut(ctx, v); err != nil {
 				return err
 			}
 		}
@@ -208,11 +208,11 @@ func (l *Lab) play(ctx context.Context, s *scene, i int) (saw string, err error)
 		return "", err
 	}
 	limit := 2*s.LagTime() + callTimeout
-	err = l.visit(ctx, limit, func(ctx context.Context, v *visit) error {
+	err = l.withSession(ctx, limit, func(ctx context.Context, v *session) error {
 		return poll(ctx, func() (bool, error) {
 			view, err := s.look(ctx, v)
 			if err == nil {
-				saw, err = s.script.steps[i].sight(view)
+				saw, err = s.script.steps[i].condition(view)
 			}
 			return saw != "", err
 		})

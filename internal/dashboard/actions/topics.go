@@ -26,7 +26,7 @@ const (
 
 var errNoDeletion = errors.New("this cluster deletes no topics; start dev without delete.topic.enable=false")
 
-func (v *visit) planCreate(ctx context.Context, f *form) (*Plan, error) {
+func (v *session) planCreate(ctx context.Context, f *form) (*Plan, error) {
 	live, _, err := adminzk.Brokers(ctx, v.z)
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func (v *visit) planCreate(ctx context.Context, f *form) (*Plan, error) {
 }
 
 // createPlan leaves min.insync.replicas to the brokers if minISR is 0.
-func (v *visit) createPlan(name string, partitions []zkpaths.PartitionAssignment, minISR int) *Plan {
+func (v *session) createPlan(name string, partitions []zkpaths.PartitionAssignment, minISR int) *Plan {
 	t := clusteradmin.NewTopic{Name: name, Partitions: -1, ReplicationFactor: -1, Config: map[string]string{}, ID: v.lab.topicID(name)}
 	var rows []string
 	for _, p := range partitions {
@@ -82,8 +82,8 @@ func (v *visit) createPlan(name string, partitions []zkpaths.PartitionAssignment
 	return &Plan{
 		Commands: v.viaZooKeeper("topics create", args...),
 		done:     fmt.Sprintf("The topic %s was created.", name),
-		write:    func(ctx context.Context, v *visit) error { return v.admin().CreateTopic(ctx, t) },
-		act:      func(_ context.Context, v *visit) error { v.lab.created.Add(1); return nil },
+		write:    func(ctx context.Context, v *session) error { return v.admin().CreateTopic(ctx, t) },
+		act:      func(_ context.Context, v *session) error { v.lab.created.Add(1); return nil },
 	}
 }
 
@@ -95,7 +95,7 @@ func (l *Lab) topicID(name string) (id kafka.TopicID) {
 	return id
 }
 
-func (v *visit) planGrow(ctx context.Context, f *form) (*Plan, error) {
+func (v *session) planGrow(ctx context.Context, f *form) (*Plan, error) {
 	name := f.topic()
 	if f.err != nil {
 		return nil, f.err
@@ -117,7 +117,7 @@ func (v *visit) planGrow(ctx context.Context, f *form) (*Plan, error) {
 		Commands: v.viaZooKeeper("topics alter", "--topic", name, "--partitions", strconv.Itoa(count)),
 		Note:     "Records stay where they are, but a key may belong to another partition from now on.",
 		done:     fmt.Sprintf("The topic %s has %d partitions.", name, count),
-		write: func(ctx context.Context, v *visit) error {
+		write: func(ctx context.Context, v *session) error {
 			err := v.admin().AddPartitions(ctx, name, count, nil)
 			if refusal, ok := errors.AsType[*apierror.Error](err); ok {
 				return refusal // without the error code
@@ -127,7 +127,7 @@ func (v *visit) planGrow(ctx context.Context, f *form) (*Plan, error) {
 	}, nil
 }
 
-func (v *visit) planDelete(ctx context.Context, f *form) (*Plan, error) {
+func (v *session) planDelete(ctx context.Context, f *form) (*Plan, error) {
 	name := f.topic()
 	if f.err != nil {
 		return nil, f.err
@@ -144,11 +144,11 @@ func (v *visit) planDelete(ctx context.Context, f *form) (*Plan, error) {
 	return p, nil
 }
 
-func (v *visit) deletePlan(name string) *Plan {
+func (v *session) deletePlan(name string) *Plan {
 	return &Plan{
 		Commands: v.viaZooKeeper("topics delete", "--topic", name),
 		done:     fmt.Sprintf("The topic %s is marked for deletion.", name),
-		write:    func(ctx context.Context, v *visit) error { return v.admin().DeleteTopic(ctx, name) },
-		act:      func(_ context.Context, v *visit) error { v.lab.stopLoad(name); return nil },
+		write:    func(ctx context.Context, v *session) error { return v.admin().DeleteTopic(ctx, name) },
+		act:      func(_ context.Context, v *session) error { v.lab.stopLoad(name); return nil },
 	}
 }

@@ -26,7 +26,7 @@ type view struct {
 	load            Load
 }
 
-func (s *scene) look(ctx context.Context, v *visit) (w view, err error) {
+func (s *scene) look(ctx context.Context, v *session) (w view, err error) {
 	w = view{scene: s, alive: map[kafka.BrokerID]bool{}, hosted: map[kafka.BrokerID]brokers.PartitionSnapshot{}, known: map[kafka.BrokerID]int32{}}
 	w.load, _ = v.lab.loadOn(s.tp.Topic)
 	if err := w.readZnodes(ctx, v); err != nil {
@@ -51,7 +51,7 @@ func (s *scene) look(ctx context.Context, v *visit) (w view, err error) {
 	return w, nil
 }
 
-func (w *view) readZnodes(ctx context.Context, v *visit) (err error) {
+func (w *view) readZnodes(ctx context.Context, v *session) (err error) {
 	if w.moving, err = v.exists(ctx, zkpaths.ReassignPartitions); err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-func (v *visit) planWriteZnode(ctx context.Context, f *form) (*Plan, error) {
+func (v *session) planWriteZnode(ctx context.Context, f *form) (*Plan, error) {
 	r := znodeRequest(f, zkpaths.Set)
 	if r.IfVersion == nil {
 		r.Op = zkpaths.Create
@@ -31,7 +31,7 @@ func (v *visit) planWriteZnode(ctx context.Context, f *form) (*Plan, error) {
 	return v.planZnode(ctx, r)
 }
 
-func (v *visit) planDeleteZnode(ctx context.Context, f *form) (*Plan, error) {
+func (v *session) planDeleteZnode(ctx context.Context, f *form) (*Plan, error) {
 	r := znodeRequest(f, zkpaths.Delete)
 	if f.err != nil {
 		return nil, f.err
@@ -51,7 +51,7 @@ func znodeRequest(f *form, op zkpaths.WriteOp) zkshell.Request {
 	return r
 }
 
-func (v *visit) planZnode(ctx context.Context, r zkshell.Request) (*Plan, error) {
+func (v *session) planZnode(ctx context.Context, r zkshell.Request) (*Plan, error) {
 	r.Connect = v.zooKeeperFlags()
 	c, err := v.prepare(ctx, r)
 	if err != nil {
@@ -76,7 +76,7 @@ func (v *visit) planZnode(ctx context.Context, r zkshell.Request) (*Plan, error)
 	return p, nil
 }
 
-func (v *visit) znodePlan(r zkshell.Request) *Plan {
+func (v *session) znodePlan(r zkshell.Request) *Plan {
 	var args []string
 	if r.IfVersion != nil {
 		args = append(args, "--if-version", strconv.Itoa(int(*r.IfVersion)))
@@ -90,8 +90,8 @@ func (v *visit) znodePlan(r zkshell.Request) *Plan {
 	}
 	return &Plan{
 		Commands: v.viaZooKeeper("zk "+writeNames[r.Op], args...),
-		write: func(ctx context.Context, v *visit) error {
-			if err := v.session.ProtectLike(ctx, path.Dir(r.Path)); err != nil {
+		write: func(ctx context.Context, v *session) error {
+			if err := v.conn.ProtectLike(ctx, path.Dir(r.Path)); err != nil {
 				return err
 			}
 			c, err := v.prepare(ctx, r)
@@ -105,7 +105,7 @@ func (v *visit) znodePlan(r zkshell.Request) *Plan {
 
 // prepare adds to the checks of the zk command. A page shows a payload without its secrets or
 // binary data, so writing back what it shows would destroy them.
-func (v *visit) prepare(ctx context.Context, r zkshell.Request) (*zkshell.Change, error) {
+func (v *session) prepare(ctx context.Context, r zkshell.Request) (*zkshell.Change, error) {
 	c, err := zkshell.Prepare(ctx, v.z, r)
 	if c == nil {
 		return nil, err

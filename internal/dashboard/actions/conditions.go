@@ -7,7 +7,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// The sights of the stories; see scriptStep.sight. Each is a state that lasts, not one that passes.
+// These are the conditions that end the steps of the stories. They are polled, so each must stay true
+// until the next step begins.
 
 func when(there bool, format string, args ...any) (string, error) {
 	if !there {

@@ -11,10 +11,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// stage makes the deeds of a scene, from the same plans as the actions.
+// stage builds the plans of a story's steps, from the same parts as the actions.
 type stage struct {
 	*scene
-	v *visit
+	v *session
 }
 
 // The load of a story is slow enough to follow with the eye.
@@ -26,7 +26,7 @@ const (
 // create always sets min.insync.replicas, so that the brokers' default cannot change the plot.
 func (s stage) create(minISR int, replicas ...kafka.BrokerID) *Plan {
 	p := s.v.createPlan(s.tp.Topic, []zkpaths.PartitionAssignment{{ReplicaAssignment: kafka.ReplicaAssignment{Replicas: replicas}}}, minISR)
-	return &Plan{Commands: p.Commands, act: func(ctx context.Context, v *visit) error {
+	return &Plan{Commands: p.Commands, act: func(ctx context.Context, v *session) error {
 		err := p.carryOut(ctx, v)
 		s.created = err == nil
 		return err
@@ -38,7 +38,7 @@ func (s stage) load(acks string) *Plan {
 	// A refusal then shows soon after the ISR has shrunk, and the retries still outlast the wait for that.
 	ackTimeout := s.LagTime() / 4
 	p := s.v.loadPlan(Load{Topic: s.tp.Topic, Acks: acks, Rate: storyRate, Size: storySize}, ackTimeout)
-	return &Plan{Commands: p.Commands, act: func(ctx context.Context, v *visit) error {
+	return &Plan{Commands: p.Commands, act: func(ctx context.Context, v *session) error {
 		err := poll(ctx, func() (bool, error) {
 			w, err := s.look(ctx, v)
 			return err == nil && w.led(), err
@@ -56,7 +56,7 @@ func (s stage) fault(op string, id kafka.BrokerID) *Plan {
 	if op == "pause" || op == "resume" {
 		r.Partitions = []string{s.tp.String()}
 	}
-	return &Plan{Commands: s.v.faultPlan(r).Commands, act: func(ctx context.Context, v *visit) error {
+	return &Plan{Commands: s.v.faultPlan(r).Commands, act: func(ctx context.Context, v *session) error {
 		switch op {
 		case "pause":
 			s.paused = append(s.paused, id)
@@ -72,7 +72,7 @@ func (s stage) fault(op string, id kafka.BrokerID) *Plan {
 }
 
 // revive restarts a broker, unless somebody else has done so.
-func (v *visit) revive(ctx context.Context, id kafka.BrokerID) error {
+func (v *session) revive(ctx context.Context, id kafka.BrokerID) error {
 	if down, err := v.isDown(ctx, id); err != nil || !down {
 		return err
 	}
@@ -86,7 +86,7 @@ func (s stage) remove() *Plan { return s.v.deletePlan(s.tp.Topic) }
 // freeze stops the controller and hands it a request. Work that a watch announces would not do:
 // the successor would finish it, and the old controller would find nothing left to write.
 func (s stage) freeze() *Plan {
-	return &Plan{act: func(ctx context.Context, v *visit) (err error) {
+	return &Plan{act: func(ctx context.Context, v *session) (err error) {
 		if _, s.frozenEpoch, err = v.controller(ctx); err != nil {
 			return err
 		}
@@ -105,7 +105,7 @@ func (s stage) depose() *Plan {
 }
 
 func (s stage) thaw() *Plan {
-	return &Plan{act: func(ctx context.Context, _ *visit) error {
+	return &Plan{act: func(ctx context.Context, _ *session) error {
 		s.frozen.Thaw()
 		if !s.frozen.Resigned(ctx) {
 			return fmt.Errorf("broker %d is still or again the controller; leave the story and begin it again", s.frozen.ID)

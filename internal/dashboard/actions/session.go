@@ -17,16 +17,16 @@ import (
 // callTimeout bounds one plan or action. A restart after a crash takes a session timeout.
 const callTimeout = time.Minute
 
-// visit is one short use of the running cluster, with a ZooKeeper session of its own.
-type visit struct {
+// session gives one plan or action access to the running cluster, with its own ZooKeeper session.
+type session struct {
 	cluster.Inside
-	lab     *Lab
-	session *zkstore.Session
-	z       adminzk.Store // the session; in a preview, a notebook
+	lab  *Lab
+	conn *zkstore.Session
+	z    adminzk.Store // conn; in a preview, a notebook
 }
 
-// visit calls f once the cluster runs. Its context also ends with Close and after limit.
-func (l *Lab) visit(ctx context.Context, limit time.Duration, f func(context.Context, *visit) error) error {
+// withSession calls f once the cluster runs. Its context also ends with Close and after limit.
+func (l *Lab) withSession(ctx context.Context, limit time.Duration, f func(context.Context, *session) error) error {
 	if l.ctx.Err() != nil {
 		return errClosed
 	}
@@ -37,30 +37,30 @@ func (l *Lab) visit(ctx context.Context, limit time.Duration, f func(context.Con
 	if err != nil {
 		return err
 	}
-	return l.withSession(ctx, in, f)
+	return l.openSession(ctx, in, f)
 }
 
-func (l *Lab) withSession(ctx context.Context, in cluster.Inside, f func(context.Context, *visit) error) error {
-	session, end, err := in.Session(ctx)
+func (l *Lab) openSession(ctx context.Context, in cluster.Inside, f func(context.Context, *session) error) error {
+	conn, end, err := in.Session(ctx)
 	if err != nil {
 		return fmt.Errorf("connect to ZooKeeper: %w", err)
 	}
 	defer end()
-	return f(ctx, &visit{Inside: in, lab: l, session: session, z: session})
+	return f(ctx, &session{Inside: in, lab: l, conn: conn, z: conn})
 }
 
 // admin returns what the command line uses with --zookeeper. Its writes fail under a KRaft controller.
-func (v *visit) admin() clusteradmin.ByZnode {
+func (v *session) admin() clusteradmin.ByZnode {
 	return clusteradmin.ByZnode{Store: adminzk.Guard{Store: v.z}, Version: v.Version()}
 }
 
-func (v *visit) exists(ctx context.Context, path string) (bool, error) {
+func (v *session) exists(ctx context.Context, path string) (bool, error) {
 	_, ok, err := adminzk.Stat(ctx, v.z, path)
 	return ok, err
 }
 
 // usableTopic returns a topic that exists and is not being deleted.
-func (v *visit) usableTopic(ctx context.Context, name string) (clusteradmin.Topic, error) {
+func (v *session) usableTopic(ctx context.Context, name string) (clusteradmin.Topic, error) {
 	topics, err := v.admin().DescribeTopics(ctx, []string{name}, false)
 	switch {
 	case err != nil:
@@ -76,7 +76,7 @@ func (v *visit) usableTopic(ctx context.Context, name string) (clusteradmin.Topi
 }
 
 // replicas returns the assignment of a partition of a usable topic.
-func (v *visit) replicas(ctx context.Context, tp kafka.TopicPartition) (kafka.ReplicaAssignment, error) {
+func (v *session) replicas(ctx context.Context, tp kafka.TopicPartition) (kafka.ReplicaAssignment, error) {
 	t, err := v.usableTopic(ctx, tp.Topic)
 	if err != nil {
 		return kafka.ReplicaAssignment{}, err
@@ -89,7 +89,7 @@ func (v *visit) replicas(ctx context.Context, tp kafka.TopicPartition) (kafka.Re
 }
 
 // controller returns who holds /controller, or kafka.NoController, and the controller epoch.
-func (v *visit) controller(ctx context.Context) (id kafka.BrokerID, epoch int32, err error) {
+func (v *session) controller(ctx context.Context) (id kafka.BrokerID, epoch int32, err error) {
 	holder, ok, err := adminzk.Get(ctx, v.z, zkpaths.Controller)
 	if err != nil || !ok {
 		return kafka.NoController, 0, err
