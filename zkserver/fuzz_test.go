@@ -4,6 +4,7 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/memconn"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -55,7 +56,7 @@ func FuzzRequests(f *testing.F) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		client, server := newPipe()
+		client, server := memconn.Pipe()
 		defer client.Close()
 		c := newConn(s, server)
 		s.mu.Lock()
@@ -107,7 +108,7 @@ func FuzzHandshake(f *testing.F) {
 		defer s.Close()
 		c := dialRaw(t, s)
 		c.nc.Write(b)
-		c.nc.(*pipeEnd).out.closeWriter()
+		c.nc.(*memconn.Conn).CloseWrite()
 		c.gone()
 		if !dialRaw(t, s).connect(zkwire.ConnectRequest{Timeout: 1000}) {
 			t.Error("no session for the next client")

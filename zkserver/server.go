@@ -13,6 +13,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/memconn"
 	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
@@ -260,7 +261,7 @@ func (s *Server) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	if err := s.begin(); err != nil {
 		return nil, err
 	}
-	client, server := newPipe()
+	client, server := memconn.Pipe()
 	s.accept(server)
 	return client, nil
 }
@@ -272,7 +273,7 @@ func (s *Server) accept(nc net.Conn) {
 	}
 	c := newConn(s, nc)
 	s.mu.Lock()
-	_, inMemory := nc.(*pipeEnd)
+	_, inMemory := nc.(*memconn.Conn)
 	full := !inMemory && s.o.MaxClientCnxns > 0 && s.perAddr[c.host] >= s.o.MaxClientCnxns
 	if full || s.closed {
 		if full {

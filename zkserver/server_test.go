@@ -18,6 +18,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/memconn"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -336,7 +337,7 @@ func TestCloseDoesNotWaitForAClient(t *testing.T) {
 	for range 3 {
 		c.write(c.request(zkwire.OpGetData, pathBody("/n")))
 	}
-	c.nc.(*pipeEnd).out.closeWriter()
+	c.nc.(*memconn.Conn).CloseWrite()
 	for stuck := false; !stuck; { // until its answers wait for it
 		s.Look(func(*Tree) {
 			for _, o := range s.conns {
@@ -448,7 +449,7 @@ func TestGarbageIsHarmlessAndLoggedOnce(t *testing.T) {
 		}
 		before := out.count()
 		c.nc.Write(b)
-		c.nc.(*pipeEnd).out.closeWriter()
+		c.nc.(*memconn.Conn).CloseWrite()
 		c.gone()
 		if out.count() > before+1 {
 			t.Fatalf("one connection wrote more than a line to the log: %s", out)
@@ -590,12 +591,12 @@ func (l *scarce) Accept() (net.Conn, error) {
 	return nil, net.ErrClosed
 }
 func (l *scarce) Close() error   { l.closed.Do(func() { close(l.conns) }); return nil }
-func (l *scarce) Addr() net.Addr { return pipeAddr{} }
+func (l *scarce) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
 
 func TestServeOutlivesAFullTableOfFiles(t *testing.T) {
 	log, out := logged()
 	s := serverFor(t, Options{Clock: NewManualClock(), Log: log})
-	client, server := newPipe()
+	client, server := memconn.Pipe()
 	l := &scarce{left: 4, conns: make(chan net.Conn, 1)}
 	l.conns <- server
 	ended := make(chan error, 1)

@@ -1,4 +1,4 @@
-package zkserver
+package memconn
 
 import (
 	"bytes"
@@ -17,7 +17,7 @@ import (
 // TestPipeCarriesBytes: whatever the pieces, what goes in comes out, in order.
 func TestPipeCarriesBytes(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
-		a, b := newPipe()
+		a, b := Pipe()
 		size := rapid.IntRange(0, 3*pipeBuffer).Draw(r, "size")
 		want := make([]byte, size)
 		for i := range want {
@@ -52,7 +52,7 @@ func TestPipeCarriesBytes(t *testing.T) {
 
 func TestPipeDeadlinesAndCloses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, b := newPipe()
+		a, b := Pipe()
 		start := time.Now()
 		a.SetReadDeadline(start.Add(time.Minute))
 		if _, err := a.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) || time.Since(start) != time.Minute {

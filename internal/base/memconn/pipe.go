@@ -1,4 +1,4 @@
-package zkserver
+package memconn
 
 import (
 	"io"
@@ -12,35 +12,36 @@ import (
 // before a Write waits.
 const pipeBuffer = 256 << 10
 
-// newPipe returns both ends of an in-memory connection. Unlike net.Pipe it is buffered,
+// Pipe returns both ends of an in-memory connection. Unlike net.Pipe it is buffered,
 // and data written before Close can still be read. It supports deadlines and
 // testing/synctest.
-func newPipe() (client, server net.Conn) {
+func Pipe() (client, server net.Conn) {
 	a, b := newStream(), newStream()
-	return &pipeEnd{in: a, out: b}, &pipeEnd{in: b, out: a}
+	return &Conn{in: a, out: b}, &Conn{in: b, out: a}
 }
 
-type pipeEnd struct{ in, out *stream }
+type Conn struct{ in, out *stream }
 
-func (p *pipeEnd) Read(b []byte) (int, error)  { return p.in.read(b) }
-func (p *pipeEnd) Write(b []byte) (int, error) { return p.out.write(b) }
-func (p *pipeEnd) Close() error {
+func (p *Conn) Read(b []byte) (int, error)  { return p.in.read(b) }
+func (p *Conn) Write(b []byte) (int, error) { return p.out.write(b) }
+func (p *Conn) Close() error {
 	p.in.closeReader()
 	p.out.closeWriter()
 	return nil
 }
-func (p *pipeEnd) LocalAddr() net.Addr  { return pipeAddr{} }
-func (p *pipeEnd) RemoteAddr() net.Addr { return pipeAddr{} }
-func (p *pipeEnd) SetDeadline(t time.Time) error {
+func (p *Conn) CloseWrite()          { p.out.closeWriter() }
+func (p *Conn) LocalAddr() net.Addr  { return pipeAddr{} }
+func (p *Conn) RemoteAddr() net.Addr { return pipeAddr{} }
+func (p *Conn) SetDeadline(t time.Time) error {
 	p.in.readBy.set(p.in, t)
 	p.out.writeBy.set(p.out, t)
 	return nil
 }
-func (p *pipeEnd) SetReadDeadline(t time.Time) error {
+func (p *Conn) SetReadDeadline(t time.Time) error {
 	p.in.readBy.set(p.in, t)
 	return nil
 }
-func (p *pipeEnd) SetWriteDeadline(t time.Time) error {
+func (p *Conn) SetWriteDeadline(t time.Time) error {
 	p.out.writeBy.set(p.out, t)
 	return nil
 }
