@@ -56,7 +56,7 @@ func FuzzRequests(f *testing.F) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		client, server := memconn.Pipe()
+		client, server := newPipe()
 		defer client.Close()
 		c := newConn(s, server)
 		s.mu.Lock()

@@ -261,10 +261,12 @@ func (s *Server) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	if err := s.begin(); err != nil {
 		return nil, err
 	}
-	client, server := memconn.Pipe()
+	client, server := newPipe()
 	s.accept(server)
 	return client, nil
 }
+
+func newPipe() (client, server net.Conn) { return memconn.Pipe(memconn.Options{Buffer: 256 << 10}) }
 
 // accept registers a connection and starts its reader.
 func (s *Server) accept(nc net.Conn) {

@@ -596,7 +596,7 @@ func (l *scarce) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1
 func TestServeOutlivesAFullTableOfFiles(t *testing.T) {
 	log, out := logged()
 	s := serverFor(t, Options{Clock: NewManualClock(), Log: log})
-	client, server := memconn.Pipe()
+	client, server := newPipe()
 	l := &scarce{left: 4, conns: make(chan net.Conn, 1)}
 	l.conns <- server
 	ended := make(chan error, 1)

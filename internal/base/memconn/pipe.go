@@ -1,3 +1,5 @@
+// Package memconn provides in-memory connections that are buffered like sockets, unlike those of
+// net.Pipe. They support deadlines and work inside a testing/synctest bubble.
 package memconn
 
 import (
@@ -8,41 +10,51 @@ import (
 	"time"
 )
 
-// pipeBuffer is how many bytes one direction of an in-memory connection holds
-// before a Write waits.
-const pipeBuffer = 256 << 10
+// Options configures both directions of a Pipe.
+type Options struct {
+	// Buffer is how many bytes may be unread before a Write waits. It must be positive.
+	Buffer int
+	// WriteAfterPeerClose lets a Write to a closed peer succeed while the buffer has room, as on a
+	// socket. A TLS client can then finish its handshake and read the alert that explains the close.
+	WriteAfterPeerClose bool
+}
 
-// Pipe returns both ends of an in-memory connection. Unlike net.Pipe it is buffered,
-// and data written before Close can still be read. It supports deadlines and
-// testing/synctest.
-func Pipe() (client, server net.Conn) {
-	a, b := newStream(), newStream()
+// Pipe returns both ends of an in-memory connection. Data written before Close can still be read.
+func Pipe(o Options) (client, server net.Conn) {
+	a, b := newStream(o), newStream(o)
 	return &Conn{in: a, out: b}, &Conn{in: b, out: a}
 }
 
+// Conn is one end of a Pipe. It implements net.Conn.
 type Conn struct{ in, out *stream }
 
-func (p *Conn) Read(b []byte) (int, error)  { return p.in.read(b) }
-func (p *Conn) Write(b []byte) (int, error) { return p.out.write(b) }
-func (p *Conn) Close() error {
-	p.in.closeReader()
-	p.out.closeWriter()
+func (c *Conn) Read(b []byte) (int, error)  { return c.in.read(b) }
+func (c *Conn) Write(b []byte) (int, error) { return c.out.write(b) }
+func (c *Conn) LocalAddr() net.Addr         { return pipeAddr{} }
+func (c *Conn) RemoteAddr() net.Addr        { return pipeAddr{} }
+
+// CloseWrite closes only the writing side: the peer reads io.EOF, and can still answer.
+func (c *Conn) CloseWrite() { c.out.closeWriter() }
+
+func (c *Conn) Close() error {
+	c.in.closeReader()
+	c.out.closeWriter()
 	return nil
 }
-func (p *Conn) CloseWrite()          { p.out.closeWriter() }
-func (p *Conn) LocalAddr() net.Addr  { return pipeAddr{} }
-func (p *Conn) RemoteAddr() net.Addr { return pipeAddr{} }
-func (p *Conn) SetDeadline(t time.Time) error {
-	p.in.readBy.set(p.in, t)
-	p.out.writeBy.set(p.out, t)
+
+func (c *Conn) SetDeadline(t time.Time) error {
+	c.in.readBy.set(c.in, t)
+	c.out.writeBy.set(c.out, t)
 	return nil
 }
-func (p *Conn) SetReadDeadline(t time.Time) error {
-	p.in.readBy.set(p.in, t)
+
+func (c *Conn) SetReadDeadline(t time.Time) error {
+	c.in.readBy.set(c.in, t)
 	return nil
 }
-func (p *Conn) SetWriteDeadline(t time.Time) error {
-	p.out.writeBy.set(p.out, t)
+
+func (c *Conn) SetWriteDeadline(t time.Time) error {
+	c.out.writeBy.set(c.out, t)
 	return nil
 }
 
@@ -54,6 +66,7 @@ func (pipeAddr) String() string  { return "127.0.0.1:0" }
 
 // stream is one direction of a pipe.
 type stream struct {
+	Options
 	mu              sync.Mutex
 	changed         sync.Cond
 	buf             []byte // what is to be read, from r on
@@ -63,8 +76,8 @@ type stream struct {
 	readBy, writeBy deadline
 }
 
-func newStream() *stream {
-	s := &stream{}
+func newStream(o Options) *stream {
+	s := &stream{Options: o}
 	s.changed.L = &s.mu
 	return s
 }
@@ -132,17 +145,18 @@ func (s *stream) write(b []byte) (int, error) {
 	defer s.mu.Unlock()
 	done := 0
 	for {
+		room := s.Buffer - (len(s.buf) - s.r)
 		switch {
 		case s.noWriter:
 			return done, net.ErrClosed
-		case s.noReader:
+		case s.noReader && (!s.WriteAfterPeerClose || room == 0 && done < len(b)):
 			return done, io.ErrClosedPipe
 		case s.writeBy.passed:
 			return done, os.ErrDeadlineExceeded
 		case len(b) == done:
 			return done, nil
 		}
-		if room := pipeBuffer - (len(s.buf) - s.r); room > 0 {
+		if room > 0 {
 			if s.r > 0 && len(s.buf)+room > cap(s.buf) {
 				s.buf = s.buf[:copy(s.buf, s.buf[s.r:])]
 				s.r = 0

@@ -14,10 +14,12 @@ import (
 	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
 )
 
+const pipeBuffer = 256 << 10
+
 // TestPipeCarriesBytes: whatever the pieces, what goes in comes out, in order.
 func TestPipeCarriesBytes(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
-		a, b := Pipe()
+		a, b := Pipe(Options{Buffer: pipeBuffer})
 		size := rapid.IntRange(0, 3*pipeBuffer).Draw(r, "size")
 		want := make([]byte, size)
 		for i := range want {
@@ -52,7 +54,7 @@ func TestPipeCarriesBytes(t *testing.T) {
 
 func TestPipeDeadlinesAndCloses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, b := Pipe()
+		a, b := Pipe(Options{Buffer: pipeBuffer})
 		start := time.Now()
 		a.SetReadDeadline(start.Add(time.Minute))
 		if _, err := a.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) || time.Since(start) != time.Minute {
@@ -86,6 +88,31 @@ func TestPipeDeadlinesAndCloses(t *testing.T) {
 		a.Close()
 		if _, err := a.Read(nil); err == nil {
 			t.Error("read from one's own closed end")
+		}
+	})
+}
+
+func TestPipeThatTakesWritesAfterPeerClose(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := Pipe(Options{Buffer: pipeBuffer, WriteAfterPeerClose: true})
+		a.SetDeadline(time.Now().Add(time.Hour))
+		if n, err := a.Write(make([]byte, pipeBuffer+1)); n != pipeBuffer || !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("wrote %d bytes without a reader: %v", n, err)
+		}
+		time.AfterFunc(time.Hour, func() { a.SetReadDeadline(time.Now()) })
+		a.SetDeadline(time.Time{})
+		if _, err := a.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("an interrupted read: %v", err)
+		}
+		go func() { a.Write(make([]byte, 3*pipeBuffer)); a.Close() }()
+		if got, err := io.ReadAll(b); len(got) != 4*pipeBuffer || err != nil {
+			t.Errorf("read %d bytes: %v", len(got), err)
+		}
+		if n, err := b.Write([]byte("x")); n != 1 || err != nil {
+			t.Errorf("a short write to a closed peer: %d, %v", n, err)
+		}
+		if _, err := b.Write(make([]byte, pipeBuffer+1)); !errors.Is(err, io.ErrClosedPipe) {
+			t.Errorf("a long write to a closed peer: %v", err)
 		}
 	})
 }

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/memconn"
 )
 
 // memoryClient is the address of every client, so that ACLs for a host apply as on loopback.
@@ -62,11 +64,7 @@ func (m *Memory) Dial(ctx context.Context, _, address string) (net.Conn, error) 
 	if l == nil {
 		return nil, refused
 	}
-	pipe := net.Pipe
-	if l.buffered.Load() {
-		pipe = bufferedPipe
-	}
-	client, server := pipe()
+	client, server := l.pipe()
 	at := l.address
 	select {
 	case l.incoming <- memoryConn{server, at, memoryClient}:
@@ -99,9 +97,18 @@ type memoryListener struct {
 	network  *Memory
 	address  memoryAddr
 	incoming chan net.Conn
-	buffered atomic.Bool // the port is secured; see bufferedPipe
+	buffered atomic.Bool // the port is secured
 	once     sync.Once
 	shut     chan struct{}
+}
+
+// pipe returns a new connection. TLS needs buffers, because both ends write at once when one sends
+// an alert or a session ticket.
+func (l *memoryListener) pipe() (client, server net.Conn) {
+	if l.buffered.Load() {
+		return memconn.Pipe(memconn.Options{Buffer: 64 << 10, WriteAfterPeerClose: true})
+	}
+	return net.Pipe()
 }
 
 // Accept implements net.Listener.

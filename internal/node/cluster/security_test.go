@@ -3,16 +3,12 @@ package cluster
 import (
 	"context"
 	"errors"
-	"io"
 	"net"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -215,28 +211,6 @@ func TestSecuredEndpointIsNeverServedInPlainText(t *testing.T) {
 	if e, ok := errors.AsType[*Error](err); !ok || e.Kind != Misconfigured {
 		t.Errorf("got %v", err)
 	}
-}
-
-func TestBufferedPipe(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a, b := bufferedPipe()
-		a.SetDeadline(time.Now().Add(time.Hour))
-		if n, err := a.Write(make([]byte, pipeBuffer+1)); n != pipeBuffer || !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("wrote %d bytes without a reader: %v", n, err)
-		}
-		time.AfterFunc(time.Hour, func() { a.SetReadDeadline(time.Now()) })
-		a.SetDeadline(time.Time{})
-		if _, err := a.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("an interrupted read: %v", err)
-		}
-		go func() { a.Write(make([]byte, 3*pipeBuffer)); a.Close() }()
-		if got, err := io.ReadAll(b); len(got) != 4*pipeBuffer || err != nil {
-			t.Errorf("read %d bytes: %v", len(got), err)
-		}
-		if _, err := b.Write(make([]byte, pipeBuffer+1)); !errors.Is(err, io.ErrClosedPipe) {
-			t.Errorf("a long write to a closed peer: %v", err)
-		}
-	})
 }
 
 func TestBrokersOfferTheSASLVersionsOfTheirRelease(t *testing.T) {
