@@ -6,13 +6,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/filelock"
 )
 
 // lockFile is the file that a broker, real or emulated, locks in each log directory.
 const lockFile = ".lock"
-
-// errHeld means that another process holds a lock.
-var errHeld = errors.New("it is held")
 
 // lockLogDirs locks the log directories until unlock is called or the process exits. It must
 // precede opening any log, because recovery would truncate another process's write in progress.
@@ -26,7 +25,7 @@ func lockLogDirs(dirs []string) (unlock func(), err error) {
 	}
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
 		f, err := lockLogDir(dir)
-		if errors.Is(err, errHeld) {
+		if errors.Is(err, filelock.ErrHeld) {
 			unlock()
 			return nil, refused("log.dirs: another process uses %s: it holds %s; stop it, or give this broker folders of its own", dir, filepath.Join(dir, lockFile))
 		}
@@ -46,7 +45,7 @@ func lockLogDir(dir string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := lockOpen(f); err != nil {
+	if err := filelock.TryLock(f); err != nil {
 		f.Close()
 		return nil, fmt.Errorf("lock %s: %w", path, err)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/filelock"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 )
 
@@ -42,7 +43,7 @@ func (f *rotatingFile) rotate() (bool, error) {
 		return err == nil && os.SameFile(open, named)
 	}
 	// The lock keeps a second writer from renaming the new file over the full one. Close releases it.
-	if current() && (open.Size() < f.max || errors.Is(lockOpen(f.File), errHeld)) {
+	if current() && (open.Size() < f.max || errors.Is(filelock.TryLock(f.File), filelock.ErrHeld)) {
 		return false, nil
 	}
 	if current() {

@@ -1,4 +1,4 @@
-package cluster
+package filelock
 
 import (
 	"errors"
@@ -10,10 +10,11 @@ import (
 // openFileLock is F_OFD_SETLK. The lock belongs to the open file and conflicts with Java's locks.
 const openFileLock = 37
 
-func lockOpen(f *os.File) error {
+// TryLock locks f until it is closed. It returns ErrHeld instead of waiting.
+func TryLock(f *os.File) error {
 	err := syscall.FcntlFlock(f.Fd(), openFileLock, &syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart})
 	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) {
-		return errHeld
+		return ErrHeld
 	}
 	return err
 }

@@ -1,0 +1,8 @@
+//go:build !linux
+
+package filelock
+
+import "os"
+
+// TryLock does nothing: files are locked only on Linux.
+func TryLock(*os.File) error { return nil }
