@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -15,17 +16,12 @@ import (
 // directories, or else a new one above reserved (spec/controller.md §1.7). NewBrokers
 // then stores it there, and refuses directories that disagree.
 func AssignBrokerID(ctx context.Context, zk zkstore.Options, dirs []string, reserved int32) (kafka.BrokerID, error) {
-	var unreadable error
-	for _, dir := range dirs {
-		_, m, _, err := readMetaProperties(dir)
-		if err != nil {
-			unreadable = refusedUnlessIO(err)
-		} else if m.BrokerID != nil {
-			return kafka.BrokerID(*m.BrokerID), nil
-		}
+	stored, err := logdirs.BrokerID(dirs)
+	if err != nil {
+		return 0, logDirError(err)
 	}
-	if unreadable != nil {
-		return 0, unreadable // the id may be in there
+	if stored != nil {
+		return kafka.BrokerID(*stored), nil
 	}
 	session, err := zkstore.Dial(ctx, zk, func(zkpaths.Notice) {})
 	if err != nil {
@@ -54,4 +50,24 @@ func generateBrokerID(ctx context.Context, z adminzk.Store, reserved int32) (kaf
 		return 0, misconfigured(fmt.Errorf("reserved.broker.max.id=%d leaves no id to generate; lower it, or give broker.id", reserved))
 	}
 	return zkpaths.GeneratedBrokerID(out[0].Version, reserved), nil
+}
+
+// ensureClusterID returns the id in /cluster/id, creating a random one if the znode is missing.
+func ensureClusterID(ctx context.Context, z adminzk.Store) (string, error) {
+	out, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Cluster},
+		{Op: zkpaths.Create, Path: zkpaths.ClusterID, Data: zkpaths.EncodeClusterID(RandomTopicID().String())}})
+	if err != nil {
+		return "", fmt.Errorf("create %s: %w", zkpaths.ClusterID, err)
+	}
+	if c := out[1].Code; c != zkpaths.OK && c != zkpaths.NodeExists {
+		return "", fmt.Errorf("create: %w", out[1].Error(zkpaths.ClusterID))
+	}
+	n, ok, err := adminzk.Get(ctx, z, zkpaths.ClusterID)
+	if err != nil {
+		return "", err
+	}
+	if !ok {
+		return "", fmt.Errorf("%s was deleted just now; start again", zkpaths.ClusterID)
+	}
+	return zkpaths.DecodeClusterID(n.Data)
 }

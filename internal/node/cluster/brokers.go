@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -92,8 +93,8 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 		return nil, misconfigured(fmt.Errorf("%d brokers would be one candidate: give one broker", len(o.Brokers)))
 	}
 	for _, p := range o.Brokers {
-		if err := checkLogDirs(p.LogDirs, int32(p.Broker.ID), o.Log); err != nil {
-			return nil, err
+		if err := logdirs.Check(p.LogDirs, int32(p.Broker.ID), o.Log); err != nil {
+			return nil, logDirError(err)
 		}
 		if err := p.Settings.Check(); err != nil {
 			return nil, misconfigured(fmt.Errorf("broker %d: %w", p.Broker.ID, err))

@@ -16,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -99,9 +100,9 @@ func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emula
 		return e, err
 	}
 	if logs := p.Broker.Logs; logs != nil {
-		unlock, err := lockLogDirs(logs.Dirs)
+		unlock, err := logdirs.Lock(logs.Dirs)
 		if err != nil {
-			return e, err
+			return e, logDirError(err)
 		}
 		e.unlock = unlock
 	}
@@ -124,7 +125,7 @@ func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emula
 	if err != nil || !p.LikeReal {
 		return e, err
 	}
-	return e, claimLogDirs(p.LogDirs, int32(p.Broker.ID), cluster, e.log)
+	return e, logDirError(logdirs.Claim(p.LogDirs, int32(p.Broker.ID), cluster, e.log))
 }
 
 // join adds the broker to the others of this process.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
@@ -41,4 +42,15 @@ func unreachable(servers string, err error) error {
 		return &Error{Refused, err}
 	}
 	return &Error{Unreachable, fmt.Errorf("reach ZooKeeper %s: %w", servers, err)}
+}
+
+// logDirError gives an error of package logdirs its Kind. I/O errors have none.
+func logDirError(err error) error {
+	switch {
+	case err == nil || logdirs.IsIO(err):
+		return err
+	case errors.Is(err, logdirs.ErrDuplicate):
+		return misconfigured(err)
+	}
+	return &Error{Refused, err}
 }

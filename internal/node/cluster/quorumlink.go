@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
+	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -207,4 +210,22 @@ func (q *quorumLink) shutDown(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 	defer cancel()
 	return lifecycle.ShutDown(ctx)
+}
+
+// directoryIDs returns the ids under which a broker registers its log directories with KRaft.
+// They must survive a restart: the controller elects no replica in a directory that is gone.
+func directoryIDs(p BrokerOptions) ([][16]byte, error) {
+	if !p.LikeReal || len(p.LogDirs) == 0 {
+		sum := sha256.Sum256(fmt.Appendf(nil, "broker %d", p.Broker.ID))
+		return [][16]byte{[16]byte(sum[:16])}, nil
+	}
+	var ids [][16]byte
+	for _, dir := range p.LogDirs {
+		id, err := logdirs.EnsureDirectoryID(dir, RandomTopicID)
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, id)
+	}
+	return ids, nil
 }

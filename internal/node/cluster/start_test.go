@@ -4,12 +4,17 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
+	"path/filepath"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -87,4 +92,48 @@ func TestElectionWaitsForSlowBrokers(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// The Kind decides the exit code of a broker whose log directories cannot be used.
+func TestKindsOfLogDirErrors(t *testing.T) {
+	own, foreign := t.TempDir(), t.TempDir()
+	file := filepath.Join(foreign, "meta.properties")
+	if err := os.WriteFile(file, []byte("version=0\nbroker.id=9\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	start := func(dirs ...string) Kind {
+		p := LocalBroker(1, "broker1", 9092, kafka.V3_9IV0)
+		p.LikeReal, p.LogDirs = true, dirs
+		p.KeepRecords()
+		noZooKeeper := zkstore.Options{Dialer: NewMemory().Dial}
+		_, err := NewBrokers(t.Context(), BrokersOptions{Brokers: []BrokerOptions{p}, ZooKeeper: noZooKeeper, Network: NewMemory().Network()}, nil)
+		if err == nil {
+			t.Fatalf("a broker started on %v", dirs)
+		}
+		if e, ok := errors.AsType[*Error](err); ok {
+			return e.Kind
+		}
+		return 0
+	}
+	unlock, err := logdirs.Lock([]string{own})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unlock()
+	for _, tc := range []struct {
+		what string
+		dirs []string
+		want Kind
+	}{
+		{"listed twice", []string{own, own}, Misconfigured},
+		{"another broker's", []string{foreign}, Refused},
+		{"not a directory", []string{file}, 0},
+	} {
+		if got := start(tc.dirs...); got != tc.want {
+			t.Errorf("%s: kind %d, want %d", tc.what, got, tc.want)
+		}
+	}
+	if runtime.GOOS == "linux" && start(own) != Refused {
+		t.Error("a locked directory is not refused")
+	}
 }

@@ -1,4 +1,4 @@
-package cluster
+package logdirs
 
 import (
 	"errors"
@@ -13,10 +13,10 @@ import (
 // lockFile is the file that a broker, real or emulated, locks in each log directory.
 const lockFile = ".lock"
 
-// lockLogDirs locks the log directories until unlock is called or the process exits. It must
+// Lock locks the log directories until unlock is called or the process exits. It must
 // precede opening any log, because recovery would truncate another process's write in progress.
 // Unwritable directories are skipped; the broker marks them offline.
-func lockLogDirs(dirs []string) (unlock func(), err error) {
+func Lock(dirs []string) (unlock func(), err error) {
 	var held []*os.File
 	unlock = func() {
 		for _, f := range held {
@@ -27,7 +27,7 @@ func lockLogDirs(dirs []string) (unlock func(), err error) {
 		f, err := lockLogDir(dir)
 		if errors.Is(err, filelock.ErrHeld) {
 			unlock()
-			return nil, refused("log.dirs: another process uses %s: it holds %s; stop it, or give this broker folders of its own", dir, filepath.Join(dir, lockFile))
+			return nil, fmt.Errorf("log.dirs: another process uses %s: it holds %s; stop it, or give this broker folders of its own", dir, filepath.Join(dir, lockFile))
 		}
 		if f != nil {
 			held = append(held, f)

@@ -1,7 +1,6 @@
-package cluster
+package logdirs
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -17,23 +16,22 @@ func TestLockLogDirs(t *testing.T) {
 	}
 	root := t.TempDir()
 	a, b := filepath.Join(root, "a"), filepath.Join(root, "b")
-	unlock, err := lockLogDirs([]string{a, b, a})
+	unlock, err := Lock([]string{a, b, a})
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := filepath.Join(root, "c")
-	_, err = lockLogDirs([]string{c, b})
-	var refusal *Error
-	if !errors.As(err, &refusal) || refusal.Kind != Refused || !strings.Contains(err.Error(), filepath.Join(b, lockFile)) {
+	_, err = Lock([]string{c, b})
+	if err == nil || IsIO(err) || !strings.Contains(err.Error(), filepath.Join(b, lockFile)) {
 		t.Errorf("a second process: %v", err)
 	}
-	if again, err := lockLogDirs([]string{c}); err != nil {
+	if again, err := Lock([]string{c}); err != nil {
 		t.Errorf("what was refused keeps a lock: %v", err)
 	} else {
 		again()
 	}
 	unlock()
-	unlock, err = lockLogDirs([]string{b})
+	unlock, err = Lock([]string{b})
 	if err != nil {
 		t.Fatalf("after the first one's end: %v", err)
 	}
@@ -47,7 +45,7 @@ func TestLockLogDirsThatFail(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	unlock, err := lockLogDirs([]string{file})
+	unlock, err := Lock([]string{file})
 	if err != nil {
 		t.Fatal(err)
 	}

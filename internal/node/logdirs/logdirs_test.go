@@ -1,4 +1,4 @@
-package cluster
+package logdirs
 
 import (
 	"errors"
@@ -35,35 +35,39 @@ func TestLogDirs(t *testing.T) {
 	}
 	for _, tc := range []struct {
 		dirs, want string
-		kind       Kind
+		kind       string
 		told       int
 	}{
-		{"good", "", 0, 0},
-		{"good new", "", 0, 0},
-		{"file good", "", 0, 2}, // by the check and by the claim
-		{"file", "not a directory", 0, 0},
-		{"good other", "data of broker 9", Refused, 0},
-		{"good cluster", "data of cluster x", Refused, 0},
-		{"good good", "one folder", Misconfigured, 0},
-		{"good new/../good", "one folder", Misconfigured, 0},
-		{"good alias", "one folder", Misconfigured, 0},
+		{"good", "", "", 0},
+		{"good new", "", "", 0},
+		{"file good", "", "", 2}, // by the check and by the claim
+		{"file", "not a directory", "I/O", 0},
+		{"good other", "data of broker 9", "foreign", 0},
+		{"good cluster", "data of cluster x", "foreign", 0},
+		{"good good", "one folder", "duplicate", 0},
+		{"good new/../good", "one folder", "duplicate", 0},
+		{"good alias", "one folder", "duplicate", 0},
 	} {
 		var dirs []string
 		for name := range strings.FieldsSeq(tc.dirs) {
 			dirs = append(dirs, root+"/"+name)
 		}
 		log, hook := test.NewNullLogger()
-		err := checkLogDirs(dirs, 1, log)
+		err := Check(dirs, 1, log)
 		if err == nil {
-			err = claimLogDirs(dirs, 1, "ours", log)
+			err = Claim(dirs, 1, "ours", log)
 		}
-		var known *Error
-		kind := Kind(0)
-		if errors.As(err, &known) {
-			kind = known.Kind
+		var kind string
+		switch {
+		case IsIO(err):
+			kind = "I/O"
+		case errors.Is(err, ErrDuplicate):
+			kind = "duplicate"
+		case err != nil:
+			kind = "foreign"
 		}
 		if kind != tc.kind || tc.want == "" && err != nil || tc.want != "" && (err == nil || !strings.Contains(err.Error(), tc.want)) || len(hook.AllEntries()) != tc.told {
-			t.Errorf("%s: kind %d, %v, %d lines of the log; want kind %d, %q, %d lines", tc.dirs, kind, err, len(hook.AllEntries()), tc.kind, tc.want, tc.told)
+			t.Errorf("%s: kind %q, %v, %d lines of the log; want kind %q, %q, %d lines", tc.dirs, kind, err, len(hook.AllEntries()), tc.kind, tc.want, tc.told)
 		}
 	}
 }

@@ -1,7 +1,8 @@
-package cluster
+// Package logdirs keeps a broker out of log directories that are not its own. As Kafka does, it
+// checks and writes meta.properties in each of log.dirs, and locks them against other processes.
+package logdirs
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,15 +11,16 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// checkLogDirs rejects a directory that is listed twice or whose meta.properties names another
+// ErrDuplicate means that two entries of log.dirs lead to the same directory.
+var ErrDuplicate = errors.New("one folder")
+
+// Check rejects a directory that is listed twice or whose meta.properties names another
 // broker.
-func checkLogDirs(dirs []string, id int32, log logrus.FieldLogger) error {
+func Check(dirs []string, id int32, log logrus.FieldLogger) error {
 	seen := map[string]string{}
 	return eachLogDir(dirs, log, func(dir string) error {
 		same := filepath.Clean(dir)
@@ -26,27 +28,27 @@ func checkLogDirs(dirs []string, id int32, log logrus.FieldLogger) error {
 			same = path
 		}
 		if first, ok := seen[same]; ok {
-			return misconfigured(fmt.Errorf("log.dirs: %s and %s are one folder; name each once", first, dir))
+			return fmt.Errorf("log.dirs: %s and %s are %w; name each once", first, dir, ErrDuplicate)
 		}
 		seen[same] = dir
 		path, m, ok, err := readMetaProperties(dir)
 		if err == nil && ok {
 			err = m.CheckBroker(path, id)
 		}
-		return refusedUnlessIO(err)
+		return err
 	})
 }
 
-// claimLogDirs rejects directories of another cluster and writes meta.properties where it is
+// Claim rejects directories of another cluster and writes meta.properties where it is
 // missing.
-func claimLogDirs(dirs []string, id int32, cluster string, log logrus.FieldLogger) error {
+func Claim(dirs []string, id int32, cluster string, log logrus.FieldLogger) error {
 	return eachLogDir(dirs, log, func(dir string) error {
 		path, m, ok, err := readMetaProperties(dir)
 		if err == nil && ok {
 			err = m.CheckCluster(path, cluster)
 		}
 		if err != nil || ok {
-			return refusedUnlessIO(err)
+			return err
 		}
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return fmt.Errorf("log.dirs: %w; give folders that can be made", err)
@@ -62,6 +64,20 @@ func claimLogDirs(dirs []string, id int32, cluster string, log logrus.FieldLogge
 	})
 }
 
+// BrokerID returns the first broker id that the directories name, or nil. It fails only if it finds
+// none and a directory cannot be read, because the id may be in there.
+func BrokerID(dirs []string) (id *int32, unreadable error) {
+	for _, dir := range dirs {
+		_, m, _, err := readMetaProperties(dir)
+		if err != nil {
+			unreadable = err
+		} else if m.BrokerID != nil {
+			return m.BrokerID, nil
+		}
+	}
+	return nil, unreadable
+}
+
 // eachLogDir calls do for each directory. I/O errors are only logged, unless all directories fail.
 func eachLogDir(dirs []string, log logrus.FieldLogger, do func(dir string) error) error {
 	var failed []error
@@ -70,7 +86,7 @@ func eachLogDir(dirs []string, log logrus.FieldLogger, do func(dir string) error
 		if err == nil {
 			continue
 		}
-		if !isIO(err) {
+		if !IsIO(err) {
 			return err
 		}
 		failed = append(failed, err)
@@ -84,17 +100,11 @@ func eachLogDir(dirs []string, log logrus.FieldLogger, do func(dir string) error
 	return nil
 }
 
-func isIO(err error) bool {
+// IsIO reports whether err comes from the file system, and not from what a directory contains.
+func IsIO(err error) bool {
 	_, path := errors.AsType[*fs.PathError](err)
 	_, link := errors.AsType[*os.LinkError](err)
 	return path || link
-}
-
-func refusedUnlessIO(err error) error {
-	if err == nil || isIO(err) {
-		return err
-	}
-	return &Error{Refused, err}
 }
 
 func readMetaProperties(dir string) (path string, m propfile.Meta, ok bool, err error) {
@@ -108,24 +118,4 @@ func readMetaProperties(dir string) (path string, m propfile.Meta, ok bool, err 
 	}
 	m, err = propfile.ParseMeta(path, data)
 	return path, m, err == nil, err
-}
-
-// ensureClusterID returns the id in /cluster/id, creating a random one if the znode is missing.
-func ensureClusterID(ctx context.Context, z adminzk.Store) (string, error) {
-	out, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Cluster},
-		{Op: zkpaths.Create, Path: zkpaths.ClusterID, Data: zkpaths.EncodeClusterID(RandomTopicID().String())}})
-	if err != nil {
-		return "", fmt.Errorf("create %s: %w", zkpaths.ClusterID, err)
-	}
-	if c := out[1].Code; c != zkpaths.OK && c != zkpaths.NodeExists {
-		return "", fmt.Errorf("create: %w", out[1].Error(zkpaths.ClusterID))
-	}
-	n, ok, err := adminzk.Get(ctx, z, zkpaths.ClusterID)
-	if err != nil {
-		return "", err
-	}
-	if !ok {
-		return "", fmt.Errorf("%s was deleted just now; start again", zkpaths.ClusterID)
-	}
-	return zkpaths.DecodeClusterID(n.Data)
 }
