@@ -1,4 +1,4 @@
-// Package eventlog captures everything that a controller sees and does, encodes it as a record file, reads such
+// Package eventlog captures everything that a controller sees and does, writes it to an event log, reads such
 // files, and runs a new controller on the recorded inputs (docs/record.md).
 //
 // A controller is deterministic given its options, its events, ZooKeeper's answers, the clock and random numbers.

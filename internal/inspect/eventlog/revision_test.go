@@ -68,7 +68,7 @@ func TestRevisionIsCurrent(t *testing.T) {
 	must(t, r.Read(t.Context(), path, log))
 	if res := r.Result(); res.Exit != report.OK {
 		must(t, res.Print(t.Output()))
-		t.Errorf("the controller acts differently now. Delete %s, raise replay.Revision if that revision was released, and run %s", path, remedy)
+		t.Errorf("the controller acts differently now. Delete %s, raise eventlog.Revision if that revision was released, and run %s", path, remedy)
 	}
 }
 

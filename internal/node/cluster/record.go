@@ -1,10 +1,8 @@
 package cluster
 
 import (
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -18,8 +16,8 @@ import (
 
 // recordFile records every event as JSON lines (docs/record.md).
 type recordFile struct {
-	file *recordWriter // nil: nothing is recorded
-	run  string        // distinguishes this run's lines from those of other writers
+	file *eventlog.Writer // nil: nothing is recorded
+	run  string           // distinguishes this run's lines from those of other writers
 }
 
 // openRecorder appends to a file; "" records nothing.
@@ -27,31 +25,15 @@ func openRecorder(path string, maxSize int64, log logrus.FieldLogger) (*recordFi
 	if path == "" {
 		return &recordFile{}, nil
 	}
-	f, err := openRotating(path, maxSize)
+	run := newRunID()
+	file, err := eventlog.OpenWriter(path, maxSize, run, log)
 	if err != nil {
 		return nil, misconfigured(fmt.Errorf("--record: %w", err))
 	}
-	run := newRunID()
-	return &recordFile{file: newRecordWriter(f, endsMidLine(f.File), run, log.WithField("path", path)), run: run}, nil
+	return &recordFile{file: file, run: run}, nil
 }
 
 func newRunID() string { return fmt.Sprintf("%012x", rand.Uint64()>>16) }
-
-// endsMidLine reports whether an earlier writer left half a line in f.
-func endsMidLine(f *os.File) bool {
-	info, err := f.Stat()
-	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
-		return false
-	}
-	in, err := os.Open(f.Name())
-	if err != nil {
-		return false
-	}
-	defer in.Close()
-	var last [1]byte
-	_, err = in.ReadAt(last[:], info.Size()-1)
-	return err == nil && last[0] != '\n'
-}
 
 // newController is controller.New for a controller whose events go to the file and to decisions. Both are optional.
 func (r *recordFile) newController(o controller.Options, store controller.Store, ch controller.Channels, timers controller.Timers,
@@ -68,25 +50,14 @@ func (r *recordFile) newController(o controller.Options, store controller.Store,
 	if r.file == nil {
 		return c
 	}
-	r.file.begin(eventlog.NewHeader(r.run, o))
+	r.file.SetHeader(eventlog.NewHeader(r.run, o))
 	eventlog.Capture(c, r.run, eventlog.PlainRows, func(e *eventlog.Event) {
 		if e.Cause == nil {
 			e.Cause = processCause(e.Event)
 		}
-		r.file.put(e.Weight(), e.Encode)
+		r.file.PutEvent(e)
 	})
 	return c
-}
-
-// putLine queues v, which is small, as one line.
-func (r *recordFile) putLine(v any) {
-	line, err := json.Marshal(v)
-	r.file.put(2*len(line), func(emit func([]byte) error) error {
-		if err != nil {
-			return err
-		}
-		return emit(line)
-	})
 }
 
 // isrChanged returns a callback that records ISR changes and then calls next, which may be nil.
@@ -95,8 +66,8 @@ func (r *recordFile) isrChanged(self kafka.BrokerID, next func(kafka.TopicPartit
 		return next
 	}
 	return func(tp kafka.TopicPartition, c brokers.ISRChange) {
-		r.putLine(eventlog.ISRChange{Time: time.UnixMilli(c.At), Event: "IsrChange", Broker: self, Topic: tp.Topic, Partition: tp.Partition,
-			From: c.From, To: c.To, Cause: c.Cause, Run: r.run})
+		r.file.PutISRChange(eventlog.ISRChange{Time: time.UnixMilli(c.At), Broker: self, Topic: tp.Topic, Partition: tp.Partition,
+			From: c.From, To: c.To, Cause: c.Cause})
 		if next != nil {
 			next(tp, c)
 		}
@@ -105,6 +76,6 @@ func (r *recordFile) isrChanged(self kafka.BrokerID, next func(kafka.TopicPartit
 
 func (r *recordFile) close() {
 	if r.file != nil {
-		r.file.close(closeTimeout)
+		r.file.Close(closeTimeout)
 	}
 }

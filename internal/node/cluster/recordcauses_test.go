@@ -84,12 +84,12 @@ func (r *recordRig) After(_ time.Duration, ev events.Event) func() {
 }
 
 func newRecordRig(t testing.TB, zk *sim.ZooKeeper, path string) *recordRig {
-	return newRecordRigOn(t, sim.NewStore(zk, func(zkpaths.Notice) {}), path)
+	return newRecordRigOn(t, sim.NewStore(zk, func(zkpaths.Notice) {}), path, 0)
 }
 
-func newRecordRigOn(t testing.TB, store controller.Store, path string) *recordRig {
+func newRecordRigOn(t testing.TB, store controller.Store, path string, maxSize int64) *recordRig {
 	t.Helper()
-	file, err := openRecorder(path, 0, orQuiet(nil))
+	file, err := openRecorder(path, maxSize, orQuiet(nil))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +126,7 @@ func TestRecordFileTellsRunsTimersBatchesAndRefusals(t *testing.T) {
 		if replies != 3 {
 			t.Errorf("%d of 3 requests were answered", replies)
 		}
-		r.file.file.close(time.Minute)
+		r.file.file.Close(time.Minute)
 	}
 	if all := recordedEvents(t, path); all[0].Run == all[len(all)-1].Run {
 		t.Errorf("both runs are named %q", all[0].Run)
@@ -151,7 +151,7 @@ func TestRecordFileTellsOwnEventsFromNotices(t *testing.T) {
 	p := process{o: ControllerOptions{Record: path}, queue: r.queue}
 	p.putNotice(events.PreferredElectionZnode{}, zkpaths.Notice{Type: zkpaths.NodeCreated, Path: zkpaths.PreferredElection})
 	r.handle(t)
-	r.file.file.close(time.Minute)
+	r.file.file.Close(time.Minute)
 	all := recordedEvents(t, path)
 	first, again := all[len(all)-2], all[len(all)-1]
 	if first.Cause.Notice != "created" || *again.Cause != (controller.Cause{Own: true, SetBy: first.Seq}) {

@@ -68,7 +68,7 @@ func failoverCost(b *testing.B, partitions int, dead bool, path string) [3]float
 	if out, err := session.Transact(b.Context(), gone); err != nil || !out[0].OK() {
 		b.Fatal(out, err)
 	}
-	r := newRecordRigOn(b, session, path)
+	r := newRecordRigOn(b, session, path, 0)
 	runtime.GC()
 	cpu, allocated := resourcesUsed(b)
 	start := time.Now()
@@ -80,7 +80,7 @@ func failoverCost(b *testing.B, partitions int, dead bool, path string) [3]float
 	}
 	took := time.Since(start)
 	if path != "" {
-		r.file.file.close(time.Minute)
+		r.file.file.Close(time.Minute)
 	}
 	cpuAfter, allocatedAfter := resourcesUsed(b)
 	if !r.Gauges().Ready {

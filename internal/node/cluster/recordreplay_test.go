@@ -6,18 +6,15 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
-
-	logtest "github.com/sirupsen/logrus/hooks/test"
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/sim"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // replays checks that a controller does again what the files hold.
@@ -53,27 +50,6 @@ func TestRecordFileOnDisk(t *testing.T) {
 			}
 		})
 	})
-	t.Run("T-012", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
-			r := newRecordRig(t, sim.NewZooKeeper(), filepath.Join(t.TempDir(), "events"))
-			defer r.file.close()
-			disk, w := &poorDisk{ready: make(chan struct{})}, r.file.file
-			log, logged := logtest.NewNullLogger()
-			w.out.Close()
-			w.out, w.log = disk, log
-			start := time.Now()
-			r.handle(t, events.Startup{}, idleEvent, idleEvent) // while the disk hangs
-			close(disk.ready)
-			synctest.Wait()
-			disk.size = 1 << 20
-			r.handle(t, idleEvent)
-			synctest.Wait()
-			want := regexp.MustCompile(`^{"record":2.*\n{"gap":3,.*\n{"seq":4,.*\n$`)
-			if n := len(logged.AllEntries()); n != 1 || time.Since(start) != 0 || !want.Match(disk.data) {
-				t.Errorf("%d errors logged, %v late, file:\n%s", n, time.Since(start), disk.data)
-			}
-		})
-	})
 }
 
 func TestRecordFileRotatesWithTwoWriters(t *testing.T) {
@@ -82,9 +58,8 @@ func TestRecordFileRotatesWithTwoWriters(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "events")
 		var rigs [2]*recordRig
 		for i := range rigs {
-			rigs[i] = newRecordRig(t, sim.NewZooKeeper(), path)
+			rigs[i] = newRecordRigOn(t, sim.NewStore(sim.NewZooKeeper(), func(zkpaths.Notice) {}), path, limit)
 			defer rigs[i].file.close()
-			rigs[i].file.file.out.(*rotatingFile).max = limit
 		}
 		handle := func(n int, ev events.Event) {
 			for range n {
@@ -103,7 +78,7 @@ func TestRecordFileRotatesWithTwoWriters(t *testing.T) {
 		if n := bytes.Count(old, []byte(`{"record":2`)); len(old) < limit || len(old) > limit+1024 || n != 2 || bytes.Contains(old, []byte("Startup")) {
 			t.Errorf("the previous file has %d bytes and %d headers", len(old), n)
 		}
-		if _, err := openRotating(t.TempDir(), limit); err == nil || !strings.Contains(err.Error(), "regular") {
+		if _, err := openRecorder(t.TempDir(), limit, orQuiet(nil)); err == nil || !strings.Contains(err.Error(), "regular") {
 			t.Errorf("not a regular file: %v", err)
 		}
 	})

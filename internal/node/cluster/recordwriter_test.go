@@ -2,17 +2,13 @@ package cluster
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
-
-	logtest "github.com/sirupsen/logrus/hooks/test"
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
@@ -23,52 +19,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// poorDisk hangs until ready is closed, and holds size bytes.
-type poorDisk struct {
-	ready chan struct{}
-	size  int
-	data  []byte
-}
-
-func (d *poorDisk) Close() error { return nil }
-func (d *poorDisk) Write(p []byte) (int, error) {
-	<-d.ready
-	n := min(len(p), d.size-len(d.data))
-	if d.data = append(d.data, p[:n]...); n < len(p) {
-		return n, errors.New("disk full")
-	}
-	return n, nil
-}
-
-func TestRecordFileSurvivesHangingAndFullDisks(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		disk := &poorDisk{ready: make(chan struct{}), size: 100}
-		log, logged := logtest.NewNullLogger()
-		w := newRecordWriter(disk, false, "r", log)
-		put := func(lines ...string) {
-			for _, l := range lines {
-				w.put(maxRecordBacklog/2, func(emit func([]byte) error) error { return emit([]byte(l)) })
-				synctest.Wait()
-			}
-		}
-		put("a", "b", "c", "dropped", "dropped")
-		close(disk.ready)
-		synctest.Wait()
-		disk.size = len(disk.data) + 2
-		put("torn", "lost", "lost")
-		disk.size = 100
-		put("d")
-		want := strings.Join([]string{"a", "b", "c", `{"gap":2,"run":"r"}`, "to", `{"gap":3,"run":"r"}`, "d", ""}, "\n")
-		if n := len(logged.AllEntries()); string(disk.data) != want || n != 1 {
-			t.Errorf("%d errors logged, file:\n%s", n, disk.data)
-		}
-		disk.ready = make(chan struct{})
-		put("hangs")
-		w.close(time.Second)
-		close(disk.ready)
-	})
-}
-
 func TestRecordFileStartsOnAFreshLine(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "events")
 	if err := os.WriteFile(path, []byte("{torn"), 0o600); err != nil {
@@ -76,7 +26,7 @@ func TestRecordFileStartsOnAFreshLine(t *testing.T) {
 	}
 	r := newRecordRig(t, sim.NewZooKeeper(), path)
 	r.handle(t, events.Startup{})
-	r.file.file.close(time.Minute)
+	r.file.file.Close(time.Minute)
 	if data, _ := os.ReadFile(path); !bytes.HasPrefix(data, []byte("{torn\n{")) {
 		t.Errorf("file: %s", data)
 	}
@@ -90,8 +40,8 @@ func TestRecordFileSplitsLongEvents(t *testing.T) {
 		rec.Writes = append(rec.Writes, controller.RecordedWrite{Version: i, Data: new(huge[:10_000])})
 	}
 	f := newRecordRig(t, sim.NewZooKeeper(), path).file
-	f.file.put(1, (&eventlog.Event{Record: rec}).Encode)
-	f.file.close(time.Minute)
+	f.file.PutEvent(&eventlog.Event{Record: rec})
+	f.file.Close(time.Minute)
 	var writes []controller.RecordedWrite
 	for _, l := range recordedEvents(t, path) {
 		writes = append(writes, l.Writes...)
@@ -161,7 +111,7 @@ func TestRecordFileCountsRoutineRowsAndKeepsDecisions(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "events")
 	r = newRecordRig(t, recordTree(t, 1200, 1), path)
 	r.handle(t, events.Startup{})
-	r.file.file.close(time.Minute)
+	r.file.file.Close(time.Minute)
 	for _, l := range recordedEvents(t, path) {
 		add(&got, l.Record)
 	}

@@ -1,4 +1,4 @@
-package cluster
+package eventlog
 
 import (
 	"errors"
@@ -6,7 +6,6 @@ import (
 	"os"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/filelock"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 )
 
 // rotatingFile appends to a file. If max is set, it renames the file to FILE.1 at that size and begins it anew.
@@ -20,7 +19,7 @@ func openRotating(path string, maxSize int64) (*rotatingFile, error) {
 	if info, err := os.Lstat(path); maxSize > 0 && err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s: --record-max renames the file, so it must be a regular one; give another path", path)
 	}
-	if err := eventlog.CheckAppend(path); err != nil {
+	if err := CheckAppend(path); err != nil {
 		return nil, err
 	}
 	f, err := os.OpenFile(path, appendFlags, 0o644)
@@ -57,4 +56,20 @@ func (f *rotatingFile) rotate() (bool, error) {
 	}
 	err, f.File = f.Close(), next
 	return true, err
+}
+
+// endsMidLine reports whether an earlier writer left half a line in f.
+func endsMidLine(f *os.File) bool {
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
+		return false
+	}
+	in, err := os.Open(f.Name())
+	if err != nil {
+		return false
+	}
+	defer in.Close()
+	var last [1]byte
+	_, err = in.ReadAt(last[:], info.Size()-1)
+	return err == nil && last[0] != '\n'
 }

@@ -1,4 +1,4 @@
-package cluster
+package eventlog
 
 import (
 	"encoding/json"
@@ -8,15 +8,14 @@ import (
 	"time"
 
 	"github.com/sirupsen/logrus"
-
-	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 )
 
-// maxRecordBacklog is how many bytes may wait for the disk before events are dropped.
-const maxRecordBacklog = 64 << 20
+// maxBacklog is how many bytes may wait for the disk before events are dropped.
+const maxBacklog = 64 << 20
 
-// recordWriter encodes and writes on its own goroutine, so that no loop waits for the disk.
-type recordWriter struct {
+// Writer appends to an event log. It encodes and writes on its own goroutine,
+// so that no event loop waits for the disk.
+type Writer struct {
 	out  io.WriteCloser
 	run  string
 	log  logrus.FieldLogger
@@ -24,7 +23,7 @@ type recordWriter struct {
 
 	mu      sync.Mutex
 	wake    sync.Cond
-	jobs    []recordJob
+	jobs    []writeJob
 	backlog int // weight of jobs
 	closed  bool
 
@@ -32,43 +31,69 @@ type recordWriter struct {
 	torn    bool // the file ends in the middle of a line
 	lost    int  // events that no gap line has reported yet
 	failing bool
-	header  *eventlog.Header // the first line of this run in every file; nil for brokers
-	headed  bool             // the current file has it
+	header  *Header // the first line of this run in every file; nil for brokers
+	headed  bool    // the current file has it
 }
 
-// recordJob is one waiting event.
-type recordJob struct {
+// writeJob is one waiting event.
+type writeJob struct {
 	encode  func(emit func(line []byte) error) error
 	weight  int
 	dropped int // events that found no room after this one
 }
 
-func newRecordWriter(out io.WriteCloser, torn bool, run string, log logrus.FieldLogger) *recordWriter {
-	w := &recordWriter{out: out, torn: torn, run: run, log: log, done: make(chan struct{})}
+// OpenWriter appends the lines of a run to the file at path. If maxSize is positive, the file is
+// renamed to FILE.1 at that size and begun anew. Later failures are logged.
+func OpenWriter(path string, maxSize int64, run string, log logrus.FieldLogger) (*Writer, error) {
+	f, err := openRotating(path, maxSize)
+	if err != nil {
+		return nil, err
+	}
+	return newWriter(f, endsMidLine(f.File), run, log.WithField("path", path)), nil
+}
+
+func newWriter(out io.WriteCloser, torn bool, run string, log logrus.FieldLogger) *Writer {
+	w := &Writer{out: out, torn: torn, run: run, log: log, done: make(chan struct{})}
 	w.wake.L = &w.mu
 	go w.drain()
 	return w
 }
 
-// begin sets the header, which is written with the first event. Call it before put.
-func (w *recordWriter) begin(h eventlog.Header) { w.header = &h }
+// SetHeader sets the header, which is written with the first event. Call it before PutEvent.
+func (w *Writer) SetHeader(h Header) { w.header = &h }
+
+// PutEvent queues an event of a controller. If the disk is too far behind, the event is dropped and
+// counted in a gap line.
+func (w *Writer) PutEvent(e *Event) { w.put(e.Weight(), e.Encode) }
+
+// PutISRChange is like PutEvent for a change that a leader made. It sets c.Event and c.Run.
+func (w *Writer) PutISRChange(c ISRChange) {
+	c.Event, c.Run = "IsrChange", w.run
+	line, err := json.Marshal(c)
+	w.put(2*len(line), func(emit func([]byte) error) error {
+		if err != nil {
+			return err
+		}
+		return emit(line)
+	})
+}
 
 // put queues an event that holds about weight bytes, or drops it. It never blocks.
-func (w *recordWriter) put(weight int, encode func(emit func([]byte) error) error) {
+func (w *Writer) put(weight int, encode func(emit func([]byte) error) error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
 	case w.closed:
-	case w.backlog >= maxRecordBacklog:
+	case w.backlog >= maxBacklog:
 		w.jobs[len(w.jobs)-1].dropped++
 	default:
-		w.jobs = append(w.jobs, recordJob{encode: encode, weight: weight})
+		w.jobs = append(w.jobs, writeJob{encode: encode, weight: weight})
 		w.backlog += weight
 		w.wake.Signal()
 	}
 }
 
-func (w *recordWriter) next() (job recordJob, ok bool) {
+func (w *Writer) next() (job writeJob, ok bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for len(w.jobs) == 0 {
@@ -77,13 +102,13 @@ func (w *recordWriter) next() (job recordJob, ok bool) {
 		}
 		w.wake.Wait()
 	}
-	job, w.jobs[0] = w.jobs[0], recordJob{}
+	job, w.jobs[0] = w.jobs[0], writeJob{}
 	w.jobs = w.jobs[1:]
 	w.backlog -= job.weight
 	return job, true
 }
 
-func (w *recordWriter) drain() {
+func (w *Writer) drain() {
 	defer close(w.done)
 	for job, ok := w.next(); ok; job, ok = w.next() {
 		err := w.prepare()
@@ -110,7 +135,7 @@ func (w *recordWriter) drain() {
 }
 
 // prepare begins a new file if that is due, and writes the header if the file lacks it.
-func (w *recordWriter) prepare() error {
+func (w *Writer) prepare() error {
 	if f, ok := w.out.(*rotatingFile); ok {
 		fresh, err := f.rotate()
 		if fresh {
@@ -131,14 +156,14 @@ func (w *recordWriter) prepare() error {
 	return err
 }
 
-func (w *recordWriter) reportGap() {
+func (w *Writer) reportGap() {
 	if w.lost > 0 && w.writeLine(fmt.Appendf(nil, `{"gap":%d,"run":%q}`, w.lost, w.run)) == nil {
 		w.lost = 0
 	}
 }
 
 // writeLine uses a single write, so that the lines of several processes do not mix.
-func (w *recordWriter) writeLine(line []byte) error {
+func (w *Writer) writeLine(line []byte) error {
 	if w.torn {
 		line = append([]byte{'\n'}, line...)
 	}
@@ -150,15 +175,15 @@ func (w *recordWriter) writeLine(line []byte) error {
 	return err
 }
 
-// close waits for the backlog, but a hanging disk must not keep the process from ending.
-func (w *recordWriter) close(patience time.Duration) {
+// Close waits for the backlog, but at most for timeout: a hanging disk must not keep the process from ending.
+func (w *Writer) Close(timeout time.Duration) {
 	w.mu.Lock()
 	w.closed = true
 	w.mu.Unlock()
 	w.wake.Signal()
 	select {
 	case <-w.done:
-	case <-time.After(patience):
+	case <-time.After(timeout):
 		w.log.Error("the last records may be lost: the disk is too slow")
 	}
 }
