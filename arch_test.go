@@ -82,10 +82,10 @@ var importOrder = []importRule{
 	{folder: "cmd", only: []string{cli}},
 }
 
-// libraries says which folders may import the libraries that must not spread.
+// libraries says which packages, with those below them, may import the libraries that must not spread.
 var libraries = map[string][]string{
 	"github.com/spf13/":      {cli, "config"},
-	"github.com/prometheus/": {"assembly"},
+	"github.com/prometheus/": {dashboard + "/adminport"},
 }
 
 // pure marks the folders whose code computes results from its arguments alone. The longest
@@ -171,8 +171,8 @@ func check(folder, name string, src any) ([]string, error) {
 			broken = append(broken, fmt.Sprintf("%s: %s is pure and may not import %s", name, folder, p))
 		}
 		for prefix, users := range libraries {
-			if strings.HasPrefix(p, prefix) && !slices.Contains(users, own) {
-				broken = append(broken, fmt.Sprintf("%s: %s may not import %s", name, own, p))
+			if strings.HasPrefix(p, prefix) && !slices.ContainsFunc(users, func(user string) bool { return within(folder, user) }) {
+				broken = append(broken, fmt.Sprintf("%s: %s may not import %s", name, folder, p))
 			}
 		}
 	}
@@ -311,6 +311,9 @@ func TestCheckerCatches(t *testing.T) {
 		{"main only starts the command line", "cmd/zkcontroller", ours("assembly"), "cmd may not import assembly"},
 		{"cobra in a tool", "internal/tools/doctor", imports("github.com/spf13/cobra"), "may not import github.com/spf13/cobra"},
 		{"cobra in the command line", "internal/cli/admincmd", imports("github.com/spf13/cobra"), ""},
+		{"Prometheus in the admin port", "internal/dashboard/adminport", imports("github.com/prometheus/client_golang/prometheus"), ""},
+		{"Prometheus beside it", "internal/dashboard/overview", imports("github.com/prometheus/client_golang/prometheus"), "overview may not import github.com/prometheus/"},
+		{"Prometheus above it", "assembly", imports("github.com/prometheus/client_golang/prometheus"), "assembly may not import github.com/prometheus/"},
 		{"pure below internal", "internal/rules/topicplan", imports("context"), "internal/rules/topicplan is pure"},
 		{"an exception to pure", "internal/rules/quota/throttling", imports("sync"), ""},
 		{"an eleventh folder", "internal/extra", "package x\n", "no row in importOrder"},

@@ -5,6 +5,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -61,18 +62,18 @@ const (
 // election. It waits at most ZooKeeper.ConnectTimeout for the session. On error nothing is
 // left open.
 func NewController(ctx context.Context, o ControllerOptions) (*Controller, error) {
-	return cluster.NewController(ctx, o, adminPort)
+	return cluster.NewController(ctx, o, adminport.Serve)
 }
 
 // NewBrokers opens ports and sessions; Run starts the brokers. An error names the broker
 // concerned and leaves nothing open.
 func NewBrokers(ctx context.Context, o BrokersOptions) (*Brokers, error) {
-	return cluster.NewBrokers(ctx, o, adminPort)
+	return cluster.NewBrokers(ctx, o, adminport.Serve)
 }
 
 // StartCluster opens all ports and starts a cluster. Cluster.Ready waits until it can be used.
 func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
-	return cluster.StartCluster(ctx, o, adminPort)
+	return cluster.StartCluster(ctx, o, adminport.Serve)
 }
 
 // NewMemory returns an in-memory network.

@@ -1,4 +1,4 @@
-package assembly
+package adminport
 
 import (
 	"context"
@@ -32,18 +32,18 @@ func must(t testing.TB, err error) {
 
 // shownCluster is three brokers in memory, with what their admin port is given.
 type shownCluster struct {
-	*Cluster
+	*cluster.Cluster
 	shown cluster.Shown
 	z     *zktest.ZooKeeper
 }
 
 // startShown opens the admin port only if port is not nil.
-func startShown(t testing.TB, port cluster.AdminPort, topic Topic) *shownCluster {
+func startShown(t testing.TB, port cluster.AdminPort, topic cluster.Topic) *shownCluster {
 	c := &shownCluster{z: zktest.StartZooKeeper(t, zktest.InMemory())}
-	o := ClusterOptions{Server: c.z.Server(), ControllerID: 1000, ControllerBind: "controller:0", Version: kafka.V3_9IV0,
-		SessionTimeout: 40 * time.Second, Admin: "127.0.0.1:0", Network: NewMemory().Network()}
+	o := cluster.ClusterOptions{Server: c.z.Server(), ControllerID: 1000, ControllerBind: "controller:0", Version: kafka.V3_9IV0,
+		SessionTimeout: 40 * time.Second, Admin: "127.0.0.1:0", Network: cluster.NewMemory().Network()}
 	for id := range kafka.BrokerID(3) {
-		o.Brokers = append(o.Brokers, LocalBroker(id+1, fmt.Sprint("broker", id+1), 9092, o.Version))
+		o.Brokers = append(o.Brokers, cluster.LocalBroker(id+1, fmt.Sprint("broker", id+1), 9092, o.Version))
 	}
 	var err error
 	c.Cluster, err = cluster.StartCluster(t.Context(), o, func(address string, shown cluster.Shown, log logrus.FieldLogger) (net.Addr, func(), error) {
@@ -78,7 +78,7 @@ func dashboardRuns() bool {
 
 func TestDashboardCostsNothingWhileNobodyLooks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := startShown(t, nil, Topic{Name: "orders", Partitions: 3, Replication: 2})
+		c := startShown(t, nil, cluster.Topic{Name: "orders", Partitions: 3, Replication: 2})
 		<-time.After(time.Second) // all time here is virtual
 		own := len(c.z.Sessions())
 		pages, stop := newDashboard("127.0.0.1:0", c.shown)
@@ -114,7 +114,7 @@ func TestDashboardCostsNothingWhileNobodyLooks(t *testing.T) {
 // W-013 for admin ports, and the same for a secured node whose port asks for no credentials.
 func TestWhoGetsActions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := startShown(t, nil, Topic{Name: "orders", Partitions: 1, Replication: 1})
+		c := startShown(t, nil, cluster.Topic{Name: "orders", Partitions: 1, Replication: 1})
 		for _, tc := range []struct {
 			name, address string
 			change        func(*cluster.Shown)

@@ -1,4 +1,4 @@
-package assembly
+package adminport
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package assembly
+package adminport
 
 import (
 	"bufio"
@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -35,7 +36,7 @@ type busyCluster struct {
 }
 
 func startBusy(b *testing.B) *busyCluster {
-	c := &busyCluster{shownCluster: startShown(b, adminPort, Topic{Name: "orders", Partitions: busyPartitions, Replication: 3}), b: b,
+	c := &busyCluster{shownCluster: startShown(b, Serve, cluster.Topic{Name: "orders", Partitions: busyPartitions, Replication: 3}), b: b,
 		client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 20}}}
 	var err error
 	c.session, err = zkstore.Dial(b.Context(), zkstore.Options{Servers: []string{"127.0.0.1:2181"}, Dialer: c.z.Dial}, func(zkpaths.Notice) {})

@@ -1,4 +1,4 @@
-package assembly
+package adminport
 
 import (
 	"context"
@@ -17,8 +17,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
-// adminPort serves the metrics, probes and dashboard of this process and, if it has brokers, POST /fault.
-func adminPort(address string, shown cluster.Shown, log logrus.FieldLogger) (net.Addr, func(), error) {
+// Serve serves the metrics, probes and dashboard of this process and, if it has brokers, POST /fault.
+func Serve(address string, shown cluster.Shown, log logrus.FieldLogger) (net.Addr, func(), error) {
 	all := multiCollector{securityMetrics{shown}}
 	p := probes{live: func(context.Context) error { return nil }}
 	var m *controllerMetrics
@@ -95,13 +95,13 @@ func faultHandler(apply func(context.Context, brokers.FaultRequest) (brokers.Fau
 func kraftHandler(perform func(context.Context, string) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		err := perform(r.Context(), r.PathValue("step"))
-		e, known := errors.AsType[*Error](err)
+		e, known := errors.AsType[*cluster.Error](err)
 		switch {
 		case err == nil:
 			w.WriteHeader(http.StatusNoContent)
-		case known && e.Kind == Misconfigured:
+		case known && e.Kind == cluster.Misconfigured:
 			http.Error(w, err.Error(), http.StatusBadRequest)
-		case known && e.Kind == Refused:
+		case known && e.Kind == cluster.Refused:
 			http.Error(w, err.Error(), http.StatusConflict)
 		default:
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
