@@ -16,27 +16,27 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// newDashboard returns the dashboard of a process whose admin port is at address. Until somebody looks, it has
+// newDashboard returns the dashboard of a process whose admin port is at address. Until its first request, it has
 // neither a session nor a goroutine.
 func newDashboard(address string, shown cluster.Shown) (server *dashboard.Server, stop func()) {
 	host, _, _ := net.SplitHostPort(address)                                            // listening reports a bad address
 	tree := mirror.New(mirror.Options{ZooKeeper: shown.ZooKeeper, Linger: time.Second}) // the dashboard lingers itself
 	zookeeper := strings.Join(shown.ZooKeeper.Servers, ",") + shown.ZooKeeper.Chroot
-	o := dashboard.Options{Source: dashboard.Live(tree), Events: shown.Events, Names: []string{host}}
+	o := dashboard.Options{Source: dashboard.Live(tree), Events: shown.Events, Names: []string{host},
+		Title: "ZooKeeper " + zookeeper, Connect: func() []string { return []string{"--zookeeper", zookeeper} }}
 	if shown.Brokers != nil {
 		o.Brokers = func(ctx context.Context) dashboard.Sample { return sample(ctx, shown.Brokers) }
 	}
 	switch {
 	case shown.Cluster != nil:
 		o.Title, o.Connect = "dev cluster", func() []string { return cluster.ZooKeeperFlags(shown.Cluster) }
-		// Writing znodes would pass by the ACLs of a secured cluster, unless the port asks for credentials too.
+		// Writing znodes would bypass the ACLs of a secured cluster, unless the port asks for credentials too.
 		if onLoopback(host) && (!shown.SecuredNode || shown.Security != nil) {
 			o.Lab = actions.New(shown.Cluster)
 		}
 	case shown.Controller != nil:
-		o.Title, o.Connect, o.Candidates = "ZooKeeper "+zookeeper, func() []string { return []string{"--zookeeper", zookeeper} }, shown.Controller.IDs()
+		o.Candidates = shown.Controller.IDs()
 	default:
-		o.Title, o.Connect = "ZooKeeper "+zookeeper, func() []string { return []string{"--zookeeper", zookeeper} }
 		o.Notes = func() []string {
 			return []string{"this process has no controller, so its timeline has only the ISR changes of its brokers"}
 		}
@@ -72,7 +72,8 @@ func sample(ctx context.Context, host *brokers.Host) dashboard.Sample {
 			if s.Logs[p.Partition] == nil {
 				s.Logs[p.Partition] = overview.Logs{}
 			}
-			if s.Logs[p.Partition][n.ID()] = (overview.Log{End: p.Log.End, HighWatermark: p.Log.HighWatermark}); p.Leader == n.ID() {
+			s.Logs[p.Partition][n.ID()] = overview.Log{End: p.Log.End, HighWatermark: p.Log.HighWatermark}
+			if p.Leader == n.ID() {
 				led = append(led, p)
 			}
 		}

@@ -2,12 +2,14 @@ package adminport
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
 // partitionSeries bounds a scrape: a broker with more partitions has no per-partition series.
@@ -15,6 +17,20 @@ const partitionSeries = 1000
 
 // brokerMetrics collects each broker's metrics under Kafka's names (spec/broker.md §11.2, §11.3).
 type brokerMetrics struct{ host *brokers.Host }
+
+// ready returns nil if every broker is registered.
+func (m brokerMetrics) ready(ctx context.Context) error {
+	for _, n := range m.host.Nodes() {
+		s, err := cluster.Snapshot(ctx, m.host, n.ID())
+		if err != nil {
+			return err
+		}
+		if !s.Registered {
+			return fmt.Errorf("broker %d is not registered", n.ID())
+		}
+	}
+	return nil
+}
 
 // Describe sends nothing: partitions come and go.
 func (m brokerMetrics) Describe(chan<- *prometheus.Desc) {}

@@ -6,63 +6,68 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
+	"net/http/pprof"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/sirupsen/logrus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
-// Serve serves the metrics, probes and dashboard of this process and, if it has brokers, POST /fault.
-func Serve(address string, shown cluster.Shown, log logrus.FieldLogger) (net.Addr, func(), error) {
-	all := multiCollector{securityMetrics{shown}}
-	p := probes{live: func(context.Context) error { return nil }}
-	var m *controllerMetrics
+// newRoutes returns every route except the dashboard's. Call it before the controller runs.
+func newRoutes(shown cluster.Shown) (map[string]http.HandlerFunc, error) {
+	metrics := []prometheus.Collector{securityMetrics{shown}, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})}
+	var live, ready []check
+	routes := map[string]http.HandlerFunc{
+		"GET /debug/pprof/":        pprof.Index,
+		"GET /debug/pprof/profile": pprof.Profile,
+		"GET /debug/pprof/trace":   pprof.Trace,
+		"GET /debug/pprof/symbol":  pprof.Symbol,
+		"GET /debug/pprof/cmdline": pprof.Cmdline,
+	}
+	if shown.Brokers != nil {
+		m := brokerMetrics{shown.Brokers}
+		metrics, ready = append(metrics, m), append(ready, m.ready)
+		routes["POST /fault"] = faultHandler(shown.Fault)
+	}
 	if shown.Controller != nil {
-		m = newControllerMetrics(shown.Controller)
-		all, p.live, p.ready = append(all, m), m.live, m.ready
+		m := newControllerMetrics(shown.Controller)
+		metrics, live, ready = append(metrics, m), append(live, m.live), append(ready, m.ready)
 	}
-	routes := map[string]http.HandlerFunc{}
-	host := shown.Brokers
-	if host == nil {
-		return serveHTTP(address, shown, log, all, p, routes)
-	}
-	all = append(all, brokerMetrics{host})
-	p.ready = func(ctx context.Context) error {
-		for _, n := range host.Nodes() {
-			s, err := cluster.Snapshot(ctx, host, n.ID())
-			if err != nil {
-				return err
-			}
-			if !s.Registered {
-				return fmt.Errorf("broker %d is not registered", n.ID())
-			}
-		}
-		if m != nil {
-			return m.ready(ctx)
-		}
-		return nil
-	}
-	routes["POST /fault"] = faultHandler(shown.Fault)
 	if shown.KRaft != nil {
 		routes["POST /kraft/{step}"] = http.NewCrossOriginProtection().Handler(kraftHandler(shown.KRaft)).ServeHTTP
 	}
-	return serveHTTP(address, shown, log, all, p, routes)
+	registry := prometheus.NewRegistry()
+	for _, c := range metrics {
+		if err := registry.Register(c); err != nil {
+			return nil, fmt.Errorf("register metrics: %w", err)
+		}
+	}
+	routes["GET /metrics"] = promhttp.HandlerFor(registry, promhttp.HandlerOpts{}).ServeHTTP
+	routes["GET /livez"] = probe(live...)
+	routes["GET /readyz"] = probe(ready...)
+	return routes, nil
 }
 
-// multiCollector combines collectors whose sets of metrics may change.
-type multiCollector []prometheus.Collector
+// check returns nil if a part of the process is live, or ready.
+type check func(context.Context) error
 
-// Describe sends nothing, which makes this an unchecked collector.
-func (multiCollector) Describe(chan<- *prometheus.Desc) {}
-
-func (t multiCollector) Collect(ch chan<- prometheus.Metric) {
-	for _, c := range t {
-		c.Collect(ch)
+// probe answers with the error of the first check that fails.
+func probe(checks ...check) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		ctx, cancel := context.WithTimeout(r.Context(), 5*time.Second)
+		defer cancel()
+		for _, check := range checks {
+			if err := check(ctx); err != nil {
+				http.Error(w, err.Error(), http.StatusServiceUnavailable)
+				return
+			}
+		}
+		fmt.Fprintln(w, "ok")
 	}
 }
 

@@ -1,56 +1,35 @@
+// Package adminport serves the HTTP port behind --admin: Prometheus metrics, liveness and readiness
+// probes, profiles, fault injection and the dashboard. routes.go lists the paths, and access.go
+// decides who may use them.
+//
+// No other package imports Prometheus. Package assembly passes [Serve] to package cluster, so that
+// zktest, which also builds on cluster, depends neither on Prometheus nor on the dashboard.
 package adminport
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"net/http"
-	"net/http/pprof"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
-// probes holds the liveness and readiness checks, which return nil on success.
-type probes struct {
-	live, ready func(ctx context.Context) error
-}
-
-// serveHTTP serves metrics, probes, profiles, the handlers in more and the dashboard on a loopback
-// address until stop is called. It does nothing if address is empty.
-func serveHTTP(address string, shown cluster.Shown, log logrus.FieldLogger, metrics prometheus.Collector, p probes, more map[string]http.HandlerFunc) (at net.Addr, stop func(), err error) {
-	if address == "" {
-		return nil, func() {}, nil
-	}
-	registry := prometheus.NewRegistry()
-	for _, c := range []prometheus.Collector{metrics, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})} {
-		if err := registry.Register(c); err != nil {
-			return nil, nil, fmt.Errorf("register metrics: %w", err)
-		}
+// Serve opens the admin port of a process at address, and serves it until stop is called. It is a
+// cluster.AdminPort.
+func Serve(address string, shown cluster.Shown, log logrus.FieldLogger) (at net.Addr, stop func(), err error) {
+	routes, err := newRoutes(shown)
+	if err != nil {
+		return nil, nil, err
 	}
 	ln, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, nil, fmt.Errorf("open --admin %s: %w; give another port", address, err)
 	}
 	pages, stopPages := newDashboard(address, shown)
-	routes := map[string]http.HandlerFunc{
-		"GET /metrics":             promhttp.HandlerFor(registry, promhttp.HandlerOpts{}).ServeHTTP,
-		"GET /livez":               probe(p.live),
-		"GET /readyz":              probe(p.ready),
-		"GET /debug/pprof/":        pprof.Index,
-		"GET /debug/pprof/profile": pprof.Profile,
-		"GET /debug/pprof/trace":   pprof.Trace,
-		"GET /debug/pprof/symbol":  pprof.Symbol,
-		"GET /debug/pprof/cmdline": pprof.Cmdline,
-	}
-	maps.Copy(routes, more)
 	server := &http.Server{Handler: pages.Beside(routes), ReadHeaderTimeout: 10 * time.Second}
 	ln = secureAdmin(server, ln, shown, log)
 	done := make(chan struct{})
@@ -66,16 +45,4 @@ func serveHTTP(address string, shown cluster.Shown, log logrus.FieldLogger, metr
 		<-done
 		stopPages()
 	}, nil
-}
-
-func probe(check func(context.Context) error) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(r.Context(), 5*time.Second)
-		defer cancel()
-		if err := check(ctx); err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
-			return
-		}
-		fmt.Fprintln(w, "ok")
-	}
 }
