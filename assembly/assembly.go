@@ -10,21 +10,24 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// These types live in internal/node/cluster, so that zktest does not depend on Prometheus.
+// These types are shared with package zktest. Follow an alias for its fields and methods.
 type (
-	// BrokerOptions configures one emulated broker.
+	// BrokerOptions configures one emulated broker. LocalBroker returns one to start from.
 	BrokerOptions = cluster.BrokerOptions
-	// Brokers are emulated brokers with their ports and ZooKeeper sessions.
+	// Brokers are emulated brokers with their ports and ZooKeeper sessions. NewBrokers returns
+	// them; call Run or Close.
 	Brokers = cluster.Brokers
 	// BrokersOptions configures the emulated brokers of a process.
 	BrokersOptions = cluster.BrokersOptions
 	// Cluster is a controller and emulated brokers on a ZooKeeper server in this process.
+	// StartCluster returns one; call Close to stop it.
 	Cluster = cluster.Cluster
-	// ClusterOptions configures a Cluster.
+	// ClusterOptions configures a Cluster. Server, ControllerID, Version and Brokers are required.
 	ClusterOptions = cluster.ClusterOptions
-	// Controller is one controller with its ports and its ZooKeeper session.
+	// Controller is one controller with its ports and its ZooKeeper session. NewController returns
+	// one; call Run or Close.
 	Controller = cluster.Controller
-	// ControllerOptions configures a Controller.
+	// ControllerOptions configures a Controller. Defaults returns Rules to start from.
 	ControllerOptions = cluster.ControllerOptions
 	// Error is an error of a known kind. Its text is that of Err.
 	Error = cluster.Error
@@ -36,7 +39,7 @@ type (
 	LeadershipChange = cluster.LeadershipChange
 	// Listener is a port of a controller.
 	Listener = cluster.Listener
-	// Memory is a network inside this process.
+	// Memory is a network inside this process. It works inside a testing/synctest bubble.
 	Memory = cluster.Memory
 	// MigrationOptions configures a broker in migration mode.
 	MigrationOptions = cluster.MigrationOptions
@@ -44,7 +47,7 @@ type (
 	Network = cluster.Network
 	// Topic describes a topic to create.
 	Topic = cluster.Topic
-	// Znodes reads and writes znodes.
+	// Znodes reads and writes znodes. A *zkstore.Session implements it.
 	Znodes = adminzk.Store
 )
 
@@ -54,7 +57,8 @@ const (
 	Misconfigured = cluster.Misconfigured
 	// Unreachable means that ZooKeeper does not answer.
 	Unreachable = cluster.Unreachable
-	// Refused means that the id, address or log directory belongs to another broker or process.
+	// Refused means that the id, address or log directory belongs to another broker or process,
+	// or that credentials are not accepted.
 	Refused = cluster.Refused
 )
 
