@@ -115,7 +115,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	}
 	b := &Brokers{o: o, host: brokers.NewHost(o.Log), stopAdmin: func() {}, recorder: recorder, begun: make(chan struct{})}
 	for _, p := range o.Brokers {
-		p.Broker.ISRChanged = recorder.isrChanged(p.Broker.ID, isrChangesTo(o.ring, p.Broker.ID, p.Broker.ISRChanged))
+		p.Broker.ISRChanged = b.reportISRChanges(p.Broker.ID, p.Broker.ISRChanged)
 		if err := b.add(ctx, p); err != nil {
 			b.Close()
 			return nil, fmt.Errorf("broker %d: %w", p.Broker.ID, err)

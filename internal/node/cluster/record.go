@@ -60,22 +60,29 @@ func (r *recordFile) newController(o controller.Options, store controller.Store,
 	return c
 }
 
-// isrChanged returns a callback that records ISR changes and then calls next, which may be nil.
-func (r *recordFile) isrChanged(self kafka.BrokerID, next func(kafka.TopicPartition, brokers.ISRChange)) func(kafka.TopicPartition, brokers.ISRChange) {
-	if r.file == nil {
-		return next
-	}
-	return func(tp kafka.TopicPartition, c brokers.ISRChange) {
-		r.file.PutISRChange(eventlog.ISRChange{Time: time.UnixMilli(c.At), Broker: self, Topic: tp.Topic, Partition: tp.Partition,
-			From: c.From, To: c.To, Cause: c.Cause})
-		if next != nil {
-			next(tp, c)
-		}
-	}
-}
-
 func (r *recordFile) close() {
 	if r.file != nil {
 		r.file.Close(closeTimeout)
+	}
+}
+
+// reportISRChanges returns a callback that adds a broker's ISR changes to the event log and the
+// ring, as far as the process has them, and then calls next, which may be nil.
+func (b *Brokers) reportISRChanges(self kafka.BrokerID, next func(kafka.TopicPartition, brokers.ISRChange)) func(kafka.TopicPartition, brokers.ISRChange) {
+	file, ring := b.recorder.file, b.o.ring
+	if file == nil && ring == nil {
+		return next
+	}
+	return func(tp kafka.TopicPartition, c brokers.ISRChange) {
+		change := eventlog.ISRChange{Time: time.UnixMilli(c.At), Broker: self, Topic: tp.Topic, Partition: tp.Partition, From: c.From, To: c.To, Cause: c.Cause}
+		if file != nil {
+			file.PutISRChange(change)
+		}
+		if ring != nil {
+			ring.ISRChanged(change)
+		}
+		if next != nil {
+			next(tp, c)
+		}
 	}
 }

@@ -3,11 +3,8 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"time"
 
-	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -66,17 +63,4 @@ func (s observedStore) Transact(ctx context.Context, writes []zkpaths.Write) ([]
 	outcomes, err := s.Store.Transact(ctx, writes)
 	s.observer.Wrote(writes, outcomes)
 	return outcomes, err
-}
-
-// isrChangesTo returns a callback that adds ISR changes to ring and then calls next. Both may be nil.
-func isrChangesTo(ring *timeline.Ring, self kafka.BrokerID, next func(kafka.TopicPartition, brokers.ISRChange)) func(kafka.TopicPartition, brokers.ISRChange) {
-	if ring == nil {
-		return next
-	}
-	return func(tp kafka.TopicPartition, c brokers.ISRChange) {
-		ring.ISRChanged(eventlog.ISRChange{Time: time.UnixMilli(c.At), Broker: self, Topic: tp.Topic, Partition: tp.Partition, From: c.From, To: c.To, Cause: c.Cause})
-		if next != nil {
-			next(tp, c)
-		}
-	}
 }
