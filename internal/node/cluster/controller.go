@@ -22,7 +22,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -396,13 +395,6 @@ func (p *process) dial(ctx context.Context) (*zkstore.Session, error) {
 	}
 	p.useSession(s)
 	return s, nil
-}
-
-func (p *process) notice(n zkpaths.Notice) {
-	p.changes.notice(n)
-	if ev, ok := listeners.Event(n); ok {
-		p.putNotice(ev, n)
-	}
 }
 
 // useSession makes s the session of the ports and the metrics.

@@ -52,14 +52,6 @@ func (p *process) tracksCauses() bool { return p.o.Record != "" || p.decisions !
 var noticeNames = map[zkpaths.NoticeType]string{zkpaths.NodeCreated: "created", zkpaths.NodeDeleted: "deleted",
 	zkpaths.NodeDataChanged: "data", zkpaths.NodeChildrenChanged: "children"}
 
-// putNotice queues the event that a watch notification became.
-func (p *process) putNotice(ev events.Event, n zkpaths.Notice) {
-	if p.tracksCauses() {
-		ev = cause.Wrap(ev, cause.Cause{Notice: noticeNames[n.Type], Path: n.Path})
-	}
-	p.queue.Put(ev)
-}
-
 // requestLoop returns the queue as the ports see it.
 func (p *process) requestLoop() endpoint.Loop {
 	if !p.tracksCauses() {
