@@ -15,8 +15,8 @@ import (
 
 // candidate is the controller inside a broker's process. As in Kafka, it runs for election under
 // the broker's id, answers on the broker's port, and sends control requests to its own broker like
-// to any other. It uses the broker's ZooKeeper session (sharedsession.go). A broker that cannot
-// become controller has a nil candidate.
+// to any other. It uses the broker's ZooKeeper session (controller_sharedsession.go). A broker
+// that cannot become controller has a nil candidate.
 type candidate struct {
 	process
 	mounted    *endpoint.Endpoint

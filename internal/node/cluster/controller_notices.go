@@ -7,14 +7,18 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+// notice is where a ZooKeeper watch reaches the controller: package listeners turns the notification
+// into an event, the event is queued, and the controller's loop handles it (controller/handlers.go).
+// It runs on the session's goroutine. A candidate gets its notifications through its broker's
+// session (candidate.notice).
 func (p *process) notice(n zkpaths.Notice) {
-	p.changes.notice(n)
+	p.changes.notice(n) // the ports follow quotas outside the loop
 	if ev, ok := listeners.Event(n); ok {
 		p.putNotice(ev, n)
 	}
 }
 
-// putNotice queues the event that a watch notification became.
+// putNotice queues ev, with n as its cause if causes are recorded.
 func (p *process) putNotice(ev events.Event, n zkpaths.Notice) {
 	if p.tracksCauses() {
 		ev = cause.Wrap(ev, cause.Cause{Notice: noticeNames[n.Type], Path: n.Path})

@@ -8,7 +8,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// store returns a session as the controller is to use it.
+// store wraps a session for the controller. Each wrapper only observes, and is left out unless
+// something needs it. A call from the controller passes, in this order:
+//
+//   - eventlog's capturedStore, which copies reads and writes to the event log (with --record; the
+//     controller adds this one itself, through controller.Tap);
+//   - watchedStore, for ClusterOptions.LeadershipChanged;
+//   - observedStore, for the timeline (with --admin);
+//   - loan, if the session belongs to a broker;
+//   - zkstore.Session, which talks to ZooKeeper.
 func (p *process) store(session controller.Store) controller.Store {
 	if p.decisions != nil {
 		session = observedStore{session, p.decisions}
@@ -16,7 +24,7 @@ func (p *process) store(session controller.Store) controller.Store {
 	return p.leadership.wrap(session)
 }
 
-// observedStore tells the ring what an event reads and writes.
+// observedStore reports what an event reads and writes to the timeline.
 type observedStore struct {
 	controller.Store
 	observer *timeline.Observer

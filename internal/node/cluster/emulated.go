@@ -302,7 +302,8 @@ func (e *emulated) watchSession() {
 // restarted in between, because after SessionExpired alone the broker would never register.
 func (e *emulated) replace(expired *zkSession) {
 	e.node.Post(brokers.SessionExpired{})
-	// Any query will do: after it, Standing no longer tells of the old registration.
+	// Wait until the broker has handled that event: it answers a query only afterwards. Otherwise the
+	// candidate could see the old registration in Standing, and enter the election too early.
 	_, _ = e.node.Impaired(e.ctx)
 	e.candidate.expired(e.ctx, expired.Session)
 	e.reopen(expired.incarnation)

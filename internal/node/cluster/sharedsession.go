@@ -9,7 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// A broker owns its ZooKeeper session, and lends it to its candidate. After an expiry the two
+// A broker owns its ZooKeeper session, and shares it with its candidate. After an expiry the two
 // recover in Kafka's order: the controller resigns, a new session is opened, the broker
 // registers, and the controller stands for election.
 
