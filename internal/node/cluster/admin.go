@@ -60,10 +60,10 @@ func (a AdminPort) open(address string, shown Shown, log logrus.FieldLogger) (at
 
 // Vitals provides the metrics of the active controller in this process. Counters are summed over
 // all candidates, so that a failover does not reset them.
-type Vitals struct{ all []*process }
+type Vitals struct{ all []*controllerNode }
 
 // present returns the active candidate, or the first if none is active.
-func (v *Vitals) present() *process {
+func (v *Vitals) present() *controllerNode {
 	for _, p := range v.all {
 		if p.inCharge.Load() {
 			return p
@@ -102,7 +102,7 @@ func (v *Vitals) Gauges(ctx context.Context) (g controller.Gauges, ok bool) {
 
 // withEarlierTerms adds what the other candidates counted while they were active, so that a
 // cluster's counters do not fall at a failover.
-func (p *process) withEarlierTerms(g controller.Gauges, all []*process) controller.Gauges {
+func (p *controllerNode) withEarlierTerms(g controller.Gauges, all []*controllerNode) controller.Gauges {
 	for _, other := range all {
 		if past := other.resigned.Load(); other != p && past != nil {
 			g.UncleanElections += past.UncleanElections

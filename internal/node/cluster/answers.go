@@ -38,14 +38,14 @@ func (c current) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpath
 
 // portStore returns the store through which requests write. A KRaft controller does not see such writes, and would
 // give out the same producer ids again. A broker forwards these requests to it; a dedicated controller refuses them.
-func (p *process) portStore() adminzk.Store {
+func (p *controllerNode) portStore() adminzk.Store {
 	if p.isBroker {
 		return current{&p.session}
 	}
 	return adminzk.Guard{Store: current{&p.session}}
 }
 
-func (p *process) endpointOptions(listener string) endpoint.Options {
+func (p *controllerNode) endpointOptions(listener string) endpoint.Options {
 	return endpoint.Options{ID: p.o.Rules.ID, Listener: listener, Loop: p.requestLoop(), Configs: topicConfigs{p.portStore()}, Producers: p.producers,
 		OffsetsTopic: p.o.OffsetsTopic, TransactionTopic: p.o.TransactionTopic, AutoTopic: p.o.AutoTopic, TieredStorage: p.o.Rules.TieredStorage,
 		Accounts: syncedAccounts{accounts.New(p.portStore()), p.o.access}, Authorizer: p.o.access.authorizer,
@@ -53,7 +53,7 @@ func (p *process) endpointOptions(listener string) endpoint.Options {
 		Hooks: p.hooks(), MaxConnections: p.o.Settings.MaxConnections(), Quotas: p.quotas, Log: p.log}
 }
 
-func (p *process) hooks() *endpoint.Hooks {
+func (p *controllerNode) hooks() *endpoint.Hooks {
 	f := p.preflight
 	if f == nil {
 		return &endpoint.Hooks{Shown: p.shown().Answer, TopicDefaults: p.shown().TopicDefaults, Told: p.dispatcher.Told}
@@ -69,7 +69,7 @@ func (p *process) hooks() *endpoint.Hooks {
 }
 
 // shown returns the configuration that a standalone controller reports in DescribeConfigs.
-func (p *process) shown() brokerport.Shown {
+func (p *controllerNode) shown() brokerport.Shown {
 	settings := maps.Clone(p.o.Settings)
 	if settings == nil {
 		settings = brokerport.Settings{}

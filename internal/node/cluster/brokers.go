@@ -75,7 +75,7 @@ type BrokersOptions struct {
 type Brokers struct {
 	o         BrokersOptions
 	host      *brokers.Host
-	running   []*emulated
+	running   []*brokerNode
 	stopAdmin func()
 	admin     net.Addr
 	recorder  *recordFile
@@ -125,7 +125,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 		reportIgnoredACLs(ctx, b.running[0], o.Log)
 	}
 	shown := Shown{Brokers: b.host, Fault: b.Fault, Events: o.ring, KRaft: o.kraft, Cluster: o.cluster, ZooKeeper: o.ZooKeeper}
-	if all := b.processes(); len(all) > 0 {
+	if all := b.controllers(); len(all) > 0 {
 		shown.Controller = &Vitals{all}
 	}
 	at, stop, err := admin.open(o.Admin, o.access.show(shown), o.Log)
@@ -137,15 +137,15 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	return b, nil
 }
 
-// processes returns the controllers of this process.
-func (b *Brokers) processes() []*process {
+// controllers returns the controllers of this process.
+func (b *Brokers) controllers() []*controllerNode {
 	if b.o.Beside != nil {
-		return []*process{&b.o.Beside.process}
+		return []*controllerNode{&b.o.Beside.controllerNode}
 	}
 	if b.o.handover != nil {
-		return processesOf(b.o.handover.all())
+		return controllersOf(b.o.handover.all())
 	}
-	return processesOf(b.candidates())
+	return controllersOf(b.candidates())
 }
 
 // candidates returns the controller candidates of the brokers.
@@ -188,7 +188,7 @@ func shareMemory(all []BrokerOptions, total int64) []BrokerOptions {
 }
 
 func (b *Brokers) add(ctx context.Context, p BrokerOptions) error {
-	e, err := newEmulated(ctx, b.o, p)
+	e, err := newBrokerNode(ctx, b.o, p)
 	if e != nil {
 		b.running = append(b.running, e)
 	}

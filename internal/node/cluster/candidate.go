@@ -18,13 +18,13 @@ import (
 // to any other. It uses the broker's ZooKeeper session (controller_sharedsession.go). A broker
 // that cannot become controller has a nil candidate.
 type candidate struct {
-	process
-	mounted    *endpoint.Endpoint
-	registered func(context.Context) bool // as in Kafka, only a registered broker may be elected
-	handover   *handover                  // nil outside a Cluster
-	entered    atomic.Bool                // it takes part in elections
-	killed     atomic.Bool                // a fault keeps it out of them
-	loan       atomic.Pointer[loan]       // set while it takes part with its broker's session
+	controllerNode
+	mounted       *endpoint.Endpoint
+	registered    func(context.Context) bool    // as in Kafka, only a registered broker may be elected
+	handover      *handover                     // nil outside a Cluster
+	entered       atomic.Bool                   // it takes part in elections
+	killed        atomic.Bool                   // a fault keeps it out of them
+	sharedSession atomic.Pointer[sharedSession] // set while it takes part with its broker's session
 
 	leaving atomic.Bool // the process exits when the broker stops
 	end     func()      // cleanup returned by assemble
@@ -38,9 +38,9 @@ type candidate struct {
 // run enters it into the election.
 func newCandidate(ctx context.Context, o ControllerOptions, access *accessControl, session *zkstore.Session) (*candidate, error) {
 	o.access, o.Security = access, access.security
-	cand := &candidate{process: newProcess(o), ended: make(chan struct{})}
+	cand := &candidate{controllerNode: newControllerNode(o), ended: make(chan struct{})}
 	cand.isBroker, cand.commands = true, make(chan func(context.Context), 64)
-	cand.borrows = session != nil
+	cand.sharesSession = session != nil
 	cand.session.Store(session)
 	end, err := cand.assemble(ctx, nil)
 	if err != nil {
@@ -102,7 +102,7 @@ func (c *candidate) stop() {
 	})
 }
 
-// submit queues a command for process.control. It blocks only if the queue is full.
+// submit queues a command for controllerNode.control. It blocks only if the queue is full.
 func (c *candidate) submit(f func(context.Context)) {
 	select {
 	case c.commands <- f:

@@ -264,7 +264,7 @@ func (c *Cluster) mayEnter(id kafka.BrokerID) bool {
 		first := c.handover.members[0]
 		return !first.entered.Load() || c.exists(zkpaths.Controller)
 	}
-	var first *emulated
+	var first *brokerNode
 	for _, e := range c.brokers.running {
 		switch s, _ := e.node.Standing(); {
 		case s == brokers.Coming:

@@ -43,7 +43,7 @@ func (w *configWatch) watchParent(ctx context.Context, z adminzk.Reader) error {
 }
 
 // watchConfigs runs until the broker's process ends.
-func (e *emulated) watchConfigs() {
+func (e *brokerNode) watchConfigs() {
 	if e.configs == nil {
 		return
 	}
@@ -85,7 +85,7 @@ func (w *configWatch) wait(ctx context.Context, s *zkSession) {
 }
 
 // applyChanges notifies the broker of the changes that concern it.
-func (e *emulated) applyChanges(ctx context.Context, s *zkSession, changes []zkpaths.ConfigChange) error {
+func (e *brokerNode) applyChanges(ctx context.Context, s *zkSession, changes []zkpaths.ConfigChange) error {
 	topics, ours := changed(changes, e.plan.Broker.ID)
 	if ours {
 		d, err := e.readDefaults(ctx, s)
@@ -102,7 +102,7 @@ func (e *emulated) applyChanges(ctx context.Context, s *zkSession, changes []zkp
 }
 
 // loadDynamicConfig applies the dynamic broker configuration before the broker starts.
-func (e *emulated) loadDynamicConfig(ctx context.Context) {
+func (e *brokerNode) loadDynamicConfig(ctx context.Context) {
 	if e.plan.Broker.Logs == nil {
 		return
 	}
@@ -123,7 +123,7 @@ func (e *emulated) loadDynamicConfig(ctx context.Context) {
 
 // readDefaults returns the static configuration merged with the cluster-wide and per-broker dynamic
 // configurations (spec/admin-api.md §7.1). It leaves their throttles in e.throttles.
-func (e *emulated) readDefaults(ctx context.Context, z adminzk.Reader) (brokers.DefaultsChanged, error) {
+func (e *brokerNode) readDefaults(ctx context.Context, z adminzk.Reader) (brokers.DefaultsChanged, error) {
 	paths := []string{adminzk.AllBrokers, zkpaths.BrokerConfigPath(e.plan.Broker.ID)}
 	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: paths[0]}, {Op: zkpaths.GetData, Path: paths[1]}})
 	if err != nil {

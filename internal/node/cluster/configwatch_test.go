@@ -121,7 +121,7 @@ func TestBrokerConfigsAtRunTime(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		starting := &emulated{plan: running.plan, log: running.log, session: session}
+		starting := &brokerNode{plan: running.plan, log: running.log, session: session}
 		starting.loadDynamicConfig(ctx)
 		if logs := starting.plan.Broker.Logs; logs.Topic.MaxMessageBytes != 6000 || logs.Fetchers != 3 {
 			t.Errorf("a broker that starts now begins with %+v", logs)

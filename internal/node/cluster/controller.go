@@ -69,7 +69,7 @@ func Defaults(id kafka.BrokerID, version kafka.ProtocolVersion) controller.Optio
 
 // Controller is one controller with its ports and its ZooKeeper session.
 type Controller struct {
-	process
+	controllerNode
 	ends []func()
 	once sync.Once
 }
@@ -79,7 +79,7 @@ type Controller struct {
 // may be nil if o.Admin is empty.
 func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*Controller, error) {
 	o.ring = ringFor(o.Admin)
-	c := &Controller{process: newProcess(o)}
+	c := &Controller{controllerNode: newControllerNode(o)}
 	limits, err := connectionLimits(ctx, o.Settings)
 	if err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 	c.changes = newConfigWatch()
 	c.advertised = bound.advertised
 	if o.Preflight {
-		c.preflight = newPreflight(&c.process)
+		c.preflight = newPreflight(&c.controllerNode)
 		c.o.Rules.Preflight = c.preflight.request
 	}
 	end, err := c.assemble(ctx, bound.advertised)
@@ -121,7 +121,7 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 		c.ends = append(c.ends, e.Close)
 		c.log.WithFields(logrus.Fields{"listener": l.name, "address": e.Addr().String()}).Info("listening")
 	}
-	_, stopAdmin, err := admin.open(o.Admin, c.o.access.show(Shown{Controller: &Vitals{[]*process{&c.process}}, Events: o.ring,
+	_, stopAdmin, err := admin.open(o.Admin, c.o.access.show(Shown{Controller: &Vitals{[]*controllerNode{&c.controllerNode}}, Events: o.ring,
 		ZooKeeper: c.o.ZooKeeper}), c.log)
 	if err != nil {
 		c.Close()
@@ -149,14 +149,14 @@ func (c *Controller) Close() {
 // Advertised returns the endpoints published to brokers and clients.
 func (c *Controller) Advertised() []kafka.Endpoint { return slices.Clone(c.advertised) }
 
-// process is one running controller without its ports.
-type process struct {
-	o        ControllerOptions
-	log      logrus.FieldLogger
-	isBroker bool                       // the process also runs the broker with this id
-	borrows  bool                       // the session belongs to that broker, which renews and closes it
-	commands chan func(context.Context) // from that broker; nil for a standalone controller
-	down     bool                       // taken out of the election by a command
+// controllerNode is one running controller without its ports.
+type controllerNode struct {
+	o             ControllerOptions
+	log           logrus.FieldLogger
+	isBroker      bool                       // the process also runs the broker with this id
+	sharesSession bool                       // the session belongs to that broker, which renews and closes it
+	commands      chan func(context.Context) // from that broker; nil for a standalone controller
+	down          bool                       // taken out of the election by a command
 
 	advertised []kafka.Endpoint
 	queue      *controller.Queue
@@ -180,7 +180,7 @@ type process struct {
 	past zkstore.Stats // totals of previous sessions
 }
 
-func newProcess(o ControllerOptions) process {
+func newControllerNode(o ControllerOptions) controllerNode {
 	o.Log = orQuiet(o.Log)
 	if o.ZooKeeper.Log == nil {
 		o.ZooKeeper.Log = o.Log
@@ -188,11 +188,11 @@ func newProcess(o ControllerOptions) process {
 	if s := o.Security; s != nil && o.Rules.ControlListener == "" && s.ControlListener != kafka.Plaintext.String() {
 		o.Rules.ControlListener = s.ControlListener
 	}
-	return process{o: o, log: o.Log, leadership: leadershipWatch{report: o.leadershipChanged}}
+	return controllerNode{o: o, log: o.Log, leadership: leadershipWatch{report: o.leadershipChanged}}
 }
 
 // zkStats returns the counters of all sessions and the gauges of the current one.
-func (p *process) zkStats() zkstore.Stats {
+func (p *controllerNode) zkStats() zkstore.Stats {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return sumStats(p.past, p.session.Load().Stats())
@@ -228,7 +228,7 @@ const (
 
 // assemble creates the session and all components except the listeners. The caller must call end
 // after control returns, and also on error.
-func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (end func(), err error) {
+func (p *controllerNode) assemble(ctx context.Context, advertised []kafka.Endpoint) (end func(), err error) {
 	var ends []func()
 	end = func() {
 		for _, f := range slices.Backward(ends) {
@@ -244,7 +244,7 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 
 	p.queue = controller.NewQueue(nil)
 	ends = append(ends, p.tasks.Wait)
-	if !p.borrows {
+	if !p.sharesSession {
 		if _, err := p.dial(ctx); err != nil {
 			return end, unreachable(connectString(p.o.ZooKeeper), err)
 		}
@@ -284,7 +284,7 @@ func (p *process) assemble(ctx context.Context, advertised []kafka.Endpoint) (en
 }
 
 // control runs the loop and renews the session until ctx ends; then it resigns.
-func (p *process) control(ctx context.Context) error {
+func (p *controllerNode) control(ctx context.Context) error {
 	// The loop outlives ctx: shutdown is an event like any other.
 	loopCtx, stopLoop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopLoop()
@@ -300,7 +300,7 @@ func (p *process) control(ctx context.Context) error {
 	}
 	for ctx.Err() == nil {
 		var expired <-chan struct{}
-		if !p.down && !p.borrows {
+		if !p.down && !p.sharesSession {
 			expired = p.session.Load().Expired()
 		}
 		select {
@@ -327,7 +327,7 @@ func (p *process) control(ctx context.Context) error {
 
 // leave resigns. A standalone controller deletes /controller if ZooKeeper answers in time;
 // otherwise the znode disappears with the session.
-func (p *process) leave() {
+func (p *controllerNode) leave() {
 	if p.preflight != nil && p.inCharge.Load() {
 		// No successor repeats the request that deletes a moved replica (adr/0011).
 		sent, cancel := context.WithTimeout(context.Background(), lastRequestsTimeout)
@@ -345,7 +345,7 @@ func (p *process) leave() {
 
 // onLoop runs f on the event loop after all queued events, and reports whether it ran before ctx
 // ended.
-func (p *process) onLoop(ctx context.Context, f func()) bool {
+func (p *controllerNode) onLoop(ctx context.Context, f func()) bool {
 	done := make(chan struct{})
 	p.queue.Put(events.Inspect{Look: func() { f(); close(done) }})
 	select {
@@ -357,7 +357,7 @@ func (p *process) onLoop(ctx context.Context, f func()) bool {
 }
 
 // renew resigns, replaces the expired session and rejoins the election (spec/controller.md §2.6).
-func (p *process) renew(ctx context.Context) {
+func (p *controllerNode) renew(ctx context.Context) {
 	p.log.Warn("ZooKeeper session expired")
 	p.queue.ClearAndPut(events.Expire{})
 	if !p.onLoop(ctx, func() {}) {
@@ -376,7 +376,7 @@ func (p *process) renew(ctx context.Context) {
 }
 
 // redial retries until the loop has a new session. It returns false if ctx ends first.
-func (p *process) redial(ctx context.Context) bool {
+func (p *controllerNode) redial(ctx context.Context) bool {
 	for ctx.Err() == nil {
 		session, err := p.dial(ctx)
 		if err == nil {
@@ -388,7 +388,7 @@ func (p *process) redial(ctx context.Context) bool {
 	return false
 }
 
-func (p *process) dial(ctx context.Context) (*zkstore.Session, error) {
+func (p *controllerNode) dial(ctx context.Context) (*zkstore.Session, error) {
 	s, err := zkstore.Dial(ctx, p.o.ZooKeeper, p.notice)
 	if err != nil {
 		return nil, err
@@ -398,7 +398,7 @@ func (p *process) dial(ctx context.Context) (*zkstore.Session, error) {
 }
 
 // useSession makes s the session of the ports and the metrics.
-func (p *process) useSession(s *zkstore.Session) {
+func (p *controllerNode) useSession(s *zkstore.Session) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if old := p.session.Load(); old != nil {
@@ -419,7 +419,7 @@ func closeSession(s *zkstore.Session, log logrus.FieldLogger) {
 }
 
 // refuseTakenID returns an error if a live broker has the controller's id.
-func (p *process) refuseTakenID(ctx context.Context, s adminzk.Store) error {
+func (p *controllerNode) refuseTakenID(ctx context.Context, s adminzk.Store) error {
 	path := zkpaths.BrokerPath(p.o.Rules.ID)
 	n, ok, err := adminzk.Get(ctx, s, path)
 	if err != nil {
@@ -434,7 +434,7 @@ func (p *process) refuseTakenID(ctx context.Context, s adminzk.Store) error {
 // connectString returns o in the form of zookeeper.connect.
 func connectString(o zkstore.Options) string { return strings.Join(o.Servers, ",") + o.Chroot }
 
-func (p *process) rules(advertised []kafka.Endpoint) controller.Options {
+func (p *controllerNode) rules(advertised []kafka.Endpoint) controller.Options {
 	o := p.o.Rules
 	if credentials := p.o.Security.Control(); credentials != nil {
 		o.Principal = principalOn(p.o.Security, o.ControlListener, credentials)

@@ -11,7 +11,7 @@ import (
 // into an event, the event is queued, and the controller's loop handles it (controller/handlers.go).
 // It runs on the session's goroutine. A candidate gets its notifications through its broker's
 // session (candidate.notice).
-func (p *process) notice(n zkpaths.Notice) {
+func (p *controllerNode) notice(n zkpaths.Notice) {
 	p.changes.notice(n) // the ports follow quotas outside the loop
 	if ev, ok := listeners.Event(n); ok {
 		p.putNotice(ev, n)
@@ -19,7 +19,7 @@ func (p *process) notice(n zkpaths.Notice) {
 }
 
 // putNotice queues ev, with n as its cause if causes are recorded.
-func (p *process) putNotice(ev events.Event, n zkpaths.Notice) {
+func (p *controllerNode) putNotice(ev events.Event, n zkpaths.Notice) {
 	if p.tracksCauses() {
 		ev = cause.Wrap(ev, cause.Cause{Notice: noticeNames[n.Type], Path: n.Path})
 	}

@@ -15,9 +15,9 @@ import (
 //     controller adds this one itself, through controller.Tap);
 //   - watchedStore, for ClusterOptions.LeadershipChanged;
 //   - observedStore, for the timeline (with --admin);
-//   - loan, if the session belongs to a broker;
+//   - sharedSession, if the session belongs to a broker;
 //   - zkstore.Session, which talks to ZooKeeper.
-func (p *process) store(session controller.Store) controller.Store {
+func (p *controllerNode) store(session controller.Store) controller.Store {
 	if p.decisions != nil {
 		session = observedStore{session, p.decisions}
 	}

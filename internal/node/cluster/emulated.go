@@ -23,8 +23,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// emulated owns the ports, ZooKeeper session and controller connection of one emulated broker.
-type emulated struct {
+// brokerNode owns the ports, ZooKeeper session and controller connection of one emulated broker.
+type brokerNode struct {
 	plan BrokerOptions
 	zk   zkstore.Options
 	net  Network
@@ -77,15 +77,15 @@ type openPort struct {
 // zkSession is a session that can be cut off without closing it, to simulate a crash.
 type zkSession struct {
 	*zkstore.Session
-	incarnation int // see emulated.incarnation
-	line        *severable
+	incarnation int // see brokerNode.incarnation
+	dialer      *cuttableDialer
 	left        chan struct{} // closed when the session is ended on purpose
 }
 
-// newEmulated opens a broker's ports and session. The caller must close the result even on error.
-func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emulated, error) {
+// newBrokerNode opens a broker's ports and session. The caller must close the result even on error.
+func newBrokerNode(ctx context.Context, o BrokersOptions, p BrokerOptions) (*brokerNode, error) {
 	p.Bind, p.Broker.Endpoints = slices.Clone(p.Bind), slices.Clone(p.Broker.Endpoints) // bindPorts modifies them
-	e := &emulated{plan: p, zk: o.ZooKeeper, net: o.Network, log: o.Log.WithField("broker", int32(p.Broker.ID)), changed: make(chan struct{}),
+	e := &brokerNode{plan: p, zk: o.ZooKeeper, net: o.Network, log: o.Log.WithField("broker", int32(p.Broker.ID)), changed: make(chan struct{}),
 		unlock: func() {}, room: wire.NewRoom(p.Settings.ProduceBytes()), access: o.access, handover: o.handover, shared: o.shared, unpacking: o.unpacking}
 	if p.Broker.Logs != nil {
 		e.configs = newConfigWatch()
@@ -129,7 +129,7 @@ func newEmulated(ctx context.Context, o BrokersOptions, p BrokerOptions) (*emula
 }
 
 // join adds the broker to the others of this process.
-func (e *emulated) join(host *brokers.Host) error {
+func (e *brokerNode) join(host *brokers.Host) error {
 	broker := e.plan.Broker
 	listener := broker.InterBrokerListener
 	if listener == "" && len(broker.Endpoints) > 0 {
@@ -154,7 +154,7 @@ func (e *emulated) join(host *brokers.Host) error {
 }
 
 // serve creates the broker's request handler. Its candidate, if any, must be set first.
-func (e *emulated) serve() error {
+func (e *brokerNode) serve() error {
 	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link,
 		Authorizer: e.access.authorizer, Quorum: &e.quorum, ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
 	if err != nil {
@@ -181,7 +181,7 @@ func (p BrokerOptions) shown() brokerport.Settings {
 	return out
 }
 
-func (e *emulated) close() {
+func (e *brokerNode) close() {
 	e.stop()
 	e.quorum.stop(false)
 	e.mu.Lock()
@@ -211,10 +211,10 @@ func (e *emulated) close() {
 	e.unlock()
 }
 
-func (e *emulated) dial(ctx context.Context) (*zkSession, error) {
-	line := newSeverable(e.zk.Dialer)
+func (e *brokerNode) dial(ctx context.Context) (*zkSession, error) {
+	dialer := newCuttableDialer(e.zk.Dialer)
 	opt := e.zk
-	opt.Dialer = line.dial
+	opt.Dialer = dialer.dial
 	s, err := zkstore.Dial(ctx, opt, func(n zkpaths.Notice) {
 		e.configs.notice(n)
 		e.candidate.notice(n)
@@ -222,12 +222,12 @@ func (e *emulated) dial(ctx context.Context) (*zkSession, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &zkSession{Session: s, line: line, left: make(chan struct{})}, nil
+	return &zkSession{Session: s, dialer: dialer, left: make(chan struct{})}, nil
 }
 
 // use makes s the current session and wakes its waiters. It returns false after close, or if the
 // broker has stopped since s was requested.
-func (e *emulated) use(s *zkSession) bool {
+func (e *brokerNode) use(s *zkSession) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.ctx.Err() != nil || s.incarnation != e.incarnation {
@@ -243,13 +243,13 @@ func (e *emulated) use(s *zkSession) bool {
 }
 
 // end closes a session in the background.
-func (e *emulated) end(s *zkSession) {
+func (e *brokerNode) end(s *zkSession) {
 	e.tasks.Go(func() { closeSession(s.Session, e.log) })
 }
 
 // leave stops the controller and then closes the session, which may be nil. As with a real broker,
 // /controller and the registration go together (spec/broker.md §1.8).
-func (e *emulated) leave(s *zkSession) {
+func (e *brokerNode) leave(s *zkSession) {
 	e.candidate.halt()
 	if s != nil {
 		closeSession(s.Session, e.log)
@@ -258,7 +258,7 @@ func (e *emulated) leave(s *zkSession) {
 }
 
 // take removes and returns the current session, or nil.
-func (e *emulated) take() *zkSession {
+func (e *brokerNode) take() *zkSession {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	s := e.session
@@ -270,7 +270,7 @@ func (e *emulated) take() *zkSession {
 }
 
 // watchSession replaces the current session in the background when it expires.
-func (e *emulated) watchSession() {
+func (e *brokerNode) watchSession() {
 	e.mu.Lock()
 	s := e.session
 	e.mu.Unlock()
@@ -300,7 +300,7 @@ func (e *emulated) watchSession() {
 
 // replace opens the successor of an expired session. It posts both events even if the broker
 // restarted in between, because after SessionExpired alone the broker would never register.
-func (e *emulated) replace(expired *zkSession) {
+func (e *brokerNode) replace(expired *zkSession) {
 	e.node.Post(brokers.SessionExpired{})
 	// Wait until the broker has handled that event: it answers a query only afterwards. Otherwise the
 	// candidate could see the old registration in Standing, and enter the election too early.
@@ -314,7 +314,7 @@ func (e *emulated) replace(expired *zkSession) {
 }
 
 // endIncarnation is like take, but also invalidates sessions that are still being opened.
-func (e *emulated) endIncarnation() *zkSession {
+func (e *brokerNode) endIncarnation() *zkSession {
 	e.mu.Lock()
 	e.incarnation++
 	e.mu.Unlock()
@@ -322,7 +322,7 @@ func (e *emulated) endIncarnation() *zkSession {
 }
 
 // reopen tries until there is a session or the process ends.
-func (e *emulated) reopen(incarnation int) {
+func (e *brokerNode) reopen(incarnation int) {
 	for e.ctx.Err() == nil {
 		s, err := e.dial(e.ctx)
 		if err == nil {
@@ -344,7 +344,7 @@ func (e *emulated) reopen(incarnation int) {
 }
 
 // Listen opens or closes the broker's ports, dropping its connections.
-func (e *emulated) Listen(open bool) error {
+func (e *brokerNode) Listen(open bool) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if !open {
@@ -380,7 +380,7 @@ func (e *emulated) Listen(open bool) error {
 }
 
 // OpenSession begins a session in the background; the store waits for it.
-func (e *emulated) OpenSession() error {
+func (e *brokerNode) OpenSession() error {
 	e.mu.Lock()
 	incarnation := e.incarnation
 	e.mu.Unlock()
@@ -391,7 +391,7 @@ func (e *emulated) OpenSession() error {
 }
 
 // CloseSession closes the session, which removes the registration immediately.
-func (e *emulated) CloseSession() {
+func (e *brokerNode) CloseSession() {
 	e.quorum.stop(true)
 	s := e.endIncarnation()
 	switch {
@@ -413,17 +413,17 @@ func (e *emulated) CloseSession() {
 }
 
 // AbandonSession cuts the connection, so that the session lasts until its timeout.
-func (e *emulated) AbandonSession() {
+func (e *brokerNode) AbandonSession() {
 	e.quorum.stop(false)
 	if s := e.endIncarnation(); s != nil {
-		s.line.sever()
+		s.dialer.cutAll()
 		e.end(s)
 	}
 	e.candidate.follow((*candidate).kill)
 }
 
 // ExpireSession simulates an expiry by closing the session and opening another.
-func (e *emulated) ExpireSession() {
+func (e *brokerNode) ExpireSession() {
 	s := e.take()
 	if s == nil {
 		return
@@ -435,7 +435,7 @@ func (e *emulated) ExpireSession() {
 }
 
 // current waits for the session in use.
-func (e *emulated) current(ctx context.Context) (*zkSession, error) {
+func (e *brokerNode) current(ctx context.Context) (*zkSession, error) {
 	for {
 		e.mu.Lock()
 		s, changed := e.session, e.changed
@@ -454,7 +454,7 @@ func (e *emulated) current(ctx context.Context) (*zkSession, error) {
 }
 
 // Read implements brokers.Store.
-func (e *emulated) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+func (e *brokerNode) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
 	s, err := e.current(ctx)
 	if err != nil {
 		return nil, err
@@ -463,7 +463,7 @@ func (e *emulated) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.No
 }
 
 // Write implements brokers.Store.
-func (e *emulated) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
+func (e *brokerNode) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	s, err := e.current(ctx)
 	if err != nil {
 		return nil, err
@@ -472,7 +472,7 @@ func (e *emulated) Write(ctx context.Context, fence int32, writes []zkpaths.Writ
 }
 
 // Transact implements brokers.Store.
-func (e *emulated) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
+func (e *brokerNode) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	s, err := e.current(ctx)
 	if err != nil {
 		return nil, err
@@ -481,7 +481,7 @@ func (e *emulated) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpa
 }
 
 // Session returns the id of the current session, or 0 if there is none.
-func (e *emulated) Session() int64 {
+func (e *brokerNode) Session() int64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.session == nil {
@@ -491,7 +491,7 @@ func (e *emulated) Session() int64 {
 }
 
 // clusterID returns the id in /cluster/id, or "" if it is missing or cannot be read.
-func (e *emulated) clusterID(ctx context.Context) string {
+func (e *brokerNode) clusterID(ctx context.Context) string {
 	if id := e.cluster.Load(); id != nil {
 		return *id
 	}
@@ -511,6 +511,6 @@ func (e *emulated) clusterID(ctx context.Context) string {
 }
 
 var (
-	_ brokers.Store   = (*emulated)(nil)
-	_ brokers.Process = (*emulated)(nil)
+	_ brokers.Store   = (*brokerNode)(nil)
+	_ brokers.Process = (*brokerNode)(nil)
 )

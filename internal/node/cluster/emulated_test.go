@@ -14,8 +14,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-func idleEmulated() *emulated {
-	e := &emulated{unlock: func() {}, log: quietLog(), changed: make(chan struct{})}
+func idleBrokerNode() *brokerNode {
+	e := &brokerNode{unlock: func() {}, log: quietLog(), changed: make(chan struct{})}
 	e.ctx, e.stop = context.WithCancel(context.Background())
 	return e
 }
@@ -28,7 +28,7 @@ func idleSession() *zkSession {
 // sessions are ended by faults all day must not keep them.
 func TestLeftSessionIsLetGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := idleEmulated()
+		e := idleBrokerNode()
 		defer e.stop()
 		s := idleSession()
 		e.use(s)
@@ -47,7 +47,7 @@ func TestLeftSessionIsLetGo(t *testing.T) {
 
 // A session that comes after close is not taken into use: it would never be closed.
 func TestNoSessionAfterClose(t *testing.T) {
-	e := idleEmulated()
+	e := idleBrokerNode()
 	e.close()
 	if e.use(idleSession()) || e.session != nil {
 		t.Error("a session was taken into use after close")

@@ -111,7 +111,7 @@ func (h *handover) route(id kafka.BrokerID) (address string, ok bool) {
 }
 
 // fault applies a fault to a broker, and moves the controller out of its way first.
-func (h *handover) fault(ctx context.Context, e *emulated, r brokers.FaultRequest) (brokers.FaultResponse, error) {
+func (h *handover) fault(ctx context.Context, e *brokerNode, r brokers.FaultRequest) (brokers.FaultResponse, error) {
 	undo := func() {}
 	if slices.Contains([]string{"kill", "crash", "bounce", "refuse", "expire-session"}, r.Op) {
 		undo = h.withdraw(ctx, e.candidate, r.Op != "expire-session")
@@ -136,7 +136,7 @@ func (h *handover) fault(ctx context.Context, e *emulated, r brokers.FaultReques
 
 // BeforeExpiry moves the controller out of a broker whose session the caller is about to expire.
 func BeforeExpiry(c *Cluster, id kafka.BrokerID) {
-	if active := c.handover.inCharge(); active != nil && active.borrows && active.o.Rules.ID == id {
+	if active := c.handover.inCharge(); active != nil && active.sharesSession && active.o.Rules.ID == id {
 		c.handover.withdraw(context.Background(), active, false)
 	}
 }
@@ -146,7 +146,7 @@ func BeforeExpiry(c *Cluster, id kafka.BrokerID) {
 // broker lends that session to its candidate.
 func ExpireRole(c *Cluster, session int64) bool {
 	for _, member := range c.handover.members {
-		l := member.loan.Load()
+		l := member.sharedSession.Load()
 		if l == nil || l.ID() != session {
 			continue
 		}
@@ -217,11 +217,11 @@ func (h *handover) await(ctx context.Context, enough func(controller.Gauges) boo
 		return accepted
 	}
 	all := h.all()
-	processes := processesOf(all)
+	controllers := controllersOf(all)
 	done := make(chan error, len(all))
 	for _, c := range all {
 		go func() {
-			done <- c.await(ctx, func(g controller.Gauges) bool { return ask(c.withEarlierTerms(g, processes)) })
+			done <- c.await(ctx, func(g controller.Gauges) bool { return ask(c.withEarlierTerms(g, controllers)) })
 		}()
 	}
 	err := <-done
@@ -232,10 +232,10 @@ func (h *handover) await(ctx context.Context, enough func(controller.Gauges) boo
 	return err
 }
 
-func processesOf(candidates []*candidate) []*process {
-	var out []*process
+func controllersOf(candidates []*candidate) []*controllerNode {
+	var out []*controllerNode
 	for _, c := range candidates {
-		out = append(out, &c.process)
+		out = append(out, &c.controllerNode)
 	}
 	return out
 }

@@ -27,7 +27,7 @@ func reportIgnoredACLs(ctx context.Context, z adminzk.Reader, log logrus.FieldLo
 
 // watchIgnoredACLs calls reportIgnoredACLs now and then every minute until it has reported,
 // because a controller often starts before the brokers.
-func (p *process) watchIgnoredACLs(ctx context.Context) (stop func()) {
+func (p *controllerNode) watchIgnoredACLs(ctx context.Context) (stop func()) {
 	reported := reportIgnoredACLs(ctx, current{&p.session}, p.log)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var task sync.WaitGroup

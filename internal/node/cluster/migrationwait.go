@@ -94,7 +94,7 @@ func (c *Cluster) claimedByKRaft() bool {
 
 // informedByKRaft reports whether a broker knows all registered brokers and the topic, if any.
 // The topic's LeaderAndIsr precedes its UpdateMetadata.
-func (c *Cluster) informedByKRaft(e *emulated, topic string) bool {
+func (c *Cluster) informedByKRaft(e *brokerNode, topic string) bool {
 	cache := e.node.Metadata()
 	return cache.KRaft() && len(cache.Brokers()) >= len(c.registered()) && (topic == "" || cache.Topic(topic) != nil)
 }

@@ -19,7 +19,7 @@ const (
 // warns at startup and skips the controlled shutdown. The context serving ends when the brokers are
 // asked to stop, running when they have stopped.
 func (b *Brokers) monitorController(serving, running context.Context) {
-	if len(b.processes()) > 0 {
+	if len(b.controllers()) > 0 {
 		return
 	}
 	if b.vacant(running) && serving.Err() == nil {

@@ -28,7 +28,7 @@ const (
 // settings (docs/running.md). It checks before each attempt to take the role, when an active controller sees a
 // broker register, and at intervals.
 type preflight struct {
-	p         *process
+	p         *controllerNode
 	requested chan struct{} // has a token while the controller waits for a Clearance
 	woken     chan struct{} // has a token when the brokers or their answers have changed
 	refused   atomic.Bool
@@ -48,7 +48,7 @@ type portSettings struct {
 	tiered bool
 }
 
-func newPreflight(p *process) *preflight {
+func newPreflight(p *controllerNode) *preflight {
 	f := &preflight{p: p, requested: make(chan struct{}, 1), woken: make(chan struct{}, 1), said: map[string]string{}}
 	f.deposing = p.o.Rules.TakeOver
 	f.settings = newAdoption(p.o.Rules, p.o.Settings, f.say)

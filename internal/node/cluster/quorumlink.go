@@ -28,7 +28,7 @@ type MigrationOptions struct {
 // quorumLink keeps an emulated broker registered with the KRaft quorum while the broker is up
 // and in migration mode. It implements brokerport.Quorum.
 type quorumLink struct {
-	e    *emulated
+	e    *brokerNode
 	held atomic.Bool // a rollback has begun: only heartbeats are sent
 
 	mu          sync.Mutex

@@ -70,7 +70,7 @@ func (q *clientQuotas) poll(ctx context.Context, w *configWatch, s *zkstore.Sess
 }
 
 // startQuotas creates the meters that a broker shares with its candidate, which must be set first.
-func (e *emulated) startQuotas(ctx context.Context) {
+func (e *brokerNode) startQuotas(ctx context.Context) {
 	o := e.plan.Settings.Quotas()
 	o.Release = e.node.Options().Release
 	e.quotas = newClientQuotas(o, e.log)
@@ -86,7 +86,7 @@ func (e *emulated) startQuotas(ctx context.Context) {
 }
 
 // watchQuotas makes a dedicated controller enforce client quotas on its listeners, also while it stands by.
-func (p *process) watchQuotas(ctx context.Context) (stop func()) {
+func (p *controllerNode) watchQuotas(ctx context.Context) (stop func()) {
 	q := newClientQuotas(p.o.Settings.Quotas(), p.log)
 	p.quotas = q.meters
 	q.start(ctx, p.session.Load())

@@ -58,8 +58,8 @@ func (c *Cluster) Await(ctx context.Context, enough func(controller.Gauges) bool
 }
 
 // registered returns the brokers that are up and registered.
-func (c *Cluster) registered() []*emulated {
-	return slices.DeleteFunc(slices.Clone(c.brokers.running), func(e *emulated) bool {
+func (c *Cluster) registered() []*brokerNode {
+	return slices.DeleteFunc(slices.Clone(c.brokers.running), func(e *brokerNode) bool {
 		s, _ := e.node.Standing()
 		return s != brokers.Registered
 	})
@@ -141,16 +141,16 @@ func (c *Cluster) settle(ctx context.Context, topic string) error {
 
 // informed returns a function that reports whether a broker has received the controller's
 // requests about a topic. It returns nil if no controller is in charge.
-func (c *Cluster) informed(topic string) func(*emulated) bool {
+func (c *Cluster) informed(topic string) func(*brokerNode) bool {
 	if c.underKRaft() {
-		return func(e *emulated) bool { return c.informedByKRaft(e, topic) }
+		return func(e *brokerNode) bool { return c.informedByKRaft(e, topic) }
 	}
 	active := c.handover.inCharge()
 	if active == nil {
 		return nil
 	}
 	queues := active.dispatcher.Stats().Brokers
-	return func(e *emulated) bool {
+	return func(e *brokerNode) bool {
 		q := queues[e.node.ID()]
 		return q.QueueSize == 0 && !q.InFlight
 	}

@@ -47,13 +47,13 @@ func (o withCauses) Handled(rec controller.Record) {
 	o.DecisionObserver.Handled(rec)
 }
 
-func (p *process) tracksCauses() bool { return p.o.Record != "" || p.decisions != nil }
+func (p *controllerNode) tracksCauses() bool { return p.o.Record != "" || p.decisions != nil }
 
 var noticeNames = map[zkpaths.NoticeType]string{zkpaths.NodeCreated: "created", zkpaths.NodeDeleted: "deleted",
 	zkpaths.NodeDataChanged: "data", zkpaths.NodeChildrenChanged: "children"}
 
 // requestLoop returns the queue as the ports see it.
-func (p *process) requestLoop() endpoint.Loop {
+func (p *controllerNode) requestLoop() endpoint.Loop {
 	if !p.tracksCauses() {
 		return p.queue
 	}

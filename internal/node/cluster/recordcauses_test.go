@@ -148,7 +148,7 @@ func TestRecordFileTellsOwnEventsFromNotices(t *testing.T) {
 	if err := zk.Seed(zkserver.Saved{Path: zkpaths.PreferredElection, Data: []byte(`{"version":1,"partitions":[{"topic":"topic-0000","partition":0}]}`)}); err != nil {
 		t.Fatal(err)
 	}
-	p := process{o: ControllerOptions{Record: path}, queue: r.queue}
+	p := controllerNode{o: ControllerOptions{Record: path}, queue: r.queue}
 	p.putNotice(events.PreferredElectionZnode{}, zkpaths.Notice{Type: zkpaths.NodeCreated, Path: zkpaths.PreferredElection})
 	r.handle(t)
 	r.file.file.Close(time.Minute)

@@ -24,7 +24,7 @@ func brokersRing(o BrokersOptions) *timeline.Ring {
 }
 
 // feedRing makes the controller report to the ring, if there is one, under the same run as in its record.
-func (p *process) feedRing(record *recordFile) {
+func (p *controllerNode) feedRing(record *recordFile) {
 	if p.o.ring != nil {
 		p.decisions = p.o.ring.Observer(cmp.Or(record.run, newRunID()), p.o.Rules.ID, func() []kafka.Broker { return p.controller.State().Brokers() })
 	}

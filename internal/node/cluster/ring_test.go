@@ -30,7 +30,7 @@ func failOverTwice(t testing.TB, partitions int, ring *timeline.Ring) (cpu, allo
 	for i := range partitions / 10 {
 		tree.Topic(fmt.Sprint("t", i), slices.Repeat([]treetest.IDs{{1, 2, 3}}, 10)...)
 	}
-	p := newProcess(ControllerOptions{Rules: Defaults(1000, kafka.V3_9IV0), ring: ring})
+	p := newControllerNode(ControllerOptions{Rules: Defaults(1000, kafka.V3_9IV0), ring: ring})
 	session, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{treetest.Serve(scope, tree.Tree)}, SessionTimeout: time.Minute, Log: p.log}, func(zkpaths.Notice) {})
 	if err != nil {
 		t.Fatal(err)

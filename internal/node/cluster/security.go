@@ -107,7 +107,7 @@ func principalOn(s *nodesecurity.Settings, listener string, credentials *wire.Cl
 }
 
 // addRelay decides how a standalone controller's listener answers what is normally left to brokers.
-func (p *process) addRelay(o *endpoint.Options) {
+func (p *controllerNode) addRelay(o *endpoint.Options) {
 	control := cmp.Or(p.o.Rules.ControlListener, kafka.Plaintext.String())
 	self := principalOn(p.o.Security, control, p.o.Security.Control())
 	if o.Authorizer != nil { // it decides whether a missing topic is forbidden or just unknown

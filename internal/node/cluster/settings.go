@@ -10,7 +10,7 @@ import (
 
 // settingsInForce returns what DescribeConfigs shows: the broker's settings, and
 // every value that a flag, an option or its release makes differ from the default.
-func (e *emulated) settingsInForce() brokerport.Settings {
+func (e *brokerNode) settingsInForce() brokerport.Settings {
 	o := e.node.Options()
 	values := map[string]any{
 		"inter.broker.protocol.version":        o.Version,

@@ -8,23 +8,23 @@ import (
 
 type dialer = func(ctx context.Context, network, address string) (net.Conn, error)
 
-// severable is a dialer whose connections can be cut for good.
-type severable struct {
+// cuttableDialer is a dialer whose connections can be cut for good.
+type cuttableDialer struct {
 	with  dialer
 	mu    sync.Mutex
 	cut   bool
 	conns map[net.Conn]struct{}
 }
 
-// newSeverable dials with another dialer; nil is TCP.
-func newSeverable(with dialer) *severable {
+// newCuttableDialer dials with another dialer; nil is TCP.
+func newCuttableDialer(with dialer) *cuttableDialer {
 	if with == nil {
 		with = (&net.Dialer{}).DialContext
 	}
-	return &severable{with: with, conns: map[net.Conn]struct{}{}}
+	return &cuttableDialer{with: with, conns: map[net.Conn]struct{}{}}
 }
 
-func (s *severable) dial(ctx context.Context, network, address string) (net.Conn, error) {
+func (s *cuttableDialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	c, err := s.with(ctx, network, address)
 	if err != nil {
 		return nil, err
@@ -36,10 +36,10 @@ func (s *severable) dial(ctx context.Context, network, address string) (net.Conn
 		return nil, net.ErrClosed
 	}
 	s.conns[c] = struct{}{}
-	return severableConn{c, s}, nil
+	return cuttableConn{c, s}, nil
 }
 
-func (s *severable) sever() {
+func (s *cuttableDialer) cutAll() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.cut = true
@@ -48,15 +48,15 @@ func (s *severable) sever() {
 	}
 }
 
-type severableConn struct {
+type cuttableConn struct {
 	net.Conn
-	line *severable
+	dialer *cuttableDialer
 }
 
 // Close closes the connection and forgets it.
-func (c severableConn) Close() error {
-	c.line.mu.Lock()
-	delete(c.line.conns, c.Conn)
-	c.line.mu.Unlock()
+func (c cuttableConn) Close() error {
+	c.dialer.mu.Lock()
+	delete(c.dialer.conns, c.Conn)
+	c.dialer.mu.Unlock()
 	return c.Conn.Close()
 }

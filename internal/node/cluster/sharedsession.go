@@ -13,8 +13,8 @@ import (
 // recover in Kafka's order: the controller resigns, a new session is opened, the broker
 // registers, and the controller stands for election.
 
-// loan is a broker's session as its controller uses it.
-type loan struct {
+// sharedSession is a broker's session as its controller uses it.
+type sharedSession struct {
 	*zkstore.Session
 	// watchesConfigs is set while the controller has a watch on /config/changes. The broker
 	// always has one, whose notices do not concern a standby.
@@ -22,7 +22,7 @@ type loan struct {
 }
 
 // Read implements controller.Store.
-func (l *loan) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+func (l *sharedSession) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
 	for _, r := range reads {
 		if r.Watch && r.Path == zkpaths.ConfigChanges {
 			l.watchesConfigs.Store(true)
@@ -52,8 +52,8 @@ func (c *candidate) notice(n zkpaths.Notice) {
 	if c == nil {
 		return
 	}
-	if l := c.loan.Load(); l != nil && (n.Path != zkpaths.ConfigChanges || l.watchesConfigs.Swap(false)) {
-		c.process.notice(n)
+	if l := c.sharedSession.Load(); l != nil && (n.Path != zkpaths.ConfigChanges || l.watchesConfigs.Swap(false)) {
+		c.controllerNode.notice(n)
 	}
 }
 
@@ -64,7 +64,7 @@ func (c *candidate) expired(ctx context.Context, s *zkstore.Session) {
 	}
 	resigned := make(chan struct{})
 	c.submit(func(ctx context.Context) {
-		if l := c.loan.Load(); l != nil && l.Session == s { // else the broker has restarted meanwhile
+		if l := c.sharedSession.Load(); l != nil && l.Session == s { // else the broker has restarted meanwhile
 			c.returnSession(ctx)
 		}
 		close(resigned)
@@ -86,16 +86,16 @@ func (c *candidate) join(ctx context.Context) {
 	if !c.awaitRegistration(ctx) {
 		return
 	}
-	l := &loan{Session: c.session.Load()}
+	l := &sharedSession{Session: c.session.Load()}
 	if c.onLoop(ctx, func() { c.controller.SetStore(c.store(l)) }) {
-		c.loan.Store(l)
+		c.sharedSession.Store(l)
 		c.enter()
 	}
 }
 
 // returnSession resigns, and leaves the election.
 func (c *candidate) returnSession(ctx context.Context) {
-	if c.loan.Swap(nil) == nil {
+	if c.sharedSession.Swap(nil) == nil {
 		return
 	}
 	c.dispatcher.Clear()
@@ -123,7 +123,7 @@ func (c *candidate) restart(ctx context.Context) {
 // stepAside leaves the election until the next session or restart, and gives /controller back
 // although the session goes on.
 func (c *candidate) stepAside(ctx context.Context) {
-	l := c.loan.Load()
+	l := c.sharedSession.Load()
 	c.returnSession(ctx)
 	if l != nil {
 		l.releaseRole(ctx)
@@ -134,7 +134,7 @@ func (c *candidate) stepAside(ctx context.Context) {
 
 // releaseRole deletes /controller if this session owns it. The epoch fences the deletion, so that
 // it cannot hit a successor.
-func (l *loan) releaseRole(ctx context.Context) {
+func (l *sharedSession) releaseRole(ctx context.Context) {
 	const attempts = 5 // another is needed only if the epoch was written meanwhile
 	for range attempts {
 		nodes, err := l.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.ControllerEpoch}, {Op: zkpaths.Exists, Path: zkpaths.Controller}})

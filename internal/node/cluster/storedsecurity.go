@@ -15,7 +15,7 @@ import (
 
 // unappliedSecurity returns the listener and security keys of a dynamic configuration that
 // differ from the broker's settings. Kafka would apply them; an emulated broker does not.
-func (e *emulated) unappliedSecurity(stored map[string]string) []string {
+func (e *brokerNode) unappliedSecurity(stored map[string]string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(stored)), func(name string) bool {
 		static, given := e.plan.Settings[name]
 		// Operators make Kafka reload a store by setting its location again, with a listener's prefix.
@@ -28,7 +28,7 @@ func (e *emulated) unappliedSecurity(stored map[string]string) []string {
 
 // refuseStoredSecurity keeps a secured broker from taking a real one's place with other
 // users, stores or listeners than that one had.
-func (e *emulated) refuseStoredSecurity(ctx context.Context) error {
+func (e *brokerNode) refuseStoredSecurity(ctx context.Context) error {
 	secured := func(l kafka.Endpoint) bool { return l.Protocol != kafka.Plaintext }
 	if !e.plan.LikeReal || !slices.ContainsFunc(e.plan.Broker.Endpoints, secured) {
 		return nil

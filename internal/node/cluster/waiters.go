@@ -43,7 +43,7 @@ func (c *Controller) Await(ctx context.Context, enough func(controller.Gauges) b
 	return c.await(ctx, enough)
 }
 
-func (c *process) await(ctx context.Context, enough func(controller.Gauges) bool) error {
+func (c *controllerNode) await(ctx context.Context, enough func(controller.Gauges) bool) error {
 	w := &waiter{enough: enough, done: make(chan struct{})}
 	c.waiters.mu.Lock()
 	c.waiters.all = append(c.waiters.all, w)
