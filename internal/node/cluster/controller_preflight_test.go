@@ -138,6 +138,7 @@ func TestHungBrokerDelaysOnlyTheFirstCheck(t *testing.T) {
 		r.startController(901)
 		began = time.Now()
 		first.stop()
+		synctest.Wait() // the election takes no virtual time, but a poll that came before it would
 		r.untilHolder(901)
 		if took := time.Since(began); took > time.Second {
 			t.Errorf("the failover took %v", took)
