@@ -4,4 +4,18 @@
 // This package has the root command and the tests that run whole commands. The commands are in three
 // groups, which do not import each other: servecmd (servers), admincmd (changes to a cluster) and
 // inspectcmd (diagnosis). Package cmdutil has what they share.
+//
+// # How to add a command
+//
+//  1. Put its work in a package below internal/tools, as a function that returns data. If it needs
+//     ZooKeeper or brokers alike, write it against clusteradmin.Admin.
+//  2. In a file of its group, write a function that returns a cobra.Command with Short, Args and Example.
+//     The comment of package cmdutil says which flags open a cluster. reassignList in
+//     admincmd/reassign.go is a short example that reads, and electOne one that writes.
+//  3. Add it to Commands in the group's commands.go, or to its parent command.
+//  4. Add a script to testdata/zookeeper, or to testdata/script if it needs no cluster, and describe
+//     the command in docs/tools.md or the page of its subject.
+//
+// TestHelpPages fails if the help has no example, is wider than 80 columns, or shows a flag that does
+// not exist. Once released, the command's flags, JSON fields and exit codes must keep working.
 package cli

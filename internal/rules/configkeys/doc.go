@@ -12,7 +12,7 @@
 //     config/table.go, and its command passes the field on.
 //  3. Run "go test ./internal/rules/configkeys -rewrite" to update docs/configuration.md.
 //
-// TestKeysThatBrokersReadHaveParts, or TestTableSaysWhoActsOnAKey in internal/cli, fails
+// TestKeysThatBrokersReadHaveParts, or TestTableSaysWhoActsOnAKey in internal/cli/servecmd, fails
 // if steps 1 and 2 disagree. The latter compares options, so add a key that only the port
 // reads to its list notInOptions.
 package configkeys
