@@ -24,7 +24,7 @@
 //  2. Write the handler, a method of Listener. Wrap it in quick if it answers at once,
 //     in slow if it waits for ZooKeeper, and in called if the Node replies later.
 //  3. If it needs the state of replicas, add an event with an apply method to package
-//     brokers and a method that posts it to brokers/calls.go; LogDirs is the shortest
+//     brokers and a method that posts it to brokers/node_calls.go; LogDirs is the shortest
 //     example. The interface Node must not grow, so reach that method through a type
 //     assertion to a small interface.
 //

@@ -16,7 +16,7 @@
 // of the maximal ISR. A crash loses what a real broker would lose.
 //
 // Without Options.Logs a broker accepts no records. Its followers still fetch, and
-// stay in the ISR for as long as they do (norecords.go).
+// stay in the ISR for as long as they do (replica_norecords.go).
 //
 // The fetch of a follower in the leader's process is prolonged: it waits for as long
 // as nothing changes, and the leader acts as if it had been repeated every
@@ -24,17 +24,17 @@
 // fault, a backoff, a throttle or an ISR to join, must end the wait.
 //
 // A replica moves to another log directory as a future log, which is copied one piece in a
-// step (move.go) and then takes the current log's place (movefinish.go).
+// step (storage_move.go) and then takes the current log's place (storage_movefinish.go).
 //
 // The package opens no sockets. A program that serves a Node:
 //   - provides a World;
 //   - passes each connection's requests, in order, to Node.HandleControl and the
-//     methods in calls.go, after validating records (commitlog.Check with
+//     methods in node_calls.go, after validating records (commitlog.Check with
 //     TopicConfig.Check), and answers Metadata from Node.Metadata, as brokerport does;
 //   - posts SessionExpired, SessionEstablished, TopicConfigsChanged and ThrottlesChanged;
 //   - calls Node.Fault for the admin port and Node.Stop at SIGTERM.
 //
-// A broker that coordinates groups also coordinates transactions (transactions.go). Its
-// markers and verifications (verify.go) reach brokers of the same process as events, and
-// others through World.Transactions (peercalls.go).
+// A broker that coordinates groups also coordinates transactions (txn_coordinator.go). Its
+// markers and verifications (txn_verify.go) reach brokers of the same process as events, and
+// others through World.Transactions (txn_peercalls.go).
 package brokers
