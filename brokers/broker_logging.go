@@ -24,3 +24,14 @@ func (b *Broker) flushReports() {
 func (b *Broker) about(tp kafka.TopicPartition) *logrus.Entry {
 	return b.log.WithFields(logrus.Fields{"topic": tp.Topic, "partition": tp.Partition})
 }
+
+// debugEnabled reports whether l logs at debug level. It returns true for unknown logger types.
+func debugEnabled(l logrus.FieldLogger) bool {
+	switch l := l.(type) {
+	case *logrus.Logger:
+		return l.IsLevelEnabled(logrus.DebugLevel)
+	case *logrus.Entry:
+		return l.Logger.IsLevelEnabled(logrus.DebugLevel)
+	}
+	return true
+}

@@ -1,6 +1,7 @@
 package brokers
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -222,16 +223,6 @@ func (e Fault) apply(b *Broker, now time.Time) {
 	e.Reply(resp)
 }
 
-// restartProcess starts the process again. It returns an error only if the start fails at once.
-func (b *Broker) restartProcess(now time.Time) error {
-	b.emit(OpenSession{})
-	failed := error(nil)
-	b.restart = &restart{until: now.Add(restartTimeout), replies: []func(error){func(err error) { failed = err }}}
-	Start{}.apply(b, now)
-	b.restart.replies = nil
-	return failed
-}
-
 // cutFromController reports whether a cut separates the broker from the controller with this id.
 func (b *Broker) cutFromController(id kafka.BrokerID) bool {
 	if b.opts.ControllerPeer != nil {
@@ -393,3 +384,38 @@ func controllerOf(r control.Request) kafka.BrokerID {
 	}
 	return kafka.NoController
 }
+
+// Impaired lists what the active faults keep a broker from doing.
+type Impaired struct {
+	Control     bool // carrying out the controller's requests
+	Replication bool // fetching, or being fetched from, at full speed
+}
+
+// Impaired asks the broker what its faults keep it from doing.
+func (n *Node) Impaired(ctx context.Context) (Impaired, error) {
+	return query(ctx, n, func(reply func(Impaired)) Event { return impairedQuery(reply) })
+}
+
+type impairedQuery func(Impaired)
+
+func (q impairedQuery) apply(b *Broker, _ time.Time) {
+	f := &b.faults
+	controller, _ := b.controller()
+	i := Impaired{
+		Control:     f.hanging || f.refusing || b.cutFromController(controller.ID),
+		Replication: len(f.cut) > 0 || f.all.hinders(),
+	}
+	for _, a := range f.answers {
+		i.Control = i.Control || a.times != 0
+		i.Replication = true // a request that was refused is not sent again
+	}
+	for _, c := range f.some {
+		i.Replication = i.Replication || c.hinders()
+	}
+	for _, c := range f.followers {
+		i.Replication = i.Replication || c.hinders()
+	}
+	q(i)
+}
+
+func (c condition) hinders() bool { return c.paused || c.behind > 0 || c.rate > 0 }

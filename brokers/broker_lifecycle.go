@@ -1,0 +1,155 @@
+package brokers
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/isrnotify"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// phase is a broker's lifecycle state.
+type phase uint8
+
+const (
+	down     phase = iota // not started, killed or stopped
+	starting              // not registered yet: requests wait
+	running
+	leaving // controlled shutdown goes on; requests are still served
+)
+
+var phaseNames = [...]string{"down", "starting", "running", "leaving"}
+
+// String returns the word that snapshots and case files use.
+func (p phase) String() string { return phaseNames[p] }
+
+func (Start) apply(b *Broker, now time.Time) {
+	if b.phase != down {
+		return
+	}
+	b.run++
+	b.phase = starting
+	b.standing.set(Coming)
+	b.announcer = isrnotify.NewPropagator(b.opts.Announcements, b.wall(now))
+	b.checkAt, b.shrinkAt = now, now // both tasks run at once, then every period
+	b.retainAt = now.Add(firstCleanup)
+	if err := b.loadLogs(); err != nil {
+		b.fail(err, now)
+		return
+	}
+	if len(b.logDirs()) > 0 {
+		b.checkpointAt = now.Add(b.logOpts.Checkpoint)
+	}
+	b.emit(SetListening{Open: !b.faults.refusing})
+	b.register()
+}
+
+// register starts one registration attempt.
+func (b *Broker) register() {
+	b.emit(Register{First: b.phase == starting, run: b.run, session: b.session, with: b.registrar})
+}
+
+func (e registered) apply(b *Broker, now time.Time) {
+	if e.run != b.run || b.phase == down || e.session != b.session {
+		return // what an expired session registered is gone; the next one registers anew
+	}
+	if e.err == nil {
+		b.epoch, b.registered, b.attempts = e.epoch, true, 0
+		b.standing.set(Registered)
+		b.log.WithField("broker_epoch", e.epoch).Info("registered")
+		if b.phase == starting {
+			b.phase = running
+			b.serveWaiting(now)
+			early := b.early
+			b.early = nil
+			for _, ev := range early {
+				ev.apply(b, now)
+			}
+		}
+		if b.restart != nil {
+			b.restart.end(nil)
+		}
+		return
+	}
+	var taken *EndpointTakenError
+	var conflict *ConflictError
+	log := b.log.WithError(e.err)
+	b.attempts++
+	switch {
+	case errors.Is(e.err, zkpaths.ErrSessionExpired):
+		b.attempts-- // the next session tries again
+	case errors.As(e.err, &taken):
+		b.fail(e.err, now)
+	case b.phase == starting && b.restart != nil && errors.As(e.err, &conflict):
+		if b.restart.why == nil {
+			log.Warn("registration failed; retrying until the old session has ended")
+		}
+		b.registerAt = now.Add(b.restart.again(now, e.err, b.opts.RegisterRetry))
+	case b.attempts < b.opts.RegisterAttempts:
+		log.Warn("registration failed; retrying")
+		b.registerAt = now.Add(b.opts.RegisterRetry)
+	case b.phase == starting:
+		b.fail(e.err, now)
+	case errors.As(e.err, &conflict):
+		// spec/broker.md §1.4: the process goes on unregistered until its next session.
+		log.Error("registration failed: staying unregistered until the next session")
+	default:
+		log.Error("registration failed; retrying")
+		b.registerAt = now.Add(b.opts.RegisterRetry)
+	}
+}
+
+// fail ends a broker that could not start, or is wired wrongly. One that a fault had restarted can be
+// restarted again: only its process has ended.
+func (b *Broker) fail(err error, now time.Time) {
+	b.log.WithError(err).Error("cannot start")
+	if b.restart != nil {
+		b.restart.end(err)
+		b.die(now)
+		b.emit(CloseSession{})
+		return
+	}
+	b.standing.why.Store(&err)
+	b.die(now)
+	b.emit(CloseSession{})
+	b.emit(Exit{Err: err})
+}
+
+// die ends the process: its state is lost and its port closed.
+func (b *Broker) die(now time.Time) {
+	for _, f := range b.local {
+		f.fail(ErrDown)
+	}
+	failRequests(slices.Concat(b.early, b.faults.held)...)
+	for _, f := range b.fetchers {
+		b.interrupt(f)
+	}
+	if b.restart != nil {
+		b.restart.end(errKilledMeanwhile)
+	}
+	b.phase = down
+	b.standing.set(Down)
+	b.run++
+	b.forget()
+	b.emit(SetListening{})
+}
+
+func (SessionExpired) apply(b *Broker, _ time.Time) {
+	// Nothing in memory changes (spec/broker.md §1.6).
+	b.session++
+	b.registered = false
+	if b.phase != down {
+		b.standing.set(Coming)
+	}
+	b.registerAt = time.Time{}
+	b.log.Warn("ZooKeeper session expired")
+}
+
+func (SessionEstablished) apply(b *Broker, _ time.Time) {
+	if b.phase == down {
+		return
+	}
+	b.attempts, b.registerAt = 0, time.Time{}
+	b.register()
+}

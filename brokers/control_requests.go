@@ -1,0 +1,269 @@
+package brokers
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+func (e Control) apply(b *Broker, now time.Time) {
+	switch {
+	case b.phase == down:
+		return
+	case b.phase == starting || b.faults.hanging:
+		b.waiting = append(b.waiting, e)
+		return
+	case b.cutFromController(controllerOf(e.Request)):
+		b.faults.held = append(b.faults.held, e)
+		return
+	}
+	response := b.handle(now, e.Request)
+	b.dropStaleStarts(now)
+	b.deletions.answer(e, response)
+}
+
+func (b *Broker) serveWaiting(now time.Time) {
+	waiting := b.waiting
+	b.waiting = nil
+	for _, c := range waiting {
+		c.apply(b, now)
+	}
+}
+
+// handle answers one control request.
+func (b *Broker) handle(now time.Time, r control.Request) control.Response {
+	if resp, ok := b.faults.answer(r); ok {
+		return resp
+	}
+	switch r := r.(type) {
+	case *control.LeaderAndISRRequest:
+		return b.leaderAndISR(now, r)
+	case *control.UpdateMetadataRequest:
+		return b.updateMetadata(now, r)
+	case *control.StopReplicaRequest:
+		return b.stopReplica(now, r)
+	}
+	return control.Response{Kind: r.Kind(), Error: kafka.InvalidRequest, Request: r}
+}
+
+// leaderAndISR validates all entries, then applies those for leaders, then those for
+// followers (spec/broker.md §9.2).
+func (b *Broker) leaderAndISR(now time.Time, r *control.LeaderAndISRRequest) control.Response {
+	resp := control.Response{Kind: r.Kind(), Request: r}
+	whole := func(code kafka.ErrorCode) control.Response {
+		resp.Error, resp.Errors = code, rows(r, code)
+		return resp
+	}
+	code, epoch := b.gate(r.Header)
+	if code != kafka.NoError {
+		return whole(code)
+	}
+	b.controllerEpoch = epoch
+	if b.checkpointAt.IsZero() {
+		b.checkpointAt = now
+	}
+	if code := wholeRequestError(r); code != kafka.NoError {
+		return whole(code)
+	}
+	if r.KRaft && r.Full {
+		if code := b.setStraysAside(r); code != kafka.NoError {
+			return whole(code)
+		}
+	}
+	resp.Errors = make(map[kafka.TopicPartition]kafka.ErrorCode, len(r.Partitions))
+	var leaders, followers, identified []*control.PartitionState
+	for _, s := range r.Partitions {
+		p := b.host(s.TopicPartition)
+		verdict, code := b.does.checkEntry(p, s, b.opts.ID, r.KRaft)
+		resp.Errors[s.TopicPartition] = code
+		switch verdict {
+		case becomeLeader:
+			p.noteSender(r.KRaft)
+			leaders = append(leaders, s)
+		case becomeFollower:
+			p.noteSender(r.KRaft)
+			followers = append(followers, s)
+		case storeTopicID:
+			if b.disk[s.TopicPartition] == nil {
+				return whole(kafka.NotLeaderOrFollower) // spec/control-plane.md §1.7: leader epoch -1 on a new partition
+			}
+			identified = append(identified, s)
+		}
+	}
+	for _, s := range identified {
+		b.identify(b.partitions[s.TopicPartition], s.TopicID)
+	}
+	for _, s := range leaders {
+		resp.Errors[s.TopicPartition] = b.becomeLeader(now, s)
+	}
+	for _, s := range followers {
+		resp.Errors[s.TopicPartition] = b.becomeFollower(now, s)
+	}
+	return resp
+}
+
+// host returns the partition, creating it if it is not hosted yet.
+func (b *Broker) host(tp kafka.TopicPartition) *partition {
+	p := b.partitions[tp]
+	if p == nil {
+		p = newPartition(tp)
+		if st := b.disk[tp]; st != nil {
+			p.topicID = st.id
+		}
+		b.partitions[tp] = p
+	}
+	return p
+}
+
+func (b *Broker) identify(p *partition, id kafka.TopicID) {
+	st := b.store(p.tp)
+	if !id.IsZero() {
+		p.topicID = id
+	}
+	if st.id != p.topicID && st.log != nil && len(b.logDirs()) > 0 {
+		if err := b.saveTopicID(p, st, p.topicID); err != nil {
+			b.storageFailed(b.now, p, err)
+		}
+	}
+	st.id = p.topicID
+	p.stored = st
+}
+
+// openLog opens or creates the partition's log. After a log directory has failed, only new
+// partitions are created (spec/controller.md §6.8).
+func (b *Broker) openLog(p *partition, s *control.PartitionState) kafka.ErrorCode {
+	if b.disk[p.tp] == nil && !s.IsNew && (b.offline > 0 || slices.Contains(b.deadDirs, true)) {
+		return kafka.KafkaStorageError
+	}
+	b.identify(p, s.TopicID)
+	if err := b.openStored(p); err != nil {
+		b.report(b.about(p.tp).WithError(err), logrus.ErrorLevel, "log cannot be opened")
+		return kafka.KafkaStorageError
+	}
+	return kafka.NoError
+}
+
+func (b *Broker) becomeLeader(now time.Time, s *control.PartitionState) kafka.ErrorCode {
+	p := b.partitions[s.TopicPartition]
+	if code := b.openLog(p, s); code != kafka.NoError {
+		return code
+	}
+	pending, sameEpoch := p.isr.pending, s.LeaderEpoch == p.leaderEpoch
+	taken, newLeader := p.makeLeader(s, b.opts.ID, b.does.partitionEpochGuard)
+	if !taken {
+		return kafka.NoError
+	}
+	if b.does.forgetsUnsent {
+		delete(b.alter.unsent, p.tp)
+	}
+	if sameEpoch && !newLeader {
+		b.keepLeading(now, p, pending)
+	} else {
+		b.lead(now, p, newLeader)
+	}
+	if p.fromKRaft && !p.offline {
+		b.confirmProposal(now, p, pending)
+	}
+	b.scriptLead(now, p, newLeader)
+	b.logTransition(p)
+	return kafka.NoError
+}
+
+// becomeFollower changes nothing but the log when the new leader is not alive
+// in the metadata cache; the answer is NONE all the same (spec/broker.md §9.2, 6).
+func (b *Broker) becomeFollower(now time.Time, s *control.PartitionState) kafka.ErrorCode {
+	p := b.partitions[s.TopicPartition]
+	if code := b.openLog(p, s); code != kafka.NoError {
+		return code
+	}
+	if !b.cache.Alive(s.Leader) {
+		b.report(b.about(p.tp).WithField("leader", s.Leader).
+			WithField("leader_epoch", s.LeaderEpoch), logrus.ErrorLevel, "cannot follow a leader that is not alive in the metadata cache")
+		return kafka.NoError
+	}
+	before := *p
+	if !p.makeFollower(s, b.does.partitionEpochGuard) {
+		return kafka.NoError
+	}
+	if b.does.forgetsUnsent {
+		delete(b.alter.unsent, p.tp)
+	}
+	b.repl.Unlead(p.tp)
+	p.fetching = b.phase == running // no new fetchers during controlled shutdown
+	b.followLeader(now, p, &before)
+	b.logTransition(p)
+	return kafka.NoError
+}
+
+func (b *Broker) logTransition(p *partition) {
+	if !b.debugEnabled {
+		return
+	}
+	b.about(p.tp).WithField("leader", p.leader).
+		WithField("leader_epoch", p.leaderEpoch).WithField("isr", p.isr.isr).WithField("zk_version", p.partitionEpoch).
+		WithField("controller_epoch", p.controllerEpoch).Debug("became " + p.role.String())
+}
+
+// updateMetadata implements spec/broker.md §9.3.
+func (b *Broker) updateMetadata(now time.Time, r *control.UpdateMetadataRequest) control.Response {
+	code, epoch := b.gate(r.Header)
+	if code != kafka.NoError {
+		return control.Response{Kind: r.Kind(), Error: code, Request: r}
+	}
+	b.controllerEpoch = epoch
+	if r.KRaft && r.Metadata != nil && r.Full {
+		b.dropUnlisted(now, r)
+	}
+	if b.groups != nil {
+		b.forgetDeleted(now, r)
+	}
+	b.cache.update(r)
+	b.endWaitsFor(now, r)
+	if b.transactions != nil {
+		b.transactions.LeadersChanged(now)
+	}
+	b.refreshViews(now)
+	return control.Response{Kind: r.Kind(), Request: r}
+}
+
+// stopReplica implements spec/broker.md §9.4.
+func (b *Broker) stopReplica(now time.Time, r *control.StopReplicaRequest) control.Response {
+	resp := control.Response{Kind: r.Kind(), Request: r}
+	code, epoch := b.gate(r.Header)
+	if code != kafka.NoError {
+		resp.Error = code
+		return resp
+	}
+	b.controllerEpoch = epoch
+	resp.Errors = make(map[kafka.TopicPartition]kafka.ErrorCode, len(r.Partitions))
+	for _, s := range r.Partitions {
+		p := b.partitions[s.TopicPartition]
+		code := b.does.checkStop(p, s)
+		resp.Errors[s.TopicPartition] = code
+		if code == kafka.NoError {
+			b.stop(p, s)
+		}
+	}
+	return resp
+}
+
+// stop stops fetching. Only a deletion removes the partition: otherwise a leader stays
+// leader (spec/broker.md §2.8).
+func (b *Broker) stop(p *partition, s control.StopPartition) {
+	if p != nil {
+		p.fetching = false
+		b.stopFollowing(p)
+		b.wake(p, wakeFetches|wakeProduces|wakeDeletes)
+	}
+	if s.Delete {
+		b.repl.Unlead(s.TopicPartition)
+		b.deleteLog(s.TopicPartition, p)
+		delete(b.alter.unsent, s.TopicPartition)
+		delete(b.partitions, s.TopicPartition)
+		delete(b.disk, s.TopicPartition)
+	}
+}
