@@ -7,9 +7,6 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
-	"github.com/zkcontroller/zkcontroller/brokers/groups"
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -17,86 +14,11 @@ import (
 // through the effects that Step returns. It is not safe for concurrent use, except for
 // Metadata.
 type Broker struct {
-	opts         Options
-	logOpts      LogOptions // opts.Logs, or defaults if that is nil
-	does         behaviour
-	log          *logrus.Entry
-	debugEnabled bool // debug logging is enabled
-	repl         Replication
-	board        *Board
-	cache        *MetadataCache
-
-	phase      phase
-	run        run
-	session    int // how many sessions have expired
-	registrar  *registrar
-	registered bool
-	epoch      int64 // broker epoch: czxid of the last registration
-	attempts   int   // failed registrations since the last success
-	registerAt time.Time
-	migration  MigrationChanged
-
-	controllerEpoch int32 // the highest seen
-	partitions      map[kafka.TopicPartition]*partition
-	disk            map[kafka.TopicPartition]*stored // the logs: they outlive the process
-	waiting         []Control                        // until registered, or while the broker hangs
-	offline         int                              // partitions whose log directory failed
-
-	announcer  *isrnotify.Propagator
-	announcing bool
-	checkAt    time.Time
-	shrinkAt   time.Time
-	alter      alterQueue
-	writes     []ISRWrite // of this step
-	deletions  deletions
-	aliveSince map[kafka.BrokerID]time.Time
-	faults     faults
-	restart    *restart // the last restart by a fault, or nil
-	standing   standing
-	shutdown   shutdownState
-	counters   Counters
-	throttles  throttles
-	out        []Effect
-
-	now           time.Time // of this step
-	configs       *topicConfigs
-	topics        map[string]*topicState // hosted topics
-	wantConfigs   []string               // to be read
-	unconfigured  []Event                // wait for those reads
-	early         []Event                // client requests that wait for the registration
-	alarms        alarms
-	suspects      []*partition // led partitions whose ISR may have to shrink
-	woken         []*partition
-	fetchers      map[fetcherID]*fetcher
-	wokenFetchers []*fetcher
-	isLocal       func(kafka.BrokerID) bool       // reports whether a broker runs in this process; may be nil
-	openFetcher   map[kafka.BrokerID]*fetcher     // per local leader, the fetcher that takes the next partition
-	shares        int                             // number of fetchers created for local leaders
-	local         map[*FetchRequest]*delayedFetch // waiting fetches of followers in this process
-	serving       map[*peerRequest]struct{}       // unanswered requests about transactions from this process
-	groups        *groups.Coordinator             // nil: none
-	transactions  *transactionManager             // nil: none
-	dirty         []dirtyLog
-	checkpointAt  time.Time // zero before the first LeaderAndIsr
-	retainAt      time.Time
-	cleanAt       time.Time
-	memory        *commitlog.Memory // accounts for logs in memory; nil if they are on disk
-	warnedDropped time.Time         // last warning that records were dropped
-	warnedRefused time.Time         // last warning that records were refused
-	warnedFinal   time.Time         // last error that a coordinator's records were refused for good
-	perDir        []int             // logs
-	repeats       humanize.Repeats  // of the messages logged for each partition in one step
-	reported      bool              // repeats has something to flush
-	checkpoints   *checkpointWriter
-	staleStarts   bool // a checkpoint may have the start offset of a deleted log
-	deadDirs      []bool
-	unusable      []error // why directories could not be loaded
-	fatal         error   // why the process ends with this step
-	moves         *mover  // between log directories
-
-	// A broker without records gives all its partitions the same log and topic.
-	emptyLog   *commitlog.Log
-	emptyTopic *topicState
+	// Each field belongs to one of these parts, according to how long it lasts.
+	setup
+	storage
+	lifetime
+	process
 }
 
 // New returns a broker that is down, or an error if opts are invalid. board and logs may be nil.
@@ -110,9 +32,11 @@ func New(opts Options, board *Board, logs logrus.FieldLogger) (*Broker, error) {
 		quiet.SetLevel(logrus.PanicLevel)
 		logs = quiet
 	}
-	b := &Broker{opts: opts, logOpts: opts.logOptions(), does: behaviourOf(opts), log: logs.WithField("broker_id", opts.ID), debugEnabled: debugEnabled(logs),
-		board: board, cache: newMetadataCache(board), disk: map[kafka.TopicPartition]*stored{},
-		checkpoints: &checkpointWriter{written: map[string]uint64{}}}
+	b := &Broker{
+		setup: setup{opts: opts, logOpts: opts.logOptions(), does: behaviourOf(opts), log: logs.WithField("broker_id", opts.ID),
+			debugEnabled: debugEnabled(logs), board: board, cache: newMetadataCache(board)},
+		storage: storage{disk: map[kafka.TopicPartition]*stored{}, checkpoints: &checkpointWriter{written: map[string]uint64{}}},
+	}
 	b.configs = &topicConfigs{defaults: b.logOpts.Topic, noVerification: opts.Transactions.NoVerification}
 	if len(b.logOpts.Dirs) == 0 {
 		b.memory = commitlog.NewMemory(b.logOpts.MemoryBytes)
@@ -267,7 +191,7 @@ func (b *Broker) Deadline() (time.Time, bool) {
 // in Kafka, waits and periodic tasks use a monotonic clock, so the fault skew does not
 // affect them.
 func (b *Broker) wall(now time.Time) time.Time {
-	return now.Add(b.faults.skew)
+	return now.Add(b.skew)
 }
 
 // logsDue expires delayed requests and runs checkpoints, retention and compaction.

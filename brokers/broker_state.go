@@ -3,39 +3,152 @@ package brokers
 import (
 	"time"
 
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/brokers/groups"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// forget clears the state that a process loses when it ends (spec/broker.md §1.7). The logs stay.
+// setup holds the fields that are not assigned again once the broker has started.
+type setup struct {
+	opts         Options
+	logOpts      LogOptions // opts.Logs, or defaults if that is nil
+	does         behaviour
+	log          *logrus.Entry
+	debugEnabled bool // debug logging is enabled
+	board        *Board
+	isLocal      func(kafka.BrokerID) bool // reports whether a broker runs in this process; may be nil
+	cache        *MetadataCache            // other goroutines hold it, so forget empties it in place
+
+	// A broker without records gives all its partitions the same log and topic.
+	emptyLog   *commitlog.Log
+	emptyTopic *topicState
+}
+
+// storage holds the logs. Those in memory outlive a process. Those in log directories are
+// closed when it ends, and the next one loads them again.
+type storage struct {
+	disk        map[kafka.TopicPartition]*stored
+	memory      *commitlog.Memory // accounts for logs in memory; nil if they are on disk
+	checkpoints *checkpointWriter
+	perDir      []int // number of logs in each directory
+	deadDirs    []bool
+	unusable    []error // why directories could not be loaded
+}
+
+// lifetime holds what survives a crash or a stop, other than the logs.
+type lifetime struct {
+	phase     phase
+	run       run
+	session   int // how many sessions have expired
+	standing  standing
+	restart   *restart              // the last restart by a fault, or nil
+	skew      time.Duration         // a fault of the machine's clock
+	migrating bool                  // migration mode is on
+	configs   *topicConfigs         // other goroutines read it
+	throttles throttles             // forget keeps the limits and drops the measured rates
+	announcer *isrnotify.Propagator // replaced at each start
+	counters  Counters
+	shares    int // number of fetchers created for local leaders
+
+	warnedDropped time.Time // last warning that records were dropped
+	warnedRefused time.Time // last warning that records were refused
+	warnedFinal   time.Time // last error that a coordinator's records were refused for good
+
+	// The current step, which goes on after a process has ended in it.
+	now      time.Time
+	out      []Effect
+	repeats  humanize.Repeats // of the messages logged for each partition
+	reported bool             // repeats has something to flush
+}
+
+// process holds what a broker loses when it crashes or stops (spec/broker.md §1.7).
+// forget replaces it as a whole.
+type process struct {
+	registrar  *registrar
+	registered bool
+	epoch      int64 // broker epoch: czxid of the last registration
+	kraftEpoch int64 // broker epoch that the KRaft quorum assigned, or kafka.NoBrokerEpoch
+	attempts   int   // failed registrations since the last success
+	registerAt time.Time
+	shutdown   shutdownState
+	fatal      error // why the process ends with this step
+	faults     faults
+	alarms     alarms
+
+	controllerEpoch int32     // the highest seen
+	waiting         []Control // until registered, or while the broker hangs
+	early           []Event   // client requests that wait for the registration
+	deletions       deletions
+
+	partitions   map[kafka.TopicPartition]*partition
+	offline      int // partitions whose log directory failed
+	woken        []*partition
+	topics       map[string]*topicState // hosted topics
+	wantConfigs  []string               // to be read
+	unconfigured []Event                // wait for those reads
+
+	// As a leader.
+	repl       Replication
+	aliveSince map[kafka.BrokerID]time.Time
+	local      map[*FetchRequest]*delayedFetch // waiting fetches of followers in this process
+	suspects   []*partition                    // led partitions whose ISR may have to shrink
+	shrinkAt   time.Time
+	alter      alterQueue
+	writes     []ISRWrite // of this step
+	announcing bool
+	checkAt    time.Time
+
+	// As a follower.
+	fetchers      map[fetcherID]*fetcher
+	wokenFetchers []*fetcher
+	openFetcher   map[kafka.BrokerID]*fetcher // per local leader, the fetcher that takes the next partition
+
+	// As a coordinator.
+	groups       *groups.Coordinator       // nil: none
+	transactions *transactionManager       // nil: none
+	serving      map[*peerRequest]struct{} // unanswered requests about transactions from this process
+
+	// Work on the logs.
+	dirty        []dirtyLog
+	staleStarts  bool      // a checkpoint may have the start offset of a deleted log
+	checkpointAt time.Time // zero before the first LeaderAndIsr
+	retainAt     time.Time
+	cleanAt      time.Time
+	moves        mover // between log directories
+}
+
+func newProcess(s *setup) process {
+	return process{
+		registrar:   &registrar{opts: s.opts, does: s.does, board: s.board},
+		kraftEpoch:  kafka.NoBrokerEpoch,
+		faults:      newFaults(),
+		partitions:  map[kafka.TopicPartition]*partition{},
+		topics:      map[string]*topicState{},
+		aliveSince:  map[kafka.BrokerID]time.Time{},
+		local:       map[*FetchRequest]*delayedFetch{},
+		fetchers:    map[fetcherID]*fetcher{},
+		openFetcher: map[kafka.BrokerID]*fetcher{},
+		serving:     map[*peerRequest]struct{}{},
+	}
+}
+
+// forget releases what the process holds and replaces it with a new one.
 func (b *Broker) forget() {
 	for _, p := range b.partitions {
 		p.gone = true
 	}
-	b.partitions = map[kafka.TopicPartition]*partition{}
-	b.offline, b.fatal = 0, nil
-	b.controllerEpoch, b.epoch, b.registered = 0, 0, false
-	b.migration.Epoch = kafka.NoBrokerEpoch
-	b.registrar = &registrar{opts: b.opts, does: b.does, board: b.board}
-	b.attempts, b.registerAt = 0, time.Time{}
-	b.waiting, b.writes = nil, nil
-	b.deletions, b.staleStarts = deletions{}, false
-	b.alter = alterQueue{}
-	b.announcing = false
-	b.aliveSince = map[kafka.BrokerID]time.Time{}
-	b.shutdown = shutdownState{}
-	b.faults.forget()
 	b.throttles.forget()
 	b.cache.clear()
-	b.repl = b.newReplication()
 	b.releaseLogs()
-	b.topics = map[string]*topicState{}
-	b.wantConfigs, b.unconfigured, b.early = nil, nil, nil
-	b.alarms = alarms{}
-	b.suspects, b.woken = nil, nil
-	b.fetchers, b.wokenFetchers, b.openFetcher = map[fetcherID]*fetcher{}, nil, map[kafka.BrokerID]*fetcher{}
-	b.local = map[*FetchRequest]*delayedFetch{}
-	b.dirty, b.checkpointAt, b.retainAt, b.cleanAt = nil, time.Time{}, time.Time{}, time.Time{}
+	b.failPeerRequests()
+
+	b.process = newProcess(&b.setup)
+	// These call back into the broker, so they come after the old state is gone.
+	b.repl = b.newReplication()
 	_ = b.newCoordinator() // New has checked the options
 	b.newTransactions()
-	b.failPeerRequests()
 }

@@ -22,7 +22,7 @@ type MigrationChanged struct {
 	Epoch   int64 // the broker epoch that the quorum assigned, or kafka.NoBrokerEpoch
 }
 
-func (e MigrationChanged) apply(b *Broker, _ time.Time) { b.migration = e }
+func (e MigrationChanged) apply(b *Broker, _ time.Time) { b.migrating, b.kraftEpoch = e.Enabled, e.Epoch }
 
 // A KRaft controller does not read /log_dir_event_notification, so the broker has to stop.
 var errLogDirInMigration = errors.New("a log directory has failed in migration mode")
@@ -30,7 +30,7 @@ var errLogDirInMigration = errors.New("a log directory has failed in migration m
 // brokerEpoch returns the epoch by which the current controller knows this broker.
 func (b *Broker) brokerEpoch() int64 {
 	if b.cache.KRaft() {
-		return b.migration.Epoch
+		return b.kraftEpoch
 	}
 	return b.epoch
 }
@@ -40,12 +40,12 @@ func (b *Broker) gate(h control.Header) (code kafka.ErrorCode, controllerEpoch i
 	switch {
 	case !h.KRaft:
 		return b.does.gate(b.epoch, b.controllerEpoch, h)
-	case !b.migration.Enabled:
+	case !b.migrating:
 		return kafka.UnknownServerError, b.controllerEpoch
-	case b.migration.Epoch == kafka.NoBrokerEpoch: // meant for an earlier incarnation
+	case b.kraftEpoch == kafka.NoBrokerEpoch: // meant for an earlier incarnation
 		return kafka.StaleBrokerEpoch, b.controllerEpoch
 	}
-	return b.does.gate(b.migration.Epoch, b.controllerEpoch, h)
+	return b.does.gate(b.kraftEpoch, b.controllerEpoch, h)
 }
 
 // noteSender records which kind of controller sent an accepted LeaderAndIsr entry. After a

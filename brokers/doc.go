@@ -37,4 +37,25 @@
 // A broker that coordinates groups also coordinates transactions (txn_coordinator.go). Its
 // markers and verifications (txn_verify.go) reach brokers of the same process as events, and
 // others through World.Transactions (txn_peercalls.go).
+//
+// # State
+//
+// A Broker's fields are divided by how long they last (broker_state.go): setup is fixed,
+// storage has the logs, lifetime survives a restart, and process is replaced whenever
+// the broker crashes or stops. A new field belongs in process unless it must survive.
+//
+// # Files
+//
+// A file's prefix names its subject:
+//
+//	broker       the step function, its state, options, events, start and stop
+//	control      the controller's requests and the metadata cache
+//	request      requests of clients and followers: produce, fetch, offsets
+//	replica      partitions, leaders, followers, the ISR and the high watermark
+//	storage      logs, log directories, checkpoints, retention and moves
+//	coordinator  groups, and the internal topics that both coordinators write
+//	txn          the transaction coordinator, markers and verification
+//	fault        injected faults and restarts
+//	node         running in real time: Node, Host, World and queries
+//	board        what the brokers of one process share
 package brokers

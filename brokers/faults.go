@@ -11,7 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// FaultRequest asks a broker to applyFault on purpose. Its JSON form is what
+// FaultRequest asks a broker to misbehave on purpose. Its JSON form is what
 // the admin port takes.
 type FaultRequest struct {
 	Broker kafka.BrokerID `json:"broker"`
@@ -75,7 +75,7 @@ type Fault struct {
 	Reply   func(FaultResponse)
 }
 
-// faults holds the active faults.
+// faults holds the active faults, except clock skew, which outlasts the process.
 type faults struct {
 	refusing  bool
 	hanging   bool
@@ -89,7 +89,6 @@ type faults struct {
 	late []*lateAnswer                      // responses delayed by slow
 	busy time.Time                          // until when those use up the rate of all
 	lost []lostRequest                      // of brokers behind a cut in other processes
-	skew time.Duration                      // of our clock
 }
 
 // wrongAnswer is one fault of kind answer.
@@ -100,9 +99,8 @@ type wrongAnswer struct {
 	times      int                    // left; negative is forever
 }
 
-// forget clears the faults when the process ends. Clock skew belongs to the machine and stays.
-func (f *faults) forget() {
-	*f = faults{followers: map[kafka.BrokerID]condition{}, some: map[kafka.TopicPartition]condition{}, cut: map[kafka.BrokerID]bool{}, skew: f.skew}
+func newFaults() faults {
+	return faults{followers: map[kafka.BrokerID]condition{}, some: map[kafka.TopicPartition]condition{}, cut: map[kafka.BrokerID]bool{}}
 }
 
 // answer returns the injected response to r, if there is one. Partitions that the fault does
@@ -235,7 +233,7 @@ func (b *Broker) applyFault(now time.Time, f fault) error {
 	if b.phase == down && f.Op != "restart" && f.Op != "status" {
 		return fmt.Errorf("the broker is down: restart it first")
 	}
-	if f.Op == "fail-log-dir" && b.migration.Enabled {
+	if f.Op == "fail-log-dir" && b.migrating {
 		b.log.WithError(errLogDirInMigration).Error("the broker exits")
 		f.Op = "crash"
 	}
@@ -267,7 +265,7 @@ func (b *Broker) applyFault(now time.Time, f fault) error {
 	case "mend":
 		b.endCut(now, f.Peer)
 	case "skew":
-		b.faults.skew = time.Duration(f.DelayMS) * time.Millisecond
+		b.skew = time.Duration(f.DelayMS) * time.Millisecond
 	case "expire-session":
 		b.emit(ExpireSession{})
 	case "refuse", "accept":
@@ -293,7 +291,7 @@ func (b *Broker) applyFault(now time.Time, f fault) error {
 		b.failLogDir(now, f.tps)
 	case "clear":
 		b.faults.answers = nil
-		b.faults.skew = 0
+		b.skew = 0
 		for _, id := range slices.Sorted(maps.Keys(b.faults.followers)) {
 			b.faults.followers[id] = condition{since: now} // it has to catch up from here
 			b.repl.Changed(now, id, nil)
@@ -366,7 +364,7 @@ func (b *Broker) failLogDir(now time.Time, tps []kafka.TopicPartition) {
 		b.repl.Unlead(tp)
 		b.goOffline(now, p)
 	}
-	if b.migration.Enabled && b.fatal == nil {
+	if b.migrating && b.fatal == nil {
 		b.fatal = errLogDirInMigration
 	}
 	b.emit(NotifyLogDirFailure{Broker: b.opts.ID, run: b.run})

@@ -384,7 +384,7 @@ func (b *Broker) failDir(now time.Time, dir int, err error) {
 	b.deadDirs[dir] = true
 	if !slices.Contains(b.deadDirs, false) {
 		b.fatal = fmt.Errorf("every log directory has failed, %s last: %w", b.logOpts.Dirs[dir], err)
-	} else if b.migration.Enabled {
+	} else if b.migrating {
 		b.fatal = fmt.Errorf("%w: %s: %w", errLogDirInMigration, b.logOpts.Dirs[dir], err)
 	}
 	b.log.WithField("dir", b.logOpts.Dirs[dir]).WithError(err).Error("log directory failed")

@@ -70,7 +70,7 @@ func (b *Broker) beginMove(tp kafka.TopicPartition, dir int) error {
 }
 
 func (b *Broker) addFuture(f *futureLog) {
-	m := b.moves
+	m := &b.moves
 	if m.futures == nil {
 		m.futures = map[kafka.TopicPartition]*futureLog{}
 	}
@@ -98,7 +98,7 @@ func (b *Broker) dropFuture(f *futureLog) {
 
 // wakeMover is called when a move may be able to go on.
 func (b *Broker) wakeMover() {
-	if m := b.moves; len(m.queue) > 0 && m.pos == 0 {
+	if m := &b.moves; len(m.queue) > 0 && m.pos == 0 {
 		b.alarms.set(m, b.now.Add(betweenPieces))
 	}
 }
@@ -226,10 +226,7 @@ func (b *Broker) stopMovesTo(dir int) {
 
 // releaseFutures closes the future logs when the process ends.
 func (b *Broker) releaseFutures() {
-	if b.moves != nil {
-		for _, f := range b.moves.queue {
-			_ = f.log.Close() // what is missing is copied again
-		}
+	for _, f := range b.moves.queue {
+		_ = f.log.Close() // what is missing is copied again
 	}
-	b.moves = &mover{}
 }

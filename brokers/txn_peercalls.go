@@ -136,7 +136,7 @@ func (b *Broker) failPeerRequests() {
 	for r := range b.serving {
 		r.fail(ErrDown)
 	}
-	b.serving = map[*peerRequest]struct{}{}
+	clear(b.serving)
 }
 
 // FromBroker calls serve for a request about transactions from a broker in another process, or drop
