@@ -2,7 +2,6 @@ package brokers
 
 import (
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
@@ -22,7 +21,9 @@ type MigrationChanged struct {
 	Epoch   int64 // the broker epoch that the quorum assigned, or kafka.NoBrokerEpoch
 }
 
-func (e MigrationChanged) apply(b *Broker, _ time.Time) { b.migrating, b.kraftEpoch = e.Enabled, e.Epoch }
+func (e MigrationChanged) apply(b *Broker, _ time.Time) {
+	b.migrating, b.kraftEpoch = e.Enabled, e.Epoch
+}
 
 // A KRaft controller does not read /log_dir_event_notification, so the broker has to stop.
 var errLogDirInMigration = errors.New("a log directory has failed in migration mode")
@@ -33,19 +34,6 @@ func (b *Broker) brokerEpoch() int64 {
 		return b.kraftEpoch
 	}
 	return b.epoch
-}
-
-// gate checks a control request against the broker epoch that its sender knows.
-func (b *Broker) gate(h control.Header) (code kafka.ErrorCode, controllerEpoch int32) {
-	switch {
-	case !h.KRaft:
-		return b.does.gate(b.epoch, b.controllerEpoch, h)
-	case !b.migrating:
-		return kafka.UnknownServerError, b.controllerEpoch
-	case b.kraftEpoch == kafka.NoBrokerEpoch: // meant for an earlier incarnation
-		return kafka.StaleBrokerEpoch, b.controllerEpoch
-	}
-	return b.does.gate(b.kraftEpoch, b.controllerEpoch, h)
 }
 
 // noteSender records which kind of controller sent an accepted LeaderAndIsr entry. After a
@@ -94,7 +82,7 @@ func (b *Broker) setStraysAside(r *control.LeaderAndISRRequest) kafka.ErrorCode 
 		listed[s.TopicPartition] = s.TopicID
 	}
 	var strays []kafka.TopicPartition
-	for _, tp := range slices.SortedFunc(maps.Keys(b.disk), kafka.TopicPartition.Compare) {
+	for _, tp := range sortedPartitions(b.disk) {
 		switch id := b.disk[tp].id; {
 		case id.IsZero():
 			b.about(tp).Error("the log has no topic id, which a KRaft controller requires; move its folder out of log.dirs")

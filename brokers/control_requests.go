@@ -58,11 +58,9 @@ func (b *Broker) leaderAndISR(now time.Time, r *control.LeaderAndISRRequest) con
 		resp.Error, resp.Errors = code, rows(r, code)
 		return resp
 	}
-	code, epoch := b.gate(r.Header)
-	if code != kafka.NoError {
+	if code := b.checkHeader(r.Header); code != kafka.NoError {
 		return whole(code)
 	}
-	b.controllerEpoch = epoch
 	if b.checkpointAt.IsZero() {
 		b.checkpointAt = now
 	}
@@ -210,11 +208,9 @@ func (b *Broker) logTransition(p *partition) {
 
 // updateMetadata implements spec/broker.md §9.3.
 func (b *Broker) updateMetadata(now time.Time, r *control.UpdateMetadataRequest) control.Response {
-	code, epoch := b.gate(r.Header)
-	if code != kafka.NoError {
+	if code := b.checkHeader(r.Header); code != kafka.NoError {
 		return control.Response{Kind: r.Kind(), Error: code, Request: r}
 	}
-	b.controllerEpoch = epoch
 	if r.KRaft && r.Metadata != nil && r.Full {
 		b.dropUnlisted(now, r)
 	}
@@ -233,12 +229,10 @@ func (b *Broker) updateMetadata(now time.Time, r *control.UpdateMetadataRequest)
 // stopReplica implements spec/broker.md §9.4.
 func (b *Broker) stopReplica(now time.Time, r *control.StopReplicaRequest) control.Response {
 	resp := control.Response{Kind: r.Kind(), Request: r}
-	code, epoch := b.gate(r.Header)
-	if code != kafka.NoError {
+	if code := b.checkHeader(r.Header); code != kafka.NoError {
 		resp.Error = code
 		return resp
 	}
-	b.controllerEpoch = epoch
 	resp.Errors = make(map[kafka.TopicPartition]kafka.ErrorCode, len(r.Partitions))
 	for _, s := range r.Partitions {
 		p := b.partitions[s.TopicPartition]

@@ -7,21 +7,29 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// gate checks a control request's broker epoch, then its controller epoch
-// (spec/broker.md §9.1). known is the highest controller epoch seen, and epoch its new
-// value.
-func (d behaviour) gate(own int64, known int32, h control.Header) (code kafka.ErrorCode, epoch int32) {
+// checkHeader checks a control request's broker epoch, then its controller epoch, which it
+// adopts if the request passes (spec/broker.md §9.1).
+func (b *Broker) checkHeader(h control.Header) kafka.ErrorCode {
+	own := b.epoch
+	if h.KRaft { // the quorum knows the broker by another epoch
+		own = b.kraftEpoch
+	}
 	switch {
-	case !d.brokerEpochs || h.BrokerEpoch == kafka.NoBrokerEpoch:
+	case h.KRaft && !b.migrating:
+		return kafka.UnknownServerError
+	case h.KRaft && own == kafka.NoBrokerEpoch: // meant for an earlier incarnation
+		return kafka.StaleBrokerEpoch
+	case !b.does.brokerEpochs || h.BrokerEpoch == kafka.NoBrokerEpoch:
 	case h.BrokerEpoch < own:
-		return kafka.StaleBrokerEpoch, known
-	case h.BrokerEpoch > own && d.refusesHigherEpoch:
-		return kafka.UnknownServerError, known
+		return kafka.StaleBrokerEpoch
+	case h.BrokerEpoch > own && b.does.refusesHigherEpoch:
+		return kafka.UnknownServerError
 	}
-	if h.ControllerEpoch < known {
-		return kafka.StaleControllerEpoch, known
+	if h.ControllerEpoch < b.controllerEpoch {
+		return kafka.StaleControllerEpoch
 	}
-	return kafka.NoError, h.ControllerEpoch
+	b.controllerEpoch = h.ControllerEpoch
+	return kafka.NoError
 }
 
 // verdict is the action for one LeaderAndIsr entry.

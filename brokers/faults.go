@@ -351,7 +351,7 @@ func (b *Broker) setFetchFault(now time.Time, f fault) {
 // (spec/broker.md §1.9): they forget everything and answer KAFKA_STORAGE_ERROR.
 func (b *Broker) failLogDir(now time.Time, tps []kafka.TopicPartition) {
 	if len(tps) == 0 {
-		tps = slices.SortedFunc(maps.Keys(b.partitions), kafka.TopicPartition.Compare)
+		tps = sortedPartitions(b.partitions)
 	}
 	for _, tp := range tps {
 		p := b.partitions[tp]

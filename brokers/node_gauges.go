@@ -2,7 +2,6 @@ package brokers
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -153,7 +152,7 @@ func (b *Broker) Snapshot() Snapshot {
 	if b.announcer != nil {
 		s.Unannounced = b.announcer.Pending()
 	}
-	for _, tp := range slices.SortedFunc(maps.Keys(b.partitions), kafka.TopicPartition.Compare) {
+	for _, tp := range sortedPartitions(b.partitions) {
 		s.Partitions = append(s.Partitions, b.partitions[tp].snapshot(b.keepsRecords()))
 	}
 	return s

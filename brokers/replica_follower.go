@@ -3,8 +3,6 @@ package brokers
 import (
 	"cmp"
 	"errors"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -568,7 +566,7 @@ func (e offsetsAnswered) apply(b *Broker, now time.Time) {
 			x.earliest = a.Offset
 		}
 	}
-	for _, tp := range slices.SortedFunc(maps.Keys(got), kafka.TopicPartition.Compare) {
+	for _, tp := range sortedPartitions(got) {
 		p, x := b.current(e.fetcher, tp), got[tp]
 		if p == nil || !p.follow.outOfRange {
 			continue

@@ -254,7 +254,7 @@ func (e DefaultsChanged) apply(b *Broker, now time.Time) {
 	}
 	if e.Fetchers > 0 && e.Fetchers != b.fetcherCount() {
 		b.configs.fetchers = e.Fetchers
-		for _, tp := range slices.SortedFunc(maps.Keys(b.partitions), kafka.TopicPartition.Compare) {
+		for _, tp := range sortedPartitions(b.partitions) {
 			if p := b.partitions[tp]; p.follow != nil {
 				b.startFollowing(p)
 			}
