@@ -120,7 +120,7 @@ func (b *Broker) leaderAndISR(p *control.PartitionState) kafka.ErrorCode {
 		}
 		return kafka.StaleControllerEpoch
 	case !slices.Contains(p.Replicas, b.ID):
-		if h.LeaderEpoch == kafka.NoEpoch {
+		if h.LeaderEpoch == kafka.NoEpoch && h.TopicID.IsZero() { // with an id it has a log, which keeps that id
 			delete(b.Hosted, p.TopicPartition)
 		}
 		return kafka.UnknownTopicOrPartition
@@ -130,6 +130,9 @@ func (b *Broker) leaderAndISR(p *control.PartitionState) kafka.ErrorCode {
 	}
 	if _, alive := b.Live[p.Leader]; p.Leader != b.ID && !alive {
 		return kafka.NoError // not followed yet: the same epoch is taken later (spec/broker.md §9.2 step 6)
+	}
+	if p.ZKVersion < h.ZKVersion {
+		return kafka.NoError // Kafka ignores an older partition epoch since 3.3 (spec/broker.md §2.6 step 1)
 	}
 	h.Leader, h.LeaderEpoch, h.ZKVersion = p.Leader, p.LeaderEpoch, p.ZKVersion
 	h.ISR, h.Replicas, h.ControllerEpoch = slices.Clone(p.ISR), slices.Clone(p.Replicas), p.ControllerEpoch
