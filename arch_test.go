@@ -57,7 +57,7 @@ var importOrder = []importRule{
 	{folder: "brokers/commitlog", only: []string{base, "kafka"}},
 	{folder: "brokers/groups", only: []string{base, "kafka", "brokers/commitlog"}},
 	{folder: rules},
-	{folder: "listeners", only: []string{"kafka", "zkpaths", "events"}},
+	{folder: "listeners", only: []string{rules, "kafka", "zkpaths", "events"}},
 	{folder: "zkserver", only: []string{base, security, "zkwire"}},
 	{folder: "zkstore", only: []string{base, security, "kafka", "zkpaths", "zkwire"}},
 	{folder: "config", only: []string{base, rules, "kafka"}},

@@ -8,6 +8,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -109,9 +110,6 @@ func Event(n zkpaths.Notice) (events.Event, bool) {
 	return nil, false
 }
 
-var noticeNames = map[zkpaths.NoticeType]string{zkpaths.NodeCreated: "created", zkpaths.NodeDeleted: "deleted",
-	zkpaths.NodeDataChanged: "data", zkpaths.NodeChildrenChanged: "children"}
-
 // Print writes the table as aligned text.
 func Print(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
@@ -119,7 +117,7 @@ func Print(w io.Writer) error {
 	for _, p := range Paths {
 		on := make([]string, len(p.On))
 		for i, n := range p.On {
-			on[i] = noticeNames[n]
+			on[i] = cause.NoticeName(n)
 		}
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", p.Pattern, p.Watch, strings.Join(on, ", "), p.Event, p.Armed)
 	}

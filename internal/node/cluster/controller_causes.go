@@ -9,7 +9,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // causingPorts are the channels, timers and queue of a recorded controller. They
@@ -48,9 +47,6 @@ func (o withCauses) Handled(rec controller.Record) {
 }
 
 func (p *controllerNode) tracksCauses() bool { return p.o.Record != "" || p.decisions != nil }
-
-var noticeNames = map[zkpaths.NoticeType]string{zkpaths.NodeCreated: "created", zkpaths.NodeDeleted: "deleted",
-	zkpaths.NodeDataChanged: "data", zkpaths.NodeChildrenChanged: "children"}
 
 // requestLoop returns the queue as the ports see it.
 func (p *controllerNode) requestLoop() endpoint.Loop {

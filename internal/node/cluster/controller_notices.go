@@ -21,7 +21,7 @@ func (p *controllerNode) notice(n zkpaths.Notice) {
 // putNotice queues ev, with n as its cause if causes are recorded.
 func (p *controllerNode) putNotice(ev events.Event, n zkpaths.Notice) {
 	if p.tracksCauses() {
-		ev = cause.Wrap(ev, cause.Cause{Notice: noticeNames[n.Type], Path: n.Path})
+		ev = cause.Wrap(ev, cause.Cause{Notice: cause.NoticeName(n.Type), Path: n.Path})
 	}
 	p.queue.Put(ev)
 }

@@ -9,6 +9,7 @@ package cause
 import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Cause says why an event was queued. Exactly one of its first six fields is set.
@@ -28,6 +29,12 @@ type Cause struct {
 	// Inferred marks a cause that was deduced from ZooKeeper's log. It may have no other field.
 	Inferred bool `json:"inferred,omitempty"`
 }
+
+var noticeNames = map[zkpaths.NoticeType]string{zkpaths.NodeCreated: "created", zkpaths.NodeDeleted: "deleted",
+	zkpaths.NodeDataChanged: "data", zkpaths.NodeChildrenChanged: "children"}
+
+// NoticeName returns the name of a watch notification, for Cause.Notice.
+func NoticeName(t zkpaths.NoticeType) string { return noticeNames[t] }
 
 type event struct {
 	events.Event

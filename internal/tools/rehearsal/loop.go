@@ -87,12 +87,9 @@ func (l *loop) Format(e *logrus.Entry) ([]byte, error) {
 	return nil, nil
 }
 
-var noticeNames = map[zkpaths.NoticeType]string{zkpaths.NodeCreated: "created", zkpaths.NodeDeleted: "deleted",
-	zkpaths.NodeDataChanged: "data", zkpaths.NodeChildrenChanged: "children"}
-
 func (l *loop) onNotice(n zkpaths.Notice) {
 	if ev, ok := listeners.Event(n); ok {
-		l.queue.Put(cause.Wrap(ev, cause.Cause{Notice: noticeNames[n.Type], Path: n.Path}))
+		l.queue.Put(cause.Wrap(ev, cause.Cause{Notice: cause.NoticeName(n.Type), Path: n.Path}))
 	}
 }
 

@@ -3,6 +3,7 @@ package infer
 import (
 	"fmt"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -33,12 +34,9 @@ type Trigger struct {
 	At           Stamp
 }
 
-var noticeNames = map[zkpaths.NoticeType]string{zkpaths.NodeCreated: "created", zkpaths.NodeDeleted: "deleted",
-	zkpaths.NodeDataChanged: "data", zkpaths.NodeChildrenChanged: "children"}
-
 // Fires returns the trigger for a write that fires a watch on path.
 func (w Write) Fires(kind zkpaths.NoticeType, path, format string, args ...any) Trigger {
-	t := Trigger{Text: fmt.Sprintf(format, args...), Notice: noticeNames[kind], Path: path, At: w.At}
+	t := Trigger{Text: fmt.Sprintf(format, args...), Notice: cause.NoticeName(kind), Path: path, At: w.At}
 	if ev, ok := listeners.Event(zkpaths.Notice{Type: kind, Path: path}); ok {
 		t.Event = ev.Name()
 	}
