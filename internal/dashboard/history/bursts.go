@@ -43,7 +43,7 @@ func (p *pager) add(l *Line) bool {
 	if len(p.lines) >= p.limit {
 		return false
 	}
-	if causes[l.Name].kind != "isr" || len(p.lines) > 0 && causes[p.lines[len(p.lines)-1].Name].kind != "isr" {
+	if l.Subject() != "isr" || len(p.lines) > 0 && p.lines[len(p.lines)-1].Subject() != "isr" {
 		clear(p.open) // only the ISR changes of different leaders may interleave
 	}
 	if p.lines = append(p.lines, l); p.open != nil && burst != "" {
@@ -70,7 +70,7 @@ func (l *Line) burst() string {
 	case l.onlyISR():
 		return l.Reason()
 	case l.Source == timeline.FromWatch, l.Inferred():
-		return l.Name + causeOf(&l.Event)
+		return l.Name + l.Event.Reason()
 	}
 	return ""
 }

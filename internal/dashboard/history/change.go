@@ -87,16 +87,16 @@ func (c Change) Says() string {
 	}
 	switch c.effect {
 	case firstLeader, stateRead:
-		return "leader " + leaderText(c.To.Leader) + ", " + isr
+		return "leader " + timeline.LeaderText(c.To.Leader) + ", " + isr
 	case isrShrank:
-		return brokersText(followers(&c.Change)) + " left the " + isr
+		return timeline.BrokersText(followers(&c.Change)) + " left the " + isr
 	case isrGrew:
-		return brokersText(followers(&c.Change)) + " joined the " + isr
+		return timeline.BrokersText(followers(&c.Change)) + " joined the " + isr
 	case epochRaised:
 		return fmt.Sprintf("replicas %s, leader epoch %d → %d", list(c.Replicas), c.From.Epoch, c.To.Epoch)
 	case leaderLost, uncleanLeader, leaderBack, leaderMoved, effects:
 	}
-	return "leader " + leaderText(c.From.Leader) + " → " + leaderText(c.To.Leader) + ", " + isr
+	return "leader " + timeline.LeaderText(c.From.Leader) + " → " + timeline.LeaderText(c.To.Leader) + ", " + isr
 }
 
 // Why gives the rule behind the change, or "" for a state that was only read.
@@ -140,13 +140,6 @@ func followers(c *timeline.Change) []kafka.BrokerID {
 }
 
 func list(ids []kafka.BrokerID) string { return "[" + report.BrokerIDs(ids) + "]" }
-
-func leaderText(id kafka.BrokerID) string {
-	if id < 0 {
-		return "none"
-	}
-	return fmt.Sprint(id)
-}
 
 func sameMembers(a, b []kafka.BrokerID) bool {
 	return len(a) == len(b) && len(kafka.Without(a, b)) == 0

@@ -3,7 +3,6 @@ package history
 import (
 	"fmt"
 	"math"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -193,16 +191,5 @@ func TestNoFollowerIsBlamedForTheChangesOfOthers(t *testing.T) {
 		change("alter-partition", &all, timeline.State{Leader: 1, ISR: ids{1, 2}}), change("alter-partition", &all, timeline.State{Leader: 1, ISR: ids{1, 3}})...)})
 	if diff := cmp.Diff([]string{"a leader asked the controller to change an ISR → 2 ISRs shrank"}, sentences(New(ring), Filter{}, 1)); diff != "" {
 		t.Error(diff)
-	}
-}
-
-// A new event would otherwise appear under its name in Kafka's code.
-func TestEveryEventHasWords(t *testing.T) {
-	silent := map[string]bool{"Inspect": true, "Describe": true, "ListPartitionReassignments": true, "AllocateProducerIds": true, "ArmTopics": true}
-	for _, kind := range controller.EventTypes() {
-		e := timeline.Event{Name: reflect.Zero(kind).Interface().(events.Event).Name()}
-		if causes[e.Name].words == "" && !e.IsAnswer() && !silent[e.Name] {
-			t.Errorf("%s has no row in causes", e.Name)
-		}
 	}
 }

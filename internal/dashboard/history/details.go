@@ -47,13 +47,13 @@ func (l *Line) Failed() []timeline.Failure { return l.Failures[:min(len(l.Failur
 func (l *Line) Author() string {
 	switch {
 	case l.Seq == 0 && len(l.Brokers) > 0:
-		return "reported by " + brokersText(l.Brokers)
+		return "reported by " + timeline.BrokersText(l.Brokers)
 	case l.Epoch > 0 && l.Controller >= 0:
-		return fmt.Sprintf("%s, controller epoch %d", controllerText(&l.Event), l.Epoch)
+		return fmt.Sprintf("%s, controller epoch %d", timeline.ControllerText(l.Controller), l.Epoch)
 	case l.Epoch > 0:
 		return fmt.Sprintf("controller epoch %d", l.Epoch)
 	case l.Controller >= 0:
-		return controllerText(&l.Event)
+		return timeline.ControllerText(l.Controller)
 	}
 	return ""
 }

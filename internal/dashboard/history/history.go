@@ -64,7 +64,7 @@ func (c *Chronicle) History(tp kafka.TopicPartition, upTo uint64, replicas []kaf
 	for k := range c.ring.Back(upTo) {
 		t := allChanges(k, scope)
 		e := k.Event()
-		if left, joined := brokerChanges(&e); len(t.Examples)+len(left)+len(joined) > 0 || deletes(&e, tp.Topic) {
+		if left, joined := e.BrokerChanges(); len(t.Examples)+len(left)+len(joined) > 0 || deletes(&e, tp.Topic) {
 			lines = append(lines, newLine(e, t))
 		}
 	}
@@ -97,7 +97,7 @@ func downAtFirst(lines []*Line, replicas []kafka.BrokerID, downNow func(kafka.Br
 		down[id] = downNow(id)
 	}
 	for _, l := range slices.Backward(lines) {
-		left, joined := brokerChanges(&l.Event)
+		left, joined := l.BrokerChanges()
 		for _, id := range slices.Concat(joined, left) {
 			down[id] = !slices.Contains(left, id)
 		}
@@ -114,7 +114,7 @@ type builder struct {
 }
 
 func (b *builder) apply(l *Line) {
-	left, joined := brokerChanges(&l.Event)
+	left, joined := l.BrokerChanges()
 	for _, id := range slices.Concat(left, joined) {
 		b.down[id] = !slices.Contains(joined, id)
 	}

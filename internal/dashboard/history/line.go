@@ -10,6 +10,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+// Kind is a group of events that the timeline can be filtered by.
+type Kind struct{ Name, Title string }
+
+// Kinds returns the values of Filter.Kind.
+func Kinds() []Kind {
+	return []Kind{{"", "All changes"}, {"outage", "No leader"}, {"leader", "Leader changes"}, {"isr", "ISR changes"}, {"broker", "Brokers"}, {"topic", "Topics"},
+		{"reassignment", "Reassignments"}, {"controller", "Controller"}, {"error", "Errors"}, {"all", "Everything"}}
+}
+
 // Line is one line of the timeline: an event, or a burst of events that have the same cause.
 type Line struct {
 	timeline.Event // the newest; without its changes
@@ -68,12 +77,12 @@ func (l *Line) More() int {
 
 // onlyISR reports whether the line is about a leader that changed ISRs.
 func (l *Line) onlyISR() bool {
-	return causes[l.Name].kind == "isr" && l.Error == "" && l.total() > 0 && l.total() == l.counts[isrShrank]+l.counts[isrGrew]
+	return l.Subject() == "isr" && l.Error == "" && l.total() > 0 && l.total() == l.counts[isrShrank]+l.counts[isrGrew]
 }
 
 // is reports whether the line is of a Kind.
 func (l *Line) is(kind string) bool {
-	left, joined := brokerChanges(&l.Event)
+	left, joined := l.BrokerChanges()
 	switch kind {
 	case "all":
 		return true
@@ -88,7 +97,7 @@ func (l *Line) is(kind string) bool {
 	case "error":
 		return l.Tone() == "bad"
 	}
-	return !l.idle() && (causes[l.Name].kind == kind || kind == "broker" && len(left)+len(joined) > 0 ||
+	return !l.idle() && (l.Subject() == kind || kind == "broker" && len(left)+len(joined) > 0 ||
 		kind == "controller" && l.Resigned || kind == "topic" && len(l.topics("delete")) > 0)
 }
 
@@ -121,7 +130,7 @@ func (l *Line) idle() bool {
 func newLine(e timeline.Event, t tally) *Line {
 	l := &Line{Event: e, tally: t, Oldest: e.RingSeq, Events: 1, began: e.Time}
 	l.sides[min(e.Seq, 1)] = t.counts // only a leader's report has no Seq
-	if e.Name == timeline.ISRChangeEvent && !deduced(&e) && len(t.Examples) > 0 {
+	if e.Name == timeline.ISRChangeEvent && !e.Deduced() && len(t.Examples) > 0 {
 		l.report, l.reportOf = e.Because, t.Examples[0].Of()
 	}
 	return l

@@ -166,13 +166,13 @@ func (c *Chronicle) line(k *timeline.Kept, f Filter) (*Line, bool) {
 	if !f.Until.IsZero() && e.Time.After(f.Until) || !mayBe(f.Kind, &e, k.Election()) {
 		return nil, false
 	}
-	ofBroker := f.Broker == nil || slices.Contains(e.Brokers, *f.Broker) || e.Controller == *f.Broker && causes[e.Name].kind == "controller"
+	ofBroker := f.Broker == nil || slices.Contains(e.Brokers, *f.Broker) || e.Controller == *f.Broker && e.Subject() == "controller"
 	only := f.Broker
 	if ofBroker {
 		only = nil
 	}
 	t := c.tally(k, f.Scope, only)
-	kind := causes[e.Name].kind
+	kind := e.Subject()
 	inScope := f.Topic == "" || touches(&e, f.Scope) || f.Surroundings && (kind == "broker" || kind == "controller" || e.Resigned)
 	if len(t.Examples) == 0 && !(ofBroker && inScope) {
 		return nil, false

@@ -13,16 +13,16 @@ import (
 
 // Reason returns the first half of the sentence.
 func (l *Line) Reason() string {
-	if l.Name == "TopicChange" && l.counts[firstLeader] > 0 && !deduced(&l.Event) {
+	if l.Name == "TopicChange" && l.counts[firstLeader] > 0 && !l.Deduced() {
 		return "a topic was created"
 	} else if !l.onlyISR() || l.mixed {
-		return causeOf(&l.Event)
+		return l.Event.Reason()
 	}
 	c := &l.Examples[0]
 	if c.effect == isrShrank {
-		return brokersText(followers(&c.Change)) + " fell behind"
+		return timeline.BrokersText(followers(&c.Change)) + " fell behind"
 	}
-	return brokersText(followers(&c.Change)) + " caught up"
+	return timeline.BrokersText(followers(&c.Change)) + " caught up"
 }
 
 // Report returns the leader's own words about the newest ISR change, which say how far and how long a follower was behind.
@@ -51,21 +51,21 @@ func (l *Line) Effects() string {
 	if deleted := l.topics("delete"); len(deleted) > 0 && l.Source != timeline.FromWatch {
 		parts = append(parts, "deleted "+report.Names(deleted))
 	}
-	if refused(&l.Event) {
-		parts = append(parts, "ZooKeeper refused the writes of "+controllerText(&l.Event)+", because a newer one was elected")
+	if l.Fenced() {
+		parts = append(parts, "ZooKeeper refused the writes of "+timeline.ControllerText(l.Controller)+", because a newer one was elected")
 	} else if l.Error != "" {
 		parts = append(parts, "error: "+l.Error)
 	}
 	if l.Resigned {
-		parts = append(parts, controllerText(&l.Event)+" resigned")
+		parts = append(parts, timeline.ControllerText(l.Controller)+" resigned")
 	}
 	switch saved := l.topics("set"); {
 	case len(parts) > 0, l.Source == timeline.FromWatch:
 	case len(saved) > 0:
 		return "saved the replicas of " + report.Names(saved)
 	case len(l.Requests) > 0:
-		return "told " + brokersText(l.recipients())
-	case len(l.Writes) > 0 && causes[l.Name].kind != "controller": // an election's writes are routine
+		return "told " + timeline.BrokersText(l.recipients())
+	case len(l.Writes) > 0 && l.Subject() != "controller": // an election's writes are routine
 		return l.Writes[0].Op + " " + l.Writes[0].Path
 	}
 	return strings.Join(parts, "; ")
@@ -132,7 +132,7 @@ func (l *Line) Inferred() bool { return l.Cause != nil && l.Cause.Inferred }
 
 // Tone returns bad, warn, good or plain, for the style sheet.
 func (l *Line) Tone() string {
-	left, joined := brokerChanges(&l.Event)
+	left, joined := l.BrokerChanges()
 	switch {
 	case l.Error != "" || len(l.Failures) > 0:
 		return "bad"

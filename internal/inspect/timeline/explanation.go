@@ -93,7 +93,7 @@ func (x *Explanation) Print(w io.Writer, now time.Time) error {
 	line("rule", x.Rule)
 	line("written", x.writtenText())
 	if b := x.Before; b != nil {
-		line("before", leaderText(b.Leader)+" "+since(b)+": "+b.Because)
+		line("before", LeaderText(b.Leader)+" "+since(b)+": "+b.Because)
 	}
 	if x.ISR.Because != "" {
 		line("ISR", listText(x.ISR.Members)+" since "+clock(x.ISR.Since)+": "+x.ISR.Because)
@@ -118,7 +118,7 @@ func (x *Explanation) headline() string {
 	if x.Deleted != nil {
 		is, has = " was", " had"
 	}
-	text := x.Partition + is + " led by " + leaderText(x.Leader)
+	text := x.Partition + is + " led by " + LeaderText(x.Leader)
 	if x.Leader < 0 {
 		text = x.Partition + has + " no leader"
 	}

@@ -213,7 +213,7 @@ func (s *story) change(e *Event, c *Change) {
 	if c.Cause == statemachine.ReassignElection.String() && e.Source != FromImport { // the event only says that an ISR changed
 		s.brief = "a reassignment had its replicas in sync: " + s.brief
 	}
-	x.Because = fmt.Sprintf("%s, of %s, epoch %d", s.brief, controllerText(e.Controller), e.Epoch)
+	x.Because = fmt.Sprintf("%s, of %s, epoch %d", s.brief, ControllerText(e.Controller), e.Epoch)
 	if c.Cause == causeNew {
 		x.Before, s.brief = nil, "first leader of a new partition; "+e.title()
 	} else if c.Unclean {

@@ -29,7 +29,7 @@ func (r *roster) update(e *Event, now map[kafka.BrokerID]int64) {
 	note := func(what string, among map[kafka.BrokerID]int64, is func(kafka.BrokerID) bool) []kafka.BrokerID {
 		ids := slices.DeleteFunc(slices.Sorted(maps.Keys(among)), func(id kafka.BrokerID) bool { return !is(id) })
 		if len(ids) > 0 {
-			e.Brokers, notes = append(e.Brokers, ids...), append(notes, brokersText(ids)+" "+what)
+			e.Brokers, notes = append(e.Brokers, ids...), append(notes, BrokersText(ids)+" "+what)
 			return ids
 		}
 		return nil
@@ -40,7 +40,7 @@ func (r *roster) update(e *Event, now map[kafka.BrokerID]int64) {
 		note("restarted", now, func(id kafka.BrokerID) bool { return r.brokers[id] > 0 && now[id] > r.brokers[id] })
 	}
 	if e.Name != (events.BrokerChange{}).Name() {
-		notes = append(notes, controllerText(e.Controller)+" took over")
+		notes = append(notes, ControllerText(e.Controller)+" took over")
 	}
 	e.Because = strings.Join(notes, ", ")
 	*r = roster{now, e.Epoch, e.Time}

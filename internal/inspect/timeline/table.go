@@ -61,7 +61,7 @@ func (t *Table) heading(w io.Writer, e *Event) {
 	} else if e.Seq > 0 {
 		run = "run " + e.Run
 		if e.Controller != unknown && e.Source != FromForm1 {
-			run += " of " + controllerText(e.Controller)
+			run += " of " + ControllerText(e.Controller)
 		}
 	}
 	if day != t.day || run != t.run {

@@ -77,7 +77,7 @@ func writerText(epoch int32, holder, current zkpaths.Node) string {
 		text += fmt.Sprintf(", whose holder is not stored; now it is epoch %d", now)
 	}
 	if node, err := zkpaths.DecodeController(holder.Data); err == nil {
-		text += ", held by " + controllerText(node.Broker)
+		text += ", held by " + ControllerText(node.Broker)
 	}
 	return text
 }

@@ -30,21 +30,24 @@ func idWords(ids []kafka.BrokerID) []string {
 
 func listText(ids []kafka.BrokerID) string { return "[" + strings.Join(idWords(ids), ",") + "]" }
 
-func brokersText(ids []kafka.BrokerID) string {
+// BrokersText returns "broker 1" or "brokers 1, 2".
+func BrokersText(ids []kafka.BrokerID) string {
 	if len(ids) == 1 {
 		return fmt.Sprintf("broker %d", ids[0])
 	}
 	return "brokers " + report.Names(idWords(ids))
 }
 
-func leaderText(id kafka.BrokerID) string {
+// LeaderText returns a leader's id, or "none".
+func LeaderText(id kafka.BrokerID) string {
 	if id < 0 {
 		return "none"
 	}
 	return strconv.Itoa(int(id))
 }
 
-func controllerText(id kafka.BrokerID) string {
+// ControllerText returns "controller 1", or "the controller" if the id is unknown.
+func ControllerText(id kafka.BrokerID) string {
 	if id == unknown {
 		return "the controller"
 	}
@@ -109,15 +112,15 @@ func (e *Event) title() string {
 	case e.Zxid != "":
 		return fmt.Sprintf("transaction %s, %s", e.Zxid, e.Name)
 	case e.Seq == 0:
-		return "reported by " + brokersText(e.Brokers)
+		return "reported by " + BrokersText(e.Brokers)
 	}
 	return fmt.Sprintf("event %d, %s", e.Seq, e.Name)
 }
 
 func (c *Change) text() string {
-	leader, isr := leaderText(c.To.Leader), listText(c.To.ISR)
+	leader, isr := LeaderText(c.To.Leader), listText(c.To.ISR)
 	if c.From != nil && c.From.Leader != c.To.Leader {
-		leader = leaderText(c.From.Leader) + " -> " + leader
+		leader = LeaderText(c.From.Leader) + " -> " + leader
 	}
 	if c.From != nil && !slices.Equal(c.From.ISR, c.To.ISR) {
 		isr = listText(c.From.ISR) + " -> " + isr

@@ -12,6 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/listeners"
@@ -178,23 +179,7 @@ func (r *rehearsal) step(batch []events.Event, why *cause.Cause) {
 	r.deliver()
 	r.expandISRs()
 	if r.opts.Steps {
-		r.current.Cause = describeCause(why)
+		r.current.Cause = timeline.BriefTrigger(why)
 		r.report.StepList = append(r.report.StepList, r.current)
 	}
-}
-
-func describeCause(c *cause.Cause) string {
-	switch {
-	case c == nil || c.Own:
-		return "queued by the controller"
-	case c.Notice != "":
-		return "watch on " + c.Path
-	case c.Request != "":
-		return "request " + c.Request
-	case c.Answer != "":
-		return fmt.Sprint("response of broker ", c.From)
-	case c.Timer != "":
-		return "timer of " + c.Timer
-	}
-	return c.Process
 }

@@ -1,0 +1,42 @@
+package timeline
+
+import "github.com/zkcontroller/zkcontroller/zkpaths"
+
+// byName has, for each of Kafka's event names, its subject and what must have happened.
+var byName = map[string]struct{ subject, words string }{
+	"Startup":                            {"controller", "a candidate for controller started"},
+	"ControllerChange":                   {"controller", "/controller changed"},
+	"Reelect":                            {"controller", "/controller was deleted"},
+	"Clearance":                          {"controller", "a candidate for controller checked the brokers' settings"},
+	"Expire":                             {"controller", "a controller's session ended"},
+	"ShutdownEventThread":                {"controller", "a controller is shutting down"},
+	"BrokerChange":                       {"broker", "the registered brokers changed"},
+	"BrokerModifications":                {"broker", "a broker changed its registration"},
+	"ControlledShutdown":                 {"broker", "a broker asked for a controlled shutdown"},
+	"LogDirEventNotification":            {"broker", "a broker reported a failed log directory"},
+	"TopicChange":                        {"topic", "the list of topics changed"},
+	"CreateTopics":                       {"topic", "a client asked for a new topic"},
+	"PartitionModifications":             {"topic", "a topic's znode changed"},
+	"CreatePartitions":                   {"topic", "a client asked for more partitions"},
+	"TopicDeletion":                      {"topic", "a topic is marked for deletion"},
+	"DeleteTopics":                       {"topic", "a client asked to delete a topic"},
+	"DeletionLingerOver":                 {"topic", "a deleted topic had lingered long enough"},
+	"DeletionRetry":                      {"topic", "a deletion was tried again"},
+	"ConfigChange":                       {"topic", "a configuration changed"},
+	"FlushTopics":                        {"reassignment", "changed assignments were due to be saved"},
+	"ZkPartitionReassignment":            {"reassignment", zkpaths.ReassignPartitions + " was written"},
+	"ApiPartitionReassignment":           {"reassignment", "a client asked for a reassignment"},
+	"PartitionReassignmentIsrChange":     {"reassignment", "the ISR of a moving partition changed"},
+	"FenceTimeout":                       {"reassignment", "a broker did not confirm a step of a reassignment in time"},
+	"ConfirmTimeout":                     {"broker", "a broker did not confirm a request in time"},
+	"ReplicaLeaderElection":              {"leader", "an election was requested"},
+	"AutoPreferredReplicaLeaderElection": {"leader", "the automatic leader rebalance ran"},
+	"UncleanLeaderElectionEnable":        {"leader", "unclean elections were enabled"},
+	"TopicUncleanLeaderElectionEnable":   {"leader", "unclean elections were enabled for a topic"},
+	"IsrChangeNotification":              {"isr", "a leader announced its ISR changes to the controller"},
+	"AlterPartitionReceived":             {"isr", "a leader asked the controller to change an ISR"},
+	ISRChangeEvent:                       {"isr", "a leader changed an ISR"},
+}
+
+// Subject returns what the event is about: controller, broker, topic, reassignment, leader, isr or "".
+func (e *Event) Subject() string { return byName[e.Name].subject }
