@@ -3,7 +3,6 @@ package history
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
@@ -103,7 +102,7 @@ func (c Change) Says() string {
 func (c Change) Why() string {
 	switch {
 	case c.MovesLeader():
-		_, rule, _ := strings.Cut(c.RuleText(), ": ") // without the strategy's name
+		_, rule := c.LeaderRule()
 		if c.effect == leaderLost || c.effect == uncleanLeader || rule == "" {
 			return rule
 		}

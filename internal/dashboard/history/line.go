@@ -130,8 +130,8 @@ func (l *Line) idle() bool {
 func newLine(e timeline.Event, t tally) *Line {
 	l := &Line{Event: e, tally: t, Oldest: e.RingSeq, Events: 1, began: e.Time}
 	l.sides[min(e.Seq, 1)] = t.counts // only a leader's report has no Seq
-	if e.Name == timeline.ISRChangeEvent && !e.Deduced() && len(t.Examples) > 0 {
-		l.report, l.reportOf = e.Because, t.Examples[0].Of()
+	if report := e.LeaderReport(); report != "" && len(t.Examples) > 0 {
+		l.report, l.reportOf = report, t.Examples[0].Of()
 	}
 	return l
 }

@@ -27,11 +27,10 @@ func (l *Line) Reason() string {
 
 // Report returns the leader's own words about the newest ISR change, which say how far and how long a follower was behind.
 func (l *Line) Report() string {
-	report := strings.ReplaceAll(l.report, "LEO", "log end offset")
-	if report != "" && l.total() > 1 {
-		return "in " + l.reportOf + ", " + report
+	if l.report != "" && l.total() > 1 {
+		return "in " + l.reportOf + ", " + l.report
 	}
-	return report
+	return l.report
 }
 
 // Lost returns how many partitions lost their leader.

@@ -36,7 +36,7 @@ func (r *round) event(why infer.Trigger, epoch int32, at infer.Stamp) *timeline.
 		return e
 	}
 	// A deletion was given the time at which it was seen, which may be later than what followed from it.
-	e := &timeline.Event{Name: key.name, Because: key.because, Epoch: epoch, Controller: kafka.NoController,
+	e := &timeline.Event{Name: key.name, Because: key.because, Summary: why.Summary, Epoch: epoch, Controller: kafka.NoController,
 		Time: time.UnixMilli(max(at.Millis, why.At.Millis))}
 	if id, ok := r.holders[epoch]; ok {
 		e.Controller = id

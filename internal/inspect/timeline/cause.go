@@ -3,79 +3,138 @@ package timeline
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// Deduced reports whether the event was made from znodes, not by the controller.
-func (e *Event) Deduced() bool {
-	return e.Source == FromWatch || e.Source == FromImport
+// This file puts causes into words, for every command and page. A cause has up to three parts:
+//
+//   - what happened in the cluster, such as "broker 1 left" (Reason);
+//   - how the controller learned of it, such as "children of /brokers/ids changed" (Trigger);
+//   - what that meant for one partition, such as an unclean election (ReasonFor).
+//
+// Event.Because joins the first two.
+
+// Prefixes of the cause of one partition's change.
+const (
+	reassignmentPrefix = "a reassignment had its replicas in sync: "
+	uncleanPrefix      = "unclean election; "
+	preferredPrefix    = "preferred election; "
+)
+
+// addCause fills in Because for a controller's event, and Brokers if it handled an answer.
+func (e *Event) addCause() {
+	e.Because = join(": ", e.whatHappened(""), e.Trigger())
+	if e.Cause != nil && e.Cause.Answer != "" {
+		e.Brokers = []kafka.BrokerID{brokerIn(e.Cause.From)}
+	}
 }
 
-// Reason says why an event happened, without the machinery of watches and queues.
+// Reason says why the event happened, without the machinery of watches and queues.
 func (e *Event) Reason() string {
-	// A broker leaves and joins ISRs, too.
-	return comingAndGoing.ReplaceAllString(plainCause(e), "$1 the cluster$2")
-}
-
-var (
-	comingAndGoing = regexp.MustCompile(`(\d (?:left|joined))([,:]|$)`)
-	inferenceNote  = regexp.MustCompile(`( \S+ earlier)?( \(inferred\))?$`)
-)
-
-func plainCause(e *Event) string {
-	trigger := e.Trigger()
-	switch own := strings.TrimSuffix(strings.TrimSuffix(e.Because, trigger), ": "); {
-	case e.Source == FromImport && strings.HasPrefix(e.Because, "session "):
-		return importedWrite(e)
-	case e.Deduced():
-		return strings.Replace(inferenceNote.ReplaceAllString(e.Because, ""), "its registration ended with its session", "its ZooKeeper session ended", 1)
-	case own != "":
-		return own
-	case e.IsAnswer() && len(e.Brokers) > 0:
-		return fmt.Sprintf("broker %d answered %s", e.Brokers[0], strings.TrimPrefix(strings.TrimSuffix(e.Name, "ResponseReceived"), "TopicDeletion"))
-	}
-	return cmp.Or(byName[e.Name].words, trigger, e.Name)
-}
-
-// importedWrite words a transaction that nothing in ZooKeeper's log led to.
-func importedWrite(e *Event) string {
-	left, joined := e.BrokerChanges()
 	switch {
-	case len(left) > 0:
-		return BrokersText(left) + " left"
-	case len(joined) > 0:
-		return BrokersText(joined) + " joined"
-	case e.Name == "SessionEnd":
-		return e.Because + " ended"
+	case e.Deduced():
+		return cmp.Or(e.Summary, e.Because)
+	case e.Name == ISRChangeEvent && e.Because != "": // the leader's own words
+		return e.Because
+	case e.IsAnswer() && len(e.Brokers) > 0:
+		request := strings.TrimPrefix(strings.TrimSuffix(e.Name, "ResponseReceived"), "TopicDeletion")
+		return fmt.Sprintf("broker %d answered %s", e.Brokers[0], request)
 	}
-	return e.Because + " wrote"
+	return cmp.Or(e.whatHappened(theCluster), byName[e.Name].words, e.Trigger(), e.Name)
 }
 
-// BrokerChanges returns the brokers whose registration an event found gone or new.
-func (e *Event) BrokerChanges() (left, joined []kafka.BrokerID) {
-	left, joined = slices.Clone(e.Left), slices.Clone(e.Joined)
-	for _, w := range e.Writes {
-		if id, ok := zkpaths.ParseBrokerPath(w.Path); ok && w.Op == "delete" {
-			left = append(left, id)
-		} else if ok && w.Op != "set" {
-			joined = append(joined, id)
+// ReasonFor is Reason for one of the event's decisions.
+func (e *Event) ReasonFor(d *controller.Decision) string {
+	reason := e.Reason()
+	switch {
+	case d.Cause == statemachine.PreferredElection.String():
+		reason = preferredPrefix + reason
+	case d.Cause == statemachine.ReassignElection.String(),
+		d.Cause == causeOffline && e.Subject() == "isr": // the grown ISR let the old replicas go
+		reason = reassignmentPrefix + reason
+	case e.Name == events.LeaderAndISRResponse{}.Name() && d.Before.Leader != kafka.NoLeader:
+		// Only KAFKA_STORAGE_ERROR in this answer makes the controller change a partition.
+		failed := []kafka.BrokerID{d.Before.Leader}
+		if d.After.Leader == d.Before.Leader {
+			failed = kafka.Without(d.Before.ISR, d.After.ISR)
 		}
+		reason = "the log directory of " + BrokersText(failed) + " failed"
 	}
-	return left, joined
+	if d.Unclean {
+		return uncleanPrefix + reason
+	}
+	return reason
 }
 
-// Fenced reports whether ZooKeeper refused the event's writes because another controller had been elected.
-func (e *Event) Fenced() bool {
-	return strings.Contains(e.Error, zkpaths.ErrControllerMoved.Error())
+// theCluster follows "left" and "joined" where no znode is named, because a broker leaves and joins ISRs, too.
+const theCluster = " the cluster"
+
+// whatHappened returns what a controller's event knows beyond its name and trigger, or "".
+// place is theCluster or "".
+func (e *Event) whatHappened(place string) string {
+	switch {
+	case e.isPeriodic():
+		return byName[e.Name].words
+	case e.Name == events.ControlledShutdown{}.Name() && len(e.Brokers) > 0:
+		return fmt.Sprintf("broker %d is shutting down", e.Brokers[0])
+	case e.Name != events.BrokerChange{}.Name() && !e.TookOver:
+		return ""
+	}
+	restarted := kafka.Without(e.Brokers, slices.Concat(e.Left, e.Joined))
+	text := join(", ", brokersDid(e.Left, "left"+place), brokersDid(e.Joined, "joined"+place), brokersDid(restarted, "restarted"))
+	if e.TookOver {
+		return join(", ", text, ControllerText(e.Controller)+" took over")
+	}
+	return text
 }
 
-// BriefTrigger is Trigger for a rehearsal.
+func brokersDid(ids []kafka.BrokerID, what string) string {
+	if len(ids) == 0 {
+		return ""
+	}
+	return BrokersText(ids) + " " + what
+}
+
+// BrokerLeft returns Because and Summary for an event that was deduced from the end of a broker's registration.
+func BrokerLeft(id kafka.BrokerID, sessionEnded bool) (because, summary string) {
+	left := fmt.Sprintf("broker %d left", id)
+	if sessionEnded {
+		return left + ": its registration ended with its session", left + theCluster + ": its ZooKeeper session ended"
+	}
+	const deleted = ": its registration was deleted"
+	return left + deleted, left + theCluster + deleted
+}
+
+// Trigger returns the notice, request, answer or timer that queued the event, in words.
+func (e *Event) Trigger() string {
+	switch c := e.Cause; {
+	case c == nil:
+		return ""
+	case c.Notice == "children":
+		return "children of " + c.Path + " changed"
+	case c.Notice == "data":
+		return c.Path + " changed"
+	case c.Notice != "":
+		return c.Path + " was " + c.Notice
+	case c.Request != "":
+		return fmt.Sprintf("request %s from %v", c.Request, c.From)
+	case c.Answer != "":
+		return fmt.Sprintf("broker %d answered the %s of event %d", brokerIn(c.From), c.Answer, c.ToSeq)
+	case c.Timer != "":
+		return fmt.Sprintf("a timer of %s set by event %d", c.Timer, c.SetBy)
+	case c.Own:
+		return fmt.Sprintf("queued by event %d", c.SetBy)
+	}
+	return e.Cause.Process
+}
+
+// BriefTrigger is Trigger for a rehearsal, whose steps have neither real addresses nor links to earlier events.
 func BriefTrigger(c *controller.Cause) string {
 	switch {
 	case c == nil || c.Own:

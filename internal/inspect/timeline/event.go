@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Kinds of sources.
@@ -54,7 +55,7 @@ type Event struct {
 	Epoch      int32             `json:"controller_epoch,omitempty"`
 	Cause      *controller.Cause `json:"cause,omitempty"`
 	Because    string            `json:"because"`
-	Brokers    []kafka.BrokerID  `json:"brokers,omitempty"` // that joined, left, asked or answered
+	Brokers    []kafka.BrokerID  `json:"brokers,omitempty"` // that joined, left, restarted, asked or answered
 	Left       []kafka.BrokerID  `json:"left,omitempty"`
 	Joined     []kafka.BrokerID  `json:"joined,omitempty"`
 	Reads      []Read            `json:"reads,omitempty"` // the first few
@@ -64,8 +65,12 @@ type Event struct {
 	Failures   []Failure         `json:"failures,omitempty"`
 	Error      string            `json:"error,omitempty"`
 	Resigned   bool              `json:"resigned,omitempty"` // the controller gave up its role in this event
+	TookOver   bool              `json:"-"`                  // it won its election in this event
 	Omitted    int               `json:"omitted_changes,omitempty"`
 	Changes    []Change          `json:"changes,omitempty"`
+
+	// Summary is what Reason returns for a deduced event, if that differs from Because.
+	Summary string `json:"-"`
 }
 
 // Change is a new content of a partition's state znode. See controller.Decision for the reason's fields.
@@ -179,4 +184,20 @@ func (e *Event) idle() bool {
 func inOrder(all []Event) []Event {
 	slices.SortStableFunc(all, func(a, b Event) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.Seq, b.Seq)) })
 	return slices.CompactFunc(all, func(a, b Event) bool { return a.Seq > 0 && a.Seq == b.Seq && a.Run == b.Run && a.Time.Equal(b.Time) })
+}
+
+// Deduced reports whether the event was made from znodes, not by the controller.
+func (e *Event) Deduced() bool { return e.Source == FromWatch || e.Source == FromImport }
+
+// BrokerChanges returns the brokers whose registration the event found gone or new.
+func (e *Event) BrokerChanges() (left, joined []kafka.BrokerID) {
+	left, joined = slices.Clone(e.Left), slices.Clone(e.Joined)
+	for _, w := range e.Writes {
+		if id, ok := zkpaths.ParseBrokerPath(w.Path); ok && w.Op == "delete" {
+			left = append(left, id)
+		} else if ok && w.Op != "set" {
+			joined = append(joined, id)
+		}
+	}
+	return left, joined
 }

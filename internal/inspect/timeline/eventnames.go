@@ -30,7 +30,7 @@ var byName = map[string]struct{ subject, words string }{
 	"FenceTimeout":                       {"reassignment", "a broker did not confirm a step of a reassignment in time"},
 	"ConfirmTimeout":                     {"broker", "a broker did not confirm a request in time"},
 	"ReplicaLeaderElection":              {"leader", "an election was requested"},
-	"AutoPreferredReplicaLeaderElection": {"leader", "the automatic leader rebalance ran"},
+	"AutoPreferredReplicaLeaderElection": {"leader", "the automatic leader rebalance"},
 	"UncleanLeaderElectionEnable":        {"leader", "unclean elections were enabled"},
 	"TopicUncleanLeaderElectionEnable":   {"leader", "unclean elections were enabled for a topic"},
 	"IsrChangeNotification":              {"isr", "a leader announced its ISR changes to the controller"},

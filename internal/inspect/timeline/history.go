@@ -211,16 +211,17 @@ func (s *story) change(e *Event, c *Change) {
 	x := s.now
 	s.brief = s.history.because(e)
 	if c.Cause == statemachine.ReassignElection.String() && e.Source != FromImport { // the event only says that an ISR changed
-		s.brief = "a reassignment had its replicas in sync: " + s.brief
+		s.brief = reassignmentPrefix + s.brief
 	}
 	x.Because = fmt.Sprintf("%s, of %s, epoch %d", s.brief, ControllerText(e.Controller), e.Epoch)
 	if c.Cause == causeNew {
 		x.Before, s.brief = nil, "first leader of a new partition; "+e.title()
 	} else if c.Unclean {
-		s.brief = "unclean election; " + s.brief
+		s.brief = uncleanPrefix + s.brief
 	}
 	x.Earlier, x.Inferred, x.Event = false, e.Source == FromImport, fmt.Sprintf("%s:%d", e.Run, e.Seq)
-	x.Rule, x.Unclean, x.Told = c.RuleText(), c.Unclean, recipients(e.Requests)
+	rule, applied := c.LeaderRule()
+	x.Rule, x.Unclean, x.Told = join(": ", rule, applied), c.Unclean, recipients(e.Requests)
 	if x.Leader < 0 && e.Name == (events.TopicDeletion{}).Name() {
 		x.Rule = c.Cause + ": all replicas are taken offline when their topic is deleted"
 	}

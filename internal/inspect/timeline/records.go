@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -57,11 +56,8 @@ func (c *converter) event(rec *eventlog.Event) Event {
 	addReads(&e, rec.Reads)
 	addWrites(&e, rec.Writes)
 	e.Resigned, c.active[e.Run] = c.active[e.Run] && !rec.Active, rec.Active
-	if t := rec.Txn; t != nil {
-		e.Source, e.Zxid, e.Controller, e.Because, e.Brokers = FromImport, t.Zxid, t.Controller, t.Because, t.Brokers
-		if e.Cause != nil && e.Cause.Inferred {
-			e.Because += " (inferred)"
-		}
+	if rec.Txn != nil {
+		e.addTransaction(rec.Txn)
 		return e
 	}
 	if listsBrokers(&rec.Record, c.roster.epoch) {
@@ -167,9 +163,6 @@ func addAbout(e *Event, about any) {
 	fields, _ := about.(map[string]any)
 	if id := brokerIn(fields["Broker"]); id != unknown {
 		e.Brokers = append(e.Brokers, id)
-		if e.Name == (events.ControlledShutdown{}).Name() {
-			e.Because = fmt.Sprintf("broker %d is shutting down", id)
-		}
 	}
 	if code, _ := fields["Error"].(float64); code != 0 {
 		e.Error = join("; ", e.Error, kafka.ErrorCode(code).String())

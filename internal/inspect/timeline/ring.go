@@ -55,7 +55,7 @@ func (r *Ring) put(k *Kept, election bool) (seq uint64) {
 	const fixed, perRow = 640, 56 // a Kept with its Cause; a Request, Read, Write or Failure
 	e := &k.event
 	k.election = election
-	k.bytes = fixed + k.changes.bytes + perRow*len(e.Requests) + 8*len(e.Brokers) + len(e.Because) + len(e.Error)
+	k.bytes = fixed + k.changes.bytes + perRow*len(e.Requests) + 8*len(e.Brokers) + len(e.Because) + len(e.Summary) + len(e.Error)
 	for _, read := range e.Reads {
 		k.bytes += perRow + len(read.Path)
 	}

@@ -3,7 +3,6 @@ package timeline
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
@@ -25,23 +24,20 @@ func listsBrokers(rec *controller.Record, epoch int32) bool {
 
 // update notes in e how the brokers and the controller have changed.
 func (r *roster) update(e *Event, now map[kafka.BrokerID]int64) {
-	var notes []string
-	note := func(what string, among map[kafka.BrokerID]int64, is func(kafka.BrokerID) bool) []kafka.BrokerID {
-		ids := slices.DeleteFunc(slices.Sorted(maps.Keys(among)), func(id kafka.BrokerID) bool { return !is(id) })
-		if len(ids) > 0 {
-			e.Brokers, notes = append(e.Brokers, ids...), append(notes, BrokersText(ids)+" "+what)
-			return ids
+	note := func(among map[kafka.BrokerID]int64, is func(kafka.BrokerID) bool) (ids []kafka.BrokerID) {
+		for _, id := range slices.Sorted(maps.Keys(among)) {
+			if is(id) {
+				ids = append(ids, id)
+			}
 		}
-		return nil
+		e.Brokers = append(e.Brokers, ids...)
+		return ids
 	}
 	if r.brokers != nil && !e.Time.Before(r.at) && (e.Epoch == r.epoch || e.Epoch == r.epoch+1) {
-		e.Left = note("left", r.brokers, func(id kafka.BrokerID) bool { _, ok := now[id]; return !ok })
-		e.Joined = note("joined", now, func(id kafka.BrokerID) bool { _, ok := r.brokers[id]; return !ok })
-		note("restarted", now, func(id kafka.BrokerID) bool { return r.brokers[id] > 0 && now[id] > r.brokers[id] })
+		e.Left = note(r.brokers, func(id kafka.BrokerID) bool { _, ok := now[id]; return !ok })
+		e.Joined = note(now, func(id kafka.BrokerID) bool { _, ok := r.brokers[id]; return !ok })
+		note(now, func(id kafka.BrokerID) bool { return r.brokers[id] > 0 && now[id] > r.brokers[id] }) // restarted
 	}
-	if e.Name != (events.BrokerChange{}).Name() {
-		notes = append(notes, ControllerText(e.Controller)+" took over")
-	}
-	e.Because = strings.Join(notes, ", ")
+	e.TookOver = e.Name != events.BrokerChange{}.Name()
 	*r = roster{now, e.Epoch, e.Time}
 }

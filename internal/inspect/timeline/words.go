@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -48,32 +47,10 @@ func LeaderText(id kafka.BrokerID) string {
 
 // ControllerText returns "controller 1", or "the controller" if the id is unknown.
 func ControllerText(id kafka.BrokerID) string {
-	if id == unknown {
+	if id < 0 {
 		return "the controller"
 	}
 	return fmt.Sprintf("controller %d", id)
-}
-
-func causeText(c *controller.Cause) string {
-	switch {
-	case c == nil:
-		return ""
-	case c.Notice == "children":
-		return "children of " + c.Path + " changed"
-	case c.Notice == "data":
-		return c.Path + " changed"
-	case c.Notice != "":
-		return c.Path + " was " + c.Notice
-	case c.Request != "":
-		return fmt.Sprintf("request %s from %v", c.Request, c.From)
-	case c.Answer != "":
-		return fmt.Sprintf("broker %d answered the %s of event %d", brokerIn(c.From), c.Answer, c.ToSeq)
-	case c.Timer != "":
-		return fmt.Sprintf("a timer of %s set by event %d", c.Timer, c.SetBy)
-	case c.Own:
-		return fmt.Sprintf("queued by event %d", c.SetBy)
-	}
-	return c.Process
 }
 
 // brokerIn returns the id in a value that may have been decoded from JSON, or unknown.
@@ -88,20 +65,6 @@ func brokerIn(v any) kafka.BrokerID {
 	}
 	return unknown
 }
-
-// addCause completes Because and Brokers from the event's cause.
-func (e *Event) addCause() {
-	if e.isPeriodic() {
-		e.Because = "the automatic leader rebalance"
-	}
-	e.Because = join(": ", e.Because, causeText(e.Cause))
-	if e.Cause != nil && e.Cause.Answer != "" {
-		e.Brokers = []kafka.BrokerID{brokerIn(e.Cause.From)}
-	}
-}
-
-// Trigger returns the notice, request, answer or timer that queued the event, in words.
-func (e *Event) Trigger() string { return causeText(e.Cause) }
 
 // Told returns who was sent which requests, in words, or "".
 func (e *Event) Told() string { return toldText(recipients(e.Requests)) }
@@ -135,8 +98,8 @@ func (c *Change) text() string {
 	return fmt.Sprintf("%s: leader %s, ISR %s (%s)", c.Name(), leader, isr, cause)
 }
 
-// RuleText describes the rule that chose the leader.
-func (c *Change) RuleText() string {
+// LeaderRule returns the name of the rule that chose the leader, and how it applied to this partition.
+func (c *Change) LeaderRule() (name, text string) {
 	replicas, isr := "the replica list", "the ISR"
 	if len(c.Replicas) > 0 {
 		replicas = listText(c.Replicas)
@@ -144,7 +107,7 @@ func (c *Change) RuleText() string {
 	if c.From != nil {
 		isr += " " + listText(c.From.ISR)
 	}
-	name, text := c.Cause, ""
+	name = c.Cause
 	switch {
 	case c.Unclean:
 		name, text = "unclean", isr+" had no live member and was passed over, so records may be lost"
@@ -161,7 +124,7 @@ func (c *Change) RuleText() string {
 	case strings.HasPrefix(name, statemachine.OfflineElection.String()):
 		text = "the first in " + replicas + " that is live and in " + isr
 	}
-	return join(": ", name, text, c.Chosen)
+	return name, join(": ", text, c.Chosen)
 }
 
 // recipients groups requests by kind.

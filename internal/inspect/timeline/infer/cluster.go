@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -162,15 +163,14 @@ func (c *Cluster) applyBroker(w Write) (why Trigger) {
 		return why
 	}
 	b := c.brokers[id]
-	switch b.registered = w.Op == Create; {
-	case b.registered:
+	b.registered = w.Op == Create
+	if b.registered {
 		why = w.Fires(zkpaths.NodeChildrenChanged, zkpaths.BrokerIDs, "broker %d registered", id)
 		b.joined = why
-	case w.Expired:
-		why = w.Fires(zkpaths.NodeChildrenChanged, zkpaths.BrokerIDs, "broker %d left: its registration ended with its session", id)
-		b.left = why
-	default:
-		why = w.Fires(zkpaths.NodeChildrenChanged, zkpaths.BrokerIDs, "broker %d left: its registration was deleted", id)
+	} else {
+		text, summary := timeline.BrokerLeft(id, w.Expired)
+		why = w.Fires(zkpaths.NodeChildrenChanged, zkpaths.BrokerIDs, "%s", text)
+		why.Summary = summary
 		b.left = why
 	}
 	c.brokers[id] = b

@@ -30,6 +30,7 @@ type Stamp struct{ Zxid, Millis int64 }
 // Trigger is something that makes a controller act. The zero value is an unknown cause.
 type Trigger struct {
 	Event, Text  string
+	Summary      string // see timeline.Event
 	Notice, Path string // of the watch, if there is one
 	At           Stamp
 }
