@@ -107,11 +107,11 @@ func (c Change) Why() string {
 			return rule
 		}
 		return "the leader is " + rule
-	case c.Cause == "replica-offline":
+	case c.Cause == timeline.CauseReplicaOffline:
 		return "a replica that is offline or being removed leaves the ISR"
-	case c.Cause == "epoch-bump":
+	case c.Cause == timeline.CauseEpochBump:
 		return "a new leader epoch makes the brokers act on a changed assignment"
-	case c.Cause == "alter-partition", c.Cause == timeline.ByLeader:
+	case c.Cause == timeline.CauseAlterPartition, c.Cause == timeline.ByLeader:
 		return "the leader decides which followers are in sync"
 	}
 	return ""

@@ -56,7 +56,7 @@ func (e *Event) ReasonFor(d *controller.Decision) string {
 	case d.Cause == statemachine.PreferredElection.String():
 		reason = preferredPrefix + reason
 	case d.Cause == statemachine.ReassignElection.String(),
-		d.Cause == causeOffline && e.Subject() == "isr": // the grown ISR let the old replicas go
+		d.Cause == CauseReplicaOffline && e.Subject() == "isr": // the grown ISR let the old replicas go
 		reason = reassignmentPrefix + reason
 	case e.Name == events.LeaderAndISRResponse{}.Name() && d.Before.Leader != kafka.NoLeader:
 		// Only KAFKA_STORAGE_ERROR in this answer makes the controller change a partition.

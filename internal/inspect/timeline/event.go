@@ -31,11 +31,12 @@ const (
 	ByLeader = "leader" // the leader changed the ISR
 )
 
+// Causes of a controller.Decision that are not the name of an election strategy.
 const (
-	causeNew     = "new"
-	causeOffline = "replica-offline"
-	causeAsked   = "alter-partition"
-	causeBump    = "epoch-bump"
+	CauseNew            = "new"
+	CauseReplicaOffline = "replica-offline"
+	CauseAlterPartition = "alter-partition"
+	CauseEpochBump      = "epoch-bump"
 )
 
 // unknown stands for an id, an epoch or a version that the source does not have.
@@ -142,14 +143,14 @@ func (c *Change) Name() kafka.TopicPartition {
 
 // MovesLeader reports whether the partition got its first leader, another one or none.
 func (c *Change) MovesLeader() bool {
-	return c.Cause == causeNew || c.From != nil && c.From.Leader != c.To.Leader
+	return c.Cause == CauseNew || c.From != nil && c.From.Leader != c.To.Leader
 }
 
 // changeOf shares the slices of d.
 func changeOf(d *controller.Decision) Change {
 	c := Change{Topic: d.Topic, Partition: d.Partition, Replicas: d.Replicas, To: stateOf(d.After),
 		Cause: d.Cause, Chosen: d.Chosen, Rule: d.Rule, Unclean: d.Unclean}
-	if d.Cause != causeNew && d.Cause != Seen {
+	if d.Cause != CauseNew && d.Cause != Seen {
 		c.From = new(stateOf(d.Before))
 	}
 	return c

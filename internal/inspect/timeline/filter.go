@@ -58,10 +58,10 @@ func (s Scope) narrow(e *Event) bool {
 
 // implies reports whether a request whose partitions are not listed presumably carries a change of its event.
 func (r Request) implies(c Change) bool {
-	removed := c.Cause == causeOffline && c.From != nil && slices.Contains(c.From.ISR, r.To) && (c.To.Leader < 0 || !slices.Contains(c.To.ISR, r.To))
+	removed := c.Cause == CauseReplicaOffline && c.From != nil && slices.Contains(c.From.ISR, r.To) && (c.To.Leader < 0 || !slices.Contains(c.To.ISR, r.To))
 	switch r.Kind {
 	case control.LeaderAndISRKey.String():
-		return slices.Contains(c.Replicas, r.To) && !removed && c.Cause != causeAsked
+		return slices.Contains(c.Replicas, r.To) && !removed && c.Cause != CauseAlterPartition
 	case control.StopReplicaKey.String():
 		return removed
 	}

@@ -60,7 +60,7 @@ func (c *converter) oldChanges(rec *eventlog.Event, read []Change) (changes []Ch
 			from, known = c.states[change.Name()]
 		}
 		if w.Op == "create" {
-			change.Cause = causeNew
+			change.Cause = CauseNew
 		} else if known && from.Version == w.Version-1 {
 			change.From, change.Cause = &from, oldCause(from, change.To, strategies[version{name, w.Version}])
 			change.Unclean = change.To.Leader >= 0 && !slices.Contains(from.ISR, change.To.Leader)
@@ -74,11 +74,11 @@ func (c *converter) oldChanges(rec *eventlog.Event, read []Change) (changes []Ch
 func oldCause(from, to State, strategy string) string {
 	switch {
 	case from.Epoch == to.Epoch:
-		return causeAsked
+		return CauseAlterPartition
 	case from.Leader == to.Leader && slices.Equal(from.ISR, to.ISR):
-		return causeBump
+		return CauseEpochBump
 	}
-	return cmp.Or(strategy, causeOffline)
+	return cmp.Or(strategy, CauseReplicaOffline)
 }
 
 func (c *converter) learnReplicas(path string, data *string) {

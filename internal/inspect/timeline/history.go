@@ -214,7 +214,7 @@ func (s *story) change(e *Event, c *Change) {
 		s.brief = reassignmentPrefix + s.brief
 	}
 	x.Because = fmt.Sprintf("%s, of %s, epoch %d", s.brief, ControllerText(e.Controller), e.Epoch)
-	if c.Cause == causeNew {
+	if c.Cause == CauseNew {
 		x.Before, s.brief = nil, "first leader of a new partition; "+e.title()
 	} else if c.Unclean {
 		s.brief = uncleanPrefix + s.brief

@@ -19,13 +19,13 @@ func TestHistory(t *testing.T) {
 		return Event{Source: source, Name: "E", Epoch: 1, Changes: []Change{{Topic: "orders", Partition: 2, Cause: cause, From: from, To: to}},
 			Requests: []Request{{"LeaderAndIsr", to.Leader, []string{"orders-2"}, 0}}}
 	}
-	created, elected := change(FromRecord, causeNew, nil, first), change(FromRecord, "offline", &first, second)
+	created, elected := change(FromRecord, CauseNew, nil, first), change(FromRecord, "offline", &first, second)
 	retried := elected
 	retried.Cause = &controller.Cause{Timer: "1s", SetBy: 1}
 	deleted := Event{Writes: []Write{{Op: "delete", Path: "/brokers/topics/orders"}}}
 	refused := Event{Cause: &controller.Cause{Answer: "LeaderAndIsr", From: 3.0, ToSeq: 1}}
 	addAbout(&refused, map[string]any{"Errors": map[string]any{"orders-2": float64(kafka.KafkaStorageError)}})
-	deleting := change(FromRecord, causeOffline, &first, State{-1, 1, ids{2}, 1})
+	deleting := change(FromRecord, CauseReplicaOffline, &first, State{-1, 1, ids{2}, 1})
 	deleting.Name = "TopicDeletion"
 	for want, all := range map[string][]Event{
 		`has no leader.* when their topic is deleted`:                        {created, deleting},
@@ -38,7 +38,7 @@ func TestHistory(t *testing.T) {
 		`was led by 2.* deleted with its topic`:                              {created, deleted},
 		`is led by 2, epoch 0.* is known source`:                             {elected, deleted, created},
 		`first leader of a new partition.* source record`:                    {created, elected, change(FromImport, "offline", &first, second)},
-		`no longer the controller`:                                           {change(FromAdmin, causeNew, nil, first), {Source: FromAdmin}},
+		`no longer the controller`:                                           {change(FromAdmin, CauseNew, nil, first), {Source: FromAdmin}},
 	} {
 		h := NewHistory(orders2)
 		for i, e := range all {

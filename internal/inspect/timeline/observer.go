@@ -9,12 +9,9 @@ import (
 
 // Observer adds the events of one controller to a Ring. Its methods run on the event loop.
 type Observer struct {
-	ring    *Ring
-	run     string
-	id      kafka.BrokerID
-	brokers func() []kafka.Broker
-	epoch   int32 // in which it was last active
-	active  bool
+	ring      *Ring
+	describer *Describer
+	active    bool
 
 	// Of the current event.
 	packer    packer
@@ -27,7 +24,7 @@ type Observer struct {
 
 // Observer returns the observer of one controller. It calls brokers, on the event loop, for the registered brokers.
 func (r *Ring) Observer(run string, id kafka.BrokerID, brokers func() []kafka.Broker) *Observer {
-	return &Observer{ring: r, run: run, id: id, brokers: brokers}
+	return &Observer{ring: r, describer: r.roster.Describer(run, id, brokers)}
 }
 
 // Read notes answered reads of the current event.
@@ -73,19 +70,9 @@ func (o *Observer) Handled(rec controller.Record) {
 			return // polling must not fill the ring
 		}
 	}
-	k := &Kept{event: eventOf(&rec, FromAdmin, o.run, o.id), changes: changes}
+	k := &Kept{event: o.describer.Event(&rec), changes: changes}
 	e := &k.event
 	e.Requests, e.Reads, e.MoreReads, e.Writes, e.Omitted = counted(e.Requests), o.reads, o.moreReads, o.writes, o.omitted
 	e.Resigned, o.active = o.active && !rec.Active, rec.Active
-	if listsBrokers(&rec, o.epoch) {
-		o.epoch = rec.Epoch
-		now := map[kafka.BrokerID]int64{}
-		for _, b := range o.brokers() {
-			now[b.ID] = int64(b.Epoch)
-		}
-		o.ring.mu.Lock()
-		o.ring.roster.update(e, now)
-		o.ring.mu.Unlock()
-	}
 	o.ring.put(k, o.election)
 }

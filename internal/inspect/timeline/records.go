@@ -18,7 +18,7 @@ import (
 type converter struct {
 	ids      map[string]kafka.BrokerID // of controllers, by run
 	active   map[string]bool           // after the latest event of each run
-	roster   roster
+	roster   Roster
 	states   map[kafka.TopicPartition]State
 	replicas map[kafka.TopicPartition][]kafka.BrokerID // only for form 1
 	oldRuns  int                                       // runs of form 1 so far

@@ -23,11 +23,11 @@ const (
 type Ring struct {
 	started             time.Time
 	maxEvents, maxBytes int
+	roster              Roster
 
 	mu                sync.Mutex
 	elections, others queue
 	last              uint64
-	roster            roster
 	grown             chan struct{} // nil unless somebody waits
 }
 

@@ -3,6 +3,7 @@ package timeline
 import (
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
@@ -10,8 +11,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// roster follows the registered brokers from event to event.
-type roster struct {
+// Roster follows the registered brokers from event to event. The controllers of a process share one, so that
+// a new controller knows which brokers left with its predecessor.
+type Roster struct {
+	mu      sync.Mutex
 	brokers map[kafka.BrokerID]int64 // their epochs, or 0; nil if unknown
 	epoch   int32                    // of the controller that listed them
 	at      time.Time
@@ -23,7 +26,9 @@ func listsBrokers(rec *controller.Record, epoch int32) bool {
 }
 
 // update notes in e how the brokers and the controller have changed.
-func (r *roster) update(e *Event, now map[kafka.BrokerID]int64) {
+func (r *Roster) update(e *Event, now map[kafka.BrokerID]int64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	note := func(among map[kafka.BrokerID]int64, is func(kafka.BrokerID) bool) (ids []kafka.BrokerID) {
 		for _, id := range slices.Sorted(maps.Keys(among)) {
 			if is(id) {
@@ -39,5 +44,34 @@ func (r *roster) update(e *Event, now map[kafka.BrokerID]int64) {
 		note(now, func(id kafka.BrokerID) bool { return r.brokers[id] > 0 && now[id] > r.brokers[id] }) // restarted
 	}
 	e.TookOver = e.Name != events.BrokerChange{}.Name()
-	*r = roster{now, e.Epoch, e.Time}
+	r.brokers, r.epoch, r.at = now, e.Epoch, e.Time
+}
+
+// Describer turns the records of one running controller into events. Use it only on the event loop.
+type Describer struct {
+	roster  *Roster
+	run     string
+	id      kafka.BrokerID
+	brokers func() []kafka.Broker
+	epoch   int32 // in which it was last active
+}
+
+// Describer returns the describer of one controller. It calls brokers for the registered brokers.
+func (r *Roster) Describer(run string, id kafka.BrokerID, brokers func() []kafka.Broker) *Describer {
+	return &Describer{roster: r, run: run, id: id, brokers: brokers}
+}
+
+// Event returns the event that has just ended, without its changes and Because. It must see every event that
+// lists the brokers.
+func (d *Describer) Event(rec *controller.Record) Event {
+	e := eventOf(rec, FromAdmin, d.run, d.id)
+	if listsBrokers(rec, d.epoch) {
+		d.epoch = rec.Epoch
+		now := map[kafka.BrokerID]int64{}
+		for _, b := range d.brokers() {
+			now[b.ID] = int64(b.Epoch)
+		}
+		d.roster.update(&e, now)
+	}
+	return e
 }

@@ -113,7 +113,7 @@ func (c *Change) LeaderRule() (name, text string) {
 		name, text = "unclean", isr+" had no live member and was passed over, so records may be lost"
 	case c.To.Leader < 0:
 		text = "the leader went offline, and no other member of " + isr + " could take over"
-	case name == causeNew:
+	case name == CauseNew:
 		text = "the first in " + replicas + " that is live"
 	case name == statemachine.PreferredElection.String():
 		text = "the first in " + replicas + ", if it is live and in " + isr

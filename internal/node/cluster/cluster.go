@@ -203,12 +203,13 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 	if o.Rules != nil {
 		rules = *o.Rules
 	}
+	leadership := &leadershipReporter{report: o.LeadershipChanged}
 	candidate := func(id kafka.BrokerID) ControllerOptions {
 		rules := rules
 		rules.ID = id
 		return ControllerOptions{OffsetsTopic: internalTopic(plans, brokerport.Settings.OffsetsTopic), TransactionTopic: internalTopic(plans, brokerport.Settings.TransactionTopic),
 			AutoTopic: autoTopic(plans), Rules: rules, ZooKeeper: store, Network: o.Network,
-			Record: o.Record, RecordMax: o.RecordMax, Log: o.Log.WithField("controller", int32(id)), leadershipChanged: o.LeadershipChanged}
+			Record: o.Record, RecordMax: o.RecordMax, Log: o.Log.WithField("controller", int32(id)), leadership: leadership}
 	}
 	access, err := startAccessControl(ctx, o.Security, listenerNames(plans...), store, o.Log)
 	if err != nil {

@@ -56,9 +56,9 @@ type ControllerOptions struct {
 	// AllowUnsafe turns the reasons to stay on standby into warnings.
 	AllowUnsafe bool
 
-	access            *accessControl         // of the process
-	leadershipChanged func(LeadershipChange) // see ClusterOptions
-	ring              *timeline.Ring         // of the process; nil without an admin port
+	access     *accessControl      // of the process
+	leadership *leadershipReporter // of a Cluster; nil otherwise
+	ring       *timeline.Ring      // of the process; nil without an admin port
 }
 
 // Defaults returns Kafka's default controller settings for an id and inter.broker.protocol.version.
@@ -172,7 +172,6 @@ type controllerNode struct {
 	decisions  *timeline.Observer                             // optional; set by assemble
 	inCharge   atomic.Bool                                    // after the last event
 	waiters    waiters
-	leadership leadershipWatch
 	resigned   atomic.Pointer[controller.Gauges] // as of the end of its last term; nil before
 	tasks      sync.WaitGroup                    // background goroutines
 
@@ -188,7 +187,7 @@ func newControllerNode(o ControllerOptions) controllerNode {
 	if s := o.Security; s != nil && o.Rules.ControlListener == "" && s.ControlListener != kafka.Plaintext.String() {
 		o.Rules.ControlListener = s.ControlListener
 	}
-	return controllerNode{o: o, log: o.Log, leadership: leadershipWatch{report: o.leadershipChanged}}
+	return controllerNode{o: o, log: o.Log}
 }
 
 // zkStats returns the counters of all sessions and the gauges of the current one.
@@ -266,12 +265,12 @@ func (p *controllerNode) assemble(ctx context.Context, advertised []kafka.Endpoi
 		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial}, p.preflight.wake)
 	ends = append(ends, p.timers.stopAll, p.dispatcher.close)
 	p.controller = recorder.newController(rules, p.store(session), p.dispatcher, &p.timers, p.queue, p.decisions, p.log)
+	p.o.leadership.observe(p.controller, rules.ID)
 	p.controller.SetObserver(func(name string, waited, took time.Duration) {
 		if p.inCharge.Load() && !p.controller.Active() {
 			p.resigned.Store(new(p.controller.Gauges()))
 		}
 		p.inCharge.Store(p.controller.Active())
-		p.leadership.flush(name, p.controller.State())
 		if p.observed != nil {
 			p.observed(name, waited, took)
 		}

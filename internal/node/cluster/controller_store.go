@@ -13,15 +13,14 @@ import (
 //
 //   - eventlog's capturedStore, which copies reads and writes to the event log (with --record; the
 //     controller adds this one itself, through controller.Tap);
-//   - watchedStore, for ClusterOptions.LeadershipChanged;
 //   - observedStore, for the timeline (with --admin);
 //   - sharedSession, if the session belongs to a broker;
 //   - zkstore.Session, which talks to ZooKeeper.
 func (p *controllerNode) store(session controller.Store) controller.Store {
 	if p.decisions != nil {
-		session = observedStore{session, p.decisions}
+		return observedStore{session, p.decisions}
 	}
-	return p.leadership.wrap(session)
+	return session
 }
 
 // observedStore reports what an event reads and writes to the timeline.
