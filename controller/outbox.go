@@ -18,10 +18,14 @@ type outbox struct {
 	everybody []kafka.BrokerID // those whom metadataForAll has made receivers of this batch
 }
 
-// metadataForAll is Metadata for a result of BrokerIDs. It is called once per partition, so it
-// goes through the brokers only if they are not the same as last time.
-func (o *outbox) metadataForAll(ids []kafka.BrokerID, ps ...*control.PartitionState) {
-	if len(ids) > 0 && len(ids) == len(o.everybody) && &ids[0] == &o.everybody[0] {
+// metadataForAll adds an UpdateMetadata for all registered brokers. It is called once per partition, so it
+// makes the brokers receivers only the first time, and again if they have changed.
+func (o *outbox) metadataForAll(state *statemachine.Context, ps ...*control.PartitionState) {
+	// The context replaces this slice when a broker joins or leaves, and never edits it. So the same slice
+	// means the same brokers, and they need not be compared one by one.
+	ids := state.BrokerIDs()
+	sameSlice := len(ids) > 0 && len(ids) == len(o.everybody) && &ids[0] == &o.everybody[0]
+	if sameSlice {
 		o.Metadata(nil, ps...)
 		return
 	}
@@ -86,11 +90,11 @@ func (c *Controller) addLeaderAndISR(p *statemachine.Partition, l kafka.Leadersh
 	meta := entry
 	if !p.HasLeadership || c.state.Queued(p.TopicPartition.Topic) {
 		if meta = c.state.MetadataEntry(p); meta == nil {
-			c.outbox.metadataForAll(c.state.BrokerIDs())
+			c.outbox.metadataForAll(c.state)
 			return
 		}
 	}
-	c.outbox.metadataForAll(c.state.BrokerIDs(), meta)
+	c.outbox.metadataForAll(c.state, meta)
 }
 
 // addMetadata adds an UpdateMetadata for some brokers. Without partitions it carries only the broker list.

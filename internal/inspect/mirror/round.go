@@ -73,7 +73,8 @@ func (r *round) described(w infer.Write) infer.Trigger {
 
 func (r *round) plain(w infer.Write) { r.wrote(w, r.described(w)) }
 
-// applied tells a write whose payload does not matter, if it makes a controller act.
+// applied handles a znode whose existence or version is all that counts, such as a deletion marker. It adds an
+// event only if a controller would react to the write.
 func (r *round) applied(w infer.Write) {
 	if why := r.causes.Apply(w); why.Text != "" {
 		r.wrote(w, why)

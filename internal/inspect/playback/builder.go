@@ -131,7 +131,8 @@ func (b *builder) overlaps(n *node) bool {
 	return n.witness != nil && n.witness.run != b.from.run && b.from.start.Before(n.witness.end)
 }
 
-// doubtful reports whether the current event's word that a node exists, or does not, counts for less than what is known.
+// doubtful reports whether the current event may have an outdated view of whether n exists. That is so if it is
+// not from the active controller, and ran at the same time as the event that last saw n.
 func (b *builder) doubtful(n *node) bool { return !b.from.inCharge && b.overlaps(n) }
 
 func (b *builder) sawAbsent(n *node) {
