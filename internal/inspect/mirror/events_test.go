@@ -45,6 +45,9 @@ func TestStoryOfACluster(t *testing.T) {
 		if e := all[len(all)-1]; changes != 3 || !slices.Equal(all[0].Brokers, ids{2}) || e.Controller != boss || e.Epoch != c.ControllerEpoch() || !e.Cause.Inferred {
 			t.Errorf("%+v", all)
 		}
+		if got, want := all[0].Reason(), "broker 2 left the cluster: its ZooKeeper session ended"; got != want {
+			t.Errorf("reason %q, want %q", got, want)
+		}
 		must(t, c.Restart(t.Context(), 2))
 		r.expectStory("BrokerChange: broker 2 registered", "IsrChange: the leader changed the ISR")
 
