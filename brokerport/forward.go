@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -76,9 +77,7 @@ func (p *Port) forward(ctx context.Context, r *wire.Request, req kmsg.Request) (
 		if err == nil {
 			return wire.OpenEnvelope(resp.(*kmsg.EnvelopeResponse), req)
 		}
-		select {
-		case <-time.After(forwardRetry):
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, forwardRetry) != nil {
 			return nil, fmt.Errorf("forward %s: %w", kmsg.NameForKey(req.Key()), err)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"runtime/debug"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/admin/accounts"
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -121,9 +121,7 @@ func New(o Options) (*Port, error) {
 		sessions: newSessions(int(o.Settings.number("max.incremental.fetch.session.cache.slots"))), reads: make(chan struct{}, maxZooKeeperRequests),
 		fetchMaxBytes: int(o.Settings.number("fetch.max.bytes"))}
 	if p.log == nil {
-		quiet := logrus.New()
-		quiet.SetOutput(io.Discard)
-		p.log = quiet
+		p.log = logging.Discard(logrus.InfoLevel) // clients see the level as BROKER_LOGGER
 	}
 	p.byRack = p.selectsByRack()
 	if p.clusterID == nil {

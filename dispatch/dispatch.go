@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -71,11 +72,7 @@ func New(o Options) *Dispatcher {
 	def(&o.ConnectTimeout, 30*time.Second)
 	def(&o.RequestTimeout, 30*time.Second)
 	def(&o.RetryPause, 100*time.Millisecond)
-	if o.Log == nil {
-		quiet := logrus.New()
-		quiet.SetLevel(logrus.PanicLevel)
-		o.Log = quiet
-	}
+	o.Log = logging.OrDiscard(o.Log)
 	return &Dispatcher{o: o, ours: versionsFor(o.Version), sizes: defaultSizes,
 		channels: map[kafka.BrokerID]*channel{}, leaving: map[kafka.BrokerID]<-chan struct{}{}}
 }

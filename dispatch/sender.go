@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -281,14 +282,7 @@ func (s *sender) failed(ctx context.Context, err error) bool {
 	if isTooLarge(err) { // each attempt is costly, and only an operator can help
 		wait = max(wait, s.c.d.o.RequestTimeout)
 	}
-	pause := time.NewTimer(wait)
-	defer pause.Stop()
-	select {
-	case <-pause.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return ctxtime.Sleep(ctx, wait) == nil
 }
 
 func (s *sender) hangup() {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"runtime/debug"
 	"slices"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -196,9 +196,7 @@ func newEndpoint(o Options) *Endpoint {
 		e.tiered = func() bool { return o.TieredStorage }
 	}
 	if e.log == nil {
-		quiet := logrus.New()
-		quiet.SetOutput(io.Discard)
-		e.log = quiet
+		e.log = logging.Discard(logrus.InfoLevel) // clients see the level as BROKER_LOGGER
 	}
 	if o.Relay != nil {
 		e.relay = newRelay(*o.Relay, o.ID, o.Listener, e.log)

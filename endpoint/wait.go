@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -73,11 +74,7 @@ func (e *Endpoint) poll(ctx context.Context, deadline time.Time, open []wait) ([
 	bounded, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	for pause := firstPoll; len(open) > 0; pause = min(2*pause, lastPoll) {
-		t := time.NewTimer(pause)
-		select {
-		case <-t.C:
-		case <-bounded.Done():
-			t.Stop()
+		if ctxtime.Sleep(bounded, pause) != nil {
 			return open, ctx.Err()
 		}
 		refs := make([]events.TopicRef, len(open))

@@ -128,14 +128,3 @@ func (p *peer) mute(ctx context.Context) error {
 		}
 	}
 }
-
-// holdRefused keeps a connection beyond its address's quota waiting, which slows down a client
-// that reconnects at once.
-func holdRefused(ctx context.Context, delay time.Duration) {
-	over := time.NewTimer(delay)
-	defer over.Stop()
-	select {
-	case <-over.C:
-	case <-ctx.Done():
-	}
-}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -102,11 +104,7 @@ func (o ServerOptions) withDefaults() ServerOptions {
 	if o.Large == nil {
 		o.Large = o.Shared.room()
 	}
-	if o.Log == nil {
-		quiet := logrus.New()
-		quiet.SetLevel(logrus.PanicLevel)
-		o.Log = quiet
-	}
+	o.Log = logging.OrDiscard(o.Log)
 	return o
 }
 
@@ -191,11 +189,7 @@ func (s *Server) accept(ctx context.Context) {
 				s.o.Log.WithFields(logrus.Fields{"listener": s.ln.Addr().String(), "error": err}).Error("connections cannot be accepted; trying again")
 			}
 			failing = true
-			retry := time.NewTimer(100 * time.Millisecond)
-			select {
-			case <-retry.C:
-			case <-ctx.Done():
-				retry.Stop()
+			if ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
 				return
 			}
 			continue
@@ -209,7 +203,9 @@ func (s *Server) accept(ctx context.Context) {
 		s.wg.Go(func() {
 			defer s.leave(nc)
 			if hold > 0 {
-				holdRefused(ctx, hold)
+				// The connection is beyond its address's quota. Keeping it waiting slows down a
+				// client that reconnects at once.
+				ctxtime.Sleep(ctx, hold)
 				return
 			}
 			s.newPeer(nc).serve(ctx)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 )
 
 // minReauthInterval limits how often a connection may re-authenticate, as in Kafka.
@@ -75,10 +77,7 @@ func (p *peer) conclude(ctx context.Context, err error) error {
 		return err
 	}
 	p.s.o.Security.Counters.Failed.Add(1)
-	select {
-	case <-time.After(p.s.o.Security.FailureDelay):
-	case <-ctx.Done():
-	}
+	ctxtime.Sleep(ctx, p.s.o.Security.FailureDelay)
 	if r, ok := errors.AsType[*refusal](err); ok {
 		_ = p.write(r.to, answer{kafka: r.response}) // the connection ends either way
 	}

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
@@ -276,12 +277,7 @@ func (b *bulk) reconnect() {
 			b.dropWatches()
 			began = time.Now()
 		}
-		wait := time.NewTimer(pause)
-		select {
-		case <-wait.C:
-		case <-ctx.Done():
-		}
-		wait.Stop()
+		ctxtime.Sleep(ctx, pause)
 		pause = min(2*pause, time.Second)
 	}
 	b.mu.Lock()

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -87,12 +88,7 @@ func (l *link) Next() (string, bool) {
 		l.opt.Log.WithError(l.lastError()).Warn("no ZooKeeper server can be reached yet; still trying")
 	}
 	if round > 0 {
-		pause := time.NewTimer(min(25*time.Millisecond<<min(round, 6), time.Second))
-		defer pause.Stop()
-		select {
-		case <-l.ctx.Done():
-		case <-pause.C:
-		}
+		ctxtime.Sleep(l.ctx, min(25*time.Millisecond<<min(round, 6), time.Second))
 	}
 	return s, l.ctx.Err() != nil
 }

@@ -5,13 +5,14 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 )
 
 // Options configures a Session. Only Servers is required.
@@ -72,11 +73,7 @@ func (o Options) withDefaults() (Options, error) {
 	if o.Dialer == nil {
 		o.Dialer = (&net.Dialer{}).DialContext
 	}
-	if o.Log == nil {
-		l := logrus.New()
-		l.SetOutput(io.Discard)
-		o.Log = l
-	}
+	o.Log = logging.OrDiscard(o.Log)
 	return o, nil
 }
 

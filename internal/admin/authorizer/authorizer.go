@@ -1,7 +1,6 @@
 package authorizer
 
 import (
-	"io"
 	"sync/atomic"
 
 	"github.com/sirupsen/logrus"
@@ -9,6 +8,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 )
 
@@ -41,11 +41,7 @@ type Authorizer struct {
 
 // New returns an Authorizer. It does not access ZooKeeper.
 func New(o Options) *Authorizer {
-	if o.Log == nil {
-		quiet := logrus.New()
-		quiet.SetOutput(io.Discard)
-		o.Log = quiet
-	}
+	o.Log = logging.OrDiscard(o.Log)
 	a := &Authorizer{policy: o.Policy, store: o.Store, log: o.Log, fired: make(chan struct{}, 1),
 		busy: semaphore.NewWeighted(1), reported: map[acls.Pattern]bool{}}
 	a.stale.Store(true)

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -100,10 +101,8 @@ func (a *Authorizer) update(ctx context.Context, p acls.Pattern, change edit) er
 	path := pathOf(p)
 	for try := range maxRetries + 1 {
 		if try > 0 {
-			select {
-			case <-time.After(rand.N(time.Duration(try) * retryBackoff)):
-			case <-ctx.Done():
-				return ctx.Err()
+			if err := ctxtime.Sleep(ctx, rand.N(time.Duration(try)*retryBackoff)); err != nil {
+				return err
 			}
 		}
 		write, needed, err := a.plan(ctx, p, change)

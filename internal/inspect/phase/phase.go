@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -136,10 +137,8 @@ func Read(ctx context.Context, src zkmeta.Source) (State, error) {
 	}
 	last := first
 	for deadline := time.Now().Add(Pulse); last.mayChange(); {
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, pollInterval) != nil {
 			return State{}, context.Cause(ctx)
-		case <-time.After(pollInterval):
 		}
 		final := !time.Now().Before(deadline)
 		if last, err = readOnce(ctx, src); err != nil {

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 )
 
 // Severity says how urgent a finding is.
@@ -62,7 +64,7 @@ type Remedy struct {
 
 // NewFinding returns a finding about one or more objects.
 func NewFinding(name string, severity Severity, says string, about ...string) Finding {
-	all := slices.Compact(slices.Sorted(slices.Values(about)))
+	all := slicesx.SortedSet(about)
 	return Finding{Name: name, Severity: severity, Says: says, About: all[0], All: all, Count: len(all)}
 }
 

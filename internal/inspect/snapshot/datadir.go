@@ -2,12 +2,12 @@ package snapshot
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"time"
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
@@ -17,8 +17,7 @@ import (
 // readDataDir reads ZooKeeper's own files. Taken is the time of the last change.
 func readDataDir(path, logDir string) (*zkmeta.Tree, Header, error) {
 	var warnings warningHook
-	log := logrus.New()
-	log.SetOutput(io.Discard)
+	log := logging.Discard(logrus.WarnLevel)
 	log.AddHook(&warnings)
 	var newest int64
 	from, err := zkserver.ReadTree(zkfiles.ReadOptions{Path: path, LogDir: logDir, Log: log}, func(_ *zkserver.Tree, txn *zkwire.Txn) error {

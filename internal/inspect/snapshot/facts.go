@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -41,7 +42,7 @@ func (s subject) String() string {
 	case s.kind == controllerKind:
 		return "controller"
 	case s.kind == brokerKind:
-		return "broker " + strconv.Itoa(int(s.number))
+		return humanize.Broker(s.number)
 	case s.kind == znodeKind:
 		return s.name
 	case s.number == wholeTopic:

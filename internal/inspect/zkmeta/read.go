@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -214,7 +215,7 @@ func (r reader) readBrokerConfigs() {
 func (r reader) readListedTopics() { r.readTopics(r.c.Children[zkpaths.BrokerTopics]) }
 
 func (r reader) readNamedTopics(names []string) {
-	r.readTopics(slices.Compact(slices.Sorted(slices.Values(names))))
+	r.readTopics(slicesx.SortedSet(names))
 	for i := range r.c.Topics {
 		t := &r.c.Topics[i]
 		r.add(zkpaths.Exists, zkpaths.DeleteTopicPath(t.Name), func(n zkpaths.Node) { t.Deleting = n.Code == zkpaths.OK })

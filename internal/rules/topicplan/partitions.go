@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -66,7 +67,7 @@ func (p *Planner) takeAssignment(req events.MorePartitions, present int32, first
 	rows := map[int32][]kafka.BrokerID{}
 	for i, ids := range req.Assignment {
 		partition := present + int32(i)
-		if len(slices.Compact(slices.Sorted(slices.Values(ids)))) < len(ids) {
+		if len(slicesx.SortedSet(ids)) < len(ids) {
 			list := strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ", ")
 			return nil, apierror.New(kafka.InvalidReplicaAssignment, "Duplicate brokers not allowed in replica assignment: %s for partition id %d.", list, partition)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -32,7 +33,7 @@ func (c *Coordinator) describeTransactions(req *kmsg.DescribeTransactionsRequest
 // NoTransactions returns the answer to ListTransactions of a node that coordinates none.
 func NoTransactions(req *kmsg.ListTransactionsRequest) *kmsg.ListTransactionsResponse {
 	resp := req.ResponseKind().(*kmsg.ListTransactionsResponse)
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(req.StateFilters))) {
+	for _, name := range slicesx.SortedSet(req.StateFilters) {
 		if !slices.Contains(stateNames, name) {
 			resp.UnknownStateFilters = append(resp.UnknownStateFilters, name)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -38,7 +39,7 @@ func (c *coordinators) use(topic, key string) {
 
 // watch counts changes until ctx ends. It misses those that are undone between two looks.
 func (c *coordinators) watch(ctx context.Context) {
-	for sleep(ctx, 200*time.Millisecond) {
+	for ctxtime.Sleep(ctx, 200*time.Millisecond) == nil {
 		within, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
 		topics, _ := c.admin.ListTopics(within, transactionTopic, kafka.OffsetsTopic) // the next look will do
 		cancel()

@@ -16,6 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 )
 
 // transactionTimeout is short, so that faults make some transactions time out.
@@ -102,7 +104,7 @@ func (c *copier) afterDeath(ctx context.Context, err error, mustFence bool) {
 	case ctx.Err() != nil, err == errRetired:
 	case err != errAbandoned:
 		c.failed(c.name, err)
-		sleep(ctx, 150*time.Millisecond)
+		ctxtime.Sleep(ctx, 150*time.Millisecond)
 	case !mustFence && c.rng.IntN(3) == 0:
 		c.renamed++ // nobody will end the open transaction
 		c.count(func(r *CopyReport) { r.Orphans++ })
@@ -179,7 +181,7 @@ func (c *copier) transact(l *life) error {
 		c.ended(n, Aborted)
 		return err
 	}
-	sleep(l.ctx, time.Duration(c.rng.IntN(100))*time.Millisecond) // time for a fault to hit
+	ctxtime.Sleep(l.ctx, time.Duration(c.rng.IntN(100))*time.Millisecond) // time for a fault to hit
 	if plan == dieWithRecords || plan == oversleep {
 		c.ended(n, Aborted)
 		return errAbandoned
@@ -243,7 +245,7 @@ func (w endWatcher) Write(request []byte) (int, error) {
 	case dawdle:
 		w.life.fate.Store(int32(commit))
 		w.copier.expel(w.life.ctx)
-		sleep(w.life.ctx, 800*time.Millisecond)
+		ctxtime.Sleep(w.life.ctx, 800*time.Millisecond)
 	case commit:
 		ready := make(chan struct{})
 		select {
@@ -260,13 +262,4 @@ func (w endWatcher) Write(request []byte) (int, error) {
 	default:
 	}
 	return n, err
-}
-
-// sleep waits for d or the end of ctx, and reports whether ctx goes on.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err() == nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -236,7 +237,7 @@ func (c *copying) await(ctx context.Context, what string, try func(context.Conte
 		if last == nil || ctx.Err() == nil {
 			last = err
 		}
-		if !sleep(ctx, 100*time.Millisecond) {
+		if ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
 			break
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -96,7 +97,7 @@ func (c *copying) burst(ctx context.Context, f *faultPicker) {
 			faults++
 		}
 	}
-	sleep(ctx, time.Duration(f.rng.IntN(2500))*time.Millisecond)
+	ctxtime.Sleep(ctx, time.Duration(f.rng.IntN(2500))*time.Millisecond)
 }
 
 func remedy(op Op) bool { return op == Restart || op == Resume || op == Mend }
@@ -125,7 +126,7 @@ func (c *copying) ambush(ctx context.Context, f *faultPicker) {
 	}
 	all(Act{Op: Pause, Only: marked})
 	close(ready)
-	sleep(ctx, 100*time.Millisecond)
+	ctxtime.Sleep(ctx, 100*time.Millisecond)
 	if p, ok := c.coordinators.current([]string{transactionTopic, kafka.OffsetsTopic}[f.rng.IntN(2)]); ok {
 		f.down[p.Leader] = true
 		if c.inject(ctx, f, Act{Op: Crash, Broker: p.Leader}) {

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -135,7 +136,7 @@ func (c *copying) readCopies(ctx context.Context, broker, partition int32, end i
 	for next := int64(0); next < end; {
 		// Small fetches begin in the middle of transactions.
 		records, after, err := c.out.fetchAt(ctx, broker, partition, next, level, 1<<10)
-		if err == nil && after == next && !sleep(ctx, 20*time.Millisecond) { // a follower learns of a high watermark with its next fetch
+		if err == nil && after == next && ctxtime.Sleep(ctx, 20*time.Millisecond) != nil { // a follower learns of a high watermark with its next fetch
 			err = ctx.Err()
 		}
 		if err != nil {

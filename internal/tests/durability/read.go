@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 )
 
 // readAll reads the topic as consumers do, and then each replica by itself.
@@ -61,10 +63,8 @@ func (r *round) readReplicas(ctx context.Context, p int32, end int64) (map[int32
 		if err == nil && len(logs) > 0 || err != nil && !kerr.IsRetriable(err) {
 			return logs, err
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, 50*time.Millisecond) != nil {
 			return nil, errors.Join(err, ctx.Err())
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }
@@ -152,10 +152,8 @@ func (r *round) readReplica(ctx context.Context, broker, partition int32, end in
 		}
 		if len(rows) == 0 {
 			// A follower learns of a high watermark with its next fetch.
-			select {
-			case <-ctx.Done():
+			if ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
 				return out, nil // too short: Check reports where it ends
-			case <-time.After(20 * time.Millisecond):
 			}
 		}
 	}

@@ -16,6 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 )
 
 // Options configures a round. Zero values select the defaults.
@@ -353,10 +355,8 @@ func (r *round) heal(ctx context.Context, producers []*kgo.Client) error {
 		if why == "" {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, 50*time.Millisecond) != nil {
 			return fmt.Errorf("not recovered after %s: %s (%s)", r.o.Patience, why, r.state())
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
@@ -63,10 +64,8 @@ func settled(ctx context.Context, addr string, build func() kmsg.Request, versio
 		if err != nil || !strings.Contains(answer, `"ErrorCode":15,`) {
 			return answer, err
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
 			return answer, fmt.Errorf("%w; the last answer was %s", ctx.Err(), answer)
-		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }

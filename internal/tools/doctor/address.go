@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -55,7 +56,7 @@ func (l *look) searchChroots(ctx context.Context) {
 		l.chrootMissing = n.Code == zkpaths.NoNode
 	}
 	const maxChildren = 1000 // a larger directory is some application's data
-	level := sortedSet([]string{"/", here})
+	level := slicesx.SortedSet([]string{"/", here})
 	candidates := level
 	for range 2 {
 		var parents []string
@@ -66,18 +67,18 @@ func (l *look) searchChroots(ctx context.Context) {
 		}
 		level = nil
 		for i, n := range l.read(ctx, l.root, zkpaths.GetChildren, parents...) {
-			level = append(level, each(n.Children, func(name string) string { return path.Join(parents[i], name) })...)
+			level = append(level, slicesx.Map(n.Children, func(name string) string { return path.Join(parents[i], name) })...)
 		}
 		candidates = append(candidates, level...)
 	}
 	for _, dir := range []string{zkpaths.BrokerIDs, zkpaths.BrokerTopics} {
-		for i, n := range l.read(ctx, l.root, zkpaths.Exists, each(candidates, func(c string) string { return path.Join(c, dir) })...) {
+		for i, n := range l.read(ctx, l.root, zkpaths.Exists, slicesx.Map(candidates, func(c string) string { return path.Join(c, dir) })...) {
 			if n.Stat.NumChildren > 0 && candidates[i] != here {
 				l.chroots = append(l.chroots, candidates[i])
 			}
 		}
 	}
-	l.chroots = sortedSet(l.chroots)
+	l.chroots = slicesx.SortedSet(l.chroots)
 }
 
 func (l *look) noKafka() bool {

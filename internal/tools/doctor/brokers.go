@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -16,7 +18,7 @@ import (
 
 // registrations returns the brokers whose registration is usable.
 func (f *facts) registrations() []zkmeta.Broker {
-	return filter(f.c.Brokers, func(b zkmeta.Broker) bool { return b.Status == zkmeta.Present })
+	return slicesx.Filter(f.c.Brokers, func(b zkmeta.Broker) bool { return b.Status == zkmeta.Present })
 }
 
 // byBroker yields the brokers that pick returns for notable partitions, in order,
@@ -37,17 +39,17 @@ func (f *facts) byBroker(pick func(partition) ids) iter.Seq2[kafka.BrokerID, []p
 	}
 }
 
-func (f *facts) absentReplicas(p partition) ids { return filter(f.established(p), f.absent) }
+func (f *facts) absentReplicas(p partition) ids { return slicesx.Filter(f.established(p), f.absent) }
 
 // lived reports whether a broker once ran, or an unreadable node might show that.
 func (l *look) lived(id kafka.BrokerID) bool {
-	return id >= 0 && (!l.whole || l.broker(id).lived || l.c.BrokerConfigs[number(id)] != nil || l.Since != nil && l.Since.Broker(id) != nil)
+	return id >= 0 && (!l.whole || l.broker(id).lived || l.c.BrokerConfigs[humanize.Number(id)] != nil || l.Since != nil && l.Since.Broker(id) != nil)
 }
 
 func findBrokerDown(l *look) {
 	for id, ps := range l.byBroker(l.absentReplicas) {
-		if l.lived(id) && l.holds(brokerName(id), 0) {
-			d := l.add(brokerName(id), "not registered; it has replicas of %s: %s", report.Counted(len(ps), "partition"), report.Names(names(ps)))
+		if l.lived(id) && l.holds(humanize.Broker(id), 0) {
+			d := l.add(humanize.Broker(id), "not registered; it has replicas of %s: %s", report.Counted(len(ps), "partition"), report.Names(names(ps)))
 			d.example(ps[0]).remedy("it can come back", "start it")
 			l.replaceBroker(d, "it is gone for good", id, ps)
 		}
@@ -56,7 +58,7 @@ func findBrokerDown(l *look) {
 
 func findUnknownBroker(l *look) {
 	for id, ps := range l.byBroker(l.absentReplicas) {
-		ps = filter(ps, func(p partition) bool {
+		ps = slicesx.Filter(ps, func(p partition) bool {
 			return !l.lived(id) && !l.neverLed(p) && l.holds(p.String(), int64(id), p.topic.Name)
 		})
 		if ps != nil {
@@ -83,7 +85,7 @@ func (l *look) replaceBroker(d draft, condition string, id kafka.BrokerID, ps []
 	case slices.ContainsFunc(movable, func(p partition) bool { return len(p.Target()) > l.liveBrokers() }):
 		d.remedy(condition, fmt.Sprintf("too few brokers are left to take its replicas; start a new one with broker.id=%d, which copies them from the leaders", id))
 	default:
-		d.remedy(condition, do, l.move("broker-"+number(id), nil, "--decommission", number(id))...)
+		d.remedy(condition, do, l.move("broker-"+humanize.Number(id), nil, "--decommission", humanize.Number(id))...)
 	}
 }
 
@@ -92,7 +94,7 @@ func findUnderReplicated(l *look) {
 		if l.hasBrokers && !l.eligible.Registered(id) {
 			continue
 		}
-		ps = filter(ps, func(p partition) bool {
+		ps = slicesx.Filter(ps, func(p partition) bool {
 			return !l.separated(id, p.Leader()) && l.holds(p.String(), int64(id), p.topic.Name)
 		})
 		if ps != nil {
@@ -107,12 +109,12 @@ func findUnderReplicated(l *look) {
 
 // idleBrokers returns the registered brokers without replicas, if others have some.
 func (f *facts) idleBrokers() ids {
-	return filter(f.eligible.BrokerIDs(), func(id kafka.BrokerID) bool { return f.whole && len(f.topics) > 0 && f.broker(id).firstTopic == nil })
+	return slicesx.Filter(f.eligible.BrokerIDs(), func(id kafka.BrokerID) bool { return f.whole && len(f.topics) > 0 && f.broker(id).firstTopic == nil })
 }
 
 func findIdleBroker(l *look) {
-	if idle := filter(l.idleBrokers(), func(id kafka.BrokerID) bool { return l.holdsAt(zkpaths.BrokerPath(id)) }); idle != nil {
-		l.addAll(each(idle, zkpaths.BrokerPath), "no replicas are on %s", brokerNames(idle)).
+	if idle := slicesx.Filter(l.idleBrokers(), func(id kafka.BrokerID) bool { return l.holdsAt(zkpaths.BrokerPath(id)) }); idle != nil {
+		l.addAll(slicesx.Map(idle, zkpaths.BrokerPath), "no replicas are on %s", brokerNames(idle)).
 			remedy("that is not intended", "spread the replicas", l.move("balance", nil, "--balance", "replicas")...)
 	}
 }
@@ -138,12 +140,12 @@ func findDuplicateEndpoint(l *look) {
 			if owner, taken := owners[at]; !taken {
 				owners[at] = b.ID
 			} else if owner != b.ID {
-				shared = append(shared, at+" of "+brokerName(owner))
+				shared = append(shared, at+" of "+humanize.Broker(owner))
 			}
 		}
 		if path := zkpaths.BrokerPath(b.ID); shared != nil && l.holdsAt(path) {
 			l.add(path, "broker %d advertises the address %s, so requests reach the wrong broker", b.ID, report.Names(shared)).
-				remedy("", "correct advertised.listeners of "+brokerName(b.ID)+" and restart it")
+				remedy("", "correct advertised.listeners of "+humanize.Broker(b.ID)+" and restart it")
 		}
 	}
 }
@@ -157,7 +159,7 @@ func findRackMissing(l *look) {
 		}
 	}
 	if lacking != nil {
-		l.addAll(each(lacking, zkpaths.BrokerPath), "no rack is set on %s, but on others; replicas cannot be placed by rack", brokerNames(lacking)).
+		l.addAll(slicesx.Map(lacking, zkpaths.BrokerPath), "no rack is set on %s, but on others; replicas cannot be placed by rack", brokerNames(lacking)).
 			remedy("", "set broker.rack and restart "+brokerNames(lacking))
 	}
 }
@@ -165,15 +167,15 @@ func findRackMissing(l *look) {
 func findIncompatibleFeatures(l *look) {
 	for _, b := range l.c.Brokers {
 		if path, why := zkpaths.BrokerPath(b.ID), l.incompatibility(b); why != "" && l.holdsAt(path) {
-			l.add(path, "%s, so the controller leaves it out", why).remedy("", "upgrade "+brokerName(b.ID))
+			l.add(path, "%s, so the controller leaves it out", why).remedy("", "upgrade "+humanize.Broker(b.ID))
 		}
 	}
 }
 
 func findBrokerUnreachable(l *look) {
 	for _, b := range l.c.Brokers {
-		if err := l.unreachable[b.ID]; err != nil && l.holds(brokerName(b.ID), 0) {
-			l.add(brokerName(b.ID), "registered, but none of its endpoints accepts a connection from here: %v", err).
+		if err := l.unreachable[b.ID]; err != nil && l.holds(humanize.Broker(b.ID), 0) {
+			l.add(humanize.Broker(b.ID), "registered, but none of its endpoints accepts a connection from here: %v", err).
 				remedy("the process has died", "start it once its ZooKeeper session has expired").
 				remedy("it runs", "check advertised.listeners, DNS and firewalls")
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -114,8 +115,8 @@ func (l *look) harmsFailover(f report.Finding) bool {
 
 // reviewRemedies adjusts the remedies to what the rules have found as a whole.
 func (l *look) reviewRemedies() {
-	hazards, election := filter(l.findings, l.harmsFailover), l.newElection()
-	kinds := strings.Join(sortedSet(each(hazards, func(f report.Finding) string { return f.Name })), " and ")
+	hazards, election := slicesx.Filter(l.findings, l.harmsFailover), l.newElection()
+	kinds := strings.Join(slicesx.SortedSet(slicesx.Map(hazards, func(f report.Finding) string { return f.Name })), " and ")
 	for i := range l.findings {
 		f := &l.findings[i]
 		if note := l.doubt(f); note != "" {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -26,7 +27,7 @@ func TestCommandsThatWriteNeedAReliableTree(t *testing.T) {
 		g.text("/config/topics/pay", "{")
 		change(g, &o)
 		r, _ := Examine(t.Context(), g.Tree, o)
-		remedy := filter(r.Findings, func(f report.Finding) bool { return f.Name == "invalid-json" })[0].Remedy
+		remedy := slicesx.Filter(r.Findings, func(f report.Finding) bool { return f.Name == "invalid-json" })[0].Remedy
 		if get, set := remedy[0], remedy[1]; get.Run == "" || (set.Run != "") != (note == "") || !strings.Contains(set.Do, note) {
 			t.Errorf("%q: %+v", note, remedy)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -75,8 +76,8 @@ func (l *look) logIn(ctx context.Context) {
 
 func findBrokerLoginFails(l *look) {
 	for _, b := range l.c.Brokers {
-		if err := l.logins[b.ID]; err != nil && !errors.Is(err, ErrNoMetadata) && l.holds(brokerName(b.ID), 0) {
-			l.add(brokerName(b.ID), "%v", err).
+		if err := l.logins[b.ID]; err != nil && !errors.Is(err, ErrNoMetadata) && l.holds(humanize.Broker(b.ID), 0) {
+			l.add(humanize.Broker(b.ID), "%v", err).
 				remedy("all brokers fail", "check "+l.Client.File).
 				remedy("others work", "compare this broker's listeners, certificate and users with theirs")
 		}
@@ -85,8 +86,8 @@ func findBrokerLoginFails(l *look) {
 
 func findBrokerWithoutMetadata(l *look) {
 	for _, b := range l.c.Brokers {
-		if errors.Is(l.logins[b.ID], ErrNoMetadata) && l.holds(brokerName(b.ID), 0) {
-			l.add(brokerName(b.ID), "%v", ErrNoMetadata).
+		if errors.Is(l.logins[b.ID], ErrNoMetadata) && l.holds(humanize.Broker(b.ID), 0) {
+			l.add(humanize.Broker(b.ID), "%v", ErrNoMetadata).
 				remedy("the controller logs CLUSTER_AUTHORIZATION_FAILED", AllowController+"; then elect a new controller", l.newElection()).
 				remedy("it logs failed connections", "correct the TLS and SASL settings of the inter-broker listener")
 		}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -69,7 +71,7 @@ func piped(input []byte, command string) string {
 // ifUnchanged returns a zk command that is refused if the node has changed since.
 func (l *look) ifUnchanged(stat zkpaths.Stat, args ...string) string {
 	if l.hasStats {
-		args = append(args, "--if-version", number(stat.Version))
+		args = append(args, "--if-version", humanize.Number(stat.Version))
 	}
 	return l.command(args...)
 }
@@ -86,7 +88,7 @@ func (l *look) delete(path string, stat zkpaths.Stat) string {
 }
 
 func (l *look) deleteAll(paths []string, flags ...string) []string {
-	return each(paths, func(path string) string { return l.command(append([]string{"zk", "delete", path}, flags...)...) })
+	return slicesx.Map(paths, func(path string) string { return l.command(append([]string{"zk", "delete", path}, flags...)...) })
 }
 
 // newElection returns the command after which a new controller reads everything
@@ -108,13 +110,13 @@ func (l *look) setTopic(t *zkmeta.Topic, payload zkpaths.Topic) string {
 // assign returns a command for each topic that gives the partitions other
 // replicas. Everything else in the topic's znode stays.
 func (l *look) assign(ps []partition, replicas func(partition) ids) []string {
-	return each(byTopic(ps), func(ps []partition) string {
+	return slicesx.Map(byTopic(ps), func(ps []partition) string {
 		changed := map[int32]ids{}
 		for _, p := range ps {
 			changed[p.id().Partition] = replicas(p)
 		}
 		payload := ps[0].topic.Payload
-		payload.Partitions = each(payload.Partitions, func(a zkpaths.PartitionAssignment) zkpaths.PartitionAssignment {
+		payload.Partitions = slicesx.Map(payload.Partitions, func(a zkpaths.PartitionAssignment) zkpaths.PartitionAssignment {
 			if replicas, ok := changed[a.Partition]; ok {
 				a.ReplicaAssignment = kafka.ReplicaAssignment{Replicas: replicas}
 			}
@@ -164,7 +166,7 @@ func (l *look) move(name string, topics []string, goal ...string) []string {
 	}
 	first := generate("--all-topics")
 	if joined := strings.Join(topics, ","); len(joined) > maxArgument {
-		entries := each(topics, func(name string) string { return fmt.Sprintf(`{"topic":%q}`, name) })
+		entries := slicesx.Map(topics, func(name string) string { return fmt.Sprintf(`{"topic":%q}`, name) })
 		first = piped([]byte(`{"topics":[`+strings.Join(entries, ",")+`]}`), generate("--topics-to-move-json-file", "-"))
 	} else if joined != "" {
 		first = generate("--topics", joined)
@@ -174,7 +176,7 @@ func (l *look) move(name string, topics []string, goal ...string) []string {
 
 // currentPlan returns a reassignment file that names the partitions as they are.
 func currentPlan(ps []partition) []byte {
-	return zkpaths.EncodeReassignments(each(ps, func(p partition) zkpaths.Reassignment {
+	return zkpaths.EncodeReassignments(slicesx.Map(ps, func(p partition) zkpaths.Reassignment {
 		return zkpaths.Reassignment{Partition: p.id(), Replicas: p.Target()}
 	}))
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -35,7 +37,7 @@ func (l *look) suspectListener(d draft) {
 	if node.Status != zkmeta.Present || !l.absent(node.Payload.Broker) || !l.usesAlterPartition() {
 		return
 	}
-	name := "controller " + number(node.Payload.Broker)
+	name := "controller " + humanize.Number(node.Payload.Broker)
 	d.Says += "; " + name + " is no registered broker, and no ISR can grow unless leaders can send it AlterPartition"
 	d.evidence(zkpaths.Controller, node.Stat, "brokerid %d", node.Payload.Broker).
 		remedy(name+" has no listener that brokers reach", `restart its "zkcontroller run" with --listener, or stop it so that a broker takes the role`)
@@ -70,7 +72,7 @@ func findPersistentRegistration(l *look) {
 	check := func(path string, stat zkpaths.Stat, id kafka.BrokerID, harm string) {
 		if l.hasStats && stat.EphemeralOwner == 0 && l.holdsAt(path) {
 			l.add(path, "the node is not ephemeral, as in a copied or restored tree: it never expires, and %s", harm).
-				evidence(path, stat, "no owner").remedy("no running process of "+brokerName(id)+" relies on it", "delete the node", l.delete(path, stat))
+				evidence(path, stat, "no owner").remedy("no running process of "+humanize.Broker(id)+" relies on it", "delete the node", l.delete(path, stat))
 		}
 	}
 	if node := l.c.Controller; node.Status == zkmeta.Present && !l.kraft() {
@@ -89,7 +91,7 @@ func findEpochMissing(l *look) {
 
 func findEpochBehind(l *look) {
 	if ps := l.partitions(partition.statePath, l.fromLaterEpoch); ps != nil {
-		l.restoreEpoch(l.addAll(each(ps, partition.statePath), "states have controller epochs up to %d, but %s is %d, so the controller may not change them",
+		l.restoreEpoch(l.addAll(slicesx.Map(ps, partition.statePath), "states have controller epochs up to %d, but %s is %d, so the controller may not change them",
 			l.maxEpoch, zkpaths.ControllerEpoch, l.c.ControllerEpoch.Payload).example(ps[0]))
 	}
 }
@@ -101,7 +103,7 @@ func (l *look) restoreEpoch(d draft) {
 	}
 	write := l.set(zkpaths.ControllerEpoch, l.c.ControllerEpoch.Stat, zkpaths.EncodeEpoch(epoch))
 	if l.c.ControllerEpoch.Status == zkmeta.Missing {
-		write = l.command("zk", "create", zkpaths.ControllerEpoch, number(epoch))
+		write = l.command("zk", "create", zkpaths.ControllerEpoch, humanize.Number(epoch))
 	}
 	d.remedy("", "write the highest known epoch and elect a new controller", write, l.newElection()).
 		remedy("brokers then answer STALE_CONTROLLER_EPOCH", "they have seen a higher epoch: write the one in their state-change.log")
@@ -132,7 +134,7 @@ func findElectionOverdue(l *look) {
 	if ps == nil {
 		return
 	}
-	due := brokerNames(sortedSet(each(ps, func(p partition) kafka.BrokerID { id, _ := l.dueLeader(p); return id })))
+	due := brokerNames(slicesx.SortedSet(slicesx.Map(ps, func(p partition) kafka.BrokerID { id, _ := l.dueLeader(p); return id })))
 	d := l.addAll(names(ps), "no live leader, although %s could lead", due).example(ps[0])
 	l.wakeController(d)
 	d.remedy("that does not help", "look for a failed log directory or an unfinished shutdown on "+due)
@@ -141,7 +143,7 @@ func findElectionOverdue(l *look) {
 func findElectionLeftOver(l *look) {
 	if node := l.c.Elections; node.Status == zkmeta.Present && l.holds(zkpaths.PreferredElection, node.Stat.Czxid) {
 		l.add(zkpaths.PreferredElection, "the request for %s is still there%s and blocks the next one",
-			cmp.Or(report.Names(each(node.Payload, kafka.TopicPartition.String)), "no partition"), l.age(node.Stat)).
+			cmp.Or(report.Names(slicesx.Map(node.Payload, kafka.TopicPartition.String)), "no partition"), l.age(node.Stat)).
 			remedy("", "delete it; its elections are not held", l.delete(zkpaths.PreferredElection, node.Stat))
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -18,7 +19,7 @@ const deletionPatience = 10 * time.Minute
 func (l *look) readMarkers(ctx context.Context) {
 	names := l.c.Children[zkpaths.DeleteTopics]
 	l.markers = map[string]zkpaths.Stat{}
-	for i, n := range l.read(ctx, l.src, zkpaths.Exists, each(names, zkpaths.DeleteTopicPath)...) {
+	for i, n := range l.read(ctx, l.src, zkpaths.Exists, slicesx.Map(names, zkpaths.DeleteTopicPath)...) {
 		l.markers[names[i]] = n.Stat
 	}
 }
@@ -36,24 +37,24 @@ func (f *facts) deletable() (topics []*zkmeta.Topic) {
 }
 
 func (f *facts) movingPartitions(t *zkmeta.Topic) []partition {
-	return filter(slices.Collect(partitionsOf(t)), f.moving)
+	return slicesx.Filter(slices.Collect(partitionsOf(t)), f.moving)
 }
 
 func markerPath(t *zkmeta.Topic) string { return zkpaths.DeleteTopicPath(t.Name) }
 
 func findDeletionDuringMove(l *look) {
-	topics := filter(l.deletable(), func(t *zkmeta.Topic) bool { return l.movingPartitions(t) != nil && l.holdsAt(markerPath(t)) })
+	topics := slicesx.Filter(l.deletable(), func(t *zkmeta.Topic) bool { return l.movingPartitions(t) != nil && l.holdsAt(markerPath(t)) })
 	if topics == nil {
 		return
 	}
-	ps := slices.Concat(each(topics, l.movingPartitions)...)
-	d := l.addAll(each(topics, markerPath), "the deletion waits for the move of %s; under Kafka's controller, neither ends after a failover",
+	ps := slices.Concat(slicesx.Map(topics, l.movingPartitions)...)
+	d := l.addAll(slicesx.Map(topics, markerPath), "the deletion waits for the move of %s; under Kafka's controller, neither ends after a failover",
 		report.Names(names(ps))).example(ps[0])
 	d.remedy("the new replicas are catching up", "wait; the topic is deleted when the move ends")
 	// Kafka refuses to cancel the move of such a topic. All replicas stay assigned, so that all are deleted.
-	commands := l.assign(filter(ps, func(p partition) bool { return p.Reassigning() }), func(p partition) ids { return p.Replicas })
+	commands := l.assign(slicesx.Filter(ps, func(p partition) bool { return p.Reassigning() }), func(p partition) ids { return p.Replicas })
 	if slices.ContainsFunc(ps, func(p partition) bool { return l.requested[p.id()] != nil }) {
-		commands = append(commands, l.withdraw(each(ps, partition.id))...)
+		commands = append(commands, l.withdraw(slicesx.Map(ps, partition.id))...)
 	} else {
 		commands = append(commands, l.newElection())
 	}
@@ -69,13 +70,13 @@ func findDeletionOverdue(l *look) {
 	age := func(t *zkmeta.Topic) time.Duration {
 		return time.Duration(now-l.markers[t.Name].Mtime) * time.Millisecond
 	}
-	topics := filter(l.deletable(), func(t *zkmeta.Topic) bool {
+	topics := slicesx.Filter(l.deletable(), func(t *zkmeta.Topic) bool {
 		return l.markers[t.Name].Mtime != 0 && age(t) > deletionPatience && l.movingPartitions(t) == nil && l.holdsAt(markerPath(t))
 	})
 	if topics == nil {
 		return
 	}
-	d := l.addAll(each(topics, markerPath), "the deletion was asked for at least %v ago, and has not ended", slices.Min(each(topics, age)).Truncate(time.Minute))
+	d := l.addAll(slicesx.Map(topics, markerPath), "the deletion was asked for at least %v ago, and has not ended", slices.Min(slicesx.Map(topics, age)).Truncate(time.Minute))
 	d.remedy("a broker has a failed log directory", "repair it and restart that broker; the deletion then completes")
 	d.remedy("not, and the topic is to be deleted", "elect a new controller, which begins the deletion again", l.newElection())
 	l.offerToKeep(d, topics)
@@ -84,5 +85,5 @@ func findDeletionOverdue(l *look) {
 // offerToKeep adds the remedy for a marker that should not be there.
 func (l *look) offerToKeep(d draft, topics []*zkmeta.Topic) {
 	d.remedy("the topic must stay", "delete the marker and elect a new controller; the records of replicas that were deleted already are lost",
-		append(l.deleteAll(each(topics, markerPath)), l.newElection())...)
+		append(l.deleteAll(slicesx.Map(topics, markerPath)), l.newElection())...)
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
@@ -103,7 +105,7 @@ type metered struct {
 }
 
 func (m *metered) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
-	if m.states += len(filter(reads, func(r zkpaths.Read) bool { return strings.HasSuffix(r.Path, "/state") })); m.states > m.limit {
+	if m.states += len(slicesx.Filter(reads, func(r zkpaths.Read) bool { return strings.HasSuffix(r.Path, "/state") })); m.states > m.limit {
 		return nil, errors.New("too many reads")
 	}
 	return m.Source.Read(ctx, reads)
@@ -208,8 +210,8 @@ func TestSecretsAndControlCharactersAreNotPrinted(t *testing.T) {
 func TestLongReportsAreAbridged(t *testing.T) {
 	g := healthy()
 	for n := range 100 {
-		g.Topic("t"+number(n), ids{14})
-		g.Set("/brokers/ids/x"+number(n), nil)
+		g.Topic("t"+humanize.Number(n), ids{14})
+		g.Set("/brokers/ids/x"+humanize.Number(n), nil)
 	}
 	r := examine(t, g.Tree, Options{})
 	short, all := printed(t, r, false), printed(t, r, true)

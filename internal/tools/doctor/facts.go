@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
@@ -46,7 +48,7 @@ func (p partition) inSync(id kafka.BrokerID) bool { return slices.Contains(p.isr
 
 // strangers returns the members of the ISR that are not replicas.
 func (p partition) strangers() ids {
-	return filter(p.isr(), func(id kafka.BrokerID) bool { return !slices.Contains(p.Replicas, id) })
+	return slicesx.Filter(p.isr(), func(id kafka.BrokerID) bool { return !slices.Contains(p.Replicas, id) })
 }
 
 func (p partition) duplicates() (twice ids) {
@@ -260,7 +262,7 @@ func (f *facts) lagging(p partition) ids {
 func (f *facts) setting(t *zkmeta.Topic, broker kafka.BrokerID, key string) string {
 	value := t.Config.Payload[key]
 	if t.Config.Status == zkmeta.Present || t.Config.Status == zkmeta.Missing {
-		for _, name := range []string{number(broker), "<default>"} {
+		for _, name := range []string{humanize.Number(broker), "<default>"} {
 			if config := f.c.BrokerConfigs[name]; config != nil {
 				value = cmp.Or(value, config.Payload[key])
 			}

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -91,8 +93,8 @@ var scenarios = []struct {
 	{"D-004", func(g tree) {
 		g.lose13()
 		for n := range 25 {
-			g.Topic("t"+number(n+1), ids{12, 13})
-			g.State("t"+number(n+1), 0, 12, 12)
+			g.Topic("t"+humanize.Number(n+1), ids{12, 13})
+			g.State("t"+humanize.Number(n+1), 0, 12, 12)
 		}
 	}, "e broker-down|broker 13|28 partitions"},
 	{"D-005", func(g tree) { g.stateless("[14]") }, "e no-leader-yet|load-0|14"},
@@ -235,7 +237,7 @@ func printed(t *testing.T, r *Report, all bool) string {
 // expect checks that r has exactly the given findings. Those of severity info count only if one is expected.
 func expect(t *testing.T, r *Report, want string) {
 	t.Helper()
-	got := filter(r.Findings, func(f report.Finding) bool { return f.Severity != report.Info || strings.HasPrefix(want, "i ") })
+	got := slicesx.Filter(r.Findings, func(f report.Finding) bool { return f.Severity != report.Info || strings.HasPrefix(want, "i ") })
 	if !slices.EqualFunc(got, strings.FieldsFunc(want, func(r rune) bool { return r == ';' }), func(f report.Finding, want string) bool {
 		text, ok := strings.CutPrefix(strings.TrimSpace(want), fmt.Sprintf("%.1s %s|%s|", f.Severity, f.Name, f.About))
 		return ok && strings.Contains(f.Says, text) && len(f.Remedy) > 0

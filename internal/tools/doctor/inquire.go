@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -33,7 +35,7 @@ func (l *look) inquire(ctx context.Context) {
 // read returns a node for each path, or nothing once the source has failed.
 func (l *look) read(ctx context.Context, src zkmeta.Source, op zkpaths.ReadOp, paths ...string) (nodes []zkpaths.Node) {
 	if l.err == nil && len(paths) > 0 {
-		nodes, l.err = src.Read(ctx, each(paths, func(p string) zkpaths.Read { return zkpaths.Read{Op: op, Path: p} }))
+		nodes, l.err = src.Read(ctx, slicesx.Map(paths, func(p string) zkpaths.Read { return zkpaths.Read{Op: op, Path: p} }))
 	}
 	if l.err != nil {
 		return nil
@@ -69,11 +71,11 @@ func (l *look) readPayloads(ctx context.Context) {
 // Whoever is controller can write /controller_epoch, so that is the reference.
 func (l *look) readACLs(ctx context.Context) {
 	src, ok := l.src.(zkmeta.ACLSource)
-	overdue := filter(l.notable, l.overdue)
+	overdue := slicesx.Filter(l.notable, l.overdue)
 	if !ok || len(overdue) == 0 && l.c.Controller.Status != zkmeta.Missing {
 		return
 	}
-	paths := append([]string{zkpaths.ControllerEpoch}, sortedSet(each(overdue, partition.guardedPath))...)
+	paths := append([]string{zkpaths.ControllerEpoch}, slicesx.SortedSet(slicesx.Map(overdue, partition.guardedPath))...)
 	acls, errs := make([][]zkmeta.ACL, len(paths)), make([]error, len(paths))
 	inParallel(len(paths), func(i int) { acls[i], _, errs[i] = src.ACL(ctx, paths[i]) })
 	l.err, l.readOnly = cmp.Or(errs...), map[string]bool{}
@@ -122,7 +124,7 @@ func (l *look) probe(ctx context.Context) {
 	var owners ids
 	var addresses []string
 	for _, b := range l.registrations() {
-		if l.earlier == nil || l.earlier[symptom{rule: "broker-unreachable", about: brokerName(b.ID)}] {
+		if l.earlier == nil || l.earlier[symptom{rule: "broker-unreachable", about: humanize.Broker(b.ID)}] {
 			for _, e := range b.Payload.Endpoints {
 				owners, addresses = append(owners, b.ID), append(addresses, address(e))
 			}
@@ -145,7 +147,7 @@ func (l *look) probe(ctx context.Context) {
 	}
 }
 
-func address(e kafka.Endpoint) string { return net.JoinHostPort(e.Host, number(e.Port)) }
+func address(e kafka.Endpoint) string { return net.JoinHostPort(e.Host, humanize.Number(e.Port)) }
 
 func inParallel(n int, do func(i int)) {
 	var workers sync.WaitGroup

@@ -3,6 +3,8 @@ package doctor
 import (
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -41,7 +43,7 @@ func findIsolatedBroker(l *look) {
 	type link struct{ leaders, followers *brokerFacts }
 	broken := map[link]bool{}
 	for _, p := range l.notable {
-		for _, id := range filter(l.lagging(p), l.eligible.Registered) {
+		for _, id := range slicesx.Filter(l.lagging(p), l.eligible.Registered) {
 			if k := (link{l.broker(p.Leader()).group(), l.broker(id).group()}); l.whole && k.leaders != k.followers && !l.startedSince(id, p) {
 				broken[k] = true
 			}
@@ -63,13 +65,13 @@ func findIsolatedBroker(l *look) {
 	// Every ISR shapes the groups, so the next look must not mix old ones with new ones.
 	var halves, suspects []string
 	if len(smaller)+len(equal) > 0 {
-		suspects = each(l.topics, topicName)
+		suspects = slicesx.Map(l.topics, topicName)
 	}
 	for _, members := range all {
 		g := groupOf(members[0])
 		g.isolated = smaller[g] || equal[g]
 		if smaller[g] {
-			l.blame(filter(members, func(id kafka.BrokerID) bool { return l.holds(brokerName(id), 0, suspects...) }))
+			l.blame(slicesx.Filter(members, func(id kafka.BrokerID) bool { return l.holds(humanize.Broker(id), 0, suspects...) }))
 		} else if equal[g] {
 			halves = append(halves, brokerNames(members))
 		}
@@ -88,7 +90,7 @@ func (l *look) blame(members ids) {
 	for _, id := range members {
 		leads += l.broker(id).leads
 	}
-	l.addAll(each(members, brokerName), "registered and leading %s, but in no ISR together with the other brokers", report.Counted(leads, "partition")).
+	l.addAll(slicesx.Map(members, humanize.Broker), "registered and leading %s, but in no ISR together with the other brokers", report.Counted(leads, "partition")).
 		remedy("", "check the network between "+brokerNames(members)+" and the others").
 		remedy("you consider a restart", "first see which partitions would go offline; the exit code is 1 if there are any", l.command("rehearse", "stop", list(members)))
 }

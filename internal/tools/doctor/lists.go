@@ -2,52 +2,26 @@ package doctor
 
 import (
 	"cmp"
-	"slices"
-	"strconv"
-	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 type ids = []kafka.BrokerID
 
-func brokerName(id kafka.BrokerID) string { return "broker " + number(id) }
-
-func number[T ~int | ~int32](n T) string { return strconv.Itoa(int(n)) }
-
 // list returns "1,2,3" or "none".
-func list(brokers ids) string { return cmp.Or(strings.Join(each(brokers, number), ","), "none") }
+func list(brokers ids) string { return cmp.Or(humanize.BrokerIDs(brokers), "none") }
 
 // brokerNames returns "broker 1" or "brokers 1,2".
 func brokerNames(brokers ids) string {
 	if len(brokers) == 1 {
-		return brokerName(brokers[0])
+		return humanize.Broker(brokers[0])
 	}
 	return "brokers " + list(brokers)
 }
 
-func names(ps []partition) []string { return each(ps, partition.String) }
-
-func sortedSet[T cmp.Ordered](items []T) []T {
-	return slices.Compact(slices.Sorted(slices.Values(items)))
-}
-
-func each[T, U any](items []T, convert func(T) U) []U {
-	out := make([]U, len(items))
-	for i, item := range items {
-		out[i] = convert(item)
-	}
-	return out
-}
-
-func filter[T any](items []T, keep func(T) bool) (kept []T) {
-	for _, item := range items {
-		if keep(item) {
-			kept = append(kept, item)
-		}
-	}
-	return kept
-}
+func names(ps []partition) []string { return slicesx.Map(ps, partition.String) }
 
 func split[T any](items []T, match func(T) bool) (matching, others []T) {
 	for _, item := range items {

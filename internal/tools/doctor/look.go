@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -116,7 +118,7 @@ func (l *look) holdsAt(path string) bool { return l.holds(path, 0, topicOf(path)
 
 // partitions returns the notable partitions that match and hold under the given name.
 func (l *look) partitions(name func(partition) string, match func(partition) bool) []partition {
-	return filter(l.notable, func(p partition) bool { return match(p) && l.holds(name(p), 0, p.topic.Name) })
+	return slicesx.Filter(l.notable, func(p partition) bool { return match(p) && l.holds(name(p), 0, p.topic.Name) })
 }
 
 // topicOf returns the topic that a path belongs to, or "".
@@ -145,7 +147,7 @@ func (l *look) addAll(about []string, format string, args ...any) draft {
 // remedy adds one course of action, whose commands are run in order.
 func (d draft) remedy(condition, do string, commands ...string) draft {
 	d.Remedy = append(d.Remedy, report.Remedy{If: condition, Do: do})
-	for i, command := range filter(commands, func(c string) bool { return c != "" }) {
+	for i, command := range slicesx.Filter(commands, func(c string) bool { return c != "" }) {
 		if i > 0 {
 			d.Remedy = append(d.Remedy, report.Remedy{})
 		}
@@ -175,7 +177,7 @@ func (d draft) example(p partition) draft {
 // becauseOf names the first of the brokers as the cause.
 func (d draft) becauseOf(brokers ids) draft {
 	if len(brokers) > 0 {
-		d.BecauseOf = brokerName(brokers[0])
+		d.BecauseOf = humanize.Broker(brokers[0])
 	}
 	return d
 }

@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -74,7 +75,7 @@ func (l *look) rollBack(d draft) {
 			commands = append(commands, l.set(zkpaths.ControllerEpoch, epoch.Stat, zkpaths.EncodeEpoch(l.maxEpoch)))
 		}
 		commands = append(commands, l.delete(zkpaths.Controller, m.Controller.Stat))
-		commands = each(commands, func(command string) string { return command + " --force" })
+		commands = slicesx.Map(commands, func(command string) string { return command + " --force" })
 	}
 	d.remedy("it was rolled back and all KRaft controllers are stopped", "remove what it left; metadata that only KRaft has is lost", commands...)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -17,9 +18,9 @@ import (
 // awaitedBrokers returns the brokers that a move needs and that are not registered.
 func (f *facts) awaitedBrokers(p partition) ids {
 	if p.Reassigning() {
-		return sortedSet(filter(p.Target(), f.absent))
+		return slicesx.SortedSet(slicesx.Filter(p.Target(), f.absent))
 	}
-	return sortedSet(filter(f.requested[p.id()], f.absent))
+	return slicesx.SortedSet(slicesx.Filter(f.requested[p.id()], f.absent))
 }
 
 func findStuckReassignment(l *look) {
@@ -33,13 +34,13 @@ func findStuckReassignment(l *look) {
 	stuck := l.partitions(about, func(p partition) bool { return (p.Reassigning() || inRequest(p)) && len(l.awaitedBrokers(p)) > 0 })
 	for _, ps := range groups(stuck, func(p partition) string { return fmt.Sprint(l.awaitedBrokers(p), inRequest(p), p.Reassigning()) }) {
 		awaited := l.awaitedBrokers(ps[0])
-		d := l.addAll(each(ps, about), "the move of %s waits for %s (not registered)", report.Names(names(ps)), brokerNames(awaited))
+		d := l.addAll(slicesx.Map(ps, about), "the move of %s waits for %s (not registered)", report.Names(names(ps)), brokerNames(awaited))
 		d.example(ps[0]).becauseOf(awaited).remedy(brokerNames(awaited)+" can be started", "do so; the move then continues")
 		if ps[0].Reassigning() {
 			args := []string{"reassign", "cancel", planFlag, "-"}
 			d.remedy("not", "cancel the move; what it has copied is discarded", piped(currentPlan(ps), cmp.Or(l.viaBrokers(args...), l.command(args...))))
 		} else {
-			d.remedy("not", "take it out of the request and elect a new controller", l.withdraw(each(ps, partition.id))...)
+			d.remedy("not", "take it out of the request and elect a new controller", l.withdraw(slicesx.Map(ps, partition.id))...)
 		}
 	}
 }
@@ -51,7 +52,7 @@ func (l *look) withdraw(tps []kafka.TopicPartition) []string {
 	for _, tp := range tps {
 		drop[tp] = true
 	}
-	rest := filter(node.Payload, func(m zkpaths.Reassignment) bool { return !drop[m.Partition] })
+	rest := slicesx.Filter(node.Payload, func(m zkpaths.Reassignment) bool { return !drop[m.Partition] })
 	if rest == nil {
 		return []string{l.delete(zkpaths.ReassignPartitions, node.Stat), l.newElection()}
 	}
@@ -90,7 +91,7 @@ func (l *look) entries(state entryState) (tps []kafka.TopicPartition, text strin
 			tps = append(tps, m.Partition)
 		}
 	}
-	return tps, report.Names(each(tps, kafka.TopicPartition.String))
+	return tps, report.Names(slicesx.Map(tps, kafka.TopicPartition.String))
 }
 
 func findRequestIgnored(l *look) {
@@ -104,7 +105,7 @@ func findRequestIgnored(l *look) {
 		return
 	}
 	d := l.add(path, "the move of %s has not begun%s", text, l.age(node.Stat)).evidence(path, node.Stat, "%s", report.Counted(len(node.Payload), "partition"))
-	invalid := filter(tps, func(tp kafka.TopicPartition) bool { return reassign.CheckTarget(l.requested[tp]) != nil })
+	invalid := slicesx.Filter(tps, func(tp kafka.TopicPartition) bool { return reassign.CheckTarget(l.requested[tp]) != nil })
 	var bad *zkpaths.PayloadError
 	switch _, err := zkpaths.DecodeReassignments(l.raw[path], true); {
 	case invalid != nil:
@@ -140,15 +141,15 @@ func findDeletionWaits(l *look) {
 	for _, name := range l.c.Children[zkpaths.DeleteTopics] {
 		if t := l.c.Topic(name); t != nil {
 			for p := range partitionsOf(t) {
-				if absent := filter(p.Replicas, l.absent); absent != nil && l.holdsAt(zkpaths.DeleteTopicPath(name)) {
-					waiting, awaited[t] = append(waiting, p), sortedSet(append(absent, awaited[t]...))
+				if absent := slicesx.Filter(p.Replicas, l.absent); absent != nil && l.holdsAt(zkpaths.DeleteTopicPath(name)) {
+					waiting, awaited[t] = append(waiting, p), slicesx.SortedSet(append(absent, awaited[t]...))
 				}
 			}
 		}
 	}
 	for _, ps := range groups(waiting, func(p partition) string { return list(awaited[p.topic]) }) {
 		brokers := awaited[ps[0].topic]
-		d := l.addAll(each(each(ps, partition.topicName), zkpaths.DeleteTopicPath), "the deletion waits for %s (not registered)", brokerNames(brokers))
+		d := l.addAll(slicesx.Map(slicesx.Map(ps, partition.topicName), zkpaths.DeleteTopicPath), "the deletion waits for %s (not registered)", brokerNames(brokers))
 		d.example(ps[0]).becauseOf(brokers).remedy(brokerNames(brokers)+" can be started", "do so; the deletion then completes")
 		if l.liveBrokers() > 0 {
 			commands := l.assign(ps, func(p partition) ids { return l.topUp(p.id(), kafka.Without(p.Replicas, brokers), 1) })
@@ -211,7 +212,7 @@ func findThrottleLeftOver(l *look) {
 	for _, t := range l.topics { // tools set throttles just before a move, which may be of any topic
 		l.suspects[t.Name] = true
 	}
-	d := l.addAll(paths, "nothing moves, but replication is throttled, which slows a broker that catches up: %s", report.Names(sortedSet(settings)))
+	d := l.addAll(paths, "nothing moves, but replication is throttled, which slows a broker that catches up: %s", report.Names(slicesx.SortedSet(settings)))
 	if plan == nil {
 		plan = fallback
 	}

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
@@ -48,7 +50,7 @@ func (l *look) setFactor(d draft, condition string, factor int) {
 		d.remedy(condition, do+", once that many brokers are running")
 		return
 	}
-	d.remedy(condition, do, l.move(fmt.Sprintf("%.40s-x%d", d.About, factor), d.All, "--replication-factor", number(factor))...)
+	d.remedy(condition, do, l.move(fmt.Sprintf("%.40s-x%d", d.About, factor), d.All, "--replication-factor", humanize.Number(factor))...)
 }
 
 func findMixedFactor(l *look) {
@@ -66,8 +68,8 @@ func findMixedFactor(l *look) {
 }
 
 func findOneRack(l *look) {
-	racks := sortedSet(each(l.eligible.BrokerIDs(), l.rack))
-	if len(filter(racks, func(rack string) bool { return rack != "" })) < 2 {
+	racks := slicesx.SortedSet(slicesx.Map(l.eligible.BrokerIDs(), l.rack))
+	if len(slicesx.Filter(racks, func(rack string) bool { return rack != "" })) < 2 {
 		return
 	}
 	var ps []partition
@@ -81,7 +83,7 @@ func findOneRack(l *look) {
 		}
 	}
 	if ps != nil {
-		d := l.addAll(each(ps, partition.topicName), "all replicas of %s are in one rack", report.Names(names(ps))).example(ps[0])
+		d := l.addAll(slicesx.Map(ps, partition.topicName), "all replicas of %s are in one rack", report.Names(names(ps))).example(ps[0])
 		do := "spread them over the racks"
 		if racks[0] == "" {
 			do = "give every broker a rack, then " + do
@@ -91,12 +93,12 @@ func findOneRack(l *look) {
 }
 
 func findSingleReplica(l *look) {
-	single := filter(l.topics, func(t *zkmeta.Topic) bool {
+	single := slicesx.Filter(l.topics, func(t *zkmeta.Topic) bool {
 		_, most := l.factors(t)
 		return most == 1 && l.liveBrokers() > 1 && l.holds(t.Name, 0)
 	})
 	if single != nil {
-		d := l.addAll(each(single, topicName), "each partition has one replica and goes offline with its broker")
+		d := l.addAll(slicesx.Map(single, topicName), "each partition has one replica and goes offline with its broker")
 		l.setFactor(d, "that is not intended", min(3, l.liveBrokers()))
 	}
 }
@@ -139,9 +141,9 @@ func findUnbalancedLeaders(l *look) {
 	var shares, electable []string
 	for _, id := range slices.Sorted(maps.Keys(preferring)) {
 		for _, b := range l.imbalances(id, preferring[id]) {
-			if l.holds("brokers", int64(id), each(b.Electable, func(p *statemachine.Partition) string { return p.Topic.Name })...) {
+			if l.holds("brokers", int64(id), slicesx.Map(b.Electable, func(p *statemachine.Partition) string { return p.Topic.Name })...) {
 				shares = append(shares, fmt.Sprintf("broker %d leads %d of its %d", id, b.Preferred-b.NotLed, b.Preferred))
-				electable = append(electable, each(b.Electable, func(p *statemachine.Partition) string { return p.TopicPartition.String() })...)
+				electable = append(electable, slicesx.Map(b.Electable, func(p *statemachine.Partition) string { return p.TopicPartition.String() })...)
 			}
 		}
 	}

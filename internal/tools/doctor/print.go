@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
@@ -21,7 +22,7 @@ func FormatFindings(all []report.Finding, style report.Style) string {
 	for _, findings := range groups(all, func(f report.Finding) string { return f.Name + string(f.Severity) }) {
 		shown := findings
 		if !style.All {
-			shown = each(findings[:min(len(findings), maxFindingsOfRule)], abridged)
+			shown = slicesx.Map(findings[:min(len(findings), maxFindingsOfRule)], abridged)
 		}
 		_ = report.PrintFindings(&b, shown, style) // a Builder does not fail
 		if more := len(findings) - len(shown); more > 0 {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
@@ -108,7 +109,7 @@ var sections = []struct {
 // Names returns the names of all findings.
 func Names() (all []string) {
 	for _, s := range sections {
-		all = append(all, each(s.rules, func(r rule) string { return r.name })...)
+		all = append(all, slicesx.Map(s.rules, func(r rule) string { return r.name })...)
 	}
 	return all
 }

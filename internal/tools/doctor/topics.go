@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
@@ -39,7 +41,7 @@ func (l *look) findGaps(atZero bool) {
 		if missing == nil || (missing[0] == 0) != atZero || !l.holdsAt(zkpaths.TopicPath(t.Name)) {
 			continue
 		}
-		d := l.add(zkpaths.TopicPath(t.Name), "the assignment lacks partition %s; clients expect consecutive numbers from 0", report.Names(each(missing, number)))
+		d := l.add(zkpaths.TopicPath(t.Name), "the assignment lacks partition %s; clients expect consecutive numbers from 0", humanize.List(missing))
 		if len(missing) == maxGap || l.liveBrokers() == 0 {
 			d.remedy("", `correct the numbers with "zk set"`, l.command("zk", "get", "--raw", d.About))
 			continue
@@ -53,7 +55,7 @@ func (l *look) findGaps(atZero bool) {
 			continue
 		}
 		payload, factor := t.Payload, usualFactor(t)
-		payload.Partitions = slices.Concat(payload.Partitions, each(missing, func(n int32) zkpaths.PartitionAssignment {
+		payload.Partitions = slices.Concat(payload.Partitions, slicesx.Map(missing, func(n int32) zkpaths.PartitionAssignment {
 			tp := kafka.TopicPartition{Topic: t.Name, Partition: n}
 			state, _ := zkpaths.DecodePartitionState(tp, l.raw[zkpaths.PartitionStatePath(tp)], 0) // if there is one, its ISR has the records
 			return zkpaths.PartitionAssignment{Partition: n, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: l.topUp(tp, state.ISR, factor)}}
@@ -111,7 +113,7 @@ func topicName(t *zkmeta.Topic) string { return t.Name }
 func topicPath(t *zkmeta.Topic) string { return zkpaths.TopicPath(t.Name) }
 
 func findNameCollision(l *look) {
-	candidates := filter(each(l.topics, topicName), topicplan.MayCollide)
+	candidates := slicesx.Filter(slicesx.Map(l.topics, topicName), topicplan.MayCollide)
 	for _, alike := range groups(candidates, func(name string) string { return strings.ReplaceAll(name, ".", "_") }) {
 		if len(alike) > 1 && l.holds(alike[0], 0) {
 			l.addAll(alike, "%s differ only in '.' and '_', so they share their metrics", strings.Join(alike, " and ")).
@@ -146,16 +148,16 @@ func findTopicIDLost(l *look) {
 
 // sharingIDs returns the sets of topics that have the same id.
 func (f *facts) sharingIDs() [][]*zkmeta.Topic {
-	byID := groups(filter(f.topics, hasID), func(t *zkmeta.Topic) kafka.TopicID { return t.Payload.ID })
-	return filter(byID, func(same []*zkmeta.Topic) bool { return len(same) > 1 })
+	byID := groups(slicesx.Filter(f.topics, hasID), func(t *zkmeta.Topic) kafka.TopicID { return t.Payload.ID })
+	return slicesx.Filter(byID, func(same []*zkmeta.Topic) bool { return len(same) > 1 })
 }
 
 func findDuplicateTopicID(l *look) {
 	for _, same := range l.sharingIDs() {
-		if !l.holds(topicPath(same[0]), 0, each(same, topicName)...) {
+		if !l.holds(topicPath(same[0]), 0, slicesx.Map(same, topicName)...) {
 			continue
 		}
-		d := l.addAll(each(same, topicPath), "%s have the same topic id %s, as after copying a znode", strings.Join(each(same, topicName), " and "), same[0].Payload.ID)
+		d := l.addAll(slicesx.Map(same, topicPath), "%s have the same topic id %s, as after copying a znode", strings.Join(slicesx.Map(same, topicName), " and "), same[0].Payload.ID)
 		slices.SortStableFunc(same, func(a, b *zkmeta.Topic) int { return cmp.Compare(a.Stat.Czxid, b.Stat.Czxid) })
 		if l.hasStats {
 			d.Says += "; " + same[0].Name + " was created first"
@@ -178,7 +180,7 @@ func findEmptyReplicas(l *look) {
 
 func findDuplicateReplica(l *look) {
 	for _, ps := range byTopic(l.partitions(partition.String, func(p partition) bool { return p.duplicates() != nil })) {
-		twice := sortedSet(slices.Concat(each(ps, partition.duplicates)...))
+		twice := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, partition.duplicates)...))
 		l.repairReplicas(l.addAll(names(ps), "the replica list names %s more than once", brokerNames(twice)), ps)
 	}
 }
@@ -189,7 +191,7 @@ func (l *look) repairReplicas(d draft, ps []partition) {
 		d.remedy("", "start the brokers, then run doctor again for the command that repairs the list")
 		return
 	}
-	if unknown := filter(ps, func(p partition) bool { return p.State.Status == zkmeta.Unusable }); unknown != nil {
+	if unknown := slicesx.Filter(ps, func(p partition) bool { return p.State.Status == zkmeta.Unusable }); unknown != nil {
 		l.refuseToGuess(d, unknown[0].statePath())
 		return
 	}
@@ -203,7 +205,7 @@ func findStrayStates(l *look) {
 		if len(t.Strays) == 0 || gaps(t) != nil { // filling the gaps comes first, and needs their states
 			continue
 		}
-		paths := filter(each(t.Strays, func(name string) string { return zkpaths.PartitionsPath(t.Name) + "/" + name }), l.holdsAt)
+		paths := slicesx.Filter(slicesx.Map(t.Strays, func(name string) string { return zkpaths.PartitionsPath(t.Name) + "/" + name }), l.holdsAt)
 		if paths != nil {
 			l.addAll(paths, "topic %s has no such partition; one that is added later would inherit this state", t.Name).
 				remedy("the assignment is right", "delete the node; the leader and ISR in it are lost", l.deleteAll(paths, "-R")...)

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -40,7 +42,7 @@ func findNoAuth(l *look) {
 			d.remedy("the brokers cannot read it either", resetACLs)
 		}
 	}
-	if paths := filter(slices.Sorted(maps.Keys(l.readOnly)), l.holdsAt); paths != nil {
+	if paths := slicesx.Filter(slices.Sorted(maps.Keys(l.readOnly)), l.holdsAt); paths != nil {
 		l.addAll(paths, "its ACL does not let the controller write, so the election that is due cannot take place").
 			remedy("", "look at the ACL", l.command("zk", "acl", paths[0])).
 			remedy("", resetACLs+", then elect a new controller", l.newElection()).Severity = report.Error
@@ -58,9 +60,9 @@ func findBadPayload(l *look) {
 		id, isBroker := zkpaths.ParseBrokerPath(p.Path)
 		switch {
 		case isBroker && bad.Kind() == "listener-without-protocol":
-			d.remedy("", "add the listener to listener.security.protocol.map of "+brokerName(id)+" and restart it")
+			d.remedy("", "add the listener to listener.security.protocol.map of "+humanize.Broker(id)+" and restart it")
 		case isBroker:
-			d.remedy("", "look at the registration, then restart "+brokerName(id)+", which writes it again", l.command("zk", "get", "--raw", p.Path))
+			d.remedy("", "look at the registration, then restart "+humanize.Broker(id)+", which writes it again", l.command("zk", "get", "--raw", p.Path))
 		case p.Path == zkpaths.ReassignPartitions, p.Path == zkpaths.PreferredElection:
 			d.Severity = report.Warning
 			d.Says += "; the node blocks every later request of its kind"

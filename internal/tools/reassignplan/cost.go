@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
@@ -112,7 +113,7 @@ func (c Cost) String() string {
 	if c.Bytes != nil && *c.Bytes > 0 {
 		most := slices.MaxFunc(slices.Sorted(maps.Keys(c.In)), func(a, b kafka.BrokerID) int { return cmp.Compare(c.In[a], c.In[b]) })
 		parts[0] += ", " + report.Bytes(*c.Bytes)
-		parts = append(parts, brokerName(most)+" takes most, "+report.Bytes(c.In[most]))
+		parts = append(parts, humanize.Broker(most)+" takes most, "+report.Bytes(c.In[most]))
 	}
 	parts = append(parts, "changes "+report.Counted(c.Leaders, "preferred leader"))
 	if c.Seconds != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
@@ -201,7 +202,7 @@ func (g *generator) checkDecommission(all planfile.Step) {
 			}
 		}
 		if left > 0 {
-			g.find(report.Warning, "replicas-remain", brokerName(id),
+			g.find(report.Warning, "replicas-remain", humanize.Broker(id),
 				"keeps "+report.Counted(left, "replica")+" that this plan does not move; do not remove the broker yet")
 		}
 	}
@@ -211,7 +212,7 @@ func (g *generator) checkDecommission(all planfile.Step) {
 func (g *generator) checkCompletion(m move, target []kafka.BrokerID) {
 	for _, id := range target {
 		if !slices.Contains(m.added, id) && !slices.Contains(g.states[m.index].State.Payload.ISR, id) {
-			g.find(report.Warning, "under-replicated", g.name(m.index).String(), "the move ends only when "+brokerName(id)+" is in sync again")
+			g.find(report.Warning, "under-replicated", g.name(m.index).String(), "the move ends only when "+humanize.Broker(id)+" is in sync again")
 		}
 	}
 }
@@ -257,10 +258,8 @@ func (g *generator) explainSkew() {
 	}
 	for _, b := range g.brokers {
 		if n := len(g.partitions); brokers[b.Rack] < most && replicas[b.Rack] == n && n/brokers[b.Rack] > n/most+1 {
-			g.find(report.Warning, "uneven-racks", brokerName(b.ID), fmt.Sprintf("with %s, rack %q holds all %d partitions on only %s; add brokers there",
+			g.find(report.Warning, "uneven-racks", humanize.Broker(b.ID), fmt.Sprintf("with %s, rack %q holds all %d partitions on only %s; add brokers there",
 				report.Counted(len(brokers), "rack"), b.Rack, n, report.Counted(brokers[b.Rack], "broker")))
 		}
 	}
 }
-
-func brokerName(id kafka.BrokerID) string { return fmt.Sprintf("broker %d", id) }

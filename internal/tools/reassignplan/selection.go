@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
@@ -21,7 +22,7 @@ func (g *generator) selectBrokers() {
 	for _, id := range g.goals.Decommission {
 		g.leaving[id] = true
 		if g.cluster.Broker(id) == nil && g.replicasOn(id) == 0 {
-			g.find(report.Warning, "unknown-broker", brokerName(id), "not registered and without replicas; check --decommission")
+			g.find(report.Warning, "unknown-broker", humanize.Broker(id), "not registered and without replicas; check --decommission")
 		}
 	}
 	for _, id := range g.goals.Brokers {
@@ -30,7 +31,7 @@ func (g *generator) selectBrokers() {
 			if g.replicasOn(id) > 0 {
 				name = "broker-down"
 			}
-			g.find(report.Error, name, brokerName(id), brokerName(id)+" is not registered; start it, or change --broker-list")
+			g.find(report.Error, name, humanize.Broker(id), humanize.Broker(id)+" is not registered; start it, or change --broker-list")
 		}
 	}
 	var rackless []string
@@ -39,7 +40,7 @@ func (g *generator) selectBrokers() {
 		case g.leaves(b.ID):
 		case g.unusable(report.Error, zkpaths.BrokerPath(b.ID)):
 		case g.goals.IgnoreRacks || !b.Payload.HasRack:
-			g.brokers, rackless = append(g.brokers, reassign.BrokerRack{ID: b.ID}), append(rackless, brokerName(b.ID))
+			g.brokers, rackless = append(g.brokers, reassign.BrokerRack{ID: b.ID}), append(rackless, humanize.Broker(b.ID))
 		default:
 			g.brokers = append(g.brokers, reassign.BrokerRack{ID: b.ID, Rack: b.Payload.Rack, HasRack: true})
 		}
@@ -191,7 +192,7 @@ func (g *generator) constrain(p *placement.Partition, tp kafka.TopicPartition, s
 		if !lags(id) {
 			p.Keep = append(p.Keep, id)
 		} else if !g.registered[id] && !g.leaves(id) {
-			g.find(report.Warning, "broker-down", brokerName(id), "not registered, so the partitions that change leave it too; start it to avoid that")
+			g.find(report.Warning, "broker-down", humanize.Broker(id), "not registered, so the partitions that change leave it too; start it to avoid that")
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -61,12 +62,7 @@ func (n *Node) String() string {
 	return n.Layout() + n.words("") + stat + "\n"
 }
 
-func children(n int32) string {
-	if n == 1 {
-		return "1 child"
-	}
-	return fmt.Sprintf("%d children", n)
-}
+func children(n int32) string { return humanize.Plural(int(n), "child", "children") }
 
 // Raw returns a node's data, secrets included.
 func Raw(ctx context.Context, src zkmeta.Source, p string) ([]byte, error) {

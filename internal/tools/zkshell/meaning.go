@@ -6,6 +6,8 @@ import (
 	"path"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -130,9 +132,5 @@ func names[T any](items []T, name func(T) string) string {
 	if len(items) == 0 {
 		return "nothing"
 	}
-	words := make([]string, len(items))
-	for i, item := range items {
-		words[i] = name(item)
-	}
-	return report.Names(words)
+	return humanize.List(slicesx.Map(items, name))
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"unicode/utf16"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 )
 
 // Difference is a field in which two images differ. Was or Is is nil where an
@@ -110,7 +112,7 @@ func (c *comparison) partitions(about string, p, q *partition) {
 	if oneState || p.leaderEpoch != q.leaderEpoch {
 		c.add(about, "leader_epoch", p.ifKnown(p.leaderEpoch), q.ifKnown(q.leaderEpoch))
 	}
-	if oneState || !slices.Equal(p.isr, q.isr) && !slices.Equal(sortedSet(p.isr), sortedSet(q.isr)) {
+	if oneState || !slices.Equal(p.isr, q.isr) && !slices.Equal(slicesx.SortedSet(p.isr), slicesx.SortedSet(q.isr)) {
 		c.add(about, "isr", p.ifKnown(notNil(p.isr)), q.ifKnown(notNil(q.isr)))
 	}
 	if p.recovery != q.recovery {
@@ -127,10 +129,6 @@ func (p *partition) ifKnown(value any) any {
 
 // notNil returns a copy of list that is not null in JSON.
 func notNil(list brokers) brokers { return append(brokers{}, list...) }
-
-func sortedSet[T cmp.Ordered](list []T) []T {
-	return slices.Compact(slices.Sorted(slices.Values(list)))
-}
 
 func keysOfBoth[K cmp.Ordered, V any](a, b map[K]V) []K {
 	keys := slices.AppendSeq(make([]K, 0, len(a)), maps.Keys(a))

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -103,7 +104,7 @@ func findNoAuth(l *look) {
 	if len(l.needIP) > 0 {
 		l.omit("the ACL of %s allows certain IP addresses; make sure that the controllers are among them", report.Names(l.needIP))
 	}
-	guarded := sortedSet(slices.Concat(l.needLogin, l.unreadable))
+	guarded := slicesx.SortedSet(slices.Concat(l.needLogin, l.unreadable))
 	if len(guarded) == 0 {
 		return
 	}

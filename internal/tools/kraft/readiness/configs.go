@@ -8,7 +8,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/password"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -41,13 +42,7 @@ func (c config) keys(match func(key, value string) bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.values)), func(key string) bool { return !match(key, c.values[key]) })
 }
 
-func shownKeys(keys []string) string {
-	var names []string
-	for _, key := range keys {
-		names = append(names, shown(key))
-	}
-	return report.Names(names)
-}
+func shownKeys(keys []string) string { return humanize.List(slicesx.Map(keys, shown)) }
 
 func findConfigMalformed(l *look) {
 	l.needs(zkpaths.ConfigTopics, zkpaths.ConfigBrokers)

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 )
 
@@ -41,7 +42,7 @@ func ReadFiles(paths ...string) (files []*File, skipped []string, err error) {
 			files = append(files, f)
 		}
 	}
-	return files, sortedSet(s.skipped), nil
+	return files, slicesx.SortedSet(s.skipped), nil
 }
 
 type search struct {

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 )
 
 // findSettingInvalid checks the form of the settings that a migration adds to a file.
@@ -48,5 +50,5 @@ func (f *File) hasNodeID() bool {
 // listeners and no others. It is true for any other server.
 func (f *File) listensAsController() bool {
 	names := f.list(keyControllerListeners)
-	return f.get(keyRoles) != "controller" || len(names) == 0 || slices.Equal(sortedSet(names), sortedSet(f.listenerNames()))
+	return f.get(keyRoles) != "controller" || len(names) == 0 || slices.Equal(slicesx.SortedSet(names), slicesx.SortedSet(f.listenerNames()))
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -63,7 +64,7 @@ func read(ctx context.Context, src zkmeta.Source) (f *facts, err error) {
 			f.unreadable = append(f.unreadable, shownPath(z.Path))
 		}
 	}
-	f.unreadable = sortedSet(f.unreadable)
+	f.unreadable = slicesx.SortedSet(f.unreadable)
 	state := phase.Of(f.c)
 	if _, live := src.(zkmeta.ACLSource); live {
 		state, err = phase.Read(ctx, src)
@@ -171,8 +172,4 @@ func (f *facts) highestStateEpoch() (epoch int32) {
 
 func partitionID(t *zkmeta.Topic, p zkmeta.Partition) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}
-}
-
-func sortedSet[T cmp.Ordered](items []T) []T {
-	return slices.Compact(slices.Sorted(slices.Values(items)))
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -135,7 +136,7 @@ func (l *look) omitServersWithout(files []*File, role Role) {
 		}
 	}
 	var missing []string
-	for _, id := range sortedSet(ids) {
+	for _, id := range slicesx.SortedSet(ids) {
 		if !slices.ContainsFunc(files, func(f *File) bool { return f.is(id) }) {
 			missing = append(missing, fmt.Sprint(id))
 		}
