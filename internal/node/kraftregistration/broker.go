@@ -6,14 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
-)
-
-// Error codes that only a KRaft controller returns.
-const (
-	DuplicateBrokerRegistration kafka.ErrorCode = 101
-	InconsistentClusterID       kafka.ErrorCode = 104
-	InvalidRegistration         kafka.ErrorCode = 119
 )
 
 // Broker is what a migrating broker tells the quorum about itself.
@@ -79,9 +73,9 @@ func (e *RefusedError) Error() string {
 }
 
 var remedies = map[kafka.ErrorCode]string{
-	kafka.UnsupportedVersion:    "inter.broker.protocol.version must equal the quorum's metadata.version",
-	kafka.BrokerIDNotRegistered: "the controllers need zookeeper.metadata.migration.enable=true",
-	DuplicateBrokerRegistration: "another process has this id, or its session has not expired yet",
-	InconsistentClusterID:       "format the controllers with the id in /cluster/id",
-	InvalidRegistration:         "the broker needs a listener named as the controllers' inter.broker.listener.name, and directory ids of its own",
+	kafka.UnsupportedVersion:             "inter.broker.protocol.version must equal the quorum's metadata.version",
+	kafka.BrokerIDNotRegistered:          "the controllers need zookeeper.metadata.migration.enable=true",
+	apierror.DuplicateBrokerRegistration: "another process has this id, or its session has not expired yet",
+	apierror.InconsistentClusterID:       "format the controllers with the id in /cluster/id",
+	apierror.InvalidRegistration:         "the broker needs a listener named as the controllers' inter.broker.listener.name, and directory ids of its own",
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -114,7 +115,7 @@ func (l *Lifecycle) await(ctx context.Context, reached func(Status) bool) error 
 		if reached(s) {
 			return nil
 		}
-		if refused, ok := errors.AsType[*RefusedError](s.Err); ok && refused.Code != DuplicateBrokerRegistration {
+		if refused, ok := errors.AsType[*RefusedError](s.Err); ok && refused.Code != apierror.DuplicateBrokerRegistration {
 			return refused
 		}
 		select {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -84,13 +85,13 @@ func TestShutDownWaitsForPermissionButNotForTheInterval(t *testing.T) {
 
 func TestOnlyADuplicateIsWaitedOut(t *testing.T) {
 	var v voter
-	v.code.Store(int64(DuplicateBrokerRegistration))
+	v.code.Store(int64(apierror.DuplicateBrokerRegistration))
 	ctx, l := join(t, 0, &v)
 	if err := l.await(ctx, func(s Status) bool { return s.Err != nil }); err != nil {
 		t.Fatal(err)
 	}
-	v.code.Store(int64(InconsistentClusterID))
-	if err := l.Registered(ctx); !errors.Is(err, InconsistentClusterID) || !strings.Contains(err.Error(), "/cluster/id") {
+	v.code.Store(int64(apierror.InconsistentClusterID))
+	if err := l.Registered(ctx); !errors.Is(err, apierror.InconsistentClusterID) || !strings.Contains(err.Error(), "/cluster/id") {
 		t.Error(err)
 	}
 }

@@ -408,7 +408,7 @@ func electLeaders(s *Step, answer func(any)) (events.Event, error) {
 // errorCodes returns Kafka's error codes by name.
 func errorCodes() map[string]kafka.ErrorCode {
 	m := map[string]kafka.ErrorCode{}
-	for c := kafka.ErrorCode(-1); c < 200; c++ {
+	for c := kafka.UnknownServerError; c < 200; c++ {
 		m[c.String()] = c
 	}
 	return m

@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -51,10 +52,10 @@ func TestQuorumTreatsRegistrationsAsSpecified(t *testing.T) {
 		change func(*kraftregistration.Broker)
 		want   kafka.ErrorCode
 	}{
-		"other cluster":     {func(b *kraftregistration.Broker) { b.ClusterID = krafttest.ClusterID }, kraftregistration.InconsistentClusterID},
-		"id with a session": {func(b *kraftregistration.Broker) { b.ID = 1 }, kraftregistration.DuplicateBrokerRegistration},
-		"directory twice":   {func(b *kraftregistration.Broker) { b.Directories = append(b.Directories, b.Directories...) }, kraftregistration.InvalidRegistration},
-		"directory taken":   {func(b *kraftregistration.Broker) { b.Directories = one.Directories }, kraftregistration.InvalidRegistration},
+		"other cluster":     {func(b *kraftregistration.Broker) { b.ClusterID = krafttest.ClusterID }, apierror.InconsistentClusterID},
+		"id with a session": {func(b *kraftregistration.Broker) { b.ID = 1 }, apierror.DuplicateBrokerRegistration},
+		"directory twice":   {func(b *kraftregistration.Broker) { b.Directories = append(b.Directories, b.Directories...) }, apierror.InvalidRegistration},
+		"directory taken":   {func(b *kraftregistration.Broker) { b.Directories = one.Directories }, apierror.InvalidRegistration},
 	} {
 		b := two
 		c.change(&b)

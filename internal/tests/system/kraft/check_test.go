@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -117,7 +117,7 @@ var checkStarts = map[string]func(*checkLab){
 	"K-041 other id and K-038 no authorizer": func(l *checkLab) {
 		file := l.file("c", krafttest.ControllerFile)
 		c := l.startKRaft(file, "AAAAAAAAAAAAAAAAAAAAAg").logs(kafkaStarted)
-		if err := l.register(1); !errors.Is(err, kraftregistration.InconsistentClusterID) {
+		if err := l.register(1); !errors.Is(err, apierror.InconsistentClusterID) {
 			l.Errorf("registration: %v", err)
 		}
 		acl := kmsg.CreateACLsRequestCreation{ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: "pay", ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
