@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transactions"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -115,7 +116,7 @@ func (e Produce) awaitsVerification(b *Broker, now time.Time) bool {
 		}
 		if v.ProducerID >= 0 && (batch.ProducerID() != v.ProducerID || batch.ProducerEpoch() != v.ProducerEpoch) {
 			for i := range r.Rows {
-				r.Rows[i].Refused, r.Rows[i].reason = transactions.InvalidProducerIDMapping, "the transactional records are of more than one producer id or epoch"
+				r.Rows[i].Refused, r.Rows[i].reason = apierror.InvalidProducerIDMapping, "the transactional records are of more than one producer id or epoch"
 			}
 			return false
 		}
