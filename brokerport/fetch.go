@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/admin/access"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -165,7 +166,7 @@ func (l *Listener) fetchAnswer(resp *fetchResponse, bill *throttling.Bill, req *
 		var ok bool
 		resp.session = fc.session.id
 		if all, ok = fc.session.settle(fc.epoch, all); !ok {
-			resp.err, all = invalidFetchSessionEpoch, nil
+			resp.err, all = apierror.InvalidFetchSessionEpoch, nil
 		}
 	case fc.begin:
 		for i := range all {

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -116,10 +117,10 @@ func (s *leaderSession) handleResponse(resp *kmsg.FetchResponse) (again bool, er
 	switch {
 	case code != kafka.NoError:
 		s.reset()
-		if code == fetchSessionIDNotFound {
+		if code == apierror.FetchSessionIDNotFound {
 			s.id = noSession // there is no session to close
 		}
-		ours := code == fetchSessionIDNotFound || code == invalidFetchSessionEpoch || code == fetchSessionTopicIDError
+		ours := code == apierror.FetchSessionIDNotFound || code == apierror.InvalidFetchSessionEpoch || code == apierror.FetchSessionTopicIDError
 		return ours && !full, fmt.Errorf("refused the fetch: %w", code)
 	case resp.Version < 7:
 	case full:

@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/admin/access"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -60,7 +61,7 @@ func (l *Listener) producedRows(req *kmsg.ProduceRequest, clientID string, ask *
 			records := t.Partitions[j].Records
 			switch {
 			case nameless:
-				row.refuse(transactionalIDAuthorizationFailed, "transactional records need a transactional id")
+				row.refuse(apierror.TransactionalIDAuthorizationFailed, "transactional records need a transactional id")
 			case ask.Acks != brokers.AcksNone && ask.Acks != brokers.AcksLeader && ask.Acks != brokers.AcksAll:
 				row.refuse(kafka.InvalidRequiredAcks, "acks must be 0, 1 or -1")
 			case seen[row.partition]:

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -95,15 +96,15 @@ func (s *sessions) open(req *kmsg.FetchRequest, rows []*cachedRow, forgotten []r
 	defer s.mu.Unlock()
 	f := s.byID[req.SessionID]
 	if f == nil {
-		return fetchContext{err: fetchSessionIDNotFound}
+		return fetchContext{err: apierror.FetchSessionIDNotFound}
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
 	case f.epoch != req.SessionEpoch:
-		return fetchContext{err: invalidFetchSessionEpoch}
+		return fetchContext{err: apierror.InvalidFetchSessionEpoch}
 	case f.byID != (req.Version >= 13):
-		return fetchContext{err: fetchSessionTopicIDError}
+		return fetchContext{err: apierror.FetchSessionTopicIDError}
 	}
 	f.update(rows, forgotten)
 	s.rows += len(f.rows) - f.size

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -34,7 +34,7 @@ func (l *Listener) commitToZooKeeper(ctx context.Context, req *kmsg.OffsetCommit
 		out := kmsg.OffsetCommitResponseTopic{Topic: t.Topic}
 		for _, p := range t.Partitions {
 			tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
-			code := kafka.ErrorCode(kerr.OffsetMetadataTooLarge.Code)
+			code := apierror.OffsetMetadataTooLarge
 			if p.Metadata == nil || len(utf16.Encode([]rune(*p.Metadata))) <= l.node.Options().Groups.MaxOffsetMetadata {
 				code = l.atOffsetZnode(ctx, req.Group, tp, func(path string) error { return l.writeOffset(ctx, path, p.Offset) })
 			}
@@ -73,7 +73,7 @@ func (p *Port) atOffsetZnode(ctx context.Context, group string, tp kafka.TopicPa
 	}
 	// A slash would create extra znodes and could reach into another group's.
 	if group == "" || strings.Contains(group, "/") {
-		return kafka.ErrorCode(kerr.InvalidGroupID.Code)
+		return apierror.InvalidGroupID
 	}
 	if err := p.withZooKeeper(ctx, func() error { return f(zkpaths.ConsumerOffsetPath(group, tp)) }); err != nil {
 		p.log.WithField("group", group).WithError(err).Debug("offset in ZooKeeper")

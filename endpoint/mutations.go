@@ -23,9 +23,7 @@ const (
 	strictDeleteTopics     = 5
 )
 
-const throttlingQuotaExceeded kafka.ErrorCode = 89
-
-var overQuota = apierror.Row(throttlingQuotaExceeded, "the client has used up its controller_mutation_rate; try again after the throttle time")
+var overQuota = apierror.Row(apierror.ThrottlingQuotaExceeded, "the client has used up its controller_mutation_rate; try again after the throttle time")
 
 // billOf returns the Bill of the request in ctx, or nil.
 func billOf(ctx context.Context) *throttling.Bill {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -34,8 +35,6 @@ func EnvelopeAs(principal string, req kmsg.Request, clientID string, client net.
 }
 
 const anonymous = "User:ANONYMOUS"
-
-const principalDeserializationFailure kafka.ErrorCode = 97
 
 // forwardedPrincipal decodes the principal of an Envelope into a Request.Principal.
 func forwardedPrincipal(data []byte) (principal string, ok bool) {
@@ -84,7 +83,7 @@ func (s *Server) unwrap(r *Request, admit func(rows int) error) (header, kafka.E
 	e := r.Kafka.(*kmsg.EnvelopeRequest)
 	principal, ok := forwardedPrincipal(e.RequestPrincipal)
 	if !ok {
-		return header{}, principalDeserializationFailure
+		return header{}, apierror.PrincipalDeserializationFailure
 	}
 	if principal != "" && !s.o.EnvelopePrincipals {
 		s.o.Log.WithField("remote", r.Remote.String()).

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -89,5 +90,5 @@ func TestEnvelopeHasBothPrincipals(t *testing.T) {
 	e.ClientHostAddress = nil
 	send(e, kafka.InvalidRequest)
 	e.RequestPrincipal = nil
-	send(e, principalDeserializationFailure)
+	send(e, apierror.PrincipalDeserializationFailure)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -64,9 +65,9 @@ func (c *Conn) handshake(ctx context.Context) (version int16, err error) {
 	}
 	resp := answer.(*kmsg.SASLHandshakeResponse)
 	switch code := kafka.ErrorCode(resp.ErrorCode); {
-	case code == illegalSASLState:
+	case code == apierror.IllegalSASLState:
 		return 0, noSASL
-	case code == unsupportedSASLMechanism:
+	case code == apierror.UnsupportedSASLMechanism:
 		return 0, &AuthError{"the server does not offer the SASL mechanism " + req.Mechanism,
 			"use " + strings.Join(resp.SupportedMechanisms, " or ") + ", or add it to the server's sasl.enabled.mechanisms"}
 	case code != kafka.NoError:

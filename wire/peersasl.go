@@ -10,14 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
-	"github.com/zkcontroller/zkcontroller/kafka"
-)
-
-const (
-	unsupportedSASLMechanism kafka.ErrorCode = 33
-	illegalSASLState         kafka.ErrorCode = 34
-	saslAuthenticationFailed kafka.ErrorCode = 58
 )
 
 // awaitHandshake serves a new connection of a SASL listener until it is authenticated
@@ -59,7 +53,7 @@ func (p *peer) login(h header, name string) error {
 	}
 	i := slices.Index(resp.SupportedMechanisms, name)
 	if i < 0 {
-		resp.ErrorCode = int16(unsupportedSASLMechanism)
+		resp.ErrorCode = int16(apierror.UnsupportedSASLMechanism)
 		return &refusal{mistake("a client's SASL mechanism is not enabled; change its sasl.mechanism, or the listener's sasl.enabled.mechanisms",
 			fmt.Errorf("%.20q is not among %v", name, resp.SupportedMechanisms)), h, resp}
 	}
@@ -139,7 +133,7 @@ func (p *peer) refuseLogin(h header, mechanism string, raw bool, err error) erro
 	if r, ok := errors.AsType[*sasl.Refusal](err); ok && r.Message != "" {
 		message = r.Message
 	}
-	return &refusal{logged, h, &kmsg.SASLAuthenticateResponse{Version: h.version, ErrorCode: int16(saslAuthenticationFailed), ErrorMessage: &message}}
+	return &refusal{logged, h, &kmsg.SASLAuthenticateResponse{Version: h.version, ErrorCode: int16(apierror.SASLAuthenticationFailed), ErrorMessage: &message}}
 }
 
 // readMessage reads the client's next SASL message.
@@ -200,7 +194,7 @@ func illegalState(h header) kmsg.Response {
 	resp.SetVersion(h.version)
 	success := resp.AppendTo(nil)
 	if code := reflect.ValueOf(resp).Elem().FieldByName("ErrorCode"); code.IsValid() {
-		code.SetInt(int64(illegalSASLState))
+		code.SetInt(int64(apierror.IllegalSASLState))
 	}
 	if slices.Equal(resp.AppendTo(nil), success) { // some versions lack the field
 		return nil

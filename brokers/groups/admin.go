@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -92,12 +93,12 @@ func (c *Coordinator) handleDelete(now time.Time, r Request, req *kmsg.DeleteGro
 }
 
 func (c *Coordinator) delete(now time.Time, id string) kafka.ErrorCode {
-	g, code := c.findGroup(id, true, groupIDNotFound)
+	g, code := c.findGroup(id, true, apierror.GroupIDNotFound)
 	switch {
 	case code != kafka.NoError:
 		return code
 	case g.state != Empty:
-		return nonEmptyGroup
+		return apierror.NonEmptyGroup
 	}
 	c.move(now, g, Dead, "deleted on request")
 	c.writeTombstones(now, g, g.removeOffsets(g.allPartitions()))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -361,7 +362,7 @@ func (c *Coordinator) Handle(now time.Time, r Request) []Append {
 // group membership set emptyName to allow an empty group id.
 func (c *Coordinator) find(id string, emptyName bool) (*partition, kafka.ErrorCode) {
 	if id == "" && !emptyName || len(id) > maxString {
-		return nil, invalidGroupID
+		return nil, apierror.InvalidGroupID
 	}
 	p := c.partitions[c.PartitionFor(id)]
 	switch {

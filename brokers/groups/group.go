@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kbin"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -205,8 +206,8 @@ func (g *group) remove(id string) {
 	if m == nil {
 		return
 	}
-	g.answerJoin(m, joinError("", unknownMemberID))
-	g.answerSync(m, syncResult{code: unknownMemberID})
+	g.answerJoin(m, joinError("", apierror.UnknownMemberID))
+	g.answerSync(m, syncResult{code: apierror.UnknownMemberID})
 	g.count(m, -1)
 	delete(g.members, id)
 	g.order = slices.DeleteFunc(g.order, func(o *member) bool { return o == m })
@@ -224,8 +225,8 @@ func (g *group) remove(id string) {
 // replace assigns a new id to a restarted static member and fences requests under the old id.
 func (g *group) replace(m *member, id string) {
 	old := m.id
-	g.answerJoin(m, joinError(old, fencedInstanceID))
-	g.answerSync(m, syncResult{code: fencedInstanceID})
+	g.answerJoin(m, joinError(old, apierror.FencedInstanceID))
+	g.answerSync(m, syncResult{code: apierror.FencedInstanceID})
 	delete(g.members, old)
 	m.id = id
 	g.members[id] = m
@@ -246,7 +247,7 @@ func (g *group) update(m *member, protocols []protocol, rebalance, session time.
 	g.count(m, 1)
 	// An earlier join comes from an abandoned connection. It still needs a response, because responses
 	// are sent in order.
-	g.answerJoin(m, joinError(m.id, rebalanceInProgress))
+	g.answerJoin(m, joinError(m.id, apierror.RebalanceInProgress))
 	if m.join = join; join != nil {
 		g.awaiting++
 	}

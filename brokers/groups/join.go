@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -87,13 +88,13 @@ func (c *Coordinator) handleJoin(now time.Time, r Request, req *kmsg.JoinGroupRe
 		j.reply(joinError("", kafka.InvalidRequest))
 		return
 	case j.session < c.o.MinSessionTimeout || j.session > c.o.MaxSessionTimeout:
-		j.reply(joinError(j.memberID, invalidSessionTimeout))
+		j.reply(joinError(j.memberID, apierror.InvalidSessionTimeout))
 		return
 	}
 	g := p.groups[req.Group]
 	if g == nil {
 		if j.memberID != "" {
-			j.reply(joinError(j.memberID, unknownMemberID))
+			j.reply(joinError(j.memberID, apierror.UnknownMemberID))
 			return
 		}
 		g = c.newGroup(now, p, req.Group)
@@ -101,9 +102,9 @@ func (c *Coordinator) handleJoin(now time.Time, r Request, req *kmsg.JoinGroupRe
 	switch {
 	case !c.accepts(g, j.memberID):
 		g.remove(j.memberID)
-		j.reply(joinError("", groupMaxSizeReached))
+		j.reply(joinError("", apierror.GroupMaxSizeReached))
 	case !g.supports(j.protocolType, j.protocols):
-		j.reply(joinError(j.memberID, inconsistentProtocol))
+		j.reply(joinError(j.memberID, apierror.InconsistentGroupProtocol))
 	case j.memberID == "":
 		c.joinNew(now, g, j)
 	default:
@@ -154,7 +155,7 @@ func (c *Coordinator) joinNew(now time.Time, g *group, j joinRequest) {
 	}
 	g.pending[j.memberID] = now.Add(j.session)
 	c.scheduleBy(g, now.Add(j.session))
-	j.reply(joinError(j.memberID, memberIDRequired))
+	j.reply(joinError(j.memberID, apierror.MemberIDRequired))
 }
 
 // addMember adds a new member and starts a rebalance.
@@ -173,7 +174,7 @@ func (c *Coordinator) addMember(now time.Time, g *group, j joinRequest) {
 func (c *Coordinator) joinKnown(now time.Time, g *group, j joinRequest) {
 	if _, ok := g.pending[j.memberID]; ok {
 		if j.instance != nil { // only dynamic members can be pending
-			j.reply(joinError(j.memberID, unknownMemberID))
+			j.reply(joinError(j.memberID, apierror.UnknownMemberID))
 			return
 		}
 		c.addMember(now, g, j)
@@ -194,7 +195,7 @@ func (c *Coordinator) joinKnown(now time.Time, g *group, j joinRequest) {
 		res.members = nil
 		j.reply(res)
 	case g.state == Empty:
-		j.reply(joinError(j.memberID, unknownMemberID))
+		j.reply(joinError(j.memberID, apierror.UnknownMemberID))
 	default:
 		// A leader that joins again asks for a new assignment.
 		g.update(m, j.protocols, j.rebalance, j.session, j.reply)
@@ -209,14 +210,14 @@ func (g *group) current(id string, instance *string) (*member, kafka.ErrorCode) 
 		now, ok := g.static[*instance]
 		switch {
 		case !ok:
-			return nil, unknownMemberID
+			return nil, apierror.UnknownMemberID
 		case now != id:
-			return nil, fencedInstanceID
+			return nil, apierror.FencedInstanceID
 		}
 	}
 	m := g.members[id]
 	if m == nil {
-		return nil, unknownMemberID
+		return nil, apierror.UnknownMemberID
 	}
 	return m, kafka.NoError
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -64,7 +65,7 @@ func (cm commit) answer(code kafka.ErrorCode, accepted bool) *kmsg.OffsetCommitR
 			case cm.unknown[tp]:
 				code = kafka.UnknownTopicOrPartition
 			case accepted && cm.tooLarge[tp]:
-				code = offsetMetadataTooLarge
+				code = apierror.OffsetMetadataTooLarge
 			}
 			topic.Partitions = append(topic.Partitions, kmsg.OffsetCommitResponseTopicPartition{Partition: row.Partition, ErrorCode: int16(code)})
 		}
@@ -123,7 +124,7 @@ func (c *Coordinator) groupForCommit(now time.Time, req *kmsg.OffsetCommitReques
 	g := p.groups[req.Group]
 	if g == nil {
 		if generation >= 0 {
-			return nil, illegalGeneration
+			return nil, apierror.IllegalGeneration
 		}
 		g = c.newGroup(now, p, req.Group)
 	}
@@ -131,16 +132,16 @@ func (c *Coordinator) groupForCommit(now time.Time, req *kmsg.OffsetCommitReques
 	case generation < 0 && g.state == Empty:
 		return g, kafka.NoError
 	case generation < 0 && memberID == "" && instance == nil:
-		return nil, unknownMemberID // only members may commit to a non-empty group
+		return nil, apierror.UnknownMemberID // only members may commit to a non-empty group
 	}
 	m, code := g.current(memberID, instance)
 	switch {
 	case code != kafka.NoError:
 		return nil, code
 	case generation != g.generation:
-		return nil, illegalGeneration
+		return nil, apierror.IllegalGeneration
 	case g.state == CompletingRebalance:
-		return nil, rebalanceInProgress
+		return nil, apierror.RebalanceInProgress
 	}
 	c.expectHeartbeat(now, g, m, m.session)
 	return g, kafka.NoError
@@ -242,7 +243,7 @@ func (c *Coordinator) fetch(want kmsg.OffsetFetchRequestGroup, stable bool) kmsg
 			}
 			tp := kafka.TopicPartition{Topic: t.Topic, Partition: n}
 			if stable && g.unstable(tp) {
-				return noOffset(), unstableOffsetCommit
+				return noOffset(), apierror.UnstableOffsetCommit
 			}
 			if o, ok := g.offsets[tp]; ok {
 				return o, kafka.NoError
@@ -296,17 +297,17 @@ func (c *Coordinator) handleOffsetDelete(now time.Time, r Request, req *kmsg.Off
 }
 
 func (c *Coordinator) deleteOffsets(now time.Time, id string, tps []kafka.TopicPartition, codes map[kafka.TopicPartition]kafka.ErrorCode) kafka.ErrorCode {
-	g, code := c.findGroup(id, false, groupIDNotFound)
+	g, code := c.findGroup(id, false, apierror.GroupIDNotFound)
 	switch {
 	case code != kafka.NoError:
 		return code
 	case g.state != Empty && g.protocolType != consumerProtocol:
-		return nonEmptyGroup
+		return apierror.NonEmptyGroup
 	}
 	var free []kafka.TopicPartition
 	for _, tp := range tps {
 		if g.state != Empty && g.mayConsume(tp.Topic) {
-			codes[tp] = groupSubscribedToTopic
+			codes[tp] = apierror.GroupSubscribedToTopic
 			continue
 		}
 		free = append(free, tp)

@@ -3,6 +3,7 @@ package groups
 import (
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -26,7 +27,7 @@ func (c *Coordinator) maybePrepareRebalance(now time.Time, g *group, reason stri
 // waits for more members before its first generation.
 func (c *Coordinator) prepareRebalance(now time.Time, g *group, reason string) {
 	if g.state == CompletingRebalance {
-		c.abortAssignment(now, g, rebalanceInProgress)
+		c.abortAssignment(now, g, apierror.RebalanceInProgress)
 	}
 	clear(g.pendingSync)
 	g.syncDeadline = time.Time{}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -23,13 +24,13 @@ func (c *Coordinator) handleSync(now time.Time, r Request, req *kmsg.SyncGroupRe
 		r.Reply(resp)
 	}
 	if req.Version >= 5 && (req.ProtocolType == nil || req.Protocol == nil) {
-		reply(syncResult{code: inconsistentProtocol})
+		reply(syncResult{code: apierror.InconsistentGroupProtocol})
 		return
 	}
-	g, code := c.findGroup(req.Group, false, unknownMemberID)
+	g, code := c.findGroup(req.Group, false, apierror.UnknownMemberID)
 	if code == kafka.CoordinatorLoadInProgress {
 		// The rebalance was lost, and old clients do not expect the loading error here.
-		code = rebalanceInProgress
+		code = apierror.RebalanceInProgress
 	}
 	if code != kafka.NoError {
 		reply(syncResult{code: code})
@@ -50,13 +51,13 @@ func (g *group) checkSync(req *kmsg.SyncGroupRequest) (*member, kafka.ErrorCode)
 	case code != kafka.NoError:
 		return nil, code
 	case req.Generation != g.generation:
-		return nil, illegalGeneration
+		return nil, apierror.IllegalGeneration
 	case req.ProtocolType != nil && *req.ProtocolType != g.protocolType:
-		return nil, inconsistentProtocol
+		return nil, apierror.InconsistentGroupProtocol
 	case req.Protocol != nil && (g.protocol == nil || *req.Protocol != *g.protocol):
-		return nil, inconsistentProtocol
+		return nil, apierror.InconsistentGroupProtocol
 	case g.state == PreparingRebalance:
-		return nil, rebalanceInProgress
+		return nil, apierror.RebalanceInProgress
 	}
 	return m, kafka.NoError
 }
@@ -77,7 +78,7 @@ func (c *Coordinator) sync(now time.Time, g *group, m *member, req *kmsg.SyncGro
 		c.expectHeartbeat(now, g, m, m.session)
 		return
 	}
-	g.answerSync(m, syncResult{code: rebalanceInProgress}) // an earlier sync from an abandoned connection
+	g.answerSync(m, syncResult{code: apierror.RebalanceInProgress}) // an earlier sync from an abandoned connection
 	m.sync = reply
 	if g.leader != m.id {
 		return
@@ -123,7 +124,7 @@ func (c *Coordinator) handleHeartbeat(now time.Time, r Request, req *kmsg.Heartb
 }
 
 func (c *Coordinator) heartbeat(now time.Time, req *kmsg.HeartbeatRequest) kafka.ErrorCode {
-	g, code := c.findGroup(req.Group, false, unknownMemberID)
+	g, code := c.findGroup(req.Group, false, apierror.UnknownMemberID)
 	if code == kafka.CoordinatorLoadInProgress {
 		return kafka.NoError // sessions start only after loading
 	}
@@ -135,11 +136,11 @@ func (c *Coordinator) heartbeat(now time.Time, req *kmsg.HeartbeatRequest) kafka
 	case code != kafka.NoError:
 		return code
 	case req.Generation != g.generation:
-		return illegalGeneration
+		return apierror.IllegalGeneration
 	}
 	c.expectHeartbeat(now, g, m, m.session)
 	if g.state == PreparingRebalance {
-		return rebalanceInProgress
+		return apierror.RebalanceInProgress
 	}
 	return kafka.NoError
 }
@@ -158,7 +159,7 @@ func (c *Coordinator) handleLeave(now time.Time, r Request, req *kmsg.LeaveGroup
 	}
 	g := p.groups[req.Group]
 	for _, m := range members {
-		code := unknownMemberID
+		code := apierror.UnknownMemberID
 		if g != nil {
 			code = c.leave(now, g, m)
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -58,7 +59,7 @@ func (c *Coordinator) groupForTxnCommit(now time.Time, req *kmsg.TxnOffsetCommit
 	case code != kafka.NoError:
 		return nil, code
 	case req.ProducerID < 0:
-		return nil, invalidProducerIDMapping
+		return nil, apierror.InvalidProducerIDMapping
 	case req.ProducerEpoch < 0:
 		return nil, kafka.InvalidProducerEpoch
 	}
@@ -74,7 +75,7 @@ func (c *Coordinator) groupForTxnCommit(now time.Time, req *kmsg.TxnOffsetCommit
 		return nil, code
 	}
 	if req.Generation != g.generation {
-		return nil, illegalGeneration
+		return nil, apierror.IllegalGeneration
 	}
 	return g, kafka.NoError
 }

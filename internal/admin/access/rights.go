@@ -12,6 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -27,12 +28,6 @@ const (
 	describeConfigs = kmsg.ACLOperationDescribeConfigs
 	alterConfigs    = kmsg.ACLOperationAlterConfigs
 	idempotentWrite = kmsg.ACLOperationIdempotentWrite
-)
-
-const (
-	groupAuthorizationFailed           kafka.ErrorCode = 30
-	transactionalIDAuthorizationFailed kafka.ErrorCode = 53
-	tokenAuthorizationFailed           kafka.ErrorCode = 65
 )
 
 type resource struct {
@@ -51,10 +46,10 @@ var granted events.RowError
 
 var denials = map[kmsg.ACLResourceType]events.RowError{
 	kmsg.ACLResourceTypeTopic:           {Error: kafka.TopicAuthorizationFailed, Message: "Topic authorization failed."},
-	kmsg.ACLResourceTypeGroup:           {Error: groupAuthorizationFailed, Message: "Group authorization failed."},
+	kmsg.ACLResourceTypeGroup:           {Error: apierror.GroupAuthorizationFailed, Message: "Group authorization failed."},
 	kmsg.ACLResourceTypeCluster:         {Error: kafka.ClusterAuthorizationFailed, Message: "Cluster authorization failed."},
-	kmsg.ACLResourceTypeTransactionalId: {Error: transactionalIDAuthorizationFailed, Message: "Transactional Id authorization failed."},
-	kmsg.ACLResourceTypeUser:            {Error: tokenAuthorizationFailed},
+	kmsg.ACLResourceTypeTransactionalId: {Error: apierror.TransactionalIDAuthorizationFailed, Message: "Transactional Id authorization failed."},
+	kmsg.ACLResourceTypeUser:            {Error: apierror.DelegationTokenAuthorizationFailed},
 }
 
 var supportedOperations = map[kmsg.ACLResourceType][]kmsg.ACLOperation{

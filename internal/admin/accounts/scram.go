@@ -15,15 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
-	"github.com/zkcontroller/zkcontroller/kafka"
-)
-
-// Error codes that only SCRAM requests return.
-const (
-	unsupportedMechanism   kafka.ErrorCode = 33
-	resourceNotFound       kafka.ErrorCode = 91
-	duplicateResource      kafka.ErrorCode = 92
-	unacceptableCredential kafka.ErrorCode = 93
 )
 
 // mechanism is a SCRAM mechanism.
@@ -108,9 +99,9 @@ func scramChanges(req *kmsg.AlterUserSCRAMCredentialsRequest) ([]string, map[str
 		c.mechanisms = append(c.mechanisms, number)
 		switch _, known := mechanisms[number]; {
 		case name == "":
-			c.refused = apierror.New(unacceptableCredential, "the name of a user is empty")
+			c.refused = apierror.New(apierror.UnacceptableCredential, "the name of a user is empty")
 		case !known:
-			c.refused = apierror.New(unsupportedMechanism, "there is no SCRAM mechanism %d", number)
+			c.refused = apierror.New(apierror.UnsupportedSASLMechanism, "there is no SCRAM mechanism %d", number)
 		}
 		return c
 	}
@@ -124,14 +115,14 @@ func scramChanges(req *kmsg.AlterUserSCRAMCredentialsRequest) ([]string, map[str
 		switch {
 		case c.refused != nil:
 		case u.Iterations < minIterations:
-			c.refused = apierror.New(unacceptableCredential, "Too few iterations")
+			c.refused = apierror.New(apierror.UnacceptableCredential, "Too few iterations")
 		case u.Iterations > maxIterations:
-			c.refused = apierror.New(unacceptableCredential, "Too many iterations")
+			c.refused = apierror.New(apierror.UnacceptableCredential, "Too many iterations")
 		}
 	}
 	for _, c := range changes {
 		if c.refused == nil && len(duplicates(c.mechanisms)) > 0 {
-			c.refused = apierror.New(duplicateResource, "one mechanism is in the request twice for the same user")
+			c.refused = apierror.New(apierror.DuplicateResource, "one mechanism is in the request twice for the same user")
 		}
 	}
 	return names, changes
@@ -142,7 +133,7 @@ func (c *scramChange) apply(set map[string]string) error {
 	for _, number := range c.remove {
 		name := mechanisms[number].name
 		if _, ok := set[name]; !ok {
-			return apierror.New(resourceNotFound, "Attempt to delete a user credential that does not exist")
+			return apierror.New(apierror.ResourceNotFound, "Attempt to delete a user credential that does not exist")
 		}
 		delete(set, name)
 	}
@@ -188,11 +179,11 @@ func (a *Accounts) DescribeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRA
 		infos, err := credentialInfos(sets[i])
 		switch {
 		case explicit && name == "":
-			err = apierror.New(resourceNotFound, "the name of a user is empty")
+			err = apierror.New(apierror.ResourceNotFound, "the name of a user is empty")
 		case double[name]:
-			err = apierror.New(duplicateResource, "user %q is in the request twice", name)
+			err = apierror.New(apierror.DuplicateResource, "user %q is in the request twice", name)
 		case err == nil && len(infos) == 0 && explicit:
-			err = apierror.New(resourceNotFound, "user %q has no SCRAM credentials", name)
+			err = apierror.New(apierror.ResourceNotFound, "user %q has no SCRAM credentials", name)
 		case err == nil && len(infos) == 0:
 			continue
 		}

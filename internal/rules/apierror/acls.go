@@ -6,13 +6,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-const securityDisabled kafka.ErrorCode = 54
-
 // NoAuthorizer answers ACL requests on a node without an authorizer (spec/admin-api.md §1).
-var NoAuthorizer = Row(securityDisabled, "No Authorizer is configured on the broker")
+var NoAuthorizer = Row(SecurityDisabled, "No Authorizer is configured on the broker")
 
 // ACLs returns the response that refuses all of a DescribeAcls, CreateAcls or
 // DeleteAcls request. It returns nil for any other request.

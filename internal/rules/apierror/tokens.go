@@ -6,17 +6,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-const (
-	tokensDisabled  int16 = 61
-	tokenNotAllowed int16 = 64
-)
-
 // Token answers a request about delegation tokens as a broker without a token secret does.
 // principal is empty for an unauthenticated client. It returns nil for any other request.
 func Token(req kmsg.Request, principal string) kmsg.Response {
-	code := tokensDisabled
+	code := int16(DelegationTokenAuthDisabled)
 	if principal == "" {
-		code, principal = tokenNotAllowed, "User:ANONYMOUS"
+		code, principal = int16(DelegationTokenRequestNotAllowed), "User:ANONYMOUS"
 	}
 	resp := req.ResponseKind()
 	switch resp := resp.(type) {

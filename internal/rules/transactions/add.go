@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -95,9 +96,9 @@ func (c *Coordinator) verify(who producer, tp kafka.TopicPartition) kafka.ErrorC
 	case code != kafka.NoError:
 		return code
 	case t.state.prepared():
-		return concurrentTransactions
+		return apierror.ConcurrentTransactions
 	case !t.includes(tp):
-		return transactionAbortable
+		return apierror.TransactionAbortable
 	}
 	return kafka.NoError
 }

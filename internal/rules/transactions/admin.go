@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -15,7 +16,7 @@ func (c *Coordinator) describeTransactions(req *kmsg.DescribeTransactionsRequest
 	for _, id := range req.TransactionalIDs {
 		_, t, code := c.find(id)
 		if code == kafka.NoError && t == nil {
-			code = transactionalIDNotFound
+			code = apierror.TransactionalIDNotFound
 		}
 		row := kmsg.DescribeTransactionsResponseTransactionState{TransactionalID: id, ErrorCode: int16(code)}
 		if t != nil {

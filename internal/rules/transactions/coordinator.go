@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -192,9 +193,9 @@ func (c *Coordinator) owned(who producer) (*transaction, kafka.ErrorCode) {
 	case code != kafka.NoError:
 		return nil, code
 	case t == nil || t.producerID != who.id:
-		return nil, InvalidProducerIDMapping
+		return nil, apierror.InvalidProducerIDMapping
 	case t.epoch != who.epoch || t.epoch == none:
-		return nil, producerFenced
+		return nil, apierror.ProducerFenced
 	}
 	return t, kafka.NoError
 }

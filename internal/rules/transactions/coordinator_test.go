@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -315,11 +316,11 @@ func TestVerdicts(t *testing.T) {
 		{nil, kafka.RequestTimedOut, kafka.NotEnoughReplicas},
 		{&kmsg.AddPartitionsToTxnResponse{}, nil, kafka.NotEnoughReplicas},
 		{&kmsg.AddPartitionsToTxnResponse{ErrorCode: int16(kafka.ClusterAuthorizationFailed)}, nil, kafka.InvalidTxnState},
-		{row(producerFenced), nil, kafka.InvalidProducerEpoch},
-		{row(transactionAbortable), nil, kafka.InvalidTxnState},
-		{row(concurrentTransactions), nil, kafka.NotEnoughReplicas},
+		{row(apierror.ProducerFenced), nil, kafka.InvalidProducerEpoch},
+		{row(apierror.TransactionAbortable), nil, kafka.InvalidTxnState},
+		{row(apierror.ConcurrentTransactions), nil, kafka.NotEnoughReplicas},
 		{row(kafka.OperationNotAttempted), nil, kafka.NotEnoughReplicas},
-		{row(InvalidProducerIDMapping), nil, InvalidProducerIDMapping},
+		{row(apierror.InvalidProducerIDMapping), nil, apierror.InvalidProducerIDMapping},
 	} {
 		if got, _ := ProduceError(VerdictsOf(tc.resp, tc.err).Refused(v)[tp(0)]); got != tc.want {
 			t.Errorf("%d: %s, want %s", i, got, tc.want)

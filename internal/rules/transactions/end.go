@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -33,7 +34,7 @@ func (c *Coordinator) endTxn(now time.Time, req *kmsg.EndTxnRequest, reply func(
 			waited = true
 			return t
 		case t.state == ongoing && waited: // it may be a late copy, and this the producer's next transaction
-			answer(concurrentTransactions)
+			answer(apierror.ConcurrentTransactions)
 		case t.state == ongoing:
 			c.decide(now, t, prepared, func(_ time.Time, code kafka.ErrorCode) { answer(code) })
 		case t.state == complete: // it has missed the answer

@@ -1,17 +1,8 @@
 package transactions
 
-import "github.com/zkcontroller/zkcontroller/kafka"
-
-// The codes of the transaction protocol, under Kafka's numbers.
-const (
-	recordListTooLarge          kafka.ErrorCode = 18
-	unsupportedForMessageFormat kafka.ErrorCode = 43
-	InvalidProducerIDMapping    kafka.ErrorCode = 49
-	invalidTransactionTimeout   kafka.ErrorCode = 50
-	concurrentTransactions      kafka.ErrorCode = 51
-	producerFenced              kafka.ErrorCode = 90
-	transactionalIDNotFound     kafka.ErrorCode = 105
-	transactionAbortable        kafka.ErrorCode = 120
+import (
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // appendError maps the result of appending a state record to the client's error code.
@@ -21,7 +12,7 @@ func appendError(code kafka.ErrorCode) kafka.ErrorCode {
 		return kafka.CoordinatorNotAvailable
 	case kafka.NotLeaderOrFollower, kafka.KafkaStorageError:
 		return kafka.NotCoordinator
-	case kafka.MessageTooLarge, recordListTooLarge:
+	case kafka.MessageTooLarge, apierror.RecordListTooLarge:
 		return kafka.UnknownServerError
 	}
 	return code
@@ -29,7 +20,7 @@ func appendError(code kafka.ErrorCode) kafka.ErrorCode {
 
 // fencedAs returns code for a client that may be too old to know PRODUCER_FENCED.
 func fencedAs(code kafka.ErrorCode, knowsFenced bool) int16 {
-	if code == producerFenced && !knowsFenced {
+	if code == apierror.ProducerFenced && !knowsFenced {
 		code = kafka.InvalidProducerEpoch
 	}
 	return int16(code)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -38,7 +39,7 @@ func (c *Coordinator) serve(now time.Time, try attempt, refuse func(kafka.ErrorC
 	switch {
 	case t == nil:
 	case len(t.held) >= maxHeld:
-		refuse(concurrentTransactions)
+		refuse(apierror.ConcurrentTransactions)
 	default:
 		h := &heldRequest{on: t, until: now.Add(holdTime), try: try, refuse: refuse}
 		t.held, c.holds = append(t.held, h), append(c.holds, h)
@@ -65,7 +66,7 @@ func (c *Coordinator) expireHolds(now time.Time) {
 		if t := h.on; t != nil {
 			t.held = slices.DeleteFunc(t.held, func(other *heldRequest) bool { return other == h })
 			h.on = nil
-			h.refuse(concurrentTransactions)
+			h.refuse(apierror.ConcurrentTransactions)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -39,7 +40,7 @@ func (c *Coordinator) initProducerID(now time.Time, req *kmsg.InitProducerIDRequ
 	case r.transactionalID == "" || (r.id == none) != (r.epoch == none):
 		r.refuse(kafka.InvalidRequest)
 	case r.timeoutMillis <= 0 || int64(r.timeoutMillis) > c.config.MaxTimeout.Milliseconds():
-		r.refuse(invalidTransactionTimeout)
+		r.refuse(apierror.InvalidTransactionTimeout)
 	default:
 		c.serve(now, func(now time.Time) *transaction { return c.tryInit(now, r) }, r.refuse)
 	}
@@ -59,7 +60,7 @@ func (c *Coordinator) tryInit(now time.Time, r *initRequest) *transaction {
 	case t.busy():
 		return t
 	case r.continues() && !t.hasHad(r.producer):
-		r.refuse(producerFenced)
+		r.refuse(apierror.ProducerFenced)
 	case t.state == ongoing:
 		c.fence(now, t, func(now time.Time, code kafka.ErrorCode) {
 			if code != kafka.NoError {
@@ -92,7 +93,7 @@ func (c *Coordinator) raiseEpoch(now time.Time, t *transaction, r *initRequest) 
 	case !current && r.epoch == t.lastEpoch: // it has missed the answer
 		lastID, lastEpoch = t.lastProducerID, t.lastEpoch
 	case !current:
-		r.refuse(producerFenced)
+		r.refuse(apierror.ProducerFenced)
 		return
 	case !exhausted(t.epoch):
 		next.epoch++

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -232,7 +233,7 @@ func (c *Coordinator) settle(now time.Time, u unmarked, codes []kafka.ErrorCode)
 	var why kafka.ErrorCode
 	for i, tp := range u.tps {
 		switch code := codes[i]; {
-		case code == kafka.NoError, code == unsupportedForMessageFormat, code == kafka.UnsupportedVersion: // such a log has no transactions
+		case code == kafka.NoError, code == apierror.UnsupportedForMessageFormat, code == kafka.UnsupportedVersion: // such a log has no transactions
 			written = append(written, tp)
 		case code == kafka.InvalidProducerEpoch, code == kafka.TransactionCoordinatorFenced && u.epoch == u.t.home.epoch:
 			fenced, why = append(fenced, tp), code

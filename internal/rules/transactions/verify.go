@@ -3,6 +3,7 @@ package transactions
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -81,9 +82,9 @@ func (vs Verdicts) Refused(v Verification) map[kafka.TopicPartition]kafka.ErrorC
 		switch code, ok := vs.codes[verdictKey{v.TransactionalID, tp}]; {
 		case !ok:
 			refused[tp] = kafka.NetworkException
-		case code == producerFenced:
+		case code == apierror.ProducerFenced:
 			refused[tp] = kafka.InvalidProducerEpoch
-		case code == transactionAbortable && !v.KnowsAbortable:
+		case code == apierror.TransactionAbortable && !v.KnowsAbortable:
 			refused[tp] = kafka.InvalidTxnState
 		case code == kafka.OperationNotAttempted: // the coordinator does not know another partition yet
 			refused[tp] = kafka.CoordinatorNotAvailable
@@ -100,7 +101,7 @@ func ProduceError(code kafka.ErrorCode) (kafka.ErrorCode, string) {
 	switch code {
 	case kafka.InvalidTxnState:
 		return code, "Partition was not added to the transaction"
-	case concurrentTransactions, kafka.NetworkException, kafka.CoordinatorLoadInProgress, kafka.CoordinatorNotAvailable, kafka.NotCoordinator:
+	case apierror.ConcurrentTransactions, kafka.NetworkException, kafka.CoordinatorLoadInProgress, kafka.CoordinatorNotAvailable, kafka.NotCoordinator:
 		return kafka.NotEnoughReplicas, "Unable to verify the partition has been added to the transaction. Underlying error: " + code.String()
 	}
 	return code, ""
