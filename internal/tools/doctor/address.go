@@ -25,95 +25,95 @@ func CheckConnect(connect string, flags []string) *Report {
 	if !misplaced {
 		return nil
 	}
-	l := &look{rule: &chrootNotAtEnd, Options: Options{Connect: flags, Source: report.Source{Kind: "zookeeper", Address: strings.Join(servers, ","), Chroot: chroot}}}
-	l.add("connect", "the chroot %s belongs after the last server only; a client would take %s for the chroot", chroot, connect[strings.Index(connect, "/"):]).
-		remedy("", "write it once, here and in the brokers' zookeeper.connect", l.doctorAt(chroot))
-	r := Unread(l.Source, report.Usage)
-	r.Findings = l.findings
+	c := &check{rule: &chrootNotAtEnd, Options: Options{Connect: flags, Source: report.Source{Kind: "zookeeper", Address: strings.Join(servers, ","), Chroot: chroot}}}
+	c.add("connect", "the chroot %s belongs after the last server only; a client would take %s for the chroot", chroot, connect[strings.Index(connect, "/"):]).
+		remedy("", "write it once, here and in the brokers' zookeeper.connect", c.doctorAt(chroot))
+	r := Unread(c.Source, report.Usage)
+	r.Findings = c.findings
 	return r
 }
 
 // doctorAt returns the command that examines another chroot.
-func (l *look) doctorAt(chroot string) string {
-	if l.Source.Kind != "zookeeper" {
+func (c *check) doctorAt(chroot string) string {
+	if c.Source.Kind != "zookeeper" {
 		return ""
 	}
-	return report.Command(append([]string{"doctor", "--zookeeper", l.Source.Address + strings.TrimSuffix(chroot, "/")}, l.otherFlags()...)...)
+	return report.Command(append([]string{"doctor", "--zookeeper", c.Source.Address + strings.TrimSuffix(chroot, "/")}, c.otherFlags()...)...)
 }
 
 func (f *facts) empty() bool {
-	return f.hasBrokers && f.hasTopics && len(f.c.Brokers) == 0 && len(f.c.Topics) == 0
+	return f.hasBrokers && f.hasTopics && len(f.cluster.Brokers) == 0 && len(f.cluster.Topics) == 0
 }
 
 // searchChroots looks for clusters up to two levels below the root and below the
 // chroot, if there is none at the chroot itself.
-func (l *look) searchChroots(ctx context.Context) {
-	if !l.empty() {
+func (c *check) searchChroots(ctx context.Context) {
+	if !c.empty() {
 		return
 	}
-	here := cmp.Or(l.chroot, "/")
-	for _, n := range l.read(ctx, l.root, zkpaths.Exists, here) {
-		l.chrootMissing = n.Code == zkpaths.NoNode
+	here := cmp.Or(c.chroot, "/")
+	for _, n := range c.read(ctx, c.root, zkpaths.Exists, here) {
+		c.chrootMissing = n.Code == zkpaths.NoNode
 	}
 	const maxChildren = 1000 // a larger directory is some application's data
 	level := slicesx.SortedSet([]string{"/", here})
 	candidates := level
 	for range 2 {
 		var parents []string
-		for i, n := range l.read(ctx, l.root, zkpaths.Exists, level...) {
+		for i, n := range c.read(ctx, c.root, zkpaths.Exists, level...) {
 			if n.Stat.NumChildren <= maxChildren {
 				parents = append(parents, level[i])
 			}
 		}
 		level = nil
-		for i, n := range l.read(ctx, l.root, zkpaths.GetChildren, parents...) {
+		for i, n := range c.read(ctx, c.root, zkpaths.GetChildren, parents...) {
 			level = append(level, slicesx.Map(n.Children, func(name string) string { return path.Join(parents[i], name) })...)
 		}
 		candidates = append(candidates, level...)
 	}
 	for _, dir := range []string{zkpaths.BrokerIDs, zkpaths.BrokerTopics} {
-		for i, n := range l.read(ctx, l.root, zkpaths.Exists, slicesx.Map(candidates, func(c string) string { return path.Join(c, dir) })...) {
+		for i, n := range c.read(ctx, c.root, zkpaths.Exists, slicesx.Map(candidates, func(chroot string) string { return path.Join(chroot, dir) })...) {
 			if n.Stat.NumChildren > 0 && candidates[i] != here {
-				l.chroots = append(l.chroots, candidates[i])
+				c.chroots = append(c.chroots, candidates[i])
 			}
 		}
 	}
-	l.chroots = slicesx.SortedSet(l.chroots)
+	c.chroots = slicesx.SortedSet(c.chroots)
 }
 
-func (l *look) noKafka() bool {
-	_, prepared := l.c.Children[zkpaths.BrokerIDs]
-	below := slices.ContainsFunc(l.chroots, func(c string) bool { return strings.HasPrefix(c, l.chroot+"/") })
-	return l.empty() && !l.chrootMissing && (!prepared || below)
+func (c *check) noKafka() bool {
+	_, prepared := c.cluster.Children[zkpaths.BrokerIDs]
+	below := slices.ContainsFunc(c.chroots, func(chroot string) bool { return strings.HasPrefix(chroot, c.chroot+"/") })
+	return c.empty() && !c.chrootMissing && (!prepared || below)
 }
 
-func findChrootMissing(l *look) {
-	if l.chrootMissing {
-		l.wrongChroot("ZooKeeper has no such node")
+func findChrootMissing(c *check) {
+	if c.chrootMissing {
+		c.wrongChroot("ZooKeeper has no such node")
 	}
 }
 
-func findNoKafka(l *look) {
-	if l.noKafka() {
-		l.wrongChroot("there are no brokers and no topics here")
+func findNoKafka(c *check) {
+	if c.noKafka() {
+		c.wrongChroot("there are no brokers and no topics here")
 	}
 }
 
-func (l *look) wrongChroot(says string) {
-	here := cmp.Or(l.chroot, "/")
-	if !l.holdsAt(here) {
+func (c *check) wrongChroot(says string) {
+	here := cmp.Or(c.chroot, "/")
+	if !c.holdsAt(here) {
 		return
 	}
-	if len(l.chroots) == 0 {
-		if !l.noReads {
+	if len(c.chroots) == 0 {
+		if !c.noReads {
 			says += ", and no cluster was found up to two levels deep"
 		}
-		l.add(here, "%s", says).
+		c.add(here, "%s", says).
 			remedy("", "compare the address with zookeeper.connect of a broker; a new cluster has no znodes until its first start")
 		return
 	}
-	d := l.add(here, "%s; there is a cluster at %s", says, report.Names(l.chroots))
-	for _, chroot := range l.chroots {
-		d.remedy("you mean "+chroot, "use that chroot", l.doctorAt(chroot))
+	d := c.add(here, "%s; there is a cluster at %s", says, report.Names(c.chroots))
+	for _, chroot := range c.chroots {
+		d.remedy("you mean "+chroot, "use that chroot", c.doctorAt(chroot))
 	}
 }

@@ -18,7 +18,7 @@ import (
 
 // registrations returns the brokers whose registration is usable.
 func (f *facts) registrations() []zkmeta.Broker {
-	return slicesx.Filter(f.c.Brokers, func(b zkmeta.Broker) bool { return b.Status == zkmeta.Present })
+	return slicesx.Filter(f.cluster.Brokers, func(b zkmeta.Broker) bool { return b.Status == zkmeta.Present })
 }
 
 // byBroker yields the brokers that pick returns for notable partitions, in order,
@@ -42,39 +42,39 @@ func (f *facts) byBroker(pick func(partition) ids) iter.Seq2[kafka.BrokerID, []p
 func (f *facts) absentReplicas(p partition) ids { return slicesx.Filter(f.established(p), f.absent) }
 
 // lived reports whether a broker once ran, or an unreadable node might show that.
-func (l *look) lived(id kafka.BrokerID) bool {
-	return id >= 0 && (!l.whole || l.broker(id).lived || l.c.BrokerConfigs[humanize.Number(id)] != nil || l.Since != nil && l.Since.Broker(id) != nil)
+func (c *check) lived(id kafka.BrokerID) bool {
+	return id >= 0 && (!c.whole || c.broker(id).lived || c.cluster.BrokerConfigs[humanize.Number(id)] != nil || c.Since != nil && c.Since.Broker(id) != nil)
 }
 
-func findBrokerDown(l *look) {
-	for id, ps := range l.byBroker(l.absentReplicas) {
-		if l.lived(id) && l.holds(humanize.Broker(id), 0) {
-			d := l.add(humanize.Broker(id), "not registered; it has replicas of %s: %s", report.Counted(len(ps), "partition"), report.Names(names(ps)))
+func findBrokerDown(c *check) {
+	for id, ps := range c.byBroker(c.absentReplicas) {
+		if c.lived(id) && c.holds(humanize.Broker(id), 0) {
+			d := c.add(humanize.Broker(id), "not registered; it has replicas of %s: %s", report.Counted(len(ps), "partition"), report.Names(names(ps)))
 			d.example(ps[0]).remedy("it can come back", "start it")
-			l.replaceBroker(d, "it is gone for good", id, ps)
+			c.replaceBroker(d, "it is gone for good", id, ps)
 		}
 	}
 }
 
-func findUnknownBroker(l *look) {
-	for id, ps := range l.byBroker(l.absentReplicas) {
+func findUnknownBroker(c *check) {
+	for id, ps := range c.byBroker(c.absentReplicas) {
 		ps = slicesx.Filter(ps, func(p partition) bool {
-			return !l.lived(id) && !l.neverLed(p) && l.holds(p.String(), int64(id), p.topic.Name)
+			return !c.lived(id) && !c.neverLed(p) && c.holds(p.String(), int64(id), p.topic.Name)
 		})
 		if ps != nil {
-			d := l.addAll(names(ps), "broker %d has a replica but is not registered; it is down, or the id is wrong", id)
+			d := c.addAll(names(ps), "broker %d has a replica but is not registered; it is down, or the id is wrong", id)
 			d.example(ps[0]).becauseOf(ids{id}).remedy("it exists", "start it")
-			l.replaceBroker(d, "it does not exist", id, ps)
+			c.replaceBroker(d, "it does not exist", id, ps)
 		}
 	}
 }
 
-func (l *look) replaceBroker(d draft, condition string, id kafka.BrokerID, ps []partition) {
-	if idle := l.idleBrokers(); idle != nil {
+func (c *check) replaceBroker(d draft, condition string, id kafka.BrokerID, ps []partition) {
+	if idle := c.idleBrokers(); idle != nil {
 		d.remedy("it came back under a new id (no replicas are on "+brokerNames(idle)+")", fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id))
 	}
 	// An unusable state may have only this broker in its ISR.
-	offline, movable := split(ps, func(p partition) bool { return !p.hasState() || l.leaderless(p) })
+	offline, movable := split(ps, func(p partition) bool { return !p.hasState() || c.leaderless(p) })
 	do := "move its replicas to other brokers"
 	if offline != nil {
 		do += "; partitions without a leader need one first"
@@ -82,27 +82,27 @@ func (l *look) replaceBroker(d draft, condition string, id kafka.BrokerID, ps []
 	switch {
 	case movable == nil:
 		d.remedy(condition, "its partitions need a leader before they can move; see their findings")
-	case slices.ContainsFunc(movable, func(p partition) bool { return len(p.Target()) > l.liveBrokers() }):
+	case slices.ContainsFunc(movable, func(p partition) bool { return len(p.Target()) > c.liveBrokers() }):
 		d.remedy(condition, fmt.Sprintf("too few brokers are left to take its replicas; start a new one with broker.id=%d, which copies them from the leaders", id))
 	default:
-		d.remedy(condition, do, l.move("broker-"+humanize.Number(id), nil, "--decommission", humanize.Number(id))...)
+		d.remedy(condition, do, c.move("broker-"+humanize.Number(id), nil, "--decommission", humanize.Number(id))...)
 	}
 }
 
-func findUnderReplicated(l *look) {
-	for id, ps := range l.byBroker(l.lagging) {
-		if l.hasBrokers && !l.eligible.Registered(id) {
+func findUnderReplicated(c *check) {
+	for id, ps := range c.byBroker(c.lagging) {
+		if c.hasBrokers && !c.eligible.Registered(id) {
 			continue
 		}
 		ps = slicesx.Filter(ps, func(p partition) bool {
-			return !l.separated(id, p.Leader()) && l.holds(p.String(), int64(id), p.topic.Name)
+			return !c.separated(id, p.Leader()) && c.holds(p.String(), int64(id), p.topic.Name)
 		})
 		if ps != nil {
-			d := l.addAll(names(ps), "broker %d is missing from the ISR of %s", id, report.Counted(len(ps), "partition")).example(ps[0]).becauseOf(ids{id})
-			l.suspectListener(d)
+			d := c.addAll(names(ps), "broker %d is missing from the ISR of %s", id, report.Counted(len(ps), "partition")).example(ps[0]).becauseOf(ids{id})
+			c.suspectListener(d)
 			d.remedy("the broker has just started", "wait until it has caught up").
 				remedy("it does not catch up", "look for fetcher and disk errors in its log").
-				remedy("a leader logs that its ISR changes are refused", "elect a new controller, which sends it the current versions", l.newElection())
+				remedy("a leader logs that its ISR changes are refused", "elect a new controller, which sends it the current versions", c.newElection())
 		}
 	}
 }
@@ -112,25 +112,25 @@ func (f *facts) idleBrokers() ids {
 	return slicesx.Filter(f.eligible.BrokerIDs(), func(id kafka.BrokerID) bool { return f.whole && len(f.topics) > 0 && f.broker(id).firstTopic == nil })
 }
 
-func findIdleBroker(l *look) {
-	if idle := slicesx.Filter(l.idleBrokers(), func(id kafka.BrokerID) bool { return l.holdsAt(zkpaths.BrokerPath(id)) }); idle != nil {
-		l.addAll(slicesx.Map(idle, zkpaths.BrokerPath), "no replicas are on %s", brokerNames(idle)).
-			remedy("that is not intended", "spread the replicas", l.move("balance", nil, "--balance", "replicas")...)
+func findIdleBroker(c *check) {
+	if idle := slicesx.Filter(c.idleBrokers(), func(id kafka.BrokerID) bool { return c.holdsAt(zkpaths.BrokerPath(id)) }); idle != nil {
+		c.addAll(slicesx.Map(idle, zkpaths.BrokerPath), "no replicas are on %s", brokerNames(idle)).
+			remedy("that is not intended", "spread the replicas", c.move("balance", nil, "--balance", "replicas")...)
 	}
 }
 
-func findInvalidBrokerID(l *look) {
-	for _, name := range l.c.Children[zkpaths.BrokerIDs] {
+func findInvalidBrokerID(c *check) {
+	for _, name := range c.cluster.Children[zkpaths.BrokerIDs] {
 		path := zkpaths.BrokerIDs + "/" + name
-		if _, ok := zkpaths.ParseBrokerID(name); !ok && l.holdsAt(path) {
-			l.add(path, "%q is not a broker id; Kafka's controller handles no broker change while the node exists", name).
-				remedy("", "delete it", l.command("zk", "delete", path))
+		if _, ok := zkpaths.ParseBrokerID(name); !ok && c.holdsAt(path) {
+			c.add(path, "%q is not a broker id; Kafka's controller handles no broker change while the node exists", name).
+				remedy("", "delete it", c.command("zk", "delete", path))
 		}
 	}
 }
 
-func findDuplicateEndpoint(l *look) {
-	brokers := l.registrations()
+func findDuplicateEndpoint(c *check) {
+	brokers := c.registrations()
 	slices.SortStableFunc(brokers, func(a, b zkmeta.Broker) int { return cmp.Compare(a.Stat.Czxid, b.Stat.Czxid) })
 	owners := map[string]kafka.BrokerID{}
 	for _, b := range brokers {
@@ -143,39 +143,39 @@ func findDuplicateEndpoint(l *look) {
 				shared = append(shared, at+" of "+humanize.Broker(owner))
 			}
 		}
-		if path := zkpaths.BrokerPath(b.ID); shared != nil && l.holdsAt(path) {
-			l.add(path, "broker %d advertises the address %s, so requests reach the wrong broker", b.ID, report.Names(shared)).
+		if path := zkpaths.BrokerPath(b.ID); shared != nil && c.holdsAt(path) {
+			c.add(path, "broker %d advertises the address %s, so requests reach the wrong broker", b.ID, report.Names(shared)).
 				remedy("", "correct advertised.listeners of "+humanize.Broker(b.ID)+" and restart it")
 		}
 	}
 }
 
-func findRackMissing(l *look) {
-	with, without := split(l.registrations(), func(b zkmeta.Broker) bool { return b.Payload.HasRack })
+func findRackMissing(c *check) {
+	with, without := split(c.registrations(), func(b zkmeta.Broker) bool { return b.Payload.HasRack })
 	var lacking ids
 	for _, b := range without {
-		if with != nil && l.holdsAt(zkpaths.BrokerPath(b.ID)) {
+		if with != nil && c.holdsAt(zkpaths.BrokerPath(b.ID)) {
 			lacking = append(lacking, b.ID)
 		}
 	}
 	if lacking != nil {
-		l.addAll(slicesx.Map(lacking, zkpaths.BrokerPath), "no rack is set on %s, but on others; replicas cannot be placed by rack", brokerNames(lacking)).
+		c.addAll(slicesx.Map(lacking, zkpaths.BrokerPath), "no rack is set on %s, but on others; replicas cannot be placed by rack", brokerNames(lacking)).
 			remedy("", "set broker.rack and restart "+brokerNames(lacking))
 	}
 }
 
-func findIncompatibleFeatures(l *look) {
-	for _, b := range l.c.Brokers {
-		if path, why := zkpaths.BrokerPath(b.ID), l.incompatibility(b); why != "" && l.holdsAt(path) {
-			l.add(path, "%s, so the controller leaves it out", why).remedy("", "upgrade "+humanize.Broker(b.ID))
+func findIncompatibleFeatures(c *check) {
+	for _, b := range c.cluster.Brokers {
+		if path, why := zkpaths.BrokerPath(b.ID), c.incompatibility(b); why != "" && c.holdsAt(path) {
+			c.add(path, "%s, so the controller leaves it out", why).remedy("", "upgrade "+humanize.Broker(b.ID))
 		}
 	}
 }
 
-func findBrokerUnreachable(l *look) {
-	for _, b := range l.c.Brokers {
-		if err := l.unreachable[b.ID]; err != nil && l.holds(humanize.Broker(b.ID), 0) {
-			l.add(humanize.Broker(b.ID), "registered, but none of its endpoints accepts a connection from here: %v", err).
+func findBrokerUnreachable(c *check) {
+	for _, b := range c.cluster.Brokers {
+		if err := c.unreachable[b.ID]; err != nil && c.holds(humanize.Broker(b.ID), 0) {
+			c.add(humanize.Broker(b.ID), "registered, but none of its endpoints accepts a connection from here: %v", err).
 				remedy("the process has died", "start it once its ZooKeeper session has expired").
 				remedy("it runs", "check advertised.listeners, DNS and firewalls")
 		}

@@ -49,26 +49,26 @@ func withhold(f *report.Finding, note string) {
 }
 
 // doubt returns why the tree is no basis for a finding's commands, or "".
-func (l *look) doubt(f *report.Finding) string {
-	if l.Source.Kind == "snapshot" { // it may be old, and the environment may name another cluster
+func (c *check) doubt(f *report.Finding) string {
+	if c.Source.Kind == "snapshot" { // it may be old, and the environment may name another cluster
 		return "for the commands, run doctor on the live cluster"
 	}
-	if (l.kraft() || l.migration.Phase == phase.Split) && f.Name != "kraft-controller" && f.Name != "migration-left-over" {
+	if (c.kraft() || c.migration.Phase == phase.Split) && f.Name != "kraft-controller" && f.Name != "migration-left-over" {
 		return "not through ZooKeeper while a KRaft controller is in charge"
 	}
 	for _, path := range []string{zkpaths.Controller, zkpaths.Migration, zkpaths.BrokerIDs, zkpaths.DeleteTopics, zkpaths.ReassignPartitions} {
-		if p := l.c.Problem(path); p != nil && p.Code != zkpaths.OK {
+		if p := c.cluster.Problem(path); p != nil && p.Code != zkpaths.OK {
 			return unusable(p)
 		}
 	}
-	if p := l.c.Problem(zkpaths.Controller); p != nil && f.About != p.Path { // it may be a KRaft controller's
+	if p := c.cluster.Problem(zkpaths.Controller); p != nil && f.About != p.Path { // it may be a KRaft controller's
 		return unusable(p)
 	}
-	if p := l.c.Problem(zkpaths.ReassignPartitions); p != nil && needsRequest(f) {
+	if p := c.cluster.Problem(zkpaths.ReassignPartitions); p != nil && needsRequest(f) {
 		return unusable(p)
 	}
-	if l.hidden != nil && needsAllPartitions(f) {
-		return unusable(l.hidden)
+	if c.hidden != nil && needsAllPartitions(f) {
+		return unusable(c.hidden)
 	}
 	return ""
 }
@@ -101,10 +101,10 @@ func needsAllPartitions(f *report.Finding) bool {
 
 // harmsFailover reports whether a finding is damage that a running Kafka controller
 // survives, but that the next one fails on or makes worse.
-func (l *look) harmsFailover(f report.Finding) bool {
+func (c *check) harmsFailover(f report.Finding) bool {
 	switch f.Name {
 	case "no-auth": // what cannot be read may hide any of the others
-		return f.Severity == report.Error && l.c.Problem(f.About) != nil
+		return f.Severity == report.Error && c.cluster.Problem(f.About) != nil
 	case "topic-id-lost", "duplicate-topic-id", "invalid-broker-id", "controller-epoch-missing":
 		return true
 	case "invalid-json", "wrong-type", "missing-field", "unsupported-version", "topic-without-data", "listener-without-protocol":
@@ -114,15 +114,15 @@ func (l *look) harmsFailover(f report.Finding) bool {
 }
 
 // reviewRemedies adjusts the remedies to what the rules have found as a whole.
-func (l *look) reviewRemedies() {
-	hazards, election := slicesx.Filter(l.findings, l.harmsFailover), l.newElection()
+func (c *check) reviewRemedies() {
+	hazards, election := slicesx.Filter(c.findings, c.harmsFailover), c.newElection()
 	kinds := strings.Join(slicesx.SortedSet(slicesx.Map(hazards, func(f report.Finding) string { return f.Name })), " and ")
-	for i := range l.findings {
-		f := &l.findings[i]
-		if note := l.doubt(f); note != "" {
+	for i := range c.findings {
+		f := &c.findings[i]
+		if note := c.doubt(f); note != "" {
 			withhold(f, note)
 		}
-		if election == "" || len(hazards) == 0 || len(hazards) == 1 && l.harmsFailover(*f) {
+		if election == "" || len(hazards) == 0 || len(hazards) == 1 && c.harmsFailover(*f) {
 			continue
 		}
 		for course := range courses(f.Remedy) {

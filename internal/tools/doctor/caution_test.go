@@ -39,7 +39,7 @@ func TestBrokersInKRaftModeAreNotDown(t *testing.T) {
 	g.migrate()
 	for _, id := range (ids{13, 12, 11}) {
 		g.Delete(zkpaths.BrokerPath(id))
-		r := examine(t, g.Tree, Options{})
+		r := mustCheck(t, g.Tree, Options{})
 		expect(t, r, "e kraft-controller|/controller|500")
 		if len(r.Offline) > 0 {
 			t.Errorf("offline: %v", r.Offline)
@@ -49,7 +49,7 @@ func TestBrokersInKRaftModeAreNotDown(t *testing.T) {
 
 func TestRemediesWarnOfAHarmfulElection(t *testing.T) {
 	g := healthy()
-	warnings := func() int { return strings.Count(printed(t, examine(t, g.Tree, Options{}), true), "BEFORE") }
+	warnings := func() int { return strings.Count(printed(t, mustCheck(t, g.Tree, Options{}), true), "BEFORE") }
 	g.ask("[12,13]")
 	harmless := warnings()
 	g.identify("log", someID) // so pay has lost its id
@@ -61,7 +61,7 @@ func TestRemediesWarnOfAHarmfulElection(t *testing.T) {
 func TestMixedFactorIsRaisedFirst(t *testing.T) {
 	g := healthy()
 	g.Topic("log", ids{11}, ids{12}, ids{13, 11, 12})
-	if first := examine(t, g.Tree, Options{}).Findings[0].Remedy[0]; !strings.Contains(first.Run, "--replication-factor 3") {
+	if first := mustCheck(t, g.Tree, Options{}).Findings[0].Remedy[0]; !strings.Contains(first.Run, "--replication-factor 3") {
 		t.Errorf("%+v", first)
 	}
 }
@@ -70,7 +70,7 @@ func TestRollbackRaisesTheEpochBeforeTheElection(t *testing.T) {
 	g := healthy()
 	g.migrate()
 	g.replace(logState, `"controller_epoch":5`, `"controller_epoch":50`)
-	text := printed(t, examine(t, g.Tree, Options{}), true)
+	text := printed(t, mustCheck(t, g.Tree, Options{}), true)
 	if _, rest, _ := strings.Cut(text, "zk set /controller_epoch 50 "); !strings.Contains(rest, "zk delete /controller ") {
 		t.Error(text)
 	}

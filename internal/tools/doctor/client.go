@@ -60,35 +60,35 @@ func (c *Client) askBroker(ctx context.Context, b kafka.Broker) error {
 }
 
 // logIn asks the brokers that probe has not found unreachable.
-func (l *look) logIn(ctx context.Context) {
-	if l.Probe == nil {
+func (c *check) logIn(ctx context.Context) {
+	if c.Probe == nil {
 		return
 	}
 	var brokers []kafka.Broker
-	for _, b := range l.registrations() {
-		if l.unreachable[b.ID] == nil {
+	for _, b := range c.registrations() {
+		if c.unreachable[b.ID] == nil {
 			brokers = append(brokers, kafka.Broker{ID: b.ID, Endpoints: b.Payload.Endpoints})
 		}
 	}
-	l.logins = l.Client.AskEach(ctx, brokers)
-	l.err = ctx.Err()
+	c.logins = c.Client.AskEach(ctx, brokers)
+	c.err = ctx.Err()
 }
 
-func findBrokerLoginFails(l *look) {
-	for _, b := range l.c.Brokers {
-		if err := l.logins[b.ID]; err != nil && !errors.Is(err, ErrNoMetadata) && l.holds(humanize.Broker(b.ID), 0) {
-			l.add(humanize.Broker(b.ID), "%v", err).
-				remedy("all brokers fail", "check "+l.Client.File).
+func findBrokerLoginFails(c *check) {
+	for _, b := range c.cluster.Brokers {
+		if err := c.logins[b.ID]; err != nil && !errors.Is(err, ErrNoMetadata) && c.holds(humanize.Broker(b.ID), 0) {
+			c.add(humanize.Broker(b.ID), "%v", err).
+				remedy("all brokers fail", "check "+c.Client.File).
 				remedy("others work", "compare this broker's listeners, certificate and users with theirs")
 		}
 	}
 }
 
-func findBrokerWithoutMetadata(l *look) {
-	for _, b := range l.c.Brokers {
-		if errors.Is(l.logins[b.ID], ErrNoMetadata) && l.holds(humanize.Broker(b.ID), 0) {
-			l.add(humanize.Broker(b.ID), "%v", ErrNoMetadata).
-				remedy("the controller logs CLUSTER_AUTHORIZATION_FAILED", AllowController+"; then elect a new controller", l.newElection()).
+func findBrokerWithoutMetadata(c *check) {
+	for _, b := range c.cluster.Brokers {
+		if errors.Is(c.logins[b.ID], ErrNoMetadata) && c.holds(humanize.Broker(b.ID), 0) {
+			c.add(humanize.Broker(b.ID), "%v", ErrNoMetadata).
+				remedy("the controller logs CLUSTER_AUTHORIZATION_FAILED", AllowController+"; then elect a new controller", c.newElection()).
 				remedy("it logs failed connections", "correct the TLS and SASL settings of the inter-broker listener")
 		}
 	}

@@ -34,8 +34,8 @@ func TestCommandsForSecuredBrokers(t *testing.T) {
 		"--bootstrap-server sasl:3 --command-config client.properties": nil,
 		"--bootstrap-server internal:1 --command-config mine":          {File: "mine", Protocol: kafka.SSL},
 	} {
-		l := &look{facts: &facts{c: &zkmeta.Cluster{Brokers: []zkmeta.Broker{b}}}, Options: Options{Client: client}}
-		if got := l.viaBrokers("elect"); !strings.HasSuffix(got, want) {
+		c := &check{facts: &facts{cluster: &zkmeta.Cluster{Brokers: []zkmeta.Broker{b}}}, Options: Options{Client: client}}
+		if got := c.viaBrokers("elect"); !strings.HasSuffix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -20,43 +20,43 @@ const (
 )
 
 // command returns a command line that reaches the cluster as this examination did.
-func (l *look) command(args ...string) string {
-	return report.Command(slices.Concat(args, l.Connect)...)
+func (c *check) command(args ...string) string {
+	return report.Command(slices.Concat(args, c.Connect)...)
 }
 
 // otherFlags returns the connect flags without --zookeeper.
-func (l *look) otherFlags() []string {
-	if i := slices.Index(l.Connect, "--zookeeper"); i >= 0 {
-		return slices.Concat(l.Connect[:i], l.Connect[i+2:])
+func (c *check) otherFlags() []string {
+	if i := slices.Index(c.Connect, "--zookeeper"); i >= 0 {
+		return slices.Concat(c.Connect[:i], c.Connect[i+2:])
 	}
-	return l.Connect
+	return c.Connect
 }
 
 // viaBrokers returns a command line that goes through up to three brokers, or "" if
 // none is reachable. If they need a file that was not given, it says client.properties.
-func (l *look) viaBrokers(args ...string) string {
+func (c *check) viaBrokers(args ...string) string {
 	const file = "client.properties"
 	clients := []Client{{Protocol: kafka.Plaintext}, {Protocol: kafka.SASLSSL, File: file}, {Protocol: kafka.SSL, File: file}, {Protocol: kafka.SASLPlaintext, File: file}}
-	if l.Client != nil {
-		clients = slices.Insert(clients, 0, *l.Client)
+	if c.Client != nil {
+		clients = slices.Insert(clients, 0, *c.Client)
 	}
-	for _, c := range clients {
-		if servers := l.bootstrapServers(c.Protocol); servers != "" {
+	for _, client := range clients {
+		if servers := c.bootstrapServers(client.Protocol); servers != "" {
 			flags := []string{"--bootstrap-server", servers}
-			if c.File != "" {
-				flags = append(flags, "--command-config", c.File)
+			if client.File != "" {
+				flags = append(flags, "--command-config", client.File)
 			}
-			return report.Command(slices.Concat(args, flags, l.otherFlags())...)
+			return report.Command(slices.Concat(args, flags, c.otherFlags())...)
 		}
 	}
 	return ""
 }
 
-func (l *look) bootstrapServers(protocol kafka.SecurityProtocol) string {
+func (c *check) bootstrapServers(protocol kafka.SecurityProtocol) string {
 	var servers []string
-	for _, b := range l.registrations() {
+	for _, b := range c.registrations() {
 		i := slices.IndexFunc(b.Payload.Endpoints, func(e kafka.Endpoint) bool { return e.Protocol == protocol })
-		if i >= 0 && len(servers) < 3 && l.unreachable[b.ID] == nil {
+		if i >= 0 && len(servers) < 3 && c.unreachable[b.ID] == nil {
 			servers = append(servers, address(b.Payload.Endpoints[i]))
 		}
 	}
@@ -69,47 +69,47 @@ func piped(input []byte, command string) string {
 }
 
 // ifUnchanged returns a zk command that is refused if the node has changed since.
-func (l *look) ifUnchanged(stat zkpaths.Stat, args ...string) string {
-	if l.hasStats {
+func (c *check) ifUnchanged(stat zkpaths.Stat, args ...string) string {
+	if c.hasStats {
 		args = append(args, "--if-version", humanize.Number(stat.Version))
 	}
-	return l.command(args...)
+	return c.command(args...)
 }
 
-func (l *look) set(path string, stat zkpaths.Stat, data []byte) string {
+func (c *check) set(path string, stat zkpaths.Stat, data []byte) string {
 	if len(data) > maxArgument {
-		return piped(data, l.ifUnchanged(stat, "zk", "set", path, "-"))
+		return piped(data, c.ifUnchanged(stat, "zk", "set", path, "-"))
 	}
-	return l.ifUnchanged(stat, "zk", "set", path, string(data))
+	return c.ifUnchanged(stat, "zk", "set", path, string(data))
 }
 
-func (l *look) delete(path string, stat zkpaths.Stat) string {
-	return l.ifUnchanged(stat, "zk", "delete", path)
+func (c *check) delete(path string, stat zkpaths.Stat) string {
+	return c.ifUnchanged(stat, "zk", "delete", path)
 }
 
-func (l *look) deleteAll(paths []string, flags ...string) []string {
-	return slicesx.Map(paths, func(path string) string { return l.command(append([]string{"zk", "delete", path}, flags...)...) })
+func (c *check) deleteAll(paths []string, flags ...string) []string {
+	return slicesx.Map(paths, func(path string) string { return c.command(append([]string{"zk", "delete", path}, flags...)...) })
 }
 
 // newElection returns the command after which a new controller reads everything
 // again, or "" if there is no ZooKeeper-mode controller to replace.
-func (l *look) newElection() string {
-	if l.c.Controller.Status == zkmeta.Missing || l.kraft() {
+func (c *check) newElection() string {
+	if c.cluster.Controller.Status == zkmeta.Missing || c.kraft() {
 		return ""
 	}
-	return l.command("zk", "delete", zkpaths.Controller)
+	return c.command("zk", "delete", zkpaths.Controller)
 }
 
-func (l *look) setTopic(t *zkmeta.Topic, payload zkpaths.Topic) string {
+func (c *check) setTopic(t *zkmeta.Topic, payload zkpaths.Topic) string {
 	if !payload.ID.IsZero() {
 		payload.Version = 3 // earlier versions would drop the id
 	}
-	return l.set(zkpaths.TopicPath(t.Name), t.Stat, zkpaths.EncodeTopic(payload))
+	return c.set(zkpaths.TopicPath(t.Name), t.Stat, zkpaths.EncodeTopic(payload))
 }
 
 // assign returns a command for each topic that gives the partitions other
 // replicas. Everything else in the topic's znode stays.
-func (l *look) assign(ps []partition, replicas func(partition) ids) []string {
+func (c *check) assign(ps []partition, replicas func(partition) ids) []string {
 	return slicesx.Map(byTopic(ps), func(ps []partition) string {
 		changed := map[int32]ids{}
 		for _, p := range ps {
@@ -122,26 +122,26 @@ func (l *look) assign(ps []partition, replicas func(partition) ids) []string {
 			}
 			return a
 		})
-		return l.setTopic(ps[0].topic, payload)
+		return c.setTopic(ps[0].topic, payload)
 	})
 }
 
 // topUp returns the distinct brokers of have, followed by live ones until there
 // are n or no more. It prefers unused racks, and starts elsewhere for each partition.
-func (l *look) topUp(tp kafka.TopicPartition, have ids, n int) (replicas ids) {
+func (c *check) topUp(tp kafka.TopicPartition, have ids, n int) (replicas ids) {
 	racks := map[string]bool{}
 	take := func(id kafka.BrokerID) {
 		if !slices.Contains(replicas, id) {
-			replicas, racks[l.rack(id)] = append(replicas, id), true
+			replicas, racks[c.rack(id)] = append(replicas, id), true
 		}
 	}
 	for _, id := range have {
 		take(id)
 	}
-	live := l.eligible.BrokerIDs()
+	live := c.eligible.BrokerIDs()
 	start := int(uint16(kafka.JavaHash(tp.Topic) + tp.Partition))
 	for i := 0; i < 2*len(live) && len(replicas) < n; i++ {
-		if id := live[(start+i)%len(live)]; i >= len(live) || !racks[l.rack(id)] {
+		if id := live[(start+i)%len(live)]; i >= len(live) || !racks[c.rack(id)] {
 			take(id)
 		}
 	}
@@ -149,7 +149,7 @@ func (l *look) topUp(tp kafka.TopicPartition, have ids, n int) (replicas ids) {
 }
 
 func (f *facts) rack(id kafka.BrokerID) string {
-	if b := f.c.Broker(id); b != nil {
+	if b := f.cluster.Broker(id); b != nil {
 		return b.Payload.Rack
 	}
 	return ""
@@ -159,10 +159,10 @@ func (f *facts) liveBrokers() int { return len(f.eligible.BrokerIDs()) }
 
 // move returns the commands that plan, rehearse and carry out a reassignment of
 // some topics, or of all if there are none.
-func (l *look) move(name string, topics []string, goal ...string) []string {
-	dir := fmt.Sprintf("plan-%s-%x", name, l.c.Zxid) // generate needs a new directory
+func (c *check) move(name string, topics []string, goal ...string) []string {
+	dir := fmt.Sprintf("plan-%s-%x", name, c.cluster.Zxid) // generate needs a new directory
 	generate := func(selection ...string) string {
-		return l.command(slices.Concat([]string{"reassign", "generate"}, selection, goal, []string{"--out", dir})...)
+		return c.command(slices.Concat([]string{"reassign", "generate"}, selection, goal, []string{"--out", dir})...)
 	}
 	first := generate("--all-topics")
 	if joined := strings.Join(topics, ","); len(joined) > maxArgument {
@@ -171,7 +171,7 @@ func (l *look) move(name string, topics []string, goal ...string) []string {
 	} else if joined != "" {
 		first = generate("--topics", joined)
 	}
-	return []string{first, l.command("rehearse", "reassign", planFlag, dir+"/all.json"), l.command("reassign", "execute", planFlag, dir, "--wait")}
+	return []string{first, c.command("rehearse", "reassign", planFlag, dir+"/all.json"), c.command("reassign", "execute", planFlag, dir, "--wait")}
 }
 
 // currentPlan returns a reassignment file that names the partitions as they are.

@@ -24,9 +24,9 @@ func TestISRsThatNeedTheControllersListener(t *testing.T) {
 			g := healthy()
 			g.Controller(c.controller)
 			c.protocol(g)
-			expect(t, examine(t, g.Tree, Options{}), "") // the znodes do not show whether it has a listener
+			expect(t, mustCheck(t, g.Tree, Options{}), "") // the znodes do not show whether it has a listener
 			g.lag13()
-			r := examine(t, g.Tree, Options{})
+			r := mustCheck(t, g.Tree, Options{})
 			f := r.Findings[0]
 			if named := strings.Contains(f.Says, "controller 1000") && strings.Contains(f.Remedy[0].Do, "--listener"); f.Name != "under-replicated" || named != c.named {
 				t.Errorf("the listener is named: %t\n%s", named, printed(t, r, true))

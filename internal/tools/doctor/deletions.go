@@ -16,11 +16,11 @@ import (
 const deletionPatience = 10 * time.Minute
 
 // readMarkers finds out when deletions were asked for.
-func (l *look) readMarkers(ctx context.Context) {
-	names := l.c.Children[zkpaths.DeleteTopics]
-	l.markers = map[string]zkpaths.Stat{}
-	for i, n := range l.read(ctx, l.src, zkpaths.Exists, slicesx.Map(names, zkpaths.DeleteTopicPath)...) {
-		l.markers[names[i]] = n.Stat
+func (c *check) readMarkers(ctx context.Context) {
+	names := c.cluster.Children[zkpaths.DeleteTopics]
+	c.markers = map[string]zkpaths.Stat{}
+	for i, n := range c.read(ctx, c.src, zkpaths.Exists, slicesx.Map(names, zkpaths.DeleteTopicPath)...) {
+		c.markers[names[i]] = n.Stat
 	}
 }
 
@@ -28,8 +28,8 @@ func (l *look) readMarkers(ctx context.Context) {
 // Other findings explain the rest. A KRaft controller does not act on markers.
 func (f *facts) deletable() (topics []*zkmeta.Topic) {
 	lacksBroker := func(p zkmeta.Partition) bool { return slices.ContainsFunc(p.Replicas, f.absent) }
-	for _, name := range f.c.Children[zkpaths.DeleteTopics] {
-		if t := f.c.Topic(name); t != nil && t.Status == zkmeta.Present && !f.kraft() && !slices.ContainsFunc(t.Partitions, lacksBroker) {
+	for _, name := range f.cluster.Children[zkpaths.DeleteTopics] {
+		if t := f.cluster.Topic(name); t != nil && t.Status == zkmeta.Present && !f.kraft() && !slices.ContainsFunc(t.Partitions, lacksBroker) {
 			topics = append(topics, t)
 		}
 	}
@@ -42,48 +42,48 @@ func (f *facts) movingPartitions(t *zkmeta.Topic) []partition {
 
 func markerPath(t *zkmeta.Topic) string { return zkpaths.DeleteTopicPath(t.Name) }
 
-func findDeletionDuringMove(l *look) {
-	topics := slicesx.Filter(l.deletable(), func(t *zkmeta.Topic) bool { return l.movingPartitions(t) != nil && l.holdsAt(markerPath(t)) })
+func findDeletionDuringMove(c *check) {
+	topics := slicesx.Filter(c.deletable(), func(t *zkmeta.Topic) bool { return c.movingPartitions(t) != nil && c.holdsAt(markerPath(t)) })
 	if topics == nil {
 		return
 	}
-	ps := slices.Concat(slicesx.Map(topics, l.movingPartitions)...)
-	d := l.addAll(slicesx.Map(topics, markerPath), "the deletion waits for the move of %s; under Kafka's controller, neither ends after a failover",
+	ps := slices.Concat(slicesx.Map(topics, c.movingPartitions)...)
+	d := c.addAll(slicesx.Map(topics, markerPath), "the deletion waits for the move of %s; under Kafka's controller, neither ends after a failover",
 		report.Names(names(ps))).example(ps[0])
 	d.remedy("the new replicas are catching up", "wait; the topic is deleted when the move ends")
 	// Kafka refuses to cancel the move of such a topic. All replicas stay assigned, so that all are deleted.
-	commands := l.assign(slicesx.Filter(ps, func(p partition) bool { return p.Reassigning() }), func(p partition) ids { return p.Replicas })
-	if slices.ContainsFunc(ps, func(p partition) bool { return l.requested[p.id()] != nil }) {
-		commands = append(commands, l.withdraw(slicesx.Map(ps, partition.id))...)
+	commands := c.assign(slicesx.Filter(ps, func(p partition) bool { return p.Reassigning() }), func(p partition) ids { return p.Replicas })
+	if slices.ContainsFunc(ps, func(p partition) bool { return c.requested[p.id()] != nil }) {
+		commands = append(commands, c.withdraw(slicesx.Map(ps, partition.id))...)
 	} else {
-		commands = append(commands, l.newElection())
+		commands = append(commands, c.newElection())
 	}
 	d.remedy("not, and the topic is to be deleted", "end the move in the znodes and elect a new controller, which deletes all replicas", commands...)
-	l.offerToKeep(d, topics)
+	c.offerToKeep(d, topics)
 }
 
-func findDeletionOverdue(l *look) {
-	now := l.c.Mtime
-	if l.Now != nil { // in an idle cluster the marker may be the last write
-		now = max(now, l.Now().UnixMilli())
+func findDeletionOverdue(c *check) {
+	now := c.cluster.Mtime
+	if c.Now != nil { // in an idle cluster the marker may be the last write
+		now = max(now, c.Now().UnixMilli())
 	}
 	age := func(t *zkmeta.Topic) time.Duration {
-		return time.Duration(now-l.markers[t.Name].Mtime) * time.Millisecond
+		return time.Duration(now-c.markers[t.Name].Mtime) * time.Millisecond
 	}
-	topics := slicesx.Filter(l.deletable(), func(t *zkmeta.Topic) bool {
-		return l.markers[t.Name].Mtime != 0 && age(t) > deletionPatience && l.movingPartitions(t) == nil && l.holdsAt(markerPath(t))
+	topics := slicesx.Filter(c.deletable(), func(t *zkmeta.Topic) bool {
+		return c.markers[t.Name].Mtime != 0 && age(t) > deletionPatience && c.movingPartitions(t) == nil && c.holdsAt(markerPath(t))
 	})
 	if topics == nil {
 		return
 	}
-	d := l.addAll(slicesx.Map(topics, markerPath), "the deletion was asked for at least %v ago, and has not ended", slices.Min(slicesx.Map(topics, age)).Truncate(time.Minute))
+	d := c.addAll(slicesx.Map(topics, markerPath), "the deletion was asked for at least %v ago, and has not ended", slices.Min(slicesx.Map(topics, age)).Truncate(time.Minute))
 	d.remedy("a broker has a failed log directory", "repair it and restart that broker; the deletion then completes")
-	d.remedy("not, and the topic is to be deleted", "elect a new controller, which begins the deletion again", l.newElection())
-	l.offerToKeep(d, topics)
+	d.remedy("not, and the topic is to be deleted", "elect a new controller, which begins the deletion again", c.newElection())
+	c.offerToKeep(d, topics)
 }
 
 // offerToKeep adds the remedy for a marker that should not be there.
-func (l *look) offerToKeep(d draft, topics []*zkmeta.Topic) {
+func (c *check) offerToKeep(d draft, topics []*zkmeta.Topic) {
 	d.remedy("the topic must stay", "delete the marker and elect a new controller; the records of replicas that were deleted already are lost",
-		append(l.deleteAll(slicesx.Map(topics, markerPath)), l.newElection())...)
+		append(c.deleteAll(slicesx.Map(topics, markerPath)), c.newElection())...)
 }

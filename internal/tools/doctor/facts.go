@@ -74,7 +74,7 @@ func (p partition) consistent() bool {
 // facts is what several rules need to know. One pass over all partitions gathers
 // it, and allocates nothing for a healthy partition.
 type facts struct {
-	c          *zkmeta.Cluster
+	cluster    *zkmeta.Cluster
 	migration  phase.State
 	topics     []*zkmeta.Topic       // usable and not marked for deletion
 	notable    []partition           // those of their partitions that are not healthy and at rest
@@ -100,27 +100,27 @@ type brokerFacts struct {
 	isolated   bool
 }
 
-func gather(c *zkmeta.Cluster) *facts {
-	f := &facts{c: c, migration: phase.Of(c), eligible: statemachine.NewContext(false, true), brokers: map[kafka.BrokerID]*brokerFacts{}, requested: map[kafka.TopicPartition]ids{}}
+func gather(cluster *zkmeta.Cluster) *facts {
+	f := &facts{cluster: cluster, migration: phase.Of(cluster), eligible: statemachine.NewContext(false, true), brokers: map[kafka.BrokerID]*brokerFacts{}, requested: map[kafka.TopicPartition]ids{}}
 	listed := func(dir string) bool {
-		return c.Controller.Status != zkmeta.Unread && !slices.ContainsFunc(c.Problems, func(p zkmeta.Problem) bool { return p.Path == dir })
+		return cluster.Controller.Status != zkmeta.Unread && !slices.ContainsFunc(cluster.Problems, func(p zkmeta.Problem) bool { return p.Path == dir })
 	}
 	// A broker that has been restarted in KRaft mode runs without a registration.
 	f.hasBrokers, f.hasTopics = listed(zkpaths.BrokerIDs) && !f.mayBeKRaft(), listed(zkpaths.BrokerTopics)
 	f.whole = f.hasTopics
-	if i := slices.IndexFunc(c.Problems, func(p zkmeta.Problem) bool { return strings.HasPrefix(p.Path, zkpaths.BrokerTopics) }); i >= 0 {
-		f.hidden = &c.Problems[i]
+	if i := slices.IndexFunc(cluster.Problems, func(p zkmeta.Problem) bool { return strings.HasPrefix(p.Path, zkpaths.BrokerTopics) }); i >= 0 {
+		f.hidden = &cluster.Problems[i]
 	}
-	for _, b := range c.Brokers {
+	for _, b := range cluster.Brokers {
 		if f.incompatibility(b) == "" {
 			f.eligible.SetBroker(kafka.Broker{ID: b.ID})
 		}
 	}
-	for _, m := range c.Reassignments.Payload {
+	for _, m := range cluster.Reassignments.Payload {
 		f.requested[m.Partition] = m.Replicas
 	}
-	for i := range c.Topics {
-		t := &c.Topics[i]
+	for i := range cluster.Topics {
+		t := &cluster.Topics[i]
 		if t.Status != zkmeta.Present {
 			f.whole = false
 			continue
@@ -184,30 +184,30 @@ func (f *facts) atRest(p partition) bool {
 
 // absent reports whether a broker is known not to be registered.
 func (f *facts) absent(id kafka.BrokerID) bool {
-	return f.hasBrokers && !f.eligible.Registered(id) && f.c.Broker(id) == nil
+	return f.hasBrokers && !f.eligible.Registered(id) && f.cluster.Broker(id) == nil
 }
 
 // incompatibility returns why a controller leaves a broker out, or "".
 func (f *facts) incompatibility(b zkmeta.Broker) string {
-	if b.Status != zkmeta.Present || f.c.Features.Payload.Status != zkpaths.FeaturesEnabled {
+	if b.Status != zkmeta.Present || f.cluster.Features.Payload.Status != zkpaths.FeaturesEnabled {
 		return ""
 	}
 	levels := map[string]int16{}
-	for name, r := range f.c.Features.Payload.Features {
+	for name, r := range f.cluster.Features.Payload.Features {
 		levels[name] = r.Max
 	}
 	return decide.Incompatibility(levels, b.Payload.Broker)
 }
 
 func (f *facts) fromLaterEpoch(p partition) bool {
-	return f.c.ControllerEpoch.Status == zkmeta.Present && p.State.Payload.ControllerEpoch > f.c.ControllerEpoch.Payload && !f.kraft()
+	return f.cluster.ControllerEpoch.Status == zkmeta.Present && p.State.Payload.ControllerEpoch > f.cluster.ControllerEpoch.Payload && !f.kraft()
 }
 
 func (f *facts) kraft() bool { return f.migration.KRaft() }
 
 // mayBeKRaft also covers a migration in which it is unknown who holds /controller.
 func (f *facts) mayBeKRaft() bool {
-	return f.kraft() || f.c.Controller.Status == zkmeta.Unusable && f.c.Migration.Status != zkmeta.Missing
+	return f.kraft() || f.cluster.Controller.Status == zkmeta.Unusable && f.cluster.Migration.Status != zkmeta.Missing
 }
 
 func (f *facts) leaderless(p partition) bool {
@@ -263,7 +263,7 @@ func (f *facts) setting(t *zkmeta.Topic, broker kafka.BrokerID, key string) stri
 	value := t.Config.Payload[key]
 	if t.Config.Status == zkmeta.Present || t.Config.Status == zkmeta.Missing {
 		for _, name := range []string{humanize.Number(broker), "<default>"} {
-			if config := f.c.BrokerConfigs[name]; config != nil {
+			if config := f.cluster.BrokerConfigs[name]; config != nil {
 				value = cmp.Or(value, config.Payload[key])
 			}
 		}

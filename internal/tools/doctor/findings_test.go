@@ -216,7 +216,7 @@ var scenarios = []struct {
 	{"the age of a request", func(g tree) { g.ask("[12,13]"); g.edit(request, func(z *zkmeta.Znode) { z.Stat.Mtime -= 90_000 }) }, "e request-ignored|" + request + "|1m30s"},
 }
 
-func examine(t *testing.T, src zkmeta.Source, o Options) *Report {
+func mustCheck(t *testing.T, src zkmeta.Source, o Options) *Report {
 	t.Helper()
 	r, err := Examine(t.Context(), src, o)
 	if err != nil {
@@ -255,7 +255,7 @@ func TestFindings(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			g := healthy()
 			s.change(g)
-			r := examine(t, g.Tree, Options{Wait: noPause})
+			r := mustCheck(t, g.Tree, Options{Wait: noPause})
 			expect(t, r, s.want)
 			if failed := strings.HasPrefix(s.want, "e "); failed != (r.Exit == report.Findings) {
 				t.Errorf("exit %s", r.Exit)
@@ -266,10 +266,10 @@ func TestFindings(t *testing.T) {
 				}
 			}
 			t.Run("D-071", func(t *testing.T) {
-				if again := examine(t, saved(t, g.Tree), Options{}); !reflect.DeepEqual(again.Findings, r.Findings) {
+				if again := mustCheck(t, saved(t, g.Tree), Options{}); !reflect.DeepEqual(again.Findings, r.Findings) {
 					t.Errorf("from a snapshot:\n%s\nwant:\n%s", printed(t, again, true), printed(t, r, true))
 				}
-				r := examine(t, g.Tree, Options{Source: report.Source{Kind: "snapshot"}})
+				r := mustCheck(t, g.Tree, Options{Source: report.Source{Kind: "snapshot"}})
 				expect(t, r, s.want)
 				if text := printed(t, r, true); writingCommand.MatchString(text) {
 					t.Errorf("a command that writes:\n%s", text)

@@ -34,23 +34,23 @@ func (f *facts) separated(a, b kafka.BrokerID) bool {
 // startedSince reports whether a registered broker has started since a partition's state was
 // written. The leader has then not dropped it; it has yet to catch up.
 func (f *facts) startedSince(id kafka.BrokerID, p partition) bool {
-	return f.c.Broker(id).Stat.Czxid > p.State.Stat.Mzxid
+	return f.cluster.Broker(id).Stat.Czxid > p.State.Stat.Mzxid
 }
 
 // findIsolatedBroker looks for groups whose leaders have lost their followers in
 // another group. Groups that share no partition are not cut off from each other.
-func findIsolatedBroker(l *look) {
+func findIsolatedBroker(c *check) {
 	type link struct{ leaders, followers *brokerFacts }
 	broken := map[link]bool{}
-	for _, p := range l.notable {
-		for _, id := range slicesx.Filter(l.lagging(p), l.eligible.Registered) {
-			if k := (link{l.broker(p.Leader()).group(), l.broker(id).group()}); l.whole && k.leaders != k.followers && !l.startedSince(id, p) {
+	for _, p := range c.notable {
+		for _, id := range slicesx.Filter(c.lagging(p), c.eligible.Registered) {
+			if k := (link{c.broker(p.Leader()).group(), c.broker(id).group()}); c.whole && k.leaders != k.followers && !c.startedSince(id, p) {
 				broken[k] = true
 			}
 		}
 	}
-	groupOf := func(id kafka.BrokerID) *brokerFacts { return l.broker(id).group() }
-	all, size := groups(l.eligible.BrokerIDs(), groupOf), map[*brokerFacts]int{}
+	groupOf := func(id kafka.BrokerID) *brokerFacts { return c.broker(id).group() }
+	all, size := groups(c.eligible.BrokerIDs(), groupOf), map[*brokerFacts]int{}
 	for _, members := range all {
 		size[groupOf(members[0])] = len(members)
 	}
@@ -65,32 +65,32 @@ func findIsolatedBroker(l *look) {
 	// Every ISR shapes the groups, so the next look must not mix old ones with new ones.
 	var halves, suspects []string
 	if len(smaller)+len(equal) > 0 {
-		suspects = slicesx.Map(l.topics, topicName)
+		suspects = slicesx.Map(c.topics, topicName)
 	}
 	for _, members := range all {
 		g := groupOf(members[0])
 		g.isolated = smaller[g] || equal[g]
 		if smaller[g] {
-			l.blame(slicesx.Filter(members, func(id kafka.BrokerID) bool { return l.holds(humanize.Broker(id), 0, suspects...) }))
+			c.blame(slicesx.Filter(members, func(id kafka.BrokerID) bool { return c.holds(humanize.Broker(id), 0, suspects...) }))
 		} else if equal[g] {
 			halves = append(halves, brokerNames(members))
 		}
 	}
-	if halves != nil && l.holds("brokers", 0, suspects...) {
-		l.add("brokers", "the cluster has split into groups that share no ISR: %s", strings.Join(halves, "; ")).
+	if halves != nil && c.holds("brokers", 0, suspects...) {
+		c.add("brokers", "the cluster has split into groups that share no ISR: %s", strings.Join(halves, "; ")).
 			remedy("", "check the network between them; stop none of them, since each group has records that the others lack")
 	}
 }
 
-func (l *look) blame(members ids) {
+func (c *check) blame(members ids) {
 	if members == nil {
 		return
 	}
 	leads := 0
 	for _, id := range members {
-		leads += l.broker(id).leads
+		leads += c.broker(id).leads
 	}
-	l.addAll(slicesx.Map(members, humanize.Broker), "registered and leading %s, but in no ISR together with the other brokers", report.Counted(leads, "partition")).
+	c.addAll(slicesx.Map(members, humanize.Broker), "registered and leading %s, but in no ISR together with the other brokers", report.Counted(leads, "partition")).
 		remedy("", "check the network between "+brokerNames(members)+" and the others").
-		remedy("you consider a restart", "first see which partitions would go offline; the exit code is 1 if there are any", l.command("rehearse", "stop", list(members)))
+		remedy("you consider a restart", "first see which partitions would go offline; the exit code is 1 if there are any", c.command("rehearse", "stop", list(members)))
 }

@@ -11,23 +11,23 @@ import (
 )
 
 // watchMigration finds out whether a KRaft controller is writing to a live tree.
-func (l *look) watchMigration(ctx context.Context) {
-	if _, isTree := l.root.(*zkmeta.Tree); !isTree {
-		l.migration, l.err = l.migration.Watch(ctx, l.src)
+func (c *check) watchMigration(ctx context.Context) {
+	if _, isTree := c.root.(*zkmeta.Tree); !isTree {
+		c.migration, c.err = c.migration.Watch(ctx, c.src)
 	}
 }
 
 // mayBeDualWrite allows for a single read, which cannot tell dual write from silence.
-func (l *look) mayBeDualWrite() bool {
-	return l.migration.Phase == phase.DualWrite || l.noReads && l.migration.Phase == phase.Silent
+func (c *check) mayBeDualWrite() bool {
+	return c.migration.Phase == phase.DualWrite || c.noReads && c.migration.Phase == phase.Silent
 }
 
-func findKRaftController(l *look) {
-	m, node := l.migration, l.migration.Controller
-	if !m.KRaft() || l.mayBeDualWrite() || !l.holdsAt(zkpaths.Controller) {
+func findKRaftController(c *check) {
+	m, node := c.migration, c.migration.Controller
+	if !m.KRaft() || c.mayBeDualWrite() || !c.holdsAt(zkpaths.Controller) {
 		return
 	}
-	d := l.add(zkpaths.Controller, "KRaft controller %d is in charge; the phase is %s", node.Payload.Broker, m.Describe()).
+	d := c.add(zkpaths.Controller, "KRaft controller %d is in charge; the phase is %s", node.Payload.Broker, m.Describe()).
 		evidence(zkpaths.Controller, node.Stat, "kraftControllerEpoch %d", node.Payload.KRaftEpoch)
 	if m.Phase == phase.HalfCleared {
 		d.remedy("KRaft controllers are running", "their changes no longer reach ZooKeeper, so stop them and roll back")
@@ -38,15 +38,15 @@ func findKRaftController(l *look) {
 	if m.Phase == phase.Silent {
 		d.remedy("the quorum was formatted after the copy", "stop it and roll back; running or restarting it can delete every topic")
 	}
-	l.rollBack(d)
+	c.rollBack(d)
 }
 
-func findMigration(l *look) {
-	m := l.migration
-	if m.Migration.Status != zkmeta.Present || l.mayBeDualWrite() || !l.holdsAt(zkpaths.Migration) {
+func findMigration(c *check) {
+	m := c.migration
+	if m.Migration.Status != zkmeta.Present || c.mayBeDualWrite() || !c.holdsAt(zkpaths.Migration) {
 		return
 	}
-	d := l.add(zkpaths.Migration, "a migration to KRaft was begun; the phase is %s", m.Describe()).
+	d := c.add(zkpaths.Migration, "a migration to KRaft was begun; the phase is %s", m.Describe()).
 		evidence(zkpaths.Migration, m.Migration.Stat, "kraft_metadata_offset %d", m.Migration.Payload.MetadataOffset)
 	switch {
 	case m.KRaft():
@@ -55,26 +55,26 @@ func findMigration(l *look) {
 		d.remedy("", "see kraft-controller")
 	case m.Migration.Payload.MetadataOffset <= 0:
 		d.Severity = report.Warning
-		l.rollBack(d.remedy("the migration is in progress", "restart all brokers in migration mode"))
+		c.rollBack(d.remedy("the migration is in progress", "restart all brokers in migration mode"))
 	case m.Phase == phase.Split:
 		d.remedy("", "restart the active KRaft controller: it claims the role again")
 	default:
-		l.rollBack(d)
+		c.rollBack(d)
 	}
 }
 
 // rollBack adds the remedy that hands the cluster back to a ZooKeeper controller.
-func (l *look) rollBack(d draft) {
-	m := l.migration
+func (c *check) rollBack(d draft) {
+	m := c.migration
 	var commands []string
 	if m.Migration.Status != zkmeta.Missing { // first, since it fails if the node is still being written
-		commands = append(commands, l.delete(zkpaths.Migration, m.Migration.Stat))
+		commands = append(commands, c.delete(zkpaths.Migration, m.Migration.Stat))
 	}
 	if m.KRaft() {
-		if epoch := l.c.ControllerEpoch; epoch.Status == zkmeta.Present && epoch.Payload < l.maxEpoch {
-			commands = append(commands, l.set(zkpaths.ControllerEpoch, epoch.Stat, zkpaths.EncodeEpoch(l.maxEpoch)))
+		if epoch := c.cluster.ControllerEpoch; epoch.Status == zkmeta.Present && epoch.Payload < c.maxEpoch {
+			commands = append(commands, c.set(zkpaths.ControllerEpoch, epoch.Stat, zkpaths.EncodeEpoch(c.maxEpoch)))
 		}
-		commands = append(commands, l.delete(zkpaths.Controller, m.Controller.Stat))
+		commands = append(commands, c.delete(zkpaths.Controller, m.Controller.Stat))
 		commands = slicesx.Map(commands, func(command string) string { return command + " --force" })
 	}
 	d.remedy("it was rolled back and all KRaft controllers are stopped", "remove what it left; metadata that only KRaft has is lost", commands...)

@@ -83,7 +83,7 @@ func TestKnowingLessIsNeverMoreDestructive(t *testing.T) {
 			g, o, pair := healthy(), Options{}, name+"/"+background.name
 			change(g, &o)
 			background.add(g)
-			advise := func(t *testing.T, src zkmeta.Source) []report.Finding { return examine(t, src, o).Findings }
+			advise := func(t *testing.T, src zkmeta.Source) []report.Finding { return mustCheck(t, src, o).Findings }
 			isNew := func(f report.Finding) bool { return !found[f.Name] }
 			if testenv.Full() || slices.Contains(sampledPairs, pair) || i == 0 && (always || slices.ContainsFunc(advise(t, g.Tree), isNew)) {
 				for _, f := range advise(t, g.Tree) {

@@ -44,72 +44,72 @@ func (f *facts) factors(t *zkmeta.Topic) (least, most int) {
 	return least, most
 }
 
-func (l *look) setFactor(d draft, condition string, factor int) {
+func (c *check) setFactor(d draft, condition string, factor int) {
 	do := "give every partition " + report.Counted(factor, "replica")
-	if factor > l.liveBrokers() {
+	if factor > c.liveBrokers() {
 		d.remedy(condition, do+", once that many brokers are running")
 		return
 	}
-	d.remedy(condition, do, l.move(fmt.Sprintf("%.40s-x%d", d.About, factor), d.All, "--replication-factor", humanize.Number(factor))...)
+	d.remedy(condition, do, c.move(fmt.Sprintf("%.40s-x%d", d.About, factor), d.All, "--replication-factor", humanize.Number(factor))...)
 }
 
-func findMixedFactor(l *look) {
-	for _, t := range l.topics {
-		if least, most := l.factors(t); least != most && l.holds(t.Name, 0, t.Name) {
-			d := l.add(t.Name, "its partitions have between %d and %d replicas; new ones get as many as partition 0", least, most)
+func findMixedFactor(c *check) {
+	for _, t := range c.topics {
+		if least, most := c.factors(t); least != most && c.holds(t.Name, 0, t.Name) {
+			d := c.add(t.Name, "its partitions have between %d and %d replicas; new ones get as many as partition 0", least, most)
 			if usual := usualFactor(t); usual < most {
-				l.setFactor(d, "the longest replica lists are right", most)
-				l.setFactor(d, "fewer replicas are enough, also for min.insync.replicas", usual)
+				c.setFactor(d, "the longest replica lists are right", most)
+				c.setFactor(d, "fewer replicas are enough, also for min.insync.replicas", usual)
 			} else {
-				l.setFactor(d, "", most)
+				c.setFactor(d, "", most)
 			}
 		}
 	}
 }
 
-func findOneRack(l *look) {
-	racks := slicesx.SortedSet(slicesx.Map(l.eligible.BrokerIDs(), l.rack))
+func findOneRack(c *check) {
+	racks := slicesx.SortedSet(slicesx.Map(c.eligible.BrokerIDs(), c.rack))
 	if len(slicesx.Filter(racks, func(rack string) bool { return rack != "" })) < 2 {
 		return
 	}
 	var ps []partition
-	for _, t := range l.topics {
-		for p := range l.settled(t) {
-			rack := l.rack(p.Replicas[0])
-			spread := slices.ContainsFunc(p.Replicas[1:], func(id kafka.BrokerID) bool { return l.rack(id) != rack })
-			if len(p.Replicas) > 1 && rack != "" && !spread && l.holds(t.Name, 0, t.Name) {
+	for _, t := range c.topics {
+		for p := range c.settled(t) {
+			rack := c.rack(p.Replicas[0])
+			spread := slices.ContainsFunc(p.Replicas[1:], func(id kafka.BrokerID) bool { return c.rack(id) != rack })
+			if len(p.Replicas) > 1 && rack != "" && !spread && c.holds(t.Name, 0, t.Name) {
 				ps = append(ps, p)
 			}
 		}
 	}
 	if ps != nil {
-		d := l.addAll(slicesx.Map(ps, partition.topicName), "all replicas of %s are in one rack", report.Names(names(ps))).example(ps[0])
+		d := c.addAll(slicesx.Map(ps, partition.topicName), "all replicas of %s are in one rack", report.Names(names(ps))).example(ps[0])
 		do := "spread them over the racks"
 		if racks[0] == "" {
 			do = "give every broker a rack, then " + do
 		}
-		d.remedy("", do, l.move("racks", d.All, "--balance", "racks")...)
+		d.remedy("", do, c.move("racks", d.All, "--balance", "racks")...)
 	}
 }
 
-func findSingleReplica(l *look) {
-	single := slicesx.Filter(l.topics, func(t *zkmeta.Topic) bool {
-		_, most := l.factors(t)
-		return most == 1 && l.liveBrokers() > 1 && l.holds(t.Name, 0)
+func findSingleReplica(c *check) {
+	single := slicesx.Filter(c.topics, func(t *zkmeta.Topic) bool {
+		_, most := c.factors(t)
+		return most == 1 && c.liveBrokers() > 1 && c.holds(t.Name, 0)
 	})
 	if single != nil {
-		d := l.addAll(slicesx.Map(single, topicName), "each partition has one replica and goes offline with its broker")
-		l.setFactor(d, "that is not intended", min(3, l.liveBrokers()))
+		d := c.addAll(slicesx.Map(single, topicName), "each partition has one replica and goes offline with its broker")
+		c.setFactor(d, "that is not intended", min(3, c.liveBrokers()))
 	}
 }
 
-func findMinISRUnreachable(l *look) {
-	for _, t := range l.topics {
-		for p := range l.settled(t) {
-			if want := l.minISR(p); want > len(p.Replicas) && l.holds(t.Name, 0, t.Name) {
-				d := l.add(t.Name, "min.insync.replicas is %d, but %s has %s; brokers before Kafka 3.7 refuse every write with acks=all",
+func findMinISRUnreachable(c *check) {
+	for _, t := range c.topics {
+		for p := range c.settled(t) {
+			if want := c.minISR(p); want > len(p.Replicas) && c.holds(t.Name, 0, t.Name) {
+				d := c.add(t.Name, "min.insync.replicas is %d, but %s has %s; brokers before Kafka 3.7 refuse every write with acks=all",
 					want, p, report.Counted(len(p.Replicas), "replica"))
-				l.setFactor(d, "the setting is right", max(want, usualFactor(t)))
+				c.setFactor(d, "the setting is right", max(want, usualFactor(t)))
 				d.remedy("the number of replicas is right", fmt.Sprintf("lower min.insync.replicas to %d or less with kafka-configs.sh", len(p.Replicas)))
 				break
 			}
@@ -117,18 +117,18 @@ func findMinISRUnreachable(l *look) {
 	}
 }
 
-func findUnbalancedLeaders(l *look) {
+func findUnbalancedLeaders(c *check) {
 	// Only brokers that could take over a partition need a closer look.
 	preferring := map[kafka.BrokerID][]partition{}
-	for _, p := range l.notable {
-		if p.consistent() && p.Leader() != p.Replicas[0] && p.inSync(p.Replicas[0]) && l.eligible.Registered(p.Replicas[0]) {
+	for _, p := range c.notable {
+		if p.consistent() && p.Leader() != p.Replicas[0] && p.inSync(p.Replicas[0]) && c.eligible.Registered(p.Replicas[0]) {
 			preferring[p.Replicas[0]] = nil
 		}
 	}
 	if len(preferring) == 0 {
 		return
 	}
-	for _, t := range l.topics {
+	for _, t := range c.topics {
 		for p := range partitionsOf(t) {
 			if !p.validReplicas() {
 				continue
@@ -140,16 +140,16 @@ func findUnbalancedLeaders(l *look) {
 	}
 	var shares, electable []string
 	for _, id := range slices.Sorted(maps.Keys(preferring)) {
-		for _, b := range l.imbalances(id, preferring[id]) {
-			if l.holds("brokers", int64(id), slicesx.Map(b.Electable, func(p *statemachine.Partition) string { return p.Topic.Name })...) {
+		for _, b := range c.imbalances(id, preferring[id]) {
+			if c.holds("brokers", int64(id), slicesx.Map(b.Electable, func(p *statemachine.Partition) string { return p.Topic.Name })...) {
 				shares = append(shares, fmt.Sprintf("broker %d leads %d of its %d", id, b.Preferred-b.NotLed, b.Preferred))
 				electable = append(electable, slicesx.Map(b.Electable, func(p *statemachine.Partition) string { return p.TopicPartition.String() })...)
 			}
 		}
 	}
 	if shares != nil {
-		l.add("brokers", "the preferred replica could lead %s, but does not: %s", report.Names(electable), report.Names(shares)).
-			remedy("", "elect the preferred leaders; with auto.leader.rebalance.enable the controller does so within minutes", l.command("elect", "preferred", "--all-topic-partitions"))
+		c.add("brokers", "the preferred replica could lead %s, but does not: %s", report.Names(electable), report.Names(shares)).
+			remedy("", "elect the preferred leaders; with auto.leader.rebalance.enable the controller does so within minutes", c.command("elect", "preferred", "--all-topic-partitions"))
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 type rule struct {
 	name     string
 	severity report.Severity
-	find     func(*look)
+	find     func(*check)
 	meaning  string // short enough for a line of --help
 	remedy   string // a summary for docs/doctor.md
 }

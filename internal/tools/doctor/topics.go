@@ -32,47 +32,47 @@ func gaps(t *zkmeta.Topic) (missing []int32) {
 	return missing
 }
 
-func findPartitionZeroMissing(l *look) { l.findGaps(true) }
-func findPartitionGap(l *look)         { l.findGaps(false) }
+func findPartitionZeroMissing(c *check) { c.findGaps(true) }
+func findPartitionGap(c *check)         { c.findGaps(false) }
 
-func (l *look) findGaps(atZero bool) {
-	for _, t := range l.topics {
+func (c *check) findGaps(atZero bool) {
+	for _, t := range c.topics {
 		missing := gaps(t)
-		if missing == nil || (missing[0] == 0) != atZero || !l.holdsAt(zkpaths.TopicPath(t.Name)) {
+		if missing == nil || (missing[0] == 0) != atZero || !c.holdsAt(zkpaths.TopicPath(t.Name)) {
 			continue
 		}
-		d := l.add(zkpaths.TopicPath(t.Name), "the assignment lacks partition %s; clients expect consecutive numbers from 0", humanize.List(missing))
-		if len(missing) == maxGap || l.liveBrokers() == 0 {
-			d.remedy("", `correct the numbers with "zk set"`, l.command("zk", "get", "--raw", d.About))
+		d := c.add(zkpaths.TopicPath(t.Name), "the assignment lacks partition %s; clients expect consecutive numbers from 0", humanize.List(missing))
+		if len(missing) == maxGap || c.liveBrokers() == 0 {
+			d.remedy("", `correct the numbers with "zk set"`, c.command("zk", "get", "--raw", d.About))
 			continue
 		}
-		if path := l.hiddenState(t, missing); path != "" {
-			l.refuseToGuess(d, path)
+		if path := c.hiddenState(t, missing); path != "" {
+			c.refuseToGuess(d, path)
 			continue
 		}
-		if l.noReads && len(t.Strays) > 0 { // a guessed assignment could leave out the brokers with the records
-			d.remedy("", "get the repair, which depends on the states of the missing partitions", l.command("doctor"))
+		if c.noReads && len(t.Strays) > 0 { // a guessed assignment could leave out the brokers with the records
+			d.remedy("", "get the repair, which depends on the states of the missing partitions", c.command("doctor"))
 			continue
 		}
 		payload, factor := t.Payload, usualFactor(t)
 		payload.Partitions = slices.Concat(payload.Partitions, slicesx.Map(missing, func(n int32) zkpaths.PartitionAssignment {
 			tp := kafka.TopicPartition{Topic: t.Name, Partition: n}
-			state, _ := zkpaths.DecodePartitionState(tp, l.raw[zkpaths.PartitionStatePath(tp)], 0) // if there is one, its ISR has the records
-			return zkpaths.PartitionAssignment{Partition: n, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: l.topUp(tp, state.ISR, factor)}}
+			state, _ := zkpaths.DecodePartitionState(tp, c.raw[zkpaths.PartitionStatePath(tp)], 0) // if there is one, its ISR has the records
+			return zkpaths.PartitionAssignment{Partition: n, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: c.topUp(tp, state.ISR, factor)}}
 		}))
-		d.remedy("", "add what is missing and elect a new controller; producers may then map keys to other partitions", l.setTopic(t, payload), l.newElection())
+		d.remedy("", "add what is missing and elect a new controller; producers may then map keys to other partitions", c.setTopic(t, payload), c.newElection())
 	}
 }
 
 // hiddenState returns a znode that may tell where a missing partition's records
 // are, but cannot be read or decoded. It returns "" if there is none.
-func (l *look) hiddenState(t *zkmeta.Topic, missing []int32) string {
-	if path := zkpaths.PartitionsPath(t.Name); l.c.Problem(path) != nil {
+func (c *check) hiddenState(t *zkmeta.Topic, missing []int32) string {
+	if path := zkpaths.PartitionsPath(t.Name); c.cluster.Problem(path) != nil {
 		return path
 	}
 	for _, n := range missing {
 		tp := kafka.TopicPartition{Topic: t.Name, Partition: n}
-		if data, exists := l.raw[zkpaths.PartitionStatePath(tp)]; exists {
+		if data, exists := c.raw[zkpaths.PartitionStatePath(tp)]; exists {
 			if _, err := zkpaths.DecodePartitionState(tp, data, 0); err != nil {
 				return zkpaths.PartitionStatePath(tp)
 			}
@@ -82,8 +82,8 @@ func (l *look) hiddenState(t *zkmeta.Topic, missing []int32) string {
 }
 
 // refuseToGuess replaces a remedy whose replica list could leave out every broker with the records.
-func (l *look) refuseToGuess(d draft, path string) {
-	d.remedy("", "it is unknown which brokers have the records: make "+path+" usable, then run doctor again", l.command("zk", "get", "--raw", path))
+func (c *check) refuseToGuess(d draft, path string) {
+	d.remedy("", "it is unknown which brokers have the records: make "+path+" usable, then run doctor again", c.command("zk", "get", "--raw", path))
 }
 
 // usualFactor returns a topic's most common replication factor, the larger in a tie.
@@ -99,12 +99,12 @@ func usualFactor(t *zkmeta.Topic) int {
 	return usual
 }
 
-func findIllegalName(l *look) {
-	for _, t := range l.topics {
-		if why := kafka.ValidTopicName(t.Name); why != "" && l.holdsAt(zkpaths.TopicPath(t.Name)) {
+func findIllegalName(c *check) {
+	for _, t := range c.topics {
+		if why := kafka.ValidTopicName(t.Name); why != "" && c.holdsAt(zkpaths.TopicPath(t.Name)) {
 			// "topics delete" would take the name for a pattern.
-			l.add(zkpaths.TopicPath(t.Name), "Kafka does not allow this name: %s", why).
-				remedy("you have copied what you need to another topic", "delete this one; its records are lost", l.command("zk", "create", zkpaths.DeleteTopicPath(t.Name)))
+			c.add(zkpaths.TopicPath(t.Name), "Kafka does not allow this name: %s", why).
+				remedy("you have copied what you need to another topic", "delete this one; its records are lost", c.command("zk", "create", zkpaths.DeleteTopicPath(t.Name)))
 		}
 	}
 }
@@ -112,11 +112,11 @@ func findIllegalName(l *look) {
 func topicName(t *zkmeta.Topic) string { return t.Name }
 func topicPath(t *zkmeta.Topic) string { return zkpaths.TopicPath(t.Name) }
 
-func findNameCollision(l *look) {
-	candidates := slicesx.Filter(slicesx.Map(l.topics, topicName), topicplan.MayCollide)
+func findNameCollision(c *check) {
+	candidates := slicesx.Filter(slicesx.Map(c.topics, topicName), topicplan.MayCollide)
 	for _, alike := range groups(candidates, func(name string) string { return strings.ReplaceAll(name, ".", "_") }) {
-		if len(alike) > 1 && l.holds(alike[0], 0) {
-			l.addAll(alike, "%s differ only in '.' and '_', so they share their metrics", strings.Join(alike, " and ")).
+		if len(alike) > 1 && c.holds(alike[0], 0) {
+			c.addAll(alike, "%s differ only in '.' and '_', so they share their metrics", strings.Join(alike, " and ")).
 				remedy("you need separate metrics", "move the clients of one to a topic with another name")
 		}
 	}
@@ -124,23 +124,23 @@ func findNameCollision(l *look) {
 
 func hasID(t *zkmeta.Topic) bool { return t != nil && !t.Payload.ID.IsZero() }
 
-func findTopicIDLost(l *look) {
-	expected := slices.ContainsFunc(l.topics, hasID)
+func findTopicIDLost(c *check) {
+	expected := slices.ContainsFunc(c.topics, hasID)
 	var unknown []string
-	for _, t := range l.topics {
-		switch old := l.formerTopic(t.Name); {
-		case hasID(t), !expected && !hasID(old), !l.holdsAt(topicPath(t)):
+	for _, t := range c.topics {
+		switch old := c.formerTopic(t.Name); {
+		case hasID(t), !expected && !hasID(old), !c.holdsAt(topicPath(t)):
 		case hasID(old):
 			payload := t.Payload
 			payload.ID = old.Payload.ID
-			l.add(topicPath(t), "the topic id %s, which the snapshot has, is gone", payload.ID).
-				remedy("", "restore it before the next controller makes up a new one", l.setTopic(t, payload))
+			c.add(topicPath(t), "the topic id %s, which the snapshot has, is gone", payload.ID).
+				remedy("", "restore it before the next controller makes up a new one", c.setTopic(t, payload))
 		default:
 			unknown = append(unknown, topicPath(t))
 		}
 	}
 	if unknown != nil {
-		l.addAll(unknown, "no topic id, although other topics have one; Kafka's next controller makes up a new id, which the brokers reject").
+		c.addAll(unknown, "no topic id, although other topics have one; Kafka's next controller makes up a new id, which the brokers reject").
 			remedy("you have a snapshot or a backup of ZooKeeper's data directory", "pass it to --since to get the command that restores the id").
 			remedy("you have neither", `take topic_id from the file partition.metadata of any replica and add it with "zk set"`)
 	}
@@ -152,14 +152,14 @@ func (f *facts) sharingIDs() [][]*zkmeta.Topic {
 	return slicesx.Filter(byID, func(same []*zkmeta.Topic) bool { return len(same) > 1 })
 }
 
-func findDuplicateTopicID(l *look) {
-	for _, same := range l.sharingIDs() {
-		if !l.holds(topicPath(same[0]), 0, slicesx.Map(same, topicName)...) {
+func findDuplicateTopicID(c *check) {
+	for _, same := range c.sharingIDs() {
+		if !c.holds(topicPath(same[0]), 0, slicesx.Map(same, topicName)...) {
 			continue
 		}
-		d := l.addAll(slicesx.Map(same, topicPath), "%s have the same topic id %s, as after copying a znode", strings.Join(slicesx.Map(same, topicName), " and "), same[0].Payload.ID)
+		d := c.addAll(slicesx.Map(same, topicPath), "%s have the same topic id %s, as after copying a znode", strings.Join(slicesx.Map(same, topicName), " and "), same[0].Payload.ID)
 		slices.SortStableFunc(same, func(a, b *zkmeta.Topic) int { return cmp.Compare(a.Stat.Czxid, b.Stat.Czxid) })
-		if l.hasStats {
+		if c.hasStats {
 			d.Says += "; " + same[0].Name + " was created first"
 			same = same[1:]
 		}
@@ -167,65 +167,65 @@ func findDuplicateTopicID(l *look) {
 			payload := t.Payload
 			payload.ID = kafka.TopicID{} // Kafka's controller cannot load the topic with it
 			d.remedy(t.Name+" is a copy", "remove its id, delete it and elect a new controller; its records are lost",
-				l.setTopic(t, payload), l.command("zk", "create", zkpaths.DeleteTopicPath(t.Name)), l.newElection())
+				c.setTopic(t, payload), c.command("zk", "create", zkpaths.DeleteTopicPath(t.Name)), c.newElection())
 		}
 	}
 }
 
-func findEmptyReplicas(l *look) {
-	for _, ps := range byTopic(l.partitions(partition.String, func(p partition) bool { return len(p.Replicas) == 0 })) {
-		l.repairReplicas(l.addAll(names(ps), "the replica list is empty"), ps)
+func findEmptyReplicas(c *check) {
+	for _, ps := range byTopic(c.partitions(partition.String, func(p partition) bool { return len(p.Replicas) == 0 })) {
+		c.repairReplicas(c.addAll(names(ps), "the replica list is empty"), ps)
 	}
 }
 
-func findDuplicateReplica(l *look) {
-	for _, ps := range byTopic(l.partitions(partition.String, func(p partition) bool { return p.duplicates() != nil })) {
+func findDuplicateReplica(c *check) {
+	for _, ps := range byTopic(c.partitions(partition.String, func(p partition) bool { return p.duplicates() != nil })) {
 		twice := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, partition.duplicates)...))
-		l.repairReplicas(l.addAll(names(ps), "the replica list names %s more than once", brokerNames(twice)), ps)
+		c.repairReplicas(c.addAll(names(ps), "the replica list names %s more than once", brokerNames(twice)), ps)
 	}
 }
 
-func (l *look) repairReplicas(d draft, ps []partition) {
+func (c *check) repairReplicas(d draft, ps []partition) {
 	d.example(ps[0])
-	if l.liveBrokers() == 0 {
+	if c.liveBrokers() == 0 {
 		d.remedy("", "start the brokers, then run doctor again for the command that repairs the list")
 		return
 	}
 	if unknown := slicesx.Filter(ps, func(p partition) bool { return p.State.Status == zkmeta.Unusable }); unknown != nil {
-		l.refuseToGuess(d, unknown[0].statePath())
+		c.refuseToGuess(d, unknown[0].statePath())
 		return
 	}
 	factor := usualFactor(ps[0].topic)
-	commands := l.assign(ps, func(p partition) ids { return l.topUp(p.id(), slices.Concat(p.Replicas, p.isr()), factor) })
-	d.remedy("", "write a list that includes the ISR, and elect a new controller", append(commands, l.newElection())...)
+	commands := c.assign(ps, func(p partition) ids { return c.topUp(p.id(), slices.Concat(p.Replicas, p.isr()), factor) })
+	d.remedy("", "write a list that includes the ISR, and elect a new controller", append(commands, c.newElection())...)
 }
 
-func findStrayStates(l *look) {
-	for _, t := range l.topics {
+func findStrayStates(c *check) {
+	for _, t := range c.topics {
 		if len(t.Strays) == 0 || gaps(t) != nil { // filling the gaps comes first, and needs their states
 			continue
 		}
-		paths := slicesx.Filter(slicesx.Map(t.Strays, func(name string) string { return zkpaths.PartitionsPath(t.Name) + "/" + name }), l.holdsAt)
+		paths := slicesx.Filter(slicesx.Map(t.Strays, func(name string) string { return zkpaths.PartitionsPath(t.Name) + "/" + name }), c.holdsAt)
 		if paths != nil {
-			l.addAll(paths, "topic %s has no such partition; one that is added later would inherit this state", t.Name).
-				remedy("the assignment is right", "delete the node; the leader and ISR in it are lost", l.deleteAll(paths, "-R")...)
+			c.addAll(paths, "topic %s has no such partition; one that is added later would inherit this state", t.Name).
+				remedy("the assignment is right", "delete the node; the leader and ISR in it are lost", c.deleteAll(paths, "-R")...)
 		}
 	}
 }
 
 // orphans returns the names and paths of the children of dir that have no topic.
-func (l *look) orphans(dir string) (topics, paths []string) {
-	for _, name := range l.c.Children[dir] {
-		if l.hasTopics && l.c.Topic(name) == nil && l.holdsAt(dir+"/"+name) {
+func (c *check) orphans(dir string) (topics, paths []string) {
+	for _, name := range c.cluster.Children[dir] {
+		if c.hasTopics && c.cluster.Topic(name) == nil && c.holdsAt(dir+"/"+name) {
 			topics, paths = append(topics, name), append(paths, dir+"/"+name)
 		}
 	}
 	return topics, paths
 }
 
-func findConfigWithoutTopic(l *look) {
-	if topics, paths := l.orphans(zkpaths.ConfigTopics); paths != nil {
-		l.addAll(paths, "there is no topic %s; a new topic of that name could inherit this configuration", report.Names(topics)).
-			remedy("", "delete the node; its settings are lost", l.deleteAll(paths)...)
+func findConfigWithoutTopic(c *check) {
+	if topics, paths := c.orphans(zkpaths.ConfigTopics); paths != nil {
+		c.addAll(paths, "there is no topic %s; a new topic of that name could inherit this configuration", report.Names(topics)).
+			remedy("", "delete the node; its settings are lost", c.deleteAll(paths)...)
 	}
 }

@@ -13,7 +13,7 @@ func TestOrdinaryOperationsRaiseNoFalseAlarm(t *testing.T) {
 	seeds := advicetest.Seeds(20, 0, 2, 6, 33) // in the last two, a restart makes a leader look isolated
 	advicetest.Transit{
 		Advise: func(t *testing.T, src zkmeta.Source, wait func(context.Context) error) []report.Finding {
-			return examine(t, src, Options{Wait: wait}).Findings
+			return mustCheck(t, src, Options{Wait: wait}).Findings
 		},
 		Describes: func(m advicetest.Moment, f report.Finding) bool {
 			switch f.Name {

@@ -21,10 +21,10 @@ const (
 	maxNotifications = 1000
 )
 
-func findNoAuth(l *look) {
+func findNoAuth(c *check) {
 	var denied []string
-	for _, p := range l.c.Problems {
-		if p.Code == zkpaths.NoAuth && l.holdsAt(p.Path) {
+	for _, p := range c.cluster.Problems {
+		if p.Code == zkpaths.NoAuth && c.holdsAt(p.Path) {
 			denied = append(denied, p.Path)
 		}
 	}
@@ -34,7 +34,7 @@ func findNoAuth(l *look) {
 	}
 	const resetACLs = "reset the ACLs with Kafka's zookeeper-security-migration.sh"
 	for _, paths := range groups(denied, private) {
-		d := l.addAll(paths, "this session may not read it, so it was not examined").
+		d := c.addAll(paths, "this session may not read it, so it was not examined").
 			remedy("the cluster is secured", "log in with a JAAS file, --zk-tls-config-file or zkc.zk.digest")
 		if !private(paths[0]) {
 			d.Severity = report.Error
@@ -42,78 +42,78 @@ func findNoAuth(l *look) {
 			d.remedy("the brokers cannot read it either", resetACLs)
 		}
 	}
-	if paths := slicesx.Filter(slices.Sorted(maps.Keys(l.readOnly)), l.holdsAt); paths != nil {
-		l.addAll(paths, "its ACL does not let the controller write, so the election that is due cannot take place").
-			remedy("", "look at the ACL", l.command("zk", "acl", paths[0])).
-			remedy("", resetACLs+", then elect a new controller", l.newElection()).Severity = report.Error
+	if paths := slicesx.Filter(slices.Sorted(maps.Keys(c.readOnly)), c.holdsAt); paths != nil {
+		c.addAll(paths, "its ACL does not let the controller write, so the election that is due cannot take place").
+			remedy("", "look at the ACL", c.command("zk", "acl", paths[0])).
+			remedy("", resetACLs+", then elect a new controller", c.newElection()).Severity = report.Error
 	}
 }
 
 // findBadPayload serves every rule that is named after a kind of PayloadError.
-func findBadPayload(l *look) {
-	for _, p := range l.c.Problems {
+func findBadPayload(c *check) {
+	for _, p := range c.cluster.Problems {
 		var bad *zkpaths.PayloadError
-		if !errors.As(p.Err, &bad) || bad.Kind() != l.rule.name || !l.holdsAt(p.Path) {
+		if !errors.As(p.Err, &bad) || bad.Kind() != c.rule.name || !c.holdsAt(p.Path) {
 			continue
 		}
-		d := l.add(p.Path, "%s", bad.Reason).evidence(p.Path, p.Stat, "an unusable payload")
+		d := c.add(p.Path, "%s", bad.Reason).evidence(p.Path, p.Stat, "an unusable payload")
 		id, isBroker := zkpaths.ParseBrokerPath(p.Path)
 		switch {
 		case isBroker && bad.Kind() == "listener-without-protocol":
 			d.remedy("", "add the listener to listener.security.protocol.map of "+humanize.Broker(id)+" and restart it")
 		case isBroker:
-			d.remedy("", "look at the registration, then restart "+humanize.Broker(id)+", which writes it again", l.command("zk", "get", "--raw", p.Path))
+			d.remedy("", "look at the registration, then restart "+humanize.Broker(id)+", which writes it again", c.command("zk", "get", "--raw", p.Path))
 		case p.Path == zkpaths.ReassignPartitions, p.Path == zkpaths.PreferredElection:
 			d.Severity = report.Warning
 			d.Says += "; the node blocks every later request of its kind"
 			d.remedy("", "print the request, delete it, and elect a new controller, which watches for the next one",
-				l.command("zk", "get", "--raw", p.Path), l.delete(p.Path, p.Stat), l.newElection())
-		case p.Path == zkpaths.Controller && l.mayBeKRaft():
-			d.remedy("no KRaft controller is running", "elect a new controller", l.newElection())
+				c.command("zk", "get", "--raw", p.Path), c.delete(p.Path, p.Stat), c.newElection())
+		case p.Path == zkpaths.Controller && c.mayBeKRaft():
+			d.remedy("no KRaft controller is running", "elect a new controller", c.newElection())
 		case p.Path == zkpaths.Controller:
-			d.remedy("", "elect a new controller", l.newElection())
-		case p.Path == zkpaths.Migration && l.c.Migration.Size == 0 && !l.kraft():
+			d.remedy("", "elect a new controller", c.newElection())
+		case p.Path == zkpaths.Migration && c.cluster.Migration.Size == 0 && !c.kraft():
 			d.Says += "; a KRaft controller would hang when it reads the node"
-			d.remedy("", "delete the empty node", l.delete(p.Path, p.Stat))
+			d.remedy("", "delete the empty node", c.delete(p.Path, p.Stat))
 		case p.Path == zkpaths.ControllerEpoch:
-			l.restoreEpoch(d)
+			c.restoreEpoch(d)
 		case strings.HasPrefix(p.Path, zkpaths.Config+"/"):
 			d.Severity = report.Warning
-			l.repairByHand(d, p)
-			d.remedy("its settings are not needed", "empty it; all of them are lost", l.set(p.Path, p.Stat, zkpaths.EncodeConfig(nil)))
+			c.repairByHand(d, p)
+			d.remedy("its settings are not needed", "empty it; all of them are lost", c.set(p.Path, p.Stat, zkpaths.EncodeConfig(nil)))
 		default:
-			l.repair(d, p)
+			c.repair(d, p)
 		}
 	}
 }
 
-func (l *look) repairByHand(d draft, p zkmeta.Problem) {
-	d.remedy("", `print the payload, correct it, and write it back with "zk set"`, l.command("zk", "get", "--raw", p.Path))
+func (c *check) repairByHand(d draft, p zkmeta.Problem) {
+	d.remedy("", `print the payload, correct it, and write it back with "zk set"`, c.command("zk", "get", "--raw", p.Path))
 }
 
 // repair adds the best remedy that the tree and the snapshot allow.
-func (l *look) repair(d draft, p zkmeta.Problem) {
-	if fixed := mended(p.Path, l.raw[p.Path]); fixed != nil {
-		d.remedy("", "write the corrected payload and elect a new controller", l.set(p.Path, p.Stat, fixed), l.newElection())
+func (c *check) repair(d draft, p zkmeta.Problem) {
+	if fixed := mended(p.Path, c.raw[p.Path]); fixed != nil {
+		d.remedy("", "write the corrected payload and elect a new controller", c.set(p.Path, p.Stat, fixed), c.newElection())
 		return
 	}
 	name, isTopic := zkpaths.ParseTopicPath(p.Path)
 	if !isTopic {
-		l.repairByHand(d, p)
+		c.repairByHand(d, p)
 		return
 	}
-	t := l.c.Topic(name)
+	t := c.cluster.Topic(name)
 	if len(t.Strays) > 0 {
 		d.Says += "; there are znodes for partitions " + report.Names(t.Strays)
 	}
-	switch old := l.formerTopic(name); {
+	switch old := c.formerTopic(name); {
 	case old != nil:
-		d.remedy("", "restore the assignment of the snapshot, which lacks any later change, and elect a new controller", l.setTopic(t, old.Payload), l.newElection())
+		d.remedy("", "restore the assignment of the snapshot, which lacks any later change, and elect a new controller", c.setTopic(t, old.Payload), c.newElection())
 	case t.Size == 0 && t.Stat.NumChildren == 0:
 		d.Says += "; it has no partitions"
-		d.remedy("", "delete the empty node", l.delete(p.Path, p.Stat))
+		d.remedy("", "delete the empty node", c.delete(p.Path, p.Stat))
 	case t.Size > 0:
-		l.repairByHand(d, p)
+		c.repairByHand(d, p)
 		fallthrough
 	default:
 		d.remedy("you have a snapshot or a backup of ZooKeeper's data directory", "pass it to --since to get the command that restores the assignment")
@@ -139,43 +139,43 @@ func mended(path string, data []byte) []byte {
 
 // formerTopic returns a topic of the snapshot, or nil. A topic that was created
 // again since then is a different one.
-func (l *look) formerTopic(name string) *zkmeta.Topic {
-	if l.Since == nil {
+func (c *check) formerTopic(name string) *zkmeta.Topic {
+	if c.Since == nil {
 		return nil
 	}
-	old := l.Since.Topic(name)
-	if old == nil || old.Status != zkmeta.Present || l.hasStats && old.Stat.Czxid != 0 && old.Stat.Czxid != l.c.Topic(name).Stat.Czxid {
+	old := c.Since.Topic(name)
+	if old == nil || old.Status != zkmeta.Present || c.hasStats && old.Stat.Czxid != 0 && old.Stat.Czxid != c.cluster.Topic(name).Stat.Czxid {
 		return nil
 	}
 	return old
 }
 
-func findNearLimit(l *look) {
+func findNearLimit(c *check) {
 	const near = maxPayload * 8 / 10
-	check := func(path string, size int32, advice string) {
-		if size >= near && l.holdsAt(path) {
-			l.add(path, "the payload has %d bytes, %d%% of ZooKeeper's default limit", size, int64(size)*100/maxPayload).
+	consider := func(path string, size int32, advice string) {
+		if size >= near && c.holdsAt(path) {
+			c.add(path, "the payload has %d bytes, %d%% of ZooKeeper's default limit", size, int64(size)*100/maxPayload).
 				remedy("", advice).remedy("it has to grow", "first raise jute.maxbuffer on all ZooKeeper servers and clients")
 		}
 	}
-	check(zkpaths.ReassignPartitions, l.c.Reassignments.Size, "reassign in smaller batches")
-	check(zkpaths.PreferredElection, l.c.Elections.Size, "request elections in smaller batches")
-	for _, t := range l.topics {
+	consider(zkpaths.ReassignPartitions, c.cluster.Reassignments.Size, "reassign in smaller batches")
+	consider(zkpaths.PreferredElection, c.cluster.Elections.Size, "request elections in smaller batches")
+	for _, t := range c.topics {
 		if max(t.Size, t.Config.Size) >= near {
-			check(zkpaths.TopicPath(t.Name), t.Size, "create a second topic instead of adding partitions, and move few partitions at a time")
-			check(zkpaths.TopicConfigPath(t.Name), t.Config.Size, "shorten its values; * throttles all replicas")
+			consider(zkpaths.TopicPath(t.Name), t.Size, "create a second topic instead of adding partitions, and move few partitions at a time")
+			consider(zkpaths.TopicConfigPath(t.Name), t.Config.Size, "shorten its values; * throttles all replicas")
 		}
 	}
 }
 
-func findTooManyChildren(l *look) {
+func findTooManyChildren(c *check) {
 	for _, dir := range []string{zkpaths.ConfigChanges, zkpaths.ISRNotifications, zkpaths.LogDirNotifications} {
-		if n := l.c.NumChildren[dir]; n > maxNotifications && l.holdsAt(dir) {
-			d := l.add(dir, "%d notifications have piled up", n)
+		if n := c.cluster.NumChildren[dir]; n > maxNotifications && c.holdsAt(dir) {
+			d := c.add(dir, "%d notifications have piled up", n)
 			if dir == zkpaths.ConfigChanges {
 				d.remedy("", "find the client that keeps changing configurations; brokers delete notifications that are 15 minutes old")
 			} else {
-				l.wakeController(d)
+				c.wakeController(d)
 			}
 		}
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // look is one application of the rules to a cluster.
-type look struct {
+type check struct {
 	Options
 	*facts
 	root, src zkmeta.Source // without and with the chroot
@@ -25,7 +25,7 @@ type look struct {
 	noReads   bool  // nothing is known beyond the survey; see Judge
 	err       error // the first failure of the source
 
-	// What rules need beyond the survey; see inquire.
+	// What rules need beyond the survey; see readDetails.
 	chrootMissing bool
 	chroots       []string                // that hold a cluster
 	raw           map[string][]byte       // payloads, by path; nil if unreadable
@@ -50,42 +50,42 @@ type symptom struct {
 	detail      int64 // a broker id, or the zxid that tells one request from the next
 }
 
-func newLook(root zkmeta.Source, o Options) *look {
+func newCheck(root zkmeta.Source, o Options) *check {
 	tree, isTree := root.(*zkmeta.Tree)
-	l := &look{Options: o, chroot: o.Source.Chroot, root: root, src: zkmeta.Chroot(root, o.Source.Chroot), hasStats: !isTree || !tree.NoStats,
+	c := &check{Options: o, chroot: o.Source.Chroot, root: root, src: zkmeta.Chroot(root, o.Source.Chroot), hasStats: !isTree || !tree.NoStats,
 		seen: map[symptom]bool{}, ignored: map[symptom]bool{}, suspects: map[string]bool{}}
 	if o.Source.Kind == "snapshot" { // it holds only what was below the chroot
-		l.src, l.chroot = root, ""
+		c.src, c.chroot = root, ""
 	}
-	return l
+	return c
 }
 
-// judge applies all rules to c, whose reading ended with readErr.
-func (l *look) judge(ctx context.Context, c *zkmeta.Cluster, readErr error) *Report {
-	l.facts, l.err = gather(c), readErr
-	if !l.noReads {
-		l.inquire(ctx)
+// applyRules applies all rules to cluster, whose reading ended with readErr.
+func (c *check) applyRules(ctx context.Context, cluster *zkmeta.Cluster, readErr error) *Report {
+	c.facts, c.err = gather(cluster), readErr
+	if !c.noReads {
+		c.readDetails(ctx)
 	}
 	for _, section := range sections {
 		for i := range section.rules {
-			if l.rule = &section.rules[i]; l.rule.find != nil {
-				l.rule.find(l)
+			if c.rule = &section.rules[i]; c.rule.find != nil {
+				c.rule.find(c)
 			}
 		}
 	}
-	for _, p := range c.Problems {
-		l.suspects[topicOf(p.Path)] = true
+	for _, p := range cluster.Problems {
+		c.suspects[topicOf(p.Path)] = true
 	}
-	for _, p := range l.notable {
-		if l.moving(p) {
-			l.suspects[p.topic.Name] = true
+	for _, p := range c.notable {
+		if c.moving(p) {
+			c.suspects[p.topic.Name] = true
 		}
 	}
-	l.reviewRemedies()
-	r := newReport(c, l.Source)
-	r.Findings, r.Ignored = append(r.Findings, l.findings...), len(l.ignored)
-	l.fill(r)
-	if l.chrootMissing || l.noKafka() {
+	c.reviewRemedies()
+	r := newReport(cluster, c.Source)
+	r.Findings, r.Ignored = append(r.Findings, c.findings...), len(c.ignored)
+	c.fill(r)
+	if c.chrootMissing || c.noKafka() {
 		r.Exit = report.NotACluster
 	}
 	return r
@@ -94,31 +94,31 @@ func (l *look) judge(ctx context.Context, c *zkmeta.Cluster, readErr error) *Rep
 // holds records that the current rule applies to an object, and reports whether
 // to report it: it is not ignored, and an earlier look saw it too. The given
 // topics are read again for the next look.
-func (l *look) holds(about string, detail int64, topics ...string) bool {
-	s := symptom{l.rule.name, about, detail}
-	known := l.earlier[s]
+func (c *check) holds(about string, detail int64, topics ...string) bool {
+	s := symptom{c.rule.name, about, detail}
+	known := c.earlier[s]
 	if !known {
-		l.seen[s] = true
+		c.seen[s] = true
 	}
-	if slices.ContainsFunc(l.Ignore, func(p Pattern) bool { return p.Matches(l.rule.name, about) }) {
-		l.ignored[symptom{rule: l.rule.name, about: about}] = true
+	if slices.ContainsFunc(c.Ignore, func(p Pattern) bool { return p.Matches(c.rule.name, about) }) {
+		c.ignored[symptom{rule: c.rule.name, about: about}] = true
 		return false
 	}
 	for _, name := range topics {
-		l.suspects[name] = true
+		c.suspects[name] = true
 	}
-	if l.earlier == nil || known {
+	if c.earlier == nil || known {
 		return true
 	}
-	l.unconfirmed = l.unconfirmed || l.rule.severity == report.Error
+	c.unconfirmed = c.unconfirmed || c.rule.severity == report.Error
 	return false
 }
 
-func (l *look) holdsAt(path string) bool { return l.holds(path, 0, topicOf(path)) }
+func (c *check) holdsAt(path string) bool { return c.holds(path, 0, topicOf(path)) }
 
 // partitions returns the notable partitions that match and hold under the given name.
-func (l *look) partitions(name func(partition) string, match func(partition) bool) []partition {
-	return slicesx.Filter(l.notable, func(p partition) bool { return match(p) && l.holds(name(p), 0, p.topic.Name) })
+func (c *check) partitions(name func(partition) string, match func(partition) bool) []partition {
+	return slicesx.Filter(c.notable, func(p partition) bool { return match(p) && c.holds(name(p), 0, p.topic.Name) })
 }
 
 // topicOf returns the topic that a path belongs to, or "".
@@ -135,19 +135,19 @@ func topicOf(path string) string {
 // draft is a finding that is being completed. It is valid until the next one is added.
 type draft struct{ *report.Finding }
 
-func (l *look) add(about, format string, args ...any) draft {
-	return l.addAll([]string{about}, format, args...)
+func (c *check) add(about, format string, args ...any) draft {
+	return c.addAll([]string{about}, format, args...)
 }
 
-func (l *look) addAll(about []string, format string, args ...any) draft {
-	l.findings = append(l.findings, report.NewFinding(l.rule.name, l.rule.severity, fmt.Sprintf(format, args...), about...))
-	return draft{&l.findings[len(l.findings)-1]}
+func (c *check) addAll(about []string, format string, args ...any) draft {
+	c.findings = append(c.findings, report.NewFinding(c.rule.name, c.rule.severity, fmt.Sprintf(format, args...), about...))
+	return draft{&c.findings[len(c.findings)-1]}
 }
 
 // remedy adds one course of action, whose commands are run in order.
 func (d draft) remedy(condition, do string, commands ...string) draft {
 	d.Remedy = append(d.Remedy, report.Remedy{If: condition, Do: do})
-	for i, command := range slicesx.Filter(commands, func(c string) bool { return c != "" }) {
+	for i, command := range slicesx.Filter(commands, func(s string) bool { return s != "" }) {
 		if i > 0 {
 			d.Remedy = append(d.Remedy, report.Remedy{})
 		}
@@ -184,8 +184,8 @@ func (d draft) becauseOf(brokers ids) draft {
 
 // age says how old a node is at least. It uses the tree's own newest time, since
 // the local clock may differ from ZooKeeper's.
-func (l *look) age(stat zkpaths.Stat) string {
-	age := time.Duration(l.c.Mtime-stat.Mtime) * time.Millisecond
+func (c *check) age(stat zkpaths.Stat) string {
+	age := time.Duration(c.cluster.Mtime-stat.Mtime) * time.Millisecond
 	if stat.Mtime == 0 || age < time.Second {
 		return ""
 	}

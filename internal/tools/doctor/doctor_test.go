@@ -22,19 +22,19 @@ import (
 
 func TestChroots(t *testing.T) {
 	root := treetest.Below("/k", healthy().Tree)
-	check := func(t *testing.T, chroot, want string, exit report.Exit) {
-		r := examine(t, root, Options{Source: report.Source{Kind: "zookeeper", Address: "zk", Chroot: chroot}, Connect: []string{"--zookeeper", "zk" + chroot, "--config", "a b"}})
+	expectAt := func(t *testing.T, chroot, want string, exit report.Exit) {
+		r := mustCheck(t, root, Options{Source: report.Source{Kind: "zookeeper", Address: "zk", Chroot: chroot}, Connect: []string{"--zookeeper", "zk" + chroot, "--config", "a b"}})
 		expect(t, r, want)
 		if text := printed(t, r, false); r.Exit != exit || want != "" && !strings.Contains(text, " doctor --zookeeper zk/k --config 'a b'\n") {
 			t.Errorf("want %s and the corrected command:\n%s", exit, text)
 		}
 	}
-	check(t, "/k", "", report.OK)
-	t.Run("D-050", func(t *testing.T) { check(t, "/x", "e chroot-missing|/x|/k", report.NotACluster) })
+	expectAt(t, "/k", "", report.OK)
+	t.Run("D-050", func(t *testing.T) { expectAt(t, "/x", "e chroot-missing|/x|/k", report.NotACluster) })
 	root.Put(zkmeta.Znode{Path: "/brokers/ids"})
-	t.Run("D-051", func(t *testing.T) { check(t, "", "e no-kafka-here|/|/k", report.NotACluster) })
+	t.Run("D-051", func(t *testing.T) { expectAt(t, "", "e no-kafka-here|/|/k", report.NotACluster) })
 	root.Put(zkmeta.Znode{Path: "/new/brokers/ids"})
-	check(t, "/new", "", report.OK)
+	expectAt(t, "/new", "", report.OK)
 }
 
 // guarded is a tree with ACLs. The entry "" applies to all other paths.
@@ -67,12 +67,12 @@ func TestACLs(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			src := guarded{g.Tree, map[string]zkmeta.ACL{logState: c.state, "": c.others}}
-			expect(t, examine(t, src, Options{Wait: noPause}), "e broker-down|broker 11|4; e "+c.want)
+			expect(t, mustCheck(t, src, Options{Wait: noPause}), "e broker-down|broker 11|4; e "+c.want)
 		})
 	}
 }
 
-func TestSecondLook(t *testing.T) {
+func TestSecondCheck(t *testing.T) {
 	for _, c := range []struct {
 		name          string
 		before, pause func(tree)
@@ -90,7 +90,7 @@ func TestSecondLook(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			g, pauses := healthy(), 0
 			c.before(g)
-			expect(t, examine(t, g.Tree, Options{Wait: func(context.Context) error { c.pause(g); pauses++; return nil }}), c.want)
+			expect(t, mustCheck(t, g.Tree, Options{Wait: func(context.Context) error { c.pause(g); pauses++; return nil }}), c.want)
 			if pauses != c.pauses {
 				t.Errorf("%d pauses", pauses)
 			}
@@ -111,9 +111,9 @@ func (m *metered) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Nod
 	return m.Source.Read(ctx, reads)
 }
 
-func TestSecondLookReadsOnlySuspects(t *testing.T) {
+func TestSecondCheckReadsOnlySuspects(t *testing.T) {
 	g := treetest.Large(5, 200)
-	examine(t, g.Tree, Options{Wait: func(context.Context) error { return errors.New("a healthy cluster needs no pause") }})
+	mustCheck(t, g.Tree, Options{Wait: func(context.Context) error { return errors.New("a healthy cluster needs no pause") }})
 	g.State("t000000", 0, 1, 1, 2)
 	for limit, exit := range map[int]report.Exit{210: report.Findings, 209: report.Unreachable} {
 		r, err := Examine(t.Context(), &metered{Source: g.Tree, limit: limit}, Options{Wait: noPause})
@@ -133,7 +133,7 @@ func TestLists(t *testing.T) {
 	g.State("log", 1, -1, 13)
 	g.Topic("old", ids{13})
 	g.Set("/admin/delete_topics/old", nil)
-	r := examine(t, g.Tree, Options{Wait: noPause})
+	r := mustCheck(t, g.Tree, Options{Wait: noPause})
 	got := fmt.Sprint(r.TopicsRead, r.PartitionsRead, r.BrokersRead, r.Reassigning, r.UnderReplicated, r.Offline, r.Deleting, r.UnderReplicatedBecauseOf)
 	if want := "3 5 [11 12] [pay-0] [pay-0 pay-1] [log-1] [old] map[13:2]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
@@ -146,7 +146,7 @@ func TestIgnoreHidesOnlyWhatMatches(t *testing.T) {
 	g.throttle()
 	for _, file := range []string{"\ufeff# known\r\n\r\nunder-*@log-? # slow\r\n*@/*\r\n", "\xff\xfe" + strings.Join(strings.Split("*@log-1\nthrottle*\n", ""), "\x00") + "\x00"} {
 		patterns, err := ParsePatterns([]byte(file))
-		r := examine(t, g.Tree, Options{Ignore: patterns, Wait: noPause})
+		r := mustCheck(t, g.Tree, Options{Ignore: patterns, Wait: noPause})
 		expect(t, r, "e under-replicated|pay-0|2 partitions")
 		if err != nil || r.Ignored != 2 {
 			t.Errorf("%q: %d ignored, %v", file, r.Ignored, err)
@@ -169,12 +169,12 @@ func TestSince(t *testing.T) {
 	}
 	g = healthy()
 	t.Run("D-058", func(t *testing.T) {
-		expect(t, examine(t, g.Tree, Options{Since: since}), "w topic-id-lost|/brokers/topics/pay|"+someID)
+		expect(t, mustCheck(t, g.Tree, Options{Since: since}), "w topic-id-lost|/brokers/topics/pay|"+someID)
 	})
 	g.Delete("/brokers/topics/pay")
 	g.Topic("pay", ids{11, 14}) // another topic, which must not get the old id
 	g.State("pay", 0, 11, 11)
-	expect(t, examine(t, g.Tree, Options{Since: since}), "e broker-down|broker 14|pay-0")
+	expect(t, mustCheck(t, g.Tree, Options{Since: since}), "e broker-down|broker 14|pay-0")
 	g.Set(zkpaths.ClusterID, zkpaths.EncodeClusterID("other"))
 	if _, err := Examine(t.Context(), g.Tree, Options{Since: since}); !errors.Is(err, ErrOtherCluster) {
 		t.Errorf("another cluster: %v", err)
@@ -188,7 +188,7 @@ func TestTreeWithoutStats(t *testing.T) {
 	for z := range g.Below("/") {
 		g.Put(zkmeta.Znode{Path: z.Path, Data: z.Data})
 	}
-	r := examine(t, g.Tree, Options{})
+	r := mustCheck(t, g.Tree, Options{})
 	expect(t, r, "e stuck-reassignment|"+request+"|19")
 	if text := printed(t, r, true); strings.Contains(text, "--if-version") {
 		t.Errorf("a made-up version:\n%s", text)
@@ -201,7 +201,7 @@ func TestSecretsAndControlCharactersAreNotPrinted(t *testing.T) {
 	g.text("/config/brokers/12", `{"config":{"ssl.key.password":["hunter2"]}}`)
 	g.text("/config/brokers/13", `{"config":{"ssl.key.password":"hunter2","leader.replication.throttled.rate":"\u001b[2J"}}`)
 	g.Topic("a\x1b[2J", ids{11, 12})
-	r := examine(t, g.Tree, Options{})
+	r := mustCheck(t, g.Tree, Options{})
 	if text := printed(t, r, true); len(r.Findings) != 4 || strings.Contains(fmt.Sprint(r), "hunter2") || strings.Contains(text, "\x1b") {
 		t.Errorf("%q", text)
 	}
@@ -213,7 +213,7 @@ func TestLongReportsAreAbridged(t *testing.T) {
 		g.Topic("t"+humanize.Number(n), ids{14})
 		g.Set("/brokers/ids/x"+humanize.Number(n), nil)
 	}
-	r := examine(t, g.Tree, Options{})
+	r := mustCheck(t, g.Tree, Options{})
 	short, all := printed(t, r, false), printed(t, r, true)
 	if !strings.Contains(short, "90 more of invalid-broker-id") || !strings.Contains(short, "201 commands") || strings.Contains(short, "/state") || strings.Count(all, "/state") != 100 {
 		t.Errorf("short:\n%s", short)
@@ -236,7 +236,7 @@ func TestPairsOfScenarios(t *testing.T) {
 			g := healthy()
 			apply(g, a.change)
 			apply(g, b.change)
-			if once, twice := examine(t, g.Tree, Options{}), examine(t, g.Tree, Options{Wait: noPause}); !reflect.DeepEqual(once, twice) {
+			if once, twice := mustCheck(t, g.Tree, Options{}), mustCheck(t, g.Tree, Options{Wait: noPause}); !reflect.DeepEqual(once, twice) {
 				t.Fatalf("%s and %s:\n%s\nbut then:\n%s", a.name, b.name, printed(t, once, true), printed(t, twice, true))
 			}
 		}

@@ -48,10 +48,10 @@ type Report struct {
 	UnderReplicatedBecauseOf map[kafka.BrokerID]int `json:"under_replicated_because_of"`
 }
 
-func newReport(c *zkmeta.Cluster, source report.Source) *Report {
-	r := &Report{Header: report.NewHeader("doctor", c), BrokersRead: []kafka.BrokerID{}, Reassigning: []string{}, UnderReplicated: []string{},
+func newReport(cluster *zkmeta.Cluster, source report.Source) *Report {
+	r := &Report{Header: report.NewHeader("doctor", cluster), BrokersRead: []kafka.BrokerID{}, Reassigning: []string{}, UnderReplicated: []string{},
 		Offline: []string{}, Deleting: []string{}, Unreadable: []string{}, UnderReplicatedBecauseOf: map[kafka.BrokerID]int{}}
-	r.Source = source.At(c.Zxid)
+	r.Source = source.At(cluster.Zxid)
 	return r
 }
 
@@ -69,20 +69,20 @@ var ErrOtherCluster = errors.New("the snapshot is of another cluster")
 // nil: if the source fails, it has what was found until then.
 func Examine(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) {
 	o.FailOn = cmp.Or(o.FailOn, report.Error)
-	l := newLook(root, o)
-	c, err := zkmeta.Read(ctx, l.src)
-	if id := c.ClusterID.Payload; o.Since != nil && id != "" && cmp.Or(o.Since.ClusterID.Payload, id) != id {
+	c := newCheck(root, o)
+	cluster, err := zkmeta.Read(ctx, c.src)
+	if id := cluster.ClusterID.Payload; o.Since != nil && id != "" && cmp.Or(o.Since.ClusterID.Payload, id) != id {
 		return Unread(o.Source, report.Usage), fmt.Errorf("%w: its id is %q, not %q", ErrOtherCluster, o.Since.ClusterID.Payload, id)
 	}
-	r := l.judge(ctx, c, err)
-	err = l.err
+	r := c.applyRules(ctx, cluster, err)
+	err = c.err
 	unsure := r.Has(report.Warning) || r.Has(o.FailOn)
-	for n := 1; n < maxLooks && unsure && err == nil && o.Wait != nil && r.Exit == report.OK; n++ {
-		next := newLook(root, o)
+	for n := 1; n < maxChecks && unsure && err == nil && o.Wait != nil && r.Exit == report.OK; n++ {
+		next := newCheck(root, o)
 		var confirmed *Report
-		if confirmed, err = next.confirm(ctx, l); err == nil {
-			l, r = next, confirmed
-			unsure = l.unconfirmed && !r.Has(report.Error)
+		if confirmed, err = next.confirm(ctx, c); err == nil {
+			c, r = next, confirmed
+			unsure = c.unconfirmed && !r.Has(report.Error)
 		}
 	}
 	if err != nil {
@@ -92,53 +92,53 @@ func Examine(ctx context.Context, root zkmeta.Source, o Options) (*Report, error
 		}
 	}
 	r.Conclude(o.FailOn)
-	if r.Exit == report.Incomplete && !slices.ContainsFunc(r.Unreadable, func(path string) bool { return !l.ignored[symptom{rule: "no-auth", about: path}] }) {
+	if r.Exit == report.Incomplete && !slices.ContainsFunc(r.Unreadable, func(path string) bool { return !c.ignored[symptom{rule: "no-auth", about: path}] }) {
 		r.Exit = report.OK // so that a secured cluster can be monitored without credentials
 	}
 	return r, err
 }
 
-// maxLooks allows a third look for errors that only the second one saw. Otherwise a
+// maxChecks allows a third look for errors that only the second one saw. Otherwise a
 // lagging broker that dies during the pause would leave nothing to report.
-const maxLooks = 3
+const maxChecks = 3
 
 // confirm pauses and reports what an earlier look has seen too. It uses up previous.
-func (l *look) confirm(ctx context.Context, previous *look) (*Report, error) {
-	if err := l.Wait(ctx); err != nil {
+func (c *check) confirm(ctx context.Context, previous *check) (*Report, error) {
+	if err := c.Wait(ctx); err != nil {
 		return nil, err
 	}
-	l.earlier = previous.seen
-	maps.Copy(l.earlier, previous.earlier)
-	before := previous.c
+	c.earlier = previous.seen
+	maps.Copy(c.earlier, previous.earlier)
+	before := previous.cluster
 	previous.facts = nil
 	before.Topics = slices.DeleteFunc(before.Topics, func(t zkmeta.Topic) bool { return previous.suspects[t.Name] })
-	c, err := refresh(ctx, l.src, before)
+	cluster, err := refresh(ctx, c.src, before)
 	if err != nil {
 		return nil, err
 	}
-	r := l.judge(ctx, c, nil)
-	return r, l.err
+	r := c.applyRules(ctx, cluster, nil)
+	return r, c.err
 }
 
 // refresh reads the cluster again, except for the topics that before has. If
 // brokers came or went, any partition may have changed, and it reads them all.
 func refresh(ctx context.Context, src zkmeta.Source, before *zkmeta.Cluster) (*zkmeta.Cluster, error) {
 	view := &withoutTopics{Source: src, known: before}
-	c, err := zkmeta.Read(ctx, view)
+	cluster, err := zkmeta.Read(ctx, view)
 	if err != nil {
 		return nil, err
 	}
-	if !slices.EqualFunc(c.Brokers, before.Brokers, func(a, b zkmeta.Broker) bool { return a.ID == b.ID && a.Stat.Czxid == b.Stat.Czxid }) {
+	if !slices.EqualFunc(cluster.Brokers, before.Brokers, func(a, b zkmeta.Broker) bool { return a.ID == b.ID && a.Stat.Czxid == b.Stat.Czxid }) {
 		return zkmeta.Read(ctx, src)
 	}
 	for _, name := range view.hidden {
 		t := *before.Topic(name)
-		_, t.Deleting = slices.BinarySearch(c.Children[zkpaths.DeleteTopics], name)
-		c.Topics = append(c.Topics, t)
+		_, t.Deleting = slices.BinarySearch(cluster.Children[zkpaths.DeleteTopics], name)
+		cluster.Topics = append(cluster.Topics, t)
 	}
-	slices.SortFunc(c.Topics, func(a, b zkmeta.Topic) int { return cmp.Compare(a.Name, b.Name) })
-	c.Zxid, c.Mtime = max(c.Zxid, before.Zxid), max(c.Mtime, before.Mtime)
-	return c, nil
+	slices.SortFunc(cluster.Topics, func(a, b zkmeta.Topic) int { return cmp.Compare(a.Name, b.Name) })
+	cluster.Zxid, cluster.Mtime = max(cluster.Zxid, before.Zxid), max(cluster.Mtime, before.Mtime)
+	return cluster, nil
 }
 
 // withoutTopics leaves known topics out of the listing of /brokers/topics.
@@ -164,11 +164,11 @@ func (s *withoutTopics) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpat
 // fill sets the report's totals and lists.
 func (f *facts) fill(r *Report) {
 	r.TopicsRead, r.PartitionsRead = f.topicsRead, f.partitionsRead
-	for _, b := range f.c.Brokers {
+	for _, b := range f.cluster.Brokers {
 		r.BrokersRead = append(r.BrokersRead, b.ID)
 	}
-	r.Deleting = append(r.Deleting, f.c.Children[zkpaths.DeleteTopics]...)
-	for _, p := range f.c.Problems {
+	r.Deleting = append(r.Deleting, f.cluster.Children[zkpaths.DeleteTopics]...)
+	for _, p := range f.cluster.Problems {
 		if p.Code != zkpaths.OK {
 			r.Unreadable = append(r.Unreadable, p.Path)
 		}

@@ -12,12 +12,12 @@ import (
 // from further reads: ACLs, other chroots, whether a migration is alive, the age of markers, and repairs derived from raw payloads.
 // It ignores o.Wait and o.Probe, and thus also reports what a controller is about to put right.
 //
-// The findings are sorted worst first. Judge does not change c, and the report shares no mutable memory with it.
-func Judge(ctx context.Context, c *zkmeta.Cluster, o Options) *Report {
+// The findings are sorted worst first. Judge does not change cluster, and the report shares no mutable memory with it.
+func Judge(ctx context.Context, cluster *zkmeta.Cluster, o Options) *Report {
 	o.FailOn = cmp.Or(o.FailOn, report.Error)
-	l := newLook(nil, o)
-	l.noReads = true
-	r := l.judge(ctx, c, nil)
+	c := newCheck(nil, o)
+	c.noReads = true
+	r := c.applyRules(ctx, cluster, nil)
 	r.Conclude(o.FailOn)
 	return r
 }

@@ -22,63 +22,63 @@ const (
 	probeTimeout  = 3 * time.Second
 )
 
-// inquire fetches what the survey lacks, so that rules do no I/O. It reads
+// readDetails fetches what the survey lacks, so that rules do no I/O. It reads
 // nothing from a healthy cluster at rest.
-func (l *look) inquire(ctx context.Context) {
-	for _, step := range []func(context.Context){l.searchChroots, l.watchMigration, l.readPayloads, l.readMarkers, l.readACLs, l.probe, l.logIn} {
-		if l.err == nil {
+func (c *check) readDetails(ctx context.Context) {
+	for _, step := range []func(context.Context){c.searchChroots, c.watchMigration, c.readPayloads, c.readMarkers, c.readACLs, c.probe, c.logIn} {
+		if c.err == nil {
 			step(ctx)
 		}
 	}
 }
 
 // read returns a node for each path, or nothing once the source has failed.
-func (l *look) read(ctx context.Context, src zkmeta.Source, op zkpaths.ReadOp, paths ...string) (nodes []zkpaths.Node) {
-	if l.err == nil && len(paths) > 0 {
-		nodes, l.err = src.Read(ctx, slicesx.Map(paths, func(p string) zkpaths.Read { return zkpaths.Read{Op: op, Path: p} }))
+func (c *check) read(ctx context.Context, src zkmeta.Source, op zkpaths.ReadOp, paths ...string) (nodes []zkpaths.Node) {
+	if c.err == nil && len(paths) > 0 {
+		nodes, c.err = src.Read(ctx, slicesx.Map(paths, func(p string) zkpaths.Read { return zkpaths.Read{Op: op, Path: p} }))
 	}
-	if l.err != nil {
+	if c.err != nil {
 		return nil
 	}
 	return nodes
 }
 
 // readPayloads reads the nodes from which repairs are derived.
-func (l *look) readPayloads(ctx context.Context) {
+func (c *check) readPayloads(ctx context.Context) {
 	var paths []string
-	if l.c.Reassignments.Status == zkmeta.Present {
+	if c.cluster.Reassignments.Status == zkmeta.Present {
 		paths = append(paths, zkpaths.ReassignPartitions)
 	}
-	for _, p := range l.c.Problems {
+	for _, p := range c.cluster.Problems {
 		if p.Code == zkpaths.OK && strings.HasPrefix(p.Path, zkpaths.BrokerTopics) {
 			paths = append(paths, p.Path)
 		}
 	}
-	for _, t := range l.topics {
+	for _, t := range c.topics {
 		for _, name := range t.Strays {
 			paths = append(paths, zkpaths.PartitionsPath(t.Name)+"/"+name+"/state")
 		}
 	}
-	l.raw = map[string][]byte{}
-	for i, n := range l.read(ctx, l.src, zkpaths.GetData, paths...) {
+	c.raw = map[string][]byte{}
+	for i, n := range c.read(ctx, c.src, zkpaths.GetData, paths...) {
 		if n.Code != zkpaths.NoNode {
-			l.raw[paths[i]] = n.Data
+			c.raw[paths[i]] = n.Data
 		}
 	}
 }
 
 // readACLs finds the nodes whose ACL keeps a controller from electing a leader.
 // Whoever is controller can write /controller_epoch, so that is the reference.
-func (l *look) readACLs(ctx context.Context) {
-	src, ok := l.src.(zkmeta.ACLSource)
-	overdue := slicesx.Filter(l.notable, l.overdue)
-	if !ok || len(overdue) == 0 && l.c.Controller.Status != zkmeta.Missing {
+func (c *check) readACLs(ctx context.Context) {
+	src, ok := c.src.(zkmeta.ACLSource)
+	overdue := slicesx.Filter(c.notable, c.overdue)
+	if !ok || len(overdue) == 0 && c.cluster.Controller.Status != zkmeta.Missing {
 		return
 	}
 	paths := append([]string{zkpaths.ControllerEpoch}, slicesx.SortedSet(slicesx.Map(overdue, partition.guardedPath))...)
 	acls, errs := make([][]zkmeta.ACL, len(paths)), make([]error, len(paths))
 	inParallel(len(paths), func(i int) { acls[i], _, errs[i] = src.ACL(ctx, paths[i]) })
-	l.err, l.readOnly = cmp.Or(errs...), map[string]bool{}
+	c.err, c.readOnly = cmp.Or(errs...), map[string]bool{}
 	controllers := permitted(acls[0], zkwire.PermWrite)
 	for i, path := range paths {
 		needed := zkwire.PermCreate
@@ -88,7 +88,7 @@ func (l *look) readACLs(ctx context.Context) {
 		if len(acls[i]) > 0 && !slices.ContainsFunc(permitted(acls[i], needed), func(who string) bool {
 			return who == "world:anyone" || len(controllers) == 0 || slices.Contains(controllers, who)
 		}) {
-			l.readOnly[path] = true
+			c.readOnly[path] = true
 		}
 	}
 }
@@ -117,14 +117,14 @@ func permitted(acl []zkmeta.ACL, permission int32) (who []string) {
 }
 
 // probe finds the brokers on which no endpoint accepts a connection.
-func (l *look) probe(ctx context.Context) {
-	if l.Probe == nil {
+func (c *check) probe(ctx context.Context) {
+	if c.Probe == nil {
 		return
 	}
 	var owners ids
 	var addresses []string
-	for _, b := range l.registrations() {
-		if l.earlier == nil || l.earlier[symptom{rule: "broker-unreachable", about: humanize.Broker(b.ID)}] {
+	for _, b := range c.registrations() {
+		if c.earlier == nil || c.earlier[symptom{rule: "broker-unreachable", about: humanize.Broker(b.ID)}] {
 			for _, e := range b.Payload.Endpoints {
 				owners, addresses = append(owners, b.ID), append(addresses, address(e))
 			}
@@ -134,15 +134,15 @@ func (l *look) probe(ctx context.Context) {
 	inParallel(len(addresses), func(i int) {
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()
-		errs[i] = l.Probe(ctx, addresses[i])
+		errs[i] = c.Probe(ctx, addresses[i])
 	})
-	if l.err = ctx.Err(); l.err != nil {
+	if c.err = ctx.Err(); c.err != nil {
 		return
 	}
-	l.unreachable = map[kafka.BrokerID]error{}
+	c.unreachable = map[kafka.BrokerID]error{}
 	for i, id := range owners {
-		if _, ok := l.unreachable[id]; !ok || errs[i] == nil {
-			l.unreachable[id] = errs[i]
+		if _, ok := c.unreachable[id]; !ok || errs[i] == nil {
+			c.unreachable[id] = errs[i]
 		}
 	}
 }
