@@ -33,7 +33,7 @@ func CheckConnect(connect string, flags []string) *Report {
 	return r
 }
 
-// doctorAt returns the command that examines another chroot.
+// doctorAt returns the command that checks another chroot.
 func (c *check) doctorAt(chroot string) string {
 	if c.Source.Kind != "zookeeper" {
 		return ""

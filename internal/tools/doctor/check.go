@@ -15,17 +15,17 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// look is one application of the rules to a cluster.
+// check applies the rules once to a cluster and collects their findings.
 type check struct {
 	Options
 	*facts
 	root, src zkmeta.Source // without and with the chroot
 	chroot    string
 	hasStats  bool  // versions, zxids and owners are known
-	noReads   bool  // nothing is known beyond the survey; see Judge
+	noReads   bool  // nothing is known beyond the zkmeta.Cluster; see Judge
 	err       error // the first failure of the source
 
-	// What rules need beyond the survey; see readDetails.
+	// What rules need beyond the zkmeta.Cluster; see readDetails.
 	chrootMissing bool
 	chroots       []string                // that hold a cluster
 	raw           map[string][]byte       // payloads, by path; nil if unreadable
@@ -37,14 +37,14 @@ type check struct {
 	rule     *rule // being applied
 	findings []report.Finding
 	seen     map[symptom]bool // for the first time
-	earlier  map[symptom]bool // seen by earlier looks; nil during the first
+	earlier  map[symptom]bool // seen by earlier checks; nil during the first
 	ignored  map[symptom]bool
 	suspects map[string]bool // topics to read again
 
-	unconfirmed bool // an error was left out because no earlier look saw it
+	unconfirmed bool // an error was left out because no earlier check saw it
 }
 
-// symptom is what has to be the same at both looks.
+// symptom identifies a problem across checks: two of them must see the same one.
 type symptom struct {
 	rule, about string
 	detail      int64 // a broker id, or the zxid that tells one request from the next
@@ -60,7 +60,7 @@ func newCheck(root zkmeta.Source, o Options) *check {
 	return c
 }
 
-// applyRules applies all rules to cluster, whose reading ended with readErr.
+// applyRules returns the findings of all rules for cluster, whose reading ended with readErr.
 func (c *check) applyRules(ctx context.Context, cluster *zkmeta.Cluster, readErr error) *Report {
 	c.facts, c.err = gather(cluster), readErr
 	if !c.noReads {
@@ -92,8 +92,8 @@ func (c *check) applyRules(ctx context.Context, cluster *zkmeta.Cluster, readErr
 }
 
 // holds records that the current rule applies to an object, and reports whether
-// to report it: it is not ignored, and an earlier look saw it too. The given
-// topics are read again for the next look.
+// to report it: it is not ignored, and an earlier check saw it too. The given
+// topics are read again for the next check.
 func (c *check) holds(about string, detail int64, topics ...string) bool {
 	s := symptom{c.rule.name, about, detail}
 	known := c.earlier[s]

@@ -19,7 +19,7 @@ const (
 	maxArgument = 100_000
 )
 
-// command returns a command line that reaches the cluster as this examination did.
+// command returns a command line that reaches the cluster as this check did.
 func (c *check) command(args ...string) string {
 	return report.Command(slices.Concat(args, c.Connect)...)
 }

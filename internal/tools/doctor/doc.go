@@ -1,10 +1,26 @@
 // Package doctor finds what is wrong with a cluster from its znodes, and says
 // what to do about it (spec/operator.md §1). It never writes.
 //
-// [Examine] reads the tree, derives the facts that rules share, and applies the
-// table in rules.go. After a pause it reads the suspect nodes again and reports
-// only what both looks found.
+// [Examine] reads the cluster and runs a check (check.go). A check gathers the facts
+// that rules share (facts.go), reads the few details that they need beyond those
+// (read.go), and applies each rule of the table in rules.go. A rule adds findings.
+// If there are warnings or errors, a second check follows after a pause, and only
+// what both found is reported.
 //
 // A rule must not conclude anything from a node that could not be read: an
 // unreadable /brokers/ids does not mean that all brokers are down.
+//
+// # How to add a rule
+//
+//  1. Add a row to sections in rules.go: name, severity, function, meaning, remedy.
+//     The list in --help and the names that --ignore accepts follow from it.
+//  2. Write the function, a func(*check), in the file of its subject;
+//     findClusterIDMissing is a short example. For each object that has the problem,
+//     ask holds or holdsAt, which apply --ignore and the second check. If it says yes,
+//     call add, and remedy on the result. A rule does no I/O: if it needs more than
+//     the facts, add a step to readDetails.
+//  3. Add a row to scenarios in findings_test.go, which damages a healthy cluster and
+//     names the findings to expect. If the rule needs Options, add a case to
+//     partialCases in partial_test.go instead. A rule with neither fails the tests.
+//  4. Run "go test ./internal/tools/doctor -rewrite" to update the table in docs/doctor.md.
 package doctor

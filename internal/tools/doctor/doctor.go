@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Options configure Examine. The zero value looks once and fails on errors.
+// Options configure Examine. The zero value checks once and fails on errors.
 type Options struct {
 	Source  report.Source // its Chroot selects the cluster
 	Connect []string      // flags such as --zookeeper, for printed commands
@@ -23,7 +23,7 @@ type Options struct {
 	Ignore  []Pattern
 	Since   *zkmeta.Cluster // the same cluster at an earlier time, or nil
 
-	// Wait pauses before each further look. If it is nil, there is only one look.
+	// Wait pauses before each further check. If it is nil, there is only one.
 	Wait func(context.Context) error
 	// Now is the local clock, by which znodes age in an idle cluster. It is nil for a snapshot.
 	Now func() time.Time
@@ -33,7 +33,7 @@ type Options struct {
 	Client *Client
 }
 
-// Report is the result of an examination. Its lists are sorted.
+// Report is the result of Examine. Its lists are sorted.
 type Report struct {
 	report.Header
 	TopicsRead      int              `json:"topics_read"`
@@ -55,7 +55,7 @@ func newReport(cluster *zkmeta.Cluster, source report.Source) *Report {
 	return r
 }
 
-// Unread returns the report of an examination that ended before anything was read.
+// Unread returns the report of a check that ended before anything was read.
 func Unread(source report.Source, exit report.Exit) *Report {
 	r := newReport(new(zkmeta.Cluster), source)
 	r.Exit, r.Complete = exit, false
@@ -65,8 +65,8 @@ func Unread(source report.Source, exit report.Exit) *Report {
 // ErrOtherCluster is returned if Options.Since has a different cluster id.
 var ErrOtherCluster = errors.New("the snapshot is of another cluster")
 
-// Examine judges the cluster below o.Source.Chroot in root. The report is never
-// nil: if the source fails, it has what was found until then.
+// Examine reads the cluster below o.Source.Chroot in root and applies the rules. The report is
+// never nil: if the source fails, it has what was found until then.
 func Examine(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) {
 	o.FailOn = cmp.Or(o.FailOn, report.Error)
 	c := newCheck(root, o)
@@ -98,11 +98,12 @@ func Examine(ctx context.Context, root zkmeta.Source, o Options) (*Report, error
 	return r, err
 }
 
-// maxChecks allows a third look for errors that only the second one saw. Otherwise a
+// maxChecks allows a third check for errors that only the second one saw. Otherwise a
 // lagging broker that dies during the pause would leave nothing to report.
 const maxChecks = 3
 
-// confirm pauses and reports what an earlier look has seen too. It uses up previous.
+// confirm waits, reads the suspect topics again, and reports only the problems that an earlier
+// check saw too. It takes over the data of previous, which cannot apply rules afterwards.
 func (c *check) confirm(ctx context.Context, previous *check) (*Report, error) {
 	if err := c.Wait(ctx); err != nil {
 		return nil, err

@@ -220,7 +220,7 @@ func TestLongReportsAreAbridged(t *testing.T) {
 	}
 }
 
-// Damage of two kinds is judged without a panic, and the second look at an
+// Damage of two kinds is checked without a panic, and the second check of an
 // unchanged tree agrees with the first.
 func TestPairsOfScenarios(t *testing.T) {
 	apply := func(g tree, change func(tree)) {

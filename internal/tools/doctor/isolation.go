@@ -62,7 +62,7 @@ func findIsolatedBroker(c *check) {
 			equal[k.leaders] = true
 		}
 	}
-	// Every ISR shapes the groups, so the next look must not mix old ones with new ones.
+	// Every ISR shapes the groups, so the next check must not mix old ones with new ones.
 	var halves, suspects []string
 	if len(smaller)+len(equal) > 0 {
 		suspects = slicesx.Map(c.topics, topicName)

@@ -22,8 +22,8 @@ const (
 	probeTimeout  = 3 * time.Second
 )
 
-// readDetails fetches what the survey lacks, so that rules do no I/O. It reads
-// nothing from a healthy cluster at rest.
+// readDetails fetches what a zkmeta.Cluster lacks, so that rules do no I/O. It
+// reads nothing from a healthy cluster at rest.
 func (c *check) readDetails(ctx context.Context) {
 	for _, step := range []func(context.Context){c.searchChroots, c.watchMigration, c.readPayloads, c.readMarkers, c.readACLs, c.probe, c.logIn} {
 		if c.err == nil {

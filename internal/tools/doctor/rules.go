@@ -17,7 +17,7 @@ type rule struct {
 	remedy   string // a summary for docs/doctor.md
 }
 
-// chrootNotAtEnd is applied by CheckConnect, before there is a tree to look at.
+// chrootNotAtEnd is applied by CheckConnect, before there is a cluster to check.
 var chrootNotAtEnd = rule{"chroot-not-at-end", report.Error, nil, "a chroot comes before the last server", "write it once, at the end"}
 
 // sections has all rules. They are applied in order: under-replicated leaves out
