@@ -14,6 +14,12 @@
 // request is answered once, or its connection is closed. Records are sent from the
 // log's memory without copying.
 //
+// Four types meter a request or its memory. wire.Room bounds the bytes of requests that
+// are read but not yet answered; one that does not fit waits. [Unpacking] bounds the
+// memory for decompressing records. A request's Bill counts it against its client's
+// quotas, which decide the throttle time. Its Loan limits nothing: it is the pooled
+// buffers that hold its records, which are reused after the response.
+//
 // Requests about transactions go to the Node's coordinator (transactions.go). Leaders
 // also carries its markers and verifications to other processes (txnclient.go).
 //

@@ -1,4 +1,4 @@
-// Package bufpool lends the buffers through which records pass between a connection and a file.
+// Package bufpool pools the buffers through which records pass between a connection and a file.
 //
 // A broker on disk has a small heap. With a new buffer for each request it would collect garbage
 // hundreds of times a second, and take fresh pages from the system again and again.

@@ -1,4 +1,4 @@
-// Package rawfile reads regular files with no more system calls than that takes.
+// Package rawfile reads regular files with as few system calls as possible.
 //
 // Package os offers each file that it opens to the network poller, which costs five calls and is
 // most of the time that a small file takes. A broker reads several for each of its partitions.
