@@ -18,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -357,21 +358,11 @@ func brokerIDs(ids []int32) []kafka.BrokerID {
 	if ids == nil {
 		return nil
 	}
-	out := make([]kafka.BrokerID, len(ids))
-	for i, id := range ids {
-		out[i] = kafka.BrokerID(id)
-	}
-	return out
+	return slicesx.Convert[kafka.BrokerID](ids)
 }
 
 // rawIDs is the inverse of brokerIDs, but never returns nil: no response has a null list.
-func rawIDs(ids []kafka.BrokerID) []int32 {
-	out := make([]int32, len(ids))
-	for i, id := range ids {
-		out[i] = int32(id)
-	}
-	return out
-}
+func rawIDs(ids []kafka.BrokerID) []int32 { return slicesx.Convert[int32](ids) }
 
 // message returns a row's error message, or nil if there is no error.
 func message(r events.RowError) *string {

@@ -16,6 +16,12 @@ func Map[T, U any](items []T, convert func(T) U) []U {
 	return out
 }
 
+// Convert returns ids as another type, such as broker ids as the plain numbers of a request. It
+// never returns nil.
+func Convert[To, From ~int32](ids []From) []To {
+	return Map(ids, func(id From) To { return To(id) })
+}
+
 // Filter returns the items for which keep is true, or nil if there is none.
 func Filter[T any](items []T, keep func(T) bool) (kept []T) {
 	for _, item := range items {

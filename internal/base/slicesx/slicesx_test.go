@@ -5,6 +5,13 @@ import (
 	"testing"
 )
 
+func TestConvert(t *testing.T) {
+	type id int32
+	if got := Convert[id]([]int32{2, -1}); !reflect.DeepEqual(got, []id{2, -1}) {
+		t.Errorf("got %v", got)
+	}
+}
+
 // Callers put the results into JSON, where nil and empty differ.
 func TestResults(t *testing.T) {
 	in := []int{3, 2, 3, 1}
