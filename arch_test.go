@@ -99,7 +99,8 @@ var pure = map[string]bool{
 	rules + "/configkeys":       false, // its tables are built lazily
 	rules + "/quota/throttling": false, // it has locks
 
-	base + "/spelling": true, inspect + "/report": true, tools + "/kraft/password": true,
+	base + "/humanize": true, base + "/slicesx": true, base + "/spelling": true,
+	inspect + "/report": true, tools + "/kraft/password": true,
 	security + "/acls": true, security + "/digestmd5": true, security + "/principal": true,
 }
 

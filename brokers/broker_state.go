@@ -7,7 +7,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -61,8 +61,8 @@ type lifetime struct {
 	// The current step, which goes on after a process has ended in it.
 	now      time.Time
 	out      []Effect
-	repeats  humanize.Repeats // of the messages logged for each partition
-	reported bool             // repeats has something to flush
+	repeats  logging.Repeats // of the messages logged for each partition
+	reported bool            // repeats has something to flush
 }
 
 // process holds what a broker loses when it crashes or stops (spec/broker.md §1.7).

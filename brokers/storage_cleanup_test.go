@@ -13,7 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -138,7 +138,7 @@ func TestOneRequestLogsFewLines(t *testing.T) {
 		synctest.Wait()
 		lines.Reset()
 		c.addTopic(t, "orphans", 500, 7) // broker 7 is not alive
-		if n := len(lines.AllEntries()); n != humanize.Most+1 || lines.LastEntry().Data["count"] != 500 {
+		if n := len(lines.AllEntries()); n != logging.MaxRepeats+1 || lines.LastEntry().Data["count"] != 500 {
 			t.Errorf("%d lines, the last: %v", n, lines.LastEntry())
 		}
 		c.end(t)

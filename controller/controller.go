@@ -9,7 +9,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -37,7 +37,7 @@ type Controller struct {
 	known     kafka.BrokerID // the id in /controller, or NoController
 	lastEpoch int32          // the highest controller epoch seen
 	clusterID string         // "" until it is read
-	repeats   humanize.Repeats
+	repeats   logging.Repeats
 	rec       *recorder
 	stats     counters
 }

@@ -15,16 +15,16 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/playback"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // templates are parsed for the first page, so that no other command starts more slowly.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"clock": clock, "span": span, "sentence": sentence, "counted": report.Counted, "ids": report.BrokerIDs, "join": strings.Join, "split": strings.Split,
+		"clock": clock, "span": span, "sentence": sentence, "counted": humanize.Counted, "ids": humanize.BrokerIDs[kafka.BrokerID], "join": strings.Join, "split": strings.Split,
 		"sorted": func(ids []kafka.BrokerID) []kafka.BrokerID { return slices.Sorted(slices.Values(ids)) },
 		"static": staticPath, "icon": icon, "inc": func(n int) int { return n + 1 },
 	}).ParseFS(web, "web/*.html"))

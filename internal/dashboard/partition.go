@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -78,7 +78,7 @@ func (s *Server) partitionOf(q *request, found func(sight, overview.Row)) (kafka
 
 func noPartition(c *zkmeta.Cluster, tp kafka.TopicPartition) error {
 	if t := c.Topic(tp.Topic); t != nil {
-		return notFound("there is no partition %s; the topic has %s", tp, report.Counted(len(t.Partitions), "partition"))
+		return notFound("there is no partition %s; the topic has %s", tp, humanize.Counted(len(t.Partitions), "partition"))
 	}
 	return notFound("there is no partition %s, and no topic %s", tp, tp.Topic)
 }

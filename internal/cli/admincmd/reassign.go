@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
@@ -108,7 +108,7 @@ func reassignList() *cobra.Command {
 			}
 			var rows [][]string
 			for _, o := range moves {
-				rows = append(rows, []string{o.Partition, report.BrokerIDs(o.Replicas), report.BrokerIDs(o.Adding), report.BrokerIDs(o.Removing), report.BrokerIDs(o.Target), o.Source})
+				rows = append(rows, []string{o.Partition, humanize.BrokerIDs(o.Replicas), humanize.BrokerIDs(o.Adding), humanize.BrokerIDs(o.Removing), humanize.BrokerIDs(o.Target), o.Source})
 			}
 			return cmdutil.PrintData(cmd.OutOrStdout(), *format, cmdutil.EmptyNotNull(moves), []string{"PARTITION", "REPLICAS", "ADDING", "REMOVING", "TARGET", "SOURCE"}, rows)
 		})

@@ -163,7 +163,7 @@ func printProposal(w io.Writer, r *reassignplan.Report, dir string) error {
 	var rows [][]string
 	for _, id := range slices.Sorted(maps.Keys(r.Spread)) {
 		a, b := r.Spread[id].Before, r.Spread[id].After
-		row := []string{fmt.Sprint(id), change(a.Replicas, b.Replicas), change(a.Leaders, b.Leaders), change(report.Bytes(a.Bytes), report.Bytes(b.Bytes))}
+		row := []string{fmt.Sprint(id), change(a.Replicas, b.Replicas), change(a.Leaders, b.Leaders), change(humanize.Bytes(a.Bytes), humanize.Bytes(b.Bytes))}
 		rows = append(rows, row[:len(head)])
 	}
 	if err := cmdutil.PrintTable(w, head, rows); err != nil {

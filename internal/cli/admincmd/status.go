@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
@@ -194,7 +195,7 @@ func statusOverview(s *clusteradmin.Status) (rows [][]string) {
 	if s.Reassignments != nil {
 		var moves []string
 		for _, o := range s.Reassignments {
-			moves = append(moves, o.Partition+" to "+report.BrokerIDs(o.Target))
+			moves = append(moves, o.Partition+" to "+humanize.BrokerIDs(o.Target))
 		}
 		add("reassignments", countAndNames(moves))
 	}

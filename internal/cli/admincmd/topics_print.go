@@ -96,7 +96,7 @@ func partitionRows(t clusteradmin.Topic) [][]string {
 			leader = strconv.Itoa(int(p.Leader))
 		}
 		rows = append(rows, []string{strconv.Itoa(int(p.Partition)), leader, strconv.Itoa(int(p.Epoch)),
-			report.BrokerIDs(p.Replicas), report.BrokerIDs(p.ISR), report.BrokerIDs(p.Adding), report.BrokerIDs(p.Removing), note})
+			humanize.BrokerIDs(p.Replicas), humanize.BrokerIDs(p.ISR), humanize.BrokerIDs(p.Adding), humanize.BrokerIDs(p.Removing), note})
 	}
 	return rows
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -54,5 +55,5 @@ func UnreadableError(paths []string, consequence string) error {
 		return nil
 	}
 	return errkind.Partial.Errorf("could not read %s, so %s; log in as the brokers do (JAAS file, --zk-tls-config-file or zkc.zk.digest), or use ZooKeeper's data folder",
-		report.Printable(report.Names(paths)), consequence)
+		report.Printable(humanize.List(paths)), consequence)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
@@ -108,7 +109,7 @@ func (k *kraftCheck) checkOptions(cmd *cobra.Command) (o readiness.Options, err 
 		return o, cmdutil.UsageError("%w", err)
 	}
 	if len(skipped) > 0 {
-		fmt.Fprint(cmd.ErrOrStderr(), report.Wrap("skipped, not a server's: ", "  ", report.Names(skipped)))
+		fmt.Fprint(cmd.ErrOrStderr(), report.Wrap("skipped, not a server's: ", "  ", humanize.List(skipped)))
 	}
 	if len(k.controllers) > 0 && !slices.ContainsFunc(files, isControllerFile) {
 		return o, cmdutil.UsageError("--controller-properties %s: no file has process.roles=controller; add that line, or use --server-properties", k.controllers[0])

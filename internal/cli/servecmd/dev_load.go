@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -40,7 +40,7 @@ func (d *dev) readSnapshot(cmd *cobra.Command) (err error) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", err)
 	}
 	if down := d.members.Down; len(down) > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "Brokers that are down in %s are not started: %s\n", d.load, report.BrokerIDs(down))
+		fmt.Fprintf(cmd.ErrOrStderr(), "Brokers that are down in %s are not started: %s\n", d.load, humanize.BrokerIDs(down))
 	}
 	return nil
 }

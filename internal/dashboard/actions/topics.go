@@ -11,7 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -61,7 +61,7 @@ func (v *session) planCreate(ctx context.Context, f *form) (*Plan, error) {
 	p := v.createPlan(name, placed, minISR)
 	p.Title = "Create the topic " + name
 	p.Says = fmt.Sprintf("It gets %s with %s each. The controller sees the new znode and makes the first replica of each the leader.",
-		report.Counted(partitions, "partition"), report.Counted(replication, "replica"))
+		humanize.Counted(partitions, "partition"), humanize.Counted(replication, "replica"))
 	p.Note = "With --partitions and --replication-factor instead of --replica-assignment, the tool places the replicas itself."
 	return p, nil
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -138,7 +138,7 @@ func followers(c *timeline.Change) []kafka.BrokerID {
 	return kafka.Without(c.To.ISR, c.From.ISR)
 }
 
-func list(ids []kafka.BrokerID) string { return "[" + report.BrokerIDs(ids) + "]" }
+func list(ids []kafka.BrokerID) string { return "[" + humanize.BrokerIDs(ids) + "]" }
 
 func sameMembers(a, b []kafka.BrokerID) bool {
 	return len(a) == len(b) && len(kafka.Without(a, b)) == 0

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -45,10 +45,10 @@ func (l *Line) Effects() string {
 		parts = append(parts, changed)
 	}
 	if len(l.Failures) > l.Lost() { // an election without a candidate counts as a failure
-		parts = append(parts, report.Counted(len(l.Failures), "change")+" failed")
+		parts = append(parts, humanize.Counted(len(l.Failures), "change")+" failed")
 	}
 	if deleted := l.topics("delete"); len(deleted) > 0 && l.Source != timeline.FromWatch {
-		parts = append(parts, "deleted "+report.Names(deleted))
+		parts = append(parts, "deleted "+humanize.List(deleted))
 	}
 	if l.Fenced() {
 		parts = append(parts, "ZooKeeper refused the writes of "+timeline.ControllerText(l.Controller)+", because a newer one was elected")
@@ -61,7 +61,7 @@ func (l *Line) Effects() string {
 	switch saved := l.topics("set"); {
 	case len(parts) > 0, l.Source == timeline.FromWatch:
 	case len(saved) > 0:
-		return "saved the replicas of " + report.Names(saved)
+		return "saved the replicas of " + humanize.List(saved)
 	case len(l.Requests) > 0:
 		return "told " + timeline.BrokersText(l.recipients())
 	case len(l.Writes) > 0 && l.Subject() != "controller": // an election's writes are routine

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -183,7 +184,7 @@ func (s *Summary) downText() string {
 	case 1:
 		return "broker " + down[0] + " is down"
 	}
-	return "brokers " + report.Names(down) + " are down"
+	return "brokers " + humanize.List(down) + " are down"
 }
 
 func (s *Summary) wellText() string {

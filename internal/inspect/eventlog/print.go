@@ -36,7 +36,7 @@ func (r Result) Print(w io.Writer) error {
 		if run.Controller != kafka.NoController {
 			name += fmt.Sprint(" of controller ", run.Controller)
 		}
-		switch done := report.Counted(int(run.Events), "event"); {
+		switch done := humanize.Counted(int(run.Events), "event"); {
 		case run.Missing == "":
 			line("%s: %s", name, done)
 		case run.Events == 0:
@@ -45,8 +45,8 @@ func (r Result) Print(w io.Writer) error {
 			line("%s stops after %s: %s", name, done, run.Missing)
 		}
 	}
-	events := report.Counted(r.Events, "event")
-	totals := fmt.Sprintf("%s, %s, %s", events, report.Counted(r.Writes, "write"), report.Counted(r.Requests, "request"))
+	events := humanize.Counted(r.Events, "event")
+	totals := fmt.Sprintf("%s, %s, %s", events, humanize.Counted(r.Writes, "write"), humanize.Counted(r.Requests, "request"))
 	switch d := r.Difference; {
 	case d != nil:
 		b.WriteByte('\n')
@@ -157,7 +157,7 @@ func writeText(w controller.RecordedWrite) string {
 }
 
 func requestText(r controller.RecordedRequest) string {
-	return fmt.Sprintf("%s to broker %d\n%s, hash %s\n%v", r.Kind, r.To, report.Counted(len(r.Partitions)+r.Omitted, "partition"), r.Hash, humanize.List(r.Partitions))
+	return fmt.Sprintf("%s to broker %d\n%s, hash %s\n%v", r.Kind, r.To, humanize.Counted(len(r.Partitions)+r.Omitted, "partition"), r.Hash, humanize.List(r.Partitions))
 }
 
 func callText(c Call) string { return fmt.Sprintf("%s with fence %d", c.Op, c.Fence) }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -88,7 +89,7 @@ func (r *Replayer) Read(ctx context.Context, name string, in io.Reader) error {
 		case e.Header != nil:
 			r.run(e)
 		case e.Gap > 0 && r.runs[e.Run] != nil: // otherwise it is a gap in brokers' ISR changes
-			r.runs[e.Run].stop(fmt.Sprintf("the next %s could not be written: the disk was full or too slow", report.Counted(e.Gap, "event")))
+			r.runs[e.Run].stop(fmt.Sprintf("the next %s could not be written: the disk was full or too slow", humanize.Counted(e.Gap, "event")))
 		case e.Event != nil:
 			if d := r.play(ctx, r.run(e), e.Event); d != nil {
 				d.File, d.Line, r.result.Difference = name, e.Line, d

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/infer"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -65,7 +65,7 @@ func (t *teller) tell(c *zkmeta.Cluster, lost, now time.Time) {
 		s.tell(s.Write)
 	}
 	if began {
-		t.note(BeganEvent, now, "began to watch: "+report.Counted(len(c.Brokers), "broker")+", "+report.Counted(partitions(c), "partition"))
+		t.note(BeganEvent, now, "began to watch: "+humanize.Counted(len(c.Brokers), "broker")+", "+humanize.Counted(partitions(c), "partition"))
 	} else {
 		for _, e := range d.events {
 			t.add(*e)

@@ -68,15 +68,6 @@ func NewFinding(name string, severity Severity, says string, about ...string) Fi
 	return Finding{Name: name, Severity: severity, Says: says, About: all[0], All: all, Count: len(all)}
 }
 
-// Names joins at most eight names and counts the rest.
-func Names(names []string) string {
-	const limit = 8
-	if len(names) <= limit {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
-}
-
 var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
 
 // Command returns a command line of this program, quoted for a POSIX shell.

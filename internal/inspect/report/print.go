@@ -8,6 +8,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 )
 
 // Width is the number of columns that text for people fits into.
@@ -30,7 +32,7 @@ func PrintFindings(w io.Writer, findings []Finding, style Style) error {
 		if f.Severity == Info && !style.All {
 			continue
 		}
-		text := Wrap(fmt.Sprintf("%-*s%s  ", len(indent), f.Severity, f.Name), indent, Names(f.All)+": "+f.Says)
+		text := Wrap(fmt.Sprintf("%-*s%s  ", len(indent), f.Severity, f.Name), indent, humanize.List(f.All)+": "+f.Says)
 		if style.Color {
 			text = colors[f.Severity] + string(f.Severity) + "\x1b[0m" + text[len(f.Severity):]
 		}
@@ -58,7 +60,7 @@ func PrintSummary(w io.Writer, h *Header, read string, took time.Duration) error
 	for _, f := range h.Findings {
 		n[f.Severity]++
 	}
-	totals := Counted(n[Error], "error") + ", " + Counted(n[Warning], "warning")
+	totals := humanize.Counted(n[Error], "error") + ", " + humanize.Counted(n[Warning], "warning")
 	if n[Info] > 0 {
 		totals += fmt.Sprintf(", %d info", n[Info])
 	}
@@ -67,14 +69,6 @@ func PrintSummary(w io.Writer, h *Header, read string, took time.Duration) error
 	}
 	_, err := io.WriteString(w, Wrap("", "", fmt.Sprintf("%s; %s in %.1f s; %s", totals, read, took.Seconds(), h.Exit)))
 	return err
-}
-
-// Counted returns "1 replica" or "2 replicas".
-func Counted(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return strconv.Itoa(n) + " " + noun
 }
 
 // Wrap returns Printable(text) as lines of at most Width columns. The first line

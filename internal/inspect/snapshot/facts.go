@@ -13,7 +13,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -137,7 +136,7 @@ func (f facts) addTopic(about subject, data []byte) {
 		f.add(about, "data", payloadText(data))
 		return
 	}
-	f.add(about, existence, report.Counted(len(t.Partitions), "partition"))
+	f.add(about, existence, humanize.Counted(len(t.Partitions), "partition"))
 	if t.ID != (kafka.TopicID{}) {
 		f.add(about, "id", t.ID.String())
 	}

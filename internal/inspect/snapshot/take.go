@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -72,5 +72,5 @@ func TakeLive(ctx context.Context, s Session, src zkmeta.Source, consumers bool)
 
 // Describe counts the brokers and topics of t, for a message.
 func Describe(t *zkmeta.Tree) string {
-	return report.Counted(len(children(t, zkpaths.BrokerIDs)), "broker") + " and " + report.Counted(len(children(t, zkpaths.BrokerTopics)), "topic")
+	return humanize.Counted(len(children(t, zkpaths.BrokerIDs)), "broker") + " and " + humanize.Counted(len(children(t, zkpaths.BrokerTopics)), "topic")
 }

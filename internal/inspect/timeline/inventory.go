@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -65,7 +66,7 @@ func (v *Inventory) Describe(f Filter) string {
 	if v.events == 0 {
 		return "it has no events"
 	}
-	parts := []string{fmt.Sprintf("it has %s from %s to %s", report.Counted(v.events, "event"), v.first.Local().Format(time.DateTime), v.last.Local().Format(time.DateTime))}
+	parts := []string{fmt.Sprintf("it has %s from %s to %s", humanize.Counted(v.events, "event"), v.first.Local().Format(time.DateTime), v.last.Local().Format(time.DateTime))}
 	if span, ok := v.topics[f.Topic]; ok {
 		parts = append(parts, fmt.Sprintf("partitions between %s-%d and %[1]s-%[3]d", f.Topic, span[0], span[1]))
 	} else if f.Topic != "" {
@@ -82,4 +83,4 @@ func (v *Inventory) Describe(f Filter) string {
 	return report.Printable(strings.Join(parts, "; "))
 }
 
-func namesOrNone(names []string) string { return cmp.Or(report.Names(names), "none") }
+func namesOrNone(names []string) string { return cmp.Or(humanize.List(names), "none") }

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -40,7 +40,7 @@ func (c *converter) convert(file string, entry *eventlog.Entry, to Sink) {
 		to.Add(c.event(entry.Event))
 	default:
 		c.roster.brokers = nil
-		to.Warn(fmt.Sprintf("%s:%d: %s", file, entry.Line, cmp.Or(entry.Warning, "a gap of "+report.Counted(entry.Gap, "event"))))
+		to.Warn(fmt.Sprintf("%s:%d: %s", file, entry.Line, cmp.Or(entry.Warning, "a gap of "+humanize.Counted(entry.Gap, "event"))))
 	}
 }
 
@@ -168,7 +168,7 @@ func addAbout(e *Event, about any) {
 		e.Error = join("; ", e.Error, kafka.ErrorCode(code).String())
 	}
 	if n, _ := fields["Failed"].(float64); n > 0 {
-		e.Error = join("; ", e.Error, report.Counted(int(n), "partition")+" refused or already up to date")
+		e.Error = join("; ", e.Error, humanize.Counted(int(n), "partition")+" refused or already up to date")
 	}
 	errs, _ := fields["Errors"].(map[string]any)
 	for _, partition := range slices.Sorted(maps.Keys(errs)) {

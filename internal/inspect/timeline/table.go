@@ -6,6 +6,7 @@ import (
 	"io"
 	"strconv"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
@@ -34,7 +35,7 @@ func (t *Table) Print(w io.Writer, all []Event) error {
 		list := func(n int, noun string, text func(int) string) {
 			for i := range n {
 				if i == tableRows && !t.Full {
-					line(fmt.Sprintf("and %s (--all lists them)", report.Counted(n-i, "more "+noun)))
+					line(fmt.Sprintf("and %s (--all lists them)", humanize.Counted(n-i, "more "+noun)))
 					return
 				}
 				line(text(i))

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -34,7 +34,7 @@ func BrokersText(ids []kafka.BrokerID) string {
 	if len(ids) == 1 {
 		return fmt.Sprintf("broker %d", ids[0])
 	}
-	return "brokers " + report.Names(idWords(ids))
+	return "brokers " + humanize.List(idWords(ids))
 }
 
 // LeaderText returns a leader's id, or "none".
@@ -146,7 +146,7 @@ func toldText(to map[string][]kafka.BrokerID) string {
 	}
 	var parts []string
 	for _, kind := range slices.Sorted(maps.Keys(to)) {
-		parts = append(parts, fmt.Sprintf("%s (%s)", report.Names(idWords(to[kind])), kind))
+		parts = append(parts, fmt.Sprintf("%s (%s)", humanize.List(idWords(to[kind])), kind))
 	}
 	return "told " + strings.Join(parts, ", ")
 }

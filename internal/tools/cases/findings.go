@@ -10,6 +10,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
@@ -64,7 +65,7 @@ func (p *player) expectErrors(want []expectedError) {
 func (p *player) toolTexts() string {
 	out := []string{}
 	for _, f := range p.findings {
-		out = append(out, fmt.Sprintf("%s %s %s: %s", f.Severity, f.Name, report.Names(f.All), f.Says))
+		out = append(out, fmt.Sprintf("%s %s %s: %s", f.Severity, f.Name, humanize.List(f.All), f.Says))
 	}
 	for _, problem := range p.problems {
 		out = append(out, problem.text)

@@ -49,12 +49,12 @@ func (p *moveProgress) update(results []Result, remark string) {
 	}
 	line := fmt.Sprintf("%s%d of %s moved", p.prefix, p.moves-len(p.left), humanize.Counted(p.moves, "partition"))
 	if p.bytes > 0 {
-		line += ", " + report.Bytes(p.copied) + " of " + report.Bytes(p.bytes)
+		line += ", " + humanize.Bytes(p.copied) + " of " + humanize.Bytes(p.bytes)
 	}
 	if remark != "" {
 		line += "; " + report.Printable(remark)
 	} else if s := p.secondsLeft(); s >= 1 {
-		line += ", about " + report.Seconds(s) + " left"
+		line += ", about " + humanize.Seconds(s) + " left"
 	}
 	if p.unfinished = line; p.terminal {
 		fmt.Fprintf(p.w, "\r%.79s\x1b[K", line)

@@ -289,10 +289,10 @@ func (r *Rollout) checkHealth(ctx context.Context, admin Admin, rest []zkpaths.R
 		}
 	}
 	if offline != nil {
-		return errkind.Partial.Wrap(errors.New("without a leader: " + report.Printable(report.Names(offline))))
+		return errkind.Partial.Wrap(errors.New("without a leader: " + report.Printable(humanize.List(offline))))
 	}
 	if under != nil {
-		return errkind.Partial.Wrap(errors.New("under min.insync.replicas: " + report.Printable(report.Names(under))))
+		return errkind.Partial.Wrap(errors.New("under min.insync.replicas: " + report.Printable(humanize.List(under))))
 	}
 	return nil
 }
@@ -308,7 +308,7 @@ func missingBrokers(ids []kafka.BrokerID, moves []zkpaths.Reassignment, live map
 		return ""
 	}
 	slices.Sort(ids)
-	return "broker " + report.BrokerIDs(slices.Compact(ids))
+	return "broker " + humanize.BrokerIDs(slices.Compact(ids))
 }
 
 func partitionSet(moves []zkpaths.Reassignment) map[kafka.TopicPartition]bool {

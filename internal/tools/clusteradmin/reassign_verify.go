@@ -69,11 +69,11 @@ func verify(topics []Topic, moving []Move, moves []zkpaths.Reassignment) (result
 		case busy && slices.Equal(o.Target, m.Replicas):
 			r.Result = ResultInProgress
 		case busy:
-			r.Result, r.Error = ResultFailed, "another move is in progress, to "+report.BrokerIDs(o.Target)
+			r.Result, r.Error = ResultFailed, "another move is in progress, to "+humanize.BrokerIDs(o.Target)
 		case slices.Equal(p.Replicas, m.Replicas):
 			r.Result = resultComplete
 		default:
-			r.Result, r.Error = ResultFailed, "no move is in progress and the replicas are "+report.BrokerIDs(p.Replicas)
+			r.Result, r.Error = ResultFailed, "no move is in progress and the replicas are "+humanize.BrokerIDs(p.Replicas)
 		}
 		results = append(results, r)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -112,7 +113,7 @@ func (c *check) wrongChroot(says string) {
 			remedy("", "compare the address with zookeeper.connect of a broker; a new cluster has no znodes until its first start")
 		return
 	}
-	d := c.add(here, "%s; there is a cluster at %s", says, report.Names(c.chroots))
+	d := c.add(here, "%s; there is a cluster at %s", says, humanize.List(c.chroots))
 	for _, chroot := range c.chroots {
 		d.remedy("you mean "+chroot, "use that chroot", c.doctorAt(chroot))
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -49,7 +48,7 @@ func (c *check) lived(id kafka.BrokerID) bool {
 func findBrokerDown(c *check) {
 	for id, ps := range c.byBroker(c.absentReplicas) {
 		if c.lived(id) && c.holds(humanize.Broker(id), 0) {
-			d := c.add(humanize.Broker(id), "not registered; it has replicas of %s: %s", report.Counted(len(ps), "partition"), report.Names(names(ps)))
+			d := c.add(humanize.Broker(id), "not registered; it has replicas of %s: %s", humanize.Counted(len(ps), "partition"), humanize.List(names(ps)))
 			d.example(ps[0]).remedy("it can come back", "start it")
 			c.replaceBroker(d, "it is gone for good", id, ps)
 		}
@@ -98,7 +97,7 @@ func findUnderReplicated(c *check) {
 			return !c.separated(id, p.Leader()) && c.holds(p.String(), int64(id), p.topic.Name)
 		})
 		if ps != nil {
-			d := c.addAll(names(ps), "broker %d is missing from the ISR of %s", id, report.Counted(len(ps), "partition")).example(ps[0]).becauseOf(ids{id})
+			d := c.addAll(names(ps), "broker %d is missing from the ISR of %s", id, humanize.Counted(len(ps), "partition")).example(ps[0]).becauseOf(ids{id})
 			c.suspectListener(d)
 			d.remedy("the broker has just started", "wait until it has caught up").
 				remedy("it does not catch up", "look for fetcher and disk errors in its log").
@@ -144,7 +143,7 @@ func findDuplicateEndpoint(c *check) {
 			}
 		}
 		if path := zkpaths.BrokerPath(b.ID); shared != nil && c.holdsAt(path) {
-			c.add(path, "broker %d advertises the address %s, so requests reach the wrong broker", b.ID, report.Names(shared)).
+			c.add(path, "broker %d advertises the address %s, so requests reach the wrong broker", b.ID, humanize.List(shared)).
 				remedy("", "correct advertised.listeners of "+humanize.Broker(b.ID)+" and restart it")
 		}
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -45,7 +44,7 @@ func (c *check) suspectListener(d draft) {
 
 func findNoController(c *check) {
 	if c.cluster.Controller.Status == zkmeta.Missing && len(c.cluster.Brokers) > 0 && c.holdsAt(zkpaths.Controller) {
-		c.add(zkpaths.Controller, "there is no controller for %s, so no leader is elected and no topic changes", report.Counted(len(c.cluster.Brokers), "registered broker")).
+		c.add(zkpaths.Controller, "there is no controller for %s, so no leader is elected and no topic changes", humanize.Counted(len(c.cluster.Brokers), "registered broker")).
 			remedy("there is a finding about "+zkpaths.ControllerEpoch+" or "+zkpaths.Migration, "repair that first").
 			remedy("there is none", `read the brokers' controller.log; start a Kafka broker or "zkcontroller run"`)
 	}
@@ -143,7 +142,7 @@ func findElectionOverdue(c *check) {
 func findElectionLeftOver(c *check) {
 	if node := c.cluster.Elections; node.Status == zkmeta.Present && c.holds(zkpaths.PreferredElection, node.Stat.Czxid) {
 		c.add(zkpaths.PreferredElection, "the request for %s is still there%s and blocks the next one",
-			cmp.Or(report.Names(slicesx.Map(node.Payload, kafka.TopicPartition.String)), "no partition"), c.age(node.Stat)).
+			cmp.Or(humanize.List(slicesx.Map(node.Payload, kafka.TopicPartition.String)), "no partition"), c.age(node.Stat)).
 			remedy("", "delete it; its elections are not held", c.delete(zkpaths.PreferredElection, node.Stat))
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -49,7 +49,7 @@ func findDeletionDuringMove(c *check) {
 	}
 	ps := slices.Concat(slicesx.Map(topics, c.movingPartitions)...)
 	d := c.addAll(slicesx.Map(topics, markerPath), "the deletion waits for the move of %s; under Kafka's controller, neither ends after a failover",
-		report.Names(names(ps))).example(ps[0])
+		humanize.List(names(ps))).example(ps[0])
 	d.remedy("the new replicas are catching up", "wait; the topic is deleted when the move ends")
 	// Kafka refuses to cancel the move of such a topic. All replicas stay assigned, so that all are deleted.
 	commands := c.assign(slicesx.Filter(ps, func(p partition) bool { return p.Reassigning() }), func(p partition) ids { return p.Replicas })

@@ -5,7 +5,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -90,7 +89,7 @@ func (c *check) blame(members ids) {
 	for _, id := range members {
 		leads += c.broker(id).leads
 	}
-	c.addAll(slicesx.Map(members, humanize.Broker), "registered and leading %s, but in no ISR together with the other brokers", report.Counted(leads, "partition")).
+	c.addAll(slicesx.Map(members, humanize.Broker), "registered and leading %s, but in no ISR together with the other brokers", humanize.Counted(leads, "partition")).
 		remedy("", "check the network between "+brokerNames(members)+" and the others").
 		remedy("you consider a restart", "first see which partitions would go offline; the exit code is 1 if there are any", c.command("rehearse", "stop", list(members)))
 }

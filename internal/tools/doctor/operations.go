@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -34,7 +34,7 @@ func findStuckReassignment(c *check) {
 	stuck := c.partitions(about, func(p partition) bool { return (p.Reassigning() || inRequest(p)) && len(c.awaitedBrokers(p)) > 0 })
 	for _, ps := range groups(stuck, func(p partition) string { return fmt.Sprint(c.awaitedBrokers(p), inRequest(p), p.Reassigning()) }) {
 		awaited := c.awaitedBrokers(ps[0])
-		d := c.addAll(slicesx.Map(ps, about), "the move of %s waits for %s (not registered)", report.Names(names(ps)), brokerNames(awaited))
+		d := c.addAll(slicesx.Map(ps, about), "the move of %s waits for %s (not registered)", humanize.List(names(ps)), brokerNames(awaited))
 		d.example(ps[0]).becauseOf(awaited).remedy(brokerNames(awaited)+" can be started", "do so; the move then continues")
 		if ps[0].Reassigning() {
 			args := []string{"reassign", "cancel", planFlag, "-"}
@@ -91,7 +91,7 @@ func (c *check) entries(state entryState) (tps []kafka.TopicPartition, text stri
 			tps = append(tps, m.Partition)
 		}
 	}
-	return tps, report.Names(slicesx.Map(tps, kafka.TopicPartition.String))
+	return tps, humanize.List(slicesx.Map(tps, kafka.TopicPartition.String))
 }
 
 func findRequestIgnored(c *check) {
@@ -104,7 +104,7 @@ func findRequestIgnored(c *check) {
 	if tps == nil {
 		return
 	}
-	d := c.add(path, "the move of %s has not begun%s", text, c.age(node.Stat)).evidence(path, node.Stat, "%s", report.Counted(len(node.Payload), "partition"))
+	d := c.add(path, "the move of %s has not begun%s", text, c.age(node.Stat)).evidence(path, node.Stat, "%s", humanize.Counted(len(node.Payload), "partition"))
 	invalid := slicesx.Filter(tps, func(tp kafka.TopicPartition) bool { return reassign.CheckTarget(c.requested[tp]) != nil })
 	var bad *zkpaths.PayloadError
 	switch _, err := zkpaths.DecodeReassignments(c.raw[path], true); {
@@ -160,7 +160,7 @@ func findDeletionWaits(c *check) {
 
 func findDeletionWithoutTopic(c *check) {
 	if topics, paths := c.orphans(zkpaths.DeleteTopics); paths != nil {
-		c.addAll(paths, "there is no topic %s; a new topic of that name could be deleted at once", report.Names(topics)).
+		c.addAll(paths, "there is no topic %s; a new topic of that name could be deleted at once", humanize.List(topics)).
 			remedy("", "delete the marker", c.deleteAll(paths)...)
 	}
 }
@@ -212,7 +212,7 @@ func findThrottleLeftOver(c *check) {
 	for _, t := range c.topics { // tools set throttles just before a move, which may be of any topic
 		c.suspects[t.Name] = true
 	}
-	d := c.addAll(paths, "nothing moves, but replication is throttled, which slows a broker that catches up: %s", report.Names(slicesx.SortedSet(settings)))
+	d := c.addAll(paths, "nothing moves, but replication is throttled, which slows a broker that catches up: %s", humanize.List(slicesx.SortedSet(settings)))
 	if plan == nil {
 		plan = fallback
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -45,7 +44,7 @@ func (f *facts) factors(t *zkmeta.Topic) (least, most int) {
 }
 
 func (c *check) setFactor(d draft, condition string, factor int) {
-	do := "give every partition " + report.Counted(factor, "replica")
+	do := "give every partition " + humanize.Counted(factor, "replica")
 	if factor > c.liveBrokers() {
 		d.remedy(condition, do+", once that many brokers are running")
 		return
@@ -83,7 +82,7 @@ func findOneRack(c *check) {
 		}
 	}
 	if ps != nil {
-		d := c.addAll(slicesx.Map(ps, partition.topicName), "all replicas of %s are in one rack", report.Names(names(ps))).example(ps[0])
+		d := c.addAll(slicesx.Map(ps, partition.topicName), "all replicas of %s are in one rack", humanize.List(names(ps))).example(ps[0])
 		do := "spread them over the racks"
 		if racks[0] == "" {
 			do = "give every broker a rack, then " + do
@@ -108,7 +107,7 @@ func findMinISRUnreachable(c *check) {
 		for p := range c.settled(t) {
 			if want := c.minISR(p); want > len(p.Replicas) && c.holds(t.Name, 0, t.Name) {
 				d := c.add(t.Name, "min.insync.replicas is %d, but %s has %s; brokers before Kafka 3.7 refuse every write with acks=all",
-					want, p, report.Counted(len(p.Replicas), "replica"))
+					want, p, humanize.Counted(len(p.Replicas), "replica"))
 				c.setFactor(d, "the setting is right", max(want, usualFactor(t)))
 				d.remedy("the number of replicas is right", fmt.Sprintf("lower min.insync.replicas to %d or less with kafka-configs.sh", len(p.Replicas)))
 				break
@@ -148,7 +147,7 @@ func findUnbalancedLeaders(c *check) {
 		}
 	}
 	if shares != nil {
-		c.add("brokers", "the preferred replica could lead %s, but does not: %s", report.Names(electable), report.Names(shares)).
+		c.add("brokers", "the preferred replica could lead %s, but does not: %s", humanize.List(electable), humanize.List(shares)).
 			remedy("", "elect the preferred leaders; with auto.leader.rebalance.enable the controller does so within minutes", c.command("elect", "preferred", "--all-topic-partitions"))
 	}
 }

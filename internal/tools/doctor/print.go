@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
@@ -37,12 +38,12 @@ func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) erro
 	var b strings.Builder
 	b.WriteString(FormatFindings(r.Findings, style))
 	if len(r.Unreadable) > 0 {
-		b.WriteString(report.Wrap("could not be read: ", "  ", report.Names(r.Unreadable)))
+		b.WriteString(report.Wrap("could not be read: ", "  ", humanize.List(r.Unreadable)))
 	}
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return err
 	}
-	read := report.Counted(r.TopicsRead, "topic") + ", " + report.Counted(r.PartitionsRead, "partition") + ", " + report.Counted(len(r.BrokersRead), "broker")
+	read := humanize.Counted(r.TopicsRead, "topic") + ", " + humanize.Counted(r.PartitionsRead, "partition") + ", " + humanize.Counted(len(r.BrokersRead), "broker")
 	return report.PrintSummary(w, &r.Header, read, took)
 }
 
@@ -57,7 +58,7 @@ func abridged(f report.Finding) report.Finding {
 			size += len(step.Run)
 		}
 		if size > maxCommandBytes {
-			course = []report.Remedy{{If: course[0].If, Do: fmt.Sprintf("%s (--all prints %s, %d kB)", course[0].Do, report.Counted(len(course), "command"), size/1000)}}
+			course = []report.Remedy{{If: course[0].If, Do: fmt.Sprintf("%s (--all prints %s, %d kB)", course[0].Do, humanize.Counted(len(course), "command"), size/1000)}}
 		}
 		f.Remedy = append(f.Remedy, course...)
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -225,7 +224,7 @@ func (c *check) orphans(dir string) (topics, paths []string) {
 
 func findConfigWithoutTopic(c *check) {
 	if topics, paths := c.orphans(zkpaths.ConfigTopics); paths != nil {
-		c.addAll(paths, "there is no topic %s; a new topic of that name could inherit this configuration", report.Names(topics)).
+		c.addAll(paths, "there is no topic %s; a new topic of that name could inherit this configuration", humanize.List(topics)).
 			remedy("", "delete the node; its settings are lost", c.deleteAll(paths)...)
 	}
 }

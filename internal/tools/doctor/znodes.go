@@ -104,7 +104,7 @@ func (c *check) repair(d draft, p zkmeta.Problem) {
 	}
 	t := c.cluster.Topic(name)
 	if len(t.Strays) > 0 {
-		d.Says += "; there are znodes for partitions " + report.Names(t.Strays)
+		d.Says += "; there are znodes for partitions " + humanize.List(t.Strays)
 	}
 	switch old := c.formerTopic(name); {
 	case old != nil:

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
@@ -109,25 +108,25 @@ func Estimate(ctx context.Context, c *zkmeta.Cluster, moves []zkpaths.Reassignme
 
 // String returns the cost as one sentence.
 func (c Cost) String() string {
-	parts := []string{"copies " + report.Counted(c.Copies, "replica")}
+	parts := []string{"copies " + humanize.Counted(c.Copies, "replica")}
 	if c.Bytes != nil && *c.Bytes > 0 {
 		most := slices.MaxFunc(slices.Sorted(maps.Keys(c.In)), func(a, b kafka.BrokerID) int { return cmp.Compare(c.In[a], c.In[b]) })
-		parts[0] += ", " + report.Bytes(*c.Bytes)
-		parts = append(parts, humanize.Broker(most)+" takes most, "+report.Bytes(c.In[most]))
+		parts[0] += ", " + humanize.Bytes(*c.Bytes)
+		parts = append(parts, humanize.Broker(most)+" takes most, "+humanize.Bytes(c.In[most]))
 	}
-	parts = append(parts, "changes "+report.Counted(c.Leaders, "preferred leader"))
+	parts = append(parts, "changes "+humanize.Counted(c.Leaders, "preferred leader"))
 	if c.Seconds != nil {
-		parts = append(parts, report.Seconds(*c.Seconds)+" at "+report.Bytes(c.throttle)+"/s")
+		parts = append(parts, humanize.Seconds(*c.Seconds)+" at "+humanize.Bytes(c.throttle)+"/s")
 	} else if c.throttle > 0 && c.Copies > 0 {
 		parts = append(parts, "time unknown without --sizes")
 	}
 	if c.Writes != nil {
-		parts = append(parts, report.Counted(*c.Writes, "znode write"))
+		parts = append(parts, humanize.Counted(*c.Writes, "znode write"))
 	} else {
 		parts = append(parts, `not rehearsed: see "rehearse reassign"`)
 	}
 	if c.Guessed > 0 {
-		parts = append(parts, "the median size stands in for "+report.Counted(c.Guessed, "partition"))
+		parts = append(parts, "the median size stands in for "+humanize.Counted(c.Guessed, "partition"))
 	}
 	return strings.Join(parts, "; ")
 }

@@ -203,7 +203,7 @@ func (g *generator) checkDecommission(all planfile.Step) {
 		}
 		if left > 0 {
 			g.find(report.Warning, "replicas-remain", humanize.Broker(id),
-				"keeps "+report.Counted(left, "replica")+" that this plan does not move; do not remove the broker yet")
+				"keeps "+humanize.Counted(left, "replica")+" that this plan does not move; do not remove the broker yet")
 		}
 	}
 }
@@ -259,7 +259,7 @@ func (g *generator) explainSkew() {
 	for _, b := range g.brokers {
 		if n := len(g.partitions); brokers[b.Rack] < most && replicas[b.Rack] == n && n/brokers[b.Rack] > n/most+1 {
 			g.find(report.Warning, "uneven-racks", humanize.Broker(b.ID), fmt.Sprintf("with %s, rack %q holds all %d partitions on only %s; add brokers there",
-				report.Counted(len(brokers), "rack"), b.Rack, n, report.Counted(brokers[b.Rack], "broker")))
+				humanize.Counted(len(brokers), "rack"), b.Rack, n, humanize.Counted(brokers[b.Rack], "broker")))
 		}
 	}
 }

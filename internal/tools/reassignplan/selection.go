@@ -47,7 +47,7 @@ func (g *generator) selectBrokers() {
 	}
 	if len(rackless) > 0 && len(rackless) < len(g.brokers) {
 		g.find(report.Error, "mixed-racks", "brokers",
-			"some have a rack, but not "+report.Names(rackless)+"; set broker.rack on all of them, or give --disable-rack-aware")
+			"some have a rack, but not "+humanize.List(rackless)+"; set broker.rack on all of them, or give --disable-rack-aware")
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -98,7 +99,7 @@ func (r *rehearsal) blame(severity report.Severity, until string, remove func(),
 	if len(lost) == 0 || r.halted() {
 		return
 	}
-	says := fmt.Sprintf("%s would have no leader%s: %s", report.Counted(len(lost), "partition"), until, report.Names(lost))
+	says := fmt.Sprintf("%s would have no leader%s: %s", humanize.Counted(len(lost), "partition"), until, humanize.List(lost))
 	for _, id := range ids {
 		r.add(finding{"would-lose-leader", severity, says, replicateFirst}, brokerName(id))
 	}

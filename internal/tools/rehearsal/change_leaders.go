@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
@@ -74,7 +74,7 @@ func (r *rehearsal) electByZnode(tps []kafka.TopicPartition) (results []events.E
 	case r.cluster.Elections.Status != zkmeta.Missing:
 		r.fail("refused", path, "the request znode exists", "wait until the controller has removed it")
 	case len(data) > planfile.ZnodeRoom:
-		r.fail("plan-too-large", "plan", report.Counted(len(needed), "partition")+" do not fit into "+path, "name fewer, or go through brokers")
+		r.fail("plan-too-large", "plan", humanize.Counted(len(needed), "partition")+" do not fit into "+path, "name fewer, or go through brokers")
 	case r.write(zkpaths.Write{Op: zkpaths.Create, Path: path, Data: data}):
 		r.settle()
 		for _, tp := range needed {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -155,7 +155,7 @@ func (r *rehearsal) estimateCopy(started []events.ReassignmentRow) {
 		}
 	}
 	if guessed > 0 {
-		r.limit("the median size stands in for %s without one", report.Counted(guessed, "partition"))
+		r.limit("the median size stands in for %s without one", humanize.Counted(guessed, "partition"))
 	}
 	if r.opts.Throttle > 0 && len(sizes) > 0 {
 		c.Seconds, c.throttle = new(float64(busiest)/float64(r.opts.Throttle)), r.opts.Throttle

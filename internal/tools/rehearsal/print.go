@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -42,9 +43,9 @@ func (r *Report) Print(w io.Writer, style report.Style) error {
 	if r.Steps > 0 {
 		line("cost", r.cost())
 	}
-	line("waiting", report.Names(stuck))
+	line("waiting", humanize.List(stuck))
 	if n := len(r.Takeover.Moves); n > 0 {
-		line("takeover", "electing the controller of the copy changed "+report.Counted(n, "partition"))
+		line("takeover", "electing the controller of the copy changed "+humanize.Counted(n, "partition"))
 	}
 	if len(r.limits) > 0 {
 		line("assumed", strings.Join(assumed, ", "))
@@ -66,14 +67,14 @@ func (r *Report) printMoves(b *bytes.Buffer) {
 	rows := [][]string{{"PARTITION", "LEADER", "REPLICAS", "ISR", "NOTE"}}
 	for _, name := range names[:min(maxRows, len(names))] {
 		m := r.Moves[name]
-		replicas := cmp.Or(report.BrokerIDs(m.Replicas), "-")
+		replicas := cmp.Or(humanize.BrokerIDs(m.Replicas), "-")
 		if len(m.Add) > 0 && m.PreferredBefore != kafka.NoLeader {
-			replicas += " +" + report.BrokerIDs(m.Add)
+			replicas += " +" + humanize.BrokerIDs(m.Add)
 		}
 		if len(m.Remove) > 0 && len(m.Replicas) > 0 {
-			replicas += " -" + report.BrokerIDs(m.Remove)
+			replicas += " -" + humanize.BrokerIDs(m.Remove)
 		}
-		rows = append(rows, []string{report.Printable(name), arrow(m.LeaderBefore, m.LeaderAfter), replicas, cmp.Or(report.BrokerIDs(m.ISRAfter), "-"), notes[name].text})
+		rows = append(rows, []string{report.Printable(name), arrow(m.LeaderBefore, m.LeaderAfter), replicas, cmp.Or(humanize.BrokerIDs(m.ISRAfter), "-"), notes[name].text})
 	}
 	printColumns(b, rows)
 	if len(names) > maxRows {
@@ -104,7 +105,7 @@ func (r *Report) notes() map[string]note {
 		add(s.About, true, note{5, "stuck"})
 	}
 	for _, w := range r.Windows {
-		steps := " for " + report.Counted(w.Steps, "step")
+		steps := " for " + humanize.Counted(w.Steps, "step")
 		add(w.Partition, w.What == UnderMinISR, note{3, "under min ISR" + steps})
 		add(w.Partition, w.What == Leaderless, note{4, "no leader" + steps})
 		add(w.Partition, w.What == UnderMinISR && w.Ends == nil, note{6, "stays under min ISR"})
@@ -147,13 +148,13 @@ func (r *Report) printSteps(b *bytes.Buffer) {
 			continue
 		}
 		b.WriteString(report.Wrap("", indent, fmt.Sprintf("step %d: %s (%s): %s, %s", s.Step, s.Event, s.Cause,
-			report.Counted(s.Writes, "write"), report.Counted(s.Requests, "request"))))
+			humanize.Counted(s.Writes, "write"), humanize.Counted(s.Requests, "request"))))
 		var leaders []string
 		for _, l := range s.Leaders {
 			leaders = append(leaders, l.Partition+" "+arrow(l.From, l.To))
 		}
 		if leaders != nil {
-			b.WriteString(report.Wrap(indent, indent, "leaders: "+report.Names(leaders)))
+			b.WriteString(report.Wrap(indent, indent, "leaders: "+humanize.List(leaders)))
 		}
 	}
 	if len(r.StepList) > 0 {
@@ -181,17 +182,17 @@ func (r *Report) cost() string {
 	for _, q := range r.Requests {
 		requests += q.LeaderAndISR + q.UpdateMetadata + q.StopReplica
 	}
-	text := report.Counted(writes, "znode write") + "; " + report.Counted(requests, "request") + "; " + report.Counted(r.Steps, "step")
+	text := humanize.Counted(writes, "znode write") + "; " + humanize.Counted(requests, "request") + "; " + humanize.Counted(r.Steps, "step")
 	c := r.Copy
 	if c.Replicas == 0 {
 		return text
 	}
-	copies := "copies " + report.Counted(c.Replicas, "replica")
+	copies := "copies " + humanize.Counted(c.Replicas, "replica")
 	if c.Bytes != nil {
-		copies += ", " + report.Bytes(*c.Bytes)
+		copies += ", " + humanize.Bytes(*c.Bytes)
 	}
 	if c.Seconds != nil {
-		copies += fmt.Sprintf(", %s at %s/s", report.Seconds(*c.Seconds), report.Bytes(c.throttle))
+		copies += fmt.Sprintf(", %s at %s/s", humanize.Seconds(*c.Seconds), humanize.Bytes(c.throttle))
 	}
 	return copies + "; " + text
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -49,7 +50,7 @@ func (r *Report) verdict(provisos []string) string {
 	case r.Exit == report.Interrupted:
 		return "interrupted: the rehearsal did not finish"
 	case len(r.Offline) > 0:
-		return "not safe: " + report.Counted(len(r.Offline), "partition") + " would have no leader"
+		return "not safe: " + humanize.Counted(len(r.Offline), "partition") + " would have no leader"
 	case !*r.Accepted:
 		f := r.Findings[0]
 		if f.Count > 1 {
@@ -83,13 +84,13 @@ func (r *Report) effect() string {
 	}
 	switch {
 	case len(unavailable) > 0:
-		return report.Counted(len(unavailable), "partition") + " would refuse writes for a time"
+		return humanize.Counted(len(unavailable), "partition") + " would refuse writes for a time"
 	case len(r.Moves) == 0:
 		return "no partition would change"
 	case deleted > 0:
-		return "all records of " + report.Counted(deleted, "partition") + " would be deleted"
+		return "all records of " + humanize.Counted(deleted, "partition") + " would be deleted"
 	}
-	return fmt.Sprintf("%s would change, %s would move", report.Counted(len(r.Moves), "partition"), report.Counted(leaders, "leader"))
+	return fmt.Sprintf("%s would change, %s would move", humanize.Counted(len(r.Moves), "partition"), humanize.Counted(leaders, "leader"))
 }
 
 func (m *Move) changesLeader() bool {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -159,7 +160,7 @@ func (c *Change) String() string {
 	head := "create " + c.Path
 	switch {
 	case c.Below > 0:
-		head = fmt.Sprintf("delete %s (version %d) and %s below it", c.Path, *c.Version, report.Counted(c.Below, "node"))
+		head = fmt.Sprintf("delete %s (version %d) and %s below it", c.Path, *c.Version, humanize.Counted(c.Below, "node"))
 	case c.After == nil:
 		head = fmt.Sprintf("delete %s (version %d)", c.Path, *c.Version)
 	case c.Before != nil:

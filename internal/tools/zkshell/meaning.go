@@ -8,7 +8,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -27,7 +26,7 @@ func meaning(p string, data []byte) (string, error) {
 	}
 	if entity, ok := configEntity(p); ok {
 		config, err := zkpaths.DecodeConfig(p, data)
-		return report.Counted(len(config), "setting") + " for " + entity, err
+		return humanize.Counted(len(config), "setting") + " for " + entity, err
 	}
 	switch path.Dir(p) {
 	case zkpaths.DeleteTopics:
@@ -65,7 +64,7 @@ func fixedPathMeaning(p string, data []byte) (string, error) {
 	case zkpaths.ReassignPartitions:
 		moves, err := zkpaths.DecodeReassignments(data, true)
 		return "asks the controller to move " + names(moves, func(m zkpaths.Reassignment) string {
-			return m.Partition.String() + " to " + cmp.Or(report.BrokerIDs(m.Replicas), "none")
+			return m.Partition.String() + " to " + cmp.Or(humanize.BrokerIDs(m.Replicas), "none")
 		}), err
 	case zkpaths.ProducerIDBlock:
 		block, ok, err := zkpaths.DecodeProducerBlock(data)
@@ -78,7 +77,7 @@ func fixedPathMeaning(p string, data []byte) (string, error) {
 		if f.Status == zkpaths.FeaturesDisabled {
 			return "feature versioning is disabled", err
 		}
-		return report.Counted(len(f.Features), "finalized feature"), err
+		return humanize.Counted(len(f.Features), "finalized feature"), err
 	case zkpaths.Migration:
 		m, err := zkpaths.DecodeMigration(data)
 		return fmt.Sprintf("migration to KRaft by controller %d, at metadata offset %d", m.KRaftController, m.MetadataOffset), err
@@ -101,7 +100,7 @@ func stateMeaning(tp kafka.TopicPartition, data []byte) (string, error) {
 	case s.Recovery == kafka.Recovering:
 		leader += " (recovering from an unclean election)"
 	}
-	return fmt.Sprintf("%s, epoch %d, in sync %s; controller epoch %d", leader, s.LeaderEpoch, cmp.Or(report.BrokerIDs(s.ISR), "none"), s.ControllerEpoch), err
+	return fmt.Sprintf("%s, epoch %d, in sync %s; controller epoch %d", leader, s.LeaderEpoch, cmp.Or(humanize.BrokerIDs(s.ISR), "none"), s.ControllerEpoch), err
 }
 
 func topicMeaning(name string, data []byte) (string, error) {
@@ -109,12 +108,12 @@ func topicMeaning(name string, data []byte) (string, error) {
 	var moves []string
 	for _, a := range topic.Partitions {
 		if a.Reassigning() {
-			moves = append(moves, fmt.Sprintf("%s-%d (adding %s, removing %s)", name, a.Partition, cmp.Or(report.BrokerIDs(a.Adding), "none"), cmp.Or(report.BrokerIDs(a.Removing), "none")))
+			moves = append(moves, fmt.Sprintf("%s-%d (adding %s, removing %s)", name, a.Partition, cmp.Or(humanize.BrokerIDs(a.Adding), "none"), cmp.Or(humanize.BrokerIDs(a.Removing), "none")))
 		}
 	}
-	text := "topic with " + report.Counted(len(topic.Partitions), "partition")
+	text := "topic with " + humanize.Counted(len(topic.Partitions), "partition")
 	if moves != nil {
-		text += "; reassigning " + report.Names(moves)
+		text += "; reassigning " + humanize.List(moves)
 	}
 	return text, err
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -82,7 +83,7 @@ func readError(ctx context.Context, src zkmeta.Source, p string, n zkpaths.Node)
 		case err != nil:
 			return err
 		case len(parent.Children) > 0:
-			return fmt.Errorf("%s: no such node; in %s there are: %s", p, dir, report.Printable(report.Names(parent.Children)))
+			return fmt.Errorf("%s: no such node; in %s there are: %s", p, dir, report.Printable(humanize.List(parent.Children)))
 		case parent.Code == zkpaths.OK:
 			return fmt.Errorf("%s: no such node; %s has no children", p, dir)
 		}

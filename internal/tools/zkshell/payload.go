@@ -13,6 +13,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -119,7 +120,7 @@ func (v *Payload) words(label string) (text string) {
 	if v.secret() {
 		text += "the payload may have secrets; \"zk get --raw\" prints it\n"
 	} else if v.LeftOut != nil {
-		text += wrap("left out: ", report.Names(v.LeftOut)+`; "zk get --raw" prints secrets`)
+		text += wrap("left out: ", humanize.List(v.LeftOut)+`; "zk get --raw" prints secrets`)
 	}
 	return text
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -105,7 +106,7 @@ func (e *Event) String() string {
 		fmt.Fprintf(&b, ", version %d", *e.Version)
 	}
 	if e.Skipped > 0 {
-		fmt.Fprintf(&b, " (%s not seen)", report.Counted(int(e.Skipped), "version"))
+		fmt.Fprintf(&b, " (%s not seen)", humanize.Counted(int(e.Skipped), "version"))
 	}
 	b.WriteString("\n")
 	if e.Event != "exists" {

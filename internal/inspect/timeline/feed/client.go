@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -47,7 +47,7 @@ func (c *Client) Read(ctx context.Context, to timeline.Sink) error {
 		}
 		for _, e := range p.Events {
 			if to.Add(e); e.Omitted > 0 {
-				to.Warn(fmt.Sprintf("event %d was too large to keep, and lacks %s", e.Seq, report.Counted(e.Omitted, "change")))
+				to.Warn(fmt.Sprintf("event %d was too large to keep, and lacks %s", e.Seq, humanize.Counted(e.Omitted, "change")))
 			}
 		}
 		advanced := p.Next > c.at.Next
@@ -57,7 +57,7 @@ func (c *Client) Read(ctx context.Context, to timeline.Sink) error {
 		}
 	}
 	if dropped > 0 {
-		to.Warn(fmt.Sprintf("%s has dropped %s; --record keeps all", c.Address, report.Counted(int(dropped), "older event")))
+		to.Warn(fmt.Sprintf("%s has dropped %s; --record keeps all", c.Address, humanize.Counted(int(dropped), "older event")))
 	}
 	return nil
 }

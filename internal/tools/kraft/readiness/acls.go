@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -66,7 +67,7 @@ func aclFault(z zkmeta.Znode) (has, consequence string) {
 func findACLUnknownType(l *look) {
 	for _, dir := range l.aclTypes(false) {
 		if n := len(l.children(dir.Path)); n > 0 {
-			l.addNode(dir.Path, dir.Stat, "ACLs of "+report.Counted(n, "resource"), "they are silently lost, because the name is none of "+strings.Join(resourceTypes, ", ")).
+			l.addNode(dir.Path, dir.Stat, "ACLs of "+humanize.Counted(n, "resource"), "they are silently lost, because the name is none of "+strings.Join(resourceTypes, ", ")).
 				repair("", "add those that you need with kafka-acls.sh, then delete the directory", l.write("delete", dir.Path, "-R"))
 		}
 	}
@@ -102,7 +103,7 @@ func findNoAuth(l *look) {
 		l.omit("a snapshot does not show ZooKeeper's ACLs; check the live cluster")
 	}
 	if len(l.needIP) > 0 {
-		l.omit("the ACL of %s allows certain IP addresses; make sure that the controllers are among them", report.Names(l.needIP))
+		l.omit("the ACL of %s allows certain IP addresses; make sure that the controllers are among them", humanize.List(l.needIP))
 	}
 	guarded := slicesx.SortedSet(slices.Concat(l.needLogin, l.unreadable))
 	if len(guarded) == 0 {
@@ -111,7 +112,7 @@ func findNoAuth(l *look) {
 	const setACL, keystore = "zookeeper.set.acl", "zookeeper.ssl.keystore.location"
 	controllers := l.files(Controller, setACL)
 	anonymous := where(controllers, func(f *File) bool { return !f.enabled(setACL) && f.get(keystore) == "" })
-	who := "there is no sign of one in " + report.Names(paths(anonymous))
+	who := "there is no sign of one in " + humanize.List(paths(anonymous))
 	switch {
 	case len(controllers) == 0: // report only what a secured Kafka leaves readable
 		who, guarded = "no controller's file shows one", slices.DeleteFunc(slices.Clone(l.unreadable), func(p string) bool {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -82,8 +83,8 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 		return Unchecked(health), err
 	}
 	r := l.report()
-	r.read = report.Counted(health.TopicsRead, "topic") + ", " + report.Counted(health.PartitionsRead, "partition") + ", " +
-		report.Counted(len(health.BrokersRead), "broker") + ", " + report.Counted(len(o.Files), "file")
+	r.read = humanize.Counted(health.TopicsRead, "topic") + ", " + humanize.Counted(health.PartitionsRead, "partition") + ", " +
+		humanize.Counted(len(health.BrokersRead), "broker") + ", " + humanize.Counted(len(o.Files), "file")
 	return r, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -84,7 +85,7 @@ func endpointFault(b zkmeta.Broker, name, protocol string) (fault, remedy string
 		for _, e := range endpoints {
 			names = append(names, e.Listener)
 		}
-		return fmt.Sprintf("the controller reaches brokers on the listener %s, but broker %d has only %s; its registration is refused", shown(name), b.ID, report.Names(names)),
+		return fmt.Sprintf("the controller reaches brokers on the listener %s, but broker %d has only %s; its registration is refused", shown(name), b.ID, humanize.List(names)),
 			"set " + keyInterBrokerListener + " as on the brokers, and add that listener to " + keyProtocols
 	case endpoints[i].Protocol.String() != protocol:
 		return fmt.Sprintf("the protocol of the listener %s is %v on broker %d, but %s here; the controller cannot reach the brokers", name, endpoints[i].Protocol, b.ID, shown(cmp.Or(protocol, "undefined"))),

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -49,7 +49,7 @@ func (l *look) localDirs(files []*File) (dirs []logDir) {
 		}
 	}
 	if elsewhere != nil {
-		l.omit("the log directories of %s are not on this host, not readable or not formatted; repeat the check on each server", report.Names(slicesx.SortedSet(elsewhere)))
+		l.omit("the log directories of %s are not on this host, not readable or not formatted; repeat the check on each server", humanize.List(slicesx.SortedSet(elsewhere)))
 	}
 	return dirs
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
@@ -93,7 +94,7 @@ func (l *look) needs(roots ...string) {
 		case l.Redacted && zkmeta.SecretPath(root+"/"):
 			l.omit(withoutSecrets)
 		case slices.ContainsFunc(l.unreadable, func(p string) bool { return within(p, root) }):
-			l.omit("could not read %s; log in with a JAAS file, --zk-tls-config-file or zkc.zk.digest, or give ZooKeeper's data directory to --snapshot", report.Names(l.unreadable))
+			l.omit("could not read %s; log in with a JAAS file, --zk-tls-config-file or zkc.zk.digest, or give ZooKeeper's data directory to --snapshot", humanize.List(l.unreadable))
 		}
 	}
 }

@@ -3,7 +3,7 @@ package readiness
 import (
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/password"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -24,14 +24,14 @@ func findPasswordEncoded(l *look) {
 		controllers := l.files(Controller, keyEncoderSecret)
 		if without := where(controllers, func(f *File) bool { return f.get(keyEncoderSecret) == "" }); len(without) > 0 {
 			l.addNode(c.Path, c.Stat, "an encrypted "+shownKeys(keys),
-				"without "+keyEncoderSecret+" in "+report.Names(paths(without))+", the encrypted text becomes the password").advise("", use)
+				"without "+keyEncoderSecret+" in "+humanize.List(paths(without))+", the encrypted text becomes the password").advise("", use)
 		}
 		wrong := where(controllers, func(f *File) bool {
 			secret := f.get(keyEncoderSecret)
 			return secret != "" && slices.ContainsFunc(keys, func(key string) bool { return l.wrongSecret(secret, c.values[key]) })
 		})
 		if len(wrong) > 0 {
-			l.addNode(c.Path, c.Stat, shownKeys(keys)+", which the "+keyEncoderSecret+" of "+report.Names(paths(wrong))+" does not decrypt", diesInCopy).
+			l.addNode(c.Path, c.Stat, shownKeys(keys)+", which the "+keyEncoderSecret+" of "+humanize.List(paths(wrong))+" does not decrypt", diesInCopy).
 				advise("", use).
 				advise("this broker has a secret of its own", "restart it with the common one, and its own as password.encoder.old.secret").
 				repair("this broker is gone for good", "delete its configuration", l.delete(c.Path, c.Stat))

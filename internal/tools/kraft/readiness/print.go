@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
@@ -61,7 +62,7 @@ func (r *Report) servers() (text string) {
 	}
 	for _, role := range []Role{Broker, KRaftBroker, Controller} {
 		if paths[role] != nil {
-			text += report.Wrap(string(role)+" files: ", "  ", report.Names(paths[role]))
+			text += report.Wrap(string(role)+" files: ", "  ", humanize.List(paths[role]))
 		}
 	}
 	return text
@@ -80,5 +81,5 @@ func (r *Report) verdict(rehearse string) string {
 	case n[report.Error] == 0 && r.Exit != report.Findings:
 		return "not ready: the cluster could not be read in full"
 	}
-	return "not ready: " + report.Counted(n[report.Error], "error") + ", " + report.Counted(n[report.Warning], "warning")
+	return "not ready: " + humanize.Counted(n[report.Error], "error") + ", " + humanize.Counted(n[report.Warning], "warning")
 }

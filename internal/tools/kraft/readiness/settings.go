@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -144,7 +144,7 @@ func (l *look) omitServersWithout(files []*File, role Role) {
 	if len(files) == 0 {
 		l.omit("no file of a %s; give %s", role, flag)
 	} else if missing != nil {
-		l.omit("no file of %s %s; give it to %s", role, report.Names(missing), flag)
+		l.omit("no file of %s %s; give it to %s", role, humanize.List(missing), flag)
 	}
 }
 

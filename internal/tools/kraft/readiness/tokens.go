@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -22,7 +22,7 @@ func findTokenKey(l *look) {
 	})
 	if len(wrong) > 0 {
 		l.add(zkpaths.DelegationTokens, "it has %s, but the brokers' %s is not in %s; the tokens are copied, and the controllers fail on them",
-			report.Counted(tokens, "token"), key, report.Names(paths(wrong))).advise("", "copy the brokers' "+key+" into the file of every controller")
+			humanize.Counted(tokens, "token"), key, humanize.List(paths(wrong))).advise("", "copy the brokers' "+key+" into the file of every controller")
 	}
 }
 

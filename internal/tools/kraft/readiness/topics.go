@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -66,7 +66,7 @@ func findMissingBroker(l *look) {
 	for _, id := range slices.Sorted(maps.Keys(replicas)) {
 		if about := fmt.Sprint("broker ", id); l.lasts(about) {
 			dir := fmt.Sprintf("plan-without-%d-%x", id, l.c.Zxid)
-			l.add(about, "it is not registered but has replicas of %s; the KRaft controller waits for it forever", report.Names(replicas[id])).
+			l.add(about, "it is not registered but has replicas of %s; the KRaft controller waits for it forever", humanize.List(replicas[id])).
 				evidence(zkpaths.TopicPath(example[id].Name), example[id].Stat, "a replica on broker %d", id).
 				advise("it can come back", "start it").
 				repair("it is gone for good, and enough brokers are left", "move its replicas to them",

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/metadatalog"
@@ -95,7 +95,7 @@ func (t *Trial) judgeRollback(ctx context.Context, tree *zkmeta.Tree) (string, e
 		}
 	}
 	if len(lost) > 0 {
-		return "", &setback{name: "not-led", about: lost, brief: report.Counted(len(lost), "partition") + " without a leader",
+		return "", &setback{name: "not-led", about: lost, brief: humanize.Counted(len(lost), "partition") + " without a leader",
 			says: "these partitions had a leader before the migration and have none after the rollback", remedy: "rehearse with --keep DIR, then read their states with zk --snapshot DIR/after"}
 	}
 	image, err := metadatalog.FromTree(ctx, tree)
@@ -109,9 +109,9 @@ func (t *Trial) judgeRollback(ctx context.Context, tree *zkmeta.Tree) (string, e
 		}
 		return unsettled[d.About]
 	})
-	says := fmt.Sprintf("%d of %s led; equal", led, report.Counted(all, "partition"))
+	says := fmt.Sprintf("%d of %s led; equal", led, humanize.Counted(all, "partition"))
 	if len(changed) > 0 {
-		says += ", except for pending moves and elections of " + report.Names(slices.Compact(changed))
+		says += ", except for pending moves and elections of " + humanize.List(slices.Compact(changed))
 	}
 	return says, t.differ("after the rollback, ZooKeeper differs from what it held before the migration", found)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/metadatalog"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -33,14 +34,14 @@ func (t *Trial) compare(ctx context.Context) (string, error) {
 	if err := t.compareWithLog(ctx); err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("%s copied; the log and the znodes before and after are equal", report.Counted(records, "record")), t.awaitRequests(ctx)
+	return fmt.Sprintf("%s copied; the log and the znodes before and after are equal", humanize.Counted(records, "record")), t.awaitRequests(ctx)
 }
 
 func (t *Trial) readLog(ctx context.Context, upTo int64) (*metadatalog.Log, error) {
 	log, err := metadatalog.Read(ctx, t.kraft.MetadataDir(), upTo)
 	if err == nil && len(log.Unknown) > 0 {
 		return nil, &setback{name: "unknown-record", exit: report.Incomplete, unfinished: true, brief: "the log cannot be compared",
-			says: "the metadata log has records that Kafka 3.9.1 does not write: " + report.Names(log.Unknown), remedy: "rehearse with Apache Kafka 3.9.1"}
+			says: "the metadata log has records that Kafka 3.9.1 does not write: " + humanize.List(log.Unknown), remedy: "rehearse with Apache Kafka 3.9.1"}
 	}
 	return log, err
 }
@@ -78,7 +79,7 @@ func (t *Trial) differ(says string, found []metadatalog.Difference) error {
 		return nil
 	}
 	t.report.Differences = append(t.report.Differences, found...)
-	s := &setback{name: differs, brief: report.Counted(len(found), "difference"), says: says,
+	s := &setback{name: differs, brief: humanize.Counted(len(found), "difference"), says: says,
 		remedy: "look at these znodes with zk get, write them again with Kafka's tools, and rehearse again"}
 	for _, d := range found {
 		s.clues = append(s.clues, d.String())

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
@@ -53,7 +53,7 @@ func (t *Trial) copy(ctx context.Context) (_ string, err error) {
 		return "", err
 	}
 	if len(p.unverified) > 0 {
-		t.report.assume("the controllers' " + secretKey + " decodes the passwords in " + report.Names(slices.Compact(p.unverified)))
+		t.report.assume("the controllers' " + secretKey + " decodes the passwords in " + humanize.List(slices.Compact(p.unverified)))
 	}
 	served := t.zk.tree()
 	if t.cluster, err = zkmeta.Read(ctx, served); err != nil {
@@ -75,7 +75,7 @@ func describe(c *zkmeta.Cluster, brokers int) string {
 	for _, topic := range c.Topics {
 		partitions += len(topic.Partitions)
 	}
-	return report.Counted(len(c.Topics), "topic") + ", " + report.Counted(partitions, "partition") + ", " + report.Counted(brokers, "broker")
+	return humanize.Counted(len(c.Topics), "topic") + ", " + humanize.Counted(partitions, "partition") + ", " + humanize.Counted(brokers, "broker")
 }
 
 // chooseKeys selects the keys of the JVM that depend on the operator's file.

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
@@ -58,7 +58,7 @@ func (t *Trial) start(ctx context.Context) (_ string, err error) {
 	if t.kraft, err = kraftprocess.Start(ctx, o); err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("Kafka %s on Java %d with %s of heap, process %d", t.kafka.Version, t.kafka.JavaVersion, report.Bytes(o.Heap), t.kraft.PID()), nil
+	return fmt.Sprintf("Kafka %s on Java %d with %s of heap, process %d", t.kafka.Version, t.kafka.JavaVersion, humanize.Bytes(o.Heap), t.kraft.PID()), nil
 }
 
 // stopKRaft ends the JVM if it runs, and records what it used.
@@ -102,7 +102,7 @@ func (t *Trial) register(ctx context.Context) (string, error) {
 		return "", &setback{name: "registration-refused", about: []string{fmt.Sprint("broker ", refused.Broker)}, brief: "a broker was refused",
 			says: refused.Error(), remedy: "give the controllers the brokers' " + listenerKey}
 	}
-	return report.Counted(len(brokers), "broker") + " on the listener " + t.keys[listenerKey], err
+	return humanize.Counted(len(brokers), "broker") + " on the listener " + t.keys[listenerKey], err
 }
 
 func (t *Trial) migrate(ctx context.Context) (string, error) {
@@ -121,7 +121,7 @@ func (t *Trial) migrate(ctx context.Context) (string, error) {
 		t.report.ZKWrites[m[1]], _ = strconv.Atoi(m[2])
 		writes += t.report.ZKWrites[m[1]]
 	}
-	says := fmt.Sprintf("DUAL_WRITE after %.1f s, with %s back to ZooKeeper", took.Seconds(), report.Counted(writes, "write"))
+	says := fmt.Sprintf("DUAL_WRITE after %.1f s, with %s back to ZooKeeper", took.Seconds(), humanize.Counted(writes, "write"))
 	if !status.Reached(kraftprocess.ZKMigration) {
 		says += "; it skipped the copy"
 	}

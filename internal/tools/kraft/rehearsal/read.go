@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/readiness"
@@ -104,7 +105,7 @@ func (t *Trial) check(context.Context) (string, error) {
 			"rehearse on a snapshot from before it", zkpaths.Controller)
 	}
 	if r.Ignored > 0 {
-		r.assume("what --ignore hides does no harm (" + report.Counted(r.Ignored, "finding") + ")")
+		r.assume("what --ignore hides does no harm (" + humanize.Counted(r.Ignored, "finding") + ")")
 	}
 	hidden := t.original.unreadable()
 	if len(hidden) > 0 {

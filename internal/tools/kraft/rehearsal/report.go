@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
@@ -120,7 +121,7 @@ func (r *Report) totals() string {
 	for _, f := range r.Findings {
 		count[f.Severity]++
 	}
-	return report.Counted(count[report.Error], "error") + ", " + report.Counted(count[report.Warning], "warning")
+	return humanize.Counted(count[report.Error], "error") + ", " + humanize.Counted(count[report.Warning], "warning")
 }
 
 // Print writes what follows the lines of the steps.

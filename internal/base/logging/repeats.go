@@ -1,4 +1,4 @@
-package humanize
+package logging
 
 import (
 	"slices"
@@ -8,9 +8,6 @@ import (
 
 // MaxRepeats is how often Repeats logs one message at its own level.
 const MaxRepeats = 8
-
-// Most is MaxRepeats.
-const Most = MaxRepeats
 
 // Repeats bounds how often one event logs the same message. The zero value is ready.
 type Repeats struct {
