@@ -80,7 +80,7 @@ func (s *Server) judge(ctx context.Context) (all []report.Finding, took time.Dur
 	err := s.o.Source.Look(ctx, 0, func(v mirror.View) {
 		if ok = v.Cluster != nil; ok {
 			began := time.Now()
-			all = doctor.Judge(ctx, v.Cluster, options).Findings
+			all = doctor.CheckLoaded(ctx, v.Cluster, options).Findings
 			took = time.Since(began)
 		}
 	})

@@ -73,7 +73,7 @@ func (e *doctorFlags) run(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	r, err := e.check(cmd, o, func(ctx context.Context, r *cmdutil.OpenSource, o doctor.Options) (*doctor.Report, error) {
-		return doctor.Examine(ctx, r.Root, o)
+		return doctor.Check(ctx, r.Root, o)
 	})
 	if r == nil {
 		return err

@@ -26,7 +26,7 @@ func (p *player) doctor(call toolCall) (toolAnswer, error) {
 			return toolAnswer{Result: doctor.Unread(report.Source{}, report.Usage), Err: err}, nil
 		}
 		source := report.Source{Kind: "zookeeper", Address: strings.Join(servers, ","), Chroot: chroot}
-		if r, err = doctor.Examine(p.ctx, p.toolSession(), doctor.Options{Source: source}); err != nil {
+		if r, err = doctor.Check(p.ctx, p.toolSession(), doctor.Options{Source: source}); err != nil {
 			return toolAnswer{}, err
 		}
 	}

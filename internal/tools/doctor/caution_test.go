@@ -26,7 +26,7 @@ func TestCommandsThatWriteNeedAReliableTree(t *testing.T) {
 		g, o := healthy(), Options{}
 		g.text("/config/topics/pay", "{")
 		change(g, &o)
-		r, _ := Examine(t.Context(), g.Tree, o)
+		r, _ := Check(t.Context(), g.Tree, o)
 		remedy := slicesx.Filter(r.Findings, func(f report.Finding) bool { return f.Name == "invalid-json" })[0].Remedy
 		if get, set := remedy[0], remedy[1]; get.Run == "" || (set.Run != "") != (note == "") || !strings.Contains(set.Do, note) {
 			t.Errorf("%q: %+v", note, remedy)

@@ -22,7 +22,7 @@ type check struct {
 	root, src zkmeta.Source // without and with the chroot
 	chroot    string
 	hasStats  bool  // versions, zxids and owners are known
-	noReads   bool  // nothing is known beyond the zkmeta.Cluster; see Judge
+	noReads   bool  // nothing is known beyond the zkmeta.Cluster; see CheckLoaded
 	err       error // the first failure of the source
 
 	// What rules need beyond the zkmeta.Cluster; see readDetails.

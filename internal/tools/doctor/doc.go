@@ -1,7 +1,7 @@
 // Package doctor finds what is wrong with a cluster from its znodes, and says
 // what to do about it (spec/operator.md §1). It never writes.
 //
-// [Examine] reads the cluster and runs a check (check.go). A check gathers the facts
+// [Check] reads the cluster and runs a check (check.go). A check gathers the facts
 // that rules share (facts.go), reads the few details that they need beyond those
 // (read.go), and applies each rule of the table in rules.go. A rule adds findings.
 // If there are warnings or errors, a second check follows after a pause, and only

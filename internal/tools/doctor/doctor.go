@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Options configure Examine. The zero value checks once and fails on errors.
+// Options configure Check. The zero value checks once and fails on errors.
 type Options struct {
 	Source  report.Source // its Chroot selects the cluster
 	Connect []string      // flags such as --zookeeper, for printed commands
@@ -33,7 +33,7 @@ type Options struct {
 	Client *Client
 }
 
-// Report is the result of Examine. Its lists are sorted.
+// Report is the result of Check. Its lists are sorted.
 type Report struct {
 	report.Header
 	TopicsRead      int              `json:"topics_read"`
@@ -65,9 +65,9 @@ func Unread(source report.Source, exit report.Exit) *Report {
 // ErrOtherCluster is returned if Options.Since has a different cluster id.
 var ErrOtherCluster = errors.New("the snapshot is of another cluster")
 
-// Examine reads the cluster below o.Source.Chroot in root and applies the rules. The report is
+// Check reads the cluster below o.Source.Chroot in root and applies the rules. The report is
 // never nil: if the source fails, it has what was found until then.
-func Examine(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) {
+func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) {
 	o.FailOn = cmp.Or(o.FailOn, report.Error)
 	c := newCheck(root, o)
 	cluster, err := zkmeta.Read(ctx, c.src)

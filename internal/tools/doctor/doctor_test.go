@@ -116,13 +116,13 @@ func TestSecondCheckReadsOnlySuspects(t *testing.T) {
 	mustCheck(t, g.Tree, Options{Wait: func(context.Context) error { return errors.New("a healthy cluster needs no pause") }})
 	g.State("t000000", 0, 1, 1, 2)
 	for limit, exit := range map[int]report.Exit{210: report.Findings, 209: report.Unreachable} {
-		r, err := Examine(t.Context(), &metered{Source: g.Tree, limit: limit}, Options{Wait: noPause})
+		r, err := Check(t.Context(), &metered{Source: g.Tree, limit: limit}, Options{Wait: noPause})
 		expect(t, r, "e under-replicated|t000000-0|broker 3")
 		if r.Exit != exit || r.Complete != (err == nil) || r.PartitionsRead != 200 {
 			t.Errorf("limit %d: %v, %+v", limit, err, r)
 		}
 	}
-	r, _ := Examine(t.Context(), &metered{Source: g.Tree, limit: -1}, Options{})
+	r, _ := Check(t.Context(), &metered{Source: g.Tree, limit: -1}, Options{})
 	expect(t, r, "")
 }
 
@@ -176,7 +176,7 @@ func TestSince(t *testing.T) {
 	g.State("pay", 0, 11, 11)
 	expect(t, mustCheck(t, g.Tree, Options{Since: since}), "e broker-down|broker 14|pay-0")
 	g.Set(zkpaths.ClusterID, zkpaths.EncodeClusterID("other"))
-	if _, err := Examine(t.Context(), g.Tree, Options{Since: since}); !errors.Is(err, ErrOtherCluster) {
+	if _, err := Check(t.Context(), g.Tree, Options{Since: since}); !errors.Is(err, ErrOtherCluster) {
 		t.Errorf("another cluster: %v", err)
 	}
 }

@@ -218,7 +218,7 @@ var scenarios = []struct {
 
 func mustCheck(t *testing.T, src zkmeta.Source, o Options) *Report {
 	t.Helper()
-	r, err := Examine(t.Context(), src, o)
+	r, err := Check(t.Context(), src, o)
 	if err != nil {
 		t.Fatal(err)
 	}

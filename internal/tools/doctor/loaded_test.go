@@ -19,13 +19,13 @@ func loaded(t testing.TB, src zkmeta.Source) *zkmeta.Cluster {
 	return c
 }
 
-func TestJudgeFindsWhatExamineFinds(t *testing.T) {
+func TestCheckLoadedFindsWhatCheckFinds(t *testing.T) {
 	g := healthy()
 	g.Delete("/brokers/ids/13")
 	g.Set("/config/topics/gone", []byte(`{"version":1,"config":{}}`))
 	c := loaded(t, g.Tree)
-	want, _ := Examine(t.Context(), g.Tree, Options{})
-	if got := Judge(t.Context(), c, Options{}); len(got.Findings) < 2 || !reflect.DeepEqual(got, want) {
+	want, _ := Check(t.Context(), g.Tree, Options{})
+	if got := CheckLoaded(t.Context(), c, Options{}); len(got.Findings) < 2 || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v\nwant %+v", got, want)
 	}
 	if !reflect.DeepEqual(c, loaded(t, g.Tree)) {
@@ -33,30 +33,30 @@ func TestJudgeFindsWhatExamineFinds(t *testing.T) {
 	}
 }
 
-func TestJudgeConcludesNothingFromWhatItDidNotRead(t *testing.T) {
+func TestCheckLoadedConcludesNothingFromWhatItDidNotRead(t *testing.T) {
 	g := healthy()
 	g.migrate()
 	g.Set("/migration", krafttest.Migration(20))
-	if r := Judge(t.Context(), loaded(t, g.Tree), Options{}); len(r.Findings) > 0 {
+	if r := CheckLoaded(t.Context(), loaded(t, g.Tree), Options{}); len(r.Findings) > 0 {
 		t.Errorf("in dual write: %+v", r.Findings)
 	}
-	if text := printed(t, Judge(t.Context(), loaded(t, zkmeta.NewTree()), Options{}), false); !strings.Contains(text, "no-kafka-here") || strings.Contains(text, "levels") {
+	if text := printed(t, CheckLoaded(t.Context(), loaded(t, zkmeta.NewTree()), Options{}), false); !strings.Contains(text, "no-kafka-here") || strings.Contains(text, "levels") {
 		t.Errorf("want no claim about other chroots:\n%s", text)
 	}
 	g = healthy()
 	g.Set("/brokers/topics/pay", []byte(`{"version":1,"partitions":{"1":[12,13,11]}}`))
-	if text := printed(t, Judge(t.Context(), loaded(t, g.Tree), Options{}), false); !strings.Contains(text, "partition-0-missing") || strings.Contains(text, "zk set") {
+	if text := printed(t, CheckLoaded(t.Context(), loaded(t, g.Tree), Options{}), false); !strings.Contains(text, "partition-0-missing") || strings.Contains(text, "zk set") {
 		t.Errorf("want no guessed assignment:\n%s", text)
 	}
 }
 
-func BenchmarkJudge(b *testing.B) {
+func BenchmarkCheckLoaded(b *testing.B) {
 	tree := treetest.Large(6, 100_000)
 	for _, name := range []string{"healthy", "a broker is down"} {
 		c := loaded(b, tree)
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				Judge(b.Context(), c, Options{})
+				CheckLoaded(b.Context(), c, Options{})
 			}
 		})
 		tree.Delete("/brokers/ids/2")

@@ -103,7 +103,7 @@ func benchmarkStop(b *testing.B, partitions int) {
 	var examine, stop usage
 	for b.Loop() {
 		start := collected(b)
-		if _, err := doctor.Examine(b.Context(), live, doctor.Options{}); err != nil {
+		if _, err := doctor.Check(b.Context(), live, doctor.Options{}); err != nil {
 			b.Fatal(err)
 		}
 		examine.addSince(b, start)

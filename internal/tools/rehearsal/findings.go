@@ -74,7 +74,7 @@ func (r *rehearsal) reportProblems() {
 	for _, p := range r.cluster.Problems {
 		unusable[p.Path] = true
 	}
-	examined, _ := doctor.Examine(r.ctx, r.tree, doctor.Options{Source: report.Source{Kind: "snapshot"}, Connect: r.opts.Connect}) // fails only if interrupted
+	examined, _ := doctor.Check(r.ctx, r.tree, doctor.Options{Source: report.Source{Kind: "snapshot"}, Connect: r.opts.Connect}) // fails only if interrupted
 	for _, f := range examined.Findings {
 		if unusable[f.About] || slices.ContainsFunc(f.All, func(about string) bool { return unusable[about] }) {
 			r.report.Findings = append(r.report.Findings, f)

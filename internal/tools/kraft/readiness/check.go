@@ -68,7 +68,7 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 	}
 	all := o.Options
 	all.Ignore, all.FailOn = nil, report.Error
-	health, err := doctor.Examine(ctx, root, all)
+	health, err := doctor.Check(ctx, root, all)
 	if err != nil || health.Exit == report.NotACluster {
 		return Unchecked(health), err
 	}
