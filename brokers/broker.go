@@ -7,6 +7,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -27,11 +28,7 @@ func New(opts Options, board *Board, logs logrus.FieldLogger) (*Broker, error) {
 		return nil, err
 	}
 	opts = opts.withDefaults()
-	if logs == nil {
-		quiet := logrus.New()
-		quiet.SetLevel(logrus.PanicLevel)
-		logs = quiet
-	}
+	logs = logging.OrDiscard(logs)
 	b := &Broker{
 		setup: setup{opts: opts, logOpts: opts.logOptions(), does: behaviourOf(opts), log: logs.WithField("broker_id", opts.ID),
 			debugEnabled: debugEnabled(logs), board: board, cache: newMetadataCache(board)},

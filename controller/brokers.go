@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -73,7 +74,7 @@ func (c *Controller) removeBrokers(bs []kafka.Broker) {
 }
 
 func brokerIDs(bs []kafka.Broker) []kafka.BrokerID {
-	return mapped(bs, func(b kafka.Broker) kafka.BrokerID { return b.ID })
+	return slicesx.Map(bs, func(b kafka.Broker) kafka.BrokerID { return b.ID })
 }
 
 // brokersStarted brings new brokers into service (spec/controller.md §7.3, "Broker start-up").

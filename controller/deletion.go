@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -266,7 +267,7 @@ func (c *Controller) deleteNodes(ctx context.Context, names []string) (deleted [
 	}
 	left = nil
 	if len(listed) > 0 {
-		roots := append(mapped(listed, zkpaths.TopicPath), mapped(listed, zkpaths.TopicConfigPath)...)
+		roots := append(slicesx.Map(listed, zkpaths.TopicPath), slicesx.Map(listed, zkpaths.TopicConfigPath)...)
 		below, err := c.descendants(ctx, roots)
 		if err != nil {
 			return nil, err
@@ -288,7 +289,7 @@ func (c *Controller) deleteNodes(ctx context.Context, names []string) (deleted [
 		}
 	}
 	deleted = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return stuck[name] })
-	_, err = c.deletePaths(ctx, mapped(deleted, zkpaths.DeleteTopicPath))
+	_, err = c.deletePaths(ctx, slicesx.Map(deleted, zkpaths.DeleteTopicPath))
 	return deleted, err
 }
 
@@ -321,7 +322,7 @@ type leftover struct {
 // deletePaths deletes znodes in order and returns those that remain. Failures outside /brokers/topics are reported
 // here, because they are not retried.
 func (c *Controller) deletePaths(ctx context.Context, paths []string) ([]leftover, error) {
-	out, err := c.write(ctx, mapped(paths, deleteOf))
+	out, err := c.write(ctx, slicesx.Map(paths, deleteOf))
 	if err != nil {
 		return nil, err
 	}
@@ -366,7 +367,7 @@ func (c *Controller) descendants(ctx context.Context, roots []string) ([]string,
 	}
 	slices.Reverse(all)
 	slices.SortStableFunc(all, func(a, b found) int { return cmp.Compare(a.root, b.root) })
-	return mapped(all, func(f found) string { return f.path }), nil
+	return slicesx.Map(all, func(f found) string { return f.path }), nil
 }
 
 // replicasIn returns the replicas of a topic that are in a state.
@@ -383,7 +384,7 @@ func replicasIn(t *statemachine.Topic, s statemachine.ReplicaState) (rs []statem
 
 // topicsOf returns the distinct topics of replicas, sorted.
 func topicsOf(rs []statemachine.Replica) []string {
-	out := mapped(rs, func(r statemachine.Replica) string { return r.TopicPartition.Topic })
+	out := slicesx.Map(rs, func(r statemachine.Replica) string { return r.TopicPartition.Topic })
 	slices.Sort(out)
 	return slices.Compact(out)
 }

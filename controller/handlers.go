@@ -6,6 +6,7 @@ import (
 	"reflect"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 )
 
@@ -99,7 +100,7 @@ func on[E events.Event](onStandby bool, f func(*Controller, context.Context, E) 
 // onBatch is for events that come in bursts and have the same effect together as one by one.
 func onBatch[E events.Event](onStandby bool, f func(*Controller, context.Context, []E) error) handler {
 	run := func(c *Controller, ctx context.Context, batch []events.Event) error {
-		return f(c, ctx, mapped(batch, func(ev events.Event) E { return ev.(E) }))
+		return f(c, ctx, slicesx.Map(batch, func(ev events.Event) E { return ev.(E) }))
 	}
 	return handler{event: reflect.TypeFor[E](), onStandby: onStandby, batched: true, run: run}
 }

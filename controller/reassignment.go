@@ -9,6 +9,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -112,7 +113,7 @@ func (c *Controller) startMoves(ctx context.Context, moves []decide.Move) (bad m
 
 // continueMoves continues stored moves.
 func (c *Controller) continueMoves(ctx context.Context, ps []*statemachine.Partition) error {
-	moves := mapped(ps, func(p *statemachine.Partition) decide.Move { return decide.Move{Partition: p, Want: p.Assignment} })
+	moves := slicesx.Map(ps, func(p *statemachine.Partition) decide.Move { return decide.Move{Partition: p, Want: p.Assignment} })
 	for tp, why := range c.tryMoves(ctx, moves) {
 		if isFatal(why) {
 			return why
@@ -124,7 +125,7 @@ func (c *Controller) continueMoves(ctx context.Context, ps []*statemachine.Parti
 
 // readMoved reads the states of partitions that move.
 func (c *Controller) readMoved(ctx context.Context, moves []decide.Move) (map[*statemachine.Partition]statemachine.ZKState, error) {
-	ps := mapped(moves, func(m decide.Move) *statemachine.Partition { return m.Partition })
+	ps := slicesx.Map(moves, func(m decide.Move) *statemachine.Partition { return m.Partition })
 	return c.readStates(ctx, ps, c.watchesStates())
 }
 
@@ -358,7 +359,7 @@ func (c *Controller) completeMoves(ctx context.Context, ps []*statemachine.Parti
 // onReassignmentISRChange handles changes of watched state znodes: those of moving partitions (before 2.7-IV2) and
 // unreadable ones.
 func (c *Controller) onReassignmentISRChange(ctx context.Context, batch []events.PartitionReassignmentISRChange) error {
-	tps := mapped(batch, func(e events.PartitionReassignmentISRChange) kafka.TopicPartition { return e.Partition })
+	tps := slicesx.Map(batch, func(e events.PartitionReassignmentISRChange) kafka.TopicPartition { return e.Partition })
 	kafka.SortPartitions(tps)
 	var ps, repaired []*statemachine.Partition
 	for _, tp := range slices.Compact(tps) {

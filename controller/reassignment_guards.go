@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -92,7 +93,7 @@ func (c *Controller) fenceLeaders(ctx context.Context, rs []statemachine.Replica
 // revertFailedElections restores the assignments of moves whose election in B3 failed because the target has left
 // the ISR again. Only the old replicas have complete logs then, so the move keeps waiting.
 func (c *Controller) revertFailedElections(ctx context.Context, failures []statemachine.Failure, before map[*statemachine.Partition]kafka.ReplicaAssignment) error {
-	ps := mapped(failures, func(f statemachine.Failure) *statemachine.Partition { return c.state.Partition(f.Partition) })
+	ps := slicesx.Map(failures, func(f statemachine.Failure) *statemachine.Partition { return c.state.Partition(f.Partition) })
 	zk, err := c.readStates(ctx, ps, c.watchesStates())
 	for _, p := range ps {
 		if err != nil || c.state.Online(p, zk[p].Leader) || !c.mayEnd(p, before[p], zk[p]) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -71,7 +72,7 @@ func (c *Controller) reportConflicts(ps []*statemachine.Partition, to string) []
 
 // replicas returns the replicas of p on the given brokers.
 func replicas(p *statemachine.Partition, ids []kafka.BrokerID) []statemachine.Replica {
-	return mapped(ids, func(id kafka.BrokerID) statemachine.Replica { return statemachine.Replica{Partition: p, Broker: id} })
+	return slicesx.Map(ids, func(id kafka.BrokerID) statemachine.Replica { return statemachine.Replica{Partition: p, Broker: id} })
 }
 
 // moveReplicas moves replicas to a state: plan, commit, write ISRs, send (spec/controller.md §5.2, §5.3). If a
@@ -223,7 +224,7 @@ func (c *Controller) reportReplicaConflicts(rs []statemachine.Replica) {
 
 // partitionsOf returns the distinct partitions of sorted replicas.
 func partitionsOf(rs []statemachine.Replica) []*statemachine.Partition {
-	return slices.Compact(mapped(rs, func(r statemachine.Replica) *statemachine.Partition { return r.Partition }))
+	return slices.Compact(slicesx.Map(rs, func(r statemachine.Replica) *statemachine.Partition { return r.Partition }))
 }
 
 func partitionFields(tp kafka.TopicPartition) logrus.Fields {

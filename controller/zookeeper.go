@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -36,7 +37,7 @@ func (c *Controller) readOne(ctx context.Context, op zkpaths.ReadOp, path string
 }
 
 func readsOf[T any](op zkpaths.ReadOp, items []T, path func(T) string, watch bool) []zkpaths.Read {
-	return mapped(items, func(item T) zkpaths.Read { return zkpaths.Read{Op: op, Path: path(item), Watch: watch} })
+	return slicesx.Map(items, func(item T) zkpaths.Read { return zkpaths.Read{Op: op, Path: path(item), Watch: watch} })
 }
 
 // listWatched lists and watches a directory. If it is missing, its creation is watched instead.
@@ -99,7 +100,7 @@ func deleteOf(path string) zkpaths.Write {
 
 // deleteAll deletes children of dir. One that cannot be deleted is reported and is not an error.
 func (c *Controller) deleteAll(ctx context.Context, dir string, children []string) error {
-	writes := mapped(children, func(name string) zkpaths.Write { return deleteOf(dir + "/" + name) })
+	writes := slicesx.Map(children, func(name string) zkpaths.Write { return deleteOf(dir + "/" + name) })
 	out, err := c.write(ctx, writes)
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"context"
-	"io"
 	"math/rand"
 	"slices"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -141,10 +141,8 @@ func (w *World) Advance(d time.Duration) {
 
 // logTo returns a logger whose entries become Logged notes.
 func (w *World) logTo(id kafka.BrokerID) logrus.FieldLogger {
-	log := logrus.New()
-	log.SetOutput(io.Discard)
+	log := logging.Discard(logrus.TraceLevel)
 	log.SetFormatter(noText{})
-	log.SetLevel(logrus.TraceLevel)
 	log.AddHook(logHook{w, id})
 	return log
 }

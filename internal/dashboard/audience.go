@@ -116,13 +116,3 @@ func (s *signal) await(ctx context.Context, patience time.Duration, ready func()
 		}
 	}
 }
-
-// rest waits for d and reports whether ctx is still going.
-func rest(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}

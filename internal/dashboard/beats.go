@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 )
 
 // The time between two beats is short for a lone change, and grows while changes do not stop.
@@ -34,7 +36,7 @@ func (s *Server) beat(ctx context.Context) {
 		spent := s.beats.forget()
 		s.beats.raise()
 		// Many different pages slow the beat, so that they take at most a fifth of one processor.
-		if !rest(ctx, min(max(pause, 5*spent), slowestBeat)) {
+		if ctxtime.Sleep(ctx, min(max(pause, 5*spent), slowestBeat)) != nil {
 			return
 		}
 		idle := time.Now()

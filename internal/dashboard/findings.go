@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/mirror"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
@@ -66,7 +67,7 @@ func (s *Server) examine(ctx context.Context) {
 		case <-again:
 		}
 		// Pages get the processor first, to show the change.
-		if !rest(ctx, max(19*took, 200*time.Millisecond)) {
+		if ctxtime.Sleep(ctx, max(19*took, 200*time.Millisecond)) != nil {
 			return
 		}
 	}

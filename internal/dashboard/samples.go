@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -98,7 +99,7 @@ func (s *Server) sample(ctx context.Context) {
 		if s.samples.put(s.o.Brokers(ctx), began) {
 			s.derived.raise()
 		}
-		if !rest(ctx, min(max(sampleEvery, 19*time.Since(began)), 10*time.Second)) {
+		if ctxtime.Sleep(ctx, min(max(sampleEvery, 19*time.Since(began)), 10*time.Second)) != nil {
 			return
 		}
 	}

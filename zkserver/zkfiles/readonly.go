@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 )
 
 // ReadOptions says what Read reads.
@@ -28,7 +30,7 @@ func Read(o ReadOptions, to Recovery) (lastZxid int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	log := orSilent(o.Log)
+	log := logging.OrDiscard(o.Log)
 	if len(logs) == 0 {
 		log.WithField("path", o.Path).Warn("there is no transaction log, so changes after the snapshot are missing")
 	} else if o.Oldest {
@@ -92,13 +94,4 @@ func (r *logReader) grew() bool {
 	again.br.Reset(io.NewSectionReader(r.f, r.off, r.size-r.off))
 	_, err := again.next()
 	return err == nil
-}
-
-func orSilent(log logrus.FieldLogger) logrus.FieldLogger {
-	if log != nil {
-		return log
-	}
-	silent := logrus.New()
-	silent.SetOutput(io.Discard)
-	return silent
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -71,7 +72,7 @@ func Open(o Options) (*Store, error) {
 	if o.LogDir == "" {
 		o.LogDir = o.DataDir
 	}
-	s := &Store{opts: o, log: orSilent(o.Log), roll: true,
+	s := &Store{opts: o, log: logging.OrDiscard(o.Log), roll: true,
 		snapDir: filepath.Join(o.DataDir, versionFolder), logDir: filepath.Join(o.LogDir, versionFolder)}
 	if err := s.open(); err != nil {
 		s.unlock()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
@@ -202,8 +203,5 @@ func (e *doctorFlags) pause(ctx context.Context, notes io.Writer) {
 	if e.confirm > defaultConfirm || cmdutil.OnTerminal(notes) {
 		fmt.Fprintf(notes, "looking again in %v\n", e.confirm)
 	}
-	select {
-	case <-time.After(e.confirm):
-	case <-ctx.Done():
-	}
+	ctxtime.Sleep(ctx, e.confirm)
 }

@@ -3,10 +3,10 @@ package inspectcmd
 import (
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
@@ -54,7 +54,7 @@ is 1 if they differ. Secrets are not compared.`,
 		stop := cmdutil.ShowProgress(cmd.ErrOrStderr(), "comparing")
 		r := diffReport{Report: "diff", Schema: 1, Exit: report.OK, Complete: true, Differences: snapshot.Diff(a, b, *all)}
 		stop()
-		r.Unreadable = slices.Compact(slices.Sorted(slices.Values(append(snapshot.Unreadable(a), snapshot.Unreadable(b)...))))
+		r.Unreadable = slicesx.SortedSet(append(snapshot.Unreadable(a), snapshot.Unreadable(b)...))
 		if err := cmdutil.UnreadableError(r.Unreadable, "the comparison is incomplete"); err != nil {
 			r.Exit, r.Complete = report.Incomplete, false
 			fmt.Fprintln(cmd.ErrOrStderr(), "warning:", err)

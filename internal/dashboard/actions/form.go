@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -95,9 +97,5 @@ func (f *form) brokers(name string, known []kafka.BrokerID) (ids []kafka.BrokerI
 func list(ids []kafka.BrokerID) string { return join(ids, ", ") }
 
 func join(ids []kafka.BrokerID, separator string) string {
-	words := make([]string, len(ids))
-	for i, id := range ids {
-		words[i] = strconv.Itoa(int(id))
-	}
-	return strings.Join(words, separator)
+	return strings.Join(slicesx.Map(ids, humanize.Number), separator)
 }

@@ -144,7 +144,7 @@ func (s *Summary) Health(findings []report.Finding) Health {
 		if n == 0 {
 			return
 		}
-		if parts = append(parts, plural(n, one, many)); h.Level == "well" {
+		if parts = append(parts, humanize.Plural(n, one, many)); h.Level == "well" {
 			h.Level = level
 		}
 	}
@@ -198,11 +198,4 @@ func (s *Summary) wellText() string {
 		return "the only partition is led and in sync"
 	}
 	return fmt.Sprintf("all %d partitions are led and in sync", n)
-}
-
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
 }

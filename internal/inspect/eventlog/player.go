@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"reflect"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -37,7 +37,7 @@ func newPlayer(h *Header) (*player, error) {
 		return nil, fmt.Errorf("its header is damaged: %w", err)
 	}
 	p := &player{types: controller.EventTypes()}
-	p.controller = controller.New(o, p, nowhere{}, nowhere{}, nowhere{}, &logrus.Logger{Out: io.Discard})
+	p.controller = controller.New(o, p, nowhere{}, nowhere{}, nowhere{}, logging.Discard(logrus.PanicLevel))
 	p.controller.SetRecordLimit(PlainRows)
 	p.controller.SetTap(p)
 	return p, nil

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -44,7 +45,7 @@ func (p *player) Read(_ context.Context, reads []zkpaths.Read) ([]zkpaths.Node, 
 		asked[i] = readRow(r, zkpaths.Node{})
 	}
 	rows, err := playCall(p, Call{Op: "read"}, asked, &p.rest.Reads, sameRead, readText)
-	return answers(rows, nodeOf), err
+	return slicesx.Map(rows, nodeOf), err
 }
 
 func (p *player) Write(_ context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
@@ -62,7 +63,7 @@ func (p *player) write(call Call, writes []zkpaths.Write) ([]zkpaths.Outcome, er
 		asked[i] = writeRow(w, zkpaths.Outcome{})
 	}
 	rows, err := playCall(p, call, asked, &p.rest.Writes, sameWrite, writeText)
-	return answers(rows, outcomeOf), err
+	return slicesx.Map(rows, outcomeOf), err
 }
 
 func sameRead(a, b controller.RecordedRead) bool {
@@ -72,14 +73,6 @@ func sameRead(a, b controller.RecordedRead) bool {
 func sameWrite(a, b controller.RecordedWrite) bool {
 	return a.Op == b.Op && a.Path == b.Path && a.Expect == b.Expect &&
 		(a.Data == nil) == (b.Data == nil) && (a.Data == nil || *a.Data == *b.Data)
-}
-
-func answers[Row, Answer any](rows []Row, answer func(Row) Answer) []Answer {
-	out := make([]Answer, len(rows))
-	for i, r := range rows {
-		out[i] = answer(r)
-	}
-	return out
 }
 
 // playCall compares a call with the next recorded one, and takes its rows from recorded. After a difference the

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -63,7 +64,7 @@ func (f *follower) run(ctx context.Context) {
 			}
 			_ = s.reader.Close(context.WithoutCancel(ctx)) // it owns no node, so it may as well expire
 		}
-		pause(ctx, f.retry)
+		ctxtime.Sleep(ctx, f.retry)
 		f.retry = min(2*f.retry, lastRetry)
 	}
 }
@@ -85,7 +86,7 @@ func (f *follower) follow(attended context.Context, s *session) error {
 	defer giveUp(nil)
 	guard.Go(func() { // reads would block until the session expires
 		for ctx.Err() == nil && s.connected() {
-			pause(ctx, pulse)
+			ctxtime.Sleep(ctx, pulse)
 		}
 		giveUp(errDisconnected)
 	})
@@ -97,9 +98,9 @@ func (f *follower) follow(attended context.Context, s *session) error {
 			return errWorn
 		}
 		if f.teller != nil {
-			pause(ctx, rest)
+			ctxtime.Sleep(ctx, rest)
 		} else {
-			pause(ctx, restWithoutEvents)
+			ctxtime.Sleep(ctx, restWithoutEvents)
 		}
 		select {
 		case <-s.wake:
@@ -134,11 +135,4 @@ func withRefused(paths []string, c *zkmeta.Cluster) []string {
 		}
 	}
 	return slices.Concat(paths, refused)
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -38,9 +39,9 @@ func (s Scope) narrow(e *Event) bool {
 	if s.Topic == "" {
 		return true
 	}
-	e.Changes = only(e.Changes, func(c Change) bool { return s.has(c.Name()) })
-	e.Failures = only(e.Failures, func(f Failure) bool { return s.HasName(f.Partition) })
-	e.Writes = only(e.Writes, func(w Write) bool {
+	e.Changes = slicesx.Filter(e.Changes, func(c Change) bool { return s.has(c.Name()) })
+	e.Failures = slicesx.Filter(e.Failures, func(f Failure) bool { return s.HasName(f.Partition) })
+	e.Writes = slicesx.Filter(e.Writes, func(w Write) bool {
 		if s.Partition != nil {
 			return w.Op == "delete" && w.Path == zkpaths.TopicPath(s.Topic)
 		}
@@ -48,7 +49,7 @@ func (s Scope) narrow(e *Event) bool {
 	})
 	var requests []Request
 	for _, r := range e.Requests {
-		if r.Partitions = only(r.Partitions, s.HasName); len(r.Partitions) > 0 || r.Omitted > 0 && slices.ContainsFunc(e.Changes, r.implies) {
+		if r.Partitions = slicesx.Filter(r.Partitions, s.HasName); len(r.Partitions) > 0 || r.Omitted > 0 && slices.ContainsFunc(e.Changes, r.implies) {
 			requests = append(requests, r)
 		}
 	}
@@ -66,16 +67,6 @@ func (r Request) implies(c Change) bool {
 		return removed
 	}
 	return true
-}
-
-// only returns the items to keep in a new slice, so that a large event can be freed.
-func only[T any](items []T, keep func(T) bool) (kept []T) {
-	for _, item := range items {
-		if keep(item) {
-			kept = append(kept, item)
-		}
-	}
-	return kept
 }
 
 // Filter selects the events that meet all its conditions.
@@ -101,10 +92,10 @@ func (f *Filter) narrow(e *Event) bool {
 		return true
 	}
 	id := *f.Broker
-	e.Changes = only(e.Changes, func(c Change) bool {
+	e.Changes = slicesx.Filter(e.Changes, func(c Change) bool {
 		return slices.Contains(c.Replicas, id) || slices.Contains(c.To.ISR, id) || c.From != nil && slices.Contains(c.From.ISR, id)
 	})
-	e.Requests = only(e.Requests, func(r Request) bool { return r.To == id })
+	e.Requests = slicesx.Filter(e.Requests, func(r Request) bool { return r.To == id })
 	return len(e.Changes) > 0 || slices.ContainsFunc(e.Requests, func(r Request) bool { return f.All || r.Kind != control.UpdateMetadataKey.String() })
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -73,7 +74,7 @@ func (v *Inventory) Describe(f Filter) string {
 		parts = append(parts, "topics: "+namesOrNone(slices.Sorted(maps.Keys(v.topics))))
 	}
 	if f.Broker != nil {
-		parts = append(parts, "brokers: "+namesOrNone(idWords(slices.Sorted(maps.Keys(v.brokers)))))
+		parts = append(parts, "brokers: "+namesOrNone(slicesx.Map(slices.Sorted(maps.Keys(v.brokers)), humanize.Number)))
 	}
 	if f.Event != "" {
 		parts = append(parts, "events: "+strings.Join(slices.Sorted(maps.Keys(v.kinds)), ", "))

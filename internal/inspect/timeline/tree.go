@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -83,7 +85,7 @@ func writerText(epoch int32, holder, current zkpaths.Node) string {
 }
 
 func replicasText(replicas, isr []kafka.BrokerID, registered []string) string {
-	words := idWords(replicas)
+	words := slicesx.Map(replicas, humanize.Number)
 	for i, id := range replicas {
 		switch {
 		case !slices.Contains(registered, words[i]):

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -19,22 +20,14 @@ func join(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
 }
 
-func idWords(ids []kafka.BrokerID) []string {
-	words := make([]string, len(ids))
-	for i, id := range ids {
-		words[i] = strconv.Itoa(int(id))
-	}
-	return words
-}
-
-func listText(ids []kafka.BrokerID) string { return "[" + strings.Join(idWords(ids), ",") + "]" }
+func listText(ids []kafka.BrokerID) string { return "[" + humanize.BrokerIDs(ids) + "]" }
 
 // BrokersText returns "broker 1" or "brokers 1, 2".
 func BrokersText(ids []kafka.BrokerID) string {
 	if len(ids) == 1 {
 		return fmt.Sprintf("broker %d", ids[0])
 	}
-	return "brokers " + humanize.List(idWords(ids))
+	return "brokers " + humanize.List(slicesx.Map(ids, humanize.Number))
 }
 
 // LeaderText returns a leader's id, or "none".
@@ -146,7 +139,7 @@ func toldText(to map[string][]kafka.BrokerID) string {
 	}
 	var parts []string
 	for _, kind := range slices.Sorted(maps.Keys(to)) {
-		parts = append(parts, fmt.Sprintf("%s (%s)", humanize.List(idWords(to[kind])), kind))
+		parts = append(parts, fmt.Sprintf("%s (%s)", humanize.List(slicesx.Map(to[kind], humanize.Number)), kind))
 	}
 	return "told " + strings.Join(parts, ", ")
 }

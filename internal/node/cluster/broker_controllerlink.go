@@ -12,6 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -197,18 +198,6 @@ var (
 	_ brokerport.Controller    = (*controllerLink)(nil)
 )
 
-func numbers(ids []kafka.BrokerID) []int32 {
-	out := make([]int32, len(ids))
-	for i, id := range ids {
-		out[i] = int32(id)
-	}
-	return out
-}
+func numbers(ids []kafka.BrokerID) []int32 { return slicesx.Convert[int32](ids) }
 
-func ids(numbers []int32) []kafka.BrokerID {
-	out := make([]kafka.BrokerID, len(numbers))
-	for i, n := range numbers {
-		out[i] = kafka.BrokerID(n)
-	}
-	return out
-}
+func ids(numbers []int32) []kafka.BrokerID { return slicesx.Convert[kafka.BrokerID](numbers) }

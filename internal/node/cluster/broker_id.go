@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -27,7 +28,7 @@ func AssignBrokerID(ctx context.Context, zk zkstore.Options, dirs []string, rese
 	if err != nil {
 		return 0, unreachable(connectString(zk), err)
 	}
-	defer closeSession(session, orQuiet(zk.Log))
+	defer closeSession(session, logging.OrDiscard(zk.Log))
 	return generateBrokerID(ctx, session, reserved)
 }
 

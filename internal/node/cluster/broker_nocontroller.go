@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -42,7 +43,7 @@ func (b *Brokers) monitorController(serving, running context.Context) {
 // vacant reports whether /controller stays missing.
 func (b *Brokers) vacant(ctx context.Context) bool {
 	for range vacancyChecks {
-		pause(ctx, vacancyInterval)
+		ctxtime.Sleep(ctx, vacancyInterval)
 		if ctx.Err() != nil || !b.controllerMissing(ctx) {
 			return false
 		}

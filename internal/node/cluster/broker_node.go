@@ -16,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -339,7 +340,7 @@ func (e *brokerNode) reopen(incarnation int) {
 			return
 		}
 		e.log.WithError(err).Warn("no ZooKeeper session yet")
-		pause(e.ctx, time.Second)
+		ctxtime.Sleep(e.ctx, time.Second)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
@@ -85,7 +86,7 @@ type Brokers struct {
 
 // NewBrokers opens the brokers' ports and sessions; Run starts them. On error nothing stays open.
 func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Brokers, error) {
-	o.Log = orQuiet(o.Log)
+	o.Log = logging.OrDiscard(o.Log)
 	if o.ZooKeeper.Log == nil {
 		o.ZooKeeper.Log = o.Log
 	}

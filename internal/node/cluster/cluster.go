@@ -17,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -156,7 +157,7 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 	if err := o.checkSecurity(); err != nil {
 		return nil, misconfigured(err)
 	}
-	o.Log = orQuiet(o.Log)
+	o.Log = logging.OrDiscard(o.Log)
 	if o.SessionTimeout == 0 {
 		o.SessionTimeout = clusterSessionTimeout
 	}

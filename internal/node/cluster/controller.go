@@ -17,6 +17,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
@@ -180,7 +182,7 @@ type controllerNode struct {
 }
 
 func newControllerNode(o ControllerOptions) controllerNode {
-	o.Log = orQuiet(o.Log)
+	o.Log = logging.OrDiscard(o.Log)
 	if o.ZooKeeper.Log == nil {
 		o.ZooKeeper.Log = o.Log
 	}
@@ -382,7 +384,7 @@ func (p *controllerNode) redial(ctx context.Context) bool {
 			return p.onLoop(ctx, func() { p.controller.SetStore(p.store(session)) })
 		}
 		p.log.WithError(err).Warn("no new ZooKeeper session yet")
-		pause(ctx, time.Second)
+		ctxtime.Sleep(ctx, time.Second)
 	}
 	return false
 }

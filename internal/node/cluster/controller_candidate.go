@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -114,7 +115,7 @@ func (c *candidate) submit(f func(context.Context)) {
 func (c *candidate) awaitRegistration(ctx context.Context) bool {
 	delay := time.Millisecond // registration takes milliseconds, or seconds if an old one must expire
 	for ; !c.registered(ctx); delay = min(2*delay, 20*time.Millisecond) {
-		pause(ctx, delay)
+		ctxtime.Sleep(ctx, delay)
 		if ctx.Err() != nil || len(c.commands) > 0 {
 			return false
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
@@ -89,14 +90,14 @@ func newRecordRig(t testing.TB, zk *sim.ZooKeeper, path string) *recordRig {
 
 func newRecordRigOn(t testing.TB, store controller.Store, path string, maxSize int64) *recordRig {
 	t.Helper()
-	file, err := openRecorder(path, maxSize, orQuiet(nil))
+	file, err := openRecorder(path, maxSize, logging.OrDiscard(nil))
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := &recordRig{file: file, queue: controller.NewQueue(nil)}
 	o := Defaults(1000, kafka.V3_9IV0)
 	o.Now, o.UUID, o.Rand = time.Now, RandomTopicID, func(int) int { return 0 }
-	r.Controller = file.newController(o, store, r, r, r.queue, nil, orQuiet(nil))
+	r.Controller = file.newController(o, store, r, r, r.queue, nil, logging.OrDiscard(nil))
 	return r
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -133,7 +134,7 @@ func (q *inquiries) begin(r zkpaths.Registration, before *inquiry) *inquiry {
 			if done {
 				return
 			}
-			pause(ctx, delay)
+			ctxtime.Sleep(ctx, delay)
 		}
 	})
 	return i

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -122,7 +123,7 @@ func (q *quorumLink) run(ctx context.Context) {
 		self.Rack = &o.Rack
 	}
 	for delay := time.Millisecond; self.ClusterID == "" && ctx.Err() == nil; delay = min(2*delay, 100*time.Millisecond) {
-		pause(ctx, delay)
+		ctxtime.Sleep(ctx, delay)
 		if s, _ := q.e.node.Standing(); s == brokers.Registered {
 			self.ClusterID = q.e.clusterID(ctx)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/admin/accounts"
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -123,7 +124,7 @@ func (a *accessControl) follow(ctx context.Context) {
 			if !failing {
 				a.log.WithError(err).Warn("cannot read changes of SCRAM users; the known passwords stay in force")
 			}
-			pause(ctx, configRetry)
+			ctxtime.Sleep(ctx, configRetry)
 			a.retryUsers()
 		}
 		failing = err != nil
@@ -143,7 +144,7 @@ func (a *accessControl) renew(ctx context.Context) {
 			return
 		}
 		a.log.WithError(err).Debug("no ZooKeeper session for ACLs and users yet") // the node's own session warns
-		pause(ctx, configRetry)
+		ctxtime.Sleep(ctx, configRetry)
 	}
 }
 

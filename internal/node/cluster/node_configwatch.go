@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -59,19 +60,10 @@ func (e *brokerNode) watchConfigs() {
 				e.configs.wait(e.ctx, s)
 			} else if e.ctx.Err() == nil { // the session may have expired without a replacement yet
 				e.log.WithError(err).Debug("cannot read configuration changes")
-				pause(e.ctx, configRetry)
+				ctxtime.Sleep(e.ctx, configRetry)
 			}
 		}
 	})
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-	case <-t.C:
-	}
 }
 
 // wait blocks until the watch fires, or the session or ctx ends.

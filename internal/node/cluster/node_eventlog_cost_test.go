@@ -14,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -56,11 +57,11 @@ func failoverCost(b *testing.B, partitions int, dead bool, path string) [3]float
 	scope := &cleanupScope{TB: b}
 	defer scope.end()
 	address := treetest.Serve(scope, treetest.Large(6, partitions).Tree)
-	session, err := zkstore.Dial(b.Context(), zkstore.Options{Servers: []string{address}, SessionTimeout: time.Minute, Log: orQuiet(nil)}, func(zkpaths.Notice) {})
+	session, err := zkstore.Dial(b.Context(), zkstore.Options{Servers: []string{address}, SessionTimeout: time.Minute, Log: logging.OrDiscard(nil)}, func(zkpaths.Notice) {})
 	if err != nil {
 		b.Fatal(err)
 	}
-	defer closeSession(session, orQuiet(nil))
+	defer closeSession(session, logging.OrDiscard(nil))
 	gone := []zkpaths.Write{{Op: zkpaths.Delete, Path: zkpaths.Controller, Version: zkpaths.AnyVersion}}
 	if dead {
 		gone = append(gone, zkpaths.Write{Op: zkpaths.Delete, Path: zkpaths.BrokerPath(1), Version: zkpaths.AnyVersion})

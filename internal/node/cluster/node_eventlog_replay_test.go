@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/sim"
@@ -78,7 +79,7 @@ func TestRecordFileRotatesWithTwoWriters(t *testing.T) {
 		if n := bytes.Count(old, []byte(`{"record":2`)); len(old) < limit || len(old) > limit+1024 || n != 2 || bytes.Contains(old, []byte("Startup")) {
 			t.Errorf("the previous file has %d bytes and %d headers", len(old), n)
 		}
-		if _, err := openRecorder(t.TempDir(), limit, orQuiet(nil)); err == nil || !strings.Contains(err.Error(), "regular") {
+		if _, err := openRecorder(t.TempDir(), limit, logging.OrDiscard(nil)); err == nil || !strings.Contains(err.Error(), "regular") {
 			t.Errorf("not a regular file: %v", err)
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -33,7 +34,7 @@ func (p *controllerNode) watchIgnoredACLs(ctx context.Context) (stop func()) {
 	var task sync.WaitGroup
 	task.Go(func() {
 		for !reported {
-			if pause(ctx, time.Minute); ctx.Err() != nil {
+			if ctxtime.Sleep(ctx, time.Minute); ctx.Err() != nil {
 				return
 			}
 			reported = reportIgnoredACLs(ctx, current{&p.session}, p.log)

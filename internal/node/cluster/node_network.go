@@ -3,12 +3,9 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"strconv"
-
-	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -130,15 +127,4 @@ func ReachableHost(host string) (string, error) {
 		return "", fmt.Errorf("it names no host and this machine's name is unknown: %w", err)
 	}
 	return name, nil
-}
-
-// orQuiet returns log, or a logger that discards everything if log is nil.
-func orQuiet(log logrus.FieldLogger) logrus.FieldLogger {
-	if log != nil {
-		return log
-	}
-	quiet := logrus.New()
-	quiet.SetOutput(io.Discard)
-	quiet.SetLevel(logrus.PanicLevel)
-	return quiet
 }

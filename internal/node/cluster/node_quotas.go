@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/accounts"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -97,7 +98,7 @@ func (p *controllerNode) watchQuotas(ctx context.Context) (stop func()) {
 			s := p.session.Load()
 			if err := q.poll(ctx, p.changes, s, nil); err != nil {
 				p.log.WithError(err).Debug("cannot read changes of quotas")
-				pause(ctx, configRetry)
+				ctxtime.Sleep(ctx, configRetry)
 				continue
 			}
 			select {

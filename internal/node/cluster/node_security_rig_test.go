@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
@@ -236,7 +237,7 @@ func (r *securedRig) roundTrip(seed, value string) {
 func (r *securedRig) until(what string, done func() bool) {
 	r.Helper()
 	for !done() {
-		if pause(r.ctx, 5*time.Millisecond); r.ctx.Err() != nil {
+		if ctxtime.Sleep(r.ctx, 5*time.Millisecond); r.ctx.Err() != nil {
 			r.Fatalf("timed out waiting until %s; the log:\n%s", what, strings.Join(r.lines(), "\n"))
 		}
 	}

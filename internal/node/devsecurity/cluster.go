@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/sirupsen/logrus"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -13,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/accounts"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -39,7 +39,7 @@ func (c *Credentials) Prepare(ctx context.Context, o *cluster.ClusterOptions) er
 		}
 	}
 	o.ZooKeeper.Auth = []zkstore.Auth{{Scheme: "digest", Data: []byte(c.zooKeeperLogin)}}
-	quiet := &logrus.Logger{Out: io.Discard} // the nodes report the same problems
+	quiet := logging.Discard(logrus.PanicLevel) // the nodes report the same problems
 	session, err := zkstore.Dial(ctx, zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: o.Server.Dial, Auth: o.ZooKeeper.Auth, Log: quiet}, func(zkpaths.Notice) {})
 	if err == nil {
 		err = cmp.Or(c.storeUsers(ctx, session, quiet), session.Close(context.WithoutCancel(ctx)))

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/filelock"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 )
 
 // lockFile is the file that a broker, real or emulated, locks in each log directory.
@@ -23,7 +23,7 @@ func Lock(dirs []string) (unlock func(), err error) {
 			f.Close()
 		}
 	}
-	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
+	for _, dir := range slicesx.SortedSet(dirs) {
 		f, err := lockLogDir(dir)
 		if errors.Is(err, filelock.ErrHeld) {
 			unlock()

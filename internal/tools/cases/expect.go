@@ -12,6 +12,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -173,13 +174,7 @@ func (p *player) expectStates(want map[string]any) {
 
 func emptyList(v any) bool { l, ok := v.([]any); return ok && len(l) == 0 }
 
-func names(tps []kafka.TopicPartition) []string {
-	out := make([]string, len(tps))
-	for i, tp := range tps {
-		out[i] = tp.String()
-	}
-	return out
-}
+func names(tps []kafka.TopicPartition) []string { return slicesx.Map(tps, kafka.TopicPartition.String) }
 
 func (p *player) expectController(want any) {
 	got := int(kafka.NoController)

@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -306,13 +307,7 @@ func (p *player) alterPartition(s *Step, answer func(any)) (events.Event, error)
 		}}, nil
 }
 
-func brokerIDs(in []int32) []kafka.BrokerID {
-	out := make([]kafka.BrokerID, len(in))
-	for i, id := range in {
-		out[i] = kafka.BrokerID(id)
-	}
-	return out
-}
+func brokerIDs(in []int32) []kafka.BrokerID { return slicesx.Convert[kafka.BrokerID](in) }
 
 func alterReassignments(s *Step, answer func(any)) (events.Event, error) {
 	names, lists, err := orderedLists(s.Partitions)

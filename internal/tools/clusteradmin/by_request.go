@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 )
@@ -204,18 +205,6 @@ func (a ByRequest) AddDetails(ctx context.Context, topics []Topic) error {
 	return cmp.Or(configErr, err)
 }
 
-func numbers(ids []kafka.BrokerID) []int32 {
-	out := make([]int32, len(ids))
-	for i, id := range ids {
-		out[i] = int32(id)
-	}
-	return out
-}
+func numbers(ids []kafka.BrokerID) []int32 { return slicesx.Convert[int32](ids) }
 
-func ids(numbers []int32) []kafka.BrokerID {
-	out := make([]kafka.BrokerID, len(numbers))
-	for i, n := range numbers {
-		out[i] = kafka.BrokerID(n)
-	}
-	return out
-}
+func ids(numbers []int32) []kafka.BrokerID { return slicesx.Convert[kafka.BrokerID](numbers) }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -179,10 +180,8 @@ func (a ByRequest) startDirMoves(ctx context.Context, moves []dirMove, results m
 		if len(moves) == 0 {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("broker %d has no replica of %s yet: %w", moves[0].broker, moves[0].tp, ctx.Err())
-		case <-time.After(100 * time.Millisecond):
+		if err := ctxtime.Sleep(ctx, 100*time.Millisecond); err != nil {
+			return fmt.Errorf("broker %d has no replica of %s yet: %w", moves[0].broker, moves[0].tp, err)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -110,12 +111,10 @@ func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, err
 			report.PrintLine(notes, note)
 			lastNote = note
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("the moves continue: %w", ctx.Err())
-		case <-time.After(pause):
-			pause = min(2*pause, 2*time.Second)
+		if err := ctxtime.Sleep(ctx, pause); err != nil {
+			return fmt.Errorf("the moves continue: %w", err)
 		}
+		pause = min(2*pause, 2*time.Second)
 	}
 }
 

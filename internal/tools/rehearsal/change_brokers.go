@@ -62,7 +62,7 @@ func (Failover) rehearse(r *rehearsal) { r.checkRequestZnode() }
 func (r *rehearsal) checkBrokers(ids []kafka.BrokerID) (distinct []kafka.BrokerID) {
 	for _, id := range ids {
 		if !r.running(id) {
-			r.fail("unknown-broker", brokerName(id), "no such broker is registered", "name only brokers that are running")
+			r.fail("unknown-broker", humanize.Broker(id), "no such broker is registered", "name only brokers that are running")
 		} else if !slices.Contains(distinct, id) {
 			distinct = append(distinct, id)
 		}
@@ -85,7 +85,7 @@ func (r *rehearsal) checkStalledMoves(gone []kafka.BrokerID) {
 		p := r.state().Partition(tp)
 		for _, id := range gone {
 			if p != nil && slices.Contains(p.Assignment.Target(), id) {
-				r.warn("never-completes", tp.String(), "the move in progress would not end until "+brokerName(id)+" is back", "wait for the move, or cancel it")
+				r.warn("never-completes", tp.String(), "the move in progress would not end until "+humanize.Broker(id)+" is back", "wait for the move, or cancel it")
 			}
 		}
 	}
@@ -101,7 +101,7 @@ func (r *rehearsal) blame(severity report.Severity, until string, remove func(),
 	}
 	says := fmt.Sprintf("%s would have no leader%s: %s", humanize.Counted(len(lost), "partition"), until, humanize.List(lost))
 	for _, id := range ids {
-		r.add(finding{"would-lose-leader", severity, says, replicateFirst}, brokerName(id))
+		r.add(finding{"would-lose-leader", severity, says, replicateFirst}, humanize.Broker(id))
 	}
 }
 

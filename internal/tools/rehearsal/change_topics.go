@@ -7,6 +7,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
@@ -36,7 +37,7 @@ type Alter struct {
 var coordinatorTopics = map[string]string{kafka.OffsetsTopic: "committed offsets", "__transaction_state": "transaction states"}
 
 func (c Delete) rehearse(r *rehearsal) {
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(c.Topics))) {
+	for _, name := range slicesx.SortedSet(c.Topics) {
 		if c.IfExists && r.cluster.Topic(name) == nil || !r.answered(name, r.deleteTopic(name)) {
 			continue
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/events"
@@ -130,5 +129,3 @@ func (r *rehearsal) differs(about, kafkaDoes string) {
 		r.warn("differs-from-kafka", about, fmt.Sprintf("broker %d is the controller; if it runs Kafka, it %s", c.ID, kafkaDoes), "")
 	}
 }
-
-func brokerName(id kafka.BrokerID) string { return "broker " + strconv.Itoa(int(id)) }

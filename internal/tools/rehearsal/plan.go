@@ -60,7 +60,7 @@ func (r *rehearsal) checkNames(row events.ReassignmentRow) bool {
 	r.report.Predicted[name] = no.Code.String()
 	for _, id := range kafka.Without(row.Target, p.Assignment.Original()) {
 		if !r.running(id) {
-			r.fail("unknown-broker", name, brokerName(id)+" would get a replica, but is not registered", "start it, or change the plan")
+			r.fail("unknown-broker", name, humanize.Broker(id)+" would get a replica, but is not registered", "start it, or change the plan")
 		}
 	}
 	return false

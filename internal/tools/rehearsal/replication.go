@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
@@ -89,7 +90,7 @@ func (r *rehearsal) proposeISRs(leader *sim.Broker, rows []events.AlterPartition
 		}
 	}
 	r.queue.Put(cause.Wrap(events.AlterPartition{Broker: leader.ID, BrokerEpoch: leader.Epoch, Version: 1, Partitions: rows, Reply: reply},
-		cause.Cause{Request: "AlterPartition", From: brokerName(leader.ID)}))
+		cause.Cause{Request: "AlterPartition", From: humanize.Broker(leader.ID)}))
 }
 
 // writeISRs writes and announces ISRs as leaders do before 2.7-IV2 (spec/broker.md §5.1).

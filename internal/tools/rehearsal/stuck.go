@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -33,13 +35,13 @@ func (r *rehearsal) listStuck() {
 
 // waitFor explains why brokers are not in an ISR.
 func (r *rehearsal) waitFor(about string, ids []kafka.BrokerID) Stuck {
-	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
+	ids = slicesx.SortedSet(ids)
 	var words []string
 	for _, id := range ids {
 		if r.running(id) {
-			words = append(words, brokerName(id)+" is out of sync")
+			words = append(words, humanize.Broker(id)+" is out of sync")
 		} else {
-			words = append(words, brokerName(id)+" is not registered")
+			words = append(words, humanize.Broker(id)+" is not registered")
 		}
 	}
 	return Stuck{About: about, WaitsFor: notNil(ids), Why: cmp.Or(strings.Join(words, ", "), "the controller cannot read or write its znodes")}
