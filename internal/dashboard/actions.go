@@ -34,10 +34,10 @@ type actionForm struct {
 }
 
 func (s *Server) actionsPage(q *request) (*page, error) {
-	if s.o.Lab == nil {
+	if s.o.Actions == nil {
 		return nil, errReadOnly
 	}
-	v := actionsView{Loads: s.o.Lab.Loads()}
+	v := actionsView{Loads: s.o.Actions.Loads()}
 	err := s.look(q, func(now sight) error {
 		for _, b := range now.Brokers {
 			v.Brokers = append(v.Brokers, b.ID)
@@ -63,7 +63,7 @@ func (s *Server) actionsPage(q *request) (*page, error) {
 // actionPage shows what an action would do, and does it if a POST confirms that.
 func (s *Server) actionPage(q *request) (*page, error) {
 	name := q.PathValue("action")
-	if s.o.Lab == nil {
+	if s.o.Actions == nil {
 		return nil, errReadOnly
 	} else if !slices.ContainsFunc(actions.Actions(), func(a actions.Action) bool { return a.Name == name }) {
 		return nil, notFound("there is no action %q; the page of actions lists them", name)
@@ -78,7 +78,7 @@ func (s *Server) actionPage(q *request) (*page, error) {
 	// A closed tab must not leave an action half done.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(q.Context()), actionTimeout)
 	defer cancel()
-	plan, err := s.o.Lab.Plan(ctx, name, values)
+	plan, err := s.o.Actions.Plan(ctx, name, values)
 	if err != nil {
 		return nil, failure{http.StatusUnprocessableEntity, err}
 	}

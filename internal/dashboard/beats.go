@@ -52,16 +52,16 @@ func (s *Server) beat(ctx context.Context) {
 // nextChange returns a function that waits for any change after now. That returns false if ctx ends.
 func (s *Server) nextChange() func(context.Context) bool {
 	source, events, derived := s.o.Source.Changed(), s.o.Events.Grown(), s.derived.wait()
-	var lab <-chan struct{}
-	if s.o.Lab != nil {
-		lab = s.o.Lab.Changed()
+	var changed <-chan struct{}
+	if s.o.Actions != nil {
+		changed = s.o.Actions.Changed()
 	}
 	return func(ctx context.Context) bool {
 		select {
 		case <-source:
 		case <-events:
 		case <-derived:
-		case <-lab:
+		case <-changed:
 		case <-ctx.Done():
 		}
 		return ctx.Err() == nil

@@ -55,7 +55,7 @@ type card struct {
 
 func (s *Server) clusterPage(q *request) (*page, error) {
 	q.patience = homePatience
-	v := clusterView{links: q.links, Acts: s.o.Lab != nil, Token: s.token}
+	v := clusterView{links: q.links, Acts: s.o.Actions != nil, Token: s.token}
 	var findings []report.Finding
 	err := s.look(q, func(now sight) (err error) {
 		findings = s.awaitFindings(q.Context(), homePatience/4)
@@ -71,7 +71,7 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 	v.MoreFindings = len(findings) - len(v.Findings)
 	v.Timeline = s.recent(q, history.Filter{}, homeLines)
 	if v.Acts {
-		v.Loads, v.Stories = s.o.Lab.Loads(), s.o.Lab.HasStories()
+		v.Loads, v.Stories = s.o.Actions.Loads(), s.o.Actions.HasStories()
 	}
 	return &page{Title: sentence(v.Health.Says), Section: "cluster", Large: v.Map.Dense != nil, template: "cluster", view: v}, nil
 }
@@ -112,7 +112,7 @@ func (s *Server) cards(now sight) []card {
 
 // cardsView lists all brokers while they are few, and else the unwell first.
 func (s *Server) cardsView(q *request, now sight) cardsView {
-	v := cardsView{links: q.links, Cards: s.cards(now), Acts: s.o.Lab != nil}
+	v := cardsView{links: q.links, Cards: s.cards(now), Acts: s.o.Actions != nil}
 	if len(v.Cards) > homeBrokers && q.query.Get("brokers") != "all" {
 		rank := func(c card) int {
 			return slices.Index([]bool{c.Down, c.OutOfSync > 0, c.Controls, true}, true)

@@ -32,7 +32,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) error {
 	if _, route := s.mux.Handler(r); route == "" {
 		return nil // there is nothing to post to
 	}
-	if s.o.Lab == nil {
+	if s.o.Actions == nil {
 		return errReadOnly
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, maxForm)

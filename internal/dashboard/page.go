@@ -122,7 +122,7 @@ func (s *Server) render(w http.ResponseWriter, r *http.Request, handle func(*req
 }
 
 func (s *Server) frame(q *request, p *page) frame {
-	f := frame{links: q.links, page: p, Source: s.o.Title, Live: s.o.Source.Changed() != nil && !p.still, Acts: s.o.Lab != nil, Loading: p.template == "loading"}
+	f := frame{links: q.links, page: p, Source: s.o.Title, Live: s.o.Source.Changed() != nil && !p.still, Acts: s.o.Actions != nil, Loading: p.template == "loading"}
 	if s.o.Notes != nil {
 		f.Notes = s.o.Notes()
 	}
@@ -136,7 +136,7 @@ func (s *Server) frame(q *request, p *page) frame {
 	q.patience = 0
 	_ = s.look(q, func(v sight) error { f.Lost, f.Why = v.lost, v.err; return nil }) // the page itself tells if there is no cluster
 	if f.Acts && p.Section != "stories" {
-		if story, ok := s.o.Lab.Progress(); ok && !story.Finished {
+		if story, ok := s.o.Actions.Progress(); ok && !story.Finished {
 			f.Story = &story
 		}
 	}
@@ -196,5 +196,5 @@ func sentence(text string) string {
 }
 
 func (s *Server) helpPage(q *request) (*page, error) {
-	return &page{Title: "Terms and keys", Section: "help", template: "help", view: s.o.Lab != nil}, nil
+	return &page{Title: "Terms and keys", Section: "help", template: "help", view: s.o.Actions != nil}, nil
 }

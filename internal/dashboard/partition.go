@@ -88,7 +88,7 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := partitionView{links: q.links, Acts: s.o.Lab != nil}
+	v := partitionView{links: q.links, Acts: s.o.Actions != nil}
 	tp, history, err := s.partitionOf(q, func(now sight, row overview.Row) {
 		v.Row, v.Map = &row, &mapView{links: q.links, Detailed: true, Page: overview.Page{Rows: []overview.Row{row}}}
 		s.fill(v.Map, now)

@@ -24,7 +24,7 @@ type Options struct {
 	Notes      func() []string  // what a reader must know about the source
 	Candidates []kafka.BrokerID // the controllers whose events are in Events, unless those are all there are
 	Brokers    Brokers          // the emulated brokers of this process
-	Lab        *actions.Lab     // without it, nothing can be changed
+	Actions    *actions.Runner  // without it, nothing can be changed
 }
 
 // Server is the dashboard of one cluster.
@@ -93,10 +93,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mux.ServeHTTP(w, r)
 }
 
-// Close ends the server's goroutines, and those of its lab.
+// Close ends the server's goroutines, and those of its actions.
 func (s *Server) Close() {
 	s.audience.close()
-	if s.o.Lab != nil {
-		s.o.Lab.Close()
+	if s.o.Actions != nil {
+		s.o.Actions.Close()
 	}
 }

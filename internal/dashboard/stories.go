@@ -26,10 +26,10 @@ type storyView struct {
 
 // storiesPage shows the running story, or else the list of all.
 func (s *Server) storiesPage(q *request) (*page, error) {
-	if s.o.Lab == nil {
+	if s.o.Actions == nil {
 		return nil, errReadOnly
 	}
-	progress, begun := s.o.Lab.Progress()
+	progress, begun := s.o.Actions.Progress()
 	if !begun || progress.Finished {
 		stories := actions.Stories()
 		next := 1 + slices.IndexFunc(stories, func(s actions.Story) bool { return s.Name == progress.Story.Name })
@@ -51,7 +51,7 @@ func (s *Server) storiesPage(q *request) (*page, error) {
 		v.Map, err = s.mapView(q, now, progress.Topic, homeRows)
 		return err
 	})
-	for _, load := range s.o.Lab.Loads() {
+	for _, load := range s.o.Actions.Loads() {
 		if load.Topic == progress.Topic {
 			v.Loads = append(v.Loads, load)
 		}
@@ -65,7 +65,7 @@ func (s *Server) storyStep(q *request) (*page, error) {
 	switch verb := q.PathValue("verb"); verb {
 	case "begin":
 		last, _ := s.o.Events.Extent()
-		if err = s.o.Lab.Begin(q.PostForm.Get("story")); err == nil {
+		if err = s.o.Actions.Begin(q.PostForm.Get("story")); err == nil {
 			s.storyBegan.Store(last)
 		}
 	case "next":
@@ -73,11 +73,11 @@ func (s *Server) storyStep(q *request) (*page, error) {
 		if bad != nil {
 			return nil, badRequest("from: give the number of the current step, from 0")
 		}
-		err = s.o.Lab.Next(step)
+		err = s.o.Actions.Next(step)
 	case "leave":
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(q.Context()), actionTimeout)
 		defer cancel()
-		err = s.o.Lab.Leave(ctx)
+		err = s.o.Actions.Leave(ctx)
 	default:
 		return nil, notFound("a story has no %q; use begin, next or leave", verb)
 	}

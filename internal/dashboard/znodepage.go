@@ -88,7 +88,7 @@ func (s *Server) znodePage(q *request) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := znodeView{links: q.links, Path: p, Levels: s.levels(q, p), Acts: s.o.Lab != nil, Token: s.token, Example: requestExamples[p]}
+	v := znodeView{links: q.links, Path: p, Levels: s.levels(q, p), Acts: s.o.Actions != nil, Token: s.token, Example: requestExamples[p]}
 	v.Closing = slices.Clone(v.Levels)
 	slices.Reverse(v.Closing)
 	answer := &page{Title: p, Section: "znodes", template: "znode"}

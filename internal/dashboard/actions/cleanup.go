@@ -16,22 +16,22 @@ const (
 )
 
 // cleanUp undoes whatever the steps have done so far.
-func (s *scene) cleanUp(l *Lab) error {
+func (s *scene) cleanUp(r *Runner) error {
 	if s.frozen != nil {
 		s.frozen.Thaw()
 	}
-	l.stopLoad(s.tp.Topic)
-	err := l.withSession(l.ctx, callTimeout, func(ctx context.Context, v *session) error {
+	r.stopLoad(s.tp.Topic)
+	err := r.withSession(r.ctx, callTimeout, func(ctx context.Context, v *session) error {
 		if err := errors.Join(s.undoFaults(ctx, v), s.markTopic(ctx, v)); err != nil || !s.created {
 			return err
 		}
 		return s.awaitDeletion(ctx, v)
 	})
-	if err != nil && l.ctx.Err() != nil {
+	if err != nil && r.ctx.Err() != nil {
 		// Faults end with the process, but with --data-dir the topic would stay. The next run deletes it.
 		ctx, cancel := context.WithTimeout(context.Background(), lastWordTimeout)
 		defer cancel()
-		return errors.Join(errClosed, l.openSession(ctx, s.Inside, s.markTopic))
+		return errors.Join(errClosed, r.openSession(ctx, s.Inside, s.markTopic))
 	}
 	return err
 }

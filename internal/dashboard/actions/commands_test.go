@@ -52,7 +52,7 @@ func onLoopback(t *testing.T, profile string, secure bool) *rig {
 		r.check(credentials.Prepare(t.Context(), &o))
 	}
 	c := must(assembly.StartCluster(t.Context(), o))
-	r.Lab, r.in = actions.New(c), must(cluster.Enter(t.Context(), c))
+	r.Runner, r.in = actions.New(c), must(cluster.Enter(t.Context(), c))
 	t.Cleanup(func() { r.Close(); r.check(c.Close()) })
 	cluster.SetConnectFlags(c, flags)
 	if secure {

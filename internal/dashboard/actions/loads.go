@@ -31,20 +31,20 @@ const (
 var errNoRecords = errors.New("these brokers keep no records; start dev without --records=false")
 
 // Loads returns the running loads, a story's included, sorted by topic.
-func (l *Lab) Loads() (all []Load) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, topic := range slices.Sorted(maps.Keys(l.loads)) {
-		all = append(all, l.loads[topic].figures())
+func (r *Runner) Loads() (all []Load) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, topic := range slices.Sorted(maps.Keys(r.loads)) {
+		all = append(all, r.loads[topic].figures())
 	}
 	return all
 }
 
 // loadOn returns the figures of a topic's load, if it has one.
-func (l *Lab) loadOn(topic string) (Load, bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if p := l.loads[topic]; p != nil {
+func (r *Runner) loadOn(topic string) (Load, bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if p := r.loads[topic]; p != nil {
 		return p.figures(), true
 	}
 	return Load{}, false
@@ -70,7 +70,7 @@ func (v *session) planLoad(ctx context.Context, f *form) (*Plan, error) {
 	p := v.loadPlan(want, v.LagTime()) // long enough for any follower that stays in the ISR
 	p.Title = "Write records to " + want.Topic
 	p.Says = fmt.Sprintf("A producer writes %d records of %d bytes a second with acks=%s, to all partitions in turn, until it is stopped.", want.Rate, want.Size, want.Acks)
-	if _, running := v.lab.loadOn(want.Topic); running {
+	if _, running := v.runner.loadOn(want.Topic); running {
 		p.Note = "It replaces the producer that writes to this topic now."
 	}
 	return p, nil
@@ -80,13 +80,15 @@ func (v *session) loadPlan(want Load, ackTimeout time.Duration) *Plan {
 	return &Plan{
 		Commands: v.perfTest(want),
 		done:     fmt.Sprintf("A producer writes %d records a second to %s.", want.Rate, want.Topic),
-		act:      func(_ context.Context, v *session) error { return v.lab.startLoad(v.ClientAccess(), want, ackTimeout) },
+		act: func(_ context.Context, v *session) error {
+			return v.runner.startLoad(v.ClientAccess(), want, ackTimeout)
+		},
 	}
 }
 
 func (v *session) planStopLoad(_ context.Context, f *form) (*Plan, error) {
 	var topics []string
-	for _, running := range v.lab.Loads() {
+	for _, running := range v.runner.Loads() {
 		if only := f.text("topic"); only == "" || only == running.Topic {
 			topics = append(topics, running.Topic)
 		}
@@ -101,7 +103,7 @@ func (v *session) planStopLoad(_ context.Context, f *form) (*Plan, error) {
 		done: "The writing to " + names + " has stopped.",
 		act: func(_ context.Context, v *session) error {
 			for _, topic := range topics {
-				v.lab.stopLoad(topic)
+				v.runner.stopLoad(topic)
 			}
 			return nil
 		},
@@ -109,14 +111,14 @@ func (v *session) planStopLoad(_ context.Context, f *form) (*Plan, error) {
 }
 
 // startLoad replaces the topic's load, if it has one.
-func (l *Lab) startLoad(access cluster.ClientAccess, want Load, ackTimeout time.Duration) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	old := l.loads[want.Topic]
+func (r *Runner) startLoad(access cluster.ClientAccess, want Load, ackTimeout time.Duration) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	old := r.loads[want.Topic]
 	switch {
-	case l.ctx.Err() != nil:
+	case r.ctx.Err() != nil:
 		return errClosed
-	case old == nil && len(l.loads) >= maxLoads:
+	case old == nil && len(r.loads) >= maxLoads:
 		return fmt.Errorf("%d producers are running; stop one first", maxLoads)
 	}
 	client, err := newClient(access, producerOptions(want, ackTimeout)...)
@@ -126,24 +128,24 @@ func (l *Lab) startLoad(access cluster.ClientAccess, want Load, ackTimeout time.
 	if old != nil {
 		old.stop()
 	}
-	ctx, stop := context.WithCancel(l.ctx)
+	ctx, stop := context.WithCancel(r.ctx)
 	p := &load{state: want, stop: stop, done: make(chan struct{})}
-	l.loads[want.Topic] = p
-	l.tasks.Go(func() {
+	r.loads[want.Topic] = p
+	r.tasks.Go(func() {
 		defer close(p.done)
 		defer client.Close()
-		p.produce(ctx, client, func() { l.change(func() {}) })
+		p.produce(ctx, client, func() { r.change(func() {}) })
 	})
-	l.announce()
+	r.announce()
 	return nil
 }
 
 // stopLoad returns when the topic's producer, if there is one, has ended.
-func (l *Lab) stopLoad(topic string) {
+func (r *Runner) stopLoad(topic string) {
 	var p *load
-	l.change(func() {
-		p = l.loads[topic]
-		delete(l.loads, topic)
+	r.change(func() {
+		p = r.loads[topic]
+		delete(r.loads, topic)
 	})
 	if p != nil {
 		p.stop()

@@ -17,10 +17,10 @@ type Plan struct {
 	Writes      []Write  // that the action itself makes; the controller's follow from them
 	Note        string   // what is not obvious; further lines are commands
 
-	lab   *Lab
-	write func(context.Context, *session) error // the part that only uses ZooKeeper; optional
-	act   func(context.Context, *session) error // the rest; optional
-	done  string
+	runner *Runner
+	write  func(context.Context, *session) error // the part that only uses ZooKeeper; optional
+	act    func(context.Context, *session) error // the rest; optional
+	done   string
 }
 
 // Write is a change of a znode. Op is create, set or delete.
@@ -28,14 +28,14 @@ type Write struct{ Op, Path, Data string }
 
 // Plan checks the input of an action against the cluster, and changes nothing. Its errors say
 // what to give instead.
-func (l *Lab) Plan(ctx context.Context, name string, values url.Values) (*Plan, error) {
+func (r *Runner) Plan(ctx context.Context, name string, values url.Values) (*Plan, error) {
 	all := actions()
 	i := slices.IndexFunc(all, func(a action) bool { return a.Name == name })
 	if i < 0 {
 		return nil, fmt.Errorf("there is no action %q; choose one from the list", name)
 	}
 	var p *Plan
-	err := l.withSession(ctx, callTimeout, func(ctx context.Context, v *session) (err error) {
+	err := r.withSession(ctx, callTimeout, func(ctx context.Context, v *session) (err error) {
 		notes := &notebook{DryRun: adminzk.DryRun{Store: v.conn}}
 		v.z = notes
 		if p, err = all[i].plan(v, ctx, &form{action: all[i].Action, values: values}); err != nil {
@@ -44,7 +44,7 @@ func (l *Lab) Plan(ctx context.Context, name string, values url.Values) (*Plan, 
 		if p.write != nil {
 			err = p.write(ctx, v)
 		}
-		p.lab, p.Writes = l, notes.writes
+		p.runner, p.Writes = r, notes.writes
 		return err
 	})
 	if err != nil {
@@ -55,7 +55,7 @@ func (l *Lab) Plan(ctx context.Context, name string, values url.Values) (*Plan, 
 
 // Run carries the plan out, and says in a sentence what was done.
 func (p *Plan) Run(ctx context.Context) (done string, err error) {
-	if err := p.lab.withSession(ctx, callTimeout, p.carryOut); err != nil {
+	if err := p.runner.withSession(ctx, callTimeout, p.carryOut); err != nil {
 		return "", err
 	}
 	return p.done, nil

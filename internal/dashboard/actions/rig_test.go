@@ -22,10 +22,10 @@ var program string
 
 func TestMain(m *testing.M) { leaks.Exit(testenv.RunWithProgram(m, &program)) }
 
-// rig is a cluster with its lab.
+// rig is a cluster with its runner.
 type rig struct {
 	*testing.T
-	*actions.Lab
+	*actions.Runner
 	in     cluster.Inside
 	server *zkserver.Server
 	ring   *timeline.Ring
@@ -50,7 +50,7 @@ func options(server *zkserver.Server, profile string, lag time.Duration, ids ...
 	return o
 }
 
-// inMemory starts brokers 7, 8 and 20, for use on virtual time. The lab is made and closed by
+// inMemory starts brokers 7, 8 and 20, for use on virtual time. The runner is made and closed by
 // the admin port, as in the program.
 func inMemory(t *testing.T, profile string, lag time.Duration, adjust ...func(*cluster.ClusterOptions)) *rig {
 	t.Helper()
@@ -62,8 +62,8 @@ func inMemory(t *testing.T, profile string, lag time.Duration, adjust ...func(*c
 		f(&o)
 	}
 	c := must(cluster.StartCluster(t.Context(), o, func(_ string, shown cluster.Shown, _ logrus.FieldLogger) (net.Addr, func(), error) {
-		r.Lab, r.ring = actions.New(shown.Cluster), shown.Events
-		return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9097}, r.Lab.Close, nil
+		r.Runner, r.ring = actions.New(shown.Cluster), shown.Events
+		return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9097}, r.Runner.Close, nil
 	}))
 	t.Cleanup(func() { r.check(c.Close()) })
 	cluster.SetConnectFlags(c, cluster.ConnectFlags{ZooKeeper: "127.0.0.1:2181"})

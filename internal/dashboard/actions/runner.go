@@ -10,8 +10,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
-// Lab acts on one cluster. It is safe for concurrent use.
-type Lab struct {
+// Runner acts on one cluster. It is safe for concurrent use.
+type Runner struct {
 	cluster *cluster.Cluster
 	ctx     context.Context // ends with Close; loads and stories outlive the calls that start them
 	cancel  context.CancelCauseFunc
@@ -30,39 +30,39 @@ type Lab struct {
 
 var errClosed = errors.New("the cluster is stopping")
 
-// New returns the lab of a cluster, which may still be being assembled. It starts nothing; calls
+// New returns the runner of a cluster, which may still be being assembled. It starts nothing; calls
 // wait until the cluster runs.
-func New(c *cluster.Cluster) *Lab {
-	l := &Lab{cluster: c, turn: make(chan struct{}, 1), salt: rand.Text(), loads: map[string]*load{}, changed: make(chan struct{})}
-	l.ctx, l.cancel = context.WithCancelCause(context.Background())
-	return l
+func New(c *cluster.Cluster) *Runner {
+	r := &Runner{cluster: c, turn: make(chan struct{}, 1), salt: rand.Text(), loads: map[string]*load{}, changed: make(chan struct{})}
+	r.ctx, r.cancel = context.WithCancelCause(context.Background())
+	return r
 }
 
 // Close stops the loads and the story, and waits for them.
-func (l *Lab) Close() {
-	l.mu.Lock() // whoever starts a task checks ctx under the lock
-	l.cancel(errClosed)
-	l.mu.Unlock()
-	l.tasks.Wait()
+func (r *Runner) Close() {
+	r.mu.Lock() // whoever starts a task checks ctx under the lock
+	r.cancel(errClosed)
+	r.mu.Unlock()
+	r.tasks.Wait()
 }
 
 // Changed returns a channel that is closed at the next change of Progress or Loads.
-func (l *Lab) Changed() <-chan struct{} {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.changed
+func (r *Runner) Changed() <-chan struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.changed
 }
 
 // change runs f under the lock and wakes those who wait on Changed.
-func (l *Lab) change(f func()) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (r *Runner) change(f func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	f()
-	l.announce()
+	r.announce()
 }
 
 // announce needs the lock.
-func (l *Lab) announce() {
-	close(l.changed)
-	l.changed = make(chan struct{})
+func (r *Runner) announce() {
+	close(r.changed)
+	r.changed = make(chan struct{})
 }

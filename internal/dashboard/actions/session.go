@@ -20,33 +20,33 @@ const callTimeout = time.Minute
 // session gives one plan or action access to the running cluster, with its own ZooKeeper session.
 type session struct {
 	cluster.Inside
-	lab  *Lab
-	conn *zkstore.Session
-	z    adminzk.Store // conn; in a preview, a notebook
+	runner *Runner
+	conn   *zkstore.Session
+	z      adminzk.Store // conn; in a preview, a notebook
 }
 
 // withSession calls f once the cluster runs. Its context also ends with Close and after limit.
-func (l *Lab) withSession(ctx context.Context, limit time.Duration, f func(context.Context, *session) error) error {
-	if l.ctx.Err() != nil {
+func (r *Runner) withSession(ctx context.Context, limit time.Duration, f func(context.Context, *session) error) error {
+	if r.ctx.Err() != nil {
 		return errClosed
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	defer context.AfterFunc(l.ctx, cancel)()
-	in, err := cluster.Enter(ctx, l.cluster)
+	defer context.AfterFunc(r.ctx, cancel)()
+	in, err := cluster.Enter(ctx, r.cluster)
 	if err != nil {
 		return err
 	}
-	return l.openSession(ctx, in, f)
+	return r.openSession(ctx, in, f)
 }
 
-func (l *Lab) openSession(ctx context.Context, in cluster.Inside, f func(context.Context, *session) error) error {
+func (r *Runner) openSession(ctx context.Context, in cluster.Inside, f func(context.Context, *session) error) error {
 	conn, end, err := in.Session(ctx)
 	if err != nil {
 		return fmt.Errorf("connect to ZooKeeper: %w", err)
 	}
 	defer end()
-	return f(ctx, &session{Inside: in, lab: l, conn: conn, z: conn})
+	return f(ctx, &session{Inside: in, runner: r, conn: conn, z: conn})
 }
 
 // admin returns what the command line uses with --zookeeper. Its writes fail under a KRaft controller.

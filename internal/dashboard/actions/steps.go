@@ -66,7 +66,7 @@ func (s stage) fault(op string, id kafka.BrokerID) *Plan {
 			s.killed = kafka.Without(s.killed, []kafka.BrokerID{id})
 			return v.revive(ctx, id)
 		}
-		s.before, _ = v.lab.loadOn(s.tp.Topic)
+		s.before, _ = v.runner.loadOn(s.tp.Topic)
 		return v.fault(ctx, r)
 	}}
 }

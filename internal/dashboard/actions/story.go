@@ -46,7 +46,7 @@ func Stories() (all []Story) {
 }
 
 // HasStories reports whether the cluster was started with all that stories need.
-func (l *Lab) HasStories() bool { return checkCluster(cluster.Inside{Cluster: l.cluster}) == nil }
+func (r *Runner) HasStories() bool { return checkCluster(cluster.Inside{Cluster: r.cluster}) == nil }
 
 // telling is a story that was begun.
 type telling struct {
@@ -55,7 +55,7 @@ type telling struct {
 	done     chan struct{} // closed when it has cleaned up
 	leftover error         // what it could not clean up; valid after done
 
-	// Under Lab.mu.
+	// Under Runner.mu.
 	progress Progress
 	waits    []string // Progress.Waiting of each step
 	left     bool
@@ -64,52 +64,52 @@ type telling struct {
 const cleaningUp = "the story undoes its faults and deletes its topic"
 
 // Progress returns where the story stands, or false if none was begun or it was left.
-func (l *Lab) Progress() (Progress, bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.story == nil || l.story.left {
+func (r *Runner) Progress() (Progress, bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.story == nil || r.story.left {
 		return Progress{}, false
 	}
-	return l.story.progress, true
+	return r.story.progress, true
 }
 
 // Begin leaves the running story, if there is one, and starts the first step of the named one in
 // the background.
-func (l *Lab) Begin(name string) error {
+func (r *Runner) Begin(name string) error {
 	all := scripts()
 	i := slices.IndexFunc(all, func(s script) bool { return s.name == name })
 	if i < 0 {
 		return fmt.Errorf("there is no story %q; choose one from the list", name)
 	}
-	l.turn <- struct{}{}
-	defer func() { <-l.turn }()
+	r.turn <- struct{}{}
+	defer func() { <-r.turn }()
 	// A topic that the last story could not delete does not hinder this one, which takes another name.
-	_ = l.Leave(l.ctx)
-	return l.withSession(l.ctx, callTimeout, func(ctx context.Context, v *session) error {
+	_ = r.Leave(r.ctx)
+	return r.withSession(r.ctx, callTimeout, func(ctx context.Context, v *session) error {
 		s, err := v.newScene(ctx, all[i])
 		if err != nil {
 			return err
 		}
-		return l.start(s)
+		return r.start(s)
 	})
 }
 
-func (l *Lab) start(s *scene) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.ctx.Err() != nil {
+func (r *Runner) start(s *scene) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.ctx.Err() != nil {
 		return errClosed
 	}
-	ctx, leave := context.WithCancel(l.ctx)
+	ctx, leave := context.WithCancel(r.ctx)
 	t := &telling{next: make(chan struct{}, 1), leave: leave, done: make(chan struct{}), waits: s.waits,
 		progress: Progress{Story: s.story, Topic: s.tp.Topic, Waiting: s.waits[0], Began: time.Now()}}
-	l.story = t
-	l.tasks.Go(func() {
+	r.story = t
+	r.tasks.Go(func() {
 		defer close(t.done)
 		defer leave()
-		l.tell(ctx, t, s)
-		t.leftover = s.cleanUp(l)
-		l.change(func() {
+		r.tell(ctx, t, s)
+		t.leftover = s.cleanUp(r)
+		r.change(func() {
 			p := &t.progress
 			if p.Waiting = ""; t.leftover != nil {
 				p.Failed = t.leftover.Error()
@@ -118,16 +118,16 @@ func (l *Lab) start(s *scene) error {
 			}
 		})
 	})
-	l.announce()
+	r.announce()
 	return nil
 }
 
 // Next starts the step after from, or the cleaning up after the last one. It does nothing unless
 // from is the current step and Seen, so a double click does no harm.
-func (l *Lab) Next(from int) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	t := l.story
+func (r *Runner) Next(from int) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	t := r.story
 	if t == nil || t.left {
 		return errors.New("no story is running; begin one first")
 	}
@@ -141,16 +141,16 @@ func (l *Lab) Next(from int) error {
 		p.Waiting = t.waits[p.Step]
 	}
 	t.next <- struct{}{} // has room: Seen is set only after the last one was taken
-	l.announce()
+	r.announce()
 	return nil
 }
 
 // Leave ends the story at once, undoes its faults, stops its load and waits until its topic is
 // gone. If ctx ends first, that goes on in the background. Without a story it does nothing.
-func (l *Lab) Leave(ctx context.Context) error {
+func (r *Runner) Leave(ctx context.Context) error {
 	var t *telling
-	l.change(func() {
-		if t = l.story; t != nil {
+	r.change(func() {
+		if t = r.story; t != nil {
 			t.left = true
 		}
 	})
@@ -163,22 +163,22 @@ func (l *Lab) Leave(ctx context.Context) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.story == t {
-		l.story = nil
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.story == t {
+		r.story = nil
 	}
 	return t.leftover
 }
 
 // tell plays the steps. It returns after the last, or when the story is left.
-func (l *Lab) tell(ctx context.Context, t *telling, s *scene) {
+func (r *Runner) tell(ctx context.Context, t *telling, s *scene) {
 	for i := range s.script.steps {
-		saw, err := l.play(ctx, s, i)
+		saw, err := r.play(ctx, s, i)
 		if ctx.Err() != nil {
 			return
 		}
-		l.change(func() {
+		r.change(func() {
 			p := &t.progress
 			if p.Waiting = ""; err != nil {
 				p.Failed = err.Error()
@@ -195,9 +195,9 @@ func (l *Lab) tell(ctx context.Context, t *telling, s *scene) {
 }
 
 // play does a step and waits for its condition.
-func (l *Lab) play(ctx context.Context, s *scene, i int) (saw string, err error) {
+func (r *Runner) play(ctx context.Context, s *scene, i int) (saw string, err error) {
 	// Leaving does not interrupt the plans: the cleanup must know which were done.
-	err = l.withSession(l.ctx, callTimeout, func(ctx context.Context, v *session) error {
+	err = r.withSession(r.ctx, callTimeout, func(ctx context.Context, v *session) error {
 		for _, plan := range s.plans[i] {
 			if err := plan.carryOut(ctx, v); err != nil {
 				return err
@@ -209,7 +209,7 @@ func (l *Lab) play(ctx context.Context, s *scene, i int) (saw string, err error)
 		return "", err
 	}
 	limit := 2*s.LagTime() + callTimeout
-	err = l.withSession(ctx, limit, func(ctx context.Context, v *session) error {
+	err = r.withSession(ctx, limit, func(ctx context.Context, v *session) error {
 		return poll(ctx, func() (bool, error) {
 			view, err := s.look(ctx, v)
 			if err == nil {

@@ -68,7 +68,7 @@ func (v *session) planCreate(ctx context.Context, f *form) (*Plan, error) {
 
 // createPlan leaves min.insync.replicas to the brokers if minISR is 0.
 func (v *session) createPlan(name string, partitions []zkpaths.PartitionAssignment, minISR int) *Plan {
-	t := clusteradmin.NewTopic{Name: name, Partitions: -1, ReplicationFactor: -1, Config: map[string]string{}, ID: v.lab.topicID(name)}
+	t := clusteradmin.NewTopic{Name: name, Partitions: -1, ReplicationFactor: -1, Config: map[string]string{}, ID: v.runner.topicID(name)}
 	var rows []string
 	for _, p := range partitions {
 		t.Assignment, rows = append(t.Assignment, p.Replicas), append(rows, join(p.Replicas, ":"))
@@ -83,13 +83,13 @@ func (v *session) createPlan(name string, partitions []zkpaths.PartitionAssignme
 		Commands: v.viaZooKeeper("topics create", args...),
 		done:     fmt.Sprintf("The topic %s was created.", name),
 		write:    func(ctx context.Context, v *session) error { return v.admin().CreateTopic(ctx, t) },
-		act:      func(_ context.Context, v *session) error { v.lab.created.Add(1); return nil },
+		act:      func(_ context.Context, v *session) error { v.runner.created.Add(1); return nil },
 	}
 }
 
-// topicID returns the id for the next topic that the lab creates.
-func (l *Lab) topicID(name string) (id kafka.TopicID) {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %s", l.salt, l.created.Load(), name))
+// topicID returns the id for the next topic that the runner creates.
+func (r *Runner) topicID(name string) (id kafka.TopicID) {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %s", r.salt, r.created.Load(), name))
 	copy(id[:], sum[:])
 	id[0] &= 0x7f // Kafka avoids ids whose text begins with a dash
 	return id
@@ -149,6 +149,6 @@ func (v *session) deletePlan(name string) *Plan {
 		Commands: v.viaZooKeeper("topics delete", "--topic", name),
 		done:     fmt.Sprintf("The topic %s is marked for deletion.", name),
 		write:    func(ctx context.Context, v *session) error { return v.admin().DeleteTopic(ctx, name) },
-		act:      func(_ context.Context, v *session) error { v.lab.stopLoad(name); return nil },
+		act:      func(_ context.Context, v *session) error { v.runner.stopLoad(name); return nil },
 	}
 }

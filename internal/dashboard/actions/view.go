@@ -28,7 +28,7 @@ type view struct {
 
 func (s *scene) look(ctx context.Context, v *session) (w view, err error) {
 	w = view{scene: s, alive: map[kafka.BrokerID]bool{}, hosted: map[kafka.BrokerID]brokers.PartitionSnapshot{}, known: map[kafka.BrokerID]int32{}}
-	w.load, _ = v.lab.loadOn(s.tp.Topic)
+	w.load, _ = v.runner.loadOn(s.tp.Topic)
 	if err := w.readZnodes(ctx, v); err != nil {
 		return w, err
 	}

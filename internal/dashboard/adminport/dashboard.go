@@ -32,7 +32,7 @@ func newDashboard(address string, shown cluster.Shown) (server *dashboard.Server
 		o.Title, o.Connect = "dev cluster", func() []string { return cluster.ZooKeeperFlags(shown.Cluster) }
 		// Writing znodes would bypass the ACLs of a secured cluster, unless the port asks for credentials too.
 		if onLoopback(host) && (!shown.SecuredNode || shown.Security != nil) {
-			o.Lab = actions.New(shown.Cluster)
+			o.Actions = actions.New(shown.Cluster)
 		}
 	case shown.Controller != nil:
 		o.Candidates = shown.Controller.IDs()
