@@ -9,6 +9,7 @@
 //   - Writes are fenced by the znode version of /controller_epoch, not by its value.
 //   - The controller's own writes trigger watches and come back as events.
 //   - A standby runs the same loop; the table says which events it handles. Shutdown is an event too.
+//   - With Options.Preflight, a candidate stands for election only after a [Clearance] event, which can change Options.
 //   - A failure of one partition, topic or broker does not end an event. A failed read is retried after a second.
 //   - Steps of a handler may share requests, so brokers may skip leader epochs (adr/0009, Options.KafkaOrder).
 //   - A deleted topic stays in ZooKeeper until brokers have responded, for at most a second (adr/0008).

@@ -11,6 +11,7 @@
 //  3. Queue it. Requests are queued by package endpoint. For a watch, name the znode in package zkpaths,
 //     and add a row to listeners.Paths and to listeners/testdata/watched.txt.
 //  4. The handler's read sets the watch, so make that read once in Controller.failover.
+//  5. Say what it means to users in internal/inspect/timeline/eventnames.go.
 //
 // TestEveryEvent in package controller finds the new type by itself, and fails if step 1 or 2 is incomplete.
 // TestFailoverSetsEveryWatch fails without step 4.
