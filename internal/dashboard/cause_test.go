@@ -26,11 +26,13 @@ func (l *lastElection) Add(e timeline.Event) {
 }
 
 // rehearsedElection rehearses a change on the cluster as it is, and returns the step that moves the leader of tp.
-func rehearsedElection(t *testing.T, d dev, change rehearsal.Change, tp kafka.TopicPartition) rehearsal.Step {
+func rehearsedElection(t *testing.T, d dev, version kafka.ProtocolVersion, change rehearsal.Change, tp kafka.TopicPartition) rehearsal.Step {
 	t.Helper()
 	tree, err := rehearsal.ReadTree(t.Context(), d.zk)
 	must(t, err)
-	report, err := rehearsal.Run(t.Context(), tree, change, rehearsal.Options{Settings: rehearsal.DefaultSettings(), ByZnode: true, Steps: true})
+	settings := rehearsal.DefaultSettings()
+	settings.Version = version
+	report, err := rehearsal.Run(t.Context(), tree, change, rehearsal.Options{Settings: settings, ByZnode: true, Steps: true})
 	must(t, err)
 	for _, step := range report.StepList {
 		if slices.ContainsFunc(step.Leaders, func(c rehearsal.LeaderChange) bool { return c.Partition == tp.String() }) {
@@ -42,9 +44,35 @@ func rehearsedElection(t *testing.T, d dev, change rehearsal.Change, tp kafka.To
 }
 
 func TestDevTimelineRehearsalAndDashboardNameTheSameCause(t *testing.T) {
+	const state = "/brokers/topics/pay/partitions/0/state"
+	t.Run("leaders write their ISRs", func(t *testing.T) {
+		testSameCause(t, kafka.ProtocolVersion{Major: 2, Minor: 6}, wordings{reason: "the ISR of a moving partition changed",
+			explained: state + " changed", rehearsed: "PartitionReassignmentIsrChange: watch on " + state})
+	})
+	t.Run("leaders ask the controller", func(t *testing.T) {
+		testSameCause(t, kafka.V3_9IV0, wordings{reason: "a leader asked the controller to change an ISR",
+			explained: "request AlterPartition", rehearsed: "AlterPartitionReceived: request AlterPartition"})
+	})
+}
+
+// wordings are the parts of one cause that each output shows.
+type wordings struct {
+	reason    string // on the dashboard and in dev
+	explained string // how "timeline explain" begins
+	rehearsed string // the event and its trigger in the steps of a rehearsal
+}
+
+// testSameCause kills a leader, holds an election and moves a partition. What ends a move depends on the version.
+func testSameCause(t *testing.T, version kafka.ProtocolVersion, move wordings) {
+	const inSync = "a reassignment had its replicas in sync: "
+	move.explained = inSync + move.explained
 	pay := kafka.TopicPartition{Topic: "pay"}
 	printed := make(chan assembly.LeadershipChange, 100) // dev prints each with its Cause
 	d := startDev(t, func(o *assembly.ClusterOptions) {
+		o.Version = version
+		for i := range o.Brokers {
+			o.Brokers[i] = localBroker(kafka.BrokerID(i+1), version)
+		}
 		o.Rules = new(assembly.Defaults(o.ControllerID, o.Version))
 		o.Rules.AutoRebalance = false
 		o.LeadershipChanged = func(c assembly.LeadershipChange) {
@@ -74,27 +102,26 @@ func TestDevTimelineRehearsalAndDashboardNameTheSameCause(t *testing.T) {
 		name         string
 		prepare, act func()
 		change       rehearsal.Change
-		reason       string // of the event, on the dashboard and in dev
 		devPrefix    string
-		explained    string // how "timeline explain" begins
+		wordings
 	}{{
 		name: "kill", prepare: func() {}, act: func() { d.fault("kill", leader) },
-		change: rehearsal.Lose{Brokers: []kafka.BrokerID{leader}},
-		reason: left + " the cluster", explained: left + ": children of /brokers/ids changed",
+		change:   rehearsal.Lose{Brokers: []kafka.BrokerID{leader}},
+		wordings: wordings{left + " the cluster", left + ": children of /brokers/ids changed", "BrokerChange: watch on /brokers/ids"},
 	}, {
 		name: "election", prepare: func() { d.fault("restart", leader); awaitBothInSync(follower) },
-		act:    func() { d.zk.Set(zkpaths.PreferredElection, zkpaths.EncodePreferredElection(partitions)) },
-		change: rehearsal.Elect{Partitions: partitions},
-		reason: "an election was requested", devPrefix: "preferred election; ", explained: zkpaths.PreferredElection + " was created",
+		act:       func() { d.zk.Set(zkpaths.PreferredElection, zkpaths.EncodePreferredElection(partitions)) },
+		change:    rehearsal.Elect{Partitions: partitions},
+		devPrefix: "preferred election; ",
+		wordings:  wordings{"an election was requested", zkpaths.PreferredElection + " was created", "ReplicaLeaderElection: watch on " + zkpaths.PreferredElection},
 	}, {
 		name: "reassignment", prepare: func() {},
-		act:    func() { d.zk.Set(zkpaths.ReassignPartitions, zkpaths.EncodeReassignments(moves)) },
-		change: rehearsal.Reassign{Moves: moves},
-		reason: "a leader asked the controller to change an ISR", devPrefix: "a reassignment had its replicas in sync: ",
-		explained: "a reassignment had its replicas in sync: request AlterPartition",
+		act:       func() { d.zk.Set(zkpaths.ReassignPartitions, zkpaths.EncodeReassignments(moves)) },
+		change:    rehearsal.Reassign{Moves: moves},
+		devPrefix: inSync, wordings: move,
 	}} {
 		tc.prepare()
-		step := rehearsedElection(t, d, tc.change, pay)
+		step := rehearsedElection(t, d, version, tc.change, pay)
 		tc.act()
 		await(t, "dev's line for the "+tc.name, func() bool { return len(printed) > 0 })
 		if c := <-printed; c.Cause != tc.devPrefix+tc.reason || c.From.Leader == c.To.Leader {
@@ -107,11 +134,11 @@ func TestDevTimelineRehearsalAndDashboardNameTheSameCause(t *testing.T) {
 			client := feed.Client{Address: d.parts.Admin(), Scope: timeline.ScopeOf(pay)}
 			must(t, client.Read(t.Context(), sink))
 		}
-		if x, ok := history.Explain(""); !ok || !strings.HasPrefix(x.Because, tc.explained) || event.Reason() != tc.reason {
-			t.Errorf("%s: the timeline has %+v and the reason %q, want %q and %q", tc.name, x, event.Reason(), tc.explained, tc.reason)
+		if x, ok := history.Explain(""); !ok || !strings.HasPrefix(x.Because, tc.explained) {
+			t.Errorf("%s: the timeline has %+v, want %q", tc.name, x, tc.explained)
 		}
-		if want := timeline.BriefTrigger(event.Cause); step.Event != event.Name || step.Cause != want {
-			t.Errorf("%s: the rehearsal has %s (%s), want %s (%s)", tc.name, step.Event, step.Cause, event.Name, want)
+		if got := step.Event + ": " + step.Cause; got != tc.rehearsed || step.Event != event.Name {
+			t.Errorf("%s: the rehearsal has %q, want %q, as the cluster handled %s", tc.name, got, tc.rehearsed, event.Name)
 		}
 		heading := d.page(fmt.Sprint("/timeline/", event.RingSeq)).one("h1").text()
 		if !strings.HasPrefix(strings.ToLower(heading), strings.ToLower(tc.reason)+" → ") {

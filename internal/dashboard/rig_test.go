@@ -152,9 +152,7 @@ func startDev(t testing.TB, change ...func(*assembly.ClusterOptions)) dev {
 	o := assembly.ClusterOptions{Server: d.z.Server(), ControllerID: 1000, ControllerBind: "controller:0", Version: kafka.V3_9IV0,
 		SessionTimeout: 40 * time.Second, Admin: "127.0.0.1:0", Network: assembly.NewMemory().Network()}
 	for id := range kafka.BrokerID(3) {
-		b := assembly.LocalBroker(id+1, fmt.Sprint("broker", id+1), 9092, o.Version)
-		b.Broker.ReplicaFetchWait, b.Broker.CatchUp = 50*time.Millisecond, time.Millisecond
-		o.Brokers = append(o.Brokers, b)
+		o.Brokers = append(o.Brokers, localBroker(id+1, o.Version))
 	}
 	for _, f := range change {
 		f(&o)
@@ -168,6 +166,12 @@ func startDev(t testing.TB, change ...func(*assembly.ClusterOptions)) dev {
 	d.zk.Set(zkpaths.TopicPath("orders"), []byte(`{"version":2,"partitions":{"0":[1,2],"1":[2,3]}}`))
 	d.awaitMap(healthyOrders)
 	return d
+}
+
+func localBroker(id kafka.BrokerID, version kafka.ProtocolVersion) assembly.BrokerOptions {
+	b := assembly.LocalBroker(id, fmt.Sprint("broker", id), 9092, version)
+	b.Broker.ReplicaFetchWait, b.Broker.CatchUp = 50*time.Millisecond, time.Millisecond
+	return b
 }
 
 func (d dev) fault(op string, id kafka.BrokerID) {

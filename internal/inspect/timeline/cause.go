@@ -14,11 +14,13 @@ import (
 
 // This file puts causes into words, for every command and page. A cause has up to three parts:
 //
-//   - what happened in the cluster, such as "broker 1 left" (Reason);
-//   - how the controller learned of it, such as "children of /brokers/ids changed" (Trigger);
-//   - what that meant for one partition, such as an unclean election (ReasonFor).
+//   - what happened in the cluster, such as "broker 1 left";
+//   - how the controller learned of it, such as "children of /brokers/ids changed";
+//   - what that meant for one partition, such as an unclean election.
 //
-// Event.Because joins the first two.
+// Each output takes the parts that suit it. The dashboard shows the first (Reason), and dev the first
+// and the third (ReasonFor). The timeline commands join the first two (Event.Because), and the steps
+// of a rehearsal show the second (BriefTrigger).
 
 // Prefixes of the cause of one partition's change.
 const (
@@ -60,17 +62,25 @@ func (e *Event) ReasonFor(d *controller.Decision) string {
 		reason = reassignmentPrefix + reason
 	case e.Name == events.LeaderAndISRResponse{}.Name() && d.Before.Leader != kafka.NoLeader:
 		// Only KAFKA_STORAGE_ERROR in this answer makes the controller change a partition.
-		failed := []kafka.BrokerID{d.Before.Leader}
-		if d.After.Leader == d.Before.Leader {
-			failed = kafka.Without(d.Before.ISR, d.After.ISR)
-		}
-		reason = "the log directory of " + BrokersText(failed) + " failed"
+		reason = "the log directory of " + BrokersText(displaced(d)) + " failed"
+	case e.Name == events.ControlledShutdown{}.Name():
+		reason = cmp.Or(brokersDid(displaced(d), shuttingDown), reason)
 	}
 	if d.Unclean {
 		return uncleanPrefix + reason
 	}
 	return reason
 }
+
+// displaced returns the leader that a decision replaces, or else the brokers that it takes out of the ISR.
+func displaced(d *controller.Decision) []kafka.BrokerID {
+	if d.After.Leader != d.Before.Leader {
+		return []kafka.BrokerID{d.Before.Leader}
+	}
+	return kafka.Without(d.Before.ISR, d.After.ISR)
+}
+
+const shuttingDown = "is shutting down"
 
 // theCluster follows "left" and "joined" where no znode is named, because a broker leaves and joins ISRs, too.
 const theCluster = " the cluster"
@@ -82,7 +92,7 @@ func (e *Event) whatHappened(place string) string {
 	case e.isPeriodic():
 		return byName[e.Name].words
 	case e.Name == events.ControlledShutdown{}.Name() && len(e.Brokers) > 0:
-		return fmt.Sprintf("broker %d is shutting down", e.Brokers[0])
+		return brokersDid(e.Brokers[:1], shuttingDown)
 	case e.Name != events.BrokerChange{}.Name() && !e.TookOver:
 		return ""
 	}
