@@ -108,6 +108,9 @@ func (v *session) electUnclean(ctx context.Context, e clusteradmin.Election) err
 	}
 	defer client.Close()
 	results, err := clusteradmin.ByRequest{Client: clusteradmin.Client{Client: client}, Timeout: callTimeout}.Elect(ctx, e.OnlyNeeded())
+	if code, answered := errors.AsType[kafka.ErrorCode](err); answered {
+		return fmt.Errorf("the controller refused the election: %w", code)
+	}
 	if err != nil {
 		return fmt.Errorf("ask the controller for the election: %w; at least one broker must be up", err)
 	}

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
@@ -128,6 +129,21 @@ func TestCloseEndsCallsToAClusterThatNeverRuns(t *testing.T) {
 		l.Close()
 		if err := <-failed; !errors.Is(err, context.Canceled) {
 			t.Errorf("the call ended with %v", err)
+		}
+	})
+}
+
+func TestTopicsNeedALiveBroker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "2.6", time.Second)
+		r.do("create-topic", "topic=orders&partitions=1")
+		for _, id := range r.in.BrokerIDs() {
+			must(r.in.Fault(t.Context(), brokers.FaultRequest{Broker: id, Op: "kill"}))
+		}
+		for action, query := range map[string]string{"create-topic": "topic=new&partitions=1", "grow-topic": "topic=orders&partitions=2"} {
+			if _, err := r.Plan(t.Context(), action, must(url.ParseQuery(query))); err == nil || !strings.Contains(err.Error(), "all brokers are down") {
+				t.Errorf("%s: %v", action, err)
+			}
 		}
 	})
 }

@@ -26,13 +26,19 @@ const (
 
 var errNoDeletion = errors.New("this cluster deletes no topics; start dev without delete.topic.enable=false")
 
-func (v *session) planCreate(ctx context.Context, f *form) (*Plan, error) {
+// liveBrokers fails if there is none, since new replicas need one.
+func (v *session) liveBrokers(ctx context.Context) ([]kafka.Broker, error) {
 	live, _, err := adminzk.Brokers(ctx, v.z)
+	if err == nil && len(live) == 0 {
+		err = errors.New("all brokers are down; restart one first")
+	}
+	return live, err
+}
+
+func (v *session) planCreate(ctx context.Context, f *form) (*Plan, error) {
+	live, err := v.liveBrokers(ctx)
 	if err != nil {
 		return nil, err
-	}
-	if len(live) == 0 {
-		return nil, errors.New("all brokers are down; restart one first")
 	}
 	name, partitions := f.topic(), f.number("partitions", 1, maxPartitions)
 	replication := f.numberOr("replication", 1, len(v.BrokerIDs()), min(3, len(live)))
@@ -110,6 +116,9 @@ func (v *session) planGrow(ctx context.Context, f *form) (*Plan, error) {
 	}
 	if f.err != nil {
 		return nil, f.err
+	}
+	if _, err := v.liveBrokers(ctx); err != nil {
+		return nil, err
 	}
 	return &Plan{
 		Title:    fmt.Sprintf("Grow %s from %d to %d partitions", name, had, count),
