@@ -95,7 +95,7 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 		return nil, err
 	}
 	c.ends = append(c.ends, c.o.access.close)
-	c.changes = newConfigWatch()
+	c.configWatch = newConfigWatch()
 	c.advertised = bound.advertised
 	if o.Preflight {
 		c.preflight = newPreflight(&c.controllerNode)
@@ -160,22 +160,22 @@ type controllerNode struct {
 	commands      chan func(context.Context) // from that broker; nil for a standalone controller
 	down          bool                       // taken out of the election by a command
 
-	advertised []kafka.Endpoint
-	queue      *controller.Queue
-	controller *controller.Controller
-	dispatcher *brokerChannels
-	preflight  *preflight // nil unless ControllerOptions asks for it
-	session    atomic.Pointer[zkstore.Session]
-	timers     timers
-	producers  *brokerport.ProducerIDs
-	quotas     *throttling.Meters                             // of its listeners, or of its broker; may be nil
-	changes    *configWatch                                   // nil in a broker, which follows the quotas itself
-	observed   func(event string, waited, took time.Duration) // called after every event; set before control runs
-	decisions  *timeline.Observer                             // optional; set by assemble
-	inCharge   atomic.Bool                                    // after the last event
-	waiters    waiters
-	resigned   atomic.Pointer[controller.Gauges] // as of the end of its last term; nil before
-	tasks      sync.WaitGroup                    // background goroutines
+	advertised  []kafka.Endpoint
+	queue       *controller.Queue
+	controller  *controller.Controller
+	dispatcher  *brokerChannels
+	preflight   *preflight // nil unless ControllerOptions asks for it
+	session     atomic.Pointer[zkstore.Session]
+	timers      timers
+	producers   *brokerport.ProducerIDs
+	quotas      *throttling.Meters                             // of its listeners, or of its broker; may be nil
+	configWatch *configWatch                                   // nil in a broker, which follows the quotas itself
+	observed    func(event string, waited, took time.Duration) // called after every event; set before control runs
+	decisions   *timeline.Observer                             // optional; set by assemble
+	inCharge    atomic.Bool                                    // after the last event
+	waiters     waiters
+	resigned    atomic.Pointer[controller.Gauges] // as of the end of its last term; nil before
+	tasks       sync.WaitGroup                    // background goroutines
 
 	mu   sync.Mutex
 	past zkstore.Stats // totals of previous sessions

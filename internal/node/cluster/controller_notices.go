@@ -12,7 +12,7 @@ import (
 // It runs on the session's goroutine. A candidate gets its notifications through its broker's
 // session (candidate.notice).
 func (p *controllerNode) notice(n zkpaths.Notice) {
-	p.changes.notice(n) // the ports follow quotas outside the loop
+	p.configWatch.notice(n) // the ports follow quotas outside the loop
 	if ev, ok := listeners.Event(n); ok {
 		p.putNotice(ev, n)
 	}

@@ -96,14 +96,14 @@ func (p *controllerNode) watchQuotas(ctx context.Context) (stop func()) {
 	task.Go(func() {
 		for ctx.Err() == nil {
 			s := p.session.Load()
-			if err := q.poll(ctx, p.changes, s, nil); err != nil {
+			if err := q.poll(ctx, p.configWatch, s, nil); err != nil {
 				p.log.WithError(err).Debug("cannot read changes of quotas")
 				ctxtime.Sleep(ctx, configRetry)
 				continue
 			}
 			select {
 			case <-ctx.Done():
-			case <-p.changes.fired:
+			case <-p.configWatch.fired:
 			case <-s.Expired():
 			}
 		}

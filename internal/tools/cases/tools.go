@@ -18,13 +18,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// toolCall is an admin command in a case, with its arguments.
+// toolCall has the arguments of an admin command in a case.
 type toolCall struct {
-	Cmd, Topic, Plan, Connect string
-	Assignment                map[int32][]kafka.BrokerID
-	Cancel                    []kafka.TopicPartition
-	StopBroker                *kafka.BrokerID
-	Throttle                  int64 // bytes a second; 0 is none
+	Plan, Connect string
+	Cancel        []kafka.TopicPartition
+	StopBroker    *kafka.BrokerID
+	Throttle      int64 // bytes a second; 0 is none
 
 	// For "generate": the topics to move (nil is all), and the brokers to move them to.
 	Topics      []string
@@ -65,7 +64,7 @@ func toolStep(p *player, s *Step) error {
 }
 
 func (p *player) runTool(s *Step, tool func(toolCall) (toolAnswer, error)) error {
-	call := toolCall{Cmd: s.Cmd, Topic: s.Topic, Plan: s.Plan, Connect: s.Connect, Assignment: s.assignment()}
+	call := toolCall{Plan: s.Plan, Connect: s.Connect}
 	call.Topics, call.Brokers, call.IgnoreRacks = s.Topics, brokerIDs(s.Brokers), s.RackAware != nil && !*s.RackAware
 	call.StopBroker, call.Throttle = (*kafka.BrokerID)(s.StopBroker), s.Throttle
 	if g := s.GeneratePlan; g != nil {
