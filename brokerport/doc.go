@@ -30,10 +30,13 @@
 //  2. Write the handler, a method of Listener. Wrap it in quick if it answers at once,
 //     in slow if it waits for ZooKeeper, and in called if the Node replies later.
 //  3. If it needs the state of replicas, add an event with an apply method to package
-//     brokers and a method that posts it to brokers/node_calls.go; LogDirs is the shortest
-//     example. The interface Node must not grow, so reach that method through a type
-//     assertion to a small interface.
+//     brokers and a method that posts it to brokers/node_calls.go. The interface Node must
+//     not grow, so reach that method through a small interface, as logMover in logdirs.go does.
+//  4. Say which ACLs it needs, with a row in internal/admin/access/table.go and one in needs in
+//     authorize_table_test.go. Every request passes that table before its handler, and one without
+//     a row closes the connection. TestEveryServedRequestIsAuthorized checks both.
 //
 // A request that only the controller can answer is instead a row of allAPIs in
-// endpoint/table.go with controller set. Every broker then offers it.
+// endpoint/table.go with controller set. Every broker then offers it. A request for leaders or
+// coordinators also needs a row in endpoint/notleader.go, where a dedicated controller refuses it.
 package brokerport

@@ -10,10 +10,10 @@
 // current run of the process.
 //
 // Followers' fetches determine the ISR, the high watermark and acknowledgements. A
-// leader writes ISR changes to ZooKeeper (profiles A and B) or sends them to the
-// controller (profile C). It writes a state znode only under its last known version,
+// leader writes ISR changes to ZooKeeper ([ProfileA], [ProfileB]) or sends them to the
+// controller ([ProfileC]). It writes a state znode only under its last known version,
 // is in every ISR that it proposes, and never moves the high watermark past a member
-// of the maximal ISR. A crash loses what a real broker would lose.
+// of the maximal ISR.
 //
 // Without Options.Logs a broker accepts no records. Its followers still fetch, and
 // stay in the ISR for as long as they do (replica_norecords.go).
@@ -42,7 +42,9 @@
 //
 // A Broker's fields are divided by how long they last (broker_state.go): setup is fixed,
 // storage has the logs, lifetime survives a restart, and process is replaced whenever
-// the broker crashes or stops. A new field belongs in process unless it must survive.
+// the broker crashes or stops. A crash also empties the metadata cache. Logs in memory
+// survive it, and logs on disk are opened again. A new field belongs in process unless it
+// must survive.
 //
 // # Files
 //

@@ -85,6 +85,7 @@ func (e Produce) apply(b *Broker, now time.Time) {
 		}
 		d.open++
 		results[i].Error = kafka.RequestTimedOut // until it is settled
+		// When a follower's fetch lets advanceWatermark pass this offset, completeProduces replies.
 		p.await(produceWait{d, i, info.LastOffset + 1})
 	}
 	if d == nil {

@@ -10,9 +10,10 @@
 //  2. Write its handler in package controller, and add it to the table in controller/handlers.go.
 //  3. Queue it. Requests are queued by package endpoint. For a watch, name the znode in package zkpaths,
 //     and add a row to listeners.Paths and to listeners/testdata/watched.txt.
-//  4. The handler's read sets the watch, so make that read once in Controller.failover.
+//  4. For a watch, also make the handler's read once in Controller.failover, because the read sets the watch.
 //  5. Say what it means to users in internal/inspect/timeline/eventnames.go.
 //
 // TestEveryEvent in package controller finds the new type by itself, and fails if step 1 or 2 is incomplete.
-// TestFailoverSetsEveryWatch fails without step 4.
+// TestFailoverSetsEveryWatch fails without step 4. If the controller now reads or writes differently,
+// TestRevisionIsCurrent in internal/inspect/eventlog fails, and says how to record its new behavior.
 package events

@@ -38,7 +38,7 @@ func (s stopAfter) Run() int {
 }
 
 // TestScripts runs the commands as a shell would. Scripts under zookeeper/ get a
-// chroot of their own on a real ZooKeeper.
+// chroot of their own on the shared ZooKeeper: the embedded one, or Apache's with TEST_ZOOKEEPER=apache.
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{Dir: "testdata/script", Cmds: commands})
 }

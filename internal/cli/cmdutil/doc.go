@@ -4,7 +4,7 @@
 // A command reaches a cluster in one of three ways:
 //
 //   - [SourceFlags] if it only reads znodes, from ZooKeeper or a snapshot, as doctor does;
-//   - [TargetFlags] if it also works through brokers, as "topics list" does;
+//   - [TargetFlags] with [Target.ForReading] if it can also read through brokers, as "topics list" does;
 //   - [MutationFlags] if it changes the cluster. That adds --dry-run, --yes and the prompt.
 //
 // Data goes to standard output through [PrintData], which honors [FormatFlag]. Logs, notes and prompts

@@ -14,8 +14,8 @@ import (
 // runners signal a process and then its group.
 const duplicateWindow = 500 * time.Millisecond
 
-// SignalRouter forwards signals to the channel last sent on subscribers. Until there is one, it calls
-// first for the first signal and more for later ones.
+// SignalRouter forwards signals to the channel last sent on Subscribers. Until there is one, it calls
+// First for the first signal and More for later ones.
 type SignalRouter struct {
 	Subscribers chan chan<- os.Signal
 	First       func(os.Signal)

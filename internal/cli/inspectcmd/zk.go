@@ -54,7 +54,7 @@ func (z *zkTool) verbs() []*cobra.Command {
 	return verbs
 }
 
-// ConnectFlags adds the flags that select a tree, unless the shell has selected one.
+// connectFlags adds the flags that select a tree, unless the shell has selected one.
 func (z *zkTool) connectFlags(cmd *cobra.Command, snapshot bool) {
 	if z.shell != nil {
 		return

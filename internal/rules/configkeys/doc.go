@@ -7,9 +7,10 @@
 //
 //  1. Add a row to table.go, or find it there if it is one of Kafka's keys. Name the parts
 //     that act on it; until then users are warned that it has no effect.
-//  2. Read the value. A broker's key needs the trait Listed and is read from
-//     brokerport.Settings. Any other key gets a field in config.Config and a row in
-//     config/table.go, and its command passes the field on.
+//  2. Read the value. A key that a broker's port or logs use needs the trait Listed and is read
+//     from brokerport.Settings. Any other key gets a field in config.Config and a row in
+//     config/table.go, and its command passes the field on. Follow replica.lag.time.max.ms for a
+//     key that becomes one of brokers.Options; DescribeConfigs gets those from settingsInForce.
 //  3. Run "go test ./internal/rules/configkeys -rewrite" to update docs/configuration.md.
 //
 // TestKeysThatBrokersReadHaveParts, or TestTableSaysWhoActsOnAKey in internal/cli/servecmd, fails

@@ -25,6 +25,8 @@ type Admin interface {
 
 // Reader is the part of Admin that changes nothing.
 type Reader interface {
+	// Brokers returns the live brokers by id. By znode it leaves out unreadable registrations, which
+	// Status reports. By request it includes a dedicated controller, since metadata lists that as a broker.
 	Brokers(ctx context.Context) ([]reassign.BrokerRack, error)
 	// ListTopics returns all topics by name; only Name and Deleting are sure to be set.
 	ListTopics(ctx context.Context) ([]Topic, error)

@@ -253,7 +253,7 @@ func (r *Rollout) release(ctx context.Context, moves []zkpaths.Reassignment) err
 	return nil
 }
 
-// CheckHealth fails with the kind Partial if a broker is gone or a partition is offline
+// checkHealth fails with the kind Partial if a broker is gone or a partition is offline
 // or under its minimum ISR. Those that are still to move may be under it, since the
 // plan may be what repairs them.
 func (r *Rollout) checkHealth(ctx context.Context, admin Admin, rest []zkpaths.Reassignment) error {

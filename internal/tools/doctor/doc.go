@@ -4,8 +4,11 @@
 // [Check] reads the cluster and runs a check (check.go). A check gathers the facts
 // that rules share (facts.go), reads the few details that they need beyond those
 // (read.go), and applies each rule of the table in rules.go. A rule adds findings.
+// reviewRemedies (caution.go) then adjusts their remedies to the findings as a whole.
 // If there are warnings or errors, a second check follows after a pause, and only
-// what both found is reported.
+// what both found is reported; errors that only the second saw get a third check.
+// The command (internal/cli/inspectcmd/doctor.go) prints the result with
+// [Report.Print], which leaves the layout of a finding to package report.
 //
 // A rule must not conclude anything from a node that could not be read: an
 // unreadable /brokers/ids does not mean that all brokers are down.

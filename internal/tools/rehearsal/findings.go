@@ -81,7 +81,7 @@ func (r *rehearsal) reportProblems() {
 	}
 }
 
-// reportHidden reports the unreadable directories that a survey does not read.
+// reportHidden reports the unreadable directories that zkmeta.Read does not read.
 // A copy lacks their children, which would pass for missing.
 func (r *rehearsal) reportHidden() {
 	dirs := []string{zkpaths.Admin, zkpaths.Brokers, zkpaths.Config}
