@@ -151,7 +151,7 @@ func runDev(t *testing.T, args ...string) (lines *bufio.Scanner, end func() erro
 		w.Close()
 	}()
 	return bufio.NewScanner(r), func() error {
-		cancel(cmdutil.Interruption{syscall.SIGINT})
+		cancel(cmdutil.Interruption{Signal: syscall.SIGINT})
 		go io.Copy(io.Discard, r)
 		return <-done
 	}
@@ -181,7 +181,7 @@ func printedCommandsWork(t *testing.T, brokers string) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		out := &watchedWriter{seen: func(text string) {
 			if strings.Contains(line, "--watch") && strings.Contains(text, "BROKER") {
-				cancel(cmdutil.Interruption{syscall.SIGINT})
+				cancel(cmdutil.Interruption{Signal: syscall.SIGINT})
 			}
 		}}
 		if err := run(ctx, strings.Fields(line), out); err != nil {

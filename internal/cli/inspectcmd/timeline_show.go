@@ -128,7 +128,7 @@ func (s *timelineShow) printMore(w io.Writer, found []timeline.Event) (err error
 	}
 	for i := 0; i < len(found) && err == nil; i++ {
 		if *s.format == "json" {
-			err = json.NewEncoder(cmdutil.EscapedJSON{w}).Encode(found[i])
+			err = json.NewEncoder(cmdutil.EscapedJSON{Writer: w}).Encode(found[i])
 		} else {
 			err = cmdutil.PrintData(w, *s.format, found[i:i+1], nil, nil) // the items form one YAML list
 		}
