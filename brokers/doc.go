@@ -42,9 +42,9 @@
 //
 // A Broker's fields are divided by how long they last (broker_state.go): setup is fixed,
 // storage has the logs, lifetime survives a restart, and process is replaced whenever
-// the broker crashes or stops. A crash also empties the metadata cache. Logs in memory
-// survive it, and logs on disk are opened again. A new field belongs in process unless it
-// must survive.
+// the broker crashes or stops. An injected crash also empties the metadata
+// cache, but loses no records: logs in memory stay, and logs on disk are opened again.
+// A new field belongs in process unless it must survive.
 //
 // # Files
 //

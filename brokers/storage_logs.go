@@ -335,7 +335,7 @@ func (b *Broker) releaseLogs() {
 	for _, st := range b.disk {
 		st.opened, st.dirty = false, false
 		if len(b.logDirs()) > 0 && st.log != nil {
-			// What is not on disk now is cut off when the log is opened again.
+			// If this cannot write everything, the rest is cut off when the log is opened again.
 			_ = st.log.Close()
 		}
 	}

@@ -5,7 +5,8 @@
 //
 // # How to add an event
 //
-//  1. Declare the type here, with the methods of [Event] and of either [Retryable] or [Request].
+//  1. Declare the type here, with the methods of [Event] and of [Retryable] or [Request]. One that is
+//     neither, such as a response, goes into notRetried in controller/handlers_test.go.
 //     If it has fields, implement [Detailed] too. The kinds are Kafka's, so choose the closest [Kind].
 //  2. Write its handler in package controller, and add it to the table in controller/handlers.go.
 //  3. Queue it. Requests are queued by package endpoint. For a watch, name the znode in package zkpaths,

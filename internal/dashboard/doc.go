@@ -3,6 +3,7 @@
 //
 // A [Source] has the znodes, decoded, and a timeline.Ring has the events. Package overview turns the one into the
 // health line and the partition map, and package history the other into sentences. This package adds HTTP.
+// Reading and changing a cluster, and the wording of causes, belong in inspect and tools, where commands share them.
 //
 // Every page is rendered here and is complete without a script. The script in web/static listens to the stream,
 // fetches its own page again when something has changed, and patches the differences in. There is thus one way to

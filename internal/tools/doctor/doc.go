@@ -5,8 +5,8 @@
 // that rules share (facts.go), reads the few details that they need beyond those
 // (read.go), and applies each rule of the table in rules.go. A rule adds findings.
 // reviewRemedies (caution.go) then adjusts their remedies to the findings as a whole.
-// If there are warnings or errors, a second check follows after a pause, and only
-// what both found is reported; errors that only the second saw get a third check.
+// If there are warnings or errors and Options.Wait is set, a second check follows, and
+// only what both found is reported; errors that only the second saw get a third check.
 // The command (internal/cli/inspectcmd/doctor.go) prints the result with
 // [Report.Print], which leaves the layout of a finding to package report.
 //
