@@ -107,7 +107,7 @@ func (v *session) electUnclean(ctx context.Context, e clusteradmin.Election) err
 		return err
 	}
 	defer client.Close()
-	results, err := clusteradmin.ByRequest{Client: clusteradmin.Client{Client: client}, Timeout: callTimeout}.Elect(ctx, e.OnlyNeeded())
+	results, err := clusteradmin.ByRequest{Client: clusteradmin.Client{Client: client}, Timeout: callTimeout}.ElectNeeded(ctx, e)
 	if code, answered := errors.AsType[kafka.ErrorCode](err); answered {
 		return fmt.Errorf("the controller refused the election: %w", code)
 	}

@@ -128,6 +128,16 @@ func (a ByRequest) Elect(ctx context.Context, e Election) ([]Result, error) {
 	return results, nil
 }
 
+// ElectNeeded is like Elect, but only for the partitions that were predicted to need it. With Elect,
+// a request for all partitions also affects those that have lost their leader since.
+func (a ByRequest) ElectNeeded(ctx context.Context, e Election) ([]Result, error) {
+	if len(e.Needed) == 0 {
+		return nil, nil // a request without partitions would be for all of them
+	}
+	e.named = e.Needed
+	return a.Elect(ctx, e)
+}
+
 func (a ByRequest) electionRequest(e Election) *kmsg.ElectLeadersRequest {
 	req := kmsg.NewPtrElectLeadersRequest()
 	// Kafka can miss that the leaders have changed, and then reports success only when this time

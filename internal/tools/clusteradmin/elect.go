@@ -22,13 +22,6 @@ type Election struct {
 	expected []Result
 }
 
-// OnlyNeeded limits a request to the partitions that were predicted to need it. Otherwise a request
-// for all partitions also affects those that have lost their leader since.
-func (e Election) OnlyNeeded() Election {
-	e.named = e.Needed
-	return e
-}
-
 // PrepareElection returns the change that elects leaders for tps, or for all partitions if tps is nil.
 func PrepareElection(ctx context.Context, admin Admin, unclean bool, tps []kafka.TopicPartition) (Change, error) {
 	kind := "preferred"
