@@ -58,7 +58,7 @@ that would keep a broker from starting.`,
 	return group
 }
 
-// loadConfigFor reads the configuration of a command made of the given parts. It refuses
+// loadConfigFor reads the configuration of a server made of the given parts. It refuses
 // the keys that they must not ignore, and warns once about those that they do ignore.
 func loadConfigFor(cmd *cobra.Command, parts configkeys.Parts) (*config.Config, *logrus.Logger, error) {
 	return loadConfigWith(cmd, parts, nodeSecurity)
@@ -77,16 +77,14 @@ func loadConfigWith(cmd *cobra.Command, parts configkeys.Parts, securityOf func(
 		return nil, nil, err
 	}
 	ignored := cmdutil.IgnoredKeys(c, parts)
-	if parts&(configkeys.Run|configkeys.Brokers) != 0 {
-		security, err := securityOf(c, parts)
-		if err != nil {
-			return nil, nil, err
-		}
-		for _, warning := range security.Warnings {
-			log.Warn(warning)
-		}
-		ignored = append(slices.DeleteFunc(ignored, func(name string) bool { return slices.Contains(security.Unused, name) }), security.Unused...)
+	security, err := securityOf(c, parts)
+	if err != nil {
+		return nil, nil, err
 	}
+	for _, warning := range security.Warnings {
+		log.Warn(warning)
+	}
+	ignored = append(slices.DeleteFunc(ignored, func(name string) bool { return slices.Contains(security.Unused, name) }), security.Unused...)
 	cmdutil.WarnOfIgnored(cmd, c, log, ignored)
 	if parts&configkeys.ZooKeeperClient != 0 && !cmd.Flags().Changed(cmdutil.ZKTLSFlag) {
 		cmdutil.WarnOfZooKeeperTLS(c, log)
