@@ -7,8 +7,16 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
+
+// answerRules apply only if the brokers are asked.
+var answerRules = []rule{
+	{"broker-unreachable", report.Error, findBrokerUnreachable, "no endpoint accepts connections (--probe)", "check the process and its network"},
+	{"broker-login-fails", report.Error, findBrokerLoginFails, "TLS or SASL fails (--probe)", "check --command-config and the listener"},
+	{"broker-without-metadata", report.Error, findBrokerWithoutMetadata, "it may refuse the controller (--probe)", "give the controller ClusterAction"},
+}
 
 // loginTimeout covers TLS, SASL and one request.
 const loginTimeout = 10 * time.Second

@@ -64,10 +64,8 @@ var sections = []struct {
 		{"duplicate-endpoint", report.Error, findDuplicateEndpoint, "two brokers advertise one address", "correct `advertised.listeners`"},
 		{"rack-missing", report.Warning, findRackMissing, "only some brokers have a rack", "set `broker.rack`"},
 		{"incompatible-features", report.Warning, findIncompatibleFeatures, "a broker lacks a finalized feature", "upgrade it"},
-		{"broker-unreachable", report.Error, findBrokerUnreachable, "no endpoint accepts connections (--probe)", "check the process and its network"},
-		{"broker-login-fails", report.Error, findBrokerLoginFails, "TLS or SASL fails (--probe)", "check --command-config and the listener"},
-		{"broker-without-metadata", report.Error, findBrokerWithoutMetadata, "it may refuse the controller (--probe)", "give the controller ClusterAction"},
 	}},
+	{"What the brokers answer", answerRules},
 	{"Topics", []rule{
 		{"partition-0-missing", report.Error, findPartitionZeroMissing, "a topic has no partition 0", "add it; new election"},
 		{"partition-gap", report.Error, findPartitionGap, "partition numbers are not consecutive", "add the missing ones; new election"},
