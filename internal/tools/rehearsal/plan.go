@@ -93,12 +93,10 @@ func (r *rehearsal) checkEntries(entries []zkpaths.Reassignment) {
 
 // checkPlacement warns of targets that are valid but probably not intended.
 func (r *rehearsal) checkPlacement(started []events.ReassignmentRow) {
+	r.checkRacks(started)
 	seen := map[string]bool{}
 	for _, row := range started {
 		tp := row.Partition
-		if rack := r.onlyRack(row.Target); rack != "" && r.onlyRack(r.partition(tp).before.Original()) == "" && len(r.partition(tp).before.Original()) > 1 {
-			r.warn("one-rack", tp.String(), fmt.Sprintf("all replicas would be in rack %q", rack), "")
-		}
 		if seen[tp.Topic] {
 			continue
 		}
@@ -112,18 +110,6 @@ func (r *rehearsal) checkPlacement(started []events.ReassignmentRow) {
 			r.warn("mixed-replication-factor", tp.Topic, fmt.Sprintf("its partitions would have %d to %d replicas", least, most), "")
 		}
 	}
-}
-
-// onlyRack returns the rack that all the brokers are known to be in, or "".
-func (r *rehearsal) onlyRack(ids []kafka.BrokerID) (rack string) {
-	for i, id := range ids {
-		b, _ := r.state().Broker(id)
-		if i > 0 && b.Rack != rack {
-			return ""
-		}
-		rack = b.Rack
-	}
-	return rack
 }
 
 // estimateCopy adds up what the new replicas fetch from the present leaders.
