@@ -53,9 +53,16 @@ func PrintFindings(w io.Writer, findings []Finding, style Style) error {
 	return err
 }
 
-// PrintSummary writes the last line of a report. read says what was read, such as
-// "4 topics, 6 partitions, 3 brokers".
+// PrintSummary writes the last lines of a report: what was not checked, and the totals.
+// read says what was read, such as "4 topics, 6 partitions, 3 brokers".
 func PrintSummary(w io.Writer, h *Header, read string, took time.Duration) error {
+	var gaps strings.Builder
+	for _, g := range h.NotChecked {
+		if g.How != "" {
+			g.What += "; " + g.How
+		}
+		gaps.WriteString(Wrap("not checked: ", "  ", g.What))
+	}
 	n := map[Severity]int{}
 	for _, f := range h.Findings {
 		n[f.Severity]++
@@ -67,7 +74,7 @@ func PrintSummary(w io.Writer, h *Header, read string, took time.Duration) error
 	if h.Ignored > 0 {
 		totals += fmt.Sprintf(", %d ignored", h.Ignored)
 	}
-	_, err := io.WriteString(w, Wrap("", "", fmt.Sprintf("%s; %s in %.1f s; %s", totals, read, took.Seconds(), h.Exit)))
+	_, err := io.WriteString(w, gaps.String()+Wrap("", "", fmt.Sprintf("%s; %s in %.1f s; %s", totals, read, took.Seconds(), h.Exit)))
 	return err
 }
 

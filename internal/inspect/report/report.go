@@ -22,6 +22,13 @@ type Header struct {
 	Controller *Controller `json:"controller"` // nil if there is none
 	Findings   []Finding   `json:"findings"`
 	Ignored    int         `json:"ignored"`
+	NotChecked []Gap       `json:"not_checked,omitempty"`
+}
+
+// Gap is something that a verdict does not cover.
+type Gap struct {
+	What string `json:"what"`          // such as "the brokers' log directories"
+	How  string `json:"how,omitempty"` // such as "add --probe"
 }
 
 // Source says where a tree was read.

@@ -31,6 +31,7 @@ func TestPrint(t *testing.T) {
 	command := Command(strings.Fields(strings.Repeat("argument ", 15))...)
 	f.Remedy = []Remedy{{If: "it exists", Do: "start it"}, {If: "it does not", Run: command}}
 	h := Header{Exit: Findings, Ignored: 2, Findings: []Finding{f, NewFinding("minor", Info, "text", "t")}}
+	h.NotChecked = []Gap{{What: "the disks", How: "add --probe"}, {What: "the clients"}}
 	var out strings.Builder
 	_ = PrintFindings(&out, h.Findings, Style{})
 	_ = PrintSummary(&out, &h, "4 topics", 100*time.Millisecond)
@@ -40,6 +41,8 @@ func TestPrint(t *testing.T) {
          - if it does not:
              ` + command + `
 
+not checked: the disks; add --probe
+not checked: the clients
 1 error, 0 warnings, 1 info, 2 ignored; 4 topics in 0.1 s; findings
 `
 	if out.String() != want {
