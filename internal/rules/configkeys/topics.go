@@ -29,6 +29,9 @@ var topicKeysSince = map[string]kafka.ProtocolVersion{
 	"remote.log.delete.on.disable":            {Major: 3, Minor: 9},
 }
 
+// TopicKeySince returns the release that introduced a topic key, or zero if all have it.
+func TopicKeySince(name string) kafka.ProtocolVersion { return topicKeysSince[name] }
+
 // ownTopicKeys are those that topics do not inherit.
 var ownTopicKeys = []string{"follower.replication.throttled.replicas", "leader.replication.throttled.replicas",
 	"remote.log.copy.disable", "remote.log.delete.on.disable", "remote.storage.enable"}
