@@ -74,13 +74,16 @@ func findACLUnknownType(l *look) {
 }
 
 const (
-	keyAuthorizer      = "authorizer.class.name"
-	keySuperUsers      = "super.users"
-	standardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+	keyAuthorizer    = "authorizer.class.name"
+	keySuperUsers    = "super.users"
+	keyAllowEveryone = "allow.everyone.if.no.acl.found"
 )
 
+// StandardAuthorizer is the class that replaces AclAuthorizer in KRaft mode.
+const StandardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+
 func findAuthorizer(l *look) {
-	const use = "set " + keyAuthorizer + "=" + standardAuthorizer + ", and super.users and allow.everyone.if.no.acl.found as on the brokers"
+	const use = "set " + keyAuthorizer + "=" + StandardAuthorizer + ", and super.users and allow.everyone.if.no.acl.found as on the brokers"
 	secured := where(l.files(Broker, keyAuthorizer, keySuperUsers), func(f *File) bool { return f.get(keyAuthorizer) != "" })
 	for _, f := range l.kraftFiles(keyAuthorizer, keySuperUsers) {
 		switch class := f.get(keyAuthorizer); {

@@ -67,7 +67,7 @@ func findGeneratedID(l *look) {
 	const generation, reserved = "broker.id.generation.enable", "reserved.broker.max.id"
 	l.addFaults(l.files(Broker, keyBrokerID, keyNodeID, generation, reserved), func(f *File) (string, string) {
 		limit, _ := parseID(cmp.Or(f.get(reserved), "1000"))
-		switch id, ok := f.id(); {
+		switch id, ok := f.ID(); {
 		case !ok:
 			return "broker.id is not set to an id; in migration mode " + failsToStart,
 				"copy broker.id from meta.properties in the broker's log directory, and set " + generation + "=false"

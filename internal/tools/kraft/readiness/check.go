@@ -31,6 +31,7 @@ type Report struct {
 	Phase      phase.Phase `json:"phase,omitempty"`
 	Files      []Server    `json:"files"`
 	NotChecked []Omission  `json:"not_checked"`
+	Progress
 
 	read string // how much, for the summary
 }
@@ -88,15 +89,25 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 	return r, nil
 }
 
+// CheckFiles returns the findings about a set of files that need no cluster.
+func CheckFiles(ctx context.Context, files ...*File) ([]report.Finding, error) {
+	l, err := lookAt(ctx, new(zkmeta.Tree), Options{Files: files}, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(l.findings, func(f report.Finding) bool { return !slices.Contains(paths(files), f.About) }), nil
+}
+
 func (l *look) report() *Report {
 	r := &Report{Header: report.NewHeader("kraft-check", l.c), Phase: l.phase, Files: []Server{}, NotChecked: append([]Omission{}, l.omissions...)}
 	for _, f := range l.Files {
 		s := Server{Path: f.Path, Role: f.Role()}
-		if id, ok := f.id(); ok {
+		if id, ok := f.ID(); ok {
 			s.ID = &id
 		}
 		r.Files = append(r.Files, s)
 	}
+	r.Progress = l.progress()
 	illness := l.illness()
 	r.Source, r.Complete, r.Ignored = l.Source.At(l.c.Zxid), len(l.unreadable) == 0, len(l.ignored)
 	r.Findings = append(r.Findings, l.findings...)

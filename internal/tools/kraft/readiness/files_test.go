@@ -51,7 +51,7 @@ func TestFilesTogether(t *testing.T) {
 		}
 	})
 	t.Run("K-038", func(t *testing.T) {
-		secured, standard := broker(keyAuthorizer+"=com.example.Own", "super.users=User:a;User:b"), keyAuthorizer+"="+standardAuthorizer
+		secured, standard := broker(keyAuthorizer+"=com.example.Own", "super.users=User:a;User:b"), keyAuthorizer+"="+StandardAuthorizer
 		expect(t, g, withFiles(t, secured, controller(standard, "super.users=User:c; User:b; User:a")), "")
 		expect(t, g, withFiles(t, secured, controller(standard, "super.users=User:a")), "warning authorizer")
 	})
@@ -122,6 +122,14 @@ func TestReadFiles(t *testing.T) {
 		files, skipped, err := ReadFiles(strings.Fields(args)...)
 		if got := fmt.Sprint(paths(files), skipped, err); !strings.Contains(got, want) || strings.Contains(got, krafttest.Secret[:4]) {
 			t.Errorf("%s: got %s, want %s", args, got, want)
+		}
+	}
+}
+
+func TestCheckFilesNeedsNoCluster(t *testing.T) {
+	for want, text := range map[int]string{0: controller(), 1: controller(keyZooKeeper)} {
+		if found, err := CheckFiles(t.Context(), withFiles(t, broker(), text).Files...); err != nil || len(found) != want {
+			t.Errorf("got %+v, %v; want %d findings", found, err, want)
 		}
 	}
 }

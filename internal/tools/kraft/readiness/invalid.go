@@ -39,7 +39,7 @@ func findSettingInvalid(l *look) {
 
 // hasNodeID reports whether a KRaft server has a usable id. It is true for any other server.
 func (f *File) hasNodeID() bool {
-	id, ok := f.id()
+	id, ok := f.ID()
 	if voters := f.voters(); f.Role() == Controller && len(voters) > 0 {
 		return ok && slices.Contains(voters, id)
 	}

@@ -27,8 +27,8 @@ func isSecure(name string) bool {
 }
 func isProtocol(name string) bool { return name == "PLAINTEXT" || isSecure(name) }
 
-// protocol returns the security protocol of a listener, or "" if it has none.
-func (f *File) protocol(listener string) string {
+// Protocol returns the security protocol of a listener, or "" if it has none.
+func (f *File) Protocol(listener string) string {
 	for _, entry := range f.list(keyProtocols) {
 		if name, protocol, _ := strings.Cut(strings.ToUpper(entry), ":"); strings.TrimSpace(name) == listener {
 			return strings.TrimSpace(protocol)
@@ -43,6 +43,15 @@ func (f *File) protocol(listener string) string {
 		return "PLAINTEXT"
 	}
 	return ""
+}
+
+// InterBrokerListener returns the listener on which this server reaches brokers.
+func (f *File) InterBrokerListener() (name, protocol string) {
+	name = strings.ToUpper(cmp.Or(f.get(keyInterBrokerListener), f.get(keyInterBrokerProtocol), "PLAINTEXT"))
+	if f.has(keyInterBrokerListener) {
+		return name, f.Protocol(name)
+	}
+	return name, name
 }
 
 func (f *File) listenerNames() (names []string) {
@@ -61,11 +70,7 @@ func findListenerName(l *look) {
 		l.omit("no broker is registered")
 	}
 	l.addFaults(l.files(Controller, keyInterBrokerListener, keyInterBrokerProtocol, keyProtocols), func(f *File) (string, string) {
-		name := strings.ToUpper(cmp.Or(f.get(keyInterBrokerListener), f.get(keyInterBrokerProtocol), "PLAINTEXT"))
-		protocol := name
-		if f.has(keyInterBrokerListener) {
-			protocol = f.protocol(name)
-		}
+		name, protocol := f.InterBrokerListener()
 		for _, b := range l.c.Brokers {
 			if fault, remedy := endpointFault(b, name, protocol); fault != "" {
 				return fault, remedy
@@ -115,7 +120,7 @@ func findControllerListener(l *look) {
 			names = names[:1] // it ignores the others
 		}
 		for _, name := range names {
-			if name = strings.ToUpper(name); f.protocol(name) == "" && (f.Role() != Broker || !isProtocol(name)) {
+			if name = strings.ToUpper(name); f.Protocol(name) == "" && (f.Role() != Broker || !isProtocol(name)) {
 				faults = append(faults, "the listener "+shown(name)+" has no security protocol")
 				remedies = append(remedies, "list every listener in "+keyProtocols+", "+shown(name)+" included")
 			}
@@ -129,12 +134,12 @@ func findControllerListener(l *look) {
 
 // quorumProtocolFault compares the protocol of a broker's controller listener with the controllers'.
 func (l *look) quorumProtocolFault(f *File, listener string) (fault, remedy string) {
-	own := f.protocol(listener)
+	own := f.Protocol(listener)
 	if f.Role() == Controller || !isProtocol(own) {
 		return "", ""
 	}
 	for _, c := range l.files(Controller, keyProtocols) {
-		if theirs := c.protocol(listener); isProtocol(theirs) && theirs != own && slices.Contains(c.listenerNames(), listener) {
+		if theirs := c.Protocol(listener); isProtocol(theirs) && theirs != own && slices.Contains(c.listenerNames(), listener) {
 			return fmt.Sprintf("the protocol of the listener %s is %s here, but %s in %s; the broker cannot reach that controller", shown(listener), own, theirs, c.Path),
 				"give that listener the same protocol in " + keyProtocols + " of all servers"
 		}

@@ -41,7 +41,7 @@ func (l *look) localDirs(files []*File) (dirs []logDir) {
 	for _, f := range files {
 		for _, path := range append(f.logDirs(), f.list(keyMetadataDir)...) {
 			meta, err := readFile(filepath.Join(path, propfile.MetaFileName))
-			if id, ok := f.id(); err != nil || !ok || !meta.is(id) {
+			if id, ok := f.ID(); err != nil || !ok || !meta.is(id) {
 				elsewhere = append(elsewhere, f.Path)
 			} else if !slices.ContainsFunc(dirs, func(d logDir) bool { return os.SameFile(d.meta.info, meta.info) }) {
 				dirs = append(dirs, logDir{path, f, meta})

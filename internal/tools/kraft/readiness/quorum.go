@@ -20,7 +20,7 @@ func findNodeIDTaken(l *look) {
 	isBroker := func(f *File) bool { return f.Role() == Broker || f.get(keyRoles) == "broker" }
 	l.addFaults(files, func(f *File) (string, string) {
 		ids := f.voters()
-		if id, ok := f.id(); ok && f.Role() == Controller {
+		if id, ok := f.ID(); ok && f.Role() == Controller {
 			ids = append(ids, id)
 		}
 		for _, id := range ids {

@@ -78,13 +78,13 @@ func parseID(text string) (kafka.BrokerID, bool) {
 	return kafka.BrokerID(n), err == nil && n >= 0
 }
 
-// id returns node.id or its synonym broker.id.
-func (f *File) id() (kafka.BrokerID, bool) {
+// ID returns node.id or its synonym broker.id.
+func (f *File) ID() (kafka.BrokerID, bool) {
 	return parseID(cmp.Or(f.get(keyNodeID), f.get(keyBrokerID)))
 }
 
 func (f *File) is(id kafka.BrokerID) bool {
-	own, ok := f.id()
+	own, ok := f.ID()
 	return ok && own == id
 }
 
