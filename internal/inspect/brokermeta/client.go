@@ -1,0 +1,227 @@
+package brokermeta
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Client says how to reach the brokers.
+type Client struct {
+	Config    clientconfig.Config
+	Bootstrap []string      // servers that give the brokers' addresses
+	Probe     bool          // use the registered endpoints of the brokers for which they give none
+	Timeout   time.Duration // for each broker; all are asked at the same time
+}
+
+// target is a broker to ask.
+type target struct {
+	id        kafka.BrokerID
+	endpoints []endpoint
+	err       error // why it cannot be asked
+	tooOld    bool  // for ApiVersions, on which it would close the connection
+}
+
+type endpoint struct {
+	address  string
+	protocol kafka.SecurityProtocol
+}
+
+// Ask asks the brokers of the cluster that zk describes. With bootstrap servers, zk may be nil.
+func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Cluster {
+	if c == nil {
+		return nil
+	}
+	q := &inquiry{Client: c, zk: cmp.Or(zk, new(zkmeta.Cluster)), parts: parts}
+	q.clusterID = q.zk.ClusterID.Payload
+	listed, err := q.bootstrap(ctx)
+	targets := q.withPeers(nil, listed)
+	for _, b := range q.zk.Brokers {
+		if !slices.ContainsFunc(listed, func(p Peer) bool { return p.ID == b.ID }) {
+			targets = append(targets, c.registered(b))
+		}
+	}
+	result := &Cluster{Brokers: q.askEach(ctx, targets), BootstrapErr: err}
+	if b := result.informant(); b != nil && q.zk.Migration.Status == zkmeta.Present {
+		result.Brokers = append(result.Brokers, q.askEach(ctx, q.withPeers(targets, b.Peers)[len(targets):])...)
+	}
+	slices.SortFunc(result.Brokers, func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })
+	if b := result.informant(); b != nil && parts&Topics != 0 {
+		result.Topics = answer(q.topics(ctx, b.Address))
+	}
+	return result
+}
+
+// inquiry is one call of Ask.
+type inquiry struct {
+	*Client
+	zk        *zkmeta.Cluster
+	parts     Parts
+	clusterID string // that each broker must have, if known
+}
+
+// bootstrap returns the brokers that the first bootstrap server with metadata lists.
+func (q *inquiry) bootstrap(ctx context.Context) ([]Peer, error) {
+	ctx, cancel := context.WithTimeout(ctx, q.Timeout)
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer cancel()
+	answers := make(chan Broker, len(q.Bootstrap))
+	for _, address := range q.Bootstrap {
+		wg.Go(func() {
+			conn, b := q.greet(ctx, address)
+			if b.Err == nil {
+				conn.Close()
+			}
+			if b.NoMetadata {
+				b.Err = fmt.Errorf("%s: %w", address, ErrNoMetadata)
+			}
+			answers <- b
+		})
+	}
+	var err error
+	for range q.Bootstrap {
+		b := <-answers
+		if b.Err == nil {
+			cancel()
+			wg.Wait() // the others read clusterID
+			q.clusterID = cmp.Or(q.clusterID, b.ClusterID)
+			return b.Peers, nil
+		}
+		err = cmp.Or(err, b.Err)
+	}
+	return nil, err
+}
+
+// withPeers adds the peers that are not among the targets yet.
+func (c *Client) withPeers(targets []target, peers []Peer) []target {
+	for _, p := range peers {
+		if !slices.ContainsFunc(targets, func(t target) bool { return t.id == p.ID }) {
+			targets = append(targets, target{id: p.ID, endpoints: []endpoint{{p.Address, c.Config.Protocol}}})
+		}
+	}
+	return targets
+}
+
+func (c *Client) registered(b zkmeta.Broker) target {
+	switch {
+	case !c.Probe:
+		return target{id: b.ID, err: ErrNotListed}
+	case b.Status != zkmeta.Present || len(b.Payload.Endpoints) == 0:
+		return target{id: b.ID, err: errors.New("its registration gives no address")}
+	}
+	t := target{id: b.ID, tooOld: b.Payload.Version < 3}
+	for _, e := range b.Payload.Endpoints {
+		t.endpoints = append(t.endpoints, endpoint{hostPort(e.Host, e.Port), e.Protocol})
+	}
+	return t
+}
+
+func hostPort(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }
+
+// informant returns the broker whose metadata is likely to be the newest, or nil if none has any.
+func (c *Cluster) informant() *Broker {
+	usable := func(b *Broker) bool { return b != nil && b.Err == nil && !b.NoMetadata }
+	for i := range c.Brokers {
+		if b := &c.Brokers[i]; usable(b) {
+			if controller := c.Broker(b.Controller); usable(controller) {
+				return controller
+			}
+			return b
+		}
+	}
+	return nil
+}
+
+func (q *inquiry) askEach(ctx context.Context, targets []target) []Broker {
+	brokers := make([]Broker, len(targets))
+	var wg sync.WaitGroup
+	for i, t := range targets {
+		wg.Go(func() {
+			brokers[i] = q.askBroker(ctx, t)
+			brokers[i].ID = t.id
+		})
+	}
+	wg.Wait()
+	return brokers
+}
+
+// askBroker tries each listener with the client's protocol, since some may be for brokers only.
+func (q *inquiry) askBroker(ctx context.Context, t target) Broker {
+	if t.err != nil {
+		return Broker{Err: t.err}
+	}
+	ctx, cancel := context.WithTimeout(ctx, q.Timeout)
+	defer cancel()
+	addresses, err := q.reachable(ctx, t.endpoints)
+	if err == nil && t.tooOld {
+		err = ErrTooOld
+	}
+	if err != nil {
+		return Broker{Err: err}
+	}
+	var b Broker
+	for _, address := range addresses {
+		var conn connection
+		if conn, b = q.greet(ctx, address); b.Err == nil {
+			b.ID = t.id
+			b = q.askParts(ctx, conn, b)
+			conn.Close()
+		}
+		if b.Err == nil || ctx.Err() != nil {
+			break
+		}
+	}
+	return b
+}
+
+// reachable returns the addresses with the client's protocol that accept a connection. It tries
+// the other endpoints too, to tell a broker that is down from one that the client cannot use.
+func (c *Client) reachable(ctx context.Context, endpoints []endpoint) (addresses []string, _ error) {
+	errs := make([]error, len(endpoints))
+	var wg sync.WaitGroup
+	for i, e := range endpoints {
+		wg.Go(func() {
+			dialer := net.Dialer{Timeout: c.Timeout / 2}
+			conn, err := dialer.DialContext(ctx, "tcp", e.address)
+			if err == nil {
+				_ = conn.Close() // nothing was sent
+			}
+			errs[i] = err
+		})
+	}
+	wg.Wait()
+	if !slices.Contains(errs, nil) {
+		return nil, failure{ErrUnreachable, errs[0]}
+	}
+	err := fmt.Errorf("it has no %s listener", c.Config.Protocol)
+	for i, e := range endpoints {
+		switch {
+		case e.protocol != c.Config.Protocol:
+		case errs[i] == nil:
+			addresses = append(addresses, e.address)
+		default:
+			err = fmt.Errorf("its %s listener cannot be reached from here: %w", e.protocol, errs[i])
+		}
+	}
+	if len(addresses) == 0 {
+		return nil, failure{ErrNoListener, err}
+	}
+	return addresses, nil
+}
+
+// failure gives an error a kind without changing its text.
+type failure struct{ kind, err error }
+
+func (f failure) Error() string   { return f.err.Error() }
+func (f failure) Unwrap() []error { return []error{f.kind, f.err} }

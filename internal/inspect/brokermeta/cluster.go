@@ -1,0 +1,155 @@
+package brokermeta
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Parts selects what to ask for beyond a broker's release and its view of the other brokers.
+type Parts uint8
+
+const (
+	Settings Parts = 1 << iota // DescribeConfigs, from Kafka 0.11; includes the listeners
+	LogDirs                    // DescribeLogDirs, from Kafka 1.0
+	Leaders                    // ListOffsets, for the partitions that ZooKeeper says the broker leads
+	Topics                     // Metadata for all topics
+
+	All = Settings | LogDirs | Leaders | Topics
+)
+
+// The kinds of Broker.Err and Answer.Err, for errors.Is.
+var (
+	ErrUnreachable   = errors.New("no endpoint accepts a connection")
+	ErrNoAnswer      = errors.New("it does not answer")
+	ErrLogin         = errors.New("TLS or SASL fails")
+	ErrNoListener    = errors.New("it has no listener for this client")
+	ErrNotListed     = errors.New("the bootstrap server gave no address for it")
+	ErrOtherCluster  = errors.New("a broker of another cluster answers")
+	ErrOtherBroker   = errors.New("another broker answers")
+	ErrTooOld        = errors.New("its release is too old for the request")
+	ErrNotAuthorized = errors.New("not authorized")
+	ErrNoMetadata    = errors.New("it has no metadata, so it is refusing the controller or has not heard from one")
+)
+
+// Answer is one part of what was asked. The zero value means that it is not known.
+type Answer[T any] struct {
+	Value T
+	Known bool
+	Err   error // why it is not known; nil if the request was never sent
+}
+
+// Known returns an answer with the given value.
+func Known[T any](value T) Answer[T] { return Answer[T]{Value: value, Known: true} }
+
+func answer[T any](value T, err error) Answer[T] {
+	if err != nil {
+		return Answer[T]{Err: err}
+	}
+	return Known(value)
+}
+
+// Cluster is what the brokers answered.
+type Cluster struct {
+	// Brokers has those that are registered or that the bootstrap server lists, by id. During a
+	// migration it also has those in KRaft mode, which have no registration.
+	Brokers []Broker
+	// Topics is sorted by name, and lacks those that ACLs hide. It comes from one broker, the
+	// controller if possible: all have the same metadata, and it is large.
+	Topics Answer[[]Topic]
+	// BootstrapErr says why no bootstrap server was of use.
+	BootstrapErr error
+}
+
+// Broker is what one broker answered.
+type Broker struct {
+	ID      kafka.BrokerID
+	Address string // that answered
+	Err     error  // why it did not; the other fields are then empty
+
+	// Release is the oldest one that has all the requests it serves, and 3.9 at most.
+	Release    kafka.ProtocolVersion
+	ClusterID  string
+	Controller kafka.BrokerID // under KRaft, a random broker
+	Peers      []Peer         // the live brokers that it lists, with itself
+	NoMetadata bool           // it lists none; see ErrNoMetadata
+
+	Settings Answer[map[string]Setting]
+	LogDirs  Answer[[]LogDir]
+	// Leaders has the partitions for which the broker returned an error in place of an offset.
+	// TopicAuthorizationFailed says nothing about the partition.
+	Leaders Answer[map[kafka.TopicPartition]kafka.ErrorCode]
+}
+
+// Peer is a broker's address on the listener that was asked.
+type Peer struct {
+	ID      kafka.BrokerID
+	Address string
+}
+
+// LogDir is a log directory. One that has failed lists no replicas.
+type LogDir struct {
+	Path     string
+	Error    kafka.ErrorCode
+	Replicas []Replica
+}
+
+// Replica is a log on a broker's disk, whether or not it is assigned to the broker.
+type Replica struct {
+	kafka.TopicPartition
+	Size   int64
+	Future bool // the copy that a move between log directories is making
+}
+
+// Topic is a topic in a broker's metadata.
+type Topic struct {
+	Name       string
+	ID         kafka.TopicID // zero before Kafka 2.8
+	Partitions []Partition
+}
+
+// Partition is a partition in a broker's metadata.
+type Partition struct {
+	Partition     int32
+	Leader        kafka.BrokerID
+	Replicas, ISR []kafka.BrokerID
+	Offline       []kafka.BrokerID // down, in a failed log directory, or without the listener; from Kafka 1.0
+}
+
+// Broker returns the broker with the given id, or nil.
+func (c *Cluster) Broker(id kafka.BrokerID) *Broker {
+	if c == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(c.Brokers, func(b Broker) bool { return b.ID == id }); i >= 0 {
+		return &c.Brokers[i]
+	}
+	return nil
+}
+
+// Release returns that of the oldest broker that answered, or the zero value.
+func (c *Cluster) Release() (oldest kafka.ProtocolVersion) {
+	if c == nil {
+		return oldest
+	}
+	for _, b := range c.Brokers {
+		if b.Release != unknownRelease && (oldest == unknownRelease || b.Release.Less(oldest)) {
+			oldest = b.Release
+		}
+	}
+	return oldest
+}
+
+// FailedLogDirs returns the paths of the log directories that are known to have failed.
+func (b *Broker) FailedLogDirs() (paths []string) {
+	if b == nil {
+		return nil
+	}
+	for _, dir := range b.LogDirs.Value {
+		if dir.Error == kafka.KafkaStorageError {
+			paths = append(paths, dir.Path)
+		}
+	}
+	return paths
+}

@@ -1,0 +1,114 @@
+package brokermeta
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+func (p Parts) String() string {
+	var names []string
+	for i, name := range []string{"static settings", "log directories", "leaders", "topics"} {
+		if p&(1<<i) != 0 {
+			names = append(names, name)
+		}
+	}
+	return humanize.List(names)
+}
+
+// Gaps lists which of the given parts could not be learned, and how to learn them. Brokers that
+// lack the same parts for the same reason share an entry.
+func (c *Cluster) Gaps(parts Parts) (gaps []report.Gap) {
+	if c == nil {
+		return []report.Gap{{What: "the brokers' " + parts.String(), How: "add --probe or --bootstrap-server"}}
+	}
+	switch {
+	case c.BootstrapErr != nil && c.informant() == nil:
+		return []report.Gap{{What: fmt.Sprintf("the brokers' %v (%v)", parts, c.BootstrapErr), How: "give --bootstrap-server a broker that answers"}}
+	case len(c.Brokers) == 0:
+		return []report.Gap{{What: fmt.Sprintf("the brokers' %v (no broker is registered)", parts), How: "give --bootstrap-server if one is running"}}
+	}
+	var groups []gap
+	for _, b := range c.Brokers {
+		for _, g := range b.gaps(parts &^ Topics) {
+			i := slices.IndexFunc(groups, func(h gap) bool { return h.parts == g.parts && h.err.Error() == g.err.Error() })
+			if i < 0 {
+				i, groups = len(groups), append(groups, g)
+			}
+			groups[i].brokers = append(groups[i].brokers, b.ID)
+		}
+	}
+	for _, g := range groups {
+		who := "broker "
+		if len(g.brokers) > 1 {
+			who = "brokers "
+		}
+		who += humanize.BrokerIDs(g.brokers)
+		gaps = append(gaps, report.Gap{What: fmt.Sprintf("the %v of %s (%v)", g.parts, who, g.err), How: howToLearn(g.parts, g.err)})
+	}
+	if parts&Topics != 0 && !c.Topics.Known && (c.Topics.Err != nil || len(gaps) == 0) {
+		err := orNotAsked(c.Topics.Err)
+		gaps = append(gaps, report.Gap{What: fmt.Sprintf("the brokers' topics (%v)", err), How: howToLearn(Topics, err)})
+	}
+	return gaps
+}
+
+type gap struct {
+	parts   Parts
+	err     error
+	brokers []kafka.BrokerID
+}
+
+func orNotAsked(err error) error {
+	if err == nil {
+		return errors.New("not asked")
+	}
+	return err
+}
+
+// gaps returns one entry for each reason why some of the parts are missing.
+func (b *Broker) gaps(parts Parts) (gaps []gap) {
+	add := func(part Parts, missing bool, err error) {
+		if parts&part == 0 || !missing {
+			return
+		}
+		if err = orNotAsked(err); b.Err != nil {
+			err = b.Err
+		}
+		if i := slices.IndexFunc(gaps, func(g gap) bool { return g.err.Error() == err.Error() }); i >= 0 {
+			gaps[i].parts |= part
+		} else {
+			gaps = append(gaps, gap{parts: part, err: err})
+		}
+	}
+	add(Settings, !b.Settings.Known, b.Settings.Err)
+	add(LogDirs, !b.LogDirs.Known, b.LogDirs.Err)
+	add(Leaders, !b.Leaders.Known, b.Leaders.Err)
+	for _, code := range b.Leaders.Value {
+		if code == kafka.TopicAuthorizationFailed {
+			add(Leaders, true, fmt.Errorf("%w: the client lacks Describe on some topics", ErrNotAuthorized))
+			break
+		}
+	}
+	return gaps
+}
+
+func howToLearn(parts Parts, err error) string {
+	switch {
+	case errors.Is(err, ErrNoListener), errors.Is(err, ErrLogin):
+		return "give --command-config with the security settings of a listener"
+	case errors.Is(err, ErrNotAuthorized):
+		return "give --command-config with a principal that has this right"
+	case errors.Is(err, ErrNotListed):
+		return "add --probe"
+	case errors.Is(err, ErrTooOld) && parts&Settings != 0:
+		return "give --config server.properties for the settings, and read the broker's log"
+	case errors.Is(err, ErrTooOld):
+		return "read the broker's log"
+	}
+	return "run this again when the broker answers, or with a longer --timeout"
+}

@@ -1,0 +1,193 @@
+package brokermeta
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// askParts completes b. DescribeLogDirs is last, because a failing disk can block it.
+func (q *inquiry) askParts(ctx context.Context, conn connection, b Broker) Broker {
+	// Only DescribeConfigs shows which broker this is, and the other parts are worthless from the wrong one.
+	if q.parts&(Settings|Leaders|LogDirs) != 0 {
+		b.Settings = answer(conn.settings(ctx, b.ID))
+	}
+	if errors.Is(b.Settings.Err, ErrOtherBroker) {
+		return Broker{Err: b.Settings.Err}
+	}
+	if q.parts&Leaders != 0 {
+		b.Leaders = answer(conn.leaders(ctx, ledBy(q.zk, b.ID)))
+	}
+	if q.parts&LogDirs != 0 {
+		b.LogDirs = answer(conn.logDirs(ctx))
+	}
+	return b
+}
+
+// refusal returns the error for a code in a response. The request needs the given operation.
+func refusal(code int16, operation string) error {
+	switch code := kafka.ErrorCode(code); code {
+	case kafka.NoError:
+		return nil
+	case kafka.ClusterAuthorizationFailed:
+		return fmt.Errorf("%w: the client lacks %s on the cluster", ErrNotAuthorized, operation)
+	default:
+		return fmt.Errorf("it answers %v", code)
+	}
+}
+
+func (c connection) settings(ctx context.Context, id kafka.BrokerID) (map[string]Setting, error) {
+	req := kmsg.NewPtrDescribeConfigsRequest()
+	req.IncludeSynonyms = true
+	req.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id))}}
+	resp, err := req.RequestWith(ctx, c)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(resp.Resources) != 1:
+		return nil, fmt.Errorf("it described %d brokers in place of one", len(resp.Resources))
+	case kafka.ErrorCode(resp.Resources[0].ErrorCode) == kafka.InvalidRequest: // a broker describes only itself
+		return nil, fmt.Errorf("%w at %s", ErrOtherBroker, c.address)
+	}
+	settings := map[string]Setting{}
+	for _, entry := range resp.Resources[0].Configs {
+		s := newSetting(entry.Value, entry.Source, entry.IsSensitive)
+		if resp.Version == 0 && entry.IsDefault {
+			s.Source = FromDefault
+		}
+		for _, synonym := range entry.ConfigSynonyms { // by precedence
+			beneath := newSetting(synonym.Value, synonym.Source, entry.IsSensitive)
+			if s.dynamic() && s.Static == nil && synonym.Name == entry.Name && !beneath.dynamic() {
+				s.Static = new(beneath)
+			}
+		}
+		settings[entry.Name] = s
+	}
+	return settings, refusal(resp.Resources[0].ErrorCode, "DescribeConfigs")
+}
+
+func newSetting(value *string, source kmsg.ConfigSource, sensitive bool) Setting {
+	s := Setting{Hidden: sensitive}
+	if value != nil && !sensitive {
+		s.Value = *value
+	}
+	switch source {
+	case kmsg.ConfigSourceDefaultConfig:
+		s.Source = FromDefault
+	case kmsg.ConfigSourceDynamicDefaultBrokerConfig:
+		s.Source = FromAllBrokers
+	case kmsg.ConfigSourceDynamicBrokerConfig:
+		s.Source = FromThisBroker
+	}
+	return s
+}
+
+func (c connection) logDirs(ctx context.Context) ([]LogDir, error) {
+	resp, err := kmsg.NewPtrDescribeLogDirsRequest().RequestWith(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	if resp.ErrorCode == 0 && len(resp.Dirs) == 0 { // how Kafka refuses before version 3
+		resp.ErrorCode = int16(kafka.ClusterAuthorizationFailed)
+	}
+	dirs := make([]LogDir, len(resp.Dirs))
+	for i, d := range resp.Dirs {
+		n := 0
+		for _, t := range d.Topics {
+			n += len(t.Partitions)
+		}
+		dirs[i] = LogDir{Path: d.Dir, Error: kafka.ErrorCode(d.ErrorCode), Replicas: make([]Replica, 0, n)}
+		for _, t := range d.Topics {
+			for _, p := range t.Partitions {
+				dirs[i].Replicas = append(dirs[i].Replicas, Replica{kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}, p.Size, p.IsFuture})
+			}
+		}
+	}
+	slices.SortFunc(dirs, func(a, b LogDir) int { return cmp.Compare(a.Path, b.Path) })
+	return dirs, refusal(resp.ErrorCode, "Describe")
+}
+
+// earliest asks for a log's first offset. Unlike the last, a new leader knows it at once.
+const earliest = -2
+
+// ledBy returns a query for each partition that ZooKeeper says a broker leads.
+func ledBy(zk *zkmeta.Cluster, id kafka.BrokerID) (topics []kmsg.ListOffsetsRequestTopic) {
+	for i := range zk.Topics {
+		t := &zk.Topics[i]
+		var led []kmsg.ListOffsetsRequestTopicPartition
+		for j := range t.Partitions {
+			if p := &t.Partitions[j]; p.Leader() == id {
+				led = append(led, kmsg.ListOffsetsRequestTopicPartition{Partition: p.Partition, CurrentLeaderEpoch: -1, Timestamp: earliest, MaxNumOffsets: 1})
+			}
+		}
+		if len(led) > 0 && !t.Deleting {
+			topics = append(topics, kmsg.ListOffsetsRequestTopic{Topic: t.Name, Partitions: led})
+		}
+	}
+	return topics
+}
+
+func (c connection) leaders(ctx context.Context, led []kmsg.ListOffsetsRequestTopic) (map[kafka.TopicPartition]kafka.ErrorCode, error) {
+	if len(led) == 0 {
+		return nil, nil
+	}
+	req := kmsg.NewPtrListOffsetsRequest()
+	req.Topics = led
+	resp, err := req.RequestWith(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	failed := map[kafka.TopicPartition]kafka.ErrorCode{}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			if p.ErrorCode != 0 {
+				failed[kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = kafka.ErrorCode(p.ErrorCode)
+			}
+		}
+	}
+	return failed, nil
+}
+
+func (c *Client) topics(ctx context.Context, address string) ([]Topic, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	conn, err := c.connect(address)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, conn)
+	if err != nil {
+		return nil, err
+	}
+	topics := make([]Topic, 0, len(resp.Topics))
+	for _, t := range resp.Topics {
+		if t.Topic == nil {
+			continue
+		}
+		partitions := make([]Partition, len(t.Partitions))
+		for i, p := range t.Partitions {
+			partitions[i] = Partition{p.Partition, kafka.BrokerID(p.Leader), brokerIDs(p.Replicas), brokerIDs(p.ISR), brokerIDs(p.OfflineReplicas)}
+		}
+		slices.SortFunc(partitions, func(a, b Partition) int { return cmp.Compare(a.Partition, b.Partition) })
+		topics = append(topics, Topic{*t.Topic, t.TopicID, partitions})
+	}
+	slices.SortFunc(topics, func(a, b Topic) int { return cmp.Compare(a.Name, b.Name) })
+	return topics, nil
+}
+
+func brokerIDs(numbers []int32) (ids []kafka.BrokerID) {
+	ids = slices.Grow(ids, len(numbers))
+	for _, n := range numbers {
+		ids = append(ids, kafka.BrokerID(n))
+	}
+	return ids
+}
