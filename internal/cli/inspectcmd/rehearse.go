@@ -18,6 +18,7 @@ func rehearseCommand() *cobra.Command {
 controller, and report who leads afterwards, what gets stuck and what it costs.
 Nothing is written to the cluster. The exit code is 1 if the change is not safe.
 Warnings, such as a partition that is offline during a restart, leave it at 0.
+So does a change that is meant to destroy records; its answer is "destructive".
 
 ZooKeeper does not show the brokers' static settings. Give their
 server.properties with --config; the report lists the values that it assumed.`,
@@ -37,6 +38,8 @@ server.properties with --config; the report lists the values that it assumed.`,
 			func(ids []kafka.BrokerID) rehearsal.Change { return rehearsal.Lose{Brokers: ids} }),
 		rehearseBrokers("restart", "Rehearse a rolling restart", "1-20",
 			func(ids []kafka.BrokerID) rehearsal.Change { return rehearsal.Restart{Brokers: ids} }),
+		rehearseBrokers("wipe", "Rehearse brokers, running or down, coming back with empty disks", "3",
+			func(ids []kafka.BrokerID) rehearsal.Change { return rehearsal.Wipe{Brokers: ids} }),
 		rehearseAction("failover", "Rehearse the election of a new controller", "failover --writes",
 			func(*cobra.Command, *rehearsal.Options) (rehearsal.Change, error) { return rehearsal.Failover{}, nil }))
 	return group

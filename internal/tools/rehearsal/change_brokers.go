@@ -7,6 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -23,10 +24,13 @@ type Restart struct{ Brokers []kafka.BrokerID }
 // Failover elects a new controller.
 type Failover struct{}
 
-const replicateFirst = "give them an in-sync replica on another broker first"
+const (
+	replicateFirst = "give them an in-sync replica on another broker first"
+	untilBack      = " until the broker is back"
+)
 
 func (c Stop) rehearse(r *rehearsal) {
-	ids := r.checkBrokers(c.Brokers)
+	ids := r.checkBrokers(c.Brokers, r.running)
 	for _, id := range ids {
 		r.blame(report.Error, "", func() { r.shutDown(id) }, id)
 	}
@@ -34,37 +38,40 @@ func (c Stop) rehearse(r *rehearsal) {
 }
 
 func (c Lose) rehearse(r *rehearsal) {
-	ids := r.checkBrokers(c.Brokers)
+	ids := r.checkBrokers(c.Brokers, r.running)
 	r.blame(report.Error, "", func() { r.unregister(ids...) }, ids...)
 	r.checkStalledMoves(ids)
 }
 
 func (c Restart) rehearse(r *rehearsal) {
-	for _, id := range r.checkBrokers(c.Brokers) {
-		r.blame(report.Warning, " until the broker is back", func() { r.shutDown(id) }, id)
-		registration, _ := r.tree.Get(zkpaths.BrokerPath(id))
-		r.touchReplicas(id)
-		r.admin.Reconnect() // each broker has its own session
-		create := zkpaths.Write{Op: zkpaths.CreateEphemeral, Path: registration.Path, Data: registration.Data}
-		set := zkpaths.Write{Op: zkpaths.Set, Path: create.Path, Data: create.Data} // a broker learns its epoch from this
-		if r.halted() || !r.write(create, set) {
-			return
-		}
-		r.startBroker(id)
-		r.settle()
+	for _, id := range r.checkBrokers(c.Brokers, r.running) {
+		r.blame(report.Warning, untilBack, func() { r.shutDown(id) }, id)
+		r.register(id)
 	}
 }
 
 // The takeover was the change.
 func (Failover) rehearse(r *rehearsal) { r.checkRequestZnode() }
 
-// checkBrokers returns ids without repetitions, or nil unless all are registered.
-func (r *rehearsal) checkBrokers(ids []kafka.BrokerID) (distinct []kafka.BrokerID) {
+// known reports whether a broker is registered or has a replica.
+func (r *rehearsal) known(id kafka.BrokerID) bool {
+	return r.cluster.Broker(id) != nil || slices.ContainsFunc(r.cluster.Topics, func(t zkmeta.Topic) bool {
+		return slices.ContainsFunc(t.Partitions, func(p zkmeta.Partition) bool { return slices.Contains(p.Replicas, id) })
+	})
+}
+
+// checkBrokers returns ids without repetitions, or nil unless all of them qualify.
+func (r *rehearsal) checkBrokers(ids []kafka.BrokerID, qualifies func(kafka.BrokerID) bool) (distinct []kafka.BrokerID) {
 	for _, id := range ids {
-		if !r.running(id) {
-			r.fail("unknown-broker", humanize.Broker(id), "no such broker is registered", "name only brokers that are running")
-		} else if !slices.Contains(distinct, id) {
+		switch {
+		case slices.Contains(distinct, id):
+		case qualifies(id):
 			distinct = append(distinct, id)
+		case r.known(id) || !r.report.Complete:
+			r.fail("unknown-broker", humanize.Broker(id), "the broker is not registered", "name only brokers that are running")
+		default:
+			r.report.Exit = report.Usage
+			r.fail("unknown-broker", humanize.Broker(id), "no such broker is registered or has a replica", "check the id, and that this is the right cluster")
 		}
 	}
 	if r.has("unknown-broker", report.Error) {
@@ -123,6 +130,33 @@ func (r *rehearsal) unregister(ids ...kafka.BrokerID) {
 		r.write(zkpaths.Write{Op: zkpaths.Delete, Path: zkpaths.BrokerPath(id), Version: zkpaths.AnyVersion})
 	}
 	r.settle()
+}
+
+// register starts brokers at the same moment.
+func (r *rehearsal) register(ids ...kafka.BrokerID) {
+	r.touchReplicas(ids...)
+	for _, id := range ids {
+		r.admin.Reconnect() // each broker has its own session
+		create := zkpaths.Write{Op: zkpaths.CreateEphemeral, Path: zkpaths.BrokerPath(id), Data: r.registration(id)}
+		set := zkpaths.Write{Op: zkpaths.Set, Path: create.Path, Data: create.Data} // a broker learns its epoch from this
+		if r.halted() || !r.write(create, set) {
+			return
+		}
+		r.startBroker(id)
+	}
+	r.settle()
+}
+
+// registration returns the payload that a broker had, or one that stands in for it.
+func (r *rehearsal) registration(id kafka.BrokerID) []byte {
+	if z, ok := r.tree.Get(zkpaths.BrokerPath(id)); ok {
+		return z.Data
+	}
+	b := kafka.Broker{ID: id, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "rehearsal.invalid", Port: 9092}}}
+	if len(r.cluster.Brokers) > 0 { // without the cluster's features it would count as dead
+		b.Features = r.cluster.Brokers[0].Payload.Features
+	}
+	return zkpaths.EncodeBroker(zkpaths.Registration{Broker: b, JMXPort: -1})
 }
 
 func (r *rehearsal) touchReplicas(ids ...kafka.BrokerID) {

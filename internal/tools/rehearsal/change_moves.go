@@ -39,6 +39,9 @@ func (c Reassign) rehearse(r *rehearsal) {
 			delete(r.lagging, kafka.PartitionReplica{TopicPartition: row.Partition, Broker: id})
 		}
 	}
+	r.report.carriedOut = len(rows) > 0 && !slices.ContainsFunc(rows, func(row events.ReassignmentRow) bool {
+		return !r.partition(row.Partition).before.Equal(kafka.ReplicaAssignment{Replicas: row.Target})
+	})
 	started := r.move(rows)
 	r.checkPlacement(started)
 	r.estimateCopy(started)

@@ -133,6 +133,7 @@ func (c Alter) configure(r *rehearsal, t *statemachine.Topic) error {
 			delete(config, key)
 		}
 		r.configs[t.Name] = config
+		r.checkRetention(t, have, config)
 		return config, nil
 	}))
 }

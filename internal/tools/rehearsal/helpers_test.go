@@ -92,7 +92,7 @@ func found(t *testing.T, r *Report, want ...string) {
 			return fmt.Sprint(f.Severity, " ", f.Name, " ", strings.Join(f.All, ",")) == head && strings.Contains(f.Says, says)
 		})
 	}
-	if !ok || *r.Accepted != accepted || (r.Exit.Code() != 1) != accepted {
+	if !ok || *r.Accepted != accepted || (r.Exit != report.Findings && r.Exit != report.Usage) != accepted {
 		t.Errorf("accepted %v, exit %s, findings %s\nwant %q", *r.Accepted, r.Exit, text(r.Findings), want)
 	}
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // A Change is one of [Reassign], [Cancel], [Elect], [Stop], [Lose], [Restart],
-// [Delete], [Alter] and [Failover].
+// [Wipe], [Delete], [Alter] and [Failover].
 type Change interface {
 	// rehearse makes the change, lets the cluster settle and adds its findings.
 	rehearse(*rehearsal)

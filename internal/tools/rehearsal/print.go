@@ -57,7 +57,7 @@ func (r *Report) Print(w io.Writer, style report.Style) error {
 
 // printMoves lists the partitions that change, worst first.
 func (r *Report) printMoves(b *bytes.Buffer) {
-	if len(r.Moves) == 0 {
+	if len(r.Moves) == 0 || r.carriedOut {
 		return
 	}
 	notes := r.notes()
@@ -99,7 +99,9 @@ func (r *Report) notes() map[string]note {
 	for name, m := range r.Moves {
 		add(name, m.changesLeader(), note{1, ""})
 		add(name, m.PreferredBefore == kafka.NoLeader, note{2, "new"})
-		add(name, len(m.Replicas) == 0, note{2, "deleted"})
+	}
+	for name, loss := range r.Destroys {
+		add(name, true, note{8, string(loss)})
 	}
 	for _, s := range r.Stuck {
 		add(s.About, true, note{5, "stuck"})

@@ -15,6 +15,7 @@ type Report struct {
 	Predicted map[string]string            `json:"predicted"` // error codes, by partition or topic
 	Moves     map[string]*Move             `json:"moves"`
 	Offline   []string                     `json:"offline"`
+	Destroys  map[string]Loss              `json:"destroys"` // by partition
 	Windows   []*Window                    `json:"windows"`
 	Stuck     []Stuck                      `json:"stuck"`
 	Requests  map[kafka.BrokerID]*Requests `json:"requests"`
@@ -33,14 +34,16 @@ type Report struct {
 	// Cluster is the tree before the change, decoded.
 	Cluster *zkmeta.Cluster `json:"-"`
 
-	answer string
-	limits []string
+	answer     string
+	carriedOut bool // the plan asks for the replicas that its partitions have
+	limits     []string
 }
 
 func newReport(c *zkmeta.Cluster, assumed []Assumption) *Report {
 	return &Report{
 		Header: report.NewHeader("rehearse", c), Cluster: c, Assumed: assumed,
-		Predicted: map[string]string{}, Moves: map[string]*Move{}, Offline: []string{}, Windows: []*Window{}, Stuck: []Stuck{},
+		Predicted: map[string]string{}, Moves: map[string]*Move{}, Offline: []string{}, Destroys: map[string]Loss{},
+		Windows: []*Window{}, Stuck: []Stuck{},
 		Requests: map[kafka.BrokerID]*Requests{}, Writes: map[string]int{},
 		Takeover: Takeover{Writes: map[string]int{}, Moves: map[string]*Move{}},
 	}
@@ -76,6 +79,16 @@ type Move struct {
 
 	partition kafka.TopicPartition
 }
+
+// Loss is the way in which a partition loses records.
+type Loss string
+
+const (
+	Deleted   Loss = "deleted"   // with its topic
+	Erased    Loss = "erased"    // an empty replica leads
+	Truncated Loss = "truncated" // a replica from outside the ISR leads
+	Expired   Loss = "expired"   // a new setting may remove old records
+)
 
 // The values of Window.What.
 const (

@@ -116,6 +116,7 @@ func (r *rehearsal) carryOut(change Change) {
 	change.rehearse(r)
 	r.report.Moves = r.moves()
 	r.judgeWindows()
+	r.noteLosses()
 	if r.halted() {
 		return
 	}

@@ -169,7 +169,7 @@ func TestCutShort(t *testing.T) {
 }
 
 var everyChange = []Change{plan(pay0, 12, 13, 14), Cancel{}, Elect{}, Elect{Unclean: true}, Stop{ids{11, 12}}, Lose{ids{11, 12}},
-	Restart{ids{11, 12}}, Delete{Topics: []string{"pay"}}, Failover{},
+	Restart{ids{11, 12}}, Wipe{ids{11, 12}}, Delete{Topics: []string{"pay"}}, Failover{},
 	Alter{Topics: []string{"pay"}, Partitions: 3, SetConfig: map[string]string{minISRKey: "2"}}}
 
 // countdown is a context that ends after a number of looks at it.

@@ -45,18 +45,20 @@ func (r *rehearsal) provisos() (all []string) {
 
 // verdict returns the answer in one line. The findings must be sorted.
 func (r *Report) verdict(provisos []string) string {
-	word := "safe"
+	word, effect := "safe", r.effect()
 	switch {
 	case r.Exit == report.Interrupted:
 		return "interrupted: the rehearsal did not finish"
+	case r.Exit == report.Usage:
+		return "not rehearsed: " + r.firstFinding()
+	case !*r.Accepted && len(r.Destroys) > 0:
+		return "not safe: it would " + r.losses()
 	case len(r.Offline) > 0:
 		return "not safe: " + humanize.Counted(len(r.Offline), "partition") + " would have no leader"
 	case !*r.Accepted:
-		f := r.Findings[0]
-		if f.Count > 1 {
-			f.About += fmt.Sprintf(" and %d more", f.Count-1)
-		}
-		return "not safe: " + f.About + ": " + f.Says
+		return "not safe: " + r.firstFinding()
+	case len(r.Destroys) > 0:
+		word, effect = "destructive", "it would succeed, and "+r.losses()
 	case !r.Complete:
 		word = "possible as far as the tree could be read"
 	case r.Has(report.Warning):
@@ -65,16 +67,22 @@ func (r *Report) verdict(provisos []string) string {
 	if len(provisos) > 0 {
 		word += ", if " + strings.Join(provisos, " and ")
 	}
-	return word + ": " + r.effect()
+	return word + ": " + effect
 }
 
-// effect returns the most important consequence of an accepted change.
+func (r *Report) firstFinding() string {
+	f := r.Findings[0]
+	if f.Count > 1 {
+		f.About += fmt.Sprintf(" and %d more", f.Count-1)
+	}
+	return f.About + ": " + f.Says
+}
+
+// effect returns the most important consequence of a change that destroys no records.
 func (r *Report) effect() string {
-	leaders, deleted := 0, 0
+	leaders := 0
 	for _, m := range r.Moves {
-		if len(m.Replicas) == 0 {
-			deleted++
-		} else if m.changesLeader() {
+		if m.changesLeader() {
 			leaders++
 		}
 	}
@@ -85,10 +93,10 @@ func (r *Report) effect() string {
 	switch {
 	case len(unavailable) > 0:
 		return humanize.Counted(len(unavailable), "partition") + " would refuse writes for a time"
+	case r.carriedOut:
+		return "the plan is already carried out, so no replica would move"
 	case len(r.Moves) == 0:
 		return "no partition would change"
-	case deleted > 0:
-		return "all records of " + humanize.Counted(deleted, "partition") + " would be deleted"
 	}
 	return fmt.Sprintf("%s would change, %s would move", humanize.Counted(len(r.Moves), "partition"), humanize.Counted(leaders, "leader"))
 }
