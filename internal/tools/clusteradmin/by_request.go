@@ -22,6 +22,7 @@ type ByRequest struct {
 	Timeout      time.Duration
 	validateOnly bool
 	DirPlan      DirPlan
+	informant    requester // the node to ask for metadata; nil is any
 }
 
 // requester is a client, which finds the right broker, or one broker.
@@ -95,6 +96,13 @@ func (a ByRequest) controller(ctx context.Context) (requester, error) {
 	return a.Client.Broker(int(resp.ControllerID)), nil
 }
 
+// atController returns an admin that takes its metadata from the controller, if there is one. A
+// broker that has lost touch with the controller still answers, with old ISRs.
+func (a ByRequest) atController(ctx context.Context) (_ ByRequest, err error) {
+	a.informant, err = a.controller(ctx)
+	return a, err
+}
+
 // offers reports whether a node serves a kind of request.
 func offers(ctx context.Context, node requester, key kmsg.Key) (bool, error) {
 	req := kmsg.NewPtrApiVersionsRequest()
@@ -143,6 +151,9 @@ func (a ByRequest) metadata(ctx context.Context, names []string, all bool) (*kms
 			row.Topic = &name
 			req.Topics = append(req.Topics, row)
 		}
+	}
+	if a.informant != nil {
+		return ask[*kmsg.MetadataResponse](ctx, a.informant, req)
 	}
 	for retries := len(a.Client.SeedBrokers()); ; retries-- {
 		resp, err := ask[*kmsg.MetadataResponse](ctx, a.Client, req)

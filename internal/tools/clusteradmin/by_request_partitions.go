@@ -64,15 +64,14 @@ func (a ByRequest) StartMoves(ctx context.Context, moves []zkpaths.Reassignment)
 }
 
 func (a ByRequest) CancelMoves(ctx context.Context, moves []Move) ([]Result, error) {
-	cancels := make([]zkpaths.Reassignment, len(moves))
-	for i, o := range moves {
-		cancels[i].Partition = o.topicPartition
-	}
-	return a.alterReassignments(ctx, cancels, "canceled")
+	return a.alterReassignments(ctx, cancellations(moves), "canceled")
 }
 
 // alterReassignments asks the controller; a move without replicas is a cancel.
 func (a ByRequest) alterReassignments(ctx context.Context, moves []zkpaths.Reassignment, done string) ([]Result, error) {
+	if _, err := guardMoves(ctx, a, moves); err != nil {
+		return nil, err
+	}
 	if a.validateOnly { // the request has no such field
 		return allResults(PartitionsOf(moves), done), nil
 	}
@@ -108,6 +107,9 @@ func (a ByRequest) alterReassignments(ctx context.Context, moves []zkpaths.Reass
 
 // Elect leaves the decision to the controller, since the metadata behind e may be stale.
 func (a ByRequest) Elect(ctx context.Context, e Election) ([]Result, error) {
+	if _, err := a.guardElection(ctx, e); err != nil {
+		return nil, err
+	}
 	if a.validateOnly { // the request has no such field
 		return e.expected, nil
 	}

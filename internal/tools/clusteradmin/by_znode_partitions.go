@@ -101,6 +101,9 @@ func (a ByZnode) CheckMoves(ctx context.Context, moves []zkpaths.Reassignment, t
 }
 
 func (a ByZnode) StartMoves(ctx context.Context, moves []zkpaths.Reassignment) ([]Result, error) {
+	if _, err := guardMoves(ctx, a, moves); err != nil {
+		return nil, err
+	}
 	existed, err := createOnly(ctx, a.Store, zkpaths.ReassignPartitions, zkpaths.EncodeReassignments(moves))
 	if err != nil {
 		return nil, err
@@ -119,6 +122,9 @@ func (a ByZnode) CancelMoves(ctx context.Context, moves []Move) ([]Result, error
 	var back []zkpaths.Reassignment
 	for _, o := range moves {
 		back = append(back, zkpaths.Reassignment{Partition: o.topicPartition, Replicas: kafka.Without(o.Replicas, o.Adding)})
+	}
+	if _, err := guardMoves(ctx, a, back); err != nil {
+		return nil, err
 	}
 	node, ok, err := adminzk.Get(ctx, a.Store, zkpaths.ReassignPartitions)
 	if err != nil {

@@ -42,7 +42,26 @@ func PrepareElection(ctx context.Context, admin Admin, unclean bool, tps []kafka
 	if unclean { // always confirmed: the controller may find more to do than was predicted
 		c.Notes = []string{"an unclean election loses the records that only dead replicas have"}
 	}
+	if a, ok := admin.(ByRequest); ok && unclean && err == nil {
+		c.Refusals, err = a.guardElection(ctx, e)
+		c.Notes = append(c.Notes, a.incompleteLeaders(ctx, e)...)
+	}
 	return c, err
+}
+
+// incompleteLeaders warns of each replica that an unclean election would choose although it is still being
+// added. The first live replica is chosen, and during a reassignment the list begins with the target.
+func (a ByRequest) incompleteLeaders(ctx context.Context, e Election) (notes []string) {
+	moves, _ := a.ListMoves(ctx) // an election does not depend on these two answers
+	live, _ := LiveBrokers(ctx, a)
+	for _, o := range moves {
+		up := slices.DeleteFunc(slices.Clone(o.Replicas), func(id kafka.BrokerID) bool { _, ok := live[id]; return !ok })
+		if older := kafka.Without(up, o.Adding); len(older) > 0 && older[0] != up[0] && slices.Contains(e.Needed, o.topicPartition) {
+			notes = append(notes, fmt.Sprintf(`warning: %s would be led by broker %d, which a reassignment is still adding; broker %d may have more records and would lose them; "reassign cancel" first`,
+				o.Partition, up[0], older[0]))
+		}
+	}
+	return notes
 }
 
 // PredictElection finds out which of tps need an election, and how each would end. Nil means all.

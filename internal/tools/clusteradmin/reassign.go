@@ -38,7 +38,8 @@ func PrepareBatches(ctx context.Context, admin Admin, batches [][]zkpaths.Reassi
 
 // PrepareMoves checks a plan. With --zookeeper one invalid move rejects the whole
 // plan, because a znode gets no response. Through brokers only an unknown partition
-// does; otherwise the controller accepts or rejects each move.
+// does; otherwise the controller accepts or rejects each move. Either way, nothing
+// starts if a move could remove the last in-sync replica.
 func PrepareMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, additional bool, rate int64) (Change, error) {
 	described, err := admin.DescribeTopics(ctx, TopicsOf(PartitionsOf(moves)), false)
 	if err != nil {
@@ -64,6 +65,9 @@ func PrepareMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment
 	if _, znode := admin.(ByZnode); invalid != nil && (znode || slices.ContainsFunc(moves, unknown)) {
 		heldBack := errors.New("not started, because another move of the plan is refused")
 		return Change{Refusals: CheckEachMove(moves, topics, live, heldBack)}, invalid
+	}
+	if refusals, err := guardMoves(ctx, admin, moves); err != nil {
+		return Change{Refusals: refusals}, err
 	}
 	c := describeMoves(moves, topics)
 	if rate != NoThrottle {
@@ -139,6 +143,9 @@ func PrepareCancel(ctx context.Context, admin Admin, plan []zkpaths.Reassignment
 	}
 	only := partitionSet(plan)
 	moves = slices.DeleteFunc(moves, func(o Move) bool { return len(only) > 0 && !only[o.topicPartition] })
+	if refusals, err := guardMoves(ctx, admin, cancellations(moves)); err != nil {
+		return Change{Refusals: refusals}, err
+	}
 	c := Change{
 		InDoubt: `the moves may have been canceled: see "reassign list"`,
 		Apply: func(ctx context.Context, admin Admin) ([]Result, error) {
@@ -156,4 +163,13 @@ func PrepareCancel(ctx context.Context, admin Admin, plan []zkpaths.Reassignment
 	}
 	c.Activity = "canceling " + humanize.Counted(len(c.Steps), "move")
 	return c, err
+}
+
+// cancellations returns a reassignment without replicas for each move, as in Kafka's request.
+func cancellations(moves []Move) []zkpaths.Reassignment {
+	cancels := make([]zkpaths.Reassignment, len(moves))
+	for i, o := range moves {
+		cancels[i].Partition = o.topicPartition
+	}
+	return cancels
 }

@@ -1,0 +1,152 @@
+package clusteradmin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Kafka's controller carries out requests that delete the only good copy of a partition, so the tools
+// check for themselves: once before the prompt, and again just before they write, since a broker may
+// have died while the user was reading.
+
+// dangers has the reason for each partition that a change must not touch.
+type dangers map[kafka.TopicPartition]error
+
+// refuse returns an error that lists the dangers, and a result for each of tps. Without dangers
+// it returns nothing.
+func (d dangers) refuse(tps []kafka.TopicPartition) (results []Result, _ error) {
+	if len(d) == 0 {
+		return nil, nil
+	}
+	var lines []string
+	heldBack := errors.New("not changed, because another partition is refused")
+	for _, tp := range tps {
+		results = append(results, ResultOf(tp.String(), "", cmp.Or(d[tp], heldBack)))
+		if d[tp] != nil {
+			lines = append(lines, report.Printable(fmt.Sprintf("  %s: %v", tp, d[tp])))
+		}
+	}
+	if len(d) < len(tps) {
+		lines = append(lines, "to go on with the other partitions, name only those in a file")
+	}
+	return results, report.WithLines(errkind.Refused.Errorf("refused: %s could lose the last in-sync replica", humanize.Counted(len(d), "partition")), lines...)
+}
+
+// guardMoves refuses all moves if one of them could remove the last live in-sync replica of its
+// partition. A move without replicas is a cancellation.
+func guardMoves(ctx context.Context, admin Reader, moves []zkpaths.Reassignment) (refusals []Result, _ error) {
+	if len(moves) == 0 {
+		return nil, nil
+	}
+	var moving []Move // topic znodes have them, but metadata does not
+	if a, ok := admin.(ByRequest); ok {
+		var err error
+		if moving, err = a.ListMoves(ctx); err != nil {
+			return nil, err
+		}
+		if admin, err = a.atController(ctx); err != nil {
+			return nil, err
+		}
+	}
+	described, err := admin.DescribeTopics(ctx, TopicsOf(PartitionsOf(moves)), false)
+	if err != nil && !NotAuthorized(err) { // a hidden topic is one whose ISR is unknown
+		return nil, err
+	}
+	brokers, err := LiveBrokers(ctx, admin)
+	if err != nil {
+		return nil, err
+	}
+	live := func(id kafka.BrokerID) bool { _, ok := brokers[id]; return ok }
+	markMoves(described, moving)
+	topics, movingTo, found := IndexTopics(described), indexMoves(moving), dangers{}
+	for _, m := range moves {
+		p, ok := topics.partition(m.Partition)
+		if !ok {
+			o := movingTo[m.Partition]
+			p = Partition{Replicas: o.Replicas, Adding: o.Adding, Error: cmp.Or(topics[m.Partition.Topic].Error, "the brokers do not list it")}
+		}
+		target := m.Replicas
+		if target == nil {
+			target = p.Assignment().Original()
+		}
+		if err := moveDanger(p, target, live); err != nil {
+			found[m.Partition] = err
+		}
+	}
+	return found.refuse(PartitionsOf(moves))
+}
+
+// moveDanger says why p must not be reassigned to target and what to do instead, or returns nil.
+func moveDanger(p Partition, target []kafka.BrokerID, live func(kafka.BrokerID) bool) error {
+	if givenUp := kafka.Without(p.Adding, target); p.Error != "" && len(givenUp) > 0 {
+		return fmt.Errorf("the replicas on %s would be deleted, and the ISR is unknown (%s); try again when \"topics describe\" shows it", humanize.BrokerIDs(givenUp), p.Error)
+	}
+	if decide.CheckCopies(p.Assignment(), p.ISR, live, target) == nil {
+		return nil
+	}
+	good := slices.DeleteFunc(slices.Clone(p.ISR), func(id kafka.BrokerID) bool { return !live(id) })
+	if len(good) == 0 {
+		return fmt.Errorf(`no broker of the ISR %s is registered, and the target %s would delete what may be the only complete copy; start one of them, or give up those records with "elect unclean"`,
+			humanize.BrokerIDs(p.ISR), humanize.BrokerIDs(target))
+	}
+	return fmt.Errorf(`the target %s would delete every live in-sync replica (%s); run "reassign execute --additional" with a target that keeps broker %d, or wait until a replica that stays is in sync`,
+		humanize.BrokerIDs(target), humanize.BrokerIDs(good), good[0])
+}
+
+// guardElection refuses an unclean election for a partition that has no leader although an in-sync
+// replica is live. A controller passes over a broker that is shutting down, which then truncates
+// its log. No other election can remove a live in-sync copy: a preferred one needs its replica in
+// the ISR, and an unclean one is not held while there is a leader.
+func (a ByRequest) guardElection(ctx context.Context, e Election) (refusals []Result, _ error) {
+	if !e.unclean {
+		return nil, nil
+	}
+	controller, err := a.atController(ctx)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := controller.metadata(ctx, TopicsOf(e.named), e.named == nil)
+	if errkind.Of(err) == errkind.Unreachable { // it has just died, and the election will wait for the next one
+		resp, err = a.metadata(ctx, TopicsOf(e.named), e.named == nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	live := map[int32]bool{}
+	for _, b := range resp.Brokers {
+		live[b.NodeID] = true
+	}
+	named := map[kafka.TopicPartition]bool{}
+	for _, tp := range e.named {
+		named[tp] = true
+	}
+	found, leaderless := dangers{}, []kafka.TopicPartition{}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			if t.Topic == nil || live[p.Leader] {
+				continue
+			}
+			tp := kafka.TopicPartition{Topic: *t.Topic, Partition: p.Partition}
+			if e.named != nil && !named[tp] {
+				continue
+			}
+			leaderless = append(leaderless, tp)
+			// A replica in a failed log directory is no live copy.
+			if i := slices.IndexFunc(p.ISR, func(id int32) bool { return live[id] && !slices.Contains(p.OfflineReplicas, id) }); i >= 0 {
+				found[tp] = fmt.Errorf("broker %d is registered and in sync, and would truncate its log under another leader; wait for it to lead, or restart it", p.ISR[i])
+			}
+		}
+	}
+	slices.SortFunc(leaderless, kafka.TopicPartition.Compare)
+	return found.refuse(leaderless)
+}
