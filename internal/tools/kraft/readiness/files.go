@@ -108,7 +108,7 @@ func readFile(path string) (*File, error) {
 	if bytes.ContainsRune(text, 0) {
 		return nil, fmt.Errorf("%s is binary: %w", path, errNoServer)
 	}
-	f := &File{Path: path}
+	f := &File{Path: path, Data: data}
 	if f.Keys, err = propfile.Parse(data); err != nil {
 		if !slices.ContainsFunc(append(serverKeys, keyZooKeeper), func(key string) bool { return bytes.Contains(text, []byte(key)) }) {
 			return nil, fmt.Errorf("%s is %w", path, errNoServer)

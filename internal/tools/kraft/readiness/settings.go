@@ -30,6 +30,7 @@ const (
 type File struct {
 	Path string
 	Keys map[string]string // secrets included
+	Data []byte            // as it was read
 
 	misread string // how Kafka reads it differently, or ""
 	info    os.FileInfo
