@@ -23,10 +23,10 @@ type balancer struct {
 type edge struct{ from, to, cost int }
 
 func newBalancer(l *layout, maxCost int) *balancer {
-	n := len(l.ids)
+	n := len(l.brokers)
 	g := &balancer{layout: l, maxCost: maxCost, held: l.holdings(), cursor: make([]int, n)}
 	for range n {
-		g.toRack, g.toBroker = append(g.toRack, make([][3]int32, l.racks)), append(g.toBroker, make([][3]int32, n))
+		g.toRack, g.toBroker = append(g.toRack, make([][3]int32, len(l.size))), append(g.toBroker, make([][3]int32, n))
 	}
 	for _, s := range l.sets {
 		g.count(s, 1)
@@ -62,18 +62,18 @@ func (g *balancer) count(s *replicaSet, delta int32) {
 			}
 			continue
 		}
-		for rack := range g.racks {
-			if g.rackFits(others, rack, s.factor) {
+		for rack := range g.size {
+			if g.rackFits(others, rack, len(s.now)) {
 				g.toRack[a][rack][free+1] += delta
 			}
 		}
 		for _, b := range s.now {
-			if g.rackFits(others, g.rack[b], s.factor) {
+			if g.rackFits(others, g.rack[b], len(s.now)) {
 				g.toBroker[a][b][free+1] -= delta
 			}
 		}
 		for _, b := range s.before {
-			if b != a && g.fits(others, b, s.factor) {
+			if b != a && g.fits(others, b, len(s.now)) {
 				g.toBroker[a][b][free+1] -= delta
 				g.toBroker[a][b][free] += delta
 			}
@@ -117,12 +117,12 @@ func (g *balancer) send(from, to int, last []edge, n int) {
 }
 
 func (g *balancer) balance() {
-	for from := range g.ids {
+	for from := range g.brokers {
 		g.distribute(from)
 	}
 	for improved := true; improved; {
 		improved = false
-		for from := range g.ids {
+		for from := range g.brokers {
 			improved = g.relieve(from) || improved
 		}
 	}
@@ -155,7 +155,7 @@ const unreachable = math.MaxInt
 // edge of its path. Of equally cheap paths the shortest wins: without shortcuts
 // a path is sound even if one partition provides several of its edges.
 func (g *balancer) cheapestPaths(from int) (distance []int, last []edge) {
-	n := len(g.ids)
+	n := len(g.brokers)
 	distance, last = slices.Repeat([]int{unreachable}, n), make([]edge, n)
 	distance[from] = 0
 	for queue := []int{from}; len(queue) > 0; queue = queue[1:] {
@@ -187,8 +187,7 @@ func (g *balancer) shift(path []edge) {
 // move moves a replica that was taken out of held.
 func (g *balancer) move(s *replicaSet, from, to int) {
 	g.count(s, -1)
-	g.remove(s, from)
-	g.add(s, to)
+	g.replace(s, from, to)
 	g.count(s, 1)
 	g.held.put(to, s)
 }
@@ -215,15 +214,22 @@ func (g *balancer) provides(s *replicaSet, e edge) bool {
 }
 
 // bestSpread returns the index of the set whose topic gains most in spread, among
-// the next few that provide the edge.
+// the next few that provide the edge. The role of the replica breaks ties.
 func (g *balancer) bestSpread(sets []*replicaSet, e edge) int {
 	const candidates = 48
-	best, most := -1, int32(math.MinInt32)
+	best, most, mostByRole := -1, int32(math.MinInt32), int32(0)
 	for seen := 0; seen < len(sets) && (seen < candidates || best < 0); seen++ {
 		i := g.cursor[e.from] % len(sets)
 		g.cursor[e.from] = i + 1
-		if gain := sets[i].topicLoad[e.from] - sets[i].topicLoad[e.to]; gain > most && g.provides(sets[i], e) {
-			best, most = i, gain
+		s := sets[i]
+		gain := s.topicLoad[e.from] - s.topicLoad[e.to]
+		if gain < most {
+			continue
+		}
+		place := slices.Index(s.now, e.from)
+		byRole := g.inRole(s, place, e.from) - g.inRole(s, place, e.to)
+		if (gain > most || byRole > mostByRole) && g.provides(s, e) {
+			best, most, mostByRole = i, gain, byRole
 		}
 	}
 	return best

@@ -18,7 +18,7 @@ func (l *layout) balanceBytes() {
 	for _, n := range l.bytes {
 		g.mean += n
 	}
-	g.mean /= int64(len(l.ids))
+	g.mean /= int64(len(l.brokers))
 	g.slack = g.mean / 20
 	for g.pass(g.towardMean) || g.pass(g.narrowing) {
 	}
@@ -27,7 +27,7 @@ func (l *layout) balanceBytes() {
 // pass moves what pick selects from the fullest brokers to the emptiest, and
 // reports whether it moved anything. pick returns an index in held[from], or -1.
 func (g *byteBalancer) pass(pick func(from, to int) int) (moved bool) {
-	order, stuck := make([]int, len(g.ids)), make([]bool, len(g.ids))
+	order, stuck := make([]int, len(g.brokers)), make([]bool, len(g.brokers))
 	for b := range order {
 		order[b] = b
 	}

@@ -4,11 +4,12 @@
 // A plan meets these goals, each as far as the earlier ones allow:
 //
 //  1. Replicas are on the given brokers only, and every partition has its
-//     replication factor. One whose brokers change is in as many racks as possible.
+//     replication factor. One whose brokers change obeys the rule of [Racks].
 //  2. What Options asks for is spread evenly.
 //  3. The fewest replicas are copied, small ones first.
 //  4. The brokers have equally many replicas.
-//  5. Each topic, and the preferred leaders, are spread over the brokers.
+//  5. The preferred leaders, the second replicas behind each leader, and each topic
+//     are spread over the brokers.
 //
 // Counts of replicas and leaders are optimal. Bytes are handled greedily, and the
 // fifth goal only breaks ties.

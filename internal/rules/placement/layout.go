@@ -4,93 +4,79 @@ import (
 	"cmp"
 	"slices"
 	"sort"
-
-	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
-// layout is a plan under construction. It identifies brokers by their index in ids.
+// layout is a plan under construction.
 type layout struct {
-	ids    []kafka.BrokerID
-	index  map[kafka.BrokerID]int
+	*Racks
 	topics map[string][]int32 // replicas by topic and broker
-	rack   []int              // by broker; brokers without racks share one
-	racks  int
-	load   []int         // replicas by broker
-	bytes  []int64       // by broker
-	sets   []*replicaSet // those that may change
+	// led[a][b] counts the partitions that have a first and a replica on b, so
+	// led[a][a] counts all that prefer a as their leader.
+	led   [][]int32
+	load  []int         // replicas by broker
+	bytes []int64       // by broker
+	sets  []*replicaSet // those that may change
 }
 
-// replicaSet is the brokers of one partition, in no order.
+// vacant is a place in a replica list that has no broker yet.
+const vacant = -1
+
+// replicaSet is the brokers of one partition.
 type replicaSet struct {
 	partition int // index in the input
-	factor    int
 	size      int64
-	pinned    []int // those that must stay
-	only      []int // if not nil, no other broker may join
-	before    []int // those that have the data already
-	now       []int
+	pinned    []int   // those that must stay
+	only      []int   // if not nil, no other broker may join
+	before    []int   // those that have the data already
+	now       []int   // a new replica has the place of the one that it replaces
 	topicLoad []int32 // replicas by broker, shared by the partitions of a topic
 }
 
-func newLayout(brokers []reassign.BrokerRack) *layout {
-	l := &layout{load: make([]int, len(brokers)), bytes: make([]int64, len(brokers)),
-		index: map[kafka.BrokerID]int{}, topics: map[string][]int32{}}
-	racks := map[string]int{}
-	byID := func(a, b reassign.BrokerRack) int { return cmp.Compare(a.ID, b.ID) }
-	for _, b := range slices.SortedFunc(slices.Values(brokers), byID) {
-		if _, ok := racks[b.Rack]; !ok {
-			racks[b.Rack] = l.racks
-			l.racks++
-		}
-		l.index[b.ID] = len(l.ids)
-		l.ids, l.rack = append(l.ids, b.ID), append(l.rack, racks[b.Rack])
+func newLayout(racks *Racks) *layout {
+	n := len(racks.brokers)
+	l := &layout{Racks: racks, load: make([]int, n), bytes: make([]int64, n), topics: map[string][]int32{}}
+	for range n {
+		l.led = append(l.led, make([]int32, n))
 	}
 	return l
-}
-
-// fits reports whether b can join others in a set that will have factor
-// replicas and must still reach as many racks as possible.
-func (l *layout) fits(others []int, b, factor int) bool {
-	return !slices.Contains(others, b) && l.rackFits(others, l.rack[b], factor)
 }
 
 // movable reports whether the replica of s on one broker may move to another.
 func (l *layout) movable(s *replicaSet, from, to int) bool {
 	var buf [8]int
 	return !slices.Contains(s.pinned, from) && (s.only == nil || slices.Contains(s.only, to)) &&
-		l.fits(without(buf[:0], s.now, from), to, s.factor)
+		l.fits(without(buf[:0], s.now, from), to, len(s.now))
 }
 
-func (l *layout) rackFits(others []int, rack, factor int) bool {
-	if !l.inRack(others, rack) {
-		return true
-	}
-	repeats := 1
-	for i, o := range others {
-		if l.inRack(others[:i], l.rack[o]) {
-			repeats++
+// tally adds delta to every count that s is part of.
+func (l *layout) tally(s *replicaSet, delta int32) {
+	for _, b := range s.now {
+		if b == vacant {
+			continue
+		}
+		s.topicLoad[b] += delta
+		l.load[b] += int(delta)
+		l.bytes[b] += int64(delta) * s.size
+		if s.now[0] != vacant {
+			l.led[s.now[0]][b] += delta
 		}
 	}
-	return repeats <= factor-l.racks
 }
 
-func (l *layout) inRack(others []int, rack int) bool {
-	return slices.ContainsFunc(others, func(o int) bool { return l.rack[o] == rack })
+// replace gives b the first place of s that has old, which may be vacant.
+func (l *layout) replace(s *replicaSet, old, b int) {
+	l.tally(s, -1)
+	s.now[slices.Index(s.now, old)] = b
+	l.tally(s, 1)
 }
 
-func (l *layout) add(s *replicaSet, b int) {
-	s.now = append(s.now, b)
-	s.topicLoad[b]++
-	l.load[b]++
-	l.bytes[b] += s.size
-}
-
-func (l *layout) remove(s *replicaSet, b int) {
-	s.now = without(s.now[:0], s.now, b)
-	s.topicLoad[b]--
-	l.load[b]--
-	l.bytes[b] -= s.size
+// inRole returns how often b already has the role of a place in s: as a preferred
+// leader, or as a follower of the same leader.
+func (l *layout) inRole(s *replicaSet, place, b int) int32 {
+	if place == 0 {
+		return l.led[b][b]
+	}
+	return l.led[s.now[0]][b]
 }
 
 // without appends all of brokers but b to buf.
@@ -103,20 +89,10 @@ func without(buf, brokers []int, b int) []int {
 	return buf
 }
 
-// indexes appends to buf those of the brokers that the layout has.
-func (l *layout) indexes(buf []int, ids []kafka.BrokerID) []int {
-	for _, id := range ids {
-		if b, ok := l.index[id]; ok && !slices.Contains(buf, b) {
-			buf = append(buf, b)
-		}
-	}
-	return buf
-}
-
 func (l *layout) topicLoad(topic string) []int32 {
 	load := l.topics[topic]
 	if load == nil {
-		load = make([]int32, len(l.ids))
+		load = make([]int32, len(l.brokers))
 		l.topics[topic] = load
 	}
 	return load
@@ -127,57 +103,86 @@ func (l *layout) admit(i int, p Partition, o Options) {
 	var buf [8]int
 	held, topicLoad := l.indexes(buf[:0], p.Replicas), l.topicLoad(p.Topic)
 	sound := len(held) == len(p.Replicas) && len(held) == p.factor()
-	if p.Fixed || sound && !o.Replicas && !o.Bytes && !o.Racks {
-		for _, b := range held {
-			topicLoad[b]++
-			l.load[b]++
-			l.bytes[b] += p.Size
-		}
+	if p.Fixed || sound && !o.SpreadsAll() {
+		l.tally(&replicaSet{now: held, size: p.Size, topicLoad: topicLoad}, 1)
 		return
 	}
-	s := &replicaSet{partition: i, factor: p.factor(), size: p.Size, topicLoad: topicLoad,
+	s := &replicaSet{partition: i, size: p.Size, topicLoad: topicLoad,
 		before: append([]int(nil), held...), now: make([]int, 0, p.factor())}
+	s.pinned = l.keep(nil, l.indexes(nil, p.Keep), p.factor())
+	kept := l.keep(append(make([]int, 0, 8), s.pinned...), held, p.factor())
+	missing := p.factor() - len(kept)
+	for _, id := range p.Replicas {
+		if b, ok := l.index[id]; ok && slices.Contains(kept, b) && !slices.Contains(s.now, b) {
+			s.now = append(s.now, b)
+		} else if missing > 0 {
+			s.now = append(s.now, vacant)
+			missing--
+		}
+	}
+	for range missing {
+		s.now = append(s.now, vacant)
+	}
 	l.sets = append(l.sets, s)
-	l.keep(s, l.indexes(nil, p.Keep))
-	s.pinned = slices.Clone(s.now)
-	l.keep(s, held)
+	l.tally(s, 1)
 }
 
-// keep leaves replicas where they are, as far as they fit.
-func (l *layout) keep(s *replicaSet, brokers []int) {
+// keep appends to kept the brokers that fit.
+func (l *layout) keep(kept, brokers []int, factor int) []int {
 	for _, b := range brokers {
-		if len(s.now) < s.factor && l.fits(s.now, b, s.factor) {
-			l.add(s, b)
+		if len(kept) < factor && l.fits(kept, b, factor) {
+			kept = append(kept, b)
+		}
+	}
+	return kept
+}
+
+// fill places the replicas that could not stay: all leaders, then all second
+// replicas, and so on. Going partition by partition would fall in step with
+// round-robin lists, and give each broker the same role every time.
+func (l *layout) fill(byBytes bool) {
+	open := slices.Clone(l.sets)
+	for place := 0; len(open) > 0; place++ {
+		open = slices.DeleteFunc(open, func(s *replicaSet) bool { return !slices.Contains(s.now, vacant) })
+		for _, s := range open {
+			if s.now[place] == vacant {
+				l.replace(s, vacant, l.choose(s, place, byBytes))
+			}
 		}
 	}
 }
 
-// fill places the replicas that could not stay.
-func (l *layout) fill(byBytes bool) {
-	for _, s := range l.sets {
-		better := func(a, b int) bool {
-			if byBytes && s.size > 0 && l.bytes[a] != l.bytes[b] {
-				return l.bytes[a] < l.bytes[b]
-			}
-			return cmp.Or(int(s.topicLoad[a]-s.topicLoad[b]), l.load[a]-l.load[b]) < 0
+// choose returns the best broker for a vacant place. The balancer evens out the
+// loads later, but it hardly changes who leads, or who takes over from a leader.
+func (l *layout) choose(s *replicaSet, place int, byBytes bool) int {
+	better := func(a, b int) bool {
+		if byBytes && s.size > 0 && l.bytes[a] != l.bytes[b] {
+			return l.bytes[a] < l.bytes[b]
 		}
-		for len(s.now) < s.factor {
-			best := -1
-			for b := range l.ids {
-				if (best < 0 || better(b, best)) && l.fits(s.now, b, s.factor) {
-					best = b
-				}
-			}
-			l.add(s, best)
+		role, topic := l.inRole(s, place, a)-l.inRole(s, place, b), s.topicLoad[a]-s.topicLoad[b]
+		switch {
+		case role != 0 && (place < 2 || topic == 0):
+			return role < 0
+		case topic != 0:
+			return topic < 0
+		}
+		return l.load[a] < l.load[b]
+	}
+	var buf [8]int
+	best, others := vacant, without(buf[:0], s.now, vacant)
+	for b := range l.brokers {
+		if (best == vacant || better(b, best)) && l.fits(others, b, len(s.now)) {
+			best = b
 		}
 	}
+	return best
 }
 
 // holdings has the sets of each broker, smallest first.
 type holdings [][]*replicaSet
 
 func (l *layout) holdings() holdings {
-	held, sets := make(holdings, len(l.ids)), slices.Clone(l.sets)
+	held, sets := make(holdings, len(l.brokers)), slices.Clone(l.sets)
 	slices.SortFunc(sets, func(a, b *replicaSet) int { return cmp.Or(cmp.Compare(a.size, b.size), a.partition-b.partition) })
 	for _, s := range sets {
 		for _, b := range s.now {

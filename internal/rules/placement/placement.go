@@ -15,7 +15,7 @@ type Partition struct {
 	Replicas []kafka.BrokerID
 	Factor   int // the wanted number of replicas; 0 keeps it
 	Size     int64
-	Keep     []kafka.BrokerID // replicas that stay if they can, the most important first
+	Keep     []kafka.BrokerID // those of Replicas that stay if they can, the most important first
 	Fixed    bool             // it counts toward the load of its brokers, but does not change
 }
 
@@ -30,6 +30,9 @@ type Options struct {
 	FromScratch bool // place partitions without Keep as Kafka places a new topic
 }
 
+// SpreadsAll reports whether the rack rule also applies to partitions that need not move.
+func (o Options) SpreadsAll() bool { return o.Replicas || o.Bytes || o.Racks }
+
 // ErrMixedRacks is returned when only some of the brokers have a rack.
 var ErrMixedRacks = errors.New("some of the brokers have a rack and some have none")
 
@@ -41,7 +44,7 @@ func Propose(partitions []Partition, brokers []reassign.BrokerRack, o Options) (
 			return nil, ErrMixedRacks
 		}
 	}
-	l := newLayout(brokers)
+	l := newLayout(NewRacks(brokers))
 	for i, p := range partitions {
 		if !p.Fixed && p.factor() > len(brokers) {
 			return nil, fmt.Errorf("topic %s has %d replicas, which need more brokers than the %d given", p.Topic, p.factor(), len(brokers))
@@ -59,20 +62,17 @@ func Propose(partitions []Partition, brokers []reassign.BrokerRack, o Options) (
 		newBalancer(l, 0).balance()
 	}
 	lists := l.lists(partitions)
-	switch {
-	case o.FromScratch:
-		return lists, assignAnew(partitions, brokers, lists)
-	case o.Leaders:
-		balanceLeaders(partitions, brokers, lists)
-	default:
-		chooseLeaders(partitions, lists, o.Replicas || o.Bytes)
+	if o.FromScratch {
+		return assignAnew(partitions, brokers, lists)
 	}
+	chooseLeaders(partitions, l.Racks, lists, o)
+	chooseSuccessors(partitions, l.Racks, lists)
 	return lists, nil
 }
 
 // assignAnew uses Kafka's placement. Instead of at a random broker, each topic
-// starts where the one before it ended.
-func assignAnew(partitions []Partition, brokers []reassign.BrokerRack, lists [][]kafka.BrokerID) error {
+// starts where the one before it ended. Lists that break the rack rule are then mended.
+func assignAnew(partitions []Partition, brokers []reassign.BrokerRack, lists [][]kafka.BrokerID) ([][]kafka.BrokerID, error) {
 	for first, end := 0, 0; first < len(partitions); first = end {
 		p := partitions[first]
 		for end < len(partitions) && partitions[end].Topic == p.Topic && partitions[end].factor() == p.factor() && partitions[end].Fixed == p.Fixed {
@@ -84,7 +84,7 @@ func assignAnew(partitions []Partition, brokers []reassign.BrokerRack, lists [][
 		n := len(brokers)
 		rows, err := reassign.AutoAssign(brokers, end-first, p.factor(), first%n, first/n%n, 0)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for i := first; i < end; i++ {
 			if len(partitions[i].Keep) == 0 {
@@ -92,5 +92,9 @@ func assignAnew(partitions []Partition, brokers []reassign.BrokerRack, lists [][
 			}
 		}
 	}
-	return nil
+	placed := make([]Partition, len(partitions))
+	for i, p := range partitions {
+		placed[i] = Partition{Topic: p.Topic, Replicas: lists[i], Fixed: p.Fixed || len(p.Keep) > 0}
+	}
+	return Propose(placed, brokers, Options{Racks: true})
 }

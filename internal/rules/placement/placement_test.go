@@ -85,22 +85,43 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// legalSets returns all sorted sets of a size that reach as many racks as possible.
-func legalSets(brokers []reassign.BrokerRack, size int) (sets [][]kafka.BrokerID) {
+// crowding is the sum of the squares of the replicas in each rack. The lower, the more even.
+func crowding(brokers []reassign.BrokerRack, list []kafka.BrokerID) (sum int) {
+	in := map[string]int{}
+	for _, b := range brokers {
+		if slices.Contains(list, b.ID) {
+			in[b.Rack]++
+		}
+	}
+	for _, n := range in {
+		sum += n * n
+	}
+	return sum
+}
+
+// allSets returns all sets of a size, each sorted.
+func allSets(brokers []reassign.BrokerRack, size int) (sets [][]kafka.BrokerID) {
 	for mask := range 1 << len(brokers) {
 		var set []kafka.BrokerID
-		all, used := map[string]bool{}, map[string]bool{}
 		for i, b := range brokers {
-			all[b.Rack] = true
 			if mask>>i&1 == 1 {
-				set, used[b.Rack] = append(set, b.ID), true
+				set = append(set, b.ID)
 			}
 		}
-		if len(set) == size && len(used) == min(size, len(all)) {
+		if len(set) == size {
 			sets = append(sets, set)
 		}
 	}
 	return sets
+}
+
+// legalSets returns the sets of a size that no other set beats in evenness.
+func legalSets(brokers []reassign.BrokerRack, size int) [][]kafka.BrokerID {
+	sets, least := allSets(brokers, size), math.MaxInt
+	for _, set := range sets {
+		least = min(least, crowding(brokers, set))
+	}
+	return slices.DeleteFunc(sets, func(set []kafka.BrokerID) bool { return crowding(brokers, set) > least })
 }
 
 // bestScore tries all choices. If balanced, an even load counts first, then few
@@ -140,13 +161,14 @@ func bestScore(partitions []Partition, balanced bool, choices func(i int) [][]ka
 func TestNoPlanIsBetter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		brokers := brokersIn(rapid.IntRange(2, 6).Draw(t, "brokers"), 1)
+		last := rapid.SampledFrom([]int{1, 2, 3}).Draw(t, "last rack")
 		for i := range brokers {
-			brokers[i].Rack = fmt.Sprint(rapid.IntRange(0, 3).Draw(t, "rack"))
+			brokers[i].Rack = fmt.Sprint(rapid.IntRange(0, last).Draw(t, "rack"))
 		}
 		id := rapid.SampledFrom([]kafka.BrokerID{0, 1, 7, 2, 3, 4, 5, 6})
-		list := rapid.SliceOfNDistinct(id, 1, min(4, len(brokers)), rapid.ID)
+		list := rapid.SliceOfNDistinct(id, 1, min(5, len(brokers)), rapid.ID)
 		o := Options{Replicas: rapid.Bool().Draw(t, "replicas"), Racks: rapid.Bool().Draw(t, "racks"), Leaders: rapid.Bool().Draw(t, "leaders")}
-		factor := rapid.IntRange(0, min(4, len(brokers))).Draw(t, "factor")
+		factor := rapid.IntRange(0, min(5, len(brokers))).Draw(t, "factor")
 		var before, again []Partition
 		for _, replicas := range rapid.SliceOfN(list, 1, 6).Draw(t, "partitions") {
 			before = append(before, Partition{Topic: "t", Replicas: replicas, Factor: factor, Size: rapid.Int64Range(0, 2).Draw(t, "size")})
