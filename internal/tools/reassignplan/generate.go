@@ -157,6 +157,7 @@ func (g *generator) plan(ctx context.Context, listAll bool) error {
 	for _, m := range moves {
 		g.checkCompletion(m, lists[m.index])
 	}
+	g.checkRacks(lists)
 	g.checkShrinking(r.Folder.All)
 	g.checkDecommission(r.Folder.All)
 	r.Cost = Estimate(ctx, g.cluster, r.Folder.All.Moves, g.goals.Conditions)
@@ -247,19 +248,3 @@ func (s *Share) add(place int, size int64) {
 	}
 }
 
-// explainSkew warns of racks that have a replica of every partition on fewer
-// brokers than another rack has.
-func (g *generator) explainSkew() {
-	brokers, replicas, most := map[string]int{}, map[string]int{}, 0
-	for _, b := range g.brokers {
-		brokers[b.Rack]++
-		replicas[b.Rack] += g.report.Spread[b.ID].After.Replicas
-		most = max(most, brokers[b.Rack])
-	}
-	for _, b := range g.brokers {
-		if n := len(g.partitions); brokers[b.Rack] < most && replicas[b.Rack] == n && n/brokers[b.Rack] > n/most+1 {
-			g.find(report.Warning, "uneven-racks", humanize.Broker(b.ID), fmt.Sprintf("with %s, rack %q holds all %d partitions on only %s; add brokers there",
-				humanize.Counted(len(brokers), "rack"), b.Rack, n, humanize.Counted(brokers[b.Rack], "broker")))
-		}
-	}
-}

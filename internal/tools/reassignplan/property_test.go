@@ -3,6 +3,7 @@ package reassignplan
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -55,12 +56,14 @@ func drawGoals(t *rapid.T) Goals {
 }
 
 func checkStep(t *rapid.T, c *zkmeta.Cluster, g Goals, s planfile.Step) {
-	racks := func(list ids) int {
-		set := map[string]bool{}
+	// uneven reports whether a replica could go to a rack that has two fewer.
+	uneven := func(list, allowed ids) bool {
+		in := map[string]int{}
 		for _, id := range list {
-			set[c.Broker(id).Payload.Rack] = true
+			in[c.Broker(id).Payload.Rack]++
 		}
-		return len(set)
+		most := slices.Max(slices.Collect(maps.Values(in)))
+		return slices.ContainsFunc(kafka.Without(allowed, list), func(id kafka.BrokerID) bool { return in[c.Broker(id).Payload.Rack]+1 < most })
 	}
 	allowed := kafka.Without(ids{1, 2, 3, 4, 5}, g.Decommission)
 	for i, m := range s.Moves {
@@ -71,8 +74,8 @@ func checkStep(t *rapid.T, c *zkmeta.Cluster, g Goals, s planfile.Step) {
 			t.Fatalf("%v should be left out", m)
 		case len(m.Replicas) != n || len(kafka.Without(allowed, m.Replicas)) != len(allowed)-n:
 			t.Fatalf("%v does not have %d different brokers of %v", m, n, allowed)
-		case !reordered && racks(m.Replicas) != min(n, racks(allowed)):
-			t.Fatalf("%v could be in more racks", m)
+		case !reordered && uneven(m.Replicas, allowed):
+			t.Fatalf("%v could be spread more evenly", m)
 		case len(p.State.Payload.ISR) < len(p.Replicas) && len(inSync) > 0 && slices.Equal(kafka.Without(inSync, m.Replicas), inSync):
 			t.Fatalf("%v loses its last in-sync replica", m)
 		}

@@ -4,15 +4,35 @@ import (
 	"fmt"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
-// checkRacks warns of targets that are badly spread over the racks.
+// checkRacks warns of targets on other brokers that are unevenly spread over the racks.
 func (r *rehearsal) checkRacks(started []events.ReassignmentRow) {
+	var brokers []reassign.BrokerRack
+	for _, id := range r.state().BrokerIDs() {
+		if b, _ := r.state().Broker(id); b.Rack != "" {
+			brokers = append(brokers, reassign.BrokerRack{ID: id, Rack: b.Rack, HasRack: true})
+		}
+	}
+	racks := placement.NewRacks(brokers)
 	for _, row := range started {
-		tp := row.Partition
-		if rack := r.onlyRack(row.Target); rack != "" && r.onlyRack(r.partition(tp).before.Original()) == "" && len(r.partition(tp).before.Original()) > 1 {
-			r.warn("one-rack", tp.String(), fmt.Sprintf("all replicas would be in rack %q", rack), "")
+		before := r.partition(row.Partition).before.Original()
+		if len(before) == len(row.Target) && len(kafka.Without(row.Target, before)) == 0 {
+			continue
+		}
+		name, spread := row.Partition.String(), racks.Spread(row.Target)
+		switch rack := r.onlyRack(row.Target); {
+		case rack != "" && r.onlyRack(before) == "" && len(before) > 1:
+			r.warn("one-rack", name, fmt.Sprintf("all replicas would be in rack %q", rack), "")
+		case racks.Improvable(row.Target):
+			r.warn("uneven-racks", name, fmt.Sprintf("the replicas would be spread %s over the racks, though the registered brokers allow %s", spread, racks.Best(len(row.Target))),
+				"change the plan; if it must avoid some brokers, add others to their racks")
+		case spread.Uneven():
+			r.warn("uneven-racks", name, fmt.Sprintf("the replicas would be spread %s over the racks, and the registered brokers allow no better", spread),
+				"start or add brokers in the racks that have too few")
 		}
 	}
 }
