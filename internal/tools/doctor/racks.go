@@ -1,12 +1,24 @@
 package doctor
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
 )
+
+// racks returns the rack rule for the brokers that can get replicas.
+func (f *facts) racks() *placement.Racks {
+	return placement.NewRacks(slicesx.Map(f.eligible.BrokerIDs(), func(id kafka.BrokerID) reassign.BrokerRack {
+		return reassign.BrokerRack{ID: id, Rack: f.rack(id), HasRack: f.rack(id) != ""}
+	}))
+}
 
 func findOneRack(c *check) {
 	racks := slicesx.SortedSet(slicesx.Map(c.eligible.BrokerIDs(), c.rack))
@@ -30,5 +42,60 @@ func findOneRack(c *check) {
 			do = "give every broker a rack, then " + do
 		}
 		d.remedy("", do, c.move("racks", d.All, "--balance", "racks")...)
+	}
+}
+
+// findUnevenRacks reports the partitions that break the rack rule, except those of
+// findOneRack. Kafka's own placement breaks it too, so this is a mere note unless the
+// spread defeats min.insync.replicas and is worse than any that Kafka would choose.
+func findUnevenRacks(c *check) {
+	if !c.hasBrokers || slices.ContainsFunc(c.cluster.Brokers, func(b zkmeta.Broker) bool { return b.Payload.Rack == "" }) {
+		return
+	}
+	racks := c.racks()
+	// Kafka may have placed the replicas while a broker that is down now was running.
+	allKnown := c.whole && !slices.ContainsFunc(slices.Collect(maps.Keys(c.brokers)), func(id kafka.BrokerID) bool { return !c.eligible.Registered(id) })
+	best, byKafka := memoize(racks.Best), memoize(racks.MostByKafka)
+	var harmful, others []partition
+	for _, t := range c.topics {
+		for p := range c.settled(t) {
+			if !racks.Improvable(p.Replicas) {
+				continue
+			}
+			switch n, most := len(p.Replicas), racks.Spread(p.Replicas)[0]; {
+			case most == n || !c.holds(t.Name, 0, t.Name):
+			case allKnown && defeatsMinISR(c.minISR(p), n, most, best(n)[0]) && most > byKafka(n):
+				harmful = append(harmful, p)
+			default:
+				others = append(others, p)
+			}
+		}
+	}
+	add := func(ps []partition, severity report.Severity, plan, consequence string) {
+		if ps == nil {
+			return
+		}
+		p := ps[0]
+		d := c.addAll(slicesx.Map(ps, partition.topicName), "the replicas of %s are spread unevenly over the racks%s: %s has %s instead of %s",
+			humanize.List(names(ps)), consequence, p, racks.Spread(p.Replicas), best(len(p.Replicas))).example(p)
+		d.remedy("", "spread them evenly", c.move(plan, d.All, "--balance", "racks")...).Severity = severity
+	}
+	add(harmful, report.Warning, "even-racks", ", so that with their min.insync.replicas one rack can stop writes or acknowledge them alone")
+	add(others, report.Info, "better-racks", "")
+}
+
+// defeatsMinISR reports whether a rack with most of n replicas, instead of even ones,
+// stops writes when it fails, or can acknowledge them alone.
+func defeatsMinISR(minISR, n, most, even int) bool {
+	return n-most < minISR && minISR <= n-even || even < minISR && minISR <= most
+}
+
+func memoize[T any](f func(int) T) func(int) T {
+	known := map[int]T{}
+	return func(n int) T {
+		if _, ok := known[n]; !ok {
+			known[n] = f(n)
+		}
+		return known[n]
 	}
 }
