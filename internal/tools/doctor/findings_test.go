@@ -172,6 +172,11 @@ var scenarios = []struct {
 		g.edit(logPath, func(z *zkmeta.Znode) { z.Data = fmt.Appendf(nil, "%-900000s", z.Data) })
 	}, "w znode-near-limit|" + logPath + "|900000"},
 	{"D-061", func(g tree) { g.Broker(13, "a") }, "w one-rack|log|log-1"},
+	{"uneven racks", func(g tree) {
+		g.Broker(14, "a")
+		g.Topic("pay", ids{11, 12, 14}, ids{12, 13, 11})
+		g.config("topics/pay", "min.insync.replicas", "2")
+	}, "w uneven-racks|pay|2+1+0 instead of 1+1+1"},
 	{"D-062", func(g tree) { g.Topic("solo", ids{12}) }, "i single-replica|solo|one replica"},
 	{"D-063", func(g tree) {
 		g.text("/feature", `{"version":2,"status":1,"features":{"metadata.version":{"min_version_level":5,"max_version_level":5}}}`)

@@ -77,6 +77,7 @@ var sections = []struct {
 		{"duplicate-replica", report.Error, findDuplicateReplica, "a replica list names a broker twice", "write a valid list; new election"},
 		{"mixed-replication-factor", report.Warning, findMixedFactor, "replica lists of a topic differ in length", "reassign to the greatest or the most common length"},
 		{"one-rack", report.Warning, findOneRack, "all replicas of a partition share a rack", "reassign across racks"},
+		{"uneven-racks", report.Warning, findUnevenRacks, "replicas could be spread more evenly over the racks", "reassign evenly; only a note unless it defeats min.insync.replicas and Kafka would do better"},
 		{"single-replica", report.Info, findSingleReplica, "a topic is not replicated", "raise the replication factor"},
 		{"min-isr-unreachable", report.Warning, findMinISRUnreachable, "min.insync.replicas exceeds the replicas", "change either number"},
 		{"state-without-partition", report.Warning, findStrayStates, "a partition's znode is not assigned", "delete it"},
