@@ -83,7 +83,7 @@ func unusable(p *zkmeta.Problem) string {
 // needsRequest reports whether a finding may be a move in disguise. Before Kafka 2.4,
 // only the request shows that a partition moves.
 func needsRequest(f *report.Finding) bool {
-	return slices.Contains([]string{"under-replicated", "mixed-replication-factor", "one-rack", "min-isr-unreachable"}, f.Name)
+	return slices.Contains([]string{"under-replicated", "mixed-replication-factor", "one-rack", "uneven-racks", "min-isr-unreachable"}, f.Name)
 }
 
 // needsAllPartitions reports whether any other topic or state could change a finding's remedy.
