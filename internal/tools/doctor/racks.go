@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -71,17 +72,19 @@ func findUnevenRacks(c *check) {
 			}
 		}
 	}
-	add := func(ps []partition, severity report.Severity, plan, consequence string) {
-		if ps == nil {
-			return
-		}
-		p := ps[0]
-		d := c.addAll(slicesx.Map(ps, partition.topicName), "the replicas of %s are spread unevenly over the racks%s: %s has %s instead of %s",
-			humanize.List(names(ps)), consequence, p, racks.Spread(p.Replicas), best(len(p.Replicas))).example(p)
-		d.remedy("", "spread them evenly", c.move(plan, d.All, "--balance", "racks")...).Severity = severity
+	ps := slices.Concat(harmful, others)
+	if len(ps) == 0 {
+		return
 	}
-	add(harmful, report.Warning, "even-racks", ", so that with their min.insync.replicas one rack can stop writes or acknowledge them alone")
-	add(others, report.Info, "better-racks", "")
+	p := ps[0]
+	d := c.addAll(slicesx.SortedSet(slicesx.Map(ps, partition.topicName)), "the replicas of %s are spread unevenly over the racks: %s has %s instead of %s",
+		humanize.List(names(ps)), p, racks.Spread(p.Replicas), best(len(p.Replicas))).example(p)
+	d.remedy("", "spread them evenly", c.move("even-racks", d.All, "--balance", "racks")...)
+	if harmful == nil {
+		d.Severity = report.Info
+	} else {
+		d.Says += fmt.Sprintf(", so with min.insync.replicas=%d one rack can stop writes or acknowledge them alone", c.minISR(p))
+	}
 }
 
 // defeatsMinISR reports whether a rack with most of n replicas, instead of even ones,
