@@ -218,6 +218,14 @@ var scenarios = []struct {
 	}, "e broker-down|broker 13|3; e election-overdue|log-1|11"},
 	{"only a replica can lead", func(g tree) { g.State("log", 0, -1, 13) }, "e isr-outside-assignment|" + logState + "|13; e offline-partition|log-0|13"},
 	{"a huge partition number", func(g tree) { g.replace(logPath, `"1":`, `"2147483647":`); g.State("log", 2147483647, 13, 13, 11) }, "e partition-gap|" + logPath + "|1, 2"},
+	{"a value with a unit", func(g tree) { g.config("topics/log", "retention.ms", "7d") }, `e fatal-setting|/config/topics/log|no Kafka broker will start again, because of retention.ms: "7d"`},
+	{"a value that later releases refuse", func(g tree) { g.config("topics/log", "flush.messages", "0") }, "w fatal-setting|/config/topics/log|from Kafka 3.3 on"},
+	{"a broker's value out of range", func(g tree) { g.config("brokers/12", "log.roll.ms", "-1") }, "e fatal-setting|/config/brokers/12|broker 12 will not start"},
+	{"a misspelled default entity", func(g tree) { g.config("brokers/default", "log.roll.ms", "1") }, "e fatal-setting|/config/brokers/default|<default>"},
+	{"settings that Kafka skips", func(g tree) {
+		g.config("topics/log", "retention.days", "7d")
+		g.config("brokers/12", "log.retention.ms", "7d")
+	}, ""},
 	{"the age of a request", func(g tree) { g.ask("[12,13]"); g.edit(request, func(z *zkmeta.Znode) { z.Stat.Mtime -= 90_000 }) }, "e request-ignored|" + request + "|1m30s"},
 }
 

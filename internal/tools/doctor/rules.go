@@ -39,6 +39,7 @@ var sections = []struct {
 		{"unsupported-version", report.Error, findBadPayload, "a payload has an unknown version", "as for `invalid-json`"},
 		{"topic-without-data", report.Error, findBadPayload, "a topic's znode is empty", "restore it with `--since`; delete it if it has no partitions"},
 		{"listener-without-protocol", report.Error, findBadPayload, "a listener has no security protocol", "correct `listener.security.protocol.map`"},
+		{"fatal-setting", report.Error, findFatalSetting, "a setting keeps brokers from starting", "replace the value before any restart; a warning if it depends on the release"},
 		{"znode-near-limit", report.Warning, findNearLimit, "a payload is at 80% of the 1 MiB limit", "use a second topic, or raise `jute.maxbuffer` everywhere"},
 		{"too-many-children", report.Warning, findTooManyChildren, "over 1000 notifications have piled up", "find the writer; new election"},
 	}},

@@ -61,10 +61,13 @@ func TestRefusals(t *testing.T) {
 		"persistent-registration": create("/brokers/ids/9", `{"version":1,"host":"h","port":1}`),
 		"unknown-field":           create("/admin/reassign_partitions", `{"version":1,"partitions":[],"x":1}`),
 		"invalid-json":            set("/config/topics/pay", "{"),
+		"fatal-setting":           set("/config/topics/pay", `{"version":1,"config":{"retention.ms":"7d"}}`),
 		"znode-too-large":         forced(create("/big", strings.Repeat("x", maxWrite))),
 	} {
 		write(t, s, r, refusal)
 	}
+	write(t, s, set("/config/topics/pay", `{"version":1,"config":{"retention.ms":"7","vendor.key":"7d"}}`), "")
+	write(t, s, forced(set("/config/topics/pay", `{"version":1,"config":{"retention.ms":"7d"}}`)), "")
 	write(t, s, create("/big", strings.Repeat("x", maxWrite-4)), "")
 
 	s = serve(t, treetest.Below("/kafka", treetest.Healthy().Tree))

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -46,13 +47,26 @@ func newPayload(p string, data []byte) Payload {
 	means, err := meaning(p, data)
 	switch bad, ok := errors.AsType[*zkpaths.PayloadError](err); {
 	case !ok:
-		v.Means = means
+		v.Means, v.Problem = means, fatalSettings(p, clean)
 	case v.LeftOut != nil: // the reason may quote a secret
 		v.Problem = bad.Kind()
 	default:
 		v.Problem = bad.Kind() + ": " + bad.Reason
 	}
 	return v
+}
+
+// fatalSettings returns the problem of a configuration over which brokers exit at startup, or "".
+func fatalSettings(p string, data []byte) string {
+	if _, isConfig := configEntity(p); !isConfig {
+		return ""
+	}
+	config, _ := zkpaths.DecodeConfig(p, data) // meaning reports the error
+	bad := zkmeta.FatalSettingsAt(p, config)
+	if bad == nil {
+		return ""
+	}
+	return "fatal-setting: brokers exit at startup over " + strings.Join(slicesx.Map(bad, zkmeta.FatalSetting.String), ", and over ")
 }
 
 func (v *Payload) secret() bool { return slices.Contains(v.LeftOut, zkmeta.WholePayload) }
