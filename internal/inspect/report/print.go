@@ -37,20 +37,27 @@ func PrintFindings(w io.Writer, findings []Finding, style Style) error {
 			text = colors[f.Severity] + string(f.Severity) + "\x1b[0m" + text[len(f.Severity):]
 		}
 		b.WriteString(text)
-		for _, r := range f.Remedy {
-			if r.If != "" {
-				b.WriteString(Wrap(indent+"- ", indent+"  ", "if "+r.If+": "+r.Do))
-			} else if r.Do != "" {
-				b.WriteString(Wrap(indent+"  ", indent+"  ", r.Do))
-			}
-			if r.Run != "" {
-				b.WriteString(indent + "    " + Printable(r.Run) + "\n")
-			}
-		}
+		b.WriteString(FormatRemedies(indent, f.Remedy))
 		b.WriteByte('\n')
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// FormatRemedies returns remedies as indented lines.
+func FormatRemedies(indent string, remedies []Remedy) string {
+	var b strings.Builder
+	for _, r := range remedies {
+		if r.If != "" {
+			b.WriteString(Wrap(indent+"- ", indent+"  ", "if "+r.If+": "+r.Do))
+		} else if r.Do != "" {
+			b.WriteString(Wrap(indent+"  ", indent+"  ", r.Do))
+		}
+		if r.Run != "" {
+			b.WriteString(indent + "    " + Printable(r.Run) + "\n")
+		}
+	}
+	return b.String()
 }
 
 // PrintSummary writes the last lines of a report: what was not checked, and the totals.

@@ -42,15 +42,15 @@ func (f *facts) absentReplicas(p partition) ids { return slicesx.Filter(f.establ
 
 // lived reports whether a broker once ran, or an unreadable node might show that.
 func (c *check) lived(id kafka.BrokerID) bool {
-	return id >= 0 && (!c.whole || c.broker(id).lived || c.cluster.BrokerConfigs[humanize.Number(id)] != nil || c.Since != nil && c.Since.Broker(id) != nil)
+	return id >= 0 && (!c.whole || c.broker(id).lived || slices.Contains(c.Seen, id) || c.cluster.BrokerConfigs[humanize.Number(id)] != nil || c.Since != nil && c.Since.Broker(id) != nil)
 }
 
 func findBrokerDown(c *check) {
 	for id, ps := range c.byBroker(c.absentReplicas) {
 		if c.lived(id) && c.holds(humanize.Broker(id), 0) {
 			d := c.add(humanize.Broker(id), "not registered; it has replicas of %s: %s", humanize.Counted(len(ps), "partition"), humanize.List(names(ps)))
-			d.example(ps[0]).remedy("it can come back", "start it")
-			c.replaceBroker(d, "it is gone for good", id, ps)
+			d.example(ps[0]).remedy("it can come back with its disks", "start it")
+			c.replaceBroker(d, "its disks are gone for good", id, ps)
 		}
 	}
 }
@@ -62,8 +62,8 @@ func findUnknownBroker(c *check) {
 		})
 		if ps != nil {
 			d := c.addAll(names(ps), "broker %d has a replica but is not registered; it is down, or the id is wrong", id)
-			d.example(ps[0]).becauseOf(ids{id}).remedy("it exists", "start it")
-			c.replaceBroker(d, "it does not exist", id, ps)
+			d.example(ps[0]).becauseOf(ids{id}).remedy("it exists and has its disks", "start it")
+			c.replaceBroker(d, "it does not exist, or its disks are gone", id, ps)
 		}
 	}
 }
@@ -74,18 +74,37 @@ func (c *check) replaceBroker(d draft, condition string, id kafka.BrokerID, ps [
 	}
 	// An unusable state may have only this broker in its ISR.
 	offline, movable := split(ps, func(p partition) bool { return !p.hasState() || c.leaderless(p) })
-	do := "move its replicas to other brokers"
-	if offline != nil {
-		do += "; partitions without a leader need one first"
-	}
+	first := c.beforeReplacing(id, ps)
 	switch {
-	case movable == nil:
-		d.remedy(condition, "its partitions need a leader before they can move; see their findings")
+	case movable == nil, !c.whole:
+		d.remedy(condition, cmp.Or(first, "its partitions need a leader before they can move (see their findings); ")+"then run doctor again")
 	case slices.ContainsFunc(movable, func(p partition) bool { return len(p.Target()) > c.liveBrokers() }):
-		d.remedy(condition, fmt.Sprintf("too few brokers are left to take its replicas; start a new one with broker.id=%d, which copies them from the leaders", id))
+		d.remedy(condition, fmt.Sprintf("%stoo few brokers are left to take its replicas, so once this rehearsal passes, start a new one with broker.id=%d, "+
+			"which copies them from the leaders", first, id), c.command("rehearse", "wipe", humanize.Number(id)))
 	default:
-		d.remedy(condition, do, c.move("broker-"+humanize.Number(id), nil, "--decommission", humanize.Number(id))...)
+		if first == "" && offline != nil {
+			first = "partitions without a leader need one first; "
+		}
+		d.remedy(condition, first+"move its replicas to other brokers", c.move("broker-"+humanize.Number(id), nil, "--decommission", humanize.Number(id))...)
 	}
+}
+
+// beforeReplacing returns the warning that must precede any advice on a broker whose disks are gone, or "".
+// ZooKeeper cannot tell an empty broker from the one that it replaces. Wherever that one could be elected,
+// the empty one can too, and the other replicas then truncate their logs to match it.
+func (c *check) beforeReplacing(id kafka.BrokerID, ps []partition) string {
+	atRisk := slicesx.Filter(ps, func(p partition) bool {
+		return len(p.Replicas)+len(p.strangers()) > 1 && (!p.hasState() || c.leaderless(p) || p.inSync(id))
+	})
+	switch {
+	case atRisk != nil:
+		return fmt.Sprintf("FIRST get %s led by another broker, with %d out of the ISR: a replacement with this id and no records could be elected "+
+			"and would ERASE the other replicas; ", humanize.List(names(atRisk)), id)
+	case !c.whole:
+		return "FIRST make all topics and states usable: a replacement with this id and no records would ERASE " +
+			"the other replicas of any partition that waits for it; "
+	}
+	return ""
 }
 
 func findUnderReplicated(c *check) {

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,6 +18,8 @@ const (
 	planFlag = "--reassignment-json-file"
 	// maxArgument stays below Linux's limit of 128 KiB for one argument.
 	maxArgument = 100_000
+	// throttleFlag leaves the rate to the reader's shell, since no rate suits every cluster.
+	throttleFlag = ` --throttle "${THROTTLE:--1}"`
 )
 
 // command returns a command line that reaches the cluster as this check did.
@@ -50,6 +53,10 @@ func (c *check) viaBrokers(args ...string) string {
 		}
 	}
 	return ""
+}
+
+func (c *check) viaBrokersOrZooKeeper(args ...string) string {
+	return cmp.Or(c.viaBrokers(args...), c.command(args...))
 }
 
 func (c *check) bootstrapServers(protocol kafka.SecurityProtocol) string {
@@ -171,12 +178,16 @@ func (c *check) move(name string, topics []string, goal ...string) []string {
 	} else if joined != "" {
 		first = generate("--topics", joined)
 	}
-	return []string{first, c.command("rehearse", "reassign", planFlag, dir+"/all.json"), c.command("reassign", "execute", planFlag, dir, "--wait")}
+	return []string{first, c.command("rehearse", "reassign", planFlag, dir+"/all.json", "--by-znode"),
+		c.command("reassign", "execute", planFlag, dir, "--wait") + throttleFlag}
+}
+
+// planOf returns a reassignment file that gives the partitions a target.
+func planOf(ps []partition, target func(partition) ids) []byte {
+	return zkpaths.EncodeReassignments(slicesx.Map(ps, func(p partition) zkpaths.Reassignment {
+		return zkpaths.Reassignment{Partition: p.id(), Replicas: target(p)}
+	}))
 }
 
 // currentPlan returns a reassignment file that names the partitions as they are.
-func currentPlan(ps []partition) []byte {
-	return zkpaths.EncodeReassignments(slicesx.Map(ps, func(p partition) zkpaths.Reassignment {
-		return zkpaths.Reassignment{Partition: p.id(), Replicas: p.Target()}
-	}))
-}
+func currentPlan(ps []partition) []byte { return planOf(ps, partition.Target) }

@@ -21,7 +21,8 @@ type Options struct {
 	Connect []string      // flags such as --zookeeper, for printed commands
 	FailOn  report.Severity
 	Ignore  []Pattern
-	Since   *zkmeta.Cluster // the same cluster at an earlier time, or nil
+	Since   *zkmeta.Cluster  // the same cluster at an earlier time, or nil
+	Seen    []kafka.BrokerID // brokers that the caller knows to have run
 
 	// Wait pauses before each further check. If it is nil, there is only one.
 	Wait func(context.Context) error
@@ -46,6 +47,8 @@ type Report struct {
 	Unreadable      []string         `json:"unreadable"` // paths
 
 	UnderReplicatedBecauseOf map[kafka.BrokerID]int `json:"under_replicated_because_of"`
+
+	Plan []Step `json:"plan,omitempty"` // the findings, in the order in which to deal with them
 }
 
 func newReport(cluster *zkmeta.Cluster, source report.Source) *Report {
@@ -91,7 +94,7 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 			withhold(&r.Findings[i], "no commands, because the examination is incomplete")
 		}
 	}
-	r.Conclude(o.FailOn)
+	r.conclude(o.FailOn)
 	if r.Exit == report.Incomplete && !slices.ContainsFunc(r.Unreadable, func(path string) bool { return !c.ignored[symptom{rule: "no-auth", about: path}] }) {
 		r.Exit = report.OK // so that a secured cluster can be monitored without credentials
 	}

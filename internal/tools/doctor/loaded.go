@@ -20,6 +20,6 @@ func CheckLoaded(ctx context.Context, cluster *zkmeta.Cluster, o Options) *Repor
 	c := newCheck(nil, o)
 	c.noReads = true
 	r := c.applyRules(ctx, cluster, nil)
-	r.Conclude(o.FailOn)
+	r.conclude(o.FailOn)
 	return r
 }

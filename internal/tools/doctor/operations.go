@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -32,17 +31,42 @@ func findStuckReassignment(c *check) {
 		return p.String()
 	}
 	stuck := c.partitions(about, func(p partition) bool { return (p.Reassigning() || inRequest(p)) && len(c.awaitedBrokers(p)) > 0 })
-	for _, ps := range groups(stuck, func(p partition) string { return fmt.Sprint(c.awaitedBrokers(p), inRequest(p), p.Reassigning()) }) {
+	for _, ps := range groups(stuck, func(p partition) string {
+		return fmt.Sprint(c.awaitedBrokers(p), inRequest(p), p.Reassigning(), c.liveCopies(p) != nil, c.cancelKeepsCopy(p))
+	}) {
 		awaited := c.awaitedBrokers(ps[0])
 		d := c.addAll(slicesx.Map(ps, about), "the move of %s waits for %s (not registered)", humanize.List(names(ps)), brokerNames(awaited))
 		d.example(ps[0]).becauseOf(awaited).remedy(brokerNames(awaited)+" can be started", "do so; the move then continues")
-		if ps[0].Reassigning() {
-			args := []string{"reassign", "cancel", planFlag, "-"}
-			d.remedy("not", "cancel the move; what it has copied is discarded", piped(currentPlan(ps), cmp.Or(c.viaBrokers(args...), c.command(args...))))
-		} else {
+		// Through ZooKeeper, Kafka would carry out a cancellation at its next failover, whatever the ISR is then.
+		switch p := ps[0]; {
+		case !p.Reassigning():
 			d.remedy("not", "take it out of the request and elect a new controller", c.withdraw(slicesx.Map(ps, partition.id))...)
+		case c.liveCopies(p) == nil:
+			d.remedy("not", "FIRST get it a leader, then run doctor again; canceling now could cost the only replica that is left")
+		case c.cancelKeepsCopy(p):
+			d.remedy("not", "cancel the move; what it has copied is discarded", piped(currentPlan(ps), c.viaBrokersOrZooKeeper("reassign", "cancel", planFlag, "-")))
+		default:
+			target := func(p partition) ids {
+				return c.topUp(p.id(), slices.Concat(c.liveCopies(p), kafka.Without(p.Target(), awaited)), len(p.Target()))
+			}
+			d.remedy("not", "give the move a target of live brokers; do NOT cancel it, which would delete the only replicas in sync",
+				piped(planOf(ps, target), c.viaBrokersOrZooKeeper("reassign", "execute", planFlag, "-", "--additional", "--wait")+throttleFlag))
 		}
 	}
+}
+
+// liveCopies returns the replicas that are known to have all acknowledged records now.
+func (f *facts) liveCopies(p partition) ids {
+	if !p.consistent() || f.leaderless(p) {
+		return nil
+	}
+	return slicesx.Filter(p.isr(), f.eligible.Registered)
+}
+
+// cancelKeepsCopy reports whether a live copy remains if the move is canceled. Kafka's controller
+// does not check that: it deletes the new replicas even if one of them is the leader.
+func (f *facts) cancelKeepsCopy(p partition) bool {
+	return slices.ContainsFunc(f.liveCopies(p), func(id kafka.BrokerID) bool { return slices.Contains(p.Original(), id) })
 }
 
 // withdraw returns the commands that rewrite the request without some partitions.
@@ -76,9 +100,11 @@ func (f *facts) stateOf(m zkpaths.Reassignment) entryState {
 		return entryOther
 	case p.Partition == nil:
 		return entryUnknown
+	case f.movingByOldRules(p): // nothing is marked as adding, so the move would seem complete
+		return entryOther
 	case !p.Reassigning() && slices.Equal(p.Replicas, m.Replicas) && reassign.Complete(p.ReplicaAssignment, p.isr()):
 		return entryDone
-	case slices.Equal(p.Target(), m.Replicas), f.movingByOldRules(p), !p.Reassigning() && len(f.awaitedBrokers(p)) > 0:
+	case slices.Equal(p.Target(), m.Replicas), !p.Reassigning() && len(f.awaitedBrokers(p)) > 0:
 		return entryOther
 	}
 	return entryIgnored
@@ -153,7 +179,10 @@ func findDeletionWaits(c *check) {
 		d.example(ps[0]).becauseOf(brokers).remedy(brokerNames(brokers)+" can be started", "do so; the deletion then completes")
 		if c.liveBrokers() > 0 {
 			commands := c.assign(ps, func(p partition) ids { return c.topUp(p.id(), kafka.Without(p.Replicas, brokers), 1) })
-			d.remedy("not", "drop those replicas from the assignment and elect a new controller; their files stay on disk", append(commands, c.newElection())...)
+			// A pattern such as old-* would also match the folders of a topic old-orders.
+			d.remedy("not", fmt.Sprintf("drop those replicas from the assignment and elect a new controller. BEFORE %s ever starts again, remove the folders "+
+				"of these partitions (%s) from its log directories, or a new topic of the same name takes no writes there or serves the deleted records",
+				brokerNames(brokers), humanize.List(names(ps))), append(commands, c.newElection())...)
 		}
 	}
 }
@@ -180,6 +209,8 @@ func throttlesIn(config map[string]string) (found []string) {
 	return found
 }
 
+// findThrottleLeftOver tells throttles apart by their zxids. Nothing moves between two batches of
+// a plan either, but each batch writes the throttles again.
 func findThrottleLeftOver(c *check) {
 	if !c.whole || c.cluster.Reassignments.Status != zkmeta.Missing || slices.ContainsFunc(c.notable, c.moving) {
 		return
@@ -188,7 +219,7 @@ func findThrottleLeftOver(c *check) {
 	for name, config := range c.cluster.BrokerConfigs {
 		// No reassignment tool writes the default of all brokers.
 		id, ok := zkpaths.ParseBrokerID(name)
-		if found := throttlesIn(config.Payload); ok && found != nil && c.holdsAt(zkpaths.BrokerConfigPath(id)) {
+		if found := throttlesIn(config.Payload); ok && found != nil && c.holds(zkpaths.BrokerConfigPath(id), config.Stat.Mzxid) {
 			paths, settings = append(paths, zkpaths.BrokerConfigPath(id)), append(settings, found...)
 		}
 	}
@@ -197,7 +228,7 @@ func findThrottleLeftOver(c *check) {
 	for _, t := range c.topics {
 		found := throttlesIn(t.Config.Payload)
 		usable := len(t.Partitions) > 0 && reassign.CheckTarget(t.Partitions[0].Replicas) == nil && kafka.ValidTopicName(t.Name) == ""
-		if found != nil && c.holdsAt(zkpaths.TopicConfigPath(t.Name)) {
+		if found != nil && c.holds(zkpaths.TopicConfigPath(t.Name), t.Config.Stat.Mzxid, t.Name) {
 			paths, settings = append(paths, zkpaths.TopicConfigPath(t.Name)), append(settings, found...)
 			if usable {
 				plan = append(plan, partition{t, &t.Partitions[0]})
@@ -220,5 +251,5 @@ func findThrottleLeftOver(c *check) {
 		d.remedy("that is not intended", "remove the settings with kafka-configs.sh")
 		return
 	}
-	d.remedy("that is not intended", "remove the throttles, including those of all brokers", piped(currentPlan(plan), c.command("reassign", "verify", planFlag, "-")))
+	d.remedy(`that is not intended, and no "reassign execute" is running`, "remove the throttles, including those of all brokers", piped(currentPlan(plan), c.command("reassign", "verify", planFlag, "-")))
 }

@@ -23,18 +23,25 @@ func findOffline(c *check) {
 	offline := c.partitions(partition.String, func(p partition) bool { return p.hasState() && c.stranded(p) })
 	if offline != nil && c.liveBrokers() == 0 {
 		d := c.addAll(names(offline), "no leader; the last in-sync replicas were on %s", brokerNames(slicesx.SortedSet(slices.Concat(slicesx.Map(offline, partition.isr)...))))
-		d.example(offline[0]).remedy("", "start those that are down").BecauseOf = "brokers"
+		d.example(offline[0]).remedy("", "start those that still have their disks, then run doctor again; a replacement without records could ERASE the other replicas").BecauseOf = "brokers"
 		return
 	}
-	hasLiveReplica := func(p partition) bool { _, ok := c.successor(p, statemachine.OfflineUncleanElection, true); return ok }
 	awaited := func(p partition) ids { return slicesx.SortedSet(kafka.Without(p.isr(), p.strangers())) }
-	for _, ps := range groups(offline, func(p partition) string { return fmt.Sprint(slicesx.SortedSet(p.isr()), awaited(p), hasLiveReplica(p)) }) {
+	alike := func(p partition) string {
+		live := c.candidates(p)
+		return fmt.Sprint(slicesx.SortedSet(p.isr()), awaited(p), live[:min(1, len(live))], slicesx.SortedSet(live))
+	}
+	for _, ps := range groups(offline, alike) {
 		isr := awaited(ps[0])
 		d := c.addAll(names(ps), "no leader, and no member of the ISR (%s) can lead", list(slicesx.SortedSet(ps[0].isr()))).example(ps[0]).becauseOf(isr)
 		if len(isr) > 0 {
-			d.remedy("broker "+strings.Join(slicesx.Map(isr, humanize.Number), " or ")+" can come back with its disks", "start it; nothing is lost")
+			d.remedy("broker "+strings.Join(slicesx.Map(isr, humanize.Number), " or ")+" can come back with its disks", "start it; all records that reached those disks are kept")
 		}
-		if hasLiveReplica(ps[0]) {
+		if strangers := ps[0].strangers(); strangers != nil {
+			d.remedy("not", "FIRST put "+brokerNames(strangers)+" back into the replica list (see isr-outside-assignment), then run doctor again")
+			continue
+		}
+		if c.candidates(ps[0]) != nil {
 			c.electUnclean(d, ps)
 			continue
 		}
@@ -47,15 +54,26 @@ func findOffline(c *check) {
 	}
 }
 
+// candidates returns the replicas that an unclean election can choose. It takes the first.
+func (f *facts) candidates(p partition) ids { return slicesx.Filter(p.Replicas, f.eligible.Registered) }
+
 func (c *check) electUnclean(d draft, ps []partition) {
-	do := "elect a replica that is out of sync; the records that it lacks are lost"
+	candidates := c.candidates(ps[0])
+	chosen, condition := humanize.Broker(candidates[0]), "the in-sync replicas are gone for good"
+	if others := candidates[1:]; len(others) > 0 {
+		// During a reassignment the first replica is often a new one, which has the least.
+		d.remedy(condition+", and the log is longer on "+strings.Join(slicesx.Map(others, humanize.Broker), " or ")+" than on "+chosen+" (kafka-log-dirs.sh)",
+			"stop "+chosen+" and run doctor again, since the election would choose it and the longer log would be cut; start it again after the election")
+		condition += ", and " + chosen + " has the longest log"
+	}
+	do := "elect " + chosen + ", which is out of sync; the records that it lacks are lost"
 	command := c.viaBrokers("elect", "unclean", "--topic", ps[0].topic.Name, "--partition", humanize.Number(ps[0].id().Partition))
 	if command == "" {
 		do += "; run \"elect unclean\" from a host that reaches a broker"
 	} else if len(ps) > 1 {
 		command = piped(zkpaths.EncodePreferredElection(slicesx.Map(ps, partition.id)), c.viaBrokers("elect", "unclean", "--path-to-json-file", "-"))
 	}
-	d.remedy("the in-sync replicas are gone for good", do, command)
+	d.remedy(condition, do, command)
 }
 
 func (c *check) freshReplicas(p partition) ids { return c.topUp(p.id(), nil, max(1, len(p.Target()))) }

@@ -17,15 +17,27 @@ const (
 	maxCommandBytes   = 4000 // of one course of action
 )
 
-// FormatFindings returns findings as text. Unless style.All is set, it shortens long lists.
+// FormatFindings returns findings as text, each with its remedies. Unless style.All is set, it shortens long lists.
 func FormatFindings(all []report.Finding, style report.Style) string {
+	return formatByRule(all, style, func(f report.Finding) string {
+		var b strings.Builder
+		_ = report.PrintFindings(&b, []report.Finding{f}, style) // a Builder does not fail
+		return b.String()
+	})
+}
+
+// formatByRule applies format to the findings that style shows, and says how many it leaves out.
+func formatByRule(all []report.Finding, style report.Style, format func(report.Finding) string) string {
 	var b strings.Builder
+	all = slicesx.Filter(all, func(f report.Finding) bool { return style.All || f.Severity != report.Info })
 	for _, findings := range groups(all, func(f report.Finding) string { return f.Name + string(f.Severity) }) {
 		shown := findings
 		if !style.All {
 			shown = slicesx.Map(findings[:min(len(findings), maxFindingsOfRule)], abridged)
 		}
-		_ = report.PrintFindings(&b, shown, style) // a Builder does not fail
+		for _, f := range shown {
+			b.WriteString(format(f))
+		}
 		if more := len(findings) - len(shown); more > 0 {
 			fmt.Fprintf(&b, "and %d more of %s; --all prints them\n\n", more, findings[0].Name)
 		}
@@ -33,18 +45,53 @@ func FormatFindings(all []report.Finding, style report.Style) string {
 	return b.String()
 }
 
-// Print writes the report for people.
+// formatPlan returns the remedies of all findings as numbered steps.
+func formatPlan(findings []report.Finding, style report.Style) string {
+	n := 0
+	steps := formatByRule(slicesx.Map(orderRemedies(findings), func(s Step) report.Finding { return findings[s.Index] }), style, func(f report.Finding) string {
+		n++
+		return report.Wrap(fmt.Sprintf("%d. %s  ", n, f.Name), "   ", humanize.List(f.All)) + report.FormatRemedies("   ", f.Remedy) + "\n"
+	})
+	if steps == "" {
+		return ""
+	}
+	intro := `What to do, in this order. Lines that begin with "- if" are alternatives. ` +
+		"Run doctor again if a command fails, and after a step that may have cured later ones."
+	if strings.Contains(steps, throttleFlag) {
+		intro += " To limit the copying of replicas, first set THROTTLE to bytes a second for each broker."
+	}
+	return report.Wrap("", "", intro) + "\n" + steps
+}
+
+// Print writes the report for people: the findings, the plan and the verdict.
 func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) error {
 	var b strings.Builder
-	b.WriteString(FormatFindings(r.Findings, style))
+	b.WriteString(FormatFindings(slicesx.Map(r.Findings, func(f report.Finding) report.Finding { f.Remedy = nil; return f }), style))
+	b.WriteString(formatPlan(r.Findings, style))
 	if len(r.Unreadable) > 0 {
 		b.WriteString(report.Wrap("could not be read: ", "  ", humanize.List(r.Unreadable)))
 	}
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return err
 	}
+	verdict := r.Header
+	if pending := r.pending(); verdict.Exit == report.OK && pending != "" { // it may never end
+		verdict.Exit = report.Exit("unfinished: " + pending)
+	}
 	read := humanize.Counted(r.TopicsRead, "topic") + ", " + humanize.Counted(r.PartitionsRead, "partition") + ", " + humanize.Counted(len(r.BrokersRead), "broker")
-	return report.PrintSummary(w, &r.Header, read, took)
+	return report.PrintSummary(w, &verdict, read, took)
+}
+
+// pending counts the reassignments and deletions in progress, or returns "".
+func (r *Report) pending() string {
+	var all []string
+	if n := len(r.Reassigning); n > 0 {
+		all = append(all, humanize.Counted(n, "reassignment"))
+	}
+	if n := len(r.Deleting); n > 0 {
+		all = append(all, humanize.Counted(n, "deletion"))
+	}
+	return strings.Join(all, " and ")
 }
 
 // abridged leaves out the commands of long remedies. It never keeps a part of

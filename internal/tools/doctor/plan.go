@@ -1,0 +1,60 @@
+package doctor
+
+import (
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+)
+
+// Step is one step of the plan: the remedies of a finding.
+type Step struct {
+	Finding string `json:"finding"`
+	About   string `json:"about"`
+	Index   int    `json:"index"` // in the report's findings
+}
+
+// remedyOrder is the order in which findings are dealt with. Remedies that are safe alone can
+// destroy records in another order, so each group says why it comes before the next.
+var remedyOrder = slices.Concat(
+	// No other remedy can be trusted until the right cluster is seen, and all of it.
+	[]string{"chroot-not-at-end", "chroot-missing", "no-kafka-here", "no-auth", "kraft-controller", "migration-left-over"},
+	// Later steps start brokers and elect controllers, which fail on this damage or make it worse.
+	[]string{"invalid-broker-id", "topic-id-lost", "cluster-id-missing", "invalid-json", "wrong-type", "missing-field", "unsupported-version",
+		"topic-without-data", "listener-without-protocol", "duplicate-topic-id"},
+	// Every later step needs a controller that can write and that reaches the brokers.
+	[]string{"controller-epoch-missing", "controller-epoch-behind", "persistent-registration", "no-controller", "stale-controller",
+		"duplicate-endpoint", "incompatible-features", "broker-unreachable", "broker-login-fails", "broker-without-metadata"},
+	// An election chooses from the replica list, so that must name the brokers with the records.
+	[]string{"partition-0-missing", "partition-gap", "empty-replicas", "duplicate-replica", "isr-outside-assignment", "leader-outside-isr"},
+	// A partition needs a leader before an empty broker joins it, and before it can be reassigned.
+	[]string{"election-overdue", "offline-partition", "no-leader-yet"},
+	// Pending requests block new reassignments, and old throttles slow the brokers that catch up.
+	[]string{"deletion-without-topic", "deletion-during-move", "deletion-waits", "deletion-overdue", "request-ignored", "unknown-partition",
+		"nothing-to-do", "stuck-reassignment", "election-left-over", "too-many-children", "throttle-left-over"},
+	// A reassignment ends only when all its replicas are in sync.
+	[]string{"isolated-broker", "broker-down", "unknown-broker", "under-replicated", "under-min-isr"},
+)
+
+// orderRemedies returns the plan. Findings that remedyOrder does not name come last.
+func orderRemedies(findings []report.Finding) []Step {
+	plan := []Step{}
+	for i, f := range findings {
+		if len(f.Remedy) > 0 {
+			plan = append(plan, Step{f.Name, f.About, i})
+		}
+	}
+	rank := func(s Step) int {
+		if i := slices.Index(remedyOrder, s.Finding); i >= 0 {
+			return i
+		}
+		return len(remedyOrder)
+	}
+	slices.SortStableFunc(plan, func(a, b Step) int { return rank(a) - rank(b) })
+	return plan
+}
+
+// conclude sorts the findings, sets the exit status and makes the plan.
+func (r *Report) conclude(failOn report.Severity) {
+	r.Conclude(failOn)
+	r.Plan = orderRemedies(r.Findings)
+}

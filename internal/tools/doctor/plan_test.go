@@ -1,0 +1,78 @@
+package doctor
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// waitFor13 leaves log-1 without a leader. Broker 11 has its records, but is not in its ISR.
+func (g tree) waitFor13() { g.lose13(); g.State("log", 1, -1, 13) }
+
+// raiseSolo leaves a move from 14 to 14,12,13 whose source has died, with the given leader and ISR.
+func (g tree) raiseSolo(leader kafka.BrokerID, isr ...kafka.BrokerID) {
+	g.text("/brokers/topics/solo", `{"version":2,"partitions":{"0":[14,12,13]},"adding_replicas":{"0":[12,13]},"removing_replicas":{}}`)
+	g.State("solo", 0, leader, isr...)
+}
+
+// The tests in internal/cli run the remedies. These pin what the reader is told, and in which order.
+func TestWhatRemediesSay(t *testing.T) {
+	for name, c := range map[string]struct {
+		change    func(tree)
+		want, not string
+	}{
+		"a new broker comes after the election": {tree.waitFor13,
+			`1\. offline-partition .* elect unclean .* 2\. broker-down .* FIRST get log-1 .* ERASE .* start a new one with broker.id=13.* rehearse wipe 13 `, "nothing is lost"},
+		"a new broker is harmless":                   {tree.lose13, "start a new one with broker.id=13", "FIRST"},
+		"a hidden partition may wait for the broker": {func(g tree) { g.waitFor13(); g.deny(logPath) }, "FIRST make all topics", "start a new one"},
+		"the only copy is a new replica": {func(g tree) { g.raiseSolo(12, 12) },
+			`"replicas":\[12,13,11\].* reassign execute .* --additional`, "reassign cancel"},
+		"a move has no leader": {func(g tree) { g.raiseSolo(-1, 14) },
+			"longer on broker 13 than on broker 12 .* stop broker 12 .* broker 12 has the longest log.* FIRST get it a leader", "reassign (cancel|execute)"},
+		"a move is canceled before the broker's replicas move": {func(g tree) {
+			g.Topic("far", ids{11, 14})
+			g.State("far", 0, 11, 11)
+			g.moveTo14()
+		}, `THROTTLE .* reassign cancel .* rehearse reassign \S+ \S+ --by-znode .* --wait --throttle "\$\{THROTTLE:--1\}"`, "FIRST"},
+		"a live broker outside the replica list has the records": {func(g tree) { g.State("log", 0, -1, 13) },
+			`1\. isr-outside-assignment .* FIRST put broker 13 back`, "elect unclean"},
+		"a deletion leaves folders behind": {func(g tree) { g.lose13(); g.Set(zkpaths.DeleteTopicPath("log"), nil) },
+			`BEFORE broker 13 ever starts again, remove the folders of these partitions \(log-1\)`, `log-\*`},
+		"a move that only adds replicas before Kafka 2.4": {func(g tree) {
+			g.text(logPath, `{"version":1,"partitions":{"0":[11,12,13],"1":[13,11]}}`)
+			g.ask("[11,12,13]")
+		}, "0 warnings.*; unfinished: 1 reassignment$", "nothing-to-do"},
+		"a deletion is pending": {func(g tree) { g.Set(zkpaths.DeleteTopicPath("log"), nil) }, "; unfinished: 1 deletion$", "; ok"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := healthy()
+			c.change(g)
+			text := printed(t, mustCheck(t, g.Tree, Options{}), false)
+			if line := strings.Join(strings.Fields(text), " "); !regexp.MustCompile(c.want).MatchString(line) || regexp.MustCompile(c.not).MatchString(line) {
+				t.Errorf("want %s without %s:\n%s", c.want, c.not, text)
+			}
+		})
+	}
+}
+
+func TestPlanPointsToTheFindings(t *testing.T) {
+	g := healthy()
+	g.waitFor13()
+	r := mustCheck(t, g.Tree, Options{})
+	got := slicesx.Map(r.Plan, func(s Step) string { return s.Finding + " " + r.Findings[s.Index].About })
+	if want := []string{"offline-partition log-1", "broker-down broker 13"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestThrottlesBetweenBatchesAreNoFinding(t *testing.T) {
+	g := healthy()
+	g.throttle()
+	expect(t, mustCheck(t, g.Tree, Options{Wait: func(context.Context) error { g.throttle(); return nil }}), "")
+}
