@@ -8,9 +8,13 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/mirror"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // confirmation is how long a finding must last to be shown. Every election passes through states that would be
@@ -47,11 +51,12 @@ func (s *Server) examine(ctx context.Context) {
 		return
 	}
 	defer s.findings.set(nil, false)
+	var seen seenBrokers
 	var since map[[2]string]time.Time // nil at the first look, which has nothing to wait for
 	for {
 		changed := s.o.Source.Changed()
 		var again <-chan time.Time
-		all, took, ok := s.judge(ctx)
+		all, took, ok := s.judge(ctx, &seen)
 		if ok {
 			var shown []report.Finding
 			if shown, since = confirmed(all, since, time.Now()); len(shown) < len(all) {
@@ -73,7 +78,7 @@ func (s *Server) examine(ctx context.Context) {
 	}
 }
 
-func (s *Server) judge(ctx context.Context) (all []report.Finding, took time.Duration, ok bool) {
+func (s *Server) judge(ctx context.Context, seen *seenBrokers) (all []report.Finding, took time.Duration, ok bool) {
 	var options doctor.Options
 	if s.o.Connect != nil {
 		options.Connect = s.o.Connect()
@@ -81,11 +86,35 @@ func (s *Server) judge(ctx context.Context) (all []report.Finding, took time.Dur
 	err := s.o.Source.Look(ctx, 0, func(v mirror.View) {
 		if ok = v.Cluster != nil; ok {
 			began := time.Now()
+			options.Seen = seen.add(v.Cluster, s.o.Events)
 			all = doctor.CheckLoaded(ctx, v.Cluster, options).Findings
 			took = time.Since(began)
 		}
 	})
 	return slices.DeleteFunc(all, func(f report.Finding) bool { return f.Severity == report.Info }), took, ok && err == nil
+}
+
+// seenBrokers remembers which brokers have run. A stopped one may leave no trace in ZooKeeper, and
+// would then be taken for a mistyped id.
+type seenBrokers struct {
+	ids  []kafka.BrokerID
+	upTo uint64 // the RingSeq of the last event that was read
+}
+
+// add returns the brokers seen so far, including those of the cluster and of new events.
+func (s *seenBrokers) add(c *zkmeta.Cluster, events *timeline.Ring) []kafka.BrokerID {
+	for _, b := range c.Brokers {
+		s.ids = append(s.ids, b.ID)
+	}
+	last, _ := events.Extent()
+	for e := range events.Back(last) {
+		if e.Seq() <= s.upTo {
+			break
+		}
+		s.ids = append(s.ids, e.Event().Left...)
+	}
+	s.ids, s.upTo = slicesx.SortedSet(s.ids), last
+	return s.ids
 }
 
 // confirmed returns the findings that have lasted, and since when each of all has been seen.
