@@ -15,7 +15,11 @@ func (c *Controller) onDescribe(ctx context.Context, e events.Describe) error {
 	err := c.learnClusterID(ctx)
 	out := events.Cluster{ID: c.clusterID, Controller: c.known}
 	if err == nil && !c.active {
-		out.Brokers, _, err = adminzk.Brokers(ctx, recordingStore{c}) // a standby watches only /controller
+		var registered []zkpaths.Registration
+		registered, _, err = adminzk.Registrations(ctx, recordingStore{c}) // a standby watches only /controller
+		for _, r := range registered {
+			out.Brokers = append(out.Brokers, r.Broker)
+		}
 	}
 	if c.active {
 		out.Brokers = c.announced()

@@ -74,17 +74,21 @@ func getAll[T any](ctx context.Context, z Reader, items []T, path func(T) string
 }
 
 // Brokers returns the registered brokers sorted by id, and a problem for each
-// registration that cannot be read.
+// registration that cannot be read. It is for tools, and accepts other vendors' protocols.
 func Brokers(ctx context.Context, z Reader) (brokers []kafka.Broker, problems []string, err error) {
-	registrations, problems, err := Registrations(ctx, z)
-	for _, r := range registrations {
+	all, problems, err := registrations(ctx, z, decide.DecodeAnyBroker)
+	for _, r := range all {
 		brokers = append(brokers, r.Broker)
 	}
 	return brokers, problems, err
 }
 
-// Registrations is like Brokers, but returns the whole registrations.
+// Registrations is like Brokers, but returns the whole registrations, and decodes them as a controller does.
 func Registrations(ctx context.Context, z Reader) (brokers []zkpaths.Registration, problems []string, err error) {
+	return registrations(ctx, z, zkpaths.DecodeBroker)
+}
+
+func registrations(ctx context.Context, z Reader, decode func(kafka.BrokerID, []byte) (zkpaths.Registration, error)) (brokers []zkpaths.Registration, problems []string, err error) {
 	names, err := Children(ctx, z, zkpaths.BrokerIDs)
 	if err != nil {
 		return nil, nil, err
@@ -109,7 +113,7 @@ func Registrations(ctx context.Context, z Reader) (brokers []zkpaths.Registratio
 		if decide.IsControllerRegistration(n.Data) {
 			continue
 		}
-		r, err := zkpaths.DecodeBroker(ids[i], n.Data)
+		r, err := decode(ids[i], n.Data)
 		if err := cmp.Or(n.Error(zkpaths.BrokerPath(ids[i])), err); err != nil {
 			problems = append(problems, err.Error())
 			continue

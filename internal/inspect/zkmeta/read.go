@@ -196,7 +196,7 @@ func (r reader) readBrokers() {
 			if decide.IsControllerRegistration(data) {
 				b.Status = Missing // it is no broker
 			}
-			registration, err := zkpaths.DecodeBroker(b.ID, data)
+			registration, err := decide.DecodeAnyBroker(b.ID, data)
 			registration.Epoch = b.Stat.Czxid
 			return registration, err
 		})
