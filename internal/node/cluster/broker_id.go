@@ -54,9 +54,14 @@ func generateBrokerID(ctx context.Context, z adminzk.Store, reserved int32) (kaf
 }
 
 // ensureClusterID returns the id in /cluster/id, creating a random one if the znode is missing.
-func ensureClusterID(ctx context.Context, z adminzk.Store) (string, error) {
-	out, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Cluster},
-		{Op: zkpaths.Create, Path: zkpaths.ClusterID, Data: zkpaths.EncodeClusterID(RandomTopicID().String())}})
+// It also creates the given directories; registering reports it if that fails.
+func ensureClusterID(ctx context.Context, z adminzk.Store, directories []string) (string, error) {
+	writes := []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Cluster},
+		{Op: zkpaths.Create, Path: zkpaths.ClusterID, Data: zkpaths.EncodeClusterID(RandomTopicID().String())}}
+	for _, path := range directories {
+		writes = append(writes, zkpaths.Write{Op: zkpaths.Create, Path: path})
+	}
+	out, err := z.Write(ctx, zkpaths.Unfenced, writes)
 	if err != nil {
 		return "", fmt.Errorf("create %s: %w", zkpaths.ClusterID, err)
 	}

@@ -122,7 +122,11 @@ func newBrokerNode(ctx context.Context, o BrokersOptions, p BrokerOptions) (*bro
 		return e, err
 	}
 	e.loadDynamicConfig(ctx)
-	cluster, err := ensureClusterID(ctx, e)
+	var directories []string
+	if p.LikeReal { // Kafka has made them by the time it exits over meta.properties
+		directories = zkpaths.PersistentPaths(p.Broker.Version)
+	}
+	cluster, err := ensureClusterID(ctx, e, directories)
 	if err != nil || !p.LikeReal {
 		return e, err
 	}
