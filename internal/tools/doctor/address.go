@@ -110,7 +110,8 @@ func (c *check) wrongChroot(says string) {
 			says += ", and no cluster was found up to two levels deep"
 		}
 		c.add(here, "%s", says).
-			remedy("", "compare the address with zookeeper.connect of a broker; a new cluster has no znodes until its first start")
+			remedy("", "compare the address with zookeeper.connect of a broker; a new cluster has no znodes until its first start").
+			remedy("it is right and the cluster has run, so ZooKeeper lost its data", afterDataLoss)
 		return
 	}
 	d := c.add(here, "%s; there is a cluster at %s", says, humanize.List(c.chroots))

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -65,7 +67,8 @@ func Unread(source report.Source, exit report.Exit) *Report {
 	return r
 }
 
-// ErrOtherCluster is returned if Options.Since has a different cluster id.
+// ErrOtherCluster is returned if Options.Since has a different cluster id and the cluster
+// has topics. Without topics, that is the finding data-lost.
 var ErrOtherCluster = errors.New("the snapshot is of another cluster")
 
 // Check reads the cluster below o.Source.Chroot in root and applies the rules. The report is
@@ -74,8 +77,8 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 	o.FailOn = cmp.Or(o.FailOn, report.Error)
 	c := newCheck(root, o)
 	cluster, err := zkmeta.Read(ctx, c.src)
-	if id := cluster.ClusterID.Payload; o.Since != nil && id != "" && cmp.Or(o.Since.ClusterID.Payload, id) != id {
-		return Unread(o.Source, report.Usage), fmt.Errorf("%w: its id is %q, not %q", ErrOtherCluster, o.Since.ClusterID.Payload, id)
+	if o.otherCluster(cluster) && len(cluster.Children[zkpaths.BrokerTopics]) > 0 {
+		return Unread(o.Source, report.Usage), fmt.Errorf("%w: its id is %q, not %q", ErrOtherCluster, o.Since.ClusterID.Payload, cluster.ClusterID.Payload)
 	}
 	r := c.applyRules(ctx, cluster, err)
 	err = c.err
@@ -170,6 +173,13 @@ func (f *facts) fill(r *Report) {
 	r.TopicsRead, r.PartitionsRead = f.topicsRead, f.partitionsRead
 	for _, b := range f.cluster.Brokers {
 		r.BrokersRead = append(r.BrokersRead, b.ID)
+	}
+	if f.kraft() {
+		r.NotChecked = append(r.NotChecked, report.Gap{What: "brokers in KRaft mode, which ZooKeeper does not list", How: `run "kraft check"`})
+	}
+	if observed := slicesx.Filter(f.topics, (*zkmeta.Topic).HasObservers); observed != nil {
+		r.NotChecked = append(r.NotChecked, report.Gap{What: "whether replicas lag in topics with observers (" + humanize.List(slicesx.Map(observed, topicName)) + ")",
+			How: "use Confluent's kafka-replica-status"})
 	}
 	r.Deleting = append(r.Deleting, f.cluster.Children[zkpaths.DeleteTopics]...)
 	for _, p := range f.cluster.Problems {

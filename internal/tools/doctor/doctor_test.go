@@ -34,7 +34,7 @@ func TestChroots(t *testing.T) {
 	root.Put(zkmeta.Znode{Path: "/brokers/ids"})
 	t.Run("D-051", func(t *testing.T) { expectAt(t, "", "e no-kafka-here|/|/k", report.NotACluster) })
 	root.Put(zkmeta.Znode{Path: "/new/brokers/ids"})
-	expectAt(t, "/new", "", report.OK)
+	expect(t, mustCheck(t, root, Options{Source: report.Source{Chroot: "/new"}}), "e no-brokers|/brokers/ids|no topics")
 }
 
 // guarded is a tree with ACLs. The entry "" applies to all other paths.

@@ -81,6 +81,17 @@ func (g tree) identify(topic, id string) {
 	g.replace(zkpaths.TopicPath(topic), `"version":2`, `"version":3,"topic_id":"`+id+`"`)
 }
 
+// listen gives a broker a second listener.
+func (g tree) listen(id kafka.BrokerID, name, host string) {
+	g.replace(zkpaths.BrokerPath(id), `:9092"]`, fmt.Sprintf(`:9092","%s://%s:90%d"]`, name, host, id))
+	g.replace(zkpaths.BrokerPath(id), `{"PLAINTEXT":`, `{"`+name+`":"SSL","PLAINTEXT":`)
+}
+
+func (g tree) offsets(policy string, replicas ...ids) {
+	g.Topic(kafka.OffsetsTopic, replicas...)
+	g.config("topics/"+kafka.OffsetsTopic, "cleanup.policy", policy)
+}
+
 // Each expected finding is "SEVERITY NAME|ABOUT|TEXT", with the severity's first letter.
 var scenarios = []struct {
 	name   string
@@ -226,6 +237,35 @@ var scenarios = []struct {
 		g.config("topics/log", "retention.days", "7d")
 		g.config("brokers/12", "log.retention.ms", "7d")
 	}, ""},
+	{"another vendor's protocol", func(g tree) {
+		for id := range kafka.BrokerID(3) {
+			g.text(zkpaths.BrokerPath(11+id), fmt.Sprintf(`{"version":3,"host":null,"port":-1,"endpoints":["PLAINTEXTSASL://w%d.test:6667"]}`, id))
+		}
+	}, ""},
+	{"no brokers and no topics", func(g tree) { g.loseData(); g.Set(zkpaths.ControllerEpoch, zkpaths.EncodeEpoch(1)) }, "e no-brokers|/brokers/ids|no topics"},
+	{"a listener on one broker", func(g tree) { g.listen(11, "EXTERNAL", "k11.example.org") }, "w listener-missing|/brokers/ids/12|EXTERNAL is on broker 11, but not on brokers 12,13"},
+	{"no listener in common", func(g tree) {
+		g.replace("/brokers/ids/13", `PLAINTEXT://`, `INT://`)
+		g.replace("/brokers/ids/13", `{"PLAINTEXT":`, `{"INT":`)
+	},
+		"e listener-missing|/brokers/ids/11|INT; e listener-missing|/brokers/ids/13|cannot all replicate"},
+	{"localhost among other hosts", func(g tree) { g.replace("/brokers/ids/13", "k13.example.net", "localhost") }, "w loopback-address|/brokers/ids/13|broker 11 has k11"},
+	{"loopback and out of sync", func(g tree) { g.replace("/brokers/ids/13", "k13.example.net", "127.0.1.1"); g.lag13() },
+		"e loopback-address|/brokers/ids/13|missing from ISRs; e under-replicated|log-1|13"},
+	{"a local listener on every broker", func(g tree) {
+		for id := range kafka.BrokerID(3) {
+			g.listen(11+id, "HOST", "localhost")
+		}
+	}, ""},
+	{"unreplicated offsets", func(g tree) { g.offsets("compact", ids{11}, ids{12}) }, "w internal-topic-replicas|__consumer_offsets|1 replica"},
+	{"offsets with a replica to spare", func(g tree) { g.offsets("compact,delete", ids{11, 12}) }, ""},
+	{"offsets without one", func(g tree) {
+		g.offsets("compact", ids{11, 12})
+		g.config("brokers/<default>", "min.insync.replicas", "2")
+	},
+		"w internal-topic-replicas|__consumer_offsets|min.insync.replicas=2"},
+	{"offsets that expire", func(g tree) { g.offsets("delete", ids{11, 12, 13}) }, "w internal-not-compacted|/config/topics/__consumer_offsets|delete"},
+	{"transactions without a policy", func(g tree) { g.Topic(kafka.TransactionTopic, ids{11, 12, 13}) }, "w internal-not-compacted|/config/topics/__transaction_state|not set"},
 	{"the age of a request", func(g tree) { g.ask("[12,13]"); g.edit(request, func(z *zkmeta.Znode) { z.Stat.Mtime -= 90_000 }) }, "e request-ignored|" + request + "|1m30s"},
 }
 

@@ -69,7 +69,7 @@ func findMixedFactor(c *check) {
 func findSingleReplica(c *check) {
 	single := slicesx.Filter(c.topics, func(t *zkmeta.Topic) bool {
 		_, most := c.factors(t)
-		return most == 1 && c.liveBrokers() > 1 && c.holds(t.Name, 0)
+		return most == 1 && c.liveBrokers() > 1 && dependents[t.Name] == "" && c.holds(t.Name, 0)
 	})
 	if single != nil {
 		d := c.addAll(slicesx.Map(single, topicName), "each partition has one replica and goes offline with its broker")

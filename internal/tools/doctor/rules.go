@@ -30,6 +30,7 @@ var sections = []struct {
 		chrootNotAtEnd,
 		{"chroot-missing", report.Error, findChrootMissing, "the chroot does not exist", "use one of the chroots that were found"},
 		{"no-kafka-here", report.Error, findNoKafka, "no cluster is at this chroot", "use one of the chroots that were found"},
+		{"data-lost", report.Error, findDataLost, "unlike --since: no topics, another id", "touch no broker; start ZooKeeper on its latest data"},
 	}},
 	{"Znodes", []rule{
 		{"no-auth", report.Warning, findNoAuth, "an ACL forbids reading or writing", "give credentials, or reset the ACLs; an error if the controller needs the node"},
@@ -56,6 +57,7 @@ var sections = []struct {
 		{"cluster-id-missing", report.Error, findClusterIDMissing, "/cluster/id is missing", "restore it from `meta.properties` or with `--since`"},
 	}},
 	{"Brokers", []rule{
+		{"no-brokers", report.Error, findNoBrokers, "no broker is registered; no topics", "start the brokers, unless ZooKeeper lost its data"},
 		{"broker-down", report.Error, findBrokerDown, "a broker with replicas is not registered", "start it, or move its replicas"},
 		{"unknown-broker", report.Error, findUnknownBroker, "the same, with no sign that it ever ran", "start it, restore its `broker.id`, or move its replicas"},
 		{"isolated-broker", report.Error, findIsolatedBroker, "a leader shares no ISR with the others", "repair the network; do not stop it first"},
@@ -63,6 +65,8 @@ var sections = []struct {
 		{"broker-without-replicas", report.Info, findIdleBroker, "a registered broker has no replicas", "balance the replicas"},
 		{"invalid-broker-id", report.Error, findInvalidBrokerID, "a child of /brokers/ids is not a number", "delete it"},
 		{"duplicate-endpoint", report.Error, findDuplicateEndpoint, "two brokers advertise one address", "correct `advertised.listeners`"},
+		{"listener-missing", report.Warning, findListenerMissing, "only some brokers have a listener", "add it or take it out; an error if no listener is on all brokers"},
+		{"loopback-address", report.Warning, findLoopbackAddress, "localhost among other hosts", "correct `advertised.listeners`; an error if the broker is missing from ISRs"},
 		{"rack-missing", report.Warning, findRackMissing, "only some brokers have a rack", "set `broker.rack`"},
 		{"incompatible-features", report.Warning, findIncompatibleFeatures, "a broker lacks a finalized feature", "upgrade it"},
 	}},
@@ -80,6 +84,8 @@ var sections = []struct {
 		{"one-rack", report.Warning, findOneRack, "all replicas of a partition share a rack", "reassign across racks"},
 		{"uneven-racks", report.Warning, findUnevenRacks, "replicas could be spread more evenly over the racks", "reassign evenly; only a note unless it defeats min.insync.replicas and Kafka would do better"},
 		{"single-replica", report.Info, findSingleReplica, "a topic is not replicated", "raise the replication factor"},
+		{"internal-topic-replicas", report.Warning, findInternalTopicReplicas, "one broker's stop halts consumer groups", "raise the replication factor of Kafka's own topic"},
+		{"internal-not-compacted", report.Warning, findInternalNotCompacted, "Kafka's own topic is not compacted", "set `cleanup.policy=compact`"},
 		{"min-isr-unreachable", report.Warning, findMinISRUnreachable, "min.insync.replicas exceeds the replicas", "change either number"},
 		{"state-without-partition", report.Warning, findStrayStates, "a partition's znode is not assigned", "delete it"},
 		{"config-without-topic", report.Warning, findConfigWithoutTopic, "a configuration belongs to no topic", "delete it"},

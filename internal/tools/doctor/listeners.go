@@ -1,0 +1,79 @@
+package doctor
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// listeners returns the brokers that advertise each listener name.
+func (f *facts) listeners() map[string]ids {
+	all := map[string]ids{}
+	for _, b := range f.registrations() {
+		for _, e := range b.Payload.Endpoints {
+			all[e.Listener] = append(all[e.Listener], b.ID)
+		}
+	}
+	return all
+}
+
+func findListenerMissing(c *check) {
+	listeners, brokers := c.listeners(), slicesx.Map(c.registrations(), func(b zkmeta.Broker) kafka.BrokerID { return b.ID })
+	lacking := func(name string) ids { return kafka.Without(brokers, listeners[name]) }
+	common, partial := split(slices.Sorted(maps.Keys(listeners)), func(name string) bool { return len(lacking(name)) == 0 })
+	for _, name := range partial {
+		without := slicesx.Filter(lacking(name), func(id kafka.BrokerID) bool { return c.holdsAt(zkpaths.BrokerPath(id)) })
+		if without == nil {
+			continue
+		}
+		d := c.addAll(slicesx.Map(without, zkpaths.BrokerPath), "the listener %s is on %s, but not on %s; its clients get no leader for the partitions that are led there",
+			name, brokerNames(listeners[name]), brokerNames(without))
+		if common == nil {
+			d.Severity = report.Error
+			d.Says += ". No listener is on all brokers, so they cannot all replicate"
+		}
+		d.remedy(name+" is needed", "add it to listeners and advertised.listeners of "+brokerNames(without)+", and restart one broker at a time").
+			remedy("it is not", "take it out of those settings of "+brokerNames(listeners[name])+", and restart one broker at a time")
+	}
+}
+
+// local reports whether a host name leads each machine to itself.
+func local(host string) bool {
+	if ip, err := netip.ParseAddr(host); err == nil {
+		return ip.IsLoopback() || ip.IsUnspecified()
+	}
+	return strings.EqualFold(host, "localhost") || strings.EqualFold(host, "localhost.localdomain")
+}
+
+// findLoopbackAddress compares each listener on its own: one that is local on
+// all brokers is for clients on their machine, as with containers.
+func findLoopbackAddress(c *check) {
+	remote := map[string]string{} // an example for each listener
+	for _, b := range slices.Backward(c.registrations()) {
+		for _, e := range b.Payload.Endpoints {
+			if !local(e.Host) {
+				remote[e.Listener] = humanize.Broker(b.ID) + " has " + address(e)
+			}
+		}
+	}
+	for _, b := range c.registrations() {
+		i := slices.IndexFunc(b.Payload.Endpoints, func(e kafka.Endpoint) bool { return local(e.Host) && remote[e.Listener] != "" })
+		if path := zkpaths.BrokerPath(b.ID); i >= 0 && c.holdsAt(path) {
+			e := b.Payload.Endpoints[i]
+			d := c.add(path, "broker %d advertises %s, which no other machine can reach, while %s", b.ID, zkpaths.FormatEndpoint(e), remote[e.Listener])
+			if slices.ContainsFunc(c.notable, func(p partition) bool { return slices.Contains(c.lagging(p), b.ID) }) {
+				d.Severity = report.Error
+				d.Says += "; that is the likely reason why it is missing from ISRs"
+			}
+			d.remedy("a broker or client is on another machine", "put the host's name into advertised.listeners of "+humanize.Broker(b.ID)+" and restart it")
+		}
+	}
+}

@@ -1,0 +1,47 @@
+package doctor
+
+import (
+	"context"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// snapshot returns the cluster as it is now, for Options.Since.
+func (g tree) snapshot() *zkmeta.Cluster {
+	cluster, _ := zkmeta.Read(context.Background(), g.Tree) // a Tree does not fail
+	return cluster
+}
+
+// loseData leaves what a broker writes into an empty ZooKeeper before it exits over its meta.properties.
+func (g tree) loseData() {
+	g.Builder.Tree = treetest.New().Tree
+	g.Delete(zkpaths.ControllerEpoch)
+	g.Set(zkpaths.ClusterID, zkpaths.EncodeClusterID("new"))
+}
+
+func TestLostData(t *testing.T) {
+	const advice = "Do not restart brokers, touch meta.properties or create topics"
+	g := healthy()
+	o := Options{Since: g.snapshot(), Wait: noPause}
+	expectText(t, mustCheck(t, zkmeta.NewTree(), Options{}), "no-kafka-here", advice)
+
+	g.loseData()
+	expectText(t, mustCheck(t, g.Tree, Options{}), "no-brokers", "did not finish its start", advice)
+	for range 2 {
+		r := mustCheck(t, g.Tree, o)
+		expect(t, r, "e data-lost|/cluster/id|the snapshot has 2 topics")
+		expectText(t, r, advice, "!zkcontroller zk")
+		if r.Exit != report.Findings {
+			t.Errorf("exit %s", r.Exit)
+		}
+		g.Broker(11, "") // its meta.properties was deleted
+		g.Controller(11)
+	}
+
+	g.deny(zkpaths.BrokerTopics)
+	expect(t, mustCheck(t, g.Tree, o), "e no-auth|/brokers/topics|read")
+}
