@@ -31,7 +31,9 @@ func ReadSizesFile(cmd *cobra.Command) (planfile.Sizes, error) {
 func ReadSizes(cmd *cobra.Command) (planfile.Sizes, error) {
 	f := cmd.Flags()
 	if f.Changed("sizes") || !f.Changed("bootstrap-server") {
-		warnOfUnusedCommandConfig(cmd)
+		if probe := f.Lookup("probe"); !f.Changed("bootstrap-server") && (probe == nil || !probe.Changed) {
+			warnOfUnusedCommandConfig(cmd)
+		}
 		return ReadSizesFile(cmd)
 	}
 	timeout, err := f.GetDuration("timeout")

@@ -20,9 +20,10 @@ Nothing is written to the cluster. The exit code is 1 if the change is not safe.
 Warnings, such as a partition that is offline during a restart, leave it at 0.
 So does a change that is meant to destroy records; its answer is "destructive".
 
-ZooKeeper does not show the brokers' static settings. Give their
-server.properties with --config; the report lists the values that it assumed.`,
-		Example: `  zkcontroller rehearse stop 3 --zookeeper localhost:2181
+ZooKeeper shows neither the brokers' static settings nor failed log directories.
+Ask the brokers with --probe or --bootstrap-server, or give their
+server.properties with --config. The report lists the values that it assumed.`,
+		Example: `  zkcontroller rehearse stop 3 --zookeeper localhost:2181 --probe
   zkcontroller rehearse restart 1-20 --snapshot prod.jsonl \
     --config server.properties`,
 	}
@@ -50,6 +51,7 @@ func rehearseAction(use, short, example string, read changeReader) *cobra.Comman
 	cmd := &cobra.Command{Use: use, Short: short, Args: cobra.NoArgs,
 		Example: "  zkcontroller rehearse " + example + " \\\n    --zookeeper localhost:2181"}
 	f, run := cmd.Flags(), &rehearsalRun{from: cmdutil.SourceFlags(cmd)}
+	cmdutil.BrokerFlags(cmd)
 	cmdutil.FormatFlag(cmd)
 	cmdutil.KeyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version")
 	catchUp := f.String("catch-up", string(rehearsal.CatchUpAdded), "which replicas join ISRs: those added or brought back by the change (added), all or none")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -34,6 +35,11 @@ func (run *rehearsalRun) execute(cmd *cobra.Command, read changeReader) error {
 	if err := run.checkOutputs(cmd); err != nil {
 		return err
 	}
+	brokers, err := cmdutil.BrokerClient(cmd, run.from.Timeout)
+	if err != nil {
+		return err
+	}
+	run.options.Ask = brokers.Ask
 	change, err := read(cmd, &run.options)
 	if err != nil {
 		return err
@@ -105,6 +111,9 @@ func (run *rehearsalRun) copyTree(cmd *cobra.Command) (tree *zkmeta.Tree, from *
 	default:
 		tree, err = rehearsal.ReadTree(ctx, from.Tree)
 	}
+	if err == nil && from.Live() {
+		run.options.DualWrite, err = inDualWrite(ctx, tree, from.Tree)
+	}
 	if err != nil {
 		return nil, from, cmdutil.TimedOut(ctx, errkind.Unreachable.Errorf("read the cluster: %w", err))
 	}
@@ -114,6 +123,16 @@ func (run *rehearsalRun) copyTree(cmd *cobra.Command) (tree *zkmeta.Tree, from *
 			from.Info.Address, from.Info.Chroot, errNoCluster, zkpaths.BrokerTopics)
 	}
 	return tree, from, nil
+}
+
+// inDualWrite reports whether a KRaft controller is writing to the live cluster that tree was copied from.
+func inDualWrite(ctx context.Context, tree *zkmeta.Tree, live zkmeta.Source) (bool, error) {
+	z, _ := tree.Get(zkpaths.Controller)
+	if holder, err := zkpaths.DecodeController(z.Data); err != nil || holder.KRaftEpoch < 0 {
+		return false, nil // spares the wait for /migration to change
+	}
+	state, err := phase.Read(ctx, live)
+	return state.Phase == phase.DualWrite, err
 }
 
 // reportUnread prints the JSON or YAML report for a source that could not be
@@ -145,7 +164,7 @@ func (run *rehearsalRun) rehearse(cmd *cobra.Command, tree *zkmeta.Tree, change 
 		}()
 		run.options.NewController = recorder.NewController
 	}
-	run.options.After, run.options.Connect, run.options.InferVersion = run.after != "", from.Connect, true
+	run.options.After, run.options.Connect, run.options.InferRelease = run.after != "", from.Connect, true
 	rep, err := rehearsal.Run(cmd.Context(), tree, change, run.options)
 	if err != nil {
 		return nil, err
@@ -157,7 +176,7 @@ func (run *rehearsalRun) rehearse(cmd *cobra.Command, tree *zkmeta.Tree, change 
 			err = snapshot.Save(cmd.Context(), run.after, rep.After, snapshot.Header{Taken: from.Info.Taken})
 		}
 	} else if run.after != "" {
-		from.Log.WithField("path", run.after).Warn("--after is not written, because the rehearsal has no result")
+		from.Log.WithField("path", run.after).Warn("--after is not written, because the rehearsal has no resulting tree")
 	}
 	return rep, err
 }

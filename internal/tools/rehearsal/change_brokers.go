@@ -31,6 +31,7 @@ const (
 
 func (c Stop) rehearse(r *rehearsal) {
 	ids := r.checkBrokers(c.Brokers, r.running)
+	r.checkStartup(ids)
 	for _, id := range ids {
 		r.blame(report.Error, "", func() { r.shutDown(id) }, id)
 	}
@@ -44,14 +45,25 @@ func (c Lose) rehearse(r *rehearsal) {
 }
 
 func (c Restart) rehearse(r *rehearsal) {
-	for _, id := range r.checkBrokers(c.Brokers, r.running) {
+	ids := r.checkBrokers(c.Brokers, r.running)
+	failing := r.checkStartup(ids)
+	for _, id := range ids {
+		if slices.Contains(failing, id) { // the rolling restart ends here
+			r.blame(report.Error, "", func() { r.shutDown(id) }, id)
+			return
+		}
 		r.blame(report.Warning, untilBack, func() { r.shutDown(id) }, id)
 		r.register(id)
 	}
 }
 
 // The takeover was the change.
-func (Failover) rehearse(r *rehearsal) { r.checkRequestZnode() }
+func (Failover) rehearse(r *rehearsal) {
+	r.checkRequestZnode()
+	for _, name := range r.state().QueuedTopics() {
+		r.warn("deletion-waits", name, "the deletion would still not end: "+r.stuckDeletion(name).Why, "")
+	}
+}
 
 // known reports whether a broker is registered or has a replica.
 func (r *rehearsal) known(id kafka.BrokerID) bool {
@@ -67,7 +79,7 @@ func (r *rehearsal) checkBrokers(ids []kafka.BrokerID, qualifies func(kafka.Brok
 		case slices.Contains(distinct, id):
 		case qualifies(id):
 			distinct = append(distinct, id)
-		case r.known(id) || !r.report.Complete:
+		case r.known(id) || !r.report.Complete || r.opts.DualWrite: // a broker in KRaft mode may have left no trace
 			r.fail("unknown-broker", humanize.Broker(id), "the broker is not registered", "name only brokers that are running")
 		default:
 			r.report.Exit = report.Usage

@@ -39,11 +39,11 @@ func (c Elect) rehearse(r *rehearsal) {
 		case r.deleting(p.Topic):
 			r.warn("queued-for-deletion", p.Topic, "the topic is marked for deletion, so no leader would be elected", "")
 		case res.Error == kafka.PreferredLeaderNotAvailable:
-			s := r.waitFor(name, []kafka.BrokerID{first(p.now.Replicas)})
+			s := r.waitFor(res.Partition, []kafka.BrokerID{first(p.now.Replicas)})
 			r.report.Stuck = append(r.report.Stuck, s)
 			r.fail("preferred-not-available", name, "the preferred replica cannot lead: "+s.Why, "ask again when it is in sync")
 		case res.Error == kafka.EligibleLeadersNotAvailable:
-			s := r.waitFor(name, p.now.Replicas)
+			s := r.waitFor(res.Partition, p.now.Replicas)
 			r.report.Stuck = append(r.report.Stuck, s)
 			r.fail("never-completes", name, "no replica can lead: "+s.Why, "start one of those brokers")
 		case r.answered(name, res.RowError) && p.unclean:

@@ -82,7 +82,7 @@ func (c Alter) rehearse(r *rehearsal) {
 		}
 		for _, p := range r.state().Topic(name).Partitions() {
 			if !p.HasLeadership && r.cluster.Partition(p.TopicPartition) == nil {
-				s := r.waitFor(p.TopicPartition.String(), p.Assignment.Replicas)
+				s := r.waitFor(p.TopicPartition, p.Assignment.Replicas)
 				r.report.Stuck = append(r.report.Stuck, s)
 				r.fail("never-completes", s.About, "the new partition would get no leader: "+s.Why, "start one of those brokers")
 			}

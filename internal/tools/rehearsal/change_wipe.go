@@ -19,6 +19,7 @@ func (c Wipe) rehearse(r *rehearsal) {
 	if len(ids) == 0 {
 		return
 	}
+	r.checkStartup(ids)
 	up := slices.DeleteFunc(slices.Clone(ids), func(id kafka.BrokerID) bool { return !r.running(id) })
 	r.blame(report.Warning, untilBack, func() { r.unregister(up...) }, up...)
 	hadLeader := map[*partition]bool{}
@@ -26,6 +27,9 @@ func (c Wipe) rehearse(r *rehearsal) {
 		if p := r.partition(replica.TopicPartition); !r.exempt(p) {
 			hadLeader[p] = r.running(p.now.Leader)
 		}
+	}
+	for _, id := range ids {
+		delete(r.offline, id)
 	}
 	r.register(ids...)
 	if r.halted() {

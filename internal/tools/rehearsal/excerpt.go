@@ -19,7 +19,7 @@ func (r *rehearsal) excerpt(change Change) *zkmeta.Tree {
 	case Lose:
 		leaving = c.Brokers
 	}
-	if leaving == nil || r.opts.After || r.opts.NewController != nil || !r.report.Complete || hasRequests(r.cluster) {
+	if leaving == nil || r.opts.After || r.opts.NewController != nil || !r.report.Complete || hasRequests(r.cluster) || len(r.offline) > 0 {
 		return r.tree
 	}
 	staying := map[kafka.BrokerID]bool{}

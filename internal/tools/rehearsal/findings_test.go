@@ -11,10 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-const (
-	uncleanKey = "unclean.leader.election.enable"
-	requested  = `{"version":1,"partitions":[{"topic":"pay","partition":0,"replicas":[12,13,14]}]}`
-)
+const requested = `{"version":1,"partitions":[{"topic":"pay","partition":0,"replicas":[12,13,14]}]}`
 
 var (
 	byZnode = Options{ByZnode: true}

@@ -18,6 +18,7 @@ import (
 type fleet struct {
 	brokers map[kafka.BrokerID]*sim.Broker // those that are running
 	outbox  []control.Addressed
+	offline map[kafka.BrokerID]map[kafka.TopicPartition]bool // the replicas in failed log directories
 
 	replicating bool                            // followers may join ISRs
 	lagging     map[kafka.PartitionReplica]bool // except these
@@ -39,7 +40,7 @@ func (f *fleet) Send(id kafka.BrokerID, r control.Request) {
 func (f *fleet) running(id kafka.BrokerID) bool { return f.brokers[id] != nil }
 
 func (r *rehearsal) startBrokers() {
-	r.fleet = fleet{brokers: map[kafka.BrokerID]*sim.Broker{}, lagging: map[kafka.PartitionReplica]bool{},
+	r.fleet = fleet{offline: r.offline, brokers: map[kafka.BrokerID]*sim.Broker{}, lagging: map[kafka.PartitionReplica]bool{},
 		behind: map[kafka.TopicPartition]bool{}, proposed: map[kafka.TopicPartition]bool{}}
 	for _, b := range r.cluster.Brokers {
 		if b.Status == zkmeta.Present {
@@ -52,7 +53,7 @@ func (r *rehearsal) startBrokers() {
 func (r *rehearsal) startBroker(id kafka.BrokerID) {
 	stat, _ := r.zk.Tree.Exists(zkserver.Who{}, zkpaths.BrokerPath(id))
 	r.brokers[id] = sim.NewBroker(id)
-	r.brokers[id].Epoch = stat.Czxid
+	r.brokers[id].Epoch, r.brokers[id].Offline = stat.Czxid, r.offline[id]
 }
 
 // deliver passes all requests to their brokers, by id, and queues the responses.
@@ -75,8 +76,8 @@ func (r *rehearsal) deliver() {
 }
 
 // receive counts a request and returns the event for its response, if there is one.
-// To save memory, a broker is shown only the partitions that it has to catch up on:
-// there are no clients to ask it about the others.
+// To save memory, a broker is shown only the partitions that it has to catch up on or
+// cannot serve: there are no clients to ask it about the others.
 func (f *fleet) receive(b *sim.Broker, req control.Request, count *Requests) events.Event {
 	switch req := req.(type) {
 	case *control.LeaderAndISRRequest:
@@ -84,7 +85,7 @@ func (f *fleet) receive(b *sim.Broker, req control.Request, count *Requests) eve
 		count.Partitions += len(req.Partitions)
 		shown := &control.LeaderAndISRRequest{Header: req.Header}
 		for _, p := range req.Partitions {
-			if !slices.Contains(p.ISR, b.ID) {
+			if !slices.Contains(p.ISR, b.ID) || b.Offline[p.TopicPartition] {
 				shown.Partitions = append(shown.Partitions, p)
 				f.behind[p.TopicPartition] = true
 			}

@@ -94,22 +94,28 @@ func (l *loop) onNotice(n zkpaths.Notice) {
 	}
 }
 
-// startController starts a candidate with the id of the live controller, so that
-// the same dynamic broker configuration applies.
+// controllerID returns the id of the live controller, so that the same dynamic
+// broker configuration applies to that of the copy.
+func (r *rehearsal) controllerID() kafka.BrokerID {
+	if c := r.report.Controller; c != nil {
+		return c.ID
+	}
+	if len(r.cluster.Brokers) > 0 {
+		return r.cluster.Brokers[0].ID
+	}
+	return 0
+}
+
+// startController starts a candidate.
 func (r *rehearsal) startController() {
 	s, random := r.opts.Settings, rand.NewChaCha8([32]byte{})
-	opts := controller.Options{Version: s.Version, UncleanElection: s.UncleanElection, DeleteTopics: s.DeleteTopics,
+	opts := controller.Options{ID: r.controllerID(), Version: s.Version, UncleanElection: s.UncleanElection, DeleteTopics: s.DeleteTopics,
 		Now: r.zk.Time, Rand: rand.New(random).IntN}
 	opts.UUID = func() (id kafka.TopicID) {
 		for id.IsZero() || r.state().TopicByID(id) != nil { // the tree may be the result of a rehearsal
 			_, _ = random.Read(id[:]) // never fails
 		}
 		return id
-	}
-	if c := r.report.Controller; c != nil {
-		opts.ID = c.ID
-	} else if len(r.cluster.Brokers) > 0 {
-		opts.ID = r.cluster.Brokers[0].ID
 	}
 	r.maxSteps = baseSteps
 	for _, t := range r.cluster.Topics {

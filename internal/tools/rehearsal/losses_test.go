@@ -68,7 +68,7 @@ func TestDestructiveIsNeverSafe(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := run(t, given(c.given...), c.change, Options{})
 			equal(t, c.destroys+",true,ok", r.Destroys, r.Accepted, r.Exit)
-			if strings.HasPrefix(r.Says, "destructive: it would succeed, and ") != (len(r.Destroys) > 0) {
+			if strings.HasPrefix(r.Says, "destructive") != (len(r.Destroys) > 0) {
 				t.Error(r.Says)
 			}
 		})

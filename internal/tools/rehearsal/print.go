@@ -38,6 +38,9 @@ func (r *Report) Print(w io.Writer, style report.Style) error {
 		stuck = append(stuck, s.About+" ("+s.Why+")")
 	}
 	for _, a := range r.Assumed {
+		if a.Topics > 0 {
+			a.From += "; overridden by " + humanize.Counted(a.Topics, "topic")
+		}
 		assumed = append(assumed, fmt.Sprintf("%s=%s (%s)", a.Key, a.Value, a.From))
 	}
 	if r.Steps > 0 {

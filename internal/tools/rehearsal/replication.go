@@ -23,7 +23,7 @@ func (r *rehearsal) startReplication() {
 	for tp := range r.behind {
 		if now := r.partition(tp).now; r.running(now.Leader) {
 			for _, id := range kafka.Without(now.Replicas, now.ISR) {
-				if r.running(id) {
+				if r.running(id) && !r.offline[id][tp] {
 					r.lagging[kafka.PartitionReplica{TopicPartition: tp, Broker: id}] = true
 				}
 			}

@@ -39,9 +39,9 @@ type Report struct {
 	limits     []string
 }
 
-func newReport(c *zkmeta.Cluster, assumed []Assumption) *Report {
+func newReport(c *zkmeta.Cluster) *Report {
 	return &Report{
-		Header: report.NewHeader("rehearse", c), Cluster: c, Assumed: assumed,
+		Header: report.NewHeader("rehearse", c), Cluster: c, Assumed: []Assumption{},
 		Predicted: map[string]string{}, Moves: map[string]*Move{}, Offline: []string{}, Destroys: map[string]Loss{},
 		Windows: []*Window{}, Stuck: []Stuck{},
 		Requests: map[kafka.BrokerID]*Requests{}, Writes: map[string]int{},
@@ -51,18 +51,19 @@ func newReport(c *zkmeta.Cluster, assumed []Assumption) *Report {
 
 // Unread returns the report for a source that could not be read.
 func Unread(source report.Source, exit report.Exit, why error) *Report {
-	r := newReport(new(zkmeta.Cluster), []Assumption{})
+	r := newReport(new(zkmeta.Cluster))
 	r.Source, r.Exit, r.Complete, r.Accepted = source, exit, false, new(false)
 	r.answer = "not rehearsed: " + why.Error()
 	r.Says = r.answer
 	return r
 }
 
-// Assumption is a setting that the result depends on and the tree does not show.
+// Assumption is a setting of the brokers that the result depends on.
 type Assumption struct {
-	Key   string `json:"key"`
-	Value string `json:"value"`
-	From  string `json:"from"`
+	Key    string `json:"key"`
+	Value  string `json:"value"`
+	From   string `json:"from"`
+	Topics int    `json:"overriding_topics,omitempty"` // how many set their own value
 }
 
 // Move is what becomes of a partition. A missing leader or replica is -1.

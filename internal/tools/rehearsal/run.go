@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -17,7 +18,8 @@ type rehearsal struct {
 	ctx     context.Context // of Run, which the rehearsal does not outlive
 	opts    Options
 	tree    *zkmeta.Tree
-	cluster *zkmeta.Cluster // as it was read
+	cluster *zkmeta.Cluster     // as it was read
+	answers *brokermeta.Cluster // nil if the brokers were not asked
 	report  *Report
 
 	loop
@@ -37,12 +39,12 @@ func Run(ctx context.Context, tree *zkmeta.Tree, change Change, opts Options) (*
 	if err != nil && ctx.Err() == nil {
 		return nil, err
 	}
-	if opts.InferVersion {
-		opts.Settings = opts.Settings.inferVersion(cluster)
-	}
-	r := &rehearsal{ctx: ctx, opts: opts, tree: tree, cluster: cluster, report: newReport(cluster, opts.Settings.assumptions())}
+	r := &rehearsal{ctx: ctx, opts: opts, tree: tree, cluster: cluster, report: newReport(cluster)}
 	r.partitions, r.configs = map[kafka.TopicPartition]*partition{}, map[string]map[string]string{}
-	if r.checkInput() && ctx.Err() == nil {
+	r.askBrokers()
+	r.learnSettings()
+	r.report.Assumed, r.offline = r.assumptions(), r.answers.OfflineReplicas(cluster)
+	if r.checkInput(change) && ctx.Err() == nil {
 		if err := r.load(r.excerpt(change)); err != nil {
 			return nil, err
 		}
@@ -55,7 +57,7 @@ func Run(ctx context.Context, tree *zkmeta.Tree, change Change, opts Options) (*
 }
 
 // checkInput reports whether a rehearsal makes sense.
-func (r *rehearsal) checkInput() bool {
+func (r *rehearsal) checkInput(change Change) bool {
 	r.report.Findings = append(r.report.Findings, r.opts.Findings...)
 	ok := !r.report.Has(report.Error)
 	if len(r.cluster.Problems) > 0 {
@@ -64,8 +66,7 @@ func (r *rehearsal) checkInput() bool {
 	}
 	r.reportHidden()
 	if c := r.report.Controller; c != nil && c.KRaft {
-		r.fail("kraft-controller", zkpaths.Controller, "a KRaft controller is in charge, and its decisions cannot be rehearsed", "")
-		return false
+		return r.underKRaft(change) && ok
 	}
 	return ok
 }

@@ -33,15 +33,22 @@ func (r *rehearsal) listStuck() {
 	}
 }
 
-// waitFor explains why brokers are not in an ISR.
-func (r *rehearsal) waitFor(about string, ids []kafka.BrokerID) Stuck {
+// waitFor explains why the replicas of tp on some brokers are not in its ISR.
+func (r *rehearsal) waitFor(tp kafka.TopicPartition, ids []kafka.BrokerID) Stuck {
+	return r.explain(tp.String(), ids, func(id kafka.BrokerID) bool { return r.offline[id][tp] })
+}
+
+func (r *rehearsal) explain(about string, ids []kafka.BrokerID, offline func(kafka.BrokerID) bool) Stuck {
 	ids = slicesx.SortedSet(ids)
 	var words []string
 	for _, id := range ids {
-		if r.running(id) {
-			words = append(words, humanize.Broker(id)+" is out of sync")
-		} else {
+		switch {
+		case !r.running(id):
 			words = append(words, humanize.Broker(id)+" is not registered")
+		case offline(id):
+			words = append(words, strings.TrimSpace(humanize.Broker(id)+" has a failed log directory "+humanize.List(r.answers.Broker(id).FailedLogDirs())))
+		default:
+			words = append(words, humanize.Broker(id)+" is out of sync")
 		}
 	}
 	return Stuck{About: about, WaitsFor: notNil(ids), Why: cmp.Or(strings.Join(words, ", "), "the controller cannot read or write its znodes")}
@@ -53,9 +60,9 @@ func (r *rehearsal) stuckMove(p *statemachine.Partition) Stuck {
 		return Stuck{About: name, WaitsFor: notNil(nil), Why: why}
 	}
 	if r.running(p.Leader) {
-		return r.waitFor(name, kafka.Without(p.Assignment.Target(), p.ISR))
+		return r.waitFor(p.TopicPartition, kafka.Without(p.Assignment.Target(), p.ISR))
 	}
-	s := r.waitFor(name, p.ISR)
+	s := r.waitFor(p.TopicPartition, p.ISR)
 	s.Why = "there is no leader to copy from: " + s.Why
 	return s
 }
@@ -64,8 +71,12 @@ func (r *rehearsal) stuckDeletion(name string) Stuck {
 	var down []kafka.BrokerID
 	if t := r.state().Topic(name); t != nil {
 		for _, p := range t.Partitions() {
-			down = append(down, slices.DeleteFunc(slices.Clone(p.Assignment.Replicas), r.running)...)
+			for _, id := range p.Assignment.Replicas {
+				if !r.running(id) || r.offline[id][p.TopicPartition] {
+					down = append(down, id)
+				}
+			}
 		}
 	}
-	return r.waitFor(name, down)
+	return r.explain(name, down, r.running)
 }

@@ -32,7 +32,7 @@ func (r *rehearsal) limit(format string, args ...any) {
 	r.report.limits = append(r.report.limits, fmt.Sprintf(format, args...))
 }
 
-// provisos returns what must be true for a favourable answer to hold.
+// provisos returns what must be true for a favorable answer to hold.
 func (r *rehearsal) provisos() (all []string) {
 	if r.report.Controller == nil {
 		all = append(all, "a controller is elected first")
@@ -40,7 +40,21 @@ func (r *rehearsal) provisos() (all []string) {
 	if r.reliesOnMinISR {
 		all = append(all, minISRKey+" is 1 (see --config)")
 	}
+	if !r.knowsLogDirs() && r.finishesDeletion() {
+		all = append(all, "no log directory has failed")
+	}
 	return all
+}
+
+// finishesDeletion reports whether a deletion that was waiting has ended. It may
+// have waited for something that the copy does not have.
+func (r *rehearsal) finishesDeletion() bool {
+	for name, loss := range r.report.Destroys {
+		if loss == Deleted && r.deleting(r.report.Moves[name].partition.Topic) {
+			return true
+		}
+	}
+	return false
 }
 
 // verdict returns the answer in one line. The findings must be sorted.

@@ -67,8 +67,8 @@ func TestAnswer(t *testing.T) {
 func TestInferVersion(t *testing.T) {
 	for _, v := range []kafka.ProtocolVersion{kafka.V2_6IV0, kafka.V2_7IV2, kafka.V3_9IV0} {
 		stated := Settings{Version: v, MinISR: 1, Origins: map[string]string{versionKey: "flag"}}
-		tree := run(t, given(), Failover{}, Options{Settings: stated, InferVersion: true, After: true}).After
-		r := run(t, tree, Failover{}, Options{InferVersion: true})
+		tree := run(t, given(), Failover{}, Options{Settings: stated, InferRelease: true, After: true}).After
+		r := run(t, tree, Failover{}, Options{InferRelease: true})
 		equal(t, v.String()+",0", r.Assumed[0].Value, r.Writes["topic"])
 	}
 }

@@ -1,0 +1,226 @@
+package rehearsal
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// asked returns options under which the registered brokers answer as healthy ones of 3.9, after the edits.
+func asked(edits ...func(*brokermeta.Cluster)) Options {
+	return Options{InferRelease: true, Ask: func(_ context.Context, zk *zkmeta.Cluster, _ brokermeta.Parts) *brokermeta.Cluster {
+		c := &brokermeta.Cluster{Topics: brokermeta.Known([]brokermeta.Topic(nil))}
+		for _, t := range zk.Topics {
+			topic := brokermeta.Topic{Name: t.Name}
+			for _, p := range t.Partitions {
+				topic.Partitions = append(topic.Partitions, brokermeta.Partition{Partition: p.Partition, Leader: p.Leader(), Replicas: p.Replicas, ISR: p.State.Payload.ISR})
+			}
+			c.Topics.Value = append(c.Topics.Value, topic)
+		}
+		for _, b := range zk.Brokers {
+			c.Brokers = append(c.Brokers, brokermeta.Broker{ID: b.ID, Release: kafka.V3_9IV0, LogDirs: brokermeta.Known([]brokermeta.LogDir{{Path: "/a"}}),
+				Settings: brokermeta.Known(map[string]brokermeta.Setting{versionKey: {Value: "3.9"}, uncleanKey: {Value: "false"}, minISRKey: {Value: "1"}, deleteKey: {Value: "true"}})})
+		}
+		for _, edit := range edits {
+			edit(c)
+		}
+		return c
+	}}
+}
+
+func static(key, value string, on ...kafka.BrokerID) func(*brokermeta.Cluster) {
+	return func(c *brokermeta.Cluster) {
+		for _, id := range on {
+			c.Broker(id).Settings.Value[key] = brokermeta.Setting{Value: value}
+		}
+	}
+}
+
+// failedDir leaves a broker only the given replicas.
+func failedDir(id kafka.BrokerID, left ...kafka.TopicPartition) func(*brokermeta.Cluster) {
+	return func(c *brokermeta.Cluster) {
+		dirs := []brokermeta.LogDir{{Path: "/a"}, {Path: "/b", Error: kafka.KafkaStorageError}}
+		for _, tp := range left {
+			dirs[0].Replicas = append(dirs[0].Replicas, brokermeta.Replica{TopicPartition: tp})
+		}
+		c.Broker(id).LogDirs.Value = dirs
+	}
+}
+
+func answers(t *testing.T, r *Report, want string) {
+	t.Helper()
+	if !strings.HasPrefix(r.Says, want) {
+		t.Errorf("got %q, want %q", r.Says, want)
+	}
+}
+
+func TestStaticSettingsOfBrokers(t *testing.T) {
+	r := run(t, given(), Stop{ids{12}}, asked())
+	answers(t, r, "safe: ")
+	equal(t, "null", r.NotChecked)
+
+	r = run(t, given(), Stop{ids{12}}, asked(static(minISRKey, "2", 11, 12, 13, 14)))
+	found(t, r, "error under-min-isr log-0")
+	equal(t, "{key:min.insync.replicas,value:2,from:brokers 11,12,13,14}", r.Assumed[2])
+
+	r = run(t, given(state(log0, 11, 11)), Stop{ids{11}}, asked(static(uncleanKey, "true", 13)))
+	found(t, r, "error unclean-election log-0", "warning settings-differ "+uncleanKey+": false (brokers 11,12,14) or true (broker 13)")
+
+	o := asked()
+	o.Settings = Settings{Version: kafka.V3_9IV0, MinISR: 2, Origins: map[string]string{minISRKey: "file"}}
+	found(t, run(t, given(), Stop{ids{12}}, o), "error under-min-isr log-0", "warning settings-differ "+minISRKey+": 2 (file) or 1")
+}
+
+func TestNotChecked(t *testing.T) {
+	notChecked := func(r *Report, want string) {
+		t.Helper()
+		if len(r.NotChecked) != 1 || !strings.Contains(text(r.NotChecked), want) || !*r.Accepted || len(r.Moves) == 0 {
+			t.Errorf("%s: not checked: %v, want %q", r.Says, r.NotChecked, want)
+		}
+	}
+	notChecked(run(t, given(), Stop{ids{12}}, Options{}), "--probe")
+	notChecked(run(t, given(), Stop{ids{12}}, asked(func(c *brokermeta.Cluster) {
+		*c.Broker(13) = brokermeta.Broker{ID: 13, Err: brokermeta.ErrNoAnswer}
+	})), "of broker 13 (it does not answer)")
+	notChecked(run(t, given(func(g *treetest.Builder) { g.Controller(1000) }), Stop{ids{12}}, asked()), "controller 1000")
+}
+
+func TestFailedLogDirectory(t *testing.T) {
+	pay1, log1 := kafka.TopicPartition{Topic: "pay", Partition: 1}, kafka.TopicPartition{Topic: "log", Partition: 1}
+	lostLog0 := asked(failedDir(12, pay0, pay1))
+	deleting := given(state(log0, 11, 11), set("/admin/delete_topics/log", ""))
+	r := run(t, deleting, Failover{}, lostLog0)
+	found(t, r, "warning deletion-waits log: broker 12 has a failed log directory /b")
+	equal(t, "{}", r.Destroys)
+	answers(t, run(t, deleting, Failover{}, Options{}), "destructive, if no log directory has failed: ")
+	answers(t, run(t, deleting, Failover{}, asked()), "destructive: ")
+	found(t, run(t, given(state(log0, 11, 11)), Delete{Topics: []string{"log"}}, lostLog0), "error deletion-waits log: failed log directory")
+
+	// An offline replica is no copy, even while the ISR still names it, and it never catches up.
+	found(t, run(t, given(), Stop{ids{11}}, lostLog0), "error would-lose-leader broker 11: log-0")
+	lostLog0.CatchUp = CatchUpAll
+	found(t, run(t, given(state(log0, 11, 11)), Stop{ids{11}}, lostLog0), "error would-lose-leader broker 11: log-0")
+	found(t, run(t, given(), Stop{ids{11}}, asked(failedDir(13, pay0, pay1, log1))))
+
+	r = run(t, given(state(log0, 11, 11)), Wipe{ids{12}}, lostLog0)
+	equal(t, "[11,12]", r.Moves["log-0"].ISRAfter)
+}
+
+func TestDefaultsFollowTheRelease(t *testing.T) {
+	registered := func(version int) edit {
+		return func(g *treetest.Builder) {
+			for z := range g.Below(zkpaths.BrokerIDs) {
+				b, _ := zkpaths.DecodeBroker(0, z.Data)
+				b.Version = version
+				g.Set(z.Path, zkpaths.EncodeBroker(b))
+			}
+		}
+	}
+	stated := func(v kafka.ProtocolVersion) Options {
+		return Options{InferRelease: true, Settings: Settings{Version: v, MinISR: 1, DeleteTopics: true, Origins: map[string]string{versionKey: "flag"}}}
+	}
+	infer := Options{InferRelease: true}
+	v011 := []edit{registered(4), without(zkpaths.LogDirNotifications)}
+	v010 := append(slices.Clone(v011), without(zkpaths.ProducerIDBlock))
+	cleanByFile := stated(kafka.V0_10_2IV0)
+	cleanByFile.Settings.Origins[uncleanKey] = "file"
+	for name, c := range map[string]struct {
+		given []edit
+		opts  Options
+		want  string // version, unclean election with its origin, deletion
+	}{
+		"2.4":             {[]edit{registered(4)}, infer, "2.6-IV0,false,default,true"},
+		"0.11":            {v011, infer, "0.11.0-IV0,false,default,false"},
+		"0.10":            {v010, infer, "0.10.2-IV0,true,default of Kafka 0.10.2,false"},
+		"0.10, stated":    {v010, stated(kafka.V0_10_2IV0), "0.10.2-IV0,true,default of Kafka 0.10.2,false"},
+		"0.10 with files": {v010, cleanByFile, "0.10.2-IV0,false,file,false"},
+		"upgrade":         {[]edit{registered(4)}, stated(kafka.V0_10_2IV0), "0.10.2-IV0,true,the riskier default, since the release is uncertain,true"},
+		"an old broker":   {[]edit{registered(3)}, infer, "0.10.2-IV0,true,the riskier default, since the release is uncertain,true"},
+		"by its answers": {[]edit{registered(4)}, asked(func(c *brokermeta.Cluster) {
+			for i, b := range c.Brokers {
+				c.Brokers[i] = brokermeta.Broker{ID: b.ID, Release: kafka.V0_10_2IV0}
+			}
+		}), "0.10.2-IV0,true,default of Kafka 0.10.2,false"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := run(t, given(c.given...), Failover{}, c.opts).Assumed
+			equal(t, c.want, a[0].Value, a[1].Value, a[1].From, a[3].Value)
+		})
+	}
+
+	// The only in-sync replica fails while a second one is being added.
+	one0 := kafka.TopicPartition{Topic: "one"}
+	copying := append(v010, func(g *treetest.Builder) { g.Topic("one", ids{12, 13}) }, state(one0, 12, 12),
+		set(zkpaths.ReassignPartitions, string(zkpaths.EncodeReassignments(plan(one0, 12, 13).Moves))))
+	r := run(t, given(copying...), Lose{ids{12}}, stated(kafka.V0_10_2IV0))
+	equal(t, "{one-0:truncated},13,false", r.Destroys, r.Moves["one-0"].LeaderAfter, r.Accepted)
+}
+
+func TestAssumedShowsDynamicValues(t *testing.T) {
+	defaults := set("/config/brokers/<default>", string(zkpaths.EncodeConfig(map[string]string{uncleanKey: "true", minISRKey: "1"})))
+	file := Options{Settings: Settings{Version: kafka.V3_9IV0, MinISR: 2, Origins: map[string]string{minISRKey: "file"}}}
+	a := run(t, given(defaults, configured("brokers/13", minISRKey, "2"), configured("topics/pay", minISRKey, "2")), Stop{ids{12}}, file).Assumed
+	equal(t, "{key:unclean.leader.election.enable,value:true,from:/config/brokers/\\u003cdefault\\u003e}", a[1])
+	equal(t, "1,1,2,/config/brokers/13", a[2].Value, a[2].Topics, a[4].Value, a[4].From)
+	a = run(t, given(defaults, configured("brokers/11", uncleanKey, "false")), Stop{ids{12}}, file).Assumed
+	equal(t, "false,/config/brokers/11", a[1].Value, a[1].From)
+}
+
+func TestBrokerWouldNotStart(t *testing.T) {
+	invalid := given(configured("topics/log", "retention.ms", "7d"))
+	const want = "error would-not-start /config/topics/log: retention.ms"
+	for _, c := range []Change{Stop{ids{14}}, Restart{ids{14}}, Wipe{ids{14}}} {
+		found(t, run(t, invalid, c, Options{}), want)
+	}
+	r := run(t, invalid, Restart{ids{12, 13}}, Options{})
+	equal(t, "[11,13]", r.Moves["pay-0"].ISRAfter) // 12 stays down, and 13 is not stopped
+
+	from33 := given(configured("topics/log", "flush.messages", "0"))
+	found(t, run(t, from33, Restart{ids{12}}, Options{}), "warning would-not-start /config/topics/log: from Kafka 3.3")
+	found(t, run(t, from33, Restart{ids{12}}, asked()), "error would-not-start /config/topics/log")
+
+	of13 := given(configured("brokers/13", "log.roll.ms", "-5"))
+	found(t, run(t, of13, Restart{ids{12}}, Options{}))
+	found(t, run(t, of13, Restart{ids{13}}, Options{}), "error would-not-start /config/brokers/13")
+}
+
+func TestDualWrite(t *testing.T) {
+	migrating := func(edits ...edit) *zkmeta.Tree {
+		return given(append(edits, without("/brokers/ids/12"), without("/brokers/ids/14"), // 12 runs in KRaft mode
+			set(zkpaths.Controller, `{"version":2,"brokerid":3000,"timestamp":"1","kraftControllerEpoch":9}`),
+			set(zkpaths.Migration, string(zkpaths.EncodeMigration(zkpaths.MigrationState{KRaftController: 3000, KRaftEpoch: 9, MetadataOffset: 9, MetadataEpoch: 9}))),
+			set(zkpaths.PartitionStatePath(pay0), `{"version":1,"controller_epoch":9,"leader":11,"leader_epoch":2,"isr":[11,12,13]}`),
+			set("/admin/delete_topics/log", ""))...)
+	}
+	withAnswers := asked()
+	withAnswers.DualWrite = true
+	for _, o := range []Options{{DualWrite: true}, withAnswers} {
+		r := run(t, migrating(), Stop{ids{11}}, o)
+		found(t, r)
+		equal(t, "12,12", r.Moves["pay-0"].LeaderAfter, r.Moves["log-0"].LeaderAfter)
+		found(t, run(t, migrating(), Restart{ids{12, 13}}, o))
+		found(t, run(t, migrating(state(log0, 11, 11)), Stop{ids{11}}, o), "error would-lose-leader broker 11: log-0")
+		found(t, run(t, migrating(), Failover{}, o), "error kraft-controller /controller")
+	}
+	found(t, run(t, migrating(without("/brokers/ids/11"), without("/brokers/ids/13")), Stop{ids{12}}, Options{DualWrite: true}))
+
+	r := run(t, migrating(), Stop{ids{11}}, Options{})
+	found(t, r, "error kraft-controller /controller: out of date")
+	equal(t, "true", strings.Contains(r.Findings[0].Remedy[0].Do, "zkcontroller wait"))
+
+	for about, edit := range map[string]func(*brokermeta.Cluster){
+		"log-0":     func(c *brokermeta.Cluster) { c.Topics.Value[0].Partitions[0].ISR = ids{11} },
+		"topic log": func(c *brokermeta.Cluster) { c.Topics.Value = c.Topics.Value[1:] },
+	} {
+		o := asked(edit)
+		o.DualWrite = true
+		found(t, run(t, migrating(), Stop{ids{11}}, o), "error kraft-controller /controller: differ on "+about)
+	}
+}
