@@ -114,7 +114,7 @@ func (d *difference) compareRoots() {
 		d.compare(zkpaths.Migration, nodeOf(&old.Migration), nodeOf(&c.Migration), last, d.plain)
 	}
 	for _, name := range union(slices.Collect(maps.Keys(old.BrokerConfigs)), slices.Collect(maps.Keys(c.BrokerConfigs))) {
-		d.compare(zkpaths.ConfigBrokers+"/"+name, nodeOf(old.BrokerConfigs[name]), nodeOf(c.BrokerConfigs[name]), last, d.plain)
+		d.compare(zkpaths.ConfigBrokers+"/"+name, nodeOf(old.BrokerConfigs[name]), nodeOf(c.BrokerConfigs[name]), last, d.brokerConfig)
 	}
 	d.compareMarkers()
 }

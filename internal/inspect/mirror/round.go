@@ -81,6 +81,12 @@ func (r *round) applied(w infer.Write) {
 	}
 }
 
+// brokerConfig also tells the causes, since the write may enable unclean elections.
+func (r *round) brokerConfig(w infer.Write) {
+	r.causes.Apply(w)
+	r.plain(w)
+}
+
 func (r *round) broker(w infer.Write) {
 	id, _ := zkpaths.ParseBrokerPath(w.Path)
 	e := r.wrote(w, cmp.Or(r.causes.Apply(w), r.described(w)))
@@ -105,6 +111,9 @@ func (r *round) controller(w infer.Write) {
 		why = w.Fires(zkpaths.NodeCreated, w.Path, "controller %d took over with epoch %d; writes of earlier controllers are refused from now on", id, epoch)
 	}
 	why.Event = events.ControllerChange{}.Name()
+	if r.causes.Controller != kafka.NoController {
+		r.causes.Elected = why
+	}
 	r.wrote(w, why)
 }
 
@@ -158,7 +167,7 @@ func (r *round) state(w infer.Write, tp kafka.TopicPartition, v *zkmeta.Value[ka
 		}
 		return
 	}
-	d, why := r.causes.DecideState(tp, v.Payload, w.Op == infer.Create)
+	d, why := r.causes.DecideState(tp, v.Payload, w)
 	r.causes.ApplyState(tp, new(v.Payload), w.At)
 	change := timeline.Change{Topic: tp.Topic, Partition: tp.Partition, Replicas: d.Replicas, To: stateOf(d.After), Cause: d.Cause, Unclean: d.Unclean}
 	if w.Op != infer.Create && d.Cause != timeline.Seen {

@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -14,6 +15,7 @@ import (
 type Cluster struct {
 	Controller kafka.BrokerID
 	Epoch      int32
+	Elected    Trigger // of the latest controller
 	// Recall, if set, supplies a partition that is not remembered, so that a caller
 	// who has them all need not keep them twice. See Forget.
 	Recall func(kafka.TopicPartition) (a kafka.ReplicaAssignment, state *kafka.Leadership, written Stamp)
@@ -21,7 +23,7 @@ type Cluster struct {
 	brokers    map[kafka.BrokerID]broker
 	partitions map[kafka.TopicPartition]*partition
 	deleting   map[string]Trigger
-	configured map[string]Trigger               // by topic
+	configured map[string]uncleanSetting        // by the path of a topic's or broker's configuration
 	moving     map[kafka.TopicPartition]Trigger // in /admin/reassign_partitions
 	preferring map[kafka.TopicPartition]Trigger // in /admin/preferred_replica_election
 }
@@ -29,6 +31,12 @@ type Cluster struct {
 type broker struct {
 	registered              bool
 	joined, left, dirFailed Trigger
+}
+
+// uncleanSetting is a value of unclean.leader.election.enable, and the write that may have changed it.
+type uncleanSetting struct {
+	value   string
+	changed Trigger
 }
 
 type partition struct {
@@ -42,7 +50,7 @@ type partition struct {
 // New returns a cluster of which nothing is known.
 func New() *Cluster {
 	return &Cluster{Controller: kafka.NoController, brokers: map[kafka.BrokerID]broker{}, partitions: map[kafka.TopicPartition]*partition{},
-		deleting: map[string]Trigger{}, configured: map[string]Trigger{}}
+		deleting: map[string]Trigger{}, configured: map[string]uncleanSetting{}}
 }
 
 func (c *Cluster) partition(tp kafka.TopicPartition) *partition {
@@ -70,7 +78,7 @@ func (c *Cluster) Forget(exists func(kafka.TopicPartition) bool) {
 }
 
 // ForgetTopic drops what is known about a deleted topic's configuration.
-func (c *Cluster) ForgetTopic(name string) { delete(c.configured, name) }
+func (c *Cluster) ForgetTopic(name string) { delete(c.configured, zkpaths.TopicConfigPath(name)) }
 
 // Apply takes note of a write. A damaged or deleted payload counts as an empty one.
 // Registrations, deletion markers and configurations need no Data.
@@ -97,14 +105,19 @@ func (c *Cluster) Apply(w Write) Trigger {
 		c.deleting[name] = w.Fires(zkpaths.NodeChildrenChanged, dir, "topic %s was marked for deletion", name)
 		return c.deleting[name]
 	case dir == zkpaths.ConfigTopics:
-		c.configured[name] = w.Fires(zkpaths.NodeChildrenChanged, zkpaths.ConfigChanges, "the configuration of %s changed", name)
-		return c.configured[name]
+		return c.applyConfig(w, name)
+	case w.Path == allBrokers:
+		c.applyConfig(w, "all brokers")
+	case dir == zkpaths.ConfigBrokers:
+		c.applyConfig(w, "broker "+name)
 	case dir == zkpaths.LogDirNotifications:
 		return c.applyLogDirEvent(w)
 	case w.Path == zkpaths.Controller:
 		c.Controller = kafka.NoController
 		if node, err := zkpaths.DecodeController(w.Data); err == nil {
 			c.Controller = node.Broker
+			c.Elected = w.Fires(zkpaths.NodeCreated, w.Path, "controller %d took over", node.Broker)
+			c.Elected.Event = events.ControllerChange{}.Name()
 		}
 	case w.Path == zkpaths.ControllerEpoch:
 		c.Epoch, _ = zkpaths.DecodeEpoch(w.Data)
@@ -144,6 +157,18 @@ func (c *Cluster) ApplyElections(w Write, partitions []kafka.TopicPartition) Tri
 		c.preferring[tp] = asked
 	}
 	return asked
+}
+
+const allBrokers = zkpaths.ConfigBrokers + "/" + zkpaths.DefaultEntity
+
+// applyConfig remembers a write that may have enabled unclean elections. Without Data, any may have.
+func (c *Cluster) applyConfig(w Write, owner string) Trigger {
+	why := w.Fires(zkpaths.NodeChildrenChanged, zkpaths.ConfigChanges, "the configuration of %s changed", owner)
+	settings, _ := zkpaths.DecodeConfig(w.Path, w.Data)
+	if value := settings["unclean.leader.election.enable"]; w.Data == nil || value != c.configured[w.Path].value {
+		c.configured[w.Path] = uncleanSetting{value, why}
+	}
+	return why
 }
 
 func (c *Cluster) applyLogDirEvent(w Write) Trigger {

@@ -26,16 +26,16 @@ func (c *Cluster) Decide(w Write) (d controller.Decision, why Trigger, ok bool) 
 	if p := c.partition(tp); w.Op != Create && p.state != nil && p.state.ZKVersion != w.Version-1 { // a snapshot may be ahead of the log's start
 		return controller.Decision{Topic: tp.Topic, Partition: tp.Partition, Replicas: p.Replicas, After: after, Cause: timeline.Seen}, why, true
 	}
-	d, why = c.DecideState(tp, after, w.Op == Create)
+	d, why = c.DecideState(tp, after, w)
 	return d, why, true
 }
 
 // DecideState is Decide for a decoded state, which may be several versions ahead of the last one.
-func (c *Cluster) DecideState(tp kafka.TopicPartition, after kafka.Leadership, created bool) (d controller.Decision, why Trigger) {
+func (c *Cluster) DecideState(tp kafka.TopicPartition, after kafka.Leadership, w Write) (d controller.Decision, why Trigger) {
 	p := c.partition(tp)
 	d = controller.Decision{Topic: tp.Topic, Partition: tp.Partition, Replicas: p.Replicas, After: after}
 	switch {
-	case created:
+	case w.Op == Create:
 		d.Cause = "new"
 		return d, p.created
 	case p.state == nil:
@@ -48,7 +48,7 @@ func (c *Cluster) DecideState(tp kafka.TopicPartition, after kafka.Leadership, c
 		d.Cause = timeline.ByLeader
 		return d, Trigger{Event: timeline.ISRChangeEvent, Text: "the leader changed the ISR"}
 	}
-	why, strategy := c.infer(tp, p, &d)
+	why, strategy := c.infer(tp, p, &d, w.At)
 	switch {
 	case why.Text == "":
 		d.Cause = "unknown"
@@ -80,16 +80,16 @@ func removed(d *controller.Decision) []kafka.BrokerID {
 }
 
 // infer returns the likely cause of a new leader epoch, or a zero trigger.
-func (c *Cluster) infer(tp kafka.TopicPartition, p *partition, d *controller.Decision) (Trigger, statemachine.Strategy) {
+func (c *Cluster) infer(tp kafka.TopicPartition, p *partition, d *controller.Decision, now Stamp) (Trigger, statemachine.Strategy) {
 	if why, ok := c.deleting[tp.Topic]; ok && !p.Reassigning() {
 		return why, statemachine.OfflineElection
 	}
 	if d.Before.Leader < 0 && d.After.Leader >= 0 {
-		return c.revival(p, d), statemachine.OfflineElection
+		return c.revival(p, d, now), statemachine.OfflineElection
 	}
 	gone, target := removed(d), p.Target()
 	for _, id := range gone {
-		if why, ok := c.failure(id, p); ok {
+		if why, ok := c.failure(id, p, d, now); ok {
 			return why, statemachine.OfflineElection
 		}
 	}
@@ -100,8 +100,11 @@ func (c *Cluster) infer(tp kafka.TopicPartition, p *partition, d *controller.Dec
 	switch {
 	case len(target) == 0:
 	case len(gone) > 0 && slices.Contains(target, gone[0]) && (!listed || p.Reassigning()): // before 2.4, only the request has the target
-		return Trigger{Event: events.ControlledShutdown{}.Name(),
-			Text: fmt.Sprintf("broker %d was still registered, so it probably asked for a controlled shutdown", gone[0])}, statemachine.ControlledShutdownElection
+		text := fmt.Sprintf("broker %d was still registered, so it probably asked for a controlled shutdown", gone[0])
+		if c.brokers[gone[0]].hasFailedDir() {
+			text += ", unless the replica is in its failed log directory"
+		}
+		return Trigger{Event: events.ControlledShutdown{}.Name(), Text: text}, statemachine.ControlledShutdownElection
 	case listed, len(gone) > 0, elected && !slices.Contains(target, d.Before.Leader), moving && !elected:
 		return move, statemachine.ReassignElection
 	case elected && d.After.Leader == p.Replicas[0]:
@@ -110,31 +113,55 @@ func (c *Cluster) infer(tp kafka.TopicPartition, p *partition, d *controller.Dec
 	return Trigger{}, statemachine.OfflineElection
 }
 
-// failure returns how a broker has failed since a partition's state was written, if it has.
-func (c *Cluster) failure(id kafka.BrokerID, p *partition) (Trigger, bool) {
+// reactionMillis is how long after an event a controller is taken to react to it.
+const reactionMillis = 10_000
+
+// justBefore reports whether t happened so shortly before now that it may be the cause.
+func (t Trigger) justBefore(now Stamp) bool {
+	return t.Text != "" && now.Millis-t.At.Millis <= reactionMillis
+}
+
+// hasFailedDir reports whether a log directory has failed. It stays so until the broker restarts.
+func (b broker) hasFailedDir() bool { return b.dirFailed.At.Zxid > b.joined.At.Zxid }
+
+// failure returns how a broker has failed, if that explains why it loses a replica now.
+func (c *Cluster) failure(id kafka.BrokerID, p *partition, d *controller.Decision, now Stamp) (Trigger, bool) {
 	switch b := c.brokers[id]; {
 	case !b.registered:
 		return cmp.Or(b.left, Trigger{Event: events.BrokerChange{}.Name(), Text: fmt.Sprintf("broker %d was not registered", id)}), true
 	case b.left.At.Zxid > p.written.Zxid: // it was back before the controller acted
 		return b.left, true
-	case b.dirFailed.At.Zxid > max(p.written.Zxid, b.joined.At.Zxid):
-		return b.dirFailed, true
+	case b.hasFailedDir():
+		// A new controller learns of the directory again. A controlled shutdown never leaves a partition without a leader.
+		return b.dirFailed, b.dirFailed.justBefore(now) || c.Elected.justBefore(now) || d.After.Leader < 0
 	}
 	return Trigger{}, false
 }
 
-// revival returns why a partition without a leader got one.
-func (c *Cluster) revival(p *partition, d *controller.Decision) Trigger {
-	why := c.brokers[d.After.Leader].joined
-	if !d.Unclean {
-		return why
+// revival returns why a partition without a leader got one: the latest event that can have that effect.
+func (c *Cluster) revival(p *partition, d *controller.Decision, now Stamp) Trigger {
+	joined := c.brokers[d.After.Leader].joined
+	candidates := []Trigger{joined, c.Elected}
+	if d.Unclean {
+		for _, path := range []string{zkpaths.TopicConfigPath(d.Topic), allBrokers, zkpaths.BrokerConfigPath(c.Controller)} {
+			candidates = append(candidates, c.configured[path].changed)
+		}
 	}
-	if configured := c.configured[d.Topic]; configured.At.Zxid > why.At.Zxid {
-		why = configured
+	var why Trigger
+	for _, t := range candidates {
+		// A broker that restarts quickly may have registered before the partition lost its leader.
+		inTime := t.At.Zxid >= p.written.Zxid || t == joined && !d.Unclean
+		if inTime && t.justBefore(now) && t.At.Zxid >= why.At.Zxid {
+			why = t
+		}
 	}
-	if why.At.Zxid < p.written.Zxid {
+	switch {
+	case d.Unclean && why.Text == "":
 		return Trigger{Event: events.ElectLeaders{}.Name(), Text: "an unclean election was requested or enabled"}
+	case d.Unclean:
+		why.Text = "an unclean election was allowed or requested, and " + why.Text
+	case why.Text == "" && joined.At.Zxid > p.written.Zxid: // a slow controller; a clean election needs no other reason
+		return joined
 	}
-	why.Text = "an unclean election was allowed or requested, and " + why.Text
 	return why
 }

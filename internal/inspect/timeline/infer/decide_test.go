@@ -26,7 +26,7 @@ func TestUncleanOnlyIfNoSkippedVersionExplainsIt(t *testing.T) {
 		epoch, version int32
 		want           bool
 	}{{1, 1, true}, {2, 2, true}, {1, 2, false}} {
-		d, _ := recalling().DecideState(t0, kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 2, ISR: ids{2}, LeaderEpoch: c.epoch, ZKVersion: c.version}}, false)
+		d, _ := recalling().DecideState(t0, kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 2, ISR: ids{2}, LeaderEpoch: c.epoch, ZKVersion: c.version}}, Write{Op: Set})
 		if d.Unclean != c.want || d.Before.Leader != 1 {
 			t.Errorf("%+v: got %+v", c, d)
 		}
