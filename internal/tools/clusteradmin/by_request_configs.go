@@ -9,10 +9,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -163,7 +166,24 @@ func (a ByRequest) editThrottlesAt(ctx context.Context, node requester, entities
 			done = append(done, c)
 		}
 	}
+	if !a.validateOnly {
+		awaitEdits(ctx, node, done)
+	}
 	return done, failed
+}
+
+// awaitEdits gives a node a moment to show the edits. A broker applies them only after it has
+// answered, and an edit that was based on the old settings would leave a throttle behind.
+func awaitEdits(ctx context.Context, node requester, edits []configEdit) {
+	entities := slicesx.Map(edits, func(c configEdit) entity { return c.entity })
+	same := func(shown, want string) bool { return shown == want || shown == hiddenValue }
+	for pause := 5 * time.Millisecond; pause < time.Second; pause *= 2 {
+		settings, err := describeConfigs(ctx, node, entities, throttleKeys, isOverride)
+		pending := slices.ContainsFunc(edits, func(c configEdit) bool { return !maps.EqualFunc(settings[c.entity], c.after, same) })
+		if err != nil || !pending || ctxtime.Sleep(ctx, pause) != nil {
+			return
+		}
+	}
 }
 
 // MinISR asks a leader of each topic, since the default comes from its own file.

@@ -28,6 +28,7 @@ type fakeKafka struct {
 	offline    idList                         // brokers whose log directory has failed
 	stale      map[kafka.BrokerID][]Partition // what these brokers believe instead
 	configs    map[string]map[string]string   // by topic name or broker id
+	outdated   map[string]map[string]string   // shown once more after a change, as a broker applies it late
 	changes    int                            // requests for reassignments and elections
 
 	listeners map[kafka.BrokerID]net.Listener
@@ -36,6 +37,7 @@ type fakeKafka struct {
 // start serves the live brokers, with the last one as the bootstrap server.
 func (k *fakeKafka) start(t *testing.T) ByRequest {
 	k.listeners, k.configs = map[kafka.BrokerID]net.Listener{}, map[string]map[string]string{}
+	k.outdated = map[string]map[string]string{}
 	for _, id := range k.live {
 		ln, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -128,7 +130,12 @@ func (k *fakeKafka) answer(id kafka.BrokerID, req kmsg.Request) kmsg.Response {
 	case *kmsg.DescribeConfigsResponse:
 		for _, asked := range req.(*kmsg.DescribeConfigsRequest).Resources {
 			row := kmsg.DescribeConfigsResponseResource{ResourceType: asked.ResourceType, ResourceName: asked.ResourceName}
-			for key, value := range k.configs[asked.ResourceName] {
+			settings, late := k.outdated[asked.ResourceName]
+			if !late {
+				settings = k.configs[asked.ResourceName]
+			}
+			delete(k.outdated, asked.ResourceName)
+			for key, value := range settings {
 				c := configEntry{Name: key, Source: kmsg.ConfigSourceDynamicBrokerConfig, IsSensitive: true}
 				if asked.ResourceType == kmsg.ConfigResourceTypeTopic {
 					c = configEntry{Name: key, Source: kmsg.ConfigSourceDynamicTopicConfig, Value: &value}
@@ -147,7 +154,7 @@ func (k *fakeKafka) answer(id kafka.BrokerID, req kmsg.Request) kmsg.Response {
 					settings[c.Name] = *c.Value
 				}
 			}
-			k.configs[asked.ResourceName] = settings
+			k.outdated[asked.ResourceName], k.configs[asked.ResourceName] = k.configs[asked.ResourceName], settings
 			r.Resources = append(r.Resources, kmsg.IncrementalAlterConfigsResponseResource{ResourceType: asked.ResourceType, ResourceName: asked.ResourceName})
 		}
 	}

@@ -114,7 +114,7 @@ func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, err
 		if err := ctxtime.Sleep(ctx, pause); err != nil {
 			return fmt.Errorf("the moves continue: %w", err)
 		}
-		pause = min(2*pause, 2*time.Second)
+		pause = min(2*pause, time.Second) // throttles must be gone before doctor checks a second time
 	}
 }
 

@@ -34,7 +34,9 @@ func (l *throttleLease) acquire(ctx context.Context, admin Admin, moves []zkpath
 	t := throttlesFor(moves, s.topics, s.live, l.rate)
 	_, err := admin.editThrottles(ctx, slices.Collect(maps.Keys(t)), func(e entity, settings map[string]string) {
 		// Noted before the write, which may take effect even if it reports an error.
-		if edit, changed := editFunc(t.set).try(e, "", maps.Clone(settings)); changed && !running {
+		// A rate that an earlier batch had to leave is not one to restore.
+		_, noted := l.before[e]
+		if edit, changed := editFunc(t.set).try(e, "", maps.Clone(settings)); changed && !running && !noted {
 			l.before[e] = edit.before
 		}
 		t.set(e, settings)
@@ -44,6 +46,7 @@ func (l *throttleLease) acquire(ctx context.Context, admin Admin, moves []zkpath
 
 // release takes the partitions of moves out of the throttled replicas. It restores
 // the brokers' rates unless other moves are in progress, which may rely on them.
+// Through brokers the values of rates are hidden, so an earlier rate is not restored.
 func (l *throttleLease) release(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, notes io.Writer) error {
 	l.held = false
 	moving, err := admin.ListMoves(ctx)
@@ -65,8 +68,13 @@ func (l *throttleLease) release(ctx context.Context, admin Admin, moves []zkpath
 		for key, value := range settings {
 			switch key {
 			case leaderRateKey, followerRateKey:
-				if before, replaced := l.before[e]; value == strconv.FormatInt(l.rate, 10) && (replaced || l.resumed) {
+				before, replaced := l.before[e]
+				if (value == strconv.FormatInt(l.rate, 10) || value == hiddenValue) && (replaced || l.resumed) {
 					value = before[key]
+				}
+				if value == hiddenValue && replaced {
+					fmt.Fprintf(notes, "%s had its own %s, which brokers do not show; it is removed, so set it again if you need it\n", e, key)
+					value = ""
 				}
 			case leaderReplicasKey, followerReplicasKey:
 				value = strings.Join(slices.DeleteFunc(strings.Split(value, ","), func(replica string) bool {
@@ -82,5 +90,8 @@ func (l *throttleLease) release(ctx context.Context, admin Admin, moves []zkpath
 			}
 		}
 	})
+	if err == nil && brokers != nil {
+		clear(l.before)
+	}
 	return err
 }
