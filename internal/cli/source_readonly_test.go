@@ -24,7 +24,7 @@ var readingCommands = []string{
 	"reassign cancel --dry-run=rehearse", "elect preferred --dry-run=rehearse --all-topic-partitions",
 	"topics delete --dry-run=rehearse --topic t000000", "topics alter --dry-run=rehearse --topic t000000 --partitions 11",
 	"zk ls /", "zk tree /", "zk get /controller", "zk acl /controller", "zk watch /controller --for 10ms",
-	"timeline explain t000000-0", "snapshot diff before --all",
+	"timeline explain t000000-0", "snapshot diff before --all", "wait --broker 1 --session-timeout 1ms",
 }
 
 // S-002: the server receives nothing but reads, also if the chroot is missing.

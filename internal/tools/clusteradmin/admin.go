@@ -21,6 +21,9 @@ type Admin interface {
 	CheckWritable(ctx context.Context) error
 	// DryRun returns an admin that checks changes without making them.
 	DryRun() Admin
+
+	// syncState checks once what w is waiting for.
+	syncState(ctx context.Context, w Wait) (SyncState, error)
 }
 
 // Reader is the part of Admin that changes nothing.

@@ -169,8 +169,11 @@ func (a ByRequest) DescribeTopics(ctx context.Context, names []string, all bool)
 	if err != nil {
 		return nil, err
 	}
-	var topics []Topic
-	var denied error
+	return topicsIn(resp)
+}
+
+// topicsIn returns the topics of a response by name, and an error if ACLs hide one of them.
+func topicsIn(resp *kmsg.MetadataResponse) (topics []Topic, denied error) {
 	for _, row := range resp.Topics {
 		if kafka.ErrorCode(row.ErrorCode) == kafka.UnknownTopicOrPartition || row.Topic == nil {
 			continue

@@ -1,4 +1,5 @@
-// Package clusteradmin administers a cluster: topics, reassignments, throttles, elections and status.
+// Package clusteradmin administers a cluster: topics, reassignments, throttles, elections, status and
+// waiting for replicas.
 // The command line, the dashboard and the field cases all use it.
 //
 // Each operation is written once against [Admin]. [ByZnode] implements it by writing to ZooKeeper, as

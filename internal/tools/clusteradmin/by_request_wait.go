@@ -1,0 +1,68 @@
+package clusteradmin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// syncState asks any broker and, once that one has nothing to wait for, all of them: each answers from
+// a cache, and one that has lost touch with the controller would report old ISRs forever. It needs
+// nothing of the controller, so it works the same under KRaft.
+func (a ByRequest) syncState(ctx context.Context, w Wait) (SyncState, error) {
+	s, live, err := a.viewOfSync(ctx, w)
+	if err != nil || s.WaitingFor != "" {
+		return s, err
+	}
+	views, errs := make([]SyncState, len(live)), make([]error, len(live))
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, 8) // the metadata of a large cluster has many megabytes
+	for i, id := range live {
+		wg.Go(func() {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			ctx, cancel := context.WithTimeout(ctx, w.Probe.Timeout)
+			defer cancel()
+			one := a
+			one.informant = a.Client.Broker(int(id))
+			views[i], _, errs[i] = one.viewOfSync(ctx, w)
+		})
+	}
+	wg.Wait()
+	for i, id := range live {
+		switch {
+		case errs[i] != nil && slices.Contains(s.needed, id):
+			s.WaitingFor = fmt.Sprintf("broker %d is registered but does not answer (%v)", id, errs[i])
+			return s, nil
+		case views[i].WaitingFor != "":
+			views[i].WaitingFor += fmt.Sprintf(" (according to broker %d)", id)
+			return views[i], nil
+		}
+	}
+	if err = a.hiddenTopics(ctx); NotAuthorized(err) {
+		err = errkind.Refused.Errorf("cannot tell whether all topics are in sync: %w", err)
+	}
+	return s, err
+}
+
+// viewOfSync assesses one broker's metadata. It also returns the brokers that are registered.
+func (a ByRequest) viewOfSync(ctx context.Context, w Wait) (s SyncState, live []kafka.BrokerID, _ error) {
+	// One response has both, so the topics cannot come from a broker that has no metadata yet.
+	resp, err := a.metadata(ctx, nil, true)
+	if err != nil {
+		return s, nil, err
+	}
+	for _, b := range resp.Brokers {
+		live = append(live, kafka.BrokerID(b.NodeID))
+	}
+	slices.Sort(live)
+	topics, err := topicsIn(resp)
+	if err == nil {
+		s, err = w.assess(topics, live)
+	}
+	return s, live, err
+}

@@ -1,0 +1,174 @@
+package clusteradmin
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Wait blocks until replicas are in sync. It only reads.
+//
+// ISRs alone do not prove that: a broker that was killed stays registered and in its ISRs until
+// its session ends. So each broker that is waited for must also answer, with metadata. A restarted
+// broker gets its metadata only after the controller has taken it out of its ISRs.
+type Wait struct {
+	Broker *kafka.BrokerID // nil means all
+	// Probe asks the brokers that are found in ZooKeeper. Its Timeout also limits each broker that
+	// is found through a bootstrap server.
+	Probe brokermeta.Client
+	// SessionTimeout, if set, replaces Probe for ZooKeeper: a broker is alive if its registration
+	// outlasts a session of this length.
+	SessionTimeout time.Duration
+	// Step calls do within a time limit, and connects again if the connection was lost.
+	Step  func(ctx context.Context, do func(context.Context, Admin) error) error
+	Notes io.Writer // for the progress
+}
+
+// SyncState is what Wait saw last.
+type SyncState struct {
+	Done       bool            `json:"done"`
+	Broker     *kafka.BrokerID `json:"broker,omitempty"`
+	Partitions int             `json:"partitions"` // of the broker, or all
+	InSync     int             `json:"in_sync"`
+	WaitingFor string          `json:"waiting_for,omitempty"`
+
+	needed []kafka.BrokerID         // the brokers that must be alive, in order
+	epochs map[kafka.BrokerID]int64 // of the registrations; only ZooKeeper has them
+}
+
+func (s SyncState) String() string {
+	text := fmt.Sprintf("%d of %s in sync", s.InSync, humanize.Counted(s.Partitions, "partition"))
+	switch {
+	case s.Partitions == 0 && s.WaitingFor != "":
+		return s.WaitingFor
+	case s.Broker != nil:
+		text = humanize.Broker(*s.Broker) + ": " + text
+	}
+	if s.WaitingFor != "" {
+		text += "; " + s.WaitingFor
+	}
+	return text
+}
+
+// progressInterval is the least time between two lines of progress.
+const progressInterval = 5 * time.Second
+
+// Run polls until two checks in a row find nothing to wait for, or ctx ends. A check is not
+// atomic, and the second reads ISRs that are newer than the brokers' answers to the first.
+func (w Wait) Run(ctx context.Context) (SyncState, error) {
+	// ZooKeeper ends a session up to one tick late, and a session lasts at least two ticks.
+	hold := w.SessionTimeout + w.SessionTimeout/2
+	last := SyncState{Broker: w.Broker, WaitingFor: "the cluster has not answered"}
+	var goodSince, printedAt time.Time
+	var printed string
+	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
+		began := time.Now()
+		s, err := w.check(ctx)
+		switch {
+		case ctx.Err() != nil:
+			return last, context.Cause(ctx)
+		case errkind.Of(err) == errkind.Unreachable:
+			s = SyncState{Broker: w.Broker, WaitingFor: "trying again: " + err.Error()}
+		case err != nil:
+			return last, err
+		}
+		switch {
+		case s.WaitingFor != "":
+			goodSince = time.Time{}
+		case goodSince.IsZero() || !maps.Equal(s.epochs, last.epochs):
+			goodSince = time.Now()
+		case began.Sub(goodSince) >= hold:
+			s.Done = true
+			return s, nil
+		}
+		confirming := s.WaitingFor == ""
+		if confirming {
+			s.WaitingFor = "checking again"
+			if hold > 0 {
+				s.WaitingFor = fmt.Sprintf("the brokers must stay registered for %v", hold)
+			}
+		}
+		last = s
+		if line := s.String(); line != printed && time.Since(printedAt) >= progressInterval && (!confirming || hold > 0) {
+			report.PrintLine(w.Notes, line)
+			printed, printedAt = line, time.Now()
+		}
+		// Reading a large cluster without a break would slow the recovery that is awaited.
+		if ctxtime.Sleep(ctx, max(pause, min(time.Since(began), 10*time.Second))) != nil {
+			return last, context.Cause(ctx)
+		}
+	}
+}
+
+func (w Wait) check(ctx context.Context) (s SyncState, _ error) {
+	err := w.Step(ctx, func(ctx context.Context, admin Admin) (err error) {
+		s, err = admin.syncState(ctx, w)
+		return err
+	})
+	return s, err
+}
+
+// assess compares one view of the cluster with what is waited for. Replicas that a reassignment
+// is adding count like any other. It fails if a znode that could matter is unreadable.
+func (w Wait) assess(topics []Topic, live []kafka.BrokerID) (SyncState, error) {
+	s := SyncState{Broker: w.Broker}
+	needed := map[kafka.BrokerID]bool{}
+	var leaderless, behind []kafka.TopicPartition
+	for _, t := range topics {
+		if t.Error != "" && !t.Deleting && !slices.ContainsFunc(t.Partitions, func(p Partition) bool { return len(p.Replicas) > 0 }) {
+			return s, fmt.Errorf("cannot tell whether topic %s is in sync: %s", t.Name, t.Error)
+		}
+		for _, p := range t.Partitions {
+			awaited := p.Replicas
+			if w.Broker != nil {
+				awaited = []kafka.BrokerID{*w.Broker}
+			}
+			led := slices.Contains(live, p.Leader)
+			// A topic that is marked for deletion is in use as long as it has leaders.
+			if t.Deleting && !led || w.Broker != nil && !slices.Contains(p.Replicas, *w.Broker) {
+				continue
+			}
+			s.Partitions++
+			for _, id := range awaited {
+				needed[id] = true
+			}
+			switch tp := (kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}); {
+			case p.Error != "":
+				return s, fmt.Errorf("cannot tell whether %s is in sync: %s", tp, p.Error)
+			case !led:
+				leaderless = append(leaderless, tp)
+			case len(kafka.Without(awaited, p.ISR))+len(kafka.Without(awaited, live)) > 0:
+				behind = append(behind, tp)
+			default:
+				s.InSync++
+			}
+		}
+	}
+	if w.Broker != nil {
+		needed[*w.Broker] = true
+	}
+	s.needed = slices.Sorted(maps.Keys(needed))
+	switch down := kafka.Without(s.needed, live); {
+	case len(live) == 0:
+		s.WaitingFor = "no broker is known to be registered"
+	case len(down) > 0 && s.Partitions == 0: // a broker without replicas leaves no trace while it restarts
+		s.WaitingFor = fmt.Sprintf("broker %d is not registered and has no replicas; is the id right? Registered are %s", down[0], humanize.List(live))
+	case len(down) > 0:
+		s.WaitingFor = "not registered: broker " + humanize.BrokerIDs(down)
+	case len(leaderless) > 0:
+		s.WaitingFor = "without a leader: " + humanize.List(leaderless)
+	case len(behind) > 0:
+		s.WaitingFor = "not in sync: " + humanize.List(behind)
+	}
+	return s, nil
+}
