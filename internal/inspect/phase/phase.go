@@ -3,10 +3,12 @@ package phase
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -79,6 +81,25 @@ func (s State) Describe() string {
 // KRaft reports whether a KRaft controller holds /controller.
 func (s State) KRaft() bool {
 	return s.Controller.Status == zkmeta.Present && s.Controller.Payload.KRaftEpoch >= 0
+}
+
+// OverMeaning describes a cluster for which Over is true.
+const OverMeaning = "the migration is over; no broker uses ZooKeeper, and the KRaft controllers have stopped writing to it"
+
+// Over reports whether c is what a finalized migration leaves behind. It looks the same
+// if the controllers have failed while no broker is registered, so say that too. If no
+// partition has a leader, the brokers stopped before the controllers did.
+func (s State) Over(c *zkmeta.Cluster) bool {
+	registered, listed := c.Children[zkpaths.BrokerIDs]
+	return s.watched && s.Phase == Silent && listed && len(registered) == 0 && slices.ContainsFunc(c.Topics, func(t zkmeta.Topic) bool {
+		return slices.ContainsFunc(t.Partitions, func(p zkmeta.Partition) bool { return p.Leader() != kafka.NoLeader })
+	})
+}
+
+// PredatesQuorum reports whether a broker has been running since before the first
+// KRaft controller created /migration. One in migration mode does not start without a quorum.
+func PredatesQuorum(b zkmeta.Broker, c *zkmeta.Cluster) bool {
+	return b.Status == zkmeta.Present && b.Stat.Czxid < c.Migration.Stat.Czxid
 }
 
 // Of returns the state of a cluster that was read once. It cannot see /migration

@@ -20,9 +20,11 @@ type statusMigration struct {
 	KRaftController kafka.BrokerID `json:"kraft_controller"`
 	KRaftEpoch      int32          `json:"kraft_epoch"`
 	Offset          int64          `json:"offset"`
+	Over            bool           `json:"over"` // see phase.State.Over
 
-	name    string
-	written string // how long ago /migration changed, if that is known
+	name     string
+	unproven bool   // brokers depend on requests of the KRaft controller, which ZooKeeper does not show
+	written  string // how long ago /migration changed, if that is known
 }
 
 // addMigration adds the phase of a migration, and a problem if it needs attention.
@@ -35,6 +37,7 @@ func (a ByZnode) addMigration(ctx context.Context, s *Status, c *zkmeta.Cluster)
 		now = time.Now()
 	}
 	m := &statusMigration{Phase: state.Phase, KRaftController: -1, KRaftEpoch: -1, Offset: -1, name: state.Name()}
+	m.Over, m.unproven = state.Over(c), state.Phase == phase.DualWrite && len(c.Brokers) > 0
 	if node := state.Migration; node.Status == zkmeta.Present {
 		m.KRaftController, m.KRaftEpoch, m.Offset = node.Payload.KRaftController, node.Payload.KRaftEpoch, node.Payload.MetadataOffset
 		if !a.FromSnapshot {
@@ -71,6 +74,12 @@ func (m *statusMigration) String() string {
 	}
 	if m.written != "" {
 		text += ", written " + m.written + " ago"
+	}
+	switch {
+	case m.Over:
+		return "over, if you have finalized it; otherwise the KRaft controllers are down or stuck (" + text + ")"
+	case m.unproven:
+		return text + `; "doctor --probe" shows whether the brokers answer`
 	}
 	return text
 }

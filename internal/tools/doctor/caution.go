@@ -115,6 +115,7 @@ func (c *check) harmsFailover(f report.Finding) bool {
 
 // reviewRemedies adjusts the remedies to what the rules have found as a whole.
 func (c *check) reviewRemedies() {
+	c.adaptToKRaft()
 	hazards, election := slicesx.Filter(c.findings, c.harmsFailover), c.newElection()
 	kinds := strings.Join(slicesx.SortedSet(slicesx.Map(hazards, func(f report.Finding) string { return f.Name })), " and ")
 	for i := range c.findings {

@@ -2,7 +2,10 @@ package doctor
 
 import (
 	"context"
+	"regexp"
+	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
@@ -25,6 +28,14 @@ func (c *check) mayBeDualWrite() bool {
 func findKRaftController(c *check) {
 	m, node := c.migration, c.migration.Controller
 	if !m.KRaft() || c.mayBeDualWrite() || !c.holdsAt(zkpaths.Controller) {
+		return
+	}
+	if m.Over(c.cluster) {
+		c.add(zkpaths.Controller, "%s; these znodes no longer describe the cluster", phase.OverMeaning).
+			evidence(zkpaths.Controller, node.Stat, "kraftControllerEpoch %d", node.Payload.KRaftEpoch).
+			remedy("you have finalized it", "change nothing, and watch the cluster with Kafka's tools from now on").
+			remedy("you have not", "the KRaft controllers are down or stuck, so start them or read their log; a rollback begins with the brokers").
+			Severity = report.Warning
 		return
 	}
 	d := c.add(zkpaths.Controller, "KRaft controller %d is in charge; the phase is %s", node.Payload.Broker, m.Describe()).
@@ -55,7 +66,11 @@ func findMigration(c *check) {
 		d.remedy("", "see kraft-controller")
 	case m.Migration.Payload.MetadataOffset <= 0:
 		d.Severity = report.Warning
-		c.rollBack(d.remedy("the migration is in progress", "restart all brokers in migration mode"))
+		do := "restart all brokers in migration mode"
+		if old := slicesx.Filter(c.cluster.Brokers, func(b zkmeta.Broker) bool { return phase.PredatesQuorum(b, c.cluster) }); len(old) > 0 {
+			do += "; not restarted since the quorum began: " + humanize.List(slicesx.Map(old, func(b zkmeta.Broker) string { return humanize.Broker(b.ID) }))
+		}
+		c.rollBack(d.remedy("the migration is in progress", do))
 	case m.Phase == phase.Split:
 		d.remedy("", "restart the active KRaft controller: it claims the role again")
 	default:
@@ -79,3 +94,44 @@ func (c *check) rollBack(d draft) {
 	}
 	d.remedy("it was rolled back and all KRaft controllers are stopped", "remove what it left; metadata that only KRaft has is lost", commands...)
 }
+
+// adaptToKRaft corrects the findings of rules that assume a controller in ZooKeeper mode.
+func (c *check) adaptToKRaft() {
+	if !c.kraft() && c.migration.Phase != phase.Split {
+		return
+	}
+	if c.migration.Over(c.cluster) { // only the brokers' answers are current
+		c.findings = slicesx.Filter(c.findings, func(f report.Finding) bool {
+			return f.Name == "kraft-controller" || slices.ContainsFunc(answerRules, func(r rule) bool { return r.name == f.Name })
+		})
+	}
+	for i := range c.findings {
+		f := &c.findings[i]
+		registered := slices.ContainsFunc(c.cluster.Brokers, func(b zkmeta.Broker) bool {
+			return humanize.Broker(b.ID) == f.About || humanize.Broker(b.ID) == f.BecauseOf
+		})
+		var remedies []report.Remedy
+		switch {
+		case f.Name == "under-replicated" && !registered:
+			remedies = append(remedies, report.Remedy{If: "the broker is down, which ZooKeeper does not show under KRaft", Do: "start it"})
+		case slices.Contains(outageFindings, f.Name) && registered && c.migration.Phase == phase.DualWrite:
+			f.Says += "; /migration is being written, but the KRaft controller may be unable to reach the brokers, which is an outage"
+			remedies = append(remedies, report.Remedy{If: "the active KRaft controller never logs DUAL_WRITE, or logs failed connections",
+				Do: `give the controllers the brokers' SASL and TLS settings ("kraft check" compares them), and restart the controllers`})
+		}
+		for course := range courses(f.Remedy) {
+			if asksForElection.MatchString(course[0].Do) {
+				course = []report.Remedy{{If: course[0].If, Do: "read the log of the active KRaft controller, and make changes only through the brokers; do not delete /controller"}}
+			}
+			remedies = append(remedies, course...)
+		}
+		f.Remedy = remedies
+	}
+}
+
+var (
+	// outageFindings are how a broker looks that waits for its first metadata.
+	outageFindings = []string{"broker-unreachable", "broker-not-answering", "broker-without-metadata"}
+	// Deleting /controller under a running quorum splits the cluster.
+	asksForElection = regexp.MustCompile(`new (controller|election)`)
+)
