@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zkwire"
@@ -86,7 +87,7 @@ func TestToolsNameThePhase(t *testing.T) {
 		{"prepared", phaseTree{migration: krafttest.Unclaimed()}, 0, 0, `migration +prepared, written`, `phase is prepared`},
 		{"copying", phaseTree{claimed, time.Millisecond, false}, 0, 1, `migration +copying, written`, `phase is copying`},
 		{"copying", phaseTree{claimed, 61 * time.Second, false}, 1, 1, `problem: .* over a minute`, `phase is copying`},
-		{"dual-write", phaseTree{copied, time.Hour, true}, 0, 0, `migration +dual write, offset 57, written \d+\.\d s ago\n`, `"findings": ?\[\]`},
+		{"dual-write", phaseTree{copied, time.Hour, true}, 0, 0, `migration +dual write, offset 57, written \d+\.\d s ago; "doctor --probe" shows`, `"findings": ?\[\]`},
 		{"silent", phaseTree{copied, time.Hour, false}, 0, 1, `migration +silent, offset 57`, `phase is silent`},
 		{"split", phaseTree{copied, 0, true}, 1, 1, `migration +split, offset 57`, `restart the active KRaft controller`},
 		{"rolled-back", phaseTree{migration: copied}, 1, 1, `migration +rolled back, offset 57`, `zk delete /migration`},
@@ -106,6 +107,29 @@ func TestToolsNameThePhase(t *testing.T) {
 					t.Errorf("migration: %v, %v", m, err)
 				}
 			})
+		})
+	}
+}
+
+func TestToolsSayThatTheMigrationIsOver(t *testing.T) {
+	t.Parallel()
+	g := krafttest.Base()
+	krafttest.Claim(g, 1)
+	g.Set(zkpaths.Migration, krafttest.Migration(57))
+	for id := range kafka.BrokerID(3) {
+		g.Delete(zkpaths.BrokerPath(id + 1))
+	}
+	at := " --zookeeper " + treetest.Serve(t, g.Tree)
+	var tools sync.WaitGroup // each waits for /migration to change
+	defer tools.Wait()
+	for words, pattern := range map[string]string{
+		"status": `migration +over, if you have finalized it`, "status -o json": `"over": ?true`,
+		"doctor --confirm 0": "the migration is over", "kraft check --confirm 0": `\nover: .*\n$`,
+	} {
+		tools.Go(func() {
+			if out := expectTool(t, words+at, 0, pattern); strings.Contains(out, "--force") {
+				t.Errorf("%s:\n%s", words, out)
+			}
 		})
 	}
 }

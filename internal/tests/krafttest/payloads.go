@@ -74,7 +74,7 @@ func Payloads() []Payload {
 		{"K-016 plain text", broker, with("listener.name.ssl.ssl.truststore.certificates", Secret), "password-encoded", Dies},
 		{"K-018 empty", zkpaths.ProducerIDBlock, "", "producer-ids-malformed", Dies},
 		{"K-020 no ISR", "/brokers/topics/pay/partitions/1/state", `{"leader":2}`, "state-made-up", Dies},
-		{"K-027 longest", topic, with("cleanup.policy", strings.Repeat("x", 32767)), "", Migrates},
+		{"K-027 longest", topic, with("cleanup.policy", "delete"+strings.Repeat(" ", 32761)), "", Migrates},
 		{"K-027 bytes count", broker, with("reporter.password", Secret+strings.Repeat("é", 16380)), "value-too-long", Dies},
 		{"K-029 unquoted", topic, `{"version":1,"config":{"retention.ms":1}}`, "config-malformed", Dies},
 		{"K-029 not JSON", broker, "ssl.key.password=" + Secret, "config-malformed", Migrates},

@@ -10,7 +10,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -69,32 +68,6 @@ func findACLUnknownType(l *look) {
 		if n := len(l.children(dir.Path)); n > 0 {
 			l.addNode(dir.Path, dir.Stat, "ACLs of "+humanize.Counted(n, "resource"), "they are silently lost, because the name is none of "+strings.Join(resourceTypes, ", ")).
 				repair("", "add those that you need with kafka-acls.sh, then delete the directory", l.write("delete", dir.Path, "-R"))
-		}
-	}
-}
-
-const (
-	keyAuthorizer    = "authorizer.class.name"
-	keySuperUsers    = "super.users"
-	keyAllowEveryone = "allow.everyone.if.no.acl.found"
-)
-
-// StandardAuthorizer is the class that replaces AclAuthorizer in KRaft mode.
-const StandardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-
-func findAuthorizer(l *look) {
-	const use = "set " + keyAuthorizer + "=" + StandardAuthorizer + ", and super.users and allow.everyone.if.no.acl.found as on the brokers"
-	secured := where(l.files(Broker, keyAuthorizer, keySuperUsers), func(f *File) bool { return f.get(keyAuthorizer) != "" })
-	for _, f := range l.kraftFiles(keyAuthorizer, keySuperUsers) {
-		switch class := f.get(keyAuthorizer); {
-		case class == "kafka.security.authorizer.AclAuthorizer", class == "kafka.security.auth.SimpleAclAuthorizer":
-			l.add(f.Path, "%s keeps its ACLs in ZooKeeper; a KRaft server with it does not start once zookeeper.connect is removed", class).advise("", use)
-		case len(secured) == 0:
-		case class == "":
-			l.add(f.Path, "it has no authorizer, but %s has; this server would allow every request and refuse changes of ACLs", secured[0].Path).advise("", use)
-		case slices.ContainsFunc(secured[0].split(keySuperUsers, ";"), func(user string) bool { return !slices.Contains(f.split(keySuperUsers, ";"), user) }):
-			l.add(f.Path, "super.users lacks a principal that %s has; its requests may be refused", secured[0].Path).severity(report.Warning).
-				advise("", "add the super.users of the brokers")
 		}
 	}
 }

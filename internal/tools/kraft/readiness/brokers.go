@@ -3,6 +3,7 @@ package readiness
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
@@ -96,12 +97,18 @@ func findSeveralLogDirs(l *look) {
 }
 
 func findPolicy(l *look) {
-	const alter = "alter.config.policy.class.name"
-	for _, key := range []string{alter, "create.topic.policy.class.name"} {
-		brokers := where(l.files(Broker), func(f *File) bool { return f.get(key) != "" })
-		d := l.addAll(paths(brokers), "%s is set; after the copy, only the policy of the controllers applies", key).
-			advise("", "set the key on every controller, and put the class on its class path")
-		if key == alter {
+	controllers := l.files(Controller)
+	for _, key := range []string{keyAlterPolicy, keyCreatePolicy} {
+		brokers := where(l.brokerFiles(), func(f *File) bool { return f.get(key) != "" })
+		moved := len(brokers) > 0 && len(controllers) > 0 && !slices.ContainsFunc(controllers, func(c *File) bool { return c.get(key) != brokers[0].get(key) })
+		if moved && key == keyCreatePolicy {
+			continue
+		}
+		d := l.addAll(paths(brokers), "%s is set; after the copy, only the policy of the controllers applies", key)
+		if !moved {
+			d.advise("", "set the key on every controller, and put the class on its class path")
+		}
+		if key == keyAlterPolicy {
 			d.advise("the policy looks at values", "test it with KRaft, which passes the resulting value for APPEND and SUBTRACT (KAFKA-19026)")
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
@@ -11,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Options configure Check. The zero value looks once and fails on errors.
@@ -22,18 +24,22 @@ type Options struct {
 	// MetadataVersion is what the quorum is formatted with. The zero value stands
 	// for what kafka-storage.sh chooses without --release-version.
 	MetadataVersion kafka.ProtocolVersion
+
+	noCluster bool // see CheckFiles
 }
 
 // Report is the result of Check. The errors that doctor finds come first.
 type Report struct {
 	report.Header
-	Ready      bool        `json:"ready"` // as far as it was checked
-	Phase      phase.Phase `json:"phase,omitempty"`
-	Files      []Server    `json:"files"`
-	NotChecked []Omission  `json:"not_checked"`
+	Ready      bool         `json:"ready"` // as far as it was checked
+	Phase      phase.Phase  `json:"phase,omitempty"`
+	Files      []Server     `json:"files"`
+	NotChecked []Omission   `json:"not_checked"`
+	Gaps       []report.Gap `json:"gaps"` // NotChecked by reason, and what doctor did not check
 	Progress
 
-	read string // how much, for the summary
+	read       string // how much, for the summary
+	finalizing bool   // a controller's file asks whether it may
 }
 
 // Server says how a file was understood.
@@ -51,7 +57,7 @@ type Omission struct {
 
 // Unchecked returns the report of a check that got no further than doctor did.
 func Unchecked(health *doctor.Report) *Report {
-	r := &Report{Header: health.Header, Files: []Server{}, read: "nothing checked"}
+	r := &Report{Header: health.Header, Files: []Server{}, Gaps: []report.Gap{}, read: "nothing checked"}
 	r.Report, r.Complete = "kraft-check", false
 	for _, name := range Names() {
 		r.NotChecked = append(r.NotChecked, Omission{name, "the cluster could not be read"})
@@ -73,10 +79,10 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 	if err != nil || health.Exit == report.NotACluster {
 		return Unchecked(health), err
 	}
-	l, err := lookAt(ctx, src, o, health.Findings, nil)
+	l, err := lookAt(ctx, src, o, health, nil)
 	if err == nil && l.unsettled && o.Wait != nil {
 		if err = o.Wait(ctx); err == nil {
-			l, err = lookAt(ctx, src, o, health.Findings, l)
+			l, err = lookAt(ctx, src, o, health, l)
 		}
 	}
 	if err != nil {
@@ -84,18 +90,22 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 		return Unchecked(health), err
 	}
 	r := l.report()
+	r.Gaps = l.gaps(health.NotChecked)
 	r.read = humanize.Counted(health.TopicsRead, "topic") + ", " + humanize.Counted(health.PartitionsRead, "partition") + ", " +
 		humanize.Counted(len(health.BrokersRead), "broker") + ", " + humanize.Counted(len(o.Files), "file")
 	return r, nil
 }
 
-// CheckFiles returns the findings about a set of files that need no cluster.
+// CheckFiles returns the findings about a set of files that need no cluster. If all
+// brokers among them are in KRaft mode, the controllers may be without ZooKeeper.
 func CheckFiles(ctx context.Context, files ...*File) ([]report.Finding, error) {
-	l, err := lookAt(ctx, new(zkmeta.Tree), Options{Files: files}, nil, nil)
+	empty := zkmeta.NewTree()
+	empty.Put(zkmeta.Znode{Path: zkpaths.ControllerEpoch, Data: zkpaths.EncodeEpoch(safeEpoch)})
+	l, err := lookAt(ctx, empty, Options{Files: files, noCluster: true}, new(doctor.Report), nil)
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(l.findings, func(f report.Finding) bool { return !slices.Contains(paths(files), f.About) }), nil
+	return l.findings, nil
 }
 
 func (l *look) report() *Report {
@@ -107,7 +117,7 @@ func (l *look) report() *Report {
 		}
 		r.Files = append(r.Files, s)
 	}
-	r.Progress = l.progress()
+	r.Progress, r.finalizing = l.progress(), slices.ContainsFunc(l.Files, l.finalizes)
 	illness := l.illness()
 	r.Source, r.Complete, r.Ignored = l.Source.At(l.c.Zxid), len(l.unreadable) == 0, len(l.ignored)
 	r.Findings = append(r.Findings, l.findings...)
@@ -119,10 +129,28 @@ func (l *look) report() *Report {
 	return r
 }
 
+// gaps returns one entry for each reason of the omissions, followed by those of doctor.
+func (l *look) gaps(ofDoctor []report.Gap) []report.Gap {
+	var reasons []string
+	findings := map[string][]string{}
+	for _, o := range l.omissions {
+		if findings[o.Because] == nil {
+			reasons = append(reasons, o.Because)
+		}
+		findings[o.Because] = append(findings[o.Because], o.Finding)
+	}
+	gaps := []report.Gap{}
+	for _, reason := range reasons {
+		why, how, _ := strings.Cut(reason, "; ")
+		gaps = append(gaps, report.Gap{What: humanize.List(findings[reason]) + " (" + why + ")", How: how})
+	}
+	return append(gaps, ofDoctor...)
+}
+
 // illness returns the errors of doctor that no rule here reports in its own words.
 func (l *look) illness() (found []report.Finding) {
 	for _, f := range l.health {
-		if f.Severity != report.Error || slices.Contains(Names(), f.Name) || f.Name == "kraft-controller" {
+		if f.Severity != report.Error || slices.Contains(l.names, f.Name) || f.Name == "kraft-controller" {
 			continue
 		}
 		f.All = slices.DeleteFunc(slices.Clone(f.All), func(about string) bool {

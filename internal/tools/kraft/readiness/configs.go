@@ -62,6 +62,7 @@ func findConfigOfNoBroker(l *look) {
 	l.needs(zkpaths.ConfigBrokers)
 	for _, z := range l.children(zkpaths.ConfigBrokers) {
 		if _, err := strconv.ParseInt(path.Base(z.Path), 10, 32); err != nil && path.Base(z.Path) != zkpaths.DefaultEntity {
+			l.replaces(z.Path, "fatal-setting")
 			l.addNode(z.Path, z.Stat, "a name that is neither a broker id nor <default>", diesInCopy).
 				repair("", "delete the node; no broker reads it", l.delete(z.Path, z.Stat))
 		}

@@ -56,6 +56,10 @@ func unusable(size int32) string {
 
 func findKRaftControllerLeftOver(l *look) {
 	l.needs(zkpaths.Migration, zkpaths.Controller)
+	if l.over {
+		l.omit("ZooKeeper does not show whether the KRaft controllers are running; if you have not finalized the migration, they are down or stuck, so ask kafka-metadata-quorum.sh")
+		return
+	}
 	if !l.kraftInCharge() || l.phase == phase.DualWrite || !l.lasts(zkpaths.Controller) {
 		return
 	}
@@ -84,8 +88,12 @@ func findKRaftControllerLeftOver(l *look) {
 
 func findEpochMissing(l *look) {
 	if l.c.ControllerEpoch.Status == zkmeta.Missing {
+		do := "create it above the epoch of every partition state"
+		if !l.kraftInCharge() {
+			do += ", and elect a new controller"
+		}
 		l.add(zkpaths.ControllerEpoch, "the node is missing; "+neverBegins).
-			repair("", "create it above the epoch of every partition state, and elect a new controller",
+			repair("", do,
 				l.write("create", zkpaths.ControllerEpoch, fmt.Sprint(int64(l.highestStateEpoch())+1)), l.newElection()).
 			advise("brokers then answer STALE_CONTROLLER_EPOCH", "they have seen a higher epoch: write the one in their state-change.log")
 	}
@@ -93,7 +101,7 @@ func findEpochMissing(l *look) {
 
 func findLowEpoch(l *look) {
 	l.needs(zkpaths.ControllerEpoch)
-	if epoch := l.c.ControllerEpoch; epoch.Status == zkmeta.Present && epoch.Payload < safeEpoch {
+	if epoch := l.c.ControllerEpoch; epoch.Status == zkmeta.Present && epoch.Payload < safeEpoch && !l.over {
 		l.addNode(zkpaths.ControllerEpoch, epoch.Stat, fmt.Sprint("epoch ", epoch.Payload),
 			"KRaft writes its own epoch into partition states, and after a rollback Kafka elects no leader where that is higher").
 			advise("you roll back", "stop the KRaft controllers and run this check; it prints the commands, and raises the epoch in them if necessary")

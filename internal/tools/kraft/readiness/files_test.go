@@ -52,8 +52,8 @@ func TestFilesTogether(t *testing.T) {
 	})
 	t.Run("K-038", func(t *testing.T) {
 		secured, standard := broker(keyAuthorizer+"=com.example.Own", "super.users=User:a;User:b"), keyAuthorizer+"="+StandardAuthorizer
-		expect(t, g, withFiles(t, secured, controller(standard, "super.users=User:c; User:b; User:a")), "")
-		expect(t, g, withFiles(t, secured, controller(standard, "super.users=User:a")), "warning authorizer")
+		expect(t, g, withFiles(t, secured, controller(standard, "super.users=User:ANONYMOUS; User:b; User:a")), "")
+		expect(t, g, withFiles(t, secured, controller(standard, "super.users=User:a;User:ANONYMOUS")), "warning authorizer")
 	})
 	t.Run("K-045", func(t *testing.T) {
 		expectOmission(t, expect(t, g, withFiles(t, controller("node.id=${env:ID}", "listeners=${env:LISTENERS}")), ""), "setting-invalid", "placeholder")
@@ -127,9 +127,12 @@ func TestReadFiles(t *testing.T) {
 }
 
 func TestCheckFilesNeedsNoCluster(t *testing.T) {
-	for want, text := range map[int]string{0: controller(), 1: controller(keyZooKeeper)} {
+	for want, text := range map[int]string{0: controller(), 1: controller(keyZooKeeper), 2: finalController()} {
 		if found, err := CheckFiles(t.Context(), withFiles(t, broker(), text).Files...); err != nil || len(found) != want {
 			t.Errorf("got %+v, %v; want %d findings", found, err, want)
 		}
+	}
+	if found, err := CheckFiles(t.Context(), withFiles(t, kraftBroker(), finalController()).Files...); err != nil || len(found) > 0 {
+		t.Errorf("the last generation of files: %+v, %v", found, err)
 	}
 }

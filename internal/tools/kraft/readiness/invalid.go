@@ -34,6 +34,20 @@ func findSettingInvalid(l *look) {
 	form(keyVoters, "a list of ID@HOST:PORT", `\d+@\S+:\d+`)
 	form(keyProtocols, "a list of NAME:PROTOCOL, with PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", `(?i).+:\s*(SASL_)?(PLAINTEXT|SSL)`)
 	check(keyNodeID, "a number, and on a controller one of the ids in "+keyVoters, (*File).hasNodeID, keyRoles, keyBrokerID, keyVoters)
+	check(keyBrokerID, "equal to "+keyNodeID+", or absent", func(f *File) bool {
+		return !f.has(keyBrokerID) || !f.has(keyNodeID) || f.get(keyBrokerID) == f.get(keyNodeID)
+	}, keyNodeID)
+	check(keyMigration, "removed together with "+keyZooKeeper, func(f *File) bool {
+		return f.Role() != KRaftBroker || !f.enabled(keyMigration) || f.get(keyZooKeeper) != ""
+	})
+	check(keyZooKeeper, "set unless "+keyRoles+" is", func(f *File) bool { return f.Role() != Broker || f.asked || f.get(keyZooKeeper) != "" })
+	check(keyMechanisms, "a list that includes "+keyBrokerMechanism, func(f *File) bool {
+		listener, protocol := f.InterBrokerListener()
+		return !usesSASL(protocol) || f.accepts(listener, f.mechanism(keyBrokerMechanism))
+	}, keyBrokerMechanism)
+	check(keyControllerListeners, "none of a KRaft broker's own listeners", func(f *File) bool {
+		return !f.isKRaftBroker() || !slices.ContainsFunc(f.list(keyControllerListeners), func(name string) bool { return slices.Contains(f.listenerNames(), name) })
+	}, keyListeners)
 	check(keyListeners, "exactly the listeners that "+keyControllerListeners+" names", (*File).listensAsController, keyControllerListeners)
 }
 

@@ -19,10 +19,13 @@ import (
 type look struct {
 	Options
 	*facts
+	running     []*File                     // what the brokers have answered
+	servers     []*File                     // Files, and running for the brokers without one
 	health      []report.Finding            // of doctor
 	healthAbout map[string][]report.Finding // the same, by each of their objects
 
-	rule      *rule // being applied
+	names     []string // of all rules
+	rule      *rule    // being applied
 	findings  []report.Finding
 	omissions []Omission
 	explained map[symptom]bool // findings of doctor that a rule has taken over
@@ -35,12 +38,12 @@ type look struct {
 type symptom struct{ finding, about string }
 
 // lookAt reads the tree and applies the rules. first is nil, or the look to confirm.
-func lookAt(ctx context.Context, src zkmeta.Source, o Options, health []report.Finding, first *look) (*look, error) {
+func lookAt(ctx context.Context, src zkmeta.Source, o Options, health *doctor.Report, first *look) (*look, error) {
 	f, err := read(ctx, src)
 	if err != nil {
 		return nil, err
 	}
-	l := &look{Options: o, facts: f, health: health, healthAbout: map[string][]report.Finding{},
+	l := &look{Options: o, facts: f, names: Names(), health: health.Findings, healthAbout: map[string][]report.Finding{},
 		explained: map[symptom]bool{}, ignored: map[symptom]bool{}, seen: map[symptom]bool{}}
 	if first != nil { // ACLs take most of the time, and do not change by themselves
 		l.earlier, l.access = first.seen, first.access
@@ -49,7 +52,8 @@ func lookAt(ctx context.Context, src zkmeta.Source, o Options, health []report.F
 			return nil, err
 		}
 	}
-	for _, f := range health {
+	l.addRunning(nil)
+	for _, f := range l.health {
 		for _, about := range f.All {
 			l.healthAbout[about] = append(l.healthAbout[about], f)
 		}
@@ -78,6 +82,11 @@ func (l *look) lasts(about string) bool {
 	l.seen[s] = true
 	l.unsettled = l.unsettled || l.rule.severity != report.Info || l.FailOn == report.Info
 	return l.earlier == nil || l.earlier[s]
+}
+
+// found reports whether the named rule, which comes earlier, has a finding.
+func (l *look) found(name string) bool {
+	return slices.ContainsFunc(l.findings, func(f report.Finding) bool { return f.Name == name })
 }
 
 // omit records that the current rule could not judge everything.

@@ -60,8 +60,8 @@ var MovedSettings = []MovedSetting{
 	{Key: keyAuthorizer},
 	{Key: keySuperUsers},
 	{Key: keyAllowEveryone, Default: "false"},
-	{keyPrincipalBuilder, "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder", false, report.Error,
-		"the controller needs the brokers' class to decode the principal of a forwarded request"},
+	{keyPrincipalBuilder, "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder", false, report.Warning,
+		"the controller decodes the principal of each forwarded request with its own class"},
 	{"ssl.principal.mapping.rules", "DEFAULT", false, report.Warning, forPrincipals},
 	{"sasl.kerberos.principal.to.local.rules", "DEFAULT", false, report.Warning, forPrincipals},
 
@@ -75,7 +75,7 @@ var MovedSettings = []MovedSetting{
 	{"controller.quota.window.num", "11", false, report.Warning, forQuotas},
 	{"controller.quota.window.size.seconds", "1", false, report.Warning, forQuotas},
 
-	{Key: keyEncoderSecret, Secret: true},
+	{keyEncoderSecret, "", true, report.Warning, forPasswords},
 	{"password.encoder.keyfactory.algorithm", "", false, report.Warning, forPasswords},
 	{"password.encoder.cipher.algorithm", "AES/CBC/PKCS5Padding", false, report.Warning, forPasswords},
 	{"password.encoder.key.length", "128", false, report.Info, forPasswords},

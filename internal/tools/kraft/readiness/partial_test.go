@@ -40,6 +40,8 @@ func partialCases(t *testing.T) (cases, variations []partialCase) {
 		{"logs without ids", krafttest.Base, withFiles(t, broker("log.dirs=logs"), controller("log.dirs=ours"))},
 		{"another cluster's quorum", krafttest.Base, withFiles(t, controller("log.dirs=other"))},
 		{"a broker's id under KRaft", func() *treetest.Builder { return underKRaft(krafttest.Base()) }, withFiles(t, controller("node.id=2"))},
+		{"a controller without the brokers' login", krafttest.Base, withFiles(t, broker(saslBetweenBrokers...), controller(saslListener...))},
+		{"finalizing under KRaft", func() *treetest.Builder { return underKRaft(krafttest.Base()) }, withFiles(t, finalController())},
 		{"one state has the highest epoch", func() *treetest.Builder {
 			g := krafttest.Named("controller-epoch-missing").Tree()
 			g.Set("/brokers/topics/log/partitions/0/state", []byte(`{"controller_epoch":9,"leader":1,"version":1,"leader_epoch":2,"isr":[1,2]}`))

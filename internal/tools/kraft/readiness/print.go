@@ -17,6 +17,7 @@ const cautions = `while the migration runs, do not:
   - write znodes, or delete /controller
   - change metadata.version
   - set client-metrics or group configurations
+  - give a broker process.roles before the phase is dual-write
   - finalize it while a broker is still in ZooKeeper mode; Kafka does not prevent that
 
 `
@@ -25,34 +26,20 @@ const cautions = `while the migration runs, do not:
 func (r *Report) Print(w io.Writer, style report.Style, took time.Duration, rehearse string) error {
 	var b strings.Builder
 	b.WriteString(doctor.FormatFindings(r.Findings, style))
+	header := r.Header
 	if !slices.Contains([]report.Exit{report.Unreachable, report.NotACluster, report.Refused, report.Interrupted, report.Usage}, r.Exit) {
-		b.WriteString(r.omissions() + cautions + r.servers())
+		if !r.Over {
+			b.WriteString(cautions)
+		}
+		b.WriteString(r.servers())
+		header.NotChecked = r.Gaps
 	}
 	if r.Phase != "" && r.Phase != phase.None {
 		fmt.Fprintf(&b, "phase of the migration: %s\n", r.Phase)
 	}
-	_ = report.PrintSummary(&b, &r.Header, r.read, took) // a Builder does not fail
+	_ = report.PrintSummary(&b, &header, r.read, took) // a Builder does not fail
 	_, err := fmt.Fprintln(w, b.String()+r.verdict(rehearse))
 	return err
-}
-
-func (r *Report) omissions() string {
-	if len(r.NotChecked) == 0 {
-		return ""
-	}
-	var reasons []string
-	findings := map[string][]string{}
-	for _, o := range r.NotChecked {
-		if findings[o.Because] == nil {
-			reasons = append(reasons, o.Because)
-		}
-		findings[o.Because] = append(findings[o.Because], o.Finding)
-	}
-	text := "not checked:\n"
-	for _, reason := range reasons {
-		text += report.Wrap("  - ", "    ", reason) + report.Wrap("    ", "     ", "("+strings.Join(findings[reason], ", ")+")")
-	}
-	return text + "\n"
 }
 
 func (r *Report) servers() (text string) {
@@ -74,12 +61,40 @@ func (r *Report) verdict(rehearse string) string {
 		n[f.Severity]++
 	}
 	switch {
+	case r.Ready && r.Over:
+		return "over: " + phase.OverMeaning
+	case r.finalizing && r.Ready && r.MayFinalize:
+		return "yes, you may finalize: every broker runs in KRaft mode; there is no way back after that"
+	case r.finalizing && !r.Over && !r.MayFinalize:
+		return "no, do not finalize: " + report.Printable(strings.Join(r.Obstacles, ", and "))
 	case r.Ready && r.Phase == phase.DualWrite:
-		return "migrating: the metadata has been copied, and KRaft writes every change to ZooKeeper"
+		return "migrating: the metadata has been copied, and KRaft writes every change to ZooKeeper" + r.remaining()
+	case r.Ready && r.Phase == phase.Prepared && r.In(ZooKeeperMode) != nil:
+		return "waiting: the copy begins once you have restarted " + brokerNames(r.In(ZooKeeperMode)) + " in migration mode"
+	case r.Ready && r.Phase == phase.Prepared:
+		return "waiting: the copy begins once every broker has registered with the quorum; the active KRaft controller's log says which have not"
 	case r.Ready:
-		return "ready: rehearse it with " + report.Printable(rehearse)
+		return "ready: " + r.scope() + "rehearse it with " + report.Printable(rehearse)
 	case n[report.Error] == 0 && r.Exit != report.Findings:
 		return "not ready: the cluster could not be read in full"
 	}
 	return "not ready: " + humanize.Counted(n[report.Error], "error") + ", " + humanize.Counted(n[report.Warning], "warning")
+}
+
+// scope keeps "ready" from covering what was not seen.
+func (r *Report) scope() string {
+	switch {
+	case !slices.ContainsFunc(r.Files, func(s Server) bool { return s.Role == Controller }):
+		return "as far as checked, which excludes the controllers' settings; "
+	case len(r.Gaps) > 0:
+		return "as far as checked; "
+	}
+	return ""
+}
+
+func (r *Report) remaining() string {
+	if ids := r.In(ZooKeeperMode, MigrationMode, Down); ids != nil {
+		return "; not yet seen in KRaft mode: " + brokerNames(ids)
+	}
+	return ""
 }

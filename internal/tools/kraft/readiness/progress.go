@@ -5,9 +5,11 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Mode is how a broker runs at present.
@@ -37,20 +39,50 @@ type Progress struct {
 }
 
 func (l *look) progress() Progress {
-	p := Progress{Brokers: l.modes()}
+	p := Progress{Brokers: l.modes(), Over: l.over}
+	if l.over {
+		return p
+	}
+	add := func(format string, args ...any) { p.Obstacles = append(p.Obstacles, fmt.Sprintf(format, args...)) }
 	if l.phase != phase.DualWrite {
-		p.Obstacles = append(p.Obstacles, fmt.Sprintf("the phase is %s, not %s", l.phase, phase.DualWrite))
+		add("the phase is %s, not %s", l.phase, phase.DualWrite)
 	}
-	if hidden := l.hiddenTopic(); hidden != "" || slices.Contains(l.unreadable, zkpaths.BrokerIDs) {
-		p.Obstacles = append(p.Obstacles, "some brokers or topics could not be read")
+	if registered := p.In(ZooKeeperMode, MigrationMode, EitherMode); registered != nil {
+		add("ZooKeeper is still used by %s", brokerNames(registered))
 	}
-	for _, b := range p.Brokers {
-		if b.Mode != KRaftMode {
-			p.Obstacles = append(p.Obstacles, fmt.Sprintf("broker %d does not run in KRaft mode", b.ID))
+	if down := p.In(Down); down != nil {
+		add("nothing shows that %s can run in KRaft mode", brokerNames(down))
+	}
+	if len(l.unreadable) > 0 || l.hiddenTopic() != "" {
+		add("some znodes could not be read")
+	} else if len(p.Brokers) == 0 {
+		add("no broker is known to run in KRaft mode")
+	}
+	var errs []string
+	for _, f := range append(l.illness(), l.findings...) {
+		if f.Severity == report.Error && f.Name != "finalize-too-early" {
+			errs = append(errs, f.Name)
 		}
+	}
+	if errs != nil {
+		add("the check finds %s", humanize.List(slicesx.SortedSet(errs)))
 	}
 	p.MayFinalize = p.Obstacles == nil
 	return p
+}
+
+// In returns the brokers that are in one of the modes.
+func (p Progress) In(modes ...Mode) (ids []kafka.BrokerID) {
+	for _, b := range p.Brokers {
+		if slices.Contains(modes, b.Mode) {
+			ids = append(ids, b.ID)
+		}
+	}
+	return ids
+}
+
+func brokerNames(ids []kafka.BrokerID) string {
+	return humanize.List(slicesx.Map(ids, humanize.Broker))
 }
 
 func (l *look) modes() (all []BrokerMode) {
@@ -67,12 +99,19 @@ func (l *look) modes() (all []BrokerMode) {
 			}
 		}
 	}
+	for _, f := range l.running {
+		if id, _ := f.ID(); f.Role() == KRaftBroker {
+			modes[id] = KRaftMode
+		}
+	}
 	for _, b := range l.c.Brokers {
-		switch {
+		switch f := brokerFile(l.running, b.ID); {
+		case f != nil && f.Role() == Broker && f.enabled(keyMigration):
+			modes[b.ID] = MigrationMode
+		case f != nil && f.Role() == Broker, l.phase == phase.Prepared && phase.PredatesQuorum(b, l.c):
+			modes[b.ID] = ZooKeeperMode
 		case l.copied():
 			modes[b.ID] = MigrationMode
-		case l.phase == phase.Prepared && b.Stat.Czxid < l.c.Migration.Stat.Czxid:
-			modes[b.ID] = ZooKeeperMode
 		default:
 			modes[b.ID] = EitherMode
 		}

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -17,7 +20,7 @@ func findNodeIDTaken(l *look) {
 	if l.kraftInCharge() || l.c.Controller.Status == zkmeta.Unusable && l.c.Migration.Status != zkmeta.Missing {
 		remedy = "roll the migration back first; then " + remedy
 	}
-	isBroker := func(f *File) bool { return f.Role() == Broker || f.get(keyRoles) == "broker" }
+	isBroker := func(f *File) bool { return f.Role() == Broker || f.isKRaftBroker() }
 	l.addFaults(files, func(f *File) (string, string) {
 		ids := f.voters()
 		if id, ok := f.ID(); ok && f.Role() == Controller {
@@ -40,11 +43,13 @@ func findCombinedRoles(l *look) {
 
 func findQuorumNotMigrating(l *look) {
 	const copyConnect = "copy " + keyZooKeeper + " from the brokers"
-	controllers := l.files(Controller, keyMigration, keyZooKeeper)
-	l.addAll(paths(where(controllers, func(f *File) bool { return !f.enabled(keyMigration) })),
+	controllers := l.migratingControllers(keyZooKeeper)
+	d := l.addAll(paths(where(controllers, func(f *File) bool { return !f.enabled(keyMigration) })),
 		"%s is not true; the quorum waits for this controller, or becomes a cluster of its own if this one leads first", keyMigration).
-		advise("", "set "+keyMigration+"=true on every controller").
-		advise("a controller has led without it, and "+beforeTheCopy, "stop every controller, "+formatsAnew)
+		advise("", "set "+keyMigration+"=true on every controller")
+	if l.uncopied() {
+		d.advise("a controller has led without it, and "+beforeTheCopy, "stop every controller, "+formatsAnew)
+	}
 	brokers := where(l.files(Broker, keyZooKeeper), func(f *File) bool { return f.get(keyZooKeeper) != "" })
 	l.addFaults(controllers, func(f *File) (string, string) {
 		if f.get(keyZooKeeper) == "" {
@@ -70,6 +75,44 @@ func findQuorumNotMigrating(l *look) {
 		}
 		return "", ""
 	})
+}
+
+// findVotersDiffer compares each list of voters with the active controller, and with the first controller's list.
+func findVotersDiffer(l *look) {
+	files := where(append(l.files(Controller, keyVoters), l.brokerFiles(keyVoters)...), func(f *File) bool {
+		return len(f.voters()) > 0 && (f.Role() != Broker || f.enabled(keyMigration))
+	})
+	const remedy = "give every server the same " + keyVoters
+	active := l.c.Controller.Payload.Broker
+	lacksActive := func(f *File) bool { return l.phase == phase.DualWrite && !slices.Contains(f.voters(), active) }
+	l.addAll(paths(where(files, lacksActive)), "%s lacks %d, which is the active controller; the server cannot join the quorum", keyVoters, active).advise("", remedy)
+	if files = slices.DeleteFunc(files, lacksActive); len(files) == 0 {
+		return
+	}
+	first := files[0]
+	l.addFaults(files, func(f *File) (string, string) {
+		switch own, theirs := slicesx.SortedSet(f.voters()), slicesx.SortedSet(first.voters()); {
+		case !slices.Equal(own, theirs):
+			return fmt.Sprintf("the voters are %s here, but %s in %s; the server cannot rely on finding the quorum's leader", humanize.BrokerIDs(own), humanize.BrokerIDs(theirs), first.Path), remedy
+		case swapsVoters(f, first):
+			return "an address in " + keyVoters + " belongs to another voter in " + first.Path + "; the server would take one controller for another", remedy
+		}
+		return "", ""
+	})
+}
+
+// swapsVoters reports whether two files give one address to different voters. Other
+// differences prove nothing, because a host can have several names.
+func swapsVoters(f, other *File) bool {
+	for _, voter := range f.list(keyVoters) {
+		id, address, _ := strings.Cut(voter, "@")
+		for _, theirs := range other.list(keyVoters) {
+			if theirID, theirAddress, _ := strings.Cut(theirs, "@"); address == theirAddress && id != theirID {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // ensemble returns zookeeper.connect in a form that can be compared.

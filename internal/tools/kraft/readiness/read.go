@@ -27,6 +27,7 @@ type facts struct {
 	raw      *zkmeta.Tree    // rawRoots, secrets included
 	topics   []*zkmeta.Topic // usable and not marked for deletion: those that are copied
 	phase    phase.Phase
+	over     bool // see phase.State.Over
 	hasStats bool
 
 	unreadable []string // paths that this session may not read
@@ -70,6 +71,7 @@ func read(ctx context.Context, src zkmeta.Source) (f *facts, err error) {
 		state, err = phase.Read(ctx, src)
 	}
 	f.phase, f.c.Controller, f.c.Migration = state.Phase, state.Controller, state.Migration
+	f.over = state.Over(f.c)
 	return f, err
 }
 
@@ -160,6 +162,11 @@ func (f *facts) kraftInCharge() bool {
 
 // copied reports whether the tree is only a copy of a KRaft controller's log.
 func (f *facts) copied() bool { return f.kraftInCharge() && f.c.Migration.Payload.MetadataOffset > 0 }
+
+// uncopied reports whether it is certain that no quorum holds the cluster's metadata.
+func (f *facts) uncopied() bool {
+	return !f.kraftInCharge() && slices.Contains([]phase.Phase{phase.None, phase.Null, phase.Prepared, phase.RolledBack}, f.phase)
+}
 
 func (f *facts) highestStateEpoch() (epoch int32) {
 	for _, t := range f.c.Topics {

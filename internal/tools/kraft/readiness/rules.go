@@ -72,6 +72,13 @@ var rules = []rule{
 	{"file-encoding", report.Warning, findFileEncoding, "Kafka would misread a properties file"},
 	{"token-malformed", report.Error, findTokenMalformed, "a delegation token is unusable"},
 	{"setting-invalid", report.Error, findSettingInvalid, "Kafka refuses a setting for KRaft"},
+	{"setting-differs", report.Error, findSettingDiffers, "controllers would change a setting"},
+	{"broker-login", report.Error, findBrokerLogin, "controllers cannot log in to brokers"},
+	{"quorum-login", report.Error, findQuorumLogin, "the quorum would refuse a server"},
+	{"voters-differ", report.Error, findVotersDiffer, "a server has the wrong voters"},
+	{"node-id-changed", report.Error, findNodeIDChanged, "a broker's file has the wrong id"},
+	{"broker-out-of-step", report.Error, findBrokerOutOfStep, "a broker's mode does not fit the phase"},
+	{"finalize-too-early", report.Error, findFinalizeTooEarly, "controllers still need ZooKeeper"}, // last: other errors are obstacles
 }
 
 // Names returns the names of the findings, without those of doctor.

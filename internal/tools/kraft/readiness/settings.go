@@ -32,6 +32,7 @@ type File struct {
 	Keys map[string]string // secrets included
 	Data []byte            // as it was read
 
+	asked   bool   // it stands for the settings that a running broker has described
 	misread string // how Kafka reads it differently, or ""
 	info    os.FileInfo
 }
@@ -55,6 +56,9 @@ func (f *File) Role() Role {
 	}
 	return Broker
 }
+
+// isKRaftBroker is false for a file whose process.roles is misspelled, which may be a controller's.
+func (f *File) isKRaftBroker() bool { return f.get(keyRoles) == "broker" }
 
 func (f *File) has(key string) bool {
 	_, ok := f.Keys[key]
@@ -99,20 +103,42 @@ func (f *File) voters() (ids []kafka.BrokerID) {
 	return ids
 }
 
+// forListener returns the value that a key has for one listener.
+func (f *File) forListener(listener, key string) string {
+	return cmp.Or(f.get(listenerKey(listener, key)), f.get(key))
+}
+
+func listenerKey(listener, key string) string {
+	return "listener.name." + strings.ToLower(listener) + "." + key
+}
+
+func isPlaceholder(value string) bool { return strings.Contains(value, "${") }
+
 // files returns the files of a role in which the given keys can be judged. It
 // records omissions for the others, and for servers that have no file.
 func (l *look) files(role Role, keys ...string) []*File {
-	files := where(l.Files, func(f *File) bool { return f.Role() == role })
 	if role != KRaftBroker {
-		l.omitServersWithout(files, role)
+		l.omitServersWithout(role == Controller)
 	}
-	return where(files, func(f *File) bool {
-		i := slices.IndexFunc(keys, func(key string) bool { return strings.Contains(f.get(key), "${") })
-		if i >= 0 {
-			l.omit("%s is a ${placeholder}; give files with the value filled in", keys[i])
-		}
-		return i < 0
-	})
+	return where(l.servers, func(f *File) bool { return f.Role() == role && l.knows(f, keys...) })
+}
+
+// knows reports whether a file shows the values of the keys, and records an omission if not.
+func (l *look) knows(f *File, keys ...string) bool {
+	i := slices.IndexFunc(keys, func(key string) bool { return isPlaceholder(f.get(key)) })
+	switch {
+	case i < 0:
+	case f.asked:
+		l.omit("brokers do not reveal %s; give --server-properties", keys[i])
+	default:
+		l.omit("%s is a ${placeholder}; give files with the value filled in", keys[i])
+	}
+	return i < 0
+}
+
+// brokerFiles returns the files of brokers in any mode.
+func (l *look) brokerFiles(keys ...string) []*File {
+	return append(l.files(Broker, keys...), l.files(KRaftBroker, keys...)...)
 }
 
 func (l *look) kraftFiles(keys ...string) []*File {
@@ -123,12 +149,12 @@ func (l *look) allFiles(keys ...string) []*File {
 	return append(l.files(Broker, keys...), l.kraftFiles(keys...)...)
 }
 
-func (l *look) omitServersWithout(files []*File, role Role) {
+func (l *look) omitServersWithout(controllers bool) {
 	var ids []kafka.BrokerID
-	flag := "--server-properties"
-	if role == Controller {
-		flag = "--controller-properties"
-		for _, f := range l.Files {
+	role, flag := Broker, "--server-properties"
+	if controllers {
+		role, flag = Controller, "--controller-properties"
+		for _, f := range l.servers {
 			ids = append(ids, f.voters()...)
 		}
 	} else {
@@ -136,6 +162,7 @@ func (l *look) omitServersWithout(files []*File, role Role) {
 			ids = append(ids, b.ID)
 		}
 	}
+	files := where(l.servers, func(f *File) bool { return (f.Role() == Controller) == controllers })
 	var missing []string
 	for _, id := range slicesx.SortedSet(ids) {
 		if !slices.ContainsFunc(files, func(f *File) bool { return f.is(id) }) {

@@ -11,17 +11,17 @@ import (
 func findTokenKey(l *look) {
 	l.needs(zkpaths.DelegationTokens)
 	tokens := len(l.children(zkpaths.DelegationTokens))
-	if tokens == 0 {
+	const key, oldKey = keyTokenKey, keyOldTokenKey
+	secret := func(f *File) string { return cmp.Or(f.get(key), f.get(oldKey)) }
+	if tokens == 0 && !slices.ContainsFunc(l.servers, func(f *File) bool { return f.Role() != Controller && secret(f) != "" }) {
 		return
 	}
-	const key, oldKey = "delegation.token.secret.key", "delegation.token.master.key"
-	secret := func(f *File) string { return cmp.Or(f.get(key), f.get(oldKey)) }
-	brokers := l.files(Broker, key, oldKey)
+	brokers := l.brokerFiles(key, oldKey)
 	wrong := where(l.files(Controller, key, oldKey), func(f *File) bool {
 		return secret(f) == "" || slices.ContainsFunc(brokers, func(b *File) bool { return secret(b) != "" && secret(b) != secret(f) })
 	})
 	if len(wrong) > 0 {
-		l.add(zkpaths.DelegationTokens, "it has %s, but the brokers' %s is not in %s; the tokens are copied, and the controllers fail on them",
+		l.add(zkpaths.DelegationTokens, "it has %s, but the brokers' %s is not in %s; the controllers fail on tokens that are copied, and create no usable ones",
 			humanize.Counted(tokens, "token"), key, humanize.List(paths(wrong))).advise("", "copy the brokers' "+key+" into the file of every controller")
 	}
 }

@@ -1,0 +1,73 @@
+package readiness
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// expectText looks for a text in the findings and their remedies.
+func expectText(t *testing.T, r *Report, want string) {
+	t.Helper()
+	if got := fmt.Sprint(r.Findings); !strings.Contains(got, want) {
+		t.Errorf("no %q in %s", want, got)
+	}
+}
+
+func TestSettingsThatMoveToTheController(t *testing.T) {
+	g := krafttest.Base().Tree
+	for setting, want := range map[string]string{
+		"default.replication.factor=3":              "error",
+		"num.partitions=6":                          "error",
+		"delete.topic.enable=false":                 "error",
+		"unclean.leader.election.enable=true":       "error",
+		"remote.log.storage.system.enable=true":     "error",
+		"auto.leader.rebalance.enable=false":        "warning",
+		"leader.imbalance.check.interval.seconds=5": "warning",
+		"principal.builder.class=com.example.Own":   "warning",
+	} {
+		t.Run("K-046 "+setting, func(t *testing.T) {
+			expectText(t, expect(t, g, withFiles(t, broker(setting), controller()), want+" setting-differs"), "set "+setting+" on every controller")
+			expect(t, g, withFiles(t, broker(setting), controller(setting)), "")
+			expect(t, g, withFiles(t, kraftBroker(), controller(setting)), "")
+		})
+	}
+	const three = "default.replication.factor=3"
+	expectText(t, expect(t, g, withFiles(t, broker(three), broker("broker.id=2"), controller(three)), "warning setting-differs"), "differ among themselves")
+	expect(t, g, withFiles(t, broker("password.encoder.secret="+krafttest.Secret), controller()), "warning setting-differs")
+	expect(t, g, withFiles(t, broker(keyTokenKey+"="+krafttest.Secret), controller()), "warning delegation-token-key")
+	expect(t, g, withFiles(t, broker(keyCreatePolicy+"=a.B"), controller(keyCreatePolicy+"=a.B")), "")
+	expectOmission(t, expect(t, g, withFiles(t, broker(three), controller("default.replication.factor=${env:N}")), ""), "setting-differs", "placeholder")
+
+	o := withFiles(t, broker(three, "num.partitions=6"), controller())
+	o.Ignore = patterns(t, "setting-differs@num.partitions")
+	expectText(t, expect(t, g, o, "error setting-differs"), "it is 3 in 0.properties, but 1 in 1.properties")
+}
+
+func TestDynamicUncleanElections(t *testing.T) {
+	g := krafttest.Base()
+	krafttest.Config(g, zkpaths.BrokerConfigPath(1), keyUnclean, "true") // no controller reads this one
+	expect(t, g.Tree, withFiles(t, broker(), controller()), "error setting-differs")
+	g = krafttest.Base()
+	krafttest.Config(g, zkpaths.ConfigBrokers+"/"+zkpaths.DefaultEntity, keyUnclean, "false") // it overrides both files
+	expect(t, g.Tree, withFiles(t, broker(keyUnclean+"=true"), controller()), "")
+}
+
+func TestMovedSettingsHaveKafkasDefaults(t *testing.T) {
+	for _, s := range MovedSettings {
+		if key, ok := configkeys.OfKafka(s.Key); ok && key.Default != s.Default {
+			t.Errorf("%s: the default is %q, not %q", s.Key, key.Default, s.Default)
+		}
+	}
+}
+
+// A migration restarts each broker twice.
+func TestSettingThatKeepsBrokersFromStarting(t *testing.T) {
+	g := krafttest.Base()
+	krafttest.Config(g, zkpaths.TopicConfigPath("log"), "retention.ms", "7d")
+	expectText(t, expect(t, g.Tree, Options{}, "error fatal-setting"), "zk set /config/topics/log")
+}
