@@ -27,6 +27,9 @@ cannot be read, or a migration to KRaft has gone wrong. Epochs, pending znodes
 and the migration are not available through brokers. If nothing is wrong but
 the brokers' ACLs hide something, the exit code is 4.
 
+Through brokers, "offline replicas" lists the partitions with a replica that is
+offline on a live broker; "doctor --probe" names the failed log directory.
+
 With --command-config, also beside --zookeeper, it logs in to each broker and
 reports those that fail or are refusing the controller.`,
 		Example: `  zkcontroller status --zookeeper localhost:2181 --watch
@@ -187,6 +190,9 @@ func statusOverview(s *clusteradmin.Status) (rows [][]string) {
 	add("not led by preferred", s.NotPreferred)
 	add("leaderless", countAndNames(s.Leaderless))
 	add("under-replicated", countAndNames(s.UnderReplicated))
+	if s.OfflineReplicas != nil {
+		add("offline replicas", countAndNames(s.OfflineReplicas))
+	}
 	if fromZnodes {
 		add("deletions", countAndNames(s.Deletions))
 		add("elections", countAndNames(s.Elections))

@@ -91,6 +91,9 @@ func partitionRows(t clusteradmin.Topic) [][]string {
 		case p.UnderReplicated():
 			note = "under-replicated"
 		}
+		if len(p.Offline) > 0 {
+			note = strings.TrimPrefix(note+"; offline: "+humanize.BrokerIDs(p.Offline), "; ")
+		}
 		leader := "none"
 		if p.Leader >= 0 {
 			leader = strconv.Itoa(int(p.Leader))

@@ -99,7 +99,7 @@ func (s *Source) Open(cmd *cobra.Command) (*OpenSource, error) {
 }
 
 // checkBrokers compares ZooKeeper's cluster with that of the bootstrap servers, if the
-// command reads sizes from those, or rehearses a change that it could make through them.
+// command asks those, or rehearses a change that it could make through them.
 func (s *Source) checkBrokers(cmd *cobra.Command, c *config.Config) error {
 	named := cmd.Flags().Changed("bootstrap-server")
 	if !named && cmd.Flag("dry-run") == nil {
@@ -111,6 +111,7 @@ func (s *Source) checkBrokers(cmd *cobra.Command, c *config.Config) error {
 	}
 	used, all := ZooKeeperAddress(c), Addresses(c, client)
 	if named {
+		used.mayLackID = s.Access == AnyChroot
 		return compareClusters(cmd, c, s.Timeout, used, all[slices.IndexFunc(all, func(a Address) bool { return !a.ZooKeeper })])
 	}
 	return CheckOneCluster(cmd, c, s.Timeout, used, all)

@@ -16,6 +16,7 @@ type Address struct {
 	rank      addressRank
 	origin    string              // the name of the flag, variable or file
 	client    clientconfig.Config // for bootstrap servers
+	mayLackID bool                // the command examines a ZooKeeper that has lost its data
 }
 
 // addressRank orders the sources of an address; the highest is used.

@@ -32,6 +32,7 @@ func (a Address) Describe(c clusteradmin.Identity) string {
 func difference(a, b Address, x, y clusteradmin.Identity) string {
 	shared := slices.ContainsFunc(x.Endpoints, func(e string) bool { return slices.Contains(y.Endpoints, e) })
 	switch {
+	case x.Id == "" && a.mayLackID && (shared || len(x.Endpoints) == 0):
 	case x.Id != y.Id:
 		return fmt.Sprintf("have the cluster ids %s and %s", cmp.Or(x.Id, "(none)"), cmp.Or(y.Id, "(none)"))
 	case !a.ZooKeeper && !b.ZooKeeper: // they may be two listeners

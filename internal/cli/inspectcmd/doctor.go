@@ -17,7 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 )
 
@@ -25,13 +25,13 @@ const defaultConfirm = 2 * time.Second
 
 // doctorFlags holds the flags of doctor.
 type doctorFlags struct {
-	from       *cmdutil.Source
-	format     *string
-	failOn     report.Severity
-	ignore     []string
-	confirm    time.Duration
-	since      string
-	all, probe bool
+	from    *cmdutil.Source
+	format  *string
+	failOn  report.Severity
+	ignore  []string
+	confirm time.Duration
+	since   string
+	all     bool
 }
 
 func doctorCommand() *cobra.Command {
@@ -43,16 +43,17 @@ The exit code is 1 for findings at or above --fail-on, 3 if ZooKeeper does not
 answer or has no cluster, 4 if TLS or the login to ZooKeeper fails, and 5 if
 some znodes could not be read.
 
+With --probe or --bootstrap-server it also asks the brokers for their settings,
+log directories and offsets. Each has a fifth of --timeout to answer.
+
 ` + doctor.Help(),
-		Example: `  zkcontroller doctor --zookeeper localhost:2181
+		Example: `  zkcontroller doctor --zookeeper localhost:2181 --probe
   zkcontroller doctor --zookeeper localhost:2181 --fail-on warning \
     --ignore 'one-rack@test-*' -o json`,
 	}
 	e.sharedFlags(cmd)
-	f := cmd.Flags()
-	f.BoolVar(&e.probe, "probe", false, "connect to the endpoints of all registered brokers; with --command-config, also log in")
-	cmdutil.CommandConfigFlag(f)
-	f.StringVar(&e.since, "since", "", "take lost ids, assignments and brokers from this earlier snapshot `FILE`")
+	cmdutil.BrokerFlags(cmd)
+	cmd.Flags().StringVar(&e.since, "since", "", "take lost ids, assignments and brokers from this earlier snapshot `FILE`")
 	return cmd
 }
 
@@ -96,16 +97,22 @@ func (e *doctorFlags) options(cmd *cobra.Command, more ...string) (doctor.Option
 	switch {
 	case e.confirm < 0:
 		return o, cmdutil.UsageError("--confirm %v: give a time such as 2s, or 0 to look once", e.confirm)
-	case e.probe && cmd.Flags().Changed("snapshot"):
-		return o, cmdutil.UsageError("--probe needs a live cluster; it does not work with --snapshot")
-	case e.probe:
-		o.Probe = clusteradmin.ProbeEndpoint
+	case cmd.Flags().Changed("bootstrap-server") && cmd.Flags().Changed("snapshot"):
+		return o, cmdutil.UsageError("--bootstrap-server needs a live cluster; it does not work with --snapshot")
 	}
-	settings, err := cmdutil.ReadCommandConfig(cmd)
+	brokers, err := cmdutil.BrokerClient(cmd, e.from.Timeout)
+	var settings clientconfig.Config
+	if brokers != nil {
+		o.Ask, settings = brokers.Ask, brokers.Config
+	} else if err == nil {
+		settings, err = cmdutil.ReadCommandConfig(cmd)
+	}
 	if err != nil {
 		return o, err
 	}
-	o.Client = clusteradmin.ProbingClient(settings)
+	if settings.File != "" {
+		o.Client = &doctor.Client{File: settings.File, Protocol: settings.Protocol}
+	}
 	for _, word := range e.ignore {
 		patterns, err := ignorePatterns(cmd.Context(), word, more)
 		if err != nil {
@@ -170,7 +177,10 @@ func (e *doctorFlags) check(cmd *cobra.Command, o doctor.Options, runChecks chec
 	}
 	stopProgress := cmdutil.ShowProgress(cmd.ErrOrStderr(), "examining the cluster")
 	defer func() { stopProgress() }()
-	o.Source, o.Connect = r.Info, r.Connect
+	o.Source, o.Connect, o.Static = r.Info, r.Connect, map[string]string{}
+	for _, key := range r.Config.GivenKeys() {
+		o.Static[key] = r.Config.Lookup(key).Value
+	}
 	ctx, cancel := context.WithCancelCause(cmd.Context())
 	defer cancel(nil)
 	if r.Live() {
@@ -178,6 +188,7 @@ func (e *doctorFlags) check(cmd *cobra.Command, o doctor.Options, runChecks chec
 		limit := time.AfterFunc(time.Until(deadline), func() { cancel(cmdutil.TimeLimit(e.from.Timeout)) })
 		defer limit.Stop()
 		if e.confirm > 0 {
+			o.Pause = e.confirm
 			o.Wait = func(ctx context.Context) error {
 				deadline = deadline.Add(e.confirm) // the pause does not count towards --timeout
 				limit.Reset(time.Until(deadline))

@@ -205,6 +205,9 @@ func (c *Client) reachable(ctx context.Context, endpoints []endpoint) (addresses
 		return nil, failure{ErrUnreachable, errs[0]}
 	}
 	err := fmt.Errorf("it has no %s listener", c.Config.Protocol)
+	if c.Config.File != "" {
+		err = fmt.Errorf("%w; change security.protocol in %s", err, c.Config.File)
+	}
 	for i, e := range endpoints {
 		switch {
 		case e.protocol != c.Config.Protocol:

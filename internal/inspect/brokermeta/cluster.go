@@ -1,7 +1,9 @@
 package brokermeta
 
 import (
+	"cmp"
 	"errors"
+	"iter"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -128,6 +130,17 @@ func (c *Cluster) Broker(id kafka.BrokerID) *Broker {
 	return nil
 }
 
+// Topic returns the topic with the given name, or nil if the brokers are not known to have it.
+func (c *Cluster) Topic(name string) *Topic {
+	if c == nil {
+		return nil
+	}
+	if i, ok := slices.BinarySearchFunc(c.Topics.Value, name, func(t Topic, name string) int { return cmp.Compare(t.Name, name) }); ok {
+		return &c.Topics.Value[i]
+	}
+	return nil
+}
+
 // Release returns that of the oldest broker that answered, or the zero value.
 func (c *Cluster) Release() (oldest kafka.ProtocolVersion) {
 	if c == nil {
@@ -139,6 +152,22 @@ func (c *Cluster) Release() (oldest kafka.ProtocolVersion) {
 		}
 	}
 	return oldest
+}
+
+// Replicas yields the replicas on the broker's disks, without future ones, each with its log directory.
+func (b *Broker) Replicas() iter.Seq2[string, Replica] {
+	return func(yield func(string, Replica) bool) {
+		if b == nil {
+			return
+		}
+		for _, dir := range b.LogDirs.Value {
+			for _, r := range dir.Replicas {
+				if !r.Future && !yield(dir.Path, r) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // FailedLogDirs returns the paths of the log directories that are known to have failed.

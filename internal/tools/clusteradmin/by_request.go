@@ -190,7 +190,7 @@ func topicsIn(resp *kmsg.MetadataResponse) (topics []Topic, denied error) {
 		}
 		for _, p := range row.Partitions {
 			t.Partitions = append(t.Partitions, Partition{Partition: p.Partition, Leader: kafka.BrokerID(p.Leader),
-				Replicas: ids(p.Replicas), ISR: ids(p.ISR), Epoch: p.LeaderEpoch})
+				Replicas: ids(p.Replicas), ISR: ids(p.ISR), Offline: ids(p.OfflineReplicas), Epoch: p.LeaderEpoch})
 		}
 		slices.SortFunc(t.Partitions, func(a, b Partition) int { return cmp.Compare(a.Partition, b.Partition) })
 		topics = append(topics, t)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -32,9 +33,7 @@ func (a ByRequest) Status(ctx context.Context) (*Status, error) {
 		s.addRefusing("the bootstrap server")
 		return s, nil
 	}
-	var brokers []kafka.Broker
 	for _, b := range resp.Brokers {
-		brokers = append(brokers, kafka.Broker{ID: kafka.BrokerID(b.NodeID), Endpoints: []kafka.Endpoint{{Protocol: a.Client.settings.Protocol, Host: b.Host, Port: b.Port}}})
 		s.Brokers = append(s.Brokers, StatusBroker{ID: kafka.BrokerID(b.NodeID), Epoch: -1, Rack: rackOf(b).Rack,
 			Endpoints: []string{net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))}})
 	}
@@ -58,7 +57,10 @@ func (a ByRequest) Status(ctx context.Context) (*Status, error) {
 	if a.Client.settings.File != "" || len(topics) == 0 || len(s.NotAuthorized) > 0 { // open clusters are spared the requests
 		s.addError("", a.hiddenTopics(ctx))
 	}
-	s.addProbes(ctx, ProbingClient(a.Client.settings), brokers)
+	if probe := ProbingClient(a.Client.settings); probe != nil {
+		probe.Bootstrap = slicesx.Map(s.Brokers, func(b StatusBroker) string { return b.Endpoints[0] })
+		s.addProbes(probe.Ask(ctx, nil, 0))
+	}
 	return s, nil
 }
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
-	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -23,7 +23,7 @@ type ByZnode struct {
 	DefaultPartitions  int
 	DefaultReplication int
 
-	Probe *doctor.Client // for status; may be nil
+	Probe *brokermeta.Client // for status; may be nil
 }
 
 func (a ByZnode) CheckWritable(ctx context.Context) error {

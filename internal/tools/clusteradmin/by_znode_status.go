@@ -40,11 +40,7 @@ func (a ByZnode) Status(ctx context.Context) (*Status, error) {
 	if err := a.addMigration(ctx, s, c); err != nil {
 		return s, err
 	}
-	var brokers []kafka.Broker
-	for _, b := range c.Brokers {
-		brokers = append(brokers, kafka.Broker{ID: b.ID, Endpoints: b.Payload.Endpoints})
-	}
-	s.addProbes(ctx, a.Probe, brokers)
+	s.addProbes(a.Probe.Ask(ctx, c, 0))
 	return s, nil
 }
 

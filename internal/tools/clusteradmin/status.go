@@ -20,6 +20,7 @@ type Status struct {
 	Partitions      int               `json:"partitions"`
 	Leaderless      []string          `json:"leaderless"`
 	UnderReplicated []string          `json:"under_replicated"`
+	OfflineReplicas []string          `json:"offline_replicas,omitempty"` // partitions that have one on a live broker; only brokers know them
 	NotPreferred    int               `json:"not_led_by_preferred"`
 	Reassignments   []Move            `json:"reassignments"`
 	Deletions       []string          `json:"deletions"`
@@ -80,6 +81,9 @@ func (s *Status) add(t Topic) {
 			broker(id).Replicas++
 		}
 		broker(p.Leader).Leads++
+		if slices.ContainsFunc(s.Brokers, func(b StatusBroker) bool { return slices.Contains(p.Offline, b.ID) }) {
+			s.OfflineReplicas = append(s.OfflineReplicas, name)
+		}
 		switch {
 		case p.Error != "":
 			s.Problems = append(s.Problems, p.Error)

@@ -30,6 +30,7 @@ type Partition struct {
 	ISR       []kafka.BrokerID `json:"isr"`
 	Adding    []kafka.BrokerID `json:"adding,omitempty"`
 	Removing  []kafka.BrokerID `json:"removing,omitempty"`
+	Offline   []kafka.BrokerID `json:"offline_replicas,omitempty"` // only brokers know them
 	Epoch     int32            `json:"leader_epoch"`
 	Error     string           `json:"error,omitempty"`
 }

@@ -108,7 +108,7 @@ func (c *check) beforeReplacing(id kafka.BrokerID, ps []partition) string {
 }
 
 func findUnderReplicated(c *check) {
-	for id, ps := range c.byBroker(c.lagging) {
+	for id, ps := range c.byBroker(c.behind) {
 		if c.hasBrokers && !c.eligible.Registered(id) {
 			continue
 		}

@@ -31,7 +31,6 @@ type check struct {
 	raw           map[string][]byte       // payloads, by path; nil if unreadable
 	readOnly      map[string]bool         // by path
 	markers       map[string]zkpaths.Stat // of deletions, by topic
-	logins        map[kafka.BrokerID]error
 	unreachable   map[kafka.BrokerID]error
 
 	rule     *rule // being applied
@@ -40,6 +39,8 @@ type check struct {
 	earlier  map[symptom]bool // seen by earlier checks; nil during the first
 	ignored  map[symptom]bool
 	suspects map[string]bool // topics to read again
+
+	progressGaps []report.Gap // reassignments that could not be judged
 
 	unconfirmed bool // an error was left out because no earlier check saw it
 }
@@ -63,6 +64,7 @@ func newCheck(root zkmeta.Source, o Options) *check {
 // applyRules returns the findings of all rules for cluster, whose reading ended with readErr.
 func (c *check) applyRules(ctx context.Context, cluster *zkmeta.Cluster, readErr error) *Report {
 	c.facts, c.err = gather(cluster), readErr
+	c.static = c.Static
 	if !c.noReads {
 		c.readDetails(ctx)
 	}
@@ -84,6 +86,7 @@ func (c *check) applyRules(ctx context.Context, cluster *zkmeta.Cluster, readErr
 	c.reviewRemedies()
 	r := newReport(cluster, c.Source)
 	r.Findings, r.Ignored = append(r.Findings, c.findings...), len(c.ignored)
+	r.NotChecked, r.Answers = append(r.NotChecked, c.brokerGaps()...), c.answers
 	c.fill(r)
 	if c.chrootMissing || c.noKafka() {
 		r.Exit = report.NotACluster

@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -28,12 +29,16 @@ type Options struct {
 
 	// Wait pauses before each further check. If it is nil, there is only one.
 	Wait func(context.Context) error
+	// Pause is how long Wait takes.
+	Pause time.Duration
 	// Now is the local clock, by which znodes age in an idle cluster. It is nil for a snapshot.
 	Now func() time.Time
-	// Probe connects to a broker's endpoint. It may be nil, and is called concurrently.
-	Probe func(ctx context.Context, address string) error
-	// Client is named in printed commands, and logs in to brokers if Probe is set. It may be nil.
+	// Ask is brokermeta.Client.Ask. If it is nil, only the znodes are checked.
+	Ask func(context.Context, *zkmeta.Cluster, brokermeta.Parts) *brokermeta.Cluster
+	// Client is the one that Ask uses, and is named in printed commands. It may be nil.
 	Client *Client
+	// Static has the keys of the brokers' server.properties, for brokers that do not describe theirs.
+	Static map[string]string
 }
 
 // Report is the result of Check. Its lists are sorted.
@@ -51,6 +56,8 @@ type Report struct {
 	UnderReplicatedBecauseOf map[kafka.BrokerID]int `json:"under_replicated_because_of"`
 
 	Plan []Step `json:"plan,omitempty"` // the findings, in the order in which to deal with them
+
+	Answers *brokermeta.Cluster `json:"-"` // of the last check; nil if the brokers were not asked
 }
 
 func newReport(cluster *zkmeta.Cluster, source report.Source) *Report {
@@ -82,7 +89,7 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 	}
 	r := c.applyRules(ctx, cluster, err)
 	err = c.err
-	unsure := r.Has(report.Warning) || r.Has(o.FailOn)
+	unsure := r.Has(report.Warning) || r.Has(o.FailOn) || c.unconfirmed
 	for n := 1; n < maxChecks && unsure && err == nil && o.Wait != nil && r.Exit == report.OK; n++ {
 		next := newCheck(root, o)
 		var confirmed *Report

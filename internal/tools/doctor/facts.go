@@ -9,8 +9,10 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -86,6 +88,9 @@ type facts struct {
 	hasTopics  bool                         // /brokers/topics could be listed, or is missing
 	whole      bool                         // every assignment and state is known
 	hidden     *zkmeta.Problem              // the first unusable znode of the topics and their states
+
+	answers *brokermeta.Cluster // nil unless the brokers were asked
+	static  map[string]string   // Options.Static
 
 	topicsRead, partitionsRead int
 }
@@ -257,21 +262,35 @@ func (f *facts) lagging(p partition) ids {
 	return kafka.Without(f.established(p), p.isr())
 }
 
-// setting returns a topic's value for a key, else the dynamic one of the given
-// broker, else that of all brokers. ZooKeeper does not have server.properties.
+// setting returns the value of a topic's key on a broker, or "" if it is not known. If the topic has
+// none, the broker's answer decides, else its dynamic setting, that of all brokers, and --config.
 func (f *facts) setting(t *zkmeta.Topic, broker kafka.BrokerID, key string) string {
-	value := t.Config.Payload[key]
-	if t.Config.Status == zkmeta.Present || t.Config.Status == zkmeta.Missing {
-		for _, name := range []string{humanize.Number(broker), "<default>"} {
-			if config := f.cluster.BrokerConfigs[name]; config != nil {
-				value = cmp.Or(value, config.Payload[key])
-			}
+	if value := t.Config.Payload[key]; value != "" || t.Config.Status != zkmeta.Present && t.Config.Status != zkmeta.Missing {
+		return strings.TrimSpace(value)
+	}
+	if inherited, ok := configkeys.InheritedBy(key); ok {
+		key = inherited.Name
+	}
+	if b := f.answers.Broker(broker); b != nil && b.Settings.Value[key].Value != "" {
+		return b.Settings.Value[key].Value
+	}
+	static := f.static[key]
+	if f.cluster.Problem(zkpaths.ConfigBrokers) != nil { // it may hide a value that overrides the file's
+		static = ""
+	}
+	for _, name := range [...]string{humanize.Number(broker), "<default>"} {
+		switch config := f.cluster.BrokerConfigs[name]; {
+		case config == nil:
+		case config.Payload[key] != "":
+			return strings.TrimSpace(config.Payload[key])
+		case config.Status == zkmeta.Unusable:
+			static = ""
 		}
 	}
-	return strings.TrimSpace(value)
+	return strings.TrimSpace(static)
 }
 
-// minISR returns min.insync.replicas, or 0 if ZooKeeper does not have it.
+// minISR returns min.insync.replicas, or 0 if it is not known.
 func (f *facts) minISR(p partition) (n int) {
 	if value := f.setting(p.topic, p.Leader(), "min.insync.replicas"); value != "" {
 		n, _ = strconv.Atoi(value)

@@ -42,7 +42,7 @@ func findIsolatedBroker(c *check) {
 	type link struct{ leaders, followers *brokerFacts }
 	broken := map[link]bool{}
 	for _, p := range c.notable {
-		for _, id := range slicesx.Filter(c.lagging(p), c.eligible.Registered) {
+		for _, id := range slicesx.Filter(c.behind(p), c.eligible.Registered) {
 			if k := (link{c.broker(p.Leader()).group(), c.broker(id).group()}); c.whole && k.leaders != k.followers && !c.startedSince(id, p) {
 				broken[k] = true
 			}

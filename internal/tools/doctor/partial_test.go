@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -21,11 +20,6 @@ import (
 var partialCases = map[string]func(tree, *Options){
 	"a wrong chroot": func(_ tree, o *Options) { o.Source.Chroot = "/x" },
 	"no cluster":     func(g tree, _ *Options) { g.Delete(zkpaths.Brokers) },
-	"closed ports": func(_ tree, o *Options) {
-		o.Probe = func(context.Context, string) error { return errors.New("refused") }
-	},
-	"a failed login": func(_ tree, o *Options) { answer(o, errors.New("wrong password")) },
-	"no metadata":    func(_ tree, o *Options) { answer(o, ErrNoMetadata) },
 	"a broker can be replaced": func(g tree, _ *Options) {
 		g.Broker(14, "c")
 		g.Topic("far", ids{14, 11})
@@ -52,12 +46,6 @@ var partialCases = map[string]func(tree, *Options){
 	"a request for a lagging partition":         func(g tree, _ *Options) { g.State("log", 0, 11, 11); g.ask("[11,12]") },
 	"a leader outside the ISR of a dead broker": func(g tree, _ *Options) { g.lose13(); g.State("log", 1, 11, 13) },
 	"an empty list with one replica in sync":    func(g tree, _ *Options) { g.replace(logPath, "[13,11]", "[]"); g.State("log", 1, 13, 13) },
-}
-
-// answer makes every broker accept connections, and answer a login with err.
-func answer(o *Options, err error) {
-	o.Probe = func(context.Context, string) error { return nil }
-	o.Client = &Client{Ask: func(context.Context, string) error { return err }}
 }
 
 // backgrounds are circumstances that make remedies more careful, as long as doctor knows of them.
@@ -96,6 +84,9 @@ func TestKnowingLessIsNeverMoreDestructive(t *testing.T) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(partialCases)) {
 		cross(name, partialCases[name], true)
+	}
+	for _, s := range answerScenarios {
+		cross(s.name, func(g tree, o *Options) { s.stage(g, o) }, false)
 	}
 	for _, s := range scenarios {
 		if !slices.Contains(slowScenarios, s.name) {

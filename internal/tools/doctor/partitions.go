@@ -55,7 +55,9 @@ func findOffline(c *check) {
 }
 
 // candidates returns the replicas that an unclean election can choose. It takes the first.
-func (f *facts) candidates(p partition) ids { return slicesx.Filter(p.Replicas, f.eligible.Registered) }
+func (f *facts) candidates(p partition) ids {
+	return slicesx.Filter(p.Replicas, func(id kafka.BrokerID) bool { return f.eligible.Registered(id) && !f.failed(p, id) })
+}
 
 func (c *check) electUnclean(d draft, ps []partition) {
 	candidates := c.candidates(ps[0])

@@ -17,13 +17,13 @@ type Step struct {
 // destroy records in another order, so each group says why it comes before the next.
 var remedyOrder = slices.Concat(
 	// No other remedy can be trusted until the right cluster is seen, and all of it.
-	[]string{"chroot-not-at-end", "chroot-missing", "no-kafka-here", "no-auth", "kraft-controller", "migration-left-over"},
+	[]string{"chroot-not-at-end", "chroot-missing", "no-kafka-here", "no-auth", "topic-not-in-zookeeper", "kraft-controller", "migration-left-over"},
 	// Later steps start brokers and elect controllers, which fail on this damage or make it worse.
 	[]string{"invalid-broker-id", "topic-id-lost", "cluster-id-missing", "invalid-json", "wrong-type", "missing-field", "unsupported-version",
 		"topic-without-data", "listener-without-protocol", "duplicate-topic-id"},
 	// Every later step needs a controller that can write and that reaches the brokers.
 	[]string{"controller-epoch-missing", "controller-epoch-behind", "persistent-registration", "no-controller", "stale-controller",
-		"duplicate-endpoint", "incompatible-features", "broker-unreachable", "broker-login-fails", "broker-without-metadata"},
+		"duplicate-endpoint", "incompatible-features", "broker-unreachable", "broker-login-fails", "broker-not-answering", "broker-without-metadata"},
 	// An election chooses from the replica list, so that must name the brokers with the records.
 	[]string{"partition-0-missing", "partition-gap", "empty-replicas", "duplicate-replica", "isr-outside-assignment", "leader-outside-isr"},
 	// A partition needs a leader before an empty broker joins it, and before it can be reassigned.
@@ -32,7 +32,7 @@ var remedyOrder = slices.Concat(
 	[]string{"deletion-without-topic", "deletion-during-move", "deletion-waits", "deletion-overdue", "request-ignored", "unknown-partition",
 		"nothing-to-do", "stuck-reassignment", "election-left-over", "too-many-children", "throttle-left-over"},
 	// A reassignment ends only when all its replicas are in sync.
-	[]string{"isolated-broker", "broker-down", "unknown-broker", "under-replicated", "under-min-isr"},
+	[]string{"isolated-broker", "log-dir-failed", "leader-not-serving", "broker-down", "unknown-broker", "under-replicated", "under-min-isr"},
 )
 
 // orderRemedies returns the plan. Findings that remedyOrder does not name come last.

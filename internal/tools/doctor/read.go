@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -17,15 +16,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-const (
-	parallelCalls = 32
-	probeTimeout  = 3 * time.Second
-)
+const parallelCalls = 32
 
 // readDetails fetches what a zkmeta.Cluster lacks, so that rules do no I/O. It
-// reads nothing from a healthy cluster at rest.
+// reads no znode of a healthy cluster at rest.
 func (c *check) readDetails(ctx context.Context) {
-	for _, step := range []func(context.Context){c.searchChroots, c.watchMigration, c.readPayloads, c.readMarkers, c.readACLs, c.probe, c.logIn} {
+	for _, step := range []func(context.Context){c.searchChroots, c.watchMigration, c.readPayloads, c.readMarkers, c.askBrokers, c.readACLs} {
 		if c.err == nil {
 			step(ctx)
 		}
@@ -114,37 +110,6 @@ func permitted(acl []zkmeta.ACL, permission int32) (who []string) {
 		}
 	}
 	return who
-}
-
-// probe finds the brokers on which no endpoint accepts a connection.
-func (c *check) probe(ctx context.Context) {
-	if c.Probe == nil {
-		return
-	}
-	var owners ids
-	var addresses []string
-	for _, b := range c.registrations() {
-		if c.earlier == nil || c.earlier[symptom{rule: "broker-unreachable", about: humanize.Broker(b.ID)}] {
-			for _, e := range b.Payload.Endpoints {
-				owners, addresses = append(owners, b.ID), append(addresses, address(e))
-			}
-		}
-	}
-	errs := make([]error, len(addresses))
-	inParallel(len(addresses), func(i int) {
-		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-		defer cancel()
-		errs[i] = c.Probe(ctx, addresses[i])
-	})
-	if c.err = ctx.Err(); c.err != nil {
-		return
-	}
-	c.unreachable = map[kafka.BrokerID]error{}
-	for i, id := range owners {
-		if _, ok := c.unreachable[id]; !ok || errs[i] == nil {
-			c.unreachable[id] = errs[i]
-		}
-	}
 }
 
 func address(e kafka.Endpoint) string { return net.JoinHostPort(e.Host, humanize.Number(e.Port)) }

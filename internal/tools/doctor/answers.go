@@ -1,0 +1,180 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// answerRules apply only if the brokers are asked.
+var answerRules = []rule{
+	{"broker-unreachable", report.Error, findBrokerUnreachable, "no endpoint accepts connections", "check the process and its network"},
+	{"broker-login-fails", report.Error, findBrokerLoginFails, "TLS or SASL fails", "check --command-config and the listener"},
+	{"broker-not-answering", report.Error, findBrokerNotAnswering, "it is silent, or another one answers", "check the process and `advertised.listeners`"},
+	{"broker-without-metadata", report.Error, findBrokerWithoutMetadata, "it may refuse the controller", "give the controller ClusterAction"},
+	{"log-dir-failed", report.Error, findLogDirFailed, "a broker's log directory is offline", "repair it and restart; elect leaders before you replace it"},
+	{"leader-not-serving", report.Error, findLeaderNotServing, "a leader refuses its own partition", "read its log; restart it"},
+	{"topic-not-in-zookeeper", report.Error, findTopicNotInZooKeeper, "brokers serve a topic without znodes", "restart nothing; restore the znodes"},
+	{"reassignment-stalled", report.Error, findReassignmentStalled, "new replicas do not grow", "read the broker's log; raise the throttle"},
+	{"stray-replica", report.Warning, findStrayReplicas, "a replica on disk is not assigned", "move its files away while the broker is stopped"},
+}
+
+// AllowController is the remedy for a broker whose ACLs refuse the controller.
+const AllowController = "allow the controller's principal ClusterAction on the cluster, or add it to super.users"
+
+// Client describes the Kafka client of --command-config.
+type Client struct {
+	File     string
+	Protocol kafka.SecurityProtocol
+}
+
+// askBrokers adds the brokers' answers to the facts.
+func (c *check) askBrokers(ctx context.Context) {
+	if c.Ask == nil {
+		return
+	}
+	answers := c.Ask(ctx, c.cluster, brokermeta.All)
+	if c.err = ctx.Err(); c.err != nil { // the brokers are not to blame
+		return
+	}
+	c.answers, c.unreachable = answers, map[kafka.BrokerID]error{}
+	for _, b := range c.asked() {
+		if errors.Is(b.Err, brokermeta.ErrUnreachable) {
+			c.unreachable[b.ID] = b.Err
+		}
+	}
+	c.gatherFailedReplicas()
+}
+
+// asked returns the answers, except those of brokers that have left and that others still list.
+func (f *facts) asked() []brokermeta.Broker {
+	if f.answers == nil {
+		return nil
+	}
+	return slicesx.Filter(f.answers.Brokers, func(b brokermeta.Broker) bool { return !f.absent(b.ID) })
+}
+
+// comparable reports whether the brokers should agree with the znodes. Under KRaft those are a
+// copy, which lags or is no longer written.
+func (f *facts) comparable() bool { return f.answers != nil && !f.mayBeKRaft() }
+
+// brokerGaps lists what the brokers could have told and did not.
+func (c *check) brokerGaps() []report.Gap {
+	gaps := c.answers.Gaps(brokermeta.All)
+	switch {
+	case c.answers == nil && c.Source.Kind == "snapshot":
+		gaps[0].How = "run doctor with --probe on the live cluster"
+	case c.answers != nil && !c.comparable():
+		gaps = append(gaps, report.Gap{What: "whether the brokers' leaders, topics and replicas match the znodes, which are only a copy under KRaft"})
+	}
+	return append(gaps, c.progressGaps...)
+}
+
+// loginFails reports whether the client that the user gave does not fit a broker. Without one, a
+// secured broker is merely not checked.
+func (c *check) loginFails(b brokermeta.Broker) bool {
+	return errors.Is(b.Err, brokermeta.ErrLogin) || c.Client != nil && errors.Is(b.Err, brokermeta.ErrNoListener)
+}
+
+func findBrokerLoginFails(c *check) {
+	for _, b := range c.asked() {
+		if c.loginFails(b) && c.holds(humanize.Broker(b.ID), 0) {
+			c.add(humanize.Broker(b.ID), "%v", b.Err).
+				remedy("all brokers fail", "check the file of --command-config").
+				remedy("others work", "compare this broker's listeners, certificate and users with theirs")
+		}
+	}
+}
+
+func findBrokerNotAnswering(c *check) {
+	answered := func(b brokermeta.Broker) bool { return b.Err == nil }
+	if c.answers != nil && c.answers.BootstrapErr != nil && !slices.ContainsFunc(c.answers.Brokers, answered) && c.holds("bootstrap server", 0) {
+		c.add("bootstrap server", "%v", c.answers.BootstrapErr).remedy("", "give --bootstrap-server another broker, or add --probe")
+	}
+	for _, b := range c.asked() {
+		name := humanize.Broker(b.ID)
+		switch {
+		case errors.Is(b.Err, brokermeta.ErrNoAnswer) && c.holds(name, 0):
+			c.add(name, "it accepts connections, but no request succeeds: %v", b.Err).
+				remedy("it has just started", "wait until it has loaded its logs").
+				remedy("not", "look for long garbage collections, blocked request threads or a hanging disk, and check that the port is Kafka's")
+		case (errors.Is(b.Err, brokermeta.ErrOtherCluster) || errors.Is(b.Err, brokermeta.ErrOtherBroker)) && c.holds(name, 0):
+			c.add(name, "%v", b.Err).
+				remedy("the address means another host where the clients run", "run doctor from there").
+				remedy("not", "correct advertised.listeners of "+name+", or the DNS entry or proxy behind it")
+		}
+	}
+}
+
+func findBrokerWithoutMetadata(c *check) {
+	for _, b := range c.asked() {
+		if b.NoMetadata && c.holds(humanize.Broker(b.ID), 0) {
+			c.add(humanize.Broker(b.ID), "%v", brokermeta.ErrNoMetadata).
+				remedy("the controller logs CLUSTER_AUTHORIZATION_FAILED", AllowController+"; then elect a new controller", c.newElection()).
+				remedy("it logs failed connections", "correct the TLS and SASL settings of the inter-broker listener")
+		}
+	}
+}
+
+// refused returns the partitions that a broker leads by the znodes, but has no offset for.
+func (f *facts) refused(b brokermeta.Broker) (ps []partition) {
+	for tp, code := range b.Leaders.Value {
+		p := partition{f.cluster.Topic(tp.Topic), f.cluster.Partition(tp)}
+		if code != kafka.TopicAuthorizationFailed && p.Partition != nil && p.Leader() == b.ID && !f.failed(p, b.ID) {
+			ps = append(ps, p)
+		}
+	}
+	slices.SortFunc(ps, func(a, b partition) int { return a.id().Compare(b.id()) })
+	return ps
+}
+
+func findLeaderNotServing(c *check) {
+	for _, b := range c.asked() {
+		if !c.comparable() || b.NoMetadata {
+			continue
+		}
+		ps := slicesx.Filter(c.refused(b), func(p partition) bool {
+			return c.holds(p.String(), int64(p.State.Payload.LeaderEpoch), p.topic.Name)
+		})
+		if ps == nil {
+			continue
+		}
+		name := humanize.Broker(b.ID)
+		c.addAll(names(ps), "%s is the leader of %s but answers %v, so clients can neither write nor read", name, humanize.List(names(ps)), b.Leaders.Value[ps[0].id()]).
+			example(ps[0]).becauseOf(ids{b.ID}).
+			remedy("it has just started", "wait").
+			remedy("it logs that a topic ID does not match, and the topic was deleted and created again while it was down",
+				"it still has the old topic's replicas: stop it, move that topic's directories out of its log directories, and start it").
+			remedy("it logs that, but the topic was never deleted", "the id in ZooKeeper has changed: keep the files, and restore the id of their partition.metadata").
+			remedy("neither", "read its state-change.log; after a restart, the controller sends it all states again")
+	}
+}
+
+// onlyOnBrokers reports whether the brokers are known to serve a topic that has no znode.
+func (f *facts) onlyOnBrokers(name string) bool {
+	return f.comparable() && f.hasTopics && f.answers.Topic(name) != nil && f.cluster.Topic(name) == nil
+}
+
+func findTopicNotInZooKeeper(c *check) {
+	if c.answers == nil || c.chrootMissing {
+		return
+	}
+	var topics []string
+	for _, t := range c.answers.Topics.Value {
+		if c.onlyOnBrokers(t.Name) && c.holdsAt(zkpaths.TopicPath(t.Name)) {
+			topics = append(topics, t.Name)
+		}
+	}
+	if topics != nil {
+		c.addAll(slicesx.Map(topics, zkpaths.TopicPath), "the brokers serve %s, but there is no znode; a broker that restarts no longer serves its replicas", humanize.List(topics)).
+			remedy("the records are needed", "restart no broker, keep the controller, and create no topic of that name; copy the records now, or restore the znodes from a snapshot (see --since)").
+			remedy("they are not", "restart the brokers one by one, and run doctor again to find the files")
+	}
+}

@@ -1,0 +1,244 @@
+package doctor
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+var securedBroker = kafka.Broker{ID: 1, Endpoints: []kafka.Endpoint{
+	{Protocol: kafka.SSL, Host: "internal", Port: 1}, {Protocol: kafka.SSL, Host: "tls", Port: 2}, {Protocol: kafka.SASLSSL, Host: "sasl", Port: 3}}}
+
+// answers is what the brokers of a test say.
+type answers struct{ *brokermeta.Cluster }
+
+// agreeing returns the answers of brokers that agree with the znodes.
+func agreeing(zk *zkmeta.Cluster) answers {
+	a := answers{&brokermeta.Cluster{Topics: brokermeta.Known([]brokermeta.Topic{})}}
+	for _, b := range zk.Brokers {
+		a.Brokers = append(a.Brokers, brokermeta.Broker{ID: b.ID, Settings: brokermeta.Known(map[string]brokermeta.Setting{}),
+			LogDirs: brokermeta.Known([]brokermeta.LogDir{{Path: "/a"}}), Leaders: brokermeta.Known(map[kafka.TopicPartition]kafka.ErrorCode{})})
+	}
+	for _, t := range zk.Topics {
+		a.Topics.Value = append(a.Topics.Value, brokermeta.Topic{Name: t.Name})
+		for p := range partitionsOf(&t) {
+			for _, id := range p.Replicas {
+				a.store(id, p.String(), 0)
+			}
+		}
+	}
+	return a
+}
+
+func parsed(name string) kafka.TopicPartition {
+	tp, _ := kafka.ParseTopicPartition(name)
+	return tp
+}
+
+func (a answers) remove(id kafka.BrokerID, name string) {
+	dir := &a.Broker(id).LogDirs.Value[0]
+	dir.Replicas = slices.DeleteFunc(dir.Replicas, func(r brokermeta.Replica) bool { return r.String() == name })
+}
+
+func (a answers) store(id kafka.BrokerID, name string, size int64) {
+	if b := a.Broker(id); b != nil {
+		a.remove(id, name)
+		b.LogDirs.Value[0].Replicas = append(b.LogDirs.Value[0].Replicas, brokermeta.Replica{TopicPartition: parsed(name), Size: size})
+	}
+}
+
+// fail puts replicas of a broker into a failed log directory.
+func (a answers) fail(id kafka.BrokerID, partitions ...string) {
+	for _, name := range partitions {
+		a.remove(id, name)
+	}
+	b := a.Broker(id)
+	b.LogDirs.Value = append(b.LogDirs.Value, brokermeta.LogDir{Path: "/b", Error: kafka.KafkaStorageError})
+}
+
+func (a answers) silence(id kafka.BrokerID, err error) {
+	*a.Broker(id) = brokermeta.Broker{ID: id, Err: err}
+}
+
+func (a answers) setting(key, value string) {
+	for _, b := range a.Brokers {
+		b.Settings.Value[key] = brokermeta.Setting{Value: value}
+	}
+}
+
+func (a answers) serve(topic string) {
+	a.Topics.Value = append(a.Topics.Value, brokermeta.Topic{Name: topic}) // the name must sort last
+}
+
+func (g tree) solo13()   { g.Topic("solo", ids{13}); g.State("solo", 0, -1, 13) }
+func (g tree) copyTo14() { g.Broker(14, "a"); g.moveTo14() }
+
+// answerScenario damages the znodes and the answers. Each function may be nil.
+type answerScenario struct {
+	name    string
+	znodes  func(tree)
+	brokers func(answers)
+	want    string // as in scenarios
+	remedy  string // a part of the report
+}
+
+func (s answerScenario) stage(g tree, o *Options) {
+	if s.znodes != nil {
+		s.znodes(g)
+	}
+	zk, _ := zkmeta.Read(context.Background(), g.Tree)
+	a := agreeing(zk)
+	if s.brokers != nil {
+		s.brokers(a)
+	}
+	o.Wait, o.Pause = noPause, 2*time.Second
+	o.Now = func() time.Time { return time.UnixMilli(treetest.Mtime).Add(time.Minute) }
+	o.Ask = func(context.Context, *zkmeta.Cluster, brokermeta.Parts) *brokermeta.Cluster { return a.Cluster }
+}
+
+var answerScenarios = []answerScenario{
+	{name: "healthy"},
+	{"a closed port", nil, func(a answers) { a.silence(12, brokermeta.ErrUnreachable) }, "e broker-unreachable|broker 12|", "leaders of broker 12"},
+	{"a failed login", nil, func(a answers) { a.silence(12, brokermeta.ErrLogin) }, "e broker-login-fails|broker 12|", ""},
+	{"no client for a secured broker", nil, func(a answers) { a.silence(12, brokermeta.ErrNoListener) }, "", "give --command-config"},
+	{"a silent broker", nil, func(a answers) { a.silence(12, brokermeta.ErrNoAnswer) }, "e broker-not-answering|broker 12|", ""},
+	{"a broker of another cluster", nil, func(a answers) { a.silence(12, brokermeta.ErrOtherCluster) }, "e broker-not-answering|broker 12|another cluster", "advertised.listeners"},
+	{"a silent bootstrap server", nil, func(a answers) { *a.Cluster = brokermeta.Cluster{BootstrapErr: brokermeta.ErrNoAnswer} }, "e broker-not-answering|bootstrap server|", ""},
+	{"no metadata", nil, func(a answers) {
+		a.Broker(11).NoMetadata = true
+		a.Broker(11).Leaders.Value[parsed("pay-0")] = kafka.UnknownTopicOrPartition
+	}, "e broker-without-metadata|broker 11|", ""},
+
+	{"min.insync.replicas in the brokers' files", tree.lose13, func(a answers) { a.setting("min.insync.replicas", "2") },
+		"e broker-down|broker 13|; e under-min-isr|log-1|replicas=2", ""},
+	{"unclean elections in the brokers' files", func(g tree) { g.lose13(); g.State("log", 1, -1, 13) }, func(a answers) { a.setting("unclean.leader.election.enable", "true") },
+		"e broker-down|broker 13|; e election-overdue|log-1|11", ""},
+
+	{"a failed log directory", tree.lag13, func(a answers) { a.fail(13, "pay-0", "pay-1", "log-1") }, "e log-dir-failed|broker 13|/b", "files are lost: replace the disk"},
+	{"it explains only its own replicas", tree.lag13, func(a answers) { a.fail(13, "pay-0", "pay-1") }, "e log-dir-failed|broker 13|2 partitions; e under-replicated|log-1|", ""},
+	{"it is empty", nil, func(a answers) { a.fail(13) }, "e log-dir-failed|broker 13|/b", ""},
+	{"it has the only replica", tree.solo13, func(a answers) { a.fail(13, "solo-0") }, "e log-dir-failed|broker 13|solo-0; e offline-partition|solo-0|", "ALL RECORDS of solo-0"},
+	{"it has the last in-sync replica", func(g tree) { g.State("log", 1, -1, 13) }, func(a answers) { a.fail(13, "log-1") },
+		"e log-dir-failed|broker 13|log-1; e offline-partition|log-1|", "files are lost: FIRST get log-1 a leader"},
+	{"it cannot be elected uncleanly", func(g tree) { g.lose13(); g.State("pay", 0, -1, 13) }, func(a answers) { a.fail(11, "pay-0") },
+		"e broker-down|broker 13|; e log-dir-failed|broker 11|; e offline-partition|pay-0|", "gone for good: elect broker 12"},
+	{"it may have that of an unreadable topic", func(g tree) { g.deny(logPath) }, func(a answers) { a.fail(13) },
+		"e log-dir-failed|broker 13|; e no-auth|" + logPath + "|", "files are lost: do not restart"},
+	{"a deletion waits for it", func(g tree) { g.solo13(); g.Set(zkpaths.DeleteTopicPath("solo"), nil) }, func(a answers) { a.fail(13, "solo-0") },
+		"e log-dir-failed|broker 13|the deletion of solo waits", ""},
+	{"a reassignment waits for it", tree.copyTo14, func(a answers) { a.fail(14, "pay-0") }, "e log-dir-failed|broker 14|the reassignment of pay-0 waits", ""},
+	{"offline replicas of a broker that shuts down", nil, func(a answers) {
+		a.Topic("log").Partitions = []brokermeta.Partition{{Partition: 1, Offline: ids{13}}}
+	}, "", ""},
+
+	{"a leader refuses", nil, func(a answers) { a.Broker(11).Leaders.Value[parsed("log-0")] = kafka.NotLeaderOrFollower }, "e leader-not-serving|log-0|NOT_LEADER", "topic ID"},
+	{"a topic that the client may not see", nil, func(a answers) { a.Broker(11).Leaders.Value[parsed("log-0")] = kafka.TopicAuthorizationFailed }, "", "lacks Describe"},
+	{"a topic without znodes", nil, func(a answers) { a.serve("was"); a.store(11, "was-0", 1) }, "e topic-not-in-zookeeper|/brokers/topics/was|", "restart no broker"},
+	{"KRaft has topics that the copy lacks", func(g tree) { g.migrate(); g.Set(zkpaths.Migration, krafttest.Migration(20)) },
+		func(a answers) { a.serve("was"); a.store(13, "log-0", 1) }, "e kraft-controller|/controller|; w migration-left-over|/migration|", "only a copy"},
+
+	{"a replica of a deleted topic", nil, func(a answers) { a.store(11, "was-0", 2048) }, "w stray-replica|was-0|(2 KiB): /a/was-0", "may be the last copy"},
+	{"or of one that the brokers may serve", nil, func(a answers) { a.store(11, "was-0", 1); a.Topics = brokermeta.Answer[[]brokermeta.Topic]{} }, "", "the brokers' topics"},
+	{"a replica that was moved away", nil, func(a answers) { a.store(13, "log-0", 1) }, "w stray-replica|log-0|", "stop broker 13, move"},
+	{"its partition lacks a replica", func(g tree) { g.State("log", 0, 11, 11) }, func(a answers) { a.store(13, "log-0", 1) },
+		"e under-replicated|log-0|; w stray-replica|log-0|", "keep the files"},
+	{"its leader was not asked", nil, func(a answers) { a.store(13, "log-0", 1); a.silence(11, brokermeta.ErrNoListener) }, "w stray-replica|log-0|", "keep the files"},
+	{"it may be another broker's", nil, func(a answers) { a.store(13, "log-0", 1); a.Broker(13).Settings.Known = false }, "", "settings of broker 13"},
+
+	{"a reassignment stands still", tree.copyTo14, nil, "e reassignment-stalled|broker 14|pay-0", ""},
+	{"a throttled one pauses", func(g tree) { g.copyTo14(); g.config("topics/pay", "follower.replication.throttled.replicas", "0:14") }, nil, "", "add --confirm 15s"},
+}
+
+func TestAnswers(t *testing.T) {
+	for _, s := range answerScenarios {
+		t.Run(s.name, func(t *testing.T) {
+			g, o := healthy(), Options{}
+			s.stage(g, &o)
+			r := mustCheck(t, g.Tree, o)
+			expect(t, r, s.want)
+			if text := printed(t, r, true); !strings.Contains(strings.Join(strings.Fields(text), " "), s.remedy) {
+				t.Errorf("no %q in:\n%s", s.remedy, text)
+			}
+		})
+	}
+}
+
+func TestOnlyAReassignmentThatStandsStillIsStalled(t *testing.T) {
+	const stalled = "e reassignment-stalled|broker 14|"
+	for _, c := range []struct {
+		name       string
+		sizes      []int64 // in each check
+		throttled  bool
+		age, pause time.Duration
+		want       string
+	}{
+		{"slow", []int64{5, 6}, false, time.Hour, time.Second, ""},
+		{"one pause", []int64{5, 5, 6}, false, time.Hour, time.Second, ""},
+		{"two pauses", []int64{5, 5, 5}, false, time.Hour, time.Second, stalled},
+		{"just begun", []int64{0}, false, time.Second, time.Second, ""},
+		{"throttled", []int64{5}, true, time.Hour, time.Second, ""},
+		{"throttled, and watched for long", []int64{5, 5, 5}, true, time.Hour, throttledPause, stalled},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			g, checks := healthy(), 0
+			if g.copyTo14(); c.throttled {
+				g.config("topics/pay", "leader.replication.throttled.replicas", "*")
+			}
+			r := mustCheck(t, g.Tree, Options{Wait: noPause, Pause: c.pause, Now: func() time.Time { return time.UnixMilli(treetest.Mtime).Add(c.age) },
+				Ask: func(_ context.Context, zk *zkmeta.Cluster, _ brokermeta.Parts) *brokermeta.Cluster {
+					a := agreeing(zk)
+					a.store(14, "pay-0", c.sizes[checks])
+					checks++
+					return a.Cluster
+				}})
+			expect(t, r, c.want)
+			if judged := len(r.NotChecked) == 0; checks != len(c.sizes) || judged != (checks > 1) {
+				t.Errorf("%d checks; not checked: %v", checks, r.NotChecked)
+			}
+		})
+	}
+}
+
+func TestStaticSettings(t *testing.T) {
+	const down, refused = "e broker-down|broker 13|", "; e under-min-isr|log-1|replicas=2"
+	for _, c := range []struct {
+		name   string
+		change func(tree)
+		want   string
+	}{
+		{"alone", func(tree) {}, down + refused},
+		{"the topic overrides them", func(g tree) { g.config("topics/log", "min.insync.replicas", "1") }, down},
+		{"a dynamic default does", func(g tree) { g.config("brokers/<default>", "min.insync.replicas", "1") }, down},
+		{"an unreadable one might", func(g tree) { g.config("brokers/<default>", "a", "b"); g.deny("/config/brokers/<default>") }, down + "; w no-auth|/config/brokers/<default>|"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			g := healthy()
+			g.lose13()
+			c.change(g)
+			expect(t, mustCheck(t, g.Tree, Options{Static: map[string]string{"min.insync.replicas": "2"}}), c.want)
+		})
+	}
+}
+
+func TestCommandsForSecuredBrokers(t *testing.T) {
+	b := zkmeta.Broker{ID: 1}
+	b.Status, b.Payload.Broker = zkmeta.Present, securedBroker
+	for want, client := range map[string]*Client{
+		"--bootstrap-server sasl:3 --command-config client.properties": nil,
+		"--bootstrap-server internal:1 --command-config mine":          {File: "mine", Protocol: kafka.SSL},
+	} {
+		c := &check{facts: &facts{cluster: &zkmeta.Cluster{Brokers: []zkmeta.Broker{b}}}, Options: Options{Client: client}}
+		if got := c.viaBrokers("elect"); !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -1,0 +1,195 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// gatherFailedReplicas marks the replicas that are in failed log directories, so that no rule
+// expects them to lead or to catch up. Such a directory lists nothing: they are the assigned
+// replicas that no other directory has. Metadata's offline replicas alone prove nothing, since
+// they include those of a broker that shuts down or lacks the listener.
+func (f *facts) gatherFailedReplicas() {
+	offline := map[kafka.BrokerID][]kafka.TopicPartition{}
+	for _, t := range f.answers.Topics.Value {
+		for _, p := range t.Partitions {
+			for _, id := range p.Offline {
+				offline[id] = append(offline[id], kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})
+			}
+		}
+	}
+	for _, b := range f.asked() {
+		suspects := offline[b.ID]
+		if b.FailedLogDirs() != nil {
+			suspects = f.assignedTo(b.ID)
+		}
+		if !b.LogDirs.Known || suspects == nil {
+			continue
+		}
+		online := map[kafka.TopicPartition]bool{}
+		for _, r := range b.Replicas() {
+			online[r.TopicPartition] = true
+		}
+		for _, tp := range suspects {
+			if p := f.cluster.Partition(tp); !online[tp] && p != nil && slices.Contains(p.Replicas, b.ID) {
+				f.eligible.SetReplicaFailed(b.ID, tp, true)
+			}
+		}
+	}
+}
+
+func (f *facts) assignedTo(id kafka.BrokerID) (tps []kafka.TopicPartition) {
+	for i := range f.cluster.Topics {
+		for p := range partitionsOf(&f.cluster.Topics[i]) {
+			if slices.Contains(p.Replicas, id) {
+				tps = append(tps, p.id())
+			}
+		}
+	}
+	return tps
+}
+
+// failed reports whether a replica is known to be in a failed log directory.
+func (f *facts) failed(p partition, id kafka.BrokerID) bool {
+	return f.eligible.ReplicaFailed(id, p.id())
+}
+
+// behind is lagging without the replicas that log-dir-failed explains.
+func (f *facts) behind(p partition) ids {
+	return slices.DeleteFunc(f.lagging(p), func(id kafka.BrokerID) bool { return f.failed(p, id) })
+}
+
+func findLogDirFailed(c *check) {
+	for _, b := range c.asked() {
+		name, dirs := humanize.Broker(b.ID), b.FailedLogDirs()
+		all := slicesx.Map(c.eligible.FailedReplicas(b.ID), func(tp kafka.TopicPartition) partition {
+			return partition{c.cluster.Topic(tp.Topic), c.cluster.Partition(tp)}
+		})
+		if dirs == nil && len(all) == 0 || !c.holds(name, 0, slicesx.Map(all, partition.topicName)...) {
+			continue
+		}
+		d := c.add(name, "a log directory has failed")
+		if dirs != nil {
+			d.Says += ": " + humanize.List(dirs)
+		}
+		deleting, ps := split(all, func(p partition) bool { return p.topic.Deleting })
+		if ps != nil {
+			d.Says += fmt.Sprintf("; its replicas of %s are offline: %s", humanize.Counted(len(ps), "partition"), humanize.List(names(ps)))
+			d.example(ps[0])
+		}
+		if deleting != nil {
+			d.Says += "; the deletion of " + humanize.List(slicesx.SortedSet(slicesx.Map(deleting, partition.topicName))) + " waits for it"
+		}
+		if moving := slicesx.Filter(ps, func(p partition) bool { return c.moving(p) && slices.Contains(p.Target(), b.ID) }); moving != nil {
+			d.Says += "; the reassignment of " + humanize.List(names(moving)) + " waits for it"
+		}
+		d.remedy("it can be repaired with its files", "do so and restart "+name+"; Kafka uses the directory again only after a restart").
+			remedy("its files are lost", c.replaceLogDir(b.ID, ps))
+	}
+}
+
+// replaceLogDir says how to go on without the files of a broker's replicas of ps. A broker that
+// returns empty as a member of the ISR can be elected, and its followers then truncate to nothing.
+func (c *check) replaceLogDir(id kafka.BrokerID, ps []partition) string {
+	if !c.whole || !c.comparable() {
+		return "do not restart " + humanize.Broker(id) + " until every partition with other replicas is known to have its leader on another broker"
+	}
+	only, shared := split(ps, func(p partition) bool { return len(p.Replicas) == 1 })
+	endangered := slicesx.Filter(shared, func(p partition) bool { return !p.hasState() || p.inSync(id) })
+	do := "replace the disk, or take the directory out of log.dirs, and restart " + humanize.Broker(id) + ", which copies its replicas from their leaders"
+	if endangered != nil {
+		do = fmt.Sprintf("FIRST get %s a leader on another broker (see offline-partition), or the empty replicas would lead and erase the others; then %s", humanize.List(names(endangered)), do)
+	}
+	if only != nil {
+		do += "; ALL RECORDS of " + humanize.List(names(only)) + " are lost, since there is no other replica"
+	}
+	return do
+}
+
+// strayKind says what the files of a replica that is not assigned may be good for.
+type strayKind int
+
+const (
+	notStray     strayKind = iota // or not known to be one
+	strayDeleted                  // neither the znodes nor the brokers have the partition
+	straySpare                    // the partition has all its replicas in sync elsewhere
+	strayNeeded                   // it does not
+)
+
+func (f *facts) strayKind(id kafka.BrokerID, tp kafka.TopicPartition) strayKind {
+	t := f.cluster.Topic(tp.Topic)
+	if t == nil {
+		if f.hasTopics && f.answers.Topics.Known && f.answers.Topic(tp.Topic) == nil {
+			return strayDeleted
+		}
+		return notStray
+	}
+	p := partition{t, f.cluster.Partition(tp)}
+	switch {
+	case t.Status != zkmeta.Present || t.Deleting:
+		return notStray
+	case p.Partition == nil:
+		return strayDeleted
+	case slices.Contains(p.Replicas, id) || p.inSync(id) || p.Leader() == id: // other rules report a state that differs
+		return notStray
+	case p.consistent() && !f.leaderless(p) && len(kafka.Without(p.Replicas, p.isr())) == 0 && f.serves(p):
+		return straySpare
+	}
+	return strayNeeded
+}
+
+// serves reports whether a partition's leader is known to answer for it.
+func (f *facts) serves(p partition) bool {
+	leader := f.answers.Broker(p.Leader())
+	return leader != nil && leader.Leaders.Known && leader.Leaders.Value[p.id()] == kafka.NoError
+}
+
+func findStrayReplicas(c *check) {
+	for _, b := range c.asked() {
+		// Only a broker that has described its own settings is certainly the one that was meant.
+		if !c.comparable() || !b.Settings.Known || c.chrootMissing {
+			continue
+		}
+		var strays [strayNeeded + 1][]stray
+		for dir, r := range b.Replicas() {
+			if kind := c.strayKind(b.ID, r.TopicPartition); kind != notStray && c.holds(r.String(), int64(b.ID), r.Topic) {
+				strays[kind] = append(strays[kind], stray{dir, r})
+			}
+		}
+		remove := "stop " + humanize.Broker(b.ID) + ", move these directories out of its log directories, and start it"
+		if found := strays[strayDeleted]; found != nil {
+			c.addStrays(b.ID, found, "no such partition exists, and a new one of that name would get the old records or take no writes").
+				remedy("the topic was deleted on purpose", "before it is created again, "+remove).
+				remedy("not", "ZooKeeper has lost it, and these files may be the last copy: keep them, and create no topic of that name")
+		}
+		if found := strays[straySpare]; found != nil {
+			c.addStrays(b.ID, found, "the partitions are assigned to other brokers, so nothing ever deletes these files").remedy("the assignment is right", remove)
+		}
+		if found := strays[strayNeeded]; found != nil {
+			c.addStrays(b.ID, found, "the partitions are assigned to other brokers, which are not known to be healthy").
+				remedy("", "keep the files until those partitions have all their replicas in sync")
+		}
+	}
+}
+
+type stray struct {
+	dir string
+	brokermeta.Replica
+}
+
+func (c *check) addStrays(id kafka.BrokerID, strays []stray, meaning string) draft {
+	slices.SortFunc(strays, func(a, b stray) int { return a.Compare(b.TopicPartition) })
+	var size int64
+	for _, s := range strays {
+		size += s.Size
+	}
+	paths := slicesx.Map(strays, func(s stray) string { return s.dir + "/" + s.String() })
+	return c.addAll(slicesx.Map(strays, stray.String), "broker %d has %s on disk (%s): %s; %s",
+		id, humanize.Counted(len(strays), "stray replica"), humanize.Bytes(size), humanize.List(paths), meaning)
+}
