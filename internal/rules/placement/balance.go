@@ -131,6 +131,9 @@ func (g *balancer) balance() {
 // relieve moves replicas off a broker if that makes the loads more even, or as
 // even with fewer copies. It reports whether it did.
 func (g *balancer) relieve(from int) bool {
+	if g.load[from] == slices.Min(g.load) {
+		return false
+	}
 	distance, last := g.cheapestPaths(from)
 	to := -1
 	for b, d := range distance {
@@ -160,10 +163,11 @@ func (g *balancer) cheapestPaths(from int) (distance []int, last []edge) {
 	distance[from] = 0
 	for queue := []int{from}; len(queue) > 0; queue = queue[1:] {
 		a := queue[0]
-		for b := range n {
+		toRack, toBroker := g.toRack[a], g.toBroker[a] // this loop takes most of the time
+		for b, rack := range g.rack {
 			for cost := -1; cost <= g.maxCost && distance[a]+cost*n+1 < distance[b]; cost++ {
-				if e := (edge{a, b, cost}); !g.exhausted(e) {
-					distance[b], last[b] = distance[a]+cost*n+1, e
+				if toRack[rack][cost+1]+toBroker[b][cost+1] != 0 {
+					distance[b], last[b] = distance[a]+cost*n+1, edge{a, b, cost}
 					queue = append(queue, b)
 				}
 			}
@@ -226,8 +230,11 @@ func (g *balancer) bestSpread(sets []*replicaSet, e edge) int {
 		if gain < most {
 			continue
 		}
-		place := slices.Index(s.now, e.from)
-		byRole := g.inRole(s, place, e.from) - g.inRole(s, place, e.to)
+		// A leader that could stay gains nothing: chooseLeaders evens them out with fewer changes.
+		byRole := int32(0)
+		if place := slices.Index(s.now, e.from); place > 0 || e.cost < 1 {
+			byRole = g.inRole(s, place, e.from) - g.inRole(s, place, e.to)
+		}
 		if (gain > most || byRole > mostByRole) && g.provides(s, e) {
 			best, most, mostByRole = i, gain, byRole
 		}

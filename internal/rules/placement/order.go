@@ -41,23 +41,47 @@ func ledBy(list []kafka.BrokerID, leader kafka.BrokerID) []kafka.BrokerID {
 	return list
 }
 
-// reorders reports whether a list may get another preferred leader.
-func (o Options) reorders(old, list []kafka.BrokerID) bool {
-	return o.Leaders || list[0] != old[0] || (o.Replicas || o.Bytes) && !slices.Equal(list, old)
+// chooseLeaders picks a preferred leader where the old one left and, if allChanged,
+// in every other list that changes anyway.
+func chooseLeaders(partitions []Partition, lists [][]kafka.BrokerID, allChanged bool) {
+	leads := map[kafka.BrokerID]int{}
+	var leaderLeft, followerLeft []int
+	for i, p := range partitions {
+		switch list := lists[i]; {
+		case len(p.Replicas) == 0:
+		case list[0] != p.Replicas[0]:
+			leaderLeft = append(leaderLeft, i)
+		default:
+			leads[list[0]]++
+			if allChanged && !slices.Equal(list, p.Replicas) {
+				followerLeft = append(followerLeft, i)
+			}
+		}
+	}
+	elect := func(i int) { // the first wins a tie
+		lists[i] = ledBy(lists[i], slices.MinFunc(lists[i], func(a, b kafka.BrokerID) int { return leads[a] - leads[b] }))
+		leads[lists[i][0]]++
+	}
+	for _, i := range leaderLeft {
+		elect(i)
+	}
+	for _, i := range followerLeft {
+		leads[lists[i][0]]--
+		elect(i)
+	}
 }
 
-// chooseLeaders evens out the preferred leaders with the fewest changes, among the
-// lists that o lets it reorder. That is the placement of one replica for each
-// partition, limited to the brokers of its list.
-func chooseLeaders(partitions []Partition, racks *Racks, lists [][]kafka.BrokerID, o Options) {
+// balanceLeaders evens out the preferred leaders with the fewest changes. That is
+// the placement of one replica for each partition, limited to the brokers of its list.
+func balanceLeaders(partitions []Partition, racks *Racks, lists [][]kafka.BrokerID) {
 	l := newLayout(racks)
 	for i, p := range partitions {
-		old, list := p.Replicas[:min(1, len(p.Replicas))], lists[i]
-		if p.Fixed || len(old) == 0 || !o.reorders(p.Replicas, list) {
+		old := p.Replicas[:min(1, len(p.Replicas))]
+		if p.Fixed || len(old) == 0 {
 			l.admit(i, Partition{Topic: p.Topic, Replicas: old, Fixed: true}, Options{})
 			continue
 		}
-		s := &replicaSet{partition: i, topicLoad: l.topicLoad(p.Topic), before: l.indexes(nil, old), only: l.indexes(nil, list)}
+		s := &replicaSet{partition: i, topicLoad: l.topicLoad(p.Topic), before: l.indexes(nil, old), only: l.indexes(nil, lists[i])}
 		s.now = []int{s.only[0]}
 		l.sets = append(l.sets, s)
 		l.tally(s, 1)

@@ -62,10 +62,14 @@ func Propose(partitions []Partition, brokers []reassign.BrokerRack, o Options) (
 		newBalancer(l, 0).balance()
 	}
 	lists := l.lists(partitions)
-	if o.FromScratch {
+	switch {
+	case o.FromScratch:
 		return assignAnew(partitions, brokers, lists)
+	case o.Leaders:
+		balanceLeaders(partitions, l.Racks, lists)
+	default:
+		chooseLeaders(partitions, lists, o.Replicas || o.Bytes)
 	}
-	chooseLeaders(partitions, l.Racks, lists, o)
 	chooseSuccessors(partitions, l.Racks, lists)
 	return lists, nil
 }

@@ -169,3 +169,19 @@ func TestSuccessorsAreBalanced(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyBrokersShareTheLeadersOfARemovedOne(t *testing.T) {
+	for seed := range uint64(seeds) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		n, empty := 3+random.IntN(3), 2+random.IntN(3)
+		before := roundRobin(n*(2+random.IntN(20)), 1+random.IntN(3), n, 0)
+		after, copies := propose(t, before, brokersIn(n+empty, 1)[1:], Options{})
+		leads := make([]int, n+empty)
+		for _, list := range after {
+			leads[list[0]]++
+		}
+		if slices.Max(leads[n:])-slices.Min(leads[n:]) > 1 || copies != len(before)/n*len(before[0].Replicas) {
+			t.Fatalf("seed %d: after %d copies, the brokers lead %v", seed, copies, leads)
+		}
+	}
+}
