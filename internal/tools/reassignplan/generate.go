@@ -247,4 +247,3 @@ func (s *Share) add(place int, size int64) {
 		s.Leaders++
 	}
 }
-
