@@ -254,6 +254,9 @@ func (f *facts) lagging(p partition) ids {
 	if !p.consistent() || f.leaderless(p) {
 		return nil
 	}
+	if len(p.isr()) < len(p.Replicas) && p.topic.HasObservers() && len(p.isr()) >= f.minISR(p) {
+		return nil
+	}
 	// Once the target is in sync, the controller takes the old replicas out of the
 	// ISR, and only then out of the assignment.
 	if p.Reassigning() && reassign.Complete(p.ReplicaAssignment, p.isr()) {
