@@ -153,6 +153,8 @@ func (g *generator) selectPartitions() {
 				g.report.Skipped = append(g.report.Skipped, tp.String())
 			case !g.registered[state.Leader()] || len(p.Replicas) == 0:
 				g.skip("offline-partition", tp.String(), "no leader to copy from")
+			case t.HasObservers():
+				g.skip("placement-constraints", tp.String(), "its topic has observers, which only Confluent's tools can place")
 			default:
 				g.constrain(&p, tp, state)
 			}
