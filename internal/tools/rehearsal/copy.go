@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -24,6 +25,12 @@ func (r *rehearsal) load(tree *zkmeta.Tree) (err error) {
 	}
 	r.admin = sim.NewStore(r.zk, nil)
 	r.zk.Write(r.admin.Session(), zkserver.Op{Kind: zkserver.OpDelete, Path: zkpaths.Controller, Version: zkserver.AnyVersion})
+	for _, b := range r.cluster.Brokers { // the controller knows only Apache Kafka's protocols
+		z, _ := tree.Get(zkpaths.BrokerPath(b.ID))
+		if standard := decide.StandardRegistration(z.Data); !slices.Equal(standard, z.Data) {
+			r.zk.Write(r.admin.Session(), zkserver.Op{Kind: zkserver.OpSet, Path: z.Path, Data: standard, Version: zkserver.AnyVersion})
+		}
+	}
 	for _, path := range zkpaths.PersistentPaths(r.opts.Settings.Version) { // as a starting process does
 		if _, code := r.zk.Tree.Exists(zkserver.Who{}, path); code == zkserver.NoNode {
 			if err := r.zk.Seed(zkserver.Saved{Path: path}); err != nil {
