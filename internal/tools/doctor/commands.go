@@ -133,26 +133,10 @@ func (c *check) assign(ps []partition, replicas func(partition) ids) []string {
 	})
 }
 
-// topUp returns the distinct brokers of have, followed by live ones until there
-// are n or no more. It prefers unused racks, and starts elsewhere for each partition.
-func (c *check) topUp(tp kafka.TopicPartition, have ids, n int) (replicas ids) {
-	racks := map[string]bool{}
-	take := func(id kafka.BrokerID) {
-		if !slices.Contains(replicas, id) {
-			replicas, racks[c.rack(id)] = append(replicas, id), true
-		}
-	}
-	for _, id := range have {
-		take(id)
-	}
-	live := c.eligible.BrokerIDs()
-	start := int(uint16(kafka.JavaHash(tp.Topic) + tp.Partition))
-	for i := 0; i < 2*len(live) && len(replicas) < n; i++ {
-		if id := live[(start+i)%len(live)]; i >= len(live) || !racks[c.rack(id)] {
-			take(id)
-		}
-	}
-	return replicas
+// topUp returns the distinct brokers of have, followed by live ones until there are
+// n or no more. It spreads them over the racks, and starts elsewhere for each partition.
+func (c *check) topUp(tp kafka.TopicPartition, have ids, n int) ids {
+	return c.racks().TopUp(have, n, int(uint16(kafka.JavaHash(tp.Topic)+tp.Partition)))
 }
 
 func (f *facts) rack(id kafka.BrokerID) string {

@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -81,6 +82,7 @@ type facts struct {
 	topics     []*zkmeta.Topic       // usable and not marked for deletion
 	notable    []partition           // those of their partitions that are not healthy and at rest
 	eligible   *statemachine.Context // has the brokers that a controller would use
+	rackRule   *placement.Racks      // see racks
 	brokers    map[kafka.BrokerID]*brokerFacts
 	requested  map[kafka.TopicPartition]ids // by /admin/reassign_partitions
 	maxEpoch   int32                        // the highest controller epoch in a state

@@ -16,9 +16,12 @@ import (
 
 // racks returns the rack rule for the brokers that can get replicas.
 func (f *facts) racks() *placement.Racks {
-	return placement.NewRacks(slicesx.Map(f.eligible.BrokerIDs(), func(id kafka.BrokerID) reassign.BrokerRack {
-		return reassign.BrokerRack{ID: id, Rack: f.rack(id), HasRack: f.rack(id) != ""}
-	}))
+	if f.rackRule == nil {
+		f.rackRule = placement.NewRacks(slicesx.Map(f.eligible.BrokerIDs(), func(id kafka.BrokerID) reassign.BrokerRack {
+			return reassign.BrokerRack{ID: id, Rack: f.rack(id), HasRack: f.rack(id) != ""}
+		}))
+	}
+	return f.rackRule
 }
 
 func findOneRack(c *check) {
