@@ -22,6 +22,7 @@
 //     ask holds or holdsAt, which apply --ignore and the second check. If it says yes,
 //     call add, and remedy on the result. A rule does no I/O: if it needs more than
 //     the facts, add a step to readDetails.
+//     Give it its place in remedyOrder (plan.go).
 //  3. Add a row to scenarios in findings_test.go, which damages a healthy cluster and
 //     names the findings to expect. If the rule needs Options, add a case to
 //     partialCases in partial_test.go instead. A rule with neither fails the tests.

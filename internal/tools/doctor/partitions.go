@@ -35,7 +35,7 @@ func findOffline(c *check) {
 		isr := awaited(ps[0])
 		d := c.addAll(names(ps), "no leader, and no member of the ISR (%s) can lead", list(slicesx.SortedSet(ps[0].isr()))).example(ps[0]).becauseOf(isr)
 		if len(isr) > 0 {
-			d.remedy("broker "+strings.Join(slicesx.Map(isr, humanize.Number), " or ")+" can come back with its disks", "start it; all records that reached those disks are kept")
+			d.remedy("broker "+strings.Join(slicesx.Map(isr, humanize.Number), " or ")+" can come back with its disks", "start or restart it; all records that reached those disks are kept")
 		}
 		if strangers := ps[0].strangers(); strangers != nil {
 			d.remedy("not", "FIRST put "+brokerNames(strangers)+" back into the replica list (see isr-outside-assignment), then run doctor again")

@@ -17,9 +17,9 @@ type Step struct {
 // destroy records in another order, so each group says why it comes before the next.
 var remedyOrder = slices.Concat(
 	// No other remedy can be trusted until the right cluster is seen, and all of it.
-	[]string{"chroot-not-at-end", "chroot-missing", "no-kafka-here", "no-auth", "topic-not-in-zookeeper", "kraft-controller", "migration-left-over"},
+	[]string{"chroot-not-at-end", "chroot-missing", "no-kafka-here", "data-lost", "no-brokers", "no-auth", "topic-not-in-zookeeper", "kraft-controller", "migration-left-over"},
 	// Later steps start brokers and elect controllers, which fail on this damage or make it worse.
-	[]string{"invalid-broker-id", "topic-id-lost", "cluster-id-missing", "invalid-json", "wrong-type", "missing-field", "unsupported-version",
+	[]string{"fatal-setting", "invalid-broker-id", "topic-id-lost", "cluster-id-missing", "invalid-json", "wrong-type", "missing-field", "unsupported-version",
 		"topic-without-data", "listener-without-protocol", "duplicate-topic-id"},
 	// Every later step needs a controller that can write and that reaches the brokers.
 	[]string{"controller-epoch-missing", "controller-epoch-behind", "persistent-registration", "no-controller", "stale-controller",
@@ -32,10 +32,18 @@ var remedyOrder = slices.Concat(
 	[]string{"deletion-without-topic", "deletion-during-move", "deletion-waits", "deletion-overdue", "request-ignored", "unknown-partition",
 		"nothing-to-do", "stuck-reassignment", "election-left-over", "too-many-children", "throttle-left-over"},
 	// A reassignment ends only when all its replicas are in sync.
-	[]string{"isolated-broker", "log-dir-failed", "leader-not-serving", "broker-down", "unknown-broker", "under-replicated", "under-min-isr"},
+	[]string{"loopback-address", "isolated-broker", "log-dir-failed", "leader-not-serving", "broker-down", "unknown-broker", "under-replicated",
+		"reassignment-stalled", "under-min-isr"},
+	// These restart brokers, which is safe only now.
+	[]string{"listener-missing", "rack-missing", "stray-replica"},
+	// The number of replicas comes before their places, and those before their leaders.
+	[]string{"internal-not-compacted", "internal-topic-replicas", "mixed-replication-factor", "min-isr-unreachable", "single-replica", "one-rack",
+		"uneven-racks", "broker-without-replicas", "leaders-unbalanced"},
+	// What only tidies up comes last, since it removes traces that another repair may need.
+	[]string{"leader-recovering", "name-collision", "znode-near-limit", "illegal-topic-name", "state-without-partition", "config-without-topic"},
 )
 
-// orderRemedies returns the plan. Findings that remedyOrder does not name come last.
+// orderRemedies returns the plan.
 func orderRemedies(findings []report.Finding) []Step {
 	plan := []Step{}
 	for i, f := range findings {
@@ -43,12 +51,7 @@ func orderRemedies(findings []report.Finding) []Step {
 			plan = append(plan, Step{f.Name, f.About, i})
 		}
 	}
-	rank := func(s Step) int {
-		if i := slices.Index(remedyOrder, s.Finding); i >= 0 {
-			return i
-		}
-		return len(remedyOrder)
-	}
+	rank := func(s Step) int { return slices.Index(remedyOrder, s.Finding) }
 	slices.SortStableFunc(plan, func(a, b Step) int { return rank(a) - rank(b) })
 	return plan
 }

@@ -76,3 +76,9 @@ func TestThrottlesBetweenBatchesAreNoFinding(t *testing.T) {
 	g.throttle()
 	expect(t, mustCheck(t, g.Tree, Options{Wait: func(context.Context) error { g.throttle(); return nil }}), "")
 }
+
+func TestEveryFindingHasItsPlaceInThePlan(t *testing.T) {
+	if got, want := slices.Sorted(slices.Values(remedyOrder)), slices.Sorted(slices.Values(Names())); !slices.Equal(got, want) {
+		t.Errorf("remedyOrder has\n%s\nand the rules are\n%s", got, want)
+	}
+}
