@@ -14,6 +14,6 @@ KRaft. These commands never write to the cluster.`,
 		Example: `  zkcontroller kraft check --zookeeper 127.0.0.1:2181
   zkcontroller kraft rehearse --zookeeper 127.0.0.1:2181 --kafka /opt/kafka`,
 	}
-	cmd.AddCommand(kraftCheckCommand(), kraftRehearseCommand())
+	cmd.AddCommand(kraftConfigsCommand(), kraftCheckCommand(), kraftRehearseCommand())
 	return cmd
 }
