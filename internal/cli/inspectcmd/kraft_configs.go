@@ -77,7 +77,7 @@ func (k *kraftConfigs) run(cmd *cobra.Command, _ []string) (err error) {
 		if stage.Server() == "controller" {
 			n = len(k.Controllers)
 		}
-		fmt.Fprintf(&text, "wrote %s in %s\n", humanize.Counted(n, "file"), report.Printable(filepath.Join(k.out, string(stage))))
+		fmt.Fprintf(&text, "wrote %s in %s\n", humanize.Counted(n, "file"), report.Printable(stage.Dir(k.out)))
 	}
 	for _, note := range r.Notes {
 		text.WriteString(report.Wrap("note: ", "  ", note))

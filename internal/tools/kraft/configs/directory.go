@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/readiness"
@@ -36,9 +38,11 @@ func (s Stage) Server() string {
 	return "controller"
 }
 
-// Path returns where the file of a server is below dir.
-func (s Stage) Path(dir string, id kafka.BrokerID) string {
-	return filepath.Join(dir, string(s), fmt.Sprintf("%s-%d.properties", s.Server(), id))
+// Dir returns the stage's directory below root.
+func (s Stage) Dir(root string) string { return filepath.Join(root, string(s)) }
+
+func (s Stage) path(id kafka.BrokerID) string {
+	return filepath.Join(string(s), fmt.Sprintf("%s-%d.properties", s.Server(), id))
 }
 
 // Write creates dir with all files, or nothing. An existing dir must be empty. Only the
@@ -80,7 +84,7 @@ type Directory struct {
 func Read(dir string) (*Directory, error) {
 	d := &Directory{dir, map[Stage][]*readiness.File{}}
 	for _, stage := range Stages[1:] {
-		files, _, err := readiness.ReadFiles(filepath.Join(dir, string(stage)))
+		files, _, err := readiness.ReadFiles(stage.Dir(dir))
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("%s has no %s; name the directory that kraft configs wrote", dir, stage)
 		} else if err != nil {
@@ -99,4 +103,22 @@ func (d *Directory) File(stage Stage, id kafka.BrokerID) *readiness.File {
 		}
 	}
 	return nil
+}
+
+// FinalFault says why a controller's final file is not to be used, or returns "". A correction
+// that was made only in its first file would be lost at the one restart that cannot be undone.
+func (d *Directory) FinalFault(id kafka.BrokerID) string {
+	first, final := d.File(ControllersMigrating, id), d.File(ControllersFinal, id)
+	if first == nil || final == nil {
+		return fmt.Sprintf("%s lacks a file of controller %d", d.Path, id)
+	}
+	if strings.EqualFold(get(final, keyMigration), "true") {
+		return fmt.Sprintf("%s still has %s=true", final.Path, keyMigration)
+	}
+	for _, key := range slices.Concat(slices.Sorted(maps.Keys(first.Keys)), slices.Sorted(maps.Keys(final.Keys))) {
+		if !needsZooKeeper(key) && get(first, key) != get(final, key) {
+			return fmt.Sprintf("%s differs between %s and %s", key, first.Path, final.Path)
+		}
+	}
+	return ""
 }

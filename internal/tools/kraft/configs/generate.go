@@ -87,12 +87,12 @@ func Generate(ctx context.Context, o Options) (*Result, error) {
 		id, _ := b.ID()
 		migrating := g.migratingBroker(b)
 		for stage, data := range map[Stage][]byte{Present: b.Data, BrokersMigrating: migrating, BrokersKRaft: g.kraftBroker(migrating, id)} {
-			stages[stage] = append(stages[stage], newFile(stage.Path("", id), data))
+			stages[stage] = append(stages[stage], newFile(stage.path(id), data))
 		}
 	}
 	for _, v := range g.Controllers {
 		for _, stage := range []Stage{ControllersMigrating, ControllersFinal} {
-			stages[stage] = append(stages[stage], newFile(stage.Path("", v.ID), g.controller(v, stage)))
+			stages[stage] = append(stages[stage], newFile(stage.path(v.ID), g.controller(v, stage)))
 		}
 	}
 	if err := g.check(ctx, stages); err != nil {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/readiness"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -40,4 +41,11 @@ func ParseVoters(list string) (voters []Voter, _ error) {
 		voters = append(voters, v)
 	}
 	return voters, nil
+}
+
+// Quorum returns the controllers that a server's file names, or nil, and whether their listener has TLS.
+func Quorum(f *readiness.File) (voters []Voter, useTLS bool) {
+	voters, _ = ParseVoters(get(f, keyVoters))
+	listener, _, _ := strings.Cut(strings.ToUpper(get(f, keyNames)), ",")
+	return voters, hasTLS(f.Protocol(strings.TrimSpace(listener)))
 }

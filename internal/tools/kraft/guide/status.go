@@ -1,0 +1,175 @@
+package guide
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/configs"
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/readiness"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Modes beyond those of package readiness.
+const (
+	Final   readiness.Mode = "final" // a controller that runs without the migration's settings
+	Unknown readiness.Mode = "unknown"
+)
+
+// Options configure Read.
+type Options struct {
+	Check   readiness.Options // without files
+	Client  *brokermeta.Client
+	Configs *configs.Directory // or nil
+}
+
+// Status is the result of Read. Its findings are the errors of readiness.Check that hold up the next step.
+type Status struct {
+	report.Header
+	Phase       phase.Phase  `json:"phase,omitempty"`
+	Finished    bool         `json:"finished"`
+	Brokers     []Server     `json:"brokers"`
+	Controllers []Controller `json:"controllers"`
+	Next        *Step        `json:"next,omitempty"` // nil if the cluster could not be read
+	MayFinalize bool         `json:"may_finalize"`
+	Obstacles   []string     `json:"obstacles_to_finalizing"`
+}
+
+// Server is a broker or a controller.
+type Server struct {
+	ID      kafka.BrokerID `json:"id"`
+	Mode    readiness.Mode `json:"mode"`
+	Address string         `json:"address,omitempty"`
+	Trouble string         `json:"trouble,omitempty"` // why its mode is not confirmed
+}
+
+// Controller is a KRaft controller.
+type Controller struct {
+	Server
+	Active bool `json:"active"`
+}
+
+// Unread returns the status of a cluster whose check ended early.
+func Unread(check *readiness.Report) *Status {
+	s := &Status{Header: check.Header, Brokers: []Server{}, Controllers: []Controller{}, Obstacles: []string{"the cluster could not be read"}}
+	s.Report = "kraft-status"
+	return s
+}
+
+// Read examines a live cluster. The status is never nil.
+func Read(ctx context.Context, root zkmeta.Source, o Options) (*Status, error) {
+	tree := zkmeta.Chroot(root, o.Check.Source.Chroot)
+	zk, err := zkmeta.Read(ctx, tree)
+	if err == nil && o.Configs != nil {
+		brokers := configs.BrokersMigrating
+		if phase.Of(zk).Phase == phase.Silent { // the copy is done
+			brokers = configs.BrokersKRaft
+		}
+		o.Check.Files = slices.Concat(o.Configs.Files[brokers], o.Configs.Files[configs.ControllersMigrating])
+	}
+	check, checkErr := readiness.Check(ctx, root, o.Check)
+	if checkErr != nil || check.Phase == "" {
+		return Unread(check), checkErr
+	}
+	f := &facts{check: check}
+	if f.zk, err = zkmeta.Read(ctx, tree); err != nil { // the check has taken seconds
+		return Unread(check), err
+	}
+	f.askServers(ctx, o)
+	if err := ctx.Err(); err != nil {
+		return Unread(check), err
+	}
+	return decide(f, o), nil
+}
+
+// modeOf returns the mode that a broker has confirmed, or Unknown.
+func modeOf(b *brokermeta.Broker) readiness.Mode {
+	roles, _ := b.Static("process.roles")
+	migration, _ := b.Static("zookeeper.metadata.migration.enable")
+	switch {
+	case b == nil || !b.Settings.Known:
+		return Unknown
+	case roles != "":
+		return readiness.KRaftMode
+	case strings.EqualFold(migration, "true"):
+		return readiness.MigrationMode
+	}
+	return readiness.ZooKeeperMode
+}
+
+// brokers returns every broker that ZooKeeper, another broker or the files know.
+func (f *facts) brokers(dir *configs.Directory) (all []Server) {
+	running := map[kafka.BrokerID]bool{}
+	if dir != nil {
+		for _, file := range dir.Files[configs.BrokersKRaft] {
+			if id, ok := file.ID(); ok {
+				running[id] = false
+			}
+		}
+	}
+	for _, b := range f.check.Brokers {
+		running[b.ID] = b.Mode != readiness.Down && !f.answers.Topics.Known // otherwise the brokers know better
+	}
+	for _, b := range f.zk.Brokers {
+		running[b.ID] = true
+	}
+	for _, b := range f.answers.Brokers {
+		running[b.ID] = true
+	}
+	for _, id := range slices.Sorted(maps.Keys(running)) {
+		b := f.answers.Broker(id)
+		s := Server{ID: id, Mode: modeOf(b)}
+		switch {
+		case !running[id]:
+			s.Mode = readiness.Down
+		case b == nil:
+			s.Trouble = "it is not in ZooKeeper, and no other broker gave its address"
+		case b.Err != nil:
+			s.Trouble = b.Err.Error()
+		case b.Settings.Err != nil:
+			s.Address, s.Trouble = b.Address, "DescribeConfigs: "+b.Settings.Err.Error()
+		default:
+			s.Address = b.Address
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
+// outOfSync counts the partitions that lack a leader or an in-sync replica. It believes the
+// worse of ZooKeeper, which has all topics, and the brokers, which stay current after finalizing.
+func (f *facts) outOfSync() int {
+	inZooKeeper, atBrokers := 0, 0
+	for _, t := range f.zk.Topics {
+		for _, p := range t.Partitions {
+			if s := p.State.Payload; !t.Deleting && f.check.Phase != phase.Silent && (s.Leader < 0 || len(s.ISR) < len(p.Replicas)) {
+				inZooKeeper++
+			}
+		}
+	}
+	for _, t := range f.answers.Topics.Value {
+		for _, p := range t.Partitions {
+			if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
+				atBrokers++
+			}
+		}
+	}
+	return max(inZooKeeper, atBrokers)
+}
+
+// soleCopies counts the partitions that have no replica but on one broker.
+func (f *facts) soleCopies(id kafka.BrokerID) (n int) {
+	for _, t := range f.zk.Topics {
+		for _, p := range t.Partitions {
+			if len(p.Replicas) == 1 && p.Replicas[0] == id {
+				n++
+			}
+		}
+	}
+	return n
+}
