@@ -119,6 +119,7 @@ func (a *advisor) obstacles() []string {
 	if len(found) > 0 {
 		return found // the rest would only repeat these
 	}
+	add(a.controllersIn(readiness.MigrationMode) == nil, "no controller is known to run in migration mode")
 	add(!a.answers.Topics.Known, "no broker has listed the topics")
 	found = append(found, a.quorumFaults()...)
 	if a.o.Configs != nil {

@@ -126,6 +126,8 @@ func (a *advisor) controllerTrouble() *Step {
 		return step(Repair, "%s: no answer; ask from a host that reaches the controllers' ports", named("controller", a.controllersIn(Unknown)))
 	case a.Phase == phase.Silent && final == nil && len(a.Controllers) > 0:
 		return step(Repair, "the controllers run, but nothing is written to ZooKeeper; unless one has just restarted, read the active controller's log").then(a.checkAction())
+	case a.copied() && len(a.Controllers) == 0:
+		return step(Repair, "the controllers' addresses are unknown; give --configs, or --bootstrap-server with a broker that has controller.quorum.voters")
 	}
 	return nil
 }
