@@ -56,7 +56,7 @@ func (k *kraftStatus) run(cmd *cobra.Command, _ []string) (err error) {
 	if o.Check.Options, err = k.options(cmd, readiness.Names()...); err != nil {
 		return err
 	}
-	if o.Client, err = cmdutil.BrokerClient(cmd, k.from.Timeout); err != nil {
+	if o.Client, err = cmdutil.BrokerClient(cmd, k.from.Timeout/2); err != nil { // the brokers are asked more often than by doctor
 		return err
 	}
 	if cmd.Flags().Changed("configs") {

@@ -161,7 +161,7 @@ func (g *generator) isMetadataDir(dir string) bool {
 
 // check applies the rules of kraft check to each set of files that run together.
 func (g *generator) check(ctx context.Context, stages map[Stage][]*readiness.File) error {
-	for _, pair := range [][2]Stage{{BrokersMigrating, ControllersMigrating}, {BrokersKRaft, ControllersMigrating}} {
+	for _, pair := range [][2]Stage{{BrokersMigrating, ControllersMigrating}, {BrokersKRaft, ControllersMigrating}, {BrokersKRaft, ControllersFinal}} {
 		findings, err := readiness.CheckFiles(ctx, slices.Concat(stages[pair[0]], stages[pair[1]])...)
 		if err != nil {
 			return err

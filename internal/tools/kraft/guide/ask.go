@@ -39,9 +39,8 @@ type quorum struct {
 	caughtUp map[kafka.BrokerID]bool // has every voter
 }
 
-// askServers fills in what the brokers and controllers know.
+// askServers adds what the check does not ask the brokers and controllers.
 func (f *facts) askServers(ctx context.Context, o Options) {
-	f.answers = o.Client.Ask(ctx, f.zk, brokermeta.Settings|brokermeta.Topics)
 	ctx, cancel := context.WithTimeout(ctx, o.Client.Timeout)
 	defer cancel()
 	var wg sync.WaitGroup

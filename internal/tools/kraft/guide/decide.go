@@ -35,7 +35,11 @@ func decide(f *facts, o Options) *Status {
 	s.Finished = a.allFinal() && f.quorum.Known && len(f.zk.Brokers) == 0 && a.brokersIn(readiness.ZooKeeperMode, readiness.MigrationMode) == nil
 	s.Obstacles = a.obstacles()
 	s.MayFinalize = len(s.Obstacles) == 0
-	if s.Next = a.next(); s.Next.Name == Repair {
+	if s.MayFinalize {
+		s.NotChecked = []report.Gap{{What: "whether clients, tools or monitoring still use ZooKeeper", How: "list its sessions with the four-letter word cons"}}
+	}
+	s.Next = a.next()
+	if s.Next.Name == Repair {
 		s.Exit = report.Findings
 	}
 	return s

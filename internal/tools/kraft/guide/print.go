@@ -52,6 +52,9 @@ func (s *Status) Print(w io.Writer, style report.Style) error {
 		}
 		b.WriteString("\n")
 	}
+	for _, gap := range s.NotChecked {
+		b.WriteString(report.Wrap("not checked: ", "  ", gap.What+"; "+gap.How))
+	}
 	if s.MayFinalize {
 		b.WriteString("may I finalize? yes\n")
 	} else {

@@ -23,7 +23,7 @@ const (
 
 // Options configure Read.
 type Options struct {
-	Check   readiness.Options // without files
+	Check   readiness.Options // Read sets Files and Ask
 	Client  *brokermeta.Client
 	Configs *configs.Directory // or nil
 }
@@ -63,26 +63,26 @@ func Unread(check *readiness.Report) *Status {
 
 // Read examines a live cluster. The status is never nil.
 func Read(ctx context.Context, root zkmeta.Source, o Options) (*Status, error) {
-	tree := zkmeta.Chroot(root, o.Check.Source.Chroot)
-	zk, err := zkmeta.Read(ctx, tree)
-	if err == nil && o.Configs != nil {
+	// A failure to read is left to the check, which reports it.
+	if zk, err := zkmeta.Read(ctx, zkmeta.Chroot(root, o.Check.Source.Chroot)); err == nil && o.Configs != nil {
 		brokers := configs.BrokersMigrating
 		if phase.Of(zk).Phase == phase.Silent { // the copy is done
 			brokers = configs.BrokersKRaft
 		}
 		o.Check.Files = slices.Concat(o.Configs.Files[brokers], o.Configs.Files[configs.ControllersMigrating])
 	}
-	check, checkErr := readiness.Check(ctx, root, o.Check)
-	if checkErr != nil || check.Phase == "" {
-		return Unread(check), checkErr
+	f := new(facts)
+	o.Check.Ask = func(ctx context.Context, zk *zkmeta.Cluster, parts brokermeta.Parts) *brokermeta.Cluster {
+		f.zk, f.answers = zk, o.Client.Ask(ctx, zk, parts)
+		return f.answers
 	}
-	f := &facts{check: check}
-	if f.zk, err = zkmeta.Read(ctx, tree); err != nil { // the check has taken seconds
-		return Unread(check), err
+	var err error
+	if f.check, err = readiness.Check(ctx, root, o.Check); err != nil || f.check.Phase == "" || f.answers == nil {
+		return Unread(f.check), err
 	}
 	f.askServers(ctx, o)
 	if err := ctx.Err(); err != nil {
-		return Unread(check), err
+		return Unread(f.check), err
 	}
 	return decide(f, o), nil
 }
@@ -160,16 +160,4 @@ func (f *facts) outOfSync() int {
 		}
 	}
 	return max(inZooKeeper, atBrokers)
-}
-
-// soleCopies counts the partitions that have no replica but on one broker.
-func (f *facts) soleCopies(id kafka.BrokerID) (n int) {
-	for _, t := range f.zk.Topics {
-		for _, p := range t.Partitions {
-			if len(p.Replicas) == 1 && p.Replicas[0] == id {
-				n++
-			}
-		}
-	}
-	return n
 }

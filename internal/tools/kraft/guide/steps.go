@@ -136,9 +136,10 @@ func (a *advisor) brokerTrouble() *Step {
 	down, unknown, early := a.brokersIn(readiness.Down), a.brokersIn(Unknown), a.brokersIn(readiness.KRaftMode)
 	switch cutOff := a.cutOffBrokers(); {
 	case cutOff != nil:
+		a.Findings = append(a.Findings, a.errors...) // they may name the missing login
 		return step(Repair, "%s: cut off from the KRaft controller, although it writes to ZooKeeper. Unless the copy has just ended, this is an outage: clients get no or stale metadata. "+
 			"The active controller's log says why; usually its file lacks the login or the stores for the inter-broker listener. Correct the controllers' files and restart them, or roll back",
-			named("broker", cutOff)).then(a.checkAction())
+			named("broker", cutOff))
 	case unknown != nil:
 		return step(Repair, "%s: mode not confirmed; give --bootstrap-server with several brokers, and --command-config with a user who may describe the cluster and its configuration", named("broker", unknown))
 	case early != nil && !a.copied():
@@ -193,12 +194,7 @@ func (a *advisor) restartBroker(name string, ids []kafka.BrokerID, stage configs
 	if !a.copied() && len(ids) == 1 {
 		s.Says += "; then the copy begins, and no leader is elected while it runs"
 	}
-	if n := a.soleCopies(id); n > 0 {
-		s.Says += fmt.Sprintf("; %s no other replica and will be offline meanwhile", humanize.Plural(n, "partition has", "partitions have"))
-	}
-	if !a.copied() { // rehearse knows only the rules of a ZooKeeper controller
-		s.then(Action{Do: "see what stopping it does", Run: a.command("rehearse", "stop", humanize.Number(id))})
-	}
+	s.then(Action{Do: "see what stopping it does", Run: a.command(slices.Concat([]string{"rehearse", "stop", humanize.Number(id)}, a.brokerFlags())...)})
 	return s.then(a.install("restart", id, stage), a.waitAction(id))
 }
 
@@ -239,19 +235,27 @@ func (a *advisor) waitAction(broker ...kafka.BrokerID) Action {
 	for _, id := range broker {
 		words = append(words, "--broker", humanize.Number(id))
 	}
+	flags := a.brokerFlags()
+	if flags == nil {
+		flags = a.o.Check.Connect
+	}
+	return Action{Do: "wait until the replicas are in sync", Run: report.Command(append(words, flags...)...)}
+}
+
+// brokerFlags leads a command to the brokers, or is nil. It names several, since one of them may be restarting.
+func (a *advisor) brokerFlags() []string {
 	servers := slices.Clone(a.o.Client.Bootstrap)
 	for _, b := range a.Brokers {
 		if b.Address != "" && len(servers) < 3 && !slices.Contains(servers, b.Address) {
 			servers = append(servers, b.Address)
 		}
 	}
-	const do = "wait until the replicas are in sync"
-	if servers == nil {
-		return Action{Do: do, Run: a.command(words...)}
+	if len(servers) == 0 {
+		return nil
 	}
-	words = append(words, "--bootstrap-server", strings.Join(servers, ","))
+	flags := []string{"--bootstrap-server", strings.Join(servers, ",")}
 	if file := a.o.Client.Config.File; file != "" {
-		words = append(words, "--command-config", file)
+		flags = append(flags, "--command-config", file)
 	}
-	return Action{Do: do, Run: report.Command(words...)}
+	return flags
 }
