@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -32,6 +33,8 @@ type doctorFlags struct {
 	confirm time.Duration
 	since   string
 	all     bool
+
+	brokers *brokermeta.Client // set by options; nil if the brokers are not asked
 }
 
 func doctorCommand() *cobra.Command {
@@ -103,7 +106,7 @@ func (e *doctorFlags) options(cmd *cobra.Command, more ...string) (doctor.Option
 	brokers, err := cmdutil.BrokerClient(cmd, e.from.Timeout)
 	var settings clientconfig.Config
 	if brokers != nil {
-		o.Ask, settings = brokers.Ask, brokers.Config
+		o.Ask, settings, e.brokers = brokers.Ask, brokers.Config, brokers
 	} else if err == nil {
 		settings, err = cmdutil.ReadCommandConfig(cmd)
 	}

@@ -56,9 +56,8 @@ func (k *kraftStatus) run(cmd *cobra.Command, _ []string) (err error) {
 	if o.Check.Options, err = k.options(cmd, readiness.Names()...); err != nil {
 		return err
 	}
-	if o.Client, err = cmdutil.BrokerClient(cmd, k.from.Timeout/2); err != nil { // the brokers are asked more often than by doctor
-		return err
-	}
+	o.Client = k.brokers
+	o.Client.Timeout /= 2 // there is one more round of requests than in doctor
 	if cmd.Flags().Changed("configs") {
 		if o.Configs, err = configs.Read(k.configs); err != nil {
 			return cmdutil.UsageError("--configs: %w", err)
