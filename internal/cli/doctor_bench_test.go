@@ -7,11 +7,17 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/tests/brokertest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -47,6 +53,96 @@ func BenchmarkDoctor(b *testing.B) {
 			})
 		}
 	}
+}
+
+// BenchmarkDoctorAskingBrokers compares doctor with and without --probe, at 100 000 partitions on
+// 20 brokers. The brokers run in this process, so only doctor's own cost counts.
+func BenchmarkDoctorAskingBrokers(b *testing.B) {
+	if runtime.GOOS != "linux" {
+		b.Skip("peak memory is read from /proc")
+	}
+	for _, state := range []string{"healthy", "broker-down", "lagging"} {
+		b.Run(state, func(b *testing.B) {
+			tree := doctorBenchTree(b, 100_000, state)
+			answered := serveBenchBrokers(b, tree)
+			args := []string{"doctor", "--confirm", "1ns", "--timeout", "10m", "--zookeeper", treetest.Serve(b, tree)}
+			var without, with toolCost
+			for b.Loop() {
+				without.add(b, args...)
+				with.add(b, append(args, "--probe")...)
+			}
+			if answered.Load() < int64(19*b.N) {
+				b.Fatalf("only %d brokers were asked for their log directories", answered.Load())
+			}
+			b.ReportMetric(with.wall*1e9/float64(b.N), "ns/op")
+			b.ReportMetric(with.cpu/float64(b.N), "cpu-s")
+			b.ReportMetric(with.peak/1024/float64(b.N), "MiB")
+			b.ReportMetric(with.cpu/without.cpu, "cpu/without")
+			b.ReportMetric(with.peak/without.peak, "memory/without")
+		})
+	}
+}
+
+// serveBenchBrokers gives each broker of tree a port whose answers agree with the znodes. It
+// returns the number of DescribeLogDirs requests so far.
+func serveBenchBrokers(b *testing.B, tree *zkmeta.Tree) *atomic.Int64 {
+	c, err := zkmeta.Read(b.Context(), tree)
+	if err != nil {
+		b.Fatal(err)
+	}
+	numbers := func(ids treetest.IDs) []int32 {
+		return slicesx.Map(ids, func(id kafka.BrokerID) int32 { return int32(id) })
+	}
+	var topics []kmsg.MetadataResponseTopic
+	logs := map[kafka.BrokerID][]kmsg.DescribeLogDirsResponseDirTopic{}
+	for _, t := range c.Topics {
+		topic, held := kmsg.MetadataResponseTopic{Topic: &t.Name}, map[kafka.BrokerID][]kmsg.DescribeLogDirsResponseDirTopicPartition{}
+		for _, p := range t.Partitions {
+			topic.Partitions = append(topic.Partitions, kmsg.MetadataResponseTopicPartition{Partition: p.Partition, Leader: int32(p.Leader()),
+				Replicas: numbers(p.Replicas), ISR: numbers(p.State.Payload.ISR)})
+			for _, id := range p.Replicas {
+				held[id] = append(held[id], kmsg.DescribeLogDirsResponseDirTopicPartition{Partition: p.Partition, Size: 1 << 30})
+			}
+		}
+		topics = append(topics, topic)
+		for id, partitions := range held {
+			logs[id] = append(logs[id], kmsg.DescribeLogDirsResponseDirTopic{Topic: t.Name, Partitions: partitions})
+		}
+	}
+	var settings []kmsg.DescribeConfigsResponseResourceConfig
+	for key := range configkeys.All() {
+		settings = append(settings, kmsg.DescribeConfigsResponseResourceConfig{Name: key.Name, Value: &key.Default, Source: kmsg.ConfigSourceDefaultConfig})
+	}
+	answered := new(atomic.Int64)
+	for _, broker := range c.Brokers {
+		endpoint := brokertest.Serve(b, kafka.V3_9IV0, func(req kmsg.Request, resp kmsg.Response) bool {
+			switch resp := resp.(type) {
+			case *kmsg.MetadataResponse:
+				resp.Brokers = []kmsg.MetadataResponseBroker{{NodeID: int32(broker.ID), Host: "127.0.0.1"}}
+				if req.(*kmsg.MetadataRequest).Topics == nil {
+					resp.Topics = topics
+				}
+			case *kmsg.DescribeConfigsResponse:
+				resp.Resources = []kmsg.DescribeConfigsResponseResource{{Configs: settings}}
+			case *kmsg.DescribeLogDirsResponse:
+				resp.Dirs = []kmsg.DescribeLogDirsResponseDir{{Dir: "/data", Topics: logs[broker.ID]}}
+				answered.Add(1)
+			case *kmsg.ListOffsetsResponse:
+				for _, t := range req.(*kmsg.ListOffsetsRequest).Topics {
+					resp.Topics = append(resp.Topics, kmsg.ListOffsetsResponseTopic{Topic: t.Topic, Partitions: slicesx.Map(t.Partitions,
+						func(p kmsg.ListOffsetsRequestTopicPartition) kmsg.ListOffsetsResponseTopicPartition {
+							return kmsg.ListOffsetsResponseTopicPartition{Partition: p.Partition}
+						})})
+				}
+			}
+			return true
+		})
+		z, _ := tree.Get(zkpaths.BrokerPath(broker.ID))
+		broker.Payload.Endpoints = []kafka.Endpoint{endpoint}
+		z.Data = zkpaths.EncodeBroker(broker.Payload)
+		tree.Put(z)
+	}
+	return answered
 }
 
 // doctorBenchTree returns a cluster of 20 brokers. Unless it is healthy, the last is in no ISR.

@@ -17,6 +17,9 @@ func (p Parts) String() string {
 			names = append(names, name)
 		}
 	}
+	if last := len(names) - 1; last > 0 {
+		return humanize.List(names[:last]) + " and " + names[last]
+	}
 	return humanize.List(names)
 }
 
