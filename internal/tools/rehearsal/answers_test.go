@@ -224,3 +224,13 @@ func TestDualWrite(t *testing.T) {
 		found(t, run(t, migrating(), Stop{ids{11}}, o), "error kraft-controller /controller: differ on "+about)
 	}
 }
+func TestOtherVendorsProtocol(t *testing.T) {
+	tree := given(func(g *treetest.Builder) {
+		for z := range g.Below(zkpaths.BrokerIDs) {
+			g.Set(z.Path, []byte(`{"version":3,"host":null,"port":-1,"jmx_port":-1,"timestamp":"1","endpoints":["PLAINTEXTSASL://w`+z.Path[len(z.Path)-2:]+`.test:6667"]}`))
+		}
+	})
+	r := run(t, tree, Restart{ids{12}}, Options{InferRelease: true})
+	found(t, r)
+	equal(t, "13,[13,11,12]", r.Moves["pay-1"].LeaderAfter, r.Moves["pay-1"].ISRAfter)
+}

@@ -1,6 +1,7 @@
 package rehearsal
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -36,6 +37,11 @@ func (r *rehearsal) load(tree *zkmeta.Tree) (err error) {
 			if err := r.zk.Seed(zkserver.Saved{Path: path}); err != nil {
 				return fmt.Errorf("copy the tree: %w", err)
 			}
+		}
+	}
+	for z := range tree.Below(zkpaths.BrokerIDs) { // our controller knows only Apache Kafka's names of protocols
+		if standard := decide.StandardRegistration(z.Data); !bytes.Equal(standard, z.Data) {
+			r.zk.Write(r.admin.Session(), zkserver.Op{Kind: zkserver.OpSet, Path: z.Path, Data: standard, Version: zkserver.AnyVersion})
 		}
 	}
 	r.zk.OnWrite = r.onWrite
