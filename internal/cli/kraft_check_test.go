@@ -20,6 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/readiness"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zktest"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -113,6 +114,22 @@ func TestKRaftCheckSaysWhatItLacks(t *testing.T) {
 				t.Errorf("%+v", r)
 			}
 		})
+	}
+}
+
+func TestKRaftCheckAsksTheBrokers(t *testing.T) {
+	t.Parallel()
+	c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.Brokers(1), longSessions)
+	file := saveForCheck(t, t.TempDir()+"/c", krafttest.Edit(krafttest.ControllerFile, "num.partitions=6", "zookeeper.connect="+c.ZooKeeper.Connect()))
+	for _, ask := range []string{"--probe", "--bootstrap-server=" + c.BootstrapServers()} {
+		args := []string{"--zookeeper", c.ZooKeeper.Connect(), "--controller-properties", file, ask}
+		r := kraftCheckReport(t, args...)
+		if f := r.Findings[0]; r.Ready || f.Name != "setting-differs" || !strings.Contains(f.Says, "it is 1 in broker ") {
+			t.Errorf("%s: %+v", ask, r.Findings)
+		}
+		if out, err := callKRaftCheck(t, append(args, "--ignore", "setting-differs@num.partitions", "--fail-on", "warning")...); err != nil {
+			t.Errorf("%s: %v\n%s", ask, err, out)
+		}
 	}
 }
 

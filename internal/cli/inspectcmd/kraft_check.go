@@ -34,6 +34,12 @@ type. It reads the tree, the properties files that you give it, and those of
 their log directories that are on this host. It never writes and prints no
 secrets. What it could not check is listed as "not checked".
 
+With --probe or --bootstrap-server it also asks the brokers. Their settings then
+stand in for files that you do not give, except for secrets and super.users.
+
+Run it before each step, with the files of that step. For a controller's file
+without zookeeper.*, the last line says whether you may finalize the migration.
+
 process.roles tells whether a file is a broker's or a controller's. Of a
 directory, the *.properties that configure a server are read; if it has none,
 those of its subdirectories.
@@ -43,11 +49,12 @@ answer or has no cluster, 4 if TLS or the login fails, and 5 if some znodes
 could not be read.
 
 ` + readiness.Help(),
-		Example: `  zkcontroller kraft check --zookeeper localhost:2181
+		Example: `  zkcontroller kraft check --zookeeper localhost:2181 --probe
   zkcontroller kraft check --zookeeper localhost:2181 \
     --server-properties brokers/ --controller-properties controller.properties`,
 	}
 	k.sharedFlags(cmd)
+	cmdutil.BrokerFlags(cmd)
 	f := cmd.Flags()
 	f.StringArrayVar(&k.servers, "server-properties", nil, "a broker's properties `FILE`, or a directory of them; may be repeated")
 	f.StringArrayVar(&k.controllers, "controller-properties", nil, "a KRaft controller's properties `FILE`, or a directory of them; may be repeated")

@@ -74,7 +74,7 @@ func (c *check) brokerGaps() []report.Gap {
 	case c.answers != nil && !c.comparable():
 		gaps = append(gaps, report.Gap{What: "whether the brokers' leaders, topics and replicas match the znodes, which are only a copy under KRaft"})
 	}
-	return append(gaps, c.progressGaps...)
+	return slices.Concat(gaps, c.progressGaps, c.migrationGaps())
 }
 
 // loginFails reports whether the client that the user gave does not fit a broker. Without one, a

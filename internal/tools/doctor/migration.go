@@ -95,6 +95,15 @@ func (c *check) rollBack(d draft) {
 	d.remedy("it was rolled back and all KRaft controllers are stopped", "remove what it left; metadata that only KRaft has is lost", commands...)
 }
 
+// migrationGaps says what dual write does not prove: /migration also grows while the
+// KRaft controller fails to log in to the brokers.
+func (c *check) migrationGaps() []report.Gap {
+	if c.migration.Phase != phase.DualWrite || c.answers != nil || len(c.cluster.Brokers) == 0 {
+		return nil
+	}
+	return []report.Gap{{What: "whether the KRaft controller reaches the brokers", How: "add --probe, and look for DUAL_WRITE in its log"}}
+}
+
 // adaptToKRaft corrects the findings of rules that assume a controller in ZooKeeper mode.
 func (c *check) adaptToKRaft() {
 	if !c.kraft() && c.migration.Phase != phase.Split {

@@ -8,7 +8,9 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -91,4 +93,18 @@ func TestPreparedMigrationNamesBrokersToRestart(t *testing.T) {
 	if got := fmt.Sprint(mustCheck(t, g.Tree, Options{}).Findings); !strings.Contains(got, "since the quorum began: broker 11 ") {
 		t.Error(got)
 	}
+}
+
+func TestGrowingMigrationNodeDoesNotProveThatBrokersAreServed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		src := afterTheCopy(healthy(), true)
+		if r := mustCheck(t, src, Options{}); !strings.Contains(fmt.Sprint(r.NotChecked), "whether the KRaft controller reaches the brokers") {
+			t.Error(r.NotChecked)
+		}
+		expect(t, mustCheck(t, src, Options{Ask: func(_ context.Context, zk *zkmeta.Cluster, _ brokermeta.Parts) *brokermeta.Cluster {
+			a := agreeing(zk)
+			a.silence(12, brokermeta.ErrNoAnswer)
+			return a.Cluster
+		}}), "e broker-not-answering|broker 12|unable to reach the brokers, which is an outage")
+	})
 }

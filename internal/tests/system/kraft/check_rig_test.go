@@ -81,8 +81,8 @@ func (l *checkLab) file(name, base string, changes ...string) string {
 	return l.write(name+".properties", krafttest.Edit(base, changes...))
 }
 
-// expect compares the errors and warnings of kraft check on all files with want.
-func (l *checkLab) expect(want string, flags ...string) (r readiness.Report) {
+// check runs kraft check on all files.
+func (l *checkLab) check(flags ...string) (r readiness.Report) {
 	l.Helper()
 	cmd := exec.Command(binary, append([]string{"kraft", "check", "--zookeeper", l.zk, "--server-properties", ".", "--confirm=0", "--timeout=2m", "-o", "json"}, flags...)...)
 	cmd.Dir = l.dir
@@ -90,6 +90,13 @@ func (l *checkLab) expect(want string, flags ...string) (r readiness.Report) {
 	if json.Unmarshal(out, &r) != nil || strings.Contains(string(out), krafttest.Secret) {
 		l.Fatalf("%v: %s", err, out)
 	}
+	return r
+}
+
+// expect compares the errors and warnings of check with want.
+func (l *checkLab) expect(want string, flags ...string) readiness.Report {
+	l.Helper()
+	r := l.check(flags...)
 	var names []string
 	for _, f := range r.Findings {
 		if f.Severity != report.Info {
@@ -97,7 +104,7 @@ func (l *checkLab) expect(want string, flags ...string) (r readiness.Report) {
 		}
 	}
 	if got := strings.Join(names, " "); got != want {
-		l.Fatalf("found %q, want %q:\n%s", got, want, out)
+		l.Fatalf("found %q, want %q:\n%+v", got, want, r.Findings)
 	}
 	return r
 }

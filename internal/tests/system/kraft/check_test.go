@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
@@ -242,4 +243,34 @@ func TestCheckRealBrokers(t *testing.T) {
 	t.Log("K-036: one failed directory stops the broker")
 	l.must(os.Rename(filepath.Join(l.dir, "second"), filepath.Join(l.dir, "failed")))
 	a.diesOf("during migration mode")
+}
+
+// TestCheckRealOutage migrates with a controller that cannot log in to the broker.
+func TestCheckRealOutage(t *testing.T) {
+	l := newCheckLab(t, zkmeta.NewTree())
+	listeners := []string{"inter.broker.listener.name=INTERNAL", "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,INTERNAL:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT"}
+	settings := append(slices.Clone(listeners), "listeners=PLAINTEXT://"+l.address()+",INTERNAL://"+l.address(), "num.partitions=6",
+		"sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN", "initial.broker.registration.timeout.ms=180000",
+		"listener.name.internal.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=admin password="+
+			krafttest.Secret+" user_admin="+krafttest.Secret+";")
+	controller := l.file("c", krafttest.ControllerFile, listeners...)
+	broker := l.file("b", krafttest.BrokerFile, append(slices.Clone(settings), "zookeeper.metadata.migration.enable", "controller.listener.names")...)
+	b := l.java("kafka.Kafka", broker).logs("[KafkaServer id=1] started")
+
+	t.Log("K-046, K-047: the broker's answers stand in for its file")
+	l.must(os.Remove(filepath.Join(l.dir, broker)))
+	l.expect("broker-login setting-differs", "--probe")
+	b.stop()
+
+	t.Log("K-047: /migration grows, and only the broker shows the outage")
+	meta, err := os.ReadFile(filepath.Join(l.dir, "b", "meta.properties"))
+	l.must(err)
+	_, id, _ := strings.Cut(string(meta), "cluster.id=")
+	c := l.startKRaft(controller, strings.Fields(id)[0])
+	l.java("kafka.Kafka", l.file("b", krafttest.BrokerFile, settings...))
+	c.logs("to KRAFT_CONTROLLER_TO_BROKER_COMM state").logs("KafkaServer")
+	r := l.check("--probe", "--timeout=30s")
+	if text := fmt.Sprint(r.Findings); r.Phase != phase.DualWrite || !strings.Contains(text, "unable to reach the brokers") || strings.Contains(c.process.Output(), "to DUAL_WRITE") {
+		t.Errorf("%s: %s", r.Phase, text)
+	}
 }

@@ -69,7 +69,7 @@ func findGeneratedID(l *look) {
 	l.addFaults(l.files(Broker, keyBrokerID, keyNodeID, generation, reserved), func(f *File) (string, string) {
 		limit, _ := parseID(cmp.Or(f.get(reserved), "1000"))
 		switch id, ok := f.ID(); {
-		case !ok:
+		case !ok, f.asked && !f.has(keyBrokerID):
 			return "broker.id is not set to an id; in migration mode " + failsToStart,
 				"copy broker.id from meta.properties in the broker's log directory, and set " + generation + "=false"
 		case id > limit && !strings.EqualFold(f.get(generation), "false"):

@@ -52,7 +52,7 @@ func lookAt(ctx context.Context, src zkmeta.Source, o Options, health *doctor.Re
 			return nil, err
 		}
 	}
-	l.addRunning(nil)
+	l.addRunning(health.Answers)
 	for _, f := range l.health {
 		for _, about := range f.All {
 			l.healthAbout[about] = append(l.healthAbout[about], f)

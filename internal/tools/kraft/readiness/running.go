@@ -34,14 +34,17 @@ func runningFile(b *brokermeta.Broker) *File {
 			s = *s.Static
 		}
 		switch {
-		case s.Source != brokermeta.FromFile && key != keyVersion: // its default depends on the release
+		case s.Source != brokermeta.FromFile && (key != keyVersion || s.Value == ""): // that default depends on the release
 		case s.Hidden:
 			f.Keys[key] = "${hidden}"
 		default:
 			f.Keys[key] = s.Value
 		}
 	}
-	f.Keys[keyBrokerID], f.Keys[keyNodeID] = fmt.Sprint(b.ID), fmt.Sprint(b.ID)
+	f.Keys[keyNodeID] = fmt.Sprint(b.ID)
+	if f.get(keyBrokerID) != f.get(keyNodeID) { // the id is generated
+		delete(f.Keys, keyBrokerID)
+	}
 	return f
 }
 

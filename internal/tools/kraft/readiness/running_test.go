@@ -1,0 +1,62 @@
+package readiness
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// asking lets brokers 1, 2 and so on answer with the settings of the given files.
+func asking(t *testing.T, o Options, texts ...string) Options {
+	answers := new(brokermeta.Cluster)
+	for i, f := range withFiles(t, texts...).Files {
+		settings := map[string]brokermeta.Setting{keyBrokerID: {Value: fmt.Sprint(i + 1)}}
+		for key, value := range f.Keys {
+			if key == keySuperUsers {
+				settings[key] = brokermeta.Setting{Hidden: true}
+			} else if key != keyBrokerID {
+				settings[key] = brokermeta.Setting{Value: value}
+			}
+		}
+		answers.Brokers = append(answers.Brokers, brokermeta.Broker{ID: kafka.BrokerID(i + 1), Settings: brokermeta.Known(settings)})
+	}
+	o.Ask = func(context.Context, *zkmeta.Cluster, brokermeta.Parts) *brokermeta.Cluster { return answers }
+	return o
+}
+
+func TestAnswersStandInForFiles(t *testing.T) {
+	g, three := krafttest.Base().Tree, broker("default.replication.factor=3")
+	r := expect(t, g, asking(t, withFiles(t, controller()), three, three, three), "error setting-differs")
+	if expectText(t, r, "it is 3 in broker 1"); len(r.Files) != 1 || strings.Contains(fmt.Sprint(r.NotChecked), "no file of") {
+		t.Errorf("%+v", r)
+	}
+	// A given file is what the broker is about to restart with.
+	expect(t, g, asking(t, withFiles(t, broker(), controller()), broker(keyVersion+"=3.8")), "")
+
+	secured := broker(keyAuthorizer+"=kafka.security.authorizer.AclAuthorizer", "super.users=User:a")
+	o := asking(t, withFiles(t, controller(keyAuthorizer+"="+StandardAuthorizer, "super.users="+anonymous)), secured)
+	expectOmission(t, expect(t, g, o, ""), "authorizer", "brokers do not reveal super.users")
+}
+
+func TestBrokersSayTheirMode(t *testing.T) {
+	before := broker(keyMigration, keyControllerListeners)
+	g := krafttest.Base()
+	g.Set(zkpaths.Migration, krafttest.Unclaimed())
+	expectVerdict(t, expect(t, g.Tree, asking(t, Options{}, broker(), before, broker()), ""), "restarted broker 2 in")
+
+	synctest.Test(t, func(t *testing.T) {
+		_, src := inDualWrite(1)
+		r := expect(t, src, asking(t, Options{}, kraftBroker(), broker(), before), "error broker-out-of-step")
+		if got := fmt.Sprint(r.Brokers); got != "[{1 kraft} {2 migration} {3 zookeeper}]" {
+			t.Error(got)
+		}
+	})
+}
