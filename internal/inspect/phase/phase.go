@@ -84,7 +84,7 @@ func (s State) KRaft() bool {
 }
 
 // OverMeaning describes a cluster for which Over is true.
-const OverMeaning = "the migration is over; no broker uses ZooKeeper, and the KRaft controllers have stopped writing to it"
+const OverMeaning = "the migration is over, if you have finalized it: no broker uses ZooKeeper, and nothing writes to it"
 
 // Over reports whether c is what a finalized migration leaves behind. It looks the same
 // if the controllers have failed while no broker is registered, so say that too. If no

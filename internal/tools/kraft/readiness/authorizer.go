@@ -76,23 +76,30 @@ func (l *look) clusterActionFault(controller *File, principal string) (fault, re
 	refused := who + " is not among the " + keySuperUsers + " of " + controller.Path
 	open := controller.enabled(keyAllowEveryone)
 	if l.uncopied() && !open && (principal != "" || controller.get(keySuperUsers) == "") {
-		return refused + ", and the quorum has no ACLs before the copy; its registration is refused", remedy
+		return refused + ", and the quorum has no ACLs before the copy", remedy
 	}
 	if principal == "" {
 		l.omit("a server's principal on the controller listener does not show in its file; make sure that it is among the controllers' %s", keySuperUsers)
 		return "", ""
 	}
 	l.needs(zkpaths.ACLs)
-	z, _ := l.raw.Get(clusterACLs)
-	acls, _ := zkpaths.DecodeACLs(z.Path, z.Data) // acl-malformed reports the error
+	if l.Redacted || slices.ContainsFunc(l.unreadable, func(p string) bool { return within(p, zkpaths.ACLs) }) {
+		return "", ""
+	}
+	var acls []zkpaths.ACLEntry
+	for _, path := range []string{clusterACLs, zkpaths.ACLs + "/Cluster/*"} {
+		z, _ := l.raw.Get(path)
+		more, _ := zkpaths.DecodeACLs(path, z.Data) // acl-malformed reports the error
+		acls = append(acls, more...)
+	}
 	for _, acl := range acls {
 		if (acl.Principal == principal || acl.Principal == "User:*") && strings.EqualFold(acl.PermissionType, "Allow") &&
 			(strings.EqualFold(acl.Operation, "ClusterAction") || strings.EqualFold(acl.Operation, "All")) {
 			return "", ""
 		}
 	}
-	if len(acls) > 0 { // allow.everyone.if.no.acl.found then no longer applies
-		return refused + ", and no ACL of the cluster allows it ClusterAction; once the ACLs are copied, the quorum refuses its requests", remedy
+	if len(acls) > 0 || !open { // any ACL of the cluster turns allow.everyone.if.no.acl.found off for it
+		return refused + ", and no ACL of the cluster allows it ClusterAction after the copy", remedy
 	}
 	return "", ""
 }

@@ -135,10 +135,9 @@ func (l *look) addLinkFaults(clients []*File, links func(client *File) []link, f
 		text, remedy := first(f, fault)
 		if text == "" {
 			others = append(others, f)
-		} else if !strings.Contains(text, "; ") {
-			text += "; " + consequence
+			return "", ""
 		}
-		return text, remedy
+		return text + "; " + consequence, remedy
 	})
 	before := len(l.findings)
 	l.addFaults(others, func(f *File) (string, string) { return first(f, link.doubt) })
@@ -190,7 +189,7 @@ func findQuorumLogin(l *look) {
 	fault := func(k link) (string, string) {
 		switch {
 		case usesTLS(k.protocol) && k.client == k.server && !k.hasKeyStore(k.server):
-			return "the listener " + shown(k.listener) + " uses TLS, but there is no key store; no server can connect to it", "set ssl.keystore.location and its passwords"
+			return "the listener " + shown(k.listener) + " uses TLS, but there is no key store", "set ssl.keystore.location and its passwords"
 		case usesSASL(k.protocol) && strings.HasPrefix(k.mechanism, "SCRAM-") && l.uncopied():
 			return keyQuorumMechanism + " is " + shown(k.mechanism) + ", but the quorum has no SCRAM users before the copy",
 				"use PLAIN, GSSAPI or client certificates on the controller listener"
@@ -200,5 +199,5 @@ func findQuorumLogin(l *look) {
 		}
 		return l.clusterActionFault(k.server, k.principal())
 	}
-	l.addLinkFaults(l.allFiles(keyControllerListeners, keyProtocols, keyQuorumMechanism), links, fault, "the server cannot register with the quorum")
+	l.addLinkFaults(l.allFiles(keyControllerListeners, keyProtocols, keyQuorumMechanism), links, fault, "the server cannot register with the quorum, or stay registered")
 }

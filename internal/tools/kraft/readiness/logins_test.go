@@ -92,7 +92,7 @@ func TestServersRegisterWithTheQuorum(t *testing.T) {
 		g.Set(clusterACLs, []byte(`{"version":1,"acls":[{"principal":"`+principal+`","permissionType":"Allow","operation":"ClusterAction","host":"*"}]}`))
 	}
 	allow("User:kafka")
-	runLoginCases(t, g, loginCase{"an ACL closes the cluster", open.broker, open.controller, "error quorum-login", "once the ACLs are copied"})
+	runLoginCases(t, g, loginCase{"an ACL closes the cluster", open.broker, open.controller, "error quorum-login", "no ACL of the cluster allows it"})
 	allow(anonymous)
 	runLoginCases(t, g, open)
 }

@@ -93,6 +93,15 @@ func TestMayFinalize(t *testing.T) {
 	}
 }
 
+func TestFinalFileMustStillAdmitTheBrokers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const standard = keyAuthorizer + "=" + StandardAuthorizer
+		_, src := inDualWrite(1, 2, 3)
+		r := check(t, src, withFiles(t, kraftBroker(standard), krafttest.Edit(finalController(), standard)))
+		expectVerdict(t, r, "no, do not finalize: the check finds quorum-login")
+	})
+}
+
 func TestHiddenBrokersForbidFinalizing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g, src := inDualWrite(1, 2, 3)
