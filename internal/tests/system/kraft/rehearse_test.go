@@ -133,7 +133,7 @@ func TestRehearseSecuredCluster(t *testing.T) {
 	zk := treetest.Serve(t, treetest.Below("/kafka", tree.Tree))
 	file := plannedController(t, zk, map[string]string{"zookeeper.connect": zk + "/kafka", "password.encoder.secret": krafttest.EncoderSecret,
 		"delegation.token.secret.key": "key-of-the-tokens", "inter.broker.listener.name": "INTERNAL", "listener.security.protocol.map": "INTERNAL:SSL,CONTROLLER:SSL",
-		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"})
+		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS", "ssl.keystore.location": "controller.p12"})
 	r := newRehearsal(t, "--zookeeper", zk+"/kafka", "--controller-properties", file, "--ignore", "*@/brokers/ids/3", "-ojson", "--keep").start().finish(0)
 
 	t.Run("M-061", func(t *testing.T) {
