@@ -41,9 +41,7 @@ ZooKeeper fails.`,
 	f := cmd.Flags()
 	cmdutil.ZooKeeperFlag(f)
 	cmdutil.BrokerFlags(cmd)
-	probe := f.Lookup("probe") // the brokers are always asked
-	probe.Hidden = true
-	_ = probe.Value.Set("true")
+	f.Lookup("probe").Hidden = true // the brokers are always asked
 	k.format = cmdutil.FormatFlag(cmd)
 	f.DurationVar(&k.from.Timeout, "timeout", time.Minute, "how long to wait for the cluster")
 	f.StringVar(&k.configs, "configs", "", "the `DIR` that kraft configs wrote")
@@ -53,6 +51,7 @@ ZooKeeper fails.`,
 
 func (k *kraftStatus) run(cmd *cobra.Command, _ []string) (err error) {
 	var o guide.Options
+	_ = cmd.Flags().Set("probe", "true") // the flag exists
 	if o.Check.Options, err = k.options(cmd, readiness.Names()...); err != nil {
 		return err
 	}

@@ -1,8 +1,10 @@
 package kraft
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,7 +15,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/configs"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/guide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -24,6 +28,7 @@ type guideLab struct {
 	*checkLab
 	servers   map[kafka.BrokerID]*checkJVM
 	bootstrap []string
+	ports     map[kafka.BrokerID]string // the controllers' addresses
 }
 
 const plainLogin = "org.apache.kafka.common.security.plain.PlainLoginModule required "
@@ -63,13 +68,12 @@ offsets.topic.replication.factor=%[7]d
 log.cleaner.enable=false
 `
 
-func newGuideLab(t *testing.T, brokers int) *guideLab {
+func newGuideLab(t *testing.T, brokers, controllers int) *guideLab {
 	if testing.Short() {
 		t.Skip("starts real brokers and a KRaft controller")
 	}
 	jars := testenv.KafkaJars(t, "3.9.1")
 	l := &guideLab{checkLab: &checkLab{T: t, dir: t.TempDir(), zk: testenv.ZooKeeper(t, testenv.WithProgram(binary)).Addr()}, servers: map[kafka.BrokerID]*checkJVM{}}
-	l.quorum = l.address()
 	l.write("log4j.properties", "log4j.rootLogger=WARN, out\nlog4j.logger.kafka.server.KafkaServer=INFO\nlog4j.logger.kafka.server.KafkaRaftServer=INFO\n"+
 		"log4j.appender.out=org.apache.log4j.ConsoleAppender\nlog4j.appender.out.layout=org.apache.log4j.SimpleLayout\n")
 	for _, dir := range []string{"bin", "brokers"} {
@@ -90,7 +94,18 @@ func newGuideLab(t *testing.T, brokers int) *guideLab {
 		file := l.write(fmt.Sprintf("brokers/%d.properties", id), fmt.Sprintf(guideBroker, id, l.zk, l.address(), l.bootstrap[id-1], keys, trusted, brokers))
 		l.servers[kafka.BrokerID(id)] = l.java("kafka.Kafka", file)
 	}
-	l.paste("zkcontroller kraft configs --server-properties brokers --out migration --controllers 3000@" + l.quorum + " --metadata-dir " + filepath.Join(l.dir, "metadata"))
+	line := "zkcontroller kraft configs --server-properties brokers --out migration --metadata-dir " + filepath.Join(l.dir, "metadata")
+	l.ports = map[kafka.BrokerID]string{}
+	for id := range kafka.BrokerID(controllers) {
+		l.ports[3000+id] = l.address()
+		line += fmt.Sprintf(" --controllers %d@%s", 3000+id, l.ports[3000+id])
+	}
+	l.paste(line)
+	for id := kafka.BrokerID(3001); l.ports[id] != ""; id++ { // on one host, further controllers need other directories
+		for _, stage := range []configs.Stage{configs.ControllersMigrating, configs.ControllersFinal} {
+			l.edit(fmt.Sprintf("migration/%s/controller-%d.properties", stage, id), "", fmt.Sprint("log.dirs=metadata-", id))
+		}
+	}
 	for _, server := range l.servers {
 		server.logs("] started")
 	}
@@ -160,7 +175,23 @@ func (l *guideLab) restart(id kafka.BrokerID, file string) {
 		old.stop()
 	}
 	l.Logf("starting %d with %s", id, file)
-	l.servers[id] = l.java("kafka.Kafka", file).logs(" started")
+	server := l.java("kafka.Kafka", file)
+	l.servers[id] = server
+	if l.ports[id] == "" {
+		server.logs(" started")
+		return
+	}
+	server.process.Await("the controller's port", func() bool { // its start ends only when it has a quorum
+		conn, err := net.Dial("tcp", l.ports[id])
+		return err == nil && conn.Close() == nil
+	})
+}
+
+// edit writes a file with a change, in place unless to is set.
+func (l *guideLab) edit(from, to, change string) string {
+	text, err := os.ReadFile(filepath.Join(l.dir, from))
+	l.must(err)
+	return l.write(cmp.Or(to, from), krafttest.Edit(string(text), change))
 }
 
 func (l *guideLab) client(user string, more ...kgo.Opt) *kgo.Client {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -15,7 +14,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
-	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/guide"
 )
@@ -23,7 +21,11 @@ import (
 // The files of kraft configs and the steps of kraft status take a secured cluster to the
 // end of the migration, and it behaves as before.
 func TestGuidedMigration(t *testing.T) {
-	l := newGuideLab(t, 2)
+	controllers := 1
+	if os.Getenv("TEST_KRAFT") == "full" {
+		controllers = 3
+	}
+	l := newGuideLab(t, 2, controllers)
 	admin := kadm.NewClient(l.client("admin"))
 	_, err := admin.CreateACLs(t.Context(), kadm.NewACLs().Allow("User:alice").AllowHosts("*").Topics("orders").
 		ResourcePatternType(kadm.ACLPatternPrefixed).Operations(kadm.OpCreate, kadm.OpWrite, kadm.OpRead))
@@ -44,7 +46,9 @@ func TestGuidedMigration(t *testing.T) {
 	delete(l.servers, 3000)
 	l.restart(3000, "migration/1-controllers-migrating/controller-3000.properties")
 
-	l.follow(guide.Finalize)
+	for range controllers {
+		l.follow(guide.Finalize)
+	}
 	if s := l.await(guide.Done, ""); !s.Finished {
 		t.Errorf("not finished: %+v", s)
 	}
@@ -56,15 +60,13 @@ func TestGuidedMigration(t *testing.T) {
 // A controller that cannot log in to the brokers copies the metadata and keeps writing to
 // ZooKeeper, which looks like a healthy dual write there.
 func TestGuideSeesAControllerThatCannotLogIn(t *testing.T) {
-	l := newGuideLab(t, 1)
+	l := newGuideLab(t, 1, 1)
 	for _, a := range l.await(guide.StartControllers, "").Next.Actions {
 		if a.Run != "" {
 			l.paste(a.Run)
 			continue
 		}
-		good, err := os.ReadFile(filepath.Join(l.dir, a.File))
-		l.must(err)
-		l.restart(3000, l.write("wrong.properties", krafttest.Edit(string(good), "listener.name.internal.plain.sasl.jaas.config="+plainLogin+`username="broker" password="old";`)))
+		l.restart(3000, l.edit(a.File, "wrong.properties", "listener.name.internal.plain.sasl.jaas.config="+plainLogin+`username="broker" password="old";`))
 	}
 	l.follow(guide.MigrateBroker)
 	l.await(guide.Repair, "broker 1: cut off")

@@ -69,6 +69,7 @@ func Generate(ctx context.Context, o Options) (*Result, error) {
 	if err := g.checkInput(); err != nil {
 		return nil, err
 	}
+	g.noteSharedHosts()
 	g.takeMoved()
 	if err := g.secure(); err != nil {
 		return nil, err
@@ -153,6 +154,13 @@ func (g *generator) checkInput() error {
 		g.Brokers = append(g.Brokers, byID[id])
 	}
 	return nil
+}
+
+func (g *generator) noteSharedHosts() {
+	hosts := slicesx.Map(g.Controllers, func(v Voter) string { return v.Address[:strings.LastIndex(v.Address, ":")] })
+	if len(slicesx.SortedSet(hosts)) < len(g.Controllers) {
+		g.note("some controllers share a host; give each its own %s, in %s and in %s", keyLogDirs, ControllersMigrating, ControllersFinal)
+	}
 }
 
 func (g *generator) isMetadataDir(dir string) bool {

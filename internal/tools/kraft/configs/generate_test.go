@@ -1,6 +1,7 @@
 package configs
 
 import (
+	"cmp"
 	"maps"
 	"os"
 	"path/filepath"
@@ -95,7 +96,7 @@ zookeeper.ssl.keystore.password=a\\b\u00e9
 
 func TestEverySettingMoves(t *testing.T) {
 	for _, s := range readiness.MovedSettings {
-		value := map[string]string{"true": "false", "false": "true"}[s.Default] + map[bool]string{true: "7"}[s.Default != "true" && s.Default != "false"]
+		value := cmp.Or(map[string]string{"true": "false", "false": "true"}[s.Default], "7")
 		if s.Key != keyAuthorizer {
 			if _, files := generate(t, twoBrokers(plain+s.Key+"="+value+"\n")); files[first].Keys[s.Key] != value {
 				t.Errorf("the controller lacks %s=%s", s.Key, value)
@@ -128,12 +129,13 @@ func TestKeysAndNotes(t *testing.T) {
 			first: {keyInterBrokerMechanism + "=SCRAM-SHA-512", keyControllerMechanism + "=PLAIN", controllerLogin}, kraft: {keyControllerMechanism + "=PLAIN", controllerLogin}}, ""},
 		"like another listener": {with(twoBrokers(open), "out"), keys{
 			first: {keyProtocols + "=IN:PLAINTEXT,CONTROLLER:SSL", "listener.name.controller.ssl.client.auth=required", keyControllerMechanism}}, ""},
-		"open on request":       {with(twoBrokers(open), "IN"), keys{first: {keyProtocols + "=IN:PLAINTEXT,CONTROLLER:PLAINTEXT"}}, "requires no login"},
-		"TLS without a login":   {with(twoBrokers(krafttest.Edit(open, "listener.name.out.ssl.client.auth")), "OUT"), nil, "requires no login"},
-		"a JAAS file":           {twoBrokers(krafttest.Edit(secured, "listener.name.in.plain.sasl.jaas.config")), nil, "controller.KafkaServer"},
-		"a login to ZooKeeper":  {twoBrokers(plain + "zookeeper.set.acl=true\n"), keys{first: {"zookeeper.set.acl=true"}, kraft: {"zookeeper.set.acl"}}, "Client section"},
-		"a local ZooKeeper":     {twoBrokers(krafttest.Edit(plain, keyZooKeeper+"=localhost:2181")), nil, "local host"},
-		"a default spelled out": {twoBrokers(plain, "num.partitions=1"), keys{first: {"num.partitions=1"}}, ""},
+		"open on request":         {with(twoBrokers(open), "IN"), keys{first: {keyProtocols + "=IN:PLAINTEXT,CONTROLLER:PLAINTEXT"}}, "requires no login"},
+		"TLS without a login":     {with(twoBrokers(krafttest.Edit(open, "listener.name.out.ssl.client.auth")), "OUT"), nil, "requires no login"},
+		"a JAAS file":             {twoBrokers(krafttest.Edit(secured, "listener.name.in.plain.sasl.jaas.config")), nil, "controller.KafkaServer"},
+		"a login to ZooKeeper":    {twoBrokers(plain + "zookeeper.set.acl=true\n"), keys{first: {"zookeeper.set.acl=true"}, kraft: {"zookeeper.set.acl"}}, "Client section"},
+		"controllers on one host": {Options{Brokers: twoBrokers(plain).Brokers, Controllers: []Voter{{3000, "c:1"}, {3001, "c:2"}}, MetadataDir: "/meta"}, nil, "share a host"},
+		"a local ZooKeeper":       {twoBrokers(krafttest.Edit(plain, keyZooKeeper+"=localhost:2181")), nil, "local host"},
+		"a default spelled out":   {twoBrokers(plain, "num.partitions=1"), keys{first: {"num.partitions=1"}}, ""},
 		"a reference": {twoBrokers(plain + "password.encoder.secret=${env:S}\nconfig.providers=env\nconfig.providers.env.class=E\n"), keys{
 			first: {"password.encoder.secret=${env:S}", "config.providers.env.class=E"}, final: {"password.encoder.secret"}}, "placeholder"},
 		"a control plane": {twoBrokers(plain + "listeners=PLAINTEXT://:1,CONTROLLER://:2\ncontrol.plane.listener.name=CONTROLLER\n" + keyProtocols + "=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT\n"), keys{
