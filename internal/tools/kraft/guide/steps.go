@@ -226,7 +226,7 @@ func (a *advisor) checkAction() Action {
 	if dir := a.o.Configs; dir != nil {
 		words = append(words, "--server-properties", configs.BrokersMigrating.Dir(dir.Path), "--controller-properties", configs.ControllersMigrating.Dir(dir.Path))
 	}
-	return Action{Do: "check the cluster and the files", Run: a.command(words...)}
+	return Action{Do: "check the cluster and the files", Run: a.command(append(words, a.brokerFlags()...)...)}
 }
 
 // waitAction asks the brokers, because those in KRaft mode are not in ZooKeeper.
