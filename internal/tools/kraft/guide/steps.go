@@ -123,7 +123,7 @@ func (a *advisor) controllerTrouble() *Step {
 	case a.copied() && down != nil:
 		return step(Repair, "%s: down; start it with the file that it has, and do not format it", named("controller", down))
 	case a.controllersIn(Unknown) != nil:
-		return step(Repair, "%s: no answer; ask from a host that reaches the controllers' ports", named("controller", a.controllersIn(Unknown)))
+		return step(Repair, "%s: no answer that shows its mode; ask from a host that reaches the controllers' ports, with TLS stores that they accept if they need any", named("controller", a.controllersIn(Unknown)))
 	case a.Phase == phase.Silent && final == nil && len(a.Controllers) > 0:
 		return step(Repair, "the controllers run, but nothing is written to ZooKeeper; unless one has just restarted, read the active controller's log").then(a.checkAction())
 	case a.copied() && len(a.Controllers) == 0:
@@ -141,7 +141,7 @@ func (a *advisor) brokerTrouble() *Step {
 			"The active controller's log says why; usually its file lacks the login or the stores for the inter-broker listener. Correct the controllers' files and restart them, or roll back",
 			named("broker", cutOff))
 	case unknown != nil:
-		return step(Repair, "%s: mode not confirmed; give --bootstrap-server with several brokers, and --command-config with a user who may describe the cluster and its configuration", named("broker", unknown))
+		return step(Repair, "%s: mode not confirmed. Unless it is restarting, give --bootstrap-server with several brokers, and --command-config with a user who may describe the cluster and its configuration", named("broker", unknown))
 	case early != nil && !a.copied():
 		return step(Repair, "%s: in KRaft mode, but these znodes show no finished copy; make sure that --zookeeper is this cluster's", named("broker", early)).then(a.checkAction())
 	case down != nil:
