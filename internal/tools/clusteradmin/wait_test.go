@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -118,5 +119,13 @@ func TestWaitDoesNotTrustOneBrokersMetadata(t *testing.T) {
 		if got := fmt.Sprint(s, err); !strings.Contains(got, "not in sync: t-0") {
 			t.Fatal(got)
 		}
+	}
+}
+
+// The fake lists no log directories, which is how Kafka refuses that request.
+func TestWaitRefusesIfTopicsMayBeHidden(t *testing.T) {
+	k := &fakeKafka{live: idList{1}}
+	if _, err := k.start(t).syncState(t.Context(), Wait{Probe: brokermeta.Client{Timeout: time.Minute}}); errkind.Of(err) != errkind.Refused || !NotAuthorized(err) {
+		t.Error(err)
 	}
 }
