@@ -95,6 +95,7 @@ func TestNextStep(t *testing.T) {
 		{phase.Prepared, "zzz", "mm-", StartControllers, "unless controller 3002 has run before"},
 		{phase.Prepared, "zzz", "mmm", MigrateBroker, "zkcontroller rehearse stop 2 --bootstrap-server b1:9092,b2:9092,b3:9092 --command-config admin.properties --zookeeper zk 2. restart broker 2 with this file my dir/2-brokers-migrating/2"},
 		{phase.Prepared, "zmm", "mmm", MigrateBroker, "restart broker 1 in migration mode (1 of 3 left); then the copy begins"},
+		{phase.Prepared, "zmm", "mmm", MigrateBroker, "my dir/2-brokers-migrating/1 may I finalize? no"}, // without wait
 		{phase.Prepared, "z-m", "mmm", Repair, "wait --broker 2 --bootstrap-server b1:9092,b3:9092 --command-config admin.properties"},
 		{phase.Prepared, "zkm", "mmm", Repair, "no finished copy"},
 		{phase.Prepared, "mmm", "mmm", Wait, "the copy begins"},

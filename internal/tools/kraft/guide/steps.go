@@ -191,11 +191,14 @@ func (a *advisor) restartBroker(name string, ids []kafka.BrokerID, stage configs
 	if stage == configs.BrokersMigrating {
 		s = step(name, "restart broker %d in migration mode (%d of %d left)", id, len(ids), len(a.Brokers))
 	}
-	if !a.copied() && len(ids) == 1 {
-		s.Says += "; then the copy begins, and no leader is elected while it runs"
-	}
 	s.then(Action{Do: "see what stopping it does", Run: a.command(slices.Concat([]string{"rehearse", "stop", humanize.Number(id)}, a.brokerFlags())...)})
-	return s.then(a.install("restart", id, stage), a.waitAction(id))
+	s.then(a.install("restart", id, stage))
+	if !a.copied() && len(ids) == 1 {
+		// wait would never end if the copy fails or the new controller cannot reach the brokers.
+		s.Says += "; then the copy begins, and no leader is elected while it runs. Follow it with kraft status"
+		return s
+	}
+	return s.then(a.waitAction(id))
 }
 
 // finalize picks the active controller last, so that the quorum elects only once.
