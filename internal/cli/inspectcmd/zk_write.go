@@ -27,6 +27,7 @@ func (z *zkTool) createCommand() *cobra.Command {
 	}
 	w := z.writeFlags(cmd, zkpaths.Create)
 	cmd.Flags().BoolVar(&w.sequential, "sequential", false, "append a sequence number to the name, as notifications need")
+	w.version = cmdutil.NumberFlag[int32](cmd.Flags(), "at-version", 0, "give a partition's state the version `N`; brokers ignore one below theirs")
 	return cmd
 }
 
@@ -57,7 +58,7 @@ type zkWrite struct {
 	request                 zkshell.Request
 	dryRun, yes, sequential bool
 	format                  *string
-	version                 *int32
+	version                 *int32 // of --if-version or --at-version
 }
 
 func (z *zkTool) writeFlags(cmd *cobra.Command, op zkpaths.WriteOp) *zkWrite {
@@ -85,10 +86,19 @@ func (w *zkWrite) parse(cmd *cobra.Command, args []string) error {
 	if cmd.Flags().Changed("if-version") {
 		r.IfVersion = w.version
 	}
+	if cmd.Flags().Changed("at-version") {
+		r.AtVersion = *w.version
+	}
 	if w.sequential {
 		r.Op = zkpaths.CreateSequential
 	}
+	const maxVersion = 1_000_000 // each costs a write
+	_, isState := zkpaths.ParsePartitionStatePath(r.Path)
 	switch {
+	case r.AtVersion < 0 || r.AtVersion > maxVersion:
+		return cmdutil.UsageError("--at-version %d is not between 0 and %d", r.AtVersion, maxVersion)
+	case r.AtVersion > 0 && (!isState || w.sequential):
+		return cmdutil.UsageError("--at-version is only for a partition's state, such as /brokers/topics/orders/partitions/0/state")
 	case r.Path != args[0] && (r.Recursive || w.sequential): // as in /dir/$UNSET
 		return cmdutil.UsageError("path %q ends with a slash; add the missing name, or remove the slash", args[0])
 	case len(args) > 1 && r.Op == zkpaths.Delete:

@@ -168,7 +168,7 @@ func findTopicNotInZooKeeper(c *check) {
 	}
 	var topics []string
 	for _, t := range c.answers.Topics.Value {
-		if c.onlyOnBrokers(t.Name) && c.holdsAt(zkpaths.TopicPath(t.Name)) {
+		if c.onlyOnBrokers(t.Name) && !slices.Contains(c.vanished, t.Name) && c.holdsAt(zkpaths.TopicPath(t.Name)) {
 			topics = append(topics, t.Name)
 		}
 	}

@@ -31,6 +31,7 @@ type check struct {
 	raw           map[string][]byte       // payloads, by path; nil if unreadable
 	readOnly      map[string]bool         // by path
 	markers       map[string]zkpaths.Stat // of deletions, by topic
+	vanished      []string                // topics; see readVanished
 	unreachable   map[kafka.BrokerID]error
 
 	rule     *rule // being applied

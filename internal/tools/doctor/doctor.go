@@ -181,8 +181,8 @@ func (f *facts) fill(r *Report) {
 	for _, b := range f.cluster.Brokers {
 		r.BrokersRead = append(r.BrokersRead, b.ID)
 	}
-	if f.kraft() {
-		r.NotChecked = append(r.NotChecked, report.Gap{What: "brokers in KRaft mode, which ZooKeeper does not list", How: `run "kraft check"`})
+	if f.kraft() && f.answers == nil {
+		r.NotChecked = append(r.NotChecked, report.Gap{What: "brokers in KRaft mode, which ZooKeeper does not list", How: "add --bootstrap-server"})
 	}
 	if observed := slicesx.Filter(f.topics, (*zkmeta.Topic).HasObservers); observed != nil {
 		r.NotChecked = append(r.NotChecked, report.Gap{What: "whether replicas lag in topics with observers (" + humanize.List(slicesx.Map(observed, topicName)) + ")",

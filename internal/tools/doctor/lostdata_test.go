@@ -6,6 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -44,4 +45,15 @@ func TestLostData(t *testing.T) {
 
 	g.deny(zkpaths.BrokerTopics)
 	expect(t, mustCheck(t, g.Tree, o), "e no-auth|/brokers/topics|read")
+}
+
+func TestEndOfAMigrationSaysThatBrokersAreUnseen(t *testing.T) {
+	g := healthy()
+	g.migrate()
+	g.Set(zkpaths.Migration, krafttest.Migration(20))
+	g.Delete(zkpaths.BrokerIDs)
+	g.Set(zkpaths.BrokerIDs, nil)
+	r := CheckLoaded(t.Context(), g.snapshot(), Options{})
+	expect(t, r, "")
+	expectText(t, r, "not checked: brokers in KRaft mode")
 }

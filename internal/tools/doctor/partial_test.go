@@ -38,7 +38,9 @@ var partialCases = map[string]func(tree, *Options){
 		old.identify("pay", someID)
 		o.Since, _ = zkmeta.Read(context.Background(), old.Tree)
 	},
-	"lost data": func(g tree, o *Options) { o.Since = g.snapshot(); g.loseData() },
+	"lost data":        func(g tree, o *Options) { o.Since = g.snapshot(); g.loseData() },
+	"a vanished topic": func(g tree, o *Options) { o.Since = g.snapshot(); g.Delete(logPath) },
+	"an edited list":   func(g tree, o *Options) { o.Since = g.snapshot(); g.replace(logPath, "[11,12]", "[11,12,13]") },
 	"one state has the highest epoch": func(g tree, _ *Options) {
 		g.Delete(zkpaths.ControllerEpoch)
 		g.replace(logState, `"controller_epoch":5`, `"controller_epoch":9`)

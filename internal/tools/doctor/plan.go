@@ -25,7 +25,7 @@ var remedyOrder = slices.Concat(
 	[]string{"controller-epoch-missing", "controller-epoch-behind", "persistent-registration", "no-controller", "stale-controller",
 		"duplicate-endpoint", "incompatible-features", "broker-unreachable", "broker-login-fails", "broker-not-answering", "broker-without-metadata"},
 	// An election chooses from the replica list, so that must name the brokers with the records.
-	[]string{"partition-0-missing", "partition-gap", "empty-replicas", "duplicate-replica", "isr-outside-assignment", "leader-outside-isr"},
+	[]string{"topic-vanished", "replicas-edited", "partition-0-missing", "partition-gap", "empty-replicas", "duplicate-replica", "isr-outside-assignment", "leader-outside-isr"},
 	// A partition needs a leader before an empty broker joins it, and before it can be reassigned.
 	[]string{"election-overdue", "offline-partition", "no-leader-yet"},
 	// Pending requests block new reassignments, and old throttles slow the brokers that catch up.

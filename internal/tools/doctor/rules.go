@@ -72,6 +72,8 @@ var sections = []struct {
 	}},
 	{"What the brokers answer", answerRules},
 	{"Topics", []rule{
+		{"topic-vanished", report.Error, findTopicVanished, "a topic is gone without a deletion", "restore it with `--since` or `--probe`; restart no broker before"},
+		{"replicas-edited", report.Error, findReplicasEdited, "a replica was added by hand (--since)", "write the earlier list back; new election; reassign"},
 		{"partition-0-missing", report.Error, findPartitionZeroMissing, "a topic has no partition 0", "add it; new election"},
 		{"partition-gap", report.Error, findPartitionGap, "partition numbers are not consecutive", "add the missing ones; new election"},
 		{"illegal-topic-name", report.Error, findIllegalName, "Kafka does not allow a topic's name", "copy the records and delete the topic"},
@@ -88,7 +90,7 @@ var sections = []struct {
 		{"internal-not-compacted", report.Warning, findInternalNotCompacted, "Kafka's own topic is not compacted", "set `cleanup.policy=compact`"},
 		{"min-isr-unreachable", report.Warning, findMinISRUnreachable, "min.insync.replicas exceeds the replicas", "change either number"},
 		{"state-without-partition", report.Warning, findStrayStates, "a partition's znode is not assigned", "delete it"},
-		{"config-without-topic", report.Warning, findConfigWithoutTopic, "a configuration belongs to no topic", "delete it"},
+		{"config-without-topic", report.Warning, findConfigWithoutTopic, "a configuration belongs to no topic", "delete it, unless brokers have the topic's records"},
 	}},
 	{"Partitions", []rule{
 		{"offline-partition", report.Error, findOffline, "no leader and no live in-sync replica", "start one; else elect uncleanly or start empty, which both lose records"},

@@ -215,7 +215,7 @@ func findStrayStates(c *check) {
 // orphans returns the names and paths of the children of dir that have no topic.
 func (c *check) orphans(dir string) (topics, paths []string) {
 	for _, name := range c.cluster.Children[dir] {
-		if c.hasTopics && c.cluster.Topic(name) == nil && c.holdsAt(dir+"/"+name) {
+		if c.hasTopics && c.cluster.Topic(name) == nil && !slices.Contains(c.vanished, name) && c.holdsAt(dir+"/"+name) {
 			topics, paths = append(topics, name), append(paths, dir+"/"+name)
 		}
 	}
@@ -225,6 +225,8 @@ func (c *check) orphans(dir string) (topics, paths []string) {
 func findConfigWithoutTopic(c *check) {
 	if topics, paths := c.orphans(zkpaths.ConfigTopics); paths != nil {
 		c.addAll(paths, "there is no topic %s; a new topic of that name could inherit this configuration", humanize.List(topics)).
-			remedy("", "delete the node; its settings are lost", c.deleteAll(paths)...)
+			remedy("a broker has folders of that name in its log.dirs", "keep the node and restart no broker: the topic's znodes may have been taken away by hand. "+
+				"Run doctor with --probe or --since for the commands that restore them").
+			remedy("no broker has", "delete the node; its settings are lost", c.deleteAll(paths)...)
 	}
 }

@@ -21,6 +21,7 @@ type Request struct {
 	Path      string
 	Data      []byte
 	IfVersion *int32
+	AtVersion int32 // of a partition's state that Create restores
 	Recursive bool
 	Force     bool     // skip the checks that protect Kafka
 	Connect   []string // the flags that lead a printed command to the same cluster
@@ -108,6 +109,9 @@ func (c *Change) prepareCreate(ctx context.Context) error {
 		return refuse(c.Path, "its parent is ephemeral and cannot have children")
 	}
 	c.writes = []zkpaths.Write{{Op: c.request.Op, Path: c.Path, Data: c.request.Data}}
+	for version := range c.request.AtVersion { // ZooKeeper has no other way to a version
+		c.writes = append(c.writes, zkpaths.Write{Op: zkpaths.Set, Path: c.Path, Data: c.request.Data, Version: version})
+	}
 	return nil
 }
 
@@ -159,6 +163,8 @@ func (c *Change) prepareExisting(ctx context.Context) error {
 func (c *Change) String() string {
 	head := "create " + c.Path
 	switch {
+	case c.request.AtVersion > 0:
+		head += fmt.Sprintf(" at version %d", c.request.AtVersion)
 	case c.Below > 0:
 		head = fmt.Sprintf("delete %s (version %d) and %s below it", c.Path, *c.Version, humanize.Counted(c.Below, "node"))
 	case c.After == nil:

@@ -106,6 +106,18 @@ func TestOutdatedRemedies(t *testing.T) {
 	}
 }
 
+func TestCreateAtVersion(t *testing.T) {
+	const state = "/brokers/topics/pay/partitions/0/state"
+	g := treetest.Healthy()
+	was, _ := g.Get(state)
+	g.Delete(state)
+	s := serve(t, g.Tree)
+	write(t, s, Request{Op: zkpaths.Create, Path: state, Data: was.Data, AtVersion: transactionSize + 5}, "")
+	if n, err := read(t.Context(), s, zkpaths.GetData, state); err != nil || n.Stat.Version != transactionSize+5 || string(n.Data) != string(was.Data) {
+		t.Errorf("got %+v, %v", n, err)
+	}
+}
+
 func TestRollbackOfAMigration(t *testing.T) {
 	g := treetest.Healthy()
 	g.Set(zkpaths.Controller, zkpaths.EncodeController(zkpaths.ControllerNode{Version: 2, Broker: 500, KRaftEpoch: 4}))

@@ -91,6 +91,7 @@ type patient struct {
 	t       *testing.T
 	zk      string
 	brokers []*ourBroker
+	flags   []string // of doctor
 }
 
 // cureDamagedZnodes damages the healthy cluster in three ways, and repairs each.
@@ -166,7 +167,7 @@ func (p *patient) wantHealthy() {
 func (p *patient) find(name, about string) (*report.Finding, bool) {
 	p.t.Helper()
 	var h report.Header
-	if err := json.Unmarshal([]byte(p.run("doctor", "--confirm", "0", "--fail-on", "never", "-o", "json")), &h); err != nil {
+	if err := json.Unmarshal([]byte(p.run(append([]string{"doctor", "--confirm", "0", "--fail-on", "never", "-o", "json"}, p.flags...)...)), &h); err != nil {
 		p.t.Fatal(err)
 	}
 	for _, f := range h.Findings {
