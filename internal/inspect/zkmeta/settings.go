@@ -170,13 +170,9 @@ func checkBrokerSetting(key, value string, ofAll bool) FatalSetting {
 			s.Since = kafka.V1_1IV0
 		}
 		return s
-	case err == nil && (key == "log.roll.ms" || key == "log.roll.jitter.ms" || key == "log.flush.interval.ms"):
-		// These have no bounds until they become the defaults of the topics.
-		s := checkTopicSetting(known.Topic, value)
-		if s.Since.Less(kafka.V1_1IV0) {
-			s.Since = kafka.V1_1IV0
-		}
-		return s
+	case err == nil && key == "log.flush.interval.ms":
+		// It has no bound until it becomes the default of the topics.
+		return FatalSetting{Why: checkTopicSetting(known.Topic, value).Why, Since: kafka.V1_1IV0}
 	}
 	return FatalSetting{}
 }

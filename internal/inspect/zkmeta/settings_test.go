@@ -38,8 +38,10 @@ func TestWhichReleasesASettingStops(t *testing.T) {
 		{topic, "retention.hours", "7d", ""},
 		{broker, "log.retention.ms", "7d", ""},
 		{broker, "log.roll.ms", "7d", ""},
-		{broker, "log.roll.ms", "-1", "bc"},
-		{all, "log.roll.jitter.ms", "-1", "bc"},
+		{broker, "log.roll.ms", "-1", ""},
+		{broker, "log.flush.interval.ms", "-1", "bc"},
+		{broker, "log.flush.interval.ms", "0", ""},
+		{all, "log.roll.jitter.ms", "-1", ""},
 		{broker, "leader.replication.throttled.rate", "10MB", "ab"},
 		{broker, "leader.replication.throttled.rate", "1000", ""},
 		{all, "leader.replication.throttled.rate", "10MB", ""},
@@ -62,10 +64,10 @@ func TestFatalSettingsOfACluster(t *testing.T) {
 	b := treetest.Healthy()
 	equal(t, "healthy", read(t, b.Tree).FatalSettings(), nil)
 	b.Tree.Put(zkmeta.Znode{Path: "/config/topics/log", Data: zkpaths.EncodeConfig(map[string]string{"segment.ms": "0", "flush.messages": "0", "flush.ms": "1"})})
-	b.Tree.Put(zkmeta.Znode{Path: "/config/brokers/2", Data: zkpaths.EncodeConfig(map[string]string{"log.roll.ms": "-1"})})
+	b.Tree.Put(zkmeta.Znode{Path: "/config/brokers/2", Data: zkpaths.EncodeConfig(map[string]string{"log.flush.interval.ms": "-1"})})
 	c := read(t, b.Tree)
 	all := c.FatalSettings()
-	equal(t, "settings", slicesx.Map(all, zkmeta.FatalSetting.String), []string{"log.roll.ms: -1 is less than 1 (from Kafka 1.1 on)",
+	equal(t, "settings", slicesx.Map(all, zkmeta.FatalSetting.String), []string{"log.flush.interval.ms: -1 is less than 0 (from Kafka 1.1 on)",
 		"flush.messages: 0 is less than 1 (from Kafka 3.3 on)", "segment.ms: 0 is less than 1 (from Kafka 2.0 on)"})
 	equal(t, "sure", slicesx.Map(all, c.SurelyStops), []bool{true, false, true})
 	equal(t, "broker 1", slicesx.Map(all, func(s zkmeta.FatalSetting) bool { return s.Affects(1) }), []bool{false, true, true})

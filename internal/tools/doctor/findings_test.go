@@ -231,7 +231,7 @@ var scenarios = []struct {
 	{"a huge partition number", func(g tree) { g.replace(logPath, `"1":`, `"2147483647":`); g.State("log", 2147483647, 13, 13, 11) }, "e partition-gap|" + logPath + "|1, 2"},
 	{"a value with a unit", func(g tree) { g.config("topics/log", "retention.ms", "7d") }, `e fatal-setting|/config/topics/log|no Kafka broker will start again, because of retention.ms: "7d"`},
 	{"a value that later releases refuse", func(g tree) { g.config("topics/log", "flush.messages", "0") }, "w fatal-setting|/config/topics/log|from Kafka 3.3 on"},
-	{"a broker's value out of range", func(g tree) { g.config("brokers/12", "log.roll.ms", "-1") }, "e fatal-setting|/config/brokers/12|broker 12 will not start"},
+	{"a broker's value out of range", func(g tree) { g.config("brokers/12", "log.flush.interval.ms", "-1") }, "e fatal-setting|/config/brokers/12|broker 12 will not start"},
 	{"a misspelled default entity", func(g tree) { g.config("brokers/default", "log.roll.ms", "1") }, "e fatal-setting|/config/brokers/default|<default>"},
 	{"settings that Kafka skips", func(g tree) {
 		g.config("topics/log", "retention.days", "7d")

@@ -25,6 +25,6 @@ func TestRepairOfFatalSettingsKeepsRecordsAndOtherSettings(t *testing.T) {
 
 func TestRepairOfFatalSettingsDoesNotOverwriteSecrets(t *testing.T) {
 	g := healthy()
-	g.text("/config/brokers/12", `{"version":1,"config":{"log.roll.ms":"-1","listener.name.a.ssl.key.password":"hunter2"}}`)
+	g.text("/config/brokers/12", `{"version":1,"config":{"log.flush.interval.ms":"-1","listener.name.a.ssl.key.password":"hunter2"}}`)
 	expectText(t, mustCheck(t, g.Tree, Options{}), "zk get --raw /config/brokers/12", "!zkcontroller zk set", "!hunter2")
 }

@@ -186,7 +186,7 @@ func TestBrokerWouldNotStart(t *testing.T) {
 	found(t, run(t, from33, Restart{ids{12}}, Options{}), "warning would-not-start /config/topics/log: from Kafka 3.3")
 	found(t, run(t, from33, Restart{ids{12}}, asked()), "error would-not-start /config/topics/log")
 
-	of13 := given(configured("brokers/13", "log.roll.ms", "-5"))
+	of13 := given(configured("brokers/13", "log.flush.interval.ms", "-5"))
 	found(t, run(t, of13, Restart{ids{12}}, Options{}))
 	found(t, run(t, of13, Restart{ids{13}}, Options{}), "error would-not-start /config/brokers/13")
 }
