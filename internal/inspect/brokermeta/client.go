@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -44,6 +46,9 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 	}
 	q := &inquiry{Client: c, zk: cmp.Or(zk, new(zkmeta.Cluster)), parts: parts}
 	q.clusterID = q.zk.ClusterID.Payload
+	if parts&Leaders != 0 {
+		q.led = offsetQueries(q.zk)
+	}
 	listed, err := q.bootstrap(ctx)
 	targets := q.withPeers(nil, listed)
 	for _, b := range q.zk.Brokers {
@@ -67,6 +72,7 @@ type inquiry struct {
 	*Client
 	zk        *zkmeta.Cluster
 	parts     Parts
+	led       map[kafka.BrokerID][]kmsg.ListOffsetsRequestTopic
 	clusterID string // that each broker must have, if known
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -93,25 +95,35 @@ func (c *connection) identify(ctx context.Context) (Broker, error) {
 	return b, nil
 }
 
-// releases are those with ApiVersions, in order.
-var releases = []string{"0.10.0", "0.10.1", "0.10.2", "0.11.0", "1.0", "1.1", "2.0", "2.1", "2.2", "2.3", "2.4", "2.5", "2.6", "2.7", "2.8",
-	"3.0", "3.1", "3.2", "3.3", "3.4", "3.5", "3.6", "3.7", "3.8"}
+type release struct {
+	version kafka.ProtocolVersion
+	serves  *kversion.Versions
+}
+
+// releases returns those with ApiVersions, in order. Their tables are costly to build.
+var releases = sync.OnceValue(func() (all []release) {
+	for name := range strings.FieldsSeq("0.10.0 0.10.1 0.10.2 0.11.0 1.0 1.1 2.0 2.1 2.2 2.3 2.4 2.5 2.6 2.7 2.8 3.0 3.1 3.2 3.3 3.4 3.5 3.6 3.7 3.8 3.9") {
+		version, _ := kafka.ParseProtocolVersion(name)
+		all = append(all, release{version, apiversions.Of(version)})
+	}
+	return all
+})
 
 // releaseOf returns the oldest release that has every request version that a broker serves. That
 // a request is missing proves nothing, since brokers hide some, depending on mode and listener.
 func releaseOf(serves *kversion.Versions) kafka.ProtocolVersion {
-	newest := apiversions.Of(kafka.V3_9IV0)
-	for _, name := range releases {
-		release, _ := kafka.ParseProtocolVersion(name)
-		has, covers := apiversions.Of(release), true
+	all := releases()
+	newest := all[len(all)-1]
+	for _, r := range all {
+		covers := true
 		serves.EachMaxKeyVersion(func(key, version int16) {
-			if highest, ok := has.LookupMaxKeyVersion(key); newest.HasKey(key) && (!ok || highest < version) {
+			if highest, ok := r.serves.LookupMaxKeyVersion(key); newest.serves.HasKey(key) && (!ok || highest < version) {
 				covers = false
 			}
 		})
 		if covers {
-			return release
+			return r.version
 		}
 	}
-	return kafka.V3_9IV0
+	return newest.version
 }

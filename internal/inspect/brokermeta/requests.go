@@ -24,7 +24,7 @@ func (q *inquiry) askParts(ctx context.Context, conn connection, b Broker) Broke
 		return Broker{Err: b.Settings.Err}
 	}
 	if q.parts&Leaders != 0 {
-		b.Leaders = answer(conn.leaders(ctx, ledBy(q.zk, b.ID)))
+		b.Leaders = answer(conn.leaders(ctx, q.led[b.ID]))
 	}
 	if q.parts&LogDirs != 0 {
 		b.LogDirs = answer(conn.logDirs(ctx))
@@ -118,21 +118,23 @@ func (c connection) logDirs(ctx context.Context) ([]LogDir, error) {
 // earliest asks for a log's first offset. Unlike the last, a new leader knows it at once.
 const earliest = -2
 
-// ledBy returns a query for each partition that ZooKeeper says a broker leads.
-func ledBy(zk *zkmeta.Cluster, id kafka.BrokerID) (topics []kmsg.ListOffsetsRequestTopic) {
+// offsetQueries returns a query for each partition, by the leader that ZooKeeper names.
+func offsetQueries(zk *zkmeta.Cluster) map[kafka.BrokerID][]kmsg.ListOffsetsRequestTopic {
+	queries := map[kafka.BrokerID][]kmsg.ListOffsetsRequestTopic{}
 	for i := range zk.Topics {
 		t := &zk.Topics[i]
-		var led []kmsg.ListOffsetsRequestTopicPartition
-		for j := range t.Partitions {
-			if p := &t.Partitions[j]; p.Leader() == id {
-				led = append(led, kmsg.ListOffsetsRequestTopicPartition{Partition: p.Partition, CurrentLeaderEpoch: -1, Timestamp: earliest, MaxNumOffsets: 1})
+		for j := 0; j < len(t.Partitions) && !t.Deleting; j++ {
+			p := &t.Partitions[j]
+			led := queries[p.Leader()]
+			if len(led) == 0 || led[len(led)-1].Topic != t.Name {
+				led = append(led, kmsg.ListOffsetsRequestTopic{Topic: t.Name})
+				queries[p.Leader()] = led
 			}
-		}
-		if len(led) > 0 && !t.Deleting {
-			topics = append(topics, kmsg.ListOffsetsRequestTopic{Topic: t.Name, Partitions: led})
+			last := &led[len(led)-1]
+			last.Partitions = append(last.Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: p.Partition, CurrentLeaderEpoch: -1, Timestamp: earliest, MaxNumOffsets: 1})
 		}
 	}
-	return topics
+	return queries
 }
 
 func (c connection) leaders(ctx context.Context, led []kmsg.ListOffsetsRequestTopic) (map[kafka.TopicPartition]kafka.ErrorCode, error) {

@@ -91,6 +91,7 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 	err = c.err
 	unsure := r.Has(report.Warning) || r.Has(o.FailOn) || c.unconfirmed
 	for n := 1; n < maxChecks && unsure && err == nil && o.Wait != nil && r.Exit == report.OK; n++ {
+		r.Answers = nil // they are large, and the next check asks again
 		next := newCheck(root, o)
 		var confirmed *Report
 		if confirmed, err = next.confirm(ctx, c); err == nil {

@@ -122,13 +122,16 @@ const (
 	strayNeeded                   // it does not
 )
 
-func (f *facts) strayKind(id kafka.BrokerID, tp kafka.TopicPartition) strayKind {
-	t := f.cluster.Topic(tp.Topic)
+// strayKind judges a replica on a broker's disk. t is its topic, or nil if that has no znode.
+func (f *facts) strayKind(id kafka.BrokerID, t *zkmeta.Topic, tp kafka.TopicPartition) strayKind {
 	if t == nil {
 		if f.hasTopics && f.answers.Topics.Known && f.answers.Topic(tp.Topic) == nil {
 			return strayDeleted
 		}
 		return notStray
+	}
+	if n := int(tp.Partition); n >= 0 && n < len(t.Partitions) && t.Partitions[n].Partition == tp.Partition && slices.Contains(t.Partitions[n].Replicas, id) {
+		return notStray // nearly all replicas end here, without a search
 	}
 	p := partition{t, f.cluster.Partition(tp)}
 	switch {
@@ -151,14 +154,21 @@ func (f *facts) serves(p partition) bool {
 }
 
 func findStrayReplicas(c *check) {
+	if !c.comparable() || c.chrootMissing {
+		return
+	}
+	topics := make(map[string]*zkmeta.Topic, len(c.cluster.Topics))
+	for i := range c.cluster.Topics {
+		topics[c.cluster.Topics[i].Name] = &c.cluster.Topics[i]
+	}
 	for _, b := range c.asked() {
 		// Only a broker that has described its own settings is certainly the one that was meant.
-		if !c.comparable() || !b.Settings.Known || c.chrootMissing {
+		if !b.Settings.Known {
 			continue
 		}
 		var strays [strayNeeded + 1][]stray
 		for dir, r := range b.Replicas() {
-			if kind := c.strayKind(b.ID, r.TopicPartition); kind != notStray && c.holds(r.String(), int64(b.ID), r.Topic) {
+			if kind := c.strayKind(b.ID, topics[r.Topic], r.TopicPartition); kind != notStray && c.holds(r.String(), int64(b.ID), r.Topic) {
 				strays[kind] = append(strays[kind], stray{dir, r})
 			}
 		}
