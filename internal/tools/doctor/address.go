@@ -30,7 +30,7 @@ func CheckConnect(connect string, flags []string) *Report {
 	c.add("connect", "the chroot %s belongs after the last server only; a client would take %s for the chroot", chroot, connect[strings.Index(connect, "/"):]).
 		remedy("", "write it once, here and in the brokers' zookeeper.connect", c.doctorAt(chroot))
 	r := Unread(c.Source, report.Usage)
-	r.Findings = c.findings
+	r.Findings, r.Plan = c.findings, orderRemedies(c.findings)
 	return r
 }
 

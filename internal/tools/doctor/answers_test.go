@@ -148,6 +148,12 @@ var answerScenarios = []answerScenario{
 
 	{"a replica of a deleted topic", nil, func(a answers) { a.store(11, "was-0", 2048) }, "w stray-replica|was-0|(2 KiB): /a/was-0", "may be the last copy"},
 	{"or of one that the brokers may serve", nil, func(a answers) { a.store(11, "was-0", 1); a.Topics = brokermeta.Answer[[]brokermeta.Topic]{} }, "", "the brokers' topics"},
+	{"a partition that the topic's znode has lost", func(g tree) { g.text(logPath, `{"version":1,"partitions":{"0":[11,12]}}`) },
+		func(a answers) { a.store(13, "log-1", 1) }, "w state-without-partition|" + logPath + "/partitions/1|", ""},
+	{"or that only the brokers have", nil, func(a answers) {
+		a.store(13, "log-2", 1)
+		a.Topic("log").Partitions = []brokermeta.Partition{{Partition: 2}}
+	}, "", ""},
 	{"a replica that was moved away", nil, func(a answers) { a.store(13, "log-0", 1) }, "w stray-replica|log-0|", "stop broker 13, move"},
 	{"its partition lacks a replica", func(g tree) { g.State("log", 0, 11, 11) }, func(a answers) { a.store(13, "log-0", 1) },
 		"e under-replicated|log-0|; w stray-replica|log-0|", "keep the files"},

@@ -120,6 +120,8 @@ func findUnderReplicated(c *check) {
 			c.suspectListener(d)
 			d.remedy("the broker has just started", "wait until it has caught up").
 				remedy("it does not catch up", "look for fetcher and disk errors in its log").
+				remedy("a replica list was written without a reassignment, and its leader logs that it does not know the replica",
+					`restart the leader, which ignores a new list until its leader epoch rises; "rehearse stop" shows what goes offline meanwhile`).
 				remedy("a leader logs that its ISR changes are refused", "elect a new controller, which sends it the current versions", c.newElection())
 		}
 	}

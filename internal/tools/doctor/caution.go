@@ -61,7 +61,7 @@ func (c *check) doubt(f *report.Finding) string {
 			return unusable(p)
 		}
 	}
-	if p := c.cluster.Problem(zkpaths.Controller); p != nil && f.About != p.Path { // it may be a KRaft controller's
+	if p := c.cluster.Problem(zkpaths.Controller); p != nil && f.About != p.Path && !c.beforeElection(*f) { // it may be a KRaft controller's
 		return unusable(p)
 	}
 	if p := c.cluster.Problem(zkpaths.ReassignPartitions); p != nil && needsRequest(f) {
@@ -71,6 +71,12 @@ func (c *check) doubt(f *report.Finding) string {
 		return unusable(c.hidden)
 	}
 	return ""
+}
+
+// beforeElection reports whether a finding must be dealt with before the election that replaces an unusable
+// /controller. Without its commands, each would wait for the other.
+func (c *check) beforeElection(f report.Finding) bool {
+	return !c.mayBeKRaft() && (c.harmsFailover(f) || slices.Contains(pendingDeletions, f.Name))
 }
 
 func unusable(p *zkmeta.Problem) string {

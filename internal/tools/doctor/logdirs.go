@@ -137,6 +137,8 @@ func (f *facts) strayKind(id kafka.BrokerID, t *zkmeta.Topic, tp kafka.TopicPart
 	switch {
 	case t.Status != zkmeta.Present || t.Deleting:
 		return notStray
+	case p.Partition == nil && (len(t.Strays) > 0 || gaps(t) != nil || f.brokersHave(tp)): // the topic's znode may have lost it
+		return notStray
 	case p.Partition == nil:
 		return strayDeleted
 	case slices.Contains(p.Replicas, id) || p.inSync(id) || p.Leader() == id: // other rules report a state that differs
@@ -145,6 +147,12 @@ func (f *facts) strayKind(id kafka.BrokerID, t *zkmeta.Topic, tp kafka.TopicPart
 		return straySpare
 	}
 	return strayNeeded
+}
+
+// brokersHave reports whether the brokers' metadata has a partition.
+func (f *facts) brokersHave(tp kafka.TopicPartition) bool {
+	t := f.answers.Topic(tp.Topic)
+	return t != nil && slices.ContainsFunc(t.Partitions, func(p brokermeta.Partition) bool { return p.Partition == tp.Partition })
 }
 
 // serves reports whether a partition's leader is known to answer for it.

@@ -48,9 +48,10 @@ func findOffline(c *check) {
 		if slices.ContainsFunc(ps, func(p partition) bool { return len(p.Replicas) > len(isr) }) {
 			d.remedy("only a replica outside the ISR can come back", "start it and run doctor again")
 		}
+		// The states go first: if one has changed since, the command fails before anything is written.
 		states := slicesx.Map(ps, func(p partition) string { return c.delete(p.statePath(), p.State.Stat) })
 		d.remedy("all replicas are gone for good", "start empty on live brokers; ALL RECORDS of these partitions are lost, and offsets restart at 0",
-			slices.Concat(c.assign(ps, c.freshReplicas), states, []string{c.newElection()})...)
+			slices.Concat(states, c.assign(ps, c.freshReplicas), []string{c.newElection()})...)
 	}
 }
 
@@ -103,9 +104,14 @@ func findUnderMinISR(c *check) {
 func findISROutsideAssignment(c *check) {
 	all := c.partitions(partition.statePath, func(p partition) bool { return p.strangers() != nil && p.duplicates() == nil })
 	working := func(p partition) bool { return !c.leaderless(p) && p.validReplicas() }
-	for _, ps := range groups(all, working) {
+	empty := func(p partition) bool { return len(p.Replicas) == 0 }
+	for _, ps := range groups(all, func(p partition) [2]bool { return [2]bool{working(p), empty(p)} }) {
 		strangers := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, partition.strangers)...))
 		d := c.addAll(slicesx.Map(ps, partition.statePath), "the ISR has %s, but the replica list does not", brokerNames(strangers)).example(ps[0])
+		if empty(ps[0]) { // a second command that writes the list would fail
+			d.remedy("", "see empty-replicas, whose remedy includes the ISR")
+			continue
+		}
 		if working(ps[0]) {
 			d.remedy("a move has just ended", "wait; the leader corrects the ISR at its next change")
 		}

@@ -18,6 +18,8 @@ type Step struct {
 var remedyOrder = slices.Concat(
 	// No other remedy can be trusted until the right cluster is seen, and all of it.
 	[]string{"chroot-not-at-end", "chroot-missing", "no-kafka-here", "data-lost", "no-brokers", "no-auth", "topic-not-in-zookeeper", "kraft-controller", "migration-left-over"},
+	// Any new controller carries out these deletions, so whether a topic must stay is decided before the first election.
+	pendingDeletions,
 	// Later steps start brokers and elect controllers, which fail on this damage or make it worse.
 	[]string{"fatal-setting", "invalid-broker-id", "topic-id-lost", "cluster-id-missing", "invalid-json", "wrong-type", "missing-field", "unsupported-version",
 		"topic-without-data", "listener-without-protocol", "duplicate-topic-id"},
@@ -29,7 +31,7 @@ var remedyOrder = slices.Concat(
 	// A partition needs a leader before an empty broker joins it, and before it can be reassigned.
 	[]string{"election-overdue", "offline-partition", "no-leader-yet"},
 	// Pending requests block new reassignments, and old throttles slow the brokers that catch up.
-	[]string{"deletion-without-topic", "deletion-during-move", "deletion-waits", "deletion-overdue", "request-ignored", "unknown-partition",
+	[]string{"deletion-without-topic", "deletion-waits", "request-ignored", "unknown-partition",
 		"nothing-to-do", "stuck-reassignment", "election-left-over", "too-many-children", "throttle-left-over"},
 	// A reassignment ends only when all its replicas are in sync.
 	[]string{"loopback-address", "isolated-broker", "log-dir-failed", "leader-not-serving", "broker-down", "unknown-broker", "under-replicated",
@@ -42,6 +44,8 @@ var remedyOrder = slices.Concat(
 	// What only tidies up comes last, since it removes traces that another repair may need.
 	[]string{"leader-recovering", "name-collision", "znode-near-limit", "illegal-topic-name", "state-without-partition", "config-without-topic"},
 )
+
+var pendingDeletions = []string{"deletion-during-move", "deletion-overdue"}
 
 // orderRemedies returns the plan.
 func orderRemedies(findings []report.Finding) []Step {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -21,7 +22,7 @@ func (g tree) raiseSolo(leader kafka.BrokerID, isr ...kafka.BrokerID) {
 	g.State("solo", 0, leader, isr...)
 }
 
-// The tests in internal/cli run the remedies. These pin what the reader is told, and in which order.
+// The tests in internal/tests/remedies run the remedies. These pin what the reader is told, and in which order.
 func TestWhatRemediesSay(t *testing.T) {
 	for name, c := range map[string]struct {
 		change    func(tree)
@@ -48,6 +49,8 @@ func TestWhatRemediesSay(t *testing.T) {
 			g.text(logPath, `{"version":1,"partitions":{"0":[11,12,13],"1":[13,11]}}`)
 			g.ask("[11,12,13]")
 		}, "0 warnings.*; unfinished: 1 reassignment$", "nothing-to-do"},
+		"whether a topic must stay is decided before any election": {func(g tree) { g.mark(time.Hour); g.State("log", 0, -1, 11, 12) },
+			`1\. deletion-overdue .* the topic must stay.* 2\. election-overdue `, `1\. election-overdue`},
 		"a deletion is pending": {func(g tree) { g.Set(zkpaths.DeleteTopicPath("log"), nil) }, "; unfinished: 1 deletion$", "; ok"},
 	} {
 		t.Run(name, func(t *testing.T) {
