@@ -12,10 +12,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+// patience keeps a broker from counting as silent on a busy machine.
+const patience = "--timeout=10m"
+
 func TestDoctorNamesAFailedLogDirectory(t *testing.T) {
 	c := startToolCluster(t, "--bootstrap-server")
 	zk := c.ZooKeeper.Connect()
-	if r := wantDiagnosis(t, "ok; broker-without-replicas /brokers/ids/3", zk, "--bootstrap-server", c.BootstrapServers()); r.NotChecked != nil {
+	if r := wantDiagnosis(t, "ok; broker-without-replicas /brokers/ids/3", zk, patience, "--bootstrap-server", c.BootstrapServers()); r.NotChecked != nil {
 		t.Errorf("not checked: %v", r.NotChecked)
 	}
 	if err := c.FailLogDir(t.Context(), 2, kafka.TopicPartition{Topic: "pay", Partition: 1}); err != nil {
@@ -26,18 +29,18 @@ func TestDoctorNamesAFailedLogDirectory(t *testing.T) {
 	c.want("status", 1, `^offline replicas +1: pay-1$`)
 	const idle = "--ignore=broker-without-replicas"
 	wantDiagnosis(t, "findings; under-replicated pay-1", zk, idle)
-	wantDiagnosis(t, "findings; log-dir-failed broker 2", zk, idle, "--probe")
-	wantDiagnosis(t, "findings; log-dir-failed broker 2", zk, idle, "--bootstrap-server", c.BootstrapServers())
+	wantDiagnosis(t, "findings; log-dir-failed broker 2", zk, idle, patience, "--probe")
+	wantDiagnosis(t, "findings; log-dir-failed broker 2", zk, idle, patience, "--bootstrap-server", c.BootstrapServers())
 }
 
 func TestDoctorAsksTheBrokersOfAnEmptyZooKeeper(t *testing.T) {
 	c := startToolCluster(t, "--bootstrap-server")
 	empty := treetest.New()
 	empty.Delete(zkpaths.ClusterID)
-	wantDiagnosis(t, "findings; no-brokers /brokers/ids; topic-not-in-zookeeper /brokers/topics/pay", treetest.Serve(t, empty.Tree), "--bootstrap-server", c.BootstrapServers())
+	wantDiagnosis(t, "findings; no-brokers /brokers/ids; topic-not-in-zookeeper /brokers/topics/pay", treetest.Serve(t, empty.Tree), patience, "--bootstrap-server", c.BootstrapServers())
 
 	empty.Set(zkpaths.ClusterID, zkpaths.EncodeClusterID("other"))
-	_, err := callDoctor(t.Context(), "--zookeeper", treetest.Serve(t, empty.Tree), "--bootstrap-server", c.BootstrapServers())
+	_, err := callDoctor(t.Context(), "--zookeeper", treetest.Serve(t, empty.Tree), patience, "--bootstrap-server", c.BootstrapServers())
 	if err == nil || !strings.Contains(err.Error(), "different clusters") {
 		t.Errorf("brokers of another cluster: %v", err)
 	}

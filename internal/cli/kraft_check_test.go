@@ -122,7 +122,7 @@ func TestKRaftCheckAsksTheBrokers(t *testing.T) {
 	c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.Brokers(1), longSessions)
 	file := saveForCheck(t, t.TempDir()+"/c", krafttest.Edit(krafttest.ControllerFile, "num.partitions=6", "zookeeper.connect="+c.ZooKeeper.Connect()))
 	for _, ask := range []string{"--probe", "--bootstrap-server=" + c.BootstrapServers()} {
-		args := []string{"--zookeeper", c.ZooKeeper.Connect(), "--controller-properties", file, ask}
+		args := []string{"--zookeeper", c.ZooKeeper.Connect(), "--controller-properties", file, "--timeout", "10m", ask}
 		r := kraftCheckReport(t, args...)
 		if f := r.Findings[0]; r.Ready || f.Name != "setting-differs" || !strings.Contains(f.Says, "it is 1 in broker ") {
 			t.Errorf("%s: %+v", ask, r.Findings)

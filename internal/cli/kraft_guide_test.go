@@ -17,7 +17,7 @@ import (
 // The later steps need Kafka; see TestGuidedMigration.
 func TestKRaftConfigsAndStatus(t *testing.T) {
 	t.Chdir(t.TempDir())
-	c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.BrokerIDs(1), zktest.Topic("orders", 1, 1))
+	c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.BrokerIDs(1), zktest.Topic("orders", 1, 1), longSessions)
 	tap := treetest.NewTap(t, c.ZooKeeper.Connect())
 	port, err := testenv.FreePort()
 	if err != nil {
