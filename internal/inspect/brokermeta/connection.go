@@ -117,6 +117,9 @@ func releaseOf(serves *kversion.Versions) kafka.ProtocolVersion {
 	for _, r := range all {
 		covers := true
 		serves.EachMaxKeyVersion(func(key, version int16) {
+			if key == kmsg.OffsetFetch.Int16() { // the library dates version 2 to 0.11, but 0.10.2 has it
+				return
+			}
 			if highest, ok := r.serves.LookupMaxKeyVersion(key); newest.serves.HasKey(key) && (!ok || highest < version) {
 				covers = false
 			}

@@ -24,6 +24,9 @@ func Serve(t testing.TB, release kafka.ProtocolVersion, answer func(kmsg.Request
 	}
 	var o wire.ServerOptions
 	apiversions.Of(release).EachMaxKeyVersion(func(key, version int16) {
+		if key == kmsg.OffsetFetch.Int16() && release == kafka.V0_10_2IV0 {
+			version = 2 // as in the real release; the library has it from 0.11
+		}
 		o.Table = append(o.Table, wire.APIVersion{Key: key, VersionRange: kafka.VersionRange{Max: version}})
 	})
 	s := wire.Serve(ln, wire.HandlerFunc(func(_ context.Context, r *wire.Request) {
