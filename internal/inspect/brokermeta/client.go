@@ -61,7 +61,10 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 		result.Brokers = append(result.Brokers, q.askEach(ctx, q.withPeers(targets, b.Peers)[len(targets):])...)
 	}
 	slices.SortFunc(result.Brokers, func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })
-	if b := result.informant(); b != nil && parts&Topics != 0 {
+	if parts&LogDirs != 0 {
+		result.markAsAssigned(q.zk)
+	}
+	if b := result.informant(); b != nil && result.needsTopics(parts) {
 		result.Topics = answer(q.topics(ctx, b.Address))
 	}
 	return result

@@ -119,6 +119,27 @@ func TestAskLearnsEveryPart(t *testing.T) {
 	}
 }
 
+func TestTopicsAreNeededOnlyIfTheDisksDiffer(t *testing.T) {
+	for name, change := range map[string]func(*kmsg.DescribeLogDirsResponseDir){
+		"as assigned":       func(*kmsg.DescribeLogDirsResponseDir) {},
+		"a missing replica": func(d *kmsg.DescribeLogDirsResponseDir) { d.Topics = nil },
+		"another partition": func(d *kmsg.DescribeLogDirsResponseDir) { d.Topics[0].Partitions[0].Partition++ },
+		"another topic":     func(d *kmsg.DescribeLogDirsResponseDir) { d.Topics[0].Topic = "u" },
+	} {
+		endpoint := fake{id: 1, change: func(resp kmsg.Response) bool {
+			if d, ok := resp.(*kmsg.DescribeLogDirsResponse); ok {
+				change(&d.Dirs[1])
+			}
+			return true
+		}}.serve(t)
+		const parts = LogDirs | TopicsIfNeeded
+		c, same := prober.Ask(t.Context(), registered(t, at(endpoint)), parts), name == "as assigned"
+		if c.Broker(1).AsAssigned != same || c.Topics.Known == same || c.Gaps(parts) != nil {
+			t.Errorf("%s: %+v", name, c)
+		}
+	}
+}
+
 func TestReleases(t *testing.T) {
 	for release, want := range map[string]string{
 		"0.10.2": "settings false, log directories false, unclean true, deletion false",

@@ -17,6 +17,8 @@ const (
 	LogDirs                    // DescribeLogDirs, from Kafka 1.0
 	Leaders                    // ListOffsets, for the partitions that ZooKeeper says the broker leads
 	Topics                     // Metadata for all topics
+	// TopicsIfNeeded, with LogDirs, is Topics unless every broker is AsAssigned.
+	TopicsIfNeeded
 
 	All = Settings | LogDirs | Leaders | Topics
 )
@@ -79,6 +81,8 @@ type Broker struct {
 
 	Settings Answer[map[string]Setting]
 	LogDirs  Answer[[]LogDir]
+	// AsAssigned is set if the log directories have exactly the replicas that ZooKeeper assigns to the broker.
+	AsAssigned bool
 	// Leaders has the partitions for which the broker returned an error in place of an offset.
 	// TopicAuthorizationFailed says nothing about the partition.
 	Leaders Answer[map[kafka.TopicPartition]kafka.ErrorCode]

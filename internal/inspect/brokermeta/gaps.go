@@ -53,7 +53,7 @@ func (c *Cluster) Gaps(parts Parts) (gaps []report.Gap) {
 		who += humanize.BrokerIDs(g.brokers)
 		gaps = append(gaps, report.Gap{What: fmt.Sprintf("the %v of %s (%v)", g.parts, who, g.err), How: howToLearn(g.parts, g.err)})
 	}
-	if parts&Topics != 0 && !c.Topics.Known && (c.Topics.Err != nil || len(gaps) == 0) {
+	if c.needsTopics(parts) && !c.Topics.Known && (c.Topics.Err != nil || len(gaps) == 0) {
 		err := orNotAsked(c.Topics.Err)
 		gaps = append(gaps, report.Gap{What: fmt.Sprintf("the brokers' topics (%v)", err), How: howToLearn(Topics, err)})
 	}

@@ -35,12 +35,15 @@ type Client struct {
 	Protocol kafka.SecurityProtocol
 }
 
+// askedParts leaves out the large answer about all topics if the disks agree with the znodes.
+const askedParts = brokermeta.Settings | brokermeta.LogDirs | brokermeta.Leaders | brokermeta.TopicsIfNeeded
+
 // askBrokers adds the brokers' answers to the facts.
 func (c *check) askBrokers(ctx context.Context) {
 	if c.Ask == nil {
 		return
 	}
-	answers := c.Ask(ctx, c.cluster, brokermeta.All)
+	answers := c.Ask(ctx, c.cluster, askedParts)
 	if c.err = ctx.Err(); c.err != nil { // the brokers are not to blame
 		return
 	}
@@ -67,7 +70,7 @@ func (f *facts) comparable() bool { return f.answers != nil && !f.mayBeKRaft() }
 
 // brokerGaps lists what the brokers could have told and did not.
 func (c *check) brokerGaps() []report.Gap {
-	gaps := c.answers.Gaps(brokermeta.All)
+	gaps := c.answers.Gaps(askedParts)
 	switch {
 	case c.answers == nil && c.Source.Kind == "snapshot":
 		gaps[0].How = "run doctor with --probe on the live cluster"

@@ -127,6 +127,8 @@ var answerScenarios = []answerScenario{
 	{"it explains only its own replicas", tree.lag13, func(a answers) { a.fail(13, "pay-0", "pay-1") }, "e log-dir-failed|broker 13|2 partitions; e under-replicated|log-1|", ""},
 	{"it is empty", nil, func(a answers) { a.fail(13) }, "e log-dir-failed|broker 13|/b", ""},
 	{"it has the only replica", tree.solo13, func(a answers) { a.fail(13, "solo-0") }, "e log-dir-failed|broker 13|solo-0; e offline-partition|solo-0|", "ALL RECORDS of solo-0"},
+	{"its partition is not started empty on it", tree.solo13, func(a answers) { a.fail(13, "solo-0") },
+		"e log-dir-failed|broker 13|; e offline-partition|solo-0|", "gone for good: see log-dir-failed"},
 	{"it has the last in-sync replica", func(g tree) { g.State("log", 1, -1, 13) }, func(a answers) { a.fail(13, "log-1") },
 		"e log-dir-failed|broker 13|log-1; e offline-partition|log-1|", "files are lost: FIRST get log-1 a leader"},
 	{"it cannot be elected uncleanly", func(g tree) { g.lose13(); g.State("pay", 0, -1, 13) }, func(a answers) { a.fail(11, "pay-0") },
@@ -143,6 +145,10 @@ var answerScenarios = []answerScenario{
 	{"a leader refuses", nil, func(a answers) { a.Broker(11).Leaders.Value[parsed("log-0")] = kafka.NotLeaderOrFollower }, "e leader-not-serving|log-0|NOT_LEADER", "topic ID"},
 	{"a topic that the client may not see", nil, func(a answers) { a.Broker(11).Leaders.Value[parsed("log-0")] = kafka.TopicAuthorizationFailed }, "", "lacks Describe"},
 	{"a topic without znodes", nil, func(a answers) { a.serve("was"); a.store(11, "was-0", 1) }, "e topic-not-in-zookeeper|/brokers/topics/was|", "restart no broker"},
+	{"a partition that the assignment has lost", nil, func(a answers) {
+		a.Topic("log").Partitions = []brokermeta.Partition{{Partition: 2}}
+		a.store(11, "log-2", 1)
+	}, "", ""},
 	{"KRaft has topics that the copy lacks", func(g tree) { g.migrate(); g.Set(zkpaths.Migration, krafttest.Migration(20)) },
 		func(a answers) { a.serve("was"); a.store(13, "log-0", 1) }, "e kraft-controller|/controller|; w migration-left-over|/migration|", "only a copy"},
 

@@ -60,6 +60,10 @@ func (f *facts) failed(p partition, id kafka.BrokerID) bool {
 	return f.eligible.ReplicaFailed(id, p.id())
 }
 
+func (f *facts) anyFailed(p partition) bool {
+	return slices.ContainsFunc(p.Replicas, func(id kafka.BrokerID) bool { return f.failed(p, id) })
+}
+
 // behind is lagging without the replicas that log-dir-failed explains.
 func (f *facts) behind(p partition) ids {
 	return slices.DeleteFunc(f.lagging(p), func(id kafka.BrokerID) bool { return f.failed(p, id) })
@@ -122,18 +126,24 @@ const (
 	strayNeeded                   // it does not
 )
 
-// strayKind judges a replica on a broker's disk. t is its topic, or nil if that has no znode.
-func (f *facts) strayKind(id kafka.BrokerID, t *zkmeta.Topic, tp kafka.TopicPartition) strayKind {
+// mayBeServed reports whether the brokers have a partition in their metadata, or that is not known.
+func (f *facts) mayBeServed(tp kafka.TopicPartition) bool {
+	t := f.answers.Topic(tp.Topic)
+	return !f.answers.Topics.Known || t != nil && slices.ContainsFunc(t.Partitions, func(p brokermeta.Partition) bool { return p.Partition == tp.Partition })
+}
+
+func (f *facts) strayKind(id kafka.BrokerID, tp kafka.TopicPartition) strayKind {
+	t := f.cluster.Topic(tp.Topic)
 	if t == nil {
 		if f.hasTopics && f.answers.Topics.Known && f.answers.Topic(tp.Topic) == nil {
 			return strayDeleted
 		}
 		return notStray
 	}
-	if n := int(tp.Partition); n >= 0 && n < len(t.Partitions) && t.Partitions[n].Partition == tp.Partition && slices.Contains(t.Partitions[n].Replicas, id) {
-		return notStray // nearly all replicas end here, without a search
-	}
 	p := partition{t, f.cluster.Partition(tp)}
+	if p.Partition == nil && f.mayBeServed(tp) { // the assignment has lost it, and the files are in use
+		return notStray
+	}
 	switch {
 	case t.Status != zkmeta.Present || t.Deleting:
 		return notStray
@@ -165,18 +175,14 @@ func findStrayReplicas(c *check) {
 	if !c.comparable() || c.chrootMissing {
 		return
 	}
-	topics := make(map[string]*zkmeta.Topic, len(c.cluster.Topics))
-	for i := range c.cluster.Topics {
-		topics[c.cluster.Topics[i].Name] = &c.cluster.Topics[i]
-	}
 	for _, b := range c.asked() {
 		// Only a broker that has described its own settings is certainly the one that was meant.
-		if !b.Settings.Known {
+		if !b.Settings.Known || b.AsAssigned {
 			continue
 		}
 		var strays [strayNeeded + 1][]stray
 		for dir, r := range b.Replicas() {
-			if kind := c.strayKind(b.ID, topics[r.Topic], r.TopicPartition); kind != notStray && c.holds(r.String(), int64(b.ID), r.Topic) {
+			if kind := c.strayKind(b.ID, r.TopicPartition); kind != notStray && c.holds(r.String(), int64(b.ID), r.Topic) {
 				strays[kind] = append(strays[kind], stray{dir, r})
 			}
 		}

@@ -29,7 +29,7 @@ func findOffline(c *check) {
 	awaited := func(p partition) ids { return slicesx.SortedSet(kafka.Without(p.isr(), p.strangers())) }
 	alike := func(p partition) string {
 		live := c.candidates(p)
-		return fmt.Sprint(slicesx.SortedSet(p.isr()), awaited(p), live[:min(1, len(live))], slicesx.SortedSet(live))
+		return fmt.Sprint(slicesx.SortedSet(p.isr()), awaited(p), live[:min(1, len(live))], slicesx.SortedSet(live), c.anyFailed(p))
 	}
 	for _, ps := range groups(offline, alike) {
 		isr := awaited(ps[0])
@@ -47,6 +47,10 @@ func findOffline(c *check) {
 		}
 		if slices.ContainsFunc(ps, func(p partition) bool { return len(p.Replicas) > len(isr) }) {
 			d.remedy("only a replica outside the ISR can come back", "start it and run doctor again")
+		}
+		if c.anyFailed(ps[0]) { // a new assignment could name the same broker, where the replica would stay offline
+			d.remedy("all replicas are gone for good", "see log-dir-failed; the partition starts empty once that broker has a working directory")
+			continue
 		}
 		// The states go first: if one has changed since, the command fails before anything is written.
 		states := slicesx.Map(ps, func(p partition) string { return c.delete(p.statePath(), p.State.Stat) })

@@ -73,7 +73,7 @@ func Read(ctx context.Context, root zkmeta.Source, o Options) (*Status, error) {
 	}
 	f := new(facts)
 	o.Check.Ask = func(ctx context.Context, zk *zkmeta.Cluster, parts brokermeta.Parts) *brokermeta.Cluster {
-		f.zk, f.answers = zk, o.Client.Ask(ctx, zk, parts)
+		f.zk, f.answers = zk, o.Client.Ask(ctx, zk, parts|brokermeta.Topics)
 		return f.answers
 	}
 	var err error
