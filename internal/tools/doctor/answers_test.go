@@ -143,6 +143,12 @@ var answerScenarios = []answerScenario{
 	}, "", ""},
 
 	{"a leader refuses", nil, func(a answers) { a.Broker(11).Leaders.Value[parsed("log-0")] = kafka.NotLeaderOrFollower }, "e leader-not-serving|log-0|NOT_LEADER", "topic ID"},
+	{"a broker that refuses does not isolate its leader", func(g tree) {
+		g.Broker(14, "d")
+		g.Topic("old", ids{14, 11})
+		g.State("old", 0, 14, 14)
+	}, func(a answers) { a.Broker(11).Leaders.Value[parsed("log-0")] = kafka.NotLeaderOrFollower },
+		"e leader-not-serving|log-0|; e under-replicated|old-0|11", ""},
 	{"a topic that the client may not see", nil, func(a answers) { a.Broker(11).Leaders.Value[parsed("log-0")] = kafka.TopicAuthorizationFailed }, "", "lacks Describe"},
 	{"a topic without znodes", nil, func(a answers) { a.serve("was"); a.store(11, "was-0", 1) }, "e topic-not-in-zookeeper|/brokers/topics/was|", "restart no broker"},
 	{"a partition that the assignment has lost", nil, func(a answers) {

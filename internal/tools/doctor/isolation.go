@@ -40,9 +40,15 @@ func (f *facts) startedSince(id kafka.BrokerID, p partition) bool {
 // another group. Groups that share no partition are not cut off from each other.
 func findIsolatedBroker(c *check) {
 	type link struct{ leaders, followers *brokerFacts }
-	broken := map[link]bool{}
+	broken, refusing := map[link]bool{}, map[kafka.BrokerID]bool{}
+	for _, b := range c.asked() {
+		refusing[b.ID] = c.refused(b) != nil
+	}
 	for _, p := range c.notable {
 		for _, id := range slicesx.Filter(c.behind(p), c.eligible.Registered) {
+			if refusing[id] { // leader-not-serving is the likelier cause than the network
+				continue
+			}
 			if k := (link{c.broker(p.Leader()).group(), c.broker(id).group()}); c.whole && k.leaders != k.followers && !c.startedSince(id, p) {
 				broken[k] = true
 			}
