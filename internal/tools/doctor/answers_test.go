@@ -131,6 +131,8 @@ var answerScenarios = []answerScenario{
 		"e log-dir-failed|broker 13|; e offline-partition|solo-0|", "gone for good: see log-dir-failed"},
 	{"it has the last in-sync replica", func(g tree) { g.State("log", 1, -1, 13) }, func(a answers) { a.fail(13, "log-1") },
 		"e log-dir-failed|broker 13|log-1; e offline-partition|log-1|", "files are lost: FIRST get log-1 a leader"},
+	{"it could be elected uncleanly when it is empty", tree.waitFor13, func(a answers) { a.fail(11, "log-1") },
+		"e broker-down|broker 13|; e log-dir-failed|broker 11|; e offline-partition|log-1|", "files are lost: FIRST get log-1 a leader"},
 	{"it cannot be elected uncleanly", func(g tree) { g.lose13(); g.State("pay", 0, -1, 13) }, func(a answers) { a.fail(11, "pay-0") },
 		"e broker-down|broker 13|; e log-dir-failed|broker 11|; e offline-partition|pay-0|", "gone for good: elect broker 12"},
 	{"it may have that of an unreadable topic", func(g tree) { g.deny(logPath) }, func(a answers) { a.fail(13) },

@@ -99,13 +99,13 @@ func findLogDirFailed(c *check) {
 }
 
 // replaceLogDir says how to go on without the files of a broker's replicas of ps. A broker that
-// returns empty as a member of the ISR can be elected, and its followers then truncate to nothing.
+// returns empty can be elected from the ISR or uncleanly, and its followers then truncate to nothing.
 func (c *check) replaceLogDir(id kafka.BrokerID, ps []partition) string {
 	if !c.whole || !c.comparable() {
 		return "do not restart " + humanize.Broker(id) + " until every partition with other replicas is known to have its leader on another broker"
 	}
 	only, shared := split(ps, func(p partition) bool { return len(p.Replicas) == 1 })
-	endangered := slicesx.Filter(shared, func(p partition) bool { return !p.hasState() || p.inSync(id) })
+	endangered := slicesx.Filter(shared, func(p partition) bool { return !p.hasState() || p.inSync(id) || c.leaderless(p) })
 	do := "replace the disk, or take the directory out of log.dirs, and restart " + humanize.Broker(id) + ", which copies its replicas from their leaders"
 	if endangered != nil {
 		do = fmt.Sprintf("FIRST get %s a leader on another broker (see offline-partition), or the empty replicas would lead and erase the others; then %s", humanize.List(names(endangered)), do)

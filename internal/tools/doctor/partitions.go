@@ -70,7 +70,8 @@ func (c *check) electUnclean(d draft, ps []partition) {
 	if others := candidates[1:]; len(others) > 0 {
 		// During a reassignment the first replica is often a new one, which has the least.
 		d.remedy(condition+", and the log is longer on "+strings.Join(slicesx.Map(others, humanize.Broker), " or ")+" than on "+chosen+" (kafka-log-dirs.sh)",
-			"stop "+chosen+" and run doctor again, since the election would choose it and the longer log would be cut; start it again after the election")
+			"stop "+chosen+" and run doctor again, since the election would choose it and the longer log would be cut; "+
+				"do so only if \"rehearse stop "+humanize.Number(candidates[0])+"\" passes, and start it again after the election")
 		condition += ", and " + chosen + " has the longest log"
 	}
 	do := "elect " + chosen + ", which is out of sync; the records that it lacks are lost"

@@ -35,7 +35,7 @@ func TestWhatRemediesSay(t *testing.T) {
 		"the only copy is a new replica": {func(g tree) { g.raiseSolo(12, 12) },
 			`"replicas":\[12,13,11\].* reassign execute .* --additional`, "reassign cancel"},
 		"a move has no leader": {func(g tree) { g.raiseSolo(-1, 14) },
-			"longer on broker 13 than on broker 12 .* stop broker 12 .* broker 12 has the longest log.* FIRST get it a leader", "reassign (cancel|execute)"},
+			"longer on broker 13 than on broker 12 .* stop broker 12 .*only if .rehearse stop 12.* broker 12 has the longest log.* FIRST get it a leader", "reassign (cancel|execute)"},
 		"a move is canceled before the broker's replicas move": {func(g tree) {
 			g.Topic("far", ids{11, 14})
 			g.State("far", 0, 11, 11)

@@ -48,7 +48,7 @@ var sections = []struct {
 		{"no-controller", report.Error, findNoController, "there are brokers, but no controller", "start a Kafka broker or `run`"},
 		{"stale-controller", report.Warning, findStaleController, "the controller's broker has a new session", "wait for the old one to expire; new election"},
 		{"persistent-registration", report.Error, findPersistentRegistration, "a registration is not ephemeral", "delete it"},
-		{"kraft-controller", report.Error, findKRaftController, "KRaft is in charge, not in dual write", "read the KRaft controller's log; after a rollback, delete `/migration` and `/controller`"},
+		{"kraft-controller", report.Error, findKRaftController, "KRaft is in charge, not in dual write", "read the KRaft controller's log; after a rollback, delete `/migration` and `/controller`; a warning once the migration is over"},
 		{"migration-left-over", report.Error, findMigration, "/migration exists outside dual write", "delete it after a rollback; only a warning before the copy or while KRaft is in charge"},
 		{"controller-epoch-missing", report.Error, findEpochMissing, "/controller_epoch is missing", "write the highest known epoch; new election"},
 		{"controller-epoch-behind", report.Error, findEpochBehind, "a state has a higher controller epoch", "write the highest known epoch; new election"},

@@ -63,7 +63,7 @@ func findTopicVanished(c *check) {
 		const effect = "; each leader stays and is alone in its ISR until the others catch up"
 		served := c.answers.Topic(name)
 		switch t, verify := c.stillAsInSnapshot(name); {
-		case served != nil && c.canRestore(*served):
+		case served != nil && c.canRestore(*served) && c.leadersHaveReplicas(*served):
 			d.remedy("", "restore it as the brokers have it"+effect, c.restore(*served)...)
 		case served == nil && verify != "" && c.canRestore(t):
 			d.remedy("no log directory has failed, and no partition was added since the snapshot",
@@ -119,6 +119,21 @@ func (c *check) canRestore(t brokermeta.Topic) bool {
 	return !slices.ContainsFunc(t.Partitions, func(p brokermeta.Partition) bool {
 		return !c.eligible.Registered(p.Leader) || !slices.Contains(p.Replicas, p.Leader)
 	})
+}
+
+// leadersHaveReplicas reports whether each leader is known to have its log. Without the znodes nobody is
+// elected, so the brokers also name a leader that has since come back empty.
+func (c *check) leadersHaveReplicas(t brokermeta.Topic) bool {
+	onDisk := map[kafka.BrokerID]map[int32]bool{}
+	for _, b := range c.asked() {
+		onDisk[b.ID] = map[int32]bool{}
+		for _, r := range b.Replicas() {
+			if r.Topic == t.Name {
+				onDisk[b.ID][r.Partition] = true
+			}
+		}
+	}
+	return !slices.ContainsFunc(t.Partitions, func(p brokermeta.Partition) bool { return !onDisk[p.Leader][p.Partition] })
 }
 
 // restore returns the commands that write a topic back. The assignment comes last: for a partition

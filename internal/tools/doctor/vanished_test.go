@@ -49,6 +49,7 @@ func TestHandEdits(t *testing.T) {
 func TestVanishedTopicIsRestoredAsTheBrokersHaveIt(t *testing.T) {
 	for leader, texts := range map[kafka.BrokerID][]string{
 		12: {`"leader":12,"leader_epoch":1005002,"controller_epoch":5,"isr":[12]}`, `"partitions":{"0":[13,12]}`, "!reassign verify"},
+		13: {"kafka-dump-log.sh", "!zkcontroller zk"}, // it has come back without the replica
 		-1: {"kafka-dump-log.sh", "!zkcontroller zk"}, // the snapshot's leader is known to be outdated
 	} {
 		g := healthy()
@@ -56,6 +57,7 @@ func TestVanishedTopicIsRestoredAsTheBrokersHaveIt(t *testing.T) {
 		g.Delete(logPath)
 		a := agreeing(g.snapshot())
 		a.Topics.Value = slices.Insert(a.Topics.Value, 0, brokermeta.Topic{Name: "log", Partitions: []brokermeta.Partition{{Leader: leader, Replicas: ids{13, 12}}}})
+		a.store(12, "log-0", 1)
 		o.Ask = func(context.Context, *zkmeta.Cluster, brokermeta.Parts) *brokermeta.Cluster { return a.Cluster }
 		r := mustCheck(t, g.Tree, o)
 		expect(t, r, "e topic-vanished|"+logPath+"|log")
