@@ -32,7 +32,7 @@ func decide(f *facts, o Options) *Status {
 		s.Controllers[i].Active = known && s.Controllers[i].ID == active
 	}
 	a := &advisor{f, s, o, slicesx.Filter(f.check.Findings, func(f report.Finding) bool { return f.Severity == report.Error })}
-	s.Finished = a.allFinal() && f.quorum.Known && len(f.zk.Brokers) == 0 && a.brokersIn(readiness.ZooKeeperMode, readiness.MigrationMode) == nil
+	s.Finished = a.allFinal() && f.quorum.Known && len(f.zk.Brokers) == 0 && len(a.brokersIn(readiness.KRaftMode)) == len(a.Brokers)
 	s.Obstacles = a.obstacles()
 	s.MayFinalize = len(s.Obstacles) == 0
 	if s.MayFinalize {

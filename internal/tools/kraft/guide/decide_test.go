@@ -111,6 +111,7 @@ func TestNextStep(t *testing.T) {
 		{phase.Silent, "kkk", "mmm", Repair, "nothing is written"},
 		{phase.Silent, "kkk", "???", Repair, "no answer"},
 		{phase.Silent, "kkm", "fff", Repair, "there is no rollback 1. restart broker 3 with this file my dir/3-brokers-kraft/3"},
+		{phase.Silent, "kk-", "fff", Repair, "broker 3: down"},
 		{phase.Silent, "kkk", "fff", Done, "phase finished"},
 		{phase.RolledBack, "mmm", "---", Repair, "would delete every topic"},
 	} {

@@ -100,8 +100,13 @@ func (l *look) modes() (all []BrokerMode) {
 		}
 	}
 	for _, f := range l.running {
-		if id, _ := f.ID(); f.Role() == KRaftBroker {
+		switch id, _ := f.ID(); {
+		case f.Role() == KRaftBroker:
 			modes[id] = KRaftMode
+		case f.Role() == Broker && f.enabled(keyMigration): // without a session, it still reaches the quorum and stays in sync
+			modes[id] = MigrationMode
+		case f.Role() == Broker:
+			modes[id] = ZooKeeperMode
 		}
 	}
 	for _, b := range l.c.Brokers {

@@ -60,3 +60,13 @@ func TestBrokersSayTheirMode(t *testing.T) {
 		}
 	})
 }
+
+// A broker in migration mode that has lost its session stays in its ISRs, since it still reaches the quorum.
+func TestUnregisteredBrokerMayStillUseZooKeeper(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, src := inDualWrite(1, 2, 3)
+		if r := check(t, src, asking(t, withFiles(t, finalController()), kraftBroker(), kraftBroker(), broker())); r.MayFinalize {
+			t.Errorf("%v", r.Brokers)
+		}
+	})
+}
