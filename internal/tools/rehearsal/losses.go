@@ -45,7 +45,7 @@ func (r *Report) losses() string {
 // checkRetention warns of new topic settings that may keep fewer records than the
 // old ones. A key that a topic does not set has the brokers' value, which can be any.
 func (r *rehearsal) checkRetention(t *statemachine.Topic, before, after map[string]string) {
-	for _, key := range []string{"retention.ms", "retention.bytes", "cleanup.policy"} {
+	for _, key := range []string{"retention.ms", "retention.bytes", "delete.retention.ms", "min.compaction.lag.ms", "cleanup.policy"} {
 		keepsAll := noLowerLimit
 		if key == "cleanup.policy" {
 			keepsAll = noNewPolicy

@@ -57,6 +57,7 @@ func TestDestructiveIsNeverSafe(t *testing.T) {
 		"marker at failover": {[]edit{set("/admin/delete_topics/pay", "")}, Failover{}, "{pay-0:deleted,pay-1:deleted}"},
 		"unclean election":   {offline, Elect{Unclean: true}, "{log-0:truncated}"},
 		"shorter retention":  {had("retention.ms", "2000"), alter("retention.ms", "1000"), expired},
+		"earlier compaction": {had("min.compaction.lag.ms", "2000"), alter("min.compaction.lag.ms", "1000"), expired},
 		"longer retention":   {had("retention.ms", "2000"), alter("retention.ms", "3000"), "{}"},
 		"a first limit":      {had("retention.bytes", "-1"), alter("retention.bytes", "1000"), expired},
 		"no limit":           {nil, alter("retention.ms", "-1"), "{}"},
