@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -83,5 +85,14 @@ func TestThrottlesBetweenBatchesAreNoFinding(t *testing.T) {
 func TestEveryFindingHasItsPlaceInThePlan(t *testing.T) {
 	if got, want := slices.Sorted(slices.Values(remedyOrder)), slices.Sorted(slices.Values(Names())); !slices.Equal(got, want) {
 		t.Errorf("remedyOrder has\n%s\nand the rules are\n%s", got, want)
+	}
+}
+
+func TestNoBrokerIsNeverOK(t *testing.T) {
+	for want, r := range map[string]Report{"; no broker seen\n": {}, "; ok\n": {Answers: &brokermeta.Cluster{Brokers: []brokermeta.Broker{{ID: 1}}}}} {
+		r.Exit = report.OK
+		if text := printed(t, &r, false); !strings.HasSuffix(text, want) {
+			t.Errorf("want %q: %s", want, text)
+		}
 	}
 }

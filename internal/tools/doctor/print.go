@@ -3,11 +3,13 @@ package doctor
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
@@ -75,8 +77,12 @@ func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) erro
 		return err
 	}
 	verdict := r.Header
-	if pending := r.pending(); verdict.Exit == report.OK && pending != "" { // it may never end
+	switch pending := r.pending(); {
+	case r.Exit != report.OK:
+	case pending != "": // it may never end
 		verdict.Exit = report.Exit("unfinished: " + pending)
+	case len(r.BrokersRead) == 0 && (r.Answers == nil || !slices.ContainsFunc(r.Answers.Brokers, func(b brokermeta.Broker) bool { return b.Err == nil })):
+		verdict.Exit = "no broker seen" // those in KRaft mode do not register
 	}
 	read := humanize.Counted(r.TopicsRead, "topic") + ", " + humanize.Counted(r.PartitionsRead, "partition") + ", " + humanize.Counted(len(r.BrokersRead), "broker")
 	return report.PrintSummary(w, &verdict, read, took)
