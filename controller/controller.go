@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -40,6 +41,7 @@ type Controller struct {
 	repeats   logging.Repeats
 	rec       *recorder
 	stats     counters
+	unguarded bool // see testhook.WithoutGuards
 }
 
 // putter is where the controller queues events for itself.
@@ -76,6 +78,7 @@ func (c *Controller) State() *statemachine.Context { return c.state }
 
 // Run handles events until ctx is done or the queue is closed.
 func (c *Controller) Run(ctx context.Context, q *Queue) {
+	c.unguarded = testhook.Unguarded(ctx)
 	for {
 		batch, waited, ok := q.Next(ctx)
 		if !ok {

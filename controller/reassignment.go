@@ -131,6 +131,9 @@ func (c *Controller) readMoved(ctx context.Context, moves []decide.Move) (map[*s
 
 // mayEnd reports whether a partition's move to an assignment can complete, given its state.
 func (c *Controller) mayEnd(p *statemachine.Partition, a kafka.ReplicaAssignment, zk statemachine.ZKState) bool {
+	if c.unguarded {
+		return reassign.Complete(a, zk.ISR)
+	}
 	return !a.Reassigning() || (zk.Err == nil && !slices.ContainsFunc(a.Adding, p.Stale) && reassign.MayEnd(c.state, p, a, zk.Leadership))
 }
 
@@ -138,11 +141,13 @@ func (c *Controller) mayEnd(p *statemachine.Partition, a kafka.ReplicaAssignment
 // memory, and removes the replicas that are no longer needed.
 func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write func(decide.Move) bool) (stored []decide.Move, bad map[kafka.TopicPartition]error, err error) {
 	bad = map[kafka.TopicPartition]error{}
-	if err := c.dropStaleMembers(ctx, moves, bad); err != nil {
-		return nil, nil, err
-	}
-	if moves, err = c.handOver(ctx, moves, bad); err != nil {
-		return nil, nil, err
+	if !c.unguarded {
+		if err := c.dropStaleMembers(ctx, moves, bad); err != nil {
+			return nil, nil, err
+		}
+		if moves, err = c.handOver(ctx, moves, bad); err != nil {
+			return nil, nil, err
+		}
 	}
 	want := map[*statemachine.Partition]kafka.ReplicaAssignment{}
 	var topics []*statemachine.Topic

@@ -12,6 +12,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
+// guard passes on a decision about a move. Without guards, it drops a refusal that Kafka does not make.
+func (c *Controller) guard(m decide.Move, refusal *reassign.Refusal) (decide.Move, *reassign.Refusal) {
+	if c.unguarded && m.Partition != nil {
+		return m, nil
+	}
+	return m, refusal
+}
+
 // handOver prepares moves that give up replicas of an earlier move at once: none of
 // those may lead, or be the last in sync. It decides by the state znodes, since
 // leaders announce their ISR changes seconds later. It returns the moves that may

@@ -13,6 +13,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 )
 
 // Options configures a Session. Only Servers is required.
@@ -71,7 +72,7 @@ func (o Options) withDefaults() (Options, error) {
 	o.Batch = orDefault(o.Batch, defaultBatch)
 	o.InFlight = orDefault(o.InFlight, defaultInFlight)
 	if o.Dialer == nil {
-		o.Dialer = (&net.Dialer{}).DialContext
+		o.Dialer = testhook.Dial
 	}
 	o.Log = logging.OrDiscard(o.Log)
 	return o, nil

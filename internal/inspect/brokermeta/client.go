@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -201,8 +202,9 @@ func (c *Client) reachable(ctx context.Context, endpoints []endpoint) (addresses
 	var wg sync.WaitGroup
 	for i, e := range endpoints {
 		wg.Go(func() {
-			dialer := net.Dialer{Timeout: c.Timeout / 2}
-			conn, err := dialer.DialContext(ctx, "tcp", e.address)
+			ctx, cancel := context.WithTimeout(ctx, c.Timeout/2)
+			defer cancel()
+			conn, err := testhook.Dial(ctx, "tcp", e.address)
 			if err == nil {
 				_ = conn.Close() // nothing was sent
 			}

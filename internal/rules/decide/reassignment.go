@@ -21,7 +21,7 @@ type Move struct {
 var ErrTopicUnreadable = errors.New("the topic znode is unreadable; repair it first")
 
 // ZnodeMove checks an entry of the admin znode (spec/controller.md §7.9, §7.10). It returns the zero Move and no
-// refusal if the entry is to be ignored.
+// refusal if the entry is to be ignored, and both a Move and a refusal if only Kafka would accept it.
 func ZnodeMove(c *statemachine.Context, policy reassign.Policy, e zkpaths.Reassignment) (Move, *reassign.Refusal) {
 	if r := reassign.CheckTarget(e.Replicas); r != nil {
 		return Move{}, r
@@ -41,14 +41,11 @@ func ZnodeMove(c *statemachine.Context, policy reassign.Policy, e zkpaths.Reassi
 		}
 	}
 	want := p.Assignment.ReassignTo(e.Replicas)
-	if r := reassign.CheckLeader(c, p, want); r != nil {
-		return Move{}, r
-	}
-	return Move{p, want}, nil
+	return Move{p, want}, reassign.CheckLeader(c, p, want)
 }
 
 // RequestedMove checks a row of a request in Kafka's order: the replicas, then the partition
-// (spec/controller.md §7.9, C-090).
+// (spec/controller.md §7.9, C-090). It returns both a Move and a refusal if only Kafka would accept the row.
 func RequestedMove(c *statemachine.Context, row events.ReassignmentRow) (Move, *reassign.Refusal) {
 	var current kafka.ReplicaAssignment
 	known := c.Partition(row.Partition)
@@ -74,10 +71,7 @@ func RequestedMove(c *statemachine.Context, row events.ReassignmentRow) (Move, *
 		target = current.Original()
 	}
 	want := current.ReassignTo(target)
-	if r := reassign.CheckLeader(c, p, want); r != nil {
-		return Move{}, r
-	}
-	return Move{p, want}, nil
+	return Move{p, want}, reassign.CheckLeader(c, p, want)
 }
 
 // movable returns the partition, or why it cannot be reassigned now.

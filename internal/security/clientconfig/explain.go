@@ -6,12 +6,14 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 )
 
@@ -72,10 +74,13 @@ func (c Config) Diagnose(ctx context.Context, address string, err error) *tlscon
 func speaksTLS(ctx context.Context, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	conn, err := new(tls.Dialer).DialContext(ctx, "tcp", address)
-	if err == nil {
-		_ = conn.Close() // nothing was sent
+	conn, err := testhook.Dial(ctx, "tcp", address)
+	if err != nil {
+		return false
 	}
+	defer conn.Close()
+	host, _, _ := net.SplitHostPort(address) // it was just dialed
+	err = tls.Client(conn, &tls.Config{ServerName: host}).HandshakeContext(ctx)
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	return err == nil || untrusted
 }

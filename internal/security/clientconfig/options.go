@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 )
 
@@ -23,6 +24,8 @@ func (c Config) Options(dialTimeout time.Duration) []kgo.Opt {
 			defer cancel()
 			return c.dialTLS(ctx, network, address)
 		}))
+	} else if testhook.Redirected() {
+		options = append(options, kgo.Dialer(testhook.Dial))
 	}
 	if c.login != nil {
 		options = append(options, kgo.SASL(c.login))
@@ -40,7 +43,7 @@ func (c Config) Options(dialTimeout time.Duration) []kgo.Opt {
 }
 
 func (c Config) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, network, address)
+	conn, err := testhook.Dial(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
