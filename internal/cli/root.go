@@ -43,3 +43,6 @@ func rootCommand() *cobra.Command {
 	completeFlagValues(root)
 	return root
 }
+
+// Root returns the command tree, for tests in other packages that run commands in their own process.
+func Root() *cobra.Command { return rootCommand() }

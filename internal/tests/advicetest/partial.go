@@ -49,6 +49,17 @@ func CheckPartialKnowledge(t *testing.T, tree *zkmeta.Tree, advise Adviser) {
 	}
 }
 
+// CheckNoWorse fails the test for each destructive step that a tool advises only when it knows less.
+func CheckNoWorse(t *testing.T, informed, partial []report.Finding, circumstance string) {
+	t.Helper()
+	known := destructiveSteps(informed)
+	for _, s := range destructiveSteps(partial) {
+		if !slices.ContainsFunc(known, s.noWorseThan) {
+			t.Errorf("only if %s: %s", circumstance, s)
+		}
+	}
+}
+
 // recorder notes the paths that are read.
 type recorder struct {
 	*zkmeta.Tree
@@ -112,7 +123,7 @@ func destructiveSteps(findings []report.Finding) (steps []step) {
 			case r.Run != "" && !readsOnly.MatchString(r.Run):
 				s.action = incidental.ReplaceAllString(r.Run, "$1")
 				steps = append(steps, s)
-			case r.Run == "" && destroys.MatchString(r.Do) && !withheld.MatchString(r.Do):
+			case destroys.MatchString(r.Do) && !withheld.MatchString(r.Do):
 				do, _, _ := strings.Cut(r.Do, " (")
 				for _, about := range f.All { // unlike a command, the text does not name what it destroys
 					s.action = about + ": " + do
@@ -129,12 +140,20 @@ func (s step) noWorseThan(other step) bool {
 	if other.finding.Name == "election-overdue" && other.finding.About == s.finding.About && strings.Contains(s.action, " elect unclean ") {
 		return true // the configuration allows that election, and the new controller would hold it
 	}
-	return s.action == other.action && (s.condition == other.condition || other.condition == "") && (s.warned || !other.warned)
+	// The command only names the finding's partitions, of which fewer may be known.
+	const election = " elect unclean "
+	fewer := strings.Contains(s.action, election) && strings.Contains(other.action, election) &&
+		!slices.ContainsFunc(s.finding.All, func(about string) bool { return !slices.Contains(other.finding.All, about) })
+	return (fewer || s.action == other.action) && (s.condition == other.condition || other.condition == "") && (s.warned || !other.warned)
 }
 
 // repairs reports whether s belongs to a finding about a damaged znode, and changes only that one.
 func (s step) repairs(path string) bool {
-	if !slices.ContainsFunc(s.finding.Evidence, func(e report.Evidence) bool { return e.Path == path }) {
+	names := func(e report.Evidence) bool {
+		start, shortened := strings.CutSuffix(e.Path, "...") // as the name of a token is
+		return e.Path == path || shortened && strings.HasPrefix(path, start)
+	}
+	if !slices.ContainsFunc(s.finding.Evidence, names) {
 		return false
 	}
 	return !strings.Contains(s.action, "zkcontroller ") || strings.Contains(s.action, " "+path+" ") ||

@@ -23,6 +23,7 @@
 //     call add, and remedy on the result. A rule does no I/O: if it needs more than
 //     the facts, add a step to readDetails.
 //     Give it its place in remedyOrder (plan.go).
+//     If it prints commands, prove them in internal/tests/remedies.
 //  3. Add a row to scenarios in findings_test.go, which damages a healthy cluster and
 //     names the findings to expect. If the rule needs Options, add a case to
 //     partialCases in partial_test.go instead. A rule with neither fails the tests.

@@ -1,0 +1,21 @@
+// Package remedies proves doctor's remedies. It has only tests.
+//
+// A trial starts a cluster in virtual time (cluster_test.go), writes records with acks=all (records_test.go),
+// and causes troubles (troubles_test.go). Each broker that is down then either can come back or is gone for good.
+// The test (operator_test.go) follows doctor's plan from the top: at each step, it takes an alternative whose
+// condition holds, types its commands as printed, and acts out what is only words (words_test.go). The controller
+// lacks the guards that Kafka's lacks. At last the brokers that were given up return after all, with their
+// disks or empty.
+//
+// Every command must succeed, the findings must go away, and the leaders must serve every acknowledged record
+// that a broker still had, other than those that a remedy called lost.
+//
+// # How to prove a new remedy
+//
+//  1. Add a row to troubles that causes the finding. TestEveryFindingWithCommandsHasATrouble demands it.
+//  2. Make each condition true: by a row in conditions if it follows from the state of the cluster, otherwise
+//     by naming it in the trouble's facts. TestEveryRemedy reports the alternatives that nothing has run.
+//  3. Add what is only words to actions, and a loss that the remedy announces to losses.
+//
+// "make test" runs a sample, and TEST_FULL=1 everything. For more combinations, give -seeds=FROM-TO.
+package remedies
