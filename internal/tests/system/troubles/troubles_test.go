@@ -255,7 +255,7 @@ func logDirFails(c *cluster, repaired bool) {
 	testenv.Eventually(c, "the directory is offline", func() bool { return strings.Contains(fmt.Sprint(troubles(c.doctor())), "log-dir-failed") })
 	c.run("topics", "delete", "--topic", "doomed")
 	failed := c.diagnose(steps...)[len(steps)-1]
-	c.want(1, "doomed", "rehearse", "failover", "--probe", "--zookeeper", c.zk.Addr())
+	c.want(0, "doomed: the deletion would still not end", "rehearse", "failover", "--probe", "--zookeeper", c.zk.Addr())
 	c.brokers[3].Stop()
 	c.must(os.Remove(dir))
 	if repaired {
