@@ -124,17 +124,23 @@ func (c *check) reviewRemedies() {
 	c.adaptToKRaft()
 	hazards, election := slicesx.Filter(c.findings, c.harmsFailover), c.newElection()
 	kinds := strings.Join(slicesx.SortedSet(slicesx.Map(hazards, func(f report.Finding) string { return f.Name })), " and ")
+	isDeletion := func(f report.Finding) bool { return slices.Contains(pendingDeletions, f.Name) }
+	deletions := slicesx.Filter(c.findings, isDeletion)
 	for i := range c.findings {
 		f := &c.findings[i]
 		if note := c.doubt(f); note != "" {
 			withhold(f, note)
 		}
-		if election == "" || len(hazards) == 0 || len(hazards) == 1 && c.harmsFailover(*f) {
-			continue
+		var warning string
+		if len(hazards) > 1 || len(hazards) == 1 && !c.harmsFailover(*f) {
+			warning = fmt.Sprintf("; BEFORE the election, repair every %s, which a failover makes worse", kinds)
+		}
+		if len(deletions) > 1 && isDeletion(*f) { // the plan can put only one of them first
+			warning += "; BEFORE the election, delete the marker of every other topic that must stay"
 		}
 		for course := range courses(f.Remedy) {
-			if course[len(course)-1].Run == election {
-				course[0].Do += fmt.Sprintf("; BEFORE the election, repair every %s, which a failover makes worse", kinds)
+			if election != "" && course[len(course)-1].Run == election {
+				course[0].Do += warning
 			}
 		}
 	}

@@ -53,6 +53,11 @@ func TestWhatRemediesSay(t *testing.T) {
 		}, "0 warnings.*; unfinished: 1 reassignment$", "nothing-to-do"},
 		"whether a topic must stay is decided before any election": {func(g tree) { g.mark(time.Hour); g.State("log", 0, -1, 11, 12) },
 			`1\. deletion-overdue .* the topic must stay.* 2\. election-overdue `, `1\. election-overdue`},
+		"one deletion's election would carry out another": {func(g tree) {
+			g.mark(time.Hour)
+			g.text(logPath, `{"version":2,"partitions":{"0":[11,12,13],"1":[13,11]},"adding_replicas":{"0":[13]},"removing_replicas":{}}`)
+			g.Set(zkpaths.DeleteTopicPath("log"), nil)
+		}, `1\. deletion-during-move .* BEFORE the election, delete the marker of every other topic that must stay.* 2\. deletion-overdue`, "; ok"},
 		"a deletion is pending": {func(g tree) { g.Set(zkpaths.DeleteTopicPath("log"), nil) }, "; unfinished: 1 deletion$", "; ok"},
 	} {
 		t.Run(name, func(t *testing.T) {
