@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
@@ -17,6 +19,7 @@ var stories = []struct {
 	name string
 	tell func(*cluster)
 }{
+	{"a broker leaves no trace", leavesNoTrace},
 	{"the source of a move dies for good", func(c *cluster) { sourceDies(c, false) }},
 	{"the source of a move returns", func(c *cluster) { sourceDies(c, true) }},
 	{"the last in-sync replica loses its disk", func(c *cluster) { lastReplicaDies(c, false) }},
@@ -85,6 +88,18 @@ func (c *cluster) cleanUpAfter(id int, partition string) {
 	c.brokers[id].Stop()
 	c.removeReplicas(id, partition)
 	c.start(id)
+}
+
+// This story comes first: a throttled move leaves a znode that shows that the broker has run.
+func leavesNoTrace(c *cluster) {
+	c.create("lone", "1:4")
+	p := c.produce("lone")
+	c.kill(4)
+	c.follow(c.diagnose("unknown-broker lone-0: broker 4")[0], "its disks are gone: move its replicas")
+	c.wantHealthy()
+	c.startEmpty(4)
+	p.check()
+	c.delete("lone")
 }
 
 // Canceling this move would make Kafka delete every replica that is left.
@@ -303,8 +318,15 @@ func uncleanBySetting(c *cluster) {
 func unevenRacks(c *cluster) {
 	c.create("sites", "1:2:3:4", "min.insync.replicas=2")
 	p := c.produce("sites")
-	c.follow(c.diagnose("uneven-racks sites:")[0], "spread them evenly")
-	c.want(0, "safe", "rehearse", "lose", "1,2,3", "--zookeeper", c.zk.Addr())
+	// With these racks Kafka's own placement can be as uneven, so the finding is only a note.
+	uneven := func() []report.Finding {
+		return slicesx.Filter(c.doctor().Findings, func(f report.Finding) bool { return f.Name == "uneven-racks" })
+	}
+	c.want(1, "sites-0", "rehearse", "lose", "1,2,3", "--zookeeper", c.zk.Addr())
+	testenv.Eventually(c, "the spread is found", func() bool { return uneven() != nil })
+	c.follow(uneven()[0], "spread them evenly")
+	testenv.Eventually(c, "the spread is even", func() bool { return uneven() == nil })
+	c.want(0, "^(safe|possible)", "rehearse", "lose", "1,2,3", "--zookeeper", c.zk.Addr())
 	p.check()
 	c.delete("sites")
 }
