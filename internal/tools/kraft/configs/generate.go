@@ -74,6 +74,7 @@ func Generate(ctx context.Context, o Options) (*Result, error) {
 	if err := g.secure(); err != nil {
 		return nil, err
 	}
+	maps.Copy(g.shared, g.Settings)
 	g.takeProviders()
 	if g.disputed != nil {
 		return nil, report.WithLines(errors.New("the brokers' files differ in settings that the controllers need; make them equal, or give the controllers' value "+bySettings),
@@ -82,7 +83,6 @@ func Generate(ctx context.Context, o Options) (*Result, error) {
 	if err := g.replaceAuthorizer(); err != nil {
 		return nil, err
 	}
-	maps.Copy(g.shared, g.Settings)
 	stages := map[Stage][]*readiness.File{}
 	for _, b := range g.Brokers {
 		id, _ := b.ID()

@@ -140,10 +140,12 @@ func TestKeysAndNotes(t *testing.T) {
 		"a default spelled out":     {twoBrokers(plain, "num.partitions=1"), keys{first: {"num.partitions=1"}}, ""},
 		"a reference": {twoBrokers(plain + "password.encoder.secret=${env:S}\nconfig.providers=env\nconfig.providers.env.class=E\n"), keys{
 			first: {"password.encoder.secret=${env:S}", "config.providers.env.class=E"}, final: {"password.encoder.secret"}}, "placeholder"},
+		"a reference in the settings": {with(twoBrokers(plain+"config.providers=env\nconfig.providers.env.class=E\n"), "", "metric.token=${env:T}"),
+			keys{first: {"config.providers.env.class=E"}}, "metric.token has a ${placeholder}"},
 		"a control plane": {twoBrokers(plain + "listeners=PLAINTEXT://:1,CONTROLLER://:2\ncontrol.plane.listener.name=CONTROLLER\n" + keyProtocols + "=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT\n"), keys{
 			migrating: {keyNames + "=KRAFT_CONTROLLER", "control.plane.listener.name=CONTROLLER"}, kraft: {"control.plane.listener.name"}}, ""},
 		"another authorizer": {with(twoBrokers(krafttest.Edit(secured, keyAuthorizer+"=com.example.Old")), "", keyAuthorizer+"=com.example.New"), keys{
-			first: {keyAuthorizer + "=com.example.New"}, migrating: {keyAuthorizer + "=com.example.Old"}, kraft: {keyAuthorizer + "=com.example.New"}}, ""},
+			first: {keyAuthorizer + "=com.example.New"}, migrating: {keyAuthorizer + "=com.example.Old"}, kraft: {keyAuthorizer + "=com.example.New"}}, "its own settings"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, files := generate(t, c.o)
@@ -165,6 +167,7 @@ func TestKeysAndNotes(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	for want, o := range map[string]Options{
 		"num.partitions differs between a and b":                  twoBrokers(plain, "num.partitions=6"),
+		"ssl.endpoint.identification.algorithm differs":           twoBrokers(secured+"ssl.endpoint.identification.algorithm=\n", "ssl.endpoint.identification.algorithm"),
 		"zookeeper.connect differs":                               twoBrokers(plain, keyZooKeeper+"=zk:2181"),
 		"listener.name.in.plain.sasl.jaas.config differs":         twoBrokers(secured, "listener.name.in.plain.sasl.jaas.config=other s3cr3t"),
 		"differ in the inter-broker listener":                     twoBrokers(secured, keyInterBroker+"=OUT"),

@@ -19,9 +19,15 @@ func (g *generator) agreed(key, fallback string) (value string, needed bool) {
 	if value, ok := g.Settings[key]; ok {
 		return value, true
 	}
+	effective := func(b *readiness.File) string {
+		if _, set := b.Keys[key]; !set && strings.HasSuffix(key, "ssl.endpoint.identification.algorithm") {
+			return "https" // an empty value is not the default: it turns the check of host names off
+		}
+		return cmp.Or(get(b, key), fallback)
+	}
 	first := g.Brokers[0]
 	for _, b := range g.Brokers {
-		if cmp.Or(get(b, key), fallback) != cmp.Or(get(first, key), fallback) {
+		if effective(b) != effective(first) {
 			g.disputed = append(g.disputed, fmt.Sprintf("%s differs between %s and %s", report.Printable(key), first.Path, b.Path))
 			return "", false
 		}
@@ -88,7 +94,9 @@ func (g *generator) takeProviders() {
 func (g *generator) replaceAuthorizer() error {
 	_, chosen := g.Settings[keyAuthorizer]
 	switch class := strings.TrimSpace(g.shared[keyAuthorizer]); {
-	case chosen, class == "":
+	case class == "", class == readiness.StandardAuthorizer && chosen:
+	case chosen:
+		g.note("%s names a plugin: put it on the class path of all servers, and add its own settings to the files in %s too", keyAuthorizer, BrokersKRaft)
 	case class == "kafka.security.authorizer.AclAuthorizer":
 		g.shared[keyAuthorizer] = readiness.StandardAuthorizer
 	default:
