@@ -206,6 +206,8 @@ func (w *zkWrite) apply(cmd *cobra.Command, c *zkshell.Change) error {
 	switch {
 	case clusteradmin.OutcomeUnknown(cmd.Context(), err):
 		return fmt.Errorf(`%w; the change may have been made, so check with "zk get"`, err)
+	case err != nil && done > 0 && c.Before == nil:
+		return errkind.Partial.Errorf("created the node, but stopped below --at-version at %w; delete it and try again", err)
 	case err != nil && done > 0:
 		return errkind.Partial.Errorf("deleted %d of %d nodes, then stopped at %w", done, c.Below+1, err)
 	}
