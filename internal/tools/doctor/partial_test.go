@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -74,6 +75,9 @@ func TestKnowingLessIsNeverMoreDestructive(t *testing.T) {
 			g, o, pair := healthy(), Options{}, name+"/"+background.name
 			change(g, &o)
 			background.add(g)
+			if _, err := Check(t.Context(), g.Tree, o); errors.Is(err, ErrOtherCluster) {
+				continue // with the background's topic, a new cluster id no longer means lost data, and there is no advice
+			}
 			advise := func(t *testing.T, src zkmeta.Source) []report.Finding { return mustCheck(t, src, o).Findings }
 			isNew := func(f report.Finding) bool { return !found[f.Name] }
 			if testenv.Full() || slices.Contains(sampledPairs, pair) || i == 0 && (always || slices.ContainsFunc(advise(t, g.Tree), isNew)) {
