@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // gatherFailedReplicas marks the replicas that are in failed log directories, so that no rule
@@ -101,7 +102,7 @@ func findLogDirFailed(c *check) {
 // replaceLogDir says how to go on without the files of a broker's replicas of ps. A broker that
 // returns empty can be elected from the ISR or uncleanly, and its followers then truncate to nothing.
 func (c *check) replaceLogDir(id kafka.BrokerID, ps []partition) string {
-	if !c.whole || !c.comparable() {
+	if !c.whole || !c.comparable() || c.cluster.Problem(zkpaths.DeleteTopics) != nil {
 		return "do not restart " + humanize.Broker(id) + " until every partition with other replicas is known to have its leader on another broker"
 	}
 	only, shared := split(ps, func(p partition) bool { return len(p.Replicas) == 1 })

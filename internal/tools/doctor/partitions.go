@@ -49,7 +49,7 @@ func findOffline(c *check) {
 			d.remedy("only a replica outside the ISR can come back", "start it and run doctor again")
 		}
 		if c.anyFailed(ps[0]) { // a new assignment could name the same broker, where the replica would stay offline
-			d.remedy("all replicas are gone for good", "see log-dir-failed; the partition starts empty once that broker has a working directory")
+			d.remedy("all replicas are gone for good", "see log-dir-failed")
 			continue
 		}
 		// The states go first: if one has changed since, the command fails before anything is written.

@@ -58,6 +58,10 @@ func (f *facts) configAt(path string) *zkmeta.Value[map[string]string] {
 
 func (c *check) repairSettings(d draft, config *zkmeta.Value[map[string]string], bad []zkmeta.FatalSetting) {
 	const first = "before any broker is started or restarted, "
+	if p := c.cluster.Problem(d.About); p != nil && p.Code != zkpaths.OK {
+		d.remedy("", first+"run doctor with a login that may read the node")
+		return
+	}
 	if bad[0].Key == "" {
 		d.remedy("", first+"print the node and delete it; no broker has used its settings", c.command("zk", "get", d.About), c.delete(d.About, config.Stat))
 		return
