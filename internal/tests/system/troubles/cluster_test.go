@@ -136,15 +136,6 @@ func (c *cluster) edit(path, pattern, replacement string) {
 	c.session(func(z *zk.Conn) { _, err := z.Set(path, []byte(data), -1); c.must(err) })
 }
 
-func (c *cluster) deleteAll(z *zk.Conn, path string) {
-	children, _, err := z.Children(path)
-	c.must(err)
-	for _, name := range children {
-		c.deleteAll(z, path+"/"+name)
-	}
-	c.must(z.Delete(path, -1))
-}
-
 func (c *cluster) awaitNode(path, pattern string) {
 	c.Helper()
 	var last string
