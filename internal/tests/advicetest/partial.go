@@ -126,7 +126,7 @@ func destructiveSteps(findings []report.Finding) (steps []step) {
 			case destroys.MatchString(strings.ReplaceAll(r.Do, "do not delete", "")) && !withheld.MatchString(r.Do):
 				do, _, _ := strings.Cut(r.Do, " (")
 				do, _, _ = strings.Cut(do, "; BEFORE the election") // an added warning is no other action
-				for _, about := range f.All { // unlike a command, the text does not name what it destroys
+				for _, about := range f.All {                       // unlike a command, the text does not name what it destroys
 					s.action = about + ": " + do
 					steps = append(steps, s)
 				}
