@@ -13,47 +13,14 @@ import (
 )
 
 // gatherFailedReplicas marks the replicas that are in failed log directories, so that no rule
-// expects them to lead or to catch up. Such a directory lists nothing: they are the assigned
-// replicas that no other directory has. Metadata's offline replicas alone prove nothing, since
-// they include those of a broker that shuts down or lacks the listener.
+// expects them to lead or to catch up.
 func (f *facts) gatherFailedReplicas() {
-	offline := map[kafka.BrokerID][]kafka.TopicPartition{}
-	for _, t := range f.answers.Topics.Value {
-		for _, p := range t.Partitions {
-			for _, id := range p.Offline {
-				offline[id] = append(offline[id], kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})
-			}
-		}
-	}
+	offline := f.answers.OfflineReplicas(f.cluster)
 	for _, b := range f.asked() {
-		suspects := offline[b.ID]
-		if b.FailedLogDirs() != nil {
-			suspects = f.assignedTo(b.ID)
-		}
-		if !b.LogDirs.Known || suspects == nil {
-			continue
-		}
-		online := map[kafka.TopicPartition]bool{}
-		for _, r := range b.Replicas() {
-			online[r.TopicPartition] = true
-		}
-		for _, tp := range suspects {
-			if p := f.cluster.Partition(tp); !online[tp] && p != nil && slices.Contains(p.Replicas, b.ID) {
-				f.eligible.SetReplicaFailed(b.ID, tp, true)
-			}
+		for tp := range offline[b.ID] {
+			f.eligible.SetReplicaFailed(b.ID, tp, true)
 		}
 	}
-}
-
-func (f *facts) assignedTo(id kafka.BrokerID) (tps []kafka.TopicPartition) {
-	for i := range f.cluster.Topics {
-		for p := range partitionsOf(&f.cluster.Topics[i]) {
-			if slices.Contains(p.Replicas, id) {
-				tps = append(tps, p.id())
-			}
-		}
-	}
-	return tps
 }
 
 // failed reports whether a replica is known to be in a failed log directory.
