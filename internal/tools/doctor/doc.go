@@ -1,10 +1,11 @@
-// Package doctor finds what is wrong with a cluster from its znodes, and says
-// what to do about it (spec/operator.md §1). It never writes.
+// Package doctor finds what is wrong with a cluster from its znodes and the brokers'
+// answers, and says what to do about it (spec/operator.md §1). It never writes.
 //
 // [Check] reads the cluster and runs a check (check.go). A check gathers the facts
 // that rules share (facts.go), reads the few details that they need beyond those
 // (read.go), and applies each rule of the table in rules.go. A rule adds findings.
-// reviewRemedies (caution.go) then adjusts their remedies to the findings as a whole.
+// reviewRemedies (caution.go) then adjusts their remedies to the findings as a whole,
+// and orderRemedies (plan.go) puts them into one plan.
 // If there are warnings or errors and Options.Wait is set, a second check follows, and
 // only what both found is reported; errors that only the second saw get a third check.
 // The command (internal/cli/inspectcmd/doctor.go) prints the result with
@@ -16,6 +17,7 @@
 // # How to add a rule
 //
 //  1. Add a row to sections in rules.go: name, severity, function, meaning, remedy.
+//     If the rule needs the brokers' answers, the row goes into answerRules (answers.go).
 //     The list in --help and the names that --ignore accepts follow from it.
 //  2. Write the function, a func(*check), in the file of its subject;
 //     findClusterIDMissing is a short example. For each object that has the problem,
