@@ -39,7 +39,11 @@ func Number[T ~int | ~int32](n T) string { return strconv.Itoa(int(n)) }
 // Broker returns "broker 1".
 func Broker[ID ~int32](id ID) string { return "broker " + Number(id) }
 
-// BrokerIDs formats a list of brokers as Kafka's tools do: "1,2,3".
+// BrokerList formats an ISR, a replica list or another list of brokers for people: "[1,2]", or
+// "[]". The brackets keep a single id from reading as a count.
+func BrokerList[ID ~int32](ids []ID) string { return "[" + BrokerIDs(ids) + "]" }
+
+// BrokerIDs returns "1,2,3", for the value of a flag and for columns that copy Kafka's tools.
 func BrokerIDs[ID ~int32](ids []ID) string { return strings.Join(slicesx.Map(ids, Number), ",") }
 
 // Bytes returns a size such as "1.4 GiB".

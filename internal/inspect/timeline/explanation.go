@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -96,9 +97,9 @@ func (x *Explanation) Print(w io.Writer, now time.Time) error {
 		line("before", LeaderText(b.Leader)+" "+since(b)+": "+b.Because)
 	}
 	if x.ISR.Because != "" {
-		line("ISR", listText(x.ISR.Members)+" since "+clock(x.ISR.Since)+": "+x.ISR.Because)
+		line("ISR", humanize.BrokerList(x.ISR.Members)+" since "+clock(x.ISR.Since)+": "+x.ISR.Because)
 	} else if x.Earlier {
-		line("ISR", listText(x.ISR.Members))
+		line("ISR", humanize.BrokerList(x.ISR.Members))
 	}
 	line("failed", x.Failed)
 	if x.Deleted != nil {

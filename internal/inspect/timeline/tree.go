@@ -42,7 +42,7 @@ func ExplainTree(ctx context.Context, tree zkmeta.Source, from report.Source, tp
 	}
 	switch {
 	case state.Code == zkpaths.NoNode && replicas != nil:
-		return nil, NotFoundError(fmt.Sprintf("%s has the replicas %s, but no leader was elected: %s does not exist; run doctor", tp, listText(replicas), path))
+		return nil, NotFoundError(fmt.Sprintf("%s has the replicas %s, but no leader was elected: %s does not exist; run doctor", tp, humanize.BrokerList(replicas), path))
 	case state.Code == zkpaths.NoNode:
 		return nil, notInTree(ctx, tree, tp, topic)
 	case state.Code != zkpaths.OK:

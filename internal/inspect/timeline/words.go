@@ -20,8 +20,6 @@ func join(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
 }
 
-func listText(ids []kafka.BrokerID) string { return "[" + humanize.BrokerIDs(ids) + "]" }
-
 // BrokersText returns "broker 1" or "brokers 1, 2".
 func BrokersText(ids []kafka.BrokerID) string {
 	if len(ids) == 1 {
@@ -74,12 +72,12 @@ func (e *Event) title() string {
 }
 
 func (c *Change) text() string {
-	leader, isr := LeaderText(c.To.Leader), listText(c.To.ISR)
+	leader, isr := LeaderText(c.To.Leader), humanize.BrokerList(c.To.ISR)
 	if c.From != nil && c.From.Leader != c.To.Leader {
 		leader = LeaderText(c.From.Leader) + " -> " + leader
 	}
 	if c.From != nil && !slices.Equal(c.From.ISR, c.To.ISR) {
-		isr = listText(c.From.ISR) + " -> " + isr
+		isr = humanize.BrokerList(c.From.ISR) + " -> " + isr
 	}
 	if c.To.Epoch != unknown {
 		leader += fmt.Sprintf(", epoch %d", c.To.Epoch)
@@ -95,10 +93,10 @@ func (c *Change) text() string {
 func (c *Change) LeaderRule() (name, text string) {
 	replicas, isr := "the replica list", "the ISR"
 	if len(c.Replicas) > 0 {
-		replicas = listText(c.Replicas)
+		replicas = humanize.BrokerList(c.Replicas)
 	}
 	if c.From != nil {
-		isr += " " + listText(c.From.ISR)
+		isr += " " + humanize.BrokerList(c.From.ISR)
 	}
 	name = c.Cause
 	switch {
