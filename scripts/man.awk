@@ -8,17 +8,21 @@ function verbatim(on) {
   if (on != unfilled) print (on ? ".nf" : ".fi")
   unfilled = on
 }
+function begin(name) { verbatim(0); section = name; print ".SH " name }
 BEGIN {
-  page = ENVIRON["PAGE"]; section = "DESCRIPTION"; unfilled = 0
-  title["Usage:"] = "USAGE"; title["Aliases:"] = "ALIASES"; title["Examples:"] = "EXAMPLES"
-  title["Available Commands:"] = "COMMANDS"; title["Flags:"] = "OPTIONS"; title["Global Flags:"] = "GLOBAL OPTIONS"
+  page = ENVIRON["PAGE"]; section = "NAME"; unfilled = 0
+  title["Usage:"] = "USAGE"; title["Examples:"] = "EXAMPLES"
+  title["Commands:"] = "COMMANDS"; title["Flags:"] = "OPTIONS"; title["More help:"] = "MORE HELP"
   printf ".TH %s 1 \"\" \"%s\" \" \"\n.nh\n.ad l\n", toupper(page), ENVIRON["VERSION"]
-  printf ".SH NAME\n%s \\- %s\n.SH DESCRIPTION\n", page, roff(ENVIRON["SUMMARY"])
+  printf ".SH NAME\n%s \\- %s\n", page, roff(ENVIRON["SUMMARY"])
 }
-$0 in title { verbatim(0); section = title[$0]; print ".SH " section; next }
-/^Use ".* --help" for more/ { next }
+NR == 1 { next }
+$0 in title { begin(title[$0]); next }
+/^(Commands to .*|Other commands):$/ { sub(/:$/, ""); begin(toupper($0)); next }
+/^Shared flags/ { begin("SHARED FLAGS"); print "See\n.BR zkcontroller\\-flags (1).\n.PP"; next }
+/^[^ ]/ && section ~ /NAME|EXAMPLES/ { begin("DESCRIPTION") }
 /^$/ { print ".PP"; next }
-section == "COMMANDS" && match($0, /^  [a-z-]+/) {
+section ~ /COMMANDS/ && match($0, /^  [a-z-]+/) {
   print ".TP\n.BR " roff(page "-" $1) " (1)"
   $0 = substr($0, RLENGTH + 1)
 }

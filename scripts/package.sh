@@ -24,7 +24,7 @@ man_pages() {
   page=$(echo zkcontroller "$@" | tr ' ' -)
   help=$("$native" "$@" --help)
   PAGE=$page PARENT=$parent SUMMARY=$summary VERSION=$version awk -f scripts/man.awk <<<"$help" >"$work/common/man/$page.1"
-  [[ $help == *"Available Commands:"* ]] || return 0
+  [[ $help == *" COMMAND [flags]"* ]] || return 0
   "$native" __complete "$@" "" 2>/dev/null | grep -Ev '^(:|help)' | while read -r name summary; do
     man_pages "$page" "$summary" "$@" "$name"
   done
@@ -71,6 +71,7 @@ cp LICENSE NOTICE README.md "$work/common"
 cp deploy/{controller.properties,zkcontroller.service} "$work/common/deploy"
 chmod -R a+rX "$work/common"
 man_pages "" "Kafka controller for clusters on ZooKeeper"
+man_pages zkcontroller "The flags that many commands share" flags
 for shell in bash zsh fish; do
   "$native" completion $shell >"$work/common/completion/zkcontroller.$shell"
 done

@@ -21,7 +21,7 @@ func TestHelpPages(t *testing.T) {
 				t.Errorf("%s: %d columns: %s", cmd.CommandPath(), n, line)
 			}
 		}
-		if !strings.Contains(page, "\nExamples:\n") {
+		if !strings.Contains(page, "\nExamples:\n") && !cmd.IsAdditionalHelpTopicCommand() {
 			t.Errorf("%s has no example", cmd.CommandPath())
 		}
 		for line := range strings.Lines(strings.ReplaceAll(cmd.Example, "\\\n", "")) {

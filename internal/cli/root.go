@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/admincmd"
@@ -22,7 +24,10 @@ func rootCommand() *cobra.Command {
   # The state of a cluster that is running.
   zkcontroller status --zookeeper 127.0.0.1:2181`,
 	}
-	root.Long = root.Short + ".\n\nExit codes: 0 done, 1 failure or findings, 2 usage, 3 unreachable or timeout,\n4 refused, 5 partly done, 130 interrupted."
+	root.Long = `"zkcontroller COMMAND --help" shows the examples and flags of a command.
+
+Exit codes: 0 done, 1 failure or findings, 2 usage, 3 unreachable or timeout,
+4 refused, 5 partly done, 130 interrupted.`
 	version := root.Flags().BoolP("version", "v", false, "print version, commit and Go release")
 	root.RunE = func(cmd *cobra.Command, args []string) error {
 		if *version {
@@ -38,10 +43,33 @@ func rootCommand() *cobra.Command {
 	root.AddCommand(servecmd.Commands()...)
 	root.AddCommand(admincmd.Commands()...)
 	root.AddCommand(inspectcmd.Commands()...)
-	root.AddCommand(versionCommand())
+	root.AddCommand(versionCommand(), cmdutil.FlagsTopic(root))
+	groupByPurpose(root)
 	inspectcmd.AddRehearsalDryRuns(root)
 	completeFlagValues(root)
 	return root
+}
+
+// purposes are the headings of the first help page. A command that is missing here is listed last.
+var purposes = []struct {
+	title    string
+	commands []string
+}{
+	{"Commands to test with", []string{"dev", "fault"}},
+	{"Commands to diagnose a cluster", []string{"dashboard", "doctor", "rehearse", "snapshot", "status", "timeline", "wait"}},
+	{"Commands to change a cluster", []string{"elect", "kraft", "reassign", "topics", "zk"}},
+	{"Commands to run a server", []string{"broker", "config", "run", "zookeeper"}},
+}
+
+func groupByPurpose(root *cobra.Command) {
+	for _, p := range purposes {
+		root.AddGroup(&cobra.Group{ID: p.title, Title: p.title})
+		for _, cmd := range root.Commands() {
+			if slices.Contains(p.commands, cmd.Name()) {
+				cmd.GroupID = p.title
+			}
+		}
+	}
 }
 
 // Root returns the command tree, for tests in other packages that run commands in their own process.

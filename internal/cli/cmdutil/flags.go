@@ -130,17 +130,6 @@ func ParseBrokers(list string) ([]kafka.BrokerID, error) {
 	return out, nil
 }
 
-// RequireSubcommand returns a usage error that lists the subcommands of cmd.
-func RequireSubcommand(cmd *cobra.Command, _ []string) error {
-	var names []string
-	for _, c := range cmd.Commands() {
-		if c.IsAvailableCommand() {
-			names = append(names, c.Name())
-		}
-	}
-	return UsageError("missing subcommand; use one of: %s; see %s --help", strings.Join(names, ", "), cmd.CommandPath())
-}
-
 // keyAnnotation links a flag to the configuration key that it sets.
 const keyAnnotation = "configuration-key"
 

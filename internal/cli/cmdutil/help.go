@@ -1,9 +1,9 @@
 package cmdutil
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -25,43 +25,153 @@ var builtinExamples = map[string]string{
 	"powershell": "  # In $PROFILE.\n  zkcontroller completion powershell | Out-String | Invoke-Expression",
 }
 
-// PrintHelp writes a command's page in cobra's layout, wrapped. Examples stay as
-// they are, so that they can be copied.
-func PrintHelp(cmd *cobra.Command, _ []string) {
+// PrintHelp writes a command's page: its purpose, usage and examples, then its description,
+// subcommands and flags. Examples are not wrapped, so that they can be copied.
+func PrintHelp(cmd *cobra.Command, _ []string) { fmt.Fprint(cmd.OutOrStdout(), helpPage(cmd)) }
+
+// RequireSubcommand shows the page of a command that does nothing by itself, and fails with exit
+// code 2. The page goes to standard error, so that a script cannot mistake it for data.
+func RequireSubcommand(cmd *cobra.Command, _ []string) error {
+	fmt.Fprint(cmd.ErrOrStderr(), helpPage(cmd))
+	return UsageError("missing subcommand: %w", ErrSilent)
+}
+
+func helpPage(cmd *cobra.Command) string {
 	if example, ok := builtinExamples[cmd.Name()]; ok {
 		cmd.Long, cmd.Example = "", example
 	}
-	var page strings.Builder
-	for line := range strings.Lines(strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short))) {
-		text := strings.TrimLeft(line, " \t")
-		page.WriteString(WrapAfter(line[:len(line)-len(text)], strings.TrimSpace(text)))
-	}
+	page := []string{WrapAfter("", cmd.Short)}
 	section := func(title, body string) {
 		if body != "" {
-			fmt.Fprintf(&page, "\n%s:\n%s\n", title, strings.TrimRight(body, "\n"))
+			page = append(page, title+strings.TrimRight(body, "\n")+"\n")
 		}
 	}
-	usage, commands := WrapAfter("  ", cmd.UseLine()), ""
+	if cmd.IsAdditionalHelpTopicCommand() {
+		section("", wrapLines(cmd.Long))
+		return strings.Join(page, "\n")
+	}
+	section("Usage:\n", usageLines(cmd))
+	section("Examples:\n", cmd.Example)
+	section("", wrapLines(cmd.Long))
+	for _, group := range cmd.Groups() {
+		section(group.Title+":\n", commandList(cmd, group.ID))
+	}
+	if len(cmd.Groups()) > 0 {
+		section("Other commands:\n", commandList(cmd, ""))
+	} else {
+		section("Commands:\n", commandList(cmd, ""))
+	}
+	own, shared := splitFlags(cmd)
+	section("Flags:\n", flagUsages(own))
+	section("Shared flags (see \"zkcontroller help flags\"):\n", shared)
+	topics := ""
 	for _, c := range cmd.Commands() {
-		if c.IsAvailableCommand() {
-			commands += WrapAfter(fmt.Sprintf("  %-*s ", c.NamePadding(), c.Name()), c.Short)
+		if c.IsAdditionalHelpTopicCommand() {
+			topics += WrapAfter(fmt.Sprintf("  help %-10s ", c.Name()), c.Short)
 		}
 	}
-	if commands != "" {
-		usage += "  " + cmd.CommandPath() + " [command]"
+	section("More help:\n", topics)
+	return strings.Join(page, "\n")
+}
+
+// wrapLines wraps each line of text by itself, and keeps its indentation.
+func wrapLines(text string) string {
+	var wrapped strings.Builder
+	for line := range strings.Lines(strings.Trim(text, "\n")) {
+		words := strings.TrimLeft(line, " \t")
+		wrapped.WriteString(WrapAfter(line[:len(line)-len(words)], strings.TrimSpace(words)))
 	}
-	section("Usage", usage)
-	if len(cmd.Aliases) > 0 {
-		section("Aliases", "  "+cmd.NameAndAliases())
+	return wrapped.String()
+}
+
+// usageLines shows how to call cmd by itself, by an alias and with a subcommand.
+func usageLines(cmd *cobra.Command) string {
+	lines := ""
+	isGroup := cmd.HasAvailableSubCommands()
+	if !isGroup || cmd.Use != cmd.Name() || cmd.HasParent() && hasOwnFlags(cmd) {
+		lines = WrapAfter("  ", cmd.UseLine())
 	}
-	section("Examples", cmd.Example)
-	section("Available Commands", commands)
-	section("Flags", flagUsages(cmd.LocalFlags()))
-	section("Global Flags", flagUsages(cmd.InheritedFlags()))
-	if commands != "" {
-		fmt.Fprintf(&page, "\nUse \"%s [command] --help\" for more about a command.\n", cmd.CommandPath())
+	if isGroup {
+		lines += "  " + cmd.CommandPath() + " COMMAND [flags]\n"
 	}
-	fmt.Fprint(cmd.OutOrStdout(), page.String())
+	for _, alias := range cmd.Aliases {
+		if !slices.Contains(strings.Fields(cmd.Annotations[oldNamesAnnotation]), alias) {
+			lines += "  " + cmd.Parent().CommandPath() + " " + alias + " (the same)\n"
+		}
+	}
+	return lines
+}
+
+func hasOwnFlags(cmd *cobra.Command) (found bool) {
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { found = found || f.Name != "help" })
+	return found
+}
+
+// oldNamesAnnotation lists the aliases of a command that the help does not show.
+const oldNamesAnnotation = "old-names"
+
+// OldCommandName keeps a former name of cmd working, without showing it in the help.
+func OldCommandName(cmd *cobra.Command, name string) {
+	if cmd.Annotations == nil {
+		cmd.Annotations = map[string]string{}
+	}
+	cmd.Aliases = append(cmd.Aliases, name)
+	cmd.Annotations[oldNamesAnnotation] += " " + name
+}
+
+// commandList lists the subcommands of cmd that belong to a group.
+func commandList(cmd *cobra.Command, group string) string {
+	list := ""
+	for _, c := range cmd.Commands() {
+		if c.IsAvailableCommand() && c.GroupID == group {
+			list += WrapAfter(fmt.Sprintf("  %-*s ", c.NamePadding(), c.Name()), c.Short)
+		}
+	}
+	return list
+}
+
+// sharedFlags returns the flags that many commands have: those of root, and those that
+// open a cluster.
+func sharedFlags(root *cobra.Command) *pflag.FlagSet {
+	model := &cobra.Command{}
+	TargetFlags(model)
+	SnapshotFlag(model)
+	model.Flags().AddFlagSet(root.PersistentFlags())
+	return model.Flags()
+}
+
+// FlagsTopic returns the page "help flags", which explains the flags that other pages only name.
+func FlagsTopic(root *cobra.Command) *cobra.Command {
+	topic := &cobra.Command{Use: "flags", Short: "The flags that many commands share"}
+	topic.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
+		fmt.Fprintf(cmd.OutOrStdout(), "%s\n\n%s\n\nFlags:\n%s", cmd.Short,
+			"The page of each command says which of them it takes. A name in parentheses is\nthe configuration key or the environment variable that does the same.",
+			flagUsages(sharedFlags(root)))
+	})
+	return topic
+}
+
+// splitFlags returns the flags that the page of cmd explains, and a paragraph that only names
+// the others. A shared flag is explained if cmd gives it another meaning or default.
+func splitFlags(cmd *cobra.Command) (own *pflag.FlagSet, shared string) {
+	own = pflag.NewFlagSet("", pflag.ContinueOnError)
+	all, models := pflag.NewFlagSet("", pflag.ContinueOnError), sharedFlags(cmd.Root())
+	all.AddFlagSet(cmd.LocalFlags())
+	all.AddFlagSet(cmd.InheritedFlags())
+	var names []string
+	all.VisitAll(func(f *pflag.Flag) {
+		switch model := models.Lookup(f.Name); {
+		case f.Hidden || f.Name == "help":
+		case model != nil && model.Usage == f.Usage && model.DefValue == f.DefValue:
+			names = append(names, "--"+f.Name)
+		default:
+			own.AddFlag(f)
+		}
+	})
+	if len(names) > 0 {
+		shared = WrapAfter("  ", strings.Join(names, ", "))
+	}
+	return own, shared
 }
 
 // flagUsages lists flags with their texts in a fixed column. pflag would put that

@@ -18,7 +18,7 @@ import (
 
 func zkCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "zk", Short: "Read, watch and write znodes", Args: cobra.NoArgs,
+		Use: "zk", Short: "Read, watch and write znodes, as a ZooKeeper client", Args: cobra.NoArgs,
 		Long: `Shows znodes with their meaning to Kafka, and checks changes before making them.
 
 Without a command, zk reads commands from standard input, one on each line. On a terminal it has a prompt, a history and completion with Tab. Otherwise it stops at the first line that fails, with that line's exit code.`,
