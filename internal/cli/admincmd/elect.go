@@ -28,20 +28,19 @@ func electCommand() *cobra.Command {
 }
 
 func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
-	cmd.Args = cobra.NoArgs
 	cmd.Long = cmd.Short + ".\nA file of partitions has this form:\n\n  " + planfile.ElectionForm
-	f := cmd.Flags()
-	topic := f.String("topic", "", "topic name, with --partition")
-	partition := cmdutil.NumberFlag[int32](f, "partition", -1, "partition number, with --topic")
-	file := f.String("path-to-json-file", "", "`FILE` that names the partitions; - is standard input")
-	all := f.Bool("all-topic-partitions", false, "every partition that needs an election")
+	cmdutil.ElectionFlags(cmd)
 	m := cmdutil.MutationFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		tps, err := cmdutil.ElectionPartitions(cmd, *topic, *partition, *file, *all)
+		selection, err := cmdutil.ReadElection(cmd)
 		if err != nil {
 			return err
 		}
 		return m.Run(cmd, func(ctx context.Context, admin clusteradmin.Admin) (clusteradmin.Change, error) {
+			tps, err := selection.Resolve(ctx, admin)
+			if err != nil {
+				return clusteradmin.Change{}, err
+			}
 			return clusteradmin.PrepareElection(ctx, admin, unclean, tps)
 		})
 	}

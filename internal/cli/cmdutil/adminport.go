@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/parse"
 	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
@@ -21,6 +22,19 @@ func AdminTransport(cmd *cobra.Command) (adminclient.Transport, error) {
 		err = UsageError("--command-config %s: an admin port accepts only certificates; give a file with security.protocol=SSL and a key store", c.File)
 	}
 	return adminclient.Transport{TLS: c.TLS()}, err
+}
+
+// AdminAddress returns HOST:PORT of the admin port that text names. It refuses https:// unless
+// the transport has TLS.
+func AdminAddress(text string, transport adminclient.Transport) (string, error) {
+	e, err := parse.Address(text, parse.NoDefaultPort)
+	if err != nil {
+		return "", UsageError("--admin %s: %w", text, err)
+	}
+	if err := e.Check(transport.TLS != nil, false); err != nil {
+		return "", UsageError("--admin %s: %w; give --command-config with a client certificate, such as admin.properties of dev --secure", text, err)
+	}
+	return e.String(), nil
 }
 
 // AdminRefusal returns an error with exit code 4 if err is about certificates or rights, or else nil.

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
-	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 )
 
 // BrokerFlags adds --probe and, unless the command has it, --bootstrap-server with --command-config.
@@ -42,12 +41,9 @@ func BrokerClient(cmd *cobra.Command, timeout time.Duration) (*brokermeta.Client
 		if strings.TrimSpace(servers) == "" {
 			return nil, UsageError("--bootstrap-server needs HOST:PORT")
 		}
-		valid, err := clusteradmin.NewClient(servers, timeout, settings) // it parses the addresses without connecting
-		if err != nil {
-			return nil, err
+		if client.Bootstrap, err = settings.Seeds(servers); err != nil {
+			return nil, UsageError("--bootstrap-server %s: %w", servers, err)
 		}
-		valid.Close()
-		client.Bootstrap = strings.Split(servers, ",")
 	}
 	return client, nil
 }

@@ -165,21 +165,12 @@ func (f ParsedFlags) Number(name string) int64 {
 }
 
 func (f ParsedFlags) List(name string) []string {
-	words, _ := f.Set.GetStringArray(name)
-	return words
-}
-
-func (f ParsedFlags) Topics() ([]string, error) {
-	names := f.List("topic")
-	if len(names) == 0 {
-		return nil, UsageError("no topic: give --topic NAME")
-	}
-	for _, name := range names {
-		if why := kafka.ValidTopicName(name); why != "" {
-			return nil, UsageError("--topic %q: %s", name, why)
+	if flag := f.Set.Lookup(name); flag != nil {
+		if list, ok := flag.Value.(pflag.SliceValue); ok {
+			return list.GetSlice() // GetStringArray would drop a single empty word
 		}
 	}
-	return names, nil
+	return nil
 }
 
 // FlagsOf gives access to the flags of cmd by name.

@@ -24,7 +24,7 @@ type Mutation struct {
 func MutationFlags(cmd *cobra.Command) *Mutation {
 	m := &Mutation{Format: FormatFlag(cmd), Target: TargetFlags(cmd)}
 	cmd.Flags().BoolVar(&m.DryRun, "dry-run", false, "check and print the plan; change nothing")
-	cmd.Flags().BoolVar(&m.yes, "yes", false, "skip the confirmation prompt")
+	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false, "skip the confirmation prompt")
 	return m
 }
 

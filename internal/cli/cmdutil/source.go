@@ -32,7 +32,7 @@ func SourceFlags(cmd *cobra.Command) *Source {
 	s := &Source{}
 	ZooKeeperFlag(cmd.Flags())
 	SnapshotFlag(cmd)
-	cmd.Flags().DurationVar(&s.Timeout, "timeout", 30*time.Second, "how long to wait for the cluster")
+	DurationVar(cmd.Flags(), &s.Timeout, "timeout", 30*time.Second, "how long to wait for the cluster")
 	return s
 }
 

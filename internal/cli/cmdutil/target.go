@@ -34,7 +34,7 @@ func (t *Target) ForReading(cmd *cobra.Command) *Target {
 // TargetFlags is AddressFlags with --inter-broker-protocol-version and the completion of --topic.
 func TargetFlags(cmd *cobra.Command) *Target {
 	KeyFlag(cmd.Flags(), "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version, which selects the znode format")
-	_ = cmd.RegisterFlagCompletionFunc("topic", completeTopics) // fails for commands without the flag
+	_ = cmd.RegisterFlagCompletionFunc("topic", CompleteTopics) // fails for commands without the flag
 	return AddressFlags(cmd)
 }
 
@@ -44,12 +44,12 @@ func AddressFlags(cmd *cobra.Command) *Target {
 	ZooKeeperFlag(cmd.Flags())
 	KeyFlag(cmd.Flags(), "bootstrap-server", "bootstrap.servers", "HOST:PORT[,HOST:PORT...] of brokers")
 	CommandConfigFlag(cmd.Flags())
-	cmd.Flags().DurationVar(&t.Timeout, "timeout", 30*time.Second, "how long to wait for the cluster")
+	DurationVar(cmd.Flags(), &t.Timeout, "timeout", 30*time.Second, "how long to wait for the cluster")
 	return t
 }
 
-// completeTopics offers the cluster's topics to a shell, which cannot wait long.
-func completeTopics(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+// CompleteTopics offers the cluster's topics to a shell, which cannot wait long.
+func CompleteTopics(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	var names []string
 	at := Target{Timeout: 3 * time.Second, access: ReadOnly}
 	err := at.Act(cmd, func(ctx context.Context, admin clusteradmin.Admin) error {

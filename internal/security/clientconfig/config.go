@@ -40,7 +40,7 @@ func Read(path string, decoder keystore.Decoder) (Config, error) {
 	if err != nil {
 		return Config{}, fmt.Errorf("%s: %w; give a readable file of client properties", path, cmp.Or(errors.Unwrap(err), err))
 	}
-	c, err := parse(data, decoder)
+	c, err := parseProperties(data, decoder)
 	if err != nil {
 		return Config{}, fmt.Errorf("%s: %w", path, err)
 	}
@@ -48,7 +48,7 @@ func Read(path string, decoder keystore.Decoder) (Config, error) {
 	return c, nil
 }
 
-func parse(data []byte, decoder keystore.Decoder) (c Config, err error) {
+func parseProperties(data []byte, decoder keystore.Decoder) (c Config, err error) {
 	p := properties{used: map[string]bool{}}
 	if p.values, err = propfile.Parse(data); err != nil || slices.Contains(propfile.Text(data), 0) {
 		return c, errors.New("not a properties file; give lines of KEY=VALUE, with each backslash doubled") // err may quote a secret

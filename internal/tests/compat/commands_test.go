@@ -50,6 +50,17 @@ func TestCommandsAndFlags(t *testing.T) {
 		}
 	}
 	visit("")
+	// Completion omits old spellings, so ask whether they are still known. An old command is
+	// checked through its flags.
+	for _, file := range recordings(t, "commands.txt") {
+		for _, line := range missing(readLines(t, file), facts) {
+			last := strings.LastIndex(line, " ")
+			out, _ := command(t, strings.TrimPrefix(line[:last], "zkcontroller")+" --help"+line[last:]).CombinedOutput()
+			if !strings.HasPrefix(string(out), "zkcontroller: unknown") {
+				facts = append(facts, line)
+			}
+		}
+	}
 	checkFacts(t, "commands", facts)
 }
 

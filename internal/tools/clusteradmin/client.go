@@ -23,7 +23,10 @@ type Client struct {
 // NewClient returns a client that finds the controller and retries when it moves.
 func NewClient(servers string, timeout time.Duration, settings clientconfig.Config) (Client, error) {
 	options := append([]kgo.Opt{kgo.ClientID("zkcontroller"), kgo.RetryTimeout(timeout)}, settings.Options(min(timeout, 5*time.Second))...)
-	seeds := strings.Split(servers, ",")
+	seeds, err := settings.Seeds(servers)
+	if err != nil {
+		return Client{}, errkind.Usage.Errorf("--bootstrap-server %s: %w", servers, err)
+	}
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(seeds...))...)
 	if err != nil {
 		return Client{}, errkind.Usage.Errorf("--bootstrap-server %s: %w", servers, err)

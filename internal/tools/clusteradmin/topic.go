@@ -141,9 +141,9 @@ func TopicsOf(tps []kafka.TopicPartition) []string {
 }
 
 // Distinct removes repeats in place and keeps the order.
-func Distinct(names []string) []string {
-	seen := map[string]bool{}
-	return slices.DeleteFunc(names, func(name string) bool {
+func Distinct[T comparable](names []T) []T {
+	seen := map[T]bool{}
+	return slices.DeleteFunc(names, func(name T) bool {
 		repeat := seen[name]
 		seen[name] = true
 		return repeat

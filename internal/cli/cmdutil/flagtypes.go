@@ -1,0 +1,96 @@
+package cmdutil
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/parse"
+)
+
+// SizeFlag adds a flag for a number of bytes. The command checks its range, since -1 can mean no limit.
+func SizeFlag(f *pflag.FlagSet, name string, value int64, usage string) *int64 {
+	f.Var((*sizeValue)(&value), name, usage)
+	return &value
+}
+
+type sizeValue int64
+
+func (v *sizeValue) String() string { return strconv.FormatInt(int64(*v), 10) }
+func (v *sizeValue) Type() string   { return "size" }
+
+func (v *sizeValue) Set(s string) error {
+	n, err := strconv.ParseInt(strings.TrimSpace(s), 0, 64) // as NumberFlag reads it
+	if err != nil {
+		n, err = parse.Size(s)
+	}
+	*v = sizeValue(n)
+	return err
+}
+
+// DurationFlag adds a flag for a duration.
+func DurationFlag(f *pflag.FlagSet, name string, value time.Duration, usage string) *time.Duration {
+	DurationVar(f, &value, name, value, usage)
+	return &value
+}
+
+// DurationVar is like DurationFlag, and stores the value in p.
+func DurationVar(f *pflag.FlagSet, p *time.Duration, name string, value time.Duration, usage string) {
+	*p = value
+	f.Var((*durationValue)(p), name, usage)
+}
+
+type durationValue time.Duration
+
+func (v *durationValue) Type() string { return "duration" }
+
+func (v *durationValue) String() string {
+	if *v == 0 {
+		return "0" // the help omits this default, but not "0s"
+	}
+	return time.Duration(*v).String()
+}
+
+func (v *durationValue) Set(s string) error {
+	d, err := parse.Duration(s)
+	*v = durationValue(d)
+	return err
+}
+
+// ListenVar adds a flag for an address to listen on, and stores it in p as HOST:PORT.
+func ListenVar(f *pflag.FlagSet, p *string, name, value, usage string) {
+	*p = value
+	f.Var((*listenValue)(p), name, usage)
+}
+
+type listenValue string
+
+func (v *listenValue) String() string { return string(*v) }
+func (v *listenValue) Type() string   { return "address" }
+
+func (v *listenValue) Set(s string) error {
+	address, err := parse.PlainAddress(s)
+	*v = listenValue(address)
+	return err
+}
+
+// OldFlagName makes --old another name of --current that neither the help nor completion shows.
+// Both names lead to one flag, so Lookup and Changed work with either.
+func OldFlagName(f *pflag.FlagSet, old, current string) {
+	others := f.GetNormalizeFunc()
+	f.SetNormalizeFunc(func(f *pflag.FlagSet, name string) pflag.NormalizedName {
+		if name == old {
+			name = current
+		}
+		return others(f, name)
+	})
+}
+
+// HideFlags keeps flags out of the help and of completion.
+func HideFlags(f *pflag.FlagSet, names ...string) {
+	for _, name := range names {
+		f.Lookup(name).Hidden = true
+	}
+}
