@@ -130,6 +130,9 @@ func (b *Broker) die(now time.Time) {
 	}
 	b.phase = down
 	b.standing.set(Down)
+	for _, reply := range b.shutdown.replies {
+		reply(nil)
+	}
 	b.run++
 	b.forget()
 	b.emit(SetListening{})

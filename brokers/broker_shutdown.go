@@ -10,9 +10,29 @@ import (
 type shutdownState struct {
 	attempts int
 	retryAt  time.Time // zero: none is due
+
+	byFault bool          // only the emulated process ends, and a fault can start it again
+	replies []func(error) // to the fault stop, sent when the process has ended
+}
+
+// exiting reports whether the caller of Stop waits for the end of a controlled shutdown.
+func (b *Broker) exiting() bool { return b.phase == leaving && !b.shutdown.byFault }
+
+// stopByFault begins a controlled shutdown unless one is under way. It ignores
+// ControlledShutdownOptions.Disabled, which is set for brokers that exit all at once.
+func (b *Broker) stopByFault(now time.Time) {
+	switch b.phase {
+	case starting:
+		b.shutdown.byFault = true
+		b.leave(now)
+	case running:
+		b.shutdown.byFault, b.phase = true, leaving
+		b.requestShutdown(now)
+	}
 }
 
 func (Stop) apply(b *Broker, now time.Time) {
+	b.shutdown.byFault = false
 	switch {
 	case b.phase == down:
 		b.emit(Exit{})
@@ -80,8 +100,11 @@ func (b *Broker) retryShutdown(now time.Time) {
 // leave ends the process cleanly, closing the session last. Pending ISR notifications are
 // lost, as in Kafka.
 func (b *Broker) leave(now time.Time) {
+	exits := !b.shutdown.byFault
 	b.closeLogs()
 	b.die(now)
 	b.emit(CloseSession{})
-	b.emit(Exit{})
+	if exits {
+		b.emit(Exit{})
+	}
 }

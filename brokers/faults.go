@@ -48,24 +48,26 @@ type FaultResponse struct {
 
 // FaultOps lists the operations, each with what it does.
 var FaultOps = []struct{ Op, Does string }{
-	{"pause", "stop fetching"},
-	{"resume", "fetch at full speed again"},
-	{"slow", "delay fetching or limit its bytes per second; a delay above replica.lag.time.max.ms keeps the follower out of the ISR"},
-	{"cut", "block fetches and control requests between this broker and a peer"},
-	{"mend", "end the cut to a peer, or all cuts if none is given"},
-	{"skew", "shift the broker's clock by a delay, which may be negative"},
-	{"bounce", "kill, then restart at once"},
-	{"kill", "end the process and close its session at once"},
+	{"kill", "end the process and close its ZooKeeper session at once"},
 	{"crash", "end the process and let its session time out"},
-	{"restart", "start a killed or crashed broker with its logs and wait until it registers; after a crash its old session must expire first"},
+	{"stop", "hand over the leaderships, then end: a controlled shutdown"},
+	{"start", "start a broker that is down, and wait until it registers"},
+	{"restart", "start; the fault command first stops a broker that is up"},
+	{"bounce", "kill, then start at once"},
 	{"expire-session", "expire the ZooKeeper session and open a new one"},
+	{"pause", "stop fetching from leaders"},
+	{"slow", "delay fetching, or limit its bytes per second"},
+	{"resume", "fetch at full speed again"},
+	{"cut", "block fetches and control requests to and from a peer"},
+	{"mend", "end the cut to a peer, or all cuts if none is given"},
 	{"refuse", "close the port"},
 	{"accept", "open the port again"},
-	{"hang", "stop answering control requests"},
-	{"unhang", "answer control requests again, oldest first"},
-	{"answer", "answer control requests with an error instead of applying them"},
+	{"hang", "stop answering the controller's requests"},
+	{"unhang", "answer the controller's requests again, oldest first"},
+	{"answer", "answer the controller's requests with an error"},
 	{"fail-log-dir", "take partitions offline and notify the controller"},
-	{"clear", "end answer, hang, cut, skew and the faults set on this broker's followers"},
+	{"skew", "shift the broker's clock by a delay, which may be negative"},
+	{"clear", "end answer, hang, cut, skew and the faults set on followers"},
 	{"status", "show the broker's state"},
 }
 
@@ -192,33 +194,56 @@ func (r FaultRequest) parse() (fault, error) {
 	return f, fmt.Errorf("error %q: want the name of one of Kafka's error codes, such as KAFKA_STORAGE_ERROR", r.Error)
 }
 
-func (e Fault) apply(b *Broker, now time.Time) {
+// starts reports whether the fault starts a broker that is down.
+func (f fault) starts() bool { return f.Op == "start" || f.Op == "restart" }
+
+// faultObserver is a Process that wants to know of faults. The broker's loop calls it once a fault is
+// set, before any of its effects are performed.
+type faultObserver interface{ FaultSet(FaultRequest) }
+
+// observedFault is a Fault with its observer, which may be nil.
+type observedFault struct {
+	Fault
+	observer faultObserver
+}
+
+func (e Fault) apply(b *Broker, now time.Time) { observedFault{Fault: e}.apply(b, now) }
+
+func (e observedFault) apply(b *Broker, now time.Time) {
 	resp := FaultResponse{Broker: b.opts.ID, Op: e.Request.Op}
+	reply := func(err error) {
+		if err != nil {
+			resp.Error = fmt.Sprintf("broker %d: %s: %v", b.opts.ID, e.Request.Op, err)
+		}
+		if e.Reply != nil {
+			e.Reply(resp)
+		}
+	}
 	f, err := e.Request.parse()
 	if err == nil {
 		err = b.applyFault(now, f)
 	}
 	if err != nil {
-		resp.Error = fmt.Sprintf("broker %d: %s: %v", b.opts.ID, e.Request.Op, err)
-	} else if f.Op == "status" {
-		s := b.Snapshot()
-		resp.State = &s
-	} else {
-		b.log.WithField("op", f.Op).WithField("partitions", f.Partitions).Warn("fault set")
-	}
-	if e.Reply == nil {
+		reply(err)
 		return
 	}
-	if err == nil && (f.Op == "restart" || f.Op == "bounce") && b.phase != down {
-		b.restart.replies = append(b.restart.replies, func(err error) {
-			if err != nil {
-				resp.Error = fmt.Sprintf("broker %d: %s: %v", b.opts.ID, f.Op, err)
-			}
-			e.Reply(resp)
-		})
+	if f.Op == "status" {
+		resp.State = new(b.Snapshot())
+		reply(nil)
 		return
 	}
-	e.Reply(resp)
+	b.log.WithField("op", f.Op).WithField("partitions", f.Partitions).Info("fault set")
+	if e.observer != nil {
+		e.observer.FaultSet(e.Request)
+	}
+	switch {
+	case b.phase != down && (f.starts() || f.Op == "bounce"):
+		b.restart.replies = append(b.restart.replies, reply)
+	case b.phase != down && f.Op == "stop":
+		b.shutdown.replies = append(b.shutdown.replies, reply)
+	default:
+		reply(nil)
+	}
 }
 
 // cutFromController reports whether a cut separates the broker from the controller with this id.
@@ -230,8 +255,8 @@ func (b *Broker) cutFromController(id kafka.BrokerID) bool {
 }
 
 func (b *Broker) applyFault(now time.Time, f fault) error {
-	if b.phase == down && f.Op != "restart" && f.Op != "status" {
-		return fmt.Errorf("the broker is down: restart it first")
+	if b.phase == down && !f.starts() && f.Op != "status" {
+		return fmt.Errorf("the broker is down: start it first")
 	}
 	if f.Op == "fail-log-dir" && b.migrating {
 		b.log.WithError(errLogDirInMigration).Error("the broker exits")
@@ -241,7 +266,7 @@ func (b *Broker) applyFault(now time.Time, f fault) error {
 	case "pause", "resume", "slow":
 		b.setFetchFault(now, f)
 	case "kill", "crash":
-		leaves := b.phase == leaving
+		leaves := b.exiting()
 		b.die(now)
 		if f.Op == "kill" {
 			b.emit(CloseSession{})
@@ -251,7 +276,9 @@ func (b *Broker) applyFault(now time.Time, f fault) error {
 		if leaves {
 			b.emit(Exit{}) // the caller of Stop waits for it
 		}
-	case "restart":
+	case "stop":
+		b.stopByFault(now)
+	case "start", "restart":
 		if b.phase != down {
 			return fmt.Errorf("the broker is up")
 		}

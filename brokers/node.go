@@ -88,7 +88,8 @@ func (n *Node) HandleControl(ctx context.Context, r control.Request) (control.Re
 // Fault injects or clears a fault. An invalid request is reported in the response; the error
 // is ErrDown or the context's.
 func (n *Node) Fault(ctx context.Context, r FaultRequest) (FaultResponse, error) {
-	return query(ctx, n, func(reply func(FaultResponse)) Event { return Fault{Request: r, Reply: reply} })
+	observer, _ := n.world.Process.(faultObserver)
+	return query(ctx, n, func(reply func(FaultResponse)) Event { return observedFault{Fault{Request: r, Reply: reply}, observer} })
 }
 
 // Run starts the broker and serves it until it was stopped, could not start, or

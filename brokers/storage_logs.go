@@ -351,7 +351,7 @@ func (b *Broker) exitIfFailed(now time.Time) {
 		return
 	}
 	b.log.WithError(err).Error("the broker exits")
-	leaves := b.phase == leaving // the caller of Stop waits for the end
+	leaves := b.exiting() // the caller of Stop waits for the end
 	b.die(now)
 	b.emit(AbandonSession{})
 	if leaves || !b.opts.Restartable {

@@ -1,13 +1,11 @@
 package servecmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"strings"
 	"time"
 
@@ -40,22 +38,23 @@ waits until the cluster has settled. Steps:
 		Example: `  zkcontroller dev kraft migrate --admin 127.0.0.1:9097
   zkcontroller dev kraft rollback --admin 127.0.0.1:9097`,
 	}
-	admin := cmd.Flags().String("admin", "", "the address that dev prints as Faults (ZKC_ADMIN)")
+	admin := cmd.Flags().String("admin", "", "the address that dev prints as Admin (ZKC_ADMIN)")
 	timeout := cmd.Flags().Duration("timeout", 6*time.Minute, "how long to wait for the step")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 || kraftResults[args[0]] == "" {
 			return cmdutil.UsageError("give one step: %s", strings.Join(cmd.ValidArgs, ", "))
 		}
-		if *admin = cmp.Or(*admin, os.Getenv(cmdutil.AdminVariable)); *admin == "" {
-			return cmdutil.UsageError("give --admin, the address that dev prints as Faults")
+		address, err := adminAddress(*admin)
+		if err != nil {
+			return err
 		}
 		ctx, cancel := context.WithTimeout(cmd.Context(), *timeout)
 		defer cancel()
 		began := time.Now()
-		if err := postKRaftStep(ctx, *admin, args[0]); err != nil {
+		if err := postKRaftStep(ctx, address, args[0]); err != nil {
 			return err
 		}
-		_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s done in %.1f s: %s\n", args[0], time.Since(began).Seconds(), kraftResults[args[0]])
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s done in %.1f s: %s\n", args[0], time.Since(began).Seconds(), kraftResults[args[0]])
 		return err
 	}
 	return cmd
@@ -67,7 +66,7 @@ func postKRaftStep(ctx context.Context, admin, step string) error {
 		return cmdutil.UsageError("--admin %s: %w", admin, err)
 	}
 	noDev := func(why any) error {
-		return fmt.Errorf("no dev cluster listens at %s (%v); give the address that dev prints as Faults", admin, why)
+		return fmt.Errorf("no dev cluster listens at %s (%v); give the address that dev prints as Admin", admin, why)
 	}
 	resp, err := adminclient.Transport{}.RoundTrip(post)
 	if cmdutil.AdminRefusal(admin, err) != nil {

@@ -92,7 +92,7 @@ func faultHandler(apply func(context.Context, brokers.FaultRequest) (brokers.Fau
 			w.WriteHeader(http.StatusUnprocessableEntity)
 		}
 		// The client is gone if this fails.
-		_ = json.NewEncoder(w).Encode(resp)
+		_ = json.NewEncoder(w).Encode(faultJSON(resp))
 	}
 }
 

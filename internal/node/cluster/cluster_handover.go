@@ -113,7 +113,7 @@ func (h *handover) route(id kafka.BrokerID) (address string, ok bool) {
 // fault applies a fault to a broker, and moves the controller out of its way first.
 func (h *handover) fault(ctx context.Context, e *brokerNode, r brokers.FaultRequest) (brokers.FaultResponse, error) {
 	undo := func() {}
-	if slices.Contains([]string{"kill", "crash", "bounce", "refuse", "expire-session"}, r.Op) {
+	if slices.Contains([]string{"kill", "crash", "stop", "bounce", "refuse", "expire-session"}, r.Op) {
 		undo = h.withdraw(ctx, e.candidate, r.Op != "expire-session")
 	}
 	resp, err := e.node.Fault(ctx, r)
@@ -126,7 +126,7 @@ func (h *handover) fault(ctx context.Context, e *brokerNode, r brokers.FaultRequ
 	if r.Op == "accept" {
 		e.candidate.follow((*candidate).restart)
 	}
-	if slices.Contains([]string{"restart", "bounce", "accept", "expire-session"}, r.Op) && h.reserve.entered.Load() {
+	if slices.Contains([]string{"start", "restart", "bounce", "accept", "expire-session"}, r.Op) && h.reserve.entered.Load() {
 		ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
 		defer cancel()
 		h.awaitSuccessor(ctx, h.reserve)

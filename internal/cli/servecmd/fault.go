@@ -1,0 +1,176 @@
+package servecmd
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+func faultCommand() *cobra.Command {
+	var ops strings.Builder
+	var completions []cobra.Completion
+	for _, op := range brokers.FaultOps {
+		ops.WriteString(cmdutil.WrapAfter(fmt.Sprintf("  %-15s ", op.Op), op.Does))
+		completions = append(completions, cobra.CompletionWithDesc(op.Op, op.Does))
+	}
+	cmd := &cobra.Command{
+		Use: "fault OP BROKER", Short: "Kill, stop, slow down or cut off an emulated broker", Args: cobra.ArbitraryArgs, ValidArgs: completions,
+		Long: "Acts on a broker of a running dev or broker process. OP is one of:\n" + ops.String(),
+		Example: `  zkcontroller fault kill 2 --admin 9097
+  zkcontroller fault start 2
+  zkcontroller fault cut 3 --peer 1`,
+	}
+	f := addFaultFlags(cmd)
+	format := cmdutil.FormatFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		op, broker, err := faultArguments(args)
+		if err != nil {
+			return err
+		}
+		if err := checkFaultFlags(cmd.Flags(), op); err != nil {
+			return err
+		}
+		req, send := f.request(cmd, op, broker), adminPort.fault
+		if op == "restart" {
+			send = adminPort.restart
+		}
+		answer, err := f.send(cmd, send, req)
+		switch out := cmd.OutOrStdout(); {
+		case err != nil:
+			return err
+		case answer.State != nil && *format == "table":
+			return printBrokerStatus(out, answer.State)
+		case answer.State != nil:
+			return cmdutil.PrintData(out, *format, answer.rawState, nil, nil)
+		}
+		return cmdutil.PrintData(cmd.OutOrStdout(), *format, brokers.FaultResponse{Broker: broker, Op: op}, nil, [][]string{{describeFault(req)}})
+	}
+	return cmd
+}
+
+// faultArguments parses OP BROKER.
+func faultArguments(args []string) (op string, broker kafka.BrokerID, err error) {
+	if len(args) == 0 {
+		return "", 0, cmdutil.UsageError("no operation: give one and a broker, as in fault kill 2; see zkcontroller fault --help")
+	}
+	op = args[0]
+	if err := checkFaultOp(op); err != nil {
+		return "", 0, err
+	}
+	switch {
+	case len(args) == 1:
+		return "", 0, cmdutil.UsageError("no broker: give its id, as in fault %s 2", op)
+	case len(args) > 2:
+		return "", 0, cmdutil.UsageError("fault %s takes one broker; run it once for each", op)
+	}
+	broker, ok := zkpaths.ParseBrokerID(args[1])
+	if !ok {
+		return "", 0, cmdutil.UsageError("%q is not a broker id; give one number, as in fault %s 2", args[1], op)
+	}
+	return op, broker, nil
+}
+
+func checkFaultOp(op string) error {
+	var names []string
+	for _, known := range brokers.FaultOps {
+		names = append(names, known.Op)
+	}
+	if !slices.Contains(names, op) {
+		return cmdutil.UsageError("unknown operation %q; give one of %s", op, strings.Join(names, ", "))
+	}
+	return nil
+}
+
+// brokerFaultCommand is the released spelling of fault. Scripts rely on its output, on flags that do not
+// apply being ignored, and on restart failing for a broker that is up.
+func brokerFaultCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "fault --broker N --op OP", Short: `The same as "zkcontroller fault OP BROKER"`, Args: cobra.NoArgs, Hidden: true,
+		Example: "  zkcontroller broker fault --admin 127.0.0.1:9097 --broker 2 --op kill",
+	}
+	f := addFaultFlags(cmd)
+	broker := cmd.Flags().Int32("broker", -1, "id of the broker")
+	op := cmd.Flags().String("op", "", "one of the operations of zkcontroller fault --help")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		switch {
+		case *op == "":
+			return cmdutil.UsageError("no operation: give --op")
+		case *broker < 0:
+			return cmdutil.UsageError("no broker: give --broker")
+		}
+		if err := checkFaultOp(*op); err != nil {
+			return err
+		}
+		answer, err := f.send(cmd, adminPort.fault, f.request(cmd, *op, kafka.BrokerID(*broker)))
+		switch {
+		case err != nil:
+			return err
+		case answer.State != nil:
+			return cmdutil.PrintData(cmd.OutOrStdout(), "json", answer.rawState, nil, nil)
+		}
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "broker %d: %s done\n", *broker, *op)
+		return err
+	}
+	return cmd
+}
+
+// faultFlags are the flags of both spellings.
+type faultFlags struct {
+	admin          string
+	follower, peer int32
+	delay, timeout time.Duration
+	fields         brokers.FaultRequest // those that a flag sets as they are
+}
+
+func addFaultFlags(cmd *cobra.Command) *faultFlags {
+	v, f := &faultFlags{}, cmd.Flags()
+	f.StringVar(&v.admin, "admin", "", "`HOST:PORT` that dev prints as Admin (ZKC_ADMIN)")
+	cmdutil.AdminConfigFlag(cmd)
+	f.Int32Var(&v.follower, "follower", 0, "pause, resume, slow: only this follower of BROKER")
+	f.StringSliceVar(&v.fields.Partitions, "partitions", nil, "only these partitions, such as orders-0,orders-1")
+	f.DurationVar(&v.delay, "delay", 0, "slow: replication delay; skew: clock offset")
+	f.Int64Var(&v.fields.BytesPerSecond, "bytes-per-second", 0, "slow: replication rate, such as 1MB")
+	f.Int32Var(&v.peer, "peer", 0, "cut, mend: a broker, or 1000 for dev's controller")
+	f.StringVar(&v.fields.API, "api", "", "answer: LeaderAndIsr, UpdateMetadata or StopReplica")
+	f.StringVar(&v.fields.Error, "error", "", "answer: an error, such as KAFKA_STORAGE_ERROR")
+	f.IntVar(&v.fields.Times, "times", 0, "answer: how many requests (default: until clear)")
+	f.DurationVar(&v.timeout, "timeout", 30*time.Second, "how long to wait")
+	return v
+}
+
+func (f *faultFlags) request(cmd *cobra.Command, op string, broker kafka.BrokerID) brokers.FaultRequest {
+	req := f.fields
+	req.Op, req.Broker, req.DelayMS = op, broker, f.delay.Milliseconds()
+	if cmd.Flags().Changed("follower") {
+		req.Follower = new(kafka.BrokerID(f.follower))
+	}
+	if cmd.Flags().Changed("peer") {
+		req.Peer = new(kafka.BrokerID(f.peer))
+	}
+	return req
+}
+
+// send calls the admin port of the flags within --timeout.
+func (f *faultFlags) send(cmd *cobra.Command, call func(adminPort, context.Context, brokers.FaultRequest) (faultAnswer, error), req brokers.FaultRequest) (faultAnswer, error) {
+	address, err := adminAddress(f.admin)
+	if err != nil {
+		return faultAnswer{}, err
+	}
+	transport, err := cmdutil.AdminTransport(cmd)
+	if err != nil {
+		return faultAnswer{}, err
+	}
+	ctx, cancel := context.WithTimeout(cmd.Context(), f.timeout)
+	defer cancel()
+	return call(adminPort{address, &http.Client{Transport: transport}}, ctx, req)
+}

@@ -1,0 +1,97 @@
+package servecmd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+)
+
+// adminAddress returns the address to call: that of --admin, or else of ZKC_ADMIN.
+func adminAddress(flag string) (string, error) {
+	address := cmp.Or(flag, os.Getenv(cmdutil.AdminVariable))
+	if address == "" {
+		return "", cmdutil.UsageError("no admin address: give --admin or ZKC_ADMIN; dev prints it as Admin")
+	}
+	return address, nil
+}
+
+// adminPort is the admin port of a process with emulated brokers.
+type adminPort struct {
+	address string
+	client  *http.Client
+}
+
+// faultAnswer is the response to a fault that was applied.
+type faultAnswer struct {
+	brokers.FaultResponse
+	rawState json.RawMessage // State as it was sent, with the keys that brokers.Snapshot lacks
+}
+
+// restart stops a broker unless it is down, and starts it.
+func (p adminPort) restart(ctx context.Context, req brokers.FaultRequest) (faultAnswer, error) {
+	do := func(op string) (faultAnswer, error) {
+		return p.fault(ctx, brokers.FaultRequest{Broker: req.Broker, Op: op})
+	}
+	answer, err := do("status")
+	if err == nil && answer.State != nil && answer.State.Phase != "down" {
+		_, err = do("stop")
+	}
+	if err != nil {
+		return faultAnswer{}, err
+	}
+	return do("start")
+}
+
+func (p adminPort) fault(ctx context.Context, req brokers.FaultRequest) (got faultAnswer, _ error) {
+	body, err := json.Marshal(req)
+	if err != nil {
+		return got, err
+	}
+	post, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+p.address+"/fault", bytes.NewReader(body))
+	if err != nil {
+		return got, cmdutil.UsageError("--admin %s: %w", p.address, err)
+	}
+	resp, err := p.client.Do(post)
+	if err != nil {
+		if e, ok := errors.AsType[*url.Error](err); ok {
+			err = e.Err // without the URL, which the user never typed
+		}
+		if ctx.Err() != nil {
+			return got, errkind.Unreachable.Errorf("no answer from --admin %s: %w; the fault may have been applied, see fault status %d", p.address, err, req.Broker)
+		}
+		return got, cmp.Or(cmdutil.AdminRefusal(p.address, err), errkind.Unreachable.Wrap(p.absent(err)))
+	}
+	defer resp.Body.Close()
+	answer, err := io.ReadAll(resp.Body)
+	if err != nil {
+		return got, errkind.Unreachable.Errorf("read the answer of --admin %s: %w", p.address, err)
+	}
+	var raw struct{ State json.RawMessage }
+	if err := cmp.Or(json.Unmarshal(answer, &got.FaultResponse), json.Unmarshal(answer, &raw)); err != nil || got.Op == "" {
+		if resp.StatusCode != http.StatusBadRequest && resp.StatusCode != http.StatusServiceUnavailable {
+			return got, p.absent(fmt.Errorf("HTTP %s", resp.Status))
+		}
+		return got, errors.New(strings.TrimSpace(string(answer)))
+	}
+	if got.Error != "" {
+		return got, errors.New(got.Error)
+	}
+	got.rawState = raw.State
+	return got, nil
+}
+
+func (p adminPort) absent(why error) error {
+	return fmt.Errorf("no --admin port of emulated brokers listens at %s (%w); give the address that dev prints as Admin, or that of broker --admin", p.address, why)
+}

@@ -1,0 +1,42 @@
+package adminport
+
+import (
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// partitionName has snake_case keys, like all other JSON, beside the released Topic and Partition.
+type partitionName struct {
+	Name   string `json:"topic"`
+	Number int32  `json:"partition"`
+	kafka.TopicPartition
+}
+
+func nameOf(tp kafka.TopicPartition) partitionName { return partitionName{tp.Topic, tp.Partition, tp} }
+
+// faultJSON returns what to encode for resp. The outer fields hide the embedded ones of the same key.
+func faultJSON(resp brokers.FaultResponse) any {
+	if resp.State == nil {
+		return resp
+	}
+	type partition struct {
+		Partition partitionName `json:"partition"`
+		brokers.PartitionSnapshot
+	}
+	type state struct {
+		*brokers.Snapshot
+		Partitions  []partition     `json:"partitions"`
+		Unannounced []partitionName `json:"unannounced"`
+	}
+	s := state{Snapshot: resp.State}
+	for _, p := range resp.State.Partitions {
+		s.Partitions = append(s.Partitions, partition{nameOf(p.Partition), p})
+	}
+	for _, tp := range resp.State.Unannounced {
+		s.Unannounced = append(s.Unannounced, nameOf(tp))
+	}
+	return struct {
+		brokers.FaultResponse
+		State state `json:"state"`
+	}{resp, s}
+}
