@@ -39,6 +39,18 @@ func Number[T ~int | ~int32](n T) string { return strconv.Itoa(int(n)) }
 // Broker returns "broker 1".
 func Broker[ID ~int32](id ID) string { return "broker " + Number(id) }
 
+// Brokers names brokers in a sentence: "broker 1", or "brokers 1, 2 and 3".
+func Brokers[ID ~int32](ids []ID) string {
+	switch last := len(ids) - 1; last {
+	case -1:
+		return "no broker"
+	case 0:
+		return Broker(ids[0])
+	default:
+		return "brokers " + strings.Join(slicesx.Map(ids[:last], Number), ", ") + " and " + Number(ids[last])
+	}
+}
+
 // BrokerList formats an ISR, a replica list or another list of brokers for people: "[1,2]", or
 // "[]". The brackets keep a single id from reading as a count.
 func BrokerList[ID ~int32](ids []ID) string { return "[" + BrokerIDs(ids) + "]" }
