@@ -10,7 +10,7 @@ type costs struct {
 	megabyte    time.Duration // of metadata, sent over loopback and decoded
 }
 
-// measured are the costs of docs/scale.md, with Apache ZooKeeper.
+// measured are the costs of bench/scale/README.md, with Apache ZooKeeper.
 var measured = costs{
 	call:     350 * time.Microsecond,
 	read:     3400 * time.Nanosecond,

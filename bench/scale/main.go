@@ -1,5 +1,5 @@
 // Command scale simulates a cluster that is too large to start, and holds what it counts against
-// the default limits of ZooKeeper and Kafka (docs/scale.md).
+// the default limits of ZooKeeper and Kafka (bench/scale/README.md).
 //
 // The real controller runs on the ZooKeeper of package sim, and its requests are really encoded.
 // Brokers only take time and answer. The virtual clock advances by the time that the controller's
