@@ -12,6 +12,7 @@
 //     config/table.go, and its command passes the field on. Follow replica.lag.time.max.ms for a
 //     key that becomes one of brokers.Options; DescribeConfigs gets those from settingsInForce.
 //  3. Run "go test ./internal/rules/configkeys -rewrite" to update docs/configuration.md.
+//     Describe a key with the trait Own there by hand.
 //
 // TestKeysThatBrokersReadHaveParts, or TestTableSaysWhoActsOnAKey in internal/cli/servecmd, fails
 // if steps 1 and 2 disagree. The latter compares options, so add a key that only the port

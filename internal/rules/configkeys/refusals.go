@@ -13,15 +13,15 @@ type Refusal struct {
 const realBrokers = "remove the key to accept that, or use Kafka's brokers"
 
 var refusals = map[string]Refusal{
-	"create.topic.policy.class.name": {Port, "Java classes cannot be loaded, so every topic would be accepted", realBrokers, nil},
-	"alter.config.policy.class.name": {Port, "Java classes cannot be loaded, so every change would be accepted", realBrokers, nil},
-	"security.inter.broker.protocol": {ManyBrokers | Dev, "the command chooses the listeners of these brokers", "use broker --config without --ids, or dev --secure", nil},
-	"zookeeper.ssl.client.enable": {Dev, "dev reaches its own ZooKeeper in memory",
+	"create.topic.policy.class.name": {Port, "Java classes cannot be loaded, so the policy would not check new topics", realBrokers, nil},
+	"alter.config.policy.class.name": {Port, "Java classes cannot be loaded, so the policy would not check configuration changes", realBrokers, nil},
+	"security.inter.broker.protocol": {ManyBrokers | Dev, "this command sets up its brokers' listeners itself", "use broker --config without --ids, or dev --secure", nil},
+	"zookeeper.ssl.client.enable": {Dev, "dev connects to its ZooKeeper inside the process, not over TLS",
 		"remove the key, or use the commands zookeeper and broker", nil},
 	"zookeeper.set.acl": {Dev, "dev sets no ACLs on its znodes", "remove the key; with dev --secure only admin can reach ZooKeeper", nil},
-	"process.roles": {Controller | Brokers, "this configures a KRaft node, whose metadata are not in ZooKeeper",
+	"process.roles": {Controller | Brokers, "this key configures a KRaft node, and zkcontroller works only with ZooKeeper",
 		"give the configuration of a broker in ZooKeeper mode", nil},
-	"zookeeper.metadata.migration.enable": {ManyBrokers | Dev, "these brokers would not take part in the migration to KRaft",
+	"zookeeper.metadata.migration.enable": {ManyBrokers | Dev, "this command's brokers would not register with your KRaft controllers",
 		"use broker --config without --ids, or dev --kraft-migration", nil},
 	"remote.log.storage.system.enable": {Brokers, "emulated brokers would neither read nor write tiered storage", realBrokers, nil},
 }

@@ -61,10 +61,10 @@ func Secret(name string) bool {
 // They stop the start only of a node that would use them.
 // A name that ends in * stands for all other keys that begin like it.
 var securityRefusals = map[string]Refusal{
-	"authorizer.class.name": {Port, "only " + ACLAuthorizer + " and " + simpleACLAuthorizer + " are supported, and without an authorizer everybody may do everything",
+	"authorizer.class.name": {Port, "only " + ACLAuthorizer + " and " + simpleACLAuthorizer + " are supported, and ignoring the key would let every client do everything",
 		"give one of them, or use Kafka's brokers", except(ACLAuthorizer, simpleACLAuthorizer)},
 	"principal.builder.class": {Port, noJava, "remove the key; ssl.principal.mapping.rules can rename certificates", nil},
-	"authorizer.zookeeper.*":  {Port, "ACLs are read through the session of zookeeper.connect", realBrokers, nil},
+	"authorizer.zookeeper.*":  {Port, "the authorizer always reads ACLs from the servers in zookeeper.connect", realBrokers, nil},
 	"sasl.server.callback.handler.class": {Port, noJava, "remove the key, and list the users in the JAAS entry or use SCRAM", except(
 		kafkaSecurity+"plain.internals.PlainServerCallbackHandler", kafkaSecurity+"oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler")},
 	"sasl.login.callback.handler.class": {Port, noJava, useJAAS,
