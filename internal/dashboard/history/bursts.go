@@ -82,6 +82,7 @@ func (l *Line) absorb(earlier *Line) {
 		l.sides[1][e] += earlier.sides[1][e]
 		l.counts[e] = max(l.sides[0][e], l.sides[1][e])
 	}
+	l.shrankToo += earlier.shrankToo
 	if room := listedChanges - len(l.Writes); room > 0 {
 		l.Writes = slices.Concat(earlier.Writes[:min(room, len(earlier.Writes))], l.Writes)
 	}

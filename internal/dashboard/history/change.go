@@ -80,9 +80,9 @@ func (c Change) Of() string { return c.Name().String() }
 
 // Says tells what changed.
 func (c Change) Says() string {
-	isr := "ISR " + list(c.To.ISR)
+	isr := "ISR " + humanize.BrokerList(c.To.ISR)
 	if c.From != nil && !sameMembers(c.From.ISR, c.To.ISR) {
-		isr = "ISR " + list(c.From.ISR) + " → " + list(c.To.ISR)
+		isr = "ISR " + humanize.BrokerList(c.From.ISR) + " → " + humanize.BrokerList(c.To.ISR)
 	}
 	switch c.effect {
 	case firstLeader, stateRead:
@@ -92,7 +92,7 @@ func (c Change) Says() string {
 	case isrGrew:
 		return timeline.BrokersText(followers(&c.Change)) + " joined the " + isr
 	case epochRaised:
-		return fmt.Sprintf("replicas %s, leader epoch %d → %d", list(c.Replicas), c.From.Epoch, c.To.Epoch)
+		return fmt.Sprintf("replicas %s, leader epoch %d → %d", humanize.BrokerList(c.Replicas), c.From.Epoch, c.To.Epoch)
 	case leaderLost, uncleanLeader, leaderBack, leaderMoved, effects:
 	}
 	return "leader " + timeline.LeaderText(c.From.Leader) + " → " + timeline.LeaderText(c.To.Leader) + ", " + isr
@@ -137,8 +137,6 @@ func followers(c *timeline.Change) []kafka.BrokerID {
 	}
 	return kafka.Without(c.To.ISR, c.From.ISR)
 }
-
-func list(ids []kafka.BrokerID) string { return "[" + humanize.BrokerIDs(ids) + "]" }
 
 func sameMembers(a, b []kafka.BrokerID) bool {
 	return len(a) == len(b) && len(kafka.Without(a, b)) == 0

@@ -193,3 +193,12 @@ func TestNoFollowerIsBlamedForTheChangesOfOthers(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestAnISRThatShrinksInAnElectionIsCounted(t *testing.T) {
+	ring, alone := timeline.NewRing(), timeline.State{Leader: 1, ISR: ids{1}}
+	ring.Add(timeline.Event{Seq: 1, Name: "BrokerChange", Because: "broker 2 left", Brokers: ids{2}, Left: ids{2}, Changes: append(
+		change("offline", &timeline.State{Leader: 2, ISR: ids{2, 1}}, alone), change("replica-offline", &timeline.State{Leader: 1, ISR: ids{1, 2}}, alone)...)})
+	if diff := cmp.Diff([]string{"broker 2 left the cluster → 1 leader moved, 2 ISRs shrank"}, sentences(New(ring), Filter{}, 1)); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -36,14 +36,18 @@ const listedChanges = 6
 
 // tally counts changes and keeps the most notable.
 type tally struct {
-	counts   [effects]int
-	Examples []Change
-	mixed    bool // the ISR changes are not all of the same followers in the same direction
+	counts    [effects]int
+	shrankToo int // ISRs that shrank in a change that counts as one of the leader
+	Examples  []Change
+	mixed     bool // the ISR changes are not all of the same followers in the same direction
 }
 
 func (t *tally) add(c *timeline.Change) {
 	e := effectOf(c)
 	t.counts[e]++
+	if e < firstLeader && len(c.To.ISR) < len(c.From.ISR) {
+		t.shrankToo++
+	}
 	if (e == isrShrank || e == isrGrew) && !t.mixed && len(t.Examples) > 0 {
 		first := &t.Examples[0]
 		t.mixed = first.effect != e || !slices.Equal(followers(&first.Change), followers(c))
@@ -93,7 +97,7 @@ func (l *Line) is(kind string) bool {
 	case "outage":
 		return l.counts[leaderLost]+l.counts[leaderBack] > 0 && !l.beginsDeletion()
 	case "isr":
-		return l.counts[isrShrank]+l.counts[isrGrew] > 0
+		return l.counts[isrShrank]+l.counts[isrGrew] > 0 || l.shrankToo > 0 && !l.beginsDeletion()
 	case "error":
 		return l.Tone() == "bad"
 	}

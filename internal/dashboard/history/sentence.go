@@ -63,7 +63,7 @@ func (l *Line) Effects() string {
 	case len(saved) > 0:
 		return "saved the replicas of " + humanize.List(saved)
 	case len(l.Requests) > 0:
-		return "told " + timeline.BrokersText(l.recipients())
+		return "notified " + timeline.BrokersText(l.recipients())
 	case len(l.Writes) > 0 && l.Subject() != "controller": // an election's writes are routine
 		return l.Writes[0].Op + " " + l.Writes[0].Path
 	}
@@ -72,7 +72,9 @@ func (l *Line) Effects() string {
 
 func (l *Line) changesText() string {
 	var parts []string
-	for e, n := range l.counts {
+	counts := l.counts
+	counts[isrShrank] += l.shrankToo
+	for e, n := range counts {
 		if n > 0 {
 			parts = append(parts, effect(e).words(n))
 		}
