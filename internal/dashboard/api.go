@@ -47,7 +47,9 @@ func (s *Server) clusterJSON(q *request) (any, error) {
 	if err := s.look(q, func(sight) error { return nil }); err != nil {
 		return nil, err // there will be no findings to wait for
 	}
-	v.Findings = append([]report.Finding{}, s.awaitFindings(q.Context(), q.patience)...)
+	sorted := report.Header{Findings: append([]report.Finding{}, s.awaitFindings(q.Context(), q.patience)...)}
+	sorted.Conclude(report.Never) // errors first, as in doctor's JSON
+	v.Findings = sorted.Findings
 	err := s.look(q, func(now sight) error {
 		v.Summary, v.Health, v.Brokers, v.Standby, v.Lost = now.Summary, now.Health(v.Findings), s.cards(now), s.standby(now), now.lost.UTC()
 		return nil

@@ -12,11 +12,10 @@ import (
 )
 
 const (
-	homeRows     = 50
-	homeLines    = 10
-	homeBrokers  = 10
-	homeFindings = 8
-	homeLosses   = 3
+	homeRows   = 50
+	homeLines  = 10
+	homeTiles  = 200
+	homeLosses = 3
 	// homePatience keeps the first paint early. A large cluster appears when it has been read.
 	homePatience = 60 * time.Millisecond
 )
@@ -24,25 +23,27 @@ const (
 type clusterView struct {
 	links
 	*overview.Summary
-	Health       overview.Health
-	Findings     []report.Finding
-	MoreFindings int
-	Standby      []kafka.BrokerID // this process's controllers, if none of them is active
-	Cards        cardsView
-	Map          *mapView
-	Timeline     *timelineView
-	Losses       []loss // the latest, first
-	Loads        []actions.Load
-	Acts         bool
-	Stories      bool // the cluster can play them
-	Token        string
+	Health   overview.Health
+	Advice   adviceView
+	Standby  []kafka.BrokerID // this process's controllers, if none of them is active
+	Cards    cardsView
+	Dense    *denseView
+	Map      *mapView
+	Timeline *timelineView
+	Losses   []loss // the latest, first
+	Loads    []actions.Load
+	Acts     bool
+	Stories  bool // the cluster can play them
+	Token    string
 }
 
 // cardsView shows brokers.
 type cardsView struct {
 	links
 	Cards []card
-	All   string // the address that lists all, if some are left out
+	Tiles bool   // there are too many for cards
+	More  int    // brokers that are left out
+	All   string // the address that has a card for each
 	Acts  bool
 }
 
@@ -56,24 +57,22 @@ type card struct {
 func (s *Server) clusterPage(q *request) (*page, error) {
 	q.patience = homePatience
 	v := clusterView{links: q.links, Acts: s.o.Actions != nil, Token: s.token}
-	var findings []report.Finding
 	err := s.look(q, func(now sight) (err error) {
-		findings = s.awaitFindings(q.Context(), homePatience/4)
-		v.Summary, v.Health, v.Standby, v.Cards = now.Summary, now.Health(findings), s.standby(now), s.cardsView(q, now)
-		v.Losses = s.losses(q, now)
+		v.Summary, v.Standby, v.Cards = now.Summary, s.standby(now), s.cardsView(q, now)
+		v.Losses, v.Dense = s.losses(q, now), q.denseView(now)
 		v.Map, err = s.mapView(q, now, "", homeRows)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	v.Findings = findings[:min(len(findings), homeFindings)]
-	v.MoreFindings = len(findings) - len(v.Findings)
+	findings := s.findingsFor(q, v.Summary.Health(nil).Level == "well")
+	v.Health, v.Advice = v.Summary.Health(findings), q.advice(findings, func(report.Finding) bool { return true })
 	v.Timeline = s.recent(q, history.Filter{}, homeLines)
 	if v.Acts {
 		v.Loads, v.Stories = s.o.Actions.Loads(), s.o.Actions.HasStories()
 	}
-	return &page{Title: sentence(v.Health.Says), Section: "cluster", Large: v.Map.Dense != nil, template: "cluster", view: v}, nil
+	return &page{Title: sentence(v.Health.Says), Section: "cluster", Large: v.Dense != nil, template: "cluster", view: v}, nil
 }
 
 // loss is an event in which partitions lost their leader.
@@ -110,15 +109,19 @@ func (s *Server) cards(now sight) []card {
 	return cards
 }
 
-// cardsView lists all brokers while they are few, and else the unwell first.
+// cardsView gives each broker a card while they are few, and else a tile. Of very many, the unwell come first.
 func (s *Server) cardsView(q *request, now sight) cardsView {
 	v := cardsView{links: q.links, Cards: s.cards(now), Acts: s.o.Actions != nil}
-	if len(v.Cards) > homeBrokers && q.query.Get("brokers") != "all" {
+	if len(v.Cards) <= fewBrokers || q.query.Get("brokers") == "all" {
+		return v
+	}
+	v.Tiles, v.All = true, q.same("brokers", "all")
+	if len(v.Cards) > homeTiles {
 		rank := func(c card) int {
-			return slices.Index([]bool{c.Down, c.OutOfSync > 0, c.Controls, true}, true)
+			return slices.Index([]bool{c.LastInSync > 0, c.Down, c.OutOfSync > 0, c.Controls, true}, true)
 		}
 		slices.SortStableFunc(v.Cards, func(a, b card) int { return rank(a) - rank(b) })
-		v.Cards, v.All = v.Cards[:homeBrokers], q.same("brokers", "all")
+		v.Cards, v.More = v.Cards[:homeTiles], len(v.Cards)-homeTiles
 	}
 	return v
 }

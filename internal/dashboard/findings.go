@@ -21,7 +21,7 @@ import (
 // faults if they stayed.
 const confirmation = time.Second
 
-// findings are the doctor's latest.
+// findings are the doctor's latest, in the order of its plan.
 type findings struct {
 	mu    sync.Mutex
 	shown []report.Finding
@@ -83,15 +83,24 @@ func (s *Server) judge(ctx context.Context, seen *seenBrokers) (all []report.Fin
 	if s.o.Connect != nil {
 		options.Connect = s.o.Connect()
 	}
+	if s.o.Source.Changed() == nil {
+		options.Source.Kind = "snapshot" // it may be old, so doctor withholds the commands that write
+	}
 	err := s.o.Source.Look(ctx, 0, func(v mirror.View) {
 		if ok = v.Cluster != nil; ok {
 			began := time.Now()
 			options.Seen = seen.add(v.Cluster, s.o.Events)
-			all = doctor.CheckLoaded(ctx, v.Cluster, options).Findings
+			all = planned(doctor.CheckLoaded(ctx, v.Cluster, options))
 			took = time.Since(began)
 		}
 	})
 	return slices.DeleteFunc(all, func(f report.Finding) bool { return f.Severity == report.Info }), took, ok && err == nil
+}
+
+// planned returns a report's findings in the order in which to deal with them. Those without a remedy come last.
+func planned(r *doctor.Report) []report.Finding {
+	all := slicesx.Map(r.Plan, func(step doctor.Step) report.Finding { return r.Findings[step.Index] })
+	return append(all, slicesx.Filter(r.Findings, func(f report.Finding) bool { return len(f.Remedy) == 0 })...)
 }
 
 // seenBrokers remembers which brokers have run. A stopped one may leave no trace in ZooKeeper, and

@@ -52,7 +52,7 @@ func (s *Server) Beside(routes map[string]http.HandlerFunc) http.Handler {
 		others.Handle(pattern, s.guard(h))
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if _, route := s.mux.Handler(r); route != "" || strings.HasPrefix(r.URL.Path, "/api/") {
+		if _, route := s.mux.Handler(r); route != "" || strings.HasPrefix(r.URL.Path, "/api/") || lost(others, r) {
 			s.ServeHTTP(w, r)
 		} else {
 			others.ServeHTTP(w, r) // it also answers 404 and 405

@@ -14,7 +14,7 @@ import (
 )
 
 // readRoutes has an address for each of the dashboard's routes that only read.
-var readRoutes = []string{"/", "/partitions", "/partition/orders-0", "/timeline", "/timeline/1", "/znodes/", "/znodes/brokers/ids/1", "/help",
+var readRoutes = []string{"/", "/topics", "/topic/orders", "/partitions", "/partition/orders-0", "/timeline", "/timeline/1", "/znodes/", "/znodes/brokers/ids/1", "/help",
 	"/actions", "/actions/kill?broker=2", "/stories", "/dense.png", "/dense/0", "/static/any/main.js", "/api/v1/cluster", "/api/v1/partitions",
 	"/api/v1/partitions/orders-0", "/api/v1/znodes/controller", "/api/v1/events", "/api/v1/stream"}
 

@@ -34,6 +34,9 @@ func (l links) At() string { return l.at }
 // Partition returns the page of a partition such as orders-0.
 func (l links) Partition(name any) string { return l.To("/partition/" + fmt.Sprint(name)) }
 
+// TopicPage returns the page of a topic.
+func (l links) TopicPage(name string) string { return l.To("/topic/" + name) }
+
 // EventPage returns the page of an event. In a record, that goes to its moment.
 func (l links) EventPage(seq uint64) string {
 	return cmp.Or(l.rewind(fmt.Sprint("/timeline/", seq), seq), fmt.Sprint("/timeline/", seq))

@@ -18,13 +18,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/playback"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // templates are parsed for the first page, so that no other command starts more slowly.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"clock": clock, "span": span, "sentence": sentence, "counted": humanize.Counted, "ids": humanize.BrokerIDs[kafka.BrokerID], "join": strings.Join, "split": strings.Split,
+		"clock": clock, "span": span, "sentence": sentence, "counted": humanize.Counted, "ids": humanize.BrokerList[kafka.BrokerID], "join": strings.Join, "split": strings.Split,
+		"brokers": timeline.BrokersText, "list": humanize.List[kafka.BrokerID],
 		"sorted": func(ids []kafka.BrokerID) []kafka.BrokerID { return slices.Sorted(slices.Values(ids)) },
 		"static": staticPath, "icon": icon, "inc": func(n int) int { return n + 1 },
 	}).ParseFS(web, "web/*.html"))
@@ -193,6 +195,10 @@ func sentence(text string) string {
 		return text
 	}
 	return string(unicode.ToUpper(first)) + text[size:]
+}
+
+func missingPage(q *request) (*page, error) {
+	return &page{Title: "No such page", template: "missing", view: q.URL.Path, status: http.StatusNotFound, still: true}, nil
 }
 
 func (s *Server) helpPage(q *request) (*page, error) {

@@ -22,6 +22,7 @@ type partitionView struct {
 	links
 	Name        kafka.TopicPartition
 	Row         *overview.Row // nil if it has been deleted
+	Advice      adviceView
 	Map         *mapView
 	Election    *history.Period // nil if the timeline does not have it
 	Written     time.Time
@@ -98,6 +99,8 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 	}
 	v.Name = tp
 	if v.Row != nil {
+		findings := s.findingsFor(q, v.Row.Condition == overview.Well)
+		v.Advice = q.advice(findings, ofPartition(*v.Row, findings))
 		if v.Election = history.Election(v.Row.Leader); v.Row.Mtime > 0 {
 			v.Written = time.UnixMilli(v.Row.Mtime)
 		}

@@ -2,20 +2,18 @@ package dashboard
 
 import (
 	"cmp"
-	"image/png"
-	"net/http"
-	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 const (
-	pageRows  = 100
-	maxRows   = 1000 // of the JSON interface
-	denseFrom = 500  // partitions above which the dense map is shown
-	wideUpTo  = 8    // brokers whose cells have room for words
+	pageRows = 100
+	maxRows  = 1000 // of the JSON interface
+	// fewBrokers is how many brokers get a card each, and a column each in the map.
+	fewBrokers = 8
 )
 
 type mapView struct {
@@ -24,14 +22,20 @@ type mapView struct {
 	Query       overview.Query
 	Columns     []column
 	Lines       []mapRow
-	Compact     bool
+	Listed      bool // there are no columns, and each row lists its own replicas
 	HasBars     bool
-	Detailed    bool // rows name their ISR and high watermark
+	HasLast     bool
+	Detailed    bool // it is of one topic, and rows name their ISR and high watermark
+	Total       int  // partitions without any filter
 	Paged       bool // there are more partitions than rows
 	Form        string
 	First, Last int
 	Start, More string // the addresses of the first and the next page
-	Dense       *denseView
+}
+
+// Filtered reports whether the reader has narrowed the map.
+func (v *mapView) Filtered() bool {
+	return v.Query.Filter != "" || v.Query.Broker != nil || v.Query.Topic != "" && !v.Detailed
 }
 
 type column struct {
@@ -44,12 +48,6 @@ type mapRow struct {
 	Link  string
 	Cells []overview.Cell
 	Bar   *overview.Bar // any of the cells'
-}
-
-type denseView struct {
-	Source                       string
-	Width, Height, Columns, Rows int
-	Count                        int
 }
 
 // rowQuery reads the parameters that select partitions.
@@ -71,10 +69,15 @@ func (q *request) rowQuery(limit int, order string) (query overview.Query, err e
 
 // mapView returns a page of the partition map, of one topic unless that is "".
 func (s *Server) mapView(q *request, now sight, topic string, limit int) (*mapView, error) {
-	v := &mapView{links: q.links, Detailed: topic != "", Paged: topic == "" && now.Partitions > limit}
-	if few := 10; topic == "" && (now.Partitions > few || q.URL.Path != "/") {
+	v := &mapView{links: q.links, Detailed: topic != "", Total: now.Partitions}
+	if topic == "" {
 		v.Form = q.URL.Path
+	} else if t := now.cluster.Topic(topic); t != nil {
+		v.Total = len(t.Partitions)
+	} else {
+		v.Total = 0
 	}
+	v.Paged = v.Total > limit
 	order := "name"
 	if v.Paged {
 		order = "unwell" // they could be on any page otherwise
@@ -93,61 +96,55 @@ func (s *Server) mapView(q *request, now sight, topic string, limit int) (*mapVi
 		v.More = q.same("after", v.Next)
 	}
 	s.fill(v, now)
-	if topic == "" && now.Partitions > denseFrom {
-		columns, rows := overview.DenseSize(now.Partitions)
-		v.Dense = &denseView{q.To("/dense.png", "version", now.version), columns * overview.DenseSide, rows * overview.DenseSide, columns, rows, now.Partitions}
-	}
 	return v, nil
 }
 
 // fill draws the cells of v.Rows.
 func (s *Server) fill(v *mapView, now sight) {
-	brokers, logs := now.Columns(v.Rows), s.samples.get().Logs
+	var brokers []kafka.BrokerID
+	brokers, v.Listed = columnsOf(v, now)
 	for _, id := range brokers {
 		v.Columns = append(v.Columns, column{id, now.Down(id)})
 	}
-	v.Compact = len(brokers) > wideUpTo
+	logs := s.samples.get().Logs
 	for _, r := range v.Rows {
+		if v.Listed {
+			brokers = r.Replicas
+		}
 		row := mapRow{r, v.Partition(r.Name()), now.Cells(r, brokers, logs[r.Name()]), nil}
 		for _, c := range row.Cells {
-			row.Bar = cmp.Or(row.Bar, c.Bar)
+			row.Bar, v.HasLast = cmp.Or(row.Bar, c.Bar), v.HasLast || c.Last
 		}
 		v.HasBars = v.HasBars || row.Bar != nil
 		v.Lines = append(v.Lines, row)
 	}
 }
 
+// columnsOf returns the brokers that get a column. If they are too many, each row lists its own replicas instead.
+func columnsOf(v *mapView, now sight) (brokers []kafka.BrokerID, listed bool) {
+	if len(now.Brokers) <= fewBrokers {
+		return slicesx.Map(now.Brokers, func(b overview.Broker) kafka.BrokerID { return b.ID }), false
+	}
+	for _, r := range v.Rows {
+		brokers = append(brokers, r.Replicas...)
+	}
+	if brokers = slicesx.SortedSet(brokers); v.Detailed && !v.Paged && len(brokers) <= fewBrokers {
+		return brokers, false
+	}
+	return nil, true
+}
+
 func (s *Server) partitionsPage(q *request) (*page, error) {
-	p := &page{Title: "Partitions", Section: "partitions", template: "partitions"}
-	return p, s.look(q, func(now sight) (err error) {
-		p.view, err = s.mapView(q, now, "", pageRows)
+	var v struct {
+		Map    *mapView
+		Broker cardsView // the one that the map is filtered by
+	}
+	err := s.look(q, func(now sight) (err error) {
+		if v.Map, err = s.mapView(q, now, "", pageRows); err == nil && v.Map.Query.Broker != nil {
+			own := slicesx.Filter(s.cards(now), func(c card) bool { return c.ID == *v.Map.Query.Broker })
+			v.Broker = cardsView{links: q.links, Cards: own, Acts: s.o.Actions != nil}
+		}
 		return err
 	})
-}
-
-func (s *Server) densePicture(q *request) (*page, error) {
-	var summary *overview.Summary
-	if err := s.look(q, func(now sight) error { summary = now.Summary; return nil }); err != nil {
-		return nil, err
-	}
-	q.w.Header().Set("Content-Type", "image/png")
-	_ = (&png.Encoder{CompressionLevel: png.BestSpeed}).Encode(q.w, summary.Dense()) // the client is gone if this fails
-	return nil, nil
-}
-
-// denseChoice leads from a square of the dense map to its partition.
-func (s *Server) denseChoice(q *request) (*page, error) {
-	var tp kafka.TopicPartition
-	err := s.look(q, func(now sight) error {
-		n, err := strconv.Atoi(q.PathValue("index"))
-		var ok bool
-		if tp, ok = overview.Nth(now.cluster, n); err != nil || !ok {
-			return notFound("the map has no such square; it has %d", now.Partitions)
-		}
-		return nil
-	})
-	if err == nil {
-		http.Redirect(q.w, q.Request, q.Partition(tp), http.StatusSeeOther)
-	}
-	return nil, err
+	return &page{Title: "Partitions", Section: "partitions", template: "partitions", view: v}, err
 }

@@ -100,6 +100,8 @@ func TestW017StepsOfARecord(t *testing.T) {
 	if lines := s.page(fmt.Sprint("/timeline?partition=orders-1&step=", early)).lines(); len(lines) != 1 {
 		t.Errorf("when the topic was new, its timeline had %q", lines)
 	}
+	s.want(http.StatusOK, "The event log does not contain this topic", "GET /topic/orders", "")
+	s.want(http.StatusOK, "does not exist at this step", "GET /topic/orders?step=1", "")
 	s.want(http.StatusBadRequest, "step:", fmt.Sprint("GET /?step=", len(steps)+1), "")
 	s.want(http.StatusBadRequest, "at:", "GET /api/v1/cluster?at=x", "")
 }

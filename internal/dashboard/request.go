@@ -42,6 +42,9 @@ func statusOf(err error) int {
 // errLoading means that the first reading of the cluster has not ended yet.
 var errLoading = errors.New("the cluster is still being read")
 
+// firstReading is how long a request waits for a cluster that has not been read yet.
+const firstReading = 30 * time.Second
+
 // request is one request with the moment that it asks about.
 type request struct {
 	*http.Request
@@ -53,8 +56,7 @@ type request struct {
 }
 
 func (s *Server) newRequest(w http.ResponseWriter, r *http.Request) (*request, error) {
-	const patience = 30 * time.Second
-	q := &request{Request: r, w: w, query: r.URL.Query(), at: math.MaxUint64, patience: patience}
+	q := &request{Request: r, w: w, query: r.URL.Query(), at: math.MaxUint64, patience: firstReading}
 	steps := s.o.Source.Steps()
 	switch q.record = steps != nil; {
 	case steps == nil:

@@ -14,7 +14,7 @@ func TestBadRequestsSayWhatIsWrong(t *testing.T) {
 	s := saved(t, treetest.Healthy().Tree, timeline.NewRing())
 	for status, cases := range map[int]map[string]string{
 		http.StatusBadRequest: {
-			"/?limit=0": "limit:", "/partitions?limit=1001": "limit:", "/partitions?order=x": "order:", "/partitions?after=pay": "after:",
+			"/?limit=0": "limit:", "/topics?skip=-1": "skip:", "/partitions?limit=1001": "limit:", "/partitions?order=x": "order:", "/partitions?after=pay": "after:",
 			"/partitions?after=x/pay-0": "after:", "/partitions?broker=-1": "broker:", "/partitions?broker=4294967307": "broker:",
 			"/partition/pay": "orders-0", "/partition/pay-00": "orders-0", "/partition/pay-0?from=0": "from:",
 			"/timeline?kind=x": "kind:", "/timeline?topic=orders&partition=x": "partition:", "/timeline?from=x": "from:", "/timeline?until=x": "until:",
@@ -25,7 +25,7 @@ func TestBadRequestsSayWhatIsWrong(t *testing.T) {
 		},
 		http.StatusNotFound: {
 			"/partition/pay-2": "2 partitions", "/partition/none-0": "no topic none", "/timeline/7": "no such event", "/timeline/x": "no such event",
-			"/dense/4": "it has 4", "/dense/-1": "it has 4", "/znodes/none": "/none", "/static/any/none.js": "", "/none": "",
+			"/dense/4": "it has 4", "/dense/2?topic=pay": "it has 2", "/dense/-1": "it has 4", "/znodes/none": "/none", "/static/any/none.js": "", "/none": "",
 			"/api/v1/partitions/pay-2": "2 partitions", "/api/v1/znodes/none": "/none",
 		},
 		http.StatusForbidden: {"/actions": "read-only", "/actions/kill?broker=11": "read-only", "/stories": "read-only"},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"net/http"
+	"strings"
 	"sync/atomic"
 
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
@@ -52,6 +53,8 @@ func New(o Options) *Server {
 	}
 	for pattern, handle := range map[string]func(*request) (*page, error){
 		"GET /{$}":               s.clusterPage,
+		"GET /topics":            s.topicsPage,
+		"GET /topic/{name}":      s.topicPage,
 		"GET /partitions":        s.partitionsPage,
 		"GET /partition/{name}":  s.partitionPage,
 		"GET /timeline":          s.timelinePage,
@@ -90,7 +93,18 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), statusOf(err))
 		return
 	}
+	if lost(s.mux, r) {
+		s.html(missingPage)(w, r)
+		return
+	}
 	s.mux.ServeHTTP(w, r)
+}
+
+// lost reports whether a browser asks for a page that mux does not have. A program keeps the plain 404, so that a
+// probe of a wrong path does not make the dashboard read the cluster.
+func lost(mux *http.ServeMux, r *http.Request) bool {
+	_, route := mux.Handler(r)
+	return route == "" && r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html")
 }
 
 // Close ends the server's goroutines, and those of its actions.

@@ -26,6 +26,7 @@ type setter interface{ Set(string, []byte) }
 func addHostileZnodes(tree setter) {
 	tree.Set("/"+hostileName, []byte(hostileValue))
 	tree.Set(zkpaths.TopicConfigPath("orders"), zkpaths.EncodeConfig(map[string]string{"min.insync.replicas": hostileValue, markup: hostileValue}))
+	tree.Set(zkpaths.TopicConfigPath(hostileName), zkpaths.EncodeConfig(map[string]string{markup: hostileValue}))
 	tree.Set(zkpaths.TopicPath(hostileName), []byte(`{"version":2,"partitions":{"0":[1]}}`))
 }
 
@@ -60,16 +61,17 @@ func (s site) wantHostileText(more map[string]string) {
 	all := s.withAPI(s.crawl())
 	quoted := url.QueryEscape(hostileName + hostileValue)
 	for _, p := range []string{"/?filter=", "/partitions?topic=", "/partitions?after=", "/timeline?topic=", "/timeline?partition=", "/timeline?until=",
-		"/partition/", "/timeline/", "/znodes/", "/znodes/?after=", "/dense/", "/actions/", "/actions/create-topic?topic=", "/actions/kill?broker=2&",
+		"/topics?filter=", "/topic/", "/topic/orders?filter=", "/dense.png?topic=", "/partition/", "/timeline/", "/znodes/", "/znodes/?after=", "/dense/", "/actions/", "/actions/create-topic?topic=", "/actions/kill?broker=2&",
 		"/static/", "/api/v1/partitions/", "/api/v1/znodes/", "/api/v1/events?after="} {
 		all[p+quoted] = s.do("GET "+p+quoted, "")
 	}
+	all["a missing page"] = s.want(http.StatusNotFound, "alert(1)", "GET /none"+quoted, "", "Accept: text/html")
 	for address, r := range all {
 		wantOnlyText(s.t, address, r)
 	}
 	more["/partitions"], more["/znodes/"], more["/znodes/brokers/topics"] = hostileName+"-0", hostileName, hostileName
 	more[escapedPath("/znodes/"+hostileName)], more[escapedPath("/partition/"+hostileName+"-0")] = hostileValue, hostileName+"-0"
-	more["/znodes/config/topics/orders"] = "alert(1)"
+	more["/znodes/config/topics/orders"], more["/topics"], more[escapedPath("/topic/"+hostileName)] = "alert(1)", hostileName, hostileValue
 	for address, text := range more {
 		if !strings.Contains(s.page(address).text(), text) {
 			s.t.Errorf("%s does not show %s", address, text)
@@ -89,6 +91,22 @@ func TestW010TextOfASnapshot(t *testing.T) {
 	if got := s.cluster().Brokers[0]; got.Rack != markup {
 		t.Errorf("broker 1 is %+v", got)
 	}
+}
+
+func TestW010TextOfALargeCluster(t *testing.T) {
+	b := treetest.Large(9, 60)
+	addHostileZnodes(b)
+	addHostileBrokers(b)
+	b.State(hostileName, 0, kafka.NoLeader, 10)
+	s := saved(t, b.Tree, timeline.NewRing())
+	wantOnlyText(t, "/", s.do("GET /", ""))
+	home := s.page("/")
+	for id, text := range map[string]string{"#findings": home.one("#findings").text(), "#dense": home.one("#dense").text(), "#broker-1": home.one("#broker-1").one("a").attrs["title"]} {
+		if !strings.Contains(text, markup) {
+			t.Errorf("%s has %q", id, text)
+		}
+	}
+	s.want(http.StatusOK, "PNG", "GET "+home.one("#dense").one("img").attrs["src"], "")
 }
 
 func TestW010TextOfAWatchedCluster(t *testing.T) {

@@ -38,7 +38,7 @@ func (s *Server) lines(q *request, f history.Filter, upTo uint64, limit int) (*t
 	v := &timelineView{Empty: "No event matches.", Dropped: dropped}
 	switch {
 	case last == 0 && s.o.Source.Changed() == nil:
-		v.Empty = "A snapshot has no events. For causes, open a record, or make one from ZooKeeper's logs with “zkcontroller timeline import”."
+		v.Empty = "A snapshot has no events. For causes, open an event log, or make one from ZooKeeper's logs with “zkcontroller timeline import”."
 	case f == history.Filter{}:
 		v.Empty = "Nothing has happened yet."
 	}

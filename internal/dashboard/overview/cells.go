@@ -42,6 +42,7 @@ type Cell struct {
 	Broker kafka.BrokerID
 	Role   Role
 	Move   string // adding, removing or ""
+	Last   bool   // the partition has no leader, and this replica was the last in sync
 	Bar    *Bar   // nil without records
 }
 
@@ -75,6 +76,7 @@ func (s *Summary) Cells(r Row, brokers []kafka.BrokerID, logs Logs) []Cell {
 		} else if r.Condition == Deleting && r.Leader < 0 && c.Role != Down {
 			c.Role = Offline
 		}
+		c.Last = s.lastInSync(id, r.Condition, r.ISR)
 		if slices.Contains(r.Adding, id) {
 			c.Move = "adding"
 		} else if slices.Contains(r.Removing, id) {
@@ -93,20 +95,4 @@ func percent(offset, end int64) int {
 	const half = 500
 	offset = min(max(offset, 0), end)
 	return int(100 * min(float64(offset)/float64(end), half/float64(half+end-offset)))
-}
-
-// Columns returns the brokers that a map of rows shows: all while they are few, else those with a replica in it.
-func (s *Summary) Columns(rows []Row) (ids []kafka.BrokerID) {
-	const few = 12
-	if len(s.Brokers) <= few {
-		for _, b := range s.Brokers {
-			ids = append(ids, b.ID)
-		}
-		return ids
-	}
-	for _, r := range rows {
-		ids = append(ids, r.Replicas...)
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
 }

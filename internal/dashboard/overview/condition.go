@@ -25,8 +25,8 @@ const (
 )
 
 var conditionNames = [conditions]struct{ key, words string }{
-	{"well", "in sync"}, {"deleting", "being deleted"}, {"moving", "being moved"}, {"under-replicated", "under-replicated"},
-	{"under-min-isr", "below min ISR"}, {"unreadable", "state unreadable"}, {"leaderless", "no leader"},
+	{"well", "in sync"}, {"deleting", "being deleted"}, {"moving", "being reassigned"}, {"under-replicated", "under-replicated"},
+	{"under-min-isr", "below min ISR"}, {"unreadable", "unreadable state"}, {"leaderless", "no leader"},
 }
 
 // String returns the name that the JSON interface and the style sheet use.
@@ -37,6 +37,30 @@ func (c Condition) MarshalText() ([]byte, error) { return []byte(c.String()), ni
 
 // Words returns the condition for people.
 func (c Condition) Words() string { return conditionNames[c].words }
+
+// Level returns well, warning or error, as in Health.
+func (c Condition) Level() string {
+	switch {
+	case c > UnderReplicated:
+		return "error"
+	case c == UnderReplicated:
+		return "warning"
+	}
+	return "well"
+}
+
+// Tone returns bad, warn, info or good, for the style sheet.
+func (c Condition) Tone() string {
+	if c == Moving || c == Deleting {
+		return "info"
+	}
+	return map[string]string{"error": "bad", "warning": "warn", "well": "good"}[c.Level()]
+}
+
+// lastInSync reports whether a partition without a leader waits for a broker: it is in the ISR, all of which is down.
+func (s *Summary) lastInSync(id kafka.BrokerID, condition Condition, isr []kafka.BrokerID) bool {
+	return condition == Leaderless && slices.Contains(isr, id) && !slices.ContainsFunc(isr, func(id kafka.BrokerID) bool { return !s.down(id) })
+}
 
 // conditionOf judges one partition, whose topic has the given min.insync.replicas.
 func (s *Summary) conditionOf(t *zkmeta.Topic, p *zkmeta.Partition, minISR int) Condition {

@@ -29,15 +29,15 @@ var denseShapes = [conditions]struct {
 
 // DenseSize returns the columns and rows of the dense map of n partitions.
 func DenseSize(n int) (columns, rows int) {
-	columns = min(max(int(math.Sqrt(8*float64(n))), 120), 300)
+	columns = min(max(int(math.Sqrt(5*float64(n))), 50), 300)
 	return columns, max((n+columns-1)/columns, 1)
 }
 
-// Dense draws one small square for each partition, in the order of Summary.Each.
-func (s *Summary) Dense() image.Image {
-	columns, rows := DenseSize(len(s.each))
+// Dense draws one small square for each partition, row by row.
+func Dense(each []Condition) image.Image {
+	columns, rows := DenseSize(len(each))
 	picture := image.NewPaletted(image.Rect(0, 0, columns*DenseSide, rows*DenseSide), denseColours)
-	for i, c := range s.each {
+	for i, c := range each {
 		shape, corner := denseShapes[c], picture.PixOffset(i%columns*DenseSide, i/columns*DenseSide)
 		for y, bits := range shape.rows {
 			for x := range 3 {

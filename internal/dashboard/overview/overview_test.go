@@ -68,16 +68,17 @@ func TestHealthAndCells(t *testing.T) {
 		{map[string]string{state0: state(1, "1"), "/config/brokers/<default>": minISR2}, "error: 1 partition refuses writes with acks=all", "leader|out|"},
 		{map[string]string{"/brokers/ids/2": gone}, "error: 1 partition has no leader; broker 2 is down; 1 partition is under-replicated", "leader|down|"},
 		{map[string]string{"/brokers/ids/1": gone, state0: state(-1, "1"), zkpaths.Controller: gone},
-			"error: there is no controller; 1 partition has no leader; broker 1 is down", "down|out|"},
+			"error: there is no controller; 1 partition has no leader; broker 1 is down", "down last|out|"},
+		{map[string]string{"/brokers/ids/1": gone}, "error: 1 partition has no leader; broker 1 is down", "down|isr|"}, // broker 2 could lead
 		{map[string]string{state0: gone}, "error: 1 partition has no leader", "out|out|"},
 		{map[string]string{state0: "{"}, "error: 1 znode cannot be read", "unknown|unknown|"},
 		{map[string]string{zkpaths.BrokerIDs: locked}, "error: 1 znode cannot be read", "leader|isr|"},
 		{map[string]string{"/admin/delete_topics/t": "", state0: state(-1, "1")}, "well: only a deletion is left; 2 partitions are being deleted", "offline|offline|"},
 		{map[string]string{"/brokers/topics/t": `{"version":2,"partitions":{"0":[2,3,1],"1":[2,3]},"adding_replicas":{"0":[3]},"removing_replicas":{"0":[1]}}`},
-			"well: all 2 partitions are led and in sync; 1 partition is being moved", "leader removing|isr|out adding"},
+			"well: all 2 partitions are led and in sync; 1 partition is being reassigned", "leader removing|isr|out adding"},
 		{map[string]string{"/brokers/topics/t": `{"version":1,"partitions":{"0":[2,3,1],"1":[2,3]}}`,
 			zkpaths.ReassignPartitions: `{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[2,3]}]}`},
-			"well: all 2 partitions are led and in sync; 1 partition is being moved", "leader removing|isr|out adding"},
+			"well: all 2 partitions are led and in sync; 1 partition is being reassigned", "leader removing|isr|out adding"},
 	} {
 		c, s := read(t, tc.changes)
 		if h := s.Health(nil); h.Level+": "+h.Says != tc.health {
@@ -86,7 +87,7 @@ func TestHealthAndCells(t *testing.T) {
 		row, _ := s.Row(c, kafka.TopicPartition{Topic: "t"})
 		var cells []string
 		for _, cell := range s.Cells(row, []kafka.BrokerID{1, 2, 3}, nil) {
-			cells = append(cells, strings.TrimSpace(string(cell.Role)+" "+cell.Move))
+			cells = append(cells, strings.TrimSpace(string(cell.Role)+map[bool]string{true: " last"}[cell.Last]+" "+cell.Move))
 		}
 		if got := strings.Join(cells, "|"); got != tc.cells {
 			t.Errorf("%v: cells %s, want %s", tc.changes, got, tc.cells)
@@ -153,7 +154,7 @@ func TestLagStaysVisibleInALongLog(t *testing.T) {
 
 func TestDenseMapTellsConditionsByShape(t *testing.T) {
 	c, s := read(t, map[string]string{state0: state(1, "1")})
-	picture, got := s.Dense(), ""
+	picture, got := Dense(s.Each()), ""
 	for y := range 3 {
 		for x := range 3 * DenseSide {
 			got += map[bool]string{true: ".", false: "#"}[picture.At(x, y) == color.Transparent]
@@ -163,7 +164,7 @@ func TestDenseMapTellsConditionsByShape(t *testing.T) {
 	if want := "###.##......\n#.#.##......\n###.........\n"; got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
-	if tp, ok := Nth(c, 1); !ok || tp.String() != "t-1" {
+	if tp, ok := Nth(c, "", 1); !ok || tp.String() != "t-1" {
 		t.Errorf("the second square is %v", tp)
 	}
 }

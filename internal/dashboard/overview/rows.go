@@ -156,13 +156,17 @@ func (s *Summary) Row(c *zkmeta.Cluster, tp kafka.TopicPartition) (Row, bool) {
 	return s.rowOf(c, place{t, p, s.conditionOf(t, p, minISR(c, t))}), true
 }
 
-// Nth returns the partition that has the given index in Summary.Each.
-func Nth(c *zkmeta.Cluster, n int) (kafka.TopicPartition, bool) {
+// Nth returns the partition that has the given index in its topic or, if topic is "", in Summary.Each.
+func Nth(c *zkmeta.Cluster, topic string, n int) (kafka.TopicPartition, bool) {
 	for i := 0; i < len(c.Topics) && n >= 0; i++ {
-		if t := &c.Topics[i]; n < len(t.Partitions) {
+		t := &c.Topics[i]
+		if topic != "" && t.Name != topic {
+			continue
+		}
+		if n < len(t.Partitions) {
 			return kafka.TopicPartition{Topic: t.Name, Partition: t.Partitions[n].Partition}, true
 		}
-		n -= len(c.Topics[i].Partitions)
+		n -= len(t.Partitions)
 	}
 	return kafka.TopicPartition{}, false
 }

@@ -25,6 +25,7 @@ type Summary struct {
 
 	counts       [conditions]int
 	each         []Condition // in the order of the cluster's topics and partitions
+	starts       []int       // where each topic begins in each
 	index        map[kafka.BrokerID]int
 	targets      map[kafka.TopicPartition][]kafka.BrokerID // of /admin/reassign_partitions
 	knowsBrokers bool
@@ -49,6 +50,7 @@ type Broker struct {
 	Leads      int            `json:"leads"`
 	Replicas   int            `json:"replicas"`
 	OutOfSync  int            `json:"out_of_sync"` // replicas that are not in their ISR
+	LastInSync int            `json:"-"`           // partitions without a leader that wait for it
 	Session    int64          `json:"-"`
 }
 
@@ -108,6 +110,7 @@ func (s *Summary) add(id kafka.BrokerID) *Broker {
 
 func (s *Summary) count(c *zkmeta.Cluster, t *zkmeta.Topic) {
 	least := minISR(c, t)
+	s.starts = append(s.starts, len(s.each))
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
 		for _, id := range p.Replicas {
@@ -122,6 +125,11 @@ func (s *Summary) count(c *zkmeta.Cluster, t *zkmeta.Topic) {
 		condition := s.conditionOf(t, p, least)
 		s.each = append(s.each, condition)
 		s.counts[condition]++
+		for _, id := range p.Replicas {
+			if s.lastInSync(id, condition, p.State.Payload.ISR) {
+				s.broker(id).LastInSync++
+			}
+		}
 	}
 }
 
@@ -165,7 +173,7 @@ func (s *Summary) Health(findings []report.Finding) Health {
 		errors := slices.DeleteFunc(slices.Clone(findings), func(f report.Finding) bool { return f.Severity != report.Error })
 		say("warning", len(errors), "finding needs attention", "findings need attention")
 	}
-	say("well", s.counts[Moving], "partition is being moved", "partitions are being moved")
+	say("well", s.counts[Moving], "partition is being reassigned", "partitions are being reassigned")
 	say("well", s.counts[Deleting], "partition is being deleted", "partitions are being deleted")
 	h.Says = strings.Join(parts, "; ")
 	return h

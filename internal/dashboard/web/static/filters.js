@@ -1,4 +1,4 @@
-// Applies filters and the slider of a record as they change, and leads from the dense map to a partition.
+// Applies filters and the slider of an event log as they change, and leads from the dense map to a partition.
 import { load, toast } from "./live.js";
 
 /** @param {HTMLFormElement} form */
@@ -29,8 +29,7 @@ function onClick(event) {
   } else if (target instanceof HTMLImageElement && target.dataset.columns) {
     const [columns, rows] = [Number(target.dataset.columns), Number(target.dataset.rows)];
     const index = Math.floor((event.offsetY / target.height) * rows) * columns + Math.floor((event.offsetX / target.width) * columns);
-    const at = new URL(target.src).searchParams.get("at");
-    if (index < Number(target.dataset.count)) location.assign(`/dense/${index}${at ? `?at=${at}` : ""}`);
+    if (index < Number(target.dataset.count)) location.assign(`/dense/${index}${new URL(target.src).search}`);
   }
 }
 

@@ -1,0 +1,121 @@
+package dashboard_test
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// sections returns those of the given ids that a page has, in the page's order.
+func (e *element) sections(ids ...string) (found []string) {
+	for _, c := range e.all("*") {
+		if slices.Contains(ids, c.attrs["id"]) {
+			found = append(found, c.attrs["id"])
+		}
+	}
+	return found
+}
+
+// marked returns the text of the elements that are marked as the last in-sync replica.
+func (e *element) marked() (texts []string) {
+	for _, c := range e.all("*") {
+		if _, ok := c.attrs["data-last"]; ok {
+			texts = append(texts, strings.Join(strings.Fields(c.text()), " "))
+		}
+	}
+	return texts
+}
+
+func TestW026FirstFindingSaysWhichBrokerToStart(t *testing.T) {
+	t.Parallel()
+	s := saved(t, treetest.Outage().Tree, timeline.NewRing())
+	for _, address := range []string{"/", "/topic/orders", "/partition/orders-0"} {
+		page := s.page(address)
+		if got := page.sections("findings", "brokers", "dense", "map"); len(got) < 2 || got[0] != "findings" {
+			t.Errorf("%s has the sections %v", address, got)
+		}
+		first := page.one("#findings").one("li")
+		if remedy := first.one("p").text() + first.one("div").text(); !strings.Contains(remedy, "orders-0") ||
+			!strings.Contains(remedy, "If broker 15 can come back with its disks") || !strings.Contains(remedy, "start") {
+			t.Errorf("%s begins with %q", address, remedy)
+		}
+		if row := page.one("#map").one("tbody").one("tr"); row.attrs["data-key"] != "orders-0" || len(row.marked()) != 1 || len(row.all("td")) > 3 {
+			t.Errorf("%s: the first row is %q, with %d cells", address, row.text(), len(row.all("td")))
+		}
+		// A snapshot may be old, so doctor withholds the commands that write.
+		if text := page.one("#findings").text(); strings.Contains(text, "zk delete") {
+			t.Errorf("%s has a command that writes: %s", address, text)
+		}
+	}
+	home := s.page("/")
+	if got := home.one("#map").one("tbody").one("tr").marked(); !slices.Equal(got, []string{"15 down, last in sync"}) {
+		t.Errorf("orders-0 marks %q", got)
+	}
+	if tiles := home.one("#brokers"); len(tiles.all("li")) != 30 || len(tiles.marked()) != 1 || len(home.one("#broker-15").marked()) != 1 {
+		t.Errorf("there are %d tiles, and %q are marked", len(tiles.all("li")), tiles.marked())
+	}
+	if groups := home.one("#dense").all("li"); len(groups) != 10 || !strings.HasPrefix(groups[0].text(), "orders") {
+		t.Errorf("the dense map has %d topics: %.300s", len(groups), home.one("#dense").text())
+	}
+	if text := s.page("/partition/orders-1").one("#findings").text(); !strings.Contains(text, "broker 15") || strings.Contains(text, "broker 14:") {
+		t.Errorf("a partition that only lacks the brokers 15 and 16 has the findings %q", text)
+	}
+	if got := s.page("/partition/orders-3").sections("findings"); got != nil {
+		t.Error("a healthy partition has findings")
+	}
+}
+
+// A broker exits over a fatal setting, so doctor's plan repairs that before it starts one.
+func TestFindingsKeepTheOrderOfDoctorsPlan(t *testing.T) {
+	b := treetest.Healthy()
+	b.Delete(zkpaths.BrokerPath(12))
+	b.State("log", 0, kafka.NoLeader, 12)
+	b.State("pay", 1, 13, 13, 11)
+	b.Set(zkpaths.TopicConfigPath("pay"), zkpaths.EncodeConfig(map[string]string{"cleanup.policy": "none"}))
+	s := saved(t, b.Tree, timeline.NewRing())
+	var names []string
+	for _, li := range s.page("/").one("#findings").all("li") {
+		names = append(names, strings.Fields(li.attrs["data-key"])[0])
+	}
+	if want := []string{"fatal-setting", "offline-partition", "broker-down"}; len(names) < 3 || !slices.Equal(names[:3], want) {
+		t.Errorf("got %v, want %v first", names, want)
+	}
+	if text := s.page("/partition/log-0").one("#earlier").text(); !strings.Contains(text, "1 other finding") {
+		t.Errorf("the partition's page does not warn of the earlier step: %q", text)
+	}
+}
+
+func TestManyFindingsOfOneKindHideNoOther(t *testing.T) {
+	b := treetest.Healthy()
+	for n := range 20 {
+		name := fmt.Sprint("t", n)
+		b.Topic(name, treetest.IDs{11, 13})
+		b.Set(zkpaths.TopicConfigPath(name), zkpaths.EncodeConfig(map[string]string{"cleanup.policy": "none"}))
+	}
+	b.Delete(zkpaths.BrokerPath(12))
+	s := saved(t, b.Tree, timeline.NewRing())
+	few, all := s.page("/").one("#findings"), s.page("/?findings=all").one("#findings")
+	if len(few.all("li")) > 6 || !strings.Contains(few.text(), "broker 12") || len(all.all("li")) < 21 {
+		t.Errorf("%d findings of %d are shown: %s", len(few.all("li")), len(all.all("li")), few.text())
+	}
+}
+
+func TestUnknownAddressIsAPageForBrowsers(t *testing.T) {
+	t.Parallel()
+	for _, s := range []site{saved(t, treetest.Healthy().Tree, timeline.NewRing()), startDev(t).site} {
+		r := s.want(http.StatusNotFound, "/none", "GET /none", "", "Accept: text/html,*/*")
+		if len(parse(t, r.body).one("#views").all("a")) == 0 {
+			t.Errorf("the page has no navigation: %s", r.body)
+		}
+		s.want(http.StatusForbidden, "Host", "GET /none", "", "Accept: text/html", "Host: example.org")
+		s.want(http.StatusNotFound, "404", "POST /none", "", "Accept: text/html")
+		s.want(http.StatusNotFound, "404", "GET /none", "")
+	}
+}
