@@ -96,6 +96,7 @@ func TestW024NarrowWindowAndKeyboardOnly(t *testing.T) {
 	p.screenshot("focus")
 	p.press(kb.Enter)
 	p.focusIsOn("dialog #confirm")
+	p.until(`(([red, green]) => red > 2 * green)(getComputedStyle(document.getElementById("confirm")).backgroundColor.match(/\d+/g))`)
 	p.hears(spoken{"dialog", "Kill broker 2"}, spoken{"button", "Kill broker 2"})
 	p.fits()
 	p.screenshot("dialog")
@@ -120,7 +121,8 @@ func TestW024ViewsFitEveryWindowInBothSchemes(t *testing.T) {
 	p.click(".load a") // the bars stay, and the pages come to rest
 	p.confirm()
 	p.until(`!document.querySelector(".load")`)
-	views := map[string]string{"cluster": "/", "partitions": "/partitions", "partition": "/partition/orders-0", "timeline": "/timeline",
+	views := map[string]string{"cluster": "/", "topics": "/topics", "topic": "/topic/orders",
+		"partitions": "/partitions", "partition": "/partition/orders-0", "timeline": "/timeline",
 		"znode": "/znodes/brokers/topics/orders", "actions": "/actions", "stories": "/stories", "help": "/help"}
 	for name, path := range views {
 		p.visit(path)

@@ -19,6 +19,8 @@ func TestW001ClusterIsShown(t *testing.T) {
 		t.Errorf("want 3 brokers, and 3 partitions of 2 replicas: %+v", s)
 	}
 	p.untilText("button#pause", "Live")
+	p.press("/")
+	p.focusIsOn("#filter")
 }
 
 func TestW002KilledBrokerLosesItsLeaders(t *testing.T) {

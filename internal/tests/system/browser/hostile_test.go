@@ -37,9 +37,20 @@ func TestW010HostileZnodesStayText(t *testing.T) {
 	p.staysText("#payload", "img src=x onerror=alert(1)")
 	p.visit("/znodes/config/topics/t000000")
 	p.staysText("#payload", "alert(2)")
+	p.visit("/topic/t000000")
+	p.staysText("#settings", hostileScript)
+	p.visit("/topics?filter=" + url.QueryEscape(hostileName))
+	p.staysText("#filtered", hostileName)
 	p.visit("/partitions?filter=" + url.QueryEscape(hostileName))
 	p.until(`document.getElementById("filter").value === %s`, hostileName)
 	p.staysText("#no-rows", "No partition")
+
+	p.visit("/topics")
+	z.create(zkpaths.TopicPath(hostileName), `{"version":2,"partitions":{"0":[1]}}`)
+	p.staysText("#topics", hostileName)
+	p.click("#topics a") // it has no leader, so it comes first
+	p.staysText("h1", hostileName)
+	p.staysText("#findings", hostileName)
 
 	p.visit("/znodes/notes") // this one arrives by the page's script
 	z.create("/notes/"+hostileName, hostileScript)

@@ -13,15 +13,20 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 )
 
-// judge reports the median and the longest of some times, and fails if the median is above a bound of spec/dashboard.md §5.
-func judge(b *testing.B, times []time.Duration, bound time.Duration) {
-	b.Helper()
+// reportTimes sorts some times, reports the median and the longest, and returns the median.
+func reportTimes(b *testing.B, times []time.Duration) time.Duration {
 	slices.Sort(times)
 	median := times[len(times)/2]
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(median.Seconds()*1e3, "median-ms")
 	b.ReportMetric(times[len(times)-1].Seconds()*1e3, "max-ms")
-	if median > bound {
+	return median
+}
+
+// judge reports some times, and fails if their median is above a bound of spec/dashboard.md §5.
+func judge(b *testing.B, times []time.Duration, bound time.Duration) {
+	b.Helper()
+	if median := reportTimes(b, times); median > bound {
 		b.Errorf("the median is %v, the bound %v; all: %v", median, bound, times)
 	}
 }
@@ -48,14 +53,11 @@ func rest() { time.Sleep(300 * time.Millisecond) }
 // W-008: the bounds that need a browser.
 func BenchmarkLargeCluster(b *testing.B) {
 	const brokers = 20
-	for _, size := range []struct {
-		partitions int
-		paint      time.Duration
-	}{{10_000, 100 * time.Millisecond}, {100_000, 300 * time.Millisecond}} {
-		b.Run(fmt.Sprint(size.partitions), func(b *testing.B) {
-			z := serveTree(b, treetest.Large(brokers, size.partitions))
+	for _, partitions := range []int{10_000, 100_000} {
+		b.Run(fmt.Sprint(partitions), func(b *testing.B) {
+			z := serveTree(b, treetest.Large(brokers, partitions))
 			host := startDashboard(b, "--zookeeper", z.address).host
-			b.Run("first-paint", func(b *testing.B) { benchmarkFirstPaint(b, open(b, host, "/"), size.paint) })
+			b.Run("first-paint", func(b *testing.B) { benchmarkFirstPaint(b, open(b, host, "/")) })
 			b.Run("znode-to-screen", func(b *testing.B) {
 				p := open(b, host, "/")
 				p.seesRoles("t000000-0", "leader isr isr")
@@ -73,9 +75,10 @@ func BenchmarkLargeCluster(b *testing.B) {
 	}
 }
 
-// benchmarkFirstPaint loads the page with an empty cache, once the server has read the cluster. It also reports
-// the time for a file of plain text, which is what the browser needs for any page.
-func benchmarkFirstPaint(b *testing.B, p *tab, bound time.Duration) {
+// benchmarkFirstPaint loads the page with an empty cache, once the server has read the cluster. Its bound is
+// relative to a file of plain text, which is what this browser on this machine needs for any page.
+func benchmarkFirstPaint(b *testing.B, p *tab) {
+	const bound = 1.5
 	p.untilText("#health", "in sync")
 	call(p, network.SetCacheDisabled, network.SetCacheDisabledParams{CacheDisabled: true})
 	call(p, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
@@ -88,19 +91,22 @@ func benchmarkFirstPaint(b *testing.B, p *tab, bound time.Duration) {
 		}).observe({ type: "paint", buffered: true }))`)
 		return time.Duration(ms * float64(time.Millisecond))
 	}
-	var plain, whole, own []time.Duration
+	var plain, whole []time.Duration
 	for b.Loop() {
-		text, page := paint("/static/any/main.js"), paint("/")
-		plain, whole, own = append(plain, text), append(whole, page), append(own, page-text)
+		plain = append(plain, paint("/static/any/main.js"))
+		whole = append(whole, paint("/"))
 		if !eval[bool](p, "window.cameWithMap") {
 			b.Error("the first paint was a page without the map")
 		}
 	}
-	for unit, times := range map[string][]time.Duration{"plain-text-ms": plain, "beyond-text-ms": own} {
-		slices.Sort(times)
-		b.ReportMetric(times[len(times)/2].Seconds()*1e3, unit)
+	slices.Sort(plain)
+	text, page := plain[len(plain)/2], reportTimes(b, whole)
+	ratio := float64(page) / float64(text)
+	b.ReportMetric(text.Seconds()*1e3, "plain-text-ms")
+	b.ReportMetric(ratio, "times-plain-text")
+	if ratio > bound {
+		b.Errorf("the page takes %.2f times as long as plain text, the bound is %v; pages: %v; texts: %v", ratio, bound, whole, plain)
 	}
-	judge(b, whole, bound)
 }
 
 // W-002: from the click that confirms the kill to the dead column, the new leaders and the line.

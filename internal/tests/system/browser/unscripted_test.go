@@ -32,6 +32,8 @@ func (p *tab) reloadsUntil(path, selector string) {
 // contents says what each kind of page must show, by the first element of its path.
 var contents = map[string][]string{
 	"":           {"#health", "#brokers .card", "#map tbody .cell", "#lines summary"},
+	"topics":     {"#topics tbody a"},
+	"topic":      {"#map tbody .cell", "#settings"},
 	"partitions": {"#map tbody .cell"},
 	"partition":  {"#map tbody .cell", "table.strip tbody .cell", "table.list tbody td", "#data"},
 	"timeline":   {"#lines summary, .steps dd"},

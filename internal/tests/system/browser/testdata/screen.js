@@ -18,7 +18,7 @@
     Rows: all("#map tbody tr").map((row) => ({
       Name: row.querySelector("a").innerText,
       Condition: row.className,
-      Cells: Object.fromEntries(all("td", row).flatMap((td, i) => all(".cell", td).map((e) => [number(heads[i]), cell(e)]))),
+      Cells: Object.fromEntries(all("td", row).flatMap((td, i) => all(".cell", td).map((e) => [e.dataset.broker ?? number(heads[i]), cell(e)]))),
     })),
     Lines: all("#lines > li").map((line) => ({ Key: line.dataset.key, Says: line.querySelector("summary .says").innerText })),
   };
