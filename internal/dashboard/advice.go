@@ -1,7 +1,9 @@
 package dashboard
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -15,6 +17,7 @@ const (
 	fewFindings  = 6 // they fit on the first screen
 	fewOfAKind   = 3
 	mostFindings = 200
+	fewNames     = 3 // of what a finding is about
 )
 
 // adviceView shows findings in the order of doctor's plan. Every word of advice is doctor's own.
@@ -69,7 +72,11 @@ func newFindingView(f report.Finding) findingView {
 	for n < len(f.Remedy) && f.Remedy[n].If == "" {
 		n++
 	}
-	return findingView{f, humanize.List(f.All), f.Remedy[:n], f.Remedy[n:]}
+	of := strings.Join(f.All[:min(len(f.All), fewNames)], ", ")
+	if len(f.All) > fewNames {
+		of += fmt.Sprintf(" and %d more", len(f.All)-fewNames)
+	}
+	return findingView{f, of, f.Remedy[:n], f.Remedy[n:]}
 }
 
 // naming selects the findings that are about any of the names.
