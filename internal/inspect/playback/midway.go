@@ -123,10 +123,10 @@ func (b *builder) finish(to *notes) {
 		if b.complete != never {
 			until = "Until " + b.midway.until.UTC().Format("2006-01-02 15:04:05.000 UTC")
 		}
-		to.add("The record begins midway. " + until + ", it shows only the brokers and partitions that it mentions, " +
+		to.add("The event log begins midway. " + until + ", it shows only the brokers and partitions that it mentions, " +
 			"and takes their earlier state and epochs from their first change, as far as that has them.")
 		if ids := b.assumeBrokers(); len(ids) > 0 {
-			to.add("Brokers that are taken as registered until the record shows otherwise: " + some(ids) + ". Their addresses are placeholders.")
+			to.add("Brokers that are taken as registered until the event log shows otherwise: " + some(ids) + ". Their addresses are placeholders.")
 		}
 	}
 	if len(guessed) > 0 {
@@ -214,7 +214,7 @@ func union(ids, more []kafka.BrokerID) []kafka.BrokerID {
 // assumeBrokers registers the mentioned brokers until the record first tells of them, unless it tells of their arrival.
 func (b *builder) assumeBrokers() (assumed []string) {
 	// A registration without an address would count as damaged.
-	const registration = `{"version":1,"host":"unknown-%d.invalid","port":9092,"note":"assumed; the record does not have this registration"}`
+	const registration = `{"version":1,"host":"unknown-%d.invalid","port":9092,"note":"assumed; the event log does not have this registration"}`
 	listed := b.past.node(zkpaths.BrokerIDs).listed
 	for _, topic := range b.past.node(zkpaths.BrokerTopics).children {
 		for _, v := range topic.versions {

@@ -46,7 +46,7 @@ func Open(ctx context.Context, names []string) (*Record, error) {
 		return nil, err
 	}
 	if len(in.events) == 0 {
-		return nil, fmt.Errorf("%s: no events; give a file that a controller has written with --record, or one of timeline import", strings.Join(names, ", "))
+		return nil, fmt.Errorf("%s: no events; give a file that a controller has written with --event-log, or one of timeline import", strings.Join(names, ", "))
 	}
 	events := inOrder(in.events, func(e *event) *timeline.Event { return &e.Event })
 	r, b := &Record{ring: timeline.NewRing()}, newBuilder(events[0].Time)
