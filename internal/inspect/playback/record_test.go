@@ -127,7 +127,7 @@ func TestOnlyLeadersReports(t *testing.T) {
 			t.Errorf("after %d:\n%s\nwant\n%s", seq, got, want)
 		}
 	}
-	wantNote(t, r.Notes(), "taken as registered until the record shows otherwise: 1, 2, 3.")
+	wantNote(t, r.Notes(), "taken as registered until the event log shows otherwise: 1, 2, 3.")
 	wantNote(t, r.Notes(), "may be missing: t.")
 }
 
