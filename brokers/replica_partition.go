@@ -2,6 +2,7 @@ package brokers
 
 import (
 	"slices"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/control"
@@ -51,6 +52,7 @@ type partition struct {
 	produces   []produceWait
 	deletes    []*delayedDelete
 	flaps      *flaps
+	ownLag     time.Duration // see ownLagTime; mostly 0
 }
 
 func newPartition(tp kafka.TopicPartition) *partition {

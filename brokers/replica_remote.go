@@ -168,7 +168,7 @@ func (l byFetches) OutOfSync(now time.Time, tp kafka.TopicPartition, id kafka.Br
 	if l.b.does.messageLag && r.end >= 0 && end-r.end > maxLagMessages {
 		return true
 	}
-	return now.UnixMilli()-r.caughtUp > l.b.opts.ReplicaLagTimeMax.Milliseconds()
+	return now.UnixMilli()-r.caughtUp > l.b.lagTime(p).Milliseconds()
 }
 
 // maxLagMessages is replica.lag.max.messages of 0.8.

@@ -27,7 +27,7 @@ func (b *Broker) advanceWatermark(now time.Time, p *partition) bool {
 	maximal := p.isr.maximal()
 	for i := range p.remotes {
 		r := &p.remotes[i]
-		if r.end < to && (slices.Contains(maximal, r.id) || b.holdsWatermark(now, r, end)) {
+		if r.end < to && (slices.Contains(maximal, r.id) || b.holdsWatermark(now, p, r, end)) {
 			to = r.end
 		}
 	}
@@ -42,12 +42,12 @@ func (b *Broker) advanceWatermark(now time.Time, p *partition) bool {
 
 // holdsWatermark reports whether a follower outside the maximal ISR keeps the high
 // watermark back.
-func (b *Broker) holdsWatermark(now time.Time, r *remote, end int64) bool {
+func (b *Broker) holdsWatermark(now time.Time, p *partition, r *remote, end int64) bool {
 	if !b.does.waitsForOutsiders || b.does.outsidersMustLive && !b.eligible(r.id) {
 		return false
 	}
 	r.renew(b)
-	return r.caughtUpAt(b.wall(now).UnixMilli(), end, b.opts.ReplicaLagTimeMax)
+	return r.caughtUpAt(b.wall(now).UnixMilli(), end, b.lagTime(p))
 }
 
 // Kinds of delayed requests to recheck at the end of a step.

@@ -75,7 +75,7 @@ func (s *scene) awaitDeletion(ctx context.Context, v *session) error {
 		}
 		for _, id := range w.assigned.Replicas {
 			if !w.alive[id] {
-				return false, fmt.Errorf("the topic %s is marked for deletion, and goes when broker %d is restarted", s.tp.Topic, id)
+				return false, fmt.Errorf("the topic %s is marked for deletion, and goes when broker %d is started", s.tp.Topic, id)
 			}
 		}
 		return false, nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -25,18 +26,20 @@ func seeCreated(w view) (string, error) {
 func seeWritten(w view) (string, error) {
 	log := w.leaderLog()
 	return when(w.inSync(w.assigned.Replicas...) && w.flows() && log.HighWatermark > 0,
-		"Records reach broker %d and all of its ISR, %s.", w.state.Leader, w.isr())
+		"Records reach broker %d and all of its ISR %s.", w.state.Leader, w.isr())
 }
 
 func seeDropped(w view) (string, error) {
-	behind := w.log(w.b).End
-	return when(w.inSync(w.a, w.c) && w.leaderLog().HighWatermark > behind,
-		"The ISR is %s. Broker %d was dropped with %d of %d records, and readers get new ones again.", w.isr(), w.b, behind, w.leaderLog().End)
+	if !w.inSync(w.a, w.c) || w.leaderLog().HighWatermark <= w.log(w.b).End {
+		return "", nil
+	}
+	report := w.report()
+	return when(report != "", "The ISR is %s, and consumers get new records again. The leader's reason: %s.", w.isr(), report)
 }
 
 func seeAllBack(w view) (string, error) {
 	return when(w.inSync(w.a, w.b, w.c) && w.flows(),
-		"The ISR is %s again, and broker %d leads. Until then, %d records were written and %d refused.", w.isr(), w.state.Leader, w.load.Acked, w.load.Failed)
+		"The ISR is %s again, and broker %d takes the producer's records.", w.isr(), w.state.Leader)
 }
 
 func seeNewLeader(w view) (string, error) {
@@ -48,21 +51,21 @@ func seeNewLeader(w view) (string, error) {
 
 func seeRefusals(w view) (string, error) {
 	return when(w.inSync(w.a) && w.load.Failed > w.before.Failed && strings.HasPrefix(w.load.LastError, "NOT_ENOUGH_REPLICAS"),
-		"Only broker %d is in the ISR. The producer was told NOT_ENOUGH_REPLICAS; records refused so far: %d.", w.a, w.load.Failed)
+		"The ISR is only %s, and the leader answers the producer with NOT_ENOUGH_REPLICAS.", w.isr())
 }
 
 func seeAdding(w view) (string, error) {
 	_, hasReplica := w.hosted[w.c]
 	return when(w.moving && len(w.assigned.Replicas) == castSize && hasReplica && w.inSync(w.a, w.b),
-		"The replicas are %s, but the ISR is only %s: the log of broker %d ends at %d, the leader's at %d.",
-		list(w.assigned.Replicas), w.isr(), w.c, w.log(w.c).End, w.leaderLog().End)
+		"The replicas are %s, but the ISR is only %s, because broker %d has not copied the log yet.",
+		humanize.BrokerList(w.assigned.Replicas), w.isr(), w.c)
 }
 
 func seeMoved(w view) (string, error) {
 	_, stays := w.hosted[w.a]
 	return when(!w.moving && len(w.assigned.Replicas) == 2 && w.inSync(w.b, w.c) && !stays,
-		"The replicas are %s, and broker %d leads. The log of broker %d ends at %d. Broker %d has deleted its copy.",
-		list(w.assigned.Replicas), w.state.Leader, w.c, w.log(w.c).End, w.a)
+		"The replicas are %s, and broker %d leads. Broker %d has deleted its copy.",
+		humanize.BrokerList(w.assigned.Replicas), w.state.Leader, w.a)
 }
 
 func seeFollowerDown(w view) (string, error) {

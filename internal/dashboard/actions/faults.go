@@ -44,7 +44,8 @@ func (v *session) planFault(ctx context.Context, f *form) (*Plan, error) {
 	p.Title, p.Says = strings.Replace(f.action.Title, "a broker", fmt.Sprintf("broker %d", r.Broker), 1), f.action.Explains
 	switch r.Op {
 	case "pause", "slow":
-		p.Note = "A follower leaves the ISR only if it lacks records, so write some: " + lagRule(v.LagTime()) + "."
+		p.Note = fmt.Sprintf("A follower leaves the ISR only if it lacks records, so write some. The leader then removes it after %g to %g s; \"dev --lag-time 3s\" shortens that.",
+			v.LagTime().Seconds(), (v.LagTime() * 3 / 2).Seconds())
 	case "kill", "crash":
 		// A damaged /controller must not prevent a fault; it costs only the note.
 		if id, _, _ := v.controller(ctx); id == r.Broker {
@@ -77,14 +78,4 @@ func (v *session) fault(ctx context.Context, r brokers.FaultRequest) error {
 func (v *session) isDown(ctx context.Context, id kafka.BrokerID) (bool, error) {
 	s, err := v.Snapshot(ctx, id)
 	return err == nil && s.Phase == "down", err
-}
-
-// lagRule tells how long it takes until a follower leaves the ISR.
-func lagRule(lag time.Duration) string {
-	rule := fmt.Sprintf("the leader allows %g s and checks every %g s, so this takes up to %g s",
-		lag.Seconds(), (lag / 2).Seconds(), (lag * 3 / 2).Seconds())
-	if lag > 5*time.Second {
-		rule += ". Just watch; next time you can start dev with --lag-time-ms 5000"
-	}
-	return rule
 }

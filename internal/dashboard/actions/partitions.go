@@ -14,7 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-const moveBusy = zkpaths.ReassignPartitions + " exists: another move is in progress; try again when it is done"
+const moveBusy = zkpaths.ReassignPartitions + " exists: another reassignment is in progress; try again when it is done"
 
 func (v *session) planMove(ctx context.Context, f *form) (*Plan, error) {
 	tp, target := f.partition(), f.brokers("replicas", v.BrokerIDs())
@@ -26,16 +26,16 @@ func (v *session) planMove(ctx context.Context, f *form) (*Plan, error) {
 		return nil, err
 	}
 	if slices.Equal(now.Replicas, target) && !now.Reassigning() {
-		return nil, fmt.Errorf("%s is on %s already; give other brokers or another order", tp, list(target))
+		return nil, fmt.Errorf("%s is on %s already; give other brokers or another order", tp, humanize.BrokerList(target))
 	}
 	p := v.movePlan(tp, target)
-	p.Title, p.Says = fmt.Sprintf("Move %s from %s to %s", tp, list(now.Replicas), list(target)), f.action.Explains
+	p.Title, p.Says = fmt.Sprintf("Reassign %s from %s to %s", tp, humanize.BrokerList(now.Replicas), humanize.BrokerList(target)), f.action.Explains
 	p.Note = `"zkcontroller reassign execute" writes the same JSON from a file, and can throttle the copying.`
 	for _, id := range target {
 		if live, err := v.exists(ctx, zkpaths.BrokerPath(id)); err != nil {
 			return nil, err
 		} else if !live {
-			p.Note = fmt.Sprintf("Broker %d is down, so the move cannot end before it is restarted.", id)
+			p.Note = fmt.Sprintf("Broker %d is down, so the reassignment cannot end before it is started.", id)
 		}
 	}
 	return p, nil
@@ -45,7 +45,7 @@ func (v *session) movePlan(tp kafka.TopicPartition, target []kafka.BrokerID) *Pl
 	moves := []zkpaths.Reassignment{{Partition: tp, Replicas: target}}
 	return &Plan{
 		Commands: v.viaZooKeeper("zk create", zkpaths.ReassignPartitions, string(zkpaths.EncodeReassignments(moves))),
-		done:     fmt.Sprintf("The move of %s to %s was requested.", tp, list(target)),
+		done:     fmt.Sprintf("The reassignment of %s to %s was requested.", tp, humanize.BrokerList(target)),
 		write: func(ctx context.Context, v *session) error {
 			if busy, err := v.exists(ctx, zkpaths.ReassignPartitions); busy || err != nil { // a preview learns nothing from its write
 				return cmp.Or(err, errors.New(moveBusy))

@@ -4,19 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // script is a story before it has brokers and a topic. In its texts {topic} stands for the topic,
-// {a}, {b} and {c} for the brokers, {lag} for how long it takes to leave an ISR, and {lag time}
-// for replica.lag.time.max.ms. A line break begins a paragraph.
+// {a}, {b} and {c} for the brokers, {lag time} for the partition's replica.lag.time.max.ms, and
+// {isr change} for how this release changes an ISR. A line break begins a paragraph.
 type script struct {
 	name, title, teaches, recap string
 	topic                       string // the topic's name without "story-"
@@ -31,8 +31,14 @@ type scriptStep struct {
 	condition func(view) (string, error)
 }
 
-func placeholders(topic, a, b, c string, lag time.Duration) *strings.Replacer {
-	return strings.NewReplacer("{topic}", topic, "{a}", a, "{b}", b, "{c}", c, "{lag}", lagRule(lag), "{lag time}", fmt.Sprintf("%g s", lag.Seconds()))
+// The two ways in which an ISR changes.
+const (
+	byZnode   = "The leader writes the new ISR to the state znode itself. It notifies the controller some seconds later, through /isr_change_notification."
+	byRequest = "The leader sends AlterPartition to the controller, which writes the new ISR to the state znode."
+)
+
+func placeholders(topic, a, b, c string, lag time.Duration, isrChange string) *strings.Replacer {
+	return strings.NewReplacer("{topic}", topic, "{a}", a, "{b}", b, "{c}", c, "{lag time}", fmt.Sprintf("%g s", lag.Seconds()), "{isr change}", isrChange)
 }
 
 func (s script) story(words *strings.Replacer) Story {
@@ -43,17 +49,15 @@ func (s script) story(words *strings.Replacer) Story {
 	return story
 }
 
-// castSize is the number of brokers in every story.
-const castSize = 3
-
 // scene is a script with its brokers and topic. Only the story's goroutine changes it.
 type scene struct {
 	cluster.Inside
-	script script
-	story  Story
-	plans  [][]*Plan // by step
-	waits  []string  // by step
-	tp     kafka.TopicPartition
+	script   script
+	story    Story
+	prepared string    // see Progress
+	plans    [][]*Plan // by step
+	waits    []string  // by step
+	tp       kafka.TopicPartition
 	// If the controller is one of them, it is c, which no story kills: a failover would distract.
 	a, b, c kafka.BrokerID
 
@@ -66,9 +70,13 @@ type scene struct {
 	answer         chan kafka.ErrorCode // of the frozen controller to the work that it was given
 }
 
-// newScene checks that the cluster can play a script, and changes nothing.
+// newScene checks that the cluster can play a script. It changes nothing but the faults that stand in the way.
 func (v *session) newScene(ctx context.Context, script script) (*scene, error) {
 	if err := v.checkScript(ctx, script); err != nil {
+		return nil, err
+	}
+	prepared, err := v.restoreBrokers(ctx)
+	if err != nil {
 		return nil, err
 	}
 	cast, err := v.cast(ctx)
@@ -79,8 +87,12 @@ func (v *session) newScene(ctx context.Context, script script) (*scene, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &scene{Inside: v.Inside, script: script, tp: kafka.TopicPartition{Topic: topic}, a: cast[0], b: cast[1], c: cast[2], answer: make(chan kafka.ErrorCode, 1)}
-	words := placeholders(topic, list(cast[:1]), list(cast[1:2]), list(cast[2:]), v.LagTime())
+	s := &scene{Inside: v.Inside, script: script, prepared: prepared, tp: kafka.TopicPartition{Topic: topic}, a: cast[0], b: cast[1], c: cast[2], answer: make(chan kafka.ErrorCode, 1)}
+	isrChange := byRequest
+	if s.leadersWrite() {
+		isrChange = byZnode
+	}
+	words := placeholders(topic, humanize.Number(s.a), humanize.Number(s.b), humanize.Number(s.c), v.ShortLagTime(), isrChange)
 	s.story = script.story(words)
 	for i, step := range script.steps {
 		plans := step.plans(stage{s, v})
@@ -91,6 +103,9 @@ func (v *session) newScene(ctx context.Context, script script) (*scene, error) {
 	}
 	return s, nil
 }
+
+// leadersWrite reports whether leaders write ISRs to ZooKeeper themselves.
+func (s *scene) leadersWrite() bool { return s.Version().Less(kafka.V2_7IV2) }
 
 // checkCluster looks only at the options, so the cluster need not run yet.
 func checkCluster(v cluster.Inside) error {
@@ -117,25 +132,6 @@ func (v *session) checkScript(ctx context.Context, script script) error {
 		return errors.New(moveBusy)
 	}
 	return err
-}
-
-// cast returns the brokers of a story in the order a, b, c.
-func (v *session) cast(ctx context.Context) ([]kafka.BrokerID, error) {
-	if err := v.Ready(ctx); err != nil {
-		return nil, err
-	}
-	healthy, err := v.Healthy(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if len(healthy) < castSize {
-		return nil, fmt.Errorf("a story needs %d live brokers without faults; restart or resume broker %s first", castSize, list(kafka.Without(v.BrokerIDs(), healthy)))
-	}
-	controller, _, err := v.controller(ctx)
-	if slices.Contains(healthy, controller) {
-		healthy = append(kafka.Without(healthy, []kafka.BrokerID{controller}), controller)
-	}
-	return healthy[:castSize], err
 }
 
 // freeTopic returns base, with a number if that is taken.

@@ -1,18 +1,13 @@
 package actions
 
-// A reader may begin with any story, so each explains its terms itself.
+// A reader may begin with any story. Each explains only the terms that it is about, and the page links to the rest.
 const (
-	aboutReplicas = "Kafka keeps records (messages) in logs called partitions, and copies each to several brokers (servers). Each copy is a replica. " +
-		"One replica, the leader, takes the writes; the others, the followers, copy from it.\n" +
-		"The ISR (in-sync replicas) is the leader and the followers that keep up. If the leader dies, only a member of the ISR may take over."
-	aboutOffsets    = "\nThe high watermark is how many records every member of the ISR has. Readers get only those, so whoever takes over has all that they have seen."
-	aboutController = "One broker is also the controller: it decides who leads, and keeps its decisions in ZooKeeper, in small files called znodes."
-
-	onThree      = "\nWe create a topic (a named set of partitions), {topic}, with one partition on three brokers."
-	lookLeader   = "In the table, broker {a} is the Leader ★, and brokers {b} and {c} are In sync."
-	lookBars     = "The numbers count each replica's records, and rise together. A full bar has as many as the leader, and the tick on it is the high watermark."
-	awaitLeader  = "the controller elects a leader and tells the brokers"
+	lookRecords  = "The bars of the replicas grow together. The tick on a bar is the high watermark."
+	awaitLeader  = "the controller elects a leader and notifies the brokers"
 	awaitRecords = "the first records reach all replicas"
+	awaitDrop    = "the leader gives the follower {lag time} to catch up"
+
+	aboutLagTime = "The story has set that time to {lag time}, for its own partition only."
 )
 
 func scripts() []script {
@@ -29,53 +24,60 @@ func startLoad(acks string) func(stage) []*Plan {
 
 func laggingFollower() script {
 	return script{name: "lagging-follower", topic: "isr", title: "A follower falls behind",
-		teaches: "What the in-sync replicas (ISR) are, and how a slow copy leaves them and returns.",
-		recap: "The ISR is the leader and the followers that have caught up lately. Readers see only what all of them have, so any of them can take over. " +
-			"A follower that stays behind for too long is dropped, and is taken back when it has caught up.",
+		teaches: "What the in-sync replicas (ISR) are, and how a slow replica leaves them and returns.",
+		recap: "The ISR is the leader and the followers that have caught up lately. Consumers see only what all of them have, so any of them can take over. " +
+			"The leader removes a follower that stays behind for too long, and adds it again when it has caught up.",
 		steps: []scriptStep{{
-			title: "Three copies of one partition", text: aboutReplicas + onThree,
-			look: lookLeader, waiting: awaitLeader, plans: createOnThree(1), condition: seeCreated,
+			title: "Three copies of one partition",
+			text: "We create the topic {topic}, with one partition. A partition is a log of records, and three brokers each keep a copy of it, called a replica.\n" +
+				"One replica, the leader, takes the writes, and the followers copy from it. The leader and the followers that keep up are the in-sync replicas, or ISR.",
+			look: "Broker {a} is the leader ★, and brokers {b} and {c} are in sync. The partition's state znode in ZooKeeper says the same.", waiting: awaitLeader,
+			plans: createOnThree(1), condition: seeCreated,
 		}, {
-			title: "Records arrive", text: "A producer (a program that writes) sends the leader 20 records a second." + aboutOffsets,
-			look: lookBars, waiting: awaitRecords, plans: startLoad("1"), condition: seeWritten,
+			title: "Records arrive",
+			text: "A producer sends the leader 20 records a second, and the followers fetch them.\n" +
+				"The high watermark is the offset up to which every member of the ISR has the log. Consumers read only up to there.",
+			look: lookRecords, waiting: awaitRecords, plans: startLoad("1"), condition: seeWritten,
 		}, {
 			title: "Broker {b} stops copying",
-			text: "We pause broker {b}, for this partition only. While it is in the ISR, the high watermark cannot pass it, so readers get nothing new.\n" +
-				"Time decides, not the number of records: a follower that has not caught up for {lag time} is removed from the ISR.",
-			look:    "The number of broker {b} stands still, and so does the high watermark. Then its cell turns Out of sync and the high watermark jumps ahead.",
-			waiting: "{lag}", plans: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.b)} }, condition: seeDropped,
+			text: "We pause broker {b}, for this partition only. While it is in the ISR, the high watermark cannot pass it, so consumers get nothing new.\n" +
+				"The leader removes a follower that has not caught up for replica.lag.time.max.ms. " + aboutLagTime + " {isr change}",
+			look:    "The bar of broker {b} falls behind. Then broker {b} leaves the ISR in the state znode, and the high watermark moves on.",
+			waiting: awaitDrop, plans: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.b)} }, condition: seeDropped,
 		}, {
 			title: "Broker {b} catches up",
-			text:  "We let broker {b} copy again. When its log reaches the high watermark, the leader takes it back into the ISR.",
-			look:  "Its number has caught up, and its cell is In sync again.", waiting: "broker {b} copies what it missed",
+			text:  "We let broker {b} copy again. When its log reaches the high watermark, the leader adds it to the ISR, in the same way as it removed it.",
+			look:  "The bar of broker {b} is full, and the ISR has three members again.", waiting: "broker {b} copies what it missed",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("resume", s.b)} }, condition: seeAllBack,
 		}}}
 }
 
 func leaderDies() script {
 	return script{name: "leader-dies", topic: "leader", title: "A leader dies",
-		teaches: "How a new leader is chosen, and why no acknowledged record is lost.",
+		teaches: "How the controller chooses a new leader, and why no acknowledged record is lost.",
 		recap:   "A new leader comes from the ISR, so it has every acknowledged record. The old one returns as a follower.",
 		steps: []scriptStep{{
-			title: "Three copies of one partition",
-			text:  aboutReplicas + onThree + " The leader epoch counts the changes of leadership; it starts at 0.",
-			look:  lookLeader, waiting: awaitLeader, plans: createOnThree(1), condition: seeCreated,
+			title: "The controller picks a leader",
+			text: "One broker is also the controller, which decides who leads each partition. It learns of changes through watches: ZooKeeper notifies it when a znode that it has read changes.\n" +
+				"We create {topic} by writing its znode. The controller makes the first replica the leader, in leader epoch 0.",
+			look: "Follow the numbers: the watch fires, the controller writes the state znode, and LeaderAndIsr gives each replica its role.", waiting: awaitLeader,
+			plans: createOnThree(1), condition: seeCreated,
 		}, {
-			title: "Records arrive", text: "A producer writes with acks=all: a record is acknowledged only when the whole ISR has it." + aboutOffsets,
-			look: lookBars, waiting: awaitRecords, plans: startLoad("all"), condition: seeWritten,
+			title: "Records are acknowledged", text: "A producer writes with acks=all, so the leader acknowledges a record only when the whole ISR has it.",
+			look: lookRecords, waiting: awaitRecords, plans: startLoad("all"), condition: seeWritten,
 		}, {
 			title: "Broker {a} dies",
-			text: "We kill broker {a}; other topics on it lose it too. " + aboutController + " It picks the first replica that is alive and in the ISR, " +
-				"which has every acknowledged record. It also raises the leader epoch, so that brokers can tell the new leader from the old one.",
-			look:    "Broker {a} is Down and the ★ has moved to broker {b}. The numbers rise again. The events below name the cause.",
+			text: "We kill broker {a}, which affects your other topics on it too. Its ZooKeeper session ends, and its znode below /brokers/ids goes with it.\n" +
+				"The controller picks the first replica that is up and in the ISR, which has every acknowledged record. It also raises the leader epoch, so that brokers can tell the new leader from the old one.",
+			look:    "The watch on /brokers/ids fires, and the ★ moves to broker {b}. No request goes to the dead broker.",
 			waiting: "the controller elects a leader and the producer finds it",
 			plans:   func(s stage) []*Plan { return []*Plan{s.fault("kill", s.a)} }, condition: seeNewLeader,
 		}, {
 			title: "Broker {a} returns",
-			text: "Broker {a} starts as a follower. It drops any records that the new leader never got, copies what it missed and rejoins the ISR. " +
-				"It leads again only after a preferred election, which you can ask for, and which the controller by default holds every few minutes.",
-			look: "The bar of broker {a} has caught up, and no cell is Down or Out of sync.", waiting: "broker {a} starts and catches up",
-			plans: func(s stage) []*Plan { return []*Plan{s.fault("restart", s.a)} }, condition: seeAllBack,
+			text: "Broker {a} registers again, and the controller makes it a follower. It drops any records that the new leader never got, copies what it missed and rejoins the ISR.\n" +
+				"It leads again only after a preferred election. You can ask for one, and by default the controller holds one every five minutes.",
+			look: "The same watch fires again. Broker {a} gets its role, and the leader adds it to the ISR.", waiting: "broker {a} starts and catches up",
+			plans: func(s stage) []*Plan { return []*Plan{s.fault("start", s.a)} }, condition: seeAllBack,
 		}}}
 }
 
@@ -84,53 +86,57 @@ func belowMinISR() script {
 		teaches: "How min.insync.replicas makes a leader refuse records that it could not keep safe.",
 		recap:   "With acks=all, a leader refuses records while its ISR is smaller than min.insync.replicas.",
 		steps: []scriptStep{{
-			title: "Three copies, at least two in sync",
-			text:  aboutReplicas + onThree + " Its setting min.insync.replicas=2 asks for an ISR of at least two.",
-			look:  lookLeader, waiting: awaitLeader, plans: createOnThree(2), condition: seeCreated,
+			title: "At least two must be in sync",
+			text: "A record that only one broker has is lost with that broker's disk. A topic's setting min.insync.replicas says how many replicas must be in sync before the leader takes a record.\n" +
+				"We create {topic} with three replicas and min.insync.replicas=2.",
+			look: "The ISR in the state znode has three members, so one can be spared.", waiting: awaitLeader, plans: createOnThree(2), condition: seeCreated,
 		}, {
-			title: "Records arrive", text: "A producer writes with acks=all: a record is acknowledged only when the whole ISR has it." + aboutOffsets,
-			look: lookBars, waiting: awaitRecords, plans: startLoad("all"), condition: seeWritten,
+			title: "A producer asks for all", text: "A producer writes with acks=all. \"All\" means the members of the ISR at that moment, which need not be all replicas.",
+			look: lookRecords, waiting: awaitRecords, plans: startLoad("all"), condition: seeWritten,
 		}, {
 			title: "One follower drops out",
-			text:  "We pause broker {b}, for this partition only. The producer waits for it until the leader removes it from the ISR. Two replicas are left, which is enough.",
-			look:  "The high watermark stands still until broker {b} turns Out of sync. Then it moves on.", waiting: "{lag}",
+			text: "We pause broker {b}, for this partition only. The producer has to wait until the leader removes it from the ISR, after replica.lag.time.max.ms. " + aboutLagTime +
+				"\n{isr change} Two replicas are left, which is enough.",
+			look: "The high watermark stands still until broker {b} is out of sync. Then it moves on.", waiting: awaitDrop,
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.b)} }, condition: seeDropped,
 		}, {
 			title: "The second drops out",
 			text: "We pause broker {c} too. Once the leader is alone in the ISR, \"all\" would mean a single copy. " +
 				"So it refuses the records with NOT_ENOUGH_REPLICAS. Consumers can still read, and a producer with acks=1 could still write.",
-			look: "Both followers turn Out of sync, and no number rises. The producer's records fail.", waiting: "{lag}; then the producer's waiting request times out",
+			look: "Both followers are out of sync, no bar grows, and the producer's records fail.", waiting: awaitDrop + ", and then refuses the producer",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.c)} }, condition: seeRefusals,
 		}, {
 			title: "The followers return",
-			text:  "Both copy again and rejoin the ISR, and the leader accepts records. An application has to send the refused ones again.",
-			look:  "All cells are in sync and the numbers rise.", waiting: "the followers catch up",
+			text:  "Both followers copy again and rejoin the ISR, and the leader accepts records. An application has to send the refused ones again.",
+			look:  "The ISR grows one follower at a time, and the bars grow again.", waiting: "the followers catch up",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("resume", s.b), s.fault("resume", s.c)} }, condition: seeAllBack,
 		}}}
 }
 
 func reassignment() script {
-	return script{name: "reassignment", topic: "move", moves: true, title: "A partition moves",
+	return script{name: "reassignment", topic: "move", moves: true, title: "A partition is reassigned",
 		teaches: "How a replica moves to another broker while records keep arriving: first add, then remove.",
-		recap:   "A move adds the new replica, waits until it is in sync, and only then removes the old one.",
+		recap:   "A reassignment adds the new replica, waits until it is in sync, and only then removes the old one.",
 		steps: []scriptStep{{
-			title: "Two copies of one partition", text: aboutReplicas + "\nWe create the topic {topic}, with one partition on brokers {a} and {b}.",
-			look: "In the table, broker {a} is the Leader ★ and broker {b} is In sync. Broker {c} has no replica.", waiting: awaitLeader,
+			title: "Two copies of one partition",
+			text: "A topic's znode lists the brokers that keep each partition. Kafka never changes that list by itself, not even when a broker is added.\n" +
+				"We create {topic} with the replicas [{a},{b}], and will then replace broker {a} with broker {c}.",
+			look: "Broker {c} has no replica. It gets UpdateMetadata, so that it can direct clients, but no LeaderAndIsr.", waiting: awaitLeader,
 			plans: func(s stage) []*Plan { return []*Plan{s.create(1, s.a, s.b)} }, condition: seeCreated,
 		}, {
-			title: "Records arrive", text: "A producer writes 20 records a second during the whole move." + aboutOffsets,
-			look: lookBars, waiting: awaitRecords, plans: startLoad("all"), condition: seeWritten,
+			title: "The partition is in use", text: "A producer writes 20 records a second, and goes on during the whole reassignment.",
+			look: lookRecords, waiting: awaitRecords, plans: startLoad("all"), condition: seeWritten,
 		}, {
 			title: "First the new replica is added",
-			text: aboutController + " We ask it to move the partition to brokers {c} and {b}. It adds broker {c} and keeps broker {a} for now, so that there are never fewer copies. " +
-				"Copying a large log takes hours; we pause broker {c} to hold that moment.",
-			look: "Broker {c} is Adding, with an empty bar. Broker {a} is Removing, but still leads.", waiting: "the controller adds the replica",
+			text: "We write the new replicas, [{c},{b}], to /admin/reassign_partitions, which the controller watches. It adds broker {c} and keeps broker {a} for now, so that there are never fewer copies.\n" +
+				"Copying a large log can take hours. We pause broker {c} to hold that moment.",
+			look: "The topic's znode lists three replicas. Broker {c} has an empty bar, and broker {a} still leads.", waiting: "the controller adds the replica",
 			// The paused broker comes first: the periodic election would make any other first replica the leader at once.
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.c), s.move(s.c, s.b)} }, condition: seeAdding,
 		}, {
 			title: "Then the old one is removed",
-			text:  "Broker {c} copies the log and joins the ISR. Only then does the controller make it the leader, as the first of the new list, and tell broker {a} to delete its copy.",
-			look:  "The ★ is at broker {c}, broker {b} is In sync, and the cell of broker {a} is empty. The events below have the steps in order.", waiting: "broker {c} copies the log",
+			text:  "Broker {c} copies the log and joins the ISR. Only then does the controller make it the leader, as the first of the new list, and have broker {a} delete its copy.",
+			look:  "The ★ moves to broker {c}, broker {a} gets StopReplica, and /admin/reassign_partitions is deleted.", waiting: "broker {c} copies the log",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("resume", s.c)} }, condition: seeMoved,
 		}}}
 }
@@ -140,22 +146,23 @@ func deletion() script {
 		teaches: "Why a topic stays \"marked for deletion\" until every broker has removed its copy.",
 		recap:   "A topic is deleted only when every broker that has a replica has confirmed it, so a dead broker holds the deletion up.",
 		steps: []scriptStep{{
-			title: "Three copies of one partition", text: aboutReplicas + onThree,
-			look: lookLeader, waiting: awaitLeader, plans: createOnThree(1), condition: seeCreated,
+			title: "A topic lives in four places",
+			text:  "We create {topic}. ZooKeeper holds its znodes, and three brokers each hold a log. To delete the topic, the controller has to remove all of these, and the znodes last.",
+			look:  "The topic has two znodes in the drawing, and each broker has a replica.", waiting: awaitLeader, plans: createOnThree(1), condition: seeCreated,
 		}, {
-			title: "Broker {b} dies", text: "We kill broker {b}; other topics on it lose it too. Its replica stays with it, where nobody can reach it.",
-			look: "Broker {b} is Down. Broker {a} still leads.", waiting: "broker {b} is taken out of the ISR",
+			title: "Broker {b} dies", text: "We kill broker {b}, which affects your other topics on it too. Its replica stays with it, where nobody can reach it.",
+			look: "Broker {b} is gone from /brokers/ids and from the ISR. Broker {a} still leads.", waiting: "the controller takes broker {b} out of the ISR",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("kill", s.b)} }, condition: seeFollowerDown,
 		}, {
 			title: "The topic is marked for deletion",
-			text: aboutController + " We create the znode /admin/delete_topics/{topic}, and the controller tells the brokers to delete their replicas. " +
+			text: "We create the znode /admin/delete_topics/{topic}, and the controller asks the brokers to delete their replicas.\n" +
 				"Broker {b} cannot answer, so the topic stays. Otherwise that broker could bring old records into a new topic of the same name.",
-			look: "{topic} is still in the table. The events below show the deletion beginning, but not ending.", waiting: "the live brokers delete their replicas",
+			look: "StopReplica goes to brokers {a} and {c}. The topic's znodes and its mark stay.", waiting: "the live brokers delete their replicas",
 			plans: func(s stage) []*Plan { return []*Plan{s.remove()} }, condition: seeDeletionWaits,
 		}, {
-			title: "Broker {b} returns", text: "The controller asks broker {b} again. Now every replica is deleted, and it removes the topic's znodes and the mark.",
-			look: "{topic} has left the table.", waiting: "broker {b} starts and deletes its replica",
-			plans: func(s stage) []*Plan { return []*Plan{s.fault("restart", s.b)} }, condition: seeDeleted,
+			title: "Broker {b} returns", text: "The controller sees broker {b} register, and asks it to delete its replica. When it has answered, the controller removes the topic's znodes and the mark.",
+			look: "StopReplica reaches broker {b}, and its answer ends the deletion.", waiting: "broker {b} starts and deletes its replica",
+			plans: func(s stage) []*Plan { return []*Plan{s.fault("start", s.b)} }, condition: seeDeleted,
 		}}}
 }
 
@@ -165,21 +172,21 @@ func controllerFailover() script {
 		recap:   "ZooKeeper accepts the writes of a controller only while its epoch is the latest, so two controllers never both decide.",
 		steps: []scriptStep{{
 			title: "One broker is the controller",
-			text: "A topic's records are kept in partitions. Each has copies, called replicas, on several brokers, and one of them, the leader, takes the writes. " + aboutController +
-				" The controller is whoever created the znode /controller first. Each new one raises a counter, the controller epoch." + onThree,
-			look: "One of the brokers is marked as the controller. The events below show it electing the leader ★ of {topic}.", waiting: awaitLeader,
+			text: "The controller is the broker that created the znode /controller first. Each new controller raises a counter in ZooKeeper, the controller epoch.\n" +
+				"We give it something to decide, by creating the topic {topic}.",
+			look: "/controller names the controller, and /controller_epoch holds its epoch.", waiting: awaitLeader,
 			plans: createOnThree(1), condition: seeController,
 		}, {
 			title: "It freezes and is replaced",
-			text: "We freeze the controller, as a long pause for garbage collection would, just as it is asked to add a partition to {topic}. No command does that. " +
+			text: "We freeze the controller, as a long pause for garbage collection would, just as it is asked to add a partition to {topic}. No command does that.\n" +
 				"Then we delete /controller, as ZooKeeper does when a session times out. The other brokers race to create it again, and the winner raises the epoch. The frozen one knows nothing of this.",
-			look: "The controller's mark has moved to another broker. The leader ★ is where it was: clients notice nothing.", waiting: "another broker wins the election and tells all brokers",
+			look: "There are two controllers, with different epochs. The leader ★ is where it was, so clients notice nothing.", waiting: "another broker wins the election and notifies all brokers",
 			plans: func(s stage) []*Plan { return []*Plan{s.freeze(), s.depose()} }, condition: seeSuccessor,
 		}, {
 			title: "The old controller wakes up",
-			text: "It goes on where it stopped, and tries to write the new partition. But each write of a controller carries a condition: the epoch must still be its own. " +
+			text: "It goes on where it stopped, and tries to write the new partition. But each write of a controller carries a condition: /controller_epoch must not have changed since its election.\n" +
 				"ZooKeeper refuses the write, and the old controller resigns. This is called fencing.",
-			look: "The events below show the refused write and the resignation. {topic} still has one partition.", waiting: "the old controller tries its write",
+			look: "The old controller's write is refused, and it sends no request to any broker.", waiting: "the old controller tries its write",
 			plans: func(s stage) []*Plan { return []*Plan{s.thaw()} }, condition: seeFenced,
 		}}}
 }

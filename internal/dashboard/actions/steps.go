@@ -6,6 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/tools/zkshell"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -36,7 +37,7 @@ func (s stage) create(minISR int, replicas ...kafka.BrokerID) *Plan {
 // load starts when the brokers know the topic, so that no record is refused for that.
 func (s stage) load(acks string) *Plan {
 	// A refusal then shows soon after the ISR has shrunk, and the retries still outlast the wait for that.
-	ackTimeout := s.LagTime() / 4
+	ackTimeout := s.ShortLagTime() / 4
 	p := s.v.loadPlan(Load{Topic: s.tp.Topic, Acks: acks, Rate: storyRate, Size: storySize}, ackTimeout)
 	return &Plan{Commands: p.Commands, act: func(ctx context.Context, v *session) error {
 		err := poll(ctx, func() (bool, error) {
@@ -50,7 +51,7 @@ func (s stage) load(acks string) *Plan {
 	}}
 }
 
-// fault limits pause and resume to the story's partition.
+// fault limits pause and resume to the story's partition. That keeps the usual lag time until a follower is paused.
 func (s stage) fault(op string, id kafka.BrokerID) *Plan {
 	r := brokers.FaultRequest{Broker: id, Op: op}
 	if op == "pause" || op == "resume" {
@@ -59,10 +60,11 @@ func (s stage) fault(op string, id kafka.BrokerID) *Plan {
 	return &Plan{Commands: s.v.faultPlan(r).Commands, act: func(ctx context.Context, v *session) error {
 		switch op {
 		case "pause":
+			s.ShortenLagTime(s.tp)
 			s.paused = append(s.paused, id)
 		case "kill":
 			s.killed = append(s.killed, id)
-		case "restart":
+		case "start":
 			s.killed = kafka.Without(s.killed, []kafka.BrokerID{id})
 			return v.revive(ctx, id)
 		}
@@ -71,12 +73,19 @@ func (s stage) fault(op string, id kafka.BrokerID) *Plan {
 	}}
 }
 
-// revive restarts a broker, unless somebody else has done so.
+// revive starts a broker, unless somebody else has done so. It does not wait for the session of a crashed one to time out.
 func (v *session) revive(ctx context.Context, id kafka.BrokerID) error {
 	if down, err := v.isDown(ctx, id); err != nil || !down {
 		return err
 	}
-	return v.fault(ctx, brokers.FaultRequest{Broker: id, Op: "restart"})
+	stat, registered, err := adminzk.Stat(ctx, v.z, zkpaths.BrokerPath(id))
+	if err != nil {
+		return err
+	}
+	if registered {
+		v.ExpireSession(stat.EphemeralOwner)
+	}
+	return v.fault(ctx, brokers.FaultRequest{Broker: id, Op: "start"})
 }
 
 func (s stage) move(target ...kafka.BrokerID) *Plan { return s.v.movePlan(s.tp, target) }

@@ -27,6 +27,7 @@ type Step struct {
 type Progress struct {
 	Story    Story // with the real brokers, topic and addresses
 	Topic    string
+	Prepared string // what was done to brokers before the first step; mostly ""
 	Step     int
 	Seen     bool      // what the step promises is there
 	Waiting  string    // what it waits for, until Seen
@@ -40,7 +41,7 @@ type Progress struct {
 // Stories returns all stories. Their texts call the brokers A, B and C, and they have no commands.
 func Stories() (all []Story) {
 	for _, s := range scripts() {
-		all = append(all, s.story(placeholders("story-"+s.topic, "A", "B", "C", 30*time.Second)))
+		all = append(all, s.story(placeholders("story-"+s.topic, "A", "B", "C", 2*time.Second, byZnode)))
 	}
 	return all
 }
@@ -102,7 +103,7 @@ func (r *Runner) start(s *scene) error {
 	}
 	ctx, leave := context.WithCancel(r.ctx)
 	t := &telling{next: make(chan struct{}, 1), leave: leave, done: make(chan struct{}), waits: s.waits,
-		progress: Progress{Story: s.story, Topic: s.tp.Topic, Waiting: s.waits[0], Began: time.Now()}}
+		progress: Progress{Story: s.story, Topic: s.tp.Topic, Prepared: s.prepared, Waiting: s.waits[0], Began: time.Now()}}
 	r.story = t
 	r.tasks.Go(func() {
 		defer close(t.done)
@@ -208,7 +209,7 @@ func (r *Runner) play(ctx context.Context, s *scene, i int) (saw string, err err
 	if err != nil {
 		return "", err
 	}
-	limit := 2*s.LagTime() + callTimeout
+	limit := 2*s.ShortLagTime() + callTimeout
 	err = r.withSession(ctx, limit, func(ctx context.Context, v *session) error {
 		return poll(ctx, func() (bool, error) {
 			view, err := s.look(ctx, v)

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
@@ -161,15 +162,102 @@ func TestRefusalComesBeforeManyRecordsWait(t *testing.T) {
 	})
 }
 
-func TestStoryWithDefaultLagTime(t *testing.T) {
+// The clock is virtual, so this measures the cluster's timers and not the machine.
+func TestNoStepWaitsForTheDefaultLagTime(t *testing.T) {
+	for _, story := range actions.Stories() {
+		for _, profile := range []string{"2.6", "3.9"} {
+			t.Run(story.Name+"/"+profile, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					r := inMemory(t, profile, 0)
+					r.check(r.Begin(story.Name))
+					for i := range story.Steps {
+						if took := time.Since(r.await(seen).Began); took > 5*time.Second {
+							t.Errorf("step %d takes %s", i+1, took)
+						}
+						r.check(r.Next(i))
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestOtherTopicsKeepTheirLagTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := inMemory(t, "2.6", 0)
-		r.playToTheEnd("min-isr", 0)
+		r.check(r.in.CreateTopic(t.Context(), cluster.Topic{Name: "orders", Partitions: 3, Replication: 3}))
 		r.reach("lagging-follower", 2)
-		if p, _ := r.Progress(); !strings.Contains(p.Waiting, "allows 30 s") || !strings.Contains(p.Waiting, "--lag-time-ms 5000") {
-			t.Errorf("waits for: %s", p.Waiting)
+		r.await(seen)
+		r.do("load", "topic=orders&acks=1")
+		r.do("pause", "broker=20")
+		r.do("pause", "broker=7")
+		time.Sleep(25 * time.Second)
+		if got := r.sight("orders"); got != whole {
+			t.Errorf("before replica.lag.time.max.ms is over, orders has the ISR %s", got)
 		}
 	})
+}
+
+func TestDroppedFollowerIsQuotedFromTheEvent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "2.6", 0)
+		r.reach("lagging-follower", 2)
+		p := r.await(seen)
+		for kept := range r.ring.Back(math.MaxUint64) {
+			if e := kept.Event(); e.LeaderReport() != "" && strings.Contains(p.Saw, e.LeaderReport()) {
+				return
+			}
+		}
+		t.Errorf("no event says the same as: %s", p.Saw)
+	})
+}
+
+func TestStoryRestoresTheBrokersThatItNeeds(t *testing.T) {
+	for _, faults := range [][]string{{"kill 8"}, {"crash 7"}, {"kill 7", "kill 8", "kill 20"}, {"pause 8", "hang 20", "refuse 7"}} {
+		t.Run(strings.Join(faults, ","), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := inMemory(t, "2.6", 0)
+				r.check(r.in.CreateTopic(t.Context(), cluster.Topic{Name: "orders", Partitions: 3, Replication: 2}))
+				for _, fault := range faults {
+					var f brokers.FaultRequest
+					must(fmt.Sscan(fault, &f.Op, &f.Broker))
+					must(r.in.Fault(t.Context(), f))
+				}
+				began := time.Now()
+				r.reach("lagging-follower", 1)
+				if took := time.Since(began); took > 5*time.Second {
+					t.Errorf("the story began after %s", took)
+				}
+				if p := r.await(seen); r.sight(p.Topic) != whole || strings.Count(p.Prepared, "broker ") != len(faults) {
+					t.Errorf("the topic is %s, after %q", r.sight(p.Topic), p.Prepared)
+				}
+			})
+		})
+	}
+}
+
+func TestStoryLeavesSpareBrokersDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "2.6", 0, func(o *cluster.ClusterOptions) { o.Brokers = options(o.Server, "2.6", 0, 7, 8, 20, 21).Brokers })
+		r.do("kill", "broker=8")
+		r.do("kill", "broker=21")
+		r.check(r.Begin("deletion"))
+		if healthy := must(r.in.Healthy(t.Context())); !slices.Equal(healthy, []kafka.BrokerID{7, 8, 20}) {
+			t.Errorf("healthy brokers %v", healthy)
+		}
+	})
+}
+
+func TestStoriesOpenDifferently(t *testing.T) {
+	told := map[string]string{}
+	for _, story := range actions.Stories() {
+		for paragraph := range strings.SplitSeq(story.Steps[0].Text, "\n") {
+			if other, ok := told[paragraph]; ok {
+				t.Errorf("%s and %s both open with: %s", other, story.Name, paragraph)
+			}
+			told[paragraph] = story.Name
+		}
+	}
 }
 
 func TestLeavingAtEveryStep(t *testing.T) {
@@ -236,11 +324,8 @@ func TestStoryBesideOtherWork(t *testing.T) {
 		}
 		r.do("kill", "broker=20")
 		testenv.Eventually(r, "broker 20 is gone", func() bool { _, ok := r.znode(zkpaths.BrokerPath(20)); return !ok })
-		if err := r.Leave(t.Context()); err == nil || !strings.Contains(err.Error(), "when broker 20 is restarted") {
+		if err := r.Leave(t.Context()); err == nil || !strings.Contains(err.Error(), "when broker 20 is started") {
 			t.Errorf("left with a dead broker: %v", err)
-		}
-		if err := r.Begin("deletion"); err == nil || !strings.Contains(err.Error(), "restart or resume broker 20") {
-			t.Errorf("began with a dead broker: %v", err)
 		}
 		if got := r.sight("story-isr"); got == "gone" || got == "marked" {
 			t.Errorf("the user's topic is %s", got)

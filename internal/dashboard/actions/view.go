@@ -2,9 +2,12 @@ package actions
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -87,8 +90,7 @@ func (w view) inSync(ids ...kafka.BrokerID) bool {
 	return w.led() && slices.Equal(slices.Sorted(slices.Values(w.state.ISR)), slices.Sorted(slices.Values(ids)))
 }
 
-// isr returns the ISR in words, sorted, since its order means nothing.
-func (w view) isr() string { return list(slices.Sorted(slices.Values(w.state.ISR))) }
+func (w view) isr() string { return humanize.BrokerList(w.state.ISR) }
 
 // log returns a broker's log of the partition, which is empty if it has none.
 func (w view) log(id kafka.BrokerID) brokers.LogSnapshot {
@@ -99,6 +101,21 @@ func (w view) log(id kafka.BrokerID) brokers.LogSnapshot {
 }
 
 func (w view) leaderLog() brokers.LogSnapshot { return w.log(w.state.Leader) }
+
+// report returns the leader's own words about the latest change of the ISR, as the timeline shows them, or "".
+func (w view) report() string {
+	for kept := range w.Events().Back(math.MaxUint64) {
+		if e := kept.Event(); e.Name == timeline.ISRChangeEvent {
+			for c := range kept.Changes(timeline.ScopeOf(w.tp)) {
+				if slices.Equal(c.To.ISR, w.state.ISR) {
+					return e.LeaderReport()
+				}
+				return ""
+			}
+		}
+	}
+	return ""
+}
 
 // flows reports whether records have been acknowledged since the last fault.
 func (w view) flows() bool { return w.load.Acked > w.before.Acked }

@@ -1,0 +1,43 @@
+package brokers
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/brokerhook"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+func init() {
+	brokerhook.LagTime = func(topic string, partition int32, lag time.Duration) any {
+		return ownLagTime{kafka.TopicPartition{Topic: topic, Partition: partition}, lag}
+	}
+}
+
+// ownLagTime gives a partition its own replica.lag.time.max.ms. Kafka has no such setting. The dashboard's stories
+// use it, so that their readers need not wait and no other topic is affected.
+type ownLagTime struct {
+	tp  kafka.TopicPartition
+	lag time.Duration
+}
+
+func (e ownLagTime) apply(b *Broker, now time.Time) {
+	if p := b.partitions[e.tp]; p != nil && p.ownLag == 0 {
+		p.ownLag = e.lag
+		b.checkOwnLag(now, p)
+	}
+}
+
+// checkOwnLag runs the shrink check as often as p's lag time asks for, for as long as p has one.
+func (b *Broker) checkOwnLag(now time.Time, p *partition) {
+	if p.gone || p.ownLag == 0 {
+		return
+	}
+	b.shrinkAt = now
+	b.later(now.Add(b.does.shrinkPeriod(p.ownLag)), func(b *Broker, now time.Time) { b.checkOwnLag(now, p) })
+}
+
+// lagTime returns how long a follower of p may be behind.
+func (b *Broker) lagTime(p *partition) time.Duration {
+	return cmp.Or(p.ownLag, b.opts.ReplicaLagTimeMax)
+}
