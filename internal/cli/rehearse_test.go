@@ -156,6 +156,12 @@ func TestDryRunRehearse(t *testing.T) {
 	} {
 		rehearsed(t, line+" --dry-run=rehearse"+live, 0, want, "2 topics, 4 partitions")
 	}
+	for _, elect := range []string{"elect preferred --dry-run=rehearse ", "rehearse elect preferred "} {
+		rehearsed(t, elect+"pay log-0"+live, 0, "no partition would change")
+		rehearsed(t, elect+"--all"+live, 0, "no partition would change")
+		rehearsed(t, elect+"nope"+live, 1, "no such topic")
+		rehearsed(t, elect+live, 2, "or give --all")
+	}
 	rehearsed(t, "reassign cancel --dry-run=rehearse"+live, 1, "not safe", "no such move")
 	rehearsed(t, "topics alter --topic log --config min.insync.replicas=3 --dry-run=rehearse"+live, 1, "under-min-isr")
 	for _, flag := range []string{"--dry-run", "--dry-run=true"} {

@@ -269,7 +269,7 @@ func TestToolMessages(t *testing.T) {
 		"topics create --topic t --partitions 1e1":           `"--partitions" flag: give a whole number`,
 		"topics create --topic t --replication-factor 65537": "too large",
 		"topics delete --topic t -o xml":                     "give table, json or yaml",
-		"elect preferred --topic t":                          "needs --partition",
+		"elect preferred --partition 0":                      "such as orders-0",
 	} {
 		if err := run(t.Context(), strings.Fields(line), io.Discard); cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want %s", line, err, want)

@@ -11,7 +11,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
-	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -70,10 +69,6 @@ func ReadTopicsToMove(cmd *cobra.Command) ([]string, error) {
 	return clusteradmin.Distinct(names), err
 }
 
-func readElectionFile(cmd *cobra.Command) ([]kafka.TopicPartition, error) {
-	return parseInput(cmd, "path-to-json-file", planfile.ParseElection)
-}
-
 // ReadPlan reads a plan, and makes t act on its log_dirs.
 func (t *Target) ReadPlan(cmd *cobra.Command) ([]zkpaths.Reassignment, error) {
 	return parseInput(cmd, PlanFlag, func(name string, data []byte) (moves []zkpaths.Reassignment, err error) {
@@ -95,26 +90,3 @@ func RehearsalSettings(c *config.Config) (rehearsal.Settings, error) {
 
 // PlanUsage is the help text of PlanFlag.
 const PlanUsage = "Kafka's reassignment `FILE`, or the output or folder of generate; - is standard input"
-
-// ElectionPartitions returns the partitions that the flags name; nil means all.
-func ElectionPartitions(cmd *cobra.Command, topic string, partition int32, file string, all bool) ([]kafka.TopicPartition, error) {
-	ways := 0
-	for _, given := range []bool{topic != "", file != "", all} {
-		if given {
-			ways++
-		}
-	}
-	switch {
-	case ways != 1:
-		return nil, UsageError("give one of --topic with --partition, --path-to-json-file, --all-topic-partitions")
-	case all:
-		return nil, nil
-	case file != "":
-		return readElectionFile(cmd)
-	case kafka.ValidTopicName(topic) != "":
-		return nil, UsageError("--topic %q: %s", topic, kafka.ValidTopicName(topic))
-	case partition < 0:
-		return nil, UsageError("--topic needs --partition with a number from 0")
-	}
-	return []kafka.TopicPartition{{Topic: topic, Partition: partition}}, nil
-}

@@ -107,12 +107,8 @@ func rehearseCancel() *cobra.Command {
 }
 
 func rehearseElect(name, short string) *cobra.Command {
-	cmd := rehearseAction(name, short, "elect "+name+" --all-topic-partitions", readElect)
-	f := cmd.Flags()
-	f.String("topic", "", "topic name, with --partition")
-	cmdutil.NumberFlag[int32](f, "partition", -1, "partition number, with --topic")
-	f.String("path-to-json-file", "", "`FILE` that names the partitions; - is standard input")
-	f.Bool("all-topic-partitions", false, "every partition that needs an election")
+	cmd := rehearseAction(name+" TOPIC|PARTITION... | --all", short, "elect "+name+" orders", readElect)
+	cmdutil.ElectionFlags(cmd)
 	return cmd
 }
 

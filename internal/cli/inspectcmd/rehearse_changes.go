@@ -1,11 +1,13 @@
 package inspectcmd
 
 import (
+	"context"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
 )
@@ -38,10 +40,25 @@ func readCancel(cmd *cobra.Command, o *rehearsal.Options) (rehearsal.Change, err
 	return rehearsal.Cancel{Partitions: clusteradmin.PartitionsOf(moves)}, err
 }
 
+// namedElection is an election whose partitions only the copy of the cluster can tell.
+type namedElection struct {
+	rehearsal.Elect
+	selection clusteradmin.Selection
+}
+
 func readElect(cmd *cobra.Command, _ *rehearsal.Options) (rehearsal.Change, error) {
-	f := cmdutil.FlagsOf(cmd)
-	tps, err := cmdutil.ElectionPartitions(cmd, f.Text("topic"), int32(f.Number("partition")), f.Text("path-to-json-file"), f.On("all-topic-partitions"))
-	return rehearsal.Elect{Partitions: tps, Unclean: cmd.Name() == "unclean"}, err
+	selection, err := cmdutil.ReadElection(cmd)
+	return namedElection{rehearsal.Elect{Unclean: cmd.Name() == "unclean"}, selection}, err
+}
+
+// resolveNames looks up the topics and partitions that a change names.
+func resolveNames(ctx context.Context, change rehearsal.Change, tree zkmeta.Source) (_ rehearsal.Change, err error) {
+	e, ok := change.(namedElection)
+	if !ok {
+		return change, nil
+	}
+	e.Partitions, err = e.selection.ResolveIn(ctx, tree)
+	return e.Elect, err
 }
 
 func readDelete(cmd *cobra.Command, _ *rehearsal.Options) (rehearsal.Change, error) {

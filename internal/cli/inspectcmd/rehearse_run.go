@@ -51,6 +51,9 @@ func (run *rehearsalRun) execute(cmd *cobra.Command, read changeReader) error {
 	if run.options.Settings, err = cmdutil.RehearsalSettings(from.Config); err != nil {
 		return err
 	}
+	if change, err = resolveNames(cmd.Context(), change, tree); err != nil {
+		return err
+	}
 	rep, err := run.rehearse(cmd, tree, change, from)
 	if err != nil {
 		return err
