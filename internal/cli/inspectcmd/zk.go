@@ -21,7 +21,9 @@ func zkCommand() *cobra.Command {
 		Use: "zk", Short: "Read, watch and write znodes, as a ZooKeeper client", Args: cobra.NoArgs,
 		Long: `Shows znodes with their meaning to Kafka, and checks changes before making them.
 
-Without a command, zk reads commands from standard input, one on each line. On a terminal it has a prompt, a history and completion with Tab. Otherwise it stops at the first line that fails, with that line's exit code.`,
+Without a command, zk reads commands from standard input, one on each line.
+On a terminal it has a prompt, a history and completion with Tab. Otherwise it
+stops at the first line that fails, with that line's exit code.`,
 		Example: `  zkcontroller zk get /controller --zookeeper 127.0.0.1:2181
 
   # A shell, on a live cluster or on a snapshot.
@@ -44,7 +46,7 @@ type zkTool struct {
 }
 
 func (z *zkTool) verbs() []*cobra.Command {
-	verbs := []*cobra.Command{z.lsCommand(), z.getCommand(), z.treeCommand(), z.aclCommand(),
+	verbs := []*cobra.Command{z.lsCommand(), z.getCommand(), z.statCommand(), z.treeCommand(), z.aclCommand(),
 		z.watchCommand(), z.createCommand(), z.setCommand(), z.deleteCommand()}
 	for _, verb := range verbs {
 		verb.ValidArgsFunction = func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
@@ -60,7 +62,7 @@ func (z *zkTool) connectFlags(cmd *cobra.Command, snapshot bool) {
 		return
 	}
 	cmdutil.ZooKeeperFlag(cmd.Flags())
-	cmd.Flags().DurationVar(&z.Timeout, "timeout", 30*time.Second, "how long to wait for ZooKeeper")
+	cmdutil.DurationVar(cmd.Flags(), &z.Timeout, "timeout", 30*time.Second, "how long to wait for ZooKeeper")
 	if snapshot {
 		cmdutil.SnapshotFlag(cmd)
 	}

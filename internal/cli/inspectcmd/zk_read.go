@@ -41,6 +41,16 @@ func (z *zkTool) treeCommand() *cobra.Command {
 	return cmd
 }
 
+func (z *zkTool) statCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "stat PATH...", Short: "Show the version, owner and zxids of nodes", Example: "  zkcontroller zk stat /controller"}
+	z.connectFlags(cmd, true)
+	format := cmdutil.FormatFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return showNodes(z, cmd, args, *format, zkshell.GetStat)
+	}
+	return cmd
+}
+
 func (z *zkTool) aclCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "acl PATH...", Short: "Show who may read and change nodes", Example: "  zkcontroller zk acl /brokers/topics"}
 	z.connectFlags(cmd, false)

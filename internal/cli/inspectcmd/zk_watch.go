@@ -20,7 +20,7 @@ func (z *zkTool) watchCommand() *cobra.Command {
 		Example: "  zkcontroller zk watch /controller /brokers/ids --for 5m",
 	}
 	z.connectFlags(cmd, false)
-	format, limit := cmdutil.FormatFlag(cmd), cmd.Flags().Duration("for", 0, "stop after this time")
+	format, limit := cmdutil.FormatFlag(cmd), cmdutil.DurationFlag(cmd.Flags(), "for", 0, "stop after this time")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		paths, err := zkPaths(cmd, args)
 		if err != nil {

@@ -43,7 +43,7 @@ func (z *zkTool) setCommand() *cobra.Command {
 
 func (z *zkTool) deleteCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "delete PATH", Short: "Delete a node", SuggestFor: []string{"rm", "rmr", "deleteall"},
+		Use: "delete PATH", Short: "Delete a node", Aliases: []string{"rm"}, SuggestFor: []string{"rmr", "deleteall"},
 		Long:    `Shows a node and deletes it, unless it has changed in the meantime. Nodes that registered brokers rely on are refused.`,
 		Example: "  # Elect a new controller.\n  zkcontroller zk delete /controller",
 	}
@@ -66,7 +66,7 @@ func (z *zkTool) writeFlags(cmd *cobra.Command, op zkpaths.WriteOp) *zkWrite {
 	z.connectFlags(cmd, false)
 	f := cmd.Flags()
 	f.BoolVar(&w.dryRun, "dry-run", false, "check and show the change; change nothing")
-	f.BoolVar(&w.yes, "yes", false, "skip the confirmation prompt")
+	f.BoolVarP(&w.yes, "yes", "y", false, "skip the confirmation prompt")
 	f.BoolVar(&w.request.Force, "force", false, "make the change even if it may damage the cluster")
 	if op != zkpaths.Create {
 		w.version = cmdutil.NumberFlag[int32](f, "if-version", 0, "refuse unless the node has this version")

@@ -183,7 +183,7 @@ func (c *Change) String() string {
 const overtaken = `another client changed it in the meantime, so this write was not made; "zk get" shows the node`
 
 // Apply makes the change unless a node has changed since Prepare. It returns the
-// number of writes made, which an error leaves above 0 only in a large deletion.
+// number of writes made, which an error leaves above 0 only if they take several transactions.
 func (c *Change) Apply(ctx context.Context) (done int, err error) {
 	if err := c.checkUnchanged(ctx); err != nil {
 		return 0, err

@@ -14,8 +14,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// Node is a znode with its payload.
-type Node struct {
+// Stat is what ZooKeeper knows about a znode, apart from its payload.
+type Stat struct {
 	Path     string    `json:"path"`
 	Version  int32     `json:"version"`
 	Czxid    string    `json:"czxid"`
@@ -24,6 +24,11 @@ type Node struct {
 	Modified time.Time `json:"modified,omitzero"`
 	Children int32     `json:"num_children"`
 	NoStat   bool      `json:"no_stat,omitempty"` // the source has no versions, zxids and owners
+}
+
+// Node is a znode with its payload.
+type Node struct {
+	Stat
 	Payload
 }
 
@@ -33,33 +38,51 @@ func Get(ctx context.Context, src zkmeta.Source, p string) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &Node{Path: p, Version: n.Stat.Version, Czxid: hex(n.Stat.Czxid), Mzxid: hex(n.Stat.Mzxid),
-		Owner: hex(n.Stat.EphemeralOwner), Children: n.Stat.NumChildren, Payload: newPayload(p, n.Data)}
-	if n.Stat.Mtime != 0 {
-		v.Modified = time.UnixMilli(n.Stat.Mtime).UTC()
+	return &Node{newStat(src, p, n.Stat), newPayload(p, n.Data)}, nil
+}
+
+// GetStat reads a node without its payload.
+func GetStat(ctx context.Context, src zkmeta.Source, p string) (Stat, error) {
+	n, err := read(ctx, src, zkpaths.Exists, p)
+	return newStat(src, p, n.Stat), err
+}
+
+func newStat(src zkmeta.Source, p string, s zkpaths.Stat) Stat {
+	v := Stat{Path: p, Version: s.Version, Czxid: hex(s.Czxid), Mzxid: hex(s.Mzxid), Owner: hex(s.EphemeralOwner), Children: s.NumChildren}
+	if s.Mtime != 0 {
+		v.Modified = time.UnixMilli(s.Mtime).UTC()
 	}
 	if tree, ok := src.(*zkmeta.Tree); ok {
 		v.NoStat = tree.NoStats
 	}
-	return v, nil
+	return v
 }
 
 func hex(n int64) string { return fmt.Sprintf("%#x", uint64(n)) }
 
-func (n *Node) String() string {
-	stat := fmt.Sprintf("version %d, persistent", n.Version)
-	if n.NoStat {
-		stat = "the file has no version and owner"
-	} else if n.Owner != hex(0) {
-		stat = fmt.Sprintf("version %d, ephemeral, owned by session %s", n.Version, n.Owner)
+func (n *Node) String() string { return n.Layout() + n.words("") + n.summary() }
+
+func (s Stat) String() string {
+	if s.NoStat {
+		return s.summary()
 	}
-	if !n.Modified.IsZero() {
-		stat += ", written " + n.Modified.Format(time.DateTime) + " UTC"
+	return s.summary() + fmt.Sprintf("created at zxid %s, last written at zxid %s\n", s.Czxid, s.Mzxid)
+}
+
+func (s Stat) summary() string {
+	line := fmt.Sprintf("version %d, persistent", s.Version)
+	if s.NoStat {
+		line = "the file has no version and owner"
+	} else if s.Owner != hex(0) {
+		line = fmt.Sprintf("version %d, ephemeral, owned by session %s", s.Version, s.Owner)
 	}
-	if n.Children > 0 {
-		stat += ", " + children(n.Children)
+	if !s.Modified.IsZero() {
+		line += ", written " + s.Modified.Format(time.DateTime) + " UTC"
 	}
-	return n.Layout() + n.words("") + stat + "\n"
+	if s.Children > 0 {
+		line += ", " + children(s.Children)
+	}
+	return line + "\n"
 }
 
 func children(n int32) string { return humanize.Plural(int(n), "child", "children") }
