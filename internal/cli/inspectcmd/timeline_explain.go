@@ -21,15 +21,16 @@ func timelineExplainCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "explain PARTITION [FILE...]", Short: "Say why a partition has its leader", Args: cobra.MinimumNArgs(1),
 		Long: `Says since when a partition has its leader, what caused the election, which rule
-decided it, who was told, and who led before. The sources, best first:
+decided it, which brokers were notified, and which broker led before. The
+sources are, from most to least detailed:
 
-  FILE...       records written by --record
+  FILE...       event logs that a process wrote with --event-log
   --admin       the recent events of a running process
-  FILE          ZooKeeper's log, after timeline import; causes are inferred
+  FILE          an event log from timeline import; its causes are inferred
   --zookeeper   the znodes alone, which have no causes; also --snapshot
 
-Without any, it asks ZKC_ADMIN if that is set, and else the configured
-ZooKeeper. The exit code is 1 if the source does not have the partition.`,
+If you name no source, it uses ZKC_ADMIN, or else the configured ZooKeeper.
+The exit code is 1 if the source does not have the partition.`,
 		Example: `  zkcontroller timeline explain orders-2 controller.jsonl brokers.jsonl
   zkcontroller timeline explain orders-2 --admin 127.0.0.1:9097
   zkcontroller timeline explain orders-2 --zookeeper 127.0.0.1:2181 -o json`,
@@ -45,7 +46,7 @@ ZooKeeper. The exit code is 1 if the source does not have the partition.`,
 		given := cmd.Flags().Changed
 		switch byEvents, byTree := len(args) > 1 || given("admin"), given("zookeeper") || given("snapshot"); {
 		case byEvents && byTree:
-			return cmdutil.UsageError("give one source: record files, --admin, --zookeeper or --snapshot")
+			return cmdutil.UsageError("give one source: event logs, --admin, --zookeeper or --snapshot")
 		case byEvents, !byTree && !given("config") && os.Getenv(cmdutil.AdminVariable) != "":
 			x, err = explainFromEvents(cmd, tp, args[1:], tree.Timeout)
 		default:

@@ -18,11 +18,11 @@ import (
 
 func timelineReplayCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "replay FILE...", Short: "Run the controller on a record again, and compare what it does", Args: cobra.MinimumNArgs(1),
-		Long: `Gives this program's controller the inputs in a file written with --record, and
-compares its reads, writes and requests with the recorded ones. It connects to
-nothing. It needs every event since the controller started: after --record-max
-has begun a new file, give both, oldest first.
+		Use: "replay FILE...", Short: "Run the controller on an event log again, and compare what it does", Args: cobra.MinimumNArgs(1),
+		Long: `Gives this program's controller the inputs in an event log, and compares its
+reads, writes and requests with the logged ones. It connects to nothing. It
+needs every event since the controller started: after --event-log-max has begun
+a new file, give both, oldest first.
 
 The exit code is 0 if all events go the same way, 1 at the first difference,
 2 if nothing can be replayed, and 5 if only a part can. A log from another
@@ -63,7 +63,7 @@ counts as not replayable, unless --any-revision is given.`,
 		case len(res.Runs) == 0 && r.Only != "":
 			return cmdutil.UsageError("%s: no run is named %s; replay without --until lists the runs", names, r.Only)
 		case res.Exit == report.Usage && !slices.ContainsFunc(res.Runs, func(run *eventlog.Run) bool { return run.Missing != "" }):
-			return cmdutil.UsageError("%s: no events of a controller; give a file written with --record", names)
+			return cmdutil.UsageError("%s: no events of a controller; give a file written with --event-log", names)
 		}
 		return cmdutil.PrintReport(cmd, *format, res, res.Exit, func(w io.Writer, _ report.Style) error { return res.Print(w) })
 	}

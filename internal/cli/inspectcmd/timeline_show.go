@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,9 +19,9 @@ import (
 func timelineShowCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show [FILE...]", Short: "List events with their causes and effects", Args: cobra.ArbitraryArgs,
-		Long: `Lists the events in files written by --record or timeline import, merged by
-time, or the recent events of a running process. Filters can be combined. If
-nothing matches, it says what the source has and exits with 1.
+		Long: `Lists the events of one or more event logs, merged by time, or the recent events
+of a running process. Filters can be combined. If nothing matches, it says what
+the source has and exits with 1.
 
 A TIME is a time of day (03:12, 03:12:07.414), a date, both
 (2026-01-05T03:12:07Z), or an age (15m). The default zone is the local one.`,
@@ -31,15 +32,15 @@ A TIME is a time of day (03:12, 03:12:07.414), a date, both
 	s := timelineShow{format: cmdutil.FormatFlag(cmd)}
 	f := cmd.Flags()
 	eventsAdminFlag(cmd)
-	f.StringVar(&s.partition, "partition", "", "only what concerns this `TOPIC-NUMBER`")
-	f.StringVar(&s.Topic, "topic", "", "only what concerns this topic")
+	f.StringVar(&s.partition, "partition", "", "only what concerns this `PARTITION`, such as orders-0, or a number with --topic")
+	f.StringVar(&s.Topic, "topic", "", "only what concerns this `TOPIC`, or the topics that match a glob such as 'ord*'")
 	f.Int32Var(&s.broker, "broker", 0, "only what concerns this broker and its replicas")
 	f.StringVar(&s.Event, "event", "", "only events with this `NAME`, such as BrokerChange, or this SEQ or RUN:SEQ")
 	f.StringVar(&s.since, "since", "", "only events from this `TIME` on")
 	f.StringVar(&s.until, "until", "", "only events up to and including this `TIME`")
 	f.BoolVar(&s.All, "all", false, "also list events without effect, and all changes of large events")
 	f.BoolVarP(&s.follow, "follow", "f", false, "wait for further events; -o json then prints one per line")
-	f.DurationVar(&s.timeout, "timeout", 30*time.Second, "how long to wait for an answer of --admin")
+	cmdutil.DurationVar(f, &s.timeout, "timeout", 30*time.Second, "how long to wait for an answer of --admin")
 	cmd.RunE = s.run
 	return cmd
 }
@@ -56,8 +57,10 @@ type timelineShow struct {
 
 func (s *timelineShow) parse(cmd *cobra.Command) (err error) {
 	if cmd.Flags().Changed("partition") {
-		if s.Topic != "" {
-			return cmdutil.UsageError("give --partition TOPIC-NUMBER or --topic, not both")
+		if _, err := strconv.ParseUint(s.partition, 10, 31); err == nil && kafka.ValidTopicName(s.Topic) == "" {
+			s.partition = s.Topic + "-" + s.partition
+		} else if s.Topic != "" {
+			return cmdutil.UsageError("give --partition TOPIC-NUMBER alone, or --topic with one name and --partition with a number")
 		}
 		tp, err := partitionArgument(s.partition)
 		if err != nil {

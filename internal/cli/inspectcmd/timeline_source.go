@@ -3,9 +3,7 @@ package inspectcmd
 import (
 	"cmp"
 	"fmt"
-	"net"
 	"os"
-	"strconv"
 	"strings"
 	"time"
 
@@ -19,7 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// eventSource is where a timeline command finds events: in record files, or at an admin port.
+// eventSource is where a timeline command finds events: in event logs, or at an admin port.
 type eventSource struct {
 	name  string
 	files *timeline.Files
@@ -35,7 +33,7 @@ func eventsAdminFlag(cmd *cobra.Command) {
 func openEvents(cmd *cobra.Command, names []string, scope timeline.Scope, timeout time.Duration, follow bool) (*eventSource, error) {
 	if len(names) > 0 {
 		if cmd.Flags().Changed("admin") {
-			return nil, cmdutil.UsageError("give record files or --admin, not both")
+			return nil, cmdutil.UsageError("give event logs or --admin, not both")
 		}
 		files, err := timeline.OpenFiles(names, follow)
 		if err != nil {
@@ -45,14 +43,13 @@ func openEvents(cmd *cobra.Command, names []string, scope timeline.Scope, timeou
 	}
 	address := cmp.Or(cmd.Flag("admin").Value.String(), os.Getenv(cmdutil.AdminVariable))
 	if address == "" {
-		return nil, cmdutil.UsageError("give a file written with --record, or --admin HOST:PORT")
-	}
-	_, port, _ := net.SplitHostPort(address)
-	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
-		return nil, cmdutil.UsageError("--admin %s: give HOST:PORT, such as 127.0.0.1:9097", address)
+		return nil, cmdutil.UsageError("give a file written with --event-log, or --admin HOST:PORT")
 	}
 	transport, err := cmdutil.AdminTransport(cmd)
 	if err != nil {
+		return nil, err
+	}
+	if address, err = cmdutil.AdminAddress(address, transport); err != nil {
 		return nil, err
 	}
 	return &eventSource{name: address, admin: &feed.Client{Address: address, Scope: scope, Timeout: timeout, Transport: transport}}, nil

@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,7 +15,7 @@ import (
 
 // Scope is a topic, one of its partitions or, if zero, everything.
 type Scope struct {
-	Topic     string
+	Topic     string // a name, or a pattern of path.Match
 	Partition *int32
 }
 
@@ -22,12 +23,23 @@ type Scope struct {
 func ScopeOf(tp kafka.TopicPartition) Scope { return Scope{tp.Topic, &tp.Partition} }
 
 func (s Scope) has(tp kafka.TopicPartition) bool {
-	return s.Topic == "" || s.Topic == tp.Topic && (s.Partition == nil || *s.Partition == tp.Partition)
+	return s.Topic == "" || s.hasTopic(tp.Topic) && (s.Partition == nil || *s.Partition == tp.Partition)
+}
+
+// isPattern can tell by the characters, because no topic has them in its name.
+func (s Scope) isPattern() bool { return strings.ContainsAny(s.Topic, "*?[") }
+
+func (s Scope) hasTopic(name string) bool {
+	if !s.isPattern() {
+		return s.Topic == name
+	}
+	ok, _ := path.Match(s.Topic, name) // a malformed pattern matches nothing
+	return ok
 }
 
 // HasName reports whether a partition such as "orders-0" is in the scope.
 func (s Scope) HasName(partition string) bool {
-	if !strings.HasPrefix(partition, s.Topic) {
+	if !s.isPattern() && !strings.HasPrefix(partition, s.Topic) {
 		return false
 	}
 	tp, err := kafka.ParseTopicPartition(partition)
@@ -45,7 +57,8 @@ func (s Scope) narrow(e *Event) bool {
 		if s.Partition != nil {
 			return w.Op == "delete" && w.Path == zkpaths.TopicPath(s.Topic)
 		}
-		return w.Path == zkpaths.TopicPath(s.Topic) || w.Path == zkpaths.TopicConfigPath(s.Topic) || w.Path == zkpaths.DeleteTopicPath(s.Topic)
+		topic := path.Base(w.Path)
+		return s.hasTopic(topic) && (w.Path == zkpaths.TopicPath(topic) || w.Path == zkpaths.TopicConfigPath(topic) || w.Path == zkpaths.DeleteTopicPath(topic))
 	})
 	var requests []Request
 	for _, r := range e.Requests {

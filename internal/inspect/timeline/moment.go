@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/parse"
 )
 
 // Moment is a time as the user gave it. The zero value sets no limit.
@@ -18,7 +20,7 @@ func ParseMoment(text string, now time.Time) (Moment, error) {
 	if text == "" {
 		return Moment{}, nil
 	}
-	if ago, err := time.ParseDuration(text); err == nil && ago >= 0 {
+	if ago, err := parse.Duration(text); err == nil && ago >= 0 {
 		return Moment{at: now.Add(-ago)}, nil
 	}
 	if at, err := time.ParseInLocation(time.DateOnly, text, now.Location()); err == nil {

@@ -173,7 +173,7 @@ func (k *Kept) Event() Event {
 // Changes yields the event's changes within a scope. Each is valid only until yield returns.
 func (k *Kept) Changes(s Scope) iter.Seq[*Change] {
 	return func(yield func(*Change) bool) {
-		if s.Topic != "" && !slices.Contains(k.changes.words, s.Topic) {
+		if s.Topic != "" && !s.isPattern() && !slices.Contains(k.changes.words, s.Topic) {
 			return
 		}
 		for c := range k.changes.all {
