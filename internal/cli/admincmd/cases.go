@@ -10,7 +10,7 @@ import (
 )
 
 func casesCommand() *cobra.Command {
-	group := &cobra.Command{Use: "cases", Short: "Replay incidents described in case files", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand}
+	group := &cobra.Command{Use: "cases", Short: "Replay incidents described in case files", Args: cobra.NoArgs, Hidden: true, RunE: cmdutil.RequireSubcommand}
 	group.Example = "  zkcontroller cases run testdata/cases"
 	group.AddCommand(&cobra.Command{
 		Use: "run DIR...", Short: "Replay the cases in folders or files; exit code 1 if one fails", Args: cobra.MinimumNArgs(1),

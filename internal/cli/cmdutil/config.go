@@ -89,7 +89,10 @@ func ProtocolVersion(c *config.Config) (kafka.ProtocolVersion, error) {
 
 // NeedZooKeeper returns a usage error if no ZooKeeper address is configured.
 func NeedZooKeeper(c *config.Config) error {
-	if c.ZooKeeperConnect == "" {
+	switch {
+	case c.ZooKeeperConnect == "" && c.BootstrapServers != "":
+		return UsageError("no ZooKeeper: this command needs ZooKeeper, and a broker's address is not enough; give --zookeeper, ZKC_ZOOKEEPER or zookeeper.connect")
+	case c.ZooKeeperConnect == "":
 		return UsageError("no ZooKeeper: give --zookeeper, ZKC_ZOOKEEPER or zookeeper.connect")
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 )
 
 // ExplainUsage adds a suggestion to cobra's error for an invalid command line. cmd is the last
-// command that was recognised.
+// command that was recognized.
 func ExplainUsage(cmd *cobra.Command, args []string, err error) error {
 	words := cmd.Flags().Args() // those before the first bad flag
 	unknown, badFlag := errors.AsType[*pflag.NotExistError](err)
@@ -28,6 +28,8 @@ func ExplainUsage(cmd *cobra.Command, args []string, err error) error {
 	case badFlag && action >= 0:
 		meant := cmd.Commands()[action]
 		return didYouMean(err, commandWords(meant), meant)
+	case badFlag && unknown.GetSpecifiedName() == "bootstrap-server" && cmd.Flags().Lookup("zookeeper") != nil:
+		err = fmt.Errorf("%s needs ZooKeeper, not a broker: give --zookeeper instead of --bootstrap-server", commandWords(cmd))
 	case badFlag && unknown.GetSpecifiedShortnames() == "":
 		if name := nearestFlag(cmd, unknown.GetSpecifiedName()); name != "" {
 			return didYouMean(err, "--"+name, cmd)

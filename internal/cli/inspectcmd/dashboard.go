@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"strconv"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -19,40 +18,43 @@ import (
 
 func dashboardCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "dashboard", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Show a live cluster, a record or a snapshot in a browser", Args: cobra.NoArgs,
+		Use: "dashboard", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Show a live cluster, an event log or a snapshot in a browser", Args: cobra.NoArgs,
 		Long: `Serves a page with the brokers, every partition and its ISR, the znodes, and
 a timeline of changes with their causes. It never writes to the cluster.
 
 With --zookeeper it watches a live cluster, whoever its controller is, and
-infers the timeline from the znodes for as long as it runs. With --record it
+infers the timeline from the znodes for as long as it runs. With --event-log it
 shows the past, with a slider. With both, the cluster is live and the timeline
-follows the files, which also have what ZooKeeper refused a controller.
+comes from the files, which also have the writes that ZooKeeper refused.
 
 The page asks for no credentials: everybody who reaches --listen can read
 the cluster's metadata, apart from secrets.
 
 dev, and run and broker with --admin, serve the same page on their admin port.`,
 		Example: `  zkcontroller dashboard --zookeeper localhost:2181 --open
-  zkcontroller dashboard --record events.jsonl.1 --record events.jsonl
+  zkcontroller dashboard --event-log events.jsonl.1 --event-log events.jsonl
   zkcontroller dashboard --snapshot cluster.jsonl
   zkcontroller dashboard --zookeeper zk1:2181 --listen :8080 --allow-host ops1`,
 	}
 	f, from := cmd.Flags(), cmdutil.SourceFlags(cmd)
-	records := f.StringArray("record", nil, "read this `FILE` of --record or timeline import; may be repeated")
-	listen := f.String("listen", "127.0.0.1:0", "HOST:PORT of the page, or a port on loopback; port 0 takes any free one")
+	eventLogs := f.StringArray("event-log", nil, "read this event log `FILE`; may be repeated")
+	cmdutil.OldFlagName(f, "record", "event-log")
+	var listen string
+	cmdutil.ListenVar(f, &listen, "listen", "127.0.0.1:0", "`HOST:PORT` of the page, or a port on loopback; port 0 takes any free one")
 	names := f.StringSlice("allow-host", nil, "host names that browsers may use, besides localhost and addresses")
 	open := cmdutil.OpenFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		ln, host, err := listenForPages(*listen)
+		ln, err := net.Listen("tcp", listen)
 		if err != nil {
-			return err
+			return fmt.Errorf("open --listen %s: %w; give another address", listen, err)
 		}
 		defer ln.Close()
-		shown, err := openShown(cmd, from, *records)
+		shown, err := openShown(cmd, from, *eventLogs)
 		if err != nil {
 			return cmdutil.UnlessInterrupted(cmd.Context(), err)
 		}
 		defer shown.close()
+		host, _, _ := net.SplitHostPort(listen) // the flag has checked it
 		shown.Names = append(*names, host)
 		address := pageAddress(ln.Addr().(*net.TCPAddr), shown.log)
 		fmt.Fprintln(cmd.OutOrStdout(), "Dashboard", address)
@@ -62,20 +64,6 @@ dev, and run and broker with --admin, serve the same page on their admin port.`,
 		return servePages(cmd.Context(), ln, shown)
 	}
 	return cmd
-}
-
-func listenForPages(address string) (ln net.Listener, host string, err error) {
-	if _, err := strconv.Atoi(address); err == nil {
-		address = "127.0.0.1:" + address
-	}
-	host, port, err := net.SplitHostPort(address)
-	if _, badPort := strconv.ParseUint(port, 10, 16); err != nil || badPort != nil {
-		return nil, "", cmdutil.UsageError("--listen %s: give HOST:PORT such as 127.0.0.1:8080, or a port", address)
-	}
-	if ln, err = net.Listen("tcp", address); err != nil {
-		return nil, "", fmt.Errorf("open --listen %s: %w; give another address", address, err)
-	}
-	return ln, host, nil
 }
 
 // pageAddress returns the address for a browser on this host, and warns if other hosts reach the page too.

@@ -23,17 +23,17 @@ import (
 type shownSource struct {
 	dashboard.Options
 	log    logrus.FieldLogger
-	follow func(context.Context) error // reads growing records; may be nil
+	follow func(context.Context) error // reads growing event logs; may be nil
 	close  func()
 }
 
 // openShown opens the source that the flags name. It fails now if that cannot be read, instead of serving an empty page.
-func openShown(cmd *cobra.Command, from *cmdutil.Source, records []string) (*shownSource, error) {
+func openShown(cmd *cobra.Command, from *cmdutil.Source, eventLogs []string) (*shownSource, error) {
 	switch f := cmd.Flags(); {
-	case len(records) > 0 && f.Changed("snapshot"):
-		return nil, cmdutil.UsageError("give --record or --snapshot, not both")
-	case len(records) > 0 && !f.Changed("zookeeper"):
-		return openRecorded(cmd, records)
+	case len(eventLogs) > 0 && f.Changed("snapshot"):
+		return nil, cmdutil.UsageError("give --event-log or --snapshot, not both")
+	case len(eventLogs) > 0 && !f.Changed("zookeeper"):
+		return openRecorded(cmd, eventLogs)
 	}
 	r, err := from.Open(cmd)
 	if err != nil {
@@ -43,7 +43,7 @@ func openShown(cmd *cobra.Command, from *cmdutil.Source, records []string) (*sho
 	shown := &shownSource{log: r.Log, close: func() {}}
 	shown.Events, shown.Connect = timeline.NewRing(), func() []string { return r.Connect }
 	if r.Live() {
-		return shown, shown.watch(cmd.Context(), r, records)
+		return shown, shown.watch(cmd.Context(), r, eventLogs)
 	}
 	if shown.Title = "snapshot " + r.Info.Address; !r.Info.Taken.IsZero() {
 		shown.Title += " of " + r.Info.Taken.UTC().Format(time.DateTime) + " UTC"
@@ -52,20 +52,20 @@ func openShown(cmd *cobra.Command, from *cmdutil.Source, records []string) (*sho
 	return shown, err
 }
 
-func (s *shownSource) watch(ctx context.Context, r *cmdutil.OpenSource, records []string) error {
+func (s *shownSource) watch(ctx context.Context, r *cmdutil.OpenSource, eventLogs []string) error {
 	store, err := cmdutil.StoreOptions(r.Config, r.Log)
 	if err != nil {
 		return err
 	}
 	o := mirror.Options{ZooKeeper: store, Events: s.Events}
 	s.Title = "ZooKeeper " + r.Info.Address + r.Info.Chroot
-	if len(records) > 0 {
-		follower, err := playback.OpenFollower(ctx, records, s.Events)
+	if len(eventLogs) > 0 {
+		follower, err := playback.OpenFollower(ctx, eventLogs, s.Events)
 		if err != nil {
 			return errkind.Usage.Wrap(err)
 		}
 		o.Events, s.follow, s.Notes = nil, follower.Run, follower.Notes
-		s.Title += fmt.Sprintf(", timeline from %s", strings.Join(records, ", "))
+		s.Title += fmt.Sprintf(", timeline from %s", strings.Join(eventLogs, ", "))
 	}
 	tree := mirror.New(o)
 	leave := tree.Attend() // the timeline must also have what happens while no page is open
@@ -76,20 +76,20 @@ func (s *shownSource) watch(ctx context.Context, r *cmdutil.OpenSource, records 
 	return nil
 }
 
-func openRecorded(cmd *cobra.Command, records []string) (*shownSource, error) {
+func openRecorded(cmd *cobra.Command, eventLogs []string) (*shownSource, error) {
 	_, log, err := cmdutil.LoadConfig(cmd)
 	if err != nil {
 		return nil, err
 	}
-	defer cmdutil.ShowProgress(cmd.ErrOrStderr(), "reading the record")()
-	record, err := playback.Open(cmd.Context(), records)
+	defer cmdutil.ShowProgress(cmd.ErrOrStderr(), "reading the event log")()
+	record, err := playback.Open(cmd.Context(), eventLogs)
 	if err != nil {
 		return nil, errkind.Usage.Wrap(err)
 	}
-	// The first page would otherwise wait while the end of a large record is decoded.
+	// The first page would otherwise wait while the end of a large event log is decoded.
 	if err := record.Look(cmd.Context(), math.MaxUint64, func(*zkmeta.Cluster, zkmeta.Source) {}); err != nil {
 		return nil, err
 	}
 	return &shownSource{log: log, close: func() {}, Options: dashboard.Options{
-		Source: dashboard.Recorded(record), Events: record.Events(), Notes: record.Notes, Title: "record " + strings.Join(records, ", ")}}, nil
+		Source: dashboard.Recorded(record), Events: record.Events(), Notes: record.Notes, Title: "event log " + strings.Join(eventLogs, ", ")}}, nil
 }

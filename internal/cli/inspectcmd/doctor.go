@@ -26,13 +26,13 @@ const defaultConfirm = 2 * time.Second
 
 // doctorFlags holds the flags of doctor.
 type doctorFlags struct {
-	from    *cmdutil.Source
-	format  *string
-	failOn  report.Severity
-	ignore  []string
-	confirm time.Duration
-	since   string
-	all     bool
+	from     *cmdutil.Source
+	format   *string
+	failOn   report.Severity
+	ignore   []string
+	confirm  time.Duration
+	baseline string
+	all      bool
 
 	brokers *brokermeta.Client // set by options; nil if the brokers are not asked
 }
@@ -41,22 +41,20 @@ func doctorCommand() *cobra.Command {
 	e := &doctorFlags{failOn: report.Error}
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Say what is wrong with a cluster, why, and what to type", Args: cobra.NoArgs, RunE: e.run,
-		Long: `Say what is wrong with a cluster, why, and what to type. It never writes.
-The exit code is 1 for findings at or above --fail-on, 3 if ZooKeeper does not
-answer or has no cluster, 4 if TLS or the login to ZooKeeper fails, and 5 if
-some znodes could not be read.
+		Long: `Checks the cluster's znodes, and prints each finding with its remedy. It never
+writes. The exit code is 1 if a finding is at least as severe as --fail-on.
+"zkcontroller help findings" lists all findings.
 
 With --probe or --bootstrap-server it also asks the brokers for their settings,
-log directories and offsets. Each has a fifth of --timeout to answer.
-
-` + doctor.Help(),
+log directories and offsets. Each has a fifth of --timeout to answer.`,
 		Example: `  zkcontroller doctor --zookeeper localhost:2181 --probe
   zkcontroller doctor --zookeeper localhost:2181 --fail-on warning \
     --ignore 'one-rack@test-*' -o json`,
 	}
 	e.sharedFlags(cmd)
 	cmdutil.BrokerFlags(cmd)
-	cmd.Flags().StringVar(&e.since, "since", "", "take lost ids, assignments and brokers from this earlier snapshot `FILE`")
+	cmd.Flags().StringVar(&e.baseline, "baseline", "", "take lost ids, assignments and brokers from this earlier snapshot `FILE`")
+	cmdutil.OldFlagName(cmd.Flags(), "since", "baseline")
 	return cmd
 }
 
@@ -67,8 +65,8 @@ func (e *doctorFlags) sharedFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.Var(&e.failOn, "fail-on", "the lowest `SEVERITY` that gives exit code 1: error, warning, info or never")
 	f.BoolVar(&e.all, "all", false, "also print findings of severity info, and long lists of findings and commands")
-	f.StringArrayVar(&e.ignore, "ignore", nil, "hide `NAME[@ABOUT]`, with * and ? as wildcards, or each line of @FILE; may be repeated")
-	f.DurationVar(&e.confirm, "confirm", defaultConfirm, "look again after this time and report only what still holds; 0 looks once")
+	f.StringArrayVar(&e.ignore, "ignore", nil, "hide the findings that match `NAME[@ABOUT]`, with * and ? as wildcards; @FILE reads one pattern per line; may be repeated")
+	cmdutil.DurationVar(f, &e.confirm, "confirm", defaultConfirm, "check again after this time and report only what still holds; 0 checks once")
 }
 
 func (e *doctorFlags) run(cmd *cobra.Command, _ []string) error {
@@ -99,7 +97,7 @@ func (e *doctorFlags) options(cmd *cobra.Command, more ...string) (doctor.Option
 	o := doctor.Options{FailOn: e.failOn}
 	switch {
 	case e.confirm < 0:
-		return o, cmdutil.UsageError("--confirm %v: give a time such as 2s, or 0 to look once", e.confirm)
+		return o, cmdutil.UsageError("--confirm %v: give a time such as 2s, or 0 to check once", e.confirm)
 	case cmd.Flags().Changed("bootstrap-server") && cmd.Flags().Changed("snapshot"):
 		return o, cmdutil.UsageError("--bootstrap-server needs a live cluster; it does not work with --snapshot")
 	}
@@ -123,14 +121,14 @@ func (e *doctorFlags) options(cmd *cobra.Command, more ...string) (doctor.Option
 		}
 		o.Ignore = append(o.Ignore, patterns...)
 	}
-	if !cmd.Flags().Changed("since") {
+	if !cmd.Flags().Changed("baseline") {
 		return o, nil
 	}
-	stop := cmdutil.ShowProgress(cmd.ErrOrStderr(), "loading "+e.since)
-	tree, h, err := snapshot.Open(e.since)
+	stop := cmdutil.ShowProgress(cmd.ErrOrStderr(), "loading "+e.baseline)
+	tree, h, err := snapshot.Open(e.baseline)
 	stop()
 	if err != nil {
-		return o, cmdutil.UsageError("--since: %w", err)
+		return o, cmdutil.UsageError("--baseline: %w", err)
 	}
 	for _, warning := range h.Warnings {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", report.Printable(warning))
@@ -197,7 +195,7 @@ func (e *doctorFlags) check(cmd *cobra.Command, o doctor.Options, runChecks chec
 				limit.Reset(time.Until(deadline))
 				stopProgress()
 				e.pause(ctx, cmd.ErrOrStderr())
-				stopProgress = cmdutil.ShowProgress(cmd.ErrOrStderr(), "looking again")
+				stopProgress = cmdutil.ShowProgress(cmd.ErrOrStderr(), "checking again")
 				return ctx.Err()
 			}
 		}
@@ -205,17 +203,17 @@ func (e *doctorFlags) check(cmd *cobra.Command, o doctor.Options, runChecks chec
 	found, err := runChecks(ctx, r, o)
 	switch {
 	case errors.Is(err, doctor.ErrOtherCluster):
-		return nil, cmdutil.UsageError("--since %s: %w", e.since, err)
+		return nil, cmdutil.UsageError("--baseline %s: %w", e.baseline, err)
 	case err != nil:
 		err = fmt.Errorf("the examination is incomplete: %w", cmp.Or(context.Cause(ctx), err))
 	}
 	return found, err
 }
 
-// pause waits for the next look. By default it is silent unless a person is watching.
+// pause waits for the next check. By default it is silent unless a person is watching.
 func (e *doctorFlags) pause(ctx context.Context, notes io.Writer) {
 	if e.confirm > defaultConfirm || cmdutil.OnTerminal(notes) {
-		fmt.Fprintf(notes, "looking again in %v\n", e.confirm)
+		fmt.Fprintf(notes, "checking again in %v\n", e.confirm)
 	}
 	ctxtime.Sleep(ctx, e.confirm)
 }

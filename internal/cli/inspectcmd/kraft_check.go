@@ -29,10 +29,10 @@ func kraftCheckCommand() *cobra.Command {
 	k := &kraftCheck{doctorFlags: doctorFlags{failOn: report.Error}}
 	cmd := &cobra.Command{
 		Use: "check", Short: "Say what would stop or spoil a migration to KRaft", Args: kraftCheckArgs, RunE: k.run,
-		Long: `Say what would stop or spoil a migration to KRaft with Kafka 3.9, and what to
-type. It reads the tree, the properties files that you give it, and those of
-their log directories that are on this host. It never writes and prints no
-secrets. What it could not check is listed as "not checked".
+		Long: `Checks the znodes, the properties files that you give, and their log directories
+on this host against what Kafka 3.9 needs. It never writes and prints no
+secrets. The exit code is 1 if a finding is at least as severe as --fail-on.
+"zkcontroller help findings" lists all findings.
 
 With --probe or --bootstrap-server it also asks the brokers. Their settings then
 stand in for files that you do not give, except for secrets and super.users.
@@ -40,15 +40,8 @@ stand in for files that you do not give, except for secrets and super.users.
 Run it before each step, with the files of that step. For a controller's file
 without zookeeper.*, the last line says whether you may finalize the migration.
 
-process.roles tells whether a file is a broker's or a controller's. Of a
-directory, the *.properties that configure a server are read; if it has none,
-those of its subdirectories.
-
-The exit code is 1 for findings at or above --fail-on, 3 if ZooKeeper does not
-answer or has no cluster, 4 if TLS or the login fails, and 5 if some znodes
-could not be read.
-
-` + readiness.Help(),
+Given a directory, it reads the *.properties files that configure a server. If
+there are none, it reads those of the subdirectories.`,
 		Example: `  zkcontroller kraft check --zookeeper localhost:2181 --probe
   zkcontroller kraft check --zookeeper localhost:2181 \
     --server-properties brokers/ --controller-properties controller.properties`,

@@ -52,8 +52,15 @@ It writes all files or none, never overwrites, and lets only you read them.`,
 }
 
 func (k *kraftConfigs) run(cmd *cobra.Command, _ []string) (err error) {
-	if len(k.servers) == 0 || len(k.controllers) == 0 || k.MetadataDir == "" || k.out == "" {
-		return cmdutil.UsageError("give --server-properties, --controllers, --metadata-dir and --out")
+	switch {
+	case len(k.servers) == 0:
+		return cmdutil.UsageError("give --server-properties, the files that the brokers run with now")
+	case len(k.controllers) == 0:
+		return cmdutil.UsageError("give --controllers, the new controllers as ID@HOST:PORT")
+	case k.MetadataDir == "":
+		return cmdutil.UsageError("give --metadata-dir, the directory of the metadata log on each controller's host")
+	case k.out == "":
+		return cmdutil.UsageError("give --out, a new directory for the files")
 	}
 	if k.Controllers, err = configs.ParseVoters(strings.Join(k.controllers, ",")); err != nil {
 		return cmdutil.UsageError("--controllers: %w", err)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/parse"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
@@ -34,24 +35,12 @@ func kraftRehearseCommand() *cobra.Command {
 	k := &kraftRehearsal{}
 	cmd := &cobra.Command{
 		Use: "rehearse", Short: "Let a real KRaft controller migrate a copy of the cluster", Args: kraftCheckArgs, RunE: k.run,
-		Long: `Let a real KRaft controller of Kafka 3.9 migrate a copy of the cluster's znodes.
+		Long: `Runs kraft check, copies the znodes, and lets a KRaft controller of Kafka 3.9
+migrate the copy. The later stages change topics and users through KRaft,
+restart the controller, and roll back. The exit code is 0 if all of that works.
+
 It needs Java 11 or later, but no broker. The cluster is only read, and the copy
-has loopback addresses and made-up secrets in place of the real ones.
-
-The steps:
-  check      as kraft check; an error ends the rehearsal unless --anyway
-  copy       the znodes into a ZooKeeper server in this process
-  start      format and start the KRaft controller
-  register   stand in for each broker
-  migrate    wait for DUAL_WRITE
-  compare    the metadata log with the znodes (--until copy ends here)
-  change     create, change and delete a topic and a user through KRaft
-  failover   restart the KRaft controller
-  back       roll back to a ZooKeeper controller
-
-The exit code is 0 if it would migrate, 1 for an error or a failed step, 2 if
-Java, Kafka, a port or disk space is missing, 3 if the time is up or there is no
-cluster, 4 if TLS or the login fails, and 5 if some znodes could not be read.`,
+has loopback addresses and made-up secrets in place of the real ones.`,
 		Example: `  zkcontroller kraft rehearse --kafka /opt/kafka --zookeeper localhost:2181
   zkcontroller kraft rehearse --kafka /opt/kafka --snapshot zookeeper-data/ \
     --controller-properties controller.properties --anyway --keep trial`,
@@ -60,12 +49,12 @@ cluster, 4 if TLS or the login fails, and 5 if some znodes could not be read.`,
 	f := cmd.Flags()
 	cmdutil.ZooKeeperFlag(f)
 	cmdutil.SnapshotFlag(cmd)
-	f.DurationVar(&k.from.Timeout, "timeout", 10*time.Minute, "how long the whole rehearsal may take")
+	cmdutil.DurationVar(f, &k.from.Timeout, "timeout", 10*time.Minute, "how long the whole rehearsal may take")
 	f.StringVar(&k.trial.Kafka, "kafka", "", "the `DIR` of an unpacked Kafka 3.9.x, or of its jars (required)")
 	f.StringArrayVar(&k.controllers, "controller-properties", nil, "the properties `FILE` of a planned KRaft controller; of several, all are checked and the first is rehearsed")
 	f.StringArrayVar(&k.servers, "server-properties", nil, "a broker's properties `FILE`, or a directory of them, for the check; may be repeated")
 	f.StringVar(&k.metadataVersion, "metadata-version", "", "the `VERSION` to format the controller with (default: its inter.broker.protocol.version, else 3.9)")
-	f.StringVar(&k.until, "until", "back", "the last `STAGE`: copy, change, failover or back")
+	f.StringVar(&k.until, "until", "back", "the last `STAGE`: copy, change, failover or back (the rollback)")
 	f.BoolVar(&k.trial.AsIfRegistered, "as-if-registered", false, "also register the brokers that only replica lists name")
 	f.BoolVar(&k.trial.Anyway, "anyway", false, "go on after errors of the check, to see what they do")
 	f.StringVar(&k.heap, "heap", "", "the JVM's heap `SIZE`, such as 512m or 2g (default: by partitions and brokers)")
@@ -73,7 +62,7 @@ cluster, 4 if TLS or the login fails, and 5 if some znodes could not be read.`,
 	f.IntVar(&k.trial.Port, "port", 0, "the loopback `PORT` of the KRaft controller; the copy gets the next one (default: free ones)")
 	f.BoolVar(&k.all, "all", false, "also print findings of severity info, and long lists of findings and commands")
 	f.StringArrayVar(&k.ignore, "ignore", nil, "hide `NAME[@ABOUT]` from the check, as for kraft check; may be repeated")
-	f.DurationVar(&k.confirm, "confirm", defaultConfirm, "check again after this time and report only what still holds; 0 looks once")
+	cmdutil.DurationVar(f, &k.confirm, "confirm", defaultConfirm, "check again after this time and report only what still holds; 0 checks once")
 	return cmd
 }
 
@@ -131,6 +120,7 @@ func (k *kraftRehearsal) read(cmd *cobra.Command, t *rehearsal.Trial, o readines
 	}))
 }
 
+// heapSize matches the sizes that are read as the JVM reads them, in powers of 1024.
 var heapSize = regexp.MustCompile(`^(\d{1,6})([mg])(?:i?b)?$`)
 
 func (k *kraftRehearsal) checkFlags(cmd *cobra.Command) error {
@@ -138,6 +128,8 @@ func (k *kraftRehearsal) checkFlags(cmd *cobra.Command) error {
 	if m := heapSize.FindStringSubmatch(strings.ToLower(k.heap)); m != nil {
 		n, _ := strconv.ParseInt(m[1], 10, 64)
 		k.trial.Heap = n << map[string]int{"m": 20, "g": 30}[m[2]]
+	} else if n, err := parse.Size(k.heap); err == nil && n >= 1<<20 {
+		k.trial.Heap = n
 	}
 	switch {
 	case k.trial.Kafka == "":

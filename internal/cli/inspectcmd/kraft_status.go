@@ -32,9 +32,7 @@ with yes only if every server has confirmed what that needs.
 It reads ZooKeeper and asks the brokers and controllers; it never writes. Give
 --bootstrap-server several brokers: those in KRaft mode are not in ZooKeeper.
 
-The exit code is 1 if something must be repaired before the migration goes on,
-3 if ZooKeeper does not answer or has no cluster, and 4 if TLS or the login to
-ZooKeeper fails.`,
+The exit code is 1 if something must be repaired before the migration goes on.`,
 		Example: `  zkcontroller kraft status --configs migration --zookeeper zk1:2181 \
     --bootstrap-server b1:9092,b2:9092`,
 	}
@@ -43,7 +41,7 @@ ZooKeeper fails.`,
 	cmdutil.BrokerFlags(cmd)
 	f.Lookup("probe").Hidden = true // the brokers are always asked
 	k.format = cmdutil.FormatFlag(cmd)
-	f.DurationVar(&k.from.Timeout, "timeout", time.Minute, "how long to wait for the cluster")
+	cmdutil.DurationVar(f, &k.from.Timeout, "timeout", time.Minute, "how long to wait for the cluster")
 	f.StringVar(&k.configs, "configs", "", "the `DIR` that kraft configs wrote")
 	f.StringArrayVar(&k.ignore, "ignore", nil, "go on despite the finding `NAME[@ABOUT]` of kraft check; may be repeated")
 	return cmd

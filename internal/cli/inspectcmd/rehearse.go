@@ -24,6 +24,7 @@ ZooKeeper shows neither the brokers' static settings nor failed log directories.
 Ask the brokers with --probe or --bootstrap-server, or give their
 server.properties with --config. The report lists the values that it assumed.`,
 		Example: `  zkcontroller rehearse stop 3 --zookeeper localhost:2181 --probe
+  zkcontroller rehearse reassign plan.json --zookeeper localhost:2181
   zkcontroller rehearse restart 1-20 --snapshot prod.jsonl \
     --config server.properties`,
 	}
@@ -32,11 +33,12 @@ server.properties with --config. The report lists the values that it assumed.`,
 	byZnodeFlag(preferred)
 	elect.Example = preferred.Example
 	elect.AddCommand(preferred, rehearseElect("unclean", "Rehearse electing any live replica where there is no leader"))
-	group.AddCommand(rehearseReassign(), rehearseCancel(), elect, rehearseDelete(), rehearseGrow(),
+	kill := rehearseBrokers("kill", "Rehearse the failure of brokers at the same moment", "3,4",
+		func(ids []kafka.BrokerID) rehearsal.Change { return rehearsal.Lose{Brokers: ids} })
+	cmdutil.OldCommandName(kill, "lose")
+	group.AddCommand(rehearseReassign(), rehearseCancel(), elect, rehearseDelete(), rehearseGrow(), kill,
 		rehearseBrokers("stop", "Rehearse a controlled shutdown of brokers, one after the other", "3",
 			func(ids []kafka.BrokerID) rehearsal.Change { return rehearsal.Stop{Brokers: ids} }),
-		rehearseBrokers("lose", "Rehearse the failure of brokers at the same moment", "3,4",
-			func(ids []kafka.BrokerID) rehearsal.Change { return rehearsal.Lose{Brokers: ids} }),
 		rehearseBrokers("restart", "Rehearse a rolling restart", "1-20",
 			func(ids []kafka.BrokerID) rehearsal.Change { return rehearsal.Restart{Brokers: ids} }),
 		rehearseBrokers("wipe", "Rehearse brokers, running or down, coming back with empty disks", "3",
@@ -57,8 +59,9 @@ func rehearseAction(use, short, example string, read changeReader) *cobra.Comman
 	catchUp := f.String("catch-up", string(rehearsal.CatchUpAdded), "which replicas join ISRs: those added or brought back by the change (added), all or none")
 	f.BoolVar(&run.options.Steps, "steps", false, "list the controller's events")
 	f.BoolVar(&run.options.Writes, "writes", false, "list every znode write")
-	f.StringVar(&run.record, "record", "", "append the events to this `FILE`, for timeline")
-	f.StringVar(&run.after, "after", "", "save the resulting tree to this snapshot `FILE`")
+	f.StringVar(&run.eventLog, "event-log", "", "append the controller's events to this `FILE`, for timeline")
+	cmdutil.OldFlagName(f, "record", "event-log")
+	f.StringVar(&run.after, "after", "", "save the resulting znodes to this snapshot `FILE`")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch run.options.CatchUp = rehearsal.CatchUp(*catchUp); run.options.CatchUp {
 		case rehearsal.CatchUpAdded, rehearsal.CatchUpAll, rehearsal.CatchUpNone:
@@ -78,6 +81,9 @@ func byZnodeFlag(cmd *cobra.Command) {
 func rehearseBrokers(name, short, example string, change func([]kafka.BrokerID) rehearsal.Change) *cobra.Command {
 	cmd := rehearseAction(name+" BROKERS", short, name+" "+example, func(cmd *cobra.Command, _ *rehearsal.Options) (rehearsal.Change, error) {
 		list := strings.Join(cmd.Flags().Args(), ",")
+		if list == "" {
+			return nil, cmdutil.UsageError("no broker: give ids, as in rehearse %s %s", name, example)
+		}
 		ids, err := cmdutil.ParseIDs(list)
 		if err != nil {
 			return nil, cmdutil.UsageError("brokers %q: give ids and ranges such as 1-3,7, each broker once", list)
@@ -89,19 +95,22 @@ func rehearseBrokers(name, short, example string, change func([]kafka.BrokerID) 
 }
 
 func rehearseReassign() *cobra.Command {
-	cmd := rehearseAction("reassign --reassignment-json-file F", "Rehearse the moves of a file", "reassign --reassignment-json-file plan.json", readReassign)
+	cmd := rehearseAction("reassign PLAN", "Rehearse the reassignments of a plan", "reassign plan.json", readReassign)
+	cmd.Long = "PLAN is Kafka's reassignment file, the output or folder of reassign generate, or - for standard input."
 	f := cmd.Flags()
-	f.String(cmdutil.PlanFlag, "", cmdutil.PlanUsage)
-	f.Bool("additional", false, "start even if other moves are in progress")
-	cmdutil.NumberFlag[int64](f, "throttle", clusteradmin.NoThrottle, "estimate the time at `BYTES` a second for each broker; needs sizes")
+	f.String(cmdutil.PlanFlag, "", "the plan")
+	cmdutil.ArgumentFor(cmd, cmdutil.PlanFlag, "PLAN")
+	f.Bool("additional", false, "start even if other reassignments are in progress")
+	cmdutil.SizeFlag(f, "throttle", clusteradmin.NoThrottle, "estimate the time if each broker copies this `SIZE` a second, such as 10MB; needs --sizes or --bootstrap-server")
 	cmdutil.SizesFlags(cmd)
 	byZnodeFlag(cmd)
 	return cmd
 }
 
 func rehearseCancel() *cobra.Command {
-	cmd := rehearseAction("cancel [--reassignment-json-file F]", "Rehearse canceling the moves of a file, or all", "cancel", readCancel)
-	cmd.Flags().String(cmdutil.PlanFlag, "", "only the partitions of this `FILE`; - is standard input")
+	cmd := rehearseAction("cancel [PLAN]", "Rehearse canceling the reassignments of a plan, or all", "cancel", readCancel)
+	cmd.Flags().String(cmdutil.PlanFlag, "", "the plan")
+	cmdutil.ArgumentFor(cmd, cmdutil.PlanFlag, "PLAN")
 	byZnodeFlag(cmd)
 	return cmd
 }
@@ -113,16 +122,16 @@ func rehearseElect(name, short string) *cobra.Command {
 }
 
 func rehearseDelete() *cobra.Command {
-	cmd := rehearseAction("delete --topic T", "Rehearse deleting topics", "delete --topic orders", readDelete)
-	cmd.Flags().StringArray("topic", nil, "topic name; may be repeated")
+	cmd := rehearseAction("delete TOPIC...", "Rehearse deleting topics", "delete orders", readDelete)
+	cmdutil.TopicArguments(cmd)
 	byZnodeFlag(cmd)
 	return cmd
 }
 
 func rehearseGrow() *cobra.Command {
-	cmd := rehearseAction("grow --topic T --partitions N", "Rehearse adding partitions", "grow --topic orders --partitions 12", readAlter)
+	cmd := rehearseAction("grow TOPIC... --partitions N", "Rehearse adding partitions", "grow orders --partitions 12", readAlter)
+	cmdutil.TopicArguments(cmd)
 	f := cmd.Flags()
-	f.StringArray("topic", nil, "topic name; may be repeated")
 	cmdutil.NumberFlag[int32](f, "partitions", 0, "new number of partitions")
 	f.String("replica-assignment", "", "broker ids of all partitions, old and new, such as 1:2,2:1")
 	byZnodeFlag(cmd)

@@ -25,9 +25,9 @@ import (
 
 // rehearsalRun is one call of rehearse or of --dry-run=rehearse.
 type rehearsalRun struct {
-	from          *cmdutil.Source
-	options       rehearsal.Options
-	record, after string // file names
+	from            *cmdutil.Source
+	options         rehearsal.Options
+	eventLog, after string // file names
 }
 
 func (run *rehearsalRun) execute(cmd *cobra.Command, read changeReader) error {
@@ -73,7 +73,7 @@ func (run *rehearsalRun) execute(cmd *cobra.Command, read changeReader) error {
 
 // checkOutputs refuses to write to a file that another flag names.
 func (run *rehearsalRun) checkOutputs(cmd *cobra.Command) error {
-	f, flags := cmdutil.FlagsOf(cmd), []string{"after", "record", "snapshot", cmdutil.PlanFlag, "path-to-json-file", "sizes", "config"}
+	f, flags := cmdutil.FlagsOf(cmd), []string{"after", "event-log", "snapshot", cmdutil.PlanFlag, "path-to-json-file", "sizes", "config"}
 	for i, output := range flags[:2] {
 		name := f.Text(output)
 		if name == "" {
@@ -151,18 +151,18 @@ func reportUnread(cmd *cobra.Command, from *cmdutil.OpenSource, err error) error
 	return cmp.Or(cmdutil.PrintData(cmd.OutOrStdout(), format, rehearsal.Unread(from.Info, exit, err), nil, nil), cmdutil.WithCode(exit.Code(), err))
 }
 
-// rehearse runs the rehearsal and writes the files of --record and --after.
+// rehearse runs the rehearsal and writes the files of --event-log and --after.
 func (run *rehearsalRun) rehearse(cmd *cobra.Command, tree *zkmeta.Tree, change rehearsal.Change, from *cmdutil.OpenSource) (*rehearsal.Report, error) {
 	defer cmdutil.ShowProgress(cmd.ErrOrStderr(), "rehearsing")()
-	if run.record != "" {
-		_, absent := os.Lstat(run.record)
-		recorder, err := cluster.OpenRecorder(run.record, from.Log)
+	if run.eventLog != "" {
+		_, absent := os.Lstat(run.eventLog)
+		recorder, err := cluster.OpenRecorder(run.eventLog, from.Log)
 		if err != nil {
 			return nil, errkind.Usage.Wrap(err)
 		}
 		defer func() {
 			if recorder.Close(); absent != nil && cmd.Context().Err() != nil {
-				_ = os.Remove(run.record) // the interruption is the error to report
+				_ = os.Remove(run.eventLog) // the interruption is the error to report
 			}
 		}()
 		run.options.NewController = recorder.NewController

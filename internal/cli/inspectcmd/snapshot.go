@@ -16,7 +16,7 @@ import (
 func snapshotCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "snapshot", Short: "Save, load and compare a cluster's metadata", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,
-		Long: `A snapshot is Kafka's part of a ZooKeeper tree, without secrets, in one file.
+		Long: `A snapshot is a file with the znodes of a Kafka cluster, without secrets.
 These commands never write to a cluster.
 
 Wherever a snapshot is read, you can also name ZooKeeper's data folder (or

@@ -12,6 +12,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
+// savedSnapshot is what snapshot save prints with -o json or yaml.
+type savedSnapshot struct {
+	File     string `json:"file"`
+	Earlier  string `json:"earlier,omitempty"` // the new name of the snapshot that was replaced
+	Brokers  int    `json:"brokers"`
+	Topics   int    `json:"topics"`
+	Complete bool   `json:"complete"`
+}
+
 func snapshotSaveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "save FILE", Short: "Write a cluster's metadata to a file", Args: fileArgs(1),
@@ -24,11 +33,14 @@ something in it is refused.`,
 		Example: `  zkcontroller snapshot save prod.jsonl.gz --zookeeper 127.0.0.1:2181/kafka
   zkcontroller snapshot save prod.jsonl --snapshot /var/lib/zookeeper`,
 	}
-	from := cmdutil.SourceFlags(cmd)
+	from, format := cmdutil.SourceFlags(cmd), cmdutil.FormatFlag(cmd)
 	consumers := cmd.Flags().Bool("consumers", false, "also save /consumers, the offsets of old consumers")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if cmdutil.IsSourceFile(args[0], cmdutil.FlagsOf(cmd).Text("snapshot")) {
 			return cmdutil.UsageError("%s is also the source, and a snapshot keeps only a part of it; choose another file", args[0])
+		}
+		if args[0] == "-" && *format != "table" {
+			return cmdutil.UsageError("-o %s would print into the snapshot on standard output; give a file instead of -", *format)
 		}
 		var earlier string
 		if args[0] != "-" {
@@ -52,7 +64,9 @@ something in it is refused.`,
 				if earlier != "" {
 					report.PrintLine(cmd.ErrOrStderr(), "the earlier", file, "is now", earlier)
 				}
-				_, err = fmt.Fprintf(cmd.OutOrStdout(), "Saved %s to %s.\n", snapshot.Describe(t), file)
+				brokers, topics := snapshot.Count(t)
+				saved := savedSnapshot{File: file, Earlier: earlier, Brokers: brokers, Topics: topics, Complete: len(snapshot.Unreadable(t)) == 0}
+				err = cmdutil.PrintData(cmd.OutOrStdout(), *format, saved, nil, [][]string{{fmt.Sprintf("Saved %s to %s.", snapshot.Describe(t), file)}})
 			}
 		}
 		if err != nil {

@@ -72,5 +72,11 @@ func TakeLive(ctx context.Context, s Session, src zkmeta.Source, consumers bool)
 
 // Describe counts the brokers and topics of t, for a message.
 func Describe(t *zkmeta.Tree) string {
-	return humanize.Counted(len(children(t, zkpaths.BrokerIDs)), "broker") + " and " + humanize.Counted(len(children(t, zkpaths.BrokerTopics)), "topic")
+	brokers, topics := Count(t)
+	return humanize.Counted(brokers, "broker") + " and " + humanize.Counted(topics, "topic")
+}
+
+// Count returns the number of registered brokers and of topics in t.
+func Count(t *zkmeta.Tree) (brokers, topics int) {
+	return len(children(t, zkpaths.BrokerIDs)), len(children(t, zkpaths.BrokerTopics))
 }

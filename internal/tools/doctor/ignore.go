@@ -28,10 +28,7 @@ func ParsePattern(text string, more ...string) (Pattern, error) {
 	}
 	p := Pattern{wildcard(name), wildcard(cmp.Or(about, "*"))}
 	if !slices.ContainsFunc(append(Names(), more...), p.name.MatchString) {
-		if more != nil {
-			return Pattern{}, fmt.Errorf("there is no finding %q; --help lists them", name)
-		}
-		return Pattern{}, fmt.Errorf("there is no finding %q; doctor --help lists them", name)
+		return Pattern{}, fmt.Errorf(`there is no finding %q; "zkcontroller help findings" lists them`, name)
 	}
 	return p, nil
 }

@@ -92,7 +92,7 @@ func Names() (names []string) {
 // Help returns the list of findings for a help page.
 func Help() string {
 	var b strings.Builder
-	b.WriteString("Findings, besides the errors of doctor:")
+	b.WriteString("Findings of kraft check, which also reports the errors above:")
 	for _, r := range rules {
 		fmt.Fprintf(&b, "\n  %-27s %-8s %s", r.name, r.severity, r.meaning)
 	}
