@@ -96,7 +96,7 @@ func TestDashboardRefusesBadFlags(t *testing.T) {
 		{"--snapshot SNAPSHOT --record TEXT", 2, "not both"},
 		{"--snapshot SNAPSHOT --zookeeper ZK", 2, "--snapshot"},
 		{"--snapshot SNAPSHOT --listen localhost", 2, "HOST:PORT"},
-		{"--snapshot SNAPSHOT --listen 70000", 2, "HOST:PORT"},
+		{"--snapshot SNAPSHOT --listen 70000", 2, "from 0 to 65535"},
 		{"--snapshot SNAPSHOT --listen TAKEN", 1, "address already in use"},
 		{"--snapshot MISSING", 2, "MISSING"},
 		{"--snapshot TEXT", 2, "TEXT"},

@@ -112,7 +112,7 @@ func TestDoctorFlags(t *testing.T) {
 		wantDiagnosis(t, "ok; config-without-topic /config/topics/ghost", address)
 		wantDiagnosis(t, "findings; config-without-topic /config/topics/ghost", address, "--fail-on", "warning")
 	})
-	for _, flags := range []string{"--confirm -1s", "--ignore typo", "--ignore @missing", "--since missing", "--probe --snapshot x"} {
+	for _, flags := range []string{"--confirm -1s", "--ignore typo", "--ignore @missing", "--baseline missing", "--probe --snapshot x"} {
 		words := strings.Fields(flags)
 		if out, err := callDoctor(t.Context(), words...); cmdutil.ExitCode(err) != 2 || out != "" || !strings.Contains(fmt.Sprint(err), words[0]) {
 			t.Errorf("%s: %v\n%s", flags, err, out)
