@@ -48,8 +48,9 @@ func (s *Server) findingsFor(q *request, seemsWell bool) []report.Finding {
 	return s.awaitFindings(q.Context(), patience)
 }
 
-// advice returns the findings of all that concern a page.
-func (q *request) advice(all []report.Finding, concern func(report.Finding) bool) adviceView {
+// advice returns the findings that are about any of the names. Without names, it returns all.
+func (q *request) advice(all []report.Finding, names ...string) adviceView {
+	concern := func(f report.Finding) bool { return len(names) == 0 || len(named(f, names)) > 0 }
 	v := adviceView{links: q.links, Earlier: max(slices.IndexFunc(all, concern), 0)}
 	own, limit, ofAKind := slicesx.Filter(all, concern), mostFindings, mostFindings
 	if q.query.Get("findings") != "all" && len(own) > fewFindings {
@@ -60,41 +61,47 @@ func (q *request) advice(all []report.Finding, concern func(report.Finding) bool
 		v.Urgent = v.Urgent || f.Severity == report.Error
 		if len(v.Findings) < limit && shown[f.Name] < ofAKind {
 			shown[f.Name]++
-			v.Findings = append(v.Findings, newFindingView(f))
+			v.Findings = append(v.Findings, newFindingView(f, names))
 		}
 	}
 	v.More = len(own) - len(v.Findings)
 	return v
 }
 
-func newFindingView(f report.Finding) findingView {
+// newFindingView lists the page's own names first, so that the finding does not seem to be about something else.
+func newFindingView(f report.Finding, names []string) findingView {
 	n := min(len(f.Remedy), 1)
 	for n < len(f.Remedy) && f.Remedy[n].If == "" {
 		n++
 	}
-	of := strings.Join(f.All[:min(len(f.All), fewNames)], ", ")
+	first := named(f, names)
+	for _, name := range f.All[:min(len(f.All), fewNames)] {
+		if !slices.Contains(first, name) {
+			first = append(first, name)
+		}
+	}
+	of := strings.Join(first[:min(len(first), fewNames)], ", ")
 	if len(f.All) > fewNames {
 		of += fmt.Sprintf(" and %d more", len(f.All)-fewNames)
 	}
 	return findingView{f, of, f.Remedy[:n], f.Remedy[n:]}
 }
 
-// naming selects the findings that are about any of the names.
-func naming(names ...string) func(report.Finding) bool {
-	return func(f report.Finding) bool {
-		return slices.ContainsFunc(names, func(name string) bool {
-			_, found := slices.BinarySearch(f.All, name)
-			return found
-		})
-	}
+// named returns those of the names that a finding is about.
+func named(f report.Finding, names []string) []string {
+	return slicesx.Filter(names, func(name string) bool {
+		_, found := slices.BinarySearch(f.All, name)
+		return found
+	})
 }
 
-// ofPartition selects the findings that name a partition, and those of its dead brokers. Without a leader only some
-// of these brokers help, and the partition's own finding says which.
-func ofPartition(row overview.Row, all []report.Finding) func(report.Finding) bool {
+// namesOf returns the names under which findings are about a partition and its dead brokers. Without a leader only
+// some of these brokers help, and the partition's own finding says which.
+func namesOf(row overview.Row, all []report.Finding) []string {
 	names := []string{row.Name().String(), zkpaths.PartitionStatePath(row.Name())}
-	if row.Condition != overview.Well && (row.Condition != overview.Leaderless || !slices.ContainsFunc(all, naming(names...))) {
-		names = append(names, slicesx.Map(row.Replicas, humanize.Broker)...)
+	hasOwn := slices.ContainsFunc(all, func(f report.Finding) bool { return len(named(f, names)) > 0 })
+	if row.Condition != overview.Well && (row.Condition != overview.Leaderless || !hasOwn) {
+		names = append(names, slicesx.Map(slicesx.SortedSet(row.Replicas), humanize.Broker)...)
 	}
-	return naming(names...)
+	return names
 }

@@ -55,6 +55,9 @@ func TestW026FirstFindingSaysWhichBrokerToStart(t *testing.T) {
 		}
 	}
 	home := s.page("/")
+	if got := home.one("#health").text(); !strings.Contains(got, "; brokers [14,15,16] are down;") {
+		t.Errorf("the headline is %q", got)
+	}
 	if got := home.one("#map").one("tbody").one("tr").marked(); !slices.Equal(got, []string{"15 down, last in sync"}) {
 		t.Errorf("orders-0 marks %q", got)
 	}
@@ -117,5 +120,33 @@ func TestUnknownAddressIsAPageForBrowsers(t *testing.T) {
 		s.want(http.StatusForbidden, "Host", "GET /none", "", "Accept: text/html", "Host: example.org")
 		s.want(http.StatusNotFound, "404", "POST /none", "", "Accept: text/html")
 		s.want(http.StatusNotFound, "404", "GET /none", "")
+	}
+}
+
+func TestAFindingNamesThePagesOwnSubjectFirst(t *testing.T) {
+	b := treetest.Healthy()
+	for _, name := range []string{"a", "b", "c", "d"} {
+		b.Topic(name, treetest.IDs{12})
+		b.State(name, 0, kafka.NoLeader, 12)
+	}
+	b.Delete(zkpaths.BrokerPath(12))
+	s := saved(t, b.Tree, timeline.NewRing())
+	for address, want := range map[string]string{
+		"/topic/b":       "b-0, a-0, c-0 and 1 more:",
+		"/partition/d-0": "d-0, a-0, b-0 and 1 more:",
+	} {
+		if got := s.page(address).one("#findings").one("li").one("b").text(); got != want {
+			t.Errorf("%s begins with %q, want %q", address, got, want)
+		}
+	}
+}
+
+func TestHeadlineCountsManyDeadBrokers(t *testing.T) {
+	b := treetest.Large(12, 24)
+	for id := range kafka.BrokerID(9) {
+		b.Delete(zkpaths.BrokerPath(id + 2))
+	}
+	if got := saved(t, b.Tree, timeline.NewRing()).page("/").one("#health").text(); !strings.Contains(got, "; 9 brokers are down") {
+		t.Errorf("the headline is %q", got)
 	}
 }

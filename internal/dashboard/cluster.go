@@ -7,7 +7,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -67,7 +66,7 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 		return nil, err
 	}
 	findings := s.findingsFor(q, v.Summary.Health(nil).Level == "well")
-	v.Health, v.Advice = v.Summary.Health(findings), q.advice(findings, func(report.Finding) bool { return true })
+	v.Health, v.Advice = v.Summary.Health(findings), q.advice(findings)
 	v.Timeline = s.recent(q, history.Filter{}, homeLines)
 	if v.Acts {
 		v.Loads, v.Stories = s.o.Actions.Loads(), s.o.Actions.HasStories()

@@ -94,7 +94,7 @@ func (s *Server) topicPage(q *request) (*page, error) {
 	if v.Map.Form = q.URL.Path; v.Map.Paged {
 		v.Dense = new(q.denseGroup(v.Topic))
 	}
-	v.Advice = q.advice(s.findingsFor(q, v.Condition == overview.Well), naming(names...))
+	v.Advice = q.advice(s.findingsFor(q, v.Condition == overview.Well), names...)
 	v.Timeline = s.recent(q, history.Filter{Scope: timeline.Scope{Topic: name}}, topicLines)
 	return &page{Title: name, Section: "topics", template: "topic", view: v}, nil
 }

@@ -9,9 +9,9 @@ import (
 // DenseSide is the width and height of a partition in the dense map, in pixels.
 const DenseSide = 4
 
-// denseColours suit light and dark pages.
-var denseColours = color.Palette{color.Transparent, color.NRGBA{0x3f, 0xa0, 0x83, 0x78}, color.NRGBA{0x4c, 0x8d, 0xe8, 0xff},
-	color.NRGBA{0xe0, 0x8a, 0x00, 0xff}, color.NRGBA{0xe5, 0x48, 0x4d, 0xff}}
+// denseColours suit light and dark pages. Orange is faint, so that a few red marks stand out among a thousand.
+var denseColours = color.Palette{color.Transparent, color.NRGBA{0x3f, 0xa0, 0x83, 0x58}, color.NRGBA{0x4c, 0x8d, 0xe8, 0xff},
+	color.NRGBA{0xd9, 0x9a, 0x10, 0x98}, color.NRGBA{0xf0, 0x1e, 0x32, 0xff}}
 
 // denseShapes draw each condition in three rows of three pixels: a dot, a plus, a frame or a block.
 var denseShapes = [conditions]struct {

@@ -180,19 +180,22 @@ func (s *Summary) Health(findings []report.Finding) Health {
 }
 
 func (s *Summary) downText() string {
-	var down []string
+	const mostNamed = 8
+	var down []kafka.BrokerID
 	for _, b := range s.Brokers {
 		if s.down(b.ID) {
-			down = append(down, fmt.Sprint(b.ID))
+			down = append(down, b.ID)
 		}
 	}
-	switch len(down) {
-	case 0:
+	switch n := len(down); {
+	case n == 0:
 		return ""
-	case 1:
-		return "broker " + down[0] + " is down"
+	case n == 1:
+		return humanize.Broker(down[0]) + " is down"
+	case n > mostNamed:
+		return fmt.Sprintf("%d brokers are down", n)
 	}
-	return "brokers " + humanize.List(down) + " are down"
+	return "brokers " + humanize.BrokerList(down) + " are down"
 }
 
 func (s *Summary) wellText() string {
