@@ -152,7 +152,7 @@ func TestElectPreferred(t *testing.T) {
 		c.want(executeStdin, 0, "started")
 		c.settle(verifyStdin, "complete")
 		c.want("elect preferred --all-topic-partitions --dry-run", 0, `\Apreferred election of pay-0\n\z`)
-		c.want("elect preferred --path-to-json-file -", 0, "^pay-0  (asked for|elected)$")
+		c.want("elect preferred --path-to-json-file -", 0, "^pay-0  (election requested|elected)$")
 		c.settle("topics describe", "^pay +0 +2 ")
 	})
 }

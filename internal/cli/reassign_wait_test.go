@@ -226,7 +226,7 @@ func TestGenerateCommand(t *testing.T) {
 		retire24 + ",24":                                 "in both",
 		retire24 + " --balance disks":                    "give replicas,",
 		retire24 + " --balance bytes,replicas":           "not both",
-		retire24 + " --topics=":                          "give names",
+		retire24 + " --topics=":                          "neither a topic nor a pattern",
 		retire24 + " --topics a --all-topics":            "only one",
 		"reassign generate --all-topics":                 "no goal",
 		"reassign execute --reassignment-json-file plan": "give --wait",

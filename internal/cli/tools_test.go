@@ -160,7 +160,7 @@ func TestTopicsDryRun(t *testing.T) {
 		for line, want := range map[string]string{
 			"create --topic new --partitions 2 --config retention.ms=5":     "create topic new partitions=2 retention.ms=5",
 			"create --topic pay --if-not-exists":                            "pay  unchanged",
-			"alter --topic pay --partitions 3 --delete-config retention.ms": "alter topic pay partitions=3 delete-config=retention.ms",
+			"alter --topic pay --partitions 3 --delete-config retention.ms": "alter topic pay partitions=3 unset=retention.ms",
 			"delete --topic pay": "delete topic pay and all its data",
 		} {
 			c.want("topics "+line+" --dry-run", 0, `\A`+want+"$")
@@ -245,6 +245,8 @@ func TestToolsAfterABrokerFailure(t *testing.T) {
 		c.fault("kill", 3)
 		c.settle("status", `(?s)^controller +\d.*^under-replicated +3`)
 		c.want("status", 1, `^under-replicated +3: lax-0 safe-0 safe-1$`)
+		c.want("status", 1, `^3 +- +0 +3 +down \(not registered\)$`)
+		c.want("status -o json", 1, `"down_brokers": \[\s+\{\s+"id": 3,\s+"replicas": 3\s+\}\s+\]`)
 		c.want("status --health --broker 1", 0, `\A\z`)
 		c.want("status --health --broker 3", 1, "broker 3 is not registered")
 		if out := c.want("topics describe --under-min-isr-partitions", 0, `NOTE\nsafe +0 .*\nsafe +1 `); strings.Count(out, "\n") != 3 {
@@ -252,7 +254,7 @@ func TestToolsAfterABrokerFailure(t *testing.T) {
 		}
 		if c.way == "--zookeeper" {
 			c.want(elect+" --dry-run", 0, "expect no change for safe-1\npreferred election of safe-1$")
-			c.want(elect, 0, "^safe-1  asked for\n.*expect no change for safe-1$")
+			c.want(elect, 0, "^safe-1  election requested\n.*expect no change for safe-1$")
 			return
 		}
 		c.want(elect+" --dry-run", 1, "^safe-1  failed  PREFERRED_LEADER_NOT_AVAILABLE")
@@ -262,9 +264,9 @@ func TestToolsAfterABrokerFailure(t *testing.T) {
 
 func TestToolMessages(t *testing.T) {
 	for line, want := range map[string]string{
-		"reassign execute":                                   "give --reassignment-json-file FILE",
-		"reassign generate":                                  "give --topics-to-move-json-file FILE",
-		"reassign execute --throttle 10MB":                   "give a whole number",
+		"reassign execute":                                   "give its file as an argument",
+		"reassign generate":                                  "no topics: name them",
+		"reassign execute --throttle 10M":                    "give a size such as 10MB",
 		"reassign execute --throttle 0":                      "at least 1 byte",
 		"topics create --topic t --partitions 1e1":           `"--partitions" flag: give a whole number`,
 		"topics create --topic t --replication-factor 65537": "too large",

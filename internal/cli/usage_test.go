@@ -30,7 +30,6 @@ func TestSuggestions(t *testing.T) {
 		"topics --list":               "did you mean topics list?",
 		"topics --topic x --describe": "did you mean topics describe?",
 		"topics list --zookeper x":    "did you mean --zookeeper? See zkcontroller topics list --help",
-		"topics describe c1":          "give --topic c1; see zkcontroller topics describe --help",
 		"broker fault kill":           "give --op kill",
 		"frobnicate":                  `"zkcontroller"; see zkcontroller --help`,
 		"dev --frobnicate":            "--frobnicate; see zkcontroller dev --help",

@@ -13,13 +13,13 @@ import (
 func electCommand() *cobra.Command {
 	group := &cobra.Command{Use: "elect", Short: "Request leader elections", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand}
 	preferred := electOne(false, &cobra.Command{
-		Use: "preferred", Short: "Make the first replica the leader where it is in sync",
-		Example: "  zkcontroller elect preferred --zookeeper localhost:2181 --all-topic-partitions",
+		Use: "preferred TOPIC|PARTITION... | --all", Short: "Make the first replica the leader where it is in sync",
+		Example: `  zkcontroller elect preferred --all --zookeeper localhost:2181
+  zkcontroller elect preferred orders payments-0 --zookeeper localhost:2181`,
 	})
 	unclean := electOne(true, &cobra.Command{
-		Use: "unclean", Short: "Elect any live replica if there is no leader; may lose records",
-		Example: `  zkcontroller elect unclean --bootstrap-server localhost:9092 \
-    --topic orders --partition 0`,
+		Use: "unclean TOPIC|PARTITION... | --all", Short: "Elect any live replica if there is no leader; may lose records",
+		Example:     "  zkcontroller elect unclean orders-0 --bootstrap-server localhost:9092",
 		Annotations: map[string]string{cmdutil.BrokersOnly: ""},
 	})
 	group.Example = preferred.Example + "\n" + unclean.Example
@@ -28,9 +28,12 @@ func electCommand() *cobra.Command {
 }
 
 func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
-	cmd.Long = cmd.Short + ".\nA file of partitions has this form:\n\n  " + planfile.ElectionForm
+	cmd.Long = "A topic stands for all its partitions. A file of partitions has this form:\n\n  " + planfile.ElectionForm
 	cmdutil.ElectionFlags(cmd)
 	m := cmdutil.MutationFlags(cmd)
+	if !unclean {
+		m.NeverAsk(cmd)
+	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		selection, err := cmdutil.ReadElection(cmd)
 		if err != nil {

@@ -20,11 +20,9 @@ func reassignCommand() *cobra.Command {
 		Use: "reassign", Short: "Move replicas between brokers, with Kafka's JSON files",
 		Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,
 		Example: `  export ZKC_BOOTSTRAP_SERVERS=localhost:9092
-  echo '{"topics":[{"topic":"orders"}]}' >topics.json
-  zkcontroller reassign generate --topics-to-move-json-file topics.json \
-    --broker-list 1,2,3 >plan.json
-  zkcontroller reassign execute --reassignment-json-file plan.json
-  zkcontroller reassign verify --reassignment-json-file plan.json --wait`,
+  zkcontroller reassign generate orders --broker-list 1,2,3 >plan.json
+  zkcontroller reassign execute plan.json --throttle 10MB
+  zkcontroller reassign verify plan.json --wait`,
 	}
 	group.AddCommand(reassignGenerate(), reassignExecute(), reassignVerify(), reassignList(), reassignCancel())
 	return group
@@ -32,26 +30,28 @@ func reassignCommand() *cobra.Command {
 
 func reassignExecute() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "execute --reassignment-json-file F|DIR", Short: "Start the moves of a file or folder", Args: cobra.NoArgs,
-		Long: "Start the moves of a file of this form:\n\n  " + planfile.PlanForm + `
+		Use: "execute PLAN", Short: "Start the reassignments of a plan",
+		Long: `PLAN is the output or the directory of "generate", - for standard input, or a
+file of this form:
+
+  ` + planfile.PlanForm + `
 
 With --bootstrap-server, an entry may have "log_dirs": for each replica the
 absolute path of one of its broker's log directories, or "any".
 
-With --wait, the batches of a folder from "generate --out" run one after the
-other. If a broker is gone or a partition is under its minimum ISR, the next one
-does not start and the exit code is 5. The same command continues from there.`,
-		Example: `  zkcontroller reassign execute --bootstrap-server localhost:9092 \
-    --reassignment-json-file plan.json --throttle 10000000
-  zkcontroller reassign execute --zookeeper localhost:2181 \
-    --reassignment-json-file plan --throttle 10000000 --wait`,
+With --wait, the batches of a directory run one after the other. If a broker is
+gone or a partition is under its minimum ISR, the next batch does not start and
+the exit code is 5. The same command continues from there.`,
+		Example: `  zkcontroller reassign execute plan.json --bootstrap-server localhost:9092
+  zkcontroller reassign execute plan --throttle 10MB --wait \
+    --zookeeper localhost:2181`,
 	}
 	f := cmd.Flags()
-	f.String(cmdutil.PlanFlag, "", cmdutil.PlanUsage)
-	additional := f.Bool("additional", false, "start even if other moves are in progress; with --zookeeper only if those were started through brokers")
-	rate := cmdutil.NumberFlag[int64](f, "throttle", clusteradmin.NoThrottle, "limit each broker's copying to `BYTES` a second; -1 is no limit")
-	dirRate := cmdutil.NumberFlag[int64](f, dirRateFlag, clusteradmin.NoThrottle, "limit each broker's copying between its log directories to `BYTES` a second; -1 is no limit")
-	wait := f.Bool("wait", false, "follow the moves to their end, then remove the throttles")
+	planArgument(cmd)
+	additional := f.Bool("additional", false, "start even if other reassignments are in progress; with --zookeeper only if those were started through brokers")
+	rate := cmdutil.SizeFlag(f, "throttle", clusteradmin.NoThrottle, "limit each broker's copying to `SIZE` a second, such as 10MB; -1 is no limit")
+	dirRate := cmdutil.SizeFlag(f, dirRateFlag, clusteradmin.NoThrottle, "limit each broker's copying between its log directories to `SIZE` a second; -1 is no limit")
+	wait := f.Bool("wait", false, "wait until the reassignments end, then remove the throttles")
 	m := cmdutil.MutationFlags(cmd)
 	cmdutil.SizesFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -87,6 +87,12 @@ does not start and the exit code is 5. The same command continues from there.`,
 	return cmd
 }
 
+// planArgument lets cmd take the file of Kafka's --reassignment-json-file as its argument.
+func planArgument(cmd *cobra.Command) {
+	cmd.Flags().String(cmdutil.PlanFlag, "", cmdutil.PlanUsage)
+	cmdutil.ArgumentFor(cmd, cmdutil.PlanFlag, "PLAN")
+}
+
 func checkRate(flag string, rate int64) error {
 	if rate <= 0 && rate != clusteradmin.NoThrottle {
 		return cmdutil.UsageError("--%s %d: give at least 1 byte a second, or leave it out", flag, rate)
@@ -96,7 +102,7 @@ func checkRate(flag string, rate int64) error {
 
 func reassignList() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "list", Short: "Print moves in progress", Args: cobra.NoArgs,
+		Use: "list", Aliases: []string{"ls"}, Short: "Print the reassignments in progress", Args: cobra.NoArgs,
 		Example: "  zkcontroller reassign list --zookeeper localhost:2181",
 	}
 	format, at := cmdutil.FormatFlag(cmd), cmdutil.TargetFlags(cmd)
@@ -118,18 +124,22 @@ func reassignList() *cobra.Command {
 
 func reassignCancel() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "cancel [--reassignment-json-file F]", Short: "Cancel the moves of a file, or all moves in progress", Args: cobra.NoArgs,
-		Example: "  zkcontroller reassign cancel --bootstrap-server localhost:9092 --dry-run",
+		Use: "cancel [PLAN]", Short: "Cancel the reassignments of a plan, or all that are in progress",
+		Example: `  zkcontroller reassign cancel plan.json --bootstrap-server localhost:9092
+  zkcontroller reassign cancel --dry-run --bootstrap-server localhost:9092`,
 	}
-	file := cmd.Flags().String(cmdutil.PlanFlag, "", "only the partitions of this `FILE`; - is standard input")
+	planArgument(cmd)
 	m := cmdutil.MutationFlags(cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		var plan []zkpaths.Reassignment
-		if *file != "" {
+		if cmdutil.FlagsOf(cmd).Text(cmdutil.PlanFlag) != "" {
 			var err error
 			if plan, err = m.Target.ReadPlan(cmd); err != nil {
 				return err
 			}
+		}
+		if len(args) > 0 && len(plan) == 0 {
+			return cmdutil.UsageError("the plan names no partition; leave it out to cancel all reassignments")
 		}
 		return m.Run(cmd, func(ctx context.Context, admin clusteradmin.Admin) (clusteradmin.Change, error) {
 			return clusteradmin.PrepareCancel(ctx, admin, plan)

@@ -25,21 +25,19 @@ import (
 
 func reassignGenerate() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "generate", Short: "Propose an assignment that copies as little as possible", Args: cobra.NoArgs,
-		Long: `Propose a plan and print its cost. Nothing is written to the cluster.
-
-Only what must move moves, unless --balance asks for more. --broker-list without
-another goal spreads the replicas evenly over those brokers and their racks. The
-other goals apply to all topics unless some are named. A file of topics is:
-
-  ` + planfile.TopicsForm,
-		Example: `  zkcontroller reassign generate --zookeeper localhost:2181 \
-    --decommission 4 --batch 50 --out plan
-  zkcontroller reassign generate --bootstrap-server localhost:9092 \
-    --topics 'orders,log*' --balance bytes --balance leaders >plan.json`,
+		Use: "generate [TOPIC|PATTERN...]", Short: "Propose a plan that copies as little as possible",
+		Long: `The command prints a plan and its cost, and writes nothing to the cluster.
+It reassigns only what the goal requires, unless --balance asks for more.
+--broker-list without another goal spreads the named topics evenly over those
+brokers and their racks. Other goals apply to all topics unless some are named.`,
+		Example: `  export ZKC_BOOTSTRAP_SERVERS=localhost:9092
+  zkcontroller reassign generate --decommission 4 --batch 50 --out-dir plan
+  zkcontroller reassign generate orders 'log*' --balance bytes >plan.json`,
+		Args: cobra.ArbitraryArgs, ValidArgsFunction: cmdutil.CompleteTopics,
 	}
 	goalFlags(cmd)
-	out := cmd.Flags().String("out", "", "write the plan, its rollback and its batches to this new `DIR`")
+	out := cmd.Flags().String("out-dir", "", "write the plan, its rollback and its batches to this new `DIR`")
+	cmdutil.OldFlagName(cmd.Flags(), "out", "out-dir")
 	format, at := cmdutil.FormatFlag(cmd), cmdutil.TargetFlags(cmd).ForReading(cmd)
 	cmdutil.SizesFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -49,7 +47,7 @@ other goals apply to all topics unless some are named. A file of topics is:
 		}
 		if *out != "" {
 			if err := planfile.CheckEmpty(*out); err != nil {
-				return cmdutil.UsageError("--out: %w", err)
+				return cmdutil.UsageError("--out-dir: %w", err)
 			}
 		}
 		c, from, err := readForPlan(cmd, at, &goals)
@@ -59,6 +57,7 @@ other goals apply to all topics unless some are named. A file of topics is:
 		if len(goals.Sizes) == 0 && (goals.Balance.Bytes || goals.Max.Bytes > 0 || goals.Batch.Bytes > 0) {
 			return cmdutil.UsageError("--balance bytes, --max-bytes and --batch-bytes need partition sizes: give --sizes or --bootstrap-server")
 		}
+		explainPatterns(cmd.ErrOrStderr(), goals.Topics, c)
 		stop := cmdutil.ShowProgress(cmd.ErrOrStderr(), "planning")
 		r, err := reassignplan.Generate(cmd.Context(), c, goals)
 		if stop(); err != nil {
@@ -67,13 +66,26 @@ other goals apply to all topics unless some are named. A file of topics is:
 		r.Source = from.At(c.Zxid)
 		if *out != "" && *r.Accepted {
 			if err := r.Folder.Write(*out); err != nil {
-				return fmt.Errorf("--out: %w", err)
+				return fmt.Errorf("--out-dir: %w", err)
 			}
 		}
 		defer explainProposal(cmd.ErrOrStderr(), r)
 		return cmdutil.PrintReport(cmd, *format, r, r.Exit, func(w io.Writer, _ report.Style) error { return printProposal(w, r, *out) })
 	}
 	return cmd
+}
+
+// explainPatterns prints a hint for each pattern that seems to be a regular expression.
+func explainPatterns(w io.Writer, patterns []string, c *zkmeta.Cluster) {
+	var names []string
+	for i := range c.Topics {
+		names = append(names, c.Topics[i].Name)
+	}
+	for _, word := range patterns {
+		if p, err := globPattern(word); err == nil && regexSyntax.MatchString(word) && p.hint(names) != "" {
+			report.PrintLine(w, "note:", word+":", p.hint(names))
+		}
+	}
 }
 
 // readForPlan reads the cluster and fills in the conditions of goals. Beside
@@ -128,8 +140,8 @@ func readThroughBrokers(cmd *cobra.Command, conn *cmdutil.Connection, on *reassi
 		return nil, err
 	}
 	if hidden != nil {
-		if f := cmd.Flags(); !f.Changed("topics") && !f.Changed(cmdutil.TopicsFileFlag) { // a broker would only seem to be emptied
-			return nil, fmt.Errorf("cannot plan for all topics: %w; --topics plans for some", hidden)
+		if f := cmd.Flags(); f.NArg() == 0 && !f.Changed("topics") && !f.Changed(cmdutil.TopicsFileFlag) { // a broker would only seem to be emptied
+			return nil, fmt.Errorf("cannot plan for all topics: %w; name topics to plan for some", hidden)
 		}
 		report.PrintLine(cmd.ErrOrStderr(), "warning:", hidden)
 		if errors.Is(hidden, kafka.ClusterAuthorizationFailed) {

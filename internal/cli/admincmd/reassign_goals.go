@@ -1,7 +1,6 @@
 package admincmd
 
 import (
-	"path"
 	"slices"
 	"strings"
 
@@ -9,14 +8,16 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 )
 
 // goalFlags adds the flags that readGoals reads.
 func goalFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.String(cmdutil.TopicsFileFlag, "", "`FILE` that names the topics; - is standard input")
+	f.String(cmdutil.TopicsFileFlag, "", "`FILE` that names the topics as "+planfile.TopicsForm)
 	f.StringArray("topics", nil, "topic `NAMES` or patterns, such as 'orders,log*'")
+	cmdutil.HideFlags(f, "topics")
 	f.Bool("all-topics", false, "plan for all topics")
 	f.String("broker-list", "", "the only brokers that may have replicas, such as 1,2,3")
 	f.StringArray("decommission", nil, "move all replicas off these `BROKERS`, such as 4,5")
@@ -25,10 +26,10 @@ func goalFlags(cmd *cobra.Command) {
 	f.Bool("disable-rack-aware", false, "place replicas as if brokers had no racks")
 	f.Bool("from-scratch", false, "place all replicas anew, as Kafka's tool does")
 	cmdutil.NumberFlag[int32](f, "max-moves", 0, "change at most `N` partitions")
-	cmdutil.NumberFlag[int64](f, "max-bytes", 0, "copy at most `BYTES`")
-	cmdutil.NumberFlag[int32](f, "batch", 0, "split --out into batches of at most `N` partitions")
-	cmdutil.NumberFlag[int64](f, "batch-bytes", 0, "split --out into batches that copy at most `BYTES`")
-	cmdutil.NumberFlag[int64](f, "throttle", 0, "estimate the time at `BYTES` a second for each broker")
+	cmdutil.SizeFlag(f, "max-bytes", 0, "copy at most `SIZE`, such as 10GiB")
+	cmdutil.NumberFlag[int32](f, "batch", 0, "split the plan into batches of at most `N` partitions")
+	cmdutil.SizeFlag(f, "batch-bytes", 0, "split the plan into batches that copy at most `SIZE`")
+	cmdutil.SizeFlag(f, "throttle", 0, "estimate the time at `SIZE` a second for each broker")
 }
 
 func readGoals(cmd *cobra.Command) (g reassignplan.Goals, err error) {
@@ -41,8 +42,8 @@ func readGoals(cmd *cobra.Command) (g reassignplan.Goals, err error) {
 	g.Factor, g.IgnoreRacks, g.Throttle = int(f.Number("replication-factor")), f.On("disable-rack-aware"), f.Number("throttle")
 	g.Max = reassignplan.Limit{Moves: int(f.Number("max-moves")), Bytes: f.Number("max-bytes")}
 	g.Batch = reassignplan.Limit{Moves: int(f.Number("batch")), Bytes: f.Number("batch-bytes")}
-	if g.Batch != (reassignplan.Limit{}) && f.Text("out") == "" {
-		return g, cmdutil.UsageError("batches are files in a directory: give --out DIR")
+	if g.Batch != (reassignplan.Limit{}) && f.Text("out-dir") == "" {
+		return g, cmdutil.UsageError("batches are files in a directory: give --out-dir DIR")
 	}
 	if g.Balance, err = readBalance(f); err != nil {
 		return g, err
@@ -101,17 +102,20 @@ func readBalance(f cmdutil.ParsedFlags) (o placement.Options, err error) {
 func readTopicSelection(cmd *cobra.Command, required bool) ([]string, error) {
 	f := cmdutil.FlagsOf(cmd)
 	patterns, file, all := commaList(f, "topics"), f.Set.Changed(cmdutil.TopicsFileFlag), f.On("all-topics")
+	for _, arg := range f.Set.Args() {
+		patterns = append(patterns, strings.Split(arg, ",")...)
+	}
 	switch named := patterns != nil; {
 	case file && named, file && all, named && all:
-		return nil, cmdutil.UsageError("give only one of --%s, --topics and --all-topics", cmdutil.TopicsFileFlag)
+		return nil, cmdutil.UsageError("give only one of these: topics, --all-topics, --%s", cmdutil.TopicsFileFlag)
 	case file:
 		return cmdutil.ReadTopicsToMove(cmd)
 	case required && !named && !all:
-		return nil, cmdutil.UsageError("no topics: give --%s FILE, --topics or --all-topics", cmdutil.TopicsFileFlag)
+		return nil, cmdutil.UsageError("no topics: name them, or give --all-topics or --%s FILE", cmdutil.TopicsFileFlag)
 	}
 	for _, pattern := range patterns {
-		if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
-			return nil, cmdutil.UsageError("--topics %q: give names or patterns such as 'orders,log*'", pattern)
+		if _, err := globPattern(pattern); err != nil {
+			return nil, err
 		}
 	}
 	return patterns, nil

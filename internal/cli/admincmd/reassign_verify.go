@@ -13,18 +13,17 @@ import (
 
 func reassignVerify() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "verify --reassignment-json-file F", Short: "Show which moves of a file are done, and remove throttles", Args: cobra.NoArgs,
-		Long: `Compare the moves of a file with the cluster. The exit code is 5 if some are in
-progress and 1 if some failed. When no move at all is in progress, replication
-throttles of the file's topics and of all brokers are removed, as Kafka's tool
-does; standard error says which.`,
-		Example: `  zkcontroller reassign verify --bootstrap-server localhost:9092 \
-    --reassignment-json-file plan.json --wait`,
+		Use: "verify PLAN", Short: "Show which reassignments of a plan are done, and remove throttles",
+		Long: `PLAN is what "execute" was given. The exit code is 5 if some reassignments are
+in progress, and 1 if some failed. When none at all is in progress, the command
+removes the replication throttles of the plan's topics and of all brokers, as
+Kafka's tool does, and lists them on standard error.`,
+		Example: "  zkcontroller reassign verify plan.json --wait --zookeeper localhost:2181",
 	}
 	f := cmd.Flags()
-	f.String(cmdutil.PlanFlag, "", cmdutil.PlanUsage)
+	planArgument(cmd)
 	keep := f.Bool("preserve-throttles", false, "leave replication throttles as they are")
-	wait := f.Bool("wait", false, "wait until the moves have ended, however long they take")
+	wait := f.Bool("wait", false, "wait until the reassignments have ended, however long they take")
 	format, at := cmdutil.FormatFlag(cmd), cmdutil.TargetFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		moves, err := at.ReadPlan(cmd)

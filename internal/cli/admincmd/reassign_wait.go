@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -50,7 +51,10 @@ func executeAndWait(cmd *cobra.Command, m *cmdutil.Mutation, r *clusteradmin.Rol
 func nextCommands(cmd *cobra.Command, r *clusteradmin.Rollout) []string {
 	f := cmdutil.FlagsOf(cmd)
 	command := func(verb, plan string, flags ...string) string {
-		words := append([]string{"reassign", verb, "--" + cmdutil.PlanFlag, plan, "--wait"}, cmdutil.ConnectFlags(cmd)...)
+		if plan != "-" && strings.HasPrefix(plan, "-") { // it would be read as a flag
+			plan = "./" + plan
+		}
+		words := append([]string{"reassign", verb, plan, "--wait"}, cmdutil.ConnectFlags(cmd)...)
 		for _, name := range append([]string{"bootstrap-server", cmdutil.CommandConfig, "inter-broker-protocol-version", "timeout"}, flags...) {
 			if cmd.Flags().Changed(name) {
 				words = append(words, "--"+name, f.Text(name))

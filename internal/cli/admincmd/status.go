@@ -38,7 +38,7 @@ reports those that fail or are refusing the controller.`,
 	}
 	f := cmd.Flags()
 	watch := f.Bool("watch", false, "print again whenever something changed")
-	interval := f.Duration("interval", 2*time.Second, "polling interval of --watch")
+	interval := cmdutil.DurationFlag(f, "interval", 2*time.Second, "polling interval of --watch")
 	health := f.Bool("health", false, "print no status; exit with 0 if there is a controller and --broker, if set, is registered")
 	broker := cmdutil.NumberFlag[int32](f, "broker", -1, "with --health: this broker must be registered")
 	format, at := cmdutil.FormatFlag(cmd), cmdutil.AddressFlags(cmd).ForReading(cmd)
@@ -149,6 +149,9 @@ func printStatus(w io.Writer, s *clusteradmin.Status, format string) error {
 		for _, endpoint := range b.Endpoints { // one per line
 			brokers, row = append(brokers, append(row, endpoint)), make([]string, len(row))
 		}
+	}
+	for _, b := range s.DownBrokers {
+		brokers = append(brokers, []string{strconv.Itoa(int(b.ID)), "-", "", "0", strconv.Itoa(b.Replicas), "down (not registered)"})
 	}
 	fmt.Fprintln(w)
 	if err := cmdutil.PrintTable(w, []string{"BROKER", "EPOCH", "RACK", "LEADS", "REPLICAS", "ENDPOINTS"}, brokers); err != nil {

@@ -20,29 +20,32 @@ func topicsCommand() *cobra.Command {
 	group := &cobra.Command{
 		Use: "topics", Short: "Create, alter, delete, describe and list topics",
 		Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,
-		Example: `  zkcontroller topics create --bootstrap-server localhost:9092 --topic orders
-  zkcontroller topics describe --zookeeper localhost:2181`,
+		Example: `  export ZKC_BOOTSTRAP_SERVERS=localhost:9092
+  zkcontroller topics create orders --partitions 6
+  zkcontroller topics describe orders
+  zkcontroller topics ls`,
 	}
 	group.AddCommand(topicsCreate(), topicsAlter(), topicsDelete(), topicsDescribe(), topicsList())
 	return group
 }
 
-const topicConfigUsage = "a topic setting as `KEY=VALUE`; may be repeated (here only ZKC_CONFIG names a configuration file)"
-
 func topicsCreate() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create --topic T", Short: "Create topics", Args: cobra.NoArgs,
-		Example: `  zkcontroller topics create --bootstrap-server localhost:9092 --topic orders \
-    --partitions 6 --replication-factor 3 --config retention.ms=86400000`,
+		Use: "create TOPIC...", Short: "Create topics",
+		Example: `  zkcontroller topics create orders --bootstrap-server localhost:9092
+  zkcontroller topics create payments --zookeeper localhost:2181 \
+    --partitions 6 --replication-factor 3 --set retention.ms=86400000`,
 	}
 	f := cmd.Flags()
-	names := f.StringArray("topic", nil, "topic name; may be repeated")
+	cmdutil.TopicArguments(cmd)
 	partitions := cmdutil.NumberFlag[int32](f, "partitions", -1, "number of partitions; -1 is num.partitions")
 	factor := cmdutil.NumberFlag[int16](f, "replication-factor", -1, "replicas per partition; -1 is default.replication.factor")
 	assignment := f.String("replica-assignment", "", "broker ids of each partition, such as 1:2:3,2:3:1 for two partitions")
-	settings := f.StringArray("config", nil, topicConfigUsage)
+	cmdutil.TopicSettingFlags(f)
 	quiet := f.Bool("if-not-exists", false, "do not fail if a topic exists already")
 	m := cmdutil.MutationFlags(cmd)
+	m.NeverAsk(cmd)
+	cmd.ValidArgsFunction = cobra.NoFileCompletions
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		rows, err := cmdutil.ParseRows(*assignment)
 		if err != nil {
@@ -51,16 +54,16 @@ func topicsCreate() *cobra.Command {
 		if rows != nil && (f.Changed("partitions") || f.Changed("replication-factor")) {
 			return cmdutil.UsageError("--replica-assignment says how many partitions and replicas there are; leave --partitions and --replication-factor out")
 		}
-		config, err := cmdutil.ParsePairs(*settings)
+		config, err := cmdutil.ParsePairs(cmdutil.FlagsOf(cmd).List("set"))
 		if err != nil {
 			return err
 		}
-		for _, name := range *names {
+		for _, name := range cmdutil.FlagsOf(cmd).List("topic") {
 			if why := kafka.ValidTopicName(name); why != "" {
 				return cmdutil.UsageError("--topic %q: %s", name, why)
 			}
 		}
-		return eachTopic(cmd, m, *names, topicChange{
+		return eachTopic(cmd, m, topicChange{
 			activity: "creating", done: "created",
 			details: append(givenFlags(f, "partitions", "replication-factor", "replica-assignment"), cmdutil.Pairs(config)...),
 			apply: func(ctx context.Context, admin clusteradmin.Admin, name string) error {
@@ -77,19 +80,21 @@ func topicsCreate() *cobra.Command {
 
 func topicsAlter() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "alter --topic T", Short: "Add partitions; change a topic's configuration", Args: cobra.NoArgs,
-		Example: `  zkcontroller topics alter --bootstrap-server localhost:9092 --topic orders \
-    --partitions 12 --config min.insync.replicas=2 --delete-config retention.ms`,
+		Use: "alter TOPIC...", Short: "Add partitions to topics, or change their settings",
+		Example: `  zkcontroller topics alter orders --partitions 12 --zookeeper localhost:2181
+  zkcontroller topics alter orders --bootstrap-server localhost:9092 \
+    --set min.insync.replicas=2 --unset retention.ms`,
 	}
 	f := cmd.Flags()
-	names := f.StringArray("topic", nil, "topic name; may be repeated")
+	cmdutil.TopicArguments(cmd)
 	partitions := cmdutil.NumberFlag[int32](f, "partitions", 0, "new number of partitions; it can only grow")
 	assignment := f.String("replica-assignment", "", "broker ids of all partitions, old and new, such as 1:2,2:1")
-	settings := f.StringArray("config", nil, topicConfigUsage)
-	drop := f.StringArray("delete-config", nil, "`KEY` to reset to its default; may be repeated")
+	cmdutil.TopicSettingFlags(f)
+	drop := f.StringArray("unset", nil, "`KEY` to reset to its default; may be repeated")
+	cmdutil.OldFlagName(f, "delete-config", "unset")
 	m := cmdutil.MutationFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		set, err := cmdutil.ParsePairs(*settings)
+		set, err := cmdutil.ParsePairs(cmdutil.FlagsOf(cmd).List("set"))
 		if err != nil {
 			return err
 		}
@@ -99,20 +104,20 @@ func topicsAlter() *cobra.Command {
 		case err != nil:
 			return err
 		case count == 0 && !configures:
-			return cmdutil.UsageError("nothing to alter: give --partitions, --config or --delete-config")
+			return cmdutil.UsageError("nothing to alter: give --partitions, --set or --unset")
 		case rows != nil && len(rows) != count:
 			return cmdutil.UsageError("--replica-assignment has %d partitions, --partitions says %d", len(rows), count)
 		}
 		details := append(givenFlags(f, "partitions", "replica-assignment"), cmdutil.Pairs(set)...)
 		for i, key := range *drop {
 			(*drop)[i] = strings.TrimSpace(key)
-			details = append(details, "delete-config="+(*drop)[i])
+			details = append(details, "unset="+(*drop)[i])
 		}
 		harm := "a wrong setting can lose committed offsets or transaction states"
 		if count != 0 {
 			harm = "with more partitions, restarted brokers look for offsets or transactions in the wrong ones"
 		}
-		return eachTopic(cmd, m, *names, topicChange{
+		return eachTopic(cmd, m, topicChange{
 			activity: "altering", done: "altered", details: details, harm: harm,
 			apply: func(ctx context.Context, admin clusteradmin.Admin, name string) (err error) {
 				if configures && count != 0 { // a refusal must not leave half of the change
@@ -133,14 +138,17 @@ func topicsAlter() *cobra.Command {
 
 func topicsDelete() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "delete --topic T", Short: "Mark topics for deletion", Args: cobra.NoArgs,
-		Example: "  zkcontroller topics delete --zookeeper localhost:2181 --topic orders --dry-run",
+		Use: "delete TOPIC...", Aliases: []string{"rm"}, Short: "Delete topics and their records",
+		Long: `The command marks the topics for deletion, and the controller then deletes them.
+On a terminal it asks first. In a script it does not ask.`,
+		Example: `  zkcontroller topics delete orders --zookeeper localhost:2181 --dry-run
+  zkcontroller topics rm orders payments -y --bootstrap-server localhost:9092`,
 	}
-	names := cmd.Flags().StringArray("topic", nil, "topic name; may be repeated")
+	cmdutil.TopicArguments(cmd)
 	quiet := cmd.Flags().Bool("if-exists", false, "do not fail if a topic does not exist")
 	m := cmdutil.MutationFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return eachTopic(cmd, m, *names, topicChange{
+		return eachTopic(cmd, m, topicChange{
 			activity: "deleting", done: "marked for deletion", details: []string{"and all its data"},
 			harm: "the committed offsets or transaction states in it will be lost",
 			apply: func(ctx context.Context, admin clusteradmin.Admin, name string) error {
@@ -179,9 +187,10 @@ var errUnchanged = errors.New(clusteradmin.ResultUnchanged)
 
 // eachTopic applies t to every topic. Only an error about ZooKeeper or the
 // cluster as a whole stops it.
-func eachTopic(cmd *cobra.Command, m *cmdutil.Mutation, names []string, t topicChange) error {
-	if len(names) == 0 {
-		return cmdutil.UsageError("no topic: give --topic NAME")
+func eachTopic(cmd *cobra.Command, m *cmdutil.Mutation, t topicChange) error {
+	names, err := cmdutil.FlagsOf(cmd).Topics()
+	if err != nil {
+		return err
 	}
 	c := clusteradmin.Change{Activity: t.activity + " " + humanize.List(names), InDoubt: `the change may have been made: see "topics describe"`}
 	for _, name := range names {

@@ -4,31 +4,27 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 func topicsList() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "list", Short: "Print the names of topics", Args: cobra.NoArgs,
+		Use: "list [PATTERN...]", Aliases: []string{"ls"}, Short: "Print the names of topics", Long: patternHelp,
 		Example: `  zkcontroller topics list --zookeeper localhost:2181 --exclude-internal
-  zkcontroller topics list --bootstrap-server localhost:9092 --topic 'orders.*'`,
+  zkcontroller topics ls 'orders*' --bootstrap-server localhost:9092`,
 	}
-	selection := selectionFlags(cmd.Flags())
-	selection.ifExists = true
+	selection := selectionFlags(cmd)
 	format, at := cmdutil.FormatFlag(cmd), cmdutil.TargetFlags(cmd).ForReading(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return at.Act(cmd, func(ctx context.Context, admin clusteradmin.Admin) error {
-			topics, err := selection.list(ctx, admin)
+			topics, err := selection.list(ctx, admin, cmd.ErrOrStderr())
 			if err != nil {
 				return err
 			}
@@ -50,14 +46,14 @@ func topicsList() *cobra.Command {
 
 func topicsDescribe() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "describe [--topic T]", Short: "Print topics with their configuration, leaders and replicas", Args: cobra.NoArgs,
-		Example: `  zkcontroller topics describe --zookeeper localhost:2181 --topic 'orders.*'
-  zkcontroller topics describe --zookeeper localhost:2181 --summary
+		Use: "describe [TOPIC|PATTERN...]", Short: "Print topics with their settings, leaders and replicas", Long: patternHelp,
+		Example: `  zkcontroller topics describe orders --zookeeper localhost:2181
+  zkcontroller topics describe 'log*' --summary --zookeeper localhost:2181
   zkcontroller topics describe --bootstrap-server localhost:9092 \
     --under-min-isr-partitions -o json`,
 	}
 	f := cmd.Flags()
-	selection := selectionFlags(f)
+	selection := selectionFlags(cmd)
 	f.BoolVar(&selection.ifExists, "if-exists", false, "do not fail if a topic does not exist")
 	var only partitionFilter
 	f.BoolVar(&only.underReplicated, "under-replicated-partitions", false, "only partitions whose ISR lacks a replica")
@@ -107,70 +103,6 @@ func explainNoTopics(ctx context.Context, admin clusteradmin.Reader, topics []cl
 	if err := clusteradmin.HiddenTopics(ctx, admin); clusteradmin.NotAuthorized(err) {
 		report.PrintLine(notes, "warning:", err)
 	}
-}
-
-// topicSelection says which topics a command shows.
-type topicSelection struct {
-	words           []string
-	excludeInternal bool
-	ifExists        bool
-}
-
-func selectionFlags(f *pflag.FlagSet) *topicSelection {
-	s := &topicSelection{}
-	f.StringArrayVar(&s.words, "topic", nil, "name or regular expression; may be repeated (default: all)")
-	f.BoolVar(&s.excludeInternal, "exclude-internal", false, "leave out Kafka's own topics")
-	return s
-}
-
-// isPattern reports whether word is a regular expression. A valid topic name is taken
-// literally, so that a.b does not also select a-b.
-func isPattern(word string) bool { return kafka.ValidTopicName(word) != "" }
-
-func (s *topicSelection) list(ctx context.Context, admin clusteradmin.Reader) ([]clusteradmin.Topic, error) {
-	topics, err := admin.ListTopics(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return s.filter(topics)
-}
-
-func (s *topicSelection) describe(ctx context.Context, admin clusteradmin.Reader, notes io.Writer) ([]clusteradmin.Topic, error) {
-	all := len(s.words) == 0 || slices.ContainsFunc(s.words, isPattern)
-	topics, err := admin.DescribeTopics(ctx, clusteradmin.Distinct(slices.Clone(s.words)), all)
-	if clusteradmin.NotAuthorized(err) {
-		report.PrintLine(notes, "warning:", err)
-	} else if err != nil {
-		return nil, err
-	}
-	return s.filter(topics)
-}
-
-func (s *topicSelection) filter(topics []clusteradmin.Topic) ([]clusteradmin.Topic, error) {
-	selected := map[string]bool{}
-	for _, word := range s.words {
-		matches := func(name string) bool { return name == word }
-		if isPattern(word) {
-			pattern, err := regexp.Compile(word)
-			if err != nil {
-				return nil, cmdutil.UsageError("--topic %q is neither a name nor a regular expression such as 'orders.*': %w", word, err)
-			}
-			pattern.Longest()
-			matches = func(name string) bool { return pattern.FindString(name) == name }
-		}
-		found := false
-		for _, t := range topics {
-			if matches(t.Name) {
-				selected[t.Name], found = true, true
-			}
-		}
-		if !found && !s.ifExists {
-			return nil, fmt.Errorf("topic %s: %w", word, clusteradmin.ErrTopicMissing)
-		}
-	}
-	return slices.DeleteFunc(topics, func(t clusteradmin.Topic) bool {
-		return len(s.words) > 0 && !selected[t.Name] || s.excludeInternal && t.Internal()
-	}), nil
 }
 
 func namesOf(topics []clusteradmin.Topic) []string {

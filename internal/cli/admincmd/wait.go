@@ -36,10 +36,10 @@ give --session-timeout. During a migration to KRaft, use --bootstrap-server.`,
 	}
 	f := cmd.Flags()
 	broker := cmdutil.NumberFlag[int32](f, "broker", -1, "wait only for the broker with this `ID`")
-	session := f.Duration("session-timeout", 0, "the brokers' zookeeper.session.timeout.ms, such as 18s; with --zookeeper, wait until their registrations outlast it instead of asking them")
+	session := cmdutil.DurationFlag(f, "session-timeout", 0, "the brokers' zookeeper.session.timeout.ms, such as 18s; with --zookeeper, wait until their registrations outlast it instead of asking them")
 	format, at := cmdutil.FormatFlag(cmd), cmdutil.AddressFlags(cmd).ForWatching()
 	timeout := f.Lookup("timeout") // here it limits the whole command
-	timeout.Usage, timeout.DefValue, at.Timeout = "give up after this time; without it there is no limit", "0s", 0
+	timeout.Usage, timeout.DefValue, at.Timeout = "give up after this time; without it there is no limit", "0", 0
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		w, limit := clusteradmin.Wait{SessionTimeout: *session, Notes: cmd.ErrOrStderr()}, at.Timeout
 		switch {

@@ -3,6 +3,7 @@ package cmdutil
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -43,12 +44,18 @@ func (f ParsedFlags) Topics() ([]string, error) {
 	if len(names) == 0 {
 		return nil, UsageError("no topic: give its name as an argument")
 	}
-	return names, checkTopicNames(names)
+	return names, checkTopicNames(f.Set.Args()) // --topic can reach a znode with an illegal name
 }
 
 func checkTopicNames(names []string) error {
 	for _, name := range names {
-		if why := kafka.ValidTopicName(name); why != "" {
+		switch why := kafka.ValidTopicName(name); {
+		case why == "":
+		case strings.ContainsAny(name, "*?["):
+			return UsageError(`topic %q: this command takes names, not patterns; "topics list" prints the names that match`, name)
+		case strings.Contains(name, "="):
+			return UsageError("topic %q: %s; a setting needs --set", name, why)
+		default:
 			return UsageError("topic %q: %s", name, why)
 		}
 	}

@@ -41,11 +41,7 @@ func WarnOfIgnored(cmd *cobra.Command, c *config.Config, log logrus.FieldLogger,
 
 // ConfigFile returns the path of the command's configuration, or "".
 func ConfigFile(cmd *cobra.Command) string {
-	// Under topics, --config is Kafka's KEY=VALUE of a topic; there only the variable names a file.
-	if f := cmd.Flags().Lookup("config"); f.Value.Type() == "string" && f.Value.String() != "" {
-		return f.Value.String()
-	}
-	return os.Getenv("ZKC_CONFIG")
+	return cmp.Or(FlagsOf(cmd).Text("config"), os.Getenv("ZKC_CONFIG"))
 }
 
 // ReadConfig reads all sources of a command, and returns the logger that they describe.

@@ -110,7 +110,7 @@ func ParsePairs(words []string) (map[string]string, error) {
 	for _, w := range words {
 		key, value, ok := strings.Cut(w, "=")
 		if key = strings.TrimSpace(key); !ok || key == "" {
-			return nil, UsageError("--config %q is not KEY=VALUE; under topics, ZKC_CONFIG names a configuration file", w)
+			return nil, UsageError("--set %q: give KEY=VALUE", w)
 		}
 		m[key] = strings.TrimSpace(value)
 	}

@@ -18,17 +18,27 @@ func readInput(cmd *cobra.Command, flag string) (name string, data []byte, err e
 		path = filepath.Join(path, planfile.AllFile)
 	}
 	name, read := path, func() ([]byte, error) { return userfile.Read(path, userfile.Plan) }
-	switch path {
-	case "":
+	switch {
+	case path == "" && cmd.Flag(flag).Hidden:
+		return "", nil, UsageError("no plan: give its file as an argument, or - for standard input")
+	case path == "":
 		return "", nil, UsageError("no file: give --%s FILE, or - for standard input", flag)
-	case "-":
+	case path == "-":
 		name = "standard input"
 		read = func() ([]byte, error) { return userfile.ReadAll(cmd.InOrStdin(), name, userfile.Plan) }
 	}
 	if data, err = ReadUntilDone(cmd.Context(), read); err != nil {
-		return "", nil, UsageError("--%s: %w", flag, err)
+		return "", nil, UsageError("%s: %w", inputName(cmd, flag), err)
 	}
 	return name, data, nil
+}
+
+// inputName returns what the help calls the file of a flag. The only hidden one is the plan's.
+func inputName(cmd *cobra.Command, flag string) string {
+	if cmd.Flag(flag).Hidden {
+		return "the plan"
+	}
+	return "--" + flag
 }
 
 // ReadUntilDone returns as soon as ctx ends. A read from a terminal or a pipe

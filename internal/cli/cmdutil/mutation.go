@@ -1,6 +1,7 @@
 package cmdutil
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -16,6 +17,7 @@ import (
 // same steps: prepare, confirm, apply, report.
 type Mutation struct {
 	DryRun, yes bool
+	harmless    bool
 	Format      *string
 	Target      *Target
 }
@@ -26,6 +28,12 @@ func MutationFlags(cmd *cobra.Command) *Mutation {
 	cmd.Flags().BoolVar(&m.DryRun, "dry-run", false, "check and print the plan; change nothing")
 	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false, "skip the confirmation prompt")
 	return m
+}
+
+// NeverAsk is for a change that loses nothing and copies nothing. It still accepts --yes.
+func (m *Mutation) NeverAsk(cmd *cobra.Command) {
+	m.harmless = true
+	HideFlags(cmd.Flags(), "yes")
 }
 
 // Run carries out the change that prepare returns. A dry run takes the same path
@@ -83,7 +91,7 @@ func (m *Mutation) Confirm(cmd *cobra.Command, conn *Connection, c clusteradmin.
 	for _, note := range c.Notes {
 		report.PrintLine(&text, note)
 	}
-	if m.DryRun || m.yes || len(c.Steps)+len(c.Notes) == 0 || !OnTerminal(cmd.InOrStdin()) {
+	if m.DryRun || m.yes || m.harmless || len(c.Steps)+len(c.Notes) == 0 || !OnTerminal(cmd.InOrStdin()) {
 		fmt.Fprint(w, &text)
 		return nil
 	}
@@ -124,6 +132,9 @@ func (m *Mutation) report(w io.Writer, c clusteradmin.Change, results []clustera
 	return WithCode(5, ErrSilent)
 }
 
+// plainResults rewords results for people. JSON and YAML keep the words that scripts compare.
+var plainResults = map[string]string{"asked for": "election requested", "cancel asked for": "cancellation requested"}
+
 // PrintResults prints a line or an entry for each result.
 func PrintResults(w io.Writer, format string, results []clusteradmin.Result) error {
 	var rows [][]string
@@ -131,7 +142,7 @@ func PrintResults(w io.Writer, format string, results []clusteradmin.Result) err
 		if r.Plan != "" {
 			rows = append(rows, []string{r.Plan})
 		} else {
-			rows = append(rows, []string{r.Item, r.Result, r.Error})
+			rows = append(rows, []string{r.Item, cmp.Or(plainResults[r.Result], r.Result), r.Error})
 		}
 	}
 	if rows == nil {

@@ -49,7 +49,7 @@ func (t *Target) ReadBatches(cmd *cobra.Command) ([][]zkpaths.Reassignment, erro
 	}
 	batches, err := planfile.ReadBatches(dir)
 	if err != nil {
-		return nil, UsageError("--%s: %w", PlanFlag, err)
+		return nil, UsageError("%s: %w", inputName(cmd, PlanFlag), err)
 	}
 	return batches, nil
 }

@@ -214,7 +214,7 @@ func DialReader(ctx context.Context, opt zkstore.Options, notify func(zkpaths.No
 func ConnectFlags(cmd *cobra.Command) []string {
 	var words []string
 	for _, name := range []string{"zookeeper", ZKTLSFlag, "config"} {
-		if f := cmd.Flag(name); f != nil && f.Changed && f.Value.Type() == "string" {
+		if f := cmd.Flag(name); f != nil && f.Changed && f.Value.String() != "" {
 			words = append(words, "--"+name, f.Value.String())
 		}
 	}

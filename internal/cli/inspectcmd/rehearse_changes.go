@@ -35,7 +35,7 @@ func readCancel(cmd *cobra.Command, o *rehearsal.Options) (rehearsal.Change, err
 	}
 	moves, err := cmdutil.CheckPlanFile(cmd, &o.Findings)
 	if err == nil && len(moves)+len(o.Findings) == 0 {
-		return nil, cmdutil.UsageError("--%s names no partition; leave it out to cancel all moves", cmdutil.PlanFlag)
+		return nil, cmdutil.UsageError("the plan names no partition; leave it out to cancel all reassignments")
 	}
 	return rehearsal.Cancel{Partitions: clusteradmin.PartitionsOf(moves)}, err
 }
@@ -69,13 +69,13 @@ func readDelete(cmd *cobra.Command, _ *rehearsal.Options) (rehearsal.Change, err
 func readAlter(cmd *cobra.Command, _ *rehearsal.Options) (_ rehearsal.Change, err error) {
 	f := cmdutil.FlagsOf(cmd)
 	c := rehearsal.Alter{Partitions: int32(f.Number("partitions"))}
-	for _, key := range f.List("delete-config") {
+	for _, key := range f.List("unset") {
 		c.DeleteConfig = append(c.DeleteConfig, strings.TrimSpace(key))
 	}
 	if c.Topics, err = f.Topics(); err != nil {
 		return nil, err
 	}
-	if c.SetConfig, err = cmdutil.ParsePairs(f.List("config")); err != nil { // a list only in topics alter
+	if c.SetConfig, err = cmdutil.ParsePairs(f.List("set")); err != nil {
 		return nil, err
 	}
 	switch c.Assignment, err = cmdutil.ParseRows(f.Text("replica-assignment")); {

@@ -54,6 +54,7 @@ func (a ByRequest) Status(ctx context.Context) (*Status, error) {
 	for _, t := range topics {
 		s.add(t)
 	}
+	s.addDownBrokers(topics, slicesx.Map(s.Brokers, func(b StatusBroker) kafka.BrokerID { return b.ID }))
 	if a.Client.settings.File != "" || len(topics) == 0 || len(s.NotAuthorized) > 0 { // open clusters are spared the requests
 		s.addError("", a.hiddenTopics(ctx))
 	}

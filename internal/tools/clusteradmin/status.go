@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ type Status struct {
 	Controller      *statusController `json:"controller"` // null if there is none
 	Epoch           *int32            `json:"controller_epoch"`
 	Brokers         []StatusBroker    `json:"brokers"`
+	DownBrokers     []downBroker      `json:"down_brokers,omitempty"`
 	Topics          int               `json:"topics"`
 	Partitions      int               `json:"partitions"`
 	Leaderless      []string          `json:"leaderless"`
@@ -44,6 +46,27 @@ type StatusBroker struct {
 	Endpoints []string       `json:"endpoints"`
 	Leads     int            `json:"leads"`
 	Replicas  int            `json:"replicas"`
+}
+
+// downBroker is a broker that has replicas but is not registered.
+type downBroker struct {
+	ID       kafka.BrokerID `json:"id"`
+	Replicas int            `json:"replicas"`
+}
+
+// addDownBrokers lists the brokers that have replicas of the topics and are not registered.
+func (s *Status) addDownBrokers(topics []Topic, registered []kafka.BrokerID) {
+	replicas := map[kafka.BrokerID]int{}
+	for _, t := range topics {
+		for _, p := range t.Partitions {
+			for _, id := range p.Replicas {
+				replicas[id]++
+			}
+		}
+	}
+	for _, id := range kafka.Without(slices.Sorted(maps.Keys(replicas)), registered) {
+		s.DownBrokers = append(s.DownBrokers, downBroker{id, replicas[id]})
+	}
 }
 
 func newStatus() *Status {
