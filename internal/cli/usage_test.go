@@ -30,7 +30,8 @@ func TestSuggestions(t *testing.T) {
 		"topics --list":               "did you mean topics list?",
 		"topics --topic x --describe": "did you mean topics describe?",
 		"topics list --zookeper x":    "did you mean --zookeeper? See zkcontroller topics list --help",
-		"broker fault kill":           "give --op kill",
+		"broker fault kill":           "did you mean fault OP BROKER? See zkcontroller fault --help",
+		"doctor usage_test.go":        "give it with --snapshot; see zkcontroller doctor --help",
 		"frobnicate":                  `"zkcontroller"; see zkcontroller --help`,
 		"dev --frobnicate":            "--frobnicate; see zkcontroller dev --help",
 	} {

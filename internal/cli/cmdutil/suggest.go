@@ -3,6 +3,7 @@ package cmdutil
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -36,14 +37,26 @@ func ExplainUsage(cmd *cobra.Command, args []string, err error) error {
 		}
 	case len(words) > 0 && strings.HasPrefix(err.Error(), "unknown command"):
 		err = fmt.Errorf("%s takes no argument %q", commandWords(cmd), words[0])
-		for _, name := range []string{"topic", "reassignment-json-file", "op"} {
-			if f := cmd.Flags().Lookup(name); f != nil && !f.Changed {
-				err = fmt.Errorf("%w: give --%s %s", err, name, words[0])
-				break
-			}
+		if meant, _, e := cmd.Root().Find([]string{cmd.Name()}); e == nil && cmd.Hidden && !meant.Hidden {
+			return didYouMean(err, meant.Use, meant) // an old spelling, such as broker fault
+		}
+		if name := flagFor(cmd, words[0]); name != "" {
+			err = fmt.Errorf("%w: give it with --%s", err, name)
 		}
 	}
 	return UsageError("%w; see %s --help", err, cmd.CommandPath())
+}
+
+// flagFor returns the unused flag that a stray argument was probably meant for, or "".
+func flagFor(cmd *cobra.Command, argument string) string {
+	name := "topic"
+	if _, err := os.Stat(argument); err == nil {
+		name = "snapshot"
+	}
+	if f := cmd.Flags().Lookup(name); f == nil || f.Changed || f.Hidden {
+		return ""
+	}
+	return name
 }
 
 func didYouMean(err error, meant string, page *cobra.Command) error {
