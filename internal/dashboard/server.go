@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"net/http"
 	"strings"
-	"sync/atomic"
 
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
@@ -40,8 +39,6 @@ type Server struct {
 	samples   samples
 	beats     beats
 	derived   signal // findings or samples have changed
-
-	storyBegan atomic.Uint64 // the RingSeq before the latest story
 }
 
 // New returns a server that does nothing until its first request. Close it after the last.

@@ -18,8 +18,7 @@ type storyView struct {
 	Then     string // the title of the next step; "" at the last
 	Seconds  int    // since the step began
 	Token    string
-	Cards    cardsView
-	Map      *mapView
+	Drawing  *drawing
 	Timeline *timelineView
 	Loads    []actions.Load
 }
@@ -45,18 +44,17 @@ func (s *Server) storiesPage(q *request) (*page, error) {
 	if progress.Step+1 < len(steps) {
 		v.Then = steps[progress.Step+1].Title
 	}
-	err := s.look(q, func(now sight) (err error) {
-		v.Cards = s.cardsView(q, now)
-		v.Cards.Acts = false // other faults would spoil the story
-		v.Map, err = s.mapView(q, now, progress.Topic, homeRows)
-		return err
+	trace := progress.Trace()
+	err := s.look(q, func(now sight) error {
+		v.Drawing = s.drawing(q, now, progress, trace)
+		return nil
 	})
 	for _, load := range s.o.Actions.Loads() {
 		if load.Topic == progress.Topic {
 			v.Loads = append(v.Loads, load)
 		}
 	}
-	v.Timeline = s.recent(q, history.Filter{Scope: timeline.Scope{Topic: progress.Topic}, Since: s.storyBegan.Load(), Surroundings: true}, homeLines)
+	v.Timeline = s.recent(q, history.Filter{Scope: timeline.Scope{Topic: progress.Topic}, Since: progress.Since, Surroundings: true}, homeLines)
 	return &page{Title: progress.Story.Title, Section: "stories", template: "story", view: v}, err
 }
 
@@ -64,10 +62,7 @@ func (s *Server) storyStep(q *request) (*page, error) {
 	var err error
 	switch verb := q.PathValue("verb"); verb {
 	case "begin":
-		last, _ := s.o.Events.Extent()
-		if err = s.o.Actions.Begin(q.PostForm.Get("story")); err == nil {
-			s.storyBegan.Store(last)
-		}
+		err = s.o.Actions.Begin(q.PostForm.Get("story"))
 	case "next":
 		step, bad := strconv.Atoi(q.PostForm.Get("from"))
 		if bad != nil {

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // Story is a guided run on a topic of its own.
@@ -27,7 +29,8 @@ type Step struct {
 type Progress struct {
 	Story    Story // with the real brokers, topic and addresses
 	Topic    string
-	Prepared string // what was done to brokers before the first step; mostly ""
+	Brokers  []kafka.BrokerID // the three that take part, sorted
+	Prepared string           // what was done to brokers before the first step; mostly ""
 	Step     int
 	Seen     bool      // what the step promises is there
 	Waiting  string    // what it waits for, until Seen
@@ -36,6 +39,20 @@ type Progress struct {
 	Began    time.Time // of the step
 	Cleaning bool      // the last step is over
 	Finished bool      // it has cleaned up after its last step
+	Since    uint64    // the RingSeq before the story's first event
+
+	// For Trace.
+	events       *timeline.Ring // nil without an admin port
+	stepBegan    uint64         // the RingSeq before the step's first event
+	leadersWrite bool
+}
+
+// beginStep starts the step's clock and its trace.
+func (p *Progress) beginStep() {
+	p.Began = time.Now()
+	if p.events != nil {
+		p.stepBegan, _ = p.events.Extent()
+	}
 }
 
 // Stories returns all stories. Their texts call the brokers A, B and C, and they have no commands.
@@ -103,7 +120,10 @@ func (r *Runner) start(s *scene) error {
 	}
 	ctx, leave := context.WithCancel(r.ctx)
 	t := &telling{next: make(chan struct{}, 1), leave: leave, done: make(chan struct{}), waits: s.waits,
-		progress: Progress{Story: s.story, Topic: s.tp.Topic, Prepared: s.prepared, Waiting: s.waits[0], Began: time.Now()}}
+		progress: Progress{Story: s.story, Topic: s.tp.Topic, Brokers: slices.Sorted(slices.Values([]kafka.BrokerID{s.a, s.b, s.c})),
+			Prepared: s.prepared, Waiting: s.waits[0], events: s.Events(), leadersWrite: s.leadersWrite()}}
+	t.progress.beginStep()
+	t.progress.Since = t.progress.stepBegan
 	r.story = t
 	r.tasks.Go(func() {
 		defer close(t.done)
@@ -136,7 +156,8 @@ func (r *Runner) Next(from int) error {
 	if p.Step != from || !p.Seen || p.Finished {
 		return nil
 	}
-	p.Seen, p.Saw, p.Waiting, p.Began = false, "", cleaningUp, time.Now()
+	p.Seen, p.Saw, p.Waiting = false, "", cleaningUp
+	p.beginStep()
 	if p.Cleaning = p.Step+1 == len(t.waits); !p.Cleaning {
 		p.Step++
 		p.Waiting = t.waits[p.Step]

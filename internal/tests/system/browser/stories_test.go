@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/chromedp/cdproto/emulation"
 )
 
 // sight is what a step of a story tells its reader to look at.
@@ -13,16 +15,18 @@ type sight struct {
 	growing bool     // the bars of all that are in sync grow
 	says    []string // phrases of one line of the timeline, in which {a} is broker A
 	also    func(s screen, cast []int) bool
+	drawn   map[string]string // a phrase of each of some parts of the drawing
 }
 
 var (
-	created = sight{roles: "leader isr isr", says: []string{"leader {a}"}}
+	created = sight{roles: "leader isr isr", says: []string{"leader {a}"},
+		drawn: map[string]string{".touched dt": "/brokers/topics", "#controller-{c} .wire": "watch fires", ".bus": "LeaderAndIsr"}}
 	written = sight{roles: "leader isr isr", growing: true}
 )
 
 var sights = map[string][]sight{
 	"lagging-follower": {created, written,
-		{roles: "leader out isr", growing: true, says: []string{"broker {b}", "behind", "ago"},
+		{roles: "leader out isr", growing: true, says: []string{"broker {b}", "behind", "ago"}, drawn: map[string]string{".bypass": "broker {a} writes"},
 			also: func(s screen, cast []int) bool { return s.Rows[0].Cells[cast[1]].Fill < 1 }},
 		{roles: "leader isr isr", growing: true, says: []string{"broker {b}", "grew"}}},
 	"leader-dies": {created, written,
@@ -46,9 +50,10 @@ var sights = map[string][]sight{
 			also: func(s screen, _ []int) bool { return s.Rows[0].Condition == "deleting" && !s.says("deleted story-") }},
 		{says: []string{"deleted story-"}}},
 	"controller-failover": {
-		{roles: "leader isr isr", says: []string{"leader {a}"}, also: func(s screen, cast []int) bool { return s.Controller == cast[2] }},
-		{roles: "leader isr isr", also: func(s screen, cast []int) bool { return slices.Contains(cast[:2], s.Controller) }},
-		{roles: "leader isr isr", says: []string{"refused", "controller {c} resigned"}}},
+		{roles: "leader isr isr", says: []string{"leader {a}"}, drawn: map[string]string{".elected": "Controller {c}"}},
+		{roles: "leader isr isr", drawn: map[string]string{".elected": "epoch 2", "#controller-{c}.replaced": "epoch 1, has not noticed"}},
+		{roles: "leader isr isr", says: []string{"refused", "controller {c} resigned"},
+			drawn: map[string]string{".elected": "epoch 2", "#controller-{c} .box": "epoch 1, has resigned", "#controller-{c} .wire": "write refused"}}},
 }
 
 func TestW022StoriesShowWhatTheyPromise(t *testing.T) {
@@ -56,7 +61,7 @@ func TestW022StoriesShowWhatTheyPromise(t *testing.T) {
 	for name, steps := range sights {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			dev := startDev(t, "--topic", "orders:1:3", "--lag-time-ms", "2000")
+			dev := startDev(t, "--topic", "orders:1:3")
 			p := open(t, dev.host, "/")
 			// Stories spare the controller as far as they can, so it is their broker C.
 			controller := p.seesWell(1).Controller
@@ -72,6 +77,12 @@ func TestW022StoriesShowWhatTheyPromise(t *testing.T) {
 				}
 				want.await(p, cast)
 				p.screenshot(fmt.Sprint(i + 1))
+				if i == len(steps)-1 {
+					p.resize(390, 1500)
+					p.scheme("dark")
+					p.fits()
+					p.screenshot("phone")
+				}
 				p.click("#next")
 			}
 			p.untilText("#ended", "deleted")
@@ -84,6 +95,22 @@ func TestW022StoriesShowWhatTheyPromise(t *testing.T) {
 	}
 }
 
+func TestMessagesTravelUnlessTheReaderObjects(t *testing.T) {
+	t.Parallel()
+	p := open(t, startDev(t).host, "/stories")
+	p.click("#stories button")
+	p.untilText("#hops", "LeaderAndIsr")
+	const moving = `document.getElementById("drawing").getAnimations({ subtree: true }).some((a) => a.animationName === "travel" && a.playState === "running")`
+	p.until(moving)
+	p.click("#pause")
+	p.until("!" + moving)
+	p.click("#pause")
+	p.until(moving)
+	call(p, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-reduced-motion", Value: "reduce"}}})
+	p.until("!" + moving)
+	p.hears(spoken{"region", "ZooKeeper"}, spoken{"list", "What the drawing shows"}, spoken{"StaticText", "The watch on /brokers/topics fires"})
+}
+
 func (want sight) await(p *tab, cast []int) {
 	p.t.Helper()
 	names := strings.NewReplacer("{a}", fmt.Sprint(cast[0]), "{b}", fmt.Sprint(cast[1]), "{c}", fmt.Sprint(cast[2]))
@@ -94,6 +121,9 @@ func (want sight) await(p *tab, cast []int) {
 	first := p.sees(fmt.Sprintf("brokers %v as %q, and a line with %q", cast, want.roles, phrases), func(s screen) bool {
 		return want.hasRoles(s, cast) && s.says(phrases...) && (want.also == nil || want.also(s, cast))
 	})
+	for part, phrase := range want.drawn {
+		p.untilText("#drawing "+names.Replace(part), names.Replace(phrase))
+	}
 	if !want.growing {
 		return
 	}
