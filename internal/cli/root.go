@@ -56,8 +56,8 @@ var purposes = []struct {
 	commands []string
 }{
 	{"Commands to test with", []string{"dev", "fault"}},
-	{"Commands to diagnose a cluster", []string{"dashboard", "doctor", "rehearse", "snapshot", "status", "timeline", "wait"}},
-	{"Commands to change a cluster", []string{"elect", "kraft", "reassign", "topics", "zk"}},
+	{"Commands to diagnose a cluster", []string{"dashboard", "doctor", "kraft", "rehearse", "snapshot", "status", "timeline", "wait"}},
+	{"Commands to change a cluster", []string{"elect", "reassign", "topics", "zk"}},
 	{"Commands to run a server", []string{"broker", "config", "run", "zookeeper"}},
 }
 
