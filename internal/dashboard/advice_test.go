@@ -55,7 +55,7 @@ func TestW026FirstFindingSaysWhichBrokerToStart(t *testing.T) {
 		}
 	}
 	home := s.page("/")
-	if got := home.one("#health").text(); !strings.Contains(got, "; brokers [14,15,16] are down;") {
+	if got := home.one("#health").text(); !strings.Contains(got, "; brokers 14, 15 and 16 are down;") {
 		t.Errorf("the headline is %q", got)
 	}
 	if got := home.one("#map").one("tbody").one("tr").marked(); !slices.Equal(got, []string{"15 down, last in sync"}) {

@@ -195,7 +195,7 @@ func (s *Summary) downText() string {
 	case n > mostNamed:
 		return fmt.Sprintf("%d brokers are down", n)
 	}
-	return "brokers " + humanize.BrokerList(down) + " are down"
+	return humanize.Brokers(down) + " are down"
 }
 
 func (s *Summary) wellText() string {
