@@ -32,6 +32,9 @@ func faultJSON(resp brokers.FaultResponse) any {
 	for _, p := range resp.State.Partitions {
 		s.Partitions = append(s.Partitions, partition{nameOf(p.Partition), p})
 	}
+	if resp.State.Unannounced != nil { // scripts iterate over it, so [] must not become null
+		s.Unannounced = []partitionName{}
+	}
 	for _, tp := range resp.State.Unannounced {
 		s.Unannounced = append(s.Unannounced, nameOf(tp))
 	}
