@@ -197,7 +197,7 @@ func (b *Broker) shrinkCause(now time.Time, p *partition, gone []kafka.BrokerID)
 
 // expandCause returns the cause of an expansion in words.
 func (b *Broker) expandCause(p *partition, id kafka.BrokerID) string {
-	if !b.keepsRecords() {
+	if !b.keepsRecords() || p.log.LogEndOffset() == 0 {
 		return fmt.Sprintf("broker %d caught up", id)
 	}
 	r := p.remote(id)

@@ -57,7 +57,9 @@ func Load(src Source) (*Config, error) {
 func (c *Config) merge(flags map[string]Flag) error {
 	v := viper.NewWithOptions(viper.KeyDelimiter(delimiter))
 	for key, f := range flags {
-		if _, ok := configkeys.Find(key); !ok {
+		if strings.HasPrefix(key, "listener.name.") { // no table can list these
+			c.settings[key] = Setting{Key: key, Value: strings.TrimSpace(f.Value), Origin: "flag --" + f.Name}
+		} else if _, ok := configkeys.Find(key); !ok {
 			return fmt.Errorf("flag --%s sets %s, which is no key of the configuration", f.Name, key)
 		}
 		v.Set(key, f.Value)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/parse"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -253,16 +254,17 @@ func loopback(c *Config, value string) error {
 	if value == "" {
 		return nil
 	}
-	host, port, err := net.SplitHostPort(value)
+	e, err := parse.Address(value, parse.NoDefaultPort)
 	if err != nil {
-		return fmt.Errorf("not HOST:PORT")
+		return fmt.Errorf("not a port or HOST:PORT")
 	}
-	if _, err := number(port, 0, math.MaxUint16); err != nil {
-		return fmt.Errorf("the port is %w", err)
+	if err := e.Check(false, false); err != nil {
+		return err
 	}
-	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
+	if ip := net.ParseIP(e.Host); e.Host != "localhost" && (ip == nil || !ip.IsLoopback()) {
 		return fmt.Errorf("the host is not on loopback")
 	}
+	c.Admin = e.String()
 	return nil
 }
 

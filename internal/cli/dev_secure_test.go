@@ -44,7 +44,7 @@ func startSecureDev(t *testing.T, args ...string) *secureDev {
 		}
 		d.output += lines.Text() + "\n"
 	}
-	d.dir, d.zooKeeper, d.admin = d.printed(`^Credentials (\S+)`), d.printed(`^ZooKeeper +(\S+)`), d.printed(`^Faults +(\S+)`)
+	d.dir, d.zooKeeper, d.admin = d.printed(`^Credentials (\S+)`), d.printed(`^ZooKeeper +(\S+)`), d.printed(`^Admin +(\S+)`)
 	return d
 }
 
@@ -118,8 +118,9 @@ func TestDevSecureFiles(t *testing.T) {
 		d.tool(command+" --command-config DIR/admin.properties", 0, "pay")
 	}
 	d.tool("dev kraft migrate --admin "+d.admin, 4, "cannot migrate")
-	for _, suggested := range []string{"topics create .*", "topics describe .*", "broker fault .*kill", "broker fault .*restart"} {
-		d.tool(d.printed("("+suggested+")"), 0, "")
+	exportAsPrinted(t, d.printed("^(  export .*)"))
+	for _, suggested := range []string{"topics create .*", "topics describe .*", "fault kill .*", "fault start .*"} {
+		printedBy(t, strings.Fields(d.printed("("+suggested+")"))...)
 	}
 
 	d.check(filepath.Walk(d.dir, func(path string, info os.FileInfo, err error) error {

@@ -167,12 +167,13 @@ func TestDev(t *testing.T) {
 
 func printedCommandsWork(t *testing.T, brokers string) {
 	lines, end := runDev(t, "--brokers", brokers, "--topic", "orders:1:"+brokers)
-	ours := regexp.MustCompile(`(topics|status|broker) .*--.*`)
+	ours := regexp.MustCompile(`(topics|status|fault) .*`)
 	var shown []string
 	for lines.Scan() && !strings.HasPrefix(lines.Text(), "Ready in ") {
 		if line := ours.FindString(lines.Text()); line != "" {
 			shown = append(shown, line)
 		}
+		exportAsPrinted(t, lines.Text())
 	}
 	if len(shown) != 5 || !strings.Contains(shown[4], "--watch") {
 		t.Fatalf("%d commands are shown: %q", len(shown), shown)
@@ -197,6 +198,16 @@ func printedCommandsWork(t *testing.T, brokers string) {
 	}
 }
 
+// exportAsPrinted sets the variables of line if it is dev's export command.
+func exportAsPrinted(t *testing.T, line string) {
+	if pairs, ok := strings.CutPrefix(line, "  export "); ok {
+		for pair := range strings.FieldsSeq(pairs) {
+			name, value, _ := strings.Cut(pair, "=")
+			t.Setenv(name, value)
+		}
+	}
+}
+
 type watchedWriter struct {
 	text string
 	seen func(string)
@@ -211,7 +222,7 @@ func (w *watchedWriter) Write(p []byte) (int, error) {
 // A follower that hangs leaves the ISR when records come that it does not get, and
 // comes back after the last of them; both are printed with their cause.
 func TestDevPrintsISRChanges(t *testing.T) {
-	lines, end := runDev(t, "--topic", "orders:1:3", "--lag-time-ms", "1500")
+	lines, end := runDev(t, "--topic", "orders:1:3", "--lag-time", "1.5s")
 	var bootstrap []string
 	var admin string
 	next := func(want string) string {
@@ -221,7 +232,7 @@ func TestDevPrintsISRChanges(t *testing.T) {
 			if rest, ok := strings.CutPrefix(line, "Brokers "); ok {
 				bootstrap = strings.Split(strings.TrimSpace(rest), ",")
 			}
-			if rest, ok := strings.CutPrefix(line, "Faults "); ok {
+			if rest, ok := strings.CutPrefix(line, "Admin "); ok {
 				admin = strings.Fields(rest)[0]
 			}
 			if m := regexp.MustCompile(want).FindString(line); m != "" {
@@ -255,14 +266,14 @@ func TestDevPrintsISRChanges(t *testing.T) {
 	produce("all have it")
 	fault("pause")
 	produce("acknowledged as soon as the follower is out")
-	out := next("ISR of orders-0 shrinks from .*")
+	out := next("orders-0: ISR .*")
 	fault("resume")
-	in := next("ISR of orders-0 grows from .*")
+	in := next("orders-0: ISR .*")
 	follower := strconv.Itoa(int(leader%3 + 1))
-	if !regexp.MustCompile(`^ISR of orders-0 shrinks from \[\d \d \d\] to \[\d \d\]: broker ` + follower + ` last caught up \d+\.\d s ago, LEO 1 of 2$`).MatchString(out) {
+	if !regexp.MustCompile(`^orders-0: ISR \[\d,\d,\d\] -> \[\d,\d\] \(broker ` + follower + ` last caught up \d+\.\d s ago, LEO 1 of 2\)$`).MatchString(out) {
 		t.Error(out)
 	}
-	if !regexp.MustCompile(`^ISR of orders-0 grows from \[\d \d\] to \[\d \d \d\]: broker ` + follower + ` reached LEO 2 of 2, high watermark 2$`).MatchString(in) {
+	if !regexp.MustCompile(`^orders-0: ISR \[\d,\d\] -> \[\d,\d,\d\] \(broker ` + follower + ` reached LEO 2 of 2, high watermark 2\)$`).MatchString(in) {
 		t.Error(in)
 	}
 	if err := end(); err != nil {

@@ -57,7 +57,7 @@ func TestDevTimelineRehearsalAndDashboardNameTheSameCause(t *testing.T) {
 
 // wordings are the parts of one cause that each output shows.
 type wordings struct {
-	reason    string // on the dashboard and in dev
+	reason    string // on the dashboard
 	explained string // how "timeline explain" begins
 	rehearsed string // the event and its trigger in the steps of a rehearsal
 }
@@ -102,30 +102,31 @@ func testSameCause(t *testing.T, version kafka.ProtocolVersion, move wordings) {
 		name         string
 		prepare, act func()
 		change       rehearsal.Change
-		devPrefix    string
+		dev          string
 		wordings
 	}{{
 		name: "kill", prepare: func() {}, act: func() { d.fault("kill", leader) },
 		change:   rehearsal.Lose{Brokers: []kafka.BrokerID{leader}},
+		dev:      left + " the cluster",
 		wordings: wordings{left + " the cluster", left + ": children of /brokers/ids changed", "BrokerChange: watch on /brokers/ids"},
 	}, {
 		name: "election", prepare: func() { d.fault("restart", leader); awaitBothInSync(follower) },
-		act:       func() { d.zk.Set(zkpaths.PreferredElection, zkpaths.EncodePreferredElection(partitions)) },
-		change:    rehearsal.Elect{Partitions: partitions},
-		devPrefix: "preferred election; ",
-		wordings:  wordings{"an election was requested", zkpaths.PreferredElection + " was created", "ReplicaLeaderElection: watch on " + zkpaths.PreferredElection},
+		act:      func() { d.zk.Set(zkpaths.PreferredElection, zkpaths.EncodePreferredElection(partitions)) },
+		change:   rehearsal.Elect{Partitions: partitions},
+		dev:      "preferred election; an election was requested",
+		wordings: wordings{"an election was requested", zkpaths.PreferredElection + " was created", "ReplicaLeaderElection: watch on " + zkpaths.PreferredElection},
 	}, {
 		name: "reassignment", prepare: func() {},
-		act:       func() { d.zk.Set(zkpaths.ReassignPartitions, zkpaths.EncodeReassignments(moves)) },
-		change:    rehearsal.Reassign{Moves: moves},
-		devPrefix: inSync, wordings: move,
+		act:    func() { d.zk.Set(zkpaths.ReassignPartitions, zkpaths.EncodeReassignments(moves)) },
+		change: rehearsal.Reassign{Moves: moves},
+		dev:    "the new replicas are in sync", wordings: move,
 	}} {
 		tc.prepare()
 		step := rehearsedElection(t, d, version, tc.change, pay)
 		tc.act()
 		await(t, "dev's line for the "+tc.name, func() bool { return len(printed) > 0 })
-		if c := <-printed; c.Cause != tc.devPrefix+tc.reason || c.From.Leader == c.To.Leader {
-			t.Errorf("%s: dev has %+v, want a new leader because %q", tc.name, c, tc.devPrefix+tc.reason)
+		if c := <-printed; c.Cause != tc.dev || c.From.Leader == c.To.Leader {
+			t.Errorf("%s: dev has %+v, want a new leader because %q", tc.name, c, tc.dev)
 		}
 
 		// The timeline reads the admin port, so its events have been through JSON.

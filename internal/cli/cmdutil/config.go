@@ -7,7 +7,6 @@ import (
 
 	"github.com/sirupsen/logrus"
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
@@ -46,15 +45,11 @@ func ConfigFile(cmd *cobra.Command) string {
 
 // ReadConfig reads all sources of a command, and returns the logger that they describe.
 func ReadConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
-	src := config.Source{File: ConfigFile(cmd), Flags: map[string]config.Flag{}}
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if f.Name == ZKTLSFlag {
-			src.ZooKeeperTLSFile = f.Value.String()
-		}
-		if key := f.Annotations[keyAnnotation]; len(key) == 1 {
-			src.Flags[key[0]] = config.Flag{Name: f.Name, Value: f.Value.String()}
-		}
-	})
+	keys, err := keysOfFlags(cmd.Flags())
+	if err != nil {
+		return nil, nil, err
+	}
+	src := config.Source{File: ConfigFile(cmd), Flags: keys, ZooKeeperTLSFile: FlagsOf(cmd).Text(ZKTLSFlag)}
 	c, err := config.Load(src)
 	if err != nil {
 		return nil, nil, errkind.Usage.Wrap(err)

@@ -12,9 +12,12 @@ import (
 
 // SizeFlag adds a flag for a number of bytes. The command checks its range, since -1 can mean no limit.
 func SizeFlag(f *pflag.FlagSet, name string, value int64, usage string) *int64 {
-	f.Var((*sizeValue)(&value), name, usage)
+	SizeVar(f, &value, name, usage)
 	return &value
 }
+
+// SizeVar is like SizeFlag, and stores the value in p, which holds the default.
+func SizeVar(f *pflag.FlagSet, p *int64, name, usage string) { f.Var((*sizeValue)(p), name, usage) }
 
 type sizeValue int64
 

@@ -16,23 +16,9 @@ import (
 func brokerCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "broker", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run one or more emulated brokers", Args: cobra.NoArgs,
-		Long: `Emulated brokers register in ZooKeeper, follow a controller and report ISR
-changes as brokers of the chosen release do. They store and replicate records,
-and serve producers, consumers and groups. With --records=false they accept no
-records, but followers still leave and join the ISR.
+		Long: `Emulated brokers register in ZooKeeper, follow a controller, replicate records and serve clients. With --ids, several run in one process on loopback. With --config, a single broker reads Kafka's keys, including those for TLS, SASL, ACLs and a migration to KRaft, and emulates the release that inter.broker.protocol.version names (default 3.9).
 
-With --ids, several brokers run in one process on loopback. By default their
-leaders write ISR changes to ZooKeeper, as under protocols 2.4 to 2.7-IV1.
-
-With --config, a single broker emulates the release that
-inter.broker.protocol.version names (default 3.9; 2.4 to 2.7: like 2.8 under
-that version). Without broker.id it takes the id in log.dirs, or generates one.
-Kafka's keys for TLS, SASL and ACLs apply, and so does its JAAS file.
-With zookeeper.metadata.migration.enable=true it also registers with the KRaft
-quorum, and follows its controller once that takes over.
-
-Brokers need a controller. Add --controller to --config to make the broker a
-candidate, as Kafka's brokers are, or start "zkcontroller run" beside them.
+Brokers need a controller. Add --controller to --config to make the broker a candidate, as Kafka's brokers are, or start "zkcontroller run" beside them.
 
 SIGINT or SIGTERM starts a controlled shutdown. A second signal ends it at once.`,
 		Example: `  # In place of kafka-server-start.sh.
@@ -46,12 +32,13 @@ SIGINT or SIGTERM starts a controlled shutdown. A second signal ends it at once.
 	cmdutil.ZooKeeperFlag(f)
 	f.StringVar(&b.idList, "ids", "", "broker ids and ranges, such as 1-3,7")
 	f.IntVar(&b.portBase, "port-base", 0, "broker N listens on 127.0.0.1, port base + N; 0 takes any free port")
-	f.StringVar(&b.profile, "profile", "2.6", "Kafka release to emulate, or A (2.3), B (2.6), C (3.9)")
+	f.StringVar(&b.profile, "profile", "2.6", "Kafka `RELEASE` to emulate, with --ids")
 	cmdutil.KeyFlag(f, "rack", "broker.rack", "rack of all brokers")
-	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for the dashboard, faults, /metrics and probes")
+	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback `PORT` for the dashboard, faults and metrics")
 	f.BoolVar(&b.records, "records", true, "keep records: in log.dirs or, with --ids or without log.dirs, in memory")
 	f.BoolVar(&b.controller, "controller", false, "also take part in the controller election (with --config)")
-	b.record.add(f, "append ISR changes and their causes to this file as JSON Lines; with --controller, also controller events")
+	cmdutil.SetKeyFlag(f)
+	b.eventLog.add(f, "append ISR changes and controller events to `FILE`")
 	cmd.RunE = b.run
 	cmd.AddCommand(brokerFaultCommand())
 	return cmd
@@ -60,7 +47,7 @@ SIGINT or SIGTERM starts a controlled shutdown. A second signal ends it at once.
 // brokerFlags are the flags of broker that set no key.
 type brokerFlags struct {
 	idList, profile     string
-	record              recordFlags
+	eventLog            eventLogFlags
 	portBase            int
 	records, controller bool
 }
@@ -76,7 +63,7 @@ func (b *brokerFlags) parts() configkeys.Parts {
 }
 
 func (b *brokerFlags) run(cmd *cobra.Command, _ []string) error {
-	if err := b.record.check(); err != nil {
+	if err := b.eventLog.check(); err != nil {
 		return err
 	}
 	ctx := cmd.Context()
@@ -106,7 +93,7 @@ func (b *brokerFlags) run(cmd *cobra.Command, _ []string) error {
 
 func (b *brokerFlags) options(cmd *cobra.Command, c *config.Config, log logrus.FieldLogger) (assembly.BrokersOptions, error) {
 	var err error
-	o := assembly.BrokersOptions{Log: log, Admin: c.Admin, Record: b.record.path, RecordMax: int64(b.record.max)}
+	o := assembly.BrokersOptions{Log: log, Admin: c.Admin, Record: b.eventLog.path, RecordMax: b.eventLog.max}
 	switch {
 	case b.idList != "" && c.BrokerID >= 0:
 		return o, cmdutil.UsageError("--ids and broker.id: give one")

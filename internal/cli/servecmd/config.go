@@ -2,7 +2,9 @@ package servecmd
 
 import (
 	"cmp"
+	"os"
 	"slices"
+	"strings"
 
 	"github.com/sirupsen/logrus"
 	"github.com/spf13/cobra"
@@ -29,8 +31,9 @@ that would keep a broker from starting.`,
 	cmdutil.ZooKeeperFlag(show.Flags())
 	cmdutil.KeyFlag(show.Flags(), "broker-id", "broker.id", "the controller's id")
 	cmdutil.KeyFlag(show.Flags(), "listener", "listeners", "NAME://HOST:PORT")
+	cmdutil.SetKeyFlag(show.Flags())
 	show.RunE = func(cmd *cobra.Command, _ []string) error {
-		c, log, err := cmdutil.ReadConfig(cmd)
+		c, log, err := readConfig(cmd)
 		if err != nil {
 			return err
 		}
@@ -58,6 +61,17 @@ that would keep a broker from starting.`,
 	return group
 }
 
+// readConfig is cmdutil.ReadConfig for a command that has --set.
+func readConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
+	file := cmdutil.FlagsOf(cmd).Text("config")
+	if key, _, isPair := strings.Cut(file, "="); isPair && !strings.Contains(key, "/") {
+		if _, err := os.Stat(file); err != nil { // the value may be a secret, so it is not repeated
+			return nil, nil, cmdutil.UsageError("--config takes a file; to set one key, give --set %s=VALUE", key)
+		}
+	}
+	return cmdutil.ReadConfig(cmd)
+}
+
 // loadConfigFor reads the configuration of a server made of the given parts. It refuses
 // the keys that they must not ignore, and warns once about those that they do ignore.
 func loadConfigFor(cmd *cobra.Command, parts configkeys.Parts) (*config.Config, *logrus.Logger, error) {
@@ -66,7 +80,7 @@ func loadConfigFor(cmd *cobra.Command, parts configkeys.Parts) (*config.Config, 
 
 // loadConfigWith is loadConfigFor a command that has its own way to a node's security settings.
 func loadConfigWith(cmd *cobra.Command, parts configkeys.Parts, securityOf func(*config.Config, configkeys.Parts) (*nodesecurity.Settings, error)) (*config.Config, *logrus.Logger, error) {
-	c, log, err := cmdutil.ReadConfig(cmd)
+	c, log, err := readConfig(cmd)
 	if err != nil {
 		return nil, nil, err
 	}

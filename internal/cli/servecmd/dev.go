@@ -35,57 +35,33 @@ const devController = 1000
 func devCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "dev [flags] [-- CMD ARGS...]", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run a whole cluster in one process: ZooKeeper, controller, brokers", Args: cobra.ArbitraryArgs,
-		Long: `Runs ZooKeeper and emulated brokers, one of which is the controller, in one
-process. All listen on loopback, on free ports unless ports are given. "Ready"
-means that every broker knows every topic and all followers have caught up.
-
-dev runs until SIGINT or SIGTERM, and prints every change of a leader or an ISR
-with its cause. A second signal ends it at once. The dashboard shows the same in
-a browser, injects faults, and has guided stories on how Kafka works.
-
-A command after -- is run with the addresses in ZKC_ZOOKEEPER,
-ZKC_BOOTSTRAP_SERVERS and ZKC_ADMIN, and with zkcontroller in its PATH. dev
-passes signals on to it and ends with its status.
-
---load starts from a snapshot, with emulated brokers of the same ids and racks
-and empty logs. The hosts in it are never contacted. --port-base then counts the
-brokers in the order of their ids, and the profile is 3.9 if topics have ids.
-
---secure adds TLS, SASL and ACLs, and every port asks for credentials. Files
-for the users admin, alice and nobody are in the folder that dev prints. A
-command gets it in ZKC_SECURE_DIR, and admin's file in ZKC_CLIENT_PROPERTIES.
-The listeners SASL_SSL, SSL, SASL_PLAINTEXT and INTERNAL of a broker are 1000
-ports apart with --port-base.
-
---kraft-migration starts in ZooKeeper mode too, with profile 3.9. "dev kraft"
-then migrates to a real KRaft controller from --kafka, and back. It needs Java.
-
-Kafka's keys for brokers and controller are read from the file of --config.`,
-		Example: `  zkcontroller dev --topic orders:6:3
+		Long: `Runs ZooKeeper and emulated brokers on loopback until Ctrl-C, and prints a line for each fault, election and reassignment. A command after -- gets the addresses in ZKC_ZOOKEEPER, ZKC_BOOTSTRAP_SERVERS and ZKC_ADMIN, and dev ends with its exit code. See docs/dev.md.`,
+		Example: `  zkcontroller dev --topic orders:6:3 --set min.insync.replicas=2
   zkcontroller dev --data-dir ./cluster --listen 2181 --port-base 19090
-  zkcontroller dev --secure --topic orders
   zkcontroller dev --load prod.jsonl.gz
-  zkcontroller dev --kraft-migration --kafka /opt/kafka
   zkcontroller dev --brokers 5 --topic orders -- zkcontroller topics list`,
 	}
-	d := dev{}
+	d := dev{events: newDevEvents()}
 	f := cmd.Flags()
 	f.IntVar(&d.brokers, "brokers", 3, "number of brokers; ids start at 1")
-	f.StringArrayVar(&d.topicTexts, "topic", nil, "NAME:PARTITIONS:RF of a topic to create; may be repeated")
-	f.StringVar(&d.dataDir, "data-dir", "", "directory that keeps znodes and records across runs (default: in memory)")
-	f.StringVar(&d.load, "load", "", "start with the brokers, topics and leaders of this snapshot `FILE`")
-	f.StringVar(&d.listen, "listen", "127.0.0.1:0", "HOST:PORT of ZooKeeper, or a port on loopback; port 0 takes any free one")
-	f.IntVar(&d.portBase, "port-base", 0, "broker N listens on 127.0.0.1, port base + N, the controller on the base; 0 takes any free ports")
-	f.BoolVar(&d.records, "records", true, "brokers keep records, and serve producers and consumers; in memory without --data-dir")
-	f.StringVar(&d.profile, "profile", "2.6", "Kafka release to emulate, or A (2.3), B (2.6), C (3.9)")
-	f.BoolVar(&d.secure, "secure", false, "require credentials on every port, and write files for clients")
-	f.DurationVar(&d.secureValid, "secure-valid", devsecurity.DefaultValidity, "lifetime of the certificates of --secure; each start issues new ones")
-	f.BoolVar(&d.kraft, "kraft-migration", false, "allow a migration to KRaft with dev kraft; requires --kafka")
-	f.StringVar(&d.kafka, "kafka", "", "`DIR` of an unpacked Apache Kafka 3.9, for --kraft-migration")
-	d.open = cmdutil.OpenFlag(cmd)
-	d.record.add(f, "append controller events and ISR changes to this file as JSON Lines")
-	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for dashboard, faults and /metrics; defaults to a free port")
-	cmdutil.KeyFlag(f, "lag-time-ms", "replica.lag.time.max.ms", "how long a follower may be behind before it leaves the ISR, in ms; the default depends on the release")
+	f.StringArrayVar(&d.topicTexts, "topic", nil, "create NAME:PARTITIONS:REPLICAS; may be repeated")
+	f.StringVar(&d.dataDir, "data-dir", "", "keep znodes and records in `DIR`, not in memory")
+	f.StringVar(&d.load, "load", "", "start with the brokers and topics of snapshot `FILE`")
+	cmdutil.ListenVar(f, &d.listen, "listen", "", "port or HOST:PORT of ZooKeeper (default: a free one)")
+	f.IntVar(&d.portBase, "port-base", 0, "broker N listens on this port + N (default: free ports)")
+	f.BoolVar(&d.records, "records", true, "serve producers and consumers")
+	f.StringVar(&d.profile, "profile", "2.6", "Kafka `RELEASE` to emulate")
+	f.BoolVar(&d.secure, "secure", false, "require TLS, SASL and ACLs, and write clients' files")
+	cmdutil.DurationVar(f, &d.secureValid, "secure-valid", devsecurity.DefaultValidity, "lifetime of the certificates")
+	f.BoolVar(&d.kraft, "kraft-migration", false, "allow dev kraft; requires --kafka and Java")
+	f.StringVar(&d.kafka, "kafka", "", "`DIR` of an unpacked Apache Kafka 3.9")
+	d.open, d.format = cmdutil.OpenFlag(cmd), cmdutil.FormatFlag(cmd)
+	d.eventLog.add(f, "append controller events and ISR changes to `FILE`")
+	cmdutil.SetKeyFlag(f)
+	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback `PORT` for the dashboard, faults and metrics")
+	cmdutil.MillisKeyFlag(f, "lag-time", "replica.lag.time.max.ms", "how long a follower may lag and stay in the ISR")
+	cmdutil.KeyFlag(f, "lag-time-ms", "replica.lag.time.max.ms", "--lag-time in milliseconds")
+	cmdutil.HideFlags(f, "lag-time-ms")
 	cmd.RunE = d.start
 	cmd.AddCommand(devKRaftCommand())
 	return cmd
@@ -93,7 +69,7 @@ Kafka's keys for brokers and controller are read from the file of --config.`,
 
 // start reads the flags and the configuration, and runs the cluster.
 func (d *dev) start(cmd *cobra.Command, args []string) error {
-	if err := cmp.Or(d.record.check(), d.checkSecure(cmd), d.checkKRaft(cmd)); err != nil {
+	if err := cmp.Or(d.eventLog.check(), d.checkSecure(cmd), d.checkKRaft(cmd)); err != nil {
 		return err
 	}
 	if dash := cmd.ArgsLenAtDash(); len(args) > 0 && dash != 0 {
@@ -106,6 +82,9 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 	}
 	if !c.Given("zkc.log.level") {
 		log.SetLevel(logrus.WarnLevel) // dev prints its own progress
+		if c.LogFormat != "json" {
+			log.SetFormatter(devLog{d.events})
+		}
 	}
 	d.config, d.admin, d.log = c, c.Admin, log
 	if d.admin == "" {
@@ -137,7 +116,9 @@ type dev struct {
 	load, kafka                     string
 	records, kraft                  bool
 	open                            *bool
-	record                          recordFlags
+	format                          *string
+	eventLog                        eventLogFlags
+	events                          *devEvents
 	config                          *config.Config
 	security                        *nodesecurity.Settings
 	log                             *logrus.Logger
@@ -211,12 +192,11 @@ func parseTopic(text string) (assembly.Topic, error) {
 // run starts the cluster and stops it on a signal or, if there is a command, when that exits.
 func (d *dev) run(cmd *cobra.Command, command []string) error {
 	ctx := cmd.Context()
-	cfg, err := listenConfig(d.listen, d.dataDir)
-	if err == nil && d.load != "" {
-		err = d.loadTree(cmd, &cfg.Options)
-	}
-	if err != nil {
-		return err
+	cfg := listenConfig(cmp.Or(d.listen, "127.0.0.1:0"), d.dataDir)
+	if d.load != "" {
+		if err := d.loadTree(cmd, &cfg.Options); err != nil {
+			return err
+		}
 	}
 	if d.secure {
 		cfg.ClientAddr, cfg.SecureAddr, cfg.TLS = "", cfg.ClientAddr, d.credentials.SecureZooKeeper(&cfg.Options)
@@ -234,9 +214,8 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	if d.kraft {
 		o.KRaft = &assembly.KRaftOptions{Kafka: d.kafka, ZooKeeper: zk.Address()}
 	}
-	changes := newISRChanges()
 	if len(command) == 0 {
-		o.ISRChanged, o.LeadershipChanged = changes.add, changes.addLeadership
+		o.ISRChanged, o.LeadershipChanged = d.events.isrChanged, d.events.leadershipChanged
 	}
 	cluster, err := d.startCluster(serving, o)
 	if err != nil {
@@ -248,14 +227,19 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	if len(command) > 0 {
 		out = cmd.ErrOrStderr() // stdout is the command's
 	}
-	d.printAddresses(out, zk, cluster, len(command) > 0)
-	if err := d.prepare(serving, out, zk, cluster); err != nil {
+	notes := cmd.ErrOrStderr()
+	if *d.format == "table" {
+		notes = out
+		d.printAddresses(out, zk, cluster, len(command) > 0)
+	}
+	if err := d.prepare(serving, notes, zk, cluster); err != nil {
 		if err = zk.cause(err); len(command) > 0 {
 			return err
 		}
 		return cmdutil.UnlessInterrupted(ctx, err)
 	}
-	fmt.Fprintf(out, "Ready in %d ms.\n", time.Since(d.began).Milliseconds())
+	d.narrate(cluster)
+	d.printReady(out, zk, cluster)
 	if *d.open {
 		cmdutil.OpenBrowser(d.dashboard(cluster), d.log)
 	}
@@ -263,7 +247,7 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 		return runChild(cmd, command, append(d.secureVariables(), "ZKC_ZOOKEEPER="+zk.Address(), "ZKC_BOOTSTRAP_SERVERS="+strings.Join(cluster.Bootstrap(), ","),
 			cmdutil.AdminVariable+"="+cluster.Admin(), cmdutil.DevAdminVariable+"="+cluster.Admin()))
 	}
-	defer changes.printTo(out)()
+	defer d.events.passTo(func(e devEvent) { d.print(out, e, timedLine(e.Time, e.Message)) })()
 	select {
 	case <-ctx.Done():
 	case <-zk.failed.Done():
@@ -294,7 +278,7 @@ func (d *dev) startCluster(ctx context.Context, o assembly.ClusterOptions) (*ass
 
 func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 	o := assembly.ClusterOptions{Server: server, ControllerID: devController, Version: d.version, LogMemory: d.config.LogMemory, Admin: d.admin, Log: d.log}
-	o.Record, o.RecordMax = d.record.path, int64(d.record.max)
+	o.Record, o.RecordMax = d.eventLog.path, d.eventLog.max
 	o.Rules, o.Security = new(controllerRules(d.config, d.version)), d.security
 	if d.config.Given("zookeeper.session.timeout.ms") {
 		o.SessionTimeout = d.config.ZooKeeperSession

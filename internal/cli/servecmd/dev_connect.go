@@ -17,3 +17,6 @@ func (d *dev) setConnectFlags(c *assembly.Cluster, zk *ZooKeeper) {
 	}
 	cluster.SetConnectFlags(c, flags)
 }
+
+// narrate makes the cluster report its events.
+func (d *dev) narrate(c *assembly.Cluster) { cluster.Narrate(c, d.events) }

@@ -35,16 +35,16 @@ waits until the cluster has settled. Steps:
   migrate    prepare if necessary, and hand over to the KRaft controller
   failover   kill the KRaft controller and start it again
   rollback   remove the KRaft controller and return to ZooKeeper mode`,
-		Example: `  zkcontroller dev kraft migrate --admin 127.0.0.1:9097
-  zkcontroller dev kraft rollback --admin 127.0.0.1:9097`,
+		Example: `  zkcontroller dev kraft migrate --admin 9097
+  zkcontroller dev kraft rollback --admin 9097`,
 	}
 	admin := cmd.Flags().String("admin", "", "the address that dev prints as Admin (ZKC_ADMIN)")
-	timeout := cmd.Flags().Duration("timeout", 6*time.Minute, "how long to wait for the step")
+	timeout := cmdutil.DurationFlag(cmd.Flags(), "timeout", 6*time.Minute, "how long to wait for the step")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 || kraftResults[args[0]] == "" {
 			return cmdutil.UsageError("give one step: %s", strings.Join(cmd.ValidArgs, ", "))
 		}
-		address, err := adminAddress(*admin)
+		address, err := adminAddress(*admin, adminclient.Transport{})
 		if err != nil {
 			return err
 		}

@@ -21,8 +21,8 @@ func (d *dev) readSnapshot(cmd *cobra.Command) (err error) {
 	if cmd.Flags().Changed("brokers") {
 		return cmdutil.UsageError("give --brokers or --load, not both: the snapshot names the brokers")
 	}
-	if record := cmdutil.FlagsOf(cmd).Text("record"); cmdutil.IsSourceFile(record, d.load) {
-		return cmdutil.UsageError("--load and --record both name %s; record to another file", record)
+	if cmdutil.IsSourceFile(d.eventLog.path, d.load) {
+		return cmdutil.UsageError("--load and --event-log both name %s; write the event log to another file", d.eventLog.path)
 	}
 	if d.saved, _, err = cmdutil.TakeFromFile(cmd, d.load, true); err != nil {
 		return err
@@ -31,7 +31,7 @@ func (d *dev) readSnapshot(cmd *cobra.Command) (err error) {
 		return err
 	}
 	if d.brokers = len(d.members.Up); d.brokers < 1 || d.brokers >= devController {
-		return cmdutil.UsageError("%s has %d brokers, and dev runs 1 to %d; use snapshot load to serve its tree", d.load, d.brokers, devController-1)
+		return cmdutil.UsageError("%s has %d brokers, and dev runs 1 to %d; use snapshot load to serve its znodes", d.load, d.brokers, devController-1)
 	}
 	if d.members.TopicIDs && !cmd.Flags().Changed("profile") {
 		d.profile = "3.9"
@@ -40,7 +40,7 @@ func (d *dev) readSnapshot(cmd *cobra.Command) (err error) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", err)
 	}
 	if down := d.members.Down; len(down) > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "Brokers that are down in %s are not started: %s\n", d.load, humanize.BrokerIDs(down))
+		fmt.Fprintf(cmd.ErrOrStderr(), "Brokers that are down in %s are not started: %s\n", d.load, humanize.BrokerList(down))
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ import (
 // printAddresses prints the cluster's addresses and, unless brief, commands to try.
 func (d *dev) printAddresses(w io.Writer, server *ZooKeeper, c *assembly.Cluster, brief bool) {
 	zk, bootstrap := server.Address(), c.Bootstrap()
-	fmt.Fprintf(w, "ZooKeeper   %s\nBrokers     %s\nController  %s\nFaults      %s (also /metrics)\n", zk, strings.Join(bootstrap, ","), c.Controller(), c.Admin())
+	fmt.Fprintf(w, "ZooKeeper   %s\nBrokers     %s\nController  %s\nAdmin       %s (faults and /metrics)\n", zk, strings.Join(bootstrap, ","), c.Controller(), c.Admin())
 	fmt.Fprintf(w, "Dashboard   %s\nEmulating   Kafka %s (--profile)\n", d.dashboard(c), releaseOfProfile(d.profile))
 	if d.secure {
 		for _, name := range []string{devsecurity.SSL, devsecurity.SASLPlaintext, devsecurity.Internal} {
@@ -33,19 +33,22 @@ func (d *dev) printAddresses(w io.Writer, server *ZooKeeper, c *assembly.Cluster
 	if brief {
 		return
 	}
-	login := d.fileFlag(cmdutil.CommandConfig, devsecurity.AdminFile)
-	zk += d.fileFlag(cmdutil.ZKTLSFlag, devsecurity.ZooKeeperFile)
 	me, victim := invocation(), d.broker(min(2, d.brokers)).ID
-	fmt.Fprintf(w, "\nTry in another terminal:\n")
-	if d.kraft {
-		fmt.Fprintf(w, "  %[1]s dev kraft migrate --admin %[2]s\n  %[1]s dev kraft rollback --admin %[2]s\n", me, c.Admin())
+	fmt.Fprintf(w, "\nTry in another terminal:\n  export ZKC_ZOOKEEPER=%s %s=%s", quotePath(zk), cmdutil.AdminVariable, quotePath(c.Admin()))
+	if d.secure {
+		fmt.Fprintf(w, " %s=%s", cmdutil.SecureDirVariable, quotePath(d.secureDir))
 	}
+	fmt.Fprintln(w)
+	if d.kraft {
+		fmt.Fprintf(w, "  %[1]s dev kraft migrate\n  %[1]s dev kraft rollback\n", me)
+	}
+	topic := d.freeName(server.server)
 	for _, line := range []string{
-		"topics create --bootstrap-server " + bootstrap[0] + login + fmt.Sprintf(" --topic %s --partitions 3 --replication-factor %d", d.freeName(server.server), min(2, d.brokers)),
-		"topics describe --zookeeper " + zk,
-		fmt.Sprintf("broker fault --admin %s --broker %d --op kill", c.Admin()+login, victim),
-		fmt.Sprintf("broker fault --admin %s --broker %d --op restart", c.Admin()+login, victim),
-		"status --watch --zookeeper " + zk, // last: it does not end
+		fmt.Sprintf("topics create %s --partitions 3 --replication-factor %d", topic, min(2, d.brokers)),
+		"topics describe " + topic,
+		fmt.Sprintf("fault kill %d", victim),
+		fmt.Sprintf("fault start %d", victim),
+		"status --watch", // last: it does not end
 	} {
 		fmt.Fprintf(w, "  %s %s\n", me, line)
 	}
@@ -98,8 +101,8 @@ func (d *dev) printTopicMismatch(w io.Writer, zk *ZooKeeper, want assembly.Topic
 	n := len(kept.Partitions)
 	switch {
 	case n < want.Partitions:
-		fmt.Fprintf(w, "Topic %s exists with a partition count of %d, not %d. To add partitions:\n  %s topics alter --zookeeper %s --topic %s --partitions %d\n",
-			want.Name, n, want.Partitions, invocation(), zk.Address()+d.fileFlag(cmdutil.ZKTLSFlag, devsecurity.ZooKeeperFile), want.Name, want.Partitions)
+		fmt.Fprintf(w, "Topic %s exists with a partition count of %d, not %d. To add partitions:\n  %s topics alter %s --zookeeper %s --partitions %d\n",
+			want.Name, n, want.Partitions, invocation(), want.Name, zk.Address()+d.fileFlag(cmdutil.ZKTLSFlag, devsecurity.ZooKeeperFile), want.Partitions)
 	case n > want.Partitions:
 		fmt.Fprintf(w, "Topic %s exists with a partition count of %d, not %d. Partitions cannot be removed.\n", want.Name, n, want.Partitions)
 	}
@@ -133,7 +136,7 @@ func invocationOf(path string, info *debug.BuildInfo) string {
 
 // quotePath returns path as one word for a shell.
 func quotePath(path string) string {
-	if strings.ContainsAny(path, " '\"$&();") {
+	if strings.ContainsAny(path, " \t\n'\"$&();`\\|<>*?[]{}!#~") {
 		return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 	}
 	return path

@@ -1,12 +1,11 @@
 package servecmd
 
 import (
-	"bufio"
-	"fmt"
-	"io"
 	"runtime/debug"
 	"strings"
 	"testing"
+
+	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
@@ -26,26 +25,34 @@ func TestParseTopic(t *testing.T) {
 	}
 }
 
-// Changes that come faster than they can be written are counted; they never block.
-func TestISRChangesAreNeverWaitedFor(t *testing.T) {
-	c := newISRChanges()
-	const all = 250
-	for range all {
-		c.add(kafka.TopicPartition{Topic: "t", Partition: 1}, brokers.ISRChange{From: []kafka.BrokerID{1, 2}, To: []kafka.BrokerID{1}, Cause: "why"})
+// Events that come faster than they can be written are counted; they never block.
+func TestEventsAreNeverWaitedFor(t *testing.T) {
+	events := newDevEvents()
+	for range cap(events.queue) + 150 {
+		events.isrChanged(kafka.TopicPartition{Topic: "t", Partition: 1}, brokers.ISRChange{From: []kafka.BrokerID{1, 2}, To: []kafka.BrokerID{1}, Cause: "why"})
 	}
-	r, w := io.Pipe()
-	end := c.printTo(w)
-	told, missed := 0, 0
-	for lines := bufio.NewScanner(r); missed == 0 && lines.Scan(); {
-		if strings.HasSuffix(lines.Text(), "ISR of t-1 shrinks from [1 2] to [1]: why") {
-			told++
-		} else if _, rest, ok := strings.Cut(lines.Text(), "and "); ok {
-			fmt.Sscanf(rest, "%d more", &missed)
+	shown := make(chan string, cap(events.queue)+1)
+	defer events.passTo(func(e devEvent) { shown <- e.Message })()
+	for range cap(events.queue) {
+		if got := <-shown; got != "t-1: ISR [1,2] -> [1] (why)" {
+			t.Fatal(got)
 		}
 	}
-	end()
-	if told+missed != all || told == 0 || missed == 0 {
-		t.Errorf("%d told, %d counted", told, missed)
+	if got := <-shown; got != "and 150 more events" {
+		t.Error(got)
+	}
+}
+
+// Only the expected results of faults are left out, and other people's text stays on one line.
+func TestDevLog(t *testing.T) {
+	for _, tc := range []struct{ message, err, want string }{
+		{"state change failed", "no replica of [1] can be elected", ""},
+		{"state change failed", "bad\nznode", `00:00:00  error: state change failed (error=bad\nznode)` + "\n"},
+	} {
+		got, _ := devLog{}.Format(&logrus.Entry{Level: logrus.ErrorLevel, Message: tc.message, Data: logrus.Fields{"error": tc.err}})
+		if string(got) != tc.want {
+			t.Errorf("%q, want %q", got, tc.want)
+		}
 	}
 }
 

@@ -138,13 +138,13 @@ func addFaultFlags(cmd *cobra.Command) *faultFlags {
 	cmdutil.AdminConfigFlag(cmd)
 	f.Int32Var(&v.follower, "follower", 0, "pause, resume, slow: only this follower of BROKER")
 	f.StringSliceVar(&v.fields.Partitions, "partitions", nil, "only these partitions, such as orders-0,orders-1")
-	f.DurationVar(&v.delay, "delay", 0, "slow: replication delay; skew: clock offset")
-	f.Int64Var(&v.fields.BytesPerSecond, "bytes-per-second", 0, "slow: replication rate, such as 1MB")
+	cmdutil.DurationVar(f, &v.delay, "delay", 0, "slow: replication delay; skew: clock offset")
+	cmdutil.SizeVar(f, &v.fields.BytesPerSecond, "bytes-per-second", "slow: replication rate, such as 1MB")
 	f.Int32Var(&v.peer, "peer", 0, "cut, mend: a broker, or 1000 for dev's controller")
 	f.StringVar(&v.fields.API, "api", "", "answer: LeaderAndIsr, UpdateMetadata or StopReplica")
 	f.StringVar(&v.fields.Error, "error", "", "answer: an error, such as KAFKA_STORAGE_ERROR")
 	f.IntVar(&v.fields.Times, "times", 0, "answer: how many requests (default: until clear)")
-	f.DurationVar(&v.timeout, "timeout", 30*time.Second, "how long to wait")
+	cmdutil.DurationVar(f, &v.timeout, "timeout", 30*time.Second, "how long to wait")
 	return v
 }
 
@@ -162,11 +162,11 @@ func (f *faultFlags) request(cmd *cobra.Command, op string, broker kafka.BrokerI
 
 // send calls the admin port of the flags within --timeout.
 func (f *faultFlags) send(cmd *cobra.Command, call func(adminPort, context.Context, brokers.FaultRequest) (faultAnswer, error), req brokers.FaultRequest) (faultAnswer, error) {
-	address, err := adminAddress(f.admin)
+	transport, err := cmdutil.AdminTransport(cmd)
 	if err != nil {
 		return faultAnswer{}, err
 	}
-	transport, err := cmdutil.AdminTransport(cmd)
+	address, err := adminAddress(f.admin, transport)
 	if err != nil {
 		return faultAnswer{}, err
 	}

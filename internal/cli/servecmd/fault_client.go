@@ -14,17 +14,18 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // adminAddress returns the address to call: that of --admin, or else of ZKC_ADMIN.
-func adminAddress(flag string) (string, error) {
+func adminAddress(flag string, transport adminclient.Transport) (string, error) {
 	address := cmp.Or(flag, os.Getenv(cmdutil.AdminVariable))
 	if address == "" {
 		return "", cmdutil.UsageError("no admin address: give --admin or ZKC_ADMIN; dev prints it as Admin")
 	}
-	return address, nil
+	return cmdutil.AdminAddress(address, transport)
 }
 
 // adminPort is the admin port of a process with emulated brokers.

@@ -12,7 +12,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // faultOps says how the command line treats each of brokers.FaultOps.
@@ -108,12 +107,9 @@ func printBrokerStatus(w io.Writer, s *brokers.Snapshot) error {
 	}
 	var rows [][]string
 	for _, p := range s.Partitions {
-		role, leader, isr, end := p.Role, "none", "-", "-"
+		role, isr, end := p.Role, "-", "-"
 		if p.Offline {
 			role = "offline"
-		}
-		if p.Leader != kafka.NoLeader {
-			leader = humanize.Number(p.Leader)
 		}
 		if len(p.ISR) > 0 { // only a leader keeps it
 			isr = humanize.BrokerList(p.ISR)
@@ -121,7 +117,7 @@ func printBrokerStatus(w io.Writer, s *brokers.Snapshot) error {
 		if p.Log != nil {
 			end = fmt.Sprint(p.Log.End)
 		}
-		rows = append(rows, []string{p.Partition.String(), role, leader, isr, end})
+		rows = append(rows, []string{p.Partition.String(), role, leaderName(p.Leader), isr, end})
 	}
 	return cmdutil.PrintTable(w, []string{"PARTITION", "ROLE", "LEADER", "ISR", "END OFFSET"}, rows)
 }

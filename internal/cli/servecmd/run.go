@@ -19,28 +19,13 @@ import (
 func runCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "run", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run a controller, active or standby", Args: cobra.NoArgs,
-		Long: `Takes part in the election for /controller and controls the cluster while
-elected. Without --listener it is hidden: it accepts no requests from brokers
-or clients, which is enough for brokers before 2.7-IV2.
-
-Before it takes the role, it asks the brokers for the settings that a
-controller applies, and adopts those that you did not set. It stays on standby,
-and logs why, if it would harm the cluster. See docs/running.md.
-
-For a cluster with TLS, SASL or ACLs, put the brokers' security keys into the
-file of --config.
-
-On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
+		Long: `Takes part in the election for /controller, and controls the cluster while elected. Without --listener it accepts no requests, which is enough for brokers before 2.7-IV2. It adopts the brokers' settings that you did not set, and stays on standby if it would harm the cluster. On SIGINT or SIGTERM it resigns and exits. See docs/running.md.`,
 		Example: `  # Take the role from Kafka's controller. Brokers must reach the listener.
   zkcontroller run --zookeeper 127.0.0.1:2181 --broker-id 1000 \
     --listener PLAINTEXT://127.0.0.1:9090 --take-over
 
-  # Hidden, for brokers of 2.4.
-  zkcontroller run --zookeeper 127.0.0.1:2181 --broker-id 1000 \
-    --inter-broker-protocol-version 2.4
-
   # With Kafka's keys in a file, and with metrics.
-  zkcontroller run --config controller.properties --admin 127.0.0.1:9097`,
+  zkcontroller run --config controller.properties --admin 9097`,
 	}
 	f := cmd.Flags()
 	cmdutil.ZooKeeperFlag(f)
@@ -49,15 +34,16 @@ On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 	cmdutil.KeyFlag(f, "advertised-listener", "advertised.listeners", "address published to brokers and clients; defaults to the listener")
 	cmdutil.KeyFlag(f, "rack", "broker.rack", "rack published with the listener")
 	cmdutil.KeyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "such as 2.4, 2.7-IV2, 0.10.2.2; defaults to the brokers', or else 3.9")
-	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback HOST:PORT for the dashboard, /metrics, /livez, /readyz and pprof")
+	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback `PORT` for the dashboard, metrics and probes")
 	cmdutil.KeyFlag(f, "zk-batch", "zkc.zk.batch", "writes per ZooKeeper transaction; 1 writes in the same order as Kafka")
 	takeOver := f.Bool("take-over", false, "take the role from the present controller, once; never from a KRaft controller")
 	register := f.Bool("register", false, "appear below /brokers/ids while elected, which brokers up to 2.8 need for a controlled shutdown")
 	allowUnsafe := f.Bool("allow-unsafe", false, "take the role even if that would harm the cluster, and only warn")
-	var record recordFlags
-	record.add(f, "append every event to this file as JSON Lines")
+	cmdutil.SetKeyFlag(f)
+	var eventLog eventLogFlags
+	eventLog.add(f, "append every event to `FILE` as JSON Lines")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if err := record.check(); err != nil {
+		if err := eventLog.check(); err != nil {
 			return err
 		}
 		const parts = configkeys.Run | configkeys.Controller | configkeys.ZooKeeperClient
@@ -83,7 +69,7 @@ On SIGINT or SIGTERM it resigns and exits. A second signal ends it at once.`,
 		if o.Security, err = nodeSecurity(c, parts); err != nil {
 			return err
 		}
-		o.Record, o.RecordMax = record.path, int64(record.max)
+		o.Record, o.RecordMax = eventLog.path, eventLog.max
 		o.Listeners, o.Admin, o.Settings = controllerListeners(c), c.Admin, brokerSettings(c)
 		controller, err := assembly.NewController(cmd.Context(), o)
 		if err != nil {

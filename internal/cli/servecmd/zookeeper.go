@@ -7,7 +7,6 @@ import (
 	"errors"
 	"net"
 	"os"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -46,7 +45,8 @@ of an ensemble member is refused; use Apache ZooKeeper for those.
 SIGINT or SIGTERM stops the server. A second signal ends it at once.`,
 	}
 	f := cmd.Flags()
-	listen := f.String("listen", "", "HOST:PORT, or a port on loopback; port 0 takes any free one")
+	var listen string
+	cmdutil.ListenVar(f, &listen, "listen", "", "HOST:PORT, or a port on loopback; port 0 takes any free one")
 	dataDir := f.String("data-dir", "", "with --listen: directory for logs and snapshots (default: in memory)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		_, log, err := cmdutil.LoadConfig(cmd)
@@ -55,7 +55,7 @@ SIGINT or SIGTERM stops the server. A second signal ends it at once.`,
 		}
 		var cfg *zkserver.ZooCfg
 		switch {
-		case (len(args) == 1) == (*listen != ""):
+		case (len(args) == 1) == (listen != ""):
 			return cmdutil.UsageError("give a ZOO.CFG or --listen HOST:PORT")
 		case len(args) == 1 && *dataDir != "":
 			return cmdutil.UsageError("--data-dir requires --listen; in a zoo.cfg, set dataDir")
@@ -64,9 +64,7 @@ SIGINT or SIGTERM stops the server. A second signal ends it at once.`,
 				return errkind.Usage.Wrap(err)
 			}
 		default:
-			if cfg, err = listenConfig(*listen, *dataDir); err != nil {
-				return err
-			}
+			cfg = listenConfig(listen, *dataDir)
 		}
 		return serveZooKeeper(cmd.Context(), cfg, log)
 	}
@@ -81,14 +79,8 @@ func javaFlags() string {
 
 // listenConfig returns the configuration for --listen. It is meant for loopback, so all
 // four-letter words are enabled.
-func listenConfig(listen, dataDir string) (*zkserver.ZooCfg, error) {
-	if !strings.Contains(listen, ":") {
-		listen = net.JoinHostPort("127.0.0.1", listen)
-	}
-	if _, _, err := net.SplitHostPort(listen); err != nil {
-		return nil, cmdutil.UsageError("--listen %s: %w; give HOST:PORT, IPv6 as [ADDRESS]:PORT", listen, err)
-	}
-	return &zkserver.ZooCfg{ClientAddr: listen, Options: embeddedOptions(dataDir)}, nil
+func listenConfig(listen, dataDir string) *zkserver.ZooCfg {
+	return &zkserver.ZooCfg{ClientAddr: listen, Options: embeddedOptions(dataDir)}
 }
 
 func embeddedOptions(dataDir string) zkserver.Options {

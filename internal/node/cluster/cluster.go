@@ -137,6 +137,7 @@ type Cluster struct {
 	handover  *handover
 	migration *migration // nil without ClusterOptions.KRaft
 	connect   atomic.Pointer[ConnectFlags]
+	narrator  atomic.Pointer[Narrator]
 
 	running     chan struct{} // closed when everything is assembled and started
 	closing     chan struct{} // closed when Close begins
@@ -204,7 +205,7 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 	if o.Rules != nil {
 		rules = *o.Rules
 	}
-	leadership := &leadershipReporter{report: o.LeadershipChanged}
+	leadership := &leadershipReporter{report: o.LeadershipChanged, narrate: c.narrate}
 	candidate := func(id kafka.BrokerID) ControllerOptions {
 		rules := rules
 		rules.ID = id
@@ -220,7 +221,7 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 		access.close()
 		return err
 	}
-	c.handover = &handover{address: c.Controller(), mayEnter: c.mayEnter}
+	c.handover = &handover{address: c.Controller(), mayEnter: c.mayEnter, narrate: c.narrate}
 	if o.Security != nil {
 		c.handover.address = c.ControllerOn(o.Security.InterBrokerListener)
 	}

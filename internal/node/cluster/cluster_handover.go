@@ -25,6 +25,7 @@ type handover struct {
 	members []*candidate // of the brokers; complete before anything runs
 	// mayEnter reports whether a registered broker may take part in elections yet.
 	mayEnter func(kafka.BrokerID) bool
+	narrate  func(func(Narrator))
 	begun    atomic.Bool // a broker has taken part
 }
 

@@ -16,10 +16,11 @@ type LeadershipChange struct {
 	Cause     string // such as "broker 2 left the cluster"
 }
 
-// leadershipReporter calls ClusterOptions.LeadershipChanged for all controllers of a cluster.
+// leadershipReporter calls ClusterOptions.LeadershipChanged and the Narrator for all controllers of a cluster.
 type leadershipReporter struct {
-	report func(LeadershipChange)
-	roster timeline.Roster
+	report  func(LeadershipChange)
+	narrate func(func(Narrator))
+	roster  timeline.Roster
 }
 
 // observe makes c report its changes. It does nothing if r or its callback is nil.
@@ -27,20 +28,45 @@ func (r *leadershipReporter) observe(c *controller.Controller, id kafka.BrokerID
 	if r == nil || r.report == nil {
 		return
 	}
-	c.AddDecisionObserver(&leadershipObserver{report: r.report, controller: c,
+	c.AddDecisionObserver(&leadershipObserver{leadershipReporter: r, id: id, controller: c,
+		created: map[string]int{}, completed: map[kafka.TopicPartition][]kafka.BrokerID{},
 		describer: r.roster.Describer("", id, func() []kafka.Broker { return c.State().Brokers() })})
 }
 
 // leadershipObserver merges the decisions of an event into one change for each partition.
 type leadershipObserver struct {
-	report     func(LeadershipChange)
+	*leadershipReporter
+	id         kafka.BrokerID
 	controller *controller.Controller
 	describer  *timeline.Describer
-	decided    map[kafka.TopicPartition]controller.Decision // in the current event
+
+	// Of the current event:
+	decided   map[kafka.TopicPartition]controller.Decision
+	created   map[string]int // new partitions by topic
+	stored    []reassignment
+	completed map[kafka.TopicPartition][]kafka.BrokerID
+}
+
+type reassignment struct {
+	tp       kafka.TopicPartition
+	from, to []kafka.BrokerID
+}
+
+// ReassignmentStored is called by the controller.
+func (o *leadershipObserver) ReassignmentStored(tp kafka.TopicPartition, from, to kafka.ReplicaAssignment) {
+	o.stored = append(o.stored, reassignment{tp, slices.Clone(from.Original()), slices.Clone(to.Target())})
+}
+
+// ReassignmentCompleted is called by the controller.
+func (o *leadershipObserver) ReassignmentCompleted(tp kafka.TopicPartition, replicas []kafka.BrokerID) {
+	o.completed[tp] = slices.Clone(replicas)
 }
 
 // Decided implements controller.DecisionObserver.
 func (o *leadershipObserver) Decided(d controller.Decision) {
+	if d.Cause == timeline.CauseNew {
+		o.created[d.Topic]++
+	}
 	if d.Cause == timeline.CauseNew || d.Cause == timeline.CauseAlterPartition {
 		return // a first leader is no change, and leaders report their own ISR changes
 	}
@@ -61,13 +87,33 @@ func (o *leadershipObserver) Decided(d controller.Decision) {
 // Handled implements controller.DecisionObserver.
 func (o *leadershipObserver) Handled(rec controller.Record) {
 	event, decided := o.describer.Event(&rec), o.decided
-	o.decided = nil
+	o.narrate(func(n Narrator) {
+		if event.TookOver {
+			n.TookOver(o.id)
+		}
+		for _, topic := range slices.Sorted(maps.Keys(o.created)) {
+			n.PartitionsCreated(topic, o.created[topic])
+		}
+		for _, r := range o.stored {
+			n.ReassignmentStored(r.tp, r.from, r.to, event.Reason())
+		}
+	})
 	for _, tp := range slices.SortedFunc(maps.Keys(decided), kafka.TopicPartition.Compare) {
 		d := decided[tp]
 		unchanged := d.Before.Leader == d.After.Leader && slices.Equal(d.Before.ISR, d.After.ISR)
 		if unchanged || o.controller.State().Queued(tp.Topic) { // the steps of a deletion are of no interest
 			continue
 		}
-		o.report(LeadershipChange{Partition: tp, From: d.Before, To: d.After, Cause: event.ReasonFor(&d)})
+		cause := event.ReasonFor(&d)
+		if o.completed[tp] != nil {
+			cause = "the new replicas are in sync"
+		}
+		o.report(LeadershipChange{Partition: tp, From: d.Before, To: d.After, Cause: cause})
 	}
+	for _, tp := range slices.SortedFunc(maps.Keys(o.completed), kafka.TopicPartition.Compare) {
+		o.narrate(func(n Narrator) { n.ReassignmentCompleted(tp, o.completed[tp]) })
+	}
+	o.decided, o.stored = nil, nil
+	clear(o.created)
+	clear(o.completed)
 }

@@ -28,7 +28,7 @@ func openRecorder(path string, maxSize int64, log logrus.FieldLogger) (*recordFi
 	run := newRunID()
 	file, err := eventlog.OpenWriter(path, maxSize, run, log)
 	if err != nil {
-		return nil, misconfigured(fmt.Errorf("--record: %w", err))
+		return nil, misconfigured(fmt.Errorf("--event-log: %w", err))
 	}
 	return &recordFile{file: file, run: run}, nil
 }

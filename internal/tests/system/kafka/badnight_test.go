@@ -74,7 +74,7 @@ func startClusterOfPage(t *testing.T, page string) string {
 	address := func(label string) string {
 		return regexp.MustCompile(`(?m)^` + label + ` +(\S+)`).FindStringSubmatch(dev.Output())[1]
 	}
-	pairs := []string{"127.0.0.1:2181", address("ZooKeeper"), "127.0.0.1:9097", address("Faults")}
+	pairs := []string{"127.0.0.1:2181", address("ZooKeeper"), "127.0.0.1:9097", address("Admin")}
 	for i, broker := range strings.Split(address("Brokers"), ",") {
 		pairs = append(pairs, fmt.Sprint("127.0.0.1:", 19091+i), broker)
 	}

@@ -1,0 +1,69 @@
+package cmdutil
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/base/parse"
+)
+
+// anyKeyAnnotation marks the --set of a server. Under topics, --set names a topic's settings instead.
+const anyKeyAnnotation = "any-configuration-key"
+
+// SetKeyFlag adds --set KEY=VALUE, which sets any configuration key.
+func SetKeyFlag(f *pflag.FlagSet) {
+	f.StringArray("set", nil, "set a configuration `KEY=VALUE`; may be repeated")
+	f.Lookup("set").Annotations = map[string][]string{anyKeyAnnotation: {"yes"}}
+}
+
+// MillisKeyFlag is KeyFlag for a key in milliseconds, which the user gives as a duration.
+func MillisKeyFlag(f *pflag.FlagSet, name, key, usage string) {
+	KeyFlag(f, name, key, usage)
+	f.Lookup(name).Value = new(millisValue)
+}
+
+type millisValue string
+
+func (v *millisValue) String() string { return string(*v) }
+func (v *millisValue) Type() string   { return "duration" }
+
+func (v *millisValue) Set(s string) error {
+	d, err := parse.Duration(s)
+	if err == nil && d < time.Millisecond {
+		return errors.New("give at least 1ms")
+	}
+	*v = millisValue(strconv.FormatInt(d.Milliseconds(), 10))
+	return err
+}
+
+// keysOfFlags returns the configuration keys that the command line sets.
+func keysOfFlags(flags *pflag.FlagSet) (keys map[string]config.Flag, err error) {
+	keys = map[string]config.Flag{}
+	flags.Visit(func(f *pflag.Flag) {
+		set := func(key, value string) {
+			if other, ok := keys[key]; ok && other.Name != f.Name {
+				err = UsageError("--%s and --%s both set %s; give one", other.Name, f.Name, key)
+			}
+			keys[key] = config.Flag{Name: f.Name, Value: value}
+		}
+		if key := f.Annotations[keyAnnotation]; len(key) == 1 {
+			set(key[0], f.Value.String())
+		}
+		if f.Annotations[anyKeyAnnotation] == nil {
+			return
+		}
+		for _, pair := range (ParsedFlags{flags}).List(f.Name) {
+			key, value, ok := strings.Cut(pair, "=")
+			if key = strings.TrimSpace(key); !ok || key == "" {
+				err = UsageError("--set takes KEY=VALUE, such as min.insync.replicas=2")
+			}
+			set(key, value)
+		}
+	})
+	return keys, err
+}

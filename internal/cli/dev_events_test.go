@@ -1,0 +1,100 @@
+package cli
+
+import (
+	"encoding/json"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+)
+
+// After the export line no command needs an address, and dev reports each step in order.
+func TestDevReportsAReassignmentAndAFault(t *testing.T) {
+	for _, profile := range []string{"2.3", "2.6", "3.9"} {
+		t.Run(profile, func(t *testing.T) {
+			lines, end := runDev(t, "--profile", profile, "--admin", "0")
+			defer end()
+			exportAsPrinted(t, nextMatch(t, lines, "^  export .*"))
+			nextMatch(t, lines, "^Ready in ")
+			for _, step := range []struct {
+				command string
+				want    []string
+			}{
+				{"topics create --topic t --replica-assignment 1:2 --yes", []string{"t: 1 partition created$"}},
+				{`zk create /admin/reassign_partitions {"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[2,3]}]}`, []string{
+					`t-0: reassigning \[1,2\] -> \[2,3\] \(/admin/reassign_partitions was written\)$`,
+					`t-0: leader 1 -> 2, ISR .* \(the new replicas are in sync\)$`,
+					`t-0: reassignment done, replicas \[2,3\]$`}},
+				{"fault kill 2", []string{"broker 2 killed$", `t-0: leader 2 -> 3, ISR \[2,3\] -> \[3\] \(broker 2 left the cluster\)$`}},
+				{"fault start 2", []string{"broker 2 started$", `t-0: ISR \[3\] -> \[3,2\] \(broker 2 caught up\)$`}},
+				{"fault kill 1", []string{`controller \d took over$`}},
+				{"fault answer 3 --api UpdateMetadata --error STALE_CONTROLLER_EPOCH", nil},
+				{"fault kill 2", []string{`broker 3 refused .*UpdateMetadata \(STALE_CONTROLLER_EPOCH\)$`}},
+			} {
+				printedBy(t, strings.Fields(step.command)...)
+				for _, want := range step.want {
+					nextMatch(t, lines, `^\d\d:\d\d:\d\d  `+want)
+				}
+			}
+		})
+	}
+}
+
+func TestDevPrintsJSONLines(t *testing.T) {
+	lines, end := runDev(t, "-o", "json", "--brokers", "2")
+	defer end()
+	next := func() (fields map[string]string) {
+		if lines.Scan(); json.Unmarshal(lines.Bytes(), &fields) != nil {
+			t.Fatalf("not an object: %s", lines.Text())
+		}
+		return fields
+	}
+	ready := next()
+	if ready["event"] != "ready" || strings.Count(ready["bootstrap_servers"], ",") != 1 {
+		t.Fatal(ready)
+	}
+	if err := run(t.Context(), []string{"fault", "kill", "1", "--admin", "https://" + ready["admin"]}, io.Discard); cmdutil.ExitCode(err) != 2 {
+		t.Errorf("https without TLS: %v", err)
+	}
+	printedBy(t, "fault", "slow", "2", "--bytes-per-second", "1MiB", "--admin", ready["dashboard"])
+	if got := next(); got["event"] != "fault" || got["message"] != "broker 2 slowed replication (to 1 MiB/s)" {
+		t.Error(got)
+	}
+}
+
+func TestServersRefuseBadFlags(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for line, want := range map[string]string{
+		"dev --record=false":                           "did you mean --records=false",
+		"run --event-log-max 1MB":                      "give both",
+		"broker --event-log x --event-log-max -1":      "at least 4KiB",
+		"dev --config min.insync.replicas=2":           "give --set min.insync.replicas=VALUE",
+		"dev --set min.insync.replicas":                "takes KEY=VALUE",
+		"dev --set min.insync.replicas=many":           "flag --set",
+		"run --set min.insync.replica=2":               "no key",
+		"dev --lag-time 3000":                          "with a unit",
+		"dev --lag-time 3s --lag-time-ms 3000":         "both set replica.lag.time.max.ms",
+		"broker --rack a --set broker.rack=b":          "both set broker.rack",
+		"dev --admin https://127.0.0.1:0":              "does not turn on TLS",
+		"zookeeper --listen 70000":                     "give a port from 0",
+		"dev --secure --set listener.name.internal.x=": "configures the listener of its own nodes",
+	} {
+		err := run(t.Context(), strings.Fields(line), io.Discard)
+		if cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", line, err, want)
+		}
+	}
+}
+
+func TestSetOverridesTheEnvironment(t *testing.T) {
+	t.Setenv("ZKC_NUM_PARTITIONS", "2")
+	lines, end := runDev(t, "--set", "num.partitions=5")
+	defer end()
+	bootstrap := nextMatch(t, lines, `^Brokers +(\S+)`)
+	nextMatch(t, lines, "^Ready in ")
+	printedBy(t, "topics", "create", "--topic", "t", "--bootstrap-server", bootstrap)
+	if got := nextMatch(t, lines, `t: (\d+) partitions created`); got != "5" {
+		t.Errorf("%s partitions", got)
+	}
+}

@@ -1,0 +1,117 @@
+package servecmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// devEvent is a line that dev prints while it runs.
+type devEvent struct {
+	Time    time.Time `json:"time"`
+	Event   string    `json:"event"`
+	Message string    `json:"message"`
+}
+
+// devEvents puts what happens in the cluster into words. It never blocks the cluster: events that
+// arrive too fast are only counted.
+type devEvents struct {
+	queue  chan devEvent
+	missed atomic.Int64
+	// refusing has the ids of the brokers that the fault "answer" was ever set on.
+	refusing sync.Map
+}
+
+func newDevEvents() *devEvents { return &devEvents{queue: make(chan devEvent, 100)} }
+
+func (e *devEvents) put(kind, format string, args ...any) {
+	select {
+	case e.queue <- devEvent{time.Now(), kind, fmt.Sprintf(format, args...)}:
+	default:
+		e.missed.Add(1)
+	}
+}
+
+// passTo hands the queued events to show until end is called.
+func (e *devEvents) passTo(show func(devEvent)) (end func()) {
+	leave, left := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(left)
+		for {
+			select {
+			case event := <-e.queue:
+				show(event)
+			case <-leave:
+				return
+			}
+			if n := e.missed.Load(); n > 0 && len(e.queue) == 0 {
+				e.missed.Add(-n)
+				show(devEvent{time.Now(), "omitted", "and " + humanize.Counted(int(n), "more event")})
+			}
+		}
+	}()
+	return func() { close(leave); <-left }
+}
+
+func (e *devEvents) isrChanged(tp kafka.TopicPartition, change brokers.ISRChange) {
+	e.put("partition", "%s: ISR %s (%s)", tp, listChange(change.From, change.To), change.Cause)
+}
+
+func (e *devEvents) leadershipChanged(change assembly.LeadershipChange) {
+	var parts []string
+	if from, to := change.From.Leader, change.To.Leader; from != to {
+		parts = append(parts, "leader "+leaderName(from)+" -> "+leaderName(to))
+	}
+	if from, to := change.From.ISR, change.To.ISR; !slices.Equal(from, to) {
+		parts = append(parts, "ISR "+listChange(from, to))
+	}
+	e.put("partition", "%s: %s (%s)", change.Partition, strings.Join(parts, ", "), change.Cause)
+}
+
+func (e *devEvents) FaultSet(r brokers.FaultRequest) {
+	if r.Op == "answer" {
+		e.refusing.Store(r.Broker, true)
+	}
+	if r.Op == "stop" { // the lines of its controlled shutdown are still to come
+		e.put("fault", "broker %d is stopping", r.Broker)
+		return
+	}
+	e.put("fault", "%s", describeFault(r))
+}
+
+func (e *devEvents) TookOver(id kafka.BrokerID) { e.put("controller", "controller %d took over", id) }
+
+func (e *devEvents) PartitionsCreated(topic string, count int) {
+	e.put("topic", "%s: %s created", topic, humanize.Counted(count, "partition"))
+}
+
+func (e *devEvents) ReassignmentStored(tp kafka.TopicPartition, from, to []kafka.BrokerID, cause string) {
+	if slices.Equal(from, to) {
+		e.put("reassignment", "%s: reassignment canceled (%s)", tp, cause)
+		return
+	}
+	e.put("reassignment", "%s: reassigning %s (%s)", tp, listChange(from, to), cause)
+}
+
+func (e *devEvents) ReassignmentCompleted(tp kafka.TopicPartition, replicas []kafka.BrokerID) {
+	e.put("reassignment", "%s: reassignment done, replicas %s", tp, humanize.BrokerList(replicas))
+}
+
+func listChange(from, to []kafka.BrokerID) string {
+	return humanize.BrokerList(from) + " -> " + humanize.BrokerList(to)
+}
+
+func leaderName(id kafka.BrokerID) string {
+	if id == kafka.NoLeader {
+		return "none"
+	}
+	return humanize.Number(id)
+}

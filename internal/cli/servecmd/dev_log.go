@@ -1,0 +1,68 @@
+package servecmd
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+)
+
+// devLog formats the warnings and errors of dev's nodes like its events. It leaves out those that are
+// the normal result of a fault, since an event reports the same.
+type devLog struct{ events *devEvents }
+
+// expectedLogs are the beginnings of such messages, each followed by a part of its error if that matters.
+var expectedLogs = []struct{ message, err string }{
+	{"ZooKeeper session expired", ""},
+	{"event abandoned: the ZooKeeper session has ended", ""},
+	{"connection to ZooKeeper lost", ""},
+	{"bulk connection to ZooKeeper", ""},
+	{"registration failed; retrying until the old session has ended", ""},
+	{"broker does not answer; the request is sent again", ""},
+	{"request dropped: the broker has no channel", ""},
+	{"cannot follow a leader that is not alive", ""},
+	{"unclean leader election:", ""},
+	{"state change failed", "can be elected"},
+	{"state change failed: ", ""}, // the number of further ones
+}
+
+// truncatedLog is as expected after an unclean election, but no other event reports it.
+const truncatedLog = "log truncated below its high watermark"
+
+func (l devLog) Format(e *logrus.Entry) ([]byte, error) {
+	for _, expected := range expectedLogs {
+		if strings.HasPrefix(e.Message, expected.message) && strings.Contains(fmt.Sprint(e.Data[logrus.ErrorKey]), expected.err) {
+			return nil, nil
+		}
+	}
+	if strings.HasPrefix(e.Message, truncatedLog) {
+		if topic, ok := e.Data["topic"]; ok {
+			l.events.put("partition", "%v-%v: broker %v dropped committed records that the new leader lacks", topic, e.Data["partition"], e.Data["broker_id"])
+		}
+		return nil, nil
+	}
+	if request, ok := strings.CutPrefix(e.Message, "broker refused "); ok {
+		if _, asked := l.events.refusing.Load(e.Data["broker"]); asked {
+			l.events.put("fault", "broker %v refused %s (%v)", e.Data["broker"], request, e.Data[logrus.ErrorKey])
+			return nil, nil
+		}
+	}
+	var fields []string
+	for _, key := range slices.Sorted(maps.Keys(e.Data)) {
+		fields = append(fields, fmt.Sprintf("%s=%v", key, e.Data[key]))
+	}
+	line := e.Level.String() + ": " + e.Message
+	if len(fields) > 0 {
+		line += " (" + strings.Join(fields, ", ") + ")"
+	}
+	return []byte(timedLine(e.Time, line)), nil
+}
+
+func timedLine(at time.Time, text string) string {
+	return at.Format(time.TimeOnly) + "  " + report.Printable(text) + "\n"
+}

@@ -1,0 +1,35 @@
+package cluster
+
+import (
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Narrator learns what happens in a Cluster, beside the changes of leaders and ISRs that
+// ClusterOptions reports. Its methods run on the loops of brokers and controllers, and must not block.
+type Narrator interface {
+	// FaultSet is called before the fault has any effect.
+	FaultSet(brokers.FaultRequest)
+	TookOver(controller kafka.BrokerID)
+	PartitionsCreated(topic string, count int)
+	// ReassignmentStored also reports a cancellation, whose target is the original replicas.
+	ReassignmentStored(tp kafka.TopicPartition, from, to []kafka.BrokerID, cause string)
+	ReassignmentCompleted(tp kafka.TopicPartition, replicas []kafka.BrokerID)
+}
+
+// Narrate makes c report to n from now on. It is no option because ClusterOptions is public API.
+func Narrate(c *Cluster, n Narrator) { c.narrator.Store(&n) }
+
+// narrate calls report if c has a Narrator.
+func (c *Cluster) narrate(report func(Narrator)) {
+	if n := c.narrator.Load(); n != nil {
+		report(*n)
+	}
+}
+
+// FaultSet is called by the broker's loop.
+func (e *brokerNode) FaultSet(r brokers.FaultRequest) {
+	if e.handover != nil {
+		e.handover.narrate(func(n Narrator) { n.FaultSet(r) })
+	}
+}
