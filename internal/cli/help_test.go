@@ -1,49 +1,95 @@
 package cli
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/tools/zkshell"
 )
 
-// Every page fits a terminal and has an example, and examples use only
-// commands and flags that exist.
+// Every page starts with its purpose, usage and examples, and fits two screens of a terminal.
 func TestHelpPages(t *testing.T) {
-	root := rootCommand()
-	root.InitDefaultHelpCmd()
-	root.InitDefaultCompletionCmd()
-	eachCommand(root, func(cmd *cobra.Command) {
-		page := printedBy(t, append(strings.Fields(cmd.CommandPath())[1:], "--help")...)
+	start := regexp.MustCompile(`\A(.+\n){1,2}\nUsage:\n(.+\n)+\nExamples:\n`)
+	invocation := regexp.MustCompile(`(?m)^ +(?:[^#\s].*?[ (])??zkcontroller ([^|)\n]*)`)
+	eachCommand(rootWithBuiltins(), func(cmd *cobra.Command) {
+		page := helpOf(t, cmd)
 		for line := range strings.SplitSeq(page, "\n") {
 			if n := utf8.RuneCountInString(line); n > 80 {
 				t.Errorf("%s: %d columns: %s", cmd.CommandPath(), n, line)
 			}
 		}
-		if !strings.Contains(page, "\nExamples:\n") && !cmd.IsAdditionalHelpTopicCommand() {
-			t.Errorf("%s has no example", cmd.CommandPath())
+		if isHidden(cmd) || cmd.IsAdditionalHelpTopicCommand() {
+			return
 		}
-		for line := range strings.Lines(strings.ReplaceAll(cmd.Example, "\\\n", "")) {
-			for part := range strings.SplitSeq(line, " | ") {
-				if words := strings.Fields(part); len(words) > 0 && words[0] == "zkcontroller" {
-					checkExample(t, words[1:])
-				}
-			}
+		if !start.MatchString(page) {
+			t.Errorf("%s does not start with usage and examples", cmd.CommandPath())
+		}
+		if n := strings.Count(page, "\n"); n > 60 {
+			t.Errorf("%s has %d lines, want at most 60", cmd.CommandPath(), n)
+		}
+		for _, example := range invocation.FindAllStringSubmatch(strings.ReplaceAll(cmd.Example, "\\\n", ""), -1) {
+			checkExample(t, example[1])
 		}
 	})
 }
 
-func checkExample(t *testing.T, words []string) {
+func rootWithBuiltins() *cobra.Command {
+	root := rootCommand()
+	root.InitDefaultHelpCmd()
+	root.InitDefaultCompletionCmd()
+	return root
+}
+
+func helpOf(t *testing.T, cmd *cobra.Command) string {
+	return printedBy(t, append(strings.Fields(cmd.CommandPath())[1:], "--help")...)
+}
+
+func isHidden(cmd *cobra.Command) bool {
+	return cmd.Hidden || cmd.HasParent() && isHidden(cmd.Parent())
+}
+
+// checkExample checks that a command line is valid, and spells its command and flags as the help does.
+func checkExample(t *testing.T, line string) {
 	t.Helper()
-	cmd, rest, err := rootCommand().Find(words)
+	if i := regexp.MustCompile(` ([<>#]|&&)`).FindStringIndex(line); i != nil {
+		line = line[:i[0]]
+	}
+	words, err := zkshell.Split(line)
+	if err != nil {
+		t.Fatalf("example %q: %v", line, err)
+	}
+	cmd, rest, err := rootWithBuiltins().Find(words)
 	if err == nil {
 		err = cmd.ParseFlags(rest)
 	}
-	if err == nil && cmd.HasSubCommands() {
+	if err == nil {
 		err = cmd.ValidateArgs(cmd.Flags().Args())
 	}
 	if err != nil {
-		t.Errorf("example %q: %v", words, err)
+		t.Errorf("example %q: %v", line, err)
+		return
+	}
+	typed := "zkcontroller " + strings.Join(words[:len(strings.Fields(cmd.CommandPath()))-1], " ")
+	if isHidden(cmd) || !strings.Contains(helpOf(t, cmd), "Usage:\n  "+typed) && !strings.Contains(helpOf(t, cmd), typed+" (the same)") {
+		t.Errorf("example %q: %s is hidden", line, typed)
+	}
+	if end := slices.Index(rest, "--"); end >= 0 {
+		rest = rest[:end]
+	}
+	for _, word := range rest {
+		word, _, _ = strings.Cut(word, "=")
+		name, isLong := strings.CutPrefix(word, "--")
+		flag := cmd.Flags().Lookup(name)
+		if !isLong && len(word) == 2 && word[0] == '-' {
+			flag = cmd.Flags().ShorthandLookup(word[1:])
+		}
+		if flag != nil && word[0] == '-' && (flag.Hidden || isLong && flag.Name != name) {
+			t.Errorf("example %q: %s is hidden", line, word)
+		}
 	}
 }
