@@ -16,6 +16,7 @@ import (
 const actionTimeout = 45 * time.Second
 
 type actionsView struct {
+	Faults     []actions.Action // they share one form, with one menu of Brokers
 	Groups     []actionGroup
 	Brokers    []kafka.BrokerID
 	Topics     []string // the first few, as suggestions
@@ -25,12 +26,7 @@ type actionsView struct {
 
 type actionGroup struct {
 	Name  string
-	Forms []actionForm
-}
-
-type actionForm struct {
-	actions.Action
-	Brokers []kafka.BrokerID
+	Forms []actions.Action
 }
 
 func (s *Server) actionsPage(q *request) (*page, error) {
@@ -51,11 +47,16 @@ func (s *Server) actionsPage(q *request) (*page, error) {
 		return nil
 	})
 	for _, a := range actions.Actions() {
+		if a.Fields[0].Kind == "broker" {
+			a.Fields = a.Fields[1:]
+			v.Faults = append(v.Faults, a)
+			continue
+		}
 		i := slices.IndexFunc(v.Groups, func(g actionGroup) bool { return g.Name == a.Group })
 		if i < 0 {
 			i, v.Groups = len(v.Groups), append(v.Groups, actionGroup{Name: a.Group})
 		}
-		v.Groups[i].Forms = append(v.Groups[i].Forms, actionForm{a, v.Brokers})
+		v.Groups[i].Forms = append(v.Groups[i].Forms, a)
 	}
 	return &page{Title: "Actions", Section: "actions", template: "actions", view: v}, err
 }

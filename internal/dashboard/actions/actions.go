@@ -37,8 +37,8 @@ func brokerActions() []action {
 	}
 	return []action{
 		fault("kill", "Kill a broker", "Its ZooKeeper session ends at once, and the controller elects new leaders for the partitions that it led."),
-		fault("crash", "Crash a broker", "It stops without a word. The controller notices only when its ZooKeeper session times out."),
-		fault("restart", "Restart a broker", "It registers again, copies the records that it missed and rejoins the ISRs."),
+		fault("crash", "Crash a broker", "It stops, but its session stays open. The controller notices only when ZooKeeper lets that session time out."),
+		fault("restart", "Restart a broker", "A broker that is down registers again, copies the records that it missed and rejoins the ISRs."),
 		fault("pause", "Pause a broker", "It stays alive but stops copying from leaders. Where records arrive, it falls behind and leaves the ISR."),
 		fault("resume", "Resume a broker", "It copies at full speed again, catches up and rejoins the ISRs."),
 		fault("slow", "Slow a broker down", "It copies from leaders with a delay, and producers with acks=all wait for it.",
@@ -61,7 +61,7 @@ func dataActions() []action {
 		}}, (*session).planGrow},
 		{Action{"delete-topic", "Topics", "Delete a topic", "Marks the topic. The controller removes its znodes when every broker has deleted its replicas.",
 			[]Field{topic}}, (*session).planDelete},
-		{Action{"move", "Partitions", "Move a partition", "New replicas copy the log first. The old ones are removed when all new ones are in sync.", []Field{
+		{Action{"move", "Partitions", "Reassign a partition", "New replicas copy the log first. The old ones are removed when all new ones are in sync.", []Field{
 			{Name: "partition", Label: "Partition", Kind: "partition"},
 			{Name: "replicas", Label: "New replicas", Kind: "text", Help: "Broker ids such as 2,3. The first is the preferred leader."},
 		}}, (*session).planMove},

@@ -35,11 +35,24 @@ func (v *session) viaAdmin(tool string, args ...string) []string {
 
 func (v *session) login() []string { return optional("--command-config", v.ConnectFlags().ClientFile) }
 
+// command puts what the line does first, and where it connects after that.
 func command(tool string, connect, args []string) []string {
 	if connect == nil {
 		return nil
 	}
-	return []string{report.Command(slices.Concat(strings.Fields(tool), connect, args)...)}
+	end := slices.Index(args, "--")
+	if end < 0 {
+		end = len(args)
+	}
+	return []string{report.Command(slices.Concat(strings.Fields(tool), args[:end], connect, args[end:])...)}
+}
+
+// named returns a name and its flags. A topic's name may begin with a dash, and would then be read as a flag.
+func named(name string, flags ...string) []string {
+	if strings.HasPrefix(name, "-") {
+		return append(flags, "--", name)
+	}
+	return append([]string{name}, flags...)
 }
 
 func optional(flag, value string) []string {

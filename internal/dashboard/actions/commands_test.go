@@ -109,6 +109,8 @@ var session = []struct{ action, query, entry, text string }{
 	{"elect", "partition=orders-0&type=unclean", state, `"leader":2`},
 	{"restart", "broker=3", "healthy", "[1 2 3]"},
 	{"delete-topic", "topic=orders", "/brokers/topics/orders", "absent"},
+	{"create-topic", "topic=-y&partitions=1", "/brokers/topics/-y/partitions/0/state", `"leader"`},
+	{"delete-topic", "topic=-y", "/brokers/topics/-y", "absent"},
 	{"write-znode", "path=/note&data=-it's%0D%0A$HOME", "/note", "-it's\n$HOME"},
 	{"write-znode", "path=/note&version=0&data=second", "/note", "second"},
 	{"delete-znode", "path=/note", "/note", "absent"},

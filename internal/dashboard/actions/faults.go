@@ -47,6 +47,7 @@ func (v *session) planFault(ctx context.Context, f *form) (*Plan, error) {
 		p.Note = fmt.Sprintf("A follower leaves the ISR only if it lacks records, so write some. The leader then removes it after %g to %g s; \"dev --lag-time 3s\" shortens that.",
 			v.LagTime().Seconds(), (v.LagTime() * 3 / 2).Seconds())
 	case "kill", "crash":
+		p.Destructive = true
 		// A damaged /controller must not prevent a fault; it costs only the note.
 		if id, _, _ := v.controller(ctx); id == r.Broker {
 			p.Note = fmt.Sprintf("Broker %d is the controller. Another one is elected first.", id)
@@ -56,12 +57,12 @@ func (v *session) planFault(ctx context.Context, f *form) (*Plan, error) {
 }
 
 func (v *session) faultPlan(r brokers.FaultRequest) *Plan {
-	args := []string{"--broker", strconv.Itoa(int(r.Broker)), "--op", r.Op}
+	args := []string{r.Op, strconv.Itoa(int(r.Broker))}
 	if r.DelayMS != 0 {
 		args = append(args, "--delay", (time.Duration(r.DelayMS) * time.Millisecond).String())
 	}
 	return &Plan{
-		Commands: v.viaAdmin("broker fault", append(args, optional("--partitions", strings.Join(r.Partitions, ","))...)...),
+		Commands: v.viaAdmin("fault", append(args, optional("--partitions", strings.Join(r.Partitions, ","))...)...),
 		done:     fmt.Sprintf("Broker %d %s.", r.Broker, faultsDone[r.Op]),
 		act:      func(ctx context.Context, v *session) error { return v.fault(ctx, r) },
 	}

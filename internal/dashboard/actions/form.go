@@ -74,13 +74,13 @@ func (f *form) partition() kafka.TopicPartition {
 	return tp
 }
 
-// brokers reads a list of different ids, all of which are among known.
+// brokers reads a list of different ids, all of which are among known. It accepts [1,2], as lists are printed.
 func (f *form) brokers(name string, known []kafka.BrokerID) (ids []kafka.BrokerID) {
-	for _, word := range strings.FieldsFunc(f.text(name), func(r rune) bool { return r == ',' || r == ' ' }) {
+	for _, word := range strings.FieldsFunc(strings.Trim(f.text(name), "[]"), func(r rune) bool { return r == ',' || r == ' ' }) {
 		n, err := strconv.ParseInt(word, 10, 32)
 		switch id := kafka.BrokerID(n); {
 		case err != nil || !slices.Contains(known, id):
-			f.fail(name, "there is no broker %q; choose from %s", word, list(known))
+			f.fail(name, "there is no broker %q; choose from %s", word, humanize.BrokerList(known))
 		case slices.Contains(ids, id):
 			f.fail(name, "broker %d is named twice; name each once", id)
 		default:
@@ -88,13 +88,10 @@ func (f *form) brokers(name string, known []kafka.BrokerID) (ids []kafka.BrokerI
 		}
 	}
 	if len(ids) == 0 {
-		f.fail(name, "no broker is named; choose from %s", list(known))
+		f.fail(name, "no broker is named; choose from %s", humanize.BrokerList(known))
 	}
 	return ids
 }
-
-// list returns ids for people to read.
-func list(ids []kafka.BrokerID) string { return join(ids, ", ") }
 
 func join(ids []kafka.BrokerID, separator string) string {
 	return strings.Join(slicesx.Map(ids, humanize.Number), separator)

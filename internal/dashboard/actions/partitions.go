@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
@@ -57,11 +56,11 @@ func (v *session) movePlan(tp kafka.TopicPartition, target []kafka.BrokerID) *Pl
 }
 
 func (v *session) planElect(ctx context.Context, f *form) (*Plan, error) {
-	kind, args := f.choice("type"), []string{"--all-topic-partitions"}
+	kind, args := f.choice("type"), []string{"--all"}
 	var only []kafka.TopicPartition
 	if f.text("partition") != "" {
 		tp := f.partition()
-		only, args = append(only, tp), []string{"--topic", tp.Topic, "--partition", strconv.Itoa(int(tp.Partition))}
+		only, args = append(only, tp), named(tp.String())
 	}
 	if f.err != nil {
 		return nil, f.err
@@ -88,7 +87,7 @@ func (v *session) planElect(ctx context.Context, f *form) (*Plan, error) {
 	if unclean {
 		p.Says = "The first live replica becomes the leader, even if it is not in sync. The request goes to the controller, not through a znode."
 		p.Note, p.done = "Records that only dead replicas have are lost.", "Leaders were elected."
-		p.Commands = v.viaBrokers("elect unclean", args...)
+		p.Commands, p.Destructive = v.viaBrokers("elect unclean", args...), true
 		p.act = func(ctx context.Context, v *session) error { return v.electUnclean(ctx, e) }
 		return p, nil
 	}

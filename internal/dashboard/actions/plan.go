@@ -16,6 +16,7 @@ type Plan struct {
 	Commands    []string // lines that do the same in a terminal
 	Writes      []Write  // that the action itself makes; the controller's follow from them
 	Note        string   // what is not obvious; further lines are commands
+	Destructive bool     // it takes a broker or data away
 
 	runner *Runner
 	write  func(context.Context, *session) error // the part that only uses ZooKeeper; optional

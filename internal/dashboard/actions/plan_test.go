@@ -31,7 +31,7 @@ func TestMistakesAreExplained(t *testing.T) {
 		r.check(must(session.Write(t.Context(), zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: "/config/users/alice", Data: secret}}))[0].Error("alice"))
 		for _, c := range [][3]string{
 			{"explode", "", "no action"},
-			{"kill", "broker=1", "choose from 7, 8, 20"},
+			{"kill", "broker=1", "choose from [7,8,20]"},
 			{"kill", "broker=7,8", "one broker"},
 			{"restart", "broker=7", "is up"},
 			{"slow", "broker=7&delay_ms=-1", "from 1 to"},
@@ -44,6 +44,7 @@ func TestMistakesAreExplained(t *testing.T) {
 			{"move", "partition=orders-1&replicas=7", "from 0 to 0"},
 			{"move", "partition=orders&replicas=7", "orders-0"},
 			{"move", "partition=orders-0&replicas=7,7", "twice"},
+			{"move", "partition=orders-0&replicas=[8,8]", "twice"},
 			{"elect", "", "leads already"},
 			{"elect", "type=unclean", "without a leader"},
 			{"load", "topic=orders&acks=2", "all, 1, 0"},
@@ -148,6 +149,29 @@ func TestTopicsNeedALiveBroker(t *testing.T) {
 		for action, query := range map[string]string{"create-topic": "topic=new&partitions=1", "grow-topic": "topic=orders&partitions=2"} {
 			if _, err := r.Plan(t.Context(), action, must(url.ParseQuery(query))); err == nil || !strings.Contains(err.Error(), "all brokers are down") {
 				t.Errorf("%s: %v", action, err)
+			}
+		}
+	})
+}
+
+func TestPreviewsUseTheDocumentedSpellingsAndWarnOfLosses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "2.6", time.Second)
+		r.do("create-topic", "topic=orders&partitions=1&replication=2")
+		r.check(r.in.Ready(t.Context()))
+		for _, c := range []struct {
+			action, query, begins string
+			destructive           bool
+		}{
+			{"kill", "broker=8&delay_ms=2000", "fault kill 8 --admin", true}, // the page's one form sends every field
+			{"slow", "broker=8&delay_ms=2000", "fault slow 8 --delay 2s --admin", false},
+			{"create-topic", "topic=pay", "topics create pay --replica-assignment", false},
+			{"grow-topic", "topic=orders&partitions=2", "topics alter orders --partitions 2 --zookeeper", false},
+			{"delete-topic", "topic=orders", "topics delete orders --zookeeper", true},
+		} {
+			p := r.plan(c.action, c.query)
+			if !strings.HasPrefix(p.Commands[0], "zkcontroller "+c.begins) || p.Destructive != c.destructive {
+				t.Errorf("%s is shown as %q, destructive: %t", c.action, p.Commands, p.Destructive)
 			}
 		}
 	})

@@ -79,14 +79,14 @@ func (v *session) createPlan(name string, partitions []zkpaths.PartitionAssignme
 	for _, p := range partitions {
 		t.Assignment, rows = append(t.Assignment, p.Replicas), append(rows, join(p.Replicas, ":"))
 	}
-	args := []string{"--topic", name, "--replica-assignment", strings.Join(rows, ",")}
+	args := []string{"--replica-assignment", strings.Join(rows, ",")}
 	if minISR > 0 {
 		t.Config[clusteradmin.MinISRKey] = strconv.Itoa(minISR)
-		args = append(args, "--config", clusteradmin.MinISRKey+"="+t.Config[clusteradmin.MinISRKey])
+		args = append(args, "--set", clusteradmin.MinISRKey+"="+t.Config[clusteradmin.MinISRKey])
 	}
 	args = append(args, "--inter-broker-protocol-version", v.Version().String())
 	return &Plan{
-		Commands: v.viaZooKeeper("topics create", args...),
+		Commands: v.viaZooKeeper("topics create", named(name, args...)...),
 		done:     fmt.Sprintf("The topic %s was created.", name),
 		write:    func(ctx context.Context, v *session) error { return v.admin().CreateTopic(ctx, t) },
 		act:      func(_ context.Context, v *session) error { v.runner.created.Add(1); return nil },
@@ -123,7 +123,7 @@ func (v *session) planGrow(ctx context.Context, f *form) (*Plan, error) {
 	return &Plan{
 		Title:    fmt.Sprintf("Grow %s from %d to %d partitions", name, had, count),
 		Says:     "The controller watches the topic's znode, and elects leaders for the new partitions.",
-		Commands: v.viaZooKeeper("topics alter", "--topic", name, "--partitions", strconv.Itoa(count)),
+		Commands: v.viaZooKeeper("topics alter", named(name, "--partitions", strconv.Itoa(count))...),
 		Note:     "Records stay where they are, but a key may belong to another partition from now on.",
 		done:     fmt.Sprintf("The topic %s has %d partitions.", name, count),
 		write: func(ctx context.Context, v *session) error {
@@ -155,9 +155,10 @@ func (v *session) planDelete(ctx context.Context, f *form) (*Plan, error) {
 
 func (v *session) deletePlan(name string) *Plan {
 	return &Plan{
-		Commands: v.viaZooKeeper("topics delete", "--topic", name),
-		done:     fmt.Sprintf("The topic %s is marked for deletion.", name),
-		write:    func(ctx context.Context, v *session) error { return v.admin().DeleteTopic(ctx, name) },
-		act:      func(_ context.Context, v *session) error { v.runner.stopLoad(name); return nil },
+		Commands:    v.viaZooKeeper("topics delete", named(name)...),
+		Destructive: true,
+		done:        fmt.Sprintf("The topic %s is marked for deletion.", name),
+		write:       func(ctx context.Context, v *session) error { return v.admin().DeleteTopic(ctx, name) },
+		act:         func(_ context.Context, v *session) error { v.runner.stopLoad(name); return nil },
 	}
 }

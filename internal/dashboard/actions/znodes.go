@@ -67,7 +67,7 @@ func (v *session) planZnode(ctx context.Context, r zkshell.Request) (*Plan, erro
 		p.Title, p.done = "Change "+r.Path, r.Path+" was changed."
 		p.Says = fmt.Sprintf("The data is replaced if the znode still has version %d.", *c.Version)
 	default:
-		p.Title, p.done = "Delete "+r.Path, r.Path+" was deleted."
+		p.Title, p.done, p.Destructive = "Delete "+r.Path, r.Path+" was deleted.", true
 		p.Says = fmt.Sprintf("The znode is deleted if it still has version %d.", *c.Version)
 	}
 	if c.After != nil && c.After.Means != "" {

@@ -37,8 +37,9 @@ function onSubmit(event) {
     dialog.close(); // the effects are to be seen as they happen
     toast("Working…");
   }
-  if (form.method === "post") openDialog(form.action, { method: "POST", body: values });
-  else openDialog(`${form.action}?${values}`);
+  const address = event.submitter?.getAttribute("formaction") ?? form.action;
+  if (form.method === "post") openDialog(address, { method: "POST", body: values });
+  else openDialog(`${address}?${values}`);
 }
 
 /** @param {MouseEvent} event */
