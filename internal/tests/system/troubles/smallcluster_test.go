@@ -6,10 +6,14 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 func TestListenersDiffer(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, "3.9.1", []string{"a", "b"})
 	c.flags = []string{"--probe", "--ignore", "leaders-unbalanced"}
 	c.create("t", "1:2,2:1")
@@ -69,5 +73,27 @@ func TestZooKeeperLosesItsData(t *testing.T) {
 	restore()
 	c.start(1)
 	c.wantHealthy()
+	p.check()
+}
+
+// After its first fetch, a throttled follower waits until its quota's window has passed. These
+// brokers have a long window, which stands in for producers that use up the throttle.
+func TestThrottleStalls(t *testing.T) {
+	t.Parallel() // it mostly waits between doctor's checks
+	c := startCluster(t, "3.9.1", []string{"a", "b"}, "replication.quota.window.size.seconds=600")
+	c.create("t", "1")
+	p := c.produce("t")
+	client := c.client(kgo.ProducerBatchCompression(kgo.NoCompression()))
+	defer client.Close()
+	for range 8 {
+		c.must(client.ProduceSync(t.Context(), &kgo.Record{Topic: "t", Value: make([]byte, 500_000)}).FirstErr())
+	}
+	plan := c.file(`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[2]}]}`)
+	execute := []string{"reassign", "execute", "--reassignment-json-file", plan, "--bootstrap-server", c.bootstrap()}
+	program.Must(t, append(execute, "--throttle", "1")...)
+	c.flags = []string{"--probe", "--confirm", "15s", "--ignore", "leaders-unbalanced"}
+	c.follow(c.diagnose("reassignment-stalled broker 2:")[0], "raise it")
+	program.Must(t, append(execute, "--additional", "--throttle", "10000000", "--wait")...)
+	c.awaitState("t", `"isr":\[2\]`)
 	p.check()
 }

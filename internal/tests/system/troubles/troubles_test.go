@@ -3,14 +3,13 @@ package troubles
 import (
 	"fmt"
 	"os"
-	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
-	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -34,6 +33,7 @@ var stories = []struct {
 	{"a log directory is replaced", func(c *cluster) { logDirFails(c, false) }},
 	{"a setting allows an unclean election", uncleanBySetting},
 	{"three of four replicas are in one rack", unevenRacks},
+	{"a broker's leaderships have several heirs", heirsAreSpread},
 	{"the offsets topic is fragile", fragileOffsets},
 }
 
@@ -94,7 +94,9 @@ func (c *cluster) cleanUpAfter(id int, partition string) {
 func leavesNoTrace(c *cluster) {
 	c.create("lone", "1:4")
 	p := c.produce("lone")
+	awaitPage := c.openDashboard()
 	c.kill(4)
+	awaitPage("broker-down") // unlike doctor, the dashboard has seen the broker
 	c.follow(c.diagnose("unknown-broker lone-0: broker 4")[0], "its disks are gone: move its replicas")
 	c.wantHealthy()
 	c.startEmpty(4)
@@ -245,6 +247,10 @@ func staticMinISR(c *cluster) {
 	for _, c.flags = range [][]string{{"--config", c.brokers[3].config()}, {"--bootstrap-server", c.brokers[1].Addr()}, probing} {
 		c.follow(c.diagnose("(unknown-broker|broker-down)", "under-min-isr strict-0: .*=2")[1], "get broker 4 back in sync")
 	}
+	c.follow(c.diagnose("(unknown-broker|broker-down)", "under-min-isr")[1], "if writes cannot wait: lower min.insync.replicas")
+	c.run("topics", "alter", "--topic", "strict", "--config", "min.insync.replicas=1")
+	p.awaitWrites()
+	c.diagnose("(unknown-broker|broker-down)")
 	c.start(4)
 	p.check()
 	c.delete("strict")
@@ -271,6 +277,9 @@ func logDirFails(c *cluster, repaired bool) {
 	c.run("topics", "delete", "--topic", "doomed")
 	failed := c.diagnose(steps...)[len(steps)-1]
 	c.want(0, "doomed: the deletion would still not end", "rehearse", "failover", "--probe", "--zookeeper", c.zk.Addr())
+	if repaired {
+		c.explainAfterFailover()
+	}
 	c.brokers[3].Stop()
 	c.must(os.Remove(dir))
 	if repaired {
@@ -305,9 +314,7 @@ func uncleanBySetting(c *cluster) {
 	c.run("zk", "create", all, `{"version":1,"config":{"unclean.leader.election.enable":"true"}}`)
 	notify()
 	c.awaitState("risky", `"leader":3`)
-	events := filepath.Join(c.TempDir(), "events.jsonl")
-	program.Must(c.T, "timeline", "import", c.zk.DataDir(), "-o", events)
-	c.want(0, "unclean election .* the configuration of all brokers changed", "timeline", "explain", "risky-0", events)
+	c.want(0, "unclean election .* the configuration of all brokers changed", "timeline", "explain", "risky-0", c.importEvents())
 	c.edit(all, "true", "false")
 	notify()
 	c.start(2)
@@ -329,6 +336,28 @@ func unevenRacks(c *cluster) {
 	c.want(0, "^(safe|possible)", "rehearse", "lose", "1,2,3", "--zookeeper", c.zk.Addr())
 	p.check()
 	c.delete("sites")
+}
+
+// If every partition of broker 1 had the same second replica, that broker's load would double.
+func heirsAreSpread(c *cluster) {
+	c.create("heirs", "1,2,3,4,5,1,2,3,4,5,1,2,3,4,5,1,2,3,4,5")
+	p := c.produce("heirs")
+	plan := c.TempDir() + "/plan"
+	c.run("reassign", "generate", "--topics", "heirs", "--replication-factor", "2", "--out", plan)
+	c.run("reassign", "execute", "--reassignment-json-file", plan, "--wait")
+	c.brokers[1].Stop()
+	heirs := map[string]int{}
+	for partition := 0; partition < 20; partition += 5 {
+		state := fmt.Sprintf("/brokers/topics/heirs/partitions/%d/state", partition)
+		c.awaitNode(state, `"leader":[2-5]`)
+		heirs[regexp.MustCompile(`"leader":(\d)`).FindStringSubmatch(c.get(state))[1]]++
+	}
+	if heirs["4"] != 2 || heirs["5"] != 2 { // the brokers of the other rack
+		c.Errorf("broker 1's four leaderships went to %v, want two each to brokers 4 and 5", heirs)
+	}
+	c.start(1)
+	p.check()
+	c.delete("heirs")
 }
 
 func fragileOffsets(c *cluster) {
