@@ -1,0 +1,42 @@
+package servecmd
+
+import (
+	"os"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+)
+
+func TestManualListsEveryFault(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/faults.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	operations, http, _ := strings.Cut(string(page), "## HTTP reference")
+	var ops, fields []string
+	for _, op := range brokers.FaultOps {
+		ops = append(ops, op.Op)
+	}
+	for field := range reflect.TypeFor[brokers.FaultRequest]().Fields() {
+		fields = append(fields, strings.TrimSuffix(field.Tag.Get("json"), ",omitempty"))
+	}
+	for section, want := range map[string][]string{operations: ops, http: fields} {
+		slices.Sort(want)
+		if got := namesInFirstColumn(section); !slices.Equal(got, want) {
+			t.Errorf("docs/faults.md lists %v, want %v", got, want)
+		}
+	}
+}
+
+// namesInFirstColumn returns the words in code font that begin the rows of the tables in text, sorted.
+func namesInFirstColumn(text string) (names []string) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `([^|]+)` \\|").FindAllStringSubmatch(text, -1) {
+		names = append(names, strings.Split(row[1], "`, `")...)
+	}
+	slices.Sort(names)
+	return names
+}
