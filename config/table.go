@@ -237,11 +237,7 @@ func zookeeper(c *Config, value string) error {
 		return fmt.Errorf("no server is named")
 	}
 	for _, s := range servers {
-		if host, port, err := net.SplitHostPort(s); err == nil {
-			if n, err := number(port, 1, math.MaxUint16); err != nil || n == 0 || host == "" {
-				return fmt.Errorf("%q is not HOST:PORT", s)
-			}
-		} else if strings.Contains(s, ":") {
+		if _, err := parse.ZooKeeperServer(s); err != nil {
 			return fmt.Errorf("%q is not HOST:PORT", s)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/go-zookeeper/zk"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 )
 
 // ErrNoChroot is returned by Dial if Options.ExistingChroot is set and the chroot is missing.
@@ -19,7 +21,7 @@ func (s *Session) establish(ctx context.Context) error {
 	defer cancel()
 	fail := func(doing string, err error) error {
 		switch {
-		case errors.Is(context.Cause(ctx), ErrRefused):
+		case errors.Is(context.Cause(ctx), ErrRefused), errors.Is(context.Cause(ctx), dialmode.ErrNoServer):
 			err = context.Cause(ctx)
 		case ctx.Err() != nil:
 			err = &abandonedError{why: ctx.Err(), cause: s.link.obstacle()}

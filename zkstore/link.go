@@ -11,9 +11,11 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -35,7 +37,8 @@ type link struct {
 	written  atomic.Int64 // bytes sent
 	sent     chan struct{}
 
-	probed sync.Map                // set of addresses; see speaksOnly
+	probed sync.Map // set of addresses; see speaksOnly
+	mode   dialmode.Mode
 	giveUp context.CancelCauseFunc // ends Dial's wait for the first session
 
 	mu      sync.Mutex
@@ -45,6 +48,7 @@ type link struct {
 	next    int
 	used    int // attempts since the last success
 	stalled int // those of them that timed out
+	absent  int // attempts that found no listener or no such host
 }
 
 var errSessionOver = errors.New("the session is over")
@@ -78,13 +82,16 @@ func (l *link) Next() (string, bool) {
 	round := l.used / len(l.opt.Servers)
 	allFailed := l.used == len(l.opt.Servers)
 	refused := l.refusal
+	if allFailed && l.absent == l.used && l.mode == dialmode.FailFast {
+		refused = fmt.Errorf("%w (%w)", dialmode.ErrNoServer, l.last)
+	}
 	l.used++
 	l.mu.Unlock()
 	if round > 0 && refused != nil && l.granted.Load() == 0 { // after a whole round: another server might have accepted
 		l.giveUp(refused)
 		<-l.ctx.Done()
 	}
-	if allFailed && l.granted.Load() == 0 && l.ctx.Err() == nil {
+	if allFailed && l.granted.Load() == 0 && l.ctx.Err() == nil && l.mode == dialmode.Server {
 		l.opt.Log.WithError(l.lastError()).Warn("no ZooKeeper server can be reached yet; still trying")
 	}
 	if round > 0 {
@@ -123,6 +130,7 @@ func (l *link) dial(_, addr string, _ time.Duration) (net.Conn, error) {
 	c, err := l.opt.dial(ctx, addr)
 	if err != nil {
 		l.countTimeout(err)
+		l.countAbsent(err)
 		l.fail(err)
 		l.noteRefusal(addr, l.asRefusal(addr, err))
 		return nil, err
@@ -165,6 +173,14 @@ func (l *link) countTimeout(err error) {
 	if isTimeout(err) {
 		l.mu.Lock()
 		l.stalled++
+		l.mu.Unlock()
+	}
+}
+
+func (l *link) countAbsent(err error) {
+	if e, ok := errors.AsType[*net.DNSError](err); ok && e.IsNotFound || errors.Is(err, syscall.ECONNREFUSED) {
+		l.mu.Lock()
+		l.absent++
 		l.mu.Unlock()
 	}
 }

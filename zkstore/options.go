@@ -13,6 +13,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/parse"
 	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 )
 
@@ -86,7 +87,7 @@ func orDefault(n, d int) int {
 }
 
 // ParseConnect parses zookeeper.connect: HOST:PORT[,HOST:PORT…][/chroot]. A host without
-// a port gets 2181, as in Kafka; IPv6 hosts go in brackets.
+// a port gets 2181, as in Kafka, and a port alone is on 127.0.0.1. IPv6 hosts go in brackets.
 func ParseConnect(s string) (servers []string, chroot string, err error) {
 	hosts := s
 	if i := strings.IndexByte(s, '/'); i >= 0 {
@@ -99,14 +100,11 @@ func ParseConnect(s string) (servers []string, chroot string, err error) {
 		if h = strings.TrimSpace(h); h == "" {
 			continue
 		}
-		if _, _, err := net.SplitHostPort(h); err != nil && !strings.HasSuffix(h, ":") &&
-			(strings.Count(h, ":") == 0 || strings.HasSuffix(h, "]")) {
-			h += ":2181"
+		e, err := parse.ZooKeeperServer(h)
+		if err != nil {
+			return nil, "", fmt.Errorf("zookeeper connect string %q: server %q: %w", s, h, err)
 		}
-		if err := checkServer(h); err != nil {
-			return nil, "", fmt.Errorf("zookeeper connect string %q: %w", s, err)
-		}
-		servers = append(servers, h)
+		servers = append(servers, e.String())
 	}
 	if len(servers) == 0 {
 		return nil, "", fmt.Errorf("zookeeper connect string %q names no server; write HOST:PORT[,HOST:PORT…][/chroot]", s)

@@ -44,6 +44,7 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
 		started = true
 		cmdutil.CatchSIGPIPE(cmd)
+		cmdutil.WaitIfTimeoutGiven(cmd)
 		servecmd.UnsetDevAdmin(cmd)
 		servecmd.UseDevCredentials(cmd)
 	}

@@ -129,7 +129,7 @@ func until(ts *testscript.TestScript, neg bool, args []string) {
 func TestInterrupted(t *testing.T) {
 	if os.Getenv("ZKC_TEST_INTERRUPT") != "" {
 		signal.Reset()
-		os.Args = []string{"zkcontroller", "topics", "list", "--zookeeper", "127.0.0.1:1"}
+		os.Args = []string{"zkcontroller", "topics", "list", "--timeout", "1m", "--zookeeper", os.Getenv("ZKC_TEST_INTERRUPT")}
 		main()
 		return
 	}
@@ -137,9 +137,13 @@ func TestInterrupted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	port, err := testenv.FreePort()
+	if err != nil {
+		t.Fatal(err)
+	}
 	cmd := exec.Command(self, "-test.run=^TestInterrupted$")
 	// The folder of testscript.Main, which the signal keeps from being removed, goes with the test's own.
-	cmd.Env = append(os.Environ(), "ZKC_TEST_INTERRUPT=1", "TMPDIR="+t.TempDir())
+	cmd.Env = append(os.Environ(), fmt.Sprint("ZKC_TEST_INTERRUPT=127.0.0.1:", port), "TMPDIR="+t.TempDir())
 	ready, err := cmd.StderrPipe()
 	if err != nil {
 		t.Fatal(err)

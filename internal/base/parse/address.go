@@ -68,6 +68,15 @@ func PlainAddress(text string) (string, error) {
 	return e.String(), nil
 }
 
+// ZooKeeperServer parses one server of zookeeper.connect, from which the chroot has been cut.
+func ZooKeeperServer(text string) (Endpoint, error) {
+	e, err := Address(text, 2181)
+	if err == nil && (e.Host == "" || e.Port == 0) {
+		err = errors.New("give HOST:PORT with a port from 1 to 65535")
+	}
+	return e, err
+}
+
 // String returns HOST:PORT.
 func (e Endpoint) String() string { return net.JoinHostPort(e.Host, strconv.Itoa(e.Port)) }
 

@@ -33,9 +33,9 @@ func Size(text string) (int64, error) {
 	return n.Int64(), nil
 }
 
-var printedUnits = strings.NewReplacer(" min", "m", "min", "m", " ms", "ms", " s", "s", " h", "h")
+var printedUnits = strings.NewReplacer(" min ", "m", " min", "m", "min", "m", " ms", "ms", " s", "s", " h ", "h", " h", "h")
 
-// Duration parses what time.ParseDuration does, and the forms in reports, such as "3 min".
+// Duration parses what time.ParseDuration does, and the forms in reports, such as "2 h 5 min".
 func Duration(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(printedUnits.Replace(strings.TrimSpace(text)))
 	if err != nil {

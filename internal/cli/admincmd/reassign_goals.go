@@ -29,7 +29,7 @@ func goalFlags(cmd *cobra.Command) {
 	cmdutil.SizeFlag(f, "max-bytes", 0, "copy at most `SIZE`, such as 10GiB")
 	cmdutil.NumberFlag[int32](f, "batch", 0, "split the plan into batches of at most `N` partitions")
 	cmdutil.SizeFlag(f, "batch-bytes", 0, "split the plan into batches that copy at most `SIZE`")
-	cmdutil.SizeFlag(f, "throttle", 0, "estimate the time at `SIZE` a second for each broker")
+	cmdutil.RateFlag(f, "throttle", 0, "estimate the time at `SIZE` a second for each broker")
 }
 
 func readGoals(cmd *cobra.Command) (g reassignplan.Goals, err error) {

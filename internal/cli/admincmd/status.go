@@ -2,6 +2,7 @@ package admincmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
@@ -94,7 +96,7 @@ func watchStatus(cmd *cobra.Command, at *cmdutil.Target, format string, interval
 			return err
 		})
 		if err != nil && ctx.Err() == nil {
-			if code := cmdutil.ExitCode(err); code == 2 || code == 4 && last == "" {
+			if code := cmdutil.ExitCode(err); code == 2 || code == 4 && last == "" || errors.Is(err, dialmode.ErrNoServer) {
 				return err
 			}
 			fmt.Fprintln(cmd.ErrOrStderr(), "zkcontroller:", report.ErrorText(err))

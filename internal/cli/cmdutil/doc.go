@@ -7,7 +7,7 @@
 //   - [TargetFlags] with [Target.ForReading] if it can also read through brokers, as "topics list" does;
 //   - [MutationFlags] if it changes the cluster. That adds --dry-run, --yes and the prompt.
 //
-// Values are read by package parse, through [SizeFlag], [DurationFlag], [DurationVar], [ListenVar]
+// Values are read by package parse, through [SizeFlag], [RateFlag], [DurationFlag], [DurationVar], [ListenVar]
 // for an address to listen on, and [AdminAddress] for an admin port to call.
 //
 // Names are arguments: see [TopicArguments], [ArgumentFor] for a single value such as a plan, and

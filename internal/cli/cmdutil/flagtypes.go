@@ -33,6 +33,16 @@ func (v *sizeValue) Set(s string) error {
 	return err
 }
 
+// RateFlag is SizeFlag for bytes a second. It also takes the form that reports print, such as "8 MiB/s".
+func RateFlag(f *pflag.FlagSet, name string, value int64, usage string) *int64 {
+	f.Var(rateValue{(*sizeValue)(&value)}, name, usage)
+	return &value
+}
+
+type rateValue struct{ *sizeValue }
+
+func (v rateValue) Set(s string) error { return v.sizeValue.Set(strings.TrimSuffix(s, "/s")) }
+
 // DurationFlag adds a flag for a duration.
 func DurationFlag(f *pflag.FlagSet, name string, value time.Duration, usage string) *time.Duration {
 	DurationVar(f, &value, name, value, usage)

@@ -174,7 +174,7 @@ func (r *OpenSource) Dial(ctx context.Context, mode access) error {
 
 func (r *OpenSource) dialWriter(ctx context.Context, opt zkstore.Options) error {
 	opt.ExistingChroot = true
-	session, err := zkstore.Dial(ctx, opt, func(zkpaths.Notice) {})
+	session, err := DialTool(ctx, zkstore.Dial, opt, func(zkpaths.Notice) {})
 	if err != nil {
 		return DialError(err, opt)
 	}
@@ -197,7 +197,7 @@ func (r *OpenSource) store() adminzk.Store {
 
 // DialReader opens a session that cannot write, syncs, and returns a function that closes it.
 func DialReader(ctx context.Context, opt zkstore.Options, notify func(zkpaths.Notice)) (*zkstore.Reader, func(), error) {
-	session, err := zkstore.DialReader(ctx, opt, notify)
+	session, err := DialTool(ctx, zkstore.DialReader, opt, notify)
 	if err != nil {
 		return nil, nil, DialError(err, opt)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
@@ -82,6 +84,8 @@ type Connection struct {
 	Address
 	Config  *config.Config
 	log     logrus.FieldLogger
+	notes   io.Writer
+	reached bool // the address has worked once
 	timeout time.Duration
 	access  access
 	dirPlan clusteradmin.DirPlan
@@ -137,7 +141,7 @@ func (t *Target) Open(cmd *cobra.Command) (*Connection, error) {
 		return nil, err
 	}
 	used.client = client // status also probes brokers that it finds in ZooKeeper
-	return &Connection{Address: used, Config: c, log: log, timeout: t.Timeout, access: t.access, dirPlan: t.DirPlan}, nil
+	return &Connection{Address: used, Config: c, log: log, notes: cmd.ErrOrStderr(), timeout: t.Timeout, access: t.access, dirPlan: t.DirPlan}, nil
 }
 
 // Step calls do within --timeout. Each step has a limit of its own, so the time
@@ -171,16 +175,30 @@ func (c *Connection) connect(ctx context.Context) error {
 		return err
 	}
 	r := OpenSource{Config: c.Config, Log: c.log}
+	if c.reached { // ZooKeeper may be restarting
+		ctx = withPatience(ctx)
+	}
+	defer ShowProgress(c.notes, "connecting to ZooKeeper")()
 	if err := r.Dial(ctx, c.access); err != nil {
+		if errors.Is(err, dialmode.ErrNoServer) {
+			return WithCode(3, noServerError{err.Error()})
+		}
 		if missing, ok := errors.AsType[noChrootError](err); ok {
 			return missing // not Unreachable: trying again would not help
 		}
 		return err
 	}
+	c.reached = true
 	c.Admin, c.disconnect = clusteradmin.ByZnode{Store: r.store(), Version: version, Probe: clusteradmin.ProbingClient(c.client),
 		DefaultPartitions: int(c.Config.NumPartitions), DefaultReplication: int(c.Config.DefaultReplication)}, r.Close
 	return nil
 }
+
+// noServerError is a wrong address. Its kind is not Unreachable, so that no command tries again.
+type noServerError struct{ text string }
+
+func (e noServerError) Error() string { return e.text }
+func (noServerError) Unwrap() error   { return dialmode.ErrNoServer }
 
 // Close disconnects. A later Step connects again.
 func (c *Connection) Close() {

@@ -101,7 +101,7 @@ func rehearseReassign() *cobra.Command {
 	f.String(cmdutil.PlanFlag, "", "the plan")
 	cmdutil.ArgumentFor(cmd, cmdutil.PlanFlag, "PLAN")
 	f.Bool("additional", false, "start even if other reassignments are in progress")
-	cmdutil.SizeFlag(f, "throttle", clusteradmin.NoThrottle, "estimate the time if each broker copies this `SIZE` a second, such as 10MB; needs --sizes or --bootstrap-server")
+	cmdutil.RateFlag(f, "throttle", clusteradmin.NoThrottle, "estimate the time if each broker copies this `SIZE` a second, such as 10MB; needs --sizes or --bootstrap-server")
 	f.Lookup("throttle").DefValue = "0" // keeps the -1 out of the help
 	cmdutil.SizesFlags(cmd)
 	byZnodeFlag(cmd)

@@ -144,7 +144,7 @@ func (w *zkWrite) run(cmd *cobra.Command, args []string) error {
 	opt.ExistingChroot = true
 	var session *zkstore.Session
 	err = w.step(cmd, "connecting to ZooKeeper", func(ctx context.Context) (err error) {
-		session, err = zkstore.Dial(ctx, opt, func(zkpaths.Notice) {})
+		session, err = cmdutil.DialTool(ctx, zkstore.Dial, opt, func(zkpaths.Notice) {})
 		return err
 	})
 	if err != nil {
