@@ -162,17 +162,20 @@ func (d Difference) text(subjectIsNew bool) string {
 	case d.Field == existence:
 		return strings.TrimSuffix("new, "+*d.Is, ", ")
 	case subjectIsNew && d.Was == nil:
-		return report.Printable(d.Field) + " " + shown(d.Is)
+		return report.Printable(d.Field) + " " + d.shown(d.Is)
 	}
-	return report.Printable(d.Field) + " " + shown(d.Was) + " -> " + shown(d.Is)
+	return report.Printable(d.Field) + " " + d.shown(d.Was) + " -> " + d.shown(d.Is)
 }
 
-func shown(value *string) string {
+func (d Difference) shown(value *string) string {
 	const limit = 80
 	if value == nil {
 		return "none"
 	}
 	text := []rune(report.Printable(cmp.Or(*value, `""`)))
+	if slices.Contains([]string{"replicas", "adding", "removing", "ISR"}, d.Field) && strings.Trim(*value, "0123456789,") == "" {
+		text = []rune("[" + *value + "]")
+	}
 	if len(text) > limit {
 		return string(text[:limit]) + "..."
 	}

@@ -42,16 +42,16 @@ func TestDiff(t *testing.T) {
 		change        func(builder)
 		want, withAll string
 	}{
-		{func(g builder) { g.State("pay", 0, 12, 12, 13) }, "pay-0  leader 11 -> 12, ISR 11,12,13 -> 12,13", "0 -> 1"},
+		{func(g builder) { g.State("pay", 0, 12, 12, 13) }, "pay-0  leader 11 -> 12, ISR [11,12,13] -> [12,13]", "0 -> 1"},
 		{func(g builder) { g.State("pay", 0, 11, 11, 12, 13) }, "", "mzxid"},
 		{func(g builder) { g.Topic("load", treetest.IDs{11}, treetest.IDs{12}) }, "topic load  new, 2 partitions", ""},
 		{func(g builder) { g.Delete("/brokers/topics/pay") }, "topic pay  gone", ""},
-		{func(g builder) { g.Delete("/brokers/topics/pay/partitions/1") }, "pay-1  leader 12 -> none, ISR 12,13,11 -> none", "leader_epoch"},
+		{func(g builder) { g.Delete("/brokers/topics/pay/partitions/1") }, "pay-1  leader 12 -> none, ISR [12,13,11] -> none", "leader_epoch"},
 		{func(g builder) { g.Controller(12) }, "controller  broker 11 -> 12", "owner"},
 		{func(g builder) { g.Broker(14, "d") }, `broker 14  new, endpoints ["PLAINTEXT://k14.example.net:9092"], rack "d"`, "timestamp"},
 		{func(g builder) { g.Put(zkmeta.Znode{Path: "/brokers/topics", Code: zkpaths.NoAuth}) }, "", ""},
 		{set("/brokers/topics/log", `{"version":2,"partitions":{"0":[11,12,13],"1":[13,11],"2":[12]},"adding_replicas":{"0":[13]}}`),
-			"log-0  replicas 11,12 -> 11,12,13, adding none -> 13\nlog-2  new, replicas 12", ""},
+			"log-0  replicas [11,12] -> [11,12,13], adding none -> [13]\nlog-2  new, replicas [12]", ""},
 		{set("/brokers/topics/log", "oops"), "topic log  data none -> oops\nlog-0  gone\nlog-1  gone", ""},
 		{set("/admin/delete_topics/pay", ""), "topic pay  deletion none -> requested", ""},
 		{set("/config/topics/pay", `{"config":{"retention.ms":"5"}}`), "topic pay  config retention.ms none -> 5", ""},
