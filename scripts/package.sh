@@ -67,7 +67,7 @@ if [[ $version != v* ]]; then
 fi
 
 mkdir -p "$work"/dist "$work"/common/{man,completion,deploy}
-cp LICENSE NOTICE README.md "$work/common"
+cp -R LICENSE NOTICE README.md docs "$work/common"
 cp deploy/{controller.properties,zkcontroller.service} "$work/common/deploy"
 chmod -R a+rX "$work/common"
 man_pages "" "Kafka controller for clusters on ZooKeeper"
