@@ -408,7 +408,7 @@ func TestDevRefuses(t *testing.T) {
 		{"--brokers 0", "give 1 to", 2},
 		{"--brokers 2 --topic t:1:3", "as many brokers", 2},
 		{"--topic t:x", "NAME:PARTITIONS:RF", 2},
-		{"--profile 7", "or A, B, C", 2},
+		{"--profile 7", "--profile: ", 2},
 		{"--port-base 65535", "would have port", 2},
 		{"sh", "must follow --", 2},
 		{"--listen here:there:everywhere", "HOST:PORT", 2},

@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
-// For "broker fault", ZKC_ADMIN is the address to call; for a server, the address to listen
+// For the command fault, ZKC_ADMIN is the address to call; for a server, the address to listen
 // on. dev copies it to ZKC_DEV_ADMIN, so that servers started under dev know that it is in
 // use.
 const (

@@ -84,7 +84,7 @@ func releaseOfProfile(profile string) string {
 func parseProfile(profile string) (kafka.ProtocolVersion, error) {
 	v, err := kafka.ParseProtocolVersion(releaseOfProfile(profile))
 	if err != nil {
-		return v, cmdutil.UsageError("--profile: %w, or A, B, C", err)
+		return v, cmdutil.UsageError("--profile: %w", err)
 	}
 	return v, nil
 }
