@@ -35,10 +35,10 @@ func TestExecuteDryRun(t *testing.T) {
 			"--zookeeper": `\Apay-0: broker 9 is not registered`, "--bootstrap-server": `\Apay-0  failed  INVALID_REPLICA_ASSIGNMENT`,
 		}[c.way])
 		c.stdin = movePay("1,3")
-		c.want(executeStdin+" --dry-run --throttle 5", 0, "^move pay-0 from 1,2 to 1,3$")
+		c.want(executeStdin+" --dry-run --throttle 5", 0, `^move pay-0 from \[1,2\] to \[1,3\]$`)
 		var got []clusteradmin.Result
 		err := json.Unmarshal([]byte(c.want(executeStdin+" --dry-run -o json", 0, "to go back")), &got)
-		if !slices.Equal(got, []clusteradmin.Result{{Item: "pay-0", Result: "planned", Plan: "move pay-0 from 1,2 to 1,3"}}) {
+		if !slices.Equal(got, []clusteradmin.Result{{Item: "pay-0", Result: "planned", Plan: "move pay-0 from [1,2] to [1,3]"}}) {
 			t.Errorf("%v, %v", got, err)
 		}
 		if after := c.tree(); after != before {
@@ -58,7 +58,7 @@ func TestGeneratedPlanIsExecuted(t *testing.T) {
 			c.stdin = c.want(generateStdin+" "+step.flags, 0, step.cost)
 			c.want(executeStdin, 0, "^pay-0  started$")
 			c.settle(verifyStdin, "pay-0  complete\npay-1  complete")
-			c.want("topics describe", 0, `^pay +0 +1 +\d+ +`+step.replicas+" ")
+			c.want("topics describe", 0, `^pay +0 +1 +\d+ +\[`+step.replicas+`\] `)
 		}
 	})
 }
@@ -136,9 +136,9 @@ func TestCancel(t *testing.T) {
 		c.stdin = movePay("1,3")
 		c.want(executeStdin, 0, "started")
 		c.settle("topics describe", "1,3,2")
-		c.want("reassign cancel --dry-run", 0, "^cancel pay-0: back to 1,2$")
+		c.want("reassign cancel --dry-run", 0, `^cancel pay-0: back to \[1,2\]$`)
 		c.stdin = `{"topics":[{"topic":"pay"}]}`
-		c.want(generateStdin+" --broker-list 1,2", 0, "pay-0: left out, being moved already$")
+		c.want(generateStdin+" --broker-list 1,2", 0, "pay-0: left out, already being reassigned$")
 		c.want("reassign cancel", 0, "^pay-0  cancel")
 		c.stdin = movePay("1,2")
 		c.want(verifyStdin+" --wait", 0, "complete")
@@ -190,7 +190,7 @@ func TestBrokersStartTheValidMovesOfAPlan(t *testing.T) {
 	c.stdin = strings.Replace(oneBadMove, `"partition":1`, `"partition":7`, 1)
 	c.want(executeStdin, 1, "no such partition: pay-7")
 	c.stdin = oneBadMove
-	c.want(executeStdin+" --dry-run", 5, "^move pay-0 from 1,2 to 1,3\npay-1 +failed .*broker 9")
+	c.want(executeStdin+" --dry-run", 5, `^move pay-0 from \[1,2\] to \[1,3\]\npay-1 +failed .*broker 9`)
 	if after := c.tree(); after != before {
 		t.Errorf("the tree was\n%s\nand is\n%s", before, after)
 	}

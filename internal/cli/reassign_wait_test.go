@@ -126,7 +126,7 @@ func TestExecuteAndWait(t *testing.T) {
 			printedBy(t, strings.Fields(printed[0][1])...)
 			c.settle("reassign verify --reassignment-json-file "+c.plan, "pay-2  complete\npay-3  complete")
 			printedBy(t, strings.Fields(printed[1][1])...)
-			c.settle("topics describe", `^pay +2 +\d+ +\d+ +23,24 .*\npay +3 +\d+ +\d+ +24,22 `)
+			c.settle("topics describe", `^pay +2 +\d+ +\d+ +\[23,24\] .*\npay +3 +\d+ +\d+ +\[24,22\] `)
 		})
 	})
 	t.Run("P-018", func(t *testing.T) {
@@ -189,7 +189,7 @@ func TestBatchWaitsForMinISR(t *testing.T) {
 	c.settle("topics describe", "^thin +0 +1 ")
 	c.fault("kill", 3)
 	c.settle("topics describe --under-min-isr-partitions", "thin")
-	c.want("reassign generate --topics p* --replication-factor 1 --batch 1 --out plan", 0, "2 moves in 2 batches")
+	c.want("reassign generate --topics p* --replication-factor 1 --batch 1 --out plan", 0, "2 reassignments in 2 batches")
 	c.want(executeWait+"plan --dry-run", 0, "^move pay-0 .*\nmove pay-1 ")
 	c.want(executeWait+"plan", 5, "before batch 2 of 2: under min.insync.replicas: thin-0")
 	c.fault("kill", 1)

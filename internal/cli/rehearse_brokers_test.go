@@ -14,7 +14,7 @@ func TestRehearseAsksTheBrokers(t *testing.T) {
 	live, bootstrap := " --timeout 10m --zookeeper "+c.ZooKeeper.Connect(), " --bootstrap-server "+c.BootstrapServers()
 	rehearsed(t, "rehearse stop 12"+live, 0, "safe, if min.insync.replicas is 1", "not checked: the brokers' static settings")
 	for _, ask := range []string{" --probe", bootstrap} {
-		rehearsed(t, "rehearse stop 12"+live+ask, 0, "safe: ", "min.insync.replicas=1 (brokers 11,12)")
+		rehearsed(t, "rehearse stop 12"+live+ask, 0, "safe: ", "min.insync.replicas=1 (brokers 11 and 12)")
 	}
 	rehearsed(t, "rehearse stop 12 --probe --snapshot g.jsonl", 2, "--probe needs a live cluster")
 

@@ -162,7 +162,7 @@ func TestDryRunRehearse(t *testing.T) {
 		rehearsed(t, elect+"nope"+live, 1, "no such topic")
 		rehearsed(t, elect+live, 2, "or give --all")
 	}
-	rehearsed(t, "reassign cancel --dry-run=rehearse"+live, 1, "not safe", "no such move")
+	rehearsed(t, "reassign cancel --dry-run=rehearse"+live, 1, "not safe", "no such reassignment")
 	rehearsed(t, "topics alter --topic log --config min.insync.replicas=3 --dry-run=rehearse"+live, 1, "under-min-isr")
 	for _, flag := range []string{"--dry-run", "--dry-run=true"} {
 		rehearsed(t, "topics delete "+flag+" --topic pay"+live, 0, "delete topic pay and all its data")

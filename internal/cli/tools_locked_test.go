@@ -149,7 +149,7 @@ func (c lockedTools) testHiddenTopics(t *testing.T) {
 	c.want(t, "topics delete --topic hidden --dry-run $brokers $alice", 1, "Describe on the topic")
 	c.want(t, "elect preferred --topic hidden --partition 0 $brokers $operator", 0, "not needed")
 	c.want(t, "elect preferred --topic hidden --partition 0 --dry-run $brokers $operator", 0, "election of hidden-0")
-	c.want(t, "reassign generate --broker-list 1 --topics open $brokers $reader", 0, "assumes that no move is in progress")
+	c.want(t, "reassign generate --broker-list 1 --topics open $brokers $reader", 0, "assumes that no reassignment is in progress")
 	c.want(t, "topics describe --topic open $brokers $alice", 0, "open +0.*DescribeConfigs on the topic")
 	c.want(t, "reassign generate --balance leaders $brokers $alice", 1, "cannot plan for all topics: 1 topic")
 	c.want(t, "reassign generate --balance leaders --topics open $brokers $alice", 0, "warning: 1 topic missing")

@@ -44,7 +44,7 @@ func TestZKTriggersTheController(t *testing.T) {
 	t.Run("Z-002", func(t *testing.T) {
 		c := startToolCluster(t, "--zookeeper")
 		c.preventBalancing()
-		c.want(`zk create /admin/reassign_partitions {"version":1,"partitions":[{"topic":"pay","partition":0,"replicas":[2,1]}]}`, 0, "move pay-0 to 2,1")
+		c.want(`zk create /admin/reassign_partitions {"version":1,"partitions":[{"topic":"pay","partition":0,"replicas":[2,1]}]}`, 0, `move pay-0 to \[2,1\]`)
 		c.settle("zk ls /admin", `\Adelete_topics\n\z`)
 		c.want(state, 0, "^leader 1,")
 		c.want(`zk create /admin/preferred_replica_election {"version":1,"partitions":[{"topic":"pay","partition":0}]}`, 0, "created$")
@@ -94,7 +94,7 @@ func testZKWatch(t *testing.T) {
 	}
 	await("pay exists")
 	c.want(`zk create /admin/reassign_partitions {"version":1,"partitions":[{"topic":"pay","partition":0,"replicas":[2,3]}]}`, 0, "created$")
-	await(`+     "0": [3]`, `+     "0": [1]`, "reassigning pay-0 (adding 3, removing 1)")
+	await(`+     "0": [3]`, `+     "0": [1]`, "reassigning pay-0 (adding [3], removing [1])")
 	c.fault("resume", 3)
 	await(`+   "adding_replicas": {}`, `+   "removing_replicas": {}`)
 	interrupt(cmdutil.Interruption{Signal: os.Interrupt})

@@ -46,7 +46,7 @@ func rehearsedElection(t *testing.T, d dev, version kafka.ProtocolVersion, chang
 func TestDevTimelineRehearsalAndDashboardNameTheSameCause(t *testing.T) {
 	const state = "/brokers/topics/pay/partitions/0/state"
 	t.Run("leaders write their ISRs", func(t *testing.T) {
-		testSameCause(t, kafka.ProtocolVersion{Major: 2, Minor: 6}, wordings{reason: "the ISR of a moving partition changed",
+		testSameCause(t, kafka.ProtocolVersion{Major: 2, Minor: 6}, wordings{reason: "the ISR of a partition changed during its reassignment",
 			explained: state + " changed", rehearsed: "PartitionReassignmentIsrChange: watch on " + state})
 	})
 	t.Run("leaders ask the controller", func(t *testing.T) {

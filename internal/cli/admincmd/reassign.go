@@ -114,7 +114,7 @@ func reassignList() *cobra.Command {
 			}
 			var rows [][]string
 			for _, o := range moves {
-				rows = append(rows, []string{o.Partition, humanize.BrokerIDs(o.Replicas), humanize.BrokerIDs(o.Adding), humanize.BrokerIDs(o.Removing), humanize.BrokerIDs(o.Target), o.Source})
+				rows = append(rows, []string{o.Partition, humanize.BrokerList(o.Replicas), listIfAny(o.Adding), listIfAny(o.Removing), humanize.BrokerList(o.Target), o.Source})
 			}
 			return cmdutil.PrintData(cmd.OutOrStdout(), *format, cmdutil.EmptyNotNull(moves), []string{"PARTITION", "REPLICAS", "ADDING", "REMOVING", "TARGET", "SOURCE"}, rows)
 		})

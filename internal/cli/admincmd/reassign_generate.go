@@ -145,7 +145,7 @@ func readThroughBrokers(cmd *cobra.Command, conn *cmdutil.Connection, on *reassi
 		}
 		report.PrintLine(cmd.ErrOrStderr(), "warning:", hidden)
 		if errors.Is(hidden, kafka.ClusterAuthorizationFailed) {
-			fmt.Fprintln(cmd.ErrOrStderr(), "warning: without that right, the plan assumes that no move is in progress")
+			fmt.Fprintln(cmd.ErrOrStderr(), "warning: without that right, the plan assumes that no reassignment is in progress")
 		}
 	}
 	clusteradmin.AskSizes(cmd.Context(), conn.Admin, on, cmd.ErrOrStderr())
@@ -181,7 +181,7 @@ func printProposal(w io.Writer, r *reassignplan.Report, dir string) error {
 	if err := cmdutil.PrintTable(w, head, rows); err != nil {
 		return err
 	}
-	moves := humanize.Counted(len(r.Folder.All.Moves), "move")
+	moves := humanize.Counted(len(r.Folder.All.Moves), "reassignment")
 	if n := len(r.Folder.Batches); n > 1 {
 		moves += fmt.Sprintf(" in %d batches", n)
 	}

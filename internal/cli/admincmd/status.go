@@ -206,7 +206,7 @@ func statusOverview(s *clusteradmin.Status) (rows [][]string) {
 	if s.Reassignments != nil {
 		var moves []string
 		for _, o := range s.Reassignments {
-			moves = append(moves, o.Partition+" to "+humanize.BrokerIDs(o.Target))
+			moves = append(moves, o.Partition+" to "+humanize.BrokerList(o.Target))
 		}
 		add("reassignments", countAndNames(moves))
 	}

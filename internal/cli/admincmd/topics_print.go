@@ -92,16 +92,24 @@ func partitionRows(t clusteradmin.Topic) [][]string {
 			note = "under-replicated"
 		}
 		if len(p.Offline) > 0 {
-			note = strings.TrimPrefix(note+"; offline: "+humanize.BrokerIDs(p.Offline), "; ")
+			note = strings.TrimPrefix(note+"; offline: "+humanize.BrokerList(p.Offline), "; ")
 		}
 		leader := "none"
 		if p.Leader >= 0 {
 			leader = strconv.Itoa(int(p.Leader))
 		}
 		rows = append(rows, []string{strconv.Itoa(int(p.Partition)), leader, strconv.Itoa(int(p.Epoch)),
-			humanize.BrokerIDs(p.Replicas), humanize.BrokerIDs(p.ISR), humanize.BrokerIDs(p.Adding), humanize.BrokerIDs(p.Removing), note})
+			humanize.BrokerList(p.Replicas), humanize.BrokerList(p.ISR), listIfAny(p.Adding), listIfAny(p.Removing), note})
 	}
 	return rows
+}
+
+// listIfAny leaves a cell empty that is empty for most partitions.
+func listIfAny[ID ~int32](brokers []ID) string {
+	if len(brokers) == 0 {
+		return ""
+	}
+	return humanize.BrokerList(brokers)
 }
 
 type topicSummary struct {

@@ -103,10 +103,7 @@ func (c Change) Why() string {
 	switch {
 	case c.MovesLeader():
 		_, rule := c.LeaderRule()
-		if c.effect == leaderLost || c.effect == uncleanLeader || rule == "" {
-			return rule
-		}
-		return "the leader is " + rule
+		return rule
 	case c.Cause == timeline.CauseReplicaOffline:
 		return "a replica that is offline or being removed leaves the ISR"
 	case c.Cause == timeline.CauseEpochBump:

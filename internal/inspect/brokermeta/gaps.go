@@ -46,12 +46,7 @@ func (c *Cluster) Gaps(parts Parts) (gaps []report.Gap) {
 		}
 	}
 	for _, g := range groups {
-		who := "broker "
-		if len(g.brokers) > 1 {
-			who = "brokers "
-		}
-		who += humanize.BrokerIDs(g.brokers)
-		gaps = append(gaps, report.Gap{What: fmt.Sprintf("the %v of %s (%v)", g.parts, who, g.err), How: howToLearn(g.parts, g.err)})
+		gaps = append(gaps, report.Gap{What: fmt.Sprintf("the %v of %s (%v)", g.parts, humanize.Brokers(g.brokers), g.err), How: howToLearn(g.parts, g.err)})
 	}
 	if c.needsTopics(parts) && !c.Topics.Known && (c.Topics.Err != nil || len(gaps) == 0) {
 		err := orNotAsked(c.Topics.Err)

@@ -74,7 +74,7 @@ func sideBySide(b *strings.Builder, left, right string) {
 	for first < n && l[first] == r[first] {
 		first++
 	}
-	fmt.Fprintf(b, "\n  %-*s   REPLAYED\n", width, "RECORDED")
+	fmt.Fprintf(b, "\n  %-*s   REPLAYED\n", width, "LOGGED")
 	shown := func(i int) bool { return i < context || i > first-context && i < first+context }
 	for i := range n {
 		mark := ' '
@@ -105,7 +105,7 @@ func (s Step) Print(w io.Writer) {
 	line := func(format string, args ...any) { fmt.Fprintln(w, report.Printable(fmt.Sprintf(format, args...))) }
 	states := func(ps []*control.PartitionState) {
 		for _, p := range ps {
-			line("    %s leader=%d leader_epoch=%d isr=%v replicas=%v", p.TopicPartition, p.Leader, p.LeaderEpoch, p.ISR, p.Replicas)
+			line("    %s leader=%d leader_epoch=%d isr=%s replicas=%s", p.TopicPartition, p.Leader, p.LeaderEpoch, humanize.BrokerList(p.ISR), humanize.BrokerList(p.Replicas))
 		}
 	}
 	e := s.Event

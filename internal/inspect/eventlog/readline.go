@@ -34,7 +34,7 @@ func (r *Reader) readLine() ([]byte, error) {
 		piece, err := r.in.ReadSlice('\n')
 		size += len(piece)
 		if size > maxReadLine {
-			r.err = fmt.Errorf("line %d is longer than %d MiB; give a file written with --record", r.line+1, maxReadLine>>20)
+			r.err = fmt.Errorf("line %d is longer than %d MiB; give a file written with --event-log", r.line+1, maxReadLine>>20)
 			return nil, r.err
 		}
 		if err != bufio.ErrBufferFull {
@@ -63,7 +63,7 @@ func checkFirstLine(line []byte) error {
 	case bytes.HasPrefix(line, gzipMagic):
 		return errors.New("the file is compressed; unpack it with gunzip")
 	case bytes.HasPrefix(line, beginsSnapshot):
-		return errors.New("this is a snapshot, not an event log; give it to --snapshot, or give a file written by --record or by timeline import")
+		return errors.New("this is a snapshot, not an event log; give it to --snapshot, or give a file written by --event-log or by timeline import")
 	}
 	return nil
 }

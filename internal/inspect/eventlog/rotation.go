@@ -17,7 +17,7 @@ type rotatingFile struct {
 
 func openRotating(path string, maxSize int64) (*rotatingFile, error) {
 	if info, err := os.Lstat(path); maxSize > 0 && err == nil && !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s: --record-max renames the file, so it must be a regular one; give another path", path)
+		return nil, fmt.Errorf("%s: --event-log-max renames the file, so it must be a regular one; give another path", path)
 	}
 	if err := CheckAppend(path); err != nil {
 		return nil, err

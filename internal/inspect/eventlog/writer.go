@@ -119,7 +119,7 @@ func (w *Writer) drain() {
 		if err != nil {
 			w.lost++
 			if !w.failing {
-				w.log.WithError(err).Error("events are not recorded until the file can be written again; check its disk")
+				w.log.WithError(err).Error("events are dropped until the event log can be written again; check its disk")
 			}
 		}
 		w.failing = err != nil
@@ -130,7 +130,7 @@ func (w *Writer) drain() {
 	}
 	w.reportGap()
 	if err := w.out.Close(); err != nil {
-		w.log.WithError(err).Error("the last records may be lost")
+		w.log.WithError(err).Error("the last events may be missing from the event log")
 	}
 }
 
@@ -184,6 +184,6 @@ func (w *Writer) Close(timeout time.Duration) {
 	select {
 	case <-w.done:
 	case <-time.After(timeout):
-		w.log.Error("the last records may be lost: the disk is too slow")
+		w.log.Error("the last events may be missing from the event log: the disk is too slow")
 	}
 }

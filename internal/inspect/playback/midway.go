@@ -131,7 +131,7 @@ func (b *builder) finish(to *notes) {
 	}
 	if len(guessed) > 0 {
 		slices.Sort(guessed)
-		to.add("Topics whose replicas are at first taken from decisions and ISRs, so that some partitions, replicas or moves may be missing: " + some(guessed) + ".")
+		to.add("Topics whose replicas are at first taken from decisions and ISRs, so that some partitions, replicas or reassignments may be missing: " + some(guessed) + ".")
 	}
 	if b.lost > 0 {
 		to.add(fmt.Sprintf("Calls to ZooKeeper whose answer was lost: %d. What they wrote is shown only once it is read.", b.lost))

@@ -160,7 +160,7 @@ func TestDamageCostsOnlyItsLine(t *testing.T) {
 }
 
 func TestUnusableFiles(t *testing.T) {
-	for want, name := range map[string]string{"no events": fileOf(t, ""), "not a record": fileOf(t, "hello\n"),
+	for want, name := range map[string]string{"no events": fileOf(t, ""), "not an event log": fileOf(t, "hello\n"),
 		"is a directory": t.TempDir(), "give a file": filepath.Join(t.TempDir(), "none")} {
 		if _, err := Open(t.Context(), []string{name}); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), name) {
 			t.Errorf("want %q, got %v", want, err)

@@ -29,7 +29,7 @@ func readExport(name, kind string, r io.Reader, decode func(export) error) (*zkm
 		err = e.end()
 	}
 	if err != nil {
-		return nil, Header{}, fmt.Errorf("%s: cannot read this %s: %w", name, kind, withRemedy(err, "export the tree again"))
+		return nil, Header{}, fmt.Errorf("%s: cannot read this %s: %w", name, kind, withRemedy(err, "export the znodes again"))
 	}
 	h := Header{NoStats: true}
 	if kind == zkShellCopy {

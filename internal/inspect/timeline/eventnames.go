@@ -26,7 +26,7 @@ var byName = map[string]struct{ subject, words string }{
 	"FlushTopics":                        {"reassignment", "changed assignments were due to be saved"},
 	"ZkPartitionReassignment":            {"reassignment", zkpaths.ReassignPartitions + " was written"},
 	"ApiPartitionReassignment":           {"reassignment", "a client asked for a reassignment"},
-	"PartitionReassignmentIsrChange":     {"reassignment", "the ISR of a moving partition changed"},
+	"PartitionReassignmentIsrChange":     {"reassignment", "the ISR of a partition changed during its reassignment"},
 	"FenceTimeout":                       {"reassignment", "a broker did not confirm a step of a reassignment in time"},
 	"ConfirmTimeout":                     {"broker", "a broker did not confirm a request in time"},
 	"ReplicaLeaderElection":              {"leader", "an election was requested"},

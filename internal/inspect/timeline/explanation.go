@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -28,6 +29,8 @@ type Explanation struct {
 	Failed   string                      `json:"failed,omitempty"` // the last failure since the last change
 	Deleted  *time.Time                  `json:"deleted,omitempty"`
 	Source   Source                      `json:"source"`
+
+	applied string // Rule without the rule's name, which is for scripts
 }
 
 // Tenure is the time of one leader, or of none.
@@ -91,7 +94,7 @@ func (x *Explanation) Print(w io.Writer, now time.Time) error {
 		}
 	}
 	line("because", x.Because)
-	line("rule", x.Rule)
+	line("rule", cmp.Or(x.applied, x.Rule))
 	line("written", x.writtenText())
 	if b := x.Before; b != nil {
 		line("before", LeaderText(b.Leader)+" "+since(b)+": "+b.Because)
@@ -105,7 +108,11 @@ func (x *Explanation) Print(w io.Writer, now time.Time) error {
 	if x.Deleted != nil {
 		line("deleted", "with its topic at "+clock(*x.Deleted))
 	}
-	source := x.Source.Kind + " " + x.Source.Address
+	kind := x.Source.Kind
+	if kind == FromRecord || kind == FromForm1 {
+		kind = "event log"
+	}
+	source := kind + " " + x.Source.Address
 	if !x.Source.Until.IsZero() {
 		source += ", up to " + clock(x.Source.Until)
 	}
@@ -135,10 +142,10 @@ func (x *Explanation) writtenText() string {
 	}
 	version, answer := " created", ""
 	if v := x.Written.Version; v > 0 {
-		version = fmt.Sprintf(" %d -> %d", v-1, v)
+		version = fmt.Sprintf(", version %d -> %d", v-1, v)
 	}
 	if a := x.Answered; a != nil {
-		answer = join(" with ", fmt.Sprintf("answered after %.1f ms", float64(a.Micros)/1000), a.Error)
+		answer = join(" with ", fmt.Sprintf("the leader answered after %.1f ms", float64(a.Micros)/1000), a.Error)
 	} else if x.Source.Kind != FromForm1 && slices.Contains(x.Told[control.LeaderAndISRKey.String()], x.Leader) {
 		answer = "no answer of the leader is known"
 	}

@@ -38,7 +38,7 @@ type EntrySink interface {
 	Entry(*eventlog.Entry)
 }
 
-// OpenFiles opens record files. With follow, they may still grow, be truncated, or be replaced by --record-max.
+// OpenFiles opens record files. With follow, they may still grow, be truncated, or be replaced by --event-log-max.
 func OpenFiles(names []string, follow bool) (*Files, error) {
 	files := &Files{converter: newConverter()}
 	for _, name := range names {
@@ -55,7 +55,7 @@ func OpenFiles(names []string, follow bool) (*Files, error) {
 func openFile(name string, follow bool) (*file, error) {
 	switch info, err := os.Stat(name); {
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w; give a file written with --record", name, errors.Unwrap(err))
+		return nil, fmt.Errorf("%s: %w; give a file written with --event-log", name, errors.Unwrap(err))
 	case info.IsDir():
 		return nil, fmt.Errorf("%s is a directory; if it is ZooKeeper's, first run %s", name, report.Command("timeline", "import", name, "-o", "imported.jsonl"))
 	case follow && !info.Mode().IsRegular():
@@ -103,7 +103,7 @@ func (files *Files) Read(ctx context.Context, to Sink) error {
 			return fmt.Errorf("%s: %w", f.Name(), f.err)
 		}
 		if len(held) > 0 {
-			return fmt.Errorf("%s is not a record; give an uncompressed file written by --record or by timeline import", f.Name())
+			return fmt.Errorf("%s is not an event log; give an uncompressed file written by --event-log or by timeline import", f.Name())
 		}
 	}
 	return nil

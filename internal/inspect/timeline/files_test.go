@@ -79,10 +79,10 @@ func TestRecordFiles(t *testing.T) {
 		s, h := &Selection{Filter: Filter{Scope: ScopeOf(orders2)}}, NewHistory(orders2)
 		check(t, errors.Join(readInto(t, s, oldRecord), readInto(t, h, oldRecord)))
 		wantText(t, shown(t, s), `6 TopicChange orders-2: leader 2, .* 13 BrokerChange: broker 2 left orders-2: leader 2 -> 3, epoch 1, ISR \[2,3\] -> \[3\] \(offline\)`)
-		wantText(t, explained(t, h), `led by 3, epoch 1, .* broker 2 left; event 13, BrokerChange, of controller 1000, epoch 1 rule offline: the first in \[2,3\].* before 2 .* record-form-1`)
+		wantText(t, explained(t, h), `led by 3, epoch 1, .* broker 2 left; event 13, BrokerChange, of controller 1000, epoch 1 rule broker 3 was chosen: it is the first replica of \[2,3\] that is up and in sync \(the ISR was \[2,3\]\).* before 2 .* event log .* old format`)
 		var r eventlog.Replayer
 		check(t, r.Read(t.Context(), oldRecord, bytes.NewReader(old)))
-		if res := r.Result(); res.Exit.Code() != 2 || !strings.Contains(res.Runs[0].Missing, "form 1 lacks") {
+		if res := r.Result(); res.Exit.Code() != 2 || !strings.Contains(res.Runs[0].Missing, "format 1 lacks") {
 			t.Errorf("replay: %+v", res)
 		}
 	})
@@ -106,7 +106,7 @@ func TestRecordFiles(t *testing.T) {
 			t.Errorf("%d events, warnings %q", n, s.Warnings)
 		}
 	})
-	for path, want := range map[string]string{tempFile(t, "\xff\xfe{\x00"): "UTF-16", tempFile(t, strings.Repeat("text\n", 500)): "not a record",
+	for path, want := range map[string]string{tempFile(t, "\xff\xfe{\x00"): "UTF-16", tempFile(t, strings.Repeat("text\n", 500)): "not an event log",
 		t.TempDir(): "timeline import", "absent": "give a file"} {
 		if err := readInto(t, &Selection{}, path); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("want %q, got %v", want, err)

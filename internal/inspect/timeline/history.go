@@ -79,7 +79,7 @@ func (h *History) because(e *Event) string {
 }
 
 var sourceLimits = map[string]string{
-	FromForm1:  "this form has neither the causes of events nor the brokers' answers",
+	FromForm1:  "this old format has neither the causes of events nor the brokers' answers",
 	FromImport: "ZooKeeper's log has no requests or answers, and causes and rules are inferred",
 	FromAdmin:  "it has only the changes made by that process, and no error codes of answers",
 }
@@ -221,14 +221,14 @@ func (s *story) change(e *Event, c *Change) {
 	}
 	x.Earlier, x.Inferred, x.Event = false, e.Source == FromImport, fmt.Sprintf("%s:%d", e.Run, e.Seq)
 	rule, applied := c.LeaderRule()
-	x.Rule, x.Unclean, x.Told = join(": ", rule, applied), c.Unclean, recipients(e.Requests)
 	if x.Leader < 0 && e.Name == (events.TopicDeletion{}).Name() {
-		x.Rule = c.Cause + ": all replicas are taken offline when their topic is deleted"
+		rule, applied = c.Cause, "all replicas are taken offline when their topic is deleted"
 	}
+	x.Rule, x.applied, x.Unclean, x.Told = join(": ", rule, applied), applied, c.Unclean, recipients(e.Requests)
 	x.Written = &Written{zkpaths.PartitionStatePath(c.Name()), c.To.Version}
 	x.Answered = s.history.answer(e, x.Leader)
 	if slices.ContainsFunc(e.Requests, func(r Request) bool { return len(r.Partitions) == 0 }) {
-		s.limit("who was told is inferred from the recipients of the event's requests")
+		s.limit("it does not list which brokers were sent this partition, so all recipients of the event's requests are shown")
 	}
 }
 

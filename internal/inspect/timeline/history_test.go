@@ -37,7 +37,7 @@ func TestHistory(t *testing.T) {
 		`set by event 1, BrokerChange: children of /brokers/ids changed`:     {{Name: "BrokerChange", Error: "x", Cause: &controller.Cause{Notice: "children", Path: "/brokers/ids"}}, retried},
 		`was led by 2.* deleted with its topic`:                              {created, deleted},
 		`is led by 2, epoch 0.* is known source`:                             {elected, deleted, created},
-		`first leader of a new partition.* source record`:                    {created, elected, change(FromImport, "offline", &first, second)},
+		`first leader of a new partition.* source event log`:                 {created, elected, change(FromImport, "offline", &first, second)},
 		`no longer the controller`:                                           {change(FromAdmin, CauseNew, nil, first), {Source: FromAdmin}},
 	} {
 		h := NewHistory(orders2)

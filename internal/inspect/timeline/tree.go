@@ -55,7 +55,7 @@ func ExplainTree(ctx context.Context, tree zkmeta.Source, from report.Source, tp
 	x := &Explanation{Partition: tp.String(), Epoch: l.LeaderEpoch, ISR: ISR{Members: l.ISR},
 		Tenure: Tenure{Leader: l.Leader, Earlier: true, Because: "unknown"},
 		Source: Source{Kind: from.Kind, Address: from.Address, Limits: []string{
-			"the tree has only the last write, which may be an ISR change", "for causes and earlier leaders use a record, --admin or timeline import"}}}
+			"ZooKeeper keeps only the last write, which may be an ISR change", "for causes and earlier leaders, use an event log, --admin or timeline import"}}}
 	if state.Stat.Mtime > 0 { // exports of other tools have no Stat
 		x.Since, x.Earlier, x.Written = time.UnixMilli(state.Stat.Mtime), l.ZKVersion > 0, &Written{path, l.ZKVersion}
 	}

@@ -8,9 +8,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
 const clockLayout = "15:04:05.000"
@@ -20,12 +18,12 @@ func join(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
 }
 
-// BrokersText returns "broker 1" or "brokers 1, 2".
+// BrokersText returns "broker 1" or "brokers 1 and 2". Of many brokers, it names the first few.
 func BrokersText(ids []kafka.BrokerID) string {
-	if len(ids) == 1 {
-		return fmt.Sprintf("broker %d", ids[0])
+	if len(ids) <= tableRows {
+		return humanize.Brokers(ids)
 	}
-	return "brokers " + humanize.List(slicesx.Map(ids, humanize.Number))
+	return "brokers " + humanize.List(ids)
 }
 
 // LeaderText returns a leader's id, or "none".
@@ -89,35 +87,6 @@ func (c *Change) text() string {
 	return fmt.Sprintf("%s: leader %s, ISR %s (%s)", c.Name(), leader, isr, cause)
 }
 
-// LeaderRule returns the name of the rule that chose the leader, and how it applied to this partition.
-func (c *Change) LeaderRule() (name, text string) {
-	replicas, isr := "the replica list", "the ISR"
-	if len(c.Replicas) > 0 {
-		replicas = humanize.BrokerList(c.Replicas)
-	}
-	if c.From != nil {
-		isr += " " + humanize.BrokerList(c.From.ISR)
-	}
-	name = c.Cause
-	switch {
-	case c.Unclean:
-		name, text = "unclean", isr+" had no live member and was passed over, so records may be lost"
-	case c.To.Leader < 0:
-		text = "the leader went offline, and no other member of " + isr + " could take over"
-	case name == CauseNew:
-		text = "the first in " + replicas + " that is live"
-	case name == statemachine.PreferredElection.String():
-		text = "the first in " + replicas + ", if it is live and in " + isr
-	case name == statemachine.ReassignElection.String():
-		text = "the first target replica that is live and in " + isr
-	case name == statemachine.ControlledShutdownElection.String():
-		text = "the first in " + replicas + " that is in " + isr + " and not shutting down"
-	case strings.HasPrefix(name, statemachine.OfflineElection.String()):
-		text = "the first in " + replicas + " that is live and in " + isr
-	}
-	return name, join(": ", text, c.Chosen)
-}
-
 // recipients groups requests by kind.
 func recipients(requests []Request) map[string][]kafka.BrokerID {
 	to := map[string][]kafka.BrokerID{}
@@ -137,7 +106,7 @@ func toldText(to map[string][]kafka.BrokerID) string {
 	}
 	var parts []string
 	for _, kind := range slices.Sorted(maps.Keys(to)) {
-		parts = append(parts, fmt.Sprintf("%s (%s)", humanize.List(slicesx.Map(to[kind], humanize.Number)), kind))
+		parts = append(parts, kind+" to "+BrokersText(to[kind]))
 	}
-	return "told " + strings.Join(parts, ", ")
+	return "sent " + strings.Join(parts, ", ")
 }

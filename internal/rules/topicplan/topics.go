@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -167,7 +168,7 @@ func (p *Planner) checkReplicas(ids []kafka.BrokerID, factor int) error {
 	case r != nil:
 		return apierror.New(r.Code, "%s", r.Reason)
 	case len(ids) != factor:
-		return apierror.New(kafka.InvalidReplicaAssignment, "all partitions must have the same number of replicas; %v does not have %d", ids, factor)
+		return apierror.New(kafka.InvalidReplicaAssignment, "all partitions must have the same number of replicas; %s does not have %d", humanize.BrokerList(ids), factor)
 	case p.Dedicated != nil && slices.Contains(ids, *p.Dedicated):
 		return apierror.New(kafka.InvalidReplicaAssignment, "broker %d is the controller, which hosts no replicas", *p.Dedicated)
 	}

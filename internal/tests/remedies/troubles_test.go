@@ -239,7 +239,7 @@ var troubles = []trouble{
 	}},
 	{name: "D-014 a request names a broker that never ran", findings: "stuck-reassignment", cause: func(s scene) { s.ask("ax", "") }},
 	{name: "such a request has not begun", findings: "stuck-reassignment", hung: true, cause: func(s scene) { s.ask("ax", "") }},
-	{name: "D-015 a request is ignored", findings: "request-ignored", facts: "the move is not wanted", hung: true, cause: func(s scene) { s.ask("bc", "") }},
+	{name: "D-015 a request is ignored", findings: "request-ignored", facts: "the reassignment is not wanted", hung: true, cause: func(s scene) { s.ask("bc", "") }},
 	{name: "a request has an unknown field", findings: "request-ignored", hung: true, cause: func(s scene) { s.ask("bc", `,"log_dirs":["any","any"]`) }},
 	{name: "a request names a broker twice", findings: "request-ignored", hung: true, cause: func(s scene) { s.ask("bb", "") }},
 	{name: "a request is empty", findings: "request-ignored", hung: true, cause: func(s scene) { s.put(zkpaths.ReassignPartitions, `{"version":1,"partitions":[]}`) }},

@@ -89,7 +89,7 @@ func guardMoves(ctx context.Context, admin Reader, moves []zkpaths.Reassignment)
 // moveDanger says why p must not be reassigned to target and what to do instead, or returns nil.
 func moveDanger(p Partition, target []kafka.BrokerID, live func(kafka.BrokerID) bool) error {
 	if givenUp := kafka.Without(p.Adding, target); p.Error != "" && len(givenUp) > 0 {
-		return fmt.Errorf("the replicas on %s would be deleted, and the ISR is unknown (%s); try again when \"topics describe\" shows it", humanize.BrokerIDs(givenUp), p.Error)
+		return fmt.Errorf("the replicas on %s would be deleted, and the ISR is unknown (%s); try again when \"topics describe\" shows it", humanize.Brokers(givenUp), p.Error)
 	}
 	if decide.CheckCopies(p.Assignment(), p.ISR, live, target) == nil {
 		return nil
@@ -97,10 +97,10 @@ func moveDanger(p Partition, target []kafka.BrokerID, live func(kafka.BrokerID) 
 	good := slices.DeleteFunc(slices.Clone(p.ISR), func(id kafka.BrokerID) bool { return !live(id) })
 	if len(good) == 0 {
 		return fmt.Errorf(`no broker of the ISR %s is registered, and the target %s would delete what may be the only complete copy; start one of them, or give up those records with "elect unclean"`,
-			humanize.BrokerIDs(p.ISR), humanize.BrokerIDs(target))
+			humanize.BrokerList(p.ISR), humanize.BrokerList(target))
 	}
 	return fmt.Errorf(`the target %s would delete every live in-sync replica (%s); run "reassign execute --additional" with a target that keeps broker %d, or wait until a replica that stays is in sync`,
-		humanize.BrokerIDs(target), humanize.BrokerIDs(good), good[0])
+		humanize.BrokerList(target), humanize.Brokers(good), good[0])
 }
 
 // guardElection refuses an unclean election for a partition that has no leader although an in-sync

@@ -42,11 +42,11 @@ func TestMovesKeepTheLastInSyncReplica(t *testing.T) {
 		target  idList // nil cancels
 		refusal string
 	}{
-		"cancel":                      {growing(0, 2), idList{1, 2, 3}, nil, "t-0: the target 4 would delete every live in-sync replica (2)"},
+		"cancel":                      {growing(0, 2), idList{1, 2, 3}, nil, "t-0: the target [4] would delete every live in-sync replica (broker 2)"},
 		"cancel, the old one lags":    {growing(0, 2), idList{1, 2, 3, 4}, nil, "keeps broker 2"},
 		"cancel, dead but in sync":    {growing(0, 4, 2), idList{1, 2, 3}, nil, "keeps broker 2"},
-		"cancel, last copy is down":   {growing(0, 2), idList{1, 3, 4}, nil, "no broker of the ISR 2 is registered"},
-		"cancel, both are down":       {growing(0, 4, 2), idList{1, 3}, nil, "no broker of the ISR 4,2 is registered"},
+		"cancel, last copy is down":   {growing(0, 2), idList{1, 3, 4}, nil, "no broker of the ISR [2] is registered"},
+		"cancel, both are down":       {growing(0, 4, 2), idList{1, 3}, nil, "no broker of the ISR [4,2] is registered"},
 		"cancel, the old one leads":   {growing(0, 4, 2), idList{1, 2, 3, 4}, nil, ""},
 		"cancel, only the old one":    {growing(0, 4), idList{1, 2, 3}, nil, ""},
 		"roll back":                   {growing(0, 2), idList{1, 2, 3}, idList{4}, "keeps broker 2"},
@@ -78,7 +78,7 @@ func TestMovesKeepTheLastInSyncReplica(t *testing.T) {
 func TestCancelIsRefusedIfTheISRIsUnknown(t *testing.T) {
 	k := &fakeKafka{live: idList{4}, partitions: []Partition{growing(0, 4)}, stale: map[kafka.BrokerID][]Partition{4: nil}}
 	_, err := PrepareCancel(t.Context(), k.start(t), nil)
-	k.wantOutcome(t, err, "the replicas on 2,3 would be deleted, and the ISR is unknown")
+	k.wantOutcome(t, err, "the replicas on brokers 2 and 3 would be deleted, and the ISR is unknown")
 }
 
 func TestBrokerDiesDuringThePrompt(t *testing.T) {
@@ -124,7 +124,7 @@ func TestEachBatchIsGuardedInItsTurn(t *testing.T) {
 	k := &fakeKafka{live: idList{1, 2, 3, 4}, partitions: []Partition{{Leader: 1, Replicas: idList{1}, ISR: idList{1}}, growing(1, 2)}}
 	err := rollOut(t, k.start(t), io.Discard, moveTo(0, 2), moveTo(1, 4))
 	k.with(func() { k.changes-- }) // the first batch
-	k.wantOutcome(t, err, "t-1: the target 4")
+	k.wantOutcome(t, err, "t-1: the target [4]")
 }
 
 func TestUncleanElectionSparesALiveInSyncReplica(t *testing.T) {

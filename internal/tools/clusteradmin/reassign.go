@@ -93,7 +93,7 @@ func describeMoves(moves []zkpaths.Reassignment, topics TopicIndex) Change {
 		p, _ := topics.partition(m.Partition)
 		from := p.Assignment().Target()
 		back = append(back, zkpaths.Reassignment{Partition: m.Partition, Replicas: from})
-		c.Steps = append(c.Steps, Result{Item: m.Partition.String(), Plan: fmt.Sprintf("move %s from %s to %s", m.Partition, humanize.BrokerIDs(from), humanize.BrokerIDs(m.Replicas))})
+		c.Steps = append(c.Steps, Result{Item: m.Partition.String(), Plan: fmt.Sprintf("move %s from %s to %s", m.Partition, humanize.BrokerList(from), humanize.BrokerList(m.Replicas))})
 	}
 	c.Notes = []string{"to go back, execute: " + planfile.Of(back).String()}
 	return c
@@ -156,7 +156,7 @@ func PrepareCancel(ctx context.Context, admin Admin, plan []zkpaths.Reassignment
 		},
 	}
 	for _, o := range moves {
-		c.Steps = append(c.Steps, Result{Item: o.Partition, Plan: fmt.Sprintf("cancel %s: back to %s", o.Partition, humanize.BrokerIDs(kafka.Without(o.Replicas, o.Adding)))})
+		c.Steps = append(c.Steps, Result{Item: o.Partition, Plan: fmt.Sprintf("cancel %s: back to %s", o.Partition, humanize.BrokerList(kafka.Without(o.Replicas, o.Adding)))})
 	}
 	if c, err = cancelDirMoves(ctx, admin, plan, c); err == nil && len(c.Steps) == 0 {
 		err = errors.New("no such move is in progress")

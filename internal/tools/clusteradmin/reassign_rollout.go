@@ -308,7 +308,7 @@ func missingBrokers(ids []kafka.BrokerID, moves []zkpaths.Reassignment, live map
 		return ""
 	}
 	slices.Sort(ids)
-	return "broker " + humanize.BrokerIDs(slices.Compact(ids))
+	return humanize.Brokers(slices.Compact(ids))
 }
 
 func partitionSet(moves []zkpaths.Reassignment) map[kafka.TopicPartition]bool {

@@ -70,18 +70,18 @@ func verify(topics []Topic, moving []Move, moves []zkpaths.Reassignment) (result
 		case busy && slices.Equal(o.Target, m.Replicas):
 			r.Result = ResultInProgress
 		case busy:
-			r.Result, r.Error = ResultFailed, "another move is in progress, to "+humanize.BrokerIDs(o.Target)
+			r.Result, r.Error = ResultFailed, "another reassignment is in progress, to "+humanize.BrokerList(o.Target)
 		case slices.Equal(p.Replicas, m.Replicas):
 			r.Result = resultComplete
 		default:
-			r.Result, r.Error = ResultFailed, "no move is in progress and the replicas are "+humanize.BrokerIDs(p.Replicas)
+			r.Result, r.Error = ResultFailed, "no reassignment is in progress and the replicas are "+humanize.BrokerList(p.Replicas)
 		}
 		results = append(results, r)
 	}
 	return results
 }
 
-// AwaitMoves polls until no move is in progress. Moves survive failovers, so only the first
+// AwaitMoves polls until no reassignment is in progress. Moves survive failovers, so only the first
 // poll has to reach the cluster.
 func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, error)) error {
 	// Brokers learn of a finished move after the controller, so for a moment it

@@ -162,9 +162,9 @@ func (w Wait) assess(topics []Topic, live []kafka.BrokerID) (SyncState, error) {
 	case len(live) == 0:
 		s.WaitingFor = "no broker is known to be registered"
 	case len(down) > 0 && s.Partitions == 0: // a broker without replicas leaves no trace while it restarts
-		s.WaitingFor = fmt.Sprintf("broker %d is not registered and has no replicas; is the id right? Registered are %s", down[0], humanize.List(live))
+		s.WaitingFor = fmt.Sprintf("broker %d is not registered and has no replicas; is the id right? The registered brokers are %s", down[0], humanize.BrokerList(live))
 	case len(down) > 0:
-		s.WaitingFor = "not registered: broker " + humanize.BrokerIDs(down)
+		s.WaitingFor = "not registered: " + humanize.Brokers(down)
 	case len(leaderless) > 0:
 		s.WaitingFor = "without a leader: " + humanize.List(leaderless)
 	case len(behind) > 0:

@@ -35,7 +35,7 @@ func TestAssess(t *testing.T) {
 		"broker 2: 0 of 1 partition in sync; not in sync: t-0": {2, Topic{Deleting: true, Partitions: on(1, idList{1, 2}, idList{1})}},
 		"broker 3: 0 of 0 partitions in sync":                  {3, Topic{Partitions: []Partition{{Leader: -1, Replicas: idList{1}, Error: "bad"}}}},
 
-		"broker 9 is not registered and has no replicas; is the id right? Registered are 1, 2, 3": {9, Topic{Partitions: on(1, idList{1}, idList{1})}},
+		"broker 9 is not registered and has no replicas; is the id right? The registered brokers are [1,2,3]": {9, Topic{Partitions: on(1, idList{1}, idList{1})}},
 	} {
 		var w Wait
 		if tc.broker != 0 {

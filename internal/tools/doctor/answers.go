@@ -15,15 +15,15 @@ import (
 
 // answerRules apply only if the brokers are asked.
 var answerRules = []rule{
-	{"broker-unreachable", report.Error, findBrokerUnreachable, "no endpoint accepts connections", "check the process and its network"},
-	{"broker-login-fails", report.Error, findBrokerLoginFails, "TLS or SASL fails", "check --command-config and the listener"},
-	{"broker-not-answering", report.Error, findBrokerNotAnswering, "it is silent, or another one answers", "check the process and `advertised.listeners`"},
-	{"broker-without-metadata", report.Error, findBrokerWithoutMetadata, "it may refuse the controller", "give the controller ClusterAction"},
-	{"log-dir-failed", report.Error, findLogDirFailed, "a broker's log directory is offline", "repair it and restart; elect leaders before you replace it"},
-	{"leader-not-serving", report.Error, findLeaderNotServing, "a leader refuses its own partition", "read its log; restart it"},
-	{"topic-not-in-zookeeper", report.Error, findTopicNotInZooKeeper, "brokers serve a topic without znodes", "restart nothing; restore the znodes"},
-	{"reassignment-stalled", report.Error, findReassignmentStalled, "new replicas do not grow", "read the broker's log; raise the throttle"},
-	{"stray-replica", report.Warning, findStrayReplicas, "a replica on disk is not assigned", "move its files away while the broker is stopped"},
+	{"broker-unreachable", report.Error, findBrokerUnreachable, "a registered broker accepts no connections", "check the process and its network"},
+	{"broker-login-fails", report.Error, findBrokerLoginFails, "TLS or SASL fails on the connection to a broker", "check `--command-config` and the listener"},
+	{"broker-not-answering", report.Error, findBrokerNotAnswering, "a broker is silent, or another answers at its address", "check the process and `advertised.listeners`"},
+	{"broker-without-metadata", report.Error, findBrokerWithoutMetadata, "a broker has no metadata, and may refuse the controller", "allow the controller's principal ClusterAction"},
+	{"log-dir-failed", report.Error, findLogDirFailed, "a broker's log directory is offline", "repair it and restart the broker; before you replace it, elect leaders on other brokers"},
+	{"leader-not-serving", report.Error, findLeaderNotServing, "a leader refuses requests for its own partition", "read its log, or restart it"},
+	{"topic-not-in-zookeeper", report.Error, findTopicNotInZooKeeper, "brokers serve a topic that has no znodes", "restart nothing, and restore the znodes"},
+	{"reassignment-stalled", report.Error, findReassignmentStalled, "the new replicas of a reassignment do not grow", "read the broker's log, or raise the throttle"},
+	{"stray-replica", report.Warning, findStrayReplicas, "a broker stores a replica that is not assigned to it", "move its files away while the broker is stopped"},
 }
 
 // AllowController is the remedy for a broker whose ACLs refuse the controller.

@@ -70,7 +70,7 @@ func findUnknownBroker(c *check) {
 
 func (c *check) replaceBroker(d draft, condition string, id kafka.BrokerID, ps []partition) {
 	if idle := c.idleBrokers(); idle != nil {
-		d.remedy("it came back under a new id (no replicas are on "+brokerNames(idle)+")", fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id))
+		d.remedy("it came back under a new id (no replicas are on "+humanize.Brokers(idle)+")", fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id))
 	}
 	// An unusable state may have only this broker in its ISR.
 	offline, movable := split(ps, func(p partition) bool { return !p.hasState() || c.leaderless(p) })
@@ -134,7 +134,7 @@ func (f *facts) idleBrokers() ids {
 
 func findIdleBroker(c *check) {
 	if idle := slicesx.Filter(c.idleBrokers(), func(id kafka.BrokerID) bool { return c.holdsAt(zkpaths.BrokerPath(id)) }); idle != nil {
-		c.addAll(slicesx.Map(idle, zkpaths.BrokerPath), "no replicas are on %s", brokerNames(idle)).
+		c.addAll(slicesx.Map(idle, zkpaths.BrokerPath), "no replicas are on %s", humanize.Brokers(idle)).
 			remedy("that is not intended", "spread the replicas", c.move("balance", nil, "--balance", "replicas")...)
 	}
 }
@@ -179,8 +179,8 @@ func findRackMissing(c *check) {
 		}
 	}
 	if lacking != nil {
-		c.addAll(slicesx.Map(lacking, zkpaths.BrokerPath), "no rack is set on %s, but on others; replicas cannot be placed by rack", brokerNames(lacking)).
-			remedy("", "set broker.rack and restart "+brokerNames(lacking))
+		c.addAll(slicesx.Map(lacking, zkpaths.BrokerPath), "no rack is set on %s, but on others; replicas cannot be placed by rack", humanize.Brokers(lacking)).
+			remedy("", "set broker.rack and restart "+humanize.Brokers(lacking))
 	}
 }
 

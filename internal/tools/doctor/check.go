@@ -167,13 +167,13 @@ func (d draft) evidence(path string, stat zkpaths.Stat, format string, args ...a
 
 // example adds the znodes of one partition as evidence.
 func (d draft) example(p partition) draft {
-	has := fmt.Sprintf("partition %d: replicas %s", p.id().Partition, list(p.Replicas))
+	has := fmt.Sprintf("partition %d: replicas %s", p.id().Partition, humanize.BrokerList(p.Replicas))
 	if len(p.Adding) > 0 {
-		has += ", adding_replicas " + list(p.Adding)
+		has += ", adding_replicas " + humanize.BrokerList(p.Adding)
 	}
 	d.evidence(zkpaths.TopicPath(p.topic.Name), p.topic.Stat, "%s", has)
 	if p.hasState() {
-		d.evidence(p.statePath(), p.State.Stat, "leader %d, isr %s, controller_epoch %d", p.Leader(), list(p.isr()), p.State.Payload.ControllerEpoch)
+		d.evidence(p.statePath(), p.State.Stat, "leader %d, ISR %s, controller_epoch %d", p.Leader(), humanize.BrokerList(p.isr()), p.State.Payload.ControllerEpoch)
 	}
 	return d
 }

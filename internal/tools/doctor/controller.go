@@ -70,7 +70,7 @@ func findStaleController(c *check) {
 func findPersistentRegistration(c *check) {
 	consider := func(path string, stat zkpaths.Stat, id kafka.BrokerID, harm string) {
 		if c.hasStats && stat.EphemeralOwner == 0 && c.holdsAt(path) {
-			c.add(path, "the node is not ephemeral, as in a copied or restored tree: it never expires, and %s", harm).
+			c.add(path, "the node is not ephemeral, as after copying or restoring ZooKeeper's data: it never expires, and %s", harm).
 				evidence(path, stat, "no owner").remedy("no running process of "+humanize.Broker(id)+" relies on it", "delete the node", c.delete(path, stat))
 		}
 	}
@@ -133,7 +133,7 @@ func findElectionOverdue(c *check) {
 	if ps == nil {
 		return
 	}
-	due := brokerNames(slicesx.SortedSet(slicesx.Map(ps, func(p partition) kafka.BrokerID { id, _ := c.dueLeader(p); return id })))
+	due := humanize.Brokers(slicesx.SortedSet(slicesx.Map(ps, func(p partition) kafka.BrokerID { id, _ := c.dueLeader(p); return id })))
 	d := c.addAll(names(ps), "no live leader, although %s could lead", due).example(ps[0])
 	c.wakeController(d)
 	d.remedy("that does not help", "look for a failed log directory or an unfinished shutdown on "+due)

@@ -48,17 +48,17 @@ func findDeletionDuringMove(c *check) {
 		return
 	}
 	ps := slices.Concat(slicesx.Map(topics, c.movingPartitions)...)
-	d := c.addAll(slicesx.Map(topics, markerPath), "the deletion waits for the move of %s; under Kafka's controller, neither ends after a failover",
+	d := c.addAll(slicesx.Map(topics, markerPath), "the deletion waits for the reassignment of %s; under Kafka's controller, neither ends after a failover",
 		humanize.List(names(ps))).example(ps[0])
-	d.remedy("the new replicas are catching up", "wait; the topic is deleted when the move ends")
-	// Kafka refuses to cancel the move of such a topic. All replicas stay assigned, so that all are deleted.
+	d.remedy("the new replicas are catching up", "wait; the topic is deleted when the reassignment ends")
+	// Kafka refuses to cancel the reassignment of such a topic. All replicas stay assigned, so that all are deleted.
 	commands := c.assign(slicesx.Filter(ps, func(p partition) bool { return p.Reassigning() }), func(p partition) ids { return p.Replicas })
 	if slices.ContainsFunc(ps, func(p partition) bool { return c.requested[p.id()] != nil }) {
 		commands = append(commands, c.withdraw(slicesx.Map(ps, partition.id))...)
 	} else {
 		commands = append(commands, c.newElection())
 	}
-	d.remedy("not, and the topic is to be deleted", "end the move in the znodes and elect a new controller, which deletes all replicas", commands...)
+	d.remedy("not, and the topic is to be deleted", "end the reassignment in the znodes and elect a new controller, which deletes all replicas", commands...)
 	c.offerToKeep(d, topics)
 }
 
@@ -76,7 +76,7 @@ func findDeletionOverdue(c *check) {
 	if topics == nil {
 		return
 	}
-	d := c.addAll(slicesx.Map(topics, markerPath), "the deletion was asked for at least %v ago, and has not ended", slices.Min(slicesx.Map(topics, age)).Truncate(time.Minute))
+	d := c.addAll(slicesx.Map(topics, markerPath), "the deletion was requested at least %v ago, and has not ended", slices.Min(slicesx.Map(topics, age)).Truncate(time.Minute))
 	d.remedy("a broker has a failed log directory", "repair it and restart that broker; the deletion then completes")
 	d.remedy("not, and the topic is to be deleted", "elect a new controller, which begins the deletion again", c.newElection())
 	c.offerToKeep(d, topics)

@@ -243,10 +243,16 @@ func TestPairsOfScenarios(t *testing.T) {
 	}
 }
 
-var rewrite = flag.Bool("rewrite", false, "write the table of docs/doctor.md")
+var rewrite = flag.Bool("rewrite", false, "write the tables of docs/doctor.md and docs/spec/remedies.md")
 
 func TestManualHasTheRules(t *testing.T) {
-	const file, head = "../../../docs/doctor.md", "| finding | severity | meaning | remedy |\n|---|---|---|---|\n"
+	checkTable(t, "docs/doctor.md", "| finding | severity | meaning |\n|---|---|---|\n", func(r rule) string { return fmt.Sprint(r.severity, " | ", r.meaning) })
+	checkTable(t, "docs/spec/remedies.md", "| finding | remedy |\n|---|---|\n", func(r rule) string { return r.remedy })
+}
+
+// checkTable compares the table that ends a page with the rules.
+func checkTable(t *testing.T, name, head string, cells func(rule) string) {
+	file := "../../../" + name
 	page, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -254,9 +260,9 @@ func TestManualHasTheRules(t *testing.T) {
 	want, _, _ := strings.Cut(string(page), head)
 	want += head
 	for _, s := range sections {
-		want += "| **" + s.title + "** | | | |\n"
+		want += "| **" + s.title + "** |\n"
 		for _, r := range s.rules {
-			want += fmt.Sprintf("| `%s` | %s | %s | %s |\n", r.name, r.severity, r.meaning, r.remedy)
+			want += fmt.Sprintf("| `%s` | %s |\n", r.name, cells(r))
 		}
 	}
 	if *rewrite {
@@ -264,6 +270,6 @@ func TestManualHasTheRules(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if string(page) != want {
-		t.Error("docs/doctor.md is out of date; run go test ./internal/tools/doctor -rewrite")
+		t.Errorf("%s is out of date; run go test ./internal/tools/doctor -rewrite", name)
 	}
 }

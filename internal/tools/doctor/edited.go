@@ -3,6 +3,7 @@ package doctor
 import (
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -29,7 +30,7 @@ func findReplicasEdited(c *check) {
 	for _, ps := range byTopic(c.partitions(partition.String, func(p partition) bool { return len(c.addedByHand(p)) > 0 })) {
 		former := func(p partition) ids { return c.Since.Partition(p.id()).Replicas }
 		d := c.addAll(names(ps), "the replica list was edited from %s to %s without a reassignment, so the leader does not know %s, which cannot join the ISR",
-			list(former(ps[0])), list(ps[0].Replicas), brokerNames(c.addedByHand(ps[0]))).example(ps[0])
+			humanize.BrokerList(former(ps[0])), humanize.BrokerList(ps[0].Replicas), humanize.Brokers(c.addedByHand(ps[0]))).example(ps[0])
 		undo := append(c.assign(ps, former), c.newElection())
 		d.remedy("the new list is right", "write the earlier one back, elect a new controller, and reassign",
 			append(slices.Clone(undo), piped(currentPlan(ps), c.command("reassign", "execute", planFlag, "-", "--wait"))+throttleFlag)...)

@@ -211,7 +211,7 @@ var scenarios = []struct {
 		g.Topic("log", ids{11, 12}, ids{12, 11})
 		g.State("pay", 0, 11, 11, 12)
 		g.State("pay", 1, 14, 14, 15)
-	}, "e isolated-broker|brokers|14,15"},
+	}, "e isolated-broker|brokers|14 and 15"},
 	{"unreadable brokers are not down", func(g tree) { g.deny("/brokers/ids") }, "e no-auth|/brokers/ids|read"},
 	{"unreadable topics leave no orphans", func(g tree) { g.deny("/brokers/topics"); g.ask("[12]"); g.throttle() }, "e no-auth|/brokers/topics|read"},
 	{"a move before Kafka 2.4", func(g tree) {
@@ -243,7 +243,7 @@ var scenarios = []struct {
 		}
 	}, ""},
 	{"no brokers and no topics", func(g tree) { g.loseData(); g.Set(zkpaths.ControllerEpoch, zkpaths.EncodeEpoch(1)) }, "e no-brokers|/brokers/ids|no topics"},
-	{"a listener on one broker", func(g tree) { g.listen(11, "EXTERNAL", "k11.example.org") }, "w listener-missing|/brokers/ids/12|EXTERNAL is on broker 11, but not on brokers 12,13"},
+	{"a listener on one broker", func(g tree) { g.listen(11, "EXTERNAL", "k11.example.org") }, "w listener-missing|/brokers/ids/12|EXTERNAL is on broker 11, but not on brokers 12 and 13"},
 	{"no listener in common", func(g tree) {
 		g.replace("/brokers/ids/13", `PLAINTEXT://`, `INT://`)
 		g.replace("/brokers/ids/13", `{"PLAINTEXT":`, `{"INT":`)

@@ -78,7 +78,7 @@ func findIsolatedBroker(c *check) {
 		if smaller[g] {
 			c.blame(slicesx.Filter(members, func(id kafka.BrokerID) bool { return c.holds(humanize.Broker(id), 0, suspects...) }))
 		} else if equal[g] {
-			halves = append(halves, brokerNames(members))
+			halves = append(halves, humanize.Brokers(members))
 		}
 	}
 	if halves != nil && c.holds("brokers", 0, suspects...) {
@@ -96,6 +96,6 @@ func (c *check) blame(members ids) {
 		leads += c.broker(id).leads
 	}
 	c.addAll(slicesx.Map(members, humanize.Broker), "registered and leading %s, but in no ISR together with the other brokers", humanize.Counted(leads, "partition")).
-		remedy("", "check the network between "+brokerNames(members)+" and the others").
-		remedy("you consider a restart", "first see which partitions would go offline; the exit code is 1 if there are any", c.command("rehearse", "stop", list(members)))
+		remedy("", "check the network between "+humanize.Brokers(members)+" and the others").
+		remedy("you consider a restart", "first see which partitions would go offline; the exit code is 1 if there are any", c.command("rehearse", "stop", humanize.BrokerIDs(members)))
 }

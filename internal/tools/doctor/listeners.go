@@ -35,13 +35,13 @@ func findListenerMissing(c *check) {
 			continue
 		}
 		d := c.addAll(slicesx.Map(without, zkpaths.BrokerPath), "the listener %s is on %s, but not on %s; its clients get no leader for the partitions that are led there",
-			name, brokerNames(listeners[name]), brokerNames(without))
+			name, humanize.Brokers(listeners[name]), humanize.Brokers(without))
 		if common == nil {
 			d.Severity = report.Error
 			d.Says += ". No listener is on all brokers, so they cannot all replicate"
 		}
-		d.remedy(name+" is needed", "add it to listeners and advertised.listeners of "+brokerNames(without)+", and restart one broker at a time").
-			remedy("it is not", "take it out of those settings of "+brokerNames(listeners[name])+", and restart one broker at a time")
+		d.remedy(name+" is needed", "add it to listeners and advertised.listeners of "+humanize.Brokers(without)+", and restart one broker at a time").
+			remedy("it is not", "take it out of those settings of "+humanize.Brokers(listeners[name])+", and restart one broker at a time")
 	}
 }
 

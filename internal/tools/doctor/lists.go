@@ -1,25 +1,11 @@
 package doctor
 
 import (
-	"cmp"
-
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 type ids = []kafka.BrokerID
-
-// list returns "1,2,3" or "none".
-func list(brokers ids) string { return cmp.Or(humanize.BrokerIDs(brokers), "none") }
-
-// brokerNames returns "broker 1" or "brokers 1,2".
-func brokerNames(brokers ids) string {
-	if len(brokers) == 1 {
-		return humanize.Broker(brokers[0])
-	}
-	return "brokers " + list(brokers)
-}
 
 func names(ps []partition) []string { return slicesx.Map(ps, partition.String) }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -68,7 +69,7 @@ func findMigration(c *check) {
 		d.Severity = report.Warning
 		do := "restart all brokers in migration mode"
 		if old := slicesx.Filter(c.cluster.Brokers, func(b zkmeta.Broker) bool { return phase.PredatesQuorum(b, c.cluster) }); len(old) > 0 {
-			do += "; not restarted since the quorum began: " + humanize.List(slicesx.Map(old, func(b zkmeta.Broker) string { return humanize.Broker(b.ID) }))
+			do += "; not restarted since the quorum began: " + humanize.Brokers(slicesx.Map(old, func(b zkmeta.Broker) kafka.BrokerID { return b.ID }))
 		}
 		c.rollBack(d.remedy("the migration is in progress", do))
 	case m.Phase == phase.Split:

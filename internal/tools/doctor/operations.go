@@ -35,8 +35,8 @@ func findStuckReassignment(c *check) {
 		return fmt.Sprint(c.awaitedBrokers(p), inRequest(p), p.Reassigning(), c.liveCopies(p) != nil, c.cancelKeepsCopy(p))
 	}) {
 		awaited := c.awaitedBrokers(ps[0])
-		d := c.addAll(slicesx.Map(ps, about), "the move of %s waits for %s (not registered)", humanize.List(names(ps)), brokerNames(awaited))
-		d.example(ps[0]).becauseOf(awaited).remedy(brokerNames(awaited)+" can be started", "do so; the move then continues")
+		d := c.addAll(slicesx.Map(ps, about), "the reassignment of %s waits for %s (not registered)", humanize.List(names(ps)), humanize.Brokers(awaited))
+		d.example(ps[0]).becauseOf(awaited).remedy(humanize.Brokers(awaited)+" can be started", "do so; the reassignment then continues")
 		// Through ZooKeeper, Kafka would carry out a cancellation at its next failover, whatever the ISR is then.
 		switch p := ps[0]; {
 		case !p.Reassigning():
@@ -44,12 +44,12 @@ func findStuckReassignment(c *check) {
 		case c.liveCopies(p) == nil:
 			d.remedy("not", "FIRST get it a leader, then run doctor again; canceling now could cost the only replica that is left")
 		case c.cancelKeepsCopy(p):
-			d.remedy("not", "cancel the move; what it has copied is discarded", piped(currentPlan(ps), c.viaBrokersOrZooKeeper("reassign", "cancel", planFlag, "-")))
+			d.remedy("not", "cancel the reassignment; what it has copied is discarded", piped(currentPlan(ps), c.viaBrokersOrZooKeeper("reassign", "cancel", planFlag, "-")))
 		default:
 			target := func(p partition) ids {
 				return c.topUp(p.id(), slices.Concat(c.liveCopies(p), kafka.Without(p.Target(), awaited)), len(p.Target()))
 			}
-			d.remedy("not", "give the move a target of live brokers; do NOT cancel it, which would delete the only replicas in sync",
+			d.remedy("not", "give the reassignment a target of live brokers; do NOT cancel it, which would delete the only replicas in sync",
 				piped(planOf(ps, target), c.viaBrokersOrZooKeeper("reassign", "execute", planFlag, "-", "--additional", "--wait")+throttleFlag))
 		}
 	}
@@ -130,7 +130,7 @@ func findRequestIgnored(c *check) {
 	if tps == nil {
 		return
 	}
-	d := c.add(path, "the move of %s has not begun%s", text, c.age(node.Stat)).evidence(path, node.Stat, "%s", humanize.Counted(len(node.Payload), "partition"))
+	d := c.add(path, "the reassignment of %s has not begun%s", text, c.age(node.Stat)).evidence(path, node.Stat, "%s", humanize.Counted(len(node.Payload), "partition"))
 	invalid := slicesx.Filter(tps, func(tp kafka.TopicPartition) bool { return reassign.CheckTarget(c.requested[tp]) != nil })
 	var bad *zkpaths.PayloadError
 	switch _, err := zkpaths.DecodeReassignments(c.raw[path], true); {
@@ -146,7 +146,7 @@ func findRequestIgnored(c *check) {
 		d.Says += "; Kafka reads the node only when it is created and at a failover"
 		c.wakeController(d)
 	}
-	d.remedy("the move is not wanted", "take it out of the request instead", c.withdraw(tps)...)
+	d.remedy("the reassignment is not wanted", "take it out of the request instead", c.withdraw(tps)...)
 }
 
 func findUnknownPartition(c *check) {
@@ -173,16 +173,16 @@ func findDeletionWaits(c *check) {
 			}
 		}
 	}
-	for _, ps := range groups(waiting, func(p partition) string { return list(awaited[p.topic]) }) {
+	for _, ps := range groups(waiting, func(p partition) string { return humanize.BrokerList(awaited[p.topic]) }) {
 		brokers := awaited[ps[0].topic]
-		d := c.addAll(slicesx.Map(slicesx.Map(ps, partition.topicName), zkpaths.DeleteTopicPath), "the deletion waits for %s (not registered)", brokerNames(brokers))
-		d.example(ps[0]).becauseOf(brokers).remedy(brokerNames(brokers)+" can be started", "do so; the deletion then completes")
+		d := c.addAll(slicesx.Map(slicesx.Map(ps, partition.topicName), zkpaths.DeleteTopicPath), "the deletion waits for %s (not registered)", humanize.Brokers(brokers))
+		d.example(ps[0]).becauseOf(brokers).remedy(humanize.Brokers(brokers)+" can be started", "do so; the deletion then completes")
 		if c.liveBrokers() > 0 {
 			commands := c.assign(ps, func(p partition) ids { return c.topUp(p.id(), kafka.Without(p.Replicas, brokers), 1) })
 			// A pattern such as old-* would also match the folders of a topic old-orders.
 			d.remedy("not", fmt.Sprintf("drop those replicas from the assignment and elect a new controller. BEFORE %s ever starts again, remove the folders "+
 				"of these partitions (%s) from its log directories, or a new topic of the same name takes no writes there or serves the deleted records",
-				brokerNames(brokers), humanize.List(names(ps))), append(commands, c.newElection())...)
+				humanize.Brokers(brokers), humanize.List(names(ps))), append(commands, c.newElection())...)
 		}
 	}
 }
@@ -243,7 +243,7 @@ func findThrottleLeftOver(c *check) {
 	for _, t := range c.topics { // tools set throttles just before a move, which may be of any topic
 		c.suspects[t.Name] = true
 	}
-	d := c.addAll(paths, "nothing moves, but replication is throttled, which slows a broker that catches up: %s", humanize.List(slicesx.SortedSet(settings)))
+	d := c.addAll(paths, "no reassignment is in progress, but replication is throttled, which slows a broker that catches up: %s", humanize.List(slicesx.SortedSet(settings)))
 	if plan == nil {
 		plan = fallback
 	}

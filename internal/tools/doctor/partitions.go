@@ -22,7 +22,7 @@ func (f *facts) neverLed(p partition) bool { return f.hasBrokers && !p.hasState(
 func findOffline(c *check) {
 	offline := c.partitions(partition.String, func(p partition) bool { return p.hasState() && c.stranded(p) })
 	if offline != nil && c.liveBrokers() == 0 {
-		d := c.addAll(names(offline), "no leader; the last in-sync replicas were on %s", brokerNames(slicesx.SortedSet(slices.Concat(slicesx.Map(offline, partition.isr)...))))
+		d := c.addAll(names(offline), "no leader; the last in-sync replicas were on %s", humanize.Brokers(slicesx.SortedSet(slices.Concat(slicesx.Map(offline, partition.isr)...))))
 		d.example(offline[0]).remedy("", "start those that still have their disks, then run doctor again; a replacement without records could ERASE the other replicas").BecauseOf = "brokers"
 		return
 	}
@@ -33,12 +33,12 @@ func findOffline(c *check) {
 	}
 	for _, ps := range groups(offline, alike) {
 		isr := awaited(ps[0])
-		d := c.addAll(names(ps), "no leader, and no member of the ISR (%s) can lead", list(slicesx.SortedSet(ps[0].isr()))).example(ps[0]).becauseOf(isr)
+		d := c.addAll(names(ps), "no leader, and no member of the ISR %s can lead", humanize.BrokerList(slicesx.SortedSet(ps[0].isr()))).example(ps[0]).becauseOf(isr)
 		if len(isr) > 0 {
 			d.remedy("broker "+strings.Join(slicesx.Map(isr, humanize.Number), " or ")+" can come back with its disks", "start or restart it; all records that reached those disks are kept")
 		}
 		if strangers := ps[0].strangers(); strangers != nil {
-			d.remedy("not", "FIRST put "+brokerNames(strangers)+" back into the replica list (see isr-outside-assignment), then run doctor again")
+			d.remedy("not", "FIRST put "+humanize.Brokers(strangers)+" back into the replica list (see isr-outside-assignment), then run doctor again")
 			continue
 		}
 		if c.candidates(ps[0]) != nil {
@@ -87,9 +87,9 @@ func (c *check) electUnclean(d draft, ps []partition) {
 func (c *check) freshReplicas(p partition) ids { return c.topUp(p.id(), nil, max(1, len(p.Target()))) }
 
 func findNoLeaderYet(c *check) {
-	for _, ps := range groups(c.partitions(partition.String, c.neverLed), func(p partition) string { return list(slicesx.SortedSet(p.Replicas)) }) {
+	for _, ps := range groups(c.partitions(partition.String, c.neverLed), func(p partition) string { return humanize.BrokerList(slicesx.SortedSet(p.Replicas)) }) {
 		replicas := slicesx.SortedSet(ps[0].Replicas)
-		d := c.addAll(names(ps), "there has never been a leader, because no replica (%s) is live", list(replicas)).example(ps[0]).becauseOf(replicas)
+		d := c.addAll(names(ps), "there has never been a leader, because none of the replicas %s is live", humanize.BrokerList(replicas)).example(ps[0]).becauseOf(replicas)
 		d.remedy("broker "+strings.Join(slicesx.Map(replicas, humanize.Number), " or ")+" exists", "start it")
 		if c.liveBrokers() > 0 {
 			d.remedy("the assignment is wrong", "assign live brokers and elect a new controller", append(c.assign(ps, c.freshReplicas), c.newElection())...)
@@ -101,7 +101,7 @@ func findUnderMinISR(c *check) {
 	for _, ps := range byTopic(c.partitions(partition.String, func(p partition) bool { return len(p.isr()) < c.minISR(p) && len(c.lagging(p)) > 0 })) {
 		missing := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, c.lagging)...))
 		c.addAll(names(ps), "the ISR is smaller than min.insync.replicas=%d, so writes with acks=all are refused", c.minISR(ps[0])).example(ps[0]).becauseOf(missing).
-			remedy("", "get "+brokerNames(missing)+" back in sync").
+			remedy("", "get "+humanize.Brokers(missing)+" back in sync").
 			remedy("writes cannot wait", "lower min.insync.replicas with kafka-configs.sh; one more failure can then lose acknowledged records")
 	}
 }
@@ -112,13 +112,13 @@ func findISROutsideAssignment(c *check) {
 	empty := func(p partition) bool { return len(p.Replicas) == 0 }
 	for _, ps := range groups(all, func(p partition) [2]bool { return [2]bool{working(p), empty(p)} }) {
 		strangers := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, partition.strangers)...))
-		d := c.addAll(slicesx.Map(ps, partition.statePath), "the ISR has %s, but the replica list does not", brokerNames(strangers)).example(ps[0])
+		d := c.addAll(slicesx.Map(ps, partition.statePath), "the ISR has %s, but the replica list does not", humanize.Brokers(strangers)).example(ps[0])
 		if empty(ps[0]) { // a second command that writes the list would fail
 			d.remedy("", "see empty-replicas, whose remedy includes the ISR")
 			continue
 		}
 		if working(ps[0]) {
-			d.remedy("a move has just ended", "wait; the leader corrects the ISR at its next change")
+			d.remedy("a reassignment has just ended", "wait; the leader corrects the ISR at its next change")
 		}
 		commands := c.assign(ps, func(p partition) ids { return slices.Concat(p.Replicas, slicesx.SortedSet(p.strangers())) })
 		d.remedy("the replica list was overwritten by mistake", "add the members of the ISR to it and elect a new controller", append(commands, c.newElection())...)
@@ -135,7 +135,7 @@ func findLeaderOutsideISR(c *check) {
 		} else {
 			state.ISR, do = ids{p.Leader()}, "no member of the ISR can lead, so make the leader its only member; the records that it lacks are lost"
 		}
-		c.add(p.statePath(), "the leader %d is not in the ISR (%s)", p.Leader(), list(p.isr())).example(p).
+		c.add(p.statePath(), "the leader %d is not in the ISR %s", p.Leader(), humanize.BrokerList(p.isr())).example(p).
 			remedy("", do, c.set(p.statePath(), p.State.Stat, zkpaths.EncodePartitionState(state)), c.newElection())
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -34,7 +35,7 @@ func findFatalSetting(c *check) {
 		}
 		who := "no Kafka broker will start again"
 		if id, ok := zkpaths.ParseBrokerID(strings.TrimPrefix(path, zkpaths.ConfigBrokers+"/")); ok {
-			who = brokerNames(ids{id}) + " will not start again"
+			who = humanize.Broker(id) + " will not start again"
 		}
 		if !slices.ContainsFunc(bad, c.cluster.SurelyStops) {
 			who = "depending on the release, " + who

@@ -180,7 +180,7 @@ func findEmptyReplicas(c *check) {
 func findDuplicateReplica(c *check) {
 	for _, ps := range byTopic(c.partitions(partition.String, func(p partition) bool { return p.duplicates() != nil })) {
 		twice := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, partition.duplicates)...))
-		c.repairReplicas(c.addAll(names(ps), "the replica list names %s more than once", brokerNames(twice)), ps)
+		c.repairReplicas(c.addAll(names(ps), "the replica list names %s more than once", humanize.Brokers(twice)), ps)
 	}
 }
 

@@ -28,7 +28,7 @@ func TestHandEdits(t *testing.T) {
 		"it was deleted, and a creation failed": {func(g tree) { g.Delete(logPath); g.Delete("/config/topics/log"); g.config("topics/log", "a", "b") },
 			leftOver, []string{"keep the node", "if no broker has"}},
 		"a replica was written in": {func(g tree) { g.replace(logPath, "[11,12]", "[11,12,13]"); g.replace(logPath, "[13,11]", "[13,11,12]") },
-			"e replicas-edited|log-0|from 11,12 to 11,12,13", []string{`"partitions":{"0":[11,12],"1":[13,11]}`, `"replicas":[13,11,12]`}},
+			"e replicas-edited|log-0|from [11,12] to [11,12,13]", []string{`"partitions":{"0":[11,12],"1":[13,11]}`, `"replicas":[13,11,12]`}},
 		"a reassigned replica lags": {func(g tree) {
 			g.replace(logPath, "[11,12]", "[11,13]")
 			g.State("log", 0, 11, 11)

@@ -162,7 +162,7 @@ func findNearLimit(c *check) {
 	consider(zkpaths.PreferredElection, c.cluster.Elections.Size, "request elections in smaller batches")
 	for _, t := range c.topics {
 		if max(t.Size, t.Config.Size) >= near {
-			consider(zkpaths.TopicPath(t.Name), t.Size, "create a second topic instead of adding partitions, and move few partitions at a time")
+			consider(zkpaths.TopicPath(t.Name), t.Size, "create a second topic instead of adding partitions, and reassign few partitions at a time")
 			consider(zkpaths.TopicConfigPath(t.Name), t.Config.Size, "shorten its values; * throttles all replicas")
 		}
 	}

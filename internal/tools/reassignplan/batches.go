@@ -58,9 +58,9 @@ func (g *generator) limit(moves []move, lists [][]kafka.BrokerID) []move {
 	switch len(kept) {
 	case len(moves):
 	case 0:
-		g.find(report.Warning, "limit-reached", "plan", "every move copies more than --max-bytes; raise it")
+		g.find(report.Warning, "limit-reached", "plan", "every reassignment copies more than --max-bytes; raise it")
 	default:
-		g.find(report.Warning, "limit-reached", "plan", fmt.Sprintf("it has %d of %d moves; execute it, and generate again for the rest", len(kept), len(moves)))
+		g.find(report.Warning, "limit-reached", "plan", fmt.Sprintf("it has %d of %d reassignments; execute it, and generate again for the rest", len(kept), len(moves)))
 	}
 	return kept
 }

@@ -41,6 +41,7 @@ type Cost struct {
 	ByPartition planfile.Sizes `json:"-"`
 
 	throttle int64
+	byZnode  bool
 }
 
 // sizer returns the median for a partition whose size is unknown.
@@ -65,7 +66,7 @@ func (s sizer) of(tp kafka.TopicPartition) int64 {
 
 // Estimate returns the cost of moves. It ignores partitions that c does not have.
 func Estimate(ctx context.Context, c *zkmeta.Cluster, moves []zkpaths.Reassignment, on Conditions) Cost {
-	cost, sizes := Cost{throttle: on.Throttle}, newSizer(on.Sizes)
+	cost, sizes := Cost{throttle: on.Throttle, byZnode: on.ByZnode}, newSizer(on.Sizes)
 	if len(on.Sizes) > 0 {
 		cost.Bytes, cost.In, cost.Out, cost.ByPartition = new(int64), map[kafka.BrokerID]int64{}, map[kafka.BrokerID]int64{}, planfile.Sizes{}
 	}
@@ -112,7 +113,7 @@ func (c Cost) String() string {
 	if c.Bytes != nil && *c.Bytes > 0 {
 		most := slices.MaxFunc(slices.Sorted(maps.Keys(c.In)), func(a, b kafka.BrokerID) int { return cmp.Compare(c.In[a], c.In[b]) })
 		parts[0] += ", " + humanize.Bytes(*c.Bytes)
-		parts = append(parts, humanize.Broker(most)+" takes most, "+humanize.Bytes(c.In[most]))
+		parts = append(parts, humanize.Broker(most)+" receives the most, "+humanize.Bytes(c.In[most]))
 	}
 	parts = append(parts, "changes "+humanize.Counted(c.Leaders, "preferred leader"))
 	if c.Seconds != nil {
@@ -121,12 +122,12 @@ func (c Cost) String() string {
 		parts = append(parts, "time unknown without --sizes")
 	}
 	if c.Writes != nil {
-		parts = append(parts, humanize.Counted(*c.Writes, "znode write"))
+		parts = append(parts, humanize.Counted(*c.Writes, "znode write")+rehearsal.Route(c.byZnode))
 	} else {
 		parts = append(parts, `not rehearsed: see "rehearse reassign"`)
 	}
 	if c.Guessed > 0 {
-		parts = append(parts, "the median size stands in for "+humanize.Counted(c.Guessed, "partition"))
+		parts = append(parts, "the median size is assumed for "+humanize.Counted(c.Guessed, "partition"))
 	}
 	return strings.Join(parts, "; ")
 }

@@ -213,7 +213,7 @@ func (g *generator) checkDecommission(all planfile.Step) {
 func (g *generator) checkCompletion(m move, target []kafka.BrokerID) {
 	for _, id := range target {
 		if !slices.Contains(m.added, id) && !slices.Contains(g.states[m.index].State.Payload.ISR, id) {
-			g.find(report.Warning, "under-replicated", g.name(m.index).String(), "the move ends only when "+humanize.Broker(id)+" is in sync again")
+			g.find(report.Warning, "under-replicated", g.name(m.index).String(), "the reassignment ends only when "+humanize.Broker(id)+" is in sync again")
 		}
 	}
 }

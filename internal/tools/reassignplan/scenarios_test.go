@@ -239,7 +239,28 @@ func TestCostEqualsThatOfAFullRehearsal(t *testing.T) {
 	for _, q := range full.Requests {
 		requests += q.LeaderAndISR + q.UpdateMetadata + q.StopReplica
 	}
-	equal(t, fmt.Sprintf("copies 2 replicas, 3 MiB; broker 21 takes most, 3 MiB; changes 1 preferred leader; 3 s at 1 MiB/s; "+
-		"%d znode writes; the median size stands in for 1 partition", writes), r.Cost)
+	equal(t, fmt.Sprintf("copies 2 replicas, 3 MiB; broker 21 receives the most, 3 MiB; changes 1 preferred leader; 3 s at 1 MiB/s; "+
+		"%d znode writes when submitted to a broker; the median size is assumed for 1 partition", writes), r.Cost)
 	equal(t, fmt.Sprint(requests), *r.Cost.Requests)
+}
+
+// The request znode costs writes of its own, so a number without its route seems to contradict the other.
+func TestCostAndRehearsalNameTheRouteOfTheirWrites(t *testing.T) {
+	for byZnode, want := range map[bool]string{true: "15 znode writes when submitted through ZooKeeper", false: "12 znode writes when submitted to a broker"} {
+		k := treetest.Uneven().Tree
+		plan := generate(t, k, Goals{Decommission: ids{24}, Brokers: four[:3], Conditions: Conditions{ByZnode: byZnode}})
+		r, err := rehearsal.Run(t.Context(), k, rehearsal.Reassign{Moves: plan.Folder.All.Moves}, rehearsal.Options{Settings: rehearsal.DefaultSettings(), ByZnode: byZnode})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var rehearsed strings.Builder
+		if err := r.Print(&rehearsed, report.Style{}); err != nil {
+			t.Fatal(err)
+		}
+		for _, text := range []string{plan.Cost.String(), rehearsed.String()} {
+			if !strings.Contains(text, want) {
+				t.Errorf("%q is missing from:\n%s", want, text)
+			}
+		}
+	}
 }

@@ -148,7 +148,7 @@ func (g *generator) selectPartitions() {
 			switch {
 			case state.Reassigning() || requested[tp]:
 				p.Replicas = state.Target()
-				g.skip("reassignment-in-progress", tp.String(), "being moved already")
+				g.skip("reassignment-in-progress", tp.String(), "already being reassigned")
 			case state.State.Status == zkmeta.Unusable && g.unusable(report.Warning, zkpaths.PartitionStatePath(tp)):
 				g.report.Skipped = append(g.report.Skipped, tp.String())
 			case !g.registered[state.Leader()] || len(p.Replicas) == 0:

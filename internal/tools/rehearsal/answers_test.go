@@ -68,10 +68,10 @@ func TestStaticSettingsOfBrokers(t *testing.T) {
 
 	r = run(t, given(), Stop{ids{12}}, asked(static(minISRKey, "2", 11, 12, 13, 14)))
 	found(t, r, "error under-min-isr log-0")
-	equal(t, "{key:min.insync.replicas,value:2,from:brokers 11,12,13,14}", r.Assumed[2])
+	equal(t, "{key:min.insync.replicas,value:2,from:brokers 11, 12, 13 and 14}", r.Assumed[2])
 
 	r = run(t, given(state(log0, 11, 11)), Stop{ids{11}}, asked(static(uncleanKey, "true", 13)))
-	found(t, r, "error unclean-election log-0", "warning settings-differ "+uncleanKey+": false (brokers 11,12,14) or true (broker 13)")
+	found(t, r, "error unclean-election log-0", "warning settings-differ "+uncleanKey+": false (brokers 11, 12 and 14) or true (broker 13)")
 
 	o := asked()
 	o.Settings = Settings{Version: kafka.V3_9IV0, MinISR: 2, Origins: map[string]string{minISRKey: "file"}}

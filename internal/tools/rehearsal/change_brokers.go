@@ -91,7 +91,7 @@ func (r *rehearsal) checkBrokers(ids []kafka.BrokerID, qualifies func(kafka.Brok
 		return nil
 	}
 	if c := r.report.Controller; c == nil {
-		r.fail("no-controller", zkpaths.Controller, "no controller is known to be in charge, and without one no leader would move", "run doctor on the same source")
+		r.fail("no-controller", zkpaths.Controller, "no controller is known to be in charge, and without one no leader would change", "run doctor on the same source")
 	} else if slices.Contains(ids, c.ID) {
 		r.checkRequestZnode() // the next controller reads it
 		r.limit("broker %d is the controller: the failover that follows is not included (see rehearse failover)", c.ID)
@@ -105,7 +105,7 @@ func (r *rehearsal) checkStalledMoves(gone []kafka.BrokerID) {
 		p := r.state().Partition(tp)
 		for _, id := range gone {
 			if p != nil && slices.Contains(p.Assignment.Target(), id) {
-				r.warn("never-completes", tp.String(), "the move in progress would not end until "+humanize.Broker(id)+" is back", "wait for the move, or cancel it")
+				r.warn("never-completes", tp.String(), "the reassignment in progress would not end until "+humanize.Broker(id)+" is back", "wait for the reassignment, or cancel it")
 			}
 		}
 	}

@@ -62,12 +62,21 @@ func (c Cancel) rehearse(r *rehearsal) {
 	}
 	switch {
 	case len(rows) == 0:
-		r.fail("refused", "plan", "no such move is in progress", "")
+		r.fail("refused", "plan", "no such reassignment is in progress", "")
 	case r.policy() == reassign.TwelveSteps:
-		r.fail("refused", "plan", "a move cannot be canceled below protocol version 2.4", "")
+		r.fail("refused", "plan", "a reassignment cannot be canceled below protocol version 2.4", "")
 	default:
 		r.move(rows)
 	}
+}
+
+// Route follows a number of znode writes and says how the plan is submitted. The number depends on
+// that, because the request znode is created, rewritten as partitions finish, and deleted.
+func Route(byZnode bool) string {
+	if byZnode {
+		return " when submitted through ZooKeeper"
+	}
+	return " when submitted to a broker"
 }
 
 func (r *rehearsal) policy() reassign.Policy { return reassign.PolicyOf(r.opts.Settings.Version) }
@@ -80,6 +89,7 @@ func (r *rehearsal) move(rows []events.ReassignmentRow) (started []events.Reassi
 		losesLeader[i] = reassign.CheckTarget(row.Target) == nil && reassign.CheckLeader(r.state(), p, p.Assignment.ReassignTo(row.Target)) != nil
 	}
 	r.checkRequestZnode()
+	r.report.route = Route(r.opts.ByZnode)
 	submit := r.moveByRequest
 	if r.opts.ByZnode {
 		submit = r.moveByZnode
@@ -93,8 +103,8 @@ func (r *rehearsal) move(rows []events.ReassignmentRow) (started []events.Reassi
 		} else if r.answered(tp.String(), answer) {
 			started = append(started, rows[i])
 			if p := r.state().Partition(tp); p != nil && r.state().Moving(tp) {
-				r.fail("never-completes", tp.String(), "the move would not end: "+r.stuckMove(p).Why,
-					"bring those brokers back in sync first; a move needs a leader and all its target replicas")
+				r.fail("never-completes", tp.String(), "the reassignment would not end: "+r.stuckMove(p).Why,
+					"bring those brokers back in sync first; a reassignment needs a leader and all its target replicas")
 			}
 		}
 	}
@@ -105,7 +115,7 @@ func (r *rehearsal) moveByRequest(rows []events.ReassignmentRow) (answers []even
 	r.request("AlterPartitionReassignments", events.AlterReassignments{Partitions: rows, Reply: func(top kafka.ErrorCode, got []events.RowError) {
 		all := events.RowError{Error: top}
 		if top == kafka.UnsupportedVersion {
-			all.Message = "below protocol version 2.4 a move needs the znode (--by-znode)"
+			all.Message = "below protocol version 2.4 a reassignment needs the znode (--by-znode)"
 		}
 		if answers = got; top != kafka.NoError {
 			answers = slices.Repeat([]events.RowError{all}, len(rows))

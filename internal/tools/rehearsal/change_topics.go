@@ -56,7 +56,7 @@ func (r *rehearsal) deleteTopic(name string) (answer events.RowError) {
 		r.warn("queued-for-deletion", name, "the topic is marked for deletion already", "")
 		moving := slices.ContainsFunc(r.cluster.Topic(name).Partitions, func(p zkmeta.Partition) bool { return p.Reassigning() })
 		if c := r.report.Controller; moving && c != nil && c.Registered {
-			r.fail("deletion-waits", name, fmt.Sprintf("the topic is moving; if broker %d runs Kafka's controller, neither ends after a failover", c.ID), "run doctor")
+			r.fail("deletion-waits", name, fmt.Sprintf("the topic is being reassigned; if broker %d runs Kafka's controller, neither the reassignment nor the deletion ends after a failover", c.ID), "run doctor")
 		}
 	case !r.opts.ByZnode:
 		r.request("DeleteTopics", events.DeleteTopics{Topics: []events.TopicRef{{Name: name}},

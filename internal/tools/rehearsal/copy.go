@@ -19,7 +19,7 @@ import (
 func (r *rehearsal) load(tree *zkmeta.Tree) (err error) {
 	r.zk = sim.NewZooKeeper()
 	if r.zk.Tree, err = snapshot.ToServer(tree); err != nil {
-		return fmt.Errorf("copy the tree: %w", err)
+		return fmt.Errorf("copy the znodes: %w", err)
 	}
 	if r.cluster.Mtime > 0 {
 		r.zk.Now = time.UnixMilli(r.cluster.Mtime).Sub(r.zk.Time())
@@ -35,7 +35,7 @@ func (r *rehearsal) load(tree *zkmeta.Tree) (err error) {
 	for _, path := range zkpaths.PersistentPaths(r.opts.Settings.Version) { // as a starting process does
 		if _, code := r.zk.Tree.Exists(zkserver.Who{}, path); code == zkserver.NoNode {
 			if err := r.zk.Seed(zkserver.Saved{Path: path}); err != nil {
-				return fmt.Errorf("copy the tree: %w", err)
+				return fmt.Errorf("copy the znodes: %w", err)
 			}
 		}
 	}

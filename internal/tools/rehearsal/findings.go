@@ -116,7 +116,7 @@ func (r *rehearsal) answered(about string, row events.RowError) bool {
 	case kafka.UnknownTopicOrPartition:
 		r.fail("unknown-partition", about, "there is no such topic or partition", "check the name, and that this is the right cluster")
 	case kafka.ReassignmentInProgress:
-		r.fail("reassignment-in-progress", about, row.Message, "wait for the move, or cancel it")
+		r.fail("reassignment-in-progress", about, row.Message, "wait for the reassignment, or cancel it")
 	default:
 		r.fail("refused", about, strings.TrimSuffix(row.Error.String()+": "+row.Message, ": "), "")
 	}

@@ -31,7 +31,7 @@ var findingCases = map[string]struct {
 	"no such topic":     {nil, Delete{Topics: []string{"x"}}, byZnode, "error unknown-partition x"},
 	"if it exists":      {nil, Delete{Topics: []string{"x"}, IfExists: true}, Options{}, ""},
 	"deletion is off":   {nil, Delete{Topics: pay}, Options{Settings: old}, "error refused pay: delete.topic.enable"},
-	"deletion and move": {[]edit{moving, set("/admin/delete_topics/pay", "")}, Delete{Topics: pay}, Options{}, "warning queued-for-deletion pay|error deletion-waits pay: the topic is moving"},
+	"deletion and move": {[]edit{moving, set("/admin/delete_topics/pay", "")}, Delete{Topics: pay}, Options{}, "warning queued-for-deletion pay|error deletion-waits pay: the topic is being reassigned"},
 	"being deleted":     {[]edit{set("/admin/delete_topics/pay", "")}, plan(pay0, 12, 13, 14), Options{}, "warning queued-for-deletion pay"},
 	"fewer replicas":    {nil, plan(pay0, 12, 13), Options{}, "warning mixed-replication-factor pay: 2 to 3"},
 	"one rack":          {[]edit{func(g *treetest.Builder) { g.Broker(15, "d") }}, plan(log0, 14, 15), Options{}, `warning one-rack log-0: "d"`},

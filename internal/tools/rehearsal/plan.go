@@ -30,7 +30,7 @@ func (r *rehearsal) checkInProgress(c Reassign) {
 	for _, t := range r.cluster.Topics {
 		for _, p := range t.Partitions {
 			if tp := (kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}); p.Reassigning() && (planned[tp] || !r.opts.ByZnode) {
-				r.fail("reassignment-in-progress", tp.String(), "another move is in progress", "wait for it, or give --additional")
+				r.fail("reassignment-in-progress", tp.String(), "another reassignment is in progress", "wait for it, or give --additional")
 			}
 		}
 	}
@@ -48,7 +48,7 @@ func (r *rehearsal) checkNames(row events.ReassignmentRow) bool {
 	switch {
 	case r.deleting(row.Partition.Topic):
 		r.report.Predicted[name] = kafka.UnknownTopicOrPartition.String()
-		r.warn("queued-for-deletion", row.Partition.Topic, "the topic is marked for deletion, so it would not move", "take it out of the plan")
+		r.warn("queued-for-deletion", row.Partition.Topic, "the topic is marked for deletion, so it would not be reassigned", "take it out of the plan")
 		return false
 	case p == nil:
 		return r.answered(name, events.RowError{Error: kafka.UnknownTopicOrPartition})
@@ -141,7 +141,7 @@ func (r *rehearsal) estimateCopy(started []events.ReassignmentRow) {
 		}
 	}
 	if guessed > 0 {
-		r.limit("the median size stands in for %s without one", humanize.Counted(guessed, "partition"))
+		r.limit("the median size is assumed for %s of unknown size", humanize.Counted(guessed, "partition"))
 	}
 	if r.opts.Throttle > 0 && len(sizes) > 0 {
 		c.Seconds, c.throttle = new(float64(busiest)/float64(r.opts.Throttle)), r.opts.Throttle

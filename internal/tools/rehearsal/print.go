@@ -48,7 +48,7 @@ func (r *Report) Print(w io.Writer, style report.Style) error {
 	}
 	line("waiting", humanize.List(stuck))
 	if n := len(r.Takeover.Moves); n > 0 {
-		line("takeover", "electing the controller of the copy changed "+humanize.Counted(n, "partition"))
+		line("note", "starting the simulated controller already changed "+humanize.Counted(n, "partition")+", before your action")
 	}
 	if len(r.limits) > 0 {
 		line("assumed", strings.Join(assumed, ", "))
@@ -70,14 +70,14 @@ func (r *Report) printMoves(b *bytes.Buffer) {
 	rows := [][]string{{"PARTITION", "LEADER", "REPLICAS", "ISR", "NOTE"}}
 	for _, name := range names[:min(maxRows, len(names))] {
 		m := r.Moves[name]
-		replicas := cmp.Or(humanize.BrokerIDs(m.Replicas), "-")
+		replicas := humanize.BrokerList(m.Replicas)
 		if len(m.Add) > 0 && m.PreferredBefore != kafka.NoLeader {
-			replicas += " +" + humanize.BrokerIDs(m.Add)
+			replicas += " +" + humanize.BrokerList(m.Add)
 		}
 		if len(m.Remove) > 0 && len(m.Replicas) > 0 {
-			replicas += " -" + humanize.BrokerIDs(m.Remove)
+			replicas += " -" + humanize.BrokerList(m.Remove)
 		}
-		rows = append(rows, []string{report.Printable(name), arrow(m.LeaderBefore, m.LeaderAfter), replicas, cmp.Or(humanize.BrokerIDs(m.ISRAfter), "-"), notes[name].text})
+		rows = append(rows, []string{report.Printable(name), arrow(m.LeaderBefore, m.LeaderAfter), replicas, humanize.BrokerList(m.ISRAfter), notes[name].text})
 	}
 	printColumns(b, rows)
 	if len(names) > maxRows {
@@ -187,7 +187,7 @@ func (r *Report) cost() string {
 	for _, q := range r.Requests {
 		requests += q.LeaderAndISR + q.UpdateMetadata + q.StopReplica
 	}
-	text := humanize.Counted(writes, "znode write") + "; " + humanize.Counted(requests, "request") + "; " + humanize.Counted(r.Steps, "step")
+	text := humanize.Counted(writes, "znode write") + r.route + "; " + humanize.Counted(requests, "request") + "; " + humanize.Counted(r.Steps, "step")
 	c := r.Copy
 	if c.Replicas == 0 {
 		return text

@@ -78,7 +78,7 @@ func (r *rehearsal) takeOver() bool {
 	r.settle()
 	r.report.Takeover = Takeover{Writes: maps.Clone(r.report.Writes), Moves: r.moves()}
 	if !r.ctrl.Active() && !r.halted() {
-		r.fail("no-controller", zkpaths.Controller, "no controller can take over the copy: "+r.lastError, "run doctor on the same source")
+		r.fail("no-controller", zkpaths.Controller, "the simulated controller cannot start: "+r.lastError, "run doctor on the same source")
 	}
 	return r.ctrl.Active() && !r.halted()
 }

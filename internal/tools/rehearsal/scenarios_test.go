@@ -106,7 +106,7 @@ func TestMoves(t *testing.T) {
 	})
 	t.Run("median size", func(t *testing.T) {
 		r := run(t, given(), move, Options{Sizes: map[kafka.TopicPartition]int64{log0: 1, {Topic: "log", Partition: 1}: 5, {Topic: "pay", Partition: 1}: 90}})
-		equal(t, "5,null,true", r.Copy.Bytes, r.Copy.Seconds, strings.Contains(r.Says, "median size stands in for 1 partition"))
+		equal(t, "5,null,true", r.Copy.Bytes, r.Copy.Seconds, strings.Contains(r.Says, "median size is assumed for 1 partition"))
 	})
 	t.Run("cancel", func(t *testing.T) {
 		r := run(t, given(moving), Cancel{}, Options{After: true})

@@ -80,10 +80,7 @@ func takeAnswers[T comparable](r *rehearsal, key string, value *T, parse func(st
 		voices = append(voices, fmt.Sprintf("%v (%s)", *value, origins[key]))
 	}
 	for _, v := range values {
-		origin := "broker " + humanize.BrokerIDs(who[v])
-		if len(who[v]) > 1 {
-			origin = "brokers " + humanize.BrokerIDs(who[v])
-		}
+		origin := humanize.Brokers(who[v])
 		voices = append(voices, fmt.Sprintf("%v (%s)", v, origin))
 		if origins[key] == "" || v == *value || riskier(v, *value) {
 			*value, origins[key] = v, origin

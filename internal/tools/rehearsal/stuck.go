@@ -29,7 +29,7 @@ func (r *rehearsal) listStuck() {
 		return !slices.Contains(now.Replicas, replica.Broker) || slices.Contains(now.ISR, replica.Broker)
 	})
 	if n := len(r.lagging); n > 0 {
-		r.limit("followers that are out of sync now stay so (%d; see --catch-up)", n)
+		r.limit("followers that are out of sync now (%d) stay out of sync, unless you give --catch-up all", n)
 	}
 }
 

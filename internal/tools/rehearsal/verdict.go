@@ -74,7 +74,7 @@ func (r *Report) verdict(provisos []string) string {
 	case len(r.Destroys) > 0:
 		word, effect = "destructive", "it would succeed, and "+r.losses()
 	case !r.Complete:
-		word = "possible as far as the tree could be read"
+		word = "possible as far as the znodes could be read"
 	case r.Has(report.Warning):
 		word = "possible, with warnings"
 	}

@@ -52,7 +52,7 @@ func TestAnswer(t *testing.T) {
 		{[]edit{configured("topics/log", minISRKey, "1")}, Stop{ids{12}}, DefaultSettings(), "safe: "},
 		{[]edit{without(zkpaths.Controller)}, plan(pay0, 12, 13, 14), stated, "safe, if a controller is elected first: "},
 		{nil, Delete{Topics: pay}, DefaultSettings(), "destructive: it would succeed, and DELETE all records of 2 partitions"},
-		{[]edit{solo(12), denied(zkpaths.ConfigUsers)}, Restart{ids{12}}, stated, "possible as far as the tree could be read: 1 partition would refuse writes for a time"},
+		{[]edit{solo(12), denied(zkpaths.ConfigUsers)}, Restart{ids{12}}, stated, "possible as far as the znodes could be read: 1 partition would refuse writes for a time"},
 		{nil, Stop{ids{17, 18, 19}}, stated, "not rehearsed: broker 17 and 2 more: "},
 		{offline, Stop{ids{12}}, stated, "not safe: broker 12: the broker is not registered"},
 		{nil, plan(pay0, 11, 12, 13), stated, "safe: the plan is already carried out"},

@@ -1,7 +1,6 @@
 package zkshell
 
 import (
-	"cmp"
 	"fmt"
 	"path"
 	"strings"
@@ -65,7 +64,7 @@ func fixedPathMeaning(p string, data []byte) (string, error) {
 	case zkpaths.ReassignPartitions:
 		moves, err := zkpaths.DecodeReassignments(data, true)
 		return "asks the controller to move " + names(moves, func(m zkpaths.Reassignment) string {
-			return m.Partition.String() + " to " + cmp.Or(humanize.BrokerIDs(m.Replicas), "none")
+			return m.Partition.String() + " to " + humanize.BrokerList(m.Replicas)
 		}), err
 	case zkpaths.ProducerIDBlock:
 		block, ok, err := zkpaths.DecodeProducerBlock(data)
@@ -101,7 +100,7 @@ func stateMeaning(tp kafka.TopicPartition, data []byte) (string, error) {
 	case s.Recovery == kafka.Recovering:
 		leader += " (recovering from an unclean election)"
 	}
-	return fmt.Sprintf("%s, epoch %d, in sync %s; controller epoch %d", leader, s.LeaderEpoch, cmp.Or(humanize.BrokerIDs(s.ISR), "none"), s.ControllerEpoch), err
+	return fmt.Sprintf("%s, epoch %d, ISR %s; controller epoch %d", leader, s.LeaderEpoch, humanize.BrokerList(s.ISR), s.ControllerEpoch), err
 }
 
 func topicMeaning(name string, data []byte) (string, error) {
@@ -109,7 +108,7 @@ func topicMeaning(name string, data []byte) (string, error) {
 	var moves []string
 	for _, a := range topic.Partitions {
 		if a.Reassigning() {
-			moves = append(moves, fmt.Sprintf("%s-%d (adding %s, removing %s)", name, a.Partition, cmp.Or(humanize.BrokerIDs(a.Adding), "none"), cmp.Or(humanize.BrokerIDs(a.Removing), "none")))
+			moves = append(moves, fmt.Sprintf("%s-%d (adding %s, removing %s)", name, a.Partition, humanize.BrokerList(a.Adding), humanize.BrokerList(a.Removing)))
 		}
 	}
 	text := "topic with " + humanize.Counted(len(topic.Partitions), "partition")

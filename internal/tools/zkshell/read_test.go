@@ -16,7 +16,7 @@ import (
 func TestGet(t *testing.T) {
 	for _, tt := range []struct{ path, data, want string }{
 		{"/brokers/topics/a/partitions/0/state", `{"version":1,"leader":-1,"leader_epoch":2,"controller_epoch":5,"isr":[11, 12]}`,
-			"  \"isr\": [11,12]\n}\nno leader, epoch 2, in sync 11,12; controller epoch 5\nversion 0, persistent, written 2026-01-05 03:12:07 UTC\n"},
+			"  \"isr\": [11,12]\n}\nno leader, epoch 2, ISR [11,12]; controller epoch 5\nversion 0, persistent, written 2026-01-05 03:12:07 UTC\n"},
 		{"/brokers/topics/kafka-acl", `{"partitions":{"0":[1]}}`, `"0": [1]`},
 		{"/brokers/topics/a", "", "topic-without-data"},
 		{"/brokers/ids/1", `{"version":1,"host":"\u001b[2J","port":1}`, "broker 1 at"},

@@ -57,7 +57,7 @@ func (c *Client) Read(ctx context.Context, to timeline.Sink) error {
 		}
 	}
 	if dropped > 0 {
-		to.Warn(fmt.Sprintf("%s has dropped %s; --record keeps all", c.Address, humanize.Counted(int(dropped), "older event")))
+		to.Warn(fmt.Sprintf("%s has dropped %s; --event-log keeps all of them in a file", c.Address, humanize.Counted(int(dropped), "older event")))
 	}
 	return nil
 }

@@ -164,7 +164,7 @@ func targetDies(c *cluster) {
 	c.beginMove("busy", dead, 1, dead)
 	c.kill(dead)
 	plan := c.diagnose("stuck-reassignment .* busy-0 waits", "broker-down")
-	c.follow(plan[0], "if not: cancel the move")
+	c.follow(plan[0], "if not: cancel the reassignment")
 	c.follow(plan[1], "if its disks are gone for good: move its replicas")
 	c.wantHealthy()
 	c.startEmpty(dead)

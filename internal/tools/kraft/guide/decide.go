@@ -3,6 +3,7 @@ package guide
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -81,12 +82,9 @@ func (a *advisor) allFinal() bool {
 	return a.finalizing() && len(a.controllersIn(Final)) == len(a.Controllers)
 }
 
-// named returns "broker 1" or "brokers 1,2".
+// named returns "broker 1" or "brokers 1 and 2".
 func named(kind string, ids []kafka.BrokerID) string {
-	if len(ids) > 1 {
-		kind += "s"
-	}
-	return kind + " " + humanize.BrokerIDs(ids)
+	return strings.Replace(humanize.Brokers(ids), "broker", kind, 1)
 }
 
 // obstacles returns why the next controller must not restart with its final file.

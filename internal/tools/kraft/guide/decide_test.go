@@ -184,7 +184,7 @@ func TestObstacles(t *testing.T) {
 func TestCutOffBrokerStopsTheRestarts(t *testing.T) {
 	f := cluster(t, phase.DualWrite, "mmm", "mmm")
 	f.cutOff = map[kafka.BrokerID]bool{1: true, 3: true}
-	if s := decide(f, options()); s.Next.Name != Repair || !strings.HasPrefix(s.Next.Says, "brokers 1,3: cut off") {
+	if s := decide(f, options()); s.Next.Name != Repair || !strings.HasPrefix(s.Next.Says, "brokers 1 and 3: cut off") {
 		t.Error(printed(t, s))
 	}
 }

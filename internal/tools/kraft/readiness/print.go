@@ -64,13 +64,13 @@ func (r *Report) verdict(rehearse string) string {
 	case r.Ready && r.Over:
 		return "over: " + phase.OverMeaning
 	case r.finalizing && r.Ready && r.MayFinalize:
-		return "yes, you may finalize: every broker runs in KRaft mode; there is no way back after that"
+		return "yes, you may finalize: every broker runs in KRaft mode; you cannot roll back after that"
 	case r.finalizing && !r.Over && !r.MayFinalize:
 		return "no, do not finalize: " + report.Printable(strings.Join(r.Obstacles, ", and "))
 	case r.Ready && r.Phase == phase.DualWrite:
 		return "migrating: the metadata has been copied, and KRaft writes every change to ZooKeeper" + r.remaining()
 	case r.Ready && r.Phase == phase.Prepared && r.In(ZooKeeperMode) != nil:
-		return "waiting: the copy begins once you have restarted " + brokerNames(r.In(ZooKeeperMode)) + " in migration mode"
+		return "waiting: the copy begins once you have restarted " + humanize.Brokers(r.In(ZooKeeperMode)) + " in migration mode"
 	case r.Ready && r.Phase == phase.Prepared:
 		return "waiting: the copy begins once every broker has registered with the quorum; the active KRaft controller's log says which have not"
 	case r.Ready:
@@ -94,7 +94,7 @@ func (r *Report) scope() string {
 
 func (r *Report) remaining() string {
 	if ids := r.In(ZooKeeperMode, MigrationMode, Down); ids != nil {
-		return "; not yet seen in KRaft mode: " + brokerNames(ids)
+		return "; not yet seen in KRaft mode: " + humanize.Brokers(ids)
 	}
 	return ""
 }

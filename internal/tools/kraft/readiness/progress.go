@@ -48,10 +48,10 @@ func (l *look) progress() Progress {
 		add("the phase is %s, not %s", l.phase, phase.DualWrite)
 	}
 	if registered := p.In(ZooKeeperMode, MigrationMode, EitherMode); registered != nil {
-		add("ZooKeeper is still used by %s", brokerNames(registered))
+		add("ZooKeeper is still used by %s", humanize.Brokers(registered))
 	}
 	if down := p.In(Down); down != nil {
-		add("nothing shows that %s can run in KRaft mode", brokerNames(down))
+		add("nothing shows that %s can run in KRaft mode", humanize.Brokers(down))
 	}
 	if len(l.unreadable) > 0 || l.hiddenTopic() != "" {
 		add("some znodes could not be read")
@@ -79,10 +79,6 @@ func (p Progress) In(modes ...Mode) (ids []kafka.BrokerID) {
 		}
 	}
 	return ids
-}
-
-func brokerNames(ids []kafka.BrokerID) string {
-	return humanize.List(slicesx.Map(ids, humanize.Broker))
 }
 
 func (l *look) modes() (all []BrokerMode) {

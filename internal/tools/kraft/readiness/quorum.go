@@ -57,13 +57,13 @@ func findQuorumNotMigrating(l *look) {
 		}
 		servers, chroot := f.ensemble()
 		if l.Source.Kind == "zookeeper" && chroot != l.Source.Chroot {
-			return fmt.Sprintf("%s has the chroot %q, but this cluster is at %q; the controller would look at another tree", keyZooKeeper, shown(chroot), l.Source.Chroot), copyConnect
+			return fmt.Sprintf("%s has the chroot %q, but this cluster is at %q; the controller would not read this cluster's znodes", keyZooKeeper, shown(chroot), l.Source.Chroot), copyConnect
 		}
 		var theirs []string
 		for _, b := range brokers {
 			more, theirChroot := b.ensemble()
 			if theirs = append(theirs, more...); chroot != theirChroot {
-				return fmt.Sprintf("%s has the chroot %q, but %s has %q; the controller would look at another tree", keyZooKeeper, shown(chroot), b.Path, shown(theirChroot)), copyConnect
+				return fmt.Sprintf("%s has the chroot %q, but %s has %q; the controller would not read this cluster's znodes", keyZooKeeper, shown(chroot), b.Path, shown(theirChroot)), copyConnect
 			}
 		}
 		switch {
@@ -71,7 +71,7 @@ func findQuorumNotMigrating(l *look) {
 		case slices.ContainsFunc(servers, isLocal) != slices.ContainsFunc(theirs, isLocal):
 			l.omit("%s names localhost in some files; make sure that brokers and controllers use the same ensemble", keyZooKeeper)
 		default:
-			return keyZooKeeper + " names none of the brokers' servers; the controller would look at another tree", copyConnect
+			return keyZooKeeper + " names none of the brokers' servers; the controller would not read this cluster's znodes", copyConnect
 		}
 		return "", ""
 	})
@@ -93,7 +93,7 @@ func findVotersDiffer(l *look) {
 	l.addFaults(files, func(f *File) (string, string) {
 		switch own, theirs := slicesx.SortedSet(f.voters()), slicesx.SortedSet(first.voters()); {
 		case !slices.Equal(own, theirs):
-			return fmt.Sprintf("the voters are %s here, but %s in %s; the server cannot rely on finding the quorum's leader", humanize.BrokerIDs(own), humanize.BrokerIDs(theirs), first.Path), remedy
+			return fmt.Sprintf("the voters are %s here, but %s in %s; the server cannot rely on finding the quorum's leader", humanize.BrokerList(own), humanize.BrokerList(theirs), first.Path), remedy
 		case swapsVoters(f, first):
 			return "an address in " + keyVoters + " belongs to another voter in " + first.Path + "; the server would take one controller for another", remedy
 		}

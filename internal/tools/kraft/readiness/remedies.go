@@ -38,7 +38,7 @@ func (d draft) repair(condition, do string, commands ...string) draft {
 	case d.About == zkpaths.ControllerEpoch && l.hiddenTopic() != "": // a state may have a higher epoch
 		return d.advise(condition, do+" (no commands, because "+l.hiddenTopic()+" is unusable)")
 	case l.copied() && d.About != zkpaths.Controller:
-		return d.advise(condition, do+" (no commands, because a KRaft controller has copied the tree already)")
+		return d.advise(condition, do+" (no commands, because a KRaft controller has already copied the znodes)")
 	case l.rule.name == "topic-without-id" || l.newElection() == "" || !slices.Contains(commands, l.newElection()):
 	case l.idsLost():
 		do += "; BEFORE the election, repair every topic-without-id, or Kafka makes up a new id"

@@ -157,6 +157,6 @@ func findReassignment(l *look) {
 	for _, t := range l.topics {
 		names = append(names, partitions(t, func(p zkmeta.Partition) bool { return p.Reassigning() && l.lasts(partitionID(t, p).String()) })...)
 	}
-	l.addAll(names, "replicas are being moved; KRaft goes on with that, but moves during a migration have had bugs (KAFKA-16120)").
-		advise("", `wait until the move is done, or stop it with "reassign cancel"`)
+	l.addAll(names, "a reassignment is in progress; KRaft continues it, but reassignments during a migration have had bugs (KAFKA-16120)").
+		advise("", `wait until the reassignment is complete, or stop it with "reassign cancel"`)
 }

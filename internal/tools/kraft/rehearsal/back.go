@@ -111,7 +111,7 @@ func (t *Trial) judgeRollback(ctx context.Context, tree *zkmeta.Tree) (string, e
 	})
 	says := fmt.Sprintf("%d of %s led; equal", led, humanize.Counted(all, "partition"))
 	if len(changed) > 0 {
-		says += ", except for pending moves and elections of " + humanize.List(slices.Compact(changed))
+		says += ", except for pending reassignments and elections of " + humanize.List(slices.Compact(changed))
 	}
 	return says, t.differ("after the rollback, ZooKeeper differs from what it held before the migration", found)
 }

@@ -1,0 +1,69 @@
+package timeline
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+// LeaderRule returns the name of the rule that chose the leader, and a sentence on how it applied to this partition.
+func (c *Change) LeaderRule() (name, text string) {
+	first, isr := "the first replica", "the ISR"
+	if len(c.Replicas) > 0 {
+		first += " of " + humanize.BrokerList(c.Replicas)
+	}
+	details := c.passedOver()
+	if c.From != nil {
+		isr += " " + humanize.BrokerList(c.From.ISR)
+		if c.Chosen == "" && !c.Unclean && c.To.Leader >= 0 {
+			details = "the ISR was " + humanize.BrokerList(c.From.ISR)
+		}
+	}
+	chosen := humanize.Broker(c.To.Leader) + " was chosen: "
+	name = c.Cause
+	switch {
+	case c.Unclean:
+		name, text = "unclean", chosen+"it is out of sync, so records may be lost, but no member of "+isr+" could lead"
+	case c.To.Leader < 0:
+		text = "the leader went offline, and no other member of " + isr + " could take over"
+	case name == CauseNew:
+		text = chosen + "it is " + first + " that is up"
+	case name == statemachine.PreferredElection.String():
+		text = chosen + "it is " + first + ", and it is up and in sync"
+	case name == statemachine.ReassignElection.String():
+		text = chosen + "it is the first target replica that is up and in sync"
+	case name == statemachine.ControlledShutdownElection.String():
+		text = chosen + "it is " + first + " that is in sync and not shutting down"
+	case strings.HasPrefix(name, statemachine.OfflineElection.String()):
+		text = chosen + "it is " + first + " that is up and in sync"
+	default:
+		return name, c.passedOver()
+	}
+	if details != "" {
+		text += " (" + details + ")"
+	}
+	return name, text
+}
+
+// unfit rewords the terms of statemachine.Context.Why, which event logs store and so cannot change.
+var unfit = map[string]string{
+	"not live":                    "is down",
+	"shutting down":               shuttingDown,
+	"in an offline log directory": "has it in a failed log directory",
+	"its addition was canceled":   "was added by a canceled reassignment",
+	"live, not in sync":           "is out of sync",
+	"live, in sync":               "is up and in sync",
+}
+
+// passedOver says why the replicas that the election examined, other than the new leader, were not chosen.
+func (c *Change) passedOver() string {
+	var reasons []string
+	for replica := range strings.SplitSeq(c.Chosen, "; ") {
+		if id, state, ok := strings.Cut(replica, " "); ok && id != LeaderText(c.To.Leader) {
+			reasons = append(reasons, "broker "+id+" "+cmp.Or(unfit[state], state))
+		}
+	}
+	return strings.Join(reasons, ", ")
+}
