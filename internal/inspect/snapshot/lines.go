@@ -152,7 +152,7 @@ func readLines(name string, r io.Reader) (*zkmeta.Tree, Header, error) {
 	case err != nil:
 		return fail(err)
 	case h.Version < 1 && isEventLog(in.Bytes()):
-		return nil, Header{}, fmt.Errorf("%s:1: this is an event log, not a snapshot; give it to `timeline show` or `dashboard --record`, or use a file from `snapshot save`", name)
+		return nil, Header{}, fmt.Errorf("%s:1: this is an event log, not a snapshot; give it to `timeline show` or `dashboard --event-log`, or use a file from `snapshot save`", name)
 	case h.Version < 1:
 		return nil, Header{}, fmt.Errorf("%s:1: the first line has no format version; use a file from `snapshot save`", name)
 	}

@@ -57,7 +57,7 @@ func openFile(name string, follow bool) (*file, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w; give a file written with --event-log", name, errors.Unwrap(err))
 	case info.IsDir():
-		return nil, fmt.Errorf("%s is a directory; if it is ZooKeeper's, first run %s", name, report.Command("timeline", "import", name, "-o", "imported.jsonl"))
+		return nil, fmt.Errorf("%s is a directory; if it is ZooKeeper's, first run %s", name, report.Command("timeline", "import", name, "imported.jsonl"))
 	case follow && !info.Mode().IsRegular():
 		return nil, fmt.Errorf("%s is not a regular file; leave out --follow", name)
 	}

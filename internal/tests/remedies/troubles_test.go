@@ -87,7 +87,7 @@ func (s scene) ask(letters, more string) {
 func (s scene) move(letters string, slow rune, during func()) {
 	s.fault(s.id(slow), "pause", s.first().String())
 	plan := zkpaths.EncodeReassignments([]zkpaths.Reassignment{{Partition: s.first(), Replicas: s.ids(letters)}})
-	stdout, stderr, _ := s.call(plan, "reassign", "execute", "--reassignment-json-file", "-", "--additional", "--bootstrap-server", hostName(s.live()[0])+":9092")
+	stdout, stderr, _ := s.call(plan, "reassign", "execute", "-", "--additional", "--bootstrap-server", hostName(s.live()[0])+":9092")
 	s.tell("reassign %s: %s%s", plan, stdout, stderr)
 	s.settle()
 	s.produceAll()
@@ -119,11 +119,11 @@ func (s scene) configure(key, value string) {
 	s.put(zkpaths.TopicConfigPath(s.topic), string(zkpaths.EncodeConfig(map[string]string{key: value})))
 }
 
-// backup saves a snapshot for --since.
+// backup saves a snapshot for --baseline.
 func (s scene) backup() {
-	if !slices.Contains(s.flags, "--since") {
+	if !slices.Contains(s.flags, "--baseline") {
 		s.do("snapshot", "save", "before.jsonl")
-		s.flags = append(s.flags, "--since", "before.jsonl")
+		s.flags = append(s.flags, "--baseline", "before.jsonl")
 	}
 }
 

@@ -15,7 +15,6 @@ import (
 )
 
 const (
-	planFlag = "--reassignment-json-file"
 	// maxArgument stays below Linux's limit of 128 KiB for one argument.
 	maxArgument = 100_000
 	// throttleFlag leaves the rate to the reader's shell, since no rate suits every cluster.
@@ -153,17 +152,30 @@ func (f *facts) liveBrokers() int { return len(f.eligible.BrokerIDs()) }
 func (c *check) move(name string, topics []string, goal ...string) []string {
 	dir := fmt.Sprintf("plan-%s-%x", name, c.cluster.Zxid) // generate needs a new directory
 	generate := func(selection ...string) string {
-		return c.command(slices.Concat([]string{"reassign", "generate"}, selection, goal, []string{"--out", dir})...)
+		return c.command(slices.Concat([]string{"reassign", "generate"}, selection, goal, []string{"--out-dir", dir})...)
 	}
 	first := generate("--all-topics")
-	if joined := strings.Join(topics, ","); len(joined) > maxArgument {
+	if len(strings.Join(topics, " ")) > maxArgument || slices.ContainsFunc(topics, unfitForArgument) {
 		entries := slicesx.Map(topics, func(name string) string { return fmt.Sprintf(`{"topic":%q}`, name) })
 		first = piped([]byte(`{"topics":[`+strings.Join(entries, ",")+`]}`), generate("--topics-to-move-json-file", "-"))
-	} else if joined != "" {
-		first = generate("--topics", joined)
+	} else if len(topics) > 0 {
+		first = generate(topics...)
 	}
-	return []string{first, c.command("rehearse", "reassign", planFlag, dir+"/all.json", "--by-znode"),
-		c.command("reassign", "execute", planFlag, dir, "--wait") + throttleFlag}
+	return []string{first, c.command("rehearse", "reassign", dir+"/all.json", "--by-znode"),
+		c.command("reassign", "execute", dir, "--wait") + throttleFlag}
+}
+
+// unfitForArgument reports whether a topic's name could be read as a flag, a pattern or a list.
+func unfitForArgument(topic string) bool {
+	return strings.HasPrefix(topic, "-") || kafka.ValidTopicName(topic) != ""
+}
+
+// explain returns the command that says why a partition has its leader.
+func (c *check) explain(p partition) string {
+	if strings.HasPrefix(p.String(), "-") {
+		return report.Command(slices.Concat([]string{"timeline", "explain"}, c.Connect, []string{"--", p.String()})...)
+	}
+	return c.command("timeline", "explain", p.String())
 }
 
 // planOf returns a reassignment file that gives the partitions a target.

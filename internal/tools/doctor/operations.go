@@ -44,13 +44,13 @@ func findStuckReassignment(c *check) {
 		case c.liveCopies(p) == nil:
 			d.remedy("not", "FIRST get it a leader, then run doctor again; canceling now could cost the only replica that is left")
 		case c.cancelKeepsCopy(p):
-			d.remedy("not", "cancel the reassignment; what it has copied is discarded", piped(currentPlan(ps), c.viaBrokersOrZooKeeper("reassign", "cancel", planFlag, "-")))
+			d.remedy("not", "cancel the reassignment; what it has copied is discarded", piped(currentPlan(ps), c.viaBrokersOrZooKeeper("reassign", "cancel", "-")))
 		default:
 			target := func(p partition) ids {
 				return c.topUp(p.id(), slices.Concat(c.liveCopies(p), kafka.Without(p.Target(), awaited)), len(p.Target()))
 			}
 			d.remedy("not", "give the reassignment a target of live brokers; do NOT cancel it, which would delete the only replicas in sync",
-				piped(planOf(ps, target), c.viaBrokersOrZooKeeper("reassign", "execute", planFlag, "-", "--additional", "--wait")+throttleFlag))
+				piped(planOf(ps, target), c.viaBrokersOrZooKeeper("reassign", "execute", "-", "--additional", "--wait")+throttleFlag))
 		}
 	}
 }
@@ -251,5 +251,5 @@ func findThrottleLeftOver(c *check) {
 		d.remedy("that is not intended", "remove the settings with kafka-configs.sh")
 		return
 	}
-	d.remedy(`that is not intended, and no "reassign execute" is running`, "remove the throttles, including those of all brokers", piped(currentPlan(plan), c.command("reassign", "verify", planFlag, "-")))
+	d.remedy(`that is not intended, and no "reassign execute" is running`, "remove the throttles, including those of all brokers", piped(currentPlan(plan), c.command("reassign", "verify", "-")))
 }

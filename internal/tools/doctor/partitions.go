@@ -75,7 +75,8 @@ func (c *check) electUnclean(d draft, ps []partition) {
 		condition += ", and " + chosen + " has the longest log"
 	}
 	do := "elect " + chosen + ", which is out of sync; the records that it lacks are lost"
-	command := c.viaBrokers("elect", "unclean", "--topic", ps[0].topic.Name, "--partition", humanize.Number(ps[0].id().Partition))
+	// As an argument, orders-0 could also name a topic, and a leading dash would make it a flag.
+	command := c.viaBrokers("elect", "unclean", "--partition", ps[0].String())
 	if command == "" {
 		do += "; run \"elect unclean\" from a host that reaches a broker"
 	} else if len(ps) > 1 {
@@ -144,6 +145,6 @@ func findLeaderRecovering(c *check) {
 	all := c.partitions(partition.String, func(p partition) bool { return p.State.Payload.Recovery == kafka.Recovering && !c.leaderless(p) })
 	for _, ps := range groups(all, partition.Leader) {
 		c.addAll(names(ps), "broker %d became leader in an unclean election%s; records may be lost", ps[0].Leader(), c.age(ps[0].State.Stat)).example(ps[0]).
-			remedy("", "the leader clears the mark at its next ISR change; see what is known about the election", c.command("timeline", "explain", ps[0].String()))
+			remedy("", "the leader clears the mark at its next ISR change; see what is known about the election", c.explain(ps[0]))
 	}
 }

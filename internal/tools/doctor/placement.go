@@ -123,7 +123,7 @@ func findUnbalancedLeaders(c *check) {
 	}
 	if shares != nil {
 		c.add("brokers", "the preferred replica could lead %s, but does not: %s", humanize.List(electable), humanize.List(shares)).
-			remedy("", "elect the preferred leaders; with auto.leader.rebalance.enable the controller does so within minutes", c.command("elect", "preferred", "--all-topic-partitions"))
+			remedy("", "elect the preferred leaders; with auto.leader.rebalance.enable the controller does so within minutes", c.command("elect", "preferred", "--all"))
 	}
 }
 

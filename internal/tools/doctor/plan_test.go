@@ -24,6 +24,17 @@ func (g tree) raiseSolo(leader kafka.BrokerID, isr ...kafka.BrokerID) {
 	g.State("solo", 0, leader, isr...)
 }
 
+func (g tree) mixedFactor(topic string) {
+	g.text(zkpaths.TopicPath(topic), `{"version":2,"partitions":{"0":[11],"1":[12,13]}}`)
+	g.State(topic, 0, 11, 11)
+	g.State(topic, 1, 12, 12, 13)
+}
+
+func (g tree) onePartition(topic, replicas string, leader kafka.BrokerID, isr ...kafka.BrokerID) {
+	g.text(zkpaths.TopicPath(topic), `{"version":2,"partitions":{"0":[`+replicas+`]}}`)
+	g.State(topic, 0, leader, isr...)
+}
+
 // The tests in internal/tests/remedies run the remedies. These pin what the reader is told, and in which order.
 func TestWhatRemediesSay(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -36,13 +47,21 @@ func TestWhatRemediesSay(t *testing.T) {
 		"a hidden partition may wait for the broker": {func(g tree) { g.waitFor13(); g.deny(logPath) }, "FIRST make all topics", "start a new one"},
 		"the only copy is a new replica": {func(g tree) { g.raiseSolo(12, 12) },
 			`"replicas":\[12,13,11\].* reassign execute .* --additional`, "reassign cancel"},
+		"a topic is an argument": {func(g tree) { g.mixedFactor("solo-0") }, `reassign generate solo-0 --replication-factor`, "json-file"},
+		"a topic looks like a flag": {func(g tree) { g.mixedFactor("--all-topics") },
+			`"topic":"--all-topics".* reassign generate --topics-to-move-json-file - `, "generate --all-topics --repl"},
+		"a partition looks like a flag": {func(g tree) { g.onePartition("-y", "14,12", -1, 14) }, `elect unclean --partition -y-0 `, "unclean -y"},
+		"a partition to explain looks like a flag": {func(g tree) {
+			g.onePartition("-y", "11", 11, 11)
+			g.text("/brokers/topics/-y/partitions/0/state", `{"version":1,"leader":11,"leader_epoch":1,"controller_epoch":1,"isr":[11],"leader_recovery_state":1}`)
+		}, `timeline explain .*-- -y-0`, "explain -y"},
 		"a move has no leader": {func(g tree) { g.raiseSolo(-1, 14) },
 			"longer on broker 13 than on broker 12 .* stop broker 12 .*only if .rehearse stop 12.* broker 12 has the longest log.* FIRST get it a leader", "reassign (cancel|execute)"},
 		"a move is canceled before the broker's replicas move": {func(g tree) {
 			g.Topic("far", ids{11, 14})
 			g.State("far", 0, 11, 11)
 			g.moveTo14()
-		}, `THROTTLE .* reassign cancel .* rehearse reassign \S+ \S+ --by-znode .* --wait --throttle "\$\{THROTTLE:--1\}"`, "FIRST"},
+		}, `THROTTLE .* reassign cancel .* rehearse reassign \S+ --by-znode .* --wait --throttle "\$\{THROTTLE:--1\}"`, "FIRST"},
 		"a live broker outside the replica list has the records": {func(g tree) { g.State("log", 0, -1, 13) },
 			`1\. isr-outside-assignment .* FIRST put broker 13 back`, "elect unclean"},
 		"a deletion leaves folders behind": {func(g tree) { g.lose13(); g.Set(zkpaths.DeleteTopicPath("log"), nil) },

@@ -140,7 +140,7 @@ func findTopicIDLost(c *check) {
 	}
 	if unknown != nil {
 		c.addAll(unknown, "no topic id, although other topics have one; Kafka's next controller makes up a new id, which the brokers reject").
-			remedy("you have a snapshot or a backup of ZooKeeper's data directory", "pass it to --since to get the command that restores the id").
+			remedy("you have a snapshot or a backup of ZooKeeper's data directory", "pass it to --baseline to get the command that restores the id").
 			remedy("you have neither", `take topic_id from the file partition.metadata of any replica and add it with "zk set"`)
 	}
 }
@@ -226,7 +226,7 @@ func findConfigWithoutTopic(c *check) {
 	if topics, paths := c.orphans(zkpaths.ConfigTopics); paths != nil {
 		c.addAll(paths, "there is no topic %s; a new topic of that name could inherit this configuration", humanize.List(topics)).
 			remedy("a broker has folders of that name in its log.dirs", "keep the node and restart no broker: the topic's znodes may have been taken away by hand. "+
-				"Run doctor with --probe or --since for the commands that restore them").
+				"Run doctor with --probe or --baseline for the commands that restore them").
 			remedy("no broker has", "delete the node; its settings are lost", c.deleteAll(paths)...)
 	}
 }

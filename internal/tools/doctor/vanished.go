@@ -105,7 +105,7 @@ func (c *check) stillAsInSnapshot(name string) (t brokermeta.Topic, verify strin
 		}
 		t.Partitions = append(t.Partitions, brokermeta.Partition{Partition: p.id().Partition, Leader: p.Leader(), Replicas: p.Replicas})
 	}
-	if verify = c.viaBrokers("reassign", "verify", planFlag, "-", "--preserve-throttles"); verify != "" {
+	if verify = c.viaBrokers("reassign", "verify", "-", "--preserve-throttles"); verify != "" {
 		verify = piped(currentPlan(slices.Collect(partitionsOf(old))), verify)
 	}
 	return t, verify

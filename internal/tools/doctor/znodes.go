@@ -116,7 +116,7 @@ func (c *check) repair(d draft, p zkmeta.Problem) {
 		c.repairByHand(d, p)
 		fallthrough
 	default:
-		d.remedy("you have a snapshot or a backup of ZooKeeper's data directory", "pass it to --since to get the command that restores the assignment")
+		d.remedy("you have a snapshot or a backup of ZooKeeper's data directory", "pass it to --baseline to get the command that restores the assignment")
 	}
 }
 

@@ -188,7 +188,7 @@ func (g *generator) checkShrinking(all planfile.Step) {
 		if n := len(m.Replicas); n < len(all.Back[i].Replicas) && m.Partition.Topic != last {
 			last = m.Partition.Topic
 			g.find(report.Warning, "fewer-replicas", last,
-				fmt.Sprintf("the replication factor drops to %d; check min.insync.replicas, or narrow the plan with --topics", n))
+				fmt.Sprintf("the replication factor drops to %d; check min.insync.replicas, or name only some topics", n))
 		}
 	}
 }

@@ -25,7 +25,7 @@ func (r *rehearsal) underKRaft(change Change) bool {
 	switch change.(type) {
 	case Stop, Lose, Restart:
 	default:
-		return refuse("its decisions cannot be rehearsed, except for stop, lose and restart", "")
+		return refuse("its decisions cannot be rehearsed, except for stop, kill and restart", "")
 	}
 	switch {
 	case !r.opts.DualWrite:

@@ -73,7 +73,7 @@ func (d draft) adopt(about string, names ...string) draft {
 func doctorsRemedies(f report.Finding) []report.Remedy {
 	remedies := slices.Clone(f.Remedy)
 	for i := range remedies {
-		remedies[i].Do = strings.ReplaceAll(remedies[i].Do, "--since", `"doctor --since"`)
+		remedies[i].Do = strings.ReplaceAll(remedies[i].Do, "--baseline", `"doctor --baseline"`)
 	}
 	return remedies
 }

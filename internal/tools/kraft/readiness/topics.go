@@ -35,7 +35,7 @@ func findTopicWithoutID(l *look) {
 		}
 	}
 	l.addAll(all, "no topic has a topic_id; "+neverBegins).
-		advise("replicas have a file partition.metadata", `the ids were lost: before any election, restore them from there with "zk set", or with "doctor --since"`).
+		advise("replicas have a file partition.metadata", `the ids were lost: before any election, restore them from there with "zk set", or with "doctor --baseline"`).
 		repair("they have none", assign, l.newElection())
 }
 
@@ -70,8 +70,8 @@ func findMissingBroker(l *look) {
 				evidence(zkpaths.TopicPath(example[id].Name), example[id].Stat, "a replica on broker %d", id).
 				advise("it can come back", "start it").
 				repair("it is gone for good, and enough brokers are left", "move its replicas to them",
-					l.command("reassign", "generate", "--all-topics", "--decommission", fmt.Sprint(id), "--out", dir),
-					l.command("reassign", "execute", "--reassignment-json-file", dir, "--wait"))
+					l.command("reassign", "generate", "--all-topics", "--decommission", fmt.Sprint(id), "--out-dir", dir),
+					l.command("reassign", "execute", dir, "--wait"))
 		}
 	}
 }
