@@ -18,7 +18,7 @@
 //
 //  1. Add a row to sections in rules.go: name, severity, function, meaning, remedy.
 //     If the rule needs the brokers' answers, the row goes into answerRules (answers.go).
-//     The list in --help and the names that --ignore accepts follow from it.
+//     The list in "help findings" and the names that --ignore accepts follow from it.
 //  2. Write the function, a func(*check), in the file of its subject;
 //     findClusterIDMissing is a short example. For each object that has the problem,
 //     ask holds or holdsAt, which apply --ignore and the second check. If it says yes,
@@ -29,5 +29,5 @@
 //  3. Add a row to scenarios in findings_test.go, which damages a healthy cluster and
 //     names the findings to expect. If the rule needs Options, add a case to
 //     partialCases in partial_test.go instead. A rule with neither fails the tests.
-//  4. Run "go test ./internal/tools/doctor -rewrite" to update the table in docs/doctor.md.
+//  4. Run "go test ./internal/tools/doctor -rewrite" to update the tables in docs/doctor.md and docs/spec/remedies.md.
 package doctor

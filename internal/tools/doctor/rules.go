@@ -13,7 +13,7 @@ type rule struct {
 	name     string
 	severity report.Severity
 	find     func(*check)
-	meaning  string // short enough for a line of --help
+	meaning  string // short enough for a line of "help findings"
 	remedy   string // a summary for docs/spec/remedies.md
 }
 
