@@ -148,7 +148,7 @@ func (c *endsWhileRecording) Err() error {
 func TestDryRunRehearse(t *testing.T) {
 	live := rehearsalFiles(t)
 	for line, want := range map[string]string{
-		"reassign execute --reassignment-json-file plan.json": "pay-0 11 -> 12 12,13,14 +14 -11",
+		"reassign execute --reassignment-json-file plan.json": "pay-0 11 -> 12 [12,13,14] +[14] -[11]",
 		"elect preferred --all-topic-partitions":              "no partition would change",
 		"elect unclean --topic pay --partition 0":             "no partition would change",
 		"topics delete --topic pay --topic x --if-exists":     "deleted",

@@ -84,6 +84,9 @@ func ReadCluster(ctx context.Context, admin Admin, names []string) (*zkmeta.Clus
 		}
 	}
 	c := new(zkmeta.Cluster)
+	if a, ok := admin.(ByZnode); ok {
+		c.Features = a.features(ctx)
+	}
 	for _, id := range slices.Sorted(maps.Keys(live)) {
 		b := zkmeta.Broker{ID: id}
 		b.Status, b.Payload.Broker = zkmeta.Present, kafka.Broker{ID: id, Rack: live[id].Rack, HasRack: live[id].HasRack}
@@ -103,6 +106,21 @@ func ReadCluster(ctx context.Context, admin Admin, names []string) (*zkmeta.Clus
 		c.Topics = append(c.Topics, t)
 	}
 	return c, nil
+}
+
+// features reads /feature, which shows the protocol version. It stays Unread if that fails.
+func (a ByZnode) features(ctx context.Context) (f zkmeta.Value[zkpaths.Features]) {
+	nodes, err := a.Store.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.Feature}})
+	switch {
+	case err != nil:
+	case nodes[0].Code == zkpaths.NoNode:
+		f.Status = zkmeta.Missing
+	case nodes[0].Code == zkpaths.OK:
+		if payload, err := zkpaths.DecodeFeatures(nodes[0].Data); err == nil {
+			f.Payload, f.Status = payload, zkmeta.Present
+		}
+	}
+	return f
 }
 
 // dropStandaloneController removes the controller of "run --listener", which

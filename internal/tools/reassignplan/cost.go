@@ -41,7 +41,7 @@ type Cost struct {
 	ByPartition planfile.Sizes `json:"-"`
 
 	throttle int64
-	byZnode  bool
+	basis    string // what the number of writes depends on
 }
 
 // sizer returns the median for a partition whose size is unknown.
@@ -66,7 +66,7 @@ func (s sizer) of(tp kafka.TopicPartition) int64 {
 
 // Estimate returns the cost of moves. It ignores partitions that c does not have.
 func Estimate(ctx context.Context, c *zkmeta.Cluster, moves []zkpaths.Reassignment, on Conditions) Cost {
-	cost, sizes := Cost{throttle: on.Throttle, byZnode: on.ByZnode}, newSizer(on.Sizes)
+	cost, sizes := Cost{throttle: on.Throttle, basis: rehearsal.Route(on.ByZnode)}, newSizer(on.Sizes)
 	if len(on.Sizes) > 0 {
 		cost.Bytes, cost.In, cost.Out, cost.ByPartition = new(int64), map[kafka.BrokerID]int64{}, map[kafka.BrokerID]int64{}, planfile.Sizes{}
 	}
@@ -103,6 +103,15 @@ func Estimate(ctx context.Context, c *zkmeta.Cluster, moves []zkpaths.Reassignme
 	if cost.Bytes != nil && on.Throttle > 0 {
 		cost.Seconds = new(float64(busiest) / float64(on.Throttle))
 	}
+	if on.Settings.MinISR == 0 {
+		on.Settings = rehearsal.DefaultSettings()
+	}
+	// Before protocol version 2.7, each change of an ISR also creates and deletes a notification.
+	var known bool
+	on.Settings, known = on.Settings.WithVersionOf(c)
+	if !known {
+		cost.basis += ", assuming protocol version " + on.Settings.Version.String()
+	}
 	cost.Writes, cost.Requests = rehearse(ctx, c, changes, on)
 	return cost
 }
@@ -122,7 +131,7 @@ func (c Cost) String() string {
 		parts = append(parts, "time unknown without --sizes")
 	}
 	if c.Writes != nil {
-		parts = append(parts, humanize.Counted(*c.Writes, "znode write")+rehearsal.Route(c.byZnode))
+		parts = append(parts, humanize.Counted(*c.Writes, "znode write")+c.basis)
 	} else {
 		parts = append(parts, `not rehearsed: see "rehearse reassign"`)
 	}

@@ -25,9 +25,6 @@ func rehearse(ctx context.Context, c *zkmeta.Cluster, moves []zkpaths.Reassignme
 	if len(moves) > maxRehearsed {
 		return nil, nil
 	}
-	if on.Settings.MinISR == 0 {
-		on.Settings = rehearsal.DefaultSettings()
-	}
 	r, err := rehearsal.Run(ctx, excerpt(c, moves), rehearsal.Reassign{Moves: moves, Additional: true},
 		rehearsal.Options{Settings: on.Settings, CatchUp: rehearsal.CatchUpAdded, ByZnode: on.ByZnode})
 	if err != nil || !*r.Accepted {

@@ -230,7 +230,8 @@ func TestFindings(t *testing.T) {
 
 func TestCostEqualsThatOfAFullRehearsal(t *testing.T) {
 	k, on := treetest.Uneven().Tree, paySizes(1, 1, 3<<20)
-	on.Throttle = 1 << 20
+	on.Throttle, on.Settings = 1<<20, rehearsal.DefaultSettings()
+	on.Settings.Origins = map[string]string{"inter.broker.protocol.version": "flag"}
 	r := generate(t, k, Goals{Decommission: ids{24}, Brokers: four[:3], Conditions: on})
 	full, writes, requests := execute(t, k, r.Folder.All.Moves), 0, 0
 	for _, n := range full.Writes {
@@ -244,12 +245,22 @@ func TestCostEqualsThatOfAFullRehearsal(t *testing.T) {
 	equal(t, fmt.Sprint(requests), *r.Cost.Requests)
 }
 
-// The request znode costs writes of its own, so a number without its route seems to contradict the other.
-func TestCostAndRehearsalNameTheRouteOfTheirWrites(t *testing.T) {
-	for byZnode, want := range map[bool]string{true: "15 znode writes when submitted through ZooKeeper", false: "12 znode writes when submitted to a broker"} {
-		k := treetest.Uneven().Tree
-		plan := generate(t, k, Goals{Decommission: ids{24}, Brokers: four[:3], Conditions: Conditions{ByZnode: byZnode}})
-		r, err := rehearsal.Run(t.Context(), k, rehearsal.Reassign{Moves: plan.Folder.All.Moves}, rehearsal.Options{Settings: rehearsal.DefaultSettings(), ByZnode: byZnode})
+// The request znode and the ISR notifications of old protocol versions cost writes of their own.
+func TestCostAgreesWithThePrintedRehearsal(t *testing.T) {
+	for _, c := range []struct {
+		byZnode, old bool
+		want         string
+	}{
+		{true, false, "15 znode writes when submitted through ZooKeeper"},
+		{false, false, "12 znode writes when submitted to a broker"},
+		{true, true, "19 znode writes when submitted through ZooKeeper"},
+	} {
+		b := treetest.Uneven()
+		b.Set(zkpaths.Feature, fmt.Appendf(nil, `{"version":2,"status":%d,"features":{}}`, map[bool]int{false: 1}[c.old]))
+		b.Set(zkpaths.LogDirNotifications, nil)
+		plan := generate(t, b.Tree, Goals{Decommission: ids{24}, Brokers: four[:3], Conditions: Conditions{ByZnode: c.byZnode}})
+		r, err := rehearsal.Run(t.Context(), b.Tree, rehearsal.Reassign{Moves: plan.Folder.All.Moves},
+			rehearsal.Options{Settings: rehearsal.DefaultSettings(), ByZnode: c.byZnode, InferRelease: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -258,8 +269,8 @@ func TestCostAndRehearsalNameTheRouteOfTheirWrites(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, text := range []string{plan.Cost.String(), rehearsed.String()} {
-			if !strings.Contains(text, want) {
-				t.Errorf("%q is missing from:\n%s", want, text)
+			if !strings.Contains(text, c.want) {
+				t.Errorf("%q is missing from:\n%s", c.want, text)
 			}
 		}
 	}

@@ -149,6 +149,19 @@ func (r *rehearsal) newestRelease() (_ kafka.ProtocolVersion, why string) {
 	return kafka.V0_11_0IV0, zkpaths.LogDirNotifications + " is missing"
 }
 
+// WithVersionOf returns s with the protocol version that the znodes of c point to, unless one
+// was given. known is false if none was given and c was not read from ZooKeeper.
+func (s Settings) WithVersionOf(c *zkmeta.Cluster) (_ Settings, known bool) {
+	given := s.Origins
+	if given[versionKey] != "" || c.Features.Status == zkmeta.Unread {
+		return s, given[versionKey] != ""
+	}
+	s.Origins = map[string]string{} // the caller's map stays as it is
+	maps.Copy(s.Origins, given)
+	s.inferVersion(c)
+	return s, true
+}
+
 // inferVersion lowers the version to one that fits c. A controller enables /feature
 // from 2.7 on, and gives every topic an id from 2.8 on.
 func (s *Settings) inferVersion(c *zkmeta.Cluster) {
