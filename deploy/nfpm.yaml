@@ -25,7 +25,7 @@ contents:
   - {src: completion/zkcontroller.zsh, dst: /usr/share/zsh/vendor-completions/_zkcontroller}
   - {src: completion/zkcontroller.fish, dst: /usr/share/fish/vendor_completions.d/zkcontroller.fish}
   - {src: copyright, dst: /usr/share/doc/zkcontroller/copyright}
-  - {src: README.md, dst: /usr/share/doc/zkcontroller/README.md}
+  - {src: README.md, dst: /usr/share/doc/zkcontroller/}
   - {src: docs, dst: /usr/share/doc/zkcontroller/docs, type: tree}
 scripts:
   postinstall: debian/postinst
