@@ -70,7 +70,7 @@ func TestW003RestartedBrokerIsBackInSync(t *testing.T) {
 
 func TestW004PausedFollowerFallsBackThenLeaves(t *testing.T) {
 	t.Parallel()
-	dev := startDev(t, "--lag-time-ms", "2000")
+	dev := startDev(t, "--lag-time", "2s")
 	dev.createTopic("orders", "1:2:3")
 	p := newTab(t, dev.host)
 	p.startLoad("orders")

@@ -27,7 +27,7 @@ const (
 // TestPictureOfTheReadme takes the picture of a cluster under load, with a follower out of sync.
 func TestPictureOfTheReadme(t *testing.T) {
 	t.Parallel()
-	dev := startDev(t, "--lag-time-ms", "2000")
+	dev := startDev(t, "--lag-time", "2s")
 	dev.createTopic("orders", "1:2:3,2:3:1,3:1:2")
 	p := newTab(t, dev.host)
 	p.startLoad("orders")

@@ -12,7 +12,7 @@ import (
 // recordStory returns the record of a dev cluster, and the roles in orders-0 that its live page showed.
 func recordStory(t *testing.T) (file string, story []string) {
 	file = filepath.Join(t.TempDir(), "events.jsonl")
-	dev := startDev(t, "--record", file)
+	dev := startDev(t, "--event-log", file)
 	dev.createTopic("orders", "2:3:1")
 	p := open(t, dev.host, "/")
 	for _, step := range []struct {
@@ -34,7 +34,7 @@ func recordStory(t *testing.T) (file string, story []string) {
 func TestW017SliderShowsThePast(t *testing.T) {
 	t.Parallel()
 	file, story := recordStory(t)
-	p := open(t, startDashboard(t, "--record", file).host, "/")
+	p := open(t, startDashboard(t, "--event-log", file).host, "/")
 	steps := eval[int](p, `Number(document.getElementById("step").max)`)
 	rolesAt := func(step int) string {
 		p.untilText("#slider output", fmt.Sprintf("Step %d of %d", step, steps))
