@@ -16,6 +16,8 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
+	"strings"
 )
 
 func main() {
@@ -50,7 +52,7 @@ func run(args []string) (ok bool, err error) {
 func goTest(w io.Writer, args []string) ([]result, error) {
 	cmd := exec.Command("go", append(append([]string{"test"}, args...), "-json")...)
 	// Many tests wait, so one more package than there are cores keeps them busy. Arguments override this.
-	cmd.Env = append(os.Environ(), fmt.Sprintf("GOFLAGS=-p=%d %s", runtime.GOMAXPROCS(0)+1, os.Getenv("GOFLAGS")))
+	cmd.Env = append(slices.DeleteFunc(os.Environ(), isSetting), fmt.Sprintf("GOFLAGS=-p=%d %s", runtime.GOMAXPROCS(0)+1, os.Getenv("GOFLAGS")))
 	cmd.Stderr = os.Stderr
 	events, err := cmd.StdoutPipe()
 	if err != nil {
@@ -65,4 +67,10 @@ func goTest(w io.Writer, args []string) ([]result, error) {
 		results = append(results, result{"fail", "go", "test", err.Error()})
 	}
 	return results, nil
+}
+
+// isSetting reports whether a variable configures zkcontroller. A terminal may have ZKC_ZOOKEEPER set
+// to a cluster in use, which the tests must never reach.
+func isSetting(variable string) bool {
+	return strings.HasPrefix(variable, "ZKC_") && !strings.HasPrefix(variable, "ZKC_JARS=")
 }

@@ -9,6 +9,7 @@ import (
 
 // The events come from the real go command, since their details have changed between releases.
 func TestSummaryCountsSkips(t *testing.T) {
+	t.Setenv("ZKC_ZOOKEEPER", "127.0.0.1:1") // which tests must not see
 	if testing.Short() {
 		t.Skip("runs the go command")
 	}
@@ -19,7 +20,7 @@ func TestSummaryCountsSkips(t *testing.T) {
 		"broken/a_test.go": "package broken\nvar x int = \"\"\n",
 		"a/a_test.go": `package a
 import ("os"; "testing")
-func TestPasses(t *testing.T)  { t.Log("quiet") }
+func TestPasses(t *testing.T)  { t.Log("quiet"); if os.Getenv("ZKC_ZOOKEEPER") != "" { t.Fail() } }
 func TestSkips(t *testing.T)   { t.Log("first"); t.Skip("no Java") }
 func TestSkipsToo(t *testing.T) { t.Skip("no Java") }
 func TestFails(t *testing.T)   { t.Error("got 1") }
