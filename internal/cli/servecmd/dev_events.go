@@ -28,6 +28,8 @@ type devEvents struct {
 	missed atomic.Int64
 	// refusing has the ids of the brokers that the fault "answer" was ever set on.
 	refusing sync.Map
+	// canceled has the partitions that are returning to their original replicas.
+	canceled sync.Map
 }
 
 func newDevEvents() *devEvents { return &devEvents{queue: make(chan devEvent, 100)} }
@@ -95,13 +97,18 @@ func (e *devEvents) PartitionsCreated(topic string, count int) {
 
 func (e *devEvents) ReassignmentStored(tp kafka.TopicPartition, from, to []kafka.BrokerID, cause string) {
 	if slices.Equal(from, to) {
-		e.put("reassignment", "%s: reassignment canceled (%s)", tp, cause)
+		e.canceled.Store(tp, true)
+		e.put("reassignment", "%s: reassignment canceled, returning to %s", tp, humanize.BrokerList(to))
 		return
 	}
+	e.canceled.Delete(tp)
 	e.put("reassignment", "%s: reassigning %s (%s)", tp, listChange(from, to), cause)
 }
 
 func (e *devEvents) ReassignmentCompleted(tp kafka.TopicPartition, replicas []kafka.BrokerID) {
+	if _, canceled := e.canceled.LoadAndDelete(tp); canceled {
+		return
+	}
 	e.put("reassignment", "%s: reassignment done, replicas %s", tp, humanize.BrokerList(replicas))
 }
 

@@ -43,6 +43,15 @@ func TestEventsAreNeverWaitedFor(t *testing.T) {
 	}
 }
 
+func TestCanceledReassignmentIsNotDone(t *testing.T) {
+	events, tp, original := newDevEvents(), kafka.TopicPartition{Topic: "t"}, []kafka.BrokerID{1, 2}
+	events.ReassignmentStored(tp, original, original, "a client asked for a reassignment")
+	events.ReassignmentCompleted(tp, original)
+	if got := (<-events.queue).Message; got != "t-0: reassignment canceled, returning to [1,2]" || len(events.queue) > 0 {
+		t.Errorf("%q and %d more", got, len(events.queue))
+	}
+}
+
 // Only the expected results of faults are left out, and other people's text stays on one line.
 func TestDevLog(t *testing.T) {
 	for _, tc := range []struct{ message, err, want string }{
