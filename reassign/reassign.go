@@ -3,8 +3,8 @@ package reassign
 import (
 	"fmt"
 	"slices"
+	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -60,10 +60,10 @@ func CheckTarget(target []kafka.BrokerID) *Refusal {
 	}
 	for i, id := range target {
 		if id < 0 {
-			return refuse(kafka.InvalidReplicaAssignment, "the replica list %s has a negative broker id", humanize.BrokerList(target))
+			return refuse(kafka.InvalidReplicaAssignment, "the replica list %s has a negative broker id", brokerList(target))
 		}
 		if slices.Contains(target[:i], id) {
-			return refuse(kafka.InvalidReplicaAssignment, "the replica list %s names broker %d twice", humanize.BrokerList(target), id)
+			return refuse(kafka.InvalidReplicaAssignment, "the replica list %s names broker %d twice", brokerList(target), id)
 		}
 	}
 	return nil
@@ -93,10 +93,10 @@ func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.
 	live := func(id kafka.BrokerID) bool { return c.Online(p, id) }
 	inSync := func(id kafka.BrokerID) bool { return slices.Contains(p.ISR, id) }
 	if !slices.ContainsFunc(kept, inSync) {
-		return refuse(kafka.InvalidReplicaAssignment, "it would remove every in-sync replica (ISR %s, replicas kept %s)", humanize.BrokerList(p.ISR), humanize.BrokerList(kept))
+		return refuse(kafka.InvalidReplicaAssignment, "it would remove every in-sync replica (ISR %s, replicas kept %s)", brokerList(p.ISR), brokerList(kept))
 	}
 	if slices.ContainsFunc(p.ISR, live) && !slices.ContainsFunc(kept, func(id kafka.BrokerID) bool { return inSync(id) && live(id) }) {
-		return refuse(kafka.InvalidReplicaAssignment, "it would remove every live in-sync replica (ISR %s, replicas kept %s)", humanize.BrokerList(p.ISR), humanize.BrokerList(kept))
+		return refuse(kafka.InvalidReplicaAssignment, "it would remove every live in-sync replica (ISR %s, replicas kept %s)", brokerList(p.ISR), brokerList(kept))
 	}
 	return nil
 }
@@ -135,3 +135,6 @@ func (p Policy) Stored(a kafka.ReplicaAssignment) kafka.ReplicaAssignment {
 	}
 	return a
 }
+
+// brokerList returns "[1,2]", as humanize.BrokerList does, which this package may not import.
+func brokerList(ids []kafka.BrokerID) string { return strings.ReplaceAll(fmt.Sprint(ids), " ", ",") }

@@ -120,7 +120,7 @@ func sourceDies(c *cluster, returns bool) {
 		c.follow(plan[0], "if broker 5 can be started")
 		c.start(5)
 	} else {
-		c.follow(plan[0], "if not: give the move a target of live brokers")
+		c.follow(plan[0], "if not: give the reassignment a target of live brokers")
 		c.wantHealthy()
 		c.cleanUpAfter(5, "uno-0")
 	}
