@@ -102,7 +102,11 @@ func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Sessi
 	s.wg.Go(func() { s.queue.deliver(notify, s.over) })
 
 	if err := s.establish(ctx); err != nil {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+		limit := time.Second
+		if errors.Is(err, dialmode.ErrNoServer) {
+			limit = 50 * time.Millisecond // the library's Close may wait a second for its own loop, which has ended
+		}
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 		defer cancel()
 		_ = s.Close(ctx) // there is no session whose end would matter
 		return nil, err

@@ -33,6 +33,7 @@ func TestToolsTryAClosedZooKeeperOnce(t *testing.T) {
 	for _, line := range []string{"topics ls", "topics create t", "reassign cancel", "reassign generate --decommission 1", "elect preferred --all",
 		"status", "status --watch", "wait", "doctor", "rehearse failover", "zk ls /", "zk create /a", "zk watch /a", "kraft status"} {
 		synctest.Test(t, func(t *testing.T) {
+			defer time.Sleep(2 * time.Second) // lets the ZooKeeper library's Close end
 			attempts.Store(0)
 			var printed awaitedLog
 			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
