@@ -2,6 +2,7 @@ package dashboard_test
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/feed"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -146,4 +148,10 @@ func testSameCause(t *testing.T, version kafka.ProtocolVersion, move wordings) {
 			t.Errorf("%s: the dashboard has %q, want %q", tc.name, heading, tc.reason)
 		}
 	}
+}
+
+func TestAnEventsPageNamesItsRequests(t *testing.T) {
+	events := timeline.NewRing()
+	events.Add(timeline.Event{Seq: 1, Name: "BrokerChange", Requests: []timeline.Request{{To: 11, Kind: "LeaderAndIsr"}}})
+	saved(t, treetest.Healthy().Tree, events).want(http.StatusOK, "<dt>Sent</dt><dd>LeaderAndIsr to broker 11</dd>", "GET /timeline/1", "")
 }
