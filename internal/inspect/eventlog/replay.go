@@ -114,7 +114,7 @@ func (r *Replayer) run(e Entry) *Run {
 		run.Controller, run.Program, run.Missing = e.Header.Options.ID, e.Header.Program, errorText(err)
 		run.revision = e.Header.Revision
 	case e.Run == "":
-		run.Missing = "an event log in format 1 lacks the options, brokers' answers, the czxid of reads, the clock and random numbers; " +
+		run.Missing = "an event log of form 1 lacks the options, brokers' answers, the czxid of reads, the clock and random numbers; " +
 			"read it with timeline show, or write a new log with this release"
 	default:
 		run.Missing = "its header with the controller's options is missing; give the whole file, as --event-log wrote it"

@@ -129,8 +129,8 @@ func TestReplay(t *testing.T) {
 		{"T-007", edit(`(orders/partitions/0/state","data":"[^}]*}","if_version":0,"code":)"ok","version":1`, `$2"bad-version","version":0`), 1, changes[0] + `.* \| `},
 		// The replaying controller has another rule for elections than the recorded one had.
 		{"T-008", edit(`"unclean":true`, `"unclean":false`), 1, changes[2] + `.*orders/partitions/0/state.*"leader":2[^\n]* \|`},
-		{"T-009", string(released), 2, "format 1 lacks the options.*clock"},
-		{"form 1, then 2", string(released) + file, 5, "format 1.*incomplete"},
+		{"T-009", string(released), 2, "form 1 lacks the options.*clock"},
+		{"form 1, then 2", string(released) + file, 5, "form 1.*incomplete"},
 		{"payload", edit(`\\"leader\\":2`, `\"leader\":\u001b`), 1, `r:2, CreateTopics.*\| .*"leader":2`},
 		{"broker epoch", edit(`(ids/1".*?"czxid":)`, "${2}9"), 1, `r:1, .*request 1.*hash \w+ +\| `},
 		{"fence", edit(`"fence":1`, `"fence":7`), 1, `fence 7 +\| write with fence 1`},

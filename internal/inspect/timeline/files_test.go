@@ -82,7 +82,7 @@ func TestRecordFiles(t *testing.T) {
 		wantText(t, explained(t, h), `led by 3, epoch 1, .* broker 2 left; event 13, BrokerChange, of controller 1000, epoch 1 rule broker 3 was chosen: it is the first replica of \[2,3\] that is up and in sync \(the ISR was \[2,3\]\).* before 2 .* event log .* old format`)
 		var r eventlog.Replayer
 		check(t, r.Read(t.Context(), oldRecord, bytes.NewReader(old)))
-		if res := r.Result(); res.Exit.Code() != 2 || !strings.Contains(res.Runs[0].Missing, "format 1 lacks") {
+		if res := r.Result(); res.Exit.Code() != 2 || !strings.Contains(res.Runs[0].Missing, "form 1 lacks") {
 			t.Errorf("replay: %+v", res)
 		}
 	})

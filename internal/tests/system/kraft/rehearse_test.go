@@ -176,7 +176,7 @@ func TestRehearseSnapshot(t *testing.T) {
 	newRehearsal(t, "--snapshot", file).start().finish(1).says("replica-on-missing-broker", "--anyway shows")
 	newRehearsal(t, "--snapshot", file, "--as-if-registered", "--metadata-version", "3.7", "--ignore", "request-ignored").
 		start().finish(0).says("4 brokers", "started before the migration: broker 9",
-		"this snapshot does not have them", "5 of 5 partitions led", "except for pending moves and elections", "it would migrate")
+		"this snapshot does not have them", "5 of 5 partitions led", "except for pending reassignments and elections", "it would migrate")
 }
 
 // BenchmarkRehearse reports the seconds from the start of the JVM to DUAL_WRITE,
