@@ -37,7 +37,7 @@ func parse(t testing.TB, page string) *element {
 				e.attrs[strings.ToLower(a.Name.Local)] = a.Value
 			}
 			// The options of a datalist have no end tag.
-			if parent.children = append(parent.children, e); !slices.Contains(xml.HTMLAutoClose, e.name) && parent.name != "datalist" {
+			if parent.children = append(parent.children, e); !slices.Contains(xml.HTMLAutoClose, e.name) && e.name != "wbr" && parent.name != "datalist" {
 				open = append(open, e)
 			}
 		case xml.EndElement:

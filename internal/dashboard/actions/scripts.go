@@ -161,7 +161,7 @@ func deletion() script {
 			plans: func(s stage) []*Plan { return []*Plan{s.remove()} }, condition: seeDeletionWaits,
 		}, {
 			title: "Broker {b} returns", text: "The controller sees broker {b} register, and asks it to delete its replica. When it has answered, the controller removes the topic's znodes and the mark.",
-			look: "StopReplica reaches broker {b}, and its answer ends the deletion.", waiting: "broker {b} starts and deletes its replica",
+			look: "StopReplica reaches broker {b}. Once the brokers have answered, the znodes are deleted.", waiting: "broker {b} starts and deletes its replica",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("start", s.b)} }, condition: seeDeleted,
 		}}}
 }
