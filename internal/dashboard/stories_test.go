@@ -1,0 +1,30 @@
+package dashboard_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/assembly"
+)
+
+func TestStoryIsDrawnAndSaysWhichBrokerItStarted(t *testing.T) {
+	d := startDev(t, func(o *assembly.ClusterOptions) {
+		for i := range o.Brokers {
+			o.Brokers[i].KeepRecords()
+		}
+	})
+	d.fault("kill", 2)
+	d.want(http.StatusOK, "step 1 of", "POST /stories/begin", "story=deletion&token="+d.token(), "Origin: "+d.url)
+	var page *element
+	await(t, "the first step", func() bool {
+		page = d.page("/stories")
+		return strings.Contains(page.one("#hops").text(), "LeaderAndIsr") && page.one("#drawn-partition").text() != ""
+	})
+	wantInert(t, "/stories", page)
+	for part, want := range map[string]string{"#prepared": "started broker 2", "#drawing": "/controller_epoch", "#drawn-partition": "story-delete-0"} {
+		if got := page.one(part).text(); !strings.Contains(got, want) {
+			t.Errorf("%s says %q, want %q", part, got, want)
+		}
+	}
+}
