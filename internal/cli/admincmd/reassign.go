@@ -130,16 +130,13 @@ func reassignCancel() *cobra.Command {
 	}
 	planArgument(cmd)
 	m := cmdutil.MutationFlags(cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		var plan []zkpaths.Reassignment
 		if cmdutil.FlagsOf(cmd).Text(cmdutil.PlanFlag) != "" {
 			var err error
 			if plan, err = m.Target.ReadPlan(cmd); err != nil {
 				return err
 			}
-		}
-		if len(args) > 0 && len(plan) == 0 {
-			return cmdutil.UsageError("the plan names no partition; leave it out to cancel all reassignments")
 		}
 		return m.Run(cmd, func(ctx context.Context, admin clusteradmin.Admin) (clusteradmin.Change, error) {
 			return clusteradmin.PrepareCancel(ctx, admin, plan)
