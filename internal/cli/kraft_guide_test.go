@@ -27,7 +27,7 @@ func TestKRaftConfigsAndStatus(t *testing.T) {
 		t.Fatal(err)
 	}
 	status := "kraft status --timeout 10m --zookeeper " + tap.Addr
-	configs := fmt.Sprintf("kraft configs --server-properties 1.properties --controllers 3000@127.0.0.1:%d --metadata-dir /kraft --out ", port)
+	configs := fmt.Sprintf("kraft configs --server-properties 1.properties --controllers 3000@127.0.0.1:%d --metadata-dir /kraft --out-dir ", port)
 	for _, step := range []struct {
 		line, has string
 		code      int
@@ -35,7 +35,7 @@ func TestKRaftConfigsAndStatus(t *testing.T) {
 		{status, "zkcontroller kraft configs", 0},
 		{status + " --configs .", "name the directory that kraft configs wrote", 2},
 		{status + "/typo", "may I finalize? no", 3},
-		{"kraft configs --out m", "give --server-properties", 2},
+		{"kraft configs --out-dir m", "give --server-properties", 2},
 		{configs + "m --controllers c2:9093", "is not ID@HOST:PORT", 2},
 		{configs + "m --metadata-dir kraft", "absolute path", 2},
 		{configs + "m --controller-settings typo", "--controller-settings", 2},

@@ -37,7 +37,7 @@ like the inter-broker listener. If the brokers' files differ in such a setting,
 give the controllers' value in --controller-settings.
 
 It writes all files or none, never overwrites, and lets only you read them.`,
-		Example: `  zkcontroller kraft configs --server-properties brokers/ --out migration \
+		Example: `  zkcontroller kraft configs --server-properties brokers/ --out-dir migration \
     --controllers 3000@c1:9093,3001@c2:9093,3002@c3:9093 \
     --metadata-dir /var/lib/kraft`,
 	}
@@ -45,7 +45,7 @@ It writes all files or none, never overwrites, and lets only you read them.`,
 	f.StringArrayVar(&k.servers, "server-properties", nil, "a broker's properties `FILE`, or a directory of them; may be repeated")
 	f.StringArrayVar(&k.controllers, "controllers", nil, "the new controllers, as `ID@HOST:PORT`,...")
 	f.StringVar(&k.MetadataDir, "metadata-dir", "", "the `DIR` of the metadata log on each controller's host")
-	f.StringVar(&k.out, "out", "", "the new `DIR` for the files")
+	f.StringVar(&k.out, "out-dir", "", "the new `DIR` for the files")
 	f.StringVar(&k.SecureLike, "secure-like", "", "secure the controllers' listener like this `LISTENER` of the brokers (default: the inter-broker listener)")
 	f.StringVar(&k.settings, "controller-settings", "", "a properties `FILE` that replaces or adds to what the controllers take from the brokers")
 	return cmd
@@ -60,7 +60,7 @@ func (k *kraftConfigs) run(cmd *cobra.Command, _ []string) (err error) {
 	case k.MetadataDir == "":
 		return cmdutil.UsageError("give --metadata-dir, the directory of the metadata log on each controller's host")
 	case k.out == "":
-		return cmdutil.UsageError("give --out, a new directory for the files")
+		return cmdutil.UsageError("give --out-dir, a new directory for the files")
 	}
 	if k.Controllers, err = configs.ParseVoters(strings.Join(k.controllers, ",")); err != nil {
 		return cmdutil.UsageError("--controllers: %w", err)

@@ -94,7 +94,7 @@ func newGuideLab(t *testing.T, brokers, controllers int) *guideLab {
 		file := l.write(fmt.Sprintf("brokers/%d.properties", id), fmt.Sprintf(guideBroker, id, l.zk, l.address(), l.bootstrap[id-1], keys, trusted, brokers))
 		l.servers[kafka.BrokerID(id)] = l.java("kafka.Kafka", file)
 	}
-	line := "zkcontroller kraft configs --server-properties brokers --out migration --metadata-dir " + filepath.Join(l.dir, "metadata")
+	line := "zkcontroller kraft configs --server-properties brokers --out-dir migration --metadata-dir " + filepath.Join(l.dir, "metadata")
 	l.ports = map[kafka.BrokerID]string{}
 	for id := range kafka.BrokerID(controllers) {
 		l.ports[3000+id] = l.address()

@@ -68,7 +68,7 @@ func (a *advisor) next() *Step {
 	}
 	if a.Phase == phase.None && a.o.Configs == nil {
 		return step(WriteFiles, "write the files of the migration, then give their directory to --configs").then(Action{Do: "with your directories and controllers",
-			Run: report.Command("kraft", "configs", "--server-properties", "BROKERS", "--controllers", "ID@HOST:PORT", "--metadata-dir", "DIR", "--out", "migration")})
+			Run: report.Command("kraft", "configs", "--server-properties", "BROKERS", "--controllers", "ID@HOST:PORT", "--metadata-dir", "DIR", "--out-dir", "migration")})
 	}
 	for _, b := range a.Brokers {
 		if dir := a.o.Configs; dir != nil && b.Mode != readiness.KRaftMode && (dir.File(configs.BrokersMigrating, b.ID) == nil || dir.File(configs.BrokersKRaft, b.ID) == nil) {
