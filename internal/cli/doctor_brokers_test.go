@@ -24,8 +24,8 @@ func TestDoctorNamesAFailedLogDirectory(t *testing.T) {
 	if err := c.FailLogDir(t.Context(), 2, kafka.TopicPartition{Topic: "pay", Partition: 1}); err != nil {
 		t.Fatal(err)
 	}
-	c.settle("topics describe", `pay +1 +1 +\d+ +\[2,1\] +\[1\] `)
-	c.want("topics describe", 0, `pay +1 .* under-replicated; offline: \[2\]$`)
+	c.settle("topics describe", `pay +1 +1 +\d+ +2,1 +1 `)
+	c.want("topics describe", 0, `pay +1 .* under-replicated; offline: 2$`)
 	c.want("status", 1, `^offline replicas +1: pay-1$`)
 	const idle = "--ignore=broker-without-replicas"
 	wantDiagnosis(t, "findings; under-replicated pay-1", zk, idle)

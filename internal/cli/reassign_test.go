@@ -58,7 +58,7 @@ func TestGeneratedPlanIsExecuted(t *testing.T) {
 			c.stdin = c.want(generateStdin+" "+step.flags, 0, step.cost)
 			c.want(executeStdin, 0, "^pay-0  started$")
 			c.settle(verifyStdin, "pay-0  complete\npay-1  complete")
-			c.want("topics describe", 0, `^pay +0 +1 +\d+ +\[`+step.replicas+`\] `)
+			c.want("topics describe", 0, `^pay +0 +1 +\d+ +`+step.replicas+` `)
 		}
 	})
 }

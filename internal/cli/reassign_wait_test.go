@@ -126,7 +126,7 @@ func TestExecuteAndWait(t *testing.T) {
 			printedBy(t, strings.Fields(printed[0][1])...)
 			c.settle("reassign verify --reassignment-json-file "+c.plan, "pay-2  complete\npay-3  complete")
 			printedBy(t, strings.Fields(printed[1][1])...)
-			c.settle("topics describe", `^pay +2 +\d+ +\d+ +\[23,24\] .*\npay +3 +\d+ +\d+ +\[24,22\] `)
+			c.settle("topics describe", `^pay +2 +\d+ +\d+ +23,24 .*\npay +3 +\d+ +\d+ +24,22 `)
 		})
 	})
 	t.Run("P-018", func(t *testing.T) {

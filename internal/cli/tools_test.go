@@ -189,7 +189,7 @@ func TestDescribeIsTheSameBothWays(t *testing.T) {
 	c.fault("pause", 3)
 	c.stdin = movePay("1,3")
 	c.want(executeStdin, 0, "started")
-	c.settle("topics describe", `pay +0 +1 +1 +\[1,3,2\]`)
+	c.settle("topics describe", `pay +0 +1 +1 +1,3,2`)
 	for line, want := range map[string]string{
 		"topics describe":         `^Topic: pay\n  2 partitions, replication factor 2, id \S{22}\n  retention.ms=7000000$`,
 		"topics describe -o json": `(?s)"topic_id".*"retention.ms".*"adding"`,

@@ -12,16 +12,18 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 var partitionHead = []string{"PARTITION", "LEADER", "EPOCH", "REPLICAS", "ISR", "ADDING", "REMOVING", "NOTE"}
 
 // printTopicTable is for files and pipes: every row names its topic and has the
-// same columns. With details, the topics' headings follow the table.
+// same columns. Scripts split its lists of brokers at commas, so they have no brackets.
+// With details, the topics' headings follow the table.
 func printTopicTable(w io.Writer, topics []clusteradmin.Topic, details bool) error {
 	var rows [][]string
 	for _, t := range topics {
-		for _, row := range partitionRows(t) {
+		for _, row := range partitionRows(t, humanize.BrokerIDs) {
 			rows = append(rows, append([]string{t.Name}, row...))
 		}
 	}
@@ -44,7 +46,7 @@ func printTopicBlocks(w io.Writer, topics []clusteradmin.Topic, details bool) er
 			fmt.Fprintln(w)
 		}
 		fmt.Fprintln(w, topicHeading(t, details))
-		rows := append([][]string{slices.Clone(partitionHead)}, partitionRows(t)...)
+		rows := append([][]string{slices.Clone(partitionHead)}, partitionRows(t, listIfAny)...)
 		for column := range slices.Backward(partitionHead) {
 			if !slices.ContainsFunc(rows[1:], func(row []string) bool { return row[column] != "" }) {
 				for j := range rows {
@@ -75,7 +77,7 @@ func topicHeading(t clusteradmin.Topic, details bool) string {
 	return strings.Join(lines, "\n  ")
 }
 
-func partitionRows(t clusteradmin.Topic) [][]string {
+func partitionRows(t clusteradmin.Topic, list func([]kafka.BrokerID) string) [][]string {
 	var rows [][]string
 	if t.Error != "" || len(t.Partitions) == 0 {
 		rows = append(rows, []string{"-", "-", "-", "-", "-", "-", "-", cmp.Or(t.Error, "no partitions")})
@@ -92,14 +94,14 @@ func partitionRows(t clusteradmin.Topic) [][]string {
 			note = "under-replicated"
 		}
 		if len(p.Offline) > 0 {
-			note = strings.TrimPrefix(note+"; offline: "+humanize.BrokerList(p.Offline), "; ")
+			note = strings.TrimPrefix(note+"; offline: "+list(p.Offline), "; ")
 		}
 		leader := "none"
 		if p.Leader >= 0 {
 			leader = strconv.Itoa(int(p.Leader))
 		}
 		rows = append(rows, []string{strconv.Itoa(int(p.Partition)), leader, strconv.Itoa(int(p.Epoch)),
-			humanize.BrokerList(p.Replicas), humanize.BrokerList(p.ISR), listIfAny(p.Adding), listIfAny(p.Removing), note})
+			list(p.Replicas), list(p.ISR), list(p.Adding), list(p.Removing), note})
 	}
 	return rows
 }
