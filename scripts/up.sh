@@ -106,6 +106,6 @@ until_ok "the brokers" 120 registered
 cat <<TEXT
 up ($how): ZooKeeper 127.0.0.1:$zookeeper, controller 127.0.0.1:$controller, brokers from $brokers
 try:  bin/zkcontroller status --zookeeper 127.0.0.1:$zookeeper
-      bin/zkcontroller topics create --bootstrap-server $brokers --topic orders --partitions 3 --replication-factor 2
+      bin/zkcontroller topics create orders --bootstrap-server $brokers --partitions 3 --replication-factor 2
 stop: make down
 TEXT

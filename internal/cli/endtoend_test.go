@@ -21,7 +21,7 @@ import (
 func TestEndToEnd(t *testing.T) {
 	dev := testenv.Start(t, "dev", exec.Command(installed(t), "dev", "--brokers", "4"))
 	dev.AwaitMatch(`(Ready) in`)
-	zooKeeper, admin := dev.AwaitMatch(`ZooKeeper +(\S+)`), dev.AwaitMatch(`Faults +(\S+)`)
+	zooKeeper, admin := dev.AwaitMatch(`ZooKeeper +(\S+)`), dev.AwaitMatch(`Admin +(\S+)`)
 	printedBy(t, "topics", "create", "--yes", "--zookeeper", zooKeeper, "--topic", "orders", "--replica-assignment", "1:2")
 
 	conn, _, err := zk.Connect([]string{zooKeeper}, time.Minute, zk.WithLogInfo(false))
