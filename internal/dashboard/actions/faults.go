@@ -15,7 +15,7 @@ import (
 const maxDelayMS = 3_600_000
 
 // faultsDone says what has happened to a broker after each fault.
-var faultsDone = map[string]string{"kill": "was killed", "crash": "has crashed", "restart": "is up again",
+var faultsDone = map[string]string{"kill": "was killed", "crash": "has crashed", "start": "is up again",
 	"pause": "has stopped copying", "resume": "copies at full speed", "slow": "copies with a delay"}
 
 func (v *session) planFault(ctx context.Context, f *form) (*Plan, error) {
@@ -24,7 +24,10 @@ func (v *session) planFault(ctx context.Context, f *form) (*Plan, error) {
 		f.fail("broker", "name one broker")
 	}
 	r := brokers.FaultRequest{Op: f.action.Name}
-	if r.Op == "slow" {
+	switch r.Op {
+	case "restart": // the name of a released route; the command "fault restart" would first stop a broker that is up
+		r.Op = "start"
+	case "slow":
 		r.DelayMS = int64(f.number("delay_ms", 1, maxDelayMS))
 	}
 	if f.err != nil {
@@ -35,9 +38,9 @@ func (v *session) planFault(ctx context.Context, f *form) (*Plan, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case down && r.Op != "restart":
-		return nil, fmt.Errorf("broker %d is down; restart it first", r.Broker)
-	case !down && r.Op == "restart":
+	case down && r.Op != "start":
+		return nil, fmt.Errorf("broker %d is down; start it first", r.Broker)
+	case !down && r.Op == "start":
 		return nil, fmt.Errorf("broker %d is up; kill or crash it first", r.Broker)
 	}
 	p := v.faultPlan(r)

@@ -115,7 +115,7 @@ func (v *session) electUnclean(ctx context.Context, e clusteradmin.Election) err
 	}
 	for _, r := range results {
 		if r.Error != "" {
-			return fmt.Errorf("%s got no leader: %s; restart one of its replicas", r.Item, r.Error)
+			return fmt.Errorf("%s got no leader: %s; start one of its replicas", r.Item, r.Error)
 		}
 	}
 	return nil

@@ -159,12 +159,17 @@ func TestPreviewsUseTheDocumentedSpellingsAndWarnOfLosses(t *testing.T) {
 		r := inMemory(t, "2.6", time.Second)
 		r.do("create-topic", "topic=orders&partitions=1&replication=2")
 		r.check(r.in.Ready(t.Context()))
+		r.do("kill", "broker=20")
+		if title := r.plan("restart", "broker=20").Title; title != "Start broker 20" {
+			t.Errorf("the title is %q", title)
+		}
 		for _, c := range []struct {
 			action, query, begins string
 			destructive           bool
 		}{
 			{"kill", "broker=8&delay_ms=2000", "fault kill 8 --admin", true}, // the page's one form sends every field
 			{"slow", "broker=8&delay_ms=2000", "fault slow 8 --delay 2s --admin", false},
+			{"restart", "broker=20", "fault start 20 --admin", false}, // "fault restart" would stop it if it is up again by then
 			{"create-topic", "topic=pay", "topics create pay --replica-assignment", false},
 			{"grow-topic", "topic=orders&partitions=2", "topics alter orders --partitions 2 --zookeeper", false},
 			{"delete-topic", "topic=orders", "topics delete orders --zookeeper", true},

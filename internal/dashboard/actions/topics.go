@@ -30,7 +30,7 @@ var errNoDeletion = errors.New("this cluster deletes no topics; start dev withou
 func (v *session) liveBrokers(ctx context.Context) ([]kafka.Broker, error) {
 	live, _, err := adminzk.Brokers(ctx, v.z)
 	if err == nil && len(live) == 0 {
-		err = errors.New("all brokers are down; restart one first")
+		err = errors.New("all brokers are down; start one first")
 	}
 	return live, err
 }
@@ -44,7 +44,7 @@ func (v *session) planCreate(ctx context.Context, f *form) (*Plan, error) {
 	replication := f.numberOr("replication", 1, len(v.BrokerIDs()), min(3, len(live)))
 	minISR := f.numberOr("min_isr", 1, replication, 0)
 	if replication > len(live) {
-		f.fail("replication", "%d replicas need as many live brokers; restart one, or give at most %d", replication, len(live))
+		f.fail("replication", "%d replicas need as many live brokers; start one, or give at most %d", replication, len(live))
 	}
 	if partitions*replication > maxReplicas {
 		f.fail("partitions", "give at most %d with %d replicas each", maxReplicas/replication, replication)

@@ -104,7 +104,7 @@ func TestW024NarrowWindowAndKeyboardOnly(t *testing.T) {
 	seesBroker2Dead(p, before)
 	p.fits()
 	p.hears(spoken{"heading", "2 is down"}, spoken{"columnheader", "down"}, spoken{"cell", "down"})
-	p.focusIsOn(`[aria-label="Restart broker 2"]`) // the reader has not lost their place
+	p.focusIsOn(`[aria-label="Start broker 2"]`)   // the reader has not lost their place
 	p.until(`document.getElementById("findings")`) // they come a second later, and could push the focus out of the window
 	p.tabTo("#lines summary")
 	p.press(kb.Enter)

@@ -61,7 +61,7 @@ func TestW003RestartedBrokerIsBackInSync(t *testing.T) {
 	before := p.seesWell(3)
 	dev.fault("kill", 2)
 	seesBroker2Dead(p, before)
-	p.act("Restart broker 2")
+	p.act("Start broker 2")
 	after := p.seesWell(3)
 	if len(after.Dead) > 0 || !after.every(func(r row) bool { return len(r.Cells) == 2 }) {
 		t.Errorf("want all replicas back: %+v", after)
