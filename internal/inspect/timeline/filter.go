@@ -15,7 +15,7 @@ import (
 
 // Scope is a topic, one of its partitions or, if zero, everything.
 type Scope struct {
-	Topic     string // a name, or a pattern of path.Match
+	Topic     string // a name or, without a Partition, a pattern of path.Match
 	Partition *int32
 }
 
@@ -26,8 +26,8 @@ func (s Scope) has(tp kafka.TopicPartition) bool {
 	return s.Topic == "" || s.hasTopic(tp.Topic) && (s.Partition == nil || *s.Partition == tp.Partition)
 }
 
-// isPattern can tell by the characters, because no topic has them in its name.
-func (s Scope) isPattern() bool { return strings.ContainsAny(s.Topic, "*?[") }
+// isPattern can tell by the characters, because no legal name of a topic has them.
+func (s Scope) isPattern() bool { return s.Partition == nil && strings.ContainsAny(s.Topic, "*?[") }
 
 func (s Scope) hasTopic(name string) bool {
 	if !s.isPattern() {

@@ -20,3 +20,13 @@ func TestRangeAroundTheEndOfALongRecord(t *testing.T) {
 		t.Errorf("got %+v, want only the last event", got)
 	}
 }
+
+// Kafka forbids such names, but a znode that was written by hand can have one.
+func TestAPartitionsScopeIsNeverAPattern(t *testing.T) {
+	for _, topic := range []string{"ord*", "[ord", "[o]rders"} {
+		scope := Scope{topic, new(int32(0))}
+		if own, other := scope.HasName(topic+"-0"), scope.HasName("orders-0"); !own || other {
+			t.Errorf("the scope of %s-0 has that partition: %t, and orders-0: %t", topic, own, other)
+		}
+	}
+}
