@@ -25,11 +25,13 @@ func TestW026FirstScreenSaysWhichBrokerToStart(t *testing.T) {
 	before := p.sees("orders-0 in sync", func(s screen) bool { return len(s.row("orders-0").with("isr")) == 2 }).row("orders-0")
 	replicas := slices.Sorted(slices.Values(append(before.with("isr"), before.with("leader")...)))
 	last := replicas[1] // so that neither the lowest nor the highest id is right by chance
-	for i, id := range []int{replicas[0], replicas[2], last} {
+	p.visit("/partition/orders-0")
+	for i, id := range []int{replicas[0], replicas[2]} {
 		dev.fault("kill", id)
-		p.until(`document.querySelector("#findings")?.textContent.includes(%s) &&
-			document.querySelectorAll('tr[data-key="orders-0"] .down').length === %s`, fmt.Sprintf("broker %d:", id), i+1)
+		// A controller that saw two deaths at once could keep either broker in the ISR.
+		p.until(`document.getElementById("facts")?.textContent.match(/ISR \[(.*?)\]/)?.[1].split(",").length === %s`, 2-i)
 	}
+	dev.fault("kill", last)
 
 	remedy := fmt.Sprintf("If broker %d can come back with its disks: start", last)
 	p.visit("/")
