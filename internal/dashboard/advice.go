@@ -25,7 +25,7 @@ type adviceView struct {
 	links
 	Findings []findingView
 	Urgent   bool   // there is an error
-	Earlier  int    // findings about other things, which the plan deals with before these
+	Earlier  int    // findings about other things, which the plan deals with before or between these
 	More     int    // findings that are left out
 	All      string // the address that shows those, unless they are too many
 }
@@ -34,6 +34,7 @@ type findingView struct {
 	report.Finding
 	Of          string
 	First, Rest []report.Remedy // the first course of action, and the others
+	Hidden      int             // findings of the same kind that are left out before the next one
 }
 
 // findingsFor returns the findings for a page. It waits for the first examination only briefly if all seems well,
@@ -51,21 +52,40 @@ func (s *Server) findingsFor(q *request, seemsWell bool) []report.Finding {
 // advice returns the findings that are about any of the names. Without names, it returns all.
 func (q *request) advice(all []report.Finding, names ...string) adviceView {
 	concern := func(f report.Finding) bool { return len(names) == 0 || len(named(f, names)) > 0 }
-	v := adviceView{links: q.links, Earlier: max(slices.IndexFunc(all, concern), 0)}
+	v := adviceView{links: q.links, Earlier: othersBefore(all, concern)}
 	own, limit, ofAKind := slicesx.Filter(all, concern), mostFindings, mostFindings
 	if q.query.Get("findings") != "all" && len(own) > fewFindings {
 		limit, ofAKind, v.All = fewFindings, fewOfAKind, q.same("findings", "all")
 	}
-	shown := map[string]int{}
+	shown, hidden := map[string]int{}, 0
 	for _, f := range own {
 		v.Urgent = v.Urgent || f.Severity == report.Error
-		if len(v.Findings) < limit && shown[f.Name] < ofAKind {
-			shown[f.Name]++
-			v.Findings = append(v.Findings, newFindingView(f, names))
+		if len(v.Findings) == limit || shown[f.Name] == ofAKind {
+			hidden++
+			continue
 		}
+		if hidden > 0 {
+			v.Findings[len(v.Findings)-1].Hidden = hidden
+			hidden = 0
+		}
+		shown[f.Name]++
+		v.Findings = append(v.Findings, newFindingView(f, names))
 	}
 	v.More = len(own) - len(v.Findings)
 	return v
+}
+
+// othersBefore counts the findings about other things that the plan puts before the last of a page's own remedies.
+func othersBefore(all []report.Finding, own func(report.Finding) bool) (before int) {
+	others := 0
+	for _, f := range all {
+		if !own(f) {
+			others++
+		} else if len(f.Remedy) > 0 {
+			before = others
+		}
+	}
+	return before
 }
 
 // newFindingView lists the page's own names first, so that the finding does not seem to be about something else.
@@ -84,7 +104,7 @@ func newFindingView(f report.Finding, names []string) findingView {
 	if len(f.All) > fewNames {
 		of += fmt.Sprintf(" and %d more", len(f.All)-fewNames)
 	}
-	return findingView{f, of, f.Remedy[:n], f.Remedy[n:]}
+	return findingView{Finding: f, Of: of, First: f.Remedy[:n], Rest: f.Remedy[n:]}
 }
 
 // named returns those of the names that a finding is about.

@@ -150,3 +150,50 @@ func TestHeadlineCountsManyDeadBrokers(t *testing.T) {
 		t.Errorf("the headline is %q", got)
 	}
 }
+
+// A reader who follows the page from the top must not start a broker before the hidden repairs are done.
+func TestHiddenFindingsAreCountedWhereTheyBelong(t *testing.T) {
+	b := treetest.Healthy()
+	for n := range 20 {
+		name := fmt.Sprint("t", n)
+		b.Topic(name, treetest.IDs{11, 13})
+		b.Set(zkpaths.TopicConfigPath(name), zkpaths.EncodeConfig(map[string]string{"cleanup.policy": "none"}))
+	}
+	b.Delete(zkpaths.BrokerPath(12))
+	s := saved(t, b.Tree, timeline.NewRing())
+	for i, li := range s.page("/").one("#findings").all("li") {
+		if warns := strings.Contains(li.text(), "17 more findings of this kind"); warns != (i == 2) {
+			t.Errorf("step %d says %q", i+1, li.text())
+		}
+	}
+	if text := s.page("/?findings=all").one("#findings").text(); strings.Contains(text, "of this kind") {
+		t.Errorf("nothing is hidden, but the page says %q", text)
+	}
+}
+
+func TestATopicsPageCountsTheStepsBetweenItsOwn(t *testing.T) {
+	b := treetest.Healthy()
+	b.Delete(zkpaths.BrokerPath(12))
+	b.State("log", 0, kafka.NoLeader, 12)
+	b.State("pay", 0, 11, 11, 13)
+	b.State("pay", 1, 13, 13, 11)
+	for _, name := range []string{"log", "pay"} { // a fatal setting of pay stands between those of log and its broker's start
+		b.Set(zkpaths.TopicConfigPath(name), zkpaths.EncodeConfig(map[string]string{"cleanup.policy": "none"}))
+	}
+	if text := saved(t, b.Tree, timeline.NewRing()).page("/topic/log").one("#earlier").text(); !strings.Contains(text, "1 other finding") {
+		t.Errorf("the topic's page does not warn of the other step: %q", text)
+	}
+}
+
+func TestMissingPageLeavesSomeAddressesToTheRouter(t *testing.T) {
+	t.Parallel()
+	for _, s := range []site{saved(t, treetest.Healthy().Tree, timeline.NewRing()), startDev(t).site} {
+		for _, address := range []string{
+			"/%2Fexample.test/x", // the slider of an event log would lead to that host
+			"/api%2Fv1%2Fevents", // a secured admin port lets this pass with the right Describe, which allows no pages
+			"/api/v1/none",
+		} {
+			s.want(http.StatusNotFound, "404 page not found", "GET "+address, "", "Accept: text/html")
+		}
+	}
+}

@@ -100,6 +100,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // lost reports whether a browser asks for a page that mux does not have. A program keeps the plain 404, so that a
 // probe of a wrong path does not make the dashboard read the cluster.
 func lost(mux *http.ServeMux, r *http.Request) bool {
+	// A secured admin port asks for a lesser right below /api/, and a link to a path with two slashes names another host.
+	if strings.HasPrefix(r.URL.Path, "/api/") || strings.HasPrefix(r.URL.Path, "//") {
+		return false
+	}
 	_, route := mux.Handler(r)
 	return route == "" && r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html")
 }
