@@ -89,6 +89,9 @@ func TestElectionArguments(t *testing.T) {
 		c.want("elect preferred pay --all", 2, "only one of these")
 		c.want("elect preferred pay --partition 0", 2, "such as orders-0")
 		c.want("elect preferred --topic pay --partition pay-0", 2, "only one of these flags")
+		c.want("elect preferred pay --partition pay-0", 2, "pay selects the whole topic")
+		c.want("elect preferred pay-0 --topic pay", 2, "pay selects the whole topic")
+		c.want("elect preferred pay-7 --partition pay-0", 0, `\Apay-0 +not needed\npay-7-0 +not needed\n\z`)
 		c.want("elect preferred pa*", 2, "neither a topic nor a partition")
 	})
 }

@@ -68,5 +68,24 @@ func ReadElection(cmd *cobra.Command) (s clusteradmin.Selection, err error) {
 	case len(s.Topics) > 0 && len(s.Partitions) > 0: // the user may expect one flag to narrow the other
 		return s, UsageError("--topic selects a whole topic and --partition %s one partition; give only one of these flags", s.Partitions[0])
 	}
-	return s, nil
+	return s, checkNotNarrowed(s)
+}
+
+// checkNotNarrowed refuses a topic beside one of its partitions if only one of the two is a flag.
+// The user may expect the flag to narrow the argument, or the reverse.
+func checkNotNarrowed(s clusteradmin.Selection) error {
+	refuse := func(tp kafka.TopicPartition) error {
+		return UsageError("%s selects the whole topic and %s one partition; give only one of them", tp.Topic, tp)
+	}
+	for _, tp := range s.Partitions {
+		if slices.Contains(s.Names, tp.Topic) {
+			return refuse(tp)
+		}
+	}
+	for _, name := range s.Names {
+		if tp, ok := clusteradmin.PartitionNamed(name); ok && slices.Contains(s.Topics, tp.Topic) {
+			return refuse(tp)
+		}
+	}
+	return nil
 }
