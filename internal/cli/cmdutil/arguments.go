@@ -1,6 +1,7 @@
 package cmdutil
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -45,6 +46,12 @@ func (f ParsedFlags) Topics() ([]string, error) {
 		return nil, UsageError("no topic: give its name as an argument")
 	}
 	return names, checkTopicNames(f.Set.Args()) // --topic can reach a znode with an illegal name
+}
+
+// LegalTopics is like Topics, but also refuses an illegal name in --topic.
+func (f ParsedFlags) LegalTopics() ([]string, error) {
+	names, err := f.Topics()
+	return names, cmp.Or(err, checkTopicNames(names))
 }
 
 func checkTopicNames(names []string) error {

@@ -62,7 +62,7 @@ func resolveNames(ctx context.Context, change rehearsal.Change, tree zkmeta.Sour
 }
 
 func readDelete(cmd *cobra.Command, _ *rehearsal.Options) (rehearsal.Change, error) {
-	names, err := cmdutil.FlagsOf(cmd).Topics()
+	names, err := cmdutil.FlagsOf(cmd).LegalTopics()
 	return rehearsal.Delete{Topics: names, IfExists: cmdutil.FlagsOf(cmd).On("if-exists")}, err
 }
 
@@ -72,7 +72,7 @@ func readAlter(cmd *cobra.Command, _ *rehearsal.Options) (_ rehearsal.Change, er
 	for _, key := range f.List("unset") {
 		c.DeleteConfig = append(c.DeleteConfig, strings.TrimSpace(key))
 	}
-	if c.Topics, err = f.Topics(); err != nil {
+	if c.Topics, err = f.LegalTopics(); err != nil {
 		return nil, err
 	}
 	if c.SetConfig, err = cmdutil.ParsePairs(f.List("set")); err != nil {
