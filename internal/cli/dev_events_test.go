@@ -57,7 +57,7 @@ func TestDevPrintsJSONLines(t *testing.T) {
 	if err := run(t.Context(), []string{"fault", "kill", "1", "--admin", "https://" + ready["admin"]}, io.Discard); cmdutil.ExitCode(err) != 2 {
 		t.Errorf("https without TLS: %v", err)
 	}
-	printedBy(t, "fault", "slow", "2", "--bytes-per-second", "1MiB", "--admin", ready["dashboard"])
+	printedBy(t, "fault", "slow", "2", "--bytes-per-second", "1MiB/s", "--admin", ready["dashboard"])
 	if got := next(); got["event"] != "fault" || got["message"] != "broker 2 slowed replication (to 1 MiB/s)" {
 		t.Error(got)
 	}

@@ -35,8 +35,13 @@ func (v *sizeValue) Set(s string) error {
 
 // RateFlag is SizeFlag for bytes a second. It also takes the form that reports print, such as "8 MiB/s".
 func RateFlag(f *pflag.FlagSet, name string, value int64, usage string) *int64 {
-	f.Var(rateValue{(*sizeValue)(&value)}, name, usage)
+	RateVar(f, &value, name, usage)
 	return &value
+}
+
+// RateVar is like RateFlag, and stores the value in p, which holds the default.
+func RateVar(f *pflag.FlagSet, p *int64, name, usage string) {
+	f.Var(rateValue{(*sizeValue)(p)}, name, usage)
 }
 
 type rateValue struct{ *sizeValue }
@@ -84,6 +89,12 @@ func (v *listenValue) String() string { return string(*v) }
 func (v *listenValue) Type() string   { return "address" }
 
 func (v *listenValue) Set(s string) error {
+	if s == "" { // as from an unset shell variable; the default stays
+		return nil
+	}
+	if s != ":" && strings.HasSuffix(s, ":") { // any free port, but two unset variables must not open all interfaces
+		s += "0"
+	}
 	address, err := parse.PlainAddress(s)
 	*v = listenValue(address)
 	return err

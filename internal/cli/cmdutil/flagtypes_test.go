@@ -17,13 +17,14 @@ func TestFlagTypes(t *testing.T) {
 		{"--rate=8 MiB/s", "rate", "8388608"}, {"--rate=5", "rate", "5"}, {"--rate=/s", "rate", ""},
 		{"--for=3 min", "for", "3m0s"}, {"--for=3", "for", ""},
 		{"--listen=9097", "listen", "127.0.0.1:9097"}, {"--listen=https://a:1", "listen", ""},
+		{"--listen=", "listen", "default:1"}, {"--listen=localhost:", "listen", "localhost:0"}, {"--listen=:", "listen", ""},
 	} {
 		f := pflag.NewFlagSet("", pflag.ContinueOnError)
 		SizeFlag(f, "size", 0, "")
 		OldFlagName(f, "bytes", "size")
 		RateFlag(f, "rate", 0, "")
 		DurationFlag(f, "for", 0, "")
-		ListenVar(f, new(string), "listen", "", "")
+		ListenVar(f, new(string), "listen", "default:1", "")
 		err := f.Parse([]string{tc.arg})
 		if got := f.Lookup(tc.flag); (err != nil) != (tc.want == "") || err == nil && (got.Value.String() != tc.want || !got.Changed) {
 			t.Errorf("%s: %v, %v; want %q", tc.arg, got.Value, err, tc.want)

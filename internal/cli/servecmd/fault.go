@@ -139,7 +139,7 @@ func addFaultFlags(cmd *cobra.Command) *faultFlags {
 	f.Int32Var(&v.follower, "follower", 0, "pause, resume, slow: only this follower of BROKER")
 	f.StringSliceVar(&v.fields.Partitions, "partitions", nil, "only these partitions, such as orders-0,orders-1")
 	cmdutil.DurationVar(f, &v.delay, "delay", 0, "slow: replication delay; skew: clock offset")
-	cmdutil.SizeVar(f, &v.fields.BytesPerSecond, "bytes-per-second", "slow: replication rate, such as 1MB")
+	cmdutil.RateVar(f, &v.fields.BytesPerSecond, "bytes-per-second", "slow: replication rate, such as 1MB")
 	f.Int32Var(&v.peer, "peer", 0, "cut, mend: a broker, or 1000 for dev's controller")
 	f.StringVar(&v.fields.API, "api", "", "answer: LeaderAndIsr, UpdateMetadata or StopReplica")
 	f.StringVar(&v.fields.Error, "error", "", "answer: an error, such as KAFKA_STORAGE_ERROR")
