@@ -83,7 +83,7 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 	if !c.Given("zkc.log.level") {
 		log.SetLevel(logrus.WarnLevel) // dev prints its own progress
 		if c.LogFormat != "json" {
-			log.SetFormatter(devLog{d.events})
+			log.SetFormatter(devLog{events: d.events, noEvents: len(args) > 0})
 		}
 	}
 	d.config, d.admin, d.log = c, c.Admin, log

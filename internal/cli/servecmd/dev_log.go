@@ -14,7 +14,10 @@ import (
 
 // devLog formats the warnings and errors of dev's nodes like its events. It leaves out those that are
 // the normal result of a fault, since an event reports the same.
-type devLog struct{ events *devEvents }
+type devLog struct {
+	events   *devEvents
+	noEvents bool // dev runs a command, and prints none
+}
 
 // expectedLogs are the beginnings of such messages, each followed by a part of its error if that matters.
 var expectedLogs = []struct{ message, err string }{
@@ -40,7 +43,7 @@ func (l devLog) Format(e *logrus.Entry) ([]byte, error) {
 			return nil, nil
 		}
 	}
-	if strings.HasPrefix(e.Message, truncatedLog) {
+	if strings.HasPrefix(e.Message, truncatedLog) && !l.noEvents {
 		if topic, ok := e.Data["topic"]; ok {
 			l.events.put("partition", "%v-%v: broker %v dropped committed records that the new leader lacks", topic, e.Data["partition"], e.Data["broker_id"])
 		}

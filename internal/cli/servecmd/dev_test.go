@@ -65,6 +65,14 @@ func TestDevLog(t *testing.T) {
 	}
 }
 
+// With a command, dev prints no events, so the loss of records has to stay a warning.
+func TestDevLogReportsLostRecordsBesideACommand(t *testing.T) {
+	got, _ := devLog{events: newDevEvents(), noEvents: true}.Format(&logrus.Entry{Level: logrus.WarnLevel, Message: truncatedLog, Data: logrus.Fields{"topic": "t"}})
+	if want := "00:00:00  warning: " + truncatedLog + " (topic=t)\n"; string(got) != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
 func TestInvocation(t *testing.T) {
 	t.Chdir("../../..")
 	cached := "/cache/ab/" + strings.Repeat("ab", 32) + "-d/zkcontroller"
