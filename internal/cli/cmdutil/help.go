@@ -74,11 +74,13 @@ func helpPage(cmd *cobra.Command) string {
 	return strings.Join(page, "\n")
 }
 
-// wrapLines wraps each line of text by itself, and keeps its indentation.
+// wrapLines wraps each line of text by itself. It keeps the indentation, and wraps a row of a
+// table within its last column.
 func wrapLines(text string) string {
 	var wrapped strings.Builder
 	for line := range strings.Lines(strings.Trim(text, "\n")) {
-		words := strings.TrimLeft(line, " \t")
+		lastGap := max(0, strings.LastIndex(line, "  "))
+		words := strings.TrimLeft(line[lastGap:], " \t")
 		wrapped.WriteString(WrapAfter(line[:len(line)-len(words)], strings.TrimSpace(words)))
 	}
 	return wrapped.String()
