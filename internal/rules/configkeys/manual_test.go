@@ -77,7 +77,7 @@ func writeUsed(b *strings.Builder, keys []Key) {
 // writeRefused writes one row for all keys that the same parts refuse for the same reason.
 func writeRefused(b *strings.Builder) {
 	b.WriteString("\n## Refused keys\n\nThese keys keep a node from starting, unless they are empty or have Kafka's default. A node that does not use TLS,\n" +
-		"SASL or an authorizer only warns about the keys of that feature.\n\n| key | refused by | reason |\n|---|---|---|\n")
+		"SASL or an authorizer only warns about the keys of the feature that it does not use.\n\n| key | refused by | reason |\n|---|---|---|\n")
 	all := maps.Clone(refusals)
 	maps.Copy(all, securityRefusals)
 	names := map[string][]string{}

@@ -17,8 +17,8 @@ import (
 var answerRules = []rule{
 	{"broker-unreachable", report.Error, findBrokerUnreachable, "a registered broker accepts no connections", "check the process and its network"},
 	{"broker-login-fails", report.Error, findBrokerLoginFails, "TLS or SASL fails on the connection to a broker", "check `--command-config` and the listener"},
-	{"broker-not-answering", report.Error, findBrokerNotAnswering, "a broker is silent, or another answers at its address", "check the process and `advertised.listeners`"},
-	{"broker-without-metadata", report.Error, findBrokerWithoutMetadata, "a broker has no metadata, and may refuse the controller", "allow the controller's principal ClusterAction"},
+	{"broker-not-answering", report.Error, findBrokerNotAnswering, "a broker does not answer, or the wrong one does", "check the process and `advertised.listeners`"},
+	{"broker-without-metadata", report.Error, findBrokerWithoutMetadata, "a broker has received no metadata from the controller", "allow the controller's principal ClusterAction"},
 	{"log-dir-failed", report.Error, findLogDirFailed, "a broker's log directory is offline", "repair it and restart the broker; before you replace it, elect leaders on other brokers"},
 	{"leader-not-serving", report.Error, findLeaderNotServing, "a leader refuses requests for its own partition", "read its log, or restart it"},
 	{"topic-not-in-zookeeper", report.Error, findTopicNotInZooKeeper, "brokers serve a topic that has no znodes", "restart nothing, and restore the znodes"},

@@ -18,7 +18,7 @@ type rule struct {
 }
 
 // chrootNotAtEnd is applied by CheckConnect, before there is a cluster to check.
-var chrootNotAtEnd = rule{"chroot-not-at-end", report.Error, nil, "the chroot is not at the end of the address", "write the chroot once, after the last server"}
+var chrootNotAtEnd = rule{"chroot-not-at-end", report.Error, nil, "the chroot is not at the end of ZooKeeper's address", "write the chroot once, after the last server"}
 
 // sections has all rules. They are applied in order: under-replicated leaves out
 // what isolated-broker has explained.
@@ -30,7 +30,7 @@ var sections = []struct {
 		chrootNotAtEnd,
 		{"chroot-missing", report.Error, findChrootMissing, "the chroot does not exist", "use one of the chroots that `doctor` found"},
 		{"no-kafka-here", report.Error, findNoKafka, "there is no Kafka cluster at this chroot", "use one of the chroots that `doctor` found"},
-		{"data-lost", report.Error, findDataLost, "the baseline's topics and cluster id are gone", "leave the brokers alone, and start ZooKeeper on its latest data"},
+		{"data-lost", report.Error, findDataLost, "the topics and cluster id of --baseline are gone", "leave the brokers alone, and start ZooKeeper on its latest data"},
 	}},
 	{"Znodes", []rule{
 		{"no-auth", report.Warning, findNoAuth, "an ACL forbids reading or writing a znode", "give credentials, or reset the ACLs; this is an error if the controller needs the znode"},
@@ -42,7 +42,7 @@ var sections = []struct {
 		{"listener-without-protocol", report.Error, findBadPayload, "a listener has no security protocol", "correct `listener.security.protocol.map`"},
 		{"fatal-setting", report.Error, findFatalSetting, "a setting keeps brokers from starting", "replace the value before any restart; this is a warning if it depends on the release"},
 		{"znode-near-limit", report.Warning, findNearLimit, "a znode has reached 80% of the 1 MiB limit", "use a second topic, or raise `jute.maxbuffer` everywhere"},
-		{"too-many-children", report.Warning, findTooManyChildren, "over 1000 notifications have piled up", "find the client that writes them, or elect a new controller"},
+		{"too-many-children", report.Warning, findTooManyChildren, "over 1000 notification znodes have piled up", "find the client that writes them, or elect a new controller"},
 	}},
 	{"Controller", []rule{
 		{"no-controller", report.Error, findNoController, "there are brokers, but no controller", "start a Kafka broker or `run`"},
@@ -51,7 +51,7 @@ var sections = []struct {
 		{"kraft-controller", report.Error, findKRaftController, "a KRaft controller is active, but not in dual write", "read the KRaft controller's log; after a rollback, delete `/migration` and `/controller`; this is a warning once the migration is over"},
 		{"migration-left-over", report.Error, findMigration, "/migration exists, but dual write is not running", "delete it after a rollback; this is a warning before the metadata is copied, or while a KRaft controller is active"},
 		{"controller-epoch-missing", report.Error, findEpochMissing, "/controller_epoch is missing", "write the highest known epoch, and elect a new controller"},
-		{"controller-epoch-behind", report.Error, findEpochBehind, "/controller_epoch is below the epoch in a partition", "write the highest known epoch, and elect a new controller"},
+		{"controller-epoch-behind", report.Error, findEpochBehind, "a partition's controller epoch exceeds /controller_epoch", "write the highest known epoch, and elect a new controller"},
 		{"election-overdue", report.Error, findElectionOverdue, "a partition has no leader, though a replica could lead", "elect a new controller"},
 		{"election-left-over", report.Warning, findElectionLeftOver, "a request for a preferred election was not removed", "delete the request"},
 		{"cluster-id-missing", report.Error, findClusterIDMissing, "/cluster/id is missing", "restore it from `meta.properties` or with `--baseline`"},
@@ -60,20 +60,20 @@ var sections = []struct {
 		{"no-brokers", report.Error, findNoBrokers, "there are no registered brokers and no topics", "start the brokers, unless ZooKeeper lost its data"},
 		{"broker-down", report.Error, findBrokerDown, "a broker with replicas is not registered", "start it, or reassign its replicas"},
 		{"unknown-broker", report.Error, findUnknownBroker, "a replica is assigned to a broker that may never have run", "start it, restore its `broker.id`, or reassign its replicas"},
-		{"isolated-broker", report.Error, findIsolatedBroker, "a broker leads, but shares no ISR with the others", "repair the network before you stop the broker"},
+		{"isolated-broker", report.Error, findIsolatedBroker, "a leader seems cut off from the other brokers", "repair the network before you stop the broker"},
 		{"under-replicated", report.Error, findUnderReplicated, "a live broker is missing from ISRs", "wait, read the broker's log, give a dedicated controller a listener, or elect a new controller"},
 		{"broker-without-replicas", report.Info, findIdleBroker, "a registered broker has no replicas", "balance the replicas"},
 		{"invalid-broker-id", report.Error, findInvalidBrokerID, "a child of /brokers/ids is not a number", "delete the znode"},
 		{"duplicate-endpoint", report.Error, findDuplicateEndpoint, "two brokers advertise one address", "correct `advertised.listeners`"},
-		{"listener-missing", report.Warning, findListenerMissing, "only some brokers have a listener", "add the listener or remove it everywhere; this is an error if no listener is on all brokers"},
+		{"listener-missing", report.Warning, findListenerMissing, "a listener name is missing on some brokers", "add the listener or remove it everywhere; this is an error if no listener is on all brokers"},
 		{"loopback-address", report.Warning, findLoopbackAddress, "a broker advertises localhost, but others do not", "correct `advertised.listeners`; this is an error if the broker is missing from ISRs"},
 		{"rack-missing", report.Warning, findRackMissing, "only some brokers have a rack", "set `broker.rack`"},
-		{"incompatible-features", report.Warning, findIncompatibleFeatures, "a broker lacks a finalized feature", "upgrade it"},
+		{"incompatible-features", report.Warning, findIncompatibleFeatures, "a broker lacks a feature that /feature requires", "upgrade it"},
 	}},
 	{"Found only by asking the brokers", answerRules},
 	{"Topics", []rule{
 		{"topic-vanished", report.Error, findTopicVanished, "a topic's znodes are gone, but it was not deleted", "before you restart any broker, restore the znodes with `--baseline` or `--probe`"},
-		{"replicas-edited", report.Error, findReplicasEdited, "a replica was added by hand since the baseline", "write the earlier list back, elect a new controller, and reassign"},
+		{"replicas-edited", report.Error, findReplicasEdited, "a replica was added by hand since --baseline", "write the earlier list back, elect a new controller, and reassign"},
 		{"partition-0-missing", report.Error, findPartitionZeroMissing, "a topic has no partition 0", "add the partition, and elect a new controller"},
 		{"partition-gap", report.Error, findPartitionGap, "partition numbers are not consecutive", "add the missing partitions, and elect a new controller"},
 		{"illegal-topic-name", report.Error, findIllegalName, "Kafka does not allow a topic's name", "copy the records and delete the topic"},
