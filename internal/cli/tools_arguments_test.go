@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/admincmd"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -24,6 +26,60 @@ func TestTopicsAsArguments(t *testing.T) {
 		c.want("topics rm", 2, "no topic")
 		c.want("topics rm a --topic b -y", 0, `\Ab  marked for deletion\na  marked for deletion$`)
 	})
+}
+
+func TestUnsetIsCheckedBeforeConnecting(t *testing.T) {
+	for want, flags := range map[string][]string{
+		"give the key of a setting": {"--unset", ""},
+		"without a value":           {"--unset", "retention.ms=1"},
+		"both --set and --unset":    {"--set", "retention.ms=1000000", "--unset", " retention.ms"},
+	} {
+		for _, dryRun := range []string{"false", "rehearse"} {
+			args := append([]string{"topics", "alter", "orders", "--zookeeper", "127.0.0.1:0", "--dry-run=" + dryRun}, flags...)
+			if err := run(t.Context(), args, io.Discard); cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), want) {
+				t.Errorf("%q: %v, want %q", args, err, want)
+			}
+		}
+	}
+}
+
+func TestUnsetOfAnUnknownKey(t *testing.T) {
+	eachWay(t, func(t *testing.T, c *toolCluster) {
+		c.want("topics create a --set retention.ms=5", 0, "created")
+		c.settle("topics describe a", "retention.ms=5")
+		const typo = "topics alter a --set segment.ms=8000000 --unset retension.ms"
+		c.want(typo, 1, `no setting "retension.ms"`)
+		c.want(typo+" --dry-run", 1, `no setting "retension.ms"`)
+		c.want(typo+" --dry-run=rehearse --zookeeper "+c.ZooKeeper.Connect(), 1, `retension.ms`)
+		c.wantSettings("topics/a", "retention.ms=5")
+		c.want("topics alter nope --unset retension.ms", 1, "no such topic")
+		c.want("topics alter a --unset retention.ms --unset retention.ms", 0, "altered")
+		if c.way != "--zookeeper" {
+			c.want("topics alter a --delete-config retension.ms", 0, "altered")
+			return
+		}
+		c.want("topics alter a --set retention.ms=5 --delete-config retention.ms", 0, "altered")
+		c.want(`zk set /config/topics/a {"version":1,"config":{"vendor.key":"1"}} -y`, 0, "")
+		c.want("topics alter a --unset vendor.key", 0, "altered")
+		c.wantSettings("topics/a", "")
+	})
+}
+
+func TestATopicNamedTwiceIsChangedOnce(t *testing.T) {
+	eachWay(t, func(t *testing.T, c *toolCluster) {
+		c.want("topics create z1 z1", 0, `\Az1  created\n\z`)
+		c.settle("topics describe z1", "z1")
+		c.want("topics alter z1 --topic z1 --partitions 9", 0, `\Az1  altered\n\z`)
+		c.want("topics rm z1 z1", 0, `\Az1  marked for deletion\n\z`)
+	})
+}
+
+func TestEmptyOutDir(t *testing.T) {
+	c := startToolCluster(t, "--zookeeper")
+	const generate = "reassign generate pay --broker-list 2,3 "
+	c.want(generate+"--out-dir=", 2, "--out-dir is empty")
+	c.want(generate+"--out=", 0, "Proposed partition")
+	c.want(generate+"--batch 1 --out "+filepath.Join(t.TempDir(), "plan"), 0, "wrote 2 ")
 }
 
 func TestTopicsTakeAConfigurationFile(t *testing.T) {

@@ -37,10 +37,14 @@ brokers and their racks. Other goals apply to all topics unless some are named.`
 	}
 	goalFlags(cmd)
 	out := cmd.Flags().String("out-dir", "", "write the plan, its rollback and its batches to this new `DIR`")
-	cmdutil.OldFlagName(cmd.Flags(), "out", "out-dir")
+	cmd.Flags().StringVar(out, "out", "", "like --out-dir, but may be empty")
+	cmdutil.HideFlags(cmd.Flags(), "out")
 	format, at := cmdutil.FormatFlag(cmd), cmdutil.TargetFlags(cmd).ForReading(cmd)
 	cmdutil.SizesFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if *out == "" && cmd.Flags().Changed("out-dir") {
+			return cmdutil.UsageError("--out-dir is empty: give a new directory, or leave the flag out to print the plan")
+		}
 		goals, err := readGoals(cmd)
 		if err != nil {
 			return err

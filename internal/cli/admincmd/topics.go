@@ -90,15 +90,18 @@ func topicsAlter() *cobra.Command {
 	partitions := cmdutil.NumberFlag[int32](f, "partitions", 0, "new number of partitions; it can only grow")
 	assignment := f.String("replica-assignment", "", "broker ids of all partitions, old and new, such as 1:2,2:1")
 	cmdutil.TopicSettingFlags(f)
-	drop := f.StringArray("unset", nil, "`KEY` to reset to its default; may be repeated")
-	cmdutil.OldFlagName(f, "delete-config", "unset")
+	cmdutil.UnsetFlags(f)
 	m := cmdutil.MutationFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		set, err := cmdutil.ParsePairs(cmdutil.FlagsOf(cmd).List("set"))
 		if err != nil {
 			return err
 		}
-		count, configures := int(*partitions), len(set)+len(*drop) > 0
+		drop, unknown, err := cmdutil.FlagsOf(cmd).UnsetKeys(set)
+		if err != nil {
+			return err
+		}
+		count, configures := int(*partitions), len(set)+len(drop) > 0
 		rows, err := cmdutil.ParseRows(*assignment)
 		switch {
 		case err != nil:
@@ -109,9 +112,8 @@ func topicsAlter() *cobra.Command {
 			return cmdutil.UsageError("--replica-assignment has %d partitions, --partitions says %d", len(rows), count)
 		}
 		details := append(givenFlags(f, "partitions", "replica-assignment"), cmdutil.Pairs(set)...)
-		for i, key := range *drop {
-			(*drop)[i] = strings.TrimSpace(key)
-			details = append(details, "unset="+(*drop)[i])
+		for _, key := range drop {
+			details = append(details, "unset="+key)
 		}
 		harm := "a wrong setting can lose committed offsets or transaction states"
 		if count != 0 {
@@ -119,12 +121,13 @@ func topicsAlter() *cobra.Command {
 		}
 		return eachTopic(cmd, m, topicChange{
 			activity: "altering", done: "altered", details: details, harm: harm,
-			apply: func(ctx context.Context, admin clusteradmin.Admin, name string) (err error) {
-				if configures && count != 0 { // a refusal must not leave half of the change
+			apply: func(ctx context.Context, admin clusteradmin.Admin, name string) error {
+				err := clusteradmin.RequireSettings(ctx, admin, name, unknown)
+				if err == nil && configures && count != 0 { // a refusal must not leave half of the change
 					err = admin.DryRun().AddPartitions(ctx, name, count, rows)
 				}
 				if err == nil && configures {
-					err = admin.AlterConfig(ctx, name, set, *drop)
+					err = admin.AlterConfig(ctx, name, set, drop)
 				}
 				if err == nil && count != 0 {
 					err = admin.AddPartitions(ctx, name, count, rows)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -39,9 +40,9 @@ func TopicArguments(cmd *cobra.Command) {
 	HideFlags(cmd.Flags(), "topic")
 }
 
-// Topics returns the names of TopicArguments, of which there must be one at least.
+// Topics returns the names of TopicArguments, each once. There must be one at least.
 func (f ParsedFlags) Topics() ([]string, error) {
-	names := slices.Concat(f.List("topic"), f.Set.Args())
+	names := clusteradmin.Distinct(slices.Concat(f.List("topic"), f.Set.Args()))
 	if len(names) == 0 {
 		return nil, UsageError("no topic: give its name as an argument")
 	}

@@ -3,9 +3,13 @@ package cmdutil
 import (
 	"errors"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
+
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // TopicSettingFlags adds --set. It also replaces --config by a flag that takes Kafka's
@@ -13,6 +17,36 @@ import (
 func TopicSettingFlags(f *pflag.FlagSet) {
 	f.StringArray("set", nil, "a topic setting as `KEY=VALUE`; may be repeated")
 	f.Var(&fileOrSetting{settings: f.Lookup("set").Value}, "config", "this program's configuration `FILE` (ZKC_CONFIG)")
+}
+
+// UnsetFlags adds --unset, and Kafka's --delete-config, whose keys are not checked.
+func UnsetFlags(f *pflag.FlagSet) {
+	f.StringArray("unset", nil, "`KEY` to reset to its default; may be repeated")
+	f.StringArray("delete-config", nil, "like --unset")
+	HideFlags(f, "delete-config")
+}
+
+// UnsetKeys returns the keys of UnsetFlags. unknown are those of --unset that Kafka does not
+// define. Only the topic can tell whether such a key is a typo or, for example, a vendor's.
+func (f ParsedFlags) UnsetKeys(set map[string]string) (keys, unknown []string, _ error) {
+	for _, word := range f.List("unset") {
+		key := strings.TrimSpace(word)
+		switch _, isSet := set[key]; {
+		case key == "":
+			return nil, nil, UsageError("--unset is empty: give the key of a setting, such as retention.ms")
+		case strings.Contains(key, "="):
+			return nil, nil, UsageError("--unset %q: give the key without a value, or use --set", word)
+		case isSet:
+			return nil, nil, UsageError("%q is in both --set and --unset: give only one of them", key)
+		}
+		if _, ok := kafka.TopicConfigFor(key); !ok {
+			unknown = append(unknown, key)
+		}
+	}
+	for _, word := range slices.Concat(f.List("unset"), f.List("delete-config")) {
+		keys = append(keys, strings.TrimSpace(word))
+	}
+	return clusteradmin.Distinct(keys), unknown, nil
 }
 
 type fileOrSetting struct {

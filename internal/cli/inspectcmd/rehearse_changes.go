@@ -2,7 +2,6 @@ package inspectcmd
 
 import (
 	"context"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -69,13 +68,13 @@ func readDelete(cmd *cobra.Command, _ *rehearsal.Options) (rehearsal.Change, err
 func readAlter(cmd *cobra.Command, _ *rehearsal.Options) (_ rehearsal.Change, err error) {
 	f := cmdutil.FlagsOf(cmd)
 	c := rehearsal.Alter{Partitions: int32(f.Number("partitions"))}
-	for _, key := range f.List("unset") {
-		c.DeleteConfig = append(c.DeleteConfig, strings.TrimSpace(key))
-	}
 	if c.Topics, err = f.LegalTopics(); err != nil {
 		return nil, err
 	}
 	if c.SetConfig, err = cmdutil.ParsePairs(f.List("set")); err != nil {
+		return nil, err
+	}
+	if c.DeleteConfig, c.MustHave, err = f.UnsetKeys(c.SetConfig); err != nil {
 		return nil, err
 	}
 	switch c.Assignment, err = cmdutil.ParseRows(f.Text("replica-assignment")); {

@@ -1,7 +1,9 @@
 package clusteradmin
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -158,4 +160,25 @@ func LiveBrokers(ctx context.Context, admin Reader) (map[kafka.BrokerID]reassign
 		live[b.ID] = b
 	}
 	return live, err
+}
+
+// RequireSettings returns an error unless the topic itself sets all the keys. Brokers
+// report success for the deletion of any key, also of a misspelled one.
+func RequireSettings(ctx context.Context, admin Reader, name string, keys []string) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	topics, err := admin.DescribeTopics(ctx, []string{name}, false)
+	if err != nil || len(topics) == 0 {
+		return cmp.Or(err, ErrTopicMissing)
+	}
+	if err := admin.AddDetails(ctx, topics); err != nil && topics[0].Config == nil {
+		return err
+	}
+	for _, key := range keys {
+		if _, ok := topics[0].Config[key]; !ok {
+			return fmt.Errorf(`the topic has no setting %q; "topics describe" lists those that it has`, key)
+		}
+	}
+	return nil
 }

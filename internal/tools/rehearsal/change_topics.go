@@ -30,6 +30,7 @@ type Alter struct {
 	Assignment   [][]kafka.BrokerID // of all partitions, old and new; optional
 	SetConfig    map[string]string
 	DeleteConfig []string
+	MustHave     []string // keys of DeleteConfig whose absence is an error also through brokers
 }
 
 // coordinatorTopics says what Kafka keeps in its own topics. It finds an entry by
@@ -127,7 +128,7 @@ func (c Alter) configure(r *rehearsal, t *statemachine.Topic) error {
 		maps.Copy(config, have)
 		maps.Copy(config, kafka.UnderstoodTopicConfigs(c.SetConfig))
 		for _, key := range c.DeleteConfig {
-			if _, ok := config[key]; !ok && r.opts.ByZnode {
+			if _, ok := config[key]; !ok && (r.opts.ByZnode || slices.Contains(c.MustHave, key)) {
 				return nil, apierror.New(kafka.InvalidConfig, "the topic has no %s to delete", key)
 			}
 			delete(config, key)
