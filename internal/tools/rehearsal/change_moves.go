@@ -39,9 +39,12 @@ func (c Reassign) rehearse(r *rehearsal) {
 			delete(r.lagging, kafka.PartitionReplica{TopicPartition: row.Partition, Broker: id})
 		}
 	}
-	r.report.carriedOut = len(rows) > 0 && !slices.ContainsFunc(rows, func(row events.ReassignmentRow) bool {
-		return !r.partition(row.Partition).before.Equal(kafka.ReplicaAssignment{Replicas: row.Target})
-	})
+	r.report.carriedOut = len(rows) > 0
+	for _, row := range rows {
+		p := r.partition(row.Partition)
+		p.matchesPlan = p.before.Equal(kafka.ReplicaAssignment{Replicas: row.Target})
+		r.report.carriedOut = r.report.carriedOut && p.matchesPlan
+	}
 	started := r.move(rows)
 	r.checkPlacement(started)
 	r.estimateCopy(started)

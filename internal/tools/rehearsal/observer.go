@@ -43,6 +43,7 @@ type partition struct {
 
 	wasLeaderless  bool // before the change, which is then not to blame
 	wasShort       int  // the shortfall before the change
+	matchesPlan    bool // a reassignment asks for the replicas that it has
 	touched        bool
 	unclean        bool    // a leader came from outside the ISR
 	window         *Window // the one that is open
@@ -175,12 +176,13 @@ func (r *rehearsal) moves() map[string]*Move {
 	moves := map[string]*Move{}
 	for tp, p := range r.partitions {
 		was, now := &p.before, &p.now
-		if was.Equal(now.ReplicaAssignment) && was.Leader == now.Leader && p.epochs == 0 && slices.Equal(was.ISR, now.ISR) {
+		same := was.Equal(now.ReplicaAssignment) && was.Leader == now.Leader && slices.Equal(was.ISR, now.ISR)
+		if same && p.epochs == 0 {
 			continue
 		}
 		m := &Move{partition: tp, Add: notNil(kafka.Without(now.Replicas, was.Replicas)), Remove: notNil(kafka.Without(was.Replicas, now.Replicas)),
 			Replicas: notNil(now.Replicas), PreferredBefore: first(was.Original()), PreferredAfter: first(now.Replicas),
-			LeaderBefore: was.Leader, LeaderAfter: now.Leader, ISRAfter: notNil(now.ISR), LeaderEpochs: p.epochs}
+			LeaderBefore: was.Leader, LeaderAfter: now.Leader, ISRAfter: notNil(now.ISR), LeaderEpochs: p.epochs, onlyEpoch: same && p.matchesPlan}
 		if was.Reassigning() && slices.Contains(was.Original(), was.Leader) { // the znode has lost the original order
 			m.PreferredBefore = was.Leader
 		}

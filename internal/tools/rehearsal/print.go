@@ -100,6 +100,9 @@ func (r *Report) notes() map[string]note {
 		}
 	}
 	for name, m := range r.Moves {
+		if m.onlyEpoch {
+			notes[name] = note{-1, "new leader epoch only"}
+		}
 		add(name, m.changesLeader(), note{1, ""})
 		add(name, m.PreferredBefore == kafka.NoLeader, note{2, "new"})
 	}

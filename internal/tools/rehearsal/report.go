@@ -80,6 +80,7 @@ type Move struct {
 	LeaderEpochs    int32            `json:"leader_epochs"` // how often it was raised
 
 	partition kafka.TopicPartition
+	onlyEpoch bool // it already matched the plan, and nothing but its leader epoch changes
 }
 
 // Loss is the way in which a partition loses records.

@@ -94,10 +94,13 @@ func (r *Report) firstFinding() string {
 
 // effect returns the most important consequence of a change that destroys no records.
 func (r *Report) effect() string {
-	leaders := 0
+	leaders, onlyEpoch := 0, 0
 	for _, m := range r.Moves {
 		if m.changesLeader() {
 			leaders++
+		}
+		if m.onlyEpoch {
+			onlyEpoch++
 		}
 	}
 	unavailable := map[string]bool{}
@@ -112,7 +115,11 @@ func (r *Report) effect() string {
 	case len(r.Moves) == 0:
 		return "no partition would change"
 	}
-	return fmt.Sprintf("%s would change, %s would move", humanize.Counted(len(r.Moves), "partition"), humanize.Counted(leaders, "leader"))
+	text := fmt.Sprintf("%s would change, %s would move", humanize.Counted(len(r.Moves)-onlyEpoch, "partition"), humanize.Counted(leaders, "leader"))
+	if onlyEpoch > 0 {
+		text += ", and " + humanize.Counted(onlyEpoch, "partition") + " already matching the plan would only get a new leader epoch"
+	}
+	return text
 }
 
 func (m *Move) changesLeader() bool {

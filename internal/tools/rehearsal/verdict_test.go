@@ -64,6 +64,16 @@ func TestAnswer(t *testing.T) {
 	}
 }
 
+func TestRowsThatMatchThePlanAreNotCountedAsChanges(t *testing.T) {
+	c := Reassign{Moves: append(plan(pay0, 11, 12, 13).Moves, plan(log0, 11, 13).Moves...)}
+	for _, byZnode := range []bool{false, true} {
+		r := run(t, given(), c, Options{ByZnode: byZnode})
+		equal(t, "2,1", len(r.Moves), r.Moves["pay-0"].LeaderEpochs)
+		equal(t, "1 partition would change, 0 leaders would move, and 1 partition already matching the plan would only get a new leader epoch", r.effect())
+		equal(t, "new leader epoch only,", r.notes()["pay-0"].text, r.notes()["log-0"].text)
+	}
+}
+
 func TestInferVersion(t *testing.T) {
 	for _, v := range []kafka.ProtocolVersion{kafka.V2_6IV0, kafka.V2_7IV2, kafka.V3_9IV0} {
 		stated := Settings{Version: v, MinISR: 1, Origins: map[string]string{versionKey: "flag"}}
