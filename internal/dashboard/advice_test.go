@@ -141,6 +141,19 @@ func TestAFindingNamesThePagesOwnSubjectFirst(t *testing.T) {
 	}
 }
 
+func TestACommandThatReadsThrottleIsExplained(t *testing.T) {
+	d := startDev(t)
+	d.fault("kill", 3)
+	var text string
+	await(t, "a command with a throttle", func() bool {
+		text = d.page("/").text()
+		return strings.Contains(text, "${THROTTLE")
+	})
+	if strings.Count(text, "first set THROTTLE") != strings.Count(text, "${THROTTLE") {
+		t.Errorf("the page says %q", text)
+	}
+}
+
 func TestHeadlineCountsManyDeadBrokers(t *testing.T) {
 	b := treetest.Large(12, 24)
 	for id := range kafka.BrokerID(9) {

@@ -59,10 +59,18 @@ func formatPlan(findings []report.Finding, style report.Style) string {
 	}
 	intro := `What to do, in this order. Lines that begin with "- if" are alternatives. ` +
 		"Run doctor again if a command fails, and after a step that may have cured later ones."
-	if strings.Contains(steps, throttleFlag) {
-		intro += " To limit the copying of replicas, first set THROTTLE to bytes a second for each broker."
+	if advice := ThrottleAdvice(steps); advice != "" {
+		intro += " " + advice
 	}
 	return report.Wrap("", "", intro) + "\n" + steps
+}
+
+// ThrottleAdvice returns the sentence that explains THROTTLE, or "" if the commands do not read it.
+func ThrottleAdvice(commands string) string {
+	if !strings.Contains(commands, throttleFlag) {
+		return ""
+	}
+	return "To limit the copying of replicas, first set THROTTLE to bytes a second for each broker."
 }
 
 // Print writes the report for people: the findings, the plan and the verdict.
