@@ -122,7 +122,7 @@ func TestFailedStart(t *testing.T) {
 			}
 			_, said, _ := c.call("failing", cmd)
 			left := c.ZooKeeper.Dump("/config")
-			if strings.Contains(said, "the moves may have begun") != tc.inDoubt || strings.Contains(left, "throttled") != tc.inDoubt {
+			if strings.Contains(said, "the reassignments may have begun") != tc.inDoubt || strings.Contains(left, "throttled") != tc.inDoubt {
 				t.Errorf("%s\n%s", said, left)
 			}
 		}
@@ -131,7 +131,7 @@ func TestFailedStart(t *testing.T) {
 
 func TestCancel(t *testing.T) {
 	eachWay(t, func(_ *testing.T, c *toolCluster) {
-		c.want("reassign cancel", 1, "no such move")
+		c.want("reassign cancel", 1, "no such reassignment")
 		c.fault("pause", 3)
 		c.stdin = movePay("1,3")
 		c.want(executeStdin, 0, "started")
@@ -177,7 +177,7 @@ func TestRefusedPlanHasResults(t *testing.T) {
 	var got []clusteradmin.Result
 	err := json.Unmarshal([]byte(c.want(executeStdin+" -o json", 1, "broker 9")), &got)
 	if !slices.Equal(got, []clusteradmin.Result{
-		{Item: "pay-0", Result: "failed", Error: "not started, because another move of the plan is refused"},
+		{Item: "pay-0", Result: "failed", Error: "not started, because another reassignment of the plan is refused"},
 		{Item: "pay-1", Result: "failed", Error: "pay-1: broker 9 is not registered; start it, or change the file"},
 	}) {
 		t.Errorf("%v, %v", got, err)

@@ -135,7 +135,7 @@ func TestExecuteAndWait(t *testing.T) {
 			c.ends(-1, "")
 			c.fault("resume", 21)
 			c.settle("reassign verify --preserve-throttles --reassignment-json-file "+c.plan, "pay-2  complete")
-			c.want(executeWait+c.plan, 0, "pay-2  complete\npay-3  complete\n1 of 2 moves already done")
+			c.want(executeWait+c.plan, 0, "pay-2  complete\npay-3  complete\n1 of 2 reassignments already done")
 			c.wantNoThrottles()
 		})
 	})

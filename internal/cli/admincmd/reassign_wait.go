@@ -42,7 +42,7 @@ func executeAndWait(cmd *cobra.Command, m *cmdutil.Mutation, r *clusteradmin.Rol
 		return printErr
 	}
 	if _, left := r.ThrottlesLeft(); left {
-		err = fmt.Errorf("%w; the throttles stay, so that moves in progress do not run at full speed", err)
+		err = fmt.Errorf("%w; the throttles stay, so that reassignments in progress do not run at full speed", err)
 	}
 	return report.WithLines(err, nextCommands(cmd, r)...)
 }
@@ -72,10 +72,10 @@ func nextCommands(cmd *cobra.Command, r *clusteradmin.Rollout) []string {
 		if len(r.Batches) > 1 { // verify would count the later batches as failed
 			plan = filepath.Join(dir, fmt.Sprintf("%03d.json", batch+1))
 		}
-		lines = append(lines, "to remove the throttles when the moves in progress have ended:", command("verify", plan))
+		lines = append(lines, "to remove the throttles when the reassignments in progress have ended:", command("verify", plan))
 	}
 	if dir != "" {
-		lines = append(lines, "to roll back, when no move is in progress:", execute(filepath.Join(dir, planfile.BackFile)))
+		lines = append(lines, "to roll back, when no reassignment is in progress:", execute(filepath.Join(dir, planfile.BackFile)))
 	}
 	return lines
 }

@@ -73,7 +73,7 @@ func topicsDescribe() *cobra.Command {
 			}
 			explainNoTopics(ctx, admin, topics, cmd.ErrOrStderr())
 			if err := admin.AddDetails(ctx, topics); err != nil { // leaders matter most when the cluster is in trouble
-				report.PrintLine(cmd.ErrOrStderr(), "configurations or moves may be missing:", err)
+				report.PrintLine(cmd.ErrOrStderr(), "configurations or reassignments may be missing:", err)
 			}
 			if filtered {
 				if topics, err = only.apply(ctx, admin, topics, cmd.ErrOrStderr()); err != nil {

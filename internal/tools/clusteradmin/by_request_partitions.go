@@ -15,7 +15,7 @@ import (
 )
 
 // errMovesUnknown means that no node can be asked about reassignments.
-var errMovesUnknown = errkind.Unreachable.Wrap(errors.New("the brokers know of no controller that answers requests about moves (Kafka 2.4 or later, or run --listener); use --zookeeper"))
+var errMovesUnknown = errkind.Unreachable.Wrap(errors.New("the brokers know of no controller that answers requests about reassignments (Kafka 2.4 or later, or run --listener); use --zookeeper"))
 
 func (a ByRequest) ListMoves(ctx context.Context) ([]Move, error) {
 	nodes, err := a.nodes(ctx)
@@ -56,7 +56,7 @@ func (a ByRequest) CheckMoves(ctx context.Context, _ []zkpaths.Reassignment, _ T
 	for i, o := range moving {
 		names[i] = o.Partition
 	}
-	return errkind.Refused.Errorf("%s: moves are in progress; --additional starts more beside them", humanize.List(names))
+	return errkind.Refused.Errorf("%s: reassignments are in progress; --additional starts more beside them", humanize.List(names))
 }
 
 func (a ByRequest) StartMoves(ctx context.Context, moves []zkpaths.Reassignment) ([]Result, error) {

@@ -95,7 +95,7 @@ func (a ByZnode) CheckMoves(ctx context.Context, moves []zkpaths.Reassignment, t
 		return !p.Assignment().Reassigning()
 	})
 	if len(moving) > 0 && !additional {
-		return errkind.Refused.Errorf("%s: another move is in progress; --additional replaces it", humanize.List(moving))
+		return errkind.Refused.Errorf("%s: another reassignment is in progress; --additional replaces it", humanize.List(moving))
 	}
 	return nil
 }

@@ -63,7 +63,7 @@ func PrepareMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment
 	invalid := checkPlan(moves, topics, live)
 	unknown := func(m zkpaths.Reassignment) bool { _, ok := topics.partition(m.Partition); return !ok }
 	if _, znode := admin.(ByZnode); invalid != nil && (znode || slices.ContainsFunc(moves, unknown)) {
-		heldBack := errors.New("not started, because another move of the plan is refused")
+		heldBack := errors.New("not started, because another reassignment of the plan is refused")
 		return Change{Refusals: CheckEachMove(moves, topics, live, heldBack)}, invalid
 	}
 	if refusals, err := guardMoves(ctx, admin, moves); err != nil {
@@ -87,7 +87,7 @@ func PrepareMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment
 
 // describeMoves returns a change with the steps and the rollback of moves.
 func describeMoves(moves []zkpaths.Reassignment, topics TopicIndex) Change {
-	c := Change{Activity: "starting " + humanize.Counted(len(moves), "move"), InDoubt: `the moves may have begun: see "reassign list"`}
+	c := Change{Activity: "starting " + humanize.Counted(len(moves), "reassignment"), InDoubt: `the reassignments may have begun: see "reassign list"`}
 	var back []zkpaths.Reassignment
 	for _, m := range moves {
 		p, _ := topics.partition(m.Partition)
@@ -147,7 +147,7 @@ func PrepareCancel(ctx context.Context, admin Admin, plan []zkpaths.Reassignment
 		return Change{Refusals: refusals}, err
 	}
 	c := Change{
-		InDoubt: `the moves may have been canceled: see "reassign list"`,
+		InDoubt: `the reassignments may have been canceled: see "reassign list"`,
 		Apply: func(ctx context.Context, admin Admin) ([]Result, error) {
 			if len(moves) == 0 {
 				return nil, nil
@@ -159,9 +159,9 @@ func PrepareCancel(ctx context.Context, admin Admin, plan []zkpaths.Reassignment
 		c.Steps = append(c.Steps, Result{Item: o.Partition, Plan: fmt.Sprintf("cancel %s: back to %s", o.Partition, humanize.BrokerList(kafka.Without(o.Replicas, o.Adding)))})
 	}
 	if c, err = cancelDirMoves(ctx, admin, plan, c); err == nil && len(c.Steps) == 0 {
-		err = errors.New("no such move is in progress")
+		err = errors.New("no such reassignment is in progress")
 	}
-	c.Activity = "canceling " + humanize.Counted(len(c.Steps), "move")
+	c.Activity = "canceling " + humanize.Counted(len(c.Steps), "reassignment")
 	return c, err
 }
 

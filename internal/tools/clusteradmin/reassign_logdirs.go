@@ -274,9 +274,9 @@ func (v *Verification) addDirs(ctx context.Context, admin Admin, moves []zkpaths
 		case m.current == "":
 			r.Error = fmt.Sprintf("broker %d has the replica in no log directory that is online", m.broker)
 		case m.future != "":
-			r.Error = fmt.Sprintf("another move is in progress, into %s on broker %d", m.future, m.broker)
+			r.Error = fmt.Sprintf("broker %d is copying the replica into another directory, %s", m.broker, m.future)
 		default:
-			r.Error = fmt.Sprintf("no move is in progress and broker %d has the replica in %s", m.broker, m.current)
+			r.Error = fmt.Sprintf("broker %d has the replica in %s and is not copying it to the planned directory", m.broker, m.current)
 		}
 		r.Result = ResultFailed
 	}

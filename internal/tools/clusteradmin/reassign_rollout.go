@@ -120,7 +120,7 @@ func (r *Rollout) Prepare(ctx context.Context, admin Admin) (c Change, _ error) 
 	}
 	if len(s.pending) < len(all) {
 		r.throttle.resumed = true
-		fmt.Fprintf(w, "%d of %s already done, %d in progress\n", len(all)-len(rest), humanize.Counted(len(all), "move"), len(s.running))
+		fmt.Fprintf(w, "%d of %s already done, %d in progress\n", len(all)-len(rest), humanize.Counted(len(all), "reassignment"), len(s.running))
 	}
 	if len(rest) > 0 {
 		r.progress = newMoveProgress(w, rest, PrintCost(ctx, admin, rest, r.Conditions, w))
@@ -232,7 +232,7 @@ func (r *Rollout) await(ctx context.Context, moves []zkpaths.Reassignment) error
 		r.results[res.Item] = res
 	}
 	if n := Failures(results); err == nil && n > 0 {
-		if err = fmt.Errorf("%s failed", humanize.Counted(n, "move")); n < len(r.results) {
+		if err = fmt.Errorf("%s failed", humanize.Counted(n, "reassignment")); n < len(r.results) {
 			return errkind.Partial.Wrap(err)
 		}
 	}

@@ -103,7 +103,7 @@ func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, err
 		case err != nil:
 			lastMoving, note = time.Now(), "trying again: "+err.Error()
 		case moving > 0:
-			lastMoving, note = time.Now(), fmt.Sprintf("%d of %s in progress", moving, humanize.Counted(len(results), "move"))
+			lastMoving, note = time.Now(), fmt.Sprintf("%d of %s in progress", moving, humanize.Counted(len(results), "reassignment"))
 		case Failures(results) == 0, time.Since(lastMoving) > metadataLag:
 			return nil
 		}
@@ -112,7 +112,7 @@ func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, err
 			lastNote = note
 		}
 		if err := ctxtime.Sleep(ctx, pause); err != nil {
-			return fmt.Errorf("the moves continue: %w", err)
+			return fmt.Errorf("the reassignments continue: %w", err)
 		}
 		pause = min(2*pause, time.Second) // throttles must be gone before doctor checks a second time
 	}

@@ -60,7 +60,7 @@ func (l *throttleLease) release(ctx context.Context, admin Admin, moves []zkpath
 	var brokers []entity
 	ours := partitionSet(moves)
 	if slices.ContainsFunc(moving, func(o Move) bool { return !ours[o.topicPartition] }) {
-		fmt.Fprintln(notes, `other moves are in progress, so the brokers' rates stay until "reassign verify" removes them`)
+		fmt.Fprintln(notes, `other reassignments are in progress, so the brokers' rates stay until "reassign verify" removes them`)
 	} else if brokers, err = admin.configuredBrokers(ctx); err != nil {
 		return err
 	}
