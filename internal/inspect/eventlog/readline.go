@@ -5,8 +5,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 )
 
 const (
@@ -64,23 +62,6 @@ func checkFirstLine(line []byte) error {
 		return errors.New("the file is compressed; unpack it with gunzip")
 	case bytes.HasPrefix(line, beginsSnapshot):
 		return errors.New("this is a snapshot, not an event log; give it to --snapshot, or give a file written by --event-log or by timeline import")
-	}
-	return nil
-}
-
-// CheckAppend fails if events appended to the file at path would ruin a snapshot or an archive.
-func CheckAppend(path string) error {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-		return nil
-	}
-	f, err := os.Open(path)
-	if err != nil {
-		return nil // appending needs no right to read
-	}
-	defer f.Close()
-	head, _ := io.ReadAll(io.LimitReader(f, 64))
-	if bytes.HasPrefix(head, gzipMagic) || bytes.HasPrefix(bytes.TrimPrefix(head, byteOrderMark), beginsSnapshot) {
-		return fmt.Errorf("%s is a snapshot or a compressed file, which events would ruin; name another file", path)
 	}
 	return nil
 }
