@@ -169,8 +169,11 @@ func (r FaultRequest) parse() (fault, error) {
 		}
 		f.tps = append(f.tps, tp)
 	}
-	if r.DelayMS < 0 && r.Op != "skew" || r.Op == "slow" && r.DelayMS == 0 && r.BytesPerSecond <= 0 {
-		return f, fmt.Errorf("a delay of %d ms: want a positive one, or for slow bytes a second", r.DelayMS)
+	if r.DelayMS < 0 && r.Op != "skew" {
+		return f, fmt.Errorf("a delay of %d ms: want a positive one", r.DelayMS)
+	}
+	if r.Op == "slow" && r.DelayMS == 0 && r.BytesPerSecond <= 0 {
+		return f, fmt.Errorf("want a positive delay or a positive number of bytes per second")
 	}
 	if r.Op == "cut" && r.Peer == nil {
 		return f, fmt.Errorf("the peer is missing: name the broker at the other end")

@@ -3,6 +3,7 @@ package cli
 import (
 	"encoding/json"
 	"io"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strconv"
@@ -31,6 +32,22 @@ func TestFaultUsage(t *testing.T) {
 		"broker fault --broker 2 --op explode": "unknown operation",
 
 		"fault pause 2 --follower 1 --partitions t-0": "not both",
+
+		"fault pause 2 --partitions orders":                   `--partitions "orders": give a topic and a partition number`,
+		"fault answer 2 --error nope":                         `--error "nope": give`,
+		"fault answer 2 --error NONE":                         `--error "NONE": give`,
+		"fault answer 2 --error NOT_CONTROLLER --api=":        `--api "": give LeaderAndIsr`,
+		"fault answer 2 --error NOT_CONTROLLER --api Produce": `--api "Produce": give LeaderAndIsr`,
+		"fault answer 2 --error NOT_CONTROLLER --times -1":    "--times -1: give at least 1",
+		"fault answer 2 --error NOT_CONTROLLER --times 0":     "--times 0: give at least 1",
+		"fault slow 2 --delay -2s":                            "--delay -2s: give at least 1ms",
+		"fault slow 2 --delay 10us":                           "give at least 1ms",
+		"fault slow 2 --bytes-per-second 0":                   "--bytes-per-second 0: give a positive rate",
+		"fault cut 2 --peer 2":                                "--peer 2: give the id of a broker other than 2",
+		"fault cut 2 --peer -1":                               "--peer -1: give",
+		"fault pause 2 --follower 2":                          "--follower 2: give the id of a broker other than 2",
+		"fault skew 2 --delay -2s":                            "no admin address",
+		"broker fault --broker 2 --op cut --peer 2":           "no admin address",
 	} {
 		err := run(t.Context(), strings.Fields(args), io.Discard)
 		if cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), want) {
@@ -75,4 +92,24 @@ func TestFaultStopStartAndRestart(t *testing.T) {
 	do("kill", `^broker \d killed\n$`)
 	do("restart", `^broker \d restarted\n$`)
 	f.healthy()
+}
+
+func TestFaultWarnsOfPartitionsThatItMisses(t *testing.T) {
+	f := startFaulty(t)
+	t.Setenv(cmdutil.AdminVariable, f.c.Admin())
+	path, id := installed(t), strconv.Itoa(int(f.leader))
+	for _, tc := range []struct{ line, want string }{
+		{"fault slow ID --delay 2s --partitions nope-0", "warning: broker ID has no replica of nope-0; see zkcontroller fault status ID\n"},
+		{"fault pause ID --partitions t-0", "warning: broker ID leads t-0, and this fault acts only where it is a follower\n"},
+		{"fault resume ID --partitions t-00", ""},
+		{"broker fault --broker ID --op pause --partitions nope-0", ""},
+		{"fault fail-log-dir ID --partitions t-0,t-9", "warning: broker ID has no replica of t-9; see zkcontroller fault status ID\n"},
+	} {
+		var stderr strings.Builder
+		cmd := exec.Command(path, strings.Fields(strings.ReplaceAll(tc.line, "ID", id))...)
+		cmd.Stderr = &stderr
+		if err := cmd.Run(); err != nil || stderr.String() != strings.ReplaceAll(tc.want, "ID", id) {
+			t.Errorf("%s: %v, %q", tc.line, err, &stderr)
+		}
+	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -40,11 +41,18 @@ func faultCommand() *cobra.Command {
 		if err := checkFaultFlags(cmd.Flags(), op); err != nil {
 			return err
 		}
-		req, send := f.request(cmd, op, broker), adminPort.fault
+		req := f.request(cmd, op, broker)
+		if err := f.checkValues(cmd.Flags(), req); err != nil {
+			return err
+		}
+		send := adminPort.faultWithWarnings
 		if op == "restart" {
 			send = adminPort.restart
 		}
 		answer, err := f.send(cmd, send, req)
+		for _, warning := range answer.warnings {
+			fmt.Fprintln(cmd.ErrOrStderr(), "warning:", report.Printable(warning))
+		}
 		switch out := cmd.OutOrStdout(); {
 		case err != nil:
 			return err

@@ -38,6 +38,17 @@ type adminPort struct {
 type faultAnswer struct {
 	brokers.FaultResponse
 	rawState json.RawMessage // State as it was sent, with the keys that brokers.Snapshot lacks
+	warnings []string
+}
+
+// faultWithWarnings is fault, and adds to the answer which partitions it missed.
+func (p adminPort) faultWithWarnings(ctx context.Context, req brokers.FaultRequest) (faultAnswer, error) {
+	warnings := p.misses(ctx, req) // first, because the fault may end the broker
+	answer, err := p.fault(ctx, req)
+	if err == nil {
+		answer.warnings = warnings
+	}
+	return answer, err
 }
 
 // restart stops a broker unless it is down, and starts it.
