@@ -19,8 +19,12 @@ func (c *Config) Validate() error {
 		return bad("security.inter.broker.protocol", "inter.broker.listener.name is given too", "keep one of them")
 	}
 	if c.ReplicaFetchWait > c.ReplicaLag {
-		return bad("replica.fetch.wait.max.ms", "longer than replica.lag.time.max.ms, so that followers would leave the ISR while they wait",
-			"give at most replica.lag.time.max.ms")
+		lag, remedy := c.Lookup("replica.lag.time.max.ms"), "give at most replica.lag.time.max.ms"
+		if strings.HasPrefix(lag.Origin, "flag ") {
+			remedy = fmt.Sprintf("give a lag time of at least %v, or add --set replica.fetch.wait.max.ms=%d", c.ReplicaFetchWait, c.ReplicaLag.Milliseconds()/2)
+		}
+		return bad("replica.fetch.wait.max.ms",
+			fmt.Sprintf("longer than %s=%s (%s), so that followers would leave the ISR while they wait", lag.Key, lag.Value, lag.Origin), remedy)
 	}
 	for _, set := range []struct {
 		key string

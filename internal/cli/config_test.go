@@ -107,7 +107,7 @@ func TestWarningNamesKeysWithoutEffect(t *testing.T) {
 		{"status", "log.preallocate=true authorizer.class.name=X", "my.plug.in=1"},
 	} {
 		said, _ := tryConfig(t, tc.command, tc.silent+" "+tc.named)
-		if strings.Count(said, "level=warning") != 1 {
+		if strings.Count(said, "level=warning")+strings.Count(said, "  warning: ") != 1 {
 			t.Errorf("%s: want one warning: %s", tc.command, said)
 		}
 		for settings, want := range map[string]bool{tc.silent: false, tc.named: true} {

@@ -67,6 +67,10 @@ func TestServersRefuseBadFlags(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for line, want := range map[string]string{
 		"dev --record=false":                           "did you mean --records=false",
+		"dev --event-log= -- true":                     "--event-log is empty",
+		"run --event-log=":                             "--event-log is empty",
+		"broker --event-log=":                          "--event-log is empty",
+		"dev --lag-time 100ms":                         "(flag --lag-time), so that followers would leave the ISR while they wait; give a lag time of at least 500ms, or add --set replica.fetch.wait.max.ms=50",
 		"run --event-log-max 1MB":                      "give both",
 		"broker --event-log x --event-log-max -1":      "at least 4KiB",
 		"dev --config min.insync.replicas=2":           "give --set min.insync.replicas=VALUE",

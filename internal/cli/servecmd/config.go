@@ -75,25 +75,25 @@ func readConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
 // loadConfigFor reads the configuration of a server made of the given parts. It refuses
 // the keys that they must not ignore, and warns once about those that they do ignore.
 func loadConfigFor(cmd *cobra.Command, parts configkeys.Parts) (*config.Config, *logrus.Logger, error) {
-	return loadConfigWith(cmd, parts, nodeSecurity)
-}
-
-// loadConfigWith is loadConfigFor a command that has its own way to a node's security settings.
-func loadConfigWith(cmd *cobra.Command, parts configkeys.Parts, securityOf func(*config.Config, configkeys.Parts) (*nodesecurity.Settings, error)) (*config.Config, *logrus.Logger, error) {
 	c, log, err := readConfig(cmd)
 	if err != nil {
 		return nil, nil, err
 	}
+	return c, log, checkConfig(cmd, c, log, parts, nodeSecurity)
+}
+
+// checkConfig refuses and warns as loadConfigFor does. securityOf is the command's way to a node's security settings.
+func checkConfig(cmd *cobra.Command, c *config.Config, log *logrus.Logger, parts configkeys.Parts, securityOf func(*config.Config, configkeys.Parts) (*nodesecurity.Settings, error)) error {
 	if parts&configkeys.Brokers != 0 || parts&configkeys.Run != 0 && len(c.Listeners) > 0 {
 		parts |= configkeys.Port
 	}
 	if err := cmp.Or(cmdutil.CheckValues(c, parts), checkServerKeys(c, parts)); err != nil {
-		return nil, nil, err
+		return err
 	}
 	ignored := cmdutil.IgnoredKeys(c, parts)
 	security, err := securityOf(c, parts)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	for _, warning := range security.Warnings {
 		log.Warn(warning)
@@ -103,5 +103,5 @@ func loadConfigWith(cmd *cobra.Command, parts configkeys.Parts, securityOf func(
 	if parts&configkeys.ZooKeeperClient != 0 && !cmd.Flags().Changed(cmdutil.ZKTLSFlag) {
 		cmdutil.WarnOfZooKeeperTLS(c, log)
 	}
-	return c, log, nil
+	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -20,8 +21,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
@@ -76,7 +79,7 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 		return cmdutil.UsageError("%s: a command to run must follow --", args[0])
 	}
 	d.began = time.Now()
-	c, log, err := loadConfigWith(cmd, configkeys.Dev|configkeys.Controller, d.loadSecurity)
+	c, log, err := readConfig(cmd)
 	if err != nil {
 		return err
 	}
@@ -85,6 +88,9 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 		if c.LogFormat != "json" {
 			log.SetFormatter(devLog{events: d.events, noEvents: len(args) > 0})
 		}
+	}
+	if err := checkConfig(cmd, c, log, configkeys.Dev|configkeys.Controller, d.loadSecurity); err != nil {
+		return err
 	}
 	d.config, d.admin, d.log = c, c.Admin, log
 	if d.admin == "" {
@@ -261,12 +267,12 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 // startCluster starts the brokers and, with --secure, writes the files that name their ports.
 func (d *dev) startCluster(ctx context.Context, o assembly.ClusterOptions) (*assembly.Cluster, error) {
 	if !d.secure {
-		return assembly.StartCluster(ctx, o)
+		return cluster.StartCluster(ctx, o, d.serveAdmin)
 	}
 	if err := d.credentials.Prepare(ctx, &o); err != nil {
 		return nil, err
 	}
-	c, err := assembly.StartCluster(ctx, o)
+	c, err := cluster.StartCluster(ctx, o, d.serveAdmin)
 	if err != nil {
 		return nil, err
 	}
@@ -274,6 +280,17 @@ func (d *dev) startCluster(ctx context.Context, o assembly.ClusterOptions) (*ass
 		return nil, errors.Join(unwritableSecureDir(err), c.Close())
 	}
 	return c, nil
+}
+
+// serveAdmin opens the admin port. If ZKC_ADMIN names an address in use, it takes a free port:
+// the variable was probably exported to reach another dev.
+func (d *dev) serveAdmin(address string, shown cluster.Shown, log logrus.FieldLogger) (net.Addr, func(), error) {
+	at, stop, err := adminport.Serve(address, shown, log)
+	if errors.Is(err, syscall.EADDRINUSE) && d.config.Lookup("zkc.admin").Origin == "environment "+cmdutil.AdminVariable {
+		host, _, _ := net.SplitHostPort(address) // Listen has accepted it
+		return adminport.Serve(net.JoinHostPort(host, "0"), shown, log)
+	}
+	return at, stop, err
 }
 
 func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {

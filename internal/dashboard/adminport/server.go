@@ -27,7 +27,7 @@ func Serve(address string, shown cluster.Shown, log logrus.FieldLogger) (at net.
 	}
 	ln, err := net.Listen("tcp", address)
 	if err != nil {
-		return nil, nil, fmt.Errorf("open --admin %s: %w; give --admin another port, or 0 for a free one (ZKC_ADMIN sets it too)", address, err)
+		return nil, nil, fmt.Errorf("open --admin %s: %w; give --admin 0 for a free port, or name another one; if ZKC_ADMIN gave this address, you can also unset ZKC_ADMIN", address, err)
 	}
 	pages, stopPages := newDashboard(address, shown)
 	server := &http.Server{Handler: pages.Beside(routes), ReadHeaderTimeout: 10 * time.Second}
