@@ -82,3 +82,11 @@ func TestDevWarnsOfUnusedKeysInItsOwnStyle(t *testing.T) {
 		t.Errorf("%v: %s", err, out)
 	}
 }
+
+func TestEventsMayJoinALogOnStandardOutput(t *testing.T) {
+	cmd := exec.Command("sh", "-c", `{ echo earlier; "$0" dev --brokers 1 --record /dev/stdout -- true; } >>out`, installed(t))
+	cmd.Dir = t.TempDir()
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+}

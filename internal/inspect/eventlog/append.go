@@ -23,6 +23,7 @@ func CheckAppend(path string) error {
 	switch {
 	case bytes.HasPrefix(head, gzipMagic) || bytes.HasPrefix(bytes.TrimPrefix(head, byteOrderMark), beginsSnapshot):
 		return fmt.Errorf("%s is a snapshot or a compressed file, which events would ruin; name another file", path)
+	case path == "/dev/stdout" || path == "/dev/stderr": // may be redirected to a file with other output
 	case !beginsLog(head):
 		return fmt.Errorf("%s is not an event log, and events would ruin it; name another file", path)
 	}

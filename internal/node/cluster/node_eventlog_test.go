@@ -21,13 +21,13 @@ import (
 
 func TestRecordFileStartsOnAFreshLine(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "events")
-	if err := os.WriteFile(path, []byte("{torn"), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(`{"rec`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	r := newRecordRig(t, sim.NewZooKeeper(), path)
 	r.handle(t, events.Startup{})
 	r.file.file.Close(time.Minute)
-	if data, _ := os.ReadFile(path); !bytes.HasPrefix(data, []byte("{torn\n{")) {
+	if data, _ := os.ReadFile(path); !bytes.HasPrefix(data, []byte("{\"rec\n{")) {
 		t.Errorf("file: %s", data)
 	}
 }
