@@ -53,7 +53,7 @@ var sections = []struct {
 		{"controller-epoch-missing", report.Error, findEpochMissing, "/controller_epoch is missing", "write the highest known epoch, and elect a new controller"},
 		{"controller-epoch-behind", report.Error, findEpochBehind, "a partition's controller epoch exceeds /controller_epoch", "write the highest known epoch, and elect a new controller"},
 		{"election-overdue", report.Error, findElectionOverdue, "a partition has no leader, though a replica could lead", "elect a new controller"},
-		{"election-left-over", report.Warning, findElectionLeftOver, "a request for a preferred election was not removed", "delete the request"},
+		{"election-left-over", report.Warning, findElectionLeftOver, "/admin/preferred_replica_election was not removed", "delete the request"},
 		{"cluster-id-missing", report.Error, findClusterIDMissing, "/cluster/id is missing", "restore it from `meta.properties` or with `--baseline`"},
 	}},
 	{"Brokers", []rule{
