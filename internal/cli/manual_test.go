@@ -38,7 +38,8 @@ func TestManualUsesCurrentSpellings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text := strings.ReplaceAll(string(data), "\\\n", " ")
+		text, _, _ := strings.Cut(string(data), "\n## Upgrading\n") // which has to name old spellings
+		text = strings.ReplaceAll(text, "\\\n", " ")
 		var calls []string
 		for _, block := range fencedCode.FindAllString(text, -1) {
 			for _, m := range programCall.FindAllStringSubmatch(block, -1) {
