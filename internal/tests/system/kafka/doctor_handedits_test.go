@@ -29,7 +29,7 @@ func TestDoctorRepairsHandEdits(t *testing.T) {
 	p.edit("/brokers/topics/grown", `\[2\]`, "[2,1]")
 	p.run("zk", "delete", "/controller") // the usual attempt, which only makes the controller believe the list
 	p.cure("replicas-edited", "grown-0")
-	p.awaitState("grown", `in sync \d,\d`)
+	p.awaitState("grown", `ISR \[\d,\d\]`)
 	roundTrip(t, "grown", 10, 20, two.addr)
 
 	const orders = "/brokers/topics/orders"
@@ -44,7 +44,7 @@ func TestDoctorRepairsHandEdits(t *testing.T) {
 	p.run("snapshot", "save", before)
 	p.flags = []string{"--since", before}
 	one.Kill()
-	p.awaitState("orders", "leader 2,.* in sync 2;")
+	p.awaitState("orders", `leader 2,.* ISR \[2\]`)
 	roundTrip(t, "orders", 10, 40, two.addr)
 	for _, bad := range []struct{ write, path, setting, exception string }{
 		{"set", "/config/topics/grown", `"retention.ms":"7d"`, "ConfigException"},

@@ -61,7 +61,7 @@ func TestDoctorsRemediesUnderKafka(t *testing.T) {
 
 	p.edit(firstState("ahead"), `"controller_epoch":\d+`, `"controller_epoch":50`)
 	p.fault(2, "kill")
-	p.awaitState("unclean", "in sync 3;")
+	p.awaitState("unclean", `ISR \[3\]`)
 	p.awaitState("ahead", "leader 2,") // Kafka could not replace it
 	p.cure("controller-epoch-behind", firstState("ahead"))
 	p.awaitState("ahead", "leader 1,.* controller epoch 51")
@@ -98,7 +98,7 @@ type patient struct {
 func (p *patient) cureDamagedZnodes() {
 	p.edit(firstState("ahead"), `"isr":\[.*?\]`, `"isr":[1]`)
 	p.cure("leader-outside-isr", firstState("ahead"))
-	p.awaitState("ahead", `leader 1,.* in sync \d,\d`)
+	p.awaitState("ahead", `leader 1,.* ISR \[\d,\d\]`)
 
 	p.run("zk", "delete", "/controller_epoch", "--force")
 	p.cure("controller-epoch-missing", "/controller_epoch")
@@ -117,7 +117,7 @@ func (p *patient) loseBroker3() {
 	p.awaitState("unclean", "no leader")
 	p.awaitState("lost", "no leader")
 	p.fault(2, "restart")
-	p.awaitState("ahead", `in sync \d,\d`)
+	p.awaitState("ahead", `ISR \[\d,\d\]`)
 	p.run("zk", "create", "/admin/delete_topics/doomed")
 }
 

@@ -41,7 +41,7 @@ func TestCommandsKeepTheLastCopyUnderKafka(t *testing.T) {
 
 	p.fault(3, "pause")
 	want(routes[1], 0, "started", execute("1,2,3")...)
-	p.awaitState("uno", "in sync 1,2;")
+	p.awaitState("uno", `ISR \[1,2\]`)
 	p.fault(1, "kill")
 	p.awaitState("uno", "leader 2,")
 	for _, route := range routes {
