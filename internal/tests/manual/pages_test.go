@@ -31,8 +31,8 @@ var (
 	startsDev = regexp.MustCompile(`(?m)^(?:go run \./cmd/)?(zkcontroller dev .*)`)
 	// readOnly matches the commands that may be repeated until the cluster has caught up.
 	readOnly = regexp.MustCompile(`^zkcontroller (doctor|rehearse|timeline|snapshot diff|topics describe|zk get|zk ls)[^|]*$`)
-	// varying matches progress lines, times, durations, topic ids, zxids and event numbers.
-	varying = regexp.MustCompile(`(?m)^still .*|\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d(\.\d+)?|in [\d.]+ s;|[\d.]+ s ago|"topic_id": ?"[^"]+"|plan-broker-4-\w+|event\s+\d+`)
+	// varying matches progress lines, times, durations, a lagging follower's offsets, topic ids and event numbers.
+	varying = regexp.MustCompile(`(?m)^still .*|\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d(\.\d+)?|in [\d.]+ s;|[\d.]+ s ago, LEO \d+ of \d+|"topic_id": ?"[^"]+"|plan-broker-4-\w+|event\s+\d+`)
 )
 
 func read(t *testing.T, name string) string {
