@@ -127,8 +127,8 @@ func (r *reader) run(command string) (string, int) {
 }
 
 func (r *reader) succeed(command string) {
-	if strings.HasPrefix(command, "go install ") { // into the test's directory, and from the clone
-		command = fmt.Sprintf("cd '%s' && GOBIN='%s' %s", testenv.Root(), r.dir, command)
+	if strings.HasPrefix(command, "go install ") { // from the clone to the test's directory, reusing what make has compiled
+		command = fmt.Sprintf("cd '%s' && CGO_ENABLED=0 GOBIN='%s' %s", testenv.Root(), r.dir, command)
 	}
 	if out, code := r.run(command); code != 0 {
 		r.Fatalf("$ %s%s\nexit code %d", command, out, code)
