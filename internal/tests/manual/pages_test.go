@@ -28,6 +28,7 @@ func TestTutorialWithKcat(t *testing.T) {
 
 var (
 	codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```")
+	prompt    = regexp.MustCompile(`(?m)^ *\$ `)
 	startsDev = regexp.MustCompile(`(?m)^(?:go run \./cmd/)?(zkcontroller dev .*)`)
 	// readOnly matches the commands that may be repeated until the cluster has caught up.
 	readOnly = regexp.MustCompile(`^zkcontroller (doctor|rehearse|timeline|snapshot diff|topics describe|zk get|zk ls)[^|]*$`)
@@ -54,10 +55,10 @@ type reader struct {
 
 func follow(t *testing.T, page string) {
 	if testing.Short() {
-		t.Skip("runs a page's commands as processes")
+		t.Skip("runs a page's commands as processes; left out with -short")
 	}
 	t.Parallel()
-	r := &reader{T: t, dir: t.TempDir()}
+	r, compared := &reader{T: t, dir: t.TempDir()}, 0
 	for _, block := range codeBlock.FindAllStringSubmatch(read(t, page), -1) {
 		language, text := block[1], block[2]
 		if r.dev == nil {
@@ -73,6 +74,7 @@ func follow(t *testing.T, page string) {
 			for _, step := range strings.Split("\n"+text, "\n$ ")[1:] {
 				command, want, _ := strings.Cut(step, "\n")
 				r.compare(command, want)
+				compared++
 			}
 		case "text":
 			for line := range strings.Lines(text) {
@@ -84,6 +86,9 @@ func follow(t *testing.T, page string) {
 	}
 	if r.dev == nil {
 		t.Fatal("the page starts no cluster")
+	}
+	if all := len(prompt.FindAllString(read(t, page), -1)); compared != all {
+		t.Errorf("ran %d of the page's %d commands with output", compared, all)
 	}
 }
 
