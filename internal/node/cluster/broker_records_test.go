@@ -84,7 +84,7 @@ func overTheWire(t *testing.T, v kafka.ProtocolVersion, n int, tune func(*Broker
 	elected := func(ctx context.Context) error {
 		return c.Await(ctx, func(g controller.Gauges) bool { return g.Ready && g.ActiveBrokers >= n })
 	}
-	if err := createTopic(t.Context(), wire.DialOptions{Dialer: w.net.Dial}, address(c.Advertised()[0]), Topic{Name: "t", Partitions: 1, Replication: n}, elected); err != nil {
+	if err := createTopic(t.Context(), wire.DialOptions{Dialer: w.net.Dial}, address(c.Advertised()[0]), Topic{Name: "t", Partitions: 1, Replication: n}, nil, elected); err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range w.processes { // CreateTopics waits only briefly for the brokers

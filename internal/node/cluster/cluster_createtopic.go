@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -19,8 +21,14 @@ const (
 // CreateTopic creates a topic through the controller. On success every live broker knows the topic
 // and its leaders are serving, unless an injected fault prevents that. It acts as the inter-broker user.
 func (c *Cluster) CreateTopic(ctx context.Context, t Topic) error {
+	return CreateConfiguredTopic(ctx, c, t, nil)
+}
+
+// CreateConfiguredTopic is Cluster.CreateTopic for a topic with settings of its own. They are not in
+// Topic because that is public API.
+func CreateConfiguredTopic(ctx context.Context, c *Cluster, t Topic, configs map[string]string) error {
 	dial := wire.DialOptions{ClientID: "zkcontroller", Dialer: c.o.Network.Dial, Security: c.o.Security.InterBroker()}
-	err := createTopic(ctx, dial, c.handover.address, t, func(ctx context.Context) error {
+	err := createTopic(ctx, dial, c.handover.address, t, configs, func(ctx context.Context) error {
 		if err := c.awaitController(ctx); err != nil || !c.underKRaft() {
 			return err
 		}
@@ -36,7 +44,7 @@ func (c *Cluster) CreateTopic(ctx context.Context, t Topic) error {
 }
 
 // createTopic sends CreateTopics once elected has returned, and again if the controller has moved.
-func createTopic(ctx context.Context, dial wire.DialOptions, at string, t Topic, elected func(context.Context) error) error {
+func createTopic(ctx context.Context, dial wire.DialOptions, at string, t Topic, configs map[string]string, elected func(context.Context) error) error {
 	conn, err := wire.Dial(ctx, at, dial)
 	if err != nil {
 		return err
@@ -44,6 +52,9 @@ func createTopic(ctx context.Context, dial wire.DialOptions, at string, t Topic,
 	defer conn.Close()
 	row := kmsg.NewCreateTopicsRequestTopic()
 	row.Topic, row.NumPartitions, row.ReplicationFactor = t.Name, int32(t.Partitions), int16(t.Replication)
+	for _, key := range slices.Sorted(maps.Keys(configs)) {
+		row.Configs = append(row.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: new(configs[key])})
+	}
 	for {
 		bounded, cancel := context.WithTimeoutCause(ctx, createTimeout, kafka.NotController)
 		err := elected(bounded)
