@@ -91,6 +91,7 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	o.ControllerBind = net.JoinHostPort(host(controllerHost), "0")
 	for _, id := range s.brokers {
 		p := cluster.LocalBroker(id, host(brokerHost(id)), 0, version)
+		p.Settings = s.brokerKeys
 		if s.records {
 			p.KeepRecords()
 		}
@@ -98,7 +99,7 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	if err = c.secure(ctx, &o); err == nil {
+	if err = c.secure(ctx, &o, s.brokerKeys); err == nil {
 		c.parts, err = cluster.StartCluster(ctx, o, nil)
 	}
 	if err == nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -28,6 +29,7 @@ type settings struct {
 	kraft          *cluster.KRaftOptions
 	topics         []cluster.Topic
 	records        bool
+	brokerKeys     map[string]string
 	sessionTimeout time.Duration
 	log            logrus.FieldLogger
 }
@@ -132,6 +134,13 @@ func Topic(name string, partitions, replication int) Option {
 // WithoutRecords makes brokers accept no records and coordinate no groups, for tests of
 // partition states. A follower that stops fetching leaves the ISR without any traffic.
 func WithoutRecords() Option { return func(s *settings) { s.records = false } }
+
+// Unkind sets zkc.unkind: brokers answer with Kafka's retriable errors, such as
+// CONCURRENT_TRANSACTIONS, where they would otherwise wait or be too fast for a client to see
+// them. Use it to find a client's missing retries.
+func Unkind() Option {
+	return func(s *settings) { s.brokerKeys = map[string]string{configkeys.Unkind: "true"} }
+}
 
 // SessionTimeout sets the ZooKeeper session timeout of controller and brokers. The default is 6 s.
 func SessionTimeout(d time.Duration) Option { return func(s *settings) { s.sessionTimeout = d } }

@@ -42,12 +42,12 @@ func newCredentials(s settings) (*devsecurity.Credentials, error) {
 	return devsecurity.New(o)
 }
 
-// secure applies the option Secure, if it is set.
-func (c *Cluster) secure(ctx context.Context, o *cluster.ClusterOptions) (err error) {
+// secure applies the option Secure, if it is set. keys are the brokers' other settings.
+func (c *Cluster) secure(ctx context.Context, o *cluster.ClusterOptions, keys map[string]string) (err error) {
 	if c.credentials == nil {
 		return nil
 	}
-	src := c.credentials.Source(nil)
+	src := c.credentials.Source(keys)
 	if o.Security, err = nodesecurity.Load(src); err != nil {
 		return err
 	}

@@ -147,11 +147,11 @@ func setReplicaTimes(c *config.Config, o *brokers.Options) {
 	}
 }
 
-// brokerSettings returns all configured keys except zkcontroller's own, for DescribeConfigs.
+// brokerSettings returns the configured keys that are Kafka's, and zkc.unkind.
 func brokerSettings(c *config.Config) brokerport.Settings {
 	all := brokerport.Settings{}
 	for _, name := range c.GivenKeys() {
-		if k, _ := configkeys.Find(name); !k.Is(configkeys.Own) {
+		if k, _ := configkeys.Find(name); !k.Is(configkeys.Own) || name == configkeys.Unkind {
 			all[name] = c.Lookup(name).Value
 		}
 	}

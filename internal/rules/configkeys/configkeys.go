@@ -15,6 +15,10 @@ import (
 // DescribeConfigs that names it.
 const NoCandidate = "zkc.no.candidate"
 
+// Unkind makes brokers answer with Kafka's retriable errors where they would otherwise wait, or be too
+// fast for a client to see them. It is the only key with the trait Own that brokerport.Settings holds.
+const Unkind = "zkc.unkind"
+
 // Parts is a set of commands and of components that commands contain.
 type Parts uint8
 

@@ -11,7 +11,7 @@ import (
 // A producer begins its next transaction while the markers of the last are being written. Kafka
 // refuses it, and the producer sleeps. Here the request waits until the id is free. To the protocol
 // that is a delay in the network, so it is as safe. Even so, an EndTxn that has waited ends no transaction:
-// the one that is open by then may be the next.
+// the one that is open by then may be the next. With zkc.unkind, no request waits.
 
 const (
 	// holdTime is far below any client's request timeout.
@@ -38,7 +38,7 @@ func (c *Coordinator) serve(now time.Time, try attempt, refuse func(kafka.ErrorC
 	t := try(now)
 	switch {
 	case t == nil:
-	case len(t.held) >= maxHeld:
+	case c.config.unkind || len(t.held) >= maxHeld:
 		refuse(apierror.ConcurrentTransactions)
 	default:
 		h := &heldRequest{on: t, until: now.Add(holdTime), try: try, refuse: refuse}

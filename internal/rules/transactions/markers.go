@@ -125,7 +125,12 @@ func (c *Coordinator) sendMarkers(now time.Time, t *transaction) {
 		c.complete(now, t)
 		return
 	}
-	c.markers.ready = append(c.markers.ready, unmarked{t: t, tps: slices.Clone(t.partitions)})
+	u := unmarked{t: t, tps: slices.Clone(t.partitions)}
+	if c.config.unkind { // or the transaction could be complete before its producer has read the answer to EndTxn
+		c.markers.delay(now, u, u.tps)
+		return
+	}
+	c.markers.ready = append(c.markers.ready, u)
 }
 
 // marked notes that tps, which are sorted, need no more markers of t.

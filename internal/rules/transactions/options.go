@@ -18,7 +18,18 @@ type Config struct {
 	// OffsetsPartitions is offsets.topic.num.partitions: 50. Producers announce offsets before that
 	// topic exists.
 	OffsetsPartitions int32
+
+	unkind bool // not exported, because package brokers publishes this type
 }
+
+// Unkind returns c with zkc.unkind set: no request waits for a busy id, and markers are sent late.
+func Unkind(c Config) Config {
+	c.unkind = true
+	return c
+}
+
+// IsUnkind reports whether c came from Unkind.
+func IsUnkind(c Config) bool { return c.unkind }
 
 func (c Config) withDefaults() Config {
 	c.MaxTimeout = cmp.Or(max(c.MaxTimeout, 0), 15*time.Minute)
