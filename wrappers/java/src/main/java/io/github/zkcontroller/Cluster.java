@@ -1,0 +1,226 @@
+package io.github.zkcontroller;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.toUnmodifiableList;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * A running Kafka cluster. Its methods are safe to call from several threads, and throw a
+ * {@link ClusterException} with the program's message if it refuses a request or a wait times out.
+ */
+public final class Cluster implements AutoCloseable {
+  private static final Duration WAIT = Duration.ofSeconds(30);
+  private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss.SSS");
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).version(HttpClient.Version.HTTP_1_1).build();
+
+  private final DevProcess process;
+  private final Object ready;
+  private volatile boolean closed;
+
+  private Cluster(DevProcess process) {
+    this.process = process;
+    this.ready = process.awaitReady();
+  }
+
+  /** Starts a cluster without {@link KafkaCluster}, with flags of {@code zkcontroller dev}. The caller closes it. */
+  public static Cluster start(String... flags) {
+    return new Cluster(new DevProcess(flags));
+  }
+
+  /** Returns the value for a client's {@code bootstrap.servers}. */
+  public String bootstrapServers() {
+    return (String) Json.field(ready, "bootstrap_servers");
+  }
+
+  /** Returns ZooKeeper's address. */
+  public String zookeeper() {
+    return (String) Json.field(ready, "zookeeper");
+  }
+
+  /** Returns the address of each broker by its id, whether it is up or down. */
+  public Map<Integer, String> brokers() {
+    Map<Integer, String> brokers = new TreeMap<>();
+    for (Object broker : Json.list(ready, "brokers")) {
+      brokers.put(id(Json.field(broker, "id")), (String) Json.field(broker, "address"));
+    }
+    return Collections.unmodifiableMap(brokers);
+  }
+
+  /** Returns the partition's leader, and waits up to 30 seconds if it has none. */
+  public int leader(String topic, int partition) {
+    return id(Json.field(partition(topic, partition, "leader=any", WAIT), "leader"));
+  }
+
+  /** Returns the partition's in-sync replicas. */
+  public List<Integer> isr(String topic, int partition) {
+    return Json.list(partition(topic, partition, "", WAIT), "isr").stream().map(Cluster::id).collect(toUnmodifiableList());
+  }
+
+  /** Waits until this broker leads the partition. */
+  public void waitForLeader(String topic, int partition, int broker, Duration timeout) {
+    partition(topic, partition, "leader=" + broker, timeout);
+  }
+
+  /** Waits until another broker than this one leads the partition, and returns it. */
+  public int waitForLeaderOtherThan(String topic, int partition, int broker, Duration timeout) {
+    return id(Json.field(partition(topic, partition, "not_leader=" + broker, timeout), "leader"));
+  }
+
+  /** Waits until exactly these brokers, in any order, are in sync. */
+  public void waitForIsr(String topic, int partition, Collection<Integer> brokers, Duration timeout) {
+    partition(topic, partition, "isr=" + brokers.stream().map(String::valueOf).collect(joining(",")), timeout);
+  }
+
+  /** Creates a topic, and returns when it is ready. */
+  public void createTopic(String name, int partitions, int replicationFactor) {
+    createTopic(name, partitions, replicationFactor, Map.of());
+  }
+
+  /** Creates a topic with settings such as {@code min.insync.replicas}, and returns when it is ready. */
+  public void createTopic(String name, int partitions, int replicationFactor, Map<String, String> configs) {
+    call("topics", Map.of("name", name, "partitions", partitions, "replication_factor", replicationFactor, "configs", configs), WAIT);
+  }
+
+  /** Ends the broker at once, and returns when its partitions have new leaders, where they can. */
+  public void kill(int broker) {
+    fault("kill", Map.of("broker", broker));
+  }
+
+  /** Ends the broker with a controlled shutdown. */
+  public void stop(int broker) {
+    fault("stop", Map.of("broker", broker));
+  }
+
+  /** Starts a broker that is down, with its old logs. */
+  public void start(int broker) {
+    fault("start", Map.of("broker", broker));
+  }
+
+  /** Stops the broker if it is up, and starts it. */
+  public void restart(int broker) {
+    fault("restart", Map.of("broker", broker));
+  }
+
+  /** Makes the broker stop fetching from leaders. */
+  public void pause(int broker) {
+    fault("pause", Map.of("broker", broker));
+  }
+
+  /** Lets a paused broker fetch again. */
+  public void resume(int broker) {
+    fault("resume", Map.of("broker", broker));
+  }
+
+  /** Answers the next request of a kind, such as Produce, with a Kafka error, such as NOT_ENOUGH_REPLICAS. */
+  public void fail(String api, String error, Only... only) {
+    fail(api, error, 1, only);
+  }
+
+  /** Answers that many requests with a Kafka error. */
+  public void fail(String api, String error, int times, Only... only) {
+    requestFault("fail-request", Map.of("api", api, "error", error, "times", times), only);
+  }
+
+  /** Delays the next request of a kind. */
+  public void delay(String api, Duration delay, Only... only) {
+    delay(api, delay, 1, only);
+  }
+
+  /** Delays that many requests. */
+  public void delay(String api, Duration delay, int times, Only... only) {
+    requestFault("delay-request", Map.of("api", api, "delay_ms", delay.toMillis(), "times", times), only);
+  }
+
+  /** Carries out the next request of a kind, but never answers it. */
+  public void loseAnswer(String api, Only... only) {
+    loseAnswer(api, 1, only);
+  }
+
+  /** Carries out that many requests without an answer. */
+  public void loseAnswer(String api, int times, Only... only) {
+    requestFault("lose-answer", Map.of("api", api, "times", times), only);
+  }
+
+  /** Causes any fault, such as {@code fault("slow", Map.of("broker", 2, "delay_ms", 500))}, and returns the JSON answer. */
+  public Map<?, ?> fault(String op, Map<String, ?> fields) {
+    Map<String, Object> body = new HashMap<>(fields);
+    body.put("op", op);
+    return (Map<?, ?>) call("faults", body, WAIT);
+  }
+
+  /** Returns a line for each fault and each change in the cluster, with its time and cause, oldest first. */
+  public List<String> timeline() {
+    return Json.list(call("timeline", null, WAIT), "events").stream()
+        .map(e -> TIME.format(OffsetDateTime.parse((String) Json.field(e, "time"))) + "  " + Json.field(e, "message"))
+        .collect(toUnmodifiableList());
+  }
+
+  /** Ends the cluster and waits for its process. Further calls do nothing. */
+  @Override
+  public void close() {
+    closed = true;
+    process.stop();
+  }
+
+  private void requestFault(String op, Map<String, ?> fields, Only... only) {
+    Map<String, Object> all = new HashMap<>(fields);
+    for (Only limit : only) {
+      if (all.put(limit.field, limit.value) != null) {
+        throw new IllegalArgumentException("Only." + limit.field + " is given twice; cause one fault for each " + limit.field);
+      }
+    }
+    fault(op, all);
+  }
+
+  private Object partition(String topic, int partition, String condition, Duration timeout) {
+    String query = condition.isEmpty() ? "" : "?" + condition + "&timeout_ms=" + timeout.toMillis();
+    return call("partitions/" + URLEncoder.encode(topic, UTF_8).replace("+", "%20") + "/" + partition + query, null, timeout);
+  }
+
+  /** Posts the body, or gets the route if there is none. The program may take as long as wait to answer. */
+  private Object call(String route, Object body, Duration wait) {
+    if (closed) {
+      throw new ClusterException("the cluster is closed"); // and another one may have its port
+    }
+    HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://" + Json.field(ready, "admin") + "/fixture/" + route))
+        .timeout(wait.abs().plusMinutes(1));
+    if (body != null) {
+      request.header("Content-Type", "application/json").POST(HttpRequest.BodyPublishers.ofString(Json.write(body)));
+    }
+    HttpResponse<String> response;
+    try {
+      response = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString(UTF_8));
+    } catch (IOException e) {
+      throw new ClusterException("zkcontroller does not answer (" + e + "); " + process.state(), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new ClusterException("interrupted while waiting for zkcontroller", e);
+    }
+    Object answer = Json.parse(response.body());
+    if (response.statusCode() / 100 != 2) {
+      throw new ClusterException(String.valueOf(Json.field(answer, "error")));
+    }
+    return answer;
+  }
+
+  private static int id(Object number) {
+    return ((Number) number).intValue();
+  }
+}

@@ -1,0 +1,155 @@
+package io.github.zkcontroller;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.DynamicTestInvocationContext;
+import org.junit.jupiter.api.extension.ExtensionConfigurationException;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
+import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ParameterResolutionException;
+import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
+import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
+import org.junit.platform.commons.support.AnnotationSupport;
+import org.opentest4j.TestAbortedException;
+
+/** Ties clusters to the life cycle of tests, as {@link KafkaCluster} describes. */
+final class ClusterExtension implements TestInstancePreConstructCallback, BeforeAllCallback, BeforeEachCallback,
+    ParameterResolver, InvocationInterceptor, AfterEachCallback, AfterAllCallback {
+  private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(ClusterExtension.class);
+
+  // With Lifecycle.PER_CLASS, JUnit makes the instance, and Spring its context, before beforeAll.
+  @Override
+  public void preConstructTestInstance(TestInstanceFactoryContext factory, ExtensionContext context) {
+    cluster(context);
+  }
+
+  @Override
+  public void beforeAll(ExtensionContext context) {
+    cluster(context);
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext context) {
+    cluster(context);
+  }
+
+  @Override
+  public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
+    return parameter.getParameter().getType() == Cluster.class;
+  }
+
+  @Override
+  public Cluster resolveParameter(ParameterContext parameter, ExtensionContext context) {
+    Cluster cluster = cluster(context);
+    if (cluster == null) {
+      throw new ParameterResolutionException(parameter.getDeclaringExecutable().getName()
+          + " runs outside a test, and each test has its own cluster;"
+          + " take the Cluster in a test or @BeforeEach method, or use @KafkaCluster(perClass = true)");
+    }
+    return cluster;
+  }
+
+  // The failure of a dynamic test does not reach afterEach.
+  @Override
+  public void interceptDynamicTest(Invocation<Void> test, DynamicTestInvocationContext dynamic, ExtensionContext context)
+      throws Throwable {
+    try {
+      test.proceed();
+    } catch (Throwable failure) {
+      printTimeline(context, failure);
+      throw failure;
+    }
+  }
+
+  @Override
+  public void afterEach(ExtensionContext context) {
+    context.getExecutionException().ifPresent(failure -> printTimeline(context, failure));
+  }
+
+  @Override
+  public void afterAll(ExtensionContext context) {
+    afterEach(context);
+  }
+
+  /** Returns the cluster of a test or class, and starts it if need be. A class may have none. */
+  private static Cluster cluster(ExtensionContext context) {
+    for (ExtensionContext c = context; c != null; c = c.getParent().orElse(null)) {
+      KafkaCluster wanted = AnnotationSupport.findAnnotation(c.getElement(), KafkaCluster.class).orElse(null);
+      if (wanted == null) {
+        continue;
+      }
+      if (!wanted.perClass()) {
+        return context.getTestMethod().isPresent() ? ownedBy(context, wanted) : null;
+      }
+      if (c.getTestMethod().isPresent()) {
+        throw new ExtensionConfigurationException("@KafkaCluster(perClass = true) is on a method; move it to the class");
+      }
+      return ownedBy(c, wanted);
+    }
+    return null;
+  }
+
+  private static Cluster ownedBy(ExtensionContext owner, KafkaCluster wanted) {
+    ExtensionContext.Store store = owner.getStore(NAMESPACE);
+    Running running = store.get(Running.class, Running.class);
+    // A store also returns what its parents hold.
+    if (running == null || !running.owner.equals(owner.getUniqueId())) {
+      running = new Running(owner.getUniqueId(), Cluster.start(flags(wanted)));
+      store.put(Running.class, running);
+    }
+    return running.cluster;
+  }
+
+  private static String[] flags(KafkaCluster wanted) {
+    List<String> flags = new ArrayList<>(List.of("--brokers=" + wanted.brokers()));
+    for (String topic : wanted.topics()) {
+      flags.add("--topic=" + topic);
+    }
+    for (String setting : wanted.settings()) {
+      flags.add("--set=" + setting);
+    }
+    if (!wanted.profile().isEmpty()) {
+      flags.add("--profile=" + wanted.profile());
+    }
+    return flags.toArray(new String[0]);
+  }
+
+  private static void printTimeline(ExtensionContext context, Throwable failure) {
+    Running running = context.getStore(NAMESPACE).get(Running.class, Running.class);
+    if (running == null || failure instanceof TestAbortedException) {
+      return;
+    }
+    StringBuilder text = new StringBuilder("Kafka cluster timeline of " + context.getDisplayName() + ":\n");
+    try {
+      running.cluster.timeline().forEach(event -> text.append("  ").append(event).append('\n'));
+    } catch (ClusterException e) {
+      text.append("  not available: ").append(e.getMessage()).append('\n');
+    }
+    System.err.print(text); // in one piece, because tests may run in parallel
+  }
+
+  /** A cluster that JUnit closes after all callbacks of its owner, so after Spring's context. */
+  @SuppressWarnings("deprecation") // before 5.13, JUnit closes only a CloseableResource
+  private static final class Running implements AutoCloseable, ExtensionContext.Store.CloseableResource {
+    final String owner;
+    final Cluster cluster;
+
+    Running(String owner, Cluster cluster) {
+      this.owner = owner;
+      this.cluster = cluster;
+      SpringProperty.add(cluster);
+    }
+
+    @Override
+    public void close() {
+      SpringProperty.remove(cluster);
+      cluster.close();
+    }
+  }
+}

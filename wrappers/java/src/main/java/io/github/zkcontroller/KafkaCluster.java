@@ -1,0 +1,35 @@
+package io.github.zkcontroller;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Inherited;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Gives each test a fresh cluster, which it takes as a {@link Cluster} parameter. The annotation
+ * nearest to the test counts: that of its method, its class, or an enclosing class.
+ */
+@Documented
+@Inherited
+@Retention(RetentionPolicy.RUNTIME)
+@Target({ElementType.TYPE, ElementType.METHOD})
+@ExtendWith(ClusterExtension.class)
+public @interface KafkaCluster {
+  /** The topics, each as {@code NAME:PARTITIONS:REPLICAS[:KEY=VALUE...]}. */
+  String[] topics() default {};
+
+  /** The number of brokers. Their ids start at 1. */
+  int brokers() default 3;
+
+  /** The brokers' configuration, each entry as {@code KEY=VALUE}. */
+  String[] settings() default {};
+
+  /** The Kafka release to emulate, if not the program's default. */
+  String profile() default "";
+
+  /** Whether all tests of the annotated class share one cluster. */
+  boolean perClass() default false;
+}
