@@ -47,7 +47,8 @@ func devCommand() *cobra.Command {
 	d := dev{events: newDevEvents()}
 	f := cmd.Flags()
 	f.IntVar(&d.brokers, "brokers", 3, "number of brokers; ids start at 1")
-	f.StringArrayVar(&d.topicTexts, "topic", nil, "create NAME:PARTITIONS:REPLICAS; may be repeated")
+	f.StringArrayVar(&d.topicTexts, "topic", nil, "create NAME:PARTITIONS:REPLICAS[:KEY=VALUE]...")
+	f.BoolVar(&d.fixture, "fixture", false, "for programs: print one JSON line, end with stdin")
 	f.StringVar(&d.dataDir, "data-dir", "", "keep znodes and records in `DIR`, not in memory")
 	f.StringVar(&d.load, "load", "", "start with the brokers and topics of snapshot `FILE`")
 	cmdutil.ListenVar(f, &d.listen, "listen", "", "port or HOST:PORT of ZooKeeper (default: a free one)")
@@ -65,7 +66,12 @@ func devCommand() *cobra.Command {
 	cmdutil.MillisKeyFlag(f, "lag-time", "replica.lag.time.max.ms", "how long a follower may lag and stay in the ISR")
 	cmdutil.KeyFlag(f, "lag-time-ms", "replica.lag.time.max.ms", "--lag-time in milliseconds")
 	cmdutil.HideFlags(f, "lag-time-ms")
-	cmd.RunE = d.start
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if d.fixture {
+			return d.startFixture(cmd, args)
+		}
+		return d.start(cmd, args)
+	}
 	cmd.AddCommand(devKRaftCommand())
 	return cmd
 }
@@ -120,7 +126,7 @@ type dev struct {
 	topicTexts                      []string
 	dataDir, listen, profile, admin string
 	load, kafka                     string
-	records, kraft                  bool
+	records, kraft, fixture         bool
 	open                            *bool
 	format                          *string
 	eventLog                        eventLogFlags
@@ -136,8 +142,9 @@ type dev struct {
 	credentials *devsecurity.Credentials // nil without --secure
 
 	version kafka.ProtocolVersion
-	topics  []assembly.Topic
+	topics  []devTopic
 	began   time.Time
+	ready   bool        // the ready line was printed
 	loading atomic.Bool // --data-dir, until the cluster is ready
 	members snapshot.Members
 	saved   *zkmeta.Tree // of --load, until the server has it
@@ -169,30 +176,6 @@ func (d *dev) check() (err error) {
 		d.topics = append(d.topics, t)
 	}
 	return nil
-}
-
-// parseTopic parses NAME[:PARTITIONS[:RF]]. Both numbers default to 1.
-func parseTopic(text string) (assembly.Topic, error) {
-	parts := strings.Split(text, ":")
-	t := assembly.Topic{Name: parts[0], Partitions: 1, Replication: 1}
-	var err error
-	if why := kafka.ValidTopicName(t.Name); why != "" {
-		err = errors.New(why)
-	} else if len(parts) > 3 {
-		err = errors.New("too many parts")
-	}
-	for i, n := range []*int{&t.Partitions, &t.Replication} {
-		if i+1 < len(parts) && err == nil {
-			*n, err = strconv.Atoi(parts[i+1])
-			if err == nil && (*n < 1 || *n > 100_000) {
-				err = fmt.Errorf("%d is out of range", *n)
-			}
-		}
-	}
-	if err != nil {
-		return t, cmdutil.UsageError("--topic %s: %w; give NAME:PARTITIONS:RF such as orders:6:3", text, err)
-	}
-	return t, nil
 }
 
 // run starts the cluster and stops it on a signal or, if there is a command, when that exits.
@@ -253,7 +236,9 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 		return runChild(cmd, command, append(d.secureVariables(), "ZKC_ZOOKEEPER="+zk.Address(), "ZKC_BOOTSTRAP_SERVERS="+strings.Join(cluster.Bootstrap(), ","),
 			cmdutil.AdminVariable+"="+cluster.Admin(), cmdutil.DevAdminVariable+"="+cluster.Admin()))
 	}
-	defer d.events.passTo(func(e devEvent) { d.print(out, e, timedLine(e.Time, e.Message)) })()
+	if !d.fixture {
+		defer d.events.passTo(func(e devEvent) { d.print(out, e, timedLine(e.Time, e.Message)) })()
+	}
 	select {
 	case <-ctx.Done():
 	case <-zk.failed.Done():
@@ -313,6 +298,9 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 		p.Broker.Rack, p.Broker.HasRack = b.Rack, b.HasRack
 		p.Settings = sharedSettings(d.config, configkeys.Dev)
 		maps.Copy(p.Settings, d.secureKeys)
+		if d.fixture {
+			d.addFixtureDefaults(p.Settings)
+		}
 		setReplicaTimes(d.config, &p.Broker)
 		if d.records {
 			p.KeepRecords()
@@ -326,6 +314,9 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 	}
 	if d.load != "" {
 		d.matchSnapshot(&o)
+	}
+	if d.fixture {
+		o.Rules.Rand = fixedDraw
 	}
 	return o
 }
@@ -344,8 +335,13 @@ func (d *dev) prepare(ctx context.Context, out io.Writer, zk *ZooKeeper, c *asse
 		return err
 	}
 	d.loading.Store(false)
+	if d.fixture && d.records {
+		if err := cluster.CreateInternalTopics(ctx, c); err != nil {
+			return err
+		}
+	}
 	for _, t := range d.topics {
-		err := c.CreateTopic(ctx, t)
+		err := cluster.CreateConfiguredTopic(ctx, c, t.Topic, t.configs)
 		if errors.Is(err, kafka.TopicAlreadyExists) {
 			if why := d.printTopicMismatch(out, zk, t); why != nil {
 				d.log.WithError(why).WithField("topic", t.Name).Warn("the topic exists, but cannot be compared with --topic")

@@ -1,6 +1,7 @@
 package servecmd
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -9,6 +10,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // devReady is the first object of -o json and -o yaml.
@@ -21,11 +24,25 @@ type devReady struct {
 	Admin            string    `json:"admin"`
 	Dashboard        string    `json:"dashboard"`
 	SecureDir        string    `json:"secure_dir,omitempty"`
+
+	Brokers []readyBroker `json:"brokers,omitempty"` // with --fixture
+}
+
+type readyBroker struct {
+	ID      kafka.BrokerID `json:"id"`
+	Address string         `json:"address"`
 }
 
 func (d *dev) printReady(w io.Writer, zk *ZooKeeper, c *assembly.Cluster) {
-	ready := devReady{time.Now(), "ready", zk.Address(), strings.Join(c.Bootstrap(), ","), c.Controller(), c.Admin(), d.dashboard(c), d.secureDir}
+	ready := devReady{time.Now(), "ready", zk.Address(), strings.Join(c.Bootstrap(), ","), c.Controller(), c.Admin(), d.dashboard(c), d.secureDir, nil}
+	if d.fixture {
+		ids := cluster.Inside{Cluster: c}.BrokerIDs()
+		for i, address := range c.Bootstrap() {
+			ready.Brokers = append(ready.Brokers, readyBroker{ids[i], address})
+		}
+	}
 	d.print(w, ready, fmt.Sprintf("Ready in %d ms.\n", time.Since(d.began).Milliseconds()))
+	d.ready = true
 }
 
 // print writes text, or data as one line of JSON or one YAML document. The cluster keeps running if
@@ -37,8 +54,9 @@ func (d *dev) print(w io.Writer, data any, text string) {
 		e.SetEscapeHTML(false)
 		_ = e.Encode(data)
 	case "yaml":
-		fmt.Fprintln(w, "---")
-		_ = cmdutil.PrintData(w, "yaml", data, nil, nil)
+		document := bytes.NewBufferString("---\n") // one write, so that it is kept or dropped whole
+		_ = cmdutil.PrintData(document, "yaml", data, nil, nil)
+		_, _ = document.WriteTo(w)
 	default:
 		fmt.Fprint(w, text)
 	}

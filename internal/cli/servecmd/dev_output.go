@@ -84,14 +84,14 @@ func (d *dev) freeName(server *zkserver.Server) string {
 		}
 		code := zkserver.OK
 		server.Look(func(t *zkserver.Tree) { _, code = t.Exists(zkserver.Who{}, zkpaths.TopicPath(name)) })
-		if code != zkserver.OK && !slices.ContainsFunc(d.topics, func(t assembly.Topic) bool { return t.Name == name }) {
+		if code != zkserver.OK && !slices.ContainsFunc(d.topics, func(t devTopic) bool { return t.Name == name }) {
 			return name
 		}
 	}
 }
 
 // printTopicMismatch prints how an existing topic differs from its --topic flag.
-func (d *dev) printTopicMismatch(w io.Writer, zk *ZooKeeper, want assembly.Topic) error {
+func (d *dev) printTopicMismatch(w io.Writer, zk *ZooKeeper, want devTopic) error {
 	var data []byte
 	zk.server.Look(func(t *zkserver.Tree) { data, _, _ = t.GetData(zkserver.Who{}, zkpaths.TopicPath(want.Name)) })
 	kept, err := zkpaths.DecodeTopic(want.Name, data)
@@ -110,7 +110,7 @@ func (d *dev) printTopicMismatch(w io.Writer, zk *ZooKeeper, want assembly.Topic
 		fmt.Fprintf(w, "Topic %s exists with a replication factor of %d, not %d. To change it, see:\n  %s reassign execute --help\n",
 			want.Name, len(kept.Partitions[0].Replicas), want.Replication, invocation())
 	}
-	return nil
+	return d.printSettingsMismatch(w, zk, want)
 }
 
 // invocation returns the shell command that starts this program.

@@ -16,7 +16,7 @@ func TestParseTopic(t *testing.T) {
 	for text, want := range map[string]string{
 		"orders": "", "orders:6": "", "orders:6:3": "", "a.b_c-d:1:1": "",
 		"": "empty", "a/b": "character", "orders:x": "invalid syntax", "orders:0": "out of range", "orders:1:-1": "out of range",
-		"orders:1:1:1": "too many", "..": "cannot be named", "orders:": "invalid syntax",
+		"orders:1:1:1": "KEY=VALUE", "..": "cannot be named", "orders:": "invalid syntax",
 	} {
 		got, err := parseTopic(text)
 		if want == "" && (err != nil || got.Name != strings.Split(text, ":")[0]) || want != "" && (err == nil || !strings.Contains(err.Error(), want) || cmdutil.ExitCode(err) != 2) {

@@ -1,0 +1,84 @@
+package servecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os/signal"
+	"strconv"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+)
+
+var errInputClosed = errors.New("standard input was closed")
+
+// startFixture runs dev for another program, until standard input closes. The system closes a pipe
+// however its writer ends, so even a killed test run leaves no cluster behind.
+func (d *dev) startFixture(cmd *cobra.Command, args []string) error {
+	if err := d.checkFixture(cmd, args); err != nil {
+		return err
+	}
+	*d.format = "json"
+	if !cmd.Flags().Changed("profile") {
+		d.profile = "3.9"
+	}
+	ctx, cancel := context.WithCancelCause(cmd.Context())
+	defer cancel(nil)
+	if !signal.Ignored(syscall.SIGHUP) { // closing the test run's terminal must leave no file either
+		var stop func()
+		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
+		defer stop()
+	}
+	input := cmd.InOrStdin()
+	go func() {
+		_, _ = io.Copy(io.Discard, input) // an input that cannot be read is as good as closed
+		cancel(errInputClosed)
+	}()
+	cmd.SetContext(ctx)
+	err := d.start(cmd, nil)
+	if d.ready {
+		return err
+	}
+	if err = cmdutil.UnlessInterrupted(ctx, err); err == nil && errors.Is(context.Cause(ctx), errInputClosed) {
+		fmt.Fprintln(cmd.ErrOrStderr(), "Standard input closed before the cluster was ready. --fixture runs only while it is open: give it a pipe, and keep that open.")
+	}
+	return err
+}
+
+// checkFixture refuses the flags that contradict --fixture.
+func (d *dev) checkFixture(cmd *cobra.Command, args []string) error {
+	switch {
+	case len(args) > 0:
+		return cmdutil.UsageError("give --fixture or a command, not both: a fixture ends when its standard input closes")
+	case cmd.Flags().Changed("output") && *d.format != "json":
+		return cmdutil.UsageError("give --fixture or --output %s, not both: a fixture prints one line of JSON", *d.format)
+	case *d.open:
+		return cmdutil.UsageError("give --fixture or --open, not both: the dashboard's address is in the line that a fixture prints")
+	case d.load == "/dev/stdin":
+		return cmdutil.UsageError("--load %s: --fixture uses standard input; give a file", d.load)
+	}
+	return nil
+}
+
+// fixedDraw replaces the random numbers of placement. A seeded sequence would not do: it would depend on the
+// order in which clients create topics. With 1, partition 0 is led by the second broker, and so not by the controller.
+func fixedDraw(n int) int { return 1 % n }
+
+// addFixtureDefaults sets the keys whose default differs in a fixture, unless the user has set them.
+func (d *dev) addFixtureDefaults(s brokerport.Settings) {
+	// With one partition per broker instead of 50, every broker still coordinates, and a fault causes few events.
+	perBroker := strconv.Itoa(d.brokers)
+	for key, value := range map[string]string{
+		"offsets.topic.num.partitions":         perBroker,
+		"transaction.state.log.num.partitions": perBroker,
+	} {
+		if _, given := s[key]; !given {
+			s[key] = value
+		}
+	}
+}

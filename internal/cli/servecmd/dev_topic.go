@@ -1,0 +1,95 @@
+package servecmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+)
+
+// devTopic is the value of one --topic.
+type devTopic struct {
+	assembly.Topic
+	configs map[string]string
+}
+
+// parseTopic parses NAME[:PARTITIONS[:RF[:KEY=VALUE]...]]. Both numbers default to 1.
+func parseTopic(text string) (devTopic, error) {
+	parts := strings.Split(text, ":")
+	t := devTopic{Topic: assembly.Topic{Name: parts[0], Partitions: 1, Replication: 1}}
+	var err error
+	if why := kafka.ValidTopicName(t.Name); why != "" {
+		err = errors.New(why)
+	}
+	for i, n := range []*int{&t.Partitions, &t.Replication} {
+		if i+1 >= len(parts) || err != nil {
+			break
+		}
+		switch *n, err = strconv.Atoi(parts[i+1]); {
+		case strings.Contains(parts[i+1], "="):
+			err = errors.New("settings must follow both numbers")
+		case err == nil && (*n < 1 || *n > 100_000):
+			err = fmt.Errorf("%d is out of range", *n)
+		}
+	}
+	if len(parts) > 3 && err == nil {
+		t.configs, err = parseTopicSettings(parts[3:])
+	}
+	if err != nil {
+		return t, cmdutil.UsageError("--topic %s: %w; give NAME:PARTITIONS:RF such as orders:6:3, or orders:6:3:retention.ms=60000", text, err)
+	}
+	return t, nil
+}
+
+// parseTopicSettings parses and checks KEY=VALUE parts. A part without "=" continues the value before it,
+// since the lists of throttled replicas contain colons.
+func parseTopicSettings(parts []string) (map[string]string, error) {
+	configs, last := map[string]string{}, ""
+	for _, part := range parts {
+		key, value, isPair := strings.Cut(part, "=")
+		switch _, repeated := configs[key]; {
+		case !isPair && last == "":
+			return nil, fmt.Errorf("%q is not KEY=VALUE", part)
+		case !isPair:
+			configs[last] += ":" + part
+		case repeated:
+			return nil, fmt.Errorf("%q is given twice", key)
+		default:
+			configs[key], last = value, key
+		}
+	}
+	// Whether the cluster has tiered storage is for the controller to say.
+	if why := kafka.CheckTieredTopicConfigs(configs); why != "" {
+		return nil, errors.New(why)
+	}
+	return configs, nil
+}
+
+// printSettingsMismatch prints the settings of --topic that an existing topic does not have.
+func (d *dev) printSettingsMismatch(w io.Writer, zk *ZooKeeper, want devTopic) error {
+	if len(want.configs) == 0 {
+		return nil
+	}
+	path := zkpaths.TopicConfigPath(want.Name)
+	var data []byte
+	zk.server.Look(func(t *zkserver.Tree) { data, _, _ = t.GetData(zkserver.Who{}, path) })
+	kept, err := zkpaths.DecodeConfig(path, data)
+	if err != nil {
+		return err
+	}
+	for _, key := range slices.Sorted(maps.Keys(want.configs)) {
+		if value, ok := kept[key]; !ok || value != want.configs[key] {
+			fmt.Fprintf(w, "Topic %s exists without %s=%s. To change it, see:\n  %s topics alter --help\n", want.Name, key, want.configs[key], invocation())
+		}
+	}
+	return nil
+}

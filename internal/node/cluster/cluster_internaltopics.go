@@ -1,0 +1,26 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// CreateInternalTopics creates the coordinators' topics as their first use would, unless they exist. That
+// use fails while fewer brokers are up than the topics have replicas.
+func CreateInternalTopics(ctx context.Context, c *Cluster) error {
+	settings := c.o.Brokers[0].Settings.ForBrokers(len(c.o.Brokers))
+	topics := []events.NewTopic{settings.OffsetsTopic()}
+	if c.o.Version.AtLeast(kafka.V0_11_0IV0) {
+		topics = append(topics, settings.TransactionTopic())
+	}
+	for _, t := range topics {
+		err := CreateConfiguredTopic(ctx, c, Topic{Name: t.Name, Partitions: int(t.Partitions), Replication: int(t.ReplicationFactor)}, t.Configs)
+		if err != nil && !errors.Is(err, kafka.TopicAlreadyExists) {
+			return err
+		}
+	}
+	return nil
+}
