@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -128,6 +127,8 @@ func (c *Cluster) begin(ctx context.Context, topics []cluster.Topic) error {
 	return nil
 }
 
+func (c *Cluster) inside() cluster.Inside { return cluster.Inside{Cluster: c.parts} }
+
 // Close stops the brokers and ZooKeeper and waits for them. Later calls return the same result.
 func (c *Cluster) Close() error {
 	c.once.Do(func() {
@@ -172,13 +173,7 @@ type Partition = kafka.Leadership
 // Partition returns a partition's state in ZooKeeper; ok is false if the partition has never
 // had a leader or its state cannot be decoded.
 func (c *Cluster) Partition(topic string, partition int32) (p Partition, ok bool) {
-	tp := kafka.TopicPartition{Topic: topic, Partition: partition}
-	n, ok := c.ZooKeeper.Node(zkpaths.PartitionStatePath(tp))
-	if !ok {
-		return p, false
-	}
-	p, err := zkpaths.DecodePartitionState(tp, n.Data, n.Stat.Version)
-	return p, err == nil
+	return c.inside().Leadership(kafka.TopicPartition{Topic: topic, Partition: partition})
 }
 
 // Leader returns the leader of a partition, or -1 if it has none or does not exist.
@@ -193,15 +188,12 @@ func (c *Cluster) Leader(topic string, partition int32) kafka.BrokerID {
 // AwaitLeader waits until a partition has a leader that is not in except, and returns it. It
 // returns an error if ctx ends first.
 func (c *Cluster) AwaitLeader(ctx context.Context, topic string, partition int32, except ...kafka.BrokerID) (kafka.BrokerID, error) {
-	leader := kafka.NoLeader
-	err := c.ZooKeeper.Await(ctx, func() bool {
-		leader = c.Leader(topic, partition)
-		return leader != kafka.NoLeader && !slices.Contains(except, leader)
-	})
+	tp := kafka.TopicPartition{Topic: topic, Partition: partition}
+	p, err := c.inside().AwaitPartition(ctx, tp, cluster.Wanted{Led: true, Except: except})
 	if err != nil {
-		return leader, fmt.Errorf("%w; %s-%d is led by %d", err, topic, partition, leader)
+		return p.Leader, fmt.Errorf("zktest: the awaited condition was not met: %w; %s is led by %d", err, tp, p.Leader)
 	}
-	return leader, nil
+	return p.Leader, nil
 }
 
 // Await polls ok until it returns true. It returns an error if ctx ends first.
@@ -219,17 +211,12 @@ type FaultRequest = brokers.FaultRequest
 // broker's state. It returns an error if the broker or the operation is unknown or the
 // operation fails.
 func (c *Cluster) Fault(ctx context.Context, r FaultRequest) (*brokers.Snapshot, error) {
-	resp, err := c.parts.Fault(ctx, r)
+	resp, err := c.inside().Apply(ctx, r)
 	if err == nil && resp.Error != "" {
 		err = errors.New(resp.Error)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("zktest: %s: %w", r.Op, err)
-	}
-	if r.Op != "status" {
-		// A broker replies first, and then closes or opens its port. It has done so when it
-		// answers the next request, whatever that answer is.
-		_, _ = c.parts.Fault(ctx, FaultRequest{Broker: r.Broker, Op: "status"})
 	}
 	return resp.State, nil
 }
@@ -241,15 +228,14 @@ func (c *Cluster) fault(ctx context.Context, id kafka.BrokerID, op string) error
 
 // Kill stops a broker and closes its port and its ZooKeeper session at once.
 func (c *Cluster) Kill(ctx context.Context, id kafka.BrokerID) error {
-	registration := zkpaths.BrokerPath(id)
-	session := c.ZooKeeper.SessionOf(registration)
-	if err := c.fault(ctx, id, "kill"); err != nil || session == 0 {
+	session := c.inside().SessionOf(id)
+	if err := c.fault(ctx, id, "kill"); err != nil {
 		return err
 	}
 	// The session closes in the background. A ZooKeeper that is paused delays that, which is no error.
 	ctx, cancel := context.WithTimeout(ctx, sessionCloseTimeout)
 	defer cancel()
-	_ = c.Await(ctx, func() bool { return c.ZooKeeper.SessionOf(registration) != session })
+	_ = c.inside().AwaitSessionEnd(ctx, id, session)
 	return nil
 }
 

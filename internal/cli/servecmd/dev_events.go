@@ -11,18 +11,18 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // devEvent is a line that dev prints while it runs.
-type devEvent struct {
-	Time    time.Time `json:"time"`
-	Event   string    `json:"event"`
-	Message string    `json:"message"`
-}
+type devEvent = adminport.Event
+
+// timelineSize is the number of events that GET /fixture/timeline can return.
+const timelineSize = 10_000
 
 // devEvents puts what happens in the cluster into words. It never blocks the cluster: events that
-// arrive too fast are only counted.
+// arrive too fast to be printed are only counted, and kept for the timeline.
 type devEvents struct {
 	queue  chan devEvent
 	missed atomic.Int64
@@ -30,16 +30,43 @@ type devEvents struct {
 	refusing sync.Map
 	// canceled has the partitions that are returning to their original replicas.
 	canceled sync.Map
+
+	mu     sync.Mutex
+	latest []devEvent // a ring, in which event n has the index n % timelineSize
+	count  int        // of all events so far
 }
+
+var _ adminport.Dev = (*devEvents)(nil)
 
 func newDevEvents() *devEvents { return &devEvents{queue: make(chan devEvent, 100)} }
 
 func (e *devEvents) put(kind, format string, args ...any) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	event := devEvent{Time: time.Now(), Event: kind, Message: fmt.Sprintf(format, args...)}
+	if e.count < timelineSize {
+		e.latest = append(e.latest, event)
+	} else {
+		e.latest[e.count%timelineSize] = event
+	}
+	e.count++
 	select {
-	case e.queue <- devEvent{time.Now(), kind, fmt.Sprintf(format, args...)}:
+	case e.queue <- event:
 	default:
 		e.missed.Add(1)
 	}
+}
+
+// Timeline returns the latest events, also those that came too fast to be printed.
+func (e *devEvents) Timeline() []devEvent {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.count <= timelineSize {
+		return append([]devEvent{}, e.latest...)
+	}
+	oldest := e.count % timelineSize
+	omitted := devEvent{Time: e.latest[oldest].Time, Event: "omitted", Message: humanize.Counted(e.count-timelineSize, "earlier event") + " omitted"}
+	return slices.Concat([]devEvent{omitted}, e.latest[oldest:], e.latest[:oldest])
 }
 
 // passTo hands the queued events to show until end is called.
@@ -56,7 +83,7 @@ func (e *devEvents) passTo(show func(devEvent)) (end func()) {
 			}
 			if n := e.missed.Load(); n > 0 && len(e.queue) == 0 {
 				e.missed.Add(-n)
-				show(devEvent{time.Now(), "omitted", "and " + humanize.Counted(int(n), "more event")})
+				show(devEvent{Time: time.Now(), Event: "omitted", Message: "and " + humanize.Counted(int(n), "more event")})
 			}
 		}
 	}()

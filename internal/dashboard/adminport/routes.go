@@ -38,6 +38,9 @@ func newRoutes(shown cluster.Shown) (map[string]http.HandlerFunc, error) {
 		m := newControllerMetrics(shown.Controller)
 		metrics, live, ready = append(metrics, m), append(live, m.live), append(ready, m.ready)
 	}
+	if shown.Cluster != nil {
+		addFixtureRoutes(routes, shown.Cluster)
+	}
 	if shown.KRaft != nil {
 		routes["POST /kraft/{step}"] = http.NewCrossOriginProtection().Handler(kraftHandler(shown.KRaft)).ServeHTTP
 	}

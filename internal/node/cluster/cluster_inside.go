@@ -88,6 +88,9 @@ func (in Inside) BrokerIDs() (ids []kafka.BrokerID) {
 	return ids
 }
 
+// ControllerPeer returns the id that stands for the controller in faults.
+func (in Inside) ControllerPeer() kafka.BrokerID { return in.o.ControllerID }
+
 // Healthy returns the registered brokers that no fault hinders.
 func (in Inside) Healthy(ctx context.Context) (ids []kafka.BrokerID, err error) {
 	for _, e := range in.registered() {

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"context"
+
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -19,6 +21,21 @@ type Narrator interface {
 
 // Narrate makes c report to n from now on. It is no option because ClusterOptions is public API.
 func Narrate(c *Cluster, n Narrator) { c.narrator.Store(&n) }
+
+// Narrator returns what was given to Narrate, or nil.
+func (in Inside) Narrator() Narrator {
+	if n := in.narrator.Load(); n != nil {
+		return *n
+	}
+	return nil
+}
+
+// FlushNarration returns once the Narrator has learned of all that ZooKeeper shows, or ctx has ended.
+func (in Inside) FlushNarration(ctx context.Context) {
+	if active := in.handover.inCharge(); active != nil {
+		active.onLoop(ctx, func() {}) // it reports at the end of each event
+	}
+}
 
 // narrate calls report if c has a Narrator.
 func (c *Cluster) narrate(report func(Narrator)) {

@@ -108,21 +108,9 @@ func (c *Cluster) settle(ctx context.Context, topic string) error {
 	var last brokers.Service
 	since := time.Now()
 	return c.poll(ctx, func() (bool, error) {
-		// Read the queues first, so that the broker state below includes every answered request.
-		informed := c.informed(topic)
-		if informed == nil {
-			return false, c.ended()
-		}
-		healthy := map[kafka.BrokerID]bool{}
-		for _, e := range c.registered() {
-			impaired, err := e.node.Impaired(ctx)
-			if err != nil {
-				return false, ignoreDown(err)
-			}
-			if !impaired.Control && !informed(e) {
-				return false, nil
-			}
-			healthy[e.node.ID()] = !impaired.Control && !impaired.Replication
+		healthy, err := c.informedBrokers(ctx, topic)
+		if healthy == nil {
+			return false, err
 		}
 		s, err := c.service(ctx, topic, healthy)
 		if err != nil || s.Behind == 0 {
@@ -137,6 +125,28 @@ func (c *Cluster) settle(ctx context.Context, topic string) error {
 		}
 		return stalled, nil
 	})
+}
+
+// informedBrokers returns nil while a registered broker has yet to receive the controller's requests
+// about a topic, and could. Otherwise it says for each of them whether it is free of faults.
+func (c *Cluster) informedBrokers(ctx context.Context, topic string) (healthy map[kafka.BrokerID]bool, err error) {
+	// Read the queues first, so that the broker state below includes every answered request.
+	informed := c.informed(topic)
+	if informed == nil {
+		return nil, c.ended()
+	}
+	healthy = map[kafka.BrokerID]bool{}
+	for _, e := range c.registered() {
+		impaired, err := e.node.Impaired(ctx)
+		if err != nil {
+			return nil, ignoreDown(err)
+		}
+		if !impaired.Control && !informed(e) {
+			return nil, nil
+		}
+		healthy[e.node.ID()] = !impaired.Control && !impaired.Replication
+	}
+	return healthy, nil
 }
 
 // informed returns a function that reports whether a broker has received the controller's

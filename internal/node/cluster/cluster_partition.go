@@ -1,0 +1,76 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+)
+
+// znode returns a znode regardless of its ACL; ok is false if it does not exist.
+func (c *Cluster) znode(path string) (data []byte, stat zkserver.Stat, ok bool) {
+	c.o.Server.Look(func(t *zkserver.Tree) {
+		var code zkserver.Code
+		data, stat, code = t.GetData(zkserver.Who{Identities: []zkserver.Identity{{Scheme: "super"}}}, path)
+		data, ok = slices.Clone(data), code == zkserver.OK
+	})
+	return data, stat, ok
+}
+
+// Leadership returns a partition's state in ZooKeeper; ok is false if the partition has never had
+// a leader or its state cannot be decoded.
+func (in Inside) Leadership(tp kafka.TopicPartition) (l kafka.Leadership, ok bool) {
+	data, stat, ok := in.znode(zkpaths.PartitionStatePath(tp))
+	if !ok {
+		return l, false
+	}
+	l, err := zkpaths.DecodePartitionState(tp, data, stat.Version)
+	return l, err == nil
+}
+
+// Assignment returns the partitions of a topic in ZooKeeper; ok is false if the topic does not exist
+// or cannot be decoded.
+func (in Inside) Assignment(topic string) (partitions []zkpaths.PartitionAssignment, ok bool) {
+	if kafka.ValidTopicName(topic) != "" { // it might name another znode
+		return nil, false
+	}
+	data, _, ok := in.znode(zkpaths.TopicPath(topic))
+	if !ok {
+		return nil, false
+	}
+	t, err := zkpaths.DecodeTopic(topic, data)
+	return t.Partitions, err == nil
+}
+
+// Wanted describes a partition's state. The zero value matches every state.
+type Wanted struct {
+	Led    bool             // it has a leader
+	Leader *kafka.BrokerID  // this broker leads it
+	Except []kafka.BrokerID // none of these leads it
+	ISR    []kafka.BrokerID // in any order
+}
+
+func (w Wanted) matches(l kafka.Leadership) bool {
+	asSet := func(ids []kafka.BrokerID) []kafka.BrokerID { return slices.Compact(slices.Sorted(slices.Values(ids))) }
+	return (!w.Led || l.Leader != kafka.NoLeader) && (w.Leader == nil || l.Leader == *w.Leader) &&
+		!slices.Contains(w.Except, l.Leader) && (w.ISR == nil || slices.Equal(asSet(l.ISR), asSet(w.ISR)))
+}
+
+// AwaitPartition waits until a partition's state in ZooKeeper is as wanted. If ctx ends first, it
+// returns the last state with the error. It checks once even if ctx has ended.
+func (in Inside) AwaitPartition(ctx context.Context, tp kafka.TopicPartition, want Wanted) (last kafka.Leadership, err error) {
+	check := func() (bool, error) {
+		var ok bool
+		if last, ok = in.Leadership(tp); !ok {
+			last = kafka.Leadership{}
+			last.Leader, last.LeaderEpoch = kafka.NoLeader, kafka.NoEpoch
+		}
+		return want.matches(last), nil
+	}
+	if ok, _ := check(); !ok {
+		err = in.poll(ctx, check)
+	}
+	return last, err
+}
