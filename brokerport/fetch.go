@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/admin/access"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -24,8 +25,16 @@ type fetchedRow struct {
 
 // fetch is the leader's side of Fetch (spec/broker.md §8.6, §7.7).
 func (l *Listener) fetch(r *wire.Request, req *kmsg.FetchRequest) {
-	rows, forgotten := fetchRows(req)
-	fc := l.sessions.open(req, rows, forgotten)
+	l.fetchWithFaults(r, req, requestfault.Outcome{})
+}
+
+// fetchWithFaults is fetch with the errors that faults ask for.
+func (l *Listener) fetchWithFaults(r *wire.Request, req *kmsg.FetchRequest, faults requestfault.Outcome) {
+	fc := fetchContext{err: faults.Whole}
+	if !requestfault.IsSessionError(fc.err) {
+		rows, forgotten := fetchRows(req)
+		fc = l.sessions.open(req, rows, forgotten)
+	}
 	if fc.err != kafka.NoError {
 		r.Reply(&fetchResponse{err: fc.err, build: func(resp *fetchResponse) { chargeFetch(r.Bill, resp, fc, nil) }})
 		return
@@ -40,7 +49,10 @@ func (l *Listener) fetch(r *wire.Request, req *kmsg.FetchRequest) {
 	}
 	ask.MaxBytes = r.Bill.FetchBytes(min(int(max(req.MaxBytes, 0)), l.fetchMaxBytes))
 	ask.MinBytes = min(int(req.MinBytes), ask.MaxBytes)
-	all := l.resolve(req.Version, fc.rows, ask, access.NewFetcher(l.authorizer, r))
+	all := l.resolve(req.Version, fc.rows, ask, access.NewFetcher(l.authorizer, r), faults)
+	if len(faults.Topics) > 0 {
+		ask.MaxWait = 0 // Kafka answers at once if a partition has an error
+	}
 	answer := func(results []brokers.FetchResult) {
 		r.Reply(&fetchResponse{build: func(resp *fetchResponse) { l.fetchAnswer(resp, r.Bill, req, ask, fc, all, results) }})
 	}
@@ -102,7 +114,7 @@ func keyOf(version int16, topic string, id kafka.TopicID, partition int32) rowKe
 
 // resolve adds the partitions that are authorized and have a name to ask, and sets an error on the others.
 // All other checks are the Node's, so that they hold for followers in its process too.
-func (l *Listener) resolve(version int16, rows []*cachedRow, ask *brokers.FetchRequest, fetcher *access.Fetcher) []fetchedRow {
+func (l *Listener) resolve(version int16, rows []*cachedRow, ask *brokers.FetchRequest, fetcher *access.Fetcher, faults requestfault.Outcome) []fetchedRow {
 	all := make([]fetchedRow, 0, len(rows))
 	ask.Rows = make([]brokers.FetchRow, 0, len(rows))
 	cache := l.node.Metadata()
@@ -118,6 +130,8 @@ func (l *Listener) resolve(version int16, rows []*cachedRow, ask *brokers.FetchR
 		switch {
 		case !fetcher.Allows(a.topic):
 			a.result = refusedRow(kafka.TopicAuthorizationFailed)
+		case faults.ErrorOf(a.topic) != kafka.NoError:
+			a.result = refusedRow(faults.ErrorOf(a.topic))
 		case t == nil && version >= 13:
 			a.result = refusedRow(kafka.UnknownTopicID)
 		default:

@@ -18,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/admin/accounts"
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -99,6 +100,7 @@ type Port struct {
 	sessions     *sessions
 	reads        chan struct{} // semaphore of maxZooKeeperRequests
 	unpacking    *Unpacking
+	faults       *requestfault.Set // may be nil
 
 	coordinator coordinatingNode // nil if the broker coordinates no transactions
 
@@ -140,6 +142,9 @@ func New(o Options) (*Port, error) {
 	p.accounts, p.coordinator = accounts.New(o.Store), p.transactions()
 	p.toController, p.producers = o.ToController, NewProducerIDs(p.producerBlock)
 	p.quorum = o.Quorum
+	if source, ok := o.Store.(faultSource); ok {
+		p.faults = source.RequestFaults()
+	}
 	p.served = p.serves()
 	if p.authorizer != nil {
 		p.authorizeAll()
@@ -180,6 +185,10 @@ func (l *Listener) Handle(ctx context.Context, r *wire.Request) {
 	a, ok := l.served[r.Key]
 	if !ok || a.handle == nil {
 		r.Hangup()
+		return
+	}
+	if l.faults.Any() {
+		l.guard(r, func() error { return l.handleWithFaults(ctx, r, a.handle) })
 		return
 	}
 	l.guard(r, func() error { return a.handle(l, ctx, r) })

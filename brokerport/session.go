@@ -2,6 +2,7 @@ package brokerport
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -115,6 +116,36 @@ func (s *sessions) open(req *kmsg.FetchRequest, rows []*cachedRow, forgotten []r
 	}
 	f.epoch = nextEpoch(f.epoch)
 	return fetchContext{rows: f.all(), session: f, epoch: f.epoch}
+}
+
+// preview returns the partitions that open would resolve a request to, and changes nothing. It
+// returns none if open would refuse the request.
+func (s *sessions) preview(req *kmsg.FetchRequest) []rowKey {
+	rows, forgotten := fetchRows(req)
+	keys := map[rowKey]bool{}
+	for _, r := range rows {
+		keys[r.rowKey] = true
+	}
+	if req.Version >= 7 && req.SessionEpoch != fullFetch && req.SessionEpoch != lastFetch {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		f := s.byID[req.SessionID]
+		if f == nil {
+			return nil
+		}
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		if f.epoch != req.SessionEpoch || f.byID != (req.Version >= 13) {
+			return nil
+		}
+		for key := range f.rows {
+			keys[key] = true
+		}
+		for _, key := range forgotten {
+			delete(keys, key)
+		}
+	}
+	return slices.Collect(maps.Keys(keys))
 }
 
 func nextEpoch(e int32) int32 {

@@ -8,7 +8,8 @@ import (
 
 // Amend makes f edit the response before it is sent. f runs on the connection's goroutine and
 // gets the type that kmsg has for the response. If the request completes with Done, the
-// connection is closed, since the client cannot be told in another way. Amend must be
+// connection is closed, since the client cannot be told in another way. A nil f drops the
+// response: the connection is closed once the request has been carried out. Amend must be
 // called before the request is answered.
 func (r *Request) Amend(f func(kmsg.Response)) {
 	r.amendments = &amendment{f, r.amendments}
@@ -32,6 +33,9 @@ func (r *Request) amended(a answer) answer {
 	}
 	a = r.plain(a)
 	for m := r.amendments; m != nil && a.kafka != nil; m = m.next {
+		if m.edit == nil {
+			return answer{}
+		}
 		m.edit(a.kafka)
 	}
 	return a

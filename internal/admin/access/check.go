@@ -155,7 +155,7 @@ func strip[Row any](c *check, rows *[]Row, judge func(*Row) events.RowError) boo
 	for _, why := range reasons {
 		*rows = refused[why]
 		more := apierror.Rows(c.r.Kafka, why)
-		c.r.Amend(func(resp kmsg.Response) { appendRows(resp, more) })
+		c.r.Amend(func(resp kmsg.Response) { apierror.AppendRows(resp, more) })
 	}
 	*rows = kept
 	return true
@@ -173,16 +173,6 @@ func filterTopics[Row any](c *check, op kmsg.ACLOperation, rows *[]Row) {
 	filter(c, rows, func(row *Row) events.RowError {
 		return c.need(op, topic(reflect.ValueOf(row).Elem().FieldByName("Topic").Interface().(string)))
 	})
-}
-
-// appendRows appends the rows of more to those of resp, which has the same type.
-func appendRows(resp, more kmsg.Response) {
-	to, from := reflect.ValueOf(resp).Elem(), reflect.ValueOf(more).Elem()
-	for i := range to.NumField() {
-		if f := to.Field(i); f.Kind() == reflect.Slice {
-			f.Set(reflect.AppendSlice(f, from.Field(i)))
-		}
-	}
 }
 
 // amend edits the response. It runs before the rows of any earlier strip are added.

@@ -2,6 +2,7 @@ package adminport
 
 import (
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -14,8 +15,9 @@ type partitionName struct {
 
 func nameOf(tp kafka.TopicPartition) partitionName { return partitionName{tp.Topic, tp.Partition, tp} }
 
-// faultJSON returns what to encode for resp. The outer fields hide the embedded ones of the same key.
-func faultJSON(resp brokers.FaultResponse) any {
+// faultJSON returns what to encode for resp. A state gets those of requestFaults that act on its
+// broker. The outer fields hide the embedded ones of the same key.
+func faultJSON(resp brokers.FaultResponse, requestFaults ...requestfault.Request) any {
 	if resp.State == nil {
 		return resp
 	}
@@ -25,8 +27,9 @@ func faultJSON(resp brokers.FaultResponse) any {
 	}
 	type state struct {
 		*brokers.Snapshot
-		Partitions  []partition     `json:"partitions"`
-		Unannounced []partitionName `json:"unannounced"`
+		Partitions    []partition            `json:"partitions"`
+		Unannounced   []partitionName        `json:"unannounced"`
+		RequestFaults []requestfault.Request `json:"request_faults,omitempty"`
 	}
 	s := state{Snapshot: resp.State}
 	for _, p := range resp.State.Partitions {
@@ -37,6 +40,11 @@ func faultJSON(resp brokers.FaultResponse) any {
 	}
 	for _, tp := range resp.State.Unannounced {
 		s.Unannounced = append(s.Unannounced, nameOf(tp))
+	}
+	for _, f := range requestFaults {
+		if f.ActsOn(resp.Broker) {
+			s.RequestFaults = append(s.RequestFaults, f)
+		}
 	}
 	return struct {
 		brokers.FaultResponse

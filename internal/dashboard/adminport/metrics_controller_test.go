@@ -13,6 +13,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -92,7 +93,7 @@ func TestProbes(t *testing.T) {
 		t.Errorf("code %d: %s", r.Code, r.Body)
 	}
 	r = httptest.NewRecorder()
-	faultHandler(nil)(r, httptest.NewRequest("POST", "/fault", strings.NewReader(`{"brokre":1}`)))
+	faultHandler(cluster.Shown{})(r, httptest.NewRequest("POST", "/fault", strings.NewReader(`{"brokre":1}`)))
 	if r.Code != http.StatusBadRequest {
 		t.Errorf("code %d: %s", r.Code, r.Body)
 	}

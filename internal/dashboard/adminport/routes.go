@@ -2,10 +2,8 @@ package adminport
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/pprof"
 	"time"
@@ -14,7 +12,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
@@ -32,7 +29,7 @@ func newRoutes(shown cluster.Shown) (map[string]http.HandlerFunc, error) {
 	if shown.Brokers != nil {
 		m := brokerMetrics{shown.Brokers}
 		metrics, ready = append(metrics, m), append(ready, m.ready)
-		routes["POST /fault"] = faultHandler(shown.Fault)
+		routes["POST /fault"] = faultHandler(shown)
 	}
 	if shown.Controller != nil {
 		m := newControllerMetrics(shown.Controller)
@@ -71,31 +68,6 @@ func probe(checks ...check) http.HandlerFunc {
 			}
 		}
 		fmt.Fprintln(w, "ok")
-	}
-}
-
-func faultHandler(apply func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		var req brokers.FaultRequest
-		d := json.NewDecoder(io.LimitReader(r.Body, 1<<20))
-		d.DisallowUnknownFields()
-		if err := d.Decode(&req); err != nil {
-			http.Error(w, "not a fault request: "+err.Error(), http.StatusBadRequest)
-			return
-		}
-		ctx, cancel := context.WithTimeout(r.Context(), 30*time.Second)
-		defer cancel()
-		resp, err := apply(ctx, req)
-		if err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
-			return
-		}
-		w.Header().Set("Content-Type", "application/json")
-		if resp.Error != "" {
-			w.WriteHeader(http.StatusUnprocessableEntity)
-		}
-		// The client is gone if this fails.
-		_ = json.NewEncoder(w).Encode(faultJSON(resp))
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
@@ -59,6 +60,8 @@ type brokerNode struct {
 	throttles brokers.ThrottlesChanged
 	// unpacking limits decompression across all brokers of the process.
 	unpacking *brokerport.Unpacking
+	// requestFaults is shared by them too.
+	requestFaults *requestfault.Set
 
 	mu            sync.Mutex
 	bound         []net.Listener // opened before the first Listen
@@ -87,7 +90,8 @@ type zkSession struct {
 func newBrokerNode(ctx context.Context, o BrokersOptions, p BrokerOptions) (*brokerNode, error) {
 	p.Bind, p.Broker.Endpoints = slices.Clone(p.Bind), slices.Clone(p.Broker.Endpoints) // bindPorts modifies them
 	e := &brokerNode{plan: p, zk: o.ZooKeeper, net: o.Network, log: o.Log.WithField("broker", int32(p.Broker.ID)), changed: make(chan struct{}),
-		unlock: func() {}, room: wire.NewRoom(p.Settings.ProduceBytes()), access: o.access, handover: o.handover, shared: o.shared, unpacking: o.unpacking}
+		unlock: func() {}, room: wire.NewRoom(p.Settings.ProduceBytes()), access: o.access, handover: o.handover, shared: o.shared, unpacking: o.unpacking,
+		requestFaults: o.requestFaults}
 	if p.Broker.Logs != nil {
 		e.configs = newConfigWatch()
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
@@ -52,10 +53,11 @@ type BrokersOptions struct {
 	// Beside is a controller in the same process: the admin port shows it, too.
 	Beside *Controller
 	// candidates, if set, replaces Candidate and makes every broker a candidate.
-	candidates func(kafka.BrokerID) ControllerOptions
-	handover   *handover                                    // of those candidates
-	kraft      func(ctx context.Context, step string) error // nil outside a Cluster
-	cluster    *Cluster                                     // nil outside a Cluster
+	candidates    func(kafka.BrokerID) ControllerOptions
+	handover      *handover                                    // of those candidates
+	kraft         func(ctx context.Context, step string) error // nil outside a Cluster
+	requestFaults *requestfault.Set                            // of all brokers
+	cluster       *Cluster                                     // nil outside a Cluster
 	// LogMemory is the memory limit in bytes for all logs, divided equally among the brokers. 0 means
 	// brokers.DefaultMemoryBytes, -1 no limit.
 	LogMemory int64
@@ -102,7 +104,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 		}
 	}
 	o.Brokers, o.shared = shareMemory(o.Brokers, o.LogMemory), &wire.Shared{}
-	o.unpacking = brokerport.NewUnpacking()
+	o.unpacking, o.requestFaults = brokerport.NewUnpacking(), &requestfault.Set{}
 	o.ring = brokersRing(o)
 	recorder, err := openRecorder(o.Record, o.RecordMax, o.Log)
 	if err != nil {
@@ -125,7 +127,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	if o.access.authorizer == nil && o.handover == nil && len(b.running) > 0 { // a Cluster may run on a copy of any tree
 		reportIgnoredACLs(ctx, b.running[0], o.Log)
 	}
-	shown := Shown{Brokers: b.host, Fault: b.Fault, Events: o.ring, KRaft: o.kraft, Cluster: o.cluster, ZooKeeper: o.ZooKeeper}
+	shown := Shown{Brokers: b.host, Fault: b.Fault, RequestFaults: RequestFaults{b}, Events: o.ring, KRaft: o.kraft, Cluster: o.cluster, ZooKeeper: o.ZooKeeper}
 	if all := b.controllers(); len(all) > 0 {
 		shown.Controller = &Vitals{all}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -27,7 +28,7 @@ func (c *Cluster) CreateTopic(ctx context.Context, t Topic) error {
 // CreateConfiguredTopic is Cluster.CreateTopic for a topic with settings of its own. They are not in
 // Topic because that is public API.
 func CreateConfiguredTopic(ctx context.Context, c *Cluster, t Topic, configs map[string]string) error {
-	dial := wire.DialOptions{ClientID: "zkcontroller", Dialer: c.o.Network.Dial, Security: c.o.Security.InterBroker()}
+	dial := wire.DialOptions{ClientID: requestfault.OwnClientID, Dialer: c.o.Network.Dial, Security: c.o.Security.InterBroker()}
 	err := createTopic(ctx, dial, c.handover.address, t, configs, func(ctx context.Context) error {
 		if err := c.awaitController(ctx); err != nil || !c.underKRaft() {
 			return err

@@ -39,6 +39,8 @@ type Shown struct {
 	SecuredNode bool
 	// Fault applies a fault to one of Brokers.
 	Fault func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)
+	// RequestFaults is valid if Brokers is set.
+	RequestFaults RequestFaults
 	// KRaft is Cluster.KRaft, or nil outside a Cluster.
 	KRaft func(ctx context.Context, step string) error
 }

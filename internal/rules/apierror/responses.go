@@ -88,6 +88,16 @@ func Rows(req kmsg.Request, why events.RowError) kmsg.Response {
 	return resp
 }
 
+// AppendRows appends the rows of more to those of resp, which has the same type.
+func AppendRows(resp, more kmsg.Response) {
+	to, from := reflect.ValueOf(resp).Elem(), reflect.ValueOf(more).Elem()
+	for i := range to.NumField() {
+		if f := to.Field(i); f.Kind() == reflect.Slice {
+			f.Set(reflect.AppendSlice(f, from.Field(i)))
+		}
+	}
+}
+
 func alteredUsers(req *kmsg.AlterUserSCRAMCredentialsRequest) []string {
 	var users []string
 	for _, d := range req.Deletions {

@@ -1,0 +1,11 @@
+// Package requestfault makes emulated brokers fail clients' requests, delay them, or lose their
+// answers (docs/faults.md).
+//
+// A [Request] is what a user asks for. The brokers of one process share a [Set] of the faults in
+// force, so a fault for all of them has one count, and a fault outlasts its broker's restart.
+// Package brokerport asks the Set what to do with each request of a client, and [Fail] builds the
+// error response. Fetch is failed by its handler instead, because a fetch session has partitions
+// that the request does not name.
+//
+// Faults of brokers themselves and of the traffic between them are in package brokers.
+package requestfault

@@ -1,0 +1,223 @@
+package requestfault
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Set holds the faults in force, oldest first. The zero value is empty, and so is a nil Set.
+// It is safe for concurrent use.
+type Set struct {
+	any     atomic.Bool // whether there are faults; spares requests the lock
+	mu      sync.Mutex
+	faults  []*fault
+	waiting map[chan struct{}]*fault // delayed requests
+}
+
+// Cluster is what a Request is checked against.
+type Cluster struct {
+	Brokers []kafka.BrokerID
+	Topics  []string
+	Serves  func(kmsg.Key) bool
+}
+
+// maxFaults bounds the work that each request causes.
+const maxFaults = 1000
+
+// Apply sets or clears a fault. It returns r with its names in Kafka's spelling.
+func (s *Set) Apply(r Request, c Cluster) (Request, error) {
+	f, err := r.parse()
+	if err == nil {
+		err = c.check(f)
+	}
+	if err != nil {
+		return r, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case f.Op == OpClear:
+		s.clear(f)
+	case len(s.faults) >= maxFaults:
+		return r, fmt.Errorf("%d faults on requests are set already; end them with %s", maxFaults, OpClear)
+	default:
+		s.faults = append(s.faults, &f)
+		s.any.Store(true)
+	}
+	return f.clone(), nil
+}
+
+func (c Cluster) check(f fault) error {
+	switch {
+	case f.Broker != nil && !slices.Contains(c.Brokers, *f.Broker):
+		return fmt.Errorf("broker %d does not run in this process, which has %s", *f.Broker, humanize.Brokers(c.Brokers))
+	case f.Op == OpClear: // its topic may have been deleted
+		return nil
+	case !c.Serves(f.key):
+		return fmt.Errorf("these brokers do not serve %s, so no client sends it to them; it may need a later profile", f.API)
+	case f.Topic == "" || slices.Contains(c.Topics, f.Topic):
+		return nil
+	case f.key != kmsg.CreateTopics:
+		return fmt.Errorf("unknown topic %q; %s", f.Topic, suggest(f.Topic, c.Topics, "create it first, or leave it out to act on all topics"))
+	case kafka.ValidTopicName(f.Topic) != "":
+		return fmt.Errorf("topic %q: %s", f.Topic, kafka.ValidTopicName(f.Topic))
+	}
+	return nil
+}
+
+func (s *Set) clear(by fault) {
+	selected := func(f *fault) bool {
+		return (by.Broker == nil || f.Broker != nil && *f.Broker == *by.Broker) &&
+			(by.API == "" || f.key == by.key) && (by.Topic == "" || f.Topic == by.Topic)
+	}
+	s.remove(selected)
+	for release, f := range s.waiting {
+		if selected(f) {
+			close(release)
+			delete(s.waiting, release)
+		}
+	}
+}
+
+func (s *Set) remove(selected func(*fault) bool) {
+	s.faults = slices.DeleteFunc(s.faults, selected)
+	s.any.Store(len(s.faults) > 0)
+}
+
+// Any reports whether a fault is set.
+func (s *Set) Any() bool { return s != nil && s.any.Load() }
+
+// List returns the faults in force, with the times that are left.
+func (s *Set) List() []Request {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var all []Request
+	for _, f := range s.faults {
+		all = append(all, f.clone())
+	}
+	return all
+}
+
+// ActsOn reports whether r is for the given broker, or for all.
+func (r Request) ActsOn(broker kafka.BrokerID) bool { return r.Broker == nil || *r.Broker == broker }
+
+// Has reports whether a fault is set on a broker's requests of one kind.
+func (s *Set) Has(broker kafka.BrokerID, key kmsg.Key) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.faults, func(f *fault) bool { return f.key == key && f.ActsOn(broker) })
+}
+
+// OwnClientID is the client id of the requests that a cluster sends to itself. No fault hits them.
+const OwnClientID = "zkcontroller-cluster"
+
+// Arrival is a client's request at a broker.
+type Arrival struct {
+	Broker  kafka.BrokerID
+	Request kmsg.Request
+	Topics  []string // that it is about
+}
+
+func (f *fault) matches(a Arrival) bool {
+	return int16(f.key) == a.Request.Key() && f.ActsOn(a.Broker) && (f.Topic == "" || slices.Contains(a.Topics, f.Topic))
+}
+
+// count uses up one of a fault's times.
+func (s *Set) count(f *fault) {
+	if f.Times == nil {
+		return
+	}
+	*f.Times--
+	if *f.Times == 0 {
+		s.remove(func(other *fault) bool { return other == f })
+	}
+}
+
+// Wait applies the oldest delay that matches. It returns early if that is cleared or ctx ends.
+func (s *Set) Wait(ctx context.Context, a Arrival) {
+	s.mu.Lock()
+	i := slices.IndexFunc(s.faults, func(f *fault) bool { return f.Op == OpDelay && f.matches(a) })
+	if i < 0 {
+		s.mu.Unlock()
+		return
+	}
+	f, release := s.faults[i], make(chan struct{})
+	s.count(f)
+	if s.waiting == nil {
+		s.waiting = map[chan struct{}]*fault{}
+	}
+	s.waiting[release] = f
+	s.mu.Unlock()
+
+	select {
+	case <-time.After(time.Duration(f.DelayMS) * time.Millisecond):
+	case <-release:
+	case <-ctx.Done():
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.waiting, release)
+}
+
+// Outcome is what the faults do to one request.
+type Outcome struct {
+	// Whole is the error of the whole request. If it is set, the other fields are not.
+	Whole kafka.ErrorCode
+	// Topics has the errors of single topics.
+	Topics map[string]kafka.ErrorCode
+	// Lose means that the connection is closed in place of the answer.
+	Lose bool
+}
+
+// ErrorOf returns the error for a topic's part of the request, if any.
+func (o Outcome) ErrorOf(topic string) kafka.ErrorCode {
+	if o.Whole != kafka.NoError {
+		return o.Whole
+	}
+	return o.Topics[topic]
+}
+
+// Take returns the outcome for a request, and counts the request against the faults that cause it.
+// The oldest fault that matches a topic decides about it, so faults on the same requests take turns.
+// A request whose response has no place for an error does not count as failed.
+func (s *Set) Take(a Arrival) Outcome {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	o, first := Outcome{Topics: map[string]kafka.ErrorCode{}}, true
+	a.Topics = slices.Clone(a.Topics)
+	for _, f := range slices.Clone(s.faults) {
+		if f.Op == OpDelay || !f.matches(a) || f.Op == OpFail && !carries(a, f.code) {
+			continue
+		}
+		switch {
+		case f.Op == OpLose:
+			o.Lose = true
+		case f.Topic != "":
+			o.Topics[f.Topic] = f.code
+		case first:
+			o.Whole = f.code
+		case IsSessionError(f.code):
+			continue
+		default:
+			for _, topic := range a.Topics {
+				o.Topics[topic] = f.code
+			}
+		}
+		s.count(f)
+		first = false
+		a.Topics = slices.DeleteFunc(a.Topics, func(topic string) bool { return f.Topic == "" || topic == f.Topic })
+		if len(a.Topics) == 0 {
+			break
+		}
+	}
+	return o
+}

@@ -1,0 +1,80 @@
+package adminport
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+)
+
+// faultBody is the body of POST /fault: a fault of a broker or, if onRequests is set, one on
+// clients' requests.
+type faultBody struct {
+	onBroker   brokers.FaultRequest
+	onRequests *requestfault.Request
+}
+
+// readFault decodes a body, and refuses the fields that its kind of fault lacks.
+func readFault(r io.Reader) (f faultBody, err error) {
+	var raw json.RawMessage
+	if err := json.NewDecoder(io.LimitReader(r, 1<<20)).Decode(&raw); err != nil {
+		return f, err
+	}
+	d := json.NewDecoder(bytes.NewReader(raw))
+	d.DisallowUnknownFields()
+	var kind struct{ Op string }
+	if json.Unmarshal(raw, &kind) == nil && requestfault.IsOp(kind.Op) {
+		err = d.Decode(&f.onRequests)
+	} else {
+		err = d.Decode(&f.onBroker)
+	}
+	return f, err
+}
+
+func faultHandler(shown cluster.Shown) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		f, err := readFault(r.Body)
+		if err != nil {
+			http.Error(w, "not a fault request: "+err.Error(), http.StatusBadRequest)
+			return
+		}
+		if f.onRequests != nil {
+			answer, err := applyRequestFault(shown, *f.onRequests)
+			answerFault(w, answer, err != nil)
+			return
+		}
+		ctx, cancel := context.WithTimeout(r.Context(), 30*time.Second)
+		defer cancel()
+		resp, err := shown.Fault(ctx, f.onBroker)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		answerFault(w, faultJSON(resp, shown.RequestFaults.List()...), resp.Error != "")
+	}
+}
+
+// applyRequestFault sets or clears a fault on clients' requests. The answer is valid even with an error.
+func applyRequestFault(shown cluster.Shown, r requestfault.Request) (requestfault.Response, error) {
+	set, err := shown.RequestFaults.Apply(r)
+	answer := requestfault.Response{Op: r.Op, Broker: r.Broker, Message: set.String()}
+	if err != nil {
+		answer.Message, answer.Error = "", err.Error()
+	}
+	return answer, err
+}
+
+func answerFault(w http.ResponseWriter, answer any, refused bool) {
+	w.Header().Set("Content-Type", "application/json")
+	if refused {
+		w.WriteHeader(http.StatusUnprocessableEntity)
+	}
+	// The client is gone if this fails.
+	_ = json.NewEncoder(w).Encode(answer)
+}

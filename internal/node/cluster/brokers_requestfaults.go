@@ -1,0 +1,58 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
+	"github.com/zkcontroller/zkcontroller/wire"
+)
+
+// RequestFaults sets faults on the requests that clients send to the brokers of one process.
+type RequestFaults struct{ brokers *Brokers }
+
+// RequestFaultsOf returns those of c. It is no method because Cluster is public API.
+func RequestFaultsOf(c *Cluster) RequestFaults { return RequestFaults{c.brokers} }
+
+// requestNarrator is a Narrator that also learns of faults on clients' requests.
+type requestNarrator interface{ RequestFaultSet(requestfault.Request) }
+
+// Apply sets or clears a fault, and returns r with its names in Kafka's spelling. An error means
+// that r is invalid, and is a sentence for the user.
+func (f RequestFaults) Apply(r requestfault.Request) (requestfault.Request, error) {
+	b := f.brokers
+	var c requestfault.Cluster
+	var served []wire.APIVersion
+	for _, e := range b.running {
+		c.Brokers = append(c.Brokers, e.node.ID())
+		for _, t := range e.node.Metadata().Topics() {
+			c.Topics = append(c.Topics, t.Name)
+		}
+		if r.ActsOn(e.node.ID()) {
+			served = append(served, e.port.Table()...)
+		}
+	}
+	c.Serves = func(key kmsg.Key) bool {
+		return slices.ContainsFunc(served, func(v wire.APIVersion) bool { return v.Key == int16(key) })
+	}
+	r, err := b.o.requestFaults.Apply(r, c)
+	if err != nil {
+		return r, err
+	}
+	b.o.Log.WithField("op", r.Op).WithField("fault", r.String()).Info("fault set")
+	if b.o.cluster != nil {
+		b.o.cluster.narrate(func(n Narrator) {
+			if n, ok := n.(requestNarrator); ok {
+				n.RequestFaultSet(r)
+			}
+		})
+	}
+	return r, nil
+}
+
+// List returns the faults in force, oldest first, with the times that are left.
+func (f RequestFaults) List() []requestfault.Request { return f.brokers.o.requestFaults.List() }
+
+// RequestFaults is called by the broker's port.
+func (e *brokerNode) RequestFaults() *requestfault.Set { return e.requestFaults }

@@ -1,0 +1,62 @@
+package zktest
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Requests selects the requests of clients that a fault hits. Traffic between brokers is never hit.
+type Requests struct {
+	// API is Kafka's name of the request, such as "Produce" or "EndTxn". It is required.
+	API string
+	// Broker limits the fault to one broker. If it is nil, all brokers share the count of Times.
+	Broker *kafka.BrokerID
+	// Topic limits the fault to requests about one topic. Empty means all.
+	Topic string
+	// Times is the number of requests to hit. 0 means all until [Cluster.ClearRequestFaults].
+	Times int
+}
+
+// FailRequests answers requests with the error of the given name, such as "NOT_ENOUGH_REPLICAS", and
+// does not carry them out. With a Topic, the other topics of a request are served.
+func (c *Cluster) FailRequests(which Requests, errorName string) error {
+	return c.faultRequests(which, requestfault.Request{Op: requestfault.OpFail, Error: errorName})
+}
+
+// DelayRequests makes requests wait before they are carried out, which they are even if the client
+// has given up by then.
+func (c *Cluster) DelayRequests(which Requests, delay time.Duration) error {
+	return c.faultRequests(which, requestfault.Request{Op: requestfault.OpDelay, DelayMS: delay.Milliseconds()})
+}
+
+// LoseAnswers carries requests out, and then closes their connections instead of answering.
+func (c *Cluster) LoseAnswers(which Requests) error {
+	return c.faultRequests(which, requestfault.Request{Op: requestfault.OpLose})
+}
+
+// ClearRequestFaults undoes FailRequests, DelayRequests and LoseAnswers. Delayed requests go on at once.
+func (c *Cluster) ClearRequestFaults() {
+	_ = c.faultRequests(Requests{}, requestfault.Request{Op: requestfault.OpClear}) // it names nothing that could be unknown
+}
+
+// RequestFaults describes each fault on requests that is still set. A test can check with it that a
+// fault has been used up.
+func (c *Cluster) RequestFaults() []string {
+	return slicesx.Map(cluster.RequestFaultsOf(c.parts).List(), requestfault.Request.String)
+}
+
+func (c *Cluster) faultRequests(which Requests, r requestfault.Request) error {
+	r.API, r.Broker, r.Topic = which.API, which.Broker, which.Topic
+	if which.Times != 0 {
+		r.Times = &which.Times
+	}
+	if _, err := cluster.RequestFaultsOf(c.parts).Apply(r); err != nil {
+		return fmt.Errorf("zktest: %w", err)
+	}
+	return nil
+}
