@@ -46,6 +46,7 @@ func NewNode(b *Broker, w World) *Node {
 	}
 	n := &Node{broker: b, world: w, done: make(chan struct{}), inbox: inbox{ready: make(chan struct{}, 1)}}
 	n.peers = func(kafka.BrokerID) *Node { return nil }
+	b.isrObserver, _ = w.Process.(isrObserver)
 	n.died.Store(newLife())
 	n.Post(Start{}) // before anything else that is posted
 	return n

@@ -203,9 +203,6 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	if d.kraft {
 		o.KRaft = &assembly.KRaftOptions{Kafka: d.kafka, ZooKeeper: zk.Address()}
 	}
-	if len(command) == 0 {
-		o.ISRChanged, o.LeadershipChanged = d.events.isrChanged, d.events.leadershipChanged
-	}
 	cluster, err := d.startCluster(serving, o)
 	if err != nil {
 		return cmdutil.UnlessInterrupted(ctx, zk.cause(err))

@@ -90,11 +90,11 @@ func (e *devEvents) passTo(show func(devEvent)) (end func()) {
 	return func() { close(leave); <-left }
 }
 
-func (e *devEvents) isrChanged(tp kafka.TopicPartition, change brokers.ISRChange) {
+func (e *devEvents) ISRChanged(tp kafka.TopicPartition, change brokers.ISRChange) {
 	e.put("partition", "%s: ISR %s (%s)", tp, listChange(change.From, change.To), change.Cause)
 }
 
-func (e *devEvents) leadershipChanged(change assembly.LeadershipChange) {
+func (e *devEvents) LeadershipChanged(change assembly.LeadershipChange) {
 	var parts []string
 	if from, to := change.From.Leader, change.To.Leader; from != to {
 		parts = append(parts, "leader "+leaderName(from)+" -> "+leaderName(to))
@@ -121,6 +121,8 @@ func (e *devEvents) TookOver(id kafka.BrokerID) { e.put("controller", "controlle
 func (e *devEvents) PartitionsCreated(topic string, count int) {
 	e.put("topic", "%s: %s created", topic, humanize.Counted(count, "partition"))
 }
+
+func (e *devEvents) TopicDeleted(topic string) { e.put("topic", "%s: deleted", topic) }
 
 func (e *devEvents) ReassignmentStored(tp kafka.TopicPartition, from, to []kafka.BrokerID, cause string) {
 	if slices.Equal(from, to) {

@@ -29,7 +29,7 @@ func TestParseTopic(t *testing.T) {
 func TestEventsAreNeverWaitedFor(t *testing.T) {
 	events := newDevEvents()
 	for range cap(events.queue) + 150 {
-		events.isrChanged(kafka.TopicPartition{Topic: "t", Partition: 1}, brokers.ISRChange{From: []kafka.BrokerID{1, 2}, To: []kafka.BrokerID{1}, Cause: "why"})
+		events.ISRChanged(kafka.TopicPartition{Topic: "t", Partition: 1}, brokers.ISRChange{From: []kafka.BrokerID{1, 2}, To: []kafka.BrokerID{1}, Cause: "why"})
 	}
 	shown := make(chan string, cap(events.queue)+1)
 	defer events.passTo(func(e devEvent) { shown <- e.Message })()

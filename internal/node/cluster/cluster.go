@@ -206,6 +206,9 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 		rules = *o.Rules
 	}
 	leadership := &leadershipReporter{report: o.LeadershipChanged, narrate: c.narrate}
+	if o.Admin != "" || o.LeadershipChanged != nil { // other clusters are spared the cost
+		leadership.isrOrder = newISROrder(c.narrate)
+	}
 	candidate := func(id kafka.BrokerID) ControllerOptions {
 		rules := rules
 		rules.ID = id
@@ -221,7 +224,7 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 		access.close()
 		return err
 	}
-	c.handover = &handover{address: c.Controller(), mayEnter: c.mayEnter, narrate: c.narrate}
+	c.handover = &handover{address: c.Controller(), mayEnter: c.mayEnter, narrate: c.narrate, isrOrder: leadership.isrOrder}
 	if o.Security != nil {
 		c.handover.address = c.ControllerOn(o.Security.InterBrokerListener)
 	}

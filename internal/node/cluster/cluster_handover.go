@@ -26,6 +26,7 @@ type handover struct {
 	// mayEnter reports whether a registered broker may take part in elections yet.
 	mayEnter func(kafka.BrokerID) bool
 	narrate  func(func(Narrator))
+	isrOrder *isrOrder   // nil if the cluster can have no Narrator
 	begun    atomic.Bool // a broker has taken part
 }
 

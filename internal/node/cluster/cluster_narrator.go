@@ -7,13 +7,18 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Narrator learns what happens in a Cluster, beside the changes of leaders and ISRs that
-// ClusterOptions reports. Its methods run on the loops of brokers and controllers, and must not block.
+// Narrator learns what happens in a Cluster that has an admin port. Its methods run on the loops of
+// brokers and controllers, and must not block.
 type Narrator interface {
 	// FaultSet is called before the fault has any effect.
 	FaultSet(brokers.FaultRequest)
 	TookOver(controller kafka.BrokerID)
 	PartitionsCreated(topic string, count int)
+	TopicDeleted(topic string)
+	// LeadershipChanged reports the controller's changes, and ISRChanged those of leaders. For each
+	// partition, they come in the order in which they were written.
+	LeadershipChanged(LeadershipChange)
+	ISRChanged(kafka.TopicPartition, brokers.ISRChange)
 	// ReassignmentStored also reports a cancellation, whose target is the original replicas.
 	ReassignmentStored(tp kafka.TopicPartition, from, to []kafka.BrokerID, cause string)
 	ReassignmentCompleted(tp kafka.TopicPartition, replicas []kafka.BrokerID)
@@ -32,6 +37,13 @@ func (in Inside) Narrator() Narrator {
 
 // FlushNarration returns once the Narrator has learned of all that ZooKeeper shows, or ctx has ended.
 func (in Inside) FlushNarration(ctx context.Context) {
+	if order := in.handover.isrOrder; order != nil {
+		for _, tp := range order.unconfirmed() {
+			if l, ok := in.Leadership(tp); ok {
+				order.saw(tp, l.LeaderAndISR)
+			}
+		}
+	}
 	if active := in.handover.inCharge(); active != nil {
 		active.onLoop(ctx, func() {}) // it reports at the end of each event
 	}

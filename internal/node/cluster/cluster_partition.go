@@ -53,9 +53,14 @@ type Wanted struct {
 }
 
 func (w Wanted) matches(l kafka.Leadership) bool {
-	asSet := func(ids []kafka.BrokerID) []kafka.BrokerID { return slices.Compact(slices.Sorted(slices.Values(ids))) }
 	return (!w.Led || l.Leader != kafka.NoLeader) && (w.Leader == nil || l.Leader == *w.Leader) &&
-		!slices.Contains(w.Except, l.Leader) && (w.ISR == nil || slices.Equal(asSet(l.ISR), asSet(w.ISR)))
+		!slices.Contains(w.Except, l.Leader) && (w.ISR == nil || sameBrokers(l.ISR, w.ISR))
+}
+
+// sameBrokers compares two lists as sets.
+func sameBrokers(a, b []kafka.BrokerID) bool {
+	asSet := func(ids []kafka.BrokerID) []kafka.BrokerID { return slices.Compact(slices.Sorted(slices.Values(ids))) }
+	return slices.Equal(asSet(a), asSet(b))
 }
 
 // AwaitPartition waits until a partition's state in ZooKeeper is as wanted. If ctx ends first, it

@@ -18,14 +18,15 @@ type LeadershipChange struct {
 
 // leadershipReporter calls ClusterOptions.LeadershipChanged and the Narrator for all controllers of a cluster.
 type leadershipReporter struct {
-	report  func(LeadershipChange)
-	narrate func(func(Narrator))
-	roster  timeline.Roster
+	report   func(LeadershipChange) // may be nil
+	isrOrder *isrOrder              // nil if nobody follows the changes
+	narrate  func(func(Narrator))
+	roster   timeline.Roster
 }
 
-// observe makes c report its changes. It does nothing if r or its callback is nil.
+// observe makes c report its changes. It does nothing if nobody follows them.
 func (r *leadershipReporter) observe(c *controller.Controller, id kafka.BrokerID) {
-	if r == nil || r.report == nil {
+	if r == nil || r.isrOrder == nil {
 		return
 	}
 	c.AddDecisionObserver(&leadershipObserver{leadershipReporter: r, id: id, controller: c,
@@ -39,6 +40,7 @@ type leadershipObserver struct {
 	id         kafka.BrokerID
 	controller *controller.Controller
 	describer  *timeline.Describer
+	deleting   []string // the topics that were being deleted after the last event
 
 	// Of the current event:
 	decided   map[kafka.TopicPartition]controller.Decision
@@ -72,6 +74,7 @@ func (o *leadershipObserver) Decided(d controller.Decision) {
 	}
 	d.Before.ISR, d.After.ISR = slices.Clone(d.Before.ISR), slices.Clone(d.After.ISR)
 	tp := kafka.TopicPartition{Topic: d.Topic, Partition: d.Partition}
+	o.isrOrder.hold(tp, d.Before.LeaderAndISR)
 	if earlier, ok := o.decided[tp]; ok {
 		if d.Before.Leader == d.After.Leader && earlier.Before.Leader != earlier.After.Leader {
 			d.Cause, d.Unclean = earlier.Cause, earlier.Unclean // the election explains more than what follows it
@@ -108,12 +111,32 @@ func (o *leadershipObserver) Handled(rec controller.Record) {
 		if o.completed[tp] != nil {
 			cause = "the new replicas are in sync"
 		}
-		o.report(LeadershipChange{Partition: tp, From: d.Before, To: d.After, Cause: cause})
+		change := LeadershipChange{Partition: tp, From: d.Before, To: d.After, Cause: cause}
+		o.narrate(func(n Narrator) { n.LeadershipChanged(change) })
+		if o.report != nil {
+			o.report(change)
+		}
 	}
 	for _, tp := range slices.SortedFunc(maps.Keys(o.completed), kafka.TopicPartition.Compare) {
 		o.narrate(func(n Narrator) { n.ReassignmentCompleted(tp, o.completed[tp]) })
 	}
+	for tp := range decided {
+		o.isrOrder.release(tp)
+	}
+	o.reportDeletions()
 	o.decided, o.stored = nil, nil
 	clear(o.created)
 	clear(o.completed)
+}
+
+// reportDeletions reports the topics whose deletion the last event has completed.
+func (o *leadershipObserver) reportDeletions() {
+	state := o.controller.State()
+	gone := func(topic string) bool { return state.Topic(topic) == nil }
+	for _, topic := range o.deleting {
+		if gone(topic) && o.controller.Active() { // one that resigns forgets all topics
+			o.narrate(func(n Narrator) { n.TopicDeleted(topic) })
+		}
+	}
+	o.deleting = slices.DeleteFunc(state.QueuedTopics(), gone)
 }
