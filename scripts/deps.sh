@@ -18,12 +18,13 @@ has_static_busybox() { [ -x /bin/busybox ] && ! ldd /bin/busybox; }
 has_cc() { echo '#include <stdlib.h>' | cc -E -; }
 has_compose() { docker compose version || has docker-compose; }
 
-# make test-real
+# make test-real; make lint and make package also need the JDK and Python
 need default-jdk-headless javac -version
 need maven has mvn
 need "python3 python3-venv" python3 -c 'import ensurepip, venv'
 need "nodejs npm" has npm
 need kcat has kcat
+need procps has ps
 need zookeeper test -e /usr/share/java/zookeeper.jar # of another release than the jars
 # make test-containers; BusyBox goes into the stand-in image of scripts/images.sh
 need "docker.io iptables" has_docker

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Formatting, vet, staticcheck, shellcheck, types of the dashboard's scripts.
+# Formatting, vet, staticcheck, shellcheck, types of the dashboard's scripts, and the wrappers' linters.
 # Prints findings; exit code 1 if any.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
@@ -27,7 +27,7 @@ for module in . conformance internal/tests/system; do
   (cd $module && "$bin/staticcheck-$staticcheck" ./...) || code=1
 done
 if command -v shellcheck >/dev/null; then
-  shellcheck scripts/*.sh bench/*.sh conformance/*/*.sh conformance/zkdiff/suites/*.sh conformance/peersuite/clients.d/*.sh .ci/run || code=1
+  shellcheck scripts/*.sh bench/*.sh wrappers/*/*.sh conformance/*/*.sh conformance/zkdiff/suites/*.sh conformance/peersuite/clients.d/*.sh .ci/run || code=1
 else
   echo "lint: shellcheck is missing; install it (on Debian: make deps)"
   code=1
@@ -44,5 +44,7 @@ else
   echo "lint: TypeScript $typescript cannot be installed"
   code=1
 fi
+wrappers/python/build.sh lint || code=1
+wrappers/java/build.sh lint || code=1
 [ $code = 0 ] && echo "lint: clean"
 exit $code

@@ -38,6 +38,9 @@ cleanup() {
 trap cleanup EXIT
 
 sha256sum --check --quiet SHA256SUMS
+for file in *; do
+  [ "$file" = SHA256SUMS ] || grep -qF " $file" SHA256SUMS || fail "SHA256SUMS lacks $file"
+done
 deb=$(echo zkcontroller_*_"$(dpkg --print-architecture)".deb)
 dpkg --path-include='/usr/share/*' --install "$deb"
 files=$(dpkg --listfiles zkcontroller | grep zkcontroller)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds archives, Debian packages and SHA256SUMS in dist/ (docs/install.md).
+# Builds archives, Debian packages, wheels, Maven artifacts and SHA256SUMS in dist/ (docs/install.md).
 # TARGETS selects platforms; MAINTAINER sets that field of the Debian packages.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -76,6 +76,7 @@ for shell in bash zsh fish; do
   "$native" completion $shell >"$work/common/completion/zkcontroller.$shell"
 done
 
+folders=()
 for target in $targets; do
   echo "package: $version for $target"
   os=${target%/*} arch=${target#*/}
@@ -85,11 +86,14 @@ for target in $targets; do
   GOOS=$os GOARCH=$arch licenses >"$work/$name/THIRD_PARTY_LICENSES"
   tar -C "$work" --owner=0 --group=0 -czf "$work/dist/$name.tar.gz" "$name"
   if [ "$os" = linux ]; then debian_package "$work/$name" "$arch"; fi
+  folders+=("$work/$name")
 done
+wrappers/python/build.sh "$work/dist" "$version" "${folders[@]}"
+wrappers/java/build.sh "$work/dist" "$version" "${folders[@]}"
 
 sum=sha256sum
 command -v $sum >/dev/null || sum="shasum -a 256"
-(cd "$work/dist" && $sum zkcontroller_* >SHA256SUMS)
+(cd "$work/dist" && $sum zkcontroller[-_]* >SHA256SUMS)
 rm -rf dist
 mv "$work/dist" dist
 ls -1 dist/*

@@ -1,0 +1,6 @@
+"""A replicating Kafka cluster for tests, whose brokers and requests fail on demand."""
+
+from ._cluster import Cluster, Event
+from ._process import ClusterError
+
+__all__ = ["Cluster", "ClusterError", "Event"]

@@ -1,0 +1,14 @@
+"""The command zkcontroller, which runs the program in this package."""
+
+import os
+import sys
+
+from ._process import PROGRAM
+
+
+def main() -> None:
+    os.execv(PROGRAM, [PROGRAM, *sys.argv[1:]])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,205 @@
+"""The methods of a cluster, each of which is one request to the program's admin port."""
+
+from __future__ import annotations
+
+import http.client
+import json
+import os
+import ssl
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import closing
+from typing import Any, NamedTuple
+from urllib.parse import quote, urlencode
+
+from ._process import PATIENCE, ClusterError, Process
+
+
+class Event(NamedTuple):
+    """A fault, or a change in the cluster with its cause. The time is in the format of RFC 3339."""
+
+    time: str
+    event: str
+    message: str
+
+
+class Cluster:
+    """A Kafka cluster in a child process, which runs until close is called or this process ends.
+
+    A topic is NAME:PARTITIONS:REPLICAS[:KEY=VALUE...]. The settings are broker configuration keys,
+    the profile is the Kafka release to emulate, and args are other flags of "zkcontroller dev".
+    All durations are in seconds. What the program refuses raises ClusterError with its message.
+    """
+
+    def __init__(
+        self,
+        *topics: str,
+        brokers: int | None = None,
+        settings: Mapping[str, object] | None = None,
+        profile: str | None = None,
+        secure: bool = False,
+        args: Sequence[str] = (),
+    ) -> None:
+        if isinstance(args, str):
+            raise TypeError(f"args must be a list of words, such as {args.split()}")
+        flags = [f"--topic={topic}" for topic in topics]
+        flags += [f"--set={key}={value}" for key, value in _properties(settings).items()]
+        flags += [f"--{name}={value}" for name, value in _given(brokers=brokers, profile=profile).items()]
+        if secure:
+            flags.append("--secure")
+        self._process = Process([*flags, *args])
+        ready = self._process.ready
+        self._admin: str = ready["admin"]
+        self.bootstrap_servers: str = ready["bootstrap_servers"]
+        """The brokers' addresses, separated by commas."""
+        self.zookeeper: str = ready["zookeeper"]
+        """ZooKeeper's address."""
+        self.brokers: dict[int, str] = {broker["id"]: broker["address"] for broker in ready["brokers"]}
+        """The address of each broker, by its id."""
+        self.secure_dir: str | None = ready.get("secure_dir")
+        """The folder with the credentials of a secure cluster."""
+        self._tls = _admin_tls(self.secure_dir) if self.secure_dir else None
+
+    def __enter__(self) -> Cluster:
+        return self
+
+    def __exit__(self, *exc_info: object) -> None:
+        self.close()
+
+    def __repr__(self) -> str:
+        return f"<Cluster {self.bootstrap_servers}>"
+
+    def close(self) -> None:
+        """Stop the cluster and wait until its process has ended. A second call does nothing."""
+        self._process.stop()
+
+    def create_topic(
+        self, name: str, partitions: int, replication_factor: int, configs: Mapping[str, object] | None = None
+    ) -> None:
+        """Create a topic and wait until it is ready."""
+        topic = {"name": name, "partitions": partitions, "replication_factor": replication_factor}
+        self._request("topics", {**topic, "configs": _properties(configs)})
+
+    def leader(self, topic: str, partition: int) -> int:
+        """Return the partition's leader. If it has none, wait for one."""
+        return self.wait_for_leader(topic, partition)
+
+    def isr(self, topic: str, partition: int) -> list[int]:
+        """Return the partition's in-sync replicas."""
+        return list(self._request(_partition_path(topic, partition))["isr"])
+
+    def wait_for_leader(
+        self,
+        topic: str,
+        partition: int,
+        broker: int | None = None,
+        *,
+        other_than: int | None = None,
+        timeout: float = 30,
+    ) -> int:
+        """Wait until the partition has a leader, which is broker or is not other_than, and return it."""
+        condition = _given(leader=broker, not_leader=other_than) or {"leader": "any"}
+        return int(self._wait(topic, partition, condition, timeout)["leader"])
+
+    def wait_for_isr(self, topic: str, partition: int, ids: Iterable[int], *, timeout: float = 30) -> None:
+        """Wait until exactly these brokers, in any order, are in sync."""
+        self._wait(topic, partition, {"isr": ",".join(map(str, ids))}, timeout)
+
+    def kill(self, broker: int) -> None:
+        """End the broker at once, and wait for the elections that follow."""
+        self.fault("kill", broker=broker)
+
+    def stop(self, broker: int) -> None:
+        """End the broker with a controlled shutdown, and wait for the elections that follow."""
+        self.fault("stop", broker=broker)
+
+    def start(self, broker: int) -> None:
+        """Start a broker that is down, with its old logs."""
+        self.fault("start", broker=broker)
+
+    def restart(self, broker: int) -> None:
+        """Stop the broker if it is up, and start it."""
+        self.fault("restart", broker=broker)
+
+    def pause(self, broker: int) -> None:
+        """Stop the broker's fetching from leaders, so that it falls behind. It still serves clients."""
+        self.fault("pause", broker=broker)
+
+    def resume(self, broker: int) -> None:
+        """Let a paused broker fetch again."""
+        self.fault("resume", broker=broker)
+
+    def fail(
+        self, api: str, error: str, *, times: int | None = 1, broker: int | None = None, topic: str | None = None
+    ) -> None:
+        """Answer the next requests of a kind with a Kafka error. With times=None, answer all of them so."""
+        self.fault("fail-request", api=api, error=error, times=times, broker=broker, topic=topic)
+
+    def delay(
+        self, api: str, duration: float, *, times: int | None = 1, broker: int | None = None, topic: str | None = None
+    ) -> None:
+        """Delay the next requests of a kind."""
+        self.fault("delay-request", api=api, delay_ms=round(duration * 1000), times=times, broker=broker, topic=topic)
+
+    def lose_answer(
+        self, api: str, *, times: int | None = 1, broker: int | None = None, topic: str | None = None
+    ) -> None:
+        """Carry out the next requests of a kind, but do not answer them."""
+        self.fault("lose-answer", api=api, times=times, broker=broker, topic=topic)
+
+    def fault(self, op: str, **fields: object) -> dict[str, Any]:
+        """Apply any operation of "zkcontroller fault", and return the answer. Fields that are None are left out."""
+        return self._request("faults", _given(op=op, **fields))
+
+    def timeline(self) -> list[Event]:
+        """Return the faults and changes so far, oldest first."""
+        return [Event(e["time"], e["event"], e["message"]) for e in self._request("timeline")["events"]]
+
+    def _wait(self, topic: str, partition: int, condition: Mapping[str, object], timeout: float) -> dict[str, Any]:
+        query = urlencode({**condition, "timeout_ms": round(timeout * 1000)})
+        return self._request(f"{_partition_path(topic, partition)}?{query}", wait=max(timeout, 0))
+
+    def _request(self, path: str, body: object = None, wait: float = 0) -> dict[str, Any]:
+        # Unlike urllib, http.client ignores proxy settings.
+        connection = (
+            http.client.HTTPSConnection(self._admin, timeout=PATIENCE + wait, context=self._tls)
+            if self._tls
+            else http.client.HTTPConnection(self._admin, timeout=PATIENCE + wait)
+        )
+        self._process.check_open()
+        try:
+            with closing(connection):
+                if body is None:
+                    connection.request("GET", f"/fixture/{path}")
+                else:
+                    headers = {"Content-Type": "application/json"}
+                    connection.request("POST", f"/fixture/{path}", json.dumps(body), headers)
+                response = connection.getresponse()
+                text = response.read().decode(errors="replace")
+        except (OSError, http.client.HTTPException) as e:
+            raise self._process.error(f"zkcontroller does not answer: {e}") from None
+        try:
+            answer: dict[str, Any] = json.loads(text)
+        except ValueError:
+            raise ClusterError(f"/fixture/{path}: HTTP status {response.status}: {text.strip()}") from None
+        if response.status >= 300:
+            raise ClusterError(answer["error"])
+        return answer
+
+
+def _admin_tls(secure_dir: str) -> ssl.SSLContext:
+    context = ssl.create_default_context(cafile=os.path.join(secure_dir, "ca.pem"))
+    context.load_cert_chain(os.path.join(secure_dir, "admin.pem"))
+    return context
+
+
+def _partition_path(topic: str, partition: int) -> str:
+    return f"partitions/{quote(topic, safe='')}/{quote(str(partition), safe='')}"
+
+
+def _given(**fields: object) -> dict[str, object]:
+    return {name: value for name, value in fields.items() if value is not None}
+
+
+def _properties(values: Mapping[str, object] | None) -> dict[str, str]:
+    """Spell values as Kafka does: True is "true"."""
+    return {key: str(v).lower() if isinstance(v, bool) else str(v) for key, v in (values or {}).items()}
