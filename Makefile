@@ -33,7 +33,7 @@ image-binary: ## the same for the container image: Linux, whatever this system i
 	GOOS=linux $(GO) build -o bin/linux/zkcontroller ./cmd/zkcontroller
 
 .PHONY: package
-package: ## archives, Debian packages and checksums in dist/; TARGETS=linux/amd64 builds one platform
+package: ## archives, Debian packages, wheels, jars and checksums in dist/; TARGETS=linux/amd64 builds one platform
 	scripts/package.sh
 
 .PHONY: test
@@ -79,7 +79,7 @@ test-full: build ## in full, the enumerations that "make test" samples, such as 
 		./internal/tests/failover ./internal/tests/durability ./internal/tests/remedies ./internal/tools/doctor ./internal/tools/kraft/readiness ./brokers/groups ./sim ./zktest
 
 .PHONY: lint
-lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts
+lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts, the Python and Java wrappers
 	scripts/lint.sh
 
 .PHONY: soak

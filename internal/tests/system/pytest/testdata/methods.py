@@ -1,0 +1,156 @@
+import multiprocessing
+import os
+import socket
+
+import pytest
+from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, ConfigResource
+
+from zkcontroller import Cluster, ClusterError
+
+PATIENCE = 120
+
+pytestmark = pytest.mark.kafka("orders:1:3")
+
+
+def produce(kafka, settings=None):
+    """Send a record to orders, and return its error code or None."""
+    errors = []
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, **(settings or {})})
+    producer.produce("orders", b"record", on_delivery=lambda error, _: errors.append(error and error.code()))
+    assert producer.flush(PATIENCE) == 0
+    return errors[0]
+
+
+def records(kafka):
+    """Count the records of orders."""
+    consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, "group.id": "counter"})
+    try:
+        return consumer.get_watermark_offsets(TopicPartition("orders", 0), PATIENCE)[1]
+    finally:
+        consumer.close()
+
+
+def config(kafka, kind, name, key):
+    admin = AdminClient({"bootstrap.servers": kafka.bootstrap_servers})
+    (answer,) = admin.describe_configs([ConfigResource(kind, name)]).values()
+    return answer.result(PATIENCE)[key].value
+
+
+@pytest.mark.kafka("a:1:1:retention.ms=1234", brokers=2, settings={"auto.create.topics.enable": False})
+def test_marker_and_addresses(kafka):
+    metadata = AdminClient({"bootstrap.servers": kafka.bootstrap_servers}).list_topics(timeout=PATIENCE)
+    assert kafka.brokers == {b.id: f"{b.host}:{b.port}" for b in metadata.brokers.values()}
+    assert list(kafka.brokers) == [1, 2]
+    assert "orders" not in metadata.topics
+    assert config(kafka, "topic", "a", "retention.ms") == "1234"
+    assert config(kafka, "broker", "1", "auto.create.topics.enable") == "false"
+    host, port = kafka.zookeeper.split(":")
+    with socket.create_connection((host, int(port)), PATIENCE) as zookeeper:
+        zookeeper.sendall(b"srvr")
+        assert zookeeper.recv(100).startswith(b"Zookeeper version")
+
+
+def test_create_topic(kafka):
+    kafka.create_topic("payments", 4, 2, {"min.insync.replicas": 2})
+    assert len(kafka.isr("payments", 3)) == 2
+    assert config(kafka, "topic", "payments", "min.insync.replicas") == "2"
+
+
+@pytest.mark.parametrize(("method", "event"), [("kill", "killed"), ("stop", "stopped")])
+def test_end_and_start(kafka, method, event):
+    old = kafka.leader("orders", 0)
+    getattr(kafka, method)(old)
+    assert old not in kafka.isr("orders", 0)
+    new = kafka.wait_for_leader("orders", 0, other_than=old)
+    assert new != old
+    assert kafka.wait_for_leader("orders", 0, new) == new
+    for condition in ({"broker": old}, {"other_than": new}):
+        with pytest.raises(ClusterError, match="orders-0"):
+            kafka.wait_for_leader("orders", 0, timeout=0.05, **condition)
+    kafka.start(old)
+    kafka.wait_for_isr("orders", 0, kafka.brokers, timeout=PATIENCE)
+    assert sorted(kafka.isr("orders", 0)) == [1, 2, 3]
+    assert any(f"broker {old} {event}" in e.message for e in kafka.timeline())
+
+
+def test_restart(kafka):
+    old = kafka.leader("orders", 0)
+    kafka.restart(old)
+    assert kafka.leader("orders", 0) != old
+    kafka.wait_for_isr("orders", 0, [3, 2, 1], timeout=PATIENCE)
+
+
+@pytest.mark.kafka("orders:1:2", args=["--lag-time", "1s"])
+def test_pause_and_resume(kafka):
+    leader = kafka.leader("orders", 0)
+    (follower,) = set(kafka.isr("orders", 0)) - {leader}
+    kafka.pause(follower)
+    assert produce(kafka) is None
+    kafka.wait_for_isr("orders", 0, [leader], timeout=PATIENCE)
+    kafka.resume(follower)
+    kafka.wait_for_isr("orders", 0, [leader, follower], timeout=PATIENCE)
+
+
+def test_fail(kafka):
+    refused, no_retries = KafkaError.NOT_ENOUGH_REPLICAS, {"retries": 0}
+    kafka.fail("Produce", "NOT_ENOUGH_REPLICAS", times=2, topic="orders", broker=kafka.leader("orders", 0))
+    assert [produce(kafka, no_retries) for _ in range(3)] == [refused, refused, None]
+    kafka.fail("Produce", "NOT_ENOUGH_REPLICAS", times=None)
+    assert [produce(kafka, no_retries) for _ in range(3)] == [refused] * 3
+    kafka.fault("clear-requests")
+    assert produce(kafka, no_retries) is None
+
+
+def test_delay(kafka):
+    kafka.delay("Produce", 30, times=None)
+    assert produce(kafka, {"message.timeout.ms": 1000}) in (KafkaError._MSG_TIMED_OUT, KafkaError._TIMED_OUT)
+    assert any("30s" in e.message for e in kafka.timeline())
+
+
+@pytest.mark.parametrize(("idempotent", "written"), [(True, 1), (False, 2)])
+def test_lost_answer(kafka, idempotent, written):
+    kafka.lose_answer("Produce")
+    assert produce(kafka, {"enable.idempotence": idempotent}) is None
+    assert records(kafka) == written
+
+
+def test_fault_returns_the_answer(kafka):
+    assert "state" in kafka.fault("status", broker=2)
+
+
+@pytest.mark.kafka("orders:1:3", secure=True)
+def test_secure(kafka):
+    old = kafka.leader("orders", 0)
+    kafka.kill(old)
+    assert kafka.leader("orders", 0) != old
+    assert "alice.pem" in os.listdir(kafka.secure_dir)
+
+
+def test_close(kafka):
+    kafka.close()
+    kafka.close()
+    with pytest.raises(ClusterError, match="closed"):
+        kafka.timeline()
+
+
+def test_forked_child_can_use_but_not_close_it(kafka):
+    def work():
+        with kafka:
+            kafka.kill(2)
+
+    child = multiprocessing.get_context("fork").Process(target=work)
+    child.start()
+    child.join()
+    assert child.exitcode == 0
+    assert sorted(kafka.isr("orders", 0)) == [1, 3]
+
+
+def test_ignores_the_environment(monkeypatch, tmp_path):
+    monkeypatch.setenv("ZKC_CONFIG", str(tmp_path / "absent.properties"))
+    with socket.socket() as unused:  # bound, but refuses connections
+        unused.bind(("127.0.0.1", 0))
+        monkeypatch.setenv("http_proxy", f"http://127.0.0.1:{unused.getsockname()[1]}")
+        monkeypatch.setenv("no_proxy", "")
+        with Cluster("orders:1:1") as cluster:
+            assert cluster.leader("orders", 0) in cluster.brokers
