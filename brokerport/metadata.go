@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -39,8 +40,9 @@ func (l *Listener) metadata(ctx context.Context, r *wire.Request) error {
 		return endpoint.AnswerMetadata(ctx, req, l.name, func(ctx context.Context, refs []events.TopicRef, all bool) (events.Cluster, error) {
 			c, err := l.cachedCluster(ctx, refs, all)
 			for i := range c.Topics {
-				if code, ok := codes[c.Topics[i].Name]; ok && c.Topics[i].Error == kafka.UnknownTopicOrPartition {
-					c.Topics[i].Error = code
+				// The controller may have been so fast that the topic is known by now, which it never is in Kafka.
+				if code, ok := codes[c.Topics[i].Name]; ok && (c.Topics[i].Error == kafka.UnknownTopicOrPartition || l.settings.bool(configkeys.Unkind)) {
+					c.Topics[i] = events.TopicDescription{Name: c.Topics[i].Name, Error: code}
 				}
 			}
 			return c, err

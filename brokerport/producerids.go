@@ -3,10 +3,12 @@ package brokerport
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -27,6 +29,9 @@ func (l *Listener) initProducerID(ctx context.Context, req *kmsg.InitProducerIDR
 
 // nextProducerID returns an unused id, or a code after which producers retry.
 func (p *Port) nextProducerID(ctx context.Context) (int64, kafka.ErrorCode) {
+	if p.settings.bool(configkeys.Unkind) && p.refusesWithoutBlock() && !p.producers.asked.Swap(true) {
+		return -1, kafka.CoordinatorLoadInProgress
+	}
 	id, err := p.producers.NextID(ctx)
 	if err == nil {
 		return id, kafka.NoError
@@ -35,6 +40,13 @@ func (p *Port) nextProducerID(ctx context.Context) (int64, kafka.ErrorCode) {
 		p.log.WithField("error", err).Warn("cannot allocate a producer id; the producer will retry")
 	}
 	return -1, kafka.CoordinatorLoadInProgress
+}
+
+// refusesWithoutBlock reports whether the emulated release refuses the request that makes it ask the
+// controller for its first block. Earlier ones wait for the block.
+func (p *Port) refusesWithoutBlock() bool {
+	o := p.node.Options()
+	return o.Release.AtLeast(kafka.ProtocolVersion{Major: 3, Minor: 6}) && o.Version.AtLeast(kafka.V3_0IV0)
 }
 
 func refusedInit(req *kmsg.InitProducerIDRequest, code kafka.ErrorCode) kmsg.Response {
@@ -48,6 +60,7 @@ type ProducerIDs struct {
 	block func(ctx context.Context) (zkpaths.ProducerBlock, error)
 	lock  chan struct{} // a mutex that honors contexts, since its holder may wait for a block
 	rest  zkpaths.ProducerBlock
+	asked atomic.Bool // for an id, with zkc.unkind
 }
 
 // NewProducerIDs returns a ProducerIDs that calls block to reserve each block.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transactions"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -13,6 +14,9 @@ const (
 	// loadBytes limits one read of such a partition, so that loading does not block the loop.
 	loadBytes = 1 << 20
 	loadPause = time.Millisecond
+	// unkindLoadTime is how long loading takes at least with zkc.unkind. It is longer than clients
+	// usually need to find the new coordinator.
+	unkindLoadTime = 500 * time.Millisecond
 )
 
 // leadCoordinated has a coordinator take over a partition, if it is of its topic.
@@ -86,6 +90,10 @@ type loading struct {
 func (b *Broker) load(now time.Time, l *loading) {
 	l.p.loads++
 	l.number = l.p.loads
+	if transactions.IsUnkind(b.opts.Transactions) && l.p.log.LogEndOffset() > 0 { // a new cluster stays quick to start
+		b.later(now.Add(unkindLoadTime), func(b *Broker, now time.Time) { l.readFrom(b, now, 0) })
+		return
+	}
 	l.readFrom(b, now, 0)
 }
 
