@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -115,6 +116,8 @@ func (e *devEvents) FaultSet(r brokers.FaultRequest) {
 	}
 	e.put("fault", "%s", describeFault(r))
 }
+
+func (e *devEvents) RequestFaultSet(r requestfault.Request) { e.put("fault", "%s", r) }
 
 func (e *devEvents) TookOver(id kafka.BrokerID) { e.put("controller", "controller %d took over", id) }
 

@@ -33,9 +33,9 @@ func (f *faultFlags) checkValues(flags *pflag.FlagSet, r brokers.FaultRequest) e
 }
 
 // CheckFault applies the checks of the fault command to a request to /fixture/faults.
-func (*devEvents) CheckFault(r brokers.FaultRequest, fields []string) error {
+func (*devEvents) CheckFault(r brokers.FaultRequest, has func(field string) bool) error {
 	field := strings.NewReplacer("-", "_", "delay", "delay_ms").Replace
-	given := func(flag string) bool { return slices.Contains(fields, field(flag)) }
+	given := func(flag string) bool { return has(field(flag)) }
 	if !given("op") {
 		return errors.New(`no operation: give one and a broker, as in {"op":"kill","broker":2}`)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"reflect"
 	"slices"
@@ -19,8 +20,8 @@ import (
 // Dev is the part of the dev command that the routes below /fixture/ need. It is the cluster's Narrator.
 type Dev interface {
 	cluster.Narrator
-	// CheckFault refuses what the fault command would. given has the names of the fields that were sent.
-	CheckFault(r brokers.FaultRequest, given []string) error
+	// CheckFault refuses what the fault command would. has reports whether a JSON field was given.
+	CheckFault(r brokers.FaultRequest, has func(field string) bool) error
 	// Timeline returns the latest events, oldest first.
 	Timeline() []Event
 }
@@ -108,40 +109,56 @@ func respond(w http.ResponseWriter, answer any, err error) {
 	_ = e.Encode(answer)   // the client is gone if this fails
 }
 
-// decodeBody reads a JSON object into v, and returns the names of its fields that are not null.
-func decodeBody(r *http.Request, v any) (given []string, err error) {
-	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, 1<<20))
-	if err != nil {
-		return nil, refuse(http.StatusBadRequest, "the body cannot be read: %v", err)
+// object is a request's body.
+type object struct {
+	text   []byte
+	fields map[string]any
+}
+
+func readObject(r *http.Request) (o object, err error) {
+	if o.text, err = io.ReadAll(http.MaxBytesReader(nil, r.Body, 1<<20)); err != nil {
+		return o, refuse(http.StatusBadRequest, "the body cannot be read: %v", err)
 	}
-	var fields map[string]any
-	if err := json.Unmarshal(body, &fields); err != nil {
-		return nil, refuse(http.StatusBadRequest, "the body is not a JSON object; see docs/fixtures.md")
+	if json.Unmarshal(o.text, &o.fields) != nil {
+		return o, refuse(http.StatusBadRequest, "the body is not a JSON object; see docs/fixtures.md")
 	}
+	return o, nil
+}
+
+// has reports whether a field is given. One that is null counts as left out.
+func (o object) has(name string) bool { return o.fields[name] != nil }
+
+// decode fills the struct that v points to, and refuses the fields that it lacks.
+func (o object) decode(v any) error {
 	known := fieldsOf(reflect.TypeOf(v).Elem())
-	for name, value := range fields {
-		if !slices.Contains(known, name) {
-			return nil, refuse(http.StatusBadRequest, "unknown field %q; the fields are %s", name, strings.Join(known, ", "))
-		}
-		if value != nil {
-			given = append(given, name)
+	for _, name := range slices.Sorted(maps.Keys(o.fields)) {
+		if o.has(name) && !slices.Contains(known, name) {
+			return refuse(http.StatusBadRequest, "this request has no field %q; it has %s", name, strings.Join(known, ", "))
 		}
 	}
-	err = json.Unmarshal(body, v)
+	err := json.Unmarshal(o.text, v)
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		name := e.Field[strings.LastIndex(e.Field, ".")+1:]
-		return nil, refuse(http.StatusBadRequest, "%s takes no such %s; see docs/fixtures.md", name, e.Value)
+		return refuse(http.StatusBadRequest, "%s: found a JSON %s where %s belongs", e.Field, e.Value, describeType(e.Type))
 	}
-	slices.Sort(given)
-	return given, err
+	return err
+}
+
+func describeType(t reflect.Type) string {
+	switch t.Kind() {
+	case reflect.String:
+		return "a string"
+	case reflect.Slice:
+		return "a list"
+	case reflect.Map:
+		return "an object"
+	}
+	return fmt.Sprintf("a whole number of at most %d bits", t.Bits())
 }
 
 // fieldsOf returns the JSON names of a struct's fields.
 func fieldsOf(t reflect.Type) (names []string) {
-	for _, field := range reflect.VisibleFields(t) {
-		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" && !slices.Contains(names, name) {
-			names = append(names, name)
-		}
+	for field := range t.Fields() {
+		names = append(names, strings.TrimSuffix(field.Tag.Get("json"), ",omitempty"))
 	}
 	return names
 }

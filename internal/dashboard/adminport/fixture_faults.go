@@ -7,17 +7,25 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 func (f fixture) fault(r *http.Request) (any, error) {
-	var req brokers.FaultRequest
-	given, err := decodeBody(r, &req)
+	body, err := readObject(r)
 	if err != nil {
 		return nil, err
 	}
-	if err := f.dev.CheckFault(req, given); err != nil {
+	if op, _ := body.fields["op"].(string); requestfault.IsOp(op) {
+		return f.requestFault(body)
+	}
+	var req brokers.FaultRequest
+	if err := body.decode(&req); err != nil {
+		return nil, err
+	}
+	if err := f.dev.CheckFault(req, body.has); err != nil {
 		return nil, refusal{err, http.StatusBadRequest}
 	}
 	if err := f.checkTargets(req); err != nil {
@@ -33,7 +41,31 @@ func (f fixture) fault(r *http.Request) (any, error) {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil, refuse(http.StatusGatewayTimeout, "broker %d: %s: the cluster has not finished reacting after %v; the fault may still take effect", req.Broker, req.Op, fixtureTimeout)
 	}
-	return faultJSON(resp), err
+	return faultJSON(resp, cluster.RequestFaultsOf(f.Cluster).List()...), err
+}
+
+// requestFault sets or clears a fault on clients' requests, which takes effect at once.
+func (f fixture) requestFault(body object) (any, error) {
+	var req requestfault.Request
+	if err := body.decode(&req); err != nil {
+		return nil, err
+	}
+	if req.Broker != nil {
+		if err := f.checkBrokers(*req.Broker); err != nil {
+			return nil, err
+		}
+	}
+	// The faults of a deleted topic can still be cleared. An empty name would mean all topics.
+	if body.has("topic") && (req.Op != requestfault.OpClear || req.Topic == "") {
+		if _, err := f.assignment(req.Topic); err != nil {
+			return nil, err
+		}
+	}
+	set, err := cluster.RequestFaultsOf(f.Cluster).Apply(req)
+	if err != nil {
+		return nil, refusal{err, http.StatusBadRequest}
+	}
+	return requestfault.Response{Op: req.Op, Broker: req.Broker, Message: set.String()}, nil
 }
 
 // apply applies a fault, and waits until the cluster has reacted.

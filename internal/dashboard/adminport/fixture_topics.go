@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -20,11 +19,14 @@ type topicBody struct {
 
 func (f fixture) createTopic(r *http.Request) (any, error) {
 	t := topicBody{Partitions: -1, ReplicationFactor: -1} // the brokers' defaults
-	given, err := decodeBody(r, &t)
+	body, err := readObject(r)
+	if err == nil {
+		err = body.decode(&t)
+	}
 	if err != nil {
 		return nil, err
 	}
-	if !slices.Contains(given, "name") {
+	if !body.has("name") {
 		return nil, refuse(http.StatusBadRequest, `no name: give one, as in {"name":"orders"}`)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), fixtureTimeout)
