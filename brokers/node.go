@@ -113,8 +113,13 @@ func (n *Node) Run(ctx context.Context) error {
 	var armed time.Time
 	remote := newScope(ctx) // of requests to other processes
 	defer func() { remote.cancel() }()
+	starting, _ := n.world.Process.(startObserver)
 	for {
 		effects, died, exit := n.turn(ctx)
+		if s, _ := n.Standing(); starting != nil && s != Coming {
+			starting.StartEnded()
+			starting = nil
+		}
 		if exit != nil {
 			return exit.Err
 		}

@@ -224,7 +224,7 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 		access.close()
 		return err
 	}
-	c.handover = &handover{address: c.Controller(), mayEnter: c.mayEnter, narrate: c.narrate, isrOrder: leadership.isrOrder}
+	c.handover = &handover{address: c.Controller(), mayEnter: c.mayEnter, narrate: c.narrate, isrOrder: leadership.isrOrder, started: make(chan struct{})}
 	if o.Security != nil {
 		c.handover.address = c.ControllerOn(o.Security.InterBrokerListener)
 	}

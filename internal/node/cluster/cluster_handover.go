@@ -28,6 +28,10 @@ type handover struct {
 	narrate  func(func(Narrator))
 	isrOrder *isrOrder   // nil if the cluster can have no Narrator
 	begun    atomic.Bool // a broker has taken part
+	// started is closed once the first start of every broker has ended. It only cuts short a pause
+	// between two polls, which on an idle machine lasts a millisecond or more.
+	started      chan struct{}
+	startedCount atomic.Int32
 }
 
 // handoverTimeout bounds the wait for the next controller: faults must also work
@@ -37,6 +41,13 @@ const handoverTimeout = 2 * time.Second
 func (h *handover) add(c *candidate) {
 	c.handover = h
 	h.members = append(h.members, c)
+}
+
+// StartEnded is called by the broker's loop.
+func (e *brokerNode) StartEnded() {
+	if h := e.handover; h != nil && int(h.startedCount.Add(1)) == len(h.members) {
+		close(h.started)
+	}
 }
 
 func (h *handover) all() []*candidate { return append(slices.Clone(h.members), h.reserve) }

@@ -80,19 +80,20 @@ const (
 
 // poll calls done until it returns true or an error, or ctx ends.
 func (c *Cluster) poll(ctx context.Context, done func() (bool, error)) error {
-	t := time.NewTimer(0)
-	defer t.Stop()
-	for pause := minPollInterval; ; pause = min(pause*5/4, maxPollInterval) {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-t.C:
-		}
+	started, pause := c.handover.started, minPollInterval
+	for ctx.Err() == nil {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
-		t.Reset(pause)
+		select {
+		case <-ctx.Done():
+		case <-started:
+			started = nil
+		case <-time.After(pause):
+			pause = min(pause*5/4, maxPollInterval)
+		}
 	}
+	return context.Cause(ctx)
 }
 
 // stallTimeout is how long replicas may make no progress before settle goes on
@@ -104,6 +105,11 @@ const stallTimeout = 10 * time.Second
 func (c *Cluster) settle(ctx context.Context, topic string) error {
 	if err := c.awaitController(ctx); err != nil {
 		return err
+	}
+	if active := c.handover.inCharge(); active != nil { // the answers come sooner than any pause ends
+		answered, cancel := context.WithTimeout(ctx, maxPollInterval)
+		active.dispatcher.Told(answered)
+		cancel()
 	}
 	var last brokers.Service
 	since := time.Now()

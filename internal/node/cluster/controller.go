@@ -196,7 +196,11 @@ func newControllerNode(o ControllerOptions) controllerNode {
 func (p *controllerNode) zkStats() zkstore.Stats {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return sumStats(p.past, p.session.Load().Stats())
+	session := p.session.Load()
+	if session == nil { // a reserve that was never needed
+		return zkstore.Stats{}
+	}
+	return sumStats(p.past, session.Stats())
 }
 
 // sumStats returns now with the counters of past added.
@@ -246,13 +250,13 @@ func (p *controllerNode) assemble(ctx context.Context, advertised []kafka.Endpoi
 	p.queue = controller.NewQueue(nil)
 	ends = append(ends, p.tasks.Wait)
 	if !p.sharesSession {
-		if _, err := p.dial(ctx); err != nil {
-			return end, unreachable(connectString(p.o.ZooKeeper), err)
-		}
 		ends = append(ends, func() { closeSession(p.session.Load(), p.log) })
 	}
-	session := p.session.Load()
 	if !p.isBroker {
+		session, err := p.dial(ctx)
+		if err != nil {
+			return end, unreachable(connectString(p.o.ZooKeeper), err)
+		}
 		if err := refuseOtherIdentity(ctx, session); err != nil {
 			return end, err
 		}
@@ -260,13 +264,17 @@ func (p *controllerNode) assemble(ctx context.Context, advertised []kafka.Endpoi
 			return end, err
 		}
 	}
+	var store controller.Store = noSession{}
+	if session := p.session.Load(); session != nil {
+		store = p.store(session)
+	}
 
 	p.timers.queue = p.queue
 	rules := p.rules(advertised)
 	p.dispatcher = newBrokerChannels(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
 		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial}, p.preflight.wake)
 	ends = append(ends, p.timers.stopAll, p.dispatcher.close)
-	p.controller = recorder.newController(rules, p.store(session), p.dispatcher, &p.timers, p.queue, p.decisions, p.log)
+	p.controller = recorder.newController(rules, store, p.dispatcher, &p.timers, p.queue, p.decisions, p.log)
 	p.o.leadership.observe(p.controller, rules.ID)
 	p.controller.SetObserver(func(name string, waited, took time.Duration) {
 		if p.inCharge.Load() && !p.controller.Active() {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -35,13 +34,13 @@ type candidate struct {
 	stopped sync.Once
 }
 
-// newCandidate creates a candidate on a broker's session, or on one of its own if that is nil.
-// run enters it into the election.
+// newCandidate creates a candidate on a broker's session; run enters it into the election. If that
+// is nil, it creates a Cluster's reserve, which has no session until it is first summoned.
 func newCandidate(ctx context.Context, o ControllerOptions, access *accessControl, session *zkstore.Session) (*candidate, error) {
 	o.access, o.Security = access, access.security
 	cand := &candidate{controllerNode: newControllerNode(o), ended: make(chan struct{})}
 	cand.isBroker, cand.commands = true, make(chan func(context.Context), 64)
-	cand.sharesSession = session != nil
+	cand.sharesSession, cand.down = session != nil, session == nil
 	cand.session.Store(session)
 	end, err := cand.assemble(ctx, nil)
 	if err != nil {
@@ -114,8 +113,17 @@ func (c *candidate) submit(f func(context.Context)) {
 // awaitRegistration reports whether the broker is registered. It waits until another command arrives.
 func (c *candidate) awaitRegistration(ctx context.Context) bool {
 	delay := time.Millisecond // registration takes milliseconds, or seconds if an old one must expire
+	var started <-chan struct{}
+	if c.handover != nil {
+		started = c.handover.started
+	}
 	for ; !c.registered(ctx); delay = min(2*delay, 20*time.Millisecond) {
-		ctxtime.Sleep(ctx, delay)
+		select {
+		case <-started:
+			started = nil
+		case <-time.After(delay):
+		case <-ctx.Done():
+		}
 		if ctx.Err() != nil || len(c.commands) > 0 {
 			return false
 		}
