@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"syscall"
@@ -26,24 +25,27 @@ func Main() int {
 		First: func(s os.Signal) { cancel(cmdutil.Interruption{Signal: s}) },
 		More:  func() { os.Exit(130) }} // without cleanup
 	go router.Run(signals)
-	err := run(context.WithValue(ctx, cmdutil.RouterKey{}, router), os.Args[1:], os.Stdout)
+	streams := &cmdutil.Streams{Out: os.Stdout, Err: os.Stderr}
+	defer streams.Flush()
+	err := execute(context.WithValue(ctx, cmdutil.RouterKey{}, router), os.Args[1:], streams)
 	if err != nil && !errors.Is(err, cmdutil.ErrSilent) {
-		fmt.Fprintln(os.Stderr, "zkcontroller:", report.ErrorText(err))
+		fmt.Fprintln(streams.Err, "zkcontroller:", report.ErrorText(err))
 	}
 	return cmdutil.ExitCode(err)
 }
 
-// run executes one command line. cmdutil.ExitCode maps its error to an exit code.
-func run(ctx context.Context, args []string, stdout io.Writer) error {
+// execute runs one command line. cmdutil.ExitCode maps its error to an exit code.
+func execute(ctx context.Context, args []string, streams *cmdutil.Streams) error {
 	root := rootCommand()
 	root.SetArgs(args)
-	root.SetOut(stdout)
-	root.SetErr(os.Stderr)
+	root.SetOut(streams.Out)
+	root.SetErr(streams.Err)
 	root.SetContext(ctx)
 	started := false
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
 		started = true
 		cmdutil.CatchSIGPIPE(cmd)
+		streams.Unblock(cmd)
 		cmdutil.WaitIfTimeoutGiven(cmd)
 		servecmd.UnsetDevAdmin(cmd)
 		servecmd.UseDevCredentials(cmd)

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -24,6 +25,13 @@ import (
 var shared testenv.SharedZooKeeper
 
 func main() { os.Exit(Main()) }
+
+// run executes one command line in this process.
+func run(ctx context.Context, args []string, stdout io.Writer) error {
+	streams := &cmdutil.Streams{Out: stdout, Err: os.Stderr}
+	defer streams.Flush()
+	return execute(ctx, args, streams)
+}
 
 func TestMain(m *testing.M) {
 	testscript.Main(stopAfter{m}, map[string]func(){"zkcontroller": main})

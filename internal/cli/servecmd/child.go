@@ -41,7 +41,7 @@ func runChild(cmd *cobra.Command, words, variables []string) error {
 	addSelfToPath()
 	child := exec.Command(words[0], words[1:]...)
 	child.Env = append(os.Environ(), variables...)
-	child.Stdin, child.Stdout, child.Stderr = os.Stdin, cmd.OutOrStdout(), cmd.ErrOrStderr()
+	child.Stdin, child.Stdout, child.Stderr = os.Stdin, cmdutil.Unqueued(cmd.OutOrStdout()), cmdutil.Unqueued(cmd.ErrOrStderr())
 	if err := child.Start(); err != nil {
 		code := exitNotRunnable
 		if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {

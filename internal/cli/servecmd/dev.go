@@ -85,6 +85,7 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 		return cmdutil.UsageError("%s: a command to run must follow --", args[0])
 	}
 	d.began = time.Now()
+	d.sizeEventQueue(cmd.OutOrStdout())
 	c, log, err := readConfig(cmd)
 	if err != nil {
 		return err
@@ -234,7 +235,7 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 			cmdutil.AdminVariable+"="+cluster.Admin(), cmdutil.DevAdminVariable+"="+cluster.Admin()))
 	}
 	if !d.fixture {
-		defer d.events.passTo(func(e devEvent) { d.print(out, e, timedLine(e.Time, e.Message)) })()
+		defer d.printEvents(out)()
 	}
 	select {
 	case <-ctx.Done():

@@ -1,0 +1,67 @@
+package cmdutil
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// pacedReader stands for the reader of a pipe. It takes nothing until open is closed.
+type pacedReader struct {
+	open  chan struct{}
+	pause time.Duration
+	lines []string
+}
+
+func (r *pacedReader) Write(p []byte) (int, error) {
+	<-r.open
+	time.Sleep(r.pause)
+	r.lines = append(r.lines, string(p))
+	return len(p), nil
+}
+
+func TestUnreadOutputIsDroppedAndCounted(t *testing.T) {
+	for _, first := range []string{"{", "t"} {
+		synctest.Test(t, func(t *testing.T) {
+			r := &pacedReader{open: make(chan struct{})}
+			s := Streams{Out: &lossyWriter{to: r}, Err: io.Discard}
+			const kept = 4
+			line, began := first+strings.Repeat("x", queueLimit/kept-2)+"\n", time.Now()
+			for range kept + 7 {
+				fmt.Fprint(s.Out, line)
+			}
+			s.Flush()
+			if waited := time.Since(began); waited != writePatience+flushPatience {
+				t.Errorf("waited %v on the fake clock", waited)
+			}
+			close(r.open)
+			synctest.Wait()
+			fmt.Fprint(s.Out, "later\n")
+			if len(r.lines) != kept+2 || r.lines[kept-1] != line || r.lines[kept+1] != "later\n" {
+				t.Fatalf("%d lines", len(r.lines))
+			}
+			if note := r.lines[kept]; !strings.Contains(note, "7 lines dropped") || json.Valid([]byte(note)) != (first == "{") {
+				t.Error(note)
+			}
+		})
+	}
+}
+
+func TestSlowReaderLosesNothingAtExit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &pacedReader{open: make(chan struct{}), pause: 2 * writePatience}
+		close(r.open)
+		s := Streams{Out: io.Discard, Err: &lossyWriter{to: r}}
+		for i := range 10 {
+			fmt.Fprint(s.Err, i)
+		}
+		s.Flush()
+		if got := strings.Join(r.lines, ""); got != "0123456789" {
+			t.Error(got)
+		}
+	})
+}
