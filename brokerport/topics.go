@@ -99,11 +99,19 @@ func (p *Port) createTopic(ctx context.Context, name string, client *wire.Reques
 	return code
 }
 
+// draw returns a number in [0,n) for placing replicas: a random one, unless the Store draws it.
+func (p *Port) draw(n int) int {
+	if s, ok := p.store.(interface{ Draw(n int) int }); ok {
+		return s.Draw(n)
+	}
+	return rand.IntN(n)
+}
+
 // writeTopic validates and writes a topic. An error wraps the code to answer.
 func (p *Port) writeTopic(ctx context.Context, t events.NewTopic) error {
 	// Existence is checked first: a broker that has just started knows no topics and no
 	// brokers, and clients give up on a topic after INVALID_REPLICATION_FACTOR.
-	planner, err := adminzk.TopicPlanner(ctx, p.store, t.Name, p.node.Metadata().Brokers(), rand.IntN)
+	planner, err := adminzk.TopicPlanner(ctx, p.store, t.Name, p.node.Metadata().Brokers(), p.draw)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
 var errInputClosed = errors.New("standard input was closed")
@@ -76,6 +77,7 @@ func (d *dev) addFixtureDefaults(s brokerport.Settings) {
 	for key, value := range map[string]string{
 		"offsets.topic.num.partitions":         perBroker,
 		"transaction.state.log.num.partitions": perBroker,
+		configkeys.Unkind:                      "true",
 	} {
 		if _, given := s[key]; !given {
 			s[key] = value

@@ -17,6 +17,9 @@ func TestParseTopic(t *testing.T) {
 		"orders": "", "orders:6": "", "orders:6:3": "", "a.b_c-d:1:1": "",
 		"": "empty", "a/b": "character", "orders:x": "invalid syntax", "orders:0": "out of range", "orders:1:-1": "out of range",
 		"orders:1:1:1": "KEY=VALUE", "..": "cannot be named", "orders:": "invalid syntax",
+		"orders:1:1:cleanup.policy=compact,delete:leader.replication.throttled.replicas=0:1,1:2:retention.ms=5": "",
+		"orders:1:retention.ms=5": "must follow", "orders:1:1:retention=5": "no topic configuration", "orders:1:1:retention.ms=x": "retention.ms",
+		"orders:1:1:retention.ms=5:retention.ms=6": "twice", "orders:1:1:retention.ms=5:": "retention.ms", "orders:1:1:": "not KEY=VALUE",
 	} {
 		got, err := parseTopic(text)
 		if want == "" && (err != nil || got.Name != strings.Split(text, ":")[0]) || want != "" && (err == nil || !strings.Contains(err.Error(), want) || cmdutil.ExitCode(err) != 2) {

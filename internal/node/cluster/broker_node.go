@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"maps"
+	"math/rand/v2"
 	"net"
 	"slices"
 	"strconv"
@@ -160,6 +161,14 @@ func (e *brokerNode) join(host *brokers.Host) error {
 		return e.quorum.enable(*e.plan.Migration)
 	}
 	return nil
+}
+
+// Draw lets the broker's port place the topics that it creates as the controller would.
+func (e *brokerNode) Draw(n int) int {
+	if e.candidate != nil && e.candidate.o.Rules.Rand != nil {
+		return e.candidate.o.Rules.Rand(n)
+	}
+	return rand.IntN(n)
 }
 
 // serve creates the broker's request handler. Its candidate, if any, must be set first.
