@@ -242,7 +242,7 @@ func TestEveryDoor(t *testing.T) {
 	needs := map[string]kmsg.ACLOperation{"GET " + feed.Path: kmsg.ACLOperationDescribe, "POST /fault": kmsg.ACLOperationAlter,
 		"POST /kraft/migrate": kmsg.ACLOperationAlter, "GET /debug/pprof/": kmsg.ACLOperationAlter, "GET /debug/pprof/cmdline": kmsg.ACLOperationAlter,
 		"GET /": kmsg.ACLOperationAlter, "GET /actions": kmsg.ACLOperationAlter, "GET /api/v1/cluster": kmsg.ACLOperationAlter,
-		"GET /api/v1/znodes/config/users": kmsg.ACLOperationAlter}
+		"GET /api/v1/znodes/config/users": kmsg.ACLOperationAlter, "POST /fixture/faults": kmsg.ACLOperationAlter, "GET /fixture/timeline": kmsg.ACLOperationAlter}
 	for route := range needs {
 		d.tryDoor("admin/"+route, d.admin, useAdminRoute(route), asAdmin)
 	}

@@ -2,6 +2,7 @@ package servecmd
 
 import (
 	"runtime/debug"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -89,6 +90,22 @@ func TestInvocation(t *testing.T) {
 		info := &debug.BuildInfo{Path: "example.com/cmd", Main: debug.Module{Version: "v1.0.0", Sum: tc.sum}}
 		if got := invocationOf(tc.path, info); got != tc.want {
 			t.Errorf("%s: %s, want %s", tc.path, got, tc.want)
+		}
+	}
+}
+
+func TestTimelineKeepsTheLatestEvents(t *testing.T) {
+	events := newDevEvents()
+	for i := range timelineSize + 7 {
+		events.put("topic", "%d", i)
+	}
+	got := events.Timeline()
+	if len(got) != timelineSize+1 || got[0].Message != "7 earlier events omitted" {
+		t.Fatalf("%d events, beginning with %+v", len(got), got[0])
+	}
+	for i, e := range got[1:] {
+		if e.Message != strconv.Itoa(i+7) {
+			t.Fatalf("event %d is %q", i+7, e.Message)
 		}
 	}
 }

@@ -3,9 +3,11 @@ package servecmd
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -101,6 +103,33 @@ func (in faultInput) checkValues() error {
 		return refuse("peer", "%d: give the id of a broker other than %d", *in.Peer, in.Broker)
 	case in.Follower != nil && (*in.Follower < 0 || *in.Follower == in.Broker):
 		return refuse("follower", "%d: give the id of a broker other than %d, which does not fetch from itself", *in.Follower, in.Broker)
+	}
+	return nil
+}
+
+// checkOtherBroker refuses a peer or follower that a dev cluster lacks. Only dev knows all its brokers, and
+// only dev answers the request below with JSON; beside the broker command they may run anywhere.
+func (p adminPort) checkOtherBroker(ctx context.Context, r brokers.FaultRequest) error {
+	flag, id := "follower", r.Follower
+	if r.Peer != nil && *r.Peer != devController {
+		flag, id = "peer", r.Peer
+	}
+	if id == nil {
+		return nil
+	}
+	status := strings.NewReader(fmt.Sprintf(`{"op":"status","broker":%d}`, *id))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+p.address+"/fixture/faults", status)
+	if err != nil {
+		return nil // the fault itself reports it
+	}
+	resp, err := p.client.Do(req)
+	if err != nil {
+		return nil // likewise
+	}
+	defer resp.Body.Close()
+	var answer struct{ Error string }
+	if resp.StatusCode == http.StatusNotFound && json.NewDecoder(resp.Body).Decode(&answer) == nil && answer.Error != "" {
+		return cmdutil.UsageError("--%s %d: %s", flag, *id, answer.Error)
 	}
 	return nil
 }
