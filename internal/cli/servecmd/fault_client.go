@@ -43,6 +43,9 @@ type faultAnswer struct {
 
 // faultWithWarnings is fault, and adds to the answer which partitions it missed.
 func (p adminPort) faultWithWarnings(ctx context.Context, req brokers.FaultRequest) (faultAnswer, error) {
+	if err := p.checkOtherBroker(ctx, req); err != nil {
+		return faultAnswer{}, err
+	}
 	warnings := p.misses(ctx, req) // first, because the fault may end the broker
 	answer, err := p.fault(ctx, req)
 	if err == nil {
