@@ -11,16 +11,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+var allFaultOps = slices.Concat(brokers.FaultOps, requestfault.Ops)
+
 func faultCommand() *cobra.Command {
 	var ops strings.Builder
 	var completions []cobra.Completion
-	for _, op := range brokers.FaultOps {
+	for _, op := range allFaultOps {
 		ops.WriteString(cmdutil.WrapAfter(fmt.Sprintf("  %-15s ", op.Op), op.Does))
 		completions = append(completions, cobra.CompletionWithDesc(op.Op, op.Does))
 	}
@@ -28,18 +31,26 @@ func faultCommand() *cobra.Command {
 		Use: "fault OP BROKER", Short: "Kill, stop, slow down or cut off an emulated broker", Args: cobra.ArbitraryArgs, ValidArgs: completions,
 		Long: "Acts on a broker of a running dev or broker process. OP is one of:\n" + ops.String(),
 		Example: `  zkcontroller fault kill 2 --admin 9097
-  zkcontroller fault start 2
-  zkcontroller fault cut 3 --peer 1`,
+  zkcontroller fault cut 3 --peer 1
+  zkcontroller fault fail-request all --api Produce --error CORRUPT_MESSAGE`,
 	}
 	f := addFaultFlags(cmd)
 	format := cmdutil.FormatFlag(cmd)
+	cmd.Flags().StringVar(&f.topic, "topic", "", "only clients' requests about this topic")
+	_ = cmd.RegisterFlagCompletionFunc("api", completeAPI) // it fails only without that flag
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) > 0 && requestfault.IsOp(args[0]) {
+			return f.runRequestFault(cmd, args, *format)
+		}
 		op, broker, err := faultArguments(args)
 		if err != nil {
 			return err
 		}
 		if err := checkFaultFlags(cmd.Flags(), op); err != nil {
 			return err
+		}
+		if cmd.Flags().Changed("topic") {
+			return cmdutil.UsageError("--topic does not apply to fault %s; leave it out", op)
 		}
 		req := f.request(cmd, op, broker)
 		if err := f.checkValues(cmd.Flags(), req); err != nil {
@@ -57,7 +68,7 @@ func faultCommand() *cobra.Command {
 		case err != nil:
 			return err
 		case answer.State != nil && *format == "table":
-			return printBrokerStatus(out, answer.State)
+			return printBrokerStatus(out, answer.State, answer.requestFaults)
 		case answer.State != nil:
 			return cmdutil.PrintData(out, *format, answer.rawState, nil, nil)
 		}
@@ -88,9 +99,13 @@ func faultArguments(args []string) (op string, broker kafka.BrokerID, err error)
 	return op, broker, nil
 }
 
+// checkFaultOp refuses all but brokers.FaultOps.
 func checkFaultOp(op string) error {
+	if requestfault.IsOp(op) {
+		return cmdutil.UsageError("%s is not a fault of a broker; run zkcontroller fault %[1]s", op)
+	}
 	var names []string
-	for _, known := range brokers.FaultOps {
+	for _, known := range allFaultOps {
 		names = append(names, known.Op)
 	}
 	if !slices.Contains(names, op) {
@@ -134,7 +149,7 @@ func brokerFaultCommand() *cobra.Command {
 
 // faultFlags are the flags of both spellings.
 type faultFlags struct {
-	admin          string
+	admin, topic   string
 	follower, peer int32
 	delay, timeout time.Duration
 	fields         brokers.FaultRequest // those that a flag sets as they are
@@ -146,12 +161,12 @@ func addFaultFlags(cmd *cobra.Command) *faultFlags {
 	cmdutil.AdminConfigFlag(cmd)
 	f.Int32Var(&v.follower, "follower", 0, "pause, resume, slow: only this follower of BROKER")
 	f.StringSliceVar(&v.fields.Partitions, "partitions", nil, "only these partitions, such as orders-0,orders-1")
-	cmdutil.DurationVar(f, &v.delay, "delay", 0, "slow: replication delay; skew: clock offset")
+	cmdutil.DurationVar(f, &v.delay, "delay", 0, "slow, delay-request: how long; skew: clock offset")
 	cmdutil.RateVar(f, &v.fields.BytesPerSecond, "bytes-per-second", "slow: replication rate, such as 1MB")
 	f.Int32Var(&v.peer, "peer", 0, "cut, mend: a broker, or 1000 for dev's controller")
-	f.StringVar(&v.fields.API, "api", "", "answer: LeaderAndIsr, UpdateMetadata or StopReplica")
-	f.StringVar(&v.fields.Error, "error", "", "answer: an error, such as KAFKA_STORAGE_ERROR")
-	f.IntVar(&v.fields.Times, "times", 0, "answer: how many requests (default: until clear)")
+	f.StringVar(&v.fields.API, "api", "", "a request, such as Produce; answer: LeaderAndIsr")
+	f.StringVar(&v.fields.Error, "error", "", "an error, such as KAFKA_STORAGE_ERROR")
+	f.IntVar(&v.fields.Times, "times", 0, "how many requests (default: until cleared)")
 	cmdutil.DurationVar(f, &v.timeout, "timeout", 30*time.Second, "how long to wait")
 	return v
 }
@@ -168,17 +183,26 @@ func (f *faultFlags) request(cmd *cobra.Command, op string, broker kafka.BrokerI
 	return req
 }
 
-// send calls the admin port of the flags within --timeout.
-func (f *faultFlags) send(cmd *cobra.Command, call func(adminPort, context.Context, brokers.FaultRequest) (faultAnswer, error), req brokers.FaultRequest) (faultAnswer, error) {
+// send sends a broker's fault with call.
+func (f *faultFlags) send(cmd *cobra.Command, call func(adminPort, context.Context, brokers.FaultRequest) (faultAnswer, error), req brokers.FaultRequest) (answer faultAnswer, err error) {
+	err = f.withPort(cmd, func(ctx context.Context, p adminPort) (err error) {
+		answer, err = call(p, ctx, req)
+		return err
+	})
+	return answer, err
+}
+
+// withPort calls the admin port of the flags within --timeout.
+func (f *faultFlags) withPort(cmd *cobra.Command, call func(context.Context, adminPort) error) error {
 	transport, err := cmdutil.AdminTransport(cmd)
 	if err != nil {
-		return faultAnswer{}, err
+		return err
 	}
 	address, err := adminAddress(f.admin, transport)
 	if err != nil {
-		return faultAnswer{}, err
+		return err
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), f.timeout)
 	defer cancel()
-	return call(adminPort{address, &http.Client{Transport: transport}}, ctx, req)
+	return call(ctx, adminPort{address, &http.Client{Transport: transport}})
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -37,8 +38,9 @@ type adminPort struct {
 // faultAnswer is the response to a fault that was applied.
 type faultAnswer struct {
 	brokers.FaultResponse
-	rawState json.RawMessage // State as it was sent, with the keys that brokers.Snapshot lacks
-	warnings []string
+	rawState      json.RawMessage        // State as it was sent, with the keys that brokers.Snapshot lacks
+	requestFaults []requestfault.Request // from rawState
+	warnings      []string
 }
 
 // faultWithWarnings is fault, and adds to the answer which partitions it missed.
@@ -70,13 +72,27 @@ func (p adminPort) restart(ctx context.Context, req brokers.FaultRequest) (fault
 }
 
 func (p adminPort) fault(ctx context.Context, req brokers.FaultRequest) (got faultAnswer, _ error) {
+	var raw struct{ State json.RawMessage }
+	var added struct {
+		State struct {
+			RequestFaults []requestfault.Request `json:"request_faults"`
+		}
+	}
+	err := p.post(ctx, req, fmt.Sprintf("fault status %d", req.Broker), &got.FaultResponse, &raw, &added)
+	got.rawState, got.requestFaults = raw.State, added.State.RequestFaults
+	return got, err
+}
+
+// post sends req to /fault and decodes the answer into each of results. status is the command
+// that shows whether the fault was applied.
+func (p adminPort) post(ctx context.Context, req any, status string, results ...any) error {
 	body, err := json.Marshal(req)
 	if err != nil {
-		return got, err
+		return err
 	}
 	post, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+p.address+"/fault", bytes.NewReader(body))
 	if err != nil {
-		return got, cmdutil.UsageError("--admin %s: %w", p.address, err)
+		return cmdutil.UsageError("--admin %s: %w", p.address, err)
 	}
 	resp, err := p.client.Do(post)
 	if err != nil {
@@ -84,27 +100,29 @@ func (p adminPort) fault(ctx context.Context, req brokers.FaultRequest) (got fau
 			err = e.Err // without the URL, which the user never typed
 		}
 		if ctx.Err() != nil {
-			return got, errkind.Unreachable.Errorf("no answer from --admin %s: %w; the fault may have been applied, see fault status %d", p.address, err, req.Broker)
+			return errkind.Unreachable.Errorf("no answer from --admin %s: %w; the fault may have been applied, see %s", p.address, err, status)
 		}
-		return got, cmp.Or(cmdutil.AdminRefusal(p.address, err), errkind.Unreachable.Wrap(p.absent(err)))
+		return cmp.Or(cmdutil.AdminRefusal(p.address, err), errkind.Unreachable.Wrap(p.absent(err)))
 	}
 	defer resp.Body.Close()
 	answer, err := io.ReadAll(resp.Body)
 	if err != nil {
-		return got, errkind.Unreachable.Errorf("read the answer of --admin %s: %w", p.address, err)
+		return errkind.Unreachable.Errorf("read the answer of --admin %s: %w", p.address, err)
 	}
-	var raw struct{ State json.RawMessage }
-	if err := cmp.Or(json.Unmarshal(answer, &got.FaultResponse), json.Unmarshal(answer, &raw)); err != nil || got.Op == "" {
+	var got struct{ Op, Error string }
+	for _, result := range append(results, &got) {
+		err = cmp.Or(err, json.Unmarshal(answer, result))
+	}
+	if err != nil || got.Op == "" {
 		if resp.StatusCode != http.StatusBadRequest && resp.StatusCode != http.StatusServiceUnavailable {
-			return got, p.absent(fmt.Errorf("HTTP %s", resp.Status))
+			return p.absent(fmt.Errorf("HTTP %s", resp.Status))
 		}
-		return got, errors.New(strings.TrimSpace(string(answer)))
+		return errors.New(strings.TrimSpace(string(answer)))
 	}
 	if got.Error != "" {
-		return got, errors.New(got.Error)
+		return errors.New(got.Error)
 	}
-	got.rawState = raw.State
-	return got, nil
+	return nil
 }
 
 func (p adminPort) absent(why error) error {

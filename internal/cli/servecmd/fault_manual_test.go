@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 )
 
 func TestManualListsEveryFault(t *testing.T) {
@@ -18,14 +19,17 @@ func TestManualListsEveryFault(t *testing.T) {
 	}
 	operations, http, _ := strings.Cut(string(page), "## HTTP reference")
 	var ops, fields []string
-	for _, op := range brokers.FaultOps {
+	for _, op := range allFaultOps {
 		ops = append(ops, op.Op)
 	}
-	for field := range reflect.TypeFor[brokers.FaultRequest]().Fields() {
-		fields = append(fields, strings.TrimSuffix(field.Tag.Get("json"), ",omitempty"))
+	for _, body := range []any{brokers.FaultRequest{}, requestfault.Request{}} {
+		for field := range reflect.TypeOf(body).Fields() {
+			fields = append(fields, strings.TrimSuffix(field.Tag.Get("json"), ",omitempty"))
+		}
 	}
 	for section, want := range map[string][]string{operations: ops, http: fields} {
 		slices.Sort(want)
+		want = slices.Compact(want)
 		if got := namesInFirstColumn(section); !slices.Equal(got, want) {
 			t.Errorf("docs/faults.md lists %v, want %v", got, want)
 		}

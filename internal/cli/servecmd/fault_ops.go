@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 )
@@ -96,13 +97,17 @@ func describeFault(r brokers.FaultRequest) string {
 	return line
 }
 
-// printBrokerStatus prints whether a broker runs, and a row for each of its replicas.
-func printBrokerStatus(w io.Writer, s *brokers.Snapshot) error {
+// printBrokerStatus prints whether a broker runs, the faults on its clients' requests, and a row for each of its replicas.
+func printBrokerStatus(w io.Writer, s *brokers.Snapshot, faults []requestfault.Request) error {
 	line := fmt.Sprintf("broker %d is %s", s.ID, strings.Replace(s.Phase, "leaving", "shutting down", 1))
 	if !s.Registered && s.Phase != "down" {
 		line += ", and not registered in ZooKeeper"
 	}
-	if err := cmdutil.PrintTable(w, nil, [][]string{{line}}); err != nil || len(s.Partitions) == 0 {
+	lines := [][]string{{line}}
+	for _, f := range faults {
+		lines = append(lines, []string{"fault on " + f.String()})
+	}
+	if err := cmdutil.PrintTable(w, nil, lines); err != nil || len(s.Partitions) == 0 {
 		return err
 	}
 	var rows [][]string

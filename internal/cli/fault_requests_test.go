@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"errors"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+)
+
+func TestRequestFaultUsage(t *testing.T) {
+	t.Setenv(cmdutil.AdminVariable, "")
+	for args, want := range map[string]string{
+		"fault lose-answer":                                        "give one broker's id or all",
+		"fault lose-answer any --api Fetch":                        `"any" is not a broker id`,
+		"fault lose-answer all":                                    "needs an api",
+		"fault lose-answer all --api Prodcue":                      `unknown api "Prodcue"; did you mean Produce?`,
+		"fault lose-answer all --api EndTransaction":               "such as Produce, Fetch, OffsetCommit or EndTxn",
+		"fault lose-answer all --api ApiVersions":                  "ApiVersions sets up a connection",
+		"fault lose-answer all --api leaderandisr":                 "LeaderAndIsr comes from the controller",
+		"fault lose-answer all --api EndTxn --topic t":             "EndTxn cannot be limited to a topic",
+		"fault lose-answer all --api Fetch --topic=":               "--topic is empty",
+		"fault lose-answer all --api Fetch --times 0":              "give at least 1",
+		"fault lose-answer all --api Fetch --partitions t-0":       "--partitions does not apply",
+		"fault lose-answer all --api Fetch --error NOT_CONTROLLER": "takes no error",
+		"fault lose-answer all --api Fetch --delay 1s":             "takes no delay",
+		"fault delay-request all --api Fetch":                      "needs a delay",
+		"fault fail-request all --api Fetch":                       "needs an error",
+		"fault fail-request all --api Fetch --error NONE":          `unknown error "NONE"`,
+		"fault fail-request all --api Fetch --error not_leader":    "did you mean NOT_LEADER_OR_FOLLOWER?",
+		"fault clear-requests all --times 1":                       "takes no times",
+		"fault kill 2 --topic t":                                   "--topic does not apply to fault kill",
+		"broker fault --broker 2 --op lose-answer":                 "run zkcontroller fault lose-answer",
+
+		"fault fail-request all --api Fetch --topic t --error FETCH_SESSION_ID_NOT_FOUND": "about a whole fetch session",
+	} {
+		err := run(t.Context(), strings.Fields(args), io.Discard)
+		if cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v; want %s", args, err, want)
+		}
+	}
+}
+
+func TestRequestFaultCommand(t *testing.T) {
+	f := startFaulty(t)
+	t.Setenv(cmdutil.AdminVariable, f.c.Admin())
+	do := func(args, want string) {
+		t.Helper()
+		if got := printedBy(t, strings.Fields(args)...); !strings.HasPrefix(got, want) {
+			t.Errorf("%s printed %q, want %q", args, got, want)
+		}
+	}
+	do("fault fail-request all --api produce --error invalid_record --times 2 --topic t", "all brokers: the next 2 Produce requests for t fail with INVALID_RECORD\n")
+	do("fault delay-request 2 --api INIT_PRODUCER_ID --delay 2s", "broker 2: InitProducerId requests wait 2s\n")
+	if err := f.client.ProduceSync(t.Context(), kgo.StringRecord("v")).FirstErr(); !errors.Is(err, kerr.InvalidRecord) {
+		t.Errorf("produce: %v", err)
+	}
+	const left = "fault on all brokers: the next Produce request for t fails with INVALID_RECORD\n"
+	do("fault status 1", "broker 1 is running\n"+left+"PARTITION")
+	do("fault status 2", "broker 2 is running\n"+left+"fault on broker 2: InitProducerId requests wait 2s\nPARTITION")
+	do("fault clear-requests 2", "broker 2: faults on requests cleared\n")
+	do("fault status 2", "broker 2 is running\n"+left+"PARTITION")
+	do("fault clear-requests all", "all brokers: faults on requests cleared\n")
+	do("fault status 2", "broker 2 is running\nPARTITION")
+
+	for args, want := range map[string]string{
+		"fault lose-answer 4 --api Fetch":              "broker 4 does not run in this process, which has brokers 1",
+		"fault lose-answer all --api Fetch --topic tt": `unknown topic "tt"; did you mean t?`,
+		"fault lose-answer all --api ShareFetch":       "do not serve ShareFetch",
+	} {
+		if err := run(t.Context(), strings.Fields(args), io.Discard); cmdutil.ExitCode(err) != 1 || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v; want %s", args, err, want)
+		}
+	}
+}
