@@ -34,6 +34,7 @@ import (
 type locked struct {
 	*broker
 	authorizer     *authorizer.Authorizer
+	controller     *endpoint.Endpoint
 	doors          map[string]door // "broker" and "controller"
 	orders, secret topic
 	users          int
@@ -91,6 +92,7 @@ func newLocked(t *testing.T, allowIfNoACL bool) *locked {
 		Accounts: accounts.New(l.store), AutoTopic: &events.NewTopic{Partitions: 1, ReplicationFactor: 1},
 		Producers: brokerport.NewProducerIDs(func(context.Context) (zkpaths.ProducerBlock, error) { return zkpaths.ProducerBlock{End: 999}, nil })})
 	t.Cleanup(e.Close)
+	l.controller = e
 	l.doors["controller"] = openDoor(t, e, e.Table())
 	l.doors["broker"] = l.brokerDoor(t, brokerport.Options{Controller: e})
 	created := l.doors["controller"].as(t, "admin").ask(sample(kmsg.CreateTopics, 7, "orders", "secret")).(*kmsg.CreateTopicsResponse)
@@ -107,7 +109,10 @@ func newLocked(t *testing.T, allowIfNoACL bool) *locked {
 }
 
 func (l *locked) brokerDoor(t *testing.T, o brokerport.Options) door {
-	o.Node, o.Store, o.Authorizer, o.TopicID = l.Node, l.store, l.authorizer, func() kafka.TopicID { return kafka.TopicID{9} }
+	if o.Store == nil {
+		o.Store = l.store
+	}
+	o.Node, o.Authorizer, o.TopicID = l.Node, l.authorizer, func() kafka.TopicID { return kafka.TopicID{9} }
 	port := must(brokerport.New(o))
 	t.Cleanup(port.Close)
 	return openDoor(t, port.Listener(listener), port.Table())
