@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -12,6 +13,7 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -219,4 +221,31 @@ func TestFixtureCoordinatesAfterAKill(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestFixtureIsUnkind(t *testing.T) {
+	f := startFixtureProcess(t, "--topic t:1:3")
+	log := &refusalWatcher{}
+	producer := f.client(t, kgo.TransactionalID("tx"), kgo.WithLogger(kgo.BasicLogger(log, kgo.LogLevelDebug, nil)))
+	transact := func() {
+		if err := errors.Join(producer.BeginTransaction(), producer.ProduceSync(t.Context(), &kgo.Record{Topic: "t"}).FirstErr(),
+			producer.EndTransaction(t.Context(), kgo.TryCommit)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	testenv.Eventually(t, "CONCURRENT_TRANSACTIONS", func() bool {
+		transact()
+		transact()
+		return log.seen.Load()
+	})
+}
+
+// refusalWatcher looks for CONCURRENT_TRANSACTIONS in a client's log.
+type refusalWatcher struct{ seen atomic.Bool }
+
+func (w *refusalWatcher) Write(line []byte) (int, error) {
+	if bytes.Contains(line, []byte("CONCURRENT_TRANSACTIONS")) {
+		w.seen.Store(true)
+	}
+	return len(line), nil
 }
