@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Generator, Iterator
 from typing import Any
 
 import pytest
 
-from . import Cluster, ClusterError
+from . import Cluster, ClusterError, Event
 
 _CLUSTER = pytest.StashKey[Cluster]()
 
@@ -38,7 +39,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     values = [item.stash.get(_CLUSTER, None), *getattr(item, "funcargs", {}).values()]
     for cluster in dict.fromkeys(value for value in values if isinstance(value, Cluster)):
         try:
-            text = "\n".join(f"{event.time}  {event.message}" for event in cluster.timeline()) or "no events"
+            text = "\n".join(map(_line, cluster.timeline())) or "no events"
         except ClusterError as e:
             text = str(e)
         # As part of the failure, the text also reaches JUnit XML, and --show-capture does not hide it.
@@ -46,3 +47,8 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
             report.longrepr.addsection("Kafka timeline", text)
         else:
             report.sections.append(("Kafka timeline", text))
+
+
+def _line(event: Event) -> str:
+    time = re.sub(r"(\.\d{3})\d+", r"\1", event.time)  # to the millisecond, as in clients' logs
+    return f"{time}  {event.message}"

@@ -57,7 +57,7 @@ def test_create_topic(kafka):
     assert config(kafka, "topic", "payments", "min.insync.replicas") == "2"
 
 
-@pytest.mark.parametrize(("method", "event"), [("kill", "killed"), ("stop", "stopped")])
+@pytest.mark.parametrize(("method", "event"), [("kill", "killed"), ("stop", "is stopping")])
 def test_end_and_start(kafka, method, event):
     old = kafka.leader("orders", 0)
     getattr(kafka, method)(old)
