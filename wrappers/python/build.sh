@@ -47,5 +47,5 @@ for dir in "${@:3}"; do
   dir=${dir%/}
   install -m 755 "$dir/zkcontroller" "$work/src/zkcontroller/bin"
   install -m 644 "$dir"/{LICENSE,NOTICE,THIRD_PARTY_LICENSES} "$work"
-  (cd "$work" && WHEEL_VERSION=$2 WHEEL_TARGET=${dir#"${dir%_*_*}"_} "$bin/hatchling" build --target wheel --directory "$out" >/dev/null)
+  (cd "$work" && HATCH_QUIET=1 WHEEL_VERSION=$2 WHEEL_TARGET=${dir#"${dir%_*_*}"_} "$bin/hatchling" build --target wheel --directory "$out" >/dev/null)
 done

@@ -11,7 +11,7 @@ from contextlib import closing
 from typing import Any, NamedTuple
 from urllib.parse import quote, urlencode
 
-from ._process import PATIENCE, ClusterError, Process
+from ._process import PATIENCE, ClusterError, Process, __tracebackhide__  # noqa: F401
 
 
 class Event(NamedTuple):

@@ -20,6 +20,11 @@ class ClusterError(Exception):
     """The cluster refused a call, a wait timed out, or the program failed."""
 
 
+def __tracebackhide__(excinfo: Any) -> bool:
+    """Make pytest end the traceback of a ClusterError at the user's call."""
+    return isinstance(getattr(excinfo, "value", None), ClusterError)
+
+
 # Our ends of the programs' standard inputs. A forked child, such as a worker of multiprocessing,
 # must close its copies, or it would keep the clusters running after this process is killed.
 _lifelines: set[int] = set()

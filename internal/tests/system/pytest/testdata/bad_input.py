@@ -17,7 +17,7 @@ def cluster():
     ("call", "message"),
     [
         (lambda c: c.fault("explode", broker=1), "explode"),
-        (lambda c: c.fault("kill", broker=1, colour="red"), "colour"),
+        (lambda c: c.fault("kill", broker=1, color="red"), "color"),
         (lambda c: c.kill(9), "broker 9"),
         (lambda c: c.kill(None), "broker"),
         (lambda c: c.fail("Produce", "NO_SUCH_ERROR"), "NO_SUCH_ERROR"),
